@@ -66,3 +66,42 @@ enum err encryption_open(const uint8_t key[32], const struct encryption_context 
 	out->len += sealed.len - ENCRYPTION_OVERHEAD;
 	return OK;
 }
+
+enum err encryption_open_any(const struct keyring *ring, const struct encryption_context *context,
+			     struct bytes sealed, struct buffer *out, bool *stale)
+{
+	enum err err = ERR_AUTH;
+	const uint8_t *key;
+	uint32_t tried = 0;
+
+	while (err == ERR_AUTH && (key = keyring_store_key_at(ring, tried++)) != NULL)
+		err = encryption_open(key, context, sealed, out);
+	if (err == OK && tried > 1 && stale != NULL)
+		*stale = true;
+	return err;
+}
+
+void rekey_tracker_update(struct rekey_tracker *tracker, const struct keyring *ring)
+{
+	uint8_t id[crypto_shorthash_BYTES];
+
+	crypto_shorthash(id, (const uint8_t *)"id", 2, ring->store_key);
+	tracker->due |= tracker->key_id != 0 && tracker->key_id != get_u64(id);
+	tracker->key_id = get_u64(id);
+}
+
+void store_tag_extend(struct store_tag *tag, const uint8_t key[32], struct bytes data)
+{
+	static const uint8_t purpose[crypto_generichash_blake2b_PERSONALBYTES] = "witan store tag";
+	crypto_generichash_blake2b_state hash;
+
+	crypto_generichash_blake2b_init_salt_personal(&hash, key, 32, STORE_TAG_LEN, NULL, purpose);
+	crypto_generichash_blake2b_update(&hash, tag->b, STORE_TAG_LEN);
+	crypto_generichash_blake2b_update(&hash, data.data, data.len);
+	crypto_generichash_blake2b_final(&hash, tag->b, STORE_TAG_LEN);
+}
+
+bool store_tag_matches(const struct store_tag *tag, struct bytes received)
+{
+	return received.len == STORE_TAG_LEN && crypto_verify_32(tag->b, received.data) == 0;
+}

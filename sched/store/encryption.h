@@ -8,6 +8,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"
+#include "core/proto/identity.h"
 
 #define ENCRYPTION_OVERHEAD 40u
 
@@ -24,5 +25,29 @@ MUST_USE enum err encryption_seal(const uint8_t key[32], const struct encryption
 /* Returns ERR_AUTH for a wrong key, a wrong context or modified data. */
 MUST_USE enum err encryption_open(const uint8_t key[32], const struct encryption_context *context,
 				  struct bytes sealed, struct buffer *out);
+/* Likewise with any store key of `ring`. Sets `*stale`, unless NULL, if that was not the current
+ * key, and never clears it. */
+MUST_USE enum err encryption_open_any(const struct keyring *ring,
+				      const struct encryption_context *context, struct bytes sealed,
+				      struct buffer *out, bool *stale);
+
+/* Tells a back end when to re-encrypt its state by taking a snapshot. */
+struct rekey_tracker {
+	uint64_t key_id; /* of the store key last seen; 0 at first */
+	bool due;        /* stored data may have another key; cleared by the back end */
+};
+
+/* Set `due` if the current store key has changed since the last call. */
+void rekey_tracker_update(struct rekey_tracker *tracker, const struct keyring *ring);
+
+#define STORE_TAG_LEN 32u
+
+/* A MAC over a sequence of byte strings. Its initial value names its purpose. */
+struct store_tag {
+	uint8_t b[STORE_TAG_LEN];
+};
+
+void store_tag_extend(struct store_tag *tag, const uint8_t key[32], struct bytes data);
+bool store_tag_matches(const struct store_tag *tag, struct bytes received);
 
 #endif

@@ -437,6 +437,7 @@ static void heal(struct world *w)
 {
 	say(w, "calm", 0);
 	world_heal(w);
+	world_grant_all_keys(w);
 	w->loss = w->twice = 0;
 	for (uint32_t i = 0; i < w->count; i++)
 		w->node[i].full = false;
@@ -523,6 +524,15 @@ static void go_on(struct life *l, uint64_t us)
 	}
 }
 
+/* Rotate every few seconds. Each node gets the new key at its own time. */
+static void change_keys(struct world *w)
+{
+	if (rng_below(&w->rng, 100) == 0)
+		world_rotate_keys(w);
+	if (rng_below(&w->rng, 4) == 0)
+		world_grant_keys(w, (uint32_t)rng_below(&w->rng, w->count));
+}
+
 static void suffer(struct life *l)
 {
 	struct world *w = l->w;
@@ -530,6 +540,8 @@ static void suffer(struct life *l)
 
 	while (w->now < until && w->breach == NULL) {
 		settle_odd(l);
+		if (w->authority != NULL)
+			change_keys(w);
 		for (uint32_t i = 0; i < w->count; i++)
 			if (w->node[i].serving && w->node[i].paused_us <= w->now)
 				for (uint64_t k = rng_below(&w->rng, 4); k > 0; k--)
@@ -559,13 +571,15 @@ static void add_up(struct life *l)
 		sum->snapshots += world_said(&w->node[i], "snapshot installed");
 }
 
-const char *life_run(uint64_t seed, uint32_t nodes, bool loud, struct lives *sum)
+const char *life_run(uint64_t seed, uint32_t nodes, bool secure, bool loud, struct lives *sum)
 {
 	struct life l = {.w = some_world(seed, nodes), .sum = sum, .odd = NODES_MAX};
 	struct world *w = l.w;
 	const char *breach;
 
 	w->loud |= loud;
+	if (secure)
+		world_secure(w);
 	client_init(&l.client, w);
 	for (uint32_t i = 0; i + SPARES < w->count; i++) {
 		world_up(w, i);

@@ -11,7 +11,7 @@ struct lives {
 };
 
 /* What it broke, or NULL; `nodes` 0: by the seed. Adds to `sum`. */
-const char *life_run(uint64_t seed, uint32_t nodes, bool loud, struct lives *sum);
+const char *life_run(uint64_t seed, uint32_t nodes, bool secure, bool loud, struct lives *sum);
 
 /* One life of so many is another kind (rift.c): two generations of one parent. */
 enum { RIFT_EVERY = 20 };

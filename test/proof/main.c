@@ -45,16 +45,16 @@ static void show(const struct lives *l, clock_t began)
 	printf("figure proof.cpu %.1f s\n", cpu);
 }
 
-static int live(uint64_t seed, uint64_t seeds, uint32_t nodes, bool loud, bool on)
+static int live(uint64_t seed, uint64_t seeds, uint32_t nodes, bool secure, bool loud, bool on)
 {
 	struct lives sum = {0};
 	clock_t began = clock();
 	uint64_t bad = 0;
 
 	for (seed_now = seed; seed_now < seed + seeds; seed_now++) {
-		const char *breach = seed_now % RIFT_EVERY == 0 && nodes == 0
+		const char *breach = seed_now % RIFT_EVERY == 0 && nodes == 0 && !secure
 					     ? rift_run(seed_now, loud, &sum)
-					     : life_run(seed_now, nodes, loud, &sum);
+					     : life_run(seed_now, nodes, secure, loud, &sum);
 
 		if (breach != NULL && ++bad > 0 && !on)
 			break;
@@ -93,7 +93,7 @@ static int names(void)
 static int usage(const char *name)
 {
 	fprintf(stderr,
-		"usage: %s [--seed N] [--seeds M] [--nodes 3|5|7] [--go-on] [--loud]\n"
+		"usage: %s [--seed N] [--seeds M] [--nodes 3|5|7] [--secure] [--go-on] [--loud]\n"
 		"       %s --schedule NAME|all [--loud]\n"
 		"       %s --names\n"
 		"--go-on: a broken life does not end it\n",
@@ -104,15 +104,20 @@ static int usage(const char *name)
 int main(int argc, char **argv)
 {
 	static const struct option options[] = {
-		{"seed", required_argument, NULL, 's'},  {"seeds", required_argument, NULL, 'n'},
-		{"nodes", required_argument, NULL, 'k'}, {"loud", no_argument, NULL, 'l'},
-		{"go-on", no_argument, NULL, 'g'},       {"schedule", required_argument, NULL, 'd'},
-		{"names", no_argument, NULL, 'a'},       {NULL, 0, NULL, 0},
+		{"seed", required_argument, NULL, 's'},
+		{"seeds", required_argument, NULL, 'n'},
+		{"nodes", required_argument, NULL, 'k'},
+		{"loud", no_argument, NULL, 'l'},
+		{"go-on", no_argument, NULL, 'g'},
+		{"schedule", required_argument, NULL, 'd'},
+		{"names", no_argument, NULL, 'a'},
+		{"secure", no_argument, NULL, 'c'},
+		{NULL, 0, NULL, 0},
 	};
 	uint64_t seed = 1, seeds = 1;
 	const char *schedule = NULL;
 	uint32_t nodes = 0;
-	bool loud = false, on = false;
+	bool secure = false, loud = false, on = false;
 
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	signal(SIGABRT, on_abort);
@@ -129,6 +134,8 @@ int main(int argc, char **argv)
 			return names();
 		else if (c == 'l')
 			loud = true;
+		else if (c == 'c')
+			secure = true;
 		else if (c == 'g')
 			on = true;
 		else
@@ -138,5 +145,5 @@ int main(int argc, char **argv)
 		return usage(argv[0]);
 	if (schedule != NULL)
 		return tell(schedule, loud);
-	return live(seed, seeds, nodes, loud, on);
+	return live(seed, seeds, nodes, secure, loud, on);
 }

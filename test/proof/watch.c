@@ -157,6 +157,9 @@ void watch_node(struct world *w, uint32_t at)
 	check_log(w, at);
 	check_leader(w, at);
 	check_state(w, n);
+	if (w->authority != NULL && !n->scheduler && raft_is_leader(&s->raft) &&
+	    log_last_term(&s->raft.log) == raft_term(&s->raft))
+		world_breach(w, "a witness appended an entry in secure mode");
 	if (w->steps % 16 == 0 && last_set(&s->raft) != s->raft.voters_index)
 		world_breach(w, "the set is not the last one in the log");
 	if (w->steps % 64 == 0 && !w->apart && embedded_is_scheduler(s) && s->applied > 0 &&

@@ -370,7 +370,9 @@ bool world_start(struct world *w, uint32_t at, char why[200])
 	if (n->late) /* what is set where a cluster begins is not copied to who joins it */
 		cfg.bootstrap_expect = 0;
 	cfg.machine[0] = machine(w, at);
-	cfg.keyring = &w->keys;
+	world_grant_keys(w, at);
+	cfg.credentials = n->credentials;
+	cfg.keyring = &n->credentials->keyring;
 	cfg.seed = rng_next(&w->rng);
 	n->life++;
 	n->down_us = 0;
@@ -490,6 +492,7 @@ static bool deliver(struct world *w, struct wevent *v)
 		e.kind = EVENT_FRAME;
 		e.frame.peer.id = w->node[v->from].id;
 		e.frame.purpose = PURPOSE_STORE;
+		e.frame.worker_only = w->authority != NULL && !w->node[v->from].scheduler;
 		e.frame.type = FRAME_STORE;
 		e.frame.body = bytes_of(v->body, v->len);
 	} else {
@@ -671,11 +674,13 @@ void world_close(struct world *w)
 	for (uint32_t i = 0; i < w->count; i++) {
 		store_close(embedded_as_store(w->node[i].store));
 		free(w->node[i].logs);
+		free(w->node[i].credentials);
 		shelf_fini(&w->node[i].shelf);
 		shelf_fini(&w->node[i].backup);
 	}
 	while (w->queued > 0)
 		free(queue_take(w));
+	free(w->authority);
 	free(w->queue);
 	free(w->facts);
 	free(w->fact_at);

@@ -17,6 +17,7 @@
 #include "core/base/pack.h"
 #include "core/base/rng.h"
 #include "core/machine/outbox.h"
+#include "core/proto/credentials.h"
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
 #include "sched/store/embedded/internal.h"
@@ -30,6 +31,7 @@ enum { NODES_MAX = 12, INDEX_MAX = 100000, TERMS_MAX = 5000, VOTES_MAX = 4096 };
 struct wnode {
 	struct id id;
 	struct embedded_store *store; /* NULL: down */
+	struct credentials *credentials;
 	struct shelf shelf;
 	struct shelf backup; /* what a person kept of it, by the way */
 	uint64_t backup_boot;
@@ -99,6 +101,7 @@ struct world {
 	uint32_t loss, twice; /* of 1000 */
 	uint64_t delay_min, delay_max, sync_min, sync_max;
 	struct keyring keys;
+	struct credentials *authority; /* the latest keys; NULL in shared-key mode */
 	struct embedded_config base;
 	struct outbox *outbox;
 	/* What the watch knows. */
@@ -182,6 +185,14 @@ void world_resend(struct world *w, uint32_t from, uint32_t to, struct bytes fram
  * into w->told. */
 void world_call(struct world *w, uint32_t at, uint8_t verb, bool acts, uint64_t facts,
 		const char *const *names);
+
+/* ---- secure.c ---- */
+/* Convert all nodes to secure mode, whether or not they run. */
+void world_secure(struct world *w);
+/* Make a new store key. A node gets it when it is granted its keys, or starts. */
+void world_rotate_keys(struct world *w);
+void world_grant_keys(struct world *w, uint32_t at);
+void world_grant_all_keys(struct world *w);
 
 /* ---- looking ---- */
 uint32_t world_server(const struct world *w); /* of the highest epoch; NODES_MAX: none */

@@ -7,6 +7,8 @@
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
 
+#define KEY_RETRY_US 100000u
+
 /* ---- request queues ---- */
 
 static bool queue_push(struct commit_queue *queue, struct commit_request request)
@@ -199,7 +201,8 @@ static enum err decrypt_batch(struct embedded_store *s, const struct raft_entry 
 		return OK;
 	}
 	buffer_clear(&s->plaintext);
-	err = encryption_open(s->cfg.keyring->store_key, &context, entry->body, &s->plaintext);
+	err = encryption_open_any(s->cfg.keyring, &context, entry->body, &s->plaintext,
+				  &s->compaction.rekey.due);
 	*out = buffer_bytes(&s->plaintext);
 	return err;
 }
@@ -221,6 +224,15 @@ static enum err apply_entry(struct embedded_store *s, const struct raft_entry *e
 	return OK;
 }
 
+/* A scheduler that missed a key rotation soon gets the new key from another node. */
+static void wait_for_key(struct embedded_store *s, struct outbox *outbox)
+{
+	if (s->key_retry_us == 0)
+		outbox_log(outbox, LOG_LEVEL_WARN, "waiting for a newer store key: position=%llu",
+			   (unsigned long long)s->applied + 1);
+	s->key_retry_us = s->now_us + KEY_RETRY_US;
+}
+
 void commits_apply(struct embedded_store *s, struct outbox *outbox)
 {
 	size_t bytes = 0;
@@ -233,6 +245,8 @@ void commits_apply(struct embedded_store *s, struct outbox *outbox)
 		outbox_notify(outbox, &notification);
 		s->restored_pending = false;
 	}
+	if (s->key_retry_us > s->now_us)
+		return;
 	/* Apply in small slices, so that the turn's writes and messages are not delayed. Use larger
 	 * ones to catch up, as after a restart. */
 	max_entries = s->raft.commit_index - s->applied > APPLY_CATCH_UP_PER_TURN
@@ -245,6 +259,11 @@ void commits_apply(struct embedded_store *s, struct outbox *outbox)
 		struct commit_request *pending = queue_front(&s->commits);
 		enum err err = apply_entry(s, &entry, outbox);
 
+		if (err == ERR_AUTH && trust_has_ca(s->raft.cfg.trust)) {
+			wait_for_key(s, outbox);
+			return;
+		}
+		s->key_retry_us = 0;
 		if (err != OK) {
 			embedded_fail(s, err, "cannot apply a committed batch", outbox);
 			return;

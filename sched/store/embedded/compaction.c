@@ -2,6 +2,7 @@
  * stall the event loop. */
 #include "sched/store/embedded/compaction.h"
 
+#include "sched/store/embedded/authenticity.h"
 #include "sched/store/embedded/internal.h"
 #include "sched/store/raft/replicate.h"
 
@@ -51,6 +52,8 @@ static void begin_snapshot(struct embedded_store *s)
 
 	header.voters = raft_voters_at(&s->raft, s->applied, &header.voters_index);
 	snapshot_writer_init(&s->compaction.writer, &header, s->kv);
+	s->compaction.writer.tag_key = authenticity_key(s);
+	s->compaction.rekey.due = false;
 }
 
 void compaction_schedule(struct embedded_store *s)
@@ -126,8 +129,8 @@ static void run_writer(struct embedded_store *s, struct outbox *outbox)
 	    s->incoming.active || s->incoming.syncing || s->compaction.retry_us > s->now_us ||
 	    is_sending(s))
 		return;
-	if (r->log.size <= snapshot_threshold(s) || s->applied <= r->log.base_index ||
-	    s->compaction.target_index > r->log.base_index)
+	if ((r->log.size <= snapshot_threshold(s) && !s->compaction.rekey.due) ||
+	    s->applied <= r->log.base_index || s->compaction.target_index > r->log.base_index)
 		return;
 	/* Catch up first, or the snapshot would be outdated at once. */
 	if (r->commit_index - s->applied > APPLY_CATCH_UP_PER_TURN)
@@ -156,8 +159,10 @@ void compaction_handle_sync(struct embedded_store *s, uint64_t token, struct out
 
 void compaction_abort_snapshot(struct embedded_store *s, struct outbox *outbox)
 {
-	if (s->compaction.writer.frozen != NULL)
-		outbox_remove(outbox, snapshot_name(s->compaction.writer.header.index).s, 0);
+	if (s->compaction.writer.frozen == NULL)
+		return;
+	outbox_remove(outbox, snapshot_name(s->compaction.writer.header.index).s, 0);
+	s->compaction.rekey.due |= s->cfg.keyring->other_store_key_count > 0;
 	snapshot_writer_fini(&s->compaction.writer);
 }
 
@@ -200,6 +205,7 @@ void compaction_turn(struct embedded_store *s, struct outbox *outbox)
 	delete_stale_files(s, outbox);
 	if (!wal_exists(&s->wal))
 		return;
+	rekey_tracker_update(&s->compaction.rekey, s->cfg.keyring);
 	run_writer(s, outbox);
 	run_compaction(s, outbox);
 	free_old_map(s);

@@ -13,6 +13,7 @@ struct compaction_state {
 	uint64_t sync_token;
 	struct snapshot_writer writer;
 	uint64_t writer_token;
+	struct rekey_tracker rekey;
 	struct kv *old_map;    /* a replaced map, freed over several turns */
 	uint64_t target_index; /* the log is compacted up to here, over several turns */
 	/* After a full disk, no snapshot is taken or received before this time. Otherwise 0. */

@@ -8,8 +8,11 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/proto/credentials.h"
 #include "core/proto/node_info.h"
+#include "sched/store/embedded/authenticity.h"
 #include "sched/store/embedded/internal.h"
+#include "sched/store/embedded/sender_rights.h"
 
 #define DISK_FULL_RETRY_US 1000000u
 
@@ -32,7 +35,12 @@ static void fill_defaults(struct embedded_config *cfg)
 
 static void init(struct embedded_store *s, const struct embedded_config *cfg, uint64_t now_us)
 {
-	struct raft_config raft_cfg = {.node = cfg->self};
+	struct raft_config raft_cfg = {
+		.node = cfg->self,
+		.trust = cfg->credentials != NULL ? &cfg->credentials->trust : NULL,
+		.append_tag = authenticity_append_tag,
+		.context = s,
+	};
 
 	s->cfg = *cfg;
 	fill_defaults(&s->cfg);
@@ -53,9 +61,9 @@ static void init(struct embedded_store *s, const struct embedded_config *cfg, ui
  * takes part in Raft. */
 static enum err restore(struct embedded_store *s, const struct disk_reader *disk, char error[200])
 {
-	const uint8_t *key = embedded_is_scheduler(s) ? s->cfg.keyring->store_key : NULL;
+	const struct keyring *keyring = embedded_is_scheduler(s) ? s->cfg.keyring : NULL;
 	struct snapshot_loaded found;
-	enum err err = snapshot_load_latest(disk, key, &found, error);
+	enum err err = snapshot_load_latest(disk, keyring, &found, error);
 
 	if (err != OK)
 		return err;
@@ -84,6 +92,7 @@ static enum err restore(struct embedded_store *s, const struct disk_reader *disk
 	}
 	s->compaction.snapshot = found.header;
 	s->compaction.snapshot_size = found.size;
+	s->compaction.rekey.due = found.stale_key;
 	s->compaction.unsynced = found.header.index != 0;
 	s->applied = found.header.index;
 	s->applied_term = found.header.epoch.term;
@@ -145,6 +154,10 @@ static void handle_frame(struct embedded_store *s, const struct event *event, st
 		return;
 	if (raft_message_decode(event->frame.body, &msg) != OK) {
 		s->malformed++;
+		return;
+	}
+	if (event->frame.worker_only && !sender_rights_admit_worker(s, from->id, &msg)) {
+		s->rejected++;
 		return;
 	}
 	if (msg.kind >= RAFT_GENERATION) {
@@ -234,6 +247,15 @@ static void handle_disk(struct embedded_store *s, const struct event *event, str
 	}
 }
 
+/* The table has room for few workers, so those that cannot become witnesses stay out. */
+static bool is_relevant(const struct embedded_store *s, const struct node_info *info)
+{
+	return (info->roles & ROLE_SCHEDULER) != 0 ||
+	       witness_list_allows(&s->witnesses, info->id) ||
+	       voters_find_node(&s->raft.voters, info->id) != VOTERS_NONE ||
+	       known_nodes_find_const(&s->known_nodes, info->id) != NULL;
+}
+
 static void handle_notification(struct embedded_store *s, const struct event *event,
 				struct outbox *outbox)
 {
@@ -243,9 +265,10 @@ static void handle_notification(struct embedded_store *s, const struct event *ev
 	case NOTIFY_MEMBER:
 		if (id_equal(notification->member.info->id, s->cfg.self))
 			memcpy(s->cfg.zone, notification->member.info->zone, sizeof(s->cfg.zone));
-		known_nodes_update(&s->known_nodes, notification->member.view,
-				   notification->member.state, notification->member.info,
-				   s->now_us);
+		if (is_relevant(s, notification->member.info))
+			known_nodes_update(&s->known_nodes, notification->member.view,
+					   notification->member.state, notification->member.info,
+					   s->now_us);
 		break;
 	case NOTIFY_COMMIT:
 		commits_propose(s, notification, outbox);
@@ -301,7 +324,8 @@ static void op_step(struct store *store, const struct event *event, struct outbo
 	if (s->fault != OK || (quarantine_in_progress(s) && event->kind != EVENT_DISK &&
 			       event->kind != EVENT_NOTIFICATION))
 		return;
-	if (event->kind == EVENT_FRAME && event->frame.type == FRAME_REQUEST)
+	if (event->kind == EVENT_FRAME && event->frame.type == FRAME_REQUEST &&
+	    !event->frame.worker_only)
 		quorum_recovery_handle_request(s, event, outbox);
 	else if (event->kind == EVENT_FRAME)
 		handle_frame(s, event, outbox);
@@ -402,7 +426,8 @@ static uint64_t op_deadline_us(const struct store *store)
 	if (!s->disk_full && !s->raft.writing && wal_exists(&s->wal) && wal_needs_flush(&s->wal))
 		deadline_us = s->now_us;
 	if (s->applied < s->raft.commit_index)
-		deadline_us = s->now_us;
+		deadline_us = s->key_retry_us > s->now_us ? earliest(deadline_us, s->key_retry_us)
+							  : s->now_us;
 	return deadline_us;
 }
 
@@ -452,7 +477,8 @@ struct embedded_store *embedded_open(const struct embedded_config *cfg,
 	must(cfg->keyring != NULL);
 	s->base.ops = &embedded_ops;
 	init(s, cfg, now_us);
-	if (restore(s, disk, error) != OK) {
+	if (witness_list_parse(cfg->witnesses, &s->witnesses, error) != OK ||
+	    restore(s, disk, error) != OK) {
 		op_close(&s->base);
 		return NULL;
 	}

@@ -19,6 +19,7 @@
 #include "core/proto/identity.h"
 #include "sched/store/store.h"
 
+struct credentials;
 struct embedded_store;
 
 struct embedded_config {
@@ -33,6 +34,9 @@ struct embedded_config {
 	bool spread;                   /* never put two voters on one machine */
 	const struct keyring *keyring; /* borrowed; must outlive the store */
 	uint64_t seed;                 /* from the kernel's entropy */
+	/* Borrowed like `keyring`; both may change between steps. NULL means shared-key mode. */
+	const struct credentials *credentials;
+	const char *witnesses; /* the setting (witness_list.h); read only by embedded_open */
 
 	/* For the remaining fields, 0 selects the default in parentheses. */
 	uint32_t heartbeat_ms;       /* (50) */
@@ -48,12 +52,15 @@ struct embedded_config {
 };
 
 /* Load the snapshot and the WAL from "store/". Returns NULL, with a message in `error`, if they are
- * corrupt or do not belong together. */
+ * corrupt or do not belong together, or if `witnesses` is invalid. */
 struct embedded_store *embedded_open(const struct embedded_config *cfg,
 				     const struct disk_reader *disk, uint64_t now_us,
 				     char error[200]);
 /* The same object as a `struct store`, or NULL for NULL. store_close frees it. */
 struct store *embedded_as_store(struct embedded_store *s);
+
+/* True on the leader if `node` votes, and the other responsive voters are not a quorum. */
+bool embedded_quorum_depends_on(const struct embedded_store *s, struct id node);
 
 /* The store and generation of a node, as exchanged in connection handshakes. Fields are zero while
  * unknown. Nodes without a replica also learn of every generation after the first. */

@@ -22,6 +22,7 @@
 #include "sched/store/embedded/standby.h"
 #include "sched/store/embedded/status.h"
 #include "sched/store/embedded/wal_readback.h"
+#include "sched/store/embedded/witness_list.h"
 #include "sched/store/encryption.h"
 #include "sched/store/raft/known_nodes.h"
 #include "sched/store/raft/raft.h"
@@ -45,6 +46,8 @@ struct embedded_store {
 	uint64_t wall_us;
 
 	struct known_nodes known_nodes;
+	struct witness_list witnesses;
+	uint64_t next_term_jump_us; /* see sender_rights.c */
 	struct wal wal;
 	struct raft raft;
 	/* The boot count is durable. Until then this node takes no part in Raft. */
@@ -57,6 +60,7 @@ struct embedded_store {
 	uint64_t applied;
 	uint64_t applied_term;
 	bool restored_pending; /* NOTIFY_RESTORED is due */
+	uint64_t key_retry_us; /* the next batch needs a store key that we lack; otherwise 0 */
 	struct commit_queue commits;
 	struct commit_queue fences;
 	size_t pending_growth; /* sum over `commits` */

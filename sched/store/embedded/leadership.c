@@ -34,7 +34,8 @@ static struct id current_director(const struct embedded_store *s)
 	const struct raft *r = &s->raft;
 	uint32_t slot = voters_find(&r->voters, r->leader);
 
-	if (id_is_none(r->leader) || (slot != VOTERS_NONE && !r->voters.members[slot].scheduler))
+	if (id_is_none(r->leader) || r->relay_term == raft_term(r) ||
+	    (slot != VOTERS_NONE && !r->voters.members[slot].scheduler))
 		return id_none;
 	return r->leader_node;
 }

@@ -166,6 +166,11 @@ static bool is_voter(const struct embedded_store *s, struct id node)
 	return false;
 }
 
+bool embedded_quorum_depends_on(const struct embedded_store *s, struct id node)
+{
+	return raft_is_leader(&s->raft) && is_voter(s, node) && is_needed_for_quorum(s, node, true);
+}
+
 /* Returns true, with `result` set, when the release is over. On the leader it also decides
  * `needs_change`, which membership.c acts on. */
 static bool try_finish(struct embedded_store *s, struct vote_release *release,
@@ -192,6 +197,10 @@ static bool try_finish(struct embedded_store *s, struct vote_release *release,
 	if (!is_leader || !raft_is_established_leader(&s->raft) || release->needs_change)
 		return false;
 	*result = VOTE_RELEASE_NOT_NEEDED;
+	/* The last scheduler keeps its vote, because relaying witnesses could not give it back. */
+	if (!release->permanent && trust_has_ca(s->raft.cfg.trust) &&
+	    !membership_has_successor(s, &s->raft.voters, release->node, false))
+		return true;
 	release->needs_change = release->permanent || is_needed_for_quorum(s, release->node, false);
 	/* A new leader assumes that all members are responsive. Wait until it knows. */
 	return !release->needs_change && !is_needed_for_quorum(s, release->node, true);

@@ -111,6 +111,20 @@ static struct membership_candidate candidate_from_member(const struct embedded_s
 	return candidate;
 }
 
+static void restrict_witnesses(const struct embedded_store *s,
+			       struct membership_candidate *candidate)
+{
+	const uint32_t slot = voters_find_node(&s->raft.voters, candidate->node);
+
+	if (!candidate->scheduler && !witness_list_allows(&s->witnesses, candidate->node))
+		candidate->left = candidate->barred = true;
+	/* Witnesses that only relay cannot give a vote back, so they never take a scheduler's. */
+	if (candidate->scheduler && trust_has_ca(s->raft.cfg.trust) && slot != VOTERS_NONE &&
+	    s->raft.voters.members[slot].votes)
+		candidate->expired = false;
+	candidate->left |= trust_is_revoked(s->raft.cfg.trust, candidate->node);
+}
+
 uint32_t membership_candidates(const struct embedded_store *s,
 			       struct membership_candidate out[STORE_MEMBERS_MAX])
 {
@@ -141,6 +155,7 @@ uint32_t membership_candidates(const struct embedded_store *s,
 	for (uint32_t i = 0; i < count; i++) {
 		const struct vote_release *release = leave_find(s, out[i].node);
 
+		restrict_witnesses(s, &out[i]);
 		out[i].absent = is_absent(s, out[i].node);
 		out[i].left |= release != NULL && release->permanent;
 		out[i].must_demote |=
@@ -149,11 +164,27 @@ uint32_t membership_candidates(const struct embedded_store *s,
 	return count;
 }
 
-/* Never switch to a configuration whose quorum depends on unresponsive members. */
+bool membership_has_successor(const struct embedded_store *s, const struct voters *set,
+			      struct id except, bool voters_only)
+{
+	for (uint32_t i = 0; i < set->count; i++) {
+		const struct raft_member *member = &set->members[i];
+
+		if (member->scheduler && (member->votes || !voters_only) &&
+		    !id_equal(member->node, except) && raft_is_healthy(&s->raft, member->voter))
+			return true;
+	}
+	return false;
+}
+
+/* Never switch to a configuration whose quorum depends on unresponsive members, or in which only
+ * relaying witnesses could be elected. */
 static bool has_responsive_quorum(const struct embedded_store *s, const struct voters *next)
 {
 	bool agrees[STORE_REPLICAS_MAX];
 
+	if (trust_has_ca(s->raft.cfg.trust) && !membership_has_successor(s, next, id_none, true))
+		return false;
 	for (uint32_t i = 0; i < next->count; i++)
 		agrees[i] = raft_is_healthy(&s->raft, next->members[i].voter);
 	return voters_have_quorum(next, agrees);
@@ -304,13 +335,7 @@ static bool next_change(struct embedded_store *s, struct membership_plan *plan)
  * only if there is none. */
 static bool has_transfer_target(const struct embedded_store *s)
 {
-	const struct voters *set = &s->raft.voters;
-
-	for (uint32_t i = 0; i < set->count; i++)
-		if (set->members[i].votes && set->members[i].scheduler &&
-		    raft_is_healthy(&s->raft, set->members[i].voter))
-			return true;
-	return false;
+	return membership_has_successor(s, &s->raft.voters, id_none, true);
 }
 
 /* A new leader treats all members as responsive for one election timeout. Planning on that

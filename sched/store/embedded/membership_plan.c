@@ -288,7 +288,8 @@ static const char *keep_healthy_voters(const struct planner *p, struct selection
 		if (!p->current->members[i].votes)
 			continue;
 		if (must_lose_vote(p, i))
-			reason = p->by_slot[i]->left ? "a voter left the cluster"
+			reason = p->by_slot[i]->barred ? "not in the witnesses setting"
+				 : p->by_slot[i]->left ? "a voter left the cluster"
 				 : p->by_slot[i]->must_demote
 					 ? "a voter needed for quorum is shutting down"
 					 : "a voter's log was copied or restored";

@@ -27,6 +27,7 @@ struct membership_candidate {
 	bool absent;      /* a member that has been unresponsive for longer than a restart takes */
 	bool expired;     /* dead for longer than replace_after_ms */
 	bool left;        /* left permanently: remove it at once */
+	bool barred;      /* `left` is set because it may not be a witness */
 	bool must_demote; /* stops while needed for quorum: make it a learner at once */
 	bool stopping;    /* keeps its vote, but is not promoted */
 	bool cloned;      /* its WAL was cloned or restored: remove it at once */

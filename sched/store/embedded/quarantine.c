@@ -46,7 +46,7 @@ static void reset_state(struct embedded_store *s)
 	raft_init(&s->raft, &cfg, &s->rng, &s->known_nodes, &s->wal);
 	s->raft.now_us = s->now_us;
 	kv_clear(s->kv);
-	s->applied = s->applied_term = 0;
+	s->applied = s->applied_term = s->key_retry_us = 0;
 	s->restored_pending = false;
 	memset(&s->compaction.snapshot, 0, sizeof(s->compaction.snapshot));
 	s->compaction.snapshot_size = 0;

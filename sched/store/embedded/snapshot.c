@@ -26,6 +26,8 @@ enum {
 	RECORD_MAX = PLAIN_MAX + 64
 };
 
+static const struct store_tag initial_tag = {"snapshot"};
+
 struct snapshot_name snapshot_name(uint64_t index)
 {
 	struct snapshot_name name;
@@ -45,7 +47,8 @@ void snapshot_writer_init(struct snapshot_writer *w, const struct snapshot_heade
 			  const struct kv *kv)
 {
 	must(w->frozen == NULL);
-	*w = (struct snapshot_writer){.header = *header, .frozen = kv_snapshot(kv)};
+	*w = (struct snapshot_writer){
+		.header = *header, .frozen = kv_snapshot(kv), .tag = initial_tag};
 }
 
 void snapshot_writer_fini(struct snapshot_writer *w)
@@ -63,7 +66,8 @@ static void append(struct buffer *to, struct bytes data)
 	must(err == OK);
 }
 
-static void encode_record(struct buffer *out, uint8_t type, struct bytes body)
+static void encode_record(struct snapshot_writer *w, struct buffer *out, uint8_t type,
+			  struct bytes body)
 {
 	uint8_t header[RECORD_PREFIX_LEN];
 	uint32_t crc;
@@ -75,10 +79,13 @@ static void encode_record(struct buffer *out, uint8_t type, struct bytes body)
 	put_u32(header + 4, crc32c(crc, body));
 	append(out, bytes_of(header, sizeof(header)));
 	append(out, body);
+	if (w->tag_key != NULL)
+		store_tag_extend(&w->tag, w->tag_key, body);
 }
 
-static void encode_header(const struct snapshot_header *header, struct buffer *out)
+static void encode_header(struct snapshot_writer *w, struct buffer *out)
 {
+	const struct snapshot_header *header = &w->header;
 	struct buffer body;
 	uint8_t fixed[HEADER_LEN];
 	enum err err;
@@ -93,7 +100,7 @@ static void encode_header(const struct snapshot_header *header, struct buffer *o
 	append(&body, bytes_of(fixed, sizeof(fixed)));
 	err = voters_encode(&header->voters, &body);
 	must(err == OK);
-	encode_record(out, RECORD_HEADER, buffer_bytes(&body));
+	encode_record(w, out, RECORD_HEADER, buffer_bytes(&body));
 	buffer_fini(&body);
 }
 
@@ -136,20 +143,22 @@ void snapshot_write_chunk(struct snapshot_writer *w, const uint8_t key[32], uint
 	buffer_init(&out, 2 * RECORD_MAX);
 	if (w->offset == 0) {
 		outbox_remove(outbox, name.s, 0);
-		encode_header(&w->header, &out);
+		encode_header(w, &out);
 	}
 	more = encode_rows(w, &plain);
 	if (plain.len > 0) {
 		context = chunk_context(&w->header, ++w->chunk_count);
 		err = encryption_seal(key, &context, buffer_bytes(&plain), &sealed);
 		must(err == OK);
-		encode_record(&out, RECORD_CHUNK, buffer_bytes(&sealed));
+		encode_record(w, &out, RECORD_CHUNK, buffer_bytes(&sealed));
 	}
 	if (!more) {
-		uint8_t end[4];
+		uint8_t end[4 + STORE_TAG_LEN];
 
 		put_u32(end, w->chunk_count);
-		encode_record(&out, RECORD_END, bytes_of(end, sizeof(end)));
+		memcpy(end + 4, w->tag.b, STORE_TAG_LEN);
+		encode_record(w, &out, RECORD_END,
+			      bytes_of(end, w->tag_key != NULL ? sizeof(end) : 4));
 		w->complete = true;
 	}
 	outbox_append(outbox, name.s, w->offset, buffer_bytes(&out), 0);
@@ -164,11 +173,11 @@ void snapshot_write_chunk(struct snapshot_writer *w, const uint8_t key[32], uint
 
 /* ---- reading ---- */
 
-void snapshot_reader_init(struct snapshot_reader *r, const uint8_t *key)
+void snapshot_reader_init(struct snapshot_reader *r, const struct keyring *keyring)
 {
-	*r = (struct snapshot_reader){.key = key};
+	*r = (struct snapshot_reader){.keyring = keyring, .tag = initial_tag};
 	buffer_init(&r->partial, RECORD_MAX + SNAPSHOT_CHUNK_MAX + RECORD_PREFIX_LEN);
-	if (key != NULL)
+	if (keyring != NULL)
 		r->kv = kv_open(STATE_MAX);
 }
 
@@ -229,10 +238,10 @@ static enum err decode_chunk(struct snapshot_reader *r, struct bytes sealed)
 	struct buffer plain;
 	enum err err;
 
-	if (r->key == NULL)
+	if (r->keyring == NULL)
 		return OK;
 	buffer_init(&plain, RECORD_MAX);
-	err = encryption_open(r->key, &context, sealed, &plain);
+	err = encryption_open_any(r->keyring, &context, sealed, &plain, &r->stale_key);
 	if (err == OK)
 		err = decode_rows(r->kv, buffer_bytes(&plain));
 	buffer_fini(&plain);
@@ -243,6 +252,8 @@ static enum err decode_record(struct snapshot_reader *r, uint8_t type, struct by
 {
 	if (r->complete || (type != RECORD_HEADER && !r->has_header))
 		return ERR_MALFORMED;
+	if (r->tag_key != NULL && type != RECORD_END)
+		store_tag_extend(&r->tag, r->tag_key, body);
 	switch (type) {
 	case RECORD_HEADER:
 		return decode_header(r, body);
@@ -251,6 +262,9 @@ static enum err decode_record(struct snapshot_reader *r, uint8_t type, struct by
 	case RECORD_END:
 		if (body.len < 4 || get_u32(body.data) != r->chunk_count)
 			return ERR_MALFORMED;
+		if (r->tag_key != NULL &&
+		    !store_tag_matches(&r->tag, bytes_of(body.data + 4, body.len - 4)))
+			return ERR_AUTH;
 		r->complete = true;
 		return OK;
 	default:
@@ -324,7 +338,7 @@ static void collect_file(void *context, const char *name)
 	files->indexes[files->count++] = index;
 }
 
-enum err snapshot_load_latest(const struct disk_reader *disk, const uint8_t *key,
+enum err snapshot_load_latest(const struct disk_reader *disk, const struct keyring *keyring,
 			      struct snapshot_loaded *loaded, char error[200])
 {
 	struct snapshot_files files = {.count = 0};
@@ -344,7 +358,7 @@ enum err snapshot_load_latest(const struct disk_reader *disk, const uint8_t *key
 			continue;
 		}
 		buffer_init(&bytes, SNAPSHOT_FILE_MAX);
-		snapshot_reader_init(&r, key);
+		snapshot_reader_init(&r, keyring);
 		err = disk->read(disk->self, snapshot_name(files.indexes[i]).s, &bytes);
 		if (err == OK)
 			err = snapshot_read(&r, buffer_bytes(&bytes));
@@ -360,6 +374,7 @@ enum err snapshot_load_latest(const struct disk_reader *disk, const uint8_t *key
 			loaded->header = r.header;
 			loaded->kv = r.kv;
 			loaded->size = bytes.len;
+			loaded->stale_key = r.stale_key;
 			r.kv = NULL;
 		} else {
 			loaded->stale[loaded->stale_count++] = files.indexes[i];

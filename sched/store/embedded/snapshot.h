@@ -4,7 +4,7 @@
  *
  *      HEADER   version 4 | store 16 | generation 8 | index 8 | term 8 | voters index 8 | voters
  *      CHUNK*   encrypted rows of: key length 4 | value length 4 | key | value
- *      END      chunk count 4
+ *      END      chunk count 4 | in a cluster with a CA, a tag over the other records 32
  *
  * A file without END is incomplete and is ignored. A snapshot is written in chunks from a frozen
  * copy of the map, is sent to followers verbatim, and can be parsed in slices of any size. A
@@ -19,6 +19,7 @@
 #include "core/machine/disk.h"
 #include "core/machine/outbox.h"
 #include "sched/state/kv.h"
+#include "sched/store/encryption.h"
 #include "sched/store/raft/voters.h"
 
 /* Snapshot files considered at boot. */
@@ -41,7 +42,9 @@ struct snapshot_name snapshot_name(uint64_t index);
 
 struct snapshot_writer {
 	struct snapshot_header header;
-	struct kv *frozen; /* the rows left to write; NULL when idle */
+	struct kv *frozen;      /* the rows left to write; NULL when idle */
+	const uint8_t *tag_key; /* set after init to end the file with a tag; borrowed */
+	struct store_tag tag;
 	uint64_t offset;
 	uint32_t chunk_count;
 	/* Set when a sync is requested, and cleared by the caller. Limits the unsynced data on the
@@ -61,16 +64,19 @@ void snapshot_writer_fini(struct snapshot_writer *w); /* also safe when idle */
 /* ---- reading ---- */
 
 struct snapshot_reader {
-	const uint8_t *key;    /* NULL on a witness, which only verifies */
-	struct kv *kv;         /* the state read so far; NULL on a witness */
-	struct buffer partial; /* an incomplete record */
+	const struct keyring *keyring; /* NULL on a witness, which only verifies */
+	struct kv *kv;                 /* the state read so far; NULL on a witness */
+	struct buffer partial;         /* an incomplete record */
 	struct snapshot_header header;
 	uint32_t chunk_count;
+	const uint8_t *tag_key; /* set after init to require a valid tag; borrowed */
+	struct store_tag tag;
+	bool stale_key; /* a chunk has another store key than the current one */
 	bool has_header;
 	bool complete;
 };
 
-void snapshot_reader_init(struct snapshot_reader *r, const uint8_t *key);
+void snapshot_reader_init(struct snapshot_reader *r, const struct keyring *keyring);
 void snapshot_reader_fini(struct snapshot_reader *r);
 /* Parse the next bytes of the file. After an error, the reader can only be finalized. */
 MUST_USE enum err snapshot_read(struct snapshot_reader *r, struct bytes data);
@@ -81,12 +87,14 @@ struct snapshot_loaded {
 	struct snapshot_header header; /* index 0 if there is no snapshot */
 	struct kv *kv;                 /* owned by the caller; NULL without a snapshot or a key */
 	uint64_t size;
+	bool stale_key;
 	uint64_t stale[SNAPSHOT_FILES_MAX]; /* indexes of the files to delete */
 	uint32_t stale_count;
 };
 /* Load the newest intact snapshot, if any. Fails, with a message in `error`, if the directory
  * cannot be listed or the key is wrong. */
-MUST_USE enum err snapshot_load_latest(const struct disk_reader *disk, const uint8_t *key,
+MUST_USE enum err snapshot_load_latest(const struct disk_reader *disk,
+				       const struct keyring *keyring,
 				       struct snapshot_loaded *loaded, char error[200]);
 
 #endif

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "sched/store/embedded/authenticity.h"
 #include "sched/store/embedded/internal.h"
 #include "sched/store/raft/replicate.h"
 
@@ -38,8 +39,17 @@ static void read_next_chunk(struct embedded_store *s, struct snapshot_send *tran
 		    transfer->read_token);
 }
 
+/* Two nodes' files for one index can differ, so only the sender can continue a transfer. */
+static void drop_abandoned_receive(struct embedded_store *s, struct outbox *outbox)
+{
+	if (s->incoming.active && !s->incoming.syncing && !id_is_none(s->raft.leader) &&
+	    !id_equal(s->raft.leader_node, s->incoming.from.id))
+		snapshot_transfer_abort_receive(s, outbox);
+}
+
 void snapshot_transfer_turn(struct embedded_store *s, struct outbox *outbox)
 {
+	drop_abandoned_receive(s, outbox);
 	if (!raft_is_leader(&s->raft))
 		return;
 	for (uint32_t i = 0; i < s->raft.follower_count; i++) {
@@ -49,7 +59,7 @@ void snapshot_transfer_turn(struct embedded_store *s, struct outbox *outbox)
 		if (!follower->needs_snapshot && !follower->wants_snapshot)
 			continue;
 		if (replicate_is_unresponsive(&s->raft, follower) ||
-		    s->compaction.snapshot.index == 0)
+		    !raft_may_replicate_to(&s->raft, follower) || s->compaction.snapshot.index == 0)
 			continue;
 		transfer = find_or_add_send(s, follower->voter);
 		/* A witness that already has our latest snapshot must wait for the next one. */
@@ -152,11 +162,15 @@ static void send_response(struct embedded_store *s, const struct peer *to, struc
 	raft_send(&s->raft, to, voter, &msg, outbox);
 }
 
-static void begin_receiving(struct embedded_store *s, uint64_t index, struct outbox *outbox)
+static void begin_receiving(struct embedded_store *s, const struct peer *from,
+			    const struct raft_message *msg, struct outbox *outbox)
 {
-	snapshot_transfer_end_receive(s);
-	snapshot_reader_init(&s->incoming.reader,
-			     embedded_is_scheduler(s) ? s->cfg.keyring->store_key : NULL);
+	const uint64_t index = msg->snapshot.index;
+
+	snapshot_transfer_abort_receive(s, outbox);
+	snapshot_reader_init(&s->incoming.reader, embedded_is_scheduler(s) ? s->cfg.keyring : NULL);
+	s->incoming.reader.tag_key = msg->relayed ? authenticity_key(s) : NULL;
+	s->incoming.from = *from;
 	s->incoming.active = true;
 	s->incoming.syncing = false;
 	s->incoming.index = index;
@@ -187,8 +201,10 @@ static void handle_install_snapshot(struct embedded_store *s, const struct peer 
 	if (s->incoming.syncing || s->compaction.writer.frozen != NULL ||
 	    s->compaction.retry_us > s->now_us)
 		return;
-	if (!s->incoming.active || s->incoming.index != index)
-		begin_receiving(s, index, outbox);
+	drop_abandoned_receive(s, outbox);
+	if (!s->incoming.active || s->incoming.index != index ||
+	    (msg->relayed && s->incoming.reader.tag_key == NULL))
+		begin_receiving(s, from, msg, outbox);
 	if (msg->snapshot.offset == s->incoming.offset && msg->snapshot.chunk.len > 0) {
 		err = snapshot_read(&s->incoming.reader, msg->snapshot.chunk);
 		if (err == OK && s->incoming.reader.has_header &&
@@ -200,7 +216,7 @@ static void handle_install_snapshot(struct embedded_store *s, const struct peer 
 			outbox_log(outbox, LOG_LEVEL_ERROR,
 				   "snapshot refused: from=%s position=%llu reason=\"%s\"",
 				   id_text(from->id).s, (unsigned long long)index, err_text(err));
-			snapshot_transfer_end_receive(s);
+			snapshot_transfer_abort_receive(s, outbox);
 			return;
 		}
 		outbox_append(outbox, snapshot_name(index).s, s->incoming.offset,
@@ -241,6 +257,7 @@ static void install(struct embedded_store *s, struct outbox *outbox)
 			}
 		}
 		compaction_set_snapshot(s, &header, size, outbox);
+		s->compaction.rekey.due = s->incoming.reader.stale_key;
 		compaction_schedule(s);
 		outbox_log(outbox, LOG_LEVEL_INFO, "snapshot installed: position=%llu bytes=%llu",
 			   (unsigned long long)header.index, (unsigned long long)size);

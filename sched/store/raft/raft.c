@@ -43,6 +43,11 @@ bool raft_is_established_leader(const struct raft *r)
 	return raft_is_leader(r) && r->commit_index >= r->term_start_index;
 }
 
+bool raft_is_relay_only(const struct raft *r)
+{
+	return r->cfg.witness && trust_has_ca(r->cfg.trust);
+}
+
 /* ---- sending ---- */
 
 struct peer raft_peer(const struct raft *r, struct id node)
@@ -170,6 +175,12 @@ bool raft_accept_leader(struct raft *r, const struct peer *from, const struct ra
 {
 	if (msg->term < raft_term(r))
 		return false;
+	if (!msg->relayed && msg->term == r->relay_term && !raft_is_leader(r)) {
+		/* The witness lied about its election. */
+		become_follower(r, "another node is the leader");
+		r->verified_index = r->ack_round = 0;
+	}
+	r->relay_term = msg->relayed ? msg->term : 0;
 	if (msg->term > raft_term(r) || r->role != RAFT_FOLLOWER) {
 		must(msg->term > raft_term(r) || r->role != RAFT_LEADER);
 		raft_step_down(r, msg->term, "another node is the leader");
@@ -190,7 +201,7 @@ bool raft_accept_leader(struct raft *r, const struct peer *from, const struct ra
 
 /* True if the leader was in contact within the minimum election timeout (thesis 4.2.3). A reset
  * connection together with gossip suspicion overrides that; neither does alone. */
-static bool leader_is_alive(const struct raft *r)
+bool raft_leader_is_alive(const struct raft *r)
 {
 	const struct known_node *known;
 
@@ -271,6 +282,8 @@ static void become_leader(struct raft *r)
 	r->check_quorum_us = r->now_us + raft_election_max_us(r);
 	replicate_init_progress(r);
 	r->term_start_index = log_last_index(&r->log) + 1;
+	if (raft_is_relay_only(r))
+		return;
 	/* The first entry of a generation is its configuration, in place of the no-op. */
 	if (generation_has_no_entries(r) &&
 	    generation_has_voter(&r->wal->generation, r->wal->voter))
@@ -363,7 +376,7 @@ static void handle_pre_vote(struct raft *r, const struct peer *from, const struc
 {
 	if (r->voting_paused)
 		return;
-	bool leader_alive = leader_is_alive(r), up_to_date = candidate_is_up_to_date(r, msg);
+	bool leader_alive = raft_leader_is_alive(r), up_to_date = candidate_is_up_to_date(r, msg);
 	uint64_t soon_us = r->now_us + rng_below(r->rng, 2 * r->cfg.heartbeat_us);
 	bool granted = msg->term + 1 > raft_term(r) && up_to_date && !leader_alive;
 
@@ -387,7 +400,7 @@ static void handle_request_vote(struct raft *r, const struct peer *from,
 	if (r->voting_paused)
 		return;
 	if (msg->term > raft_term(r)) {
-		if (leader_is_alive(r) && !msg->vote.transfer)
+		if (raft_leader_is_alive(r) && !msg->vote.transfer)
 			return;
 		raft_step_down(r, msg->term, msg->vote.transfer ? "handed over" : "new election");
 	}
@@ -596,7 +609,7 @@ void raft_tick(struct raft *r, struct outbox *outbox)
 		return;
 	}
 	/* The connection was reset and the leader seems dead, so shorten the timeout. */
-	if (r->role == RAFT_FOLLOWER && !id_is_none(r->leader) && !leader_is_alive(r) &&
+	if (r->role == RAFT_FOLLOWER && !id_is_none(r->leader) && !raft_leader_is_alive(r) &&
 	    r->leader_link_reset && election_due_us(r) > r->now_us + 2 * r->cfg.heartbeat_us &&
 	    r->election_deadline_us != UINT64_MAX) {
 		r->election_deadline_us = r->now_us + rng_below(r->rng, 2 * r->cfg.heartbeat_us);

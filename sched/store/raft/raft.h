@@ -23,6 +23,7 @@
 
 #include "core/base/rng.h"
 #include "core/machine/outbox.h"
+#include "core/proto/trust.h"
 #include "sched/store/raft/known_nodes.h"
 #include "sched/store/raft/log.h"
 #include "sched/store/raft/raft_message.h"
@@ -66,6 +67,11 @@ struct raft_config {
 	uint64_t heartbeat_us;
 	uint64_t election_min_us;
 	uint64_t election_max_us;
+	const struct trust *trust; /* borrowed; may be NULL */
+	/* Optional: add a tag to `out`, which holds the body of a new no-op or configuration. */
+	void (*append_tag)(void *context, const struct raft_entry *entry, uint64_t prev_term,
+			   struct buffer *out);
+	void *context;
 };
 
 struct raft {
@@ -81,6 +87,7 @@ struct raft {
 	struct id leader_node;
 	uint64_t leader_nonce; /* the leader's boot nonce */
 	uint64_t leader_contact_us;
+	uint64_t relay_term;    /* the latest term in which we followed a relaying witness */
 	bool leader_link_reset; /* the connection was reset since the last contact */
 	bool disk_full;         /* do not campaign, lead or accept entries */
 	bool voting_paused;     /* do not campaign or vote */
@@ -162,6 +169,12 @@ bool raft_is_voter(const struct raft *r);
 bool raft_is_leader(const struct raft *r);
 /* True on a leader that has committed an entry of its own term, and thus all earlier ones. */
 bool raft_is_established_leader(const struct raft *r);
+bool raft_leader_is_alive(const struct raft *r);
+/* True on a witness in a cluster with a CA. If elected, it appends and commits nothing. It only
+ * sends its log to the schedulers, and hands over to one. */
+bool raft_is_relay_only(const struct raft *r);
+/* False if this node must not send entries or snapshots to that follower. */
+bool raft_may_replicate_to(const struct raft *r, const struct raft_progress *follower);
 
 /* False for a vote request or leader message from a node that cannot be a voter. */
 bool raft_accepts_sender(const struct raft *r, const struct raft_message *msg);

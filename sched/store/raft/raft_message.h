@@ -81,6 +81,7 @@ struct raft_message {
 	uint64_t nonce;
 	uint64_t term;
 	struct raft_message_timing timing;
+	bool relayed; /* not on the wire: a leader's message, from a worker in secure mode */
 	union {
 		struct {
 			uint64_t last_index;

@@ -110,10 +110,20 @@ static void append_entry(struct raft *r, const struct raft_entry *entry)
 uint64_t raft_append(struct raft *r, enum raft_entry_kind kind, struct bytes body)
 {
 	struct raft_entry entry = {log_last_index(&r->log) + 1, raft_term(r), kind, body};
+	struct buffer tagged;
 
 	must(raft_is_leader(r));
 	must(raft_entry_is_valid((uint8_t)kind, body));
+	buffer_init(&tagged, FRAME_MAX);
+	if (kind != ENTRY_BATCH && r->cfg.append_tag != NULL) {
+		enum err err = buffer_append(&tagged, body);
+
+		must(err == OK);
+		r->cfg.append_tag(r->cfg.context, &entry, log_last_term(&r->log), &tagged);
+		entry.body = buffer_bytes(&tagged);
+	}
 	append_entry(r, &entry);
+	buffer_fini(&tagged);
 	return entry.index;
 }
 
@@ -265,6 +275,13 @@ uint64_t replicate_next_heartbeat_us(const struct raft *r, const struct raft_pro
 						 : r->cfg.heartbeat_us);
 }
 
+/* Another witness could not verify what a relay sends. */
+bool raft_may_replicate_to(const struct raft *r, const struct raft_progress *follower)
+{
+	return !raft_is_relay_only(r) ||
+	       r->voters.members[voters_find(&r->voters, follower->voter)].scheduler;
+}
+
 /* Send entries or a heartbeat to one follower. While probing, only one message with entries is in
  * flight and heartbeats use the same prev_index. With a full window, each rejection would trigger
  * another window. */
@@ -284,7 +301,7 @@ static void replicate_one(struct raft *r, struct raft_progress *follower, struct
 	follower->needs_snapshot =
 		(follower->pipelining ? follower->next_index : follower->probe_index + 1) <=
 		r->log.base_index;
-	while (!follower->needs_snapshot && !unresponsive &&
+	while (!follower->needs_snapshot && !unresponsive && raft_may_replicate_to(r, follower) &&
 	       follower->inflight_count < (follower->pipelining ? APPEND_WINDOW_MAX : 1u) &&
 	       follower->next_index <= log_last_index(&r->log)) {
 		uint32_t count = count_sendable(r, follower->next_index);
@@ -464,8 +481,10 @@ bool raft_transfer_leadership(struct raft *r, struct id node)
 		const struct raft_progress *follower = &r->followers[i];
 		const struct raft_member *member =
 			&r->voters.members[voters_find(&r->voters, follower->voter)];
+		/* A relay cannot finish a joint configuration, so a voter of either half will do. */
+		bool votes = member->votes || (member->votes_in_old && raft_is_relay_only(r));
 
-		if (!member->votes || !member->scheduler || follower->timing.unhealthy ||
+		if (!votes || !member->scheduler || follower->timing.unhealthy ||
 		    follower->last_contact_us + raft_election_min_us(r) <= r->now_us)
 			continue;
 		if (r->cfg.witness && !follower->pipelining)

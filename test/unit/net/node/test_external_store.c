@@ -202,6 +202,40 @@ static void records_are_encrypted_and_need_the_key(void **state)
 	assert_problem(&c->nodes[2], "another key");
 }
 
+static void switch_store_key(struct keyring *keyring)
+{
+	memcpy(keyring->other_store_keys[keyring->other_store_key_count++], keyring->store_key, 32);
+	keyring->store_key[0]++;
+}
+
+static void key_switch_reencrypts_the_database(void **state)
+{
+	struct cluster *c = *state;
+	struct cluster_node *director = cluster_start_all(c);
+	struct cluster_node *late = &c->nodes[director == &c->nodes[0]];
+
+	cluster_churn(c, director, 20, 1000);
+	for (int i = 0; i < CLUSTER_NODES; i++)
+		if (&c->nodes[i] != late)
+			switch_store_key(&c->nodes[i].keyring);
+	cluster_churn(c, director, 2, 10);
+	cluster_run(c, 1000);
+	assert_problem(late, "another key");
+	switch_store_key(&late->keyring);
+	cluster_run(c, 30000);
+	assert_null(external_problem(late->external));
+	assert_true(director->leader.leader.serving);
+	const struct store_head head = get_head(c);
+	const size_t size = kv_size(store_map(director->store));
+
+	assert_false(store_head_has_garbage(&head));
+	for (int i = 0; i < CLUSTER_NODES; i++) {
+		cluster_kill(&c->nodes[i]);
+		c->nodes[i].keyring.other_store_key_count = 0;
+	}
+	assert_int_equal(kv_size(store_map(cluster_start_all(c)->store)), size);
+}
+
 static void misplaced_record_is_reported(void **state)
 {
 	struct cluster *c = *state;
@@ -477,6 +511,7 @@ int main(void)
 		TEST(director_without_the_database_is_replaced),
 		TEST(idle_cluster_makes_few_requests),
 		TEST(records_are_encrypted_and_need_the_key),
+		TEST(key_switch_reencrypts_the_database),
 		TEST(misplaced_record_is_reported),
 		TEST(cluster_ids_that_share_a_prefix_are_separate),
 		TEST(wiped_database_is_not_recreated),

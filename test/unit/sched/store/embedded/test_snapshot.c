@@ -67,7 +67,11 @@ static bool reads(struct bytes file, const uint8_t *with, size_t slice, size_t c
 	enum err err = OK;
 	bool good;
 
-	snapshot_reader_init(&r, with);
+	struct keyring keyring = {0};
+
+	if (with != NULL)
+		memcpy(keyring.store_key, with, sizeof(keyring.store_key));
+	snapshot_reader_init(&r, with != NULL ? &keyring : NULL);
 	for (size_t at = 0; at < file.len && err == OK; at += slice)
 		err = snapshot_read(&r, bytes_of(file.data + at,
 						 file.len - at < slice ? file.len - at : slice));

@@ -30,7 +30,9 @@ static void no_seed_breaks_an_invariant(void **state)
 
 	(void)state;
 	for (uint64_t seed = 1; seed <= SEEDS; seed++)
-		bad += life_run(seed, 0, false, &sum) != NULL;
+		bad += life_run(seed, 0, false, false, &sum) != NULL;
+	for (uint64_t seed = 130; seed < 150; seed++) /* secure mode; 144 once failed */
+		bad += life_run(seed, 0, true, false, &sum) != NULL;
 	assert_int_equal(bad, 0);
 	/* They were lives. */
 	assert_true(sum.acked > 10000);

@@ -1,0 +1,43 @@
+/* Parses the `witnesses` setting. */
+#include "sched/store/embedded/witness_list.h"
+
+#include <stdio.h>
+
+#include "core/base/text_value.h"
+
+enum err witness_list_parse(const char *text, struct witness_list *out, char error[200])
+{
+	struct bytes rest = text_plain(bytes_str(text != NULL ? text : "")), item;
+
+	*out = (struct witness_list){.restricted =
+					     rest.len > 0 && !bytes_equal(rest, BYTES("any"))};
+	if (!out->restricted || bytes_equal(rest, BYTES("none")))
+		return OK;
+	while (text_list_next(&rest, LIST_COMMAS_OR_BLANKS, &item)) {
+		char id[2 * ID_TEXT_LEN];
+
+		if (out->count == STORE_REPLICAS_MAX) {
+			snprintf(error, 200, "witnesses: list at most %u nodes",
+				 STORE_REPLICAS_MAX);
+			return ERR_TOO_BIG;
+		}
+		snprintf(id, sizeof(id), "%.*s", (int)item.len, (const char *)item.data);
+		if (id_parse(id, &out->nodes[out->count++]) != OK) {
+			snprintf(error, 200,
+				 "witnesses: \"%s\" is not a node id; use any, none, or full ids "
+				 "from "
+				 "`witan members --json`",
+				 id);
+			return ERR_MALFORMED;
+		}
+	}
+	return OK;
+}
+
+bool witness_list_allows(const struct witness_list *list, struct id node)
+{
+	for (uint32_t i = 0; i < list->count; i++)
+		if (id_equal(list->nodes[i], node))
+			return true;
+	return !list->restricted;
+}
