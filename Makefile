@@ -275,6 +275,7 @@ bench-jobs:
 	@$(MAKE) --no-print-directory MODE=release all build/release/bench-jobs
 	@rm -rf build/bench-jobs
 	build/release/bench-jobs build/release/witan build/bench-jobs $(ROUNDS)
+	test/bench/nomad build/release/witan || [ $$? = 77 ]
 $(B)/bench-submits: $(B)/test/bench/submits.o $(B)/test/bench/agent.o
 $(B)/bench-submits: PKG_LIBS += -lgnutls
 .PHONY: bench-api
