@@ -40,7 +40,7 @@
 #include "core/machine/disk.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
-#include "core/proto/identity.h"
+#include "core/proto/credentials.h"
 #include "sched/job/job.h"
 
 #define HOSTS_MAX    10100u
@@ -93,7 +93,8 @@ struct host {
 	struct addr addr;
 	struct config config;
 	struct identity identity;
-	struct node *node; /* NULL: no agent runs */
+	struct credentials *credentials; /* as loaded from its disk; NULL without that file */
+	struct node *node;               /* NULL: no agent runs */
 	uint64_t
 		life; /* rises with every start and end of the agent: what was meant for another is dropped */
 	uint64_t wake_at;       /* the wake-up in the queue; UINT64_MAX: none */
@@ -155,7 +156,7 @@ struct sim {
 	struct rng rng;
 	struct host *host; /* [0..hosts) */
 	uint32_t hosts;
-	struct keyring ring;
+	struct keyring ring; /* the shared key; the checks add every later store key */
 	struct outbox *outbox;
 	struct node_info_cache *cards; /* facts, shared by all */
 	struct id_map host_by_id;

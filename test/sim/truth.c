@@ -544,7 +544,9 @@ static void remember(struct sim *s, struct host *h, const struct raft_entry *e)
 	if (e->kind != ENTRY_BATCH)
 		return;
 	buffer_clear(&t->plain);
-	enum err err = encryption_open(s->ring.store_key, &at, e->body, &t->plain);
+	enum err err = ERR_AUTH;
+	for (uint32_t i = 0; err && keyring_store_key_at(&s->ring, i); i++)
+		err = encryption_open(keyring_store_key_at(&s->ring, i), &at, e->body, &t->plain);
 	must(err == OK);
 	check_and_apply(s, h, buffer_bytes(&t->plain));
 }
@@ -583,12 +585,23 @@ static void check_store(struct sim *s, struct host *h)
 			  id_text(store->wal.store).s, id_text(t->store).s);
 }
 
+static void learn_store_key(struct keyring *known, const struct keyring *used)
+{
+	for (uint32_t i = 0; keyring_store_key_at(known, i); i++)
+		if (memcmp(keyring_store_key_at(known, i), used->store_key, 32) == 0)
+			return;
+	must(known->other_store_key_count < KEYRING_OTHER_STORE_KEYS_MAX);
+	memcpy(known->other_store_keys[known->other_store_key_count++], used->store_key, 32);
+}
+
 /* 1: at one position stands one batch. */
 void truth_look(struct sim *s, struct host *h)
 {
 	const struct embedded_store *store = h->node->embedded;
 	struct truth *t = s->truth;
 
+	if (h->node->director)
+		learn_store_key(&s->ring, h->node->keyring);
 	if (s->database) {
 		check_external(s, h);
 		return;

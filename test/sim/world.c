@@ -333,14 +333,33 @@ void host_turn(struct sim *s, struct host *h)
 	arm(s, h);
 }
 
+/* A host is in secure mode if its disk has credentials. */
+static struct credentials *load_credentials(struct host *h, const struct disk_reader *disk)
+{
+	struct buffer file;
+
+	free(h->credentials);
+	h->credentials = NULL;
+	buffer_init(&file, CREDENTIALS_MAX);
+	if (disk->read(disk->self, CREDENTIALS_FILE, &file) == OK) {
+		h->credentials = malloc(sizeof(*h->credentials));
+		must(h->credentials);
+		enum err err = credentials_decode(buffer_bytes(&file), h->credentials);
+		must(err == OK);
+	}
+	buffer_fini(&file);
+	return h->credentials;
+}
+
 void host_start(struct sim *s, struct host *h)
 {
+	struct keyring shared = s->ring;
 	struct disk_reader disk = disk_of(h);
 	char why[200] = "";
 	struct node_options start = {
 		.config = &h->config,
 		.identity = &h->identity,
-		.keyring = &s->ring,
+		.keyring = &shared,
 		.disk = &disk,
 		.seed = rng_next(&s->rng),
 		.now_us = host_now_us(s, h),
@@ -367,6 +386,8 @@ void host_start(struct sim *s, struct host *h)
 	put_u32(start.machine_id, h->index);
 	memcpy(start.kernel_boot_id, h->machine_boot, sizeof(start.kernel_boot_id));
 	rng_fill(&s->rng, start.random, sizeof(start.random));
+	shared.other_store_key_count = 0;
+	start.credentials = load_credentials(h, &disk);
 	enum err err = node_open(&start, &h->node, why);
 	if (err == ERR_VERSION) { /* a program too old for what a newer one left */
 		struct effect said = {.kind = EFFECT_LOG,
@@ -691,6 +712,7 @@ void sim_close(struct sim *s)
 		node_close(s->host[i].node);
 		for (enum view v = 0; v < VIEW_COUNT; v++)
 			free(s->host[i].seen[v]);
+		free(s->host[i].credentials);
 		files_close(s->host[i].files);
 		household_close(s->host[i].household);
 		charge_close(s->host[i].charge);
