@@ -36,6 +36,7 @@
 #include "sched/api/workers.h"
 #include "sched/state/kv.h"
 
+struct credentials;
 struct director;
 
 /* Where a default is given, 0 selects it. */
@@ -46,6 +47,11 @@ struct director_config {
 	uint32_t schema_version;  /* highest supported; default SCHEMA_LATEST */
 	uint32_t uid;             /* the user that this node runs as */
 	const uint8_t *store_key; /* encrypts backups; borrowed */
+
+	/* Borrowed from the node. Without credentials, the director manages no keys. */
+	const struct credentials *credentials;
+	const uint8_t *new_ca_secret; /* 32 random bytes, in case it converts the cluster */
+	const uint8_t *salt_seed;     /* 32 more, for new keys */
 
 	uint32_t lease_ms;         /* default 60 s */
 	uint32_t restart_grace_ms; /* lease during an agent restart; default 90 s */

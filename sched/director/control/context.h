@@ -21,6 +21,7 @@
 #include "sched/director/control/job_lookup.h"
 #include "sched/director/control/job_timers.h"
 #include "sched/director/control/job_watch.h"
+#include "sched/director/control/key_rotation.h"
 #include "sched/director/control/leases.h"
 #include "sched/director/control/read_fence.h"
 #include "sched/director/control/reports.h"
@@ -75,6 +76,7 @@ struct director {
 	struct job_lookup_state job_lookup;
 	struct job_timers_state job_timers;
 	struct job_watch_state job_watch;
+	struct key_rotation_state key_rotation;
 	struct leases_state leases;
 	struct read_fence_state read_fence;
 	struct reports_state reports;
