@@ -54,7 +54,8 @@ enum err rpc_request_encode(const struct rpc_request *request, struct buffer *ou
 	must(find_route(request->method) != ROUTE_NODE || !id_is_none(request->node));
 	must(is_array(arguments));
 	pack_init(&p, out);
-	pack_array(&p, REQUEST_FIELDS + (request->has_token ? TOKEN_FIELDS : 0));
+	pack_array(&p,
+		   REQUEST_FIELDS + (request->has_token ? TOKEN_FIELDS : request->local_role != 0));
 	pack_u64(&p, request->has_token ? TOKEN_MARKER : request->method);
 	pack_id(&p, request->node);
 	pack_u64(&p, request->uid);
@@ -63,6 +64,8 @@ enum err rpc_request_encode(const struct rpc_request *request, struct buffer *ou
 	if (request->has_token) {
 		pack_u64(&p, request->method);
 		pack_bin(&p, request->token);
+	} else if (request->local_role != 0) {
+		pack_u64(&p, request->local_role);
 	}
 	return pack_end(&p);
 }
@@ -96,6 +99,9 @@ enum err rpc_request_decode(struct bytes body, struct rpc_request *out)
 		request.method = unpack_u8(&u);
 		request.token = unpack_bin(&u, FRAME_MAX);
 		n -= TOKEN_FIELDS;
+	} else if (n > REQUEST_FIELDS) {
+		request.local_role = unpack_u8(&u);
+		n--;
 	}
 	unpack_skip(&u, n - REQUEST_FIELDS);
 	if (unpack_err(&u) != OK)

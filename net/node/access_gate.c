@@ -7,6 +7,7 @@
 #include "core/base/text.h"
 #include "core/proto/node_rpc.h"
 #include "net/node/routing.h"
+#include "net/transport/link.h"
 #include "sched/api/access.h"
 #include "sched/auth/policy.h"
 #include "sched/director/director.h"
@@ -15,6 +16,7 @@
 #include "sched/store/store.h"
 
 #define SMALL_BODY_MAX 256u /* a whoami_response or an authorize_request */
+#define NOBODY_UID     65534u
 
 /* Each step below returns what access_gate_admit() does. */
 struct gate {
@@ -77,8 +79,8 @@ static bool admit_local_user(const struct gate *g)
 	    uid == 0 || (g->n->director && uid == director_uid(g->n->director)))
 		return true;
 	return refuse(g, EXIT_DENIED,
-		      "only root, or a scheduler's own user on its socket, may manage users and "
-		      "tokens; use sudo");
+		      "only root, or a scheduler's own user on its socket, may manage users, "
+		      "tokens, invites and keys; use sudo");
 }
 
 static bool admit_principal(const struct gate *g, const struct whoami_response *caller)
@@ -102,8 +104,11 @@ static struct id output_job(const struct rpc_request *request)
 
 static bool ask_director(const struct gate *g)
 {
-	struct rpc_request question = {
-		.method = RPC_AUTHORIZE, .has_token = true, .token = g->request->token};
+	struct rpc_request question = {.method = RPC_AUTHORIZE,
+				       .uid = g->request->uid,
+				       .local_role = g->request->local_role,
+				       .has_token = g->request->has_token,
+				       .token = g->request->token};
 	struct authorize_request args = {.method = g->request->method};
 	struct user_event_request user_event;
 	struct buffer body;
@@ -180,14 +185,88 @@ static bool admit_released(const struct gate *g, const struct rpc_response *appr
 	return admit_principal(g, &caller);
 }
 
+/* --- secure mode --- */
+
+static bool refuse_user_on_worker(const struct gate *g)
+{
+	return refuse(g, EXIT_DENIED,
+		      "a worker cannot act for a user in a secure cluster; run this command on a "
+		      "scheduler, or use `witan login`");
+}
+
+static enum peer_rank peer_rank(const struct gate *g)
+{
+	if (g->event->frame.purpose != PURPOSE_ENROL)
+		return PEER_WORKER;
+
+	const struct hello *hello = links_peer_hello(g->n->links, g->event->frame.peer.link);
+	return hello && hello->purpose != PURPOSE_ENROL ? PEER_GUEST : PEER_ENROLLING;
+}
+
+/* A request from a peer that is not a scheduler. The user that it names is ignored. */
+static bool admit_unprivileged_peer(const struct gate *g)
+{
+	const enum peer_rank rank = peer_rank(g);
+
+	if (g->request->has_token || !policy_allows_peer(rank, g->request->method))
+		return rank == PEER_WORKER
+			       ? refuse_user_on_worker(g)
+			       : refuse(g, EXIT_DENIED, "this request needs a node certificate");
+	/* The director identifies the worker by its link, so this is never relayed. */
+	if (g->request->method == RPC_WORKER_ADMIN && !g->n->lifecycle.is_director)
+		return refuse(g, EXIT_NO_DIRECTOR, "this worker is not connected to the director");
+	g->request->uid = NOBODY_UID;
+	g->request->local_role = ACCESS_VIEWER;
+	return true;
+}
+
+static bool worker_serves(const struct rpc_request *request)
+{
+	return !request->has_token && request->method != RPC_USER_EVENT &&
+	       (rpc_method_route(request->method) == ROUTE_LOCAL ||
+		policy_allows_peer(PEER_WORKER, request->method));
+}
+
+/* Root and the node's own user are admins, and other users of the socket are operators. */
+static bool admit_local_role(const struct gate *g)
+{
+	const uint8_t method = g->request->method;
+	const uint32_t uid = g->request->uid;
+	const struct principal caller = {
+		.uid = uid,
+		.role = uid == 0 || (g->n->director && uid == director_uid(g->n->director))
+				? ACCESS_ADMIN
+				: ACCESS_OPERATOR};
+
+	g->request->local_role = (uint8_t)caller.role;
+	if (method == RPC_WHOAMI)
+		return answer_whoami(g, &(struct whoami_response){.principal = caller});
+	if (caller.role == ACCESS_ADMIN || policy_allows_peer(PEER_GUEST, method))
+		return true;
+	if (!policy_allows(caller.role, method) || policy_is_privileged(method))
+		return refuse(g, EXIT_DENIED,
+			      "this needs the admin role, but local users have the operator role; "
+			      "use sudo");
+	return needs_director(g, &caller) ? ask_director(g) : true;
+}
+
 bool access_gate_admit(struct node *n, const struct event *event, struct rpc_request *request,
 		       const struct rpc_response *approval, struct outbox *outbox)
 {
 	const struct gate g = {.n = n, .event = event, .request = request, .outbox = outbox};
+	const bool is_local = event->frame.purpose == PURPOSE_LOCAL;
 
-	if (request->method == RPC_AUTHORIZE && event->frame.purpose == PURPOSE_LOCAL)
+	if (event->frame.worker_only)
+		return admit_unprivileged_peer(&g);
+	if (is_local && policy_is_node_only(request->method))
 		return refuse(&g, EXIT_DENIED, "this request is accepted only from other nodes");
 	if (approval)
 		return admit_released(&g, approval);
+	if (is_local && trust_is_secure(n->trust)) {
+		if (!n->director && !worker_serves(request))
+			return refuse_user_on_worker(&g);
+		if (!request->has_token)
+			return admit_local_role(&g);
+	}
 	return request->has_token ? admit_token(&g) : admit_local_user(&g);
 }

@@ -6,7 +6,10 @@
  * request while the director answers RPC_AUTHORIZE. User events take the same path, to be audited.
  *
  * A request for the director keeps its token, which the director verifies again. Any other request
- * is decided here in full, and continues with only the principal's uid. */
+ * is decided here in full, and continues with only the principal's uid.
+ *
+ * In secure mode a local user has a role too, and only a scheduler may speak for a user. Other
+ * peers can call just the methods that the table opens to them. */
 #ifndef NET_NODE_ACCESS_GATE_H
 #define NET_NODE_ACCESS_GATE_H
 

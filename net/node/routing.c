@@ -94,6 +94,13 @@ static struct peer pick_other_member(struct node *n, struct id excluded, uint8_t
 	return (struct peer){0};
 }
 
+/* The last resort. A relay sees the request and can forge the response, so secure mode never uses
+ * a worker. */
+static struct peer pick_any_member(struct node *n, struct id excluded)
+{
+	return pick_other_member(n, excluded, trust_is_secure(n->trust) ? ROLE_SCHEDULER : 0);
+}
+
 /* Choose a node that may know the director when we do not. A scheduler does not relay during a
  * failover: no node knows more, and the relay might wait on the dead director, so the caller
  * retries instead. After that window, we may be the only node cut off from the director. */
@@ -102,7 +109,7 @@ static struct peer pick_relay(struct node *n, const struct event *event, struct 
 	if (n->views[VIEW_SCHEDULERS] &&
 	    n->now_us < n->lifecycle.leaderless_since_us + FAILOVER_WINDOW_US)
 		return (struct peer){0};
-	return id_is_none(scheduler.id) ? pick_other_member(n, event->frame.peer.id, 0) : scheduler;
+	return id_is_none(scheduler.id) ? pick_any_member(n, event->frame.peer.id) : scheduler;
 }
 
 /* Prefer the director, because only the leader knows the state of every replica. */
@@ -129,7 +136,7 @@ static struct peer pick_named_relay(struct node *n, struct id target)
 	    id_equal(relay.id, n->identity->id) ||
 	    router_is_unreachable(n->router, relay.id, n->now_us))
 		relay = pick_other_member(n, target, ROLE_SCHEDULER);
-	return id_is_none(relay.id) ? pick_other_member(n, target, 0) : relay;
+	return id_is_none(relay.id) ? pick_any_member(n, target) : relay;
 }
 
 /* The error for a request that needs the director, or NULL if this node knows no specific cause. */

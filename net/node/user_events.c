@@ -130,8 +130,8 @@ static void log_user_event(struct node *n, const struct event *event, const char
 	snprintf(text, sizeof(text), "%.*s", (int)user_event->payload.len,
 		 (const char *)user_event->payload.data);
 	text_sanitize(text, false);
-	snprintf(line, sizeof(line), "event received: name=%s from=%s uid=%u text=\"%s\"", name,
-		 origin_name, user_event->uid, text);
+	log_format(line, sizeof(line), "event received: name=%s from=%s uid=%u text=\"%s\"", name,
+		   origin_name, user_event->uid, text);
 	snprintf(fields, sizeof(fields),
 		 "WITAN_EVENT=%s\nWITAN_FROM=%s\nWITAN_FROM_ID=%s\nWITAN_FROM_UID=%u\n"
 		 "WITAN_TIME=%llu\nWITAN_TEXT=%s\n",

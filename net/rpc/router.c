@@ -84,8 +84,10 @@ enum err router_decode_request(const struct event *event, struct rpc_request *re
 	if (err)
 		return err;
 	/* Ignore the uid that a local client claims, and use the socket's peer credentials. */
-	if (event->frame.purpose == PURPOSE_LOCAL)
+	if (event->frame.purpose == PURPOSE_LOCAL) {
 		request->uid = event->frame.uid;
+		request->local_role = 0;
+	}
 	return OK;
 }
 
@@ -416,6 +418,12 @@ static void handle_response(struct router *r, const struct event *event, struct 
 	forward_remove(r, forward);
 }
 
+/* Requests are never forwarded on the other links, whose end says nothing about a member. */
+static bool is_member_link(const struct event *event)
+{
+	return event->link.purpose != PURPOSE_LOCAL && event->link.purpose != PURPOSE_ENROL;
+}
+
 static bool is_link_peer(const struct peer *peer, const struct event *event)
 {
 	const struct peer *link_peer = &event->link.peer;
@@ -442,8 +450,7 @@ static void handle_link_down(struct router *r, const struct event *event, struct
 
 		if (caller_left) {
 			forward_remove(r, forward);
-		} else if (event->link.purpose == PURPOSE_LOCAL ||
-			   !is_link_peer(&forward->to, event)) {
+		} else if (!is_member_link(event) || !is_link_peer(&forward->to, event)) {
 			i++;
 		} else if (forward->resend.len > 0) {
 			send_to_fallback(forward, outbox);
@@ -475,7 +482,7 @@ static void track_reachability(struct router *r, const struct event *event)
 {
 	struct unreachable_node *entry = &r->unreachable[0];
 
-	if (event->link.purpose == PURPOSE_LOCAL || id_is_none(event->link.peer.id))
+	if (!is_member_link(event) || id_is_none(event->link.peer.id))
 		return;
 	for (uint32_t i = 0; i < UNREACHABLE_MAX && !id_equal(entry->node, event->link.peer.id);
 	     i++)

@@ -22,7 +22,7 @@ enum access_role {
 struct principal {
 	uint32_t uid;                /* from the kernel, or principal_uid(name) */
 	char name[NAME_MAX_LEN + 1]; /* empty for a local user */
-	enum access_role role;       /* ACCESS_NONE for a local user */
+	enum access_role role;       /* ACCESS_NONE for a local user in shared-key mode */
 };
 
 const char *access_role_name(enum access_role role);

@@ -40,6 +40,19 @@ const char *authorize_worker_leave(struct id sender, struct id worker)
 	return NULL;
 }
 
+const char *authorize_worker_action(const struct reply_target *reply, enum worker_action action,
+				    struct id worker)
+{
+	const bool is_withdrawal = action == WORKER_ACTION_DRAIN ||
+				   action == WORKER_ACTION_DISABLE ||
+				   action == WORKER_ACTION_LEAVE || action == WORKER_ACTION_QUERY;
+
+	if (reply->caller.role == ACCESS_VIEWER &&
+	    !(is_withdrawal && id_equal(reply->peer.id, worker)))
+		return "a worker may only drain or disable itself; run this command on a scheduler";
+	return NULL;
+}
+
 bool authorize_read_own_job(struct director *d, const struct job_entry *entry, struct job *job,
 			    const struct reply_target *reply, struct outbox *outbox)
 {

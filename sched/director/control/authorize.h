@@ -6,7 +6,8 @@
  * takes the uid from the kernel; the director trusts the uid that another node forwards. Access
  * to that socket (root and group witan) or to the cluster key is the only authentication.
  *
- * The functions below and policy_is_privileged() are all the rules for local callers, so any
+ * In secure mode only schedulers forward a uid, and a local caller has a role too. In shared-key
+ * mode the functions below and policy_is_privileged() are all the rules for local callers, so any
  * user who can reach a node's socket may:
  *
  *   - submit jobs, with any priority and to any group;
@@ -26,6 +27,7 @@
 
 #include <stdint.h>
 
+#include "sched/api/workers.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/spec.h"
 
@@ -42,6 +44,11 @@ const char *authorize_backup(const struct principal *caller, uint32_t own_uid);
 
 /* Only a worker's own node may announce that it is leaving the cluster. */
 const char *authorize_worker_leave(struct id sender, struct id worker);
+
+/* In secure mode a worker's own request has the viewer role. It may take that worker out of
+ * service, but not undo an admin's decision. */
+const char *authorize_worker_action(const struct reply_target *reply, enum worker_action action,
+				    struct id worker);
 
 /* Read a job that the caller wants to act on. Unlike the above, returns false after responding if
  * the job is gone or the caller may not manage it. */

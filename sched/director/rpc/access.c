@@ -117,11 +117,12 @@ static bool check_output(struct director *d, struct id id, const struct reply_ta
 void rpc_handle_authorize(struct director *d, const struct rpc_request *request,
 			  const struct reply_target *reply, struct outbox *outbox)
 {
-	struct whoami_response caller;
+	struct whoami_response caller = {.principal = reply->caller};
 	struct authorize_request args;
 
 	if (authorize_request_decode(request->arguments, &args) != OK ||
-	    whoami_from_token(d->map, request->token, d->wall_us, &caller) != TOKEN_VALID) {
+	    (request->has_token &&
+	     whoami_from_token(d->map, request->token, d->wall_us, &caller) != TOKEN_VALID)) {
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}

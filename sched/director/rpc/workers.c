@@ -232,6 +232,11 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 	worker = find_worker(d, &args, reply, outbox);
 	if (!worker)
 		return;
+	reason = authorize_worker_action(reply, args.action, worker->id);
+	if (reason) {
+		reply_refuse(d, reply, EXIT_DENIED, reason, outbox);
+		return;
+	}
 	if (!schema_upgrade_reached(d, SCHEMA_ADMIN_STATE) && args.action != WORKER_ACTION_QUERY) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
 			     "this action needs a newer version on every scheduler: see `witan "

@@ -60,7 +60,7 @@ static void fields_of_a_later_version_are_skipped(void **state)
 	struct rpc_response answer;
 
 	(void)state;
-	assert_int_equal(get_call(BYTES("\x96\x01" ID16 "\0\0\xc4\x01\x90\x81\x01\x02")), OK);
+	assert_int_equal(get_call(BYTES("\x97\x01" ID16 "\0\0\xc4\x01\x90\x00\x81\x01\x02")), OK);
 	assert_int_equal(rpc_response_decode(BYTES("\x94\x00\xc4\x00\xa0\x92\x01\x02"), &answer),
 			 OK);
 }

@@ -15,28 +15,33 @@ static const uint8_t methods[] = {
 
 /* The intended rules, written independently of the table. A new method must be added here. */
 static const uint8_t for_viewers[] = {
-	RPC_STATUS,       RPC_HTTPS_STATUS, RPC_MEMBERS,    RPC_METRICS,
-	RPC_DISCOVERY,    RPC_EVENTS,       RPC_COORDINATE, RPC_DIRECTOR_STATUS,
-	RPC_STORE_STATUS, RPC_WORKERS,      RPC_GROUPS,     RPC_GROUP,
-	RPC_JOBS,         RPC_JOB,          RPC_JOB_STEPS,  RPC_JOB_WAIT,
-	RPC_JOB_EXPLAIN,  RPC_JOB_STATS,    RPC_PLAN,       RPC_SERVICES,
-	RPC_SERVICE,      RPC_CALENDARS,    RPC_CALENDAR,   RPC_WHOAMI,
-	RPC_LOGOUT,       RPC_USER_PASSWORD};
-static const uint8_t for_operators[] = {RPC_SUBMIT,         RPC_JOB_CANCEL,     RPC_JOB_ACTION,
-					RPC_OUTPUT,         RPC_SERVICE_SUBMIT, RPC_SERVICE_PUT,
-					RPC_SERVICE_REMOVE, RPC_CALENDAR_PUT,   RPC_CALENDAR_PAUSE,
-					RPC_CALENDAR_REMOVE};
+	RPC_STATUS,       RPC_HTTPS_STATUS,  RPC_MEMBERS,    RPC_METRICS,
+	RPC_DISCOVERY,    RPC_EVENTS,        RPC_COORDINATE, RPC_DIRECTOR_STATUS,
+	RPC_STORE_STATUS, RPC_WORKERS,       RPC_GROUPS,     RPC_GROUP,
+	RPC_JOBS,         RPC_JOB,           RPC_JOB_STEPS,  RPC_JOB_WAIT,
+	RPC_JOB_EXPLAIN,  RPC_JOB_STATS,     RPC_PLAN,       RPC_SERVICES,
+	RPC_SERVICE,      RPC_CALENDARS,     RPC_CALENDAR,   RPC_WHOAMI,
+	RPC_LOGOUT,       RPC_USER_PASSWORD, RPC_KEYS};
+static const uint8_t for_operators[] = {RPC_SUBMIT,          RPC_JOB_CANCEL,     RPC_JOB_ACTION,
+					RPC_OUTPUT,          RPC_SERVICE_SUBMIT, RPC_SERVICE_PUT,
+					RPC_SERVICE_REMOVE,  RPC_CALENDAR_PUT,   RPC_CALENDAR_PAUSE,
+					RPC_CALENDAR_REMOVE, RPC_LINES_PUT,      RPC_UPLOAD_BEGIN,
+					RPC_UPLOAD_WRITE,    RPC_UPLOAD_CONFIRM, RPC_JOB_RESULTS};
 static const uint8_t for_admins[] = {
-	RPC_WORKER_ADMIN, RPC_GROUP_SET,   RPC_GROUP_REMOVE, RPC_SWITCH_OVER, RPC_DRILL,
-	RPC_CONFIRM_LOSS, RPC_RETIRE,      RPC_BACKUP,       RPC_AUDIT,       RPC_USER_EVENT,
-	RPC_USERS,        RPC_USER_ADD,    RPC_USER_ROLE,    RPC_USER_REMOVE, RPC_TOKENS,
-	RPC_TOKEN_CREATE, RPC_TOKEN_REVOKE};
+	RPC_WORKER_ADMIN, RPC_GROUP_SET,    RPC_GROUP_REMOVE, RPC_SWITCH_OVER,   RPC_DRILL,
+	RPC_CONFIRM_LOSS, RPC_RETIRE,       RPC_BACKUP,       RPC_AUDIT,         RPC_USER_EVENT,
+	RPC_USERS,        RPC_USER_ADD,     RPC_USER_ROLE,    RPC_USER_REMOVE,   RPC_TOKENS,
+	RPC_TOKEN_CREATE, RPC_TOKEN_REVOKE, RPC_INVITES,      RPC_INVITE_CREATE, RPC_INVITE_REVOKE,
+	RPC_KEYS_CHANGE};
 static const uint8_t for_no_token[] = {RPC_STOP,        RPC_LEAVE,       RPC_ABORT,
-				       RPC_MEMBERS_LOG, RPC_UDP_CHECK,   RPC_AUTHORIZE,
+				       RPC_MEMBERS_LOG, RPC_UDP_CHECK,   RPC_ENROL_INFO,
 				       RPC_LOGIN_BEGIN, RPC_LOGIN_FINISH};
 static const uint8_t privileged[] = {
-	RPC_USERS,  RPC_USER_ADD,     RPC_USER_PASSWORD, RPC_USER_ROLE,   RPC_USER_REMOVE,
-	RPC_TOKENS, RPC_TOKEN_CREATE, RPC_TOKEN_REVOKE,  RPC_LOGIN_BEGIN, RPC_LOGIN_FINISH};
+	RPC_USERS,   RPC_USER_ADD,      RPC_USER_PASSWORD, RPC_USER_ROLE,   RPC_USER_REMOVE,
+	RPC_TOKENS,  RPC_TOKEN_CREATE,  RPC_TOKEN_REVOKE,  RPC_LOGIN_BEGIN, RPC_LOGIN_FINISH,
+	RPC_INVITES, RPC_INVITE_CREATE, RPC_INVITE_REVOKE, RPC_KEYS_CHANGE};
+static const uint8_t for_nodes[] = {RPC_AUTHORIZE, RPC_INVITE_REDEEM, RPC_BLOB_READ,
+				    RPC_BLOB_COPY, RPC_CREDENTIALS,   RPC_CREDENTIALS_NOTICE};
 
 #define IS_IN(list, method) (memchr(list, method, sizeof(list)) != NULL)
 
@@ -48,7 +53,7 @@ static bool should_allow(enum access_role role, uint8_t method)
 		return role >= ACCESS_OPERATOR;
 	if (IS_IN(for_admins, method))
 		return role == ACCESS_ADMIN;
-	assert_true(IS_IN(for_no_token, method));
+	assert_true(IS_IN(for_no_token, method) || IS_IN(for_nodes, method));
 	return false;
 }
 
@@ -111,17 +116,17 @@ static void every_method_refuses_invalid_tokens(void **state)
 	for (size_t c = 0; c < sizeof(callers) / sizeof(*callers); c++)
 		for (size_t i = 0; i < sizeof(methods); i++)
 			assert_int_equal(call(&callers[c], methods[i]).kind,
-					 methods[i] == RPC_AUTHORIZE ? RPC_ERROR_FORBIDDEN
-								     : RPC_ERROR_UNAUTHENTICATED);
+					 IS_IN(for_nodes, methods[i]) ? RPC_ERROR_FORBIDDEN
+								      : RPC_ERROR_UNAUTHENTICATED);
 }
 
 static void local_users_are_denied_only_privileged_methods(void **state)
 {
-	const uint8_t skipped[] = {RPC_STOP, RPC_LEAVE, RPC_ABORT, RPC_AUTHORIZE, RPC_BACKUP};
+	const uint8_t skipped[] = {RPC_STOP, RPC_LEAVE, RPC_ABORT, RPC_BACKUP};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(methods); i++) {
-		if (IS_IN(skipped, methods[i]))
+		if (IS_IN(skipped, methods[i]) || IS_IN(for_nodes, methods[i]))
 			continue;
 		assert_int_equal(call(&local_user, methods[i]).code == EXIT_DENIED,
 				 IS_IN(privileged, methods[i]));
