@@ -2,6 +2,7 @@
 #include "sched/auth/redact.h"
 
 #include "core/base/must.h"
+#include "core/base/text_value.h"
 #include "core/config/ini.h"
 
 struct redaction {
@@ -16,9 +17,31 @@ static void append(struct redaction *r, struct bytes text)
 	must(err == OK);
 }
 
+/* A comment may be a disabled `env` line, so it ends at its second `=`. */
+static void copy_line(struct redaction *r, struct bytes line)
+{
+	struct bytes value = {0};
+
+	if (text_strip_comment(line, ";#").len == 0) {
+		(void)bytes_split(line, '=', &value);
+		(void)bytes_split(value, '=', &value);
+	}
+	append(r, bytes_of(line.data, line.len - value.len));
+	if (value.len > 0)
+		append(r, BYTES("*"));
+}
+
 static void copy_until(struct redaction *r, const uint8_t *end)
 {
-	append(r, bytes_of(r->copied, (size_t)(end - r->copied)));
+	struct bytes rest = bytes_of(r->copied, (size_t)(end - r->copied));
+
+	while (rest.len > 0) {
+		const struct bytes line = bytes_split(rest, '\n', &rest);
+
+		copy_line(r, line);
+		if (line.data + line.len < end)
+			append(r, BYTES("\n"));
+	}
 }
 
 static enum err visit(void *context, const struct ini_entry *entry)

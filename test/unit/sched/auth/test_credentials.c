@@ -61,6 +61,9 @@ static void redaction_covers_every_spelling_of_env(void **state)
 	redact_job_file(BYTES("[job]\n  env: A=b=c\r\nenv=B=\nrun = env X=1\nenv = C=de"), &out);
 	assert_true(bytes_equal(buffer_bytes(&out),
 				BYTES("[job]\n  env: A=*\r\nenv=B=\nrun = env X=1\nenv = C=*")));
+	buffer_clear(&out);
+	redact_job_file(BYTES("[job]\n\n # env = A=b\n; a note\n"), &out);
+	assert_true(bytes_equal(buffer_bytes(&out), BYTES("[job]\n\n # env = A=*\n; a note\n")));
 	buffer_fini(&out);
 }
 
