@@ -26,7 +26,7 @@ enum err listing_query_encode(uint8_t method, struct bytes arguments,
 	pack_array(&p, count + 1);
 	if (count > 0)
 		pack_raw(&p, u.remaining);
-	pack_array(&p, QUERY_FIELDS);
+	pack_array(&p, QUERY_FIELDS + (query->kind[0] != '\0'));
 	pack_str(&p, QUERY_TAG);
 	pack_str(&p, query->cursor);
 	pack_u64(&p, query->limit);
@@ -40,6 +40,8 @@ enum err listing_query_encode(uint8_t method, struct bytes arguments,
 	pack_u64(&p, query->uid);
 	pack_u64(&p, query->since_us);
 	pack_u64(&p, query->until_us);
+	if (query->kind[0]) /* older nodes refuse a query with this field */
+		pack_str(&p, query->kind);
 	return pack_end(&p);
 }
 
@@ -65,7 +67,8 @@ enum err listing_query_decode(struct bytes arguments, struct listing_query *out)
 	if (encoded.len == 0)
 		return ERR_NOT_FOUND;
 	unpack_init(&u, encoded);
-	if (unpack_array(&u, QUERY_FIELDS) > QUERY_FIELDS)
+	const uint32_t field_count = unpack_array(&u, QUERY_FIELDS);
+	if (field_count > QUERY_FIELDS + 1)
 		return ERR_VERSION;
 	unpack_skip(&u, 1);
 	unpack_str(&u, query.cursor, sizeof(query.cursor));
@@ -80,6 +83,8 @@ enum err listing_query_decode(struct bytes arguments, struct listing_query *out)
 	query.uid = unpack_u32(&u);
 	query.since_us = unpack_u64(&u);
 	query.until_us = unpack_u64(&u);
+	if (field_count > QUERY_FIELDS)
+		unpack_str(&u, query.kind, sizeof(query.kind));
 	if (unpack_end(&u, 0) != OK)
 		return unpack_err(&u);
 	*out = query;
@@ -105,7 +110,8 @@ enum err listing_query_strip(struct bytes arguments, struct buffer *out)
 bool listing_query_has_filter(const struct listing_query *query)
 {
 	return query->states || query->name[0] || query->search[0] || query->worker[0] ||
-	       query->array[0] || query->user[0] || query->since_us || query->until_us;
+	       query->array[0] || query->kind[0] || query->user[0] || query->since_us ||
+	       query->until_us;
 }
 
 bool listing_query_matches_user(const struct listing_query *query, const char *principal,

@@ -21,6 +21,7 @@ struct listing_query {
 	char name[NAME_MAX_LEN + 1];   /* jobs, groups: the whole name */
 	char search[NAME_MAX_LEN + 1]; /* jobs: part of the NAME or ID column, in any case */
 	char worker[NAME_MAX_LEN + 1]; /* jobs, workers, members: a name, or an id prefix of 8+ */
+	char kind[NAME_MAX_LEN + 1];   /* jobs */
 	char array[NAME_MAX_LEN + 1];  /* jobs: list the elements of this array */
 
 	/* Jobs and audit. */

@@ -13,15 +13,19 @@
 		COLUMN_AGE, WIDE("REASON"), WIDE("SUBMITTED"), WIDE("PRIORITY"), WIDE("UID"),      \
 		WIDE(COLUMN_UNKNOWN), WIDE(COLUMN_STEP)
 
-const char *const job_list_columns[] = {JOB_LIST_COLUMNS, WIDE(COLUMN_ARRAY), WIDE("OWNER"), NULL};
-const char *const job_list_array_columns[] = {JOB_LIST_COLUMNS, COLUMN_ARRAY, WIDE("OWNER"), NULL};
+const char *const job_list_columns[] = {JOB_LIST_COLUMNS, WIDE(COLUMN_ARRAY), WIDE("OWNER"),
+					WIDE("KIND"), NULL};
+const char *const job_list_array_columns[] = {JOB_LIST_COLUMNS, COLUMN_ARRAY, WIDE("OWNER"),
+					      WIDE("KIND"), NULL};
 
 const char *const job_detail_columns[] = {
-	COLUMN_ID,   COLUMN_NAME, COLUMN_STATE, COLUMN_UNKNOWN, COLUMN_WORKER, COLUMN_ATTEMPT,
-	COLUMN_CODE, "SIGNAL",    "REASON",     "COMMAND",      "PRIORITY",    "ON LOST",
-	"UID",       "USER",      "TIMEOUT",    "SUBMITTED",    "ASSIGNED",    "BEGAN",
-	"ENDED",     "OUT BYTES", "ERR BYTES",  "LIMITS",       COLUMN_ARRAY,  "FAILED ELEMENTS",
-	"OWNER",     NULL};
+	COLUMN_ID,     COLUMN_NAME,    COLUMN_STATE, COLUMN_UNKNOWN,
+	COLUMN_WORKER, COLUMN_ATTEMPT, COLUMN_CODE,  "SIGNAL",
+	"REASON",      "COMMAND",      "PRIORITY",   "ON LOST",
+	"UID",         "USER",         "TIMEOUT",    "SUBMITTED",
+	"ASSIGNED",    "BEGAN",        "ENDED",      "OUT BYTES",
+	"ERR BYTES",   "LIMITS",       COLUMN_ARRAY, "FAILED ELEMENTS",
+	"OWNER",       "KIND",         "LINE",       NULL};
 
 const char *const job_step_columns[] = {COLUMN_STEP,   COLUMN_NAME,       COLUMN_STATE,
 					COLUMN_WORKER, COLUMN_ATTEMPT,    COLUMN_CODE,
@@ -85,11 +89,12 @@ const char *const calendar_columns[] = {COLUMN_NAME,
 		"ARRAY MAX PARALLEL", "ARRAY TOTAL", "ARRAY WAITING", "ARRAY RUNNING",             \
 		"ARRAY SUCCEEDED", "ARRAY FAILED"
 
-const char *const job_list_data_columns[] = {JOB_DATA_COLUMNS, "BEGAN", "ENDED", NULL};
+const char *const job_list_data_columns[] = {JOB_DATA_COLUMNS, "BEGAN", "ENDED", "LINE", NULL};
 
-const char *const job_detail_data_columns[] = {
-	JOB_DATA_COLUMNS, "GROUP",       "SERVICE",   "CONSTRAINTS",    "TIMEOUT MS",
-	"MEMORY BYTES",   "CPU PERCENT", "PROCESSES", "FAILED INDEXES", NULL};
+const char *const job_detail_data_columns[] = {JOB_DATA_COLUMNS,     "GROUP",      "SERVICE",
+					       "CONSTRAINTS",        "TIMEOUT MS", "MEMORY BYTES",
+					       "CPU PERCENT",        "PROCESSES",  "FAILED INDEXES",
+					       COLUMN_ARRAY_INDEXES, NULL};
 
 const char *const job_step_data_columns[] = {"ARGV", "WORKER ID", NULL};
 

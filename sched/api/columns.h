@@ -4,6 +4,7 @@
 #define SCHED_API_COLUMNS_H
 
 /* Columns that clients look up by name. */
+#define COLUMN_ARRAY_INDEXES      "ARRAY INDEXES"
 #define COLUMN_ARRAY              "ARRAY"
 #define COLUMN_AGE                "AGE"
 #define COLUMN_ANSWER             "ANSWER"

@@ -104,6 +104,40 @@ enum err job_action_request_decode(struct bytes body, struct job_action_request 
 	return OK;
 }
 
+enum rpc_method job_action_method(enum job_action action)
+{
+	return action == JOB_ACTION_CANCEL ? RPC_JOB_CANCEL : RPC_JOB_ACTION;
+}
+
+enum err job_action_encode(enum job_action action, const char *job, struct buffer *out)
+{
+	struct job_action_request request = {.action = action};
+
+	if (action == JOB_ACTION_CANCEL)
+		return job_request_encode(job, out);
+	if (strlen(job) >= sizeof(request.prefix))
+		return ERR_TOO_BIG;
+	memcpy(request.prefix, job, strlen(job));
+	return job_action_request_encode(&request, out);
+}
+
+uint32_t job_action_default_states(enum job_action action)
+{
+	uint32_t states = 0;
+
+	for (enum job_state state = JOB_PENDING; state < JOB_STATE_COUNT; state++)
+		if (!job_action_check(action, state) &&
+		    (action != JOB_ACTION_CANCEL || !job_state_is_ended(state)))
+			states |= 1u << state;
+	return states;
+}
+
+bool job_action_was_needless(enum job_action action, const struct rpc_response *response)
+{
+	return action == JOB_ACTION_CANCEL &&
+	       (response->kind == RPC_ERROR_CONFLICT || response->kind == RPC_ERROR_NOT_FOUND);
+}
+
 enum err job_list_request_encode(const struct job_list_request *request, struct buffer *out)
 {
 	struct pack p;

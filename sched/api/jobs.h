@@ -7,6 +7,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/err.h"
+#include "core/proto/rpc.h"
 #include "sched/job/job.h"
 #include "sched/job/submit_request.h"
 
@@ -39,6 +40,14 @@ struct job_action_request {
 MUST_USE enum err job_action_request_encode(const struct job_action_request *request,
 					    struct buffer *out);
 MUST_USE enum err job_action_request_decode(struct bytes body, struct job_action_request *out);
+
+/* For actions on many jobs. Cancelling has a method of its own. */
+enum rpc_method job_action_method(enum job_action action);
+MUST_USE enum err job_action_encode(enum job_action action, const char *job, struct buffer *out);
+/* A bit for each state that the action selects by default. */
+uint32_t job_action_default_states(enum job_action action);
+/* Whether a refusal only says that the job has ended or gone since it was selected. */
+bool job_action_was_needless(enum job_action action, const struct rpc_response *response);
 
 /* --- RPC_JOBS: [all, limit, failed_only] -> listing --- */
 

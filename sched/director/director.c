@@ -225,7 +225,7 @@ static bool may_schedule(const struct director *d)
  * last so that one record can both accept and assign them. */
 static void schedule(struct director *d, struct outbox *outbox)
 {
-	retention_turn(d);
+	retention_turn(d, outbox);
 	access_records_turn(d);
 	schema_upgrade_turn(d);
 	job_timers_turn(d);

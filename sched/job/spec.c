@@ -6,12 +6,18 @@
 #include "core/base/must.h"
 #include "sched/job/dependency.h"
 #include "sched/job/fields.h"
+#include "sched/job/service.h"
+
+_Static_assert(JOB_SIZE_MAX == 768 << 10 && JOB_TEXT_MAX == 64 << 10 &&
+		       JOB_ARGUMENTS_MAX == 65536 && ARGV_MAX == 1024,
+	       "the messages name these limits");
 
 enum {
 	BASE_FIELDS = 10, /* understood by every version */
 	STEP_FIELDS = 7,
 	FLAG_PAUSE_BEFORE = 1,
 	FLAG_WITH_PREVIOUS = 2,
+	DEPENDENCIES_BEFORE_WORKLOADS_MAX = 64,
 	KNOWN_FLAGS = FLAG_PAUSE_BEFORE | FLAG_WITH_PREVIOUS,
 };
 
@@ -32,6 +38,8 @@ enum tag {
 	TAG_SERVICE,
 	TAG_DEPENDENCIES,
 	TAG_ARRAY,
+	TAG_KIND, /* this and the later ones need SCHEMA_WORKLOADS */
+	TAG_LINES,
 	TAG_RESOURCES,
 	TAG_FILES,
 	TAG_END,
@@ -39,12 +47,10 @@ enum tag {
 
 /* --- string arrays --- */
 
-enum err string_array_encode(const char *const *strings, uint32_t count, struct buffer *out)
+static enum err encode_strings(const char *const *strings, uint32_t count, struct buffer *out)
 {
 	struct pack p;
 
-	if (count > ARGV_MAX)
-		return ERR_TOO_BIG;
 	pack_init(&p, out);
 	pack_array(&p, count);
 	for (uint32_t i = 0; i < count; i++)
@@ -52,12 +58,27 @@ enum err string_array_encode(const char *const *strings, uint32_t count, struct 
 	return pack_end(&p);
 }
 
-struct bytes string_array_decode(struct unpack *u, uint32_t min_count)
+enum err string_array_encode(const char *const *strings, uint32_t count, struct buffer *out)
+{
+	return count > ARGV_MAX ? ERR_TOO_BIG : encode_strings(strings, count, out);
+}
+
+const char *job_command_encode(const char *const *argv, uint32_t count, struct buffer *out)
+{
+	if (count > JOB_ARGUMENTS_MAX)
+		return "the command has more than the limit of 65536 arguments";
+	for (uint32_t i = 0; i < count; i++)
+		if (strlen(argv[i]) > JOB_TEXT_MAX)
+			return "an argument is longer than the limit of 64 KiB";
+	return encode_strings(argv, count, out) == OK ? NULL : ERROR_JOB_TOO_LARGE;
+}
+
+static struct bytes decode_strings(struct unpack *u, uint32_t min_count, uint32_t max_count)
 {
 	struct bytes start = u->remaining;
 	uint32_t n = unpack_array(u, min_count);
 
-	if (n > ARGV_MAX)
+	if (n > max_count)
 		unpack_fail(u, ERR_TOO_BIG);
 	for (uint32_t i = 0; i < n && unpack_err(u) == OK; i++)
 		(void)unpack_text(u, JOB_TEXT_MAX);
@@ -65,6 +86,19 @@ struct bytes string_array_decode(struct unpack *u, uint32_t min_count)
 		return (struct bytes){0};
 	start.len -= u->remaining.len;
 	return start;
+}
+
+struct bytes string_array_decode(struct unpack *u, uint32_t min_count)
+{
+	return decode_strings(u, min_count, ARGV_MAX);
+}
+
+static uint32_t count_strings(struct bytes strings)
+{
+	struct unpack u;
+
+	unpack_init(&u, strings);
+	return strings.len > 0 ? unpack_array(&u, 0) : 0;
 }
 
 /* --- steps --- */
@@ -102,7 +136,7 @@ static struct job_step decode_step(struct unpack *u)
 	if (unpack_array(u, STEP_FIELDS) != STEP_FIELDS)
 		unpack_fail(u, ERR_VERSION); /* an unknown field could change the meaning */
 	unpack_str(u, step.name, sizeof(step.name));
-	step.command = string_array_decode(u, 1);
+	step.command = decode_strings(u, 1, JOB_ARGUMENTS_MAX);
 	step.timeout_ms = unpack_u64(u);
 	step.retries = unpack_u32(u);
 	step.backoff_ms = unpack_u32(u);
@@ -224,6 +258,10 @@ static bool extension_is_set(const struct job_spec *spec, enum tag tag)
 		return exec_option_is_set(&spec->exec_options, EXEC_OPTION_FILES);
 	case TAG_ARRAY:
 		return spec->array.step > 0;
+	case TAG_KIND:
+		return spec->kind[0] != '\0';
+	case TAG_LINES:
+		return spec->lines.count > 0;
 	case TAG_END:
 		break;
 	}
@@ -276,6 +314,12 @@ static void encode_extension(struct pack *p, const struct job_spec *spec, enum t
 	case TAG_ARRAY:
 		job_array_encode(p, &spec->array);
 		break;
+	case TAG_KIND:
+		pack_str(p, spec->kind);
+		break;
+	case TAG_LINES:
+		job_lines_encode(p, &spec->lines);
+		break;
 	case TAG_END:
 		break;
 	}
@@ -285,7 +329,7 @@ static void decode_extension(struct unpack *u, uint32_t tag, struct job_spec *sp
 {
 	switch (tag) {
 	case TAG_COMMAND:
-		spec->command = string_array_decode(u, 1);
+		spec->command = decode_strings(u, 1, JOB_ARGUMENTS_MAX);
 		break;
 	case TAG_STEPS:
 		spec->steps = decode_steps(u);
@@ -329,6 +373,12 @@ static void decode_extension(struct unpack *u, uint32_t tag, struct job_spec *sp
 	case TAG_ARRAY:
 		spec->array = job_array_decode(u);
 		break;
+	case TAG_KIND:
+		unpack_str(u, spec->kind, sizeof(spec->kind));
+		break;
+	case TAG_LINES:
+		spec->lines = job_lines_decode(u);
+		break;
 	default:
 		unpack_fail(u, ERR_VERSION);
 		break;
@@ -346,9 +396,68 @@ static uint32_t count_extensions(const struct job_spec *spec)
 	return count ? count + extension_is_set(spec, TAG_COMMAND) : 0;
 }
 
+size_t job_spec_size(const struct job_spec *spec)
+{
+	return spec->command.len + spec->steps.len + spec->env.len + spec->constraints.len +
+	       spec->dependencies.len + spec->array.runs.len + spec->exec_options.secrets.len;
+}
+
+void job_spec_set_lines(struct job_spec *spec, struct job_lines lines)
+{
+	spec->lines = lines;
+	if (spec->array.step > 0)
+		return;
+	spec->array.first = spec->array.step = 1;
+	spec->array.last = lines.count;
+}
+
+/* The director puts it first in the environment. */
+struct bytes job_spec_line(const struct job_spec *spec)
+{
+	const size_t name_len = strlen(LINE_VARIABLE);
+	struct unpack u;
+
+	unpack_init(&u, spec->env);
+	(void)unpack_array(&u, 1);
+	const struct bytes first = unpack_text(&u, JOB_TEXT_MAX);
+
+	if (first.len < name_len || memcmp(first.data, LINE_VARIABLE, name_len) != 0)
+		return (struct bytes){0};
+	return bytes_of(first.data + name_len, first.len - name_len);
+}
+
+/* Whether workers from before SCHEMA_WORKLOADS cannot decode its assignments. */
+static bool is_large(const struct job_spec *spec)
+{
+	struct unpack u;
+
+	if (spec->command.len + spec->steps.len + spec->env.len + spec->exec_options.secrets.len >
+	    JOB_TEXT_MAX)
+		return true;
+	if (spec->steps.len <= ARGV_MAX) /* an argument takes at least one byte */
+		return count_strings(spec->command) > ARGV_MAX;
+	unpack_init(&u, spec->steps);
+	for (uint32_t left = unpack_array(&u, 1); left > 0; left--)
+		if (count_strings(decode_step(&u).command) > ARGV_MAX)
+			return true;
+	return false;
+}
+
+bool job_spec_needs_workloads_schema(const struct job_spec *spec)
+{
+	for (enum tag tag = TAG_KIND; tag < TAG_END; tag++)
+		if (extension_is_set(spec, tag))
+			return true;
+	return is_large(spec) || job_spec_size(spec) > JOB_TEXT_MAX || spec->array.runs.len > 0 ||
+	       dependencies_count(spec->dependencies) > DEPENDENCIES_BEFORE_WORKLOADS_MAX;
+}
+
 uint32_t job_spec_required_capabilities(const struct job_spec *spec)
 {
-	return exec_options_required_capabilities(&spec->exec_options);
+	const bool has_line = spec->lines.count > 0 || job_spec_line(spec).len > 0;
+
+	return exec_options_required_capabilities(&spec->exec_options) |
+	       (has_line || is_large(spec) ? EXEC_CAP_LARGE_JOBS : 0u);
 }
 
 bool job_spec_has_extensions(const struct job_spec *spec)
@@ -416,7 +525,7 @@ void job_spec_decode(struct unpack *u, uint32_t field_count, struct job_spec *sp
 	uint32_t on_lost;
 
 	*spec = (struct job_spec){0};
-	spec->command = string_array_decode(u, extended ? 0 : 1);
+	spec->command = decode_strings(u, extended ? 0 : 1, JOB_ARGUMENTS_MAX);
 	spec->env = string_array_decode(u, 0);
 	unpack_str(u, spec->name, sizeof(spec->name));
 	unpack_str(u, spec->user, sizeof(spec->user));
@@ -467,12 +576,31 @@ static bool all_name_value_pairs(struct bytes strings)
 	return unpack_err(&u) == OK;
 }
 
-static uint32_t count_strings(struct bytes strings)
+static bool has_long_string(struct bytes strings)
 {
 	struct unpack u;
 
+	if (strings.len <= JOB_TEXT_MAX)
+		return false;
 	unpack_init(&u, strings);
-	return strings.len > 0 ? unpack_array(&u, 0) : 0;
+	return decode_strings(&u, 0, UINT32_MAX).len == 0;
+}
+
+static const char *check_sizes(const struct job_spec *spec)
+{
+	if (job_spec_size(spec) > JOB_SIZE_MAX)
+		return ERROR_JOB_TOO_LARGE;
+	if (has_long_string(spec->env))
+		return "an environment variable is longer than the limit of 64 KiB";
+	if (spec->exec_options.secrets.len > JOB_TEXT_MAX)
+		return "the secrets are larger than the limit of 64 KiB";
+	if (spec->constraints.len > JOB_TEXT_MAX)
+		return "the constraints are larger than the limit of 64 KiB";
+	if (spec->array.step > 0 &&
+	    count_strings(spec->env) + (spec->lines.count > 0) > ARGV_MAX - ARRAY_ENV_COUNT)
+		return "too many environment variables to add WITAN_INDEX and WITAN_ARRAY: the "
+		       "limit is 1024";
+	return NULL;
 }
 
 static bool has_program(struct bytes command)
@@ -487,7 +615,10 @@ static bool has_program(struct bytes command)
 const char *job_spec_validate(const struct job_spec *spec)
 {
 	uint32_t count = job_spec_step_count(spec);
+	const char *problem = check_sizes(spec);
 
+	if (problem)
+		return problem;
 	for (uint32_t i = 0; i < count; i++) {
 		struct job_step step = job_spec_step(spec, i);
 
@@ -502,8 +633,12 @@ const char *job_spec_validate(const struct job_spec *spec)
 	}
 	if (!all_name_value_pairs(spec->env))
 		return "an environment entry is not NAME=value";
-	if (spec->array.step > 0 && count_strings(spec->env) > ARGV_MAX - ARRAY_ENV_COUNT)
-		return "too many environment variables to add WITAN_INDEX and WITAN_ARRAY";
+	if (spec->lines.count > 0 &&
+	    (spec->array.first == 0 || spec->array.last > spec->lines.count))
+		return "the array's indexes must be between 1 and the number of lines";
+	if (spec->kind[0] && !service_name_is_valid(spec->kind))
+		return "a kind has only letters, digits and . _ -, and starts with a letter or "
+		       "digit";
 	if (!all_name_value_pairs(spec->constraints))
 		return "an `on` constraint is not label=value";
 	if (spec->exec_options.limits.memory != 0 &&

@@ -15,6 +15,7 @@
 #include "core/base/limits.h"
 #include "core/base/pack.h"
 #include "sched/job/array.h"
+#include "sched/job/lines.h"
 #include "sched/proto/exec_options.h"
 #include "sched/proto/worker_protocol.h"
 
@@ -58,6 +59,7 @@ struct job_spec {
 	struct bytes dependencies;        /* see sched/job/dependency.h */
 	struct job_array array;
 	char resources[RESOURCE_REQUEST_SIZE]; /* named resources, such as "gpu=2" */
+	struct job_lines lines;                /* for the elements of an array */
 	char kind[JOB_KIND_MAX + 1];           /* such as `deployment`; may be empty */
 };
 
@@ -68,6 +70,14 @@ uint32_t job_spec_field_count(const struct job_spec *spec);
  * fields or tags fail with ERR_VERSION. */
 void job_spec_decode(struct unpack *u, uint32_t field_count, struct job_spec *spec);
 bool job_spec_has_extensions(const struct job_spec *spec);
+/* Whether the spec has a field or a size that SCHEMA_WORKLOADS introduced. */
+bool job_spec_needs_workloads_schema(const struct job_spec *spec);
+/* The bytes of the lists in the spec, which are nearly all of a large one. */
+size_t job_spec_size(const struct job_spec *spec);
+/* Attach a list of lines. Unless the job already has indexes, it gets one for each line. */
+void job_spec_set_lines(struct job_spec *spec, struct job_lines lines);
+/* The line of an array element, borrowed; empty if it has none. */
+struct bytes job_spec_line(const struct job_spec *spec);
 /* The EXEC_CAP_* bits that a worker needs to run the job. */
 uint32_t job_spec_required_capabilities(const struct job_spec *spec);
 /* Returns NULL if the spec is valid, otherwise an error message. */
@@ -83,7 +93,13 @@ bool job_spec_has_parallel_steps(const struct job_spec *spec);
 MUST_USE enum err job_steps_encode(const struct job_step *steps, uint32_t count,
 				   struct buffer *out);
 
-/* Encode an argv, environment or constraint list. Fails with ERR_TOO_BIG above ARGV_MAX. */
+#define ERROR_JOB_TOO_LARGE                                                                        \
+	"the job is larger than the limit of 768 KiB for its arguments, environment and "          \
+	"dependencies together"
+
+/* Encode an argv. Returns NULL, or a message that names the limit that it exceeds. */
+const char *job_command_encode(const char *const *argv, uint32_t count, struct buffer *out);
+/* Encode an environment, a constraint list or a short argv. Fails with ERR_TOO_BIG above ARGV_MAX. */
 MUST_USE enum err string_array_encode(const char *const *strings, uint32_t count,
 				      struct buffer *out);
 /* Validate and consume an array of strings. Returns its bytes, borrowed. */

@@ -20,7 +20,7 @@ enum err submit_request_decode(struct bytes body, struct submit_request *out)
 	struct submit_request request = {0};
 	uint32_t n;
 
-	if (body.len > JOB_TEXT_MAX)
+	if (body.len > JOB_SIZE_MAX)
 		return ERR_TOO_BIG;
 	unpack_init(&u, body);
 	n = unpack_array(&u, 2);

@@ -10,8 +10,8 @@
 
 #define SPOOL_VERSION 1u
 /* command, environment and options */
-#define ASSIGNMENT_SIZE_MAX (3u * JOB_TEXT_MAX)
-#define FILE_MAX            (4u * JOB_TEXT_MAX)
+#define ASSIGNMENT_SIZE_MAX JOB_RECORD_MAX
+#define FILE_MAX            (ASSIGNMENT_SIZE_MAX + JOB_TEXT_MAX)
 
 enum {
 	ASSIGNMENT_FIELDS = 4,

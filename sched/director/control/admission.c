@@ -20,7 +20,8 @@
 #include "sched/job/state_key.h"
 
 /* A start time further in the past is a mistake, not a submission that waited for a director. */
-#define START_TIME_PAST_MAX_US (GENERATED_KEY_TTL_S * UINT64_C(1000000))
+#define START_TIME_PAST_MAX_US       (GENERATED_KEY_TTL_S * UINT64_C(1000000))
+#define CALENDAR_WARNING_INTERVAL_US 60000000u
 
 void admission_start(struct director *d)
 {
@@ -64,9 +65,9 @@ const char *admission_check_spec(const struct director *d, const struct job_spec
 	    (job_spec_has_parallel_steps(spec) &&
 	     !schema_upgrade_reached(d, SCHEMA_PARALLEL_STEPS)) ||
 	    ((spec->dependencies.len > 0 || spec->array.step > 0) &&
-	     !schema_upgrade_reached(d, SCHEMA_ARRAYS)))
-		return "some nodes run a version that does not support this kind of job; upgrade "
-		       "them, then try again";
+	     !schema_upgrade_reached(d, SCHEMA_ARRAYS)) ||
+	    (!schema_upgrade_reached(d, SCHEMA_WORKLOADS) && job_spec_needs_workloads_schema(spec)))
+		return ERROR_JOB_NEEDS_UPGRADE;
 	return NULL;
 }
 
@@ -108,9 +109,6 @@ const char *admission_check_capacity(const struct director *d, char out[REASON_T
 	else if (d->pending_submits.count >= PENDING_SUBMITS_MAX ||
 		 d->pending_submits.bytes >= PENDING_BYTES_MAX)
 		snprintf(out, REASON_TEXT_MAX, "too many submissions at once: try again in 1 s");
-	else if (d->retention.key_count >= IDEMPOTENCY_KEYS_MAX)
-		snprintf(out, REASON_TEXT_MAX,
-			 "too many idempotency keys are kept: try again in 60 s");
 	else
 		return NULL;
 	return out;
@@ -221,13 +219,20 @@ void admission_add_job(struct director *d, const struct submit_request *submit,
 
 bool admission_add_calendar_job(struct director *d, const struct submit_request *submit,
 				const struct principal *owner,
-				const char calendar_name[NAME_MAX_LEN + 1])
+				const char calendar_name[NAME_MAX_LEN + 1], struct outbox *outbox)
 {
 	struct submit_request copy = *submit;
 	char text[REASON_TEXT_MAX];
 
 	must(submit->spec.dependencies.len == 0);
-	if (admission_check_capacity(d, text))
+	const char *refusal = admission_check_capacity(d, text);
+
+	if (refusal && d->now_us >= d->admission.calendar_warning_us) {
+		outbox_log(outbox, LOG_LEVEL_WARN, "calendar run delayed: name=%s why=\"%s\"",
+			   calendar_name, refusal);
+		d->admission.calendar_warning_us = d->now_us + CALENDAR_WARNING_INTERVAL_US;
+	}
+	if (refusal)
 		return false;
 	if (copy.spec.kill_after_ms > d->config.lease_ms / 2)
 		copy.spec.kill_after_ms = d->config.lease_ms / 2;

@@ -20,11 +20,16 @@
 #include "sched/job/spec.h"
 #include "sched/job/submit_request.h"
 
+#define ERROR_JOB_NEEDS_UPGRADE                                                                    \
+	"some nodes run a version that does not support this kind of job; upgrade them, then try " \
+	"again"
+
 struct director;
 
 struct admission_state {
-	struct rng rng;   /* for job ids */
-	bool skew_logged; /* the clock skew warning is logged only once */
+	struct rng rng;               /* for job ids */
+	bool skew_logged;             /* the clock skew warning is logged only once */
+	uint64_t calendar_warning_us; /* when a delayed run may be logged again */
 };
 
 /* Seed job ids for a new epoch. Node id and epoch are mixed in, so ids differ between directors
@@ -68,7 +73,7 @@ void admission_add_job(struct director *d, const struct submit_request *submit,
  * capacity now. */
 bool admission_add_calendar_job(struct director *d, const struct submit_request *submit,
 				const struct principal *owner,
-				const char calendar_name[NAME_MAX_LEN + 1]);
+				const char calendar_name[NAME_MAX_LEN + 1], struct outbox *outbox);
 
 /* Call when a new job's first record is staged in `batch`. Adds what must commit with it: the
  * idempotency key and the response, or the calendar's `fired` record. */

@@ -17,10 +17,11 @@
 
 /* --- Starting elements --- */
 
-/* Prepend WITAN_ARRAY and WITAN_INDEX to the array's environment. */
-static void encode_element_env(const struct job *array, uint32_t index, struct buffer *out)
+/* Prepend WITAN_LINE if there is a line, WITAN_ARRAY and WITAN_INDEX to the array's environment. */
+static void encode_element_env(const struct job *array, uint32_t index, struct bytes line,
+			       struct buffer *out)
 {
-	char array_var[64], index_var[32];
+	char array_var[64], index_var[32], line_var[sizeof(LINE_VARIABLE) + LINE_LENGTH_MAX];
 	struct bytes inherited = {0};
 	struct unpack u;
 	struct pack p;
@@ -34,7 +35,12 @@ static void encode_element_env(const struct job *array, uint32_t index, struct b
 	snprintf(array_var, sizeof(array_var), "WITAN_ARRAY=%s", id_text(array->id).s);
 	snprintf(index_var, sizeof(index_var), "WITAN_INDEX=%" PRIu32, index);
 	pack_init(&p, out);
-	pack_array(&p, n + ARRAY_ENV_COUNT);
+	pack_array(&p, n + ARRAY_ENV_COUNT + (line.len > 0));
+	if (line.len > 0) {
+		snprintf(line_var, sizeof(line_var), LINE_VARIABLE "%.*s", (int)line.len,
+			 (const char *)line.data);
+		pack_str(&p, line_var);
+	}
 	pack_str(&p, array_var);
 	pack_str(&p, index_var);
 	if (inherited.len > 0)
@@ -86,16 +92,27 @@ static struct pending_batch *create_element(struct director *d, struct array_sta
 			  .array_index = index};
 	struct pending_batch *batch;
 	struct buffer env;
+	struct bytes line = {0};
+	const bool lacks_line =
+		array->spec.lines.count > 0 && !line_records_find(d, elements->lines, index, &line);
 
-	buffer_init(&env, JOB_TEXT_MAX + 256); /* space for the two extra variables */
-	encode_element_env(array, index, &env);
+	buffer_init(&env, JOB_RECORD_MAX);
+	encode_element_env(array, index, line, &env);
 	memcpy(job.owner, array->owner, sizeof(job.owner));
 	job.spec.env = buffer_bytes(&env);
 	job.spec.array = (struct job_array){0};
+	job.spec.lines = (struct job_lines){0};
 	job.spec.not_before_us = 0;
 	job.spec.keep = false;
 	job.state = JOB_QUEUED;
-	batch = start_or_queue(d, elements, job_index_update(&d->jobs, &job), worker, &job);
+	struct job_entry *entry = job_index_update(&d->jobs, &job);
+
+	if (lacks_line) {
+		job_cancel(&job, "its line is missing from the cluster state", txn_stamp(d));
+		batch = txn_stage_job(d, entry, &job);
+	} else {
+		batch = start_or_queue(d, elements, entry, worker, &job);
+	}
 	buffer_fini(&env);
 	return batch;
 }
@@ -223,7 +240,7 @@ static uint32_t first_uncommitted_index(const struct director *d,
 	uint32_t next = elements->progress.next_index;
 	struct bytes record;
 
-	for (; next <= elements->range.last; next += elements->range.step) {
+	for (; next <= elements->range.last; next = job_array_next(&elements->range, next)) {
 		struct state_key key = state_key_job(job_array_element_id(elements->job, next));
 
 		if (kv_get(d->map, state_key_bytes(&key), &record) != OK)
@@ -267,15 +284,15 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 	return batch;
 }
 
-uint64_t arrays_sweep(struct director *d)
+uint64_t arrays_sweep(struct director *d, const struct retention_rule rules[ELEMENT_OUTCOME_COUNT])
 {
 	struct pending_batch *batch = NULL;
 
 	for (enum element_outcome kind = ELEMENT_SUCCEEDED; kind < ELEMENT_OUTCOME_COUNT && !batch;
 	     kind++) {
 		const struct array_history *retained = &d->jobs.arrays.history[kind];
-		uint32_t excess = retained->element_count > d->config.elements_max
-					  ? retained->element_count - d->config.elements_max
+		uint32_t excess = retained->element_count > rules[kind].max_count
+					  ? retained->element_count - rules[kind].max_count
 					  : 0;
 		uint32_t left = SWEEP_PER_TURN;
 
@@ -283,7 +300,7 @@ uint64_t arrays_sweep(struct director *d)
 		     elements && !batch && left > 0;
 		     elements = array_history_next(elements, kind), left--) {
 			bool expired = job_list_first(&elements->ended[kind])->ended_us +
-					       d->config.history_keep_s * UINT64_C(1000000) <
+					       rules[kind].keep_us <
 				       d->wall_us;
 
 			if (expired || excess > 0)

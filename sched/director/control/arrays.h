@@ -19,6 +19,12 @@
 
 struct director;
 
+/* The oldest jobs of a class are deleted beyond either limit. */
+struct retention_rule {
+	uint32_t max_count;
+	uint64_t keep_us;
+};
+
 struct array_counts {
 	uint32_t total;
 	uint32_t waiting;
@@ -48,7 +54,7 @@ void arrays_turn(struct director *d);
 
 /* Prune one array's elements that exceed the history limits. Returns the batch token, or 0 if
  * nothing was staged. */
-uint64_t arrays_sweep(struct director *d);
+uint64_t arrays_sweep(struct director *d, const struct retention_rule rules[ELEMENT_OUTCOME_COUNT]);
 
 /* Prepare to delete a job. Returns true if it has no element records. Otherwise prunes some if
  * it can, and then sets `token` to that batch. */

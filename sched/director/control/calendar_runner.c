@@ -137,7 +137,7 @@ static bool start_run(struct director *d, struct next_run *item, struct outbox *
 		return true;
 	}
 	file.submit.key[0] = '\0'; /* the `fired` record already prevents duplicates */
-	started = admission_add_calendar_job(d, &file.submit, &owner, item->name);
+	started = admission_add_calendar_job(d, &file.submit, &owner, item->name, outbox);
 	job_file_fini(&file);
 	return started;
 }

@@ -23,6 +23,7 @@
 #include "sched/director/control/job_watch.h"
 #include "sched/director/control/key_rotation.h"
 #include "sched/director/control/leases.h"
+#include "sched/director/control/line_records.h"
 #include "sched/director/control/read_fence.h"
 #include "sched/director/control/reports.h"
 #include "sched/director/control/retention.h"
@@ -78,6 +79,7 @@ struct director {
 	struct job_watch_state job_watch;
 	struct key_rotation_state key_rotation;
 	struct leases_state leases;
+	struct line_records_state line_records;
 	struct read_fence_state read_fence;
 	struct reports_state reports;
 	struct retention_state retention;

@@ -1,6 +1,10 @@
 /* Garbage collection of ended jobs and expired idempotency keys. */
 #include "sched/director/control/retention.h"
 
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
 #include "core/base/must.h"
 #include "sched/director/control/arrays.h"
 #include "sched/director/control/context.h"
@@ -10,6 +14,12 @@
 
 #define KEY_SCAN_INTERVAL_US 60000000u /* between scans */
 #define KEY_SCAN_PAUSE_US    100000u   /* between the chunks of one scan */
+#define SECOND_US            UINT64_C(1000000)
+#define KEY_PERIOD_US        (GENERATED_KEY_TTL_S * SECOND_US)
+/* Long enough for a waiting client to read the result. */
+#define NEARLY_FULL_KEEP_S 60u
+/* Few, because they are checked again and again. */
+#define AWAITED_PER_TURN 16u
 
 void retention_init(struct director *d)
 {
@@ -21,45 +31,133 @@ void retention_fini(struct director *d)
 	buffer_fini(&d->retention.key_cursor);
 }
 
-static bool is_expired(const struct director *d, const struct job_entry *entry)
+/* --- Jobs --- */
+
+static struct job_entry *entry_of(struct history_node *node)
 {
-	return entry->ended_us + d->config.history_keep_s * UINT64_C(1000000) < d->wall_us;
+	return (struct job_entry *)((char *)node - offsetof(struct job_entry, history));
 }
 
-/* Delete the oldest ended jobs beyond the count or age limit, unless they have dependents. */
-static void sweep_history(struct director *d)
+/* An array goes only after its elements, and a prerequisite only after its dependents are done
+ * with it. */
+static void evict(struct director *d, struct job_entry *entry)
 {
-	const struct job_list *ended = &d->jobs.ended;
-	uint32_t excess =
-		ended->count > d->config.history_max ? ended->count - d->config.history_max : 0;
-	uint32_t left = SWEEP_PER_TURN;
+	struct state_key key = state_key_job(entry->id);
+	struct pending_batch *batch;
 
-	if (d->retention.history_token || !job_list_first(ended) ||
-	    (!excess && !is_expired(d, job_list_first(ended))))
+	if (!job_entry_is_committed(entry))
 		return;
-	for (struct job_entry *entry = job_list_first(ended); entry && left > 0;
-	     entry = job_list_next(entry), left--) {
-		struct state_key key = state_key_job(entry->id);
-		struct pending_batch *batch;
+	if (dependency_index_has_dependents(&d->jobs.dependencies, entry->id)) {
+		job_history_move(&d->jobs.history, &entry->history, HISTORY_AWAITED);
+		return;
+	}
+	if (!arrays_purge_elements(d, entry, &d->retention.history_token))
+		return;
+	batch = pending_batches_current(&d->batches);
+	pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+	pending_batch_add_job(batch, entry->id);
+	job_index_set_pending(&d->jobs, entry, batch->token);
+	d->retention.history_token = batch->token;
+}
 
-		if (excess == 0 && !is_expired(d, entry))
-			break;
-		excess -= excess > 0;
-		if (!job_entry_is_committed(entry) ||
-		    dependency_index_has_dependents(&d->jobs.dependencies, entry->id))
-			continue;
-		if (!arrays_purge_elements(d, entry, &d->retention.history_token))
-			continue;
-		batch = pending_batches_current(&d->batches);
-		pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
-		pending_batch_add_job(batch, entry->id);
-		job_index_set_pending(&d->jobs, entry, batch->token);
-		d->retention.history_token = batch->token;
+static void sweep_class(struct director *d, enum history_class history_class,
+			struct retention_rule rule, uint32_t budget)
+{
+	struct history_node *node = TAILQ_FIRST(&d->jobs.history.nodes[history_class]);
+
+	for (uint32_t count = d->jobs.history.counts[history_class];
+	     node && count > 0 && budget > 0; count--, budget--) {
+		struct job_entry *entry = entry_of(node);
+
+		if (count <= rule.max_count && entry->ended_us + rule.keep_us >= d->wall_us)
+			return;
+		node = TAILQ_NEXT(node, link);
+		evict(d, entry);
 	}
 }
 
+/* The records of large jobs could fill the state long before their number reaches its limit. */
+static struct retention_rule success_rule(const struct director *d, uint32_t max_count)
+{
+	const bool is_nearly_full = kv_size(d->map) > d->config.state_max / 4 * 3;
+
+	return (struct retention_rule){
+		max_count,
+		SECOND_US * (is_nearly_full ? NEARLY_FULL_KEEP_S : d->config.history_keep_s)};
+}
+
+static struct retention_rule failure_rule(const struct director *d, uint32_t default_count)
+{
+	return (struct retention_rule){d->config.failed_max ? d->config.failed_max : default_count,
+				       SECOND_US * d->config.history_keep_s};
+}
+
+static void sweep_history(struct director *d)
+{
+	const struct retention_rule by_age = {UINT32_MAX, SECOND_US * d->config.history_keep_s};
+	const struct retention_rule for_elements[ELEMENT_OUTCOME_COUNT] = {
+		[ELEMENT_SUCCEEDED] = success_rule(d, d->config.elements_max),
+		[ELEMENT_FAILED] = failure_rule(d, d->config.elements_max)};
+
+	sweep_class(d, HISTORY_ARCHIVED, success_rule(d, d->config.history_max), SWEEP_PER_TURN);
+	sweep_class(d, HISTORY_FAILED, failure_rule(d, d->config.history_max), SWEEP_PER_TURN);
+	sweep_class(d, HISTORY_KEPT, by_age, SWEEP_PER_TURN);
+	sweep_class(d, HISTORY_AWAITED, (struct retention_rule){0}, AWAITED_PER_TURN);
+	if (!d->retention.history_token)
+		d->retention.history_token = arrays_sweep(d, for_elements);
+}
+
+/* --- Idempotency keys --- */
+
+/* Whether the key is a user's, and so subject to keys_max. */
+static bool is_user_key(struct bytes name)
+{
+	char key[JOB_KEY_MAX + 1];
+	uint64_t created_us;
+
+	snprintf(key, sizeof(key), "%.*s", (int)name.len, (const char *)name.data);
+	return !idempotency_key_time(key, &created_us);
+}
+
+/* Decide whether a key stays, and if so count it. */
+static bool keep_key(struct director *d, struct bytes name, struct bytes value)
+{
+	struct idempotency_record record;
+
+	if (idempotency_record_decode(value, &record) != OK || record.expires_us < d->wall_us)
+		return false;
+	if (!is_user_key(name))
+		return true;
+	const struct job_entry *job = job_index_find(&d->jobs, record.job);
+	const uint64_t period = (record.expires_us - d->wall_us) / KEY_PERIOD_US;
+
+	if (record.expires_us < d->retention.key_cutoff_us && (!job || job->ended))
+		return false;
+	d->retention.keys_by_expiry[period < KEY_PERIODS ? period : KEY_PERIODS - 1]++;
+	return true;
+}
+
+/* If there are too many keys, let the next scan delete the oldest. Those of the latest period always
+ * stay, because their clients may still be retrying. */
+static void finish_key_scan(struct director *d, struct outbox *outbox)
+{
+	struct retention_state *state = &d->retention;
+	uint32_t period = KEY_PERIODS - 1, count = state->keys_by_expiry[period];
+
+	while (period > 0 && count + state->keys_by_expiry[period - 1] <= d->config.keys_max)
+		count += state->keys_by_expiry[--period];
+	if (period > 0 && state->key_cutoff_us == 0)
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "too many idempotency keys, the oldest expire early: limit=%u kept_s=%u",
+			   d->config.keys_max, (KEY_PERIODS - period) * GENERATED_KEY_TTL_S);
+	state->key_cutoff_us = period > 0 ? d->wall_us + period * KEY_PERIOD_US : 0;
+	state->key_scan_us = d->now_us + KEY_SCAN_INTERVAL_US;
+	memset(state->keys_by_expiry, 0, sizeof(state->keys_by_expiry));
+	buffer_clear(&state->key_cursor);
+}
+
 /* Scan the next chunk of idempotency keys. */
-static void sweep_keys(struct director *d)
+static void sweep_keys(struct director *d, struct outbox *outbox)
 {
 	struct bytes key, value, name;
 
@@ -69,19 +167,14 @@ static void sweep_keys(struct director *d)
 					  : state_key_prefix(STATE_IDEMPOTENCY);
 	d->retention.key_scan_us = d->now_us + KEY_SCAN_PAUSE_US;
 	for (uint32_t left = SWEEP_PER_TURN; left > 0; left--) {
-		struct idempotency_record record;
 		enum err err;
 
 		if (kv_next(d->map, key, &key, &value) != OK ||
 		    state_key_kind(key, &name) != STATE_IDEMPOTENCY) {
-			buffer_clear(&d->retention.key_cursor);
-			d->retention.key_scan_us = d->now_us + KEY_SCAN_INTERVAL_US;
-			d->retention.key_count = d->retention.keys_scanned;
-			d->retention.keys_scanned = 0;
+			finish_key_scan(d, outbox);
 			return;
 		}
-		if (idempotency_record_decode(value, &record) != OK ||
-		    record.expires_us < d->wall_us) {
+		if (!keep_key(d, name, value)) {
 			struct pending_batch *batch = pending_batches_current(&d->batches);
 
 			/* Advance the batch timestamp, so that a later director with a slower
@@ -89,8 +182,6 @@ static void sweep_keys(struct director *d)
 			(void)txn_stamp(d);
 			pending_batch_delete(&d->batches, batch, key);
 			d->retention.keys_token = batch->token;
-		} else {
-			d->retention.keys_scanned++;
 		}
 		buffer_clear(&d->retention.key_cursor);
 		err = buffer_append(&d->retention.key_cursor, key);
@@ -98,13 +189,13 @@ static void sweep_keys(struct director *d)
 	}
 }
 
-void retention_turn(struct director *d)
+void retention_turn(struct director *d, struct outbox *outbox)
 {
 	must(d->serving);
-	sweep_history(d);
 	if (!d->retention.history_token)
-		d->retention.history_token = arrays_sweep(d);
-	sweep_keys(d);
+		sweep_history(d);
+	sweep_keys(d, outbox);
+	line_records_sweep(d);
 }
 
 void retention_batch_done(struct director *d, uint64_t token)

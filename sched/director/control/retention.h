@@ -8,6 +8,10 @@
 #include <stdint.h>
 
 #include "core/base/bytes.h"
+#include "core/base/limits.h"
+#include "core/machine/outbox.h"
+
+#define KEY_PERIODS (USER_KEY_TTL_S / GENERATED_KEY_TTL_S)
 
 struct director;
 
@@ -18,15 +22,16 @@ struct retention_state {
 
 	uint64_t key_scan_us;     /* when the key scan continues */
 	struct buffer key_cursor; /* last key visited; empty between scans */
-	uint32_t keys_scanned;    /* live keys so far in this scan */
-	uint32_t key_count;       /* live keys in the last complete scan */
+	/* Users' keys so far in this scan, by the periods that they have left. */
+	uint32_t keys_by_expiry[KEY_PERIODS];
+	uint64_t key_cutoff_us; /* users' keys that expire before this go now; 0 if none */
 };
 
 void retention_init(struct director *d);
 
 void retention_fini(struct director *d);
 
-void retention_turn(struct director *d);
+void retention_turn(struct director *d, struct outbox *outbox);
 
 /* Call when a batch has committed or failed. */
 void retention_batch_done(struct director *d, uint64_t token);

@@ -16,10 +16,17 @@ void array_index_init(struct array_index *index)
 	id_map_init(&index->by_id, 2 * JOBS_MAX);
 }
 
+static void free_array(struct array_state *array)
+{
+	if (array)
+		buffer_fini(&array->runs);
+	free(array);
+}
+
 void array_index_fini(struct array_index *index)
 {
 	for (uint32_t i = 0; i < index->capacity; i++)
-		free(index->slots[i]);
+		free_array(index->slots[i]);
 	free(index->slots);
 	free(index->free_slots);
 	id_map_fini(&index->by_id);
@@ -47,6 +54,7 @@ static struct array_state *create_array(struct id job)
 
 	must(array);
 	array->job = job;
+	buffer_init(&array->runs, ARRAY_RUNS_SIZE_MAX);
 	TAILQ_INIT(&array->active.entries);
 	TAILQ_INIT(&array->to_retry.entries);
 	for (enum element_outcome outcome = 0; outcome < ELEMENT_OUTCOME_COUNT; outcome++)
@@ -104,7 +112,7 @@ void array_index_remove_if_unused(struct array_index *index, uint32_t slot)
 		return;
 	clear_dirty(index, array);
 	(void)id_map_remove(&index->by_id, array->job);
-	free(array);
+	free_array(array);
 	index->slots[slot] = NULL;
 	index->free_slots[index->free_count++] = slot;
 }
@@ -162,7 +170,13 @@ void array_state_update(struct array_state *array, const struct job *job)
 	must((job->progress.retried_us == array->progress.retried_us &&
 	      job->progress.cancelled == array->progress.cancelled) ||
 	     array->to_retry.count + array->ended[ELEMENT_FAILED].count == 0);
+	buffer_clear(&array->runs);
+	enum err err = buffer_append(&array->runs, job->spec.array.runs);
+	must(err == OK);
 	array->range = job->spec.array;
+	array->range.runs = buffer_bytes(&array->runs);
+	if (job->spec.lines.count > 0)
+		array->lines = lines_storage_id(job->spec.lines.hash, job->uid, job->owner);
 	array->progress = job->progress;
 	if (array->next_index < array->progress.next_index)
 		array->next_index = array->progress.next_index;

@@ -32,7 +32,9 @@ enum element_outcome { ELEMENT_SUCCEEDED, ELEMENT_FAILED, ELEMENT_OUTCOME_COUNT 
 struct array_state {
 	struct id job;
 	struct job_entry *entry; /* the array's own; NULL until its record is loaded */
-	struct job_array range;
+	struct job_array range;  /* borrows from `runs` */
+	struct buffer runs;
+	struct id lines;                /* the storage id of its list of lines, or id_none */
 	struct array_progress progress; /* from the record, possibly uncommitted */
 	uint32_t next_index;            /* lowest index that may not have started */
 	uint32_t pending_writes;        /* elements with an uncommitted change */

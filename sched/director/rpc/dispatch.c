@@ -39,6 +39,7 @@ static void handle_job_stats(struct director *d, const struct rpc_request *reque
 
 static request_handler *const handlers[] = {
 	[RPC_SUBMIT] = rpc_handle_submit,
+	[RPC_LINES_PUT] = rpc_handle_lines_put,
 	[RPC_JOBS] = rpc_handle_job_list,
 	[RPC_JOB] = rpc_handle_job_show,
 	[RPC_JOB_STEPS] = rpc_handle_job_show,

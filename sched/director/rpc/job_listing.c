@@ -108,11 +108,10 @@ static bool read_if_matching(struct scan *scan, const struct job_entry *entry, s
 
 	if (!may_match(scan, entry) || txn_read_job(scan->d, entry, job) != OK)
 		return false;
-	scan->cost +=
-		RECORD_COST +
-		(job->spec.command.len + job->spec.steps.len + job->spec.env.len) / BYTES_PER_COST;
+	scan->cost += RECORD_COST + job_spec_size(&job->spec) / BYTES_PER_COST;
 	return (scan->states & 1u << job_rows_state(scan->d, entry, job)) &&
 	       (!query->name[0] || strcmp(query->name, job->spec.name) == 0) &&
+	       (!query->kind[0] || strcmp(query->kind, job->spec.kind) == 0) &&
 	       listing_query_matches_user(query, job->owner, job->uid) &&
 	       (!query->worker[0] || matches_worker(scan, entry, job)) &&
 	       (!query->search[0] || matches_search(job, query->search));

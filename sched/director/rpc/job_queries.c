@@ -67,7 +67,7 @@ static void show_job(struct director *d, const struct reply_target *reply, struc
 		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
 		return;
 	}
-	listing_init(&listing, job_detail_columns, FRAME_MAX / 2);
+	listing_init(&listing, job_detail_columns, FRAME_MAX / 16 * 15);
 	listing_add_data_columns(&listing, job_detail_data_columns);
 	job_rows_add_detail(d, &listing, entry, &job);
 	reply_listing(d, reply, &listing, outbox);

@@ -22,6 +22,69 @@
 
 /* --- Cells --- */
 
+/* A row repeats a command and must fit a frame, so a large job shows only the first arguments, and
+ * then one that counts the others. The result may borrow from `storage`, which the caller frees. */
+static struct bytes shown_command(const struct job *job, uint32_t step, struct buffer *storage)
+{
+	const struct bytes command = job_spec_step(&job->spec, step).command;
+	const size_t budget = JOB_TEXT_MAX / job_spec_step_count(&job->spec);
+	char note[48];
+	struct unpack u;
+	struct pack p;
+	uint32_t kept = 0;
+
+	buffer_init(storage, FRAME_MAX);
+	if (job->spec.command.len + job->spec.steps.len <= JOB_TEXT_MAX || command.len <= budget)
+		return command;
+	unpack_init(&u, command);
+	const uint32_t count = unpack_array(&u, 1);
+	struct bytes shown = bytes_of(u.remaining.data, 0);
+
+	for (unpack_skip(&u, 1); command.len - u.remaining.len <= budget; unpack_skip(&u, 1)) {
+		shown.len = (size_t)(u.remaining.data - shown.data);
+		kept++;
+	}
+	snprintf(note, sizeof(note), "… (%u more arguments)", count - kept);
+	pack_init(&p, storage);
+	pack_array(&p, kept + 1);
+	if (kept > 0)
+		pack_raw(&p, shown);
+	pack_str(&p, note);
+	must(pack_err(&p) == OK);
+	return buffer_bytes(storage);
+}
+
+static void add_command_cell(struct listing_builder *listing, const struct job *job, uint32_t step,
+			     void (*add_cell)(struct listing_builder *, struct bytes))
+{
+	struct buffer storage;
+
+	add_cell(listing, shown_command(job, step, &storage));
+	buffer_fini(&storage);
+}
+
+static void add_line_cell(struct listing_builder *listing, const struct job *job)
+{
+	const struct bytes line = job_spec_line(&job->spec);
+
+	if (job_is_element(job) && line.len > 0)
+		listing_bytes(listing, line);
+	else
+		listing_nil(listing);
+}
+
+static void add_indexes_cell(struct listing_builder *listing, const struct job_array *array)
+{
+	struct buffer text;
+
+	buffer_init(&text, FRAME_MAX);
+	if (array->step > 0 && job_array_format(array, &text) == OK)
+		listing_bytes(listing, buffer_bytes(&text));
+	else
+		listing_nil(listing);
+	buffer_fini(&text);
+}
+
 static void add_worker_cell(const struct director *d, struct listing_builder *listing, struct id id)
 {
 	const struct worker_entry *worker =
@@ -94,11 +157,14 @@ static void add_reason_cell(const struct director *d, struct listing_builder *li
 
 void job_rows_name(const struct job *job, struct buffer *out)
 {
+	struct buffer storage = {0};
+
 	buffer_init(out, FRAME_MAX);
 	if (job->spec.name[0])
 		rpc_text_append(out, "", bytes_str(job->spec.name));
 	else
-		rpc_text_append_strings(out, " ", job_spec_step(&job->spec, 0).command);
+		rpc_text_append_strings(out, " ", shown_command(job, 0, &storage));
+	buffer_fini(&storage);
 }
 
 /* A client that gets the data columns shortens the command itself, and only in tables. */
@@ -147,7 +213,7 @@ static void add_job_data(const struct director *d, struct listing_builder *listi
 			 const struct job_entry *entry, const struct job *job)
 {
 	rpc_cell_optional_text(listing, job->spec.name);
-	rpc_cell_strings(listing, job_spec_step(&job->spec, job->step).command);
+	add_command_cell(listing, job, job->step, rpc_cell_strings);
 	listing_text(listing, job_state_name(job_rows_state(d, entry, job)));
 	rpc_cell_id(listing, job->worker);
 	listing_u64(listing, job->step + 1);
@@ -194,11 +260,13 @@ void job_rows_add_summary(const struct director *d, struct listing_builder *list
 	else
 		listing_nil(listing);
 	rpc_cell_optional_text(listing, job->owner);
+	rpc_cell_optional_text(listing, job->spec.kind);
 	if (!listing->data_column_count)
 		return;
 	add_job_data(d, listing, entry, job);
 	rpc_cell_time(listing, start_time_us(entry, job));
 	rpc_cell_time(listing, job->ended_us);
+	add_line_cell(listing, job);
 }
 
 /* --- A single job --- */
@@ -306,6 +374,7 @@ static void add_detail_data(struct listing_builder *listing, const struct job_sp
 	listing_list(listing, failed->count);
 	for (uint32_t i = 0; i < failed->count; i++)
 		listing_u64(listing, failed->items[i]);
+	add_indexes_cell(listing, &spec->array);
 }
 
 void job_rows_add_detail(const struct director *d, struct listing_builder *listing,
@@ -325,7 +394,7 @@ void job_rows_add_detail(const struct director *d, struct listing_builder *listi
 	else
 		listing_nil(listing);
 	add_reason_cell(d, listing, entry, job);
-	rpc_cell_joined(listing, job_spec_step(&job->spec, job->step).command);
+	add_command_cell(listing, job, job->step, rpc_cell_joined);
 	listing_u64(listing, job->spec.priority);
 	listing_text(listing, on_lost_name(job->spec.on_lost));
 	listing_u64(listing, job->uid);
@@ -343,6 +412,8 @@ void job_rows_add_detail(const struct director *d, struct listing_builder *listi
 	listing_text(listing, resource_limits_text(&job->spec.exec_options.limits).s);
 	add_array_cells(d, listing, entry, job, &failed);
 	rpc_cell_optional_text(listing, job->owner);
+	rpc_cell_optional_text(listing, job->spec.kind);
+	add_line_cell(listing, job);
 	add_job_data(d, listing, entry, job);
 	add_detail_data(listing, &job->spec, &failed);
 	free(failed.items);
@@ -393,11 +464,11 @@ void job_rows_add_step(const struct director *d, struct listing_builder *listing
 		rpc_cell_duration(listing, result.started_us, result.ended_us);
 	else
 		listing_nil(listing);
-	rpc_cell_joined(listing, step.command);
+	add_command_cell(listing, job, i, rpc_cell_joined);
 	rpc_cell_time(listing, result.started_us);
 	rpc_cell_time(listing, result.ended_us);
 	listing_u64(listing, result.out_size);
 	listing_u64(listing, result.err_size);
-	rpc_cell_strings(listing, step.command);
+	add_command_cell(listing, job, i, rpc_cell_strings);
 	rpc_cell_id(listing, result.worker);
 }

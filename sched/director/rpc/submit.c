@@ -12,28 +12,34 @@
 #include "sched/job/dependency.h"
 #include "sched/job/idempotency.h"
 
-/* Replace the job references in `spec` with full ids, stored in `encoded`. Returns false if one
- * does not resolve; job_lookup() then responds. */
+/* Replace the job references in `spec` with full ids, stored in `encoded`. Returns false after
+ * refusing the request. */
 static bool resolve_dependencies(struct director *d, struct job_spec *spec, struct buffer *encoded,
 				 const struct reply_target *reply, struct outbox *outbox)
 {
-	uint32_t count = dependencies_count(spec->dependencies);
-	struct job_dependency dependencies[DEPENDENCIES_MAX];
+	struct dependency_reader reader = dependencies_read(spec->dependencies);
+	struct dependency_list list = {0};
+	struct job_dependency dependency;
 	enum err err;
 
-	for (uint32_t i = 0; i < count; i++) {
-		const struct job_entry *entry;
+	while (dependencies_next(&reader, &dependency)) {
+		const struct job_entry *entry = job_lookup(d, dependency.job, reply, outbox);
 
-		dependencies[i] = dependencies_at(spec->dependencies, i);
-		entry = job_lookup(d, dependencies[i].job, reply, outbox);
-		if (!entry)
+		if (!entry) {
+			dependency_list_fini(&list);
 			return false;
-		id_format(entry->id, dependencies[i].job);
+		}
+		err = dependency_list_add(&list, bytes_str(id_text(entry->id).s),
+					  dependency.must_succeed);
+		must(err == OK);
 	}
-	err = dependencies_encode(dependencies, count, encoded);
-	must(err == OK); /* DEPENDENCIES_MAX ids always fit */
+	err = dependencies_encode(list.items, list.count, encoded);
+	dependency_list_fini(&list);
 	spec->dependencies = buffer_bytes(encoded);
-	return true;
+	if (err == OK && job_spec_size(spec) <= JOB_SIZE_MAX)
+		return true;
+	reply_refuse(d, reply, EXIT_USAGE, ERROR_JOB_TOO_LARGE, outbox);
+	return false;
 }
 
 void rpc_submit_job(struct director *d, const struct submit_request *submit,
@@ -72,9 +78,14 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 		return;
 	}
 	reason = admission_check_capacity(d, text);
-	buffer_init(&dependencies, JOB_TEXT_MAX);
+	buffer_init(&dependencies, JOB_SIZE_MAX);
 	if (reason)
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, reason, outbox);
+	else if (copy.spec.lines.count > 0 &&
+		 !line_records_are_complete(d, &copy.spec.lines, &reply->caller))
+		reply_refuse(d, reply, EXIT_ERROR,
+			     "the job's lines have expired or were never stored; submit it again",
+			     outbox);
 	else if (resolve_dependencies(d, &copy.spec, &dependencies, reply, outbox))
 		admission_add_job(d, &copy, &reply->caller, origin->digest, key_expiry_us, reply);
 	buffer_fini(&dependencies);
@@ -88,10 +99,32 @@ void rpc_handle_submit(struct director *d, const struct rpc_request *request,
 
 	if (submit_request_decode(request->arguments, &submit) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE,
-			     "cannot decode the job: it is malformed or larger than 64 KiB",
+			     "cannot decode the job: it is malformed or larger than 768 KiB",
 			     outbox);
 		return;
 	}
 	origin.digest = idempotency_digest(request->arguments, request->uid);
 	rpc_submit_job(d, &submit, &origin, outbox);
+}
+
+void rpc_handle_lines_put(struct director *d, const struct rpc_request *request,
+			  const struct reply_target *reply, struct outbox *outbox)
+{
+	char text[REASON_TEXT_MAX];
+	struct lines_part part;
+	const char *reason = schema_upgrade_reached(d, SCHEMA_WORKLOADS)
+				     ? admission_check_capacity(d, text)
+				     : ERROR_JOB_NEEDS_UPGRADE;
+
+	if (!reason && d->batches.unsent_bytes >= PENDING_BYTES_MAX)
+		reason = "too many submissions at once: try again in 1 s";
+	/* Lists must leave space for the jobs that consume them. */
+	if (!reason && kv_size(d->map) > d->config.state_max / 4 * 3)
+		reason = "the cluster state is too full for a list of lines: try again in 60 s";
+	if (lines_part_decode(request->arguments, &part) != OK)
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	else if (reason)
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, reason, outbox);
+	else
+		reply_ok_on_commit(line_records_stage(d, part, &reply->caller), reply);
 }

@@ -25,5 +25,7 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 /* RPC_SUBMIT. */
 void rpc_handle_submit(struct director *d, const struct rpc_request *request,
 		       const struct reply_target *reply, struct outbox *outbox);
+void rpc_handle_lines_put(struct director *d, const struct rpc_request *request,
+			  const struct reply_target *reply, struct outbox *outbox);
 
 #endif
