@@ -12,6 +12,7 @@
 #include "cli/cmd/common.h"
 #include "cli/format/listing_reader.h"
 #include "cli/format/worker_row.h"
+#include "cli/job/env_list.h"
 #include "cli/job/exec_task.h"
 #include "cli/job/limit_flags.h"
 #include "core/base/must.h"
@@ -20,7 +21,7 @@
 #define REQUEST_TIMEOUT_MS 10000
 #define TICK_MS            100
 #define PLAN_INTERVAL_MS   2000 /* how often the workers of queued jobs are checked */
-#define VALUES_MAX         64u  /* of --on, and of --env */
+#define VALUES_MAX         64u  /* of --on */
 
 struct exec {
 	struct client *client;
@@ -50,20 +51,22 @@ static int set_timeout(void *target, const char *value)
 static int build_submission(struct exec *exec, const struct command_line *line)
 {
 	struct job_spec *spec = &exec->submission.spec;
-	const char *constraints[VALUES_MAX], *env[VALUES_MAX];
+	const char *constraints[VALUES_MAX];
 	const uint32_t constraint_count = option_values(line, "--on", constraints);
-	const uint32_t env_count = option_values(line, "--env", env);
 	int code = options_apply(line, spec);
 
+	if (code == EXIT_OK)
+		code = env_list_encode(line, &exec->env);
 	if (code != EXIT_OK)
 		return code;
 	if (line->job_argc == 0)
 		return fail(EXIT_USAGE, "missing command: witan exec -- COMMAND...");
-	if (string_array_encode((const char *const *)line->job_argv, line->job_argc,
-				&exec->command) != OK ||
-	    string_array_encode(env, env_count, &exec->env) != OK ||
-	    string_array_encode(constraints, constraint_count, &exec->constraints) != OK)
-		return fail(EXIT_USAGE, "the command is longer than %u KiB", JOB_TEXT_MAX >> 10);
+	const char *error = job_command_encode((const char *const *)line->job_argv, line->job_argc,
+					       &exec->command);
+	if (error)
+		return fail(EXIT_USAGE, "%s", error);
+	if (string_array_encode(constraints, constraint_count, &exec->constraints) != OK)
+		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
 	option_copy(line, "--group", spec->group, sizeof(spec->group));
 	spec->command = buffer_bytes(&exec->command);
 	spec->env = buffer_bytes(&exec->env);
@@ -71,11 +74,11 @@ static int build_submission(struct exec *exec, const struct command_line *line)
 		spec->constraints = buffer_bytes(&exec->constraints);
 	spec->on_lost = ON_LOST_FAIL; /* at most once per worker */
 	spec->priority = JOB_PRIORITY_MAX;
-	const char *error = job_spec_validate(spec);
+	error = job_spec_validate(spec);
 	if (error)
 		return fail(EXIT_USAGE, "%s", error);
 	if (submit_request_encode(&exec->submission, &exec->plan_request) != OK)
-		return fail(EXIT_USAGE, "the command is longer than %u KiB", JOB_TEXT_MAX >> 10);
+		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
 	return EXIT_OK;
 }
 
@@ -380,10 +383,7 @@ static const struct command_option options[] = {
 	 .help = "Run only on workers of this group",
 	 .max_len = NAME_MAX_LEN,
 	 .kind = VALUE_GROUP},
-	{.name = "--env",
-	 .value = "NAME=VALUE",
-	 .help = "Set an environment variable",
-	 .max_count = VALUES_MAX},
+	ENV_OPTION,
 	{.name = "--timeout",
 	 .value = "DURATION",
 	 .help = "Terminate the command where it runs longer than this, and give up after this "

@@ -4,6 +4,10 @@
 
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/cmd/job_filter.h"
+#include "cli/job/bulk_action.h"
+#include "cli/job/limit_flags.h"
+#include "cli/job/wait.h"
 #include "core/base/must.h"
 #include "sched/api/jobs.h"
 
@@ -50,7 +54,44 @@ static int run_steps(struct command_context *ctx)
 	return code == EXIT_OK ? render_listing(body, ctx->format, false) : code;
 }
 
+/* --- wait --- */
+
+static const struct command_option wait_options[] = {
+	{.name = "--timeout",
+	 .value = "DURATION",
+	 .help = "Exit with 124 after this long; the jobs continue"},
+	{0},
+};
+
+static int run_wait(struct command_context *ctx)
+{
+	const char *timeout = option_value(ctx->line, "--timeout");
+	uint64_t timeout_ms = 0;
+	int code = timeout ? limit_flag_timeout(&timeout_ms, timeout) : EXIT_OK;
+
+	if (code == EXIT_OK)
+		code = command_connect(ctx);
+	if (code != EXIT_OK)
+		return code;
+	return wait_for_jobs(ctx->client, ctx->line->arguments, ctx->line->argument_count,
+			     timeout_ms, ctx->format);
+}
+
 /* --- actions --- */
+
+static const struct command_option selection_options[] = {
+	{.name = "--all", .help = "Select every job that the action applies to"},
+	{.name = "--dry-run", .help = "Only list the selected jobs"},
+	{0},
+};
+
+#define SELECTS_JOBS                                                                               \
+	.arguments = {{.name = "ID",                                                               \
+		       .help = JOB_ID_HELP ". Without ids, the options select the jobs",           \
+		       .kind = VALUE_JOB,                                                          \
+		       .max_count = UNLIMITED,                                                     \
+		       .optional = true}},                                                         \
+	.options = {selection_options, JOB_FILTER_OPTIONS, history_filter_options}
 
 /* With `one_of_several`, an error is prefixed with the job that it concerns. */
 static int apply_action(struct client *c, enum job_action action, const char *job, const char *step,
@@ -69,12 +110,39 @@ static int apply_action(struct client *c, enum job_action action, const char *jo
 	enum err err = cancels ? job_request_encode(job, &arguments)
 			       : job_action_request_encode(&request, &arguments);
 	must(err == OK);
-	int code = client_call(c, cancels ? RPC_JOB_CANCEL : RPC_JOB_ACTION, id_none,
-			       buffer_bytes(&arguments), ACTION_TIMEOUT_MS, &body);
+	int code = client_call(c, job_action_method(action), id_none, buffer_bytes(&arguments),
+			       ACTION_TIMEOUT_MS, &body);
 	buffer_fini(&arguments);
 	if (code == EXIT_OK)
 		return code;
 	return one_of_several ? fail(code, "%s: %s", job, c->error) : fail(code, "%s", c->error);
+}
+
+static int run_action_by_filter(struct command_context *ctx, enum job_action action)
+{
+	struct pages pages = {.method = RPC_JOBS};
+	struct buffer arguments;
+	int code = job_filter_parse(ctx, &pages);
+
+	if (code != EXIT_OK)
+		return code;
+	if (option_is_set(ctx->line, "--failed"))
+		pages.query.states = 1u << JOB_FAILED | 1u << JOB_ABORTED;
+	if (!listing_query_has_filter(&pages.query) && !option_is_set(ctx->line, "--all"))
+		return fail(EXIT_USAGE,
+			    "missing argument `ID`, a filter or --all; see `witan help job %s`",
+			    job_action_name(action));
+	if (!pages.query.states)
+		pages.query.states = job_action_default_states(action);
+	buffer_init(&arguments, 64);
+	enum err err = job_list_request_encode(&(struct job_list_request){.all = true}, &arguments);
+	must(err == OK);
+	pages.arguments = buffer_bytes(&arguments);
+	code = option_is_set(ctx->line, "--dry-run")
+		       ? command_show_pages(ctx, &pages, 0)
+		       : bulk_action_apply(ctx->client, &pages, action, ctx->format);
+	buffer_fini(&arguments);
+	return code;
 }
 
 /* Continues after a failure, and returns the exit code of the first. */
@@ -83,6 +151,12 @@ static int run_action(struct command_context *ctx)
 	const struct command_line *line = ctx->line;
 	int result = EXIT_OK;
 
+	if (line->argument_count == 0)
+		return run_action_by_filter(ctx, (enum job_action)line->command->action);
+	for (uint32_t i = 0; i < line->option_count; i++)
+		if (!line->options[i].option->global)
+			return fail(EXIT_USAGE, "%s cannot be combined with job ids",
+				    line->options[i].option->name);
 	for (uint32_t i = 0; i < line->argument_count; i++) {
 		int code = apply_action(ctx->client, (enum job_action)line->command->action,
 					line->arguments[i], "", line->argument_count > 1);
@@ -129,15 +203,28 @@ static const struct command subcommands[] = {
 		.same_as = &logs_command,
 	},
 	{
+		.name = "wait",
+		.summary = "Wait for jobs to end, and exit with their exit code",
+		.description =
+			"Waits for all of them. Exits with the code of the first in the list that "
+			"did not succeed, or with 125 if that job has none or does not exist.",
+		.arguments = {{.name = "ID",
+			       .help = JOB_ID_HELP,
+			       .kind = VALUE_JOB,
+			       .max_len = JOB_REF_LEN,
+			       .max_count = UNLIMITED}},
+		.options = {wait_options, output_options},
+		.examples = {"witan job wait $(witan submit -- sleep 1)"},
+		.run = run_wait,
+	},
+	{
 		.name = "cancel",
 		.summary = "Cancel jobs",
 		.description =
 			"Terminates the job if it is running. A cancelled job cannot be retried.",
-		.arguments = {{.name = "ID",
-			       .help = JOB_ID_HELP,
-			       .kind = VALUE_JOB,
-			       .max_count = UNLIMITED}},
-		.examples = {"witan job cancel 3ce67dc0"},
+		SELECTS_JOBS,
+		.examples = {"witan job cancel 3ce67dc0",
+			     "witan job cancel --name render --state queued"},
 		.run = run_action,
 		.action = JOB_ACTION_CANCEL,
 	},
@@ -146,10 +233,7 @@ static const struct command subcommands[] = {
 		.summary = "Pause jobs after their current step",
 		.description = "The running step finishes, and no further step starts until `witan "
 			       "job resume`.",
-		.arguments = {{.name = "ID",
-			       .help = JOB_ID_HELP,
-			       .kind = VALUE_JOB,
-			       .max_count = UNLIMITED}},
+		SELECTS_JOBS,
 		.examples = {"witan job stop 3ce67dc0"},
 		.run = run_action,
 		.action = JOB_ACTION_STOP,
@@ -157,10 +241,7 @@ static const struct command subcommands[] = {
 	{
 		.name = "resume",
 		.summary = "Resume stopped jobs",
-		.arguments = {{.name = "ID",
-			       .help = JOB_ID_HELP,
-			       .kind = VALUE_JOB,
-			       .max_count = UNLIMITED}},
+		SELECTS_JOBS,
 		.examples = {"witan job resume 3ce67dc0"},
 		.run = run_action,
 		.action = JOB_ACTION_RESUME,
@@ -171,10 +252,7 @@ static const struct command subcommands[] = {
 		.description =
 			"Ends the step with all its processes. Unlike a cancelled job, an aborted "
 			"one can be continued with `witan job retry` or `witan job skip`.",
-		.arguments = {{.name = "ID",
-			       .help = JOB_ID_HELP,
-			       .kind = VALUE_JOB,
-			       .max_count = UNLIMITED}},
+		SELECTS_JOBS,
 		.examples = {"witan job abort 3ce67dc0"},
 		.run = run_action,
 		.action = JOB_ACTION_ABORT,
@@ -185,11 +263,8 @@ static const struct command subcommands[] = {
 		.description = "Starts at the step that failed, or at the first step if the "
 			       "working directory was lost with its worker. For an array, retries "
 			       "the failed elements.",
-		.arguments = {{.name = "ID",
-			       .help = JOB_ID_HELP,
-			       .kind = VALUE_JOB,
-			       .max_count = UNLIMITED}},
-		.examples = {"witan job retry 3ce67dc0"},
+		SELECTS_JOBS,
+		.examples = {"witan job retry 3ce67dc0", "witan job retry --failed --since 2h"},
 		.run = run_action,
 		.action = JOB_ACTION_RETRY,
 	},
@@ -210,10 +285,7 @@ static const struct command subcommands[] = {
 		.summary = "Mark ended jobs as done",
 		.description = "A successful job is archived automatically unless it was submitted "
 			       "with --keep. An archived job cannot be retried.",
-		.arguments = {{.name = "ID",
-			       .help = JOB_ID_HELP,
-			       .kind = VALUE_JOB,
-			       .max_count = UNLIMITED}},
+		SELECTS_JOBS,
 		.examples = {"witan job archive 3ce67dc0"},
 		.run = run_action,
 		.action = JOB_ACTION_ARCHIVE,

@@ -3,48 +3,11 @@
 
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/cmd/job_filter.h"
 #include "cli/cmd/listing.h"
 #include "core/base/must.h"
 #include "sched/api/columns.h"
 #include "sched/api/jobs.h"
-
-#define STATE_NAMES                                                                                \
-	"pending, scheduled, queued, executing, stopping, stopped, failing, failed, aborting, "    \
-	"aborted, executed, done, cancelling, cancelled"
-
-static int set_states(void *target, const char *value)
-{
-	struct pages *pages = target;
-	struct bytes rest = bytes_str(value);
-
-	do {
-		const struct bytes name = bytes_split(rest, ',', &rest);
-		enum job_state state = JOB_PENDING;
-
-		while (state < JOB_STATE_COUNT &&
-		       !bytes_equal(name, bytes_str(job_state_name(state))))
-			state++;
-		if (state == JOB_STATE_COUNT)
-			return fail(EXIT_USAGE,
-				    "--state: unknown state `%.*s`; the states are " STATE_NAMES,
-				    (int)name.len, (const char *)name.data);
-		pages->query.states |= 1u << state;
-	} while (rest.len > 0);
-	return EXIT_OK;
-}
-
-static int parse_filters(struct command_context *ctx, struct pages *pages)
-{
-	struct listing_query *query = &pages->query;
-
-	if (option_is_set(ctx->line, "--state") && option_is_set(ctx->line, "--failed"))
-		return fail(EXIT_USAGE, "--state and --failed cannot be combined");
-	option_copy(ctx->line, "--name", query->name, sizeof(query->name));
-	option_copy(ctx->line, "--search", query->search, sizeof(query->search));
-	option_copy(ctx->line, "--worker", query->worker, sizeof(query->worker));
-	option_copy(ctx->line, "--array", query->array, sizeof(query->array));
-	return command_parse_query(ctx, pages);
-}
 
 /* Move the jobs that `overview` lists to the front, in its order. */
 static void order_like(struct table *jobs, const struct table *overview)
@@ -132,7 +95,7 @@ static int run_jobs(struct command_context *ctx)
 		output_format_is_table(ctx->format) && !option_is_set(ctx->line, "--watch");
 	struct pages pages = {.method = RPC_JOBS,
 			      .max_rows = is_single_table ? JOB_LISTING_ROWS_MAX : 0};
-	int code = parse_filters(ctx, &pages);
+	int code = job_filter_parse(ctx, &pages);
 
 	if (code != EXIT_OK)
 		return code;
@@ -149,34 +112,6 @@ static int run_jobs(struct command_context *ctx)
 	return code;
 }
 
-static const struct command_option options[] = {
-	{.name = "--all", .alias = "-a", .help = "Include jobs that have ended"},
-	{.name = "--failed", .help = "List only jobs that have failed"},
-	{.name = "--state",
-	 .value = "STATES",
-	 .help = "List only jobs in these states, separated by commas",
-	 .set = set_states},
-	{.name = "--name",
-	 .value = "NAME",
-	 .help = "List only jobs with exactly this name",
-	 .max_len = NAME_MAX_LEN},
-	{.name = "--search",
-	 .value = "TEXT",
-	 .help = "List only jobs whose name or id contains this text",
-	 .max_len = NAME_MAX_LEN},
-	{.name = "--worker",
-	 .value = "NODE",
-	 .help = "List only jobs and array elements whose latest attempt is on this worker",
-	 .max_len = NAME_MAX_LEN,
-	 .kind = VALUE_WORKER},
-	{.name = "--array",
-	 .value = "ID",
-	 .help = "List the elements of this array that have started",
-	 .max_len = JOB_REF_LEN,
-	 .kind = VALUE_JOB},
-	{0},
-};
-
 const struct command jobs_command = {
 	.name = "jobs",
 	.summary = "List waiting and running jobs",
@@ -184,7 +119,7 @@ const struct command jobs_command = {
 		       "newest submission does. A table stops at 1000 jobs unless "
 		       "--limit is given; the other formats list all.\n"
 		       "The states are " STATE_NAMES ".",
-	.options = {options, history_filter_options, watch_options, output_options},
+	.options = {job_list_options, history_filter_options, watch_options, output_options},
 	.examples = {"witan jobs", "witan jobs --failed -o name",
 		     "witan jobs --all --name backup --since 2d"},
 	.run = run_jobs,

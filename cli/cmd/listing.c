@@ -50,7 +50,7 @@ static int set_until(void *target, const char *value)
 
 #define LIMIT_OPTION                                                                               \
 	{                                                                                          \
-		.name = "--limit", .value = "N", .help = "List at most N rows; 0 for all",         \
+		.name = "--limit", .value = "N", .help = "Select at most N rows; 0 for all",       \
 		.set = set_limit                                                                   \
 	}
 
@@ -62,15 +62,15 @@ const struct command_option limit_options[] = {
 const struct command_option history_filter_options[] = {
 	{.name = "--user",
 	 .value = "USER",
-	 .help = "List only those of this user, token or uid",
+	 .help = "Select those of this user, token or uid",
 	 .max_len = NAME_MAX_LEN},
 	{.name = "--since",
 	 .value = "TIME",
-	 .help = "List only those from this time on: 2h (ago), 2026-12-24 or 2026-12-24T18:00",
+	 .help = "Select those from this time on: 2h (ago), 2026-12-24 or 2026-12-24T18:00",
 	 .set = set_since},
 	{.name = "--until",
 	 .value = "TIME",
-	 .help = "List only those before this time",
+	 .help = "Select those before this time",
 	 .set = set_until},
 	LIMIT_OPTION,
 	{0},

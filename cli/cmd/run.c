@@ -63,6 +63,9 @@ static int follow_to_end(struct client *c, struct id job)
 			cancel_job(c, job) ? "the job is cancelled" : c->error);
 	else if (result.state != JOB_DONE && result.state != JOB_EXECUTED && result.reason[0])
 		fprintf(stderr, "witan: job %s: %s\n", job_state_name(result.state), result.reason);
+	if (result.output_cut && !result.stdout_closed)
+		fprintf(stderr, "witan: the output is incomplete; raise --max-output, or write it "
+				"to a file and use --download\n");
 	return follow_exit_code(&result);
 }
 
@@ -81,7 +84,8 @@ const struct command run_command = {
 	.name = "run",
 	.summary = "Run a job and wait for it",
 	.description = "Runs the command on a worker, streams its output and exits with its exit "
-		       "code, or with 125 if there is none. SIGTERM and Ctrl-C cancel the job; on "
+		       "code, or with 125 if there is none or the output is incomplete. SIGTERM "
+		       "and Ctrl-C cancel the job; on "
 		       "a terminal, Ctrl-C asks first.\n"
 		       "The job starts in an empty directory, with empty stdin. No files are "
 		       "copied, so the program must exist on the worker. No shell is involved: use "

@@ -7,13 +7,16 @@
 
 static int run_submit(struct command_context *ctx)
 {
+	const bool is_json = ctx->format == FORMAT_JSON || ctx->format == FORMAT_JSONL;
 	struct id job;
 
+	if (is_json && option_is_set(ctx->line, "--check"))
+		return fail(EXIT_USAGE, "--check has no JSON output");
 	if (option_is_set(ctx->line, "--check"))
 		return submit_options_check_file(ctx->line);
 	int code = command_submit(ctx, &job);
 	if (code == EXIT_OK)
-		puts(id_text(job).s);
+		printf(is_json ? "{\"id\": \"%s\"}\n" : "%s\n", id_text(job).s);
 	return code;
 }
 
@@ -30,7 +33,7 @@ const struct command submit_command = {
 		       "it with `witan logs -f`.",
 	.arguments =
 		{{.name = "JOB", .help = JOB_SOURCE_HELP, .kind = VALUE_FILE, .optional = true}},
-	.options = {job_spec_options, submit_options, options},
+	.options = {job_spec_options, submit_options, options, output_options},
 	.examples = {"witan submit --name nap -- sleep 10", "witan submit --at +10m -- date",
 		     "printf '[job]\\nrun = hostname\\n' | witan submit --check -"},
 	.takes_job_command = true,

@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "cli/format/listing_reader.h"
 #include "core/base/limits.h"
@@ -60,9 +62,11 @@ static int wait_for_element(struct client *c, const struct follow_options *optio
 	}
 }
 
-static int fetch_range(struct client *c, struct id array, struct job_array *out)
+static int fetch_range(struct client *c, struct id array, struct buffer *storage,
+		       struct job_array *out)
 {
 	char name[ID_TEXT_LEN + 1], text[256];
+	struct table table;
 	struct buffer arguments;
 	struct bytes body;
 
@@ -74,6 +78,14 @@ static int fetch_range(struct client *c, struct id array, struct job_array *out)
 	buffer_fini(&arguments);
 	if (code != EXIT_OK)
 		return code;
+	if (table_decode(body, &table) != OK)
+		return EXIT_ERROR;
+	const struct bytes indexes = table_get(&table, 0, COLUMN_ARRAY_INDEXES).text;
+
+	table_fini(&table);
+	if (indexes.len > 0)
+		return job_array_parse_list(indexes, storage, out) ? EXIT_ERROR : EXIT_OK;
+	/* An older director has only ranges. */
 	(void)row_text(body, 0, COLUMN_ARRAY, text, sizeof(text));
 	return array_cell_parse(text, out) ? EXIT_OK : EXIT_ERROR;
 }
@@ -83,42 +95,56 @@ static int follow_elements(struct client *c, const struct follow_options *option
 			   const struct job_array *range, struct follow_result *out)
 {
 	struct follow_options element = *options;
-	bool lost = false;
+	bool lost = false, cut = false;
 	int code = EXIT_OK;
 
 	element.report_progress = element.report_waiting = false;
-	for (uint64_t i = range->first; code == EXIT_OK && i <= range->last; i += range->step) {
-		code = wait_for_element(c, options, (uint32_t)i, &element.job);
+	for (uint32_t i = range->first; code == EXIT_OK && i <= range->last;
+	     i = job_array_next(range, i)) {
+		code = wait_for_element(c, options, i, &element.job);
 		if (code == EXIT_OK)
 			code = follow_job(c, &element, out);
 		lost = lost || (code == EXIT_OK && out->output_lost);
+		cut = cut || (code == EXIT_OK && out->output_cut);
 		if (code == EXIT_OK && out->stdout_closed)
 			break;
 	}
+	out->output_cut = cut;
 	out->output_lost = lost || code == EXIT_ERROR;
 	return code == EXIT_ERROR ? EXIT_OK : code;
+}
+
+static bool is_stdout_discarded(void)
+{
+	struct stat out, null;
+
+	return fstat(STDOUT_FILENO, &out) == 0 && stat("/dev/null", &null) == 0 &&
+	       S_ISCHR(out.st_mode) && out.st_rdev == null.st_rdev;
 }
 
 int follow_array(struct client *c, const struct follow_options *options, struct follow_result *out)
 {
 	struct follow_options parent = *options;
 	struct follow_result elements = {0};
-	struct job_array range;
-	int code = fetch_range(c, options->job, &range);
+	struct job_array range = {0};
+	struct buffer indexes = {0};
+	int code = fetch_range(c, options->job, &indexes, &range);
 
 	parent.wait_for_array = true;
-	if (code == EXIT_OK && job_array_count(&range) > HISTORY_MAX)
+	if (code == EXIT_OK && job_array_count(&range) > HISTORY_MAX && is_stdout_discarded())
 		fprintf(stderr,
 			"witan: the array is too large to stream its output; use `witan logs "
 			"%s.INDEX`\n",
 			id_text(options->job).s);
 	else if (code == EXIT_OK)
 		code = follow_elements(c, options, &range, &elements);
+	buffer_fini(&indexes);
 	if (code != EXIT_OK || elements.stdout_closed) {
 		*out = elements;
 		return code;
 	}
 	code = follow_job(c, &parent, out);
+	out->output_cut = elements.output_cut;
 	if (elements.output_lost && out->state != JOB_CANCELLED) {
 		out->output_lost = true;
 		fprintf(stderr,

@@ -45,9 +45,10 @@ struct follower {
 	struct output_merge merge;
 	struct pending_read reads[READS_MAX];
 	struct printer printer;
-	uint64_t tail_bytes;          /* how far before the end reading started */
-	bool drained;                 /* all available output has been printed */
-	bool output_lost;             /* some output was unavailable */
+	uint64_t tail_bytes; /* how far before the end reading started */
+	bool drained;        /* all available output has been printed */
+	bool output_lost;    /* some output was unavailable */
+	bool output_cut;
 	int64_t unreachable_since_ms; /* when output requests began to fail, or 0 */
 	bool idle;                    /* no attempt has output to print at the moment */
 	bool step_not_found;
@@ -329,12 +330,17 @@ static void handle_status(struct follower *f, const struct rpc_response *respons
 
 static void on_data(void *context, uint32_t stream, uint64_t wall_us, struct bytes data)
 {
-	printer_write(context, stream, wall_us, data);
+	struct follower *f = context;
+
+	printer_write(&f->printer, stream, wall_us, data);
 }
 
 static void on_gap(void *context, uint32_t stream, uint64_t bytes)
 {
-	printer_gap(context, stream, bytes);
+	struct follower *f = context;
+
+	f->output_cut = true;
+	printer_gap(&f->printer, stream, bytes);
 }
 
 /* Output survives a restart of the worker's agent, so keep retrying for a while. */
@@ -353,7 +359,7 @@ static bool should_retry_output(struct follower *f, const struct rpc_response *r
 static void handle_output(struct follower *f, struct pending_read *pending,
 			  const struct rpc_response *response)
 {
-	const struct merge_sink sink = {&f->printer, on_data, on_gap};
+	const struct merge_sink sink = {f, on_data, on_gap};
 	struct output_chunk chunk;
 	bool was_seeking = f->merge.seeking;
 
@@ -436,6 +442,9 @@ static void finish_tail(struct follower *f)
 
 static void advance(struct follower *f)
 {
+	if (f->drained && f->options->until_end && is_final_attempt(f) &&
+	    unprinted_bytes(f, STREAM_OUT) + unprinted_bytes(f, STREAM_ERR) > 0)
+		f->output_cut = true;
 	if (f->printer.buffering && f->attempt > 0 && (f->drained || merge_is_caught_up(&f->merge)))
 		finish_tail(f);
 	if (f->has_status && !f->step_not_found)
@@ -534,7 +543,8 @@ int follow_exit_code(const struct follow_result *result)
 {
 	bool ok = result->state == JOB_DONE || result->state == JOB_EXECUTED;
 
-	return result->code != 0 || (ok && !result->stdout_closed && !result->output_lost)
+	return result->code != 0 || (ok && !result->stdout_closed && !result->output_lost &&
+				     !result->output_cut)
 		       ? result->code
 		       : EXIT_RUN_FAILED;
 }
@@ -565,6 +575,7 @@ int follow_job(struct client *c, const struct follow_options *options, struct fo
 	out->code = f.status.exit_code;
 	out->stdout_closed = f.printer.closed;
 	out->output_lost = f.output_lost;
+	out->output_cut = f.output_cut;
 	out->is_array = f.status.is_array;
 	memcpy(out->reason, f.status.reason, sizeof(out->reason));
 	describe_failed_step(&f, out->reason);

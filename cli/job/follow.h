@@ -34,6 +34,7 @@ struct follow_result {
 	char reason[JOB_REASON_MAX];
 	bool stdout_closed; /* following stopped; the job may still be running */
 	bool output_lost;   /* some output was unavailable */
+	bool output_cut;    /* the worker dropped some, at max_output or on a full disk */
 	bool is_array;      /* no output was printed; see cli/job/array_follow.h */
 };
 

@@ -9,6 +9,7 @@
 #include "cli/base/files.h"
 #include "cli/job/idempotency_key.h"
 #include "cli/job/limit_flags.h"
+#include "core/base/text_file.h"
 #include "core/proto/rpc.h"
 #include "sched/api/command_job.h"
 #include "sched/api/services.h"
@@ -45,8 +46,18 @@ static int read_text(const struct job_source *source, struct buffer *out)
 			    out->limit >> 10);
 	if (err == OK && out->len == 0)
 		return fail(EXIT_USAGE, "%s is empty; expected a job file", display_name(source));
-	return err == OK ? EXIT_OK
-			 : fail(EXIT_USAGE, "%s: %s", display_name(source), err_text(err));
+	const char *problem = err == OK ? text_file_normalize(out) : err_text(err);
+
+	return problem ? fail(EXIT_USAGE, "%s: %s", display_name(source), problem) : EXIT_OK;
+}
+
+static void print_warnings(const struct job_file *file)
+{
+	for (struct bytes rest = buffer_bytes(&file->warnings); rest.len > 0;) {
+		const struct bytes line = bytes_split(rest, '\n', &rest);
+
+		fail(EXIT_OK, "warning: %.*s", (int)line.len, (const char *)line.data);
+	}
 }
 
 static int command_to_job_file(const struct job_source *source, struct buffer *out)
@@ -74,6 +85,7 @@ int source_read_text(const struct job_source *source, struct buffer *out)
 		return code;
 	if (job_file_parse(buffer_bytes(out), &options, &file, error) != OK)
 		return fail(EXIT_USAGE, "%s", error);
+	print_warnings(&file);
 	job_file_fini(&file);
 	return EXIT_OK;
 }
@@ -107,6 +119,7 @@ static int parse_file(const struct job_source *source, bool check, struct buffer
 	options.settings = buffer_bytes(parameters);
 	if (job_file_parse(buffer_bytes(text), &options, file, error) != OK)
 		return fail(EXIT_USAGE, "%s", error);
+	print_warnings(file);
 	return EXIT_OK;
 }
 
@@ -133,8 +146,19 @@ static int read_secrets(const struct job_source *source, const struct job_file *
 	return code;
 }
 
-static int encode_with_secrets(const struct job_source *source, struct job_file *file,
-			       struct buffer *out)
+static int read_lines(const struct job_source *source, struct job_file *file, struct line_file *out)
+{
+	const char *slash = strrchr(source->file, '/'), *name = file->each_line;
+	const bool is_relative = slash && name[0] != '/' && strcmp(name, "-") != 0;
+	char path[PATH_MAX + sizeof(file->each_line)];
+
+	snprintf(path, sizeof(path), "%.*s%s", is_relative ? (int)(slash - source->file + 1) : 0,
+		 source->file, name);
+	return line_file_read(out, path, &file->submit.spec);
+}
+
+static int encode_with_local_files(const struct job_source *source, struct job_file *file,
+				   struct submission *out)
 {
 	struct secret_list secrets = {.count = 0};
 	struct buffer encoded;
@@ -145,8 +169,10 @@ static int encode_with_secrets(const struct job_source *source, struct job_file 
 		file->submit.spec.exec_options.secrets = buffer_bytes(&encoded);
 	else if (code == EXIT_OK)
 		code = fail(EXIT_USAGE, "the secrets are longer than %u KiB", JOB_TEXT_MAX >> 10);
-	if (code == EXIT_OK && submit_request_encode(&file->submit, out) != OK)
-		code = fail(EXIT_USAGE, "the job is longer than %u KiB", JOB_TEXT_MAX >> 10);
+	if (code == EXIT_OK && file->each_line[0])
+		code = read_lines(source, file, &out->line_file);
+	if (code == EXIT_OK)
+		code = submission_encode(out, &file->submit);
 	file->submit.spec.exec_options.secrets = (struct bytes){0};
 	buffer_fini(&encoded);
 	secret_list_wipe(&secrets);
@@ -154,13 +180,13 @@ static int encode_with_secrets(const struct job_source *source, struct job_file 
 }
 
 int source_encode_submit(const struct job_source *source, char key[JOB_KEY_MAX + 1],
-			 struct buffer *out)
+			 struct submission *out)
 {
 	struct buffer text, parameters;
 	struct job_file file;
 	int code;
 
-	buffer_init(&text, JOB_TEXT_MAX);
+	buffer_init(&text, 2 * (size_t)JOB_SIZE_MAX);
 	buffer_init(&parameters, JOB_TEXT_MAX);
 	code = parse_file(source, false, &text, &parameters, &file);
 	if (code == EXIT_OK) {
@@ -174,7 +200,7 @@ int source_encode_submit(const struct job_source *source, char key[JOB_KEY_MAX +
 		if (source->dependencies.len > 0)
 			file.submit.spec.dependencies = source->dependencies;
 		set_default_name(source, &file.submit.spec);
-		code = encode_with_secrets(source, &file, out);
+		code = encode_with_local_files(source, &file, out);
 		job_file_fini(&file);
 	}
 	buffer_fini(&text);
@@ -212,7 +238,7 @@ int source_check(const struct job_source *source)
 	struct job_file file;
 	int code;
 
-	buffer_init(&text, JOB_TEXT_MAX);
+	buffer_init(&text, 2 * (size_t)JOB_SIZE_MAX);
 	buffer_init(&parameters, JOB_TEXT_MAX);
 	code = parse_file(source, true, &text, &parameters, &file);
 	if (code == EXIT_OK) {

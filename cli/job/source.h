@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cli/job/submission.h"
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 
@@ -30,7 +31,7 @@ int source_read_text(const struct job_source *source, struct buffer *out);
 /* Encode the job file as an RPC_SUBMIT request. If `key` is empty, it receives the file's
  * idempotency key or else a generated one. */
 int source_encode_submit(const struct job_source *source, char key[JOB_KEY_MAX + 1],
-			 struct buffer *out);
+			 struct submission *out);
 /* Encode an RPC_SERVICE_SUBMIT request. */
 int source_encode_service_submit(const struct job_source *source, const char *key,
 				 struct buffer *out);

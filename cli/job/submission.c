@@ -9,6 +9,7 @@
 #include "cli/base/prompt.h"
 #include "cli/format/director_row.h"
 #include "cli/job/idempotency_key.h"
+#include "core/base/must.h"
 #include "sched/api/jobs.h"
 
 #define RETRY_MS 100
@@ -18,8 +19,19 @@
 #define DATABASE_WAIT_MS  5000
 #define STATUS_TIMEOUT_MS 2000
 
+int submission_encode(struct submission *submission, const struct submit_request *request)
+{
+	const char *error = job_spec_validate(&request->spec);
+
+	if (!error && submit_request_encode(request, &submission->request) != OK)
+		error = ERROR_JOB_TOO_LARGE;
+	return error ? fail(EXIT_USAGE, "%s", error) : EXIT_OK;
+}
+
 static int fail_outcome_unknown(const struct submission *submission, int code, const char *error)
 {
+	if (submission->method == RPC_LINES_PUT)
+		return fail(code, "%s; the job was not submitted", error);
 	return fail(
 		code,
 		"%s; the job may have been accepted, so retry with --key=%s to avoid a duplicate",
@@ -46,23 +58,19 @@ static bool database_stays_down(struct client *c, int64_t *since_ms)
 	return monotonic_ms() - *since_ms >= DATABASE_WAIT_MS;
 }
 
-int submission_send(struct submission *submission, struct client *c, struct id *job)
+static int call_until_answered(struct submission *submission, struct client *c, struct bytes *body)
 {
-	struct submit_response response;
-	struct bytes body;
 	int64_t down_since_ms = 0;
 	const int64_t start_ms = monotonic_ms();
 	bool warned = false;
 
-	c->interrupted = prompt_catch_interrupts();
 	for (bool first = true;; first = false) {
-		int code =
-			client_call(c, submission->method, id_none,
-				    buffer_bytes(&submission->request), SUBMIT_TIMEOUT_MS, &body);
+		int code = client_call(c, submission->method, id_none,
+				       buffer_bytes(&submission->request), SUBMIT_TIMEOUT_MS, body);
 		const bool disconnected = c->fd < 0;
 
 		if (code == EXIT_OK)
-			break;
+			return code;
 		if (code == EXIT_CONFIG && first && !submission->has_explicit_key) {
 			idempotency_key_drop_time(submission->key, &submission->request);
 			continue;
@@ -84,7 +92,42 @@ int submission_send(struct submission *submission, struct client *c, struct id *
 			return fail_outcome_unknown(submission, code, c->error);
 		poll(NULL, 0, RETRY_MS);
 	}
+}
+
+static int store_lines(const struct submission *submission, struct client *c)
+{
+	const struct line_file *file = &submission->line_file;
+	struct lines_part rest = {file->lines.hash, 1, buffer_bytes(&file->text)};
+	struct submission upload = {
+		.method = RPC_LINES_PUT, .has_explicit_key = true, .no_wait = submission->no_wait};
+	struct bytes body;
+	int code = EXIT_OK;
+
+	while (code == EXIT_OK && rest.text.len > 0) {
+		const struct lines_part part = lines_take(&rest, LINES_PART_MAX);
+
+		buffer_init(&upload.request, FRAME_MAX);
+		enum err err = lines_part_encode(&part, &upload.request);
+		must(err == OK);
+		code = call_until_answered(&upload, c, &body);
+		buffer_fini(&upload.request);
+	}
+	return code;
+}
+
+int submission_send(struct submission *submission, struct client *c, struct id *job)
+{
+	struct submit_response response;
+	struct bytes body = {0};
+
+	c->interrupted = prompt_catch_interrupts();
+	int code = store_lines(submission, c);
+
+	if (code == EXIT_OK)
+		code = call_until_answered(submission, c, &body);
 	c->interrupted = NULL;
+	if (code != EXIT_OK)
+		return code;
 	if (submit_response_decode(body, &response) != OK)
 		return fail_bad_response();
 	text_sanitize(response.warning, false);
@@ -97,4 +140,5 @@ int submission_send(struct submission *submission, struct client *c, struct id *
 void submission_fini(struct submission *submission)
 {
 	buffer_fini(&submission->request);
+	buffer_fini(&submission->line_file.text);
 }

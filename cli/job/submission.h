@@ -4,18 +4,23 @@
 #define CLI_JOB_SUBMISSION_H
 
 #include "cli/client/local.h"
+#include "cli/job/line_file.h"
 #include "core/base/limits.h"
+#include "sched/job/submit_request.h"
 
 #define SUBMIT_TIMEOUT_MS 15000 /* per try */
 
 struct submission {
-	enum rpc_method method;    /* RPC_SUBMIT or RPC_SERVICE_SUBMIT */
-	struct buffer request;     /* encoded */
-	char key[JOB_KEY_MAX + 1]; /* the idempotency key in `request` */
-	bool has_explicit_key;     /* from --key, so it must not be altered */
-	bool no_wait;              /* give up instead of retrying */
+	enum rpc_method method;     /* RPC_SUBMIT or RPC_SERVICE_SUBMIT */
+	struct buffer request;      /* encoded */
+	char key[JOB_KEY_MAX + 1];  /* the idempotency key in `request` */
+	bool has_explicit_key;      /* from --key, so it must not be altered */
+	bool no_wait;               /* give up instead of retrying */
+	struct line_file line_file; /* stored before the job, if it has lines */
 };
 
+/* Validate a job and make it the request. Prints any error and returns the exit code. */
+int submission_encode(struct submission *submission, const struct submit_request *request);
 /* `c` must be connected. Starts catching interrupts (cli/base/prompt.h). Prints any error and
  * returns the exit code. */
 int submission_send(struct submission *submission, struct client *c, struct id *job);

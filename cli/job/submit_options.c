@@ -4,29 +4,38 @@
 #include <string.h>
 
 #include "cli/base/fail.h"
+#include "cli/job/env_list.h"
 #include "cli/job/idempotency_key.h"
 #include "cli/job/limit_flags.h"
 #include "cli/job/parse_time.h"
 #include "cli/job/source.h"
 #include "core/base/text.h"
+#include "core/base/text_value.h"
 #include "core/os/clock.h"
 #include "sched/job/dependency.h"
 #include "sched/job/submit_request.h"
 
-#define ENV_MAX           64u
 #define CONSTRAINTS_MAX   16u
 #define DIRECTORY_MAX_LEN (sizeof(((struct job_spec *)0)->directory) - 1)
+
+enum {
+	PART_ARGV,
+	PART_STEPS,
+	PART_ENV,
+	PART_CONSTRAINTS,
+	PART_SECRETS,
+	PART_DEPENDENCIES,
+	PART_COUNT
+};
 
 /* The target of the options' `set` functions. */
 struct job_builder {
 	struct submit_request request;
 	struct job_source source;
-	const char *env[ENV_MAX];
-	uint32_t env_count;
+	struct buffer parts[PART_COUNT], indexes; /* the request borrows from these */
 	const char *constraints[CONSTRAINTS_MAX];
 	uint32_t constraint_count;
-	struct job_dependency dependencies[DEPENDENCIES_MAX];
-	uint32_t dependency_count;
+	struct dependency_list dependencies;
 	struct secret_list secrets;
 	uint32_t retries;
 	uint32_t backoff_ms;
@@ -124,16 +133,12 @@ static int set_backoff(void *target, const char *value)
 
 static int set_array(void *target, const char *value)
 {
-	struct job_array *array = &spec_of(target)->array;
-	const uint32_t max_parallel = array->max_parallel; /* the parser resets it */
+	struct job_builder *job = target;
+	const char *expected =
+		job_array_parse_list(bytes_str(value), &job->indexes, &spec_of(job)->array);
 
-	if (job_array_parse(value, array) != OK)
-		return fail(EXIT_USAGE,
-			    "--array takes a range like 1-1000 or 0-30:10, with indexes up to %u, "
-			    "not `%s`",
-			    ARRAY_INDEX_MAX, value);
-	array->max_parallel = max_parallel;
-	return EXIT_OK;
+	return expected ? fail(EXIT_USAGE, "--array takes %s, not `%.100s`", expected, value)
+			: EXIT_OK;
 }
 
 static int set_max_parallel(void *target, const char *value)
@@ -162,35 +167,22 @@ static int add_constraint(void *target, const char *value)
 	return EXIT_OK;
 }
 
-/* A later value replaces an earlier one of the same name. */
-static int add_env(void *target, const char *value)
-{
-	struct job_builder *job = target;
-	const size_t prefix_len = strcspn(value, "=") + 1;
-
-	if (!option_is_pair(value))
-		return fail(EXIT_USAGE, "--env takes NAME=VALUE, not `%s`", value);
-	for (uint32_t i = 0; i < job->env_count; i++)
-		if (strncmp(job->env[i], value, prefix_len) == 0)
-			job->env[i] = job->env[--job->env_count];
-	if (job->env_count == ENV_MAX)
-		return fail(EXIT_USAGE, "--env can set at most %u variables", ENV_MAX);
-	job->env[job->env_count++] = value;
-	return EXIT_OK;
-}
-
 static int add_dependency(struct job_builder *job, const char *value, bool must_succeed)
 {
-	const size_t len = strlen(value);
+	const uint32_t count_before = job->dependencies.count;
+	struct bytes lines = bytes_str(value), rest, item;
+	enum err err = OK;
 
-	if (job->dependency_count == DEPENDENCIES_MAX)
+	while (err == OK && lines.len > 0) { /* as from `--after "$(witan jobs -o name)"` */
+		rest = bytes_split(lines, '\n', &lines);
+		while (err == OK && text_list_next(&rest, LIST_COMMAS_OR_BLANKS, &item))
+			err = dependency_list_add(&job->dependencies, item, must_succeed);
+	}
+	if (err == ERR_TOO_BIG)
 		return fail(EXIT_USAGE, "a job can depend on at most %u others", DEPENDENCIES_MAX);
-	if (len == 0 || len > ID_TEXT_LEN)
-		return fail(EXIT_USAGE, "--after%s takes a job id or a prefix of one, not `%s`",
+	if (err != OK || job->dependencies.count == count_before)
+		return fail(EXIT_USAGE, "--after%s takes a job id or a prefix of one, not `%.100s`",
 			    must_succeed ? "-ok" : "", value);
-	struct job_dependency *dependency = &job->dependencies[job->dependency_count++];
-	dependency->must_succeed = must_succeed;
-	memcpy(dependency->job, value, len + 1);
 	return EXIT_OK;
 }
 
@@ -214,11 +206,11 @@ const struct command_option job_spec_options[] = {
 	 .value = "NAME",
 	 .help = "Name in listings (default: the command)",
 	 .max_len = NAME_MAX_LEN},
-	{.name = "--env",
-	 .value = "NAME=VALUE",
-	 .help = "Set an environment variable",
-	 .max_count = UNLIMITED,
-	 .set = add_env},
+	{.name = "--kind",
+	 .value = "KIND",
+	 .help = "Category for filters and `witan workers`, such as deployment or control",
+	 .max_len = JOB_KIND_MAX},
+	ENV_OPTION,
 	{.name = "--secret",
 	 .value = "NAME=FILE",
 	 .help = "Pass the contents of FILE (- for stdin) as a secret; the job reads it from the "
@@ -295,10 +287,15 @@ const struct command_option job_spec_options[] = {
 		 "to return",
 	 .choices = on_lost_names},
 	{.name = "--array",
-	 .value = "RANGE",
-	 .help = "Run once for each index, passed in $WITAN_INDEX: 1-1000, or 0-30:10 for 0, 10, "
-		 "20 and 30",
+	 .value = "INDEXES",
+	 .help = "Run once for each index, passed in $WITAN_INDEX: 1-1000, 1,3,7-9, or 0-30:10 for "
+		 "0, 10, 20 and 30",
 	 .set = set_array},
+	{.name = "--each-line",
+	 .value = "FILE",
+	 .help = "Run once for each line of FILE (- for stdin) that is not blank, passed in "
+		 "$WITAN_LINE",
+	 .kind = VALUE_FILE},
 	{.name = "--max-parallel",
 	 .value = "N",
 	 .help = "Run at most N array elements at a time",
@@ -324,14 +321,14 @@ const struct command_option submit_options[] = {
 	 .set = set_start_time},
 	{.name = "--after",
 	 .value = "ID",
-	 .help = "Start after that job has ended, however it ends",
-	 .max_count = DEPENDENCIES_MAX,
+	 .help = "Start after that job, or list of jobs, has ended, however it ends",
+	 .max_count = UNLIMITED,
 	 .kind = VALUE_JOB,
 	 .set = add_after},
 	{.name = "--after-ok",
 	 .value = "ID",
 	 .help = "Start after that job has succeeded; otherwise cancel this one",
-	 .max_count = DEPENDENCIES_MAX,
+	 .max_count = UNLIMITED,
 	 .kind = VALUE_JOB,
 	 .set = add_after_ok},
 	{.name = "--key",
@@ -375,12 +372,24 @@ static int read_source(const struct command_line *line, struct job_source *sourc
 	return EXIT_OK;
 }
 
-/* The caller wipes job->secrets. */
+static void job_builder_fini(struct job_builder *job)
+{
+	for (int i = 0; i < PART_COUNT; i++)
+		buffer_fini(&job->parts[i]);
+	buffer_fini(&job->indexes);
+	dependency_list_fini(&job->dependencies);
+	secret_list_wipe(&job->secrets);
+}
+
+/* Call job_builder_fini() in either case. */
 static int read_options(const struct command_line *line, struct job_builder *job)
 {
 	struct job_spec *spec = spec_of(job);
 
 	*job = (struct job_builder){.backoff_ms = STEP_BACKOFF_MS};
+	for (int i = 0; i < PART_COUNT; i++)
+		buffer_init(&job->parts[i], JOB_SIZE_MAX);
+	option_copy(line, "--kind", spec->kind, sizeof(spec->kind));
 	option_copy(line, "--key", job->request.key, sizeof(job->request.key));
 	option_copy(line, "--name", spec->name, sizeof(spec->name));
 	option_copy(line, "--user", spec->user, sizeof(spec->user));
@@ -396,65 +405,65 @@ static int read_options(const struct command_line *line, struct job_builder *job
 /* --- encoding --- */
 
 /* Retries are a property of a step, so a command with --retries becomes a one-step job. */
-static void set_command(struct job_builder *job, struct bytes command, struct buffer *steps)
+static int encode_argv(const struct command_line *line, struct job_builder *job)
 {
-	const struct job_step step = {
-		.command = command, .retries = job->retries, .backoff_ms = job->backoff_ms};
+	const char *error = job_command_encode((const char *const *)line->job_argv, line->job_argc,
+					       &job->parts[PART_ARGV]);
+	const struct job_step step = {.command = buffer_bytes(&job->parts[PART_ARGV]),
+				      .retries = job->retries,
+				      .backoff_ms = job->backoff_ms};
 
-	if (job->retries > 0 && job_steps_encode(&step, 1, steps) == OK)
-		job->request.spec.steps = buffer_bytes(steps);
-	else
-		job->request.spec.command = command;
-}
-
-static int validate_and_encode(const struct submit_request *request, struct buffer *out)
-{
-	if (request->spec.array.max_parallel && !request->spec.array.step)
-		return fail(EXIT_USAGE, "--max-parallel requires --array");
-	const char *error = job_spec_validate(&request->spec);
 	if (error)
 		return fail(EXIT_USAGE, "%s", error);
-	if (submit_request_encode(request, out) != OK)
-		return fail(EXIT_USAGE, "the job is longer than %u KiB", JOB_TEXT_MAX >> 10);
+	if (job->retries == 0)
+		spec_of(job)->command = step.command;
+	else if (job_steps_encode(&step, 1, &job->parts[PART_STEPS]) != OK)
+		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
+	spec_of(job)->steps = buffer_bytes(&job->parts[PART_STEPS]);
 	return EXIT_OK;
 }
 
-static int encode_command(const struct command_line *line, struct job_builder *job,
-			  struct buffer *out)
+static int encode_lists(const struct command_line *line, struct job_builder *job)
 {
 	struct job_spec *spec = spec_of(job);
-	struct buffer argv, env, constraints, secrets, steps;
-	struct buffer *const buffers[] = {&argv, &env, &constraints, &secrets, &steps, NULL};
-	int code;
+	int code = env_list_encode(line, &job->parts[PART_ENV]);
+
+	if (code != EXIT_OK)
+		return code;
+	if (string_array_encode(job->constraints, job->constraint_count,
+				&job->parts[PART_CONSTRAINTS]) != OK ||
+	    secret_list_encode(&job->secrets, &job->parts[PART_SECRETS]) != OK)
+		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
+	spec->env = buffer_bytes(&job->parts[PART_ENV]);
+	spec->exec_options.secrets = buffer_bytes(&job->parts[PART_SECRETS]);
+	if (job->constraint_count)
+		spec->constraints = buffer_bytes(&job->parts[PART_CONSTRAINTS]);
+	return encode_argv(line, job);
+}
+
+static int encode_command(const struct command_line *line, struct job_builder *job,
+			  struct submission *out)
+{
+	const char *each_line = option_value(line, "--each-line");
+	struct job_spec *spec = spec_of(job);
 
 	if (line->job_argc == 0)
 		return fail(EXIT_USAGE, "missing command: witan %s -- COMMAND...",
 			    line->root->name);
 	if (job->source.parameter_count)
 		return fail(EXIT_USAGE, "--set requires a job file or service");
-	for (size_t i = 0; buffers[i]; i++)
-		buffer_init(buffers[i], JOB_TEXT_MAX);
-	if (string_array_encode((const char *const *)line->job_argv, line->job_argc, &argv) != OK ||
-	    string_array_encode(job->env, job->env_count, &env) != OK ||
-	    string_array_encode(job->constraints, job->constraint_count, &constraints) != OK ||
-	    secret_list_encode(&job->secrets, &secrets) != OK) {
-		code = fail(EXIT_USAGE, "the command, environment or secrets exceed %u KiB",
-			    JOB_TEXT_MAX >> 10);
-	} else {
-		set_command(job, buffer_bytes(&argv), &steps);
-		spec->env = buffer_bytes(&env);
-		spec->exec_options.secrets = buffer_bytes(&secrets);
-		if (job->constraint_count)
-			spec->constraints = buffer_bytes(&constraints);
-		code = validate_and_encode(&job->request, out);
-	}
-	for (size_t i = 0; buffers[i]; i++)
-		buffer_fini(buffers[i]);
-	return code;
+	if (spec->array.max_parallel && !spec->array.step && !each_line)
+		return fail(EXIT_USAGE, "--max-parallel requires --array or --each-line");
+	int code = encode_lists(line, job);
+
+	if (code == EXIT_OK && each_line)
+		code = line_file_read(&out->line_file, each_line, spec);
+	return code == EXIT_OK ? submission_encode(out, &job->request) : code;
 }
 
 /* Leaves the idempotency key that was used in job->request.key. */
-static int encode_job(const struct command_line *line, struct job_builder *job, struct buffer *out)
+static int encode_job(const struct command_line *line, struct job_builder *job,
+		      struct submission *out)
 {
 	struct job_source *source = &job->source;
 
@@ -465,30 +474,28 @@ static int encode_job(const struct command_line *line, struct job_builder *job, 
 	if (!job->request.key[0])
 		idempotency_key_random(job->request.key);
 	if (source->service)
-		return source_encode_service_submit(source, job->request.key, out);
+		return source_encode_service_submit(source, job->request.key, &out->request);
 	return encode_command(line, job, out);
 }
 
 int submit_options_encode(const struct command_line *line, struct submission *out)
 {
 	struct job_builder job;
-	struct buffer dependencies;
+	struct buffer *dependencies = &job.parts[PART_DEPENDENCIES];
 	int code = read_options(line, &job);
 
 	*out = (struct submission){.method = job.source.service ? RPC_SERVICE_SUBMIT : RPC_SUBMIT,
 				   .has_explicit_key = job.request.key[0] != '\0',
 				   .no_wait = option_is_set(line, "--no-wait")};
-	buffer_init(&out->request, FRAME_MAX);
-	buffer_init(&dependencies, JOB_TEXT_MAX);
+	buffer_init(&out->request, JOB_SIZE_MAX);
 	if (code == EXIT_OK &&
-	    dependencies_encode(job.dependencies, job.dependency_count, &dependencies) != OK)
-		code = fail(EXIT_USAGE, "too many jobs to wait for");
-	job.request.spec.dependencies = buffer_bytes(&dependencies);
+	    dependencies_encode(job.dependencies.items, job.dependencies.count, dependencies) != OK)
+		code = fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
+	job.request.spec.dependencies = buffer_bytes(dependencies);
 	if (code == EXIT_OK)
-		code = encode_job(line, &job, &out->request);
+		code = encode_job(line, &job, out);
 	memcpy(out->key, job.request.key, sizeof(out->key));
-	buffer_fini(&dependencies);
-	secret_list_wipe(&job.secrets);
+	job_builder_fini(&job);
 	return code;
 }
 
@@ -497,7 +504,7 @@ int submit_options_check_file(const struct command_line *line)
 	struct job_builder job;
 	int code = read_options(line, &job);
 
-	secret_list_wipe(&job.secrets);
+	job_builder_fini(&job);
 	if (code != EXIT_OK)
 		return code;
 	return job.source.file ? source_check(&job.source)

@@ -1,0 +1,105 @@
+/* The request window of a pipeline. */
+#include "cli/client/pipeline.h"
+
+#include <stdio.h>
+
+#include "cli/base/clock.h"
+#include "core/base/must.h"
+
+/* Enough to share commits, and no more than a relay sends at once. */
+#define WINDOW        32u
+#define TICK_MS       100
+#define ARGUMENTS_MAX 256u
+
+struct slot {
+	bool used;
+	uint32_t item;
+	uint64_t request_id; /* 0 if the request is to be sent */
+	int64_t retry_ms;
+};
+
+struct window {
+	const struct pipeline *pipeline;
+	struct client *client;
+	struct slot slots[WINDOW];
+	uint32_t started, finished;
+	int64_t answered_ms;
+	bool warned;
+};
+
+static void send_requests(struct window *w)
+{
+	const int64_t now_ms = monotonic_ms();
+	struct buffer arguments;
+
+	for (struct slot *slot = w->slots; slot < w->slots + WINDOW; slot++) {
+		if (!slot->used && w->started < w->pipeline->item_count)
+			*slot = (struct slot){.used = true, .item = w->started++};
+		if (!slot->used || slot->request_id || now_ms < slot->retry_ms)
+			continue;
+		buffer_init(&arguments, ARGUMENTS_MAX);
+		enum err err = w->pipeline->encode(w->pipeline->context, slot->item, &arguments);
+		must(err == OK);
+		slot->request_id = client_send(w->client, w->pipeline->method, id_none,
+					       buffer_bytes(&arguments));
+		buffer_fini(&arguments);
+	}
+}
+
+static void handle_response(struct window *w, struct slot *slot,
+			    const struct rpc_response *response)
+{
+	slot->request_id = 0;
+	if (client_is_retryable(response->code)) {
+		if (!w->warned)
+			fprintf(stderr, "witan: %.*s; waiting\n", (int)response->error.len,
+				(const char *)response->error.data);
+		w->warned = true;
+		slot->retry_ms = monotonic_ms() + TICK_MS;
+		return;
+	}
+	w->answered_ms = monotonic_ms();
+	slot->used = !w->pipeline->handle(w->pipeline->context, slot->item, response);
+	w->finished += !slot->used;
+}
+
+/* Returns false if the node is gone for good. */
+static bool receive(struct window *w)
+{
+	struct rpc_response response;
+	uint64_t request_id;
+	const bool received = client_receive(w->client, TICK_MS, &request_id, &response);
+
+	for (struct slot *slot = w->slots; slot < w->slots + WINDOW; slot++)
+		if (received && slot->used && slot->request_id == request_id)
+			handle_response(w, slot, &response);
+		else if (w->client->fd < 0)
+			slot->request_id = 0;
+	return w->client->fd >= 0 || client_reconnect(w->client, AGENT_RESTART_TIMEOUT_MS);
+}
+
+static bool is_late(const struct window *w)
+{
+	const struct pipeline *p = w->pipeline;
+	const int64_t now_ms = monotonic_ms();
+
+	return (p->deadline_ms && now_ms > p->deadline_ms) ||
+	       (p->outage_ms && now_ms > w->answered_ms + p->outage_ms);
+}
+
+int pipeline_run(const struct pipeline *pipeline, struct client *c)
+{
+	struct window w = {.pipeline = pipeline, .client = c, .answered_ms = monotonic_ms()};
+
+	while (w.finished < pipeline->item_count) {
+		if (is_late(&w)) {
+			snprintf(c->error, sizeof(c->error), "timed out with %u of %u left",
+				 pipeline->item_count - w.finished, pipeline->item_count);
+			return EXIT_TIMEOUT;
+		}
+		send_requests(&w);
+		if (!receive(&w))
+			return EXIT_UNAVAILABLE;
+	}
+	return EXIT_OK;
+}

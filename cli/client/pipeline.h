@@ -1,0 +1,22 @@
+/* Sends one repeatable request for each of many items, several at a time, across changes of
+ * director and restarts of the agent. */
+#ifndef CLI_CLIENT_PIPELINE_H
+#define CLI_CLIENT_PIPELINE_H
+
+#include "cli/client/local.h"
+
+struct pipeline {
+	enum rpc_method method;
+	uint32_t item_count;
+	int64_t deadline_ms; /* monotonic; 0 for none */
+	int64_t outage_ms;   /* give up after this long without an answer; 0 for never */
+	void *context;
+	enum err (*encode)(void *context, uint32_t item, struct buffer *arguments);
+	/* Never gets a retryable error. Returns false to have the request sent again. */
+	bool (*handle)(void *context, uint32_t item, const struct rpc_response *response);
+};
+
+/* Returns EXIT_OK once every item is handled, or an exit code with the client's `error` set. */
+MUST_USE int pipeline_run(const struct pipeline *pipeline, struct client *c);
+
+#endif

@@ -1,0 +1,72 @@
+/* Turns the job filters into a listing query. */
+#include "cli/cmd/job_filter.h"
+
+#include "core/base/text_value.h"
+#include "sched/api/jobs.h"
+
+static int set_states(void *target, const char *value)
+{
+	struct pages *pages = target;
+	struct bytes rest = bytes_str(value), name;
+
+	while (text_list_next(&rest, LIST_COMMAS_OR_BLANKS, &name)) {
+		enum job_state state = JOB_PENDING;
+
+		while (state < JOB_STATE_COUNT &&
+		       !bytes_equal(name, bytes_str(job_state_name(state))))
+			state++;
+		if (state == JOB_STATE_COUNT)
+			return fail(EXIT_USAGE,
+				    "--state: unknown state `%.*s`; the states are " STATE_NAMES,
+				    (int)name.len, (const char *)name.data);
+		pages->query.states |= 1u << state;
+	}
+	return pages->query.states ? EXIT_OK
+				   : fail(EXIT_USAGE, "--state needs one of " STATE_NAMES);
+}
+
+int job_filter_parse(struct command_context *ctx, struct pages *pages)
+{
+	struct listing_query *query = &pages->query;
+
+	if (option_is_set(ctx->line, "--state") && option_is_set(ctx->line, "--failed"))
+		return fail(EXIT_USAGE, "--state and --failed cannot be combined");
+	option_copy(ctx->line, "--name", query->name, sizeof(query->name));
+	option_copy(ctx->line, "--kind", query->kind, sizeof(query->kind));
+	option_copy(ctx->line, "--search", query->search, sizeof(query->search));
+	option_copy(ctx->line, "--worker", query->worker, sizeof(query->worker));
+	option_copy(ctx->line, "--array", query->array, sizeof(query->array));
+	return command_parse_query(ctx, pages);
+}
+
+const struct command_option job_list_options[] = {
+	{.name = "--all", .alias = "-a", .help = "Include jobs that have ended"},
+	{.name = "--failed", .help = "Select jobs that have failed"},
+	{.name = "--state",
+	 .value = "STATES",
+	 .help = "Select jobs in these states, separated by commas",
+	 .set = set_states},
+	{.name = "--name",
+	 .value = "NAME",
+	 .help = "Select jobs with exactly this name",
+	 .max_len = NAME_MAX_LEN},
+	{.name = "--search",
+	 .value = "TEXT",
+	 .help = "Select jobs whose name or id contains this text",
+	 .max_len = NAME_MAX_LEN},
+	{.name = "--worker",
+	 .value = "NODE",
+	 .help = "Select jobs and array elements whose latest attempt is on this worker",
+	 .max_len = NAME_MAX_LEN,
+	 .kind = VALUE_WORKER},
+	{.name = "--array",
+	 .value = "ID",
+	 .help = "Select the elements of this array that have started",
+	 .max_len = JOB_REF_LEN,
+	 .kind = VALUE_JOB},
+	{.name = "--kind",
+	 .value = "KIND",
+	 .help = "Select jobs of this kind",
+	 .max_len = JOB_KIND_MAX},
+	{0},
+};

@@ -1,0 +1,97 @@
+/* Lists the jobs first and then acts on them, so that the action does not affect the selection. */
+#include "cli/job/bulk_action.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "cli/base/fail.h"
+#include "cli/client/pipeline.h"
+#include "core/base/grow.h"
+#include "sched/api/columns.h"
+#include "sched/api/jobs.h"
+
+#define OUTAGE_MS 30000
+
+struct selection {
+	enum job_action action;
+	enum output_format format;
+	struct id *jobs;
+	uint32_t count, capacity, changed;
+	int code;
+};
+
+static int select_jobs(struct client *c, struct pages *pages, struct selection *out)
+{
+	char text[NAME_MAX_LEN];
+	struct table page;
+
+	while (!pages->done) {
+		int code = pages_next(pages, c, &page);
+
+		if (code != EXIT_OK)
+			return code;
+		GROW(out->jobs, out->capacity, out->count + page.row_count, 64);
+		for (uint32_t row = 0; row < page.row_count; row++)
+			if (id_parse(table_text(&page, row, COLUMN_ID, text, sizeof(text)),
+				     &out->jobs[out->count]) == OK)
+				out->count++;
+		table_fini(&page);
+	}
+	return EXIT_OK;
+}
+
+static enum err encode_request(void *context, uint32_t item, struct buffer *arguments)
+{
+	const struct selection *selection = context;
+
+	return job_action_encode(selection->action, id_text(selection->jobs[item]).s, arguments);
+}
+
+static void print_changed(const struct selection *selection, struct id job)
+{
+	if (selection->format == FORMAT_JSON)
+		printf("%s{\"id\": \"%s\"}", selection->changed ? ",\n " : "[", id_text(job).s);
+	else if (selection->format == FORMAT_JSONL)
+		printf("{\"id\": \"%s\"}\n", id_text(job).s);
+	else
+		puts(id_text(job).s);
+}
+
+static bool handle_response(void *context, uint32_t item, const struct rpc_response *response)
+{
+	struct selection *selection = context;
+
+	if (response->code == EXIT_OK) {
+		print_changed(selection, selection->jobs[item]);
+		selection->changed++;
+	} else if (!job_action_was_needless(selection->action, response)) {
+		fail(response->code, "%s: %.*s", id_text(selection->jobs[item]).s,
+		     (int)response->error.len, (const char *)response->error.data);
+		selection->code = selection->code ? selection->code : response->code;
+	}
+	return true;
+}
+
+int bulk_action_apply(struct client *c, struct pages *pages, enum job_action action,
+		      enum output_format format)
+{
+	struct selection selection = {.action = action, .format = format};
+	int code = select_jobs(c, pages, &selection);
+	const struct pipeline pipeline = {.method = job_action_method(action),
+					  .item_count = selection.count,
+					  .outage_ms = OUTAGE_MS,
+					  .context = &selection,
+					  .encode = encode_request,
+					  .handle = handle_response};
+
+	if (code == EXIT_OK)
+		code = pipeline_run(&pipeline, c);
+	free(selection.jobs);
+	if (format == FORMAT_JSON)
+		puts(selection.changed ? "]" : "[]");
+	if (code != EXIT_OK)
+		return fail(code, "%s", c->error);
+	if (selection.count == 0)
+		fprintf(stderr, "witan: no job to %s matches\n", job_action_name(action));
+	return selection.code;
+}

@@ -1,0 +1,14 @@
+/* Applies an action to all jobs of a listing. */
+#ifndef CLI_JOB_BULK_ACTION_H
+#define CLI_JOB_BULK_ACTION_H
+
+#include "cli/client/pages.h"
+#include "cli/format/render.h"
+#include "sched/job/job.h"
+
+/* Prints the id of each job that was changed, and continues after a refusal. Returns the exit code
+ * of the first failure. */
+int bulk_action_apply(struct client *c, struct pages *pages, enum job_action action,
+		      enum output_format format);
+
+#endif

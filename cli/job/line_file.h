@@ -1,0 +1,17 @@
+/* Reads the file of --each-line. */
+#ifndef CLI_JOB_LINE_FILE_H
+#define CLI_JOB_LINE_FILE_H
+
+#include "sched/job/spec.h"
+
+/* Starts zeroed. The owner frees `text`. */
+struct line_file {
+	struct buffer text;
+	struct job_lines lines;
+};
+
+/* Read `path`, or stdin for `-`, and make `spec` an array over its lines. Prints any error and
+ * returns the exit code. */
+int line_file_read(struct line_file *file, const char *path, struct job_spec *spec);
+
+#endif

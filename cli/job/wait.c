@@ -1,0 +1,115 @@
+/* The long polls of `witan job wait`. */
+#include "cli/job/wait.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/base/clock.h"
+#include "cli/base/fail.h"
+#include "cli/client/pipeline.h"
+#include "core/base/must.h"
+#include "sched/api/jobs.h"
+
+#define LONG_POLL_MS 20000u
+
+struct awaited_job {
+	struct job_wait_request request;
+	enum job_state state;
+	int code;
+};
+
+static enum err encode_request(void *context, uint32_t item, struct buffer *arguments)
+{
+	const struct awaited_job *jobs = context;
+
+	return job_wait_request_encode(&jobs[item].request, arguments);
+}
+
+static int report_result(const struct job_status *status)
+{
+	const int code = status->exit_code > 0 ? status->exit_code : EXIT_RUN_FAILED;
+
+	if (status->state == JOB_EXECUTED ||
+	    (status->state == JOB_DONE && !status->archived_unsuccessful))
+		return EXIT_OK;
+	return fail(code, "job %.8s %s with code %d%s%s", id_text(status->job).s,
+		    job_state_name(status->state), code, status->reason[0] ? ": " : "",
+		    status->reason);
+}
+
+static bool handle_status(void *context, uint32_t item, const struct rpc_response *response)
+{
+	struct awaited_job *job = (struct awaited_job *)context + item;
+	struct job_status status;
+
+	if (response->code != EXIT_OK) {
+		/* Scripts must be able to tell this from a job that exited with 1. */
+		job->code = fail(response->code == EXIT_ERROR ? EXIT_RUN_FAILED : response->code,
+				 "%s: %.*s", job->request.prefix, (int)response->error.len,
+				 (const char *)response->error.data);
+		return true;
+	}
+	if (job_status_decode(response->body, &status) != OK) {
+		job->code = fail(EXIT_RUN_FAILED, BAD_RESPONSE_MESSAGE);
+		return true;
+	}
+	id_format(status.job, job->request.prefix); /* a prefix can become ambiguous */
+	if (!job_state_is_ended(status.state))
+		return false;
+	job->state = status.state;
+	job->code = report_result(&status);
+	return true;
+}
+
+static int print_results(const struct awaited_job *jobs, uint32_t count, enum output_format format)
+{
+	static const char *const columns[] = {"ID", "STATE", "CODE", NULL};
+	struct listing_builder listing;
+
+	listing_init(&listing, columns, FRAME_MAX);
+	for (uint32_t i = 0; i < count; i++) {
+		listing_text(&listing, jobs[i].request.prefix);
+		if (jobs[i].state == JOB_NONE)
+			listing_nil(&listing);
+		else
+			listing_text(&listing, job_state_name(jobs[i].state));
+		listing_u64(&listing, (uint64_t)jobs[i].code);
+	}
+	int code = render_builder(&listing, format, false);
+
+	listing_fini(&listing);
+	return code;
+}
+
+int wait_for_jobs(struct client *c, const char *const *jobs, uint32_t count, uint64_t timeout_ms,
+		  enum output_format format)
+{
+	struct awaited_job *awaited = calloc(count, sizeof(*awaited));
+	const struct pipeline pipeline = {
+		.method = RPC_JOB_WAIT,
+		.item_count = count,
+		.deadline_ms = timeout_ms ? monotonic_ms() + (int64_t)timeout_ms : 0,
+		.context = awaited,
+		.encode = encode_request,
+		.handle = handle_status};
+
+	must(awaited);
+	for (uint32_t i = 0; i < count; i++) {
+		struct job_wait_request *request = &awaited[i].request;
+
+		*request = (struct job_wait_request){.cursor = JOB_CURSOR_UNTIL_ENDED,
+						     .wait_ms = LONG_POLL_MS};
+		snprintf(request->prefix, sizeof(request->prefix), "%s", jobs[i]);
+	}
+	int code = pipeline_run(&pipeline, c);
+
+	if (code != EXIT_OK)
+		fail(code, "stopped waiting for the jobs: %s", c->error);
+	else if (format != FORMAT_TABLE)
+		code = print_results(awaited, count, format);
+	for (uint32_t i = 0; i < count && code == EXIT_OK; i++)
+		code = awaited[i].code;
+	free(awaited);
+	return code;
+}

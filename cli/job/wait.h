@@ -1,0 +1,14 @@
+/* Waits for jobs to end, without their output. */
+#ifndef CLI_JOB_WAIT_H
+#define CLI_JOB_WAIT_H
+
+#include "cli/client/local.h"
+#include "cli/format/render.h"
+
+/* `c` must be connected, and a `timeout_ms` of 0 means none. Reports unsuccessful jobs on stderr,
+ * and with a JSON format all results on stdout. Returns the exit code of the first job in the list
+ * that did not succeed, as `witan run` would. */
+int wait_for_jobs(struct client *c, const char *const *jobs, uint32_t count, uint64_t timeout_ms,
+		  enum output_format format);
+
+#endif
