@@ -96,6 +96,7 @@ static bool identify_caller(struct director *d, struct rpc_request *request,
 	struct token_record token;
 
 	reply->caller.uid = request->uid;
+	reply->caller.role = (enum access_role)request->local_role;
 	if (request->has_token)
 		status = token_verify(d->map, request->token, d->wall_us, &reply->caller, &token);
 	request->uid = reply->caller.uid;
