@@ -13,6 +13,7 @@
 #include "sched/director/rpc/explain.h"
 #include "sched/director/rpc/group_listing.h"
 #include "sched/director/rpc/groups.h"
+#include "sched/director/rpc/invites.h"
 #include "sched/director/rpc/job_actions.h"
 #include "sched/director/rpc/job_queries.h"
 #include "sched/director/rpc/job_stats.h"
@@ -86,6 +87,10 @@ static request_handler *const handlers[] = {
 	[RPC_USER_REMOVE] = rpc_handle_access_change,
 	[RPC_TOKEN_CREATE] = rpc_handle_access_change,
 	[RPC_TOKEN_REVOKE] = rpc_handle_access_change,
+	[RPC_INVITES] = rpc_handle_invite_list,
+	[RPC_INVITE_CREATE] = rpc_handle_invite_change,
+	[RPC_INVITE_REVOKE] = rpc_handle_invite_change,
+	[RPC_INVITE_REDEEM] = rpc_handle_invite_change,
 };
 
 /* Set the caller, or respond and return false. The node has already checked the role. */
