@@ -189,7 +189,8 @@ static void retain_output_only(struct spool *s, struct spool_entry *entry)
 
 static bool has_no_output(const struct spool_entry *entry)
 {
-	return entry->state == SPOOL_ACKED && entry->out_size + entry->err_size == 0;
+	return entry->state == SPOOL_ACKED && entry->out_size + entry->err_size == 0 &&
+	       entry->disk_bytes <= SPOOL_DIRECTORY_OVERHEAD; /* no result files either */
 }
 
 /* Move entries beyond SPOOL_FINISHED_MAX to `retained`. Without `include_empty`, stop at one that
