@@ -46,9 +46,9 @@ static bool should_reply(const struct node *n, struct bytes packet)
 	return n->director || (members > 1 && draw % members < 4);
 }
 
-static void send_beacon(struct enrolment *e, struct node *n)
+void enrolment_send_beacon(struct enrolment *e, struct node *n, bool alone)
 {
-	const struct beacon beacon = {.roles = n->info.roles, .addr = n->info.addr};
+	const struct beacon beacon = {.roles = n->info.roles, .addr = n->info.addr, .alone = alone};
 	struct buffer body, packet;
 
 	buffer_init(&body, BEACON_MAX_LEN);
@@ -72,10 +72,13 @@ bool enrolment_handle_beacon(struct enrolment *e, struct node *n, struct bytes p
 		return false;
 	const enum err err = seal_decrypt_beacon(&e->seal, packet, &decrypted);
 
-	if (err == OK && beacon_decode(decrypted.body, &beacon) == OK && beacon.alone &&
-	    n->now_us >= e->next_beacon_us && should_reply(n, packet))
-		send_beacon(e, n);
-	return err == OK || err == ERR_REPLAYED;
+	if (err || beacon_decode(decrypted.body, &beacon) != OK)
+		return err == OK || err == ERR_REPLAYED;
+	if (!beacon.alone)
+		e->last_reply = beacon.addr;
+	else if (n->now_us >= e->next_beacon_us && should_reply(n, packet))
+		enrolment_send_beacon(e, n, false);
+	return true;
 }
 
 void enrolment_handle_info(struct node *n, const struct event *event, struct outbox *outbox)

@@ -24,6 +24,7 @@ struct enrolment {
 	uint8_t ca_key[32]; /* from which `keyring` derives; all zero in shared-key mode */
 	struct seal seal;
 	uint64_t next_beacon_us;
+	struct addr last_reply; /* of the member that last answered a beacon */
 };
 
 /* Call once the node has its boot number. `random` is as for seal_init(). */
@@ -31,6 +32,8 @@ void enrolment_init(struct enrolment *e, const struct node *n, const uint8_t ran
 void enrolment_fini(struct enrolment *e);
 /* Follow a change of the node's credentials. */
 void enrolment_update(struct enrolment *e, const struct node *n);
+/* With `alone`, members reply: a node that has missed a key rotation can find them this way. */
+void enrolment_send_beacon(struct enrolment *e, struct node *n, bool alone);
 /* Handle a multicast packet that the cluster keys do not decrypt. Returns false unless it is under
  * the enrolment key. */
 bool enrolment_handle_beacon(struct enrolment *e, struct node *n, struct bytes packet);
