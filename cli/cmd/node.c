@@ -6,6 +6,7 @@
 #include "cli/base/prompt.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/cmd/keys_common.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/node_rpc.h"
@@ -181,6 +182,11 @@ static const struct command_option stop_options[] = {
 	{0},
 };
 
+static const struct command_option revoke_options[] = {
+	{.name = "--force", .help = "Revoke it even if the store then loses its quorum"},
+	{0},
+};
+
 static const struct command subcommands[] = {
 	{
 		.name = "drain",
@@ -235,6 +241,21 @@ static const struct command subcommands[] = {
 		.examples = {"witan node remove w1"},
 		.run = run_worker_action,
 		.action = WORKER_ACTION_REMOVE,
+	},
+	{
+		.name = "revoke",
+		.summary = "Shut a node out of a secure cluster permanently",
+		.description =
+			"Every node closes its connections to it, and the cluster key is replaced. "
+			"Its running jobs are lost when their lease expires. Waits until all "
+			"online nodes have confirmed. Asks for confirmation.",
+		.arguments = {{.name = "NODE",
+			       .help = "Node name or id prefix; see `witan keys`",
+			       .kind = VALUE_MEMBER,
+			       .max_len = NAME_MAX_LEN}},
+		.options = {revoke_options, keys_wait_options, yes_options},
+		.examples = {"witan node revoke w1 --yes"},
+		.run = keys_run_revoke,
 	},
 	{
 		.name = "restore",
@@ -298,7 +319,7 @@ static const struct command subcommands[] = {
 
 const struct command node_command = {
 	.name = "node",
-	.summary = "Drain, disable or remove a worker; stop the local node",
+	.summary = "Drain, disable, remove or revoke a node; stop the local node",
 	.examples = {"witan node drain w1 --wait", "witan node enable w1"},
 	.subcommands = subcommands,
 };

@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
+#include "core/proto/rpc.h"
 #include "core/proto/unpack_items.h"
 
 #define FILE_HEADER    BYTES("witan-credentials 1\n")
@@ -175,6 +176,11 @@ bool credentials_has_ca_secret(const struct credentials *c)
 	return !sodium_is_zero(c->ca_secret, SECRET_LEN);
 }
 
+const uint8_t *credentials_stable_secret(const struct credentials *c)
+{
+	return trust_is_secure(&c->trust) ? c->ca_secret : c->shared_store_key;
+}
+
 void credentials_copy(struct credentials *to, const struct credentials *from)
 {
 	*to = *from;
@@ -313,6 +319,17 @@ enum err credentials_request_decode(struct bytes arguments, struct credentials_r
 	out->invite = unpack_bin(&u, INVITE_LEN_MAX);
 	out->bundle = unpack_bin(&u, TRUST_BUNDLE_MAX);
 	return unpack_end(&u, count - REQUEST_FIELDS);
+}
+
+struct buffer credentials_notice(void)
+{
+	const struct rpc_request request = {.method = RPC_CREDENTIALS_NOTICE};
+	struct buffer encoded;
+
+	buffer_init(&encoded, FRAME_MAX);
+	enum err err = rpc_request_encode(&request, &encoded);
+	must(err == OK);
+	return encoded;
 }
 
 enum err credentials_grant_encode(const struct credentials *issuer, const uint8_t node_key[32],

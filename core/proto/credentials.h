@@ -45,6 +45,9 @@ void credentials_issue(const struct credentials *issuer, const uint8_t node_key[
 /* Recompute a scheduler's keys and certificate after `bundle` has changed. */
 void credentials_derive(struct credentials *c);
 bool credentials_has_ca_secret(const struct credentials *c);
+/* The 32 bytes that the HTTPS CA and the backup key derive from. They change only when a conversion
+ * completes. Schedulers only. */
+const uint8_t *credentials_stable_secret(const struct credentials *c);
 void credentials_copy(struct credentials *to, const struct credentials *from);
 void credentials_wipe(struct credentials *c);
 
@@ -71,6 +74,9 @@ MUST_USE enum err credentials_request_encode(const struct credentials_request *r
 /* The result borrows from `arguments`. */
 MUST_USE enum err credentials_request_decode(struct bytes arguments,
 					     struct credentials_request *out);
+
+/* Encode a whole RPC_CREDENTIALS_NOTICE request. The caller frees the result. */
+struct buffer credentials_notice(void);
 
 /* The response is empty if the caller is up to date. Otherwise it is a grant: the caller's new
  * credentials file, followed by the CA's signature of it. */

@@ -121,6 +121,23 @@ uint64_t trust_bundle_digest(const struct trust_bundle *bundle)
 	return get_u64(bundle->signature);
 }
 
+uint64_t trust_bundle_peek_digest(struct bytes encoded)
+{
+	uint8_t signature[64] = {0};
+	struct unpack u;
+
+	unpack_init(&u, encoded);
+	unpack_array(&u, FIELD_COUNT);
+	unpack_skip(&u, FIELD_COUNT - 1);
+	unpack_items(&u, signature, sizeof(signature), 1, 1);
+	return get_u64(signature);
+}
+
+bool trust_bundle_is_provisional(const struct trust_bundle *bundle)
+{
+	return bundle->mode != TRUST_SECURE && bundle->phase != ROTATION_SWITCH;
+}
+
 /* --- Changes --- */
 
 void trust_bundle_rotate(struct trust_bundle *bundle, struct key_salt random, bool store_key)

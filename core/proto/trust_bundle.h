@@ -64,6 +64,11 @@ uint64_t trust_bundle_digest(const struct trust_bundle *bundle);
 void trust_bundle_pack(struct pack *p, const struct trust_bundle *bundle);
 /* Checks the format, not the signature. */
 MUST_USE enum err trust_bundle_decode(struct bytes encoded, struct trust_bundle *out);
+/* The digest of an encoded bundle, without decoding it; 0 if `encoded` is not one. */
+uint64_t trust_bundle_peek_digest(struct bytes encoded);
+/* True until a conversion has passed ROTATION_INSTALL. Nothing depends on the CA before that, and a
+ * director that lacks its secret makes a new one. */
+bool trust_bundle_is_provisional(const struct trust_bundle *bundle);
 
 /* Start a rotation with the salt `random`. At STORE_SALTS_MAX the oldest store key is dropped. */
 void trust_bundle_rotate(struct trust_bundle *bundle, struct key_salt random, bool store_key);

@@ -1,0 +1,235 @@
+/* Starts a change to the cluster's keys and follows it. */
+#include "cli/cmd/keys_common.h"
+
+#include <poll.h>
+#include <stdio.h>
+
+#include "cli/base/clock.h"
+#include "cli/base/prompt.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
+
+#define REQUEST_TIMEOUT_MS 10000
+#define RETRY_FOR_MS       30000
+#define POLL_MS            200
+#define DEFAULT_TIMEOUT_MS 120000
+/* After this long without progress, the command names a node that it is waiting for. */
+#define STALL_MS 6000
+
+static int set_timeout(void *target, const char *value)
+{
+	uint64_t us;
+
+	if (text_to_duration(value, &us) != OK)
+		return fail(EXIT_USAGE, "--timeout takes a time like 30s or 10m, not `%s`", value);
+	*(int64_t *)target = (int64_t)(us / 1000);
+	return EXIT_OK;
+}
+
+const struct command_option keys_wait_options[] = {
+	{.name = "--timeout",
+	 .value = "DURATION",
+	 .help = "Stop waiting after this time (default: 2m); the cluster carries on",
+	 .set = set_timeout},
+	{0},
+};
+
+static int call(struct command_context *ctx, enum rpc_method method, struct bytes arguments,
+		struct bytes *body)
+{
+	const int64_t deadline_ms = monotonic_ms() + RETRY_FOR_MS;
+	struct client *c = ctx->client;
+	int code = c->lazy_config ? command_connect(ctx) : EXIT_OK;
+
+	if (code != EXIT_OK)
+		return code;
+	while ((code = client_call(c, method, id_none, arguments, REQUEST_TIMEOUT_MS, body))) {
+		if (monotonic_ms() >= deadline_ms ||
+		    !(c->fd < 0 ? client_reconnect(c, AGENT_RESTART_TIMEOUT_MS)
+				: client_is_retryable(code)))
+			return fail(code, "%s", c->error);
+		(void)poll(NULL, 0, POLL_MS);
+	}
+	return EXIT_OK;
+}
+
+int keys_fetch(struct command_context *ctx, struct bytes *encoded, struct table *nodes)
+{
+	int code = call(ctx, RPC_KEYS, RPC_NO_ARGUMENTS, encoded);
+
+	if (code == EXIT_OK && table_decode(*encoded, nodes) != OK)
+		return fail(EXIT_ERROR, BAD_RESPONSE_MESSAGE);
+	return code;
+}
+
+bool keys_cell_is(const struct table *nodes, uint32_t row, const char *column, const char *text)
+{
+	return bytes_equal(table_get(nodes, row, column).text, bytes_str(text));
+}
+
+int keys_report(struct command_context *ctx)
+{
+	struct bytes encoded;
+	int code = call(ctx, RPC_KEYS, RPC_NO_ARGUMENTS, &encoded);
+
+	return code == EXIT_OK ? render_with_header(encoded, ctx->format, KEYS_HEADER_COLUMNS)
+			       : code;
+}
+
+/* --- Waiting --- */
+
+struct progress {
+	char phase[16];
+	int64_t phase_since_ms;
+	bool named_laggard;
+};
+
+/* The name of a node that holds up the change, or "". */
+static void find_laggard(const struct table *nodes, char name[NAME_MAX_LEN + 1])
+{
+	uint32_t row = table_find_row(nodes, "state", KEYS_NODE_PENDING);
+
+	if (row == nodes->row_count && !keys_cell_is(nodes, 0, "mode", KEYS_MODE_SECURE))
+		row = table_find_row(nodes, "state", KEYS_NODE_OFFLINE);
+	name[0] = '\0';
+	if (row < nodes->row_count)
+		table_text(nodes, row, "name", name, NAME_MAX_LEN + 1);
+}
+
+/* Print what has changed. Returns true if the change is complete. */
+static bool observe(struct progress *p, const struct keys_request *request,
+		    const struct table *nodes)
+{
+	const bool is_last_phase = request->action == KEYS_REVOKE ||
+				   keys_cell_is(nodes, 0, "rotation", KEYS_ROTATION_NONE);
+	char laggard[NAME_MAX_LEN + 1];
+
+	if (request->action != KEYS_REVOKE && !keys_cell_is(nodes, 0, "rotation", p->phase)) {
+		*p = (struct progress){.phase_since_ms = monotonic_ms()};
+		table_text(nodes, 0, "rotation", p->phase, sizeof(p->phase));
+		fprintf(stderr, "%s keys\n", is_last_phase ? "retiring old" : p->phase);
+	}
+	find_laggard(nodes, laggard);
+	const bool stalled = laggard[0] && monotonic_ms() >= p->phase_since_ms + STALL_MS;
+
+	if (stalled && !p->named_laggard)
+		fprintf(stderr, "%s has not confirmed; see its log\n", laggard);
+	p->named_laggard |= stalled;
+	return is_last_phase && !keys_cell_is(nodes, 0, "mode", KEYS_MODE_SHARED) &&
+	       (!laggard[0] || (stalled && request->force));
+}
+
+static int wait_for_nodes(struct command_context *ctx, const struct keys_request *request,
+			  int64_t timeout_ms)
+{
+	struct progress progress = {.phase_since_ms = monotonic_ms()};
+	const int64_t deadline_ms = progress.phase_since_ms + timeout_ms;
+
+	do {
+		struct bytes encoded;
+		struct table nodes;
+		int code = keys_fetch(ctx, &encoded, &nodes);
+
+		if (code != EXIT_OK)
+			return code;
+		const bool complete = observe(&progress, request, &nodes);
+		table_fini(&nodes);
+		if (complete)
+			return EXIT_OK;
+		(void)poll(NULL, 0, POLL_MS);
+	} while (monotonic_ms() < deadline_ms);
+	return fail(EXIT_TIMEOUT,
+		    "the change is committed, but not every node has confirmed it yet; see `witan "
+		    "keys`, or repeat the command with --force to go on without them");
+}
+
+int keys_change(struct command_context *ctx, enum keys_action action, struct id node)
+{
+	const struct keys_request request = {
+		.action = action, .force = option_is_set(ctx->line, "--force"), .node = node};
+	int64_t timeout_ms = DEFAULT_TIMEOUT_MS;
+	struct buffer arguments;
+	struct bytes body;
+	int code = options_apply(ctx->line, &timeout_ms);
+
+	if (code != EXIT_OK)
+		return code;
+	buffer_init(&arguments, KEYS_REQUEST_MAX);
+	enum err err = keys_request_encode(&request, &arguments);
+	must(err == OK);
+	code = call(ctx, RPC_KEYS_CHANGE, buffer_bytes(&arguments), &body);
+	buffer_fini(&arguments);
+	return code == EXIT_OK ? wait_for_nodes(ctx, &request, timeout_ms) : code;
+}
+
+/* --- Revocation --- */
+
+/* Higher is better. A replacement often has the name of a revoked node. */
+static int match_quality(const struct table *nodes, uint32_t row, const char *text)
+{
+	char id[ID_TEXT_LEN + 1];
+
+	if (keys_cell_is(nodes, row, "name", text))
+		return keys_cell_is(nodes, row, "state", KEYS_NODE_REVOKED) ? 2 : 3;
+	return strncmp(table_text(nodes, row, "id", id, sizeof(id)), text, strlen(text)) == 0;
+}
+
+/* Returns the number of equally good matches, and the row of one. */
+static uint32_t find_node(const struct table *nodes, const char *text, uint32_t *found)
+{
+	uint32_t count = 0;
+	int best = 1;
+
+	for (uint32_t row = 0; text[0] && row < nodes->row_count; row++) {
+		const int quality = match_quality(nodes, row, text);
+
+		if (quality < best)
+			continue;
+		count = quality > best ? 1 : count + 1;
+		best = quality;
+		*found = row;
+	}
+	return count;
+}
+
+int keys_run_revoke(struct command_context *ctx)
+{
+	const char *text = ctx->line->arguments[0];
+	char warning[RPC_ERROR_MAX], name[NAME_MAX_LEN + 1] = "node";
+	uint32_t row = UINT32_MAX;
+	struct bytes encoded;
+	struct table nodes;
+	int code = keys_fetch(ctx, &encoded, &nodes);
+
+	if (code != EXIT_OK)
+		return code;
+	const uint32_t matches = find_node(&nodes, text, &row);
+	const bool is_scheduler = keys_cell_is(&nodes, row, "role", "scheduler");
+	const bool is_secure = keys_cell_is(&nodes, 0, "mode", KEYS_MODE_SECURE);
+	struct id id = row_id(encoded, row, "id");
+
+	if (matches == 1)
+		table_text(&nodes, row, "name", name, sizeof(name));
+	table_fini(&nodes);
+	if (matches > 1)
+		return fail(EXIT_USAGE, "more than one node matches `%s`; give its id", text);
+	if (matches == 0 && id_parse(text, &id) != OK)
+		return fail(EXIT_USAGE,
+			    "no node is called `%s`; see `witan keys`, or give the full id of a "
+			    "node that was removed",
+			    text);
+	snprintf(warning, sizeof(warning),
+		 "%.64s (%s) will be shut out permanently, and its running jobs will be lost.",
+		 name, id_text(id).s);
+	if (is_secure && !option_is_set(ctx->line, "--yes"))
+		code = prompt_confirm(warning);
+	if (code == EXIT_OK)
+		code = keys_change(ctx, KEYS_REVOKE, id);
+	if (code == EXIT_OK)
+		printf("revoked %s %s\n", name, id_text(id).s);
+	if (code == EXIT_OK && is_scheduler)
+		fputs("warning: a scheduler's disk holds the cluster's CA; wipe it, or if it was "
+		      "compromised, create a new cluster\n",
+		      stderr);
+	return code;
+}

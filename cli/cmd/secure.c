@@ -1,0 +1,91 @@
+/* `witan secure`: convert a running cluster from shared-key mode to secure mode. */
+#include <stdio.h>
+
+#include "cli/base/prompt.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/keys_common.h"
+
+/* A worker's socket would lose the right to follow the conversion. */
+static int require_scheduler(struct command_context *ctx)
+{
+	struct bytes status;
+	char roles[32];
+	int code = client_call_or_fail(ctx->client, RPC_STATUS, RPC_NO_ARGUMENTS, &status);
+
+	if (code == EXIT_OK && row_text(status, 0, "role", roles, sizeof(roles)) &&
+	    !strstr(roles, "scheduler"))
+		return fail(EXIT_USAGE, "this node is a worker; run `witan secure` on a scheduler");
+	return code;
+}
+
+static int confirm(struct command_context *ctx, struct bytes listing)
+{
+	if (option_is_set(ctx->line, "--yes"))
+		return EXIT_OK;
+	int code = render_with_header(listing, FORMAT_TABLE, KEYS_HEADER_COLUMNS);
+
+	fflush(stdout);
+	return code != EXIT_OK
+		       ? code
+		       : prompt_confirm("These nodes will get certificates for the roles shown, "
+					"and the shared key will stop working. This cannot be "
+					"undone. Jobs that are already running on a scheduler are "
+					"not isolated and could read the new keys; drain the "
+					"schedulers first unless you trust them.");
+}
+
+static int run_secure(struct command_context *ctx)
+{
+	struct bytes listing;
+	struct table nodes;
+	int code = require_scheduler(ctx);
+
+	if (code == EXIT_OK)
+		code = keys_fetch(ctx, &listing, &nodes);
+	if (code != EXIT_OK)
+		return code;
+	const bool is_secure = keys_cell_is(&nodes, 0, "mode", KEYS_MODE_SECURE);
+
+	table_fini(&nodes);
+	if (is_secure) {
+		fputs("the cluster is already in secure mode\n", stderr);
+		return keys_report(ctx);
+	}
+	code = confirm(ctx, listing);
+	if (code == EXIT_OK)
+		code = keys_change(ctx, KEYS_CONVERT, id_none);
+	if (code == EXIT_OK)
+		code = keys_report(ctx);
+	fflush(stdout);
+	if (code == EXIT_OK)
+		fputs("\nThe cluster is in secure mode. Next:\n"
+		      "  - Keep a safe copy of this scheduler's `credentials` file; new backups "
+		      "need it.\n"
+		      "  - Replace old invites and copied keyrings with `witan invite`.\n"
+		      "  - Give remote clients the new fingerprint from `witan certificate`.\n"
+		      "  - Replace the tokens, passwords and job secrets that workers could have "
+		      "read.\n",
+		      stderr);
+	return code;
+}
+
+static const struct command_option secure_options[] = {
+	{.name = "--force",
+	 .help = "Go on without nodes that are offline or do not confirm; they will need an "
+		 "invite"},
+	{0},
+};
+
+const struct command secure_command = {
+	.name = "secure",
+	.summary = "Convert a running cluster to secure mode",
+	.description = "Gives every node a certificate for its current role, and replaces all keys "
+		       "that workers have seen. Jobs continue. Run it as root on a scheduler, once "
+		       "every node has been upgraded. Asks for confirmation.\n"
+		       "The conversion continues if the command is interrupted or the director "
+		       "fails; run it again to follow.",
+	.options = {secure_options, keys_wait_options, yes_options, output_options},
+	.examples = {"witan secure"},
+	.scope = SCOPE_LOCAL,
+	.run = run_secure,
+};

@@ -1,0 +1,277 @@
+/* Checks and stages operators' changes to the trust bundle, and reports their progress. */
+#include "sched/director/rpc/keys.h"
+
+#include <stdio.h>
+
+#include "core/base/text.h"
+#include "core/proto/credentials.h"
+#include "sched/api/keys.h"
+#include "sched/director/control/context.h"
+
+#define SECOND_US UINT64_C(1000000)
+
+/* --- The listing --- */
+
+static const char *const columns[] = {"mode", "generation", "rotation", "store_keys", "expires",
+				      "name", "id",         "role",     "state",      NULL};
+
+static const char *rotation_name(const struct director *d)
+{
+	const struct trust_bundle *bundle = &d->config.credentials->bundle;
+
+	if (bundle->phase != ROTATION_STABLE)
+		return bundle->phase == ROTATION_INSTALL ? "installing" : "switching";
+	return bundle->rotate_again ? "starting" : KEYS_ROTATION_NONE;
+}
+
+static const char *node_state(const struct director *d, const struct worker_entry *node)
+{
+	static const char *const confirmed[] = {[ROTATION_STABLE] = "current",
+						[ROTATION_INSTALL] = "installed",
+						[ROTATION_SWITCH] = "switched"};
+	const struct trust_bundle *bundle = &d->config.credentials->bundle;
+
+	if (!key_rotation_is_online(node))
+		return KEYS_NODE_OFFLINE;
+	return key_rotation_is_confirmed(d, node) ? confirmed[bundle->phase] : KEYS_NODE_PENDING;
+}
+
+static bool is_scheduler(const struct director *d, const struct worker_entry *node)
+{
+	return node->is_scheduler || standbys_find(d, node->id);
+}
+
+static void add_row(struct listing_builder *listing, const struct director *d, struct id id,
+		    const char *state)
+{
+	static const char *const modes[] = {[TRUST_SHARED_KEY] = KEYS_MODE_SHARED,
+					    [TRUST_CONVERTING] = "converting",
+					    [TRUST_SECURE] = KEYS_MODE_SECURE};
+	const struct credentials *own = d->config.credentials;
+	const struct worker_entry *node = worker_table_find(&d->workers, id);
+
+	listing_text(listing, modes[own->bundle.mode]);
+	listing_u64(listing, own->bundle.generation);
+	listing_text(listing, rotation_name(d));
+	listing_u64(listing, 1 + own->keyring.other_store_key_count);
+	if (trust_has_ca(&own->trust))
+		listing_text(listing, text_time(own->bundle.expires_s * SECOND_US).s);
+	else
+		listing_nil(listing);
+	listing_text(listing, node ? node->name : "");
+	listing_text(listing, id_text(id).s);
+	if (node)
+		listing_text(listing, is_scheduler(d, node) ? "scheduler" : "worker");
+	else
+		listing_nil(listing);
+	listing_text(listing, state);
+}
+
+static bool manages_keys(struct director *d, const struct reply_target *reply,
+			 struct outbox *outbox)
+{
+	if (!d->config.credentials)
+		reply_refuse(d, reply, EXIT_ERROR, "this director manages no keys", outbox);
+	return d->config.credentials != NULL;
+}
+
+void rpc_list_keys(struct director *d, const struct rpc_request *request,
+		   const struct reply_target *reply, struct outbox *outbox)
+{
+	struct listing_builder listing;
+
+	(void)request;
+	if (!manages_keys(d, reply, outbox))
+		return;
+	const struct trust *trust = &d->config.credentials->trust;
+
+	listing_init(&listing, columns, FRAME_MAX);
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		const struct worker_entry *node = d->workers.entries[i];
+
+		if (key_rotation_is_member(d, node))
+			add_row(&listing, d, node->id, node_state(d, node));
+	}
+	for (uint32_t i = 0; i < trust->revoked_count; i++)
+		add_row(&listing, d, trust->revoked[i], KEYS_NODE_REVOKED);
+	reply_listing(d, reply, &listing, outbox);
+}
+
+/* --- Changes --- */
+
+struct change {
+	struct director *d;
+	const struct reply_target *reply;
+	struct outbox *outbox;
+	struct keys_request args;
+	struct trust_bundle bundle; /* a copy of the current one */
+};
+
+static void refuse(const struct change *c, const char *reason)
+{
+	reply_conflict(c->d, c->reply, reason, c->outbox);
+}
+
+static void commit(struct change *c, const char *action, const char *text)
+{
+	struct pending_batch *batch = key_rotation_stage(c->d, &c->bundle);
+
+	txn_audit(c->d, batch, c->reply, action, text);
+	reply_ok_on_commit(batch, c->reply);
+}
+
+static void commit_rotation(struct change *c, const char *action)
+{
+	char text[AUDIT_TEXT_MAX];
+
+	c->bundle.forced |= c->args.force;
+	snprintf(text, sizeof(text), "generation=%u%s", c->bundle.generation,
+		 c->args.force ? " forced" : "");
+	commit(c, action, text);
+}
+
+/* A rotation that a revocation has started leaves the store key alone, so it is no substitute. */
+static void rotate(struct change *c)
+{
+	struct trust_bundle *bundle = &c->bundle;
+	const bool adds_force = c->args.force && !bundle->forced;
+
+	if (bundle->phase == ROTATION_STABLE) {
+		key_rotation_begin(c->d, bundle, true);
+		trust_bundle_renew(bundle, c->d->wall_us / SECOND_US);
+		commit_rotation(c, "rotate-keys");
+	} else if (!bundle->rotates_store) {
+		bundle->forced |= adds_force;
+		if (adds_force)
+			key_rotation_stage(c->d, bundle);
+		reply_error(c->reply, EXIT_NO_DIRECTOR,
+			    "the cluster key is still being replaced after a revocation; see "
+			    "`witan keys`, or use --force",
+			    c->outbox);
+	} else if (adds_force) {
+		commit_rotation(c, "rotate-keys");
+	} else {
+		reply_ok(c->reply, c->outbox);
+	}
+}
+
+static void revoke_node(struct change *c)
+{
+	const struct worker_entry *node = worker_table_find(&c->d->workers, c->args.node);
+	char text[AUDIT_TEXT_MAX];
+
+	if (id_equal(c->args.node, c->d->config.self)) {
+		refuse(c, "cannot revoke the director; first move the role with `witan director "
+			  "switch-over`, or stop that node");
+		return;
+	}
+	enum err err = trust_bundle_revoke(&c->bundle, c->args.node);
+	if (err == ERR_EXISTS) {
+		reply_ok(c->reply, c->outbox);
+	} else if (err) {
+		refuse(c, "cannot revoke the node: the list of revoked nodes is full");
+	} else {
+		c->bundle.rotate_again = true;
+		snprintf(text, sizeof(text), "%s %s", node ? node->name : "-",
+			 id_text(c->args.node).s);
+		commit(c, "revoke", text);
+	}
+}
+
+/* Why the node prevents a conversion, or NULL. */
+static const char *conversion_obstacle(const struct change *c, const struct worker_entry *node)
+{
+	if (node->attached && node->schema_version < SCHEMA_SECURE)
+		return "runs an older release; upgrade it first";
+	if (is_scheduler(c->d, node) && c->bundle.scheduler_count == CONVERTED_SCHEDULERS_MAX)
+		return "exceeds the number of schedulers that can be converted; remove it first";
+	if (c->args.force || c->bundle.mode == TRUST_CONVERTING || node->attached ||
+	    (node->is_scheduler && worker_entry_is_live(node)))
+		return NULL;
+	return "is not connected and would be locked out; start it, run `witan node remove`, or "
+	       "use --force and enrol it again later";
+}
+
+/* Record the current schedulers in the bundle, or refuse the request and return false. */
+static bool admit_nodes(struct change *c)
+{
+	char reason[RPC_ERROR_MAX], name[NAME_MAX_LEN + 1];
+
+	c->bundle.scheduler_count = 0;
+	for (uint32_t i = 0; i < c->d->workers.count; i++) {
+		const struct worker_entry *node = c->d->workers.entries[i];
+
+		if (!key_rotation_is_member(c->d, node))
+			continue;
+		const char *obstacle = conversion_obstacle(c, node);
+		if (obstacle) {
+			snprintf(reason, sizeof(reason), "cannot convert the cluster: %.64s %s",
+				 worker_entry_name(node, name), obstacle);
+			refuse(c, reason);
+			return false;
+		}
+		if (is_scheduler(c->d, node))
+			c->bundle.schedulers[c->bundle.scheduler_count++] = node->id;
+	}
+	return true;
+}
+
+static void convert(struct change *c)
+{
+	struct trust_bundle *bundle = &c->bundle;
+
+	if (bundle->mode == TRUST_SECURE) {
+		reply_ok(c->reply, c->outbox);
+		return;
+	}
+	if (trust_bundle_is_provisional(bundle) && !admit_nodes(c))
+		return;
+	if (bundle->mode == TRUST_SHARED_KEY) {
+		bundle->mode = TRUST_CONVERTING;
+		key_rotation_begin(c->d, bundle, true);
+		trust_bundle_renew(bundle, c->d->wall_us / SECOND_US);
+	}
+	commit_rotation(c, "secure");
+}
+
+/* Why the cluster's mode or release rules out the change, or NULL. */
+static const char *unavailable_reason(const struct change *c)
+{
+	if (c->bundle.mode == TRUST_SECURE)
+		return NULL;
+	if (c->args.action == KEYS_CONVERT)
+		return schema_upgrade_reached(c->d, SCHEMA_SECURE)
+			       ? NULL
+			       : "secure mode needs this release on every node; see `witan members "
+				 "-o wide`";
+	if (c->bundle.mode == TRUST_CONVERTING)
+		return "the cluster is still being converted; run `witan secure` to follow that";
+	if (c->args.action == KEYS_REVOKE)
+		return "cannot revoke a node in shared-key mode: it could rejoin under a new id; "
+		       "stop and remove it, then run `witan secure`";
+	return "cannot rotate keys in shared-key mode: any holder of the old key would get the new "
+	       "one; run `witan secure`, which replaces all keys";
+}
+
+void rpc_handle_keys_change(struct director *d, const struct rpc_request *request,
+			    const struct reply_target *reply, struct outbox *outbox)
+{
+	static void (*const actions[KEYS_ACTION_COUNT])(struct change *) = {
+		[KEYS_ROTATE] = rotate, [KEYS_CONVERT] = convert, [KEYS_REVOKE] = revoke_node};
+	struct change c = {.d = d, .reply = reply, .outbox = outbox};
+
+	if (!manages_keys(d, reply, outbox))
+		return;
+	c.bundle = d->config.credentials->bundle;
+	if (keys_request_decode(request->arguments, &c.args) != OK)
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	else if (failover_check_writable(d))
+		refuse(&c, failover_check_writable(d));
+	else if (unavailable_reason(&c))
+		refuse(&c, unavailable_reason(&c));
+	else if (!key_rotation_may_change(d))
+		reply_error(reply, EXIT_NO_DIRECTOR,
+			    "another change to the keys is being committed; try again", outbox);
+	else
+		actions[c.args.action](&c);
+}
