@@ -19,7 +19,6 @@ enum {
 	REFUSED_FIELDS = ATTEMPT_FIELDS + 1,
 	EXITED_FIELDS = ATTEMPT_FIELDS + 7,
 	FRAME_HEADER_SIZE = 4,
-	WORKER_ENV_MAX = 32, /* allowance for the variables that the worker adds to a job's own */
 };
 
 static uint32_t required_fields(enum keeper_message_type type)
@@ -185,7 +184,7 @@ static struct bytes decode_string_array(struct unpack *u, uint32_t min_count)
 	const struct bytes start = u->remaining;
 	uint32_t count = unpack_array(u, min_count);
 
-	if (count > ARGV_MAX + WORKER_ENV_MAX)
+	if (count > JOB_ARGUMENTS_MAX)
 		unpack_fail(u, ERR_TOO_BIG);
 	for (uint32_t i = 0; i < count && unpack_err(u) == OK; i++)
 		(void)unpack_text(u, JOB_TEXT_MAX);

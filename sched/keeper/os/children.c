@@ -115,7 +115,7 @@ struct self_test children_init_isolation(struct children *c, const struct job_na
 uint32_t children_capabilities(const struct children *c)
 {
 	return controllers_capabilities(&c->controllers) | EXEC_CAP_MEMORY | EXEC_CAP_SECRETS |
-	       (files_helper_is_installed() ? EXEC_CAP_FILES : 0);
+	       EXEC_CAP_LARGE_JOBS | (files_helper_is_installed() ? EXEC_CAP_FILES : 0);
 }
 
 void children_close(struct children *c)
