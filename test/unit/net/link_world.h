@@ -41,6 +41,7 @@ struct side {
 	struct world *world;
 	struct identity identity;
 	struct keyring ring;
+	struct trust trust;
 	struct reject_log strangers;
 	struct links *links;
 	struct outbox *outbox;
@@ -107,6 +108,7 @@ static void open_side(struct world *w, uint32_t n, const char *cluster, uint8_t 
 	uint8_t bytes[32];
 	struct links_config c = {.identity = &s->identity,
 				 .keyring = &s->ring,
+				 .trust = &s->trust,
 				 .reject_log = &s->strangers,
 				 .context = s,
 				 .version_min = s->version_min,
