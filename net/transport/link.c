@@ -32,6 +32,7 @@ struct links *links_open(const struct links_config *config)
 		return NULL;
 	}
 	l->self.trust = config->trust;
+	l->self.enrol_with_workers = true; /* a running node sends no secret on these links */
 	if (trust_has_ca(config->trust)) {
 		l->presented = config->trust->certificate;
 		memcpy(l->ca_key, config->trust->ca_key, sizeof(l->ca_key));

@@ -263,7 +263,8 @@ static bool peer_may_send(const struct link *link, uint8_t type)
 static bool is_worker_only(const struct links *l, const struct link *link)
 {
 	if (link->purpose == PURPOSE_ENROL)
-		return !link->outbound;
+		return !link->outbound ||
+		       !(link->channel.peer_hello.certificate.roles & ROLE_SCHEDULER);
 	return trust_is_secure(l->config.trust) && !link->channel.unencrypted &&
 	       !(link->channel.peer_hello.roles & ROLE_SCHEDULER);
 }
