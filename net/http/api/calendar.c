@@ -1,5 +1,6 @@
 /* Operations on calendar entries. */
 #include "sched/api/calendar.h"
+#include "core/base/must.h"
 
 #include "net/http/api/job_request.h"
 #include "net/http/api/operations.h"
@@ -142,12 +143,14 @@ static bool read_schedule(struct api_call *call, struct calendar_record *entry)
 static bool format_command(struct api_call *call, struct buffer *text)
 {
 	const json_t *command = json_object_get(call->input, "command");
-	const char *argv[ARGV_MAX] = {0};
+	const char **argv = calloc(json_array_size(command), sizeof(*argv));
 
+	must(argv);
 	for (size_t i = 0; i < json_array_size(command); i++)
 		argv[i] = json_string_value(json_array_get(command, i));
 	enum err err = command_job_format(argv, json_array_size(command), text);
 
+	free(argv);
 	if (err == ERR_MALFORMED)
 		return api_fail(call, 400, "command", "`command` has a line break; use `file`");
 	return err == OK || api_fail(call, 413, "command", "`command` is larger than %u KiB",

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
+#include "core/base/text_file.h"
 #include "net/http/api/value.h"
 #include "sched/job/dependency.h"
 #include "sched/job/job_file.h"
@@ -34,9 +35,10 @@ static const struct api_field limit_fields[] = {
 static const struct api_schema limit_schema = {"LimitsRequest", limit_fields, NULL};
 
 static const struct api_field array_fields[] = {
-	FIELD("first", INTEGER, "The first index", .required = true, .max = ARRAY_INDEX_MAX),
-	FIELD("last", INTEGER, "The last index", .required = true, .max = ARRAY_INDEX_MAX),
+	FIELD("first", INTEGER, "The first index", .max = ARRAY_INDEX_MAX),
+	FIELD("last", INTEGER, "The last index", .max = ARRAY_INDEX_MAX),
 	FIELD("step", INTEGER, "The increment (default: 1)", .min = 1, .max = ARRAY_INDEX_MAX),
+	FIELD("indexes", STRING, "Instead of those: a list such as 1,3,7-9", .min = 1),
 	FIELD("max_parallel", INTEGER, "Limit on active elements", .min = 1, .max = UINT32_MAX),
 	{0},
 };
@@ -73,6 +75,7 @@ static const struct api_field spec_fields[] = {
 	FIELD("on_lost", STRING, "If the worker is lost (default: restart)",
 	      .choices = on_lost_names),
 	FIELD("array", OBJECT, "Run once for each $WITAN_INDEX", .schema = &array_schema),
+	FIELD("kind", STRING, "A category, such as deployment or control", .max = JOB_KIND_MAX),
 	FIELD("keep", BOOL, "Do not archive the job when it succeeds"),
 	FIELD("noop", BOOL, "Start no process; for measuring overhead"),
 	{0},
@@ -82,13 +85,15 @@ static const struct api_schema spec_schema = {NULL, spec_fields, NULL};
 static const struct api_field request_fields[] = {
 	FIELD("file", STRING,
 	      "The text of a job file. Combines only with parameters, name, secrets, start_at, "
-	      "after and after_ok.",
-	      .min = 1, .max = JOB_TEXT_MAX),
+	      "each_line, after and after_ok.",
+	      .min = 1, .max = JOB_SIZE_MAX),
 	FIELD_PARAMETERS,
 	FIELD("name", STRING, "Shown in listings", .max = NAME_MAX_LEN),
 	FIELD("secrets", MAP, "The job reads each from the path in $WITAN_SECRET_NAME",
 	      .max_items = SECRETS_MAX),
 	FIELD_START_AT,
+	FIELD("each_line", STRING,
+	      "Run once for each line that is not blank, passed in $WITAN_LINE"),
 	FIELD("after", STRING, "Start after these jobs have ended", .list = true, .min = 1,
 	      .max = ID_TEXT_LEN, .max_items = DEPENDENCIES_MAX),
 	FIELD("after_ok", STRING,
@@ -105,7 +110,9 @@ struct builder {
 	struct buffer parts;
 	size_t part_start;
 	struct buffer steps; /* encoded from parts */
-	bool too_large;
+	struct buffer indexes, file_text;
+	struct job_extras *extras;
+	bool too_large, has_long_string;
 };
 
 /* The part that an encoder has just appended. */
@@ -120,7 +127,12 @@ static struct bytes take_part(struct builder *b, enum err encoded)
 
 static struct bytes add_strings(struct builder *b, const json_t *object, const char *key)
 {
-	return take_part(b, value_encode_strings(json_object_get(object, key), &b->parts));
+	const json_t *strings = json_object_get(object, key);
+
+	for (size_t i = 0; i < json_array_size(strings); i++)
+		if (json_string_length(json_array_get(strings, i)) > JOB_TEXT_MAX)
+			b->too_large = b->has_long_string = true;
+	return take_part(b, value_encode_strings(strings, &b->parts));
 }
 
 static struct bytes add_map(struct builder *b, const char *key)
@@ -130,7 +142,11 @@ static struct bytes add_map(struct builder *b, const char *key)
 
 static bool fail_too_large(const struct builder *b)
 {
-	return api_fail(b->call, 413, NULL, "the job is larger than %u KiB", JOB_TEXT_MAX >> 10);
+	if (b->has_long_string)
+		return api_fail(b->call, 413, NULL,
+				"an argument or constraint is longer than the limit of %u KiB",
+				JOB_TEXT_MAX >> 10);
+	return api_fail(b->call, 413, NULL, ERROR_JOB_TOO_LARGE);
 }
 
 /* --- a job in JSON --- */
@@ -181,10 +197,14 @@ static bool read_steps(struct builder *b, const json_t *input, struct job_spec *
 	return true;
 }
 
-static bool read_array(struct builder *b, const json_t *object, struct job_array *array)
+static bool read_range(struct builder *b, const json_t *object, struct job_array *array)
 {
-	if (!json_is_object(object))
-		return true;
+	const char *missing = !value_has(object, "first")  ? "array.first"
+			      : !value_has(object, "last") ? "array.last"
+							   : NULL;
+
+	if (missing)
+		return api_fail(b->call, 400, missing, "`%s` is required", missing);
 	*array = (struct job_array){.first = value_u32(object, "first", 0),
 				    .last = value_u32(object, "last", 0),
 				    .step = value_u32(object, "step", 1),
@@ -193,6 +213,25 @@ static bool read_array(struct builder *b, const json_t *object, struct job_array
 		return api_fail(b->call, 400, "array.last", "`array.last` is below `array.first`");
 	array->last -= (array->last - array->first) % array->step;
 	return true;
+}
+
+static bool read_array(struct builder *b, const json_t *object, struct job_array *array)
+{
+	const bool has_range = value_has(object, "first") || value_has(object, "last") ||
+			       value_has(object, "step");
+
+	if (!json_is_object(object))
+		return true;
+	array->max_parallel = value_u32(object, "max_parallel", 0);
+	if (!value_has(object, "indexes"))
+		return (!has_range && value_has(b->call->input, "each_line")) ||
+		       read_range(b, object, array);
+	const char *expected = has_range ? "no `first`, `last` or `step` beside it"
+					 : job_array_parse_list(value_bytes(object, "indexes"),
+								&b->indexes, array);
+
+	return !expected ||
+	       api_fail(b->call, 400, "array.indexes", "`array.indexes` takes %s", expected);
 }
 
 static bool read_resources(const struct builder *b, json_t *resources, struct job_spec *spec)
@@ -226,6 +265,7 @@ static bool read_spec(struct builder *b, const json_t *input, struct job_spec *s
 		return api_fail(b->call, 400, "parameters", "`parameters` requires `file`");
 	value_copy(input, "directory", spec->directory, sizeof(spec->directory));
 	value_copy(input, "run_as", spec->user, sizeof(spec->user));
+	value_copy(input, "kind", spec->kind, sizeof(spec->kind));
 	value_copy(input, "group", spec->group, sizeof(spec->group));
 	value_copy(input, "affinity", spec->affinity, sizeof(spec->affinity));
 	spec->env = add_map(b, "env");
@@ -280,8 +320,15 @@ static bool read_file(struct builder *b, const json_t *input)
 				field->name);
 	if (b->too_large)
 		return fail_too_large(b);
-	if (job_file_parse(value_bytes(input, "file"), &options, &b->file, error) != OK)
+	const char *problem = text_file_copy(value_bytes(input, "file"), &b->file_text);
+
+	if (problem)
+		return api_fail(b->call, 400, "file", "%s", problem);
+	if (job_file_parse(buffer_bytes(&b->file_text), &options, &b->file, error) != OK)
 		return api_fail(b->call, 400, "file", "%s", error);
+	for (struct bytes rest = buffer_bytes(&b->file.warnings); rest.len > 0;)
+		json_array_append_new(b->extras->warnings,
+				      value_from_bytes(bytes_split(rest, '\n', &rest)));
 	return check_file_secrets(b);
 }
 
@@ -310,29 +357,54 @@ static bool read_secrets(struct builder *b, json_t *secrets, struct job_spec *sp
 			"a secret's name has up to 64 letters, digits and _, and no leading digit");
 }
 
-static bool read_dependencies(struct builder *b, const json_t *input, struct job_spec *spec)
+static bool add_dependencies(const struct builder *b, const json_t *input, const char *field,
+			     struct dependency_list *list)
 {
-	const json_t *any = json_object_get(input, "after"),
-		     *ok = json_object_get(input, "after_ok");
-	const size_t any_count = json_array_size(any), count = any_count + json_array_size(ok);
-	struct job_dependency list[DEPENDENCIES_MAX] = {0};
+	const json_t *jobs = json_object_get(input, field);
 
-	if (count > DEPENDENCIES_MAX)
-		return api_fail(b->call, 400, "after", "a job can depend on at most %u others",
-				DEPENDENCIES_MAX);
-	for (size_t i = 0; i < count; i++) {
-		const char *job = json_string_value(
-			i < any_count ? json_array_get(any, i) : json_array_get(ok, i - any_count));
+	for (size_t i = 0; i < json_array_size(jobs); i++) {
+		const char *job = json_string_value(json_array_get(jobs, i));
 
 		if (job[strspn(job, "0123456789abcdefABCDEF-.")])
-			return api_fail(b->call, 400, i < any_count ? "after" : "after_ok",
-					"`%s` is not a job id", job);
-		snprintf(list[i].job, sizeof(list[i].job), "%s", job);
-		list[i].must_succeed = i >= any_count;
+			return api_fail(b->call, 400, field, "`%s` is not a job id", job);
+		if (dependency_list_add(list, bytes_str(job), strcmp(field, "after_ok") == 0) != OK)
+			return api_fail(b->call, 400, "after",
+					"a job can depend on at most %u others", DEPENDENCIES_MAX);
 	}
-	if (count > 0)
+	return true;
+}
+
+static bool read_dependencies(struct builder *b, const json_t *input, struct job_spec *spec)
+{
+	struct dependency_list list = {0};
+	const bool valid = add_dependencies(b, input, "after", &list) &&
+			   add_dependencies(b, input, "after_ok", &list);
+
+	if (valid && list.count > 0)
 		spec->dependencies =
-			take_part(b, dependencies_encode(list, (uint32_t)count, &b->parts));
+			take_part(b, dependencies_encode(list.items, list.count, &b->parts));
+	dependency_list_fini(&list);
+	return valid;
+}
+
+static bool read_lines(struct builder *b, const json_t *input, struct job_spec *spec)
+{
+	struct buffer *text = &b->extras->line_text;
+	char error[LINES_ERROR_MAX];
+	struct job_lines lines;
+
+	if (!value_has(input, "each_line"))
+		return !b->file.each_line[0] || api_fail(b->call, 400, "each_line",
+							 "the job file needs a list of lines; give "
+							 "its contents in `each_line`");
+	buffer_init(text, LINES_SIZE_MAX);
+	enum err err = buffer_append(text, value_bytes(input, "each_line"));
+
+	must(err == OK); /* a body is far smaller */
+	if (!lines_prepare(text, &lines, error))
+		return api_fail(b->call, 400, "each_line", "`each_line`: %s", error);
+	job_spec_set_lines(spec, lines);
+	b->extras->lines = (struct lines_part){lines.hash, 1, buffer_bytes(text)};
 	return true;
 }
 
@@ -342,7 +414,7 @@ static bool read_job(struct builder *b, const json_t *input)
 
 	if (!(value_has(input, "file") ? read_file(b, input) : read_spec(b, input, spec)) ||
 	    !read_secrets(b, json_object_get(input, "secrets"), spec) ||
-	    !read_dependencies(b, input, spec))
+	    !read_dependencies(b, input, spec) || !read_lines(b, input, spec))
 		return false;
 	if (b->too_large)
 		return fail_too_large(b);
@@ -361,17 +433,25 @@ static bool encode_job(struct builder *b, const char *key, bool is_generated)
 	if (!is_generated || !request->key[0])
 		snprintf(request->key, sizeof(request->key), "%s", key);
 	if (submit_request_encode(request, api_arguments(b->call)) != OK ||
-	    b->call->arguments.len > JOB_TEXT_MAX)
+	    b->call->arguments.len > JOB_SIZE_MAX)
 		return fail_too_large(b);
 	return true;
 }
 
-bool job_request_build(struct api_call *call, const char *key, bool is_generated)
+void job_extras_fini(struct job_extras *extras)
 {
-	struct builder b = {.call = call};
+	buffer_fini(&extras->line_text);
+	json_decref(extras->warnings);
+}
 
-	buffer_init(&b.steps, JOB_TEXT_MAX);
-	buffer_init(&b.parts, JOB_TEXT_MAX);
+bool job_request_build(struct api_call *call, const char *key, bool is_generated,
+		       struct job_extras *extras)
+{
+	struct builder b = {.call = call, .extras = extras};
+
+	extras->warnings = json_array();
+	buffer_init(&b.steps, JOB_SIZE_MAX);
+	buffer_init(&b.parts, JOB_SIZE_MAX);
 	const uint8_t *storage = buffer_reserve(&b.parts, b.parts.limit);
 
 	must(storage);
@@ -381,5 +461,7 @@ bool job_request_build(struct api_call *call, const char *key, bool is_generated
 	api_release_input(call);
 	buffer_fini(&b.parts);
 	buffer_fini(&b.steps);
+	buffer_fini(&b.indexes);
+	buffer_fini(&b.file_text);
 	return valid;
 }

@@ -3,9 +3,11 @@
 #define NET_HTTP_API_JOB_REQUEST_H
 
 #include "net/http/api/call.h"
+#include "sched/job/lines.h"
 
 #define FIELD_COMMAND(...)                                                                         \
-	FIELD("command", STRING, __VA_ARGS__, .list = true, .min_items = 1, .max_items = ARGV_MAX)
+	FIELD("command", STRING, __VA_ARGS__, .list = true, .min_items = 1,                        \
+	      .max_items = JOB_ARGUMENTS_MAX)
 #define FIELD_CONSTRAINTS(...)                                                                     \
 	FIELD("constraints", STRING, __VA_ARGS__, .list = true, .max_items = ARGV_MAX, .pair = true)
 #define FIELD_PARAMETERS                                                                           \
@@ -15,8 +17,18 @@
 
 extern const struct api_schema job_request_schema;
 
+/* What a request yields besides the job. Starts zeroed. */
+struct job_extras {
+	struct buffer line_text;
+	struct lines_part lines; /* to store before the job; borrows from line_text */
+	json_t *warnings;        /* an array of strings */
+};
+
+void job_extras_fini(struct job_extras *extras);
+
 /* Encode `call->input` as the call's arguments, and release it. A job file's own key replaces a `key` that
  * `is_generated`. Responds with an error if the job is invalid. */
-bool job_request_build(struct api_call *call, const char *key, bool is_generated);
+bool job_request_build(struct api_call *call, const char *key, bool is_generated,
+		       struct job_extras *extras);
 
 #endif

@@ -66,7 +66,8 @@ static const struct api_schema outcome_schema = {NULL, outcome_fields, NULL};
 
 static const struct api_field summary_fields[] = {
 	FIELD("name", STRING, "Null if it has none", .column = "job_name"),
-	FIELD("command", STRING, "Of the current step", .list = true, .column = "argv"),
+	FIELD("command", STRING, "Of the current step; shortened above 64 KiB", .list = true,
+	      .column = "argv"),
 	FIELD("user", STRING, "The owner; null for a local user", .column = "owner"),
 	FIELD("uid", INTEGER, "Identifies a local user"),
 	FIELD("worker_id", STRING, "The node id of its worker"),
@@ -79,6 +80,8 @@ static const struct api_field summary_fields[] = {
 	      .column = "array_total"),
 	FIELD("array_id", STRING, "The array that it is an element of"),
 	FIELD("array_index", INTEGER, "Its index there"),
+	FIELD("line", STRING, "Its line, if that array has `each_line`"),
+	FIELD("kind", STRING, "Null if it has none"),
 	{0},
 };
 static const struct api_schema summary_schema = {"JobSummary", summary_fields, &outcome_schema};
@@ -103,6 +106,7 @@ static const struct api_field job_fields[] = {
 	FIELD("stdout_bytes", INTEGER, "Known at the end", .required = true, .column = "out_bytes"),
 	FIELD("stderr_bytes", INTEGER, "Known at the end", .required = true, .column = "err_bytes"),
 	FIELD("limits", OBJECT, "Its resource limits", .required = true, .schema = &limit_schema),
+	FIELD("array_indexes", STRING, "All indexes of an array, such as 1-100 or 1,3,7-9"),
 	FIELD("failed_indexes", INTEGER, "The failed elements of an array", .list = true),
 	{0},
 };
@@ -111,17 +115,17 @@ static const struct api_schema job_schema = {"Job", job_fields, &summary_schema}
 static const struct api_field filter_fields[] = {
 	FIELD("state", STRING, "Only in these states", .list = true, .choices = states),
 	FIELD("name", STRING, "Only with this name", .max = NAME_MAX_LEN),
+	FIELD("kind", STRING, "Only of this kind", .max = JOB_KIND_MAX),
 	FIELD("search", STRING, "Only with this text in the name or id", .max = NAME_MAX_LEN),
 	FIELD("worker", STRING, "Only on this worker", .max = NAME_MAX_LEN),
 	FIELD("array", STRING, "List the elements of this array instead", .max = ID_TEXT_LEN),
 	{0},
 };
-static const struct api_schema filter_schema = {NULL, filter_fields, &page_history_schema};
+const struct api_schema job_filter_schema = {NULL, filter_fields, &page_history_schema};
 
-static void list_jobs(struct api_call *call)
+struct listing_query jobs_filter_query(const struct api_call *call)
 {
 	const json_t *wanted = json_object_get(call->input, "state");
-	const struct job_list_request request = {.all = true};
 	struct listing_query query = page_query(call, API_PAGE_DEFAULT);
 
 	for (size_t i = 0; i < json_array_size(wanted); i++)
@@ -130,8 +134,16 @@ static void list_jobs(struct api_call *call)
 	value_copy(call->input, "search", query.search, sizeof(query.search));
 	value_copy(call->input, "worker", query.worker, sizeof(query.worker));
 	value_copy(call->input, "array", query.array, sizeof(query.array));
-	page_request(call, job_list_request_encode(&request, api_arguments(call)), query,
-		     api_respond_result);
+	value_copy(call->input, "kind", query.kind, sizeof(query.kind));
+	return query;
+}
+
+static void list_jobs(struct api_call *call)
+{
+	const struct job_list_request request = {.all = true};
+
+	page_request(call, job_list_request_encode(&request, api_arguments(call)),
+		     jobs_filter_query(call), api_respond_result);
 }
 
 const struct api_operation api_job_list = {
@@ -139,7 +151,7 @@ const struct api_operation api_job_list = {
 	.summary = "List active and ended jobs, newest first",
 	.handler = list_jobs,
 	.rpc = RPC_JOBS,
-	.query = &filter_schema,
+	.query = &job_filter_schema,
 	.response = &summary_schema,
 	.is_list = true,
 };

@@ -2,11 +2,16 @@
 #ifndef NET_HTTP_API_JOBS_H
 #define NET_HTTP_API_JOBS_H
 
+#include "core/proto/listing_query.h"
 #include "net/http/api/call.h"
 #include "sched/api/jobs.h"
 
 /* Copy the path's job reference. Responds with an error if it cannot be one. */
 bool jobs_read_reference(struct api_call *call, char out[JOB_REF_LEN + 1]);
+
+extern const struct api_schema job_filter_schema;
+/* The query for those parameters. */
+struct listing_query jobs_filter_query(const struct api_call *call);
 
 extern const struct api_schema job_status_schema;
 /* A new source for that schema. */

@@ -100,6 +100,8 @@ const struct api_route api_routes[] = {
 	{"GET", "/v1/jobs", "jobs", &api_job_list},
 	{"POST", "/v1/jobs", "jobs", &api_job_submit},
 	{"POST", "/v1/jobs/plan", "jobs", &api_job_plan},
+	{"POST", "/v1/jobs/cancel", "jobs", &api_jobs_cancel},
+	{"POST", "/v1/jobs/retry", "jobs", &api_jobs_retry},
 	{"GET", "/v1/jobs/{id}", "jobs", &api_job_get},
 	{"GET", "/v1/jobs/{id}/steps", "jobs", &api_job_steps},
 	{"GET", "/v1/jobs/{id}/why", "jobs", &api_job_why},

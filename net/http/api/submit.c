@@ -14,10 +14,21 @@
 struct submission {
 	char key[JOB_KEY_MAX + 1];
 	bool is_generated;
+	struct job_extras extras;
+	struct buffer job; /* encoded, while its lines are being stored */
 };
+
+static void submission_fini(void *state)
+{
+	struct submission *submission = state;
+
+	job_extras_fini(&submission->extras);
+	buffer_fini(&submission->job);
+}
 
 static const struct api_field created_fields[] = {
 	FIELD("id", STRING, "The job's id", .required = true),
+	FIELD("warnings", STRING, "What may not work as intended", .list = true),
 	{0},
 };
 static const struct api_schema created_schema = {"JobCreated", created_fields, NULL};
@@ -25,6 +36,7 @@ static const struct api_schema created_schema = {"JobCreated", created_fields, N
 static void on_submitted(struct api_call *call, struct bytes body)
 {
 	char location[sizeof("/v1/jobs/") + ID_TEXT_LEN];
+	const struct job_extras *extras = &((struct submission *)call->state)->extras;
 	struct submit_response response;
 
 	if (submit_response_decode(body, &response) != OK) {
@@ -33,7 +45,12 @@ static void on_submitted(struct api_call *call, struct bytes body)
 	}
 	snprintf(location, sizeof(location), "/v1/jobs/%s", id_text(response.job).s);
 	exchange_add_header(call->x, "Location", location);
-	api_respond(call, json_pack("{s:s}", "id", id_text(response.job).s));
+	json_t *warnings = extras->warnings ? json_incref(extras->warnings) : json_array();
+
+	if (response.warning[0])
+		json_array_append_new(warnings, value_from_string(response.warning));
+	api_respond(call,
+		    json_pack("{s:s,s:o}", "id", id_text(response.job).s, "warnings", warnings));
 }
 
 /* The director refuses a key whose timestamp is far from its own clock. If that was the first try,
@@ -57,7 +74,7 @@ static bool on_submit_failure(struct api_call *call, const struct rpc_response *
 
 static void start_submission(struct api_call *call, api_fn *send)
 {
-	struct submission *submission = api_state_new(call, sizeof(*submission), NULL);
+	struct submission *submission = api_state_new(call, sizeof(*submission), submission_fini);
 	const char *key = exchange_header(call->x, "Idempotency-Key");
 
 	if (key && (!key[0] || strlen(key) > JOB_KEY_MAX)) {
@@ -76,12 +93,36 @@ static void start_submission(struct api_call *call, api_fn *send)
 
 /* --- jobs --- */
 
+/* Store the next part of the lines, or after the last one send the job. */
+static void send_next(struct api_call *call, struct bytes body)
+{
+	struct submission *submission = call->state;
+
+	(void)body;
+	if (submission->extras.lines.text.len > 0) {
+		const struct lines_part part =
+			lines_take(&submission->extras.lines, LINES_PART_MAX);
+
+		api_rpc(call, RPC_LINES_PUT, lines_part_encode(&part, api_arguments(call)),
+			send_next);
+		return;
+	}
+	buffer_fini(&call->arguments);
+	call->arguments = submission->job;
+	submission->job = (struct buffer){0};
+	api_rpc(call, RPC_SUBMIT, OK, on_submitted);
+}
+
 static void send_job(struct api_call *call)
 {
-	const struct submission *submission = call->state;
+	struct submission *submission = call->state;
 
-	if (job_request_build(call, submission->key, submission->is_generated))
-		api_rpc(call, RPC_SUBMIT, OK, on_submitted);
+	if (!job_request_build(call, submission->key, submission->is_generated,
+			       &submission->extras))
+		return;
+	submission->job = call->arguments;
+	buffer_init(&call->arguments, FRAME_MAX);
+	send_next(call, (struct bytes){0});
 }
 
 static void submit_job(struct api_call *call)
@@ -104,8 +145,11 @@ const struct api_operation api_job_submit = {
 
 static void plan_job(struct api_call *call)
 {
-	if (job_request_build(call, "", false))
+	struct job_extras extras = {0};
+
+	if (job_request_build(call, "", false, &extras))
 		jobs_explain_placement(call, OK);
+	job_extras_fini(&extras);
 }
 
 const struct api_operation api_job_plan = {

@@ -5,7 +5,7 @@
 /* The deepest valid request, a job with steps, has fewer than half as many levels. */
 #define HTTP_JSON_DEPTH_MAX 16u
 /* A parsed value takes up to 250 bytes, however short its text. */
-#define HTTP_JSON_VALUES_MAX 20000u
+#define HTTP_JSON_VALUES_MAX 32768u
 
 /* The request target, and all headers. Common proxies allow no more. */
 #define HTTP_URL_MAX     (8u << 10)
@@ -14,8 +14,8 @@
 #define HTTP_FIELDS_MAX 100u
 /* libmicrohttpd's buffer for one connection, which holds the above and the response headers. */
 #define HTTP_CONNECTION_MEMORY (32u << 10)
-/* Fits a job of JOB_TEXT_MAX in which every byte is escaped. */
-#define HTTP_BODY_MAX (512u << 10)
+/* Fits a job of JOB_SIZE_MAX as JSON. */
+#define HTTP_BODY_MAX (2u << 20)
 
 /* Open connections, at about 50 KiB each. A new one replaces the longest inactive. */
 #define HTTP_CONNECTIONS_MAX 2048u
