@@ -21,6 +21,7 @@
 #include "sched/director/control/job_lookup.h"
 #include "sched/director/control/job_timers.h"
 #include "sched/director/control/job_watch.h"
+#include "sched/director/control/key_rotation.h"
 #include "sched/director/control/leases.h"
 #include "sched/director/control/liveness.h"
 #include "sched/director/control/pinned_jobs.h"
@@ -262,6 +263,7 @@ void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct
 	job_watch_turn(d, outbox);
 	job_attempts_expire_backoff(d);
 	announce_turn(d, outbox);
+	key_rotation_turn(d, outbox);
 	failover_turn(d, outbox);
 	if (txn_expire_backoff(d))
 		announce_to_all(d, outbox); /* the rollback may have detached workers */
@@ -294,6 +296,7 @@ uint64_t director_deadline_us(const struct director *d)
 		deadline_us = earlier(deadline_us, job_timers_deadline_us(d));
 		deadline_us = earlier(deadline_us, pinned_jobs_deadline_us(d));
 	}
+	deadline_us = earlier(deadline_us, key_rotation_deadline_us(d));
 	deadline_us = earlier(deadline_us, leases_deadline_us(d));
 	deadline_us = earlier(deadline_us, worker_admin_deadline_us(d));
 	deadline_us = earlier(deadline_us, job_watch_deadline_us(d));
@@ -333,6 +336,11 @@ struct director_worker_counts director_count_workers(const struct director *d)
 			counts.slots += worker->slots;
 	}
 	return counts;
+}
+
+void director_confirm_bundle(struct director *d, struct id node, uint64_t digest)
+{
+	key_rotation_confirm(d, node, digest);
 }
 
 uint32_t director_uid(const struct director *d)

@@ -131,6 +131,9 @@ struct director_worker_counts {
 /* All zero on a standby, which has no worker sessions. Visits every worker. */
 struct director_worker_counts director_count_workers(const struct director *d);
 
+/* Record that `node` has saved the trust bundle with this digest. */
+void director_confirm_bundle(struct director *d, struct id node, uint64_t digest);
+
 /* The user that this node runs as. */
 uint32_t director_uid(const struct director *d);
 

@@ -17,6 +17,7 @@
 #include "sched/director/rpc/job_actions.h"
 #include "sched/director/rpc/job_queries.h"
 #include "sched/director/rpc/job_stats.h"
+#include "sched/director/rpc/keys.h"
 #include "sched/director/rpc/service_listing.h"
 #include "sched/director/rpc/services.h"
 #include "sched/director/rpc/submit.h"
@@ -73,6 +74,8 @@ static request_handler *const handlers[] = {
 	[RPC_SWITCH_OVER] = rpc_handle_switchover,
 	[RPC_DRILL] = rpc_handle_drill,
 	[RPC_AUDIT] = rpc_handle_audit,
+	[RPC_KEYS] = rpc_list_keys,
+	[RPC_KEYS_CHANGE] = rpc_handle_keys_change,
 	[RPC_BACKUP] = rpc_handle_backup,
 
 	[RPC_AUTHORIZE] = rpc_handle_authorize,
