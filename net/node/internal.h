@@ -5,6 +5,8 @@
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
 #include "net/metrics.h"
+#include "net/node/credential_manager.h"
+#include "net/node/enrolment.h"
 #include "net/node/event_history.h"
 #include "net/node/node.h"
 #include "net/node/user_events.h"
@@ -26,6 +28,7 @@ enum component {
 	COMPONENT_WORKER,
 	COMPONENT_RPC,
 	COMPONENT_USER_EVENTS,
+	COMPONENT_CREDENTIALS,
 	COMPONENT_COUNT,
 };
 
@@ -118,11 +121,14 @@ struct node {
 	bool owns_credentials;
 	const struct keyring *keyring; /* in `credentials` */
 	const struct trust *trust;     /* likewise */
+	uint32_t uid;                  /* the user that this node runs as */
 	uint32_t (*cpu_count)(void);
+	machine_size_fn *machine_size;
 	const struct https_status *https; /* may be NULL */
 
 	/* This node's own state. */
 	struct node_info info;
+	bool trust_changed; /* see reload_trust() */
 	struct lifecycle lifecycle;
 	char status_line[256];       /* as last reported to the supervisor */
 	uint64_t status_line_due_us; /* earliest time to refresh it */
@@ -137,7 +143,9 @@ struct node {
 	struct worker *worker;           /* NULL when this node never runs jobs */
 
 	/* Transport and node-level services. */
+	struct credential_manager credential_manager;
 	struct seal seal;
+	struct enrolment enrolment;
 	struct links *links;
 	struct reject_log reject_log;
 	struct router *router;

@@ -192,7 +192,7 @@ static void update_in_process_worker(struct node *n, struct outbox *outbox)
 {
 	/* Counting scans all members, so skip it unless the result is needed. */
 	if (!n->worker || !n->views[VIEW_SCHEDULERS] || n->lifecycle.state > LIFECYCLE_RUNNING ||
-	    n->config->in_process_worker != IN_PROCESS_AUTO)
+	    n->config->in_process_worker != IN_PROCESS_AUTO || !n->config->distributed_execution)
 		return;
 	uint32_t dedicated_workers = swim_count(n->views[VIEW_ALL], ROLE_WORKER, ROLE_SCHEDULER);
 	uint32_t previous = n->lifecycle.dedicated_workers;

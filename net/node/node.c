@@ -6,12 +6,14 @@
 #include "discovery/discovery.h"
 #include "gossip/swim.h"
 #include "net/node/access_gate.h"
+#include "net/node/credential_server.h"
 #include "net/node/dispatch.h"
 #include "net/node/generation_check.h"
 #include "net/node/health.h"
 #include "net/node/internal.h"
 #include "net/node/lifecycle.h"
 #include "net/node/local_rpc.h"
+#include "net/node/reload.h"
 #include "net/node/routing.h"
 #include "net/rpc/router.h"
 #include "net/transport/link.h"
@@ -52,6 +54,9 @@ static void step_component(struct node *n, enum component component, const struc
 	case COMPONENT_USER_EVENTS:
 		user_events_step(n, event, n->effects);
 		break;
+	case COMPONENT_CREDENTIALS:
+		credential_manager_step(n, event, n->effects);
+		break;
 	case COMPONENT_LIFECYCLE:
 		lifecycle_step(n, event, n->effects);
 		break;
@@ -73,8 +78,12 @@ static void route_request(struct node *n, const struct event *event,
 	if (router_decode_request(event, &request) != OK)
 		router_respond_error(event, EXIT_USAGE, "the request could not be read",
 				     n->effects);
-	else if (access_gate_admit(n, event, &request, approval, n->effects))
+	else if (!credential_server_handle(n, event, &request, approval, n->effects) &&
+		 access_gate_admit(n, event, &request, approval, n->effects))
 		target = routing_route_request(n, event, &request, n->effects);
+	if (target == ROUTER_DIRECTOR &&
+	    credential_server_guard_quorum(n, event, &request, n->effects))
+		target = ROUTER_HANDLED;
 	if (target == ROUTER_LOCAL) {
 		verified.frame.uid = request.uid; /* the token's holder, not witan-http's user */
 		local_rpc_handle(n, &verified, &request, n->effects);
@@ -102,6 +111,10 @@ static void route_response(struct node *n, const struct event *event)
 {
 	struct released_request released;
 
+	if (credential_manager_owns_response(n, event)) {
+		step_component(n, COMPONENT_CREDENTIALS, event);
+		return;
+	}
 	if (!router_release(n->router, event, &released)) {
 		step_component(n, COMPONENT_RPC, event);
 		return;
@@ -151,6 +164,10 @@ static void route_frame(struct node *n, const struct event *event)
 
 static void route_link(struct node *n, const struct event *event)
 {
+	if (event->link.purpose == PURPOSE_ENROL) {
+		step_component(n, COMPONENT_RPC, event);
+		return;
+	}
 	generation_check_link(n, event);
 	switch (event->link.purpose) {
 	case PURPOSE_GOSSIP:
@@ -203,6 +220,7 @@ static void route_notification(struct node *n, const struct event *event)
 {
 	switch (event->notification.kind) {
 	case NOTIFY_CANDIDATE:
+		step_component(n, COMPONENT_CREDENTIALS, event);
 		step_component(n, swim_component(event->notification.candidate.view), event);
 		break;
 	case NOTIFY_JOINED:
@@ -210,6 +228,7 @@ static void route_notification(struct node *n, const struct event *event)
 		step_component(n, COMPONENT_LIFECYCLE, event);
 		break;
 	case NOTIFY_MEMBER:
+		step_component(n, COMPONENT_CREDENTIALS, event);
 		suggest_scheduler_join(n, event);
 		step_component(n, COMPONENT_DISCOVERY, event);
 		step_component(n, COMPONENT_STORE, event);
@@ -222,6 +241,7 @@ static void route_notification(struct node *n, const struct event *event)
 		step_component(n, COMPONENT_USER_EVENTS, event);
 		break;
 	case NOTIFY_LEADER:
+		step_component(n, COMPONENT_CREDENTIALS, event);
 		step_component(n, COMPONENT_LIFECYCLE, event);
 		step_component(n, COMPONENT_DIRECTOR, event);
 		step_component(n, COMPONENT_WORKER, event);
@@ -232,9 +252,11 @@ static void route_notification(struct node *n, const struct event *event)
 	case NOTIFY_RELEASE_VOTE:
 		step_component(n, COMPONENT_STORE, event);
 		break;
-	case NOTIFY_COMMITTED:
 	case NOTIFY_APPLIED:
 	case NOTIFY_RESTORED:
+		step_component(n, COMPONENT_CREDENTIALS, event);
+		/* fallthrough */
+	case NOTIFY_COMMITTED:
 	case NOTIFY_FENCED:
 	case NOTIFY_GENERATION:
 		step_component(n, COMPONENT_DIRECTOR, event);
@@ -288,6 +310,9 @@ static void handle_packet(struct node *n, const struct event *event)
 	enum err err = is_beacon ? seal_decrypt_beacon(&n->seal, event->packet.body, &decrypted)
 				 : seal_decrypt(&n->seal, view, event->packet.body, &decrypted);
 
+	if (is_beacon && err == ERR_WRONG_KEY &&
+	    enrolment_handle_beacon(&n->enrolment, n, event->packet.body))
+		return;
 	if (err) {
 		reject_log_report(&n->reject_log, event->now_us, event->packet.from, err,
 				  n->effects);
@@ -344,6 +369,8 @@ static uint64_t component_deadline_us(const struct node *n, enum component compo
 			       udp_checks_deadline_us(&n->udp_checks));
 	case COMPONENT_USER_EVENTS:
 		return queries_deadline_us(&n->user_events.queries);
+	case COMPONENT_CREDENTIALS:
+		return credential_manager_deadline_us(n);
 	case COMPONENT_LIFECYCLE:
 		return lifecycle_deadline_us(n);
 	case COMPONENT_COUNT:
@@ -436,8 +463,13 @@ void node_deliver(void *context, const struct event *event)
 /* Process queued events and link effects until none are left. */
 static void drain_queues(struct node *n)
 {
-	for (size_t next_event = 0, next_effect = 0;
-	     next_event < n->event_count || next_effect < n->link_effect_count;) {
+	for (size_t next_event = 0, next_effect = 0; n->trust_changed ||
+						     next_event < n->event_count ||
+						     next_effect < n->link_effect_count;) {
+		if (n->trust_changed) {
+			reload_trust(n, n->effects);
+			continue;
+		}
 		if (next_event < n->event_count) {
 			struct queued_event queued = n->events[next_event++];
 			if (queued.target == COMPONENT_COUNT)

@@ -12,6 +12,7 @@
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
 #include "core/proto/credentials.h"
+#include "net/node/capacity.h"
 
 struct node;
 
@@ -26,11 +27,12 @@ struct node_options {
 	const char *(*environment)(const char *name); /* like getenv(); may be NULL */
 	/* The number of online CPUs, at least 1. Called again on reload. NULL means one CPU. */
 	uint32_t (*cpu_count)(void);
-	uint32_t uid;               /* effective uid; only root can run jobs as another user */
-	uint64_t seed;              /* for the cores' random number generators */
-	uint8_t random[32];         /* secret entropy for ephemeral keys and nonces */
-	uint8_t machine_id[16];     /* from /etc/machine-id */
-	uint8_t kernel_boot_id[16]; /* changes when the machine reboots */
+	machine_size_fn *machine_size; /* likewise; may be NULL */
+	uint32_t uid;                  /* effective uid; only root can run jobs as another user */
+	uint64_t seed;                 /* for the cores' random number generators */
+	uint8_t random[32];            /* secret entropy for ephemeral keys and nonces */
+	uint8_t machine_id[16];        /* from /etc/machine-id */
+	uint8_t kernel_boot_id[16];    /* changes when the machine reboots */
 	uint64_t now_us;
 	uint64_t wall_us;
 	struct metrics *metrics; /* shared with the I/O drivers; NULL for a private set */

@@ -77,6 +77,7 @@ static enum err init_node_info(struct node *n, const struct node_options *option
 
 	info->id = options->identity->id;
 	memcpy(info->public_key, options->identity->public_key, sizeof(info->public_key));
+	info->certificate = n->trust->certificate;
 	info->boot = boot;
 	info->addr = config_advertised(settings, options->addr);
 	info->roles = (uint8_t)settings->role;
@@ -99,6 +100,7 @@ static void open_view(struct node *n, const struct node_options *options, enum v
 	struct swim_config config = {
 		.view = view,
 		.identity = options->identity,
+		.trust = n->trust,
 		.info = &n->info,
 		.cluster = bytes_str(n->keyring->cluster),
 		.seed = derive_seed(options, 1 + (uint64_t)view),
@@ -142,6 +144,7 @@ static enum err open_transport(struct node *n, const struct node_options *option
 	struct links_config config = {
 		.identity = options->identity,
 		.keyring = n->keyring,
+		.trust = n->trust,
 		.reject_log = &n->reject_log,
 		.context = n,
 		.fill_hello = fill_hello,
@@ -151,6 +154,7 @@ static enum err open_transport(struct node *n, const struct node_options *option
 	memcpy(config.random, options->random, sizeof(config.random));
 	reject_log_init(&n->reject_log);
 	seal_init(&n->seal, n->keyring, options->identity->id, n->info.boot, options->random);
+	n->seal.scheduler_keyring = &n->credentials->scheduler_keyring;
 	n->links = links_open(&config);
 	if (n->links)
 		return OK;
@@ -194,6 +198,8 @@ static struct embedded_store *load_embedded(const struct node *n,
 			settings->confirm_after_s > 0 ? settings->confirm_after_s * 1000 : 1,
 		.target_voters = settings->voters,
 		.spread = settings->spread,
+		.credentials = n->credentials,
+		.witnesses = settings->witnesses,
 		.seed = derive_seed(options, 4),
 		.schema_version = options->schema_version,
 	};
@@ -276,10 +282,17 @@ static void open_director(struct node *n, const struct node_options *options)
 		.kill_after_ms = settings->kill_after_s * 1000,
 		.max_output = settings->max_output,
 		.restart_grace_ms = settings->restart_grace_s * 1000,
+		.schedulers_only = !settings->distributed_execution,
 		.worker_expiry_s = settings->worker_expiry_s,
 		.hold_timeout_s = settings->hold_timeout_s,
+		.history_max = settings->history_jobs,
+		.failed_max = settings->history_failed_jobs,
+		.history_keep_s = settings->history_keep_s,
 		.preferred = settings->preferred,
 		.uid = options->uid,
+		.credentials = n->credentials,
+		.new_ca_secret = n->credential_manager.new_ca_secret,
+		.salt_seed = n->credential_manager.salt_seed,
 		.store_key = n->keyring->store_key,
 	};
 
@@ -301,6 +314,7 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 		.is_scheduler = n->views[VIEW_SCHEDULERS] != NULL,
 		.accepting = true,
 		.slots = node_slots(n),
+		.capacity = node_capacity(settings, n->machine_size),
 		.lease_ms = settings->lease_s * 1000,
 		.kill_after_ms = settings->kill_after_s * 1000,
 		.max_output = settings->max_output,
@@ -342,6 +356,8 @@ enum err node_open(const struct node_options *options, struct node **out, char e
 	n->identity = options->identity;
 	init_credentials(n, options);
 	n->cpu_count = options->cpu_count;
+	n->machine_size = options->machine_size;
+	n->uid = options->uid;
 	n->https = options->https;
 	n->now_us = options->now_us;
 	n->wall_us = options->wall_us;
@@ -366,7 +382,8 @@ enum err node_open(const struct node_options *options, struct node **out, char e
 			options->config,
 			options->environment ? options->environment : empty_environment,
 			n->identity->id, options->addr, derive_seed(options, 3));
-		store_discovery_configure(&discovery_config, options->config, n->keyring,
+		enrolment_init(&n->enrolment, n, options->random);
+		store_discovery_configure(&discovery_config, options->config, &n->enrolment.keyring,
 					  options->environment ? options->environment
 							       : empty_environment,
 					  STORE_DISCOVERY_REGISTER);
@@ -374,6 +391,7 @@ enum err node_open(const struct node_options *options, struct node **out, char e
 		open_view(n, options, VIEW_ALL);
 		if (options->config->role & ROLE_SCHEDULER)
 			open_view(n, options, VIEW_SCHEDULERS);
+		credential_manager_init(n, options->random);
 		n->router = router_open(n->info.boot);
 		err = open_transport(n, options, error);
 	}
@@ -401,11 +419,13 @@ void node_close(struct node *n)
 	if (n->links)
 		links_close(n->links);
 	seal_fini(&n->seal);
+	enrolment_fini(&n->enrolment);
 	for (enum view view = 0; view < VIEW_COUNT; view++)
 		swim_close(n->views[view]);
 	discovery_close(n->discovery);
 	if (n->owns_info_cache)
 		node_info_cache_close(n->info_cache);
+	credential_manager_fini(n);
 	router_close(n->router);
 	udp_checks_fini(&n->udp_checks);
 	event_history_fini(&n->history);

@@ -12,6 +12,7 @@
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
 #include "net/node/internal.h"
+#include "net/transport/link.h"
 #include "sched/worker/worker.h"
 
 #define INFO_UPDATE_INTERVAL_US UINT64_C(10000000)
@@ -40,8 +41,12 @@ void reload_apply(struct node *n, struct outbox *outbox)
 		if (n->views[view])
 			swim_set_log_members_max(n->views[view], n->config->log_members_max);
 	discovery_reload(n->discovery, &lists, n->now_us);
-	if (n->worker)
+	if (n->worker) {
+		const struct resources capacity = node_capacity(n->config, n->machine_size);
+
+		worker_set_capacity(n->worker, n->now_us, &capacity, outbox);
 		worker_set_slots(n->worker, n->now_us, node_slots(n), outbox);
+	}
 	node_dispatch_effects(n, COMPONENT_WORKER);
 	if (info_matches_config(n))
 		n->lifecycle.next_info_update_us = UINT64_MAX;
@@ -66,6 +71,17 @@ static enum err update_node_info(struct node *n)
 	return err;
 }
 
+static void publish_node_info(struct node *n, struct outbox *outbox)
+{
+	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
+	for (enum view view = 0; view < VIEW_COUNT; view++) {
+		if (n->views[view])
+			swim_update_node_info(n->views[view], &n->info, n->now_us, outbox);
+		node_dispatch_effects(n, swim_component(view));
+	}
+	node_notify_self_member(n);
+}
+
 void reload_turn(struct node *n, struct outbox *outbox)
 {
 	if (n->now_us < n->lifecycle.next_info_update_us || n->lifecycle.state != LIFECYCLE_RUNNING)
@@ -81,11 +97,37 @@ void reload_turn(struct node *n, struct outbox *outbox)
 	}
 	outbox_log(outbox, LOG_LEVEL_INFO, "node info updated: zone=\"%s\" labels=\"%s\"",
 		   n->info.zone, n->info.labels);
+	publish_node_info(n, outbox);
+}
+
+static void publish_certificate(struct node *n, struct outbox *outbox)
+{
+	struct node_info info = n->info;
+
+	info.revision++;
+	info.certificate = n->trust->certificate;
+	if (node_info_sign(&info, n->identity->secret_key, bytes_str(n->keyring->cluster)) == OK) {
+		n->info = info;
+		publish_node_info(n, outbox);
+		return;
+	}
+	outbox_log(outbox, LOG_LEVEL_ERROR,
+		   "cannot gossip the certificate; shorten the labels and restart this node");
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
+}
+
+void reload_trust(struct node *n, struct outbox *outbox)
+{
+	n->trust_changed = false;
+	enrolment_update(&n->enrolment, n);
+	links_trust_changed(n->links, n->now_us, n->wall_us, n->outbox);
 	for (enum view view = 0; view < VIEW_COUNT; view++) {
 		if (n->views[view])
-			swim_update_node_info(n->views[view], &n->info, n->now_us, outbox);
+			swim_trust_changed(n->views[view], n->now_us, outbox);
 		node_dispatch_effects(n, swim_component(view));
 	}
-	node_notify_self_member(n);
+	/* Gossip ignores expiry, so a renewal needs no new node info. */
+	if (n->lifecycle.state < LIFECYCLE_LEAVING &&
+	    !certificate_verify(&n->info.certificate, n->trust->ca_key))
+		publish_certificate(n, outbox);
 }

@@ -1,4 +1,4 @@
-/* Applies changed settings to a running node. */
+/* Applies changed settings and credentials to a running node. */
 #ifndef NET_NODE_RELOAD_H
 #define NET_NODE_RELOAD_H
 
@@ -8,6 +8,9 @@
 void reload_apply(struct node *n, struct outbox *outbox);
 /* Sign and gossip changed zone and labels once the rate limit allows. */
 void reload_turn(struct node *n, struct outbox *outbox);
+/* Apply new credentials to the links and views, and clear `trust_changed`. Must not be called from
+ * inside links_step(). */
+void reload_trust(struct node *n, struct outbox *outbox);
 
 /* The number of job slots: the `slots` setting, or else the CPU count. */
 uint32_t node_slots(const struct node *n);

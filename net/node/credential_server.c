@@ -1,0 +1,143 @@
+/* Decides which credentials a node may have, and sends them. */
+#include "net/node/credential_server.h"
+
+#include "core/base/must.h"
+#include "gossip/swim.h"
+#include "net/node/routing.h"
+#include "sched/api/keys.h"
+#include "sched/director/director.h"
+#include "sched/store/embedded/embedded.h"
+
+/* The roles for a member without a certificate, or 0. The shared key earns one only in the first
+ * phase of a conversion, and a scheduler's only if it was a scheduler when the operator asked. */
+static uint8_t conversion_roles(const struct node *n, const struct event *event, uint8_t wanted)
+{
+	const struct trust_bundle *bundle = &n->credentials->bundle;
+
+	if (!trust_bundle_is_provisional(bundle) || !n->lifecycle.is_director ||
+	    event->frame.purpose != PURPOSE_RPC ||
+	    !swim_find(n->views[VIEW_ALL], event->frame.peer.id))
+		return 0;
+	if (!(wanted & ROLE_SCHEDULER))
+		return ROLE_WORKER;
+	for (uint32_t i = 0; i < bundle->scheduler_count; i++)
+		if (id_equal(bundle->schedulers[i], event->frame.peer.id))
+			return ROLE_SCHEDULER;
+	return 0;
+}
+
+static void send_grant(const struct node *n, const struct event *event, const uint8_t key[32],
+		       uint8_t roles, struct outbox *outbox)
+{
+	struct buffer grant;
+
+	buffer_init(&grant, CREDENTIALS_MAX);
+	enum err err = credentials_grant_encode(n->credentials, key, roles, &grant);
+	must(err == OK);
+	router_respond(event, EXIT_OK, buffer_bytes(&grant), NULL, outbox);
+	credentials_buffer_fini(&grant);
+}
+
+static void serve_member(struct node *n, const struct event *event,
+			 const struct credentials_request *args, struct outbox *outbox)
+{
+	if (args->saved_digest == trust_bundle_digest(&n->credentials->bundle)) {
+		director_confirm_bundle(n->director, event->frame.peer.id, args->saved_digest);
+		router_respond(event, EXIT_OK, (struct bytes){0}, NULL, outbox);
+		return;
+	}
+	const enum trust_verdict verdict =
+		trust_check(n->trust, &args->certificate, args->key, 0, false);
+	const uint8_t roles = verdict == TRUST_ACCEPTED || verdict == TRUST_EXPIRED
+				      ? args->certificate.roles
+				      : conversion_roles(n, event, args->roles);
+
+	if (roles)
+		send_grant(n, event, args->key, roles, outbox);
+	else
+		router_respond_error(event, EXIT_DENIED,
+				     "the node has no certificate from this cluster; it needs an "
+				     "invite",
+				     outbox);
+}
+
+/* Discovery may find only workers, so the refusal carries the director's address. */
+static void refer_to_director(const struct node *n, const struct event *event,
+			      struct outbox *outbox)
+{
+	struct buffer body;
+	struct pack p;
+
+	buffer_init(&body, ADDR_TEXT_LEN);
+	pack_init(&p, &body);
+	pack_addr(&p, routing_director_peer(n).addr);
+	enum err err = pack_end(&p);
+	must(err == OK);
+	router_respond(event, EXIT_UNAVAILABLE, buffer_bytes(&body),
+		       "that node is not a scheduler of a secure cluster", outbox);
+	buffer_fini(&body);
+}
+
+static void serve(struct node *n, const struct event *event, struct bytes arguments,
+		  const struct rpc_response *approval, struct outbox *outbox)
+{
+	const struct rpc_response revoked = {
+		.code = EXIT_DENIED,
+		.kind = RPC_ERROR_UNAUTHENTICATED,
+		.error = BYTES("this node's key has been revoked; delete the node's data directory "
+			       "to get a new one")};
+	struct credentials_request args;
+
+	if (credentials_request_decode(arguments, &args) != OK ||
+	    !id_equal(id_from_key(args.key), event->frame.peer.id)) {
+		router_respond_error(event, EXIT_USAGE, "the request could not be read", outbox);
+		return;
+	}
+	if (args.bundle.len > 0)
+		credential_manager_merge(n, args.bundle, outbox);
+	if (!n->director || !credentials_has_ca_secret(n->credentials))
+		refer_to_director(n, event, outbox);
+	else if (trust_is_revoked(n->trust, event->frame.peer.id))
+		router_respond_with(event, &revoked, outbox);
+	else if (args.invite.len > 0)
+		enrolment_handle_request(n, event, &args, approval, outbox);
+	else
+		serve_member(n, event, &args, outbox);
+}
+
+bool credential_server_handle(struct node *n, const struct event *event,
+			      const struct rpc_request *request,
+			      const struct rpc_response *approval, struct outbox *outbox)
+{
+	if (request->has_token ||
+	    (request->method != RPC_CREDENTIALS && request->method != RPC_CREDENTIALS_NOTICE))
+		return false;
+	if (event->frame.purpose == PURPOSE_LOCAL || request->hops > 0)
+		router_respond_error(event, EXIT_USAGE,
+				     "this request is accepted only from other nodes", outbox);
+	else if (request->method == RPC_CREDENTIALS_NOTICE)
+		credential_manager_handle_notice(n, event, outbox);
+	else
+		serve(n, event, request->arguments, approval, outbox);
+	return true;
+}
+
+bool credential_server_guard_quorum(const struct node *n, const struct event *event,
+				    const struct rpc_request *request, struct outbox *outbox)
+{
+	const struct rpc_response refusal = {
+		.code = EXIT_ERROR,
+		.kind = RPC_ERROR_CONFLICT,
+		.error = BYTES("cannot revoke the node: the store would lose its quorum; start or "
+			       "add another scheduler, or use --force and then `witan director "
+			       "confirm-loss`")};
+	struct keys_request args;
+
+	if (request->method != RPC_KEYS_CHANGE || !n->embedded || !trust_is_secure(n->trust) ||
+	    keys_request_decode(request->arguments, &args) != OK || args.action != KEYS_REVOKE ||
+	    args.force || id_equal(args.node, n->identity->id) ||
+	    !embedded_quorum_depends_on(n->embedded, args.node))
+		return false;
+	router_respond_with(event, &refusal, outbox);
+	return true;
+}

@@ -1,0 +1,12 @@
+/* The simulator's --keys mode: the life of a cluster's credentials, under load and crashes. */
+#ifndef TEST_SIM_KEYS_H
+#define TEST_SIM_KEYS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Any 18 consecutive seeds combine every fault with every phase. `store` is NULL for the embedded
+ * store. Prints the result, and returns true if all checks passed. */
+bool keys_run(uint64_t seed, const char *store, bool loud);
+
+#endif
