@@ -21,6 +21,7 @@
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
 #include "net/os/log_queue.h"
+#include "net/os/machine_size.h"
 #include "net/os/systemd.h"
 #include "net/uv/drivers.h"
 #include "net/uv/host_monitor.h"
@@ -397,6 +398,7 @@ static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX]
 		.disk_size = data_dir_total_bytes(&loop->drivers.data_dir),
 		.environment = env_lookup,
 		.cpu_count = online_cpu_count,
+		.machine_size = machine_size_detect,
 		.uid = geteuid(),
 		.now_us = clock_now_us(),
 		.wall_us = clock_wall_us(),
