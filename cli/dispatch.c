@@ -133,13 +133,9 @@ static const struct command *const status_commands[] = {
 	&rtt_command,    &metrics_command, &doctor_command,  NULL};
 static const struct command *const admin_commands[] = {
 	&node_command, &group_command, &director_command, &store_command, &drill_command, NULL};
-static const struct command *const access_commands[] = {&login_command,
-							&logout_command,
-							&whoami_command,
-							&user_command,
-							&token_command,
-							&certificate_command,
-							NULL};
+static const struct command *const access_commands[] = {
+	&login_command,       &logout_command, &whoami_command, &user_command, &token_command,
+	&certificate_command, &secure_command, &keys_command,   NULL};
 static const struct command *const other_commands[] = {&event_command, &query_command,
 						       &version_command, &help_command, NULL};
 
