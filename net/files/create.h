@@ -1,0 +1,18 @@
+/* Writes files as a tar archive. Entries are sorted and have no owner, so that unchanged files give
+ * the same hash. The archive ends with exactly two empty blocks. Errors are printed. */
+#ifndef NET_FILES_CREATE_H
+#define NET_FILES_CREATE_H
+
+#include <stdbool.h>
+
+#include "core/base/bytes.h"
+
+/* In a workdir that steps share: empty while the upload is being unpacked. Never archived. */
+#define UNPACK_MARKER ".witan-upload"
+
+/* Archive the NULL-terminated `paths`, except what .witanignore lists. */
+bool create_upload(int fd, char *const *paths);
+/* Archive whatever matches the patterns (see struct job_files). */
+bool create_results(int fd, struct bytes patterns);
+
+#endif

@@ -1,0 +1,17 @@
+/* Unpacks an untrusted tar archive into the current directory. It refuses absolute names, `..`,
+ * writing through symbolic links, and special files. Owners and set-id bits are dropped. Errors are
+ * printed. */
+#ifndef NET_FILES_EXTRACT_H
+#define NET_FILES_EXTRACT_H
+
+#include <stdbool.h>
+
+#include "core/base/bytes.h"
+
+/* The archive may be compressed with gzip. */
+bool extract_upload(int fd);
+/* Also refuses hard links and entries that match none of the patterns (see struct job_files), so a
+ * job can replace only what its user asked for. Fails if a pattern matches nothing. */
+bool extract_results(int fd, struct bytes patterns);
+
+#endif
