@@ -230,6 +230,15 @@ void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char 
 		file->write_err = OK; /* the lost range has been rewritten */
 }
 
+void data_dir_write_behind(struct file_cache *cache, const char *name, uint64_t offset, size_t len)
+{
+	const uint64_t stride = UINT64_C(8) << 20, start = offset - offset % stride;
+	const struct cached_file *file = file_cache_find(cache, name);
+
+	if (file != NULL && file->fd >= 0 && offset + len >= start + stride)
+		(void)sync_file_range(file->fd, (off_t)start, (off_t)stride, SYNC_FILE_RANGE_WRITE);
+}
+
 enum err data_dir_sync(struct data_dir *dir, struct file_cache *cache, const char *name)
 {
 	struct cached_file *file = file_cache_open(dir, cache, name, false, 0);

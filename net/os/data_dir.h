@@ -68,6 +68,9 @@ bool data_dir_name_is_valid(const char *name);
  * reported by the next data_dir_sync(). */
 void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char *name,
 		     uint64_t offset, struct bytes body, uint32_t reserve);
+/* Call after each append to a large file. Starts writing it out early, so that its sync is short
+ * and does not hold up those of the WAL. */
+void data_dir_write_behind(struct file_cache *cache, const char *name, uint64_t offset, size_t len);
 MUST_USE enum err data_dir_sync(struct data_dir *dir, struct file_cache *cache, const char *name);
 /* Replace the file's content (invariant 1), creating parent directories as needed. */
 MUST_USE enum err data_dir_put(struct data_dir *dir, struct file_cache *cache, const char *name,

@@ -9,10 +9,11 @@
 #include "core/os/clock.h"
 #include "net/os/wal_prealloc.h"
 #include "net/uv/timer.h"
+#include "sched/proto/job_files.h"
 
 /* Job output has its own lane, so that spool syncs and clients following output do not delay each
- * other. So does cleanup, because removing a job's files can take long. */
-enum { LANE_STORE, LANE_SPOOL, LANE_OUTPUT, LANE_CLEANUP, LANE_OTHER, LANE_COUNT };
+ * other. So does cleanup, because removing a job's files can take long, and so do uploads. */
+enum { LANE_STORE, LANE_SPOOL, LANE_OUTPUT, LANE_CLEANUP, LANE_FILES, LANE_OTHER, LANE_COUNT };
 
 struct disk_op {
 	STAILQ_ENTRY(disk_op) entry;
@@ -111,6 +112,11 @@ static bool is_job_output_read(enum effect_kind kind, const char *file)
 	       (strncmp(leaf, "/out", 4) == 0 || strcmp(leaf, "/err") == 0);
 }
 
+static bool is_upload(const char *file)
+{
+	return strncmp(file, BLOB_DIRECTORY "/", sizeof(BLOB_DIRECTORY)) == 0;
+}
+
 static struct lane *select_lane(struct disk_driver *d, const struct effect *effect)
 {
 	const enum effect_kind kind = effect->kind;
@@ -123,7 +129,7 @@ static struct lane *select_lane(struct disk_driver *d, const struct effect *effe
 			return &d->lanes[LANE_CLEANUP];
 		return &d->lanes[is_job_output_read(kind, file) ? LANE_OUTPUT : LANE_SPOOL];
 	}
-	return &d->lanes[LANE_OTHER];
+	return &d->lanes[is_upload(file) ? LANE_FILES : LANE_OTHER];
 }
 
 /* Runs on a pool thread. */
@@ -133,6 +139,8 @@ static void op_run(struct data_dir *data_dir, struct file_cache *file_cache, str
 	case EFFECT_APPEND:
 		data_dir_append(data_dir, file_cache, op->file, op->offset,
 				bytes_of(op->data, op->size), op->reserve);
+		if (is_upload(op->file))
+			data_dir_write_behind(file_cache, op->file, op->offset, op->size);
 		return;
 	case EFFECT_SYNC:
 		op->duration_us = clock_now_us();

@@ -12,7 +12,7 @@ enum err output_request_encode(const struct output_request *request, struct buff
 
 	must(request->len[STREAM_OUT] <= OUTPUT_CHUNK_MAX - request->len[STREAM_ERR]);
 	pack_init(&p, out);
-	pack_array(&p, REQUEST_FIELDS);
+	pack_array(&p, REQUEST_FIELDS + (request->results ? 1u : 0u));
 	pack_id(&p, request->attempt.job);
 	pack_u64(&p, request->attempt.step);
 	pack_u64(&p, request->attempt.number);
@@ -22,6 +22,8 @@ enum err output_request_encode(const struct output_request *request, struct buff
 	pack_u64(&p, request->index_offset);
 	pack_u64(&p, request->len[STREAM_OUT]);
 	pack_u64(&p, request->len[STREAM_ERR]);
+	if (request->results)
+		pack_bool(&p, true);
 	return pack_end(&p);
 }
 
@@ -47,6 +49,10 @@ enum err output_request_decode(struct bytes body, struct output_request *out)
 		    request.len[STREAM_ERR] > OUTPUT_CHUNK_MAX - request.len[STREAM_OUT] ||
 		    (request.index_offset != 0 && request.index_offset < OUTPUT_INDEX_HEADER_SIZE))
 			unpack_fail(&u, ERR_TOO_BIG);
+	}
+	if (count > REQUEST_FIELDS) {
+		request.results = unpack_bool(&u);
+		count--;
 	}
 	/* Bound the offsets so that adding a length cannot overflow. */
 	for (uint32_t i = 0; i < STREAM_COUNT; i++)

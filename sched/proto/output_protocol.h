@@ -27,7 +27,9 @@ struct output_request {
 	uint32_t len[STREAM_COUNT]; /* at most OUTPUT_CHUNK_MAX in total; 0: skip the stream */
 	uint64_t index_offset;      /* file offset of the last entry that the reader has */
 	uint64_t wait_ms;           /* how long to wait for new output */
-	bool legacy;                /* set by the decoder */
+	/* Read RESULTS_FILE in place of stdout, without waiting. A trailing field, if true. */
+	bool results;
+	bool legacy; /* set by the decoder */
 };
 
 struct output_chunk {

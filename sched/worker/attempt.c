@@ -341,7 +341,7 @@ static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, st
 				       : 0;
 
 	must(entry->state == SPOOL_CLOSING);
-	if (entry->out_token != 0 || entry->err_token != 0)
+	if (entry->out_token != 0 || entry->err_token != 0 || entry->results_token != 0)
 		return;
 	entry->state = entry->lost ? SPOOL_LOST : SPOOL_ENDED;
 	entry->next_report_us = entry->lost ? UINT64_MAX : w->now_us + REPORT_RETRY_US;
@@ -367,6 +367,21 @@ static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, st
 	}
 }
 
+/* Result files count against spool_max. An attempt that was recovered from the keeper has no
+ * assignment, and may have some. */
+static void read_results_size(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
+{
+	struct assignment assignment;
+
+	if (entry->clean || entry->unstarted ||
+	    (assignment_decode(buffer_bytes(&entry->assignment), &assignment) == OK &&
+	     assignment.options.files.download.len == 0))
+		return;
+	entry->results_token = ++w->last_token;
+	outbox_read(outbox, spool_path(entry->attempt, RESULTS_FILE).s, 0, RESULTS_HEADER_SIZE,
+		    entry->results_token);
+}
+
 void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
 	must(spool_entry_uses_slot(entry));
@@ -375,6 +390,7 @@ void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *o
 	entry->disk_bytes = entry->clean ? 0 : output_retention_estimate_bytes(w, entry);
 	entry->out_token = read_tail(w, entry, "out", entry->out_size, outbox);
 	entry->err_token = read_tail(w, entry, "err", entry->err_size, outbox);
+	read_results_size(w, entry, outbox);
 	output_server_notify(&w->output_server, entry->attempt);
 	finish_if_tails_read(w, entry, outbox);
 }
@@ -425,6 +441,12 @@ void attempt_handle_read(struct worker *w, const struct event *event, struct out
 		struct spool_entry *entry = w->spool.entries[i];
 		bool is_stdout = entry->out_token == event->read.token;
 
+		if (entry->state == SPOOL_CLOSING && entry->results_token == event->read.token) {
+			entry->results_token = 0;
+			entry->disk_bytes += results_archive_size(event->read.body);
+			finish_if_tails_read(w, entry, outbox);
+			return;
+		}
 		if (entry->state != SPOOL_CLOSING ||
 		    (!is_stdout && entry->err_token != event->read.token))
 			continue;
@@ -462,6 +484,8 @@ void attempts_inventory_accepted(struct worker *w)
 static void start_attempt(struct worker *w, struct spool_entry *entry, uint64_t wall_us,
 			  struct outbox *outbox)
 {
+	if (job_files_any(&entry->input) && !entry->has_input)
+		return;
 	if (!entry->noop) {
 		keeper_client_spawn(w, entry, outbox);
 		return;

@@ -2,6 +2,7 @@
  *
  *   worker.c         event dispatch, attaching, leases, deadlines
  *   attempt.c        attempt lifecycle and reports
+ *   inputs.c         waiting for uploaded input
  *   workdirs.c       workdirs shared by a job's steps
  *   keeper_client.c  keeper connection and inventory reconciliation
  *   shutdown.c       agent restart and shutdown

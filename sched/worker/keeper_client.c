@@ -195,6 +195,26 @@ static void env_add_default(struct worker_env *added, const struct assignment *a
 		env_add(added, "%s%s", name, value);
 }
 
+static enum unpack_mode unpack_mode_of(const struct assignment *assignment)
+{
+	if (assignment->options.files.upload.size == 0)
+		return UNPACK_NOTHING;
+	if (assignment->run == 0)
+		return UNPACK_PRIVATE;
+	return assignment->creates_workdir ? UNPACK_SHARED : UNPACK_RESUME;
+}
+
+static void encode_files_variable(struct pack *p, const struct assignment *assignment)
+{
+	const struct job_files *files = &assignment->options.files;
+	char text[sizeof(FILES_VARIABLE "=--") + DOWNLOAD_TEXT_MAX];
+
+	snprintf(text, sizeof(text), FILES_VARIABLE "=%c%c%.*s", unpack_mode_of(assignment),
+		 files->input.size > 0 ? 'i' : '-', (int)files->download.len,
+		 (const char *)files->download.data);
+	pack_str(p, text);
+}
+
 /* Build the job's environment from its identity, defaults and the assignment's variables. The
  * agent's environment is not inherited. */
 static void build_environment(const struct worker *w, const struct assignment *assignment,
@@ -202,6 +222,7 @@ static void build_environment(const struct worker *w, const struct assignment *a
 {
 	struct secret secrets[SECRETS_MAX];
 	uint32_t secret_count = secrets_list(assignment->options.secrets, secrets);
+	const bool has_files = job_files_any(&assignment->options.files);
 	struct worker_env added; /* large, so deliberately not zeroed */
 	struct pack p;
 
@@ -224,10 +245,12 @@ static void build_environment(const struct worker *w, const struct assignment *a
 	for (uint32_t i = 0; i < secret_count; i++)
 		env_add(&added, "WITAN_SECRET_%s=/dev/fd/%u", secrets[i].name, SECRET_FIRST_FD + i);
 	pack_init(&p, out);
-	pack_array(&p, added.count + device_env_encode(NULL, &assignment->resources) +
+	pack_array(&p, added.count + has_files + device_env_encode(NULL, &assignment->resources) +
 			       encode_job_env(NULL, assignment, NULL, NULL));
 	for (uint32_t i = 0; i < added.count; i++)
 		pack_str(&p, added.entries[i]);
+	if (has_files)
+		encode_files_variable(&p, assignment);
 	device_env_encode(&p, &assignment->resources);
 	encode_job_env(&p, assignment, NULL, NULL);
 	must(pack_err(&p) == OK);
@@ -281,6 +304,10 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 		attempt_refuse(w, entry, reason, outbox);
 		return;
 	}
+	entry->input = (struct job_files){.upload = assignment.options.files.upload,
+					  .input = assignment.options.files.input};
+	if (job_files_any(&entry->input) && !entry->has_input)
+		return; /* until worker_check_inputs() */
 	struct path workdir = assignment.run ? absolute_path(w, workdir_path(assignment.attempt.job,
 									     assignment.run))
 					     : attempt_path(w, entry->attempt, "work"),

@@ -152,8 +152,11 @@ static void start_read(struct output_server *server, struct output_reader *reade
 	if (len == 0)
 		return;
 	reader->tokens[part] = ++*server->last_token;
-	outbox_read(outbox, spool_path(reader->request.attempt, file_names[part]).s, offset, len,
-		    reader->tokens[part]);
+	outbox_read(outbox,
+		    spool_path(reader->request.attempt,
+			       reader->request.results ? RESULTS_FILE : file_names[part])
+			    .s,
+		    offset, len, reader->tokens[part]);
 }
 
 static void start_reads(struct output_server *server, struct output_reader *reader,
@@ -169,6 +172,11 @@ static void start_reads(struct output_server *server, struct output_reader *read
 	reader->state = READER_READING;
 	reader->file_missing = false;
 	server->reading_count++;
+	if (reader->request.results) {
+		start_read(server, reader, READ_OUT, reader->offset[STREAM_OUT], OUTPUT_CHUNK_MAX,
+			   outbox);
+		return;
+	}
 	start_read(server, reader, READ_INDEX, reader->request.index_offset,
 		   reader->request.index_offset > 0 ? OUTPUT_INDEX_CHUNK_MAX : 0, outbox);
 	start_read(server, reader, READ_OUT, reader->offset[STREAM_OUT],
@@ -333,6 +341,13 @@ static void complete_read(struct output_server *server, struct output_reader *re
 	enum err err = event->read.err;
 	bool pending = false;
 
+	if (reader->request.results) {
+		send_chunk(server, reader,
+			   &(struct output_chunk){.body[STREAM_OUT] = event->read.body,
+						  .offset[STREAM_OUT] = reader->offset[STREAM_OUT]},
+			   outbox);
+		return;
+	}
 	reader->tokens[part] = 0;
 	if (err == OK)
 		err = buffer_append(&reader->buffers[part], event->read.body);

@@ -5,6 +5,7 @@
  *       order                    assignment, accept time and boot id, while waiting to start
  *       out, err                 job output, written by the keeper
  *       out.index                output timestamps (sched/proto/output_index.h)
+ *       out.files                result files (sched/proto/job_files.h)
  *       work/                    private workdir, if the attempt has one
  *       status                   result, once acknowledged or after a second without that
  *   spool/JOB.RUN/               workdir shared by a job's steps (workdir_table.h)

@@ -32,6 +32,7 @@
 #include "core/machine/disk.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
+#include "sched/proto/job_files.h"
 #include "sched/proto/resources.h"
 #include "sched/proto/self_test.h"
 
@@ -97,6 +98,18 @@ void worker_set_slots(struct worker *w, uint64_t now_us, uint32_t slots, struct 
 /* Set what jobs may reserve. Running attempts beyond it continue. */
 void worker_set_capacity(struct worker *w, uint64_t now_us, const struct resources *capacity,
 			 struct outbox *outbox);
+
+struct input_status {
+	bool ready;
+	const char *error; /* NULL unless the last try to get it failed */
+	bool permanent;
+};
+
+typedef struct input_status input_lookup(void *context, struct id job,
+					 const struct job_files *files);
+/* Ask about the uploaded input of each attempt that has yet to start. Call after every turn. */
+void worker_check_inputs(struct worker *w, uint64_t now_us, uint64_t wall_us, input_lookup *lookup,
+			 void *context, struct outbox *outbox);
 
 /* Get the current director. False while detached. */
 bool worker_director(const struct worker *w, struct peer *out);

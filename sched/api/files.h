@@ -1,0 +1,113 @@
+/* The RPCs that move files. sched/transfer/README.md shows how they fit together. Decoded messages
+ * borrow from their input. */
+#ifndef SCHED_API_FILES_H
+#define SCHED_API_FILES_H
+
+#include "core/proto/rpc.h"
+#include "sched/job/array.h"
+#include "sched/proto/job_files.h"
+#include "sched/proto/worker_protocol.h"
+
+/* Content per request. It fits an HTTP body, and is hashed in a fraction of a millisecond. */
+#define FILE_CHUNK_MAX (256u << 10)
+/* Unanswered writes of one upload. They may arrive in any order. */
+#define UPLOAD_WINDOW 8u
+/* Enough for each message here that carries neither content nor a list. */
+#define FILE_MESSAGE_MAX 256u
+
+/* --- RPC_UPLOAD_BEGIN: nothing -> upload_session --- */
+
+struct upload_session {
+	struct id node; /* where the writes go */
+	uint64_t serial;
+	bool forwarded; /* the content will cross the network */
+};
+
+MUST_USE enum err upload_session_encode(const struct upload_session *session, struct buffer *out);
+MUST_USE enum err upload_session_decode(struct bytes body, struct upload_session *out);
+
+/* --- RPC_UPLOAD_WRITE: upload_write -> blob_status, which is BLOB_PENDING until the last --- */
+
+/* An empty last write at offset 0 discards the upload. */
+struct upload_write {
+	uint64_t serial;
+	uint64_t offset;
+	struct bytes data;
+	bool last;
+};
+
+MUST_USE enum err upload_write_encode(const struct upload_write *write, struct buffer *out);
+MUST_USE enum err upload_write_decode(struct bytes body, struct upload_write *out);
+
+/* --- RPC_UPLOAD_CONFIRM, RPC_BLOB_COPY: blob_request -> blob_status, as a long poll
+ *     RPC_BLOB_READ: blob_request -> one chunk, not encoded --- */
+
+struct blob_request {
+	struct blob_id id; /* RPC_UPLOAD_CONFIRM replaces the uid with the caller's */
+	struct id job;     /* for a worker's read: the job that needs it */
+	uint64_t offset;
+};
+
+MUST_USE enum err blob_request_encode(const struct blob_request *request, struct buffer *out);
+MUST_USE enum err blob_request_decode(struct bytes body, struct blob_request *out);
+
+/* Wire format. */
+enum blob_state {
+	BLOB_READY,
+	BLOB_PENDING,
+	BLOB_MISSING,
+	BLOB_UNREACHABLE,
+	BLOB_QUOTA_FULL,
+	BLOB_TOO_LARGE,
+	BLOB_DISK_FAILED,
+	BLOB_DAMAGED,
+	BLOB_UNSUPPORTED,
+	BLOB_STATE_COUNT,
+};
+
+const char *blob_state_text(enum blob_state state);
+/* The failure that reports a state other than BLOB_READY; retryable if it may pass by itself. */
+struct rpc_response blob_state_error(enum blob_state state);
+
+struct blob_status {
+	enum blob_state state;
+	struct blob_id id;
+	bool degraded; /* there is one copy, because all other schedulers are down */
+};
+
+MUST_USE enum err blob_status_encode(const struct blob_status *status, struct buffer *out);
+MUST_USE enum err blob_status_decode(struct bytes body, struct blob_status *out);
+
+/* --- RPC_JOB_RESULTS: results_request -> results_page --- */
+
+struct results_request {
+	char prefix[JOB_REF_LEN + 1];
+	uint32_t cursor; /* 0, or that of the previous page */
+};
+
+MUST_USE enum err results_request_encode(const struct results_request *request, struct buffer *out);
+MUST_USE enum err results_request_decode(struct bytes body, struct results_request *out);
+
+/* An attempt whose archive belongs to the results. RPC_OUTPUT reads it. */
+struct result_source {
+	struct attempt attempt;
+	struct id worker;
+	bool succeeded; /* otherwise it may have been killed before it saved any */
+};
+
+/* The steps of one job are never split between pages. */
+#define RESULT_SOURCES_MAX (2u * STEPS_MAX)
+
+struct results_page {
+	struct id job;
+	struct bytes download; /* the job's patterns; empty if it has none */
+	uint32_t cursor;       /* 0 on the last page */
+	uint32_t forgotten;    /* elements of the whole array that have left the history */
+	uint32_t count;
+	struct result_source sources[RESULT_SOURCES_MAX]; /* later ones override earlier ones */
+};
+
+MUST_USE enum err results_page_encode(const struct results_page *page, struct buffer *out);
+MUST_USE enum err results_page_decode(struct bytes body, struct results_page *out);
+
+#endif

@@ -1,0 +1,117 @@
+/* Lists the attempts that hold a job's result files. */
+#include "sched/director/rpc/job_results.h"
+
+#include "core/base/must.h"
+#include "sched/api/files.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/job_lookup.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/control/txn.h"
+
+/* Indexes examined for one page, which bounds the time that it takes. */
+#define INDEXES_PER_PAGE 2048u
+
+/* Every step saves the results, so of those that share a directory only the last to end counts. */
+static uint32_t last_shared_step(const struct job *job, uint32_t count)
+{
+	uint32_t last = count, block_end = 0;
+	uint64_t ended_us = 0;
+
+	for (uint32_t i = 0; i < count; i++) {
+		const struct step_result result = step_results_at(job->step_results, i);
+
+		if (id_is_none(result.worker) || job_step_has_own_placement(job, i) ||
+		    (i < block_end && result.ended_us < ended_us))
+			continue;
+		last = i;
+		ended_us = result.ended_us;
+		block_end = job_spec_block_end(&job->spec, i);
+	}
+	return last;
+}
+
+static void add_job(struct results_page *page, const struct job *job)
+{
+	const uint32_t count = job_spec_step_count(&job->spec);
+
+	if (count == 1) {
+		if (!id_is_none(job->worker))
+			page->sources[page->count++] = (struct result_source){
+				{job->id, 0, job->attempt}, job->worker, job_succeeded(job)};
+		return;
+	}
+	for (uint32_t i = 0, shared = last_shared_step(job, count); i < count; i++) {
+		const struct step_result result = step_results_at(job->step_results, i);
+
+		if (i == shared ||
+		    (!id_is_none(result.worker) && job_step_has_own_placement(job, i)))
+			page->sources[page->count++] =
+				(struct result_source){{job->id, i, result.attempt},
+						       result.worker,
+						       result.state == STEP_SUCCEEDED};
+	}
+}
+
+static void add_elements(struct director *d, struct results_page *page, const struct job *array,
+			 uint32_t cursor)
+{
+	const struct job_array *range = &array->spec.array;
+	uint32_t index = job_array_contains(range, cursor) ? cursor : range->first, found = 0;
+	struct job element;
+
+	for (uint32_t n = 0; n < INDEXES_PER_PAGE && index <= range->last &&
+			     page->count + STEPS_MAX <= RESULT_SOURCES_MAX;
+	     n++) {
+		struct job_entry *entry =
+			job_index_find(&d->jobs, job_array_element_id(array->id, index));
+
+		if (entry && txn_read_job(d, entry, &element) == OK) {
+			add_job(page, &element);
+			found++;
+		}
+		index = job_array_next(range, index);
+	}
+	/* The rest of a cancelled array never started. */
+	if (index <= range->last && (found > 0 || index <= array->progress.next_index))
+		page->cursor = index;
+	page->forgotten = array->progress.succeeded + array->progress.failed;
+}
+
+static void send_page(struct director *d, const struct job *job, uint32_t cursor,
+		      const struct reply_target *reply, struct outbox *outbox)
+{
+	struct results_page page = {.job = job->id,
+				    .download = job->spec.exec_options.files.download};
+
+	if (page.download.len > 0 && job_is_array(job))
+		add_elements(d, &page, job, cursor);
+	else if (page.download.len > 0)
+		add_job(&page, job);
+	buffer_clear(&d->scratch.body);
+	enum err err = results_page_encode(&page, &d->scratch.body);
+	must(err == OK);
+	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+}
+
+void rpc_handle_job_results(struct director *d, const struct rpc_request *request,
+			    const struct reply_target *reply, struct outbox *outbox)
+{
+	struct results_request args;
+	struct job job;
+
+	if (results_request_decode(request->arguments, &args) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		return;
+	}
+	struct job_entry *entry = job_lookup(d, args.prefix, reply, outbox);
+
+	if (!entry)
+		return;
+	if (txn_read_job(d, entry, &job) != OK)
+		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
+	else if (!job_state_is_ended(job.state))
+		reply_conflict(d, reply, "the job has not ended; `witan job wait` waits for it",
+			       outbox);
+	else
+		send_page(d, &job, args.cursor, reply, outbox);
+}

@@ -1,0 +1,159 @@
+/* The index of stored blobs, and eviction. */
+#include "sched/transfer/blob_table.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "sched/transfer/limits.h"
+
+/* Eviction sorts the table, so it frees this fraction more than it has to. */
+#define EVICT_AHEAD_DIVISOR 64u
+/* Per call, so that the outbox does not fill. */
+#define REMOVALS_MAX 4096u
+
+static struct id key_of(const struct blob_id *id)
+{
+	struct id key;
+
+	memcpy(key.b, id->hash, sizeof(key.b));
+	put_u32(key.b, get_u32(key.b) ^ id->uid);
+	put_u64(key.b + 8, get_u64(key.b + 8) ^ id->size);
+	return key;
+}
+
+struct blob *blob_table_find(const struct blob_table *table, const struct blob_id *id)
+{
+	const uint32_t slot = id_map_find(&table->by_key, key_of(id));
+
+	return slot != ID_MAP_NONE && blob_id_equal(&table->blobs[slot].id, id)
+		       ? &table->blobs[slot]
+		       : NULL;
+}
+
+void blob_table_add(struct blob_table *table, const struct blob_id *id, uint64_t now_us)
+{
+	if (id_map_add(&table->by_key, key_of(id), table->count) != OK)
+		return;
+	GROW(table->blobs, table->capacity, table->count + 1, 16);
+	table->blobs[table->count++] = (struct blob){.id = *id, .used_us = now_us};
+	table->bytes += id->size;
+}
+
+void blob_table_remove(struct blob_table *table, const struct blob_id *id, struct outbox *outbox)
+{
+	if (!blob_table_find(table, id))
+		return;
+	const uint32_t slot = id_map_remove(&table->by_key, key_of(id));
+
+	outbox_remove(outbox, blob_id_path(id).s, 0);
+	table->bytes -= id->size;
+	if (slot == --table->count)
+		return;
+	table->blobs[slot] = table->blobs[table->count];
+	(void)id_map_remove(&table->by_key, key_of(&table->blobs[slot].id));
+	enum err err = id_map_add(&table->by_key, key_of(&table->blobs[slot].id), slot);
+	must(err == OK);
+}
+
+static void load_name(void *context, const char *name)
+{
+	struct blob_table *table = context;
+	struct blob_id id;
+
+	if (blob_id_parse(bytes_str(name), &id) == OK)
+		blob_table_add(table, &id, 0);
+	else if (!strncmp(name, PARTIAL_PREFIX, strlen(PARTIAL_PREFIX)))
+		(void)!buffer_append(&table->leftovers, bytes_of(name, strlen(name) + 1));
+}
+
+void blob_table_init(struct blob_table *table, uint64_t quota, const struct disk_reader *disk,
+		     uint64_t now_us)
+{
+	*table = (struct blob_table){.quota = quota};
+	id_map_init(&table->by_key, BLOBS_MAX + UPLOADS_MAX + TASKS_MAX);
+	buffer_init(&table->leftovers, INPUT_MAX);
+	/* Whatever cannot be listed is fetched again. */
+	(void)disk->list(disk->self, BLOB_DIRECTORY, load_name, table);
+	for (uint32_t i = 0; i < table->count; i++)
+		table->blobs[i].used_us = now_us;
+}
+
+void blob_table_fini(struct blob_table *table)
+{
+	id_map_fini(&table->by_key);
+	buffer_fini(&table->leftovers);
+	free(table->blobs);
+}
+
+static bool is_evictable(const struct blob_table *table, const struct blob *blob)
+{
+	return blob->need != NEED_ACTIVE && blob->used_us < table->protect_since_us;
+}
+
+static int compare_value(const void *left, const void *right)
+{
+	const struct blob *a = left, *b = right;
+
+	if (a->need != b->need)
+		return a->need < b->need ? -1 : 1;
+	if (a->used_us != b->used_us)
+		return a->used_us < b->used_us ? -1 : 1;
+	return id_cmp(key_of(&a->id), key_of(&b->id));
+}
+
+static bool fits(const struct blob_table *table, uint64_t bytes, uint32_t count)
+{
+	return table->bytes + bytes <= table->quota && table->count + count <= BLOBS_MAX;
+}
+
+static void evict(struct blob_table *table, uint64_t bytes, struct outbox *outbox)
+{
+	struct blob *victims = grow_resize(NULL, table->count + 1, sizeof(*victims));
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < table->count; i++)
+		if (is_evictable(table, &table->blobs[i]))
+			victims[count++] = table->blobs[i];
+	qsort(victims, count, sizeof(*victims), compare_value);
+	for (uint32_t i = 0; i < count && i < REMOVALS_MAX; i++) {
+		if (fits(table, bytes + table->quota / EVICT_AHEAD_DIVISOR,
+			 BLOBS_MAX / EVICT_AHEAD_DIVISOR))
+			break;
+		blob_table_remove(table, &victims[i].id, outbox);
+	}
+	free(victims);
+}
+
+bool blob_table_reserve(struct blob_table *table, uint64_t bytes, struct outbox *outbox)
+{
+	if (!fits(table, bytes, 1))
+		evict(table, bytes, outbox);
+	if (!fits(table, bytes, 1))
+		return false;
+	table->bytes += bytes;
+	return true;
+}
+
+void blob_table_collect(struct blob_table *table, uint64_t now_us, struct outbox *outbox)
+{
+	const uint32_t before = table->count;
+
+	for (struct bytes rest = buffer_bytes(&table->leftovers); rest.len > 0;) {
+		char path[FILE_NAME_MAX + 1];
+
+		snprintf(path, sizeof(path), BLOB_DIRECTORY "/%s",
+			 (const char *)bytes_split(rest, '\0', &rest).data);
+		outbox_remove(outbox, path, 0);
+	}
+	buffer_fini(&table->leftovers);
+	for (uint32_t i = before; i-- > 0 && before - table->count < REMOVALS_MAX;) {
+		const struct blob blob = table->blobs[i];
+
+		if (is_evictable(table, &blob) && blob.need == NEED_NONE &&
+		    blob.used_us + BLOB_EXPIRY_US < now_us)
+			blob_table_remove(table, &blob.id, outbox);
+	}
+	(void)blob_table_reserve(table, 0, outbox);
+}

@@ -1,0 +1,52 @@
+/* The blobs on this node's disk, and the quota that they share with files being written. */
+#ifndef SCHED_TRANSFER_BLOB_TABLE_H
+#define SCHED_TRANSFER_BLOB_TABLE_H
+
+#include "core/base/id_map.h"
+#include "core/machine/disk.h"
+#include "core/machine/outbox.h"
+#include "sched/api/files.h"
+
+/* What refers to a blob in the replicated state. Lower values are evicted first. */
+enum blob_need {
+	NEED_NONE,
+	NEED_RETRY,  /* a job that has failed */
+	NEED_ACTIVE, /* an unfinished job, a service or a calendar entry: never evicted */
+};
+
+struct blob {
+	struct blob_id id;
+	enum blob_need need;      /* by the last scan, or more by the current one */
+	enum blob_need next_need; /* by the current scan */
+	uint64_t used_us;
+	uint64_t checked_until_us;   /* its file is assumed to exist */
+	uint64_t confirmed_until_us; /* jobs may refer to it */
+};
+
+struct blob_table {
+	struct blob *blobs;
+	uint32_t count, capacity;
+	struct id_map by_key;
+	uint64_t quota;
+	uint64_t bytes;            /* stored and reserved */
+	uint64_t protect_since_us; /* blobs used at or after this time are not evicted */
+	struct buffer leftovers;   /* NUL-terminated names of unfinished files from before */
+};
+
+#define PARTIAL_PREFIX "partial-"
+
+void blob_table_init(struct blob_table *table, uint64_t quota, const struct disk_reader *disk,
+		     uint64_t now_us);
+void blob_table_fini(struct blob_table *table);
+/* The result is valid until the table changes. */
+struct blob *blob_table_find(const struct blob_table *table, const struct blob_id *id);
+/* Record a file that exists. Does nothing if it is known. */
+void blob_table_add(struct blob_table *table, const struct blob_id *id, uint64_t now_us);
+/* Forget the blob, if it is known, and delete its file. */
+void blob_table_remove(struct blob_table *table, const struct blob_id *id, struct outbox *outbox);
+/* Count `bytes` against the quota, evicting if necessary. The caller subtracts them again. */
+bool blob_table_reserve(struct blob_table *table, uint64_t bytes, struct outbox *outbox);
+/* Delete leftovers, expired blobs, and what exceeds a quota that was lowered. */
+void blob_table_collect(struct blob_table *table, uint64_t now_us, struct outbox *outbox);
+
+#endif

@@ -1,0 +1,108 @@
+/* Crash-safe writing of a blob. */
+#include "sched/transfer/blob_writer.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "core/base/must.h"
+
+static struct blob_text partial_path(const struct blob_writer *w)
+{
+	struct blob_text path;
+
+	snprintf(path.s, sizeof(path.s), BLOB_DIRECTORY "/" PARTIAL_PREFIX "%" PRIx64, w->token);
+	return path;
+}
+
+struct blob_writer *blob_writer_open(struct blob_table *table, uint64_t token, uint32_t uid)
+{
+	struct blob_writer *w = aligned_alloc(_Alignof(struct blob_writer), sizeof(*w));
+
+	must(w);
+	*w = (struct blob_writer){
+		.table = table, .token = token, .id.uid = uid, .state = BLOB_PENDING};
+	crypto_generichash_init(&w->hash, NULL, 0, BLOB_HASH_SIZE);
+	return w;
+}
+
+void blob_writer_close(struct blob_writer *w, struct outbox *outbox)
+{
+	if (!w)
+		return;
+	if (outbox && w->id.size > 0 && w->phase != WRITER_RENAMED)
+		outbox_remove(outbox, partial_path(w).s, 0);
+	w->table->bytes -= w->reserved;
+	free(w);
+}
+
+void blob_writer_reserve(struct blob_writer *w, uint64_t size, struct outbox *outbox)
+{
+	if (w->state != BLOB_PENDING || size <= w->reserved)
+		return;
+	if (size > w->table->quota)
+		w->state = BLOB_TOO_LARGE;
+	else if (blob_table_reserve(w->table, size - w->reserved, outbox))
+		w->reserved = size;
+	else
+		w->state = BLOB_QUOTA_FULL;
+}
+
+void blob_writer_append(struct blob_writer *w, struct bytes data, struct outbox *outbox)
+{
+	blob_writer_reserve(w, w->id.size + data.len, outbox);
+	if (w->state != BLOB_PENDING || data.len == 0)
+		return;
+	crypto_generichash_update(&w->hash, data.data, data.len);
+	outbox_append(outbox, partial_path(w).s, w->id.size, data, 0);
+	w->id.size += data.len;
+	/* An append has no completion. Reading its last byte tells when it has happened. */
+	outbox_read(outbox, partial_path(w).s, w->id.size - 1, 1, w->token);
+	w->unwritten++;
+}
+
+void blob_writer_finish(struct blob_writer *w, const struct blob_id *expected,
+			struct outbox *outbox)
+{
+	if (w->state != BLOB_PENDING)
+		return;
+	must(w->phase == WRITER_OPEN && w->id.size > 0);
+	crypto_generichash_final(&w->hash, w->id.hash, BLOB_HASH_SIZE);
+	w->phase = WRITER_SYNCING;
+	if (expected && !blob_id_equal(expected, &w->id))
+		w->state = BLOB_DAMAGED;
+	else
+		outbox_sync(outbox, partial_path(w).s, w->token);
+}
+
+static void handle_disk(struct blob_writer *w, const struct event *event, struct outbox *outbox)
+{
+	const enum err err = event->disk.err;
+
+	if (w->phase == WRITER_SYNCING && err == OK) {
+		w->phase = WRITER_RENAMING;
+		outbox_rename(outbox, partial_path(w).s, blob_id_path(&w->id).s, w->token);
+	} else if (w->phase == WRITER_RENAMING && (err == OK || err == ERR_EXISTS)) {
+		if (err == OK)
+			w->phase = WRITER_RENAMED;
+		w->table->bytes -= w->reserved;
+		w->reserved = 0;
+		blob_table_add(w->table, &w->id, event->now_us);
+		w->state = BLOB_READY;
+	} else {
+		w->state = BLOB_DISK_FAILED;
+	}
+}
+
+void blob_writer_step(struct blob_writer *w, const struct event *event, struct outbox *outbox)
+{
+	if (!w || w->state != BLOB_PENDING)
+		return;
+	if (event->kind == EVENT_DISK && event->disk.token == w->token) {
+		handle_disk(w, event, outbox);
+	} else if (event->kind == EVENT_READ && event->read.token == w->token) {
+		w->unwritten--;
+		if (event->read.err != OK || event->read.body.len != 1)
+			w->state = BLOB_DISK_FAILED;
+	}
+}

@@ -1,0 +1,35 @@
+/* Writes one blob: hashes it into a temporary file, syncs that, and renames it. A file with a blob's
+ * name is therefore complete, even after a power failure. */
+#ifndef SCHED_TRANSFER_BLOB_WRITER_H
+#define SCHED_TRANSFER_BLOB_WRITER_H
+
+#include <sodium.h>
+
+#include "sched/transfer/blob_table.h"
+
+enum writer_phase { WRITER_OPEN, WRITER_SYNCING, WRITER_RENAMING, WRITER_RENAMED };
+
+struct blob_writer {
+	crypto_generichash_state hash;
+	struct blob_table *table;
+	struct blob_id id; /* the size so far; the hash once finished */
+	uint64_t token;    /* of all its disk effects */
+	uint64_t reserved;
+	uint32_t unwritten; /* appends that the disk has not taken yet */
+	enum writer_phase phase;
+	enum blob_state state; /* BLOB_PENDING until it is stored or has failed */
+};
+
+struct blob_writer *blob_writer_open(struct blob_table *table, uint64_t token, uint32_t uid);
+/* Accepts NULL. Deletes an unfinished file, unless `outbox` is NULL. */
+void blob_writer_close(struct blob_writer *w, struct outbox *outbox);
+/* Claim quota for a total of `size` bytes. Appending does this as it goes. */
+void blob_writer_reserve(struct blob_writer *w, uint64_t size, struct outbox *outbox);
+void blob_writer_append(struct blob_writer *w, struct bytes data, struct outbox *outbox);
+/* `expected` may be NULL. The blob must not be empty. */
+void blob_writer_finish(struct blob_writer *w, const struct blob_id *expected,
+			struct outbox *outbox);
+/* Handle an EVENT_DISK or EVENT_READ if it is for this writer, which may be NULL. */
+void blob_writer_step(struct blob_writer *w, const struct event *event, struct outbox *outbox);
+
+#endif

@@ -1,0 +1,39 @@
+/* Responses of the transfer core. */
+#include "core/base/must.h"
+#include "sched/transfer/internal.h"
+
+struct caller caller_of(const struct event *frame)
+{
+	return (struct caller){frame->frame.peer, frame->frame.purpose, frame->frame.request_id};
+}
+
+void caller_respond(const struct caller *caller, struct rpc_response response,
+		    struct outbox *outbox)
+{
+	struct buffer frame;
+
+	buffer_init(&frame, response.body.len + RPC_ERROR_MAX + FILE_MESSAGE_MAX);
+	enum err err = rpc_response_encode(&response, &frame);
+	must(err == OK);
+	outbox_frame(outbox, &caller->peer, caller->purpose, FRAME_RESPONSE, caller->request_id,
+		     outbox_adopt(outbox, &frame));
+}
+
+void caller_refuse(const struct caller *caller, uint8_t code, const char *error,
+		   struct outbox *outbox)
+{
+	caller_respond(caller, (struct rpc_response){.code = code, .error = bytes_str(error)},
+		       outbox);
+}
+
+void caller_send_status(const struct caller *caller, const struct blob_status *status,
+			struct outbox *outbox)
+{
+	struct buffer body;
+
+	buffer_init(&body, FILE_MESSAGE_MAX);
+	enum err err = blob_status_encode(status, &body);
+	must(err == OK);
+	caller_respond(caller, (struct rpc_response){.body = buffer_bytes(&body)}, outbox);
+	buffer_fini(&body);
+}

@@ -1,0 +1,193 @@
+/* Fetches a blob from the schedulers. If one fails, the next continues at the same offset. */
+#include <stdlib.h>
+
+#include "core/base/grow.h"
+#include "sched/transfer/internal.h"
+
+struct blob_fetch {
+	struct blob_request next; /* the next read to send */
+	struct peer_round round;
+	struct blob_writer *writer;         /* NULL once the round has failed */
+	uint64_t request_ids[FETCH_WINDOW]; /* unanswered, oldest first */
+	uint32_t in_flight;
+	bool accepted; /* the peer has sent a chunk, so the window may open */
+	uint64_t wanted_us;
+};
+
+static void send_reads(struct transfer *t, struct blob_fetch *f, struct outbox *outbox)
+{
+	while (f->next.offset < f->next.id.size &&
+	       f->in_flight < (f->accepted ? FETCH_WINDOW : 1) &&
+	       f->writer->unwritten < FETCH_WINDOW) {
+		f->request_ids[f->in_flight++] = ++t->last_serial;
+		peer_round_send(&f->round, RPC_BLOB_READ, t->last_serial, &f->next, outbox);
+		f->next.offset += chunk_len(&f->next.id, f->next.offset);
+		f->round.deadline_us = t->now_us + PEER_TIMEOUT_US;
+	}
+}
+
+static void try_next_peer(struct transfer *t, struct blob_fetch *f, struct outbox *outbox)
+{
+	f->in_flight = 0;
+	f->accepted = false;
+	f->next.offset = f->writer->id.size;
+	if (peer_round_next(t, &f->round)) {
+		send_reads(t, f, outbox);
+		return;
+	}
+	blob_writer_close(f->writer, outbox);
+	f->writer = NULL;
+}
+
+static struct blob_fetch *find_or_start(struct transfer *t, const struct blob_id *id, struct id job,
+					struct outbox *outbox)
+{
+	uint32_t active = 0;
+
+	for (uint32_t i = 0; i < t->fetch_count; i++) {
+		if (blob_id_equal(&t->fetches[i].next.id, id))
+			return &t->fetches[i];
+		active += t->fetches[i].writer != NULL;
+	}
+	if (active == FETCHES_ACTIVE_MAX || t->fetch_count == TASKS_MAX)
+		return NULL;
+	GROW(t->fetches, t->fetch_capacity, t->fetch_count + 1, 2);
+	struct blob_fetch *f = &t->fetches[t->fetch_count++];
+
+	*f = (struct blob_fetch){.next = {.id = *id, .job = job},
+				 .round = peer_round_begin(t, BLOB_MISSING),
+				 .writer = blob_writer_open(&t->table, ++t->last_serial, id->uid)};
+	try_next_peer(t, f, outbox);
+	return f;
+}
+
+enum blob_state blob_fetches_want(struct transfer *t, const struct blob_id *id, struct id job,
+				  struct outbox *outbox)
+{
+	struct blob *blob = blob_table_find(&t->table, id);
+
+	if (blob) {
+		blob->used_us = t->now_us;
+		if (t->now_us < blob->checked_until_us)
+			return BLOB_READY;
+		blob_reads_check(t, id, outbox);
+		return BLOB_PENDING;
+	}
+	if (id->size > t->table.quota)
+		return BLOB_TOO_LARGE;
+	struct blob_fetch *f = find_or_start(t, id, job, outbox);
+
+	if (!f)
+		return BLOB_PENDING;
+	/* Name the first job of a turn: a standby may not know the latest assignment yet. */
+	if (f->wanted_us != t->now_us)
+		f->next.job = job;
+	f->wanted_us = t->now_us;
+	return f->round.failed ? f->round.failure : BLOB_PENDING;
+}
+
+static void take_chunk(struct transfer *t, struct blob_fetch *f, struct bytes data,
+		       struct outbox *outbox)
+{
+	memmove(f->request_ids, f->request_ids + 1, --f->in_flight * sizeof(f->request_ids[0]));
+	f->accepted = true;
+	f->round.left = t->scheduler_count; /* progress earns every scheduler another try */
+	f->round.deadline_us = t->now_us + PEER_TIMEOUT_US;
+	blob_writer_reserve(f->writer, f->next.id.size, outbox);
+	blob_writer_append(f->writer, data, outbox);
+	if (f->writer->id.size == f->next.id.size)
+		blob_writer_finish(f->writer, &f->next.id, outbox);
+}
+
+static void handle_response(struct transfer *t, struct blob_fetch *f, const struct event *event,
+			    struct outbox *outbox)
+{
+	struct rpc_response response;
+	uint32_t i = 0;
+
+	while (i < f->in_flight && f->request_ids[i] != event->frame.request_id)
+		i++;
+	if (i == f->in_flight || f->writer->state != BLOB_PENDING ||
+	    !id_equal(event->frame.peer.id, f->round.peer.id) ||
+	    rpc_response_decode(event->frame.body, &response) != OK)
+		return;
+	if (i == 0 && response.code == EXIT_OK &&
+	    response.body.len == chunk_len(&f->next.id, f->writer->id.size)) {
+		take_chunk(t, f, response.body, outbox);
+		return;
+	}
+	if (response.code == EXIT_NO_DIRECTOR) /* it has the blob, but is busy */
+		f->round.failure = BLOB_PENDING;
+	try_next_peer(t, f, outbox);
+}
+
+void blob_fetches_step(struct transfer *t, const struct event *event, struct outbox *outbox)
+{
+	for (uint32_t i = 0; i < t->fetch_count; i++) {
+		struct blob_fetch *f = &t->fetches[i];
+
+		blob_writer_step(f->writer, event, outbox);
+		peer_round_check_loss(&f->round, event);
+		if (event->kind == EVENT_FRAME && f->writer)
+			handle_response(t, f, event, outbox);
+	}
+}
+
+static void fail_locally(struct transfer *t, struct blob_fetch *f, struct outbox *outbox)
+{
+	if (f->writer->state == BLOB_DAMAGED)
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "fetched upload does not match its hash; delete it on that scheduler: "
+			   "id=%s file=%s",
+			   id_text(f->round.peer.id).s, blob_id_path(&f->next.id).s);
+	f->round.failure = f->writer->state;
+	f->round.left = 0;
+	try_next_peer(t, f, outbox);
+}
+
+/* Returns false once the fetch can be forgotten. */
+static bool advance(struct transfer *t, struct blob_fetch *f, struct outbox *outbox)
+{
+	if (!f->writer)
+		return t->now_us < f->round.deadline_us;
+	if (f->writer->state == BLOB_READY ||
+	    (f->writer->phase == WRITER_OPEN && t->now_us > f->wanted_us + ABANDON_US))
+		return false;
+	if (f->writer->state != BLOB_PENDING) {
+		fail_locally(t, f, outbox);
+	} else if (f->in_flight > 0 && t->now_us >= f->round.deadline_us) {
+		f->round.failure = BLOB_UNREACHABLE;
+		try_next_peer(t, f, outbox);
+	} else {
+		send_reads(t, f, outbox);
+	}
+	return true;
+}
+
+void blob_fetches_turn(struct transfer *t, struct outbox *outbox)
+{
+	for (uint32_t i = t->fetch_count; i-- > 0;) {
+		if (advance(t, &t->fetches[i], outbox))
+			continue;
+		blob_writer_close(t->fetches[i].writer, outbox);
+		t->fetches[i] = t->fetches[--t->fetch_count];
+		t->turn_again = true;
+	}
+}
+
+uint64_t blob_fetches_deadline_us(const struct transfer *t)
+{
+	uint64_t due_us = UINT64_MAX;
+
+	for (uint32_t i = 0; i < t->fetch_count; i++)
+		if (t->fetches[i].in_flight > 0 || t->fetches[i].round.failed)
+			due_us = earliest(due_us, t->fetches[i].round.deadline_us);
+	return due_us;
+}
+
+void blob_fetches_fini(struct transfer *t)
+{
+	for (uint32_t i = 0; i < t->fetch_count; i++)
+		blob_writer_close(t->fetches[i].writer, NULL);
+	free(t->fetches);
+}

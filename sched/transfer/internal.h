@@ -1,0 +1,147 @@
+/* Private state of the transfer core, and the interfaces between its files. */
+#ifndef SCHED_TRANSFER_INTERNAL_H
+#define SCHED_TRANSFER_INTERNAL_H
+
+#include "sched/transfer/blob_writer.h"
+#include "sched/transfer/limits.h"
+#include "sched/transfer/transfer.h"
+
+/* Where a response goes. */
+struct caller {
+	struct peer peer;
+	enum link_purpose purpose;
+	uint64_t request_id;
+};
+
+struct scheduler_peer {
+	struct peer peer;
+	bool live;
+};
+
+/* One pass over the live schedulers, until one of them succeeds. */
+struct peer_round {
+	struct peer peer;
+	uint32_t next, left;
+	uint64_t deadline_us;    /* for the peer's next response; after a failure, for the retry */
+	enum blob_state failure; /* to report if none succeeds */
+	bool failed;
+};
+
+struct scan {
+	struct buffer cursor; /* the last key visited */
+	bool running;
+	bool waiting; /* for a fetch */
+	bool stale;   /* the last scan is out of date */
+	uint64_t started_us, next_us;
+	uint64_t complete_us; /* the marks cover every record from before this time */
+};
+
+/* The arrays are allocated on first use, and are unordered. */
+struct transfer {
+	struct transfer_config config;
+	struct blob_table table;
+	uint64_t now_us;
+	uint64_t last_serial; /* numbers disk effects, requests and uploads */
+	uint64_t next_collect_us;
+	uint64_t leader_since_us; /* UINT64_MAX while no leader is known */
+	bool turn_again;          /* a task has ended, which its callers have yet to see */
+	struct scan scan;
+
+	struct scheduler_peer *schedulers; /* except this node */
+	uint32_t scheduler_count, scheduler_capacity;
+	uint32_t rotation; /* spreads the rounds over them */
+	struct upload *uploads;
+	uint32_t upload_count, upload_capacity;
+	struct blob_fetch *fetches;
+	uint32_t fetch_count, fetch_capacity;
+	struct blob_read *reads;
+	uint32_t read_count, read_capacity;
+	struct copy_request *copies;
+	uint32_t copy_count, copy_capacity;
+	struct blob_poll *polls;
+	uint32_t poll_count, poll_capacity;
+	struct {
+		struct id worker;
+		uint64_t until_us;
+	} readers[READERS_MAX];
+};
+
+static inline uint64_t earliest(uint64_t a_us, uint64_t b_us)
+{
+	return a_us < b_us ? a_us : b_us;
+}
+
+/* The length of the chunk at `offset`. */
+static inline uint32_t chunk_len(const struct blob_id *id, uint64_t offset)
+{
+	return id->size - offset < FILE_CHUNK_MAX ? (uint32_t)(id->size - offset) : FILE_CHUNK_MAX;
+}
+
+/* --- schedulers.c: other schedulers, and requests to them --- */
+void schedulers_handle_member(struct transfer *t, const struct notification *notification);
+bool schedulers_sent(const struct transfer *t, const struct event *frame);
+bool schedulers_any_live(const struct transfer *t);
+struct peer_round peer_round_begin(struct transfer *t, enum blob_state failure);
+/* Move to the next scheduler. Returns false, and marks the round as failed, if there is none. */
+bool peer_round_next(struct transfer *t, struct peer_round *round);
+/* Expire the deadline if `event` reports the loss of the round's peer. */
+void peer_round_check_loss(struct peer_round *round, const struct event *event);
+void peer_round_send(const struct peer_round *round, enum rpc_method method, uint64_t request_id,
+		     const struct blob_request *args, struct outbox *outbox);
+
+/* --- caller.c: responses --- */
+struct caller caller_of(const struct event *frame);
+void caller_respond(const struct caller *caller, struct rpc_response response,
+		    struct outbox *outbox);
+void caller_refuse(const struct caller *caller, uint8_t code, const char *error,
+		   struct outbox *outbox);
+void caller_send_status(const struct caller *caller, const struct blob_status *status,
+			struct outbox *outbox);
+
+/* --- upload.c: content from clients --- */
+void uploads_begin(struct transfer *t, const struct caller *caller,
+		   const struct rpc_request *request, struct outbox *outbox);
+void uploads_write(struct transfer *t, const struct caller *caller,
+		   const struct rpc_request *request, struct outbox *outbox);
+void uploads_step(struct transfer *t, const struct event *event, struct outbox *outbox);
+void uploads_turn(struct transfer *t, struct outbox *outbox);
+uint64_t uploads_deadline_us(const struct transfer *t);
+void uploads_fini(struct transfer *t);
+
+/* --- read.c: reading stored blobs --- */
+void blob_reads_serve(struct transfer *t, const struct event *frame,
+		      const struct blob_request *args, struct outbox *outbox);
+/* Renew `checked_until_us`, or forget the blob if its file is gone. */
+void blob_reads_check(struct transfer *t, const struct blob_id *id, struct outbox *outbox);
+void blob_reads_complete(struct transfer *t, const struct event *event, struct outbox *outbox);
+
+/* --- fetch.c: content from schedulers --- */
+/* The blob's state on this node. Starts a fetch if it is missing. A scheduler needs no `job`. */
+enum blob_state blob_fetches_want(struct transfer *t, const struct blob_id *id, struct id job,
+				  struct outbox *outbox);
+void blob_fetches_step(struct transfer *t, const struct event *event, struct outbox *outbox);
+void blob_fetches_turn(struct transfer *t, struct outbox *outbox);
+uint64_t blob_fetches_deadline_us(const struct transfer *t);
+void blob_fetches_fini(struct transfer *t);
+
+/* --- replicate.c: the second copy --- */
+/* Like blob_fetches_want(), but ready only once invariant 2 holds. */
+enum blob_state replicas_want(struct transfer *t, const struct blob_id *id, struct outbox *outbox);
+/* Answer when the blob is here, and with `replicated` also elsewhere. */
+void replicas_poll(struct transfer *t, const struct caller *caller, const struct blob_id *id,
+		   bool replicated, struct outbox *outbox);
+void replicas_step(struct transfer *t, const struct event *event, struct outbox *outbox);
+void replicas_turn(struct transfer *t, struct outbox *outbox);
+uint64_t replicas_deadline_us(const struct transfer *t);
+
+/* --- references.c: which requests and records refer to blobs --- */
+struct job_files references_in_request(const struct rpc_request *request);
+enum blob_need references_in_record(struct bytes key, struct bytes record, struct job_files *out);
+/* Whether `args` names input of a job that is assigned to `worker`. */
+bool references_allow_read(const struct kv *map, struct id worker, const struct blob_request *args);
+
+/* --- scan.c: marks the blobs in use, and fetches the missing ones --- */
+void scan_turn(struct transfer *t, struct outbox *outbox);
+uint64_t scan_deadline_us(const struct transfer *t);
+
+#endif

@@ -1,0 +1,53 @@
+/* The limits of file transfer. conf/guide/files.md lists those that users can meet. */
+#ifndef SCHED_TRANSFER_LIMITS_H
+#define SCHED_TRANSFER_LIMITS_H
+
+#include <stdint.h>
+
+#define SECOND_US UINT64_C(1000000)
+
+/* Stored blobs, at about 150 bytes of memory each. More count as a full quota. */
+#define BLOBS_MAX 200000u
+/* An unused blob is removed after this long, even below the quota. */
+#define BLOB_EXPIRY_US (86400 * SECOND_US)
+/* A blob's file is checked again before use after this long, in case it was deleted. */
+#define BLOB_CHECK_US (2 * SECOND_US)
+
+/* The director relies on a second copy for this long after it was confirmed. */
+#define CONFIRMED_US (5 * SECOND_US)
+/* A scheduler keeps a blob this long after a use: the above, and time to commit the job. */
+#define GRACE_US (20 * SECOND_US)
+
+/* Uploads in progress, in all and for one user. Each buffers up to 2 MiB. Others wait. */
+#define UPLOADS_MAX          32u
+#define UPLOADS_PER_USER_MAX 12u
+#define UPLOAD_IDLE_US       (60 * SECOND_US)
+
+/* Concurrent fetches, and chunks in flight for each. Together they fill half of a link's queue. */
+#define FETCHES_ACTIVE_MAX 4u
+#define FETCH_WINDOW       4u
+/* Fetches and copy requests that are tracked, including recent failures. Others wait. */
+#define TASKS_MAX 32u
+/* A failure is reported for this long before the next try. */
+#define RETRY_US (SECOND_US / 2)
+/* For a chunk: 100 kbit/s. A peer that has died is noticed sooner, by gossip or by its link. */
+#define PEER_TIMEOUT_US (20 * SECOND_US)
+/* A fetch ends when nobody has asked for it this long. */
+#define ABANDON_US (5 * SECOND_US)
+
+/* Workers that read large blobs from one scheduler at a time, which bounds its send queues. */
+#define READERS_MAX 16u
+/* Disk reads in flight for them and for other schedulers. */
+#define READS_MAX 96u
+
+/* Long polls, and their length. Further ones are refused as retryable. */
+#define POLLS_MAX 256u
+#define POLL_US   (2 * SECOND_US)
+
+/* The scan of the replicated state: records per turn, and the pause between scans, which grows
+ * with the state so that their share of the CPU does not. */
+#define SCAN_BATCH               256u
+#define SCAN_PAUSE_US            (2 * SECOND_US)
+#define SCAN_PAUSE_PER_RECORD_US 500u
+
+#endif

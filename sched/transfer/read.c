@@ -1,0 +1,108 @@
+/* Reads stored blobs, for other nodes and to check that their files still exist. */
+#include "core/base/grow.h"
+#include "sched/transfer/internal.h"
+
+struct blob_read {
+	uint64_t token;
+	struct blob_id id;
+	uint32_t len;
+	bool is_check;
+	struct caller caller; /* unless it is a check */
+};
+
+static void start_read(struct transfer *t, struct blob_read read, uint64_t offset,
+		       struct outbox *outbox)
+{
+	read.token = ++t->last_serial;
+	read.len = chunk_len(&read.id, offset);
+	GROW(t->reads, t->read_capacity, t->read_count + 1, 8);
+	t->reads[t->read_count++] = read;
+	outbox_read(outbox, blob_id_path(&read.id).s, offset, read.len, read.token);
+}
+
+/* A worker takes a place with its first chunk, and keeps it until its last. One that has begun is
+ * never turned away, because it would have to start over. */
+static bool admit_reader(struct transfer *t, struct id worker, const struct blob_request *args)
+{
+	const bool is_last = args->id.size - args->offset <= FILE_CHUNK_MAX;
+	uint32_t place = READERS_MAX;
+
+	for (uint32_t i = 0; i < READERS_MAX; i++) {
+		if (id_equal(t->readers[i].worker, worker)) {
+			place = i;
+			break;
+		}
+		if (t->readers[i].until_us <= t->now_us)
+			place = i;
+	}
+	if (place == READERS_MAX)
+		return is_last || args->offset > 0;
+	t->readers[place].worker = worker;
+	t->readers[place].until_us = is_last ? 0 : t->now_us + ABANDON_US;
+	return true;
+}
+
+void blob_reads_serve(struct transfer *t, const struct event *frame,
+		      const struct blob_request *args, struct outbox *outbox)
+{
+	const struct caller caller = caller_of(frame);
+	const bool is_worker = !schedulers_sent(t, frame);
+	const uint32_t reads_max = args->offset == 0 ? READS_MAX / 4 : READS_MAX;
+
+	if (is_worker && (caller.purpose == PURPOSE_LOCAL ||
+			  !references_allow_read(t->config.map, caller.peer.id, args)))
+		caller_refuse(&caller, EXIT_DENIED, "no job on that node needs the file", outbox);
+	else if (!blob_table_find(&t->table, &args->id))
+		caller_respond(&caller, blob_state_error(BLOB_MISSING), outbox);
+	else if (t->read_count >= reads_max ||
+		 (is_worker && !admit_reader(t, caller.peer.id, args)))
+		caller_refuse(&caller, EXIT_NO_DIRECTOR, "too many nodes are reading files",
+			      outbox);
+	else
+		start_read(t, (struct blob_read){.id = args->id, .caller = caller}, args->offset,
+			   outbox);
+}
+
+void blob_reads_check(struct transfer *t, const struct blob_id *id, struct outbox *outbox)
+{
+	for (uint32_t i = 0; i < t->read_count; i++)
+		if (t->reads[i].is_check && blob_id_equal(&t->reads[i].id, id))
+			return;
+	if (t->read_count < READS_MAX)
+		start_read(t, (struct blob_read){.id = *id, .is_check = true}, id->size - 1,
+			   outbox);
+}
+
+static void finish_read(struct transfer *t, const struct blob_read *read, const struct event *event,
+			struct outbox *outbox)
+{
+	const enum err err = event->read.err;
+	const bool complete = err == OK && event->read.body.len == read->len;
+	struct blob *blob = blob_table_find(&t->table, &read->id);
+
+	/* Other errors, such as a lack of descriptors, are no reason to delete a copy. */
+	if (blob && !complete && (err == OK || err == ERR_NOT_FOUND)) {
+		outbox_log(outbox, LOG_LEVEL_WARN, "stored upload is missing or truncated: file=%s",
+			   blob_id_path(&read->id).s);
+		blob_table_remove(&t->table, &read->id, outbox);
+		t->scan.stale = true;
+	} else if (blob && read->is_check) {
+		blob->checked_until_us = t->now_us + BLOB_CHECK_US;
+	}
+	if (!read->is_check)
+		caller_respond(&read->caller,
+			       complete ? (struct rpc_response){.body = event->read.body}
+					: blob_state_error(BLOB_MISSING),
+			       outbox);
+}
+
+void blob_reads_complete(struct transfer *t, const struct event *event, struct outbox *outbox)
+{
+	for (uint32_t i = 0; i < t->read_count; i++) {
+		if (t->reads[i].token != event->read.token)
+			continue;
+		finish_read(t, &t->reads[i], event, outbox);
+		t->reads[i] = t->reads[--t->read_count];
+		return;
+	}
+}

@@ -1,0 +1,80 @@
+/* Finds the blobs that requests and stored records refer to. */
+#include "sched/api/calendar.h"
+#include "sched/api/services.h"
+#include "sched/job/codec.h"
+#include "sched/job/parallel_steps.h"
+#include "sched/job/service.h"
+#include "sched/job/state_key.h"
+#include "sched/job/stored_upload.h"
+#include "sched/job/submit_request.h"
+#include "sched/transfer/internal.h"
+
+struct job_files references_in_request(const struct rpc_request *request)
+{
+	const struct bytes body = request->arguments;
+	char name[NAME_MAX_LEN + 1];
+	struct submit_request submit;
+	struct service_request service;
+	struct calendar_record entry;
+
+	if (request->method == RPC_SUBMIT && submit_request_decode(body, &submit) == OK)
+		return submit.spec.exec_options.files;
+	if (request->method == RPC_SERVICE_PUT && service_request_decode(body, &service) == OK)
+		return (struct job_files){.upload = stored_upload_find(service.text)};
+	if (request->method == RPC_CALENDAR_PUT &&
+	    calendar_put_request_decode(body, name, &entry) == OK)
+		return (struct job_files){.upload = stored_upload_find(entry.text)};
+	return (struct job_files){0};
+}
+
+static enum blob_need need_of(enum job_state state)
+{
+	if (!job_state_is_ended(state))
+		return NEED_ACTIVE;
+	return state == JOB_FAILED || state == JOB_ABORTED ? NEED_RETRY : NEED_NONE;
+}
+
+enum blob_need references_in_record(struct bytes key, struct bytes record, struct job_files *out)
+{
+	struct service_record service;
+	struct calendar_record entry;
+	struct bytes name;
+	struct job job;
+	const enum state_kind kind = state_key_kind(key, &name);
+
+	*out = (struct job_files){0};
+	if (kind == STATE_JOB && job_decode(record, &job) == OK) {
+		*out = job.spec.exec_options.files;
+		return need_of(job.state);
+	}
+	if (kind == STATE_SERVICE && service_record_decode(record, &service) == OK)
+		out->upload = stored_upload_find(service.text);
+	if (kind == STATE_CALENDAR && calendar_record_decode(record, &entry) == OK)
+		out->upload = stored_upload_find(entry.text);
+	return NEED_ACTIVE;
+}
+
+static bool is_assigned_to(const struct job *job, struct id worker)
+{
+	struct parallel_step steps[STEPS_MAX];
+	const uint32_t count = job->parallel_steps.len > 0 ? parallel_steps_list(job, steps) : 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		if (id_equal(steps[i].worker, worker) && job_state_is_assigned(steps[i].state))
+			return true;
+	return id_equal(job->worker, worker) && job_state_is_assigned(job->state);
+}
+
+bool references_allow_read(const struct kv *map, struct id worker, const struct blob_request *args)
+{
+	const struct state_key key = state_key_job(args->job);
+	struct bytes record;
+	struct job job;
+
+	if (kv_get(map, state_key_bytes(&key), &record) != OK || job_decode(record, &job) != OK)
+		return false;
+	const struct job_files *files = &job.spec.exec_options.files;
+
+	return is_assigned_to(&job, worker) && (blob_id_equal(&files->upload, &args->id) ||
+						blob_id_equal(&files->input, &args->id));
+}

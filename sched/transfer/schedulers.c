@@ -1,0 +1,113 @@
+/* The other schedulers, and requests to them. */
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "sched/transfer/internal.h"
+
+static struct scheduler_peer *find_scheduler(const struct transfer *t, struct id id)
+{
+	for (uint32_t i = 0; i < t->scheduler_count; i++)
+		if (id_equal(t->schedulers[i].peer.id, id))
+			return &t->schedulers[i];
+	return NULL;
+}
+
+/* Reuses the slot of one that is down. Returns NULL if the table is full. */
+static struct scheduler_peer *add_scheduler(struct transfer *t)
+{
+	for (uint32_t i = 0; i < t->scheduler_count; i++)
+		if (!t->schedulers[i].live)
+			return &t->schedulers[i];
+	if (t->scheduler_count == STORE_MEMBERS_MAX)
+		return NULL;
+	GROW(t->schedulers, t->scheduler_capacity, t->scheduler_count + 1, 4);
+	return &t->schedulers[t->scheduler_count++];
+}
+
+void schedulers_handle_member(struct transfer *t, const struct notification *notification)
+{
+	const struct node_info *info = notification->member.info;
+	const bool live =
+		notification->member.state <= MEMBER_SUSPECT && (info->roles & ROLE_SCHEDULER);
+
+	if (notification->member.view != VIEW_ALL || id_equal(info->id, t->config.self))
+		return;
+	struct scheduler_peer *known = find_scheduler(t, info->id);
+
+	if (!known && live)
+		known = add_scheduler(t);
+	if (known)
+		*known = (struct scheduler_peer){{.id = info->id, .addr = info->addr}, live};
+}
+
+bool schedulers_sent(const struct transfer *t, const struct event *frame)
+{
+	return frame->frame.purpose != PURPOSE_LOCAL && !frame->frame.worker_only &&
+	       find_scheduler(t, frame->frame.peer.id);
+}
+
+bool schedulers_any_live(const struct transfer *t)
+{
+	for (uint32_t i = 0; i < t->scheduler_count; i++)
+		if (t->schedulers[i].live)
+			return true;
+	return false;
+}
+
+struct peer_round peer_round_begin(struct transfer *t, enum blob_state failure)
+{
+	return (struct peer_round){
+		.next = t->rotation++, .left = t->scheduler_count, .failure = failure};
+}
+
+bool peer_round_next(struct transfer *t, struct peer_round *round)
+{
+	while (round->left > 0) {
+		const struct scheduler_peer *next =
+			&t->schedulers[round->next++ % t->scheduler_count];
+
+		round->left--;
+		if (next->live) {
+			round->peer = next->peer;
+			round->deadline_us = t->now_us + PEER_TIMEOUT_US;
+			return true;
+		}
+	}
+	round->failed = t->turn_again = true;
+	round->deadline_us = t->now_us + RETRY_US;
+	return false;
+}
+
+void peer_round_check_loss(struct peer_round *round, const struct event *event)
+{
+	bool lost = false;
+
+	if (event->kind == EVENT_LINK && !event->link.up && event->link.purpose == PURPOSE_BULK)
+		lost = id_equal(event->link.peer.id, round->peer.id) ||
+		       addr_equal(event->link.peer.addr, round->peer.addr);
+	else if (event->kind == EVENT_NOTIFICATION && event->notification.kind == NOTIFY_MEMBER)
+		lost = event->notification.member.state >= MEMBER_DEAD &&
+		       id_equal(event->notification.member.info->id, round->peer.id);
+	if (lost && !round->failed)
+		round->deadline_us = event->now_us;
+}
+
+void peer_round_send(const struct peer_round *round, enum rpc_method method, uint64_t request_id,
+		     const struct blob_request *args, struct outbox *outbox)
+{
+	struct buffer arguments, frame;
+
+	buffer_init(&arguments, FILE_MESSAGE_MAX);
+	buffer_init(&frame, FILE_MESSAGE_MAX);
+	enum err err = blob_request_encode(args, &arguments);
+	const struct rpc_request request = {.method = (uint8_t)method,
+					    .uid = UINT32_MAX,
+					    .arguments = buffer_bytes(&arguments)};
+
+	if (err == OK)
+		err = rpc_request_encode(&request, &frame);
+	must(err == OK);
+	outbox_frame(outbox, &round->peer, PURPOSE_BULK, FRAME_REQUEST, request_id,
+		     buffer_bytes(&frame));
+	buffer_fini(&arguments);
+	buffer_fini(&frame);
+}

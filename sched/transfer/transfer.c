@@ -1,0 +1,186 @@
+/* Event and request dispatch of the transfer core. */
+#include "sched/transfer/transfer.h"
+
+#include <stdlib.h>
+
+#include "core/base/must.h"
+#include "sched/transfer/internal.h"
+
+#define COLLECT_INTERVAL_US (600 * SECOND_US)
+
+struct transfer *transfer_open(const struct transfer_config *config, const struct disk_reader *disk,
+			       uint64_t now_us)
+{
+	struct transfer *t = calloc(1, sizeof(*t));
+
+	must(t);
+	t->config = *config;
+	t->now_us = now_us;
+	t->last_serial = config->seed >> 16; /* differs between boots, and fits an I/O token */
+	t->rotation = (uint16_t)config->seed;
+	t->leader_since_us = UINT64_MAX;
+	t->scan.stale = true;
+	buffer_init(&t->scan.cursor, BATCH_MAX);
+	blob_table_init(&t->table, config->quota ? config->quota : BLOB_SIZE_MAX, disk, now_us);
+	return t;
+}
+
+void transfer_close(struct transfer *t)
+{
+	if (!t)
+		return;
+	uploads_fini(t);
+	blob_fetches_fini(t);
+	blob_table_fini(&t->table);
+	buffer_fini(&t->scan.cursor);
+	free(t->schedulers);
+	free(t->reads);
+	free(t->copies);
+	free(t->polls);
+	free(t);
+}
+
+void transfer_step(struct transfer *t, const struct event *event, struct outbox *outbox)
+{
+	t->now_us = event->now_us;
+	if (event->kind == EVENT_NOTIFICATION) {
+		const enum notification_kind kind = event->notification.kind;
+
+		if (kind == NOTIFY_MEMBER)
+			schedulers_handle_member(t, &event->notification);
+		else if (kind == NOTIFY_APPLIED || kind == NOTIFY_RESTORED)
+			t->scan.stale = true;
+		else if (kind == NOTIFY_LEADER)
+			t->leader_since_us = id_is_none(event->notification.leader.node_id)
+						     ? UINT64_MAX
+						     : t->now_us;
+	} else if (event->kind == EVENT_READ) {
+		blob_reads_complete(t, event, outbox);
+	}
+	uploads_step(t, event, outbox);
+	blob_fetches_step(t, event, outbox);
+	replicas_step(t, event, outbox);
+}
+
+/* A scheduler that has just started, or is cut off, may not know of every job. It relies on a scan
+ * only if it had followed a leader for a while. */
+static void release_unused(struct transfer *t)
+{
+	if (!t->config.map)
+		t->table.protect_since_us = t->now_us;
+	else if (t->scan.complete_us > GRACE_US &&
+		 t->scan.complete_us - GRACE_US > t->leader_since_us)
+		t->table.protect_since_us = t->scan.complete_us - GRACE_US;
+}
+
+void transfer_turn(struct transfer *t, uint64_t now_us, struct outbox *outbox)
+{
+	t->now_us = now_us;
+	t->turn_again = false;
+	uploads_turn(t, outbox);
+	replicas_turn(t, outbox);
+	scan_turn(t, outbox);
+	blob_fetches_turn(t, outbox);
+	release_unused(t);
+	if (now_us >= t->next_collect_us) {
+		blob_table_collect(&t->table, now_us, outbox);
+		t->next_collect_us = now_us + COLLECT_INTERVAL_US;
+	}
+}
+
+uint64_t transfer_deadline_us(const struct transfer *t)
+{
+	uint64_t due_us = t->table.count > 0 ? t->next_collect_us : UINT64_MAX;
+
+	due_us = earliest(due_us, uploads_deadline_us(t));
+	due_us = earliest(due_us, blob_fetches_deadline_us(t));
+	due_us = earliest(due_us, replicas_deadline_us(t));
+	return t->turn_again ? t->now_us : earliest(due_us, scan_deadline_us(t));
+}
+
+/* A failure outranks BLOB_PENDING, which outranks BLOB_READY. */
+static enum blob_state worse(enum blob_state a, enum blob_state b)
+{
+	return a > b ? a : b;
+}
+
+enum blob_state transfer_want_input(struct transfer *t, struct id job,
+				    const struct job_files *files, uint64_t now_us,
+				    struct outbox *outbox)
+{
+	enum blob_state state = BLOB_READY;
+
+	t->now_us = now_us;
+	if (files->upload.size > 0)
+		state = blob_fetches_want(t, &files->upload, job, outbox);
+	if (files->input.size > 0)
+		state = worse(state, blob_fetches_want(t, &files->input, job, outbox));
+	return state;
+}
+
+static bool refuse_unless_stored(struct transfer *t, const struct caller *caller,
+				 const struct rpc_request *request, struct outbox *outbox)
+{
+	const struct job_files files = references_in_request(request);
+	const struct blob_id *const ids[] = {&files.upload, &files.input};
+	enum blob_state state = BLOB_READY;
+
+	for (size_t i = 0; i < 2; i++) {
+		if (ids[i]->size == 0)
+			continue;
+		if (ids[i]->uid != request->uid) {
+			caller_refuse(caller, EXIT_DENIED, "the upload belongs to another user",
+				      outbox);
+			return true;
+		}
+		state = worse(state, replicas_want(t, ids[i], outbox));
+	}
+	if (state != BLOB_READY)
+		caller_respond(caller, blob_state_error(state), outbox);
+	return state != BLOB_READY;
+}
+
+static void handle_blob_request(struct transfer *t, const struct event *event,
+				const struct rpc_request *request, struct outbox *outbox)
+{
+	const struct caller caller = caller_of(event);
+	struct blob_request args;
+
+	if (!t->config.map) {
+		caller_refuse(&caller, EXIT_DENIED, "only schedulers serve files", outbox);
+	} else if (blob_request_decode(request->arguments, &args) != OK) {
+		caller_refuse(&caller, EXIT_USAGE, "cannot decode the file request", outbox);
+	} else if (request->method == RPC_BLOB_READ) {
+		blob_reads_serve(t, event, &args, outbox);
+	} else if (request->method == RPC_UPLOAD_CONFIRM) {
+		args.id.uid = request->uid;
+		replicas_poll(t, &caller, &args.id, true, outbox);
+	} else if (schedulers_sent(t, event)) {
+		replicas_poll(t, &caller, &args.id, false, outbox);
+	} else {
+		caller_refuse(&caller, EXIT_DENIED, "only a scheduler may ask for a copy", outbox);
+	}
+}
+
+bool transfer_take_request(struct transfer *t, const struct event *event,
+			   const struct rpc_request *request, struct outbox *outbox)
+{
+	const struct caller caller = caller_of(event);
+
+	t->now_us = event->now_us;
+	switch (request->method) {
+	case RPC_UPLOAD_BEGIN:
+		uploads_begin(t, &caller, request, outbox);
+		return true;
+	case RPC_UPLOAD_WRITE:
+		uploads_write(t, &caller, request, outbox);
+		return true;
+	case RPC_UPLOAD_CONFIRM:
+	case RPC_BLOB_READ:
+	case RPC_BLOB_COPY:
+		handle_blob_request(t, event, request, outbox);
+		return true;
+	default:
+		return refuse_unless_stored(t, &caller, request, outbox);
+	}
+}

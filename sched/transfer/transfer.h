@@ -1,0 +1,47 @@
+/* The transfer core stores the uploaded input of jobs on schedulers and caches it on workers. See
+ * README.md.
+ *
+ * Invariants:
+ *  1. A file with a blob's name was verified against that name and synced.
+ *  2. A job is admitted only while its input is here and, if another scheduler is alive, on one of
+ *     those.
+ *  3. A scheduler never evicts the input of an unfinished job, a service or a calendar entry.
+ *  4. A worker can read only the input of jobs assigned to it, and users can use only their own. */
+#ifndef SCHED_TRANSFER_TRANSFER_H
+#define SCHED_TRANSFER_TRANSFER_H
+
+#include "core/machine/disk.h"
+#include "core/machine/outbox.h"
+#include "sched/api/files.h"
+#include "sched/state/kv.h"
+
+struct transfer_config {
+	struct id self;
+	uint64_t seed;
+	uint64_t quota;       /* bytes; 0 for none */
+	const struct kv *map; /* borrowed: the replicated state on a scheduler, else NULL */
+};
+
+struct transfer;
+
+struct transfer *transfer_open(const struct transfer_config *config, const struct disk_reader *disk,
+			       uint64_t now_us);
+void transfer_close(struct transfer *t); /* accepts NULL */
+
+/* Process DISK, READ, LINK, FRAME_RESPONSE, or a notification. */
+void transfer_step(struct transfer *t, const struct event *event, struct outbox *outbox);
+void transfer_turn(struct transfer *t, uint64_t now_us, struct outbox *outbox);
+uint64_t transfer_deadline_us(const struct transfer *t);
+
+/* Look at an authorized request that this node is about to serve. Returns true if the core responds
+ * to it: it is one of its own methods, or it refers to input that is not safely stored. */
+bool transfer_take_request(struct transfer *t, const struct event *event,
+			   const struct rpc_request *request, struct outbox *outbox);
+
+/* Whether the input of `job` is on this node; if not, it is fetched. Call before every turn until
+ * the files are open, which also keeps them from being evicted. */
+enum blob_state transfer_want_input(struct transfer *t, struct id job,
+				    const struct job_files *files, uint64_t now_us,
+				    struct outbox *outbox);
+
+#endif

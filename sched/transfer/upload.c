@@ -1,0 +1,195 @@
+/* Receives content from clients. A write is answered once the disk has taken it, which paces the
+ * client. Writes that overtake others, as parallel HTTP requests do, wait in memory. */
+#include <stdlib.h>
+
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "sched/transfer/internal.h"
+
+struct open_write {
+	struct caller caller;
+	uint64_t offset;
+	bool last;
+	struct buffer data; /* only while it is early */
+};
+
+struct upload {
+	struct blob_writer *writer; /* its token is the upload's serial */
+	uint64_t deadline_us;
+	/* Unanswered, by offset. The first `appended` have gone to the writer. */
+	struct open_write writes[UPLOAD_WINDOW];
+	uint32_t count, appended;
+};
+
+static struct rpc_response expired(void)
+{
+	return (struct rpc_response){.code = EXIT_UNAVAILABLE,
+				     .kind = RPC_ERROR_NOT_FOUND,
+				     .error = BYTES("the upload has ended or expired")};
+}
+
+void uploads_begin(struct transfer *t, const struct caller *caller,
+		   const struct rpc_request *request, struct outbox *outbox)
+{
+	const struct upload_session session = {t->config.self, ++t->last_serial, request->hops > 0};
+	struct buffer body;
+	uint32_t own = 0;
+
+	for (uint32_t i = 0; i < t->upload_count; i++)
+		own += t->uploads[i].writer->id.uid == request->uid;
+	if (t->upload_count == UPLOADS_MAX || own == UPLOADS_PER_USER_MAX) {
+		caller_refuse(caller, EXIT_NO_DIRECTOR, "too many uploads are in progress", outbox);
+		return;
+	}
+	GROW(t->uploads, t->upload_capacity, t->upload_count + 1, 2);
+	t->uploads[t->upload_count++] =
+		(struct upload){.writer = blob_writer_open(&t->table, session.serial, request->uid),
+				.deadline_us = t->now_us + UPLOAD_IDLE_US};
+	buffer_init(&body, FILE_MESSAGE_MAX);
+	enum err err = upload_session_encode(&session, &body);
+	must(err == OK);
+	caller_respond(caller, (struct rpc_response){.body = buffer_bytes(&body)}, outbox);
+	buffer_fini(&body);
+}
+
+/* Unanswered writes get `error`, unless `outbox` is NULL. */
+static void end_upload(struct transfer *t, struct upload *upload, struct rpc_response error,
+		       struct outbox *outbox)
+{
+	for (uint32_t i = 0; i < upload->count; i++) {
+		if (outbox)
+			caller_respond(&upload->writes[i].caller, error, outbox);
+		buffer_fini(&upload->writes[i].data);
+	}
+	blob_writer_close(upload->writer, outbox);
+	*upload = t->uploads[--t->upload_count];
+}
+
+static bool is_next(const struct upload *upload, uint64_t offset)
+{
+	return upload->writer->phase == WRITER_OPEN && offset == upload->writer->id.size;
+}
+
+static void append_next(struct upload *upload, struct bytes data, struct outbox *outbox)
+{
+	struct open_write *write = &upload->writes[upload->appended++];
+
+	blob_writer_append(upload->writer, data, outbox);
+	if (write->last)
+		blob_writer_finish(upload->writer, NULL, outbox);
+	buffer_fini(&write->data);
+}
+
+static void accept_write(struct upload *upload, const struct caller *caller,
+			 const struct upload_write *args, struct outbox *outbox)
+{
+	uint32_t i = upload->count++;
+
+	for (; i > upload->appended && upload->writes[i - 1].offset > args->offset; i--)
+		upload->writes[i] = upload->writes[i - 1];
+	upload->writes[i] =
+		(struct open_write){.caller = *caller, .offset = args->offset, .last = args->last};
+	if (i == upload->appended && is_next(upload, args->offset)) {
+		append_next(upload, args->data, outbox);
+	} else {
+		buffer_init(&upload->writes[i].data, FILE_CHUNK_MAX);
+		enum err err = buffer_append(&upload->writes[i].data, args->data);
+		must(err == OK);
+	}
+	while (upload->appended < upload->count &&
+	       is_next(upload, upload->writes[upload->appended].offset))
+		append_next(upload, buffer_bytes(&upload->writes[upload->appended].data), outbox);
+}
+
+static struct upload *find_upload(struct transfer *t, uint64_t serial, uint32_t uid)
+{
+	for (uint32_t i = 0; i < t->upload_count; i++)
+		if (t->uploads[i].writer->token == serial && t->uploads[i].writer->id.uid == uid)
+			return &t->uploads[i];
+	return NULL;
+}
+
+void uploads_write(struct transfer *t, const struct caller *caller,
+		   const struct rpc_request *request, struct outbox *outbox)
+{
+	struct upload_write args;
+
+	if (upload_write_decode(request->arguments, &args) != OK) {
+		caller_refuse(caller, EXIT_USAGE, "cannot decode the part of the upload", outbox);
+		return;
+	}
+	struct upload *upload = find_upload(t, args.serial, request->uid);
+
+	if (!upload || upload->writer->phase != WRITER_OPEN) {
+		caller_respond(caller, expired(), outbox);
+	} else if (args.last && args.offset == 0 && args.data.len == 0) {
+		end_upload(t, upload, expired(), outbox);
+		caller_send_status(caller, &(struct blob_status){.state = BLOB_MISSING}, outbox);
+	} else if (args.offset < upload->writer->id.size) {
+		caller_refuse(caller, EXIT_USAGE, "that offset has been written already", outbox);
+	} else if (upload->count == UPLOAD_WINDOW) {
+		caller_refuse(caller, EXIT_USAGE, "too many parts of the upload are unanswered",
+			      outbox);
+	} else {
+		upload->deadline_us = t->now_us + UPLOAD_IDLE_US;
+		accept_write(upload, caller, &args, outbox);
+	}
+}
+
+void uploads_step(struct transfer *t, const struct event *event, struct outbox *outbox)
+{
+	for (uint32_t i = 0; i < t->upload_count; i++)
+		blob_writer_step(t->uploads[i].writer, event, outbox);
+}
+
+static void answer_written(struct upload *upload, struct outbox *outbox)
+{
+	const struct blob_writer *w = upload->writer;
+
+	while (upload->appended > 0) {
+		const struct open_write *write = &upload->writes[0];
+		struct blob_status status = {.state = BLOB_PENDING};
+
+		if (w->state != BLOB_READY && (write->last || upload->appended <= w->unwritten))
+			return;
+		if (write->last)
+			status = (struct blob_status){.state = BLOB_READY, .id = w->id};
+		caller_send_status(&write->caller, &status, outbox);
+		upload->appended--;
+		memmove(upload->writes, upload->writes + 1, --upload->count * sizeof(*write));
+	}
+}
+
+void uploads_turn(struct transfer *t, struct outbox *outbox)
+{
+	for (uint32_t i = t->upload_count; i-- > 0;) {
+		struct upload *upload = &t->uploads[i];
+		const struct blob_writer *w = upload->writer;
+
+		if (w->state != BLOB_PENDING && w->state != BLOB_READY) {
+			end_upload(t, upload, blob_state_error(w->state), outbox);
+			continue;
+		}
+		answer_written(upload, outbox);
+		if (w->phase != WRITER_OPEN)
+			upload->deadline_us = UINT64_MAX;
+		if (w->state == BLOB_READY || t->now_us >= upload->deadline_us)
+			end_upload(t, upload, expired(), outbox);
+	}
+}
+
+uint64_t uploads_deadline_us(const struct transfer *t)
+{
+	uint64_t due_us = UINT64_MAX;
+
+	for (uint32_t i = 0; i < t->upload_count; i++)
+		due_us = earliest(due_us, t->uploads[i].deadline_us);
+	return due_us;
+}
+
+void uploads_fini(struct transfer *t)
+{
+	while (t->upload_count > 0)
+		end_upload(t, t->uploads, expired(), NULL);
+	free(t->uploads);
+}

@@ -1,0 +1,45 @@
+/* Holds an attempt back until its uploaded input is in this node's cache. */
+#include <stdio.h>
+
+#include "sched/worker/internal.h"
+
+/* Outlasts the restart of a scheduler. Then the attempt is refused, and another worker may try. */
+#define GIVE_UP_US UINT64_C(30000000)
+
+static void handle_failure(struct worker *w, struct spool_entry *entry,
+			   const struct input_status *status, struct outbox *outbox)
+{
+	char reason[sizeof(entry->reason)];
+
+	if (entry->input_deadline_us == 0)
+		entry->input_deadline_us = w->now_us + GIVE_UP_US;
+	if (!status->permanent && w->now_us < entry->input_deadline_us)
+		return;
+	snprintf(reason, sizeof(reason), "cannot get the job's input: %s", status->error);
+	outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
+	attempt_refuse(w, entry, reason, outbox);
+}
+
+void worker_check_inputs(struct worker *w, uint64_t now_us, uint64_t wall_us, input_lookup *lookup,
+			 void *context, struct outbox *outbox)
+{
+	bool arrived = false;
+
+	w->now_us = now_us;
+	w->wall_us = wall_us;
+	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {
+		struct spool_entry *entry = w->spool.entries[i];
+
+		if (entry->state > SPOOL_STARTING || !job_files_any(&entry->input))
+			continue;
+		const struct input_status status =
+			lookup(context, entry->attempt.job, &entry->input);
+
+		arrived = arrived || (status.ready && !entry->has_input);
+		entry->has_input = status.ready;
+		if (status.error && entry->state == SPOOL_ACCEPTED && entry->unstarted)
+			handle_failure(w, entry, &status, outbox);
+	}
+	if (arrived)
+		attempts_turn(w, outbox);
+}
