@@ -61,6 +61,7 @@ struct worker {
 	char lang[NAME_MAX_LEN + 1];
 	char user[NAME_MAX_LEN + 1];
 	bool any_user;
+	struct isolation isolation;
 
 	struct director_session session;
 	struct spool spool;

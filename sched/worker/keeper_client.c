@@ -79,10 +79,32 @@ static void replace_idle_keeper(struct worker *w, struct outbox *outbox)
 	w->keeper_idle_since_us = 0;
 }
 
+/* Returns whether the director needs to be told. */
+static bool update_self_test(struct worker *w, struct outbox *outbox)
+{
+	const struct self_test *test = isolation_self_test(&w->isolation);
+	const bool changed = strcmp(w->self_test.detail, test->detail) != 0;
+
+	w->self_test = *test;
+	if (changed && test->detail[0] == '\0')
+		outbox_log(outbox, LOG_LEVEL_INFO, "job self-test: result=%s",
+			   self_test_result_name(test->result));
+	else if (changed)
+		outbox_log(outbox,
+			   test->result == SELF_TEST_FAILED ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN,
+			   "job self-test: result=%s why=\"%s\"",
+			   self_test_result_name(test->result), test->detail);
+	isolation_log(&w->isolation, outbox);
+	return changed;
+}
+
 void keeper_client_turn(struct worker *w, struct outbox *outbox)
 {
 	if (w->keeper_state != KEEPER_READY && w->now_us >= w->next_keeper_list_us)
 		request_inventory(w, outbox);
+	/* The cluster may have become secure. */
+	if (w->keeper_state == KEEPER_READY && update_self_test(w, outbox) && w->session.attached)
+		session_detach(&w->session, w->now_us);
 	replace_idle_keeper(w, outbox);
 }
 
@@ -277,6 +299,8 @@ static const char *prepare_options(const struct worker *w, const struct spool_en
 {
 	const char *reason = exec_options_reject_reason(&assignment->options, w->capabilities);
 
+	if (reason == NULL)
+		reason = isolation_refusal(&w->isolation, assignment);
 	if (reason == NULL && assignment->options.secrets_omitted && entry->secrets.len == 0)
 		return "the worker restarted and no longer has the job's secrets";
 	assignment->options.secrets = buffer_bytes(&entry->secrets);
@@ -298,6 +322,11 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 	must(w->keeper_state == KEEPER_READY);
 	enum err err = assignment_decode(buffer_bytes(&entry->assignment), &assignment);
 	must(err == OK); /* validated on arrival */
+	if (isolation_has_failed(&w->isolation)) {
+		entry->unstarted = true;
+		attempt_give_back(w, entry, isolation_self_test(&w->isolation)->detail, outbox);
+		return;
+	}
 	const char *reason = prepare_options(w, entry, &assignment);
 	if (reason != NULL) {
 		outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
@@ -323,28 +352,26 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 	entry->state = SPOOL_STARTING;
 	buffer_init(&env, KEEPER_FRAME_MAX);
 	build_environment(w, &assignment, entry->epoch, directory, &env);
-	send_to_keeper(
-		w,
-		&(struct keeper_message){
-			.type = KEEPER_SPAWN,
-			.attempt = entry->attempt,
-			.spawn = {.on_lost = assignment.on_lost,
-				  .kill_after_ms = assignment.kill_after_ms > 0
-							   ? assignment.kill_after_ms
-							   : w->kill_after_ms,
-				  .timeout_ms = assignment.timeout_ms,
-				  .max_output = assignment.max_output > 0 ? assignment.max_output
-									  : w->max_output,
-				  .argv = assignment.command,
-				  .env = buffer_bytes(&env),
-				  .directory = directory,
-				  .user = assignment.user[0] == '\0' ? w->user : assignment.user,
-				  .out_path = out_path.s,
-				  .err_path = err_path.s,
-				  .create_workdir = create_workdir,
-				  .require_workdir = assignment.run && !assignment.creates_workdir,
-				  .options = assignment.options}},
-		outbox);
+	struct keeper_message message = {
+		.type = KEEPER_SPAWN,
+		.attempt = entry->attempt,
+		.spawn = {.on_lost = assignment.on_lost,
+			  .kill_after_ms = assignment.kill_after_ms > 0 ? assignment.kill_after_ms
+									: w->kill_after_ms,
+			  .timeout_ms = assignment.timeout_ms,
+			  .max_output =
+				  assignment.max_output > 0 ? assignment.max_output : w->max_output,
+			  .argv = assignment.command,
+			  .env = buffer_bytes(&env),
+			  .directory = directory,
+			  .user = assignment.user[0] == '\0' ? w->user : assignment.user,
+			  .out_path = out_path.s,
+			  .err_path = err_path.s,
+			  .create_workdir = create_workdir,
+			  .require_workdir = assignment.run && !assignment.creates_workdir,
+			  .options = assignment.options}};
+	isolation_owner(&w->isolation, &assignment, message.spawn.isolated_owner);
+	send_to_keeper(w, &message, outbox);
 	buffer_fini(&env);
 }
 
@@ -476,27 +503,12 @@ static bool reconcile_unlisted(struct worker *w, struct spool_entry *entry,
 	return true;
 }
 
-/* Returns whether the director needs to be told. */
-static bool update_self_test(struct worker *w, const struct self_test *test, struct outbox *outbox)
-{
-	const bool changed = strcmp(w->self_test.detail, test->detail) != 0;
-
-	w->self_test = *test;
-	if (changed && test->detail[0] == '\0')
-		outbox_log(outbox, LOG_LEVEL_INFO, "job self-test: result=%s",
-			   self_test_result_name(test->result));
-	else if (changed)
-		outbox_log(outbox,
-			   test->result == SELF_TEST_FAILED ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN,
-			   "job self-test: result=%s why=\"%s\"",
-			   self_test_result_name(test->result), test->detail);
-	return changed;
-}
-
 static void handle_list_end(struct worker *w, const struct keeper_message *message,
 			    struct outbox *outbox)
 {
-	const bool retested = update_self_test(w, &message->list_end.self_test, outbox);
+	w->isolation.launch_test = message->list_end.self_test;
+	w->isolation.isolation_test = message->list_end.isolation_test;
+	const bool retested = update_self_test(w, outbox);
 	bool lost = false,
 	     capabilities_changed = w->session.attached &&
 				    (retested || w->capabilities != message->list_end.capabilities);

@@ -54,6 +54,7 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 	copy_or_default(w->lang, sizeof(w->lang), config->lang, "C.UTF-8");
 	copy_or_default(w->user, sizeof(w->user), config->user, "");
 	w->any_user = config->any_user;
+	w->isolation.config = config->isolation;
 	buffer_init(&w->scratch, FRAME_MAX);
 	spool_init(&w->spool);
 	output_server_init(&w->output_server, &w->last_token);
@@ -97,6 +98,7 @@ struct worker_health worker_health(const struct worker *w)
 	return (struct worker_health){.registered = w->registered,
 				      .has_keeper = w->has_keeper,
 				      .capabilities = w->capabilities,
+				      .isolation = isolation_status(&w->isolation),
 				      .self_test = w->self_test};
 }
 

@@ -35,6 +35,7 @@
 #include "sched/proto/job_files.h"
 #include "sched/proto/resources.h"
 #include "sched/proto/self_test.h"
+#include "sched/worker/isolation.h"
 
 struct worker_config {
 	struct id self;
@@ -61,6 +62,7 @@ struct worker_config {
 	const char *lang;
 	const char *user; /* default job user; NULL or "": the keeper chooses */
 	bool any_user;    /* the agent is root, so a job may name any user */
+	struct isolation_config isolation;
 };
 
 struct worker;
@@ -119,9 +121,10 @@ uint32_t worker_slots(const struct worker *w);
 
 struct worker_health {
 	bool registered; /* with a director, at any time since the agent started */
-	bool has_keeper; /* the following two are known */
+	bool has_keeper; /* the following are known */
 	uint32_t capabilities;
 	struct self_test self_test;
+	const char *isolation; /* see isolation_status() */
 };
 
 struct worker_health worker_health(const struct worker *w);
