@@ -25,6 +25,7 @@ void worker_check_inputs(struct worker *w, uint64_t now_us, uint64_t wall_us, in
 {
 	bool arrived = false;
 
+	w->input_check_due = false;
 	w->now_us = now_us;
 	w->wall_us = wall_us;
 	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {

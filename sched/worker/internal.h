@@ -72,8 +72,9 @@ struct worker {
 
 	uint64_t now_us;
 	uint64_t wall_us;
-	uint64_t last_token; /* tokens match disk completions to their requests */
-	bool disk_failed;    /* the last spool write failed */
+	bool input_check_due; /* an attempt has begun to wait for its input */
+	uint64_t last_token;  /* tokens match disk completions to their requests */
+	bool disk_failed;     /* the last spool write failed */
 	/* The epoch write in flight; token 0: none. No attempt starts or is reported until it
 	 * completes. spool.highest_fence is the value on disk. */
 	uint64_t epoch_token;

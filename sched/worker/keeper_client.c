@@ -335,8 +335,10 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 	}
 	entry->input = (struct job_files){.upload = assignment.options.files.upload,
 					  .input = assignment.options.files.input};
-	if (job_files_any(&entry->input) && !entry->has_input)
-		return; /* until worker_check_inputs() */
+	if (job_files_any(&entry->input) && !entry->has_input) {
+		w->input_check_due = true;
+		return;
+	}
 	struct path workdir = assignment.run ? absolute_path(w, workdir_path(assignment.attempt.job,
 									     assignment.run))
 					     : attempt_path(w, entry->attempt, "work"),

@@ -511,6 +511,8 @@ uint64_t worker_deadline_us(const struct worker *w)
 {
 	uint64_t due_us = session_deadline_us(&w->session, keeper_client_is_ready(w));
 
+	if (w->input_check_due)
+		return w->now_us;
 	due_us = min_u64(due_us, keeper_client_deadline_us(w));
 	due_us = min_u64(due_us, attempts_deadline_us(w));
 	due_us = min_u64(due_us, workdirs_deadline_us(w));

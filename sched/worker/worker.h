@@ -109,7 +109,7 @@ struct input_status {
 
 typedef struct input_status input_lookup(void *context, struct id job,
 					 const struct job_files *files);
-/* Ask about the uploaded input of each attempt that has yet to start. Call after every turn. */
+/* Ask about the uploaded input of each attempt that has yet to start. Call in every turn. */
 void worker_check_inputs(struct worker *w, uint64_t now_us, uint64_t wall_us, input_lookup *lookup,
 			 void *context, struct outbox *outbox);
 
