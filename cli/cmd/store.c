@@ -157,6 +157,10 @@ static int run_retire(struct command_context *ctx)
 
 static const struct command_option restore_options[] = {
 	{.name = "--check", .help = "Only verify the file and the key"},
+	{.name = "--credentials",
+	 .value = "FILE",
+	 .kind = VALUE_FILE,
+	 .help = "Secure mode: a saved copy of any scheduler's credentials file"},
 	{.name = "--overwrite",
 	 .help = "Replace this cluster's data in a database, or an unfinished copy"},
 	{0},
@@ -178,7 +182,8 @@ static const struct command subcommands[] = {
 		.summary = "Save the cluster state to a file",
 		.description = "Runs on any node of a cluster that has a director. The file is "
 			       "encrypted and has every change acknowledged before the command "
-			       "began. Keep a copy of the keyring too: a restore needs it.",
+			       "began. Keep a copy of the keyring too, or in secure mode of a "
+			       "scheduler's credentials file: a restore needs it.",
 		.arguments = {{.name = "FILE",
 			       .help = "Replaced only once the backup is complete",
 			       .kind = VALUE_FILE}},

@@ -119,7 +119,8 @@ int store_backup_run(struct command_context *ctx)
 		unlink(temp);
 		return code;
 	}
-	printf("wrote %s (%" PRIu64 " bytes); restoring it needs this cluster's keyring\n", d.path,
-	       d.next.offset);
+	printf("wrote %s (%" PRIu64 " bytes); restoring it needs this cluster's keyring, or in "
+				    "secure mode a scheduler's credentials\n",
+	       d.path, d.next.offset);
 	return EXIT_OK;
 }

@@ -54,7 +54,7 @@ struct migration {
 	uint32_t from, to;
 	bool check, overwrite;
 	struct install install;
-	struct keyring keyring;
+	struct credentials credentials;
 	struct store_copy *source, *target;
 	struct kv *map;
 };
@@ -72,18 +72,21 @@ static uint32_t store_option(const struct command_context *ctx, const char *opti
 
 static int load_keyring(struct migration *m)
 {
-	const int code = install_locate(&m->install, m->config, "scheduler");
+	int code = install_locate(&m->install, m->config, "scheduler");
 
-	return code != EXIT_OK ? code
-			       : key_files_load_keyring_or_report(m->config, m->install.data_dir,
-								  &m->keyring);
+	if (code == EXIT_OK)
+		code = key_files_load_credentials_or_report(m->config, m->install.data_dir,
+							    &m->credentials);
+	if (code == EXIT_OK && !keyring_has_store_key(&m->credentials.keyring))
+		return fail(EXIT_CONFIG, "a worker has no store key; run this on a scheduler");
+	return code;
 }
 
 static int open_copy(struct migration *m, uint32_t store, struct store_copy **out)
 {
 	if (store == CONFIG_STORE_EMBEDDED)
-		return embedded_copy_open(&m->install, &m->keyring, out);
-	return database_copy_open(m->config, store, &m->keyring, out);
+		return embedded_copy_open(&m->install, &m->credentials.keyring, out);
+	return database_copy_open(m->config, store, &m->credentials.keyring, out);
 }
 
 static int open_source(struct migration *m)
@@ -96,7 +99,7 @@ static int open_source(struct migration *m)
 		return fail(
 			EXIT_CONFIG,
 			"%s has no state of cluster \"%s\"; check --from and the settings in %s",
-			m->source->name, m->keyring.cluster, m->install.config_path);
+			m->source->name, m->credentials.keyring.cluster, m->install.config_path);
 	if (m->source->state == COPY_STAGED)
 		return fail(EXIT_CONFIG,
 			    "%s is the target of an unfinished migration or restore; run that "
@@ -126,7 +129,7 @@ static void migration_fini(struct migration *m)
 	kv_close(m->map);
 	store_copy_close(m->source);
 	store_copy_close(m->target);
-	keyring_wipe(&m->keyring);
+	credentials_wipe(&m->credentials);
 }
 
 static int read_source(struct migration *m)
@@ -340,7 +343,7 @@ int store_migrate_run(struct command_context *ctx)
 static int write_backup(struct migration *m, const char *path)
 {
 	const struct copy_identity *identity = &m->source->identity;
-	struct backup_cipher cipher = {.store_key = m->keyring.store_key};
+	struct backup_cipher cipher = {.store_key = credentials_stable_secret(&m->credentials)};
 	const struct backup_origin origin = {
 		.store = identity->store,
 		/* The target may have used the next number, and a restore must outrank it. */
@@ -360,7 +363,9 @@ static int write_backup(struct migration *m, const char *path)
 	buffer_fini(&file);
 	if (err != OK)
 		return fail(EXIT_ERROR, "cannot write %s: %s", path, err_text(err));
-	printf("wrote %s; restoring it needs this cluster's keyring\n", path);
+	printf("wrote %s; restoring it needs this cluster's keyring, or in secure mode a "
+	       "scheduler's credentials\n",
+	       path);
 	return EXIT_OK;
 }
 

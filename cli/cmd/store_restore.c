@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -17,12 +18,14 @@
 #include "cli/transfer/embedded_copy.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
+#include "core/proto/node_info.h"
 #include "sched/director/model/restored_state.h"
+#include "sched/keeper/os/file_owner.h"
 #include "sched/state/backup_file.h"
 
 struct restore {
 	struct install install;
-	struct keyring keyring;
+	struct credentials credentials;
 	struct backup_reader backup;
 	struct store_copy *target;
 };
@@ -32,7 +35,7 @@ static int fail_backup(const char *path, enum err err)
 	if (err == ERR_WRONG_KEY)
 		return fail(EXIT_CONFIG,
 			    "%s was encrypted with another key; install the keyring of the cluster "
-			    "that it was taken from",
+			    "that it was taken from, or in secure mode pass its --credentials",
 			    path);
 	if (err == ERR_VERSION)
 		return fail(EXIT_CONFIG, "%s needs a newer version of witan", path);
@@ -119,6 +122,28 @@ static int write_target(struct restore *r, bool overwrite)
 	return code == EXIT_OK ? r->target->ops->activate(r->target) : code;
 }
 
+/* Saved credentials are installed with a certificate for this node's key. */
+static int prepare_data_dir(struct restore *r)
+{
+	const char *data_dir = r->install.data_dir;
+	struct credentials own = {0};
+	struct identity node;
+	int code = install_prepare_restore(&r->install);
+
+	if (code != EXIT_OK || !credentials_has_ca_secret(&r->credentials) ||
+	    key_files_has_credentials(data_dir))
+		return code;
+	file_owner_adopt(data_dir);
+	code = key_files_load_identity(data_dir, &node);
+	if (code == EXIT_OK) {
+		credentials_issue(&r->credentials, node.public_key, ROLE_SCHEDULER, &own);
+		code = key_files_write_credentials(data_dir, &own);
+	}
+	credentials_wipe(&own);
+	identity_wipe(&node);
+	return code;
+}
+
 static int restore_embedded(struct restore *r, const struct command_context *ctx)
 {
 	int code = check_unused(r->install.data_dir);
@@ -127,9 +152,9 @@ static int restore_embedded(struct restore *r, const struct command_context *ctx
 		code = prompt_confirm("Once started, this scheduler replaces the state of every "
 				      "node of the original cluster that it can reach.");
 	if (code == EXIT_OK)
-		code = install_prepare_restore(&r->install);
+		code = prepare_data_dir(r);
 	if (code == EXIT_OK)
-		code = embedded_copy_open(&r->install, &r->keyring, &r->target);
+		code = embedded_copy_open(&r->install, &r->credentials.keyring, &r->target);
 	if (code == EXIT_OK)
 		code = write_target(r, option_is_set(ctx->line, "--overwrite"));
 	if (code == EXIT_OK)
@@ -142,13 +167,15 @@ static int restore_embedded(struct restore *r, const struct command_context *ctx
 
 static int restore_external(struct restore *r, const struct command_context *ctx)
 {
-	int code = database_copy_open(ctx->config, ctx->config->store, &r->keyring, &r->target);
+	int code = database_copy_open(ctx->config, ctx->config->store, &r->credentials.keyring,
+				      &r->target);
 
 	if (code == EXIT_OK && !option_is_set(ctx->line, "--yes"))
-		code = prompt_confirm("Schedulers that use this database will run the restored "
-				      "jobs. Any that use another store must be stopped for good.");
+		code = prompt_confirm(
+			"Schedulers that use this database will run the restored "
+			"jobs. Any that use another store must be stopped permanently.");
 	if (code == EXIT_OK)
-		code = install_prepare_restore(&r->install);
+		code = prepare_data_dir(r);
 	if (code == EXIT_OK)
 		code = write_target(r, option_is_set(ctx->line, "--overwrite"));
 	if (code == EXIT_OK)
@@ -157,27 +184,81 @@ static int restore_external(struct restore *r, const struct command_context *ctx
 	return code;
 }
 
+static int read_saved_credentials(const char *path, struct credentials *out)
+{
+	struct buffer file;
+	int code = EXIT_OK;
+
+	key_files_forbid_core_dumps();
+	buffer_init(&file, CREDENTIALS_MAX);
+	const enum err err = file_read(path, &file);
+
+	if (err != OK)
+		code = fail(EXIT_CONFIG, "cannot read %s: %s", path, err_text(err));
+	else if (credentials_decode(buffer_bytes(&file), out) != OK)
+		code = fail(EXIT_CONFIG, "%s is not a credentials file, or is damaged", path);
+	credentials_buffer_fini(&file);
+	return code;
+}
+
+static int load_keys(struct restore *r, const struct command_context *ctx)
+{
+	const char *saved = option_value(ctx->line, "--credentials");
+	const char *fix; /* suggests `witan init`, which would create another key */
+	char error[CONFIG_ERROR_MAX];
+	uint8_t saved_ca[32];
+	int code = saved ? read_saved_credentials(saved, &r->credentials) : EXIT_OK;
+
+	if (code != EXIT_OK || (saved && (option_is_set(ctx->line, "--check") ||
+					  !key_files_has_credentials(r->install.data_dir))))
+		return code;
+	/* Installed credentials are kept, because they may be newer. */
+	memcpy(saved_ca, r->credentials.trust.ca_key, sizeof(saved_ca));
+	code = key_files_load_credentials(ctx->config, r->install.data_dir, &r->credentials, error,
+					  &fix);
+	if (code != EXIT_OK)
+		return fail(
+			code,
+			"%s; a restore needs to read the original cluster's keyring at %s, or in "
+			"secure mode --credentials",
+			error, r->install.keyring_path);
+	if (saved && memcmp(saved_ca, r->credentials.trust.ca_key, sizeof(saved_ca)) != 0)
+		return fail(EXIT_CONFIG,
+			    "%s has the credentials of another cluster; move that directory away",
+			    r->install.data_dir);
+	return EXIT_OK;
+}
+
+static int run_restore(struct restore *r, const struct command_context *ctx)
+{
+	const struct credentials *credentials = &r->credentials;
+
+	if (!keyring_has_store_key(&credentials->keyring))
+		return fail(EXIT_CONFIG,
+			    "a worker's credentials cannot decrypt a backup; use a scheduler's");
+	backup_reader_init(&r->backup, credentials_stable_secret(credentials));
+	/* For a backup from before the conversion to secure mode. */
+	if (!sodium_is_zero(credentials->shared_store_key, sizeof(credentials->shared_store_key)))
+		r->backup.fallback_key = credentials->shared_store_key;
+	int code = read_backup(ctx->line->arguments[0], &r->backup);
+
+	if (code == EXIT_OK && !option_is_set(ctx->line, "--check"))
+		code = ctx->config->store == CONFIG_STORE_EMBEDDED ? restore_embedded(r, ctx)
+								   : restore_external(r, ctx);
+	store_copy_close(r->target);
+	backup_reader_fini(&r->backup);
+	return code;
+}
+
 int store_restore_run(struct command_context *ctx)
 {
 	struct restore r = {0};
-	char error[CONFIG_ERROR_MAX];
-	const char *fix; /* suggests `witan init`, which would create another key */
 	int code = install_locate(&r.install, ctx->config, "scheduler");
 
-	if (code != EXIT_OK)
-		return code;
-	code = key_files_load_keyring(ctx->config, r.install.data_dir, &r.keyring, error, &fix);
-	if (code != EXIT_OK)
-		return fail(code,
-			    "%s; a restore needs to read the original cluster's keyring at %s",
-			    error, r.install.keyring_path);
-	backup_reader_init(&r.backup, r.keyring.store_key);
-	code = read_backup(ctx->line->arguments[0], &r.backup);
-	if (code == EXIT_OK && !option_is_set(ctx->line, "--check"))
-		code = ctx->config->store == CONFIG_STORE_EMBEDDED ? restore_embedded(&r, ctx)
-								   : restore_external(&r, ctx);
-	store_copy_close(r.target);
-	backup_reader_fini(&r.backup);
-	keyring_wipe(&r.keyring);
+	if (code == EXIT_OK)
+		code = load_keys(&r, ctx);
+	if (code == EXIT_OK)
+		code = run_restore(&r, ctx);
+	credentials_wipe(&r.credentials);
 	return code;
 }

@@ -15,6 +15,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
+#include "core/proto/credentials.h"
 #include "net/os/helper_path.h"
 #include "net/os/sockaddr.h"
 
@@ -41,6 +42,7 @@ struct https_child {
 	uv_poll_t polls[CHANNEL_COUNT];
 	uint32_t closed_polls;
 	uint32_t unanswered_pings;
+	const uint8_t *ca_secret; /* the one behind its settings */
 };
 
 static void on_timer(uv_timer_t *timer);
@@ -227,11 +229,19 @@ static void on_readable(uv_poll_t *poll, int error, int events)
 		handle_exit(child);
 }
 
+static const uint8_t *ca_secret(const struct https_supervisor *s)
+{
+	return s->options->credentials ? credentials_stable_secret(s->options->credentials)
+				       : s->options->keyring->store_key;
+}
+
 static void on_ping_timer(uv_timer_t *timer)
 {
 	static const uint8_t ping[HTTPS_PING_LEN] = {0};
 	struct https_supervisor *s = timer->data;
 
+	if (s->child->ca_secret != ca_secret(s)) /* converted to secure mode */
+		https_supervisor_reload(s);
 	if (s->child->unanswered_pings++ < UNANSWERED_PINGS_MAX) {
 		(void)send(s->child->fds[CHANNEL_CONTROL], ping, sizeof ping, MSG_NOSIGNAL);
 		return;
@@ -343,9 +353,9 @@ void https_supervisor_reload(struct https_supervisor *s)
 
 	if (!s->child)
 		return;
-	/* The store key, unlike the cluster keys, is never rotated. */
+	s->child->ca_secret = ca_secret(s);
 	crypto_kdf_derive_from_key(settings.ca_seed, sizeof settings.ca_seed, 1, "https-ca",
-				   s->options->keyring->store_key);
+				   s->child->ca_secret);
 	snprintf(settings.socket, sizeof settings.socket, "%s", s->options->socket);
 	snprintf(settings.name, sizeof settings.name, "%s", config->name);
 	snprintf(settings.names, sizeof settings.names, "%s,%s%s%s",

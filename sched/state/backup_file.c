@@ -119,6 +119,14 @@ bool backup_reader_is_complete(const struct backup_reader *r)
 	return r->has_origin && r->rows_left == 0;
 }
 
+static bool matches_fingerprint(const struct backup_cipher *cipher, const uint8_t *header)
+{
+	uint8_t expected[HASH_LEN];
+
+	derive(cipher, SUBKEY_FINGERPRINT, expected, HASH_LEN);
+	return memcmp(header + FINGERPRINT_AT, expected, HASH_LEN) == 0;
+}
+
 static enum err read_header(struct backup_reader *r)
 {
 	const uint8_t *header = r->pending.data;
@@ -131,8 +139,9 @@ static enum err read_header(struct backup_reader *r)
 		return ERR_CORRUPT;
 	if (get_u32(header + VERSION_AT) != VERSION)
 		return ERR_VERSION;
-	derive(&r->cipher, SUBKEY_FINGERPRINT, expected, HASH_LEN);
-	if (memcmp(header + FINGERPRINT_AT, expected, HASH_LEN) != 0)
+	if (r->fallback_key && !matches_fingerprint(&r->cipher, header))
+		r->cipher.store_key = r->fallback_key;
+	if (!matches_fingerprint(&r->cipher, header))
 		return ERR_WRONG_KEY;
 	r->has_header = true;
 	return OK;

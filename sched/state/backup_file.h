@@ -6,7 +6,8 @@
  *     first record   [store, generation number, generation id, wall_us, row count]
  *     the others     key, value, key, value, ... as bins, until the row count is reached
  *
- * The keys are derived from the store key. A record's associated data is the previous nonce, and
+ * The keys are derived from credentials_stable_secret(), so key rotation does not affect them.
+ * A record's associated data is the previous nonce, and
  * its nonce is a keyed hash of that and its plaintext. Records therefore cannot be dropped,
  * reordered or mixed with those of another backup, and writing needs no randomness. */
 #ifndef SCHED_STATE_BACKUP_FILE_H
@@ -40,7 +41,8 @@ void backup_write_rows(struct backup_cipher *cipher, struct kv *rows, struct buf
 
 struct backup_reader {
 	struct backup_cipher cipher;
-	struct buffer pending; /* an incomplete header or record */
+	const uint8_t *fallback_key; /* may be set after init; tried if the first does not match */
+	struct buffer pending;       /* an incomplete header or record */
 	bool has_header;
 	bool has_origin;
 	uint64_t rows_left;

@@ -177,10 +177,24 @@ static bool load_files(struct tls *tls, time_t now)
 	return true;
 }
 
+/* The seed changes when the cluster is converted to secure mode. */
+static void replace_authority(struct tls *tls, const uint8_t seed[32])
+{
+	authority_fini(&tls->ca);
+	const bool ok = authority_init(&tls->ca, seed);
+
+	must(ok); /* it worked at startup, and the old CA must not stay in use */
+	if (tls->issued_names)
+		tls->issued_names[0] = '\0'; /* forces a new certificate */
+}
+
 void tls_configure(struct tls *tls, const struct https_settings *settings, time_t now)
 {
 	char *error = tls->status.error;
 
+	if (tls->current &&
+	    memcmp(tls->settings.ca_seed, settings->ca_seed, sizeof settings->ca_seed) != 0)
+		replace_authority(tls, settings->ca_seed);
 	tls->settings = *settings;
 	error[0] = '\0';
 	if (!settings->cert_file[0] && !settings->key_file[0]) {

@@ -2,6 +2,7 @@
 #include "sched/director/control/backup.h"
 
 #include "core/base/must.h"
+#include "core/proto/credentials.h"
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
@@ -30,7 +31,9 @@ bool backup_begin(struct director *d, const struct reply_target *reply)
 			.reply = *reply,
 			.expires_us = d->now_us + IDLE_US,
 			.rows = kv_snapshot(d->map),
-			.cipher.store_key = d->config.store_key,
+			.cipher.store_key = d->config.credentials ? credentials_stable_secret(
+									    d->config.credentials)
+								  : d->config.store_key,
 		};
 		read_fence_request(d);
 		return true;

@@ -26,7 +26,7 @@ enum err witness_list_parse(const char *text, struct witness_list *out, char err
 			snprintf(error, 200,
 				 "witnesses: \"%s\" is not a node id; use any, none, or full ids "
 				 "from "
-				 "`witan members --json`",
+				 "`witan members -o json`",
 				 id);
 			return ERR_MALFORMED;
 		}
