@@ -120,7 +120,7 @@ int store_backup_run(struct command_context *ctx)
 		return code;
 	}
 	printf("wrote %s (%" PRIu64 " bytes); restoring it needs this cluster's keyring, or in "
-				    "secure mode a scheduler's credentials\n",
+	       "secure mode a scheduler's credentials\n",
 	       d.path, d.next.offset);
 	return EXIT_OK;
 }

@@ -263,6 +263,33 @@ static void workers_cannot_start_a_recovery(void **state)
 	end(w);
 }
 
+static void recovery_keeps_entries_that_only_a_witness_has(void **state)
+{
+	struct world *w = open_world(1, 5, 4, 500);
+	const struct id_text founder = id_text(w->node[LEADER].id);
+	const char *const lost[] = {founder.s, "n2", "n3", NULL};
+
+	(void)state;
+	w->base.target_voters = 5;
+	world_secure(w);
+	assert_true(story_settle(w));
+	world_kill(w, STANDBY);
+	story_commit(w, LEADER, 10);
+	const uint32_t crc = world_map_crc(w->node[LEADER].store);
+
+	for (uint32_t i = 0; i < 4; i++)
+		world_kill(w, i);
+	world_up(w, STANDBY);
+	world_run(w, 40000 * MS);
+	for (int execute = 0; execute < 2; execute++) {
+		world_call(w, STANDBY, RPC_CONFIRM_LOSS, execute, w->told.facts, lost);
+		world_run(w, 8000 * MS);
+		assert_true(w->told.came && w->told.code == EXIT_OK);
+	}
+	assert_int_equal(world_map_crc(w->node[server(w)].store), crc);
+	end(w);
+}
+
 static void restart_with_witnesses(struct world *w, const char *setting)
 {
 	w->base.witnesses = setting;
@@ -359,6 +386,7 @@ int main(void)
 		cmocka_unit_test(hello_of_a_worker_has_no_authority),
 		cmocka_unit_test(only_schedulers_announce_generations),
 		cmocka_unit_test(workers_cannot_start_a_recovery),
+		cmocka_unit_test(recovery_keeps_entries_that_only_a_witness_has),
 		cmocka_unit_test(only_listed_workers_are_witnesses),
 		cmocka_unit_test(last_scheduler_keeps_its_vote_when_it_stops),
 		cmocka_unit_test(scheduler_waits_for_a_key_that_it_missed),
