@@ -70,7 +70,7 @@ deps_cli       := cli $(deps_net)
 link = -Wl,--start-group $(foreach f,$(deps_$(1)),$(call archive,$(f))) -Wl,--end-group
 
 .PHONY: all
-all: $(B)/witan $(B)/witan-fetch $(B)/witan-http $(if $(wildcard net/files/main.c),$(B)/witan-files)
+all: $(B)/witan $(B)/witan-fetch $(B)/witan-http $(B)/witan-files
 
 missing_tools = $(shell for t in $(firstword $(CC)) pkg-config; do command -v $$t >/dev/null || echo $$t; done)
 missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson libmicrohttpd gnutls libarchive; do pkg-config --exists $$p || echo $$p; done)
@@ -372,7 +372,7 @@ not-packaged:
 		$(error witan is installed as a package; to remove it, run: sudo apt remove witan))
 
 install: not-packaged $(if $(OWNER),all-as-owner,all)
-	$(Q)install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(B)/witan $(B)/witan-fetch $(B)/witan-http $(if $(wildcard net/files/main.c),$(B)/witan-files)
+	$(Q)install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(B)/witan $(B)/witan-fetch $(B)/witan-http $(B)/witan-files
 	$(Q)install -d $(DESTDIR)$(UNITDIR) $(DESTDIR)/etc/witan $(DATADIR) $(SHARE)/man/man5
 	$(Q)umask 022 && for unit in $(UNITS); do \
 		sed 's|@PREFIX@|$(PREFIX)|' conf/systemd/$$unit >$(DESTDIR)$(UNITDIR)/$$unit || exit 1; \
