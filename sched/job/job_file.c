@@ -210,6 +210,39 @@ static enum err parse_each_line(struct job_file_parser *parser, const char *key,
 			  sizeof(parser->out->each_line));
 }
 
+static enum err parse_upload(struct job_file_parser *parser, const char *value)
+{
+	const struct bytes written = parser->ini.value;
+
+	if (!value[0])
+		return job_file_error(parser, "upload: expected a file or directory");
+	if (parser->options->stores_uploads && memmem(written.data, written.len, "${", 2))
+		return job_file_error(parser,
+				      "upload: a service or calendar entry cannot use a parameter "
+				      "here, because its files are stored with it");
+	return buffer_append(&parser->out->uploads, bytes_of(value, strlen(value) + 1)) == OK
+		       ? OK
+		       : job_file_error(parser, "upload: too long");
+}
+
+/* Reads the value as written, because stored_upload_find() has to find the same one. */
+static enum err parse_upload_id(struct job_file_parser *parser, struct job_files *files)
+{
+	if (blob_id_parse(parser->ini.value, &files->upload) != OK)
+		return job_file_error(parser,
+				      "upload_id: expected only the id of a finished upload");
+	return OK;
+}
+
+static enum err parse_download(struct job_file_parser *parser, const char *value,
+			       struct job_files *files)
+{
+	const char *error = job_files_add_download(&parser->out->downloads, value);
+
+	files->download = buffer_bytes(&parser->out->downloads);
+	return error ? job_file_error(parser, "download: %s", error) : OK;
+}
+
 /* --- keys --- */
 
 /* X(allowed sections, key, expression that parses the value). The expressions are expanded in
@@ -245,6 +278,9 @@ static enum err parse_each_line(struct job_file_parser *parser, const char *key,
 	X(JOB, resources, parse_resources(parser, value, spec))                                    \
 	X(JOB, processes,                                                                          \
 	  parse_number(parser, key, value, UINT32_MAX, &spec->exec_options.limits.processes))      \
+	X(JOB, upload, parse_upload(parser, value))                                                \
+	X(JOB, upload_id, parse_upload_id(parser, &spec->exec_options.files))                      \
+	X(JOB, download, parse_download(parser, value, &spec->exec_options.files))                 \
 	X(JOB, secret, parse_secret(parser, value))                                                \
 	X(BOTH, timeout, parse_timeout(parser, key, value, spec, draft))                           \
 	X(BOTH, retries, parse_retries(parser, key, value, draft))                                 \
@@ -438,7 +474,7 @@ static enum err unknown_key_error(struct job_file_parser *parser, struct bytes n
 static bool is_repeatable(enum key_id key)
 {
 	return key == KEY_env || key == KEY_on || key == KEY_run || key == KEY_secret ||
-	       key == KEY_after || key == KEY_after_ok;
+	       key == KEY_upload || key == KEY_download || key == KEY_after || key == KEY_after_ok;
 }
 
 /* Quotes and comments are removed, except from free text: existing files and stored services may
@@ -452,7 +488,7 @@ static void clean_value(struct job_file_parser *parser, enum key_id key)
 	/* These could never work with quotes, but may contain ` #`. */
 	const bool is_path_or_label = key == KEY_directory || key == KEY_secret || key == KEY_on;
 
-	if (key == KEY_run || key == KEY_help)
+	if (key == KEY_run || key == KEY_help || key == KEY_upload_id)
 		return;
 	if (is_free_text || (is_path_or_label && !text_is_quoted(uncommented)))
 		job_file_warn_if_ambiguous(parser, key_table[key].name, key == KEY_env);
@@ -679,6 +715,8 @@ enum err job_file_parse(struct bytes text, const struct job_file_options *option
 	buffer_init(&out->steps, JOB_SIZE_MAX);
 	buffer_init(&out->env, JOB_SIZE_MAX);
 	buffer_init(&out->constraints, JOB_TEXT_MAX);
+	buffer_init(&out->uploads, JOB_SIZE_MAX);
+	buffer_init(&out->downloads, DOWNLOAD_TEXT_MAX);
 	buffer_init(&out->warnings, JOB_FILE_WARNINGS_MAX);
 	buffer_init(&out->secrets, JOB_TEXT_MAX);
 	buffer_init(&out->dependencies, JOB_SIZE_MAX);
@@ -716,6 +754,8 @@ void job_file_fini(struct job_file *file)
 	buffer_fini(&file->constraints);
 	buffer_fini(&file->secrets);
 	buffer_fini(&file->indexes);
+	buffer_fini(&file->uploads);
+	buffer_fini(&file->downloads);
 	buffer_fini(&file->warnings);
 	buffer_fini(&file->dependencies);
 	*file = (struct job_file){0};

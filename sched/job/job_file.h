@@ -38,6 +38,8 @@ struct job_file {
 	/* NUL-terminated NAME=FILE strings. The submitting client reads the files. */
 	struct buffer secrets;
 	uint32_t secret_count;
+	struct buffer uploads; /* NUL-terminated paths, which that client packs */
+	struct buffer downloads;
 	char each_line[4096]; /* a path that the submitting client reads, or "" */
 	/* Lines of the form `FILE:LINE: message`, for values that may not mean what was intended. */
 	struct buffer warnings;
@@ -48,6 +50,7 @@ struct job_file_options {
 	struct bytes settings; /* encoded array of `name=value`; may be empty */
 	const char *env;       /* an extra `NAME=value`, or NULL */
 	bool validate_only;    /* use placeholders for unset required parameters */
+	bool stores_uploads;   /* the caller will add `upload_id` before it stores the text */
 	bool allow_secrets;    /* the caller can read the secrets' files */
 };
 

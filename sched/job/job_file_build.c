@@ -171,6 +171,10 @@ enum err job_file_build(struct job_file_parser *parser)
 	problem = spec->array.max_parallel && !spec->array.step && !parser->out->each_line[0]
 			  ? "max_parallel requires `array`"
 			  : job_spec_validate(spec);
+	if (parser->out->uploads.len > 0 && spec->exec_options.files.upload.size == 0 &&
+	    !parser->options->allow_secrets && !parser->options->stores_uploads)
+		problem = "upload: the files are not stored; use the witan command, or add "
+			  "`upload_id`";
 	buffer_init(&packed, JOB_SIZE_MAX);
 	if (!problem && submit_request_encode(&parser->out->submit, &packed) != OK)
 		err = job_file_error(parser, "the job is longer than %u KiB", JOB_SIZE_MAX >> 10);
