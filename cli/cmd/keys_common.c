@@ -93,7 +93,8 @@ static void find_laggard(const struct table *nodes, char name[NAME_MAX_LEN + 1])
 		row = table_find_row(nodes, "state", KEYS_NODE_OFFLINE);
 	name[0] = '\0';
 	if (row < nodes->row_count)
-		table_text(nodes, row, "name", name, NAME_MAX_LEN + 1);
+		table_text(nodes, row, keys_cell_is(nodes, row, "name", "") ? "id" : "name", name,
+			   NAME_MAX_LEN + 1);
 }
 
 /* Print what has changed. Returns true if the change is complete. */

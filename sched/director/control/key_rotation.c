@@ -241,6 +241,7 @@ void key_rotation_turn(struct director *d, struct outbox *outbox)
 	}
 	state->check_us =
 		d->now_us + (bundle->phase == ROTATION_STABLE ? SECOND_US : ROTATING_CHECK_US);
+	standbys_add_entries(d);
 	if (bundle->version > 0 && d->now_us >= state->notify_us)
 		notify_nodes(d, outbox);
 	if (!may_write(d))

@@ -20,6 +20,20 @@ void standbys_clear(struct director *d)
 	d->standbys.known = false;
 }
 
+void standbys_add_entries(struct director *d)
+{
+	for (uint32_t i = 0; i < d->standbys.count; i++) {
+		struct id id = d->standbys.items[i].node;
+		struct worker_entry *entry;
+
+		if (worker_table_find(&d->workers, id))
+			continue;
+		entry = worker_table_add(&d->workers, id);
+		if (entry)
+			entry->is_scheduler = true;
+	}
+}
+
 const struct standby *standbys_find(const struct director *d, struct id id)
 {
 	for (uint32_t i = 0; i < d->standbys.count; i++)

@@ -21,6 +21,10 @@ void standbys_update(struct director *d, const struct notification *notification
 
 void standbys_clear(struct director *d);
 
+/* Give every standby an entry in the worker table. A scheduler that died before this node started
+ * may be known only to the store, by its id. */
+void standbys_add_entries(struct director *d);
+
 /* Returns NULL if the node is not a standby. */
 const struct standby *standbys_find(const struct director *d, struct id id);
 

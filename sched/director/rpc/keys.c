@@ -85,6 +85,7 @@ void rpc_list_keys(struct director *d, const struct rpc_request *request,
 		return;
 	const struct trust *trust = &d->config.credentials->trust;
 
+	standbys_add_entries(d);
 	listing_init(&listing, columns, FRAME_MAX);
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		const struct worker_entry *node = d->workers.entries[i];
@@ -197,6 +198,7 @@ static bool admit_nodes(struct change *c)
 {
 	char reason[RPC_ERROR_MAX], name[NAME_MAX_LEN + 1];
 
+	standbys_add_entries(c->d);
 	c->bundle.scheduler_count = 0;
 	for (uint32_t i = 0; i < c->d->workers.count; i++) {
 		const struct worker_entry *node = c->d->workers.entries[i];
