@@ -8,6 +8,7 @@
 #include "gossip/swim.h"
 #include "net/node/internal.h"
 #include "sched/api/keys.h"
+#include "sched/director/control/context.h"
 #include "sched/store/store.h"
 #include "test/sim/database.h"
 #include "test/sim/sim.h"
@@ -17,6 +18,8 @@
 #define TICK_US    UINT64_C(500) /* shorter than a round trip or a sync */
 #define TIMEOUT_US (200 * SECOND_US)
 #define HOSTS      6u
+/* The user of simulated clients. It is an admin on a scheduler that runs as that user. */
+#define CLIENT_UID 1000u
 
 enum fault {
 	FAULT_KILL_DIRECTOR,
@@ -151,8 +154,10 @@ static void request(const struct run *r, enum keys_action action, struct id node
 	buffer_init(&encoded, KEYS_REQUEST_MAX);
 	enum err err = keys_request_encode(&args, &encoded);
 	must(err == OK);
-	if (director)
+	if (director) {
+		director->node->uid = director->node->director->config.uid = CLIENT_UID;
 		person_asks(r->sim, director, RPC_KEYS_CHANGE, &encoded);
+	}
 	buffer_fini(&encoded);
 }
 
@@ -311,7 +316,7 @@ static bool jobs_succeed(struct run *r)
 /* One worker stays off throughout, so its certificate is expired when it returns. */
 static bool restart_at_other_dates(struct run *r)
 {
-	static const uint64_t days[] = {200, 4000, 201};
+	static const uint64_t days[] = {200, 2000, 201};
 	struct sim *s = r->sim;
 	struct host *absent = &s->host[r->schedulers];
 
@@ -338,7 +343,9 @@ bool keys_run(uint64_t seed, const char *store, bool loud)
 	struct sim *s = r.sim = sim_open(seed, HOSTS, r.schedulers);
 
 	s->loud = loud;
-	s->snapshot_every = 16u << 10; /* so that returning schedulers need a snapshot */
+	s->snapshot_every = 16u << 10;       /* so that returning schedulers need a snapshot */
+	for (uint32_t i = 0; i < HOSTS; i++) /* the checks expect every job at every date */
+		s->host[i].config.history_keep_s = 3000 * 86400;
 	if (store && !sim_database_open(s, store))
 		sim_break(s, "the store is known", "%s", store);
 	start_all(&r);
