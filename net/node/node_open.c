@@ -323,6 +323,10 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 		.data_dir = options->root,
 		.user = settings->job_user,
 		.any_user = options->uid == 0,
+		.isolation = {.always = settings->job_isolation == ISOLATION_YES,
+			      .in_secure_mode = settings->job_isolation == ISOLATION_AUTO &&
+						settings->keeper_socket[0] != '\0',
+			      .trust = n->trust},
 	};
 
 	memcpy(config.machine_boot, options->kernel_boot_id, sizeof(config.machine_boot));
