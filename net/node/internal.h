@@ -29,6 +29,7 @@ enum component {
 	COMPONENT_RPC,
 	COMPONENT_USER_EVENTS,
 	COMPONENT_CREDENTIALS,
+	COMPONENT_TRANSFER,
 	COMPONENT_COUNT,
 };
 
@@ -141,6 +142,7 @@ struct node {
 	struct external_store *external; /* likewise */
 	struct director *director;       /* schedulers only */
 	struct worker *worker;           /* NULL when this node never runs jobs */
+	struct transfer *transfer;
 
 	/* Transport and node-level services. */
 	struct credential_manager credential_manager;

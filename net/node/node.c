@@ -8,6 +8,7 @@
 #include "net/node/access_gate.h"
 #include "net/node/credential_server.h"
 #include "net/node/dispatch.h"
+#include "net/node/file_transfer.h"
 #include "net/node/generation_check.h"
 #include "net/node/health.h"
 #include "net/node/internal.h"
@@ -57,6 +58,9 @@ static void step_component(struct node *n, enum component component, const struc
 	case COMPONENT_CREDENTIALS:
 		credential_manager_step(n, event, n->effects);
 		break;
+	case COMPONENT_TRANSFER:
+		transfer_step(n->transfer, event, n->effects);
+		break;
 	case COMPONENT_LIFECYCLE:
 		lifecycle_step(n, event, n->effects);
 		break;
@@ -84,6 +88,11 @@ static void route_request(struct node *n, const struct event *event,
 	if (target == ROUTER_DIRECTOR &&
 	    credential_server_guard_quorum(n, event, &request, n->effects))
 		target = ROUTER_HANDLED;
+	node_dispatch_effects(n, COMPONENT_RPC);
+	if (target != ROUTER_HANDLED &&
+	    transfer_take_request(n->transfer, event, &request, n->effects))
+		target = ROUTER_HANDLED;
+	node_dispatch_effects(n, COMPONENT_TRANSFER);
 	if (target == ROUTER_LOCAL) {
 		verified.frame.uid = request.uid; /* the token's holder, not witan-http's user */
 		local_rpc_handle(n, &verified, &request, n->effects);
@@ -115,6 +124,7 @@ static void route_response(struct node *n, const struct event *event)
 		step_component(n, COMPONENT_CREDENTIALS, event);
 		return;
 	}
+	step_component(n, COMPONENT_TRANSFER, event);
 	if (!router_release(n->router, event, &released)) {
 		step_component(n, COMPONENT_RPC, event);
 		return;
@@ -169,6 +179,7 @@ static void route_link(struct node *n, const struct event *event)
 		return;
 	}
 	generation_check_link(n, event);
+	step_component(n, COMPONENT_TRANSFER, event);
 	switch (event->link.purpose) {
 	case PURPOSE_GOSSIP:
 		step_component(n, COMPONENT_SWIM_SCHEDULERS, event);
@@ -218,6 +229,7 @@ static void suggest_scheduler_join(struct node *n, const struct event *event)
 
 static void route_notification(struct node *n, const struct event *event)
 {
+	step_component(n, COMPONENT_TRANSFER, event);
 	switch (event->notification.kind) {
 	case NOTIFY_CANDIDATE:
 		step_component(n, COMPONENT_CREDENTIALS, event);
@@ -371,6 +383,8 @@ static uint64_t component_deadline_us(const struct node *n, enum component compo
 		return queries_deadline_us(&n->user_events.queries);
 	case COMPONENT_CREDENTIALS:
 		return credential_manager_deadline_us(n);
+	case COMPONENT_TRANSFER:
+		return transfer_deadline_us(n->transfer);
 	case COMPONENT_LIFECYCLE:
 		return lifecycle_deadline_us(n);
 	case COMPONENT_COUNT:
@@ -521,6 +535,8 @@ void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox 
 {
 	begin_step(n, now_us, wall_us, outbox);
 	if (n->lifecycle.state >= LIFECYCLE_RUNNING) {
+		node_files_turn(n);
+		drain_queues(n);
 		if (n->director) {
 			director_turn(n->director, now_us, wall_us, n->effects);
 			node_dispatch_effects(n, COMPONENT_DIRECTOR);

@@ -8,6 +8,7 @@
 #include "discovery/configure.h"
 #include "gossip/swim.h"
 #include "net/node/database_open.h"
+#include "net/node/file_transfer.h"
 #include "net/node/generation_check.h"
 #include "net/node/internal.h"
 #include "net/node/reload.h"
@@ -409,6 +410,7 @@ enum err node_open(const struct node_options *options, struct node **out, char e
 		node_close(n);
 		return err;
 	}
+	n->transfer = node_files_open(n, options, derive_seed(options, 40));
 	*out = n;
 	return OK;
 }
@@ -417,6 +419,7 @@ void node_close(struct node *n)
 {
 	if (!n)
 		return;
+	transfer_close(n->transfer);
 	worker_close(n->worker);
 	director_close(n->director);
 	store_close(n->store);

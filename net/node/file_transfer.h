@@ -1,0 +1,14 @@
+/* Connects the transfer core to the node and its worker. */
+#ifndef NET_NODE_FILE_TRANSFER_H
+#define NET_NODE_FILE_TRANSFER_H
+
+#include "net/node/internal.h"
+#include "sched/transfer/transfer.h"
+
+/* Call once the store and the director are open. */
+struct transfer *node_files_open(const struct node *n, const struct node_options *options,
+				 uint64_t seed);
+/* Fetch the input that the worker waits for, and run the core's turn. */
+void node_files_turn(struct node *n);
+
+#endif
