@@ -196,6 +196,7 @@ static bool finish_with_fault(struct run *r)
 	if (!await(r, is_in_fault_phase, "the rotation reaches each phase"))
 		return false;
 	struct host *director = check_director(s), *worker = &s->host[r->schedulers];
+	const uint64_t first_unsaved = bundle_of(worker)->version + 1;
 
 	if (r->fault == FAULT_FULL_DISK)
 		disk_full(worker, true);
@@ -212,7 +213,8 @@ static bool finish_with_fault(struct run *r)
 		power_off_all(r);
 	run_for(r, rng_between(&s->rng, SECOND_US / 10, 20 * SECOND_US));
 	if (r->fault == FAULT_FULL_DISK)
-		expect(r, is_in_fault_phase(r), "a node confirms only what it has saved");
+		expect(r, bundle_of(director)->version <= first_unsaved,
+		       "a node confirms only what it has saved");
 	disk_full(worker, false);
 	start_all(r);
 	return await(r, is_complete, "the rotation completes after a fault");
