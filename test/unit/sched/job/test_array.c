@@ -76,9 +76,32 @@ static void bytes_that_are_no_range_are_refused(void **state)
 	}
 }
 
+static void lists_are_sorted_and_merged(void **state)
+{
+	static const char *const cases[][2] = {
+		{"1,3,5", "1,3,5"}, {"9, 1-3 2-4,9,", "1-4,9"},
+		{"2,1", "1-2"},     {"0-20:10,21", "0,10,20-21"},
+		{"1-10,3", "1-10"}, {"0-999999999:3%8", "0-999999999:3"}};
+	static const char *const invalid[] = {"",         ",",    "1,,2",  "1,x",
+					      "1-10,000", "1-5%", "1-5%0", "1,0-999999:2"};
+	struct buffer storage = {0};
+	struct job_array array = {0};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		assert_null(job_array_parse_list(bytes_str(cases[i][0]), &storage, &array));
+		assert_string_equal(job_array_text(&array).s, cases[i][1]);
+	}
+	assert_int_equal(array.max_parallel, 8);
+	for (size_t i = 0; i < sizeof(invalid) / sizeof(*invalid); i++)
+		assert_non_null(job_array_parse_list(bytes_str(invalid[i]), &storage, &array));
+	buffer_fini(&storage);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(lists_are_sorted_and_merged),
 		cmocka_unit_test(what_is_no_range_is_refused),
 		cmocka_unit_test(a_range_ends_with_an_index_that_is_run),
 		cmocka_unit_test(each_element_has_an_id_of_its_own),
