@@ -200,8 +200,10 @@ static void a_long_dependency_list_outlasts_the_history(void **state)
 	world_connect(w, 0);
 	for (uint32_t i = 0; i < COUNT; i++) {
 		assert_int_equal(look(w, last).state, JOB_PENDING);
-		if (i % 70 == 69)
+		if (i % 70 == 69) {
 			world_lead(w, !w->leader);
+			world_connect(w, 0);
+		}
 		end_job(w, 0, jobs[i], 0);
 	}
 	assert_int_equal(look(w, last).state, JOB_EXECUTING);
