@@ -139,6 +139,46 @@ await test('abort, retry, cancel and archive', async () => {
   await ui.seeState('Archived');
 });
 
+async function runFromForm(fields, beforeSubmit) {
+  await ui.visit('/run');
+  await page.getByText('More options').click();
+  for (const [label, text] of Object.entries(fields)) await ui.field(label).fill(text);
+  await beforeSubmit?.();
+  await ui.click('Run job');
+}
+
+await test('the form runs selected lines', async () => {
+  await runFromForm(
+    { Command: 'echo "$WITAN_LINE"', Name: 'lines', Array: '1,3', 'Run for each line': `a\nb\n${MARKUP}` });
+  await ui.refreshUntil('Succeeded');
+  await ui.seeRows(2);
+  await ui.see(MARKUP, 'tbody');
+  await ui.follow('lines [3]');
+  await ui.see(MARKUP, '.output');
+});
+
+await test('jobs of one kind are counted, cancelled and retried together', async () => {
+  await submit('first', 'sleep 600', '--kind', 'deployment');
+  await runFromForm({ Command: 'sleep 600', Kind: 'deployment' });
+  await ui.refreshUntil('Executing');
+  const other = await submit('other', gate('other'));
+  await submit('second-try', '[ $WITAN_ATTEMPT -gt 1 ]', '--kind', 'control');
+  await ui.visit('/workers');
+  await ui.see(/deployment=[12]/, 'tbody');
+  await ui.visit('/jobs?state=running');
+  await ui.field('Kind').fill('deployment');
+  await ui.seeRows(2);
+  await ui.click('Cancel all matching');
+  await ui.confirm('Cancel jobs');
+  await ui.see('Cancelled 2 jobs');
+  openGate('other');
+  await witan('job', 'wait', other);
+  await ui.visit('/jobs?state=failed&kind=control');
+  await ui.click('Retry all matching');
+  await ui.confirm('Retry jobs');
+  await ui.see('Retried 1 job');
+});
+
 await test('a waiting job shows why, and can be stopped and resumed', async () => {
   jobs.waiting = await submit('needs-gpu', 'true', '--on', 'gpu=a100');
   await ui.visit(`/jobs/${jobs.waiting}`);

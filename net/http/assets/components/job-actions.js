@@ -1,7 +1,8 @@
 // The actions that apply to a job in its current state.
-import { send } from '../lib/api.js';
+import { send, submitJob } from '../lib/api.js';
 import { capitalize } from '../lib/format.js';
 import { ENDED, FAILED, WAITING, jobTitle } from '../lib/job.js';
+import { href } from '../lib/router.js';
 import { mayManage, mayRun } from '../lib/session.js';
 import { button } from './button.js';
 import { confirmAction } from './dialog.js';
@@ -37,6 +38,16 @@ const ACTIONS = [
     warning: 'This terminates the job and all its processes. A cancelled job cannot be retried.',
   },
 ];
+
+/**
+ * Submit a job and go to its page.
+ * @type {(segments: string[], body: object) => Promise<void>}
+ */
+export async function startJob(segments, body) {
+  const { id, warnings } = await submitJob(segments, body);
+  location.hash = href('jobs', id);
+  if (warnings.length > 0) toast('info', warnings.join('; '));
+}
 
 /** @type {(job: JobDetail, action: string, body?: object) => Promise<void>} */
 async function perform(job, action, body) {

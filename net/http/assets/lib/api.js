@@ -80,12 +80,12 @@ export function get(url, cancel) {
 
 /**
  * @param {string} method
- * @param {string[]} segments
+ * @param {string} url
  * @param {object} [body]
  * @param {Record<string, string>} [headers]
  */
-export async function send(method, segments, body, headers) {
-  const result = await request(apiUrl(segments), {
+export async function sendTo(method, url, body, headers) {
+  const result = await request(url, {
     method,
     body: JSON.stringify(body),
     headers: { 'Content-Type': 'application/json', 'X-Witan-CSRF': '1', ...headers },
@@ -95,17 +95,20 @@ export async function send(method, segments, body, headers) {
   return result;
 }
 
+/** @type {(method: string, segments: string[], body?: object, headers?: Record<string, string>) => Promise<any>} */
+export const send = (method, segments, body, headers) => sendTo(method, apiUrl(segments), body, headers);
+
 let unconfirmed = { content: '', key: '' };
 
 /**
- * Start a job and return its ID. Repeating a submission whose response was lost reuses its
+ * Start a job. Repeating a submission whose response was lost reuses its
  * idempotency key, so the job runs once.
- * @type {(segments: string[], body: object) => Promise<string>}
+ * @type {(segments: string[], body: object) => Promise<{id: string, warnings: string[]}>}
  */
 export async function submitJob(segments, body) {
   const content = JSON.stringify([segments, body]);
   if (unconfirmed.content !== content) unconfirmed = { content, key: crypto.randomUUID() };
-  const { id } = await send('POST', segments, body, { 'Idempotency-Key': unconfirmed.key });
+  const { id, warnings } = await send('POST', segments, body, { 'Idempotency-Key': unconfirmed.key });
   unconfirmed.content = '';
-  return id;
+  return { id, warnings };
 }

@@ -20,7 +20,7 @@ import { live } from './live.js';
  * @typedef {{id: string, name: string, address: string, roles: string[], zone: string?,
  *   state: string, labels: Record<string, string>, version: string?}} Member
  * @typedef {{id: string, name: string, address: string?, state: string, enabled: boolean,
- *   drained: boolean, slots_used: number, slots_total: number, jobs: number,
+ *   drained: boolean, slots_used: number, slots_total: number, jobs: number, kinds: string?,
  *   last_contact_ms: number?, version: string?, reason: string?}} Worker
  * @typedef {{id: string, name: string, role: string, votes: boolean, healthy: boolean,
  *   lag: number?, last_contact_ms: number?}} Replica
@@ -34,8 +34,9 @@ import { live } from './live.js';
  * @typedef {Execution & {step: number}} Step
  * @typedef {Execution & {id: string, succeeded: boolean?, unreachable: boolean, reason: string?,
  *   user: string?, uid: number, priority: number, step: number?, step_count: number,
- *   submitted_at: string, array: JobArray?, array_id: string?, array_index: number?}} Job
- * @typedef {Job & {signal: number?, on_lost: string, run_as: string?, group: string?,
+ *   submitted_at: string, array: JobArray?, array_id: string?, array_index: number?,
+ *   kind: string?, line: string?}} Job
+ * @typedef {Job & {signal: number?, on_lost: string, run_as: string?, group: string?, array_indexes: string?,
  *   service: string?, constraints: string[], timeout_ms: number?, limits: {memory_bytes: number?,
  *   cpu_percent: number?, processes: number?}}} JobDetail
  * @typedef {{summary: string, workers: {id: string, name: string, reason: string?,

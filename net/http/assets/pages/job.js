@@ -78,10 +78,13 @@ function details(job) {
   const { memory_bytes: memory, cpu_percent: cpu, processes } = job.limits;
   return facts({
     User: owner(job),
+    Kind: job.kind,
     Worker: workerLink(job.worker),
     Service: job.service && h('a', { href: href('services', job.service) }, job.service),
     Array: job.array_id && h('a', { href: href('jobs', job.array_id) }, shortId(job.array_id)),
     Index: job.array_index,
+    Line: job.line,
+    Indexes: job.array_indexes?.replace(/^(.{80}[^,]*,).+/, '$1…'),
     Submitted: relativeTime(job.submitted_at),
     Started: relativeTime(job.started_at),
     Ended: relativeTime(job.ended_at),

@@ -1,42 +1,55 @@
 // The form that runs a command.
-import { field, form, input, textarea } from '../components/form.js';
+import { checkbox, field, form, input, textarea } from '../components/form.js';
+import { startJob } from '../components/job-actions.js';
 import { card, cardBody, emptyState, pageHeader } from '../components/layout.js';
-import { submitJob } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { href } from '../lib/router.js';
 import { mayRun } from '../lib/session.js';
 /** @import { Values } from '../components/form.js' */
 
-/** @param {string} text */
-function parseEnvironment(text) {
-  return Object.fromEntries(text.split('\n').filter((line) => line.trim()).map((line) => {
-    const [, name, value] = /^\s*([^=\s]+)=(.*)$/.exec(line) ?? [];
-    if (!name) throw new Error(`The environment line “${line}” is not of the form NAME=value`);
+/** @type {(items: string[], what: string, shape: string) => Record<string, string>} */
+function parsePairs(items, what, shape) {
+  return Object.fromEntries(items.filter((item) => item.trim()).map((item) => {
+    const [, name, value] = /^\s*([^=\s]+)=(.*)$/.exec(item) ?? [];
+    if (!name) throw new Error(`The ${what} “${item}” is not of the form ${shape}`);
     return [name, value];
   }));
 }
 
 /** @param {string} text */
-function parseArray(text) {
-  const [, first, last, step = 1] = /^(\d+)-(\d+)(?::(\d+))?$/.exec(text.trim()) ?? [];
-  if (!first) throw new Error(`The array “${text}” is not a range such as 1-100 or 0-30:10`);
-  return { first: Number(first), last: Number(last), step: Number(step) };
+const words = (text) => text.split(/[\s,]+/).filter(Boolean);
+/** @type {(text: string, unit?: number) => number | string} */
+const scaled = (text, unit = 1) => text && Math.round(Number(text) * unit);
+
+/**
+ * Omit the fields that were left empty. An object without fields counts as empty itself.
+ * @param {object} fields
+ */
+function given(fields) {
+  const entries = Object.entries(fields).filter(([, value]) => value !== '');
+  return entries.length > 0 ? Object.fromEntries(entries) : '';
 }
 
 /** @param {Values} values */
-async function submit({ command, labels, env, array, minutes, retries, priority, ...texts }) {
-  const job = {
-    ...texts,
-    command: ['sh', '-c', command],
-    constraints: labels && labels.split(/[\s,]+/).filter(Boolean),
-    env: env && parseEnvironment(env),
-    array: array && parseArray(array),
-    timeout_ms: minutes && Number(minutes) * 60_000,
-    retries: retries && Number(retries),
-    priority: priority && Number(priority),
-  };
-  const given = Object.fromEntries(Object.entries(job).filter(([, value]) => value !== ''));
-  location.hash = href('jobs', await submitJob(['jobs'], given));
+async function submit(values) {
+  await startJob(['jobs'], {
+    command: ['sh', '-c', values.command],
+    ...given({
+      name: values.name,
+      kind: values.kind.trim(),
+      group: values.group,
+      directory: values.directory,
+      constraints: values.labels && words(values.labels),
+      env: given(parsePairs(values.env.split('\n'), 'environment line', 'NAME=value')),
+      array: given({ indexes: values.array.trim() }),
+      each_line: values.lines,
+      limits: given({ cpu_percent: scaled(values.cpu, 100), memory_bytes: scaled(values.memory, 1024 ** 3) }),
+      resources: given({ gpu: values.gpus, ...parsePairs(words(values.resources), 'resource', 'NAME=N') }),
+      timeout_ms: scaled(values.minutes, 60_000),
+      retries: scaled(values.retries),
+      priority: scaled(values.priority),
+      keep: 'keep' in values,
+    }) || {},
+  });
 }
 
 function runForm() {
@@ -48,13 +61,20 @@ function runForm() {
       field('Worker labels', input('labels'), 'Optional, such as disk=ssd')),
     h('details', {}, h('summary', {}, 'More options'), h('div', { class: 'stack' },
       h('div', { class: 'fields' },
+        field('CPU cores', input('cpu', { type: 'number', min: 0.01, step: 0.01 })),
+        field('Memory in GiB', input('memory', { type: 'number', min: 0.001, step: 'any' })),
+        field('GPUs', input('gpus', { type: 'number', min: 0 })),
+        field('Other resources', input('resources'), 'Such as licence=1'),
+        field('Kind', input('kind'), 'Such as deployment or control'),
         field('Timeout in minutes', input('minutes', { type: 'number', min: 1 })),
         field('Retries', input('retries', { type: 'number', min: 0 })),
         field('Priority', input('priority', { type: 'number', min: 0 })),
         field('Group', input('group')),
         field('Directory', input('directory'), 'By default, a new empty one'),
-        field('Array', input('array'), 'Values of $WITAN_INDEX, as 1-100')),
-      field('Environment', textarea('env'), 'One NAME=value per line'))));
+        field('Array', input('array'), 'Values of $WITAN_INDEX, as 1-100 or 1,3,5')),
+      field('Run for each line', textarea('lines'), 'One run per line, which it finds in $WITAN_LINE'),
+      field('Environment', textarea('env'), 'One NAME=value per line'),
+      checkbox('Do not archive automatically', { name: 'keep' }))));
 }
 
 export function runPage() {

@@ -1,11 +1,10 @@
 // One service: a run form built from its parameters, and its job file.
 import { field, form, input, select } from '../components/form.js';
+import { startJob } from '../components/job-actions.js';
 import { card, cardBody, emptyState, loaded, pageHeader } from '../components/layout.js';
 import { snippet } from '../components/snippet.js';
-import { submitJob } from '../lib/api.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
-import { href } from '../lib/router.js';
 import { mayRun } from '../lib/session.js';
 /** @import { Values } from '../components/form.js' */
 /** @import { Parameter, ServiceDetail } from '../lib/cluster.js' */
@@ -31,7 +30,7 @@ function runForm(service) {
   async function submit(values) {
     const parameters = Object.fromEntries(
       service.parameters.map(({ name }) => [name, values[FIELD_PREFIX + name]]));
-    location.hash = href('jobs', await submitJob(['services', service.name, 'run'], { parameters }));
+    await startJob(['services', service.name, 'run'], { parameters });
   }
   return form({ label: 'Run service', submit },
     service.parameters.length === 0 && h('p', { class: 'muted' }, 'This service has no parameters.'),

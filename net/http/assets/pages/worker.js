@@ -22,6 +22,7 @@ function body(worker, cursor) {
       [jobTable(items, { empty: emptyState('No jobs'), compact: true }), cursorPager(next)])),
   ], card({ title: 'Details' }, facts({
     Slots: slotUsage(worker),
+    'Jobs by kind': worker.kinds?.replaceAll(',', ', '),
     Address: worker.address,
     'Last contact': worker.last_contact_ms !== null && relative(worker.last_contact_ms),
     Membership: member && badge(member.state),

@@ -30,7 +30,7 @@ function workerTable(workers) {
       ['Worker', ({ id, name, reason }) =>
         [h('a', { href: href('workers', id) }, name), h('small', {}, reason)]],
       ['State', (worker) => badge(workerState(worker))],
-      ['Slots', slotUsage],
+      ['Slots', (worker) => [slotUsage(worker), h('small', {}, worker.kinds?.replaceAll(',', ', '))]],
       ['Address', ({ address }) => h('code', {}, address), 'minor'],
       ['Last contact', ({ last_contact_ms: ms }) => ms !== null && relative(ms)],
       ['Version', ({ version }) => version, 'minor'],
