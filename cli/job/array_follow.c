@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include "cli/format/listing_reader.h"
+#include "cli/job/array_lookahead.h"
+#include "cli/job/printer.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
@@ -90,25 +92,43 @@ static int fetch_range(struct client *c, struct id array, struct buffer *storage
 	return array_cell_parse(text, out) ? EXIT_OK : EXIT_ERROR;
 }
 
+static int follow_element(struct client *c, const struct follow_options *options,
+			  struct array_lookahead *ahead, uint32_t index, struct follow_result *out)
+{
+	const struct element_output *output = array_lookahead_next(ahead, c, index);
+	struct follow_options element = *options;
+	struct printer printer;
+
+	if (output) {
+		printer_init(&printer, false, false);
+		printer_write(&printer, output->stream, 0, buffer_bytes(&output->text));
+		*out = (struct follow_result){.state = JOB_DONE, .stdout_closed = printer.closed};
+		printer_fini(&printer);
+		return *options->interrupted ? EXIT_INTERRUPTED : EXIT_OK;
+	}
+	element.report_progress = element.report_waiting = false;
+	int code = wait_for_element(c, options, index, &element.job);
+
+	return code == EXIT_OK ? follow_job(c, &element, out) : code;
+}
+
 /* Stops early, with output_lost set, at the first element that cannot be found. */
 static int follow_elements(struct client *c, const struct follow_options *options,
 			   const struct job_array *range, struct follow_result *out)
 {
-	struct follow_options element = *options;
+	struct array_lookahead ahead = {.array = options->job, .range = range};
 	bool lost = false, cut = false;
 	int code = EXIT_OK;
 
-	element.report_progress = element.report_waiting = false;
 	for (uint32_t i = range->first; code == EXIT_OK && i <= range->last;
 	     i = job_array_next(range, i)) {
-		code = wait_for_element(c, options, i, &element.job);
-		if (code == EXIT_OK)
-			code = follow_job(c, &element, out);
+		code = follow_element(c, options, &ahead, i, out);
 		lost = lost || (code == EXIT_OK && out->output_lost);
 		cut = cut || (code == EXIT_OK && out->output_cut);
 		if (code == EXIT_OK && out->stdout_closed)
 			break;
 	}
+	array_lookahead_fini(&ahead);
 	out->output_cut = cut;
 	out->output_lost = lost || code == EXIT_ERROR;
 	return code == EXIT_ERROR ? EXIT_OK : code;

@@ -11,19 +11,28 @@
 #include "core/base/must.h"
 #include "sched/api/jobs.h"
 
-#define LONG_POLL_MS 20000u
+#define LONG_POLL_MS    20000u
+#define ELEMENT_POLL_MS 250u
 
 struct awaited_job {
 	struct job_wait_request request;
 	enum job_state state;
 	int code;
+	/* An element has no record until it starts. Requests for it then alternate with short waits
+	 * for its array. */
+	bool polls_array, array_ended;
 };
 
 static enum err encode_request(void *context, uint32_t item, struct buffer *arguments)
 {
 	const struct awaited_job *jobs = context;
+	struct job_wait_request request = jobs[item].request;
 
-	return job_wait_request_encode(&jobs[item].request, arguments);
+	if (jobs[item].polls_array) {
+		request.prefix[strcspn(request.prefix, ".")] = '\0';
+		request.wait_ms = ELEMENT_POLL_MS;
+	}
+	return job_wait_request_encode(&request, arguments);
 }
 
 static int report_result(const struct job_status *status)
@@ -43,6 +52,11 @@ static bool handle_status(void *context, uint32_t item, const struct rpc_respons
 	struct awaited_job *job = (struct awaited_job *)context + item;
 	struct job_status status;
 
+	if (response->kind == RPC_ERROR_NOT_FOUND && strchr(job->request.prefix, '.') &&
+	    !job->polls_array && !job->array_ended) {
+		job->polls_array = true;
+		return false;
+	}
 	if (response->code != EXIT_OK) {
 		/* Scripts must be able to tell this from a job that exited with 1. */
 		job->code = fail(response->code == EXIT_ERROR ? EXIT_RUN_FAILED : response->code,
@@ -53,6 +67,11 @@ static bool handle_status(void *context, uint32_t item, const struct rpc_respons
 	if (job_status_decode(response->body, &status) != OK) {
 		job->code = fail(EXIT_RUN_FAILED, BAD_RESPONSE_MESSAGE);
 		return true;
+	}
+	if (job->polls_array) {
+		job->polls_array = false;
+		job->array_ended = !status.is_array || job_state_is_ended(status.state);
+		return false;
 	}
 	id_format(status.job, job->request.prefix); /* a prefix can become ambiguous */
 	if (!job_state_is_ended(status.state))
@@ -67,7 +86,7 @@ static int print_results(const struct awaited_job *jobs, uint32_t count, enum ou
 	static const char *const columns[] = {"ID", "STATE", "CODE", NULL};
 	struct listing_builder listing;
 
-	listing_init(&listing, columns, FRAME_MAX);
+	listing_init(&listing, columns, (size_t)count * 128);
 	for (uint32_t i = 0; i < count; i++) {
 		listing_text(&listing, jobs[i].request.prefix);
 		if (jobs[i].state == JOB_NONE)
