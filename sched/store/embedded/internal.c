@@ -56,6 +56,19 @@ bool embedded_sees_alive(const struct embedded_store *s, struct id node)
 	return false;
 }
 
+bool embedded_has_successor(const struct embedded_store *s, const struct voters *set,
+			    struct id except, bool voters_only)
+{
+	for (uint32_t i = 0; i < set->count; i++) {
+		const struct raft_member *member = &set->members[i];
+
+		if (member->scheduler && (member->votes || !voters_only) &&
+		    !id_equal(member->node, except) && raft_is_healthy(&s->raft, member->voter))
+			return true;
+	}
+	return false;
+}
+
 static bool has_recent_leader(const struct embedded_store *s)
 {
 	const struct raft *r = &s->raft;

@@ -109,6 +109,9 @@ struct epoch embedded_epoch(const struct embedded_store *s);
 const struct generation *embedded_generation(const struct embedded_store *s);
 /* True if any gossip view has `node` as alive or suspect. */
 bool embedded_sees_alive(const struct embedded_store *s, struct id node);
+/* True if `set` has a healthy scheduler on another node than `except`. Leader only. */
+bool embedded_has_successor(const struct embedded_store *s, const struct voters *set,
+			    struct id except, bool voters_only);
 /* When contact with a quorum was lost. 0 if there is a recent leader, or no replica here. */
 uint64_t embedded_quorum_lost_us(const struct embedded_store *s);
 

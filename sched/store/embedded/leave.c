@@ -199,7 +199,7 @@ static bool try_finish(struct embedded_store *s, struct vote_release *release,
 	*result = VOTE_RELEASE_NOT_NEEDED;
 	/* The last scheduler keeps its vote, because relaying witnesses could not give it back. */
 	if (!release->permanent && trust_has_ca(s->raft.cfg.trust) &&
-	    !membership_has_successor(s, &s->raft.voters, release->node, false))
+	    !embedded_has_successor(s, &s->raft.voters, release->node, false))
 		return true;
 	release->needs_change = release->permanent || is_needed_for_quorum(s, release->node, false);
 	/* A new leader assumes that all members are responsive. Wait until it knows. */

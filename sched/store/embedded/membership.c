@@ -164,26 +164,13 @@ uint32_t membership_candidates(const struct embedded_store *s,
 	return count;
 }
 
-bool membership_has_successor(const struct embedded_store *s, const struct voters *set,
-			      struct id except, bool voters_only)
-{
-	for (uint32_t i = 0; i < set->count; i++) {
-		const struct raft_member *member = &set->members[i];
-
-		if (member->scheduler && (member->votes || !voters_only) &&
-		    !id_equal(member->node, except) && raft_is_healthy(&s->raft, member->voter))
-			return true;
-	}
-	return false;
-}
-
 /* Never switch to a configuration whose quorum depends on unresponsive members, or in which only
  * relaying witnesses could be elected. */
 static bool has_responsive_quorum(const struct embedded_store *s, const struct voters *next)
 {
 	bool agrees[STORE_REPLICAS_MAX];
 
-	if (trust_has_ca(s->raft.cfg.trust) && !membership_has_successor(s, next, id_none, true))
+	if (trust_has_ca(s->raft.cfg.trust) && !embedded_has_successor(s, next, id_none, true))
 		return false;
 	for (uint32_t i = 0; i < next->count; i++)
 		agrees[i] = raft_is_healthy(&s->raft, next->members[i].voter);
@@ -335,7 +322,7 @@ static bool next_change(struct embedded_store *s, struct membership_plan *plan)
  * only if there is none. */
 static bool has_transfer_target(const struct embedded_store *s)
 {
-	return membership_has_successor(s, &s->raft.voters, id_none, true);
+	return embedded_has_successor(s, &s->raft.voters, id_none, true);
 }
 
 /* A new leader treats all members as responsive for one election timeout. Planning on that

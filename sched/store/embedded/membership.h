@@ -23,8 +23,5 @@ struct membership_policy membership_policy(const struct embedded_store *s);
 /* The node's name from gossip, or else from the configuration; "" if neither has it. Borrowed. */
 const char *membership_node_name(const struct embedded_store *s, struct id node);
 void membership_turn(struct embedded_store *s, struct outbox *outbox);
-/* True if `set` has a healthy scheduler on another node than `except`. Leader only. */
-bool membership_has_successor(const struct embedded_store *s, const struct voters *set,
-			      struct id except, bool voters_only);
 
 #endif
