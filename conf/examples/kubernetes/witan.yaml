@@ -7,7 +7,7 @@ metadata:
 data:
   witan.conf: |
     [node]
-    data_dir = /var/lib/witan
+    data_dir = /var/lib/witan/data
     [network]
     public_names = api, api.witan, api.witan.svc, api.witan.svc.cluster.local
     [discovery]
@@ -110,6 +110,7 @@ spec:
         runAsUser: 10001
         runAsGroup: 10001
         fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch # keeps the modes of the key files
         seccompProfile: {type: RuntimeDefault}
       affinity:
         podAntiAffinity:
@@ -126,7 +127,15 @@ spec:
       containers:
         - name: witan
           image: witan:0.2.0
-          args: [scheduler]
+          # A new scheduler starts from the shared credentials, and issues its own certificate.
+          # It runs no jobs, because jobs in a pod can read the pod's files.
+          command:
+            - sh
+            - -ec
+            - |
+              file=/var/lib/witan/data/credentials
+              test -s $file || install -D -m 600 /etc/witan/credentials $file
+              exec witan scheduler --in_process_worker=no
           # A rolling update continues only once the cluster tolerates a failure again.
           readinessProbe:
             exec:
@@ -146,7 +155,7 @@ spec:
             defaultMode: 0440
             sources:
               - configMap: {name: witan}
-              - secret: {name: witan-keyring}
+              - secret: {name: witan-credentials}
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -189,7 +198,7 @@ spec:
       containers:
         - name: witan
           image: witan:0.2.0
-          args: [worker]
+          args: [worker, --invite_file=/etc/witan/invite]
           readinessProbe:
             exec:
               command: [witan, status, --ready]
@@ -208,7 +217,7 @@ spec:
             defaultMode: 0440
             sources:
               - configMap: {name: witan}
-              - secret: {name: witan-keyring}
+              - secret: {name: witan-invite}
         - name: data
           emptyDir: {}
 ---
