@@ -97,7 +97,7 @@ static void pack_payload(struct pack *p, const struct invite *invite)
 	pack_u64(p, invite->roles);
 }
 
-static enum err unpack_payload(struct bytes payload, struct invite *invite)
+enum err invite_decode_payload(struct bytes payload, struct invite *invite)
 {
 	const uint32_t known = invite->is_secure ? 4 : 2;
 	char cluster[CLUSTER_ID_MAX_LEN + 1];
@@ -192,7 +192,7 @@ enum err invite_parse(const char *text, struct invite *out)
 	if (sodium_memcmp(sum, raw + len - CHECKSUM_LEN, CHECKSUM_LEN) != 0)
 		return ERR_MALFORMED;
 
-	err = unpack_payload(bytes_of(raw, len - CHECKSUM_LEN), &result);
+	err = invite_decode_payload(bytes_of(raw, len - CHECKSUM_LEN), &result);
 	if (!err)
 		*out = result;
 	sodium_memzero(raw, sizeof(raw));

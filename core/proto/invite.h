@@ -44,6 +44,8 @@ struct invite_id {
 MUST_USE enum err invite_format(const struct invite *invite, char out[INVITE_TEXT_MAX]);
 /* Returns ERR_MALFORMED for other text or a bad checksum, and ERR_VERSION for a newer format. */
 MUST_USE enum err invite_parse(const char *text, struct invite *out);
+/* The last step of invite_parse(). The caller has set `is_secure`. */
+MUST_USE enum err invite_decode_payload(struct bytes payload, struct invite *invite);
 
 /* Append to the addresses. Three always fit the text form. */
 void invite_add_address(struct invite *invite, struct addr addr);

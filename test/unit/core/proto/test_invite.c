@@ -141,6 +141,32 @@ static void the_longest_cluster_name_fits(void **state)
 	assert_string_equal(out.ring.cluster, name);
 }
 
+static void largest_secure_invite_round_trips(void **state)
+{
+	char name[CLUSTER_ID_MAX_LEN + 1] = {0}, text[INVITE_TEXT_MAX];
+	const uint8_t ca_key[32] = {7};
+	struct invite invite, out;
+	struct addr addr;
+
+	(void)state;
+	memset(name, 'n', CLUSTER_ID_MAX_LEN);
+	invite_init_secure(&invite, name, ca_key, ROLE_SCHEDULER);
+	memset(invite.secret, 9, sizeof(invite.secret));
+	assert_int_equal(addr_parse("[fd11:1111:1111:1111:1111:1111:1111:1111]:60000", 0, &addr),
+			 OK);
+	for (int i = 0; i < 3; i++)
+		invite_add_address(&invite, addr);
+	assert_int_equal(invite_format(&invite, text), OK);
+	assert_int_equal(invite_parse(text, &out), OK);
+	assert_true(out.is_secure && out.roles == ROLE_SCHEDULER);
+	assert_memory_equal(out.ca_key, ca_key, sizeof(ca_key));
+	assert_memory_equal(out.secret, invite.secret, sizeof(out.secret));
+	assert_string_equal(out.address, invite.address);
+
+	text[2] = '1'; /* the CA's public key must not pass for a cluster key */
+	assert_int_equal(invite_parse(text, &out), ERR_MALFORMED);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -152,6 +178,7 @@ int main(void)
 		cmocka_unit_test(the_address_may_be_left_out_by_hand),
 		cmocka_unit_test(an_address_that_does_not_fit_is_refused),
 		cmocka_unit_test(the_longest_cluster_name_fits),
+		cmocka_unit_test(largest_secure_invite_round_trips),
 	};
 
 	if (sodium_init() < 0)
