@@ -75,12 +75,14 @@ static void add_readiness_columns(const struct node *n, struct listing_builder *
 			       health.capabilities & EXEC_CAP_MEMORY ? "memory" : "",
 			       health.capabilities & EXEC_CAP_CPU ? ",cpu" : "",
 			       health.capabilities & EXEC_CAP_PROCESSES ? ",processes" : "");
+		listing_text(listing, health.isolation);
 		return;
 	}
 	if (n->worker)
 		listing_text(listing, SELF_TEST_PENDING);
 	else
 		listing_nil(listing);
+	listing_nil(listing);
 	listing_nil(listing);
 	listing_nil(listing);
 }
@@ -122,6 +124,7 @@ static void handle_status(struct node *n, const struct event *event, struct outb
 					      "+self_test",
 					      "+self_test_detail",
 					      "+limits",
+					      "+isolation",
 					      "health",
 					      "problem",
 					      "+generation",
