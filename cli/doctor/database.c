@@ -51,7 +51,9 @@ static bool check_access(struct doctor *d, struct database_client *client)
 		report_failure(d, &probe);
 		return probe.status == DATABASE_NO_SPACE || probe.status == DATABASE_TOO_BIG;
 	}
-	const char *problem = database_setup_state_problem(&probe, &d->ring);
+	const char *problem = keyring_has_store_key(&d->ring)
+				      ? database_setup_state_problem(&probe, &d->ring)
+				      : NULL;
 
 	if (problem)
 		finding_failed(&d->findings, "database", "", "the state of cluster %s in %s %s",
