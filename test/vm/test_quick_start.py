@@ -15,9 +15,10 @@ def test_readme_commands(a, b):
         if "journalctl" in command:
             b.until("journalctl -t witan", "size:2")  # logged a moment after the join
         if name:
-            outputs[command] = {"a": a, "b": b}[name].run(command.replace("INVITE", invite))
+            pasted = f"echo {invite} | " if "witan join -" in command else ""
+            outputs[command] = {"a": a, "b": b}[name].run(pasted + command)
             if "witan init" in command:
-                invite = expect(outputs[command], r"sudo witan join (\S+@10\.0\.0\.1)$")[1]
+                invite = expect(outputs[command], r"(wi2-\S+@10\.0\.0\.1)$")[1]
 
     def output_of(part):
         return "\n".join(output for command, output in outputs.items() if part in command)
@@ -44,7 +45,8 @@ def test_login_over_https_needs_no_local_access(a, b):
 def test_group_replaces_sudo(a, b):
     advice = expect(b.run("witan members", code=77), r"(sudo usermod.*), then log in again")[1]
     b.run(advice)
-    expect(b.run("witan run -- id -un"), "^witan$")
+    expect(b.run("witan run -- id -un"), "^witan-1000$")
+    expect(b.run("witan run -- cat /var/lib/witan/scheduler/credentials", code=1), "Permission denied")
 
 
 def test_leave_and_purge(a, b):
@@ -56,7 +58,7 @@ def test_leave_and_purge(a, b):
 
 def test_worker_joins_by_multicast(a, b):
     b.run(checks.INSTALL)
-    b.run(f"sudo witan join {a.run('sudo witan invite').split('@')[0]} --role worker")
+    b.run(f"sudo witan join {a.run('sudo witan invite 2>/dev/null').split('@')[0]} --role worker")
     b.root("! grep ^seeds /etc/witan/witan.conf")
     b.until("witan status --ready")
     b.until('journalctl -n10000 --unit=worker | grep "^ *Member"', r"Members \{size:2, ")
@@ -65,20 +67,20 @@ def test_worker_joins_by_multicast(a, b):
 
 
 def test_kernel_enforces_limits(a, b):
-    checks.kernel_enforces_limits(b)
+    checks.kernel_enforces_limits(b, client=a)
 
 
 def test_jobs_are_outside_the_agents_sandbox(a, b):
-    output = job(b, "mkdir x && chmod g+s x && cat /proc/self/status")
+    output = job(a, "mkdir x && chmod g+s x && cat /proc/self/status")
     for line in ("Seccomp:\t0", "NoNewPrivs:\t1", "CapPrm:\t0+", "CapBnd:\t0+"):
         expect(output, f"^{line}$")
 
 
 def test_job_and_its_limit_survive_reload_and_restart(a, b):
-    running = RunningJob(b, "--memory 64M")
+    running = RunningJob(b, "--memory 64M", client=a)
     checks.reload_works(b, "worker")
     b.root("systemctl daemon-reload")
-    checks.restart(b, "worker")
+    checks.restart(b, "worker", client=a)
     assert b.root(f"cat {checks.OWN_CGROUP.replace('self', running.pid)}/memory.max") == str(64 << 20)
     running.finish()
     assert "left-over" not in b.root("journalctl -u worker")
@@ -86,7 +88,7 @@ def test_job_and_its_limit_survive_reload_and_restart(a, b):
 
 @full_only
 def test_package_upgrade_restarts_the_agent_and_keeps_jobs(a, b):
-    running = RunningJob(b)
+    running = RunningJob(b, client=a)
     agent = b.root("systemctl show --value -p MainPID worker")
     b.run(checks.INSTALL + " --reinstall")
     assert b.root("systemctl show --value -p MainPID worker") not in (agent, "0")
@@ -96,20 +98,20 @@ def test_package_upgrade_restarts_the_agent_and_keeps_jobs(a, b):
 
 @full_only
 def test_reboot_reports_jobs_and_rejoins(a, b):
-    running = RunningJob(b)
+    running = RunningJob(b, client=a)
     b.shut_down()
-    running.failed("machine or keeper was stopped", seen_from=a)
+    running.failed("machine or keeper was stopped")
     b.boot()
     b.until("witan status --ready")
     a.until("witan workers -o name | wc -l", "^1$")
-    checks.kernel_enforces_limits(b)
+    checks.kernel_enforces_limits(b, client=a)
 
 
 def test_removal_ends_jobs_and_warns_on_the_director(a, b):
-    running = RunningJob(b)
+    running = RunningJob(b, client=a)
     assert "cluster's director" not in b.run("sudo apt remove -y witan")
     checks.no_process_left(b)
-    running.failed("stopped", seen_from=a)
+    running.failed("stopped")
     expect(a.run("sudo apt remove -y witan"), "warning: this node is the cluster's director")
     checks.no_process_left(a)
-    a.root("test -s /etc/witan/keyring && test -s /var/lib/witan/scheduler/node.key")
+    a.root("test -s /var/lib/witan/scheduler/credentials && test -s /var/lib/witan/scheduler/node.key")
