@@ -172,6 +172,8 @@ static void an_end_comes_back_as_it_was(void **state)
 						      .out_size = 3,
 						      .err_size = 4,
 						      .reason = "timeout",
+						      .cpu_us = 5,
+						      .peak_memory = 6,
 						      .clean = true}};
 	struct buffer out;
 
@@ -184,6 +186,8 @@ static void an_end_comes_back_as_it_was(void **state)
 	assert_int_equal(got.exited.err_size, 4);
 	assert_string_equal(got.exited.reason, "timeout");
 	assert_true(got.exited.clean);
+	assert_int_equal(got.exited.cpu_us, 5);
+	assert_int_equal(got.exited.peak_memory, 6);
 	buffer_fini(&out);
 }
 
