@@ -44,7 +44,8 @@ def test_conversion_isolates_new_jobs_and_keeps_running_ones(a, b):
 def check_separation(a, machine, role):
     on = f"--on host={machine.name}"
     script = "chmod 777 . && echo private | tee file && echo $$ $PWD >/tmp/ci && exec sleep 600"
-    victim = a.run(f"echo example | witan submit {on} --secret A=- -- sh -c {shlex.quote(script)} 2>/dev/null", user="ci")
+    victim = a.run(f"echo example | witan submit {on} --secret A=- -- sh -c {shlex.quote(script)} 2>/dev/null",
+                   user="ci")
     pid, workdir = machine.until("cat /tmp/ci", "work").split()
     agent, keeper = machine.root(f"systemctl show --value -p MainPID {role} witan-keeper@{role}").split()
     files = [f"/var/lib/witan/{role}/credentials", f"/var/lib/witan/{role}/node.key", "/etc/witan/witan.conf",
@@ -78,12 +79,6 @@ def test_local_user_is_an_operator(a, b):
     expect(a.attempt("witan run --user witan -- true", "root")[1], "--user is not allowed")
 
 
-def test_files_and_input_reach_an_isolated_job(a, b):
-    a.run(f"mkdir src && cd src && echo one >in && echo two | witan run {ON_B} --upload . --download out --stdin -- "
-          "sh -c 'cat in /dev/stdin >out'", user="ci")
-    assert a.run("cat src/out", user="ci") == "one\ntwo"
-
-
 def test_keeper_is_unprivileged_and_takes_its_jobs_along(a, b):
     running = RunningJob(b, ON_B, client=a)
     keeper = b.root(f"systemctl show --value -p MainPID {KEEPER}")
@@ -111,3 +106,9 @@ def test_worker_that_cannot_isolate_takes_no_jobs(a, b):
     expect(b.root("journalctl -u worker"), detail)
     b.root("echo 100 >/proc/sys/user/max_user_namespaces")
     expect(job(a, "id -un", ON_B), "^witan-0$")
+
+
+def test_files_and_input_reach_an_isolated_job(a, b):
+    a.run(f"mkdir src && cd src && echo one >in && echo two | witan run {ON_B} --upload . --download out --stdin -- "
+          "sh -c 'cat in /dev/stdin >out'", user="ci")
+    assert a.run("cat src/out", user="ci") == "one\ntwo"

@@ -37,6 +37,7 @@ static void jobs_of_an_older_director_are_isolated_from_each_other(void **state)
 static void older_keeper_gets_no_job_after_the_conversion(void **state)
 {
 	struct world *w = world_make();
+	struct attempt_report report;
 	struct trust trust = {0};
 
 	(void)state;
@@ -49,9 +50,13 @@ static void older_keeper_gets_no_job_after_the_conversion(void **state)
 	say_order(w, director, 4, 2);
 	pass(w, SECOND);
 	assert_int_equal(w->spawns, 1);
-	assert_int_equal(last_attach(w).held_count, 1);
 	assert_int_equal(last_attach(w).slots, 0);
 	assert_int_equal(last_attach(w).self_test.result, SELF_TEST_FAILED);
+	say_attached(w, director, 4);
+	say_lease(w, director, 4);
+	assert_int_equal(reported_kind(w, 2, &report), REPORT_REFUSED);
+	assert_int_equal(report.code, REFUSAL_WORKER_FAULT);
+	assert_int_equal(w->spawns, 1);
 	world_end(w);
 }
 
