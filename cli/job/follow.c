@@ -391,7 +391,7 @@ static void handle_response(struct follower *f, uint64_t request_id,
 			    const struct rpc_response *response, bool *back_off)
 {
 	/* The token has expired, or the job is someone else's. */
-	if (response->code == EXIT_DENIED && f->client->remote) {
+	if (response->code == EXIT_DENIED) {
 		give_up(f, EXIT_DENIED, response);
 		return;
 	}
