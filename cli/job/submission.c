@@ -77,6 +77,11 @@ static int call_until_answered(struct submission *submission, struct client *c, 
 		}
 		if (code == EXIT_INTERRUPTED)
 			return fail_outcome_unknown(submission, code, c->error);
+		if (code == EXIT_USAGE && submission->method == RPC_LINES_PUT)
+			return fail(code,
+				    "cannot store the lines: %s; upgrade the local node and the "
+				    "schedulers",
+				    c->error);
 		if (!disconnected && code != EXIT_NO_DIRECTOR && code != EXIT_TIMEOUT)
 			return fail(code, "%s", c->error);
 		if (submission->no_wait)
