@@ -109,7 +109,8 @@ struct keeper_message {
 			const char *reason;         /* "": the job ended on its own */
 			enum end_reason end_reason; /* set from `reason` by the decoder */
 			bool clean;                 /* no output, and no files left */
-			/* Of the process and the descendants that it waited for; 0 from an older keeper. */
+			/* Of the process and the descendants that it waited for; 0 from an older
+			 * keeper. */
 			uint64_t cpu_us;
 			uint64_t peak_memory; /* resident bytes of the largest process */
 		} exited;

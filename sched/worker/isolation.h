@@ -1,4 +1,5 @@
-/* Decides whether a worker's jobs must be isolated. A worker that must isolate them and cannot starts none. */
+/* Decides whether a worker's jobs must be isolated. A worker that must isolate them and cannot
+ * starts none. */
 #ifndef SCHED_WORKER_ISOLATION_H
 #define SCHED_WORKER_ISOLATION_H
 

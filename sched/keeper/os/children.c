@@ -218,7 +218,8 @@ bool children_next_spawned(struct children *c, struct event *out)
 
 /* --- Killing and reaping --- */
 
-/* Return an untouched attempt directory to the pool, or else discard an isolated job's private workdir. True if the attempt now has no files. */
+/* Return an untouched attempt directory to the pool, or else discard an isolated job's private
+ * workdir. True if the attempt now has no files. */
 static bool recycle_directory(struct children *c, const struct child *child,
 			      const uint64_t size[STREAM_COUNT], uint64_t now_us)
 {

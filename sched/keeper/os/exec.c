@@ -388,7 +388,8 @@ static const struct job_user *cached_user(const struct launcher *launcher, const
 	return NULL;
 }
 
-/* Replace the plan's user by the owner's own. A job that began without isolation also ends without, because its files belong to the node's user. */
+/* Replace the plan's user by the owner's own. A job that began without isolation also ends without,
+ * because its files belong to the node's user. */
 static bool prepare_isolation(struct launcher *launcher, struct launch_plan *plan)
 {
 	const char *owner = plan->spawn->isolated_owner;

@@ -66,7 +66,8 @@ static void child_enter_namespaces(const struct launch_plan *plan)
 			    syscall(SYS_setns, plan->mount_namespace_fd, CLONE_NEWNS));
 }
 
-/* Give the job's user its descriptors, so that it can reopen them through /dev/fd, and the current directory. The keeper cannot, because it is outside the user namespace. */
+/* Give the job's user its descriptors, so that it can reopen them through /dev/fd, and the current
+ * directory. The keeper cannot, because it is outside the user namespace. */
 static void child_take_ownership(const struct launch_plan *plan)
 {
 	for (int fd = STDOUT_FILENO; fd < (int)(SECRET_FIRST_FD + plan->secret_count); fd++)

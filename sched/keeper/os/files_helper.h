@@ -1,4 +1,5 @@
-/* Opens the helper that runs a job with files, and the files that it needs. The job's user may be unable to reach any of them by name. */
+/* Opens the helper that runs a job with files, and the files that it needs. The job's user may be
+ * unable to reach any of them by name. */
 #ifndef SCHED_KEEPER_OS_FILES_HELPER_H
 #define SCHED_KEEPER_OS_FILES_HELPER_H
 

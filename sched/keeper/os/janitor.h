@@ -1,6 +1,9 @@
-/* Deletes the files of isolated jobs, which the node's user may do only inside the jobs' user namespace.
+/* Deletes the files of isolated jobs, which the node's user may do only inside the jobs' user
+ * namespace.
  *
- * Two kinds of trash collect in the spool: `ATTEMPT/.work.old` from job_dirs_discard_workdir(), and `.NAME.old`, which the agent has renamed and failed to empty. A child process runs rm on them, so that a large tree does not hold up the keeper. */
+ * Two kinds of trash collect in the spool: `ATTEMPT/.work.old` from job_dirs_discard_workdir(), and
+ * `.NAME.old`, which the agent has renamed and failed to empty. A child process runs rm on them, so
+ * that a large tree does not hold up the keeper. */
 #ifndef SCHED_KEEPER_OS_JANITOR_H
 #define SCHED_KEEPER_OS_JANITOR_H
 

@@ -1,6 +1,9 @@
 /* Creates an attempt's directory in the spool and its workdir.
  *
- * An isolated job's workdir is `work` inside a guard directory, which only the node's user and the job's group can enter. The job cannot change the guard, so its files stay private even if it opens up its workdir, as `cp -a` and tar do. The guard of a private workdir is the attempt's directory. For a shared workdir, it is the directory that the worker names. */
+ * An isolated job's workdir is `work` inside a guard directory, which only the node's user and the
+ * job's group can enter. The job cannot change the guard, so its files stay private even if it
+ * opens up its workdir, as `cp -a` and tar do. The guard of a private workdir is the attempt's
+ * directory. For a shared workdir, it is the directory that the worker names. */
 #ifndef SCHED_KEEPER_OS_JOB_DIRS_H
 #define SCHED_KEEPER_OS_JOB_DIRS_H
 
@@ -18,7 +21,8 @@ bool job_dirs_predates_isolation(const struct spawn_request *spawn);
 bool job_dirs_discard_workdir(const char *guard);
 /* Length of DATA in the path `DATA/spool/ATTEMPT/out`. */
 size_t job_dirs_data_length(const char *out);
-/* Whether the workdir of earlier steps was removed, or is out of reach because isolation was turned off. The step must not run in an empty one. */
+/* Whether the workdir of earlier steps was removed, or is out of reach because isolation was turned
+ * off. The step must not run in an empty one. */
 bool job_dirs_workdir_is_missing(const struct spawn_request *spawn);
 /* Sets plan->directory. On failure, sets errno and plan->error. */
 bool job_dirs_prepare(struct launch_plan *plan);

@@ -1,6 +1,9 @@
 /* The user namespace through which an unprivileged keeper runs jobs under other uids.
  *
- * Root creates it once, before the keeper reads anything from the agent. It belongs to the node's user, and maps that user and the job uids, each to itself. The kernel gives a namespace's owner every capability over the ids in it, and none over any other. So neither a keeper nor an agent that is taken over can reach root or another account through it. */
+ * Root creates it once, before the keeper reads anything from the agent. It belongs to the node's
+ * user, and maps that user and the job uids, each to itself. The kernel gives a namespace's owner
+ * every capability over the ids in it, and none over any other. So neither a keeper nor an agent
+ * that is taken over can reach root or another account through it. */
 #ifndef SCHED_KEEPER_OS_JOB_NAMESPACE_H
 #define SCHED_KEEPER_OS_JOB_NAMESPACE_H
 
@@ -23,9 +26,11 @@ struct job_namespace {
 
 /* For a keeper that the agent started. The uids are the default, or WITAN_JOB_UIDS=FIRST:COUNT. */
 void job_namespace_init(struct job_namespace *ns);
-/* For a keeper that systemd started, before it becomes `uid` and `gid`. Jobs get its present supplementary groups. */
+/* For a keeper that systemd started, before it becomes `uid` and `gid`. Jobs get its present
+ * supplementary groups. */
 void job_namespace_create(struct job_namespace *ns, uid_t uid, gid_t gid);
-/* Like fork, but the child shares the descriptor table, so that it can hand back a namespace. It may only make system calls. */
+/* Like fork, but the child shares the descriptor table, so that it can hand back a namespace. It
+ * may only make system calls. */
 pid_t job_namespace_fork(void);
 
 #endif

@@ -1,6 +1,8 @@
 /* Assigns a uid to each job owner.
  *
- * The uid is a hash of the owner, so that nodes agree on it in a shared file system. The symbolic link DATA/job-users/UID names the owner that has claimed it, and on a collision the next uid is tried. A claim is never released, because the owner's files may remain anywhere. */
+ * The uid is a hash of the owner, so that nodes agree on it in a shared file system. The symbolic
+ * link DATA/job-users/UID names the owner that has claimed it, and on a collision the next uid is
+ * tried. A claim is never released, because the owner's files may remain anywhere. */
 #ifndef SCHED_KEEPER_OS_OWNER_TABLE_H
 #define SCHED_KEEPER_OS_OWNER_TABLE_H
 
@@ -16,7 +18,8 @@ struct owner_table;
 /* Borrows `ns`. */
 struct owner_table *owner_table_open(const struct job_namespace *ns, const char *data_dir);
 void owner_table_close(struct owner_table *table);
-/* Find or claim the owner's identity. `mount_fd` receives its namespace of job_passwd.h, which the caller closes, or -1. False, with errno, on failure. */
+/* Find or claim the owner's identity. `mount_fd` receives its namespace of job_passwd.h, which the
+ * caller closes, or -1. False, with errno, on failure. */
 bool owner_table_resolve(struct owner_table *table, const char *owner, struct job_user *user,
 			 int *mount_fd, struct os_error *error);
 

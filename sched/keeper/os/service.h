@@ -2,9 +2,9 @@
  *
  * The agent connects to witan-keeper@ROLE.socket and sends one message: the keeper's command line,
  * with the listener that the keeper is to serve attached. systemd starts `witan keeper --service`
- * as root. Before it reads the message, it claims the unit's cgroup, creates the jobs' user namespace and takes the user and groups
- * that the kernel reports for the agent. So the keeper has the settings and the identity of a child
- * of the agent, but neither its cgroup nor its sandbox. */
+ * as root. Before it reads the message, it claims the unit's cgroup, creates the jobs' user
+ * namespace and takes the user and groups that the kernel reports for the agent. So the keeper has
+ * the settings and the identity of a child of the agent, but neither its cgroup nor its sandbox. */
 #ifndef SCHED_KEEPER_OS_SERVICE_H
 #define SCHED_KEEPER_OS_SERVICE_H
 
