@@ -21,15 +21,21 @@ const struct resource *resource_set_find(const struct resource_set *set, const c
 	return NULL;
 }
 
-bool resource_set_equal(const struct resource_set *a, const struct resource_set *b)
+static int compare_u64(uint64_t a, uint64_t b)
 {
-	bool equal = a->count == b->count;
+	return (a > b) - (a < b);
+}
 
-	for (uint32_t i = 0; equal && i < a->count; i++)
-		equal = strcmp(a->items[i].name, b->items[i].name) == 0 &&
-			a->items[i].count == b->items[i].count &&
-			a->items[i].devices == b->items[i].devices;
-	return equal;
+int resource_set_compare(const struct resource_set *a, const struct resource_set *b)
+{
+	int order = compare_u64(a->count, b->count);
+
+	for (uint32_t i = 0; order == 0 && i < a->count; i++) {
+		order = strcmp(a->items[i].name, b->items[i].name);
+		order = order ? order : compare_u64(a->items[i].count, b->items[i].count);
+		order = order ? order : compare_u64(a->items[i].devices, b->items[i].devices);
+	}
+	return order;
 }
 
 /* --- Parsing --- */

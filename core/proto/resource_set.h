@@ -30,7 +30,7 @@ struct resource_set {
 
 /* Returns NULL if the set lacks `name`. */
 const struct resource *resource_set_find(const struct resource_set *set, const char *name);
-bool resource_set_equal(const struct resource_set *a, const struct resource_set *b);
+int resource_set_compare(const struct resource_set *a, const struct resource_set *b);
 
 /* The parsers return NULL, or a static error message. Names are folded to lower case. */
 

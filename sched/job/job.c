@@ -269,6 +269,16 @@ void job_requeue(struct job *job, const char *reason)
 	set_reason(job, reason);
 }
 
+void job_withdraw(struct job *job)
+{
+	must(!job->is_step_view);
+	job_requeue(job, "waiting for a free slot");
+	if (--job->attempt > 0)
+		return;
+	job->assigned_us = 0;
+	set_reason(job, "");
+}
+
 void job_mark_lost(struct job *job, enum job_loss loss, const char *reason, uint64_t stamp_us,
 		   struct buffer *scratch)
 {

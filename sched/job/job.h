@@ -6,8 +6,9 @@
  *
  * Invariants:
  *  1. After the initial state, `state` changes only through job_transition.
- *  2. `attempt` never decreases. It increases with every assignment and retry, but not when a
- *     worker continues with the next step. Each parallel step gets its own number.
+ *  2. `attempt` increases with every assignment and retry, but not when a worker continues with
+ *     the next step. Each parallel step gets its own number. A number that a worker has seen is
+ *     never used again.
  *  3. `worker` is set while the job is assigned, and is kept with the final result.
  *  4. A job that is queued again explains in `reason` what happened to its last attempt.
  *  5. A step starts only after all earlier steps outside its own parallel block have succeeded or
@@ -105,6 +106,8 @@ void job_skip_attempts(struct job *job, uint32_t number);
 void job_assign(struct job *job, struct id worker, uint64_t worker_boot, uint64_t stamp_us);
 /* Undo an assignment whose attempt never started. */
 void job_requeue(struct job *job, const char *reason);
+/* Undo job_assign(), including its attempt number. No worker may have been told of the attempt. */
+void job_withdraw(struct job *job);
 enum job_loss {
 	JOB_LOSS_WORKER,  /* the worker is lost, and any shared workdir on it */
 	JOB_LOSS_ATTEMPT, /* the worker and the workdir remain */

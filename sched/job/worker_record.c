@@ -13,11 +13,12 @@ enum {
 
 enum err worker_record_encode(const struct worker_record *worker, struct buffer *out)
 {
-	const bool absent = worker->absence.since_us != 0;
+	const bool with_capacity = resources_any(&worker->capacity);
+	const bool with_absence = with_capacity || worker->absence.since_us != 0;
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, absent ? WORKER_ABSENCE_FIELDS : WORKER_ADMIN_FIELDS);
+	pack_array(&p, with_absence ? WORKER_ABSENCE_FIELDS + with_capacity : WORKER_ADMIN_FIELDS);
 	pack_str(&p, worker->name);
 	pack_bin(&p, bytes_of(worker->machine_boot, sizeof(worker->machine_boot)));
 	pack_u64(&p, worker->registered_us);
@@ -25,10 +26,12 @@ enum err worker_record_encode(const struct worker_record *worker, struct buffer 
 	pack_bool(&p, worker->admin.draining);
 	pack_u64(&p, worker->admin.drain_deadline_us);
 	pack_u64(&p, worker->admin.restart_grace_ms);
-	if (absent) {
+	if (with_absence) {
 		pack_u64(&p, worker->absence.since_us);
 		pack_bool(&p, worker->absence.left);
 	}
+	if (with_capacity)
+		resources_encode(&p, &worker->capacity);
 	return pack_err(&p);
 }
 
@@ -57,6 +60,10 @@ enum err worker_record_decode(struct bytes record, struct worker_record *out)
 		worker.absence.since_us = unpack_u64(&u);
 		worker.absence.left = unpack_bool(&u) && worker.absence.since_us != 0;
 		known = WORKER_ABSENCE_FIELDS;
+	}
+	if (n > WORKER_ABSENCE_FIELDS) {
+		resources_decode(&u, &worker.capacity);
+		known++;
 	}
 	if (unpack_end(&u, n - known) != OK)
 		return unpack_err(&u);

@@ -8,6 +8,7 @@
 #include "core/base/bytes.h"
 #include "core/base/err.h"
 #include "core/base/limits.h"
+#include "sched/proto/resources.h"
 
 /* Decisions about a worker that must survive a change of director. All zero before schema version
  * 2. */
@@ -32,6 +33,8 @@ struct worker_record {
 	uint64_t registered_us; /* batch stamp of the first registration */
 	struct worker_admin_state admin;
 	struct worker_absence absence;
+	/* Tells a new director that a job fits a worker that has not attached yet. */
+	struct resources capacity;
 };
 
 MUST_USE enum err worker_record_encode(const struct worker_record *worker, struct buffer *out);

@@ -72,6 +72,9 @@ enum {
 	EXEC_CAP_FILES = 16,
 };
 
+/* An agent below SCHEMA_WORKLOADS passes on all bits of a newer keeper, but supports only these. */
+#define EXEC_CAPS_BASIC (EXEC_CAP_MEMORY | EXEC_CAP_CPU | EXEC_CAP_PROCESSES | EXEC_CAP_SECRETS)
+
 bool exec_options_any(const struct exec_options *options);
 /* The EXEC_CAP_* bits that a worker needs for these options. */
 uint32_t exec_options_required_capabilities(const struct exec_options *options);

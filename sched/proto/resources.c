@@ -10,7 +10,7 @@ enum { RESOURCES_FIELDS = 3 };
 bool resources_equal(const struct resources *a, const struct resources *b)
 {
 	return a->cpu_percent == b->cpu_percent && a->memory == b->memory &&
-	       resource_set_equal(&a->named, &b->named);
+	       resource_set_compare(&a->named, &b->named) == 0;
 }
 
 void resources_encode(struct pack *p, const struct resources *resources)

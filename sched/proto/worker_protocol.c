@@ -322,12 +322,13 @@ enum err assignment_decode(struct bytes body, struct assignment *out)
 
 enum err attempt_report_encode(const struct attempt_report *report, struct buffer *out)
 {
+	const bool with_usage = report->usage.cpu_us || report->usage.peak_memory;
 	struct pack p;
 
 	must(report->out_tail.len <= OUTPUT_TAIL_MAX);
 	must(report->err_tail.len <= OUTPUT_TAIL_MAX);
 	pack_init(&p, out);
-	pack_array(&p, REPORT_FIELDS + USAGE_FIELDS);
+	pack_array(&p, with_usage ? REPORT_FIELDS + USAGE_FIELDS : REPORT_FIELDS);
 	pack_id(&p, report->node);
 	encode_attempt(&p, report->attempt);
 	pack_u64(&p, report->kind);
@@ -340,8 +341,10 @@ enum err attempt_report_encode(const struct attempt_report *report, struct buffe
 	pack_bin(&p, report->out_tail);
 	pack_bin(&p, report->err_tail);
 	pack_str(&p, report->reason);
-	pack_u64(&p, report->usage.cpu_us);
-	pack_u64(&p, report->usage.peak_memory);
+	if (with_usage) {
+		pack_u64(&p, report->usage.cpu_us);
+		pack_u64(&p, report->usage.peak_memory);
+	}
 	return pack_err(&p);
 }
 

@@ -11,14 +11,18 @@
 #include "sched/director/control/group_records.h"
 #include "sched/director/control/job_attempts.h"
 #include "sched/director/control/txn.h"
+#include "sched/director/placement/backfill.h"
+#include "sched/director/placement/unblock.h"
 
-struct placement_requirements assign_requirements(const struct job_entry *entry,
+struct placement_requirements assign_requirements(const struct director *d,
+						  const struct job_entry *entry,
 						  const struct job_spec *spec)
 {
 	const struct job_class *job_class = entry->flow->job_class;
-	struct placement_requirements requirements = placement_class_requirements(job_class);
+	struct placement_requirements requirements =
+		placement_flow_requirements(&d->workers, entry->flow);
 
-	requirements.allow_preassign = spec->on_lost == ON_LOST_RESTART;
+	requirements.allow_preassign = spec->on_lost == ON_LOST_RESTART && !entry->parent;
 	requirements.affinity_key = bytes_str(spec->affinity);
 	if (!requirements.affinity_key.len && job_class->group->record.policy == POLICY_AFFINITY)
 		requirements.affinity_key = bytes_str(spec->name);
@@ -44,13 +48,18 @@ static struct pending_batch *assign_next(struct director *d, struct job_entry *e
 		admission_accept(d, entry->pending_submit, batch);
 		return batch;
 	}
-	requirements = assign_requirements(entry, &job.spec);
+	requirements = assign_requirements(d, entry, &job.spec);
 	worker = worker_group_is_full(job_class->group)
 			 ? NULL
 			 : placement_select(&d->workers, &requirements);
 	if (!worker) {
-		fair_queue_block(&d->jobs.fair_queue, job_class,
-				 worker_group_is_full(job_class->group));
+		const struct class_block block = placement_block(&d->workers, &requirements);
+
+		fair_queue_block(&d->jobs.fair_queue, job_class, &block);
+		return NULL;
+	}
+	if (backfill_hold_worker(&d->jobs.fair_queue, worker, entry->flow)) {
+		d->assign.has_backlog = true; /* the holder may already fit */
 		return NULL;
 	}
 	fair_queue_mark_served(&d->jobs.fair_queue, entry->flow);
@@ -59,8 +68,8 @@ static struct pending_batch *assign_next(struct director *d, struct job_entry *e
 	if (!batch)
 		return NULL;
 	placement_record_choice(job_class->group, worker);
-	worker->last_availability = (uint8_t)placement_availability(&d->workers, worker);
-	*free_workers -= worker->last_availability == AVAILABLE_NONE;
+	d->workers.stamp_us = d->txn.stamp_us;
+	*free_workers -= placement_availability(&d->workers, worker) == AVAILABLE_NONE;
 	return batch;
 }
 
@@ -74,14 +83,18 @@ void assign_turn(struct director *d)
 	d->assign.has_backlog = false;
 	if (queue->count == 0 || !failover_may_assign(d))
 		return;
-	free_workers = placement_unblock(&d->workers, queue);
+	/* Below the next stamp, and not below any earlier one. */
+	d->workers.stamp_us = d->wall_us > d->txn.stamp_us ? d->wall_us - 1 : d->txn.stamp_us;
+	const struct unblock_result unblocked = placement_unblock(queue);
+	free_workers = unblocked.available_workers;
 	while (free_workers > 0 && misses_left > 0 && !worker_group_is_full(d->workers.groups[0]) &&
 	       (first = fair_queue_first(queue)) && txn_has_capacity(d)) {
 		batch = assign_next(d, (struct job_entry *)first, &free_workers);
 		last = batch ? batch : last;
 		misses_left -= !batch;
 	}
-	d->assign.has_backlog = misses_left == 0;
+	if (misses_left == 0 || (unblocked.has_more && !fair_queue_first(queue)))
+		d->assign.has_backlog = true;
 	if (last)
 		group_records_stage_cursors(d, last);
 }

@@ -12,11 +12,12 @@
 struct director;
 
 struct assign_state {
-	bool has_backlog; /* the last turn hit its limit of failed placements */
+	bool has_backlog; /* the last turn stopped at a limit */
 };
 
-/* What a queued job needs from its worker. The result borrows from both arguments. */
-struct placement_requirements assign_requirements(const struct job_entry *entry,
+/* What a queued job needs from its worker. The result borrows from the arguments. */
+struct placement_requirements assign_requirements(const struct director *d,
+						  const struct job_entry *entry,
 						  const struct job_spec *spec);
 
 /* Assign queued jobs until jobs, free workers or batch capacity run out. */

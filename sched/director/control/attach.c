@@ -15,6 +15,7 @@
 #include "sched/director/control/worker_admin.h"
 #include "sched/director/control/worker_command.h"
 #include "sched/director/control/worker_registry.h"
+#include "sched/state/schema_version.h"
 
 void attach_reset_sessions(struct director *d)
 {
@@ -227,7 +228,7 @@ void attach_handle_request(struct director *d, const struct event *event, struct
 {
 	const struct peer *peer = &event->frame.peer;
 	char name[NAME_MAX_LEN + 1];
-	bool rebooted, registered, unchanged;
+	bool rebooted, registered, unchanged, resized;
 	struct attach_request attach;
 	struct worker_entry *worker;
 	const char *reason;
@@ -258,13 +259,19 @@ void attach_handle_request(struct director *d, const struct event *event, struct
 	unchanged =
 		worker->accepted && worker->boot == attach.boot && worker->slots == attach.slots;
 	rebooted = registered && memcmp(worker->machine_boot, attach.machine_boot, 16) != 0;
+	if (attach.schema_version < SCHEMA_WORKLOADS)
+		attach.capabilities &= EXEC_CAPS_BASIC;
+	resized = !resources_equal(&worker->capacity, &attach.capacity);
+	worker_table_set_capacity(&d->workers, worker, &attach.capacity);
+	if (!worker->attached || worker->capabilities != attach.capabilities)
+		d->workers.version++;
 	worker_entry_attach(worker, &attach, peer, d->now_us);
 	if (worker->absence.since_us)
 		worker_admin_check_now(d);
 	compare_settings(d, worker, &attach, outbox);
 	leases_schedule_check(d, worker_entry_contact_deadline_us(worker, d->config.lease_ms));
 	memcpy(worker->machine_boot, attach.machine_boot, sizeof(worker->machine_boot));
-	if (!registered || rebooted)
+	if (!registered || rebooted || resized)
 		stage_registration(d, worker, peer, !registered);
 	if (!registered)
 		return;

@@ -7,6 +7,7 @@
 #include "sched/director/control/admission.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/leases.h"
+#include "sched/director/control/preassign.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/codec.h"
 #include "sched/job/state_key.h"
@@ -42,11 +43,19 @@ static void skip_forgotten_attempts(struct director *d, struct job *job)
 struct pending_batch *job_attempts_assign(struct director *d, struct job_entry *entry,
 					  struct worker_entry *worker, struct job *job)
 {
+	struct resource_set named;
+	const struct job_size size = job_size_of(&job->spec, &named);
 	struct pending_batch *batch;
 
 	skip_forgotten_attempts(d, job);
 	job_assign(job, worker->id, worker->boot, txn_stamp(d));
+	job->devices = allocations_pick_devices(worker, &size);
+	if (job_size_exceeds(&size, worker))
+		snprintf(job->reason, sizeof(job->reason),
+			 "runs alone on a worker that is too small: %.80s",
+			 fit_too_small_reason(worker, &size).s);
 	batch = txn_stage_job(d, entry, job);
+	preassign_mark_if_full(d, entry);
 	if (job_entry_root(entry)->pending_submit)
 		admission_accept(d, job_entry_root(entry)->pending_submit, batch);
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,

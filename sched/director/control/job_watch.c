@@ -26,6 +26,19 @@ void job_watch_fini(struct director *d)
 	waiters_fini(&d->job_watch.waiters);
 }
 
+/* A pre-assigned job appears queued until it is sent, and while it is being withdrawn. Its attempt
+ * may still move to another worker, and a client would wait for output on the wrong one. */
+static enum err read_visible_job(const struct director *d, const struct job_entry *entry,
+				 struct job *job)
+{
+	enum err err = txn_read_job(d, entry, job);
+
+	if (err == OK && job->state == JOB_EXECUTING &&
+	    (entry->unsent || entry->attempt < job->attempt))
+		job_withdraw(job);
+	return err;
+}
+
 static uint64_t current_cursor(const struct director *d, const struct job_entry *entry,
 			       const struct job *job)
 {
@@ -58,7 +71,7 @@ static void send_status(struct director *d, const struct job_entry *entry,
 	struct job job;
 	enum err err;
 
-	if (txn_read_job(d, entry, &job) != OK) {
+	if (read_visible_job(d, entry, &job) != OK) {
 		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
 		return;
 	}
@@ -112,7 +125,7 @@ void job_watch_add(struct director *d, const struct job_entry *entry,
 				.deadline_us = d->now_us + wait_ms * 1000};
 	struct job job;
 
-	if (txn_read_job(d, entry, &job) != OK)
+	if (read_visible_job(d, entry, &job) != OK)
 		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
 	else if (wait_ms == 0 || job_cursor_changed(current_cursor(d, entry, &job), args->cursor))
 		send_status(d, entry, reply, outbox);
@@ -127,7 +140,8 @@ void job_watch_notify(struct director *d, const struct job_entry *entry, struct 
 	struct job job;
 
 	entry = entry->parent ? entry->parent : entry;
-	if (!waiters_has(&d->job_watch.waiters, entry->id) || txn_read_job(d, entry, &job) != OK)
+	if (!waiters_has(&d->job_watch.waiters, entry->id) ||
+	    read_visible_job(d, entry, &job) != OK)
 		return;
 	while ((waiter = waiters_take_changed(&d->job_watch.waiters, entry->id,
 					      current_cursor(d, entry, &job)))) {

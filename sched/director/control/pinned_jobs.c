@@ -9,6 +9,10 @@
 #include "sched/director/control/job_attempts.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/worker_admin.h"
+#include "sched/director/placement/fit.h"
+
+/* Jobs examined behind one that does not fit, in every turn. */
+#define PINNED_LOOKAHEAD 128u
 
 bool pinned_jobs_worker_is_lost(const struct director *d, const struct worker_entry *worker)
 {
@@ -49,6 +53,24 @@ static bool groups_have_capacity(const struct director *d, const struct queue_no
 	       !worker_group_is_full(d->workers.groups[0]);
 }
 
+/* The first job, or else a later one that fits without delaying it, or NULL. */
+static struct job_entry *find_fitting(const struct director *d, const struct worker_entry *worker)
+{
+	struct queue_node *node = worker_entry_first_pinned(worker);
+
+	for (uint32_t i = 0; node && i <= PINNED_LOOKAHEAD; i++) {
+		struct job_entry *entry = (struct job_entry *)node;
+		const struct job_need need = fit_need_on(worker, &entry->flow->job_class->size);
+		const enum fit fit = i == 0 ? fit_check_pinned(worker, entry)
+					    : fit_check(&d->workers, worker, &need, entry->flow);
+
+		if (fit == FIT_OK && groups_have_capacity(d, node))
+			return entry;
+		node = job_queue_next(worker->pinned_jobs, node);
+	}
+	return NULL;
+}
+
 static void schedule_worker(struct director *d, struct worker_entry *worker)
 {
 	struct queue_node *first;
@@ -56,10 +78,12 @@ static void schedule_worker(struct director *d, struct worker_entry *worker)
 	while ((first = worker_entry_first_pinned(worker)) && failover_may_assign(d) &&
 	       groups_have_capacity(d, first) && worker_entry_can_run_pinned(&d->workers, worker) &&
 	       !worker_admin_drain_expired(d, worker) && txn_has_capacity(d)) {
-		struct job_entry *entry = (struct job_entry *)first;
+		struct job_entry *entry = find_fitting(d, worker);
 		struct job job;
-		enum err err = txn_read_job(d, entry, &job);
 
+		if (!entry)
+			break;
+		enum err err = txn_read_job(d, entry, &job);
 		must(err == OK);
 		(void)job_attempts_assign(d, entry, worker, &job);
 	}

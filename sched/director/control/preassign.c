@@ -17,6 +17,25 @@ static bool has_slot(const struct worker_entry *worker, const struct job_entry *
 	return worker->slots == 0 || sent < worker->slots;
 }
 
+static void mark(struct director *d, struct job_entry *entry)
+{
+	struct worker_entry *worker = entry->worker;
+
+	if (worker->preassigned++ == 0)
+		worker->preassign_progress_us = d->now_us;
+	entry->preassigned = true;
+	leases_schedule_check(d, worker->preassign_progress_us + PREASSIGN_TIMEOUT_US);
+}
+
+void preassign_mark_if_full(struct director *d, struct job_entry *entry)
+{
+	if (!entry->worker || entry->worker->slots == 0 ||
+	    entry->worker->used_slots <= entry->worker->slots)
+		return;
+	mark(d, entry);
+	entry->unsent = true;
+}
+
 bool preassign_claim_slot(struct director *d, struct job_entry *entry)
 {
 	struct worker_entry *worker = entry->worker;
@@ -27,12 +46,8 @@ bool preassign_claim_slot(struct director *d, struct job_entry *entry)
 		worker->preassign_progress_us = d->now_us;
 		return true;
 	}
-	if (!entry->preassigned) {
-		if (worker->preassigned++ == 0)
-			worker->preassign_progress_us = d->now_us;
-		entry->preassigned = true;
-		leases_schedule_check(d, worker->preassign_progress_us + PREASSIGN_TIMEOUT_US);
-	}
+	if (!entry->preassigned)
+		mark(d, entry);
 	return false;
 }
 
@@ -81,7 +96,10 @@ void preassign_expire(struct director *d, struct worker_entry *worker)
 		if (!entry->preassigned || !job_entry_is_committed(entry) ||
 		    entry->state != JOB_EXECUTING || txn_read_job(d, entry, &job) != OK)
 			continue;
-		job_requeue(&job, "no slot was free in time");
+		if (entry->unsent)
+			job_withdraw(&job);
+		else
+			job_requeue(&job, "no slot was free in time");
 		(void)txn_stage_job(d, entry, &job);
 	}
 	if (worker->preassigned > 0)
@@ -92,6 +110,6 @@ void preassign_reset(struct worker_entry *worker)
 {
 	for (struct job_entry *entry = worker_jobs_first(worker); entry;
 	     entry = worker_jobs_next(entry))
-		entry->preassigned = false;
+		entry->preassigned = entry->unsent = false;
 	worker->preassigned = 0;
 }

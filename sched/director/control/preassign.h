@@ -4,8 +4,9 @@
  * millisecond. A worker whose recent jobs were short is therefore assigned more jobs than it has
  * slots. These assignments are committed as usual, and each is sent when a report frees a slot.
  *
- * If no slot frees up soon, the jobs go back to the queue. A new director cannot tell whether an
- * assignment was sent, so only jobs with on_lost = restart are pre-assigned. */
+ * If no slot frees up soon, the jobs go back to the queue, without having used an attempt.
+ * A new director cannot tell whether an assignment was sent, so only jobs with
+ * on_lost = restart are pre-assigned. */
 #ifndef SCHED_DIRECTOR_CONTROL_PREASSIGN_H
 #define SCHED_DIRECTOR_CONTROL_PREASSIGN_H
 
@@ -16,6 +17,9 @@
 #include "sched/director/model/worker_table.h"
 
 struct director;
+
+/* Call for a new assignment. Marks it as pre-assigned if it exceeds the worker's slots. */
+void preassign_mark_if_full(struct director *d, struct job_entry *entry);
 
 /* Returns true if the entry's assignment may be sent now. Otherwise marks it as pre-assigned. */
 bool preassign_claim_slot(struct director *d, struct job_entry *entry);

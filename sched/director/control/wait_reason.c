@@ -37,6 +37,14 @@ static const char *pinned_reason(const struct director *d, const struct job_entr
 		worker ? worker_entry_reject_reason(&d->workers, worker) : "not known";
 	char name[NAME_MAX_LEN + 1];
 
+	const enum fit fit = obstacle ? FIT_OK : fit_check_pinned(worker, entry);
+	if (fit != FIT_OK) {
+		snprintf(out, REASON_TEXT_MAX,
+			 "no room on %.40s, which has its working directory: %.70s",
+			 worker_entry_name(worker, name),
+			 fit_reason(worker, &entry->flow->job_class->size, fit).s);
+		return out;
+	}
 	snprintf(out, REASON_TEXT_MAX, "worker %s, which has its working directory, is %s",
 		 worker ? worker_entry_name(worker, name) : "",
 		 obstacle ? obstacle : "available; the job starts next");
@@ -53,7 +61,6 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 		snprintf(out, REASON_TEXT_MAX, "the job is ending");
 		return out;
 	}
-	requirements = placement_class_requirements(entry->flow->job_class);
 	if (d->failover.split_brain) {
 		snprintf(out, REASON_TEXT_MAX, "%s", failover_check_writable(d));
 		return out;
@@ -68,13 +75,27 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 		struct wait_reason_cache *cache = d->wait_reason_cache;
 
 		if (cache->class_serial != entry->flow->job_class->serial ||
-		    cache->computed_us != d->now_us)
+		    cache->computed_us != d->now_us) {
+			requirements = placement_flow_requirements(&d->workers, entry->flow);
 			placement_pending_reason(&d->workers, &requirements, cache->reason);
+		}
 		cache->class_serial = entry->flow->job_class->serial;
 		cache->computed_us = d->now_us;
 		memcpy(out, cache->reason, sizeof(cache->reason));
 	}
 	return out;
+}
+
+void wait_reason_warning(const struct director *d, struct id job, char out[PLACEMENT_REASON_MAX])
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, job);
+
+	out[0] = '\0';
+	if (!entry || !entry->flow)
+		return;
+	const struct placement_requirements requirements =
+		placement_flow_requirements(&d->workers, entry->flow);
+	placement_warning(&requirements, out);
 }
 
 const char *wait_reason_pending(const struct director *d, const struct job *job,

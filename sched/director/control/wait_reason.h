@@ -8,6 +8,7 @@
 
 #include "sched/director/control/reply.h"
 #include "sched/director/model/job_index.h"
+#include "sched/director/placement/placement.h"
 #include "sched/job/job.h"
 
 struct director;
@@ -39,5 +40,8 @@ const char *wait_reason_pending(const struct director *d, const struct job *job,
  * neither applies. */
 const char *wait_reason_unreachable(const struct director *d, const struct job_entry *entry,
 				    char reason[REASON_TEXT_MAX]);
+
+/* The warning for the submitter of a job that is larger than every worker, or "". */
+void wait_reason_warning(const struct director *d, struct id job, char out[PLACEMENT_REASON_MAX]);
 
 #endif

@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "sched/director/control/announce.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/job_attempts.h"
+#include "sched/director/control/job_watch.h"
 #include "sched/director/control/leases.h"
 #include "sched/director/control/preassign.h"
 #include "sched/director/control/txn.h"
@@ -29,6 +31,15 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 	must(id_equal(job.worker, worker->id));
 	if (!preassign_claim_slot(d, entry))
 		return;
+	if (entry->unsent) {
+		entry->unsent = false;
+		job_watch_notify(d, entry, outbox);
+	}
+	const bool large = job_spec_required_capabilities(&job.spec) & EXEC_CAP_LARGE_JOBS;
+	if (large && !outbox_has_space(outbox)) {
+		announce_require_reattach(d, worker); /* the assignment is repeated then */
+		return;
+	}
 	step = job_spec_step(&job.spec, job.step);
 	assignment = (struct assignment){
 		.fence = d->fence,
@@ -49,6 +60,10 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 	if (job_step_has_own_placement(&job, job.step))
 		assignment.run = 0; /* use a private workdir */
 	reason = exec_options_reject_reason(&assignment.options, worker->capabilities);
+	device_masks_apply(&job.devices, job.spec.resources, &assignment.resources);
+	if ((assignment.resources.count > 0 && !resources_any(&worker->capacity)) ||
+	    (large && !(worker->capabilities & EXEC_CAP_LARGE_JOBS)))
+		reason = "the worker's version does not support this job; upgrade it";
 	/* An older worker would ignore the options, so refuse on its behalf. */
 	if (reason) {
 		struct attempt_report report = {.attempt = assignment.attempt,
@@ -75,10 +90,15 @@ void worker_command_kill(struct director *d, const struct worker_entry *worker,
 			 struct outbox *outbox)
 {
 	struct kill_request request = {.fence = d->fence, .attempt = attempt, .force = force};
+	struct job_entry *entry = job_index_find(&d->jobs, attempt.job);
 	enum err err;
 
 	if (!worker->accepted)
 		return;
+	if (entry && entry->unsent && entry->attempt == attempt.number) {
+		entry->unsent = false;
+		job_watch_notify(d, entry, outbox);
+	}
 	snprintf(request.reason, sizeof(request.reason), "%s", reason);
 	buffer_clear(&d->scratch.body);
 	err = kill_request_encode(&request, &d->scratch.body);

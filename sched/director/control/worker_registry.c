@@ -15,7 +15,8 @@ void worker_registry_stage(struct director *d, struct worker_entry *worker,
 	struct state_key key = state_key_worker(worker->id);
 	struct worker_record record = {.registered_us = worker->registered_us,
 				       .admin = worker->admin,
-				       .absence = worker->absence};
+				       .absence = worker->absence,
+				       .capacity = worker->capacity};
 	enum err err;
 
 	memcpy(record.name, worker->name, sizeof(record.name));
@@ -79,6 +80,8 @@ void worker_registry_apply(struct director *d, struct bytes name, struct bytes v
 	worker->registered_us = record.registered_us;
 	worker->admin = record.admin;
 	worker->absence = record.absence;
+	if (!d->serving || !worker->attached)
+		worker_table_set_capacity(&d->workers, worker, &record.capacity);
 	memcpy(worker->machine_boot, record.machine_boot, sizeof(worker->machine_boot));
 }
 

@@ -13,6 +13,35 @@
 _Static_assert(offsetof(struct job_flow, node) == 0, "nodes are cast to flows");
 _Static_assert(offsetof(struct submitter, node) == 0, "nodes are cast to submitters");
 
+/* --- holds --- */
+
+void fair_queue_set_hold(struct fair_queue *queue, struct worker_entry *worker,
+			 const struct worker_hold *hold)
+{
+	struct job_flow *previous = worker->allocations.hold.flow;
+
+	if (!previous && !hold->flow)
+		return;
+	if (previous) {
+		previous->hold_count--;
+		queue->hold_count--;
+	}
+	if (hold->flow) {
+		hold->flow->hold_count++;
+		queue->hold_count++;
+	}
+	worker->allocations.hold = *hold;
+	allocations_refresh(worker);
+}
+
+static void release_holds(struct fair_queue *queue, const struct job_flow *flow)
+{
+	for (uint32_t i = 0; flow->hold_count > 0 && i < queue->workers->count; i++)
+		if (queue->workers->entries[i]->allocations.hold.flow == flow)
+			fair_queue_set_hold(queue, queue->workers->entries[i],
+					    &(struct worker_hold){0});
+}
+
 /* --- ready lists (invariant 1) --- */
 
 /* Link `node` at `stamp` if it is ready, otherwise unlink it. */
@@ -24,15 +53,61 @@ static void sync_node(struct stamp_list *list, struct queue_node *node, bool rea
 		stamp_list_insert(list, node, stamp);
 }
 
+static struct flow_summary summarize_block(const struct class_block *block)
+{
+	const struct job_size *size = &block->need.size;
+	struct flow_summary summary = {.wait_mask = block->wait_mask,
+				       .cpu_percent = size->cpu_percent,
+				       .memory = size->memory,
+				       .duration_us = size->duration_us ? (int64_t)size->duration_us
+									: INT64_MAX};
+
+	if (job_size_any(size) || block->needs_slot)
+		summary.hold_mask = block->wait_mask;
+	for (uint32_t i = 0; size->named && i < size->named->count; i++)
+		summary.units += size->named->items[i].count;
+	if (block->wait_mask == 0) /* keep it out of the minimums of its subtree */
+		summary.cpu_percent = summary.memory = summary.units = INT64_MAX;
+	return summary;
+}
+
+static void link_flow(struct fair_queue *queue, struct job_flow *flow, struct flow_tree *tree)
+{
+	const struct job_class *job_class = flow->job_class;
+	struct submitter *submitter = flow->submitter;
+
+	flow->tree = tree;
+	flow->node.stamp = TAILQ_FIRST(&flow->jobs)->stamp;
+	flow->node.own =
+		job_class->blocked ? summarize_block(&job_class->block) : (struct flow_summary){0};
+	flow->node.own.serial = ++queue->last_flow_serial;
+	flow_tree_insert(tree, &flow->node);
+	if (!job_class->blocked)
+		return;
+	queue->last_blocked_serial = queue->last_flow_serial;
+	job_class->group->blocked_flows += flow->node.own.wait_mask == WAIT_BIT_GROUP;
+	if (!submitter->in_blocked_list)
+		LIST_INSERT_HEAD(&queue->blocked, submitter, blocked_link);
+	submitter->in_blocked_list = true;
+}
+
 static void sync_flow(struct fair_queue *queue, struct job_flow *flow)
 {
 	struct submitter *submitter = flow->submitter;
-	bool ready = !TAILQ_EMPTY(&flow->jobs) && !flow->job_class->blocked;
+	const struct queue_node *first = TAILQ_FIRST(&flow->jobs);
+	struct flow_tree *tree = flow->job_class->blocked ? &submitter->blocked : &submitter->flows;
 
-	sync_node(&submitter->flows, &flow->node, ready,
-		  ready ? TAILQ_FIRST(&flow->jobs)->stamp : 0);
+	if (flow->tree && (!first || flow->tree != tree || flow->node.stamp != first->stamp)) {
+		flow_tree_remove(flow->tree, &flow->node);
+		flow->tree = NULL;
+		flow->job_class->group->blocked_flows -= flow->node.own.wait_mask == WAIT_BIT_GROUP;
+	}
+	if (!first)
+		release_holds(queue, flow);
+	else if (!flow->tree)
+		link_flow(queue, flow, tree);
 	sync_node(&queue->ready[submitter->priority], &submitter->node,
-		  !TAILQ_EMPTY(&submitter->flows), submitter->node.stamp);
+		  submitter->flows.root != NULL, submitter->node.stamp);
 }
 
 static void sync_class(struct fair_queue *queue, struct job_class *job_class)
@@ -52,17 +127,22 @@ static int compare_classes(const void *a, const void *b)
 
 	if (order == 0)
 		order = bytes_cmp(x->constraints, y->constraints);
+	if (order == 0)
+		order = job_size_compare(&x->size, &y->size);
 	return order ? order
 		     : (x->required_capabilities > y->required_capabilities) -
 			       (x->required_capabilities < y->required_capabilities);
 }
 
 static struct job_class *find_or_add_class(struct fair_queue *queue, const char *group,
-					   struct bytes constraints, uint32_t required_capabilities)
+					   struct bytes constraints, uint32_t required_capabilities,
+					   const struct job_size *size)
 {
+	const size_t named_len = size->named ? sizeof(*size->named) : 0;
 	struct job_class key = {.group = worker_group_ref(queue->workers, group),
 				.constraints = constraints,
-				.required_capabilities = required_capabilities};
+				.required_capabilities = required_capabilities,
+				.size = *size};
 	struct job_class *job_class;
 	struct job_class **found = tfind(&key, &queue->classes, compare_classes);
 
@@ -70,13 +150,16 @@ static struct job_class *find_or_add_class(struct fair_queue *queue, const char 
 		worker_group_unref(queue->workers, key.group);
 		return *found;
 	}
-	job_class = malloc(sizeof(*job_class) + constraints.len);
+	job_class = malloc(sizeof(*job_class) + named_len + constraints.len);
 	must(job_class);
 	*job_class = key;
 	job_class->serial = ++queue->last_class_serial;
-	job_class->constraints = bytes_of(job_class + 1, constraints.len);
+	uint8_t *tail = (uint8_t *)(job_class + 1);
+	if (size->named)
+		job_class->size.named = memcpy(tail, size->named, named_len);
+	job_class->constraints = bytes_of(tail + named_len, constraints.len);
 	if (constraints.len)
-		memcpy(job_class + 1, constraints.data, constraints.len);
+		memcpy(tail + named_len, constraints.data, constraints.len);
 	found = tsearch(job_class, &queue->classes, compare_classes);
 	must(found && *found == job_class);
 	return job_class;
@@ -85,7 +168,6 @@ static struct job_class *find_or_add_class(struct fair_queue *queue, const char 
 static void free_class(struct fair_queue *queue, struct job_class *job_class)
 {
 	must(SLIST_EMPTY(&job_class->flows));
-	fair_queue_unblock(queue, job_class);
 	tdelete(job_class, &queue->classes, compare_classes);
 	worker_group_unref(queue->workers, job_class->group);
 	free(job_class);
@@ -104,7 +186,6 @@ static struct submitter *find_or_add_submitter(struct fair_queue *queue, uint32_
 	must(submitter);
 	*submitter = (struct submitter){
 		.node.stamp = ++queue->round_stamp, .uid = uid, .priority = priority};
-	TAILQ_INIT(&submitter->flows);
 	SLIST_INSERT_HEAD(&queue->submitters[priority], submitter, link);
 	return submitter;
 }
@@ -112,13 +193,15 @@ static struct submitter *find_or_add_submitter(struct fair_queue *queue, uint32_
 static void free_submitter(struct fair_queue *queue, struct submitter *submitter)
 {
 	must(!submitter->node.linked);
+	if (submitter->in_blocked_list)
+		LIST_REMOVE(submitter, blocked_link);
 	SLIST_REMOVE(&queue->submitters[submitter->priority], submitter, submitter, link);
 	free(submitter);
 }
 
 static void free_flow(struct fair_queue *queue, struct job_flow *flow)
 {
-	must(!flow->node.linked);
+	must(!flow->tree);
 	SLIST_REMOVE(&flow->job_class->flows, flow, job_flow, class_link);
 	if (--flow->submitter->ref_count == 0)
 		free_submitter(queue, flow->submitter);
@@ -129,10 +212,10 @@ static void free_flow(struct fair_queue *queue, struct job_flow *flow)
 
 struct job_flow *fair_queue_ref_flow(struct fair_queue *queue, const char *group,
 				     struct bytes constraints, uint32_t required_capabilities,
-				     uint32_t uid, uint32_t priority)
+				     const struct job_size *size, uint32_t uid, uint32_t priority)
 {
 	struct job_class *job_class =
-		find_or_add_class(queue, group, constraints, required_capabilities);
+		find_or_add_class(queue, group, constraints, required_capabilities, size);
 	struct job_flow *flow = SLIST_FIRST(&job_class->flows);
 
 	must(priority <= JOB_PRIORITY_MAX);
@@ -165,6 +248,7 @@ void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queu
 {
 	stamp_list_insert(&flow->jobs, node, stamp);
 	sync_flow(queue, flow);
+	flow->job_class->queued_count++;
 	queue->count++;
 }
 
@@ -173,8 +257,9 @@ void fair_queue_remove(struct fair_queue *queue, struct job_flow *flow, struct q
 	must(queue->count > 0);
 	stamp_list_remove(&flow->jobs, node);
 	sync_flow(queue, flow);
-	if (--queue->count == 0)
-		fair_queue_unblock_all(queue);
+	queue->count--;
+	if (--flow->job_class->queued_count == 0)
+		fair_queue_unblock(queue, flow->job_class);
 }
 
 struct queue_node *fair_queue_first(const struct fair_queue *queue)
@@ -184,7 +269,7 @@ struct queue_node *fair_queue_first(const struct fair_queue *queue)
 
 		if (!TAILQ_EMPTY(ready)) {
 			const struct submitter *submitter = (void *)TAILQ_FIRST(ready);
-			const struct job_flow *flow = (void *)TAILQ_FIRST(&submitter->flows);
+			const struct job_flow *flow = (void *)flow_tree_first(&submitter->flows);
 
 			return TAILQ_FIRST(&flow->jobs);
 		}
@@ -196,6 +281,8 @@ void fair_queue_mark_served(struct fair_queue *queue, struct job_flow *flow)
 {
 	struct submitter *submitter = flow->submitter;
 
+	flow->served_us = queue->workers->stamp_us;
+	release_holds(queue, flow);
 	if (submitter->node.linked)
 		sync_node(&queue->ready[submitter->priority], &submitter->node, true,
 			  ++queue->round_stamp);
@@ -205,12 +292,12 @@ void fair_queue_mark_served(struct fair_queue *queue, struct job_flow *flow)
 
 /* --- blocked classes --- */
 
-void fair_queue_block(struct fair_queue *queue, struct job_class *job_class, bool group_full)
+void fair_queue_block(struct fair_queue *queue, struct job_class *job_class,
+		      const struct class_block *block)
 {
 	must(!job_class->blocked);
 	job_class->blocked = true;
-	job_class->group_full = group_full;
-	LIST_INSERT_HEAD(&queue->blocked, job_class, blocked_link);
+	job_class->block = *block;
 	sync_class(queue, job_class);
 }
 
@@ -219,14 +306,28 @@ void fair_queue_unblock(struct fair_queue *queue, struct job_class *job_class)
 	if (!job_class->blocked)
 		return;
 	job_class->blocked = false;
-	LIST_REMOVE(job_class, blocked_link);
 	sync_class(queue, job_class);
 }
 
 void fair_queue_unblock_all(struct fair_queue *queue)
 {
-	while (!LIST_EMPTY(&queue->blocked))
-		fair_queue_unblock(queue, LIST_FIRST(&queue->blocked));
+	const struct submitter *submitter;
+	const struct job_flow *flow;
+
+	LIST_FOREACH (submitter, &queue->blocked, blocked_link)
+		while ((flow = (const void *)flow_tree_first(&submitter->blocked)))
+			fair_queue_unblock(queue, flow->job_class);
+}
+
+void fair_queue_prune_blocked(struct fair_queue *queue)
+{
+	for (struct submitter *submitter = LIST_FIRST(&queue->blocked), *next; submitter;
+	     submitter = next) {
+		next = LIST_NEXT(submitter, blocked_link);
+		submitter->in_blocked_list = submitter->blocked.root != NULL;
+		if (!submitter->in_blocked_list)
+			LIST_REMOVE(submitter, blocked_link);
+	}
 }
 
 /* --- lifetime --- */

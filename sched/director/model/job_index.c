@@ -34,11 +34,17 @@ void job_index_init(struct job_index *index, struct worker_table *workers)
 
 void job_index_fini(struct job_index *index)
 {
+	for (uint32_t i = 0; i < index->workers->count; i++) {
+		LIST_INIT(&index->workers->entries[i]->allocations.list);
+		allocations_refresh(index->workers->entries[i]);
+	}
 	fair_queue_fini(&index->fair_queue);
 	while (!SLIST_EMPTY(&index->slabs)) {
 		struct job_slab *slab = SLIST_FIRST(&index->slabs);
 
 		SLIST_REMOVE_HEAD(&index->slabs, link);
+		for (uint32_t i = 0; i < SLAB_ENTRIES; i++)
+			free(slab->entries[i].allocation);
 		free(slab);
 	}
 	free(index->table);
@@ -113,7 +119,7 @@ static struct job_entry *alloc_entry(struct job_index *index)
 	struct job_entry *entry;
 
 	if (TAILQ_EMPTY(&index->free_entries)) {
-		struct job_slab *slab = malloc(sizeof(*slab));
+		struct job_slab *slab = calloc(1, sizeof(*slab));
 
 		must(slab);
 		SLIST_INSERT_HEAD(&index->slabs, slab, link);
@@ -202,7 +208,11 @@ static void release_worker_slot(struct job_index *index, struct job_entry *entry
 	entry->worker = NULL;
 	worker->used_slots--;
 	worker->preassigned -= entry->preassigned;
-	entry->preassigned = false;
+	entry->preassigned = entry->unsent = false;
+	if (entry->allocation)
+		allocation_remove(worker, entry->allocation);
+	if (worker->used_slots == 0)
+		worker_entry_room_changed(worker); /* for a job that runs alone */
 }
 
 static void occupy_worker_slot(struct job_index *index, struct job_entry *entry)
@@ -214,6 +224,8 @@ static void occupy_worker_slot(struct job_index *index, struct job_entry *entry)
 	entry->worker = worker;
 	LIST_INSERT_HEAD(&worker->jobs, entry, worker_link);
 	worker->used_slots++;
+	if (entry->allocation)
+		allocation_add(worker, entry->allocation);
 	worker_group_add_active(index->workers, entry->flow->job_class->group);
 }
 
@@ -260,6 +272,8 @@ static void leave_flow(struct job_index *index, struct job_entry *entry)
 	if (entry->flow)
 		fair_queue_unref_flow(&index->fair_queue, entry->flow);
 	entry->flow = NULL;
+	free(entry->allocation);
+	entry->allocation = NULL;
 }
 
 /* True if the entry belongs in a queue (invariants 3 and 6). */
@@ -351,6 +365,31 @@ static void link_to_array(struct job_index *index, struct job_entry *entry, cons
 	update_array(index, array, job);
 }
 
+struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *job)
+{
+	struct resource_set named;
+	const struct job_size size = job_size_of(&job->spec, &named);
+
+	return fair_queue_ref_flow(&index->fair_queue, job_step_group(job, job->step),
+				   job_step_constraints(job, job->step),
+				   job_spec_required_capabilities(&job->spec), &size, job->uid,
+				   job->spec.priority);
+}
+
+/* reindex() adds it to the worker. A job that continues there keeps its first assignment time. */
+static void update_allocation(struct job_entry *entry, const struct job *job)
+{
+	if (!job_state_is_assigned(job->state) || !job_size_any(&entry->flow->job_class->size))
+		return;
+	if (!entry->allocation)
+		entry->allocation = calloc(1, sizeof(*entry->allocation));
+	must(entry->allocation);
+	entry->allocation->size = &entry->flow->job_class->size;
+	entry->allocation->devices = job->devices;
+	if (!entry->worker)
+		entry->allocation->assigned_us = job->assigned_us;
+}
+
 static void copy_from_record(struct job_index *index, struct job_entry *entry,
 			     const struct job *job)
 {
@@ -360,11 +399,10 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 
 	if (!entry->flow && !job_state_is_ended(job->state)) {
 		entry->own_placement = job_step_has_own_placement(job, job->step);
-		entry->flow = fair_queue_ref_flow(
-			&index->fair_queue, job_step_group(job, job->step),
-			job_step_constraints(job, job->step),
-			job_spec_required_capabilities(&job->spec), job->uid, job->spec.priority);
+		entry->flow = job_index_ref_flow(index, job);
 	}
+	update_allocation(entry, job);
+	entry->unsent = entry->unsent && job->state == JOB_EXECUTING;
 	if (entry->attempt != job->attempt || entry->step != job->step)
 		entry->acknowledged = false;
 	update_queued_count(index, entry, job->state);

@@ -9,7 +9,7 @@
  *  3. A job is in a queue exactly while it is queued with no pending change: its worker's pinned
  *     queue if it has a shared workdir, otherwise the fair queue. Likewise it is in the timer heap
  *     exactly while it is scheduled with no pending change.
- *  4. A job is in a worker's list, using one slot, exactly while it is assigned.
+ *  4. A job is in a worker's list, using one slot and its allocation, exactly while it is assigned.
  *  5. In a parallel block each step has its own entry, chained to the job's. Then 3 and 4 apply to
  *     the step entries instead of the job's, and they share its pending_token.
  *  6. An array is in the fair queue while it can start an element (array_index.h). */
@@ -44,6 +44,7 @@ struct job_entry {
 	uint64_t pending_token;
 	struct pending_submit *pending_submit;
 	struct worker_entry *worker;
+	struct allocation *allocation; /* owned; NULL until a job with a size is assigned */
 	LIST_ENTRY(job_entry) worker_link;
 	TAILQ_ENTRY(job_entry) link; /* in a job_list or the free list */
 	struct job_entry *parent;    /* the job's entry, if this is a parallel step */
@@ -56,12 +57,13 @@ struct job_entry {
 	uint8_t priority;
 	bool acknowledged; /* the worker has confirmed the attempt to this director */
 	bool ended;
-	bool has_workdir;    /* the job has a shared workdir */
-	bool is_retry;       /* the current step has failed before */
-	bool pinned;         /* in the pinned queue of worker_id */
-	bool preassigned;    /* the assignment is withheld until a slot is free */
-	bool own_placement;  /* see job_step_has_own_placement */
-	bool stale;          /* assigned before its worker was removed and registered again */
+	bool has_workdir;   /* the job has a shared workdir */
+	bool is_retry;      /* the current step has failed before */
+	bool pinned;        /* in the pinned queue of worker_id */
+	bool preassigned;   /* the assignment is withheld until a slot is free */
+	bool unsent;        /* pre-assigned by this director, and no worker or client knows of it */
+	bool own_placement; /* see job_step_has_own_placement */
+	bool stale;         /* assigned before its worker was removed and registered again */
 	uint32_t array_slot; /* in the array index, for arrays and elements; otherwise 0 */
 };
 
@@ -94,6 +96,8 @@ struct job_entry *job_index_find(const struct job_index *index, struct id job);
 /* The entry of the attempt's parallel step if there is one, else the job's. NULL for an unknown
  * job. */
 struct job_entry *job_index_find_step(const struct job_index *index, struct attempt attempt);
+/* The flow for the job's current step. Release it with fair_queue_unref_flow. */
+struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *job);
 /* Create or update the entry for `job`. */
 struct job_entry *job_index_update(struct job_index *index, const struct job *job);
 void job_index_remove(struct job_index *index, struct job_entry *entry);

@@ -31,6 +31,7 @@ struct worker_group {
 	uint32_t last_selected_index; /* lookup hint into `members` */
 	bool last_selected_dirty;     /* not yet written to a batch */
 	uint32_t active_jobs;         /* jobs using a slot; for `all`, those of every group */
+	uint32_t blocked_flows;       /* in the fair queue, blocked by max_active */
 	uint32_t ref_count;           /* job classes in the fair queue */
 
 	/* Cached by worker_group_refresh; valid for `table_version`. */

@@ -90,6 +90,7 @@ struct worker_entry *worker_table_add(struct worker_table *table, struct id id)
 	worker = calloc(1, sizeof(*worker));
 	must(worker);
 	worker->id = id;
+	worker->allocations.free = room_of_worker(worker);
 	memmove(&table->entries[index + 1], &table->entries[index],
 		(table->count - index) * sizeof(struct worker_entry *));
 	table->entries[index] = worker;
@@ -115,7 +116,7 @@ static bool is_in_use(const struct worker_entry *worker)
 {
 	return worker->registered || worker->attached || worker->linked || worker->used_slots > 0 ||
 	       worker->pending_writes > 0 || worker->in_lease_queue || worker->in_pinned_list ||
-	       worker_entry_is_live(worker);
+	       worker->allocations.hold.flow || worker_entry_is_live(worker);
 }
 
 void worker_table_remove_if_unused(struct worker_table *table, struct worker_entry *worker)
@@ -332,7 +333,6 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 		worker->unhealthy || attach->self_test.result == SELF_TEST_DEGRADED
 			? strdup(attach->self_test.detail)
 			: NULL;
-	worker->last_availability = 0; /* its capabilities may differ: recheck blocked classes */
 	worker->short_attempts = 0;
 	worker->schema_version = attach->schema_version;
 	worker->last_contact_us = now_us;
@@ -343,6 +343,23 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 	worker->needs_announcement = false;
 	worker->must_reattach = false;
 	worker->inventory_unconfirmed = false;
+}
+
+void worker_table_set_capacity(struct worker_table *table, struct worker_entry *worker,
+			       const struct resources *capacity)
+{
+	if (resources_equal(&worker->capacity, capacity))
+		return;
+	worker->capacity = *capacity;
+	allocations_refresh(worker);
+	table->version++;
+}
+
+/* Whether a scheduler offers slots is unknown until it has attached. */
+bool worker_entry_has_capacity(const struct worker_entry *worker)
+{
+	return worker_entry_is_listed(worker) ||
+	       (worker->registered && !worker->attached && worker_entry_is_live(worker));
 }
 
 void worker_entry_detach(struct worker_entry *worker)
@@ -412,6 +429,8 @@ const char *worker_entry_status_reason(const struct worker_table *table,
 		 worker->member_state != MEMBER_ALIVE)
 		snprintf(out, WORKER_ENTRY_REASON_MAX,
 			 "not responding to gossip: no new jobs until it does");
+	else if (table->schedulers_only && !worker->is_scheduler)
+		snprintf(out, WORKER_ENTRY_REASON_MAX, SCHEDULERS_ONLY_REASON);
 	else if (worker->shortage)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->shortage);
 	else if (status != WORKER_STATUS_DISCONNECTED && worker->self_test_detail)

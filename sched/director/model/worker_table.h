@@ -21,11 +21,14 @@
 #include "core/machine/notification.h"
 #include "core/proto/node_info.h"
 #include "sched/api/workers.h"
+#include "sched/director/model/allocation.h"
 #include "sched/director/model/queue.h"
 #include "sched/job/worker_record.h"
 #include "sched/proto/worker_protocol.h"
 
-#define PREASSIGNED_MAX 16u /* per worker */
+#define PREASSIGNED_MAX        16u /* per worker */
+
+#define SCHEDULERS_ONLY_REASON "distributed_execution = no keeps jobs on schedulers"
 
 struct job_entry;    /* sched/director/model/job_index.h */
 struct worker_group; /* sched/director/model/worker_group.h */
@@ -59,6 +62,7 @@ struct worker_entry {
 	uint64_t registered_us;
 	struct worker_admin_state admin;
 	struct worker_absence absence;
+	struct resources capacity; /* see worker_table_set_capacity */
 	/* Uncommitted changes to its record. It gets no new jobs until they commit. */
 	uint32_t pending_writes;
 
@@ -119,7 +123,14 @@ struct worker_entry {
 	struct job_queue *pinned_jobs;
 	LIST_ENTRY(worker_entry) pinned_link;
 	bool in_pinned_list;
-	uint8_t last_availability; /* enum worker_availability at the last placement_unblock */
+	struct worker_allocations allocations;
+
+	/* For sched/director/placement/unblock.c. */
+	uint64_t wait_bit; /* stands for the worker in masks; shared in large clusters */
+	/* No flow that was blocked up to this serial fits: by pre-assignment, and in a free slot. */
+	uint64_t searched_serial[2];
+	uint64_t pinned_serial; /* of the first pinned job's class, at the last pass */
+	bool had_capacity;
 };
 
 struct worker_table {
@@ -132,10 +143,11 @@ struct worker_table {
 	LIST_HEAD(, worker_entry) pinned;
 	uint32_t schema_version;                /* of the state; older workers get no new jobs */
 	TAILQ_HEAD(, worker_entry) lease_queue; /* in order of request */
-	/* Incremented when entries, their names, zones, roles or labels, or the groups change. */
+	/* Incremented when entries, their attributes, what they offer, or the groups change. */
 	uint64_t version;
 	struct worker_group **groups; /* `all`, then the others by name */
 	uint32_t group_count;
+	uint64_t stamp_us;    /* the director's batch clock, while jobs are queued */
 	bool schedulers_only; /* distributed_execution = no */
 };
 
@@ -169,6 +181,16 @@ void worker_table_set_config_mismatch(struct worker_table *table, struct worker_
 				      const char *reason);
 void worker_entry_attach(struct worker_entry *worker, const struct attach_request *attach,
 			 const struct peer *peer, uint64_t now_us);
+void worker_table_set_capacity(struct worker_table *table, struct worker_entry *worker,
+			       const struct resources *capacity);
+/* True if a job that fits only this worker should wait for it, even if it is away. */
+bool worker_entry_has_capacity(const struct worker_entry *worker);
+/* Make the next scheduling pass check the blocked jobs against this worker again. */
+static inline void worker_entry_room_changed(struct worker_entry *worker)
+{
+	worker->searched_serial[0] = worker->searched_serial[1] = 0;
+}
+
 void worker_entry_detach(struct worker_entry *worker);
 /* True if the worker is attached and its inventory has been fully checked against the job index. */
 bool worker_entry_is_reconciled(const struct worker_entry *worker);

@@ -11,15 +11,6 @@
 
 /* --- filtering --- */
 
-struct placement_requirements placement_class_requirements(const struct job_class *job_class)
-{
-	return (struct placement_requirements){.group = job_class->group,
-					       .constraints = job_class->constraints,
-					       .required_capabilities =
-						       job_class->required_capabilities,
-					       .allow_preassign = true};
-}
-
 /* With a long queue most workers are full, so both predicates test the slot count first. */
 enum worker_availability placement_availability(const struct worker_table *table,
 						const struct worker_entry *worker)
@@ -36,22 +27,113 @@ static bool has_capabilities(const struct worker_entry *worker,
 	return !worker->attached || (req->required_capabilities & ~worker->capabilities) == 0;
 }
 
+/* The filters that depend neither on the group nor on the worker's current jobs. */
+static enum placement_reject check_attributes(const struct worker_table *table,
+					      const struct worker_entry *worker,
+					      const struct placement_requirements *req)
+{
+	struct selector failed;
+
+	if (constraint_find_unmet(worker, req->constraints, &failed))
+		return PLACEMENT_CONSTRAINT_FAILED;
+	if (table->schedulers_only && !worker->is_scheduler)
+		return PLACEMENT_NOT_SCHEDULER;
+	if (!has_capabilities(worker, req))
+		return PLACEMENT_MISSING_CAPABILITY;
+	return fit_is_possible(worker, &req->need.size) ? PLACEMENT_OK : PLACEMENT_TOO_SMALL;
+}
+
 enum placement_reject placement_check(const struct worker_table *table,
 				      const struct worker_entry *worker,
 				      const struct placement_requirements *req)
 {
-	struct selector failed;
-
 	if (req->group != table->groups[0] && !worker_group_find_member(table, req->group, worker))
 		return PLACEMENT_NOT_IN_GROUP;
-	if (constraint_find_unmet(worker, req->constraints, &failed))
-		return PLACEMENT_CONSTRAINT_FAILED;
-	if (!has_capabilities(worker, req))
-		return PLACEMENT_MISSING_CAPABILITY;
-	return placement_availability(table, worker) >
-			       (req->allow_preassign ? AVAILABLE_NONE : AVAILABLE_PREASSIGN)
-		       ? PLACEMENT_OK
-		       : PLACEMENT_WORKER_UNAVAILABLE;
+	const enum placement_reject reject = check_attributes(table, worker, req);
+	if (reject != PLACEMENT_OK)
+		return reject;
+	if (placement_availability(table, worker) <
+	    (req->allow_preassign ? AVAILABLE_PREASSIGN : AVAILABLE_SLOT))
+		return PLACEMENT_WORKER_UNAVAILABLE;
+	return fit_check(table, worker, &req->need, req->flow) == FIT_OK ? PLACEMENT_OK
+									 : PLACEMENT_NO_ROOM;
+}
+
+/* --- requirements --- */
+
+/* Memory counts first, because a job survives a shortage of CPU. */
+static bool is_larger(const struct job_size *a, const struct job_size *b)
+{
+	return a->memory != b->memory ? a->memory > b->memory : a->cpu_percent > b->cpu_percent;
+}
+
+/* A worker whose labels are not known yet may turn out to be the largest. */
+static struct job_need find_need(const struct worker_table *table,
+				 struct placement_requirements req)
+{
+	const struct job_size size = req.need.size;
+	struct job_need best = req.need;
+
+	worker_group_refresh(table, req.group);
+	for (uint32_t i = 0; i < req.group->member_count; i++) {
+		const struct worker_entry *worker = req.group->members[i].worker;
+
+		req.need = fit_need_on(worker, &size);
+		if (!worker_entry_has_capacity(worker) ||
+		    !fit_is_possible(worker, &req.need.size) ||
+		    (worker->has_node_info &&
+		     check_attributes(table, worker, &req) != PLACEMENT_OK))
+			continue;
+		if (!req.need.alone)
+			return req.need;
+		if (!best.alone || is_larger(&req.need.size, &best.size))
+			best = req.need;
+	}
+	return best;
+}
+
+struct placement_requirements placement_blocked_requirements(const struct job_flow *flow)
+{
+	const struct job_class *job_class = flow->job_class;
+
+	return (struct placement_requirements){
+		.group = job_class->group,
+		.constraints = job_class->constraints,
+		.required_capabilities = job_class->required_capabilities,
+		.allow_preassign = !job_class->block.needs_slot,
+		.need = job_class->block.need,
+		.flow = flow,
+	};
+}
+
+struct placement_requirements placement_flow_requirements(const struct worker_table *table,
+							  const struct job_flow *flow)
+{
+	struct placement_requirements req = placement_blocked_requirements(flow);
+
+	req.allow_preassign = true;
+	req.need = (struct job_need){.size = flow->job_class->size};
+	if (job_size_any(&req.need.size))
+		req.need = find_need(table, req);
+	return req;
+}
+
+struct class_block placement_block(const struct worker_table *table,
+				   const struct placement_requirements *req)
+{
+	struct class_block block = {.need = req->need, .needs_slot = !req->allow_preassign};
+
+	worker_group_refresh(table, req->group);
+	for (uint32_t i = 0; i < req->group->member_count; i++) {
+		const struct worker_entry *worker = req->group->members[i].worker;
+
+		if (!(block.wait_mask & worker->wait_bit) &&
+		    check_attributes(table, worker, req) == PLACEMENT_OK)
+			block.wait_mask |= worker->wait_bit;
+	}
+	if (block.wait_mask && worker_group_is_full(req->group))
+		block.wait_mask = WAIT_BIT_GROUP;
+	return block;
 }
 
 /* --- selection --- */
@@ -108,7 +190,6 @@ static struct worker_entry *select_worker(const struct worker_table *table,
 	struct worker_group *group = req->group;
 	bool round_robin = !req->affinity_key.len && group->record.policy != POLICY_LEAST_LOADED;
 	const struct group_member *best = NULL;
-	struct selector failed;
 	uint64_t best_score = 0;
 	uint32_t start;
 
@@ -122,8 +203,8 @@ static struct worker_entry *select_worker(const struct worker_table *table,
 		if (best && member->priority < best->priority)
 			continue;
 		if (placement_availability(table, member->worker) < min_availability ||
-		    !has_capabilities(member->worker, req) ||
-		    constraint_find_unmet(member->worker, req->constraints, &failed))
+		    fit_check(table, member->worker, &req->need, req->flow) != FIT_OK ||
+		    check_attributes(table, member->worker, req) != PLACEMENT_OK)
 			continue; /* the tests of placement_check, cheapest first */
 		score = score_worker(req, member->worker);
 		if (best && member->priority == best->priority && score <= best_score)
@@ -150,41 +231,6 @@ void placement_record_choice(struct worker_group *group, const struct worker_ent
 {
 	group->last_selected = worker->id;
 	group->last_selected_dirty = true;
-}
-
-uint32_t placement_unblock(const struct worker_table *table, struct fair_queue *queue)
-{
-	uint32_t available_count = 0;
-
-	if (queue->table_version != table->version)
-		fair_queue_unblock_all(queue);
-	queue->table_version = table->version;
-	for (struct job_class *job_class = LIST_FIRST(&queue->blocked), *next; job_class;
-	     job_class = next) {
-		next = LIST_NEXT(job_class, blocked_link);
-		if (job_class->group_full && !worker_group_is_full(job_class->group))
-			fair_queue_unblock(queue, job_class);
-	}
-	for (uint32_t i = 0; i < table->count; i++) {
-		struct worker_entry *worker = table->entries[i];
-		enum worker_availability previous = worker->last_availability,
-					 current = placement_availability(table, worker);
-
-		worker->last_availability = (uint8_t)current;
-		available_count += current != AVAILABLE_NONE;
-		if (current <= previous)
-			continue;
-		for (struct job_class *job_class = LIST_FIRST(&queue->blocked), *next; job_class;
-		     job_class = next) {
-			struct placement_requirements req = placement_class_requirements(job_class);
-
-			next = LIST_NEXT(job_class, blocked_link);
-			if (!job_class->group_full &&
-			    placement_check(table, worker, &req) == PLACEMENT_OK)
-				fair_queue_unblock(queue, job_class);
-		}
-	}
-	return available_count;
 }
 
 /* --- explanations --- */
@@ -214,6 +260,47 @@ static void append_constraint(struct reason_buffer *text, const struct selector 
 	append(text, "%.*s%s%.*s", (int)constraint->name.len, (const char *)constraint->name.data,
 	       constraint->negated ? "!=" : "=", (int)constraint->value.len,
 	       (const char *)constraint->value.data);
+}
+
+/* The size that the user gave, even for a job that is larger than every worker. */
+static const struct job_size *requested_size(const struct placement_requirements *req)
+{
+	return req->flow ? &req->flow->job_class->size : &req->need.size;
+}
+
+/* NULL if the worker only fails to enforce a limit. */
+static const char *missing_feature(const struct worker_entry *worker,
+				   const struct placement_requirements *req)
+{
+	const uint32_t missing = req->required_capabilities & ~worker->capabilities;
+
+	if (missing & EXEC_CAP_FILES)
+		return "lacks witan-files, or runs an older version";
+	if (missing & ~(uint32_t)EXEC_CAPS_BASIC)
+		return "runs an older version; upgrade and restart its agent and keeper";
+	return NULL;
+}
+
+const char *placement_warning(const struct placement_requirements *req,
+			      char out[PLACEMENT_REASON_MAX])
+{
+	const struct job_size *asked = requested_size(req), *largest = &req->need.size;
+	struct reason_buffer text = {.out = out};
+
+	out[0] = '\0';
+	if (!req->need.alone)
+		return out;
+	if (asked->memory > largest->memory)
+		append(&text,
+		       "the job asks for %s of memory, but the largest eligible worker has %s",
+		       resources_memory_text((uint64_t)asked->memory).s,
+		       resources_memory_text((uint64_t)largest->memory).s);
+	else
+		append(&text, "the job asks for %s CPU, but the largest eligible worker has %s",
+		       resources_cpu_text((uint64_t)asked->cpu_percent).s,
+		       resources_cpu_text((uint64_t)largest->cpu_percent).s);
+	append(&text, "; it runs there alone");
+	return out;
 }
 
 const char *placement_reject_reason(const struct worker_table *table,
@@ -246,7 +333,21 @@ const char *placement_reject_reason(const struct worker_table *table,
 			       (const char *)constraint.name.data);
 		break;
 	case PLACEMENT_MISSING_CAPABILITY:
-		append(&text, "cannot enforce the job's limits");
+		append(&text, "%s",
+		       missing_feature(worker, req) ? missing_feature(worker, req)
+						    : "cannot enforce the job's limits");
+		break;
+	case PLACEMENT_NOT_SCHEDULER:
+		append(&text, SCHEDULERS_ONLY_REASON);
+		break;
+	case PLACEMENT_TOO_SMALL:
+		append(&text, "%s", fit_too_small_reason(worker, requested_size(req)).s);
+		break;
+	case PLACEMENT_NO_ROOM:
+		append(&text, "%s",
+		       fit_reason(worker, requested_size(req),
+				  fit_check(table, worker, &req->need, req->flow))
+			       .s);
 		break;
 	case PLACEMENT_WORKER_UNAVAILABLE:
 		append(&text, "%s", worker_entry_reject_reason(table, worker));
@@ -258,8 +359,11 @@ const char *placement_reject_reason(const struct worker_table *table,
 /* How many workers pass each filter, and why the capable ones are unavailable. */
 struct worker_counts {
 	uint32_t in_group;
-	uint32_t matching; /* of those, meeting the constraints */
-	uint32_t capable;  /* of those, having the required capabilities */
+	uint32_t matching;  /* of those, meeting the constraints */
+	uint32_t capable;   /* of those, able to run the job when idle */
+	uint32_t incapable; /* lacking a capability */
+	/* The last worker that was rejected for each reason, or NULL. */
+	const struct worker_entry *example[PLACEMENT_WORKER_UNAVAILABLE];
 	uint32_t free, full;
 	uint32_t used, slots;
 	const char *reasons[8];
@@ -268,11 +372,17 @@ struct worker_counts {
 };
 
 static void count_capable_worker(const struct worker_table *table,
-				 const struct worker_entry *worker, struct worker_counts *counts)
+				 const struct worker_entry *worker,
+				 const struct placement_requirements *req,
+				 struct worker_counts *counts)
 {
 	const char *reason = worker_entry_reject_reason(table, worker);
 	uint32_t i = 0;
 
+	if (!reason && fit_check(table, worker, &req->need, req->flow) != FIT_OK) {
+		reason = "without room";
+		counts->example[PLACEMENT_NO_ROOM] = worker;
+	}
 	counts->capable++;
 	counts->used += worker->used_slots;
 	counts->slots += worker->slots;
@@ -291,7 +401,6 @@ static struct worker_counts count_workers(const struct worker_table *table,
 					  const struct placement_requirements *req)
 {
 	struct worker_counts counts = {0};
-	struct selector failed;
 
 	worker_group_refresh(table, req->group);
 	for (uint32_t i = 0; i < req->group->member_count; i++) {
@@ -300,11 +409,12 @@ static struct worker_counts count_workers(const struct worker_table *table,
 		if (!worker_entry_is_listed(worker))
 			continue;
 		counts.in_group++;
-		if (constraint_find_unmet(worker, req->constraints, &failed))
-			continue;
-		counts.matching++;
-		if (has_capabilities(worker, req))
-			count_capable_worker(table, worker, &counts);
+		const enum placement_reject reject = check_attributes(table, worker, req);
+		counts.example[reject] = worker;
+		counts.matching += reject != PLACEMENT_CONSTRAINT_FAILED;
+		counts.incapable += reject == PLACEMENT_MISSING_CAPABILITY;
+		if (reject == PLACEMENT_OK)
+			count_capable_worker(table, worker, req, &counts);
 	}
 	return counts;
 }
@@ -388,11 +498,43 @@ static void append_availability(const struct worker_counts *counts, bool unconst
 		for (uint32_t i = 0; i < counts->reason_count; i++)
 			append(text, "%s%u %s", i ? ", " : "", counts->reason_workers[i],
 			       counts->reasons[i]);
-		if (counts->matching > counts->capable)
-			append(text, ", %u unable to enforce its limits",
-			       counts->matching - counts->capable);
+		if (counts->incapable > 0)
+			append(text, ", %u unable to enforce its limits", counts->incapable);
 		append(text, "; no%s worker is free", qualifier);
 	}
+}
+
+static void append_unsuitable(const struct placement_requirements *req,
+			      const struct worker_counts *counts, struct reason_buffer *text)
+{
+	const struct worker_entry *incapable = counts->example[PLACEMENT_MISSING_CAPABILITY];
+	const struct resource_set *named = req->need.size.named;
+
+	if (counts->example[PLACEMENT_TOO_SMALL] && named) {
+		append(text, "no eligible worker offers ");
+		for (uint32_t i = 0; i < named->count; i++)
+			append(text, "%s%s=%u", i ? " and " : "", named->items[i].name,
+			       named->items[i].count);
+		append(text, " (see the `resources` setting)");
+	} else if (counts->example[PLACEMENT_TOO_SMALL]) {
+		append(text, "waiting for a worker that is large enough to reconnect");
+	} else if (!incapable) {
+		append(text, SCHEDULERS_ONLY_REASON ", and none is eligible");
+	} else if (missing_feature(incapable, req)) {
+		append(text, "every eligible worker %s", missing_feature(incapable, req));
+	} else {
+		append(text, "no eligible worker can enforce the job's limits (needs cgroup "
+			     "delegation; see job_cgroup)");
+	}
+}
+
+static void append_no_room(const struct worker_table *table, const struct worker_entry *worker,
+			   const struct placement_requirements *req, struct reason_buffer *text)
+{
+	char name[NAME_MAX_LEN + 1], reason[PLACEMENT_REASON_MAX];
+
+	append(text, "no worker has room; on %s: %s", worker_entry_name(worker, name),
+	       placement_reject_reason(table, worker, req, reason));
 }
 
 const char *placement_pending_reason(const struct worker_table *table,
@@ -419,9 +561,13 @@ const char *placement_pending_reason(const struct worker_table *table,
 	else if (counts.matching == 0)
 		append_unmet_constraint(table, req, &text);
 	else if (counts.capable == 0)
-		append(&text, "no eligible worker can enforce the job's limits (needs cgroup "
-			      "delegation; see job_cgroup)");
+		append_unsuitable(req, &counts, &text);
+	else if (counts.free == 0 && counts.example[PLACEMENT_NO_ROOM])
+		append_no_room(table, counts.example[PLACEMENT_NO_ROOM], req, &text);
 	else
-		append_availability(&counts, group == all && req->constraints.len == 0, &text);
+		append_availability(&counts,
+				    group == all && req->constraints.len == 0 &&
+					    !counts.example[PLACEMENT_TOO_SMALL],
+				    &text);
 	return out;
 }

@@ -1,7 +1,7 @@
 /* Placement: chooses the worker for a job, or explains why there is none, from the same filters.
  *
- * Workers are filtered by group, constraints, capabilities and availability. Of the rest, the
- * highest member priority wins, then the group's policy decides, and ties go round-robin.
+ * Workers are filtered by group, constraints, capabilities, size and availability. Of the rest,
+ * the highest member priority wins, then the group's policy decides, and ties go round-robin.
  *
  * Flow control is credit-based: a worker is never sent more attempts than the slots it offered. */
 #ifndef SCHED_DIRECTOR_PLACEMENT_PLACEMENT_H
@@ -11,6 +11,7 @@
 #include "sched/director/model/fair_queue.h"
 #include "sched/director/model/worker_group.h"
 #include "sched/director/model/worker_table.h"
+#include "sched/director/placement/fit.h"
 
 #define PLACEMENT_REASON_MAX 160u
 
@@ -29,6 +30,8 @@ struct placement_requirements {
 	uint32_t required_capabilities;
 	struct bytes affinity_key; /* equal keys prefer the same worker; may be empty */
 	bool allow_preassign;
+	struct job_need need;
+	const struct job_flow *flow; /* NULL for no job in particular */
 };
 
 enum placement_reject {
@@ -36,11 +39,26 @@ enum placement_reject {
 	PLACEMENT_NOT_IN_GROUP,
 	PLACEMENT_CONSTRAINT_FAILED,
 	PLACEMENT_MISSING_CAPABILITY, /* for example, it cannot enforce a limit */
+	PLACEMENT_NOT_SCHEDULER,
+	PLACEMENT_TOO_SMALL,
+	PLACEMENT_NO_ROOM,            /* at the moment; see fit_check */
 	PLACEMENT_WORKER_UNAVAILABLE, /* for any job; see worker_entry_reject_reason */
 };
 
-/* The requirements common to a class, without an affinity key. */
-struct placement_requirements placement_class_requirements(const struct job_class *job_class);
+/* True if the worker can run the job, now or later. */
+static inline bool placement_is_eligible(enum placement_reject reject)
+{
+	return reject == PLACEMENT_OK || reject >= PLACEMENT_NO_ROOM;
+}
+
+/* The requirements common to a flow, without an affinity key. */
+struct placement_requirements placement_flow_requirements(const struct worker_table *table,
+							  const struct job_flow *flow);
+/* The same as of when its class was blocked, in constant time. */
+struct placement_requirements placement_blocked_requirements(const struct job_flow *flow);
+/* What to wait for after a job could not be placed. */
+struct class_block placement_block(const struct worker_table *table,
+				   const struct placement_requirements *req);
 
 enum worker_availability placement_availability(const struct worker_table *table,
 						const struct worker_entry *worker);
@@ -63,8 +81,8 @@ const char *placement_pending_reason(const struct worker_table *table,
 				     const struct placement_requirements *req,
 				     char out[PLACEMENT_REASON_MAX]);
 
-/* Call before a scheduling pass. Unblocks the classes for which a worker or group has become
- * available, and returns the number of available workers. */
-uint32_t placement_unblock(const struct worker_table *table, struct fair_queue *queue);
+/* The warning for a job that is larger than every worker. Returns `out`, which is otherwise empty. */
+const char *placement_warning(const struct placement_requirements *req,
+			      char out[PLACEMENT_REASON_MAX]);
 
 #endif

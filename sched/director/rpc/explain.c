@@ -16,6 +16,7 @@
 #include "sched/director/control/wait_reason.h"
 #include "sched/director/rpc/cells.h"
 #include "sched/director/rpc/paging.h"
+#include "sched/director/rpc/resource_cells.h"
 
 /* Room to name one parallel step with its worker, and to count the rest. */
 #define STEP_TEXT_MAX (STEP_LABEL_MAX + NAME_MAX_LEN + 64u)
@@ -52,8 +53,10 @@ static void add_candidate_cells(struct director *d, struct listing_builder *list
 	/* A worker that stopped with jobs running is expected back until its lease is over. */
 	listing_bool(listing, worker_entry_has_left(worker) &&
 				      (worker->used_slots == 0 || worker->absence.since_us != 0));
+	resource_cells_worker(d, listing, worker);
 	rpc_cell_slot_counts(listing, worker);
 	listing_u64(listing, worker_entry_load(worker) / 10);
+	resource_cells_worker_data(listing, worker);
 }
 
 void rpc_list_candidates(struct director *d, const struct rpc_request *request,
@@ -76,7 +79,7 @@ void rpc_list_candidates(struct director *d, const struct rpc_request *request,
 		const struct worker_entry *worker = d->workers.entries[i % d->workers.count];
 		enum placement_reject rejection =
 			placement_check(&d->workers, worker, requirements);
-		bool fits = rejection == PLACEMENT_OK || rejection == PLACEMENT_WORKER_UNAVAILABLE;
+		bool fits = placement_is_eligible(rejection);
 		uint8_t key[1 + sizeof(worker->id)] = {!fits};
 
 		memcpy(key + 1, &worker->id, sizeof(worker->id));
@@ -121,15 +124,15 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 		return;
 	}
 	/* Build a temporary entry for the job's first step. */
-	job = (struct job){.spec = submit.spec};
-	entry.flow = fair_queue_ref_flow(
-		&d->jobs.fair_queue, job_step_group(&job, 0), job_step_constraints(&job, 0),
-		job_spec_required_capabilities(&submit.spec), request->uid, submit.spec.priority);
-	requirements = assign_requirements(&entry, &submit.spec);
+	job = (struct job){.spec = submit.spec, .uid = request->uid};
+	entry.flow = job_index_ref_flow(&d->jobs, &job);
+	requirements = assign_requirements(d, &entry, &submit.spec);
 	worker = may_start(d, &requirements) ? placement_select(&d->workers, &requirements) : NULL;
 	if (worker)
-		snprintf(summary, sizeof(summary), "it would run on %s",
-			 worker_entry_name(worker, name));
+		snprintf(summary, sizeof(summary), "it would run on %s%s%s",
+			 worker_entry_name(worker, name),
+			 requirements.need.alone ? "; warning: " : "",
+			 placement_warning(&requirements, reason));
 	else
 		snprintf(summary, sizeof(summary), "it would wait: %s",
 			 wait_reason_queued(d, &entry, reason));
@@ -225,7 +228,7 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 	describe_job(d, entry, &job, summary, sizeof(summary));
 	waiting = job_entry_queued_step(entry);
 	if (waiting->state == JOB_QUEUED && waiting->flow && !waiting->pinned) {
-		requirements = assign_requirements(waiting, &job.spec);
+		requirements = assign_requirements(d, waiting, &job.spec);
 		rpc_list_candidates(d, request, &requirements, summary, reply, outbox);
 		return;
 	}

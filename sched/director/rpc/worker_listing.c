@@ -9,6 +9,7 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/cells.h"
 #include "sched/director/rpc/paging.h"
+#include "sched/director/rpc/resource_cells.h"
 
 /* The WHY column. Stale jobs take precedence, because they need an operator's decision. */
 static const char *worker_note(const struct director *d, const struct worker_entry *worker,
@@ -82,7 +83,9 @@ static void add_worker_row(const struct director *d, struct listing_builder *lis
 	else
 		listing_nil(listing);
 	listing_text(listing, gossip_state(worker));
+	resource_cells_worker(d, listing, worker);
 	add_worker_data(d, listing, worker, lease_us);
+	resource_cells_worker_data(listing, worker);
 }
 
 void rpc_list_workers(struct director *d, const struct rpc_request *request,

@@ -49,6 +49,7 @@ struct fake {
 	uint64_t boot, link, serial;
 	uint8_t machine_boot[16];
 	uint32_t slots;
+	struct resources capacity;
 	uint32_t can_hold; /* 0: a program that knows of no limits */
 	bool connected, attached, mute, whole, spool_lost;
 	struct held_attempt held[HELD_MAX];
@@ -201,6 +202,7 @@ static void fake_attach(struct world *w, struct fake *f)
 				   .boot = f->boot,
 				   .serial = ++f->serial,
 				   .slots = f->slots,
+				   .capacity = f->capacity,
 				   .complete = f->whole,
 				   .schema_version = SCHEMA_LATEST,
 				   .held_count = f->spool_lost ? 0 : f->count,
@@ -245,7 +247,7 @@ static void fake_report(struct world *w, struct fake *f, struct attempt attempt,
 	fake_say(w, f, FRAME_REPORT, err, &b);
 }
 
-static void fake_ask(struct world *w, struct fake *f)
+static inline void fake_ask(struct world *w, struct fake *f)
 {
 	struct lease_request ask = {.node = f->id, .sent_us = w->now_us};
 	struct buffer b;
@@ -689,7 +691,7 @@ struct wanted {
 	uint64_t memory;
 };
 
-static uint64_t submit(struct world *w, struct wanted want)
+static inline uint64_t submit(struct world *w, struct wanted want)
 {
 	const char *argv[] = {want.program ? want.program : "true"};
 	struct buffer command, b;

@@ -129,12 +129,12 @@ static void a_submit_that_makes_no_sense_says_why(void **state)
 static void a_submit_comes_over_and_one_too_large_does_not(void **state)
 {
 	struct submit_request in = {.key = "k", .spec = task}, out;
-	static char large[JOB_TEXT_MAX];
+	static char large[JOB_SIZE_MAX];
 	const char *argv[] = {large};
 	struct buffer command, b;
 
 	(void)state;
-	buffer_init(&b, 4 * JOB_TEXT_MAX);
+	buffer_init(&b, 4 * JOB_SIZE_MAX);
 	assert_int_equal(submit_request_encode(&in, &b), OK);
 	assert_int_equal(submit_request_decode(buffer_bytes(&b), &out), OK);
 	assert_string_equal(out.key, "k");
@@ -143,7 +143,7 @@ static void a_submit_comes_over_and_one_too_large_does_not(void **state)
 	for (size_t len = 0; len < b.len; len++)
 		assert_int_not_equal(submit_request_decode(bytes_of(b.data, len), &out), OK);
 	memset(large, 'x', sizeof(large) - 1);
-	buffer_init(&command, 4 * JOB_TEXT_MAX);
+	buffer_init(&command, 4 * JOB_SIZE_MAX);
 	assert_int_equal(string_array_encode(argv, 1, &command), OK);
 	in.spec.command = buffer_bytes(&command);
 	buffer_clear(&b);
@@ -246,7 +246,7 @@ static void the_questions_come_over(void **state)
 {
 	struct job_wait_request wait = {.prefix = "abc", .cursor = 5, .wait_ms = 6}, wait2;
 	struct job_list_request jobs = {true, 7, true}, jobs2;
-	struct submit_response made = {{{1}}, 8}, made2;
+	struct submit_response made = {{{1}}, 8, ""}, made2;
 	char prefix[JOB_REF_LEN + 1];
 	struct buffer b;
 

@@ -12,6 +12,18 @@ static uint32_t running(const struct fake *f)
 	return count;
 }
 
+/* Clients see a pre-assigned job as queued, so read its record. */
+static enum job_state stored_state(const struct world *w, struct id id)
+{
+	const struct state_key key = state_key_job(id);
+	struct bytes value;
+	struct job job;
+
+	assert_int_equal(kv_get(w->kv, state_key_bytes(&key), &value), OK);
+	assert_int_equal(job_decode(value, &job), OK);
+	return job.state;
+}
+
 /* The one that has run longest ends. */
 static void end_first(struct world *w, int i)
 {
@@ -51,8 +63,9 @@ static void a_person_sees_that_it_waits(void **state)
 	const struct heard_answer *a;
 
 	(void)state;
-	assert_int_equal(look(w, job[SLOTS]).state,
+	assert_int_equal(stored_state(w, job[SLOTS]),
 			 JOB_EXECUTING); /* given to the worker, not begun */
+	assert_int_equal(look(w, job[SLOTS]).state, JOB_QUEUED);
 	a = answer_of(w, by_prefix(w, RPC_JOB, id_text(job[SLOTS]).s));
 	assert_non_null(memmem(a->body, a->len, "queued", 6));
 	assert_null(memmem(a->body, a->len, "executing", 9));
@@ -86,7 +99,7 @@ static void who_may_not_begin_again_waits_in_the_queue(void **state)
 
 	(void)state;
 	for (int i = 0; i < JOBS; i++)
-		assert_int_equal(look(w, job[i]).state, i < SLOTS ? JOB_EXECUTING : JOB_QUEUED);
+		assert_int_equal(stored_state(w, job[i]), i < SLOTS ? JOB_EXECUTING : JOB_QUEUED);
 	world_close(w);
 }
 
@@ -96,13 +109,13 @@ static void behind_one_that_takes_its_time_nobody_waits(void **state)
 	struct world *w = busy(ON_LOST_RESTART, job);
 
 	(void)state;
-	assert_int_equal(look(w, job[SLOTS]).state, JOB_EXECUTING);
+	assert_int_equal(stored_state(w, job[SLOTS]), JOB_EXECUTING);
 	world_pass(w, SECOND / 5);
 	for (int i = SLOTS; i < JOBS; i++)
-		assert_int_equal(look(w, job[i]).state, JOB_QUEUED);
+		assert_int_equal(stored_state(w, job[i]), JOB_QUEUED);
 	world_connect(w, 1);
 	for (int i = SLOTS; i < 2 * SLOTS; i++)
-		assert_int_equal(look(w, job[i]).state, JOB_EXECUTING);
+		assert_int_equal(stored_state(w, job[i]), JOB_EXECUTING);
 	assert_int_equal(running(&w->worker[1]), SLOTS);
 	world_close(w);
 }
@@ -135,7 +148,7 @@ static void one_that_is_cancelled_never_begins(void **state)
 	(void)state;
 	cancel(w, job[SLOTS]);
 	world_pass(w, SECOND);
-	assert_int_equal(look(w, job[SLOTS]).state, JOB_CANCELLED);
+	assert_int_equal(stored_state(w, job[SLOTS]), JOB_CANCELLED);
 	for (int i = 0; i < JOBS - 1; i++) {
 		end_first(w, 0);
 		world_pump(w);
@@ -159,7 +172,7 @@ static void the_next_director_orders_what_never_was(void **state)
 	}
 	assert_int_equal(running(&w->worker[0]), 0);
 	for (int i = 0; i < JOBS; i++)
-		assert_int_equal(look(w, job[i]).state, JOB_DONE);
+		assert_int_equal(stored_state(w, job[i]), JOB_DONE);
 	world_close(w);
 }
 
@@ -174,12 +187,12 @@ static void who_directs_again_takes_nobody_for_waiting_who_runs(void **state)
 	world_connect(w, 0);
 	for (int i = 0; i < SLOTS; i++)
 		end_job(w, 0, job[i], 0);
-	assert_int_equal(look(w, job[SLOTS]).state, JOB_EXECUTING);
+	assert_int_equal(stored_state(w, job[SLOTS]), JOB_EXECUTING);
 	world_lead(w, 0);
 	world_connect(w, 1); /* it comes first, and has free slots */
 	world_connect(w, 0);
 	world_pass(w, SECOND / 5);
-	assert_int_equal(look(w, job[SLOTS]).state, JOB_EXECUTING);
+	assert_int_equal(stored_state(w, job[SLOTS]), JOB_EXECUTING);
 	assert_int_equal(look(w, job[SLOTS]).attempt, 1);
 	world_close(w);
 }

@@ -19,7 +19,8 @@ static void wait(struct fair_queue *t, struct one *o, uint64_t age)
 {
 	o->age = age;
 	if (!o->line)
-		o->line = fair_queue_ref_flow(t, "", on(asked[o->asks]), 0, o->uid, o->priority);
+		o->line = fair_queue_ref_flow(t, "", on(asked[o->asks]), 0, &(struct job_size){0},
+					      o->uid, o->priority);
 	fair_queue_add(t, o->line, &o->place, age);
 }
 
@@ -46,7 +47,7 @@ static void who_waits_for_what_nobody_has_holds_up_no_other(void **state)
 	for (uint32_t i = 0; i < 3; i++)
 		wait(&t, &one[i], i + 1);
 	assert_ptr_equal(fair_queue_first(&t), &one[0]);
-	fair_queue_block(&t, one[0].line->job_class, false);
+	fair_queue_block(&t, one[0].line->job_class, &(struct class_block){0});
 	assert_ptr_equal(take(&t), &one[2]);
 	assert_null(fair_queue_first(&t));
 	fair_queue_unblock_all(&t);
@@ -68,9 +69,9 @@ static void when_the_last_one_leaves_nothing_stays_blocked(void **state)
 	worker_table_init(&crew, no_fingerprint);
 	fair_queue_init(&t, &crew);
 	wait(&t, &one, 1);
-	fair_queue_block(&t, one.line->job_class, false);
+	fair_queue_block(&t, one.line->job_class, &(struct class_block){0});
 	fair_queue_remove(&t, one.line, &one.place);
-	assert_null(LIST_FIRST(&t.blocked));
+	assert_false(one.line->job_class->blocked);
 	wait(&t, &one, 1);
 	assert_ptr_equal(fair_queue_first(&t), &one);
 	fair_queue_fini(&t);
@@ -127,7 +128,8 @@ static void who_was_blocked_keeps_his_turn(void **state)
 	for (uint32_t i = 0; i < 9; i++) {
 		const struct one *o;
 
-		fair_queue_block(&t, one[8].line->job_class, true);
+		fair_queue_block(&t, one[8].line->job_class,
+				 &(struct class_block){.wait_mask = WAIT_BIT_GROUP});
 		assert_null(fair_queue_first(&t));
 		fair_queue_unblock_all(&t);
 		o = take(&t);
@@ -165,7 +167,7 @@ static void it_gives_what_a_plain_search_gives(void **state)
 		if (what == 0) {
 			blocked[o->asks] ^= true;
 			if (blocked[o->asks])
-				fair_queue_block(&t, o->line->job_class, false);
+				fair_queue_block(&t, o->line->job_class, &(struct class_block){0});
 			else
 				fair_queue_unblock(&t, o->line->job_class);
 		} else if (what < 4 && o->place.linked) {

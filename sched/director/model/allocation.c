@@ -1,0 +1,171 @@
+/* Arithmetic on job sizes and on the room that workers have left. */
+#include "sched/director/model/allocation.h"
+
+#include "sched/director/model/fair_queue.h"
+#include "sched/director/model/worker_table.h"
+
+/* Above any machine's size, and low enough that the sum for a worker cannot overflow. */
+#define AMOUNT_MAX (UINT64_C(1) << 50)
+
+static int64_t amount_of(uint64_t value)
+{
+	return (int64_t)(value < AMOUNT_MAX ? value : AMOUNT_MAX);
+}
+
+/* Further steps and retries keep the allocation, so one timeout does not limit it. */
+static uint64_t duration_us(const struct job_spec *spec)
+{
+	const struct job_step step = job_spec_step(spec, 0);
+
+	if (job_spec_step_count(spec) > 1 || step.retries > 0)
+		return 0;
+	return 1000 * (uint64_t)amount_of(step.timeout_ms ? step.timeout_ms : spec->timeout_ms);
+}
+
+struct job_size job_size_of(const struct job_spec *spec, struct resource_set *named)
+{
+	struct job_size size = {.cpu_percent = spec->exec_options.limits.cpu_percent,
+				.memory = amount_of(spec->exec_options.limits.memory)};
+
+	if (spec->resources[0] && !resource_set_parse_request(spec->resources, named))
+		size.named = named;
+	if (job_size_any(&size))
+		size.duration_us = duration_us(spec);
+	return size;
+}
+
+int job_size_compare(const struct job_size *a, const struct job_size *b)
+{
+	if (a->cpu_percent != b->cpu_percent)
+		return a->cpu_percent < b->cpu_percent ? -1 : 1;
+	if (a->memory != b->memory)
+		return a->memory < b->memory ? -1 : 1;
+	if (a->duration_us != b->duration_us)
+		return a->duration_us < b->duration_us ? -1 : 1;
+	if (!a->named || !b->named)
+		return (a->named != NULL) - (b->named != NULL);
+	return resource_set_compare(a->named, b->named);
+}
+
+bool job_size_exceeds(const struct job_size *size, const struct worker_entry *worker)
+{
+	const struct room all = room_of_worker(worker);
+
+	return size->cpu_percent > all.cpu_percent || size->memory > all.memory;
+}
+
+/* --- Room --- */
+
+struct room room_of_worker(const struct worker_entry *worker)
+{
+	const struct resources *capacity = &worker->capacity;
+	struct room room = {.cpu_percent = capacity->cpu_percent ? amount_of(capacity->cpu_percent)
+								 : INT64_MAX,
+			    .memory = capacity->memory ? amount_of(capacity->memory) : INT64_MAX};
+
+	for (uint32_t i = 0; i < capacity->named.count; i++)
+		room.units[i] = capacity->named.items[i].count;
+	return room;
+}
+
+void room_subtract(struct room *room, const struct worker_entry *worker,
+		   const struct job_size *size)
+{
+	const struct resource_set *offered = &worker->capacity.named;
+
+	room->cpu_percent -= size->cpu_percent;
+	room->memory -= size->memory;
+	for (uint32_t i = 0; size->named && i < offered->count; i++) {
+		const struct resource *used =
+			resource_set_find(size->named, offered->items[i].name);
+
+		if (used)
+			room->units[i] -= used->count;
+	}
+}
+
+int64_t room_units(const struct room *room, const struct worker_entry *worker, const char *name)
+{
+	const struct resource *offered = resource_set_find(&worker->capacity.named, name);
+
+	return offered ? room->units[offered - worker->capacity.named.items] : 0;
+}
+
+bool room_fits(const struct room *room, const struct worker_entry *worker,
+	       const struct job_size *size)
+{
+	if ((size->cpu_percent && size->cpu_percent > room->cpu_percent) ||
+	    (size->memory && size->memory > room->memory))
+		return false;
+	for (uint32_t i = 0; size->named && i < size->named->count; i++)
+		if (size->named->items[i].count >
+		    room_units(room, worker, size->named->items[i].name))
+			return false;
+	return true;
+}
+
+/* --- Allocations --- */
+
+void allocations_refresh(struct worker_entry *worker)
+{
+	struct worker_allocations *all = &worker->allocations;
+	struct worker_hold *hold = &all->hold;
+	const struct allocation *allocation;
+
+	all->free = hold->spare = room_of_worker(worker);
+	all->exclusive = false;
+	if (hold->flow)
+		room_subtract(&hold->spare, worker, &hold->flow->job_class->size);
+	LIST_FOREACH (allocation, &all->list, link) {
+		room_subtract(&all->free, worker, allocation->size);
+		all->exclusive = all->exclusive || job_size_exceeds(allocation->size, worker);
+		if (hold->flow && (allocation->assigned_us <= hold->from_us ||
+				   allocation->assigned_us > hold->to_us))
+			room_subtract(&hold->spare, worker, allocation->size);
+	}
+	worker_entry_room_changed(worker);
+}
+
+void allocation_add(struct worker_entry *worker, struct allocation *allocation)
+{
+	LIST_INSERT_HEAD(&worker->allocations.list, allocation, link);
+	allocations_refresh(worker);
+}
+
+void allocation_remove(struct worker_entry *worker, struct allocation *allocation)
+{
+	LIST_REMOVE(allocation, link);
+	allocations_refresh(worker);
+}
+
+static uint64_t free_devices(const struct worker_entry *worker, const char *name)
+{
+	const struct resource *offered = resource_set_find(&worker->capacity.named, name);
+	uint64_t devices = offered ? offered->devices : 0;
+	const struct allocation *allocation;
+
+	LIST_FOREACH (allocation, &worker->allocations.list, link) {
+		const struct resource_set *named = allocation->size->named;
+		const struct resource *used = named ? resource_set_find(named, name) : NULL;
+
+		if (used)
+			devices &= ~allocation->devices.masks[used - named->items];
+	}
+	return devices;
+}
+
+struct device_masks allocations_pick_devices(const struct worker_entry *worker,
+					     const struct job_size *size)
+{
+	struct device_masks picked = {{0}};
+
+	for (uint32_t i = 0; size->named && i < size->named->count; i++) {
+		const uint64_t available = free_devices(worker, size->named->items[i].name);
+		uint64_t rest = available;
+
+		for (uint32_t n = 0; rest && n < size->named->items[i].count; n++)
+			rest &= rest - 1;
+		picked.masks[i] = available & ~rest;
+	}
+	return picked;
+}

@@ -1,0 +1,81 @@
+/* Accounts for the CPU, memory and named resources that assigned attempts have on each worker.
+ * Everything here is derived from the job records, so every scheduler has the same numbers. */
+#ifndef SCHED_DIRECTOR_MODEL_ALLOCATION_H
+#define SCHED_DIRECTOR_MODEL_ALLOCATION_H
+
+#include <sys/queue.h>
+
+#include "sched/job/spec.h"
+#include "sched/proto/resources.h"
+
+struct job_flow;     /* sched/director/model/fair_queue.h */
+struct worker_entry; /* sched/director/model/worker_table.h */
+
+/* What one attempt reserves besides its slot. All zero for a job that reserves nothing. */
+struct job_size {
+	int64_t cpu_percent;
+	int64_t memory;
+	const struct resource_set *named; /* NULL if there are none */
+	uint64_t duration_us;             /* limit from its timeout; 0 if there is none */
+};
+
+/* The result borrows `named`. */
+struct job_size job_size_of(const struct job_spec *spec, struct resource_set *named);
+int job_size_compare(const struct job_size *a, const struct job_size *b);
+
+static inline bool job_size_any(const struct job_size *size)
+{
+	return size->cpu_percent || size->memory || size->named;
+}
+
+/* A part of one worker's capacity. Amounts are negative where it is over-reserved. */
+struct room {
+	int64_t cpu_percent;
+	int64_t memory;
+	int64_t units[WORKER_RESOURCES_MAX]; /* in the order of the worker's named resources */
+};
+
+/* The whole worker. CPU and memory are INT64_MAX if it has not reported them. */
+struct room room_of_worker(const struct worker_entry *worker);
+void room_subtract(struct room *room, const struct worker_entry *worker,
+		   const struct job_size *size);
+/* 0 if the worker does not have the resource. */
+int64_t room_units(const struct room *room, const struct worker_entry *worker, const char *name);
+/* Only the resources that the job asks for are compared. */
+bool room_fits(const struct room *room, const struct worker_entry *worker,
+	       const struct job_size *size);
+
+struct allocation {
+	LIST_ENTRY(allocation) link;
+	const struct job_size *size; /* owned by the job's class */
+	struct device_masks devices;
+	uint64_t assigned_us;
+};
+
+/* A worker that is kept for a waiting job (sched/director/placement/backfill.h). */
+struct worker_hold {
+	struct job_flow *flow; /* NULL if the worker is not held */
+	/* The job waits for the allocations that were assigned in this interval. */
+	uint64_t from_us, to_us;
+	uint64_t ready_us; /* when timeouts will have made room for it; 0 if they will not */
+	struct room spare; /* what other jobs can take without delaying it */
+};
+
+struct worker_allocations {
+	LIST_HEAD(, allocation) list;
+	struct room free;
+	bool exclusive; /* one of them is larger than the worker, and runs alone */
+	struct worker_hold hold;
+};
+
+void allocation_add(struct worker_entry *worker, struct allocation *allocation);
+void allocation_remove(struct worker_entry *worker, struct allocation *allocation);
+/* Recompute the derived fields after a change to the worker's capacity or hold. */
+void allocations_refresh(struct worker_entry *worker);
+/* Choose the lowest free devices for a job that fits. */
+struct device_masks allocations_pick_devices(const struct worker_entry *worker,
+					     const struct job_size *size);
+/* Whether the job asks for more CPU or memory than the worker has. */
+bool job_size_exceeds(const struct job_size *size, const struct worker_entry *worker);
+
+#endif

@@ -1,0 +1,40 @@
+/* An ordered set of the fair queue's flows: an intrusive treap in which every node summarizes its
+ * subtree, so that a search skips the flows that a worker cannot serve. */
+#ifndef SCHED_DIRECTOR_MODEL_FLOW_TREE_H
+#define SCHED_DIRECTOR_MODEL_FLOW_TREE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct flow_summary {
+	/* Unions of worker_entry.wait_bit: where the jobs could run, and what they could hold. */
+	uint64_t wait_mask, hold_mask;
+	uint64_t serial; /* the latest insertion */
+	/* The least that any of the jobs needs. */
+	int64_t cpu_percent, memory, units, duration_us;
+};
+
+struct flow_node {
+	struct flow_node *parent, *child[2];
+	uint64_t stamp; /* the order; equal stamps keep their order of insertion */
+	struct flow_summary own, subtree;
+};
+
+struct flow_tree {
+	struct flow_node *root;
+};
+
+/* The caller has set `stamp` and `own`, with a serial that is unique in the tree. */
+void flow_tree_insert(struct flow_tree *tree, struct flow_node *node);
+void flow_tree_remove(struct flow_tree *tree, struct flow_node *node);
+/* NULL if the tree is empty. */
+struct flow_node *flow_tree_first(const struct flow_tree *tree);
+
+/* Must accept the summary of a subtree if it accepts that of any node in it. */
+typedef bool flow_filter(const struct flow_summary *summary, const void *context);
+
+/* The first node behind `after` that passes the filter, or NULL. `after` may be NULL. */
+struct flow_node *flow_tree_next(const struct flow_tree *tree, struct flow_node *after,
+				 flow_filter *filter, const void *context);
+
+#endif

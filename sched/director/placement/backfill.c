@@ -1,0 +1,140 @@
+/* Chooses the waiting job that a worker is held for. */
+#include "sched/director/placement/backfill.h"
+
+#include <sys/param.h>
+
+#include "sched/director/placement/placement.h"
+
+/* Waiting flows examined per submitter and assignment. Later ones move up as those start. */
+#define HOLD_CANDIDATES_MAX 16u
+/* The least time before a job holds one more worker, in case the first runs a job that never ends. */
+#define NEXT_HOLD_MIN_US UINT64_C(10000000)
+/* A held worker is partly idle, so beyond this share only the first waiting job gets one. */
+#define WORKERS_PER_HOLD 8u
+
+/* Jobs that were assigned later have passed the flow's first job. */
+static uint64_t waiting_since_us(const struct job_flow *flow)
+{
+	return MAX(flow->node.stamp, flow->served_us);
+}
+
+/* Whether the job would fit if the jobs assigned after `from_us` had not been. */
+static bool fits_without_newer(const struct worker_entry *worker, const struct job_need *need,
+			       uint64_t from_us)
+{
+	struct room room = room_of_worker(worker);
+	const struct allocation *allocation;
+
+	for (const struct job_entry *entry = worker_jobs_first(worker); need->alone && entry;
+	     entry = worker_jobs_next(entry))
+		if (entry->submitted_us <= from_us)
+			return false;
+	LIST_FOREACH (allocation, &worker->allocations.list, link)
+		if (allocation->assigned_us <= from_us)
+			room_subtract(&room, worker, allocation->size);
+	return room_fits(&room, worker, &need->size);
+}
+
+static uint64_t timeout_us(const struct allocation *allocation)
+{
+	return allocation->size->duration_us
+		       ? allocation->assigned_us + allocation->size->duration_us
+		       : UINT64_MAX;
+}
+
+/* The first timeout after which the job fits, or 0. */
+static uint64_t find_ready_us(const struct worker_entry *worker, const struct job_size *size)
+{
+	const struct allocation *ending, *other;
+	uint64_t ready_us = UINT64_MAX;
+
+	LIST_FOREACH (ending, &worker->allocations.list, link) {
+		if (timeout_us(ending) >= ready_us)
+			continue;
+		struct room room = room_of_worker(worker);
+		LIST_FOREACH (other, &worker->allocations.list, link)
+			if (timeout_us(other) > timeout_us(ending))
+				room_subtract(&room, worker, other->size);
+		if (room_fits(&room, worker, size))
+			ready_us = timeout_us(ending);
+	}
+	return ready_us == UINT64_MAX ? 0 : ready_us;
+}
+
+static uint64_t hold_from_us(const struct job_flow *flow, const struct job_flow *passing)
+{
+	return flow->submitter->priority > passing->submitter->priority ? 0
+									: waiting_since_us(flow);
+}
+
+static bool may_hold_another(const struct fair_queue *queue, const struct job_flow *flow)
+{
+	return flow->hold_count == 0 || queue->workers->stamp_us >= flow->next_hold_us;
+}
+
+static bool could_hold(const struct flow_summary *summary, const void *context)
+{
+	const struct worker_entry *worker = context;
+
+	return (summary->hold_mask & worker->wait_bit) != 0;
+}
+
+/* The submitter's first flow that `passing` must not delay on this worker, or NULL. */
+static struct job_flow *find_candidate(const struct fair_queue *queue,
+				       const struct submitter *submitter,
+				       const struct worker_entry *worker,
+				       const struct job_flow *passing)
+{
+	const bool few_holds = (queue->hold_count + 1) * WORKERS_PER_HOLD <= queue->workers->count;
+	struct flow_node *node = NULL;
+
+	for (uint32_t i = 0; i < HOLD_CANDIDATES_MAX; i++) {
+		node = flow_tree_next(&submitter->blocked, node, could_hold, worker);
+		if (!node || (submitter == passing->submitter && node->stamp > passing->node.stamp))
+			break;
+		struct job_flow *flow = (struct job_flow *)node;
+		const struct placement_requirements req = placement_blocked_requirements(flow);
+		if ((!few_holds || may_hold_another(queue, flow)) &&
+		    !worker_group_is_full(req.group) &&
+		    fits_without_newer(worker, &req.need, hold_from_us(flow, passing)) &&
+		    placement_is_eligible(placement_check(queue->workers, worker, &req)))
+			return flow;
+	}
+	return NULL;
+}
+
+static bool is_ahead(const struct job_flow *a, const struct job_flow *b)
+{
+	if (a->submitter->priority != b->submitter->priority)
+		return a->submitter->priority > b->submitter->priority;
+	return waiting_since_us(a) < waiting_since_us(b);
+}
+
+bool backfill_hold_worker(struct fair_queue *queue, struct worker_entry *worker,
+			  const struct job_flow *passing)
+{
+	const struct job_flow *holder = worker->allocations.hold.flow;
+	const uint64_t now_us = queue->workers->stamp_us;
+	const struct submitter *submitter;
+	struct job_flow *best = NULL;
+
+	LIST_FOREACH (submitter, &queue->blocked, blocked_link) {
+		if (submitter->priority < passing->submitter->priority ||
+		    (holder && submitter->priority <= holder->submitter->priority))
+			continue;
+		struct job_flow *flow = find_candidate(queue, submitter, worker, passing);
+		if (flow && (!best || is_ahead(flow, best)))
+			best = flow;
+	}
+	if (!best || !may_hold_another(queue, best))
+		return false;
+	const uint64_t waited_us = now_us - MIN(now_us, waiting_since_us(best));
+	const struct worker_hold hold = {
+		.flow = best,
+		.from_us = hold_from_us(best, passing),
+		.to_us = now_us,
+		.ready_us = find_ready_us(worker, &best->job_class->block.need.size)};
+	best->next_hold_us = now_us + MAX(waited_us, NEXT_HOLD_MIN_US);
+	fair_queue_set_hold(queue, worker, &hold);
+	return true;
+}

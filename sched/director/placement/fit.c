@@ -1,0 +1,174 @@
+/* Compares job sizes with the room on a worker. */
+#include "sched/director/placement/fit.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/param.h>
+
+bool fit_is_possible(const struct worker_entry *worker, const struct job_size *size)
+{
+	if (!job_size_any(size))
+		return true;
+	const struct room all = room_of_worker(worker);
+	return room_fits(&all, worker, size);
+}
+
+struct job_need fit_need_on(const struct worker_entry *worker, const struct job_size *size)
+{
+	const struct room all = room_of_worker(worker);
+	struct job_need need = {.size = *size, .alone = job_size_exceeds(size, worker)};
+
+	need.size.cpu_percent = MIN(size->cpu_percent, all.cpu_percent);
+	need.size.memory = MIN(size->memory, all.memory);
+	return need;
+}
+
+static enum fit check_free(const struct worker_entry *worker, const struct job_need *need)
+{
+	if (worker->allocations.exclusive)
+		return FIT_EXCLUSIVE;
+	if (need->alone && worker->used_slots > 0)
+		return FIT_NOT_IDLE;
+	return room_fits(&worker->allocations.free, worker, &need->size) ? FIT_OK : FIT_NO_ROOM;
+}
+
+enum fit fit_check_pinned(const struct worker_entry *worker, const struct job_entry *entry)
+{
+	const struct job_need need = fit_need_on(worker, &entry->flow->job_class->size);
+
+	return check_free(worker, &need);
+}
+
+const struct job_class *fit_pinned_class(const struct worker_entry *worker)
+{
+	const struct job_entry *first = (const void *)worker_entry_first_pinned(worker);
+
+	return first ? first->flow->job_class : NULL;
+}
+
+static bool delays_pinned(const struct worker_entry *worker, const struct job_need *need)
+{
+	const struct job_class *job_class = fit_pinned_class(worker);
+
+	if (!job_class)
+		return false;
+	const struct job_need pinned = fit_need_on(worker, &job_class->size);
+	struct room rest = worker->allocations.free;
+	room_subtract(&rest, worker, &pinned.size);
+	return fit_is_possible(worker, &pinned.size) &&
+	       (pinned.alone || !room_fits(&rest, worker, &need->size));
+}
+
+bool fit_hold_applies(const struct worker_entry *worker, const struct job_flow *flow)
+{
+	const struct job_flow *holder = worker->allocations.hold.flow;
+
+	return holder && (!flow || (flow->job_class != holder->job_class &&
+				    flow->submitter->priority <= holder->submitter->priority));
+}
+
+static bool delays_holder(const struct worker_table *table, const struct worker_entry *worker,
+			  const struct job_need *need)
+{
+	const struct worker_hold *hold = &worker->allocations.hold;
+
+	if (need->alone || worker->used_slots >= worker->slots)
+		return true;
+	if (need->size.duration_us && table->stamp_us + need->size.duration_us <= hold->ready_us)
+		return false;
+	return job_size_exceeds(&hold->flow->job_class->size, worker) ||
+	       !room_fits(&hold->spare, worker, &need->size);
+}
+
+enum fit fit_check(const struct worker_table *table, const struct worker_entry *worker,
+		   const struct job_need *need, const struct job_flow *flow)
+{
+	const enum fit fit = check_free(worker, need);
+
+	if (fit != FIT_OK)
+		return fit;
+	if (delays_pinned(worker, need))
+		return FIT_PINNED;
+	return fit_hold_applies(worker, flow) && delays_holder(table, worker, need) ? FIT_HELD
+										    : FIT_OK;
+}
+
+/* --- Explanations --- */
+
+struct shortage {
+	const char *name;
+	struct text_short needed, left, total;
+};
+
+static struct text_short count_text(uint64_t count)
+{
+	struct text_short out;
+
+	snprintf(out.s, sizeof(out.s), "%" PRIu64, count);
+	return out;
+}
+
+static struct shortage shortage_of(const char *name, struct text_short (*format)(uint64_t),
+				   int64_t needed, int64_t left, int64_t total)
+{
+	return (struct shortage){name, format((uint64_t)needed), format((uint64_t)MAX(left, 0)),
+				 format((uint64_t)total)};
+}
+
+/* The first resource of which `room` has too little. */
+static struct shortage find_shortage(const struct worker_entry *worker, const struct room *room,
+				     const struct job_size *size)
+{
+	const struct room all = room_of_worker(worker);
+
+	for (uint32_t i = 0; size->named && i < size->named->count; i++) {
+		const struct resource *item = &size->named->items[i];
+		const int64_t left = room_units(room, worker, item->name);
+
+		if (item->count > left)
+			return shortage_of(item->name, count_text, item->count, left,
+					   room_units(&all, worker, item->name));
+	}
+	if (size->memory && size->memory > room->memory)
+		return shortage_of("of memory", resources_memory_text, size->memory, room->memory,
+				   all.memory);
+	return shortage_of("CPU", resources_cpu_text, size->cpu_percent, room->cpu_percent,
+			   all.cpu_percent);
+}
+
+struct fit_text fit_too_small_reason(const struct worker_entry *worker, const struct job_size *size)
+{
+	const struct room all = room_of_worker(worker);
+	const struct shortage lack = find_shortage(worker, &all, size);
+	struct fit_text out;
+
+	snprintf(out.s, sizeof(out.s), "needs %s %s, has %s", lack.needed.s, lack.name,
+		 lack.total.s);
+	return out;
+}
+
+struct fit_text fit_reason(const struct worker_entry *worker, const struct job_size *size,
+			   enum fit fit)
+{
+	struct fit_text out = {""};
+
+	if (fit == FIT_NO_ROOM) {
+		const struct shortage lack = find_shortage(worker, &worker->allocations.free, size);
+
+		snprintf(out.s, sizeof(out.s), "needs %s %s, %s of %s free", lack.needed.s,
+			 lack.name, lack.left.s, lack.total.s);
+	} else if (fit == FIT_EXCLUSIVE) {
+		snprintf(out.s, sizeof(out.s), "an oversized job runs there alone");
+	} else if (fit == FIT_NOT_IDLE) {
+		snprintf(out.s, sizeof(out.s), "%.80s; waits to run there alone",
+			 fit_too_small_reason(worker, size).s);
+	} else if (fit != FIT_OK) {
+		const struct job_entry *entry =
+			(const void *)(fit == FIT_HELD
+					       ? TAILQ_FIRST(&worker->allocations.hold.flow->jobs)
+					       : worker_entry_first_pinned(worker));
+
+		snprintf(out.s, sizeof(out.s), "keeping room for job %.8s", id_text(entry->id).s);
+	}
+	return out;
+}

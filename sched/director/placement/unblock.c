@@ -1,0 +1,159 @@
+/* Searches the blocked flows on behalf of available workers and groups. */
+#include "sched/director/placement/unblock.h"
+
+#include <sys/param.h>
+
+#include "sched/director/placement/placement.h"
+
+/* Classes unblocked per submitter and search. Usually only the first few can start. */
+#define UNBLOCK_MAX 8u
+
+struct search {
+	const struct worker_table *table;
+	const struct worker_entry *worker; /* NULL: for groups that are no longer full */
+	uint64_t after_serial;
+	uint32_t priority; /* of the flows being searched */
+};
+
+static bool may_fit(const struct flow_summary *least, const struct room *room)
+{
+	int64_t units = 0;
+
+	for (uint32_t i = 0; i < WORKER_RESOURCES_MAX; i++)
+		units += MAX(room->units[i], 0);
+	return least->cpu_percent <= MAX(room->cpu_percent, 0) &&
+	       least->memory <= MAX(room->memory, 0) && least->units <= units;
+}
+
+static bool may_match(const struct flow_summary *summary, const void *context)
+{
+	const struct search *search = context;
+	const struct worker_entry *worker = search->worker;
+
+	if (!worker)
+		return (summary->wait_mask & WAIT_BIT_GROUP) != 0;
+	if (!(summary->wait_mask & worker->wait_bit) || summary->serial <= search->after_serial ||
+	    !may_fit(summary, &worker->allocations.free))
+		return false;
+	const struct worker_hold *hold = &worker->allocations.hold;
+	return !hold->flow || search->priority > hold->flow->submitter->priority ||
+	       search->table->stamp_us + (uint64_t)summary->duration_us <= hold->ready_us ||
+	       may_fit(summary, &hold->spare);
+}
+
+static bool matches(const struct job_flow *flow, const struct search *search)
+{
+	const struct placement_requirements req = placement_blocked_requirements(flow);
+
+	return search->worker ? placement_check(search->table, search->worker, &req) == PLACEMENT_OK
+			      : !worker_group_is_full(req.group);
+}
+
+/* Returns true if every match was found. */
+static bool unblock_matches(struct fair_queue *queue, struct search *search)
+{
+	const struct submitter *submitter;
+	bool complete = true;
+
+	LIST_FOREACH (submitter, &queue->blocked, blocked_link) {
+		struct flow_node *node, *rejected = NULL;
+		uint32_t count = 0;
+
+		search->priority = submitter->priority;
+		while (count < UNBLOCK_MAX &&
+		       (node = flow_tree_next(&submitter->blocked, rejected, may_match, search))) {
+			const struct job_flow *flow = (const struct job_flow *)node;
+
+			if (matches(flow, search)) {
+				fair_queue_unblock(queue, flow->job_class);
+				count++;
+			} else {
+				rejected = node;
+			}
+		}
+		complete = complete && count < UNBLOCK_MAX;
+	}
+	return complete;
+}
+
+static bool unblock_for_worker(struct fair_queue *queue, struct worker_entry *worker, bool has_slot)
+{
+	const struct job_flow *holder = worker->allocations.hold.flow;
+	uint64_t *searched = &worker->searched_serial[has_slot];
+	struct search search = {
+		.table = queue->workers, .worker = worker, .after_serial = *searched};
+
+	if (*searched == queue->last_blocked_serial || worker->allocations.exclusive)
+		return true;
+	if (holder && matches(holder, &search))
+		fair_queue_unblock(queue, holder->job_class);
+	if (!unblock_matches(queue, &search))
+		return false;
+	*searched = queue->last_blocked_serial;
+	return true;
+}
+
+static bool unblock_for_groups(struct fair_queue *queue)
+{
+	const struct worker_table *table = queue->workers;
+
+	for (uint32_t i = 0; i < table->group_count; i++)
+		if (table->groups[i]->blocked_flows > 0 && !worker_group_is_full(table->groups[i]))
+			return unblock_matches(queue, &(struct search){.table = table});
+	return true;
+}
+
+/* Notice the changes that nothing reports to the queue. */
+static void observe_worker(struct fair_queue *queue, struct worker_entry *worker)
+{
+	const struct job_flow *holder = worker->allocations.hold.flow;
+	const struct job_class *pinned = fit_pinned_class(worker);
+	const uint64_t pinned_serial = pinned ? pinned->serial : 0;
+	const bool has_capacity = worker_entry_has_capacity(worker);
+
+	queue->workers->version += has_capacity != worker->had_capacity;
+	worker->had_capacity = has_capacity;
+	if (pinned_serial != worker->pinned_serial)
+		worker_entry_room_changed(worker);
+	worker->pinned_serial = pinned_serial;
+	if (holder && (!worker_entry_is_schedulable(queue->workers, worker) ||
+		       worker_group_is_full(holder->job_class->group)))
+		fair_queue_set_hold(queue, worker, &(struct worker_hold){0});
+}
+
+/* The table has changed, so what the blocked classes recorded is out of date. */
+static void start_over(struct fair_queue *queue)
+{
+	const struct worker_table *table = queue->workers;
+
+	fair_queue_unblock_all(queue);
+	for (uint32_t i = 0; i < table->count; i++) {
+		table->entries[i]->wait_bit = UINT64_C(1) << (i % WAIT_BITS_WORKERS);
+		fair_queue_set_hold(queue, table->entries[i], &(struct worker_hold){0});
+	}
+	queue->table_version = table->version;
+}
+
+struct unblock_result placement_unblock(struct fair_queue *queue)
+{
+	const struct worker_table *table = queue->workers;
+	struct unblock_result result = {0};
+
+	fair_queue_prune_blocked(queue);
+	for (uint32_t i = 0; i < table->count; i++) {
+		struct worker_entry *worker = table->entries[i];
+		const enum worker_availability availability = placement_availability(table, worker);
+
+		observe_worker(queue, worker);
+		if (availability == AVAILABLE_NONE)
+			continue;
+		result.available_workers++;
+		if (!unblock_for_worker(queue, worker, availability == AVAILABLE_SLOT))
+			result.has_more = true;
+	}
+	if (result.available_workers > 0 && !unblock_for_groups(queue))
+		result.has_more = true;
+	if (queue->table_version != table->version)
+		start_over(queue);
+	return result;
+}
