@@ -11,6 +11,7 @@
 #include "sched/job/codec.h"
 #include "sched/job/dependency.h"
 #include "sched/job/idempotency.h"
+#include "test/sim/reservations.h"
 #include "test/sim/sim.h"
 
 #define RETRY_US  UINT64_C(300000)
@@ -230,6 +231,11 @@ void load_one(struct sim *s, uint32_t at, uint64_t work_ms, uint64_t code, enum 
 	try_later(s, s->load->users - 1, 0);
 }
 
+struct job_spec *load_last_spec(struct sim *s)
+{
+	return &s->load->user[s->load->users - 1].submit.spec;
+}
+
 static void next(struct sim *s)
 {
 	struct load *l = s->load;
@@ -262,6 +268,7 @@ static void next(struct sim *s)
 		u->act = plan_act(&l->dice);
 		u->waits = true;
 	}
+	reservations_draw_size(s, &u->submit.spec);
 	write_after(s, u);
 	if (array) { /* somebody looks after it, too */
 		if (!array_shorten(&l->ties, &u->submit.spec))

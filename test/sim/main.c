@@ -17,11 +17,13 @@
 #include "test/sim/database.h"
 #include "test/sim/health.h"
 #include "test/sim/replace.h"
+#include "test/sim/reservations.h"
 #include "test/sim/sim.h"
 
 struct wish {
 	uint64_t seed, seeds, hosts, schedulers, seconds;
 	bool faults, loud, twice, picky;
+	bool unsized;      /* no job reserves resources */
 	const char *store; /* NULL for the default */
 };
 
@@ -61,6 +63,8 @@ static bool life_of_a_cluster(const struct wish *w, uint64_t seed, uint64_t *has
 	if (w->faults)
 		chaos_vary(s);
 	s->wish.until_us = end;
+	if (!w->unsized && seed % 4 != 0)
+		reservations_vary(s);
 	s->wish.picky = w->picky;
 	for (uint32_t i = 0; i < s->hosts && w->picky; i++)
 		load_label(&s->host[i]);
@@ -140,6 +144,7 @@ static int kept(struct wish w, const char *path)
 		return 1;
 	}
 	w.faults = true;
+	w.unsized = true; /* the load with which they failed */
 	w.seeds = 2;
 	while (fgets(line, sizeof(line), f)) {
 		if (sscanf(line, "%llu %llu %llu %llu", &seed, &hosts, &schedulers, &seconds) != 4)
@@ -264,7 +269,7 @@ int main(int argc, char **argv)
 	struct wish w = {.seed = 1, .seeds = 1, .hosts = 7, .schedulers = 3, .seconds = 60};
 	bool growing = false;
 	uint64_t twins = 0, hours = 0;
-	uint32_t crowded = 0, rounds = 0, outages = 0, entries = 0;
+	uint32_t crowded = 0, rounds = 0, outages = 0, entries = 0, saturated = 0;
 
 	if (sodium_init() < 0)
 		return 1;
@@ -303,6 +308,8 @@ int main(int argc, char **argv)
 			rounds = (uint32_t)number(next), i++;
 		else if (!strcmp(word, "--health"))
 			outages = (uint32_t)number(next), i++;
+		else if (!strcmp(word, "--saturate"))
+			saturated = (uint32_t)number(next), i++;
 		else if (!strcmp(word, "--attach"))
 			crowded = (uint32_t)number(next), i++;
 		else if (!strcmp(word, "--calendar"))
@@ -317,10 +324,13 @@ int main(int argc, char **argv)
 			return 64;
 		}
 	}
-	if (w.store && (hours || rounds || outages || entries || crowded || twins || growing)) {
+	if (w.store &&
+	    (hours || rounds || outages || entries || crowded || twins || growing || saturated)) {
 		fprintf(stderr, "sim: --store applies only to seeded runs and --kept\n");
 		return 64;
 	}
+	if (saturated)
+		return !saturate_run(w.seed, saturated, w.seconds);
 	if (hours)
 		return days(&w, hours);
 	if (rounds)

@@ -185,13 +185,16 @@ struct sim {
 	size_t streams_free;
 
 	struct load *load;
-	struct person *person; /* NULL: nobody confirms anything */
-	struct daily *daily;   /* NULL: nobody listens for alarms */
-	struct times *times;   /* NULL: nobody looks at the calendar */
-	struct crier *crier;   /* NULL: nobody says anything to all */
+	struct person *person;         /* NULL: nobody confirms anything */
+	struct daily *daily;           /* NULL: nobody listens for alarms */
+	struct times *times;           /* NULL: nobody looks at the calendar */
+	struct crier *crier;           /* NULL: nobody says anything to all */
+	struct secure_cluster *secure; /* NULL unless secure_open() was called */
+	uint32_t local_uid;            /* of new local clients, if `secure` is set */
 	struct truth *truth;
-	struct sim_database *database; /* NULL with the embedded store */
-	struct reign *reign;           /* [REIGNS], by term */
+	struct reservations *reservations; /* NULL if no job has a size */
+	struct sim_database *database;     /* NULL with the embedded store */
+	struct reign *reign;               /* [REIGNS], by term */
 
 	/* chaos */
 	uint64_t chaos_until_us;
@@ -405,6 +408,8 @@ void load_one(struct sim *s, uint32_t at, uint64_t work_ms, uint64_t code, enum 
 void load_happens(struct sim *s, const struct happening *h);
 void load_read(struct sim *s, uint64_t stream, struct bytes bytes);
 void load_gone(struct sim *s, uint64_t stream);
+/* The job of the latest load_one(), which may be changed until the simulation continues. */
+struct job_spec *load_last_spec(struct sim *s);
 void load_close(struct sim *s);
 uint32_t load_offered(const struct sim *s);
 uint32_t load_accepted(const struct sim *s);

@@ -17,6 +17,7 @@
 #include "sched/store/embedded/internal.h"
 #include "sched/store/external/internal.h"
 #include "sched/store/raft/crc.h"
+#include "test/sim/reservations.h"
 #include "test/sim/sim.h"
 
 #define COMPARE_EVERY 16  /* positions between comparisons of the whole map */
@@ -137,7 +138,8 @@ void truth_born(struct sim *s, struct host *h, const struct attempt *a, struct e
 	if (job.spec.dependencies.len > 0)
 		sim_break(s, "a job begins after those that it waits for",
 			  "host %u began job %s, which waits", h->index, id_text(a->job).s);
-	if (!attempt_equal(job_attempt(&job), *a) || !job_state_is_assigned(job.state))
+	if (!attempt_equal(job_attempt(&job), *a) || !job_state_is_assigned(job.state) ||
+	    !id_equal(job.worker, h->identity.id))
 		sim_break(s, "2: what was given up does not begin",
 			  "host %u began attempt %u of job %s, which is %s in attempt %u", h->index,
 			  a->number, id_text(a->job).s, job_state_name(job.state), job.attempt);
@@ -386,6 +388,16 @@ static void check_places(struct sim *s, const struct job *was, const struct job 
 	}
 }
 
+/* An attempt's number may be given back only if no process has had it. truth_born() rejects a later
+ * start, unless the number has been assigned to that worker again. */
+static bool is_withdrawn(struct sim *s, const struct job *was, const struct job *is)
+{
+	const struct attempt attempt = job_attempt(was);
+
+	return is->attempt + 1 == was->attempt && was->state == JOB_EXECUTING &&
+	       is->state == JOB_QUEUED && !birth_of(s->truth, &attempt);
+}
+
 static void check_record(struct sim *s, struct bytes key, struct bytes value, bool drop)
 {
 	struct bytes name, before;
@@ -409,6 +421,7 @@ static void check_record(struct sim *s, struct bytes key, struct bytes value, bo
 	if (!known && (is.attempt > 1 || job_state_is_ended(is.state)))
 		sim_break(s, "2: a job comes to be waiting, or with its first attempt",
 			  "job %s came to be with attempt %u", id_text(is.id).s, is.attempt);
+	reservations_record(s, &is);
 	check_places(s, known ? &was : NULL, &is);
 	if (!known)
 		return;
@@ -417,7 +430,8 @@ static void check_record(struct sim *s, struct bytes key, struct bytes value, bo
 		array_changed(s, &was, &is);
 		return;
 	}
-	if (is.attempt < was.attempt || is.attempt > was.attempt + 1)
+	if ((is.attempt < was.attempt && !is_withdrawn(s, &was, &is)) ||
+	    is.attempt > was.attempt + 1)
 		sim_break(s, "5: attempts are counted one by one", "job %s: %u after %u",
 			  id_text(is.id).s, is.attempt, was.attempt);
 	if (job_state_is_ended(was.state))

@@ -9,6 +9,7 @@
 #include "net/node/node.h"
 #include "test/database/model.h"
 #include "test/sim/database.h"
+#include "test/sim/reservations.h"
 #include "test/sim/sim.h"
 
 #define VERIFY_US 150u
@@ -727,6 +728,7 @@ void sim_close(struct sim *s)
 	load_close(s);
 	person_close(s);
 	crier_close(s);
+	reservations_close(s);
 	truth_close(s->truth);
 	id_map_fini(&s->host_by_id);
 	free(s->reign);
