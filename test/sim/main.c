@@ -4,6 +4,7 @@
  * sim --script FILE…
  * sim --twins N         the birth of a store in bad weather, N times: never a second one
  * sim --replace N       every machine is replaced N times under load: no job lost, no manual step
+ * sim --keys            conversion, key rotation and revocation, with a crash in each phase
  * sim --grow N          N hosts started together: how long until all agree
  * sim --attach N        N workers attach again after a fail-over, and after a start of all schedulers
  * sim --calendar N      N entries every 5 s, the director killed each minute: no time missed, none doubled; with --faults under all of them
@@ -16,11 +17,13 @@
 #include "core/base/must.h"
 #include "test/sim/database.h"
 #include "test/sim/health.h"
+#include "test/sim/keys.h"
 #include "test/sim/replace.h"
 #include "test/sim/reservations.h"
 #include "test/sim/sim.h"
 
 struct wish {
+	bool keys;
 	uint64_t seed, seeds, hosts, schedulers, seconds;
 	bool faults, loud, twice, picky;
 	bool unsized;      /* no job reserves resources */
@@ -230,6 +233,15 @@ static int days(const struct wish *w, uint64_t hours)
 	return bad;
 }
 
+static int key_changes(const struct wish *w)
+{
+	int bad = 0;
+
+	for (uint64_t i = 0; i < w->seeds; i++)
+		bad |= !keys_run(w->seed + i, w->store, w->loud);
+	return bad;
+}
+
 static int replacements(const struct wish *w, uint32_t rounds)
 {
 	int bad = 0;
@@ -290,6 +302,8 @@ int main(int argc, char **argv)
 			w.store = next, i++;
 		else if (!strcmp(word, "--faults"))
 			w.faults = true;
+		else if (!strcmp(word, "--keys"))
+			w.keys = true;
 		else if (!strcmp(word, "--loud"))
 			w.loud = true;
 		else if (!strcmp(word, "--picky"))
@@ -333,6 +347,8 @@ int main(int argc, char **argv)
 		return !saturate_run(w.seed, saturated, w.seconds);
 	if (hours)
 		return days(&w, hours);
+	if (w.keys)
+		return key_changes(&w);
 	if (rounds)
 		return replacements(&w, rounds);
 	if (outages)
