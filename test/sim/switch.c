@@ -5,6 +5,7 @@
 #include "core/base/pack.h"
 #include "core/proto/rpc.h"
 #include "net/transport/frame.h"
+#include "test/sim/secure.h"
 #include "test/sim/sim.h"
 
 static bool is_there(const struct sim *s, const struct host *h)
@@ -17,6 +18,8 @@ void person_asks(struct sim *s, struct host *h, uint8_t verb, const struct buffe
 	struct rpc_request call = {.method = verb, .arguments = buffer_bytes(arguments)};
 	struct buffer body, out;
 
+	if (verb != RPC_STOP && verb != RPC_LEAVE)
+		h = secure_user_host(s, h);
 	if (!is_there(s, h))
 		return;
 	buffer_init(&body, FRAME_MAX);

@@ -10,6 +10,7 @@
 #include "core/base/must.h"
 #include "net/transport/link.h"
 #include "test/sim/sim.h"
+#include "test/sim/trial.h"
 
 #define STALL_US    UINT64_C(5000000)
 #define LOOK_US     UINT64_C(50000) /* how often a stalled stream tries again */
@@ -387,6 +388,8 @@ static void stream_happens(struct sim *s, const struct happening *what)
 			return;
 		if (what->bytes && person_read(s, t->number, bytes_of(what->bytes, what->len)))
 			return;
+		if (what->bytes && trial_read(t->number, bytes_of(what->bytes, what->len)))
+			return;
 		if (what->bytes)
 			load_read(s, t->number, bytes_of(what->bytes, what->len));
 		else
@@ -478,7 +481,7 @@ uint64_t wire_local(struct sim *s, struct host *h)
 	t->end[1] = (struct side){.host = h->index, .open = true};
 	e.stream.conn = t->end[0].conn;
 	e.stream.listener = LISTENER_LOCAL;
-	e.stream.uid = 1000;
+	e.stream.uid = s->secure ? s->local_uid : 1000;
 	uint64_t number = t->number;
 	host_adds(h, t->end[0].conn, number);
 	host_tell(s, h, &e);
