@@ -233,10 +233,7 @@ static bool admit_local_role(const struct gate *g)
 	const uint8_t method = g->request->method;
 	const uint32_t uid = g->request->uid;
 	const struct principal caller = {
-		.uid = uid,
-		.role = uid == 0 || (g->n->director && uid == director_uid(g->n->director))
-				? ACCESS_ADMIN
-				: ACCESS_OPERATOR};
+		.uid = uid, .role = uid == 0 || uid == g->n->uid ? ACCESS_ADMIN : ACCESS_OPERATOR};
 
 	g->request->local_role = (uint8_t)caller.role;
 	if (method == RPC_WHOAMI)
