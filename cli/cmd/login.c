@@ -235,7 +235,8 @@ static int run_whoami(struct command_context *ctx)
 		return code;
 	listing_init(&listing, columns, FRAME_MAX);
 	listing_text(&listing, principal_text(identity.principal.uid, identity.principal.name).s);
-	listing_text(&listing, c->remote ? access_role_name(identity.principal.role) : "local");
+	listing_text(&listing,
+		     identity.principal.role ? access_role_name(identity.principal.role) : "local");
 	if (identity.expires_us)
 		listing_text(&listing, text_time(identity.expires_us).s);
 	else
