@@ -18,6 +18,16 @@ static struct peer member_peer(const struct node *n, struct id id)
 	return (struct peer){.id = id, .addr = info->addr};
 }
 
+/* Requests carry tokens and jobs, so in secure mode they never go to a witness that leads. */
+static struct peer leader_peer(const struct node *n, struct id id)
+{
+	const struct member *member = swim_find(n->views[VIEW_ALL], id);
+
+	if (trust_is_secure(n->trust) && member && !(member->info->roles & ROLE_SCHEDULER))
+		return (struct peer){0};
+	return member_peer(n, id);
+}
+
 /* The leader according to the local store, unless that is stale. A worker that is no longer a
  * witness receives no further leadership changes. */
 static struct id live_store_leader(const struct node *n)
@@ -52,7 +62,7 @@ struct peer routing_director_peer(const struct node *n)
 		return session_peer;
 	if (id_is_none(id))
 		return (struct peer){0};
-	return member_peer(n, id);
+	return leader_peer(n, id);
 }
 
 /* A worker that is not a store member learns the epoch only from its director. */
@@ -128,7 +138,7 @@ static struct peer pick_scheduler(struct node *n, const struct event *event)
 static struct peer pick_named_relay(struct node *n, struct id target)
 {
 	const struct member *member = swim_find(n->views[VIEW_ALL], target);
-	struct peer relay = member_peer(n, routing_director_id(n));
+	struct peer relay = leader_peer(n, routing_director_id(n));
 
 	if (!member || !member_is_live(member))
 		return (struct peer){0};

@@ -389,6 +389,14 @@ static bool relay_output(struct trial *t, bool permitted)
 	return t->relayed_by_workers > 0;
 }
 
+static bool receive_requests_as_store_leader(struct trial *t, bool permitted)
+{
+	(void)permitted;
+	t->standby->node->lifecycle.leader = t->worker->identity.id;
+	trial_call_local(t, t->standby, 0, as_root(RPC_SERVICES, NULL));
+	return t->worker_frames[FRAME_REQUEST] > 0;
+}
+
 static bool administer(struct trial *t, struct host *from, struct host *via,
 		       enum worker_action action, const struct host *target)
 {
@@ -648,6 +656,7 @@ static const struct rule {
 	{RULE(read_output)},
 	{RULE(read_output_through_director)},
 	{RULE(relay_output), .shared_key_control = true},
+	{RULE(receive_requests_as_store_leader), .shared_key_control = true},
 	{RULE(drain_another_node)},
 	{RULE(drain_the_relay)},
 	{RULE(enable_itself)},
