@@ -21,21 +21,6 @@ static bool is_removable(const struct worker_entry *worker)
 	return worker->registered || worker->is_scheduler;
 }
 
-/* A scheduler that died before this node started may be known only to the store, by its id. */
-static void add_standby_entries(struct director *d)
-{
-	for (uint32_t i = 0; i < d->standbys.count; i++) {
-		struct id id = d->standbys.items[i].node;
-		struct worker_entry *entry;
-
-		if (worker_table_find(&d->workers, id))
-			continue;
-		entry = worker_table_add(&d->workers, id);
-		if (entry)
-			entry->is_scheduler = true;
-	}
-}
-
 /* Resolve a name or id prefix. Refuses the request and returns NULL unless exactly one worker
  * matches. */
 static struct worker_entry *find_worker(struct director *d, const struct worker_admin_request *args,
@@ -49,7 +34,7 @@ static struct worker_entry *find_worker(struct director *d, const struct worker_
 
 	/* A scheduler that takes no jobs is not listed, but can be removed. */
 	if (count == 0 && args->action == WORKER_ACTION_REMOVE) {
-		add_standby_entries(d);
+		standbys_add_entries(d);
 		count = worker_table_find_by_name(&d->workers, node, is_removable, &worker);
 	}
 	if (count == 1)
