@@ -14,7 +14,7 @@ static bool has_slot(const struct worker_entry *worker, const struct job_entry *
 {
 	uint32_t sent = worker->used_slots - worker->preassigned - !entry->preassigned;
 
-	return worker->slots == 0 || sent < worker->slots;
+	return (worker->slots == 0 && !entry->unsent) || sent < worker->slots;
 }
 
 static void mark(struct director *d, struct job_entry *entry)
