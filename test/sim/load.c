@@ -12,6 +12,7 @@
 #include "sched/job/dependency.h"
 #include "sched/job/idempotency.h"
 #include "test/sim/reservations.h"
+#include "test/sim/secure.h"
 #include "test/sim/sim.h"
 
 #define RETRY_US  UINT64_C(300000)
@@ -330,6 +331,7 @@ static void ask(struct sim *s, uint32_t i)
 
 	if (u->want == WANT_NOTHING || u->stream)
 		return;
+	h = secure_user_host(s, h);
 	if (!h->node || !h->ready || h->frozen_until > s->now_us || h->stopped_until > s->now_us) {
 		try_later(s, i, RETRY_US);
 		return;

@@ -1,5 +1,6 @@
 /* sim --seed N [--seeds COUNT] [--hosts N] [--schedulers N] [--seconds T] [--faults] [--picky] [--loud]
- *     [--store embedded|etcd|dynamodb]
+ *     [--store embedded|etcd|dynamodb] [--secure]
+ * sim --rights          each rule of secure mode, with a control
  * sim --kept FILE       seeds that failed once, one a line: `SEED HOSTS SCHEDULERS SECONDS # why`
  * sim --script FILE…
  * sim --twins N         the birth of a store in bad weather, N times: never a second one
@@ -20,13 +21,16 @@
 #include "test/sim/keys.h"
 #include "test/sim/replace.h"
 #include "test/sim/reservations.h"
+#include "test/sim/rights.h"
+#include "test/sim/secure.h"
 #include "test/sim/sim.h"
 
 struct wish {
 	bool keys;
 	uint64_t seed, seeds, hosts, schedulers, seconds;
 	bool faults, loud, twice, picky;
-	bool unsized;      /* no job reserves resources */
+	bool unsized; /* no job reserves resources */
+	bool secure;
 	const char *store; /* NULL for the default */
 };
 
@@ -58,6 +62,8 @@ static bool life_of_a_cluster(const struct wish *w, uint64_t seed, uint64_t *has
 	uint64_t end = s->now_us + w->seconds * 1000000;
 
 	s->loud = w->loud;
+	if (w->secure)
+		secure_open(s);
 	if (w->store && !sim_database_open(s, w->store)) {
 		fprintf(stderr, "sim: unknown store `%s`\n", w->store);
 		exit(64);
@@ -200,6 +206,8 @@ static int grow(const struct wish *w)
 	uint64_t began = s->now_us;
 
 	s->loud = w->loud;
+	if (w->secure)
+		secure_open(s);
 	clock_gettime(CLOCK_MONOTONIC, &a);
 	for (uint32_t i = 1; i <= s->hosts; i++)
 		sim_later(s, rng_below(&s->rng, 100000),
@@ -308,6 +316,10 @@ int main(int argc, char **argv)
 			w.loud = true;
 		else if (!strcmp(word, "--picky"))
 			w.picky = true;
+		else if (!strcmp(word, "--secure"))
+			w.secure = true;
+		else if (!strcmp(word, "--rights"))
+			return !rights_run(w.loud);
 		else if (!strcmp(word, "--twice"))
 			w.twice = true;
 		else if (!strcmp(word, "--kept"))
@@ -345,6 +357,10 @@ int main(int argc, char **argv)
 	}
 	if (saturated)
 		return !saturate_run(w.seed, saturated, w.seconds);
+	if (w.secure && (hours || rounds || outages || entries || crowded || twins)) {
+		fprintf(stderr, "sim: --secure applies only to seeded runs, --kept and --grow\n");
+		return 64;
+	}
 	if (hours)
 		return days(&w, hours);
 	if (w.keys)

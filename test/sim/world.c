@@ -10,6 +10,7 @@
 #include "test/database/model.h"
 #include "test/sim/database.h"
 #include "test/sim/reservations.h"
+#include "test/sim/secure.h"
 #include "test/sim/sim.h"
 
 #define VERIFY_US 150u
@@ -384,6 +385,7 @@ void host_start(struct sim *s, struct host *h)
 	h->wake_at = UINT64_MAX;
 	h->stopped_until = 0;
 	h->ready = h->again = false;
+	secure_enrol(s, h);
 	put_u32(start.machine_id, h->index);
 	memcpy(start.kernel_boot_id, h->machine_boot, sizeof(start.kernel_boot_id));
 	rng_fill(&s->rng, start.random, sizeof(start.random));
@@ -728,6 +730,7 @@ void sim_close(struct sim *s)
 	load_close(s);
 	person_close(s);
 	crier_close(s);
+	secure_close(s);
 	reservations_close(s);
 	truth_close(s->truth);
 	id_map_fini(&s->host_by_id);
