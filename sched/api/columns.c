@@ -25,7 +25,7 @@ const char *const job_detail_columns[] = {
 	"UID",         "USER",         "TIMEOUT",    "SUBMITTED",
 	"ASSIGNED",    "BEGAN",        "ENDED",      "OUT BYTES",
 	"ERR BYTES",   "LIMITS",       COLUMN_ARRAY, "FAILED ELEMENTS",
-	"OWNER",       "KIND",         "LINE",       NULL};
+	"OWNER",       "KIND",         "LINE",       JOB_RESOURCE_COLUMNS NULL};
 
 const char *const job_step_columns[] = {COLUMN_STEP,   COLUMN_NAME,       COLUMN_STATE,
 					COLUMN_WORKER, COLUMN_ATTEMPT,    COLUMN_CODE,
@@ -91,10 +91,17 @@ const char *const calendar_columns[] = {COLUMN_NAME,
 
 const char *const job_list_data_columns[] = {JOB_DATA_COLUMNS, "BEGAN", "ENDED", "LINE", NULL};
 
-const char *const job_detail_data_columns[] = {JOB_DATA_COLUMNS,     "GROUP",      "SERVICE",
-					       "CONSTRAINTS",        "TIMEOUT MS", "MEMORY BYTES",
-					       "CPU PERCENT",        "PROCESSES",  "FAILED INDEXES",
-					       COLUMN_ARRAY_INDEXES, NULL};
+const char *const job_detail_data_columns[] = {JOB_DATA_COLUMNS,
+					       "GROUP",
+					       "SERVICE",
+					       "CONSTRAINTS",
+					       "TIMEOUT MS",
+					       "MEMORY BYTES",
+					       "CPU PERCENT",
+					       "PROCESSES",
+					       "FAILED INDEXES",
+					       COLUMN_ARRAY_INDEXES,
+					       JOB_RESOURCE_DATA_COLUMNS NULL};
 
 const char *const job_step_data_columns[] = {"ARGV", "WORKER ID", NULL};
 

@@ -17,6 +17,7 @@ enum {
 	ASSIGNMENT_FIELDS = 4,
 	STATUS_LEGACY_FIELDS = 11,
 	STATUS_FIELDS = 12, /* adds disk_bytes */
+	USAGE_FIELDS = 2,   /* optional, after those */
 	EPOCH_FIELDS = 4,
 };
 
@@ -342,7 +343,7 @@ enum err spool_status_encode(const struct spool_entry *entry, struct buffer *out
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, STATUS_FIELDS);
+	pack_array(&p, STATUS_FIELDS + USAGE_FIELDS);
 	pack_u64(&p, SPOOL_VERSION);
 	pack_u64(&p, entry->lost                   ? STATUS_LOST
 		     : entry->state == SPOOL_ACKED ? STATUS_ACKED
@@ -357,6 +358,8 @@ enum err spool_status_encode(const struct spool_entry *entry, struct buffer *out
 	pack_bin(&p, buffer_bytes(&entry->err_tail));
 	pack_str(&p, entry->reason);
 	pack_u64(&p, entry->disk_bytes);
+	pack_u64(&p, entry->usage.cpu_us);
+	pack_u64(&p, entry->usage.peak_memory);
 	return pack_end(&p);
 }
 
@@ -376,6 +379,12 @@ enum err spool_status_decode(struct bytes file, struct spool_entry *entry)
 	char reason[sizeof(entry->reason)] = "";
 	unpack_str(&u, reason, sizeof(reason));
 	uint64_t bytes = count < STATUS_FIELDS ? 0 : unpack_u64(&u);
+	struct resource_usage usage = {0};
+	if (count >= STATUS_FIELDS + USAGE_FIELDS) {
+		usage.cpu_us = unpack_u64(&u);
+		usage.peak_memory = unpack_u64(&u);
+		count -= USAGE_FIELDS;
+	}
 	if (status > STATUS_LOST || code < INT32_MIN || code > INT32_MAX || signal < 0 ||
 	    signal > INT32_MAX)
 		unpack_fail(&u, ERR_MALFORMED);
@@ -384,6 +393,7 @@ enum err spool_status_decode(struct bytes file, struct spool_entry *entry)
 	if (err != OK)
 		return err;
 	entry->disk_bytes = bytes;
+	entry->usage = usage;
 	entry->state = status == STATUS_UNACKED ? SPOOL_ENDED
 		       : status == STATUS_ACKED ? SPOOL_ACKED
 						: SPOOL_LOST;

@@ -15,6 +15,7 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/control/schema_upgrade.h"
 #include "sched/director/control/txn.h"
+#include "sched/director/control/wait_reason.h"
 #include "sched/job/codec.h"
 #include "sched/job/idempotency.h"
 #include "sched/job/state_key.h"
@@ -121,6 +122,7 @@ static void send_job_id(struct director *d, struct id job, const struct reply_ta
 	enum err err;
 
 	buffer_clear(&d->scratch.body);
+	wait_reason_warning(d, job, response.warning);
 	err = submit_response_encode(&response, &d->scratch.body);
 	must(err == OK);
 	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);

@@ -13,6 +13,7 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/control/wait_reason.h"
 #include "sched/director/rpc/cells.h"
+#include "sched/director/rpc/resource_cells.h"
 #include "sched/job/parallel_steps.h"
 
 /* Bytes of the command that stand in for a name, in a listing without data columns. */
@@ -409,13 +410,15 @@ void job_rows_add_detail(const struct director *d, struct listing_builder *listi
 	rpc_cell_time(listing, job->ended_us);
 	listing_u64(listing, job->out_size);
 	listing_u64(listing, job->err_size);
-	listing_text(listing, resource_limits_text(&job->spec.exec_options.limits).s);
+	resource_cell_limits(listing, job);
 	add_array_cells(d, listing, entry, job, &failed);
 	rpc_cell_optional_text(listing, job->owner);
 	rpc_cell_optional_text(listing, job->spec.kind);
 	add_line_cell(listing, job);
+	resource_cells_job(listing, job);
 	add_job_data(d, listing, entry, job);
 	add_detail_data(listing, &job->spec, &failed);
+	resource_cells_job_data(listing, job);
 	free(failed.items);
 }
 
