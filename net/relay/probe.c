@@ -35,8 +35,8 @@ void probe_start(struct probe *p)
 	if (p->state == PROBE_RUNNING)
 		return;
 	p->state = PROBE_RUNNING;
-	transfer_open(&p->transfer, p->multi, &p->endpoint, needs_ca(p) ? "/ca.pem" : "/readyz",
-		      PEM_SIZE_MAX);
+	relay_transfer_open(&p->transfer, p->multi, &p->endpoint,
+			    needs_ca(p) ? "/ca.pem" : "/readyz", PEM_SIZE_MAX);
 	CURL *easy = p->transfer.easy;
 	curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, PROBE_TIMEOUT_MS);
 	if (!needs_ca(p))
@@ -52,7 +52,7 @@ void probe_start(struct probe *p)
 
 void probe_reset(struct probe *p)
 {
-	transfer_close(&p->transfer);
+	relay_transfer_close(&p->transfer);
 	p->state = PROBE_IDLE;
 }
 

@@ -129,7 +129,7 @@ static void update_call(struct relay *r, struct call *call)
 		else
 			respond(r, call->request_id, code, error);
 	}
-	transfer_close(t);
+	relay_transfer_close(t);
 	r->call_count--;
 }
 
@@ -169,7 +169,7 @@ static struct transfer *post(struct relay *r, uint64_t request_id, const char *p
 	r->call_count++;
 
 	struct transfer *t = &call->transfer;
-	transfer_open(t, r->multi, &r->selector.chosen->endpoint, path, BODY_MAX);
+	relay_transfer_open(t, r->multi, &r->selector.chosen->endpoint, path, BODY_MAX);
 	t->repeatable = false;
 	curl_easy_setopt(t->easy, CURLOPT_HTTPHEADER, r->headers);
 	curl_easy_setopt(t->easy, CURLOPT_POSTFIELDSIZE, (long)body.len);
@@ -260,7 +260,7 @@ static bool write_responses(struct relay *r)
 static void cancel_calls(struct relay *r)
 {
 	for (uint32_t i = 0; i < CALLS_MAX; i++)
-		transfer_close(&r->calls[i].transfer);
+		relay_transfer_close(&r->calls[i].transfer);
 	r->call_count = 0;
 }
 

@@ -36,8 +36,8 @@ static bool is_loopback(const char *address)
 	       !strncmp(address, "[::1]:", 6);
 }
 
-void transfer_open(struct transfer *t, CURLM *multi, const struct endpoint *endpoint,
-		   const char *path, size_t body_max)
+void relay_transfer_open(struct transfer *t, CURLM *multi, const struct endpoint *endpoint,
+			 const char *path, size_t body_max)
 {
 	char url[RELAY_ADDRESS_SIZE + 32];
 	CURL *easy = curl_easy_init();
@@ -71,7 +71,7 @@ void transfer_open(struct transfer *t, CURLM *multi, const struct endpoint *endp
 	must(added == CURLM_OK);
 }
 
-void transfer_close(struct transfer *t)
+void relay_transfer_close(struct transfer *t)
 {
 	if (!t->easy)
 		return;

@@ -28,9 +28,9 @@ struct transfer {
 };
 
 /* Prepare a repeatable GET. The caller may change the options of `easy` until transfers_run(). */
-void transfer_open(struct transfer *t, CURLM *multi, const struct endpoint *endpoint,
-		   const char *path, size_t body_max);
-void transfer_close(struct transfer *t);
+void relay_transfer_open(struct transfer *t, CURLM *multi, const struct endpoint *endpoint,
+			 const char *path, size_t body_max);
+void relay_transfer_close(struct transfer *t);
 /* The HTTP status, or 0 before it has arrived. */
 long transfer_status(const struct transfer *t);
 /* Describe a failure or an unexpected status, and return its exit code. */
