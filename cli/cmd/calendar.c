@@ -6,6 +6,7 @@
 #include "cli/base/files.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/job/file_options.h"
 #include "cli/job/source.h"
 #include "core/base/must.h"
 #include "core/base/suggest.h"
@@ -101,11 +102,11 @@ static int read_schedule(const struct command_line *line, struct calendar_record
 }
 
 /* The entry borrows from `text` and `parameters`. */
-static int read_job(const struct command_line *line, struct buffer *text, struct buffer *parameters,
+static int read_job(struct command_context *ctx, struct buffer *text, struct buffer *parameters,
 		    struct calendar_record *entry)
 {
 	struct job_source source = {0};
-	int code = read_source(line, &source);
+	int code = read_source(ctx->line, &source);
 
 	if (code != EXIT_OK)
 		return code;
@@ -115,6 +116,8 @@ static int read_job(const struct command_line *line, struct buffer *text, struct
 		snprintf(entry->service, sizeof(entry->service), "%s", source.service);
 	else
 		code = source_read_text(&source, text);
+	if (source.file && code == EXIT_OK)
+		code = file_options_store_uploads(ctx->client, source.file, text);
 	entry->text = buffer_bytes(text);
 	entry->settings = buffer_bytes(parameters);
 	return code;
@@ -134,7 +137,7 @@ static int run_put(struct command_context *ctx)
 	if (code == EXIT_OK)
 		code = read_schedule(ctx->line, &entry);
 	if (code == EXIT_OK)
-		code = read_job(ctx->line, &text, &parameters, &entry);
+		code = read_job(ctx, &text, &parameters, &entry);
 	if (code == EXIT_OK && calendar_put_request_encode(name, &entry, &arguments) != OK)
 		code = fail(EXIT_USAGE, "the job file is not valid text, or is too long");
 	if (code == EXIT_OK)

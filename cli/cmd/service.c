@@ -3,6 +3,7 @@
 
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/job/file_options.h"
 #include "cli/job/source.h"
 #include "core/base/text.h"
 #include "sched/api/services.h"
@@ -24,6 +25,8 @@ static int call_service(struct command_context *ctx, enum rpc_method method, con
 	buffer_init(&arguments, FRAME_MAX);
 	if (file)
 		code = source_read_text(&(struct job_source){.file = file}, &text);
+	if (file && code == EXIT_OK)
+		code = file_options_store_uploads(ctx->client, file, &text);
 	request.text = buffer_bytes(&text);
 	if (code == EXIT_OK && service_request_encode(&request, &arguments) != OK)
 		code = fail(EXIT_USAGE, "the job file is not valid text, or is too long");

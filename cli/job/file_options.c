@@ -1,0 +1,167 @@
+/* Applies the file options of a job. */
+#include "cli/job/file_options.h"
+
+#include <libgen.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "cli/base/fail.h"
+#include "cli/job/standard_input.h"
+#include "cli/job/upload.h"
+#include "sched/job/job_file.h"
+#include "sched/job/stored_upload.h"
+
+static int send_listed(const struct job_file_uploads *listed, struct client *c, bool no_wait,
+		       struct blob_id *out)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s", listed->job_file);
+	/* A pipe such as /dev/stdin has no directory of its own. */
+	return upload_paths(
+		c, strncmp(path, "/dev/fd/", 8) && strcmp(path, "/dev/stdin") ? dirname(path) : ".",
+		buffer_bytes(&listed->paths), no_wait, out);
+}
+
+static int send_paths(const struct command_line *line, struct client *c, bool no_wait,
+		      struct blob_id *out)
+{
+	struct buffer paths;
+	int code = EXIT_OK;
+
+	buffer_init(&paths, FRAME_MAX);
+	for (uint32_t i = 0; i < line->option_count && code == EXIT_OK; i++) {
+		const struct option_use *use = &line->options[i];
+
+		if (!strcmp(use->option->name, "--upload") &&
+		    buffer_append(&paths, bytes_of(use->value, strlen(use->value) + 1)) != OK)
+			code = fail(EXIT_USAGE,
+				    "the --upload paths exceed %u KiB; name their directory",
+				    FRAME_MAX >> 10);
+	}
+	if (code == EXIT_OK && paths.len > 0)
+		code = upload_paths(c, ".", buffer_bytes(&paths), no_wait, out);
+	buffer_fini(&paths);
+	return code;
+}
+
+int file_options_send_input(const struct command_line *line, const struct job_file_uploads *listed,
+			    struct client *c, struct job_files *files)
+{
+	const bool no_wait = option_is_set(line, "--no-wait");
+	int fd = -1;
+	int code = option_is_set(line, "--stdin") ? standard_input_save(line, &fd) : EXIT_OK;
+
+	if (code != EXIT_OK)
+		return code;
+	code = listed && listed->paths.len > 0 ? send_listed(listed, c, no_wait, &files->upload)
+					       : send_paths(line, c, no_wait, &files->upload);
+	if (fd < 0)
+		return code;
+	if (code == EXIT_OK)
+		code = upload_file(c, fd, no_wait, &files->input);
+	close(fd);
+	return code;
+}
+
+/* `files` then borrows from `list`. */
+static int add_downloads(const struct command_line *line, struct buffer *list,
+			 struct job_files *files)
+{
+	if (buffer_append(list, files->download) != OK)
+		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
+	for (uint32_t i = 0; i < line->option_count; i++) {
+		const struct option_use *use = &line->options[i];
+		const char *error = strcmp(use->option->name, "--download")
+					    ? NULL
+					    : job_files_add_download(list, use->value);
+
+		if (error)
+			return fail(EXIT_USAGE, "--download %s: %s", use->value, error);
+	}
+	files->download = buffer_bytes(list);
+	return EXIT_OK;
+}
+
+static int check_upload(const struct command_line *line, const struct job_file_uploads *listed,
+			const struct job_spec *spec)
+{
+	const bool in_flags = option_is_set(line, "--upload");
+	const bool in_file = listed->paths.len > 0 || spec->exec_options.files.upload.size > 0;
+
+	if (in_flags && in_file)
+		return fail(EXIT_USAGE, "--upload cannot be combined with the job file's `upload`");
+	if ((in_flags || in_file) && spec->directory[0])
+		return fail(EXIT_USAGE,
+			    "a job with an upload runs in a new directory, so it cannot name one");
+	return EXIT_OK;
+}
+
+static int refuse_for_service(const struct command_line *line)
+{
+	if (option_is_set(line, "--upload") || option_is_set(line, "--download") ||
+	    option_is_set(line, "--stdin"))
+		return fail(EXIT_USAGE, "--upload, --download and --stdin cannot be used with a "
+					"service; use `upload` and `download` in its job file");
+	return EXIT_OK;
+}
+
+int file_options_apply(const struct command_line *line, const struct job_file_uploads *listed,
+		       struct client *c, enum rpc_method method, struct buffer *request,
+		       bool *has_results)
+{
+	struct buffer original = *request, downloads;
+	struct submit_request job;
+	struct job_files *files = &job.spec.exec_options.files;
+
+	*has_results = false;
+	if (method != RPC_SUBMIT)
+		return refuse_for_service(line);
+	if (submit_request_decode(buffer_bytes(&original), &job) != OK)
+		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
+	buffer_init(request, original.limit);
+	buffer_init(&downloads, DOWNLOAD_TEXT_MAX);
+	int code = check_upload(line, listed, &job.spec);
+
+	if (code == EXIT_OK)
+		code = add_downloads(line, &downloads, files);
+	if (code == EXIT_OK)
+		code = file_options_send_input(line, listed, c, files);
+	if (code == EXIT_OK && submit_request_encode(&job, request) != OK)
+		code = fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
+	*has_results = downloads.len > 0;
+	buffer_fini(&downloads);
+	buffer_fini(&original);
+	return code;
+}
+
+static int add_upload_id(struct buffer *text, const struct blob_id *id)
+{
+	struct buffer original = *text;
+
+	buffer_init(text, original.limit);
+	enum err err = stored_upload_set(buffer_bytes(&original), id, text);
+
+	buffer_fini(&original);
+	return err == OK
+		       ? EXIT_OK
+		       : fail(EXIT_USAGE, "the job file is longer than %zu KiB", text->limit >> 10);
+}
+
+int file_options_store_uploads(struct client *c, const char *job_file, struct buffer *text)
+{
+	const struct job_file_options options = {
+		.path = job_file, .validate_only = true, .stores_uploads = true};
+	char error[JOB_FILE_ERROR_MAX];
+	struct blob_id id = {0};
+	struct job_file file;
+	int code = EXIT_OK;
+
+	if (job_file_parse(buffer_bytes(text), &options, &file, error) != OK)
+		return fail(EXIT_USAGE, "%s", error);
+	if (file.uploads.len > 0)
+		code = send_listed(&(struct job_file_uploads){job_file, file.uploads}, c, false,
+				   &id);
+	job_file_fini(&file);
+	return code == EXIT_OK && id.size > 0 ? add_upload_id(text, &id) : code;
+}

@@ -1,0 +1,47 @@
+/* --upload, --download and --stdin, and the `upload` key of job files: sends the content, and adds
+ * the references to the job. Functions print their errors and return the exit code. */
+#ifndef CLI_JOB_FILE_OPTIONS_H
+#define CLI_JOB_FILE_OPTIONS_H
+
+#include "cli/base/options.h"
+#include "cli/client/local.h"
+#include "sched/job/spec.h"
+
+#define UPLOAD_OPTION                                                                              \
+	{                                                                                          \
+		.name = "--upload", .value = "PATH",                                               \
+		.help = "Copy a local file or directory into the job's directory, except what "    \
+			".witanignore lists",                                                      \
+		.max_count = UNLIMITED, .kind = VALUE_FILE                                         \
+	}
+#define DOWNLOAD_OPTION                                                                            \
+	{                                                                                          \
+		.name = "--download", .value = "PATH",                                             \
+		.help = "Keep this path or quoted wildcard as a result, which `run` and `job "     \
+			"fetch` copy to the current directory",                                    \
+		.max_count = UNLIMITED                                                             \
+	}
+#define STDIN_OPTION                                                                               \
+	{                                                                                          \
+		.name = "--stdin",                                                                 \
+		.help = "Read standard input to its end, and pass it to the job"                   \
+	}
+
+/* The `upload` keys of a job file. */
+struct job_file_uploads {
+	const char *job_file; /* the paths are relative to it */
+	struct buffer paths;  /* NUL-terminated strings */
+};
+
+/* Apply --upload and --stdin. `listed` may be NULL. */
+int file_options_send_input(const struct command_line *line, const struct job_file_uploads *listed,
+			    struct client *c, struct job_files *files);
+/* Apply all the options to an encoded request, and tell whether the job has result files. */
+int file_options_apply(const struct command_line *line, const struct job_file_uploads *listed,
+		       struct client *c, enum rpc_method method, struct buffer *request,
+		       bool *has_results);
+/* For a service or calendar entry: send the files that the valid `text` lists, and add its
+ * `upload_id`. */
+int file_options_store_uploads(struct client *c, const char *job_file, struct buffer *text);
+
+#endif

@@ -1,0 +1,102 @@
+/* Spawns the witan-files next to this executable. */
+#include "cli/job/files_child.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cli/base/fail.h"
+#include "core/base/must.h"
+#include "net/os/helper_path.h"
+#include "sched/api/files.h"
+
+#define PIPE_BYTES (1 << 20)
+
+/* Returns an errno value. */
+static int spawn(struct files_child *child, const char **argv, int child_fd)
+{
+	posix_spawn_file_actions_t actions;
+	posix_spawnattr_t attributes;
+	sigset_t blocked;
+	int fds[2];
+
+	if (pipe2(fds, O_CLOEXEC) != 0)
+		return errno;
+	(void)fcntl(fds[0], F_SETPIPE_SZ, PIPE_BYTES);
+	posix_spawn_file_actions_init(&actions);
+	posix_spawn_file_actions_adddup2(&actions, fds[child_fd], child_fd);
+	/* After Ctrl-C it finds the pipe closed, and removes a half-written file. */
+	sigemptyset(&blocked);
+	sigaddset(&blocked, SIGINT);
+	posix_spawnattr_init(&attributes);
+	posix_spawnattr_setsigmask(&attributes, &blocked);
+	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
+	unsetenv(FILES_VARIABLE);
+	const int result = posix_spawn(&child->pid, argv[0], &actions, &attributes,
+				       (char *const *)argv, environ);
+
+	posix_spawnattr_destroy(&attributes);
+	posix_spawn_file_actions_destroy(&actions);
+	close(fds[child_fd]);
+	child->fd = fds[1 - child_fd];
+	if (result != 0)
+		close(child->fd);
+	return result;
+}
+
+bool files_child_start(struct files_child *child, const char *verb, const char *directory,
+		       struct bytes arguments, int child_fd)
+{
+	const char **argv = calloc(arguments.len + 4, sizeof(*argv));
+	char path[HELPER_PATH_MAX];
+
+	must(argv);
+	helper_path(FILES_HELPER, path);
+	argv[0] = path;
+	argv[1] = verb;
+	argv[2] = directory;
+	for (size_t i = 3; arguments.len > 0; i++)
+		argv[i] = (const char *)bytes_split(arguments, '\0', &arguments).data;
+	const int errnum = spawn(child, argv, child_fd);
+
+	free(argv);
+	if (errnum == 0)
+		return true;
+	child->pid = 0;
+	fail(EXIT_ERROR, "cannot start %s: %s; file transfer needs it next to witan", path,
+	     strerror(errnum));
+	return false;
+}
+
+static int reap(struct files_child *child)
+{
+	int status = 0;
+
+	if (child->pid == 0)
+		return 0;
+	close(child->fd);
+	while (waitpid(child->pid, &status, 0) < 0 && errno == EINTR)
+		continue;
+	child->pid = 0;
+	return status;
+}
+
+bool files_child_finish(struct files_child *child)
+{
+	const int status = reap(child);
+
+	if (WIFSIGNALED(status))
+		fail(EXIT_ERROR, FILES_HELPER " was ended by signal %d", WTERMSIG(status));
+	return status == 0;
+}
+
+void files_child_kill(struct files_child *child)
+{
+	if (child->pid != 0)
+		kill(child->pid, SIGKILL);
+	(void)reap(child);
+}

@@ -1,0 +1,24 @@
+/* Runs witan-files for the CLI, connected by a pipe. Functions print their errors. */
+#ifndef CLI_JOB_FILES_CHILD_H
+#define CLI_JOB_FILES_CHILD_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+#include "core/base/bytes.h"
+
+struct files_child {
+	pid_t pid; /* 0 if it is not running */
+	int fd;
+};
+
+/* `arguments` holds NUL-terminated strings. The pipe becomes the child's `child_fd`, stdin or
+ * stdout. */
+bool files_child_start(struct files_child *child, const char *verb, const char *directory,
+		       struct bytes arguments, int child_fd);
+/* Close the pipe and wait. Returns whether it succeeded, or was not running. */
+bool files_child_finish(struct files_child *child);
+/* End a child that only reads files. */
+void files_child_kill(struct files_child *child);
+
+#endif

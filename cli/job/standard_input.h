@@ -1,0 +1,13 @@
+/* The CLI's standard input as a job's input. */
+#ifndef CLI_JOB_STANDARD_INPUT_H
+#define CLI_JOB_STANDARD_INPUT_H
+
+#include "cli/base/options.h"
+
+/* Read it to its end, into an unnamed file, so that an upload can start over. Prints any error and
+ * returns the exit code. */
+int standard_input_save(const struct command_line *line, int *fd);
+/* Warn, once, if data is waiting that no option uses. Reads none of it. */
+void standard_input_warn_if_unread(const struct command_line *line);
+
+#endif

@@ -1,0 +1,307 @@
+/* The client's side of an upload. Inner functions leave their message in the client's `error`,
+ * which is empty if it has been printed. */
+#include "cli/job/upload.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "cli/base/fail.h"
+#include "cli/base/prompt.h"
+#include "cli/job/files_child.h"
+#include "cli/job/transfer_meter.h"
+#include "core/base/must.h"
+#include "sched/api/files.h"
+
+#define CALL_TIMEOUT_MS    15000
+#define WRITE_TIMEOUT_MS   120000 /* the last write waits for a sync */
+#define DISCARD_TIMEOUT_MS 1000
+#define RETRY_MIN_MS       50
+#define RETRY_MAX_MS       3200
+/* Outlasts a failover, and the grace period of the uploads that fill a quota. */
+#define RETRY_TOTAL_MS 90000
+
+struct uploader {
+	struct client *c;
+	const char *directory; /* NULL to read `fd` */
+	struct bytes paths;
+	int fd;
+	struct files_child packer;
+	struct upload_session session; /* its serial is 0 unless it is open */
+	uint32_t window, in_flight;
+	uint64_t first_request_id; /* earlier responses belong to an earlier try */
+	struct blob_status status;
+	struct transfer_meter meter;
+	struct buffer chunk, arguments;
+};
+
+static int set_error(struct uploader *u, int code, const char *text)
+{
+	snprintf(u->c->error, sizeof(u->c->error), "%s", text);
+	return code;
+}
+
+static int bad_response(struct uploader *u)
+{
+	return set_error(u, fail_bad_response(), "");
+}
+
+static int rewind_content(struct uploader *u, const char *activity)
+{
+	transfer_meter_end(&u->meter, NULL);
+	u->meter = transfer_meter_start(activity, u->meter.total);
+	if (!u->directory)
+		return lseek(u->fd, 0, SEEK_SET) == 0 ? EXIT_OK
+						      : set_error(u, EXIT_ERROR, strerror(errno));
+	if (!files_child_start(&u->packer, "pack", u->directory, u->paths, STDOUT_FILENO))
+		return set_error(u, EXIT_ERROR, "");
+	u->fd = u->packer.fd;
+	return EXIT_OK;
+}
+
+/* A short chunk is the last. */
+static int read_chunk(struct uploader *u)
+{
+	buffer_clear(&u->chunk);
+	uint8_t *data = buffer_reserve(&u->chunk, FILE_CHUNK_MAX);
+
+	must(data);
+	while (u->chunk.len < FILE_CHUNK_MAX) {
+		const ssize_t n = read(u->fd, data + u->chunk.len, FILE_CHUNK_MAX - u->chunk.len);
+
+		if (*u->c->interrupted)
+			return set_error(u, EXIT_INTERRUPTED, "interrupted");
+		if (n < 0)
+			return set_error(u, EXIT_ERROR, strerror(errno));
+		if (n == 0)
+			return files_child_finish(&u->packer) ? EXIT_OK
+							      : set_error(u, EXIT_USAGE, "");
+		u->chunk.len += (size_t)n;
+		transfer_meter_add(&u->meter, (size_t)n);
+	}
+	return EXIT_OK;
+}
+
+static int compute_id(struct uploader *u)
+{
+	crypto_generichash_state hash;
+	int code = rewind_content(u, "reading");
+
+	crypto_generichash_init(&hash, NULL, 0, BLOB_HASH_SIZE);
+	for (bool more = true; code == EXIT_OK && more; more = u->chunk.len == FILE_CHUNK_MAX) {
+		code = read_chunk(u);
+		crypto_generichash_update(&hash, u->chunk.data, u->chunk.len);
+	}
+	crypto_generichash_final(&hash, u->status.id.hash, BLOB_HASH_SIZE);
+	u->status.id.size = u->meter.total = u->meter.bytes;
+	return code;
+}
+
+static int confirm(struct uploader *u)
+{
+	struct transfer_meter meter =
+		transfer_meter_start("copying the upload between schedulers", 0);
+	struct bytes body;
+	int code;
+
+	buffer_clear(&u->arguments);
+	enum err err =
+		blob_request_encode(&(struct blob_request){.id = u->status.id}, &u->arguments);
+	must(err == OK);
+	do {
+		transfer_meter_add(&meter, 0);
+		code = client_call(u->c, RPC_UPLOAD_CONFIRM, id_none, buffer_bytes(&u->arguments),
+				   CALL_TIMEOUT_MS, &body);
+		if (code == EXIT_OK && blob_status_decode(body, &u->status) != OK)
+			code = bad_response(u);
+	} while (code == EXIT_OK && u->status.state == BLOB_PENDING);
+	transfer_meter_end(&meter, NULL);
+	if (code != EXIT_OK || u->status.state == BLOB_READY)
+		return code;
+	return set_error(u,
+			 u->status.state == BLOB_MISSING ? EXIT_UNAVAILABLE
+							 : blob_state_error(u->status.state).code,
+			 blob_state_text(u->status.state));
+}
+
+static int begin_session(struct uploader *u)
+{
+	struct bytes body;
+	const int code = client_call(u->c, RPC_UPLOAD_BEGIN, id_none, RPC_NO_ARGUMENTS,
+				     CALL_TIMEOUT_MS, &body);
+
+	if (code != EXIT_OK)
+		return code == EXIT_USAGE
+			       ? set_error(u, code,
+					   "a node's version does not support files; upgrade it")
+			       : code;
+	u->in_flight = 0;
+	u->first_request_id = u->c->next_request_id;
+	return upload_session_decode(body, &u->session) == OK ? EXIT_OK : bad_response(u);
+}
+
+static struct bytes encode_write(struct uploader *u, uint64_t offset, struct bytes data)
+{
+	const struct upload_write write = {u->session.serial, offset, data,
+					   data.len < FILE_CHUNK_MAX};
+
+	buffer_clear(&u->arguments);
+	enum err err = upload_write_encode(&write, &u->arguments);
+	must(err == OK);
+	return buffer_bytes(&u->arguments);
+}
+
+/* Free the session's share of the quota at once. Keeps the client's error. */
+static void discard_session(struct uploader *u)
+{
+	volatile sig_atomic_t *interrupted = u->c->interrupted;
+	char error[sizeof(u->c->error)];
+	struct bytes body;
+
+	if (u->session.serial == 0)
+		return;
+	memcpy(error, u->c->error, sizeof(error));
+	u->c->interrupted = NULL;
+	(void)!client_call(u->c, RPC_UPLOAD_WRITE, u->session.node, encode_write(u, 0, BYTES("")),
+			   DISCARD_TIMEOUT_MS, &body);
+	u->c->interrupted = interrupted;
+	memcpy(u->c->error, error, sizeof(error));
+	u->session.serial = 0;
+}
+
+static int await_write(struct uploader *u)
+{
+	struct rpc_response response = {0};
+	struct blob_status status;
+	uint64_t id = 0;
+
+	while (id < u->first_request_id)
+		if (!client_receive(u->c, WRITE_TIMEOUT_MS, &id, &response))
+			return u->c->fd < 0 ? EXIT_UNAVAILABLE
+					    : set_error(u, EXIT_TIMEOUT,
+							"the scheduler does not answer");
+	u->in_flight--;
+	if (response.code != EXIT_OK) {
+		snprintf(u->c->error, sizeof(u->c->error), "%.*s", (int)response.error.len,
+			 (const char *)response.error.data);
+		return response.code;
+	}
+	if (blob_status_decode(response.body, &status) != OK)
+		return bad_response(u);
+	if (status.state == BLOB_READY) {
+		u->status.id = status.id;
+		u->session.serial = 0;
+	}
+	return EXIT_OK;
+}
+
+static int send_content(struct uploader *u)
+{
+	int code = rewind_content(u, "uploading");
+
+	for (bool more = true; code == EXIT_OK && more;) {
+		const uint64_t offset = u->meter.bytes;
+
+		code = read_chunk(u);
+		if (code != EXIT_OK)
+			break;
+		more = u->chunk.len == FILE_CHUNK_MAX;
+		if (!client_send(u->c, RPC_UPLOAD_WRITE, u->session.node,
+				 encode_write(u, offset, buffer_bytes(&u->chunk))))
+			return u->c->error_code;
+		for (u->in_flight++; code == EXIT_OK && u->in_flight >= (more ? u->window : 1);)
+			code = await_write(u);
+	}
+	return code;
+}
+
+/* Hashing costs about as much as sending over the local socket, so only content that would cross
+ * the network is hashed first, to ask whether it is there already. */
+static int try_upload(struct uploader *u, bool is_retry)
+{
+	int code = begin_session(u);
+
+	if (code != EXIT_OK)
+		return code;
+	if (is_retry || u->c->remote || u->session.forwarded) {
+		discard_session(u);
+		code = u->status.id.size == 0 ? compute_id(u) : EXIT_OK;
+		u->status.state = BLOB_PENDING;
+		if (code == EXIT_OK)
+			code = confirm(u);
+		if (u->status.state != BLOB_MISSING && u->status.state != BLOB_UNREACHABLE &&
+		    u->status.state != BLOB_DAMAGED)
+			return code;
+		code = begin_session(u);
+	}
+	if (code == EXIT_OK)
+		code = send_content(u);
+	transfer_meter_end(&u->meter, code == EXIT_OK ? "uploaded" : NULL);
+	return code == EXIT_OK ? confirm(u) : code;
+}
+
+static int upload_with_retries(struct uploader *u, bool no_wait)
+{
+	for (int waited_ms = 0, pause_ms = RETRY_MIN_MS;; waited_ms += pause_ms) {
+		const int code = try_upload(u, waited_ms > 0);
+
+		/* Parallel writes can overflow a slow link, or time out on it. */
+		if (u->session.serial != 0 && u->window > 1)
+			u->window /= 2;
+		transfer_meter_end(&u->meter, NULL);
+		files_child_kill(&u->packer);
+		discard_session(u);
+		if (*u->c->interrupted)
+			return set_error(u, EXIT_INTERRUPTED, "interrupted");
+		if (!client_is_retryable(code) || no_wait || waited_ms >= RETRY_TOTAL_MS)
+			return code;
+		if (waited_ms == 0)
+			fail(code, "%s; waiting", u->c->error);
+		if (u->c->fd < 0 && !client_reconnect(u->c, AGENT_RESTART_TIMEOUT_MS))
+			return code;
+		pause_ms = pause_ms < RETRY_MAX_MS ? 2 * pause_ms : pause_ms;
+		poll(NULL, 0, pause_ms);
+	}
+}
+
+static int upload(struct uploader *u, bool no_wait, struct blob_id *out)
+{
+	u->window = UPLOAD_WINDOW;
+	buffer_init(&u->chunk, FILE_CHUNK_MAX);
+	buffer_init(&u->arguments, FILE_CHUNK_MAX + FILE_MESSAGE_MAX);
+	if (u->c->lazy_config && client_connect(u->c, u->c->lazy_config) != EXIT_OK)
+		return fail(u->c->error_code, "%s", u->c->error);
+	u->c->interrupted = prompt_catch_interrupts();
+	const int code = upload_with_retries(u, no_wait);
+
+	u->c->interrupted = NULL;
+	buffer_fini(&u->chunk);
+	buffer_fini(&u->arguments);
+	if (code != EXIT_OK)
+		return u->c->error[0] ? fail(code, "cannot upload: %s", u->c->error) : code;
+	if (u->status.degraded)
+		fail(code,
+		     "warning: the upload has only one copy until another scheduler is running");
+	*out = u->status.id;
+	return code;
+}
+
+int upload_paths(struct client *c, const char *directory, struct bytes paths, bool no_wait,
+		 struct blob_id *out)
+{
+	return upload(&(struct uploader){.c = c, .directory = directory, .paths = paths}, no_wait,
+		      out);
+}
+
+int upload_file(struct client *c, int fd, bool no_wait, struct blob_id *out)
+{
+	const off_t size = lseek(fd, 0, SEEK_END);
+
+	*out = (struct blob_id){0};
+	return size == 0
+		       ? EXIT_OK
+		       : upload(&(struct uploader){.c = c, .fd = fd, .meter.total = (uint64_t)size},
+				no_wait, out);
+}
