@@ -19,8 +19,8 @@
  *              dependencies; job arrays
  *        4     users and tokens; the owner of jobs, services, calendar entries and audit
  *              records
- *        5     secure mode: keys, invites and revocations; resource reservations, files
- *              and the queue's extensions to job specs */
+ *        5     secure mode: keys, invites and revocations; resources and files; job
+ *              kinds, index lists, input lines, and jobs above 64 KiB */
 #ifndef SCHED_STATE_SCHEMA_VERSION_H
 #define SCHED_STATE_SCHEMA_VERSION_H
 

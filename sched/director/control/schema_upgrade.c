@@ -37,9 +37,11 @@ void schema_upgrade_turn(struct director *d)
 	enum err err;
 
 	/* An older worker that attaches after the wait may get no jobs until it is upgraded. */
-	if (target == 0 ||
-	    !worker_table_supports_schema(&d->workers, target,
-					  d->now_us < d->serving_since_us + UPGRADE_WAIT_US))
+	while (!schema_upgrade_reached(d, target) &&
+	       !worker_table_supports_schema(&d->workers, target,
+					     d->now_us < d->serving_since_us + UPGRADE_WAIT_US))
+		target--;
+	if (schema_upgrade_reached(d, target))
 		return;
 	batch = pending_batches_current(&d->batches);
 	buffer_clear(&d->scratch.record);
