@@ -38,7 +38,7 @@ struct run {
 	enum rotation_phase fault_phase;
 	uint32_t generation; /* that the cluster should reach */
 	struct host *victim; /* of the revocation */
-	bool has_load;
+	bool has_load, force;
 	uint64_t next_job_us;
 };
 
@@ -97,11 +97,16 @@ static bool is_in_fault_phase(const struct run *r)
 	return has_begun(r) && bundle_of(check_director(r->sim))->phase == r->fault_phase;
 }
 
+static bool has_retired(const struct run *r)
+{
+	return has_begun(r) && bundle_of(check_director(r->sim))->phase == ROTATION_STABLE;
+}
+
 static bool is_complete(const struct run *r)
 {
 	uint32_t running = 0;
 
-	if (!has_begun(r) || bundle_of(check_director(r->sim))->phase != ROTATION_STABLE)
+	if (!has_retired(r))
 		return false;
 	for (const struct host *h = r->sim->host; h < r->sim->host + HOSTS; h++) {
 		if (h->node && h->node->credential_manager.saved_digest !=
@@ -147,7 +152,7 @@ static bool is_renewed(const struct run *r)
 
 static void request(const struct run *r, enum keys_action action, struct id node)
 {
-	const struct keys_request args = {.action = action, .node = node};
+	const struct keys_request args = {.action = action, .force = r->force, .node = node};
 	struct host *director = check_director(r->sim);
 	struct buffer encoded;
 
@@ -273,6 +278,22 @@ static bool catch_up_without_director(struct run *r)
 	return await(r, is_complete, "the old director rejoins");
 }
 
+/* The worker has the new keys only in memory, and loses them. */
+static bool force_past_full_disk(struct run *r)
+{
+	struct host *worker = &r->sim->host[HOSTS - 1];
+
+	disk_full(worker, true);
+	r->force = true;
+	if (!begin(r, KEYS_ROTATE) || !await(r, has_retired, "a forced rotation does not wait"))
+		return false;
+	r->force = false;
+	host_kill(r->sim, worker);
+	disk_full(worker, false);
+	start_all(r);
+	return await(r, is_complete, "a node that was passed over catches up");
+}
+
 /* One worker is cut off from the director, and has to learn of it from a standby. */
 static bool revoke_worker(struct run *r)
 {
@@ -355,8 +376,8 @@ bool keys_run(uint64_t seed, const char *store, bool loud)
 	run_for(&r, 10 * SECOND_US);
 
 	const bool passed = replace_keys(&r, KEYS_CONVERT) && replace_keys(&r, KEYS_ROTATE) &&
-			    catch_up_without_director(&r) && revoke_worker(&r) &&
-			    jobs_succeed(&r) && restart_at_other_dates(&r);
+			    catch_up_without_director(&r) && force_past_full_disk(&r) &&
+			    revoke_worker(&r) && jobs_succeed(&r) && restart_at_other_dates(&r);
 	if (passed)
 		printf("seed %" PRIu64 ": %u key generations, %u jobs done\n", seed, r.generation,
 		       load_accepted(s));
