@@ -113,8 +113,12 @@ static void check_what_is_derived(struct walk *k)
 static void check_history(const struct world *w)
 {
 	const struct job_index *l = &w->director[w->leader]->jobs;
+	const uint32_t *counts = l->history.counts;
 
-	assert_true(l->ended.count <= w->history_max);
+	assert_true(counts[HISTORY_ARCHIVED] <= w->history_max);
+	assert_true(counts[HISTORY_FAILED] <= w->history_max);
+	assert_int_equal(l->ended.count,
+			 counts[HISTORY_ARCHIVED] + counts[HISTORY_FAILED] + counts[HISTORY_KEPT]);
 	for (enum element_outcome kind = ELEMENT_SUCCEEDED; kind < ELEMENT_OUTCOME_COUNT; kind++)
 		assert_true(l->arrays.history[kind].element_count <= w->history_max);
 }
