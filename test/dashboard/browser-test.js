@@ -157,6 +157,23 @@ await test('the form runs selected lines', async () => {
   await ui.see(MARKUP, '.output');
 });
 
+await test('the form reserves resources, and the pages show them', async () => {
+  await runFromForm({ Command: `echo "device $CUDA_VISIBLE_DEVICES"; ${gate('gpu')}`, GPUs: '1', 'Memory in GiB': '0.25' });
+  await ui.refreshUntil('Executing');
+  await ui.see('device 0', '.output');
+  const job = currentJob();
+  await ui.visit('/workers');
+  await ui.see('gpu 1 / 2', 'tbody');
+  await ui.see('256 MiB /', 'tbody');
+  openGate('gpu');
+  await ui.visit(`/jobs/${job}`);
+  await ui.refreshUntil('Succeeded');
+  await ui.see('gpu=1');
+  await ui.see('Peak memory');
+  await runFromForm({ Command: 'true', 'Memory in GiB': '100000' });
+  await ui.see(/alone/, '.toasts');
+});
+
 await test('jobs of one kind are counted, cancelled and retried together', async () => {
   await submit('first', 'sleep 600', '--kind', 'deployment');
   await runFromForm({ Command: 'sleep 600', Kind: 'deployment' });

@@ -9,7 +9,7 @@ import { badge, meter, notice, relativeTime, slotUsage } from '../components/sta
 import { PAGE_SIZE, cursorPager, paged, table } from '../components/table.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
-import { capitalize, duration, number, owner, shortId, size } from '../lib/format.js';
+import { capitalize, duration, number, owner, pairs, shortId, size } from '../lib/format.js';
 import { FAILED, WAITING, commandText, displayState, jobTitle, runTime, stateFilter } from '../lib/job.js';
 import { currentRoute, href, hrefWith } from '../lib/router.js';
 /** @import { JobArray, JobDetail, Step } from '../lib/cluster.js' */
@@ -89,6 +89,8 @@ function details(job) {
     Started: relativeTime(job.started_at),
     Ended: relativeTime(job.ended_at),
     Duration: runTime(job),
+    'CPU time': job.cpu_time_ms ? duration(job.cpu_time_ms) : null,
+    'Peak memory': job.peak_memory_bytes ? size(job.peak_memory_bytes) : null,
     'Exit code': job.exit_code,
     Signal: job.signal || null,
     Attempt: job.attempt || null,
@@ -100,6 +102,7 @@ function details(job) {
     'Memory limit': memory ? size(memory) : null,
     'CPU limit': cpu ? `${cpu}%` : null,
     'Process limit': processes || null,
+    Resources: pairs(job.resources ?? {}),
     'Runs as': job.run_as,
     'If worker is lost': job.on_lost,
   });

@@ -1,6 +1,7 @@
 // One worker and its jobs.
 import { jobTable } from '../components/job-table.js';
 import { card, emptyState, facts, loaded, pageHeader, split } from '../components/layout.js';
+import { reservedCpu, reservedMemory, reservedResources } from '../components/reservations.js';
 import { badge, notice, slotUsage } from '../components/status.js';
 import { PAGE_SIZE, cursorPager } from '../components/table.js';
 import { workerActions, workerState } from '../components/worker-actions.js';
@@ -22,6 +23,9 @@ function body(worker, cursor) {
       [jobTable(items, { empty: emptyState('No jobs'), compact: true }), cursorPager(next)])),
   ], card({ title: 'Details' }, facts({
     Slots: slotUsage(worker),
+    'CPU reserved': reservedCpu(worker),
+    'Memory reserved': reservedMemory(worker),
+    Resources: reservedResources(worker),
     'Jobs by kind': worker.kinds?.replaceAll(',', ', '),
     Address: worker.address,
     'Last contact': worker.last_contact_ms !== null && relative(worker.last_contact_ms),

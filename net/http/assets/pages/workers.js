@@ -1,6 +1,7 @@
 // The list of workers. All are loaded, so that search and totals cover them, but one page is drawn.
 import { filterBar, search, textFilter } from '../components/filters.js';
 import { card, emptyState, loaded, pageHeader, tabs } from '../components/layout.js';
+import { reservedCpu, reservedMemory, reservedResources } from '../components/reservations.js';
 import { badge, slotUsage } from '../components/status.js';
 import { paged, table } from '../components/table.js';
 import { drainOrEnable, workerState } from '../components/worker-actions.js';
@@ -31,6 +32,8 @@ function workerTable(workers) {
         [h('a', { href: href('workers', id) }, name), h('small', {}, reason)]],
       ['State', (worker) => badge(workerState(worker))],
       ['Slots', (worker) => [slotUsage(worker), h('small', {}, worker.kinds?.replaceAll(',', ', '))]],
+      ['CPU', (worker) => [reservedCpu(worker), h('small', {}, reservedResources(worker))], 'minor'],
+      ['Memory', reservedMemory, 'minor'],
       ['Address', ({ address }) => h('code', {}, address), 'minor'],
       ['Last contact', ({ last_contact_ms: ms }) => ms !== null && relative(ms)],
       ['Version', ({ version }) => version, 'minor'],

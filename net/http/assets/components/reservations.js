@@ -1,0 +1,29 @@
+// How much of a worker's CPU, memory and named resources its jobs have reserved.
+import { h } from '../lib/dom.js';
+import { number, size } from '../lib/format.js';
+import { meter } from './status.js';
+/** @import { Worker } from '../lib/cluster.js' */
+/** @import { View } from '../lib/dom.js' */
+
+/**
+ * An older worker reports no total.
+ * @type {(reserved: number?, total: number?, format: (value: number) => string) => View}
+ */
+function share(reserved, total, format) {
+  if (!total) return null;
+  return h('span', { class: 'usage' }, meter(total, { info: reserved ?? 0 }),
+    `${format(reserved ?? 0)} / ${format(total)}`);
+}
+
+/** @param {Worker} worker */
+export const reservedCpu = (worker) =>
+  share(worker.cpu_percent_reserved, worker.cpu_percent_total, (percent) => String(percent / 100));
+
+/** @param {Worker} worker */
+export const reservedMemory = (worker) => share(worker.memory_bytes_reserved, worker.memory_bytes_total, size);
+
+/** @param {Worker} worker */
+export function reservedResources({ resources_reserved: reserved, resources_total: totals }) {
+  return Object.entries(totals ?? {})
+    .map(([name, total]) => `${name} ${number(Number(reserved?.[name] ?? 0))} / ${number(Number(total))}`).join(', ');
+}
