@@ -2,6 +2,7 @@
 #include "cli/cmd/common.h"
 
 #include "cli/cmd/listing.h"
+#include "cli/job/standard_input.h"
 #include "cli/job/submit_options.h"
 #include "core/base/must.h"
 #include "core/proto/node_rpc.h"
@@ -110,7 +111,7 @@ int command_check_name(const char *name)
 		    name, NAME_MAX_LEN);
 }
 
-int command_submit(struct command_context *ctx, struct id *job)
+int command_submit(struct command_context *ctx, struct id *job, bool *has_results)
 {
 	struct submission submission;
 	int code = submit_options_encode(ctx->line, &submission);
@@ -118,7 +119,12 @@ int command_submit(struct command_context *ctx, struct id *job)
 	if (code == EXIT_OK)
 		code = command_connect(ctx);
 	if (code == EXIT_OK)
+		code = file_options_apply(ctx->line, &submission.uploads, ctx->client,
+					  submission.method, &submission.request, has_results);
+	if (code == EXIT_OK)
 		code = submission_send(&submission, ctx->client, job);
+	if (code == EXIT_OK)
+		standard_input_warn_if_unread(ctx->line);
 	submission_fini(&submission);
 	return code;
 }

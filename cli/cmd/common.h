@@ -47,6 +47,6 @@ int command_fetch_members(struct command_context *ctx, struct table *members);
 int command_check_name(const char *name);
 
 /* Submit the job that the command line describes (cli/job/submit_options.h). */
-int command_submit(struct command_context *ctx, struct id *job);
+int command_submit(struct command_context *ctx, struct id *job, bool *has_results);
 
 #endif

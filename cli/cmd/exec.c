@@ -14,7 +14,9 @@
 #include "cli/format/worker_row.h"
 #include "cli/job/env_list.h"
 #include "cli/job/exec_task.h"
+#include "cli/job/file_options.h"
 #include "cli/job/limit_flags.h"
+#include "cli/job/standard_input.h"
 #include "core/base/must.h"
 #include "sched/api/columns.h"
 
@@ -352,8 +354,7 @@ static int follow_tasks(struct exec *exec)
 
 static int run_exec(struct command_context *ctx)
 {
-	struct exec exec = {
-		.client = ctx->client, .format = ctx->format, .started_ms = monotonic_ms()};
+	struct exec exec = {.client = ctx->client, .format = ctx->format};
 	struct buffer *const buffers[] = {&exec.command, &exec.env, &exec.constraints,
 					  &exec.plan_request, NULL};
 
@@ -363,7 +364,14 @@ static int run_exec(struct command_context *ctx)
 	if (code == EXIT_OK)
 		code = select_workers(&exec);
 	if (code == EXIT_OK)
+		code = file_options_send_input(ctx->line, NULL, ctx->client,
+					       &exec.submission.spec.exec_options.files);
+	if (code == EXIT_OK) {
+		exec.started_ms = monotonic_ms();
+		standard_input_warn_if_unread(ctx->line);
 		code = follow_tasks(&exec);
+		standard_input_warn_if_unread(ctx->line); /* a slow writer may have caught up */
+	}
 	for (uint32_t i = 0; i < exec.task_count; i++)
 		exec_task_fini(&exec.tasks[i]);
 	free(exec.tasks);
@@ -384,6 +392,8 @@ static const struct command_option options[] = {
 	 .max_len = NAME_MAX_LEN,
 	 .kind = VALUE_GROUP},
 	ENV_OPTION,
+	UPLOAD_OPTION,
+	STDIN_OPTION,
 	{.name = "--timeout",
 	 .value = "DURATION",
 	 .help = "Terminate the command where it runs longer than this, and give up after this "

@@ -6,6 +6,7 @@
 #include "cli/cmd/common.h"
 #include "cli/cmd/job_filter.h"
 #include "cli/job/bulk_action.h"
+#include "cli/job/download.h"
 #include "cli/job/limit_flags.h"
 #include "cli/job/wait.h"
 #include "core/base/must.h"
@@ -55,6 +56,24 @@ static int run_steps(struct command_context *ctx)
 }
 
 /* --- wait --- */
+
+static int run_fetch(struct command_context *ctx)
+{
+	const char *directory = option_value(ctx->line, "--to");
+	const int code = command_connect(ctx);
+
+	return code != EXIT_OK ? code
+			       : download_results(ctx->client, ctx->line->arguments[0],
+						  directory ? directory : ".");
+}
+
+static const struct command_option fetch_options[] = {
+	{.name = "--to",
+	 .value = "DIRECTORY",
+	 .help = "Where to put the files (default: the current directory)",
+	 .kind = VALUE_FILE},
+	{0},
+};
 
 static const struct command_option wait_options[] = {
 	{.name = "--timeout",
@@ -201,6 +220,20 @@ static const struct command subcommands[] = {
 		.name = "logs",
 		.summary = "Print a job's output, like `witan logs`",
 		.same_as = &logs_command,
+	},
+	{
+		.name = "fetch",
+		.summary = "Download the result files of an ended job",
+		.description = "Copies the paths that the job was given with --download, and "
+			       "replaces local files of the same names. For an array, the files of "
+			       "all elements are merged.",
+		.arguments = {{.name = "ID",
+			       .help = JOB_ID_HELP,
+			       .kind = VALUE_JOB,
+			       .max_len = JOB_REF_LEN}},
+		.options = {fetch_options},
+		.examples = {"witan job fetch 3ce67dc0 --to results"},
+		.run = run_fetch,
 	},
 	{
 		.name = "wait",

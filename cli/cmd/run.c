@@ -6,6 +6,8 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/job/array_follow.h"
+#include "cli/job/download.h"
+#include "cli/job/standard_input.h"
 #include "cli/job/submit_options.h"
 #include "core/base/must.h"
 
@@ -38,7 +40,7 @@ static int handle_interrupt(struct client *c, struct id job, int signal_number)
 	return 128 + signal_number;
 }
 
-static int follow_to_end(struct client *c, struct id job)
+static int follow_to_end(struct client *c, struct id job, bool has_results)
 {
 	const struct follow_options options = {.job = job,
 					       .until_end = true,
@@ -66,16 +68,27 @@ static int follow_to_end(struct client *c, struct id job)
 	if (result.output_cut && !result.stdout_closed)
 		fprintf(stderr, "witan: the output is incomplete; raise --max-output, or write it "
 				"to a file and use --download\n");
-	return follow_exit_code(&result);
+	code = follow_exit_code(&result);
+	if (!has_results || result.stdout_closed || result.state == JOB_CANCELLED ||
+	    download_results(c, id_text(job).s, ".") == EXIT_OK || code != EXIT_OK)
+		return code;
+	return fail(EXIT_RUN_FAILED,
+		    "the job succeeded, but its download is incomplete; `witan job fetch %.8s` "
+		    "tries again",
+		    id_text(job).s);
 }
 
 static int run_job(struct command_context *ctx)
 {
 	struct id job;
-	int code = command_submit(ctx, &job);
+	bool has_results = false;
+	int code = command_submit(ctx, &job, &has_results);
 
-	if (code == EXIT_OK)
-		return follow_to_end(ctx->client, job);
+	if (code == EXIT_OK) {
+		code = follow_to_end(ctx->client, job, has_results);
+		standard_input_warn_if_unread(ctx->line); /* a slow writer may have caught up */
+		return code;
+	}
 	/* Scripts must be able to tell this from a job that exited with 1. */
 	return code == EXIT_ERROR ? EXIT_RUN_FAILED : code;
 }
@@ -83,15 +96,16 @@ static int run_job(struct command_context *ctx)
 const struct command run_command = {
 	.name = "run",
 	.summary = "Run a job and wait for it",
-	.description = "Runs the command on a worker, streams its output and exits with its exit "
-		       "code, or with 125 if there is none or the output is incomplete. SIGTERM "
-		       "and Ctrl-C cancel the job; on "
-		       "a terminal, Ctrl-C asks first.\n"
-		       "The job starts in an empty directory, with empty stdin. No files are "
-		       "copied, so the program must exist on the worker. No shell is involved: use "
-		       "`sh -c` for pipes and variables.\n"
-		       "With a job file or a service, only --set, --at, --key and --no-wait apply, "
-		       "and with a job file also --after and --after-ok.",
+	.description =
+		"Runs the command on a worker, streams its output and exits with its exit "
+		"code, or with 125 if there is none or the output is incomplete. SIGTERM "
+		"and Ctrl-C cancel the job; on "
+		"a terminal, Ctrl-C asks first.\n"
+		"The job starts in an empty directory, with empty stdin, unless you use --upload "
+		"or --stdin. No shell is involved: use "
+		"`sh -c` for pipes and variables.\n"
+		"With a job file or a service, only --set, --at, --key and --no-wait apply, "
+		"and with a job file also --after, --after-ok, --upload, --download and --stdin.",
 	.arguments =
 		{{.name = "JOB", .help = JOB_SOURCE_HELP, .kind = VALUE_FILE, .optional = true}},
 	.options = {job_spec_options, submit_options},

@@ -8,13 +8,14 @@
 static int run_submit(struct command_context *ctx)
 {
 	const bool is_json = ctx->format == FORMAT_JSON || ctx->format == FORMAT_JSONL;
+	bool has_results;
 	struct id job;
 
 	if (is_json && option_is_set(ctx->line, "--check"))
 		return fail(EXIT_USAGE, "--check has no JSON output");
 	if (option_is_set(ctx->line, "--check"))
 		return submit_options_check_file(ctx->line);
-	int code = command_submit(ctx, &job);
+	int code = command_submit(ctx, &job, &has_results);
 	if (code == EXIT_OK)
 		printf(is_json ? "{\"id\": \"%s\"}\n" : "%s\n", id_text(job).s);
 	return code;

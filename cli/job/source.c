@@ -76,7 +76,8 @@ int source_read_text(const struct job_source *source, struct buffer *out)
 {
 	const struct job_file_options options = {.path = source->command ? "the command"
 									 : display_name(source),
-						 .validate_only = true};
+						 .validate_only = true,
+						 .stores_uploads = true};
 	char error[JOB_FILE_ERROR_MAX];
 	struct job_file file;
 	int code = source->command ? command_to_job_file(source, out) : read_text(source, out);
@@ -199,6 +200,8 @@ int source_encode_submit(const struct job_source *source, char key[JOB_KEY_MAX +
 			file.submit.spec.not_before_us = source->not_before_us;
 		if (source->dependencies.len > 0)
 			file.submit.spec.dependencies = source->dependencies;
+		out->uploads = (struct job_file_uploads){source->file, file.uploads};
+		file.uploads = (struct buffer){0};
 		set_default_name(source, &file.submit.spec);
 		code = encode_with_local_files(source, &file, out);
 		job_file_fini(&file);

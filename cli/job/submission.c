@@ -144,6 +144,7 @@ int submission_send(struct submission *submission, struct client *c, struct id *
 
 void submission_fini(struct submission *submission)
 {
+	buffer_fini(&submission->uploads.paths);
 	buffer_fini(&submission->request);
 	buffer_fini(&submission->line_file.text);
 }

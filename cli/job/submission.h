@@ -4,6 +4,7 @@
 #define CLI_JOB_SUBMISSION_H
 
 #include "cli/client/local.h"
+#include "cli/job/file_options.h"
 #include "cli/job/line_file.h"
 #include "core/base/limits.h"
 #include "sched/job/submit_request.h"
@@ -17,6 +18,7 @@ struct submission {
 	bool has_explicit_key;      /* from --key, so it must not be altered */
 	bool no_wait;               /* give up instead of retrying */
 	struct line_file line_file; /* stored before the job, if it has lines */
+	struct job_file_uploads uploads;
 };
 
 /* Validate a job and make it the request. Prints any error and returns the exit code. */

@@ -305,6 +305,9 @@ const struct command_option job_spec_options[] = {
 };
 
 const struct command_option submit_options[] = {
+	UPLOAD_OPTION,
+	DOWNLOAD_OPTION,
+	STDIN_OPTION,
 	{.name = "--file",
 	 .alias = "-f",
 	 .value = "FILE",

@@ -399,7 +399,8 @@ static uint32_t count_extensions(const struct job_spec *spec)
 size_t job_spec_size(const struct job_spec *spec)
 {
 	return spec->command.len + spec->steps.len + spec->env.len + spec->constraints.len +
-	       spec->dependencies.len + spec->array.runs.len + spec->exec_options.secrets.len;
+	       spec->dependencies.len + spec->array.runs.len + spec->exec_options.secrets.len +
+	       spec->exec_options.files.download.len;
 }
 
 void job_spec_set_lines(struct job_spec *spec, struct job_lines lines)

@@ -147,6 +147,16 @@ async function runFromForm(fields, beforeSubmit) {
   await ui.click('Run job');
 }
 
+await test('the form uploads files, and the results can be downloaded', async () => {
+  const file = { name: `${'é'.repeat(60)}.bin`, mimeType: 'text/plain', buffer: Buffer.alloc(700_001) };
+  await runFromForm({ Command: `cat - ${file.name} | wc -c >count`, 'Result files': 'count', 'Standard input': 'ab' },
+    () => ui.field('Upload').setInputFiles(file));
+  await ui.refreshUntil('Succeeded');
+  const [download] = await Promise.all([page.waitForEvent('download'), ui.click('Download files')]);
+  const archive = Buffer.concat(await (await download.createReadStream()).toArray());
+  assert.equal(archive.toString('utf8', 512, 519), '700003\n');
+});
+
 await test('the form runs selected lines', async () => {
   await runFromForm(
     { Command: 'echo "$WITAN_LINE"', Name: 'lines', Array: '1,3', 'Run for each line': `a\nb\n${MARKUP}` });

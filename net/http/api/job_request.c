@@ -76,6 +76,7 @@ static const struct api_field spec_fields[] = {
 	      .choices = on_lost_names),
 	FIELD("array", OBJECT, "Run once for each $WITAN_INDEX", .schema = &array_schema),
 	FIELD("kind", STRING, "A category, such as deployment or control", .max = JOB_KIND_MAX),
+	FIELD("download", STRING, "Paths or wildcards to keep as result files", .list = true),
 	FIELD("keep", BOOL, "Do not archive the job when it succeeds"),
 	FIELD("noop", BOOL, "Start no process; for measuring overhead"),
 	{0},
@@ -85,13 +86,15 @@ static const struct api_schema spec_schema = {NULL, spec_fields, NULL};
 static const struct api_field request_fields[] = {
 	FIELD("file", STRING,
 	      "The text of a job file. Combines only with parameters, name, secrets, start_at, "
-	      "each_line, after and after_ok.",
+	      "each_line, upload_id, stdin_id, after and after_ok.",
 	      .min = 1, .max = JOB_SIZE_MAX),
 	FIELD_PARAMETERS,
 	FIELD("name", STRING, "Shown in listings", .max = NAME_MAX_LEN),
 	FIELD("secrets", MAP, "The job reads each from the path in $WITAN_SECRET_NAME",
 	      .max_items = SECRETS_MAX),
 	FIELD_START_AT,
+	FIELD("upload_id", STRING, "An uploaded archive to unpack into the job's directory"),
+	FIELD("stdin_id", STRING, "An upload to pass as standard input"),
 	FIELD("each_line", STRING,
 	      "Run once for each line that is not blank, passed in $WITAN_LINE"),
 	FIELD("after", STRING, "Start after these jobs have ended", .list = true, .min = 1,
@@ -408,13 +411,44 @@ static bool read_lines(struct builder *b, const json_t *input, struct job_spec *
 	return true;
 }
 
+static bool read_blob_id(struct builder *b, const char *field, struct blob_id *out)
+{
+	return !value_has(b->call->input, field) ||
+	       blob_id_parse(value_bytes(b->call->input, field), out) == OK ||
+	       api_fail(b->call, 400, field, "`%s` is not an id from /v1/uploads", field);
+}
+
+static bool read_files(struct builder *b, const json_t *input, struct job_files *files)
+{
+	const json_t *paths = json_object_get(input, "download");
+
+	if (json_array_size(paths) > 0) /* so there is no job file */
+		buffer_init(&b->file.downloads, DOWNLOAD_TEXT_MAX);
+	for (size_t i = 0; i < json_array_size(paths); i++) {
+		const char *error = job_files_add_download(
+			&b->file.downloads, json_string_value(json_array_get(paths, i)));
+
+		if (error)
+			return api_fail(b->call, 400, "download", "`download`: %s", error);
+	}
+	files->download = buffer_bytes(&b->file.downloads);
+	if (!read_blob_id(b, "upload_id", &files->upload) ||
+	    !read_blob_id(b, "stdin_id", &files->input))
+		return false;
+	return b->file.uploads.len == 0 || files->upload.size > 0 ||
+	       api_fail(b->call, 400, "upload_id",
+			"the job file has `upload`; send the files to /v1/uploads, and give "
+			"`upload_id`");
+}
+
 static bool read_job(struct builder *b, const json_t *input)
 {
 	struct job_spec *spec = &b->file.submit.spec;
 
 	if (!(value_has(input, "file") ? read_file(b, input) : read_spec(b, input, spec)) ||
 	    !read_secrets(b, json_object_get(input, "secrets"), spec) ||
-	    !read_dependencies(b, input, spec) || !read_lines(b, input, spec))
+	    !read_dependencies(b, input, spec) || !read_lines(b, input, spec) ||
+	    !read_files(b, input, &spec->exec_options.files))
 		return false;
 	if (b->too_large)
 		return fail_too_large(b);

@@ -97,6 +97,9 @@ static const struct api_schema limit_schema = {"JobLimits", limit_fields, NULL};
 static const struct api_field job_fields[] = {
 	FIELD("signal", INTEGER, "The signal that ended it"),
 	FIELD("on_lost", STRING, "restart, fail or hold", .required = true),
+	FIELD("upload_bytes", INTEGER, "The size of its uploaded archive"),
+	FIELD("stdin_bytes", INTEGER, "The size of its standard input"),
+	FIELD("download", STRING, "The paths of its result files, for display"),
 	FIELD("run_as", STRING, "The account on the worker, if not the default", .column = "user"),
 	FIELD("group", STRING, "Its worker group"),
 	FIELD("service", STRING, "The service that it is a run of"),

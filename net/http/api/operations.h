@@ -46,5 +46,6 @@ extern const struct api_operation api_job_submit, api_job_plan, api_service_run;
 extern const struct api_operation api_worker_list, api_worker_get, api_worker_drain,
 	api_worker_disable, api_worker_enable, api_worker_restore, api_worker_discard,
 	api_worker_remove;
+extern const struct api_operation api_upload, api_job_files;
 
 #endif

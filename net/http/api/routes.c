@@ -108,6 +108,8 @@ const struct api_route api_routes[] = {
 	{"GET", "/v1/jobs/{id}/wait", "jobs", &api_job_wait},
 	{"GET", "/v1/jobs/{id}/output", "jobs", &api_job_output},
 	{"GET", "/v1/jobs/{id}/output/stream", "jobs", &api_job_output_stream},
+	{"GET", "/v1/jobs/{id}/files", "jobs", &api_job_files},
+	{"POST", "/v1/uploads", "jobs", &api_upload},
 	{"POST", "/v1/jobs/{id}/cancel", "jobs", &api_job_cancel},
 	{"POST", "/v1/jobs/{id}/stop", "jobs", &api_job_stop},
 	{"POST", "/v1/jobs/{id}/resume", "jobs", &api_job_resume},

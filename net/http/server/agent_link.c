@@ -81,6 +81,7 @@ static enum lane_kind choose_lane(const struct rpc_request *request, bool has_to
 		return has_token ? LANE_LOCAL : LANE_HEALTH;
 	case RPC_JOB_WAIT:
 	case RPC_OUTPUT:
+	case RPC_UPLOAD_CONFIRM:
 		return LANE_POLL;
 	case RPC_SUBMIT:
 	case RPC_SERVICE_SUBMIT:

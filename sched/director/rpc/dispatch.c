@@ -16,6 +16,7 @@
 #include "sched/director/rpc/invites.h"
 #include "sched/director/rpc/job_actions.h"
 #include "sched/director/rpc/job_queries.h"
+#include "sched/director/rpc/job_results.h"
 #include "sched/director/rpc/job_stats.h"
 #include "sched/director/rpc/keys.h"
 #include "sched/director/rpc/service_listing.h"
@@ -45,6 +46,7 @@ static request_handler *const handlers[] = {
 	[RPC_JOBS] = rpc_handle_job_list,
 	[RPC_JOB] = rpc_handle_job_show,
 	[RPC_JOB_STEPS] = rpc_handle_job_show,
+	[RPC_JOB_RESULTS] = rpc_handle_job_results,
 	[RPC_JOB_WAIT] = rpc_handle_job_wait,
 	[RPC_JOB_CANCEL] = rpc_handle_job_cancel,
 	[RPC_JOB_ACTION] = rpc_handle_job_action,

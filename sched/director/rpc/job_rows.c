@@ -378,6 +378,17 @@ static void add_detail_data(struct listing_builder *listing, const struct job_sp
 	add_indexes_cell(listing, &spec->array);
 }
 
+static void add_file_cells(struct listing_builder *listing, const struct job_files *files)
+{
+	char paths[DOWNLOAD_TEXT_MAX] = "";
+
+	for (size_t i = 0; i + 1 < files->download.len; i++)
+		paths[i] = (char)(files->download.data[i] == '\n' ? ' ' : files->download.data[i]);
+	rpc_cell_optional_u64(listing, files->upload.size);
+	rpc_cell_optional_u64(listing, files->input.size);
+	rpc_cell_optional_text(listing, paths);
+}
+
 void job_rows_add_detail(const struct director *d, struct listing_builder *listing,
 			 const struct job_entry *entry, const struct job *job)
 {
@@ -415,6 +426,7 @@ void job_rows_add_detail(const struct director *d, struct listing_builder *listi
 	rpc_cell_optional_text(listing, job->owner);
 	rpc_cell_optional_text(listing, job->spec.kind);
 	add_line_cell(listing, job);
+	add_file_cells(listing, &job->spec.exec_options.files);
 	resource_cells_job(listing, job);
 	add_job_data(d, listing, entry, job);
 	add_detail_data(listing, &job->spec, &failed);

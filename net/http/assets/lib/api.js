@@ -98,6 +98,21 @@ export async function sendTo(method, url, body, headers) {
 /** @type {(method: string, segments: string[], body?: object, headers?: Record<string, string>) => Promise<any>} */
 export const send = (method, segments, body, headers) => sendTo(method, apiUrl(segments), body, headers);
 
+/** @type {(segments: string[], query: Query, body: Blob) => Promise<any>} */
+export function sendBytes(segments, query, body) {
+  const headers = { 'Content-Type': 'application/octet-stream', 'X-Witan-CSRF': '1' };
+  return request(apiUrl(segments, query), { method: 'POST', body, headers });
+}
+
+/**
+ * Have the browser save a response. It is tried first, because a failed download hides its reason.
+ * @param {string[]} segments
+ */
+export async function download(segments) {
+  await (await open(apiUrl(segments), {})).body?.cancel();
+  Object.assign(document.createElement('a'), { href: apiUrl(segments), download: '' }).click();
+}
+
 let unconfirmed = { content: '', key: '' };
 
 /**

@@ -41,6 +41,7 @@ import { live } from './live.js';
  *   kind: string?, line: string?}} Job
  * @typedef {Job & {signal: number?, on_lost: string, run_as: string?, group: string?, array_indexes: string?,
  *   resources: Record<string, string>?, cpu_time_ms: number?, peak_memory_bytes: number?,
+ *   upload_bytes: number?, stdin_bytes: number?, download: string?,
  *   service: string?, constraints: string[], timeout_ms: number?, limits: {memory_bytes: number?,
  *   cpu_percent: number?, processes: number?}}} JobDetail
  * @typedef {{summary: string, workers: {id: string, name: string, reason: string?,

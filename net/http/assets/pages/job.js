@@ -1,4 +1,5 @@
 // One job: why it waits, its steps or array elements, its output and its details.
+import { button } from '../components/button.js';
 import { byName } from '../components/filters.js';
 import { jobActions, skipButton } from '../components/job-actions.js';
 import { jobOutput } from '../components/job-output.js';
@@ -7,11 +8,13 @@ import { card, cardBody, emptyState, facts, loaded, pageHeader, split, tabs } fr
 import { snippet } from '../components/snippet.js';
 import { badge, meter, notice, relativeTime, slotUsage } from '../components/status.js';
 import { PAGE_SIZE, cursorPager, paged, table } from '../components/table.js';
+import { download } from '../lib/api.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
 import { capitalize, duration, number, owner, pairs, shortId, size } from '../lib/format.js';
-import { FAILED, WAITING, commandText, displayState, jobTitle, runTime, stateFilter } from '../lib/job.js';
+import { ENDED, FAILED, WAITING, commandText, displayState, jobTitle, runTime, stateFilter } from '../lib/job.js';
 import { currentRoute, href, hrefWith } from '../lib/router.js';
+import { mayManage } from '../lib/session.js';
 /** @import { JobArray, JobDetail, Step } from '../lib/cluster.js' */
 /** @import { View } from '../lib/dom.js' */
 /** @import { Route } from '../lib/router.js' */
@@ -103,6 +106,9 @@ function details(job) {
     'CPU limit': cpu ? `${cpu}%` : null,
     'Process limit': processes || null,
     Resources: pairs(job.resources ?? {}),
+    Upload: job.upload_bytes && size(job.upload_bytes),
+    'Standard input': job.stdin_bytes && size(job.stdin_bytes),
+    'Result files': job.download,
     'Runs as': job.run_as,
     'If worker is lost': job.on_lost,
   });
@@ -129,7 +135,11 @@ export function jobPage({ id }) {
     pageHeader(job ? jobTitle(job) : 'Job', {
       subtitle: h('code', {}, job?.id ?? id),
       status: job && badge(displayState(job)),
-      actions: job && jobActions(job),
+      actions: job && [
+        job.download && ENDED.includes(job.state) && mayManage(job) &&
+          button('Download files', () => download(['jobs', job.id, 'files'])),
+        jobActions(job),
+      ],
     }),
     loaded(resource, body),
   ];

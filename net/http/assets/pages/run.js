@@ -2,8 +2,10 @@
 import { checkbox, field, form, input, textarea } from '../components/form.js';
 import { startJob } from '../components/job-actions.js';
 import { card, cardBody, emptyState, pageHeader } from '../components/layout.js';
+import { toast } from '../components/toast.js';
 import { h } from '../lib/dom.js';
 import { mayRun } from '../lib/session.js';
+import { upload, uploadFiles } from '../lib/upload.js';
 /** @import { Values } from '../components/form.js' */
 
 /** @type {(items: string[], what: string, shape: string) => Record<string, string>} */
@@ -31,6 +33,7 @@ function given(fields) {
 
 /** @param {Values} values */
 async function submit(values) {
+  const { files } = /** @type {HTMLInputElement} */ (document.getElementById('field-files'));
   await startJob(['jobs'], {
     command: ['sh', '-c', values.command],
     ...given({
@@ -48,6 +51,9 @@ async function submit(values) {
       retries: scaled(values.retries),
       priority: scaled(values.priority),
       keep: 'keep' in values,
+      download: values.download && words(values.download),
+      upload_id: await uploadFiles(Array.from(files ?? []), (percent) => toast('info', `Uploaded ${percent}%`)),
+      stdin_id: await upload(new Blob([values.stdin])),
     }) || {},
   });
 }
@@ -55,9 +61,11 @@ async function submit(values) {
 function runForm() {
   return form({ label: 'Run job', submit },
     field('Command', textarea('command', { required: true, rows: 4 }),
-      'Runs with sh -c. No files are copied, so its programs must exist on the worker.'),
+      'Runs with sh -c, in a new directory with the uploaded files.'),
     h('div', { class: 'fields' },
       field('Name', input('name'), 'Optional'),
+      field('Upload', input('files', { type: 'file', multiple: true }), 'Optional'),
+      field('Result files', input('download'), 'Optional, such as out/ *.log'),
       field('Worker labels', input('labels'), 'Optional, such as disk=ssd')),
     h('details', {}, h('summary', {}, 'More options'), h('div', { class: 'stack' },
       h('div', { class: 'fields' },
@@ -73,6 +81,7 @@ function runForm() {
         field('Directory', input('directory'), 'By default, a new empty one'),
         field('Array', input('array'), 'Values of $WITAN_INDEX, as 1-100 or 1,3,5')),
       field('Run for each line', textarea('lines'), 'One run per line, which it finds in $WITAN_LINE'),
+      field('Standard input', textarea('stdin')),
       field('Environment', textarea('env'), 'One NAME=value per line'),
       checkbox('Do not archive automatically', { name: 'keep' }))));
 }
