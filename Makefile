@@ -286,6 +286,10 @@ bench-api:
 bench-files:
 	@$(MAKE) --no-print-directory MODE=release all
 	test/bench/files build/release/witan
+.PHONY: bench-secure
+bench-secure:
+	@$(MAKE) --no-print-directory MODE=release all
+	test/bench/secure build/release/witan
 .PHONY: bench-gossip
 bench-gossip:
 	@$(MAKE) --no-print-directory MODE=release all build/release/bench-seen
@@ -339,6 +343,7 @@ help:
 	@echo 'make bench-store  benchmark the store against the raw disk and etcd, if installed: ROUNDS='
 	@echo 'make bench-jobs   benchmark job throughput and latency: ROUNDS='
 	@echo 'make bench-output benchmark live job output, direct and relayed, against a bare socket'
+	@echo 'make bench-secure compare secure mode with shared-key mode (root): ROUNDS= NODES= JOBS= IDLE='
 	@echo 'make bench-api    benchmark submits, paging and streams over HTTPS (root): ROUNDS= JOBS= STREAMS='
 	@echo 'make bench-gossip benchmark membership against serf, if installed (root)'
 	@echo 'make lab          test real processes in network namespaces (root)'
