@@ -141,7 +141,7 @@ void apply_batch(struct director *d, const struct notification *notification, st
 	while (!d->state_unsupported && batch_reader_next(&reader, &key, &value, &deleted) == OK) {
 		enum state_kind kind = state_key_kind(key, &name);
 
-		switch ((int)kind) {
+		switch (kind) {
 		case STATE_JOB:
 			apply_job(d, name, value, deleted, outbox);
 			break;
@@ -173,7 +173,14 @@ void apply_batch(struct director *d, const struct notification *notification, st
 			if (!deleted && d->serving)
 				log_remote_action(value, outbox);
 			break;
-		default: /* the other kinds are read from the map when needed */
+		case STATE_IDEMPOTENCY:
+		case STATE_SERVICE:
+		case STATE_USER:
+		case STATE_TOKEN:
+		case STATE_INVITE:
+		case STATE_LINES:
+		case STATE_TRUST:
+		case STATE_KIND_COUNT:
 			break;
 		}
 	}

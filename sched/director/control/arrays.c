@@ -15,6 +15,11 @@
 /* Records deleted per batch: about 2 ms of work, and more than a full window of batches can end. */
 #define PRUNE_BATCH_MAX 2048u
 
+_Static_assert(JOB_SIZE_MAX + LINE_LENGTH_MAX + STEP_RESULTS_SIZE_MAX + PARALLEL_STEPS_SIZE_MAX +
+			       2 * OUTPUT_TAIL_MAX + 4096 <=
+		       JOB_RECORD_MAX,
+	       "the largest element must fit a record");
+
 /* --- Starting elements --- */
 
 /* Prepend WITAN_LINE if there is a line, WITAN_ARRAY and WITAN_INDEX to the array's environment. */
