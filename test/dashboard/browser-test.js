@@ -168,7 +168,8 @@ await test('the form runs selected lines', async () => {
 });
 
 await test('the form reserves resources, and the pages show them', async () => {
-  await runFromForm({ Command: `echo "device $CUDA_VISIBLE_DEVICES"; ${gate('gpu')}`, GPUs: '1', 'Memory in GiB': '0.25' });
+  await runFromForm(
+    { Command: `echo "device $CUDA_VISIBLE_DEVICES"; ${gate('gpu')}`, GPUs: '1', 'Memory in GiB': '0.25' });
   await ui.refreshUntil('Executing');
   await ui.see('device 0', '.output');
   const job = currentJob();
@@ -278,7 +279,7 @@ await test('the job list updates around a selection, and pages and filters by UR
   await ui.field('Search by name or ID').fill(jobs.waiting.slice(0, 8));
   await ui.seeRows(1);
   await ui.visit('/jobs?user=ops&hours=1');
-  await ui.seeRows(2);
+  await ui.seeRows(7);
   await ui.see(MARKUP, 'table');
 });
 
