@@ -253,7 +253,8 @@ void reply_end(struct swim *s);
 void reply_probe(struct swim *s, enum swim_message_type type,
 		 const struct swim_probe_message *probe);
 void reply_update(struct swim *s, const struct member_update *update);
-/* Append the member's update or signed leave and, if it is live, optionally its node info. */
+/* Append the member's update or signed leave and, if it is live, optionally its node info. Node
+ * info that exceeds a datagram goes over a stream. */
 void reply_member(struct swim *s, uint32_t slot, bool with_info);
 void reply_digest(struct swim *s, bool wants_reply);
 void reply_summary(struct swim *s, uint8_t bits, uint8_t part);

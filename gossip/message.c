@@ -148,8 +148,14 @@ static void decode_receipt(struct unpack *u, struct query_receipt *receipt)
 	unpack_skip(u, n - 4);
 }
 
+#define LONG_NODE_INFO_TYPE 12u
+#define SHORT_NODE_INFO_MAX 900u
+
 static enum swim_message_type decode_type(uint8_t type)
 {
+	if (type == LONG_NODE_INFO_TYPE)
+		return MESSAGE_NODE_INFO;
+
 	bool is_known = type <= MESSAGE_SUMMARY_REQUEST ||
 			(type >= MESSAGE_USER_EVENT && type <= MESSAGE_QUERY_RECEIPT);
 
@@ -327,7 +333,9 @@ enum err message_encode_node_info(struct buffer *out, struct bytes encoded)
 {
 	must(encoded.len <= NODE_INFO_MAX);
 
-	return encode_bin(out, MESSAGE_NODE_INFO, encoded);
+	return encode_bin(
+		out, encoded.len > SHORT_NODE_INFO_MAX ? LONG_NODE_INFO_TYPE : MESSAGE_NODE_INFO,
+		encoded);
 }
 
 enum err message_encode_info_request(struct buffer *out, const struct id *ids, uint32_t count)

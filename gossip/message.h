@@ -17,6 +17,7 @@
  *    DIGEST           9  [sum, version, size, wants_reply]
  *    SUMMARY         10  [bits, part, [update…]]
  *    SUMMARY_REQUEST 11  [bits, part]
+ *    (long NODE_INFO) 12  over 900 bytes, at which an older node would reject the whole body
  *    USER_EVENT      16  see core/proto/user_event.h
  *    QUERY_RESPONSE  17  see core/proto/user_event.h
  *    QUERY_RECEIPT   18  [responder, origin, boot, lamport_time]: acknowledges a response

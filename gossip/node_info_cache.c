@@ -166,6 +166,18 @@ struct cached_node_info *node_info_cache_acquire(struct node_info_cache *cache, 
 	return entry;
 }
 
+static uint16_t encoded_length(const struct node_info *info)
+{
+	struct buffer encoded;
+
+	buffer_init(&encoded, NODE_INFO_MAX);
+	enum err err = node_info_encode(info, &encoded);
+	must(err == OK);
+	const uint16_t len = (uint16_t)encoded.len;
+	buffer_fini(&encoded);
+	return len;
+}
+
 struct cached_node_info *node_info_cache_intern(struct node_info_cache *cache,
 						const struct node_info *info)
 {
@@ -186,6 +198,7 @@ struct cached_node_info *node_info_cache_intern(struct node_info_cache *cache,
 	entry->id = info->id;
 	entry->addr = info->addr;
 	entry->refs = 1;
+	entry->encoded_len = encoded_length(info);
 	memcpy(entry->public_key, info->public_key, sizeof(entry->public_key));
 	memcpy(entry->machine_hash, info->machine_hash, sizeof(entry->machine_hash));
 	memcpy(entry->signature, info->signature, sizeof(entry->signature));

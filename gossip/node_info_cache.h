@@ -22,14 +22,15 @@ struct cached_node_info {
 	struct id id;
 	struct addr addr; /* with the base port */
 	uint32_t refs;
+	uint16_t encoded_len;
 	uint8_t public_key[32];
 	uint8_t machine_hash[16];
 	uint8_t signature[64];
 	uint8_t roles;
 	bool has_certificate : 1;
 	bool certificate_verified : 1; /* set by gossip/authenticate.c */
-	char text
-		[]; /* name and labels, each NUL-terminated, then the certificate if there is one */
+	/* Name and labels, each NUL-terminated, then the certificate if there is one. */
+	char text[];
 };
 
 struct node_info_cache;

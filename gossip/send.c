@@ -4,6 +4,8 @@
 
 /* Dead members still receive gossip for this long, so that they can refute a false positive. */
 #define DEAD_GOSSIP_US 30000000u
+/* The longest update of a live member, and the header of the NODE_INFO that follows it. */
+#define NODE_INFO_OVERHEAD 80u
 
 struct member_update swim_make_update(const struct swim *s, uint32_t slot)
 {
@@ -89,6 +91,12 @@ static enum err encode_member(const struct swim *s, uint32_t slot, bool with_inf
 	return err;
 }
 
+static bool info_fits_datagram(const struct swim *s, uint32_t slot)
+{
+	return member_table_at(&s->members, slot)->info->encoded_len + NODE_INFO_OVERHEAD <=
+	       s->body_max;
+}
+
 /* Append broadcasts of one kind until the packet reaches `max_len` or three have failed to fit. */
 static void piggyback(struct swim *s, enum broadcast_kind kind, size_t max_len)
 {
@@ -101,8 +109,10 @@ static void piggyback(struct swim *s, enum broadcast_kind kind, size_t max_len)
 		if (broadcast == BROADCAST_NONE)
 			break;
 		size_t start = s->packet.len;
-		enum err err = encode_member(s, broadcast_queue_slot(&s->broadcasts, broadcast),
-					     kind == BROADCAST_NODE_INFO, &s->packet);
+		uint32_t slot = broadcast_queue_slot(&s->broadcasts, broadcast);
+		enum err err = encode_member(
+			s, slot, kind == BROADCAST_NODE_INFO && info_fits_datagram(s, slot),
+			&s->packet);
 		if (err == OK && s->packet.len <= max_len) {
 			broadcast_queue_mark_sent(&s->broadcasts, broadcast, limit);
 		} else {
@@ -302,8 +312,24 @@ void reply_update(struct swim *s, const struct member_update *update)
 		;
 }
 
+static void send_member_on_stream(struct swim *s, uint32_t slot)
+{
+	const struct peer to = {.id = s->reply.sender.id, .addr = s->reply.sender.addr};
+	struct buffer body;
+
+	swim_frame_begin(s, &body);
+	enum err err = encode_member(s, slot, true, &body);
+	must(err == OK);
+	swim_frame_send(s, &to, 0, &body);
+}
+
 void reply_member(struct swim *s, uint32_t slot, bool with_info)
 {
+	if (with_info && !s->reply.sender.stream && !info_fits_datagram(s, slot) &&
+	    member_is_live(member_table_at(&s->members, slot))) {
+		send_member_on_stream(s, slot);
+		return;
+	}
 	while (flush_for_retry(s, encode_member(s, slot, with_info, &s->reply.body)))
 		;
 }

@@ -2,6 +2,7 @@
  *
  * update.c and probe.c decide when to make a transition; only those driven by timeouts start here.
  * See member.h for the state diagram and swim.h for the invariants. */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,6 +17,9 @@
 #define PARTITION_RATIO 10u
 /* A member with 80% packet loss in both directions still acks about one probe in eight. */
 #define TOLERATED_FAILURES_MAX 30u
+
+static_assert(MEMBERS_MAX * sizeof(struct node_info) < OUTBOX_BYTES_MAX,
+	      "an isolated node reports every member in one step");
 
 /* --- helpers --- */
 

@@ -682,9 +682,42 @@ static void new_tags_reach_everybody(void **state)
 	world_close(w);
 }
 
+static void longest_labels_spread_and_gossip_stops(void **state)
+{
+	const uint32_t count = 20;
+	struct world *w = world_open(count, 16);
+	struct node *n = &w->node[2];
+	(void)state;
+
+	w->own_cards = true;
+	for (uint32_t i = 0; i < count; i++) {
+		memset(w->node[i].facts.labels, 'a', LABELS_MAX_LEN);
+		world_start(w, i);
+		world_join(w, i, 0);
+	}
+	world_run(w, 5 * SECOND);
+	assert_true(world_agrees(w));
+	n->facts.revision++;
+	n->facts.labels[LABELS_MAX_LEN - 1] = 'b';
+	assert_int_equal(node_info_sign(&n->facts, n->me.secret_key, BYTES("test")), OK);
+	swim_update_node_info(n->swim, &n->facts, w->now_us, w->out);
+	world_carry(w, 2);
+	world_run(w, SECOND); /* too short for anti-entropy to do it */
+	for (uint32_t i = 0; i < count; i++)
+		assert_string_equal(swim_node_info(w->node[i].swim, n->me.id)->labels,
+				    n->facts.labels);
+	world_run(w, 20 * SECOND);
+	w->frames = w->datagrams = 0;
+	world_run(w, 10 * SECOND);
+	assert_int_equal(w->frames, 0);
+	assert_true(w->datagrams <= 2 * count * 11); /* a ping and an ack per second */
+	world_close(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(longest_labels_spread_and_gossip_stops),
 		cmocka_unit_test(a_leave_with_a_bad_signature_changes_nothing),
 		cmocka_unit_test(facts_with_a_bad_signature_make_no_member),
 		cmocka_unit_test(one_who_is_no_scheduler_is_refused_quietly_by_the_schedulers),
