@@ -1,0 +1,63 @@
+/* The messages of file transfer, blob ids, download patterns and `upload_id`. */
+#include <stdlib.h>
+
+#include "core/base/must.h"
+#include "sched/api/results_reader.h"
+#include "sched/job/job_file.h"
+#include "sched/job/stored_upload.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+#define ROUND_TRIP(type)                                                                           \
+	do {                                                                                       \
+		struct type value;                                                                 \
+		buffer_clear(out);                                                                 \
+		if (type##_decode(input, &value) == OK)                                            \
+			must(type##_encode(&value, out) == OK &&                                   \
+			     type##_decode(buffer_bytes(out), &value) == OK);                      \
+	} while (0)
+
+static void check_messages(struct bytes input, struct buffer *out)
+{
+	struct results_reader reader = RESULTS_READER_START;
+	struct bytes entries;
+
+	ROUND_TRIP(upload_session);
+	ROUND_TRIP(upload_write);
+	ROUND_TRIP(blob_request);
+	ROUND_TRIP(blob_status);
+	ROUND_TRIP(results_request);
+	ROUND_TRIP(results_page);
+	if (results_reader_take(&reader, input, &entries) == OK)
+		must(reader.offset <= reader.end && entries.len < input.len);
+}
+
+/* Admission checks the owner of the id that it finds, so the parser must not find another. */
+static void check_job_file(struct bytes input)
+{
+	const struct job_file_options options = {.path = "", .validate_only = true};
+	const struct blob_id found = stored_upload_find(input);
+	char error[JOB_FILE_ERROR_MAX];
+	struct job_file file;
+
+	if (job_file_parse(input, &options, &file, error) != OK)
+		return;
+	must(blob_id_equal(&found, &file.submit.spec.exec_options.files.upload));
+	job_file_fini(&file);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	char *text = strndup(size ? (const char *)data : "", size);
+	struct buffer out;
+
+	must(text);
+	buffer_init(&out, FRAME_MAX);
+	if (!job_files_add_download(&out, text))
+		must(out.data[0] != '/' && !memmem(out.data, out.len, "/../", 4));
+	check_messages(bytes_of(data, size), &out);
+	check_job_file(bytes_of(data, size));
+	buffer_fini(&out);
+	free(text);
+	return 0;
+}
