@@ -391,6 +391,8 @@ static enum err perform(struct files *f, const struct operation *op)
 	case EFFECT_CLEAR_DIR: /* children that are not there leave nothing */
 		return OK;
 	case EFFECT_RENAME:
+		if (file_find(f, op->name) && file_find(f, op->to))
+			return ERR_EXISTS;
 		move(f, op->name, op->to);
 		return OK;
 	default:

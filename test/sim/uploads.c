@@ -160,7 +160,7 @@ static struct id submit(struct sim *s, uint32_t round, uint64_t delay_us, struct
 	rng_fill(&s->rng, content, len);
 	snprintf(request.key, sizeof(request.key), "round %u", round);
 	for (uint32_t i = 0; i < TRIES_MAX && code != EXIT_OK && !s->broken; i++) {
-		run_for(s, (uint64_t)i * i * 1000);
+		run_for(s, i < 10 ? i * UINT64_C(1000) : SECOND_US);
 		const struct host *director = check_director(s);
 
 		if (!director ||
