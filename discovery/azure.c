@@ -39,7 +39,7 @@ struct azure {
 	uint32_t found_count;    /* interfaces matched for this set in this poll */
 	struct buffer next_link; /* NUL-terminated URL of the next page; empty for the first */
 	struct url_builder url;
-	char target[CLOUD_NAME_MAX + 2 * LABELS_MAX_LEN];
+	char target[CLOUD_NAME_MAX + 2 * CLOUD_TAGS_MAX];
 };
 
 static const char *scale_set(const struct azure *a)
@@ -108,7 +108,7 @@ static void build_list_url(struct azure *a)
 static void request_list(struct azure *a, struct poller *poller)
 {
 	struct fetch_request request = fetch_request_make("GET", "", LIST_TIMEOUT_MS);
-	char paths[(AZURE_TAGS_MAX + 1) * 16 + 2 * LABELS_MAX_LEN], *cursor = paths;
+	char paths[(AZURE_TAGS_MAX + 1) * 16 + 2 * CLOUD_TAGS_MAX], *cursor = paths;
 
 	request.headers = access_token_header(&a->identity.token);
 	fetch_request_add_path(&request, "value/[]");

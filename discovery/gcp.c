@@ -22,7 +22,7 @@ struct gcp {
 	bool none_found;             /* this poll has found no running instance yet */
 	struct buffer page_token;    /* empty for the first page */
 	struct url_builder url;
-	char target[CLOUD_NAME_MAX + 2 * LABELS_MAX_LEN + 32];
+	char target[CLOUD_NAME_MAX + 2 * CLOUD_TAGS_MAX + 32];
 };
 
 static bool is_aggregated(const struct gcp *g)
@@ -105,7 +105,7 @@ static void build_list_url(struct gcp *g)
 static void request_list(struct gcp *g, struct poller *poller)
 {
 	struct fetch_request request = fetch_request_make("GET", "", LIST_TIMEOUT_MS);
-	char label[LABELS_MAX_LEN + 64];
+	char label[CLOUD_TAGS_MAX + 64];
 
 	request.headers = access_token_header(&g->identity.token);
 	request.format = FETCH_JSON;

@@ -77,8 +77,8 @@ struct kubernetes {
 	char ca_file[CONFIG_PATH_MAX + 1];
 	char namespace_name[KUBERNETES_NAME_MAX + 1]; /* "" until it has been read */
 	char services[SERVICE_COUNT][KUBERNETES_NAME_MAX + 1];
-	char pod_selector[LABELS_MAX_LEN + 1];
-	char target[LABELS_MAX_LEN + 32];
+	char pod_selector[CLOUD_TAGS_MAX + 1];
+	char target[CLOUD_TAGS_MAX + 32];
 	struct url_builder url;
 	/* State of the current poll. seen[SERVICE_COUNT] records addresses with no known
 	 * Service. */
@@ -94,7 +94,7 @@ struct kubernetes {
 static void build_list_url(struct kubernetes *k)
 {
 	const char *all = k->services[SERVICE_ALL], *schedulers = k->services[SERVICE_SCHEDULERS];
-	char selector[LABELS_MAX_LEN + 1];
+	char selector[CLOUD_TAGS_MAX + 1];
 
 	url_begin(&k->url, k->server);
 	url_add(&k->url, sources[k->source].path);

@@ -54,11 +54,13 @@
 /* A cluster id, which must fit an invite. */
 #define CLUSTER_ID_MAX_LEN 64u
 /* All labels of a node, as `k=v,k=v`. They are part of its node info. */
-#define LABELS_MAX_LEN 256u
+#define LABELS_MAX_LEN 4096u
+/* Bytes of the tags or selector by which discovery finds instances. They go into a URL. */
+#define CLOUD_TAGS_MAX 256u
 /* The version string, also part of the node info. */
 #define VERSION_MAX_LEN 32u
-/* One member's encoded and signed node info, which must fit a datagram. */
-#define NODE_INFO_MAX 900u
+/* One member's encoded and signed node info. If it exceeds a datagram, it travels on streams. */
+#define NODE_INFO_MAX (LABELS_MAX_LEN + 644u)
 /* Entries of one host list. Joining needs only one that responds. */
 #define SEEDS_MAX 64u
 /* Ranges in private_ip_selector, which is a fixed-size field of struct config. */
@@ -158,8 +160,8 @@
 
 /* Effects per turn. Cores defer bulk work at half of this; exceeding it is a bug. */
 #define OUTBOX_EFFECTS_MAX 65536u
-/* Data of one turn's effects, under the same rule. Holds many full frames. */
-#define OUTBOX_BYTES_MAX (64u << 20)
+/* Data of one turn's effects, under the same rule. Holds a notification for every member. */
+#define OUTBOX_BYTES_MAX (128u << 20)
 /* A path relative to the data directory, so that it fits a fixed buffer. */
 #define FILE_NAME_MAX 160u
 /* A log line, formatted on the stack and truncated. Multi-line entries are not limited. */

@@ -115,9 +115,9 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Network interfaces for beacons; empty: the one with the private address")               \
 	X(discovery, NUMBER, discovery_every_s, "60", 1, 3600, RELOAD,                             \
 	  "Longest interval between cloud API polls after joining; extended in large clusters")    \
-	X(discovery, LIST, aws_tags, "", 0, LABELS_MAX_LEN, PAIRS,                                 \
+	X(discovery, LIST, aws_tags, "", 0, CLOUD_TAGS_MAX, PAIRS,                                 \
 	  "EC2 tags that all instances of the cluster have: name=value,...")                       \
-	X(discovery, TEXT, aws_scheduler_tag, "", 0, LABELS_MAX_LEN, PLAIN,                        \
+	X(discovery, TEXT, aws_scheduler_tag, "", 0, CLOUD_TAGS_MAX, PLAIN,                        \
 	  "Additional EC2 tag of the schedulers; empty: any instance may be a scheduler")          \
 	X(discovery, TEXT, aws_service, "", 0, AWS_SERVICE_MAX, PLAIN,                             \
 	  "ECS service whose tasks are nodes; use instead of aws_tags")                            \
@@ -131,9 +131,9 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "URL of the EC2, ECS and STS APIs; empty: the standard AWS endpoints")                   \
 	X(discovery, TEXT, aws_metadata, "http://169.254.169.254", 1, CONFIG_PATH_MAX, PLAIN,      \
 	  "URL of the EC2 instance metadata service")                                              \
-	X(discovery, LIST, gcp_labels, "", 0, LABELS_MAX_LEN, PAIRS,                               \
+	X(discovery, LIST, gcp_labels, "", 0, CLOUD_TAGS_MAX, PAIRS,                               \
 	  "GCP labels that all instances of the cluster have: name=value,...")                     \
-	X(discovery, TEXT, gcp_scheduler_label, "", 0, LABELS_MAX_LEN, PLAIN,                      \
+	X(discovery, TEXT, gcp_scheduler_label, "", 0, CLOUD_TAGS_MAX, PLAIN,                      \
 	  "Additional GCP label of the schedulers; empty: any instance may be a scheduler")        \
 	X(discovery, TEXT, gcp_project, "", 0, CLOUD_NAME_MAX, PLAIN,                              \
 	  "GCP project to search; empty: this machine's project")                                  \
@@ -144,9 +144,9 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "URL of the Compute Engine API")                                                         \
 	X(discovery, TEXT, gcp_metadata, "http://169.254.169.254", 1, CONFIG_PATH_MAX, PLAIN,      \
 	  "URL of the GCP metadata server")                                                        \
-	X(discovery, LIST, azure_tags, "", 0, LABELS_MAX_LEN, PAIRS,                               \
+	X(discovery, LIST, azure_tags, "", 0, CLOUD_TAGS_MAX, PAIRS,                               \
 	  "Azure tags on the network interfaces of all machines of the cluster: name=value,...")   \
-	X(discovery, TEXT, azure_scheduler_tag, "", 0, LABELS_MAX_LEN, PLAIN,                      \
+	X(discovery, TEXT, azure_scheduler_tag, "", 0, CLOUD_TAGS_MAX, PLAIN,                      \
 	  "Additional Azure tag of the schedulers; empty: any machine may be a scheduler")         \
 	X(discovery, TEXT, azure_scale_set, "", 0, CLOUD_NAME_MAX, PLAIN,                          \
 	  "Azure scale set whose machines are nodes; use instead of azure_tags")                   \
@@ -170,7 +170,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Headless Kubernetes service that selects all nodes")                                    \
 	X(discovery, TEXT, kubernetes_scheduler_service, "", 0, KUBERNETES_NAME_MAX, PLAIN,        \
 	  "Headless Kubernetes service that selects the schedulers")                               \
-	X(discovery, TEXT, kubernetes_pods, "", 0, LABELS_MAX_LEN, PLAIN,                          \
+	X(discovery, TEXT, kubernetes_pods, "", 0, CLOUD_TAGS_MAX, PLAIN,                          \
 	  "Labels that the pods of all nodes have: name=value,...; use instead of a service")      \
 	X(discovery, TEXT, kubernetes_namespace, "", 0, KUBERNETES_NAME_MAX, PLAIN,                \
 	  "Namespace to search; empty: read from the file `namespace` next to the token file")     \

@@ -128,10 +128,10 @@ static void labels_beyond_their_bytes_are_refused(void **state)
 	(void)state;
 	memset(item, 'x', sizeof(item) - 1);
 	item[sizeof(item) - 1] = '\0';
-	assert_int_equal(set("labels", item), OK);
-	assert_int_equal(set("labels", item), OK);
+	for (size_t i = 0; i < LABELS_MAX_LEN / sizeof(item); i++)
+		assert_int_equal(set("labels", item), OK);
 	assert_int_equal(set("labels", item), ERR_USAGE);
-	assert_string_equal(why, "labels: the list is longer than 256 bytes");
+	assert_string_equal(why, "labels: the list is longer than 4096 bytes");
 }
 
 static void a_scalar_given_twice_is_refused_and_a_list_grows(void **state)
