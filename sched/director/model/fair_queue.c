@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "core/base/must.h"
 #include "sched/director/model/worker_group.h"
@@ -57,17 +58,20 @@ static struct flow_summary summarize_block(const struct class_block *block)
 {
 	const struct job_size *size = &block->need.size;
 	struct flow_summary summary = {.wait_mask = block->wait_mask,
-				       .cpu_percent = size->cpu_percent,
-				       .memory = size->memory,
 				       .duration_us = size->duration_us ? (int64_t)size->duration_us
 									: INT64_MAX};
+	int64_t units = 0;
 
 	if (job_size_any(size) || block->needs_slot)
 		summary.hold_mask = block->wait_mask;
 	for (uint32_t i = 0; size->named && i < size->named->count; i++)
-		summary.units += size->named->items[i].count;
-	if (block->wait_mask == 0) /* keep it out of the minimums of its subtree */
-		summary.cpu_percent = summary.memory = summary.units = INT64_MAX;
+		units += size->named->items[i].count;
+	for (int i = 0; i < BOTTLENECK_COUNT; i++)
+		summary.least[i] = (struct least_need){INT64_MAX, INT32_MAX, INT32_MAX};
+	if (block->wait_mask != 0)
+		summary.least[block->bottleneck] = (struct least_need){
+			size->memory, (int32_t)MIN(size->cpu_percent, INT32_MAX),
+			(int32_t)MIN(units, INT32_MAX)};
 	return summary;
 }
 

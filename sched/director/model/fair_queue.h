@@ -46,6 +46,7 @@ struct class_block {
 	/* The wait bits of the workers that could run it, or WAIT_BIT_GROUP if its group is full. */
 	uint64_t wait_mask;
 	struct job_need need;
+	enum bottleneck bottleneck;
 	bool needs_slot; /* its first job cannot be pre-assigned */
 };
 

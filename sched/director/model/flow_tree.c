@@ -24,9 +24,13 @@ static void summarize(struct flow_node *node)
 		sum->wait_mask |= part->wait_mask;
 		sum->hold_mask |= part->hold_mask;
 		sum->serial = MAX(sum->serial, part->serial);
-		sum->cpu_percent = MIN(sum->cpu_percent, part->cpu_percent);
-		sum->memory = MIN(sum->memory, part->memory);
-		sum->units = MIN(sum->units, part->units);
+		for (int i = 0; i < BOTTLENECK_COUNT; i++) {
+			struct least_need *least = &sum->least[i];
+
+			least->memory = MIN(least->memory, part->least[i].memory);
+			least->cpu_percent = MIN(least->cpu_percent, part->least[i].cpu_percent);
+			least->units = MIN(least->units, part->least[i].units);
+		}
 		sum->duration_us = MIN(sum->duration_us, part->duration_us);
 	}
 }

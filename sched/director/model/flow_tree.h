@@ -6,12 +6,22 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* What a job lacked when it was blocked. Minimums are kept for each separately: taken together,
+ * jobs that need much CPU and jobs that need much memory would seem to need little of either. */
+enum bottleneck { BOTTLENECK_NAMED, BOTTLENECK_CPU, BOTTLENECK_MEMORY, BOTTLENECK_COUNT };
+
+struct least_need {
+	int64_t memory;
+	int32_t cpu_percent, units;
+};
+
 struct flow_summary {
 	/* Unions of worker_entry.wait_bit: where the jobs could run, and what they could hold. */
 	uint64_t wait_mask, hold_mask;
 	uint64_t serial; /* the latest insertion */
 	/* The least that any of the jobs needs. */
-	int64_t cpu_percent, memory, units, duration_us;
+	struct least_need least[BOTTLENECK_COUNT];
+	int64_t duration_us;
 };
 
 struct flow_node {

@@ -23,6 +23,20 @@ struct job_need fit_need_on(const struct worker_entry *worker, const struct job_
 	return need;
 }
 
+enum bottleneck fit_bottleneck(const struct worker_entry *worker, const struct job_size *size)
+{
+	const struct room *left = &worker->allocations.free;
+
+	if (!room_fits(left, worker, &(struct job_size){.named = size->named}))
+		return BOTTLENECK_NAMED;
+	/* The larger shortfall, as a share of the worker. */
+	const struct room all = room_of_worker(worker);
+	const double cpu =
+		(double)(size->cpu_percent - left->cpu_percent) / (double)all.cpu_percent;
+	const double memory = (double)(size->memory - left->memory) / (double)all.memory;
+	return cpu > memory ? BOTTLENECK_CPU : BOTTLENECK_MEMORY;
+}
+
 static enum fit check_free(const struct worker_entry *worker, const struct job_need *need)
 {
 	if (worker->allocations.exclusive)

@@ -20,6 +20,7 @@ enum fit fit_check(const struct worker_table *table, const struct worker_entry *
 		   const struct job_need *need, const struct job_flow *flow);
 /* Whether the worker's hold, if any, restricts the jobs of `flow`. */
 bool fit_hold_applies(const struct worker_entry *worker, const struct job_flow *flow);
+enum bottleneck fit_bottleneck(const struct worker_entry *worker, const struct job_size *size);
 
 /* What a job needs on this worker: all of its CPU or memory, if the job asks for more. */
 struct job_need fit_need_on(const struct worker_entry *worker, const struct job_size *size);

@@ -127,9 +127,12 @@ struct class_block placement_block(const struct worker_table *table,
 	for (uint32_t i = 0; i < req->group->member_count; i++) {
 		const struct worker_entry *worker = req->group->members[i].worker;
 
-		if (!(block.wait_mask & worker->wait_bit) &&
-		    check_attributes(table, worker, req) == PLACEMENT_OK)
-			block.wait_mask |= worker->wait_bit;
+		if ((block.wait_mask & worker->wait_bit) ||
+		    check_attributes(table, worker, req) != PLACEMENT_OK)
+			continue;
+		block.wait_mask |= worker->wait_bit;
+		if (worker_entry_is_schedulable(table, worker))
+			block.bottleneck = fit_bottleneck(worker, &req->need.size);
 	}
 	if (block.wait_mask && worker_group_is_full(req->group))
 		block.wait_mask = WAIT_BIT_GROUP;

@@ -15,14 +15,20 @@ struct search {
 	uint32_t priority; /* of the flows being searched */
 };
 
-static bool may_fit(const struct flow_summary *least, const struct room *room)
+static bool may_fit(const struct flow_summary *summary, const struct room *room)
 {
 	int64_t units = 0;
 
 	for (uint32_t i = 0; i < WORKER_RESOURCES_MAX; i++)
 		units += MAX(room->units[i], 0);
-	return least->cpu_percent <= MAX(room->cpu_percent, 0) &&
-	       least->memory <= MAX(room->memory, 0) && least->units <= units;
+	for (int i = 0; i < BOTTLENECK_COUNT; i++) {
+		const struct least_need *least = &summary->least[i];
+
+		if (least->cpu_percent <= MAX(room->cpu_percent, 0) &&
+		    least->memory <= MAX(room->memory, 0) && least->units <= units)
+			return true;
+	}
+	return false;
 }
 
 static bool may_match(const struct flow_summary *summary, const void *context)
