@@ -19,7 +19,9 @@
 #define LONG_POLL_MS        20000u
 #define RESPONSE_TIMEOUT_MS 60000
 #define RETRY_MS            100
-#define READS_MAX           (MERGE_WINDOW + 1)
+/* Reads of a running attempt may fail for about a second before that is reported. */
+#define SILENT_REFUSALS 10u
+#define READS_MAX       (MERGE_WINDOW + 1)
 /* --tail reads at least this much, and eight times more each time it finds too few lines. */
 #define TAIL_BYTES_MIN          (64u << 10)
 #define BYTES_PER_LINE_ESTIMATE 128u
@@ -54,6 +56,7 @@ struct follower {
 	bool step_not_found;
 	int failure_code; /* not EXIT_OK if following cannot go on; client->error has the message */
 	bool director_lost;
+	uint32_t refusals; /* consecutive failed reads of a running attempt */
 	bool requeue_reported;
 	struct job_progress progress;
 };
@@ -343,6 +346,12 @@ static void on_gap(void *context, uint32_t stream, uint64_t bytes)
 	printer_gap(&f->printer, stream, bytes);
 }
 
+static void report_output_delay(const struct rpc_response *response)
+{
+	fprintf(stderr, "witan: cannot fetch the output: %.*s; waiting for it\n",
+		(int)response->error.len, (const char *)response->error.data);
+}
+
 /* Output survives a restart of the worker's agent, so keep retrying for a while. */
 static bool should_retry_output(struct follower *f, const struct rpc_response *response)
 {
@@ -350,8 +359,7 @@ static bool should_retry_output(struct follower *f, const struct rpc_response *r
 		return false;
 	if (f->unreachable_since_ms == 0) {
 		f->unreachable_since_ms = monotonic_ms();
-		fprintf(stderr, "witan: cannot fetch the output: %.*s; waiting for it\n",
-			(int)response->error.len, (const char *)response->error.data);
+		report_output_delay(response);
 	}
 	return monotonic_ms() - f->unreachable_since_ms < AGENT_RESTART_TIMEOUT_MS;
 }
@@ -367,11 +375,16 @@ static void handle_output(struct follower *f, struct pending_read *pending,
 	if (response->code != EXIT_OK ||
 	    output_chunk_decode(response->body, &pending->request, &chunk) != OK) {
 		merge_handle_failure(&f->merge, &pending->request);
-		if ((f->attempt_ended || !f->options->until_end) && !f->drained &&
-		    !should_retry_output(f, response))
+		if (!f->attempt_ended && f->options->until_end) {
+			if (client_is_retryable(response->code) &&
+			    f->refusals++ == SILENT_REFUSALS && !f->options->quiet)
+				report_output_delay(response);
+		} else if (!f->drained && !should_retry_output(f, response)) {
 			fall_back_to_tails(f, response->error);
+		}
 		return;
 	}
+	f->refusals = 0;
 	f->unreachable_since_ms = 0;
 	merge_handle_response(&f->merge, &pending->request, &chunk, &sink);
 	f->drained =
@@ -406,8 +419,9 @@ static void handle_response(struct follower *f, uint64_t request_id,
 			give_up(f, EXIT_ERROR, response);
 			return;
 		}
-		if (!f->director_lost && response->code != EXIT_TIMEOUT)
-			notify_user(f, "no director; waiting for one to be elected");
+		if (!f->director_lost && response->code != EXIT_TIMEOUT && !f->options->quiet)
+			fprintf(stderr, "witan: waiting for the director: %.*s\n",
+				(int)response->error.len, (const char *)response->error.data);
 		f->director_lost = true;
 		*back_off = true;
 		return;
