@@ -282,6 +282,10 @@ $(B)/bench-submits: PKG_LIBS += -lgnutls
 bench-api:
 	@$(MAKE) --no-print-directory MODE=release all build/release/bench-submits
 	test/bench/api build/release/witan
+.PHONY: bench-growth
+bench-growth:
+	@$(MAKE) --no-print-directory MODE=release all
+	test/bench/growth build/release/witan $(OPERATIONS)
 .PHONY: bench-files
 bench-files:
 	@$(MAKE) --no-print-directory MODE=release all

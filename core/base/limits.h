@@ -149,8 +149,9 @@
 
 /* Entries kept for `witan events`, 110 KiB in total. */
 #define EVENT_HISTORY_MAX 512u
-/* Forwarded requests that await a response. Bounds memory while their target is slow. */
-#define FORWARDS_MAX 4096u
+/* Forwarded requests that await a response. Bounds memory while their target is slow. Enough for
+ * OUTPUT_READERS_MAX, and a status request from each of those followers. */
+#define FORWARDS_MAX 12288u
 /* Timeout of a forwarded request. Must exceed LONG_POLL_MAX_MS. */
 #define FORWARD_TIMEOUT_MS 45000u
 /* How long a request may wait for a change, so that abandoned ones expire. */
@@ -385,8 +386,9 @@
 #define RETAINED_OUTPUTS_MAX 10000u
 /* Shared work directories with no running step, to bound disk use. The longest idle is deleted. */
 #define IDLE_WORKDIRS_MAX 200u
-/* Output requests that wait on one worker, in a fixed table. More are refused. */
-#define OUTPUT_READERS_MAX 256u
+/* Output requests on one worker. A follower has one, or five while it catches up, so this serves at
+ * least 2,048. More are refused. */
+#define OUTPUT_READERS_MAX 10240u
 /* Concurrent disk reads for these. Bounds memory and the length of a turn. */
 #define OUTPUT_READS_MAX 4u
 /* Schedulers that a worker stays connected to: as many as there can be voters. */
@@ -426,8 +428,8 @@
 #define PENDING_BYTES_MAX (64u << 20)
 /* Clients that wait for a job to change. Further clients are told to retry. */
 #define WAITERS_MAX 16384u
-/* Waiters for one job, which bounds the responses that one change triggers. */
-#define WAITERS_PER_JOB_MAX 64u
+/* Waiters for one job, so that it cannot crowd out the others. */
+#define WAITERS_PER_JOB_MAX 4096u
 /* Requests that wait for a pending batch, or for a fence. Further clients are told to retry. */
 #define DEFERRED_REQUESTS_MAX 4096u
 /* Rows of one job listing, which must fit a frame. */
