@@ -1,19 +1,20 @@
 /* RPC routing, and the table of forwarded requests. */
 #include "net/rpc/router.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "core/base/request_table.h"
 
 #define UNREACHABLE_MAX 16u /* when full, the oldest entry is replaced */
 /* Time left for a replaced director to respond to requests already sent to it. */
 #define REPLACED_GRACE_US  UINT64_C(1000000)
 #define UNREACHABLE_TTL_US UINT64_C(10000000)
 /* Anyone with a made-up token can have a request held, so these get only a part of the table. */
-#define HELD_MAX       (FORWARDS_MAX / 4)
+#define HELD_MAX       1024u
 #define HELD_BYTES_MAX (16u * FRAME_MAX)
 /* The largest request that is kept for a second route. Valid ROUTE_NODE requests are far smaller. */
 #define RESEND_BYTES_MAX 512u
@@ -22,6 +23,7 @@ static const char NO_DIRECTOR[] = "no director now";
 
 /* A forwarded request that awaits its response. */
 struct forward {
+	uint32_t slot;
 	uint64_t request_id; /* the id that we assigned */
 	struct peer to;
 	struct peer from;
@@ -45,9 +47,7 @@ struct unreachable_node {
 };
 
 struct router {
-	struct forward *forwards;
-	uint32_t forward_capacity;
-	uint32_t forward_count;
+	struct request_table forwards; /* the subject is our request id */
 	uint32_t held_count;
 	size_t held_bytes;
 	uint64_t next_request_id;
@@ -59,20 +59,9 @@ struct router *router_open(uint64_t boot)
 	struct router *r = calloc(1, sizeof(*r));
 
 	must(r);
+	request_table_init(&r->forwards, FORWARDS_MAX);
 	r->next_request_id = (boot << 32) + 1;
 	return r;
-}
-
-void router_close(struct router *r)
-{
-	if (!r)
-		return;
-	for (uint32_t i = 0; i < r->forward_count; i++) {
-		buffer_fini(&r->forwards[i].held);
-		buffer_fini(&r->forwards[i].resend);
-	}
-	free(r->forwards);
-	free(r);
 }
 
 enum err router_decode_request(const struct event *event, struct rpc_request *request)
@@ -132,15 +121,6 @@ void router_respond_error(const struct event *event, uint8_t code, const char *e
 	router_respond(event, code, (struct bytes){0}, error, outbox);
 }
 
-static struct forward *forward_add(struct router *r)
-{
-	if (r->forward_count == FORWARDS_MAX)
-		return NULL;
-	GROW(r->forwards, r->forward_capacity, r->forward_count + 1, 16);
-	must(r->forward_count < r->forward_capacity);
-	return &r->forwards[r->forward_count++];
-}
-
 static struct buffer forward_take_held(struct router *r, struct forward *forward)
 {
 	struct buffer held = forward->held;
@@ -170,8 +150,34 @@ static void forward_remove(struct router *r, struct forward *forward)
 
 	buffer_fini(&held);
 	buffer_fini(&forward->resend);
-	must(r->forward_count > 0);
-	*forward = r->forwards[--r->forward_count];
+	request_table_remove(&r->forwards, forward->slot);
+	free(forward);
+}
+
+void router_close(struct router *r)
+{
+	struct forward *forward;
+
+	if (!r)
+		return;
+	while ((forward = request_table_find_due(&r->forwards, UINT64_MAX)))
+		forward_remove(r, forward);
+	request_table_fini(&r->forwards);
+	free(r);
+}
+
+static struct forward *forward_with_id(const struct router *r, uint64_t request_id)
+{
+	return request_table_find(&r->forwards, request_table_key(request_id));
+}
+
+static void refuse_at_limit(const struct event *event, struct outbox *outbox)
+{
+	char error[96];
+
+	snprintf(error, sizeof(error),
+		 "the node is at its limit of %u forwarded requests; try again", FORWARDS_MAX);
+	router_respond_error(event, EXIT_NO_DIRECTOR, error, outbox);
 }
 
 static void forward_request(struct router *r, const struct event *event,
@@ -186,13 +192,13 @@ static void forward_request(struct router *r, const struct event *event,
 				     no_director_reason ? no_director_reason : NO_DIRECTOR, outbox);
 		return;
 	}
-	struct forward *forward = forward_add(r);
-	if (!forward) {
-		router_respond_error(
-			event, EXIT_NO_DIRECTOR,
-			"too many forwarded requests are pending on this node; try again", outbox);
+	if (r->forwards.count == FORWARDS_MAX) {
+		refuse_at_limit(event, outbox);
 		return;
 	}
+	struct forward *forward = malloc(sizeof(*forward));
+
+	must(forward);
 	*forward = (struct forward){
 		.request_id = r->next_request_id++,
 		.to = *to,
@@ -203,6 +209,9 @@ static void forward_request(struct router *r, const struct event *event,
 		.to_director = to_director,
 		.no_director_reason = no_director_reason,
 	};
+	forward->slot = request_table_add(
+		&r->forwards, forward, request_table_key(forward->request_id), forward->from.link);
+	request_table_set_deadline(&r->forwards, forward->slot, forward->deadline_us);
 
 	struct rpc_request forwarded = *request;
 	struct buffer encoded;
@@ -246,15 +255,15 @@ static void forward_with_fallback(struct router *r, const struct event *event,
 				  struct outbox *outbox)
 {
 	const bool direct = !router_is_unreachable(r, view->named_node.id, event->now_us);
-	const uint32_t slot = r->forward_count;
+	const uint64_t request_id = r->next_request_id;
 	struct rpc_request forwarded = *request;
 
 	forward_request(r, event, request, direct ? &view->named_node : &view->named_relay, NULL,
 			outbox);
-	if (r->forward_count == slot) /* refused */
-		return;
-	struct forward *forward = &r->forwards[slot];
+	struct forward *forward = forward_with_id(r, request_id);
 
+	if (!forward) /* refused */
+		return;
 	forward->fallback = direct ? view->named_relay : view->named_node;
 	forwarded.hops++;
 	buffer_init(&forward->resend, RESEND_BYTES_MAX);
@@ -348,7 +357,7 @@ enum router_target router_route(struct router *r, const struct event *event,
 void router_hold(struct router *r, const struct event *event, const struct rpc_request *question,
 		 const struct router_view *view, struct outbox *outbox)
 {
-	const uint32_t slot = r->forward_count;
+	const uint64_t request_id = r->next_request_id;
 	struct buffer held;
 
 	must(rpc_method_route(question->method) == ROUTE_DIRECTOR && event->frame.body.len > 0);
@@ -360,23 +369,23 @@ void router_hold(struct router *r, const struct event *event, const struct rpc_r
 				     outbox);
 	else if (router_route(r, event, question, view, outbox) == ROUTER_DIRECTOR)
 		forward_request(r, event, question, &(struct peer){.id = view->self}, NULL, outbox);
-	if (r->forward_count == slot) { /* refused */
+	struct forward *forward = forward_with_id(r, request_id);
+
+	if (!forward) { /* refused */
 		buffer_fini(&held);
 		return;
 	}
-	r->forwards[slot].held = held;
+	forward->held = held;
 	r->held_count++;
 	r->held_bytes += held.len;
 }
 
 static struct forward *forward_find(struct router *r, const struct event *response)
 {
+	struct forward *forward = forward_with_id(r, response->frame.request_id);
+
 	/* Request ids are guessable, so the sender must match too. */
-	for (uint32_t i = 0; i < r->forward_count; i++)
-		if (r->forwards[i].request_id == response->frame.request_id &&
-		    id_equal(r->forwards[i].to.id, response->frame.peer.id))
-			return &r->forwards[i];
-	return NULL;
+	return forward && id_equal(forward->to.id, response->frame.peer.id) ? forward : NULL;
 }
 
 bool router_release(struct router *r, const struct event *event, struct released_request *out)
@@ -443,18 +452,18 @@ static const char *unreachable_reason(const struct forward *forward)
 
 static void handle_link_down(struct router *r, const struct event *event, struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < r->forward_count;) {
-		struct forward *forward = &r->forwards[i];
-		bool caller_left =
-			event->link.peer.link && forward->from.link == event->link.peer.link;
+	struct forward *forward;
 
-		if (caller_left) {
-			forward_remove(r, forward);
-		} else if (!is_member_link(event) || !is_link_peer(&forward->to, event)) {
-			i++;
-		} else if (forward->resend.len > 0) {
+	while ((forward = request_table_find_link(&r->forwards, event->link.peer.link)))
+		forward_remove(r, forward);
+	if (!is_member_link(event))
+		return;
+	for (uint32_t i = 0; i < r->forwards.slot_count; i++) {
+		forward = request_table_at(&r->forwards, i);
+		if (!forward || !is_link_peer(&forward->to, event))
+			continue;
+		if (forward->resend.len > 0) {
 			send_to_fallback(forward, outbox);
-			i++;
 		} else {
 			forward_fail(forward, EXIT_NO_DIRECTOR, unreachable_reason(forward),
 				     outbox);
@@ -465,14 +474,16 @@ static void handle_link_down(struct router *r, const struct event *event, struct
 
 void router_director_replaced(struct router *r, struct id node, uint64_t now_us)
 {
-	for (uint32_t i = 0; i < r->forward_count; i++) {
-		struct forward *forward = &r->forwards[i];
+	for (uint32_t i = 0; i < r->forwards.slot_count; i++) {
+		struct forward *forward = request_table_at(&r->forwards, i);
 
-		if (!forward->to_director || forward->replaced || !id_equal(forward->to.id, node))
+		if (!forward || !forward->to_director || forward->replaced ||
+		    !id_equal(forward->to.id, node))
 			continue;
 		forward->replaced = true;
 		if (forward->deadline_us > now_us + REPLACED_GRACE_US)
 			forward->deadline_us = now_us + REPLACED_GRACE_US;
+		request_table_set_deadline(&r->forwards, i, forward->deadline_us);
 	}
 }
 
@@ -507,12 +518,9 @@ bool router_is_unreachable(const struct router *r, struct id node, uint64_t now_
 
 static void expire_forwards(struct router *r, uint64_t now_us, struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < r->forward_count;) {
-		struct forward *forward = &r->forwards[i];
-		if (forward->deadline_us > now_us) {
-			i++;
-			continue;
-		}
+	struct forward *forward;
+
+	while ((forward = request_table_find_due(&r->forwards, now_us))) {
 		forward_fail(forward, forward->replaced ? EXIT_NO_DIRECTOR : EXIT_TIMEOUT,
 			     forward->replaced
 				     ? "the director changed during the request; try again"
@@ -536,10 +544,5 @@ void router_step(struct router *r, const struct event *event, struct outbox *out
 
 uint64_t router_deadline_us(const struct router *r)
 {
-	uint64_t earliest_us = UINT64_MAX;
-
-	for (uint32_t i = 0; i < r->forward_count; i++)
-		if (r->forwards[i].deadline_us < earliest_us)
-			earliest_us = r->forwards[i].deadline_us;
-	return earliest_us;
+	return request_table_deadline_us(&r->forwards);
 }
