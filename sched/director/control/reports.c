@@ -7,6 +7,7 @@
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/job_attempts.h"
+#include "sched/director/control/job_watch.h"
 #include "sched/director/control/preassign.h"
 #include "sched/director/control/steps.h"
 #include "sched/director/control/txn.h"
@@ -88,6 +89,7 @@ static void start_preassigned(struct director *d, struct worker_entry *worker,
 		worker_command_start(d, entry, outbox);
 		if (entry->preassigned)
 			return; /* it could not be sent */
+		job_watch_notify(d, entry, outbox); /* it appeared queued until now */
 	}
 }
 

@@ -8,7 +8,6 @@
 #include "sched/director/control/announce.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/job_attempts.h"
-#include "sched/director/control/job_watch.h"
 #include "sched/director/control/leases.h"
 #include "sched/director/control/preassign.h"
 #include "sched/director/control/txn.h"
@@ -31,10 +30,7 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 	must(id_equal(job.worker, worker->id));
 	if (!preassign_claim_slot(d, entry))
 		return;
-	if (entry->unsent) {
-		entry->unsent = false;
-		job_watch_notify(d, entry, outbox);
-	}
+	entry->unsent = false;
 	const bool large = job_spec_required_capabilities(&job.spec) & EXEC_CAP_LARGE_JOBS;
 	if (large && !outbox_has_space(outbox)) {
 		announce_require_reattach(d, worker); /* the assignment is repeated then */
@@ -95,10 +91,8 @@ void worker_command_kill(struct director *d, const struct worker_entry *worker,
 
 	if (!worker->accepted)
 		return;
-	if (entry && entry->unsent && entry->attempt == attempt.number) {
+	if (entry && entry->attempt == attempt.number)
 		entry->unsent = false;
-		job_watch_notify(d, entry, outbox);
-	}
 	snprintf(request.reason, sizeof(request.reason), "%s", reason);
 	buffer_clear(&d->scratch.body);
 	err = kill_request_encode(&request, &d->scratch.body);
