@@ -10,6 +10,7 @@
 #include "sched/proto/keeper_protocol.h"
 #include "sched/worker/spool.h"
 #include "test/sim/sim.h"
+#include "test/sim/uploads.h"
 
 #define HOP_US   60u
 #define BIRTH_US 2000u
@@ -140,6 +141,7 @@ static void spawn(struct sim *s, struct host *h, const struct spawn_request *how
 			    .by_us = how->start_deadline_us,
 			    .attempt = attempt_of(how->env),
 			    .epoch = epoch_of(how->env)};
+	uploads_check_spawn(s, h, how->files);
 	truth_starts(s, h, &c->attempt, c->epoch);
 	c->ms = how->argv[1] ? strtoull(how->argv[1], NULL, 10) : 1;
 	c->code = how->argv[1] && how->argv[2] ? strtoull(how->argv[2], NULL, 10) : 0;
@@ -302,8 +304,8 @@ void keeper_effect(struct sim *s, struct host *h, const struct effect *e)
 	if (!w->keeper) {
 		struct keeper_config c = {.now_us = host_now_us(s, h) + BIRTH_US,
 					  .cgroup = "",
-					  .capabilities = EXEC_CAP_MEMORY | EXEC_CAP_CPU |
-							  EXEC_CAP_SECRETS};
+					  .capabilities = EXEC_CAP_FILES | EXEC_CAP_MEMORY |
+							  EXEC_CAP_CPU | EXEC_CAP_SECRETS};
 		w->keeper = keeper_open(&c);
 		w->life++;
 		w->wake_at = UINT64_MAX;

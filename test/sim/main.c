@@ -5,6 +5,7 @@
  * sim --script FILE…
  * sim --twins N         the birth of a store in bad weather, N times: never a second one
  * sim --replace N       every machine is replaced N times under load: no job lost, no manual step
+ * sim --uploads         the input of jobs, with crashes, lost copies and a small quota
  * sim --keys            conversion, key rotation and revocation, with a crash in each phase
  * sim --grow N          N hosts started together: how long until all agree
  * sim --attach N        N workers attach again after a fail-over, and after a start of all schedulers
@@ -24,9 +25,11 @@
 #include "test/sim/rights.h"
 #include "test/sim/secure.h"
 #include "test/sim/sim.h"
+#include "test/sim/uploads.h"
 
 struct wish {
 	bool keys;
+	bool uploads;
 	uint64_t seed, seeds, hosts, schedulers, seconds;
 	bool faults, loud, twice, picky;
 	bool unsized; /* no job reserves resources */
@@ -241,12 +244,12 @@ static int days(const struct wish *w, uint64_t hours)
 	return bad;
 }
 
-static int key_changes(const struct wish *w)
+static int each_seed(const struct wish *w, bool (*scenario)(uint64_t, const char *, bool))
 {
 	int bad = 0;
 
 	for (uint64_t i = 0; i < w->seeds; i++)
-		bad |= !keys_run(w->seed + i, w->store, w->loud);
+		bad |= !scenario(w->seed + i, w->store, w->loud);
 	return bad;
 }
 
@@ -312,6 +315,8 @@ int main(int argc, char **argv)
 			w.faults = true;
 		else if (!strcmp(word, "--keys"))
 			w.keys = true;
+		else if (!strcmp(word, "--uploads"))
+			w.uploads = true;
 		else if (!strcmp(word, "--loud"))
 			w.loud = true;
 		else if (!strcmp(word, "--picky"))
@@ -364,7 +369,9 @@ int main(int argc, char **argv)
 	if (hours)
 		return days(&w, hours);
 	if (w.keys)
-		return key_changes(&w);
+		return each_seed(&w, keys_run);
+	if (w.uploads)
+		return each_seed(&w, uploads_run);
 	if (rounds)
 		return replacements(&w, rounds);
 	if (outages)

@@ -88,7 +88,7 @@ static void start_preassigned(struct director *d, struct worker_entry *worker,
 	while ((entry = preassign_next(d, worker))) {
 		worker_command_start(d, entry, outbox);
 		if (entry->preassigned)
-			return; /* it could not be sent */
+			return;                     /* it could not be sent */
 		job_watch_notify(d, entry, outbox); /* it appeared queued until now */
 	}
 }
