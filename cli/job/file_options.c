@@ -18,9 +18,11 @@ static int send_listed(const struct job_file_uploads *listed, struct client *c, 
 
 	snprintf(path, sizeof(path), "%s", listed->job_file);
 	/* A pipe such as /dev/stdin has no directory of its own. */
-	return upload_paths(
-		c, strncmp(path, "/dev/fd/", 8) && strcmp(path, "/dev/stdin") ? dirname(path) : ".",
-		buffer_bytes(&listed->paths), no_wait, out);
+	return upload_paths(c,
+			    strncmp(path, "/dev/fd/", 8) != 0 && strcmp(path, "/dev/stdin") != 0
+				    ? dirname(path)
+				    : ".",
+			    buffer_bytes(&listed->paths), no_wait, out);
 }
 
 static int send_paths(const struct command_line *line, struct client *c, bool no_wait,

@@ -89,11 +89,13 @@ static void finish_read(struct transfer *t, const struct blob_read *read, const 
 	} else if (blob && read->is_check) {
 		blob->checked_until_us = t->now_us + BLOB_CHECK_US;
 	}
-	if (!read->is_check)
-		caller_respond(&read->caller,
-			       complete ? (struct rpc_response){.body = event->read.body}
-					: blob_state_error(BLOB_MISSING),
+	if (read->is_check)
+		return;
+	if (complete)
+		caller_respond(&read->caller, (struct rpc_response){.body = event->read.body},
 			       outbox);
+	else
+		caller_respond(&read->caller, blob_state_error(BLOB_MISSING), outbox);
 }
 
 void blob_reads_complete(struct transfer *t, const struct event *event, struct outbox *outbox)
