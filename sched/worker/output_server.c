@@ -1,6 +1,8 @@
 /* Serves RPC_OUTPUT requests from the spool files. */
 #include "sched/worker/output_server.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "core/base/must.h"
@@ -9,6 +11,8 @@
 
 #define POLL_US          UINT64_C(50000)   /* without keeper notifications */
 #define NOTIFIED_POLL_US UINT64_C(1000000) /* safety net with notifications */
+/* With many readers, the safety net slows down to one poll in this time for all together. */
+#define POLL_SPACING_US UINT64_C(10000)
 /* Wakeups without new data before falling back to polling. The notification may have been for
  * another reader, or the keeper may be unable to write the index. */
 #define EMPTY_WAKEUPS_MAX 3u
@@ -18,27 +22,50 @@ static const char *const file_names[READ_COUNT] = {"out.index", "out", "err", "o
 
 void output_server_init(struct output_server *server, uint64_t *last_token)
 {
-	/* leave the large reader table untouched until it is used */
+	*server = (struct output_server){0};
 	server->last_token = last_token;
+	request_table_init(&server->readers, OUTPUT_READERS_MAX);
+	for (uint32_t i = 0; i < READER_STATE_COUNT; i++)
+		TAILQ_INIT(&server->queues[i]);
+}
+
+static void leave_state(struct output_server *server, struct output_reader *reader)
+{
+	TAILQ_REMOVE(&server->queues[reader->state], reader, queue);
+	if (reader->state == READER_READING)
+		server->reading_count--;
+	if (reader->state == READER_WAITING)
+		request_table_set_deadline(&server->readers, reader->slot, UINT64_MAX);
+}
+
+static void set_state(struct output_server *server, struct output_reader *reader,
+		      enum output_reader_state state)
+{
+	leave_state(server, reader);
+	reader->state = state;
+	TAILQ_INSERT_TAIL(&server->queues[state], reader, queue);
+	if (state == READER_READING)
+		server->reading_count++;
 }
 
 static void free_reader(struct output_server *server, struct output_reader *reader)
 {
-	must(reader->state != READER_FREE);
-	must(server->reader_count > 0);
-	if (reader->state == READER_READING)
-		server->reading_count--;
+	leave_state(server, reader);
+	request_table_remove(&server->readers, reader->slot);
 	for (uint32_t i = 0; i < READ_COUNT; i++)
 		buffer_fini(&reader->buffers[i]);
-	*reader = (struct output_reader){0};
-	server->reader_count--;
+	free(reader);
 }
 
 void output_server_fini(struct output_server *server)
 {
-	for (uint32_t i = 0; i < OUTPUT_READERS_MAX; i++)
-		if (server->readers[i].state != READER_FREE)
-			free_reader(server, &server->readers[i]);
+	for (uint32_t i = 0; i < server->readers.slot_count; i++) {
+		struct output_reader *reader = request_table_at(&server->readers, i);
+
+		if (reader != NULL)
+			free_reader(server, reader);
+	}
+	request_table_fini(&server->readers);
 }
 
 /* --- Responses --- */
@@ -97,23 +124,26 @@ void output_server_handle_request(struct output_server *server, const struct eve
 {
 	struct output_request request;
 	struct rpc_request rpc;
-	uint32_t i = 0;
 
 	if (rpc_request_decode(event->frame.body, &rpc) != OK ||
 	    output_request_decode(rpc.arguments, &request) != OK) {
 		reject_request(event, EXIT_USAGE, "cannot decode the output request", outbox);
 		return;
 	}
-	while (i < OUTPUT_READERS_MAX && server->readers[i].state != READER_FREE)
-		i++;
-	if (i == OUTPUT_READERS_MAX) {
-		reject_request(event, EXIT_NO_DIRECTOR,
-			       "too many output readers on this worker; try again", outbox);
+	if (server->readers.count == OUTPUT_READERS_MAX) {
+		char error[96];
+
+		snprintf(error, sizeof(error), "the worker is at its limit of %u output requests",
+			 OUTPUT_READERS_MAX);
+		reject_request(event, EXIT_NO_DIRECTOR, error, outbox);
 		return;
 	}
 	uint64_t wait_us =
 		request.wait_ms < LONG_POLL_MAX_MS ? request.wait_ms * 1000 : WAIT_US_MAX;
-	server->readers[i] = (struct output_reader){
+	struct output_reader *reader = malloc(sizeof(*reader));
+
+	must(reader != NULL);
+	*reader = (struct output_reader){
 		.state = READER_DUE,
 		.peer = event->frame.peer,
 		.purpose = event->frame.purpose,
@@ -121,26 +151,28 @@ void output_server_handle_request(struct output_server *server, const struct eve
 		.request = request,
 		.offset = {request.offset[STREAM_OUT], request.offset[STREAM_ERR]},
 		.deadline_us = event->now_us + wait_us};
-	server->reader_count++;
+	reader->slot =
+		request_table_add(&server->readers, reader, request.attempt.job, reader->peer.link);
+	TAILQ_INSERT_TAIL(&server->queues[READER_DUE], reader, queue);
 }
 
-/* Return whether the attempt is known here. If it has ended, `final_entry` receives its end time
- * and output sizes; otherwise it is zeroed. */
-static bool find_output(struct spool *spool, struct attempt attempt, bool *ended,
-			struct output_index_entry *final_entry)
+/* Record the attempt's state in the reader, and return whether the attempt is known here. */
+static bool find_output(struct spool *spool, struct output_reader *reader)
 {
+	const struct attempt attempt = reader->request.attempt;
 	const struct spool_entry *entry = spool_find(spool, attempt);
 	const struct retained_output *retained =
 		entry == NULL ? retained_outputs_find(&spool->retained, attempt) : NULL;
 
-	*final_entry = (struct output_index_entry){0};
-	*ended = entry == NULL || entry->state >= SPOOL_CLOSING;
+	reader->final_entry = (struct output_index_entry){0};
+	reader->ended = entry == NULL || entry->state >= SPOOL_CLOSING;
+	reader->running = entry != NULL && entry->state == SPOOL_RUNNING;
 	if (retained != NULL)
-		*final_entry = (struct output_index_entry){retained->ended_wall_us,
-							   {retained->size[0], retained->size[1]}};
-	else if (entry != NULL && *ended)
-		*final_entry = (struct output_index_entry){entry->ended_wall_us,
-							   {entry->out_size, entry->err_size}};
+		reader->final_entry = (struct output_index_entry){
+			retained->ended_wall_us, {retained->size[0], retained->size[1]}};
+	else if (entry != NULL && reader->ended)
+		reader->final_entry = (struct output_index_entry){
+			entry->ended_wall_us, {entry->out_size, entry->err_size}};
 	return retained != NULL || (entry != NULL && entry->state != SPOOL_REFUSED);
 }
 
@@ -163,15 +195,15 @@ static void start_reads(struct output_server *server, struct output_reader *read
 			struct spool *spool, struct outbox *outbox)
 {
 	must(reader->state != READER_READING);
-	if (!find_output(spool, reader->request.attempt, &reader->ended, &reader->final_entry)) {
+	if (!find_output(spool, reader)) {
 		fail_reader(server, reader,
 			    "this worker has no output for that attempt; it may have expired",
 			    outbox);
 		return;
 	}
-	reader->state = READER_READING;
+	set_state(server, reader, READER_READING);
 	reader->file_missing = false;
-	server->reading_count++;
+	reader->notified = false;
 	if (reader->request.results) {
 		start_read(server, reader, READ_OUT, reader->offset[STREAM_OUT], OUTPUT_CHUNK_MAX,
 			   outbox);
@@ -250,19 +282,33 @@ static void trim_to_index(struct output_reader *reader)
 	}
 }
 
+static void wake_reader(struct output_server *server, struct output_reader *reader)
+{
+	set_state(server, reader, READER_DUE);
+	reader->empty_wakeups++;
+}
+
+static uint64_t notified_poll_us(const struct output_server *server,
+				 const struct output_reader *reader)
+{
+	const uint64_t spaced_us = server->readers.count * POLL_SPACING_US;
+
+	/* The keeper ignores FOLLOW for an attempt that it does not have yet. */
+	return reader->running && spaced_us > NOTIFIED_POLL_US ? spaced_us : NOTIFIED_POLL_US;
+}
+
 static void wait_for_output(struct output_server *server, struct output_reader *reader,
 			    uint64_t now_us, struct outbox *outbox)
 {
 	bool subscribe = server->keeper_notifies && reader->empty_wakeups < EMPTY_WAKEUPS_MAX;
 	struct keeper_message message = {.type = KEEPER_FOLLOW, .attempt = reader->request.attempt};
 	struct buffer encoded;
+	const uint64_t poll_us = now_us + (subscribe ? notified_poll_us(server, reader) : POLL_US);
 
-	server->reading_count--;
-	reader->state = READER_WAITING;
+	set_state(server, reader, READER_WAITING);
 	reader->empty_wakeups = subscribe ? reader->empty_wakeups : 0;
-	reader->next_poll_us = now_us + (subscribe ? NOTIFIED_POLL_US : POLL_US);
-	if (reader->next_poll_us > reader->deadline_us)
-		reader->next_poll_us = reader->deadline_us;
+	request_table_set_deadline(&server->readers, reader->slot,
+				   poll_us < reader->deadline_us ? poll_us : reader->deadline_us);
 	if (!subscribe)
 		return;
 	message.follow.out_size =
@@ -308,8 +354,7 @@ static void finish_reads(struct output_server *server, struct output_reader *rea
 		return;
 	}
 	if (out_in_gap || err_in_gap) {
-		server->reading_count--;
-		reader->state = READER_DUE;
+		set_state(server, reader, READER_DUE);
 		return;
 	}
 	skip_missing_tail(reader, STREAM_OUT);
@@ -331,6 +376,8 @@ static void finish_reads(struct output_server *server, struct output_reader *rea
 			    outbox);
 	else if (progressed || reader->ended || now_us >= reader->deadline_us)
 		send_chunk(server, reader, &chunk, outbox);
+	else if (reader->notified)
+		wake_reader(server, reader);
 	else
 		wait_for_output(server, reader, now_us, outbox);
 }
@@ -364,11 +411,12 @@ static void complete_read(struct output_server *server, struct output_reader *re
 bool output_server_handle_read(struct output_server *server, const struct event *event,
 			       struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < OUTPUT_READERS_MAX && server->reading_count > 0; i++)
+	struct output_reader *reader;
+
+	TAILQ_FOREACH (reader, &server->queues[READER_READING], queue)
 		for (uint32_t part = 0; part < READ_COUNT; part++)
-			if (server->readers[i].state == READER_READING &&
-			    server->readers[i].tokens[part] == event->read.token) {
-				complete_read(server, &server->readers[i], part, event, outbox);
+			if (reader->tokens[part] == event->read.token) {
+				complete_read(server, reader, part, event, outbox);
 				return true;
 			}
 	return false;
@@ -391,57 +439,48 @@ void output_server_set_congested(struct output_server *server, uint64_t link, bo
 		slot = find_congested(server, 0);
 	if (slot != NULL)
 		*slot = congested ? link : 0;
+	while (!congested && !TAILQ_EMPTY(&server->queues[READER_PAUSED]))
+		set_state(server, TAILQ_FIRST(&server->queues[READER_PAUSED]), READER_DUE);
 }
 
 void output_server_link_down(struct output_server *server, const struct peer *peer)
 {
-	for (uint32_t i = 0; i < OUTPUT_READERS_MAX && server->reader_count > 0; i++)
-		if (server->readers[i].state != READER_FREE &&
-		    server->readers[i].peer.link == peer->link && peer->link != 0)
-			free_reader(server, &server->readers[i]);
+	struct output_reader *reader;
+
+	while ((reader = request_table_find_link(&server->readers, peer->link)) != NULL)
+		free_reader(server, reader);
 }
 
 void output_server_notify(struct output_server *server, struct attempt attempt)
 {
-	for (uint32_t i = 0; i < OUTPUT_READERS_MAX && server->reader_count > 0; i++) {
-		struct output_reader *reader = &server->readers[i];
-
-		/* A READING reader misses nothing: it sends FOLLOW before it waits. */
-		if (reader->state != READER_WAITING ||
-		    !attempt_equal(reader->request.attempt, attempt))
+	for (struct output_reader *reader = request_table_find(&server->readers, attempt.job);
+	     reader != NULL; reader = request_table_next(&server->readers, reader->slot)) {
+		if (!attempt_equal(reader->request.attempt, attempt))
 			continue;
-		reader->state = READER_DUE;
-		reader->empty_wakeups++;
+		reader->notified = true;
+		if (reader->state == READER_WAITING)
+			wake_reader(server, reader);
 	}
 }
 
 void output_server_turn(struct output_server *server, uint64_t now_us, struct spool *spool,
 			struct outbox *outbox)
 {
-	const uint32_t first = server->last_served + 1;
+	struct output_reader *reader, *next;
 
-	for (uint32_t i = 0; i < OUTPUT_READERS_MAX && server->reader_count > server->reading_count;
-	     i++) {
-		uint32_t index = (first + i) % OUTPUT_READERS_MAX;
-		struct output_reader *reader = &server->readers[index];
-
-		if (reader->state == READER_WAITING && now_us >= reader->next_poll_us)
-			reader->state = READER_DUE;
-		if (reader->state != READER_DUE || server->reading_count == OUTPUT_READS_MAX ||
-		    (reader->peer.link != 0 && find_congested(server, reader->peer.link) != NULL))
-			continue;
-		server->last_served = index;
-		start_reads(server, reader, spool, outbox);
+	while ((reader = request_table_find_due(&server->readers, now_us)) != NULL)
+		set_state(server, reader, READER_DUE);
+	for (reader = TAILQ_FIRST(&server->queues[READER_DUE]);
+	     reader != NULL && server->reading_count < OUTPUT_READS_MAX; reader = next) {
+		next = TAILQ_NEXT(reader, queue);
+		if (reader->peer.link != 0 && find_congested(server, reader->peer.link) != NULL)
+			set_state(server, reader, READER_PAUSED);
+		else
+			start_reads(server, reader, spool, outbox);
 	}
 }
 
 uint64_t output_server_deadline_us(const struct output_server *server)
 {
-	uint64_t deadline_us = UINT64_MAX;
-
-	for (uint32_t i = 0; i < OUTPUT_READERS_MAX && server->reader_count > 0; i++)
-		if (server->readers[i].state == READER_WAITING &&
-		    server->readers[i].next_poll_us < deadline_us)
-			deadline_us = server->readers[i].next_poll_us;
-	return deadline_us;
+	return request_table_deadline_us(&server->readers);
 }

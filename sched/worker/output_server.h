@@ -6,24 +6,32 @@
  *    |                    v
  *    +--output, timer-- WAITING
  *
- * Readers are served round-robin, at most OUTPUT_READS_MAX at a time, which bounds the work per
+ * Readers are served in order, at most OUTPUT_READS_MAX at a time, which bounds the work per
  * turn. The keeper wakes waiting readers; with a version 1 keeper the files are polled.
  *
- * Readers behind one node share its connection. While that is congested they wait, and readers on
- * other connections are served. */
+ * Readers behind one node share its connection. While that is congested they are PAUSED, and
+ * readers on other connections are served. */
 #ifndef SCHED_WORKER_OUTPUT_SERVER_H
 #define SCHED_WORKER_OUTPUT_SERVER_H
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "core/base/limits.h"
+#include "core/base/request_table.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
 #include "sched/proto/output_protocol.h"
 #include "sched/worker/spool.h"
 
-enum output_reader_state { READER_FREE, READER_DUE, READER_READING, READER_WAITING };
+enum output_reader_state {
+	READER_DUE,
+	READER_PAUSED,
+	READER_READING,
+	READER_WAITING,
+	READER_STATE_COUNT
+};
 
 /* In read order. A gap is recorded in the header before the data is removed, so reading the header
  * last reveals any hole in the data just read. */
@@ -31,18 +39,21 @@ enum { READ_INDEX, READ_OUT, READ_ERR, READ_HEADER, READ_COUNT };
 
 struct output_reader {
 	enum output_reader_state state;
+	TAILQ_ENTRY(output_reader) queue;
+	uint32_t slot;
 	struct peer peer;
 	enum link_purpose purpose;
 	uint64_t request_id;
 	struct output_request request;
 	uint64_t offset[STREAM_COUNT]; /* as requested, or moved past a gap */
 	uint64_t deadline_us;
-	uint64_t next_poll_us; /* while WAITING */
 	uint64_t tokens[READ_COUNT];
 	struct buffer buffers[READ_COUNT];
 	bool file_missing;                     /* a non-empty stream's file could not be read */
 	bool ended;                            /* the attempt had ended before the reads began */
 	struct output_index_entry final_entry; /* if so, its end time and sizes */
+	bool running;  /* the keeper had started it before the reads began */
+	bool notified; /* during the reads */
 	/* notifications that yielded no data */
 	uint32_t empty_wakeups;
 };
@@ -51,16 +62,14 @@ struct output_reader {
 #define CONGESTED_LINKS_MAX 64u
 
 struct output_server {
-	struct output_reader readers[OUTPUT_READERS_MAX];
-	uint32_t reader_count;
+	struct request_table readers; /* by job; a WAITING reader's deadline is its next poll */
+	TAILQ_HEAD(, output_reader) queues[READER_STATE_COUNT];
 	uint32_t reading_count;
-	uint32_t last_served;                          /* round-robin position */
 	uint64_t congested_links[CONGESTED_LINKS_MAX]; /* 0: unused */
 	uint64_t *last_token;                          /* shared with the worker */
 	bool keeper_notifies;                          /* the keeper supports FOLLOW */
 };
 
-/* `server` must already be zeroed. */
 void output_server_init(struct output_server *server, uint64_t *last_token);
 void output_server_fini(struct output_server *server);
 /* Queue an RPC_OUTPUT request. A malformed or excess request gets an error response. */

@@ -297,6 +297,48 @@ static void who_reads_through_a_crowded_stream_waits_for_it(void **state)
 	world_end(w);
 }
 
+static void queue_requests(struct output_server *server, uint32_t count, struct outbox *outbox)
+{
+	struct buffer arguments, body;
+
+	buffer_init(&arguments, 256);
+	buffer_init(&body, 512);
+	assert_int_equal(
+		output_request_encode(&(struct output_request){.attempt = job(1)}, &arguments), OK);
+	const struct rpc_request request = {
+		.method = RPC_OUTPUT, .node = self, .arguments = buffer_bytes(&arguments)};
+	assert_int_equal(rpc_request_encode(&request, &body), OK);
+	const struct event event = {.kind = EVENT_FRAME,
+				    .frame = {.peer = {.id = bert, .link = 1},
+					      .purpose = PURPOSE_RPC,
+					      .body = buffer_bytes(&body)}};
+	const size_t effects = outbox_count(outbox);
+
+	for (uint32_t i = 0; i < count; i++) {
+		assert_int_equal(outbox_count(outbox), effects);
+		output_server_handle_request(server, &event, outbox);
+	}
+	buffer_fini(&arguments);
+	buffer_fini(&body);
+}
+
+static void requests_over_the_limit_are_refused_until_others_leave(void **state)
+{
+	struct output_server server;
+	struct outbox *outbox = outbox_open();
+	uint64_t token = 0;
+
+	(void)state;
+	output_server_init(&server, &token);
+	queue_requests(&server, OUTPUT_READERS_MAX + 1, outbox);
+	assert_int_equal(outbox_count(outbox), 1);
+	output_server_link_down(&server, &(struct peer){.link = 1});
+	queue_requests(&server, OUTPUT_READERS_MAX, outbox);
+	assert_int_equal(outbox_count(outbox), 1);
+	output_server_fini(&server);
+	outbox_close(outbox);
+}
+
 /* No read completes to cause another turn, so a skipped request would wait indefinitely. */
 static void one_turn_rejects_every_request_for_missing_output(void **state)
 {
@@ -308,12 +350,7 @@ static void one_turn_rejects_every_request_for_missing_output(void **state)
 	(void)state;
 	spool_init(&spool);
 	output_server_init(&server, &token);
-	while (server.reader_count < 8)
-		server.readers[server.reader_count++] =
-			(struct output_reader){.state = READER_DUE,
-					       .peer = {.id = bert},
-					       .purpose = PURPOSE_RPC,
-					       .request = {.attempt = job(1)}};
+	queue_requests(&server, 8, outbox);
 	output_server_turn(&server, SECOND, &spool, outbox);
 	assert_int_equal(outbox_count(outbox), 8);
 	output_server_fini(&server);
@@ -324,6 +361,7 @@ static void one_turn_rejects_every_request_for_missing_output(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(requests_over_the_limit_are_refused_until_others_leave),
 		cmocka_unit_test(one_turn_rejects_every_request_for_missing_output),
 		cmocka_unit_test(output_of_an_unknown_attempt_is_a_sentence),
 		cmocka_unit_test(a_follower_is_held_until_bytes_come),
