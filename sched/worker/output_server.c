@@ -166,6 +166,9 @@ static bool find_output(struct spool *spool, struct output_reader *reader)
 
 	reader->final_entry = (struct output_index_entry){0};
 	reader->ended = entry == NULL || entry->state >= SPOOL_CLOSING;
+	reader->empty = entry != NULL && !reader->request.results &&
+			((entry->state == SPOOL_STARTING && reader->empty_wakeups == 0) ||
+			 (entry->clean && entry->out_size + entry->err_size == 0));
 	reader->running = entry != NULL && entry->state == SPOOL_RUNNING;
 	if (retained != NULL)
 		reader->final_entry = (struct output_index_entry){
@@ -181,7 +184,7 @@ static void start_read(struct output_server *server, struct output_reader *reade
 {
 	buffer_clear(&reader->buffers[part]);
 	reader->buffers[part].limit = len;
-	if (len == 0)
+	if (len == 0 || reader->empty)
 		return;
 	reader->tokens[part] = ++*server->last_token;
 	outbox_read(outbox,
@@ -192,15 +195,9 @@ static void start_read(struct output_server *server, struct output_reader *reade
 }
 
 static void start_reads(struct output_server *server, struct output_reader *reader,
-			struct spool *spool, struct outbox *outbox)
+			struct outbox *outbox)
 {
 	must(reader->state != READER_READING);
-	if (!find_output(spool, reader)) {
-		fail_reader(server, reader,
-			    "this worker has no output for that attempt; it may have expired",
-			    outbox);
-		return;
-	}
 	set_state(server, reader, READER_READING);
 	reader->file_missing = false;
 	reader->notified = false;
@@ -463,6 +460,20 @@ void output_server_notify(struct output_server *server, struct attempt attempt)
 	}
 }
 
+static void serve_reader(struct output_server *server, struct output_reader *reader,
+			 uint64_t now_us, struct spool *spool, struct outbox *outbox)
+{
+	if (!find_output(spool, reader)) {
+		fail_reader(server, reader,
+			    "this worker has no output for that attempt; it may have expired",
+			    outbox);
+		return;
+	}
+	start_reads(server, reader, outbox);
+	if (reader->empty) /* no read was needed */
+		finish_reads(server, reader, now_us, outbox);
+}
+
 void output_server_turn(struct output_server *server, uint64_t now_us, struct spool *spool,
 			struct outbox *outbox)
 {
@@ -476,7 +487,7 @@ void output_server_turn(struct output_server *server, uint64_t now_us, struct sp
 		if (reader->peer.link != 0 && find_congested(server, reader->peer.link) != NULL)
 			set_state(server, reader, READER_PAUSED);
 		else
-			start_reads(server, reader, spool, outbox);
+			serve_reader(server, reader, now_us, spool, outbox);
 	}
 }
 

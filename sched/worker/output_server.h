@@ -52,6 +52,7 @@ struct output_reader {
 	bool file_missing;                     /* a non-empty stream's file could not be read */
 	bool ended;                            /* the attempt had ended before the reads began */
 	struct output_index_entry final_entry; /* if so, its end time and sizes */
+	bool empty;                            /* it is still starting, or has left no files */
 	bool running;  /* the keeper had started it before the reads began */
 	bool notified; /* during the reads */
 	/* notifications that yielded no data */
