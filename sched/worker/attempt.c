@@ -97,6 +97,7 @@ void attempt_refuse(struct worker *w, struct spool_entry *entry, const char *rea
 		    struct outbox *outbox)
 {
 	entry->state = SPOOL_REFUSED;
+	workdirs_step_ended(w, entry->attempt.job);
 	entry->next_report_us = w->now_us + REPORT_RETRY_US;
 	buffer_clear(&entry->assignment);
 	buffer_fini(&entry->secrets);
@@ -346,6 +347,7 @@ static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, st
 	if (entry->out_token != 0 || entry->err_token != 0 || entry->results_token != 0)
 		return;
 	entry->state = entry->lost ? SPOOL_LOST : SPOOL_ENDED;
+	workdirs_step_ended(w, entry->attempt.job);
 	entry->next_report_us = entry->lost ? UINT64_MAX : w->now_us + REPORT_RETRY_US;
 	entry->status_due_us = w->now_us + SYNC_AFTER_US;
 	buffer_fini(&entry->assignment);

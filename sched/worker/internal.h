@@ -157,6 +157,8 @@ MUST_USE enum err workdirs_load(struct worker *w, const struct disk_reader *disk
 const char *workdirs_refusal(const struct worker *w, const struct assignment *assignment);
 /* Record that a step is starting in this workdir. The keeper creates the directory. */
 void workdirs_mark_used(struct worker *w, struct id job, uint32_t run);
+/* Call when an attempt of the job has moved beyond SPOOL_CLOSING. */
+void workdirs_step_ended(struct worker *w, struct id job);
 /* Remove the unused workdirs that the acknowledgement releases. */
 void workdirs_handle_report_ack(struct worker *w, const struct report_ack *ack,
 				struct outbox *outbox);

@@ -491,6 +491,7 @@ static bool reconcile_unlisted(struct worker *w, struct spool_entry *entry,
 	/* If it was not seen running, it may have succeeded and left a torn status file. */
 	const bool ran = entry->state != SPOOL_ACCEPTED;
 	entry->state = SPOOL_LOST;
+	workdirs_step_ended(w, entry->attempt.job);
 	entry->lost = true;
 	entry->status_due_us = w->now_us; /* record the loss for the next agent */
 	entry->ended_wall_us = w->wall_us;

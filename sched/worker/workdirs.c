@@ -31,6 +31,19 @@ void workdirs_mark_used(struct worker *w, struct id job, uint32_t run)
 	workdir_table_add(&w->workdirs, job, run)->idle_since_us = 0;
 }
 
+void workdirs_step_ended(struct worker *w, struct id job)
+{
+	for (uint32_t i = 0; i < w->workdirs.count; i++) {
+		struct workdir *workdir = &w->workdirs.items[i];
+
+		if (id_equal(workdir->job, job) && workdir->idle_since_us == 0 &&
+		    !is_used(w, workdir)) {
+			workdir->idle_since_us = w->now_us;
+			workdir->next_report_us = w->now_us + IDLE_REPORT_INTERVAL_US;
+		}
+	}
+}
+
 static void remove_workdir(struct worker *w, struct workdir *workdir, struct outbox *outbox)
 {
 	outbox_remove_lazy(outbox, workdir_path(workdir->job, workdir->run).s);
@@ -70,10 +83,6 @@ void workdirs_turn(struct worker *w, struct outbox *outbox)
 	for (uint32_t i = 0; i < w->workdirs.count; i++) {
 		struct workdir *workdir = &w->workdirs.items[i];
 
-		if (workdir->idle_since_us == 0 && !is_used(w, workdir)) {
-			workdir->idle_since_us = w->now_us;
-			workdir->next_report_us = w->now_us + IDLE_REPORT_INTERVAL_US;
-		}
 		if (workdir->idle_since_us && w->now_us >= workdir->next_report_us &&
 		    w->session.attached && worker_epoch_is_synced(w)) {
 			workdir->next_report_us = w->now_us + IDLE_REPORT_INTERVAL_US;
