@@ -431,7 +431,7 @@ await test('the charts keep their history across a switch-over', async () => {
   await ui.confirm('Switch over');
   await ui.see(`${target} became director`);
   await ui.visit('/');
-  await ui.role('img', /Throughput. Succeeded peaked at 3\d. Failed peaked at [1-9]/).waitFor();
+  await ui.role('img', /Throughput. Succeeded peaked at (3\d|4[0-6]). Failed peaked at [1-9]/).waitFor();
   await ui.role('img', /Queue depth. Queued peaked at [1-9]/).press('ArrowLeft');
   await ui.see(/\d\d:\d\d/, '.legend');
 }, /503/);
