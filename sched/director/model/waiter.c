@@ -1,4 +1,4 @@
-/* Long polls, in a chained hash table by job id. */
+/* The table of clients that wait for a job to change. */
 #include "sched/director/model/waiter.h"
 
 #include <stdlib.h>
@@ -8,91 +8,78 @@
 
 void waiters_init(struct waiters *w)
 {
-	*w = (struct waiters){.next_deadline_us = UINT64_MAX};
-}
-
-static size_t bucket_index(struct id job)
-{
-	return id_hash(job) % WAITER_BUCKETS;
+	request_table_init(&w->table, WAITERS_MAX);
+	w->next_deadline_us = UINT64_MAX;
 }
 
 static struct waiter *take(struct waiters *w, struct waiter *waiter)
 {
-	must(w->count > 0);
-	LIST_REMOVE(waiter, link);
-	w->count--;
+	if (waiter) {
+		request_table_remove(&w->table, waiter->slot);
+		w->next_deadline_us = request_table_deadline_us(&w->table);
+	}
 	return waiter;
+}
+
+static void set_deadline(struct waiters *w, struct waiter *waiter, uint64_t deadline_us)
+{
+	must(deadline_us != UINT64_MAX);
+	waiter->deadline_us = deadline_us;
+	request_table_set_deadline(&w->table, waiter->slot, deadline_us);
+	w->next_deadline_us = request_table_deadline_us(&w->table);
 }
 
 enum err waiters_add(struct waiters *w, const struct waiter *waiter)
 {
-	struct waiter_list *bucket = &w->buckets[bucket_index(waiter->job)];
-	struct waiter *other, *copy;
-	uint32_t same_job = 0;
-
-	LIST_FOREACH (other, bucket, link)
-		same_job += id_equal(other->job, waiter->job);
-	if (w->count >= WAITERS_MAX || same_job >= WAITERS_PER_JOB_MAX)
+	if (w->table.count >= WAITERS_MAX ||
+	    request_table_count_subject(&w->table, waiter->job) >= WAITERS_PER_JOB_MAX)
 		return ERR_FULL;
-	copy = malloc(sizeof(*copy));
+	struct waiter *copy = malloc(sizeof(*copy));
+
 	must(copy);
 	*copy = *waiter;
-	LIST_INSERT_HEAD(bucket, copy, link);
-	w->count++;
-	if (copy->deadline_us < w->next_deadline_us)
-		w->next_deadline_us = copy->deadline_us;
+	copy->slot = request_table_add(&w->table, copy, copy->job, copy->reply.peer.link);
+	set_deadline(w, copy, copy->deadline_us);
 	return OK;
 }
 
 bool waiters_has(const struct waiters *w, struct id job)
 {
-	const struct waiter *waiter;
-
-	LIST_FOREACH (waiter, &w->buckets[bucket_index(job)], link)
-		if (id_equal(waiter->job, job))
-			return true;
-	return false;
+	return request_table_find(&w->table, job) != NULL;
 }
 
 struct waiter *waiters_take_changed(struct waiters *w, struct id job, uint64_t cursor)
 {
-	struct waiter *waiter;
+	struct waiter *waiter = request_table_find(&w->table, job);
 
-	LIST_FOREACH (waiter, &w->buckets[bucket_index(job)], link)
-		if (id_equal(waiter->job, job) && job_cursor_changed(cursor, waiter->cursor))
-			return take(w, waiter);
-	return NULL;
+	while (waiter && !job_cursor_changed(cursor, waiter->cursor))
+		waiter = request_table_next(&w->table, waiter->slot);
+	return take(w, waiter);
 }
 
-/* Scans the table only once next_deadline_us has passed. */
+void waiters_expire_changed(struct waiters *w, struct id job, uint64_t cursor, uint64_t now_us)
+{
+	uint32_t count = 0;
+
+	for (struct waiter *waiter = request_table_find(&w->table, job); waiter;
+	     waiter = request_table_next(&w->table, waiter->slot)) {
+		if (!job_cursor_changed(cursor, waiter->cursor))
+			continue;
+		const uint64_t due_us = now_us + (1 + count++ / WAITER_BATCH) * WAITER_BATCH_US;
+
+		if (due_us < waiter->deadline_us)
+			set_deadline(w, waiter, due_us);
+	}
+}
+
 struct waiter *waiters_take_expired(struct waiters *w, uint64_t now_us)
 {
-	uint64_t next_deadline_us = UINT64_MAX;
-
-	if (now_us < w->next_deadline_us)
-		return NULL;
-	for (uint32_t i = 0; i < WAITER_BUCKETS; i++) {
-		struct waiter *waiter;
-
-		LIST_FOREACH (waiter, &w->buckets[i], link) {
-			if (waiter->deadline_us <= now_us)
-				return take(w, waiter);
-			if (waiter->deadline_us < next_deadline_us)
-				next_deadline_us = waiter->deadline_us;
-		}
-	}
-	w->next_deadline_us = next_deadline_us;
-	return NULL;
+	return take(w, request_table_find_due(&w->table, now_us));
 }
 
 struct waiter *waiters_take_any(struct waiters *w)
 {
-	for (uint32_t i = 0; w->count > 0 && i < WAITER_BUCKETS; i++)
-		if (!LIST_EMPTY(&w->buckets[i]))
-			return take(w, LIST_FIRST(&w->buckets[i]));
-	must(w->count == 0);
-	w->next_deadline_us = UINT64_MAX;
-	return NULL;
+	return waiters_take_expired(w, UINT64_MAX);
 }
 
 void waiters_fini(struct waiters *w)
@@ -101,18 +88,13 @@ void waiters_fini(struct waiters *w)
 
 	while ((waiter = waiters_take_any(w)))
 		free(waiter);
+	request_table_fini(&w->table);
 }
 
 void waiters_remove_link(struct waiters *w, uint64_t link)
 {
-	if (link == 0 || w->count == 0)
-		return;
-	for (uint32_t i = 0; i < WAITER_BUCKETS; i++) {
-		for (struct waiter *waiter = LIST_FIRST(&w->buckets[i]), *next; waiter;
-		     waiter = next) {
-			next = LIST_NEXT(waiter, link);
-			if (waiter->reply.peer.link == link)
-				free(take(w, waiter));
-		}
-	}
+	struct waiter *waiter;
+
+	while ((waiter = request_table_find_link(&w->table, link)))
+		free(take(w, waiter));
 }

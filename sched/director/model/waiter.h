@@ -3,25 +3,26 @@
 #ifndef SCHED_DIRECTOR_MODEL_WAITER_H
 #define SCHED_DIRECTOR_MODEL_WAITER_H
 
-#include <sys/queue.h>
-
 #include "core/base/limits.h"
+#include "core/base/request_table.h"
 #include "sched/director/model/pending_batch.h"
 
-#define WAITER_BUCKETS 1024u
+/* A job's waiters are answered in batches. A status can hold 8 KiB of output, so thousands at once
+ * would overflow the link to the node that forwards them. */
+#define WAITER_BATCH    64u
+#define WAITER_BATCH_US UINT64_C(20000)
 
 struct waiter {
 	struct id job;
 	struct reply_target reply;
 	uint64_t cursor; /* see job_cursor */
 	uint64_t deadline_us;
-	LIST_ENTRY(waiter) link;
+	uint32_t slot; /* set by waiters_add */
 };
 
 struct waiters {
-	LIST_HEAD(waiter_list, waiter) buckets[WAITER_BUCKETS];
-	uint32_t count;
-	uint64_t next_deadline_us; /* lower bound of all deadlines; may be UINT64_MAX */
+	struct request_table table;
+	uint64_t next_deadline_us; /* UINT64_MAX without waiters */
 };
 
 void waiters_init(struct waiters *w);
@@ -34,6 +35,8 @@ bool waiters_has(const struct waiters *w, struct id job);
 struct waiter *waiters_take_changed(struct waiters *w, struct id job, uint64_t cursor);
 struct waiter *waiters_take_expired(struct waiters *w, uint64_t now_us);
 struct waiter *waiters_take_any(struct waiters *w);
+/* Make the waiters that waiters_take_changed would return expire soon, one batch at a time. */
+void waiters_expire_changed(struct waiters *w, struct id job, uint64_t cursor, uint64_t now_us);
 /* Free the waiters of a closed connection. */
 void waiters_remove_link(struct waiters *w, uint64_t link);
 

@@ -26,7 +26,7 @@ static void one_job_has_no_more_than_its_share_and_all_no_more_than_theirs(void 
 	for (uint32_t i = 0; i < WAITERS_PER_JOB_MAX; i++)
 		assert_int_equal(waiters_add(&w, &one), OK);
 	assert_int_equal(waiters_add(&w, &one), ERR_FULL);
-	for (uint32_t i = w.count; i < WAITERS_MAX; i++) {
+	for (uint32_t i = w.table.count; i < WAITERS_MAX; i++) {
 		put_u32(one.job.b, i);
 		one.job.b[7] = 1;
 		assert_int_equal(waiters_add(&w, &one), OK);
@@ -55,7 +55,7 @@ static void only_who_saw_something_else_hears_the_news(void **state)
 	free(got);
 	assert_null(waiters_take_changed(&w, knew.job, now));
 	assert_true(waiters_has(&w, knew.job));
-	assert_int_equal(w.count, 2);
+	assert_int_equal(w.table.count, 2);
 	waiters_fini(&w);
 }
 
@@ -91,17 +91,41 @@ static void a_stream_that_is_gone_takes_its_waiters_along(void **state)
 	assert_int_equal(waiters_add(&w, &a), OK);
 	assert_int_equal(waiters_add(&w, &b), OK);
 	waiters_remove_link(&w, 0);
-	assert_int_equal(w.count, 2);
+	assert_int_equal(w.table.count, 2);
 	waiters_remove_link(&w, 7);
-	assert_int_equal(w.count, 1);
+	assert_int_equal(w.table.count, 1);
 	waiters_remove_link(&w, 8);
-	assert_int_equal(w.count, 0);
+	assert_int_equal(w.table.count, 0);
+	waiters_fini(&w);
+}
+
+static void changed_waiters_expire_in_batches(void **state)
+{
+	const uint64_t cursor =
+		job_cursor(&(struct job){.state = JOB_EXECUTING, .attempt = 1}, false, false);
+	struct waiter stale = waiter(1, JOB_QUEUED, 9000000), current = waiter(1, cursor, 9000000),
+		      *taken;
+	struct waiters w;
+
+	(void)state;
+	waiters_init(&w);
+	assert_int_equal(waiters_add(&w, &current), OK);
+	for (uint32_t i = 0; i < 3 * WAITER_BATCH; i++)
+		assert_int_equal(waiters_add(&w, &stale), OK);
+	waiters_expire_changed(&w, stale.job, cursor, 0);
+	for (uint32_t batch = 1; batch <= 3; batch++) {
+		while ((taken = waiters_take_expired(&w, batch * WAITER_BATCH_US)))
+			free(taken);
+		assert_int_equal(w.table.count, 1 + (3 - batch) * WAITER_BATCH);
+	}
+	assert_int_equal(w.next_deadline_us, current.deadline_us);
 	waiters_fini(&w);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(changed_waiters_expire_in_batches),
 		cmocka_unit_test(one_job_has_no_more_than_its_share_and_all_no_more_than_theirs),
 		cmocka_unit_test(only_who_saw_something_else_hears_the_news),
 		cmocka_unit_test(whose_time_is_over_is_taken_and_the_next_time_is_known),
