@@ -36,7 +36,7 @@ static int walk_to_parent(int root_fd, const char *name, const char **leaf,
 			  struct safe_path_new_dirs *new_dirs)
 {
 	char part[FILE_NAME_MAX + 1];
-	int dir_fd = fcntl(root_fd, F_DUPFD_CLOEXEC, 0);
+	int dir_fd = root_fd;
 	const char *slash;
 
 	while (dir_fd >= 0 && (slash = strchr(name, '/')) != NULL) {
@@ -49,13 +49,14 @@ static int walk_to_parent(int root_fd, const char *name, const char **leaf,
 		if (next_fd < 0 && errno == ENOENT && new_dirs != NULL)
 			next_fd = make_subdir(dir_fd, part, new_dirs);
 		int saved_errno = errno;
-		close(dir_fd);
+		if (dir_fd != root_fd)
+			close(dir_fd);
 		errno = saved_errno;
 		dir_fd = next_fd;
 		name = slash + 1;
 	}
 	*leaf = name;
-	return dir_fd;
+	return dir_fd == root_fd ? fcntl(root_fd, F_DUPFD_CLOEXEC, 0) : dir_fd;
 }
 
 int safe_path_open_parent(int root_fd, const char *name, const char **leaf)
