@@ -114,6 +114,17 @@ static void send_status(struct director *d, const struct job_entry *entry,
 	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
 }
 
+static void refuse_at_limit(struct director *d, const struct reply_target *reply,
+			    struct outbox *outbox)
+{
+	char error[128];
+
+	snprintf(error, sizeof(error),
+		 "too many clients are waiting: the limit is %u per job and %u in all; try again",
+		 WAITERS_PER_JOB_MAX, WAITERS_MAX);
+	reply_refuse(d, reply, EXIT_NO_DIRECTOR, error, outbox);
+}
+
 void job_watch_add(struct director *d, const struct job_entry *entry,
 		   const struct job_wait_request *args, const struct reply_target *reply,
 		   struct outbox *outbox)
@@ -130,8 +141,7 @@ void job_watch_add(struct director *d, const struct job_entry *entry,
 	else if (wait_ms == 0 || job_cursor_changed(current_cursor(d, entry, &job), args->cursor))
 		send_status(d, entry, reply, outbox);
 	else if (waiters_add(&d->job_watch.waiters, &waiter) != OK)
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "too many clients are waiting for jobs; try again in 1 s", outbox);
+		refuse_at_limit(d, reply, outbox);
 }
 
 void job_watch_notify(struct director *d, const struct job_entry *entry, struct outbox *outbox)
@@ -143,11 +153,16 @@ void job_watch_notify(struct director *d, const struct job_entry *entry, struct 
 	if (!waiters_has(&d->job_watch.waiters, entry->id) ||
 	    read_visible_job(d, entry, &job) != OK)
 		return;
-	while ((waiter = waiters_take_changed(&d->job_watch.waiters, entry->id,
-					      current_cursor(d, entry, &job)))) {
+	const uint64_t cursor = current_cursor(d, entry, &job);
+
+	for (uint32_t i = 0; i < WAITER_BATCH; i++) {
+		waiter = waiters_take_changed(&d->job_watch.waiters, entry->id, cursor);
+		if (!waiter)
+			return;
 		send_status(d, entry, &waiter->reply, outbox);
 		free(waiter);
 	}
+	waiters_expire_changed(&d->job_watch.waiters, entry->id, cursor, d->now_us);
 }
 
 void job_watch_turn(struct director *d, struct outbox *outbox)
