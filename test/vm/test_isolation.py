@@ -27,7 +27,7 @@ def test_agent_units_are_hardened(a, b):
     for unit in ("scheduler", "worker"):
         assert float(expect(a.root(f"systemd-analyze security {unit} | tail -n 1"), r"service: ([\d.]+)")[1]) < 3
     b.until("witan status --ready")
-    a.until("witan query check --timeout 30s -o jsonl || true", r"\\nactive\b")
+    a.until(f"witan query check {ON_B} --timeout 60s", "active")
 
 
 def test_conversion_isolates_new_jobs_and_keeps_running_ones(a, b):
