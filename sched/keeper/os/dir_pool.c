@@ -1,5 +1,5 @@
 /* The pool of reusable attempt directories. The agent fills numbers below POOL_MAX as a ring; the
- * keeper uses the next POOL_MAX numbers as a stack. */
+ * keeper uses the next POOL_MAX numbers. */
 #include "sched/keeper/os/dir_pool.h"
 
 #include <dirent.h>
@@ -151,17 +151,26 @@ bool dir_pool_put(int dir_fd, const char *name)
 	return true;
 }
 
-static unsigned keeper_stack_depth;
+static struct {
+	bool occupied;
+	gid_t guard_gid; /* 0: not a guard */
+} keeper_entries[POOL_MAX];
 
-static bool push_keeper_stack(int dir_fd, const char *name)
+static bool add_keeper_entry(int dir_fd, const char *name)
 {
-	while (keeper_stack_depth < POOL_MAX) {
-		int result =
-			renameat(dir_fd, name, dir_fd, pool_name(POOL_MAX + keeper_stack_depth).s);
+	struct stat st;
 
+	if (fstatat(dir_fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+		return false;
+	for (unsigned i = 0; i < POOL_MAX; i++) {
+		if (keeper_entries[i].occupied)
+			continue;
+		int result = renameat(dir_fd, name, dir_fd, pool_name(POOL_MAX + i).s);
 		if (result != 0 && errno != ENOTEMPTY && errno != EEXIST)
 			return false;
-		keeper_stack_depth++; /* an existing entry is an earlier keeper's: adopt it */
+		/* An existing entry is an earlier keeper's: adopt it. */
+		keeper_entries[i].occupied = true;
+		keeper_entries[i].guard_gid = st.st_mode & S_ISVTX ? st.st_gid : 0;
 		if (result == 0)
 			return true;
 	}
@@ -180,7 +189,7 @@ bool dir_pool_put_unused(const char *path)
 	int dir_fd = open(parent, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	bool pooled = dir_fd >= 0 && is_attempt_name(name) &&
 		      all_entries_pass(dir_fd, name, is_untouched) &&
-		      push_keeper_stack(dir_fd, name);
+		      add_keeper_entry(dir_fd, name);
 	if (dir_fd >= 0)
 		close(dir_fd);
 	return pooled;
@@ -196,13 +205,26 @@ static bool take_numbered(const char *path, unsigned number)
 	return len > 0 && (size_t)len < sizeof(from) && rename(from, path) == 0;
 }
 
-bool dir_pool_take(const char *to)
+/* May fail: a restarted agent deletes the entries. */
+static bool take_keeper_entry(const char *to, unsigned index)
 {
-	static unsigned next;
+	keeper_entries[index].occupied = false;
+	return take_numbered(to, POOL_MAX + index);
+}
 
-	while (keeper_stack_depth > 0) /* a restarted agent may have deleted entries */
-		if (take_numbered(to, POOL_MAX + --keeper_stack_depth))
+bool dir_pool_take(const char *to, gid_t guard_gid)
+{
+	static unsigned next, next_evicted;
+	unsigned occupied = 0;
+
+	for (unsigned i = POOL_MAX; i-- > 0;) {
+		if (keeper_entries[i].occupied && keeper_entries[i].guard_gid == guard_gid &&
+		    take_keeper_entry(to, i))
 			return true;
+		occupied += keeper_entries[i].occupied;
+	}
+	if (occupied == POOL_MAX && take_keeper_entry(to, next_evicted++ % POOL_MAX))
+		return true;
 	if (!take_numbered(to, next % POOL_MAX))
 		return false;
 	next++;

@@ -10,6 +10,7 @@
 #define SCHED_KEEPER_OS_DIR_POOL_H
 
 #include <stdbool.h>
+#include <sys/types.h>
 
 /* For the agent: empty the directory `name` and add it to the pool. False if it is not a reusable
  * attempt directory or the pool is full; some of its files may be gone by then. */
@@ -17,7 +18,9 @@ bool dir_pool_put(int dir_fd, const char *name);
 /* For the keeper: add an attempt directory if it contains only empty output files and an empty
  * workdir. Otherwise leave it unchanged and return false. */
 bool dir_pool_put_unused(const char *path);
-/* Rename a pooled directory to the absolute path `to`. False if none is available. */
-bool dir_pool_take(const char *to);
+/* Rename a pooled directory to the absolute path `to`. False if none is available. Prefers one
+ * that an isolated job with `guard_gid` has used (0: no isolated job), since it can keep its
+ * workdir. */
+bool dir_pool_take(const char *to, gid_t guard_gid);
 
 #endif

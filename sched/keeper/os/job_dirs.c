@@ -46,8 +46,10 @@ static bool ensure_directory(const char *path, struct os_error *error)
 
 /* Create the parent of `path`, and the grandparent if the whole spool was removed. The agent may
  * create them concurrently. */
-static bool ensure_parent(const char *path, bool use_pool, struct os_error *error)
+static bool ensure_parent(const char *path, bool use_pool, struct launch_plan *plan)
 {
+	const gid_t guard_gid = plan->isolated ? plan->user.gid : 0;
+	struct os_error *error = &plan->error;
 	char parent[KEEPER_TEXT_MAX];
 	const char *slash = strrchr(path, '/');
 
@@ -55,7 +57,7 @@ static bool ensure_parent(const char *path, bool use_pool, struct os_error *erro
 	must((size_t)(slash - path) < sizeof(parent));
 	memcpy(parent, path, (size_t)(slash - path));
 	parent[slash - path] = '\0';
-	if ((use_pool && dir_pool_take(parent)) || ensure_directory(parent, error))
+	if ((use_pool && dir_pool_take(parent, guard_gid)) || ensure_directory(parent, error))
 		return true;
 	char *parent_slash = errno == ENOENT ? strrchr(parent, '/') : NULL;
 	if (parent_slash == NULL)
@@ -172,7 +174,7 @@ static bool prepare_workdir(struct launch_plan *plan)
 	if (!plan->switches_user &&
 	    is_directory_owned_by(spawn->directory, plan->user.uid, &mode) && mode == 0700)
 		return true;
-	if (!ensure_parent(spawn->directory, false, &plan->error))
+	if (!ensure_parent(spawn->directory, false, plan))
 		return false;
 	if (plan->switches_user)
 		allow_traversal(spawn->directory, job_dirs_data_length(spawn->stdout_path));
@@ -193,5 +195,5 @@ static bool prepare_workdir(struct launch_plan *plan)
 
 bool job_dirs_prepare(struct launch_plan *plan)
 {
-	return ensure_parent(plan->spawn->stdout_path, true, &plan->error) && prepare_workdir(plan);
+	return ensure_parent(plan->spawn->stdout_path, true, plan) && prepare_workdir(plan);
 }

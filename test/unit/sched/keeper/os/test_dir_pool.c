@@ -68,10 +68,10 @@ static void what_a_child_did_not_touch_is_the_next_ones(void **state)
 	assert_int_equal(stat(at("job.0.1/out"), &before), 0);
 	assert_true(dir_pool_put_unused(at("job.0.1")));
 	assert_int_equal(access(at("job.0.1"), F_OK), -1);
-	assert_true(dir_pool_take(at("job.0.2")));
+	assert_true(dir_pool_take(at("job.0.2"), 0));
 	assert_int_equal(stat(at("job.0.2/out"), &after), 0);
 	assert_int_equal(before.st_ino, after.st_ino);
-	assert_false(dir_pool_take(at("job.0.3")));
+	assert_false(dir_pool_take(at("job.0.3"), 0));
 }
 
 static void what_it_wrote_or_made_stays(void **state)
@@ -98,7 +98,7 @@ static void while_somebody_has_its_output_open_it_stays(void **state)
 	assert_false(dir_pool_put_unused(at("job.0.1")));
 	close(fd);
 	assert_true(dir_pool_put_unused(at("job.0.1")));
-	assert_true(dir_pool_take(at("job.0.1")));
+	assert_true(dir_pool_take(at("job.0.1"), 0));
 }
 
 static void what_an_earlier_keeper_put_by_is_used_too(void **state)
@@ -107,9 +107,9 @@ static void what_an_earlier_keeper_put_by_is_used_too(void **state)
 	assert_int_equal(mkdir(at(".stock.64.old"), 0700), 0);
 	close(make_file(".stock.64.old/out"));
 	assert_true(dir_pool_put_unused(at("job.0.1")));
-	assert_true(dir_pool_take(at("job.0.2")));
+	assert_true(dir_pool_take(at("job.0.2"), 0));
 	assert_int_equal(access(at("job.0.2/work"), F_OK), 0);
-	assert_true(dir_pool_take(at("job.0.3")));
+	assert_true(dir_pool_take(at("job.0.3"), 0));
 	assert_int_equal(access(at("job.0.3/work"), F_OK), -1);
 }
 
@@ -118,6 +118,15 @@ static void a_name_that_is_no_attempts_stays(void **state)
 	(void)state;
 	assert_false(dir_pool_put_unused(at("epoch")));
 	assert_false(dir_pool_put_unused("epoch"));
+}
+
+static void guard_is_kept_for_its_owner(void **state)
+{
+	(void)state;
+	assert_int_equal(chmod(at("job.0.1"), 01710), 0);
+	assert_true(dir_pool_put_unused(at("job.0.1")));
+	assert_false(dir_pool_take(at("job.0.2"), getegid() + 1));
+	assert_true(dir_pool_take(at("job.0.2"), getegid()));
 }
 
 #define WITH_DIRECTORY(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -130,6 +139,7 @@ int main(void)
 		WITH_DIRECTORY(while_somebody_has_its_output_open_it_stays),
 		WITH_DIRECTORY(what_an_earlier_keeper_put_by_is_used_too),
 		WITH_DIRECTORY(a_name_that_is_no_attempts_stays),
+		WITH_DIRECTORY(guard_is_kept_for_its_owner),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
