@@ -63,6 +63,7 @@ struct keeper_daemon {
 	int agent_fd;      /* -1: no agent is connected */
 	int signal_fd;
 	int timer_fd;
+	uint64_t timer_due_us; /* as last set; 0 before that, and once it has expired */
 	struct buffer in;
 	struct buffer out;
 	bool coalescing; /* `out` holds only messages that may wait for COALESCE_MS */
@@ -258,13 +259,18 @@ static void flush_to_agent(struct keeper_daemon *d)
 
 static void handle_signals(struct keeper_daemon *d)
 {
-	struct signalfd_siginfo info;
-	struct event event;
+	struct signalfd_siginfo info[3]; /* one for each signal in the set */
+	const ssize_t len = read(d->signal_fd, info, sizeof(info));
 
-	while (read(d->signal_fd, &info, sizeof(info)) == (ssize_t)sizeof(info))
-		if (info.ssi_signo != (uint32_t)SIGCHLD)
+	for (ssize_t i = 0; i < len / (ssize_t)sizeof(info[0]); i++)
+		if (info[i].ssi_signo != (uint32_t)SIGCHLD)
 			request_stop(d);
-	event = make_event(EVENT_EXITED);
+}
+
+static void collect_exited(struct keeper_daemon *d)
+{
+	struct event event = make_event(EVENT_EXITED);
+
 	while (children_reap(d->children, event.now_us, &event)) {
 		dispatch(d, &event);
 		event = make_event(EVENT_EXITED);
@@ -281,8 +287,11 @@ static void arm_timer(struct keeper_daemon *d)
 	uint64_t due_us = min_u64(keeper_deadline_us(d->keeper), children_deadline_us(d->children));
 	struct itimerspec when = {0};
 
+	due_us = due_us == 0 ? 1 : due_us; /* zero would disarm the timer */
+	if (due_us == d->timer_due_us)
+		return;
+	d->timer_due_us = due_us;
 	if (due_us != UINT64_MAX) {
-		due_us = due_us == 0 ? 1 : due_us; /* zero would disarm the timer */
 		when.it_value.tv_sec = (time_t)(due_us / 1000000u);
 		when.it_value.tv_nsec = (long)(due_us % 1000000u) * 1000;
 	}
@@ -292,9 +301,8 @@ static void arm_timer(struct keeper_daemon *d)
 static void handle_timer(struct keeper_daemon *d)
 {
 	struct event event = make_event(EVENT_WAKE);
-	uint64_t count;
 
-	(void)!read(d->timer_fd, &count, sizeof(count));
+	d->timer_due_us = 0; /* setting the timer again also clears it */
 	children_sweep(d->children, event.now_us);
 	dispatch(d, &event);
 }
@@ -328,9 +336,11 @@ static void poll_once(struct keeper_daemon *d)
 		return;
 	if (spawn_poll_ms >= 0)
 		collect_spawned(d);
+	if (fds[0].revents)
+		handle_signals(d);
 	/* Reaping is deferred during a spawn, so retry it even without a new SIGCHLD. */
 	if (fds[0].revents || spawn_poll_ms >= 0)
-		handle_signals(d);
+		collect_exited(d);
 	if (fds[1].revents)
 		handle_timer(d);
 	if (fds[1].revents || fds[4].revents)
@@ -388,10 +398,13 @@ static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 	sigaddset(&set, SIGCHLD);
 	sigaddset(&set, SIGTERM);
 	sigaddset(&set, SIGINT);
-	/* Blocked but never read: a closed log pipe must not kill the keeper. */
+	/* Blocked but never read: a closed log pipe must not kill the keeper, nor a reader that
+	 * opens a file while the directory pool holds a lease on it. */
 	sigaddset(&set, SIGPIPE);
+	sigaddset(&set, SIGIO);
 	sigprocmask(SIG_SETMASK, &set, NULL);
 	sigdelset(&set, SIGPIPE);
+	sigdelset(&set, SIGIO);
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	prctl(PR_SET_NAME, "witan-keeper");
 	d->signal_fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);

@@ -362,6 +362,16 @@ static void a_lease_that_ends_kills_without_any_agent(void **state)
 	close(fd);
 }
 
+/* The kernel sends SIGIO if a follower opens an output file while it is checked for reuse. */
+static void keeper_survives_a_broken_file_lease(void **state)
+{
+	struct world *w = *state;
+
+	spawn_shell(w, 1, "kill -s IO $PPID");
+	hear_until(w, KEEPER_EXITED);
+	assert_int_equal(w->heard.exited.code, 0);
+}
+
 static int by_size(const void *a, const void *b)
 {
 	const uint64_t *x = a, *y = b;
@@ -439,6 +449,7 @@ int main(int argc, char **argv)
 		WITH_KEEPER(who_follows_is_told_of_more_and_the_index_has_the_order),
 		WITH_KEEPER(a_lease_that_ends_kills_without_any_agent),
 		WITH_KEEPER(who_can_not_be_read_yet_holds_up_nobody_else),
+		WITH_KEEPER(keeper_survives_a_broken_file_lease),
 		WITH_KEEPER(five_hundred_children_come_and_go),
 	};
 
