@@ -272,17 +272,18 @@ static void close_child_fds(const struct launch_plan *plan)
 static void write_error_to_job(const struct launch_plan *plan, int errnum)
 {
 	const char *program = plan->spawn->argv[0];
-	const bool lacks_upload = plan->status->stage == STAGE_EXEC && errnum == ENOENT &&
-				  plan->spawn->create_workdir && program[0] != '/' &&
-				  strchr(program, '/') != NULL;
 	char line[512];
-	int len = snprintf(line, sizeof(line), "witan: %.200s: %s%s\n",
+	int len = snprintf(line, sizeof(line), "witan: %.200s: %s\n",
 			   plan->status->stage == STAGE_CHDIR ? plan->spawn->directory : program,
-			   strerror(errnum),
-			   lacks_upload ? "; to send local files with the job, use --upload" : "");
+			   strerror(errnum));
 
 	if (len > 0 && write(plan->write_fds[STREAM_ERR], line, (size_t)len) < 0)
 		return; /* the reason is in the report, too */
+}
+
+static bool is_in_workdir(const struct spawn_request *spawn)
+{
+	return spawn->create_workdir && spawn->argv[0][0] != '/' && strchr(spawn->argv[0], '/');
 }
 
 static struct launch_result failure(enum err err, int errnum)
@@ -338,8 +339,14 @@ static struct launch_result start_child(struct launch_plan *plan)
 		return call_failure(ERR_IO, ETIMEDOUT, "execve", plan->spawn->argv[0]);
 	write_error_to_job(plan, errnum);
 	const enum err exec_err = errnum == ENOENT ? ERR_NOT_FOUND : ERR_DENIED;
-	return call_failure(plan->status->stage == STAGE_EXEC ? exec_err : ERR_IO, errnum,
-			    plan->status->call, plan->status->path);
+	struct launch_result result =
+		call_failure(plan->status->stage == STAGE_EXEC ? exec_err : ERR_IO, errnum,
+			     plan->status->call, plan->status->path);
+
+	if (result.err == ERR_NOT_FOUND && is_in_workdir(plan->spawn))
+		result.reason = "could not be executed: No such file or directory; to send local "
+				"files with the job, use --upload";
+	return result;
 }
 
 struct launch_result launch_run(struct launch_plan *plan)
