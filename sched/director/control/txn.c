@@ -13,6 +13,8 @@
 
 void txn_start(struct director *d)
 {
+	d->txn.audit_counted_us = 0;
+	d->txn.audit_count = 0;
 	d->txn.retry_us = 0;
 	d->txn.audit_evicted_us = 0;
 }
@@ -105,14 +107,29 @@ void txn_reload_job(struct director *d, struct id id)
 		job_index_remove(&d->jobs, entry);
 }
 
+/* Stamps increase and a full log stays full, so each record is counted only once. */
+static bool is_audit_log_full(struct director *d)
+{
+	struct bytes key, value, name;
+
+	for (; d->txn.audit_count < AUDIT_MAX; d->txn.audit_count++) {
+		const struct state_key last = audit_key(d->txn.audit_counted_us);
+
+		if (kv_next(d->map, state_key_bytes(&last), &key, &value) != OK ||
+		    state_key_kind(key, &name) != STATE_AUDIT)
+			return false;
+		d->txn.audit_counted_us = audit_stamp(name);
+	}
+	return true;
+}
+
 /* The map does not show uncommitted evictions, so continue after the last one. */
 static void evict_audit_record(struct director *d, struct pending_batch *batch)
 {
 	const struct state_key last = audit_key(d->txn.audit_evicted_us);
 	struct bytes key, value, name;
 
-	if (!audit_find_evictable(d->map, &key) ||
-	    kv_next(d->map, state_key_bytes(&last), &key, &value) != OK ||
+	if (!is_audit_log_full(d) || kv_next(d->map, state_key_bytes(&last), &key, &value) != OK ||
 	    state_key_kind(key, &name) != STATE_AUDIT)
 		return;
 	d->txn.audit_evicted_us = audit_stamp(name);

@@ -24,6 +24,8 @@ struct txn_state {
 	uint64_t last_sent_us;     /* when the last batch was proposed */
 	uint64_t retry_us;         /* end of the back-off after a failed commit; 0 if none */
 	uint64_t audit_evicted_us; /* stamp of the last audit record staged for deletion */
+	uint64_t audit_counted_us; /* stamp of the last audit record in audit_count */
+	uint32_t audit_count;      /* up to AUDIT_MAX */
 };
 
 /* Reset the back-off when this node starts serving. */
