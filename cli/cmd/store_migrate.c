@@ -86,7 +86,7 @@ static int open_copy(struct migration *m, uint32_t store, struct store_copy **ou
 {
 	if (store == CONFIG_STORE_EMBEDDED)
 		return embedded_copy_open(&m->install, &m->credentials.keyring, out);
-	return database_copy_open(m->config, store, &m->credentials.keyring, out);
+	return database_copy_open(m->config, store, &m->credentials, out);
 }
 
 static int open_source(struct migration *m)

@@ -167,8 +167,7 @@ static int restore_embedded(struct restore *r, const struct command_context *ctx
 
 static int restore_external(struct restore *r, const struct command_context *ctx)
 {
-	int code = database_copy_open(ctx->config, ctx->config->store, &r->credentials.keyring,
-				      &r->target);
+	int code = database_copy_open(ctx->config, ctx->config->store, &r->credentials, &r->target);
 
 	if (code == EXIT_OK && !option_is_set(ctx->line, "--yes"))
 		code = prompt_confirm(

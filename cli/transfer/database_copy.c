@@ -31,6 +31,7 @@ struct database_copy {
 	struct store_copy base;
 	struct config config;
 	const struct keyring *keyring;
+	struct keyring later_keys;
 	struct database_client *client;
 	struct store_head head;
 	struct buffer head_record; /* empty if there is no head */
@@ -100,7 +101,8 @@ static int load_head(struct database_copy *c)
 
 	if (probe.status != DATABASE_OK || probe.record_count == 0)
 		return database_client_report(&probe);
-	if (layout_open_head(c->keyring, probe.records[0].value, &head) != OK)
+	if (layout_open_head(c->keyring, probe.records[0].value, &head) != OK &&
+	    layout_open_head(&c->later_keys, probe.records[0].value, &head) != OK)
 		return fail(EXIT_CONFIG, "the state of cluster \"%s\" in %s %s",
 			    c->keyring->cluster, c->base.name,
 			    database_setup_state_problem(&probe, c->keyring));
@@ -209,6 +211,7 @@ static int read_rows(struct store_copy *copy, struct kv **map)
 	int code = EXIT_OK;
 
 	store_reader_init(&reader, c->keyring);
+	reader.later_keys = &c->later_keys;
 	store_reader_follow(&reader, &c->head, NULL);
 	while (code == EXIT_OK && !store_reader_is_current(&reader)) {
 		show_progress(c, done, total);
@@ -328,11 +331,12 @@ static void close_copy(struct store_copy *copy)
 		database_client_close(c->client);
 	store_write_fini(&c->write);
 	buffer_fini(&c->head_record);
+	keyring_wipe(&c->later_keys);
 	free(c);
 }
 
-int database_copy_open(const struct config *config, uint32_t store, const struct keyring *keyring,
-		       struct store_copy **out)
+int database_copy_open(const struct config *config, uint32_t store,
+		       const struct credentials *credentials, struct store_copy **out)
 {
 	static const struct store_copy_ops ops = {
 		.close = close_copy,
@@ -353,12 +357,13 @@ int database_copy_open(const struct config *config, uint32_t store, const struct
 	c->base.ops = &ops;
 	c->config = *config;
 	c->config.store = store;
-	c->keyring = keyring;
+	c->keyring = &credentials->keyring;
+	credentials_later_store_keys(credentials, &c->later_keys);
 	buffer_init(&c->head_record, DATABASE_VALUE_MAX);
-	store_write_init(&c->write, keyring);
+	store_write_init(&c->write, c->keyring);
 	if (config_check_database(&c->config, error) != OK)
 		return fail(EXIT_CONFIG, "%s", error);
-	c->client = database_client_open(&c->config, keyring->cluster);
+	c->client = database_client_open(&c->config, c->keyring->cluster);
 	c->base.name = database_client_database(c->client)->name;
 	c->write.metered = database_client_database(c->client)->metered;
 	return load_head(c);

@@ -4,10 +4,11 @@
 
 #include "cli/transfer/copy.h"
 #include "core/config/config.h"
+#include "core/proto/credentials.h"
 
-/* `store` overrides the setting of that name. Borrows `keyring`. Returns the exit code; the caller
- * closes `*out` even after a failure. */
-int database_copy_open(const struct config *config, uint32_t store, const struct keyring *keyring,
-		       struct store_copy **out);
+/* `store` overrides the setting of that name. Borrows `credentials`. Returns the exit code; the
+ * caller closes `*out` even after a failure. */
+int database_copy_open(const struct config *config, uint32_t store,
+		       const struct credentials *credentials, struct store_copy **out);
 
 #endif

@@ -16,6 +16,7 @@
 #define CHECKSUM_LEN   16u
 #define SIGNATURE_LEN  64u
 #define INVITE_LEN_MAX 256u
+#define STORE_PURPOSE  "witan store key 1"
 
 /* --- Derivation --- */
 
@@ -71,9 +72,24 @@ static void derive_store_keys(struct credentials *c)
 					    : ring->other_store_keys[ring->other_store_key_count++];
 
 		if (i < bundle->store_salt_count)
-			derive(key, c, "witan store key 1", &bundle->store_salts[i]);
+			derive(key, c, STORE_PURPOSE, &bundle->store_salts[i]);
 		else
 			memcpy(key, c->shared_store_key, SECRET_LEN);
+	}
+}
+
+void credentials_later_store_keys(const struct credentials *c, struct keyring *out)
+{
+	keyring_wipe(out);
+	if (!trust_is_secure(&c->trust) || !credentials_has_ca_secret(c))
+		return;
+	memcpy(out->cluster, c->keyring.cluster, sizeof(out->cluster));
+	for (uint32_t rotations = 1; rotations <= LATER_STORE_KEYS; rotations++) {
+		const struct key_salt salt = trust_bundle_later_store_salt(&c->bundle, rotations);
+
+		derive(rotations == 1 ? out->store_key
+				      : out->other_store_keys[out->other_store_key_count++],
+		       c, STORE_PURPOSE, &salt);
 	}
 }
 

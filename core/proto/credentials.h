@@ -14,6 +14,8 @@
 /* Scheduler addresses that a node remembers, in case it misses a rotation. */
 #define CREDENTIALS_CONTACTS_MAX 16u
 #define SHARED_KEYS_MAX          (KEYRING_KEYS_MAX - 1) /* leaves room for the new key */
+/* A scheduler that is this far behind still writes with a key that the cluster has not dropped. */
+#define LATER_STORE_KEYS (STORE_SALTS_MAX - 4)
 
 struct credentials {
 	struct trust trust;
@@ -48,6 +50,9 @@ bool credentials_has_ca_secret(const struct credentials *c);
 /* The 32 bytes that the HTTPS CA and the backup key derive from. They change only when a conversion
  * completes. Schedulers only. */
 const uint8_t *credentials_stable_secret(const struct credentials *c);
+/* The store keys of the next LATER_STORE_KEYS rotations, with which a saved copy of the credentials
+ * reads a database. `out` has none on a worker, or outside secure mode. */
+void credentials_later_store_keys(const struct credentials *c, struct keyring *out);
 void credentials_copy(struct credentials *to, const struct credentials *from);
 void credentials_wipe(struct credentials *c);
 

@@ -140,6 +140,18 @@ bool trust_bundle_is_provisional(const struct trust_bundle *bundle)
 
 /* --- Changes --- */
 
+struct key_salt trust_bundle_later_store_salt(const struct trust_bundle *bundle, uint32_t rotations)
+{
+	struct key_salt salt = {0};
+	uint64_t highest = 0;
+
+	for (uint32_t i = 0; i < bundle->store_salt_count; i++)
+		if (get_u64(bundle->store_salts[i].b) > highest)
+			highest = get_u64(bundle->store_salts[i].b);
+	put_u64(salt.b, highest + rotations);
+	return salt;
+}
+
 void trust_bundle_rotate(struct trust_bundle *bundle, struct key_salt random, bool store_key)
 {
 	must(bundle->phase == ROTATION_STABLE);
@@ -152,10 +164,12 @@ void trust_bundle_rotate(struct trust_bundle *bundle, struct key_salt random, bo
 	bundle->rotates_store = store_key;
 	if (!store_key)
 		return;
+	const struct key_salt next = trust_bundle_later_store_salt(bundle, 1);
+
 	bundle->store_salt_count += bundle->store_salt_count < STORE_SALTS_MAX;
 	memmove(bundle->store_salts + 1, bundle->store_salts,
 		(bundle->store_salt_count - 1) * ITEM_LEN);
-	bundle->store_salts[0] = random;
+	bundle->store_salts[0] = next;
 }
 
 void trust_bundle_advance(struct trust_bundle *bundle)

@@ -1,7 +1,7 @@
 /* The trust bundle: a secure cluster's mode, key versions and revoked nodes, signed by its CA.
  *
  * Every node has a copy, and the director commits each new version to the store. It holds no key.
- * Keys are derived from its random salts and the CA's secret (core/proto/credentials.h), so any
+ * Keys are derived from its salts and the CA's secret (core/proto/credentials.h), so any
  * scheduler that sees a bundle has the keys, and no worker does. */
 #ifndef CORE_PROTO_TRUST_BUNDLE_H
 #define CORE_PROTO_TRUST_BUNDLE_H
@@ -70,7 +70,12 @@ uint64_t trust_bundle_peek_digest(struct bytes encoded);
  * director that lacks its secret makes a new one. */
 bool trust_bundle_is_provisional(const struct trust_bundle *bundle);
 
-/* Start a rotation with the salt `random`. At STORE_SALTS_MAX the oldest store key is dropped. */
+/* The store salt after that many more rotations. Store salts count up, because the only copy of a
+ * random one might be in the store that it encrypts. */
+struct key_salt trust_bundle_later_store_salt(const struct trust_bundle *bundle,
+					      uint32_t rotations);
+/* Start a rotation, with `random` as the cluster key's salt. At STORE_SALTS_MAX the oldest store key
+ * is dropped. */
 void trust_bundle_rotate(struct trust_bundle *bundle, struct key_salt random, bool store_key);
 /* Go to the next phase. Reaching ROTATION_STABLE also completes a conversion. */
 void trust_bundle_advance(struct trust_bundle *bundle);

@@ -247,7 +247,9 @@ static enum err open_external_store(struct node *n, const struct node_options *o
 								     : empty_environment,
 						derive_seed(options, 20));
 	}
+	credentials_later_store_keys(n->credentials, &config.later_keys);
 	n->external = external_open(&config, options->now_us);
+	keyring_wipe(&config.later_keys);
 	n->store = external_as_store(n->external);
 	return OK;
 }

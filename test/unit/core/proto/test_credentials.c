@@ -130,7 +130,10 @@ static void merge_keeps_revocations_and_store_keys_of_both(void **state)
 	assert_int_equal(trust_bundle_revoke(&scheduler.bundle, (struct id){{2}}), OK);
 	assert_int_equal(trust_bundle_revoke(&other.bundle, (struct id){{1}}), OK);
 	rotate(&scheduler, 1);
+	rotate(&scheduler, 3);
 	rotate(&other, 2);
+	other.bundle.version = scheduler.bundle.version; /* the later one lacks a store key */
+	trust_bundle_publish(&other.bundle, &ca);
 	credentials_copy(&merged, &scheduler);
 	credentials_copy(&reversed, &other);
 	trust_bundle_merge(&merged.bundle, &other.bundle, &ca);
@@ -147,6 +150,24 @@ static void merge_keeps_revocations_and_store_keys_of_both(void **state)
 	assert_true(trust_bundle_verify(&merged.bundle, ca.public_key));
 	merged.bundle.revoked_count--;
 	assert_false(trust_bundle_verify(&merged.bundle, ca.public_key));
+}
+
+static void saved_credentials_have_the_store_keys_of_later_rotations(void **state)
+{
+	static struct credentials later;
+
+	(void)state;
+	credentials_copy(&other, &scheduler);
+	credentials_later_store_keys(&other, &later.keyring);
+	for (uint8_t i = 1; i <= LATER_STORE_KEYS; i++) {
+		rotate(&scheduler, i);
+		assert_false(has_store_key(&other, scheduler.keyring.store_key));
+		assert_true(has_store_key(&later, scheduler.keyring.store_key));
+		assert_true(has_store_key(&scheduler, other.keyring.store_key));
+	}
+	credentials_issue(&scheduler, worker_key, ROLE_WORKER, &other);
+	credentials_later_store_keys(&other, &later.keyring);
+	assert_false(keyring_has_store_key(&later.keyring));
 }
 
 static void renewal_at_any_time_leaves_current_certificates_valid(void **state)
@@ -202,6 +223,7 @@ int main(void)
 		TEST(grant_is_bound_to_its_ca_node_and_bytes),
 		TEST(adjacent_phases_can_read_each_other),
 		TEST(merge_keeps_revocations_and_store_keys_of_both),
+		TEST(saved_credentials_have_the_store_keys_of_later_rotations),
 		TEST(renewal_at_any_time_leaves_current_certificates_valid),
 		TEST(full_lists_fit_in_a_grant),
 	};
