@@ -154,7 +154,8 @@ void link_flush_scratch(struct links *l, const struct link *link, struct outbox 
 
 void link_touch(struct links *l, struct link *link, uint64_t now_us)
 {
-	if (link->list != LINK_GOSSIP)
+	/* A guest is known only by its cluster key, which may have been retired since. */
+	if (link->list != LINK_GOSSIP || link->purpose == PURPOSE_ENROL)
 		return;
 	link->last_active_us = now_us;
 	link_table_move(&l->table, link, LINK_GOSSIP);

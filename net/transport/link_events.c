@@ -202,7 +202,7 @@ static enum link_list established_list(const struct link *link)
 {
 	if (link->channel.enrolment)
 		return LINK_ENROLMENT;
-	/* Guests expire when idle, like gossip links. */
+	/* Guests have the timeout of gossip links, but traffic does not extend it. */
 	return link->purpose == PURPOSE_GOSSIP || link->purpose == PURPOSE_ENROL ? LINK_GOSSIP
 										 : LINK_PERSISTENT;
 }

@@ -158,6 +158,20 @@ static void enrolment_links_are_bounded(void **state)
 	assert_int_equal(open_links(), ENROLMENT_LINKS_MAX);
 }
 
+/* Otherwise a revoked node could keep watching the members after its key has been retired. */
+static void busy_guest_link_expires(void **state)
+{
+	caller->hello.port = 0;
+	caller->trust.certificate = (struct certificate){0};
+	join(*state, caller, server, PURPOSE_RPC);
+	world->now_us += LINK_IDLE_GOSSIP_MS * 1000 / 2;
+	post(caller, peer_of(server), PURPOSE_RPC, FRAME_REQUEST, 1);
+	assert_int_equal(open_links(), 1);
+	world->now_us += LINK_IDLE_GOSSIP_MS * 1000 / 2;
+	wake(world);
+	assert_int_equal(open_links(), 0);
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, set_up_secure, tear_down)
@@ -172,6 +186,7 @@ int main(void)
 		T(enrolment_request_never_reaches_an_impostor),
 		T(enrolment_requests_are_bounded),
 		T(enrolment_links_are_bounded),
+		T(busy_guest_link_expires),
 	};
 
 	return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
