@@ -170,7 +170,7 @@ static bool begin(struct run *r, enum keys_action action)
 {
 	r->generation++;
 	for (uint32_t attempt = 0; attempt < 30 && !r->sim->broken && !has_begun(r); attempt++) {
-		request(r, action, id_none);
+		request(r, action, action == KEYS_REVOKE ? (struct id){{1}} : id_none);
 		holds_within(r, has_begun, SECOND_US);
 	}
 	return expect(r, has_begun(r), "the director accepts the request");
@@ -294,6 +294,19 @@ static bool force_past_full_disk(struct run *r)
 	return await(r, is_complete, "a node that was passed over catches up");
 }
 
+/* The revoked node is absent, and must lose the cluster key although a member never confirms. */
+static bool revoke_past_full_disk(struct run *r)
+{
+	struct host *worker = &r->sim->host[HOSTS - 1];
+
+	disk_full(worker, true);
+	if (!begin(r, KEYS_REVOKE) ||
+	    !await(r, has_retired, "no member can keep a revoked node's key in use"))
+		return false;
+	disk_full(worker, false);
+	return await(r, is_complete, "the member saves the new key");
+}
+
 /* One worker is cut off from the director, and has to learn of it from a standby. */
 static bool revoke_worker(struct run *r)
 {
@@ -377,7 +390,8 @@ bool keys_run(uint64_t seed, const char *store, bool loud)
 
 	const bool passed = replace_keys(&r, KEYS_CONVERT) && replace_keys(&r, KEYS_ROTATE) &&
 			    catch_up_without_director(&r) && force_past_full_disk(&r) &&
-			    revoke_worker(&r) && jobs_succeed(&r) && restart_at_other_dates(&r);
+			    revoke_past_full_disk(&r) && revoke_worker(&r) && jobs_succeed(&r) &&
+			    restart_at_other_dates(&r);
 	if (passed)
 		printf("seed %" PRIu64 ": %u key generations, %u jobs done\n", seed, r.generation,
 		       load_accepted(s));

@@ -156,6 +156,8 @@ void key_rotation_begin(const struct director *d, struct trust_bundle *bundle, b
 	struct key_salt salt;
 	uint8_t version[8];
 
+	/* A revoked node has the old key, so no member may keep that in use. */
+	bundle->forced |= bundle->rotate_again;
 	put_u64(version, bundle->version);
 	crypto_generichash(salt.b, sizeof(salt.b), version, sizeof(version), d->config.salt_seed,
 			   32);

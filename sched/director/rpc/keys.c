@@ -142,12 +142,9 @@ static void rotate(struct change *c)
 		trust_bundle_renew(bundle, c->d->wall_us / SECOND_US);
 		commit_rotation(c, "rotate-keys");
 	} else if (!bundle->rotates_store) {
-		bundle->forced |= adds_force;
-		if (adds_force)
-			key_rotation_stage(c->d, bundle);
 		reply_error(c->reply, EXIT_NO_DIRECTOR,
 			    "the cluster key is still being replaced after a revocation; see "
-			    "`witan keys`, or use --force",
+			    "`witan keys`",
 			    c->outbox);
 	} else if (adds_force) {
 		commit_rotation(c, "rotate-keys");
@@ -173,6 +170,7 @@ static void revoke_node(struct change *c)
 		refuse(c, "cannot revoke the node: the list of revoked nodes is full");
 	} else {
 		c->bundle.rotate_again = true;
+		c->bundle.forced = true; /* also a rotation that is under way */
 		snprintf(text, sizeof(text), "%s %s", node ? node->name : "-",
 			 id_text(c->args.node).s);
 		commit(c, "revoke", text);
