@@ -15,6 +15,8 @@
 #define DEFAULT_TIMEOUT_MS 120000
 /* After this long without progress, the command names a node that it is waiting for. */
 #define STALL_MS 6000
+/* A revocation is permanent, and an unknown name such as `db1` may begin another node's id. */
+#define ID_PREFIX_MIN 8u
 
 static int set_timeout(void *target, const char *value)
 {
@@ -165,14 +167,18 @@ int keys_change(struct command_context *ctx, enum keys_action action, struct id 
 
 /* --- Revocation --- */
 
-/* Higher is better. A replacement often has the name of a revoked node. */
+/* Higher is better. A replacement often has the name of a revoked node, and a worker can name
+ * itself after the id of another. */
 static int match_quality(const struct table *nodes, uint32_t row, const char *text)
 {
 	char id[ID_TEXT_LEN + 1];
 
-	if (keys_cell_is(nodes, row, "name", text))
-		return keys_cell_is(nodes, row, "state", KEYS_NODE_REVOKED) ? 2 : 3;
-	return strncmp(table_text(nodes, row, "id", id, sizeof(id)), text, strlen(text)) == 0;
+	if (strlen(text) >= ID_PREFIX_MIN &&
+	    strncmp(table_text(nodes, row, "id", id, sizeof(id)), text, strlen(text)) == 0)
+		return 3;
+	if (!keys_cell_is(nodes, row, "name", text))
+		return 0;
+	return keys_cell_is(nodes, row, "state", KEYS_NODE_REVOKED) ? 1 : 2;
 }
 
 /* Returns the number of equally good matches, and the row of one. */
@@ -216,9 +222,9 @@ int keys_run_revoke(struct command_context *ctx)
 		return fail(EXIT_USAGE, "more than one node matches `%s`; give its id", text);
 	if (matches == 0 && id_parse(text, &id) != OK)
 		return fail(EXIT_USAGE,
-			    "no node is called `%s`; see `witan keys`, or give the full id of a "
-			    "node that was removed",
-			    text);
+			    "no node is called `%s`; see `witan keys`, and give at least %u "
+			    "characters of an id, or the full id of a node that was removed",
+			    text, ID_PREFIX_MIN);
 	snprintf(warning, sizeof(warning),
 		 "%.64s (%s) will be shut out permanently, and its running jobs will be lost.",
 		 name, id_text(id).s);
