@@ -359,10 +359,12 @@ static bool load_current_credentials(const struct join *join, struct credentials
 static int install_keys(struct join *join, bool start, bool *enrolled)
 {
 	struct credentials credentials = {0};
-	int code = EXIT_OK;
 
 	*enrolled = join->invite.is_secure && !load_current_credentials(join, &credentials);
-	if (*enrolled)
+	int code =
+		key_files_refuse_demotion(&credentials, join->config->role, join->install.data_dir);
+
+	if (code == EXIT_OK && *enrolled)
 		code = request_credentials(join, &credentials);
 	if (join->invite.is_secure)
 		join->invite.ring = credentials.keyring;

@@ -109,9 +109,11 @@ static int check_certificate(const struct loop_options *options)
 		return fail(EXIT_CONFIG,
 			    "this node has a worker's certificate; to make it a scheduler, run "
 			    "`witan join --role scheduler` with an invite for that role");
+	if (key_files_refuse_demotion(credentials, options->roles, options->root) != EXIT_OK)
+		return EXIT_CONFIG;
 	if (memcmp(certificate->key, key, sizeof(certificate->key)) == 0)
 		return EXIT_OK;
-	if (!credentials_has_ca_secret(credentials) || !(options->roles & ROLE_SCHEDULER))
+	if (!credentials_has_ca_secret(credentials))
 		return fail(EXIT_CONFIG,
 			    "%s/" CREDENTIALS_FILE
 			    " belongs to another node; remove it, and join with an invite",

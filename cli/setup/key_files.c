@@ -12,6 +12,7 @@
 #include "cli/base/files.h"
 #include "core/base/must.h"
 #include "core/base/text_value.h"
+#include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
 
 #define KEY_FILE_MAX  4096u
@@ -182,6 +183,17 @@ int key_files_load_keyring_or_report(const struct config *c, const char *data_di
 	int code = key_files_load_keyring(c, data_dir, ring, error, &fix);
 
 	return code == EXIT_OK ? code : fail(code, "%s%s%s", error, fix[0] ? ": " : "", fix);
+}
+
+int key_files_refuse_demotion(const struct credentials *credentials, uint32_t roles,
+			      const char *data_dir)
+{
+	if ((roles & ROLE_SCHEDULER) || !credentials_has_ca_secret(credentials))
+		return EXIT_OK;
+	return fail(EXIT_CONFIG,
+		    "%s holds a scheduler's keys, which a worker must not have; to make this node "
+		    "a worker, revoke it, remove that directory, and join with a worker's invite",
+		    data_dir);
 }
 
 int key_files_load_identity(const char *data_dir, struct identity *identity)

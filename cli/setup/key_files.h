@@ -29,6 +29,9 @@ int key_files_load_keyring_or_report(const struct config *c, const char *data_di
 				     struct keyring *ring);
 int key_files_load_keyring(const struct config *c, const char *data_dir, struct keyring *ring,
 			   char error[CONFIG_ERROR_MAX], const char **fix);
+/* Refuse to run a worker with a scheduler's credentials. Reports the error; returns the exit code. */
+int key_files_refuse_demotion(const struct credentials *credentials, uint32_t roles,
+			      const char *data_dir);
 /* Load node.key from the data directory, creating it on the first start. */
 int key_files_load_identity(const char *data_dir, struct identity *identity);
 /* Write the keyring with mode 0640. A `group` of -1 keeps the process's group. */
