@@ -247,7 +247,7 @@ static const struct command subcommands[] = {
 			       .max_len = JOB_REF_LEN,
 			       .max_count = UNLIMITED}},
 		.options = {wait_options, output_options},
-		.examples = {"witan job wait $(witan submit -- sleep 1)"},
+		.examples = {"witan job wait 7f3a 21bc"},
 		.run = run_wait,
 	},
 	{

@@ -62,7 +62,7 @@ static struct fetch_request decode(struct bytes encoded, struct buffer *strings)
 {
 	struct fetch_request request;
 
-	buffer_init(strings, FRAME_MAX);
+	buffer_init(strings, FETCH_MESSAGE_MAX);
 	enum err err = fetch_request_decode(encoded, strings, &request);
 	must(err == OK);
 	return request;

@@ -10,9 +10,9 @@
 
 static void what_is_no_size_no_number_and_no_name_is_refused(void **state)
 {
-	static const char *const sizes[] = {"", "M", "5", "64Q", "1.5G", "-1M", "99999999999T"};
-	static const char *const cores[] = {"",      "0",  "0.00", ".5",  "1.",
-					    "1.234", "-1", "1,5",  "9999"};
+	static const char *const sizes[] = {"", "M", "5", "64Q", "1,5G", "-1M", "99999999999T"};
+	static const char *const cores[] = {"",       "0",  "0.00", ".",   "1.",
+					    "1.2345", "-1", "1,5",  "9999"};
 	static const char *const names[] = {"A", "=x", "A-B=x", "1A=x", "A=/nobody/has/this"};
 	struct secret_list secrets = {0};
 	struct resource_limits b = {0};
