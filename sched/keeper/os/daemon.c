@@ -406,6 +406,7 @@ static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 	sigdelset(&set, SIGPIPE);
 	sigdelset(&set, SIGIO);
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
+	prctl(PR_SET_DUMPABLE, 0); /* it sees the secrets of jobs */
 	prctl(PR_SET_NAME, "witan-keeper");
 	d->signal_fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 	d->timer_fd = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);

@@ -395,14 +395,13 @@ static const struct job_user *cached_user(const struct launcher *launcher, const
 	return NULL;
 }
 
-/* Replace the plan's user by the owner's own. A job that began without isolation also ends without,
- * because its files belong to the node's user. */
+/* Replace the plan's user by the owner's own. */
 static bool prepare_isolation(struct launcher *launcher, struct launch_plan *plan)
 {
 	const char *owner = plan->spawn->isolated_owner;
 
 	plan->user_namespace_fd = plan->mount_namespace_fd = -1;
-	plan->isolated = owner[0] != '\0' && !job_dirs_predates_isolation(plan->spawn);
+	plan->isolated = owner[0] != '\0';
 	if (!plan->isolated)
 		return true;
 	must(launcher->owners != NULL);

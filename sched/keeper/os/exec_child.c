@@ -15,6 +15,7 @@
 
 #include "core/os/clock.h"
 #include "sched/keeper/os/job_dirs.h"
+#include "sched/keeper/os/workdir_adopt.h"
 
 static _Noreturn void child_fail(const struct launch_plan *plan, enum stage stage, const char *call,
 				 const char *path)
@@ -72,6 +73,8 @@ static void child_take_ownership(const struct launch_plan *plan)
 {
 	for (int fd = STDOUT_FILENO; fd < (int)(SECRET_FIRST_FD + plan->secret_count); fd++)
 		child_check(plan, "fchown", fchown(fd, plan->user.uid, plan->user.gid));
+	if (plan->adopts_workdir && !workdir_adopt(plan->user.uid, plan->user.gid))
+		child_fail(plan, STAGE_SETUP, "chown", plan->directory);
 	if (!plan->takes_workdir)
 		return;
 	child_check(plan, "chown", chown("..", (uid_t)-1, plan->user.gid));

@@ -81,7 +81,7 @@ static bool is_directory_owned_by(const char *directory, uid_t uid, mode_t *mode
 
 static bool is_guard(const struct stat *st)
 {
-	return (st->st_mode & (S_ISVTX | S_IROTH)) == S_ISVTX;
+	return (st->st_mode & (S_ISVTX | S_IROTH)) == S_ISVTX && st->st_uid == file_owner();
 }
 
 /* Length of the attempt's directory if the workdir is in it, else 0. */
@@ -92,12 +92,21 @@ static size_t private_guard_length(const struct spawn_request *spawn)
 	return strncmp(spawn->directory, spawn->stdout_path, len + 1) == 0 ? len : 0;
 }
 
-bool job_dirs_predates_isolation(const struct spawn_request *spawn)
+/* Whether earlier steps ran in this shared workdir before isolation was turned on. */
+static bool predates_isolation(const char *directory)
 {
 	struct stat st;
 
-	return spawn->create_workdir && spawn->require_workdir &&
-	       lstat(spawn->directory, &st) == 0 && !is_guard(&st);
+	return lstat(directory, &st) == 0 && S_ISDIR(st.st_mode) && !is_guard(&st);
+}
+
+static bool ensure_real_directory(const char *path, mode_t mode, struct os_error *error)
+{
+	struct stat st;
+
+	return mkdir(path, mode) == 0 ||
+	       (errno == EEXIST && lstat(path, &st) == 0 && S_ISDIR(st.st_mode)) ||
+	       os_error_set(error, "mkdir", path);
 }
 
 bool job_dirs_workdir_is_missing(const struct spawn_request *spawn)
@@ -140,16 +149,17 @@ static bool prepare_isolated_workdir(struct launch_plan *plan)
 	char guard[KEEPER_TEXT_MAX];
 
 	snprintf(guard, private_len > 0 ? private_len + 1 : sizeof(guard), "%s", spawn->directory);
-	snprintf(plan->directory, sizeof(plan->directory), "%s/work", guard);
 	allow_traversal(guard, job_dirs_data_length(spawn->stdout_path));
+	plan->adopts_workdir = private_len == 0 && predates_isolation(guard);
+	if (plan->adopts_workdir)
+		return true;
+	snprintf(plan->directory, sizeof(plan->directory), "%s/work", guard);
 	if (is_ready_for(&plan->user, guard, plan->directory))
 		return true;
 	plan->takes_workdir = true;
-	if (private_len == 0) {
-		if (mkdir(guard, S_ISVTX | 0700) != 0 && errno != EEXIST)
-			return os_error_set(&plan->error, "mkdir", guard);
-		return ensure_directory(plan->directory, &plan->error);
-	}
+	if (private_len == 0)
+		return ensure_real_directory(guard, S_ISVTX | 0700, &plan->error) &&
+		       ensure_real_directory(plan->directory, 0700, &plan->error);
 	/* Lock out the previous owner, whose other jobs may hold its workdir open. */
 	if (chmod(guard, 0700) != 0)
 		return os_error_set(&plan->error, "chmod", guard);
@@ -166,7 +176,7 @@ static bool prepare_workdir(struct launch_plan *plan)
 	mode_t mode;
 
 	snprintf(plan->directory, sizeof(plan->directory), "%s", spawn->directory);
-	plan->takes_workdir = false;
+	plan->takes_workdir = plan->adopts_workdir = false;
 	if (!spawn->create_workdir)
 		return true;
 	if (plan->isolated)

@@ -15,8 +15,6 @@
 #define ISOLATED_WORKDIR_MODE 0750
 #define WORKDIR_TRASH         ".work.old"
 
-/* Whether earlier steps ran in this shared workdir before isolation was turned on. */
-bool job_dirs_predates_isolation(const struct spawn_request *spawn);
 /* Remove the workdir in `guard`. Returns true if it was not empty and is now WORKDIR_TRASH. */
 bool job_dirs_discard_workdir(const char *guard);
 /* Length of DATA in the path `DATA/spool/ATTEMPT/out`. */

@@ -48,6 +48,7 @@ struct launch_plan {
 	bool switches_user;              /* the job's uid differs from the keeper's */
 	bool isolated;          /* the child itself takes over its pipes, secrets and workdir */
 	bool takes_workdir;     /* isolated, and the workdir may not be the job user's yet */
+	bool adopts_workdir;    /* see workdir_adopt.h */
 	int user_namespace_fd;  /* borrowed; -1: none */
 	int mount_namespace_fd; /* -1: none */
 	char directory[KEEPER_TEXT_MAX + 8]; /* the job's working directory */

@@ -1,0 +1,13 @@
+/* Gives a shared workdir from before isolation to the job's uid, so that the remaining steps run
+ * isolated and keep the earlier ones' files. */
+#ifndef SCHED_KEEPER_OS_WORKDIR_ADOPT_H
+#define SCHED_KEEPER_OS_WORKDIR_ADOPT_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+/* Adopt the current directory, unless `uid` has it already. Makes only system calls, and can be
+ * repeated after an interruption. False, with errno, on failure. */
+bool workdir_adopt(uid_t uid, gid_t gid);
+
+#endif
