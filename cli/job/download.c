@@ -152,6 +152,7 @@ static int copy_archive(struct downloader *d, const struct result_source *source
 		d->missing++;
 		return EXIT_OK;
 	}
+	reader.changed_only = d->unpacker.pid != 0;
 	d->failing_since_ms = 0;
 	do
 		code = read_archive(d, source, &reader);

@@ -23,6 +23,8 @@ struct creator {
 	struct archive_entry *entry;
 	/* Files may vanish or shrink, because a parallel step is still running. */
 	bool tolerate_changes;
+	const struct unchanged_files *unchanged; /* NULL for an upload */
+	bool adds_unchanged;                     /* only those files; otherwise only the rest */
 	char **ignored;
 	size_t ignored_count, ignored_capacity;
 };
@@ -206,7 +208,8 @@ static bool add_tree(struct creator *c, char *path)
 
 		if (is_ignored(c, file, name))
 			fts_set(walk, file, FTS_SKIP);
-		else
+		else if (!c->unchanged ||
+			 unchanged_files_contain(c->unchanged, name) == c->adds_unchanged)
 			ok = add_entry(c, file, name);
 	}
 	fts_close(walk);
@@ -265,13 +268,25 @@ static bool add_matches(struct creator *c, struct bytes pattern)
 	return ok;
 }
 
-bool create_results(int fd, struct bytes patterns)
+static bool add_results(struct creator *c, struct bytes patterns)
+{
+	while (patterns.len > 0)
+		if (!add_matches(c, bytes_split(patterns, '\n', &patterns)))
+			return false;
+	return archive_write_finish_entry(c->archive) >= ARCHIVE_WARN || write_failed(c);
+}
+
+bool create_results(int fd, struct bytes patterns, const struct unchanged_files *unchanged,
+		    uint64_t *changed_size)
 {
 	struct creator c;
 	bool ok = creator_init(&c, fd);
 
 	c.tolerate_changes = true;
-	while (ok && patterns.len > 0)
-		ok = add_matches(&c, bytes_split(patterns, '\n', &patterns));
+	c.unchanged = unchanged;
+	ok = ok && add_results(&c, patterns);
+	*changed_size = (uint64_t)archive_filter_bytes(c.archive, 0);
+	c.adds_unchanged = true;
+	ok = ok && (unchanged->count == 0 || add_results(&c, patterns));
 	return creator_finish(&c, ok);
 }

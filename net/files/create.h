@@ -6,13 +6,16 @@
 #include <stdbool.h>
 
 #include "core/base/bytes.h"
+#include "net/files/unchanged.h"
 
 /* In a workdir that steps share: empty while the upload is being unpacked. Never archived. */
 #define UNPACK_MARKER ".witan-upload"
 
 /* Archive the NULL-terminated `paths`, except what .witanignore lists. */
 bool create_upload(int fd, char *const *paths);
-/* Archive whatever matches the patterns (see struct job_files). */
-bool create_results(int fd, struct bytes patterns);
+/* Archive whatever matches the patterns (see struct job_files). The unchanged files come last,
+ * after `changed_size` bytes. */
+bool create_results(int fd, struct bytes patterns, const struct unchanged_files *unchanged,
+		    uint64_t *changed_size);
 
 #endif

@@ -37,7 +37,7 @@ static bool failed(const char *name, struct archive *archive)
 		      errnum > 0 ? ": " : "", errnum > 0 ? strerror(errnum) : "");
 }
 
-static bool matches(const char *pattern, const char *name)
+bool download_pattern_matches(const char *pattern, const char *name)
 {
 	const size_t len = strlen(pattern);
 
@@ -54,7 +54,7 @@ static bool is_requested(struct extractor *e, const char *name)
 	if (strncmp(name, "./", 2) == 0 || strstr(name, "/./") || strstr(name, "//"))
 		return false;
 	for (size_t i = 0; i < e->count; i++)
-		if (matches(e->patterns[i].text, name))
+		if (download_pattern_matches(e->patterns[i].text, name))
 			requested = e->patterns[i].matched = true;
 	return requested;
 }

@@ -13,5 +13,7 @@ bool extract_upload(int fd);
 /* Also refuses hard links and entries that match none of the patterns (see struct job_files), so a
  * job can replace only what its user asked for. Fails if a pattern matches nothing. */
 bool extract_results(int fd, struct bytes patterns);
+/* Whether the pattern selects `name` or a directory above it. */
+bool download_pattern_matches(const char *pattern, const char *name);
 
 #endif

@@ -137,14 +137,22 @@ static bool run_command(char **argv, bool has_input, int *status)
 	return child > 0 && waitpid(child, status, 0) == child && ok;
 }
 
-static bool save_results(const char *patterns)
+static bool save_results(struct bytes patterns, bool has_upload)
 {
+	struct unchanged_files unchanged = {0};
+	uint64_t changed_size = 0;
 	uint8_t header[RESULTS_HEADER_SIZE];
 
 	(void)lseek(FILES_RESULTS_FD, sizeof(header), SEEK_SET);
-	if (!create_results(FILES_RESULTS_FD, bytes_str(patterns)))
+	const bool ok =
+		(!has_upload || unchanged_files_find(&unchanged, FILES_UPLOAD_FD, patterns)) &&
+		create_results(FILES_RESULTS_FD, patterns, &unchanged, &changed_size);
+
+	unchanged_files_fini(&unchanged);
+	if (!ok)
 		return false;
 	put_u64(header, (uint64_t)lseek(FILES_RESULTS_FD, 0, SEEK_CUR) - sizeof(header));
+	put_u64(header + RESULTS_CHANGED_OFFSET, changed_size);
 	/* After a power failure, a size must not vouch for content that was lost. */
 	return (fdatasync(FILES_RESULTS_FD) == 0 &&
 		pwrite(FILES_RESULTS_FD, header, sizeof(header), 0) == sizeof(header)) ||
@@ -173,13 +181,12 @@ int wrapper_run(const char *plan, char **argv)
 
 	if (!has_input && !patterns[0])
 		exec_command(argv);
-	close(FILES_UPLOAD_FD);
 	bool ok = run_command(argv, has_input, &status);
 
 	if (patterns[0]) {
 		/* Held until exit, so the step that ends last has the latest results. */
 		(void)lock_workdir();
-		if (!save_results(patterns)) {
+		if (!save_results(bytes_str(patterns), plan[0] != UNPACK_NOTHING)) {
 			(void)!ftruncate(FILES_RESULTS_FD, 0);
 			ok = false;
 		}

@@ -31,7 +31,12 @@ enum err results_reader_take(struct results_reader *reader, struct bytes respons
 	if (reader->offset == 0) {
 		if (results_archive_size(data) < sizeof(trailer))
 			return ERR_NOT_FOUND;
-		end = RESULTS_HEADER_SIZE + results_archive_size(data) - sizeof(trailer);
+		const uint64_t all = results_archive_size(data) - sizeof(trailer);
+		const uint64_t changed = get_u64(data.data + RESULTS_CHANGED_OFFSET);
+
+		if (changed > all)
+			return ERR_MALFORMED;
+		end = RESULTS_HEADER_SIZE + (reader->changed_only ? changed : all);
 	}
 	const size_t len = end - reader->offset < OUTPUT_CHUNK_MAX ? (size_t)(end - reader->offset)
 								   : OUTPUT_CHUNK_MAX;
@@ -39,7 +44,8 @@ enum err results_reader_take(struct results_reader *reader, struct bytes respons
 	if (data.len < len)
 		return ERR_TRUNCATED;
 	*entries = bytes_of(data.data + skipped, len - skipped);
-	*reader = (struct results_reader){reader->offset + len, end};
+	reader->offset += len;
+	reader->end = end;
 	return OK;
 }
 

@@ -8,6 +8,9 @@
 struct results_reader {
 	uint64_t offset; /* of the next chunk in RESULTS_FILE */
 	uint64_t end;    /* of the entries; known after the first chunk */
+	/* Leave out files that are as they were uploaded. They would replace the results in an
+	 * earlier archive. */
+	bool changed_only;
 };
 
 #define RESULTS_READER_START ((struct results_reader){.end = RESULTS_HEADER_SIZE})

@@ -63,10 +63,12 @@ enum unpack_mode {
 	UNPACK_RESUME = 'r', /* only if an earlier step was interrupted while unpacking */
 };
 
-/* In the attempt's directory: the little-endian size of a tar archive, then the archive. The size
- * is written last, so 0 means incomplete. */
-#define RESULTS_FILE        "out.files"
-#define RESULTS_HEADER_SIZE 8u
+/* In the attempt's directory: two little-endian sizes, then a tar archive. The first is the
+ * archive's, and is written last, so 0 means incomplete. The second is that of its leading entries;
+ * the others are files that the job left as they were uploaded. */
+#define RESULTS_FILE           "out.files"
+#define RESULTS_HEADER_SIZE    16u
+#define RESULTS_CHANGED_OFFSET 8u
 
 /* The size of the archive, given the start of RESULTS_FILE; 0 if it is incomplete. */
 uint64_t results_archive_size(struct bytes header);

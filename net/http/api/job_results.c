@@ -52,6 +52,7 @@ static void on_chunk(struct api_call *call, struct bytes body)
 	struct results_call *r = call->state;
 	struct bytes entries;
 
+	r->reader.changed_only = call->streaming;
 	if (results_reader_take(&r->reader, body, &entries) != OK) {
 		if (!skip_if_unsuccessful(call))
 			api_fail(call, 404, NULL, RESULTS_NOT_SAVED);
