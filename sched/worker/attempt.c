@@ -353,13 +353,15 @@ static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, st
 	buffer_fini(&entry->assignment);
 	buffer_fini(&entry->secrets);
 	attempt_clear_workdir(entry, outbox);
+	char why[2 * sizeof(entry->reason) + sizeof(" why=\"\"")] = "";
+
+	if (entry->reason[0] != '\0')
+		log_format(why, sizeof(why), " why=\"%s\"", entry->reason);
 	outbox_log(outbox, LOG_LEVEL_INFO,
-		   "job ended: job=%s attempt=%u code=%d seconds=%llu.%03llu%s%s%s",
+		   "job ended: job=%s attempt=%u code=%d seconds=%llu.%03llu%s",
 		   id_text(entry->attempt.job).s, entry->attempt.number, (int)entry->code,
 		   (unsigned long long)(duration_ms / 1000),
-		   (unsigned long long)(duration_ms % 1000),
-		   entry->reason[0] == '\0' ? "" : " why=\"", entry->reason,
-		   entry->reason[0] == '\0' ? "" : "\"");
+		   (unsigned long long)(duration_ms % 1000), why);
 	/* A loss is reported by attaching again without the attempt. A response to an earlier
 	 * inventory must not count. */
 	if (entry->lost) {
