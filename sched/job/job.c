@@ -422,6 +422,7 @@ void job_complete_array(struct job *job, const char *reason, uint64_t stamp_us)
 {
 	must(job_is_array(job));
 	end_successfully(job, reason, stamp_us);
+	job->exit_code = 0; /* it may have failed before a retry */
 }
 
 void job_fail(struct job *job, const char *reason, uint64_t stamp_us)
