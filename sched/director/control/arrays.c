@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
@@ -14,6 +15,8 @@
 
 /* Records deleted per batch: about 2 ms of work, and more than a full window of batches can end. */
 #define PRUNE_BATCH_MAX 2048u
+/* The specs in the three histories of elements take at most half of the state together. */
+#define STATE_PER_HISTORY 6u
 
 _Static_assert(JOB_SIZE_MAX + LINE_LENGTH_MAX + STEP_RESULTS_SIZE_MAX + PARALLEL_STEPS_SIZE_MAX +
 			       2 * OUTPUT_TAIL_MAX + 4096 <=
@@ -289,32 +292,57 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 	return batch;
 }
 
-uint64_t arrays_sweep(struct director *d, const struct retention_rule rules[ELEMENT_OUTCOME_COUNT])
+/* How many of the array's elements have to go for the history to be within its limits. */
+static uint32_t excess_elements(const struct director *d, const struct array_history *history,
+				const struct array_state *elements, uint32_t max_count)
+{
+	const uint64_t max_bytes = d->config.state_max / STATE_PER_HISTORY;
+	const uint64_t by_count = history->element_count - MIN(history->element_count, max_count);
+	/* Only arrays of at least average size pay for the bytes. */
+	const bool is_heavy =
+		history->spec_bytes > max_bytes &&
+		(uint64_t)elements->spec_size * history->element_count >= history->spec_bytes;
+	const uint64_t by_size =
+		is_heavy ? (history->spec_bytes - max_bytes) / elements->spec_size + 1 : 0;
+	const uint64_t excess = MAX(by_count, by_size);
+
+	return (uint32_t)MIN(excess, PRUNE_BATCH_MAX);
+}
+
+static struct pending_batch *sweep_elements(struct director *d, const struct array_history *history,
+					    enum element_outcome kind, struct retention_rule rule)
 {
 	struct pending_batch *batch = NULL;
+	/* The heavy array can be anywhere in the list. */
+	uint32_t left = history->spec_bytes > d->config.state_max / STATE_PER_HISTORY
+				? UINT32_MAX
+				: SWEEP_PER_TURN;
+
+	for (struct array_state *elements = array_history_first(history);
+	     elements && !batch && left > 0;
+	     elements = array_history_next(elements, kind), left--) {
+		const bool expired =
+			job_list_first(&elements->ended[kind])->ended_us + rule.keep_us <
+			d->wall_us;
+		const uint32_t count =
+			expired ? PRUNE_BATCH_MAX
+				: excess_elements(d, history, elements, rule.max_count);
+
+		if (count > 0)
+			batch = prune_elements(d, elements, kind, count);
+	}
+	return batch;
+}
+
+uint64_t arrays_sweep(struct director *d, const struct retention_rule rules[ELEMENT_OUTCOME_COUNT],
+		      struct retention_rule kept_rule)
+{
+	struct pending_batch *batch =
+		sweep_elements(d, &d->jobs.arrays.kept, ELEMENT_SUCCEEDED, kept_rule);
 
 	for (enum element_outcome kind = ELEMENT_SUCCEEDED; kind < ELEMENT_OUTCOME_COUNT && !batch;
-	     kind++) {
-		const struct array_history *retained = &d->jobs.arrays.history[kind];
-		uint32_t excess = retained->element_count > rules[kind].max_count
-					  ? retained->element_count - rules[kind].max_count
-					  : 0;
-		uint32_t left = SWEEP_PER_TURN;
-
-		for (struct array_state *elements = array_history_first(retained);
-		     elements && !batch && left > 0;
-		     elements = array_history_next(elements, kind), left--) {
-			bool expired = job_list_first(&elements->ended[kind])->ended_us +
-					       rules[kind].keep_us <
-				       d->wall_us;
-
-			if (expired || excess > 0)
-				batch = prune_elements(d, elements, kind,
-						       expired || excess > PRUNE_BATCH_MAX
-							       ? PRUNE_BATCH_MAX
-							       : excess);
-		}
-	}
+	     kind++)
+		batch = sweep_elements(d, &d->jobs.arrays.history[kind], kind, rules[kind]);
 	return batch ? batch->token : 0;
 }
 

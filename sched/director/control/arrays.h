@@ -54,7 +54,8 @@ void arrays_turn(struct director *d);
 
 /* Prune one array's elements that exceed the history limits. Returns the batch token, or 0 if
  * nothing was staged. */
-uint64_t arrays_sweep(struct director *d, const struct retention_rule rules[ELEMENT_OUTCOME_COUNT]);
+uint64_t arrays_sweep(struct director *d, const struct retention_rule rules[ELEMENT_OUTCOME_COUNT],
+		      struct retention_rule kept_rule);
 
 /* Prepare to delete a job. Returns true if it has no element records. Otherwise prunes some if
  * it can, and then sets `token` to that batch. */

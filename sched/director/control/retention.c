@@ -76,19 +76,29 @@ static void sweep_class(struct director *d, enum history_class history_class,
 	}
 }
 
+static bool is_nearly_full(const struct director *d)
+{
+	return kv_size(d->map) > d->config.state_max / 4 * 3;
+}
+
 /* The records of large jobs could fill the state long before their number reaches its limit. */
 static struct retention_rule success_rule(const struct director *d, uint32_t max_count)
 {
-	const bool is_nearly_full = kv_size(d->map) > d->config.state_max / 4 * 3;
-
 	return (struct retention_rule){
 		max_count,
-		SECOND_US * (is_nearly_full ? NEARLY_FULL_KEEP_S : d->config.history_keep_s)};
+		SECOND_US * (is_nearly_full(d) ? NEARLY_FULL_KEEP_S : d->config.history_keep_s)};
 }
 
 static struct retention_rule failure_rule(const struct director *d, uint32_t default_count)
 {
 	return (struct retention_rule){d->config.failed_max ? d->config.failed_max : default_count,
+				       SECOND_US * d->config.history_keep_s};
+}
+
+/* Result files are found through the elements' records, so only a lack of space limits them. */
+static struct retention_rule kept_elements_rule(const struct director *d)
+{
+	return (struct retention_rule){is_nearly_full(d) ? d->config.elements_max : JOBS_MAX,
 				       SECOND_US * d->config.history_keep_s};
 }
 
@@ -104,7 +114,7 @@ static void sweep_history(struct director *d)
 	sweep_class(d, HISTORY_KEPT, by_age, SWEEP_PER_TURN);
 	sweep_class(d, HISTORY_AWAITED, (struct retention_rule){0}, AWAITED_PER_TURN);
 	if (!d->retention.history_token)
-		d->retention.history_token = arrays_sweep(d, for_elements);
+		d->retention.history_token = arrays_sweep(d, for_elements, kept_elements_rule(d));
 }
 
 /* --- Idempotency keys --- */

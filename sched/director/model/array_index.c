@@ -7,12 +7,16 @@
 #include "core/base/grow.h"
 #include "core/base/must.h"
 
+/* The specs of one large array's running elements, which admission does not count. */
+#define ACTIVE_SPEC_BYTES_MAX (STATE_MAX / 4)
+
 void array_index_init(struct array_index *index)
 {
 	*index = (struct array_index){0};
 	TAILQ_INIT(&index->dirty);
 	for (enum element_outcome outcome = 0; outcome < ELEMENT_OUTCOME_COUNT; outcome++)
 		TAILQ_INIT(&index->history[outcome].arrays);
+	TAILQ_INIT(&index->kept.arrays);
 	id_map_init(&index->by_id, 2 * JOBS_MAX);
 }
 
@@ -132,13 +136,23 @@ struct job_list *array_state_list_for(struct array_state *array, enum job_state 
 	return &array->ended[ELEMENT_FAILED];
 }
 
-/* An array is in a history list exactly while it has ended elements with that outcome. */
-static void sync_history(struct array_index *index, struct array_state *array,
-			 enum element_outcome outcome)
+static struct array_history *history_of(struct array_index *index, const struct array_state *array,
+					enum element_outcome outcome)
 {
-	struct array_history *history = &index->history[outcome];
-	bool in_history = array->ended[outcome].count > 0;
+	return outcome == ELEMENT_SUCCEEDED && array->keeps_elements ? &index->kept
+								     : &index->history[outcome];
+}
 
+/* Record that the array has `to` instead of `from` ended elements with this outcome. It is in the
+ * history's list exactly while it has some. */
+static void sync_history(struct array_index *index, struct array_state *array,
+			 enum element_outcome outcome, uint32_t from, uint32_t to)
+{
+	struct array_history *history = history_of(index, array, outcome);
+	const bool in_history = to > 0;
+
+	history->element_count += to - from;
+	history->spec_bytes += ((uint64_t)to - from) * array->spec_size;
 	if (in_history == array->in_history[outcome])
 		return;
 	array->in_history[outcome] = in_history;
@@ -153,10 +167,9 @@ void array_index_list_changed(struct array_index *index, struct array_state *arr
 {
 	for (enum element_outcome outcome = ELEMENT_SUCCEEDED; outcome < ELEMENT_OUTCOME_COUNT;
 	     outcome++)
-		if (list == &array->ended[outcome]) {
-			index->history[outcome].element_count += (uint32_t)delta;
-			sync_history(index, array, outcome);
-		}
+		if (list == &array->ended[outcome])
+			sync_history(index, array, outcome, list->count - (uint32_t)delta,
+				     list->count);
 	if (list == &array->active)
 		index->active_count += (uint32_t)delta;
 	if (array->active.count == 0 || array->progress.cancelled)
@@ -165,11 +178,26 @@ void array_index_list_changed(struct array_index *index, struct array_state *arr
 
 /* --- array state --- */
 
-void array_state_update(struct array_state *array, const struct job *job)
+/* A new director may have loaded ended elements before their array. */
+static void update_retention(struct array_index *index, struct array_state *array,
+			     const struct job_spec *spec)
+{
+	if (array->spec_size > 0)
+		return;
+	for (enum element_outcome outcome = 0; outcome < ELEMENT_OUTCOME_COUNT; outcome++)
+		sync_history(index, array, outcome, array->ended[outcome].count, 0);
+	array->spec_size = job_spec_size(spec) - spec->array.runs.len - spec->dependencies.len;
+	array->keeps_elements = spec->keep || spec->exec_options.files.download.len > 0;
+	for (enum element_outcome outcome = 0; outcome < ELEMENT_OUTCOME_COUNT; outcome++)
+		sync_history(index, array, outcome, 0, array->ended[outcome].count);
+}
+
+void array_state_update(struct array_index *index, struct array_state *array, const struct job *job)
 {
 	must((job->progress.retried_us == array->progress.retried_us &&
 	      job->progress.cancelled == array->progress.cancelled) ||
 	     array->to_retry.count + array->ended[ELEMENT_FAILED].count == 0);
+	update_retention(index, array, &job->spec);
 	buffer_clear(&array->runs);
 	enum err err = buffer_append(&array->runs, job->spec.array.runs);
 	must(err == OK);
@@ -185,6 +213,8 @@ void array_state_update(struct array_state *array, const struct job *job)
 bool array_state_can_start(const struct array_state *array)
 {
 	return !array->progress.cancelled && !array->paused &&
+	       (array->spec_size <= JOB_TEXT_MAX ||
+		(uint64_t)array->active.count * array->spec_size < ACTIVE_SPEC_BYTES_MAX) &&
 	       (array->to_retry.count > 0 || array->next_index <= array->range.last) &&
 	       (array->range.max_parallel == 0 || array->active.count < array->range.max_parallel);
 }

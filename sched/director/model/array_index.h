@@ -2,8 +2,8 @@
  *
  * An element has an ordinary job_entry, but is linked into its array's lists. Records of ended
  * elements are kept while the history has space. Failures have a separate history so that successes
- * never evict them. The array that has been in a history longest is pruned first, and pruned
- * elements are counted in its progress.
+ * never evict them, and so do the successes of arrays with --keep or result files. The array that
+ * has been in a history longest is pruned first, and pruned elements are counted in its progress.
  *
  * Invariants:
  *  1. Each index is created once. Every index below next_index has or had an entry, and none below
@@ -36,6 +36,8 @@ struct array_state {
 	struct buffer runs;
 	struct id lines;                /* the storage id of its list of lines, or id_none */
 	struct array_progress progress; /* from the record, possibly uncommitted */
+	size_t spec_size;               /* every element has a copy of the spec */
+	bool keeps_elements;            /* its successes are in the `kept` history */
 	uint32_t next_index;            /* lowest index that may not have started */
 	uint32_t pending_writes;        /* elements with an uncommitted change */
 	/* Start no element until pending_writes is 0. Set, for example, when an element was queued
@@ -57,6 +59,7 @@ struct array_state {
 struct array_history {
 	TAILQ_HEAD(, array_state) arrays;
 	uint32_t element_count;
+	uint64_t spec_bytes;
 };
 
 struct array_index {
@@ -64,7 +67,7 @@ struct array_index {
 	struct array_state **slots; /* slot 0 is unused and means "no array" */
 	uint32_t *free_slots;       /* stack of slot numbers */
 	uint32_t capacity, free_count;
-	struct array_history history[ELEMENT_OUTCOME_COUNT];
+	struct array_history history[ELEMENT_OUTCOME_COUNT], kept;
 	TAILQ_HEAD(, array_state) dirty;
 	uint32_t active_count;
 };
@@ -87,7 +90,8 @@ void array_index_list_changed(struct array_index *index, struct array_state *arr
 			      const struct job_list *list, int32_t delta);
 /* Copy range and progress from the array's record. If `retried_us` or `cancelled` changes, the
  * caller must first empty `to_retry` and the list of failed elements. */
-void array_state_update(struct array_state *array, const struct job *job);
+void array_state_update(struct array_index *index, struct array_state *array,
+			const struct job *job);
 /* True if the array has an element to start and its own limits allow that. */
 bool array_state_can_start(const struct array_state *array);
 

@@ -342,7 +342,7 @@ static void update_array(struct job_index *index, struct array_state *array, con
 			list_remove(index, entry);
 			TAILQ_INSERT_HEAD(&detached, entry, link);
 		}
-	array_state_update(array, job);
+	array_state_update(&index->arrays, array, job);
 	while ((entry = TAILQ_FIRST(&detached))) {
 		TAILQ_REMOVE(&detached, entry, link);
 		list_add(index, entry);

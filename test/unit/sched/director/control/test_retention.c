@@ -94,6 +94,57 @@ static void a_nearly_full_state_drops_only_successes(void **state)
 	world_close(w);
 }
 
+/* Returns the largest size that the state had. */
+static size_t run_array(struct world *w, struct job_spec spec, uint32_t count, int32_t code)
+{
+	spec.array = (struct job_array){.first = 1, .last = count, .step = 1, .max_parallel = 1};
+	const struct id array = submitted_id(w, submit_spec(w, spec));
+	size_t peak = 0;
+
+	for (uint32_t i = 1; i <= count; i++) {
+		end_job(w, 0, job_array_element_id(array, i), code);
+		peak = kv_size(w->kv) > peak ? kv_size(w->kv) : peak;
+	}
+	assert_true(job_state_is_ended(look(w, array).state));
+	return peak;
+}
+
+static void successes_do_not_evict_the_elements_of_a_kept_array(void **state)
+{
+	struct world *w = open_with((struct director_config){.history_keep_s = 600});
+
+	(void)state;
+	world_connect(w, 0);
+	run_array(w, (struct job_spec){.keep = true}, 2 * HISTORY, 0);
+	world_lead(w, 1); /* loads some elements before their array */
+	world_connect(w, 0);
+	run_array(w, (struct job_spec){0}, 2 * HISTORY, 0);
+	assert_int_equal(count_rows(w, STATE_JOB), 3 * HISTORY + 2);
+	pass_minutes(w, 13);
+	assert_int_equal(count_rows(w, STATE_JOB), 0);
+	world_close(w);
+}
+
+static void large_elements_do_not_fill_the_state(void **state)
+{
+	enum { STATE_BYTES = 60000 };
+	struct world *w = open_with((struct director_config){.state_max = STATE_BYTES});
+	char variable[4000] = "A=";
+	struct buffer env;
+
+	(void)state;
+	memset(variable + 2, 'x', sizeof(variable) - 3);
+	buffer_init(&env, JOB_SIZE_MAX);
+	assert_int_equal(string_array_encode((const char *[]){variable}, 1, &env), OK);
+	world_connect(w, 0);
+	for (int32_t code = 0; code < 2; code++)
+		assert_in_range(
+			run_array(w, (struct job_spec){.env = buffer_bytes(&env)}, HISTORY, code),
+			1, STATE_BYTES);
+	buffer_fini(&env);
+	world_close(w);
+}
+
 static struct id submit_key(struct world *w, const char *key)
 {
 	return submitted_id(w, submit(w, (struct wanted){.key = key}));
@@ -216,6 +267,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(successes_evict_neither_failed_nor_kept_jobs),
 		cmocka_unit_test(a_nearly_full_state_drops_only_successes),
+		cmocka_unit_test(successes_do_not_evict_the_elements_of_a_kept_array),
+		cmocka_unit_test(large_elements_do_not_fill_the_state),
 		cmocka_unit_test(a_full_key_table_drops_old_keys_and_accepts_jobs),
 		cmocka_unit_test(lines_are_private_and_kept_while_needed),
 		cmocka_unit_test(new_records_wait_for_the_schema),
