@@ -162,7 +162,7 @@ static bool find_output(struct spool *spool, struct output_reader *reader)
 	const struct attempt attempt = reader->request.attempt;
 	const struct spool_entry *entry = spool_find(spool, attempt);
 	const struct retained_output *retained =
-		entry == NULL ? retained_outputs_find(&spool->retained, attempt) : NULL;
+		entry == NULL ? spool_find_retained(spool, attempt) : NULL;
 
 	reader->final_entry = (struct output_index_entry){0};
 	reader->ended = entry == NULL || entry->state >= SPOOL_CLOSING;

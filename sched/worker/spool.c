@@ -28,6 +28,7 @@ void spool_init(struct spool *s)
 {
 	*s = (struct spool){0};
 	retained_outputs_init(&s->retained);
+	retained_outputs_init(&s->preferred);
 	buffer_init(&s->scratch, FILE_MAX);
 }
 
@@ -46,6 +47,7 @@ void spool_fini(struct spool *s)
 		free_entry(s->entries[i]);
 	free(s->entries);
 	retained_outputs_fini(&s->retained);
+	retained_outputs_fini(&s->preferred);
 	buffer_fini(&s->scratch);
 	*s = (struct spool){0};
 }
@@ -180,7 +182,11 @@ static struct spool_entry *oldest_idle(const struct spool *s, uint32_t *finished
 
 static void retain_output_only(struct spool *s, struct spool_entry *entry)
 {
-	retained_outputs_add(&s->retained,
+	const bool failed = entry->lost || entry->code != 0 || entry->signal != 0;
+	const bool has_results =
+		entry->disk_bytes > entry->out_size + entry->err_size + SPOOL_DIRECTORY_OVERHEAD;
+
+	retained_outputs_add(failed || has_results ? &s->preferred : &s->retained,
 			     &(struct retained_output){.attempt = entry->attempt,
 						       .ended_wall_us = entry->ended_wall_us,
 						       .size = {entry->out_size, entry->err_size},
@@ -216,7 +222,43 @@ uint64_t spool_retained_bytes(const struct spool *s)
 	uint32_t finished_count;
 
 	(void)oldest_idle(s, &finished_count, &bytes);
-	return bytes + s->retained.bytes;
+	return bytes + s->retained.bytes + s->preferred.bytes;
+}
+
+const struct retained_output *spool_find_retained(const struct spool *s, struct attempt attempt)
+{
+	const struct retained_output *found = retained_outputs_find(&s->retained, attempt);
+
+	return found ? found : retained_outputs_find(&s->preferred, attempt);
+}
+
+static uint32_t retained_count(const struct spool *s)
+{
+	return retained_outputs_count(&s->retained) + retained_outputs_count(&s->preferred);
+}
+
+/* The queue whose oldest output has to go, or NULL. Plain successes go first, but keep a tenth of
+ * each limit, so that a client can still read the latest. */
+static struct retained_outputs *queue_to_evict(struct spool *s, uint64_t cutoff_wall_us,
+					       bool over_size)
+{
+	const struct retained_output *plain = retained_outputs_oldest(&s->retained);
+	const struct retained_output *preferred = retained_outputs_oldest(&s->preferred);
+
+	if (plain && plain->ended_wall_us < cutoff_wall_us)
+		return &s->retained;
+	if (preferred && preferred->ended_wall_us < cutoff_wall_us)
+		return &s->preferred;
+	if (retained_count(s) <= (over_size ? 0 : RETAINED_OUTPUTS_MAX))
+		return NULL;
+	if (!plain || !preferred)
+		return plain ? &s->retained : &s->preferred;
+	const bool over_share =
+		over_size ? s->retained.bytes > s->preferred.bytes / 9
+			  : retained_outputs_count(&s->retained) > RETAINED_OUTPUTS_MAX / 10;
+
+	return over_share || plain->ended_wall_us <= preferred->ended_wall_us ? &s->retained
+									      : &s->preferred;
 }
 
 bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_max,
@@ -227,7 +269,8 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 
 	spool_park_idle(s);
 	struct spool_entry *entry = oldest_idle(s, &finished_count, &bytes);
-	bool over_limit = bytes_max > 0 && bytes + s->retained.bytes > bytes_max;
+	bool over_limit =
+		bytes_max > 0 && bytes + s->retained.bytes + s->preferred.bytes > bytes_max;
 	while (entry != NULL && entry->clean &&
 	       (over_limit || finished_count > SPOOL_FINISHED_MAX)) {
 		spool_remove(s, entry);
@@ -241,16 +284,15 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 	trim_finished(s, false);
 	entry = oldest_idle(s, &finished_count, &bytes);
 
-	if (retained_outputs_oldest(&s->retained) == NULL && entry != NULL &&
+	if (retained_count(s) == 0 && entry != NULL &&
 	    (over_limit || entry->ended_wall_us < cutoff_wall_us))
 		retain_output_only(s, entry);
-	const struct retained_output *oldest = retained_outputs_oldest(&s->retained);
-	if (oldest == NULL ||
-	    (!over_limit && retained_outputs_count(&s->retained) <= RETAINED_OUTPUTS_MAX &&
-	     oldest->ended_wall_us >= cutoff_wall_us))
+	struct retained_outputs *queue = queue_to_evict(s, cutoff_wall_us, over_limit);
+
+	if (queue == NULL)
 		return false;
-	*out = oldest->attempt;
-	retained_outputs_remove_oldest(&s->retained);
+	*out = retained_outputs_oldest(queue)->attempt;
+	retained_outputs_remove_oldest(queue);
 	return true;
 }
 

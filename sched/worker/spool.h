@@ -130,9 +130,11 @@ struct spool {
 	uint64_t idle_bytes; /* their disk usage */
 	uint32_t count;
 	uint32_t capacity;
-	struct retained_outputs retained; /* older attempts that have left the table */
-	struct fence highest_fence;       /* the value on disk */
-	uint32_t torn_files;              /* damaged files found at startup */
+	/* Older attempts that have left the table. `preferred` has those that failed or have result
+	 * files. */
+	struct retained_outputs retained, preferred;
+	struct fence highest_fence; /* the value on disk */
+	uint32_t torn_files;        /* damaged files found at startup */
 	struct buffer scratch;
 };
 
@@ -158,6 +160,7 @@ void spool_park_idle(struct spool *s);
 void spool_unpark(struct spool *s, struct spool_entry *entry);
 /* Estimated disk usage of all finished attempts. */
 uint64_t spool_retained_bytes(const struct spool *s);
+const struct retained_output *spool_find_retained(const struct spool *s, struct attempt attempt);
 /* Forget the next attempt that is due for eviction and return it in `out`; the caller deletes its
  * files. False if there is none.
  *

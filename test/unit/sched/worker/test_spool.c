@@ -323,6 +323,30 @@ static void of_who_wrote_nothing_nothing_remains(void **state)
 	spool_fini(&s);
 }
 
+static void successes_are_evicted_before_failures_and_results(void **state)
+{
+	struct attempt gone;
+	struct spool s;
+
+	(void)state;
+	spool_init(&s);
+	ended(&s, 1, 1, 1)->code = 1;
+	const struct attempt with_results = ended(&s, 2, 2, 2 * SPOOL_DIRECTORY_OVERHEAD)->attempt;
+
+	for (uint32_t i = 3; i <= SPOOL_FINISHED_MAX + RETAINED_OUTPUTS_MAX + 1; i++) {
+		assert_false(spool_evict_next(&s, 0, 0, &gone));
+		ended(&s, i, i, 1);
+	}
+	assert_true(spool_evict_next(&s, 0, 0, &gone)); /* by number */
+	assert_int_equal(gone.step, 3);
+	assert_true(spool_evict_next(&s, 0, 1, &gone)); /* by size */
+	assert_int_equal(gone.step, 4);
+	assert_true(spool_evict_next(&s, 2, 0, &gone)); /* by age */
+	assert_int_equal(gone.step, 1);
+	assert_non_null(spool_find_retained(&s, with_results));
+	spool_fini(&s);
+}
+
 static void who_rests_is_known_and_can_be_woken(void **state)
 {
 	const struct attempt oldest = {.job = {{1}}, .step = 1, .number = 1};
@@ -413,6 +437,7 @@ int main(void)
 		WITH_SHELF(an_epoch_may_stand_before_the_rest_of_a_longer_one),
 		cmocka_unit_test(beyond_a_number_only_the_output_of_the_oldest_remains),
 		cmocka_unit_test(of_who_wrote_nothing_nothing_remains),
+		cmocka_unit_test(successes_are_evicted_before_failures_and_results),
 		cmocka_unit_test(who_rests_is_known_and_can_be_woken),
 		cmocka_unit_test(the_oldest_output_goes_when_there_is_too_much),
 		cmocka_unit_test(what_is_not_written_yet_does_not_go),
