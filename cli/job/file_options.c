@@ -108,6 +108,16 @@ static int refuse_for_service(const struct command_line *line)
 	return EXIT_OK;
 }
 
+static void warn_if_results_may_expire(const struct job_spec *spec)
+{
+	if (spec->exec_options.files.download.len > 0 && spec->array.step > 0 &&
+	    job_array_count(&spec->array) > RETAINED_OUTPUTS_MAX)
+		fprintf(stderr,
+			"witan: warning: each worker keeps the result files of at most %u "
+			"elements; split the array if one worker may run more\n",
+			RETAINED_OUTPUTS_MAX);
+}
+
 int file_options_apply(const struct command_line *line, const struct job_file_uploads *listed,
 		       struct client *c, enum rpc_method method, struct buffer *request,
 		       bool *has_results)
@@ -131,6 +141,8 @@ int file_options_apply(const struct command_line *line, const struct job_file_up
 		code = file_options_send_input(line, listed, c, files);
 	if (code == EXIT_OK && submit_request_encode(&job, request) != OK)
 		code = fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
+	if (code == EXIT_OK)
+		warn_if_results_may_expire(&job.spec);
 	*has_results = downloads.len > 0;
 	buffer_fini(&downloads);
 	buffer_fini(&original);

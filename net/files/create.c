@@ -13,10 +13,13 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
+#include "core/base/text_file.h"
+#include "core/base/text_value.h"
 #include "net/files/report.h"
 
-#define IGNORE_FILE ".witanignore"
-#define BLOCK_BYTES (64 << 10)
+#define IGNORE_FILE      ".witanignore"
+#define IGNORE_BYTES_MAX (1u << 20)
+#define BLOCK_BYTES      (64 << 10)
 
 struct creator {
 	struct archive *archive;
@@ -43,30 +46,47 @@ static bool write_failed(const struct creator *c)
 		      errnum > 0 ? strerror(errnum) : archive_error_string(c->archive));
 }
 
+static bool add_ignored(struct creator *c, struct bytes line)
+{
+	line = text_trim(line);
+	while (line.len > 0 && line.data[line.len - 1] == '/')
+		line.len--;
+	if (line.len == 0 || line.data[0] == '#')
+		return true;
+	const size_t skipped = line.len > 2 && !memcmp(line.data, "./", 2);
+	char *pattern = strndup((const char *)line.data + skipped, line.len - skipped);
+
+	must(pattern);
+	GROW(c->ignored, c->ignored_capacity, c->ignored_count + 1, 16);
+	c->ignored[c->ignored_count++] = pattern;
+	return (pattern[0] != '!' && !strstr(pattern, "**")) ||
+	       report(IGNORE_FILE ": `!` and `**` are not supported: %s", pattern);
+}
+
 static bool load_ignored(struct creator *c)
 {
+	static char data[IGNORE_BYTES_MAX + 1];
 	FILE *file = fopen(IGNORE_FILE, "re");
-	char line[PATH_MAX];
-	bool ok = true;
+	struct buffer text;
 
 	if (!file)
 		return errno == ENOENT || read_failed(c, IGNORE_FILE, errno);
-	while (ok && fgets(line, sizeof(line), file)) {
-		const char *pattern = line + (strncmp(line, "\xef\xbb\xbf", 3) ? 0 : 3);
+	const size_t len = fread(data, 1, sizeof(data), file);
+	bool ok = !ferror(file) || read_failed(c, IGNORE_FILE, errno);
 
-		for (size_t len = strlen(line); len > 0 && strchr("\r\n\t /", line[len - 1]);)
-			line[--len] = '\0';
-		if (pattern[0] == '\0' || pattern[0] == '#')
-			continue;
-		if (pattern[0] == '!' || strstr(pattern, "**"))
-			ok = report(IGNORE_FILE ": `!` and `**` are not supported: %s", pattern);
-		GROW(c->ignored, c->ignored_capacity, c->ignored_count + 1, 16);
-		c->ignored[c->ignored_count] =
-			strdup(pattern + (strncmp(pattern, "./", 2) ? 0 : 1));
-		must(c->ignored[c->ignored_count]);
-		c->ignored_count++;
-	}
 	fclose(file);
+	if (len > IGNORE_BYTES_MAX)
+		return report(IGNORE_FILE " is larger than %u MiB", IGNORE_BYTES_MAX >> 20);
+	buffer_init(&text, 2 * sizeof(data));
+	const char *problem = buffer_append(&text, bytes_of(data, len)) == OK
+				      ? text_file_normalize(&text)
+				      : "out of memory";
+
+	if (problem)
+		ok = report(IGNORE_FILE ": %s", problem);
+	for (struct bytes rest = buffer_bytes(&text); ok && rest.len > 0;)
+		ok = add_ignored(c, bytes_split(rest, '\n', &rest));
+	buffer_fini(&text);
 	return ok;
 }
 
