@@ -59,7 +59,7 @@ int limit_flag_timeout(uint64_t *timeout_ms, const char *value)
 	if (text_to_duration(value, &us) != OK)
 		return fail(EXIT_USAGE, "--timeout takes a time like 30s, 5m or 500ms, not `%s`",
 			    value);
-	*timeout_ms = us / 1000;
+	*timeout_ms = us / 1000 + (us % 1000 != 0); /* 0 would mean no timeout */
 	return EXIT_OK;
 }
 

@@ -36,7 +36,7 @@ static enum err parse_duration(struct job_file_parser *parser, const char *key, 
 		return job_file_error(parser,
 				      "%s: expected a duration like 500ms, 30s or 5m, not `%.64s`",
 				      key, value);
-	*out_ms = us / 1000;
+	*out_ms = us / 1000 + (us % 1000 != 0); /* 0 would mean no timeout */
 	return OK;
 }
 

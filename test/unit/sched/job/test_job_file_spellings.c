@@ -39,6 +39,9 @@ static void typed_values_lose_quotes_and_comments(void **state)
 	assert_true(contains(file.submit.spec.env, "dry=yes"));
 	assert_int_equal(file.warnings.len, 0);
 	job_file_fini(&file);
+	parse("[job]\ntimeout = 0.5ms\nrun = true\n", &file);
+	assert_int_equal(file.submit.spec.timeout_ms, 1);
+	job_file_fini(&file);
 }
 
 static void ambiguous_env_keeps_its_value_and_warns(void **state)
