@@ -63,7 +63,7 @@ static void handle_response(struct window *w, struct slot *slot,
 	w->finished += !slot->used;
 }
 
-/* Returns false if the node is gone for good. */
+/* Returns false if the node will not return. */
 static bool receive(struct window *w)
 {
 	struct rpc_response response;
