@@ -1,4 +1,4 @@
-/* Parser state shared by job_file.c and job_file_build.c. */
+/* Parser state shared by the job_file*.c files. */
 #ifndef SCHED_JOB_JOB_FILE_INTERNAL_H
 #define SCHED_JOB_JOB_FILE_INTERNAL_H
 
@@ -31,6 +31,7 @@ struct job_file_parser {
 	struct step_draft *drafts;    /* [0] is the job's own command */
 	uint32_t draft_count;
 	struct parameter *parameter;
+	uint32_t default_line; /* of that parameter's `default` */
 	const char **env;
 	uint32_t env_count;
 	struct dependency_list dependencies;
@@ -46,6 +47,8 @@ enum err job_file_error(struct job_file_parser *parser, const char *format, ...)
 void job_file_warn_if_ambiguous(struct job_file_parser *parser, const char *key, bool is_pair);
 /* Add a copy of `NAME=value` to the job's environment. */
 enum err job_file_add_env(struct job_file_parser *parser, const char *value);
+/* Parse the `name = value` line in parser->ini. */
+enum err job_file_handle_key(struct job_file_parser *parser);
 /* Build and validate the spec once the whole file is parsed. */
 enum err job_file_build(struct job_file_parser *parser);
 
