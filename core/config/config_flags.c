@@ -80,6 +80,8 @@ static enum err check_unknown_variable(const char *variable, const char *name,
 {
 	const char *suggestion = suggest_closest(name, config_names());
 
+	if (strncmp(name, "resource_", 9) == 0 || strncmp(name, "devices_", 8) == 0)
+		return OK; /* a job's reservations */
 	if (suggestion && strlen(name) > 6)
 		return config_error_unknown_name(error, variable, name);
 	return OK;

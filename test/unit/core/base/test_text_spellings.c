@@ -104,6 +104,18 @@ static void configuration_accepts_quotes_spaces_and_comments(void **state)
 	assert_non_null(strstr(error, "quotes"));
 }
 
+static void a_jobs_variables_are_not_mistyped_settings(void **state)
+{
+	static const char *const variables[] = {"WITAN_RESOURCE_GPU=1", "WITAN_DEVICES_GPU=0",
+						"WITAN_LINE=a", NULL};
+	static struct config c;
+	char error[CONFIG_ERROR_MAX];
+
+	(void)state;
+	config_init(&c);
+	assert_int_equal(config_parse_env(&c, variables, error), OK);
+}
+
 static void quoted_selectors_match_old_and_new_nodes(void **state)
 {
 	const struct selector_node nodes[] = {
@@ -137,6 +149,7 @@ int main(void)
 		cmocka_unit_test(durations_combine_units),
 		cmocka_unit_test(encodings_and_line_endings_give_the_same_text),
 		cmocka_unit_test(configuration_accepts_quotes_spaces_and_comments),
+		cmocka_unit_test(a_jobs_variables_are_not_mistyped_settings),
 		cmocka_unit_test(quoted_selectors_match_old_and_new_nodes),
 		cmocka_unit_test(text_stays_in_its_log_field),
 	};
