@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "core/base/must.h"
+#include "core/base/rng.h"
 #include "core/proto/enrol_info.h"
 #include "discovery/beacon.h"
 #include "gossip/swim.h"
@@ -36,14 +37,14 @@ void enrolment_update(struct enrolment *e, const struct node *n)
 
 /* --- Finding a scheduler --- */
 
-/* Every scheduler replies. So do about four workers, for a network segment that has no scheduler.
- * The packet's authentication tag serves as the random number. */
-static bool should_reply(const struct node *n, struct bytes packet)
+/* Every scheduler replies. So do about four workers, for a network segment that has no scheduler. */
+static bool should_reply(const struct node *n)
 {
 	const uint32_t members = swim_size(n->views[VIEW_ALL]);
-	const uint32_t draw = get_u32(packet.data + packet.len - 4) + get_u32(n->identity->id.b);
+	struct rng rng;
 
-	return n->director || (members > 1 && draw % members < 4);
+	rng_init(&rng, n->now_us ^ get_u64(n->identity->id.b));
+	return n->director || (members > 1 && rng_below(&rng, members) < 4);
 }
 
 void enrolment_send_beacon(struct enrolment *e, struct node *n, bool alone)
@@ -76,7 +77,7 @@ bool enrolment_handle_beacon(struct enrolment *e, struct node *n, struct bytes p
 		return err == OK || err == ERR_REPLAYED;
 	if (!beacon.alone)
 		e->last_reply = beacon.addr;
-	else if (n->now_us >= e->next_beacon_us && should_reply(n, packet))
+	else if (n->now_us >= e->next_beacon_us && should_reply(n))
 		enrolment_send_beacon(e, n, false);
 	return true;
 }
