@@ -177,7 +177,8 @@ $(MODELS): $(patsubst %.c,$(B)/%.o,$(wildcard test/database/*.c))
 SIM_SOURCES := $(filter-out test/database/cluster.c,$(wildcard test/sim/*.c test/database/*.c))
 # Cryptographic functions that the simulator replaces with fast fakes (test/sim/cipher.c).
 SIM_WRAPS := $(foreach c,aead_chacha20poly1305_ietf aead_xchacha20poly1305_ietf,$(c)_encrypt $(c)_decrypt) \
-	scalarmult_curve25519 scalarmult_curve25519_base sign_ed25519_pk_to_curve25519 sign_ed25519_sk_to_curve25519
+	scalarmult_curve25519 scalarmult_curve25519_base sign_ed25519_pk_to_curve25519 sign_ed25519_sk_to_curve25519 \
+	generichash_init generichash_update
 $(B)/sim: $(patsubst %.c,$(B)/%.o,$(SIM_SOURCES)) $(READER) $(foreach f,$(deps_net),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) $(SIM_WRAPS:%=-Wl,--wrap=crypto_%) -o $@ \

@@ -154,6 +154,31 @@ static int get(uint8_t *to, unsigned long long *to_len, struct bytes sealed, str
 CIPHER(crypto_aead_chacha20poly1305_ietf, 12)
 CIPHER(crypto_aead_xchacha20poly1305_ietf, 24)
 
+/* --- synthetic nonces: a long input is condensed before it is hashed --- */
+
+enum { NONCE_LEN = 24, LONG_INPUT = 256 };
+
+typedef int hash_init(void *state, const uint8_t *key, size_t key_len, size_t out_len);
+typedef int hash_update(void *state, const uint8_t *data, unsigned long long len);
+hash_init __real_crypto_generichash_init, __wrap_crypto_generichash_init;
+hash_update __real_crypto_generichash_update, __wrap_crypto_generichash_update;
+
+static const void *nonce_state;
+
+int __wrap_crypto_generichash_init(void *state, const uint8_t *key, size_t key_len, size_t out_len)
+{
+	nonce_state = !real && out_len == NONCE_LEN ? state : NULL;
+	return __real_crypto_generichash_init(state, key, key_len, out_len);
+}
+
+int __wrap_crypto_generichash_update(void *state, const uint8_t *data, unsigned long long len)
+{
+	if (state != nonce_state || len < LONG_INPUT)
+		return __real_crypto_generichash_update(state, data, len);
+	const struct sum sum = sum_of(data, len, NULL, 0);
+	return __real_crypto_generichash_update(state, (const uint8_t *)&sum, sizeof(sum));
+}
+
 /* --- the curve: two come to one secret, each with its own and the other's public key --- */
 
 int __wrap_crypto_scalarmult_curve25519_base(uint8_t public_key[32], const uint8_t *secret)
