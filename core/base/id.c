@@ -10,16 +10,6 @@
 
 const struct id id_none = {{0}};
 
-bool id_equal(struct id a, struct id b)
-{
-	return memcmp(a.b, b.b, sizeof(a.b)) == 0;
-}
-
-bool id_is_none(struct id id)
-{
-	return id_equal(id, id_none);
-}
-
 int id_cmp(struct id a, struct id b)
 {
 	int order = memcmp(a.b, b.b, sizeof(a.b));

@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "core/base/err.h"
 
@@ -25,8 +26,16 @@ struct epoch {
 
 extern const struct id id_none;
 
-bool id_equal(struct id a, struct id b);
-bool id_is_none(struct id id);
+static inline bool id_equal(struct id a, struct id b)
+{
+	return memcmp(a.b, b.b, sizeof(a.b)) == 0;
+}
+
+static inline bool id_is_none(struct id id)
+{
+	return id_equal(id, id_none);
+}
+
 int id_cmp(struct id a, struct id b);
 /* The first 8 bytes, which are already random enough for a hash table. */
 uint64_t id_hash(struct id id);

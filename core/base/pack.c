@@ -27,12 +27,18 @@ enum err pack_end(struct pack *p)
 	return p->err;
 }
 
-static int write_packed(void *context, const char *data, size_t len)
+static inline int write_packed(void *context, const char *data, size_t len)
 {
 	struct pack *p = context;
+	struct buffer *out = p->out;
 
-	if (p->err == OK)
-		p->err = buffer_append(p->out, bytes_of(data, len));
+	if (p->err != OK)
+		return -1;
+	/* Most writes are one tag or small integer. */
+	if (len == 1 && out->len < out->capacity)
+		out->data[out->len++] = (uint8_t)*data;
+	else
+		p->err = buffer_append(out, bytes_of(data, len));
 	return p->err == OK ? 0 : -1;
 }
 

@@ -311,6 +311,8 @@ void text_sanitize(char *text, bool keep_newlines)
 {
 	must(text != NULL);
 
+	while (*text >= ' ' && *text <= '~') /* usually all of it */
+		text++;
 	struct bytes remaining = bytes_str(text);
 	while (remaining.len > 0) {
 		char *data = text + (remaining.data - (const uint8_t *)text);

@@ -68,7 +68,7 @@ static const uint8_t *consume(struct unpack *u, size_t len)
 }
 
 /* Returns 0 on error. */
-static uint64_t read_big_endian(struct unpack *u, size_t len)
+static inline uint64_t read_big_endian(struct unpack *u, size_t len)
 {
 	const uint8_t *data = consume(u, len);
 	uint64_t v = 0;
@@ -95,7 +95,7 @@ static uint32_t check_length(struct unpack *u, uint64_t count)
 	return u->err == OK ? (uint32_t)count : 0;
 }
 
-static bool read_array_header(struct unpack *u, uint8_t tag, uint32_t *count)
+static inline bool read_array_header(struct unpack *u, uint8_t tag, uint32_t *count)
 {
 	if ((tag & 0xf0) == 0x90)
 		*count = check_length(u, tag & 0x0f);
@@ -106,7 +106,7 @@ static bool read_array_header(struct unpack *u, uint8_t tag, uint32_t *count)
 	return true;
 }
 
-static bool read_bin_header(struct unpack *u, uint8_t tag, uint32_t *len)
+static inline bool read_bin_header(struct unpack *u, uint8_t tag, uint32_t *len)
 {
 	if (tag < TAG_BIN8 || tag > TAG_BIN8 + 2)
 		return false;
@@ -114,7 +114,7 @@ static bool read_bin_header(struct unpack *u, uint8_t tag, uint32_t *len)
 	return true;
 }
 
-static bool read_str_header(struct unpack *u, uint8_t tag, uint32_t *len)
+static inline bool read_str_header(struct unpack *u, uint8_t tag, uint32_t *len)
 {
 	if ((tag & 0xe0) == 0xa0)
 		*len = check_length(u, tag & 0x1f);
@@ -135,7 +135,7 @@ uint32_t unpack_array(struct unpack *u, uint32_t min_count)
 }
 
 /* Read an integer of any width. If `negative` is set, the result is in two's complement. */
-static uint64_t read_integer(struct unpack *u, bool *negative)
+static inline uint64_t read_integer(struct unpack *u, bool *negative)
 {
 	uint8_t tag = read_tag(u);
 	uint64_t v = 0;
@@ -163,7 +163,7 @@ static uint64_t read_integer(struct unpack *u, bool *negative)
 	return 0;
 }
 
-static uint64_t read_unsigned(struct unpack *u, uint64_t max)
+static inline uint64_t read_unsigned(struct unpack *u, uint64_t max)
 {
 	bool negative;
 	uint64_t v = read_integer(u, &negative);
@@ -215,12 +215,12 @@ bool unpack_bool(struct unpack *u)
 }
 
 /* Fails if `len` exceeds `max`. On error the result is empty, but its pointer is not NULL. */
-static struct bytes read_bytes(struct unpack *u, uint32_t len, size_t max)
+static inline struct bytes read_bytes(struct unpack *u, uint32_t len, size_t max)
 {
 	if (len > max)
 		unpack_fail(u, ERR_TOO_BIG);
 	const uint8_t *data = consume(u, len);
-	return data == NULL ? BYTES("") : bytes_of(data, len);
+	return data == NULL ? BYTES("") : (struct bytes){data, len};
 }
 
 struct bytes unpack_bin(struct unpack *u, size_t max)

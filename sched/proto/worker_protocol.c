@@ -27,11 +27,6 @@ enum {
 	ANNOUNCE_FIELDS = FENCE_FIELDS,
 };
 
-bool attempt_equal(struct attempt a, struct attempt b)
-{
-	return id_equal(a.job, b.job) && a.step == b.step && a.number == b.number;
-}
-
 static void encode_fence(struct pack *p, struct fence fence)
 {
 	pack_id(p, fence.store);

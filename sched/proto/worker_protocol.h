@@ -181,7 +181,10 @@ struct director_announce {
 	struct fence fence;
 };
 
-bool attempt_equal(struct attempt a, struct attempt b);
+static inline bool attempt_equal(struct attempt a, struct attempt b)
+{
+	return id_equal(a.job, b.job) && a.step == b.step && a.number == b.number;
+}
 
 /* Encoders append to `out`. A decoder that fails may leave `out` partly written. */
 MUST_USE enum err attach_request_encode(const struct attach_request *request, struct buffer *out);
