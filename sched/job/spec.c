@@ -466,9 +466,9 @@ bool job_spec_has_extensions(const struct job_spec *spec)
 	return count_extensions(spec) > 0;
 }
 
-static void encode_extensions(struct pack *p, const struct job_spec *spec)
+static void encode_extensions(struct pack *p, const struct job_spec *spec, uint32_t count)
 {
-	pack_array(p, 2 * count_extensions(spec));
+	pack_array(p, 2 * count);
 	for (enum tag tag = TAG_COMMAND; tag < TAG_END; tag++) {
 		if (!extension_is_set(spec, tag))
 			continue;
@@ -491,6 +491,8 @@ static void decode_extensions(struct unpack *u, struct job_spec *spec)
 		previous_tag = tag;
 		decode_extension(u, tag, spec);
 	}
+	if (previous_tag <= TAG_COMMAND) /* a command alone has no extended form */
+		unpack_fail(u, ERR_MALFORMED);
 }
 
 /* --- spec --- */
@@ -503,7 +505,8 @@ uint32_t job_spec_field_count(const struct job_spec *spec)
 void job_spec_encode(struct pack *p, const struct job_spec *spec)
 {
 	const struct bytes none = {0};
-	bool extended = job_spec_has_extensions(spec);
+	const uint32_t extension_count = count_extensions(spec);
+	const bool extended = extension_count > 0;
 
 	must((spec->command.len > 0) != (spec->steps.len > 0));
 	field_encode_array(p, extended ? none : spec->command);
@@ -517,7 +520,7 @@ void job_spec_encode(struct pack *p, const struct job_spec *spec)
 	pack_u64(p, spec->kill_after_ms);
 	pack_u64(p, spec->max_output);
 	if (extended)
-		encode_extensions(p, spec);
+		encode_extensions(p, spec, extension_count);
 }
 
 void job_spec_decode(struct unpack *u, uint32_t field_count, struct job_spec *spec)
@@ -550,8 +553,7 @@ void job_spec_decode(struct unpack *u, uint32_t field_count, struct job_spec *sp
 		unpack_fail(u, ERR_MALFORMED);
 	spec->command = (struct bytes){0};
 	decode_extensions(u, spec);
-	if (unpack_err(u) == OK &&
-	    (!job_spec_has_extensions(spec) || (spec->command.len > 0) == (spec->steps.len > 0)))
+	if ((spec->command.len > 0) == (spec->steps.len > 0))
 		unpack_fail(u, ERR_MALFORMED);
 }
 
