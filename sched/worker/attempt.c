@@ -533,11 +533,30 @@ static void advance_attempt(struct worker *w, struct spool_entry *entry, uint64_
 	}
 }
 
+/* Whether advance_attempt() has nothing to do until the process exits or the result is
+ * acknowledged. Most attempts of a busy worker are in this state. */
+static bool is_waiting(const struct spool_entry *entry, uint64_t now_us)
+{
+	if (entry->state == SPOOL_ENDED)
+		return now_us < entry->next_report_us && now_us < entry->status_due_us;
+	return (entry->state == SPOOL_STARTING || entry->state == SPOOL_RUNNING) &&
+	       !entry->kill_requested;
+}
+
 void attempts_turn(struct worker *w, struct outbox *outbox)
 {
-	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)
-		advance_attempt(w, w->spool.entries[i], w->wall_us, outbox);
-	spool_park_idle(&w->spool);
+	bool any_finished = false;
+
+	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {
+		struct spool_entry *entry = w->spool.entries[i];
+
+		if (is_waiting(entry, w->now_us))
+			continue;
+		advance_attempt(w, entry, w->wall_us, outbox);
+		any_finished = any_finished || !spool_entry_is_held(entry);
+	}
+	if (any_finished)
+		spool_park_idle(&w->spool);
 }
 
 uint64_t attempts_deadline_us(const struct worker *w)

@@ -121,7 +121,7 @@ uint64_t output_retention_deadline_us(const struct worker *w)
 /* A lost attempt has no end time. Age its output from when the loss was noticed. */
 static void timestamp_lost_attempts(struct worker *w)
 {
-	for (uint32_t i = 0; i < w->spool.count; i++)
+	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)
 		if (w->spool.entries[i]->state == SPOOL_LOST &&
 		    w->spool.entries[i]->ended_wall_us == 0)
 			w->spool.entries[i]->ended_wall_us = w->wall_us;

@@ -61,8 +61,13 @@ enum spool_state {
 };
 
 struct spool_entry {
+	/* Scans of the table read these, so they are adjacent. */
 	struct attempt attempt;
 	enum spool_state state;
+	bool kill_requested;
+	uint64_t next_report_us; /* UINT64_MAX: not scheduled */
+	uint64_t status_due_us;  /* when to write the status; UINT64_MAX: no write is needed */
+	/* Assignment */
 	struct epoch epoch;       /* for WITAN_EPOCH; follows the director until the start */
 	uint64_t accepted_us;     /* CLOCK_BOOTTIME */
 	struct buffer assignment; /* encoded, without secrets; freed at the end */
@@ -92,7 +97,6 @@ struct spool_entry {
 	bool listed;               /* seen in the keeper's latest inventory */
 	bool owns_workdir;         /* has a private `work` directory */
 	bool clean;                /* ended and left no files */
-	bool kill_requested;
 	bool kill_force;
 	bool kill_sent; /* KILL was sent to the keeper */
 	char kill_reason[64];
@@ -103,11 +107,8 @@ struct spool_entry {
 	struct job_files input; /* what has to be in the cache before the start */
 	bool has_input;
 	uint64_t input_deadline_us; /* when to give up, while fetching it fails; else 0 */
-	uint64_t next_report_us;    /* UINT64_MAX: not scheduled */
 	uint64_t next_spawn_us;     /* ACCEPTED: earliest retry */
 	uint32_t refusals;          /* by the keeper */
-	/* when to write the status; UINT64_MAX: no write is needed */
-	uint64_t status_due_us;
 };
 
 /* Whether the attempt is waiting to start or running. */

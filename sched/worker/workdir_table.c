@@ -46,6 +46,8 @@ struct workdir *workdir_table_find_excess(const struct workdir_table *table)
 	struct workdir *oldest = NULL;
 	uint32_t idle = 0;
 
+	if (table->count <= IDLE_WORKDIRS_MAX)
+		return NULL;
 	for (uint32_t i = 0; i < table->count; i++) {
 		if (table->items[i].idle_since_us == 0)
 			continue;
