@@ -71,6 +71,8 @@ struct keeper {
 	struct self_test isolation_test;
 	uint64_t lease_expires_us; /* 0: no lease yet */
 	uint32_t lease_ms;
+	/* No slot_deadline_us() is earlier. Whatever can advance a deadline must lower this. */
+	uint64_t next_enforce_us;
 	bool agent_connected;
 	/* LIST is answered once no slot is STARTING, because a spawn can still be refused. */
 	bool list_requested;
@@ -268,6 +270,7 @@ static void request_kill(struct keeper *k, struct slot *slot, bool force, const 
 		slot->kill_force |= force;
 		return;
 	}
+	k->next_enforce_us = 0;
 	if (slot->state == SLOT_RUNNING)
 		terminate(k, slot, reason, now_us + grace_period_us(slot), outbox);
 	if (slot->state == SLOT_TERMINATING && force)
@@ -307,11 +310,23 @@ static uint64_t slot_deadline_us(const struct keeper *k, const struct slot *slot
 	return due_us;
 }
 
+static void watch_deadline(struct keeper *k, const struct slot *slot)
+{
+	const uint64_t due_us = slot_deadline_us(k, slot);
+
+	if (due_us < k->next_enforce_us)
+		k->next_enforce_us = due_us;
+}
+
 static void enforce_deadlines(struct keeper *k, uint64_t now_us, struct outbox *outbox)
 {
+	if (now_us < k->next_enforce_us)
+		return;
+	k->next_enforce_us = UINT64_MAX;
 	for (uint32_t i = 0; i < k->slot_capacity; i++) {
 		struct slot *slot = &k->slots[i];
 
+		watch_deadline(k, slot); /* if it is due, the next step scans again */
 		if (now_us < slot_deadline_us(k, slot))
 			continue;
 		if (slot->state == SLOT_RUNNING && now_us >= slot->run_deadline_us)
@@ -492,6 +507,7 @@ static void handle_spawned(struct keeper *k, const struct event *event, struct o
 	}
 	slot->pid = event->spawned.pid;
 	slot->state = SLOT_RUNNING;
+	watch_deadline(k, slot);
 	send_pid(k, KEEPER_SPAWNED, slot, outbox);
 	if (slot->kill_requested)
 		request_kill(k, slot, slot->kill_force, slot->reason, event->now_us, outbox);
@@ -621,6 +637,7 @@ static void handle_lease(struct keeper *k, const struct keeper_message *message)
 		return;
 	k->lease_expires_us = message->lease.expires_us;
 	k->lease_ms = message->lease.lease_ms;
+	k->next_enforce_us = 0;
 }
 
 static void handle_message(struct keeper *k, const struct event *event, struct outbox *outbox)
@@ -701,12 +718,10 @@ static void begin_shutdown(struct keeper *k, uint64_t now_us, struct outbox *out
 
 static uint64_t exit_deadline_us(const struct keeper *k)
 {
-	if (keeper_running_count(k) > 0 || k->exited)
+	if ((k->agent_connected && !k->stopping) || k->exited || keeper_running_count(k) > 0)
 		return UINT64_MAX;
 	if (k->stopping)
 		return keeper_attempt_count(k) == 0 || !k->agent_connected ? 0 : UINT64_MAX;
-	if (k->agent_connected)
-		return UINT64_MAX;
 	if (keeper_attempt_count(k) == 0 && k->idle_timeout_ms == KEEPER_LINGER_MS)
 		return 0;
 	return k->idle_since_us + (uint64_t)k->idle_timeout_ms * 1000;
