@@ -44,6 +44,8 @@
 
 struct child {
 	LIST_ENTRY(child) link;
+	LIST_ENTRY(child) polled_link;
+	bool polled;
 	uint64_t token; /* from the SPAWN effect */
 	int32_t pid;
 	uint64_t started_us;
@@ -61,6 +63,7 @@ struct child {
 
 struct children {
 	LIST_HEAD(, child) running; /* children that have called exec */
+	LIST_HEAD(, child) polled;  /* those with an output check scheduled */
 	struct launcher *launcher;
 	struct spawn_pool *spawn_pool;
 	struct cgroup_controllers controllers;
@@ -68,6 +71,7 @@ struct children {
 	int inotify_fd;                /* watches their output files */
 	uint64_t next_memory_check_us; /* UINT64_MAX: no child needs it */
 	uint64_t next_sweep_us;
+	bool reap_deferred;
 	bool signals_pending;
 	uint64_t next_signal_scan_us;
 	struct os_error error;          /* of the last SPAWNED event */
@@ -83,6 +87,7 @@ struct children *children_open(const char *user, const char *cgroup, const char 
 
 	must(c != NULL);
 	LIST_INIT(&c->running);
+	LIST_INIT(&c->polled);
 	if (fd >= 0)
 		close(fd);
 	proc_cgroup[len > 0 ? len : 0] = '\0';
@@ -179,6 +184,15 @@ int children_poll_timeout_ms(const struct children *c, uint64_t now_us)
 	return spawn_pool_poll_timeout_ms(c->spawn_pool, now_us);
 }
 
+static void set_polled(struct children *c, struct child *child, bool polled)
+{
+	if (polled && !child->polled)
+		LIST_INSERT_HEAD(&c->polled, child, polled_link);
+	else if (!polled && child->polled)
+		LIST_REMOVE(child, polled_link);
+	child->polled = polled;
+}
+
 static void add_running_child(struct children *c, struct child *child,
 			      const struct launch_result *result, uint64_t now_us)
 {
@@ -189,6 +203,7 @@ static void add_running_child(struct children *c, struct child *child,
 	if (needs_memory_check(c, child) && c->next_memory_check_us == UINT64_MAX)
 		c->next_memory_check_us = 0;
 	LIST_INSERT_HEAD(&c->running, child, link);
+	set_polled(c, child, true);
 }
 
 bool children_next_spawned(struct children *c, struct event *out)
@@ -376,6 +391,7 @@ static bool has_children(void)
 
 static void remove_child(struct children *c, struct child *child)
 {
+	set_polled(c, child, false);
 	LIST_REMOVE(child, link);
 	free(child);
 	if (LIST_EMPTY(&c->running))
@@ -393,6 +409,7 @@ bool children_reap(struct children *c, uint64_t now_us, struct event *out)
 	struct rusage usage;
 	int status;
 
+	c->reap_deferred = true; /* until no zombie is left */
 	/* WNOWAIT leaves a zombie, so the pid cannot be reused before we kill its process group. */
 	while (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0 && info.si_pid > 0) {
 		struct child *child = find_child(c, info.si_pid);
@@ -435,7 +452,13 @@ bool children_reap(struct children *c, uint64_t now_us, struct event *out)
 				LIST_EMPTY(&c->running) ? now_us : now_us + SWEEP_INTERVAL_US;
 		return true;
 	}
+	c->reap_deferred = false;
 	return false;
+}
+
+bool children_reap_is_deferred(const struct children *c)
+{
+	return c->reap_deferred;
 }
 
 static void measure_memory(struct children *c)
@@ -510,8 +533,10 @@ void children_read_inotify(struct children *c, uint64_t now_us)
 		if (!(event.mask & IN_MODIFY))
 			continue;
 		LIST_FOREACH (child, &c->running, link) {
-			if (output_watch_notify(&child->output, event.wd, now_us))
+			if (output_watch_notify(&child->output, event.wd, now_us)) {
+				set_polled(c, child, true);
 				break;
+			}
 		}
 	}
 }
@@ -533,13 +558,14 @@ static bool start_pump_if_needed(struct child *child, uint64_t now_us)
 
 bool children_next_output(struct children *c, uint64_t now_us, struct event *out)
 {
-	struct child *child;
-
-	LIST_FOREACH (child, &c->running, link) {
+	for (struct child *child = LIST_FIRST(&c->polled), *next; child != NULL; child = next) {
+		next = LIST_NEXT(child, polled_link);
 		if (now_us >= child->output.next_check_us && !start_pump_if_needed(child, now_us))
 			continue;
-		if (!output_watch_check(&child->output, c->inotify_fd, now_us))
+		if (!output_watch_check(&child->output, c->inotify_fd, now_us)) {
+			set_polled(c, child, child->output.next_check_us != UINT64_MAX);
 			continue;
+		}
 		out->kind = EVENT_CHILD_OUTPUT;
 		out->exited.pid = child->pid;
 		out->exited.out_size = child->output.index.last.size[STREAM_OUT];
@@ -555,7 +581,7 @@ uint64_t children_deadline_us(const struct children *c)
 									  : c->next_sweep_us;
 	const struct child *child;
 
-	LIST_FOREACH (child, &c->running, link) {
+	LIST_FOREACH (child, &c->polled, polled_link) {
 		if (child->output.next_check_us < deadline_us)
 			deadline_us = child->output.next_check_us;
 	}

@@ -47,6 +47,8 @@ void children_flush_signals(struct children *c, uint64_t now_us);
 /* Reap one child, kill its remaining processes, and fill `out` with its EVENT_EXITED. False if none
  * is ready. A child whose EVENT_SPAWNED is outstanding needs another call afterwards. */
 bool children_reap(struct children *c, uint64_t now_us, struct event *out);
+/* Whether children_reap() has to be called again even without a new SIGCHLD. */
+bool children_reap_is_deferred(const struct children *c);
 
 /* Run the orphan scan, the janitor and the memory check if they are due. */
 void children_sweep(struct children *c, uint64_t now_us);

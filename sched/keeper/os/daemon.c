@@ -338,8 +338,7 @@ static void poll_once(struct keeper_daemon *d)
 		collect_spawned(d);
 	if (fds[0].revents)
 		handle_signals(d);
-	/* Reaping is deferred during a spawn, so retry it even without a new SIGCHLD. */
-	if (fds[0].revents || spawn_poll_ms >= 0)
+	if (fds[0].revents || children_reap_is_deferred(d->children))
 		collect_exited(d);
 	if (fds[1].revents)
 		handle_timer(d);
