@@ -6,7 +6,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static const struct keyring keyring = {.cluster = "fuzz"};
+static const struct keyring keyring = {.cluster = "fuzz", .store_key = {1}};
 
 static void read_as_log(struct bytes input)
 {
