@@ -319,7 +319,7 @@ enum err channel_dial(struct channel *c, const struct channel_self *self,
 	uint8_t clear_header[CLEAR_HEADER_LEN];
 	size_t record_offset;
 	const bool enrolment = local_hello->purpose == PURPOSE_ENROL;
-	struct cluster_key enrolment_key;
+	struct cluster_key enrolment_key = {0};
 	const struct cluster_key *key = enrolment ? &enrolment_key : &self->keyring->keys[0];
 
 	if (enrolment ? !trust_has_ca(self->trust) : self->keyring->count == 0) {
