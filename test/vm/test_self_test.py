@@ -42,11 +42,16 @@ def test_worker_that_cannot_launch_takes_no_jobs_until_it_can(a, b):
     a.until(f"witan job show {waiting} -o jsonl", '"state":"done"')
 
 
-def test_worker_that_cannot_enter_a_cgroup_runs_jobs_without(a, b):
-    b.drop_in(KEEPER, "SystemCallFilter=~clone3:EPERM")
+def test_worker_without_threads_takes_no_jobs(a, b):
+    b.drop_in(KEEPER, "SystemCallFilter=~clone3:EPERM")  # glibc falls back to clone only on ENOSYS
     restart_all(b)
-    reported_everywhere(b, "connected", "jobs run without cgroups: clone3 /sys/fs/cgroup/.*: Operation not permitted")
-    job(b, "true")
+    reported_everywhere(b, "unhealthy", "cannot start jobs: pthread_create: Operation not permitted")
+
+
+def test_worker_without_clone3_still_uses_cgroups(a, b):
+    b.drop_in(KEEPER, "SystemCallFilter=~clone3:ENOSYS")
+    restart_all(b)
+    expect(job(b, "cat /proc/self/cgroup"), f"{KEEPER}.service/slot-")
 
 
 def test_unusable_job_cgroup_is_named(a, b):

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -54,9 +55,30 @@ static enum outcome await_exit(pid_t pid, struct os_error *error)
 	return TRIAL_FAILED;
 }
 
+static void *return_at_once(void *argument)
+{
+	return argument;
+}
+
+/* Jobs start on threads, which a system call filter can forbid. Returns an errno value, or 0. */
+static int try_thread(void)
+{
+	pthread_t thread;
+	const int errnum = pthread_create(&thread, NULL, return_at_once, NULL);
+
+	return errnum != 0 ? errnum : pthread_join(thread, NULL);
+}
+
 static enum outcome launch_and_wait(struct launcher *launcher, const struct spawn_request *spawn,
 				    struct os_error *error)
 {
+	const int errnum = try_thread();
+
+	if (errnum != 0) {
+		errno = errnum;
+		os_error_set(error, "pthread_create", "");
+		return os_error_is_transient(errnum) ? TRIAL_INCONCLUSIVE : TRIAL_FAILED;
+	}
 	struct launch_plan *plan = launch_plan_open();
 	struct launch_result result;
 
