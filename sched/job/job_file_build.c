@@ -10,11 +10,12 @@
  * parameters. */
 static enum err build_command(struct job_file_parser *parser, struct step_draft *draft)
 {
+	const struct bytes run = draft->run.len ? buffer_bytes(&draft->run) : BYTES("");
 	char error[PARAMETER_ERROR_MAX];
 
 	parser->error_line = draft->run_line;
 	if (draft->shell) {
-		char *script = strndup((const char *)draft->run.data, draft->run.len);
+		char *script = strndup((const char *)run.data, run.len);
 		const char *argv[] = {"/bin/sh", "-euc", script};
 		enum err err;
 
@@ -26,11 +27,10 @@ static enum err build_command(struct job_file_parser *parser, struct step_draft 
 				 : job_file_error(parser, "run: longer than %u KiB",
 						  JOB_TEXT_MAX >> 10);
 	}
-	if (memchr(draft->run.data, '\n', draft->run.len))
+	if (memchr(run.data, '\n', run.len))
 		return job_file_error(
 			parser, "run is given twice: a script of several lines needs shell = yes");
-	if (parameters_split_command(&parser->out->parameters, buffer_bytes(&draft->run),
-				     &draft->command, error) != OK)
+	if (parameters_split_command(&parser->out->parameters, run, &draft->command, error) != OK)
 		return job_file_error(parser, "run: %s", error);
 	return OK;
 }

@@ -64,6 +64,17 @@ static void ambiguous_env_keeps_its_value_and_warns(void **state)
 	}
 }
 
+static void empty_command_is_reported(void **state)
+{
+	const struct job_file_options options = {.path = "a.job"};
+	char error[JOB_FILE_ERROR_MAX];
+	struct job_file file;
+
+	(void)state;
+	assert_int_equal(job_file_parse(BYTES("[job]\nrun ="), &options, &file, error), ERR_USAGE);
+	assert_non_null(strstr(error, "a.job:2: run: "));
+}
+
 static void weekday_ranges_may_end_on_sunday(void **state)
 {
 	static const char *const same[] = {"0 9 * * sat-sun", "0 9 * * 6-0",
@@ -85,6 +96,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(typed_values_lose_quotes_and_comments),
 		cmocka_unit_test(ambiguous_env_keeps_its_value_and_warns),
+		cmocka_unit_test(empty_command_is_reported),
 		cmocka_unit_test(weekday_ranges_may_end_on_sunday),
 	};
 
