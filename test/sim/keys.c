@@ -216,10 +216,16 @@ static bool finish_with_fault(struct run *r)
 		host_power(s, worker);
 	else if (r->fault == FAULT_POWER_ALL)
 		power_off_all(r);
-	run_for(r, rng_between(&s->rng, SECOND_US / 10, 20 * SECOND_US));
+	const uint64_t fault_us = rng_between(&s->rng, SECOND_US / 10, 20 * SECOND_US);
+	/* After a revocation, a phase waits only 10 s for confirmations, and began up to 5 s ago. */
+	const uint64_t blocked_us =
+		r->victim && fault_us > 4 * SECOND_US ? 4 * SECOND_US : fault_us;
+
+	run_for(r, blocked_us);
 	if (r->fault == FAULT_FULL_DISK)
 		expect(r, bundle_of(director)->version <= first_unsaved,
 		       "a node confirms only what it has saved");
+	run_for(r, fault_us - blocked_us);
 	disk_full(worker, false);
 	start_all(r);
 	return await(r, is_complete, "the rotation completes after a fault");
