@@ -9,6 +9,7 @@
 #include "sched/api/invites.h"
 #include "sched/director/control/access_records.h"
 #include "sched/director/control/context.h"
+#include "sched/job/state_key.h"
 
 /* An unlimited invite remembers only its latest nodes; forgetting one costs a miscount. */
 #define RECENT_NODES_MAX 64u
@@ -94,10 +95,11 @@ bool invites_redeem(struct director *d, struct invite_hash hash, struct id node,
 	const char *refusal = "the cluster has no record of this invite" NEW_INVITE_HINT;
 	struct invite_record invite;
 	char text[REASON_TEXT_MAX];
+	struct bytes bundle;
 
-	if (!invite_cursor_next(access_records_view(d), &(struct invite_cursor){0})) {
-		/* A new cluster is about to write its first. */
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the cluster has no invites yet", outbox);
+	/* The invite that `init` printed is committed with the first trust bundle. */
+	if (kv_get(d->map, state_key_prefix(STATE_TRUST), &bundle) != OK) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the cluster is still starting", outbox);
 		return false;
 	}
 	if (invite_record_read(access_records_view(d), invite_id_of(&hash), &invite) &&
