@@ -4,7 +4,7 @@
 #include "sched/state/schema_version.h"
 #include "test/unit/sched/director_talk.h"
 
-static struct world *open_world(void)
+static struct world *open_new_world(void)
 {
 	struct world *w = world_open(10);
 	const struct notification leader = {
@@ -18,6 +18,20 @@ static struct world *open_world(void)
 
 	world_tell(w, w->leader, &leader);
 	world_pump(w);
+	return w;
+}
+
+/* This director has no credentials, so it never decodes the bundle. */
+static void commit_trust_bundle(struct world *w)
+{
+	assert_int_equal(kv_put(w->kv, state_key_prefix(STATE_TRUST), BYTES("bundle")), OK);
+}
+
+static struct world *open_world(void)
+{
+	struct world *w = open_new_world();
+
+	commit_trust_bundle(w);
 	return w;
 }
 
@@ -71,6 +85,19 @@ static void uncommitted_use_counts_and_survives_failover(void **state)
 	create(w, 1, 1, 0); /* a repeated request does not reset the count */
 	assert_refused(redeem(w, invite, 2), "used up");
 	assert_true(is_granted(redeem(w, invite, 1)));
+	world_close(w);
+}
+
+static void unknown_invite_is_retried_while_the_cluster_starts(void **state)
+{
+	struct world *w = open_new_world();
+	const struct invite_request from_init = {.roles = ROLE_WORKER};
+
+	(void)state;
+	create(w, 1, 1, 0);
+	assert_int_equal(redeem(w, from_init, 1)->code, EXIT_NO_DIRECTOR);
+	commit_trust_bundle(w);
+	assert_int_equal(redeem(w, from_init, 1)->code, EXIT_DENIED);
 	world_close(w);
 }
 
@@ -142,6 +169,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(uncommitted_use_counts_and_survives_failover),
+		cmocka_unit_test(unknown_invite_is_retried_while_the_cluster_starts),
 		cmocka_unit_test(failed_commit_is_not_a_use),
 		cmocka_unit_test(role_hash_expiry_and_revocation_are_enforced),
 		cmocka_unit_test(largest_invite_remembers_every_node),
