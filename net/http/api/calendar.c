@@ -173,7 +173,9 @@ static bool read_job(struct api_call *call, struct buffer *text, struct buffer *
 		return api_fail(call, 413, "parameters", "`parameters` is larger than %u KiB",
 				JOB_TEXT_MAX >> 10);
 	entry->settings = buffer_bytes(settings);
-	entry->text = text->len ? buffer_bytes(text) : value_bytes(input, "file");
+	if (value_has(input, "file") && !services_read_file(call, entry->settings, text))
+		return false;
+	entry->text = buffer_bytes(text);
 	value_copy(input, "service", entry->service, sizeof(entry->service));
 	return !entry->service[0] || services_check_name(call, "service", entry->service);
 }
@@ -187,8 +189,8 @@ static void put_entry(struct api_call *call)
 	buffer_init(&settings, JOB_TEXT_MAX);
 	if (services_check_name(call, "name", call->name) && read_schedule(call, &entry) &&
 	    read_job(call, &text, &settings, &entry))
-		api_forward(call,
-			    calendar_put_request_encode(call->name, &entry, api_arguments(call)));
+		services_put(call,
+			     calendar_put_request_encode(call->name, &entry, api_arguments(call)));
 	buffer_fini(&text);
 	buffer_fini(&settings);
 }
@@ -201,4 +203,5 @@ const struct api_operation api_calendar_put = {
 	.rpc = RPC_CALENDAR_PUT,
 	.repeatable = true,
 	.body = &put_schema,
+	.response = &stored_job_result_schema,
 };

@@ -329,9 +329,7 @@ static bool read_file(struct builder *b, const json_t *input)
 		return api_fail(b->call, 400, "file", "%s", problem);
 	if (job_file_parse(buffer_bytes(&b->file_text), &options, &b->file, error) != OK)
 		return api_fail(b->call, 400, "file", "%s", error);
-	for (struct bytes rest = buffer_bytes(&b->file.warnings); rest.len > 0;)
-		json_array_append_new(b->extras->warnings,
-				      value_from_bytes(bytes_split(rest, '\n', &rest)));
+	value_append_lines(b->extras->warnings, buffer_bytes(&b->file.warnings));
 	return check_file_secrets(b);
 }
 

@@ -2,6 +2,7 @@
 #include "net/http/api/services.h"
 
 #include "core/base/text.h"
+#include "core/base/text_file.h"
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
 #include "net/http/api/value.h"
@@ -23,6 +24,42 @@ bool services_check_name(struct api_call *call, const char *field, const char *n
 						       "`%s` must consist of letters, digits and . "
 						       "_ -, and start with a letter or digit",
 						       field);
+}
+
+static const struct api_field result_fields[] = {
+	FIELD("warnings", STRING, "What may not work as intended", .list = true),
+	{0},
+};
+const struct api_schema stored_job_result_schema = {"JobStored", result_fields, NULL};
+
+bool services_read_file(struct api_call *call, struct bytes settings, struct buffer *text)
+{
+	const struct job_file_options options = {
+		.path = "file", .settings = settings, .validate_only = true};
+	const char *problem = text_file_copy(value_bytes(call->input, "file"), text);
+	char error[JOB_FILE_ERROR_MAX];
+	struct job_file file;
+
+	if (problem || text->len == 0)
+		return api_fail(call, 400, "file", "%s", problem ? problem : "`file` is empty");
+	if (job_file_parse(buffer_bytes(text), &options, &file, error) != OK)
+		return true; /* the director reports it, after it has checked the role */
+	call->result = json_array();
+	value_append_lines(call->result, buffer_bytes(&file.warnings));
+	job_file_fini(&file);
+	return true;
+}
+
+static void on_stored(struct api_call *call, struct bytes body)
+{
+	(void)body;
+	api_respond(call, json_pack("{s:O?}", "warnings", call->result));
+}
+
+void services_put(struct api_call *call, enum err encoded)
+{
+	api_release_input(call);
+	api_rpc(call, call->operation->rpc, encoded, on_stored);
 }
 
 static const struct api_field summary_fields[] = {
@@ -112,7 +149,7 @@ static void on_service(struct api_call *call, struct bytes body)
 
 static void call_service(struct api_call *call)
 {
-	struct service_request request = {.text = value_bytes(call->input, "file")};
+	struct service_request request = {0};
 	const enum rpc_method method = call->operation->rpc;
 
 	memcpy(request.name, call->name, sizeof(request.name));
@@ -136,13 +173,28 @@ static const struct api_field put_fields[] = {
 };
 static const struct api_schema put_schema = {"ServiceRequest", put_fields, NULL};
 
+static void put_service(struct api_call *call)
+{
+	struct buffer text = {0};
+
+	if (services_check_name(call, "name", call->name) &&
+	    services_read_file(call, (struct bytes){0}, &text)) {
+		struct service_request request = {.text = buffer_bytes(&text)};
+
+		memcpy(request.name, call->name, sizeof(request.name));
+		services_put(call, service_request_encode(&request, api_arguments(call)));
+	}
+	buffer_fini(&text);
+}
+
 const struct api_operation api_service_put = {
 	.id = "putService",
 	.summary = "Create or replace a service",
-	.handler = call_service,
+	.handler = put_service,
 	.rpc = RPC_SERVICE_PUT,
 	.repeatable = true,
 	.body = &put_schema,
+	.response = &stored_job_result_schema,
 };
 
 const struct api_operation api_service_remove = {

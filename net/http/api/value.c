@@ -57,6 +57,12 @@ json_t *value_from_comma_list(struct bytes text)
 	return items;
 }
 
+void value_append_lines(json_t *array, struct bytes text)
+{
+	while (text.len > 0)
+		json_array_append_new(array, value_from_bytes(bytes_split(text, '\n', &text)));
+}
+
 bool value_has(const json_t *object, const char *key)
 {
 	const json_t *value = json_object_get(object, key);

@@ -13,6 +13,8 @@ json_t *value_from_string(const char *text);
 json_t *value_from_u64(uint64_t number);
 /* Split `a, b` into an array of strings. */
 json_t *value_from_comma_list(struct bytes text);
+/* Append each line of `text` to `array`, as a string. */
+void value_append_lines(json_t *array, struct bytes text);
 
 /* These read a member of an object. If it is absent, the result is empty, zero or `fallback`. */
 bool value_has(const json_t *object, const char *key);
