@@ -204,7 +204,7 @@ static void update_in_process_worker(struct node *n, struct outbox *outbox)
 			   ? "in-process worker takes no new jobs: a dedicated worker has joined"
 			   : "in-process worker takes jobs again: no dedicated worker is left");
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
-	worker_set_accepting(n->worker, n->now_us, dedicated_workers == 0, outbox);
+	worker_offer_slots(n->worker, n->now_us, dedicated_workers == 0, outbox);
 	node_dispatch_effects(n, COMPONENT_WORKER);
 }
 

@@ -48,6 +48,7 @@ struct worker {
 	char name[NAME_MAX_LEN + 1]; /* passed to jobs as WITAN_NODE_NAME */
 	char shared_settings[SHARED_SETTINGS_MAX];
 	bool accepting;
+	bool slots_withdrawn;
 	uint32_t kill_after_ms;
 	uint64_t max_output;
 	uint64_t output_keep_us;

@@ -129,7 +129,7 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 	request->boot = w->boot;
 	memcpy(request->machine_boot, w->machine_boot, sizeof(request->machine_boot));
 	request->highest_fence = w->session.highest_fence;
-	if (w->accepting && !w->restarting) {
+	if (w->accepting && !w->slots_withdrawn && !w->restarting) {
 		request->slots = w->self_test.result == SELF_TEST_FAILED ? 0 : w->slots;
 		request->self_test = w->self_test;
 	}
@@ -397,6 +397,14 @@ void worker_set_accepting(struct worker *w, uint64_t now_us, bool accepting, str
 	if (w->accepting == accepting)
 		return;
 	w->accepting = accepting;
+	advertise_slots(w, now_us, outbox);
+}
+
+void worker_offer_slots(struct worker *w, uint64_t now_us, bool offer, struct outbox *outbox)
+{
+	if (w->slots_withdrawn == !offer)
+		return;
+	w->slots_withdrawn = !offer;
 	advertise_slots(w, now_us, outbox);
 }
 

@@ -83,7 +83,10 @@ struct epoch worker_epoch(const struct worker *w);
 /* Record that an operator retired `store`, which allows switching to another store even while
  * attempts are held. */
 void worker_set_retired_store(struct worker *w, struct id store);
-/* Offer all slots to the director, or none. Running attempts continue. */
+/* Offer all slots to the director, or none. Assignments that it has already made still run:
+ * refusing one would cost the job an attempt number. */
+void worker_offer_slots(struct worker *w, uint64_t now_us, bool offer, struct outbox *outbox);
+/* A worker that is not accepting offers no slots and refuses new jobs. Running ones continue. */
 void worker_set_accepting(struct worker *w, uint64_t now_us, bool accepting, struct outbox *outbox);
 /* Request a lease that keeps jobs running while the agent restarts. */
 void worker_prepare_restart(struct worker *w, uint64_t now_us, struct outbox *outbox);

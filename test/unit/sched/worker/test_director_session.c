@@ -321,6 +321,24 @@ static void a_worker_that_offers_nothing_shows_no_slot_and_takes_none(void **sta
 	world_end(w);
 }
 
+static void assignment_in_flight_runs_after_slots_are_withdrawn(void **state)
+{
+	struct world *w = world_make();
+
+	(void)state;
+	join(w, 4);
+	worker_offer_slots(w->worker, w->now_us, false, w->outbox);
+	worker_does(w);
+	assert_int_equal(last_attach(w).slots, 0);
+	say_attached(w, anna, 4);
+	say_order(w, anna, 4, 1);
+	assert_int_equal(worker_running_count(w->worker), 1);
+	worker_offer_slots(w->worker, w->now_us, true, w->outbox);
+	worker_does(w);
+	assert_true(last_attach(w).slots > 0);
+	world_end(w);
+}
+
 static void slot_change_during_an_attach_is_advertised(void **state)
 {
 	struct world *w = world_make();
@@ -383,6 +401,7 @@ static void it_tells_its_load_while_a_director_asks_for_it(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(assignment_in_flight_runs_after_slots_are_withdrawn),
 		cmocka_unit_test(slot_change_during_an_attach_is_advertised),
 		cmocka_unit_test(it_tells_its_load_while_a_director_asks_for_it),
 		cmocka_unit_test(between_the_question_and_its_answer_nothing_is_taken),
