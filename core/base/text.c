@@ -215,6 +215,20 @@ enum err text_to_size(const char *text, uint64_t *out)
 	return err;
 }
 
+enum err text_to_millicores(const char *text, uint64_t *out)
+{
+	struct quantity q;
+	uint64_t total = 0;
+	enum err err = parse_quantity(&text, &q);
+	const uint64_t factor = !q.unit[0] ? 1000 : strcmp(q.unit, "m") == 0 ? 1 : 0;
+
+	if (err == OK)
+		err = *text ? ERR_MALFORMED : add_quantity(&q, factor, &total);
+	if (err == OK)
+		*out = total;
+	return err;
+}
+
 static struct text_short format_with_unit(uint64_t v, const struct unit *units)
 {
 	struct text_short text;

@@ -1,7 +1,6 @@
 /* Parsing and encoding of resource limits and secrets. */
 #include "sched/proto/exec_options.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -25,21 +24,10 @@ enum err resource_limits_parse_memory(const char *text, struct resource_limits *
 
 enum err resource_limits_parse_cpu(const char *text, struct resource_limits *limits)
 {
-	const uint64_t max = CORES_MAX * UINT64_C(1000);
-	uint64_t millicores = 0;
+	uint64_t millicores;
 
-	for (; isdigit((unsigned char)*text) && millicores <= max; text++)
-		millicores = millicores * 10 + (uint64_t)(*text - '0');
-	if (strcmp(text, "m") == 0)
-		text++;
-	else
-		millicores *= 1000;
-	if (text[0] == '.' && text[1] != '\0') {
-		text++;
-		for (uint64_t unit = 100; unit > 0 && isdigit((unsigned char)*text); unit /= 10)
-			millicores += unit * (uint64_t)(*text++ - '0');
-	}
-	if (*text != '\0' || millicores < 10 || millicores > max)
+	if (text_to_millicores(text, &millicores) != OK || millicores < 10 ||
+	    millicores > CORES_MAX * UINT64_C(1000))
 		return ERR_MALFORMED;
 	limits->cpu_percent = (uint32_t)(millicores / 10);
 	return OK;

@@ -129,9 +129,32 @@ static void who_can_not_hold_a_term_refuses_and_says_which(void **state)
 	assert_null(exec_options_reject_reason(&none, 0));
 }
 
+static void cpu_is_read_as_cores_or_millicores(void **state)
+{
+	static const struct {
+		const char *text;
+		uint32_t percent;
+	} valid[] = {{"2", 200},    {"0.5", 50}, {".5", 50},     {"1.25", 125},
+		     {"0.333", 33}, {"10m", 1},  {"1500m", 150}, {"1024", 102400}};
+	static const char *const invalid[] = {
+		"",      "0",    "9m",   "0.009",  "1025",
+		"10m.5", "1.5m", "500M", "m",      "1.",
+		"1,5",   "-1",   "1 2",  "2cores", "99999999999999999999"};
+	struct resource_limits limits;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(valid) / sizeof(*valid); i++) {
+		assert_int_equal(resource_limits_parse_cpu(valid[i].text, &limits), OK);
+		assert_int_equal(limits.cpu_percent, valid[i].percent);
+	}
+	for (size_t i = 0; i < sizeof(invalid) / sizeof(*invalid); i++)
+		assert_int_equal(resource_limits_parse_cpu(invalid[i], &limits), ERR_MALFORMED);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(cpu_is_read_as_cores_or_millicores),
 		cmocka_unit_test(a_term_that_is_not_known_is_refused_and_not_skipped),
 		cmocka_unit_test(terms_without_a_command_and_a_command_without_terms_are_refused),
 		cmocka_unit_test(a_secret_has_a_name_that_a_variable_can_have_and_no_other_has_it),
