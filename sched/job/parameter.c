@@ -10,6 +10,7 @@
 #include "core/base/must.h"
 #include "core/base/suggest.h"
 #include "core/base/text.h"
+#include "core/base/text_value.h"
 
 static enum err usage_error(char error[PARAMETER_ERROR_MAX], const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
@@ -81,21 +82,13 @@ struct parameter *parameter_add(struct parameters *params, struct bytes name,
 
 /* --- values --- */
 
-static struct bytes trim(struct bytes text)
-{
-	while (text.len > 0 && text.data[0] == ' ')
-		text = bytes_of(text.data + 1, text.len - 1);
-	while (text.len > 0 && text.data[text.len - 1] == ' ')
-		text.len--;
-	return text;
-}
-
+/* Quotes in `allowed` are part of the value, as in `default`, so text_list_next() does not apply. */
 static bool is_allowed(const struct parameter *param, struct bytes value)
 {
 	struct bytes left = param->allowed;
 
 	while (left.len > 0)
-		if (bytes_equal(trim(bytes_split(left, ',', &left)), value))
+		if (bytes_equal(text_trim(bytes_split(left, ',', &left)), value))
 			return true;
 	return param->allowed.len == 0;
 }
@@ -192,7 +185,7 @@ static struct bytes placeholder_value(const struct parameter *param)
 	struct bytes rest;
 
 	if (param->allowed.len)
-		return trim(bytes_split(param->allowed, ',', &rest));
+		return text_trim(bytes_split(param->allowed, ',', &rest));
 	if (param->type == PARAMETER_NUMBER)
 		return BYTES("1");
 	return param->type == PARAMETER_BOOL ? BYTES("yes") : BYTES("/1");

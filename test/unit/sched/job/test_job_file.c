@@ -189,6 +189,18 @@ static void settings_are_held_against_what_is_declared(void **state)
 		"a.job:5: default: n must be a number, not `x`");
 }
 
+static void allowed_values_ignore_surrounding_blanks(void **state)
+{
+	static const char text[] = "[job]\nrun = ls\n[parameter db]\nallowed = a ,\tb,\u00a0c d\n";
+	static const char *const settings[] = {"db=a", "db=b", "db=c d"};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(settings) / sizeof(*settings); i++) {
+		assert_int_equal(read_with(text, &settings[i], 1, false), OK);
+		job_file_fini(&f);
+	}
+}
+
 static void steps_take_over_what_the_job_says_for_all(void **state)
 {
 	struct job_step s;
@@ -266,6 +278,7 @@ static void the_examples_are_good(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(allowed_values_ignore_surrounding_blanks),
 		cmocka_unit_test(what_is_wrong_is_said_with_file_and_line),
 		cmocka_unit_test(what_only_a_shell_could_do_is_refused_and_not_passed_on),
 		cmocka_unit_test(a_command_is_split_as_a_shell_would),
