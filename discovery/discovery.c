@@ -8,6 +8,7 @@
 #include "discovery/multicast.h"
 #include "discovery/poller.h"
 #include "discovery/static.h"
+#include "discovery/status.h"
 
 /* List ids, which keep the seed lists' DNS tokens distinct. */
 enum { LIST_STATIC, LIST_DNS, LIST_FILE };
@@ -185,10 +186,7 @@ uint64_t discovery_deadline_us(const struct discovery *d)
 void discovery_list_status(const struct discovery *d, uint64_t now_us,
 			   struct listing_builder *listing)
 {
-	static const char *const columns[] = {"mechanism", "target", "state", "answered",
-					      "next",      "error",  NULL};
-
-	listing_init(listing, columns, 64u << 10);
+	discovery_status_init(listing);
 	if (d->config.multicast)
 		multicast_list_status(&d->multicast, now_us, listing);
 	seed_list_status(&d->seeds, now_us, listing);

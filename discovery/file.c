@@ -184,7 +184,6 @@ void seed_file_list_status(const struct seed_file *file, uint64_t now_us,
 	listing_text(listing, file->state == SEED_FILE_READING ? DISCOVERY_TEXT_READING
 			      : file->failures                 ? "no good"
 							       : "read");
-	discovery_status_add_times(listing, file->last_read_us, file->due_us, now_us);
-	listing_text(listing, file->error);
+	discovery_status_end_row(listing, file->last_read_us, file->due_us, now_us, file->error);
 	seed_list_status(&file->hosts, now_us, listing);
 }

@@ -247,7 +247,7 @@ void multicast_list_status(const struct multicast *m, uint64_t now_us,
 		listing_text(listing, "multicast");
 		listing_text(listing, addr_text(m->config->groups[i]).s);
 		listing_text(listing, m->joined ? "joined" : DISCOVERY_TEXT_TRYING);
-		discovery_status_add_times(listing, m->last_received_us, m->next_beacon_us, now_us);
-		listing_text(listing, err == OK ? "" : err_text(err));
+		discovery_status_end_row(listing, m->last_received_us, m->next_beacon_us, now_us,
+					 err == OK ? "" : err_text(err));
 	}
 }

@@ -466,6 +466,6 @@ void poller_list_status(const struct poller *poller, uint64_t now_us,
 	listing_text(listing, poller->provider.ops->name);
 	listing_text(listing, poller->provider.ops->describe_target(poller->provider.context));
 	listing_text(listing, state);
-	discovery_status_add_times(listing, poller->last_response_us, poller->due_us, now_us);
-	listing_text(listing, poller->error);
+	discovery_status_end_row(listing, poller->last_response_us, poller->due_us, now_us,
+				 poller->error);
 }

@@ -317,7 +317,7 @@ void seed_list_status(const struct seed_list *s, uint64_t now_us, struct listing
 			listing_text(listing, DISCOVERY_TEXT_RESOLVING);
 		else
 			listing_text(listing, seed->joined ? "joined" : DISCOVERY_TEXT_TRYING);
-		discovery_status_add_times(listing, seed->last_response_us, seed->due_us, now_us);
-		listing_text(listing, seed->error == OK ? "" : error_text(seed->error));
+		discovery_status_end_row(listing, seed->last_response_us, seed->due_us, now_us,
+					 seed->error == OK ? "" : error_text(seed->error));
 	}
 }

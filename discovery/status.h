@@ -1,4 +1,4 @@
-/* Cells common to all rows of the `witan discovery` listing. */
+/* The columns of the `witan discovery` listing, and the cells common to all its rows. */
 #ifndef DISCOVERY_STATUS_H
 #define DISCOVERY_STATUS_H
 
@@ -6,8 +6,10 @@
 
 #include "core/proto/listing.h"
 
-/* Append the time since `last_response_us` (0: never) and the time until `next_us`. */
-void discovery_status_add_times(struct listing_builder *listing, uint64_t last_response_us,
-				uint64_t next_us, uint64_t now_us);
+void discovery_status_init(struct listing_builder *listing);
+/* Complete a row after its mechanism, target and state. `last_response_us` is 0 if the target has
+ * never responded. */
+void discovery_status_end_row(struct listing_builder *listing, uint64_t last_response_us,
+			      uint64_t next_us, uint64_t now_us, const char *error);
 
 #endif

@@ -9,6 +9,7 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/proto/status_values.h"
 #include "sched/api/columns.h"
 
 #define COMMAND_SHORT 24u
@@ -190,9 +191,16 @@ uint32_t table_find_row(const struct table *table, const char *column, const cha
 /* Columns that change merely because time passes. */
 static bool is_elapsed_time_column(struct bytes name)
 {
-	static const char *const names[] = {
-		"since_s",  COLUMN_AGE, COLUMN_LAST_HEARD,      COLUMN_LEASE_OVER,
-		"answered", "next",     COLUMN_LAST_CONTACT_MS, COLUMN_LEASE_REMAINING_MS};
+	static const char *const names[] = {"since_s",
+					    COLUMN_AGE,
+					    COLUMN_LAST_HEARD,
+					    COLUMN_LEASE_OVER,
+					    "answered",
+					    "next",
+					    COLUMN_LAST_CONTACT_MS,
+					    COLUMN_LEASE_REMAINING_MS,
+					    DISCOVERY_COLUMN_LAST_RESPONSE_MS,
+					    DISCOVERY_COLUMN_NEXT_ATTEMPT_MS};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
 		if (bytes_equal(name, bytes_str(names[i])))

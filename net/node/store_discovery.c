@@ -298,9 +298,8 @@ static void list_status(const struct discovery_extension *self, uint64_t now_us,
 	listing_text(listing, "store");
 	listing_text(listing, d->database->name);
 	listing_text(listing, state_text(d));
-	discovery_status_add_times(listing, d->answered_us,
-				   d->phase == PHASE_WAITING ? d->due_us : now_us, now_us);
-	listing_text(listing, d->error);
+	discovery_status_end_row(listing, d->answered_us,
+				 d->phase == PHASE_WAITING ? d->due_us : now_us, now_us, d->error);
 }
 
 static void close_discovery(struct discovery_extension *self)

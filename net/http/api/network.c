@@ -1,7 +1,6 @@
 /* Operations that describe the network: peer discovery and round-trip estimates. */
-#include <stdio.h>
+#include <string.h>
 
-#include "core/base/text.h"
 #include "core/proto/status_values.h"
 #include "gossip/vivaldi.h"
 #include "net/http/api/operations.h"
@@ -11,34 +10,12 @@
 
 /* --- discovery --- */
 
-/* The duration in a cell such as "2s ago" or "in 2s"; NULL for "never". */
-static json_t *duration_ms(const char *cell)
-{
-	const char *start = cell + strcspn(cell, "0123456789");
-	char word[32];
-	uint64_t us;
-
-	snprintf(word, sizeof(word), "%.*s", (int)strcspn(start, " "), start);
-	return text_to_duration(word, &us) == OK ? value_from_u64(us / 1000) : NULL;
-}
-
-static json_t *last_response_ms(json_t *row)
-{
-	return duration_ms(value_string(row, "answered"));
-}
-
-static json_t *next_attempt_ms(json_t *row)
-{
-	return duration_ms(value_string(row, "next"));
-}
-
 static const struct api_field discovery_fields[] = {
 	FIELD("mechanism", STRING, "Such as static or dns", .required = true),
 	FIELD("target", STRING, "The address, name or service that it queries"),
 	FIELD("state", STRING, "The result of the last attempt", .required = true),
-	FIELD("last_response_ms", INTEGER, "Time since it responded", .compute = last_response_ms),
-	FIELD("next_attempt_ms", INTEGER, "Time until the next attempt",
-	      .compute = next_attempt_ms),
+	FIELD(DISCOVERY_COLUMN_LAST_RESPONSE_MS, INTEGER, "Time since it responded"),
+	FIELD(DISCOVERY_COLUMN_NEXT_ATTEMPT_MS, INTEGER, "Time until the next attempt"),
 	FIELD("error", STRING, "Why the last attempt failed"),
 	{0},
 };

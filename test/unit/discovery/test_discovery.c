@@ -61,17 +61,21 @@ static bool row_has(const char *mechanism, const char *target, const char *state
 	struct listing_builder s;
 	struct listing_cursor r;
 	struct buffer packed;
-	struct listing_cell cell[6];
+	struct listing_cell cell[8];
 	bool found = false;
 
 	buffer_init(&packed, 65536);
 	discovery_list_status(w.d, w.now_us, &s);
 	assert_int_equal(listing_encode(&s, &packed), OK);
 	assert_int_equal(listing_cursor_init(buffer_bytes(&packed), &r), OK);
-	assert_int_equal(r.column_count, 6);
+	assert_int_equal(r.column_count, 8);
+	assert_int_equal(r.data_column_count, 2);
 	for (uint32_t i = 0; i < r.row_count; i++) {
-		for (size_t k = 0; k < 6; k++)
+		for (size_t k = 0; k < 8; k++)
 			assert_int_equal(listing_cursor_next(&r, &cell[k]), OK);
+		assert_int_equal(cell[6].kind,
+				 bytes_equal(cell[3].text, BYTES("never")) ? CELL_NIL : CELL_U64);
+		assert_int_equal(cell[7].kind, CELL_U64);
 		found = found || (bytes_equal(cell[0].text, bytes_str(mechanism)) &&
 				  bytes_equal(cell[1].text, bytes_str(target)) &&
 				  bytes_equal(cell[2].text, bytes_str(state_word)));
