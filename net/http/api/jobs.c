@@ -110,7 +110,7 @@ static const struct api_field job_fields[] = {
 	FIELD("stderr_bytes", INTEGER, "Known at the end", .required = true, .column = "err_bytes"),
 	FIELD("limits", OBJECT, "Its resource limits", .required = true, .schema = &limit_schema),
 	FIELD("array_indexes", STRING, "All indexes of an array, such as 1-100 or 1,3,7-9"),
-	FIELD("resources", MAP, "Units that it reserves of each named resource"),
+	FIELD("resources", COUNT_MAP, "Units that it reserves of each named resource"),
 	FIELD("cpu_time_ms", INTEGER, "Used by its attempts that have ended"),
 	FIELD("peak_memory_bytes", INTEGER, "The highest of those attempts"),
 	FIELD("failed_indexes", INTEGER, "The failed elements of an array", .list = true),

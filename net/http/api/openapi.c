@@ -34,15 +34,20 @@ static json_t *string_schema(const struct api_field *field)
 	return schema;
 }
 
+static json_t *integer_schema(const struct api_field *field)
+{
+	return json_pack("{s:s,s:s,s:o,s:o*}", "type", "integer", "format", "int64", "minimum",
+			 value_from_u64(field->min), "maximum",
+			 field->max ? value_from_u64(field->max) : NULL);
+}
+
 static json_t *item_schema(struct generator g, const struct api_field *field)
 {
 	switch (field->type) {
 	case API_STRING:
 		return string_schema(field);
 	case API_INTEGER:
-		return json_pack("{s:s,s:s,s:o,s:o*}", "type", "integer", "format", "int64",
-				 "minimum", value_from_u64(field->min), "maximum",
-				 field->max ? value_from_u64(field->max) : NULL);
+		return integer_schema(field);
 	case API_BOOL:
 		return json_pack("{s:s}", "type", "boolean");
 	case API_TIME:
@@ -53,6 +58,9 @@ static json_t *item_schema(struct generator g, const struct api_field *field)
 	case API_SCALAR_MAP:
 		return json_pack("{s:s,s:{s:[sss]}}", "type", "object", "additionalProperties",
 				 "type", "string", "integer", "boolean");
+	case API_COUNT_MAP:
+		return json_pack("{s:s,s:o}", "type", "object", "additionalProperties",
+				 integer_schema(field));
 	case API_OBJECT:
 		break;
 	}
@@ -75,7 +83,8 @@ static json_t *field_schema(struct generator g, const struct api_field *field)
 
 	if (field->list)
 		schema = json_pack("{s:s,s:o}", "type", "array", "items", schema);
-	else if (!g.is_request && !field->required && !field->omit_null && field->type != API_MAP)
+	else if (!g.is_request && !field->required && !field->omit_null && field->type != API_MAP &&
+		 field->type != API_COUNT_MAP)
 		schema = allow_null(schema);
 	set_limit(schema, "minItems", field->min_items);
 	set_limit(schema, field->list ? "maxItems" : "maxProperties", field->max_items);

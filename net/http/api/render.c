@@ -6,10 +6,19 @@
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "core/proto/listing.h"
 #include "net/http/api/value.h"
 
-static json_t *pairs_to_map(const json_t *pairs)
+/* Returns NULL if `text` is not a number. */
+static json_t *parse_count(const char *text)
+{
+	uint64_t count;
+
+	return text_to_u64(text, &count) == OK ? value_from_u64(count) : NULL;
+}
+
+static json_t *pairs_to_map(const json_t *pairs, enum api_type type)
 {
 	json_t *map = json_object();
 
@@ -22,7 +31,10 @@ static json_t *pairs_to_map(const json_t *pairs)
 		char *name = strndup(pair, bytes_split(bytes_str(pair), '=', &value).len);
 
 		must(name);
-		json_object_set_new(map, name, value_from_bytes(value));
+		json_object_set_new(map, name,
+				    type == API_COUNT_MAP
+					    ? parse_count(pair + strlen(pair) - value.len)
+					    : value_from_bytes(value));
 		free(name);
 	}
 	return map;
@@ -46,7 +58,8 @@ static json_t *render_item(const struct api_field *field, json_t *value, json_t 
 		break;
 	case API_MAP:
 	case API_SCALAR_MAP:
-		return pairs_to_map(value);
+	case API_COUNT_MAP:
+		return pairs_to_map(value, field->type);
 	case API_OBJECT:
 		if (field->required || (value && !json_is_null(value)))
 			return api_render(field->schema, json_is_object(value) ? value : source);

@@ -14,6 +14,7 @@ enum api_type {
 	API_TIME,       /* RFC 3339 */
 	API_MAP,        /* names to strings; `name=value` strings in RPCs */
 	API_SCALAR_MAP, /* the same, but a request may also give integers and booleans */
+	API_COUNT_MAP,  /* names to integers; `name=N` strings in RPCs */
 	API_OBJECT,
 };
 
@@ -34,7 +35,8 @@ struct api_field {
 	bool pair; /* a string of the form NAME=VALUE */
 
 	/* Responses only. The value comes from `compute`, which returns a new reference or NULL, or
-	 * else from the source's key `column`, or else from its key `name`. If that is not an object but the field is, the nested fields come from the same source. */
+	 * else from the source's key `column`, or else from its key `name`. If that is not an object
+	 * but the field is, the nested fields come from the same source. */
 	const char *column;
 	json_t *(*compute)(json_t *source);
 	bool omit_null; /* leave the key out instead */

@@ -90,7 +90,10 @@ static bool check_map(const struct api_field *field, json_t *map, struct api_vio
 		if (field->type == API_SCALAR_MAP &&
 		    (json_is_integer(value) || json_is_boolean(value)))
 			continue;
-		if (!check_string(field, value, out))
+		const bool valid = field->type == API_COUNT_MAP ? check_integer(field, value, out)
+								: check_string(field, value, out);
+
+		if (!valid)
 			return within(out, key);
 	}
 	return check_count(field, json_object_size(map), out);
@@ -113,6 +116,7 @@ static bool check_item(const struct api_field *field, json_t *value, struct api_
 			reject(out, "must be an RFC 3339 time, such as 2030-01-31T18:00:00Z"));
 	case API_MAP:
 	case API_SCALAR_MAP:
+	case API_COUNT_MAP:
 		return check_map(field, value, out);
 	case API_OBJECT:
 		break;

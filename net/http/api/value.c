@@ -8,6 +8,7 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 #include "core/base/text.h"
+#include "core/base/text_value.h"
 
 json_t *value_from_bytes(struct bytes text)
 {
@@ -45,15 +46,9 @@ json_t *value_from_comma_list(struct bytes text)
 {
 	json_t *items = json_array();
 
-	while (text.len > 0) {
-		struct bytes item = bytes_split(text, ',', &text);
-
-		while (item.len > 0 && isblank(item.data[0]))
-			item = bytes_of(item.data + 1, item.len - 1);
-		while (item.len > 0 && isblank(item.data[item.len - 1]))
-			item.len--;
-		json_array_append_new(items, value_from_bytes(item));
-	}
+	while (text.len > 0)
+		json_array_append_new(items,
+				      value_from_bytes(text_trim(bytes_split(text, ',', &text))));
 	return items;
 }
 

@@ -5,6 +5,11 @@
 #include "net/http/api/page.h"
 #include "net/http/api/value.h"
 
+static json_t *kind_counts(json_t *row)
+{
+	return value_from_comma_list(value_bytes(row, "kinds"));
+}
+
 static const struct api_field worker_fields[] = {
 	FIELD("id", STRING, "The node id", .required = true),
 	FIELD("name", STRING, "The node's name", .required = true),
@@ -16,13 +21,13 @@ static const struct api_field worker_fields[] = {
 	FIELD("slots_used", INTEGER, "Slots in use", .required = true),
 	FIELD("slots_total", INTEGER, "Slots offered", .required = true),
 	FIELD("jobs", INTEGER, "Jobs assigned to it", .required = true),
-	FIELD("kinds", STRING, "Its jobs by kind, such as `control=1,deployment=2`"),
+	FIELD("kinds", COUNT_MAP, "The number of its jobs of each kind", .compute = kind_counts),
 	FIELD("cpu_percent_reserved", INTEGER, "100 per core"),
 	FIELD("cpu_percent_total", INTEGER, "Including overcommit"),
 	FIELD("memory_bytes_reserved", INTEGER, "By its jobs"),
 	FIELD("memory_bytes_total", INTEGER, "Including overcommit"),
-	FIELD("resources_reserved", MAP, "Units of each named resource in use"),
-	FIELD("resources_total", MAP, "Units of each named resource offered"),
+	FIELD("resources_reserved", COUNT_MAP, "Units of each named resource in use"),
+	FIELD("resources_total", COUNT_MAP, "Units of each named resource offered"),
 	FIELD("last_contact_ms", INTEGER, "Time since the director last heard from it"),
 	FIELD("lease_remaining_ms", INTEGER, "Time until its jobs count as lost"),
 	FIELD("version", STRING, "Its version"),

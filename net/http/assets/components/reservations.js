@@ -24,6 +24,6 @@ export const reservedMemory = (worker) => share(worker.memory_bytes_reserved, wo
 
 /** @param {Worker} worker */
 export function reservedResources({ resources_reserved: reserved, resources_total: totals }) {
-  return Object.entries(totals ?? {})
-    .map(([name, total]) => `${name} ${number(Number(reserved?.[name] ?? 0))} / ${number(Number(total))}`).join(', ');
+  return Object.entries(totals)
+    .map(([name, total]) => `${name} ${number(reserved[name] ?? 0)} / ${number(total)}`).join(', ');
 }

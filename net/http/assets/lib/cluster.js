@@ -20,10 +20,10 @@ import { live } from './live.js';
  * @typedef {{id: string, name: string, address: string, roles: string[], zone: string?,
  *   state: string, labels: Record<string, string>, version: string?}} Member
  * @typedef {{id: string, name: string, address: string?, state: string, enabled: boolean,
- *   drained: boolean, slots_used: number, slots_total: number, jobs: number, kinds: string?,
+ *   drained: boolean, slots_used: number, slots_total: number, jobs: number, kinds: Record<string, number>,
  *   cpu_percent_reserved: number?, cpu_percent_total: number?, memory_bytes_reserved: number?,
- *   memory_bytes_total: number?, resources_reserved: Record<string, string>?,
- *   resources_total: Record<string, string>?,
+ *   memory_bytes_total: number?, resources_reserved: Record<string, number>,
+ *   resources_total: Record<string, number>,
  *   last_contact_ms: number?, version: string?, reason: string?}} Worker
  * @typedef {{id: string, name: string, role: string, votes: boolean, healthy: boolean,
  *   lag: number?, last_contact_ms: number?}} Replica
@@ -40,7 +40,7 @@ import { live } from './live.js';
  *   submitted_at: string, array: JobArray?, array_id: string?, array_index: number?,
  *   kind: string?, line: string?}} Job
  * @typedef {Job & {signal: number?, on_lost: string, run_as: string?, group: string?, array_indexes: string?,
- *   resources: Record<string, string>?, cpu_time_ms: number?, peak_memory_bytes: number?,
+ *   resources: Record<string, number>, cpu_time_ms: number?, peak_memory_bytes: number?,
  *   upload_bytes: number?, stdin_bytes: number?, download: string?,
  *   service: string?, constraints: string[], timeout_ms: number?, limits: {memory_bytes: number?,
  *   cpu_percent: number?, processes: number?}}} JobDetail

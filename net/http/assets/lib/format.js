@@ -43,5 +43,5 @@ export function size(bytes) {
 
 /** @param {{user: string | null, uid: number}} record */
 export const owner = (record) => record.user ?? `uid ${record.uid}`;
-/** @param {Record<string, string>} values */
+/** @param {Record<string, string | number>} values */
 export const pairs = (values) => Object.entries(values).map((pair) => pair.join('=')).join(', ');

@@ -105,7 +105,7 @@ function details(job) {
     'Memory limit': memory ? size(memory) : null,
     'CPU limit': cpu ? `${cpu}%` : null,
     'Process limit': processes || null,
-    Resources: pairs(job.resources ?? {}),
+    Resources: pairs(job.resources),
     Upload: job.upload_bytes && size(job.upload_bytes),
     'Standard input': job.stdin_bytes && size(job.stdin_bytes),
     'Result files': job.download,

@@ -26,7 +26,7 @@ function body(worker, cursor) {
     'CPU reserved': reservedCpu(worker),
     'Memory reserved': reservedMemory(worker),
     Resources: reservedResources(worker),
-    'Jobs by kind': worker.kinds?.replaceAll(',', ', '),
+    'Jobs by kind': pairs(worker.kinds),
     Address: worker.address,
     'Last contact': worker.last_contact_ms !== null && relative(worker.last_contact_ms),
     Membership: member && badge(member.state),

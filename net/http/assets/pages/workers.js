@@ -7,7 +7,7 @@ import { paged, table } from '../components/table.js';
 import { drainOrEnable, workerState } from '../components/worker-actions.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
-import { number, relative } from '../lib/format.js';
+import { number, pairs, relative } from '../lib/format.js';
 import { href } from '../lib/router.js';
 import { isAdmin } from '../lib/session.js';
 /** @import { Worker } from '../lib/cluster.js' */
@@ -31,7 +31,7 @@ function workerTable(workers) {
       ['Worker', ({ id, name, reason }) =>
         [h('a', { href: href('workers', id) }, name), h('small', {}, reason)]],
       ['State', (worker) => badge(workerState(worker))],
-      ['Slots', (worker) => [slotUsage(worker), h('small', {}, worker.kinds?.replaceAll(',', ', '))]],
+      ['Slots', (worker) => [slotUsage(worker), h('small', {}, pairs(worker.kinds))]],
       ['CPU', (worker) => [reservedCpu(worker), h('small', {}, reservedResources(worker))], 'minor'],
       ['Memory', reservedMemory, 'minor'],
       ['Address', ({ address }) => h('code', {}, address), 'minor'],
