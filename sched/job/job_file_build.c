@@ -6,6 +6,9 @@
 #include "core/base/must.h"
 #include "sched/job/job_file_internal.h"
 
+/* Steps do not inherit `shell`: that would change how stored services split their parameters. */
+#define SHELL_NOT_INHERITED "`shell` under [job] does not apply to steps"
+
 /* Shell scripts run with -e, so that no failure is ignored, and -u, to catch misspelt
  * parameters. */
 static enum err build_command(struct job_file_parser *parser, struct step_draft *draft)
@@ -27,11 +30,18 @@ static enum err build_command(struct job_file_parser *parser, struct step_draft 
 				 : job_file_error(parser, "run: longer than %u KiB",
 						  JOB_TEXT_MAX >> 10);
 	}
+	const bool ignores_job_shell = parser->drafts[0].shell && !draft->has_shell;
+	const char *hint = ignores_job_shell ? " (" SHELL_NOT_INHERITED ")" : "";
+
 	if (memchr(run.data, '\n', run.len))
 		return job_file_error(
-			parser, "run is given twice: a script of several lines needs shell = yes");
+			parser, "run is given twice: a script of several lines needs shell = yes%s",
+			hint);
 	if (parameters_split_command(&parser->out->parameters, run, &draft->command, error) != OK)
-		return job_file_error(parser, "run: %s", error);
+		return job_file_error(parser, "run: %s%s", error, hint);
+	if (ignores_job_shell)
+		job_file_warn(parser, draft->run_line, "run",
+			      "this step runs without a shell; " SHELL_NOT_INHERITED);
 	return OK;
 }
 

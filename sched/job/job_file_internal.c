@@ -38,18 +38,26 @@ static const char *find_ambiguity(struct bytes text, bool is_pair)
 	return NULL;
 }
 
+void job_file_warn(struct job_file_parser *parser, uint32_t line, const char *key,
+		   const char *problem)
+{
+	struct buffer *warnings = &parser->out->warnings;
+	char *text = (char *)buffer_reserve(warnings, JOB_FILE_ERROR_MAX);
+
+	if (!text)
+		return;
+	(void)snprintf(text, JOB_FILE_ERROR_MAX, "%.200s:%u: %s: %s\n", parser->options->path, line,
+		       key, problem);
+	warnings->len += strlen(text);
+}
+
 /* The value is not repeated, because it may be a password. */
 void job_file_warn_if_ambiguous(struct job_file_parser *parser, const char *key, bool is_pair)
 {
 	const char *ambiguity = find_ambiguity(parser->ini.value, is_pair);
-	struct buffer *warnings = &parser->out->warnings;
-	char *line = ambiguity ? (char *)buffer_reserve(warnings, JOB_FILE_ERROR_MAX) : NULL;
 
-	if (!line)
-		return;
-	(void)snprintf(line, JOB_FILE_ERROR_MAX, "%.200s:%u: %s: %s\n", parser->options->path,
-		       parser->ini.line, key, ambiguity);
-	warnings->len += strlen(line);
+	if (ambiguity)
+		job_file_warn(parser, parser->ini.line, key, ambiguity);
 }
 
 enum err job_file_add_env(struct job_file_parser *parser, const char *value)

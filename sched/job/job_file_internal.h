@@ -16,7 +16,7 @@ struct step_draft {
 	struct buffer run; /* the `run` lines, joined by newlines */
 	struct buffer command, constraints;
 	uint32_t run_line;
-	bool shell, has_retries, has_backoff;
+	bool shell, has_shell, has_retries, has_backoff;
 };
 
 struct job_file_parser {
@@ -42,6 +42,9 @@ struct job_file_parser {
 /* Store an error message, prefixed with file and line. Returns ERR_USAGE. */
 enum err job_file_error(struct job_file_parser *parser, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
+/* Add a warning about `key` on `line`. It is dropped if there are too many. */
+void job_file_warn(struct job_file_parser *parser, uint32_t line, const char *key,
+		   const char *problem);
 /* Warn if the current value, which is taken literally, seems to have quotes or a comment.
  * `is_pair` also checks both sides of its `=`. */
 void job_file_warn_if_ambiguous(struct job_file_parser *parser, const char *key, bool is_pair);

@@ -284,8 +284,7 @@ static enum err parse_download(struct job_file_parser *parser, const char *value
 	X(BOTH, on,                                                                                \
 	  parse_constraints(parser, value, draft ? &draft->constraints : &parser->constraints))    \
 	X(BOTH, run, parse_run(parser, value, draft ? draft : &parser->drafts[0]))                 \
-	X(BOTH, shell,                                                                             \
-	  parse_bool(parser, key, value, draft ? &draft->shell : &parser->drafts[0].shell))        \
+	X(BOTH, shell, parse_shell(parser, key, value, draft ? draft : &parser->drafts[0]))        \
 	X(STEP, pause_before, parse_bool(parser, key, value, &draft->step.pause_before))           \
 	X(STEP, beside, parse_bool(parser, key, value, &draft->step.with_previous))                \
 	X(PARAMETER, type, parse_type(parser, key, value))                                         \
@@ -338,6 +337,13 @@ static enum err parse_timeout(struct job_file_parser *parser, const char *key, c
 {
 	return parse_duration(parser, key, value,
 			      draft ? &draft->step.timeout_ms : &spec->timeout_ms);
+}
+
+static enum err parse_shell(struct job_file_parser *parser, const char *key, const char *value,
+			    struct step_draft *draft)
+{
+	draft->has_shell = true;
+	return parse_bool(parser, key, value, &draft->shell);
 }
 
 /* Under [job], `retries` and `backoff` set the default for all steps. */

@@ -64,6 +64,30 @@ static void ambiguous_env_keeps_its_value_and_warns(void **state)
 	}
 }
 
+static void job_shell_that_a_step_ignores_is_reported(void **state)
+{
+	static const char *const scripts[] = {"run = date >out\n", "run = date\nrun = date\n"};
+	const struct job_file_options options = {.path = "a.job"};
+	char text[100], error[JOB_FILE_ERROR_MAX];
+	struct job_file file;
+
+	(void)state;
+	parse("[step a]\nrun = date\n[step b]\nshell = no\nrun = date\n"
+	      "[step c]\nshell = yes\nrun = date\n[job]\nshell = yes\n",
+	      &file);
+	assert_true(bytes_equal(buffer_bytes(&file.warnings),
+				BYTES("a.job:2: run: this step runs without a shell; `shell` under "
+				      "[job] does not apply to steps\n")));
+	assert_false(contains(job_spec_step(&file.submit.spec, 0).command, "/bin/sh"));
+	job_file_fini(&file);
+	for (size_t i = 0; i < sizeof(scripts) / sizeof(*scripts); i++) {
+		(void)snprintf(text, sizeof(text), "[job]\nshell = yes\n[step a]\n%s", scripts[i]);
+		assert_int_equal(job_file_parse(bytes_str(text), &options, &file, error),
+				 ERR_USAGE);
+		assert_non_null(strstr(error, "does not apply to steps"));
+	}
+}
+
 static void empty_command_is_reported(void **state)
 {
 	const struct job_file_options options = {.path = "a.job"};
@@ -95,6 +119,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(typed_values_lose_quotes_and_comments),
+		cmocka_unit_test(job_shell_that_a_step_ignores_is_reported),
 		cmocka_unit_test(ambiguous_env_keeps_its_value_and_warns),
 		cmocka_unit_test(empty_command_is_reported),
 		cmocka_unit_test(weekday_ranges_may_end_on_sunday),
