@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
+#include <linux/close_range.h>
 #include <linux/sched.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -16,6 +17,22 @@
 #include "core/os/clock.h"
 #include "sched/keeper/os/job_dirs.h"
 #include "sched/keeper/os/workdir_adopt.h"
+
+#ifdef __has_feature
+#if __has_feature(thread_sanitizer)
+#define THREAD_SANITIZER
+#endif
+#endif
+
+/* Whether the child can be created by an inline system call, and run on the parent's stack. ASan's
+ * poisoning of the child's frames would persist in the parent, and TSan would mistake the child's
+ * calls for the parent's. */
+#if defined(__SANITIZE_ADDRESS__) || defined(THREAD_SANITIZER) ||                                  \
+	!(defined(__x86_64__) || defined(__aarch64__))
+#define CAN_SHARE_STACK 0
+#else
+#define CAN_SHARE_STACK 1
+#endif
 
 static _Noreturn void child_fail(const struct launch_plan *plan, enum stage stage, const char *call,
 				 const char *path)
@@ -92,6 +109,28 @@ static void child_join_cgroups(const struct launch_plan *plan)
 							: plan->spawn->cgroup);
 }
 
+static int highest_fd(int highest, const int *fds, uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++)
+		highest = fds[i] > highest ? fds[i] : highest;
+	return highest;
+}
+
+/* The child starts on the keeper's descriptor table, which grows with the running jobs. Copy only
+ * the part that this launch uses. No descriptor may be changed before this. */
+static void child_unshare_fds(const struct launch_plan *plan)
+{
+	const int borrowed[] = {plan->null_fd, plan->user_namespace_fd, plan->mount_namespace_fd};
+	int highest = highest_fd(STDERR_FILENO, borrowed, sizeof(borrowed) / sizeof(*borrowed));
+
+	highest = highest_fd(highest, plan->write_fds, STREAM_COUNT);
+	highest = highest_fd(highest, plan->join_fds, CONTROLLER_COUNT + 1);
+	highest = highest_fd(highest, plan->secret_fds, plan->secret_count);
+	highest = highest_fd(highest, plan->helper_fds, HELPER_FD_COUNT);
+	child_check(plan, "close_range",
+		    syscall(SYS_close_range, (unsigned)highest + 1, ~0u, CLOSE_RANGE_UNSHARE));
+}
+
 static void child_close_range(const struct launch_plan *plan, unsigned first, unsigned last)
 {
 	child_check(plan, "close_range", syscall(SYS_close_range, first, last, 0u));
@@ -154,6 +193,7 @@ static _Noreturn void child_main(const struct launch_plan *plan)
 	plan->status->pid = (int32_t)syscall(SYS_getpid);
 	sigemptyset(&none);
 	child_arm_timeout(plan);
+	child_unshare_fds(plan);
 	child_check(plan, "setsid", setsid());
 	child_join_cgroups(plan);
 	child_enter_namespaces(plan);
@@ -193,55 +233,38 @@ static _Noreturn void child_main(const struct launch_plan *plan)
 	child_fail(plan, STAGE_EXEC, "execve", plan->spawn->argv[0]);
 }
 
-/* This and start_in_cgroup() need their own stack frames: the child shares the stack, and must not
- * overwrite the caller's live variables. */
-static __attribute__((noinline)) pid_t start_vfork(const struct launch_plan *plan)
+/* Call clone or clone3; returns the pid, 0 in the child, or a negative errno. It is inline because
+ * the child would return from a wrapper function and then overwrite the parent's return address. */
+static inline __attribute__((always_inline)) long raw_clone(long number, long first, long second)
 {
-	pid_t pid = vfork();
-
-	if (pid == 0)
-		child_main(plan);
-	return pid;
-}
-
-/* Call clone3 inline; returns the pid, 0 in the child, or a negative errno. The child would return
- * from a wrapper function and then overwrite the parent's return address.
- *
- * Under ASan and on other architectures the child gets a copy of the address space instead, at
- * three times the cost. With a shared stack, ASan's poisoning of the child's frames would persist
- * in the parent. */
-static inline __attribute__((always_inline)) long raw_clone3(struct clone_args *args)
-{
-#if defined(__SANITIZE_ADDRESS__) || !(defined(__x86_64__) || defined(__aarch64__))
-	long result = syscall(SYS_clone3, args, sizeof(*args));
+#if !CAN_SHARE_STACK
+	long result = syscall(number, first, second);
 
 	return result < 0 ? -errno : result;
 #elif defined(__x86_64__)
 	long result;
 
-	args->flags |= CLONE_VM;
 	__asm__ volatile("syscall"
 			 : "=a"(result)
-			 : "0"(SYS_clone3), "D"(args), "S"(sizeof(*args))
+			 : "0"(number), "D"(first), "S"(second)
 			 : "rcx", "r11", "memory");
 	return result;
 #else
-	register long number __asm__("x8") = SYS_clone3;
-	register long result __asm__("x0") = (long)args;
-	register long size __asm__("x1") = sizeof(*args);
+	register long x8 __asm__("x8") = number;
+	register long x0 __asm__("x0") = first;
+	register long x1 __asm__("x1") = second;
 
-	args->flags |= CLONE_VM;
-	__asm__ volatile("svc 0" : "+r"(result) : "r"(number), "r"(size) : "memory");
-	return result;
+	__asm__ volatile("svc 0" : "+r"(x0) : "r"(x8), "r"(x1) : "memory");
+	return x0;
 #endif
 }
 
-static __attribute__((noinline)) pid_t start_in_cgroup(const struct launch_plan *plan)
+/* This and start_vfork() need their own stack frames: the child shares the stack, and must not
+ * overwrite the caller's live variables. */
+static __attribute__((noinline)) pid_t start_clone(const struct launch_plan *plan, long number,
+						   long first, long second)
 {
-	struct clone_args args = {.flags = CLONE_VFORK | CLONE_INTO_CGROUP,
-				  .exit_signal = SIGCHLD,
-				  .cgroup = (unsigned int)plan->cgroup_fd};
-	long pid = raw_clone3(&args);
+	long pid = raw_clone(number, first, second);
 
 	if (pid == 0)
 		child_main(plan);
@@ -251,6 +274,15 @@ static __attribute__((noinline)) pid_t start_in_cgroup(const struct launch_plan 
 	return -1;
 }
 
+static __attribute__((noinline)) pid_t start_vfork(const struct launch_plan *plan)
+{
+	pid_t pid = vfork();
+
+	if (pid == 0)
+		child_main(plan);
+	return pid;
+}
+
 bool exec_child_has_clone3(void)
 {
 	return syscall(SYS_clone3, NULL, 0L) < 0 && errno != ENOSYS;
@@ -258,5 +290,21 @@ bool exec_child_has_clone3(void)
 
 pid_t exec_child_start(const struct launch_plan *plan)
 {
-	return plan->cgroup_fd >= 0 ? start_in_cgroup(plan) : start_vfork(plan);
+	/* Without CLONE_VM the child gets a copy of the address space, at three times the cost. */
+	const unsigned flags = CLONE_VFORK | CLONE_FILES | (CAN_SHARE_STACK ? CLONE_VM : 0);
+
+	if (plan->cgroup_fd >= 0) {
+		struct clone_args args = {.flags = flags | CLONE_INTO_CGROUP,
+					  .exit_signal = SIGCHLD,
+					  .cgroup = (unsigned int)plan->cgroup_fd};
+
+		return start_clone(plan, SYS_clone3, (long)&args, sizeof(args));
+	}
+	if (CAN_SHARE_STACK) {
+		const pid_t pid = start_clone(plan, SYS_clone, flags | SIGCHLD, 0);
+
+		if (pid >= 0 || errno != EINVAL) /* user-mode emulators reject these flags */
+			return pid;
+	}
+	return start_vfork(plan);
 }

@@ -16,6 +16,10 @@
 #define DISK_FULL_RETRY_MS 100
 #define DISK_FULL_RETRIES  600u /* one minute; after that, output is discarded */
 
+/* A new child copies the keeper's descriptors up to the highest that it needs (exec_child.c). Those
+ * of running pumps move above this number, which leaves the low ones to launches. */
+#define RUNNING_FD_MIN 256
+
 enum transfer_result { TRANSFER_PROGRESS, TRANSFER_DRAINED, TRANSFER_EOF, TRANSFER_DISK_FULL };
 
 static void close_all(int fds[STREAM_COUNT])
@@ -150,6 +154,18 @@ static void *pump_thread(void *arg)
 	return NULL;
 }
 
+/* Keeps the descriptor where it is if there is no room. */
+static void move_above_launches(int *fd)
+{
+	const int moved =
+		*fd >= 0 && *fd < RUNNING_FD_MIN ? fcntl(*fd, F_DUPFD_CLOEXEC, RUNNING_FD_MIN) : -1;
+
+	if (moved < 0)
+		return;
+	close(*fd);
+	*fd = moved;
+}
+
 bool output_pump_start(struct output_pump *p)
 {
 	pthread_attr_t attr;
@@ -161,6 +177,11 @@ bool output_pump_start(struct output_pump *p)
 	p->stop_fd = eventfd(0, EFD_CLOEXEC);
 	if (p->stop_fd < 0)
 		return false;
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+		move_above_launches(&p->pipe_fds[i]);
+		move_above_launches(&p->file_fds[i]);
+	}
+	move_above_launches(&p->stop_fd);
 	pthread_attr_init(&attr);
 	(void)pthread_attr_setstacksize(&attr, THREAD_STACK_SIZE);
 	p->running = pthread_create(&p->thread, &attr, pump_thread, p) == 0;

@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 #include <errno.h>
+#include <fcntl.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -106,6 +108,31 @@ static void what_is_too_late_is_never_said_to_have_begun(void **state)
 	}
 }
 
+/* The launch's own descriptors come below the others at first, and then above them. */
+static void child_neither_keeps_nor_closes_the_keepers_descriptors(void **state)
+{
+	static const char only_standard_streams[] =
+		"for fd in $(seq 3 700); do test ! -e /proc/$$/fd/$fd || exit 1; done; echo out; "
+		"exit 7";
+	struct world *w = *state;
+	struct stat before, after;
+	int fds[600];
+
+	assert_int_equal(fstat(STDOUT_FILENO, &before), 0);
+	for (int i = 0; i < 600; i++) {
+		fds[i] = fcntl(STDERR_FILENO, F_DUPFD, i < 300 ? 300 : 0);
+		assert_true(fds[i] >= 0);
+		if (i % 300 == 299)
+			assert_int_equal(code_of(start(w, only_standard_streams, false)), 7);
+	}
+	for (int i = 0; i < 600; i++)
+		assert_int_equal(close(fds[i]), 0);
+	assert_int_equal(fstat(STDOUT_FILENO, &after), 0);
+	assert_int_equal(after.st_ino, before.st_ino);
+	assert_int_equal(stat(w->place.out, &after), 0);
+	assert_int_equal(after.st_size, 2 * strlen("out\n"));
+}
+
 #define WITH_LAUNCHER(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
@@ -114,6 +141,7 @@ int main(void)
 		WITH_LAUNCHER(a_spool_that_somebody_removed_is_made_again),
 		WITH_LAUNCHER(where_a_step_goes_on_the_directory_must_be_there),
 		WITH_LAUNCHER(what_is_too_late_is_never_said_to_have_begun),
+		WITH_LAUNCHER(child_neither_keeps_nor_closes_the_keepers_descriptors),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
