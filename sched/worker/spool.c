@@ -71,11 +71,19 @@ uint32_t spool_held_count(const struct spool *s)
 	return count_active(s, spool_entry_is_held);
 }
 
+static struct spool_bucket *bucket_of(struct spool *s, struct attempt attempt)
+{
+	return &s->buckets[(id_hash(attempt.job) + attempt.number) % SPOOL_BUCKETS];
+}
+
 struct spool_entry *spool_find(struct spool *s, struct attempt attempt)
 {
-	for (uint32_t i = s->count; i > 0; i--) /* recent entries are the likeliest */
-		if (attempt_equal(s->entries[i - 1]->attempt, attempt))
-			return s->entries[i - 1];
+	struct spool_entry *entry;
+
+	SLIST_FOREACH (entry, bucket_of(s, attempt), bucket_link) {
+		if (attempt_equal(entry->attempt, attempt))
+			return entry;
+	}
 	return NULL;
 }
 
@@ -95,6 +103,7 @@ struct spool_entry *spool_add(struct spool *s, struct attempt attempt)
 	buffer_init(&entry->out_tail, OUTPUT_TAIL_MAX);
 	buffer_init(&entry->err_tail, OUTPUT_TAIL_MAX);
 	s->entries[s->count++] = entry;
+	SLIST_INSERT_HEAD(bucket_of(s, attempt), entry, bucket_link);
 	return entry;
 }
 
@@ -118,6 +127,7 @@ void spool_remove(struct spool *s, struct spool_entry *entry)
 	}
 	s->count--;
 	memmove(&s->entries[i], &s->entries[i + 1], (s->count - i) * sizeof(struct spool_entry *));
+	SLIST_REMOVE(bucket_of(s, entry->attempt), entry, spool_entry, bucket_link);
 	free_entry(entry);
 }
 

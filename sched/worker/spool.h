@@ -23,6 +23,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include <sys/queue.h>
+
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "core/machine/disk.h"
@@ -34,6 +36,8 @@
 #define SPOOL_DIRECTORY_OVERHEAD (UINT64_C(16) << 10)
 /* A power failure can leave every retained attempt without its status, so all must fit. */
 #define SPOOL_ENTRIES_MAX (KEEPER_ATTEMPTS_MAX + 2u * SPOOL_FINISHED_MAX + RETAINED_OUTPUTS_MAX)
+/* A full worker of 1,024 slots has about five entries in each. */
+#define SPOOL_BUCKETS 256u
 
 /* Attempt states. Code compares them by order.
  *
@@ -61,6 +65,7 @@ enum spool_state {
 };
 
 struct spool_entry {
+	SLIST_ENTRY(spool_entry) bucket_link;
 	/* Scans of the table read these, so they are adjacent. */
 	struct attempt attempt;
 	enum spool_state state;
@@ -131,6 +136,7 @@ struct spool {
 	uint64_t idle_bytes; /* their disk usage */
 	uint32_t count;
 	uint32_t capacity;
+	SLIST_HEAD(spool_bucket, spool_entry) buckets[SPOOL_BUCKETS]; /* the entries, by attempt */
 	/* Older attempts that have left the table. `preferred` has those that failed or have result
 	 * files. */
 	struct retained_outputs retained, preferred;
