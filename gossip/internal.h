@@ -308,6 +308,8 @@ void transition_reap(struct swim *s);
 
 /* `from_sync`: the update came over a stream and may be much older than gossip. */
 void update_apply(struct swim *s, const struct member_update *update, bool from_sync);
+/* Tell the sender if only its floor is known, and that has a newer boot than `boot`. */
+void update_check_sender_floor(struct swim *s, uint64_t boot);
 void update_handle_node_info(struct swim *s, struct bytes encoded);
 void update_handle_leave(struct swim *s, const struct member_leave *leave);
 void update_handle_verified(struct swim *s, uint64_t token, bool valid);

@@ -155,9 +155,12 @@ static void handle_body(struct swim *s, const struct swim_sender *from, uint64_t
 	if (s->first_received_us == 0)
 		s->first_received_us = s->now_us;
 	reply_begin(s, from);
-	while (message_next(&body, &message))
+	while (message_next(&body, &message)) {
+		if (message.type == MESSAGE_PING && from->stream)
+			update_check_sender_floor(s, boot);
 		if (message.type != MESSAGE_ACK || !is_stale_boot(s, from, boot))
 			dispatch_message(s, &message, from->stream);
+	}
 	if (is_stale_boot(s, from, boot))
 		reply_member(s, member_table_find(&s->members, from->id), true);
 	else if (!from->stream)

@@ -151,6 +151,17 @@ static void apply_to_unknown(struct swim *s, const struct member_update *update)
 	}
 }
 
+void update_check_sender_floor(struct swim *s, uint64_t boot)
+{
+	const struct member_update sender = {
+		.id = s->reply.sender.id, .boot = boot, .state = MEMBER_ALIVE};
+	const struct member_floor *floor = member_table_find_floor(&s->members, sender.id);
+
+	if (floor != NULL && boot < floor->boot &&
+	    member_table_find(&s->members, sender.id) == SLOT_NONE)
+		apply_to_unknown(s, &sender);
+}
+
 /* True if the update is newer and refers to node info that must be fetched first. */
 static bool needs_new_info(const struct member *member, const struct member_update *update)
 {

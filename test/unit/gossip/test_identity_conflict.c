@@ -83,6 +83,39 @@ static void one_of_whom_only_a_floor_remains_is_here_at_once(void **state)
 	begin_again(w);
 }
 
+/* As the transport's replay protection does, which remembers the newer boot. */
+static bool drops_old_boot_at_node_0(struct world *w, uint32_t to, struct event *e)
+{
+	return to != 0 || e->kind != EVENT_DATAGRAM ||
+	       !id_equal(e->datagram.sender, w->node[1].me.id) || e->datagram.boot >= LATER;
+}
+
+/* Node 1 joins through node 3, which never knew its newer boot. */
+static void restored_node_learns_of_a_floor_that_one_peer_has(void **state)
+{
+	struct world *w = grown(7, 20000);
+	(void)state;
+
+	swim_leave(w->node[1].swim, w->now_us, w->out);
+	world_carry(w, 1);
+	world_run(w, 3 * SECOND);
+	world_kill(w, 1);
+	world_kill(w, 2);
+	world_run(w, 120 * SECOND);
+	assert_null(swim_find(w->node[0].swim, w->node[1].me.id));
+	world_start(w, 3);
+	world_join(w, 3, 0);
+	world_run(w, 5 * SECOND);
+
+	w->forge = drops_old_boot_at_node_0;
+	w->node[1].boot = OLD;
+	world_start(w, 1);
+	world_join(w, 1, 3);
+	world_run(w, 10 * SECOND);
+	assert_int_equal(w->node[1].outlived, LATER);
+	world_close(w);
+}
+
 /* Node 3 has the disk of node 1 as it was once, and both run. */
 static void a_copy_elsewhere_is_told_so_and_not_heard(void **state)
 {
@@ -206,6 +239,7 @@ int main(void)
 		cmocka_unit_test(one_that_nobody_missed_yet_is_here_at_once),
 		cmocka_unit_test(one_that_had_left_is_here_at_once),
 		cmocka_unit_test(one_of_whom_only_a_floor_remains_is_here_at_once),
+		cmocka_unit_test(restored_node_learns_of_a_floor_that_one_peer_has),
 		cmocka_unit_test(a_copy_elsewhere_is_told_so_and_not_heard),
 		cmocka_unit_test(one_whose_copy_is_heard_in_its_place_is_told_so),
 		cmocka_unit_test(one_whose_copy_has_ended_begins_again_above_it),
