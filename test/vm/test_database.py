@@ -44,7 +44,7 @@ def test_init_checks_the_database_first(a, b):
     start_etcd(b)
     install(a)
     init = f"witan init --secure --cluster production {STORE}"
-    expect(a.run(f"sudo WITAN_ETCD_PASSWORD=wrong {init}", code=78), "password")
+    expect(a.run(f"sudo WITAN_ETCD_PASSWORD=wrong {init}", code=77), "password")
     a.run(f"{SUDO} {init}")
     expect(job(a, "id -un && ! env | grep ETCD"), "^witan-0$")
     a.run(f"{SUDO} witan doctor")
@@ -66,6 +66,8 @@ def test_saved_credentials_start_a_replacement(_, b):
     b.root(f"cp {DATA}/credentials /root/ && systemctl stop scheduler witan-keeper@scheduler && rm -r {DATA}/*")
     b.root(f"install -o witan -m 600 /root/credentials {DATA}/ && systemctl start scheduler")
     b.until("witan jobs --name kept", "queued")
+    b.until("witan director", "^STATE +held")  # for the scheduler that was stopped
+    b.root("witan director switch-over")
     job(b, "true")
 
 
