@@ -137,7 +137,8 @@ static void witness_cannot_forge_a_snapshot(void **state)
 	struct world *w = leaderless_world();
 	const struct raft *r = raft_of(w, STANDBY);
 	const struct snapshot_header header = {r->wal->store, {1, raft_term(r)}, 500, 1, r->voters};
-	struct raft_message msg = {.kind = RAFT_INSTALL_SNAPSHOT, .snapshot = {500, raft_term(r)}};
+	struct raft_message msg = {.kind = RAFT_INSTALL_SNAPSHOT,
+				   .snapshot = {.index = 500, .index_term = raft_term(r)}};
 	struct snapshot_writer writer = {0};
 	struct outbox *outbox = outbox_open();
 
@@ -209,7 +210,11 @@ static void hello_of_a_worker_has_no_authority(void **state)
 {
 	struct world *w = secure_world();
 	struct raft_message msg = {.kind = RAFT_HELLO,
-				   .hello = {REPLICA_PRESENT, true, true, 99, 99}};
+				   .hello = {.replica = REPLICA_PRESENT,
+					     .scheduler = true,
+					     .is_leader = true,
+					     .supported_schema = 99,
+					     .current_schema = 99}};
 
 	(void)state;
 	deliver(w, WITNESS, STANDBY, msg, NULL);
