@@ -223,7 +223,8 @@ enum err text_to_millicores(const char *text, uint64_t *out)
 	const uint64_t factor = !q.unit[0] ? 1000 : strcmp(q.unit, "m") == 0 ? 1 : 0;
 
 	if (err == OK)
-		err = *text ? ERR_MALFORMED : add_quantity(&q, factor, &total);
+		err = *text || q.millionths % 1000 != 0 ? ERR_MALFORMED
+							: add_quantity(&q, factor, &total);
 	if (err == OK)
 		*out = total;
 	return err;

@@ -23,7 +23,7 @@ MUST_USE enum err text_to_duration(const char *text, uint64_t *out_us);
 /* Bytes, or a number with K, M, G or T in any case: 2G, 2GB, 2Gi, 1.5 GiB. All are powers of
  * 1024. */
 MUST_USE enum err text_to_size(const char *text, uint64_t *out);
-/* Cores, or thousandths of a core with the unit m: 2, 0.5, 500m. Rounds down. */
+/* Cores, or thousandths of a core with the unit m: 2, 0.5, 500m. */
 MUST_USE enum err text_to_millicores(const char *text, uint64_t *out);
 /* Accepts 2026-11-21T23:55:06Z, dropping fractions of a second, and the HTTP format Sat, 21 Nov
  * 2026 23:55:06 GMT. Rejects times before 1970. */
