@@ -207,7 +207,9 @@ static void op_complete(const struct event_sink *sink, const struct disk_op *op)
 
 	if (op->kind == EFFECT_SYNC && !op->coalesced)
 		metrics_observe(sink->metrics, METRIC_SYNC, op->duration_us);
-	if (op->kind != EFFECT_READ && op->err != OK && !op->coalesced)
+	/* A rename finds that its target exists whenever the same content is uploaded again. */
+	if (op->kind != EFFECT_READ && op->err != OK && !op->coalesced &&
+	    !(op->kind == EFFECT_RENAME && op->err == ERR_EXISTS))
 		metrics_add(sink->metrics, METRIC_DISK_ERRORS, 1);
 	if (op->kind == EFFECT_READ) {
 		event.kind = EVENT_READ;
