@@ -3,6 +3,7 @@
 
 #include "core/base/must.h"
 #include "sched/api/files.h"
+#include "sched/director/control/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/job_lookup.h"
 #include "sched/director/control/reply.h"
@@ -105,11 +106,9 @@ void rpc_handle_job_results(struct director *d, const struct rpc_request *reques
 	}
 	struct job_entry *entry = job_lookup(d, args.prefix, reply, outbox);
 
-	if (!entry)
+	if (!entry || !authorize_read_own_job(d, entry, &job, reply, outbox))
 		return;
-	if (txn_read_job(d, entry, &job) != OK)
-		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
-	else if (!job_state_is_ended(job.state))
+	if (!job_state_is_ended(job.state))
 		reply_conflict(d, reply, "the job has not ended; `witan job wait` waits for it",
 			       outbox);
 	else
