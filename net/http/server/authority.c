@@ -91,6 +91,7 @@ bool authority_init(struct authority *ca, const uint8_t seed[32])
 	char name[32];
 
 	*ca = (struct authority){0};
+	memcpy(ca->seed, seed, sizeof ca->seed);
 	if (gnutls_x509_privkey_init(&ca->key) != 0 ||
 	    gnutls_x509_crt_init(&ca->certificate) != 0 || !derive_key(seed, ca->key, key_hash))
 		return false;
@@ -106,6 +107,7 @@ void authority_fini(struct authority *ca)
 {
 	gnutls_x509_crt_deinit(ca->certificate);
 	gnutls_x509_privkey_deinit(ca->key);
+	sodium_memzero(ca->seed, sizeof ca->seed);
 }
 
 /* --- server certificates --- */
@@ -178,23 +180,37 @@ static bool add_server_extensions(const struct authority *ca, gnutls_x509_crt_t 
 	       gnutls_x509_crt_set_key_purpose_oid(crt, GNUTLS_KP_TLS_WWW_SERVER, 0) == 0;
 }
 
-bool authority_issue(const struct authority *ca, const char *names, time_t now,
+/* Change the label whenever the certificate's fields change: Firefox refuses a second certificate
+ * with the same issuer and serial number, and the serial number derives from this seed. */
+static void derive_server_seed(const struct authority *ca, const char *names, time_t start,
+			       uint8_t seed[32])
+{
+	crypto_generichash_state hash;
+	char label[64];
+
+	snprintf(label, sizeof label, "server certificate 1,%lld,", (long long)start);
+	crypto_generichash_init(&hash, ca->seed, sizeof ca->seed, 32);
+	crypto_generichash_update(&hash, (const uint8_t *)label, strlen(label));
+	crypto_generichash_update(&hash, (const uint8_t *)names, strlen(names));
+	crypto_generichash_final(&hash, seed, 32);
+}
+
+bool authority_issue(const struct authority *ca, const char *names, time_t start,
 		     gnutls_certificate_credentials_t credentials)
 {
 	gnutls_x509_privkey_t key = NULL;
 	gnutls_x509_crt_t crt = NULL;
-	uint8_t serial[SERIAL_SIZE];
+	uint8_t seed[32], key_hash[32];
 
-	randombytes_buf(serial, sizeof serial);
+	derive_server_seed(ca, names, start, seed);
 	bool issued = gnutls_x509_privkey_init(&key) == 0 && gnutls_x509_crt_init(&crt) == 0 &&
-		      gnutls_x509_privkey_generate(key, GNUTLS_PK_ECDSA,
-						   GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1),
-						   0) == 0 &&
-		      set_subject(crt, key, "witan scheduler", serial) &&
+		      derive_key(seed, key, key_hash) &&
+		      set_subject(crt, key, "witan scheduler", key_hash) &&
 		      add_names(crt, bytes_str(names)) && add_server_extensions(ca, crt) &&
-		      sign(ca, crt, now - BACKDATE_S, now + CERTIFICATE_LIFETIME_S) &&
+		      sign(ca, crt, start - BACKDATE_S, start + CERTIFICATE_LIFETIME_S) &&
 		      gnutls_certificate_set_x509_key(credentials, &crt, 1, key) >= 0;
 
+	sodium_memzero(seed, sizeof seed);
 	gnutls_x509_crt_deinit(crt);
 	gnutls_x509_privkey_deinit(key);
 	return issued;

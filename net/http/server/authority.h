@@ -13,6 +13,7 @@
 #define CERTIFICATE_LIFETIME_S (90L * 86400)
 
 struct authority {
+	uint8_t seed[32]; /* secret */
 	gnutls_x509_privkey_t key;
 	gnutls_x509_crt_t certificate;
 	char id[9]; /* tells clusters apart */
@@ -23,9 +24,9 @@ struct authority {
 /* These return false if GnuTLS fails. Finalize the authority in either case. */
 MUST_USE bool authority_init(struct authority *ca, const uint8_t seed[32]);
 void authority_fini(struct authority *ca);
-/* Add a new key and certificate to `credentials`. `names` is comma-separated; invalid and repeated
- * ones are skipped. */
-MUST_USE bool authority_issue(const struct authority *ca, const char *names, time_t now,
+/* Add a key and a certificate to `credentials`. The same arguments always give the same pair.
+ * `names` is comma-separated; invalid and repeated ones are skipped. */
+MUST_USE bool authority_issue(const struct authority *ca, const char *names, time_t start,
 			      gnutls_certificate_credentials_t credentials);
 
 /* True for an IP address, or a host name that may start with `*.`. */

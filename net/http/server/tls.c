@@ -10,8 +10,8 @@
 #include "core/base/must.h"
 #include "net/os/interfaces.h"
 
-#define RENEW_AFTER_S (CERTIFICATE_LIFETIME_S / 3)
-#define PEM_FILE_MAX  (1 << 20)
+#define RENEWAL_PERIOD_S (CERTIFICATE_LIFETIME_S / 3)
+#define PEM_FILE_MAX     (1 << 20)
 
 static struct tls_pair *pair_new(void)
 {
@@ -76,16 +76,19 @@ static char *collect_names(const struct https_settings *settings)
 	return names;
 }
 
+/* A browser's exception covers one certificate. All processes that start within one period issue the
+ * same one, so it outlasts a restart without being stored. */
 static bool issue_if_needed(struct tls *tls, time_t now)
 {
+	const time_t start = now - now % RENEWAL_PERIOD_S;
 	char *names = collect_names(&tls->settings);
 	bool is_current = tls->issued_names && strcmp(names, tls->issued_names) == 0 &&
-			  now >= tls->issued_at && now < tls->issued_at + RENEW_AFTER_S;
+			  start == tls->period_start;
 	struct tls_pair *pair = is_current ? NULL : pair_new();
 
-	if (pair && authority_issue(&tls->ca, names, now, pair->credentials)) {
-		install(tls, pair, names, now + CERTIFICATE_LIFETIME_S);
-		tls->issued_at = now;
+	if (pair && authority_issue(&tls->ca, names, start, pair->credentials)) {
+		install(tls, pair, names, start + CERTIFICATE_LIFETIME_S);
+		tls->period_start = start;
 		return true;
 	}
 	if (pair)

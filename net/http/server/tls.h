@@ -14,8 +14,8 @@ struct tls {
 	struct authority ca;
 	struct https_settings settings;
 	struct tls_pair *current;
-	char *issued_names; /* NULL unless we issued `current` */
-	time_t issued_at;
+	char *issued_names;  /* NULL unless we issued `current` */
+	time_t period_start; /* of the renewal period that it was issued for */
 	struct https_status status;
 };
 

@@ -8,7 +8,7 @@
 
 #include "net/http/server/tls.h"
 
-#define NOW 1800000000
+#define NOW 1798848000 /* the start of a renewal period */
 #define DAY 86400
 
 static const struct https_settings settings = {
@@ -48,6 +48,35 @@ static void certificate_is_renewed_when_due_or_after_a_clock_step(void **state)
 	tls_fini(&tls);
 }
 
+static bool same_certificate(const struct https_settings *other, time_t later)
+{
+	struct tls first, second;
+	gnutls_datum_t a, b;
+
+	assert_true(tls_init(&first, &settings, NOW + DAY));
+	assert_true(tls_init(&second, other, later));
+	assert_int_equal(gnutls_certificate_get_crt_raw(first.current->credentials, 0, 0, &a), 0);
+	assert_int_equal(gnutls_certificate_get_crt_raw(second.current->credentials, 0, 0, &b), 0);
+	const bool same = bytes_equal(bytes_of(a.data, a.size), bytes_of(b.data, b.size));
+
+	tls_fini(&first);
+	tls_fini(&second);
+	return same;
+}
+
+static void restart_keeps_the_certificate_until_it_is_due(void **state)
+{
+	struct https_settings renamed = settings, converted = settings;
+
+	(void)state;
+	renamed.names[0] = '2';
+	converted.ca_seed[0] = 2;
+	assert_true(same_certificate(&settings, NOW + 29 * DAY));
+	assert_false(same_certificate(&settings, NOW + 30 * DAY));
+	assert_false(same_certificate(&renamed, NOW + DAY));
+	assert_false(same_certificate(&converted, NOW + DAY));
+}
+
 static void unusable_files_at_startup_fall_back_to_a_generated_certificate(void **state)
 {
 	const struct https_settings own = {.cert_file = "/dev/zero", .key_file = "/dev/zero"};
@@ -79,6 +108,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(ca_fingerprint_never_changes),
 		cmocka_unit_test(certificate_is_renewed_when_due_or_after_a_clock_step),
+		cmocka_unit_test(restart_keeps_the_certificate_until_it_is_due),
 		cmocka_unit_test(unusable_files_at_startup_fall_back_to_a_generated_certificate),
 		cmocka_unit_test(names_are_validated),
 	};
