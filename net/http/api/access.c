@@ -15,7 +15,7 @@ static const char *const roles[] = {"viewer", "operator", "admin", NULL};
 
 static const struct api_field principal_fields[] = {
 	FIELD("name", STRING, "Unique among users and tokens", .required = true,
-	      .max = NAME_MAX_LEN),
+	      .max = NAME_MAX_LEN, .pattern = "^[A-Za-z][A-Za-z0-9._@-]*$"),
 	FIELD_ROLE,
 	{0},
 };

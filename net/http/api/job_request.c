@@ -10,6 +10,7 @@
 #include "sched/job/dependency.h"
 #include "sched/job/job_file.h"
 
+#define JOB_ID_PATTERN    "^[0-9A-Fa-f][0-9A-Fa-f.-]*$"
 #define DIRECTORY_MAX_LEN (sizeof(((struct job_spec *)0)->directory) - 1)
 
 static const struct api_field step_fields[] = {
@@ -64,7 +65,7 @@ static const struct api_field spec_fields[] = {
 	FIELD("priority", INTEGER, "Higher runs first (default: 0)", .max = JOB_PRIORITY_MAX),
 	FIELD("limits", OBJECT, "Resource limits", .schema = &limit_schema),
 	FIELD("resources", SCALAR_MAP, "Units to reserve of each named resource, such as `gpu`",
-	      .max_items = JOB_RESOURCES_MAX),
+	      .max_items = JOB_RESOURCES_MAX, .documented_as_counts = true),
 	FIELD("max_output_bytes", INTEGER, "Per stream; head and tail are kept", .min = 1),
 	FIELD("timeout_ms", INTEGER, "Terminate an attempt that runs longer"),
 	FIELD("kill_after_ms", INTEGER, "The time from SIGTERM to SIGKILL", .min = 1,
@@ -98,10 +99,11 @@ static const struct api_field request_fields[] = {
 	FIELD("each_line", STRING,
 	      "Run once for each line that is not blank, passed in $WITAN_LINE"),
 	FIELD("after", STRING, "Start after these jobs have ended", .list = true, .min = 1,
-	      .max = ID_TEXT_LEN, .max_items = DEPENDENCIES_MAX),
+	      .max = ID_TEXT_LEN, .pattern = JOB_ID_PATTERN, .max_items = DEPENDENCIES_MAX),
 	FIELD("after_ok", STRING,
 	      "Start after these jobs have succeeded; otherwise cancel this one", .list = true,
-	      .min = 1, .max = ID_TEXT_LEN, .max_items = DEPENDENCIES_MAX),
+	      .min = 1, .max = ID_TEXT_LEN, .pattern = JOB_ID_PATTERN,
+	      .max_items = DEPENDENCIES_MAX),
 	{0},
 };
 const struct api_schema job_request_schema = {"JobRequest", request_fields, &spec_schema};
@@ -223,7 +225,7 @@ static bool read_array(struct builder *b, const json_t *object, struct job_array
 	const bool has_range = value_has(object, "first") || value_has(object, "last") ||
 			       value_has(object, "step");
 
-	if (!json_is_object(object))
+	if (json_object_size(object) == 0)
 		return true;
 	array->max_parallel = value_u32(object, "max_parallel", 0);
 	if (!value_has(object, "indexes"))
@@ -264,7 +266,7 @@ static bool read_spec(struct builder *b, const json_t *input, struct job_spec *s
 	if (value_has(input, "command") == value_has(input, "steps"))
 		return api_fail(b->call, 400, "command",
 				"give exactly one of `command`, `steps` and `file`");
-	if (value_has(input, "parameters"))
+	if (value_has_content(input, "parameters"))
 		return api_fail(b->call, 400, "parameters", "`parameters` requires `file`");
 	value_copy(input, "directory", spec->directory, sizeof(spec->directory));
 	value_copy(input, "run_as", spec->user, sizeof(spec->user));
@@ -316,7 +318,7 @@ static bool read_file(struct builder *b, const json_t *input)
 	char error[JOB_FILE_ERROR_MAX];
 
 	for (const struct api_field *field = spec_fields; field->name; field++)
-		if (value_has(input, field->name))
+		if (value_has_content(input, field->name))
 			return api_fail(
 				b->call, 400, field->name,
 				"`%s` cannot be combined with `file`; set it in the job file",

@@ -1,6 +1,7 @@
 /* The OpenAPI document. Functions that return JSON return a new reference. */
 #include "net/http/api/openapi.h"
 
+#include "net/http/api/limits.h"
 #include "net/http/api/value.h"
 #include "sched/auth/policy.h"
 
@@ -27,18 +28,28 @@ static json_t *string_schema(const struct api_field *field)
 	for (size_t i = 0; field->choices && field->choices[i]; i++)
 		json_array_append_new(json_object_get(schema, "enum"),
 				      json_string(field->choices[i]));
-	if (field->pair)
-		json_object_set_new(schema, "pattern", json_string("^[^=]+="));
+	if (field->pair || field->pattern)
+		json_object_set_new(schema, "pattern",
+				    json_string(field->pair ? "^[^=]+=" : field->pattern));
 	set_limit(schema, "minLength", field->min);
 	set_limit(schema, "maxLength", field->max);
 	return schema;
 }
 
-static json_t *integer_schema(const struct api_field *field)
+static json_t *integer_schema(struct generator g, const struct api_field *field)
 {
+	const uint64_t max = field->max || !g.is_request ? field->max : API_INTEGER_MAX;
+
 	return json_pack("{s:s,s:s,s:o,s:o*}", "type", "integer", "format", "int64", "minimum",
-			 value_from_u64(field->min), "maximum",
-			 field->max ? value_from_u64(field->max) : NULL);
+			 value_from_u64(field->min), "maximum", max ? value_from_u64(max) : NULL);
+}
+
+/* Takes the reference to `values`. */
+static json_t *map_schema(struct generator g, json_t *values)
+{
+	return json_pack("{s:s,s:o,s:o*}", "type", "object", "additionalProperties", values,
+			 "propertyNames",
+			 g.is_request ? json_pack("{s:s}", "pattern", "^[^=]+$") : NULL);
 }
 
 static json_t *item_schema(struct generator g, const struct api_field *field)
@@ -47,20 +58,20 @@ static json_t *item_schema(struct generator g, const struct api_field *field)
 	case API_STRING:
 		return string_schema(field);
 	case API_INTEGER:
-		return integer_schema(field);
+		return integer_schema(g, field);
 	case API_BOOL:
 		return json_pack("{s:s}", "type", "boolean");
 	case API_TIME:
 		return json_pack("{s:s,s:s}", "type", "string", "format", "date-time");
 	case API_MAP:
-		return json_pack("{s:s,s:o}", "type", "object", "additionalProperties",
-				 string_schema(field));
+		return map_schema(g, string_schema(field));
 	case API_SCALAR_MAP:
-		return json_pack("{s:s,s:{s:[sss]}}", "type", "object", "additionalProperties",
-				 "type", "string", "integer", "boolean");
+		return map_schema(g, field->documented_as_counts
+					     ? integer_schema(g, field)
+					     : json_pack("{s:[sss]}", "type", "string", "integer",
+							 "boolean"));
 	case API_COUNT_MAP:
-		return json_pack("{s:s,s:o}", "type", "object", "additionalProperties",
-				 integer_schema(field));
+		return map_schema(g, integer_schema(g, field));
 	case API_OBJECT:
 		break;
 	}
@@ -122,11 +133,11 @@ static json_t *content(const char *type, json_t *schema)
 	return json_pack("{s:{s:o*}}", type, "schema", schema);
 }
 
-static json_t *string_parameter(json_t *name, const char *place, const char *help)
+static json_t *string_parameter(json_t *name, const char *place, uint64_t max, const char *help)
 {
-	return json_pack("{s:o,s:s,s:b,s:s,s:{s:s}}", "name", name, "in", place, "required",
-			 strcmp(place, "path") == 0, "description", help, "schema", "type",
-			 "string");
+	return json_pack("{s:o,s:s,s:b,s:s,s:o}", "name", name, "in", place, "required",
+			 strcmp(place, "path") == 0, "description", help, "schema",
+			 string_schema(&(struct api_field){.min = max > 0, .max = max}));
 }
 
 static json_t *parameters(struct generator g, const struct api_route *route)
@@ -137,24 +148,27 @@ static json_t *parameters(struct generator g, const struct api_route *route)
 
 	if (brace)
 		json_array_append_new(
-			list, string_parameter(
-				      json_stringn(brace + 1, strcspn(brace + 1, "}")), "path",
-				      strstr(brace, "{id}") ? "A job's id or a unique prefix; "
-							      "ID.INDEX for an array element"
-							    : "The name; for a node, also its id"));
+			list, string_parameter(json_stringn(brace + 1, strcspn(brace + 1, "}")),
+					       "path", NAME_MAX_LEN,
+					       strstr(brace, "{id}")
+						       ? "A job's id or a unique prefix; "
+							 "ID.INDEX for an array element"
+						       : "The name; for a node, also its id"));
 	for (uint32_t i = 0; (field = api_schema_field(route->operation->query, i)); i++)
 		json_array_append_new(list,
-				      json_pack("{s:s,s:s,s:s,s:b,s:o}", "name", field->name, "in",
-						"query", "description", field->help, "explode",
-						false, "schema", field_schema(g, field)));
+				      json_pack("{s:s,s:s,s:b,s:s,s:b,s:o}", "name", field->name,
+						"in", "query", "required", field->required,
+						"description", field->help, "explode", false,
+						"schema", field_schema(g, field)));
 	if (route->operation->keyed)
 		json_array_append_new(list,
 				      string_parameter(json_string("Idempotency-Key"), "header",
+						       JOB_KEY_MAX,
 						       "Repeating the request with this key within "
 						       "a day returns the same job"));
 	if (route->operation->events)
 		json_array_append_new(list, string_parameter(json_string("Last-Event-ID"), "header",
-							     "Resume after this event"));
+							     0, "Resume after this event"));
 	return list;
 }
 
@@ -279,7 +293,8 @@ json_t *openapi_document(const struct api_route *routes)
 	json_t *info = json_pack("{s:s,s:s,s:s}", "title", "witan", "version", WITAN_VERSION,
 				 "description",
 				 "Any scheduler answers any request. `x-role` is the lowest role "
-				 "that may call an operation. String lengths are in bytes.");
+				 "that may call an operation. String lengths are in bytes, and "
+				 "no string may contain NUL.");
 	json_t *paths = describe_paths(g.schemas, routes);
 	json_t *errors = json_pack(
 		"{s:o,s:o}", "Refused",

@@ -33,6 +33,9 @@ struct api_field {
 	uint64_t min, max; /* an integer's value, or a string's length in bytes */
 	uint32_t min_items, max_items;
 	bool pair; /* a string of the form NAME=VALUE */
+	/* For the OpenAPI document alone; the handler checks these. */
+	const char *pattern;
+	bool documented_as_counts; /* an API_SCALAR_MAP whose values must be whole numbers */
 
 	/* Responses only. The value comes from `compute`, which returns a new reference or NULL, or
 	 * else from the source's key `column`, or else from its key `name`. If that is not an object

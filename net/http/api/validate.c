@@ -69,6 +69,29 @@ static bool check_integer(const struct api_field *field, const json_t *value,
 	       reject(out, "must be an integer from %" PRIu64 " to %" PRIu64, field->min, max);
 }
 
+/* JSON Schema counts 1500.0 and 1.5e3 as integers, and clients send them after arithmetic. Returns a
+ * new reference, or NULL unless `value` is such a number. */
+static json_t *whole_number(const json_t *value)
+{
+	const double real = json_real_value(value), max = (double)API_INTEGER_MAX;
+
+	if (!json_is_real(value) || real < -max || real > max)
+		return NULL;
+	const json_int_t whole = (json_int_t)real;
+
+	return (double)whole < real || (double)whole > real ? NULL : json_integer(whole);
+}
+
+static void convert_whole_numbers(json_t *object)
+{
+	for (void *at = json_object_iter(object); at; at = json_object_iter_next(object, at)) {
+		json_t *integer = whole_number(json_object_iter_value(at));
+
+		if (integer)
+			json_object_iter_set_new(object, at, integer);
+	}
+}
+
 static bool check_count(const struct api_field *field, size_t count, struct api_violation *out)
 {
 	if (count < field->min_items)
@@ -81,6 +104,7 @@ static bool check_map(const struct api_field *field, json_t *map, struct api_vio
 {
 	if (!json_is_object(map))
 		return reject(out, "must be an object");
+	convert_whole_numbers(map);
 	for (void *at = json_object_iter(map); at; at = json_object_iter_next(map, at)) {
 		const char *key = json_object_iter_key(at);
 		const json_t *value = json_object_iter_value(at);
@@ -168,9 +192,17 @@ bool api_validate(const struct api_schema *schema, json_t *object, struct api_vi
 	for (void *at = json_object_iter(object); at; at = json_object_iter_next(object, at))
 		if (!api_schema_find(schema, json_object_iter_key(at)))
 			return reject_unknown(schema, json_object_iter_key(at), "field", out);
-	for (uint32_t i = 0; (field = api_schema_field(schema, i)); i++)
-		if (!check_field(field, json_object_get(object, field->name), out))
+	convert_whole_numbers(object);
+	for (uint32_t i = 0; (field = api_schema_field(schema, i)); i++) {
+		json_t *value = json_object_get(object, field->name);
+
+		/* Generated clients send an empty array for a list that was never set. */
+		if (field->min_items > 0 && !field->required && json_is_array(value) &&
+		    json_array_size(value) == 0)
+			json_object_del(object, field->name);
+		else if (!check_field(field, value, out))
 			return within(out, field->name);
+	}
 	return true;
 }
 
@@ -184,27 +216,63 @@ static json_t *parse_parameter(const struct api_field *field, const char *text)
 		return value_from_comma_list(bytes_str(text));
 	if (field->type == API_INTEGER && text_to_u64(text, &number) == OK)
 		return value_from_u64(number);
+	if (field->type == API_INTEGER) {
+		json_t *value = json_loads(text, JSON_DECODE_ANY, NULL);
+
+		if (json_is_real(value))
+			return value;
+		json_decref(value);
+	}
 	if (field->type == API_BOOL && text_to_bool(text, &flag) == OK)
 		return json_boolean(flag);
 	return json_string(text);
+}
+
+/* Clients write the items of a list as `name`, `name[]` or `name[0]`. */
+static const struct api_field *find_parameter(const struct api_schema *schema, const char *name)
+{
+	const size_t len = strcspn(name, "[");
+	char base[API_FIELD_PATH_MAX];
+
+	if (!name[len])
+		return api_schema_find(schema, name);
+	snprintf(base, sizeof(base), "%.*s", (int)len, name);
+	const struct api_field *field = api_schema_find(schema, base);
+	const char *end = name + len + 1 + strspn(name + len + 1, "0123456789");
+
+	return field && field->list && strcmp(end, "]") == 0 ? field : NULL;
+}
+
+static bool add_parameter(const struct api_field *field, const char *text, json_t *object,
+			  struct api_violation *out)
+{
+	json_t *earlier = json_object_get(object, field->name);
+	json_t *value = parse_parameter(field, text);
+
+	if (!earlier)
+		return json_object_set_new(object, field->name, value) == 0 ||
+		       reject(out, "is not valid UTF-8");
+	if (field->list)
+		json_array_extend(earlier, value);
+	json_decref(value);
+	return field->list || reject(out, "is given more than once");
 }
 
 bool api_validate_query(const struct api_schema *schema, const struct exchange *x, json_t *object,
 			struct api_violation *out)
 {
 	for (uint32_t i = 0; i < x->query_count; i++) {
-		const char *name = x->query[i].name;
-		const struct api_field *field = api_schema_find(schema, name);
+		const char *name = x->query[i].name, *text = x->query[i].value;
+		const struct api_field *field = find_parameter(schema, name);
 
 		if (!field)
 			return reject_unknown(schema, name, "query parameter", out);
-		if (json_object_get(object, name))
-			reject(out, "is given more than once");
-		else if (json_object_set_new(object, name,
-					     parse_parameter(field, x->query[i].value)) != 0)
-			reject(out, "is not valid UTF-8");
-		if (out->problem[0])
-			return within(out, name);
+		/* Some clients send an unset parameter as empty. Only a read may ignore it, because
+		 * a missing filter widens a change. */
+		if (!text[0] && strcmp(x->method, "GET") == 0)
+			continue;
+		if (!add_parameter(field, text, object, out))
+			return within(out, field->name);
 	}
 	return api_validate(schema, object, out);
 }

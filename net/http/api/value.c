@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include "core/base/must.h"
 #include "core/base/pack.h"
@@ -63,6 +64,15 @@ bool value_has(const json_t *object, const char *key)
 	const json_t *value = json_object_get(object, key);
 
 	return value && !json_is_null(value);
+}
+
+bool value_has_content(const json_t *object, const char *key)
+{
+	const json_t *value = json_object_get(object, key);
+
+	if (json_is_array(value) || json_is_object(value))
+		return json_array_size(value) + json_object_size(value) > 0;
+	return value_has(object, key);
 }
 
 const char *value_string(const json_t *object, const char *key)
@@ -147,25 +157,37 @@ static bool parse_utc_offset(const char *text, int64_t *offset_us)
 	return hours < 24 && minutes < 60;
 }
 
+static int number_at(const char *text)
+{
+	return (int)strtol(text, NULL, 10);
+}
+
 bool value_parse_time(const char *text, uint64_t *out_us)
 {
-	static const char pattern[] = "0000-00-00t00:00:00";
-	char as_utc[sizeof(pattern) + 1];
-	uint64_t time_us;
-	int64_t offset_us;
+	int64_t time_us, offset_us;
 
-	if (!starts_like(text, pattern))
+	/* RFC 3339 permits the space, and Python writes it. */
+	if (!starts_like(text, "0000-00-00t00:00:00") && !starts_like(text, "0000-00-00 00:00:00"))
 		return false;
-	snprintf(as_utc, sizeof(as_utc), "%.10sT%.8sZ", text, text + 11);
-	if (text_to_time(as_utc, &time_us) != OK)
+	const struct tm given = {.tm_year = number_at(text) - 1900,
+				 .tm_mon = number_at(text + 5) - 1,
+				 .tm_mday = number_at(text + 8),
+				 .tm_hour = number_at(text + 11),
+				 .tm_min = number_at(text + 14)};
+	const int seconds = number_at(text + 17); /* 60 is a leap second */
+	struct tm normalized = given;
+
+	time_us = ((int64_t)timegm(&normalized) + seconds) * 1000000;
+	if (seconds > 60 || normalized.tm_mon != given.tm_mon ||
+	    normalized.tm_mday != given.tm_mday || normalized.tm_min != given.tm_min)
 		return false;
-	text += strlen(pattern);
+	text += strlen("0000-00-00t00:00:00");
 	if (starts_like(text, ".0"))
-		for (uint64_t unit_us = 100000; isdigit((unsigned char)*++text); unit_us /= 10)
-			time_us += unit_us * (uint64_t)(*text - '0');
-	if (!parse_utc_offset(text, &offset_us) || offset_us > (int64_t)time_us)
+		for (int64_t unit_us = 100000; isdigit((unsigned char)*++text); unit_us /= 10)
+			time_us += unit_us * (*text - '0');
+	if (!parse_utc_offset(text, &offset_us))
 		return false;
-	*out_us = (uint64_t)((int64_t)time_us - offset_us);
+	*out_us = time_us > offset_us ? (uint64_t)(time_us - offset_us) : 0;
 	return true;
 }
 

@@ -18,6 +18,7 @@ void value_append_lines(json_t *array, struct bytes text);
 
 /* These read a member of an object. If it is absent, the result is empty, zero or `fallback`. */
 bool value_has(const json_t *object, const char *key);
+bool value_has_content(const json_t *object, const char *key); /* and is not [] or {} */
 const char *value_string(const json_t *object, const char *key);
 struct bytes value_bytes(const json_t *object, const char *key);
 uint64_t value_u64(const json_t *object, const char *key, uint64_t fallback);
@@ -28,7 +29,7 @@ struct id value_id(const json_t *object, const char *key);
 /* Leaves `out` unchanged if the member is absent. The field's table must limit its length. */
 void value_copy(const json_t *object, const char *key, char *out, size_t size);
 
-/* Parse an RFC 3339 time with any offset. Rejects times before 1970. */
+/* Parse an RFC 3339 time with any offset. A time before 1970 becomes 0. */
 bool value_parse_time(const char *text, uint64_t *out_us);
 
 /* These append a msgpack array of strings, which is empty if the value is NULL. A map becomes

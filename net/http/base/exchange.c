@@ -75,6 +75,8 @@ json_t *exchange_json_body_with(struct exchange *x, size_t flags)
 				   JSON_REJECT_DUPLICATES | JSON_DECODE_ANY | flags, &error);
 	if (json_is_object(value))
 		return value;
+	if (json_is_null(value))
+		return json_object();
 	if (value)
 		exchange_fail(x, 400, "invalid_request", "the body must be a JSON object");
 	else

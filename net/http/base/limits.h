@@ -4,8 +4,9 @@
 
 /* The deepest valid request, a job with steps, has fewer than half as many levels. */
 #define HTTP_JSON_DEPTH_MAX 16u
-/* A parsed value takes up to 250 bytes, however short its text. */
-#define HTTP_JSON_VALUES_MAX 32768u
+/* Fits a command of JOB_ARGUMENTS_MAX words. A parsed value takes up to 250 bytes, however short its
+ * text. */
+#define HTTP_JSON_VALUES_MAX 70000u
 
 /* The request target, and all headers. Common proxies allow no more. */
 #define HTTP_URL_MAX     (8u << 10)

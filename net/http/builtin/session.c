@@ -228,11 +228,14 @@ void builtin_login(struct exchange *x)
 	const char *user = json_string_value(json_object_get(body, "user"));
 	const char *password = json_string_value(json_object_get(body, "password"));
 	const char *token = json_string_value(json_object_get(body, "token"));
+	size_t given = 0; /* null counts as absent */
 
+	for (void *at = json_object_iter(body); at; at = json_object_iter_next(body, at))
+		given += !json_is_null(json_object_iter_value(at));
 	(void)exchange_state_new(x, sizeof(struct login), wipe_login);
-	if (token && json_object_size(body) == 1)
+	if (token && given == 1)
 		login_with_token(x, token);
-	else if (user && password && json_object_size(body) == 2)
+	else if (user && password && given == 2)
 		login_with_password(x, user, password);
 	else
 		exchange_fail(

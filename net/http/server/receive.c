@@ -7,7 +7,12 @@
 #include "net/http/base/credentials.h"
 #include "net/http/server/request.h"
 
-static const char body_too_large[] = "the body is larger than 512 KiB";
+_Static_assert(HTTP_BODY_MAX == 2u << 20 && HTTP_URL_MAX == 8u << 10 &&
+		       HTTP_HEADERS_MAX == 16u << 10 && HTTP_FIELDS_MAX == 100,
+	       "the messages in this file state these limits");
+
+static const char body_too_large[] =
+	"the body is larger than 2 MiB; /v1/uploads takes larger content in parts";
 
 void *receive_url(void *unused, const char *url, struct MHD_Connection *mhd)
 {

@@ -81,6 +81,12 @@ static void invalid_input_names_the_field(void **state)
 		{"POST /v1/jobs/1/cancel\n{'force':true}", "'force'"},
 		{"GET /v1/jobs?limit=0", "'limit'"},
 		{"GET /v1/jobs?limit=1&limit=2", "'limit'"},
+		{"GET /v1/jobs?limit=1.5", "'limit'"},
+		{"GET /v1/jobs?limit[]=1", "'limit[]'"},
+		{"GET /v1/jobs?state[x]=done", "'state[x]'"},
+		{"GET /v1/jobs?state=done&state=busy", "'state[1]'"},
+		{"POST /v1/jobs/cancel?name=a&since=", "'since'"},
+		{JOB(",'timeout_ms':1e300"), "'timeout_ms'"},
 		{"GET /v1/jobs?state=done,busy", "'state[1]'"},
 		{"GET /v1/jobs?name=\xff", "'name'"},
 		{"GET /v1/status?x", "'x'"},
@@ -100,8 +106,9 @@ static void invalid_input_names_the_field(void **state)
 static void times_follow_rfc_3339(void **state)
 {
 	static const char *const invalid[] = {
-		"1970-01-01T00:00:00+00:01", "2030-02-30T00:00:00Z",  "2030-01-01T00:00:00",
-		"2030-1-1T0:0:0Z",           "2030-01-01T00:00:00.Z", "2030-01-01T00:00:00+24:00"};
+		"2030-01-01T24:00:00Z", "2030-13-01T00:00:00Z",  "2030-01-01T00:60:00Z",
+		"2030-01-01T00:00:61Z", "2030-02-30T00:00:00Z",  "2030-01-01T00:00:00",
+		"2030-1-1T0:0:0Z",      "2030-01-01T00:00:00.Z", "2030-01-01T00:00:00+24:00"};
 	uint64_t us;
 
 	(void)state;
@@ -109,6 +116,12 @@ static void times_follow_rfc_3339(void **state)
 	assert_int_equal(us, 2250000);
 	assert_true(value_parse_time("1970-01-01T00:00:00-00:01", &us));
 	assert_int_equal(us, 60000000);
+	assert_true(value_parse_time("1970-01-01 23:59:60Z", &us));
+	assert_int_equal(us, 86400000000);
+	assert_true(value_parse_time("1969-12-31T23:00:01-01:00", &us));
+	assert_int_equal(us, 1000000);
+	assert_true(value_parse_time("0001-01-01T00:00:00Z", &us));
+	assert_int_equal(us, 0);
 	for (size_t i = 0; i < sizeof(invalid) / sizeof(*invalid); i++)
 		assert_false(value_parse_time(invalid[i], &us));
 }
