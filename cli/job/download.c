@@ -1,6 +1,7 @@
 /* Joins the archives of a job's attempts into one stream, which witan-files unpacks. */
 #include "cli/job/download.h"
 
+#include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -16,6 +17,7 @@
 
 #define WINDOW          8u
 #define READ_TIMEOUT_MS 60000
+#define RANGE_TEXT_MAX  48u
 #define RETRY_MS        200
 #define REPORTS_MAX     10u /* of missing archives; the rest are counted */
 
@@ -55,11 +57,23 @@ static bool should_retry(struct downloader *d, int code)
 	       (d->c->fd >= 0 || client_reconnect(d->c, AGENT_RESTART_TIMEOUT_MS));
 }
 
+/* Only the first archive contributes unchanged files. `entries` are its first, which follow its header in the same chunk. */
+static bool start_unpacker(struct downloader *d, const struct results_reader *reader,
+			   struct bytes entries)
+{
+	const uint8_t *header = entries.data - RESULTS_HEADER_SIZE;
+	char range[RANGE_TEXT_MAX];
+	const int len = snprintf(range, sizeof(range), "%" PRIu64 "%c%" PRIu64,
+				 get_u64(header + RESULTS_CHANGED_OFFSET), '\0',
+				 reader->end - RESULTS_HEADER_SIZE);
+
+	return buffer_append(&d->patterns, bytes_of(range, (size_t)len + 1)) == OK &&
+	       files_child_start(&d->unpacker, "unpack", d->directory, buffer_bytes(&d->patterns),
+				 STDIN_FILENO);
+}
+
 static bool write_stream(struct downloader *d, struct bytes data)
 {
-	if (!d->unpacker.pid && !files_child_start(&d->unpacker, "unpack", d->directory,
-						   buffer_bytes(&d->patterns), STDIN_FILENO))
-		return false;
 	while (data.len > 0) {
 		const ssize_t n = write(d->unpacker.fd, data.data, data.len);
 
@@ -133,7 +147,8 @@ static int read_archive(struct downloader *d, const struct result_source *source
 			return code;
 		if (results_reader_take(reader, body, &entries) != OK)
 			return set_error(d, EXIT_ERROR, BYTES(RESULTS_NOT_SAVED));
-		if (!write_stream(d, entries))
+		if ((!d->unpacker.pid && !start_unpacker(d, reader, entries)) ||
+		    !write_stream(d, entries))
 			return set_error(d, EXIT_ERROR, BYTES(""));
 		d->failing_since_ms = 0;
 		d->meter.total = d->is_single ? reader->end : 0;
@@ -238,7 +253,7 @@ int download_results(struct client *c, const char *job, const char *directory)
 	struct downloader d = {
 		.c = c, .directory = directory, .meter = transfer_meter_start("downloading", 0)};
 
-	buffer_init(&d.patterns, DOWNLOAD_TEXT_MAX + 1);
+	buffer_init(&d.patterns, DOWNLOAD_TEXT_MAX + 1 + RANGE_TEXT_MAX);
 	buffer_init(&d.arguments, FILE_MESSAGE_MAX);
 	id_map_init(&d.unreachable, WORKER_TABLE_MAX);
 	for (size_t i = 0; i < WINDOW; i++)

@@ -28,7 +28,10 @@ struct creator {
 	bool tolerate_changes;
 	const struct unchanged_files *unchanged; /* NULL for an upload */
 	bool adds_unchanged;                     /* only those files; otherwise only the rest */
-	char **ignored;
+	struct ignore_rule {
+		char *pattern;
+		bool directories_only;
+	} * ignored;
 	size_t ignored_count, ignored_capacity;
 };
 
@@ -49,6 +52,8 @@ static bool write_failed(const struct creator *c)
 static bool add_ignored(struct creator *c, struct bytes line)
 {
 	line = text_trim(line);
+	const bool directories_only = line.len > 0 && line.data[line.len - 1] == '/';
+
 	while (line.len > 0 && line.data[line.len - 1] == '/')
 		line.len--;
 	if (line.len == 0 || line.data[0] == '#')
@@ -58,7 +63,7 @@ static bool add_ignored(struct creator *c, struct bytes line)
 
 	must(pattern);
 	GROW(c->ignored, c->ignored_capacity, c->ignored_count + 1, 16);
-	c->ignored[c->ignored_count++] = pattern;
+	c->ignored[c->ignored_count++] = (struct ignore_rule){pattern, directories_only};
 	return (pattern[0] != '!' && !strstr(pattern, "**")) ||
 	       report(IGNORE_FILE ": `!` and `**` are not supported: %s", pattern);
 }
@@ -93,8 +98,11 @@ static bool load_ignored(struct creator *c)
 static bool is_ignored(const struct creator *c, const FTSENT *file, const char *name)
 {
 	for (size_t i = 0; file->fts_level > 0 && i < c->ignored_count; i++) {
-		const char *pattern = c->ignored[i];
+		const char *pattern = c->ignored[i].pattern;
 
+		if (c->ignored[i].directories_only &&
+		    (file->fts_info == FTS_NS || !S_ISDIR(file->fts_statp->st_mode)))
+			continue;
 		if (fnmatch(pattern + (pattern[0] == '/'),
 			    strchr(pattern, '/') ? name : file->fts_name, FNM_PATHNAME) == 0)
 			return true;
@@ -109,7 +117,7 @@ static bool write_header(struct creator *c, const char *name, const struct stat 
 	archive_entry_copy_pathname(c->entry, name);
 	archive_entry_set_mode(c->entry, st->st_mode & (S_IFMT | 0777));
 	archive_entry_set_size(c->entry, S_ISREG(st->st_mode) ? st->st_size : 0);
-	archive_entry_set_mtime(c->entry, st->st_mtime > 0 ? st->st_mtime : 0, 0);
+	archive_entry_set_mtime(c->entry, st->st_mtime > 0 ? st->st_mtime : 0, st->st_mtim.tv_nsec);
 	if (target)
 		archive_entry_copy_symlink(c->entry, target);
 	return archive_write_header(c->archive, c->entry) >= ARCHIVE_WARN || write_failed(c);
@@ -240,7 +248,8 @@ static bool creator_init(struct creator *c, int fd)
 {
 	*c = (struct creator){.archive = archive_write_new(), .entry = archive_entry_new()};
 	must(c->archive && c->entry);
-	archive_write_set_format_gnutar(c->archive);
+	archive_write_set_format_pax(c->archive);
+	archive_write_set_format_option(c->archive, "pax", "hdrcharset", "BINARY");
 	archive_write_set_bytes_per_block(c->archive, BLOCK_BYTES);
 	archive_write_set_bytes_in_last_block(c->archive, 1);
 	return archive_write_open_fd(c->archive, fd) == ARCHIVE_OK || write_failed(c);
@@ -253,7 +262,7 @@ static bool creator_finish(struct creator *c, bool ok)
 	archive_write_free(c->archive);
 	archive_entry_free(c->entry);
 	for (size_t i = 0; i < c->ignored_count; i++)
-		free(c->ignored[i]);
+		free(c->ignored[i].pattern);
 	free(c->ignored);
 	return ok;
 }

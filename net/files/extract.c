@@ -3,9 +3,14 @@
 
 #include <archive.h>
 #include <archive_entry.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <fnmatch.h>
+#include <inttypes.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <sys/random.h>
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
@@ -24,6 +29,7 @@ struct pattern {
 struct extractor {
 	struct archive *in, *out;
 	bool is_download;
+	struct stream_range unchanged;
 	struct pattern *patterns;
 	size_t count, capacity;
 };
@@ -86,6 +92,12 @@ static const char *refusal(struct extractor *e, struct archive_entry *entry, con
 	/* libarchive would replace the link. */
 	if (type == AE_IFDIR && is_symlink(name))
 		return "a symbolic link is in its place, and links are not followed";
+	struct stat st;
+
+	if (e->is_download && type == AE_IFDIR && stat(name, &st) != 0 && errno == ENOTDIR)
+		return "a file is in its place";
+	if (e->is_download && type == AE_IFDIR && stat(name, &st) == 0 && !S_ISDIR(st.st_mode))
+		return "a file is in its place";
 	return NULL;
 }
 
@@ -102,6 +114,61 @@ static bool copy_content(struct extractor *e, const char *name)
 	return status == ARCHIVE_EOF || failed(name, e->in);
 }
 
+static bool write_entry(struct extractor *e, struct archive_entry *entry, const char *name)
+{
+	if (archive_write_header(e->out, entry) < ARCHIVE_WARN)
+		return failed(name, e->out);
+	return copy_content(e, name) &&
+	       (archive_write_finish_entry(e->out) >= ARCHIVE_WARN || failed(name, e->out));
+}
+
+static bool sync_file(const char *path)
+{
+	const int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+
+	if (fd < 0)
+		return errno == ELOOP || errno == EACCES;
+	const bool ok = fdatasync(fd) == 0;
+
+	close(fd);
+	return ok;
+}
+
+/* Writes under a temporary name, so that the local file is always a complete version. */
+static bool download_file(struct extractor *e, struct archive_entry *entry)
+{
+	const uint64_t position = (uint64_t)archive_read_header_position(e->in);
+	char name[PATH_MAX], temporary[PATH_MAX + 32];
+	uint64_t suffix = (uint64_t)getpid();
+	struct stat local;
+
+	snprintf(name, sizeof(name), "%s", archive_entry_pathname(entry));
+	const bool exists = lstat(name, &local) == 0;
+
+	if (exists && position >= e->unchanged.start && position < e->unchanged.end) {
+		if (S_ISREG(local.st_mode) && (local.st_size != archive_entry_size(entry) ||
+					       local.st_mtime != archive_entry_mtime(entry)))
+			report("kept the local %s: the job did not change its copy", name);
+		return true;
+	}
+	const char *slash = strrchr(name, '/');
+
+	(void)!getrandom(&suffix, sizeof(suffix), 0);
+	snprintf(temporary, sizeof(temporary), "%.*s.witan-%016" PRIx64,
+		 slash ? (int)(slash + 1 - name) : 0, name, suffix);
+	archive_entry_copy_pathname(entry, temporary);
+	if (archive_write_header(e->out, entry) < ARCHIVE_WARN)
+		return failed(name, e->out);
+	const bool ok =
+		copy_content(e, name) &&
+		(archive_write_finish_entry(e->out) >= ARCHIVE_WARN || failed(name, e->out)) &&
+		(((!exists || sync_file(temporary)) && rename(temporary, name) == 0) ||
+		 report("cannot unpack %s: %s", name, strerror(errno)));
+	if (!ok)
+		unlink(temporary);
+	return ok;
+}
+
 static bool extract_entry(struct extractor *e, struct archive_entry *entry)
 {
 	const char *name = archive_entry_pathname(entry);
@@ -113,13 +180,8 @@ static bool extract_entry(struct extractor *e, struct archive_entry *entry)
 	/* Directories stay writable, so that they can be filled and removed. */
 	archive_entry_set_perm(entry,
 			       (archive_entry_perm(entry) & 0777) | (is_directory ? 0700 : 0));
-	if (archive_write_header(e->out, entry) < ARCHIVE_WARN)
-		return failed(name, e->out);
-	if (!copy_content(e, name)) {
-		unlink(name); /* it would be padded to its full size */
-		return false;
-	}
-	return archive_write_finish_entry(e->out) >= ARCHIVE_WARN || failed(name, e->out);
+	return e->is_download && !is_directory ? download_file(e, entry)
+					       : write_entry(e, entry, name);
 }
 
 static bool extract(struct extractor *e, int fd)
@@ -150,9 +212,9 @@ bool extract_upload(int fd)
 	return extract(&(struct extractor){0}, fd);
 }
 
-bool extract_results(int fd, struct bytes patterns)
+bool extract_results(int fd, struct bytes patterns, struct stream_range unchanged)
 {
-	struct extractor e = {.is_download = true};
+	struct extractor e = {.is_download = true, .unchanged = unchanged};
 
 	while (patterns.len > 0) {
 		const struct bytes line = bytes_split(patterns, '\n', &patterns);

@@ -8,11 +8,15 @@
 
 #include "core/base/bytes.h"
 
+struct stream_range {
+	uint64_t start, end;
+};
+
 /* The archive may be compressed with gzip. */
 bool extract_upload(int fd);
 /* Also refuses hard links and entries that match none of the patterns (see struct job_files), so a
- * job can replace only what its user asked for. Fails if a pattern matches nothing. */
-bool extract_results(int fd, struct bytes patterns);
+ * job can replace only what its user asked for. Fails if a pattern matches nothing. Entries in the `unchanged` range never replace a local file. */
+bool extract_results(int fd, struct bytes patterns, struct stream_range unchanged);
 /* Whether the pattern selects `name` or a directory above it. */
 bool download_pattern_matches(const char *pattern, const char *name);
 
