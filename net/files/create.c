@@ -26,6 +26,7 @@ struct creator {
 	struct archive_entry *entry;
 	/* Files may vanish or shrink, because a parallel step is still running. */
 	bool tolerate_changes;
+	bool incomplete;                         /* a result file could not be read */
 	const struct unchanged_files *unchanged; /* NULL for an upload */
 	bool adds_unchanged;                     /* only those files; otherwise only the rest */
 	struct ignore_rule {
@@ -35,10 +36,14 @@ struct creator {
 	size_t ignored_count, ignored_capacity;
 };
 
-static bool read_failed(const struct creator *c, const char *path, int errnum)
+/* Returns whether to continue: one unreadable result must not cost the others. */
+static bool read_failed(struct creator *c, const char *path, int errnum)
 {
-	return (c->tolerate_changes && errnum == ENOENT) ||
-	       report("cannot read %s: %s", path, strerror(errnum));
+	if (c->tolerate_changes && errnum == ENOENT)
+		return true;
+	report("cannot read %s: %s", path, strerror(errnum));
+	c->incomplete = true;
+	return c->tolerate_changes;
 }
 
 static bool write_failed(const struct creator *c)
@@ -131,7 +136,7 @@ static bool write_content(struct creator *c, int fd, const char *path, size_t le
 		const ssize_t n = read(fd, data, left < sizeof(data) ? left : sizeof(data));
 
 		if (n < 0)
-			return read_failed(c, path, errno);
+			return report("cannot read %s: %s", path, strerror(errno));
 		if (n == 0)
 			return c->tolerate_changes || report("%s shrank while it was read", path);
 		if (archive_write_data(c->archive, data, (size_t)n) != n)
@@ -149,6 +154,13 @@ static bool add_regular(struct creator *c, const FTSENT *file, const char *name)
 		return read_failed(c, file->fts_path, errno);
 	const bool ok = write_header(c, name, file->fts_statp, NULL) &&
 			write_content(c, fd, file->fts_path, (size_t)file->fts_statp->st_size);
+	struct stat now;
+
+	if (ok && fstat(fd, &now) == 0 &&
+	    (now.st_size != file->fts_statp->st_size ||
+	     memcmp(&now.st_mtim, &file->fts_statp->st_mtim, sizeof(now.st_mtim)) != 0))
+		report("warning: %s changed while it was read; its copy may be inconsistent",
+		       file->fts_path);
 	close(fd);
 	return ok;
 }
@@ -177,8 +189,8 @@ static bool add_entry(struct creator *c, const FTSENT *file, const char *name)
 	case FTS_NS:
 		return read_failed(c, file->fts_path, file->fts_errno);
 	case FTS_DEFAULT: /* sockets, pipes and devices are left out */
-		return file->fts_level > 0 || c->tolerate_changes ||
-		       report("%s is neither a file nor a directory", file->fts_path);
+		report("%s is neither a file nor a directory, and is left out", file->fts_path);
+		return file->fts_level > 0 || c->tolerate_changes;
 	default:
 		return true;
 	}
@@ -306,7 +318,7 @@ static bool add_results(struct creator *c, struct bytes patterns)
 }
 
 bool create_results(int fd, struct bytes patterns, const struct unchanged_files *unchanged,
-		    uint64_t *changed_size)
+		    uint64_t *changed_size, bool *complete)
 {
 	struct creator c;
 	bool ok = creator_init(&c, fd);
@@ -317,5 +329,6 @@ bool create_results(int fd, struct bytes patterns, const struct unchanged_files 
 	*changed_size = (uint64_t)archive_filter_bytes(c.archive, 0);
 	c.adds_unchanged = true;
 	ok = ok && (unchanged->count == 0 || add_results(&c, patterns));
+	*complete = !c.incomplete;
 	return creator_finish(&c, ok);
 }

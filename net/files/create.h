@@ -14,8 +14,8 @@
 /* Archive the NULL-terminated `paths`, except what .witanignore lists. */
 bool create_upload(int fd, char *const *paths);
 /* Archive whatever matches the patterns (see struct job_files). The unchanged files come last,
- * after `changed_size` bytes. */
+ * after `changed_size` bytes. Unreadable files are reported and left out, and clear `complete`. */
 bool create_results(int fd, struct bytes patterns, const struct unchanged_files *unchanged,
-		    uint64_t *changed_size);
+		    uint64_t *changed_size, bool *complete);
 
 #endif

@@ -8,15 +8,18 @@
 #include <fnmatch.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/random.h>
 
 #include "core/base/grow.h"
+#include "core/base/id_map.h"
 #include "core/base/must.h"
 #include "net/files/report.h"
 
-#define READ_BYTES (256 << 10)
+#define RESULT_NAMES_MAX (1u << 26)
+#define READ_BYTES       (256 << 10)
 #define EXTRACT_FLAGS                                                                              \
 	(ARCHIVE_EXTRACT_TIME | ARCHIVE_EXTRACT_SECURE_SYMLINKS |                                  \
 	 ARCHIVE_EXTRACT_SECURE_NODOTDOT | ARCHIVE_EXTRACT_SECURE_NOABSOLUTEPATHS)
@@ -30,6 +33,7 @@ struct extractor {
 	struct archive *in, *out;
 	bool is_download;
 	struct stream_range unchanged;
+	struct id_map results; /* hashes of the names of the changed files so far */
 	struct pattern *patterns;
 	size_t count, capacity;
 };
@@ -134,6 +138,36 @@ static bool sync_file(const char *path)
 	return ok;
 }
 
+/* A link or an unreadable file counts as different. */
+static bool have_same_content(const char *a, const char *b)
+{
+	static char left[READ_BYTES], right[READ_BYTES];
+	const int flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
+	const int fds[] = {open(a, flags), open(b, flags)};
+	bool same = fds[0] >= 0 && fds[1] >= 0;
+
+	for (ssize_t n = 1; same && n > 0;) {
+		n = read(fds[0], left, sizeof(left));
+		same = n >= 0 && read(fds[1], right, sizeof(right)) == n &&
+		       !memcmp(left, right, (size_t)n);
+	}
+	for (size_t i = 0; i < 2; i++)
+		if (fds[i] >= 0)
+			close(fds[i]);
+	return same;
+}
+
+static void warn_if_collides(struct extractor *e, const char *name, const char *temporary)
+{
+	struct id key;
+
+	crypto_generichash(key.b, sizeof(key.b), (const uint8_t *)name, strlen(name), NULL, 0);
+	if (id_map_add(&e->results, key, 0) == ERR_EXISTS && !have_same_content(name, temporary))
+		report("warning: %s is replaced by that of a later element or step; `witan job "
+		       "fetch ID.INDEX --to DIRECTORY` gets one element's files",
+		       name);
+}
+
 /* Writes under a temporary name, so that the local file is always a complete version. */
 static bool download_file(struct extractor *e, struct archive_entry *entry)
 {
@@ -159,11 +193,13 @@ static bool download_file(struct extractor *e, struct archive_entry *entry)
 	archive_entry_copy_pathname(entry, temporary);
 	if (archive_write_header(e->out, entry) < ARCHIVE_WARN)
 		return failed(name, e->out);
-	const bool ok =
-		copy_content(e, name) &&
-		(archive_write_finish_entry(e->out) >= ARCHIVE_WARN || failed(name, e->out)) &&
-		(((!exists || sync_file(temporary)) && rename(temporary, name) == 0) ||
-		 report("cannot unpack %s: %s", name, strerror(errno)));
+	bool ok = copy_content(e, name) &&
+		  (archive_write_finish_entry(e->out) >= ARCHIVE_WARN || failed(name, e->out));
+
+	if (ok && (position < e->unchanged.start || position >= e->unchanged.end))
+		warn_if_collides(e, name, temporary);
+	if (ok && ((exists && !sync_file(temporary)) || rename(temporary, name) != 0))
+		ok = report("cannot unpack %s: %s", name, strerror(errno));
 	if (!ok)
 		unlink(temporary);
 	return ok;
@@ -224,6 +260,7 @@ bool extract_results(int fd, struct bytes patterns, struct stream_range unchange
 		GROW(e.patterns, e.capacity, e.count + 1, 16);
 		e.patterns[e.count++] = (struct pattern){text, strcmp(text, ".") == 0};
 	}
+	id_map_init(&e.results, RESULT_NAMES_MAX);
 	const bool extracted = extract(&e, fd);
 	bool ok = extracted;
 
@@ -234,5 +271,6 @@ bool extract_results(int fd, struct bytes patterns, struct stream_range unchange
 		free(e.patterns[i].text);
 	}
 	free(e.patterns);
+	id_map_fini(&e.results);
 	return ok;
 }

@@ -137,7 +137,7 @@ static bool run_command(char **argv, bool has_input, int *status)
 	return child > 0 && waitpid(child, status, 0) == child && ok;
 }
 
-static bool save_results(struct bytes patterns, bool has_upload)
+static bool save_results(struct bytes patterns, bool has_upload, bool *complete)
 {
 	struct unchanged_files unchanged = {0};
 	uint64_t changed_size = 0;
@@ -146,7 +146,7 @@ static bool save_results(struct bytes patterns, bool has_upload)
 	(void)lseek(FILES_RESULTS_FD, sizeof(header), SEEK_SET);
 	const bool ok =
 		(!has_upload || unchanged_files_find(&unchanged, FILES_UPLOAD_FD, patterns)) &&
-		create_results(FILES_RESULTS_FD, patterns, &unchanged, &changed_size);
+		create_results(FILES_RESULTS_FD, patterns, &unchanged, &changed_size, complete);
 
 	unchanged_files_fini(&unchanged);
 	if (!ok)
@@ -177,6 +177,7 @@ int wrapper_run(const char *plan, char **argv)
 		return EXIT_RUN_FAILED;
 	const bool has_input = plan[1] == 'i';
 	const char *patterns = plan + 2;
+	bool complete = true;
 	int status = 0;
 
 	if (!has_input && !patterns[0])
@@ -186,7 +187,7 @@ int wrapper_run(const char *plan, char **argv)
 	if (patterns[0]) {
 		/* Held until exit, so the step that ends last has the latest results. */
 		(void)lock_workdir();
-		if (!save_results(bytes_str(patterns), plan[0] != UNPACK_NOTHING)) {
+		if (!save_results(bytes_str(patterns), plan[0] != UNPACK_NOTHING, &complete)) {
 			(void)!ftruncate(FILES_RESULTS_FD, 0);
 			ok = false;
 		}
@@ -195,5 +196,5 @@ int wrapper_run(const char *plan, char **argv)
 		die_by(WTERMSIG(status));
 		return 128 + WTERMSIG(status);
 	}
-	return ok || status != 0 ? WEXITSTATUS(status) : EXIT_RUN_FAILED;
+	return (ok && complete) || status != 0 ? WEXITSTATUS(status) : EXIT_RUN_FAILED;
 }
