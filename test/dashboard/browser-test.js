@@ -11,22 +11,8 @@ const PASSWORD = 'a password for the lab';
 const MARKUP = '<img src=x onerror=alert(1)><b>bold</b>';
 
 const ui = await Driver.open();
-const { page } = ui;
+const { page, test } = ui;
 const jobs = {};
-
-async function test(name, body, expectedFailures = null) {
-  const began = Date.now();
-  ui.expectedFailures = expectedFailures;
-  try {
-    await body();
-    assert.deepEqual(ui.problems, []);
-  } catch (error) {
-    await page.screenshot({ path: `${lab.base}/failure.png` });
-    console.error(`failed: ${name}, at ${page.url()}; see ${lab.base}/failure.png`, ui.problems);
-    throw error;
-  }
-  console.log(`ok dashboard: ${name} (${Date.now() - began} ms)`);
-}
 
 // A job waits at a gate until the test opens it.
 const gate = (name) => `until [ -e /run/gate-${name} ]; do sleep 0.1; done`;
@@ -424,7 +410,7 @@ await test('a link or a token signs in, and roles limit the actions', async () =
 await test('the charts keep their history across a switch-over', async () => {
   const target = (await rows('status'))[0].director === 's2' ? 's3' : 's2';
   await ui.visit('/director');
-  await ui.see('witan join INVITE');
+  await ui.see('witan join -');
   assert.ok(await ui.role('button', 'Confirm loss').isDisabled());
   await ui.click('Switch over');
   await ui.field('New director').selectOption({ label: target });

@@ -1,6 +1,6 @@
 // Drives one browser tab through roles and labels, as a user would, and records the page's errors.
 import assert from 'node:assert/strict';
-import { newPage, nextFrames, until, visit } from './lab.js';
+import { lab, newPage, nextFrames, until, visit } from './lab.js';
 import { require } from './packages.js';
 
 export class Driver {
@@ -33,6 +33,24 @@ export class Driver {
     const expected = text.startsWith('Failed to load resource') && this.expectedFailures?.test(text);
     if (message.type() === 'error' && !expected) this.problems.push(`${text} (${message.location().url})`);
   }
+
+  /**
+   * Run a test, which also fails if the page reports an error that `expectedFailures` does not match.
+   * @type {(name: string, body: () => Promise<void>, expectedFailures?: RegExp) => Promise<void>}
+   */
+  test = async (name, body, expectedFailures = null) => {
+    const began = Date.now();
+    this.expectedFailures = expectedFailures;
+    try {
+      await body();
+      assert.deepEqual(this.problems, []);
+    } catch (error) {
+      await this.page.screenshot({ path: `${lab.base}/failure.png` });
+      console.error(`failed: ${name}, at ${this.page.url()}; see ${lab.base}/failure.png`, this.problems);
+      throw error;
+    }
+    console.log(`ok dashboard: ${name} (${Date.now() - began} ms)`);
+  };
 
   visit = (path) => visit(this.page, path);
   role = (role, name) => this.page.getByRole(role, { name, exact: true });
@@ -80,8 +98,14 @@ export class Driver {
       const { violations } = await window.axe.run(options);
       const found = violations.map(({ id, nodes }) => `${id}: ${nodes[0].html} ${nodes[0].failureSummary}`);
       if (document.documentElement.scrollWidth > innerWidth) found.push('the page scrolls sideways');
-      return found.concat(document.body.innerText.match(/.*\b(undefined|null|NaN)\b.*/g) ?? []);
+      return found;
     }, { runOnly, preload: false, resultTypes: ['violations'] });
     assert.deepEqual(problems, []);
+    await this.checkText();
+  }
+
+  /** A missing value must not appear as text. */
+  async checkText() {
+    assert.doesNotMatch(await this.page.locator('body').innerText(), /\b(undefined|null|NaN)\b/);
   }
 }

@@ -1,7 +1,7 @@
 // Cancelling or retrying all jobs that match the list's filters.
 import { apiUrl, sendTo } from '../lib/api.js';
 import { plural } from '../lib/format.js';
-import { isAdmin, mayRun } from '../lib/session.js';
+import { isAdmin, mayRun, session } from '../lib/session.js';
 import { button } from './button.js';
 import { confirmAction } from './dialog.js';
 import { toast } from './toast.js';
@@ -31,11 +31,15 @@ async function applyToAll({ path, done }, filters) {
 /** @type {(category: string | undefined, filters: Query) => View} */
 export function bulkButton(category, filters) {
   const action = ACTIONS.get(category ?? '');
+  const user = isAdmin() ? filters.user : session.user?.name;
   return action && mayRun() && button(`${action.verb} all matching`, () => confirmAction({
     title: `${action.verb} all matching ${category} jobs?`,
     text: `This applies to ${isAdmin() ? 'the jobs of all users' : 'your jobs'} that match the filters, on every page.`,
     label: `${action.verb} jobs`,
     danger: action.danger,
-    submit: () => applyToAll(action, filters),
-  }), { kind: action.danger ? 'danger' : '' });
+    submit: () => applyToAll(action, { ...filters, user }),
+  }), {
+    kind: action.danger ? 'danger' : '',
+    disabledReason: Boolean(filters.user) && filters.user !== user && 'Only the jobs’ owner or an admin can do this',
+  });
 }

@@ -62,14 +62,16 @@ function chooseLost(voters) {
 
 /** @param {Director} director */
 export function directorActions({ state, name, members }) {
-  const standbys = members.filter((member) => member.healthy && member.role.startsWith('standby'));
+  const standbys = members.filter((member) => member.healthy && member.role === 'standby');
   const missing = members.filter((member) => member.votes && !member.healthy);
   const noQuorum = state === 'no-quorum' || state === 'loss-unconfirmed';
   const maySwitch = state === 'held' || (!noQuorum && name && standbys.length > 0);
   return [
     button('Confirm loss', () => chooseLost(missing), {
       kind: 'danger',
-      disabledReason: !noQuorum && 'This is only possible while the cluster has no quorum',
+      disabledReason: state !== 'loss-unconfirmed' && (noQuorum
+        ? 'The quorum was lost only just now. Wait to see whether the voters return'
+        : 'This is only possible while the cluster has no quorum'),
     }),
     button('Switch over', () => switchOver(standbys), {
       kind: 'primary',

@@ -4,14 +4,15 @@ import { h } from '../lib/dom.js';
 import { currentRoute, setFilter } from '../lib/router.js';
 import { input, select } from './form.js';
 /** @import { Props, View } from '../lib/dom.js' */
+/** @import { Query } from '../lib/router.js' */
 
-/** @type {(name: string, label: string) => Props} */
-function bind(name, label) {
+/** @type {(name: string, label: string, alsoSet?: Query) => Props} */
+function bind(name, label, alsoSet) {
   const value = currentRoute().query[name] ?? '';
   return {
     'aria-label': label,
     oninput: (/** @type {{target: HTMLInputElement}} */ { target }) =>
-      setFilter({ [name]: target.value }),
+      setFilter({ ...alsoSet, [name]: target.value }),
     rendered: (/** @type {HTMLInputElement} */ control) => {
       if (control.value !== value) control.value = value;
     },
@@ -28,8 +29,8 @@ export function textFilter(name, label) {
   return input(name, { type: 'search', placeholder: label, maxlength: 64, ...bind(name, label) });
 }
 
-/** @type {(name: string, label: string, choices: [string, string][]) => View} */
-export const choiceFilter = (name, label, choices) => select(name, choices, bind(name, label));
+/** @type {(name: string, label: string, choices: [string, string][], alsoSet?: Query) => View} */
+export const choiceFilter = (name, label, choices, alsoSet) => select(name, choices, bind(name, label, alsoSet));
 
 export function periodFilter() {
   return choiceFilter('hours', 'Period',

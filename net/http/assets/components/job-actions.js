@@ -1,5 +1,6 @@
 // The actions that apply to a job in its current state.
 import { send, submitJob } from '../lib/api.js';
+import { outcome } from '../lib/cluster.js';
 import { capitalize } from '../lib/format.js';
 import { ENDED, FAILED, WAITING, jobTitle } from '../lib/job.js';
 import { href } from '../lib/router.js';
@@ -58,6 +59,10 @@ async function perform(job, action, body) {
 /** @type {(job: JobDetail, action: string) => string | false} */
 function disabledReason(job, action) {
   if (!mayManage(job)) return 'Only the job’s owner or an admin can do this';
+  if (job.array_id && ENDED.includes(job.state)) {
+    const { data: array } = outcome(job.array_id);
+    if (!array || ENDED.includes(array.state)) return 'After an array has ended, retry the whole array';
+  }
   return job.unreachable && action !== 'cancel' && 'The job’s worker is unreachable';
 }
 
@@ -84,5 +89,5 @@ export function skipButton(job, { step, name, state }) {
     label: 'Skip step',
     danger: true,
     submit: () => perform(job, 'skip', { step: name ?? String(step) }),
-  }), { label });
+  }), { label, disabledReason: disabledReason(job, 'skip') });
 }

@@ -15,6 +15,8 @@ import { badge } from './status.js';
 /** @import { View } from '../lib/dom.js' */
 /** @typedef {{following: boolean, top: number, chunks: OutputStream['chunks'], truncated: boolean}} Scroll */
 
+const ATTEMPTS_LISTED = 100;
+
 /** @type {(output: OutputStream, scroll: Scroll) => View} */
 function terminal(output, scroll) {
   const shown = document.querySelector('.output');
@@ -56,12 +58,28 @@ function restarts(job) {
   return seen;
 }
 
-/** @param {Step[]} steps */
-function sourceFilters(steps) {
+/**
+ * Attempts are numbered across steps, so there has been a retry if they outnumber the started steps.
+ * @type {(job: JobDetail, steps: Step[]) => View}
+ */
+function attemptFilter(job, steps) {
+  const last = Math.max(job.attempt ?? 0, ...steps.map(({ attempt }) => attempt ?? 0));
+  const started = job.step_count > 1 ? steps.filter(({ attempt }) => attempt).length : 1;
+  const chosen = Number(currentRoute().query.attempt);
+  const recent = Array.from({ length: Math.min(last, ATTEMPTS_LISTED) }, (_, age) => last - age);
+  /** @type {[string, string][]} */
+  const choices = [...new Set([...recent, chosen || 1, 1])].map((number) => [String(number), `Attempt ${number}`]);
+  return (chosen > 0 || (started > 0 && last > started)) &&
+    choiceFilter('attempt', 'Attempt', [['', 'Latest attempt'], ...choices], { step: null });
+}
+
+/** @type {(job: JobDetail, steps: Step[]) => View} */
+function sourceFilters(job, steps) {
   /** @type {[string, string][]} */
   const choices = steps.map(({ step, name }) => [String(step), name ?? `Step ${step}`]);
   return [
-    steps.length > 1 && choiceFilter('step', 'Step', [['', 'Latest step'], ...choices]),
+    steps.length > 1 && choiceFilter('step', 'Step', [['', 'Latest step'], ...choices], { attempt: null }),
+    attemptFilter(job, steps),
     choiceFilter('stream', 'Stream',
       [['', 'Both streams'], ['stdout', 'stdout'], ['stderr', 'stderr']]),
   ];
@@ -78,10 +96,10 @@ export function jobOutput(job, steps) {
     return card({ title }, emptyState('No output',
       ENDED.includes(job.state) ? 'The job never started.' : 'The job has not started yet.'));
   }
-  const { stream, step } = currentRoute().query;
-  const url = apiUrl(['jobs', job.id, 'output'], { stream, step });
+  const { stream, step, attempt } = currentRoute().query;
+  const url = apiUrl(['jobs', job.id, 'output'], { stream, step, attempt });
   const seen = restarts(job);
-  const output = retain(`${url} ${seen.round}`, () => new OutputStream(job.id, { stream, step }));
+  const output = retain(`${url} ${seen.round}`, () => new OutputStream(job.id, { stream, step, attempt }));
   const scroll = retain(`scroll ${url} ${seen.round}`,
     () => ({ following: true, top: 0, chunks: [], truncated: false }));
   const text = terminal(output, scroll);
@@ -94,7 +112,7 @@ export function jobOutput(job, steps) {
       redraw();
     }),
     output.error && button('Reload', () => { seen.round++; redraw(); }),
-    sourceFilters(steps),
+    sourceFilters(job, steps),
     h('a', { class: 'button', href: url, download: `${job.id}.log` }, 'Download'),
   ];
   return card({ title, tools },

@@ -10,8 +10,11 @@ import { table } from './table.js';
 /** @import { Job } from '../lib/cluster.js' */
 /** @import { View } from '../lib/dom.js' */
 
-/** @param {string | null} name */
-export const workerLink = (name) => name && h('a', { href: href('workers', name) }, name);
+/**
+ * Give the id if it is known: a machine's replacement may have the same name.
+ * @type {(name: string?, id?: string?) => View}
+ */
+export const workerLink = (name, id) => name && h('a', { href: href('workers', id ?? name) }, name);
 
 export function runLink() {
   return mayRun() &&
@@ -48,7 +51,7 @@ export function jobTable(jobs, { empty, compact }) {
       ['State', (job) => badge(displayState(job))],
       !compact && ['User', owner, 'minor'],
       ['Submitted', (job) => relativeTime(job.submitted_at)],
-      ['Worker', (job) => workerLink(job.worker)],
+      ['Worker', (job) => workerLink(job.worker, job.worker_id)],
       ['Duration', runTime],
       !compact && ['Exit code', (job) => job.exit_code, 'minor'],
     ],

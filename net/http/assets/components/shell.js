@@ -78,16 +78,26 @@ function topbar() {
       anyStale() ? 'Stale' : 'Live'));
 }
 
+/** @param {string} advice whose commands are in backticks, or follow a colon */
+function withCommands(advice) {
+  return advice.split(/`(.*?)`|(?<=^|: |, or )((?:witan|journalctl) .*)/).map((text = '', index) => {
+    if (index % 3 > 0) return text && h('code', {}, text);
+    return index === 0 ? capitalize(text) : text;
+  });
+}
+
 /** @param {Route} route */
 function healthNotice(route) {
   const { data, error } = cluster.health();
   if (error) {
     return notice('warn', h('strong', {}, `${capitalize(error.message)}. `),
-      'This page keeps retrying. Every scheduler serves the dashboard, so you can also open another.');
+      'This page keeps retrying. Every scheduler serves the dashboard, so you can also open another. ',
+      // A script cannot tell a refused certificate from a server that is down.
+      error.status === 0 && 'If the scheduler is up, its certificate may have changed: reload this page.');
   }
   return data?.problem && notice(data.health === 'degraded' ? 'warn' : 'bad',
     h('strong', {}, `${capitalize(data.problem)}. `),
-    data.fix && `${capitalize(data.fix)}. `,
+    data.fix && [withCommands(data.fix), '. '],
     route.section !== 'director' && h('a', { href: href('director') }, 'Show the schedulers'));
 }
 

@@ -26,17 +26,19 @@ export function notice(tone, ...content) {
 }
 
 /**
- * A stacked bar. It is decorative, so show the numbers too.
+ * A stacked bar. It is decorative, so show the numbers too. It is drawn in percent, because browsers
+ * clamp SVG coordinates far below a size in bytes.
  * @type {(total: number, countsByTone: Record<string, number>) => View}
  */
 export function meter(total, countsByTone) {
   let end = 0;
   return h('svg', {
     class: 'meter',
-    viewBox: `0 0 ${total || 1} 1`,
+    viewBox: '0 0 100 1',
     preserveAspectRatio: 'none',
     'aria-hidden': 'true',
-  }, Object.entries(countsByTone).map(([tone, width]) => {
+  }, Object.entries(countsByTone).map(([tone, count]) => {
+    const width = 100 * count / (total || 1);
     end += width;
     return h('rect', { class: tone, x: end - width, width, height: 1 });
   }));

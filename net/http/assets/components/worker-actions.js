@@ -1,6 +1,6 @@
 // A worker's state, and the actions that take it out of service and back.
 import { send } from '../lib/api.js';
-import { plural } from '../lib/format.js';
+import { duration, plural } from '../lib/format.js';
 import { href } from '../lib/router.js';
 import { button } from './button.js';
 import { confirmAction } from './dialog.js';
@@ -9,7 +9,8 @@ import { toast } from './toast.js';
 /** @import { Worker } from '../lib/cluster.js' */
 
 /** @param {Worker} worker */
-export function workerState({ state, drained, enabled }) {
+export function workerState({ state, drained, enabled, gossip_state: gossip }) {
+  if (state === 'disconnected' && gossip === 'left') return 'stopped';
   if (state === 'draining' && drained) return 'drained';
   return state === 'connected' && !enabled ? 'disabled' : state;
 }
@@ -51,6 +52,8 @@ function remove(worker) {
 
 /** @param {Worker} worker */
 export function drainOrEnable(worker) {
+  // A worker that offers no slots is listed as draining too, and enabling it would change nothing.
+  if (worker.enabled && worker.state === 'draining' && worker.slots_total === 0 && !worker.drained) return null;
   return worker.enabled && worker.state !== 'draining' && !worker.drained
     ? button('Drain', () => drain(worker), { label: `Drain ${worker.name}` })
     : button('Enable', () => perform(worker, 'enable', 'enabled'), { label: `Enable ${worker.name}` });
@@ -58,9 +61,13 @@ export function drainOrEnable(worker) {
 
 /** @param {Worker} worker */
 export function workerActions(worker) {
+  const leaseMs = worker.lease_remaining_ms ?? 0;
   return [
     drainOrEnable(worker),
     worker.enabled && button('Disable', () => perform(worker, 'disable', 'disabled')),
-    worker.state === 'disconnected' && button('Remove', () => remove(worker), { kind: 'danger' }),
+    worker.state === 'disconnected' && button('Remove', () => remove(worker), {
+      kind: 'danger',
+      disabledReason: leaseMs > 0 && `Its jobs may still be running. Their lease ends in ${duration(leaseMs)}`,
+    }),
   ];
 }

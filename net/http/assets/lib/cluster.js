@@ -24,18 +24,20 @@ import { live } from './live.js';
  *   cpu_percent_reserved: number?, cpu_percent_total: number?, memory_bytes_reserved: number?,
  *   memory_bytes_total: number?, resources_reserved: Record<string, number>,
  *   resources_total: Record<string, number>,
- *   last_contact_ms: number?, version: string?, reason: string?}} Worker
+ *   last_contact_ms: number?, lease_remaining_ms: number?, gossip_state: string, version: string?,
+ *   reason: string?}} Worker
  * @typedef {{id: string, name: string, role: string, votes: boolean, healthy: boolean,
  *   lag: number?, last_contact_ms: number?}} Replica
- * @typedef {{state: string, name: string?, generation: number, term: number, changed_at: string?,
- *   cause: string?, previous: string?, outage_ms: number?, fault_tolerance: string?,
+ * @typedef {{state: string, condition: string?, name: string?, generation: number, term: number,
+ *   changed_at: string?, cause: string?, previous: string?, outage_ms: number?, fault_tolerance: string?,
  *   members: Replica[]}} Director
  * @typedef {{first: number, last: number, step: number, max_parallel: number?, total: number,
  *   waiting: number, running: number, succeeded: number, failed: number}} JobArray
  * @typedef {{state: string, command: string[]?, worker: string?, attempt: number?,
  *   exit_code: number?, started_at: string?, ended_at: string?, name: string?}} Execution
  * @typedef {Execution & {step: number}} Step
- * @typedef {Execution & {id: string, succeeded: boolean?, unreachable: boolean, reason: string?,
+ * @typedef {{state: string, succeeded: boolean?, unreachable: boolean}} Outcome
+ * @typedef {Execution & Outcome & {id: string, worker_id: string?, reason: string?,
  *   user: string?, uid: number, priority: number, step: number?, step_count: number,
  *   submitted_at: string, array: JobArray?, array_id: string?, array_index: number?,
  *   kind: string?, line: string?}} Job
@@ -94,6 +96,10 @@ export const workers = () => live(['workers'], { query: { limit: 1000 }, allPage
 export const worker = (name) => live(['workers', name]);
 /** @type {(query: Query) => Resource<List<Job>>} */
 export const jobs = (query) => live(['jobs'], { query });
+/** @type {(query: Query) => Resource<List<Job>>} */
+export const allJobs = (query) => live(['jobs'], { query: { ...query, limit: 1000 }, allPages: true, name: 'all' });
+/** @type {(id: string, intervalMs?: number) => Resource<Outcome>} */
+export const outcome = (id, intervalMs) => live(['jobs', id, 'wait'], { query: { timeout_ms: 0 }, intervalMs });
 /** @type {(id: string) => Resource<JobDetail>} */
 export const job = (id) => live(['jobs', id]);
 /** @type {(id: string) => Resource<List<Step>>} */

@@ -1,10 +1,10 @@
 // What a job's fields mean for display.
 import { now } from './cluster.js';
 import { duration, shortId } from './format.js';
-/** @import { Execution, Job } from './cluster.js' */
+/** @import { Execution, Job, Outcome } from './cluster.js' */
 
 export const WAITING = ['pending', 'scheduled', 'queued'];
-const RUNNING = ['executing', 'stopping', 'failing', 'aborting', 'cancelling'];
+export const RUNNING = ['executing', 'stopping', 'failing', 'aborting', 'cancelling'];
 export const FAILED = ['failed', 'aborted'];
 export const ENDED = [...FAILED, 'executed', 'done', 'cancelled'];
 
@@ -37,7 +37,7 @@ export function jobTitle(job) {
 
 /**
  * The stored state alone can mislead, because `done` also covers archived failures.
- * @param {Job} job
+ * @param {Outcome} job
  */
 export function displayState(job) {
   if (job.unreachable) return 'unknown';

@@ -19,6 +19,7 @@ const LANE_WIDTH = { page: 3, status: 1 };
 /**
  * @typedef {object} Options
  * @property {Query} [query] may change; the previous result stays until the new one arrives
+ * @property {string} [name] tells apart the resources of one page that have the same path
  * @property {boolean} [allPages] follow the cursors of a list to its end
  * @property {number} [intervalMs]
  * @property {keyof typeof LANE_WIDTH} [lane]
@@ -145,7 +146,7 @@ export function live(segments, options = {}) {
   const path = apiUrl(segments);
   // Page data is not carried over to another page, where it may have a different query.
   const scope = options.lane === 'status' ? '' : location.hash.split('?')[0];
-  const resource = retain(`${scope} ${path}`, () => new Resource(path, options));
+  const resource = retain(`${scope} ${path} ${options.name ?? ''}`, () => new Resource(path, options));
   resource.setQuery(options.query ?? {});
   return resource;
 }

@@ -4,6 +4,7 @@ import { ApiError, apiUrl, readEvents } from './api.js';
 import { size } from './format.js';
 import { redraw } from './render.js';
 import { session } from './session.js';
+import { TerminalDecoder } from './terminal.js';
 /** @import { Query } from './router.js' */
 
 // These keep layout fast. The download link has the rest.
@@ -12,10 +13,6 @@ const LINES_MAX = 2000;
 const CHUNK_LENGTH = 1024;
 const REDRAW_MS = 100;
 const RETRY_MS = 2000;
-
-// eslint-disable-next-line no-control-regex
-const TERMINAL_ESCAPES = /\x1b\[[0-?]*[ -/]*[@-~]/g;
-const PIECES = /.{1,256}/gsu;
 
 export class OutputStream {
   /** @type {{key: number, kind: string, text: string, lines: number}[]} The kind is stdout, stderr or note. */
@@ -30,8 +27,8 @@ export class OutputStream {
   #lines = 0;
   #redrawTimer = 0;
   #timer = 0;
-  /** @type {Set<string>} Streams of which some output has arrived. */
-  #seen = new Set();
+  /** @type {Map<string, TerminalDecoder>} For the current attempt's streams that have had output. */
+  #decoders = new Map();
 
   /**
    * @param {string} job
@@ -97,22 +94,48 @@ export class OutputStream {
   #handle(name, data) {
     if (name === 'output') this.#write(data);
     if (name === 'attempt') this.#begin(data);
-    if (name === 'gap') this.#append('note', `${size(data.bytes)} of ${data.stream} missing: ${data.reason}`);
+    if (name === 'gap') this.#gap(data);
     if (name === 'end') this.#end('');
     if (name === 'failure') this.#end(data.error.message);
   }
 
   /** @param {{step: number, name: string | null, attempt: number}} begun */
   #begin({ step, name, attempt }) {
+    this.#decoders.clear();
     if (name || step > 1) this.#append('note', `Step ${name ?? step}, attempt ${attempt}`);
     else if (attempt > 1) this.#append('note', `Attempt ${attempt}`);
   }
 
-  /** @param {{step: number, stream: string, offset: number, text: string}} output */
-  #write({ step, stream, offset, text }) {
-    this.truncated ||= offset > 0 && !this.#seen.has(stream + step);
-    this.#seen.add(stream + step);
-    for (const [piece] of text.replace(TERMINAL_ESCAPES, '').matchAll(PIECES)) this.#append(stream, piece);
+  /** @param {{stream: string | null, bytes: number | null, reason: string}} gap */
+  #gap({ stream, bytes, reason }) {
+    this.#append('note', `${bytes ? `${size(bytes)} of ${stream}` : 'Output'} missing: ${reason}`);
+    if (stream) this.#decoders.set(stream, new TerminalDecoder());
+  }
+
+  /** @param {{stream: string, offset: number, text: string}} output */
+  #write({ stream, offset, text: part }) {
+    this.truncated ||= offset > 0 && !this.#decoders.has(stream);
+    const decoder = this.#decoders.get(stream) ?? new TerminalDecoder();
+    this.#decoders.set(stream, decoder);
+    for (const { text, replacesLine } of decoder.decode(part)) {
+      if (replacesLine) this.#eraseLine(stream);
+      this.#append(stream, text);
+    }
+  }
+
+  /**
+   * Remove the stream's unfinished line. Text of the other stream stays.
+   * @param {string} stream
+   */
+  #eraseLine(stream) {
+    for (let i = this.chunks.length - 1; this.chunks[i]?.kind === stream; i--) {
+      const chunk = this.chunks[i];
+      const kept = chunk.text.lastIndexOf('\n') + 1;
+      this.#length -= chunk.text.length - kept;
+      chunk.text = chunk.text.slice(0, kept);
+      if (kept > 0 || this.chunks[i - 1]?.kind !== stream) return;
+      this.chunks.pop();
+    }
   }
 
   /** @type {(kind: string, text: string) => void} */
@@ -122,7 +145,7 @@ export class OutputStream {
       last = { key: (last?.key ?? 0) + 1, kind, text: '', lines: 0 };
       this.chunks.push(last);
     }
-    const lines = text.split('\n').length - 1;
+    const lines = text === '\n' ? 1 : 0;
     last.text += text;
     last.lines += lines;
     this.#length += text.length;

@@ -1,17 +1,18 @@
 // One calendar entry, and what it runs.
+import { lastResult } from '../components/last-run.js';
 import { card, cardBody, facts, loaded, pageHeader, split } from '../components/layout.js';
 import { snippet } from '../components/snippet.js';
 import { badge } from '../components/status.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
-import { dateTime, owner, pairs, shortId } from '../lib/format.js';
+import { dateTime, owner, pairs } from '../lib/format.js';
 import { href } from '../lib/router.js';
 /** @import { CalendarDetail } from '../lib/cluster.js' */
 /** @import { Route } from '../lib/router.js' */
 
 /** @param {CalendarDetail} entry */
 function body(entry) {
-  const { file, service, last_job: job } = entry;
+  const { file, service } = entry;
   const parameters = pairs(entry.parameters);
   return split(
     card({ title: 'Runs' }, cardBody(
@@ -23,7 +24,7 @@ function body(entry) {
       'Time zone': entry.timezone,
       'Next run': entry.next_at && dateTime(entry.next_at),
       'Last run': entry.last_at && dateTime(entry.last_at),
-      'Last job': job && h('a', { href: href('jobs', job) }, shortId(job)),
+      'Last result': lastResult(entry),
       Note: entry.reason,
       'Catch up': entry.catchup,
       Overlap: entry.overlap ? 'allowed' : 'not allowed',

@@ -2,6 +2,7 @@
 import { button } from '../components/button.js';
 import { confirmAction } from '../components/dialog.js';
 import { filterBar, search, textFilter } from '../components/filters.js';
+import { lastResult } from '../components/last-run.js';
 import { card, emptyState, loaded, pageHeader } from '../components/layout.js';
 import { snippet } from '../components/snippet.js';
 import { badge, relativeTime } from '../components/status.js';
@@ -49,9 +50,8 @@ function entryTable(entries) {
       ['State', ({ paused }) => badge(paused ? 'paused' : 'active')],
       ['Schedule', ({ cron, timezone }) => [h('code', {}, cron), h('small', {}, timezone)]],
       ['Next run', (entry) => relativeTime(entry.next_at)],
-      ['Last run', ({ last_at: time, last_job: job }) => (time && job
-        ? h('a', { href: href('jobs', job) }, relativeTime(time))
-        : relativeTime(time) ?? 'Never')],
+      ['Last run', (entry) => relativeTime(entry.last_at) ?? 'Never'],
+      ['Result', lastResult],
       ['Service', ({ service }) => service && h('a', { href: href('services', service) }, service), 'minor'],
       ['Owner', owner, 'minor'],
       mayRun() && ['Actions', actions, 'actions'],

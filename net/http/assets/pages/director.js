@@ -26,6 +26,12 @@ const STATE_MEANINGS = {
   fault: 'This scheduler’s disk is full, hangs or has failed',
 };
 
+/** @type {Record<string, string | undefined>} These take precedence. */
+const CONDITION_MEANINGS = {
+  'database-fault': 'This scheduler cannot use its database',
+  'split-brain': 'Scheduling is paused, because two generations of the cluster exist',
+};
+
 /** @param {Director} director */
 function replicaTable({ members }) {
   return table(members.toSorted(byName), {
@@ -59,14 +65,15 @@ function details(director) {
 function addNode() {
   return card({ title: 'Add a node' }, cardBody(
     h('ol', { class: 'instructions stack' },
-      h('li', {}, 'Print an invite on any member. It contains the cluster key, so keep it secret.',
+      h('li', {}, 'Print an invite on a scheduler. Keep it secret: whoever has it can join.',
         snippet('sudo witan invite')),
-      h('li', {}, 'Install the witan package on the new machine, and join.',
-        snippet('sudo witan join INVITE'))),
+      h('li', {}, 'Install the witan package on the new machine, run this, and paste the invite.',
+        snippet('sudo witan join -'))),
     h('p', { class: 'muted' },
-      'The first three machines become schedulers, and later ones workers. To choose, add ',
+      'To choose its role, add ',
       h('code', { class: 'nowrap' }, '--role scheduler'), ' or ',
-      h('code', { class: 'nowrap' }, '--role worker'), '.')));
+      h('code', { class: 'nowrap' }, '--role worker'),
+      ': in a secure cluster to the first command, and in a shared-key cluster to the second.')));
 }
 
 export function directorPage() {
@@ -74,7 +81,7 @@ export function directorPage() {
   const director = resource.data;
   return [
     pageHeader('Director', {
-      subtitle: director && STATE_MEANINGS[director.state],
+      subtitle: director && (CONDITION_MEANINGS[director.condition ?? ''] ?? STATE_MEANINGS[director.state]),
       status: director && badge(director.state),
       actions: director && isAdmin() && directorActions(director),
     }),

@@ -31,7 +31,7 @@ function reasonView(job) {
       label: 'Candidate workers',
       key: (worker) => worker.id,
       columns: [
-        ['Worker', (worker) => workerLink(worker.name)],
+        ['Worker', (worker) => workerLink(worker.name, worker.id)],
         ['Slots', slotUsage],
         ['Reason', (worker) => worker.reason, 'long'],
       ],
@@ -41,15 +41,18 @@ function reasonView(job) {
 
 /** @type {(job: JobDetail, steps: Step[]) => View} */
 function stepTable(job, steps) {
+  /** @param {number | null} attempt */
+  const hasOutput = (attempt) => Boolean(attempt) && mayManage(job);
   return table(steps, {
     label: 'List of steps',
     key: (step) => step.step,
     columns: [
-      ['Step', ({ step, name, command }) => [
-        h('a', { href: hrefWith({ step }) }, `${step}. `, name),
+      ['Step', ({ step, name, command, attempt }) => [
+        h(hasOutput(attempt) ? 'a' : 'strong', { href: hasOutput(attempt) && hrefWith({ step, attempt: null }) },
+          `${step}. `, name),
         h('small', { class: 'mono' }, commandText(command)),
       ]],
-      ['State', (step) => badge(step.state === 'good' ? 'succeeded' : step.state)],
+      !job.array && ['State', (step) => badge(step.state === 'good' ? 'succeeded' : step.state)],
       ['Worker', (step) => workerLink(step.worker)],
       ['Duration', runTime],
       ['Exit code', (step) => step.exit_code],
@@ -82,7 +85,7 @@ function details(job) {
   return facts({
     User: owner(job),
     Kind: job.kind,
-    Worker: workerLink(job.worker),
+    Worker: workerLink(job.worker, job.worker_id),
     Service: job.service && h('a', { href: href('services', job.service) }, job.service),
     Array: job.array_id && h('a', { href: href('jobs', job.array_id) }, shortId(job.array_id)),
     Index: job.array_index,
@@ -127,6 +130,9 @@ function body(job) {
   ]);
 }
 
+/** @param {JobDetail} job */
+const hasRun = ({ array, attempt }) => (array ? array.succeeded + array.failed : attempt ?? 0) > 0;
+
 /** @param {Route} route */
 export function jobPage({ id }) {
   const resource = cluster.job(id);
@@ -136,7 +142,7 @@ export function jobPage({ id }) {
       subtitle: h('code', {}, job?.id ?? id),
       status: job && badge(displayState(job)),
       actions: job && [
-        job.download && ENDED.includes(job.state) && mayManage(job) &&
+        job.download && ENDED.includes(job.state) && hasRun(job) && mayManage(job) &&
           button('Download files', () => download(['jobs', job.id, 'files'])),
         jobActions(job),
       ],

@@ -37,7 +37,7 @@ function tiles() {
       [director ?? 'None', `${capitalize(state ?? 'unknown')} · ${plural(schedulers, 'scheduler')}`]),
     tile('Workers', href('workers'), stats, ({ workers, workers_connected: connected }) =>
       [`${number(connected)} / ${number(workers)}`,
-        connected < workers ? `${number(workers - connected)} disconnected` : 'Connected']),
+        connected < workers ? `${number(workers - connected)} not connected` : 'Connected']),
     tile('Running', href('jobs', '', { state: 'running' }), stats, (data) =>
       [number(data.running), `${number(data.slots_used)} of ${plural(data.slots_total, 'slot')} in use`]),
     tile('Waiting', href('jobs', '', { state: 'waiting' }), stats, ({ waiting, queued }) =>

@@ -3,11 +3,12 @@ import { jobTable } from '../components/job-table.js';
 import { card, emptyState, facts, loaded, pageHeader, split } from '../components/layout.js';
 import { reservedCpu, reservedMemory, reservedResources } from '../components/reservations.js';
 import { badge, notice, slotUsage } from '../components/status.js';
-import { PAGE_SIZE, cursorPager } from '../components/table.js';
+import { PAGE_SIZE, cursorPager, paged } from '../components/table.js';
 import { workerActions, workerState } from '../components/worker-actions.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
 import { capitalize, pairs, relative } from '../lib/format.js';
+import { ENDED, RUNNING } from '../lib/job.js';
 import { isAdmin } from '../lib/session.js';
 /** @import { Worker } from '../lib/cluster.js' */
 /** @import { View } from '../lib/dom.js' */
@@ -16,11 +17,14 @@ import { isAdmin } from '../lib/session.js';
 /** @type {(worker: Worker, cursor?: string) => View} */
 function body(worker, cursor) {
   const member = cluster.members('all').data?.items.find(({ id }) => id === worker.id);
-  const jobs = cluster.jobs({ worker: worker.id, limit: PAGE_SIZE, cursor });
+  const running = cluster.allJobs({ worker: worker.id, state: RUNNING.join() });
+  const ended = cluster.jobs({ worker: worker.id, state: ENDED.join(), limit: PAGE_SIZE, cursor });
   return split([
     worker.reason && notice('warn', capitalize(worker.reason)),
-    card({ title: 'Jobs on this worker' }, loaded(jobs, ({ items, next_cursor: next }) =>
-      [jobTable(items, { empty: emptyState('No jobs'), compact: true }), cursorPager(next)])),
+    card({ title: 'Running jobs' }, loaded(running, ({ items }) =>
+      paged(items, (page) => jobTable(page, { empty: emptyState('No running jobs'), compact: true })))),
+    card({ title: 'Ended jobs' }, loaded(ended, ({ items, next_cursor: next }) =>
+      [jobTable(items, { empty: emptyState('No ended jobs'), compact: true }), cursorPager(next)])),
   ], card({ title: 'Details' }, facts({
     Slots: slotUsage(worker),
     'CPU reserved': reservedCpu(worker),

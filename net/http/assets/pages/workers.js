@@ -16,9 +16,10 @@ import { isAdmin } from '../lib/session.js';
 const CATEGORIES = { All: '', Ready: 'ready', Maintenance: 'maintenance', Failing: 'failing' };
 
 /** @param {Worker} worker */
-function categoryOf({ state, enabled }) {
-  if (state === 'connected' && enabled) return 'ready';
-  return state === 'connected' || state === 'draining' ? 'maintenance' : 'failing';
+function categoryOf(worker) {
+  const state = workerState(worker);
+  if (state === 'connected') return 'ready';
+  return ['disabled', 'draining', 'drained', 'stopped'].includes(state) ? 'maintenance' : 'failing';
 }
 
 /** @param {Worker[]} workers */
