@@ -31,7 +31,7 @@ struct creator {
 	bool adds_unchanged;                     /* only those files; otherwise only the rest */
 	struct ignore_rule {
 		char *pattern;
-		bool directories_only;
+		bool directories_only, negated;
 	} * ignored;
 	size_t ignored_count, ignored_capacity;
 };
@@ -54,23 +54,27 @@ static bool write_failed(const struct creator *c)
 		      errnum > 0 ? strerror(errnum) : archive_error_string(c->archive));
 }
 
-static bool add_ignored(struct creator *c, struct bytes line)
+static void add_ignored(struct creator *c, struct bytes untrimmed)
 {
-	line = text_trim(line);
-	const bool directories_only = line.len > 0 && line.data[line.len - 1] == '/';
+	struct bytes line = text_trim(untrimmed);
 
+	if (line.len == 0 || line.data[0] == '#')
+		return;
+	/* A backslash keeps a trailing space. */
+	if (line.data[line.len - 1] == '\\' &&
+	    line.data + line.len < untrimmed.data + untrimmed.len)
+		line.len++;
+	const bool negated = line.data[0] == '!', directories_only = line.data[line.len - 1] == '/';
+
+	line = bytes_of(line.data + negated, line.len - negated);
 	while (line.len > 0 && line.data[line.len - 1] == '/')
 		line.len--;
-	if (line.len == 0 || line.data[0] == '#')
-		return true;
 	const size_t skipped = line.len > 2 && !memcmp(line.data, "./", 2);
 	char *pattern = strndup((const char *)line.data + skipped, line.len - skipped);
 
 	must(pattern);
 	GROW(c->ignored, c->ignored_capacity, c->ignored_count + 1, 16);
-	c->ignored[c->ignored_count++] = (struct ignore_rule){pattern, directories_only};
-	return (pattern[0] != '!' && !strstr(pattern, "**")) ||
-	       report(IGNORE_FILE ": `!` and `**` are not supported: %s", pattern);
+	c->ignored[c->ignored_count++] = (struct ignore_rule){pattern, directories_only, negated};
 }
 
 static bool load_ignored(struct creator *c)
@@ -95,24 +99,69 @@ static bool load_ignored(struct creator *c)
 	if (problem)
 		ok = report(IGNORE_FILE ": %s", problem);
 	for (struct bytes rest = buffer_bytes(&text); ok && rest.len > 0;)
-		ok = add_ignored(c, bytes_split(rest, '\n', &rest));
+		add_ignored(c, bytes_split(rest, '\n', &rest));
 	buffer_fini(&text);
 	return ok;
 }
 
+static const char *next_component(const char *path)
+{
+	path = strchrnul(path, '/');
+	return path + (*path == '/');
+}
+
+static bool component_matches(const char *pattern, const char *name)
+{
+	char wildcard[PATH_MAX], text[NAME_MAX + 1];
+
+	snprintf(wildcard, sizeof(wildcard), "%.*s", (int)strcspn(pattern, "/"), pattern);
+	snprintf(text, sizeof(text), "%.*s", (int)strcspn(name, "/"), name);
+	return fnmatch(wildcard, text, 0) == 0;
+}
+
+/* Two asterisks match any number of components, and at the end of the pattern at least one. */
+static bool path_matches(const char *pattern, const char *name)
+{
+	const char *retry_pattern = NULL, *retry_name = name;
+
+	while (*name) {
+		const size_t len = strcspn(pattern, "/");
+
+		if (len >= 2 && strspn(pattern, "*") == len) {
+			pattern = retry_pattern = next_component(pattern);
+			retry_name = name;
+			if (!*pattern)
+				return true;
+		} else if (*pattern && component_matches(pattern, name)) {
+			pattern = next_component(pattern);
+			name = next_component(name);
+		} else if (retry_pattern) {
+			pattern = retry_pattern;
+			name = retry_name = next_component(retry_name);
+		} else {
+			return false;
+		}
+	}
+	return !*pattern;
+}
+
+/* As in git, the last matching rule decides. */
 static bool is_ignored(const struct creator *c, const FTSENT *file, const char *name)
 {
-	for (size_t i = 0; file->fts_level > 0 && i < c->ignored_count; i++) {
-		const char *pattern = c->ignored[i].pattern;
+	if (strcmp(name, UNPACK_MARKER) == 0)
+		return true;
+	const bool is_directory =
+		file->fts_info == FTS_D || file->fts_info == FTS_DP || file->fts_info == FTS_DNR;
 
-		if (c->ignored[i].directories_only &&
-		    (file->fts_info == FTS_NS || !S_ISDIR(file->fts_statp->st_mode)))
-			continue;
-		if (fnmatch(pattern + (pattern[0] == '/'),
-			    strchr(pattern, '/') ? name : file->fts_name, FNM_PATHNAME) == 0)
-			return true;
+	for (size_t i = c->ignored_count; file->fts_level > 0 && i-- > 0;) {
+		const struct ignore_rule *rule = &c->ignored[i];
+
+		if ((is_directory || !rule->directories_only) &&
+		    path_matches(rule->pattern + (rule->pattern[0] == '/'),
+				 strchr(rule->pattern, '/') ? name : file->fts_name))
+			return !rule->negated;
 	}
-	return strcmp(name, UNPACK_MARKER) == 0;
+	return false;
 }
 
 static bool write_header(struct creator *c, const char *name, const struct stat *st,
