@@ -2,7 +2,9 @@
  * outstanding on each, and prints the jobs per second.
  *
  *     bench-submits COUNT SOCKET
- *     bench-submits COUNT ADDRESS TOKEN */
+ *     bench-submits COUNT ADDRESS TOKEN
+ *
+ * With BURST=N it sends COUNT bursts of N, and prints their median and p99 in milliseconds. */
 #include <gnutls/gnutls.h>
 #include <netinet/tcp.h>
 #include <sodium.h>
@@ -111,6 +113,35 @@ static void https_receive(long i)
 		give_up("a submit failed: %s", response);
 }
 
+static int compare_times(const void *a, const void *b)
+{
+	const double x = *(const double *)a, y = *(const double *)b;
+
+	return (x > y) - (x < y);
+}
+
+static void time_bursts(long count, long size)
+{
+	if (count < 1 || size < 1 || size > CONNECTIONS)
+		give_up("COUNT must be positive, and BURST from 1 to %d", CONNECTIONS);
+	double *times_ms = calloc((size_t)count, sizeof *times_ms);
+
+	if (!times_ms)
+		give_up("out of memory");
+	for (long round = 0; round < count; round++) {
+		const double started_s = now_s();
+
+		for (long i = 0; i < size; i++)
+			(token ? https_send : local_send)(i);
+		for (long i = 0; i < size; i++)
+			(token ? https_receive : local_receive)(i);
+		times_ms[round] = (now_s() - started_s) * 1000;
+	}
+	qsort(times_ms, (size_t)count, sizeof *times_ms, compare_times);
+	printf("%.3f %.3f\n", times_ms[count / 2], times_ms[(count - 1) * 99 / 100]);
+	free(times_ms);
+}
+
 int main(int argc, char **argv)
 {
 	if (argc < 3 || sodium_init() < 0)
@@ -121,6 +152,12 @@ int main(int argc, char **argv)
 	token = argv[3];
 	for (long i = 0; i < CONNECTIONS; i++)
 		(token ? https_open : local_open)(i);
+	const char *burst = getenv("BURST");
+
+	if (burst) {
+		time_bursts(count, strtol(burst, NULL, 10));
+		return 0;
+	}
 	double started_s = now_s();
 
 	for (long i = 0; i < count + CONNECTIONS; i++) {
