@@ -9,6 +9,7 @@
 #include "net/node/node.h"
 #include "test/database/model.h"
 #include "test/sim/database.h"
+#include "test/sim/idle.h"
 #include "test/sim/reservations.h"
 #include "test/sim/secure.h"
 #include "test/sim/sim.h"
@@ -317,6 +318,8 @@ void host_tell(struct sim *s, struct host *h, struct event *e)
 	ambush_look(s, h);
 	carry_out_all(s, h);
 	charge_alone(s, h);
+	if (!h->charge)
+		idle_check(s, h);
 	if (!charge_turning(h))
 		arm(s, h);
 }
