@@ -559,6 +559,17 @@ static int verify_join(const struct join *join)
 	return EXIT_OK;
 }
 
+static void explain_worker_role(const struct join *join)
+{
+	fputs("This machine is a worker. Schedulers take no jobs while the cluster has one, unless "
+	      "they have in_process_worker = yes.\n",
+	      stderr);
+	if (join->invite.roles == ROLE_WORKER && join->schedulers < join->failover_schedulers)
+		fputs("A worker is no standby. To add one, use `sudo witan invite --role "
+		      "scheduler`.\n",
+		      stderr);
+}
+
 static int run_join(struct command_context *ctx)
 {
 	const bool start = !option_is_set(ctx->line, "--no-start");
@@ -575,6 +586,8 @@ static int run_join(struct command_context *ctx)
 		code = install_node(&join, start);
 	if (code == EXIT_OK && start && join.install.has_systemd)
 		code = verify_join(&join);
+	if (code == EXIT_OK && !strcmp(join.role, "worker"))
+		explain_worker_role(&join);
 	sodium_memzero(&join.invite, sizeof(join.invite));
 	return code;
 }

@@ -7,6 +7,7 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/keys_common.h"
+#include "cli/cmd/node_results.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/node_rpc.h"
@@ -71,7 +72,8 @@ static int wait_until_drained(struct client *c, struct worker_admin_request *req
 static int run_worker_action(struct command_context *ctx)
 {
 	const struct command_line *line = ctx->line;
-	struct worker_admin_request request = {.action = (enum worker_action)line->command->action,
+	const enum worker_action action = (enum worker_action)line->command->action;
+	struct worker_admin_request request = {.action = action,
 					       .has_deadline = option_is_set(line, "--deadline")};
 	struct worker_admin_response worker = {0};
 	int code = options_apply(line, &request.deadline_ms);
@@ -81,11 +83,16 @@ static int run_worker_action(struct command_context *ctx)
 	snprintf(request.node, sizeof(request.node), "%s", line->arguments[0]);
 	if (!request.node[0])
 		return fail(EXIT_USAGE, "NODE is empty; `witan workers` lists the workers");
+	if (action == WORKER_ACTION_REMOVE) /* afterwards, the director does not know the node */
+		node_results_warn(ctx->client, request.node, false);
 	code = call_worker_admin(ctx->client, &request, &worker);
 	if (code != EXIT_OK)
 		return fail(code, "%s", ctx->client->error);
-	return option_is_set(line, "--wait") ? wait_until_drained(ctx->client, &request, &worker)
-					     : EXIT_OK;
+	if (option_is_set(line, "--wait"))
+		code = wait_until_drained(ctx->client, &request, &worker);
+	if (code == EXIT_OK && action == WORKER_ACTION_DRAIN)
+		node_results_warn(ctx->client, request.node, true);
+	return code;
 }
 
 /* --- the local node --- */
@@ -111,6 +118,13 @@ static int shut_down(struct command_context *ctx, enum rpc_method method, const 
 	struct bytes body = {0};
 	int code = options_apply(ctx->line, &request.deadline_ms);
 
+	if (code == EXIT_OK && method == RPC_LEAVE) {
+		struct client probe;
+
+		if (client_open(&probe, ctx->config) == EXIT_OK)
+			node_results_warn_local(&probe);
+		client_close(&probe);
+	}
 	if (code == EXIT_OK && warning && !option_is_set(ctx->line, "--yes"))
 		code = prompt_confirm(warning);
 	if (code == EXIT_OK)
@@ -182,6 +196,11 @@ static const struct command_option stop_options[] = {
 	{0},
 };
 
+static const struct command_option results_options[] = {
+	{.name = "--release", .help = "Let the worker delete them when it needs the space"},
+	{0},
+};
+
 static const struct command_option revoke_options[] = {
 	{.name = "--force", .help = "Revoke it even if the store then loses its quorum"},
 	{0},
@@ -193,7 +212,8 @@ static const struct command subcommands[] = {
 		.summary = "Empty a worker for maintenance",
 		.description = "The worker gets no new jobs. Running jobs continue until they end "
 			       "or the deadline passes. "
-			       "`witan node enable` ends the drain.",
+			       "`witan node enable` ends the drain. Warns of result files that "
+			       "exist only on the worker.",
 		.arguments = {{.name = "NODE",
 			       .help = "Worker name or id prefix; see `witan workers`",
 			       .kind = VALUE_WORKER,
@@ -241,6 +261,21 @@ static const struct command subcommands[] = {
 		.examples = {"witan node remove w1"},
 		.run = run_worker_action,
 		.action = WORKER_ACTION_REMOVE,
+	},
+	{
+		.name = "results",
+		.summary = "List the jobs whose result files wait on a worker",
+		.description =
+			"Prints the id of each job whose files nobody has fetched, oldest "
+			"first. The worker has the only copy. It keeps them for "
+			"output_keep_s, and refuses new results that do not fit in spool_max.",
+		.arguments = {{.name = "NODE",
+			       .help = "Worker name or id prefix; see `witan workers`",
+			       .kind = VALUE_WORKER,
+			       .max_len = NAME_MAX_LEN}},
+		.options = {results_options},
+		.examples = {"witan node results w1"},
+		.run = node_results_run,
 	},
 	{
 		.name = "revoke",

@@ -173,6 +173,10 @@ enum {
 	X(RPC_BLOB_COPY, 144, ROUTE_LOCAL)                                                         \
 	/* results_request -> results_page */                                                      \
 	X(RPC_JOB_RESULTS, 145, ROUTE_DIRECTOR)                                                    \
+	/* -> held_results (sched/proto/held_results.h): those that the node knows as unfetched */ \
+	X(RPC_NODE_RESULTS, 146, ROUTE_NODE)                                                       \
+	/* worker_admin_request -> held_results, according to the job history */                   \
+	X(RPC_WORKER_RESULTS, 147, ROUTE_DIRECTOR)                                                 \
 	/* -> enrol_info */                                                                        \
 	X(RPC_ENROL_INFO, 130, ROUTE_LOCAL)                                                        \
 	/* invite_request -> nothing */                                                            \

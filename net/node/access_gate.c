@@ -191,7 +191,7 @@ static bool refuse_user_on_worker(const struct gate *g)
 {
 	return refuse(g, EXIT_DENIED,
 		      "a worker cannot act for a user in a secure cluster; run this command on a "
-		      "scheduler, or use `witan login`");
+		      "scheduler, or use `witan login USER --address SCHEDULER`");
 }
 
 static enum peer_rank peer_rank(const struct gate *g)
@@ -224,6 +224,7 @@ static bool worker_serves(const struct rpc_request *request)
 {
 	return !request->has_token && request->method != RPC_USER_EVENT &&
 	       (rpc_method_route(request->method) == ROUTE_LOCAL ||
+		request->method == RPC_NODE_RESULTS ||
 		policy_allows_peer(PEER_WORKER, request->method));
 }
 

@@ -22,6 +22,7 @@
 #include "net/node/stats.h"
 #include "sched/director/director.h"
 #include "sched/proto/exec_options.h"
+#include "sched/proto/held_results.h"
 #include "sched/state/schema_version.h"
 #include "sched/store/external/external.h"
 #include "sched/store/status_listing.h"
@@ -423,6 +424,31 @@ static void handle_shutdown(struct node *n, const struct event *event,
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 }
 
+static void handle_results(struct node *n, const struct event *event,
+			   const struct rpc_request *request, struct outbox *outbox)
+{
+	struct buffer body;
+	bool release;
+
+	if (!n->worker) {
+		router_respond_error(event, EXIT_UNAVAILABLE, "no jobs run on that node", outbox);
+		return;
+	}
+	if (held_results_request_decode(request->arguments, &release) != OK) {
+		router_respond_error(event, EXIT_USAGE, "the request could not be read", outbox);
+		return;
+	}
+	if (release) {
+		node_dispatch_effects(n, COMPONENT_RPC);
+		worker_release_results(n->worker, outbox);
+		node_dispatch_effects(n, COMPONENT_WORKER);
+	}
+	buffer_init(&body, FRAME_MAX - NODE_RPC_SMALL_MAX);
+	worker_encode_results(n->worker, &body);
+	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
+	buffer_fini(&body);
+}
+
 void local_rpc_handle(struct node *n, const struct event *event, const struct rpc_request *request,
 		      struct outbox *outbox)
 {
@@ -480,6 +506,9 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 		break;
 	case RPC_STORE_STATUS:
 		handle_store_status(n, event, outbox);
+		break;
+	case RPC_NODE_RESULTS:
+		handle_results(n, event, request, outbox);
 		break;
 	case RPC_COORDINATE:
 		handle_coordinate(n, event, outbox);

@@ -57,6 +57,8 @@ static const struct {
 
 	/* A worker may only take itself out of service: see authorize_worker_action(). */
 	[RPC_WORKER_ADMIN] = {.role = ACCESS_ADMIN, .peer = PEER_WORKER},
+	[RPC_WORKER_RESULTS] = {.role = ACCESS_ADMIN},
+	[RPC_NODE_RESULTS] = {.role = ACCESS_ADMIN},
 	[RPC_GROUP_SET] = {.role = ACCESS_ADMIN},
 	[RPC_GROUP_REMOVE] = {.role = ACCESS_ADMIN},
 	[RPC_SWITCH_OVER] = {.role = ACCESS_ADMIN},

@@ -5,6 +5,7 @@
 
 #include "core/base/must.h"
 #include "sched/worker/internal.h"
+#include "sched/worker/unfetched.h"
 
 #define REPORT_RETRY_US UINT64_C(2000000) /* until a final report is acknowledged */
 /* A director resends the assignments that an inventory lacks within this time. */
@@ -283,6 +284,8 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 		w->next_retention_us = 0;
 		buffer_fini(&entry->out_tail);
 		buffer_fini(&entry->err_tail);
+		if (entry->results_refused)
+			outbox_remove_lazy(outbox, spool_path(entry->attempt, RESULTS_FILE).s);
 		if (entry->clean)
 			status_written(w, entry, OK, outbox); /* no status file is needed */
 		else
@@ -379,10 +382,13 @@ static void read_results_size(struct worker *w, struct spool_entry *entry, struc
 {
 	struct assignment assignment;
 
-	if (entry->clean || entry->unstarted ||
-	    (assignment_decode(buffer_bytes(&entry->assignment), &assignment) == OK &&
-	     assignment.options.files.download.len == 0))
+	if (entry->clean || entry->unstarted)
 		return;
+	if (assignment_decode(buffer_bytes(&entry->assignment), &assignment) == OK) {
+		if (assignment.options.files.download.len == 0)
+			return;
+		entry->results.shared = assignment.run != 0;
+	}
 	entry->results_token = ++w->last_token;
 	outbox_read(outbox, spool_path(entry->attempt, RESULTS_FILE).s, 0, RESULTS_HEADER_SIZE,
 		    entry->results_token);
@@ -449,7 +455,8 @@ void attempt_handle_read(struct worker *w, const struct event *event, struct out
 
 		if (entry->state == SPOOL_CLOSING && entry->results_token == event->read.token) {
 			entry->results_token = 0;
-			entry->disk_bytes += results_archive_size(event->read.body);
+			unfetched_admit(&w->spool, entry, event->read.body, w->spool_max, w->name,
+					outbox);
 			finish_if_tails_read(w, entry, outbox);
 			return;
 		}

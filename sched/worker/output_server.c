@@ -8,6 +8,7 @@
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 #include "sched/proto/keeper_protocol.h"
+#include "sched/worker/unfetched.h"
 
 #define POLL_US          UINT64_C(50000)   /* without keeper notifications */
 #define NOTIFIED_POLL_US UINT64_C(1000000) /* safety net with notifications */
@@ -385,13 +386,6 @@ static void complete_read(struct output_server *server, struct output_reader *re
 	enum err err = event->read.err;
 	bool pending = false;
 
-	if (reader->request.results) {
-		send_chunk(server, reader,
-			   &(struct output_chunk){.body[STREAM_OUT] = event->read.body,
-						  .offset[STREAM_OUT] = reader->offset[STREAM_OUT]},
-			   outbox);
-		return;
-	}
 	reader->tokens[part] = 0;
 	if (err == OK)
 		err = buffer_append(&reader->buffers[part], event->read.body);
@@ -405,6 +399,18 @@ static void complete_read(struct output_server *server, struct output_reader *re
 		finish_reads(server, reader, event->now_us, outbox);
 }
 
+static void send_results(struct output_server *server, struct output_reader *reader,
+			 struct bytes data, struct spool *spool, struct outbox *outbox)
+{
+	const uint64_t offset = reader->offset[STREAM_OUT];
+
+	if (data.len > 0)
+		unfetched_mark_sent(spool, reader->request.attempt, offset + data.len, outbox);
+	send_chunk(server, reader,
+		   &(struct output_chunk){.body[STREAM_OUT] = data, .offset[STREAM_OUT] = offset},
+		   outbox);
+}
+
 bool output_server_handle_read(struct output_server *server, const struct event *event,
 			       struct outbox *outbox)
 {
@@ -413,7 +419,11 @@ bool output_server_handle_read(struct output_server *server, const struct event 
 	TAILQ_FOREACH (reader, &server->queues[READER_READING], queue)
 		for (uint32_t part = 0; part < READ_COUNT; part++)
 			if (reader->tokens[part] == event->read.token) {
-				complete_read(server, reader, part, event, outbox);
+				if (reader->request.results)
+					send_results(server, reader, event->read.body,
+						     server->spool, outbox);
+				else
+					complete_read(server, reader, part, event, outbox);
 				return true;
 			}
 	return false;
@@ -479,6 +489,7 @@ void output_server_turn(struct output_server *server, uint64_t now_us, struct sp
 {
 	struct output_reader *reader, *next;
 
+	server->spool = spool;
 	while ((reader = request_table_find_due(&server->readers, now_us)) != NULL)
 		set_state(server, reader, READER_DUE);
 	for (reader = TAILQ_FIRST(&server->queues[READER_DUE]);

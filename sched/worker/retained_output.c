@@ -62,9 +62,24 @@ const struct retained_output *retained_outputs_oldest(const struct retained_outp
 	return retained_outputs_count(outputs) == 0 ? NULL : &outputs->items[outputs->first];
 }
 
+const struct retained_output *retained_outputs_at(const struct retained_outputs *outputs,
+						  uint32_t index)
+{
+	must(index < retained_outputs_count(outputs));
+	return &outputs->items[outputs->first + index];
+}
+
+void retained_outputs_remove(struct retained_outputs *outputs, uint32_t index)
+{
+	const uint64_t bytes = retained_outputs_at(outputs, index)->bytes;
+	struct retained_output *oldest = &outputs->items[outputs->first++];
+
+	must(outputs->bytes >= bytes);
+	outputs->bytes -= bytes;
+	memmove(oldest + 1, oldest, index * sizeof(*oldest));
+}
+
 void retained_outputs_remove_oldest(struct retained_outputs *outputs)
 {
-	must(retained_outputs_count(outputs) > 0);
-	must(outputs->bytes >= outputs->items[outputs->first].bytes);
-	outputs->bytes -= outputs->items[outputs->first++].bytes;
+	retained_outputs_remove(outputs, 0);
 }

@@ -8,11 +8,18 @@
 #include "sched/proto/output_index.h"
 #include "sched/proto/worker_protocol.h"
 
+/* See unfetched.h. */
+struct unfetched_results {
+	uint64_t end; /* a client that has RESULTS_FILE up to here has fetched them; 0: none */
+	bool shared;  /* other steps of the job use the same directory */
+};
+
 struct retained_output {
 	struct attempt attempt;
 	uint64_t ended_wall_us;
 	uint64_t size[STREAM_COUNT];
 	uint64_t bytes; /* estimated disk usage */
+	struct unfetched_results results;
 };
 
 struct retained_outputs {
@@ -32,6 +39,10 @@ const struct retained_output *retained_outputs_find(const struct retained_output
 						    struct attempt attempt);
 /* Returns NULL if the queue is empty. */
 const struct retained_output *retained_outputs_oldest(const struct retained_outputs *outputs);
+/* Index 0 is the oldest. */
+const struct retained_output *retained_outputs_at(const struct retained_outputs *outputs,
+						  uint32_t index);
+void retained_outputs_remove(struct retained_outputs *outputs, uint32_t index);
 void retained_outputs_remove_oldest(struct retained_outputs *outputs);
 
 #endif

@@ -1,7 +1,8 @@
 /* Output retention: evicts the output of finished attempts, oldest first, when it exceeds the age
- * or size limit or the disk runs low. */
+ * or size limit or the disk runs low. Unfetched results are evicted only by age. */
 #include "core/base/must.h"
 #include "sched/worker/internal.h"
+#include "sched/worker/unfetched.h"
 
 /* ten minutes; retention is measured in days */
 #define RETENTION_INTERVAL_US   UINT64_C(600000000)
@@ -34,6 +35,14 @@ static uint32_t evict_outputs(struct worker *w, uint64_t cutoff_wall_us, uint64_
 		outbox_remove_lazy(outbox, spool_path(attempt, "").s);
 		count++;
 	}
+	while (count < EVICTIONS_MAX &&
+	       spool_expire_unfetched(&w->spool, cutoff_wall_us, &attempt)) {
+		outbox_remove_lazy(outbox, spool_path(attempt, "").s);
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "result files expired without being fetched: job=%s",
+			   id_text(attempt.job).s);
+		count++;
+	}
 	return count;
 }
 
@@ -60,7 +69,8 @@ static void drop_output_blocking_status(struct worker *w, struct outbox *outbox)
 		struct spool_entry *entry = w->spool.entries[i];
 
 		if (entry->state != SPOOL_ACKED || entry->write_token != 0 ||
-		    entry->status_due_us == UINT64_MAX || entry->disk_bytes == 0)
+		    entry->status_due_us == UINT64_MAX || entry->disk_bytes == 0 ||
+		    entry->results.end > 0)
 			continue;
 		outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
 		entry->disk_bytes = 0;
@@ -141,4 +151,34 @@ void output_retention_turn(struct worker *w, struct outbox *outbox)
 		evict_outputs(w, cutoff_wall_us, w->spool_max, outbox) == EVICTIONS_MAX
 			? w->now_us
 			: w->now_us + RETENTION_INTERVAL_US;
+}
+
+static bool will_save_results(const struct spool_entry *entry)
+{
+	struct assignment assignment;
+
+	return entry->state <= SPOOL_CLOSING &&
+	       assignment_decode(buffer_bytes(&entry->assignment), &assignment) == OK &&
+	       assignment.options.files.download.len > 0;
+}
+
+void worker_encode_results(const struct worker *w, struct buffer *out)
+{
+	struct held_results results = {.worker = w->self};
+	struct buffer jobs;
+
+	buffer_init(&jobs, UNFETCHED_MAX * sizeof(struct id));
+	memcpy(results.name, w->name, sizeof(results.name));
+	results.bytes = unfetched_list(&w->spool, &jobs);
+	results.jobs = buffer_bytes(&jobs);
+	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)
+		results.running += will_save_results(w->spool.entries[i]);
+	enum err err = held_results_encode(&results, out);
+	must(err == OK);
+	buffer_fini(&jobs);
+}
+
+void worker_release_results(struct worker *w, struct outbox *outbox)
+{
+	unfetched_release_oldest(&w->spool, EVICTIONS_MAX, outbox);
 }

@@ -18,6 +18,7 @@ enum {
 	STATUS_LEGACY_FIELDS = 11,
 	STATUS_FIELDS = 12, /* adds disk_bytes */
 	USAGE_FIELDS = 2,   /* optional, after those */
+	RESULTS_FIELDS = 2, /* optional, after the usage */
 	EPOCH_FIELDS = 4,
 };
 
@@ -29,6 +30,7 @@ void spool_init(struct spool *s)
 	*s = (struct spool){0};
 	retained_outputs_init(&s->retained);
 	retained_outputs_init(&s->preferred);
+	retained_outputs_init(&s->unfetched);
 	buffer_init(&s->scratch, FILE_MAX);
 }
 
@@ -48,6 +50,7 @@ void spool_fini(struct spool *s)
 	free(s->entries);
 	retained_outputs_fini(&s->retained);
 	retained_outputs_fini(&s->preferred);
+	retained_outputs_fini(&s->unfetched);
 	buffer_fini(&s->scratch);
 	*s = (struct spool){0};
 }
@@ -195,12 +198,14 @@ static void retain_output_only(struct spool *s, struct spool_entry *entry)
 	const bool failed = entry->lost || entry->code != 0 || entry->signal != 0;
 	const bool has_results =
 		entry->disk_bytes > entry->out_size + entry->err_size + SPOOL_DIRECTORY_OVERHEAD;
+	struct retained_outputs *queue = failed || has_results ? &s->preferred : &s->retained;
 
-	retained_outputs_add(failed || has_results ? &s->preferred : &s->retained,
+	retained_outputs_add(entry->results.end > 0 ? &s->unfetched : queue,
 			     &(struct retained_output){.attempt = entry->attempt,
 						       .ended_wall_us = entry->ended_wall_us,
 						       .size = {entry->out_size, entry->err_size},
-						       .bytes = entry->disk_bytes});
+						       .bytes = entry->disk_bytes,
+						       .results = entry->results});
 	spool_remove(s, entry);
 }
 
@@ -232,14 +237,16 @@ uint64_t spool_retained_bytes(const struct spool *s)
 	uint32_t finished_count;
 
 	(void)oldest_idle(s, &finished_count, &bytes);
-	return bytes + s->retained.bytes + s->preferred.bytes;
+	return bytes + s->retained.bytes + s->preferred.bytes + s->unfetched.bytes;
 }
 
 const struct retained_output *spool_find_retained(const struct spool *s, struct attempt attempt)
 {
 	const struct retained_output *found = retained_outputs_find(&s->retained, attempt);
 
-	return found ? found : retained_outputs_find(&s->preferred, attempt);
+	if (found == NULL)
+		found = retained_outputs_find(&s->preferred, attempt);
+	return found ? found : retained_outputs_find(&s->unfetched, attempt);
 }
 
 static uint32_t retained_count(const struct spool *s)
@@ -279,8 +286,7 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 
 	spool_park_idle(s);
 	struct spool_entry *entry = oldest_idle(s, &finished_count, &bytes);
-	bool over_limit =
-		bytes_max > 0 && bytes + s->retained.bytes + s->preferred.bytes > bytes_max;
+	bool over_limit = bytes_max > 0 && spool_retained_bytes(s) > bytes_max;
 	while (entry != NULL && entry->clean &&
 	       (over_limit || finished_count > SPOOL_FINISHED_MAX)) {
 		spool_remove(s, entry);
@@ -294,15 +300,28 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 	trim_finished(s, false);
 	entry = oldest_idle(s, &finished_count, &bytes);
 
-	if (retained_count(s) == 0 && entry != NULL &&
-	    (over_limit || entry->ended_wall_us < cutoff_wall_us))
+	while (retained_count(s) == 0 && entry != NULL &&
+	       (over_limit || entry->ended_wall_us < cutoff_wall_us)) {
 		retain_output_only(s, entry);
+		entry = oldest_idle(s, &finished_count, &bytes);
+	}
 	struct retained_outputs *queue = queue_to_evict(s, cutoff_wall_us, over_limit);
 
 	if (queue == NULL)
 		return false;
 	*out = retained_outputs_oldest(queue)->attempt;
 	retained_outputs_remove_oldest(queue);
+	return true;
+}
+
+bool spool_expire_unfetched(struct spool *s, uint64_t cutoff_wall_us, struct attempt *out)
+{
+	const struct retained_output *oldest = retained_outputs_oldest(&s->unfetched);
+
+	if (oldest == NULL || oldest->ended_wall_us >= cutoff_wall_us)
+		return false;
+	*out = oldest->attempt;
+	retained_outputs_remove_oldest(&s->unfetched);
 	return true;
 }
 
@@ -395,7 +414,7 @@ enum err spool_status_encode(const struct spool_entry *entry, struct buffer *out
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, STATUS_FIELDS + USAGE_FIELDS);
+	pack_array(&p, STATUS_FIELDS + USAGE_FIELDS + RESULTS_FIELDS);
 	pack_u64(&p, SPOOL_VERSION);
 	pack_u64(&p, entry->lost                   ? STATUS_LOST
 		     : entry->state == SPOOL_ACKED ? STATUS_ACKED
@@ -412,6 +431,8 @@ enum err spool_status_encode(const struct spool_entry *entry, struct buffer *out
 	pack_u64(&p, entry->disk_bytes);
 	pack_u64(&p, entry->usage.cpu_us);
 	pack_u64(&p, entry->usage.peak_memory);
+	pack_u64(&p, entry->results.end);
+	pack_bool(&p, entry->results.shared);
 	return pack_end(&p);
 }
 
@@ -437,6 +458,12 @@ enum err spool_status_decode(struct bytes file, struct spool_entry *entry)
 		usage.peak_memory = unpack_u64(&u);
 		count -= USAGE_FIELDS;
 	}
+	struct unfetched_results results = {0};
+	if (count >= STATUS_FIELDS + RESULTS_FIELDS) {
+		results.end = unpack_u64(&u);
+		results.shared = unpack_bool(&u);
+		count -= RESULTS_FIELDS;
+	}
 	if (status > STATUS_LOST || code < INT32_MIN || code > INT32_MAX || signal < 0 ||
 	    signal > INT32_MAX)
 		unpack_fail(&u, ERR_MALFORMED);
@@ -446,6 +473,7 @@ enum err spool_status_decode(struct bytes file, struct spool_entry *entry)
 		return err;
 	entry->disk_bytes = bytes;
 	entry->usage = usage;
+	entry->results = results;
 	entry->state = status == STATUS_UNACKED ? SPOOL_ENDED
 		       : status == STATUS_ACKED ? SPOOL_ACKED
 						: SPOOL_LOST;
@@ -561,6 +589,9 @@ static enum err read_status(struct spool_loader *loader, struct spool_entry *ent
 	if (err == OK)
 		err = spool_status_decode(buffer_bytes(&loader->spool->scratch), entry);
 	count_torn(loader, err);
+	if (entry->results.end > 0 &&
+	    read_file(loader, spool_path(entry->attempt, SPOOL_RELEASED_FILE).s) == OK)
+		entry->results.end = 0;
 	return err;
 }
 

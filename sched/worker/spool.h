@@ -6,6 +6,7 @@
  *       out, err                 job output, written by the keeper
  *       out.index                output timestamps (sched/proto/output_index.h)
  *       out.files                result files (sched/proto/job_files.h)
+ *       released                 the result files may be evicted (unfetched.h)
  *       work/                    private workdir, if the attempt has one
  *       status                   result, once acknowledged or after a second without that
  *   spool/JOB.RUN/               workdir shared by a job's steps (workdir_table.h)
@@ -28,14 +29,17 @@
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "core/machine/disk.h"
+#include "sched/proto/held_results.h"
 #include "sched/proto/worker_protocol.h"
 #include "sched/worker/retained_output.h"
 
-#define SPOOL_EPOCH_FILE "spool/epoch"
+#define SPOOL_EPOCH_FILE    "spool/epoch"
+#define SPOOL_RELEASED_FILE "released"
 /* Disk usage of an attempt without output: its directory, assignment and status. */
 #define SPOOL_DIRECTORY_OVERHEAD (UINT64_C(16) << 10)
 /* A power failure can leave every retained attempt without its status, so all must fit. */
-#define SPOOL_ENTRIES_MAX (KEEPER_ATTEMPTS_MAX + 2u * SPOOL_FINISHED_MAX + RETAINED_OUTPUTS_MAX)
+#define SPOOL_ENTRIES_MAX                                                                          \
+	(KEEPER_ATTEMPTS_MAX + 2u * SPOOL_FINISHED_MAX + RETAINED_OUTPUTS_MAX + UNFETCHED_MAX)
 /* A full worker of 1,024 slots has about five entries in each. */
 #define SPOOL_BUCKETS 256u
 
@@ -86,6 +90,8 @@ struct spool_entry {
 	uint64_t err_size;
 	struct resource_usage usage;
 	uint64_t disk_bytes; /* estimated */
+	struct unfetched_results results;
+	bool results_refused; /* they are deleted once the director has the failure */
 	struct buffer out_tail;
 	struct buffer err_tail;
 	char reason[128];
@@ -138,8 +144,8 @@ struct spool {
 	uint32_t capacity;
 	SLIST_HEAD(spool_bucket, spool_entry) buckets[SPOOL_BUCKETS]; /* the entries, by attempt */
 	/* Older attempts that have left the table. `preferred` has those that failed or have result
-	 * files. */
-	struct retained_outputs retained, preferred;
+	 * files, unless those are still `unfetched`. */
+	struct retained_outputs retained, preferred, unfetched;
 	struct fence highest_fence; /* the value on disk */
 	uint32_t torn_files;        /* damaged files found at startup */
 	struct buffer scratch;
@@ -173,9 +179,12 @@ const struct retained_output *spool_find_retained(const struct spool *s, struct 
  *
  * Finished entries beyond SPOOL_FINISHED_MAX move to `retained`, or are evicted if they have no
  * output. The oldest output is evicted if it ended before `cutoff_wall_us`, if the total exceeds
- * `bytes_max` (0: unlimited), or if there are too many records. */
+ * `bytes_max` (0: unlimited), or if there are too many records. Unfetched results count
+ * towards the total, but are not evicted. */
 bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_max,
 		      struct attempt *out);
+/* The same for unfetched results, by age alone. Call it after spool_evict_next(). */
+bool spool_expire_unfetched(struct spool *s, uint64_t cutoff_wall_us, struct attempt *out);
 
 /* "spool/JOB.STEP.NUMBER/name", or the directory itself if `name` is "". */
 struct spool_path {

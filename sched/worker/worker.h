@@ -116,6 +116,11 @@ typedef struct input_status input_lookup(void *context, struct id job,
 void worker_check_inputs(struct worker *w, uint64_t now_us, uint64_t wall_us, input_lookup *lookup,
 			 void *context, struct outbox *outbox);
 
+/* Append the response to RPC_NODE_RESULTS. */
+void worker_encode_results(const struct worker *w, struct buffer *out);
+/* Let the limits evict some of the unfetched results. Repeat it for the rest. */
+void worker_release_results(struct worker *w, struct outbox *outbox);
+
 /* Get the current director. False while detached. */
 bool worker_director(const struct worker *w, struct peer *out);
 /* The number of occupied slots, and of all slots. */

@@ -56,6 +56,7 @@ static request_handler *const handlers[] = {
 
 	[RPC_WORKERS] = rpc_list_workers,
 	[RPC_WORKER_ADMIN] = rpc_handle_worker_admin,
+	[RPC_WORKER_RESULTS] = rpc_handle_worker_results,
 	[RPC_GROUPS] = rpc_list_groups,
 	[RPC_GROUP] = rpc_handle_group,
 	[RPC_GROUP_SET] = rpc_handle_group_set,

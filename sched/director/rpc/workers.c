@@ -15,6 +15,7 @@
 #include "sched/director/control/worker_admin.h"
 #include "sched/director/control/worker_registry.h"
 #include "sched/job/worker_record.h"
+#include "sched/proto/held_results.h"
 
 static bool is_removable(const struct worker_entry *worker)
 {
@@ -239,6 +240,54 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 		send_status(d, worker, reply, outbox);
 	else
 		stage_action(d, worker, &args, reply);
+}
+
+static bool saved_results_on(const struct job *job, struct id worker)
+{
+	const uint32_t steps = job_spec_step_count(&job->spec);
+	bool ran_there = id_equal(job->worker, worker);
+
+	if (job->spec.exec_options.files.download.len == 0 || job_is_array(job))
+		return false;
+	for (uint32_t i = 0; steps > 1 && i < steps; i++)
+		ran_there |= id_equal(step_results_at(job->step_results, i).worker, worker);
+	return ran_there;
+}
+
+void rpc_handle_worker_results(struct director *d, const struct rpc_request *request,
+			       const struct reply_target *reply, struct outbox *outbox)
+{
+	struct worker_admin_request args;
+	struct buffer jobs;
+	struct job job;
+
+	if (worker_admin_request_decode(request->arguments, &args) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		return;
+	}
+	args.action = WORKER_ACTION_REMOVE; /* also finds a scheduler that no longer takes jobs */
+	const struct worker_entry *worker = find_worker(d, &args, reply, outbox);
+
+	if (!worker)
+		return;
+	struct held_results results = {.worker = worker->id};
+	const uint32_t end = job_order_rank(&d->jobs.order, UINT64_MAX, id_none);
+
+	worker_entry_name(worker, results.name);
+	buffer_init(&jobs, UNFETCHED_MAX * sizeof(struct id));
+	for (uint32_t i = 0; i < end; i++) {
+		const struct job_entry *entry = d->jobs.order.slots[i].entry;
+
+		if (entry && entry->ended && txn_read_job(d, entry, &job) == OK &&
+		    saved_results_on(&job, worker->id))
+			(void)!buffer_append(&jobs, bytes_of(&entry->id, sizeof(entry->id)));
+	}
+	results.jobs = buffer_bytes(&jobs);
+	buffer_clear(&d->scratch.body);
+	enum err err = held_results_encode(&results, &d->scratch.body);
+	must(err == OK);
+	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+	buffer_fini(&jobs);
 }
 
 void rpc_workers_committed(struct director *d, const struct commit_action *action,

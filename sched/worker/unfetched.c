@@ -1,0 +1,169 @@
+/* Admission and release of unfetched result files. */
+#include "sched/worker/unfetched.h"
+
+#include <stdio.h>
+
+#include "core/base/text.h"
+#include "core/proto/rpc.h"
+#include "sched/proto/held_results.h"
+
+/* This fraction of spool_max is left for output, so that clients can still read the latest. */
+#define OUTPUT_SHARE_DIVISOR 10u
+
+static void write_marker(struct attempt attempt, struct outbox *outbox)
+{
+	outbox_put_lazy(outbox, spool_path(attempt, SPOOL_RELEASED_FILE).s, BYTES("\n"), 0);
+}
+
+static void release_entry(struct spool_entry *entry, struct outbox *outbox)
+{
+	entry->results.end = 0;
+	write_marker(entry->attempt, outbox);
+}
+
+static void release_queued(struct spool *s, uint32_t index, struct outbox *outbox)
+{
+	struct retained_output output = *retained_outputs_at(&s->unfetched, index);
+
+	retained_outputs_remove(&s->unfetched, index);
+	output.results.end = 0;
+	retained_outputs_add(&s->preferred, &output);
+	write_marker(output.attempt, outbox);
+}
+
+/* Clients fetch only a step's last attempt, and only the last of the steps that share a
+ * directory. */
+static bool supersedes(const struct spool_entry *entry, struct attempt other,
+		       struct unfetched_results results, uint64_t ended_wall_us)
+{
+	if (results.end == 0 || !id_equal(other.job, entry->attempt.job))
+		return false;
+	if (other.step == entry->attempt.step)
+		return other.number < entry->attempt.number;
+	return results.shared && entry->results.shared && ended_wall_us <= entry->ended_wall_us;
+}
+
+static void release_superseded(struct spool *s, const struct spool_entry *entry,
+			       struct outbox *outbox)
+{
+	if (entry->attempt.number == 1 && !entry->results.shared)
+		return;
+	for (uint32_t i = 0; i < s->count; i++) {
+		struct spool_entry *other = s->entries[i];
+
+		if (supersedes(entry, other->attempt, other->results, other->ended_wall_us))
+			release_entry(other, outbox);
+	}
+	for (uint32_t i = retained_outputs_count(&s->unfetched); i-- > 0;) {
+		const struct retained_output *other = retained_outputs_at(&s->unfetched, i);
+
+		if (supersedes(entry, other->attempt, other->results, other->ended_wall_us))
+			release_queued(s, i, outbox);
+	}
+}
+
+static bool has_room(const struct spool *s, uint64_t bytes, uint64_t spool_max)
+{
+	uint32_t count = retained_outputs_count(&s->unfetched);
+
+	bytes += s->unfetched.bytes;
+	for (uint32_t i = 0; i < s->count; i++) {
+		if (s->entries[i]->results.end == 0)
+			continue;
+		count++;
+		bytes += s->entries[i]->disk_bytes;
+	}
+	return count < UNFETCHED_MAX &&
+	       (spool_max == 0 || bytes <= spool_max - spool_max / OUTPUT_SHARE_DIVISOR);
+}
+
+static void refuse(struct spool_entry *entry, uint64_t size, const char *worker_name,
+		   struct outbox *outbox)
+{
+	entry->results_refused = true;
+	if (entry->code == 0)
+		entry->code = EXIT_RUN_FAILED;
+	/* The director acts on some reasons, such as a drain. */
+	if (entry->reason[0] == '\0')
+		snprintf(entry->reason, sizeof(entry->reason),
+			 "result files of %.10s refused: no room in spool_max; see `witan node "
+			 "results %.44s`",
+			 text_size(size).s, worker_name);
+	outbox_log(outbox, LOG_LEVEL_WARN,
+		   "result files refused: no room in spool_max: job=%s size=%s",
+		   id_text(entry->attempt.job).s, text_size(size).s);
+}
+
+void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
+		     uint64_t spool_max, const char *worker_name, struct outbox *outbox)
+{
+	const uint64_t size = results_archive_size(header);
+
+	if (size == 0)
+		return;
+	const uint64_t changed_size = get_u64(header.data + RESULTS_CHANGED_OFFSET);
+
+	release_superseded(s, entry, outbox);
+	if (!has_room(s, entry->disk_bytes + size, spool_max) && changed_size > 0) {
+		refuse(entry, size, worker_name, outbox);
+		return;
+	}
+	entry->disk_bytes += size;
+	/* The user still has the files that are as they were uploaded. */
+	if (changed_size > 0 && changed_size <= size && !entry->lost)
+		entry->results.end = RESULTS_HEADER_SIZE + changed_size;
+}
+
+void unfetched_mark_sent(struct spool *s, struct attempt attempt, uint64_t offset,
+			 struct outbox *outbox)
+{
+	struct spool_entry *entry = spool_find(s, attempt);
+
+	if (entry != NULL) {
+		if (entry->results.end > 0 && offset >= entry->results.end)
+			release_entry(entry, outbox);
+		return;
+	}
+	for (uint32_t i = 0; i < retained_outputs_count(&s->unfetched); i++) {
+		const struct retained_output *output = retained_outputs_at(&s->unfetched, i);
+
+		if (!attempt_equal(output->attempt, attempt))
+			continue;
+		if (offset >= output->results.end)
+			release_queued(s, i, outbox);
+		return;
+	}
+}
+
+void unfetched_release_oldest(struct spool *s, uint32_t count_max, struct outbox *outbox)
+{
+	uint32_t count = 0;
+
+	for (; count < count_max && retained_outputs_count(&s->unfetched) > 0; count++)
+		release_queued(s, 0, outbox);
+	for (uint32_t i = 0; count < count_max && i < s->count; i++) {
+		if (s->entries[i]->results.end == 0)
+			continue;
+		release_entry(s->entries[i], outbox);
+		count++;
+	}
+}
+
+uint64_t unfetched_list(const struct spool *s, struct buffer *jobs)
+{
+	uint64_t bytes = s->unfetched.bytes;
+
+	for (uint32_t i = 0; i < retained_outputs_count(&s->unfetched); i++)
+		(void)!buffer_append(jobs,
+				     bytes_of(&retained_outputs_at(&s->unfetched, i)->attempt.job,
+					      sizeof(struct id)));
+	for (uint32_t i = 0; i < s->count; i++) {
+		const struct spool_entry *entry = s->entries[i];
+
+		if (entry->results.end == 0)
+			continue;
+		bytes += entry->disk_bytes;
+		(void)!buffer_append(jobs, bytes_of(&entry->attempt.job, sizeof(struct id)));
+	}
+	return bytes;
+}

@@ -1,0 +1,24 @@
+/* Result files that nobody has fetched. Only their age evicts them, so the worker limits them when
+ * they are saved.
+ *
+ * An attempt is unfetched while its `results.end` is not 0, whether it is in the spool's table or
+ * in its `unfetched` queue. Releasing it makes it ordinary output, which the limits may evict. */
+#ifndef SCHED_WORKER_UNFETCHED_H
+#define SCHED_WORKER_UNFETCHED_H
+
+#include "core/machine/outbox.h"
+#include "sched/worker/spool.h"
+
+/* Protect the results of an attempt that has just ended. If they do not fit below `spool_max`, fail
+ * the attempt with a reason that names `worker_name`. `header` is the start of RESULTS_FILE. */
+void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
+		     uint64_t spool_max, const char *worker_name, struct outbox *outbox);
+/* Record that a client was sent RESULTS_FILE up to `offset`. */
+void unfetched_mark_sent(struct spool *s, struct attempt attempt, uint64_t offset,
+			 struct outbox *outbox);
+/* Release up to `count_max` attempts, oldest first. */
+void unfetched_release_oldest(struct spool *s, uint32_t count_max, struct outbox *outbox);
+/* Returns the disk usage of the unfetched attempts. Appends their job ids to `jobs`. */
+uint64_t unfetched_list(const struct spool *s, struct buffer *jobs);
+
+#endif
