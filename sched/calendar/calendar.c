@@ -8,7 +8,7 @@
 #include "sched/job/service.h"
 #include "sched/job/spec.h"
 
-enum { RECORD_FIELDS = 11, FIRED_FIELDS = 3 };
+enum { RECORD_FIELDS = 11, FIRED_FIELDS = 3, HISTORY_FIELDS = 4 };
 
 const char *const catchup_names[] = {"last", "none", "all", NULL};
 
@@ -97,26 +97,44 @@ enum err fired_record_encode(const struct fired_record *fired, struct buffer *ou
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, FIRED_FIELDS);
+	pack_array(&p, FIRED_FIELDS + HISTORY_FIELDS);
 	pack_i64(&p, fired->time_s);
 	pack_id(&p, fired->job);
 	pack_str(&p, fired->reason);
+	pack_i64(&p, fired->history.floor_s);
+	pack_i64(&p, fired->history.since_s);
+	pack_i64(&p, fired->history.early_after_s);
+	pack_i64(&p, fired->history.early_until_s);
 	return pack_end(&p);
+}
+
+static int64_t unpack_time_s(struct unpack *u)
+{
+	const int64_t time_s = unpack_i64(u);
+
+	if (time_s < 0 || time_s > UINT32_MAX * INT64_C(8)) /* the year 3058 */
+		unpack_fail(u, ERR_MALFORMED);
+	return time_s;
 }
 
 enum err fired_record_decode(struct bytes encoded, struct fired_record *out)
 {
-	struct fired_record fired;
+	struct fired_record fired = {0};
 	struct unpack u;
 	uint32_t n;
 
 	unpack_init(&u, encoded);
 	n = unpack_array(&u, FIRED_FIELDS);
-	fired.time_s = unpack_i64(&u);
+	fired.time_s = unpack_time_s(&u);
 	fired.job = unpack_id(&u);
 	unpack_str(&u, fired.reason, sizeof(fired.reason));
-	if (fired.time_s < 0 || fired.time_s > UINT32_MAX * INT64_C(8)) /* the year 3058 */
-		unpack_fail(&u, ERR_MALFORMED);
+	if (n >= FIRED_FIELDS + HISTORY_FIELDS) {
+		fired.history.floor_s = unpack_time_s(&u);
+		fired.history.since_s = unpack_time_s(&u);
+		fired.history.early_after_s = unpack_time_s(&u);
+		fired.history.early_until_s = unpack_time_s(&u);
+		n -= HISTORY_FIELDS;
+	}
 	if (unpack_end(&u, n - FIRED_FIELDS) != OK)
 		return unpack_err(&u);
 	*out = fired;

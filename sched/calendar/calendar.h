@@ -2,7 +2,7 @@
  *
  *     calendar/NAME   [cron, zone_name, zone, catchup, no_overlap, paused, uid, updated_us,
  *                      service, settings, text, optional owner]
- *     fired/NAME      [time_s, job, reason]
+ *     fired/NAME      [time_s, job, reason, optional run_history fields]
  *
  * `fired` holds the scheduled time of the last run, not the time at which it was processed, and is
  * committed in the same batch as the job. The next run is computed from it alone, so a change of
@@ -56,10 +56,19 @@ void calendar_record_unpack(struct unpack *u, struct calendar_record *record);
 /* True if `name` is safe to use as a path under the zoneinfo directory. */
 bool calendar_zone_name_is_valid(const char *name);
 
+/* Which instants may have run, so that an entry can resume when its clock is set back: those up to
+ * floor_s, those after since_s up to the last run, and the early ones. All zeros: every instant up
+ * to the last run. */
+struct run_history {
+	int64_t floor_s, since_s;
+	int64_t early_after_s, early_until_s; /* ran while the clock was ahead */
+};
+
 struct fired_record {
 	int64_t time_s; /* Unix time */
 	struct id job;  /* id_none if there is no job for this run */
 	char reason[CALENDAR_REASON_MAX];
+	struct run_history history;
 };
 
 MUST_USE enum err fired_record_encode(const struct fired_record *fired, struct buffer *out);

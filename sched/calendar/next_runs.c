@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
@@ -130,6 +131,12 @@ static const struct time_zone *zone_of(const struct next_runs *runs, const struc
 	return &runs->zones[run->zone_index].zone;
 }
 
+static bool ran_early(const struct next_run *run)
+{
+	return run->next_s > run->history.early_after_s &&
+	       run->next_s <= run->history.early_until_s;
+}
+
 /* Schedule the run after `last_s`, unless a run is being committed. */
 static void schedule_next(struct next_runs *runs, struct next_run *run)
 {
@@ -139,6 +146,8 @@ static void schedule_next(struct next_runs *runs, struct next_run *run)
 	if (run->batch_token)
 		return;
 	run->next_s = cron_next(&run->cron, zone_of(runs, run), run->last_s);
+	if (ran_early(run))
+		run->next_s = cron_next(&run->cron, zone_of(runs, run), run->history.early_until_s);
 	if (!run->paused && run->next_s != CRON_NEVER)
 		due_us = (uint64_t)run->next_s * SECOND_US;
 	err = heap_set(&runs->due, slot_of(runs, run), due_us);
@@ -191,6 +200,7 @@ void next_runs_apply_fired(struct next_runs *runs, struct bytes name,
 		return;
 	run->last_s = record->time_s;
 	run->last_job = record->job;
+	run->history = record->history;
 	if (run->batch_token && record->time_s != run->next_s)
 		return; /* the entry was replaced while the batch for next_s is in flight */
 	run->batch_token = 0;
@@ -222,8 +232,14 @@ static bool catch_up(struct next_runs *runs, struct next_run *run, int64_t now_s
 	if (run->next_s >= missed_before_s || run->catchup == CATCHUP_ALL)
 		return true;
 	if (run->catchup == CATCHUP_LAST) {
-		run->next_s = cron_last(&run->cron, zone, run->next_s, missed_before_s);
-		return true;
+		const int64_t last_missed_s =
+			cron_last(&run->cron, zone, run->next_s, missed_before_s);
+
+		missed_before_s = last_missed_s - 1;
+	}
+	if (missed_before_s >= run->next_s) { /* runs are skipped */
+		run->history.floor_s = run->last_s;
+		run->history.since_s = missed_before_s;
 	}
 	run->last_s = missed_before_s;
 	schedule_next(runs, run);
@@ -238,12 +254,34 @@ struct next_run *next_runs_pop_due(struct next_runs *runs, uint64_t wall_us)
 		struct next_run *run = &runs->slots[slot];
 
 		must(run->name[0] && !run->paused && !run->batch_token);
+		if (runs->catch_up_suspended && run->catchup != CATCHUP_NONE &&
+		    run->next_s + CALENDAR_GRACE_S < (int64_t)(wall_us / SECOND_US)) {
+			next_runs_postpone(runs, run, wall_us + SECOND_US);
+			continue;
+		}
 		if (!catch_up(runs, run, (int64_t)(wall_us / SECOND_US)))
 			continue;
 		heap_remove(&runs->due, slot);
 		return run;
 	}
 	return NULL;
+}
+
+void next_runs_rewind(struct next_runs *runs, struct next_run *run, int64_t now_s)
+{
+	struct run_history *history = &run->history;
+	const int64_t resume_s = MAX(now_s, history->floor_s);
+
+	must(!run->batch_token);
+	if (resume_s < history->since_s && resume_s < run->last_s) {
+		const bool merge = history->early_until_s > resume_s;
+
+		history->early_after_s =
+			merge ? MIN(history->early_after_s, history->since_s) : history->since_s;
+		history->early_until_s = MAX(history->early_until_s, run->last_s);
+		history->since_s = run->last_s = resume_s;
+	}
+	schedule_next(runs, run);
 }
 
 void next_runs_postpone(struct next_runs *runs, struct next_run *run, uint64_t wall_us)

@@ -2,7 +2,8 @@
  * was popped as due is not scheduled again until its batch is applied or has failed.
  *
  * Invariants:
- *  1. An entry's next run is computed only from the scheduled time of its last run.
+ *  1. An entry's next run is computed only from the scheduled time of its last run, unless the
+ *     clock was set back. Then its run_history keeps instants from running twice.
  *  2. An entry has at most one run being committed. */
 #ifndef SCHED_CALENDAR_NEXT_RUNS_H
 #define SCHED_CALENDAR_NEXT_RUNS_H
@@ -18,6 +19,7 @@ struct next_run {
 	bool no_overlap, paused;
 	int64_t last_s; /* scheduled Unix time of the last run */
 	struct id last_job;
+	struct run_history history;
 	int64_t next_s;       /* or CRON_NEVER */
 	uint64_t batch_token; /* batch that commits the run at next_s, or 0 */
 };
@@ -34,6 +36,7 @@ struct next_runs {
 	struct heap due;   /* slot numbers by wall-clock time */
 	struct cached_zone *zones;
 	uint32_t zone_count;
+	bool catch_up_suspended; /* entries with missed runs wait */
 };
 
 void next_runs_init(struct next_runs *runs);
@@ -51,6 +54,8 @@ struct next_run *next_runs_find(const struct next_runs *runs, struct bytes name)
 const char *next_runs_name_at(const struct next_runs *runs, uint32_t i);
 /* Pop a due entry, or return NULL. Its `next_s` is the scheduled time of the run. */
 struct next_run *next_runs_pop_due(struct next_runs *runs, uint64_t wall_us);
+/* Reschedule an entry that has no run being committed, for a clock that was set back. */
+void next_runs_rewind(struct next_runs *runs, struct next_run *run, int64_t now_s);
 /* Make a popped entry due again at `wall_us`. */
 void next_runs_postpone(struct next_runs *runs, struct next_run *run, uint64_t wall_us);
 /* Reschedule the runs of a batch that was not committed. */

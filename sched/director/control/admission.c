@@ -133,7 +133,12 @@ bool admission_deduplicate(struct director *d, const struct submit_request *subm
 			   struct outbox *outbox)
 {
 	struct state_key key = state_key_idempotency(submit->key);
-	uint64_t now_us = d->wall_us > d->txn.stamp_us ? d->wall_us : d->txn.stamp_us;
+	/* The stamp covers a predecessor whose clock was a little ahead. One that is far ahead came
+	 * from a wrong clock, and would make every new key look expired. */
+	const bool use_stamp =
+		d->txn.stamp_us > d->wall_us &&
+		d->txn.stamp_us - d->wall_us < GENERATED_KEY_TTL_S * UINT64_C(1000000) / 2;
+	uint64_t now_us = use_stamp ? d->txn.stamp_us : d->wall_us;
 	uint64_t keep_us = GENERATED_KEY_TTL_S * UINT64_C(1000000), created_us = 0;
 	bool timestamped = idempotency_key_time(submit->key, &created_us);
 	struct idempotency_record record;

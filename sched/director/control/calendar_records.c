@@ -58,6 +58,7 @@ void calendar_records_stage_run(struct director *d, const struct pending_submit 
 
 	must(item && !item->batch_token);
 	record.time_s = item->next_s;
+	record.history = item->history;
 	calendar_records_stage_fired(d, batch, item->name, &record);
 	item->batch_token = batch->token;
 }

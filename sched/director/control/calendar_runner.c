@@ -2,7 +2,9 @@
 #include "sched/director/control/calendar_runner.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
@@ -14,11 +16,14 @@
 #include "sched/director/control/txn.h"
 
 #define ZONE_RELOAD_INTERVAL_S 43200 /* the files change a few times a year */
+#define CLOCK_STEP_MIN_S       5
+#define CATCH_UP_SUSPENSION_S  300
 #define ZONE_FILE_MAX          (64u << 10)
 
 void calendar_runner_start(struct director *d, struct outbox *outbox)
 {
 	d->calendar_runner.zone_reload_us = 0;
+	d->calendar_runner.rewind_due = true; /* the previous director may have been ahead */
 	calendar_records_load(d, outbox);
 }
 
@@ -74,7 +79,8 @@ static void skip_run(struct director *d, struct next_run *item, struct id job, c
 		     struct outbox *outbox)
 {
 	struct pending_batch *batch = pending_batches_current(&d->batches);
-	struct fired_record record = {.time_s = item->next_s, .job = job}, previous = {0};
+	struct fired_record record = {.time_s = item->next_s, .job = job, .history = item->history},
+			    previous = {0};
 
 	snprintf(record.reason, sizeof(record.reason), "%s", reason);
 	if (!calendar_records_read_fired(d, item->name, &previous) ||
@@ -142,10 +148,60 @@ static bool start_run(struct director *d, struct next_run *item, struct outbox *
 	return started;
 }
 
+static void rewind_entries(struct director *d, struct outbox *outbox)
+{
+	const int64_t now_s = (int64_t)(d->wall_us / CALENDAR_SECOND_US);
+
+	d->calendar_runner.rewind_due = false;
+	for (uint32_t i = 0; i < d->next_runs.count; i++) {
+		struct next_run *item = &d->next_runs.slots[d->next_runs.by_name[i]];
+
+		if (item->batch_token) {
+			d->calendar_runner.rewind_due = true;
+			continue;
+		}
+		const bool is_ahead = item->last_s > now_s + CLOCK_STEP_MIN_S;
+
+		if (is_ahead && item->last_s > item->history.since_s)
+			outbox_log(outbox, LOG_LEVEL_WARN,
+				   "calendar runs started early and will not be repeated: name=%s "
+				   "after=%s until=%s",
+				   item->name,
+				   text_time((uint64_t)MAX(now_s, item->history.since_s) *
+					     CALENDAR_SECOND_US)
+					   .s,
+				   text_time((uint64_t)item->last_s * CALENDAR_SECOND_US).s);
+		next_runs_rewind(&d->next_runs, item, is_ahead ? now_s : item->last_s);
+	}
+}
+
+/* Compare the wall clock with the monotonic clock, whose rate may differ by 5%. */
+static void watch_clock(struct director *d, struct outbox *outbox)
+{
+	struct calendar_runner_state *state = &d->calendar_runner;
+	const int64_t elapsed_us = (int64_t)(d->now_us - state->seen_now_us);
+	const int64_t step_s = ((int64_t)(d->wall_us - state->seen_wall_us) - elapsed_us) / 1000000;
+
+	if (state->seen_wall_us && llabs(step_s) >= CLOCK_STEP_MIN_S + elapsed_us / 20000000) {
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "wall clock stepped: by_s=%lld catch_up_suspended_s=%d",
+			   (long long)step_s, step_s > 0 ? CATCH_UP_SUSPENSION_S : 0);
+		state->catch_up_us =
+			step_s > 0 ? d->now_us + CATCH_UP_SUSPENSION_S * CALENDAR_SECOND_US : 0;
+		state->rewind_due = state->rewind_due || step_s < 0;
+	}
+	state->seen_now_us = d->now_us;
+	state->seen_wall_us = d->wall_us;
+	d->next_runs.catch_up_suspended = d->now_us < state->catch_up_us;
+	if (state->rewind_due)
+		rewind_entries(d, outbox);
+}
+
 void calendar_runner_turn(struct director *d, struct outbox *outbox)
 {
 	struct next_run *item;
 
+	watch_clock(d, outbox);
 	read_zones(d, outbox);
 	for (uint32_t left = CALENDAR_RUNS_PER_TURN; left > 0; left--) {
 		item = next_runs_pop_due(&d->next_runs, d->wall_us);

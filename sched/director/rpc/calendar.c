@@ -123,6 +123,7 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 	    !has_same_schedule(&old, &record)) {
 		fired.time_s = (int64_t)(d->wall_us / CALENDAR_SECOND_US);
 		fired.reason[0] = '\0';
+		fired.history = (struct run_history){.since_s = fired.time_s};
 		calendar_records_stage_fired(d, batch, name, &fired);
 	}
 	txn_audit(d, batch, reply, "calendar put", name);
@@ -167,7 +168,12 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 		calendar_records_stage(d, batch, name, &record);
 		if (!paused && calendar_records_read_fired(d, name, &fired)) {
 			/* Do not catch up on the runs missed during the pause. */
-			fired.time_s = (int64_t)(d->wall_us / CALENDAR_SECOND_US);
+			const int64_t now_s = (int64_t)(d->wall_us / CALENDAR_SECOND_US);
+
+			if (now_s > fired.time_s) {
+				fired.history.floor_s = fired.time_s;
+				fired.history.since_s = fired.time_s = now_s;
+			}
 			calendar_records_stage_fired(d, batch, name, &fired);
 		}
 	}
