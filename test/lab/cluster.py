@@ -17,6 +17,7 @@ import re
 import shutil
 import subprocess
 import sys
+import threading
 import time
 from pathlib import Path
 
@@ -28,6 +29,24 @@ SKIPPED = 77
 def skip(reason):
     print(reason)
     sys.exit(SKIPPED)
+
+
+def fail_from_thread(arguments):
+    """An exception in any thread ends the lab. Python would only print it."""
+    threading.__excepthook__(arguments)
+    os._exit(1)
+
+
+threading.excepthook = fail_from_thread
+
+
+def previous_release(commit):
+    """The witan program of an earlier commit. Call this before begin()."""
+    result = run(ROOT / "test/lab/build-previous", commit, code=None, timeout=1800)
+    if result.returncode:
+        print(result.stderr, end="")
+        sys.exit(result.returncode)
+    return Path(result.stdout.strip())
 
 
 def wait_for(description, probe, timeout=60):
@@ -209,6 +228,8 @@ class Lab:
 
 def begin(name, secure=False):
     """Restart this script inside the namespaces. Downloads must come before this call."""
+    if not __debug__:
+        sys.exit(f"{name}: unset PYTHONOPTIMIZE, which removes the assertions")
     if "LAB_NAMESPACE" not in os.environ:
         if os.geteuid() != 0 or not shutil.which("ip") or run("unshare", "--net", "true", code=None).returncode:
             skip(f"{name}: needs root, iproute2 and network namespaces")

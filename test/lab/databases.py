@@ -56,7 +56,7 @@ def selected_programs():
     """The programs of the stores in STORES. By default, DynamoDB is left out if moto cannot be installed."""
     has_moto = shutil.which("moto_server") or shutil.which("micromamba")
     if not has_moto:
-        print("skipping DynamoDB: neither moto_server nor micromamba is installed")
+        print("skipped dynamodb: neither moto_server nor micromamba is installed")
     stores = os.environ.get("STORES", "etcd dynamodb" if has_moto else "etcd").split()
     return {store: {"etcd": etcd_program, "dynamodb": moto_program}[store]() for store in stores}
 

@@ -1,0 +1,81 @@
+#!/usr/bin/env python3
+"""test/check and the lab runners must not report success for work that failed or did not run."""
+import os
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+TESTS = Path(__file__).resolve().parent
+
+
+class Runners(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (self.root / "test/lab").mkdir(parents=True)
+        for name in ("check", "allowed-skips", "lab/all", "lab/result", "lab/cluster.py"):
+            shutil.copy(TESTS / name, self.root / "test" / name)
+
+    def script(self, name, body):
+        path = self.root / "test" / name
+        path.parent.mkdir(exist_ok=True)
+        path.write_text(f"#!/bin/bash\n{body}\n")
+        path.chmod(0o755)
+
+    def run_script(self, name, *arguments, ci=""):
+        return subprocess.run([self.root / "test" / name, *arguments], env={**os.environ, "CI": ci}, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
+    def lab_code(self, body):
+        self.script("lab/sample", f'. "$(dirname "$0")/result"\n{body}')
+        return self.run_script("lab/sample").returncode
+
+    def test_unknown_part_is_an_error(self):
+        for name in ("unitt", "uni.", ""):
+            result = self.run_script("check", name)
+            self.assertEqual(result.returncode, 64)
+            self.assertIn("unknown part", result.stdout)
+
+    def test_named_part_runs_although_it_is_a_long_one(self):
+        self.script("vm/run", "exit 0")
+        self.assertIn("1 passed, 0 failed", self.run_script("check", "vm").stdout)
+
+    def test_check_fails_if_nothing_passed(self):
+        self.script("vm/run", "echo no qemu; exit 77")
+        self.assertEqual(self.run_script("check", "vm").returncode, 1)
+
+    def test_ci_allows_only_listed_skips(self):
+        self.script("vm/run", "echo 'skipped reboot: no time'")
+        self.assertEqual(self.run_script("check", "vm").returncode, 0)
+        self.assertEqual(self.run_script("check", "vm", ci="true").returncode, 1)
+        (self.root / "test/allowed-skips").write_text("vm/reboot\n")
+        self.assertEqual(self.run_script("check", "vm", ci="true").returncode, 0)
+
+    def test_labs_pass_only_if_one_checked_something(self):
+        self.script("lab/passes", "echo ok passes: checked")
+        self.script("lab/skips", "echo needs root; exit 77")
+        self.script("lab/silent", "exit 0")
+        for labs, code in (("passes skips", 0), ("skips", 77), ("passes silent", 1), ("", 1), ("passes pases", 64)):
+            self.assertEqual(self.run_script("lab/all", "witan", *labs.split()).returncode, code, labs)
+        self.assertIn("skipped skips: needs root", self.run_script("lab/all", "witan", "passes", "skips").stdout)
+
+    def test_failure_reaches_the_exit_code(self):
+        self.assertEqual(self.lab_code("at_exit false"), 0)
+        for body in ("at_exit true; exit 1", "end() { exit 0; }; at_exit end; exit 1", "(record_failure); true",
+                     "record_failure & wait", "record_failure | cat; exit 77", "! misspelled_check"):
+            self.assertEqual(self.lab_code(body), 1, body)
+
+    def test_failure_in_a_thread_ends_a_python_lab(self):
+        self.script("lab/sample", 'cd "$(dirname "$0")" && python3 -B -c "import cluster, threading\n'
+                    't = threading.Thread(target=lambda: 1 / 0); t.start(); t.join()"')
+        self.assertEqual(self.run_script("lab/sample").returncode, 1)
+
+    def test_no_lab_sets_its_own_exit_trap(self):
+        for path in (TESTS / "lab").iterdir():
+            if path.is_file() and path.name not in ("all", "result"):
+                self.assertIsNone(re.search(r"(?m)^\s*trap .*EXIT", path.read_text()), f"{path}: use at_exit")
+
+
+unittest.main()
