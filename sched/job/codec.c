@@ -1,6 +1,6 @@
 /* The codec for job records.
  *
- * A record is an array of base fields followed by up to five optional groups. A group is written
+ * A record is an array of base fields followed by up to six optional groups. A group is written
  * only if it or a later one is in use, which keeps the records of simple jobs small. */
 #include "sched/job/codec.h"
 
@@ -18,6 +18,7 @@ enum {
 	RECORD_ARRAY = 8,
 	RECORD_OWNER = 1,
 	RECORD_RESOURCES = 3, /* usage and devices */
+	RECORD_LOSSES = 3,
 };
 
 static bool has_step_fields(const struct job *job)
@@ -54,11 +55,22 @@ static struct array_progress decode_progress(struct unpack *u)
 	return progress;
 }
 
+static struct job_losses decode_losses(struct unpack *u)
+{
+	struct job_losses losses;
+
+	losses.count = unpack_u32(u);
+	losses.last_attempt = unpack_u32(u);
+	losses.limit_reached = unpack_bool(u);
+	return losses.count > 0 ? losses : (struct job_losses){0};
+}
+
 enum err job_encode(const struct job *job, struct buffer *out)
 {
 	struct job_spec spec = job->spec;
-	bool with_resources =
-		job->usage.cpu_us || job->usage.peak_memory || device_masks_any(&job->devices);
+	bool with_losses = job->losses.count > 0;
+	bool with_resources = with_losses || job->usage.cpu_us || job->usage.peak_memory ||
+			      device_masks_any(&job->devices);
 	bool with_owner = with_resources || job->owner[0] != '\0';
 	bool with_array = with_owner || has_array_fields(job),
 	     with_parallel = with_array || job->parallel_steps.len > 0;
@@ -75,6 +87,7 @@ enum err job_encode(const struct job *job, struct buffer *out)
 	fields += with_array ? RECORD_ARRAY : 0;
 	fields += with_owner ? RECORD_OWNER : 0;
 	fields += with_resources ? RECORD_RESOURCES : 0;
+	fields += with_losses ? RECORD_LOSSES : 0;
 	pack_init(&p, out);
 	pack_array(&p, fields);
 	pack_u64(&p, RECORD_VERSION);
@@ -120,6 +133,11 @@ enum err job_encode(const struct job *job, struct buffer *out)
 		pack_u64(&p, job->usage.cpu_us);
 		pack_u64(&p, job->usage.peak_memory);
 		device_masks_encode(&p, &job->devices);
+	}
+	if (with_losses) {
+		pack_u64(&p, job->losses.count);
+		pack_u64(&p, job->losses.last_attempt);
+		pack_bool(&p, job->losses.limit_reached);
 	}
 	return pack_err(&p);
 }
@@ -183,6 +201,10 @@ enum err job_decode(struct bytes record, struct job *out)
 			job.usage.cpu_us = unpack_u64(&u);
 			job.usage.peak_memory = unpack_u64(&u);
 			job.devices = device_masks_decode(&u);
+			if (n >= known + RECORD_LOSSES) {
+				known += RECORD_LOSSES;
+				job.losses = decode_losses(&u);
+			}
 		}
 	}
 	if (job_is_array(&job) && (job_is_element(&job) || job_state_is_assigned(job.state)))

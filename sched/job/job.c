@@ -279,6 +279,29 @@ void job_withdraw(struct job *job)
 	set_reason(job, "");
 }
 
+void job_count_loss(struct job *job, uint32_t limit)
+{
+	if (job->spec.on_lost != ON_LOST_RESTART || job->attempt <= job->losses.last_attempt)
+		return;
+	job->losses.count++;
+	job->losses.last_attempt = job->is_step_view ? job->last_attempt : job->attempt;
+	job->losses.limit_reached = limit > 0 && job->losses.count >= limit;
+}
+
+bool job_restarts_when_lost(const struct job *job)
+{
+	return job->spec.on_lost == ON_LOST_RESTART && !job->losses.limit_reached;
+}
+
+static void fail_lost_job(struct job *job, const char *reason, uint64_t stamp_us)
+{
+	job_fail(job, reason, stamp_us);
+	if (job->losses.limit_reached)
+		snprintf(job->reason, sizeof(job->reason),
+			 "lost %u attempt%s (max_lost_attempts): %.80s", job->losses.count,
+			 job->losses.count == 1 ? "" : "s", reason);
+}
+
 void job_mark_lost(struct job *job, enum job_loss loss, const char *reason, uint64_t stamp_us,
 		   struct buffer *scratch)
 {
@@ -291,8 +314,8 @@ void job_mark_lost(struct job *job, enum job_loss loss, const char *reason, uint
 		job_force_cancel(job, reason, stamp_us);
 	} else if (job->state == JOB_ABORTING) {
 		end_job(job, JOB_ABORTED, reason, stamp_us);
-	} else if (job->spec.on_lost != ON_LOST_RESTART) {
-		job_fail(job, reason, stamp_us);
+	} else if (!job_restarts_when_lost(job)) {
+		fail_lost_job(job, reason, stamp_us);
 	} else {
 		if (workdir_lost && !job->is_step_view)
 			job_reset_steps(job, scratch);

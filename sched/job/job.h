@@ -30,6 +30,16 @@
 
 #define JOB_REASON_MAX 128u
 
+/* Attempts that ended without a result because their worker or keeper failed. They are counted for
+ * the whole job, because a loss can send it back to its first step. */
+struct job_losses {
+	uint32_t count;
+	/* The job's latest attempt when `count` last grew. Parallel steps up to that number ran at
+	 * the time, and count as the same loss. */
+	uint32_t last_attempt;
+	bool limit_reached; /* on_lost = restart no longer applies */
+};
+
 struct job {
 	struct id id;
 	enum job_state state;
@@ -47,6 +57,7 @@ struct job {
 
 	struct device_masks devices; /* of the latest attempt */
 	struct resource_usage usage; /* CPU time of all reported attempts, and their highest peak */
+	struct job_losses losses;    /* since submission or the last `job retry` */
 
 	/* Result of the latest attempt. */
 	int32_t exit_code;
@@ -113,6 +124,9 @@ enum job_loss {
 	JOB_LOSS_ATTEMPT, /* the worker and the workdir remain */
 };
 
+/* Count the loss of the current attempt against `limit` (0: none). Call before job_mark_lost(). */
+void job_count_loss(struct job *job, uint32_t limit);
+bool job_restarts_when_lost(const struct job *job);
 /* Apply `on_lost` after an attempt has certainly ended without a result, or the worker with the
  * shared workdir was lost. A restart begins at the current step if the workdir remains, otherwise
  * at the first. */

@@ -26,7 +26,7 @@ static void restart_after_workdir_loss(struct job *job, uint64_t stamp_us,
 {
 	bool aborting = job->state == JOB_ABORTING;
 
-	if (aborting || job->spec.on_lost != ON_LOST_RESTART) {
+	if (aborting || !job_restarts_when_lost(job)) {
 		/* A later `job retry` starts from the first step. */
 		job->parallel_steps = (struct bytes){0};
 		job->restart_pending = false;
@@ -143,6 +143,7 @@ void parallel_merge_step(struct job *job, const struct job *view, uint64_t stamp
 		job->assigned_us = view->assigned_us;
 	job->attempt = view->last_attempt;
 	job->usage = view->usage;
+	job->losses = view->losses;
 	job->step_results = view->step_results;
 	job->workdir_worker = view->workdir_worker;
 	job->workdir_attempt = view->workdir_attempt;

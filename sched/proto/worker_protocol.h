@@ -132,6 +132,9 @@ enum report_kind {
 /* `code` of REPORT_REFUSED: the worker is short of slots, disk space, memory or processes. This
  * does not count against the job. */
 #define REFUSAL_WORKER_FAULT 2
+/* `code` of the report that answers a repeated assignment whose attempt was lost, as if SIGKILL had
+ * ended it. With on_lost = restart that report is a REPORT_REFUSED. */
+#define CODE_LOST 137
 
 struct attempt_report {
 	struct id node;

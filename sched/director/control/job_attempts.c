@@ -86,19 +86,20 @@ void job_attempts_ack_on_commit(struct pending_batch *batch, struct attempt atte
 	pending_batch_on_commit(batch, &action);
 }
 
-struct pending_batch *job_attempts_lose(struct director *d, struct job_entry *entry,
-					enum job_loss scope, const char *reason,
-					bool confirmed_gone)
+void job_attempts_lose(struct director *d, struct job_entry *entry, enum job_loss scope,
+		       const char *reason, bool confirmed_gone)
 {
 	struct job job;
 
 	must(job_entry_is_committed(entry));
 	if ((entry->on_lost == ON_LOST_HOLD && !confirmed_gone) ||
 	    txn_read_job(d, entry, &job) != OK)
-		return NULL;
+		return;
+	if (!entry->preassigned) /* else the worker never saw it */
+		job_count_loss(&job, d->config.max_lost_attempts);
 	job_mark_lost(&job, scope, reason, txn_stamp(d), &d->scratch.step_results);
 	d->stats.lost++;
-	return txn_stage_job(d, entry, &job);
+	(void)txn_stage_job(d, entry, &job);
 }
 
 static void schedule_backoff_end(struct director *d, const struct worker_entry *worker)
@@ -112,6 +113,7 @@ static void schedule_backoff_end(struct director *d, const struct worker_entry *
 void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 				 const struct attempt_report *report, const struct peer *peer)
 {
+	const bool was_lost = report->code == CODE_LOST;
 	char reason[JOB_REASON_MAX];
 	struct pending_batch *batch;
 	struct job job;
@@ -124,10 +126,14 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 			d->now_us);
 		schedule_backoff_end(d, entry->worker);
 	}
-	snprintf(reason, sizeof(reason), "a worker refused it: %.100s",
+	snprintf(reason, sizeof(reason), "%s: %.100s",
+		 was_lost ? "the attempt was lost" : "a worker refused it",
 		 report->reason[0] ? report->reason : "no reason");
-	job.rejections += report->code != REFUSAL_WORKER_FAULT;
-	if (job.state == JOB_CANCELLING || job.state == JOB_ABORTING)
+	if (was_lost)
+		job_count_loss(&job, d->config.max_lost_attempts);
+	else
+		job.rejections += report->code != REFUSAL_WORKER_FAULT;
+	if (was_lost || job.state == JOB_CANCELLING || job.state == JOB_ABORTING)
 		job_mark_lost(&job,
 			      report->code == REFUSAL_NO_WORKDIR ? JOB_LOSS_WORKER
 								 : JOB_LOSS_ATTEMPT,

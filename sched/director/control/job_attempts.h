@@ -35,12 +35,11 @@ void job_attempts_cancel_on_commit(struct pending_batch *batch, const struct job
 void job_attempts_ack_on_commit(struct pending_batch *batch, struct attempt attempt,
 				const struct peer *peer);
 
-/* Apply the job's on_lost policy to an attempt without a result. If only the lease has expired,
- * pass false for `confirmed_gone`: an attempt with on_lost = hold may still be running and is
- * left alone. Returns the batch, or NULL if nothing was staged. */
-struct pending_batch *job_attempts_lose(struct director *d, struct job_entry *entry,
-					enum job_loss scope, const char *reason,
-					bool confirmed_gone);
+/* Count an attempt without a result against max_lost_attempts, and apply the job's on_lost policy.
+ * If only the lease has expired, pass false for `confirmed_gone`: an attempt with on_lost = hold
+ * may still be running and is left alone. */
+void job_attempts_lose(struct director *d, struct job_entry *entry, enum job_loss scope,
+		       const char *reason, bool confirmed_gone);
 
 /* The worker did not start the attempt. Back off from the worker and requeue the job, or fail it
  * after JOB_REFUSALS_MAX refusals. Refusals caused by the worker's machine do not count. */

@@ -57,26 +57,26 @@ static bool is_drained(const struct attempt_report *report)
 	return report->kind == REPORT_ENDED && end_reason_is_drained(report->end_reason);
 }
 
-/* The drain deadline ended the attempt. If it had started, on_lost applies; otherwise the job is
- * always requeued. */
+/* The drain deadline ended the attempt. If it had started, on_lost applies, but not
+ * max_lost_attempts; otherwise the job is always requeued. */
 static void record_drained(struct director *d, struct job_entry *entry,
 			   const struct attempt_report *report, const struct peer *peer)
 {
 	char reason[JOB_REASON_MAX], name[NAME_MAX_LEN + 1];
 	bool started = report->end_reason == END_REASON_DRAINED;
-	struct pending_batch *batch = NULL;
 	struct job job;
 
 	snprintf(reason, sizeof(reason), "worker %.64s was drained and the deadline passed",
 		 worker_entry_name(entry->worker, name));
-	if (started) {
-		batch = job_attempts_lose(d, entry, JOB_LOSS_WORKER, reason, true);
-	} else if (txn_read_job(d, entry, &job) == OK) {
+	if (txn_read_job(d, entry, &job) != OK)
+		return;
+	if (started)
+		job_mark_lost(&job, JOB_LOSS_WORKER, reason, txn_stamp(d),
+			      &d->scratch.step_results);
+	else
 		job_requeue(&job, reason);
-		batch = txn_stage_job(d, entry, &job);
-	}
-	if (batch)
-		job_attempts_ack_on_commit(batch, report->attempt, peer);
+	d->stats.lost += started;
+	job_attempts_ack_on_commit(txn_stage_job(d, entry, &job), report->attempt, peer);
 }
 
 /* Send pre-assigned jobs into the slots that are now free. */
