@@ -286,6 +286,7 @@ static void open_director(struct node *n, const struct node_options *options)
 		.max_output = settings->max_output,
 		.restart_grace_ms = settings->restart_grace_s * 1000,
 		.schedulers_only = !settings->distributed_execution,
+		.max_lost_attempts = settings->max_lost_attempts,
 		.worker_expiry_s = settings->worker_expiry_s,
 		.hold_timeout_s = settings->hold_timeout_s,
 		.history_max = settings->history_jobs,

@@ -13,7 +13,6 @@
 #define DISK_RETRY_US      UINT64_C(1000000)
 /* A result that is still unacknowledged after this long is synced to the spool. */
 #define SYNC_AFTER_US  UINT64_C(1000000)
-#define CODE_LOST      137 /* as if SIGKILL had ended it */
 #define CODE_UNSTARTED 143 /* as if SIGTERM had ended it */
 
 /* --- Reports --- */
