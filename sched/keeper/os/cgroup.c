@@ -1,6 +1,7 @@
 /* Creation, reuse and killing of slot cgroups. */
 #include "sched/keeper/os/cgroup.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -67,6 +68,20 @@ int cgroup_open(const char *path)
 	return open(path, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
 }
 
+void cgroup_remove_with_slots(const char *path)
+{
+	DIR *directory = opendir(path);
+
+	if (directory == NULL)
+		return;
+	for (const struct dirent *entry = readdir(directory); entry != NULL;
+	     entry = readdir(directory))
+		if (strncmp(entry->d_name, "slot-", 5) == 0)
+			unlinkat(dirfd(directory), entry->d_name, AT_REMOVEDIR);
+	closedir(directory);
+	rmdir(path);
+}
+
 bool cgroup_is_v2(int fd)
 {
 	struct statfs fs;
@@ -112,7 +127,40 @@ bool cgroup_read(const char *cgroup, const char *file, char *out, size_t size)
 	return true;
 }
 
-/* cgroup v1: kill members until none is left. The next pass catches concurrent forks. */
+/* The value of `key` in a file of `KEY VALUE` lines, or `otherwise`. */
+static uint64_t find_value(const char *text, const char *key, uint64_t otherwise)
+{
+	const size_t len = strlen(key);
+
+	for (const char *line = text; *line != '\0'; line += strspn(line, "\n")) {
+		if (strncmp(line, key, len) == 0 && line[len] == ' ')
+			return strtoull(line + len, NULL, 10);
+		line += strcspn(line, "\n");
+	}
+	return otherwise;
+}
+
+uint64_t cgroup_cpu_us(const char *path)
+{
+	char text[128] = "";
+
+	if (path[0] != '\0')
+		cgroup_read(path, "cpu.stat", text, sizeof(text));
+	return find_value(text, "usage_usec", CGROUP_NO_USAGE);
+}
+
+uint64_t cgroup_memory_in_use(const char *path)
+{
+	char text[1024];
+
+	cgroup_read(path, "memory.stat", text, sizeof(text));
+	const uint64_t shared = find_value(text, "shmem", 0);
+	const uint64_t mapped = find_value(text, "file_mapped", 0); /* includes mapped shmem */
+
+	return find_value(text, "anon", 0) + (shared > mapped ? shared : mapped);
+}
+
+/* Without cgroup.kill: kill members until none is left. The next pass catches concurrent forks. */
 static void kill_members(const char *cgroup)
 {
 	char text[4096];
@@ -150,8 +198,10 @@ void cgroup_kill(const char *cgroup)
 		return;
 	snprintf(path, sizeof(path), "%s/cgroup.kill", cgroup);
 	int fd = open(path, O_WRONLY | O_CLOEXEC);
-	if (fd < 0)
+	if (fd < 0) {
+		kill_members(cgroup);
 		return;
+	}
 	/* Mark first. A mark without a kill only costs a new cgroup, but a kill without a mark
 	 * would kill the next attempt. */
 	cgroup_mark_stale(cgroup);

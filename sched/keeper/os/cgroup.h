@@ -7,12 +7,13 @@
  * mark is the directory's mode, so a later keeper sees it too.
  *
  * cgroup v1 has neither CLONE_INTO_CGROUP nor cgroup.kill. There the child joins the cgroup itself,
- * and members are killed one by one until it is empty. */
+ * and members are killed one by one until it is empty. So they are on v2 before Linux 5.14. */
 #ifndef SCHED_KEEPER_OS_CGROUP_H
 #define SCHED_KEEPER_OS_CGROUP_H
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /* Like mkdir. The cgroup belongs to the keeper's user rather than to the data directory's owner,
  * because jobs may run as that owner. */
@@ -20,12 +21,20 @@ int cgroup_create(const char *path);
 /* Open the cgroup's directory, creating it if it is missing or stale. Returns -1 with errno on
  * failure. Waits briefly for killed processes to leave, then fails with EBUSY. */
 int cgroup_open(const char *path);
+/* Remove a parent of slot cgroups, as far as they are empty. Does nothing for "". */
+void cgroup_remove_with_slots(const char *path);
 /* Whether the cgroup is v2 and therefore supports CLONE_INTO_CGROUP. */
 bool cgroup_is_v2(int fd);
 /* Make the next cgroup_open() recreate the cgroup. Does nothing if it does not exist. */
 void cgroup_mark_stale(const char *path);
 /* Send SIGKILL to every process in the cgroup. Does nothing for "". */
 void cgroup_kill(const char *path);
+
+/* The CPU time of all processes that were ever in a v2 cgroup. Otherwise CGROUP_NO_USAGE. */
+#define CGROUP_NO_USAGE UINT64_MAX
+uint64_t cgroup_cpu_us(const char *path);
+/* What the v2 memory controller charges now, in bytes, without page cache that is not mapped. */
+uint64_t cgroup_memory_in_use(const char *path);
 
 /* Read an interface file, truncated to `size`. False, with "" in `out`, if it cannot be opened. */
 bool cgroup_read(const char *cgroup, const char *file, char *out, size_t size);

@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "sched/keeper/os/cgroup.h"
@@ -23,10 +24,11 @@
 #include "sched/keeper/os/janitor.h"
 #include "sched/keeper/os/job_dirs.h"
 #include "sched/keeper/os/output_watch.h"
-#include "sched/keeper/os/procfs.h"
+#include "sched/keeper/os/process_tree.h"
 #include "sched/keeper/os/resource_limits.h"
 #include "sched/keeper/os/self_test_run.h"
 #include "sched/keeper/os/spawn_pool.h"
+#include "sched/keeper/os/usage_sampler.h"
 #include "sched/proto/exec_options.h"
 
 /* Between scans for orphans of ended attempts. */
@@ -37,17 +39,24 @@
 #define MEMORY_CHECK_INTERVAL_US UINT64_C(100000)
 /* A child gets a pump thread at this age even if it has written nothing. */
 #define PUMP_THREAD_DELAY_US UINT64_C(20000)
-/* Markers are the environment entries that identify the attempt a process belongs to. */
-#define MARKER_COUNT     3u
-#define MARKER_SIZE      64u
-#define INOTIFY_READ_MAX 4096u /* bytes per read */
+#define INOTIFY_READ_MAX     4096u /* bytes per read */
+
+enum child_phase {
+	PHASE_RUNNING,
+	PHASE_TERMINATING, /* SIGTERM was sent */
+	/* The leader has exited after SIGTERM, and the other processes get the rest of the grace
+	 * period. The leader stays a zombie, which keeps its pid from being reused. */
+	PHASE_DRAINING,
+	PHASE_ENDING, /* the leader's exit ends the attempt, even after SIGTERM */
+};
 
 struct child {
+	struct process_tree tree; /* first, so that a process's mark is also its child */
 	LIST_ENTRY(child) link;
 	LIST_ENTRY(child) polled_link;
 	bool polled;
 	uint64_t token; /* from the SPAWN effect */
-	int32_t pid;
+	enum child_phase phase;
 	uint64_t started_us;
 	struct output_pump pump;
 	struct output_watch output;
@@ -57,13 +66,20 @@ struct child {
 	uint64_t memory_limit; /* bytes; 0: unlimited */
 	uint64_t memory_used;  /* at the last measure_memory() */
 	int pending_signal;    /* for descendants outside its process group; 0: none */
-	char cgroup[KEEPER_TEXT_MAX];
-	char markers[MARKER_COUNT][MARKER_SIZE]; /* "WITAN_JOB=…" */
+	bool has_orphans;      /* at the last find_orphans() */
+	struct usage_probe *probe;
+	uint64_t cgroup_cpu_us; /* at its start */
+	uint64_t cpu_us;        /* of the processes reaped so far */
+	uint64_t max_rss;       /* of the largest of them, in bytes */
 };
 
 struct children {
-	LIST_HEAD(, child) running; /* children that have called exec */
-	LIST_HEAD(, child) polled;  /* those with an output check scheduled */
+	LIST_HEAD(, child) running;  /* children that have called exec */
+	LIST_HEAD(, child) polled;   /* those with an output check scheduled */
+	struct process_tree **trees; /* scratch for list_trees() */
+	uint32_t tree_capacity;
+	uint32_t draining_count;
+	struct usage_sampler *sampler;
 	struct launcher *launcher;
 	struct spawn_pool *spawn_pool;
 	struct cgroup_controllers controllers;
@@ -72,10 +88,10 @@ struct children {
 	uint64_t next_memory_check_us; /* UINT64_MAX: no child needs it */
 	uint64_t next_sweep_us;
 	bool reap_deferred;
+	bool reap_due; /* a zombie is ready although no SIGCHLD will come */
 	bool signals_pending;
 	uint64_t next_signal_scan_us;
-	struct os_error error;          /* of the last SPAWNED event */
-	char environment[JOB_TEXT_MAX]; /* scratch */
+	struct launch_result launched; /* backs the strings of the last SPAWNED event */
 };
 
 struct children *children_open(const char *user, const char *cgroup, const char **error)
@@ -92,6 +108,7 @@ struct children *children_open(const char *user, const char *cgroup, const char 
 		close(fd);
 	proc_cgroup[len > 0 ? len : 0] = '\0';
 	controllers_init(&c->controllers, cgroup, "/sys/fs/cgroup", proc_cgroup);
+	c->sampler = usage_sampler_open();
 	c->launcher = launcher_open(user, &c->controllers, error);
 	c->inotify_fd = output_watch_open_inotify();
 	c->next_memory_check_us = UINT64_MAX;
@@ -131,8 +148,11 @@ void children_close(struct children *c)
 	for (struct child *child = LIST_FIRST(&c->running), *next; child != NULL; child = next) {
 		next = LIST_NEXT(child, link);
 		output_pump_close(&child->pump);
+		usage_sampler_remove(c->sampler, child->probe);
 		free(child);
 	}
+	usage_sampler_close(c->sampler);
+	free(c->trees);
 	launcher_close(c->launcher);
 	controllers_fini(&c->controllers);
 	if (c->inotify_fd >= 0)
@@ -150,8 +170,6 @@ static bool needs_memory_check(const struct children *c, const struct child *chi
 
 static struct child *create_child(const struct spawn_request *spawn)
 {
-	static const char *const prefixes[MARKER_COUNT] = {
-		"WITAN_JOB=", "WITAN_STEP=", "WITAN_ATTEMPT="};
 	struct child *child = calloc(1, sizeof(*child));
 
 	must(child != NULL);
@@ -161,11 +179,7 @@ static struct child *create_child(const struct spawn_request *spawn)
 	child->isolated = spawn->isolated_owner[0] != '\0';
 	child->has_limits = resource_limits_requested(spawn);
 	child->memory_limit = spawn->memory;
-	snprintf(child->cgroup, sizeof(child->cgroup), "%s", spawn->cgroup);
-	for (uint32_t i = 0; i < MARKER_COUNT; i++)
-		for (const char *const *entry = spawn->env; *entry != NULL; entry++)
-			if (strncmp(*entry, prefixes[i], strlen(prefixes[i])) == 0)
-				snprintf(child->markers[i], MARKER_SIZE, "%s", *entry);
+	process_tree_init(&child->tree, spawn);
 	return child;
 }
 
@@ -196,8 +210,12 @@ static void set_polled(struct children *c, struct child *child, bool polled)
 static void add_running_child(struct children *c, struct child *child,
 			      const struct launch_result *result, uint64_t now_us)
 {
-	child->pid = result->pid;
+	child->tree.leader = result->pid;
 	child->pump = result->pump;
+	child->cgroup_cpu_us = result->cgroup_cpu_us;
+	child->probe = usage_sampler_add(c->sampler, &child->tree,
+					 c->controllers.v2_capabilities & EXEC_CAP_MEMORY);
+	c->reap_due |= c->draining_count > 0; /* next_zombie() may have missed its exit */
 	child->started_us = now_us;
 	child->output.next_check_us = now_us + OUTPUT_INDEX_INTERVAL_US;
 	if (needs_memory_check(c, child) && c->next_memory_check_us == UINT64_MAX)
@@ -208,24 +226,23 @@ static void add_running_child(struct children *c, struct child *child,
 
 bool children_next_spawned(struct children *c, struct event *out)
 {
-	struct launch_result result;
+	const struct launch_result *result = &c->launched;
 	struct child *child;
 	void *context;
 
-	if (!spawn_pool_take_result(c->spawn_pool, out->now_us, &result, &context))
+	if (!spawn_pool_take_result(c->spawn_pool, out->now_us, &c->launched, &context))
 		return false;
 	child = context;
 	out->kind = EVENT_SPAWNED;
 	out->spawned.token = child->token;
-	out->spawned.pid = result.pid;
-	out->spawned.err = result.err;
-	out->spawned.errnum = result.errnum;
-	out->spawned.reason = result.reason;
-	out->spawned.workdir_missing = result.workdir_missing;
-	c->error = result.error;
-	out->spawned.failed_call = c->error.text[0] ? c->error.text : NULL;
-	if (result.err == OK)
-		add_running_child(c, child, &result, out->now_us);
+	out->spawned.pid = result->pid;
+	out->spawned.err = result->err;
+	out->spawned.errnum = result->errnum;
+	out->spawned.reason = result->reason[0] ? result->reason : NULL;
+	out->spawned.workdir_missing = result->workdir_missing;
+	out->spawned.failed_call = result->error.text[0] ? result->error.text : NULL;
+	if (result->err == OK)
+		add_running_child(c, child, result, out->now_us);
 	else
 		free(child);
 	return true;
@@ -255,10 +272,17 @@ static struct child *find_child(struct children *c, int32_t pid)
 	struct child *child;
 
 	LIST_FOREACH (child, &c->running, link) {
-		if (child->pid == pid)
+		if (child->tree.leader == pid)
 			return child;
 	}
 	return NULL;
+}
+
+static void set_phase(struct children *c, struct child *child, enum child_phase phase)
+{
+	c->draining_count -= child->phase == PHASE_DRAINING;
+	c->draining_count += phase == PHASE_DRAINING;
+	child->phase = phase;
 }
 
 void children_kill(struct children *c, int32_t pid, int signal)
@@ -268,27 +292,42 @@ void children_kill(struct children *c, int32_t pid, int signal)
 	if (child == NULL)
 		return;
 	if (signal == SIGKILL) {
-		cgroup_kill(child->cgroup);
+		cgroup_kill(child->tree.cgroup);
 		c->next_signal_scan_us = 0;
+		c->reap_due |= child->phase == PHASE_DRAINING;
+		set_phase(c, child, PHASE_ENDING);
+	} else if (child->phase == PHASE_RUNNING) {
+		set_phase(c, child, PHASE_TERMINATING);
 	}
 	kill(-pid, signal);
 	child->pending_signal = signal;
 	c->signals_pending = true;
 }
 
+/* Fill c->trees, and return their number. */
+static uint32_t list_trees(struct children *c)
+{
+	struct child *child;
+	uint32_t count = 0;
+
+	LIST_FOREACH (child, &c->running, link) {
+		if (count == c->tree_capacity) {
+			c->tree_capacity = 2 * count + 1;
+			c->trees = grow_resize(c->trees, c->tree_capacity,
+					       sizeof(struct process_tree *));
+		}
+		c->trees[count++] = &child->tree;
+	}
+	return count;
+}
+
 /* List all processes, each marked with the child whose tree it is in. */
 static void snapshot_trees(struct children *c, struct procfs_snapshot *processes)
 {
-	struct child *child;
+	const uint32_t count = list_trees(c);
 
 	procfs_snapshot_init(processes);
-	LIST_FOREACH (child, &c->running, link) {
-		struct procfs_process *leader = procfs_find(processes, child->pid);
-
-		if (leader != NULL)
-			leader->mark = child;
-	}
-	procfs_spread_marks(processes);
+	process_trees_mark(c->trees, count, processes);
 }
 
 void children_flush_signals(struct children *c, uint64_t now_us)
@@ -302,7 +341,7 @@ void children_flush_signals(struct children *c, uint64_t now_us)
 	for (uint32_t i = 0; i < processes.count; i++) {
 		child = processes.items[i].mark;
 		if (child != NULL && child->pending_signal != 0 &&
-		    getpgid(processes.items[i].pid) != child->pid)
+		    getpgid(processes.items[i].pid) != child->tree.leader)
 			kill(processes.items[i].pid, child->pending_signal);
 	}
 	procfs_snapshot_fini(&processes);
@@ -313,44 +352,35 @@ void children_flush_signals(struct children *c, uint64_t now_us)
 	c->next_signal_scan_us = now_us + SIGNAL_SCAN_INTERVAL_US;
 }
 
-enum owner { OWNER_UNKNOWN, OWNER_RUNNING, OWNER_ENDED };
-
-/* Determine which attempt an orphan belongs to, from its session or its environment. */
-static enum owner orphan_owner(struct children *c, const struct procfs_process *process)
+static bool is_orphan(struct children *c, const struct procfs_process *process)
 {
-	size_t len = procfs_read_environment(process->pid, c->environment, sizeof(c->environment));
-	bool has_markers = memmem(c->environment, len, "WITAN_ATTEMPT=", 14) != NULL;
-	const struct child *child;
-
-	LIST_FOREACH (child, &c->running, link) {
-		bool matches = true;
-
-		if (process->session == child->pid)
-			return OWNER_RUNNING;
-		for (uint32_t i = 0; i < MARKER_COUNT; i++)
-			matches = matches &&
-				  (child->markers[i][0] == '\0' ||
-				   procfs_environment_has(c->environment, len, child->markers[i]));
-		if (matches && has_markers)
-			return OWNER_RUNNING;
-	}
-	return has_markers ? OWNER_ENDED : OWNER_UNKNOWN;
+	return process->parent == getpid() && process->pid != c->janitor.pid &&
+	       find_child(c, process->pid) == NULL;
 }
 
-/* Start time of the oldest running child: UINT64_MAX if there is none, 0 if a child is missing from
- * the snapshot. */
-static uint64_t oldest_start_ticks(const struct children *c,
-				   const struct procfs_snapshot *processes)
+/* The child that an orphan belongs to, or NULL. `tree_count` is the result of list_trees(). */
+static struct child *orphan_owner(struct children *c, uint32_t tree_count,
+				  const struct procfs_process *orphan, bool *has_markers)
+{
+	struct process_tree *tree = process_trees_match(c->trees, tree_count, orphan, has_markers);
+
+	if (tree == NULL && orphan->is_zombie)
+		return find_child(c, usage_sampler_find_leader(c->sampler, orphan->pid));
+	return (struct child *)tree;
+}
+
+/* Start time of the oldest running child: UINT64_MAX if there is none, 0 if one cannot be read. */
+static uint64_t oldest_start_ticks(const struct children *c)
 {
 	uint64_t oldest = UINT64_MAX;
 	const struct child *child;
 
 	LIST_FOREACH (child, &c->running, link) {
-		const struct procfs_process *process = procfs_find(processes, child->pid);
+		struct procfs_process process;
 
-		if (process == NULL)
+		if (!procfs_read_process(child->tree.leader, &process))
 			return 0;
-		oldest = process->start_ticks < oldest ? process->start_ticks : oldest;
+		oldest = process.start_ticks < oldest ? process.start_ticks : oldest;
 	}
 	return oldest;
 }
@@ -365,28 +395,72 @@ static bool kill_orphans(struct children *c)
 
 	if (spawn_pool_poll_timeout_ms(c->spawn_pool, 0) >= 0)
 		return true; /* a child that is being spawned would be mistaken for an orphan */
-	procfs_snapshot_init_children(&processes);
-	const uint64_t oldest = oldest_start_ticks(c, &processes);
+	procfs_snapshot_init_adopted(&processes);
+	const uint32_t tree_count = list_trees(c);
+	const uint64_t oldest = processes.count > 0 ? oldest_start_ticks(c) : 0;
 	for (uint32_t i = 0; i < processes.count; i++) {
 		const struct procfs_process *process = &processes.items[i];
+		bool has_markers;
 
-		if (process->parent != getpid() || process->pid == c->janitor.pid ||
-		    find_child(c, process->pid) != NULL)
+		if (!is_orphan(c, process) ||
+		    orphan_owner(c, tree_count, process, &has_markers) != NULL)
 			continue;
-		enum owner owner = orphan_owner(c, process);
-		if (owner == OWNER_ENDED ||
-		    (owner == OWNER_UNKNOWN && process->start_ticks < oldest))
+		if (has_markers || process->start_ticks < oldest)
 			any = kill(process->pid, SIGKILL) == 0 || any;
 	}
 	procfs_snapshot_fini(&processes);
 	return any;
 }
 
-static bool has_children(void)
+/* `options` may restrict the question to the main thread, which starts no jobs but adopts orphans. */
+static bool has_children(int options)
 {
 	siginfo_t info;
 
-	return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0;
+	return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT | options) == 0;
+}
+
+/* Set `has_orphans` of every child. Once its leader has exited, all its other processes are orphans
+ * or descend from one. Returns false if the answer is incomplete because an orphan has just exited:
+ * its children may be missing from the list. A SIGCHLD is then pending. */
+static bool find_orphans(struct children *c)
+{
+	struct procfs_snapshot processes;
+	struct child *child;
+	bool complete = true, has_markers;
+
+	LIST_FOREACH (child, &c->running, link) {
+		child->has_orphans = false;
+	}
+	procfs_snapshot_init_adopted(&processes);
+	const uint32_t tree_count = list_trees(c);
+	for (uint32_t i = 0; i < processes.count; i++) {
+		const struct procfs_process *process = &processes.items[i];
+
+		if (!is_orphan(c, process))
+			continue;
+		complete = complete && !process->is_zombie;
+		child = orphan_owner(c, tree_count, process, &has_markers);
+		if (child != NULL)
+			child->has_orphans = true;
+	}
+	procfs_snapshot_fini(&processes);
+	return complete;
+}
+
+/* End the grace period of the children that have no process left. Returns whether there was one. */
+static bool end_drained(struct children *c)
+{
+	const uint32_t before = c->draining_count;
+	struct child *child;
+
+	if (before == 0 || !find_orphans(c))
+		return false;
+	LIST_FOREACH (child, &c->running, link) {
+		if (child->phase == PHASE_DRAINING && !child->has_orphans)
+			set_phase(c, child, PHASE_ENDING);
+	}
+	return c->draining_count < before;
 }
 
 static void remove_child(struct children *c, struct child *child)
@@ -403,62 +477,149 @@ static uint64_t timeval_us(struct timeval time)
 	return (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_usec;
 }
 
-bool children_reap(struct children *c, uint64_t now_us, struct event *out)
+static uint64_t max_u64(uint64_t a, uint64_t b)
 {
-	siginfo_t info = {0};
+	return a > b ? a : b;
+}
+
+/* Reap a zombie and return its wait status. Its usage goes to `owner`, unless that is NULL. */
+static int reap_process(pid_t pid, struct child *owner)
+{
 	struct rusage usage;
 	int status;
+	const pid_t reaped = wait4(pid, &status, 0, &usage);
 
-	c->reap_deferred = true; /* until no zombie is left */
-	/* WNOWAIT leaves a zombie, so the pid cannot be reused before we kill its process group. */
-	while (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0 && info.si_pid > 0) {
-		struct child *child = find_child(c, info.si_pid);
+	must(reaped == pid);
+	if (owner == NULL)
+		return status;
+	owner->cpu_us += timeval_us(usage.ru_utime) + timeval_us(usage.ru_stime);
+	owner->max_rss = max_u64(owner->max_rss, (uint64_t)usage.ru_maxrss * 1024);
+	return status;
+}
 
-		if (child == NULL && spawn_pool_has_pid(c->spawn_pool, info.si_pid))
-			return false; /* EVENT_SPAWNED must be delivered first */
-		if (child != NULL) {
-			kill(-child->pid, SIGKILL);
-			cgroup_kill(child->cgroup);
-		}
-		if (wait4(info.si_pid, &status, 0, &usage) != info.si_pid)
-			return false;
-		if (child == NULL) {
-			if (info.si_pid == c->janitor.pid)
-				c->janitor.pid = 0;
-			info.si_pid = 0;
-			continue;
-		}
-		uint64_t size[STREAM_COUNT] = {0};
-		if (output_pump_close(&child->pump))
-			output_watch_finish(&child->output, c->inotify_fd, size);
-		out->kind = EVENT_EXITED;
-		out->exited.pid = child->pid;
-		out->exited.status = status;
-		out->exited.cpu_us = timeval_us(usage.ru_utime) + timeval_us(usage.ru_stime);
-		out->exited.peak_memory = (uint64_t)usage.ru_maxrss * 1024;
-		out->exited.out_size = size[STREAM_OUT];
-		out->exited.err_size = size[STREAM_ERR];
-		out->exited.oom_killed =
-			child->oom_killed ||
-			(child->memory_limit != 0 &&
-			 resource_limits_oom_killed(&c->controllers, child->cgroup));
-		out->exited.clean = recycle_directory(c, child, size, now_us);
-		out->exited.output_lost = child->pump.output_lost;
-		if (child->has_limits)
-			resource_limits_reset(&c->controllers, child->cgroup);
-		remove_child(c, child);
-		if (c->next_sweep_us == UINT64_MAX && has_children())
-			c->next_sweep_us =
-				LIST_EMPTY(&c->running) ? now_us : now_us + SWEEP_INTERVAL_US;
-		return true;
+static void reap_orphan(struct children *c, pid_t pid)
+{
+	struct procfs_process process;
+	struct child *owner = NULL;
+	bool has_markers;
+
+	if (pid == c->janitor.pid)
+		c->janitor.pid = 0;
+	else if (procfs_read_process(pid, &process))
+		owner = orphan_owner(c, list_trees(c), &process, &has_markers);
+	(void)reap_process(pid, owner);
+}
+
+/* The CPU time of the processes that outlive the child's leader. */
+static uint64_t survivors_cpu_us(struct children *c, const struct child *child)
+{
+	struct procfs_snapshot processes;
+	uint64_t cpu_us = 0;
+
+	if (!has_children(__WNOTHREAD) || (find_orphans(c) && !child->has_orphans))
+		return 0;
+	snapshot_trees(c, &processes);
+	for (uint32_t i = 0; i < processes.count; i++)
+		if (processes.items[i].mark == child &&
+		    processes.items[i].pid != child->tree.leader)
+			cpu_us += processes.items[i].cpu_us;
+	procfs_snapshot_fini(&processes);
+	return cpu_us;
+}
+
+/* Kill what is left of a child whose leader is a zombie, and describe its exit. */
+static void end_child(struct children *c, struct child *child, uint64_t now_us, struct event *out)
+{
+	const uint64_t cgroup_us = child->cgroup_cpu_us == CGROUP_NO_USAGE
+					   ? CGROUP_NO_USAGE
+					   : cgroup_cpu_us(child->tree.cgroup);
+	const bool cgroup_counts =
+		cgroup_us != CGROUP_NO_USAGE && cgroup_us >= child->cgroup_cpu_us;
+	uint64_t size[STREAM_COUNT] = {0};
+
+	if (!cgroup_counts)
+		child->cpu_us += survivors_cpu_us(c, child);
+	kill(-child->tree.leader, SIGKILL);
+	cgroup_kill(child->tree.cgroup);
+	out->kind = EVENT_EXITED;
+	out->exited.pid = child->tree.leader;
+	out->exited.status = reap_process(child->tree.leader, child);
+	if (output_pump_close(&child->pump))
+		output_watch_finish(&child->output, c->inotify_fd, size);
+	out->exited.out_size = size[STREAM_OUT];
+	out->exited.err_size = size[STREAM_ERR];
+	out->exited.oom_killed = child->oom_killed ||
+				 (child->memory_limit != 0 &&
+				  resource_limits_oom_killed(&c->controllers, child->tree.cgroup));
+	out->exited.cpu_us =
+		max_u64(child->cpu_us, cgroup_counts ? cgroup_us - child->cgroup_cpu_us : 0);
+	out->exited.peak_memory =
+		max_u64(max_u64(child->max_rss, usage_sampler_remove(c->sampler, child->probe)),
+			out->exited.oom_killed ? child->memory_limit : 0);
+	out->exited.clean = recycle_directory(c, child, size, now_us);
+	out->exited.output_lost = child->pump.output_lost;
+	if (child->has_limits)
+		resource_limits_reset(&c->controllers, child->tree.cgroup);
+	remove_child(c, child);
+	if (c->next_sweep_us == UINT64_MAX && has_children(0))
+		c->next_sweep_us = LIST_EMPTY(&c->running) ? now_us : now_us + SWEEP_INTERVAL_US;
+}
+
+/* WNOWAIT leaves a zombie, so its pid cannot be reused before we kill its process group. */
+static pid_t peek_zombie(idtype_t type, pid_t pid, int options)
+{
+	siginfo_t info = {0};
+
+	return waitid(type, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT | options) == 0
+		       ? info.si_pid
+		       : 0;
+}
+
+/* A zombie other than the leader of a draining child, or 0. */
+static pid_t next_zombie(struct children *c)
+{
+	const struct child *child;
+
+	if (c->draining_count == 0)
+		return peek_zombie(P_ALL, 0, 0);
+	const pid_t orphan = peek_zombie(P_ALL, 0, __WNOTHREAD);
+	if (orphan != 0 && find_child(c, orphan) == NULL)
+		return orphan;
+	LIST_FOREACH (child, &c->running, link) {
+		if (child->phase != PHASE_DRAINING &&
+		    peek_zombie(P_PID, child->tree.leader, 0) != 0)
+			return child->tree.leader;
 	}
+	return 0;
+}
+
+bool children_reap(struct children *c, uint64_t now_us, struct event *out)
+{
+	c->reap_due = false;
+	c->reap_deferred = true; /* until no zombie is left */
+	do {
+		for (pid_t pid = next_zombie(c); pid != 0; pid = next_zombie(c)) {
+			struct child *child = find_child(c, pid);
+
+			if (child == NULL && spawn_pool_has_pid(c->spawn_pool, pid))
+				return false; /* EVENT_SPAWNED must be delivered first */
+			if (child == NULL) {
+				reap_orphan(c, pid);
+			} else if (child->phase == PHASE_TERMINATING && has_children(__WNOTHREAD)) {
+				set_phase(c, child, PHASE_DRAINING);
+			} else {
+				end_child(c, child, now_us, out);
+				return true;
+			}
+		}
+	} while (end_drained(c));
 	c->reap_deferred = false;
 	return false;
 }
 
 bool children_reap_is_deferred(const struct children *c)
 {
-	return c->reap_deferred;
+	return c->reap_deferred || c->reap_due;
 }
 
 static void measure_memory(struct children *c)
@@ -492,11 +653,11 @@ static void check_memory(struct children *c, uint64_t now_us)
 		if (!needs_memory_check(c, child) || child->oom_killed)
 			continue;
 		any = true;
-		child->oom_killed =
-			kernel_enforces ? resource_limits_oom_killed(&c->controllers, child->cgroup)
-					: child->memory_used > child->memory_limit;
+		child->oom_killed = kernel_enforces ? resource_limits_oom_killed(&c->controllers,
+										 child->tree.cgroup)
+						    : child->memory_used > child->memory_limit;
 		if (child->oom_killed)
-			children_kill(c, child->pid, SIGKILL);
+			children_kill(c, child->tree.leader, SIGKILL);
 	}
 	c->next_memory_check_us = any ? now_us + MEMORY_CHECK_INTERVAL_US : UINT64_MAX;
 }
@@ -508,7 +669,7 @@ void children_sweep(struct children *c, uint64_t now_us)
 		check_memory(c, now_us);
 	if (now_us < c->next_sweep_us)
 		return;
-	bool again = kill_orphans(c) || (LIST_EMPTY(&c->running) && has_children());
+	bool again = kill_orphans(c) || (LIST_EMPTY(&c->running) && has_children(0));
 	c->next_sweep_us = again ? now_us + SWEEP_INTERVAL_US : UINT64_MAX;
 }
 
@@ -567,7 +728,7 @@ bool children_next_output(struct children *c, uint64_t now_us, struct event *out
 			continue;
 		}
 		out->kind = EVENT_CHILD_OUTPUT;
-		out->exited.pid = child->pid;
+		out->exited.pid = child->tree.leader;
 		out->exited.out_size = child->output.index.last.size[STREAM_OUT];
 		out->exited.err_size = child->output.index.last.size[STREAM_ERR];
 		return true;
@@ -581,6 +742,8 @@ uint64_t children_deadline_us(const struct children *c)
 									  : c->next_sweep_us;
 	const struct child *child;
 
+	if (c->reap_due)
+		return 0;
 	LIST_FOREACH (child, &c->polled, polled_link) {
 		if (child->output.next_check_us < deadline_us)
 			deadline_us = child->output.next_check_us;

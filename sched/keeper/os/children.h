@@ -2,10 +2,12 @@
  * together with all their descendants.
  *
  * Each child leads its own session and process group, and gets SIGKILL when the keeper dies. The
- * keeper is a subreaper, so orphans are reparented to it. An orphan is matched to its attempt by
- * its session or by WITAN_JOB, WITAN_STEP and WITAN_ATTEMPT in its environment, and is killed when
- * that attempt ends. One that hides both is killed through its cgroup or, without cgroups, once
- * every attempt that could have started it has ended. */
+ * keeper is a subreaper, so orphans are reparented to it. An orphan is matched to its attempt as
+ * process_tree.h describes, and is killed when that attempt ends. One that cannot be matched is
+ * killed once every attempt that could have started it has ended.
+ *
+ * An attempt ends when its first process exits. After SIGTERM it lasts until all its processes have
+ * exited, or until SIGKILL. */
 #ifndef SCHED_KEEPER_OS_CHILDREN_H
 #define SCHED_KEEPER_OS_CHILDREN_H
 
@@ -58,7 +60,7 @@ int children_inotify_fd(const struct children *c);
 void children_read_inotify(struct children *c, uint64_t now_us);
 /* Fill `out` with EVENT_CHILD_OUTPUT for a child whose output has grown. False if there is none. */
 bool children_next_output(struct children *c, uint64_t now_us, struct event *out);
-/* When children_sweep() or children_next_output() next has work, or UINT64_MAX. */
+/* When children_reap(), children_sweep() or children_next_output() next has work, or UINT64_MAX. */
 uint64_t children_deadline_us(const struct children *c);
 
 /* Kill the jobs that an earlier keeper left behind: processes with WITAN_NODE=`node` in their

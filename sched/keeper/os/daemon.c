@@ -572,6 +572,7 @@ static int serve(struct options *options, struct delegation cgroup, int activati
 		unlink(options->socket);
 	}
 	daemon_fini(&d);
+	delegation_release(&cgroup);
 	return 0;
 }
 
@@ -592,8 +593,9 @@ static int service_main(void)
 	options.job_namespace = service.job_namespace;
 	file_owner_adopt(options.data_dir);
 	return serve(&options,
-		     strcmp(options.cgroup, "auto") == 0 ? service.cgroup
-							 : delegation_find(options.cgroup),
+		     strcmp(options.cgroup, "auto") == 0
+			     ? service.cgroup
+			     : delegation_find(options.cgroup, options.node),
 		     service.activation_fd);
 }
 
@@ -617,5 +619,5 @@ int keeper_main(int argc, char **argv)
 			strerror(-options.listen_fd));
 		return 1;
 	}
-	return serve(&options, delegation_find(options.cgroup), -1);
+	return serve(&options, delegation_find(options.cgroup, options.node), -1);
 }

@@ -91,16 +91,35 @@ static bool create_configured(const char *path, struct delegation *d)
 	return access(path, W_OK) == 0 || os_error_set(&d->error, "access", path);
 }
 
-struct delegation delegation_find(const char *setting)
+/* Several nodes may be given the same cgroup, and each numbers its slots from 0. */
+static bool create_node_group(const char *node, struct delegation *d)
+{
+	char path[2 * KEEPER_TEXT_MAX];
+
+	snprintf(path, sizeof(path), "%s/witan-%s", d->path, node);
+	controllers_enable(d->path);
+	d->is_temporary = create_configured(path, d);
+	return d->is_temporary;
+}
+
+struct delegation delegation_find(const char *setting, const char *node)
 {
 	struct delegation d = {0};
 
 	if (strcmp(setting, "none") == 0)
 		return d;
-	if (strcmp(setting, "auto") == 0 ? !find_delegated(d.path)
-					 : !create_configured(setting, &d))
+	const bool found = strcmp(setting, "auto") == 0 ? find_delegated(d.path)
+							: create_configured(setting, &d);
+
+	if (!found || (node[0] != '\0' && !create_node_group(node, &d)))
 		d.path[0] = '\0';
 	return d;
+}
+
+void delegation_release(const struct delegation *d)
+{
+	if (d->is_temporary)
+		cgroup_remove_with_slots(d->path);
 }
 
 static bool claim(int fd, uid_t uid, gid_t gid, struct delegation *d)

@@ -12,6 +12,7 @@
 #ifndef SCHED_KEEPER_OS_DELEGATION_H
 #define SCHED_KEEPER_OS_DELEGATION_H
 
+#include <stdbool.h>
 #include <sys/types.h>
 
 #include "core/base/limits.h"
@@ -20,10 +21,14 @@
 struct delegation {
 	char path[KEEPER_TEXT_MAX]; /* "": jobs get no cgroups */
 	struct os_error error;      /* set if one was expected */
+	bool is_temporary;          /* `path` was created for this node alone */
 };
 
-/* For a keeper that the agent started. `setting` is job_cgroup: none, auto or a directory. */
-struct delegation delegation_find(const char *setting);
+/* For a keeper that the agent started. `setting` is job_cgroup: none, auto or a directory. The slots
+ * go into its child witan-NODE, unless `node` is "". */
+struct delegation delegation_find(const char *setting, const char *node);
+/* Remove that child, if no process is left in it. */
+void delegation_release(const struct delegation *d);
 /* For a keeper that is alone in a delegated unit: move into a leaf, and give the unit's group to
  * that user. */
 struct delegation delegation_claim(uid_t uid, gid_t gid);

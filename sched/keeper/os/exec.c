@@ -115,6 +115,7 @@ static void find_candidates(struct launch_plan *plan)
 	size_t used = 0;
 	uint32_t count = 0;
 
+	plan->search_path = path;
 	if (strchr(name, '/') != NULL) {
 		plan->candidates[0] = name;
 		plan->candidates[1] = NULL;
@@ -269,13 +270,13 @@ static void close_child_fds(const struct launch_plan *plan)
 }
 
 /* Write the failure to the job's stderr, where the submitter will see it. */
-static void write_error_to_job(const struct launch_plan *plan, int errnum)
+static void write_error_to_job(const struct launch_plan *plan, const char *cause)
 {
 	const char *program = plan->spawn->argv[0];
-	char line[512];
+	char line[256 + sizeof(struct interpreter_message)];
 	int len = snprintf(line, sizeof(line), "witan: %.200s: %s\n",
 			   plan->status->stage == STAGE_CHDIR ? plan->spawn->directory : program,
-			   strerror(errnum));
+			   cause);
 
 	if (len > 0 && write(plan->write_fds[STREAM_ERR], line, (size_t)len) < 0)
 		return; /* the reason is in the report, too */
@@ -298,6 +299,30 @@ static struct launch_result call_failure(enum err err, int errnum, const char *c
 
 	errno = errnum;
 	os_error_set(&result.error, call, path);
+	return result;
+}
+
+/* Explain the failure that the child has recorded in its status. */
+static struct launch_result child_failure(const struct launch_plan *plan)
+{
+	const struct child_status *status = plan->status;
+	const enum err exec_err = status->errnum == ENOENT ? ERR_NOT_FOUND : ERR_DENIED;
+	struct launch_result result = call_failure(status->stage == STAGE_EXEC ? exec_err : ERR_IO,
+						   status->errnum, status->call, status->path);
+
+	if (status->interpreter.errnum != 0) {
+		const struct interpreter_message cause = interpreter_describe(&status->interpreter);
+
+		write_error_to_job(plan, cause.s);
+		snprintf(result.reason, sizeof(result.reason), "could not be executed: %.104s",
+			 cause.s);
+		return result;
+	}
+	write_error_to_job(plan, strerror(status->errnum));
+	if (result.err == ERR_NOT_FOUND && is_in_workdir(plan->spawn))
+		snprintf(result.reason, sizeof(result.reason),
+			 "could not be executed: No such file or directory; to send local files "
+			 "with the job, use --upload");
 	return result;
 }
 
@@ -337,22 +362,15 @@ static struct launch_result start_child(struct launch_plan *plan)
 		return call_failure(ERR_IO, errno, "waitpid", "");
 	if (errnum == 0)
 		return call_failure(ERR_IO, ETIMEDOUT, "execve", plan->spawn->argv[0]);
-	write_error_to_job(plan, errnum);
-	const enum err exec_err = errnum == ENOENT ? ERR_NOT_FOUND : ERR_DENIED;
-	struct launch_result result =
-		call_failure(plan->status->stage == STAGE_EXEC ? exec_err : ERR_IO, errnum,
-			     plan->status->call, plan->status->path);
-
-	if (result.err == ERR_NOT_FOUND && is_in_workdir(plan->spawn))
-		result.reason = "could not be executed: No such file or directory; to send local "
-				"files with the job, use --upload";
-	return result;
+	return child_failure(plan);
 }
 
 struct launch_result launch_run(struct launch_plan *plan)
 {
+	const uint64_t cpu_us = cgroup_cpu_us(plan->spawn->cgroup);
 	struct launch_result result = start_child(plan);
 
+	result.cgroup_cpu_us = cpu_us;
 	close_child_fds(plan);
 	result.pump = plan->pump;
 	if (result.err != OK)
@@ -423,7 +441,7 @@ bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn
 	}
 	if (user == NULL) {
 		*out = failure(ERR_DENIED, EPERM);
-		out->reason = plan->lookup_error;
+		snprintf(out->reason, sizeof(out->reason), "%s", plan->lookup_error);
 		return false;
 	}
 	if (job_dirs_workdir_is_missing(spawn)) {

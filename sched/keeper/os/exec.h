@@ -28,9 +28,10 @@ struct launch_result {
 	/* ERR_NOT_FOUND, ERR_DENIED: cannot execute; ERR_IO: setup failed */
 	enum err err;
 	int32_t errnum;
-	bool workdir_missing;  /* the workdir of earlier steps is gone */
-	const char *reason;    /* static explanation, or NULL */
-	struct os_error error; /* the failing call, if there was one */
+	bool workdir_missing;   /* the workdir of earlier steps is gone */
+	char reason[128];       /* an explanation, or "" */
+	struct os_error error;  /* the failing call, if there was one */
+	uint64_t cgroup_cpu_us; /* cgroup_cpu_us() before the launch */
 	/* On success the caller owns the pump. It borrows the spawn's output paths. */
 	struct output_pump pump;
 };

@@ -229,6 +229,7 @@ static _Noreturn void child_main(const struct launch_plan *plan)
 		if (errno != ENOENT && errno != ENOTDIR)
 			errnum = errno;
 	}
+	interpreter_find_fault(plan->spawn->argv[0], plan->search_path, &plan->status->interpreter);
 	errno = errnum;
 	child_fail(plan, STAGE_EXEC, "execve", plan->spawn->argv[0]);
 }

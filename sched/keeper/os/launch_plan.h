@@ -6,6 +6,7 @@
 
 #include "sched/keeper/os/exec.h"
 #include "sched/keeper/os/files_helper.h"
+#include "sched/keeper/os/interpreter.h"
 #include "sched/keeper/os/job_user.h"
 #include "sched/proto/exec_options.h"
 
@@ -25,6 +26,7 @@ struct child_status {
 	int errnum; /* 0: no failure */
 	enum stage stage;
 	const char *call, *path; /* these pointers are also valid in the parent */
+	struct interpreter_fault interpreter;
 };
 
 /* Everything is computed in advance, so that the child only has to make system calls. */
@@ -55,6 +57,7 @@ struct launch_plan {
 	pid_t keeper_pid;
 	uint64_t deadline_us; /* the child is killed unless it has called exec by then */
 	struct rlimit nofile;
+	const char *search_path;
 	const char *candidates[PATH_CANDIDATES_MAX + 1];
 	const char *env[ENV_MAX + 3];
 	char user_env[2][KEEPER_TEXT_MAX + 16];

@@ -31,31 +31,54 @@ static size_t read_file(const char *path, char *out, size_t size)
 	return len;
 }
 
-/* Parse /proc/PID/stat: `pid (comm) state ppid pgrp session`, 15 other fields, `starttime`. */
-static bool read_process(int32_t pid, struct procfs_process *out)
+void procfs_read_text(int32_t pid, const char *file, char *out, size_t size)
 {
-	char path[64], text[512];
-	unsigned long long start_ticks;
-	int parent, session;
+	char path[64];
 
-	snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
-	size_t len = read_file(path, text, sizeof(text) - 1);
-	text[len] = '\0';
-	const char *name_end = strrchr(text, ')');
-	if (name_end == NULL || sscanf(name_end + 1,
-				       " %*c %d %*d %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s "
-				       "%*s %*s %*s %*s %llu",
-				       &parent, &session, &start_ticks) != 3)
+	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, file);
+	out[read_file(path, out, size - 1)] = '\0';
+}
+
+/* Fields of /proc/PID/stat, numbered as in proc(5). */
+enum {
+	STAT_PARENT = 4,
+	STAT_SESSION = 6,
+	STAT_UTIME = 14, /* followed by stime, cutime and cstime */
+	STAT_THREADS = 20,
+	STAT_START = 22,
+	STAT_RSS = 24,
+};
+
+bool procfs_read_process(int32_t pid, struct procfs_process *out)
+{
+	uint64_t fields[STAT_RSS + 1];
+	char text[512];
+
+	procfs_read_text(pid, "stat", text, sizeof(text));
+	char *cursor = strrchr(text, ')');
+	if (cursor == NULL || strlen(cursor) < strlen(") S"))
 		return false;
-	*out = (struct procfs_process){
-		.pid = pid, .parent = parent, .session = session, .start_ticks = start_ticks};
+	const char state = cursor[2];
+	cursor += strlen(") S");
+	for (int i = STAT_PARENT; i <= STAT_RSS; i++)
+		fields[i] = strtoull(cursor, &cursor, 10);
+	const uint64_t *ticks = &fields[STAT_UTIME];
+	*out = (struct procfs_process){.pid = pid,
+				       .parent = (int32_t)fields[STAT_PARENT],
+				       .session = (int32_t)fields[STAT_SESSION],
+				       .is_zombie = state == 'Z' && fields[STAT_THREADS] <= 1,
+				       .cpu_us = (ticks[0] + ticks[1] + ticks[2] + ticks[3]) *
+						 1000000 / (uint64_t)sysconf(_SC_CLK_TCK),
+				       .resident =
+					       fields[STAT_RSS] * (uint64_t)sysconf(_SC_PAGESIZE),
+				       .start_ticks = fields[STAT_START]};
 	return true;
 }
 
 static void add_process(struct procfs_snapshot *snapshot, int32_t pid)
 {
 	GROW(snapshot->items, snapshot->capacity, snapshot->count + 1, INITIAL_CAPACITY);
-	snapshot->count += read_process(pid, &snapshot->items[snapshot->count]);
+	snapshot->count += procfs_read_process(pid, &snapshot->items[snapshot->count]);
 }
 
 static int compare_pids(const void *a, const void *b)
@@ -90,12 +113,9 @@ void procfs_snapshot_init(struct procfs_snapshot *snapshot)
 }
 
 /* Add the processes that one thread started or adopted. */
-static void add_children(struct procfs_snapshot *snapshot, const char *thread)
+static void add_children(struct procfs_snapshot *snapshot, const char *path)
 {
-	char path[64];
 	int pid;
-
-	snprintf(path, sizeof(path), "/proc/self/task/%.20s/children", thread);
 	FILE *children = fopen(path, "re");
 	while (children != NULL && snapshot->count < PROCFS_PROCESSES_MAX &&
 	       fscanf(children, "%d", &pid) == 1)
@@ -104,22 +124,16 @@ static void add_children(struct procfs_snapshot *snapshot, const char *thread)
 		fclose(children);
 }
 
-void procfs_snapshot_init_children(struct procfs_snapshot *snapshot)
+void procfs_snapshot_init_adopted(struct procfs_snapshot *snapshot)
 {
-	DIR *threads = opendir("/proc/self/task");
-	struct dirent *entry;
+	static const char path[] = "/proc/thread-self/children";
 
-	if (threads == NULL || access("/proc/thread-self/children", F_OK) != 0) {
-		if (threads != NULL)
-			closedir(threads);
+	if (access(path, F_OK) != 0) {
 		procfs_snapshot_init(snapshot); /* the kernel lacks CONFIG_PROC_CHILDREN */
 		return;
 	}
 	*snapshot = (struct procfs_snapshot){0};
-	while ((entry = readdir(threads)) != NULL)
-		if (entry->d_name[0] != '.')
-			add_children(snapshot, entry->d_name);
-	closedir(threads);
+	add_children(snapshot, path);
 	sort_by_pid(snapshot);
 }
 
@@ -167,13 +181,23 @@ void procfs_spread_marks(struct procfs_snapshot *snapshot)
 uint64_t procfs_private_memory(int32_t pid)
 {
 	unsigned long long resident, shared;
-	char path[64], text[128];
+	char text[128];
 
-	snprintf(path, sizeof(path), "/proc/%d/statm", (int)pid);
-	text[read_file(path, text, sizeof(text) - 1)] = '\0';
+	procfs_read_text(pid, "statm", text, sizeof(text));
 	if (sscanf(text, "%*u %llu %llu", &resident, &shared) != 2 || resident < shared)
 		return 0;
 	return (resident - shared) * (uint64_t)sysconf(_SC_PAGESIZE);
+}
+
+uint64_t procfs_proportional_memory(int32_t pid)
+{
+	char text[512];
+
+	procfs_read_text(pid, "smaps_rollup", text, sizeof(text));
+	const char *line = strstr(text, "\nPss:");
+	if (line == NULL) /* unreadable for a process that is not dumpable */
+		return procfs_private_memory(pid);
+	return strtoull(line + strlen("\nPss:"), NULL, 10) * 1024;
 }
 
 size_t procfs_read_environment(int32_t pid, char *out, size_t size)

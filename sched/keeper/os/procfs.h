@@ -13,6 +13,9 @@ struct procfs_process {
 	int32_t pid;
 	int32_t parent;
 	int32_t session;
+	bool is_zombie;
+	uint64_t cpu_us;      /* including the children that it has waited for */
+	uint64_t resident;    /* bytes */
 	void *mark;           /* the caller's; NULL at first */
 	uint64_t start_ticks; /* clock ticks since boot */
 };
@@ -25,9 +28,12 @@ struct procfs_snapshot {
 
 /* List all processes. Release the snapshot with procfs_snapshot_fini(). */
 void procfs_snapshot_init(struct procfs_snapshot *snapshot);
-/* List only the caller's children, or all processes if the kernel does not support that. */
-void procfs_snapshot_init_children(struct procfs_snapshot *snapshot);
+/* List only the calling thread's children, or all processes if the kernel does not support that.
+ * A subreaper's main thread adopts its orphans. */
+void procfs_snapshot_init_adopted(struct procfs_snapshot *snapshot);
 void procfs_snapshot_fini(struct procfs_snapshot *snapshot);
+/* False if the process does not exist. */
+bool procfs_read_process(int32_t pid, struct procfs_process *out);
 /* NULL if `pid` is not listed. */
 struct procfs_process *procfs_find(const struct procfs_snapshot *snapshot, int32_t pid);
 /* Copy each process's mark to the members of the session that it leads, and to all descendants. */
@@ -35,7 +41,11 @@ void procfs_spread_marks(struct procfs_snapshot *snapshot);
 
 /* Resident, unshared memory of a process, in bytes. */
 uint64_t procfs_private_memory(int32_t pid);
+/* Resident memory in bytes, with each shared page divided among its users. May block. */
+uint64_t procfs_proportional_memory(int32_t pid);
 
+/* Read /proc/PID/`file` as a string, truncated to `size`; "" if it is unreadable. */
+void procfs_read_text(int32_t pid, const char *file, char *out, size_t size);
 /* Read a process's environment as of exec, as NUL-terminated entries. Returns the length, or 0 if
  * it is unreadable. */
 size_t procfs_read_environment(int32_t pid, char *out, size_t size);

@@ -1,7 +1,6 @@
 /* Applies job limits through cgroup v2 or v1 controllers. */
 #include "sched/keeper/os/resource_limits.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -121,18 +120,8 @@ void controllers_init(struct cgroup_controllers *c, const char *slots_dir, const
 
 void controllers_fini(const struct cgroup_controllers *c)
 {
-	for (uint32_t i = 0; i < CONTROLLER_COUNT; i++) {
-		DIR *directory = c->v1_paths[i][0] == '\0' ? NULL : opendir(c->v1_paths[i]);
-		struct dirent *entry;
-
-		while (directory != NULL && (entry = readdir(directory)) != NULL)
-			if (strncmp(entry->d_name, "slot-", 5) == 0)
-				unlinkat(dirfd(directory), entry->d_name, AT_REMOVEDIR);
-		if (directory != NULL)
-			closedir(directory);
-		if (c->v1_paths[i][0] != '\0')
-			rmdir(c->v1_paths[i]);
-	}
+	for (uint32_t i = 0; i < CONTROLLER_COUNT; i++)
+		cgroup_remove_with_slots(c->v1_paths[i]);
 }
 
 uint32_t controllers_capabilities(const struct cgroup_controllers *c)

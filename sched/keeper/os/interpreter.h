@@ -1,0 +1,26 @@
+/* Explains why a program that exists cannot be executed. execve reports a fault of the program's
+ * `#!` interpreter or ELF loader as if it were the program's own. */
+#ifndef SCHED_KEEPER_OS_INTERPRETER_H
+#define SCHED_KEEPER_OS_INTERPRETER_H
+
+#include <stdbool.h>
+
+#define INTERPRETER_PATH_MAX 256u /* as much as the kernel reads of a `#!` line */
+
+struct interpreter_fault {
+	int errnum; /* 0: none */
+	char path[INTERPRETER_PATH_MAX];
+};
+
+struct interpreter_message {
+	char s[INTERPRETER_PATH_MAX + 128];
+};
+
+/* Whether `program`, which is looked up in `search_path` unless it has a slash, needs an interpreter
+ * that is missing or not executable. Safe between vfork and exec. */
+bool interpreter_find_fault(const char *program, const char *search_path,
+			    struct interpreter_fault *out);
+/* "interpreter PATH: REASON" */
+struct interpreter_message interpreter_describe(const struct interpreter_fault *fault);
+
+#endif

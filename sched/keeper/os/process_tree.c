@@ -1,0 +1,108 @@
+/* Matches processes to jobs. */
+#include "sched/keeper/os/process_tree.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "core/base/must.h"
+
+static const char *const marker_prefixes[MARKER_COUNT] = {
+	"WITAN_JOB=", "WITAN_STEP=", "WITAN_ATTEMPT="};
+
+void process_tree_init(struct process_tree *tree, const struct spawn_request *spawn)
+{
+	*tree = (struct process_tree){0};
+	snprintf(tree->cgroup, sizeof(tree->cgroup), "%s", spawn->cgroup);
+	for (uint32_t i = 0; i < MARKER_COUNT; i++)
+		for (const char *const *entry = spawn->env; *entry != NULL; entry++)
+			if (strncmp(*entry, marker_prefixes[i], strlen(marker_prefixes[i])) == 0)
+				snprintf(tree->markers[i], MARKER_SIZE, "%s", *entry);
+}
+
+static bool ends_with(const char *text, const char *suffix)
+{
+	const size_t len = strlen(text), suffix_len = strlen(suffix);
+
+	return len >= suffix_len && strcmp(text + len - suffix_len, suffix) == 0;
+}
+
+/* Each line of /proc/PID/cgroup is ID:CONTROLLERS:PATH, and PATH lacks the mount point. */
+static struct process_tree *match_cgroup(struct process_tree *const *trees, uint32_t count,
+					 int32_t pid)
+{
+	char text[4096], *rest;
+
+	procfs_read_text(pid, "cgroup", text, sizeof(text));
+	for (char *line = strtok_r(text, "\n", &rest); line != NULL;
+	     line = strtok_r(NULL, "\n", &rest)) {
+		const char *path = strchr(line, '/');
+
+		if (path == NULL || strstr(path, "/slot-") == NULL)
+			continue;
+		for (uint32_t i = 0; i < count; i++)
+			if (ends_with(trees[i]->cgroup, path))
+				return trees[i];
+	}
+	return NULL;
+}
+
+static bool markers_match(const struct process_tree *tree, const char *environment, size_t len)
+{
+	for (uint32_t i = 0; i < MARKER_COUNT; i++)
+		if (tree->markers[i][0] != '\0' &&
+		    !procfs_environment_has(environment, len, tree->markers[i]))
+			return false;
+	return true;
+}
+
+static struct process_tree *match_environment(struct process_tree *const *trees, uint32_t count,
+					      int32_t pid, bool *has_markers)
+{
+	char *environment = malloc(JOB_TEXT_MAX);
+	struct process_tree *found = NULL;
+
+	must(environment != NULL);
+	const size_t len = procfs_read_environment(pid, environment, JOB_TEXT_MAX);
+
+	*has_markers = memmem(environment, len, "WITAN_ATTEMPT=", strlen("WITAN_ATTEMPT=")) != NULL;
+	for (uint32_t i = 0; *has_markers && found == NULL && i < count; i++)
+		if (markers_match(trees[i], environment, len))
+			found = trees[i];
+	free(environment);
+	return found;
+}
+
+struct process_tree *process_trees_match(struct process_tree *const *trees, uint32_t count,
+					 const struct procfs_process *orphan, bool *has_markers)
+{
+	*has_markers = false;
+	for (uint32_t i = 0; i < count; i++)
+		if (orphan->session == trees[i]->leader)
+			return trees[i];
+	struct process_tree *found = match_cgroup(trees, count, orphan->pid);
+
+	return found != NULL ? found : match_environment(trees, count, orphan->pid, has_markers);
+}
+
+void process_trees_mark(struct process_tree *const *trees, uint32_t count,
+			struct procfs_snapshot *processes)
+{
+	const pid_t keeper = getpid();
+	bool has_markers;
+
+	for (uint32_t i = 0; i < count; i++) {
+		struct procfs_process *leader = procfs_find(processes, trees[i]->leader);
+
+		if (leader != NULL)
+			leader->mark = trees[i];
+	}
+	for (uint32_t i = 0; i < processes->count; i++) {
+		struct procfs_process *process = &processes->items[i];
+
+		if (process->mark == NULL && process->parent == keeper)
+			process->mark = process_trees_match(trees, count, process, &has_markers);
+	}
+	procfs_spread_marks(processes);
+}

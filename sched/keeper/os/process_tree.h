@@ -1,0 +1,37 @@
+/* Decides which job a process belongs to.
+ *
+ * A job's tree is its first process, the members of that one's session, the job's orphans, and all
+ * their descendants. An orphan is a process that was reparented to the keeper. It is matched by its
+ * session, by its cgroup, or by WITAN_JOB, WITAN_STEP and WITAN_ATTEMPT in its environment. */
+#ifndef SCHED_KEEPER_OS_PROCESS_TREE_H
+#define SCHED_KEEPER_OS_PROCESS_TREE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/base/limits.h"
+#include "core/machine/effect.h"
+#include "sched/keeper/os/procfs.h"
+
+/* Markers are the environment entries that identify the attempt a process belongs to. */
+#define MARKER_COUNT 3u
+#define MARKER_SIZE  64u
+
+struct process_tree {
+	int32_t leader; /* the first process; it leads a session and a process group */
+	char cgroup[KEEPER_TEXT_MAX];            /* "": none */
+	char markers[MARKER_COUNT][MARKER_SIZE]; /* "WITAN_JOB=…" */
+};
+
+/* The caller sets `leader` once the process exists. */
+void process_tree_init(struct process_tree *tree, const struct spawn_request *spawn);
+
+/* The tree that an orphan belongs to, or NULL. In that case `has_markers` tells whether it belongs
+ * to some other attempt. */
+struct process_tree *process_trees_match(struct process_tree *const *trees, uint32_t count,
+					 const struct procfs_process *orphan, bool *has_markers);
+/* Set the mark of each process to the tree that it is in, if any. */
+void process_trees_mark(struct process_tree *const *trees, uint32_t count,
+			struct procfs_snapshot *processes);
+
+#endif
