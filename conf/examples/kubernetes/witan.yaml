@@ -204,7 +204,10 @@ spec:
               command: [witan, status, --ready]
             timeoutSeconds: 5
           resources:
-            requests: {cpu: 100m, memory: 32Mi}
+            # Jobs run in this container, and the worker offers them its limits. Keep the requests
+            # equal, or the pod is among the first to be evicted.
+            requests: {cpu: "1", memory: 2Gi}
+            limits: {cpu: "1", memory: 2Gi}
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
