@@ -18,6 +18,7 @@
 #include "net/files/create.h"
 #include "net/files/extract.h"
 #include "net/files/report.h"
+#include "sched/keeper/os/interpreter.h"
 #include "sched/proto/job_files.h"
 
 #define FEED_BYTES (1u << 20)
@@ -74,8 +75,12 @@ static _Noreturn void exec_command(char **argv)
 	execvp(argv[0], argv);
 	const int errnum = errno;
 	const bool is_local = argv[0][0] != '/' && strchr(argv[0], '/');
+	struct interpreter_fault fault;
 
-	report("%s: %s%s", argv[0], strerror(errnum),
+	report("%s: %s%s", argv[0],
+	       interpreter_find_fault(argv[0], getenv("PATH"), &fault)
+		       ? interpreter_describe(&fault).s
+		       : strerror(errnum),
 	       is_local && access(argv[0], F_OK) != 0 ? "; to send it with the job, use --upload"
 						      : "");
 	_exit(errnum == ENOENT ? 127 : 126);
@@ -93,10 +98,39 @@ static pid_t start_command(char **argv, int input_fd)
 	exec_command(argv);
 }
 
+/* Reap the adopted processes that have exited, but not the command. `options`: 0 or WNOHANG. */
+static bool command_has_exited(pid_t command, int options)
+{
+	for (;;) {
+		siginfo_t info = {0};
+
+		if (waitid(P_ALL, 0, &info, WEXITED | WNOWAIT | options) != 0 ||
+		    info.si_pid == command)
+			return true;
+		if (info.si_pid == 0)
+			return false;
+		waitpid(info.si_pid, NULL, 0);
+	}
+}
+
+/* Whether the keeper has sent SIGTERM, and other processes are still in their grace period. */
+static bool others_are_terminating(void)
+{
+	sigset_t term;
+	siginfo_t info;
+
+	sigemptyset(&term);
+	sigaddset(&term, SIGTERM);
+	return sigtimedwait(&term, &info, &(struct timespec){0}) == SIGTERM &&
+	       info.si_pid == getppid() &&
+	       waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0;
+}
+
 /* Copy until the input ends, or the command closes it or exits. The command gets a pipe because its
  * user could not reopen the cached file as /dev/stdin. */
-static bool feed_input(int pipe_fd)
+static bool feed_input(int pipe_fd, pid_t command)
 {
+	struct signalfd_siginfo info;
 	sigset_t exited;
 	ssize_t n = 1;
 
@@ -106,7 +140,11 @@ static bool feed_input(int pipe_fd)
 			       {.fd = signalfd(-1, &exited, SFD_CLOEXEC), .events = POLLIN}};
 
 	(void)fcntl(pipe_fd, F_SETFL, O_NONBLOCK);
-	while (n != 0 && (poll(fds, 2, -1) < 0 || !fds[1].revents)) {
+	while (n != 0) {
+		if (poll(fds, 2, -1) > 0 && fds[1].revents &&
+		    read(fds[1].fd, &info, sizeof(info)) > 0 &&
+		    command_has_exited(command, WNOHANG))
+			break;
 		n = sendfile(pipe_fd, FILES_INPUT_FD, NULL, FEED_BYTES);
 		if (n < 0 && errno != EAGAIN)
 			return errno == EPIPE ||
@@ -125,16 +163,18 @@ static bool run_command(char **argv, bool has_input, int *status)
 	sigfillset(&all);
 	sigprocmask(SIG_SETMASK, &all, NULL);
 	sigaction(SIGCHLD, &(struct sigaction){.sa_flags = SA_NOCLDSTOP}, NULL);
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	const pid_t child =
 		has_input && pipe2(input, O_CLOEXEC) != 0 ? -1 : start_command(argv, input[0]);
 	bool ok = child > 0 || report("cannot start %s: %s", argv[0], strerror(errno));
 
 	if (input[0] >= 0) {
 		close(input[0]);
-		ok = ok && feed_input(input[1]);
+		ok = ok && feed_input(input[1], child);
 		close(input[1]);
 	}
-	return child > 0 && waitpid(child, status, 0) == child && ok;
+	return child > 0 && command_has_exited(child, 0) && waitpid(child, status, 0) == child &&
+	       ok;
 }
 
 static bool save_results(struct bytes patterns, bool has_upload, bool *complete)
@@ -184,6 +224,16 @@ int wrapper_run(const char *plan, char **argv)
 		exec_command(argv);
 	bool ok = run_command(argv, has_input, &status);
 
+	if (patterns[0] && others_are_terminating()) {
+		/* Save now too, in case one of them stays until SIGKILL. */
+		const int lock = lock_workdir();
+
+		(void)save_results(bytes_str(patterns), plan[0] != UNPACK_NOTHING);
+		close(lock);
+		while (wait(NULL) > 0)
+			;
+		(void)!ftruncate(FILES_RESULTS_FD, 0);
+	}
 	if (patterns[0]) {
 		/* Held until exit, so the step that ends last has the latest results. */
 		(void)lock_workdir();
