@@ -228,7 +228,7 @@ int wrapper_run(const char *plan, char **argv)
 		/* Save now too, in case one of them stays until SIGKILL. */
 		const int lock = lock_workdir();
 
-		(void)save_results(bytes_str(patterns), plan[0] != UNPACK_NOTHING);
+		(void)save_results(bytes_str(patterns), plan[0] != UNPACK_NOTHING, &(bool){true});
 		close(lock);
 		while (wait(NULL) > 0)
 			;
