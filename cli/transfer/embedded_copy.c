@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
+#include "cli/client/remote.h"
 #include "cli/setup/key_files.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
@@ -21,8 +22,9 @@
 #include "sched/store/embedded/import.h"
 #include "sched/store/external/external.h"
 
-#define STORE_DIR      "store"
-#define MIGRATION_FILE "migration"
+#define STORE_DIR        "store"
+#define MIGRATION_FILE   "migration"
+#define PROBE_TIMEOUT_MS 1000
 
 struct embedded_copy {
 	struct store_copy base;
@@ -191,13 +193,27 @@ static int check_source(struct store_copy *copy)
 	if (c->replica.is_disputed)
 		return fail(EXIT_CONFIG, "this replica is superseded or part of a split brain; "
 					 "start the schedulers and check `witan store`");
-	if (!c->replica.is_sole_voter)
-		return fail(EXIT_CONFIG,
-			    "this scheduler is not the only voter (voters: %s), so others may have "
-			    "newer state or go on scheduling. Start the schedulers again. "
-			    "Then stop each standby and `witan node remove` it, stop the director "
-			    "last, and migrate there",
-			    c->replica.voter_names);
+	if (c->replica.is_sole_voter)
+		return EXIT_OK;
+	if (!c->replica.is_last_leader)
+		return fail(
+			EXIT_CONFIG,
+			"this scheduler is not the only voter (voters: %s), nor a director that "
+			"stopped last, so others may have newer state. Start the schedulers "
+			"again. Then stop the standbys, stop the director last, and migrate there",
+			c->replica.voter_names);
+	for (uint32_t i = 0; i < c->replica.peer_count; i++)
+		if (remote_probe(c->replica.peers[i], PROBE_TIMEOUT_MS) == CONNECT_OK)
+			return fail(
+				EXIT_CONFIG,
+				"the store is in use: the scheduler at %s runs, and may have "
+				"newer state. Start all schedulers. Then stop the standbys, stop "
+				"the director last, and migrate there",
+				addr_text(c->replica.peers[i]).s);
+	store_copy_report(
+		"this replica was complete when it stopped; the other voters (of %s) must "
+		"not have run since, and must not start with `store = embedded`",
+		c->replica.voter_names);
 	return EXIT_OK;
 }
 

@@ -246,8 +246,7 @@ static void enter_leaving(struct node *n, struct outbox *outbox)
 	}
 }
 
-/* The store decides. A node that only stops keeps its vote, unless its absence would break the
- * quorum. */
+/* The store decides what becomes of the vote. A node that only stops normally keeps it. */
 static void enter_releasing_vote(struct node *n, struct outbox *outbox)
 {
 	struct notification notification = {.kind = NOTIFY_RELEASE_VOTE,
@@ -551,6 +550,10 @@ void lifecycle_turn(struct node *n, struct outbox *outbox)
 		external_observe_term(n->external, worker_epoch(n->worker).term);
 
 	const struct store_status status = store_status(n->store);
+	struct store_description store;
+
+	if (status.state == STORE_NO_QUORUM)
+		store_describe(n->store, n->now_us, &store);
 	const struct role_observation observed = {
 		.now_us = n->now_us,
 		.store = status.state,
@@ -559,6 +562,7 @@ void lifecycle_turn(struct node *n, struct outbox *outbox)
 		.position = status.stats.applied,
 		.map = store_map(n->store),
 		.reason = status.reason,
+		.missing = status.state == STORE_NO_QUORUM ? &store.missing : NULL,
 	};
 	role_monitor_turn(&n->lifecycle.role, &observed, outbox);
 	record_role_state(n);

@@ -115,6 +115,15 @@ struct store_quorum {
 };
 
 #define STORE_TOLERANCE_MAX 128u
+#define STORE_NAMES_MAX     400u
+
+/* The voters that a node without a quorum waits for. */
+struct store_missing {
+	char needed[STORE_NAMES_MAX]; /* for display, such as "1 of b, c" */
+	/* The arguments for confirm-loss. Empty while that would be refused, because one of these
+	 * voters still runs. */
+	char lost[STORE_NAMES_MAX];
+};
 
 struct store_description {
 	struct id id; /* none if no store is known */
@@ -122,6 +131,7 @@ struct store_description {
 	struct id director;        /* none if unknown */
 	const char *director_name; /* "" if unknown */
 	struct store_quorum quorum;
+	struct store_missing missing; /* empty except in STORE_NO_QUORUM */
 	/* A sentence that says which failures the store survives now. */
 	char fault_tolerance[STORE_TOLERANCE_MAX];
 	/* This node votes, and no other reachable scheduler has a copy of the state. */

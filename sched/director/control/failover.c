@@ -319,6 +319,16 @@ static void stage_marker(struct director *d)
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_HAND_OVER});
 }
 
+static void list_schedulers(const struct director *d, struct held_record *marker)
+{
+	marker->scheduler_count = 0;
+	if (!d->standbys.known || d->standbys.count == STORE_REPLICAS_MAX)
+		return;
+	marker->schedulers[marker->scheduler_count++] = d->config.self;
+	for (uint32_t i = 0; i < d->standbys.count; i++)
+		marker->schedulers[marker->scheduler_count++] = d->standbys.items[i].node;
+}
+
 /* Stop assigning and reserve the role for `target`. A `ttl_us` of 0 never expires. */
 static void start_marking(struct director *d, struct id target, uint64_t ttl_us)
 {
@@ -333,6 +343,8 @@ static void start_marking(struct director *d, struct id target, uint64_t ttl_us)
 	handover->marker.is_voter = d->standbys.has_quorum;
 	handover->marker.boot = is_self(d, target) ? d->config.boot : 0;
 	failover_node_name(d, target, handover->marker.name);
+	if (is_self(d, target))
+		list_schedulers(d, &handover->marker);
 	stage_marker(d);
 }
 
@@ -541,6 +553,24 @@ static bool held_node_is_back(const struct director *d)
 	return restarted && standbys_is_ready(standbys_find(d, f->held.node));
 }
 
+static bool joined_after_stop(const struct held_record *held, struct id node)
+{
+	for (uint32_t i = 0; i < held->scheduler_count; i++)
+		if (id_equal(held->schedulers[i], node))
+			return false;
+	return held->scheduler_count > 0;
+}
+
+/* True if a scheduler that the stopped director did not know leads, or could take over. */
+static bool has_replacement(const struct director *d)
+{
+	for (uint32_t i = 0; i < d->standbys.count; i++)
+		if (standbys_is_ready(&d->standbys.items[i]) &&
+		    joined_after_stop(&d->failover.held, d->standbys.items[i].node))
+			return true;
+	return joined_after_stop(&d->failover.held, d->config.self);
+}
+
 /* Returns NULL while the hold should continue. */
 static const char *hold_end_reason(const struct director *d)
 {
@@ -556,6 +586,8 @@ static const char *hold_end_reason(const struct director *d)
 	/* Other schedulers have the votes now, so it would return as a learner and cannot lead. */
 	if (!(standby && standby->is_voter) && d->standbys.has_quorum && standbys_first_ready(d))
 		return "it was replaced as voter";
+	if (!alive && has_replacement(d))
+		return "a new scheduler replaced it";
 	/* Wall clocks may disagree, so also limit the hold by the time elapsed on this node. */
 	if (f->held.expires_us &&
 	    (d->wall_us >= f->held.expires_us || d->now_us >= d->serving_since_us + ttl_us))

@@ -4,7 +4,7 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
-enum { ROLE_FIELDS = 10, HELD_FIELDS = 7 };
+enum { ROLE_FIELDS = 10, HELD_FIELDS_MIN = 7, HELD_FIELDS = 8 };
 
 const char *role_cause_name(enum role_cause cause)
 {
@@ -79,17 +79,20 @@ enum err held_record_encode(const struct held_record *held, struct buffer *out)
 	pack_str(&p, held->name);
 	pack_bool(&p, held->by_operator);
 	pack_u64(&p, held->boot);
+	pack_array(&p, held->scheduler_count);
+	for (uint32_t i = 0; i < held->scheduler_count; i++)
+		pack_id(&p, held->schedulers[i]);
 	return pack_err(&p);
 }
 
 enum err held_record_decode(struct bytes record, struct held_record *out)
 {
-	struct held_record held;
+	struct held_record held = {0};
 	struct unpack u;
 	uint32_t n;
 
 	unpack_init(&u, record);
-	n = unpack_array(&u, HELD_FIELDS);
+	n = unpack_array(&u, HELD_FIELDS_MIN);
 	held.node = unpack_id(&u);
 	held.since_us = unpack_u64(&u);
 	held.expires_us = unpack_u64(&u);
@@ -97,9 +100,13 @@ enum err held_record_decode(struct bytes record, struct held_record *out)
 	unpack_str(&u, held.name, sizeof(held.name));
 	held.by_operator = unpack_bool(&u);
 	held.boot = unpack_u64(&u);
-	if (id_is_none(held.node))
+	if (n >= HELD_FIELDS)
+		held.scheduler_count = unpack_array(&u, 0);
+	if (id_is_none(held.node) || held.scheduler_count > STORE_REPLICAS_MAX)
 		unpack_fail(&u, ERR_MALFORMED);
-	if (unpack_end(&u, n - HELD_FIELDS) != OK)
+	for (uint32_t i = 0; i < held.scheduler_count && unpack_err(&u) == OK; i++)
+		held.schedulers[i] = unpack_id(&u);
+	if (unpack_end(&u, n > HELD_FIELDS ? n - HELD_FIELDS : 0) != OK)
 		return unpack_err(&u);
 	*out = held;
 	return OK;

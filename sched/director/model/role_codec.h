@@ -4,7 +4,7 @@
  *
  *     role  [node, generation, term, since_us, cause, previous, outage_ms, by_operator, name,
  *            previous_name]
- *     held  [node, since_us, expires_us, is_voter, name, by_operator, boot]
+ *     held  [node, since_us, expires_us, is_voter, name, by_operator, boot, [scheduler, ...]]
  *
  * Times are wall-clock batch stamps. Decoders skip trailing fields added by later versions. */
 #ifndef SCHED_DIRECTOR_MODEL_ROLE_CODEC_H
@@ -49,6 +49,9 @@ struct held_record {
 	char name[NAME_MAX_LEN + 1];
 	bool by_operator;
 	uint64_t boot; /* the boot that stopped; only a later one gets the role. 0 for any */
+	/* The schedulers known at the stop; any other is a replacement. None if unknown. */
+	uint32_t scheduler_count;
+	struct id schedulers[STORE_REPLICAS_MAX];
 };
 
 MUST_USE enum err role_record_encode(const struct role_record *role, struct buffer *out);

@@ -30,7 +30,7 @@ static const unsigned transitions[ROLE_STATE_COUNT] = {
 	[ROLE_HELD] = WITH_DIRECTOR | TO(NO_DIRECTOR) | TO(FAULT) | TO(EMPTY),
 	[ROLE_NO_DIRECTOR] = WITH_DIRECTOR | TO(NO_QUORUM) | TO(FAULT) | TO(EMPTY),
 	[ROLE_NO_QUORUM] = TO(NO_DIRECTOR) | TO(LOSS_UNCONFIRMED) | TO(FAULT) | TO(EMPTY),
-	[ROLE_LOSS_UNCONFIRMED] = TO(NO_DIRECTOR) | TO(FAULT) | TO(EMPTY),
+	[ROLE_LOSS_UNCONFIRMED] = TO(NO_DIRECTOR) | TO(NO_QUORUM) | TO(FAULT) | TO(EMPTY),
 	[ROLE_FAULT] = TO(NO_DIRECTOR) | TO(EMPTY),
 };
 
@@ -87,6 +87,7 @@ static void apply_observation(struct role_monitor *monitor, const struct role_ob
 		return;
 	}
 	load_records(monitor, observed);
+	monitor->loss_is_refused = observed->missing && observed->missing->lost[0] == '\0';
 	if (observed->store != STORE_NO_QUORUM)
 		monitor->no_quorum_since_us = 0;
 	else if (monitor->no_quorum_since_us == 0)
@@ -164,6 +165,8 @@ static enum role_state target_state(const struct role_monitor *monitor,
 	case STORE_UNCOUPLED:
 		return state_with_director(monitor, observed);
 	case STORE_NO_QUORUM:
+		if (monitor->loss_is_refused)
+			return ROLE_NO_QUORUM;
 		return observed->now_us >= monitor->no_quorum_since_us +
 						   monitor->confirm_after_ms * UINT64_C(1000)
 			       ? ROLE_LOSS_UNCONFIRMED
@@ -312,6 +315,32 @@ static void log_held_reminder(struct role_monitor *monitor, const struct role_ob
 	}
 }
 
+static void report_missing_voters(struct role_monitor *monitor, const struct store_missing *missing,
+				  struct outbox *outbox)
+{
+	char advice[STORE_NAMES_MAX + 80] = "see `witan director` on each running scheduler";
+	char text[sizeof(monitor->no_quorum_text)];
+
+	if (!missing) {
+		monitor->no_quorum_text[0] = '\0';
+		return;
+	}
+	if (monitor->state == ROLE_LOSS_UNCONFIRMED)
+		snprintf(advice, sizeof(advice),
+			 "if they are permanently lost, run `witan director confirm-loss %s`",
+			 missing->lost);
+	if (snprintf(text, sizeof(text),
+		     "no director now: a majority of the voters is unreachable (needs %s); %s",
+		     missing->needed, advice) >= (int)sizeof(text))
+		snprintf(text, sizeof(text),
+			 "no director now: a majority of the voters is unreachable; see `witan "
+			 "director`");
+	if (strcmp(text, monitor->no_quorum_text) == 0)
+		return;
+	memcpy(monitor->no_quorum_text, text, strlen(text) + 1);
+	outbox_log(outbox, LOG_LEVEL_WARN, "%s", text);
+}
+
 static uint64_t next_deadline_us(const struct role_monitor *monitor,
 				 const struct role_observation *observed)
 {
@@ -320,7 +349,8 @@ static uint64_t next_deadline_us(const struct role_monitor *monitor,
 
 	if (observed->store == STORE_NO_DIRECTOR && has_director(monitor))
 		check_us = monitor->director_seen_us + HANDOVER_GRACE_US;
-	else if (observed->store == STORE_NO_QUORUM && monitor->state == ROLE_NO_QUORUM)
+	else if (observed->store == STORE_NO_QUORUM && monitor->state == ROLE_NO_QUORUM &&
+		 !monitor->loss_is_refused)
 		check_us = monitor->no_quorum_since_us + monitor->confirm_after_ms * UINT64_C(1000);
 	else if ((observed->store == STORE_COUPLED || observed->store == STORE_UNCOUPLED) &&
 		 settle_deadline_us(monitor, observed) > observed->now_us)
@@ -347,6 +377,7 @@ void role_monitor_turn(struct role_monitor *monitor, const struct role_observati
 			   outbox);
 	log_director_change(monitor, &observed, outbox);
 	log_held_reminder(monitor, &observed, outbox);
+	report_missing_voters(monitor, observed.missing, outbox);
 	monitor->deadline_us = next_deadline_us(monitor, &observed);
 }
 

@@ -13,6 +13,8 @@
  *                       v     |
  *         LOSS_UNCONFIRMED ---+          any state with a director <--`held` record--> HELD
  *
+ * LOSS_UNCONFIRMED also requires that none of the missing voters runs.
+ *
  * Any state can move to FAULT (a disk failure), and from there to NO_DIRECTOR or EMPTY.
  *
  * COUPLED, SWITCHED_OVER and FAILED_OVER differ only in how the role last moved. A hand-over that
@@ -21,6 +23,7 @@
 #define SCHED_DIRECTOR_MODEL_ROLE_MONITOR_H
 
 #include "core/machine/outbox.h"
+#include "core/proto/rpc.h"
 #include "sched/api/role.h"
 #include "sched/director/model/role_codec.h"
 #include "sched/state/kv.h"
@@ -38,7 +41,8 @@ struct role_observation {
 	struct id director; /* id_none if there is none */
 	uint64_t position;  /* log position; the records are reloaded when it changes */
 	const struct kv *map;
-	const char *reason; /* why leadership last changed */
+	const char *reason;                  /* why leadership last changed */
+	const struct store_missing *missing; /* may be NULL */
 };
 
 struct role_monitor {
@@ -48,6 +52,9 @@ struct role_monitor {
 	uint64_t now_us;             /* never decreases */
 	uint64_t director_seen_us;   /* initially the monitor's start time */
 	uint64_t no_quorum_since_us; /* 0 while there is a quorum */
+	bool loss_is_refused;        /* confirm-loss would be, so it is not advised */
+	/* The error for requests while there is no quorum, as last logged; otherwise "". */
+	char no_quorum_text[RPC_ERROR_MAX];
 	struct epoch epoch;
 	uint64_t epoch_since_us; /* when the epoch was first observed */
 	struct id director;

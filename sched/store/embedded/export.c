@@ -5,6 +5,7 @@
 
 #include "core/proto/node_info.h"
 #include "sched/store/embedded/internal.h"
+#include "sched/store/embedded/last_leader.h"
 
 static void list_voters(const struct voters *voters, char *out, size_t size)
 {
@@ -48,6 +49,7 @@ enum err embedded_export(const struct keyring *keyring, const struct disk_reader
 	out->known_generation = s->generations.latest.number;
 	if (!embedded_is_empty(s) && !embedded_is_blank(s))
 		describe_replica(s, out);
+	out->is_last_leader = last_leader_verify(s, disk, out);
 	const enum err err = commits_apply_whole_log(s);
 
 	if (err == OK)

@@ -2,6 +2,8 @@
 #ifndef SCHED_STORE_EMBEDDED_EXPORT_H
 #define SCHED_STORE_EMBEDDED_EXPORT_H
 
+#include "core/base/addr.h"
+#include "core/base/limits.h"
 #include "core/machine/disk.h"
 #include "core/proto/identity.h"
 #include "sched/state/kv.h"
@@ -14,8 +16,11 @@ struct embedded_export {
 	uint32_t restored_by;
 	uint64_t known_generation; /* the highest number that the node has heard of */
 	bool is_disputed;          /* the node knows of a later or a rival generation */
-	/* Only a sole voter's log is known to hold every acknowledged batch, and no other. */
+	/* Only these two are known to hold every acknowledged batch. See last_leader.h. */
 	bool is_sole_voter;
+	bool is_last_leader;
+	uint32_t peer_count; /* the schedulers that stopped before the last leader */
+	struct addr peers[STORE_REPLICAS_MAX];
 	char voter_names[256];
 	struct kv *map; /* with the whole log applied; the caller closes it */
 };

@@ -2,8 +2,9 @@
  *
  * The node repeats RAFT_LEAVE until the leader answers or VOTE_RELEASE_TIMEOUT_MS passes; a leader
  * handles its own request. A node that leaves is removed, and a replacement takes its vote at once.
- * A node that only stops keeps its vote, unless the rest would have no quorum; then it is demoted
- * to a learner first.
+ * A node that only stops keeps its vote, unless the rest would have no quorum. Then a spare
+ * scheduler takes the vote. Without a spare, the vote is dropped only if the set of voters may
+ * shrink (leave_keeps_voter_count); otherwise the cluster waits for a majority to return.
  *
  * The request goes to all members. Stopping and leaving look the same in gossip, and any future
  * leader has to tell them apart.
@@ -15,8 +16,14 @@
 
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
+#include "sched/store/embedded/last_leader.h"
 
 #define RESEND_INTERVAL_US 200000u
+
+bool leave_keeps_voter_count(const struct embedded_store *s)
+{
+	return !s->cfg.shrink_on_stop && voters_voting_count(&s->raft.voters) >= 3;
+}
 
 const struct vote_release *leave_find(const struct embedded_store *s, struct id node)
 {
@@ -171,6 +178,14 @@ bool embedded_quorum_depends_on(const struct embedded_store *s, struct id node)
 	return raft_is_leader(&s->raft) && is_voter(s, node) && is_needed_for_quorum(s, node, true);
 }
 
+/* True for a stop that no leader can act on, because there is no other member or no quorum. */
+static bool is_hopeless_stop(const struct embedded_store *s, const struct vote_release *release)
+{
+	return !release->permanent &&
+	       (s->raft.voters.count == 1 ||
+		(release->announced && embedded_state(s) == STORE_NO_QUORUM));
+}
+
 /* Returns true, with `result` set, when the release is over. On the leader it also decides
  * `needs_change`, which membership.c acts on. */
 static bool try_finish(struct embedded_store *s, struct vote_release *release,
@@ -179,6 +194,7 @@ static bool try_finish(struct embedded_store *s, struct vote_release *release,
 	bool self = id_equal(release->node, s->cfg.self), is_leader = raft_is_leader(&s->raft);
 	bool config_committed =
 		s->raft.voters_index <= s->raft.commit_index && !voters_is_joint(&s->raft.voters);
+	bool keeps_count = !release->permanent && leave_keeps_voter_count(s);
 
 	*result = release->needs_change || release->announced ? VOTE_RELEASE_DONE
 							      : VOTE_RELEASE_NOT_NEEDED;
@@ -188,15 +204,18 @@ static bool try_finish(struct embedded_store *s, struct vote_release *release,
 	if (!(is_removal(s, release) ? is_member(s, release->node) : is_voter(s, release->node)) &&
 	    config_committed && !(self && is_leader))
 		return true;
-	/* Give up on a timeout, or at once if the only member stops and so has no replacement. */
-	if (release->deadline_us <= s->now_us ||
-	    (!release->permanent && s->raft.voters.count == 1)) {
+	if (release->deadline_us <= s->now_us || is_hopeless_stop(s, release)) {
 		*result = VOTE_RELEASE_FAILED;
 		return true;
 	}
-	if (!is_leader || !raft_is_established_leader(&s->raft) || release->needs_change)
+	if (!is_leader || !raft_is_established_leader(&s->raft))
+		return false;
+	/* A spare can fail or take another vote, so the decision to move a vote is not final. */
+	if (release->needs_change && !(keeps_count && config_committed))
 		return false;
 	*result = VOTE_RELEASE_NOT_NEEDED;
+	if (keeps_count && !has_spare(s))
+		return true;
 	/* The last scheduler keeps its vote, because relaying witnesses could not give it back. */
 	if (!release->permanent && trust_has_ca(s->raft.cfg.trust) &&
 	    !embedded_has_successor(s, &s->raft.voters, release->node, false))
@@ -224,6 +243,8 @@ static void announce(struct embedded_store *s, struct vote_release *release, str
 
 void leave_turn(struct embedded_store *s, struct outbox *outbox)
 {
+	if (raft_is_established_leader(&s->raft))
+		s->leave.led_term = raft_term(&s->raft);
 	for (uint32_t i = 0; i < s->leave.count;) {
 		struct vote_release *release = &s->leave.releases[i];
 		enum vote_release_result result;
@@ -235,6 +256,8 @@ void leave_turn(struct embedded_store *s, struct outbox *outbox)
 				forget_replica(s, release->node);
 			else if (result != VOTE_RELEASE_FAILED)
 				record_departure(s, release->node, release->permanent);
+			if (id_equal(release->node, s->cfg.self) && !release->permanent)
+				last_leader_record(s, outbox);
 			*release = s->leave.releases[--s->leave.count];
 			respond(s, &finished, result, outbox);
 			continue;
@@ -255,6 +278,8 @@ static void handle_leave(struct embedded_store *s, const struct peer *from,
 	struct vote_release *release;
 
 	record_departure(s, from->id, msg->leave.permanent);
+	if (msg->term > s->leave.announced_term)
+		s->leave.announced_term = msg->term;
 	if (!raft_is_leader(&s->raft) || (release = find_or_add(s, from->id)) == NULL ||
 	    release->local)
 		return;

@@ -20,8 +20,13 @@ struct vote_release {
 struct leave_state {
 	struct vote_release releases[STORE_REPLICAS_MAX];
 	uint32_t count;
+	uint64_t led_term;       /* the last term in which this boot led */
+	uint64_t announced_term; /* the highest term in a RAFT_LEAVE */
 };
 
+/* True if a stop must not reduce the number of voters, so that any majority can restart the
+ * cluster. Two voters tolerate no failure anyway, so one of them may continue alone. */
+bool leave_keeps_voter_count(const struct embedded_store *s);
 /* Handle NOTIFY_RELEASE_VOTE. NOTIFY_VOTE_RELEASED follows, whatever the outcome. */
 void leave_begin(struct embedded_store *s, const struct notification *notification,
 		 struct outbox *outbox);

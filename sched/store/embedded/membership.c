@@ -76,6 +76,7 @@ static struct membership_candidate candidate_from_gossip(const struct embedded_s
 	uint64_t replace_after_us = (uint64_t)s->cfg.replace_after_ms * 1000;
 	bool left = known->state[VIEW_ALL] == MEMBER_LEFT ||
 		    known->state[VIEW_SCHEDULERS] == MEMBER_LEFT;
+	uint32_t slot = voters_find_node(&s->raft.voters, known->node);
 
 	memcpy(candidate.machine, known->machine, sizeof(candidate.machine));
 	/* A worker that is too old for the schema cannot be a witness. Such a scheduler exits when
@@ -86,7 +87,11 @@ static struct membership_candidate candidate_from_gossip(const struct embedded_s
 	candidate.responsive = raft_is_healthy(&s->raft, known->voter);
 	candidate.expired = !candidate.alive && known->down_since_us != 0 &&
 			    s->now_us - known->down_since_us >= replace_after_us;
-	candidate.left = known->leaving || (left && !candidate.alive && !known->stopping);
+	left = left && !candidate.alive && !known->stopping;
+	/* Its announcement was missed, so it may only have stopped. */
+	candidate.absent = left && leave_keeps_voter_count(s) && slot != VOTERS_NONE &&
+			   s->raft.voters.members[slot].votes;
+	candidate.left = known->leaving || (left && !candidate.absent);
 	candidate.stopping = known->stopping;
 	candidate.caught_up = candidate.alive && is_caught_up(s, known->voter);
 	candidate.cloned = clone_is_detected(s, known->voter);
@@ -156,10 +161,12 @@ uint32_t membership_candidates(const struct embedded_store *s,
 		const struct vote_release *release = leave_find(s, out[i].node);
 
 		restrict_witnesses(s, &out[i]);
-		out[i].absent = is_absent(s, out[i].node);
+		out[i].absent |= is_absent(s, out[i].node);
 		out[i].left |= release != NULL && release->permanent;
-		out[i].must_demote |=
-			release != NULL && !release->permanent && release->needs_change;
+		if (release == NULL || release->permanent || !release->needs_change)
+			continue;
+		out[i].yields_vote = leave_keeps_voter_count(s);
+		out[i].must_demote = !out[i].yields_vote;
 	}
 	return count;
 }

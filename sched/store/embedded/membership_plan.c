@@ -5,6 +5,8 @@
 
 #include "core/base/must.h"
 
+#define STOP_REASON "a voter needed for quorum is shutting down"
+
 /* The input of one decision. A slot is an index into current->members. `by_slot` has the candidate
  * for each, or NULL if its node is unknown. */
 struct planner {
@@ -94,7 +96,7 @@ static bool may_vote(const struct planner *p, uint32_t slot)
 
 	return candidate != NULL && candidate->alive && candidate->caught_up &&
 	       !(candidate->stopping && !p->current->members[slot].votes) && !is_stale(p, slot) &&
-	       !must_lose_vote(p, slot) && !candidate->expired;
+	       !must_lose_vote(p, slot) && !candidate->yields_vote && !candidate->expired;
 }
 
 static bool same_zone(const struct membership_candidate *a, const struct membership_candidate *b)
@@ -291,7 +293,7 @@ static const char *keep_healthy_voters(const struct planner *p, struct selection
 			reason = p->by_slot[i]->barred ? "not in the witnesses setting"
 				 : p->by_slot[i]->left ? "a voter left the cluster"
 				 : p->by_slot[i]->must_demote
-					 ? "a voter needed for quorum is shutting down"
+					 ? STOP_REASON
 					 : "a voter's log was copied or restored";
 		else if (!should_be_replaced(p, i))
 			set_vote(selection, i, true);
@@ -308,23 +310,25 @@ static void keep_unreplaced_voters(const struct planner *p, struct selection *se
 			set_vote(selection, i, true);
 }
 
-/* Give the votes of absent members to caught-up learners, but not a scheduler's vote to a witness.
- * Returns true if any moved. */
-static bool replace_absent_voters(const struct planner *p, struct selection *selection)
+/* Give the votes of absent and yielding members to caught-up learners, but not a scheduler's vote
+ * to a witness. Returns the reason if any moved, and otherwise NULL. */
+static const char *replace_absent_voters(const struct planner *p, struct selection *selection)
 {
-	bool moved = false;
+	const char *reason = NULL;
 
 	for (uint32_t out = 0; out < p->current->count; out++) {
+		const bool yields = p->by_slot[out] != NULL && p->by_slot[out]->yields_vote;
 		uint32_t in;
 
-		if (!selection->votes[out] || !is_absent(p, out))
+		if (!selection->votes[out] || !(yields || is_absent(p, out)))
 			continue;
 		set_vote(selection, out, false);
 		in = best_to_add(p, selection, p->current->members[out].scheduler);
 		set_vote(selection, in == VOTERS_NONE ? out : in, true);
-		moved |= !selection->votes[out];
+		if (!selection->votes[out])
+			reason = yields ? STOP_REASON : "a voter is not responding";
 	}
-	return moved;
+	return reason;
 }
 
 /* A voter that is dropped although it has not lost its WAL, or VOTERS_NONE. */
@@ -349,8 +353,9 @@ static const char *select_voters(const struct planner *p, struct selection *sele
 	}
 	keep_unreplaced_voters(p, selection);
 	*urgent = true;
-	if (replace_absent_voters(p, selection) && removal_reason == NULL)
-		return "a voter is not responding";
+	const char *move_reason = replace_absent_voters(p, selection);
+	if (move_reason != NULL && removal_reason == NULL)
+		return move_reason;
 	if (removal_reason != NULL) {
 		if (is_lone_scheduler(p, selection))
 			keep_only(p, selection, false, true);

@@ -29,6 +29,7 @@ struct membership_candidate {
 	bool left;        /* left permanently: remove it at once */
 	bool barred;      /* `left` is set because it may not be a witness */
 	bool must_demote; /* stops while needed for quorum: make it a learner at once */
+	bool yields_vote; /* the same, but only if a learner takes its vote */
 	bool stopping;    /* keeps its vote, but is not promoted */
 	bool cloned;      /* its WAL was cloned or restored: remove it at once */
 };

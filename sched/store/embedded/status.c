@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "core/proto/status_values.h"
 #include "sched/store/embedded/internal.h"
@@ -62,45 +63,115 @@ bool embedded_is_last_replica(const struct embedded_store *s)
 	return votes;
 }
 
+static uint64_t no_quorum_after_us(const struct raft *r)
+{
+	return 3 * raft_election_max_us(r);
+}
+
 /* A leaderless voter keeps asking the others for votes, so it knows which of them answer. Other
  * members rely on gossip. */
-static bool reaches_majority(const struct embedded_store *s, uint64_t timeout_us)
+static bool is_reachable(const struct embedded_store *s, const struct raft_member *member)
 {
 	const struct raft *r = &s->raft;
+	const struct raft_progress *peer = raft_find_progress_const(r, member->voter);
+
+	if (peer == NULL)
+		return true;
+	if (!raft_is_voter(r))
+		return embedded_sees_alive(s, member->node);
+	return peer->timing.heard_us != 0 &&
+	       peer->timing.heard_us + no_quorum_after_us(r) > s->now_us;
+}
+
+static bool reaches_majority(const struct embedded_store *s)
+{
 	bool reachable[STORE_REPLICAS_MAX];
 
-	for (uint32_t i = 0; i < r->voters.count; i++) {
-		const struct raft_member *member = &r->voters.members[i];
-		const struct raft_progress *peer = raft_find_progress_const(r, member->voter);
-
-		if (peer == NULL)
-			reachable[i] = true;
-		else if (raft_is_voter(r))
-			reachable[i] = peer->timing.heard_us != 0 &&
-				       peer->timing.heard_us + timeout_us > s->now_us;
-		else
-			reachable[i] = embedded_sees_alive(s, member->node);
-	}
-	return voters_have_quorum(&r->voters, reachable);
+	for (uint32_t i = 0; i < s->raft.voters.count; i++)
+		reachable[i] = is_reachable(s, &s->raft.voters.members[i]);
+	return voters_have_quorum(&s->raft.voters, reachable);
 }
 
 enum store_state embedded_state(const struct embedded_store *s)
 {
 	const struct raft *r = &s->raft;
-	uint64_t timeout_us = 3 * raft_election_max_us(r);
 
 	if (s->fault != OK || s->disk_full || raft_disk_is_stalled(r))
 		return STORE_FAULT;
 	if (r->voters.count == 0)
 		return STORE_EMPTY;
 	if (embedded_is_leaderless_learner(s))
-		return reaches_majority(s, timeout_us) ? STORE_NO_DIRECTOR : STORE_NO_QUORUM;
+		return reaches_majority(s) ? STORE_NO_DIRECTOR : STORE_NO_QUORUM;
 	if (s->leadership.notified && !id_is_none(s->leadership.last.leader.node_id))
 		return has_standby(s) ? STORE_COUPLED : STORE_UNCOUPLED;
 	if (id_is_none(r->leader) && s->leadership.lost_us != 0 &&
-	    s->leadership.lost_us + timeout_us <= s->now_us && !reaches_majority(s, timeout_us))
+	    s->leadership.lost_us + no_quorum_after_us(r) <= s->now_us && !reaches_majority(s))
 		return STORE_NO_QUORUM;
 	return STORE_NO_DIRECTOR;
+}
+
+/* How many more voters make a majority of the new set or, if joint, of the old one. */
+static uint32_t shortfall(const struct embedded_store *s, bool old_set)
+{
+	uint32_t size = 0, reachable = 0;
+
+	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
+		const struct raft_member *member = &s->raft.voters.members[i];
+		const bool votes = old_set ? member->votes_in_old : member->votes;
+
+		size += votes;
+		reachable += votes && is_reachable(s, member);
+	}
+	return size == 0 || reachable > size / 2 ? 0 : size / 2 + 1 - reachable;
+}
+
+/* Append the member's name, or its id if no name identifies it. */
+static void append_name(const struct embedded_store *s, const struct raft_member *member,
+			const char *separator, char out[STORE_NAMES_MAX])
+{
+	const char *name = membership_node_name(s, member->node);
+	const struct id_text id = id_text(member->node);
+	const size_t len = strlen(out);
+
+	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
+		const struct id other = s->raft.voters.members[i].node;
+
+		if (!id_equal(other, member->node) &&
+		    strcmp(membership_node_name(s, other), name) == 0)
+			name = "";
+	}
+	snprintf(out + len, STORE_NAMES_MAX - len, "%s%s", len > 0 ? separator : "",
+		 name[0] != '\0' ? name : id.s);
+}
+
+static struct store_missing find_missing(const struct embedded_store *s)
+{
+	const uint32_t in_new = shortfall(s, false), in_old = shortfall(s, true);
+	const uint32_t needed = in_new > in_old ? in_new : in_old;
+	struct store_missing missing = {0};
+	char names[STORE_NAMES_MAX] = "";
+	uint32_t count = 0;
+	bool any_runs = false;
+
+	if (embedded_state(s) != STORE_NO_QUORUM)
+		return missing;
+	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
+		const struct raft_member *member = &s->raft.voters.members[i];
+
+		if (!(member->votes || member->votes_in_old) || is_reachable(s, member))
+			continue;
+		count++;
+		any_runs |= embedded_sees_alive(s, member->node);
+		append_name(s, member, ", ", names);
+		append_name(s, member, " ", missing.lost);
+	}
+	if (needed < count)
+		snprintf(missing.needed, STORE_NAMES_MAX, "%" PRIu32 " of %.380s", needed, names);
+	else
+		memcpy(missing.needed, names, sizeof(names));
+	if (any_runs)
+		missing.lost[0] = '\0';
+	return missing;
 }
 
 /* The healthy voters beyond a majority; negative if too few. A joint configuration needs a majority
@@ -138,6 +209,7 @@ static struct store_quorum count_quorum(const struct embedded_store *s)
 const char *embedded_fault_tolerance(const struct embedded_store *s, char out[STORE_TOLERANCE_MAX])
 {
 	const struct store_quorum quorum = count_quorum(s);
+	const struct store_missing missing = find_missing(s);
 
 	if (quorum.voters == 0) {
 		snprintf(out, STORE_TOLERANCE_MAX, "no store here");
@@ -149,7 +221,10 @@ const char *embedded_fault_tolerance(const struct embedded_store *s, char out[ST
 			 "store`, then retire one");
 		return out;
 	}
-	if (quorum.lost)
+	if (missing.needed[0] != '\0')
+		snprintf(out, STORE_TOLERANCE_MAX,
+			 "no quorum: nothing is committed; waiting for %.80s", missing.needed);
+	else if (quorum.lost)
 		snprintf(out, STORE_TOLERANCE_MAX, "no quorum: nothing is committed");
 	else if (embedded_quorum_lost_us(s) != 0)
 		snprintf(out, STORE_TOLERANCE_MAX, "no director: nothing is committed");
@@ -239,6 +314,7 @@ void embedded_describe(const struct embedded_store *s, uint64_t now_us,
 		.director = director,
 		.director_name = known == NULL ? "" : known->name,
 		.quorum = count_quorum(s),
+		.missing = find_missing(s),
 		.is_last_replica = embedded_is_last_replica(s),
 		.member_count = s->raft.voters.count,
 	};

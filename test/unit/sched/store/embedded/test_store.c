@@ -261,8 +261,8 @@ static void three_schedulers_become_three_voters(void **state)
 	world_kill(w, 2);
 	world_run(w, 10000 * MS);
 	assert_true(embedded_is_last_replica(w->node[0].store));
-	assert_string_equal(embedded_fault_tolerance(w->node[0].store, text),
-			    "no quorum: nothing is committed");
+	assert_non_null(strstr(embedded_fault_tolerance(w->node[0].store, text),
+			       "no quorum: nothing is committed; waiting for 1 of "));
 	end(w);
 }
 

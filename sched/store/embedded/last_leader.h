@@ -1,0 +1,23 @@
+/* Records that a stopping leader holds every committed entry, for `witan store migrate`.
+ *
+ * A leader has all entries committed up to its term. No later term has a leader if every quorum
+ * includes this node or a voter that announced its stop in that term or before. This holds only
+ * until those voters start again, which a stopped node cannot see. The record therefore lists
+ * their addresses, so that the migration can at least refuse while one of them runs.
+ *
+ * File: msgpack [voter, boot, term, commit index, [address as text, ...]]. */
+#ifndef SCHED_STORE_EMBEDDED_LAST_LEADER_H
+#define SCHED_STORE_EMBEDDED_LAST_LEADER_H
+
+#include "core/machine/outbox.h"
+#include "sched/store/embedded/export.h"
+
+struct embedded_store;
+
+/* Write the record if the above holds. Call when this node stops. */
+void last_leader_record(const struct embedded_store *s, struct outbox *outbox);
+/* True if the record is from the last boot and term of the replica just opened. Fills `peers`. */
+bool last_leader_verify(const struct embedded_store *s, const struct disk_reader *disk,
+			struct embedded_export *out);
+
+#endif
