@@ -228,6 +228,8 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Workers that may be witnesses: any, none or full node ids; set it on every scheduler")  \
 	X(store, FLAG, spread, "no", 0, 1, SHARED,                                                 \
 	  "Never put two voters on one machine; no: allow it if there are too few machines")       \
+	X(store, FLAG, shrink_on_stop, "no", 0, 1, PLAIN,                                          \
+	  "Let stopping voters shrink the quorum; a restart then needs the last one to stop")      \
 	X(store, NUMBER, replace_after_s, "600", 1, 86400, SHARED,                                 \
 	  "Time until a dead replica is dropped, and a witness may replace a scheduler")           \
 	X(store, NUMBER, confirm_after_s, "30", 0, 86400, PLAIN,                                   \

@@ -156,12 +156,8 @@ static const char *no_director_reason(const struct node *n)
 		return NULL;
 	if (n->external)
 		return external_problem(n->external);
-	if (n->lifecycle.role.state == ROLE_NO_QUORUM)
-		return "no director now: a majority of the voters is unreachable; see `witan "
-		       "director`";
-	if (n->lifecycle.role.state == ROLE_LOSS_UNCONFIRMED)
-		return "no director now: a majority of the voters is unreachable; if they are "
-		       "permanently lost, run `witan director confirm-loss`";
+	if (n->lifecycle.role.no_quorum_text[0] != '\0')
+		return n->lifecycle.role.no_quorum_text;
 	return NULL;
 }
 

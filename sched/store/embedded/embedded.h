@@ -32,6 +32,7 @@ struct embedded_config {
 	uint8_t machine[16]; /* hash of the machine id */
 	char zone[NAME_MAX_LEN + 1];
 	bool spread;                   /* never put two voters on one machine */
+	bool shrink_on_stop;           /* see leave_keeps_voter_count */
 	const struct keyring *keyring; /* borrowed; must outlive the store */
 	uint64_t seed;                 /* from the kernel's entropy */
 	/* Borrowed like `keyring`; both may change between steps. NULL means shared-key mode. */
