@@ -158,10 +158,49 @@ static void poll_next_address(struct node *n, struct outbox *outbox)
 	}
 	poll_address(n, m->referral, outbox);
 	poll_address(n, n->enrolment.last_reply, outbox);
-	m->referral = n->enrolment.last_reply = (struct addr){0};
-	/* Ordinary beacons are under the cluster key. */
-	if ((n->config->discovery & DISCOVER_MULTICAST) && swim_size(n->views[VIEW_ALL]) == 1)
+	poll_address(n, m->caller, outbox);
+	m->referral = m->caller = n->enrolment.last_reply = (struct addr){0};
+	/* Ordinary beacons are under the cluster key. One of the nodes that are cut off together
+	 * asks for all of them, on average. */
+	if ((n->config->discovery & DISCOVER_MULTICAST) &&
+	    (id_hash(n->identity->id) + m->polls) % swim_size(n->views[VIEW_ALL]) == 0)
 		enrolment_send_beacon(&n->enrolment, n, true);
+}
+
+void credential_manager_note_caller(struct node *n, struct addr scheduler)
+{
+	n->credential_manager.caller = scheduler;
+}
+
+/* After a restore or a recovery, the director may be the one that has missed a rotation. */
+static bool may_be_outdated(const struct node *n)
+{
+	const struct credential_manager *m = &n->credential_manager;
+
+	return n->lifecycle.is_director && m->store_generation > 1 && m->candidate_count > 0;
+}
+
+static void clear_if_member(void *context, const struct member *member)
+{
+	struct addr *addr = context;
+
+	if (addr_equal(member->info->addr, *addr))
+		*addr = (struct addr){0};
+}
+
+/* Poll a discovered address at which gossip has found no member. A scheduler there grants its newer
+ * keys. A worker polls back, and then offers its bundle. */
+static void poll_next_nonmember(struct node *n, struct outbox *outbox)
+{
+	struct credential_manager *m = &n->credential_manager;
+
+	for (uint32_t tried = 0; tried < m->candidate_count; tried++) {
+		struct addr addr = m->candidates[m->next_address++ % m->candidate_count];
+
+		swim_for_each(n->views[VIEW_ALL], clear_if_member, &addr);
+		if (poll_address(n, addr, outbox))
+			return;
+	}
 }
 
 /* The first check without a director sends nothing, so an ordinary failover causes no polls. */
@@ -169,10 +208,14 @@ static void poll_if_cut_off(struct node *n, struct outbox *outbox)
 {
 	struct credential_manager *m = &n->credential_manager;
 
-	if (has_director(n))
+	if (may_be_outdated(n)) {
+		poll_next_nonmember(n, outbox);
+		m->polls++;
+	} else if (has_director(n)) {
 		m->polls = 0;
-	else if (m->polls++ > 0)
+	} else if (m->polls++ > 0) {
 		poll_next_address(n, outbox);
+	}
 	m->poll_us = n->now_us + (m->polls <= FAST_POLLS ? SECOND_US : SLOW_POLL_US);
 }
 
@@ -424,6 +467,8 @@ static void handle_notification(struct node *n, const struct notification *notif
 	struct credential_manager *m = &n->credential_manager;
 	struct credentials *own = n->credentials;
 
+	if (notification->kind == NOTIFY_LEADER)
+		m->store_generation = notification->leader.epoch.generation;
 	if (notification->kind == NOTIFY_CANDIDATE)
 		remember(m->candidates, &m->candidate_count, notification->candidate.addr);
 	else if (notification->kind != NOTIFY_MEMBER)
@@ -461,7 +506,7 @@ uint64_t credential_manager_deadline_us(const struct node *n)
 
 	if (!trust_has_ca(n->trust) || m->revoked)
 		return UINT64_MAX;
-	if (m->poll_us < deadline_us && (m->polls > 0 || !has_director(n)))
+	if (m->poll_us < deadline_us && (m->polls > 0 || !has_director(n) || may_be_outdated(n)))
 		deadline_us = m->poll_us;
 	return m->notices_left > 0 && m->notice_us < deadline_us ? m->notice_us : deadline_us;
 }

@@ -2,7 +2,8 @@
  *
  * The node sends RPC_CREDENTIALS when a scheduler notifies it, and to the director after each save.
  * Without a director it may have missed a rotation, so it polls schedulers over enrolment links.
- * A scheduler also adopts the bundles that it finds in the store or that other nodes offer.
+ * After a restore it is the director that may have missed one, so it polls the discovered nodes that
+ * are not members. A scheduler also adopts the bundles that it finds in the store or that other nodes offer.
  *
  * Invariants:
  *  1. A bundle takes effect at once, but is confirmed only when it is on disk. Its store keys
@@ -36,7 +37,9 @@ struct credential_manager {
 	struct addr candidates[CREDENTIALS_CONTACTS_MAX]; /* from discovery */
 	uint32_t candidate_count;
 	struct addr referral; /* from a worker that was polled */
-	uint64_t offer_us;    /* earliest time to offer our bundle again */
+	struct addr caller;   /* a scheduler that has polled this worker */
+	uint64_t store_generation;
+	uint64_t offer_us; /* earliest time to offer our bundle again */
 
 	/* A standby's notices of a revocation, for the nodes that the director cannot reach. */
 	struct id last_notified;
@@ -55,6 +58,8 @@ bool credential_manager_owns_response(const struct node *n, const struct event *
 
 void credential_manager_handle_notice(struct node *n, const struct event *event,
 				      struct outbox *outbox);
+/* A worker without a director includes `scheduler` in its next poll. */
+void credential_manager_note_caller(struct node *n, struct addr scheduler);
 /* On a scheduler, merge an encoded bundle into its own. One from another CA is ignored. */
 void credential_manager_merge(struct node *n, struct bytes encoded, struct outbox *outbox);
 

@@ -78,6 +78,16 @@ static void refer_to_director(const struct node *n, const struct event *event,
 	buffer_fini(&body);
 }
 
+/* A restored scheduler's certificate is as old as the saved credentials, so it may have expired. */
+static bool is_certified_scheduler(const struct node *n, const struct credentials_request *args)
+{
+	const enum trust_verdict verdict =
+		trust_check(n->trust, &args->certificate, args->key, 0, false);
+
+	return (verdict == TRUST_ACCEPTED || verdict == TRUST_EXPIRED) &&
+	       (args->certificate.roles & ROLE_SCHEDULER) != 0;
+}
+
 static void serve(struct node *n, const struct event *event, struct bytes arguments,
 		  const struct rpc_response *approval, struct outbox *outbox)
 {
@@ -95,6 +105,8 @@ static void serve(struct node *n, const struct event *event, struct bytes argume
 	}
 	if (args.bundle.len > 0)
 		credential_manager_merge(n, args.bundle, outbox);
+	if (!n->director && is_certified_scheduler(n, &args))
+		credential_manager_note_caller(n, event->frame.peer.addr);
 	if (!n->director || !credentials_has_ca_secret(n->credentials))
 		refer_to_director(n, event, outbox);
 	else if (trust_is_revoked(n->trust, event->frame.peer.id))
