@@ -11,6 +11,7 @@
 #include "cli/cmd/store_init.h"
 #include "cli/cmd/store_migrate.h"
 #include "cli/cmd/store_restore.h"
+#include "cli/cmd/store_salvage.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/must.h"
 #include "core/proto/listing.h"
@@ -208,6 +209,20 @@ static const struct command subcommands[] = {
 		.run = store_restore_run,
 	},
 	{
+		.name = "salvage",
+		.summary = "Start a new generation from a damaged replica",
+		.description = "For a stopped scheduler that holds the only copy of the embedded "
+			       "store. Reports what is missing, asks for confirmation, and "
+			       "continues from the valid part of the log. The original files are "
+			       "kept in store-aside-DATE-TIME/. A replica with intact peers needs "
+			       "no salvage: it recovers when it starts.\nWith --check, the exit "
+			       "code is 1 if there is damage.",
+		.options = {store_salvage_options, yes_options},
+		.examples = {"sudo witan store salvage --check", "sudo witan store salvage"},
+		.scope = SCOPE_LOCAL,
+		.run = store_salvage_run,
+	},
+	{
 		.name = "migrate",
 		.summary = "Move the cluster state to another back end",
 		.description = "Add the database's settings to the configuration file, and stop "
@@ -253,7 +268,7 @@ static const struct command subcommands[] = {
 const struct command store_command = {
 	.name = "store",
 	.alias = "db",
-	.summary = "Show replicas, back up, restore, migrate, or resolve a split brain",
+	.summary = "Show replicas, back up, restore, migrate, or repair the store",
 	.description =
 		"Without a subcommand, shows for each scheduler its side, the director of that "
 		"side, the numbers of waiting, running and ended jobs, the last log entry and the "

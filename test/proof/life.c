@@ -1,6 +1,7 @@
 #include "test/proof/life.h"
 
 #include "test/proof/client.h"
+#include "test/proof/disk_damage.h"
 
 enum { SPARES = 2, FAULTS_MS = 10000, CALM_MS = 12000 };
 
@@ -59,7 +60,7 @@ static bool is_whole(const struct world *w)
 	return true;
 }
 
-static void lose_disk(struct life *l, uint32_t at)
+static void lose_disk(struct life *l, uint32_t at, bool whole)
 {
 	struct world *w = l->w;
 
@@ -67,7 +68,10 @@ static void lose_disk(struct life *l, uint32_t at)
 		return;
 	say(w, "disk lost", at);
 	l->sum->disks_lost++;
-	world_wipe(w, at);
+	if (whole)
+		world_wipe(w, at);
+	else
+		disk_damage_random(w, at);
 	world_up(w, at);
 }
 
@@ -393,7 +397,10 @@ static void fault(struct life *l)
 		break;
 	case 15:
 	case 16:
-		lose_disk(l, at);
+		lose_disk(l, at, power);
+		break;
+	case 28:
+		lose_disk(l, at, false);
 		break;
 	case 17:
 		world_pause(w, at, rng_between(&w->rng, 50, 1500) * MS);

@@ -1,5 +1,7 @@
 #include "test/proof/story.h"
 
+#include "test/proof/damage_schedules.h"
+
 const struct story stories[] = {
 	{"figure-8", story_figure_8, 5, 5},
 	{"unverified-suffix", story_unverified_suffix, 5, 5},
@@ -34,6 +36,10 @@ const struct story stories[] = {
 	{"proposer-gone", story_proposer_gone, 3, 3},
 	{"proposer-unheard", story_proposer_unheard, 3, 3},
 	{"birth-ended", story_birth_ended, 5, 5},
+	{"damaged-sole-voter", schedule_damaged_sole_voter, 1, 1},
+	{"damaged-older-file", schedule_damaged_older_file, 1, 1},
+	{"damaged-voter", schedule_damaged_voter, 3, 3},
+	{"damaged-everywhere", schedule_damaged_everywhere, 3, 3},
 };
 const uint32_t story_count = sizeof(stories) / sizeof(stories[0]);
 

@@ -367,6 +367,7 @@ bool world_start(struct world *w, uint32_t at, char why[200])
 	cfg.self = n->id;
 	cfg.roles = n->scheduler ? ROLE_SCHEDULER : ROLE_WORKER;
 	cfg.founder = n->founder;
+	cfg.on_damage = n->damaged ? DAMAGE_REJOIN : DAMAGE_REFUSE;
 	if (n->late) /* what is set where a cluster begins is not copied to who joins it */
 		cfg.bootstrap_expect = 0;
 	cfg.machine[0] = machine(w, at);
@@ -386,6 +387,7 @@ bool world_start(struct world *w, uint32_t at, char why[200])
 		n->down_us = w->now;
 		return false;
 	}
+	n->damaged = damage_is_present(n->store);
 	n->wake_us = w->now;
 	for (uint32_t i = 0; i < w->count; i++) {
 		if (i == at)

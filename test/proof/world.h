@@ -45,6 +45,7 @@ struct wnode {
 	bool told_down;     /* the others' views say so */
 	bool scheduler, founder, late, wiped, full;
 	bool left;        /* for good: nobody starts it again */
+	bool damaged;     /* by disk_damage.c; otherwise, finding damage at a start is an error */
 	bool twin;        /* a second machine with another's identity */
 	uint64_t slow_us; /* added to every sync */
 	uint64_t checked; /* commit index checked */

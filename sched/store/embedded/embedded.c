@@ -57,6 +57,42 @@ static void init(struct embedded_store *s, const struct embedded_config *cfg, ui
 	buffer_init(&s->plaintext, FRAME_MAX);
 }
 
+/* Load the WAL that continues `found`. ERR_CORRUPT means that synced data is lost. */
+static enum err load_wal(struct embedded_store *s, const struct disk_reader *disk,
+			 const struct snapshot_loaded *found, char error[200])
+{
+	const struct snapshot_header *header = &found->header;
+	enum err err =
+		wal_load(&s->wal, disk, &s->raft.log, header->index, header->epoch.term, error);
+
+	if (err != OK && err != ERR_CORRUPT)
+		return err;
+	if (id_is_none(s->wal.store))
+		s->wal.store = header->store;
+	if (header->index != 0 && !id_equal(header->store, s->wal.store)) {
+		snprintf(
+			error, 200,
+			"%s and store/wal-* belong to different stores; move the foreign files out "
+			"of store/",
+			snapshot_name(header->index).s);
+		return ERR_MALFORMED;
+	}
+	if (err == OK && header->index != 0 && !wal_exists(&s->wal)) {
+		snprintf(error, 200, "found %s but no log files store/wal-*",
+			 snapshot_name(header->index).s);
+		return ERR_CORRUPT;
+	}
+	/* A skipped snapshot is the cause if the log is intact but does not start early enough. */
+	if (err == OK || found->skipped_index == 0 || !s->wal.needs_snapshot)
+		return err;
+	if (found->skipped_err == ERR_CORRUPT)
+		snprintf(error, 200, "%s is damaged", snapshot_name(found->skipped_index).s);
+	else
+		snprintf(error, 200, "cannot read %s: %s", snapshot_name(found->skipped_index).s,
+			 err_text(found->skipped_err));
+	return found->skipped_err;
+}
+
 /* Load the snapshot and the WAL, and increment the boot count. That must be synced before this node
  * takes part in Raft. */
 static enum err restore(struct embedded_store *s, const struct disk_reader *disk, char error[200])
@@ -68,28 +104,13 @@ static enum err restore(struct embedded_store *s, const struct disk_reader *disk
 	if (err != OK)
 		return err;
 	s->kv = found.kv == NULL ? kv_open(STATE_MAX) : found.kv;
-	err = wal_load(&s->wal, disk, &s->raft.log, found.header.index, found.header.epoch.term,
-		       error);
-	if (err != OK)
+	err = load_wal(s, disk, &found, error);
+	if (err != OK && err != ERR_CORRUPT)
 		return err;
 	memcpy(s->compaction.stale, found.stale, sizeof(found.stale));
 	s->compaction.stale_count = found.stale_count;
-	if (!wal_exists(&s->wal)) {
-		if (found.header.index == 0)
-			return OK;
-		snprintf(error, 200,
-			 "found %s but no log files store/wal-*; remove store/ to let this node "
-			 "rejoin as a new member",
-			 snapshot_name(found.header.index).s);
-		return ERR_CORRUPT;
-	}
-	if (found.header.index != 0 && !id_equal(found.header.store, s->wal.store)) {
-		snprintf(error, 200,
-			 "%s and store/wal-* belong to different stores; remove store/ to let this "
-			 "node rejoin as a new member",
-			 snapshot_name(found.header.index).s);
-		return ERR_CORRUPT;
-	}
+	if (err == OK && !wal_exists(&s->wal))
+		return OK;
 	s->compaction.snapshot = found.header;
 	s->compaction.snapshot_size = found.size;
 	s->compaction.rekey.due = found.stale_key;
@@ -98,6 +119,8 @@ static enum err restore(struct embedded_store *s, const struct disk_reader *disk
 	s->applied_term = found.header.epoch.term;
 	s->restored_pending = found.header.index != 0 && embedded_is_scheduler(s);
 	raft_restore(&s->raft, &found.header.voters, found.header.voters_index, s->now_us);
+	if (err == ERR_CORRUPT)
+		return damage_handle(s, error);
 	s->wal.state.boot++;
 	wal_append_state(&s->wal);
 	s->raft.state_seq++;
@@ -160,6 +183,8 @@ static void handle_frame(struct embedded_store *s, const struct event *event, st
 		s->rejected++;
 		return;
 	}
+	if (damage_handle_invitation(s, &msg, outbox))
+		return;
 	if (msg.kind >= RAFT_GENERATION) {
 		if (generation_sync_step(s, from, &msg, outbox) && msg.kind == RAFT_PROBE_RESPONSE)
 			quorum_recovery_handle_probe_response(s, from, &msg);
@@ -202,6 +227,24 @@ static void handle_disk_full(struct embedded_store *s, struct outbox *outbox)
 	embedded_notify_fault(ERR_NO_SPACE, "no space left for the store's log", outbox);
 }
 
+/* No write is in progress, so the WAL is durable up to its end. */
+static void write_sync_mark(const struct embedded_store *s, struct outbox *outbox)
+{
+	const struct wal_mark mark = {
+		.store = s->wal.store,
+		.voter = s->wal.voter,
+		.file = s->wal.file,
+		.offset = (uint32_t)s->wal.end_offset,
+		.generation_id = s->wal.generation.id,
+		.generation = s->wal.generation.number,
+		.last_index = s->raft.synced_index,
+		.wall_us = s->wall_us,
+		.is_only_member = damage_is_only_member(s),
+	};
+
+	wal_mark_write(&mark, outbox);
+}
+
 static void handle_wal_sync(struct embedded_store *s, enum err err, struct outbox *outbox)
 {
 	if (err == ERR_NO_SPACE) {
@@ -212,6 +255,8 @@ static void handle_wal_sync(struct embedded_store *s, enum err err, struct outbo
 	raft_handle_sync(&s->raft);
 	if (s->raft.state_synced_seq == s->raft.state_seq)
 		s->boot_synced = true;
+	if (s->boot_synced)
+		write_sync_mark(s, outbox);
 	if (s->disk_full) {
 		s->disk_full = false;
 		s->compaction.retry_us = 0;
@@ -335,7 +380,7 @@ static void op_step(struct store *store, const struct event *event, struct outbo
 	else if (event->kind == EVENT_DISK)
 		handle_disk(s, event, outbox);
 	else if (event->kind == EVENT_READ && event->read.token == s->readback_token)
-		wal_readback_handle_read(s, event);
+		wal_readback_handle_read(s, event, outbox);
 	else if (event->kind == EVENT_READ)
 		snapshot_transfer_handle_read(s, event, outbox);
 	else if (event->kind == EVENT_NOTIFICATION)
@@ -366,6 +411,10 @@ static void run_raft(struct embedded_store *s, struct outbox *outbox)
 	bool was_writing = s->raft.writing;
 	uint64_t token = was_writing ? s->wal_token : embedded_new_disk_token(s, DISK_OP_WAL_WRITE);
 
+	if (s->wal.truncate_due && s->wal.torn_file == 0 && !was_writing)
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "dropping an unfinished write: file=%s offset=%" PRIu64,
+			   wal_name(s->wal.file).s, s->wal.end_offset);
 	if (s->boot_synced) {
 		raft_tick(&s->raft, outbox);
 		membership_turn(s, outbox);
@@ -383,6 +432,7 @@ static void op_turn(struct store *store, uint64_t now_us, uint64_t wall_us, stru
 	set_now(s, now_us);
 	if (s->fault != OK || quarantine_in_progress(s))
 		return;
+	damage_turn(s, outbox);
 	retry_wal_write(s, outbox);
 	generation_sync_turn(s, outbox);
 	quorum_recovery_turn(s, outbox);
@@ -418,6 +468,7 @@ static uint64_t op_deadline_us(const struct store *store)
 	deadline_us = earliest(deadline_us, earliest(generation_sync_deadline_us(s),
 						     quorum_recovery_deadline_us(s)));
 	deadline_us = earliest(deadline_us, leave_deadline_us(s));
+	deadline_us = earliest(deadline_us, damage_deadline_us(s));
 	if (s->boot_synced)
 		deadline_us = earliest(deadline_us, raft_deadline_us(&s->raft));
 	deadline_us = earliest(deadline_us, s->leadership.log_loss_us);

@@ -22,6 +22,13 @@
 struct credentials;
 struct embedded_store;
 
+/* What embedded_open does with a replica that has lost synced data. */
+enum damage_policy {
+	DAMAGE_REFUSE,
+	DAMAGE_REJOIN,      /* wait for a new replica from a leader; refuse if it has no peers */
+	DAMAGE_KEEP_PREFIX, /* load the valid prefix; the store must not be run */
+};
+
 struct embedded_config {
 	struct id self;
 	/* Bit set of roles. Without ROLE_SCHEDULER the node can only be a witness. */
@@ -31,8 +38,9 @@ struct embedded_config {
 	uint32_t bootstrap_expect;
 	uint8_t machine[16]; /* hash of the machine id */
 	char zone[NAME_MAX_LEN + 1];
-	bool spread;                   /* never put two voters on one machine */
-	bool shrink_on_stop;           /* see leave_keeps_voter_count */
+	bool spread;         /* never put two voters on one machine */
+	bool shrink_on_stop; /* see leave_keeps_voter_count */
+	enum damage_policy on_damage;
 	const struct keyring *keyring; /* borrowed; must outlive the store */
 	uint64_t seed;                 /* from the kernel's entropy */
 	/* Borrowed like `keyring`; both may change between steps. NULL means shared-key mode. */
@@ -53,7 +61,7 @@ struct embedded_config {
 };
 
 /* Load the snapshot and the WAL from "store/". Returns NULL, with a message in `error`, if they are
- * corrupt or do not belong together, or if `witnesses` is invalid. */
+ * unreadable, if `on_damage` refuses them, or if `witnesses` is invalid. */
 struct embedded_store *embedded_open(const struct embedded_config *cfg,
 				     const struct disk_reader *disk, uint64_t now_us,
 				     char error[200]);

@@ -6,16 +6,23 @@
 
 enum { SNAPSHOT_INDEX = 1, SYNC_TOKEN = 1 };
 
-static struct generation next_generation(const struct embedded_import *import)
+static struct generation parent_generation(const struct embedded_import *import)
 {
 	struct generation parent = generation_first(import->origin.store);
 
+	if (import->parent != NULL)
+		return *import->parent;
 	if (import->origin.generation > 1) {
 		parent = generation_child(&parent, import->origin.generation_id);
 		parent.number = import->origin.generation;
 	}
+	return parent;
+}
 
-	struct generation gen = generation_child(&parent, import->generation_id);
+static struct generation next_generation(const struct embedded_import *import,
+					 const struct generation *parent)
+{
+	struct generation gen = generation_child(parent, import->generation_id);
 
 	gen.voters.count = 1;
 	gen.voters.members[0] = (struct raft_member){
@@ -74,10 +81,12 @@ static enum err write_wal(const struct embedded_import *import, const struct gen
 
 enum err embedded_import(const struct embedded_import *import)
 {
-	if (import->origin.generation >= GENERATION_MAX)
+	const struct generation parent = parent_generation(import);
+
+	if (parent.number >= GENERATION_MAX)
 		return ERR_FULL;
 
-	struct generation gen = next_generation(import);
+	struct generation gen = next_generation(import, &parent);
 	uint64_t term = generation_first_term(gen.number) + 1;
 	struct snapshot_header header = {.store = gen.store,
 					 .epoch = {gen.number, term},

@@ -5,11 +5,13 @@
 
 #include "core/machine/effect.h"
 #include "sched/state/backup_file.h"
+#include "sched/store/raft/generation.h"
 
 struct embedded_import {
 	const struct kv *map;
 	struct backup_origin origin;
-	bool is_lossless; /* a migration: the map has every acknowledged change */
+	const struct generation *parent; /* if set, takes the place of `origin` */
+	bool is_lossless;                /* a migration: the map has every acknowledged change */
 	const uint8_t *store_key;
 	struct id node;
 	struct id voter;         /* random */

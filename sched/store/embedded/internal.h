@@ -10,6 +10,7 @@
 #include "sched/store/embedded/clone_detection.h"
 #include "sched/store/embedded/commits.h"
 #include "sched/store/embedded/compaction.h"
+#include "sched/store/embedded/damage.h"
 #include "sched/store/embedded/generation_sync.h"
 #include "sched/store/embedded/hello.h"
 #include "sched/store/embedded/join.h"
@@ -86,6 +87,7 @@ struct embedded_store {
 	struct generation_sync generations;
 	struct quorum_recovery recovery;
 	struct quarantine_state quarantine;
+	struct damage_state damage;
 	struct clone_detector clones;
 
 	uint64_t rejected; /* see struct store_stats */

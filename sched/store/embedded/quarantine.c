@@ -1,5 +1,5 @@
-/* Quarantine of a replica whose generation was superseded, or that was cloned or restored. Its
- * directory is renamed, so an operator can still inspect it.
+/* Quarantine of a replica whose generation was superseded, or that was cloned, restored or
+ * damaged. Its directory is renamed, so an operator can still inspect it.
  *
  *      store/ --quarantine_begin--> renaming to store-aside-YYYYMMDD-HHMMSS/
  *             --quarantine_handle_rename--> empty, and joins like a new node */
@@ -31,7 +31,7 @@ static void rename_store_dir(struct embedded_store *s, struct outbox *outbox)
 
 /* Drop all state derived from the replica. Clearing the tokens discards the results of disk
  * operations in progress. */
-static void reset_state(struct embedded_store *s)
+void quarantine_forget_replica(struct embedded_store *s)
 {
 	struct raft_config cfg = s->raft.cfg;
 	uint32_t file_max = s->wal.file_max;
@@ -71,6 +71,15 @@ static void reset_state(struct embedded_store *s)
 	s->generations.next_report_us = s->now_us;
 }
 
+void quarantine_move_files(struct embedded_store *s, const char *reason, struct outbox *outbox)
+{
+	s->quarantine.attempts = 0;
+	rename_store_dir(s, outbox);
+	outbox_log(outbox, LOG_LEVEL_ERROR,
+		   "state set aside: folder=%s why=\"%s\"; this node will rejoin as a new member",
+		   s->quarantine.dir_name, reason);
+}
+
 void quarantine_begin(struct embedded_store *s, const char *reason, struct outbox *outbox)
 {
 	struct notification restored = {.kind = NOTIFY_RESTORED};
@@ -80,15 +89,11 @@ void quarantine_begin(struct embedded_store *s, const char *reason, struct outbo
 	if (s->raft.role != RAFT_FOLLOWER)
 		raft_step_down(&s->raft, raft_term(&s->raft), "state set aside");
 	commits_resolve_pending(s, outbox); /* fails them all, since we no longer lead */
-	reset_state(s);
+	quarantine_forget_replica(s);
 	leadership_reset(s, outbox);
 	if (embedded_is_scheduler(s))
 		outbox_notify(outbox, &restored);
-	s->quarantine.attempts = 0;
-	rename_store_dir(s, outbox);
-	outbox_log(outbox, LOG_LEVEL_ERROR,
-		   "state set aside: folder=%s why=\"%s\"; this node will rejoin as a new member",
-		   s->quarantine.dir_name, reason);
+	quarantine_move_files(s, reason, outbox);
 }
 
 bool quarantine_in_progress(const struct embedded_store *s)

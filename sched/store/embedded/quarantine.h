@@ -12,6 +12,9 @@ struct quarantine_state {
 
 /* Step down, fail all pending requests, clear the map and rename "store/". `reason` is logged. */
 void quarantine_begin(struct embedded_store *s, const char *reason, struct outbox *outbox);
+/* The two halves of quarantine_begin, for a replica that has not started. */
+void quarantine_forget_replica(struct embedded_store *s);
+void quarantine_move_files(struct embedded_store *s, const char *reason, struct outbox *outbox);
 /* True until the rename completes. No new replica may be created meanwhile. */
 bool quarantine_in_progress(const struct embedded_store *s);
 void quarantine_handle_rename(struct embedded_store *s, enum err err, struct outbox *outbox);

@@ -360,6 +360,8 @@ enum err snapshot_load_latest(const struct disk_reader *disk, const struct keyri
 		buffer_init(&bytes, SNAPSHOT_FILE_MAX);
 		snapshot_reader_init(&r, keyring);
 		err = disk->read(disk->self, snapshot_name(files.indexes[i]).s, &bytes);
+		const enum err read_err = err;
+
 		if (err == OK)
 			err = snapshot_read(&r, buffer_bytes(&bytes));
 		if (err == ERR_AUTH) {
@@ -378,6 +380,11 @@ enum err snapshot_load_latest(const struct disk_reader *disk, const struct keyri
 			r.kv = NULL;
 		} else {
 			loaded->stale[loaded->stale_count++] = files.indexes[i];
+			if (loaded->skipped_index == 0) {
+				loaded->skipped_index = files.indexes[i];
+				loaded->skipped_err =
+					read_err != OK || err == ERR_VERSION ? err : ERR_CORRUPT;
+			}
 		}
 		snapshot_reader_fini(&r);
 		buffer_fini(&bytes);

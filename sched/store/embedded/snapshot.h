@@ -90,6 +90,9 @@ struct snapshot_loaded {
 	bool stale_key;
 	uint64_t stale[SNAPSHOT_FILES_MAX]; /* indexes of the files to delete */
 	uint32_t stale_count;
+	/* The newest file that was skipped, or 0. It may only be unfinished. */
+	uint64_t skipped_index;
+	enum err skipped_err; /* ERR_CORRUPT if its content is invalid */
 };
 /* Load the newest intact snapshot, if any. Fails, with a message in `error`, if the directory
  * cannot be listed or the key is wrong. */

@@ -40,7 +40,8 @@ void wal_readback_turn(struct embedded_store *s, struct outbox *outbox)
 		    contiguous_len(log, index), s->readback_token);
 }
 
-void wal_readback_handle_read(struct embedded_store *s, const struct event *event)
+void wal_readback_handle_read(struct embedded_store *s, const struct event *event,
+			      struct outbox *outbox)
 {
 	struct bytes records = event->read.body;
 	struct raft_log *log = &s->raft.log;
@@ -50,6 +51,11 @@ void wal_readback_handle_read(struct embedded_store *s, const struct event *even
 	s->readback_token = 0;
 	if (event->read.err != OK)
 		return; /* retried for as long as a follower needs the entry */
+	/* Reading starts at an entry that was written. The next start replaces this replica. */
+	struct bytes first = records;
+
+	if (wal_decode_entry(&first, &entry) != OK && raft_is_leader(&s->raft))
+		embedded_fail(s, ERR_CORRUPT, "cannot read an entry back from store/wal-*", outbox);
 	while (wal_decode_entry(&records, &entry) == OK) {
 		if (!is_evicted(log, entry.index) || log_term(log, entry.index) != entry.term ||
 		    log_body_len(log, entry.index) != entry.body.len)

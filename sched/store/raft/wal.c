@@ -185,6 +185,7 @@ size_t wal_pending_size(const struct wal *w)
 /* Build the first group of a new file: its header, the current state and the queued records. */
 static void begin_file(struct wal *w)
 {
+	const uint32_t previous_end = (uint32_t)w->end_offset;
 	uint8_t header[WAL_HEADER_LEN];
 
 	if (w->end_offset > 0)
@@ -198,7 +199,7 @@ static void begin_file(struct wal *w)
 	memcpy(header + 16, w->store.b, 16);
 	memcpy(header + 32, w->voter.b, 16);
 	put_u64(header + 48, w->file_first_index);
-	put_u32(header + 56, 0);
+	put_u32(header + 56, previous_end);
 	put_u32(header + 60, crc32c(0, bytes_of(header, 60)));
 	buffer_clear(&w->inflight);
 	append(&w->inflight, bytes_of(header, sizeof(header)));
@@ -320,6 +321,8 @@ void wal_delete_before(struct wal *w, uint32_t file, struct outbox *outbox)
 
 /* ---- reading ---- */
 
+#define SYNCED_DATA_MISSING "synced records are missing"
+
 static bool is_known_type(uint8_t type)
 {
 	return (type >= WAL_STATE && type <= WAL_PROPOSAL) || type == WAL_GENERATION ||
@@ -372,17 +375,25 @@ enum err wal_decode_entry(struct bytes *records, struct raft_entry *out)
 	return OK;
 }
 
+/* The offset of the first valid record after `offset`, or the length of the file. */
+static size_t find_next_record(struct bytes file, size_t offset, struct wal_record *record)
+{
+	while (++offset < file.len)
+		if (wal_record_decode(file, offset, record) == OK)
+			return offset;
+	return file.len;
+}
+
 /* True if a valid record belongs to a group that starts after `bad_offset`. That proves that the
  * bad bytes had been synced, so they are corruption and not a torn write. */
 static bool has_later_group(struct bytes file, size_t bad_offset)
 {
 	struct wal_record record;
+	size_t offset = find_next_record(file, bad_offset, &record);
 
-	for (size_t offset = bad_offset + 1; offset + WAL_RECORD_HEADER_LEN <= file.len; offset++)
-		if (wal_record_decode(file, offset, &record) == OK &&
-		    record.group_offset > bad_offset)
-			return true;
-	return false;
+	while (offset < file.len && record.group_offset <= bad_offset)
+		offset = find_next_record(file, offset, &record);
+	return offset < file.len;
 }
 
 struct wal_files {
@@ -413,17 +424,30 @@ struct wal_reader {
 	uint64_t base_term;
 	bool discard_tail; /* the WAL conflicts with the snapshot at `base`; skip what follows */
 	bool detached;     /* see detach_tail */
+	bool damaged;      /* `error` names the first damage; reading goes on after it */
+	bool after_gap;    /* records were lost since the last entry in `log` */
 	uint32_t file;
 	char *error;
 };
 
-static enum err report_corruption(const struct wal_reader *r, const char *what, size_t offset)
+static void describe_damage(const struct wal_reader *r, uint32_t file, const char *what,
+			    size_t offset)
 {
-	snprintf(r->error, 200,
-		 "%s is damaged: %s at byte %zu; restore the disk, or remove store/ to let this "
-		 "node rejoin as a new member",
-		 wal_name(r->file).s, what, offset);
+	if (!r->damaged)
+		snprintf(r->error, 200, "%s is damaged: %s at byte %zu", wal_name(file).s, what,
+			 offset);
+}
+
+static enum err report_damage(struct wal_reader *r, uint32_t file, const char *what, size_t offset)
+{
+	describe_damage(r, file, what, offset);
+	r->damaged = r->after_gap = true;
 	return ERR_CORRUPT;
+}
+
+static enum err report_corruption(struct wal_reader *r, const char *what, size_t offset)
+{
+	return report_damage(r, r->file, what, offset);
 }
 
 /* Skip an entry that does not continue the log, and its successors. They may be the end of an
@@ -432,9 +456,16 @@ static enum err report_corruption(const struct wal_reader *r, const char *what, 
 static enum err detach_tail(struct wal_reader *r, const char *what, size_t offset)
 {
 	if (!r->detached)
-		(void)report_corruption(r, what, offset);
+		describe_damage(r, r->file, what, offset);
 	r->detached = true;
 	return OK;
+}
+
+/* The lost records may have replaced entries in the log. They are irrelevant if the snapshot covers
+ * the predecessor of `entry`, or if the same leader wrote both (log matching). */
+static bool bridges_gap(const struct wal_reader *r, const struct raft_entry *entry)
+{
+	return entry->index <= r->base + 1 || log_term(r->log, entry->index - 1) == entry->term;
 }
 
 static enum err replay_entry(struct wal_reader *r, const struct wal_record *record, size_t offset)
@@ -451,6 +482,10 @@ static enum err replay_entry(struct wal_reader *r, const struct wal_record *reco
 	if (!raft_entry_is_valid(record->body.data[16], entry.body) || entry.index == 0 ||
 	    entry.term == 0)
 		return report_corruption(r, "invalid entry", offset);
+	r->wal->last_read_index = entry.index;
+	if (r->after_gap && !bridges_gap(r, &entry))
+		return OK;
+	r->after_gap = false;
 	if (entry.index > log_last_index(log) + 1)
 		return r->discard_tail ? OK : detach_tail(r, "entries are missing", offset);
 	r->detached = false;
@@ -482,7 +517,7 @@ static enum err replay_generation(struct wal_reader *r, const struct wal_record 
 		w->rival = gen;
 		return OK;
 	}
-	if (!id_equal(gen.store, w->store))
+	if (!id_is_none(w->store) && !id_equal(gen.store, w->store))
 		return report_corruption(r, "generation record from another store", offset);
 	w->generation = gen;
 	return OK;
@@ -507,10 +542,12 @@ static enum err replay_record(struct wal_reader *r, const struct wal_record *rec
 	case WAL_BASE:
 		if (record->body.len < 16)
 			return report_corruption(r, "truncated base record", offset);
-		if (get_u64(body) > r->base)
+		if (get_u64(body) > r->base) {
+			w->needs_snapshot = true;
 			return report_corruption(r, "reference to a missing snapshot", offset);
+		}
 		log_reset(r->log, r->base, r->base_term);
-		r->detached = false;
+		r->detached = r->after_gap = false;
 		r->discard_tail = get_u64(body) == r->base && get_u64(body + 8) != r->base_term;
 		return OK;
 	case WAL_PROPOSAL:
@@ -554,49 +591,78 @@ static enum err read_header(struct wal_reader *r, struct bytes file, bool first,
 	}
 	if (get_u32(header + 12) != r->file)
 		return report_corruption(r, "wrong file number", 12);
-	if (!first &&
+	if (!first && !id_is_none(w->voter) &&
 	    (memcmp(w->store.b, header + 16, 16) != 0 || memcmp(w->voter.b, header + 32, 16) != 0))
 		return report_corruption(r, "wrong store or voter id", 16);
 	memcpy(w->store.b, header + 16, 16);
 	memcpy(w->voter.b, header + 32, 16);
 	if (first)
 		w->generation = generation_first(w->store);
+	else if (w->end_offset < get_u32(header + 56))
+		(void)report_damage(r, w->file, SYNCED_DATA_MISSING, w->end_offset);
 	w->file_first_index = get_u64(header + 48);
-	if (first && w->file_first_index > r->base + 1)
-		return last ? report_corruption(r, "reference to missing older files", 48)
-			    : ERR_NOT_FOUND;
+	if (!first || w->file_first_index <= r->base + 1)
+		return OK;
+	if (!last)
+		return ERR_NOT_FOUND;
+	w->needs_snapshot = true;
+	(void)report_corruption(r, "reference to a missing snapshot or older file", 48);
 	return OK;
+}
+
+/* A mark with another voter id is left over from a discarded WAL. Without any valid header, only a
+ * mark that counts entries shows a loss: a WAL without entries may have been discarded. */
+static bool mark_applies(const struct wal *w)
+{
+	return id_is_none(w->voter) ? w->mark.last_index > 0 : id_equal(w->mark.voter, w->voter);
+}
+
+static bool is_before_mark(const struct wal *w, uint32_t file, size_t offset)
+{
+	return mark_applies(w) && file == w->mark.file && offset < w->mark.offset;
+}
+
+/* Replay the records of a file, skipping damaged ranges. Returns the offset at which they end. */
+static size_t read_records(struct wal_reader *r, struct bytes file, bool last)
+{
+	size_t offset = WAL_HEADER_LEN;
+	struct wal_record record;
+
+	for (;;) {
+		if (wal_record_decode(file, offset, &record) == OK) {
+			(void)replay_record(r, &record, offset); /* sets r->damaged */
+			offset += record.len;
+			continue;
+		}
+		/* Preallocated space reads as zeros. */
+		if (all_zero(file, offset))
+			return offset;
+		if (last && !r->damaged && !is_before_mark(r->wal, r->file, offset) &&
+		    !has_later_group(file, offset))
+			return offset;
+		(void)report_corruption(r, "invalid record", offset);
+		offset = find_next_record(file, offset, &record);
+	}
 }
 
 /* Replay one file. Returns ERR_TRUNCATED if it is the last and has no intact record. */
 static enum err read_file(struct wal_reader *r, struct bytes file, bool first, bool last)
 {
 	struct wal *w = r->wal;
-	struct wal_record record;
 	enum err err = read_header(r, file, first, last);
-	size_t offset = WAL_HEADER_LEN;
-	bool torn;
 
 	if (err == ERR_TRUNCATED) {
-		if (!last || has_later_group(file, 0))
-			return report_corruption(r, "invalid header", 0);
-		return ERR_TRUNCATED;
-	}
-	if (err != OK)
+		if (last && !is_before_mark(w, r->file, 0) && !has_later_group(file, 0))
+			return ERR_TRUNCATED;
+		(void)report_corruption(r, "invalid header", 0);
+	} else if (err != OK) {
 		return err;
-	while (offset < file.len) {
-		err = wal_record_decode(file, offset, &record);
-		if (err != OK)
-			break;
-		err = replay_record(r, &record, offset);
-		if (err != OK)
-			return err;
-		offset += record.len;
 	}
-	/* Preallocated space reads as zeros. */
-	torn = !all_zero(file, offset);
-	if (torn && (!last || has_later_group(file, offset)))
-		return report_corruption(r, "a bad record is followed by good ones", offset);
+	const size_t offset = read_records(r, file, last);
+	const bool torn = !all_zero(file, offset);
+
+	if (is_before_mark(w, r->file, offset))
+		(void)report_corruption(r, SYNCED_DATA_MISSING, offset);
 	/* The first write to this file never completed, so nothing depends on it. */
 	if (offset == WAL_HEADER_LEN && last)
 		return ERR_TRUNCATED;
@@ -607,20 +673,16 @@ static enum err read_file(struct wal_reader *r, struct bytes file, bool first, b
 }
 
 static enum err read_files(struct wal_reader *r, const struct disk_reader *disk,
-			   const struct wal_files *files)
+			   const struct wal_files *files, uint32_t from)
 {
-	uint32_t from = files->count - 1;
 	struct wal *w = r->wal;
 	enum err err = OK;
 
-	/* Deletions are not synced, so old files can reappear after a power failure. Use the last
-	 * contiguous sequence, from its first file that depends on no missing one. */
-	while (from > 0 && files->numbers[from - 1] + 1 == files->numbers[from])
-		from--;
 	for (uint32_t i = from; i < files->count && err == OK; i++) {
 		struct buffer bytes;
 
 		r->file = files->numbers[i];
+		r->after_gap |= i > from && files->numbers[i - 1] + 1 != r->file;
 		buffer_init(&bytes, WAL_FILE_MAX + LOG_MEMORY_MAX);
 		err = disk->read(disk->self, wal_name(r->file).s, &bytes);
 		if (err != OK)
@@ -641,6 +703,41 @@ static enum err read_files(struct wal_reader *r, const struct disk_reader *disk,
 	w->first_file = w->file == 0 ? 0 : files->numbers[0];
 	w->resync_due = w->end_offset > 0;
 	return err;
+}
+
+/* Deletions are not synced, so old files can reappear after a power failure. Use the last
+ * contiguous sequence, from its first file that depends on no missing one. If there is no such
+ * file, the valid prefix is in the older ones. */
+static enum err read_log(struct wal_reader *r, const struct disk_reader *disk,
+			 const struct wal_files *files)
+{
+	uint32_t from = files->count - 1;
+
+	while (from > 0 && files->numbers[from - 1] + 1 == files->numbers[from])
+		from--;
+	const enum err err = read_files(r, disk, files, from);
+
+	if (err != OK || !r->wal->needs_snapshot || from == 0)
+		return err;
+	log_reset(r->log, r->base, r->base_term);
+	r->after_gap = r->discard_tail = false;
+	return read_files(r, disk, files, 0);
+}
+
+static void check_last_file(struct wal_reader *r)
+{
+	struct wal *w = r->wal;
+
+	if (!mark_applies(w)) {
+		w->mark = (struct wal_mark){0};
+		return;
+	}
+	if (id_is_none(w->store))
+		w->store = w->mark.store;
+	if (w->file < w->mark.file && !r->damaged) {
+		snprintf(r->error, 200, "%s is missing", wal_name(w->mark.file).s);
+		r->damaged = true;
+	}
 }
 
 /* A generation record and its state record are written together, but a torn write can keep only the
@@ -666,6 +763,7 @@ enum err wal_load(struct wal *w, const struct disk_reader *disk, struct raft_log
 
 	must(files != NULL);
 	log_reset(log, base, base_term);
+	w->mark = wal_mark_read(disk);
 	err = disk->list(disk->self, "store", collect_file, files);
 	if (err == ERR_NOT_FOUND)
 		err = OK;
@@ -676,9 +774,13 @@ enum err wal_load(struct wal *w, const struct disk_reader *disk, struct raft_log
 		err = ERR_TOO_BIG;
 	}
 	if (err == OK && files->count > 0)
-		err = read_files(&r, disk, files);
+		err = read_log(&r, disk, files);
 	free(files);
-	if (err == OK && r.detached)
+	if (err == OK)
+		check_last_file(&r);
+	if (wal_exists(w) && w->generation.number == 0) /* no header is valid */
+		w->generation = generation_first(w->store);
+	if (err == OK && (r.damaged || r.detached))
 		err = ERR_CORRUPT;
 	if (err != OK || !wal_exists(w))
 		return err;

@@ -2,7 +2,7 @@
  * "store/wal-<number>". Integers are little-endian and sizes are in bytes:
  *
  *      header  "witanwal" | version 4 | number 4 | store 16 | voter 16 | first index 8 |
- *              zero 4 | crc32c 4
+ *              end of the previous file 4 (0 if unknown) | crc32c 4
  *      record  length 4 | crc32c 4 | type 1 | group offset 4 | body
  *
  * The length counts type, group offset and body. The CRC covers those and the length.
@@ -10,8 +10,9 @@
  * A group is the records that one sync makes durable; each record has the file offset at which its
  * group starts. A group is written only after the previous one is synced, and never spans files. A
  * power failure can therefore tear only the last group, though in any of its sectors. A bad record
- * followed by a valid record of a later group is corruption. Any other bad record is the torn tail,
- * which is truncated.
+ * followed by a valid record of a later group is damage. So is a file that ends before the sync
+ * mark (wal_mark.h), or before the end that the next file's header names. Any other bad record is
+ * the torn tail, which is truncated.
  *
  * An entry with an existing index replaces that entry and all after it. A file has no entry below
  * its first index; a truncation that goes further back starts a new file. Each file begins with the
@@ -29,6 +30,7 @@
 #include "core/machine/outbox.h"
 #include "sched/store/raft/generation.h"
 #include "sched/store/raft/log.h"
+#include "sched/store/raft/wal_mark.h"
 
 #define WAL_HEADER_LEN        64u
 #define WAL_RECORD_HEADER_LEN 13u
@@ -78,6 +80,11 @@ struct wal {
 	uint64_t inflight_offset;
 	uint32_t file_max; /* file size in bytes */
 	uint64_t flush_count;
+
+	/* As found by wal_load. */
+	struct wal_mark mark;
+	bool needs_snapshot;      /* the log starts after the snapshot that it was loaded with */
+	uint64_t last_read_index; /* of the last intact entry, even if it follows a gap */
 };
 
 struct wal_name {
@@ -96,7 +103,8 @@ void wal_delete(struct wal *w, struct outbox *outbox);
 
 /* Replay the WAL into `w` and `log`, skipping the entries that the snapshot at `base` and
  * `base_term` covers. A missing WAL is not an error. On failure (such as ERR_CORRUPT, ERR_VERSION
- * or ERR_IO), `error` has a message that names the file. */
+ * or ERR_IO), `error` has a message that names the file. After ERR_CORRUPT, `log` holds the valid
+ * prefix, and `w` must not be written to. */
 MUST_USE enum err wal_load(struct wal *w, const struct disk_reader *disk, struct raft_log *log,
 			   uint64_t base, uint64_t base_term, char error[200]);
 
