@@ -190,6 +190,8 @@ static struct embedded_store *load_embedded(const struct node *n,
 		.roles = n->info.roles,
 		.bootstrap_expect = may_create ? settings->bootstrap_expect : 0,
 		.founder = may_create && has_marker_file(options, "founder"),
+		.on_damage =
+			settings->store == CONFIG_STORE_EMBEDDED ? DAMAGE_REJOIN : DAMAGE_REFUSE,
 		.keyring = n->keyring,
 		.heartbeat_ms = settings->heartbeat_ms,
 		.election_min_ms = settings->election_ms,
