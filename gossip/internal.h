@@ -114,6 +114,20 @@ struct swim_reply {
 	uint32_t info_request_count;
 };
 
+/* See tunnel.c. */
+struct tunnel {
+	bool udp_blocked;
+	uint32_t stream_acks;  /* probes answered only over a stream since the last UDP ack */
+	uint64_t first_ack_us; /* the first of them */
+	uint64_t next_warning_us;
+	bool warned;
+	bool is_replying; /* to a tunnelled datagram */
+	struct blocked_peer {
+		struct addr addr;
+		uint64_t expires_us;
+	} * peers; /* allocated on first use */
+};
+
 struct swim {
 	enum view view;
 	const struct identity *identity;
@@ -141,6 +155,7 @@ struct swim {
 	struct vivaldi vivaldi;
 	uint64_t last_received_us; /* last valid packet from any peer */
 	struct member_log log;
+	struct tunnel tunnel;
 
 	uint64_t timers[TIMER_COUNT];
 	uint32_t last_seq; /* last ping sequence number */
@@ -230,6 +245,15 @@ bool authenticate_response(const struct swim *s, const struct query_response *re
 
 /* The address at which `member` gossips in this view. */
 struct addr swim_member_addr(const struct swim *s, const struct member *member);
+
+/* --- tunnel.c: datagrams over streams --- */
+
+/* Send a datagram, and also over a stream if UDP is blocked here or at `to`. */
+void tunnel_send(struct swim *s, struct addr to, struct bytes body);
+/* Returns true, and updates `from`, if the frame in `event` carries a datagram. */
+bool tunnel_receive(struct swim *s, const struct event *event, struct swim_sender *from);
+/* Account for an ack from the current sender. `ends_probe`: it is the first for its probe. */
+void tunnel_observe_ack(struct swim *s, const struct swim_probe_message *ack, bool ends_probe);
 
 /* --- send.c: packets and replies --- */
 

@@ -18,6 +18,7 @@
 struct swim_sender {
 	struct id id;
 	bool stream;
+	bool tunnelled;      /* a datagram that came over a stream; `stream` is false */
 	bool is_scheduler;   /* secure mode: a stream from a certified scheduler */
 	struct addr addr;    /* for datagrams */
 	struct peer peer;    /* for streams */

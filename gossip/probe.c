@@ -378,13 +378,15 @@ static void record_rtt(struct swim *s, const struct probe *probe,
 	uint64_t rtt_us = s->now_us - probe->started_us;
 
 	rtt_add_sample(&s->rtt, rtt_us);
-	if (ack->has_coordinate && probe->indirect_us != NEVER && !s->reply.sender.stream)
+	if (ack->has_coordinate && probe->indirect_us != NEVER && !s->reply.sender.stream &&
+	    !s->reply.sender.tunnelled)
 		vivaldi_update(&s->vivaldi, &ack->coordinate, rtt_us);
 }
 
 static void handle_ack(struct swim *s, const struct swim_probe_message *ack)
 {
 	struct id from = s->reply.sender.id;
+	bool ends_probe = false;
 
 	for (uint32_t i = 0; i < PROBES_MAX; i++) {
 		struct probe *probe = &s->probes[i];
@@ -395,6 +397,7 @@ static void handle_ack(struct swim *s, const struct swim_probe_message *ack)
 		if (!id_equal(from, probe->target) && find_helper(probe, from) < 0)
 			continue;
 		probe->seq = 0;
+		ends_probe = true;
 		health_improve(&s->health);
 		if (id_equal(from, probe->target))
 			record_rtt(s, probe, ack);
@@ -406,6 +409,7 @@ static void handle_ack(struct swim *s, const struct swim_probe_message *ack)
 		    id_equal(relay->target, ack->target) && id_equal(from, relay->target))
 			forward_ack(s, relay);
 	}
+	tunnel_observe_ack(s, ack, ends_probe);
 	rearm_probe_timer(s);
 }
 

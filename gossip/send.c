@@ -143,7 +143,7 @@ void packet_send(struct swim *s, struct addr to)
 			piggyback(s, kind, s->body_max);
 	}
 	if (s->packet.len > 0)
-		outbox_datagram(s->outbox, s->view, to, buffer_bytes(&s->packet));
+		tunnel_send(s, to, buffer_bytes(&s->packet));
 }
 
 static uint32_t pick_recently_dead(struct swim *s)
@@ -238,7 +238,9 @@ static void reply_flush(struct swim *s)
 	packet_begin(s);
 	enum err err = buffer_append(&s->packet, buffer_bytes(&reply->body));
 	must(err == OK);
+	s->tunnel.is_replying = reply->sender.tunnelled;
 	packet_send(s, reply->sender.addr);
+	s->tunnel.is_replying = false;
 	buffer_fini(&reply->body);
 }
 

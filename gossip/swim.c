@@ -80,6 +80,7 @@ void swim_close(struct swim *s)
 	buffer_fini(&s->packet);
 	buffer_fini(&s->reply.body);
 	free(s->relays);
+	free(s->tunnel.peers);
 	if (s->owns_info_cache)
 		node_info_cache_close(s->info_cache);
 	free(s);
@@ -187,13 +188,17 @@ static void handle_frame(struct swim *s, const struct event *event)
 				   .request_id = event->frame.request_id};
 	struct bytes body = event->frame.body;
 
-	if (event->frame.type != FRAME_GOSSIP || body.len == 0 || body.data[0] != s->view ||
+	if (event->frame.type != FRAME_GOSSIP || swim_frame_view(body) != s->view ||
 	    id_equal(from.id, s->identity->id))
 		return;
 	if (s->view == VIEW_SCHEDULERS && event->frame.worker_only) {
 		s->rejected_count++;
 		return;
 	}
+	/* As a datagram it would have failed the transport's replay check. */
+	const bool is_stale = is_stale_boot(s, &from, event->frame.boot);
+	if (tunnel_receive(s, event, &from) && (is_stale || body.len - 1 > DATAGRAM_BODY_MAX))
+		return;
 	handle_body(s, &from, event->frame.boot, bytes_of(body.data + 1, body.len - 1));
 }
 

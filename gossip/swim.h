@@ -94,9 +94,11 @@ void swim_close(struct swim *s); /* accepts NULL */
 
 /* Handle an event, then run due timers. Uses DATAGRAM, FRAME (FRAME_GOSSIP) and NOTIFY_CANDIDATE
  * for this view, and LINK, DISK, VERIFIED and WAKE. Ignores all others, including SIGNAL (see
- * swim_log_members). The first byte of a frame's body is its view. */
+ * swim_log_members). */
 void swim_step(struct swim *s, const struct event *event, struct outbox *outbox);
 uint64_t swim_deadline_us(const struct swim *s);
+/* The view of a FRAME_GOSSIP body, or VIEW_COUNT if it has none that is known. */
+enum view swim_frame_view(struct bytes body);
 
 /* Sign and broadcast a leave. Keep stepping until swim_has_left(), which takes at most two
  * seconds. */
@@ -132,6 +134,8 @@ void swim_for_each(const struct swim *s, void (*visit)(void *context, const stru
 		   void *context);
 /* Address of a clone that has replaced this node in the view; a zeroed address if none is known. */
 struct addr swim_conflict_addr(const struct swim *s);
+/* True while members answer this node's probes only over streams. Datagrams then use streams too. */
+bool swim_udp_is_blocked(const struct swim *s);
 /* This node's network coordinate. */
 const struct vivaldi_coordinate *swim_coordinate(const struct swim *s);
 

@@ -43,10 +43,9 @@ void user_event_gossip(struct swim *s)
 				      slow_due && i == 0 ? 2 * fast_limit : fast_limit, &s->packet,
 				      s->now_us);
 		if (s->packet.len > 0)
-			outbox_datagram(
-				s->outbox, s->view,
-				swim_member_addr(s, member_table_at(&s->members, targets[i])),
-				buffer_bytes(&s->packet));
+			tunnel_send(s,
+				    swim_member_addr(s, member_table_at(&s->members, targets[i])),
+				    buffer_bytes(&s->packet));
 	}
 	if (slow_due)
 		s->next_slow_send_us = s->now_us + SLOW_PHASE_TICKS * interval_us;
@@ -137,7 +136,7 @@ enum err swim_send_user_event(struct swim *s, struct user_event *event, uint64_t
 
 static void send_to(struct swim *s, const struct member *member)
 {
-	outbox_datagram(s->outbox, s->view, swim_member_addr(s, member), buffer_bytes(&s->packet));
+	tunnel_send(s, swim_member_addr(s, member), buffer_bytes(&s->packet));
 }
 
 /* Send to the origin or, unless `direct`, through a random other member. */
@@ -226,7 +225,7 @@ static void handle_response(struct swim *s, const struct query_response *respons
 	}
 	enum err err = message_encode_receipt(&s->packet, &receipt);
 	must(err == OK);
-	outbox_datagram(s->outbox, s->view, s->reply.sender.addr, buffer_bytes(&s->packet));
+	tunnel_send(s, s->reply.sender.addr, buffer_bytes(&s->packet));
 	if (response->boot == swim_self(s)->boot)
 		notify_response(s, response);
 }
