@@ -7,11 +7,23 @@
 #include "gossip/swim.h"
 #include "net/node/internal.h"
 #include "net/node/routing.h"
+#include "net/transport/link.h"
 #include "sched/store/external/external.h"
 #include "sched/worker/worker.h"
 
 /* Keeps the assessment out of most turns of a busy node. */
 #define STATUS_LINE_INTERVAL_US UINT64_C(250000)
+
+static bool is_relayed(const struct node *n)
+{
+	return links_relayed(n->links).director.link != 0;
+}
+
+static bool is_udp_blocked(const struct node *n)
+{
+	return swim_udp_is_blocked(n->views[VIEW_ALL]) ||
+	       (n->views[VIEW_SCHEDULERS] && swim_udp_is_blocked(n->views[VIEW_SCHEDULERS]));
+}
 
 static enum health_condition assess_as_scheduler(const struct node *n, struct store_quorum quorum)
 {
@@ -27,7 +39,13 @@ static enum health_condition assess_as_scheduler(const struct node *n, struct st
 		.members = swim_size(n->views[VIEW_ALL]),
 	};
 
-	return health_assess(&facts);
+	const enum health_condition condition = health_assess(&facts);
+	const bool is_leaderless = condition == CONDITION_NO_DIRECTOR ||
+				   condition == CONDITION_NO_QUORUM ||
+				   condition == CONDITION_LOSS_UNCONFIRMED;
+
+	/* The relay follows a director, so only this replica is out of date. */
+	return is_leaderless && is_relayed(n) ? CONDITION_RELAYED : condition;
 }
 
 /* Gossip notices a silent director long before the session times out. */
@@ -50,6 +68,18 @@ static bool has_failed_self_test(const struct node *n)
 				     worker.self_test.result == SELF_TEST_DEGRADED);
 }
 
+/* A network fault also outranks the lack of a spare voter, which may be permanent. */
+static enum health_condition assess_node(const struct node *n, enum health_condition cluster)
+{
+	if (cluster == CONDITION_OK && has_failed_self_test(n))
+		return CONDITION_SELF_TEST_FAILED;
+	if (cluster != CONDITION_OK && cluster != CONDITION_NO_REDUNDANCY)
+		return cluster;
+	if (is_relayed(n))
+		return CONDITION_RELAYED;
+	return is_udp_blocked(n) ? CONDITION_UDP_BLOCKED : cluster;
+}
+
 struct node_health node_health(const struct node *n)
 {
 	struct node_health health = {0};
@@ -62,9 +92,7 @@ struct node_health node_health(const struct node *n)
 	} else {
 		health.cluster = assess_as_worker(n);
 	}
-	health.condition = health.cluster;
-	if (health.cluster == CONDITION_OK && has_failed_self_test(n))
-		health.condition = CONDITION_SELF_TEST_FAILED;
+	health.condition = assess_node(n, health.cluster);
 	return health;
 }
 

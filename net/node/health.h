@@ -9,8 +9,9 @@
 struct node_health {
 	/* A worker knows only whether it has a director. */
 	enum health_condition cluster;
-	enum health_condition condition; /* `cluster`, or if that is ok, this node's own problem */
-	struct store_quorum quorum;      /* zero on a worker */
+	enum health_condition
+		condition;          /* `cluster`, or this node's own problem if that matters more */
+	struct store_quorum quorum; /* zero on a worker */
 };
 
 struct node_health node_health(const struct node *n);

@@ -6,6 +6,7 @@
 #include "core/proto/rpc.h"
 #include "net/metrics.h"
 #include "net/node/credential_manager.h"
+#include "net/node/director_relay.h"
 #include "net/node/enrolment.h"
 #include "net/node/event_history.h"
 #include "net/node/node.h"
@@ -151,6 +152,7 @@ struct node {
 	struct links *links;
 	struct reject_log reject_log;
 	struct router *router;
+	struct director_relay director_relay;
 	struct udp_checks udp_checks;
 	struct node_info_cache *info_cache; /* shared by both views */
 	bool owns_info_cache;

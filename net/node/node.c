@@ -137,8 +137,9 @@ static void route_frame(struct node *n, const struct event *event)
 {
 	switch ((enum frame_type)event->frame.type) {
 	case FRAME_GOSSIP:
-		if (event->frame.body.len && event->frame.body.data[0] < VIEW_COUNT)
-			step_component(n, swim_component(event->frame.body.data[0]), event);
+		if (swim_frame_view(event->frame.body) < VIEW_COUNT)
+			step_component(n, swim_component(swim_frame_view(event->frame.body)),
+				       event);
 		break;
 	case FRAME_STORE:
 		if (!node_store_is_muted(n))
@@ -179,6 +180,7 @@ static void route_link(struct node *n, const struct event *event)
 		return;
 	}
 	generation_check_link(n, event);
+	director_relay_handle_link(n, event);
 	step_component(n, COMPONENT_TRANSFER, event);
 	switch (event->link.purpose) {
 	case PURPOSE_GOSSIP:
@@ -546,6 +548,7 @@ void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox 
 		node_dispatch_effects(n, COMPONENT_STORE);
 		drain_queues(n);
 		lifecycle_turn(n, n->effects);
+		director_relay_turn(n);
 		node_health_turn(n, n->effects);
 		node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 		drain_queues(n);
@@ -560,6 +563,8 @@ uint64_t node_deadline_us(const struct node *n)
 		return n->lifecycle.wake_us;
 
 	uint64_t earliest_us = earlier(links_deadline_us(n->links), node_health_deadline_us(n));
+
+	earliest_us = earlier(earliest_us, director_relay_deadline_us(n));
 	for (enum component component = 0; component < COMPONENT_COUNT; component++) {
 		uint64_t due_us = component_deadline_us(n, component);
 		if (due_us < earliest_us)

@@ -3,6 +3,7 @@
 
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
+#include "net/transport/link.h"
 #include "sched/store/external/external.h"
 #include "sched/worker/worker.h"
 
@@ -39,7 +40,8 @@ static struct id live_store_leader(const struct node *n)
 								       : id_none;
 }
 
-/* A scheduler trusts its store first, and a worker its session with the director. */
+/* A scheduler trusts its store first, and a worker its session with the director. A relayed link
+ * lasts only while the relay follows the node at its end. */
 struct id routing_director_id(const struct node *n)
 {
 	struct peer session_peer;
@@ -49,6 +51,8 @@ struct id routing_director_id(const struct node *n)
 		return has_session ? session_peer.id : live_store_leader(n);
 	if (!id_is_none(n->lifecycle.leader))
 		return n->lifecycle.leader;
+	if (links_relayed(n->links).director.link)
+		return links_relayed(n->links).director.id;
 	return has_session && !id_equal(session_peer.id, n->lifecycle.lost_leader) ? session_peer.id
 										   : id_none;
 }

@@ -228,24 +228,30 @@ static void forward_request(struct router *r, const struct event *event,
 	buffer_fini(&encoded);
 }
 
-/* Dial an unreachable node, once per mark, with a request whose response is ignored. The link event
- * clears or renews the mark, so that no client has to wait for the dial. */
-static void probe_link(struct router *r, const struct peer *to, struct outbox *outbox)
+void router_probe(struct router *r, const struct peer *to, enum link_purpose purpose,
+		  struct outbox *outbox)
 {
 	const struct rpc_request probe = {
 		.method = RPC_COORDINATE, .node = to->id, .hops = 1, .arguments = RPC_NO_ARGUMENTS};
 	struct buffer encoded;
 
+	buffer_init(&encoded, RESEND_BYTES_MAX);
+	enum err err = rpc_request_encode(&probe, &encoded);
+	must(err == OK);
+	outbox_frame(outbox, to, purpose, FRAME_REQUEST, r->next_request_id++,
+		     buffer_bytes(&encoded));
+	buffer_fini(&encoded);
+}
+
+/* Dial an unreachable node, once per mark. The link event clears or renews the mark, so that no
+ * client has to wait for the dial. */
+static void probe_link(struct router *r, const struct peer *to, struct outbox *outbox)
+{
 	for (uint32_t i = 0; i < UNREACHABLE_MAX; i++) {
 		if (!id_equal(r->unreachable[i].node, to->id) || r->unreachable[i].probed)
 			continue;
 		r->unreachable[i].probed = true;
-		buffer_init(&encoded, RESEND_BYTES_MAX);
-		enum err err = rpc_request_encode(&probe, &encoded);
-		must(err == OK);
-		outbox_frame(outbox, to, PURPOSE_BULK, FRAME_REQUEST, r->next_request_id++,
-			     buffer_bytes(&encoded));
-		buffer_fini(&encoded);
+		router_probe(r, to, PURPOSE_BULK, outbox);
 	}
 }
 

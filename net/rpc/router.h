@@ -80,6 +80,9 @@ bool router_release(struct router *r, const struct event *event, struct released
 /* Shorten the timeout of requests forwarded to `node`, which is no longer the director. It will
  * respond soon or, if it lost power, never. On expiry the callers are told to retry. */
 void router_director_replaced(struct router *r, struct id node, uint64_t now_us);
+/* Send a request whose response is ignored. A link event follows if the link is new or dead. */
+void router_probe(struct router *r, const struct peer *to, enum link_purpose purpose,
+		  struct outbox *outbox);
 /* True if a link to `node` went down recently and none has come up since. */
 bool router_is_unreachable(const struct router *r, struct id node, uint64_t now_us);
 

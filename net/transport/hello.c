@@ -8,15 +8,17 @@
 #include "core/base/pack.h"
 
 #define HELLO_FIELDS 12u
+#define RELAY_FIELDS 3u
 
 enum err hello_encode(const struct hello *hello, struct buffer *out)
 {
+	const bool has_relay_fields = hello->wants_relay || !id_is_none(hello->director);
 	struct pack p;
 
 	must(hello->version_min <= hello->version_max);
 
 	pack_init(&p, out);
-	pack_array(&p, HELLO_FIELDS);
+	pack_array(&p, HELLO_FIELDS + (has_relay_fields ? RELAY_FIELDS : 0));
 	pack_bin(&p, bytes_of(hello->key, sizeof(hello->key)));
 	certificate_pack(&p, &hello->certificate);
 	pack_str(&p, hello->cluster);
@@ -29,6 +31,11 @@ enum err hello_encode(const struct hello *hello, struct buffer *out)
 	pack_u64(&p, hello->purpose);
 	pack_u64(&p, hello->roles);
 	pack_u64(&p, hello->port);
+	if (has_relay_fields) {
+		pack_bool(&p, hello->wants_relay);
+		pack_id(&p, hello->director);
+		pack_addr(&p, hello->director_addr);
+	}
 	return pack_err(&p);
 }
 
@@ -53,6 +60,12 @@ enum err hello_decode(struct bytes encoded, struct hello *out)
 	hello.purpose = unpack_u8(&u);
 	hello.roles = unpack_u8(&u);
 	hello.port = unpack_u16(&u);
+	if (field_count >= HELLO_FIELDS + RELAY_FIELDS) {
+		hello.wants_relay = unpack_bool(&u);
+		hello.director = unpack_id(&u);
+		hello.director_addr = unpack_addr(&u);
+		field_count -= RELAY_FIELDS;
+	}
 	enum err err = unpack_end(&u, field_count - HELLO_FIELDS);
 	if (err)
 		return err;

@@ -2,14 +2,16 @@
  * handshake message it is encrypted and bound to the sender's key.
  *
  *     [key bin 32, certificate bin, cluster text, version min, version max, store id,
- *      generation, term, boot, purpose, roles, port]
+ *      generation, term, boot, purpose, roles, port, wants relay, director id, director address]
  *
- * The certificate is empty in shared-key mode. */
+ * The certificate is empty in shared-key mode. The last three fields are left out if unset. */
 #ifndef NET_TRANSPORT_HELLO_H
 #define NET_TRANSPORT_HELLO_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
+#include "core/base/addr.h"
 #include "core/base/bytes.h"
 #include "core/base/err.h"
 #include "core/base/id.h"
@@ -31,6 +33,11 @@ struct hello {
 	uint8_t roles;   /* ROLE_* bits, as claimed by the sender */
 	uint16_t port;   /* the sender's RPC port */
 	struct id id;    /* derived from `key`; not encoded */
+
+	/* See link_relay.c. */
+	bool wants_relay;   /* from the initiator */
+	struct id director; /* from the responder: where it would relay to, or none */
+	struct addr director_addr;
 };
 
 MUST_USE enum err hello_encode(const struct hello *hello, struct buffer *out);

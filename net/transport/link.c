@@ -107,8 +107,8 @@ struct link *link_new(struct links *l, uint64_t conn, uint64_t now_us)
 	return link;
 }
 
-static struct link *dial(struct links *l, uint64_t now_us, const struct peer *to, uint8_t purpose,
-			 struct outbox *outbox)
+struct link *link_dial(struct links *l, uint64_t now_us, const struct peer *to, uint8_t purpose,
+		       struct outbox *outbox)
 {
 	struct link *link = link_new(l, LINK_DIALLED | (l->dial_count + 1), now_us);
 
@@ -134,6 +134,8 @@ void link_remove(struct links *l, struct link *link)
 	must(!link->removed);
 
 	link_table_remove(&l->table, link);
+	if (l->relayed == link)
+		l->relayed = NULL;
 	link->removed = true;
 	TAILQ_INSERT_HEAD(&l->removed_links, link, list_entry);
 }
@@ -197,12 +199,12 @@ void links_send(struct links *l, uint64_t now_us, const struct effect *effect,
 	struct link *link = purpose == PURPOSE_ENROL ? find_enrolment_link(l, &to, frame.type)
 						     : find_link(l, &to, purpose);
 	if (link == NULL) {
-		if (addr_is_none(to.addr) || purpose == PURPOSE_LOCAL ||
+		if (addr_is_none(to.addr) || to.addr.port == 0 || purpose == PURPOSE_LOCAL ||
 		    (purpose == PURPOSE_ENROL && frame.type != FRAME_REQUEST)) {
 			l->stats.refused_peer++;
 			return;
 		}
-		link = dial(l, now_us, &to, purpose, outbox);
+		link = link_dial(l, now_us, &to, purpose, outbox);
 		if (link == NULL) {
 			l->stats.refused_queue++;
 			return;

@@ -15,7 +15,8 @@
  * Invariants:
  *  1. Frames are delivered only between a link's EVENT_LINK up and down.
  *  2. An outbound link ends with exactly one EVENT_LINK down, and an inbound link does if it was
- *     up. The exception is a link closed by links_disconnect().
+ *     up. The exceptions are a link closed by links_disconnect(), a dial that a relayed link
+ *     replaces, and the failed attempts of links_dial_relay() and links_dial_direct().
  *  3. At most HANDSHAKES_MAX inbound handshakes are pending, and no dial or handshake lasts longer
  *     than HANDSHAKE_TIMEOUT_MS.
  *  4. A frame is delivered only if the sender's roles allow its type (core/proto/frame_types.h).
@@ -24,7 +25,8 @@
  *  7. In secure mode, a link is up only while the peer's certificate grants the roles in its hello.
  *     Enrolment links are exempt; they carry only the initiator's requests and their responses.
  *     So are guests, which have the cluster key but neither a certificate nor a port, such as
- *     `witan doctor`. The events of both have PURPOSE_ENROL. */
+ *     `witan doctor`. The events of both have PURPOSE_ENROL.
+ *  8. At most one link is relayed, and only while no other RPC link to its peer is up. */
 #ifndef NET_TRANSPORT_LINK_H
 #define NET_TRANSPORT_LINK_H
 
@@ -99,6 +101,27 @@ void links_disconnect(struct links *l, const struct effect *effect, struct outbo
  * others if it has changed. Like links_step(), this delivers events. */
 void links_trust_changed(struct links *l, uint64_t now_us, uint64_t wall_us, struct outbox *outbox);
 uint64_t links_deadline_us(const struct links *l);
+
+/* --- Relaying (link_relay.c). Not to be called from `deliver`, except the last two. --- */
+
+/* Relay other nodes' RPC links to `director`, or none if its id is none. A change closes them. */
+void links_offer_relay(struct links *l, const struct peer *director, struct outbox *outbox);
+/* Ask `scheduler` for an RPC link to its director, unless one is up. Success is an EVENT_LINK. */
+void links_dial_relay(struct links *l, uint64_t now_us, const struct peer *scheduler,
+		      struct outbox *outbox);
+/* Dial `director` although a relayed link to it is up. On success that link goes down. */
+void links_dial_direct(struct links *l, uint64_t now_us, const struct peer *director,
+		       struct outbox *outbox);
+
+struct relayed_link {
+	struct peer director;
+	struct id relay;
+};
+
+/* Zeroed if no link is relayed. */
+struct relayed_link links_relayed(const struct links *l);
+/* Whether an RPC link to `node` is up. */
+bool links_is_connected(const struct links *l, struct id node);
 
 /* The peer's hello, or NULL if the link is unknown, not yet up, or local. Valid until the next call
  * that modifies `l`. */

@@ -35,12 +35,17 @@ static void close_link(struct links *l, struct link *link, bool broken)
 	link_remove(l, link);
 	if (!link->up)
 		l->stats.failed++;
-	if (link->up || link->outbound)
-		deliver_link_event(l, link, broken);
+	/* The end of a relayed link may be the relay's doing. */
+	if (link->up || (link->outbound && !link_is_tentative(link)))
+		deliver_link_event(l, link, broken && link->route == LINK_DIRECT);
 }
 
 static void hang_up(struct links *l, struct link *link, struct outbox *outbox)
 {
+	if (link->splice != NULL) {
+		link_splice_close(l, link, outbox);
+		return;
+	}
 	outbox_hangup(outbox, link->conn);
 	close_link(l, link, false);
 }
@@ -155,6 +160,27 @@ static struct hello current_hello(struct links *l, uint8_t purpose)
 	return hello;
 }
 
+static void start_handshake(struct links *l, struct link *link, struct outbox *outbox)
+{
+	struct hello local_hello = current_hello(l, link->purpose);
+	uint8_t ephemeral[32];
+
+	/* The dial took one round trip and the handshake takes another, so restart the timeout. */
+	link->last_active_us = l->now_us;
+	link_table_move(&l->table, link, LINK_OUTBOUND_HANDSHAKE);
+	if (link_is_tentative(link))
+		link_relay_adjust_hello(link, &local_hello);
+	next_ephemeral_secret(l, ephemeral);
+	enum err err = channel_dial(&link->channel, &l->self, &local_hello, ephemeral, &l->scratch);
+	sodium_memzero(ephemeral, sizeof(ephemeral));
+	if (err) {
+		buffer_clear(&l->scratch);
+		hang_up(l, link, outbox);
+		return;
+	}
+	link_flush_scratch(l, link, outbox);
+}
+
 static void flush_pending_frames(struct links *l, struct link *link, struct outbox *outbox)
 {
 	struct bytes remaining = buffer_bytes(&link->pending_frames);
@@ -207,6 +233,33 @@ static enum link_list established_list(const struct link *link)
 										 : LINK_PERSISTENT;
 }
 
+/* Returns true if the link may go up, and false if it has closed or has another use. */
+static bool handle_relaying(struct links *l, struct link *link, struct outbox *outbox)
+{
+	const struct hello *hello = &link->channel.peer_hello;
+
+	if (!link->outbound && hello->wants_relay) {
+		if (!link_splice_open(l, link, outbox))
+			hang_up(l, link, outbox);
+		return false;
+	}
+	if (link->route == LINK_TO_RELAY) {
+		if (link_relay_follow(l, link))
+			start_handshake(l, link, outbox);
+		else
+			hang_up(l, link, outbox);
+		return false;
+	}
+	if (link_is_tentative(link) && !link_relay_promote(l, link, outbox)) {
+		hang_up(l, link, outbox);
+		return false;
+	}
+	if (l->relayed != NULL && l->relayed != link && link->purpose == PURPOSE_RPC &&
+	    id_equal(l->relayed->peer, hello->id))
+		hang_up(l, l->relayed, outbox); /* invariant 8 */
+	return true;
+}
+
 static void handle_handshake_done(struct links *l, struct link *link, struct outbox *outbox)
 {
 	const struct hello *hello = &link->channel.peer_hello;
@@ -223,7 +276,7 @@ static void handle_handshake_done(struct links *l, struct link *link, struct out
 		link->purpose = is_guest(l, hello) ? PURPOSE_ENROL : hello->purpose;
 		link->addr = addr_with_port(link->addr, hello->port);
 	}
-	if (!enforce_trust(l, link, outbox))
+	if (!enforce_trust(l, link, outbox) || !handle_relaying(l, link, outbox))
 		return;
 	link_table_set_peer(&l->table, link, hello->id);
 	if (!link->channel.enrolment) {
@@ -308,6 +361,10 @@ static void handle_input(struct links *l, struct link *link, struct bytes in, st
 	must(link->connected);
 
 	while (!link->removed) {
+		if (link->splice != NULL) { /* the handshake has just ended */
+			link_splice_input(l, link, in, outbox);
+			return;
+		}
 		enum channel_result result =
 			channel_receive(&link->channel, &in, &l->scratch, &frame);
 
@@ -346,6 +403,8 @@ static bool accept_remote(struct links *l, struct link *link, struct outbox *out
 	struct hello local_hello = current_hello(l, 0);
 	uint8_t ephemeral[32];
 
+	local_hello.director = l->director.id;
+	local_hello.director_addr = l->director.addr;
 	link->list = LINK_INBOUND_HANDSHAKE;
 	next_ephemeral_secret(l, ephemeral);
 	enum err err = channel_accept(&link->channel, &l->self, &local_hello, ephemeral);
@@ -387,9 +446,6 @@ static void handle_accepted(struct links *l, const struct event *event, struct o
 
 static void handle_dialled(struct links *l, struct link *link, enum err err, struct outbox *outbox)
 {
-	struct hello local_hello;
-	uint8_t ephemeral[32];
-
 	must(link->outbound);
 	must(!link->connected);
 
@@ -399,19 +455,7 @@ static void handle_dialled(struct links *l, struct link *link, enum err err, str
 		return;
 	}
 	link->connected = true;
-	/* The dial took one round trip and the handshake takes another, so restart the timeout. */
-	link->last_active_us = l->now_us;
-	link_table_move(&l->table, link, LINK_OUTBOUND_HANDSHAKE);
-	local_hello = current_hello(l, link->purpose);
-	next_ephemeral_secret(l, ephemeral);
-	err = channel_dial(&link->channel, &l->self, &local_hello, ephemeral, &l->scratch);
-	sodium_memzero(ephemeral, sizeof(ephemeral));
-	if (err) {
-		buffer_clear(&l->scratch);
-		hang_up(l, link, outbox);
-		return;
-	}
-	link_flush_scratch(l, link, outbox);
+	start_handshake(l, link, outbox);
 }
 
 /* --- timeouts and dispatch --- */
@@ -437,6 +481,8 @@ static void handle_stream_event(struct links *l, const struct event *event, stru
 		handle_accepted(l, event, outbox);
 	else if (link == NULL)
 		return; /* a late event for a link that we have closed */
+	else if (link->splice != NULL)
+		link_splice_step(l, link, event, outbox);
 	else if (event->kind == EVENT_DIALED)
 		handle_dialled(l, link, event->stream.err, outbox);
 	else if (event->kind == EVENT_INPUT)

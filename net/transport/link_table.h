@@ -32,6 +32,13 @@ enum link_list {
 	LINK_LIST_COUNT,
 };
 
+/* How an outbound link reaches its peer. See link_relay.c. */
+enum link_route {
+	LINK_DIRECT,
+	LINK_TO_RELAY, /* in the handshake with a scheduler that is asked to relay */
+	LINK_RELAYED,  /* through that scheduler to the director */
+};
+
 struct link {
 	uint64_t conn;
 	SLIST_ENTRY(link) bucket_entries[LINK_INDEX_COUNT];
@@ -49,6 +56,9 @@ struct link {
 	uint32_t uid;
 	struct id peer;   /* actual or expected peer; none if neither is known */
 	struct addr addr; /* dialled address, or source IP with the hello's port */
+	enum link_route route;
+	struct id relay;     /* LINK_RELAYED: the scheduler in between */
+	struct link *splice; /* on that scheduler: the link to which input is copied */
 	struct channel channel;
 	struct buffer pending_frames; /* encoded frames queued during the handshake */
 };

@@ -9,6 +9,7 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "net/transport/link.h"
+#include "test/sim/cuts.h"
 #include "test/sim/sim.h"
 #include "test/sim/trial.h"
 
@@ -21,6 +22,7 @@
 #define STREAMS_MAX (1u << 17) /* at one time */
 
 enum { ENDS = 2 };
+enum { CUT_ALL = 1, CUT_UDP = 2 }; /* in sim.cut */
 
 /* One end; end 1 of a local stream is the user's program. */
 struct side {
@@ -50,7 +52,17 @@ static uint64_t delay(struct sim *s)
 
 static bool is_cut(const struct sim *s, uint32_t from, uint32_t to)
 {
+	return from != to && s->cut[(size_t)from * (s->hosts + 1) + to] == CUT_ALL;
+}
+
+static bool drops_packets(const struct sim *s, uint32_t from, uint32_t to)
+{
 	return from != to && s->cut[(size_t)from * (s->hosts + 1) + to];
+}
+
+void wire_block_udp(struct sim *s, uint32_t from, uint32_t to)
+{
+	s->cut[(size_t)from * (s->hosts + 1) + to] = CUT_UDP;
 }
 
 void wire_cut(struct sim *s, uint32_t from, uint32_t to, bool cut)
@@ -97,7 +109,7 @@ static void packet_to(struct sim *s, struct host *from, struct host *to, const s
 	must(e->send.body.len <= PACKET_MAX); /* invariant 7 */
 	if (s->forge_permille && rng_below(&s->rng, 1000) < s->forge_permille)
 		forge(s, from, to, e, port);
-	if (is_cut(s, from->index, to->index) || !to->node)
+	if (drops_packets(s, from->index, to->index) || !to->node)
 		return;
 	if (rng_below(&s->rng, 1000) < s->loss_permille)
 		return;
