@@ -170,7 +170,8 @@ static void single_cut(struct run *r, uint32_t from, uint32_t to, bool both_ways
 	start_long_jobs(r);
 	wire_cut(r->s, from, to, true);
 	wire_cut(r->s, to, from, both_ways);
-	advance_without_failures(r, DETECT_S + (both_ways ? 0 : LEASE_S / 5), false);
+	/* Heartbeats may cross a one-way cut until both store links have timed out, 5 s each. */
+	advance_without_failures(r, DETECT_S + (both_ways ? 0 : 10), false);
 	/* A standby of an external store may need no link to the director until now. */
 	if (r->s->database && cut_off != 0 && cut_off < WORKER) {
 		load_one(r->s, cut_off, 100, 0, ON_LOST_FAIL);
