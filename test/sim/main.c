@@ -6,6 +6,7 @@
  * sim --twins N         the birth of a store in bad weather, N times: never a second one
  * sim --replace N       every machine is replaced N times under load: no job lost, no manual step
  * sim --uploads         the input of jobs, with crashes, lost copies and a small quota
+ * sim --cuts            every single cut link among three schedulers and two workers, and blocked UDP
  * sim --keys            conversion, key rotation and revocation, with a crash in each phase
  * sim --grow N          N hosts started together: how long until all agree
  * sim --attach N        N workers attach again after a fail-over, and after a start of all schedulers
@@ -17,6 +18,7 @@
 #include <time.h>
 
 #include "core/base/must.h"
+#include "test/sim/cuts.h"
 #include "test/sim/database.h"
 #include "test/sim/health.h"
 #include "test/sim/keys.h"
@@ -30,6 +32,7 @@
 struct wish {
 	bool keys;
 	bool uploads;
+	bool cuts;
 	uint64_t seed, seeds, hosts, schedulers, seconds;
 	bool faults, loud, twice, picky;
 	bool unsized; /* no job reserves resources */
@@ -317,6 +320,8 @@ int main(int argc, char **argv)
 			w.keys = true;
 		else if (!strcmp(word, "--uploads"))
 			w.uploads = true;
+		else if (!strcmp(word, "--cuts"))
+			w.cuts = true;
 		else if (!strcmp(word, "--loud"))
 			w.loud = true;
 		else if (!strcmp(word, "--picky"))
@@ -370,6 +375,8 @@ int main(int argc, char **argv)
 		return days(&w, hours);
 	if (w.keys)
 		return each_seed(&w, keys_run);
+	if (w.cuts)
+		return each_seed(&w, cuts_run);
 	if (w.uploads)
 		return each_seed(&w, uploads_run);
 	if (rounds)
