@@ -1,11 +1,15 @@
 """Two stock machines, from the README's quick start to the package's removal."""
+import shutil
+
 import checks
 from checks import RunningJob, job
 from machine import machines
-from support import expect, full_only, quick_start
+from support import TOP, USER, expect, full_only, quick_start
 
 
 def setup(release):
+    # The README's workload runs make, which the machines cannot download.
+    shutil.copy(release.builder.path / "usr/bin/make", release.stock.path / "usr/bin")
     return machines(release, release.stock, "quick_start", 2)
 
 
@@ -28,6 +32,22 @@ def test_readme_commands(a, b):
     expect(output_of("journalctl"), r"^ +Members \{size:2, ")
     expect(output_of("journalctl"), r"^ +Member \[10\.0\.0\.2\]:10081 - \S+ this$")
     b.root("grep -x 'seeds = 10.0.0.1.*' /etc/witan/witan.conf")
+
+
+def test_second_machine_is_a_standby(a, b):
+    b.root("systemctl is-active scheduler")
+    b.until("witan status -o jsonl", '"state":"coupled"')  # a standby is up to date
+
+
+def test_readme_workload(a, b):
+    """The machines are smaller than the job's reservation, so it runs alone on one."""
+    command = expect((TOP / "README.md").read_text(), r"(?s)^## Run a workload$.*?^    (sudo witan run [^\n]*)")[1]
+    a.run("mkdir project && cd project && echo input >source && "
+          "echo 'all: ; mkdir -p out/sub && tr a-z A-Z <source >out/sub/result' >Makefile")
+    a.run(f"cd project && {command}")
+    assert a.run("cat project/source project/out/sub/result") == "input\nINPUT"
+    assert a.run(f"find project ! -user {USER} -o ! -group {USER}") == ""
+    a.run("rm -r project")
 
 
 def test_doctor_is_satisfied(a, b):
