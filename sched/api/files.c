@@ -19,11 +19,12 @@ static uint32_t begin_decode(struct unpack *u, struct bytes body, uint32_t field
 
 enum err upload_session_encode(const struct upload_session *session, struct buffer *out)
 {
-	struct pack p = begin(out, 3);
+	struct pack p = begin(out, 4);
 
 	pack_id(&p, session->node);
 	pack_u64(&p, session->serial);
 	pack_bool(&p, session->forwarded);
+	pack_u64(&p, session->size_max);
 	return pack_end(&p);
 }
 
@@ -35,7 +36,8 @@ enum err upload_session_decode(struct bytes body, struct upload_session *out)
 	out->node = unpack_id(&u);
 	out->serial = unpack_u64(&u);
 	out->forwarded = unpack_bool(&u);
-	return unpack_end(&u, unknown);
+	out->size_max = unknown > 0 ? unpack_u64(&u) : 0;
+	return unpack_end(&u, unknown - (unknown > 0));
 }
 
 enum err upload_write_encode(const struct upload_write *write, struct buffer *out)

@@ -20,7 +20,8 @@
 struct upload_session {
 	struct id node; /* where the writes go */
 	uint64_t serial;
-	bool forwarded; /* the content will cross the network */
+	bool forwarded;    /* the content will cross the network */
+	uint64_t size_max; /* the node's files_max; 0 from older nodes */
 };
 
 MUST_USE enum err upload_session_encode(const struct upload_session *session, struct buffer *out);

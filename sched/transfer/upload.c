@@ -31,7 +31,8 @@ static struct rpc_response expired(void)
 void uploads_begin(struct transfer *t, const struct caller *caller,
 		   const struct rpc_request *request, struct outbox *outbox)
 {
-	const struct upload_session session = {t->config.self, ++t->last_serial, request->hops > 0};
+	const struct upload_session session = {t->config.self, ++t->last_serial, request->hops > 0,
+					       t->table.quota};
 	struct buffer body;
 	uint32_t own = 0;
 
