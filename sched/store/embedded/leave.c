@@ -125,8 +125,8 @@ static bool is_stopping(const struct embedded_store *s, struct id node)
 	return known != NULL && known->stopping;
 }
 
-/* True if a scheduler is ready to take a vote. */
-static bool has_spare(const struct embedded_store *s)
+/* True if a scheduler can take a vote: now, or without `caught_up` once it has caught up. */
+static bool has_spare(const struct embedded_store *s, bool caught_up)
 {
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
 		const struct raft_member *member = &s->raft.voters.members[i];
@@ -135,7 +135,7 @@ static bool has_spare(const struct embedded_store *s)
 
 		if (member->scheduler && !member->votes && follower != NULL &&
 		    !is_stopping(s, member->node) && raft_is_healthy(&s->raft, member->voter) &&
-		    standby_is_caught_up(s, follower))
+		    (!caught_up || standby_is_caught_up(s, follower)))
 			return true;
 	}
 	return false;
@@ -156,7 +156,7 @@ static bool is_needed_for_quorum(const struct embedded_store *s, struct id node,
 			follower == NULL || follower->last_contact_us > s->raft.leader_since_us;
 
 		agrees[i] = !id_equal(member->node, node) && (heard || !heard_only) &&
-			    !(is_stopping(s, member->node) && has_spare(s)) &&
+			    !(is_stopping(s, member->node) && has_spare(s, true)) &&
 			    raft_is_healthy(&s->raft, member->voter);
 	}
 	return !voters_have_quorum(&s->raft.voters, agrees);
@@ -214,8 +214,12 @@ static bool try_finish(struct embedded_store *s, struct vote_release *release,
 	if (release->needs_change && !(keeps_count && config_committed))
 		return false;
 	*result = VOTE_RELEASE_NOT_NEEDED;
-	if (keeps_count && !has_spare(s))
-		return true;
+	/* A vote that moves in two single changes leaves a surplus voter in between. */
+	const bool has_surplus = voters_voting_count(&s->raft.voters) > s->cfg.target_voters;
+
+	/* Wait for a spare that is still catching up only if the quorum depends on it. */
+	if (keeps_count && !has_surplus && !has_spare(s, true))
+		return !has_spare(s, false) || !is_needed_for_quorum(s, release->node, true);
 	/* The last scheduler keeps its vote, because relaying witnesses could not give it back. */
 	if (!release->permanent && trust_has_ca(s->raft.cfg.trust) &&
 	    !embedded_has_successor(s, &s->raft.voters, release->node, false))

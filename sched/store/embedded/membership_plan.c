@@ -311,20 +311,24 @@ static void keep_unreplaced_voters(const struct planner *p, struct selection *se
 }
 
 /* Give the votes of absent and yielding members to caught-up learners, but not a scheduler's vote
- * to a witness. Returns the reason if any moved, and otherwise NULL. */
+ * to a witness. A yielding member above the target number needs no replacement. Returns the reason
+ * if any vote changed, and otherwise NULL. */
 static const char *replace_absent_voters(const struct planner *p, struct selection *selection)
 {
 	const char *reason = NULL;
 
 	for (uint32_t out = 0; out < p->current->count; out++) {
 		const bool yields = p->by_slot[out] != NULL && p->by_slot[out]->yields_vote;
-		uint32_t in;
 
 		if (!selection->votes[out] || !(yields || is_absent(p, out)))
 			continue;
 		set_vote(selection, out, false);
-		in = best_to_add(p, selection, p->current->members[out].scheduler);
-		set_vote(selection, in == VOTERS_NONE ? out : in, true);
+		if (!yields || selection->count < p->policy.target_voters) {
+			const uint32_t in =
+				best_to_add(p, selection, p->current->members[out].scheduler);
+
+			set_vote(selection, in == VOTERS_NONE ? out : in, true);
+		}
 		if (!selection->votes[out])
 			reason = yields ? STOP_REASON : "a voter is not responding";
 	}
