@@ -1,6 +1,8 @@
 /* Writes and verifies the record of a leader that stopped after the other schedulers. */
 #include "sched/store/embedded/last_leader.h"
 
+#include <string.h>
+
 #include "core/base/must.h"
 #include "core/base/pack.h"
 #include "sched/store/embedded/internal.h"
@@ -66,45 +68,46 @@ void last_leader_record(const struct embedded_store *s, struct outbox *outbox)
 	buffer_fini(&body);
 }
 
-static bool record_matches(const struct embedded_store *s, struct bytes record,
-			   struct embedded_export *out)
+enum err last_leader_decode(struct bytes bytes, struct last_leader *out)
 {
 	struct unpack u;
 
-	unpack_init(&u, record);
+	unpack_init(&u, bytes);
 	const uint32_t fields = unpack_array(&u, RECORD_FIELDS);
-	const struct id voter = unpack_id(&u);
-	const uint64_t boot = unpack_u64(&u);
-	const uint64_t term = unpack_u64(&u);
-	const uint64_t commit_index = unpack_u64(&u);
-	const uint32_t count = unpack_array(&u, 0);
 
-	if (count > STORE_REPLICAS_MAX)
-		return false;
-	for (uint32_t i = 0; i < count; i++) {
+	out->voter = unpack_id(&u);
+	out->boot = unpack_u64(&u);
+	out->term = unpack_u64(&u);
+	out->commit_index = unpack_u64(&u);
+	out->peer_count = unpack_array(&u, 0);
+	if (out->peer_count > STORE_REPLICAS_MAX)
+		return ERR_MALFORMED;
+	for (uint32_t i = 0; i < out->peer_count; i++) {
 		struct addr_text text = {{0}};
 
 		unpack_str(&u, text.s, sizeof(text.s));
 		if (addr_parse(text.s, 0, &out->peers[i]) != OK)
-			return false;
+			return ERR_MALFORMED;
 	}
-	/* Opening the replica has counted one more boot. */
-	if (unpack_end(&u, fields - RECORD_FIELDS) != OK || !id_equal(voter, s->wal.voter) ||
-	    boot + 1 != s->wal.state.boot || term != raft_term(&s->raft) ||
-	    commit_index > log_last_index(&s->raft.log))
-		return false;
-	out->peer_count = count;
-	return true;
+	return unpack_end(&u, fields - RECORD_FIELDS);
 }
 
 bool last_leader_verify(const struct embedded_store *s, const struct disk_reader *disk,
 			struct embedded_export *out)
 {
-	struct buffer record;
+	struct last_leader record;
+	struct buffer file;
 
-	buffer_init(&record, RECORD_MAX);
-	const bool matches = disk->read(disk->self, RECORD_FILE, &record) == OK &&
-			     record_matches(s, buffer_bytes(&record), out);
-	buffer_fini(&record);
-	return matches;
+	buffer_init(&file, RECORD_MAX);
+	const bool is_valid = disk->read(disk->self, RECORD_FILE, &file) == OK &&
+			      last_leader_decode(buffer_bytes(&file), &record) == OK;
+	buffer_fini(&file);
+	/* Opening the replica has counted one more boot. */
+	if (!is_valid || !id_equal(record.voter, s->wal.voter) ||
+	    record.boot + 1 != s->wal.state.boot || record.term != raft_term(&s->raft) ||
+	    record.commit_index > log_last_index(&s->raft.log))
+		return false;
+	out->peer_count = record.peer_count;
+	memcpy(out->peers, record.peers, record.peer_count * sizeof(record.peers[0]));
+	return true;
 }

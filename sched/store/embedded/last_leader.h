@@ -14,6 +14,14 @@
 
 struct embedded_store;
 
+struct last_leader {
+	struct id voter;
+	uint64_t boot, term, commit_index;
+	uint32_t peer_count;
+	struct addr peers[STORE_REPLICAS_MAX];
+};
+
+MUST_USE enum err last_leader_decode(struct bytes bytes, struct last_leader *out);
 /* Write the record if the above holds. Call when this node stops. */
 void last_leader_record(const struct embedded_store *s, struct outbox *outbox);
 /* True if the record is from the last boot and term of the replica just opened. Fills `peers`. */
