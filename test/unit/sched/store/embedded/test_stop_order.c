@@ -151,6 +151,17 @@ static bool follow_advice(struct cluster *c, uint32_t node)
 	return true;
 }
 
+/* Lets the cluster settle, and follows advice as soon as a node gives it. */
+static bool follow_first_advice(struct cluster *c)
+{
+	for (uint32_t ms = 0; ms < RECOVERY_MS; ms += TICK_MS) {
+		advance(c, TICK_MS);
+		if (stopped_count(c) < c->w->count && follow_advice(c, pick(c, true)))
+			return true;
+	}
+	return false;
+}
+
 /* Cuts the power of as many nodes as the director says that it can lose now. */
 static bool survives_reported_loss(struct cluster *c)
 {
@@ -180,11 +191,9 @@ static bool run_random_order(uint64_t seed, bool shrink_on_stop, uint32_t *advis
 				start(&c, pick(&c, false));
 			advance(&c, rng_next(&c.w->rng) % 3 * 700);
 		}
-		advance(&c, RECOVERY_MS);
+		*advised += follow_first_advice(&c);
 		if (stopped_count(&c) <= tolerance)
 			is_real = commits(&c);
-		if (stopped_count(&c) < schedulers)
-			*advised += follow_advice(&c, pick(&c, true));
 		if (is_real && step % 4 == 3)
 			is_real = survives_reported_loss(&c);
 	}
