@@ -15,6 +15,11 @@
 
 #define REQUEST_TIMEOUT_MS 10000
 #define DRAIN_POLL_MS      300
+#define REMOVE_ADVICE                                                                              \
+	"A removal needs a director: start the stopped schedulers, and try again.\n"               \
+	"Before `witan store migrate` it is optional: leave the standbys stopped, do not wait "    \
+	"for "                                                                                     \
+	"one voter, stop the scheduler that was the director, and migrate there."
 
 static int set_deadline(void *target, const char *value)
 {
@@ -86,6 +91,8 @@ static int run_worker_action(struct command_context *ctx)
 	if (action == WORKER_ACTION_REMOVE) /* afterwards, the director does not know the node */
 		node_results_warn(ctx->client, request.node, false);
 	code = call_worker_admin(ctx->client, &request, &worker);
+	if (action == WORKER_ACTION_REMOVE && (code == EXIT_NO_DIRECTOR || code == EXIT_TIMEOUT))
+		return fail(code, "%s\n%s", ctx->client->error, REMOVE_ADVICE);
 	if (code != EXIT_OK)
 		return fail(code, "%s", ctx->client->error);
 	if (option_is_set(line, "--wait"))
