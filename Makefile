@@ -206,7 +206,7 @@ check-ci: writable
 	@test/check ci $(CHECK)
 
 check-all: writable
-	@DEPS=$(DEPS) test/need build check lint lab vm
+	@DEPS=$(DEPS) test/need build check lint lab vm cross
 	@test/check all $(CHECK)
 
 vm: writable

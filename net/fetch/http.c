@@ -264,11 +264,17 @@ static void set_connection_options(struct fetch_task *task)
 	if (connect_ms > timeout_ms)
 		connect_ms = timeout_ms;
 	curl_easy_setopt(easy, CURLOPT_URL, task->http->url);
+#if CURL_AT_LEAST_VERSION(7, 85, 0)
 	curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+#else
+	curl_easy_setopt(easy, CURLOPT_PROTOCOLS, (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
+#endif
 	curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
 	curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L);
+#if CURL_AT_LEAST_VERSION(7, 87, 0)
 	curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L); /* do not wait for a slow DNS thread */
+#endif
 	curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)timeout_ms);
 	curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)connect_ms);
 	curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
@@ -505,6 +511,10 @@ static void fail_transfer(struct fetch_task *task, CURLcode code)
 	case CURLE_RECV_ERROR:
 	case CURLE_SEND_ERROR:
 		fail_closed(task, server);
+		return;
+	case CURLE_UNSUPPORTED_PROTOCOL: /* the response has no status line */
+		fetch_task_fail(task, ERR_MALFORMED, "the server does not speak HTTP/1.1: %s",
+				server);
 		return;
 	case CURLE_BAD_CONTENT_ENCODING:
 		fetch_task_fail(task, ERR_MALFORMED, "cannot decompress the response: %s", server);

@@ -34,6 +34,9 @@
 #define CAN_SHARE_STACK 1
 #endif
 
+/* On 32-bit targets, SYS_setresuid and its relatives truncate ids to 16 bits. */
+_Static_assert(sizeof(long) == 8, "witan needs a 64-bit target");
+
 static _Noreturn void child_fail(const struct launch_plan *plan, enum stage stage, const char *call,
 				 const char *path)
 {
