@@ -12,17 +12,33 @@
 #define POLL_INTERVAL_MS  1000
 #define BODY_MAX          1024
 
-enum { FIELD_STATUS, FIELD_PARTITION_KEY, FIELD_REPLICA };
+#define KEY_NAME          "Table/KeySchema/[]/AttributeName"
+#define ATTRIBUTE                                                                                  \
+	"Table/AttributeDefinitions/[]/AttributeName", "Table/AttributeDefinitions/[]/"            \
+						       "AttributeType"
+
+enum { FIELD_STATUS, FIELD_REPLICA, FIELD_PARTITION_KEY, FIELD_SORT_KEY, FIELD_ATTRIBUTES };
+/* Secondary indexes add attributes. The types of further ones are not checked. */
+#define ATTRIBUTES_MAX 5
+
+static bool has_string_key(const struct database_record *fields, int field, struct bytes name)
+{
+	for (int i = FIELD_ATTRIBUTES; i < FIELD_ATTRIBUTES + 2 * ATTRIBUTES_MAX; i += 2)
+		if (bytes_equal(fields[i].value, name) &&
+		    !bytes_equal(fields[i + 1].value, BYTES("S")))
+			return false;
+	return bytes_equal(fields[field].value, name);
+}
 
 struct dynamodb_table dynamodb_table_describe(struct database_client *client,
 					      const struct config *config)
 {
 	char body[BODY_MAX];
-	const struct adapter_command command = {"DescribeTable",
-						body,
-						{"Table/TableStatus",
-						 "Table/KeySchema/[]/AttributeName",
-						 "Table/Replicas/[]/RegionName"}};
+	const struct adapter_command command = {
+		"DescribeTable",
+		body,
+		{"Table/TableStatus", "Table/Replicas/[]/RegionName", KEY_NAME, KEY_NAME, ATTRIBUTE,
+		 ATTRIBUTE, ATTRIBUTE, ATTRIBUTE, ATTRIBUTE}};
 
 	snprintf(body, sizeof(body), "{\"TableName\":\"%s\"}", config->dynamodb_table);
 	struct dynamodb_table table = {.result = database_client_command(client, &command)};
@@ -32,7 +48,8 @@ struct dynamodb_table dynamodb_table_describe(struct database_client *client,
 		return table;
 	table.ready = bytes_equal(fields[FIELD_STATUS].value, BYTES("ACTIVE")) ||
 		      bytes_equal(fields[FIELD_STATUS].value, BYTES("UPDATING"));
-	if (!bytes_equal(fields[FIELD_PARTITION_KEY].value, BYTES("pk")))
+	if (!has_string_key(fields, FIELD_PARTITION_KEY, BYTES("pk")) ||
+	    !has_string_key(fields, FIELD_SORT_KEY, BYTES("sk")))
 		table.problem = "has other keys than the strings pk and sk";
 	else if (fields[FIELD_REPLICA].value.len > 0)
 		table.problem = "is a global table, whose transactions do not span regions";

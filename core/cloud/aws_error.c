@@ -87,8 +87,10 @@ void aws_error_describe(const struct aws_error *error, const struct aws_identity
 			 identity->region, (int)code.len, (const char *)code.data, (int)message.len,
 			 (const char *)message.data);
 	else if (kind == AWS_ERROR_PERMISSION)
-		snprintf(out, FETCH_ERROR_MAX, "%s lacks the permission %s", principal.text,
-			 action);
+		/* The missing permission may be another one, such as kms:Decrypt. */
+		snprintf(out, FETCH_ERROR_MAX, "%s lacks the permission %s%s%.*s", principal.text,
+			 action, message.len > 0 ? ", or one that it needs; AWS says: " : "",
+			 (int)message.len, (const char *)message.data);
 	else
 		snprintf(out, FETCH_ERROR_MAX, "%s: %.*s: %.*s", action, (int)code.len,
 			 (const char *)code.data, (int)message.len, (const char *)message.data);

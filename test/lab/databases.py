@@ -75,12 +75,14 @@ def b64(text):
     return base64.b64encode(text.encode()).decode()
 
 
-def certificate(lab, name, subject, ca=None, addresses=()):
+def certificate(lab, name, subject, ca=None, addresses=(), usage=None):
     """Returns the paths of a new certificate and its key. Without `ca`, it is a CA."""
     cert, key = lab.base / f"{name}.pem", lab.base / f"{name}.key"
     options = ["-CA", ca[0], "-CAkey", ca[1], "-addext", "basicConstraints=CA:FALSE"] if ca else []
     if addresses:
         options += ["-addext", "subjectAltName=" + ",".join(f"IP:{ip}" for ip in addresses)]
+    if usage:
+        options += ["-addext", f"extendedKeyUsage={usage}"]
     run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", subject,
         "-out", cert, "-keyout", key, *options)
     return cert, key

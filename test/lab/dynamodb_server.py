@@ -75,7 +75,7 @@ def serve_api(headers, body):
         return error("ExpiredTokenException")
     needed = {f"{kind}Item" for item in request.get("TransactItems", []) for kind in item} or {action}
     if needed.intersection(STATE["deny"]):
-        return error("AccessDeniedException")
+        return error("AccessDeniedException", "not authorized to perform: kms:Decrypt")
     if len(body) > 4 << 20 or (action in ("GetItem", "Query") and not request.get("ConsistentRead")):
         return error("ValidationException", "too large, or not a consistent read")
     if action == "Query" and STATE["page_limit"]:

@@ -52,6 +52,25 @@ static struct bytes find_line(const struct fetch_response *response, struct byte
 	return BYTES("");
 }
 
+static struct bytes find_value(const struct adapter_call *call, struct fetch_response response,
+			       uint32_t index)
+{
+	const char *const *paths = call->command->paths;
+	uint32_t first = index, earlier = 0;
+	struct fetch_value value;
+
+	for (uint32_t i = index; i-- > 0;) {
+		if (strcmp(paths[i], paths[index]) == 0) {
+			first = i;
+			earlier++;
+		}
+	}
+	while (fetch_response_next(&response, &value))
+		if (value.path_index == call->command_path_index + first && earlier-- == 0)
+			return value.text;
+	return BYTES("");
+}
+
 static void read_command_values(const struct adapter_call *call,
 				const struct fetch_response *response, struct page *page)
 {
@@ -59,10 +78,8 @@ static void read_command_values(const struct adapter_call *call,
 		struct database_record *record = &page->records[page->count++];
 
 		record->key = bytes_str(call->command->paths[i]);
-		record->value =
-			call->command->body
-				? fetch_response_find(response, call->command_path_index + i)
-				: find_line(response, record->key);
+		record->value = call->command->body ? find_value(call, *response, i)
+						    : find_line(response, record->key);
 	}
 }
 

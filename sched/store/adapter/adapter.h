@@ -16,7 +16,8 @@
 #include "sched/store/adapter/page.h"
 
 /* A request in the service's own API, for setup and diagnosis. It is borrowed until its result,
- * which has one record for each path: the first value there, or an empty one. */
+ * which has one record for each path: the first value there, or an empty one. A path that is
+ * listed again selects the next value. */
 struct adapter_command {
 	const char *action; /* etcd: the URL's path; DynamoDB: the operation */
 	/* JSON. If NULL, GET a text: each path is then the start of a line, and selects its rest. */

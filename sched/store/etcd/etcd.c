@@ -98,6 +98,15 @@ static const char *find_remedy(const struct etcd *etcd, bool is_tls,
 		return "; with authentication enabled, etcd's gateway refuses a client certificate "
 		       "that has a common name (CN)";
 	}
+	/* The gateway is a client of etcd itself, and presents the server's certificate. */
+	if (is_tls && (has_message(response, "bad certificate") ||
+		       has_message(response, "connection closed"))) {
+		failure->status = DATABASE_TLS;
+		return "; if etcd requires client certificates, its own --cert-file needs the "
+		       "clientAuth usage and an issuer in --trusted-ca-file";
+	}
+	if (response->err == ERR_MALFORMED && response->status == 0)
+		return "; if etcd has --listen-client-http-urls, put that port in etcd_hosts";
 	if (response->status == 404 || response->status == 200)
 		return "; check that this is the client port of etcd 3.4 or later, with "
 		       "enable-grpc-gateway";
