@@ -171,6 +171,8 @@ enum {
 	X(RPC_BLOB_READ, 143, ROUTE_LOCAL)                                                         \
 	/* blob_request -> blob_status; only between schedulers */                                 \
 	X(RPC_BLOB_COPY, 144, ROUTE_LOCAL)                                                         \
+	/* blob_request -> upload_session; only between schedulers */                              \
+	X(RPC_BLOB_RECEIVE, 148, ROUTE_LOCAL)                                                      \
 	/* results_request -> results_page */                                                      \
 	X(RPC_JOB_RESULTS, 145, ROUTE_DIRECTOR)                                                    \
 	/* -> held_results (sched/proto/held_results.h): those that the node knows as unfetched */ \

@@ -10,6 +10,7 @@ struct transfer *node_files_open(const struct node *n, const struct node_options
 {
 	const struct transfer_config config = {
 		.self = n->identity->id,
+		.name = n->info.name,
 		.seed = seed,
 		.quota = n->config->files_max ? n->config->files_max : options->disk_size / 10,
 		.map = n->director ? store_map(n->store) : NULL};

@@ -41,6 +41,7 @@ MUST_USE enum err upload_write_encode(const struct upload_write *write, struct b
 MUST_USE enum err upload_write_decode(struct bytes body, struct upload_write *out);
 
 /* --- RPC_UPLOAD_CONFIRM, RPC_BLOB_COPY: blob_request -> blob_status, as a long poll
+ *     RPC_BLOB_RECEIVE: blob_request, of which only the uid counts -> upload_session
  *     RPC_BLOB_READ: blob_request -> one chunk, not encoded --- */
 
 struct blob_request {

@@ -88,6 +88,7 @@ static const struct {
 	[RPC_INVITE_REDEEM] = {.role = ACCESS_NONE, .node_only = true},
 	/* The handler serves a worker only the files of its own jobs. */
 	[RPC_BLOB_READ] = {.role = ACCESS_NONE, .peer = PEER_WORKER, .node_only = true},
+	[RPC_BLOB_RECEIVE] = {.role = ACCESS_NONE, .node_only = true},
 	[RPC_BLOB_COPY] = {.role = ACCESS_NONE, .node_only = true},
 	[RPC_LOGIN_BEGIN] = {.role = ACCESS_NONE, .privileged = true},
 	[RPC_LOGIN_FINISH] = {.role = ACCESS_NONE, .privileged = true},

@@ -1,4 +1,6 @@
 /* Responses of the transfer core. */
+#include <stdio.h>
+
 #include "core/base/must.h"
 #include "sched/transfer/internal.h"
 
@@ -24,6 +26,19 @@ void caller_refuse(const struct caller *caller, uint8_t code, const char *error,
 {
 	caller_respond(caller, (struct rpc_response){.code = code, .error = bytes_str(error)},
 		       outbox);
+}
+
+void caller_send_failure(const struct caller *caller, enum blob_state state, const char *node,
+			 struct outbox *outbox)
+{
+	struct rpc_response response = blob_state_error(state);
+	char error[RPC_ERROR_MAX];
+
+	if (is_storage_failure(state)) {
+		snprintf(error, sizeof(error), "%s (node %s)", blob_state_text(state), node);
+		response.error = bytes_str(error);
+	}
+	caller_respond(caller, response, outbox);
 }
 
 void caller_send_status(const struct caller *caller, const struct blob_status *status,

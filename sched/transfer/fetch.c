@@ -86,6 +86,17 @@ enum blob_state blob_fetches_want(struct transfer *t, const struct blob_id *id, 
 	return f->round.failed ? f->round.failure : BLOB_PENDING;
 }
 
+void blob_fetches_forget_missing(struct transfer *t, const struct blob_id *id)
+{
+	for (uint32_t i = t->fetch_count; i-- > 0;) {
+		const struct blob_fetch *f = &t->fetches[i];
+
+		if (!f->writer && f->round.failure == BLOB_MISSING &&
+		    blob_id_equal(&f->next.id, id))
+			t->fetches[i] = t->fetches[--t->fetch_count];
+	}
+}
+
 static void take_chunk(struct transfer *t, struct blob_fetch *f, struct bytes data,
 		       struct outbox *outbox)
 {
@@ -140,6 +151,8 @@ static void fail_locally(struct transfer *t, struct blob_fetch *f, struct outbox
 			   "fetched upload does not match its hash; delete it on that scheduler: "
 			   "id=%s file=%s",
 			   id_text(f->round.peer.id).s, blob_id_path(&f->next.id).s);
+	if (f->writer->state == BLOB_DISK_FAILED)
+		t->disk_failed_until_us = t->now_us + DISK_FAILED_US;
 	f->round.failure = f->writer->state;
 	f->round.left = 0;
 	try_next_peer(t, f, outbox);

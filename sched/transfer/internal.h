@@ -16,6 +16,7 @@ struct caller {
 struct scheduler_peer {
 	struct peer peer;
 	bool live;
+	char name[NAME_MAX_LEN + 1];
 };
 
 /* One pass over the live schedulers, until one of them succeeds. */
@@ -44,7 +45,8 @@ struct transfer {
 	uint64_t last_serial; /* numbers disk effects, requests and uploads */
 	uint64_t next_collect_us;
 	uint64_t leader_since_us; /* UINT64_MAX while no leader is known */
-	bool turn_again;          /* a task has ended, which its callers have yet to see */
+	uint64_t disk_failed_until_us;
+	bool turn_again; /* a task has ended, which its callers have yet to see */
 	struct scan scan;
 
 	struct scheduler_peer *schedulers; /* except this node */
@@ -52,6 +54,8 @@ struct transfer {
 	uint32_t rotation; /* spreads the rounds over them */
 	struct upload *uploads;
 	uint32_t upload_count, upload_capacity;
+	struct redirect *redirects;
+	uint32_t redirect_count, redirect_capacity;
 	struct blob_fetch *fetches;
 	uint32_t fetch_count, fetch_capacity;
 	struct blob_read *reads;
@@ -71,6 +75,11 @@ static inline uint64_t earliest(uint64_t a_us, uint64_t b_us)
 	return a_us < b_us ? a_us : b_us;
 }
 
+static inline bool is_storage_failure(enum blob_state state)
+{
+	return state == BLOB_QUOTA_FULL || state == BLOB_TOO_LARGE || state == BLOB_DISK_FAILED;
+}
+
 /* The length of the chunk at `offset`. */
 static inline uint32_t chunk_len(const struct blob_id *id, uint64_t offset)
 {
@@ -81,6 +90,10 @@ static inline uint32_t chunk_len(const struct blob_id *id, uint64_t offset)
 void schedulers_handle_member(struct transfer *t, const struct notification *notification);
 bool schedulers_sent(const struct transfer *t, const struct event *frame);
 bool schedulers_any_live(const struct transfer *t);
+/* Whether this node's disk has failed recently, and two others are alive to hold the copies. */
+bool schedulers_store_instead(const struct transfer *t);
+/* The name of this node or another scheduler. */
+const char *schedulers_name(const struct transfer *t, struct id id);
 struct peer_round peer_round_begin(struct transfer *t, enum blob_state failure);
 /* Move to the next scheduler. Returns false, and marks the round as failed, if there is none. */
 bool peer_round_next(struct transfer *t, struct peer_round *round);
@@ -95,18 +108,33 @@ void caller_respond(const struct caller *caller, struct rpc_response response,
 		    struct outbox *outbox);
 void caller_refuse(const struct caller *caller, uint8_t code, const char *error,
 		   struct outbox *outbox);
+/* Report a state other than BLOB_READY. A storage failure is attributed to `node`. */
+void caller_send_failure(const struct caller *caller, enum blob_state state, const char *node,
+			 struct outbox *outbox);
 void caller_send_status(const struct caller *caller, const struct blob_status *status,
 			struct outbox *outbox);
 
 /* --- upload.c: content from clients --- */
-void uploads_begin(struct transfer *t, const struct caller *caller,
-		   const struct rpc_request *request, struct outbox *outbox);
+struct upload_options {
+	uint32_t uid;
+	bool forwarded;      /* the content will cross the network */
+	bool is_last_resort; /* no other scheduler takes it */
+};
+void uploads_begin(struct transfer *t, const struct caller *caller, struct upload_options options,
+		   struct outbox *outbox);
 void uploads_write(struct transfer *t, const struct caller *caller,
 		   const struct rpc_request *request, struct outbox *outbox);
 void uploads_step(struct transfer *t, const struct event *event, struct outbox *outbox);
 void uploads_turn(struct transfer *t, struct outbox *outbox);
 uint64_t uploads_deadline_us(const struct transfer *t);
 void uploads_fini(struct transfer *t);
+
+/* --- redirect.c: where an upload goes --- */
+void redirects_begin_upload(struct transfer *t, const struct caller *caller,
+			    const struct rpc_request *request, struct outbox *outbox);
+void redirects_step(struct transfer *t, const struct event *event, struct outbox *outbox);
+void redirects_turn(struct transfer *t, struct outbox *outbox);
+uint64_t redirects_deadline_us(const struct transfer *t);
 
 /* --- read.c: reading stored blobs --- */
 void blob_reads_serve(struct transfer *t, const struct event *frame,
@@ -119,6 +147,8 @@ void blob_reads_complete(struct transfer *t, const struct event *event, struct o
 /* The blob's state on this node. Starts a fetch if it is missing. A scheduler needs no `job`. */
 enum blob_state blob_fetches_want(struct transfer *t, const struct blob_id *id, struct id job,
 				  struct outbox *outbox);
+/* Forget that no scheduler had the blob, because one may have received it since. */
+void blob_fetches_forget_missing(struct transfer *t, const struct blob_id *id);
 void blob_fetches_step(struct transfer *t, const struct event *event, struct outbox *outbox);
 void blob_fetches_turn(struct transfer *t, struct outbox *outbox);
 uint64_t blob_fetches_deadline_us(const struct transfer *t);
@@ -126,7 +156,12 @@ void blob_fetches_fini(struct transfer *t);
 
 /* --- replicate.c: the second copy --- */
 /* Like blob_fetches_want(), but ready only once invariant 2 holds. */
-enum blob_state replicas_want(struct transfer *t, const struct blob_id *id, struct outbox *outbox);
+struct replica_state {
+	enum blob_state state;
+	struct id node; /* where a storage failure happened */
+};
+struct replica_state replicas_want(struct transfer *t, const struct blob_id *id,
+				   struct outbox *outbox);
 /* Answer when the blob is here, and with `replicated` also elsewhere. */
 void replicas_poll(struct transfer *t, const struct caller *caller, const struct blob_id *id,
 		   bool replicated, struct outbox *outbox);

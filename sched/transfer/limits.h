@@ -23,6 +23,11 @@
 #define UPLOADS_PER_USER_MAX 12u
 #define UPLOAD_IDLE_US       (60 * SECOND_US)
 
+/* After a failed write, a scheduler takes uploads only as a last resort for this long. */
+#define DISK_FAILED_US (60 * SECOND_US)
+/* For another scheduler to open such an upload. A client waits 15 s for all of them. */
+#define REDIRECT_TIMEOUT_US (3 * SECOND_US)
+
 /* Concurrent fetches, and chunks in flight for each. Together they fill half of a link's queue. */
 #define FETCHES_ACTIVE_MAX 4u
 #define FETCH_WINDOW       4u

@@ -1,4 +1,4 @@
-/* The second copy of a blob: the director asks another scheduler to fetch it. */
+/* The second copy of a blob: the director asks another scheduler to fetch it. If the director's own disk has failed, it asks two. */
 #include "core/base/grow.h"
 #include "sched/transfer/internal.h"
 
@@ -6,6 +6,9 @@ struct copy_request {
 	struct blob_request args;
 	struct peer_round round;
 	uint64_t request_id;
+	struct id failed_node; /* the source of the round's `failure` */
+	uint32_t
+		holders; /* while the blob is not here; two are relied on until the round's deadline */
 };
 
 struct blob_poll {
@@ -28,21 +31,23 @@ static void try_next_peer(struct transfer *t, struct copy_request *copy, struct 
 		send_copy(t, copy, outbox);
 }
 
-enum blob_state replicas_want(struct transfer *t, const struct blob_id *id, struct outbox *outbox)
+static struct copy_request *find_copy(const struct transfer *t, const struct blob_id *id)
 {
-	const enum blob_state here = blob_fetches_want(t, id, id_none, outbox);
-	const struct blob *blob = blob_table_find(&t->table, id);
-
-	if (blob && t->now_us < blob->confirmed_until_us)
-		return BLOB_READY;
-	if (here != BLOB_READY || !schedulers_any_live(t))
-		return here;
 	for (uint32_t i = 0; i < t->copy_count; i++)
 		if (blob_id_equal(&t->copies[i].args.id, id))
-			return t->copies[i].round.failed ? t->copies[i].round.failure
-							 : BLOB_PENDING;
+			return &t->copies[i];
+	return NULL;
+}
+
+static bool has_ended(const struct copy_request *copy)
+{
+	return copy->round.failed || copy->holders == 2;
+}
+
+static void start_copy(struct transfer *t, const struct blob_id *id, struct outbox *outbox)
+{
 	if (t->copy_count == TASKS_MAX)
-		return BLOB_PENDING;
+		return;
 	GROW(t->copies, t->copy_capacity, t->copy_count + 1, 2);
 	struct copy_request *copy = &t->copies[t->copy_count++];
 
@@ -50,7 +55,26 @@ enum blob_state replicas_want(struct transfer *t, const struct blob_id *id, stru
 				      .round = peer_round_begin(t, BLOB_UNREACHABLE)};
 	copy->round.next = id->hash[0]; /* ask the same scheduler again next time */
 	try_next_peer(t, copy, outbox);
-	return BLOB_PENDING;
+}
+
+struct replica_state replicas_want(struct transfer *t, const struct blob_id *id,
+				   struct outbox *outbox)
+{
+	const enum blob_state here = blob_fetches_want(t, id, id_none, outbox);
+	const struct blob *blob = blob_table_find(&t->table, id);
+	const struct copy_request *copy = find_copy(t, id);
+	const bool needs_two_others = !blob && schedulers_store_instead(t) &&
+				      (here == BLOB_PENDING || here == BLOB_DISK_FAILED);
+
+	if ((blob && t->now_us < blob->confirmed_until_us) || (copy && copy->holders == 2))
+		return (struct replica_state){.state = BLOB_READY};
+	if (!needs_two_others && (here != BLOB_READY || !schedulers_any_live(t)))
+		return (struct replica_state){here, t->config.self};
+	if (!copy)
+		start_copy(t, id, outbox);
+	else if (copy->round.failed && here != BLOB_PENDING)
+		return (struct replica_state){copy->round.failure, copy->failed_node};
+	return (struct replica_state){.state = BLOB_PENDING};
 }
 
 static enum blob_state decode_answer(struct bytes frame)
@@ -71,14 +95,21 @@ static void handle_answer(struct transfer *t, struct copy_request *copy, enum bl
 {
 	struct blob *blob = blob_table_find(&t->table, &copy->args.id);
 
-	if (state == BLOB_READY || !blob) {
+	if (blob ? state == BLOB_READY : !schedulers_store_instead(t)) {
 		if (blob)
 			blob->confirmed_until_us = t->now_us + CONFIRMED_US;
 		*copy = t->copies[--t->copy_count];
+	} else if (state == BLOB_READY) {
+		copy->holders++;
+		if (has_ended(copy))
+			copy->round.deadline_us = t->now_us + CONFIRMED_US;
+		else
+			try_next_peer(t, copy, outbox);
 	} else if (state == BLOB_PENDING) {
 		send_copy(t, copy, outbox);
 	} else {
 		copy->round.failure = state;
+		copy->failed_node = copy->round.peer.id;
 		try_next_peer(t, copy, outbox);
 	}
 }
@@ -89,7 +120,7 @@ void replicas_step(struct transfer *t, const struct event *event, struct outbox 
 		struct copy_request *copy = &t->copies[i];
 
 		peer_round_check_loss(&copy->round, event);
-		if (event->kind == EVENT_FRAME && !copy->round.failed &&
+		if (event->kind == EVENT_FRAME && !has_ended(copy) &&
 		    event->frame.request_id == copy->request_id &&
 		    id_equal(event->frame.peer.id, copy->round.peer.id))
 			handle_answer(t, copy, decode_answer(event->frame.body), outbox);
@@ -100,14 +131,22 @@ void replicas_poll(struct transfer *t, const struct caller *caller, const struct
 		   bool replicated, struct outbox *outbox)
 {
 	struct blob *blob = blob_table_find(&t->table, id);
+	struct copy_request *copy = find_copy(t, id);
 
 	if (t->poll_count == POLLS_MAX) {
 		caller_refuse(caller, EXIT_NO_DIRECTOR, "too many uploads are in progress", outbox);
 		return;
 	}
+	/* A client asks before and after it uploads, possibly to another scheduler. */
+	blob_fetches_forget_missing(t, id);
+	if (copy && !blob && copy->round.failed)
+		*copy = t->copies[--t->copy_count];
+	copy = find_copy(t, id);
 	/* The answer has to stay valid until the caller has submitted its job. */
 	if (blob && blob->confirmed_until_us < t->now_us + CONFIRMED_US / 2)
 		blob->confirmed_until_us = 0;
+	if (copy && copy->holders == 2 && copy->round.deadline_us < t->now_us + CONFIRMED_US / 2)
+		*copy = t->copies[--t->copy_count];
 	if (blob && blob->checked_until_us < t->now_us + BLOB_CHECK_US / 2)
 		blob->checked_until_us = 0;
 	GROW(t->polls, t->poll_capacity, t->poll_count + 1, 4);
@@ -117,15 +156,22 @@ void replicas_poll(struct transfer *t, const struct caller *caller, const struct
 
 static bool answer_poll(struct transfer *t, const struct blob_poll *poll, struct outbox *outbox)
 {
-	const struct blob_status status = {
-		.state = poll->replicated ? replicas_want(t, &poll->id, outbox)
-					  : blob_fetches_want(t, &poll->id, id_none, outbox),
-		.id = poll->id,
-		.degraded = t->scheduler_count > 0 && !schedulers_any_live(t)};
+	const struct replica_state replica =
+		poll->replicated ? replicas_want(t, &poll->id, outbox)
+				 : (struct replica_state){.state = blob_fetches_want(
+								  t, &poll->id, id_none, outbox)};
+	const struct blob_status status = {.state = replica.state,
+					   .id = poll->id,
+					   .degraded = t->scheduler_count > 0 &&
+						       !schedulers_any_live(t)};
 
 	if (status.state == BLOB_PENDING && t->now_us < poll->deadline_us)
 		return false;
-	caller_send_status(&poll->caller, &status, outbox);
+	if (poll->replicated && is_storage_failure(status.state))
+		caller_send_failure(&poll->caller, status.state, schedulers_name(t, replica.node),
+				    outbox);
+	else
+		caller_send_status(&poll->caller, &status, outbox);
 	return true;
 }
 
@@ -134,7 +180,7 @@ void replicas_turn(struct transfer *t, struct outbox *outbox)
 	for (uint32_t i = t->copy_count; i-- > 0;) {
 		if (t->now_us < t->copies[i].round.deadline_us)
 			continue;
-		if (t->copies[i].round.failed)
+		if (has_ended(&t->copies[i]))
 			t->copies[i] = t->copies[--t->copy_count];
 		else
 			try_next_peer(t, &t->copies[i], outbox);

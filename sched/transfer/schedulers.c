@@ -1,4 +1,6 @@
 /* The other schedulers, and requests to them. */
+#include <string.h>
+
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "sched/transfer/internal.h"
@@ -35,8 +37,11 @@ void schedulers_handle_member(struct transfer *t, const struct notification *not
 
 	if (!known && live)
 		known = add_scheduler(t);
-	if (known)
-		*known = (struct scheduler_peer){{.id = info->id, .addr = info->addr}, live};
+	if (!known)
+		return;
+	*known =
+		(struct scheduler_peer){.peer = {.id = info->id, .addr = info->addr}, .live = live};
+	memcpy(known->name, info->name, sizeof(known->name));
 }
 
 bool schedulers_sent(const struct transfer *t, const struct event *frame)
@@ -45,12 +50,33 @@ bool schedulers_sent(const struct transfer *t, const struct event *frame)
 	       find_scheduler(t, frame->frame.peer.id);
 }
 
+static uint32_t count_live(const struct transfer *t)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < t->scheduler_count; i++)
+		count += t->schedulers[i].live;
+	return count;
+}
+
 bool schedulers_any_live(const struct transfer *t)
 {
-	for (uint32_t i = 0; i < t->scheduler_count; i++)
-		if (t->schedulers[i].live)
-			return true;
-	return false;
+	return count_live(t) > 0;
+}
+
+bool schedulers_store_instead(const struct transfer *t)
+{
+	return t->now_us < t->disk_failed_until_us && count_live(t) >= 2;
+}
+
+const char *schedulers_name(const struct transfer *t, struct id id)
+{
+	const struct scheduler_peer *other = find_scheduler(t, id);
+	const char *name = id_equal(id, t->config.self) ? t->config.name
+			   : other                      ? other->name
+							: NULL;
+
+	return name ? name : "unknown";
 }
 
 struct peer_round peer_round_begin(struct transfer *t, enum blob_state failure)

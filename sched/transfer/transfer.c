@@ -34,6 +34,7 @@ void transfer_close(struct transfer *t)
 	blob_table_fini(&t->table);
 	buffer_fini(&t->scan.cursor);
 	free(t->schedulers);
+	free(t->redirects);
 	free(t->reads);
 	free(t->copies);
 	free(t->polls);
@@ -58,6 +59,7 @@ void transfer_step(struct transfer *t, const struct event *event, struct outbox 
 		blob_reads_complete(t, event, outbox);
 	}
 	uploads_step(t, event, outbox);
+	redirects_step(t, event, outbox);
 	blob_fetches_step(t, event, outbox);
 	replicas_step(t, event, outbox);
 }
@@ -78,6 +80,7 @@ void transfer_turn(struct transfer *t, uint64_t now_us, struct outbox *outbox)
 	t->now_us = now_us;
 	t->turn_again = false;
 	uploads_turn(t, outbox);
+	redirects_turn(t, outbox);
 	replicas_turn(t, outbox);
 	scan_turn(t, outbox);
 	blob_fetches_turn(t, outbox);
@@ -93,6 +96,7 @@ uint64_t transfer_deadline_us(const struct transfer *t)
 	uint64_t due_us = t->table.count > 0 ? t->next_collect_us : UINT64_MAX;
 
 	due_us = earliest(due_us, uploads_deadline_us(t));
+	due_us = earliest(due_us, redirects_deadline_us(t));
 	due_us = earliest(due_us, blob_fetches_deadline_us(t));
 	due_us = earliest(due_us, replicas_deadline_us(t));
 	return t->turn_again ? t->now_us : earliest(due_us, scan_deadline_us(t));
@@ -123,7 +127,7 @@ static bool refuse_unless_stored(struct transfer *t, const struct caller *caller
 {
 	const struct job_files files = references_in_request(request);
 	const struct blob_id *const ids[] = {&files.upload, &files.input};
-	enum blob_state state = BLOB_READY;
+	struct replica_state worst = {.state = BLOB_READY};
 
 	for (size_t i = 0; i < 2; i++) {
 		if (ids[i]->size == 0)
@@ -133,11 +137,14 @@ static bool refuse_unless_stored(struct transfer *t, const struct caller *caller
 				      outbox);
 			return true;
 		}
-		state = worse(state, replicas_want(t, ids[i], outbox));
+		const struct replica_state replica = replicas_want(t, ids[i], outbox);
+
+		if (worse(worst.state, replica.state) == replica.state)
+			worst = replica;
 	}
-	if (state != BLOB_READY)
-		caller_respond(caller, blob_state_error(state), outbox);
-	return state != BLOB_READY;
+	if (worst.state != BLOB_READY)
+		caller_send_failure(caller, worst.state, schedulers_name(t, worst.node), outbox);
+	return worst.state != BLOB_READY;
 }
 
 static void handle_blob_request(struct transfer *t, const struct event *event,
@@ -155,10 +162,16 @@ static void handle_blob_request(struct transfer *t, const struct event *event,
 	} else if (request->method == RPC_UPLOAD_CONFIRM) {
 		args.id.uid = request->uid;
 		replicas_poll(t, &caller, &args.id, true, outbox);
-	} else if (schedulers_sent(t, event)) {
-		replicas_poll(t, &caller, &args.id, false, outbox);
-	} else {
+	} else if (!schedulers_sent(t, event)) {
 		caller_refuse(&caller, EXIT_DENIED, "only a scheduler may ask for a copy", outbox);
+	} else if (request->method == RPC_BLOB_COPY) {
+		replicas_poll(t, &caller, &args.id, false, outbox);
+	} else if (t->now_us < t->disk_failed_until_us) {
+		caller_respond(&caller, blob_state_error(BLOB_DISK_FAILED), outbox);
+	} else {
+		uploads_begin(t, &caller,
+			      (struct upload_options){.uid = args.id.uid, .forwarded = true},
+			      outbox);
 	}
 }
 
@@ -170,7 +183,7 @@ bool transfer_take_request(struct transfer *t, const struct event *event,
 	t->now_us = event->now_us;
 	switch (request->method) {
 	case RPC_UPLOAD_BEGIN:
-		uploads_begin(t, &caller, request, outbox);
+		redirects_begin_upload(t, &caller, request, outbox);
 		return true;
 	case RPC_UPLOAD_WRITE:
 		uploads_write(t, &caller, request, outbox);
@@ -178,6 +191,7 @@ bool transfer_take_request(struct transfer *t, const struct event *event,
 	case RPC_UPLOAD_CONFIRM:
 	case RPC_BLOB_READ:
 	case RPC_BLOB_COPY:
+	case RPC_BLOB_RECEIVE:
 		handle_blob_request(t, event, request, outbox);
 		return true;
 	default:

@@ -3,8 +3,7 @@
  *
  * Invariants:
  *  1. A file with a blob's name was verified against that name and synced.
- *  2. A job is admitted only while its input is here and, if another scheduler is alive, on one of
- *     those.
+ *  2. A job is admitted only while its input is on two schedulers, or here if no other is alive.
  *  3. A scheduler never evicts the input of an unfinished job, a service or a calendar entry.
  *  4. A worker can read only the input of jobs assigned to it, and users can use only their own. */
 #ifndef SCHED_TRANSFER_TRANSFER_H
@@ -17,6 +16,7 @@
 
 struct transfer_config {
 	struct id self;
+	const char *name; /* borrowed: this node's */
 	uint64_t seed;
 	uint64_t quota;       /* bytes; 0 for none */
 	const struct kv *map; /* borrowed: the replicated state on a scheduler, else NULL */

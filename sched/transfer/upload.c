@@ -1,5 +1,6 @@
 /* Receives content from clients. A write is answered once the disk has taken it, which paces the
  * client. Writes that overtake others, as parallel HTTP requests do, wait in memory. */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "core/base/grow.h"
@@ -19,6 +20,7 @@ struct upload {
 	/* Unanswered, by offset. The first `appended` have gone to the writer. */
 	struct open_write writes[UPLOAD_WINDOW];
 	uint32_t count, appended;
+	bool is_last_resort;
 };
 
 static struct rpc_response expired(void)
@@ -28,23 +30,24 @@ static struct rpc_response expired(void)
 				     .error = BYTES("the upload has ended or expired")};
 }
 
-void uploads_begin(struct transfer *t, const struct caller *caller,
-		   const struct rpc_request *request, struct outbox *outbox)
+void uploads_begin(struct transfer *t, const struct caller *caller, struct upload_options options,
+		   struct outbox *outbox)
 {
-	const struct upload_session session = {t->config.self, ++t->last_serial, request->hops > 0,
+	const struct upload_session session = {t->config.self, ++t->last_serial, options.forwarded,
 					       t->table.quota};
 	struct buffer body;
 	uint32_t own = 0;
 
 	for (uint32_t i = 0; i < t->upload_count; i++)
-		own += t->uploads[i].writer->id.uid == request->uid;
+		own += t->uploads[i].writer->id.uid == options.uid;
 	if (t->upload_count == UPLOADS_MAX || own == UPLOADS_PER_USER_MAX) {
 		caller_refuse(caller, EXIT_NO_DIRECTOR, "too many uploads are in progress", outbox);
 		return;
 	}
 	GROW(t->uploads, t->upload_capacity, t->upload_count + 1, 2);
 	t->uploads[t->upload_count++] =
-		(struct upload){.writer = blob_writer_open(&t->table, session.serial, request->uid),
+		(struct upload){.writer = blob_writer_open(&t->table, session.serial, options.uid),
+				.is_last_resort = options.is_last_resort,
 				.deadline_us = t->now_us + UPLOAD_IDLE_US};
 	buffer_init(&body, FILE_MESSAGE_MAX);
 	enum err err = upload_session_encode(&session, &body);
@@ -161,6 +164,26 @@ static void answer_written(struct upload *upload, struct outbox *outbox)
 	}
 }
 
+static void fail_upload(struct transfer *t, struct upload *upload, struct outbox *outbox)
+{
+	const enum blob_state state = upload->writer->state;
+	char error[RPC_ERROR_MAX];
+
+	if (state == BLOB_DISK_FAILED)
+		t->disk_failed_until_us = t->now_us + DISK_FAILED_US;
+	const bool can_move =
+		state == BLOB_DISK_FAILED && !upload->is_last_resort && schedulers_store_instead(t);
+
+	snprintf(error, sizeof(error), "%s (node %s)%s", blob_state_text(state),
+		 schedulers_name(t, t->config.self),
+		 can_move ? "; the next try goes to another scheduler" : "");
+	end_upload(t, upload,
+		   (struct rpc_response){.code = can_move ? EXIT_NO_DIRECTOR
+							  : blob_state_error(state).code,
+					 .error = bytes_str(error)},
+		   outbox);
+}
+
 void uploads_turn(struct transfer *t, struct outbox *outbox)
 {
 	for (uint32_t i = t->upload_count; i-- > 0;) {
@@ -168,7 +191,7 @@ void uploads_turn(struct transfer *t, struct outbox *outbox)
 		const struct blob_writer *w = upload->writer;
 
 		if (w->state != BLOB_PENDING && w->state != BLOB_READY) {
-			end_upload(t, upload, blob_state_error(w->state), outbox);
+			fail_upload(t, upload, outbox);
 			continue;
 		}
 		answer_written(upload, outbox);
