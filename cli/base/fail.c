@@ -3,6 +3,9 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <unistd.h>
+
+#include "core/proto/credentials.h"
 #include <stdlib.h>
 
 #include "core/base/must.h"
@@ -37,4 +40,15 @@ int fail_into(char error[CONFIG_ERROR_MAX], int code, const char *format, ...)
 int fail_bad_response(void)
 {
 	return fail(EXIT_ERROR, BAD_RESPONSE_MESSAGE);
+}
+
+/* Membership of the group would not let a user run jobs from a secure worker. Anyone can search
+ * the data directories of the units. */
+const char *fix_permission_denied(void)
+{
+	if (access("/var/lib/witan/worker/" CREDENTIALS_FILE, F_OK) == 0 &&
+	    access("/var/lib/witan/scheduler/" CREDENTIALS_FILE, F_OK) != 0)
+		return "on a secure worker, use `witan login USER --address SCHEDULER` for jobs, "
+		       "and sudo for commands about this node";
+	return "sudo usermod -aG witan $USER, then log in again";
 }

@@ -5,9 +5,11 @@
 #include "core/config/config.h"
 #include "core/proto/rpc.h"
 
+#define FIX_SCHEDULERS_RUN_JOBS "sudo witan config set --in_process_worker=yes"
+
 /* Ends the message when access to the socket or the configuration is denied. `witan doctor` shows
  * it separately, as the remedy. */
-#define FIX_JOIN_GROUP "sudo usermod -aG witan $USER, then log in again"
+const char *fix_permission_denied(void);
 
 /* Print `witan: MESSAGE` on stderr and return `code`. */
 int fail(int code, const char *format, ...) __attribute__((format(printf, 2, 3)));

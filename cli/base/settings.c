@@ -42,8 +42,8 @@ static int load_file(struct config *c, const char *explicit_path, bool allow_mis
 	if (err == ERR_NOT_FOUND && (!explicit_path || allow_missing))
 		err = OK;
 	else if (err == ERR_DENIED && !explicit_path)
-		code = fail_into(error, EXIT_DENIED, "%s: permission denied: " FIX_JOIN_GROUP,
-				 path);
+		code = fail_into(error, EXIT_DENIED, "%s: permission denied: %s", path,
+				 fix_permission_denied());
 	else if (err && stat(path, &info) == 0 && S_ISDIR(info.st_mode))
 		code = fail_into(error, EXIT_CONFIG, "%s is a directory, not a configuration file",
 				 path);

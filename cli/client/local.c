@@ -79,7 +79,8 @@ int client_open(struct client *c, const struct config *config)
 	if (c->fd >= 0)
 		return EXIT_OK;
 	if (errno == EACCES || errno == EPERM) {
-		snprintf(c->error, sizeof(c->error), "permission denied: " FIX_JOIN_GROUP);
+		snprintf(c->error, sizeof(c->error), "permission denied: %s",
+			 fix_permission_denied());
 		return c->error_code = EXIT_DENIED;
 	}
 	snprintf(c->error, sizeof(c->error), "cannot connect to the node at %s: %s; is it running?",

@@ -1,4 +1,4 @@
-/* `witan config`: check, show and reload the configuration. */
+/* `witan config`: check, show, change and reload the configuration. */
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -8,6 +8,7 @@
 #include "cli/base/settings.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/setup/install.h"
 
 static int validate(const struct config *config)
 {
@@ -61,6 +62,33 @@ static int run_reload(struct command_context *ctx)
 	return EXIT_OK;
 }
 
+static int run_set(struct command_context *ctx)
+{
+	const struct config *config = ctx->config;
+	bool has_flag = false, needs_restart = false, changed;
+	struct install install;
+
+	for (enum setting_id id = 0; id < SETTING_COUNT; id++) {
+		if (config->origin[id] != ORIGIN_FLAG || id == SETTING_config)
+			continue;
+		has_flag = true;
+		needs_restart |= !(config_setting(id)->flags & RELOAD);
+	}
+	if (!has_flag)
+		return fail(EXIT_USAGE, "give the settings to save as flags, such as --slots=8");
+	if (config->origin[SETTING_role] == ORIGIN_FLAG)
+		return fail(EXIT_USAGE, "to change the role, use `witan join --role`");
+	int code = install_locate(&install, config, NULL);
+
+	if (code == EXIT_OK)
+		code = install_configure(&install, config, NULL, NULL, &changed);
+	if (code != EXIT_OK)
+		return code;
+	printf("saved in %s\n", install.config_path);
+	(void)fflush(stdout);
+	return needs_restart ? install_restart(&install) : run_reload(ctx);
+}
+
 static int run_default(struct command_context *ctx)
 {
 	struct buffer text;
@@ -100,6 +128,15 @@ static const struct command subcommands[] = {
 		.run = run_show,
 	},
 	{
+		.name = "set",
+		.summary = "Save settings in the configuration file, and apply them",
+		.description = "Saves the settings given as flags and reloads the local node. If "
+			       "one of them needs a restart, restarts its systemd unit instead; "
+			       "running jobs continue.",
+		.examples = {"sudo witan config set --in_process_worker=yes"},
+		.run = run_set,
+	},
+	{
 		.name = "reload",
 		.summary = "Make the local node reload its configuration",
 		.description =
@@ -119,7 +156,7 @@ static const struct command subcommands[] = {
 
 const struct command config_command = {
 	.name = "config",
-	.summary = "Check, show or reload the configuration",
+	.summary = "Check, show, change or reload the configuration",
 	.options = {show_options, output_options},
 	.examples = {"witan config check"},
 	.settings = SETTINGS_NODE,

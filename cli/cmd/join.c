@@ -561,8 +561,8 @@ static int verify_join(const struct join *join)
 
 static void explain_worker_role(const struct join *join)
 {
-	fputs("This machine is a worker. Schedulers take no jobs while the cluster has one, unless "
-	      "they have in_process_worker = yes.\n",
+	fputs("This machine is a worker. Schedulers take no jobs while the cluster has one. To "
+	      "keep them working, run on each:\n  " FIX_SCHEDULERS_RUN_JOBS "\n",
 	      stderr);
 	if (join->invite.roles == ROLE_WORKER && join->schedulers < join->failover_schedulers)
 		fputs("A worker is no standby. To add one, use `sudo witan invite --role "

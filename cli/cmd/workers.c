@@ -1,14 +1,73 @@
 /* `witan workers`: the director's worker table. */
+#include <string.h>
+
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/listing.h"
+#include "core/proto/status_values.h"
+#include "sched/api/columns.h"
+
+static bool is_alive_with_roles(const struct table *members, uint32_t row, const char *roles)
+{
+	char text[32];
+
+	return !strcmp(table_text(members, row, "roles", text, sizeof(text)), roles) &&
+	       !strcmp(table_text(members, row, "state", text, sizeof(text)), MEMBER_TEXT_ALIVE);
+}
+
+/* A scheduler with in_process_worker = auto keeps the worker role, but leaves the listing. */
+static void report_idle_schedulers(const struct table *members, const struct table *workers)
+{
+	bool has_dedicated_worker = false;
+	char id[ID_TEXT_LEN + 1];
+	uint32_t idle = 0;
+
+	for (uint32_t row = 0; row < members->row_count; row++) {
+		has_dedicated_worker |= is_alive_with_roles(members, row, "worker");
+		if (is_alive_with_roles(members, row, "scheduler,worker"))
+			idle += table_find_row(workers, COLUMN_ID,
+					       table_text(members, row, "id", id, sizeof(id))) ==
+				workers->row_count;
+	}
+	if (has_dedicated_worker && idle > 0)
+		fail(EXIT_OK,
+		     "%u scheduler(s) stopped running jobs because a worker joined. To keep them "
+		     "working, run on each:\n  " FIX_SCHEDULERS_RUN_JOBS,
+		     idle);
+}
+
+static void check_idle_schedulers(struct command_context *ctx)
+{
+	struct table members, workers;
+	struct bytes listing;
+	struct buffer copy; /* fetching the members overwrites `listing` */
+
+	if (pages_read_all(&(struct pages){.method = RPC_WORKERS}, ctx->client, &listing) !=
+	    EXIT_OK)
+		return;
+	buffer_init(&copy, listing.len);
+	if (buffer_append(&copy, listing) == OK &&
+	    table_decode(buffer_bytes(&copy), &workers) == OK) {
+		if (command_fetch_members(ctx, &members) == EXIT_OK) {
+			report_idle_schedulers(&members, &workers);
+			table_fini(&members);
+		}
+		table_fini(&workers);
+	}
+	buffer_fini(&copy);
+}
 
 static int run_workers(struct command_context *ctx)
 {
 	struct pages pages = {.method = RPC_WORKERS};
 	int code = command_parse_query(ctx, &pages);
 
-	return code == EXIT_OK ? command_show_pages(ctx, &pages, 0) : code;
+	if (code == EXIT_OK)
+		code = command_show_pages(ctx, &pages, 0);
+	if (code == EXIT_OK && output_format_is_table(ctx->format) &&
+	    !option_is_set(ctx->line, "--watch"))
+		check_idle_schedulers(ctx);
+	return code;
 }
 
 const struct command workers_command = {

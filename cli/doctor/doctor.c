@@ -90,7 +90,7 @@ int doctor_run(struct config *config, int load_code, char error[CONFIG_ERROR_MAX
 	findings_init(&d.findings, output_format);
 	if (code != EXIT_OK) {
 		const char *fix = code == EXIT_DENIED
-					  ? finding_split_fix(error, FIX_JOIN_GROUP)
+					  ? finding_split_fix(error, fix_permission_denied())
 					  : "list the valid settings: witan config default";
 		finding_failed(&d.findings, "configuration", fix, "%s", error);
 		return findings_finish(&d.findings);

@@ -205,7 +205,8 @@ static void check_node(struct doctor *d)
 			finding_failed(f, "node", fix, "running, but not responding: %s",
 				       d->client.error);
 	} else if (code == EXIT_DENIED) {
-		finding_failed(f, "node", finding_split_fix(d->client.error, FIX_JOIN_GROUP),
+		finding_failed(f, "node",
+			       finding_split_fix(d->client.error, fix_permission_denied()),
 			       "local socket: %s", d->client.error);
 	} else {
 		if (d->install.has_systemd)

@@ -242,7 +242,7 @@ int install_configure(const struct install *install, const struct config *c, con
 		err = ERR_MALFORMED;
 	if (!err)
 		err = buffer_append(&original, buffer_bytes(&text));
-	if (!err)
+	if (!err && role)
 		err = config_edit_set(&text, "node", "role", role);
 	if (!err && seeds)
 		err = config_edit_set(&text, "discovery", "seeds", seeds);
@@ -275,6 +275,25 @@ static int systemctl(const char *verb, const char *unit, bool show_errors)
 	if (pid < 0 || waitpid(pid, &status, 0) < 0)
 		return -1;
 	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}
+
+int install_restart(const struct install *install)
+{
+	static const char *const units[] = {"scheduler.service", "worker.service"};
+
+	if (!install->has_systemd || strcmp(install->config_path, CONFIG_FILE) != 0) {
+		puts("restart the node to apply the change");
+		return EXIT_OK;
+	}
+	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
+		if (systemctl("is-active", units[i], false) != 0)
+			continue;
+		if (systemctl("restart", units[i], true) != 0)
+			return fail(EXIT_ERROR, "%s did not restart; see journalctl -u %s",
+				    units[i], units[i]);
+		printf("restarted %s\n", units[i]);
+	}
+	return EXIT_OK;
 }
 
 bool install_unit_runs_as_witan(bool scheduler)

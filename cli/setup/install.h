@@ -40,7 +40,7 @@ const char *install_find_membership(const struct install *install, const struct 
 /* Create the data directory, and let the unit's user read the keys that root has copied in. Does
  * nothing to a data directory that belongs to another user. */
 int install_prepare_restore(const struct install *install);
-/* Write the role, the seeds (unless NULL) and every setting given as a flag to the configuration
+/* Write the role and the seeds (unless NULL) and every setting given as a flag to the configuration
  * file. Sets `changed` if the file differs from before. */
 int install_configure(const struct install *install, const struct config *c, const char *role,
 		      const char *seeds, bool *changed);
@@ -48,6 +48,9 @@ int install_configure(const struct install *install, const struct config *c, con
  * `restart` is set. Without systemd, print the command to run. c->role must match `role`. */
 int install_start(const struct install *install, const struct config *c, const char *role,
 		  bool restart);
+/* Restart whichever unit is running. Without systemd, or for a file that the units do not read, ask
+ * the user to. */
+int install_restart(const struct install *install);
 /* False if a drop-in gave the unit another User=. */
 bool install_unit_runs_as_witan(bool scheduler);
 /* Poll the local node's status until `is_ready` accepts it. The last status is left in `body`. If
