@@ -9,8 +9,10 @@
 #include "core/base/limits.h"
 #include "core/base/pack.h"
 
-/* Attempts with unfetched results on one worker. The results of further ones are refused. */
-#define UNFETCHED_MAX RETAINED_OUTPUTS_MAX
+/* Attempts with unfetched results on one worker, for one owner and in all. The results of further
+ * ones are refused. */
+#define UNFETCHED_PER_OWNER_MAX RETAINED_OUTPUTS_MAX
+#define UNFETCHED_MAX           (UNFETCHED_PER_OWNER_MAX + UNFETCHED_PER_OWNER_MAX / 5)
 
 struct held_results {
 	struct id worker;

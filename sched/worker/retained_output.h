@@ -10,8 +10,9 @@
 
 /* See unfetched.h. */
 struct unfetched_results {
-	uint64_t end; /* a client that has RESULTS_FILE up to here has fetched them; 0: none */
-	bool shared;  /* other steps of the job use the same directory */
+	uint64_t end;   /* a client that has RESULTS_FILE up to here has fetched them; 0: none */
+	uint32_t owner; /* a hash of the name; 0 if it is unknown */
+	bool shared;    /* other steps of the job use the same directory */
 };
 
 struct retained_output {

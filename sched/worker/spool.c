@@ -18,7 +18,7 @@ enum {
 	STATUS_LEGACY_FIELDS = 11,
 	STATUS_FIELDS = 12, /* adds disk_bytes */
 	USAGE_FIELDS = 2,   /* optional, after those */
-	RESULTS_FIELDS = 2, /* optional, after the usage */
+	RESULTS_FIELDS = 3, /* optional, after the usage */
 	EPOCH_FIELDS = 4,
 };
 
@@ -433,6 +433,7 @@ enum err spool_status_encode(const struct spool_entry *entry, struct buffer *out
 	pack_u64(&p, entry->usage.peak_memory);
 	pack_u64(&p, entry->results.end);
 	pack_bool(&p, entry->results.shared);
+	pack_u64(&p, entry->results.owner);
 	return pack_end(&p);
 }
 
@@ -462,6 +463,7 @@ enum err spool_status_decode(struct bytes file, struct spool_entry *entry)
 	if (count >= STATUS_FIELDS + RESULTS_FIELDS) {
 		results.end = unpack_u64(&u);
 		results.shared = unpack_bool(&u);
+		results.owner = unpack_u32(&u);
 		count -= RESULTS_FIELDS;
 	}
 	if (status > STATUS_LOST || code < INT32_MIN || code > INT32_MAX || signal < 0 ||

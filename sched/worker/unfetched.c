@@ -1,14 +1,18 @@
 /* Admission and release of unfetched result files. */
 #include "sched/worker/unfetched.h"
 
+#include <sodium.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 #include "sched/proto/held_results.h"
 
-/* This fraction of spool_max is left for output, so that clients can still read the latest. */
-#define OUTPUT_SHARE_DIVISOR 10u
+/* Shares of spool_max. The rest is left for output, so that clients can still read the latest, and
+ * for the results of other owners. */
+#define TOTAL_PERCENT 90u
+#define OWNER_PERCENT 70u
 
 static void write_marker(struct attempt attempt, struct outbox *outbox)
 {
@@ -62,23 +66,52 @@ static void release_superseded(struct spool *s, const struct spool_entry *entry,
 	}
 }
 
-static bool has_room(const struct spool *s, uint64_t bytes, uint64_t spool_max)
+uint32_t unfetched_hash_owner(const char *name)
 {
-	uint32_t count = retained_outputs_count(&s->unfetched);
+	uint8_t hash[crypto_generichash_BYTES_MIN];
 
-	bytes += s->unfetched.bytes;
-	for (uint32_t i = 0; i < s->count; i++) {
-		if (s->entries[i]->results.end == 0)
-			continue;
-		count++;
-		bytes += s->entries[i]->disk_bytes;
-	}
-	return count < UNFETCHED_MAX &&
-	       (spool_max == 0 || bytes <= spool_max - spool_max / OUTPUT_SHARE_DIVISOR);
+	crypto_generichash(hash, sizeof(hash), (const uint8_t *)name, strlen(name), NULL, 0);
+	return get_u32(hash);
 }
 
-static void refuse(struct spool_entry *entry, uint64_t size, const char *worker_name,
-		   struct outbox *outbox)
+struct usage {
+	uint64_t bytes, own_bytes;
+	uint32_t count, own_count;
+};
+
+static void add_usage(struct usage *usage, uint64_t bytes, bool is_own)
+{
+	usage->bytes += bytes;
+	usage->count++;
+	usage->own_bytes += is_own ? bytes : 0;
+	usage->own_count += is_own;
+}
+
+/* The limit that `bytes` more for `owner` would exceed, or NULL. */
+static const char *exceeded_limit(const struct spool *s, uint32_t owner, uint64_t bytes,
+				  uint64_t spool_max)
+{
+	const uint64_t percent = spool_max ? spool_max / 100 : UINT64_MAX / 100;
+	struct usage usage = {0};
+
+	add_usage(&usage, bytes, true);
+	for (uint32_t i = 0; i < retained_outputs_count(&s->unfetched); i++) {
+		const struct retained_output *output = retained_outputs_at(&s->unfetched, i);
+
+		add_usage(&usage, output->bytes, output->results.owner == owner);
+	}
+	for (uint32_t i = 0; i < s->count; i++)
+		if (s->entries[i]->results.end > 0)
+			add_usage(&usage, s->entries[i]->disk_bytes,
+				  s->entries[i]->results.owner == owner);
+	if (usage.own_count > UNFETCHED_PER_OWNER_MAX || usage.own_bytes > OWNER_PERCENT * percent)
+		return "your share of spool_max";
+	return usage.count > UNFETCHED_MAX || usage.bytes > TOTAL_PERCENT * percent ? "spool_max"
+										    : NULL;
+}
+
+static void refuse(struct spool_entry *entry, uint64_t size, const char *limit,
+		   const char *worker_name, struct outbox *outbox)
 {
 	entry->results_refused = true;
 	if (entry->code == 0)
@@ -86,9 +119,8 @@ static void refuse(struct spool_entry *entry, uint64_t size, const char *worker_
 	/* The director acts on some reasons, such as a drain. */
 	if (entry->reason[0] == '\0')
 		snprintf(entry->reason, sizeof(entry->reason),
-			 "result files of %.10s refused: no room in spool_max; see `witan node "
-			 "results %.44s`",
-			 text_size(size).s, worker_name);
+			 "result files refused: no room in %.23s; see `witan node results %.44s`",
+			 limit, worker_name);
 	outbox_log(outbox, LOG_LEVEL_WARN,
 		   "result files refused: no room in spool_max: job=%s size=%s",
 		   id_text(entry->attempt.job).s, text_size(size).s);
@@ -104,8 +136,11 @@ void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes he
 	const uint64_t changed_size = get_u64(header.data + RESULTS_CHANGED_OFFSET);
 
 	release_superseded(s, entry, outbox);
-	if (!has_room(s, entry->disk_bytes + size, spool_max) && changed_size > 0) {
-		refuse(entry, size, worker_name, outbox);
+	const char *limit =
+		exceeded_limit(s, entry->results.owner, entry->disk_bytes + size, spool_max);
+
+	if (limit && changed_size > 0) {
+		refuse(entry, size, limit, worker_name, outbox);
 		return;
 	}
 	entry->disk_bytes += size;

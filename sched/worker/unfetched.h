@@ -9,7 +9,8 @@
 #include "core/machine/outbox.h"
 #include "sched/worker/spool.h"
 
-/* Protect the results of an attempt that has just ended. If they do not fit below `spool_max`, fail
+uint32_t unfetched_hash_owner(const char *name);
+/* Protect the results of an attempt that has just ended. If they do not fit below `spool_max` or in their owner's share of it, fail
  * the attempt with a reason that names `worker_name`. `header` is the start of RESULTS_FILE. */
 void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
 		     uint64_t spool_max, const char *worker_name, struct outbox *outbox);
