@@ -170,7 +170,7 @@ static struct transfer *post(struct relay *r, uint64_t request_id, const char *p
 
 	struct transfer *t = &call->transfer;
 	relay_transfer_open(t, r->multi, &r->selector.chosen->endpoint, path, BODY_MAX);
-	t->repeatable = false;
+	transfer_set_repeatable(t, false);
 	curl_easy_setopt(t->easy, CURLOPT_HTTPHEADER, r->headers);
 	curl_easy_setopt(t->easy, CURLOPT_POSTFIELDSIZE, (long)body.len);
 	curl_easy_setopt(t->easy, CURLOPT_COPYPOSTFIELDS, body.data);
@@ -185,7 +185,7 @@ static bool start_call(struct relay *r, const struct frame *frame)
 		return false;
 	struct transfer *t = post(r, frame->request_id, "/v1/rpc", frame->body);
 	if (relay_method_is_repeatable(request.method)) {
-		t->repeatable = true;
+		transfer_set_repeatable(t, true);
 		curl_easy_setopt(t->easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
 		curl_easy_setopt(t->easy, CURLOPT_LOW_SPEED_TIME, READ_SILENCE_MAX_S);
 	}

@@ -3,12 +3,16 @@
 
 #include <jansson.h>
 #include <stdio.h>
+#include <strings.h>
 
 #include "core/base/must.h"
 
 /* Below the idle timeouts of witan-http and of load balancers, so that a request does not race
  * with the closing of its connection. */
 #define CONNECTION_IDLE_MAX_S 4L
+
+#define PROXY_ADVICE          "; check https_proxy and no_proxy"
+#define HAS_PREREQFUNCTION    CURL_AT_LEAST_VERSION(7, 80, 0)
 
 static size_t on_body(const char *data, size_t size, size_t count, void *context)
 {
@@ -17,6 +21,7 @@ static size_t on_body(const char *data, size_t size, size_t count, void *context
 	return buffer_append(&t->body, bytes_of(data, size * count)) == OK ? size * count : 0;
 }
 
+#if HAS_PREREQFUNCTION
 /* libcurl silently repeats even a POST when a reused connection closes without a response. */
 static int on_connected(void *context, const char *ip, const char *local_ip, int port,
 			int local_port)
@@ -28,6 +33,22 @@ static int on_connected(void *context, const char *ip, const char *local_ip, int
 		return CURL_PREREQFUNC_ABORT;
 	t->sent = true;
 	return CURL_PREREQFUNC_OK;
+}
+#endif
+
+/* Before 8.7, only libcurl's trace says whether it chose a proxy. Its rules for no_proxy vary. */
+static int on_trace(const CURL *easy, curl_infotype type, const char *data, size_t size,
+		    void *context)
+{
+	static const char prefix[] = "Uses proxy env variable ";
+	const size_t length = sizeof(prefix) - 1;
+	struct transfer *t = context;
+
+	(void)easy;
+	if (type == CURLINFO_TEXT && size > length + 3 && !memcmp(data, prefix, length) &&
+	    strncasecmp(data + length, "no_", 3) != 0)
+		t->proxied = true;
+	return 0;
 }
 
 static bool is_loopback(const char *address)
@@ -58,17 +79,33 @@ void relay_transfer_open(struct transfer *t, CURLM *multi, const struct endpoint
 	if (is_loopback(endpoint->address))
 		curl_easy_setopt(easy, CURLOPT_PROXY, "");
 	curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+#if CURL_AT_LEAST_VERSION(7, 87, 0)
 	curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L); /* do not wait for a slow DNS thread */
+#endif
 	curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, CONNECTION_IDLE_MAX_S);
 	curl_easy_setopt(easy, CURLOPT_USERAGENT, "witan/" WITAN_VERSION);
 	curl_easy_setopt(easy, CURLOPT_PRIVATE, t);
 	curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, t->detail);
 	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
 	curl_easy_setopt(easy, CURLOPT_WRITEDATA, t);
+	curl_easy_setopt(easy, CURLOPT_DEBUGFUNCTION, on_trace);
+	curl_easy_setopt(easy, CURLOPT_DEBUGDATA, t);
+	curl_easy_setopt(easy, CURLOPT_VERBOSE, 1L);
+#if HAS_PREREQFUNCTION
 	curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_connected);
 	curl_easy_setopt(easy, CURLOPT_PREREQDATA, t);
+#endif
 	CURLMcode added = curl_multi_add_handle(multi, easy);
 	must(added == CURLM_OK);
+}
+
+void transfer_set_repeatable(struct transfer *t, bool repeatable)
+{
+	t->repeatable = repeatable;
+#if !HAS_PREREQFUNCTION
+	/* libcurl repeats a request only if it reused the connection. */
+	curl_easy_setopt(t->easy, CURLOPT_FRESH_CONNECT, repeatable ? 0L : 1L);
+#endif
 }
 
 void relay_transfer_close(struct transfer *t)
@@ -107,6 +144,25 @@ static int status_error(const struct transfer *t, char out[RPC_ERROR_MAX])
 	if (status == 429)
 		return EXIT_NO_DIRECTOR;
 	return status > 501 ? EXIT_UNAVAILABLE : EXIT_ERROR;
+}
+
+/* Returns false unless the proxy itself failed or refused. */
+static bool proxy_error(const struct transfer *t, const char *reason, char out[RPC_ERROR_MAX])
+{
+	long status = 0;
+
+	curl_easy_getinfo(t->easy, CURLINFO_HTTP_CONNECTCODE, &status);
+	if (!t->proxied || t->sent || status == 200)
+		return false;
+	if (status)
+		snprintf(out, RPC_ERROR_MAX,
+			 "the proxy for %s responded with HTTP status %ld" PROXY_ADVICE, t->address,
+			 status);
+	else
+		snprintf(out, RPC_ERROR_MAX,
+			 "cannot connect to %s through the proxy: %s" PROXY_ADVICE, t->address,
+			 reason);
+	return true;
 }
 
 int transfer_error(const struct transfer *t, char out[RPC_ERROR_MAX])
@@ -150,7 +206,8 @@ int transfer_error(const struct transfer *t, char out[RPC_ERROR_MAX])
 	default:
 		break;
 	}
-	snprintf(out, RPC_ERROR_MAX, "%s %s: %s", action, t->address, reason);
+	if (code != EXIT_UNAVAILABLE || !proxy_error(t, reason, out))
+		snprintf(out, RPC_ERROR_MAX, "%s %s: %s", action, t->address, reason);
 	return code;
 }
 
@@ -167,5 +224,11 @@ void transfers_run(CURLM *multi)
 		struct transfer *t = private;
 		t->done = true;
 		t->result = message->data.result;
+#if !HAS_PREREQFUNCTION
+		curl_off_t request_began_us = 0;
+
+		curl_easy_getinfo(t->easy, CURLINFO_PRETRANSFER_TIME_T, &request_began_us);
+		t->sent = request_began_us > 0;
+#endif
 	}
 }

@@ -22,6 +22,7 @@ struct transfer {
 	struct buffer body; /* received so far */
 	bool repeatable;    /* may be sent again if a reused connection turns out to be dead */
 	bool sent;          /* the server may have seen the request */
+	bool proxied;       /* the environment named a proxy for this address */
 	bool done;          /* `result` is valid */
 	CURLcode result;
 	char detail[CURL_ERROR_SIZE];
@@ -30,6 +31,7 @@ struct transfer {
 /* Prepare a repeatable GET. The caller may change the options of `easy` until transfers_run(). */
 void relay_transfer_open(struct transfer *t, CURLM *multi, const struct endpoint *endpoint,
 			 const char *path, size_t body_max);
+void transfer_set_repeatable(struct transfer *t, bool repeatable);
 void relay_transfer_close(struct transfer *t);
 /* The HTTP status, or 0 before it has arrived. */
 long transfer_status(const struct transfer *t);
