@@ -1,5 +1,6 @@
 // The dashboard's end-to-end tests. They share one cluster and one tab, and run in order.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { Driver } from './driver.js';
 import {
@@ -140,7 +141,7 @@ await test('the form uploads files, and the results can be downloaded', async ()
   await ui.refreshUntil('Succeeded');
   const [download] = await Promise.all([page.waitForEvent('download'), ui.click('Download files')]);
   const archive = Buffer.concat(await (await download.createReadStream()).toArray());
-  assert.equal(archive.toString('utf8', 512, 519), '700003\n');
+  assert.equal(execFileSync('tar', ['-xO', 'count'], { input: archive, encoding: 'utf8' }), '700003\n');
 });
 
 await test('the form runs selected lines', async () => {
