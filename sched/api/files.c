@@ -158,7 +158,7 @@ enum err results_request_decode(struct bytes body, struct results_request *out)
 
 enum err results_page_encode(const struct results_page *page, struct buffer *out)
 {
-	struct pack p = begin(out, 5);
+	struct pack p = begin(out, 6);
 
 	pack_id(&p, page->job);
 	pack_text(&p, page->download);
@@ -168,13 +168,15 @@ enum err results_page_encode(const struct results_page *page, struct buffer *out
 	for (uint32_t i = 0; i < page->count; i++) {
 		const struct result_source *source = &page->sources[i];
 
-		pack_array(&p, 5);
+		pack_array(&p, 6);
 		pack_id(&p, source->attempt.job);
 		pack_u64(&p, source->attempt.step);
 		pack_u64(&p, source->attempt.number);
 		pack_id(&p, source->worker);
 		pack_bool(&p, source->succeeded);
+		pack_u64(&p, source->index);
 	}
+	pack_u64(&p, page->age_us);
 	return pack_end(&p);
 }
 
@@ -199,8 +201,10 @@ enum err results_page_decode(struct bytes body, struct results_page *out)
 		source->attempt.number = unpack_u32(&u);
 		source->worker = unpack_id(&u);
 		source->succeeded = unpack_bool(&u);
-		if (unpack_err(&u) == OK)
-			unpack_skip(&u, fields - 5);
+		source->index = fields > 5 ? unpack_u32(&u) : 0;
+		if (unpack_err(&u) == OK && fields > 6)
+			unpack_skip(&u, fields - 6);
 	}
-	return unpack_end(&u, unknown);
+	out->age_us = unknown > 0 ? unpack_u64(&u) : 0;
+	return unpack_end(&u, unknown - (unknown > 0));
 }

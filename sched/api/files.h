@@ -95,6 +95,7 @@ struct result_source {
 	struct attempt attempt;
 	struct id worker;
 	bool succeeded; /* otherwise it may have been killed before it saved any */
+	uint32_t index; /* of an array element; 0 from older directors */
 };
 
 /* The steps of one job are never split between pages. */
@@ -105,6 +106,7 @@ struct results_page {
 	struct bytes download; /* the job's patterns; empty if it has none */
 	uint32_t cursor;       /* 0 on the last page */
 	uint32_t forgotten;    /* elements of the whole array that have left the history */
+	uint64_t age_us;       /* since the job was submitted; 0 from older directors */
 	uint32_t count;
 	struct result_source sources[RESULT_SOURCES_MAX]; /* later ones override earlier ones */
 };

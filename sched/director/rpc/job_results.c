@@ -37,8 +37,11 @@ static void add_job(struct results_page *page, const struct job *job)
 
 	if (count == 1) {
 		if (!id_is_none(job->worker))
-			page->sources[page->count++] = (struct result_source){
-				{job->id, 0, job->attempt}, job->worker, job_succeeded(job)};
+			page->sources[page->count++] =
+				(struct result_source){{job->id, 0, job->attempt},
+						       job->worker,
+						       job_succeeded(job),
+						       job->array_index};
 		return;
 	}
 	for (uint32_t i = 0, shared = last_shared_step(job, count); i < count; i++) {
@@ -49,7 +52,8 @@ static void add_job(struct results_page *page, const struct job *job)
 			page->sources[page->count++] =
 				(struct result_source){{job->id, i, result.attempt},
 						       result.worker,
-						       result.state == STEP_SUCCEEDED};
+						       result.state == STEP_SUCCEEDED,
+						       job->array_index};
 	}
 }
 
@@ -84,6 +88,8 @@ static void send_page(struct director *d, const struct job *job, uint32_t cursor
 	struct results_page page = {.job = job->id,
 				    .download = job->spec.exec_options.files.download};
 
+	if (d->wall_us > job->submitted_us)
+		page.age_us = d->wall_us - job->submitted_us;
 	if (page.download.len > 0 && job_is_array(job))
 		add_elements(d, &page, job, cursor);
 	else if (page.download.len > 0)
