@@ -4,11 +4,11 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
-#include "cli/base/files.h"
 #include "cli/base/prompt.h"
 #include "cli/job/files_child.h"
 #include "cli/job/transfer_meter.h"
@@ -17,7 +17,7 @@
 
 #define WINDOW          8u
 #define READ_TIMEOUT_MS 60000
-#define RANGE_TEXT_MAX  48u
+#define RANGE_TEXT_MAX  64u
 #define RETRY_MS        200
 #define REPORTS_MAX     10u /* of missing archives; the rest are counted */
 
@@ -29,6 +29,7 @@ struct downloader {
 	struct transfer_meter meter;
 	struct id_map unreachable; /* workers not to wait for again */
 	int64_t failing_since_ms;  /* 0 after progress */
+	uint64_t submitted_us;     /* on this machine's clock; 0 if it is unknown */
 	uint32_t missing;
 	bool is_single; /* there is one archive, so its size is the total */
 	struct buffer arguments;
@@ -63,9 +64,9 @@ static bool start_unpacker(struct downloader *d, const struct results_reader *re
 {
 	const uint8_t *header = entries.data - RESULTS_HEADER_SIZE;
 	char range[RANGE_TEXT_MAX];
-	const int len = snprintf(range, sizeof(range), "%" PRIu64 "%c%" PRIu64,
+	const int len = snprintf(range, sizeof(range), "%" PRIu64 "%c%" PRIu64 "%c%" PRIu64,
 				 get_u64(header + RESULTS_CHANGED_OFFSET), '\0',
-				 reader->end - RESULTS_HEADER_SIZE);
+				 reader->end - RESULTS_HEADER_SIZE, '\0', d->submitted_us);
 
 	return buffer_append(&d->patterns, bytes_of(range, (size_t)len + 1)) == OK &&
 	       files_child_start(&d->unpacker, "unpack", d->directory, buffer_bytes(&d->patterns),
@@ -210,10 +211,52 @@ static int read_page(struct downloader *d, const struct results_request *request
 		return fail_bad_response();
 	if (page->download.len == 0)
 		return fail(EXIT_ERROR, "the job kept no files; submit it with --download PATH");
-	enum err err = directory_create(d->directory, 0777);
+	if (page->age_us > 0 && d->submitted_us == 0) {
+		struct timespec now;
 
-	return err == OK ? EXIT_OK
-			 : fail(EXIT_ERROR, "cannot create %s: %s", d->directory, err_text(err));
+		clock_gettime(CLOCK_REALTIME, &now);
+		d->submitted_us = (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000 -
+				  page->age_us;
+	}
+	return EXIT_OK;
+}
+
+/* Writes the tar header of ELEMENT_END_PREFIX. An older director sends no index. */
+static void end_element(struct downloader *d, struct id array, const struct result_source *source)
+{
+	struct {
+		char name[100], numbers[48], checksum[8], type, rest[355];
+	} header = {.type = '0'};
+	const struct bytes block = bytes_of(&header, sizeof(header));
+	unsigned sum = 0;
+
+	if (id_equal(job_array_element_id(array, source->index), source->attempt.job))
+		snprintf(header.name, sizeof(header.name), ELEMENT_END_PREFIX "%.8s.%" PRIu32,
+			 id_text(array).s, source->index);
+	else
+		snprintf(header.name, sizeof(header.name), ELEMENT_END_PREFIX "%.8s",
+			 id_text(source->attempt.job).s);
+	memset(header.checksum, ' ', sizeof(header.checksum));
+	for (size_t i = 0; i < block.len; i++)
+		sum += block.data[i];
+	snprintf(header.checksum, sizeof(header.checksum), "%06o", sum & 0777777);
+	(void)write_stream(d, block);
+}
+
+static int copy_page(struct downloader *d, const struct results_page *page)
+{
+	for (uint32_t i = 0; i < page->count; i++) {
+		const struct result_source *source = &page->sources[i];
+		const uint32_t missing = d->missing;
+		const int code = copy_archive(d, source);
+
+		if (code != EXIT_OK)
+			return code;
+		if (d->missing == missing && !id_equal(source->attempt.job, page->job) &&
+		    (i + 1 == page->count || !id_equal(source->attempt.job, source[1].attempt.job)))
+			end_element(d, page->job, source);
+	}
+	return EXIT_OK;
 }
 
 static int copy_all(struct downloader *d, const char *job)
@@ -226,8 +269,8 @@ static int copy_all(struct downloader *d, const char *job)
 		int code = read_page(d, &request, &page);
 
 		d->is_single = page.count == 1 && !page.cursor && !request.cursor;
-		for (uint32_t i = 0; code == EXIT_OK && i < page.count; i++)
-			code = copy_archive(d, &page.sources[i]);
+		if (code == EXIT_OK)
+			code = copy_page(d, &page);
 		if (code != EXIT_OK)
 			return code;
 		id_format(page.job, request.prefix);

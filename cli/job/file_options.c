@@ -52,7 +52,7 @@ int file_options_send_input(const struct command_line *line, const struct job_fi
 {
 	const bool no_wait = option_is_set(line, "--no-wait");
 	int fd = -1;
-	int code = option_is_set(line, "--stdin") ? standard_input_save(line, &fd) : EXIT_OK;
+	int code = option_is_set(line, "--stdin") ? standard_input_save(line, c, &fd) : EXIT_OK;
 
 	if (code != EXIT_OK)
 		return code;

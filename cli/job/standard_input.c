@@ -13,7 +13,11 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
+#include "cli/job/upload.h"
 #include "core/proto/rpc.h"
+
+/* Smaller input is not worth a request for the limit. */
+#define UNCHECKED_BYTES_MAX (1u << 20)
 
 static bool names_stdin(const char *path)
 {
@@ -36,11 +40,31 @@ static const char *other_reader(const struct command_line *line)
 	return names_stdin(line->arguments[0]) ? "the job file" : NULL;
 }
 
-static int copy_input(int to, const char *directory)
+/* 0 unless standard input is a regular file. */
+static uint64_t remaining_file_size(void)
+{
+	const off_t position = lseek(STDIN_FILENO, 0, SEEK_CUR);
+	struct stat st;
+
+	return fstat(STDIN_FILENO, &st) == 0 && S_ISREG(st.st_mode) && position < st.st_size
+		       ? (uint64_t)(st.st_size - position)
+		       : 0;
+}
+
+static int copy_input(struct client *c, int to, const char *directory)
 {
 	static char data[1 << 16];
+	const uint64_t file_size = remaining_file_size();
+	uint64_t copied = 0, limit = 0;
 
-	for (ssize_t n; (n = read(STDIN_FILENO, data, sizeof(data))) != 0;) {
+	for (ssize_t n = -1; n != 0; copied += n > 0 ? (uint64_t)n : 0) {
+		const uint64_t size = copied > file_size ? copied : file_size;
+
+		if (limit == 0 && size > UNCHECKED_BYTES_MAX)
+			limit = upload_size_max(c);
+		if (limit > 0 && size > limit)
+			return upload_refuse_input(limit);
+		n = read(STDIN_FILENO, data, sizeof(data));
 		if (n < 0 && errno == EAGAIN)
 			poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, -1);
 		else if (n < 0)
@@ -53,7 +77,7 @@ static int copy_input(int to, const char *directory)
 	return EXIT_OK;
 }
 
-int standard_input_save(const struct command_line *line, int *fd)
+int standard_input_save(const struct command_line *line, struct client *c, int *fd)
 {
 	const char *directory = getenv("TMPDIR"), *other = other_reader(line);
 	char path[PATH_MAX];
@@ -70,7 +94,7 @@ int standard_input_save(const struct command_line *line, int *fd)
 	unlink(path);
 	if (isatty(STDIN_FILENO))
 		fprintf(stderr, "witan: type the job's input, and end it with Ctrl-D\n");
-	const int code = copy_input(*fd, directory);
+	const int code = copy_input(c, *fd, directory);
 
 	if (code != EXIT_OK)
 		close(*fd);
@@ -85,7 +109,7 @@ static bool has_data(void)
 	if (fstat(STDIN_FILENO, &st) != 0)
 		return false;
 	if (S_ISREG(st.st_mode))
-		return lseek(STDIN_FILENO, 0, SEEK_CUR) < st.st_size;
+		return remaining_file_size() > 0;
 	return !S_ISCHR(st.st_mode) && ioctl(STDIN_FILENO, FIONREAD, &waiting) == 0 && waiting > 0;
 }
 

@@ -3,10 +3,11 @@
 #define CLI_JOB_STANDARD_INPUT_H
 
 #include "cli/base/options.h"
+#include "cli/client/local.h"
 
 /* Read it to its end, into an unnamed file, so that an upload can start over. Prints any error and
  * returns the exit code. */
-int standard_input_save(const struct command_line *line, int *fd);
+int standard_input_save(const struct command_line *line, struct client *c, int *fd);
 /* Warn, once, if data is waiting that no option uses. Reads none of it. */
 void standard_input_warn_if_unread(const struct command_line *line);
 

@@ -3,6 +3,7 @@
 #include "cli/job/upload.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -13,6 +14,7 @@
 #include "cli/job/files_child.h"
 #include "cli/job/transfer_meter.h"
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "sched/api/files.h"
 
 #define CALL_TIMEOUT_MS    15000
@@ -28,6 +30,7 @@ struct uploader {
 	const char *directory; /* NULL to read `fd` */
 	struct bytes paths;
 	int fd;
+	bool checked;
 	struct files_child packer;
 	struct upload_session session; /* its serial is 0 unless it is open */
 	uint32_t window, in_flight;
@@ -217,12 +220,44 @@ static int send_content(struct uploader *u)
 	return code;
 }
 
+static uint64_t size_max(const struct uploader *u)
+{
+	return u->session.size_max > 0 ? u->session.size_max : BLOB_SIZE_MAX;
+}
+
+/* Refuses oversize content before it is read. witan-files also prints its warnings here, once. */
+static int check_content(struct uploader *u)
+{
+	char size[24];
+	struct buffer arguments;
+
+	u->checked = true;
+	if (!u->directory)
+		return u->meter.total <= size_max(u)
+			       ? EXIT_OK
+			       : set_error(u, upload_refuse_input(size_max(u)), "");
+	snprintf(size, sizeof(size), "%" PRIu64, size_max(u));
+	buffer_init(&arguments, sizeof(size) + u->paths.len);
+	const bool built = buffer_append(&arguments, bytes_of(size, strlen(size) + 1)) == OK &&
+			   buffer_append(&arguments, u->paths) == OK;
+
+	must(built);
+	const bool started = files_child_start(&u->packer, "check", u->directory,
+					       buffer_bytes(&arguments), STDOUT_FILENO);
+
+	buffer_fini(&arguments);
+	u->fd = u->packer.fd;
+	return started ? read_chunk(u) : set_error(u, EXIT_ERROR, "");
+}
+
 /* Hashing costs about as much as sending over the local socket, so only content that would cross
  * the network is hashed first, to ask whether it is there already. */
 static int try_upload(struct uploader *u, bool is_retry)
 {
 	int code = begin_session(u);
 
+	if (code == EXIT_OK && !u->checked)
+		code = check_content(u);
 	if (code != EXIT_OK)
 		return code;
 	if (is_retry || u->c->remote || u->session.forwarded) {
@@ -286,6 +321,24 @@ static int upload(struct uploader *u, bool no_wait, struct blob_id *out)
 		     "warning: the upload has only one copy until another scheduler is running");
 	*out = u->status.id;
 	return code;
+}
+
+uint64_t upload_size_max(struct client *c)
+{
+	struct uploader u = {.c = c};
+
+	buffer_init(&u.arguments, FILE_MESSAGE_MAX);
+	if (begin_session(&u) == EXIT_OK)
+		discard_session(&u);
+	buffer_fini(&u.arguments);
+	return size_max(&u);
+}
+
+int upload_refuse_input(uint64_t limit)
+{
+	return fail(EXIT_USAGE,
+		    "cannot upload: standard input exceeds the scheduler's files_max of %s",
+		    text_size(limit).s);
 }
 
 int upload_paths(struct client *c, const char *directory, struct bytes paths, bool no_wait,

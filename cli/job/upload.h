@@ -6,6 +6,10 @@
 #include "cli/client/local.h"
 #include "sched/proto/job_files.h"
 
+/* The director's files_max, or BLOB_SIZE_MAX if it does not tell. Prints nothing. */
+uint64_t upload_size_max(struct client *c);
+/* Report that standard input exceeds that limit. */
+int upload_refuse_input(uint64_t limit);
 /* `paths` holds NUL-terminated strings, relative to `directory`. */
 int upload_paths(struct client *c, const char *directory, struct bytes paths, bool no_wait,
 		 struct blob_id *out);

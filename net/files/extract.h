@@ -1,4 +1,4 @@
-/* Unpacks an untrusted tar archive into the current directory. It refuses absolute names, `..`,
+/* Unpacks an untrusted tar archive. It refuses absolute names, `..`,
  * writing through symbolic links, and special files. Owners and set-id bits are dropped. Errors are
  * printed. */
 #ifndef NET_FILES_EXTRACT_H
@@ -7,17 +7,17 @@
 #include <stdbool.h>
 
 #include "core/base/bytes.h"
+#include "net/files/destination.h"
 
 struct stream_range {
 	uint64_t start, end;
 };
 
-/* The archive may be compressed with gzip. */
+/* Into the current directory. The archive may be compressed with gzip. */
 bool extract_upload(int fd);
 /* Also refuses hard links and entries that match none of the patterns (see struct job_files), so a
  * job can replace only what its user asked for. Fails if a pattern matches nothing. Entries in the `unchanged` range never replace a local file. */
-bool extract_results(int fd, struct bytes patterns, struct stream_range unchanged);
-/* Whether the pattern selects `name` or a directory above it. */
-bool download_pattern_matches(const char *pattern, const char *name);
+bool extract_results(int fd, struct destination *destination, struct bytes patterns,
+		     struct stream_range unchanged);
 
 #endif

@@ -179,16 +179,17 @@ static bool run_command(char **argv, bool has_input, int *status)
 
 static bool save_results(struct bytes patterns, bool has_upload, bool *complete)
 {
-	struct unchanged_files unchanged = {0};
+	struct uploaded_files uploaded;
 	uint64_t changed_size = 0;
 	uint8_t header[RESULTS_HEADER_SIZE];
 
+	uploaded_files_init(&uploaded);
 	(void)lseek(FILES_RESULTS_FD, sizeof(header), SEEK_SET);
 	const bool ok =
-		(!has_upload || unchanged_files_find(&unchanged, FILES_UPLOAD_FD, patterns)) &&
-		create_results(FILES_RESULTS_FD, patterns, &unchanged, &changed_size, complete);
+		(!has_upload || uploaded_files_compare(&uploaded, FILES_UPLOAD_FD, patterns)) &&
+		create_results(FILES_RESULTS_FD, patterns, &uploaded, &changed_size, complete);
 
-	unchanged_files_fini(&unchanged);
+	uploaded_files_fini(&uploaded);
 	if (!ok)
 		return false;
 	put_u64(header, (uint64_t)lseek(FILES_RESULTS_FD, 0, SEEK_CUR) - sizeof(header));

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 
 #define HASH_TEXT_LEN ((size_t)2 * BLOB_HASH_SIZE)
+/* Braces in a longer pattern are literal, because finding them takes quadratic time. */
+#define BRACES_TEXT_MAX 1024u
 
 bool blob_id_equal(const struct blob_id *a, const struct blob_id *b)
 {
@@ -106,16 +108,16 @@ void job_files_decode(struct unpack *u, struct job_files *out)
 	out->download = unpack_text(u, DOWNLOAD_TEXT_MAX);
 }
 
-const char *job_files_add_download(struct buffer *list, const char *pattern)
+static const char too_long[] = "the paths exceed 16 KiB; name a directory or use a wildcard";
+
+static const char *add_pattern(struct buffer *list, struct bytes pattern)
 {
 	static const char outside[] = "expected a path inside the job's directory, such as out/";
-	static const char too_long[] =
-		"the paths exceed 16 KiB; name a directory or use a wildcard";
 	const size_t start = list->len;
 
-	if (pattern[0] == '\0' || pattern[0] == '/' || strchr(pattern, '\n'))
+	if (pattern.len == 0 || pattern.data[0] == '/' || memchr(pattern.data, '\n', pattern.len))
 		return outside;
-	for (struct bytes rest = bytes_str(pattern); rest.len > 0;) {
+	for (struct bytes rest = pattern; rest.len > 0;) {
 		const struct bytes part = bytes_split(rest, '/', &rest);
 
 		if (bytes_equal(part, BYTES("..")))
@@ -130,6 +132,76 @@ const char *job_files_add_download(struct buffer *list, const char *pattern)
 	    list->len > DOWNLOAD_TEXT_MAX)
 		return too_long;
 	return NULL;
+}
+
+/* The position of the next comma or closing brace that is neither escaped nor nested, or `len`. */
+static size_t alternative_end(const char *pattern, size_t len, size_t i)
+{
+	for (size_t depth = 0; i < len; i++) {
+		if (pattern[i] == '\\')
+			i++;
+		else if (depth == 0 && (pattern[i] == ',' || pattern[i] == '}'))
+			return i;
+		else if (pattern[i] == '{')
+			depth++;
+		else if (pattern[i] == '}')
+			depth--;
+	}
+	return len;
+}
+
+/* Finds the first pair of braces with a comma between them. */
+static bool find_braces(const char *pattern, size_t len, size_t *open, size_t *close)
+{
+	for (size_t i = 0; i < len; i += pattern[i] == '\\' ? 2 : 1) {
+		if (pattern[i] != '{')
+			continue;
+		const size_t first_end = alternative_end(pattern, len, i + 1);
+
+		*open = i;
+		for (*close = first_end; *close < len && pattern[*close] == ',';)
+			*close = alternative_end(pattern, len, *close + 1);
+		if (*close<len && * close> first_end)
+			return true;
+	}
+	return false;
+}
+
+/* Append a NUL-terminated pattern to `queue` for each alternative. */
+static bool expand_braces(const char *pattern, size_t open, size_t close, struct buffer *queue)
+{
+	for (size_t start = open + 1, end; start <= close; start = end + 1) {
+		end = alternative_end(pattern, close, start);
+		if (buffer_append(queue, bytes_of(pattern, open)) != OK ||
+		    buffer_append(queue, bytes_of(pattern + start, end - start)) != OK ||
+		    buffer_append(queue, bytes_of(pattern + close + 1, strlen(pattern + close))) !=
+			    OK)
+			return false;
+	}
+	return true;
+}
+
+const char *job_files_add_download(struct buffer *list, const char *pattern)
+{
+	char next[BRACES_TEXT_MAX];
+	const char *error = NULL;
+	struct buffer queue;
+
+	if (strlen(pattern) >= sizeof(next))
+		return add_pattern(list, bytes_str(pattern));
+	buffer_init(&queue, 4 * (size_t)DOWNLOAD_TEXT_MAX);
+	if (buffer_append(&queue, bytes_of(pattern, strlen(pattern) + 1)) != OK)
+		error = too_long;
+	for (size_t offset = 0, open, close; !error && offset < queue.len;
+	     offset += strlen(next) + 1) {
+		snprintf(next, sizeof(next), "%s", (const char *)queue.data + offset);
+		if (!find_braces(next, strlen(next), &open, &close))
+			error = add_pattern(list, bytes_str(next));
+		else if (!expand_braces(next, open, close, &queue))
+			error = too_long;
+	}
+	buffer_fini(&queue);
+	return error;
 }
 
 uint64_t results_archive_size(struct bytes header)

@@ -44,7 +44,7 @@ struct job_files {
 bool job_files_any(const struct job_files *files);
 void job_files_encode(struct pack *p, const struct job_files *files);
 void job_files_decode(struct unpack *u, struct job_files *out);
-/* Normalize `pattern` and append it to `list`. Returns NULL, or why it is invalid. */
+/* Expand the braces in `pattern`, normalize it and append it to `list`. Returns NULL, or why it is invalid. */
 const char *job_files_add_download(struct buffer *list, const char *pattern);
 
 /* The keeper starts a job that has files by executing this helper with the job's own arguments, and
@@ -69,6 +69,10 @@ enum unpack_mode {
 #define RESULTS_FILE           "out.files"
 #define RESULTS_HEADER_SIZE    16u
 #define RESULTS_CHANGED_OFFSET 8u
+
+/* In the CLI's stream to the helper, an empty entry follows the files of each array element. Its
+ * name is this prefix and the element's. */
+#define ELEMENT_END_PREFIX "/end-of-element/"
 
 /* The size of the archive, given the start of RESULTS_FILE; 0 if it is incomplete. */
 uint64_t results_archive_size(struct bytes header);
