@@ -137,7 +137,11 @@ void apply_batch(struct director *d, const struct notification *notification, st
 	txn_set_applied_position(d, notification->batch.position);
 	if (batch_reader_init(notification->batch.batch, &reader) != OK)
 		return;
+	/* A standby follows the director's rewind, so that it keeps the same queue order. */
+	if (!d->serving && reader.timestamp_us + CLOCK_STEP_MIN_US < d->txn.stamp_us)
+		txn_rewind_stamp(d, reader.timestamp_us);
 	txn_observe_stamp(d, reader.timestamp_us);
+	job_stats_begin_batch(&d->job_stats, reader.timestamp_us);
 	while (!d->state_unsupported && batch_reader_next(&reader, &key, &value, &deleted) == OK) {
 		enum state_kind kind = state_key_kind(key, &name);
 

@@ -98,7 +98,7 @@ void access_records_turn(struct director *d)
 	access_records_begin(d);
 	for (struct token_cursor c = {0};
 	     left > 0 && token_cursor_next(access_records_view(d), &c);) {
-		if (token_record_is_expired(&c.token, d->wall_us)) {
+		if (token_record_is_expired(&c.token, clock_step_expiry_us(&d->wall_clock.step))) {
 			access_records_delete(d, c.key);
 			left--;
 		}

@@ -136,9 +136,9 @@ bool admission_deduplicate(struct director *d, const struct submit_request *subm
 	/* The stamp covers a predecessor whose clock was a little ahead. One that is far ahead came
 	 * from a wrong clock, and would make every new key look expired. */
 	const bool use_stamp =
-		d->txn.stamp_us > d->wall_us &&
-		d->txn.stamp_us - d->wall_us < GENERATED_KEY_TTL_S * UINT64_C(1000000) / 2;
-	uint64_t now_us = use_stamp ? d->txn.stamp_us : d->wall_us;
+		d->txn.highest_stamp_us > d->wall_us &&
+		d->txn.highest_stamp_us - d->wall_us < GENERATED_KEY_TTL_S * UINT64_C(1000000) / 2;
+	uint64_t now_us = use_stamp ? d->txn.highest_stamp_us : d->wall_us;
 	uint64_t keep_us = GENERATED_KEY_TTL_S * UINT64_C(1000000), created_us = 0;
 	bool timestamped = idempotency_key_time(submit->key, &created_us);
 	struct idempotency_record record;
@@ -154,7 +154,8 @@ bool admission_deduplicate(struct director *d, const struct submit_request *subm
 			"a submission with the same idempotency key is being committed; try again",
 			outbox);
 	} else if (kv_get(d->map, state_key_bytes(&key), &value) == OK &&
-		   idempotency_record_decode(value, &record) == OK && record.expires_us > now_us) {
+		   idempotency_record_decode(value, &record) == OK &&
+		   (record.expires_us > now_us || d->wall_clock.step.ahead_us > 0)) {
 		if (record.digest != digest) {
 			reply_refuse_as(d, reply, EXIT_USAGE, RPC_ERROR_CONFLICT,
 					"this idempotency key was used for another job", outbox);

@@ -323,7 +323,7 @@ static struct pending_batch *sweep_elements(struct director *d, const struct arr
 	     elements = array_history_next(elements, kind), left--) {
 		const bool expired =
 			job_list_first(&elements->ended[kind])->ended_us + rule.keep_us <
-			d->wall_us;
+			clock_step_expiry_us(&d->wall_clock.step);
 		const uint32_t count =
 			expired ? PRUNE_BATCH_MAX
 				: excess_elements(d, history, elements, rule.max_count);

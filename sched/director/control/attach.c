@@ -146,6 +146,18 @@ static void reconcile_inventory(struct director *d, struct worker_entry *worker,
 
 /* --- Registration --- */
 
+/* Later than the assignments from before the worker was removed, even if the clock was ahead then. */
+static uint64_t registration_stamp(struct director *d, const struct worker_entry *worker)
+{
+	struct job job;
+
+	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
+	     entry = worker_jobs_next(entry))
+		if (txn_read_job(d, entry, &job) == OK)
+			txn_observe_stamp(d, job.assigned_us);
+	return txn_stamp(d);
+}
+
 /* With `respond`, the attach response waits for the commit. */
 static void stage_registration(struct director *d, struct worker_entry *worker,
 			       const struct peer *peer, bool respond)
@@ -153,7 +165,7 @@ static void stage_registration(struct director *d, struct worker_entry *worker,
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 
 	if (worker->registered_us == 0)
-		worker->registered_us = txn_stamp(d);
+		worker->registered_us = registration_stamp(d, worker);
 	worker_registry_stage(d, worker, batch);
 	pending_batch_on_commit(batch,
 				&(struct commit_action){.kind = respond ? ON_COMMIT_ACK_ATTACH

@@ -1,6 +1,8 @@
 /* Backups in progress. */
 #include "sched/director/control/backup.h"
 
+#include <sys/param.h>
+
 #include "core/base/must.h"
 #include "core/proto/credentials.h"
 #include "core/proto/rpc.h"
@@ -54,7 +56,9 @@ static void send_chunk(struct director *d, struct backup_session *session, struc
 			.generation = generation,
 			.generation_id =
 				generation > 1 ? d->failover.generation_id : d->fence.store,
-			.wall_us = d->wall_us > d->txn.stamp_us ? d->wall_us : d->txn.stamp_us,
+			/* A restore recognises the jobs of the backup by this time. */
+			.wall_us = MAX(MAX(d->wall_us, d->txn.stamp_us),
+				       job_order_latest_us(&d->jobs.order)),
 		};
 
 		backup_write_header(&session->cipher, &origin, session->rows, &chunk);

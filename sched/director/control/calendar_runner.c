@@ -2,7 +2,6 @@
 #include "sched/director/control/calendar_runner.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -16,8 +15,6 @@
 #include "sched/director/control/txn.h"
 
 #define ZONE_RELOAD_INTERVAL_S 43200 /* the files change a few times a year */
-#define CLOCK_STEP_MIN_S       5
-#define CATCH_UP_SUSPENSION_S  300
 #define ZONE_FILE_MAX          (64u << 10)
 
 void calendar_runner_start(struct director *d, struct outbox *outbox)
@@ -175,24 +172,14 @@ static void rewind_entries(struct director *d, struct outbox *outbox)
 	}
 }
 
-/* Compare the wall clock with the monotonic clock, whose rate may differ by 5%. */
 static void watch_clock(struct director *d, struct outbox *outbox)
 {
 	struct calendar_runner_state *state = &d->calendar_runner;
-	const int64_t elapsed_us = (int64_t)(d->now_us - state->seen_now_us);
-	const int64_t step_s = ((int64_t)(d->wall_us - state->seen_wall_us) - elapsed_us) / 1000000;
 
-	if (state->seen_wall_us && llabs(step_s) >= CLOCK_STEP_MIN_S + elapsed_us / 20000000) {
-		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "wall clock stepped: by_s=%lld catch_up_suspended_s=%d",
-			   (long long)step_s, step_s > 0 ? CATCH_UP_SUSPENSION_S : 0);
-		state->catch_up_us =
-			step_s > 0 ? d->now_us + CATCH_UP_SUSPENSION_S * CALENDAR_SECOND_US : 0;
-		state->rewind_due = state->rewind_due || step_s < 0;
-	}
-	state->seen_now_us = d->now_us;
-	state->seen_wall_us = d->wall_us;
-	d->next_runs.catch_up_suspended = d->now_us < state->catch_up_us;
+	if (state->backward_steps != d->wall_clock.backward_steps)
+		state->rewind_due = true;
+	state->backward_steps = d->wall_clock.backward_steps;
+	d->next_runs.catch_up_suspended = d->wall_clock.step.ahead_us > 0;
 	if (state->rewind_due)
 		rewind_entries(d, outbox);
 }
@@ -220,7 +207,7 @@ uint64_t calendar_runner_deadline_us(const struct director *d)
 				  ? 0
 				  : next_runs_deadline_us(&d->next_runs);
 
-	if (due_us == UINT64_MAX || txn_is_blocked(d) || !failover_may_commit(d))
+	if (due_us == UINT64_MAX || !txn_may_flush(d) || !failover_may_commit(d))
 		return UINT64_MAX; /* the event that unblocks commits triggers a turn */
 	return due_us > d->wall_us ? d->now_us + (due_us - d->wall_us) : d->now_us;
 }

@@ -15,11 +15,10 @@
 struct director;
 
 struct calendar_runner_state {
-	uint64_t seen_now_us, seen_wall_us; /* both clocks at the last turn */
-	uint64_t catch_up_us;               /* when catch-up resumes after a forward step */
-	bool rewind_due;                    /* entries may be ahead of the clock */
-	uint64_t zone_reload_us;            /* when to read all time zone files again */
-	uint32_t zones_read;                /* how many of next_runs.zones have been requested */
+	uint64_t backward_steps; /* of the wall clock, at the last turn */
+	bool rewind_due;         /* entries may be ahead of the clock */
+	uint64_t zone_reload_us; /* when to read all time zone files again */
+	uint32_t zones_read;     /* how many of next_runs.zones have been requested */
 };
 
 /* Load the calendar when this node starts serving. */

@@ -31,6 +31,7 @@
 #include "sched/director/control/standbys.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/wait_reason.h"
+#include "sched/director/control/wall_clock.h"
 #include "sched/director/control/worker_admin.h"
 #include "sched/director/director.h"
 #include "sched/director/model/job_index.h"
@@ -87,6 +88,7 @@ struct director {
 	struct standbys_state standbys;
 	struct txn_state txn;
 	struct wait_reason_cache *wait_reason_cache; /* a pointer, so const queries can fill it */
+	struct wall_clock_state wall_clock;
 	struct worker_admin_timer worker_admin;
 
 	/* Reusable encoding buffers. The contents last until the buffer's next use. */

@@ -52,6 +52,8 @@ static bool find_row(const struct director *d, struct id list, uint32_t number, 
 
 static bool is_expired(const struct director *d, const struct row *row)
 {
+	if (d->wall_clock.step.ahead_us > 0)
+		return row->record.expires_us < clock_step_expiry_us(&d->wall_clock.step);
 	return row->record.expires_us < d->wall_us || row->record.expires_us < d->txn.stamp_us;
 }
 

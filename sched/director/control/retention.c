@@ -64,15 +64,17 @@ static void sweep_class(struct director *d, enum history_class history_class,
 			struct retention_rule rule, uint32_t budget)
 {
 	struct history_node *node = TAILQ_FIRST(&d->jobs.history.nodes[history_class]);
+	const uint64_t now_us = clock_step_expiry_us(&d->wall_clock.step);
 
 	for (uint32_t count = d->jobs.history.counts[history_class];
 	     node && count > 0 && budget > 0; count--, budget--) {
 		struct job_entry *entry = entry_of(node);
 
-		if (count <= rule.max_count && entry->ended_us + rule.keep_us >= d->wall_us)
-			return;
 		node = TAILQ_NEXT(node, link);
-		evict(d, entry);
+		if (count > rule.max_count || entry->ended_us + rule.keep_us < now_us)
+			evict(d, entry);
+		else if (entry->ended_us <= d->wall_us + CLOCK_STEP_MIN_US)
+			return; /* only a job that ended in the future has older ones behind it */
 	}
 }
 
@@ -132,14 +134,15 @@ static bool is_user_key(struct bytes name)
 /* Decide whether a key stays, and if so count it. */
 static bool keep_key(struct director *d, struct bytes name, struct bytes value)
 {
+	const uint64_t now_us = clock_step_expiry_us(&d->wall_clock.step);
 	struct idempotency_record record;
 
-	if (idempotency_record_decode(value, &record) != OK || record.expires_us < d->wall_us)
+	if (idempotency_record_decode(value, &record) != OK || record.expires_us < now_us)
 		return false;
 	if (!is_user_key(name))
 		return true;
 	const struct job_entry *job = job_index_find(&d->jobs, record.job);
-	const uint64_t period = (record.expires_us - d->wall_us) / KEY_PERIOD_US;
+	const uint64_t period = (record.expires_us - now_us) / KEY_PERIOD_US;
 
 	if (record.expires_us < d->retention.key_cutoff_us && (!job || job->ended))
 		return false;
@@ -160,7 +163,8 @@ static void finish_key_scan(struct director *d, struct outbox *outbox)
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "too many idempotency keys, the oldest expire early: limit=%u kept_s=%u",
 			   d->config.keys_max, (KEY_PERIODS - period) * GENERATED_KEY_TTL_S);
-	state->key_cutoff_us = period > 0 ? d->wall_us + period * KEY_PERIOD_US : 0;
+	state->key_cutoff_us =
+		period > 0 ? clock_step_expiry_us(&d->wall_clock.step) + period * KEY_PERIOD_US : 0;
 	state->key_scan_us = d->now_us + KEY_SCAN_INTERVAL_US;
 	memset(state->keys_by_expiry, 0, sizeof(state->keys_by_expiry));
 	buffer_clear(&state->key_cursor);

@@ -2,6 +2,7 @@
 #include "sched/director/control/txn.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
@@ -21,14 +22,19 @@ void txn_start(struct director *d)
 
 uint64_t txn_stamp(struct director *d)
 {
-	d->txn.stamp_us = d->wall_us > d->txn.stamp_us ? d->wall_us : d->txn.stamp_us + 1;
+	txn_observe_stamp(d, MAX(d->wall_us, d->txn.stamp_us + 1));
 	return d->txn.stamp_us;
 }
 
 void txn_observe_stamp(struct director *d, uint64_t stamp_us)
 {
-	if (stamp_us > d->txn.stamp_us)
-		d->txn.stamp_us = stamp_us;
+	d->txn.stamp_us = MAX(d->txn.stamp_us, stamp_us);
+	d->txn.highest_stamp_us = MAX(d->txn.highest_stamp_us, stamp_us);
+}
+
+void txn_rewind_stamp(struct director *d, uint64_t wall_us)
+{
+	d->txn.stamp_us = job_index_rewind(&d->jobs, wall_us);
 }
 
 void txn_set_applied_position(struct director *d, uint64_t position)
@@ -61,12 +67,35 @@ struct parallel_buffers txn_step_buffers(struct director *d)
 					 .parallel_steps = &d->scratch.parallel_steps};
 }
 
+/* An array's retry covers the elements that ended before it. Returns `job`, or `copy` if a stamp
+ * from before a rewind would put a retry and an element's end in the wrong order. */
+static const struct job *keep_retry_order(const struct director *d, const struct job_entry *entry,
+					  const struct job *job, struct job *copy)
+{
+	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
+
+	if (array && !entry->ended && job_state_is_ended(job->state) && job->state != JOB_DONE &&
+	    job->ended_us < array->progress.retried_us) {
+		*copy = *job;
+		copy->ended_us = array->progress.retried_us;
+		return copy;
+	}
+	array = job_index_as_array(&d->jobs, entry);
+	if (!array || job->progress.retried_us == array->progress.retried_us)
+		return job;
+	*copy = *job;
+	copy->progress.retried_us = MAX(job->progress.retried_us, array->progress.retried_us + 1);
+	TAILQ_FOREACH (entry, &array->ended[ELEMENT_FAILED].entries, link)
+		copy->progress.retried_us = MAX(copy->progress.retried_us, entry->ended_us + 1);
+	return copy;
+}
+
 struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 				    const struct job *job)
 {
 	struct state_key key = state_key_job(job->id);
 	struct pending_batch *batch;
-	struct job parent;
+	struct job parent, adjusted;
 	enum err err;
 
 	must(d->serving);
@@ -80,6 +109,7 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 		parallel_merge_step(&parent, job, txn_stamp(d), txn_step_buffers(d));
 		job = &parent;
 	}
+	job = keep_retry_order(d, entry, job, &adjusted);
 	buffer_clear(&d->scratch.record);
 	err = job_encode(job, &d->scratch.record);
 	must(err == OK);
@@ -107,11 +137,16 @@ void txn_reload_job(struct director *d, struct id id)
 		job_index_remove(&d->jobs, entry);
 }
 
-/* Stamps increase and a full log stays full, so each record is counted only once. */
+/* A full log stays full, so a record is counted only once, unless it lies in the future and new
+ * ones come before it. */
 static bool is_audit_log_full(struct director *d)
 {
 	struct bytes key, value, name;
 
+	if (d->txn.audit_count < AUDIT_MAX && d->txn.audit_counted_us >= d->txn.stamp_us) {
+		d->txn.audit_count = 0;
+		d->txn.audit_counted_us = 0;
+	}
 	for (; d->txn.audit_count < AUDIT_MAX; d->txn.audit_count++) {
 		const struct state_key last = audit_key(d->txn.audit_counted_us);
 
@@ -129,9 +164,14 @@ static void evict_audit_record(struct director *d, struct pending_batch *batch)
 	const struct state_key last = audit_key(d->txn.audit_evicted_us);
 	struct bytes key, value, name;
 
-	if (!is_audit_log_full(d) || kv_next(d->map, state_key_bytes(&last), &key, &value) != OK ||
-	    state_key_kind(key, &name) != STATE_AUDIT)
+	if (!is_audit_log_full(d))
 		return;
+	if (kv_next(d->map, state_key_bytes(&last), &key, &value) != OK ||
+	    state_key_kind(key, &name) != STATE_AUDIT) {
+		d->txn.audit_evicted_us =
+			0; /* records from after a rewind come before the last one */
+		return;
+	}
 	d->txn.audit_evicted_us = audit_stamp(name);
 	pending_batch_delete(&d->batches, batch, key);
 }

@@ -20,7 +20,8 @@ struct director;
 
 struct txn_state {
 	uint64_t applied_position; /* log position of the last applied batch */
-	uint64_t stamp_us;         /* highest timestamp issued or observed */
+	uint64_t stamp_us;         /* highest timestamp issued or observed since a rewind */
+	uint64_t highest_stamp_us; /* the same, regardless of rewinds */
 	uint64_t last_sent_us;     /* when the last batch was proposed */
 	uint64_t retry_us;         /* end of the back-off after a failed commit; 0 if none */
 	uint64_t audit_evicted_us; /* stamp of the last audit record staged for deletion */
@@ -32,12 +33,15 @@ struct txn_state {
 /* Reset the back-off when this node starts serving. */
 void txn_start(struct director *d);
 
-/* Issue a wall-clock timestamp for a decision. Timestamps strictly increase, even if the clock
- * is set back. */
+/* Issue a wall-clock timestamp for a decision. Timestamps strictly increase, except across
+ * txn_rewind_stamp(). */
 uint64_t txn_stamp(struct director *d);
 
 /* Make future timestamps exceed one found in the replicated state. */
 void txn_observe_stamp(struct director *d, uint64_t stamp_us);
+
+/* Continue from `wall_us`, because the latest timestamps came from a clock that was ahead. */
+void txn_rewind_stamp(struct director *d, uint64_t wall_us);
 
 void txn_set_applied_position(struct director *d, uint64_t position);
 

@@ -2,6 +2,7 @@
 #include "sched/director/control/worker_expiry.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "core/base/text.h"
 #include "sched/director/control/context.h"
@@ -82,5 +83,9 @@ uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker, st
 		return UINT64_MAX;
 
 	const uint64_t due_us = since_us + d->config.worker_expiry_s * UINT64_C(1000000);
-	return d->wall_us < due_us ? due_us - d->wall_us : expire(d, worker, outbox);
+	const uint64_t now_us = clock_step_expiry_us(&d->wall_clock.step);
+
+	if (now_us >= due_us)
+		return expire(d, worker, outbox);
+	return d->wall_clock.step.ahead_us ? MIN(due_us - now_us, RECHECK_US) : due_us - now_us;
 }

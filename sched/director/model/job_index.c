@@ -234,7 +234,8 @@ static uint64_t queue_stamp(const struct job_index *index, const struct job_entr
 {
 	const struct array_state *array = job_index_as_array(index, entry);
 
-	return array && array->served_us ? array->served_us : entry->submitted_us;
+	return array && array->served_us ? array->served_us
+					 : (entry->parent ? entry->parent : entry)->queue_us;
 }
 
 /* Add to the fair queue, or to the pinned queue of the worker that has the job's workdir. */
@@ -247,7 +248,7 @@ static void enqueue(struct job_index *index, struct job_entry *entry)
 	entry->pinned = worker != NULL;
 	if (worker)
 		job_queue_add(worker_table_pinned_queue(index->workers, worker), &entry->queue_node,
-			      entry->priority, entry->submitted_us);
+			      entry->priority, job_entry_root(entry)->queue_us);
 	else
 		fair_queue_add(&index->fair_queue, entry->flow, &entry->queue_node,
 			       queue_stamp(index, entry));
@@ -418,6 +419,8 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	entry->has_workdir = job->workdir_attempt > 0;
 	entry->is_retry = job->failed_tries > 0;
 	entry->worker_boot = job->worker_boot;
+	if (entry->submitted_us != job->submitted_us)
+		entry->queue_us = job->submitted_us;
 	entry->submitted_us = job->submitted_us;
 	entry->ended_us = job->state == JOB_SCHEDULED ? job->due_us : job->ended_us;
 	entry->stale = worker && job->assigned_us < worker->registered_us;
@@ -596,6 +599,51 @@ void job_index_remove(struct job_index *index, struct job_entry *entry)
 	if (entry->array_slot)
 		unlink_from_array(index, entry);
 	free_entry(index, entry);
+}
+
+/* --- rewinding --- */
+
+/* Rewound positions start this long before the rewind, which leaves room for every job. */
+#define REWIND_SPAN_US UINT64_C(10000000)
+
+static void requeue_rewound(struct job_index *index, struct job_entry *entry, uint64_t wall_us)
+{
+	for (; entry; entry = entry->next_step) {
+		if (entry->flow && entry->flow->served_us > wall_us)
+			entry->flow->served_us = wall_us;
+		if (entry->flow)
+			entry->flow->next_hold_us = 0;
+		if (entry->queue_node.linked && entry->queue_node.stamp > wall_us) {
+			stop_waiting(index, entry);
+			enqueue(index, entry);
+		}
+	}
+}
+
+uint64_t job_index_rewind(struct job_index *index, uint64_t wall_us)
+{
+	const struct job_order *order = &index->order;
+	uint64_t last_us = wall_us > REWIND_SPAN_US ? wall_us - REWIND_SPAN_US : 0;
+
+	for (uint32_t i = 0; i < order->count; i++) {
+		const struct job_entry *entry = order->slots[i].entry;
+
+		if (entry && entry->queue_us > last_us && entry->queue_us <= wall_us)
+			last_us = entry->queue_us;
+	}
+	for (uint32_t i = 0; i < order->count; i++) {
+		if (!order->slots[i].entry)
+			continue;
+		struct job_entry *entry = job_index_find(index, order->slots[i].entry->id);
+		struct array_state *array = job_index_as_array(index, entry);
+
+		if (entry->queue_us > wall_us)
+			entry->queue_us = ++last_us;
+		if (array && array->served_us > wall_us)
+			array->served_us = ++last_us;
+		requeue_rewound(index, entry, wall_us);
+	}
+	return last_us > wall_us ? last_us : wall_us;
 }
 
 /* --- arrays --- */

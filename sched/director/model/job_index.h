@@ -38,6 +38,7 @@ struct job_entry {
 	struct id worker_id; /* if queued: the worker it is pinned to, or id_none */
 	uint64_t worker_boot;
 	uint64_t submitted_us;
+	uint64_t queue_us; /* the place in the queue: submitted_us, or earlier after a rewind */
 	/* Also holds the due time of a scheduled job, and the start time of a running one once its
 	 * worker has reported it. */
 	uint64_t ended_us;
@@ -114,6 +115,9 @@ struct array_state *job_index_parent_array(const struct job_index *index,
 /* Reposition an array in the fair queue after its turn or a change to its elements. */
 void job_index_requeue_array(struct job_index *index, struct array_state *array,
 			     uint64_t served_us);
+/* Move the queue positions that lie after `wall_us` to just before it, in their order, so that new
+ * jobs queue behind them. Returns a stamp that is not below `wall_us` or any position. */
+uint64_t job_index_rewind(struct job_index *index, uint64_t wall_us);
 /* Find the lowest index that has not started. Returns false if there is none. */
 bool job_index_next_element(const struct job_index *index, struct array_state *array,
 			    uint32_t *element);

@@ -38,6 +38,15 @@ uint32_t job_order_rank(const struct job_order *order, uint64_t submitted_us, st
 	return low;
 }
 
+uint64_t job_order_latest_us(const struct job_order *order)
+{
+	uint32_t count = order->count;
+
+	while (count > 0 && !order->slots[count - 1].entry)
+		count--;
+	return count > 0 ? order->slots[count - 1].submitted_us : 0;
+}
+
 void job_order_add(struct job_order *order, const struct job_entry *entry)
 {
 	const uint32_t rank = job_order_rank(order, entry->submitted_us, entry->id);

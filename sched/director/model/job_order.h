@@ -33,5 +33,7 @@ void job_order_remove(struct job_order *order, const struct job_entry *entry);
 void job_order_load(struct job_order *order, struct job_entry *const *entries, uint32_t count);
 /* The number of slots before this position, whether or not a job has it. */
 uint32_t job_order_rank(const struct job_order *order, uint64_t submitted_us, struct id id);
+/* No job in the order was submitted later. */
+uint64_t job_order_latest_us(const struct job_order *order);
 
 #endif

@@ -1,6 +1,9 @@
 /* A ring of job counts, with one sample per interval. */
 #include "sched/director/model/job_stats.h"
 
+#include <sys/param.h>
+
+#include "core/base/clock_step.h"
 #include "core/base/must.h"
 #include "sched/director/model/worker_group.h"
 
@@ -67,16 +70,23 @@ void job_stats_advance(struct job_stats *stats, const struct job_index *jobs, ui
 	}
 }
 
-/* NULL if the stamp was counted before, or is older than the series. */
+/* NULL if the stamp was counted before, as those from before a rewind were, or is older than the series. */
 static struct job_sample *sample_for(struct job_stats *stats, uint64_t stamp_us)
 {
 	uint64_t age = 0;
 
-	if (stamp_us <= stats->counted_us)
+	if (stamp_us <= stats->counted_us || (stats->batch_us && stamp_us > stats->batch_us))
 		return NULL;
 	if (stamp_us < stats->start_wall_us)
 		age = (stats->start_wall_us - stamp_us - 1) / JOB_STATS_INTERVAL_US + 1;
 	return age < stats->count ? &stats->samples[slot_of(stats, age)] : NULL;
+}
+
+void job_stats_begin_batch(struct job_stats *stats, uint64_t stamp_us)
+{
+	stats->batch_us = stamp_us;
+	if (stamp_us + CLOCK_STEP_MIN_US < stats->counted_us)
+		stats->counted_us = stamp_us - MIN(stamp_us, CLOCK_STEP_MIN_US);
 }
 
 void job_stats_count(struct job_stats *stats, const struct job *job)

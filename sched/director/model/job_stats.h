@@ -30,6 +30,7 @@ struct job_stats {
 	uint64_t interval;      /* number of the interval in progress */
 	uint64_t start_wall_us; /* when that began */
 	uint64_t counted_us;    /* stamp of the previous batch */
+	uint64_t batch_us;      /* stamp of the current batch; 0 if unknown */
 	uint32_t count;         /* samples, including the one in progress */
 	struct job_sample samples[JOB_STATS_SAMPLES_MAX];
 };
@@ -39,6 +40,7 @@ struct job_gauges job_stats_gauges(const struct job_index *jobs);
  * the gauges are constant between calls. */
 void job_stats_advance(struct job_stats *stats, const struct job_index *jobs, uint64_t now_us,
 		       uint64_t wall_us);
+void job_stats_begin_batch(struct job_stats *stats, uint64_t stamp_us);
 /* Count the submission and the result in a committed record, if they are later than the stamp of
  * the previous batch. Each goes into the interval of its own stamp, so catching up with the log
  * causes no spike. */

@@ -408,7 +408,7 @@ static void history_lets_go_of_an_array_that_was_cancelled_in_its_retry(void **s
 	assert_int_equal(answer_of(w, cancel(w, array))->code, EXIT_OK);
 	assert_int_equal(look(w, array).state, JOB_CANCELLED);
 	w->wall_us += 400 * UINT64_C(86400) * SECOND;
-	world_pass(w, 10 * SECOND);
+	world_pass(w, 310 * SECOND);
 	assert_int_equal(records(w), 0);
 	world_close(w);
 }
@@ -425,7 +425,7 @@ static void history_lets_go_of_an_array_that_ended_under_an_earlier_director(voi
 	assert_int_equal(look(w, array).state, JOB_DONE);
 	world_fail_over(w);
 	w->wall_us += 400 * UINT64_C(86400) * SECOND;
-	world_pass(w, 10 * SECOND);
+	world_pass(w, 310 * SECOND);
 	assert_int_equal(records(w), 0);
 	world_close(w);
 }
