@@ -32,6 +32,7 @@
 #include "sched/director/control/standbys.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/wait_reason.h"
+#include "sched/director/control/wall_clock.h"
 #include "sched/director/control/worker_admin.h"
 #include "sched/director/leadership.h"
 #include "sched/director/rpc/dispatch.h"
@@ -191,17 +192,19 @@ static void handle_link(struct director *d, const struct event *event, struct ou
 }
 
 /* An event may be timestamped slightly before the last turn; now_us must not go back. */
-static void update_clock(struct director *d, uint64_t now_us, uint64_t wall_us)
+static void update_clock(struct director *d, uint64_t now_us, uint64_t wall_us,
+			 struct outbox *outbox)
 {
 	if (now_us > d->now_us)
 		d->now_us = now_us;
 	d->wall_us = wall_us;
 	job_stats_advance(&d->job_stats, &d->jobs, d->now_us, wall_us);
+	wall_clock_update(d, outbox);
 }
 
 void director_step(struct director *d, const struct event *event, struct outbox *outbox)
 {
-	update_clock(d, event->now_us, event->wall_us);
+	update_clock(d, event->now_us, event->wall_us, outbox);
 	if (d->state_unsupported)
 		return;
 	if (event->kind == EVENT_NOTIFICATION)
@@ -252,7 +255,7 @@ static void start_requested_fence(struct director *d, struct outbox *outbox)
 
 void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
 {
-	update_clock(d, now_us, wall_us);
+	update_clock(d, now_us, wall_us, outbox);
 	backup_turn(d, outbox);
 	if (!d->serving) {
 		failover_turn(d, outbox);

@@ -10,6 +10,7 @@
 #ifndef SCHED_WORKER_INTERNAL_H
 #define SCHED_WORKER_INTERNAL_H
 
+#include "core/base/clock_step.h"
 #include "sched/proto/keeper_protocol.h"
 #include "sched/worker/director_session.h"
 #include "sched/worker/host_load.h"
@@ -73,6 +74,7 @@ struct worker {
 
 	uint64_t now_us;
 	uint64_t wall_us;
+	struct clock_step clock_step;
 	bool input_check_due; /* an attempt has begun to wait for its input */
 	uint64_t last_token;  /* tokens match disk completions to their requests */
 	bool disk_failed;     /* the last spool write failed */

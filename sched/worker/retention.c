@@ -139,8 +139,9 @@ static void timestamp_lost_attempts(struct worker *w)
 
 void output_retention_turn(struct worker *w, struct outbox *outbox)
 {
-	uint64_t cutoff_wall_us = w->output_keep_us > 0 && w->wall_us > w->output_keep_us
-					  ? w->wall_us - w->output_keep_us
+	const uint64_t wall_us = clock_step_expiry_us(&w->clock_step);
+	uint64_t cutoff_wall_us = w->output_keep_us > 0 && wall_us > w->output_keep_us
+					  ? wall_us - w->output_keep_us
 					  : 0;
 
 	check_free_space(w, outbox);

@@ -482,6 +482,7 @@ void worker_step(struct worker *w, const struct event *event, struct outbox *out
 {
 	w->now_us = event->now_us;
 	w->wall_us = event->wall_us;
+	(void)clock_step_update(&w->clock_step, w->now_us, w->wall_us);
 	if (event->kind == EVENT_NOTIFICATION && event->notification.kind == NOTIFY_MEMBER)
 		session_handle_member(&w->session, &event->notification, w->now_us);
 	else if (event->kind == EVENT_LINK && !event->link.up)
