@@ -16,6 +16,8 @@
 #define DIRECT_DIAL_US      UINT64_C(5000000)
 #define SCHEDULERS_MAX      16u /* examined in one round */
 
+_Static_assert(3 * DIRECT_DIAL_US < RELAY_IDLE_MS * UINT64_C(1000), "keepalives may be late");
+
 static struct peer scheduler_peer(const struct node *n, struct id id)
 {
 	const struct member *member = swim_find(n->views[VIEW_ALL], id);
@@ -144,6 +146,8 @@ static void relayed_link_turn(struct node *n)
 		r->next_direct_dial_us = n->now_us + DIRECT_DIAL_US;
 	}
 	if (!id_is_none(link.relay) && n->now_us >= r->next_direct_dial_us) {
+		/* The keepalive. It also reveals a dead relay to a node with nothing to send. */
+		router_probe(n->router, &link.director, PURPOSE_RPC, n->effects);
 		links_dial_direct(n->links, n->now_us, &link.director, n->outbox);
 		r->next_direct_dial_us = n->now_us + DIRECT_DIAL_US;
 	}

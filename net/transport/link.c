@@ -247,6 +247,8 @@ uint64_t link_list_deadline_us(const struct link_table *t, enum link_list list)
 
 	if (link == NULL || list == LINK_PERSISTENT)
 		return UINT64_MAX;
+	if (list == LINK_RELAY_CLIENT)
+		return link->last_active_us + RELAY_IDLE_MS * 1000ull;
 	if (list == LINK_ENROLMENT)
 		return link->last_active_us + ENROLMENT_LINK_TTL_MS * 1000ull;
 	return link->last_active_us +

@@ -132,6 +132,12 @@ void link_splice_close(struct links *l, struct link *link, struct outbox *outbox
 	l->splice_count--;
 }
 
+static void restart_idle_timeout(struct links *l, struct link *client)
+{
+	client->last_active_us = l->now_us;
+	link_table_move(&l->table, client, LINK_RELAY_CLIENT);
+}
+
 bool link_splice_open(struct links *l, struct link *link, struct outbox *outbox)
 {
 	const struct peer client = {.id = link->channel.peer_hello.id, .addr = link->addr};
@@ -148,7 +154,7 @@ bool link_splice_open(struct links *l, struct link *link, struct outbox *outbox)
 	link->splice->splice = link;
 	l->splice_count++;
 	reindex(l, link, client, PURPOSE_SPLICED);
-	link_table_move(&l->table, link, LINK_PERSISTENT);
+	restart_idle_timeout(l, link);
 	return true;
 }
 
@@ -158,6 +164,8 @@ void link_splice_input(struct links *l, struct link *link, struct bytes in, stru
 
 	if (in.len == 0)
 		return;
+	if (!link->outbound)
+		restart_idle_timeout(l, link);
 	if (to->connected)
 		outbox_output(outbox, to->conn, in);
 	else if (to->pending_frames.len + in.len > EARLY_BYTES_MAX ||

@@ -28,6 +28,7 @@ enum link_list {
 	LINK_OUTBOUND_HANDSHAKE, /* expires after HANDSHAKE_TIMEOUT_MS */
 	LINK_GOSSIP,             /* in LRU order; expires after LINK_IDLE_GOSSIP_MS */
 	LINK_ENROLMENT,          /* expires after ENROLMENT_LINK_TTL_MS */
+	LINK_RELAY_CLIENT,       /* in LRU order; expires after RELAY_IDLE_MS */
 	LINK_PERSISTENT,         /* never expires */
 	LINK_LIST_COUNT,
 };
