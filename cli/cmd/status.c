@@ -13,10 +13,11 @@
 #define ROLE_TIMEOUT_MS   2000 /* short, because the other fields are useful without it */
 
 /* Only schedulers know the cluster's state and health. If the local node leaves them empty, fill
- * them in from a scheduler, or else with the error. */
+ * them in from a scheduler, or else with the error. An unavailable cluster outranks a problem that
+ * only degrades this node. */
 static int fetch_status(struct client *c, struct buffer *row)
 {
-	char state[256], held[256];
+	char state[256], held[256], own_level[16];
 	enum health_condition condition = CONDITION_NO_DIRECTOR;
 	struct bytes body;
 	int code = client_call(c, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, STATUS_TIMEOUT_MS, &body);
@@ -27,6 +28,7 @@ static int fetch_status(struct client *c, struct buffer *row)
 		return EXIT_ERROR;
 	if (!row_text(body, 0, "state", state, sizeof(state)) || state[0])
 		return EXIT_OK;
+	(void)row_text(body, 0, "health", own_level, sizeof(own_level));
 	held[0] = '\0';
 	if (client_call(c, RPC_DIRECTOR_STATUS, id_none, RPC_NO_ARGUMENTS, ROLE_TIMEOUT_MS,
 			&body) == EXIT_OK) {
@@ -38,11 +40,14 @@ static int fetch_status(struct client *c, struct buffer *row)
 		snprintf(state, sizeof(state), "not known here: %.200s", c->error);
 	}
 	const struct health_description *health = health_describe(condition);
-	const struct row_default defaults[] = {{"state", state},
-					       {"held", held},
-					       {"health", health_level_name(health->level)},
-					       {"problem", health->problem},
-					       {0}};
+	const bool is_worse = health->level == HEALTH_UNAVAILABLE &&
+			      strcmp(own_level, health_level_name(HEALTH_DEGRADED)) == 0;
+	const struct row_default defaults[] = {
+		{"state", state, false},
+		{"held", held, false},
+		{"health", health_level_name(health->level), is_worse},
+		{"problem", health->problem, is_worse},
+		{0}};
 	struct buffer local_row = *row;
 	buffer_init(row, FRAME_MAX);
 	enum err err = row_fill_defaults(buffer_bytes(&local_row), defaults, row);

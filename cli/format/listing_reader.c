@@ -357,11 +357,12 @@ struct id row_id(struct bytes encoded, uint32_t row, const char *column)
 		       : id_none;
 }
 
-static const char *find_default(const struct row_default *defaults, const char *column)
+static const struct row_default *find_default(const struct row_default *defaults,
+					      const char *column)
 {
 	while (defaults->column != NULL && strcmp(defaults->column, column) != 0)
 		defaults++;
-	return defaults->column != NULL && defaults->text[0] ? defaults->text : NULL;
+	return defaults->column != NULL && defaults->text[0] ? defaults : NULL;
 }
 
 void row_copy_cell(struct bytes encoded, uint32_t row, const char *column,
@@ -395,11 +396,12 @@ enum err row_fill_defaults(struct bytes encoded, const struct row_default *defau
 	}
 	listing_init(&listing, names, FRAME_MAX);
 	for (uint32_t i = 0; i < reader.column_count; i++) {
-		const char *column = name[i] + (name[i][0] == '+'),
-			   *text = find_default(defaults, column);
+		const char *column = name[i] + (name[i][0] == '+');
+		const struct row_default *value = find_default(defaults, column);
 		struct listing_cell cell;
-		if (text != NULL && find_cell(encoded, 0, column, &cell) && cell.kind == CELL_NIL)
-			listing_text(&listing, text);
+		if (value != NULL && find_cell(encoded, 0, column, &cell) &&
+		    (cell.kind == CELL_NIL || value->overrides))
+			listing_text(&listing, value->text);
 		else
 			row_copy_cell(encoded, 0, column, &listing);
 	}

@@ -87,6 +87,7 @@ void row_copy_cell(struct bytes encoded, uint32_t row, const char *column,
 struct row_default {
 	const char *column; /* NULL ends the array */
 	const char *text;   /* "" leaves the cell nil */
+	bool overrides;     /* also replace a cell that is not nil */
 };
 
 /* Encode the first row into `out` as a new listing, with nil cells replaced by `defaults`. */

@@ -208,7 +208,8 @@ static void every_kind_of_cell_is_read(void **state)
 
 static void only_what_is_nil_is_filled(void **state)
 {
-	const struct row_default fill[] = {{"name", "c"}, {"gone", "here"}, {"gon", "x"}, {0}};
+	const struct row_default fill[] = {
+		{"name", "c", false}, {"gone", "here", false}, {"gon", "x", false}, {0}};
 	struct buffer b = two_rows(), out;
 	char text[32];
 
