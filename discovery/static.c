@@ -178,6 +178,16 @@ static uint32_t filter_by_family(const struct seed_list *s, const struct event *
 	return event->resolved.count;
 }
 
+/* Debian and Ubuntu resolve a machine's own name to 127.0.1.1, where its node does not listen. */
+static struct addr map_own_name(const struct discovery_config *config, struct addr addr)
+{
+	const struct addr own = addr_with_port(config->self, addr.port);
+
+	return addr_is_loopback(addr) && !addr_is_loopback(own) && candidate_is_self(config, own)
+		       ? own
+		       : addr;
+}
+
 /* SRV results stay in priority order. Other results have the same order on every node, so start at
  * a random one to spread the load. */
 static void record_addresses(struct seed_list *s, struct seed *seed, const struct event *event,
@@ -189,7 +199,7 @@ static void record_addresses(struct seed_list *s, struct seed *seed, const struc
 
 	seed->addr_count = total < SEED_ADDRS_MAX ? total : SEED_ADDRS_MAX;
 	for (uint32_t i = 0; i < seed->addr_count; i++)
-		seed->addrs[i] = addrs[(from + i) % total];
+		seed->addrs[i] = map_own_name(s->config, addrs[(from + i) % total]);
 	seed->last_response_us = event->now_us;
 	if (seed->error != OK)
 		outbox_log(outbox, LOG_LEVEL_INFO, "seed resolved again: seed=%s addresses=%u",
@@ -199,8 +209,10 @@ static void record_addresses(struct seed_list *s, struct seed *seed, const struc
 
 static bool seed_is_self(const struct seed_list *s, const struct seed *seed)
 {
-	return seed->is_self ||
-	       (!seed->host.name[0] && candidate_is_self(s->config, seed->host.addr));
+	for (uint32_t i = 0; i < seed->addr_count; i++)
+		if (!candidate_is_self(s->config, seed->addrs[i]))
+			return seed->is_self;
+	return seed->addr_count > 0;
 }
 
 /* No warning is logged if the list contains only this node, as on the first node of a cluster. */

@@ -3,7 +3,9 @@
 
 #include <errno.h>
 #include <ifaddrs.h>
+#include <linux/if_addr.h>
 #include <net/if.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -65,6 +67,30 @@ static void read_routes_v6(struct interface *interfaces, uint32_t count)
 	fclose(file);
 }
 
+/* Line format: `address index length scope flags name`, in hex. getifaddrs() omits these flags. */
+static void mark_temporary(struct interface *interfaces, uint32_t count)
+{
+	FILE *file = fopen("/proc/net/if_inet6", "re");
+	struct addr addr = {.family = ADDR_V6};
+	char line[256];
+	char hex[33];
+	unsigned int flags;
+
+	if (file == NULL)
+		return;
+	while (fgets(line, sizeof line, file) != NULL) {
+		if (sscanf(line, "%32s %*x %*x %*x %x", hex, &flags) != 2 ||
+		    !(flags & IFA_F_TEMPORARY) ||
+		    sodium_hex2bin(addr.ip, sizeof addr.ip, hex, strlen(hex), NULL, NULL, NULL) !=
+			    0)
+			continue;
+		for (uint32_t i = 0; i < count; i++)
+			if (addr_ip_equal(interfaces[i].addr, addr))
+				interfaces[i].temporary = true;
+	}
+	fclose(file);
+}
+
 uint32_t interfaces_list(struct interface interfaces[INTERFACES_MAX])
 {
 	struct ifaddrs *ifaddrs;
@@ -89,6 +115,7 @@ uint32_t interfaces_list(struct interface interfaces[INTERFACES_MAX])
 	freeifaddrs(ifaddrs);
 	read_routes_v4(interfaces, count);
 	read_routes_v6(interfaces, count);
+	mark_temporary(interfaces, count);
 	must(count <= INTERFACES_MAX);
 	return count;
 }

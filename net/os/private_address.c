@@ -74,8 +74,8 @@ enum address_filter {
 	FILTER_NON_LOOPBACK
 };
 
-static bool matches_filter(const struct private_address_input *input, enum address_filter filter,
-			   const struct interface *interface)
+static bool qualifies(const struct private_address_input *input, enum address_filter filter,
+		      const struct interface *interface)
 {
 	if (input->lost && !can_replace_lost(input, interface))
 		return false;
@@ -97,6 +97,19 @@ static bool matches_filter(const struct private_address_input *input, enum addre
 		return !addr_is_loopback(interface->addr);
 	}
 	return false;
+}
+
+static bool matches_filter(const struct private_address_input *input, enum address_filter filter,
+			   const struct interface *interface)
+{
+	for (uint32_t i = 0; interface->temporary && i < input->interface_count; i++) {
+		const struct interface *other = &input->interfaces[i];
+
+		if (!other->temporary && other->addr.family == ADDR_V6 &&
+		    strcmp(other->name, interface->name) == 0 && qualifies(input, filter, other))
+			return false;
+	}
+	return qualifies(input, filter, interface);
 }
 
 /* Count the matching addresses. Stores the first in `first`, unless that is NULL. */

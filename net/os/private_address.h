@@ -8,7 +8,8 @@
  * the error suggests a selector.
  *
  * The address of a container or VM bridge is local to the machine. It is used only if a selector
- * matches nothing else. */
+ * matches nothing else. A temporary IPv6 address is used only if no stable one on its interface
+ * qualifies. */
 #ifndef NET_OS_PRIVATE_ADDRESS_H
 #define NET_OS_PRIVATE_ADDRESS_H
 
@@ -30,6 +31,7 @@ struct interface {
 	struct addr addr; /* the port is ignored */
 	bool up;
 	bool default_route; /* a default route uses this interface */
+	bool temporary;     /* an IPv6 privacy address (RFC 8981), which expires */
 };
 
 struct private_address_input {
