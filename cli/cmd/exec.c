@@ -2,7 +2,7 @@
  *
  * RPC_PLAN lists the workers that match, and each gets a job pinned to it (cli/job/exec_task.h). A
  * worker that is unavailable, at the start or while its job is queued, counts as failed. Workers
- * that were shut down before the start are skipped. */
+ * that were shut down or replaced before the start are skipped. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -119,8 +119,9 @@ static void add_tasks(struct exec *exec, const struct table *plan)
 			add_task(exec, plan, row);
 	}
 	if (skipped > 0)
-		fprintf(stderr, "witan: skipping %u %s shut down; see `witan workers`\n", skipped,
-			skipped == 1 ? "worker that was" : "workers that were");
+		fprintf(stderr,
+			"witan: skipping %u %s shut down or replaced; see `witan workers`\n",
+			skipped, skipped == 1 ? "worker that was" : "workers that were");
 }
 
 static int select_workers(struct exec *exec)
@@ -409,7 +410,8 @@ const struct command exec_command = {
 	.description = "Each output line is prefixed with the worker's name. A busy worker runs "
 		       "the command ahead of other jobs as soon as a slot is free. A worker that "
 		       "is unreachable or accepts no jobs counts as failed; one that was shut "
-		       "down is skipped. Exits with 0 only if the command succeeds everywhere.",
+		       "down or replaced is skipped. Exits with 0 only if the command succeeds "
+		       "everywhere.",
 	.options = {options, json_output_options},
 	.examples = {"witan exec -- uname -r", "witan exec --timeout 30s -o json -- df -h /"},
 	.takes_job_command = true,

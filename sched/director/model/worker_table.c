@@ -150,10 +150,41 @@ static uint32_t match(const struct worker_table *table, const char *text, bool b
 	return count;
 }
 
+static bool is_running(const struct worker_entry *worker)
+{
+	return worker->has_node_info ? worker_entry_is_live(worker) : worker->attached;
+}
+
+bool worker_table_is_replaced(const struct worker_table *table, const struct worker_entry *worker)
+{
+	struct worker_entry *successor;
+
+	return !is_running(worker) && worker->name[0] &&
+	       match(table, worker->name, false, is_running, &successor) == 1;
+}
+
+struct worker_entry *worker_table_find_replaced(const struct worker_table *table, const char *name)
+{
+	for (uint32_t i = 0; i < table->count; i++) {
+		struct worker_entry *worker = table->entries[i];
+
+		if (worker->registered && !is_running(worker) && strcmp(worker->name, name) == 0)
+			return worker_table_is_replaced(table, worker) ? worker : NULL;
+	}
+	return NULL;
+}
+
 uint32_t worker_table_match_name(const struct worker_table *table, const char *text,
 				 worker_filter *filter, struct worker_entry **out)
 {
-	return match(table, text, false, filter, out);
+	const uint32_t count = match(table, text, false, filter, out);
+	struct worker_entry *running;
+
+	if (count < 2 || match(table, text, false, is_running, &running) != 1 ||
+	    (filter && !filter(running)))
+		return count;
+	*out = running;
+	return 1;
 }
 
 uint32_t worker_table_match_id_prefix(const struct worker_table *table, const char *text,

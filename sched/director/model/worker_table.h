@@ -260,11 +260,15 @@ void worker_entry_renew_grace(struct worker_entry *worker, uint64_t now_us);
 typedef bool worker_filter(const struct worker_entry *worker);
 
 /* Count the workers that match `text` and pass `filter` (NULL for all), and store the first in
- * `out`. `text` must not be empty. */
+ * `out`. `text` must not be empty. Of several with one name, replaced workers are not counted. */
 uint32_t worker_table_match_name(const struct worker_table *table, const char *text,
 				 worker_filter *filter, struct worker_entry **out);
 uint32_t worker_table_match_id_prefix(const struct worker_table *table, const char *text,
 				      worker_filter *filter, struct worker_entry **out);
+/* True if the worker is gone and exactly one running node has its name, as after a reinstall. */
+bool worker_table_is_replaced(const struct worker_table *table, const struct worker_entry *worker);
+/* A replaced worker with this name that is still registered, or NULL. */
+struct worker_entry *worker_table_find_replaced(const struct worker_table *table, const char *name);
 /* Match by name, or by id prefix if no name matches. */
 uint32_t worker_table_find_by_name(const struct worker_table *table, const char *text,
 				   worker_filter *filter, struct worker_entry **out);

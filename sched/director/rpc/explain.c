@@ -51,8 +51,9 @@ static void add_candidate_cells(struct director *d, struct listing_builder *list
 	rpc_cell_worker_state(d, listing, worker);
 	listing_bool(listing, fits);
 	/* A worker that stopped with jobs running is expected back until its lease is over. */
-	listing_bool(listing, worker_entry_has_left(worker) &&
-				      (worker->used_slots == 0 || worker->absence.since_us != 0));
+	const bool has_left = worker_entry_has_left(worker) &&
+			      (worker->used_slots == 0 || worker->absence.since_us != 0);
+	listing_bool(listing, has_left || worker_table_is_replaced(&d->workers, worker));
 	resource_cells_worker(d, listing, worker);
 	rpc_cell_slot_counts(listing, worker);
 	listing_u64(listing, worker_entry_load(worker) / 10);

@@ -2,6 +2,7 @@
 #include "sched/director/rpc/worker_listing.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "core/proto/status_values.h"
 #include "sched/api/columns.h"
@@ -88,11 +89,20 @@ static void add_worker_row(const struct director *d, struct listing_builder *lis
 	resource_cells_worker_data(listing, worker);
 }
 
+/* The name of a replaced worker refers to its successor. */
+static bool matches_query(const struct director *d, const struct listing_query *query,
+			  const struct worker_entry *worker)
+{
+	char name[NAME_MAX_LEN + 1];
+
+	return listing_query_matches_worker(query, worker->id, worker_entry_name(worker, name)) &&
+	       !(strcmp(query->worker, name) == 0 && worker_table_is_replaced(&d->workers, worker));
+}
+
 void rpc_list_workers(struct director *d, const struct rpc_request *request,
 		      const struct reply_target *reply, struct outbox *outbox)
 {
 	struct listing_page page;
-	char name[NAME_MAX_LEN + 1];
 
 	if (!rpc_page_begin(d, &page, request, worker_list_columns, reply, outbox))
 		return;
@@ -102,9 +112,7 @@ void rpc_list_workers(struct director *d, const struct rpc_request *request,
 	for (uint32_t i = 0; i < d->workers.count && !listing_page_has_ended(&page); i++) {
 		const struct worker_entry *worker = d->workers.entries[i];
 
-		if (worker_entry_is_listed(worker) &&
-		    listing_query_matches_worker(&page.query, worker->id,
-						 worker_entry_name(worker, name)) &&
+		if (worker_entry_is_listed(worker) && matches_query(d, &page.query, worker) &&
 		    listing_page_offer(&page, bytes_of(&worker->id, sizeof(worker->id))))
 			add_worker_row(d, &page.listing, worker);
 	}
