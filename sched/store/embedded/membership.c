@@ -184,21 +184,11 @@ static bool has_responsive_quorum(const struct embedded_store *s, const struct v
 	return voters_have_quorum(next, agrees);
 }
 
-const char *membership_node_name(const struct embedded_store *s, struct id node)
-{
-	const struct known_node *known = known_nodes_find_const(&s->known_nodes, node);
-	uint32_t slot = voters_find_node(&s->raft.voters, node);
-
-	if (known != NULL)
-		return known->name;
-	return slot == VOTERS_NONE ? "" : s->raft.voters.members[slot].name;
-}
-
 static void record_names(const struct embedded_store *s, struct voters *next)
 {
 	for (uint32_t i = 0; i < next->count; i++)
 		snprintf(next->members[i].name, sizeof(next->members[i].name), "%s",
-			 membership_node_name(s, next->members[i].node));
+			 embedded_node_name(s, next->members[i].node));
 }
 
 /* ---- logging ---- */
@@ -231,7 +221,7 @@ static void append_changes(const struct embedded_store *s, const struct voters *
 		enum member_status before = member_status(from, &set->members[i]);
 		enum member_status after = member_status(to, &set->members[i]);
 		size_t len = strlen(text);
-		const char *name = membership_node_name(s, set->members[i].node);
+		const char *name = embedded_node_name(s, set->members[i].node);
 
 		if (before == after || (only_removed && after != STATUS_REMOVED))
 			continue;

@@ -20,8 +20,6 @@ struct membership_state {
 uint32_t membership_candidates(const struct embedded_store *s,
 			       struct membership_candidate out[STORE_MEMBERS_MAX]);
 struct membership_policy membership_policy(const struct embedded_store *s);
-/* The node's name from gossip, or else from the configuration; "" if neither has it. Borrowed. */
-const char *membership_node_name(const struct embedded_store *s, struct id node);
 void membership_turn(struct embedded_store *s, struct outbox *outbox);
 
 #endif

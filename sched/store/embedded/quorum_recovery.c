@@ -54,7 +54,7 @@ __attribute__((format(printf, 2, 3))) static void append(struct reply_text *text
 /* Append "name (id)", or only the id if the name is unknown. */
 static void append_node(const struct embedded_store *s, struct reply_text *text, struct id node)
 {
-	const char *name = membership_node_name(s, node);
+	const char *name = embedded_node_name(s, node);
 
 	if (name[0] != '\0')
 		append(text, "%s (%s)", name, id_text(node).s);
@@ -137,7 +137,7 @@ static bool matches_name(const struct embedded_store *s, const struct raft_membe
 {
 	size_t len = strlen(name);
 
-	return (len > 0 && strcmp(membership_node_name(s, member->node), name) == 0) ||
+	return (len > 0 && strcmp(embedded_node_name(s, member->node), name) == 0) ||
 	       (len >= 4 && strncmp(id_text(member->node).s, name, len) == 0);
 }
 

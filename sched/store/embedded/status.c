@@ -125,11 +125,21 @@ static uint32_t shortfall(const struct embedded_store *s, bool old_set)
 	return size == 0 || reachable > size / 2 ? 0 : size / 2 + 1 - reachable;
 }
 
+const char *embedded_node_name(const struct embedded_store *s, struct id node)
+{
+	const struct known_node *known = known_nodes_find_const(&s->known_nodes, node);
+	uint32_t slot = voters_find_node(&s->raft.voters, node);
+
+	if (known != NULL)
+		return known->name;
+	return slot == VOTERS_NONE ? "" : s->raft.voters.members[slot].name;
+}
+
 /* Append the member's name, or its id if no name identifies it. */
 static void append_name(const struct embedded_store *s, const struct raft_member *member,
 			const char *separator, char out[STORE_NAMES_MAX])
 {
-	const char *name = membership_node_name(s, member->node);
+	const char *name = embedded_node_name(s, member->node);
 	const struct id_text id = id_text(member->node);
 	const size_t len = strlen(out);
 
@@ -137,7 +147,7 @@ static void append_name(const struct embedded_store *s, const struct raft_member
 		const struct id other = s->raft.voters.members[i].node;
 
 		if (!id_equal(other, member->node) &&
-		    strcmp(membership_node_name(s, other), name) == 0)
+		    strcmp(embedded_node_name(s, other), name) == 0)
 			name = "";
 	}
 	snprintf(out + len, STORE_NAMES_MAX - len, "%s%s", len > 0 ? separator : "",

@@ -13,5 +13,7 @@ const char *embedded_fault_tolerance(const struct embedded_store *s, char out[ST
 bool embedded_is_last_replica(const struct embedded_store *s);
 void embedded_describe(const struct embedded_store *s, uint64_t now_us,
 		       struct store_description *out);
+/* The node's name from gossip, or else from the configuration; "" if neither has it. Borrowed. */
+const char *embedded_node_name(const struct embedded_store *s, struct id node);
 
 #endif
