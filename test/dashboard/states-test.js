@@ -56,6 +56,7 @@ const SLEEP = 'exec sleep 600';
 const STUBBORN = 'trap "" TERM; echo ready; sleep 600';
 await putService('two', `[step one]\nrun = sleep 600\n[step two]\nrun = true\n`);
 await putService('broken', '[step one]\nrun = false\n[step two]\nrun = true\n');
+await putService('half', '[step one]\nrun = false\n[step two]\nbeside = yes\nrun = sleep 600\n');
 
 /** @type {(script: string, ...flags: string[]) => Promise<string>} */
 const job = (script, ...flags) => submit('state', script, ...flags);
@@ -88,6 +89,7 @@ const JOB_STATES = [
   ['executing', 'Executing', () => service('two'), ['Stop', 'Abort', 'Cancel', SKIPS[1]]],
   ['stopping', 'Stopping', async () => act(await service('two'), 'executing', 'stop'),
     ['Resume', 'Abort', 'Cancel', SKIPS[1]]],
+  ['failing', 'Failing', () => service('half'), ['Abort', 'Cancel']],
   ['failed', 'Failed', () => service('broken'), ['Retry', 'Archive', ...SKIPS]],
   ['aborted', 'Aborted', async () => act(await job(SLEEP), 'executing', 'abort'), ['Retry', 'Archive']],
   ['kept', 'Succeeded', () => job('touch a', '--keep', '--download', 'a'), ['Download files', 'Archive']],
@@ -177,6 +179,14 @@ await test('a worker shows its running jobs and its reservations', async () => {
   assert.equal(Math.round(100 * filled), 25);
 });
 
+await test('a drain warns of unfetched results', async () => {
+  await witan('job', 'wait', await job('touch a', '--on', 'size=big', '--download', 'a'));
+  await perform('Drain big');
+  await ui.see('the only copy of 1 job result:', '.toasts');
+  await perform('Enable big');
+  await ui.refreshUntil('Connected');
+});
+
 await test('a worker offers the actions that fit its state', async () => {
   for (const [action, badge, actions] of [
     ['Drain big', 'Draining', ['Enable big', 'Disable']], ['Enable big', 'Connected', ['Drain big', 'Disable']],
@@ -189,6 +199,7 @@ await test('a worker offers the actions that fit its state', async () => {
   await control('kill', 'big');
   await ui.refreshUntil('Disconnected');
   await seeActions(['Drain big', 'Disable']);
+  await perform('Drain big');
   await ui.visit(`/jobs/${stranded}`);
   await ui.refreshUntil('Unknown');
   await seeActions(['Cancel']);

@@ -4,6 +4,7 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
 #include "net/http/api/value.h"
+#include "sched/proto/held_results.h"
 
 static json_t *kind_counts(json_t *row)
 {
@@ -76,9 +77,63 @@ static const struct api_field result_fields[] = {
 	FIELD("name", STRING, "The worker's name", .required = true),
 	FIELD("jobs", INTEGER, "Jobs assigned to it", .required = true),
 	FIELD("draining", BOOL, "It is being drained", .required = true),
+	FIELD("unfetched_results", INTEGER,
+	      "After a drain: job results that exist only on this worker. If it is unreachable, "
+	      "all that were saved there"),
 	{0},
 };
 static const struct api_schema result_schema = {"WorkerActionResult", result_fields, NULL};
+
+static void respond_with_result(struct api_call *call)
+{
+	api_respond(call, json_incref(call->result));
+}
+
+/* The drain has succeeded, so the response only lacks the exact count. */
+static bool on_count_failure(struct api_call *call, const struct rpc_response *response)
+{
+	(void)response;
+	respond_with_result(call);
+	return true;
+}
+
+/* The director names the worker and gives an upper bound. The worker knows what was fetched. */
+static void on_count(struct api_call *call, struct bytes body)
+{
+	struct held_results results;
+	const bool decoded = held_results_decode(body, &results) == OK;
+
+	if (decoded)
+		json_object_set_new(call->result, "unfetched_results",
+				    value_from_u64(held_results_count(&results)));
+	if (!decoded || call->method == RPC_NODE_RESULTS) {
+		respond_with_result(call);
+		return;
+	}
+	call->node = results.worker;
+	api_rpc(call, RPC_NODE_RESULTS, held_results_request_encode(false, api_arguments(call)),
+		on_count);
+}
+
+static void count_unfetched_results(struct api_call *call)
+{
+	struct worker_admin_request request = {.action = WORKER_ACTION_QUERY};
+
+	memcpy(request.node, call->name, sizeof(request.node));
+	call->failed = on_count_failure;
+	api_rpc(call, RPC_WORKER_RESULTS,
+		worker_admin_request_encode(&request, api_arguments(call)), on_count);
+}
+
+static void respond_with_worker(struct api_call *call, const struct worker_admin_response *worker)
+{
+	call->result = json_pack("{s:o,s:o,s:b}", "name", value_from_string(worker->name), "jobs",
+				 value_from_u64(worker->job_count), "draining", worker->draining);
+	if (call->operation->action == WORKER_ACTION_DRAIN)
+		count_unfetched_results(call);
+	else
+		respond_with_result(call);
+}
 
 static void on_action(struct api_call *call, struct bytes body)
 {
@@ -91,9 +146,7 @@ static void on_action(struct api_call *call, struct bytes body)
 	else if (worker_admin_response_decode(body, &worker) != OK)
 		api_fail_bad_response(call);
 	else
-		api_respond(call, json_pack("{s:o,s:o,s:b}", "name", value_from_string(worker.name),
-					    "jobs", value_from_u64(worker.job_count), "draining",
-					    worker.draining));
+		respond_with_worker(call, &worker);
 }
 
 static void apply_action(struct api_call *call)

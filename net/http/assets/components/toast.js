@@ -9,10 +9,10 @@ import { notice } from './status.js';
 let message = null;
 let visibleUntil = 0;
 
-/** @type {(tone: 'ok' | 'info' | 'bad', text: string) => void} */
+/** @type {(tone: 'ok' | 'info' | 'warn' | 'bad', text: string) => void} */
 export function toast(tone, text) {
   message = notice(tone, capitalize(text));
-  visibleUntil = performance.now() + (tone === 'bad' ? 15_000 : 5000);
+  visibleUntil = performance.now() + (tone === 'bad' || tone === 'warn' ? 15_000 : 5000);
   redraw();
 }
 

@@ -17,8 +17,13 @@ export function workerState({ state, drained, enabled, gossip_state: gossip }) {
 
 /** @type {(worker: Worker, action: string, result: string, body?: object) => Promise<void>} */
 async function perform(worker, action, result, body) {
-  await send('POST', ['workers', worker.id, action], body);
-  toast('ok', `Worker ${worker.name} is ${result}`);
+  const { unfetched_results: count } = await send('POST', ['workers', worker.id, action], body);
+  const text = `Worker ${worker.name} is ${result}`;
+  if (!count) toast('ok', text);
+  else {
+    toast('warn', `${text}. It may hold the only copy of ${plural(count, 'job result')}: `
+      + `see witan node results ${worker.name}`);
+  }
 }
 
 /** @param {Worker} worker */
@@ -39,7 +44,7 @@ function drain(worker) {
 function remove(worker) {
   confirmAction({
     title: `Remove ${worker.name}?`,
-    text: 'Remove a worker only if it will not return. Its remaining jobs count as lost.',
+    text: 'Remove a worker only if it will not return. Its remaining jobs and unfetched result files are lost.',
     label: 'Remove worker',
     danger: true,
     async submit() {
