@@ -8,7 +8,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void round_trip(const struct held_results *results, struct buffer *encoded)
 {
-	struct held_results copy;
+	struct held_results copy = {0};
 	enum err err = held_results_encode(results, encoded);
 
 	if (err == OK)
@@ -25,7 +25,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct held_results results;
 	struct buffer encoded;
-	bool release, copy;
+	bool release, copy = false;
 
 	buffer_init(&encoded, size + 256);
 	if (held_results_decode(bytes_of(data, size), &results) == OK)
