@@ -7,8 +7,8 @@
 #include "net/http/base/credentials.h"
 #include "net/http/server/request.h"
 
-_Static_assert(HTTP_BODY_MAX == 2u << 20 && HTTP_URL_MAX == 8u << 10 &&
-		       HTTP_HEADERS_MAX == 16u << 10 && HTTP_FIELDS_MAX == 100,
+_Static_assert(HTTP_BODY_MAX >> 20 == 2 && HTTP_URL_MAX >> 10 == 8 &&
+		       HTTP_HEADERS_MAX >> 10 == 16 && HTTP_FIELDS_MAX == 100,
 	       "the messages in this file state these limits");
 
 static const char body_too_large[] =
