@@ -32,7 +32,10 @@ static struct worker_entry *find_worker(struct director *d, const struct worker_
 	char reason[REASON_TEXT_MAX];
 	uint32_t count =
 		worker_table_find_by_name(&d->workers, node, worker_entry_is_listed, &worker);
+	struct worker_entry *replaced = worker_table_find_replaced(&d->workers, node);
 
+	if (replaced && args->action == WORKER_ACTION_REMOVE)
+		return replaced;
 	/* A scheduler that takes no jobs is not listed, but can be removed. */
 	if (count == 0 && args->action == WORKER_ACTION_REMOVE) {
 		standbys_add_entries(d);
