@@ -250,8 +250,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Time for which jobs keep running while their node restarts; the director's value "      \
 	  "applies")                                                                               \
 	X(jobs, NUMBER, max_lost_attempts, "5", 0, 1000000, PLAIN,                                 \
-	  "Attempts lost with their worker or keeper after which the director fails a job; "       \
-	  "0: no limit")                                                                           \
+	  "Attempts lost with their worker or keeper before a job fails; 0: no limit")                                                                           \
 	X(jobs, NUMBER, worker_expiry_s, "86400", 0, 31536000, PLAIN,                              \
 	  "Time after which the director removes an absent worker without jobs; 0: never")      \
 	X(jobs, NUMBER, history_jobs, "10000", 100, 1000000, PLAIN,                                \
