@@ -409,7 +409,8 @@ static void handle_ack(struct swim *s, const struct swim_probe_message *ack)
 		    id_equal(relay->target, ack->target) && id_equal(from, relay->target))
 			forward_ack(s, relay);
 	}
-	tunnel_observe_ack(s, ack, ends_probe);
+	/* Peers reject the datagrams of a node that a clone has replaced, although UDP works. */
+	tunnel_observe_ack(s, ack, ends_probe && addr_is_none(swim_conflict_addr(s)));
 	rearm_probe_timer(s);
 }
 

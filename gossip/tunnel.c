@@ -118,8 +118,7 @@ void tunnel_observe_ack(struct swim *s, const struct swim_probe_message *ack, bo
 			handle_udp_ack(s);
 		return;
 	}
-	/* Peers reject the datagrams of a node that a clone has replaced. */
-	if (!ends_probe || !addr_is_none(swim_conflict_addr(s)))
+	if (!ends_probe)
 		return;
 	if (t->stream_acks == 0)
 		t->first_ack_us = s->now_us;
