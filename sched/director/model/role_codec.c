@@ -71,7 +71,7 @@ enum err held_record_encode(const struct held_record *held, struct buffer *out)
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, HELD_FIELDS);
+	pack_array(&p, held->scheduler_count > 0 ? HELD_FIELDS : HELD_FIELDS_MIN);
 	pack_id(&p, held->node);
 	pack_u64(&p, held->since_us);
 	pack_u64(&p, held->expires_us);
@@ -79,7 +79,8 @@ enum err held_record_encode(const struct held_record *held, struct buffer *out)
 	pack_str(&p, held->name);
 	pack_bool(&p, held->by_operator);
 	pack_u64(&p, held->boot);
-	pack_array(&p, held->scheduler_count);
+	if (held->scheduler_count > 0)
+		pack_array(&p, held->scheduler_count);
 	for (uint32_t i = 0; i < held->scheduler_count; i++)
 		pack_id(&p, held->schedulers[i]);
 	return pack_err(&p);

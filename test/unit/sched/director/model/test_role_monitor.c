@@ -127,7 +127,7 @@ static const char *const table[ROLE_STATE_COUNT] = {
 	[ROLE_HELD] = "ecusf.d..f",
 	[ROLE_NO_DIRECTOR] = "ecusfh.q.f",
 	[ROLE_NO_QUORUM] = "e.....d.lf",
-	[ROLE_LOSS_UNCONFIRMED] = "e.....d..f",
+	[ROLE_LOSS_UNCONFIRMED] = "e.....dq.f",
 	[ROLE_FAULT] = "e.....d...",
 };
 
