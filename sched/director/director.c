@@ -275,10 +275,12 @@ void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct
 	start_requested_fence(d, outbox);
 }
 
-/* Whether scheduling work is left over for the next turn. */
+/* Whether scheduling work is left over for the next turn. The store and the node's lifecycle take
+ * their turns later, and their notifications may stage changes. */
 static bool has_backlog(const struct director *d)
 {
-	return d->assign.has_backlog || dependency_index_has_dirty(&d->jobs.dependencies) ||
+	return d->batches.unsent_bytes > 0 || d->assign.has_backlog ||
+	       dependency_index_has_dirty(&d->jobs.dependencies) ||
 	       array_index_has_dirty(&d->jobs.arrays);
 }
 
