@@ -58,9 +58,18 @@ function sidebar(route) {
       account()));
 }
 
+/** The cluster's health, or if that is ok, a problem of this scheduler alone. */
+function health() {
+  const { data, stale, error } = cluster.health();
+  const node = cluster.status().data;
+  if (data?.health !== 'ok' || node?.health !== 'degraded') return { data, stale, error };
+  const fix = `run \`witan doctor\` on ${node.name}`;
+  return { data: { health: node.health, problem: node.problem, fix }, stale, error };
+}
+
 function topbar() {
   const status = cluster.status().data;
-  const { data, stale } = cluster.health();
+  const { data, stale } = health();
   const level = stale ? 'unknown' : data?.health;
   return h('header', { class: 'topbar' },
     button('Skip to content', focusPage, { kind: 'skip' }),
@@ -88,7 +97,7 @@ function withCommands(advice) {
 
 /** @param {Route} route */
 function healthNotice(route) {
-  const { data, error } = cluster.health();
+  const { data, error } = health();
   if (error) {
     return notice('warn', h('strong', {}, `${capitalize(error.message)}. `),
       'This page keeps retrying. Every scheduler serves the dashboard, so you can also open another. ',

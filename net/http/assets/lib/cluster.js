@@ -10,7 +10,7 @@ import { live } from './live.js';
 
 /**
  * @typedef {{name: string, cluster: string, version: string, time: string, members: number,
- *   schedulers: number, director: string?, state: string?}} Status
+ *   schedulers: number, director: string?, state: string?, health: string, problem: string?}} Status
  * @typedef {{health: string, condition: string, problem: string?, fix: string?}} Health
  * @typedef {{time: string, queued: number, running: number, succeeded: number,
  *   failed: number}} Sample
