@@ -120,8 +120,8 @@ static const struct {
 	/* by the rule alone, behind what the file lists */
 	{"Europe/Berlin", "30 2 * * *", "2060-03-27T01:30:00Z", "2060-03-28T01:00:00Z"},
 	/* an hour that begins a day is left out, and half an hour that ends one comes twice */
-	{"America/Havana", "0 0 * * *", "2025-03-08T05:00:00Z", "2025-03-09T05:00:00Z"},
-	{"America/Havana", "30 0 * * *", "2025-03-08T05:30:00Z", "2025-03-09T05:00:00Z"},
+	{"Atlantic/Azores", "0 0 * * *", "2027-03-27T01:00:00Z", "2027-03-28T01:00:00Z"},
+	{"Atlantic/Azores", "30 0 * * *", "2027-03-27T01:30:00Z", "2027-03-28T01:00:00Z"},
 	{"Australia/Lord_Howe", "45 1 * * *", "2027-04-02T14:45:00Z", "2027-04-03T14:45:00Z"},
 	{"Australia/Lord_Howe", "45 1 * * *", "2027-04-03T14:45:00Z", "2027-04-04T15:15:00Z"},
 	{"America/New_York", "30 1 * * *", "2026-10-31T05:30:00Z", "2026-11-01T05:30:00Z"},
