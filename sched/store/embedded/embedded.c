@@ -469,8 +469,13 @@ static uint64_t op_deadline_us(const struct store *store)
 						     quorum_recovery_deadline_us(s)));
 	deadline_us = earliest(deadline_us, leave_deadline_us(s));
 	deadline_us = earliest(deadline_us, damage_deadline_us(s));
+	deadline_us = earliest(deadline_us, snapshot_transfer_deadline_us(s));
 	if (s->boot_synced)
 		deadline_us = earliest(deadline_us, raft_deadline_us(&s->raft));
+	/* Raft's turn follows the membership's, and may have confirmed the fence it waits for. */
+	if (s->boot_synced && s->membership.fence_round != 0 &&
+	    raft_confirmed_round(&s->raft) >= s->membership.fence_round)
+		deadline_us = s->now_us;
 	deadline_us = earliest(deadline_us, s->leadership.log_loss_us);
 	if (s->disk_full)
 		deadline_us = earliest(deadline_us, s->wal_retry_us);

@@ -47,32 +47,55 @@ static void drop_abandoned_receive(struct embedded_store *s, struct outbox *outb
 		snapshot_transfer_abort_receive(s, outbox);
 }
 
+/* When the next chunk for `follower` is due to be read, or UINT64_MAX if it gets no snapshot. */
+static uint64_t read_due_us(const struct embedded_store *s, const struct raft_progress *follower)
+{
+	const uint64_t index = s->compaction.snapshot.index;
+
+	if ((!follower->needs_snapshot && !follower->wants_snapshot) || index == 0 ||
+	    replicate_is_unresponsive(&s->raft, follower) ||
+	    !raft_may_replicate_to(&s->raft, follower))
+		return UINT64_MAX;
+	for (uint32_t i = 0; i < STORE_REPLICAS_MAX; i++) {
+		const struct snapshot_send *transfer = &s->outgoing[i];
+
+		if (!id_equal(transfer->voter, follower->voter))
+			continue;
+		/* A witness that already has our latest snapshot must wait for the next one. */
+		if (!follower->needs_snapshot && transfer->installed_index >= index)
+			return UINT64_MAX;
+		return transfer->index == index ? transfer->last_read_us + SNAPSHOT_RETRY_US
+						: s->now_us;
+	}
+	return s->now_us;
+}
+
+uint64_t snapshot_transfer_deadline_us(const struct embedded_store *s)
+{
+	uint64_t deadline_us = UINT64_MAX;
+
+	for (uint32_t i = 0; raft_is_leader(&s->raft) && i < s->raft.follower_count; i++) {
+		const uint64_t due_us = read_due_us(s, &s->raft.followers[i]);
+
+		if (due_us < deadline_us)
+			deadline_us = due_us;
+	}
+	return deadline_us;
+}
+
 void snapshot_transfer_turn(struct embedded_store *s, struct outbox *outbox)
 {
 	drop_abandoned_receive(s, outbox);
-	if (!raft_is_leader(&s->raft))
-		return;
-	for (uint32_t i = 0; i < s->raft.follower_count; i++) {
-		struct raft_progress *follower = &s->raft.followers[i];
-		struct snapshot_send *transfer;
+	for (uint32_t i = 0; raft_is_leader(&s->raft) && i < s->raft.follower_count; i++) {
+		if (read_due_us(s, &s->raft.followers[i]) > s->now_us)
+			continue;
+		struct snapshot_send *transfer = find_or_add_send(s, s->raft.followers[i].voter);
 
-		if (!follower->needs_snapshot && !follower->wants_snapshot)
-			continue;
-		if (replicate_is_unresponsive(&s->raft, follower) ||
-		    !raft_may_replicate_to(&s->raft, follower) || s->compaction.snapshot.index == 0)
-			continue;
-		transfer = find_or_add_send(s, follower->voter);
-		/* A witness that already has our latest snapshot must wait for the next one. */
-		if (!follower->needs_snapshot &&
-		    transfer->installed_index >= s->compaction.snapshot.index)
-			continue;
 		if (transfer->index != s->compaction.snapshot.index) {
 			transfer->index = s->compaction.snapshot.index;
 			transfer->offset = 0;
-			read_next_chunk(s, transfer, outbox);
-		} else if (transfer->last_read_us + SNAPSHOT_RETRY_US <= s->now_us) {
-			read_next_chunk(s, transfer, outbox);
 		}
+		read_next_chunk(s, transfer, outbox);
 	}
 }
 

@@ -33,6 +33,7 @@ struct snapshot_receive {
 
 /* On the leader, start the transfers that are needed and retry those that have stalled. */
 void snapshot_transfer_turn(struct embedded_store *s, struct outbox *outbox);
+uint64_t snapshot_transfer_deadline_us(const struct embedded_store *s);
 /* Handle RAFT_INSTALL_SNAPSHOT or its response. */
 void snapshot_transfer_step(struct embedded_store *s, const struct peer *from,
 			    const struct raft_message *msg, struct outbox *outbox);
