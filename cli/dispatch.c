@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/base/option_values.h"
+#include "cli/base/argv_rewrite.h"
 #include "cli/base/settings.h"
 #include "cli/client/target.h"
 #include "cli/cmd/commands.h"
@@ -215,7 +215,7 @@ int dispatch_run(int argc, char **argv)
 	static struct target target; /* large, and untouched by local commands */
 	struct target_flags flags;
 
-	option_values_attach(command_topics, &argc, argv);
+	argv_attach_values(command_topics, &argc, argv);
 	int code = target_take_flags(&argc, argv, &flags);
 
 	if (code != EXIT_OK)

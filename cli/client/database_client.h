@@ -3,7 +3,7 @@
 #define CLI_CLIENT_DATABASE_CLIENT_H
 
 #include "core/config/config.h"
-#include "sched/store/adapter/adapter.h"
+#include "sched/store/http_database/adapter.h"
 
 struct database_client;
 

@@ -1,5 +1,5 @@
 /* Moves the cluster state between back ends, and exports a stopped store. The protocol is in
- * cli/transfer/README.md. */
+ * cli/store_copy/README.md. */
 #include "cli/cmd/store_migrate.h"
 
 #include <inttypes.h>
@@ -9,8 +9,8 @@
 
 #include "cli/base/files.h"
 #include "cli/setup/key_files.h"
-#include "cli/transfer/database_copy.h"
-#include "cli/transfer/embedded_copy.h"
+#include "cli/store_copy/database_copy.h"
+#include "cli/store_copy/embedded_copy.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "sched/director/model/audit.h"

@@ -17,7 +17,7 @@
 #include "cli/base/prompt.h"
 #include "cli/setup/install.h"
 #include "cli/setup/key_files.h"
-#include "cli/transfer/copy.h"
+#include "cli/store_copy/copy.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"

@@ -7,8 +7,8 @@
 #include "cli/setup/dynamodb_table.h"
 #include "core/base/must.h"
 #include "core/config/database_config.h"
-#include "sched/store/adapter/json_body.h"
 #include "sched/store/etcd/etcd.h"
+#include "sched/store/http_database/json_body.h"
 
 /* An etcd that gets this far without a compaction is unlikely to have one scheduled. */
 #define UNCOMPACTED_REVISIONS_MAX 100000

@@ -6,8 +6,8 @@
 
 #include "core/base/must.h"
 #include "core/cloud/aws_error.h"
-#include "sched/store/adapter/adapter.h"
 #include "sched/store/dynamodb/request.h"
+#include "sched/store/http_database/adapter.h"
 
 /* Brief throttling and server errors are routine. Longer ones are left to the caller's backoff. */
 #define RETRIES_MAX      3u

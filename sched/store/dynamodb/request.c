@@ -1,7 +1,7 @@
 /* Encodes database operations as consistent reads, conditional writes and transactions. */
 #include "sched/store/dynamodb/request.h"
 
-#include "sched/store/adapter/json_body.h"
+#include "sched/store/http_database/json_body.h"
 
 _Static_assert(DATABASE_VALUE_MAX + 1024 <= 400000, "DynamoDB's item size limit");
 _Static_assert(DATABASE_CHANGES_MAX + 1 <= 100, "DynamoDB's limit of items per transaction");

@@ -6,9 +6,9 @@
 
 #include "core/base/must.h"
 #include "core/config/database_config.h"
-#include "sched/store/adapter/adapter.h"
-#include "sched/store/adapter/json_body.h"
 #include "sched/store/etcd/request.h"
+#include "sched/store/http_database/adapter.h"
+#include "sched/store/http_database/json_body.h"
 
 #define LOGIN_TIMEOUT_MS 3000u
 /* The least time that a member gets before the next one is tried: etcd's election timeout. */

@@ -2,7 +2,7 @@
 #include "sched/store/etcd/request.h"
 
 #include "core/base/must.h"
-#include "sched/store/adapter/json_body.h"
+#include "sched/store/http_database/json_body.h"
 
 /* With `successor`, add the next possible key instead: etcd's ranges exclude their end. */
 static void add_key(struct url_builder *body, const char *field, struct bytes prefix,

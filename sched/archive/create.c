@@ -1,0 +1,397 @@
+/* Walks directory trees into a tar archive. */
+#include "sched/archive/create.h"
+
+#include <archive.h>
+#include <archive_entry.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <glob.h>
+#include <limits.h>
+#include <stdio.h>
+
+#include "core/base/must.h"
+#include "sched/archive/digest.h"
+#include "sched/archive/ignore.h"
+#include "sched/archive/pattern.h"
+#include "sched/archive/report.h"
+#include "sched/archive/upload_check.h"
+
+#define BLOCK_BYTES (64 << 10)
+/* Per file; later holes are sent as zeros. libarchive takes quadratic time to read the list. */
+#define DATA_RANGES_MAX 10000u
+/* The depth of the directories above an upload path, which has depth 0. */
+#define PARENT_LEVEL (-1)
+
+struct creator {
+	struct archive *archive;
+	struct archive_entry *entry;
+	/* Files may vanish or shrink, because a parallel step is still running. */
+	bool tolerate_changes;
+	bool incomplete;                       /* a result file could not be read */
+	const struct uploaded_files *uploaded; /* NULL for an upload */
+	bool adds_unchanged;                   /* only those files; otherwise only the rest */
+	const char *filter;         /* a download pattern that names must match, or NULL */
+	struct upload_check *check; /* if set, it gets the entries instead of the archive */
+	struct ignore_rules ignored;
+};
+
+/* Returns whether to continue: one unreadable result must not cost the others. */
+static bool read_failed(struct creator *c, const char *path, int errnum)
+{
+	if (c->tolerate_changes && errnum == ENOENT)
+		return true;
+	report("cannot read %s: %s", path, strerror(errnum));
+	c->incomplete = true;
+	return c->tolerate_changes;
+}
+
+static bool write_failed(const struct creator *c)
+{
+	const int errnum = archive_errno(c->archive);
+
+	return report("cannot pack the files: %s",
+		      errnum > 0 ? strerror(errnum) : archive_error_string(c->archive));
+}
+
+static bool is_ignored(const struct creator *c, const FTSENT *file, const char *name)
+{
+	return strcmp(name, UNPACK_MARKER) == 0 ||
+	       (file->fts_level > 0 &&
+		ignore_rules_match(&c->ignored, name,
+				   file->fts_info == FTS_D || file->fts_info == FTS_DP ||
+					   file->fts_info == FTS_DNR));
+}
+
+static void describe(struct creator *c, const char *name, const struct stat *st)
+{
+	const struct uploaded_file *uploaded =
+		c->uploaded ? uploaded_files_find(c->uploaded, name) : NULL;
+
+	archive_entry_clear(c->entry);
+	archive_entry_copy_pathname(c->entry, name);
+	archive_entry_set_mode(c->entry, st->st_mode & (S_IFMT | 0777));
+	archive_entry_set_size(c->entry, S_ISREG(st->st_mode) ? st->st_size : 0);
+	archive_entry_set_mtime(c->entry, st->st_mtime > 0 ? st->st_mtime : 0, st->st_mtim.tv_nsec);
+	if (uploaded && !uploaded->unchanged)
+		archive_entry_xattr_add_entry(c->entry, UPLOADED_ATTRIBUTE,
+					      id_text(uploaded->digest).s, ID_TEXT_LEN);
+}
+
+static bool write_header(struct creator *c)
+{
+	return archive_write_header(c->archive, c->entry) >= ARCHIVE_WARN || write_failed(c);
+}
+
+/* Lists the ranges that hold data, if the file has holes. The last range ends at the file's size,
+ * and may be empty. */
+static void describe_holes(struct creator *c, int fd, const struct stat *st)
+{
+	off_t end = 0;
+
+	if (st->st_blocks >= st->st_size / S_BLKSIZE)
+		return;
+	for (uint32_t count = 1; end < st->st_size; count++) {
+		off_t start = lseek(fd, end, SEEK_DATA);
+
+		if (start < 0)
+			start = errno == ENXIO ? st->st_size : end;
+		if (start > st->st_size)
+			start = st->st_size;
+		end = count < DATA_RANGES_MAX ? lseek(fd, start, SEEK_HOLE) : -1;
+		if (end <= start || end > st->st_size)
+			end = st->st_size;
+		archive_entry_sparse_add_entry(c->entry, start, end - start);
+	}
+}
+
+/* libarchive counts the bytes of a hole, but does not look at them. */
+static bool write_content(struct creator *c, int fd, const char *path, off_t size)
+{
+	static char data[4 * BLOCK_BYTES];
+	la_int64_t start = 0, len = archive_entry_sparse_reset(c->entry) > 0 ? 0 : size;
+
+	for (off_t offset = 0; offset < size;) {
+		if (offset == start + len &&
+		    archive_entry_sparse_next(c->entry, &start, &len) != ARCHIVE_OK)
+			start = size;
+		const off_t left = (offset < start ? start : start + len) - offset;
+		const size_t wanted = left < (off_t)sizeof(data) ? (size_t)left : sizeof(data);
+		const ssize_t n =
+			offset < start ? (ssize_t)wanted : pread(fd, data, wanted, offset);
+
+		if (n < 0)
+			return report("cannot read %s: %s", path, strerror(errno));
+		if (n == 0)
+			return c->tolerate_changes || report("%s shrank while it was read", path);
+		if (archive_write_data(c->archive, data, (size_t)n) != n)
+			return write_failed(c);
+		offset += n;
+	}
+	return true;
+}
+
+static bool add_regular(struct creator *c, const FTSENT *file, const char *name)
+{
+	const int fd = open(file->fts_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return read_failed(c, file->fts_path, errno);
+	describe(c, name, file->fts_statp);
+	describe_holes(c, fd, file->fts_statp);
+	const bool ok =
+		write_header(c) && write_content(c, fd, file->fts_path, file->fts_statp->st_size);
+	struct stat now;
+
+	if (ok && fstat(fd, &now) == 0 &&
+	    (now.st_size != file->fts_statp->st_size ||
+	     memcmp(&now.st_mtim, &file->fts_statp->st_mtim, sizeof(now.st_mtim)) != 0))
+		report("warning: %s changed while it was read; its copy may be inconsistent",
+		       file->fts_path);
+	close(fd);
+	return ok;
+}
+
+static bool add_symlink(struct creator *c, const FTSENT *file, const char *name)
+{
+	char target[PATH_MAX + 1] = "";
+
+	if (readlink(file->fts_path, target, PATH_MAX) < 0)
+		return read_failed(c, file->fts_path, errno);
+	describe(c, name, file->fts_statp);
+	archive_entry_copy_symlink(c->entry, target);
+	return write_header(c);
+}
+
+static bool add_entry(struct creator *c, const FTSENT *file, const char *name)
+{
+	switch (file->fts_info) {
+	case FTS_D:
+		describe(c, name, file->fts_statp);
+		return name[0] == '\0' || write_header(c);
+	case FTS_F:
+		return add_regular(c, file, name);
+	case FTS_SL:
+	case FTS_SLNONE:
+		return add_symlink(c, file, name);
+	case FTS_DNR:
+	case FTS_ERR:
+	case FTS_NS:
+		return read_failed(c, file->fts_path, file->fts_errno);
+	case FTS_DEFAULT: /* sockets, pipes and devices are left out */
+		report("%s is neither a file nor a directory, and is left out", file->fts_path);
+		return file->fts_level > 0 || c->tolerate_changes;
+	default:
+		return true;
+	}
+}
+
+/* How much of `path` is left out of the names in the archive. A path outside the current directory
+ * keeps only its last component. */
+static size_t hidden_prefix_len(const char *path)
+{
+	bool outside = path[0] == '/';
+	size_t len = 0;
+
+	for (struct bytes rest = bytes_str(path); rest.len > 0;) {
+		const size_t start = strlen(path) - rest.len;
+		const struct bytes part = bytes_split(rest, '/', &rest);
+		const bool is_parent = bytes_equal(part, BYTES(".."));
+
+		outside = outside || is_parent;
+		if (outside && part.len > 0)
+			len = is_parent ? start + part.len : start;
+	}
+	return len;
+}
+
+static const char *skip_dot_slash(const char *name)
+{
+	while (name[0] == '/' || (name[0] == '.' && (name[1] == '/' || name[1] == '\0')))
+		name++;
+	return name;
+}
+
+static int compare_names(const FTSENT **a, const FTSENT **b)
+{
+	return strcmp((*a)->fts_name, (*b)->fts_name);
+}
+
+static bool is_wanted_result(const struct creator *c, const FTSENT *file, const char *name)
+{
+	const struct uploaded_file *uploaded = uploaded_files_find(c->uploaded, name);
+
+	/* An unreadable directory may contain matches. */
+	return (uploaded && uploaded->unchanged) == c->adds_unchanged &&
+	       (!c->filter || file->fts_info == FTS_DNR ||
+		(name[0] && download_pattern_matches(c->filter, name)));
+}
+
+static bool visit(struct creator *c, const FTSENT *file, const char *name)
+{
+	const int kind = file->fts_info;
+
+	if (c->uploaded)
+		return !is_wanted_result(c, file, name) || add_entry(c, file, name);
+	if (kind == FTS_D &&
+	    !ignore_rules_load(&c->ignored, file->fts_path, strlen(name), file->fts_level))
+		return false;
+	if (!c->check)
+		return add_entry(c, file, name);
+	/* Packing reports the other kinds. */
+	return (kind != FTS_D && kind != FTS_F && kind != FTS_SL && kind != FTS_SLNONE) ||
+	       upload_check_add(c->check, file->fts_path, name, file->fts_statp);
+}
+
+/* `path` itself is followed if it is a symbolic link; those below it are not. */
+static bool add_tree(struct creator *c, char *path)
+{
+	const size_t hidden = hidden_prefix_len(path);
+	FTS *walk = fts_open((char *[]){path, NULL}, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR,
+			     compare_names);
+	bool ok = true;
+
+	if (!walk)
+		return read_failed(c, path, errno);
+	while (ok) {
+		FTSENT *file = fts_read(walk);
+
+		if (!file) {
+			ok = errno == 0 || read_failed(c, path, errno);
+			break;
+		}
+		const char *name = skip_dot_slash(file->fts_path + hidden);
+
+		ignore_rules_drop(&c->ignored, file->fts_level);
+		if (is_ignored(c, file, name))
+			fts_set(walk, file, FTS_SKIP);
+		else
+			ok = visit(c, file, name);
+	}
+	fts_close(walk);
+	return ok;
+}
+
+static bool creator_init(struct creator *c, int fd)
+{
+	*c = (struct creator){.archive = archive_write_new(), .entry = archive_entry_new()};
+	must(c->archive && c->entry);
+	archive_write_set_format_pax(c->archive);
+	/* GNU tar warns about the other format. */
+	archive_write_set_format_option(c->archive, "pax", "xattrheader", "SCHILY");
+	archive_write_set_bytes_per_block(c->archive, BLOCK_BYTES);
+	archive_write_set_bytes_in_last_block(c->archive, 1);
+	return archive_write_open_fd(c->archive, fd) == ARCHIVE_OK || write_failed(c);
+}
+
+static bool creator_finish(struct creator *c, bool ok)
+{
+	if (archive_write_close(c->archive) != ARCHIVE_OK && ok)
+		ok = write_failed(c);
+	archive_write_free(c->archive);
+	archive_entry_free(c->entry);
+	return ok;
+}
+
+/* The rules of the directories between the current one and `path`. */
+static bool load_parent_rules(struct creator *c, const char *path)
+{
+	const char *name = skip_dot_slash(path);
+	char directory[PATH_MAX];
+	bool ok = true;
+
+	if (hidden_prefix_len(path) > 0)
+		return true;
+	for (size_t len = 1; ok && len < strlen(name); len++) {
+		if (name[len] != '/')
+			continue;
+		snprintf(directory, sizeof(directory), "%.*s", (int)len, name);
+		ok = ignore_rules_load(&c->ignored, directory, len, PARENT_LEVEL);
+	}
+	return ok;
+}
+
+static bool add_upload(struct creator *c, char *const *paths)
+{
+	bool ok = ignore_rules_load(&c->ignored, ".", 0, PARENT_LEVEL - 1);
+
+	for (; ok && *paths; paths++) {
+		ok = load_parent_rules(c, *paths) && add_tree(c, *paths);
+		ignore_rules_drop(&c->ignored, PARENT_LEVEL);
+	}
+	ignore_rules_fini(&c->ignored);
+	return ok;
+}
+
+bool create_upload(int fd, char *const *paths)
+{
+	struct creator c;
+	const bool ok = creator_init(&c, fd) && add_upload(&c, paths);
+
+	return creator_finish(&c, ok);
+}
+
+bool check_upload(char *const *paths, uint64_t size_max)
+{
+	struct upload_check check;
+
+	upload_check_init(&check, size_max);
+	const bool ok = add_upload(&(struct creator){.check = &check}, paths);
+
+	if (ok)
+		upload_check_links(&check);
+	upload_check_fini(&check);
+	return ok;
+}
+
+/* glob() expands a pattern up to its first `**`, and the walk filters what is below. */
+static bool add_matches(struct creator *c, struct bytes pattern)
+{
+	char whole[PATH_MAX], text[PATH_MAX] = ".";
+	glob_t found = {0};
+
+	snprintf(whole, sizeof(whole), "%.*s", (int)pattern.len, (const char *)pattern.data);
+	const char *recursive = pattern_find_recursive(whole);
+
+	if (recursive != whole)
+		snprintf(text, sizeof(text), "%.*s",
+			 (int)(recursive ? (size_t)(recursive - whole - 1) : pattern.len), whole);
+	c->filter = recursive ? whole : NULL;
+	bool ok = glob(text, GLOB_NOCHECK, NULL, &found) == 0 || read_failed(c, text, ENOMEM);
+
+	for (size_t i = 0; ok && i < found.gl_pathc; i++) {
+		char *path = found.gl_pathv[i];
+
+		/* `.*` also matches `.` and `..`. */
+		if (hidden_prefix_len(path) == 0 &&
+		    (strcmp(basename(path), ".") != 0 || strcmp(text, ".") == 0))
+			ok = add_tree(c, path);
+	}
+	c->filter = NULL;
+	globfree(&found);
+	return ok;
+}
+
+static bool add_results(struct creator *c, struct bytes patterns)
+{
+	while (patterns.len > 0)
+		if (!add_matches(c, bytes_split(patterns, '\n', &patterns)))
+			return false;
+	return archive_write_finish_entry(c->archive) >= ARCHIVE_WARN || write_failed(c);
+}
+
+bool create_results(int fd, struct bytes patterns, const struct uploaded_files *uploaded,
+		    uint64_t *changed_size, bool *complete)
+{
+	struct creator c;
+	bool ok = creator_init(&c, fd);
+
+	c.tolerate_changes = true;
+	c.uploaded = uploaded;
+	ok = ok && add_results(&c, patterns);
+	*changed_size = (uint64_t)archive_filter_bytes(c.archive, 0);
+	c.adds_unchanged = true;
+	ok = ok && (uploaded->count == 0 || add_results(&c, patterns));
+	*complete = !c.incomplete;
+	return creator_finish(&c, ok);
+}

@@ -1,0 +1,23 @@
+/* Writes files as a tar archive. Entries are sorted and have no owner, so that unchanged files give
+ * the same hash. The archive ends with exactly two empty blocks. Errors are printed. */
+#ifndef SCHED_ARCHIVE_CREATE_H
+#define SCHED_ARCHIVE_CREATE_H
+
+#include <stdbool.h>
+
+#include "core/base/bytes.h"
+#include "sched/archive/uploaded.h"
+
+/* In a workdir that steps share: empty while the upload is being unpacked. Never archived. */
+#define UNPACK_MARKER ".witan-upload"
+
+/* Archive the NULL-terminated `paths`, except what .witanignore lists. */
+bool create_upload(int fd, char *const *paths);
+/* Walk the same files without reading them; see upload_check.h. */
+bool check_upload(char *const *paths, uint64_t size_max);
+/* Archive whatever matches the patterns (see struct job_files). The unchanged files come last,
+ * after `changed_size` bytes. Unreadable files are reported and left out, and clear `complete`. */
+bool create_results(int fd, struct bytes patterns, const struct uploaded_files *uploaded,
+		    uint64_t *changed_size, bool *complete);
+
+#endif

@@ -1,0 +1,326 @@
+/* Each entry is written from inside its parent directory, which is entered without following links.
+ * A link that appears during the download therefore cannot redirect it. */
+#include "sched/archive/destination.h"
+
+#include <archive_entry.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <linux/securebits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/random.h>
+
+#include "core/base/bytes.h"
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "sched/archive/digest.h"
+#include "sched/archive/report.h"
+
+#define NAMES_MAX       (1u << 26)
+#define KEPT_SUFFIX_MAX 20
+#define DIRECTORY_FLAGS (O_PATH | O_DIRECTORY | O_CLOEXEC)
+
+/* The entry that is being written. */
+struct target {
+	struct archive *in;
+	struct archive_entry *entry;
+	char name[PATH_MAX];
+	const char *base; /* the last component of `name` */
+	char temporary[32];
+};
+
+/* Root keeps its capabilities, because the directory may contain others that belong to root. If
+ * the owner has no id in this user namespace, the files stay root's. */
+static void act_as_owner(const char *directory)
+{
+	struct stat st;
+
+	if (getuid() != 0 || stat(directory, &st) != 0 || seteuid(0) != 0 || st.st_uid == 0)
+		return;
+	(void)prctl(PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP);
+	(void)!setegid(st.st_gid);
+	(void)!seteuid(st.st_uid);
+}
+
+/* New directories belong to the owner of the nearest one that exists. */
+static bool create_and_enter(const char *directory)
+{
+	char component[PATH_MAX];
+
+	if (chdir(directory) == 0)
+		return true;
+	if (errno != ENOENT || !directory[0] || (directory[0] == '/' && chdir("/") != 0))
+		return false;
+	for (struct bytes rest = bytes_str(directory); rest.len > 0;) {
+		const struct bytes part = bytes_split(rest, '/', &rest);
+
+		snprintf(component, sizeof(component), "%.*s", (int)part.len,
+			 (const char *)part.data);
+		if (part.len == 0 || chdir(component) == 0)
+			continue;
+		act_as_owner(".");
+		if ((mkdir(component, 0777) != 0 && errno != EEXIST) || chdir(component) != 0)
+			return false;
+	}
+	return true;
+}
+
+bool destination_open(struct destination *d, const char *directory, uint64_t submitted_us)
+{
+	*d = (struct destination){.fd = create_and_enter(directory) ? open(".", DIRECTORY_FLAGS)
+								    : -1,
+				  .submitted_us = submitted_us};
+	if (d->fd < 0)
+		return report("cannot create %s: %s", directory, strerror(errno));
+	act_as_owner(".");
+	id_map_init(&d->written, NAMES_MAX);
+	return true;
+}
+
+static bool failed(const struct target *t, const char *why)
+{
+	return report("cannot unpack %s: %s", t->name, why);
+}
+
+/* Create the directory if necessary, and enter it. Returns NULL, or why it cannot. */
+static const char *enter(const char *component, mode_t mode, bool *created)
+{
+	struct stat st;
+
+	if (strcmp(component, "..") == 0)
+		return "its name contains `..`";
+	const bool exists = lstat(component, &st) == 0;
+
+	if (exists && S_ISLNK(st.st_mode))
+		return "a symbolic link is in place of a directory, and links are not followed";
+	if (exists && !S_ISDIR(st.st_mode))
+		return "a file is in place of a directory";
+	*created = !exists && mkdir(component, mode) == 0;
+	if (!exists && !*created && errno != EEXIST)
+		return strerror(errno);
+	const int fd = open(component, DIRECTORY_FLAGS | O_NOFOLLOW);
+	const char *why = fd >= 0 && fchdir(fd) == 0 ? NULL : strerror(errno);
+
+	if (fd >= 0)
+		close(fd);
+	return why;
+}
+
+/* Sets the target's names. */
+static bool enter_parent(const struct destination *d, struct target *t, const char *name)
+{
+	const char *why = fchdir(d->fd) == 0 ? NULL : strerror(errno);
+	char *component = t->name;
+
+	snprintf(t->name, sizeof(t->name), "%s", name);
+	for (size_t len = strlen(t->name); len > 1 && t->name[len - 1] == '/';)
+		t->name[--len] = '\0';
+	for (char *slash; !why && (slash = strchr(component, '/')); component = slash + 1) {
+		*slash = '\0';
+		why = component[0] ? enter(component, 0777, &(bool){false})
+				   : "its name is absolute";
+		*slash = '/';
+	}
+	t->base = component;
+	return !why || failed(t, why);
+}
+
+static struct timespec mtime_of(struct archive_entry *entry)
+{
+	return (struct timespec){archive_entry_mtime(entry), archive_entry_mtime_nsec(entry)};
+}
+
+static void set_mtime(const char *path, struct timespec mtime)
+{
+	(void)utimensat(AT_FDCWD, path, (struct timespec[]){{.tv_nsec = UTIME_NOW}, mtime},
+			AT_SYMLINK_NOFOLLOW);
+}
+
+static void defer(struct destination *d, const struct target *t, bool is_link)
+{
+	char *name = strdup(t->name);
+
+	must(name);
+	GROW(d->deferred, d->deferred_capacity, d->deferred_count + 1, 16);
+	d->deferred[d->deferred_count++] =
+		(struct deferred_entry){name, is_link, mtime_of(t->entry)};
+}
+
+/* Holes are not written. */
+static bool copy_content(const struct target *t, int fd)
+{
+	const void *data;
+	la_int64_t offset;
+	size_t len;
+	int status;
+
+	while ((status = archive_read_data_block(t->in, &data, &len, &offset)) == ARCHIVE_OK) {
+		for (size_t done = 0; done < len;) {
+			const ssize_t n = pwrite(fd, (const char *)data + done, len - done,
+						 offset + (off_t)done);
+
+			if (n < 0)
+				return failed(t, strerror(errno));
+			done += (size_t)n;
+		}
+	}
+	if (status != ARCHIVE_EOF)
+		return failed(t, "the download ended early, or the archive is damaged");
+	return ftruncate(fd, archive_entry_size(t->entry)) == 0 || failed(t, strerror(errno));
+}
+
+static bool write_temporary(const struct target *t, bool sync)
+{
+	if (archive_entry_filetype(t->entry) == AE_IFLNK) {
+		const char *link_target = archive_entry_symlink(t->entry);
+
+		return symlink(link_target ? link_target : "", t->temporary) == 0 ||
+		       failed(t, strerror(errno));
+	}
+	const int fd = open(t->temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+			    archive_entry_perm(t->entry));
+
+	if (fd < 0)
+		return failed(t, strerror(errno));
+	const bool ok =
+		copy_content(t, fd) && (!sync || fdatasync(fd) == 0 || failed(t, strerror(errno)));
+
+	return close(fd) == 0 ? ok : ok && failed(t, strerror(errno));
+}
+
+/* id_none if the file was not uploaded, or the worker's version does not tell. */
+static struct id uploaded_digest(struct archive_entry *entry)
+{
+	char text[ID_TEXT_LEN + 1] = "";
+	const char *name;
+	const void *value;
+	size_t len;
+	struct id digest;
+
+	archive_entry_xattr_reset(entry);
+	while (archive_entry_xattr_next(entry, &name, &value, &len) == ARCHIVE_OK)
+		if (strcmp(name, UPLOADED_ATTRIBUTE) == 0 && len == ID_TEXT_LEN)
+			memcpy(text, value, len);
+	return id_parse(text, &digest) == OK ? digest : id_none;
+}
+
+/* Whether the local file is neither the version that the job started from nor its result. */
+static bool is_edited(const struct destination *d, const struct target *t, const struct stat *local)
+{
+	const struct id uploaded = uploaded_digest(t->entry);
+	const uint64_t changed_us =
+		(uint64_t)local->st_ctime * 1000000 + (uint64_t)local->st_ctim.tv_nsec / 1000;
+
+	if (id_is_none(uploaded) && (d->submitted_us == 0 || changed_us < d->submitted_us))
+		return false;
+	const struct id digest = digest_path(t->base);
+
+	return id_is_none(digest) ||
+	       (!id_equal(digest, uploaded) && !id_equal(digest, digest_path(t->temporary)));
+}
+
+/* A second link leaves no moment without the file. Not every file system has links. */
+static bool keep_local(const struct target *t)
+{
+	const int directory_len = (int)(t->base - t->name);
+	char kept[NAME_MAX + 1];
+	struct stat st;
+
+	for (uint32_t n = 1;; n++) {
+		snprintf(kept, sizeof(kept), "%.*s.local-%" PRIu32, NAME_MAX - KEPT_SUFFIX_MAX,
+			 t->base, n);
+		if (link(t->base, kept) == 0)
+			break;
+		if (errno == EEXIST || lstat(kept, &st) == 0)
+			continue;
+		if (rename(t->base, kept) != 0)
+			return report("cannot keep the local version of %s: %s", t->name,
+				      strerror(errno));
+		break;
+	}
+	report("warning: %s changed both here and in the job; the local version is now %.*s%s",
+	       t->name, directory_len, t->name, kept);
+	return true;
+}
+
+/* Looks at the local file only now, because writing the temporary one can take long. */
+static bool replace(struct destination *d, const struct target *t, bool unchanged)
+{
+	const struct id key = digest_name(t->name, strlen(t->name));
+	const uint32_t earlier = id_map_remove(&d->written, key);
+	struct stat local;
+
+	if (lstat(t->base, &local) == 0 && !S_ISDIR(local.st_mode)) {
+		if (earlier == ID_MAP_NONE && is_edited(d, t, &local) && !keep_local(t))
+			return false;
+		if (earlier == 1 && !id_equal(digest_path(t->base), digest_path(t->temporary)))
+			report("warning: %s is replaced by that of a later element or step; `witan "
+			       "job fetch ID.INDEX --to DIRECTORY` gets one element's files",
+			       t->name);
+	}
+	(void)!id_map_add(&d->written, key, !unchanged);
+	set_mtime(t->temporary, mtime_of(t->entry));
+	return rename(t->temporary, t->base) == 0 || failed(t, strerror(errno));
+}
+
+static bool write_file(struct destination *d, struct target *t, bool unchanged)
+{
+	uint64_t suffix = (uint64_t)getpid();
+	struct stat local;
+	const bool exists = lstat(t->base, &local) == 0;
+
+	if (exists && unchanged) {
+		if (S_ISREG(local.st_mode) && (local.st_size != archive_entry_size(t->entry) ||
+					       local.st_mtime != archive_entry_mtime(t->entry)))
+			report("kept the local %s: the job did not change its copy", t->name);
+		return true;
+	}
+	(void)!getrandom(&suffix, sizeof(suffix), 0);
+	snprintf(t->temporary, sizeof(t->temporary), ".witan-%016" PRIx64, suffix);
+	if (!write_temporary(t, exists) || !replace(d, t, unchanged)) {
+		unlink(t->temporary);
+		return false;
+	}
+	if (archive_entry_filetype(t->entry) == AE_IFLNK)
+		defer(d, t, true);
+	return true;
+}
+
+bool destination_write(struct destination *d, struct archive *in, struct archive_entry *entry,
+		       bool unchanged)
+{
+	struct target t = {.in = in, .entry = entry};
+	bool created = false;
+
+	if (!enter_parent(d, &t, archive_entry_pathname(entry)))
+		return false;
+	if (archive_entry_filetype(entry) != AE_IFDIR)
+		return write_file(d, &t, unchanged);
+	const char *why = enter(t.base, archive_entry_perm(entry), &created);
+
+	if (created)
+		defer(d, &t, false);
+	return !why || failed(&t, why);
+}
+
+void destination_close(struct destination *d)
+{
+	for (size_t i = 0; i < d->deferred_count; i++) {
+		const struct deferred_entry *entry = &d->deferred[i];
+		struct target t;
+		struct stat st;
+
+		if (entry->is_link && fstatat(d->fd, entry->name, &st, 0) != 0 && errno != EACCES)
+			report("warning: the target of the link %s does not exist here",
+			       entry->name);
+		else if (!entry->is_link && enter_parent(d, &t, entry->name))
+			set_mtime(t.base, entry->mtime);
+		free(entry->name);
+	}
+	free(d->deferred);
+	id_map_fini(&d->written);
+	close(d->fd);
+}

@@ -1,0 +1,35 @@
+/* Writes downloaded entries below a directory. A file is written under a temporary name and
+ * renamed, so that it is always a complete version. A local version that changed meanwhile is kept
+ * under another name. Errors are printed. */
+#ifndef SCHED_ARCHIVE_DESTINATION_H
+#define SCHED_ARCHIVE_DESTINATION_H
+
+#include <archive.h>
+#include <stdbool.h>
+#include <time.h>
+
+#include "core/base/id_map.h"
+
+struct destination {
+	int fd;
+	uint64_t submitted_us; /* on this machine's clock; 0 if it is unknown */
+	struct id_map written; /* digest_name() to whether the job changed the file */
+	/* New directories and links, which later entries affect. */
+	struct deferred_entry {
+		char *name;
+		bool is_link;
+		struct timespec mtime;
+	} * deferred;
+	size_t deferred_count, deferred_capacity;
+};
+
+/* Creates the directory if necessary. As root, the process then creates files as its owner. After a
+ * failure there is nothing to close. */
+bool destination_open(struct destination *d, const char *directory, uint64_t submitted_us);
+/* Write the archive's current entry: a file, directory or link with a relative name. One that is
+ * `unchanged` since the upload replaces nothing. Changes the current directory. */
+bool destination_write(struct destination *d, struct archive *in, struct archive_entry *entry,
+		       bool unchanged);
+void destination_close(struct destination *d);
+
+#endif

@@ -1,0 +1,207 @@
+/* Safe extraction with libarchive. */
+#include "sched/archive/extract.h"
+
+#include <archive.h>
+#include <archive_entry.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "sched/archive/pattern.h"
+#include "sched/archive/report.h"
+#include "sched/proto/job_files.h"
+
+#define READ_BYTES (256 << 10)
+#define EXTRACT_FLAGS                                                                              \
+	(ARCHIVE_EXTRACT_TIME | ARCHIVE_EXTRACT_SECURE_SYMLINKS |                                  \
+	 ARCHIVE_EXTRACT_SECURE_NODOTDOT | ARCHIVE_EXTRACT_SECURE_NOABSOLUTEPATHS)
+
+struct pattern {
+	char *text;
+	bool matched;
+	bool matched_in_element; /* since the last ELEMENT_END_PREFIX */
+	bool matched_upload;     /* later elements leave out the files that they did not change */
+};
+
+struct extractor {
+	struct archive *in, *out;
+	struct destination *download; /* NULL for an upload */
+	struct stream_range unchanged;
+	struct pattern *patterns;
+	size_t count, capacity;
+};
+
+static bool failed(const char *name, struct archive *archive)
+{
+	const char *why = archive_error_string(archive);
+	const int errnum = archive_errno(archive);
+
+	return report("cannot unpack %s: %s%s%s", name, why ? why : "the archive is damaged",
+		      errnum > 0 ? ": " : "", errnum > 0 ? strerror(errnum) : "");
+}
+
+static bool is_unchanged(const struct extractor *e)
+{
+	const uint64_t position = (uint64_t)archive_read_header_position(e->in);
+
+	return position >= e->unchanged.start && position < e->unchanged.end;
+}
+
+static bool is_requested(struct extractor *e, struct archive_entry *entry, const char *name)
+{
+	bool requested = false;
+
+	/* With such a component, a wildcard could match a file in another directory. */
+	if (strncmp(name, "./", 2) == 0 || strstr(name, "/./") || strstr(name, "//"))
+		return false;
+	for (size_t i = 0; i < e->count; i++) {
+		struct pattern *pattern = &e->patterns[i];
+
+		if (!download_pattern_matches(pattern->text, name))
+			continue;
+		requested = pattern->matched = pattern->matched_in_element = true;
+		if (is_unchanged(e) || archive_entry_xattr_count(entry) > 0)
+			pattern->matched_upload = true;
+	}
+	return requested;
+}
+
+static void end_element(struct extractor *e, const char *element)
+{
+	for (size_t i = 0; i < e->count; i++) {
+		struct pattern *pattern = &e->patterns[i];
+
+		if (!pattern->matched_in_element && !pattern->matched_upload &&
+		    strcmp(pattern->text, ".") != 0)
+			report("warning: element %s left no file for %s", element, pattern->text);
+		pattern->matched_in_element = false;
+	}
+}
+
+static bool is_symlink(const char *name)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "%s", name);
+	for (size_t len = strlen(path); len > 1 && path[len - 1] == '/';)
+		path[--len] = '\0';
+	return lstat(path, &st) == 0 && S_ISLNK(st.st_mode);
+}
+
+/* The checks that libarchive does not make. Returns NULL if the entry is acceptable. */
+static const char *refusal(struct extractor *e, struct archive_entry *entry, const char *name)
+{
+	const mode_t type = archive_entry_filetype(entry);
+
+	if (strlen(name) >= PATH_MAX)
+		return "its name is too long";
+	if (e->download && !is_requested(e, entry, name))
+		return "it is not among the paths to download";
+	if (archive_entry_hardlink(entry))
+		return e->download || archive_entry_size(entry) > 0 ? "it is a hard link" : NULL;
+	if (type != AE_IFREG && type != AE_IFDIR && type != AE_IFLNK)
+		return "it is not a file, directory or symbolic link";
+	/* libarchive would replace the link. */
+	if (!e->download && type == AE_IFDIR && is_symlink(name))
+		return "a symbolic link is in its place, and links are not followed";
+	return NULL;
+}
+
+static bool copy_content(struct extractor *e, const char *name)
+{
+	const void *data;
+	la_int64_t offset;
+	size_t len;
+	int status;
+
+	while ((status = archive_read_data_block(e->in, &data, &len, &offset)) == ARCHIVE_OK)
+		if (archive_write_data_block(e->out, data, len, offset) < ARCHIVE_OK)
+			return failed(name, e->out);
+	return status == ARCHIVE_EOF || failed(name, e->in);
+}
+
+static bool write_entry(struct extractor *e, struct archive_entry *entry, const char *name)
+{
+	if (archive_write_header(e->out, entry) < ARCHIVE_WARN)
+		return failed(name, e->out);
+	return copy_content(e, name) &&
+	       (archive_write_finish_entry(e->out) >= ARCHIVE_WARN || failed(name, e->out));
+}
+
+static bool extract_entry(struct extractor *e, struct archive_entry *entry)
+{
+	const char *name = archive_entry_pathname(entry);
+
+	if (e->download && name && !strncmp(name, ELEMENT_END_PREFIX, strlen(ELEMENT_END_PREFIX))) {
+		end_element(e, name + strlen(ELEMENT_END_PREFIX));
+		return true;
+	}
+	const char *why = name ? refusal(e, entry, name) : "it has no name";
+	const bool is_directory = archive_entry_filetype(entry) == AE_IFDIR;
+
+	if (why)
+		return report("cannot unpack %s: %s", name ? name : "an entry", why);
+	/* Directories stay writable, so that they can be filled and removed. */
+	archive_entry_set_perm(entry,
+			       (archive_entry_perm(entry) & 0777) | (is_directory ? 0700 : 0));
+	return e->download ? destination_write(e->download, e->in, entry, is_unchanged(e))
+			   : write_entry(e, entry, name);
+}
+
+static bool extract(struct extractor *e, int fd)
+{
+	struct archive_entry *entry;
+	int status;
+
+	e->in = archive_read_new();
+	e->out = archive_write_disk_new();
+	must(e->in && e->out);
+	archive_read_support_format_tar(e->in);
+	if (!e->download)
+		archive_read_support_filter_gzip(e->in);
+	archive_write_disk_set_options(e->out, EXTRACT_FLAGS);
+	bool ok = archive_read_open_fd(e->in, fd, READ_BYTES) == ARCHIVE_OK ||
+		  failed("the files", e->in);
+
+	while (ok && (status = archive_read_next_header(e->in, &entry)) != ARCHIVE_EOF)
+		ok = status == ARCHIVE_OK || status == ARCHIVE_WARN ? extract_entry(e, entry)
+								    : failed("the files", e->in);
+	archive_read_free(e->in);
+	archive_write_free(e->out);
+	return ok;
+}
+
+bool extract_upload(int fd)
+{
+	return extract(&(struct extractor){0}, fd);
+}
+
+bool extract_results(int fd, struct destination *destination, struct bytes patterns,
+		     struct stream_range unchanged)
+{
+	struct extractor e = {.download = destination, .unchanged = unchanged};
+
+	while (patterns.len > 0) {
+		const struct bytes line = bytes_split(patterns, '\n', &patterns);
+		char *text = strndup((const char *)line.data, line.len);
+
+		must(text);
+		GROW(e.patterns, e.capacity, e.count + 1, 16);
+		e.patterns[e.count++] =
+			(struct pattern){.text = text, .matched = strcmp(text, ".") == 0};
+	}
+	const bool extracted = extract(&e, fd);
+	bool ok = extracted;
+
+	for (size_t i = 0; i < e.count; i++) {
+		if (extracted && !e.patterns[i].matched)
+			ok = report("cannot download %s: the job left no such file",
+				    e.patterns[i].text);
+		free(e.patterns[i].text);
+	}
+	free(e.patterns);
+	return ok;
+}

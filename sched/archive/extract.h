@@ -1,0 +1,23 @@
+/* Unpacks an untrusted tar archive. It refuses absolute names, `..`,
+ * writing through symbolic links, and special files. Owners and set-id bits are dropped. Errors are
+ * printed. */
+#ifndef SCHED_ARCHIVE_EXTRACT_H
+#define SCHED_ARCHIVE_EXTRACT_H
+
+#include <stdbool.h>
+
+#include "core/base/bytes.h"
+#include "sched/archive/destination.h"
+
+struct stream_range {
+	uint64_t start, end;
+};
+
+/* Into the current directory. The archive may be compressed with gzip. */
+bool extract_upload(int fd);
+/* Also refuses hard links and entries that match none of the patterns (see struct job_files), so a
+ * job can replace only what its user asked for. Fails if a pattern matches nothing. Entries in the `unchanged` range never replace a local file. */
+bool extract_results(int fd, struct destination *destination, struct bytes patterns,
+		     struct stream_range unchanged);
+
+#endif

@@ -1,0 +1,101 @@
+/* Reads and applies .witanignore files. */
+#include "sched/archive/ignore.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "core/base/text_file.h"
+#include "core/base/text_value.h"
+#include "sched/archive/pattern.h"
+#include "sched/archive/report.h"
+
+#define IGNORE_FILE      ".witanignore"
+#define IGNORE_BYTES_MAX (1u << 20)
+
+static void add_rule(struct ignore_rules *rules, struct bytes untrimmed, size_t base_len, int level)
+{
+	struct bytes line = text_trim(untrimmed);
+
+	if (line.len == 0 || line.data[0] == '#')
+		return;
+	/* A backslash keeps a trailing space. */
+	if (line.data[line.len - 1] == '\\' &&
+	    line.data + line.len < untrimmed.data + untrimmed.len)
+		line.len++;
+	const bool negated = line.data[0] == '!', directories_only = line.data[line.len - 1] == '/';
+
+	line = bytes_of(line.data + negated, line.len - negated);
+	while (line.len > 0 && line.data[line.len - 1] == '/')
+		line.len--;
+	const size_t skipped = line.len > 2 && !memcmp(line.data, "./", 2);
+	char *pattern = strndup((const char *)line.data + skipped, line.len - skipped);
+
+	must(pattern);
+	GROW(rules->items, rules->capacity, rules->count + 1, 16);
+	rules->items[rules->count++] =
+		(struct ignore_rule){pattern, base_len, level, directories_only, negated};
+}
+
+bool ignore_rules_load(struct ignore_rules *rules, const char *directory, size_t base_len,
+		       int level)
+{
+	static char data[IGNORE_BYTES_MAX + 1];
+	char path[PATH_MAX + sizeof(IGNORE_FILE)];
+	struct buffer text;
+
+	snprintf(path, sizeof(path), "%s/" IGNORE_FILE, directory);
+	FILE *file = fopen(path, "re");
+
+	if (!file)
+		return errno == ENOENT || errno == ENOTDIR ||
+		       report("cannot read %s: %s", path, strerror(errno));
+	const size_t len = fread(data, 1, sizeof(data), file);
+	bool ok = !ferror(file) || report("cannot read %s: %s", path, strerror(errno));
+
+	fclose(file);
+	if (len > IGNORE_BYTES_MAX)
+		return report("%s is larger than %u MiB", path, IGNORE_BYTES_MAX >> 20);
+	buffer_init(&text, 2 * sizeof(data));
+	const char *problem = buffer_append(&text, bytes_of(data, len)) == OK
+				      ? text_file_normalize(&text)
+				      : "out of memory";
+
+	if (problem)
+		ok = report("%s: %s", path, problem);
+	for (struct bytes rest = buffer_bytes(&text); ok && rest.len > 0;)
+		add_rule(rules, bytes_split(rest, '\n', &rest), base_len, level);
+	buffer_fini(&text);
+	return ok;
+}
+
+void ignore_rules_drop(struct ignore_rules *rules, int level)
+{
+	while (rules->count > 0 && rules->items[rules->count - 1].level >= level)
+		free(rules->items[--rules->count].pattern);
+}
+
+/* As in git, the last matching rule of the deepest file decides. */
+bool ignore_rules_match(const struct ignore_rules *rules, const char *name, bool is_directory)
+{
+	for (size_t i = rules->count; i-- > 0;) {
+		const struct ignore_rule *rule = &rules->items[i];
+		const char *relative = name + rule->base_len;
+
+		relative += strspn(relative, "/");
+		if ((is_directory || !rule->directories_only) &&
+		    ignore_pattern_matches(rule->pattern + (rule->pattern[0] == '/'),
+					   strchr(rule->pattern, '/') ? relative : basename(name)))
+			return !rule->negated;
+	}
+	return false;
+}
+
+void ignore_rules_fini(struct ignore_rules *rules)
+{
+	ignore_rules_drop(rules, INT_MIN);
+	free(rules->items);
+}

@@ -1,0 +1,66 @@
+/* witan-files: everything that needs libarchive. The keeper starts it as a wrapper (wrapper.h), and
+ * the CLI as:
+ *
+ *     witan-files check DIRECTORY SIZE PATH... check an upload, which may have SIZE bytes
+ *     witan-files pack DIRECTORY PATH...       write an archive to stdout
+ *     witan-files unpack DIRECTORY PATTERNS [START END SUBMITTED]
+ *                                              read one from stdin
+ *
+ * START and END are the offsets of the entries that the job left as they were uploaded. SUBMITTED
+ * is the job's submission time, in microseconds. */
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "core/proto/rpc.h"
+#include "sched/archive/create.h"
+#include "sched/archive/extract.h"
+#include "sched/archive/report.h"
+#include "sched/archive/wrapper.h"
+#include "sched/proto/job_files.h"
+
+static bool enter(const char *directory)
+{
+	return chdir(directory) == 0 || report("cannot enter %s: %s", directory, strerror(errno));
+}
+
+static bool unpack(int argc, char **argv)
+{
+	struct stream_range unchanged = {0};
+	struct destination destination;
+
+	if (argc == 7)
+		unchanged = (struct stream_range){strtoull(argv[4], NULL, 10),
+						  strtoull(argv[5], NULL, 10)};
+	/* When the CLI ends, this process finds the pipe closed and removes its temporary file. */
+	signal(SIGTERM, SIG_IGN);
+	signal(SIGHUP, SIG_IGN);
+	signal(SIGPIPE, SIG_IGN);
+	signal(SIGXFSZ, SIG_IGN);
+	if (!destination_open(&destination, argv[2], argc == 7 ? strtoull(argv[6], NULL, 10) : 0))
+		return false;
+	const bool ok = extract_results(STDIN_FILENO, &destination, bytes_str(argv[3]), unchanged);
+
+	destination_close(&destination);
+	return ok;
+}
+
+int main(int argc, char **argv)
+{
+	const char *plan = getenv(FILES_VARIABLE);
+
+	if (plan && argc > 0)
+		return wrapper_run(plan, argv);
+	if (argc >= 5 && strcmp(argv[1], "check") == 0)
+		return enter(argv[2]) && check_upload(argv + 4, strtoull(argv[3], NULL, 10))
+			       ? EXIT_OK
+			       : EXIT_ERROR;
+	if (argc >= 4 && strcmp(argv[1], "pack") == 0)
+		return enter(argv[2]) && create_upload(STDOUT_FILENO, argv + 3) ? EXIT_OK
+										: EXIT_ERROR;
+	if ((argc == 4 || argc == 7) && strcmp(argv[1], "unpack") == 0)
+		return unpack(argc, argv) ? EXIT_OK : EXIT_ERROR;
+	report(FILES_HELPER " is started by witan; see `witan help run`");
+	return EXIT_USAGE;
+}

@@ -1,0 +1,100 @@
+/* Compares a job's directory with its upload. */
+#include "sched/archive/uploaded.h"
+
+#include <archive.h>
+#include <archive_entry.h>
+#include <limits.h>
+#include <stdlib.h>
+
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "sched/archive/digest.h"
+#include "sched/archive/pattern.h"
+#include "sched/archive/report.h"
+
+#define BLOCK_BYTES (64 << 10)
+#define NAMES_MAX   (1u << 26)
+
+static bool is_result(struct bytes patterns, const char *name)
+{
+	while (patterns.len > 0) {
+		const struct bytes line = bytes_split(patterns, '\n', &patterns);
+		char pattern[PATH_MAX];
+
+		snprintf(pattern, sizeof(pattern), "%.*s", (int)line.len, (const char *)line.data);
+		if (download_pattern_matches(pattern, name))
+			return true;
+	}
+	return false;
+}
+
+/* Size and time are not enough: a fast job can rewrite a file within the same second. */
+static bool is_unchanged(struct archive_entry *entry, const char *name, struct id digest)
+{
+	struct stat st;
+
+	return lstat(name, &st) == 0 &&
+	       (S_ISLNK(st.st_mode) || (!((st.st_mode ^ archive_entry_mode(entry)) & S_IRWXU) &&
+					st.st_size == archive_entry_size(entry) &&
+					st.st_mtime == archive_entry_mtime(entry))) &&
+	       id_equal(digest, digest_path(name));
+}
+
+/* Of entries with the same name, the last one counts. */
+static void add_file(struct uploaded_files *files, struct archive *upload,
+		     struct archive_entry *entry, const char *name)
+{
+	const struct id key = digest_name(name, strlen(name)), digest = digest_entry(upload, entry);
+
+	(void)id_map_remove(&files->by_name, key);
+	if (id_is_none(digest) || id_map_add(&files->by_name, key, files->count) != OK)
+		return;
+	GROW(files->items, files->capacity, files->count + 1, 16);
+	files->items[files->count++] =
+		(struct uploaded_file){digest, is_unchanged(entry, name, digest)};
+}
+
+void uploaded_files_init(struct uploaded_files *files)
+{
+	*files = (struct uploaded_files){0};
+	id_map_init(&files->by_name, NAMES_MAX);
+}
+
+bool uploaded_files_compare(struct uploaded_files *files, int upload_fd, struct bytes patterns)
+{
+	struct archive *upload = archive_read_new();
+	struct archive_entry *entry;
+
+	must(upload);
+	archive_read_support_format_tar(upload);
+	archive_read_support_filter_gzip(upload);
+	(void)lseek(upload_fd, 0, SEEK_SET);
+	int status = archive_read_open_fd(upload, upload_fd, BLOCK_BYTES);
+
+	while (status != ARCHIVE_FATAL &&
+	       ((status = archive_read_next_header(upload, &entry)) == ARCHIVE_OK ||
+		status == ARCHIVE_WARN)) {
+		const char *name = archive_entry_pathname(entry);
+
+		while (name && !strncmp(name, "./", 2))
+			name += 2;
+		if (name && is_result(patterns, name))
+			add_file(files, upload, entry, name);
+	}
+	archive_read_free(upload);
+	return status == ARCHIVE_EOF || report("cannot read the upload to compare the results");
+}
+
+const struct uploaded_file *uploaded_files_find(const struct uploaded_files *files,
+						const char *name)
+{
+	const uint32_t slot = id_map_find(&files->by_name, digest_name(name, strlen(name)));
+
+	return slot == ID_MAP_NONE ? NULL : &files->items[slot];
+}
+
+void uploaded_files_fini(struct uploaded_files *files)
+{
+	id_map_fini(&files->by_name);
+	free(files->items);
+}
