@@ -58,7 +58,7 @@ with_net       := $(MODELS) $(WORLD) $(HTTP) $(READER)
 with_discovery := $(READER)
 # $(call find,FOLDERS,PATTERN): the matching files, at any depth.
 find     = $(sort $(foreach d,$(1),$(wildcard $(d)/$(2)) $(call find,$(patsubst %/.,%,$(wildcard $(d)/*/.)),$(2))))
-sources  = $(filter-out cli/main.c cli/docgen.c net/fetch/% sched/archive/% net/http/% net/relay/%,$(call find,$(1),*.c))
+sources  = $(filter-out cli/main.c cli/docgen.c net/fetch/% sched/archive/% net/http/% net/https_client/%,$(call find,$(1),*.c))
 archive  = $(B)/lib$(1).a
 
 deps_core      := core
@@ -122,7 +122,7 @@ cli-docs: $(B)/docgen
 	$(Q)$(call regenerate,man,conf/man/witan.1)
 	$(Q)$(call regenerate,completion,conf/completion/witan)
 
-$(READER): $(patsubst %.c,$(B)/%.o,$(filter-out net/fetch/main.c,$(wildcard net/fetch/*.c net/relay/*.c)))
+$(READER): $(patsubst %.c,$(B)/%.o,$(filter-out net/fetch/main.c,$(wildcard net/fetch/*.c net/https_client/*.c)))
 	@rm -f $@
 	$(Q)ar qcs $@ $^
 

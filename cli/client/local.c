@@ -1,4 +1,4 @@
-/* RPC client for the local node's Unix socket, or for a relay. */
+/* RPC client for the local node's Unix socket, or for the HTTPS client. */
 #include "cli/client/local.h"
 
 #include <errno.h>
@@ -14,7 +14,7 @@
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
-#include "cli/client/relay_child.h"
+#include "cli/client/https_process.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/proto/frame_types.h"
@@ -24,7 +24,7 @@
 #define RECONNECT_INTERVAL_MS        50
 #define RESPONSE_TIMEOUT_MS          10000 /* long enough for a newly elected director */
 #define REMOTE_RECONNECT_INTERVAL_MS 250
-#define RELAY_START_TIMEOUT_MS       60000 /* longer than trying every address takes */
+#define REMOTE_START_TIMEOUT_MS      60000 /* longer than trying every address takes */
 
 bool client_is_retryable(int code)
 {
@@ -96,10 +96,10 @@ static bool is_interrupted(const struct client *c)
 /* Returns the exit code of the attempt. */
 static int reconnect_once(struct client *c)
 {
-	char unused[RELAY_TOKEN_SIZE];
+	char unused[REMOTE_TOKEN_SIZE];
 
 	if (c->remote)
-		return client_start_relay(c, c->remote, unused);
+		return client_start_https(c, c->remote, unused);
 	client_close(c);
 	init_buffers(c);
 	c->fd = connect_to(c->path);
@@ -153,7 +153,7 @@ void client_close(struct client *c)
 	if (c->fd >= 0)
 		close(c->fd);
 	c->fd = -1;
-	relay_child_stop(&c->relay_pid);
+	https_process_stop(&c->https_pid);
 	buffer_fini(&c->out);
 	buffer_fini(&c->in);
 	frame_reader_fini(&c->frames);
@@ -185,7 +185,7 @@ static bool flush_requests(struct client *c)
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n <= 0 && c->remote)
-			break; /* the relay has left its reason in the socket */
+			break; /* the HTTPS client has left its reason in the socket */
 		if (n <= 0) {
 			handle_disconnect(c);
 			return false;
@@ -240,7 +240,7 @@ static bool next_buffered_response(struct client *c, uint64_t *request_id,
 		}
 		if (frame.type != FRAME_RESPONSE || rpc_response_decode(frame.body, response) != OK)
 			continue;
-		if (c->remote && frame.request_id == RELAY_SESSION_ID &&
+		if (c->remote && frame.request_id == REMOTE_SESSION_ID &&
 		    response->code != EXIT_OK) {
 			handle_disconnect(c);
 			copy_error(c, response);
@@ -309,8 +309,8 @@ static int await_response(struct client *c, uint64_t sent_id, int timeout_ms, st
 	return EXIT_TIMEOUT;
 }
 
-int client_start_relay(struct client *c, const struct relay_config *config,
-		       char result[RELAY_TOKEN_SIZE])
+int client_start_https(struct client *c, const struct remote_config *config,
+		       char result[REMOTE_TOKEN_SIZE])
 {
 	struct bytes response = BYTES("");
 	struct buffer body;
@@ -318,22 +318,22 @@ int client_start_relay(struct client *c, const struct relay_config *config,
 	client_close(c);
 	init_buffers(c);
 	c->lazy_config = NULL;
-	c->next_request_id++; /* never RELAY_SESSION_ID */
-	c->fd = relay_child_start(&c->relay_pid, c->error);
+	c->next_request_id++; /* never REMOTE_SESSION_ID */
+	c->fd = https_process_start(&c->https_pid, c->error);
 	if (c->fd < 0)
 		return c->error_code = EXIT_UNAVAILABLE;
 	buffer_init(&body, FRAME_MAX);
-	enum err err = relay_config_encode(config, &body);
+	enum err err = remote_config_encode(config, &body);
 	if (!err)
 		err = frame_encode(
-			&(struct frame){FRAME_REQUEST, RELAY_SESSION_ID, buffer_bytes(&body)},
+			&(struct frame){FRAME_REQUEST, REMOTE_SESSION_ID, buffer_bytes(&body)},
 			&c->out);
 	must(err == OK);
 	buffer_fini(&body);
 
-	int code = await_response(c, RELAY_SESSION_ID, RELAY_START_TIMEOUT_MS, &response);
+	int code = await_response(c, REMOTE_SESSION_ID, REMOTE_START_TIMEOUT_MS, &response);
 	if (code == EXIT_OK) {
-		snprintf(result, RELAY_TOKEN_SIZE, "%.*s", (int)response.len,
+		snprintf(result, REMOTE_TOKEN_SIZE, "%.*s", (int)response.len,
 			 (const char *)response.data);
 		return EXIT_OK;
 	}
@@ -354,7 +354,7 @@ int client_call(struct client *c, enum rpc_method method, struct id node, struct
 		const int code = await_response(c, sent_id, timeout_ms, body);
 		if (!c->remote || c->fd >= 0)
 			return code;
-		if (!relay_method_is_repeatable(method)) {
+		if (!remote_method_is_repeatable(method)) {
 			append_error(c, "the outcome of the request is unknown");
 			return code;
 		}

@@ -1,5 +1,5 @@
 /* Blocking RPC client for the local node's Unix socket. Requests can be pipelined. The node
- * forwards those that it cannot serve itself. For a remote cluster, the socket leads to a relay (net/relay) instead. */
+ * forwards those that it cannot serve itself. For a remote cluster, the socket leads to the HTTPS client (net/https_client) instead. */
 #ifndef CLI_CLIENT_LOCAL_H
 #define CLI_CLIENT_LOCAL_H
 
@@ -10,7 +10,7 @@
 #include "core/base/limits.h"
 #include "core/config/config.h"
 #include "core/proto/rpc.h"
-#include "net/rpc/relay_protocol.h"
+#include "net/rpc/remote_protocol.h"
 #include "net/transport/frame.h"
 
 /* How long to wait for an agent that may be restarting. */
@@ -19,8 +19,8 @@
 struct client {
 	/* If set, the client is not connected yet; the first request connects with this. */
 	const struct config *lazy_config;
-	struct relay_config *remote; /* NULL for the local node */
-	pid_t relay_pid;
+	struct remote_config *remote; /* NULL for the local node */
+	pid_t https_pid;
 	int fd;
 	uint64_t next_request_id;
 	struct buffer out;  /* requests not yet written */
@@ -42,10 +42,10 @@ bool client_is_retryable(int code);
 MUST_USE int client_open(struct client *c, const struct config *config);
 /* Connect to `remote` if it is set, and otherwise like client_open(). */
 MUST_USE int client_connect(struct client *c, const struct config *config);
-/* Replace the connection with a new relay, and store its first response in `result`. Returns the
+/* Replace the connection with a new HTTPS client, and store its first response in `result`. Returns the
  * exit code, with `error` set on failure: EXIT_CONFIG if the server cannot be verified. */
-MUST_USE int client_start_relay(struct client *c, const struct relay_config *config,
-				char result[RELAY_TOKEN_SIZE]);
+MUST_USE int client_start_https(struct client *c, const struct remote_config *config,
+				char result[REMOTE_TOKEN_SIZE]);
 void client_close(struct client *c);
 /* Reconnect to the same socket or to any remote address, retrying for up to timeout_ms. Outstanding requests are dropped. */
 bool client_reconnect(struct client *c, int timeout_ms);

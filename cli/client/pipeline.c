@@ -6,7 +6,7 @@
 #include "cli/base/clock.h"
 #include "core/base/must.h"
 
-/* Enough to share commits, and no more than a relay sends at once. */
+/* Enough to share commits, and no more than the HTTPS client sends at once. */
 #define WINDOW        32u
 #define TICK_MS       100
 #define ARGUMENTS_MAX 256u

@@ -15,7 +15,7 @@
 #include "core/base/must.h"
 #include "core/config/ini.h"
 
-#define FILE_SIZE_MAX (SAVED_LOGINS_MAX * sizeof(struct relay_config))
+#define FILE_SIZE_MAX (SAVED_LOGINS_MAX * sizeof(struct remote_config))
 
 static bool find_path(char out[PATH_MAX])
 {
@@ -35,21 +35,21 @@ static bool copy_text(struct bytes text, char *out, size_t size)
 }
 
 /* Unknown names are skipped, so that later releases can add some. */
-static bool set_field(struct relay_config *login, struct bytes name, struct bytes value)
+static bool set_field(struct remote_config *login, struct bytes name, struct bytes value)
 {
-	char text[RELAY_LIST_SIZE];
+	char text[REMOTE_LIST_SIZE];
 
 	if (!copy_text(value, text, sizeof(text)))
 		return false;
 	if (bytes_equal(name, BYTES("address")))
-		return !relay_addresses_parse(text, &login->addresses);
+		return !remote_addresses_parse(text, &login->addresses);
 	if (bytes_equal(name, BYTES("token")))
-		return relay_token_is_valid(text) &&
-		       copy_text(value, login->token, RELAY_TOKEN_SIZE);
+		return remote_token_is_valid(text) &&
+		       copy_text(value, login->token, REMOTE_TOKEN_SIZE);
 	if (bytes_equal(name, BYTES("ca_file")))
 		return copy_text(value, login->ca_file, sizeof(login->ca_file));
 	if (bytes_equal(name, BYTES("ca_fingerprint")))
-		return relay_fingerprint_parse(text, login->fingerprint);
+		return remote_fingerprint_parse(text, login->fingerprint);
 	return true;
 }
 
@@ -105,17 +105,17 @@ void saved_logins_fini(struct saved_logins *logins)
 
 /* --- matching --- */
 
-static uint32_t count_shared_addresses(const struct relay_config *a, const struct relay_config *b)
+static uint32_t count_shared_addresses(const struct remote_config *a, const struct remote_config *b)
 {
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < a->addresses.count; i++)
-		count += relay_addresses_contain(&b->addresses, a->addresses.items[i]);
+		count += remote_addresses_contain(&b->addresses, a->addresses.items[i]);
 	return count;
 }
 
 /* A pinned CA identifies the cluster at any address. Any other CA may also sign for strangers. */
-static bool matches(const struct relay_config *login, const struct relay_config *wanted)
+static bool matches(const struct remote_config *login, const struct remote_config *wanted)
 {
 	const uint32_t shared = count_shared_addresses(wanted, login);
 
@@ -126,8 +126,8 @@ static bool matches(const struct relay_config *login, const struct relay_config 
 	return login->fingerprint[0] ? shared > 0 : shared == wanted->addresses.count;
 }
 
-const struct relay_config *saved_logins_find(const struct saved_logins *logins,
-					     const struct relay_config *wanted)
+const struct remote_config *saved_logins_find(const struct saved_logins *logins,
+					      const struct remote_config *wanted)
 {
 	for (uint32_t i = 0; i < logins->count; i++)
 		if (matches(&logins->items[i], wanted))
@@ -135,7 +135,7 @@ const struct relay_config *saved_logins_find(const struct saved_logins *logins,
 	return NULL;
 }
 
-static bool is_same_cluster(const struct relay_config *a, const struct relay_config *b)
+static bool is_same_cluster(const struct remote_config *a, const struct remote_config *b)
 {
 	return count_shared_addresses(a, b) > 0 ||
 	       (a->fingerprint[0] && !strcmp(a->fingerprint, b->fingerprint));
@@ -143,12 +143,12 @@ static bool is_same_cluster(const struct relay_config *a, const struct relay_con
 
 /* --- writing --- */
 
-static void print_login(const struct relay_config *login, bool is_default, FILE *out)
+static void print_login(const struct remote_config *login, bool is_default, FILE *out)
 {
-	char addresses[RELAY_LIST_SIZE];
+	char addresses[REMOTE_LIST_SIZE];
 
 	fprintf(out, "[%s]\naddress = %s\ntoken = %s\n", is_default ? "default" : "login",
-		relay_addresses_format(&login->addresses, addresses), login->token);
+		remote_addresses_format(&login->addresses, addresses), login->token);
 	if (login->ca_file[0])
 		fprintf(out, "ca_file = %s\n", login->ca_file);
 	if (login->fingerprint[0])
@@ -156,7 +156,7 @@ static void print_login(const struct relay_config *login, bool is_default, FILE 
 }
 
 static int rewrite(const char *path, const struct saved_logins *old,
-		   const struct relay_config *login, bool add)
+		   const struct remote_config *login, bool add)
 {
 	char *text = NULL;
 	size_t len = 0;
@@ -166,7 +166,7 @@ static int rewrite(const char *path, const struct saved_logins *old,
 	if (add)
 		print_login(login, true, out);
 	for (uint32_t i = 0, count = add; i < old->count && count < SAVED_LOGINS_MAX; i++) {
-		const struct relay_config *other = &old->items[i];
+		const struct remote_config *other = &old->items[i];
 
 		if (!strcmp(other->token, login->token) || (add && is_same_cluster(other, login)))
 			continue;
@@ -179,7 +179,7 @@ static int rewrite(const char *path, const struct saved_logins *old,
 	return err ? fail(EXIT_CONFIG, "cannot write %s: %s", path, err_text(err)) : EXIT_OK;
 }
 
-static int update(const struct relay_config *login, bool add)
+static int update(const struct remote_config *login, bool add)
 {
 	char path[PATH_MAX], copy[PATH_MAX];
 	struct saved_logins old;
@@ -202,12 +202,12 @@ static int update(const struct relay_config *login, bool add)
 	return code;
 }
 
-int saved_logins_add(const struct relay_config *login)
+int saved_logins_add(const struct remote_config *login)
 {
 	return update(login, true);
 }
 
-int saved_logins_remove(const struct relay_config *login)
+int saved_logins_remove(const struct remote_config *login)
 {
 	return update(login, false);
 }

@@ -2,13 +2,13 @@
 #ifndef CLI_CLIENT_SAVED_LOGIN_H
 #define CLI_CLIENT_SAVED_LOGIN_H
 
-#include "net/rpc/relay_protocol.h"
+#include "net/rpc/remote_protocol.h"
 
 /* More clusters than one person uses. Beyond it, the oldest login is dropped. */
 #define SAVED_LOGINS_MAX 64u
 
 struct saved_logins {
-	struct relay_config *items; /* newest first */
+	struct remote_config *items; /* newest first */
 	uint32_t count;
 	bool has_default; /* the first one applies to commands without an address */
 };
@@ -19,13 +19,13 @@ struct saved_logins {
 int saved_logins_load(struct saved_logins *out);
 void saved_logins_fini(struct saved_logins *logins);
 /* Replace the cluster's login, and make it the default. */
-int saved_logins_add(const struct relay_config *login);
+int saved_logins_add(const struct remote_config *login);
 /* Remove the login that has this token. No other login becomes the default. */
-int saved_logins_remove(const struct relay_config *login);
+int saved_logins_remove(const struct remote_config *login);
 
 /* The login whose token may go to the addresses in `wanted`, under the CA that `wanted` names, if
  * any; or NULL. The connection must then be verified as that login was. */
-const struct relay_config *saved_logins_find(const struct saved_logins *logins,
-					     const struct relay_config *wanted);
+const struct remote_config *saved_logins_find(const struct saved_logins *logins,
+					      const struct remote_config *wanted);
 
 #endif

@@ -73,7 +73,7 @@ int target_take_flags(int *argc, char **argv, struct target_flags *out)
 	return EXIT_OK;
 }
 
-static int read_trust(const struct target_flags *flags, struct relay_config *out)
+static int read_trust(const struct target_flags *flags, struct remote_config *out)
 {
 	const bool from_flags = flags->ca_file || flags->fingerprint;
 	const char *ca_file = from_flags ? flags->ca_file : variable("WITAN_CA_FILE");
@@ -83,7 +83,7 @@ static int read_trust(const struct target_flags *flags, struct relay_config *out
 
 	if (ca_file && fingerprint)
 		return fail(code, "give either a CA file or a CA fingerprint, not both");
-	if (fingerprint && !relay_fingerprint_parse(fingerprint, out->fingerprint))
+	if (fingerprint && !remote_fingerprint_parse(fingerprint, out->fingerprint))
 		return fail(code,
 			    "%s takes `sha256:` and 64 hex digits, as `witan certificate` prints "
 			    "them on a scheduler",
@@ -110,11 +110,11 @@ void target_trim_token(char *token)
 
 /* `login` and `logout` manage saved logins, so they neither use WITAN_TOKEN nor guess a cluster. */
 static int read_credentials(const struct command *root, const struct saved_logins *logins,
-			    struct relay_config *out)
+			    struct remote_config *out)
 {
 	const bool manages_logins = root->scope == SCOPE_LOGIN;
 	const char *token = manages_logins ? NULL : variable("WITAN_TOKEN");
-	const struct relay_config *login = saved_logins_find(logins, out);
+	const struct remote_config *login = saved_logins_find(logins, out);
 
 	/* This may be another address of the default cluster. Its pin will tell. */
 	if (!login && !token && !manages_logins && !out->ca_file[0] && !out->fingerprint[0] &&
@@ -129,7 +129,7 @@ static int read_credentials(const struct command *root, const struct saved_login
 		return EXIT_OK;
 	snprintf(out->token, sizeof(out->token), "%s", token);
 	target_trim_token(out->token);
-	if (strlen(token) >= sizeof(out->token) || !relay_token_is_valid(out->token))
+	if (strlen(token) >= sizeof(out->token) || !remote_token_is_valid(out->token))
 		return fail(EXIT_CONFIG, "WITAN_TOKEN is too long, or contains white space or "
 					 "unprintable characters");
 	return EXIT_OK;
@@ -156,7 +156,7 @@ static int resolve_remote(const struct command *root, const struct target_flags 
 	if (flags->local_option)
 		return fail(EXIT_USAGE, "--address and %s cannot be combined", flags->local_option);
 	if (address) {
-		const char *problem = relay_addresses_parse(address, &out->remote.addresses);
+		const char *problem = remote_addresses_parse(address, &out->remote.addresses);
 
 		out->origin = flags->address ? "--address" : "WITAN_ADDRESS";
 		if (problem)

@@ -5,7 +5,7 @@
 #define CLI_CLIENT_TARGET_H
 
 #include "cli/base/command.h"
-#include "net/rpc/relay_protocol.h"
+#include "net/rpc/remote_protocol.h"
 
 /* Values borrowed from argv, or NULL. */
 struct target_flags {
@@ -15,7 +15,7 @@ struct target_flags {
 
 struct target {
 	const char *origin; /* what named the remote cluster, for messages; NULL if it is local */
-	struct relay_config remote;
+	struct remote_config remote;
 };
 
 /* These print their errors and return the exit code. */

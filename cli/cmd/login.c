@@ -14,7 +14,7 @@
 
 #define LOGOUT_TIMEOUT_MS 10000
 
-_Static_assert(RELAY_PASSWORD_SIZE > PASSWORD_MAX_LEN, "every password must fit");
+_Static_assert(REMOTE_PASSWORD_SIZE > PASSWORD_MAX_LEN, "every password must fit");
 
 static int fetch_identity(struct client *c, struct whoami_response *out)
 {
@@ -33,7 +33,7 @@ static int fetch_identity(struct client *c, struct whoami_response *out)
 
 static int confirm_fingerprint(const char *fingerprint)
 {
-	char reply[128], pasted[RELAY_FINGERPRINT_SIZE];
+	char reply[128], pasted[REMOTE_FINGERPRINT_SIZE];
 
 	if (!isatty(STDIN_FILENO))
 		return fail(
@@ -48,7 +48,7 @@ static int confirm_fingerprint(const char *fingerprint)
 	int code = prompt_line("Trust it? (yes/no/fingerprint)", reply, sizeof(reply));
 	if (code != EXIT_OK || !strcasecmp(reply, "yes") || !strcasecmp(reply, "y"))
 		return code;
-	if (!relay_fingerprint_parse(reply, pasted))
+	if (!remote_fingerprint_parse(reply, pasted))
 		return fail(EXIT_ERROR, "nothing was done");
 	return !strcmp(pasted, fingerprint) ? EXIT_OK
 					    : fail(EXIT_CONFIG, "the fingerprints differ");
@@ -56,10 +56,10 @@ static int confirm_fingerprint(const char *fingerprint)
 
 /* Verify the server before asking for a secret. A pin that no longer matches is never replaced on a
  * mere yes. */
-static int establish_trust(struct client *c, struct relay_config *login)
+static int establish_trust(struct client *c, struct remote_config *login)
 {
-	char error[sizeof(c->error)], presented[RELAY_TOKEN_SIZE];
-	int code = client_start_relay(c, login, presented);
+	char error[sizeof(c->error)], presented[REMOTE_TOKEN_SIZE];
+	int code = client_start_https(c, login, presented);
 
 	if (code == EXIT_OK)
 		return code;
@@ -73,14 +73,14 @@ static int establish_trust(struct client *c, struct relay_config *login)
 			c->error);
 	memcpy(error, c->error, sizeof(error));
 	login->inspect = true;
-	code = client_start_relay(c, login, presented);
+	code = client_start_https(c, login, presented);
 	login->inspect = false;
-	if (code != EXIT_OK || !relay_fingerprint_parse(presented, login->fingerprint))
+	if (code != EXIT_OK || !remote_fingerprint_parse(presented, login->fingerprint))
 		return fail(EXIT_CONFIG, "%s; for a private CA, add --ca-file", error);
 	return confirm_fingerprint(login->fingerprint);
 }
 
-static int read_token(struct relay_config *login)
+static int read_token(struct remote_config *login)
 {
 	int code = prompt_secret("Token", login->token, sizeof(login->token));
 
@@ -92,9 +92,9 @@ static int read_token(struct relay_config *login)
 	return code;
 }
 
-static int exchange_password(struct client *c, const char *user, struct relay_config *login)
+static int exchange_password(struct client *c, const char *user, struct remote_config *login)
 {
-	struct relay_config request = *login;
+	struct remote_config request = *login;
 	int code = EXIT_OK;
 
 	if (user)
@@ -105,19 +105,19 @@ static int exchange_password(struct client *c, const char *user, struct relay_co
 		code = fail(EXIT_USAGE, "invalid user: " PRINCIPAL_NAME_RULE);
 	if (code == EXIT_OK)
 		code = prompt_secret("Password", request.password, sizeof(request.password));
-	if (code == EXIT_OK && (code = client_start_relay(c, &request, login->token)) != EXIT_OK)
+	if (code == EXIT_OK && (code = client_start_https(c, &request, login->token)) != EXIT_OK)
 		fail(code, "cannot log in: %s", c->error);
 	sodium_memzero(request.password, sizeof(request.password));
 	return code;
 }
 
-static void report_login(const struct relay_config *login, const struct whoami_response *identity)
+static void report_login(const struct remote_config *login, const struct whoami_response *identity)
 {
 	const char *variable = target_overriding_variable(), *token = getenv("WITAN_TOKEN");
-	char addresses[RELAY_LIST_SIZE];
+	char addresses[REMOTE_LIST_SIZE];
 
 	printf("logged in to %s as %s (%s)%s%s\n",
-	       relay_addresses_format(&login->addresses, addresses), identity->principal.name,
+	       remote_addresses_format(&login->addresses, addresses), identity->principal.name,
 	       access_role_name(identity->principal.role), identity->expires_us ? " until " : "",
 	       identity->expires_us ? text_time(identity->expires_us).s : "");
 	if (variable)
@@ -131,7 +131,7 @@ static int run_login(struct command_context *ctx)
 {
 	const bool with_token = option_is_set(ctx->line, "--token-stdin");
 	const char *user = ctx->line->arguments[0];
-	struct relay_config *login = ctx->client->remote;
+	struct remote_config *login = ctx->client->remote;
 	struct whoami_response identity;
 
 	if (!login)
@@ -190,7 +190,7 @@ const struct command login_command = {
 static int run_logout(struct command_context *ctx)
 {
 	struct client *c = ctx->client;
-	char addresses[RELAY_LIST_SIZE];
+	char addresses[REMOTE_LIST_SIZE];
 	struct bytes body;
 
 	if (!c->remote || !c->remote->token[0]) {
@@ -206,7 +206,7 @@ static int run_logout(struct command_context *ctx)
 			    "deleted the saved login, but its session may stay valid until it "
 			    "expires: %s",
 			    c->error);
-	printf("logged out of %s\n", relay_addresses_format(&c->remote->addresses, addresses));
+	printf("logged out of %s\n", remote_addresses_format(&c->remote->addresses, addresses));
 	return EXIT_OK;
 }
 
@@ -226,7 +226,7 @@ static int run_whoami(struct command_context *ctx)
 {
 	static const char *const columns[] = {"name", "role", "expires", "address", NULL};
 	struct client *c = ctx->client;
-	char addresses[RELAY_LIST_SIZE];
+	char addresses[REMOTE_LIST_SIZE];
 	struct whoami_response identity;
 	struct listing_builder listing;
 	int code = fetch_identity(c, &identity);
@@ -241,7 +241,7 @@ static int run_whoami(struct command_context *ctx)
 		listing_text(&listing, text_time(identity.expires_us).s);
 	else
 		listing_nil(&listing);
-	listing_text(&listing, c->remote ? relay_addresses_format(&c->remote->addresses, addresses)
+	listing_text(&listing, c->remote ? remote_addresses_format(&c->remote->addresses, addresses)
 					 : c->path);
 	code = render_builder(&listing, ctx->format, true);
 	listing_fini(&listing);

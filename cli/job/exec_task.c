@@ -12,7 +12,7 @@
 
 #define LONG_POLL_MS 20000u
 #define RETRY_MS     100
-/* A relay has few connections, so the polls of many tasks have to take turns. */
+/* The HTTPS client has few connections, so the polls of many tasks have to take turns. */
 #define REMOTE_LONG_POLL_MS 500u
 
 static uint32_t long_poll_ms(const struct client *c)

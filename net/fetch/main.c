@@ -19,7 +19,7 @@
 #include "net/fetch/command.h"
 #include "net/fetch/http.h"
 #include "net/fetch/reader.h"
-#include "net/relay/relay.h"
+#include "net/https_client/session.h"
 #include "net/transport/frame.h"
 
 #define SOCKET STDIN_FILENO
@@ -234,8 +234,8 @@ int main(int argc, char **argv)
 		return 64;
 	}
 	harden_process();
-	if (argc == 2 && !strcmp(argv[1], RELAY_ARGUMENT))
-		return relay_run(SOCKET);
+	if (argc == 2 && !strcmp(argv[1], HTTPS_CLIENT_ARGUMENT))
+		return https_client_run(SOCKET);
 	limit_memory();
 	curl_global_init(CURL_GLOBAL_DEFAULT);
 	p.multi = curl_multi_init();

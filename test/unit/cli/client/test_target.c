@@ -13,8 +13,8 @@
 #include "cli/client/saved_login.h"
 #include "cli/client/target.h"
 
-static struct relay_config by_name = {.addresses = {{"a:8080", "b:8080"}, 2}, .token = "first"};
-static struct relay_config pinned = {.addresses = {{"c:8080"}, 1}, .token = "second"};
+static struct remote_config by_name = {.addresses = {{"a:8080", "b:8080"}, 2}, .token = "first"};
+static struct remote_config pinned = {.addresses = {{"c:8080"}, 1}, .token = "second"};
 static struct target target;
 static char home[32], path[64];
 
@@ -26,7 +26,7 @@ static int set_up(void **state)
 	snprintf(path, sizeof(path), "%s/witan/logins", home);
 	clearenv();
 	setenv("XDG_CONFIG_HOME", home, 1);
-	relay_fingerprint_compute(BYTES("ca"), pinned.fingerprint);
+	remote_fingerprint_compute(BYTES("ca"), pinned.fingerprint);
 	return saved_logins_add(&pinned) || saved_logins_add(&by_name);
 }
 

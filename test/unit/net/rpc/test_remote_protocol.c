@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "net/relay/pem.h"
-#include "net/rpc/relay_protocol.h"
+#include "net/https_client/pem.h"
+#include "net/rpc/remote_protocol.h"
 
 /* SHA-256 of "abc", which is YWJj in base64. */
 #define DIGEST_TAIL "16bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
@@ -21,13 +21,13 @@ static void addresses_are_normalized(void **state)
 		{"https://a/ HTTPS://a:8080", "a:443,a:8080"},
 		{"::1 [0::1] [::1]:9 https://[::1]", "[::1]:8080,[::1]:9,[::1]:443"},
 	};
-	struct relay_addresses list;
-	char text[RELAY_LIST_SIZE];
+	struct remote_addresses list;
+	char text[REMOTE_LIST_SIZE];
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-		assert_null(relay_addresses_parse(cases[i][0], &list));
-		assert_string_equal(relay_addresses_format(&list, text), cases[i][1]);
+		assert_null(remote_addresses_parse(cases[i][0], &list));
+		assert_string_equal(remote_addresses_format(&list, text), cases[i][1]);
 	}
 }
 
@@ -36,35 +36,36 @@ static void bad_addresses_are_rejected(void **state)
 	static const char *const cases[] = {"",         " ,",    "a:",   ":1",         "a:0",
 					    "a:65536",  "a:b:c", "[::1", "[::1]x",     "http://a",
 					    "https://", "a/v1",  "u@a",  "a/#token=x", "-a"};
-	struct relay_addresses list;
+	struct remote_addresses list;
 	char text[1024] = "";
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
-		assert_non_null(relay_addresses_parse(cases[i], &list));
-	for (uint32_t count = 1; count <= RELAY_ADDRESSES_MAX + 1; count++) {
+		assert_non_null(remote_addresses_parse(cases[i], &list));
+	for (uint32_t count = 1; count <= REMOTE_ADDRESSES_MAX + 1; count++) {
 		snprintf(text + strlen(text), 16, "a:%u,", count);
-		assert_int_equal(!relay_addresses_parse(text, &list), count <= RELAY_ADDRESSES_MAX);
+		assert_int_equal(!remote_addresses_parse(text, &list),
+				 count <= REMOTE_ADDRESSES_MAX);
 	}
 	memset(text, 'a', sizeof(text) - 1);
-	assert_non_null(relay_addresses_parse(text, &list));
+	assert_non_null(remote_addresses_parse(text, &list));
 }
 
 static void credentials_are_checked(void **state)
 {
-	char fingerprint[RELAY_FINGERPRINT_SIZE];
+	char fingerprint[REMOTE_FINGERPRINT_SIZE];
 
 	(void)state;
-	assert_true(relay_fingerprint_parse("BA:78:" DIGEST_TAIL, fingerprint));
+	assert_true(remote_fingerprint_parse("BA:78:" DIGEST_TAIL, fingerprint));
 	assert_string_equal(fingerprint, "sha256:ba78" DIGEST_TAIL);
-	assert_false(relay_fingerprint_parse("sha256:" DIGEST_TAIL, fingerprint));
-	assert_false(relay_fingerprint_parse("ba78" DIGEST_TAIL "00", fingerprint));
-	assert_false(relay_token_is_valid("token\r\nHost:other"));
+	assert_false(remote_fingerprint_parse("sha256:" DIGEST_TAIL, fingerprint));
+	assert_false(remote_fingerprint_parse("ba78" DIGEST_TAIL "00", fingerprint));
+	assert_false(remote_token_is_valid("token\r\nHost:other"));
 }
 
 static void only_the_first_certificate_is_pinned(void **state)
 {
-	char fingerprint[RELAY_FINGERPRINT_SIZE];
+	char fingerprint[REMOTE_FINGERPRINT_SIZE];
 
 	(void)state;
 	assert_true(

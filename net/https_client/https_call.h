@@ -1,11 +1,11 @@
 /* One HTTPS exchange with a scheduler: its TLS settings, and the reason if it fails. */
-#ifndef NET_RELAY_TRANSFER_H
-#define NET_RELAY_TRANSFER_H
+#ifndef NET_HTTPS_CLIENT_HTTPS_CALL_H
+#define NET_HTTPS_CLIENT_HTTPS_CALL_H
 
 #include <curl/curl.h>
 
 #include "core/base/limits.h"
-#include "net/rpc/relay_protocol.h"
+#include "net/rpc/remote_protocol.h"
 
 /* A scheduler or load balancer, and how to verify it. */
 struct endpoint {
@@ -15,7 +15,7 @@ struct endpoint {
 	bool pinned;
 };
 
-struct transfer {
+struct https_call {
 	CURLM *multi;
 	CURL *easy; /* NULL while unused */
 	const char *address;
@@ -28,17 +28,17 @@ struct transfer {
 	char detail[CURL_ERROR_SIZE];
 };
 
-/* Prepare a repeatable GET. The caller may change the options of `easy` until transfers_run(). */
-void relay_transfer_open(struct transfer *t, CURLM *multi, const struct endpoint *endpoint,
-			 const char *path, size_t body_max);
-void transfer_set_repeatable(struct transfer *t, bool repeatable);
-void relay_transfer_close(struct transfer *t);
+/* Prepare a repeatable GET. The caller may change the options of `easy` until https_calls_run(). */
+void https_call_open(struct https_call *t, CURLM *multi, const struct endpoint *endpoint,
+		     const char *path, size_t body_max);
+void https_call_set_repeatable(struct https_call *t, bool repeatable);
+void https_call_close(struct https_call *t);
 /* The HTTP status, or 0 before it has arrived. */
-long transfer_status(const struct transfer *t);
+long https_call_status(const struct https_call *t);
 /* Describe a failure or an unexpected status, and return its exit code. */
-int transfer_error(const struct transfer *t, char out[RPC_ERROR_MAX]);
+int https_call_error(const struct https_call *t, char out[RPC_ERROR_MAX]);
 
-/* Advance all transfers without blocking, and mark those that are done. */
-void transfers_run(CURLM *multi);
+/* Advance all calls without blocking, and mark those that are done. */
+void https_calls_run(CURLM *multi);
 
 #endif

@@ -1,11 +1,11 @@
 /* Chooses the scheduler for a session, and decides when to give it up. */
-#ifndef NET_RELAY_SELECTOR_H
-#define NET_RELAY_SELECTOR_H
+#ifndef NET_HTTPS_CLIENT_SELECTOR_H
+#define NET_HTTPS_CLIENT_SELECTOR_H
 
-#include "net/relay/probe.h"
+#include "net/https_client/probe.h"
 
 struct selector {
-	struct probe probes[RELAY_ADDRESSES_MAX];
+	struct probe probes[REMOTE_ADDRESSES_MAX];
 	uint32_t count;
 	uint32_t started;          /* addresses tried so far */
 	struct probe *chosen;      /* NULL until there is one; it then never changes */
@@ -14,9 +14,9 @@ struct selector {
 	bool suspect;              /* a request has found no director since the last check */
 };
 
-void selector_init(struct selector *s, CURLM *multi, const struct relay_config *config);
+void selector_init(struct selector *s, CURLM *multi, const struct remote_config *config);
 void selector_fini(struct selector *s);
-/* Call after transfers_run(). `waiting` tells whether requests are outstanding. Returns EXIT_OK, or
+/* Call after https_calls_run(). `waiting` tells whether requests are outstanding. Returns EXIT_OK, or
  * the exit code with which the session must end. */
 int selector_update(struct selector *s, bool waiting, char error[RPC_ERROR_MAX]);
 /* Report a response of the chosen scheduler. */

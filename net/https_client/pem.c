@@ -1,9 +1,9 @@
 /* PEM decoding. */
-#include "net/relay/pem.h"
+#include "net/https_client/pem.h"
 
 #include <sodium.h>
 
-struct bytes pem_first_certificate(struct bytes text, char fingerprint[RELAY_FINGERPRINT_SIZE])
+struct bytes pem_first_certificate(struct bytes text, char fingerprint[REMOTE_FINGERPRINT_SIZE])
 {
 	const struct bytes header = BYTES("-----BEGIN CERTIFICATE-----");
 	const struct bytes footer = BYTES("-----END CERTIFICATE-----");
@@ -19,6 +19,6 @@ struct bytes pem_first_certificate(struct bytes text, char fingerprint[RELAY_FIN
 	    sodium_base642bin(der, sizeof(der), (const char *)start, (size_t)(end - start), "\r\n",
 			      &der_len, NULL, sodium_base64_VARIANT_ORIGINAL) != 0)
 		return (struct bytes){0};
-	relay_fingerprint_compute(bytes_of(der, der_len), fingerprint);
+	remote_fingerprint_compute(bytes_of(der, der_len), fingerprint);
 	return bytes_of(text.data, (size_t)(end - text.data) + footer.len);
 }

@@ -1,32 +1,32 @@
 /* Verifies one address and asks whether it is ready, without sending credentials. With a pinned
  * fingerprint, it first downloads the cluster's CA and compares it. */
-#ifndef NET_RELAY_PROBE_H
-#define NET_RELAY_PROBE_H
+#ifndef NET_HTTPS_CLIENT_PROBE_H
+#define NET_HTTPS_CLIENT_PROBE_H
 
-#include "net/relay/transfer.h"
+#include "net/https_client/https_call.h"
 
 enum probe_state { PROBE_IDLE, PROBE_RUNNING, PROBE_READY, PROBE_NOT_READY, PROBE_FAILED };
 
 struct probe {
-	const struct relay_config *config;
+	const struct remote_config *config;
 	CURLM *multi;
 	enum probe_state state;
 	struct endpoint endpoint; /* usable once the probe has been READY or NOT_READY */
-	struct transfer transfer;
+	struct https_call https;
 	int ca_fd; /* the downloaded CA, or -1 */
 	char ca_path[32];
-	char fingerprint[RELAY_FINGERPRINT_SIZE];
+	char fingerprint[REMOTE_FINGERPRINT_SIZE];
 	int code; /* in state FAILED, with `error` */
 	char error[RPC_ERROR_MAX];
 };
 
-void probe_init(struct probe *p, CURLM *multi, const struct relay_config *config, uint32_t index);
+void probe_init(struct probe *p, CURLM *multi, const struct remote_config *config, uint32_t index);
 void probe_fini(struct probe *p);
 /* Does nothing while the probe is running. */
 void probe_start(struct probe *p);
 /* Cancel the probe, or forget its result. */
 void probe_reset(struct probe *p);
-/* Call after transfers_run(). */
+/* Call after https_calls_run(). */
 void probe_update(struct probe *p);
 
 #endif

@@ -1,6 +1,6 @@
 /* Addresses are tried in order, with overlap as in Happy Eyeballs (RFC 8305). The first that is
  * ready wins. If none is, one that responds will do: `status` and `confirm-loss` need no director. */
-#include "net/relay/selector.h"
+#include "net/https_client/selector.h"
 
 #include <stdio.h>
 
@@ -13,7 +13,7 @@
 /* One check may just fall into an election. */
 #define NOT_READY_CHECKS_MAX 2u
 
-void selector_init(struct selector *s, CURLM *multi, const struct relay_config *config)
+void selector_init(struct selector *s, CURLM *multi, const struct remote_config *config)
 {
 	*s = (struct selector){.count = config->addresses.count};
 	for (uint32_t i = 0; i < s->count; i++)

@@ -1,17 +1,17 @@
 /* The requests for /ca.pem and /readyz. */
-#include "net/relay/probe.h"
+#include "net/https_client/probe.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "net/relay/pem.h"
+#include "net/https_client/pem.h"
 
 /* Outlasts one lost DNS query (5 s), yet finds a silent server before a command gives up (10 s). */
 #define PROBE_TIMEOUT_MS 7000L
 
-void probe_init(struct probe *p, CURLM *multi, const struct relay_config *config, uint32_t index)
+void probe_init(struct probe *p, CURLM *multi, const struct remote_config *config, uint32_t index)
 {
 	*p = (struct probe){.config = config, .multi = multi, .ca_fd = -1};
 	p->endpoint.address = config->addresses.items[index];
@@ -35,9 +35,9 @@ void probe_start(struct probe *p)
 	if (p->state == PROBE_RUNNING)
 		return;
 	p->state = PROBE_RUNNING;
-	relay_transfer_open(&p->transfer, p->multi, &p->endpoint,
-			    needs_ca(p) ? "/ca.pem" : "/readyz", PEM_SIZE_MAX);
-	CURL *easy = p->transfer.easy;
+	https_call_open(&p->https, p->multi, &p->endpoint, needs_ca(p) ? "/ca.pem" : "/readyz",
+			PEM_SIZE_MAX);
+	CURL *easy = p->https.easy;
 	curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, PROBE_TIMEOUT_MS);
 	if (!needs_ca(p))
 		return;
@@ -52,7 +52,7 @@ void probe_start(struct probe *p)
 
 void probe_reset(struct probe *p)
 {
-	relay_transfer_close(&p->transfer);
+	https_call_close(&p->https);
 	p->state = PROBE_IDLE;
 }
 
@@ -73,10 +73,10 @@ static int pin_ca(struct probe *p, struct bytes pem)
 
 static int check_ca(struct probe *p)
 {
-	const struct transfer *t = &p->transfer;
+	const struct https_call *t = &p->https;
 
-	if (t->result != CURLE_OK || transfer_status(t) > 404)
-		return transfer_error(t, p->error);
+	if (t->result != CURLE_OK || https_call_status(t) > 404)
+		return https_call_error(t, p->error);
 	const struct bytes pem = pem_first_certificate(buffer_bytes(&t->body), p->fingerprint);
 	if (pem.len == 0)
 		snprintf(
@@ -97,17 +97,17 @@ static int check_ca(struct probe *p)
 
 void probe_update(struct probe *p)
 {
-	if (!p->transfer.done)
+	if (!p->https.done)
 		return;
-	const long status = transfer_status(&p->transfer);
+	const long status = https_call_status(&p->https);
 	const bool was_ca = needs_ca(p);
 
 	if (was_ca)
 		p->code = check_ca(p);
-	else if (p->transfer.result == CURLE_OK && (status == 200 || status == 503))
+	else if (p->https.result == CURLE_OK && (status == 200 || status == 503))
 		p->code = EXIT_OK;
 	else
-		p->code = transfer_error(&p->transfer, p->error);
+		p->code = https_call_error(&p->https, p->error);
 	probe_reset(p);
 	if (p->code != EXIT_OK)
 		p->state = PROBE_FAILED;

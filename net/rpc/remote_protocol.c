@@ -1,5 +1,5 @@
-/* Parsers and the codec for the relay's configuration. */
-#include "net/rpc/relay_protocol.h"
+/* Parsers and the codec for the HTTPS client's configuration. */
+#include "net/rpc/remote_protocol.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -37,7 +37,7 @@ static const char *split_host(char *text, const char **port)
 	return text;
 }
 
-static const char *parse_address(char *text, char out[RELAY_ADDRESS_SIZE])
+static const char *parse_address(char *text, char out[REMOTE_ADDRESS_SIZE])
 {
 	const char *port_text = "8080";
 	char canonical[INET6_ADDRSTRLEN];
@@ -61,20 +61,20 @@ static const char *parse_address(char *text, char out[RELAY_ADDRESS_SIZE])
 		return "a port is a number from 1 to 65535";
 	if (inet_pton(AF_INET6, host, &ip) == 1 &&
 	    inet_ntop(AF_INET6, &ip, canonical, sizeof(canonical)))
-		snprintf(out, RELAY_ADDRESS_SIZE, "[%s]:%u", canonical, port);
+		snprintf(out, REMOTE_ADDRESS_SIZE, "[%s]:%u", canonical, port);
 	else if (host[0] && host[0] != '-' && !host[strspn(host, HOST_CHARACTERS)] &&
 		 strlen(host) <= HOST_LEN_MAX)
-		snprintf(out, RELAY_ADDRESS_SIZE, "%.253s:%u", host, (uint16_t)port);
+		snprintf(out, REMOTE_ADDRESS_SIZE, "%.253s:%u", host, (uint16_t)port);
 	else
 		return "expected HOST, HOST:PORT, [IPV6]:PORT or an https:// URL";
 	return NULL;
 }
 
-const char *relay_addresses_parse(const char *text, struct relay_addresses *out)
+const char *remote_addresses_parse(const char *text, struct remote_addresses *out)
 {
 	out->count = 0;
 	for (text += strspn(text, SEPARATORS); *text; text += strspn(text, SEPARATORS)) {
-		char word[RELAY_ADDRESS_SIZE + sizeof(SCHEME)] = "", address[RELAY_ADDRESS_SIZE];
+		char word[REMOTE_ADDRESS_SIZE + sizeof(SCHEME)] = "", address[REMOTE_ADDRESS_SIZE];
 		const size_t len = strcspn(text, SEPARATORS);
 
 		if (len >= sizeof(word))
@@ -84,16 +84,16 @@ const char *relay_addresses_parse(const char *text, struct relay_addresses *out)
 		const char *problem = parse_address(word, address);
 		if (problem)
 			return problem;
-		if (relay_addresses_contain(out, address))
+		if (remote_addresses_contain(out, address))
 			continue;
-		if (out->count == RELAY_ADDRESSES_MAX)
+		if (out->count == REMOTE_ADDRESSES_MAX)
 			return "there are more than 32 addresses";
 		strcpy(out->items[out->count++], address);
 	}
 	return out->count > 0 ? NULL : "the list of addresses is empty";
 }
 
-const char *relay_addresses_format(const struct relay_addresses *list, char out[RELAY_LIST_SIZE])
+const char *remote_addresses_format(const struct remote_addresses *list, char out[REMOTE_LIST_SIZE])
 {
 	char *end = out;
 
@@ -103,7 +103,7 @@ const char *relay_addresses_format(const struct relay_addresses *list, char out[
 	return out;
 }
 
-bool relay_addresses_contain(const struct relay_addresses *list, const char *address)
+bool remote_addresses_contain(const struct remote_addresses *list, const char *address)
 {
 	for (uint32_t i = 0; i < list->count; i++)
 		if (!strcmp(list->items[i], address))
@@ -114,13 +114,13 @@ bool relay_addresses_contain(const struct relay_addresses *list, const char *add
 /* --- credentials --- */
 
 static void format_digest(const uint8_t digest[crypto_hash_sha256_BYTES],
-			  char out[RELAY_FINGERPRINT_SIZE])
+			  char out[REMOTE_FINGERPRINT_SIZE])
 {
 	sodium_bin2hex(stpcpy(out, FINGERPRINT_PREFIX), 2 * crypto_hash_sha256_BYTES + 1, digest,
 		       crypto_hash_sha256_BYTES);
 }
 
-bool relay_fingerprint_parse(const char *text, char out[RELAY_FINGERPRINT_SIZE])
+bool remote_fingerprint_parse(const char *text, char out[REMOTE_FINGERPRINT_SIZE])
 {
 	uint8_t digest[crypto_hash_sha256_BYTES];
 	size_t len;
@@ -134,7 +134,7 @@ bool relay_fingerprint_parse(const char *text, char out[RELAY_FINGERPRINT_SIZE])
 	return true;
 }
 
-void relay_fingerprint_compute(struct bytes der, char out[RELAY_FINGERPRINT_SIZE])
+void remote_fingerprint_compute(struct bytes der, char out[REMOTE_FINGERPRINT_SIZE])
 {
 	uint8_t digest[crypto_hash_sha256_BYTES];
 
@@ -142,18 +142,18 @@ void relay_fingerprint_compute(struct bytes der, char out[RELAY_FINGERPRINT_SIZE
 	format_digest(digest, out);
 }
 
-bool relay_token_is_valid(const char *token)
+bool remote_token_is_valid(const char *token)
 {
 	for (const char *p = token; *p; p++)
 		if (*p <= ' ' || *p > '~')
 			return false;
-	return strlen(token) < RELAY_TOKEN_SIZE;
+	return strlen(token) < REMOTE_TOKEN_SIZE;
 }
 
 /* --- requests --- */
 
 /* RPC_EVENTS and RPC_BACKUP are absent, because their cursors are valid on one node only. */
-bool relay_method_is_repeatable(enum rpc_method method)
+bool remote_method_is_repeatable(enum rpc_method method)
 {
 	static const uint8_t methods[] = {
 		RPC_STATUS,
@@ -193,14 +193,14 @@ bool relay_method_is_repeatable(enum rpc_method method)
 	return memchr(methods, (int)method, sizeof(methods)) != NULL;
 }
 
-enum err relay_config_encode(const struct relay_config *config, struct buffer *out)
+enum err remote_config_encode(const struct remote_config *config, struct buffer *out)
 {
-	char addresses[RELAY_LIST_SIZE];
+	char addresses[REMOTE_LIST_SIZE];
 	struct pack p;
 
 	pack_init(&p, out);
 	pack_array(&p, CONFIG_FIELDS);
-	pack_str(&p, relay_addresses_format(&config->addresses, addresses));
+	pack_str(&p, remote_addresses_format(&config->addresses, addresses));
 	pack_str(&p, config->token);
 	pack_str(&p, config->ca_file);
 	pack_str(&p, config->fingerprint);
@@ -210,9 +210,9 @@ enum err relay_config_encode(const struct relay_config *config, struct buffer *o
 	return pack_end(&p);
 }
 
-enum err relay_config_decode(struct bytes body, struct relay_config *out)
+enum err remote_config_decode(struct bytes body, struct remote_config *out)
 {
-	char addresses[RELAY_LIST_SIZE];
+	char addresses[REMOTE_LIST_SIZE];
 	struct unpack u;
 
 	unpack_init(&u, body);
@@ -224,7 +224,8 @@ enum err relay_config_decode(struct bytes body, struct relay_config *out)
 	out->inspect = unpack_bool(&u);
 	unpack_str(&u, out->user, sizeof(out->user));
 	unpack_str(&u, out->password, sizeof(out->password));
-	if (relay_addresses_parse(addresses, &out->addresses) || !relay_token_is_valid(out->token))
+	if (remote_addresses_parse(addresses, &out->addresses) ||
+	    !remote_token_is_valid(out->token))
 		unpack_fail(&u, ERR_MALFORMED);
 	return unpack_end(&u, n - CONFIG_FIELDS);
 }

@@ -1,5 +1,5 @@
 /* Spawns the witan-fetch next to this executable. */
-#include "cli/client/relay_child.h"
+#include "cli/client/https_process.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -9,14 +9,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "net/rpc/relay_protocol.h"
+#include "net/rpc/remote_protocol.h"
 
 #define PROGRAM_NAME "witan-fetch"
 
 /* Returns an errno value. */
 static int spawn(char *path, int fd, pid_t *pid)
 {
-	char mode[] = RELAY_ARGUMENT;
+	char mode[] = HTTPS_CLIENT_ARGUMENT;
 	char *const argv[] = {path, mode, NULL};
 	posix_spawn_file_actions_t actions;
 	posix_spawnattr_t attributes;
@@ -24,7 +24,7 @@ static int spawn(char *path, int fd, pid_t *pid)
 	posix_spawn_file_actions_init(&actions);
 	posix_spawn_file_actions_adddup2(&actions, fd, STDIN_FILENO);
 	posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
-	/* Its own process group keeps Ctrl-C away: the relay still has to carry the cancellation. */
+	/* Its own process group keeps Ctrl-C away: the HTTPS client still has to carry the cancellation. */
 	posix_spawnattr_init(&attributes);
 	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
 	int result = posix_spawn(pid, path, &actions, &attributes, argv, environ);
@@ -33,7 +33,7 @@ static int spawn(char *path, int fd, pid_t *pid)
 	return result;
 }
 
-int relay_child_start(pid_t *pid, char error[RPC_ERROR_MAX])
+int https_process_start(pid_t *pid, char error[RPC_ERROR_MAX])
 {
 	char path[PATH_MAX];
 	int fds[2];
@@ -58,7 +58,7 @@ int relay_child_start(pid_t *pid, char error[RPC_ERROR_MAX])
 	return -1;
 }
 
-void relay_child_stop(pid_t *pid)
+void https_process_stop(pid_t *pid)
 {
 	if (*pid <= 0)
 		return;

@@ -1,14 +1,14 @@
 /* Reads the certificate in a /ca.pem response, which arrives before the server is verified. */
-#ifndef NET_RELAY_PEM_H
-#define NET_RELAY_PEM_H
+#ifndef NET_HTTPS_CLIENT_PEM_H
+#define NET_HTTPS_CLIENT_PEM_H
 
-#include "net/rpc/relay_protocol.h"
+#include "net/rpc/remote_protocol.h"
 
 /* The cluster's CA certificate takes under 1 KiB. */
 #define PEM_SIZE_MAX 16384u
 
 /* Return the PEM certificate that `text` starts with, and compute its fingerprint. The result is
  * empty if there is none. It excludes anything that follows, which the fingerprint does not cover. */
-struct bytes pem_first_certificate(struct bytes text, char fingerprint[RELAY_FINGERPRINT_SIZE]);
+struct bytes pem_first_certificate(struct bytes text, char fingerprint[REMOTE_FINGERPRINT_SIZE]);
 
 #endif

@@ -1,5 +1,5 @@
-/* libcurl options and error messages for the relay. */
-#include "net/relay/transfer.h"
+/* libcurl options and error messages for the HTTPS client. */
+#include "net/https_client/https_call.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -16,7 +16,7 @@
 
 static size_t on_body(const char *data, size_t size, size_t count, void *context)
 {
-	struct transfer *t = context;
+	struct https_call *t = context;
 
 	return buffer_append(&t->body, bytes_of(data, size * count)) == OK ? size * count : 0;
 }
@@ -26,7 +26,7 @@ static size_t on_body(const char *data, size_t size, size_t count, void *context
 static int on_connected(void *context, const char *ip, const char *local_ip, int port,
 			int local_port)
 {
-	struct transfer *t = context;
+	struct https_call *t = context;
 
 	(void)ip, (void)local_ip, (void)port, (void)local_port;
 	if (t->sent && !t->repeatable)
@@ -42,7 +42,7 @@ static int on_trace(const CURL *easy, curl_infotype type, const char *data, size
 {
 	static const char prefix[] = "Uses proxy env variable ";
 	const size_t length = sizeof(prefix) - 1;
-	struct transfer *t = context;
+	struct https_call *t = context;
 
 	(void)easy;
 	if (type == CURLINFO_TEXT && size > length + 3 && !memcmp(data, prefix, length) &&
@@ -57,14 +57,14 @@ static bool is_loopback(const char *address)
 	       !strncmp(address, "[::1]:", 6);
 }
 
-void relay_transfer_open(struct transfer *t, CURLM *multi, const struct endpoint *endpoint,
-			 const char *path, size_t body_max)
+void https_call_open(struct https_call *t, CURLM *multi, const struct endpoint *endpoint,
+		     const char *path, size_t body_max)
 {
-	char url[RELAY_ADDRESS_SIZE + 32];
+	char url[REMOTE_ADDRESS_SIZE + 32];
 	CURL *easy = curl_easy_init();
 
 	must(easy);
-	*t = (struct transfer){
+	*t = (struct https_call){
 		.multi = multi, .easy = easy, .address = endpoint->address, .repeatable = true};
 	buffer_init(&t->body, body_max);
 	snprintf(url, sizeof(url), "https://%s%s", endpoint->address, path);
@@ -99,7 +99,7 @@ void relay_transfer_open(struct transfer *t, CURLM *multi, const struct endpoint
 	must(added == CURLM_OK);
 }
 
-void transfer_set_repeatable(struct transfer *t, bool repeatable)
+void https_call_set_repeatable(struct https_call *t, bool repeatable)
 {
 	t->repeatable = repeatable;
 #if !HAS_PREREQFUNCTION
@@ -108,17 +108,17 @@ void transfer_set_repeatable(struct transfer *t, bool repeatable)
 #endif
 }
 
-void relay_transfer_close(struct transfer *t)
+void https_call_close(struct https_call *t)
 {
 	if (!t->easy)
 		return;
 	curl_multi_remove_handle(t->multi, t->easy);
 	curl_easy_cleanup(t->easy);
 	buffer_fini(&t->body);
-	*t = (struct transfer){0};
+	*t = (struct https_call){0};
 }
 
-long transfer_status(const struct transfer *t)
+long https_call_status(const struct https_call *t)
 {
 	long status = 0;
 
@@ -126,12 +126,12 @@ long transfer_status(const struct transfer *t)
 	return status;
 }
 
-static int status_error(const struct transfer *t, char out[RPC_ERROR_MAX])
+static int status_error(const struct https_call *t, char out[RPC_ERROR_MAX])
 {
 	json_t *document = json_loadb((const char *)t->body.data, t->body.len, 0, NULL);
 	const char *message =
 		json_string_value(json_object_get(json_object_get(document, "error"), "message"));
-	const long status = transfer_status(t);
+	const long status = https_call_status(t);
 
 	if (message)
 		snprintf(out, RPC_ERROR_MAX, "%s: %s", t->address, message);
@@ -147,7 +147,7 @@ static int status_error(const struct transfer *t, char out[RPC_ERROR_MAX])
 }
 
 /* Returns false unless the proxy itself failed or refused. */
-static bool proxy_error(const struct transfer *t, const char *reason, char out[RPC_ERROR_MAX])
+static bool proxy_error(const struct https_call *t, const char *reason, char out[RPC_ERROR_MAX])
 {
 	long status = 0;
 
@@ -165,7 +165,7 @@ static bool proxy_error(const struct transfer *t, const char *reason, char out[R
 	return true;
 }
 
-int transfer_error(const struct transfer *t, char out[RPC_ERROR_MAX])
+int https_call_error(const struct https_call *t, char out[RPC_ERROR_MAX])
 {
 	const char *action = t->sent ? "lost the connection to" : "cannot connect to";
 	const char *reason = t->detail[0] ? t->detail : curl_easy_strerror(t->result);
@@ -211,7 +211,7 @@ int transfer_error(const struct transfer *t, char out[RPC_ERROR_MAX])
 	return code;
 }
 
-void transfers_run(CURLM *multi)
+void https_calls_run(CURLM *multi)
 {
 	const CURLMsg *message;
 	int count;
@@ -221,7 +221,7 @@ void transfers_run(CURLM *multi)
 		void *private = NULL;
 
 		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &private);
-		struct transfer *t = private;
+		struct https_call *t = private;
 		t->done = true;
 		t->result = message->data.result;
 #if !HAS_PREREQFUNCTION
