@@ -1,5 +1,5 @@
 /* The role table: who may call each RPC method. A method that it omits is denied to every token.
- * Rules about particular objects are in sched/director/control/authorize.h. */
+ * Rules about particular objects are in sched/director/control/access/authorize.h. */
 #ifndef SCHED_AUTH_POLICY_H
 #define SCHED_AUTH_POLICY_H
 

@@ -20,7 +20,7 @@ struct worker_admin_state {
 	uint32_t restart_grace_ms;
 };
 
-/* All zero unless the worker is absent (sched/director/control/worker_expiry.h). Older directors
+/* All zero unless the worker is absent (sched/director/control/workers/worker_expiry.h). Older directors
  * ignore it, and drop it when they rewrite the record. */
 struct worker_absence {
 	uint64_t since_us; /* wall clock */

@@ -32,16 +32,23 @@ class Rules:
         self.io: set[str] = set()
         self.pure: list[str] = []
         self.cycles: list[set[str]] = []
+        self.trees: list[str] = []
         for line in Path(path).read_text().splitlines():
             name, _, rest = line.partition('#')[0].partition(':')
             if name == 'pure':
                 self.pure += rest.split()
             elif name.startswith('cycle '):
                 self.cycles.append({f'{name.split()[1]}/{module}.c' for module in rest.split()})
+            elif name == 'tree':
+                self.trees += rest.split()
             elif name:
                 self.includes[name.rstrip('*')] = set(rest.split())
                 if name.endswith('*'):
                     self.io.add(name.rstrip('*'))
+
+    def folder(self, file: str) -> str:
+        """The folder whose rule applies to `file`."""
+        return next((tree for tree in self.trees if file.startswith(tree + '/')), dirname(file))
 
     def visible(self, folder: str) -> set[str]:
         """The folders and single headers that `folder` may include."""
@@ -57,7 +64,7 @@ class Rules:
 
 
 def check_includes(rules: Rules, file: str) -> Iterator[str]:
-    folder = dirname(file)
+    folder = rules.folder(file)
     if folder not in rules.includes:
         yield f'{file}: no rule for {folder}/'
         return
@@ -66,9 +73,9 @@ def check_includes(rules: Rules, file: str) -> Iterator[str]:
         if quote == '<':
             if header == 'uv.h' and folder not in ('net/uv', 'net/http/server'):
                 yield f'{file}: only the event loops, net/uv/ and net/http/server/, may include uv.h'
-        elif header not in visible and dirname(header) not in visible:
+        elif header not in visible and rules.folder(header) not in visible:
             yield f'{file}: may not include {header}'
-        elif header.endswith('internal.h') and dirname(header) != folder:
+        elif header.endswith('internal.h') and dirname(header) != dirname(file):
             yield f'{file}: {header} is private to its folder'
 
 
@@ -89,14 +96,14 @@ def read_symbols(object_dir: str, sources: list[str]) -> tuple[dict[str, str], G
 
 def check_calls(rules: Rules, defined: dict[str, str], used: Graph) -> Iterator[str]:
     for file, symbols in used.items():
-        folder = dirname(file)
+        folder = rules.folder(file)
         callable_folders = {dirname(name) if name.endswith('.h') else name for name in rules.visible(folder)}
         for symbol in sorted(symbols):
             if symbol not in defined:
                 if folder not in rules.io and not rules.is_pure(file, symbol):
                     yield f'{file}: may not do I/O, and {symbol} is not listed as pure'
                 continue
-            target = dirname(defined[symbol])
+            target = rules.folder(defined[symbol])
             calls_upward = target != folder and folder in reachable(rules.includes, target)
             if target not in callable_folders or calls_upward:
                 yield f'{file}: may not use {symbol} of {defined[symbol]}'

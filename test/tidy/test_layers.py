@@ -14,7 +14,7 @@ def check(files, rules=RULES):
     files = {"low/base.c": "void base(void) {}", **files}
     with tempfile.TemporaryDirectory() as top:
         for name, text in {**files, "rules": rules}.items():
-            Path(top, name).parent.mkdir(exist_ok=True)
+            Path(top, name).parent.mkdir(parents=True, exist_ok=True)
             Path(top, name).write_text(text + "\n")
         for name in files:
             if name.endswith(".c"):
@@ -47,6 +47,11 @@ class Layers(unittest.TestCase):
 
     def test_new_folder_needs_a_rule(self):
         self.assertIn("no rule", check({"other/a.h": ""}))
+
+    def test_subfolders_of_a_tree_share_its_rule(self):
+        rules = RULES + "tree: low"
+        self.assertEqual("", check({"low/x/a.h": '#include "low/y/b.h"', "high/a.h": '#include "low/x/a.h"'}, rules))
+        self.assertIn("may not include high/a.h", check({"low/x/a.h": '#include "high/a.h"'}, rules))
 
     def test_cycle_must_be_listed_exactly(self):
         self.assertIn("call cycle: low/a.c low/b.c", check(CYCLE))

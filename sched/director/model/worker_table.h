@@ -115,7 +115,7 @@ struct worker_entry {
 	LIST_HEAD(, job_entry) jobs;
 	uint32_t used_slots;
 	/* How many of used_slots still wait for a real slot
-	 * (sched/director/control/preassign.c). */
+	 * (sched/director/control/workers/preassign.c). */
 	uint32_t preassigned;
 	uint64_t preassign_progress_us; /* when those last made progress */
 	uint32_t short_attempts;        /* consecutive attempts that ended quickly */

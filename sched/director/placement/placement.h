@@ -18,7 +18,7 @@
 /* Whether a worker can take another job, from worst to best. */
 enum worker_availability {
 	AVAILABLE_NONE,
-	AVAILABLE_PREASSIGN, /* once a short job ends (sched/director/control/preassign.c) */
+	AVAILABLE_PREASSIGN, /* once a short job ends (sched/director/control/workers/preassign.c) */
 	AVAILABLE_SLOT,
 };
 

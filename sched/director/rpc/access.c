@@ -8,7 +8,7 @@
 #include "core/base/text.h"
 #include "sched/api/access.h"
 #include "sched/auth/policy.h"
-#include "sched/director/control/authorize.h"
+#include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 
 struct token_list {

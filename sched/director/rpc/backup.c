@@ -1,10 +1,10 @@
 /* Request handler for backups. */
 #include "sched/director/rpc/backup.h"
 
-#include "sched/director/control/authorize.h"
-#include "sched/director/control/backup.h"
+#include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/role/backup.h"
 #include "sched/director/control/txn.h"
 
 void rpc_handle_backup(struct director *d, const struct rpc_request *request,

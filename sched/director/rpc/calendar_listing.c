@@ -8,9 +8,9 @@
 #include "sched/auth/policy.h"
 #include "sched/auth/redact.h"
 #include "sched/calendar/civil.h"
-#include "sched/director/control/calendar_records.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/services/calendar_records.h"
 #include "sched/director/rpc/cells.h"
 #include "sched/director/rpc/paging.h"
 

@@ -6,9 +6,9 @@
 #include "core/base/must.h"
 #include "sched/api/role.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/failover.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/standbys.h"
+#include "sched/director/control/role/failover.h"
+#include "sched/director/control/role/standbys.h"
 #include "sched/director/control/txn.h"
 
 /* Returns an error message if the cluster would not survive the drill or the result would be

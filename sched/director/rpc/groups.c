@@ -7,11 +7,11 @@
 
 #include "sched/api/groups.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/failover.h"
-#include "sched/director/control/group_records.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/schema_upgrade.h"
+#include "sched/director/control/role/failover.h"
+#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
+#include "sched/director/control/workers/group_records.h"
 #include "sched/director/rpc/group_listing.h"
 #include "sched/job/state_key.h"
 

@@ -5,9 +5,9 @@
 
 #include "core/base/text.h"
 #include "sched/api/invites.h"
-#include "sched/director/control/access_records.h"
+#include "sched/director/control/access/access_records.h"
+#include "sched/director/control/access/invites.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/invites.h"
 
 #define SECOND_US UINT64_C(1000000)
 

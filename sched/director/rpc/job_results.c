@@ -3,9 +3,9 @@
 
 #include "core/base/must.h"
 #include "sched/api/files.h"
-#include "sched/director/control/authorize.h"
+#include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/job_lookup.h"
+#include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/txn.h"
 

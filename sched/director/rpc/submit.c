@@ -4,10 +4,10 @@
 #include <stdio.h>
 
 #include "core/base/must.h"
-#include "sched/director/control/admission.h"
-#include "sched/director/control/authorize.h"
+#include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/job_lookup.h"
+#include "sched/director/control/jobs/admission.h"
+#include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/reply.h"
 #include "sched/job/dependency.h"
 #include "sched/job/idempotency.h"

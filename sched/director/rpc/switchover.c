@@ -5,9 +5,9 @@
 
 #include "sched/api/role.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/failover.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/standbys.h"
+#include "sched/director/control/role/failover.h"
+#include "sched/director/control/role/standbys.h"
 
 static bool is_member(const struct worker_entry *worker)
 {

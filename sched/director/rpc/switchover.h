@@ -1,6 +1,6 @@
 /* Request handler for `witan director switch-over`.
  *
- * It chooses and checks the target; sched/director/control/failover.h moves the role. */
+ * It chooses and checks the target; sched/director/control/role/failover.h moves the role. */
 #ifndef SCHED_DIRECTOR_RPC_SWITCHOVER_H
 #define SCHED_DIRECTOR_RPC_SWITCHOVER_H
 

@@ -5,7 +5,7 @@
 
 #include "core/base/text.h"
 #include "sched/api/access.h"
-#include "sched/director/control/access_records.h"
+#include "sched/director/control/access/access_records.h"
 #include "sched/director/control/context.h"
 
 #define SECOND_US UINT64_C(1000000)

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "sched/director/control/authorize.h"
+#include "sched/director/control/access/authorize.h"
 
 enum { ROOT = 0, ALICE = 1000, BOB = 1001 };
 

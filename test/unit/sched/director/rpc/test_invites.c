@@ -1,6 +1,6 @@
 /* Invites in the director: counting uses over slow and failed commits, refusals and the limit. */
 #include "sched/api/invites.h"
-#include "sched/director/control/invites.h"
+#include "sched/director/control/access/invites.h"
 #include "sched/state/schema_version.h"
 #include "test/unit/sched/director_talk.h"
 

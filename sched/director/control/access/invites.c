@@ -1,0 +1,118 @@
+/* Writing and redeeming invites. */
+#include "sched/director/control/access/invites.h"
+
+#include <sodium.h>
+#include <stdio.h>
+
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "sched/api/invites.h"
+#include "sched/director/control/access/access_records.h"
+#include "sched/director/control/context.h"
+#include "sched/job/state_key.h"
+
+/* An unlimited invite remembers only its latest nodes; forgetting one costs a miscount. */
+#define RECENT_NODES_MAX 64u
+#define NEW_INVITE_HINT  "; create another with `witan invite` on a scheduler"
+
+static bool stage(struct director *d, const struct invite_record *invite)
+{
+	buffer_clear(&d->scratch.record);
+	enum err err = invite_record_encode(invite, &d->scratch.record);
+	must(err == OK);
+	if (!kv_has_space(access_records_view(d), STATE_KEY_MAX + d->scratch.record.len))
+		return false;
+	access_records_put(d, invite_record_key(invite), buffer_bytes(&d->scratch.record));
+	return true;
+}
+
+bool invites_put(struct director *d, const struct invite_record *invite,
+		 const struct reply_target *reply, struct outbox *outbox)
+{
+	if (stage(d, invite))
+		return true;
+	reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the cluster state is full: try again in 60 s",
+		     outbox);
+	return false;
+}
+
+void invites_create_first(struct director *d, const struct identity *ca)
+{
+	struct invite_record invite = {
+		.roles = INVITE_ANY_ROLE,
+		.created_us = txn_stamp(d),
+		.expires_us = d->wall_us + INVITE_FIRST_TTL_S * UINT64_C(1000000),
+		.creator = "init",
+	};
+	uint8_t secret[INVITE_SECRET_LEN];
+	struct invite_record existing;
+
+	invite_first_secret(ca, secret);
+	invite.hash = invite_hash_of(secret);
+	sodium_memzero(secret, sizeof(secret));
+	access_records_begin(d);
+	if (!invite_record_read(access_records_view(d), invite_id_of(&invite.hash), &existing))
+		(void)stage(d, &invite); /* a new cluster has room */
+}
+
+/* Returns NULL or an error message, which may be in `text`. */
+static const char *check_use(const struct director *d, const struct invite_record *invite,
+			     struct id node, uint8_t roles, char text[REASON_TEXT_MAX])
+{
+	const enum invite_status status = invite_record_status(invite, d->wall_us);
+
+	if (status == INVITE_REVOKED)
+		return "the invite has been revoked" NEW_INVITE_HINT;
+	if (status == INVITE_USED_UP && !invite_record_has_node(invite, node))
+		return "the invite has been used up" NEW_INVITE_HINT;
+	if (status != INVITE_EXPIRED)
+		return invite_check_role(invite->roles, roles);
+	snprintf(text, REASON_TEXT_MAX, "the invite expired at %s" NEW_INVITE_HINT,
+		 text_time(invite->expires_us).s);
+	return text;
+}
+
+static bool put_use(struct director *d, struct invite_record invite, struct id node,
+		    const struct reply_target *reply, struct outbox *outbox)
+{
+	struct id nodes[INVITE_USES_MAX];
+	const size_t room = (invite.uses ? INVITE_USES_MAX : RECENT_NODES_MAX) - 1;
+	const size_t count = invite.nodes.len / sizeof(node);
+	const size_t kept = count < room ? count : room;
+
+	if (kept > 0)
+		memcpy(nodes, invite.nodes.data + (count - kept) * sizeof(node),
+		       kept * sizeof(node));
+	nodes[kept] = node;
+	invite.nodes = bytes_of(nodes, (kept + 1) * sizeof(node));
+	invite.used++;
+	return invites_put(d, &invite, reply, outbox);
+}
+
+bool invites_redeem(struct director *d, struct invite_hash hash, struct id node, uint8_t roles,
+		    const struct reply_target *reply, struct outbox *outbox)
+{
+	const char *refusal = "the cluster has no record of this invite" NEW_INVITE_HINT;
+	struct invite_record invite;
+	char text[REASON_TEXT_MAX];
+	struct bytes bundle;
+
+	/* The invite that `init` printed is committed with the first trust bundle. */
+	if (kv_get(d->map, state_key_prefix(STATE_TRUST), &bundle) != OK) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the cluster is still starting", outbox);
+		return false;
+	}
+	if (invite_record_read(access_records_view(d), invite_id_of(&hash), &invite) &&
+	    sodium_memcmp(invite.hash.b, hash.b, sizeof(hash.b)) == 0)
+		refusal = check_use(d, &invite, node, roles, text);
+	if (refusal) {
+		reply_refuse(d, reply, EXIT_DENIED, refusal, outbox);
+		return false;
+	}
+	/* A retry writes the record again, because the first write may still fail. */
+	if (invite_record_has_node(&invite, node))
+		return invites_put(d, &invite, reply, outbox);
+	outbox_log(outbox, LOG_LEVEL_INFO, "enrolling a node: id=%s invite=%s", id_text(node).s,
+		   invite_id_of(&hash).s);
+	return put_use(d, invite, node, reply, outbox);
+}

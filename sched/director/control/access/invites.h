@@ -1,0 +1,27 @@
+/* Writing and redeeming invites.
+ *
+ * Invites are access records: decisions see uncommitted changes, so two nodes cannot both take the
+ * last use. A record outlives its invite until its room is needed, so that a refusal can name the
+ * cause. */
+#ifndef SCHED_DIRECTOR_CONTROL_ACCESS_INVITES_H
+#define SCHED_DIRECTOR_CONTROL_ACCESS_INVITES_H
+
+#include "sched/auth/invite_record.h"
+#include "sched/director/control/reply.h"
+
+/* Bounds the scan on creation, and keeps the listing within one response. */
+#define INVITES_MAX 2048u
+
+/* Call after access_records_begin(). Stage the record, or respond and return false if the state is
+ * full. */
+bool invites_put(struct director *d, const struct invite_record *invite,
+		 const struct reply_target *reply, struct outbox *outbox);
+/* Stage the invite that `witan init --secure` has printed, unless it exists. */
+void invites_create_first(struct director *d, const struct identity *ca);
+/* Use an invite for `node`, or respond with the refusal and return false. On success the use is
+ * staged in access_records_batch(), which must commit before the node gets its credentials. A
+ * repeated request from the same node is not another use. */
+bool invites_redeem(struct director *d, struct invite_hash hash, struct id node, uint8_t roles,
+		    const struct reply_target *reply, struct outbox *outbox);
+
+#endif

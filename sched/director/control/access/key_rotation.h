@@ -1,0 +1,42 @@
+/* The director's changes to the trust bundle: key rotation, conversion and certificate renewal.
+ *
+ * Each version is committed as the `trust` record. The node then adopts it, and the director
+ * notifies every node until it confirms that the version is on its disk. A rotation goes to its
+ * next phase once all live nodes have confirmed. The phase is part of the bundle, so a new director
+ * only has to collect the confirmations again. */
+#ifndef SCHED_DIRECTOR_CONTROL_ACCESS_KEY_ROTATION_H
+#define SCHED_DIRECTOR_CONTROL_ACCESS_KEY_ROTATION_H
+
+#include "core/machine/outbox.h"
+#include "sched/director/model/pending_batch.h"
+#include "sched/director/model/worker_table.h"
+
+struct director;
+struct trust_bundle;
+
+struct key_rotation_state {
+	uint64_t write_token; /* of the last batch that wrote the record */
+	uint64_t digest;      /* of the bundle that is being distributed */
+	uint64_t since_us;    /* when this director began to distribute it */
+	uint64_t check_us;
+	uint64_t notify_us;
+};
+
+void key_rotation_turn(struct director *d, struct outbox *outbox);
+uint64_t key_rotation_deadline_us(const struct director *d);
+
+/* Record which bundle the node has saved. */
+void key_rotation_confirm(struct director *d, struct id node, uint64_t digest);
+bool key_rotation_is_confirmed(const struct director *d, const struct worker_entry *node);
+bool key_rotation_is_online(const struct worker_entry *node);
+/* Whether the node is online or expected to return, and not revoked. */
+bool key_rotation_is_member(const struct director *d, const struct worker_entry *node);
+
+/* Whether this node's bundle is the committed one, and no write is pending. Only then may a
+ * request change a copy of it, and stage that. */
+bool key_rotation_may_change(const struct director *d);
+void key_rotation_begin(const struct director *d, struct trust_bundle *bundle, bool store_key);
+/* Sign `bundle` as the next version, and write it in the batch that is returned. */
+struct pending_batch *key_rotation_stage(struct director *d, struct trust_bundle *bundle);
+
+#endif

@@ -1,0 +1,314 @@
+/* Admission of new jobs: checks, idempotency keys and pending submissions. */
+#include "sched/director/control/jobs/admission.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/must.h"
+#include "core/proto/rpc.h"
+#include "sched/api/jobs.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/jobs/wait_reason.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/control/role/failover.h"
+#include "sched/director/control/role/schema_upgrade.h"
+#include "sched/director/control/services/calendar_records.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/control/workers/group_records.h"
+#include "sched/job/codec.h"
+#include "sched/job/idempotency.h"
+#include "sched/job/state_key.h"
+
+/* A start time further in the past is a mistake, not a submission that waited for a director. */
+#define START_TIME_PAST_MAX_US       (GENERATED_KEY_TTL_S * UINT64_C(1000000))
+#define CALENDAR_WARNING_INTERVAL_US 60000000u
+
+void admission_start(struct director *d)
+{
+	uint64_t mix = d->config.seed ^ id_hash(d->config.self);
+
+	mix = (mix ^ d->fence.epoch.generation) * 0x9e3779b97f4a7c15u;
+	mix = (mix ^ (mix >> 29) ^ d->fence.epoch.term) * 0xbf58476d1ce4e5b9u;
+	rng_init(&d->admission.rng, mix ^ (mix >> 32));
+}
+
+void admission_stop(struct director *d, struct outbox *outbox)
+{
+	const struct pending_submit *pending;
+
+	while ((pending = pending_submits_first(&d->pending_submits))) {
+		struct id job = pending->job;
+
+		if (!pending->calendar_name[0])
+			reply_error(&pending->reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
+		admission_drop_pending(d, job);
+		txn_reload_job(d, job);
+	}
+}
+
+void admission_fini(struct director *d)
+{
+	const struct pending_submit *pending;
+
+	while ((pending = pending_submits_first(&d->pending_submits)))
+		admission_drop_pending(d, pending->job);
+}
+
+const char *admission_check_spec(const struct director *d, const struct job_spec *spec,
+				 uint8_t *code)
+{
+	*code = EXIT_USAGE;
+	if (spec->not_before_us && spec->not_before_us + START_TIME_PAST_MAX_US < d->wall_us)
+		return "the job's start time has passed";
+	*code = EXIT_NO_DIRECTOR;
+	if ((job_spec_has_extensions(spec) && !schema_upgrade_reached(d, SCHEMA_STEPS)) ||
+	    (job_spec_has_parallel_steps(spec) &&
+	     !schema_upgrade_reached(d, SCHEMA_PARALLEL_STEPS)) ||
+	    ((spec->dependencies.len > 0 || spec->array.step > 0) &&
+	     !schema_upgrade_reached(d, SCHEMA_ARRAYS)) ||
+	    (!schema_upgrade_reached(d, SCHEMA_WORKLOADS) && job_spec_needs_workloads_schema(spec)))
+		return ERROR_JOB_NEEDS_UPGRADE;
+	return NULL;
+}
+
+const char *admission_check_group(const struct director *d, const struct job_spec *spec,
+				  char reason[REASON_TEXT_MAX])
+{
+	if (group_records_exists(d, spec->group))
+		return NULL;
+	snprintf(reason, REASON_TEXT_MAX, "there is no group %s: see `witan group list`",
+		 spec->group);
+	return reason;
+}
+
+const char *admission_check_job(const struct director *d, const struct job_spec *spec,
+				char text[REASON_TEXT_MAX], uint8_t *code)
+{
+	const char *reason = admission_check_spec(d, spec, code);
+
+	if (reason)
+		return reason;
+	*code = EXIT_USAGE;
+	return admission_check_group(d, spec, text);
+}
+
+const char *admission_check_capacity(const struct director *d, char out[REASON_TEXT_MAX])
+{
+	const char *reason = failover_check_writable(d);
+
+	if (reason)
+		return reason;
+	if (d->jobs.active.count >= d->config.jobs_max)
+		snprintf(out, REASON_TEXT_MAX, "the queue is full (%u jobs): try again in 10 s",
+			 d->jobs.active.count);
+	else if (kv_size(d->map) + d->batches.unsent_bytes + d->pending_submits.bytes >=
+		 d->config.state_max)
+		snprintf(out, REASON_TEXT_MAX,
+			 "the cluster state is full (%zu MiB): try again in 60 s",
+			 kv_size(d->map) >> 20);
+	else if (d->pending_submits.count >= PENDING_SUBMITS_MAX ||
+		 d->pending_submits.bytes >= PENDING_BYTES_MAX)
+		snprintf(out, REASON_TEXT_MAX, "too many submissions at once: try again in 1 s");
+	else
+		return NULL;
+	return out;
+}
+
+static void send_job_id(struct director *d, struct id job, const struct reply_target *reply,
+			struct outbox *outbox)
+{
+	struct submit_response response = {.job = job, .position = d->txn.applied_position};
+	enum err err;
+
+	buffer_clear(&d->scratch.body);
+	wait_reason_warning(d, job, response.warning);
+	err = submit_response_encode(&response, &d->scratch.body);
+	must(err == OK);
+	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+}
+
+bool admission_deduplicate(struct director *d, const struct submit_request *submit, uint64_t digest,
+			   uint64_t *key_expiry_us, const struct reply_target *reply,
+			   struct outbox *outbox)
+{
+	struct state_key key = state_key_idempotency(submit->key);
+	/* The stamp covers a predecessor whose clock was a little ahead. One that is far ahead came
+	 * from a wrong clock, and would make every new key look expired. */
+	const bool use_stamp =
+		d->txn.highest_stamp_us > d->wall_us &&
+		d->txn.highest_stamp_us - d->wall_us < GENERATED_KEY_TTL_S * UINT64_C(1000000) / 2;
+	uint64_t now_us = use_stamp ? d->txn.highest_stamp_us : d->wall_us;
+	uint64_t keep_us = GENERATED_KEY_TTL_S * UINT64_C(1000000), created_us = 0;
+	bool timestamped = idempotency_key_time(submit->key, &created_us);
+	struct idempotency_record record;
+	struct bytes value;
+
+	/* A generated key contains its creation time. Once its record expires, a repeat is
+	 * refused as too old instead of creating a second job. */
+	*key_expiry_us =
+		timestamped ? created_us + keep_us : now_us + USER_KEY_TTL_S * UINT64_C(1000000);
+	if (pending_submits_has_key(&d->pending_submits, submit->key)) {
+		reply_refuse(
+			d, reply, EXIT_NO_DIRECTOR,
+			"a submission with the same idempotency key is being committed; try again",
+			outbox);
+	} else if (kv_get(d->map, state_key_bytes(&key), &value) == OK &&
+		   idempotency_record_decode(value, &record) == OK &&
+		   (record.expires_us > now_us || d->wall_clock.step.ahead_us > 0)) {
+		if (record.digest != digest) {
+			reply_refuse_as(d, reply, EXIT_USAGE, RPC_ERROR_CONFLICT,
+					"this idempotency key was used for another job", outbox);
+			return true;
+		}
+		d->stats.duplicates++;
+		send_job_id(d, record.job, reply, outbox);
+	} else if (timestamped &&
+		   (created_us + keep_us <= now_us || created_us > now_us + keep_us)) {
+		if (!d->admission.skew_logged)
+			outbox_log(outbox, LOG_LEVEL_WARN,
+				   "submission refused, client and director clocks may differ: "
+				   "ahead_s=%lld; check them with `witan doctor`",
+				   ((long long)created_us - (long long)now_us) / 1000000);
+		d->admission.skew_logged = true;
+		reply_refuse(d, reply, EXIT_CONFIG,
+			     "cannot tell whether the job was already submitted: its idempotency "
+			     "key is too old, or the clocks of client and director differ",
+			     outbox);
+	} else {
+		return false;
+	}
+	return true;
+}
+
+static struct id generate_job_id(struct director *d)
+{
+	uint8_t random[16];
+	struct id id;
+
+	do {
+		rng_fill(&d->admission.rng, random, sizeof(random));
+		id = id_from_random(random);
+	} while (job_index_find(&d->jobs, id));
+	return id;
+}
+
+void admission_add_job(struct director *d, const struct submit_request *submit,
+		       const struct principal *owner, uint64_t digest, uint64_t key_expiry_us,
+		       const struct reply_target *reply)
+{
+	struct pending_submit *pending = calloc(1, sizeof(*pending));
+	struct job job = {.id = generate_job_id(d),
+			  .uid = owner->uid,
+			  .submitted_us = txn_stamp(d),
+			  .spec = submit->spec};
+	struct job_entry *entry;
+	enum err err;
+
+	must(pending);
+	memcpy(job.owner, owner->name, sizeof(job.owner));
+	if (job.spec.kill_after_ms == 0)
+		job.spec.kill_after_ms = d->config.kill_after_ms;
+	if (job.spec.max_output == 0)
+		job.spec.max_output = d->config.max_output;
+	job_submit(&job);
+	pending->job = job.id;
+	memcpy(pending->key, submit->key, sizeof(pending->key));
+	pending->key_expires_us = key_expiry_us;
+	pending->digest = digest;
+	pending->reply = *reply;
+	buffer_init(&pending->record, JOB_RECORD_MAX);
+	err = job_encode(&job, &pending->record);
+	must(err == OK);
+	pending_submits_add(&d->pending_submits, pending);
+	entry = job_index_update(&d->jobs, &job);
+	entry->pending_submit = pending;
+}
+
+bool admission_add_calendar_job(struct director *d, const struct submit_request *submit,
+				const struct principal *owner,
+				const char calendar_name[NAME_MAX_LEN + 1], struct outbox *outbox)
+{
+	struct submit_request copy = *submit;
+	char text[REASON_TEXT_MAX];
+
+	must(submit->spec.dependencies.len == 0);
+	const char *refusal = admission_check_capacity(d, text);
+
+	if (refusal && d->now_us >= d->admission.calendar_warning_us) {
+		outbox_log(outbox, LOG_LEVEL_WARN, "calendar run delayed: name=%s why=\"%s\"",
+			   calendar_name, refusal);
+		d->admission.calendar_warning_us = d->now_us + CALENDAR_WARNING_INTERVAL_US;
+	}
+	if (refusal)
+		return false;
+	if (copy.spec.kill_after_ms > d->config.lease_ms / 2)
+		copy.spec.kill_after_ms = d->config.lease_ms / 2;
+	admission_add_job(d, &copy, owner, 0, 0, &(struct reply_target){0});
+	memcpy(pending_submits_last(&d->pending_submits)->calendar_name, calendar_name,
+	       NAME_MAX_LEN + 1);
+	return true;
+}
+
+void admission_accept(struct director *d, struct pending_submit *pending,
+		      struct pending_batch *batch)
+{
+	must(pending->batch_token == 0);
+	pending->batch_token = batch->token;
+	if (pending->calendar_name[0]) {
+		calendar_records_stage_run(d, pending, batch);
+		return;
+	}
+	if (pending->key[0]) {
+		struct state_key key = state_key_idempotency(pending->key);
+		struct idempotency_record record = {pending->job, pending->digest,
+						    pending->key_expires_us};
+		enum err err;
+
+		buffer_clear(&d->scratch.record);
+		err = idempotency_record_encode(&record, &d->scratch.record);
+		must(err == OK);
+		pending_batch_put(&d->batches, batch, state_key_bytes(&key),
+				  buffer_bytes(&d->scratch.record));
+	}
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_REPLY_SUBMITTED,
+							       .subject = pending->job,
+							       .reply = pending->reply});
+}
+
+void admission_accept_remaining(struct director *d)
+{
+	for (struct pending_submit *pending = pending_submits_first(&d->pending_submits); pending;
+	     pending = pending_submits_next(pending)) {
+		struct job_entry *entry = job_index_find(&d->jobs, pending->job);
+		struct job job;
+		enum err err;
+
+		if (pending->batch_token)
+			continue;
+		must(entry && entry->pending_submit == pending);
+		err = txn_read_job(d, entry, &job);
+		must(err == OK);
+		admission_accept(d, pending, txn_stage_job(d, entry, &job));
+	}
+}
+
+void admission_committed(struct director *d, const struct commit_action *action,
+			 struct outbox *outbox)
+{
+	d->stats.submitted++;
+	send_job_id(d, action->subject, &action->reply, outbox);
+}
+
+void admission_drop_pending(struct director *d, struct id job)
+{
+	struct job_entry *entry = job_index_find(&d->jobs, job);
+	struct pending_submit *pending = entry ? entry->pending_submit : NULL;
+
+	if (!pending)
+		return;
+	pending_submits_remove(&d->pending_submits, pending);
+	entry->pending_submit = NULL;
+	buffer_fini(&pending->record);
+	free(pending);
+}

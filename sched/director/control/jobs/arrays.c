@@ -1,0 +1,365 @@
+/* Job arrays: starting elements, ending the array, and pruning element records. */
+#include "sched/director/control/jobs/arrays.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/jobs/job_attempts.h"
+#include "sched/director/control/jobs/steps.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/control/txn.h"
+#include "sched/job/state_key.h"
+
+/* Records deleted per batch: about 2 ms of work, and more than a full window of batches can end. */
+#define PRUNE_BATCH_MAX 2048u
+/* The specs in the three histories of elements take at most half of the state together. */
+#define STATE_PER_HISTORY 6u
+
+_Static_assert(JOB_SIZE_MAX + LINE_LENGTH_MAX + STEP_RESULTS_SIZE_MAX + PARALLEL_STEPS_SIZE_MAX +
+			       2 * OUTPUT_TAIL_MAX + 4096 <=
+		       JOB_RECORD_MAX,
+	       "the largest element must fit a record");
+
+/* --- Starting elements --- */
+
+/* Prepend WITAN_LINE if there is a line, WITAN_ARRAY and WITAN_INDEX to the array's environment. */
+static void encode_element_env(const struct job *array, uint32_t index, struct bytes line,
+			       struct buffer *out)
+{
+	char array_var[64], index_var[32], line_var[sizeof(LINE_VARIABLE) + LINE_LENGTH_MAX];
+	struct bytes inherited = {0};
+	struct unpack u;
+	struct pack p;
+	uint32_t n = 0;
+
+	if (array->spec.env.len > 0) {
+		unpack_init(&u, array->spec.env);
+		n = unpack_array(&u, 0);
+		inherited = u.remaining;
+	}
+	snprintf(array_var, sizeof(array_var), "WITAN_ARRAY=%s", id_text(array->id).s);
+	snprintf(index_var, sizeof(index_var), "WITAN_INDEX=%" PRIu32, index);
+	pack_init(&p, out);
+	pack_array(&p, n + ARRAY_ENV_COUNT + (line.len > 0));
+	if (line.len > 0) {
+		snprintf(line_var, sizeof(line_var), LINE_VARIABLE "%.*s", (int)line.len,
+			 (const char *)line.data);
+		pack_str(&p, line_var);
+	}
+	pack_str(&p, array_var);
+	pack_str(&p, index_var);
+	if (inherited.len > 0)
+		pack_raw(&p, inherited);
+	must(pack_err(&p) == OK);
+}
+
+/* An element that starts with parallel steps or returns to its workdir cannot simply take
+ * `worker`. It is queued itself, and the array pauses until that commits. */
+static struct pending_batch *start_or_queue(struct director *d, struct array_state *elements,
+					    struct job_entry *entry, struct worker_entry *worker,
+					    struct job *job)
+{
+	if (!job_in_parallel_block(job) && (job->attempt == 0 || !job_has_shared_workdir(job)))
+		return job_attempts_assign(d, entry, worker, job);
+	elements->paused = true;
+	return txn_stage_job(d, entry, job);
+}
+
+static struct pending_batch *retry_element(struct director *d, struct array_state *elements,
+					   struct worker_entry *worker)
+{
+	struct job_entry *entry = job_list_first(&elements->to_retry);
+	struct job job;
+	enum err err;
+
+	/* Pass over elements that an operator action is changing. */
+	while (entry && !job_entry_is_committed(entry))
+		entry = job_list_next(entry);
+	if (!entry) {
+		elements->paused = true;
+		return NULL;
+	}
+	err = txn_read_job(d, entry, &job);
+	must(err == OK);
+	steps_retry_job(d, &job);
+	return start_or_queue(d, elements, entry, worker, &job);
+}
+
+static struct pending_batch *create_element(struct director *d, struct array_state *elements,
+					    const struct job *array, uint32_t index,
+					    struct worker_entry *worker)
+{
+	struct job job = {.id = job_array_element_id(array->id, index),
+			  .uid = array->uid,
+			  .submitted_us = txn_stamp(d),
+			  .spec = array->spec,
+			  .array_id = array->id,
+			  .array_index = index};
+	struct pending_batch *batch;
+	struct buffer env;
+	struct bytes line = {0};
+	const bool lacks_line =
+		array->spec.lines.count > 0 && !line_records_find(d, elements->lines, index, &line);
+
+	buffer_init(&env, JOB_RECORD_MAX);
+	encode_element_env(array, index, line, &env);
+	memcpy(job.owner, array->owner, sizeof(job.owner));
+	job.spec.env = buffer_bytes(&env);
+	job.spec.array = (struct job_array){0};
+	job.spec.lines = (struct job_lines){0};
+	job.spec.not_before_us = 0;
+	job.spec.keep = false;
+	job.state = JOB_QUEUED;
+	struct job_entry *entry = job_index_update(&d->jobs, &job);
+
+	if (lacks_line) {
+		job_cancel(&job, "its line is missing from the cluster state", txn_stamp(d));
+		batch = txn_stage_job(d, entry, &job);
+	} else {
+		batch = start_or_queue(d, elements, entry, worker, &job);
+	}
+	buffer_fini(&env);
+	return batch;
+}
+
+struct pending_batch *arrays_start_element(struct director *d, struct job_entry *entry,
+					   struct worker_entry *worker, const struct job *array)
+{
+	struct array_state *elements = job_index_as_array(&d->jobs, entry);
+	struct pending_batch *batch = NULL;
+	uint32_t index;
+
+	must(elements);
+	if (elements->to_retry.count > 0)
+		batch = retry_element(d, elements, worker);
+	else if (job_index_next_element(&d->jobs, elements, &index))
+		batch = create_element(d, elements, array, index, worker);
+	job_index_requeue_array(&d->jobs, elements, txn_stamp(d));
+	if (!batch)
+		array_index_mark_dirty(&d->jobs.arrays, elements);
+	return batch;
+}
+
+/* --- The array as a whole --- */
+
+/* Elements with an uncommitted change are left for a later turn. */
+static void cancel_elements(struct director *d, const struct array_state *elements)
+{
+	for (struct job_entry *entry = job_list_first(&elements->active), *next; entry;
+	     entry = next) {
+		struct job job;
+
+		next = job_list_next(entry);
+		if (entry->state == JOB_CANCELLING || !job_entry_is_committed(entry) ||
+		    txn_read_job(d, entry, &job) != OK)
+			continue;
+		if (job.parallel_steps.len > 0)
+			parallel_apply_action(&job, JOB_ACTION_CANCEL, txn_stamp(d),
+					      txn_step_buffers(d));
+		else
+			job_cancel(&job, "its array was cancelled", txn_stamp(d));
+		job_attempts_cancel_on_commit(txn_stage_job(d, entry, &job), entry);
+	}
+}
+
+struct array_counts arrays_count_elements(const struct director *d, const struct job_entry *entry,
+					  const struct job *array)
+{
+	const struct array_state *elements = job_index_as_array(&d->jobs, entry);
+	struct array_counts counts = {.total = job_array_count(&array->spec.array)};
+
+	must(elements);
+	counts.running = elements->active.count;
+	counts.succeeded = array->progress.succeeded + elements->ended[ELEMENT_SUCCEEDED].count;
+	counts.failed = array->progress.failed + elements->ended[ELEMENT_FAILED].count;
+	counts.waiting = counts.total - counts.succeeded - counts.failed - counts.running;
+	return counts;
+}
+
+const char *arrays_progress_text(const struct director *d, const struct job_entry *entry,
+				 const struct job *array, char out[REASON_TEXT_MAX])
+{
+	struct array_counts counts = arrays_count_elements(d, entry, array);
+
+	snprintf(out, REASON_TEXT_MAX,
+		 "%" PRIu32 " wait, %" PRIu32 " run, %" PRIu32 " done, %" PRIu32 " failed",
+		 counts.waiting, counts.running, counts.succeeded, counts.failed);
+	return out;
+}
+
+static void finish_array(struct director *d, struct job_entry *entry, struct job *job)
+{
+	struct array_counts counts = arrays_count_elements(d, entry, job);
+	char reason[JOB_REASON_MAX];
+
+	if (job->progress.cancelled) {
+		job_cancel(job, "cancelled", txn_stamp(d));
+	} else if (counts.failed == 0) {
+		job_complete_array(job, "", txn_stamp(d));
+	} else {
+		snprintf(reason, sizeof(reason), "%" PRIu32 " of %" PRIu32 " failed", counts.failed,
+			 counts.total);
+		job_fail(job, reason, txn_stamp(d));
+	}
+	(void)txn_stage_job(d, entry, job);
+}
+
+void arrays_job_committed(struct director *d, const struct job_entry *entry)
+{
+	struct array_state *elements = job_index_as_array(&d->jobs, entry);
+
+	if (elements)
+		array_index_mark_dirty(&d->jobs.arrays, elements);
+}
+
+void arrays_turn(struct director *d)
+{
+	struct array_state *elements;
+
+	while (txn_has_capacity(d) && (elements = array_index_pop_dirty(&d->jobs.arrays))) {
+		struct job_entry *entry = elements->entry;
+		struct job job;
+		uint32_t index;
+
+		if (!entry || !job_entry_is_committed(entry) || entry->ended ||
+		    txn_read_job(d, entry, &job) != OK)
+			continue; /* its next commit marks it dirty again */
+		if (elements->progress.cancelled)
+			cancel_elements(d, elements);
+		else if (entry->state != JOB_QUEUED || elements->to_retry.count > 0 ||
+			 job_index_next_element(&d->jobs, elements, &index))
+			continue;
+		if (elements->active.count == 0 && elements->pending_writes == 0)
+			finish_array(d, entry, &job);
+		else
+			job_index_requeue_array(&d->jobs, elements, elements->served_us);
+	}
+}
+
+/* --- Pruning --- */
+
+/* Every element below the returned index has started, according to the applied state. */
+static uint32_t first_uncommitted_index(const struct director *d,
+					const struct array_state *elements)
+{
+	uint32_t next = elements->progress.next_index;
+	struct bytes record;
+
+	for (; next <= elements->range.last; next = job_array_next(&elements->range, next)) {
+		struct state_key key = state_key_job(job_array_element_id(elements->job, next));
+
+		if (kv_get(d->map, state_key_bytes(&key), &record) != OK)
+			break;
+	}
+	return next;
+}
+
+/* Prune up to `max` of the oldest elements with this outcome. Only indexes below next_index
+ * qualify; any other would start again once its record was gone. Returns NULL if none do. */
+static struct pending_batch *prune_elements(struct director *d, struct array_state *elements,
+					    enum element_outcome kind, uint32_t max)
+{
+	struct job_entry *pruned[PRUNE_BATCH_MAX];
+	struct pending_batch *batch;
+	uint32_t count = 0;
+	struct job array, job;
+
+	if (!elements->entry || !job_entry_is_committed(elements->entry) ||
+	    txn_read_job(d, elements->entry, &array) != OK)
+		return NULL;
+	array.progress.next_index = first_uncommitted_index(d, elements);
+	for (struct job_entry *entry = job_list_first(&elements->ended[kind]); entry && count < max;
+	     entry = job_list_next(entry))
+		if (job_entry_is_committed(entry) && txn_read_job(d, entry, &job) == OK &&
+		    job.array_index < array.progress.next_index)
+			pruned[count++] = entry;
+	if (count == 0)
+		return NULL;
+	*(kind == ELEMENT_SUCCEEDED ? &array.progress.succeeded : &array.progress.failed) += count;
+	batch = txn_stage_job(d, elements->entry, &array);
+	elements->prune_token = batch->token;
+	job_index_requeue_array(&d->jobs, elements, elements->served_us);
+	for (uint32_t i = 0; i < count; i++) {
+		struct state_key key = state_key_job(pruned[i]->id);
+
+		pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+		pending_batch_add_job(batch, pruned[i]->id);
+		job_index_set_pending(&d->jobs, pruned[i], batch->token);
+	}
+	return batch;
+}
+
+/* How many of the array's elements have to go for the history to be within its limits. */
+static uint32_t excess_elements(const struct director *d, const struct array_history *history,
+				const struct array_state *elements, uint32_t max_count)
+{
+	const uint64_t max_bytes = d->config.state_max / STATE_PER_HISTORY;
+	const uint64_t by_count = history->element_count - MIN(history->element_count, max_count);
+	/* Only arrays of at least average size pay for the bytes. */
+	const bool is_heavy =
+		history->spec_bytes > max_bytes &&
+		(uint64_t)elements->spec_size * history->element_count >= history->spec_bytes;
+	const uint64_t by_size =
+		is_heavy ? (history->spec_bytes - max_bytes) / elements->spec_size + 1 : 0;
+	const uint64_t excess = MAX(by_count, by_size);
+
+	return (uint32_t)MIN(excess, PRUNE_BATCH_MAX);
+}
+
+static struct pending_batch *sweep_elements(struct director *d, const struct array_history *history,
+					    enum element_outcome kind, struct retention_rule rule)
+{
+	struct pending_batch *batch = NULL;
+	/* The heavy array can be anywhere in the list. */
+	uint32_t left = history->spec_bytes > d->config.state_max / STATE_PER_HISTORY
+				? UINT32_MAX
+				: SWEEP_PER_TURN;
+
+	for (struct array_state *elements = array_history_first(history);
+	     elements && !batch && left > 0;
+	     elements = array_history_next(elements, kind), left--) {
+		const bool expired =
+			job_list_first(&elements->ended[kind])->ended_us + rule.keep_us <
+			clock_step_expiry_us(&d->wall_clock.step);
+		const uint32_t count =
+			expired ? PRUNE_BATCH_MAX
+				: excess_elements(d, history, elements, rule.max_count);
+
+		if (count > 0)
+			batch = prune_elements(d, elements, kind, count);
+	}
+	return batch;
+}
+
+uint64_t arrays_sweep(struct director *d, const struct retention_rule rules[ELEMENT_OUTCOME_COUNT],
+		      struct retention_rule kept_rule)
+{
+	struct pending_batch *batch =
+		sweep_elements(d, &d->jobs.arrays.kept, ELEMENT_SUCCEEDED, kept_rule);
+
+	for (enum element_outcome kind = ELEMENT_SUCCEEDED; kind < ELEMENT_OUTCOME_COUNT && !batch;
+	     kind++)
+		batch = sweep_elements(d, &d->jobs.arrays.history[kind], kind, rules[kind]);
+	return batch ? batch->token : 0;
+}
+
+bool arrays_purge_elements(struct director *d, struct job_entry *entry, uint64_t *token)
+{
+	struct array_state *elements = job_index_as_array(&d->jobs, entry);
+	struct pending_batch *batch = NULL;
+
+	if (!elements || elements->active.count + elements->to_retry.count +
+					 elements->ended[ELEMENT_SUCCEEDED].count +
+					 elements->ended[ELEMENT_FAILED].count ==
+				 0)
+		return true;
+	for (enum element_outcome kind = ELEMENT_SUCCEEDED; kind < ELEMENT_OUTCOME_COUNT && !batch;
+	     kind++)
+		if (elements->ended[kind].count > 0)
+			batch = prune_elements(d, elements, kind, PRUNE_BATCH_MAX);
+	*token = batch ? batch->token : *token;
+	return false;
+}

@@ -1,0 +1,64 @@
+/* Job arrays: starting elements, ending the array, and pruning element records.
+ *
+ * An array waits in the queue like any job. Each time it is served, one record creates and
+ * assigns its next element; the array's own record does not change. An element has started
+ * exactly if its record exists or its index is below the array's next_index, so it starts once
+ * even across failovers. Pruning deletes the records of ended elements and adds them to the
+ * array's counters in the same batch. */
+#ifndef SCHED_DIRECTOR_CONTROL_JOBS_ARRAYS_H
+#define SCHED_DIRECTOR_CONTROL_JOBS_ARRAYS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "sched/director/control/reply.h"
+#include "sched/director/model/job_index.h"
+#include "sched/director/model/pending_batch.h"
+#include "sched/director/model/worker_table.h"
+#include "sched/job/job.h"
+
+struct director;
+
+/* The oldest jobs of a class are deleted beyond either limit. */
+struct retention_rule {
+	uint32_t max_count;
+	uint64_t keep_us;
+};
+
+struct array_counts {
+	uint32_t total;
+	uint32_t waiting;
+	uint32_t running;
+	uint32_t succeeded;
+	uint32_t failed;
+};
+
+/* Start the array's next element on `worker`, retries first. Returns the batch, or NULL if no
+ * element can start. */
+struct pending_batch *arrays_start_element(struct director *d, struct job_entry *entry,
+					   struct worker_entry *worker, const struct job *array);
+
+/* Count elements by state, including pruned ones. `entry` must be an array. */
+struct array_counts arrays_count_elements(const struct director *d, const struct job_entry *entry,
+					  const struct job *array);
+
+/* Format those counts. Returns `out`. */
+const char *arrays_progress_text(const struct director *d, const struct job_entry *entry,
+				 const struct job *array, char out[REASON_TEXT_MAX]);
+
+/* Call when a job's record commits. If it is an array, arrays_turn() will examine it. */
+void arrays_job_committed(struct director *d, const struct job_entry *entry);
+
+/* Cancel the elements of cancelled arrays, and end arrays whose last element has ended. */
+void arrays_turn(struct director *d);
+
+/* Prune one array's elements that exceed the history limits. Returns the batch token, or 0 if
+ * nothing was staged. */
+uint64_t arrays_sweep(struct director *d, const struct retention_rule rules[ELEMENT_OUTCOME_COUNT],
+		      struct retention_rule kept_rule);
+
+/* Prepare to delete a job. Returns true if it has no element records. Otherwise prunes some if
+ * it can, and then sets `token` to that batch. */
+bool arrays_purge_elements(struct director *d, struct job_entry *entry, uint64_t *token);
+
+#endif

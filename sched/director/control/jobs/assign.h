@@ -1,0 +1,26 @@
+/* The scheduling loop: takes jobs from the fair queue and assigns them to the workers that
+ * placement selects. */
+#ifndef SCHED_DIRECTOR_CONTROL_JOBS_ASSIGN_H
+#define SCHED_DIRECTOR_CONTROL_JOBS_ASSIGN_H
+
+#include <stdbool.h>
+
+#include "sched/director/model/job_index.h"
+#include "sched/director/placement/placement.h"
+#include "sched/job/spec.h"
+
+struct director;
+
+struct assign_state {
+	bool has_backlog; /* the last turn stopped at a limit */
+};
+
+/* What a queued job needs from its worker. The result borrows from the arguments. */
+struct placement_requirements assign_requirements(const struct director *d,
+						  const struct job_entry *entry,
+						  const struct job_spec *spec);
+
+/* Assign queued jobs until jobs, free workers or batch capacity run out. */
+void assign_turn(struct director *d);
+
+#endif

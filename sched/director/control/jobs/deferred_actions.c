@@ -1,0 +1,58 @@
+/* Operator actions that wait because their job has an uncommitted change. */
+#include "sched/director/control/jobs/deferred_actions.h"
+
+#include <stdlib.h>
+
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "core/proto/rpc.h"
+#include "sched/api/jobs.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/reply.h"
+
+void deferred_actions_add(struct director *d, const struct job_entry *entry,
+			  const struct job_action_request *args, const struct reply_target *reply,
+			  struct outbox *outbox)
+{
+	if (d->deferred_actions.count == DEFERRED_REQUESTS_MAX) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "too many job actions are pending; try again", outbox);
+		return;
+	}
+	GROW(d->deferred_actions.items, d->deferred_actions.capacity, d->deferred_actions.count + 1,
+	     16);
+	d->deferred_actions.items[d->deferred_actions.count++] =
+		(struct deferred_action){.job = entry->id, .args = *args, .reply = *reply};
+}
+
+void deferred_actions_run(struct director *d, job_action_fn *run, struct outbox *outbox)
+{
+	uint32_t kept = 0, count = d->deferred_actions.count;
+
+	for (uint32_t i = 0; i < count; i++) {
+		struct deferred_action deferred = d->deferred_actions.items[i];
+		struct job_entry *entry = job_index_find(&d->jobs, deferred.job);
+
+		if (!entry)
+			reply_not_found(d, &deferred.reply, ERROR_JOB_GONE, outbox);
+		else if (job_entry_is_committed(entry))
+			run(d, entry, &deferred.args, &deferred.reply, outbox);
+		else
+			d->deferred_actions.items[kept++] = deferred;
+	}
+	must(d->deferred_actions.count == count);
+	d->deferred_actions.count = kept;
+}
+
+void deferred_actions_stop(struct director *d, struct outbox *outbox)
+{
+	for (uint32_t i = 0; i < d->deferred_actions.count; i++)
+		reply_error(&d->deferred_actions.items[i].reply, EXIT_NO_DIRECTOR,
+			    ERROR_NO_DIRECTOR, outbox);
+	d->deferred_actions.count = 0;
+}
+
+void deferred_actions_fini(struct director *d)
+{
+	free(d->deferred_actions.items);
+}

@@ -1,0 +1,44 @@
+/* Operator actions that wait because their job has an uncommitted change. */
+#ifndef SCHED_DIRECTOR_CONTROL_JOBS_DEFERRED_ACTIONS_H
+#define SCHED_DIRECTOR_CONTROL_JOBS_DEFERRED_ACTIONS_H
+
+#include <stdint.h>
+
+#include "core/machine/outbox.h"
+#include "sched/api/jobs.h"
+#include "sched/director/model/job_index.h"
+#include "sched/director/model/pending_batch.h"
+
+struct director;
+
+struct deferred_action {
+	struct id job;
+	struct job_action_request args;
+	struct reply_target reply;
+};
+
+struct deferred_actions {
+	struct deferred_action *items; /* in order of arrival */
+	uint32_t count;
+	uint32_t capacity;
+};
+
+/* Performs an action on a committed job and sees to the response. Must not defer an action. */
+typedef void job_action_fn(struct director *d, struct job_entry *entry,
+			   const struct job_action_request *args, const struct reply_target *reply,
+			   struct outbox *outbox);
+
+/* Queue an action, or refuse it with a retryable error if the queue is full. */
+void deferred_actions_add(struct director *d, const struct job_entry *entry,
+			  const struct job_action_request *args, const struct reply_target *reply,
+			  struct outbox *outbox);
+
+/* Call `run` for each action whose job is now committed, and refuse those whose job is gone. */
+void deferred_actions_run(struct director *d, job_action_fn *run, struct outbox *outbox);
+
+/* Tell all waiting clients to retry with the next director. */
+void deferred_actions_stop(struct director *d, struct outbox *outbox);
+
+void deferred_actions_fini(struct director *d);
+
+#endif

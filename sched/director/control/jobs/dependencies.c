@@ -1,0 +1,121 @@
+/* Jobs that wait for other jobs to end. */
+#include "sched/director/control/jobs/dependencies.h"
+
+#include <stdio.h>
+
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/txn.h"
+#include "sched/job/dependency.h"
+
+/* A longer list is rewritten only when half of it is met, which keeps the total cost linear. */
+#define SHORT_LIST_MAX 64u
+
+enum prerequisite_status { PREREQUISITE_PENDING, PREREQUISITE_MET, PREREQUISITE_FAILED };
+
+/* Writes `reason` only for PREREQUISITE_FAILED. */
+static enum prerequisite_status check_prerequisite(const struct director *d,
+						   const struct job_dependency *dependency,
+						   char reason[JOB_REASON_MAX])
+{
+	struct job_entry *entry;
+	struct job job;
+	struct id id;
+	enum err err = id_parse(dependency->job, &id);
+
+	must(err == OK);
+	entry = job_index_find(&d->jobs, id);
+	if (entry && (!entry->ended || !job_entry_is_committed(entry)))
+		return PREREQUISITE_PENDING;
+	if (!dependency->must_succeed)
+		return PREREQUISITE_MET;
+	if (!entry || txn_read_job(d, entry, &job) != OK) {
+		snprintf(reason, JOB_REASON_MAX,
+			 "the result of prerequisite %.8s is no longer available", dependency->job);
+		return PREREQUISITE_FAILED;
+	}
+	if (job_succeeded(&job))
+		return PREREQUISITE_MET;
+	snprintf(reason, JOB_REASON_MAX, "prerequisite job %.8s %s", dependency->job,
+		 job.state == JOB_FAILED      ? "failed"
+		 : job.state == JOB_ABORTED   ? "was aborted"
+		 : job.state == JOB_CANCELLED ? "was cancelled"
+					      : "did not succeed");
+	return PREREQUISITE_FAILED;
+}
+
+static void stage_remaining(struct director *d, struct job_entry *entry, struct job *job,
+			    const struct dependency_list *remaining)
+{
+	struct buffer encoded;
+
+	buffer_init(&encoded, JOB_RECORD_MAX);
+	enum err err = dependencies_encode(remaining->items, remaining->count, &encoded);
+	must(err == OK);
+	job->spec.dependencies = buffer_bytes(&encoded);
+	if (remaining->count == 0 && job->state == JOB_PENDING)
+		job_release(job);
+	(void)txn_stage_job(d, entry, job);
+	buffer_fini(&encoded);
+}
+
+/* Remove the prerequisites that are met. Release the job if none remain; cancel it if one
+ * failed. */
+static void evaluate_dependent(struct director *d, struct job_entry *entry)
+{
+	struct dependency_list remaining = {0};
+	struct job_dependency dependency;
+	char reason[JOB_REASON_MAX] = "";
+	struct job job;
+	enum err err = txn_read_job(d, entry, &job);
+
+	must(err == OK); /* the entry was built from this record */
+	struct dependency_reader reader = dependencies_read(job.spec.dependencies);
+	const uint32_t rewrite_at =
+		reader.left > SHORT_LIST_MAX ? reader.left / 2 : reader.left - 1;
+
+	while (!reason[0] && dependencies_next(&reader, &dependency)) {
+		if (check_prerequisite(d, &dependency, reason) != PREREQUISITE_PENDING)
+			continue;
+		err = dependency_list_add(&remaining, bytes_str(dependency.job),
+					  dependency.must_succeed);
+		must(err == OK);
+	}
+	if (reason[0]) {
+		job_cancel(&job, reason, txn_stamp(d));
+		(void)txn_stage_job(d, entry, &job);
+	} else if (remaining.count <= rewrite_at) {
+		stage_remaining(d, entry, &job, &remaining);
+	} else {
+		dependency_index_await(&d->jobs.dependencies, entry->id,
+				       remaining.count - rewrite_at);
+	}
+	dependency_list_fini(&remaining);
+}
+
+void dependencies_job_committed(struct director *d, const struct job_entry *entry)
+{
+	struct job job;
+
+	dependency_index_mark_dirty(&d->jobs.dependencies, entry->id);
+	if (entry->ended)
+		dependency_index_job_ended(&d->jobs.dependencies, entry->id);
+	if (entry->ended && dependency_index_has_dependents(&d->jobs.dependencies, entry->id) &&
+	    txn_read_job(d, entry, &job) == OK && !job_succeeded(&job))
+		dependency_index_job_failed(&d->jobs.dependencies, entry->id);
+}
+
+void dependencies_turn(struct director *d)
+{
+	struct id id;
+
+	for (uint32_t left = SWEEP_PER_TURN; left > 0 && txn_has_capacity(d) &&
+					     dependency_index_pop_dirty(&d->jobs.dependencies, &id);
+	     left--) {
+		struct job_entry *entry = job_index_find(&d->jobs, id);
+
+		must(entry);
+		if (job_entry_is_committed(entry)) /* otherwise its commit queues it again */
+			evaluate_dependent(d, entry);
+	}
+}

@@ -1,0 +1,20 @@
+/* Jobs that wait for other jobs to end.
+ *
+ * A prerequisite is evaluated right after its end commits. If it is met, it is removed from the
+ * dependent's record, so retrying, archiving or deleting it later has no effect. Retention keeps
+ * a job while it has dependents. */
+#ifndef SCHED_DIRECTOR_CONTROL_JOBS_DEPENDENCIES_H
+#define SCHED_DIRECTOR_CONTROL_JOBS_DEPENDENCIES_H
+
+#include "sched/director/model/job_index.h"
+
+struct director;
+
+/* Call when a job's record commits. Queues it for evaluation, and its dependents if it has
+ * ended. */
+void dependencies_job_committed(struct director *d, const struct job_entry *entry);
+
+/* Evaluate up to SWEEP_PER_TURN queued dependents. */
+void dependencies_turn(struct director *d);
+
+#endif

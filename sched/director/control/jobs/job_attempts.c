@@ -1,0 +1,172 @@
+/* State changes of a single attempt: assigned, refused or lost. */
+#include "sched/director/control/jobs/job_attempts.h"
+
+#include <stdio.h>
+
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/jobs/admission.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/control/workers/leases.h"
+#include "sched/director/control/workers/preassign.h"
+#include "sched/job/codec.h"
+#include "sched/job/state_key.h"
+
+void job_attempts_reset(struct director *d)
+{
+	d->job_attempts.backoff_check_us = 0;
+}
+
+/* A restored job may have had further attempts after the backup. A worker that remembers one would
+ * take a new attempt with the same number for a duplicate, so each generation has its own range. */
+static void skip_forgotten_attempts(struct director *d, struct job *job)
+{
+	enum { ATTEMPTS_PER_GENERATION = 1000 };
+	uint64_t submitted_us = job->submitted_us;
+
+	if (d->failover.restored_us == 0)
+		return;
+	if (job_is_element(job)) { /* it may have existed before, under the same id */
+		struct state_key key = state_key_job(job->array_id);
+		struct bytes record;
+		struct job array;
+
+		if (kv_get(d->map, state_key_bytes(&key), &record) == OK &&
+		    job_decode(record, &array) == OK)
+			submitted_us = array.submitted_us;
+	}
+	if (submitted_us < d->failover.restored_us)
+		job_skip_attempts(job, (uint32_t)(d->fence.epoch.generation - 1) *
+					       ATTEMPTS_PER_GENERATION);
+}
+
+struct pending_batch *job_attempts_assign(struct director *d, struct job_entry *entry,
+					  struct worker_entry *worker, struct job *job)
+{
+	struct resource_set named;
+	const struct job_size size = job_size_of(&job->spec, &named);
+	struct pending_batch *batch;
+
+	skip_forgotten_attempts(d, job);
+	job_assign(job, worker->id, worker->boot, txn_stamp(d));
+	job->devices = allocations_pick_devices(worker, &size);
+	if (job_size_exceeds(&size, worker))
+		snprintf(job->reason, sizeof(job->reason),
+			 "runs alone on a worker that is too small: %.80s",
+			 fit_too_small_reason(worker, &size).s);
+	batch = txn_stage_job(d, entry, job);
+	preassign_mark_if_full(d, entry);
+	if (job_entry_root(entry)->pending_submit)
+		admission_accept(d, job_entry_root(entry)->pending_submit, batch);
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,
+							       .subject = job->id,
+							       .attempt = job_attempt(job)});
+	leases_extend(d, worker);
+	must(worker->used_slots <= worker->slots + PREASSIGNED_MAX || worker->used_slots == 1);
+	return batch;
+}
+
+void job_attempts_cancel_on_commit(struct pending_batch *batch, const struct job_entry *entry)
+{
+	for (entry = entry->next_step ? entry->next_step : entry; entry; entry = entry->next_step)
+		if (entry->state == JOB_ABORTING || entry->state == JOB_CANCELLING)
+			pending_batch_on_commit(
+				batch,
+				&(struct commit_action){.kind = ON_COMMIT_END_ATTEMPT,
+							.subject = entry->id,
+							.attempt = job_entry_attempt(entry)});
+}
+
+void job_attempts_ack_on_commit(struct pending_batch *batch, struct attempt attempt,
+				const struct peer *peer)
+{
+	struct commit_action action = {
+		.kind = ON_COMMIT_ACK_REPORT, .attempt = attempt, .reply.peer = *peer};
+
+	pending_batch_on_commit(batch, &action);
+}
+
+void job_attempts_lose(struct director *d, struct job_entry *entry, enum job_loss scope,
+		       const char *reason, bool confirmed_gone)
+{
+	struct job job;
+
+	must(job_entry_is_committed(entry));
+	if ((entry->on_lost == ON_LOST_HOLD && !confirmed_gone) ||
+	    txn_read_job(d, entry, &job) != OK)
+		return;
+	if (!entry->preassigned) /* else the worker never saw it */
+		job_count_loss(&job, d->config.max_lost_attempts);
+	job_mark_lost(&job, scope, reason, txn_stamp(d), &d->scratch.step_results);
+	d->stats.lost++;
+	(void)txn_stage_job(d, entry, &job);
+}
+
+static void schedule_backoff_end(struct director *d, const struct worker_entry *worker)
+{
+	if (worker->backoff_until_us > d->now_us &&
+	    (!d->job_attempts.backoff_check_us ||
+	     worker->backoff_until_us < d->job_attempts.backoff_check_us))
+		d->job_attempts.backoff_check_us = worker->backoff_until_us;
+}
+
+void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
+				 const struct attempt_report *report, const struct peer *peer)
+{
+	const bool was_lost = report->code == CODE_LOST;
+	char reason[JOB_REASON_MAX];
+	struct pending_batch *batch;
+	struct job job;
+
+	if (txn_read_job(d, entry, &job) != OK)
+		return;
+	if (entry->worker) {
+		worker_entry_start_backoff(
+			entry->worker, report->code == REFUSAL_WORKER_FAULT ? report->reason : "",
+			d->now_us);
+		schedule_backoff_end(d, entry->worker);
+	}
+	snprintf(reason, sizeof(reason), "%s: %.100s",
+		 was_lost ? "the attempt was lost" : "a worker refused it",
+		 report->reason[0] ? report->reason : "no reason");
+	if (was_lost)
+		job_count_loss(&job, d->config.max_lost_attempts);
+	else
+		job.rejections += report->code != REFUSAL_WORKER_FAULT;
+	if (was_lost || job.state == JOB_CANCELLING || job.state == JOB_ABORTING)
+		job_mark_lost(&job,
+			      report->code == REFUSAL_NO_WORKDIR ? JOB_LOSS_WORKER
+								 : JOB_LOSS_ATTEMPT,
+			      reason, txn_stamp(d), &d->scratch.step_results);
+	else if (job.rejections >= JOB_REFUSALS_MAX)
+		job_fail(&job, reason, txn_stamp(d));
+	else if (report->code == REFUSAL_NO_WORKDIR)
+		job_mark_lost(&job, JOB_LOSS_WORKER, reason, txn_stamp(d),
+			      &d->scratch.step_results);
+	else
+		job_requeue(&job, reason);
+	batch = txn_stage_job(d, entry, &job);
+	job_attempts_ack_on_commit(batch, report->attempt, peer);
+}
+
+void job_attempts_expire_backoff(struct director *d)
+{
+	if (d->now_us < job_attempts_deadline_us(d))
+		return;
+	d->job_attempts.backoff_check_us = 0;
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
+
+		if (!worker->backing_off)
+			continue;
+		if (d->now_us >= worker->backoff_until_us)
+			worker_entry_end_backoff(worker);
+		else
+			schedule_backoff_end(d, worker);
+	}
+}
+
+uint64_t job_attempts_deadline_us(const struct director *d)
+{
+	return d->job_attempts.backoff_check_us ? d->job_attempts.backoff_check_us : UINT64_MAX;
+}

@@ -1,0 +1,54 @@
+/* State changes of a single attempt: assigned, refused or lost.
+ *
+ * These functions only stage changes. Workers are told after the commit (worker_command.h). */
+#ifndef SCHED_DIRECTOR_CONTROL_JOBS_JOB_ATTEMPTS_H
+#define SCHED_DIRECTOR_CONTROL_JOBS_JOB_ATTEMPTS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/machine/event.h"
+#include "sched/director/model/job_index.h"
+#include "sched/director/model/pending_batch.h"
+#include "sched/director/model/worker_table.h"
+#include "sched/job/job.h"
+#include "sched/proto/worker_protocol.h"
+
+struct director;
+
+struct job_attempts_state {
+	uint64_t backoff_check_us; /* earliest end of a worker's back-off; 0 if none */
+};
+
+/* Reset the timer when this node starts serving. */
+void job_attempts_reset(struct director *d);
+
+/* Assign a queued job's next attempt to `worker`, accepting the job if it is new. Returns the
+ * batch. */
+struct pending_batch *job_attempts_assign(struct director *d, struct job_entry *entry,
+					  struct worker_entry *worker, struct job *job);
+
+/* When `batch` commits, end those of the job's attempts that are cancelling or aborting. */
+void job_attempts_cancel_on_commit(struct pending_batch *batch, const struct job_entry *entry);
+
+/* When `batch` commits, tell the worker that it may forget the attempt. */
+void job_attempts_ack_on_commit(struct pending_batch *batch, struct attempt attempt,
+				const struct peer *peer);
+
+/* Count an attempt without a result against max_lost_attempts, and apply the job's on_lost policy.
+ * If only the lease has expired, pass false for `confirmed_gone`: an attempt with on_lost = hold
+ * may still be running and is left alone. */
+void job_attempts_lose(struct director *d, struct job_entry *entry, enum job_loss scope,
+		       const char *reason, bool confirmed_gone);
+
+/* The worker did not start the attempt. Back off from the worker and requeue the job, or fail it
+ * after JOB_REFUSALS_MAX refusals. Refusals caused by the worker's machine do not count. */
+void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
+				 const struct attempt_report *report, const struct peer *peer);
+
+/* Make workers whose back-off has ended available again. */
+void job_attempts_expire_backoff(struct director *d);
+
+uint64_t job_attempts_deadline_us(const struct director *d);
+
+#endif

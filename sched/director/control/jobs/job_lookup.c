@@ -1,0 +1,208 @@
+/* Resolves the job references that clients send: an id, a unique id prefix, or ID.INDEX for an
+ * array element. */
+#include "sched/director/control/jobs/job_lookup.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "core/proto/rpc.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/control/role/read_fence.h"
+#include "sched/director/control/txn.h"
+#include "sched/job/state_key.h"
+
+/* Parse the leading hex digits of a UUID, ignoring dashes after the first digit. The rest of
+ * `prefix` is zero, so it is the lowest matching id. */
+static bool parse_prefix(const char *text, struct id *prefix, uint32_t *digits)
+{
+	*prefix = id_none;
+	*digits = 0;
+	for (const char *p = text; *p; p++) {
+		static const char hex[] = "0123456789abcdef";
+		const char *digit = strchr(hex, *p | 0x20);
+
+		if (*p == '-' && p != text)
+			continue;
+		if (!digit || *digits == 32)
+			return false;
+		prefix->b[*digits / 2] |=
+			(uint8_t)((unsigned)(digit - hex) << (*digits % 2 ? 0 : 4));
+		++*digits;
+	}
+	return *digits > 0;
+}
+
+static bool id_has_prefix(struct id id, struct id prefix, uint32_t digits)
+{
+	return memcmp(id.b, prefix.b, digits / 2) == 0 &&
+	       (digits % 2 == 0 || (id.b[digits / 2] & 0xf0) == prefix.b[digits / 2]);
+}
+
+/* Find the first matching job after the key `after`. Array elements are skipped: there can be
+ * many, and they are addressed by index or full id. */
+static bool next_match(const struct director *d, struct bytes after, struct id prefix,
+		       uint32_t digits, struct id *out)
+{
+	struct bytes value, name;
+	const struct job_entry *entry;
+
+	do {
+		if (kv_next(d->map, after, &after, &value) != OK ||
+		    state_key_kind(after, &name) != STATE_JOB)
+			return false;
+		memcpy(out->b, name.data, sizeof(out->b));
+		if (!id_has_prefix(*out, prefix, digits))
+			return false;
+		entry = job_index_find(&d->jobs, *out);
+	} while (entry && job_index_parent_array(&d->jobs, entry));
+	return true;
+}
+
+/* Count the committed jobs that match: 0, 1, or 2 for several. `match` is the first. */
+static uint32_t count_matches(const struct director *d, struct id prefix, uint32_t digits,
+			      struct id *match)
+{
+	struct state_key key = state_key_job(prefix), match_key;
+	struct bytes value;
+	struct id other;
+
+	/* kv_next() excludes its start key. With 31 or 32 digits that key has full length and
+	 * may itself be a match; a shorter key sorts before all its matches. */
+	if (digits >= 31 && kv_get(d->map, state_key_bytes(&key), &value) == OK) {
+		*match = prefix;
+	} else {
+		key.len -= sizeof(prefix) - (digits + 1) / 2;
+		if (digits == 32 || !next_match(d, state_key_bytes(&key), prefix, digits, match))
+			return 0;
+	}
+	match_key = state_key_job(*match);
+	return digits < 32 && next_match(d, state_key_bytes(&match_key), prefix, digits, &other)
+		       ? 2
+		       : 1;
+}
+
+static void defer_not_found(struct director *d, const char *name, const struct reply_target *reply,
+			    struct outbox *outbox)
+{
+	if (d->job_lookup.deferred_count == DEFERRED_REQUESTS_MAX) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "too many job lookups are pending; try again", outbox);
+		return;
+	}
+	GROW(d->job_lookup.deferred, d->job_lookup.deferred_capacity,
+	     d->job_lookup.deferred_count + 1, 16);
+
+	struct deferred_not_found *deferred =
+		&d->job_lookup.deferred[d->job_lookup.deferred_count++];
+	*deferred = (struct deferred_not_found){.reply = *reply};
+	snprintf(deferred->name, sizeof(deferred->name), "%s", name);
+	read_fence_request(d);
+}
+
+/* Resolve ID.INDEX. An element can be found only while it has a record. */
+static struct job_entry *find_element(struct director *d, const char *name, const char *dot,
+				      const struct reply_target *reply, struct outbox *outbox)
+{
+	char array[JOB_REF_LEN + 1] = "", reason[REASON_TEXT_MAX] = "";
+	const struct array_state *elements;
+	struct job_entry *entry;
+	struct job job;
+	uint32_t index;
+
+	memcpy(array, name, (size_t)(dot - name));
+	entry = job_lookup(d, array, reply, outbox);
+	if (!entry)
+		return NULL;
+	elements = job_index_as_array(&d->jobs, entry);
+	if (!elements)
+		snprintf(reason, sizeof(reason), "job %.8s is not an array", array);
+	else if (text_to_u32(dot + 1, &index) != OK || !job_array_contains(&elements->range, index))
+		snprintf(reason, sizeof(reason), "array %.8s has no element %.9s; its range is %s",
+			 array, dot + 1, job_array_text(&elements->range).s);
+	else if (!(entry = job_index_find(&d->jobs, job_array_element_id(elements->job, index))) ||
+		 txn_read_job(d, entry, &job) != OK)
+		snprintf(reason, sizeof(reason), "element %s of array %.8s %s", dot + 1, array,
+			 index < elements->progress.next_index
+				 ? "has ended and is no longer in the job history"
+				 : "has not started yet");
+	if (!reason[0])
+		return entry;
+	reply_not_found(d, reply, reason, outbox);
+	return NULL;
+}
+
+struct job_entry *job_lookup(struct director *d, const char *prefix,
+			     const struct reply_target *reply, struct outbox *outbox)
+{
+	const char *dot = strchr(prefix, '.');
+	char reason[REASON_TEXT_MAX];
+	struct job_entry *entry = NULL;
+	struct id lowest, match;
+	uint32_t digits, count;
+
+	if (dot)
+		return find_element(d, prefix, dot, reply, outbox);
+	if (!parse_prefix(prefix, &lowest, &digits)) {
+		reply_refuse(d, reply, EXIT_USAGE, "not a valid job id or id prefix", outbox);
+		return NULL;
+	}
+	count = count_matches(d, lowest, digits, &match);
+	if (count > 1) {
+		snprintf(reason, sizeof(reason),
+			 "more than one job id starts with %.36s; use a longer prefix", prefix);
+		reply_refuse(d, reply, EXIT_USAGE, reason, outbox);
+		return NULL;
+	}
+	if (count == 1)
+		entry = job_index_find(&d->jobs, match);
+	if (!entry)
+		defer_not_found(d, prefix, reply, outbox);
+	return entry;
+}
+
+void job_lookup_fence_started(struct director *d, uint64_t token)
+{
+	must(token != 0);
+	for (uint32_t i = 0; i < d->job_lookup.deferred_count; i++)
+		if (d->job_lookup.deferred[i].fence_token == 0)
+			d->job_lookup.deferred[i].fence_token = token;
+}
+
+void job_lookup_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox)
+{
+	char reason[REASON_TEXT_MAX];
+	uint32_t kept = 0;
+
+	must(token != 0);
+	for (uint32_t i = 0; i < d->job_lookup.deferred_count; i++) {
+		struct deferred_not_found deferred = d->job_lookup.deferred[i];
+
+		snprintf(reason, sizeof(reason), "no job %.36s", deferred.name);
+		if (deferred.fence_token != token)
+			d->job_lookup.deferred[kept++] = deferred;
+		else if (err == OK)
+			reply_not_found(d, &deferred.reply, reason, outbox);
+		else
+			reply_refuse(d, &deferred.reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR,
+				     outbox);
+	}
+	d->job_lookup.deferred_count = kept;
+}
+
+void job_lookup_stop(struct director *d, struct outbox *outbox)
+{
+	for (uint32_t i = 0; i < d->job_lookup.deferred_count; i++)
+		reply_error(&d->job_lookup.deferred[i].reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR,
+			    outbox);
+	d->job_lookup.deferred_count = 0;
+}
+
+void job_lookup_fini(struct director *d)
+{
+	free(d->job_lookup.deferred);
+}

@@ -1,0 +1,201 @@
+/* Long polls on a job's status. */
+#include "sched/director/control/jobs/job_watch.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/must.h"
+#include "core/proto/rpc.h"
+#include "sched/api/jobs.h"
+#include "sched/auth/policy.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/jobs/arrays.h"
+#include "sched/director/control/jobs/wait_reason.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/control/role/failover.h"
+#include "sched/director/control/txn.h"
+
+void job_watch_init(struct director *d)
+{
+	waiters_init(&d->job_watch.waiters);
+}
+
+void job_watch_fini(struct director *d)
+{
+	waiters_fini(&d->job_watch.waiters);
+}
+
+/* A pre-assigned job appears queued until it is sent, and while it is being withdrawn. Its attempt
+ * may still move to another worker, and a client would wait for output on the wrong one. */
+static enum err read_visible_job(const struct director *d, const struct job_entry *entry,
+				 struct job *job)
+{
+	enum err err = txn_read_job(d, entry, job);
+
+	if (err == OK && job->state == JOB_EXECUTING &&
+	    (entry->unsent || entry->attempt < job->attempt))
+		job_withdraw(job);
+	return err;
+}
+
+static uint64_t current_cursor(const struct director *d, const struct job_entry *entry,
+			       const struct job *job)
+{
+	return job_cursor(job, job_entry_is_unknown(entry),
+			  job->state == JOB_QUEUED && !failover_may_assign(d));
+}
+
+/* The result borrows d->scratch.record. It is empty for a job with one step. */
+static struct bytes encode_step_names(struct director *d, const struct job_spec *spec)
+{
+	uint32_t count = job_spec_step_count(spec);
+	struct pack p;
+
+	if (count == 1)
+		return (struct bytes){0};
+	buffer_clear(&d->scratch.record);
+	pack_init(&p, &d->scratch.record);
+	pack_array(&p, count);
+	for (uint32_t i = 0; i < count; i++)
+		pack_str(&p, job_spec_step(spec, i).name);
+	must(pack_err(&p) == OK);
+	return buffer_bytes(&d->scratch.record);
+}
+
+static void send_status(struct director *d, const struct job_entry *entry,
+			const struct reply_target *reply, struct outbox *outbox)
+{
+	struct job_status status = {.job = entry->id, .unknown = job_entry_is_unknown(entry)};
+	char text[REASON_TEXT_MAX];
+	struct job job;
+	enum err err;
+
+	if (read_visible_job(d, entry, &job) != OK) {
+		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
+		return;
+	}
+	status.state = job.state;
+	status.worker = job.worker;
+	status.step = job.step;
+	status.attempt = job.attempt;
+	status.exit_code = job.exit_code;
+	status.signal = job.signal;
+	status.out_size = job.out_size;
+	status.err_size = job.err_size;
+	if (policy_may_manage(&reply->caller, job.uid, job.owner)) {
+		status.out_tail = job.out_tail;
+		status.err_tail = job.err_tail;
+	}
+	status.cursor = current_cursor(d, entry, &job);
+	status.step_count = job_spec_step_count(&job.spec);
+	status.step_results = job.step_results;
+	status.parallel_steps = job.parallel_steps;
+	status.step_names = encode_step_names(d, &job.spec);
+	status.archived_unsuccessful = job.archived_unsuccessful;
+	status.is_array = job_is_array(&job);
+	if (!id_is_none(job.worker))
+		failover_node_name(d, job.worker, status.worker_name);
+	memcpy(status.reason, job.reason, sizeof(status.reason));
+	if (job.state == JOB_QUEUED && !status.reason[0])
+		snprintf(status.reason, sizeof(status.reason), "%.127s",
+			 wait_reason_queued(d, entry, text));
+	if (job.state == JOB_PENDING)
+		snprintf(status.reason, sizeof(status.reason), "%.127s",
+			 wait_reason_pending(d, &job, text));
+	if (job.state == JOB_QUEUED && job_is_array(&job) &&
+	    arrays_count_elements(d, entry, &job).running > 0)
+		snprintf(status.reason, sizeof(status.reason), "%.127s",
+			 arrays_progress_text(d, entry, &job, text));
+	status.held = job.state == JOB_QUEUED && !failover_may_assign(d);
+	buffer_clear(&d->scratch.body);
+	err = job_status_encode(&status, &d->scratch.body);
+	must(err == OK);
+	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+}
+
+static void refuse_at_limit(struct director *d, const struct reply_target *reply,
+			    struct outbox *outbox)
+{
+	char error[128];
+
+	snprintf(error, sizeof(error),
+		 "too many clients are waiting: the limit is %u per job and %u in all; try again",
+		 WAITERS_PER_JOB_MAX, WAITERS_MAX);
+	reply_refuse(d, reply, EXIT_NO_DIRECTOR, error, outbox);
+}
+
+void job_watch_add(struct director *d, const struct job_entry *entry,
+		   const struct job_wait_request *args, const struct reply_target *reply,
+		   struct outbox *outbox)
+{
+	uint64_t wait_ms = args->wait_ms < LONG_POLL_MAX_MS ? args->wait_ms : LONG_POLL_MAX_MS;
+	struct waiter waiter = {.job = entry->id,
+				.reply = *reply,
+				.cursor = args->cursor,
+				.deadline_us = d->now_us + wait_ms * 1000};
+	struct job job;
+
+	if (read_visible_job(d, entry, &job) != OK)
+		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
+	else if (wait_ms == 0 || job_cursor_changed(current_cursor(d, entry, &job), args->cursor))
+		send_status(d, entry, reply, outbox);
+	else if (waiters_add(&d->job_watch.waiters, &waiter) != OK)
+		refuse_at_limit(d, reply, outbox);
+}
+
+void job_watch_notify(struct director *d, const struct job_entry *entry, struct outbox *outbox)
+{
+	struct waiter *waiter;
+	struct job job;
+
+	entry = entry->parent ? entry->parent : entry;
+	if (!waiters_has(&d->job_watch.waiters, entry->id) ||
+	    read_visible_job(d, entry, &job) != OK)
+		return;
+	const uint64_t cursor = current_cursor(d, entry, &job);
+
+	for (uint32_t i = 0; i < WAITER_BATCH; i++) {
+		waiter = waiters_take_changed(&d->job_watch.waiters, entry->id, cursor);
+		if (!waiter)
+			return;
+		send_status(d, entry, &waiter->reply, outbox);
+		free(waiter);
+	}
+	waiters_expire_changed(&d->job_watch.waiters, entry->id, cursor, d->now_us);
+}
+
+void job_watch_turn(struct director *d, struct outbox *outbox)
+{
+	struct waiter *waiter;
+
+	while ((waiter = waiters_take_expired(&d->job_watch.waiters, d->now_us))) {
+		const struct job_entry *entry = job_index_find(&d->jobs, waiter->job);
+
+		if (entry)
+			send_status(d, entry, &waiter->reply, outbox);
+		else
+			reply_not_found(d, &waiter->reply, ERROR_JOB_GONE, outbox);
+		free(waiter);
+	}
+}
+
+uint64_t job_watch_deadline_us(const struct director *d)
+{
+	return d->job_watch.waiters.next_deadline_us;
+}
+
+void job_watch_link_down(struct director *d, uint64_t link)
+{
+	waiters_remove_link(&d->job_watch.waiters, link);
+}
+
+void job_watch_stop(struct director *d, struct outbox *outbox)
+{
+	struct waiter *waiter;
+
+	while ((waiter = waiters_take_any(&d->job_watch.waiters))) {
+		reply_error(&waiter->reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
+		free(waiter);
+	}
+}

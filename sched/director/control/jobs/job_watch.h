@@ -1,0 +1,46 @@
+/* Long polls on a job's status.
+ *
+ * A client sends the cursor of the last status it saw. The response is held until the job's
+ * cursor differs or the wait times out. */
+#ifndef SCHED_DIRECTOR_CONTROL_JOBS_JOB_WATCH_H
+#define SCHED_DIRECTOR_CONTROL_JOBS_JOB_WATCH_H
+
+#include <stdint.h>
+
+#include "core/machine/outbox.h"
+#include "sched/api/jobs.h"
+#include "sched/director/model/job_index.h"
+#include "sched/director/model/pending_batch.h"
+#include "sched/director/model/waiter.h"
+
+struct director;
+
+struct job_watch_state {
+	struct waiters waiters;
+};
+
+void job_watch_init(struct director *d);
+
+void job_watch_fini(struct director *d);
+
+/* Send the job's status now if it has changed or the client does not want to wait; otherwise
+ * hold the request. */
+void job_watch_add(struct director *d, const struct job_entry *entry,
+		   const struct job_wait_request *args, const struct reply_target *reply,
+		   struct outbox *outbox);
+
+/* Respond to the job's waiters whose cursor is out of date. `entry` may be a parallel step. */
+void job_watch_notify(struct director *d, const struct job_entry *entry, struct outbox *outbox);
+
+/* Send the current status to waiters that have timed out. */
+void job_watch_turn(struct director *d, struct outbox *outbox);
+
+uint64_t job_watch_deadline_us(const struct director *d);
+
+/* Drop the waiters on a closed link. */
+void job_watch_link_down(struct director *d, uint64_t link);
+
+/* Tell all waiters to retry with the next director. */
+void job_watch_stop(struct director *d, struct outbox *outbox);
+
+#endif

@@ -1,0 +1,23 @@
+/* Scheduling of jobs that can continue only on the worker that has their shared workdir.
+ *
+ * They wait in that worker's own queue and go before all other jobs there. */
+#ifndef SCHED_DIRECTOR_CONTROL_JOBS_PINNED_JOBS_H
+#define SCHED_DIRECTOR_CONTROL_JOBS_PINNED_JOBS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "sched/director/model/worker_table.h"
+
+struct director;
+
+/* Whether the workdirs on this worker count as lost: its lease or drain deadline has expired. */
+bool pinned_jobs_worker_is_lost(const struct director *d, const struct worker_entry *worker);
+
+/* Assign pinned jobs whose worker has a slot, and apply on_lost to those whose worker is lost. */
+void pinned_jobs_turn(struct director *d);
+
+/* The next lease expiry of a detached worker that has pinned jobs. */
+uint64_t pinned_jobs_deadline_us(const struct director *d);
+
+#endif

@@ -1,0 +1,222 @@
+/* Garbage collection of ended jobs and expired idempotency keys. */
+#include "sched/director/control/jobs/retention.h"
+
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/jobs/arrays.h"
+#include "sched/director/control/txn.h"
+#include "sched/job/idempotency.h"
+#include "sched/job/state_key.h"
+
+#define KEY_SCAN_INTERVAL_US 60000000u /* between scans */
+#define KEY_SCAN_PAUSE_US    100000u   /* between the chunks of one scan */
+#define SECOND_US            UINT64_C(1000000)
+#define KEY_PERIOD_US        (GENERATED_KEY_TTL_S * SECOND_US)
+/* Long enough for a waiting client to read the result. */
+#define NEARLY_FULL_KEEP_S 60u
+/* Few, because they are checked again and again. */
+#define AWAITED_PER_TURN 16u
+
+void retention_init(struct director *d)
+{
+	buffer_init(&d->retention.key_cursor, STATE_KEY_MAX);
+}
+
+void retention_fini(struct director *d)
+{
+	buffer_fini(&d->retention.key_cursor);
+}
+
+/* --- Jobs --- */
+
+static struct job_entry *entry_of(struct history_node *node)
+{
+	return (struct job_entry *)((char *)node - offsetof(struct job_entry, history));
+}
+
+/* An array goes only after its elements, and a prerequisite only after its dependents are done
+ * with it. */
+static void evict(struct director *d, struct job_entry *entry)
+{
+	struct state_key key = state_key_job(entry->id);
+	struct pending_batch *batch;
+
+	if (!job_entry_is_committed(entry))
+		return;
+	if (dependency_index_has_dependents(&d->jobs.dependencies, entry->id)) {
+		job_history_move(&d->jobs.history, &entry->history, HISTORY_AWAITED);
+		return;
+	}
+	if (!arrays_purge_elements(d, entry, &d->retention.history_token))
+		return;
+	batch = pending_batches_current(&d->batches);
+	pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+	pending_batch_add_job(batch, entry->id);
+	job_index_set_pending(&d->jobs, entry, batch->token);
+	d->retention.history_token = batch->token;
+}
+
+static void sweep_class(struct director *d, enum history_class history_class,
+			struct retention_rule rule, uint32_t budget)
+{
+	struct history_node *node = TAILQ_FIRST(&d->jobs.history.nodes[history_class]);
+	const uint64_t now_us = clock_step_expiry_us(&d->wall_clock.step);
+
+	for (uint32_t count = d->jobs.history.counts[history_class];
+	     node && count > 0 && budget > 0; count--, budget--) {
+		struct job_entry *entry = entry_of(node);
+
+		node = TAILQ_NEXT(node, link);
+		if (count > rule.max_count || entry->ended_us + rule.keep_us < now_us)
+			evict(d, entry);
+		else if (entry->ended_us <= d->wall_us + CLOCK_STEP_MIN_US)
+			return; /* only a job that ended in the future has older ones behind it */
+	}
+}
+
+static bool is_nearly_full(const struct director *d)
+{
+	return kv_size(d->map) > d->config.state_max / 4 * 3;
+}
+
+/* The records of large jobs could fill the state long before their number reaches its limit. */
+static struct retention_rule success_rule(const struct director *d, uint32_t max_count)
+{
+	return (struct retention_rule){
+		max_count,
+		SECOND_US * (is_nearly_full(d) ? NEARLY_FULL_KEEP_S : d->config.history_keep_s)};
+}
+
+static struct retention_rule failure_rule(const struct director *d, uint32_t default_count)
+{
+	return (struct retention_rule){d->config.failed_max ? d->config.failed_max : default_count,
+				       SECOND_US * d->config.history_keep_s};
+}
+
+/* Result files are found through the elements' records, so only a lack of space limits them. */
+static struct retention_rule kept_elements_rule(const struct director *d)
+{
+	return (struct retention_rule){is_nearly_full(d) ? d->config.elements_max : JOBS_MAX,
+				       SECOND_US * d->config.history_keep_s};
+}
+
+static void sweep_history(struct director *d)
+{
+	const struct retention_rule by_age = {UINT32_MAX, SECOND_US * d->config.history_keep_s};
+	const struct retention_rule for_elements[ELEMENT_OUTCOME_COUNT] = {
+		[ELEMENT_SUCCEEDED] = success_rule(d, d->config.elements_max),
+		[ELEMENT_FAILED] = failure_rule(d, d->config.elements_max)};
+
+	sweep_class(d, HISTORY_ARCHIVED, success_rule(d, d->config.history_max), SWEEP_PER_TURN);
+	sweep_class(d, HISTORY_FAILED, failure_rule(d, d->config.history_max), SWEEP_PER_TURN);
+	sweep_class(d, HISTORY_KEPT, by_age, SWEEP_PER_TURN);
+	sweep_class(d, HISTORY_AWAITED, (struct retention_rule){0}, AWAITED_PER_TURN);
+	if (!d->retention.history_token)
+		d->retention.history_token = arrays_sweep(d, for_elements, kept_elements_rule(d));
+}
+
+/* --- Idempotency keys --- */
+
+/* Whether the key is a user's, and so subject to keys_max. */
+static bool is_user_key(struct bytes name)
+{
+	char key[JOB_KEY_MAX + 1];
+	uint64_t created_us;
+
+	snprintf(key, sizeof(key), "%.*s", (int)name.len, (const char *)name.data);
+	return !idempotency_key_time(key, &created_us);
+}
+
+/* Decide whether a key stays, and if so count it. */
+static bool keep_key(struct director *d, struct bytes name, struct bytes value)
+{
+	const uint64_t now_us = clock_step_expiry_us(&d->wall_clock.step);
+	struct idempotency_record record;
+
+	if (idempotency_record_decode(value, &record) != OK || record.expires_us < now_us)
+		return false;
+	if (!is_user_key(name))
+		return true;
+	const struct job_entry *job = job_index_find(&d->jobs, record.job);
+	const uint64_t period = (record.expires_us - now_us) / KEY_PERIOD_US;
+
+	if (record.expires_us < d->retention.key_cutoff_us && (!job || job->ended))
+		return false;
+	d->retention.keys_by_expiry[period < KEY_PERIODS ? period : KEY_PERIODS - 1]++;
+	return true;
+}
+
+/* If there are too many keys, let the next scan delete the oldest. Those of the latest period always
+ * stay, because their clients may still be retrying. */
+static void finish_key_scan(struct director *d, struct outbox *outbox)
+{
+	struct retention_state *state = &d->retention;
+	uint32_t period = KEY_PERIODS - 1, count = state->keys_by_expiry[period];
+
+	while (period > 0 && count + state->keys_by_expiry[period - 1] <= d->config.keys_max)
+		count += state->keys_by_expiry[--period];
+	if (period > 0 && state->key_cutoff_us == 0)
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "too many idempotency keys, the oldest expire early: limit=%u kept_s=%u",
+			   d->config.keys_max, (KEY_PERIODS - period) * GENERATED_KEY_TTL_S);
+	state->key_cutoff_us =
+		period > 0 ? clock_step_expiry_us(&d->wall_clock.step) + period * KEY_PERIOD_US : 0;
+	state->key_scan_us = d->now_us + KEY_SCAN_INTERVAL_US;
+	memset(state->keys_by_expiry, 0, sizeof(state->keys_by_expiry));
+	buffer_clear(&state->key_cursor);
+}
+
+/* Scan the next chunk of idempotency keys. */
+static void sweep_keys(struct director *d, struct outbox *outbox)
+{
+	struct bytes key, value, name;
+
+	if (d->retention.keys_token || d->now_us < d->retention.key_scan_us)
+		return;
+	key = d->retention.key_cursor.len ? buffer_bytes(&d->retention.key_cursor)
+					  : state_key_prefix(STATE_IDEMPOTENCY);
+	d->retention.key_scan_us = d->now_us + KEY_SCAN_PAUSE_US;
+	for (uint32_t left = SWEEP_PER_TURN; left > 0; left--) {
+		enum err err;
+
+		if (kv_next(d->map, key, &key, &value) != OK ||
+		    state_key_kind(key, &name) != STATE_IDEMPOTENCY) {
+			finish_key_scan(d, outbox);
+			return;
+		}
+		if (!keep_key(d, name, value)) {
+			struct pending_batch *batch = pending_batches_current(&d->batches);
+
+			/* Advance the batch timestamp, so that a later director with a slower
+			 * clock also considers the key expired. */
+			(void)txn_stamp(d);
+			pending_batch_delete(&d->batches, batch, key);
+			d->retention.keys_token = batch->token;
+		}
+		buffer_clear(&d->retention.key_cursor);
+		err = buffer_append(&d->retention.key_cursor, key);
+		must(err == OK);
+	}
+}
+
+void retention_turn(struct director *d, struct outbox *outbox)
+{
+	must(d->serving);
+	if (!d->retention.history_token)
+		sweep_history(d);
+	sweep_keys(d, outbox);
+	line_records_sweep(d);
+}
+
+void retention_batch_done(struct director *d, uint64_t token)
+{
+	must(token != 0);
+	if (d->retention.history_token == token)
+		d->retention.history_token = 0;
+	if (d->retention.keys_token == token)
+		d->retention.keys_token = 0;
+}

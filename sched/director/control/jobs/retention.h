@@ -1,0 +1,39 @@
+/* Garbage collection of ended jobs and expired idempotency keys.
+ *
+ * Each turn stages a bounded number of deletions in the ordinary batches. There is no timer,
+ * because other activity triggers turns often enough. */
+#ifndef SCHED_DIRECTOR_CONTROL_JOBS_RETENTION_H
+#define SCHED_DIRECTOR_CONTROL_JOBS_RETENTION_H
+
+#include <stdint.h>
+
+#include "core/base/bytes.h"
+#include "core/base/limits.h"
+#include "core/machine/outbox.h"
+
+#define KEY_PERIODS (USER_KEY_TTL_S / GENERATED_KEY_TTL_S)
+
+struct director;
+
+struct retention_state {
+	/* Pending batches with deletions; 0 if none. Each sweep waits for its previous batch. */
+	uint64_t history_token;
+	uint64_t keys_token;
+
+	uint64_t key_scan_us;     /* when the key scan continues */
+	struct buffer key_cursor; /* last key visited; empty between scans */
+	/* Users' keys so far in this scan, by the periods that they have left. */
+	uint32_t keys_by_expiry[KEY_PERIODS];
+	uint64_t key_cutoff_us; /* users' keys that expire before this go now; 0 if none */
+};
+
+void retention_init(struct director *d);
+
+void retention_fini(struct director *d);
+
+void retention_turn(struct director *d, struct outbox *outbox);
+
+/* Call when a batch has committed or failed. */
+void retention_batch_done(struct director *d, uint64_t token);
+
+#endif

@@ -1,0 +1,76 @@
+/* A job's progress from one attempt to the next: further steps, retries and the shared workdir. */
+#include "sched/director/control/jobs/steps.h"
+
+#include "sched/director/control/context.h"
+#include "sched/director/control/jobs/pinned_jobs.h"
+#include "sched/director/control/role/failover.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/control/workers/worker_admin.h"
+
+/* A worker may run the next step of its job even while it accepts no other jobs. */
+static bool may_continue(const struct director *d, const struct worker_entry *worker)
+{
+	return failover_may_assign(d) && worker && worker_entry_is_reconciled(worker) &&
+	       !worker_admin_drain_expired(d, worker);
+}
+
+struct pending_batch *steps_finish_attempt(struct director *d, struct job_entry *entry,
+					   struct job *job, const struct attempt_report *report)
+{
+	struct worker_entry *worker = entry->worker;
+	bool continues = job_finish_attempt(job, report, txn_stamp(d), &d->scratch.step_results);
+	struct pending_batch *batch;
+
+	if (continues && !may_continue(d, worker)) {
+		job_requeue(job, "its next step waits for the worker");
+		continues = false;
+	}
+	if (continues)
+		job->worker_boot = worker->boot;
+	/* Timers follow the wall clock; txn_stamp() can be ahead of it. */
+	if (job->state == JOB_SCHEDULED)
+		job->due_us = d->wall_us + job_retry_backoff_us(job);
+	batch = txn_stage_job(d, entry, job);
+	if (continues)
+		pending_batch_on_commit(batch,
+					&(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,
+								.subject = job->id,
+								.attempt = job_attempt(job)});
+	return batch;
+}
+
+bool steps_workdir_is_obsolete(const struct director *d, struct attempt run, struct id node,
+			       bool *known)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, run.job);
+	struct job job;
+
+	*known = !entry || job_entry_is_committed(entry);
+	if (!entry || !*known || txn_read_job(d, entry, &job) != OK)
+		return *known;
+	return job.state == JOB_DONE || job.state == JOB_CANCELLED ||
+	       !id_equal(job.workdir_worker, node) || job.workdir_attempt != run.number;
+}
+
+/* Whether the job would wait in vain for the worker with its shared workdir. */
+static bool workdir_is_lost(const struct director *d, const struct job *job)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, job->workdir_worker);
+
+	if (id_is_none(job->workdir_worker) || job->spec.on_lost == ON_LOST_HOLD)
+		return job_workdir_is_lost(job);
+	return !worker || pinned_jobs_worker_is_lost(d, worker);
+}
+
+void steps_retry_job(struct director *d, struct job *job)
+{
+	job->losses = (struct job_losses){0};
+	if (workdir_is_lost(d, job))
+		job_reset_steps(job, &d->scratch.step_results);
+	if (job->parallel_steps.len > 0)
+		parallel_apply_action(job, JOB_ACTION_RETRY, txn_stamp(d), txn_step_buffers(d));
+	else
+		job_retry(job);
+	if (job_is_array(job))
+		job->progress.retried_us = txn_stamp(d);
+}

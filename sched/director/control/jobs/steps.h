@@ -1,0 +1,28 @@
+/* A job's progress from one attempt to the next: further steps, retries and the shared workdir. */
+#ifndef SCHED_DIRECTOR_CONTROL_JOBS_STEPS_H
+#define SCHED_DIRECTOR_CONTROL_JOBS_STEPS_H
+
+#include <stdbool.h>
+
+#include "sched/director/model/job_index.h"
+#include "sched/director/model/pending_batch.h"
+#include "sched/job/job.h"
+#include "sched/proto/worker_protocol.h"
+
+struct director;
+
+/* Stage an attempt's result and return the batch. If the same worker continues, the same record
+ * assigns the next attempt and the job keeps its slot. */
+struct pending_batch *steps_finish_attempt(struct director *d, struct job_entry *entry,
+					   struct job *job, const struct attempt_report *report);
+
+/* Whether `node` may delete the shared workdir that attempt `run` created. `known` is false
+ * while the job has an uncommitted change. */
+bool steps_workdir_is_obsolete(const struct director *d, struct attempt run, struct id node,
+			       bool *known);
+
+/* Change `job` for an operator's retry; the caller stages it. The job resumes at the failed
+ * step, or at the first if its workdir is lost. An array retries its failed elements. */
+void steps_retry_job(struct director *d, struct job *job);
+
+#endif

@@ -1,0 +1,159 @@
+/* Explanations of why a job is not making progress. */
+#include "sched/director/control/jobs/wait_reason.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/control/role/failover.h"
+#include "sched/director/model/role_monitor.h"
+#include "sched/job/dependency.h"
+
+void wait_reason_init(struct director *d)
+{
+	d->wait_reason_cache = calloc(1, sizeof(*d->wait_reason_cache));
+	must(d->wait_reason_cache);
+}
+
+void wait_reason_fini(struct director *d)
+{
+	free(d->wait_reason_cache);
+}
+
+void wait_reason_invalidate(struct director *d)
+{
+	d->wait_reason_cache->class_serial = 0;
+}
+
+static const char *pinned_reason(const struct director *d, const struct job_entry *entry,
+				 char out[REASON_TEXT_MAX])
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, entry->worker_id);
+	const char *obstacle =
+		worker ? worker_entry_reject_reason(&d->workers, worker) : "not known";
+	char name[NAME_MAX_LEN + 1];
+
+	const enum fit fit = obstacle ? FIT_OK : fit_check_pinned(worker, entry);
+	if (fit != FIT_OK) {
+		snprintf(out, REASON_TEXT_MAX,
+			 "no room on %.40s, which has its working directory: %.70s",
+			 worker_entry_name(worker, name),
+			 fit_reason(worker, &entry->flow->job_class->size, fit).s);
+		return out;
+	}
+	snprintf(out, REASON_TEXT_MAX, "worker %s, which has its working directory, is %s",
+		 worker ? worker_entry_name(worker, name) : "",
+		 obstacle ? obstacle : "available; the job starts next");
+	return out;
+}
+
+const char *wait_reason_queued(const struct director *d, const struct job_entry *entry,
+			       char out[REASON_TEXT_MAX])
+{
+	struct placement_requirements requirements;
+
+	entry = job_entry_queued_step(entry);
+	if (!entry->flow) {
+		snprintf(out, REASON_TEXT_MAX, "the job is ending");
+		return out;
+	}
+	if (d->failover.split_brain) {
+		snprintf(out, REASON_TEXT_MAX, "%s", failover_check_writable(d));
+		return out;
+	}
+	if (d->failover.holding)
+		return role_held_text(&d->failover.held, out);
+	if (entry->pinned && failover_may_assign(d))
+		return pinned_reason(d, entry, out);
+	if (!failover_may_assign(d)) {
+		snprintf(out, REASON_TEXT_MAX, "scheduling is paused while the director changes");
+	} else {
+		struct wait_reason_cache *cache = d->wait_reason_cache;
+
+		if (cache->class_serial != entry->flow->job_class->serial ||
+		    cache->computed_us != d->now_us) {
+			requirements = placement_flow_requirements(&d->workers, entry->flow);
+			placement_pending_reason(&d->workers, &requirements, cache->reason);
+		}
+		cache->class_serial = entry->flow->job_class->serial;
+		cache->computed_us = d->now_us;
+		memcpy(out, cache->reason, sizeof(cache->reason));
+	}
+	return out;
+}
+
+void wait_reason_warning(const struct director *d, struct id job, char out[PLACEMENT_REASON_MAX])
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, job);
+
+	out[0] = '\0';
+	if (!entry || !entry->flow)
+		return;
+	const struct placement_requirements requirements =
+		placement_flow_requirements(&d->workers, entry->flow);
+	placement_warning(&requirements, out);
+}
+
+const char *wait_reason_pending(const struct director *d, const struct job *job,
+				char out[REASON_TEXT_MAX])
+{
+	struct dependency_reader reader = dependencies_read(job->spec.dependencies);
+	uint32_t count = 0;
+	const struct job_entry *entry;
+	struct job_dependency first, next;
+	struct id id;
+	size_t len;
+
+	out[0] = '\0';
+	if (reader.left == 0)
+		return out;
+	first = dependencies_at(job->spec.dependencies, 0);
+	while (dependencies_next(&reader, &next)) { /* a long list includes some that are met */
+		entry = id_parse(next.job, &id) == OK ? job_index_find(&d->jobs, id) : NULL;
+		if (entry && !entry->ended && count++ == 0)
+			first = next;
+	}
+	entry = id_parse(first.job, &id) == OK ? job_index_find(&d->jobs, id) : NULL;
+	len = (size_t)snprintf(out, REASON_TEXT_MAX, "waits for job %.8s (%s)", first.job,
+			       entry ? job_state_name(entry->state) : "gone");
+	if (count > 1)
+		snprintf(out + len, REASON_TEXT_MAX - len, " and %u more", count - 1);
+	return out;
+}
+
+const char *wait_reason_unreachable(const struct director *d, const struct job_entry *entry,
+				    char reason[REASON_TEXT_MAX])
+{
+	char name[NAME_MAX_LEN + 1];
+	uint64_t expiry_us;
+
+	entry = job_entry_unreachable_step(entry);
+	if (!entry)
+		return NULL;
+	if (!entry->worker) {
+		snprintf(reason, REASON_TEXT_MAX,
+			 "the job's worker is unreachable, so its state is unknown");
+		return reason;
+	}
+	worker_entry_name(entry->worker, name);
+	expiry_us = worker_entry_lease_expiry_us(entry->worker, d->config.lease_ms);
+	if (job_entry_is_stale(entry))
+		snprintf(reason, REASON_TEXT_MAX,
+			 "worker %.64s was removed and came back with this job; run `witan node "
+			 "restore` or `witan node discard`",
+			 name);
+	else if (entry->on_lost == ON_LOST_HOLD || expiry_us <= d->now_us)
+		snprintf(reason, REASON_TEXT_MAX,
+			 "worker %.64s is unreachable; the job's state is unknown until it returns",
+			 name);
+	else
+		snprintf(reason, REASON_TEXT_MAX,
+			 "worker %.64s is unreachable; the job will be marked lost in %" PRIu64
+			 " s",
+			 name, (expiry_us - d->now_us) / 1000000 + 1);
+	return reason;
+}

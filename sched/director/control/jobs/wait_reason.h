@@ -1,0 +1,47 @@
+/* Explanations of why a job is not making progress.
+ *
+ * Each function writes its text into the caller's buffer and returns that buffer. */
+#ifndef SCHED_DIRECTOR_CONTROL_JOBS_WAIT_REASON_H
+#define SCHED_DIRECTOR_CONTROL_JOBS_WAIT_REASON_H
+
+#include <stdint.h>
+
+#include "sched/director/control/reply.h"
+#include "sched/director/model/job_index.h"
+#include "sched/director/placement/placement.h"
+#include "sched/job/job.h"
+
+struct director;
+
+/* The last placement explanation. Computing one scans all workers, and a listing needs the same
+ * one for every job of a class. */
+struct wait_reason_cache {
+	uint64_t class_serial; /* 0 if empty */
+	uint64_t computed_us;
+	char reason[REASON_TEXT_MAX];
+};
+
+void wait_reason_init(struct director *d);
+
+void wait_reason_fini(struct director *d);
+
+/* Call when the job index is rebuilt, which renumbers the job classes. */
+void wait_reason_invalidate(struct director *d);
+
+/* Why a queued job has not been assigned. */
+const char *wait_reason_queued(const struct director *d, const struct job_entry *entry,
+			       char out[REASON_TEXT_MAX]);
+
+/* Which prerequisite a pending job waits for. Empty if it has none. */
+const char *wait_reason_pending(const struct director *d, const struct job *job,
+				char out[REASON_TEXT_MAX]);
+
+/* Why a job's state is unknown: its worker is unreachable, or the job is stale. Returns NULL if
+ * neither applies. */
+const char *wait_reason_unreachable(const struct director *d, const struct job_entry *entry,
+				    char reason[REASON_TEXT_MAX]);
+
+/* The warning for the submitter of a job that is larger than every worker, or "". */
+void wait_reason_warning(const struct director *d, struct id job, char out[PLACEMENT_REASON_MAX]);
+
+#endif

@@ -1,0 +1,156 @@
+/* The director role: taking it over, handing it to another scheduler, and holding it for a
+ * stopped one.
+ *
+ * The `role` record names the director. The `held` record, called the marker, reserves the role
+ * for one node. A director that shuts down commits a marker for itself; one that hands over
+ * commits a marker for its successor. Both do so before leadership moves. Nothing new is
+ * assigned until the named node leads and deletes the marker in its first batch. A new leader
+ * can therefore tell how it got the role: a marker for itself means a return or a switch-over,
+ * and no marker means that its predecessor was lost.
+ *
+ * A leader that finds a marker for another node is holding. It does everything except assign,
+ * and transfers leadership as soon as that node is a reachable, up-to-date voter. It takes the
+ * role itself if that node is replaced as a voter, an operator switches over, or the marker
+ * expires. */
+#ifndef SCHED_DIRECTOR_CONTROL_ROLE_FAILOVER_H
+#define SCHED_DIRECTOR_CONTROL_ROLE_FAILOVER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/machine/notification.h"
+#include "core/machine/outbox.h"
+#include "sched/api/role.h"
+#include "sched/director/model/pending_batch.h"
+#include "sched/director/model/role_codec.h"
+#include "sched/job/state_key.h"
+
+struct director;
+
+/*        switch-over --wait           local jobs ended           marker committed
+ *   NONE -----------------> WAITING -----------------> MARKING -----------------> TRANSFERRING
+ *    ^ |                                                  ^                            |
+ *    | +------------- switch-over, shutdown --------------+                            |
+ *    +--------------- another node leads, or none took over in time -------------------+ */
+enum handover_phase {
+	HANDOVER_NONE,
+	HANDOVER_WAITING,      /* no new jobs for this node's own worker */
+	HANDOVER_MARKING,      /* no new jobs for any worker from here on */
+	HANDOVER_TRANSFERRING, /* leadership is moving; nothing more is proposed */
+};
+
+struct handover {
+	enum handover_phase phase;
+	bool for_shutdown; /* send NOTIFY_STOPPED when it ends */
+	struct id target;  /* id_none lets the store choose */
+	struct held_record marker;
+	bool reply_pending; /* a client waits at `reply` */
+	struct reply_target reply;
+	uint64_t started_us;
+	uint64_t deadline_us; /* of the current phase */
+	uint64_t retry_us;    /* when to repeat the marker or the transfer request */
+};
+
+struct failover_state {
+	/* The records as applied. */
+	bool has_role;
+	struct role_record role;
+	bool has_held;
+	struct held_record held;
+
+	/* Taking the role. */
+	bool role_dirty; /* next_role has yet to be staged */
+	struct role_record next_role;
+	struct id previous_leader;
+	uint64_t leader_lost_us; /* last contact with a lost predecessor; 0 if none was lost */
+
+	/* Holding it for another node. */
+	bool holding;
+	uint64_t hand_back_us; /* earliest time of the next transfer request */
+	bool override_pending; /* an operator ended the hold and waits at override_reply */
+	struct reply_target override_reply;
+
+	/* Giving it up. */
+	struct handover handover;
+	bool shutting_down;
+
+	/* A sibling generation of the store exists. Nothing is accepted or assigned. */
+	bool split_brain;
+	/* Workers may attach while they still hold attempts of this store. */
+	struct id retired_store;
+	struct id generation_id; /* none in generation 1 */
+	uint64_t restored_us; /* wall-clock time of the restore that began the generation, or 0 */
+};
+
+/* Whether new attempts may be assigned. */
+bool failover_may_assign(const struct director *d);
+
+/* Whether batches may be proposed. */
+bool failover_may_commit(const struct director *d);
+
+/* Returns NULL if new jobs and definitions may be accepted, otherwise a static error message. */
+const char *failover_check_writable(const struct director *d);
+
+/* Whether a handover is in progress or the role record has yet to be staged. */
+bool failover_in_progress(const struct director *d);
+
+/* Write a node's name, or its id if the name is unknown, and return `out`. Empty for id_none. */
+const char *failover_node_name(const struct director *d, struct id id, char out[NAME_MAX_LEN + 1]);
+
+/* Number of attempts assigned to this node's own worker. */
+uint32_t failover_local_attempts(const struct director *d);
+
+/* Apply the `role` or `held` record. An empty value is a deletion. */
+void failover_apply_record(struct director *d, enum state_kind kind, struct bytes value);
+
+/* Read both records from the map. */
+void failover_load(struct director *d);
+
+/* Handle NOTIFY_GENERATION: audit the operator action that created the current store generation.
+ * The record is keyed by the action's time, so only one director writes it. */
+void failover_handle_generation(struct director *d, const struct notification *notification);
+
+void failover_set_split_brain(struct director *d, bool split_brain);
+
+/* Take or hold the role when this node starts serving. */
+void failover_start(struct director *d, struct outbox *outbox);
+
+/* Hand the role to a ready standby and respond when it leads or the handover fails. Unless
+ * `args->force` is set, first wait for the jobs on this node's worker. No handover may be in
+ * progress. */
+void failover_switch_over(struct director *d, struct id target,
+			  const struct switchover_request *args, const struct reply_target *reply);
+
+/* Drop a switch-over that still waits for local jobs if its client used this link. */
+void failover_link_down(struct director *d, uint64_t link);
+
+/* The role record or the marker has committed. */
+void failover_committed(struct director *d, const struct commit_action *action,
+			struct outbox *outbox);
+
+/* The role record or the marker failed to commit. It is staged again after the commit back-off. */
+void failover_rolled_back(struct director *d, const struct commit_action *action);
+
+/* This node stops serving. A switch-over that is transferring stays open until the new leader is
+ * known. */
+void failover_stop(struct director *d, struct outbox *outbox);
+
+/* Handle NOTIFY_LEADER while not serving: remember the leader and conclude a handover. */
+void failover_handle_leader(struct director *d, const struct notification *notification,
+			    struct outbox *outbox);
+
+/* Handle NOTIFY_STOP: reserve the role for this node's return, or hand it over. Sends
+ * NOTIFY_STOPPED when the node may exit. */
+void failover_handle_shutdown(struct director *d, const struct notification *notification,
+			      struct outbox *outbox);
+
+/* End a hold at an operator's request and take the role. Responds when the role record commits. */
+void failover_override_hold(struct director *d, const struct reply_target *reply,
+			    struct outbox *outbox);
+
+/* Advance a handover or hold. Call in every turn, whether serving or not. */
+void failover_turn(struct director *d, struct outbox *outbox);
+
+uint64_t failover_deadline_us(const struct director *d);
+
+#endif

@@ -1,0 +1,35 @@
+/* The schema version of the replicated state, and its upgrade once all nodes support a newer
+ * one. */
+#ifndef SCHED_DIRECTOR_CONTROL_ROLE_SCHEMA_UPGRADE_H
+#define SCHED_DIRECTOR_CONTROL_ROLE_SCHEMA_UPGRADE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "sched/state/schema_version.h"
+
+struct director;
+
+struct schema_upgrade_state {
+	struct schema_version version;
+};
+
+/* Read the committed version from the map. The worker table must be initialized. */
+void schema_upgrade_init(struct director *d);
+
+/* Whether features of `version` may be written to the state. */
+bool schema_upgrade_reached(const struct director *d, uint32_t version);
+
+/* Record the version that the applied state has. */
+void schema_upgrade_set_committed(struct director *d, uint32_t version);
+
+/* Record the highest version that all voters and schedulers support; 0 if not all have reported. */
+void schema_upgrade_set_announced(struct director *d, uint32_t version);
+
+/* Stage an upgrade if the schedulers and workers allow one. */
+void schema_upgrade_turn(struct director *d);
+
+/* Call when a batch has committed or failed. */
+void schema_upgrade_batch_done(struct director *d, uint64_t token);
+
+#endif

@@ -1,0 +1,56 @@
+/* The other schedulers that could take over, as the store reports them to the leader. */
+#include "sched/director/control/role/standbys.h"
+
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+
+void standbys_update(struct director *d, const struct notification *notification)
+{
+	d->standbys.known = true;
+	d->standbys.count = notification->standbys.count;
+	must(d->standbys.count <= STORE_REPLICAS_MAX);
+	for (uint32_t i = 0; i < d->standbys.count; i++)
+		d->standbys.items[i] = notification->standbys.list[i];
+	d->standbys.has_quorum = notification->standbys.has_quorum;
+}
+
+void standbys_clear(struct director *d)
+{
+	d->standbys.count = 0;
+	d->standbys.known = false;
+}
+
+void standbys_add_entries(struct director *d)
+{
+	for (uint32_t i = 0; i < d->standbys.count; i++) {
+		struct id id = d->standbys.items[i].node;
+		struct worker_entry *entry;
+
+		if (worker_table_find(&d->workers, id))
+			continue;
+		entry = worker_table_add(&d->workers, id);
+		if (entry)
+			entry->is_scheduler = true;
+	}
+}
+
+const struct standby *standbys_find(const struct director *d, struct id id)
+{
+	for (uint32_t i = 0; i < d->standbys.count; i++)
+		if (id_equal(d->standbys.items[i].node, id))
+			return &d->standbys.items[i];
+	return NULL;
+}
+
+bool standbys_is_ready(const struct standby *standby)
+{
+	return standby && standby->is_voter && standby->reachable && standby->caught_up;
+}
+
+const struct standby *standbys_first_ready(const struct director *d)
+{
+	for (uint32_t i = 0; i < d->standbys.count; i++)
+		if (standbys_is_ready(&d->standbys.items[i]))
+			return &d->standbys.items[i];
+	return NULL;
+}

@@ -1,0 +1,37 @@
+/* The other schedulers that could take over, as the store reports them to the leader. */
+#ifndef SCHED_DIRECTOR_CONTROL_ROLE_STANDBYS_H
+#define SCHED_DIRECTOR_CONTROL_ROLE_STANDBYS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/machine/notification.h"
+
+struct director;
+
+struct standbys_state {
+	struct standby items[STORE_REPLICAS_MAX];
+	uint32_t count;
+	bool known;      /* the store has reported in this epoch */
+	bool has_quorum; /* the other voters form a quorum without this node */
+};
+
+/* Handle NOTIFY_STANDBYS. */
+void standbys_update(struct director *d, const struct notification *notification);
+
+void standbys_clear(struct director *d);
+
+/* Give every standby an entry in the worker table. A scheduler that died before this node started
+ * may be known only to the store, by its id. */
+void standbys_add_entries(struct director *d);
+
+/* Returns NULL if the node is not a standby. */
+const struct standby *standbys_find(const struct director *d, struct id id);
+
+/* Whether the standby could take over now. False for NULL. */
+bool standbys_is_ready(const struct standby *standby);
+
+/* Returns NULL if no standby is ready. */
+const struct standby *standbys_first_ready(const struct director *d);
+
+#endif

@@ -1,0 +1,77 @@
+/* Follows steps of the director's wall clock, and brings timestamps back after it was ahead. */
+#include "sched/director/control/role/wall_clock.h"
+
+#include "core/base/text.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/control/workers/worker_registry.h"
+
+#define RETRY_US UINT64_C(1000000)
+/* Earlier than every assignment; 0 means that the worker is not registered. */
+#define REGISTERED_FIRST_US 1u
+
+static bool has_stale_job(const struct worker_entry *worker)
+{
+	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
+	     entry = worker_jobs_next(entry))
+		if (entry->stale)
+			return true;
+	return false;
+}
+
+/* An attempt that was assigned before its worker registered is stale, so a registration in the
+ * future has to move first. Returns true once the committed registration is in the past. */
+static bool rewind_registration(struct director *d, struct worker_entry *worker)
+{
+	if (worker->registered_us <= d->wall_us)
+		return worker->registered_us != REGISTERED_FIRST_US || worker->pending_writes == 0;
+	if (worker->pending_writes > 0 || !txn_has_capacity(d))
+		return false;
+	if (!worker->registered) {
+		worker->registered_us = 0;
+		return true;
+	}
+	if (has_stale_job(worker)) {
+		d->wall_clock.retry_us = d->now_us + RETRY_US;
+		return false;
+	}
+	struct pending_batch *batch = pending_batches_current(&d->batches);
+
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_WORKER_UPDATED,
+							       .subject = worker->id});
+	worker->registered_us = REGISTERED_FIRST_US;
+	worker_registry_stage(d, worker, batch);
+	return false;
+}
+
+static void rewind_stamps(struct director *d, struct outbox *outbox)
+{
+	bool ready = true;
+
+	for (uint32_t i = 0; i < d->workers.count; i++)
+		if (!rewind_registration(d, d->workers.entries[i]))
+			ready = false;
+	/* A batch must not hold stamps from both sides of the rewind. */
+	if (!ready || d->batches.unsent_bytes > 0)
+		return;
+	outbox_log(outbox, LOG_LEVEL_WARN,
+		   "recorded times are ahead of this clock, continuing from the clock: latest=%s",
+		   text_time(d->txn.stamp_us).s);
+	txn_rewind_stamp(d, d->wall_us);
+}
+
+void wall_clock_update(struct director *d, struct outbox *outbox)
+{
+	struct wall_clock_state *state = &d->wall_clock;
+	const int64_t step_us = clock_step_update(&state->step, d->now_us, d->wall_us);
+
+	if (step_us != 0)
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "wall clock stepped: by_s=%lld catch_up_and_expiry_suspended_s=%d",
+			   (long long)(step_us / 1000000),
+			   state->step.ahead_us ? CLOCK_STEP_SUSPENSION_S : 0);
+	state->backward_steps += step_us < 0;
+	if (d->serving && d->wall_us != 0 && d->txn.stamp_us > d->wall_us + CLOCK_STEP_MIN_US &&
+	    d->now_us >= state->retry_us)
+		rewind_stamps(d, outbox);
+}

@@ -1,0 +1,22 @@
+/* Follows steps of the director's wall clock, and brings timestamps back after it was ahead.
+ * sched/README.md, "Wrong clocks", lists what depends on the order of timestamps. */
+#ifndef SCHED_DIRECTOR_CONTROL_ROLE_WALL_CLOCK_H
+#define SCHED_DIRECTOR_CONTROL_ROLE_WALL_CLOCK_H
+
+#include <stdint.h>
+
+#include "core/base/clock_step.h"
+#include "core/machine/outbox.h"
+
+struct director;
+
+struct wall_clock_state {
+	struct clock_step step;
+	uint64_t backward_steps; /* how many have been seen */
+	uint64_t retry_us;       /* when to try again to rewind the timestamps */
+};
+
+/* Call before every step and turn, once d->now_us and d->wall_us are set. */
+void wall_clock_update(struct director *d, struct outbox *outbox);
+
+#endif

@@ -1,0 +1,96 @@
+/* Calendar records: keeps the index of next runs in step with the replicated state. */
+#include "sched/director/control/services/calendar_records.h"
+
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+#include "sched/job/state_key.h"
+
+bool calendar_records_read(const struct director *d, const char *name, struct calendar_record *out)
+{
+	struct state_key key = state_key_named(STATE_CALENDAR, name);
+	struct bytes record;
+
+	return kv_get(d->map, state_key_bytes(&key), &record) == OK &&
+	       calendar_record_decode(record, out) == OK;
+}
+
+bool calendar_records_read_fired(const struct director *d, const char *name,
+				 struct fired_record *out)
+{
+	struct state_key key = state_key_named(STATE_FIRED, name);
+	struct bytes record;
+
+	return kv_get(d->map, state_key_bytes(&key), &record) == OK &&
+	       fired_record_decode(record, out) == OK;
+}
+
+void calendar_records_stage(struct director *d, struct pending_batch *batch, const char *name,
+			    const struct calendar_record *record)
+{
+	struct state_key key = state_key_named(STATE_CALENDAR, name);
+	enum err err;
+
+	buffer_clear(&d->scratch.record);
+	err = calendar_record_encode(record, &d->scratch.record);
+	must(err == OK);
+	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
+			  buffer_bytes(&d->scratch.record));
+}
+
+void calendar_records_stage_fired(struct director *d, struct pending_batch *batch, const char *name,
+				  const struct fired_record *record)
+{
+	struct state_key key = state_key_named(STATE_FIRED, name);
+	enum err err;
+
+	buffer_clear(&d->scratch.record);
+	err = fired_record_encode(record, &d->scratch.record);
+	must(err == OK);
+	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
+			  buffer_bytes(&d->scratch.record));
+}
+
+void calendar_records_stage_run(struct director *d, const struct pending_submit *pending,
+				struct pending_batch *batch)
+{
+	struct next_run *item = next_runs_find(&d->next_runs, bytes_str(pending->calendar_name));
+	struct fired_record record = {.job = pending->job};
+
+	must(item && !item->batch_token);
+	record.time_s = item->next_s;
+	record.history = item->history;
+	calendar_records_stage_fired(d, batch, item->name, &record);
+	item->batch_token = batch->token;
+}
+
+void calendar_records_apply(struct director *d, enum state_kind kind, struct bytes name,
+			    struct bytes value, struct outbox *outbox)
+{
+	struct calendar_record record;
+	struct fired_record fired;
+
+	if (!d->serving)
+		return;
+	if (kind == STATE_CALENDAR && value.len == 0)
+		next_runs_remove(&d->next_runs, name);
+	else if (kind == STATE_CALENDAR && (calendar_record_decode(value, &record) != OK ||
+					    next_runs_set(&d->next_runs, name, &record) != OK))
+		outbox_log(outbox, LOG_LEVEL_ERROR, "ignoring unreadable calendar entry: name=%.*s",
+			   (int)name.len, (const char *)name.data);
+	else if (kind == STATE_FIRED && fired_record_decode(value, &fired) == OK)
+		next_runs_apply_fired(&d->next_runs, name, &fired);
+}
+
+void calendar_records_load(struct director *d, struct outbox *outbox)
+{
+	static const enum state_kind kinds[] = {STATE_CALENDAR, STATE_FIRED};
+	struct bytes key, value, name;
+
+	must(d->serving);
+	for (int i = 0; i < 2; i++) {
+		key = state_key_prefix(kinds[i]);
+		while (kv_next(d->map, key, &key, &value) == OK &&
+		       state_key_kind(key, &name) == kinds[i])
+			calendar_records_apply(d, kinds[i], name, value, outbox);
+	}
+}

@@ -1,0 +1,213 @@
+/* Starts the jobs of calendar entries when they are due, and keeps their time zones current. */
+#include "sched/director/control/services/calendar_runner.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "core/base/text.h"
+#include "core/proto/rpc.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/jobs/admission.h"
+#include "sched/director/control/role/failover.h"
+#include "sched/director/control/services/calendar_records.h"
+#include "sched/director/control/services/service_records.h"
+#include "sched/director/control/txn.h"
+
+#define ZONE_RELOAD_INTERVAL_S 43200 /* the files change a few times a year */
+#define ZONE_FILE_MAX          (64u << 10)
+
+void calendar_runner_start(struct director *d, struct outbox *outbox)
+{
+	d->calendar_runner.zone_reload_us = 0;
+	d->calendar_runner.rewind_due = true; /* the previous director may have been ahead */
+	calendar_records_load(d, outbox);
+}
+
+void calendar_runner_stop(struct director *d)
+{
+	next_runs_fini(&d->next_runs);
+}
+
+/* Request the files of new zones, and periodically of all. The token is the zone's index plus 1. */
+static void read_zones(struct director *d, struct outbox *outbox)
+{
+	char path[FILE_NAME_MAX];
+
+	if (d->now_us >= d->calendar_runner.zone_reload_us) {
+		d->calendar_runner.zones_read = 0;
+		d->calendar_runner.zone_reload_us =
+			d->now_us + ZONE_RELOAD_INTERVAL_S * CALENDAR_SECOND_US;
+	}
+	for (uint32_t left = TIMEZONE_READS_PER_TURN;
+	     left > 0 && d->calendar_runner.zones_read < d->next_runs.zone_count; left--) {
+		const char *name = d->next_runs.zones[d->calendar_runner.zones_read++].name;
+
+		if (!strcmp(name, "UTC"))
+			continue;
+		snprintf(path, sizeof(path), "/usr/share/zoneinfo/%s", name);
+		outbox_read(outbox, path, 0, ZONE_FILE_MAX, d->calendar_runner.zones_read);
+	}
+}
+
+void calendar_runner_handle_zone_file(struct director *d, const struct event *event)
+{
+	uint64_t i = event->read.token - 1;
+	struct time_zone zone;
+
+	if (!d->serving || i >= d->next_runs.zone_count || event->read.err != OK ||
+	    timezone_parse(event->read.body, (int64_t)(d->wall_us / CALENDAR_SECOND_US), &zone) !=
+		    OK)
+		return;
+	next_runs_set_zone(&d->next_runs, (uint32_t)i, &zone);
+}
+
+const char *calendar_runner_check_job(const struct director *d, const struct job_spec *spec,
+				      char reason[JOB_FILE_ERROR_MAX], uint8_t *code)
+{
+	*code = EXIT_USAGE;
+	if (spec->dependencies.len > 0)
+		return "a calendar job cannot depend on other jobs; remove `after`";
+	return admission_check_job(d, spec, reason, code);
+}
+
+/* Record a run without a new job. A repeated reason is logged only once. */
+static void skip_run(struct director *d, struct next_run *item, struct id job, const char *reason,
+		     struct outbox *outbox)
+{
+	struct pending_batch *batch = pending_batches_current(&d->batches);
+	struct fired_record record = {.time_s = item->next_s, .job = job, .history = item->history},
+			    previous = {0};
+
+	snprintf(record.reason, sizeof(record.reason), "%s", reason);
+	if (!calendar_records_read_fired(d, item->name, &previous) ||
+	    strcmp(previous.reason, record.reason) != 0)
+		outbox_log(outbox, LOG_LEVEL_WARN, "calendar run skipped: name=%s why=\"%s\"",
+			   item->name, record.reason);
+	calendar_records_stage_fired(d, batch, item->name, &record);
+	item->batch_token = batch->token;
+}
+
+/* On success `owner` is the entry's owner, and the caller frees `out`. */
+static enum err build_job(struct director *d, const struct next_run *item, struct job_file *out,
+			  struct principal *owner, char reason[JOB_FILE_ERROR_MAX])
+{
+	char scheduled_var[64];
+	struct job_file_options options = {.path = item->name, .env = scheduled_var};
+	struct calendar_record record;
+	uint32_t author_uid;
+	enum err err;
+
+	if (!calendar_records_read(d, item->name, &record)) {
+		snprintf(reason, JOB_FILE_ERROR_MAX, "cannot read the calendar entry");
+		return ERR_NOT_FOUND;
+	}
+	*owner = principal_of(record.uid, record.owner);
+	options.settings = record.settings;
+	snprintf(scheduled_var, sizeof(scheduled_var), "WITAN_SCHEDULED=%s",
+		 text_time((uint64_t)item->next_s * CALENDAR_SECOND_US).s);
+	err = record.service[0] ? service_records_build_job(d, record.service, &options, out,
+							    &author_uid, reason)
+				: job_file_parse(record.text, &options, out, reason);
+	if (err == OK && !out->submit.spec.name[0])
+		memcpy(out->submit.spec.name, item->name, sizeof(item->name));
+	return err;
+}
+
+/* Start or skip a due run. Returns false if it has to wait for capacity. */
+static bool start_run(struct director *d, struct next_run *item, struct outbox *outbox)
+{
+	const struct job_entry *previous = job_index_find(&d->jobs, item->last_job);
+	char reason[JOB_FILE_ERROR_MAX];
+	const char *refusal;
+	struct job_file file;
+	struct principal owner;
+	uint8_t code;
+	bool started;
+
+	if (item->no_overlap && previous && !job_state_is_ended(previous->state)) {
+		skip_run(d, item, item->last_job, "the previous job had not ended", outbox);
+		return true;
+	}
+	if (build_job(d, item, &file, &owner, reason) != OK) {
+		skip_run(d, item, id_none, reason, outbox);
+		return true;
+	}
+	refusal = calendar_runner_check_job(d, &file.submit.spec, reason, &code);
+	if (refusal) {
+		skip_run(d, item, id_none, refusal, outbox);
+		job_file_fini(&file);
+		return true;
+	}
+	file.submit.key[0] = '\0'; /* the `fired` record already prevents duplicates */
+	started = admission_add_calendar_job(d, &file.submit, &owner, item->name, outbox);
+	job_file_fini(&file);
+	return started;
+}
+
+static void rewind_entries(struct director *d, struct outbox *outbox)
+{
+	const int64_t now_s = (int64_t)(d->wall_us / CALENDAR_SECOND_US);
+
+	d->calendar_runner.rewind_due = false;
+	for (uint32_t i = 0; i < d->next_runs.count; i++) {
+		struct next_run *item = &d->next_runs.slots[d->next_runs.by_name[i]];
+
+		if (item->batch_token) {
+			d->calendar_runner.rewind_due = true;
+			continue;
+		}
+		const bool is_ahead = item->last_s > now_s + CLOCK_STEP_MIN_S;
+
+		if (is_ahead && item->last_s > item->history.since_s)
+			outbox_log(outbox, LOG_LEVEL_WARN,
+				   "calendar runs started early and will not be repeated: name=%s "
+				   "after=%s until=%s",
+				   item->name,
+				   text_time((uint64_t)MAX(now_s, item->history.since_s) *
+					     CALENDAR_SECOND_US)
+					   .s,
+				   text_time((uint64_t)item->last_s * CALENDAR_SECOND_US).s);
+		next_runs_rewind(&d->next_runs, item, is_ahead ? now_s : item->last_s);
+	}
+}
+
+static void watch_clock(struct director *d, struct outbox *outbox)
+{
+	struct calendar_runner_state *state = &d->calendar_runner;
+
+	if (state->backward_steps != d->wall_clock.backward_steps)
+		state->rewind_due = true;
+	state->backward_steps = d->wall_clock.backward_steps;
+	d->next_runs.catch_up_suspended = d->wall_clock.step.ahead_us > 0;
+	if (state->rewind_due)
+		rewind_entries(d, outbox);
+}
+
+void calendar_runner_turn(struct director *d, struct outbox *outbox)
+{
+	struct next_run *item;
+
+	watch_clock(d, outbox);
+	read_zones(d, outbox);
+	for (uint32_t left = CALENDAR_RUNS_PER_TURN; left > 0; left--) {
+		item = next_runs_pop_due(&d->next_runs, d->wall_us);
+		if (!item)
+			return;
+		if (start_run(d, item, outbox))
+			continue;
+		next_runs_postpone(&d->next_runs, item, d->wall_us + CALENDAR_SECOND_US);
+		return;
+	}
+}
+
+uint64_t calendar_runner_deadline_us(const struct director *d)
+{
+	uint64_t due_us = d->calendar_runner.zones_read < d->next_runs.zone_count
+				  ? 0
+				  : next_runs_deadline_us(&d->next_runs);
+
+	if (due_us == UINT64_MAX || !txn_may_flush(d) || !failover_may_commit(d))
+		return UINT64_MAX; /* the event that unblocks commits triggers a turn */
+	return due_us > d->wall_us ? d->now_us + (due_us - d->wall_us) : d->now_us;
+}

@@ -1,0 +1,41 @@
+/* Starts the jobs of calendar entries when they are due, and keeps their time zones current.
+ *
+ * The `fired` record of a run commits together with its job. A run that is skipped, because the
+ * previous job is still active or the job file is invalid, commits that record alone. */
+#ifndef SCHED_DIRECTOR_CONTROL_SERVICES_CALENDAR_RUNNER_H
+#define SCHED_DIRECTOR_CONTROL_SERVICES_CALENDAR_RUNNER_H
+
+#include <stdint.h>
+
+#include "core/machine/event.h"
+#include "core/machine/outbox.h"
+#include "sched/job/job_file.h"
+#include "sched/job/spec.h"
+
+struct director;
+
+struct calendar_runner_state {
+	uint64_t backward_steps; /* of the wall clock, at the last turn */
+	bool rewind_due;         /* entries may be ahead of the clock */
+	uint64_t zone_reload_us; /* when to read all time zone files again */
+	uint32_t zones_read;     /* how many of next_runs.zones have been requested */
+};
+
+/* Load the calendar when this node starts serving. */
+void calendar_runner_start(struct director *d, struct outbox *outbox);
+
+void calendar_runner_stop(struct director *d);
+
+/* Handle EVENT_READ. If the file is missing or invalid, the rules stored with the entry stay in
+ * use. */
+void calendar_runner_handle_zone_file(struct director *d, const struct event *event);
+
+/* Like admission_check_job(), for a job that runs from the calendar. */
+const char *calendar_runner_check_job(const struct director *d, const struct job_spec *spec,
+				      char reason[JOB_FILE_ERROR_MAX], uint8_t *code);
+
+void calendar_runner_turn(struct director *d, struct outbox *outbox);
+
+uint64_t calendar_runner_deadline_us(const struct director *d);
+
+#endif

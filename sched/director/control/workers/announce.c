@@ -1,0 +1,130 @@
+/* Announcements, which ask a worker to attach to this director. */
+#include "sched/director/control/workers/announce.h"
+
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+
+#define ANNOUNCE_RETRY_US UINT64_C(1000000)
+
+bool announce_is_needed(const struct worker_entry *worker)
+{
+	bool alive = worker->has_node_info ? worker->member_state == MEMBER_ALIVE : worker->linked;
+
+	return !worker->attached && alive && (worker->is_worker || worker->registered);
+}
+
+void announce_to_worker(struct director *d, struct worker_entry *worker, struct outbox *outbox)
+{
+	struct director_announce message = {.fence = d->fence};
+	enum err err;
+
+	must(d->serving);
+	if (!worker->linked)
+		worker->peer = (struct peer){.id = worker->id, .addr = worker->addr};
+	buffer_clear(&d->scratch.body);
+	err = director_announce_encode(&message, &d->scratch.body);
+	must(err == OK);
+	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_ANNOUNCE, 0,
+		     buffer_bytes(&d->scratch.body));
+}
+
+/* Spread over several turns, so that the first workers attach and get jobs while the rest are
+ * still being contacted. */
+static void continue_broadcast(struct director *d, struct outbox *outbox)
+{
+	uint32_t left = ANNOUNCEMENTS_PER_TURN;
+
+	for (uint32_t i = worker_table_upper_bound(&d->workers, d->announce.cursor);
+	     i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
+
+		if (!announce_is_needed(worker))
+			continue;
+		if (left-- == 0)
+			return;
+		announce_to_worker(d, worker, outbox);
+		d->announce.cursor = worker->id;
+	}
+	d->announce.broadcasting = false;
+}
+
+void announce_to_all(struct director *d, struct outbox *outbox)
+{
+	d->announce.broadcasting = true;
+	d->announce.cursor = (struct id){0};
+	continue_broadcast(d, outbox);
+}
+
+void announce_start(struct director *d, struct outbox *outbox)
+{
+	d->announce.retry_us = 0;
+	announce_to_all(d, outbox);
+}
+
+void announce_stop(struct director *d)
+{
+	d->announce.broadcasting = false;
+}
+
+void announce_retry_later(struct director *d, struct worker_entry *worker)
+{
+	worker->needs_announcement = true;
+	if (!d->announce.retry_us)
+		d->announce.retry_us = d->now_us + ANNOUNCE_RETRY_US;
+}
+
+static void retry_announcements(struct director *d, struct outbox *outbox)
+{
+	uint32_t left = ANNOUNCEMENTS_PER_TURN;
+
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
+
+		if (!worker->needs_announcement)
+			continue;
+		if (left-- == 0)
+			return;
+		worker->needs_announcement = false;
+		if (announce_is_needed(worker))
+			announce_to_worker(d, worker, outbox);
+	}
+	d->announce.retry_us = 0;
+}
+
+void announce_reattach(struct director *d, struct worker_entry *worker, struct outbox *outbox)
+{
+	worker_entry_detach(worker);
+	announce_to_worker(d, worker, outbox);
+}
+
+void announce_require_reattach(struct director *d, struct worker_entry *worker)
+{
+	worker->must_reattach = true;
+	d->announce.reattach_pending = true;
+}
+
+void announce_reattach_flagged(struct director *d, struct outbox *outbox)
+{
+	if (!d->serving || !d->announce.reattach_pending)
+		return;
+	d->announce.reattach_pending = false;
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
+
+		if (worker->must_reattach)
+			announce_reattach(d, worker, outbox);
+	}
+}
+
+void announce_turn(struct director *d, struct outbox *outbox)
+{
+	if (d->announce.broadcasting)
+		continue_broadcast(d, outbox);
+	if (d->announce.retry_us && d->now_us >= d->announce.retry_us)
+		retry_announcements(d, outbox);
+}
+
+uint64_t announce_deadline_us(const struct director *d)
+{
+	return d->announce.retry_us ? d->announce.retry_us : UINT64_MAX;
+}

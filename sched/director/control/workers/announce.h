@@ -1,0 +1,55 @@
+/* Announcements, which ask a worker to attach to this director.
+ *
+ * A new director announces itself to every worker. Later announcements make a worker attach
+ * again, which is how the director obtains a current inventory. */
+#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_ANNOUNCE_H
+#define SCHED_DIRECTOR_CONTROL_WORKERS_ANNOUNCE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/machine/outbox.h"
+#include "sched/director/model/worker_table.h"
+
+struct director;
+
+struct announce_state {
+	bool broadcasting;
+	struct id cursor;      /* last worker that the broadcast has reached */
+	uint64_t retry_us;     /* when to repeat possibly lost announcements; 0 if none */
+	bool reattach_pending; /* some worker has must_reattach set */
+};
+
+/* Whether the node is a live worker that has not attached. */
+bool announce_is_needed(const struct worker_entry *worker);
+
+/* Send one announcement, dialling the worker if there is no link. */
+void announce_to_worker(struct director *d, struct worker_entry *worker, struct outbox *outbox);
+
+/* Start a broadcast to all workers that need an announcement. announce_turn() continues it. */
+void announce_to_all(struct director *d, struct outbox *outbox);
+
+/* Send the first broadcast when this node starts serving. */
+void announce_start(struct director *d, struct outbox *outbox);
+
+void announce_stop(struct director *d);
+
+/* Repeat the announcement within a second, unless the worker has attached or failed by then. */
+void announce_retry_later(struct director *d, struct worker_entry *worker);
+
+/* Detach the worker and ask it to attach again. */
+void announce_reattach(struct director *d, struct worker_entry *worker, struct outbox *outbox);
+
+/* Flag the worker to attach again after the next batch completes. Until then it gets neither
+ * assignments nor a lease, because it may hold attempts that were given up. */
+void announce_require_reattach(struct director *d, struct worker_entry *worker);
+
+/* Make the flagged workers attach again. Call after a batch has committed or failed. */
+void announce_reattach_flagged(struct director *d, struct outbox *outbox);
+
+void announce_turn(struct director *d, struct outbox *outbox);
+
+/* Time of the next retry. An unfinished broadcast needs a turn at once instead. */
+uint64_t announce_deadline_us(const struct director *d);
+
+#endif

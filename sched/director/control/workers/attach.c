@@ -1,0 +1,301 @@
+/* The start of a worker's session: registration and inventory reconciliation. */
+#include "sched/director/control/workers/attach.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/jobs/job_attempts.h"
+#include "sched/director/control/jobs/job_watch.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/control/workers/announce.h"
+#include "sched/director/control/workers/leases.h"
+#include "sched/director/control/workers/preassign.h"
+#include "sched/director/control/workers/worker_admin.h"
+#include "sched/director/control/workers/worker_command.h"
+#include "sched/director/control/workers/worker_registry.h"
+#include "sched/state/schema_version.h"
+
+void attach_reset_sessions(struct director *d)
+{
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
+
+		worker_entry_detach(worker);
+		worker->machine_rebooted = false;
+		worker->confirmed_boot = 0;
+		worker->stale_decision = STALE_JOBS_UNDECIDED;
+		preassign_reset(worker);
+	}
+	job_index_clear_acknowledged(&d->jobs);
+}
+
+/* An empty `reason` accepts the worker. */
+static void send_response(struct director *d, const struct peer *peer, uint64_t serial,
+			  const char *reason, struct outbox *outbox)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, peer->id);
+	struct attach_response response = {.fence = d->fence,
+					   .accepted = reason[0] == '\0',
+					   .registered = reason[0] == '\0',
+					   .lease_ms = d->config.lease_ms,
+					   .serial = serial};
+	enum err err;
+
+	snprintf(response.reason, sizeof(response.reason), "%s", reason);
+	if (response.accepted && worker && worker->config_mismatch)
+		snprintf(response.config_diff, sizeof(response.config_diff), "%s",
+			 worker->config_mismatch);
+	buffer_clear(&d->scratch.body);
+	err = attach_response_encode(&response, &d->scratch.body);
+	must(err == OK);
+	outbox_frame(outbox, peer, PURPOSE_RPC, FRAME_ATTACH_RESPONSE, 0,
+		     buffer_bytes(&d->scratch.body));
+}
+
+/* --- Reconciliation --- */
+
+static const struct held_attempt *find_in_inventory(const struct attach_request *attach,
+						    struct attempt attempt)
+{
+	for (uint32_t i = 0; i < attach->held_count; i++)
+		if (attempt_equal(attach->held[i].attempt, attempt))
+			return &attach->held[i];
+	return NULL;
+}
+
+/* Check one attempt that is assigned to this worker against its inventory. */
+static void reconcile_attempt(struct director *d, struct worker_entry *worker,
+			      struct job_entry *entry, const struct attach_request *attach,
+			      bool rebooted, struct outbox *outbox)
+{
+	const struct held_attempt *item = find_in_inventory(attach, job_entry_attempt(entry));
+	bool same_agent = attach->boot == entry->worker_boot;
+	/* Either a delayed request from a previous agent, or the data directory was restored and
+	 * the boot counter went back. Only a lease request from that boot tells them apart. */
+	bool from_earlier_boot =
+		attach->boot < entry->worker_boot && attach->boot != worker->confirmed_boot;
+	char reason[JOB_REASON_MAX];
+
+	if (!job_entry_is_committed(entry)) {
+		worker->must_reattach = true;
+	} else if (item) {
+		entry->acknowledged = true;
+		if ((entry->state == JOB_CANCELLING || entry->state == JOB_ABORTING) &&
+		    item->state != HELD_ENDED)
+			worker_command_cancel(d, entry, outbox);
+		else if (worker_admin_drain_expired(d, worker) && item->state != HELD_ENDED)
+			worker_command_drain(d, entry, outbox);
+	} else if (!attach->complete && (!rebooted || same_agent)) {
+		return; /* absence from an incomplete inventory proves nothing */
+	} else if (from_earlier_boot) {
+		worker->inventory_unconfirmed = true;
+	} else if (!entry->acknowledged && same_agent) {
+		/* The agent never got the assignment, or took this inventory before the previous
+		 * director's assignment arrived. Repeat the command that fits the job's state,
+		 * with the same attempt number; the worker answers correctly in both cases. */
+		worker_command_start(d, entry, outbox);
+		worker_command_cancel(d, entry, outbox);
+	} else {
+		snprintf(reason, sizeof(reason), "the attempt was lost on its worker%s%.80s",
+			 attach->lost_reason[0] ? ": " : "", attach->lost_reason);
+		(void)job_attempts_lose(d, entry, rebooted ? JOB_LOSS_WORKER : JOB_LOSS_ATTEMPT,
+					reason, true);
+	}
+}
+
+/* Kill attempts that are not assigned to this worker. Ended ones are acknowledged when the
+ * worker reports them. */
+static void kill_stray_attempts(struct director *d, struct worker_entry *worker,
+				const struct attach_request *attach, struct outbox *outbox)
+{
+	for (uint32_t i = 0; i < attach->held_count; i++) {
+		const struct held_attempt *item = &attach->held[i];
+		const struct job_entry *entry = job_index_find_step(&d->jobs, item->attempt);
+
+		if (item->state == HELD_ENDED ||
+		    (entry && entry->worker == worker &&
+		     attempt_equal(job_entry_attempt(entry), item->attempt)))
+			continue;
+		if (entry && !job_entry_is_committed(entry)) {
+			worker->must_reattach = true;
+			continue;
+		}
+		worker_command_kill(d, worker, item->attempt, true,
+				    "no longer assigned to this worker", outbox);
+	}
+}
+
+static void reconcile_inventory(struct director *d, struct worker_entry *worker,
+				const struct attach_request *attach, bool rebooted,
+				struct outbox *outbox)
+{
+	(void)worker_admin_resolve_stale(d, worker); /* continue a restore or discard */
+	for (struct job_entry *entry = worker_jobs_first(worker), *next; entry; entry = next) {
+		next = worker_jobs_next(entry);
+		reconcile_attempt(d, worker, entry, attach, rebooted, outbox);
+	}
+	kill_stray_attempts(d, worker, attach, outbox);
+	if (worker->must_reattach)
+		announce_require_reattach(d, worker);
+	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
+	     entry = worker_jobs_next(entry))
+		job_watch_notify(d, entry, outbox);
+}
+
+/* --- Registration --- */
+
+/* Later than the assignments from before the worker was removed, even if the clock was ahead then. */
+static uint64_t registration_stamp(struct director *d, const struct worker_entry *worker)
+{
+	struct job job;
+
+	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
+	     entry = worker_jobs_next(entry))
+		if (txn_read_job(d, entry, &job) == OK)
+			txn_observe_stamp(d, job.assigned_us);
+	return txn_stamp(d);
+}
+
+/* With `respond`, the attach response waits for the commit. */
+static void stage_registration(struct director *d, struct worker_entry *worker,
+			       const struct peer *peer, bool respond)
+{
+	struct pending_batch *batch = pending_batches_current(&d->batches);
+
+	if (worker->registered_us == 0)
+		worker->registered_us = registration_stamp(d, worker);
+	worker_registry_stage(d, worker, batch);
+	pending_batch_on_commit(batch,
+				&(struct commit_action){.kind = respond ? ON_COMMIT_ACK_ATTACH
+									: ON_COMMIT_WORKER_UPDATED,
+							.subject = worker->id,
+							.reply.peer = *peer});
+}
+
+void attach_registration_committed(struct director *d, const struct commit_action *action,
+				   struct outbox *outbox)
+{
+	struct worker_entry *worker = worker_table_find(&d->workers, action->subject);
+	char name[NAME_MAX_LEN + 1];
+
+	if (!worker || !worker->attached || !worker->registered ||
+	    worker->peer.link != action->reply.peer.link)
+		return; /* it disconnected or left in the meantime */
+	/* A worker that repeats its request before the commit gets here twice. */
+	if (!worker->accepted)
+		outbox_log(outbox, LOG_LEVEL_INFO, "worker registered: id=%s name=%s slots=%u",
+			   id_text(worker->id).s, worker_entry_name(worker, name), worker->slots);
+	worker->accepted = true;
+	send_response(d, &action->reply.peer, worker->attach_serial, "", outbox);
+	/* Its attempts predate a removal or belong to another store. Now that it is registered,
+	 * a second attach reconciles them. */
+	if (worker->attached_with_attempts)
+		announce_reattach(d, worker, outbox);
+}
+
+void attach_registration_failed(struct director *d, const struct commit_action *action)
+{
+	struct worker_entry *worker = worker_table_find(&d->workers, action->subject);
+
+	if (worker)
+		worker_entry_detach(worker);
+}
+
+/* A worker whose cluster-wide settings differ keeps its running jobs but gets no new ones. */
+static void compare_settings(struct director *d, struct worker_entry *worker,
+			     const struct attach_request *attach, struct outbox *outbox)
+{
+	char reason[CONFIG_DIFF_MAX], name[NAME_MAX_LEN + 1];
+	bool differs =
+		config_compat_differs(attach->shared_settings, d->config.compat_settings, reason);
+
+	worker_table_set_config_mismatch(&d->workers, worker, reason);
+	if (differs)
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "worker is incompatible, it gets no new jobs: id=%s name=%s why=\"%s\"",
+			   id_text(worker->id).s, worker_entry_name(worker, name), reason);
+}
+
+/* Returns NULL if the worker may attach, otherwise a static error message. */
+static const char *check_attach(const struct director *d, const struct worker_entry *worker,
+				const struct attach_request *attach)
+{
+	bool foreign = !id_is_none(attach->highest_fence.store) && !id_is_none(d->fence.store) &&
+		       !id_equal(attach->highest_fence.store, d->fence.store);
+
+	if (foreign && attach->held_count > 0 &&
+	    !id_equal(attach->highest_fence.store, d->failover.retired_store))
+		return "the worker still has jobs from another store";
+	if (!foreign && epoch_cmp(attach->highest_fence.epoch, d->fence.epoch) > 0)
+		return "the worker has seen a newer director";
+	if (attach->boot < worker->gossip_boot)
+		return "the cluster knows a newer boot of this node; its data directory was copied "
+		       "or restored";
+	return NULL;
+}
+
+void attach_handle_request(struct director *d, const struct event *event, struct outbox *outbox)
+{
+	const struct peer *peer = &event->frame.peer;
+	char name[NAME_MAX_LEN + 1];
+	bool rebooted, registered, unchanged, resized;
+	struct attach_request attach;
+	struct worker_entry *worker;
+	const char *reason;
+
+	if (attach_request_decode(event->frame.body, &attach) != OK ||
+	    !id_equal(attach.node, peer->id)) {
+		d->stats.malformed++;
+		return;
+	}
+	worker = worker_table_add(&d->workers, attach.node);
+	if (worker && worker->boot == attach.boot && attach.serial < worker->attach_serial)
+		return; /* a later request overtook this one on another link */
+	reason = worker ? check_attach(d, worker, &attach) : "there are too many workers";
+	if (reason) {
+		send_response(d, peer, attach.serial, reason, outbox);
+		/* The worker retries every second, so log each reason once. */
+		if (!worker || worker->attach_error != reason)
+			outbox_log(outbox, LOG_LEVEL_WARN,
+				   "worker refused: id=%s name=%s why=\"%s\"",
+				   id_text(attach.node).s,
+				   worker ? worker_entry_name(worker, name) : "-", reason);
+		if (worker)
+			worker->attach_error = reason;
+		return;
+	}
+	worker->attach_error = NULL;
+	registered = worker->registered;
+	unchanged =
+		worker->accepted && worker->boot == attach.boot && worker->slots == attach.slots;
+	rebooted = registered && memcmp(worker->machine_boot, attach.machine_boot, 16) != 0;
+	if (attach.schema_version < SCHEMA_WORKLOADS)
+		attach.capabilities &= EXEC_CAPS_BASIC;
+	resized = !resources_equal(&worker->capacity, &attach.capacity);
+	worker_table_set_capacity(&d->workers, worker, &attach.capacity);
+	if (!worker->attached || worker->capabilities != attach.capabilities)
+		d->workers.version++;
+	worker_entry_attach(worker, &attach, peer, d->now_us);
+	if (worker->absence.since_us)
+		worker_admin_check_now(d);
+	compare_settings(d, worker, &attach, outbox);
+	leases_schedule_check(d, worker_entry_contact_deadline_us(worker, d->config.lease_ms));
+	memcpy(worker->machine_boot, attach.machine_boot, sizeof(worker->machine_boot));
+	if (!registered || rebooted || resized)
+		stage_registration(d, worker, peer, !registered);
+	if (!registered)
+		return;
+	worker->accepted = true;
+	send_response(d, peer, attach.serial, "", outbox);
+	if (!unchanged)
+		outbox_log(outbox, LOG_LEVEL_INFO,
+			   "worker connected: id=%s name=%s slots=%u holds=%u",
+			   id_text(worker->id).s, worker_entry_name(worker, name), worker->slots,
+			   attach.held_count);
+	worker->machine_rebooted |= rebooted;
+	reconcile_inventory(d, worker, &attach, worker->machine_rebooted, outbox);
+	/* Remember the reboot until an inventory has been fully reconciled. */
+	worker->machine_rebooted &= !worker_entry_is_reconciled(worker);
+}

@@ -1,0 +1,29 @@
+/* The start of a worker's session: registration and inventory reconciliation.
+ *
+ * An attach request lists the attempts that the worker holds. The director compares this
+ * inventory with its own assignments: it repeats commands that never arrived, applies on_lost to
+ * attempts that have vanished, and kills attempts that it has given up. */
+#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_ATTACH_H
+#define SCHED_DIRECTOR_CONTROL_WORKERS_ATTACH_H
+
+#include "core/machine/event.h"
+#include "core/machine/outbox.h"
+#include "sched/director/model/pending_batch.h"
+
+struct director;
+
+/* Discard what an earlier epoch learned from attach requests. Another director may have served
+ * since. */
+void attach_reset_sessions(struct director *d);
+
+/* A new worker's record has committed: accept the worker. */
+void attach_registration_committed(struct director *d, const struct commit_action *action,
+				   struct outbox *outbox);
+
+/* A new worker's record failed to commit. The worker has to attach again. */
+void attach_registration_failed(struct director *d, const struct commit_action *action);
+
+/* Handle a worker's attach request. */
+void attach_handle_request(struct director *d, const struct event *event, struct outbox *outbox);
+
+#endif

@@ -1,0 +1,69 @@
+/* Worker group records and their round-robin cursors in the replicated state. */
+#include "sched/director/control/workers/group_records.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "sched/director/control/context.h"
+#include "sched/job/state_key.h"
+
+void group_records_stage_cursors(struct director *d, struct pending_batch *batch)
+{
+	for (uint32_t i = 0; i < d->workers.group_count; i++) {
+		struct worker_group *group = d->workers.groups[i];
+		struct state_key key = state_key_round_robin(i ? group->name : "");
+
+		if (group->last_selected_dirty)
+			pending_batch_put(
+				&d->batches, batch, state_key_bytes(&key),
+				bytes_of(group->last_selected.b, sizeof(group->last_selected.b)));
+		group->last_selected_dirty = false;
+	}
+}
+
+void group_records_apply(struct director *d, enum state_kind kind, struct bytes name,
+			 struct bytes value)
+{
+	char text[NAME_MAX_LEN + 1];
+	struct worker_group *group;
+
+	snprintf(text, sizeof(text), "%.*s", (int)name.len, (const char *)name.data);
+	if (kind == STATE_GROUP) {
+		worker_group_set(&d->workers, text, value);
+		return;
+	}
+	group = worker_group_find(&d->workers, text);
+	/* The active director's own cursor is at least as recent as the one in the batch. */
+	if (group && !d->serving && value.len == sizeof(group->last_selected.b))
+		memcpy(group->last_selected.b, value.data, value.len);
+}
+
+static void load_kind(struct director *d, enum state_kind kind)
+{
+	struct bytes key = state_key_prefix(kind), value, name;
+
+	while (kv_next(d->map, key, &key, &value) == OK && state_key_kind(key, &name) == kind)
+		group_records_apply(d, kind, name, value);
+}
+
+void group_records_load(struct director *d)
+{
+	struct state_key cursor_key = state_key_round_robin("");
+	struct bytes value;
+
+	for (uint32_t i = d->workers.group_count; i-- > 0;)
+		if (d->workers.groups[i]->has_record)
+			worker_group_set(&d->workers, d->workers.groups[i]->name,
+					 (struct bytes){0});
+	if (kv_get(d->map, state_key_bytes(&cursor_key), &value) == OK)
+		group_records_apply(d, STATE_ROUND_ROBIN, (struct bytes){0}, value);
+	load_kind(d, STATE_GROUP);
+	load_kind(d, STATE_GROUP_ROUND_ROBIN);
+}
+
+bool group_records_exists(const struct director *d, const char *name)
+{
+	const struct worker_group *group = worker_group_find(&d->workers, name);
+
+	return group && (group->has_record || group == d->workers.groups[0]);
+}

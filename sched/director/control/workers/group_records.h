@@ -1,0 +1,27 @@
+/* Worker group records and their round-robin cursors in the replicated state. */
+#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_GROUP_RECORDS_H
+#define SCHED_DIRECTOR_CONTROL_WORKERS_GROUP_RECORDS_H
+
+#include <stdbool.h>
+
+#include "sched/director/model/pending_batch.h"
+#include "sched/job/state_key.h"
+
+struct director;
+
+/* Write the cursors that have moved into `batch`, so that the next director continues the
+ * rotation. */
+void group_records_stage_cursors(struct director *d, struct pending_batch *batch);
+
+/* Apply a group record or a cursor. An empty value is a deletion. */
+void group_records_apply(struct director *d, enum state_kind kind, struct bytes name,
+			 struct bytes value);
+
+/* Replace all groups and cursors with what the map holds. */
+void group_records_load(struct director *d);
+
+/* Whether the group is built in or has a record. A removed group stays in the model while jobs
+ * refer to it, but does not count here. */
+bool group_records_exists(const struct director *d, const char *name);
+
+#endif

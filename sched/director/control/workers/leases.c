@@ -1,0 +1,155 @@
+/* Granting leases to workers. */
+#include "sched/director/control/workers/leases.h"
+
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/role/read_fence.h"
+#include "sched/director/control/role/schema_upgrade.h"
+#include "sched/director/control/workers/announce.h"
+#include "sched/director/control/workers/worker_registry.h"
+
+void leases_init(struct director *d)
+{
+	d->leases.check_us = UINT64_MAX;
+}
+
+void leases_start(struct director *d)
+{
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		worker_entry_renew_lease(d->workers.entries[i], d->now_us);
+		worker_entry_renew_grace(d->workers.entries[i], d->now_us);
+	}
+	d->leases.check_us = d->now_us;
+}
+
+void leases_schedule_check(struct director *d, uint64_t at_us)
+{
+	if (at_us < d->leases.check_us)
+		d->leases.check_us = at_us;
+}
+
+bool leases_take_due_check(struct director *d)
+{
+	if (d->now_us < d->leases.check_us)
+		return false;
+	d->leases.check_us = UINT64_MAX;
+	return true;
+}
+
+uint64_t leases_deadline_us(const struct director *d)
+{
+	return d->leases.check_us;
+}
+
+void leases_extend(struct director *d, struct worker_entry *worker)
+{
+	worker_entry_renew_lease(worker, d->now_us);
+	leases_schedule_check(d, worker_entry_lease_expiry_us(worker, d->config.lease_ms));
+}
+
+static void send_grant(struct director *d, const struct worker_entry *worker,
+		       const struct lease_grant *lease, struct outbox *outbox)
+{
+	enum err err;
+
+	buffer_clear(&d->scratch.body);
+	err = lease_grant_encode(lease, &d->scratch.body);
+	must(err == OK);
+	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE_GRANT, 0,
+		     buffer_bytes(&d->scratch.body));
+}
+
+/* An agent that is about to restart gets a longer lease. It is committed first, so that later
+ * directors honour it. The action's request_id carries `sent_us`. Returns false if a normal
+ * lease should be granted instead. */
+static bool stage_restart_grace(struct director *d, struct worker_entry *worker, uint64_t sent_us)
+{
+	struct pending_batch *batch;
+
+	if (!schema_upgrade_reached(d, SCHEMA_ADMIN_STATE) ||
+	    d->config.restart_grace_ms <= d->config.lease_ms)
+		return false;
+	batch = pending_batches_current(&d->batches);
+	worker->restarting = true;
+	worker->admin.restart_grace_ms = d->config.restart_grace_ms;
+	worker_registry_stage(d, worker, batch);
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_GRANT_GRACE,
+							       .subject = worker->id,
+							       .reply = {.peer = worker->peer,
+									 .request_id = sent_us}});
+	return true;
+}
+
+void leases_handle_request(struct director *d, const struct event *event, struct outbox *outbox)
+{
+	struct lease_request request;
+	struct worker_entry *worker;
+
+	if (lease_request_decode(event->frame.body, &request) != OK ||
+	    !id_equal(request.node, event->frame.peer.id)) {
+		d->stats.malformed++;
+		return;
+	}
+	worker = worker_table_find(&d->workers, request.node);
+	if (!worker || !worker->attached || worker->peer.link != event->frame.peer.link) {
+		/* Only an attached worker is known to hold no attempt that was given up. One
+		 * that uses a different link also attaches again, so that both sides agree on
+		 * the link. */
+		if (worker)
+			announce_to_worker(d, worker, outbox);
+		return;
+	}
+	worker->last_contact_us = d->now_us;
+	worker->load = request.load;
+	/* The request proves that this boot is alive, so its next inventory can be trusted. */
+	if (worker->inventory_unconfirmed) {
+		worker->confirmed_boot = worker->boot;
+		announce_reattach(d, worker, outbox);
+		return;
+	}
+	if (worker->must_reattach ||
+	    (request.restarting && stage_restart_grace(d, worker, request.sent_us)))
+		return;
+	worker_table_request_lease(&d->workers, worker, request.sent_us);
+	read_fence_request(d);
+}
+
+void leases_fence_started(struct director *d, uint64_t token)
+{
+	worker_table_set_lease_fence(&d->workers, token);
+}
+
+void leases_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox)
+{
+	bool wants_load = worker_groups_need_load(&d->workers);
+	struct worker_entry *worker;
+
+	must(token != 0);
+	while (d->serving && (worker = worker_table_pop_fenced(&d->workers, token))) {
+		struct lease_grant lease = {.fence = d->fence,
+					    .sent_us = worker->lease_requested_us,
+					    .lease_ms = d->config.lease_ms,
+					    .wants_load = wants_load};
+
+		if (err != OK)
+			continue; /* the worker retries */
+		must(worker->attached);
+		send_grant(d, worker, &lease, outbox);
+		leases_extend(d, worker);
+	}
+}
+
+void leases_grant_restart_grace(struct director *d, const struct commit_action *action,
+				struct outbox *outbox)
+{
+	struct worker_entry *worker = worker_table_find(&d->workers, action->subject);
+	struct lease_grant lease = {.fence = d->fence,
+				    .sent_us = action->reply.request_id,
+				    .lease_ms = d->config.restart_grace_ms};
+
+	if (!worker || !worker->attached)
+		return;
+	send_grant(d, worker, &lease, outbox);
+	worker_entry_renew_grace(worker, d->now_us);
+	leases_schedule_check(d, worker_entry_lease_expiry_us(worker, d->config.lease_ms));
+}

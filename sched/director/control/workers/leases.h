@@ -1,0 +1,54 @@
+/* Granting leases to workers.
+ *
+ * A worker may run attempts only under a lease, unless they have on_lost = hold. A grant waits
+ * for a fence that started after the request arrived, so a deposed director cannot extend a
+ * lease that its successor considers expired. liveness.h acts on expiry. */
+#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_LEASES_H
+#define SCHED_DIRECTOR_CONTROL_WORKERS_LEASES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/machine/event.h"
+#include "core/machine/outbox.h"
+#include "sched/director/model/pending_batch.h"
+#include "sched/director/model/worker_table.h"
+
+struct director;
+
+struct leases_state {
+	/* No lease, contact deadline or pre-assignment expires before this time. */
+	uint64_t check_us;
+};
+
+void leases_init(struct director *d);
+
+/* Restart all leases when this node starts serving: its predecessor may have just granted them. */
+void leases_start(struct director *d);
+
+/* Make the next expiry check happen no later than `at_us`. */
+void leases_schedule_check(struct director *d, uint64_t at_us);
+
+/* Returns true and clears the timer if the expiry check is due. The caller then schedules the
+ * next one. */
+bool leases_take_due_check(struct director *d);
+
+uint64_t leases_deadline_us(const struct director *d);
+
+/* Count the worker's lease from now. Call for anything that could start a lease on the worker. */
+void leases_extend(struct director *d, struct worker_entry *worker);
+
+/* Handle a worker's lease request. It may go unanswered; the worker retries. */
+void leases_handle_request(struct director *d, const struct event *event, struct outbox *outbox);
+
+/* Make the requests received since the previous fence wait for this one. */
+void leases_fence_started(struct director *d, uint64_t token);
+
+/* Grant the leases that waited for this fence, or drop the requests if it failed. */
+void leases_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox);
+
+/* Grant the longer lease for an agent restart, now that it has committed. */
+void leases_grant_restart_grace(struct director *d, const struct commit_action *action,
+				struct outbox *outbox);
+
+#endif

@@ -1,0 +1,157 @@
+/* Worker liveness: link and membership events, missed lease requests, and lease expiry. */
+#include "sched/director/control/workers/liveness.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "sched/director/control/context.h"
+#include "sched/director/control/jobs/job_attempts.h"
+#include "sched/director/control/jobs/job_watch.h"
+#include "sched/director/control/workers/announce.h"
+#include "sched/director/control/workers/leases.h"
+#include "sched/director/control/workers/preassign.h"
+#include "sched/director/control/workers/worker_admin.h"
+
+/* When to revisit a lost worker's job that had an uncommitted change. Parallel steps are lost one
+ * commit at a time, so for them that is the normal case. */
+#define JOB_RECHECK_US  1000000u
+#define STEP_RECHECK_US 10000u
+
+static void expire_lease(struct director *d, struct worker_entry *worker, struct outbox *outbox)
+{
+	char name[NAME_MAX_LEN + 1], reason[JOB_REASON_MAX];
+	uint64_t lost_before = d->stats.lost;
+	uint64_t recheck_in_us = 0;
+
+	snprintf(reason, sizeof(reason), "worker %.64s was lost: its lease expired",
+		 worker_entry_name(worker, name));
+	for (struct job_entry *entry = worker_jobs_first(worker), *next; entry; entry = next) {
+		next = worker_jobs_next(entry);
+		if (job_entry_is_committed(entry))
+			(void)job_attempts_lose(d, entry, JOB_LOSS_WORKER, reason, false);
+		else
+			recheck_in_us = entry->parent ? STEP_RECHECK_US : JOB_RECHECK_US;
+	}
+	if (recheck_in_us)
+		leases_schedule_check(d, d->now_us + recheck_in_us);
+	if (d->stats.lost > lost_before)
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "worker was lost, lease expired: id=%s name=%s jobs=%" PRIu64,
+			   id_text(worker->id).s, name, d->stats.lost - lost_before);
+}
+
+static void disconnect(struct director *d, struct worker_entry *worker, const char *reason,
+		       struct outbox *outbox)
+{
+	char name[NAME_MAX_LEN + 1];
+
+	if (!worker->attached)
+		return;
+	worker_entry_detach(worker);
+	if (!worker_entry_is_live(worker))
+		worker_admin_check_after_lease(d, worker);
+	outbox_log(outbox, LOG_LEVEL_INFO, "worker disconnected: id=%s name=%s jobs=%u why=\"%s\"",
+		   id_text(worker->id).s, worker_entry_name(worker, name), worker->used_slots,
+		   reason);
+	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
+	     entry = worker_jobs_next(entry))
+		job_watch_notify(d, entry, outbox);
+}
+
+void liveness_turn(struct director *d, struct outbox *outbox)
+{
+	if (!leases_take_due_check(d))
+		return;
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
+		uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
+		uint64_t timeout_us = worker_entry_contact_deadline_us(worker, d->config.lease_ms);
+
+		if (worker->attached && d->now_us >= timeout_us) {
+			outbox_close_link(outbox, &worker->peer, PURPOSE_RPC);
+			worker->linked = false;
+			disconnect(d, worker, "it stopped renewing its lease", outbox);
+		}
+		if (worker->attached)
+			leases_schedule_check(d, timeout_us);
+		preassign_expire(d, worker);
+		if (worker->used_slots > 0 && d->now_us >= expiry_us)
+			expire_lease(d, worker, outbox);
+		else if (worker->used_slots > 0)
+			leases_schedule_check(d, expiry_us);
+	}
+}
+
+/* An announcement may have been lost with the link, so repeat it until the worker attaches or
+ * its node fails. The first repeat is immediate. Later ones are delayed, because a failed dial
+ * also ends up here. */
+static void handle_link_down(struct director *d, struct worker_entry *worker,
+			     const struct event *event, struct outbox *outbox)
+{
+	bool is_current_link = worker->linked && worker->peer.link == event->link.peer.link;
+
+	if (is_current_link) {
+		worker->linked = false;
+		worker->peer.link = 0;
+	}
+	if (is_current_link && worker->attached) {
+		disconnect(d, worker,
+			   event->link.broken ? "its connection broke" : "its connection ended",
+			   outbox);
+	} else if (!d->serving || !announce_is_needed(worker)) {
+		return;
+	} else if (is_current_link) {
+		announce_to_worker(d, worker, outbox);
+	} else {
+		announce_retry_later(d, worker);
+	}
+}
+
+void liveness_handle_link(struct director *d, const struct event *event, struct outbox *outbox)
+{
+	const struct peer *peer = &event->link.peer;
+	struct worker_entry *worker = worker_table_find(&d->workers, peer->id);
+
+	if (!worker || event->link.purpose != PURPOSE_RPC)
+		return;
+	if (!event->link.up) {
+		handle_link_down(d, worker, event, outbox);
+	} else if (!worker->attached && (worker->is_worker || worker->registered)) {
+		worker->peer = *peer;
+		worker->linked = true;
+		if (d->serving)
+			announce_to_worker(d, worker, outbox);
+	}
+}
+
+void liveness_handle_member(struct director *d, const struct event *event, struct outbox *outbox)
+{
+	const struct node_info *info = event->notification.member.info;
+	struct worker_entry *worker = worker_table_find(&d->workers, info->id);
+	bool was_alive;
+
+	if (event->notification.member.view != VIEW_ALL)
+		return;
+	/* Track every node, since a scheduler may run a worker too. */
+	if (!worker)
+		worker = worker_table_add(&d->workers, info->id);
+	if (!worker)
+		return;
+	was_alive = worker->has_node_info && worker->member_state == MEMBER_ALIVE;
+	/* It never attached in this epoch, so disconnect() has not logged it. */
+	if (d->serving && event->notification.member.state == MEMBER_DEAD &&
+	    worker->member_state != MEMBER_DEAD && worker->used_slots > 0 &&
+	    worker->last_contact_us < d->serving_since_us)
+		outbox_log(outbox, LOG_LEVEL_INFO,
+			   "worker disconnected: id=%s name=%s jobs=%u why=\"its node failed\"",
+			   id_text(worker->id).s, info->name, worker->used_slots);
+	if (worker_entry_update_member(worker, event->notification.member.state, info))
+		d->workers.version++;
+	if (!worker_entry_is_live(worker))
+		worker_admin_check_after_lease(d, worker);
+	else if (worker->absence.since_us)
+		worker_admin_check_now(d);
+	if (d->serving && (worker->is_worker || worker->registered) &&
+	    worker->member_state == MEMBER_ALIVE && !was_alive && !worker->attached)
+		announce_to_worker(d, worker, outbox);
+}

@@ -1,0 +1,24 @@
+/* Worker liveness: link and membership events, missed lease requests, and lease expiry.
+ *
+ * Unreachable does not mean dead. A disconnected worker gets no new jobs and its jobs show as
+ * unknown, but only the expiry of its lease makes them lost. */
+#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_LIVENESS_H
+#define SCHED_DIRECTOR_CONTROL_WORKERS_LIVENESS_H
+
+#include "core/machine/event.h"
+#include "core/machine/outbox.h"
+
+struct director;
+
+/* Disconnect silent workers, and expire pre-assignments and leases. Runs on the timer of
+ * leases.h. */
+void liveness_turn(struct director *d, struct outbox *outbox);
+
+/* Handle EVENT_LINK. Standbys track links too, so that they can announce at once after a
+ * failover. */
+void liveness_handle_link(struct director *d, const struct event *event, struct outbox *outbox);
+
+/* Handle NOTIFY_MEMBER: update the worker table from gossip. */
+void liveness_handle_member(struct director *d, const struct event *event, struct outbox *outbox);
+
+#endif

@@ -1,0 +1,115 @@
+/* Pre-assignment: committed assignments that wait at the director for a free slot. */
+#include "sched/director/control/workers/preassign.h"
+
+#include "sched/director/control/context.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/control/workers/leases.h"
+
+#define SHORT_JOB_US         UINT64_C(20000)
+#define PREASSIGN_TIMEOUT_US UINT64_C(100000)
+
+/* used_slots includes `entry` itself. A worker that offers no slots is draining, and still
+ * finishes the jobs whose workdir it has. */
+static bool has_slot(const struct worker_entry *worker, const struct job_entry *entry)
+{
+	uint32_t sent = worker->used_slots - worker->preassigned - !entry->preassigned;
+
+	return (worker->slots == 0 && !entry->unsent) || sent < worker->slots;
+}
+
+static void mark(struct director *d, struct job_entry *entry)
+{
+	struct worker_entry *worker = entry->worker;
+
+	if (worker->preassigned++ == 0)
+		worker->preassign_progress_us = d->now_us;
+	entry->preassigned = true;
+	leases_schedule_check(d, worker->preassign_progress_us + PREASSIGN_TIMEOUT_US);
+}
+
+void preassign_mark_if_full(struct director *d, struct job_entry *entry)
+{
+	if (!entry->worker || entry->worker->slots == 0 ||
+	    entry->worker->used_slots <= entry->worker->slots)
+		return;
+	mark(d, entry);
+	entry->unsent = true;
+}
+
+bool preassign_claim_slot(struct director *d, struct job_entry *entry)
+{
+	struct worker_entry *worker = entry->worker;
+
+	if (has_slot(worker, entry)) {
+		worker->preassigned -= entry->preassigned;
+		entry->preassigned = false;
+		worker->preassign_progress_us = d->now_us;
+		return true;
+	}
+	if (!entry->preassigned)
+		mark(d, entry);
+	return false;
+}
+
+void preassign_record_duration(struct worker_entry *worker, uint64_t took_us)
+{
+	if (took_us >= SHORT_JOB_US)
+		worker->short_attempts = 0;
+	else if (worker->short_attempts < worker->slots)
+		worker->short_attempts++;
+}
+
+/* The worker's list is newest first. Entries with an uncommitted change are skipped. */
+static struct job_entry *oldest_preassigned(const struct worker_entry *worker)
+{
+	struct job_entry *first = NULL;
+
+	for (struct job_entry *entry = worker_jobs_first(worker); entry;
+	     entry = worker_jobs_next(entry))
+		first = entry->preassigned && job_entry_is_committed(entry) ? entry : first;
+	return first;
+}
+
+struct job_entry *preassign_next(const struct director *d, const struct worker_entry *worker)
+{
+	struct job_entry *entry;
+
+	if (worker->preassigned == 0 || !worker_entry_is_schedulable(&d->workers, worker))
+		return NULL;
+	entry = oldest_preassigned(worker);
+	return entry && has_slot(worker, entry) ? entry : NULL;
+}
+
+void preassign_expire(struct director *d, struct worker_entry *worker)
+{
+	if (worker->preassigned == 0)
+		return;
+	if (d->now_us < worker->preassign_progress_us + PREASSIGN_TIMEOUT_US) {
+		leases_schedule_check(d, worker->preassign_progress_us + PREASSIGN_TIMEOUT_US);
+		return;
+	}
+	worker->short_attempts = 0;
+	for (struct job_entry *entry = worker_jobs_first(worker), *next; entry; entry = next) {
+		struct job job;
+
+		next = worker_jobs_next(entry);
+		if (!entry->preassigned || !job_entry_is_committed(entry) ||
+		    entry->state != JOB_EXECUTING || txn_read_job(d, entry, &job) != OK)
+			continue;
+		if (entry->unsent)
+			job_withdraw(&job);
+		else
+			job_requeue(&job, "no slot was free in time");
+		(void)txn_stage_job(d, entry, &job);
+	}
+	if (worker->preassigned > 0)
+		leases_schedule_check(d, d->now_us + PREASSIGN_TIMEOUT_US);
+}
+
+void preassign_reset(struct worker_entry *worker)
+{
+	for (struct job_entry *entry = worker_jobs_first(worker); entry;
+	     entry = worker_jobs_next(entry))
+		entry->preassigned = entry->unsent = false;
+	worker->preassigned = 0;
+}

@@ -1,0 +1,202 @@
+/* Workers' reports about their attempts. */
+#include "sched/director/control/workers/reports.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/jobs/job_attempts.h"
+#include "sched/director/control/jobs/job_watch.h"
+#include "sched/director/control/jobs/steps.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/control/workers/preassign.h"
+#include "sched/director/control/workers/worker_command.h"
+#include "sched/proto/end_reason.h"
+
+static void acknowledge(struct director *d, const struct peer *peer, struct attempt attempt,
+			bool release_workdir, struct outbox *outbox)
+{
+	struct report_ack ack = {
+		.fence = d->fence, .attempt = attempt, .release_workdir = release_workdir};
+	enum err err;
+
+	buffer_clear(&d->scratch.body);
+	err = report_ack_encode(&ack, &d->scratch.body);
+	must(err == OK);
+	outbox_frame(outbox, peer, PURPOSE_RPC, FRAME_REPORT_ACK, 0,
+		     buffer_bytes(&d->scratch.body));
+}
+
+void reports_committed(struct director *d, const struct commit_action *action,
+		       struct outbox *outbox)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, action->attempt.job);
+
+	acknowledge(d, &action->reply.peer, action->attempt,
+		    entry && entry->has_workdir &&
+			    (entry->state == JOB_DONE || entry->state == JOB_CANCELLED),
+		    outbox);
+}
+
+static void record_result(struct director *d, struct job_entry *entry,
+			  const struct attempt_report *report, const struct peer *peer)
+{
+	struct pending_batch *batch;
+	struct job job;
+
+	if (txn_read_job(d, entry, &job) != OK)
+		return;
+	batch = steps_finish_attempt(d, entry, &job, report);
+	job_attempts_ack_on_commit(batch, report->attempt, peer);
+	d->stats.finished++;
+}
+
+static bool is_drained(const struct attempt_report *report)
+{
+	return report->kind == REPORT_ENDED && end_reason_is_drained(report->end_reason);
+}
+
+/* The drain deadline ended the attempt. If it had started, on_lost applies, but not
+ * max_lost_attempts; otherwise the job is always requeued. */
+static void record_drained(struct director *d, struct job_entry *entry,
+			   const struct attempt_report *report, const struct peer *peer)
+{
+	char reason[JOB_REASON_MAX], name[NAME_MAX_LEN + 1];
+	bool started = report->end_reason == END_REASON_DRAINED;
+	struct job job;
+
+	snprintf(reason, sizeof(reason), "worker %.64s was drained and the deadline passed",
+		 worker_entry_name(entry->worker, name));
+	if (txn_read_job(d, entry, &job) != OK)
+		return;
+	if (started)
+		job_mark_lost(&job, JOB_LOSS_WORKER, reason, txn_stamp(d),
+			      &d->scratch.step_results);
+	else
+		job_requeue(&job, reason);
+	d->stats.lost += started;
+	job_attempts_ack_on_commit(txn_stage_job(d, entry, &job), report->attempt, peer);
+}
+
+/* Send pre-assigned jobs into the slots that are now free. */
+static void start_preassigned(struct director *d, struct worker_entry *worker,
+			      struct outbox *outbox)
+{
+	struct job_entry *entry;
+
+	while ((entry = preassign_next(d, worker))) {
+		worker_command_start(d, entry, outbox);
+		if (entry->preassigned)
+			return;                     /* it could not be sent */
+		job_watch_notify(d, entry, outbox); /* it appeared queued until now */
+	}
+}
+
+/* Handle a report about the entry's current attempt, from the worker it is assigned to. */
+static void handle_current_attempt(struct director *d, struct job_entry *entry,
+				   const struct attempt_report *report, const struct peer *peer,
+				   struct outbox *outbox)
+{
+	struct worker_entry *worker = entry->worker;
+
+	entry->acknowledged = report->kind != REPORT_REFUSED;
+	if (job_entry_is_stale(entry))
+		return; /* the worker resends it until an operator restores or discards the job */
+	if (is_drained(report) && (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING))
+		record_drained(d, entry, report, peer);
+	else if (report->kind == REPORT_STARTED)
+		entry->ended_us = report->started_wall_us; /* holds the start time while running */
+	else if (report->kind == REPORT_ENDED)
+		record_result(d, entry, report, peer);
+	else if (report->kind == REPORT_REFUSED)
+		job_attempts_handle_refusal(d, entry, report, peer);
+	if (report->kind == REPORT_ENDED) {
+		preassign_record_duration(worker, report->ended_wall_us - report->started_wall_us);
+		start_preassigned(d, worker, outbox);
+	}
+}
+
+/* Copy a parallel step's result until the pending batch for its job completes. Such steps often
+ * end together, and the worker would resend only after two seconds. If the queue is full the
+ * report is dropped. */
+static void defer_report(struct director *d, const struct peer *peer, struct bytes body)
+{
+	struct deferred_report *deferred = &d->reports.deferred[d->reports.deferred_count];
+	enum err err;
+
+	if (d->reports.deferred_count == DEFERRED_REPORTS_MAX)
+		return;
+	d->reports.deferred_count++;
+	deferred->peer = *peer;
+	buffer_init(&deferred->body, FRAME_MAX);
+	err = buffer_append(&deferred->body, body);
+	must(err == OK); /* it arrived in a frame */
+}
+
+void reports_handle(struct director *d, const struct peer *peer, struct bytes body,
+		    struct outbox *outbox)
+{
+	struct attempt_report report;
+	struct job_entry *entry;
+	struct worker_entry *worker;
+
+	if (attempt_report_decode(body, &report) != OK || !id_equal(report.node, peer->id)) {
+		d->stats.malformed++;
+		return;
+	}
+	worker = worker_table_find(&d->workers, report.node);
+	if (worker)
+		worker->last_contact_us = d->now_us;
+	if (report.kind == REPORT_IDLE_WORKDIR) {
+		bool known, release_workdir = steps_workdir_is_obsolete(d, report.attempt,
+									report.node, &known);
+
+		if (known)
+			acknowledge(d, peer, report.attempt, release_workdir, outbox);
+		return;
+	}
+	entry = job_index_find_step(&d->jobs, report.attempt);
+	if (entry && entry->parent && !job_entry_is_committed(entry) && report.kind >= REPORT_ENDED)
+		defer_report(d, peer, body);
+	if (entry &&
+	    (!job_entry_is_committed(entry) || d->batches.unsent_bytes > PENDING_BYTES_MAX))
+		return; /* the worker resends it */
+	if (worker && report.kind == REPORT_STARTED)
+		worker->backoff_ms = 0;
+	if (entry && entry->worker && entry->worker == worker &&
+	    attempt_equal(job_entry_attempt(entry), report.attempt)) {
+		handle_current_attempt(d, entry, &report, peer, outbox);
+		return;
+	}
+	if (report.kind != REPORT_ENDED && report.kind != REPORT_REFUSED)
+		return;
+	if (entry && attempt_equal(job_entry_attempt(entry), report.attempt) &&
+	    job_state_is_ended(entry->state))
+		d->stats.duplicates++;
+	else
+		d->stats.late++;
+	/* The result is already recorded, or the attempt was given up. */
+	acknowledge(d, peer, report.attempt, false, outbox);
+}
+
+void reports_process_deferred(struct director *d, struct outbox *outbox)
+{
+	uint32_t count = d->reports.deferred_count;
+
+	for (uint32_t i = 0; i < count; i++) {
+		struct deferred_report deferred = d->reports.deferred[0];
+
+		d->reports.deferred_count--;
+		memmove(d->reports.deferred, d->reports.deferred + 1,
+			d->reports.deferred_count * sizeof(*d->reports.deferred));
+		reports_handle(d, &deferred.peer, buffer_bytes(&deferred.body), outbox);
+		buffer_fini(&deferred.body);
+	}
+}
+
+void reports_drop_deferred(struct director *d)
+{
+	while (d->reports.deferred_count > 0)
+		buffer_fini(&d->reports.deferred[--d->reports.deferred_count].body);
+}

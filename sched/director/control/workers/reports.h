@@ -1,0 +1,41 @@
+/* Workers' reports about their attempts.
+ *
+ * A worker resends a result until it is acknowledged. The director records it once, acknowledges
+ * it after the commit, and can safely drop any report that it cannot handle yet. */
+#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_REPORTS_H
+#define SCHED_DIRECTOR_CONTROL_WORKERS_REPORTS_H
+
+#include <stdint.h>
+
+#include "core/machine/event.h"
+#include "core/machine/outbox.h"
+#include "sched/director/model/pending_batch.h"
+
+struct director;
+
+struct deferred_report {
+	struct peer peer;
+	struct buffer body;
+};
+
+struct reports_state {
+	struct deferred_report deferred[DEFERRED_REPORTS_MAX]; /* in order of arrival */
+	uint32_t deferred_count;
+};
+
+/* A result has committed: acknowledge it, and release the workdir if the job is finished with
+ * it. */
+void reports_committed(struct director *d, const struct commit_action *action,
+		       struct outbox *outbox);
+
+/* Handle the body of a report frame from `peer`. */
+void reports_handle(struct director *d, const struct peer *peer, struct bytes body,
+		    struct outbox *outbox);
+
+/* Retry each deferred report once; it may be deferred again. Call after a batch has committed or
+ * failed. */
+void reports_process_deferred(struct director *d, struct outbox *outbox);
+
+void reports_drop_deferred(struct director *d);
+
+#endif

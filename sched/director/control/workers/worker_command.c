@@ -1,0 +1,116 @@
+/* Commands that start and end attempts on a worker. */
+#include "sched/director/control/workers/worker_command.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/jobs/job_attempts.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/control/workers/announce.h"
+#include "sched/director/control/workers/leases.h"
+#include "sched/director/control/workers/preassign.h"
+#include "sched/proto/end_reason.h"
+
+void worker_command_start(struct director *d, struct job_entry *entry, struct outbox *outbox)
+{
+	struct worker_entry *worker = entry->worker;
+	struct assignment assignment;
+	struct job_step step;
+	struct job job;
+	const char *reason;
+	enum err err;
+
+	if (!worker || !worker->accepted || worker->must_reattach ||
+	    (entry->state != JOB_EXECUTING && entry->state != JOB_STOPPING) ||
+	    txn_read_job(d, entry, &job) != OK)
+		return;
+	must(job.state == entry->state);
+	must(id_equal(job.worker, worker->id));
+	if (!preassign_claim_slot(d, entry))
+		return;
+	entry->unsent = false;
+	const bool large = job_spec_required_capabilities(&job.spec) & EXEC_CAP_LARGE_JOBS;
+	if (large && !outbox_has_space(outbox)) {
+		announce_require_reattach(d, worker); /* the assignment is repeated then */
+		return;
+	}
+	step = job_spec_step(&job.spec, job.step);
+	assignment = (struct assignment){
+		.fence = d->fence,
+		.serial = worker->attach_serial,
+		.attempt = job_attempt(&job),
+		.on_lost = job.spec.on_lost,
+		.kill_after_ms = job.spec.kill_after_ms,
+		.timeout_ms = step.timeout_ms ? step.timeout_ms : job.spec.timeout_ms,
+		.max_output = job.spec.max_output,
+		.command = step.command,
+		.env = job.spec.env,
+		.run = job.spec.directory[0] || !id_equal(job.worker, job.workdir_worker)
+			       ? 0
+			       : job.workdir_attempt,
+		.creates_workdir = !job_workdir_exists(&job),
+		.noop = job.spec.noop,
+		.options = job.spec.exec_options};
+	if (job_step_has_own_placement(&job, job.step))
+		assignment.run = 0; /* use a private workdir */
+	reason = exec_options_reject_reason(&assignment.options, worker->capabilities);
+	device_masks_apply(&job.devices, job.spec.resources, &assignment.resources);
+	if ((assignment.resources.count > 0 && !resources_any(&worker->capacity)) ||
+	    (large && !(worker->capabilities & EXEC_CAP_LARGE_JOBS)))
+		reason = "the worker's version does not support this job; upgrade it";
+	/* An older worker would ignore the options, so refuse on its behalf. */
+	if (reason) {
+		struct attempt_report report = {.attempt = assignment.attempt,
+						.kind = REPORT_REFUSED};
+		snprintf(report.reason, sizeof(report.reason), "%s", reason);
+		job_attempts_handle_refusal(d, entry, &report, &worker->peer);
+		return;
+	}
+	snprintf(assignment.owner, sizeof(assignment.owner), "%s",
+		 principal_text(job.uid, job.owner).s);
+	memcpy(assignment.user, job.spec.user, sizeof(assignment.user));
+	memcpy(assignment.directory, job.spec.directory, sizeof(assignment.directory));
+	buffer_clear(&d->scratch.body);
+	err = assignment_encode(&assignment, &d->scratch.body);
+	must(err == OK);
+	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_ASSIGNMENT, 0,
+		     buffer_bytes(&d->scratch.body));
+	leases_extend(d, worker);
+	d->stats.assigned++;
+}
+
+void worker_command_kill(struct director *d, const struct worker_entry *worker,
+			 struct attempt attempt, bool force, const char *reason,
+			 struct outbox *outbox)
+{
+	struct kill_request request = {.fence = d->fence, .attempt = attempt, .force = force};
+	struct job_entry *entry = job_index_find(&d->jobs, attempt.job);
+	enum err err;
+
+	if (!worker->accepted)
+		return;
+	if (entry && entry->attempt == attempt.number)
+		entry->unsent = false;
+	snprintf(request.reason, sizeof(request.reason), "%s", reason);
+	buffer_clear(&d->scratch.body);
+	err = kill_request_encode(&request, &d->scratch.body);
+	must(err == OK);
+	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_KILL, 0,
+		     buffer_bytes(&d->scratch.body));
+}
+
+void worker_command_cancel(struct director *d, const struct job_entry *entry, struct outbox *outbox)
+{
+	if (entry->worker && (entry->state == JOB_ABORTING || entry->state == JOB_CANCELLING))
+		worker_command_kill(d, entry->worker, job_entry_attempt(entry), false,
+				    entry->state == JOB_ABORTING ? "aborted" : "cancelled", outbox);
+}
+
+void worker_command_drain(struct director *d, const struct job_entry *entry, struct outbox *outbox)
+{
+	if (entry->worker && (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING))
+		worker_command_kill(d, entry->worker, job_entry_attempt(entry), false,
+				    end_reason_wire_text(END_REASON_DRAINED), outbox);
+}

@@ -1,0 +1,34 @@
+/* Commands that start and end attempts on a worker.
+ *
+ * A command for a worker that is not attached is dropped. When it attaches again, reconciliation
+ * repeats whatever is still needed (attach.h). */
+#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_WORKER_COMMAND_H
+#define SCHED_DIRECTOR_CONTROL_WORKERS_WORKER_COMMAND_H
+
+#include <stdbool.h>
+
+#include "core/machine/outbox.h"
+#include "sched/director/model/job_index.h"
+#include "sched/director/model/worker_table.h"
+#include "sched/proto/worker_protocol.h"
+
+struct director;
+
+/* Send a committed assignment, unless it has to wait for a slot. If the worker lacks a
+ * capability that the job needs, stage a refusal instead. */
+void worker_command_start(struct director *d, struct job_entry *entry, struct outbox *outbox);
+
+/* End an attempt. With `force` the worker sends SIGKILL at once. */
+void worker_command_kill(struct director *d, const struct worker_entry *worker,
+			 struct attempt attempt, bool force, const char *reason,
+			 struct outbox *outbox);
+
+/* End the entry's attempt if it is cancelling or aborting. */
+void worker_command_cancel(struct director *d, const struct job_entry *entry,
+			   struct outbox *outbox);
+
+/* End the entry's attempt because the drain deadline has passed. The worker echoes the reason in
+ * its report, and on_lost then applies. */
+void worker_command_drain(struct director *d, const struct job_entry *entry, struct outbox *outbox);
+
+#endif

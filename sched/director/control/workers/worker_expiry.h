@@ -1,0 +1,24 @@
+/* Records which workers are absent, and removes those that stay absent for worker_expiry_s.
+ *
+ * A worker is absent when it is not attached, gossip does not list it as live, and its lease is
+ * over. A quick restart therefore writes nothing. The absence is in the worker's record, because
+ * a later director may never have seen the worker in gossip.
+ *
+ * A worker with assigned or pinned jobs, or one that an operator disabled, does not expire. Any
+ * other worker just registers again if it returns, so a wrong wall clock cannot harm a job. */
+#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_WORKER_EXPIRY_H
+#define SCHED_DIRECTOR_CONTROL_WORKERS_WORKER_EXPIRY_H
+
+#include <stdint.h>
+
+#include "core/machine/outbox.h"
+#include "sched/director/model/worker_table.h"
+
+struct director;
+
+/* Stage the change that is due for this worker, if any. Returns the time until its next check, or
+ * UINT64_MAX if none is needed before its connection, gossip state or record changes. */
+uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker,
+			     struct outbox *outbox);
+
+#endif

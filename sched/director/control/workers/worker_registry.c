@@ -1,0 +1,115 @@
+/* Worker records: keeps the worker table in step with the `worker/` keys. */
+#include "sched/director/control/workers/worker_registry.h"
+
+#include <string.h>
+
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/workers/announce.h"
+#include "sched/job/state_key.h"
+#include "sched/job/worker_record.h"
+
+void worker_registry_stage(struct director *d, struct worker_entry *worker,
+			   struct pending_batch *batch)
+{
+	struct state_key key = state_key_worker(worker->id);
+	struct worker_record record = {.registered_us = worker->registered_us,
+				       .admin = worker->admin,
+				       .absence = worker->absence,
+				       .capacity = worker->capacity};
+	enum err err;
+
+	memcpy(record.name, worker->name, sizeof(record.name));
+	memcpy(record.machine_boot, worker->machine_boot, sizeof(record.machine_boot));
+	buffer_clear(&d->scratch.record);
+	err = worker_record_encode(&record, &d->scratch.record);
+	must(err == OK);
+	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
+			  buffer_bytes(&d->scratch.record));
+	worker->pending_writes++;
+}
+
+void worker_registry_stage_removal(struct director *d, struct worker_entry *worker,
+				   struct pending_batch *batch)
+{
+	struct state_key key = state_key_worker(worker->id);
+
+	pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+	worker->pending_writes++;
+}
+
+static void unregister(struct director *d, struct worker_entry *worker)
+{
+	worker->registered = false;
+	worker->registered_us = 0;
+	worker->admin = (struct worker_admin_state){0};
+	worker->absence = (struct worker_absence){0};
+	/* A worker that attached while its removal was pending has to register again. */
+	if (worker->attached)
+		announce_require_reattach(d, worker);
+	worker_table_remove_if_unused(&d->workers, worker);
+}
+
+void worker_registry_apply(struct director *d, struct bytes name, struct bytes value)
+{
+	struct worker_record record;
+	struct worker_entry *worker;
+	struct id id;
+
+	memcpy(id.b, name.data, sizeof(id.b));
+	worker = worker_table_find(&d->workers, id);
+	if (value.len == 0) {
+		if (worker)
+			unregister(d, worker);
+		return;
+	}
+	if (id_is_none(id) || worker_record_decode(value, &record) != OK)
+		return;
+	worker = worker ? worker : worker_table_add(&d->workers, id);
+	if (!worker)
+		return;
+	/* Jobs that predate a registration are left from before the worker was removed. */
+	for (struct job_entry *entry = worker->registered ? NULL : worker_jobs_first(worker); entry;
+	     entry = worker_jobs_next(entry))
+		entry->stale = true;
+	worker->registered = true;
+	if (!worker->has_node_info)
+		memcpy(worker->name, record.name, sizeof(worker->name));
+	if (worker->pending_writes > 0)
+		return; /* the table holds newer, staged values */
+	worker->registered_us = record.registered_us;
+	worker->admin = record.admin;
+	worker->absence = record.absence;
+	if (!d->serving || !worker->attached)
+		worker_table_set_capacity(&d->workers, worker, &record.capacity);
+	memcpy(worker->machine_boot, record.machine_boot, sizeof(worker->machine_boot));
+}
+
+void worker_registry_load(struct director *d)
+{
+	struct bytes key = state_key_prefix(STATE_WORKER), value, name;
+
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		d->workers.entries[i]->registered = false;
+		d->workers.entries[i]->admin = (struct worker_admin_state){0};
+		d->workers.entries[i]->absence = (struct worker_absence){0};
+	}
+	while (kv_next(d->map, key, &key, &value) == OK &&
+	       state_key_kind(key, &name) == STATE_WORKER)
+		worker_registry_apply(d, name, value);
+}
+
+void worker_registry_batch_done(struct director *d, struct worker_entry *worker, bool committed)
+{
+	struct id id = worker->id;
+	struct state_key key = state_key_worker(id);
+	struct bytes value;
+
+	must(worker->pending_writes > 0);
+	worker->pending_writes--;
+	if (!worker->registered)
+		worker_table_remove_if_unused(&d->workers, worker);
+	else if (!committed && worker->pending_writes == 0 &&
+		 kv_get(d->map, state_key_bytes(&key), &value) == OK)
+		worker_registry_apply(d, bytes_of(id.b, sizeof(id.b)), value);
+}

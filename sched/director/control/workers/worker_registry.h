@@ -1,0 +1,37 @@
+/* Worker records: keeps the worker table in step with the `worker/` keys.
+ *
+ * A record holds a worker's registration and admin state, so both bind later directors. A worker
+ * gets no new jobs while a write to its record is pending. A restriction therefore takes effect
+ * when it is staged, and a permission only when it commits. */
+#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_WORKER_REGISTRY_H
+#define SCHED_DIRECTOR_CONTROL_WORKERS_WORKER_REGISTRY_H
+
+#include <stdbool.h>
+
+#include "sched/director/model/pending_batch.h"
+#include "sched/director/model/worker_table.h"
+
+struct director;
+
+/* Write the worker's record into `batch`. The caller must add an ON_COMMIT_WORKER_UPDATED,
+ * ON_COMMIT_ACK_ATTACH or ON_COMMIT_GRANT_GRACE action for the worker, which completes the
+ * write. */
+void worker_registry_stage(struct director *d, struct worker_entry *worker,
+			   struct pending_batch *batch);
+
+/* Like worker_registry_stage(), but delete the record. */
+void worker_registry_stage_removal(struct director *d, struct worker_entry *worker,
+				   struct pending_batch *batch);
+
+/* Apply a record. `name` is the 16-byte worker id. An empty value is a deletion, which may free
+ * the table entry. */
+void worker_registry_apply(struct director *d, struct bytes name, struct bytes value);
+
+/* Replace the registration and admin state of all workers with what the map holds. */
+void worker_registry_load(struct director *d);
+
+/* Complete one staged write. After a failure the entry reverts to the stored record. May free
+ * `worker`. */
+void worker_registry_batch_done(struct director *d, struct worker_entry *worker, bool committed);
+
+#endif
