@@ -1,9 +1,6 @@
 /* Arithmetic on job sizes and on the room that workers have left. */
 #include "sched/director/model/allocation.h"
 
-#include "sched/director/model/fair_queue.h"
-#include "sched/director/model/worker_table.h"
-
 /* Above any machine's size, and low enough that the sum for a worker cannot overflow. */
 #define AMOUNT_MAX (UINT64_C(1) << 50)
 
@@ -47,18 +44,17 @@ int job_size_compare(const struct job_size *a, const struct job_size *b)
 	return resource_set_compare(a->named, b->named);
 }
 
-bool job_size_exceeds(const struct job_size *size, const struct worker_entry *worker)
+bool job_size_exceeds(const struct job_size *size, const struct resources *capacity)
 {
-	const struct room all = room_of_worker(worker);
+	const struct room all = room_of(capacity);
 
 	return size->cpu_percent > all.cpu_percent || size->memory > all.memory;
 }
 
 /* --- Room --- */
 
-struct room room_of_worker(const struct worker_entry *worker)
+struct room room_of(const struct resources *capacity)
 {
-	const struct resources *capacity = &worker->capacity;
 	struct room room = {.cpu_percent = capacity->cpu_percent ? amount_of(capacity->cpu_percent)
 								 : INT64_MAX,
 			    .memory = capacity->memory ? amount_of(capacity->memory) : INT64_MAX};
@@ -68,10 +64,9 @@ struct room room_of_worker(const struct worker_entry *worker)
 	return room;
 }
 
-void room_subtract(struct room *room, const struct worker_entry *worker,
-		   const struct job_size *size)
+void room_subtract(struct room *room, const struct resources *capacity, const struct job_size *size)
 {
-	const struct resource_set *offered = &worker->capacity.named;
+	const struct resource_set *offered = &capacity->named;
 
 	room->cpu_percent -= size->cpu_percent;
 	room->memory -= size->memory;
@@ -84,14 +79,14 @@ void room_subtract(struct room *room, const struct worker_entry *worker,
 	}
 }
 
-int64_t room_units(const struct room *room, const struct worker_entry *worker, const char *name)
+int64_t room_units(const struct room *room, const struct resources *capacity, const char *name)
 {
-	const struct resource *offered = resource_set_find(&worker->capacity.named, name);
+	const struct resource *offered = resource_set_find(&capacity->named, name);
 
-	return offered ? room->units[offered - worker->capacity.named.items] : 0;
+	return offered ? room->units[offered - capacity->named.items] : 0;
 }
 
-bool room_fits(const struct room *room, const struct worker_entry *worker,
+bool room_fits(const struct room *room, const struct resources *capacity,
 	       const struct job_size *size)
 {
 	if ((size->cpu_percent && size->cpu_percent > room->cpu_percent) ||
@@ -99,52 +94,39 @@ bool room_fits(const struct room *room, const struct worker_entry *worker,
 		return false;
 	for (uint32_t i = 0; size->named && i < size->named->count; i++)
 		if (size->named->items[i].count >
-		    room_units(room, worker, size->named->items[i].name))
+		    room_units(room, capacity, size->named->items[i].name))
 			return false;
 	return true;
 }
 
 /* --- Allocations --- */
 
-void allocations_refresh(struct worker_entry *worker)
+void allocations_refresh(struct worker_allocations *all, const struct resources *capacity)
 {
-	struct worker_allocations *all = &worker->allocations;
 	struct worker_hold *hold = &all->hold;
 	const struct allocation *allocation;
 
-	all->free = hold->spare = room_of_worker(worker);
+	all->free = hold->spare = room_of(capacity);
 	all->exclusive = false;
 	if (hold->flow)
-		room_subtract(&hold->spare, worker, &hold->flow->job_class->size);
+		room_subtract(&hold->spare, capacity, hold->size);
 	LIST_FOREACH (allocation, &all->list, link) {
-		room_subtract(&all->free, worker, allocation->size);
-		all->exclusive = all->exclusive || job_size_exceeds(allocation->size, worker);
+		room_subtract(&all->free, capacity, allocation->size);
+		all->exclusive = all->exclusive || job_size_exceeds(allocation->size, capacity);
 		if (hold->flow && (allocation->assigned_us <= hold->from_us ||
 				   allocation->assigned_us > hold->to_us))
-			room_subtract(&hold->spare, worker, allocation->size);
+			room_subtract(&hold->spare, capacity, allocation->size);
 	}
-	worker_entry_room_changed(worker);
 }
 
-void allocation_add(struct worker_entry *worker, struct allocation *allocation)
+static uint64_t free_devices(const struct worker_allocations *all, const struct resources *capacity,
+			     const char *name)
 {
-	LIST_INSERT_HEAD(&worker->allocations.list, allocation, link);
-	allocations_refresh(worker);
-}
-
-void allocation_remove(struct worker_entry *worker, struct allocation *allocation)
-{
-	LIST_REMOVE(allocation, link);
-	allocations_refresh(worker);
-}
-
-static uint64_t free_devices(const struct worker_entry *worker, const char *name)
-{
-	const struct resource *offered = resource_set_find(&worker->capacity.named, name);
+	const struct resource *offered = resource_set_find(&capacity->named, name);
 	uint64_t devices = offered ? offered->devices : 0;
 	const struct allocation *allocation;
 
-	LIST_FOREACH (allocation, &worker->allocations.list, link) {
+	LIST_FOREACH (allocation, &all->list, link) {
 		const struct resource_set *named = allocation->size->named;
 		const struct resource *used = named ? resource_set_find(named, name) : NULL;
 
@@ -154,13 +136,14 @@ static uint64_t free_devices(const struct worker_entry *worker, const char *name
 	return devices;
 }
 
-struct device_masks allocations_pick_devices(const struct worker_entry *worker,
+struct device_masks allocations_pick_devices(const struct worker_allocations *all,
+					     const struct resources *capacity,
 					     const struct job_size *size)
 {
 	struct device_masks picked = {{0}};
 
 	for (uint32_t i = 0; size->named && i < size->named->count; i++) {
-		const uint64_t available = free_devices(worker, size->named->items[i].name);
+		const uint64_t available = free_devices(all, capacity, size->named->items[i].name);
 		uint64_t rest = available;
 
 		for (uint32_t n = 0; rest && n < size->named->items[i].count; n++)

@@ -8,8 +8,7 @@
 #include "sched/job/spec.h"
 #include "sched/proto/resources.h"
 
-struct job_flow;     /* sched/director/model/fair_queue.h */
-struct worker_entry; /* sched/director/model/worker_table.h */
+struct job_flow; /* sched/director/model/fair_queue.h */
 
 /* What one attempt reserves besides its slot. All zero for a job that reserves nothing. */
 struct job_size {
@@ -36,13 +35,13 @@ struct room {
 };
 
 /* The whole worker. CPU and memory are INT64_MAX if it has not reported them. */
-struct room room_of_worker(const struct worker_entry *worker);
-void room_subtract(struct room *room, const struct worker_entry *worker,
+struct room room_of(const struct resources *capacity);
+void room_subtract(struct room *room, const struct resources *capacity,
 		   const struct job_size *size);
 /* 0 if the worker does not have the resource. */
-int64_t room_units(const struct room *room, const struct worker_entry *worker, const char *name);
+int64_t room_units(const struct room *room, const struct resources *capacity, const char *name);
 /* Only the resources that the job asks for are compared. */
-bool room_fits(const struct room *room, const struct worker_entry *worker,
+bool room_fits(const struct room *room, const struct resources *capacity,
 	       const struct job_size *size);
 
 struct allocation {
@@ -54,7 +53,8 @@ struct allocation {
 
 /* A worker that is kept for a waiting job (sched/director/placement/backfill.h). */
 struct worker_hold {
-	struct job_flow *flow; /* NULL if the worker is not held */
+	struct job_flow *flow;       /* NULL if the worker is not held */
+	const struct job_size *size; /* of the flow's jobs */
 	/* The job waits for the allocations that were assigned in this interval. */
 	uint64_t from_us, to_us;
 	uint64_t ready_us; /* when timeouts will have made room for it; 0 if they will not */
@@ -68,14 +68,13 @@ struct worker_allocations {
 	struct worker_hold hold;
 };
 
-void allocation_add(struct worker_entry *worker, struct allocation *allocation);
-void allocation_remove(struct worker_entry *worker, struct allocation *allocation);
-/* Recompute the derived fields after a change to the worker's capacity or hold. */
-void allocations_refresh(struct worker_entry *worker);
+/* Recompute the derived fields after a change to the worker's capacity, allocations or hold. */
+void allocations_refresh(struct worker_allocations *all, const struct resources *capacity);
 /* Choose the lowest free devices for a job that fits. */
-struct device_masks allocations_pick_devices(const struct worker_entry *worker,
+struct device_masks allocations_pick_devices(const struct worker_allocations *all,
+					     const struct resources *capacity,
 					     const struct job_size *size);
 /* Whether the job asks for more CPU or memory than the worker has. */
-bool job_size_exceeds(const struct job_size *size, const struct worker_entry *worker);
+bool job_size_exceeds(const struct job_size *size, const struct resources *capacity);
 
 #endif

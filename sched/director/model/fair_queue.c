@@ -32,7 +32,8 @@ void fair_queue_set_hold(struct fair_queue *queue, struct worker_entry *worker,
 		queue->hold_count++;
 	}
 	worker->allocations.hold = *hold;
-	allocations_refresh(worker);
+	worker->allocations.hold.size = hold->flow ? &hold->flow->job_class->size : NULL;
+	worker_entry_refresh_room(worker);
 }
 
 static void release_holds(struct fair_queue *queue, const struct job_flow *flow)

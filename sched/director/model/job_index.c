@@ -36,7 +36,7 @@ void job_index_fini(struct job_index *index)
 {
 	for (uint32_t i = 0; i < index->workers->count; i++) {
 		LIST_INIT(&index->workers->entries[i]->allocations.list);
-		allocations_refresh(index->workers->entries[i]);
+		worker_entry_refresh_room(index->workers->entries[i]);
 	}
 	fair_queue_fini(&index->fair_queue);
 	while (!SLIST_EMPTY(&index->slabs)) {
@@ -209,8 +209,10 @@ static void release_worker_slot(struct job_index *index, struct job_entry *entry
 	worker->used_slots--;
 	worker->preassigned -= entry->preassigned;
 	entry->preassigned = entry->unsent = false;
-	if (entry->allocation)
-		allocation_remove(worker, entry->allocation);
+	if (entry->allocation) {
+		LIST_REMOVE(entry->allocation, link);
+		worker_entry_refresh_room(worker);
+	}
 	if (worker->used_slots == 0)
 		worker_entry_room_changed(worker); /* for a job that runs alone */
 }
@@ -224,8 +226,10 @@ static void occupy_worker_slot(struct job_index *index, struct job_entry *entry)
 	entry->worker = worker;
 	LIST_INSERT_HEAD(&worker->jobs, entry, worker_link);
 	worker->used_slots++;
-	if (entry->allocation)
-		allocation_add(worker, entry->allocation);
+	if (entry->allocation) {
+		LIST_INSERT_HEAD(&worker->allocations.list, entry->allocation, link);
+		worker_entry_refresh_room(worker);
+	}
 	worker_group_add_active(index->workers, entry->flow->job_class->group);
 }
 

@@ -90,7 +90,7 @@ struct worker_entry *worker_table_add(struct worker_table *table, struct id id)
 	worker = calloc(1, sizeof(*worker));
 	must(worker);
 	worker->id = id;
-	worker->allocations.free = room_of_worker(worker);
+	worker->allocations.free = room_of(&worker->capacity);
 	memmove(&table->entries[index + 1], &table->entries[index],
 		(table->count - index) * sizeof(struct worker_entry *));
 	table->entries[index] = worker;
@@ -382,7 +382,7 @@ void worker_table_set_capacity(struct worker_table *table, struct worker_entry *
 	if (resources_equal(&worker->capacity, capacity))
 		return;
 	worker->capacity = *capacity;
-	allocations_refresh(worker);
+	worker_entry_refresh_room(worker);
 	table->version++;
 }
 

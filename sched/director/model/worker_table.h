@@ -191,6 +191,13 @@ static inline void worker_entry_room_changed(struct worker_entry *worker)
 	worker->searched_serial[0] = worker->searched_serial[1] = 0;
 }
 
+/* Call after a change to the worker's capacity, allocations or hold. */
+static inline void worker_entry_refresh_room(struct worker_entry *worker)
+{
+	allocations_refresh(&worker->allocations, &worker->capacity);
+	worker_entry_room_changed(worker);
+}
+
 void worker_entry_detach(struct worker_entry *worker);
 /* True if the worker is attached and its inventory has been fully checked against the job index. */
 bool worker_entry_is_reconciled(const struct worker_entry *worker);

@@ -22,7 +22,7 @@ static uint64_t waiting_since_us(const struct job_flow *flow)
 static bool fits_without_newer(const struct worker_entry *worker, const struct job_need *need,
 			       uint64_t from_us)
 {
-	struct room room = room_of_worker(worker);
+	struct room room = room_of(&worker->capacity);
 	const struct allocation *allocation;
 
 	for (const struct job_entry *entry = worker_jobs_first(worker); need->alone && entry;
@@ -31,8 +31,8 @@ static bool fits_without_newer(const struct worker_entry *worker, const struct j
 			return false;
 	LIST_FOREACH (allocation, &worker->allocations.list, link)
 		if (allocation->assigned_us <= from_us)
-			room_subtract(&room, worker, allocation->size);
-	return room_fits(&room, worker, &need->size);
+			room_subtract(&room, &worker->capacity, allocation->size);
+	return room_fits(&room, &worker->capacity, &need->size);
 }
 
 static uint64_t timeout_us(const struct allocation *allocation)
@@ -51,11 +51,11 @@ static uint64_t find_ready_us(const struct worker_entry *worker, const struct jo
 	LIST_FOREACH (ending, &worker->allocations.list, link) {
 		if (timeout_us(ending) >= ready_us)
 			continue;
-		struct room room = room_of_worker(worker);
+		struct room room = room_of(&worker->capacity);
 		LIST_FOREACH (other, &worker->allocations.list, link)
 			if (timeout_us(other) > timeout_us(ending))
-				room_subtract(&room, worker, other->size);
-		if (room_fits(&room, worker, size))
+				room_subtract(&room, &worker->capacity, other->size);
+		if (room_fits(&room, &worker->capacity, size))
 			ready_us = timeout_us(ending);
 	}
 	return ready_us == UINT64_MAX ? 0 : ready_us;

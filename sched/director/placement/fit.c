@@ -9,14 +9,14 @@ bool fit_is_possible(const struct worker_entry *worker, const struct job_size *s
 {
 	if (!job_size_any(size))
 		return true;
-	const struct room all = room_of_worker(worker);
-	return room_fits(&all, worker, size);
+	const struct room all = room_of(&worker->capacity);
+	return room_fits(&all, &worker->capacity, size);
 }
 
 struct job_need fit_need_on(const struct worker_entry *worker, const struct job_size *size)
 {
-	const struct room all = room_of_worker(worker);
-	struct job_need need = {.size = *size, .alone = job_size_exceeds(size, worker)};
+	const struct room all = room_of(&worker->capacity);
+	struct job_need need = {.size = *size, .alone = job_size_exceeds(size, &worker->capacity)};
 
 	need.size.cpu_percent = MIN(size->cpu_percent, all.cpu_percent);
 	need.size.memory = MIN(size->memory, all.memory);
@@ -27,10 +27,10 @@ enum bottleneck fit_bottleneck(const struct worker_entry *worker, const struct j
 {
 	const struct room *left = &worker->allocations.free;
 
-	if (!room_fits(left, worker, &(struct job_size){.named = size->named}))
+	if (!room_fits(left, &worker->capacity, &(struct job_size){.named = size->named}))
 		return BOTTLENECK_NAMED;
 	/* The larger shortfall, as a share of the worker. */
-	const struct room all = room_of_worker(worker);
+	const struct room all = room_of(&worker->capacity);
 	const double cpu =
 		(double)(size->cpu_percent - left->cpu_percent) / (double)all.cpu_percent;
 	const double memory = (double)(size->memory - left->memory) / (double)all.memory;
@@ -43,7 +43,8 @@ static enum fit check_free(const struct worker_entry *worker, const struct job_n
 		return FIT_EXCLUSIVE;
 	if (need->alone && worker->used_slots > 0)
 		return FIT_NOT_IDLE;
-	return room_fits(&worker->allocations.free, worker, &need->size) ? FIT_OK : FIT_NO_ROOM;
+	return room_fits(&worker->allocations.free, &worker->capacity, &need->size) ? FIT_OK
+										    : FIT_NO_ROOM;
 }
 
 enum fit fit_check_pinned(const struct worker_entry *worker, const struct job_entry *entry)
@@ -68,9 +69,9 @@ static bool delays_pinned(const struct worker_entry *worker, const struct job_ne
 		return false;
 	const struct job_need pinned = fit_need_on(worker, &job_class->size);
 	struct room rest = worker->allocations.free;
-	room_subtract(&rest, worker, &pinned.size);
+	room_subtract(&rest, &worker->capacity, &pinned.size);
 	return fit_is_possible(worker, &pinned.size) &&
-	       (pinned.alone || !room_fits(&rest, worker, &need->size));
+	       (pinned.alone || !room_fits(&rest, &worker->capacity, &need->size));
 }
 
 bool fit_hold_applies(const struct worker_entry *worker, const struct job_flow *flow)
@@ -90,8 +91,8 @@ static bool delays_holder(const struct worker_table *table, const struct worker_
 		return true;
 	if (need->size.duration_us && table->stamp_us + need->size.duration_us <= hold->ready_us)
 		return false;
-	return job_size_exceeds(&hold->flow->job_class->size, worker) ||
-	       !room_fits(&hold->spare, worker, &need->size);
+	return job_size_exceeds(&hold->flow->job_class->size, &worker->capacity) ||
+	       !room_fits(&hold->spare, &worker->capacity, &need->size);
 }
 
 enum fit fit_check(const struct worker_table *table, const struct worker_entry *worker,
@@ -133,15 +134,15 @@ static struct shortage shortage_of(const char *name, struct text_short (*format)
 static struct shortage find_shortage(const struct worker_entry *worker, const struct room *room,
 				     const struct job_size *size)
 {
-	const struct room all = room_of_worker(worker);
+	const struct room all = room_of(&worker->capacity);
 
 	for (uint32_t i = 0; size->named && i < size->named->count; i++) {
 		const struct resource *item = &size->named->items[i];
-		const int64_t left = room_units(room, worker, item->name);
+		const int64_t left = room_units(room, &worker->capacity, item->name);
 
 		if (item->count > left)
 			return shortage_of(item->name, count_text, item->count, left,
-					   room_units(&all, worker, item->name));
+					   room_units(&all, &worker->capacity, item->name));
 	}
 	if (size->memory && size->memory > room->memory)
 		return shortage_of("of memory", resources_memory_text, size->memory, room->memory,
@@ -152,7 +153,7 @@ static struct shortage find_shortage(const struct worker_entry *worker, const st
 
 struct fit_text fit_too_small_reason(const struct worker_entry *worker, const struct job_size *size)
 {
-	const struct room all = room_of_worker(worker);
+	const struct room all = room_of(&worker->capacity);
 	const struct shortage lack = find_shortage(worker, &all, size);
 	struct fit_text out;
 

@@ -10,7 +10,7 @@
 
 static struct resources reserved_on(const struct worker_entry *worker)
 {
-	const struct room all = room_of_worker(worker), *left = &worker->allocations.free;
+	const struct room all = room_of(&worker->capacity), *left = &worker->allocations.free;
 	struct resources reserved = {.cpu_percent = (uint64_t)(all.cpu_percent - left->cpu_percent),
 				     .memory = (uint64_t)(all.memory - left->memory),
 				     .named = worker->capacity.named};

@@ -49,8 +49,8 @@ struct pending_batch *job_attempts_assign(struct director *d, struct job_entry *
 
 	skip_forgotten_attempts(d, job);
 	job_assign(job, worker->id, worker->boot, txn_stamp(d));
-	job->devices = allocations_pick_devices(worker, &size);
-	if (job_size_exceeds(&size, worker))
+	job->devices = allocations_pick_devices(&worker->allocations, &worker->capacity, &size);
+	if (job_size_exceeds(&size, &worker->capacity))
 		snprintf(job->reason, sizeof(job->reason),
 			 "runs alone on a worker that is too small: %.80s",
 			 fit_too_small_reason(worker, &size).s);
