@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "core/base/backoff.h"
 #include "core/base/must.h"
 #include "core/proto/status_values.h"
 #include "discovery/beacon.h"
@@ -69,11 +70,8 @@ static void emit_candidate(struct multicast *m, struct addr addr, uint8_t roles,
 
 static void schedule_beacon(struct multicast *m, uint64_t now_us)
 {
-	uint32_t max_ms = m->config->beacon_max_ms;
-
-	m->next_beacon_us =
-		now_us + rng_between(&m->rng, m->interval_ms / 2, m->interval_ms) * 1000;
-	m->interval_ms = m->interval_ms > max_ms / 2 ? max_ms : m->interval_ms * 2;
+	m->next_beacon_us = now_us + backoff_jitter(&m->rng, m->interval_ms) * 1000;
+	m->interval_ms = backoff_next(m->interval_ms, 0, m->config->beacon_max_ms);
 	m->received_count = 0;
 }
 

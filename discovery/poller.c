@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/backoff.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/node_info.h"
@@ -134,7 +135,7 @@ static uint32_t joined_interval_ms(const struct poller *poller)
 /* Wait between half and all of the backoff, or longer if the API asked. Then double the backoff. */
 static void schedule_poll(struct poller *poller, uint32_t max_ms)
 {
-	uint64_t ms = rng_between(&poller->rng, poller->backoff_ms / 2, poller->backoff_ms);
+	uint64_t ms = backoff_jitter(&poller->rng, poller->backoff_ms);
 
 	must(poller->state == POLLER_POLLING);
 	if (ms < poller->retry_after_ms)
@@ -142,7 +143,7 @@ static void schedule_poll(struct poller *poller, uint32_t max_ms)
 	poller->state = POLLER_WAITING;
 	poller->send_due_us = UINT64_MAX;
 	poller->due_us = poller->now_us + ms * 1000;
-	poller->backoff_ms = poller->backoff_ms > max_ms / 2 ? max_ms : poller->backoff_ms * 2;
+	poller->backoff_ms = backoff_next(poller->backoff_ms, 0, max_ms);
 	poller->retry_after_ms = 0;
 }
 
@@ -244,9 +245,8 @@ bool poller_try_backoff(struct poller *poller)
 {
 	if (poller->retries == RETRIES_MAX)
 		return false;
-	poller_delay(poller,
-		     (uint32_t)rng_between(&poller->rng, RETRY_INITIAL_MS / 2, RETRY_INITIAL_MS)
-			     << poller->retries);
+	poller_delay(poller, (uint32_t)backoff_jitter(&poller->rng, RETRY_INITIAL_MS)
+				     << poller->retries);
 	poller->retries++;
 	return true;
 }
@@ -441,8 +441,7 @@ void poller_joined(struct poller *poller, uint64_t now_us)
 	if (poller->state == POLLER_WAITING && poller->error[0] == '\0' &&
 	    poller->last_response_us > 0)
 		poller->due_us =
-			now_us + 1000 * rng_between(&poller->rng, joined_interval_ms(poller) / 2,
-						    joined_interval_ms(poller));
+			now_us + 1000 * backoff_jitter(&poller->rng, joined_interval_ms(poller));
 }
 
 uint64_t poller_deadline_us(const struct poller *poller)

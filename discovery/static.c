@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/backoff.h"
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
 #include "core/proto/status_values.h"
@@ -125,8 +126,8 @@ static void schedule_retry(struct seed_list *s, struct seed *seed, uint64_t now_
 		seed->cursor = 0; /* SRV results have the preferred targets first */
 	}
 	seed->state = SEED_WAITING;
-	seed->due_us = now_us + rng_between(&s->rng, seed->backoff_ms / 2, seed->backoff_ms) * 1000;
-	seed->backoff_ms = seed->backoff_ms > max_ms / 2 ? max_ms : seed->backoff_ms * 2;
+	seed->due_us = now_us + backoff_jitter(&s->rng, seed->backoff_ms) * 1000;
+	seed->backoff_ms = backoff_next(seed->backoff_ms, 0, max_ms);
 }
 
 static void try_seed(struct seed_list *s, struct seed *seed, uint64_t now_us, struct outbox *outbox)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/backoff.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
 
@@ -11,7 +12,7 @@
 /* The window is at most a quarter of the query's timeout. */
 #define WINDOW_TIMEOUT_DIVISOR 4u
 #define RETRY_INITIAL_US       250000u /* doubles with each retransmit */
-#define RETRY_DOUBLINGS_MAX    4u
+#define RETRY_MAX_US           4000000u
 
 void query_responses_fini(struct query_responses *queue)
 {
@@ -67,11 +68,8 @@ const struct query_response *query_responses_next_due(struct query_responses *qu
 		if (now_us >= entry->deadline_us) {
 			remove_at(queue, i - 1);
 		} else if (now_us >= entry->next_send_us) {
-			uint32_t doublings = entry->transmits < RETRY_DOUBLINGS_MAX
-						     ? entry->transmits
-						     : RETRY_DOUBLINGS_MAX;
-
-			entry->next_send_us = now_us + ((uint64_t)RETRY_INITIAL_US << doublings);
+			entry->next_send_us = now_us + backoff_nth(RETRY_INITIAL_US,
+								   entry->transmits, RETRY_MAX_US);
 			*direct = entry->transmits++ % 2 == 0;
 			return &entry->response;
 		}

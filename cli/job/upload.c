@@ -13,6 +13,7 @@
 #include "cli/base/prompt.h"
 #include "cli/job/files_child.h"
 #include "cli/job/transfer_meter.h"
+#include "core/base/backoff.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/api/files.h"
@@ -279,7 +280,7 @@ static int try_upload(struct uploader *u, bool is_retry)
 
 static int upload_with_retries(struct uploader *u, bool no_wait)
 {
-	for (int waited_ms = 0, pause_ms = RETRY_MIN_MS;; waited_ms += pause_ms) {
+	for (uint32_t waited_ms = 0, pause_ms = RETRY_MIN_MS;; waited_ms += pause_ms) {
 		const int code = try_upload(u, waited_ms > 0);
 
 		/* Parallel writes can overflow a slow link, or time out on it. */
@@ -296,8 +297,8 @@ static int upload_with_retries(struct uploader *u, bool no_wait)
 			fail(code, "%s; waiting", u->c->error);
 		if (u->c->fd < 0 && !client_reconnect(u->c, AGENT_RESTART_TIMEOUT_MS))
 			return code;
-		pause_ms = pause_ms < RETRY_MAX_MS ? 2 * pause_ms : pause_ms;
-		poll(NULL, 0, pause_ms);
+		pause_ms = backoff_next(pause_ms, RETRY_MIN_MS, RETRY_MAX_MS);
+		poll(NULL, 0, (int)pause_ms);
 	}
 }
 

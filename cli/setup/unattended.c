@@ -12,6 +12,7 @@
 #include "cli/setup/enrol.h"
 #include "cli/setup/invite_text.h"
 #include "cli/setup/key_files.h"
+#include "core/base/backoff.h"
 #include "core/os/clock.h"
 #include "net/os/systemd.h"
 
@@ -85,7 +86,7 @@ int unattended_enrol(const struct config *config, const char *data_dir,
 	while (enrol_may_retry(code = attempt(&e, identity, &credentials))) {
 		report_waiting(log, e.error, reported);
 		(void)poll(NULL, 0, (int)(pause_ms / 2 + randombytes_uniform(pause_ms / 2)));
-		pause_ms = pause_ms < RETRY_MAX_MS / 2 ? 2 * pause_ms : RETRY_MAX_MS;
+		pause_ms = backoff_next(pause_ms, RETRY_MIN_MS, RETRY_MAX_MS);
 	}
 	(void)signal(SIGTERM, SIG_DFL);
 	(void)signal(SIGINT, SIG_DFL);

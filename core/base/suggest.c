@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "core/base/must.h"
 
@@ -13,11 +14,6 @@
 static char normalize(char c)
 {
 	return c == '-' ? '_' : (char)tolower((unsigned char)c);
-}
-
-static uint32_t min_u32(uint32_t a, uint32_t b)
-{
-	return a < b ? a : b;
 }
 
 /* Damerau-Levenshtein distance with adjacent transpositions, keeping three rows of the matrix. */
@@ -38,11 +34,11 @@ static uint32_t edit_distance(const char *a, size_t a_len, const char *b, size_t
 		for (uint32_t j = 1; j <= b_len; j++) {
 			uint32_t differs = normalize(a[i - 1]) != normalize(b[j - 1]);
 
-			current[j] = min_u32(min_u32(previous[j], current[j - 1]) + 1,
-					     previous[j - 1] + differs);
+			current[j] = MIN(MIN(previous[j], current[j - 1]) + 1,
+					 previous[j - 1] + differs);
 			if (i > 1 && j > 1 && normalize(a[i - 1]) == normalize(b[j - 2]) &&
 			    normalize(a[i - 2]) == normalize(b[j - 1]))
-				current[j] = min_u32(current[j], before_previous[j - 2] + 1);
+				current[j] = MIN(current[j], before_previous[j - 2] + 1);
 		}
 	}
 	return rows[a_len % 3][b_len];

@@ -1,6 +1,7 @@
 /* Routing of events to the node's components. */
 #include "net/node/node.h"
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
 #include "discovery/discovery.h"
@@ -357,11 +358,6 @@ static void handle_packet(struct node *n, const struct event *event)
 	}
 }
 
-static uint64_t earlier(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
 static uint64_t component_deadline_us(const struct node *n, enum component component)
 {
 	switch (component) {
@@ -379,7 +375,7 @@ static uint64_t component_deadline_us(const struct node *n, enum component compo
 	case COMPONENT_WORKER:
 		return n->worker ? worker_deadline_us(n->worker) : UINT64_MAX;
 	case COMPONENT_RPC:
-		return earlier(router_deadline_us(n->router),
+		return min_u64(router_deadline_us(n->router),
 			       udp_checks_deadline_us(&n->udp_checks));
 	case COMPONENT_USER_EVENTS:
 		return queries_deadline_us(&n->user_events.queries);
@@ -562,9 +558,9 @@ uint64_t node_deadline_us(const struct node *n)
 	if (n->lifecycle.state < LIFECYCLE_RUNNING)
 		return n->lifecycle.wake_us;
 
-	uint64_t earliest_us = earlier(links_deadline_us(n->links), node_health_deadline_us(n));
+	uint64_t earliest_us = min_u64(links_deadline_us(n->links), node_health_deadline_us(n));
 
-	earliest_us = earlier(earliest_us, director_relay_deadline_us(n));
+	earliest_us = min_u64(earliest_us, director_relay_deadline_us(n));
 	for (enum component component = 0; component < COMPONENT_COUNT; component++) {
 		uint64_t due_us = component_deadline_us(n, component);
 		if (due_us < earliest_us)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "core/base/backoff.h"
 #include "core/base/must.h"
 #include "core/base/rng.h"
 #include "core/proto/node_info.h"
@@ -99,14 +100,12 @@ static void schedule_poll(struct store_discovery *d, bool retry)
 	const uint32_t max_ms = unlisted ? UNLISTED_BACKOFF_MAX_MS : BACKOFF_MAX_MS;
 	uint32_t ms = regular_interval_ms(d);
 
-	if (retry || is_searching(d)) {
-		ms = d->backoff_ms < min_ms ? min_ms : 2 * d->backoff_ms;
-		d->backoff_ms = ms = ms < max_ms ? ms : max_ms;
-	} else {
+	if (retry || is_searching(d))
+		d->backoff_ms = ms = backoff_next(d->backoff_ms, min_ms, max_ms);
+	else
 		d->backoff_ms = 0;
-	}
 	d->phase = PHASE_WAITING;
-	d->due_us = d->now_us + rng_between(&d->rng, ms / 2, ms) * 1000;
+	d->due_us = d->now_us + backoff_jitter(&d->rng, ms) * 1000;
 }
 
 /* ---- results ---- */

@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "core/base/backoff.h"
 #include "core/base/must.h"
 #include "net/os/interfaces.h"
 #include "net/os/multicast_socket.h"
@@ -283,7 +284,7 @@ static void reconcile(struct multicast *m)
 		return;
 	}
 	schedule_reconcile(m, m->retry_ms);
-	m->retry_ms = m->retry_ms * 2 > RETRY_MAX_MS ? RETRY_MAX_MS : m->retry_ms * 2;
+	m->retry_ms = backoff_next(m->retry_ms, RETRY_MIN_MS, RETRY_MAX_MS);
 }
 
 static void on_reconcile_timer(uv_timer_t *timer)

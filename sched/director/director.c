@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/director/apply.h"
 #include "sched/director/commit.h"
@@ -284,31 +285,26 @@ static bool has_backlog(const struct director *d)
 	       array_index_has_dirty(&d->jobs.arrays);
 }
 
-static uint64_t earlier(uint64_t a_us, uint64_t b_us)
-{
-	return a_us < b_us ? a_us : b_us;
-}
-
 uint64_t director_deadline_us(const struct director *d)
 {
-	uint64_t deadline_us = earlier(failover_deadline_us(d), backup_deadline_us(d));
+	uint64_t deadline_us = min_u64(failover_deadline_us(d), backup_deadline_us(d));
 
 	if (!d->serving)
 		return deadline_us;
 	if (d->announce.broadcasting || (has_backlog(d) && may_schedule(d)))
 		return d->now_us;
 	if (may_schedule(d)) {
-		deadline_us = earlier(deadline_us, job_timers_deadline_us(d));
-		deadline_us = earlier(deadline_us, pinned_jobs_deadline_us(d));
+		deadline_us = min_u64(deadline_us, job_timers_deadline_us(d));
+		deadline_us = min_u64(deadline_us, pinned_jobs_deadline_us(d));
 	}
-	deadline_us = earlier(deadline_us, key_rotation_deadline_us(d));
-	deadline_us = earlier(deadline_us, leases_deadline_us(d));
-	deadline_us = earlier(deadline_us, worker_admin_deadline_us(d));
-	deadline_us = earlier(deadline_us, job_watch_deadline_us(d));
-	deadline_us = earlier(deadline_us, job_attempts_deadline_us(d));
-	deadline_us = earlier(deadline_us, announce_deadline_us(d));
-	deadline_us = earlier(deadline_us, calendar_runner_deadline_us(d));
-	return earlier(deadline_us, txn_deadline_us(d));
+	deadline_us = min_u64(deadline_us, key_rotation_deadline_us(d));
+	deadline_us = min_u64(deadline_us, leases_deadline_us(d));
+	deadline_us = min_u64(deadline_us, worker_admin_deadline_us(d));
+	deadline_us = min_u64(deadline_us, job_watch_deadline_us(d));
+	deadline_us = min_u64(deadline_us, job_attempts_deadline_us(d));
+	deadline_us = min_u64(deadline_us, announce_deadline_us(d));
+	deadline_us = min_u64(deadline_us, calendar_runner_deadline_us(d));
+	return min_u64(deadline_us, txn_deadline_us(d));
 }
 
 struct director_stats director_stats(const struct director *d)

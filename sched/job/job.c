@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/backoff.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
@@ -336,12 +337,10 @@ void job_mark_lost(struct job *job, enum job_loss loss, const char *reason, uint
 /* Exponential backoff, capped at STEP_BACKOFF_MAX_MS. */
 uint64_t job_retry_backoff_us(const struct job *job)
 {
-	uint64_t ms = job_spec_step(&job->spec, job->step).backoff_ms;
+	uint32_t first_ms = job_spec_step(&job->spec, job->step).backoff_ms;
 
 	must(job->failed_tries > 0);
-	for (uint32_t i = 1; i < job->failed_tries && ms < STEP_BACKOFF_MAX_MS; i++)
-		ms *= 2;
-	return (ms < STEP_BACKOFF_MAX_MS ? ms : STEP_BACKOFF_MAX_MS) * 1000;
+	return backoff_nth(first_ms, job->failed_tries - 1, STEP_BACKOFF_MAX_MS) * UINT64_C(1000);
 }
 
 /* Handle a failed step. Returns true if the retry starts at once on the same worker. */

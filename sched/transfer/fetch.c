@@ -194,7 +194,7 @@ uint64_t blob_fetches_deadline_us(const struct transfer *t)
 
 	for (uint32_t i = 0; i < t->fetch_count; i++)
 		if (t->fetches[i].in_flight > 0 || t->fetches[i].round.failed)
-			due_us = earliest(due_us, t->fetches[i].round.deadline_us);
+			due_us = min_u64(due_us, t->fetches[i].round.deadline_us);
 	return due_us;
 }
 

@@ -2,6 +2,7 @@
 #ifndef SCHED_TRANSFER_INTERNAL_H
 #define SCHED_TRANSFER_INTERNAL_H
 
+#include "core/base/minmax.h"
 #include "sched/transfer/blob_writer.h"
 #include "sched/transfer/limits.h"
 #include "sched/transfer/transfer.h"
@@ -69,11 +70,6 @@ struct transfer {
 		uint64_t until_us;
 	} readers[READERS_MAX];
 };
-
-static inline uint64_t earliest(uint64_t a_us, uint64_t b_us)
-{
-	return a_us < b_us ? a_us : b_us;
-}
 
 static inline bool is_storage_failure(enum blob_state state)
 {

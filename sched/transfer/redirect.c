@@ -83,6 +83,6 @@ uint64_t redirects_deadline_us(const struct transfer *t)
 	uint64_t due_us = UINT64_MAX;
 
 	for (uint32_t i = 0; i < t->redirect_count; i++)
-		due_us = earliest(due_us, t->redirects[i].round.deadline_us);
+		due_us = min_u64(due_us, t->redirects[i].round.deadline_us);
 	return due_us;
 }

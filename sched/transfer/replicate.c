@@ -195,8 +195,8 @@ uint64_t replicas_deadline_us(const struct transfer *t)
 	uint64_t due_us = UINT64_MAX;
 
 	for (uint32_t i = 0; i < t->copy_count; i++)
-		due_us = earliest(due_us, t->copies[i].round.deadline_us);
+		due_us = min_u64(due_us, t->copies[i].round.deadline_us);
 	for (uint32_t i = 0; i < t->poll_count; i++)
-		due_us = earliest(due_us, t->polls[i].deadline_us);
+		due_us = min_u64(due_us, t->polls[i].deadline_us);
 	return due_us;
 }

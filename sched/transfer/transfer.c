@@ -95,11 +95,11 @@ uint64_t transfer_deadline_us(const struct transfer *t)
 {
 	uint64_t due_us = t->table.count > 0 ? t->next_collect_us : UINT64_MAX;
 
-	due_us = earliest(due_us, uploads_deadline_us(t));
-	due_us = earliest(due_us, redirects_deadline_us(t));
-	due_us = earliest(due_us, blob_fetches_deadline_us(t));
-	due_us = earliest(due_us, replicas_deadline_us(t));
-	return t->turn_again ? t->now_us : earliest(due_us, scan_deadline_us(t));
+	due_us = min_u64(due_us, uploads_deadline_us(t));
+	due_us = min_u64(due_us, redirects_deadline_us(t));
+	due_us = min_u64(due_us, blob_fetches_deadline_us(t));
+	due_us = min_u64(due_us, replicas_deadline_us(t));
+	return t->turn_again ? t->now_us : min_u64(due_us, scan_deadline_us(t));
 }
 
 /* A failure outranks BLOB_PENDING, which outranks BLOB_READY. */

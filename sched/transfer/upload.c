@@ -207,7 +207,7 @@ uint64_t uploads_deadline_us(const struct transfer *t)
 	uint64_t due_us = UINT64_MAX;
 
 	for (uint32_t i = 0; i < t->upload_count; i++)
-		due_us = earliest(due_us, t->uploads[i].deadline_us);
+		due_us = min_u64(due_us, t->uploads[i].deadline_us);
 	return due_us;
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/backoff.h"
 #include "core/base/must.h"
 #include "sched/worker/device_env.h"
 #include "sched/worker/internal.h"
@@ -12,8 +13,8 @@
 #define INHERITED_IDLE_US UINT64_C(1000000)
 #define RETEST_US         UINT64_C(10000000) /* between self-tests while they fail */
 #define EXIT_WAIT_US      UINT64_C(100000)   /* for the old keeper to exit and remove its socket */
-#define BACKOFF_MIN_US    UINT64_C(50000)
-#define BACKOFF_SHIFT_MAX 7u /* up to 6.4 s */
+#define BACKOFF_MIN_US    50000u
+#define BACKOFF_MAX_US    6400000u
 #define SPAWN_RETRY_US    UINT64_C(500000)
 #define REFUSALS_MAX      3u                  /* then another worker may try */
 #define WORKER_ENV_MAX    (10u + SECRETS_MAX) /* variables that the worker adds */
@@ -639,10 +640,9 @@ void keeper_client_handle_event(struct worker *w, const struct event *event, str
 	if (w->keeper_state == KEEPER_READY)
 		outbox_log(outbox, LOG_LEVEL_WARN, "keeper connection was lost: reconnecting");
 	w->output_server.keeper_notifies = false;
-	uint32_t shift =
-		w->keeper_failures < BACKOFF_SHIFT_MAX ? w->keeper_failures : BACKOFF_SHIFT_MAX;
 	w->keeper_state = KEEPER_DISCONNECTED;
-	w->next_keeper_list_us = w->now_us + (BACKOFF_MIN_US << shift);
+	w->next_keeper_list_us =
+		w->now_us + backoff_nth(BACKOFF_MIN_US, w->keeper_failures, BACKOFF_MAX_US);
 	w->keeper_failures++;
 	w->has_keeper = false;
 }

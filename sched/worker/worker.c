@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 #include "sched/state/schema_version.h"
@@ -509,11 +510,6 @@ void worker_step(struct worker *w, const struct event *event, struct outbox *out
 	workdirs_turn(w, outbox);
 	output_retention_turn(w, outbox);
 	output_server_turn(&w->output_server, w->now_us, &w->spool, outbox);
-}
-
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
 }
 
 uint64_t worker_deadline_us(const struct worker *w)

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "core/base/backoff.h"
 #include "core/base/must.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
@@ -154,12 +155,10 @@ static bool may_retry(const struct api_call *call, const struct rpc_response *re
 
 static bool schedule_retry(struct api_call *call)
 {
-	if (call->retry_delay_ms == 0) {
+	if (call->retry_delay_ms == 0)
 		call->first_failure_us = call->x->now_us;
-		call->retry_delay_ms = API_RETRY_MIN_MS;
-	} else if (call->retry_delay_ms < API_RETRY_MAX_MS) {
-		call->retry_delay_ms *= 2;
-	}
+	call->retry_delay_ms =
+		backoff_next(call->retry_delay_ms, API_RETRY_MIN_MS, API_RETRY_MAX_MS);
 	if ((call->x->now_us - call->first_failure_us) / 1000 >= call->retry_window_ms)
 		return false;
 	exchange_after(call->x, call->retry_delay_ms, send_rpc);

@@ -5,6 +5,7 @@
  * worker, which needs no director. */
 #include <stdio.h>
 
+#include "core/base/backoff.h"
 #include "core/proto/listing_query.h"
 #include "net/http/api/jobs.h"
 #include "net/http/api/operations.h"
@@ -75,9 +76,7 @@ static void advance_when_drained(const struct reader *r)
 
 static void advance_after_backoff(struct reader *r)
 {
-	r->backoff_ms = r->backoff_ms ? 2 * r->backoff_ms : API_RETRY_MIN_MS;
-	if (r->backoff_ms > API_POLL_MS)
-		r->backoff_ms = API_POLL_MS;
+	r->backoff_ms = backoff_next(r->backoff_ms, API_RETRY_MIN_MS, API_POLL_MS);
 	exchange_after(r->call->x, r->backoff_ms, advance);
 }
 

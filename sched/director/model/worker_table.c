@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/backoff.h"
 #include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
@@ -561,9 +562,8 @@ void worker_entry_start_backoff(struct worker_entry *worker, const char *shortag
 	if (worker->backing_off)
 		return; /* a rejection of an assignment that was already in flight */
 	if (shortage[0]) {
-		backoff_ms = worker->backoff_ms ? 2 * worker->backoff_ms : backoff_ms;
 		worker->backoff_ms =
-			backoff_ms < WORKER_BACKOFF_MAX_MS ? backoff_ms : WORKER_BACKOFF_MAX_MS;
+			backoff_next(worker->backoff_ms, DIRECTOR_RETRY_MS, WORKER_BACKOFF_MAX_MS);
 		backoff_ms = worker->backoff_ms;
 		snprintf(text, sizeof(text), "backing off (%s)", shortage);
 		worker->shortage = strdup(text);

@@ -16,6 +16,7 @@
 
 #include "core/base/grow.h"
 #include "core/base/limits.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/keeper/os/cgroup.h"
 #include "sched/keeper/os/dir_pool.h"
@@ -475,11 +476,6 @@ static void remove_child(struct children *c, struct child *child)
 static uint64_t timeval_us(struct timeval time)
 {
 	return (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_usec;
-}
-
-static uint64_t max_u64(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
 }
 
 /* Reap a zombie and return its wait status. Its usage goes to `owner`, unless that is NULL. */

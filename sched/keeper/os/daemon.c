@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "core/base/limits.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/machine/outbox.h"
 #include "core/os/clock.h"
@@ -275,11 +276,6 @@ static void collect_exited(struct keeper_daemon *d)
 		dispatch(d, &event);
 		event = make_event(EVENT_EXITED);
 	}
-}
-
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
 }
 
 static void arm_timer(struct keeper_daemon *d)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "core/base/backoff.h"
 #include "core/base/must.h"
 #include "core/cloud/aws_error.h"
 #include "sched/store/dynamodb/request.h"
@@ -191,7 +192,7 @@ static bool retry_with_backoff(struct adapter *adapter, struct adapter_call *cal
 	const uint32_t max_ms = RETRY_INITIAL_MS << call->retries;
 
 	return adapter_retry(adapter, call, RETRIES_MAX,
-			     (uint32_t)rng_between(&adapter->rng, max_ms / 2, max_ms));
+			     (uint32_t)backoff_jitter(&adapter->rng, max_ms));
 }
 
 static bool retry_with_new_credentials(struct dynamodb *db, struct adapter_call *call)

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/credentials.h"
 #include "core/proto/node_info.h"
@@ -452,11 +453,6 @@ static void op_turn(struct store *store, uint64_t now_us, uint64_t wall_us, stru
 	standby_turn(s, outbox);
 }
 
-static uint64_t earliest(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
 static uint64_t op_deadline_us(const struct store *store)
 {
 	const struct embedded_store *s = (const struct embedded_store *)store;
@@ -464,25 +460,25 @@ static uint64_t op_deadline_us(const struct store *store)
 
 	if (s->fault != OK || quarantine_in_progress(s))
 		return UINT64_MAX;
-	deadline_us = earliest(join_deadline_us(s), compaction_deadline_us(s));
-	deadline_us = earliest(deadline_us, earliest(generation_sync_deadline_us(s),
-						     quorum_recovery_deadline_us(s)));
-	deadline_us = earliest(deadline_us, leave_deadline_us(s));
-	deadline_us = earliest(deadline_us, damage_deadline_us(s));
-	deadline_us = earliest(deadline_us, snapshot_transfer_deadline_us(s));
+	deadline_us = min_u64(join_deadline_us(s), compaction_deadline_us(s));
+	deadline_us = min_u64(deadline_us, min_u64(generation_sync_deadline_us(s),
+						   quorum_recovery_deadline_us(s)));
+	deadline_us = min_u64(deadline_us, leave_deadline_us(s));
+	deadline_us = min_u64(deadline_us, damage_deadline_us(s));
+	deadline_us = min_u64(deadline_us, snapshot_transfer_deadline_us(s));
 	if (s->boot_synced)
-		deadline_us = earliest(deadline_us, raft_deadline_us(&s->raft));
+		deadline_us = min_u64(deadline_us, raft_deadline_us(&s->raft));
 	/* Raft's turn follows the membership's, and may have confirmed the fence it waits for. */
 	if (s->boot_synced && s->membership.fence_round != 0 &&
 	    raft_confirmed_round(&s->raft) >= s->membership.fence_round)
 		deadline_us = s->now_us;
-	deadline_us = earliest(deadline_us, s->leadership.log_loss_us);
+	deadline_us = min_u64(deadline_us, s->leadership.log_loss_us);
 	if (s->disk_full)
-		deadline_us = earliest(deadline_us, s->wal_retry_us);
+		deadline_us = min_u64(deadline_us, s->wal_retry_us);
 	if (!s->disk_full && !s->raft.writing && wal_exists(&s->wal) && wal_needs_flush(&s->wal))
 		deadline_us = s->now_us;
 	if (s->applied < s->raft.commit_index)
-		deadline_us = s->key_retry_us > s->now_us ? earliest(deadline_us, s->key_retry_us)
+		deadline_us = s->key_retry_us > s->now_us ? min_u64(deadline_us, s->key_retry_us)
 							  : s->now_us;
 	return deadline_us;
 }

@@ -3,13 +3,9 @@
 
 #include <stdio.h>
 
+#include "core/base/minmax.h"
 #include "core/proto/node_info.h"
 #include "sched/store/embedded/internal.h"
-
-static uint64_t highest(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
 
 /* The lost records may include a generation record. Its successor must still descend from it, or
  * the workers would take the two for rivals. */
@@ -27,7 +23,7 @@ static struct generation latest_generation(const struct embedded_store *s)
 		gen = generation_child(&gen, mark->generation_id);
 		gen.number = mark->generation;
 	}
-	gen.number = highest(gen.number, s->compaction.snapshot.epoch.generation);
+	gen.number = max_u64(gen.number, s->compaction.snapshot.epoch.generation);
 	return gen;
 }
 
@@ -45,7 +41,7 @@ enum err embedded_salvage(const struct keyring *keyring, const struct disk_reade
 	if (!id_is_none(s->wal.store))
 		out->generation = latest_generation(s);
 	out->kept_index = log_last_index(&s->raft.log);
-	out->last_index = highest(s->wal.mark.last_index, s->wal.last_read_index);
+	out->last_index = max_u64(s->wal.mark.last_index, s->wal.last_read_index);
 	out->last_sync_us = s->wal.mark.wall_us;
 	out->has_peers = damage_has_peers(s) || (s->damage.generation > 0 &&
 						 out->generation.number > s->damage.generation);

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/store/raft/replicate.h"
 
@@ -632,28 +633,22 @@ void raft_tick(struct raft *r, struct outbox *outbox)
 	}
 }
 
-static uint64_t earliest(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
 uint64_t raft_deadline_us(const struct raft *r)
 {
-	uint64_t deadline_us = earliest(election_due_us(r), raft_timing_deadline_us(r));
+	uint64_t deadline_us = min_u64(election_due_us(r), raft_timing_deadline_us(r));
 
 	if (!wal_exists(r->wal))
 		return UINT64_MAX;
 	if (r->role == RAFT_PRECANDIDATE || r->role == RAFT_CANDIDATE)
-		return r->vote_requests_sent ? earliest(deadline_us, r->vote_retry_us)
-					     : deadline_us;
+		return r->vote_requests_sent ? min_u64(deadline_us, r->vote_retry_us) : deadline_us;
 	if (!raft_is_leader(r))
 		return deadline_us;
-	deadline_us = earliest(r->check_quorum_us, raft_timing_deadline_us(r));
+	deadline_us = min_u64(r->check_quorum_us, raft_timing_deadline_us(r));
 	if (!id_is_none(r->transfer_to))
-		deadline_us = earliest(deadline_us, r->transfer_deadline_us);
+		deadline_us = min_u64(deadline_us, r->transfer_deadline_us);
 	for (uint32_t i = 0; i < r->follower_count; i++)
 		deadline_us =
-			earliest(deadline_us, replicate_next_heartbeat_us(r, &r->followers[i]));
+			min_u64(deadline_us, replicate_next_heartbeat_us(r, &r->followers[i]));
 	return deadline_us;
 }
 
