@@ -4,13 +4,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "cli/base/fail.h"
 #include "core/base/must.h"
+#include "core/os/process.h"
 #include "net/os/helper_path.h"
 #include "sched/api/files.h"
 
@@ -19,28 +19,19 @@
 /* Returns an errno value. */
 static int spawn(struct files_child *child, const char **argv, int child_fd)
 {
-	posix_spawn_file_actions_t actions;
-	posix_spawnattr_t attributes;
-	sigset_t blocked;
 	int fds[2];
 
 	if (pipe2(fds, O_CLOEXEC) != 0)
 		return errno;
 	(void)fcntl(fds[0], F_SETPIPE_SZ, PIPE_BYTES);
-	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_adddup2(&actions, fds[child_fd], child_fd);
-	/* After Ctrl-C it finds the pipe closed, and removes a half-written file. */
-	sigemptyset(&blocked);
-	sigaddset(&blocked, SIGINT);
-	posix_spawnattr_init(&attributes);
-	posix_spawnattr_setsigmask(&attributes, &blocked);
-	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
 	unsetenv(FILES_VARIABLE);
-	const int result = posix_spawn(&child->pid, argv[0], &actions, &attributes,
-				       (char *const *)argv, environ);
+	/* After Ctrl-C it finds the pipe closed, and removes a half-written file. */
+	const struct process_options options = {.argv = (char *const *)argv,
+						.fds = {{fds[child_fd], child_fd}},
+						.fd_count = 1,
+						.block_sigint = true};
+	const int result = process_spawn(&options, &child->pid);
 
-	posix_spawnattr_destroy(&attributes);
-	posix_spawn_file_actions_destroy(&actions);
 	close(fds[child_fd]);
 	child->fd = fds[1 - child_fd];
 	if (result != 0)
@@ -74,13 +65,11 @@ bool files_child_start(struct files_child *child, const char *verb, const char *
 
 static int reap(struct files_child *child)
 {
-	int status = 0;
-
 	if (child->pid == 0)
 		return 0;
 	close(child->fd);
-	while (waitpid(child->pid, &status, 0) < 0 && errno == EINTR)
-		continue;
+	const int status = process_wait(child->pid);
+
 	child->pid = 0;
 	return status;
 }

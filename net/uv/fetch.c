@@ -3,8 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +12,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "core/os/process.h"
 #include "core/proto/fetch.h"
 #include "net/os/helper_path.h"
 #include "net/transport/frame.h"
@@ -61,25 +60,6 @@ struct write_request {
 
 /* --- helper process --- */
 
-/* Returns our end of the helper's socket, or a negative errno. */
-static int spawn_helper(char *program, pid_t *pid)
-{
-	char *argv[] = {program, NULL};
-	posix_spawn_file_actions_t actions;
-	int fds[2];
-
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0)
-		return -errno;
-	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_adddup2(&actions, fds[1], STDIN_FILENO);
-	int rc = posix_spawn(pid, program, &actions, NULL, argv, environ);
-	posix_spawn_file_actions_destroy(&actions);
-	close(fds[1]);
-	if (rc != 0)
-		close(fds[0]);
-	return rc != 0 ? -rc : fds[0];
-}
-
 static void on_child_closed(uv_handle_t *handle)
 {
 	struct child *child = handle->data;
@@ -95,14 +75,12 @@ static void child_detach(struct child *child)
 	uv_close((uv_handle_t *)&child->pipe, on_child_closed);
 }
 
-/* Kill and reap the helper, and return its wait status. It is idle or already exiting, so waitpid()
+/* Kill and reap the helper, and return its wait status. It is idle or already exiting, so this
  * returns promptly. */
 static int child_kill(struct child *child)
 {
-	int status = 0;
+	const int status = process_kill(child->pid);
 
-	kill(child->pid, SIGKILL);
-	waitpid(child->pid, &status, 0);
 	child_detach(child);
 	return status;
 }
@@ -213,7 +191,8 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 static int child_start(struct lane *lane)
 {
 	pid_t pid = 0;
-	int fd = spawn_helper(lane->program, &pid);
+	int fd = process_spawn_connected(
+		(struct process_options){.argv = (char *[]){lane->program, NULL}}, &pid);
 
 	if (fd < 0)
 		return -fd;

@@ -5,16 +5,17 @@
 #include <poll.h>
 #include <signal.h>
 #include <sodium.h>
-#include <spawn.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "core/base/backoff.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
+#include "core/os/process.h"
 #include "core/proto/credentials.h"
 #include "net/os/helper_path.h"
 #include "net/os/sockaddr.h"
@@ -134,10 +135,8 @@ static void on_poll_closed(uv_handle_t *handle)
 /* Returns the wait status. */
 static int child_kill(struct https_child *child)
 {
-	int status = 0;
+	const int status = process_kill(child->pid);
 
-	kill(child->pid, SIGKILL);
-	waitpid(child->pid, &status, 0);
 	for (int i = 0; i < CHANNEL_COUNT; i++) {
 		uv_close((uv_handle_t *)&child->polls[i], on_poll_closed);
 		close(child->fds[i]);
@@ -152,7 +151,7 @@ static void restart_later(struct https_supervisor *s)
 	s->status.state = HTTPS_FAILED;
 	log_line(s, LOG_LEVEL_WARN, "%s; restarting it in %u ms", s->status.error, s->backoff_ms);
 	uv_timer_start(&s->timer, on_timer, s->backoff_ms, 0);
-	s->backoff_ms = 2 * s->backoff_ms < BACKOFF_MAX_MS ? 2 * s->backoff_ms : BACKOFF_MAX_MS;
+	s->backoff_ms = backoff_next(s->backoff_ms, BACKOFF_MIN_MS, BACKOFF_MAX_MS);
 }
 
 static void give_up(struct https_supervisor *s)
@@ -273,7 +272,6 @@ static int spawn_helper(char *program, int listener, struct https_child *child)
 {
 	char *argv[] = {program, NULL};
 	char *environment[VARIABLES_MAX + 1];
-	posix_spawn_file_actions_t actions;
 	int pairs[CHANNEL_COUNT][2], opened = 0, rc;
 
 	select_environment(environment);
@@ -281,14 +279,16 @@ static int spawn_helper(char *program, int listener, struct https_child *child)
 	       socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pairs[opened]) == 0)
 		opened++;
 	if (opened == CHANNEL_COUNT) {
-		posix_spawn_file_actions_init(&actions);
-		posix_spawn_file_actions_adddup2(&actions, pairs[CHANNEL_CONTROL][1],
-						 HTTPS_CONTROL_FD);
-		posix_spawn_file_actions_adddup2(&actions, pairs[CHANNEL_STDERR][1], STDOUT_FILENO);
-		posix_spawn_file_actions_adddup2(&actions, pairs[CHANNEL_STDERR][1], STDERR_FILENO);
-		posix_spawn_file_actions_adddup2(&actions, listener, HTTPS_LISTENER_FD);
-		rc = posix_spawn(&child->pid, program, &actions, NULL, argv, environment);
-		posix_spawn_file_actions_destroy(&actions);
+		const struct process_options options = {
+			.argv = argv,
+			.environment = environment,
+			.fds = {{pairs[CHANNEL_CONTROL][1], HTTPS_CONTROL_FD},
+				{pairs[CHANNEL_STDERR][1], STDOUT_FILENO},
+				{pairs[CHANNEL_STDERR][1], STDERR_FILENO},
+				{listener, HTTPS_LISTENER_FD}},
+			.fd_count = 4};
+
+		rc = process_spawn(&options, &child->pid);
 	} else {
 		rc = errno;
 	}

@@ -2,7 +2,6 @@
 #include "sched/keeper/os/client.h"
 
 #include <errno.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 #include <unistd.h>
 
 #include "core/base/limits.h"
+#include "core/os/process.h"
 #include "sched/keeper/os/service.h"
 #include "sched/keeper/os/socket.h"
 
@@ -37,19 +37,20 @@ static char **environment_without_credentials(void)
 
 static int start_child(const char *program, char *const *argv, int listen_fd)
 {
-	posix_spawn_file_actions_t actions;
 	pid_t pid;
 	int status;
 	char **envp = environment_without_credentials();
 
 	if (envp == NULL)
 		return -ENOMEM;
-	posix_spawn_file_actions_init(&actions);
-	/* dup2 clears close-on-exec here even if both descriptors are equal. */
-	posix_spawn_file_actions_adddup2(&actions, listen_fd, INHERITED_LISTEN_FD);
-	int err = posix_spawn(&pid, program, &actions, NULL, argv, envp);
+	const struct process_options options = {.argv = argv,
+						.program = program,
+						.environment = envp,
+						.fds = {{listen_fd, INHERITED_LISTEN_FD}},
+						.fd_count = 1};
+	const int err = process_spawn(&options, &pid);
+
 	free(envp);
-	posix_spawn_file_actions_destroy(&actions);
 	if (err != 0)
 		return -err;
 	if (waitpid(pid, &status, 0) != pid) /* the keeper daemonizes immediately */
