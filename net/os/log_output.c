@@ -14,6 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "core/base/json_escape.h"
 #include "core/base/must.h"
 
 #define JOURNAL_SOCKET "/run/systemd/journal/socket"
@@ -140,21 +141,6 @@ static bool send_to_journal(enum log_level level, const char *fields, const char
 	return journal_is_available() && sd_journal_sendv(iov, n) == 0;
 }
 
-static enum err append_json_string(struct buffer *out, const char *text, size_t len)
-{
-	enum err err = buffer_append(out, BYTES("\""));
-
-	for (size_t i = 0; i < len && err == OK; i++) {
-		if (text[i] == '\n')
-			err = buffer_append(out, BYTES("\\n"));
-		else if (text[i] == '"' || text[i] == '\\')
-			err = buffer_append(out, bytes_of((char[]){'\\', text[i]}, 2));
-		else
-			err = buffer_append(out, bytes_of(text + i, 1));
-	}
-	return err == OK ? buffer_append(out, BYTES("\"")) : err;
-}
-
 static enum err format_json(const char *timestamp, const char *level, const char *fields,
 			    const char *text, struct buffer *out)
 {
@@ -167,17 +153,18 @@ static enum err format_json(const char *timestamp, const char *level, const char
 		       "{\"time\":\"%s\",\"level\":\"%s\",\"message\":", timestamp, level);
 	err = buffer_append(out, bytes_str(prefix));
 	if (err == OK)
-		err = append_json_string(out, text, strlen(text));
+		err = json_append_string(out, bytes_str(text));
 	while (err == OK && (field = field_next(&fields, &len))) {
 		size_t name_len = strcspn(field, "=");
 
 		err = buffer_append(out, BYTES(","));
 		if (err == OK)
-			err = append_json_string(out, field, name_len);
+			err = json_append_string(out, bytes_of(field, name_len));
 		if (err == OK)
 			err = buffer_append(out, BYTES(":"));
 		if (err == OK)
-			err = append_json_string(out, field + name_len + 1, len - name_len - 1);
+			err = json_append_string(
+				out, bytes_of(field + name_len + 1, len - name_len - 1));
 	}
 	return err == OK ? buffer_append(out, BYTES("}\n")) : err;
 }

@@ -5,19 +5,13 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#include "core/base/json_escape.h"
+
 void json_body_string(struct url_builder *body, const char *prefix, struct bytes text)
 {
 	url_add(body, prefix);
-	url_add(body, "\"");
-	for (size_t i = 0; i < text.len; i++) {
-		const uint8_t c = text.data[i];
-		char escaped[8] = {(char)c};
-
-		if (c < ' ' || c == '"' || c == '\\')
-			snprintf(escaped, sizeof(escaped), "\\u%04x", c);
-		url_add(body, escaped);
-	}
-	url_add(body, "\"");
+	if (json_append_string(&body->text, text) != OK)
+		body->overflowed = true;
 }
 
 void json_body_base64(struct url_builder *body, const char *prefix, struct bytes data)
