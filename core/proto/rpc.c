@@ -8,31 +8,6 @@
 #define REQUEST_FIELDS  5u
 #define TOKEN_FIELDS    2u
 #define RESPONSE_FIELDS 3u
-/* Takes the place of the method in a request with a token. */
-#define TOKEN_MARKER 127u
-
-/* Returns -1 for an unknown method. */
-static int find_route(uint8_t method)
-{
-	switch (method) {
-#define X(name, number, route)                                                                     \
-	case name:                                                                                 \
-		return route;
-		RPC_METHODS(X)
-#undef X
-	case TOKEN_MARKER: /* listed so that no method can take the number */
-	default:
-		return -1;
-	}
-}
-
-enum rpc_route rpc_method_route(uint8_t method)
-{
-	int route = find_route(method);
-
-	must(route >= 0);
-	return (enum rpc_route)route;
-}
 
 /* True if `encoded` is exactly one msgpack array. */
 static bool is_array(struct bytes encoded)
@@ -50,13 +25,12 @@ enum err rpc_request_encode(const struct rpc_request *request, struct buffer *ou
 		request->arguments.len == 0 ? RPC_NO_ARGUMENTS : request->arguments;
 	struct pack p;
 
-	must(find_route(request->method) >= 0);
-	must(find_route(request->method) != ROUTE_NODE || !id_is_none(request->node));
+	must(rpc_method_route(request->method) != ROUTE_NODE || !id_is_none(request->node));
 	must(is_array(arguments));
 	pack_init(&p, out);
 	pack_array(&p,
 		   REQUEST_FIELDS + (request->has_token ? TOKEN_FIELDS : request->local_role != 0));
-	pack_u64(&p, request->has_token ? TOKEN_MARKER : request->method);
+	pack_u64(&p, request->has_token ? RPC_TOKEN_MARKER : request->method);
 	pack_id(&p, request->node);
 	pack_u64(&p, request->uid);
 	pack_u64(&p, request->hops);
@@ -94,7 +68,7 @@ enum err rpc_request_decode(struct bytes body, struct rpc_request *out)
 	request.uid = unpack_u32(&u);
 	request.hops = unpack_u8(&u);
 	request.arguments = unpack_bin(&u, FRAME_MAX);
-	if (request.method == TOKEN_MARKER && n >= REQUEST_FIELDS + TOKEN_FIELDS) {
+	if (request.method == RPC_TOKEN_MARKER && n >= REQUEST_FIELDS + TOKEN_FIELDS) {
 		request.has_token = true;
 		request.method = unpack_u8(&u);
 		request.token = unpack_bin(&u, FRAME_MAX);
@@ -107,12 +81,11 @@ enum err rpc_request_decode(struct bytes body, struct rpc_request *out)
 	if (unpack_err(&u) != OK)
 		return unpack_err(&u);
 
-	int route = find_route(request.method);
-	if (route < 0)
+	if (!rpc_method_info(request.method)->known)
 		return ERR_VERSION;
 	if (!unpack_done(&u) || !is_array(request.arguments))
 		return ERR_MALFORMED;
-	if (route == ROUTE_NODE && id_is_none(request.node))
+	if (rpc_method_route(request.method) == ROUTE_NODE && id_is_none(request.node))
 		return ERR_MALFORMED;
 	*out = request;
 	return OK;

@@ -9,7 +9,6 @@
 #include "net/node/routing.h"
 #include "net/transport/link.h"
 #include "sched/api/access.h"
-#include "sched/auth/policy.h"
 #include "sched/director/director.h"
 #include "sched/job/codec.h"
 #include "sched/proto/output_protocol.h"
@@ -44,7 +43,7 @@ static bool refuse_token(const struct gate *g, enum token_status status)
 
 static bool refuse_role(const struct gate *g, const struct principal *caller)
 {
-	const enum access_role required = policy_required_role(g->request->method);
+	const enum access_role required = rpc_method_info(g->request->method)->role;
 	char error[RPC_ERROR_MAX];
 
 	if (required == ACCESS_NONE)
@@ -75,8 +74,9 @@ static bool admit_local_user(const struct gate *g)
 
 	if (g->request->method == RPC_WHOAMI)
 		return answer_whoami(g, &(struct whoami_response){.principal.uid = uid});
-	if (g->event->frame.purpose != PURPOSE_LOCAL || !policy_is_privileged(g->request->method) ||
-	    uid == 0 || (g->n->director && uid == director_uid(g->n->director)))
+	if (g->event->frame.purpose != PURPOSE_LOCAL ||
+	    !rpc_method_info(g->request->method)->privileged || uid == 0 ||
+	    (g->n->director && uid == director_uid(g->n->director)))
 		return true;
 	return refuse(g, EXIT_DENIED,
 		      "only root, or a scheduler's own user on its socket, may manage users, "
@@ -85,7 +85,7 @@ static bool admit_local_user(const struct gate *g)
 
 static bool admit_principal(const struct gate *g, const struct whoami_response *caller)
 {
-	if (!policy_allows(caller->principal.role, g->request->method))
+	if (!rpc_method_allows(g->request->method, caller->principal.role))
 		return refuse_role(g, &caller->principal);
 	if (g->request->method == RPC_WHOAMI)
 		return answer_whoami(g, caller);
@@ -143,7 +143,7 @@ static bool owns_job(const struct kv *map, const struct principal *caller, struc
 
 static bool needs_director(const struct gate *g, const struct principal *caller)
 {
-	if (!policy_allows(caller->role, g->request->method))
+	if (!rpc_method_allows(g->request->method, caller->role))
 		return false;
 	if (g->request->method == RPC_OUTPUT)
 		return caller->role != ACCESS_ADMIN &&
@@ -208,7 +208,7 @@ static bool admit_unprivileged_peer(const struct gate *g)
 {
 	const enum peer_rank rank = peer_rank(g);
 
-	if (g->request->has_token || !policy_allows_peer(rank, g->request->method))
+	if (g->request->has_token || !rpc_method_allows_peer(g->request->method, rank))
 		return rank == PEER_WORKER
 			       ? refuse_user_on_worker(g)
 			       : refuse(g, EXIT_DENIED, "this request needs a node certificate");
@@ -225,7 +225,7 @@ static bool worker_serves(const struct rpc_request *request)
 	return !request->has_token && request->method != RPC_USER_EVENT &&
 	       (rpc_method_route(request->method) == ROUTE_LOCAL ||
 		request->method == RPC_NODE_RESULTS ||
-		policy_allows_peer(PEER_WORKER, request->method));
+		rpc_method_allows_peer(request->method, PEER_WORKER));
 }
 
 /* Root and the node's own user are admins, and other users of the socket are operators. */
@@ -239,9 +239,9 @@ static bool admit_local_role(const struct gate *g)
 	g->request->local_role = (uint8_t)caller.role;
 	if (method == RPC_WHOAMI)
 		return answer_whoami(g, &(struct whoami_response){.principal = caller});
-	if (caller.role == ACCESS_ADMIN || policy_allows_peer(PEER_GUEST, method))
+	if (caller.role == ACCESS_ADMIN || rpc_method_allows_peer(method, PEER_GUEST))
 		return true;
-	if (!policy_allows(caller.role, method) || policy_is_privileged(method))
+	if (!rpc_method_allows(method, caller.role) || rpc_method_info(method)->privileged)
 		return refuse(g, EXIT_DENIED,
 			      "this needs the admin role, but local users have the operator role; "
 			      "use sudo");
@@ -256,7 +256,7 @@ bool access_gate_admit(struct node *n, const struct event *event, struct rpc_req
 
 	if (event->frame.worker_only)
 		return admit_unprivileged_peer(&g);
-	if (is_local && policy_is_node_only(request->method))
+	if (is_local && rpc_method_info(request->method)->node_only)
 		return refuse(&g, EXIT_DENIED, "this request is accepted only from other nodes");
 	if (approval)
 		return admit_released(&g, approval);

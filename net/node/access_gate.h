@@ -1,5 +1,5 @@
 /* The gate that every request passes before it is routed. It verifies the token and applies the
- * role table (sched/auth/policy.h).
+ * method table (core/proto/rpc_methods.h).
  *
  * A scheduler decides from its own replica, which works without a quorum. If the replica lacks the
  * token, or the job whose output is requested, it may merely be behind: the router then holds the

@@ -305,12 +305,13 @@ enum router_target router_route(struct router *r, const struct event *event,
 				const struct rpc_request *request, const struct router_view *view,
 				struct outbox *outbox)
 {
+	const struct rpc_method_info *method = rpc_method_info(request->method);
 	const struct peer *to = NULL;
 	bool names_self = id_equal(request->node, view->self);
 
 	switch (rpc_method_route(request->method)) {
 	case ROUTE_LOCAL:
-		if (request->method == RPC_METRICS && !id_is_none(request->node) && !names_self)
+		if (method->may_name_node && !id_is_none(request->node) && !names_self)
 			return route_to_named_node(r, event, request, view, outbox);
 		return ROUTER_LOCAL;
 	case ROUTE_SCHEDULER:
@@ -328,7 +329,7 @@ enum router_target router_route(struct router *r, const struct event *event,
 	case ROUTE_NODE:
 		if (!names_self)
 			return route_to_named_node(r, event, request, view, outbox);
-		if (request->method != RPC_OUTPUT)
+		if (!method->for_worker)
 			return ROUTER_LOCAL;
 		if (view->is_worker)
 			return ROUTER_WORKER;

@@ -10,14 +10,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/pack.h"
-
-/* Wire format. Each role includes the rights of those before it. */
-enum access_role {
-	ACCESS_NONE,
-	ACCESS_VIEWER,
-	ACCESS_OPERATOR,
-	ACCESS_ADMIN,
-};
+#include "core/proto/rpc_methods.h"
 
 struct principal {
 	uint32_t uid;                /* from the kernel, or principal_uid(name) */

@@ -329,7 +329,7 @@ static bool report_as_another_node(struct trial *t, bool permitted)
 static bool call_any_other_method(struct trial *t, bool permitted)
 {
 	static const uint8_t methods[] = {
-#define X(name, number, route) name,
+#define X(name, ...) name,
 		RPC_METHODS(X)
 #undef X
 	};

@@ -76,32 +76,23 @@ static void on_timer(uv_timer_t *timer);
 
 static enum lane_kind choose_lane(const struct rpc_request *request, bool has_token)
 {
-	switch (request->method) {
-	case RPC_STATUS:
-		return has_token ? LANE_LOCAL : LANE_HEALTH;
-	case RPC_JOB_WAIT:
-	case RPC_OUTPUT:
-	case RPC_UPLOAD_CONFIRM:
-		return LANE_POLL;
-	case RPC_SUBMIT:
-	case RPC_SERVICE_SUBMIT:
-	case RPC_JOB:
-	case RPC_JOB_CANCEL:
-	case RPC_JOB_ACTION:
+	const struct rpc_method_info *method = rpc_method_info(request->method);
+
+	if (request->method == RPC_STATUS && !has_token)
+		return LANE_HEALTH;
+	switch (method->cost) {
+	case COST_SMALL:
 		return LANE_SMALL;
-	case RPC_USER_EVENT:
-	case RPC_SWITCH_OVER:
-	case RPC_DRILL:
-	case RPC_CONFIRM_LOSS:
-	case RPC_RETIRE:
+	case COST_SLOW:
 		return LANE_NODE;
-	default:
-		if (rpc_method_route(request->method) == ROUTE_DIRECTOR)
-			return LANE_DIRECTOR;
-		return id_is_none(request->node) || rpc_method_route(request->method) == ROUTE_LOCAL
-			       ? LANE_LOCAL
-			       : LANE_NODE;
+	case COST_LONG_POLL:
+		return LANE_POLL;
+	case COST_NORMAL:
+		break;
 	}
+	if (method->route == ROUTE_DIRECTOR)
+		return LANE_DIRECTOR;
+	return id_is_none(request->node) || method->route == ROUTE_LOCAL ? LANE_LOCAL : LANE_NODE;
 }
 
 /* --- calls --- */

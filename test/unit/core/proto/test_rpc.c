@@ -68,7 +68,7 @@ static void fields_of_a_later_version_are_skipped(void **state)
 static void every_verb_travels(void **state)
 {
 	static const uint8_t verbs[] = {
-#define X(name, number, place) name,
+#define X(name, ...) name,
 		RPC_METHODS(X)
 #undef X
 	};

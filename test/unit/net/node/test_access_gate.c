@@ -8,7 +8,7 @@
 	await(send_access(caller, method, (struct access_request){__VA_ARGS__}))
 
 static const uint8_t methods[] = {
-#define X(name, number, route) name,
+#define X(name, ...) name,
 	RPC_METHODS(X)
 #undef X
 };

@@ -1,0 +1,256 @@
+/* The table of RPC methods: for each, its wire number, where it is served, who may call it and how
+ * clients may treat it. A number without a row is refused when the request is decoded. */
+#ifndef CORE_PROTO_RPC_METHODS_H
+#define CORE_PROTO_RPC_METHODS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum rpc_route {
+	ROUTE_LOCAL,     /* the node that received the request */
+	ROUTE_SCHEDULER, /* any scheduler, or the one named in the request */
+	ROUTE_DIRECTOR,
+	ROUTE_NODE, /* the node named in the request */
+};
+
+/* Wire format. Each role includes the rights of those before it. */
+enum access_role {
+	ACCESS_NONE,
+	ACCESS_VIEWER,
+	ACCESS_OPERATOR,
+	ACCESS_ADMIN,
+};
+
+/* In secure mode, how far a peer is trusted. Each has the rights of the next. */
+enum peer_rank {
+	PEER_SCHEDULER,
+	PEER_WORKER,
+	PEER_GUEST,     /* has the cluster key, but no certificate */
+	PEER_ENROLLING, /* has only the CA's public key */
+};
+
+/* witan-http queues each class separately, so that slow requests do not delay quick ones. */
+enum rpc_cost {
+	COST_NORMAL,
+	COST_SMALL,     /* cheap for the director, and sent in large numbers */
+	COST_SLOW,      /* waits for other nodes */
+	COST_LONG_POLL, /* waits for a change */
+};
+
+struct rpc_method_info {
+	bool known;
+	enum rpc_route route;
+	enum access_role
+		role;        /* the lowest whose tokens may call it; ACCESS_NONE if no token may */
+	enum peer_rank peer; /* secure mode: the least trusted peer that may call it */
+	/* Of the local users, only root and a scheduler's own user may call it. Both can read the
+	 * store's files anyway; anyone else could gain rights by creating a credential. */
+	bool privileged;
+	bool node_only;  /* nodes call it for themselves, and no user may */
+	bool repeatable; /* a client may send it again, to any scheduler, if the response is lost */
+	enum rpc_cost cost;
+	bool may_name_node; /* ROUTE_LOCAL: goes to the node named in the request, if any */
+	bool for_worker;    /* ROUTE_NODE: the node's worker serves it */
+};
+
+/* The columns are: name, wire number, route, role, and other members of rpc_method_info by name.
+ * Comments show arguments -> response. The body codecs are in core/proto/node_rpc.h (node and
+ * store), sched/api/ (director) and sched/proto/output_protocol.h (worker). */
+#define RPC_METHODS(X)                                                                             \
+	/* --- nodes --- */                                                                        \
+	/* -> listing of one row */                                                                \
+	X(RPC_STATUS, 1, ROUTE_LOCAL, ACCESS_VIEWER, .peer = PEER_GUEST, .repeatable = true)       \
+	/* members_request -> listing */                                                           \
+	X(RPC_MEMBERS, 2, ROUTE_LOCAL, ACCESS_VIEWER, .peer = PEER_GUEST, .repeatable = true)      \
+	/* -> nothing; logs both views */                                                          \
+	X(RPC_MEMBERS_LOG, 3, ROUTE_LOCAL, ACCESS_NONE)                                            \
+	/* -> text */                                                                              \
+	X(RPC_METRICS, 4, ROUTE_LOCAL, ACCESS_VIEWER, .repeatable = true, .may_name_node = true)   \
+	/* -> listing */                                                                           \
+	X(RPC_DISCOVERY, 6, ROUTE_LOCAL, ACCESS_VIEWER, .repeatable = true)                        \
+	/* events_request -> listing; not repeatable, as the cursor is valid on one node only */   \
+	X(RPC_EVENTS, 12, ROUTE_LOCAL, ACCESS_VIEWER)                                              \
+	/* user_event_request -> nothing or query_progress */                                      \
+	X(RPC_USER_EVENT, 90, ROUTE_LOCAL, ACCESS_ADMIN, .cost = COST_SLOW)                        \
+	/* -> https_status */                                                                      \
+	X(RPC_HTTPS_STATUS, 13, ROUTE_LOCAL, ACCESS_VIEWER, .repeatable = true)                    \
+	/* udp_check_request -> udp_check_response */                                              \
+	X(RPC_UDP_CHECK, 11, ROUTE_LOCAL, ACCESS_NONE, .peer = PEER_GUEST)                         \
+	/* -> network coordinate (gossip/vivaldi.h) */                                             \
+	X(RPC_COORDINATE, 41, ROUTE_NODE, ACCESS_VIEWER, .peer = PEER_GUEST, .repeatable = true)   \
+	/* stop_request -> stop_response; shuts down gracefully */                                 \
+	X(RPC_STOP, 5, ROUTE_LOCAL, ACCESS_NONE)                                                   \
+	/* as RPC_STOP, and gives up its role and vote */                                          \
+	X(RPC_LEAVE, 10, ROUTE_LOCAL, ACCESS_NONE)                                                 \
+	/* no response: the node exits at once */                                                  \
+	X(RPC_ABORT, 8, ROUTE_LOCAL, ACCESS_NONE)                                                  \
+                                                                                                   \
+	/* --- the store and the director role --- */                                              \
+	/* -> listing: this scheduler's Raft status */                                             \
+	X(RPC_DIRECTOR_STATUS, 20, ROUTE_SCHEDULER, ACCESS_VIEWER, .peer = PEER_GUEST,             \
+	  .repeatable = true)                                                                      \
+	/* -> listing of one row: that node's store */                                             \
+	X(RPC_STORE_STATUS, 39, ROUTE_NODE, ACCESS_VIEWER, .repeatable = true)                     \
+	/* switchover_request -> role_change */                                                    \
+	X(RPC_SWITCH_OVER, 27, ROUTE_DIRECTOR, ACCESS_ADMIN, .cost = COST_SLOW)                    \
+	/* drill_request -> the epoch, or role_change */                                           \
+	X(RPC_DRILL, 29, ROUTE_DIRECTOR, ACCESS_ADMIN, .cost = COST_SLOW)                          \
+	/* recovery_request -> recovery_response */                                                \
+	X(RPC_CONFIRM_LOSS, 7, ROUTE_LOCAL, ACCESS_ADMIN, .cost = COST_SLOW)                       \
+	/* recovery_request -> recovery_response */                                                \
+	X(RPC_RETIRE, 9, ROUTE_LOCAL, ACCESS_ADMIN, .cost = COST_SLOW)                             \
+	/* backup_request -> backup_response; the session is valid on one node only */             \
+	X(RPC_BACKUP, 95, ROUTE_DIRECTOR, ACCESS_ADMIN)                                            \
+	/* audit_request -> listing */                                                             \
+	X(RPC_AUDIT, 28, ROUTE_DIRECTOR, ACCESS_ADMIN, .repeatable = true)                         \
+                                                                                                   \
+	/* --- jobs --- */                                                                         \
+	/* submit_request -> submit_response */                                                    \
+	X(RPC_SUBMIT, 22, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)                     \
+	/* lines_part -> nothing; stores input for `--each-line` (sched/job/lines.h) */            \
+	X(RPC_LINES_PUT, 150, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)                 \
+	/* submit_request -> listing: where it would run now */                                    \
+	X(RPC_PLAN, 80, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                         \
+	/* job_list_request -> listing */                                                          \
+	X(RPC_JOBS, 23, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                         \
+	/* job_request -> listing of one row */                                                    \
+	X(RPC_JOB, 24, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true, .cost = COST_SMALL)      \
+	/* job_request -> listing */                                                               \
+	X(RPC_JOB_STEPS, 51, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                    \
+	/* job_request -> as PLAN, for a queued job */                                             \
+	X(RPC_JOB_EXPLAIN, 81, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                  \
+	/* -> listing: recent queue depth and throughput */                                        \
+	X(RPC_JOB_STATS, 86, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                    \
+	/* job_wait_request -> job_status, once it changes */                                      \
+	X(RPC_JOB_WAIT, 25, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true,                     \
+	  .cost = COST_LONG_POLL)                                                                  \
+	/* job_request -> nothing */                                                               \
+	X(RPC_JOB_CANCEL, 26, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)                 \
+	/* job_action_request -> nothing */                                                        \
+	X(RPC_JOB_ACTION, 50, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)                 \
+	/* [attempt, offsets, wait_ms] -> a chunk of output */                                     \
+	X(RPC_OUTPUT, 40, ROUTE_NODE, ACCESS_OPERATOR, .repeatable = true, .cost = COST_LONG_POLL, \
+	  .for_worker = true)                                                                      \
+                                                                                                   \
+	/* --- workers and groups --- */                                                           \
+	/* -> listing */                                                                           \
+	X(RPC_WORKERS, 21, ROUTE_DIRECTOR, ACCESS_VIEWER, .peer = PEER_WORKER, .repeatable = true) \
+	/* worker_admin_request -> worker_admin_response; a worker may act only on itself */       \
+	X(RPC_WORKER_ADMIN, 75, ROUTE_DIRECTOR, ACCESS_ADMIN, .peer = PEER_WORKER)                 \
+	/* -> listing */                                                                           \
+	X(RPC_GROUPS, 82, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                       \
+	/* group_request -> listing of its workers */                                              \
+	X(RPC_GROUP, 83, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                        \
+	/* group_set_request -> nothing */                                                         \
+	X(RPC_GROUP_SET, 84, ROUTE_DIRECTOR, ACCESS_ADMIN)                                         \
+	/* group_request -> nothing */                                                             \
+	X(RPC_GROUP_REMOVE, 85, ROUTE_DIRECTOR, ACCESS_ADMIN)                                      \
+                                                                                                   \
+	/* --- services and the calendar --- */                                                    \
+	/* -> listing */                                                                           \
+	X(RPC_SERVICES, 61, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                     \
+	/* service_request -> service_record */                                                    \
+	X(RPC_SERVICE, 62, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                      \
+	/* service_request -> nothing */                                                           \
+	X(RPC_SERVICE_PUT, 60, ROUTE_DIRECTOR, ACCESS_OPERATOR)                                    \
+	/* service_request -> nothing */                                                           \
+	X(RPC_SERVICE_REMOVE, 63, ROUTE_DIRECTOR, ACCESS_OPERATOR)                                 \
+	/* service_submit_request -> submit_response */                                            \
+	X(RPC_SERVICE_SUBMIT, 64, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)             \
+	/* -> listing */                                                                           \
+	X(RPC_CALENDARS, 66, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                    \
+	/* calendar_request -> listing of one row */                                               \
+	X(RPC_CALENDAR, 67, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                     \
+	/* calendar_put_request -> nothing */                                                      \
+	X(RPC_CALENDAR_PUT, 65, ROUTE_DIRECTOR, ACCESS_OPERATOR)                                   \
+	/* calendar_request -> nothing */                                                          \
+	X(RPC_CALENDAR_REMOVE, 68, ROUTE_DIRECTOR, ACCESS_OPERATOR)                                \
+	/* calendar_request -> nothing */                                                          \
+	X(RPC_CALENDAR_PAUSE, 69, ROUTE_DIRECTOR, ACCESS_OPERATOR)                                 \
+                                                                                                   \
+	/* --- files --- */                                                                        \
+	/* -> upload_session */                                                                    \
+	X(RPC_UPLOAD_BEGIN, 140, ROUTE_DIRECTOR, ACCESS_OPERATOR)                                  \
+	/* upload_write -> blob_status */                                                          \
+	X(RPC_UPLOAD_WRITE, 141, ROUTE_SCHEDULER, ACCESS_OPERATOR)                                 \
+	/* blob_request -> blob_status */                                                          \
+	X(RPC_UPLOAD_CONFIRM, 142, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true,            \
+	  .cost = COST_LONG_POLL)                                                                  \
+	/* blob_request -> content; a worker gets only the files of its own jobs */                \
+	X(RPC_BLOB_READ, 143, ROUTE_LOCAL, ACCESS_NONE, .peer = PEER_WORKER, .node_only = true)    \
+	/* blob_request -> blob_status; only between schedulers */                                 \
+	X(RPC_BLOB_COPY, 144, ROUTE_LOCAL, ACCESS_NONE, .node_only = true)                         \
+	/* blob_request -> upload_session; only between schedulers */                              \
+	X(RPC_BLOB_RECEIVE, 148, ROUTE_LOCAL, ACCESS_NONE, .node_only = true)                      \
+	/* results_request -> results_page */                                                      \
+	X(RPC_JOB_RESULTS, 145, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)               \
+	/* -> held_results (sched/proto/held_results.h): those that the node knows as unfetched */ \
+	X(RPC_NODE_RESULTS, 146, ROUTE_NODE, ACCESS_ADMIN)                                         \
+	/* worker_admin_request -> held_results, according to the job history */                   \
+	X(RPC_WORKER_RESULTS, 147, ROUTE_DIRECTOR, ACCESS_ADMIN)                                   \
+                                                                                                   \
+	/* --- users and tokens --- */                                                             \
+	/* -> whoami_response */                                                                   \
+	X(RPC_WHOAMI, 100, ROUTE_LOCAL, ACCESS_VIEWER, .repeatable = true)                         \
+	/* authorize_request -> whoami_response; see net/node/access_gate.h */                     \
+	X(RPC_AUTHORIZE, 101, ROUTE_DIRECTOR, ACCESS_VIEWER, .node_only = true)                    \
+	/* access_request -> text */                                                               \
+	X(RPC_LOGIN_BEGIN, 102, ROUTE_DIRECTOR, ACCESS_NONE, .privileged = true)                   \
+	/* access_request -> nothing */                                                            \
+	X(RPC_LOGIN_FINISH, 103, ROUTE_DIRECTOR, ACCESS_NONE, .privileged = true)                  \
+	/* -> nothing; ends the caller's session, but leaves a named token valid */                \
+	X(RPC_LOGOUT, 104, ROUTE_DIRECTOR, ACCESS_VIEWER)                                          \
+	/* -> listing */                                                                           \
+	X(RPC_USERS, 105, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true)    \
+	/* access_request -> nothing */                                                            \
+	X(RPC_USER_ADD, 106, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                     \
+	/* access_request -> nothing; below admin, only the caller's own */                        \
+	X(RPC_USER_PASSWORD, 107, ROUTE_DIRECTOR, ACCESS_VIEWER, .privileged = true)               \
+	/* access_request -> nothing */                                                            \
+	X(RPC_USER_ROLE, 108, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                    \
+	/* access_request -> nothing */                                                            \
+	X(RPC_USER_REMOVE, 109, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                  \
+	/* -> listing */                                                                           \
+	X(RPC_TOKENS, 110, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true)   \
+	/* access_request -> nothing */                                                            \
+	X(RPC_TOKEN_CREATE, 111, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                 \
+	/* access_request -> nothing */                                                            \
+	X(RPC_TOKEN_REVOKE, 112, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                 \
+                                                                                                   \
+	/* --- keys and enrolment --- */                                                           \
+	/* credentials_request -> a grant, or nothing; checked by net/node/credential_server.c */  \
+	X(RPC_CREDENTIALS, 120, ROUTE_LOCAL, ACCESS_NONE, .node_only = true)                       \
+	/* no response, but RPC_CREDENTIALS to the sender; checked there too */                    \
+	X(RPC_CREDENTIALS_NOTICE, 121, ROUTE_LOCAL, ACCESS_NONE, .node_only = true)                \
+	/* -> listing: the cluster's keys, and each node's state */                                \
+	X(RPC_KEYS, 122, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                        \
+	/* keys_request -> nothing */                                                              \
+	X(RPC_KEYS_CHANGE, 123, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                  \
+	/* -> enrol_info */                                                                        \
+	X(RPC_ENROL_INFO, 130, ROUTE_LOCAL, ACCESS_NONE, .peer = PEER_ENROLLING)                   \
+	/* -> listing */                                                                           \
+	X(RPC_INVITES, 132, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true)  \
+	/* invite_request -> nothing */                                                            \
+	X(RPC_INVITE_CREATE, 131, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                \
+	/* invite_request -> nothing */                                                            \
+	X(RPC_INVITE_REVOKE, 133, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                \
+	/* invite_request -> nothing; a scheduler asks before it enrols a node */                  \
+	X(RPC_INVITE_REDEEM, 134, ROUTE_DIRECTOR, ACCESS_NONE, .node_only = true)
+
+enum rpc_method {
+#define X(name, number, ...) name = number,
+	RPC_METHODS(X)
+#undef X
+};
+
+/* Takes the place of the method in a request with a token, so no method can have this number. */
+#define RPC_TOKEN_MARKER 127u
+
+/* The row of an unknown method is all zero, which grants nothing. */
+const struct rpc_method_info *rpc_method_info(uint8_t method);
+enum rpc_route rpc_method_route(uint8_t method); /* the method must be known */
+/* Rules about particular objects, such as who owns a job, are left to the handler. */
+bool rpc_method_allows(uint8_t method, enum access_role role);
+bool rpc_method_allows_peer(uint8_t method, enum peer_rank peer);
+
+#endif
