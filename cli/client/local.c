@@ -354,7 +354,7 @@ int client_call(struct client *c, enum rpc_method method, struct id node, struct
 		const int code = await_response(c, sent_id, timeout_ms, body);
 		if (!c->remote || c->fd >= 0)
 			return code;
-		if (!remote_method_is_repeatable(method)) {
+		if (!rpc_method_info((uint8_t)method)->repeatable) {
 			append_error(c, "the outcome of the request is unknown");
 			return code;
 		}

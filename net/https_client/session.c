@@ -184,7 +184,7 @@ static bool start_call(struct session *s, const struct frame *frame)
 	if (!s->selector.chosen || rpc_request_decode(frame->body, &request) != OK)
 		return false;
 	struct https_call *t = post(s, frame->request_id, "/v1/rpc", frame->body);
-	if (remote_method_is_repeatable(request.method)) {
+	if (rpc_method_info(request.method)->repeatable) {
 		https_call_set_repeatable(t, true);
 		curl_easy_setopt(t->easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
 		curl_easy_setopt(t->easy, CURLOPT_LOW_SPEED_TIME, READ_SILENCE_MAX_S);

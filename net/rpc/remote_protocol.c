@@ -150,48 +150,7 @@ bool remote_token_is_valid(const char *token)
 	return strlen(token) < REMOTE_TOKEN_SIZE;
 }
 
-/* --- requests --- */
-
-/* RPC_EVENTS and RPC_BACKUP are absent, because their cursors are valid on one node only. */
-bool remote_method_is_repeatable(enum rpc_method method)
-{
-	static const uint8_t methods[] = {
-		RPC_STATUS,
-		RPC_MEMBERS,
-		RPC_METRICS,
-		RPC_DISCOVERY,
-		RPC_DIRECTOR_STATUS,
-		RPC_WORKERS,
-		RPC_JOBS,
-		RPC_JOB,
-		RPC_JOB_WAIT,
-		RPC_AUDIT,
-		RPC_JOB_STEPS,
-		RPC_SERVICES,
-		RPC_SERVICE,
-		RPC_CALENDARS,
-		RPC_CALENDAR,
-		RPC_STORE_STATUS,
-		RPC_OUTPUT,
-		RPC_COORDINATE,
-		RPC_PLAN,
-		RPC_JOB_EXPLAIN,
-		RPC_GROUPS,
-		RPC_GROUP,
-		RPC_JOB_STATS,
-		RPC_HTTPS_STATUS,
-		RPC_WHOAMI,
-		RPC_USERS,
-		RPC_TOKENS,
-		RPC_INVITES,
-		RPC_KEYS,
-		RPC_LINES_PUT,
-		RPC_UPLOAD_CONFIRM,
-		RPC_JOB_RESULTS,
-	};
-
-	return memchr(methods, (int)method, sizeof(methods)) != NULL;
-}
+/* --- configuration --- */
 
 enum err remote_config_encode(const struct remote_config *config, struct buffer *out)
 {

@@ -58,9 +58,6 @@ void remote_fingerprint_compute(struct bytes der, char out[REMOTE_FINGERPRINT_SI
 /* Whether the token fits, and is safe in an HTTP header. */
 bool remote_token_is_valid(const char *token);
 
-/* Whether the method only reads, so that it may be sent again, to any scheduler. */
-bool remote_method_is_repeatable(enum rpc_method method);
-
 MUST_USE enum err remote_config_encode(const struct remote_config *config, struct buffer *out);
 MUST_USE enum err remote_config_decode(struct bytes body, struct remote_config *out);
 

@@ -35,6 +35,8 @@ uint32_t principal_uid(const char *name);
 struct principal principal_of(uint32_t uid, const char *name);
 bool principal_is_local(const struct principal *principal);
 bool principal_owns(const struct principal *principal, uint32_t owner_uid, const char *owner);
+/* True if `caller` may act on a job with this owner, and read its output. */
+bool principal_may_manage(const struct principal *caller, uint32_t owner_uid, const char *owner);
 
 struct principal_text {
 	char s[NAME_MAX_LEN + 1];

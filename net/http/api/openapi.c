@@ -3,7 +3,7 @@
 
 #include "net/http/api/limits.h"
 #include "net/http/api/value.h"
-#include "sched/auth/policy.h"
+#include "sched/auth/principal.h"
 
 struct generator {
 	json_t *schemas; /* components.schemas */
@@ -263,7 +263,7 @@ static json_t *describe_route(json_t *schemas, const struct api_route *route)
 	else if (operation->rpc)
 		json_object_set_new(object, "x-role",
 				    json_string(access_role_name(
-					    policy_required_role((uint8_t)operation->rpc))));
+					    rpc_method_info((uint8_t)operation->rpc)->role)));
 	json_object_set_new(object, "parameters", parameters(request, route));
 	json_object_set_new(object, "requestBody", request_body(request, operation));
 	json_object_set_new(object, "responses", responses(response, operation));

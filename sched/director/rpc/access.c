@@ -7,7 +7,6 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/api/access.h"
-#include "sched/auth/policy.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 
@@ -127,7 +126,7 @@ void rpc_handle_authorize(struct director *d, const struct rpc_request *request,
 		return;
 	}
 	/* If the role is too low, the node that asked refuses the request. */
-	if (policy_allows(caller.principal.role, args.method)) {
+	if (rpc_method_allows(args.method, caller.principal.role)) {
 		if (args.method == RPC_OUTPUT && !check_output(d, args.job, reply, outbox))
 			return;
 		if (args.method == RPC_USER_EVENT)

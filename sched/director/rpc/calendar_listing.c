@@ -5,7 +5,6 @@
 
 #include "core/base/text.h"
 #include "sched/api/columns.h"
-#include "sched/auth/policy.h"
 #include "sched/auth/redact.h"
 #include "sched/calendar/civil.h"
 #include "sched/director/control/context.h"
@@ -62,7 +61,7 @@ static void add_entry_row(struct director *d, const struct principal *caller,
 
 	if (!calendar_records_read(d, item->name, &record))
 		return;
-	if (!policy_may_manage(caller, record.uid, record.owner))
+	if (!principal_may_manage(caller, record.uid, record.owner))
 		redact_entry(d, &record, with_file);
 	(void)calendar_records_read_fired(d, item->name, &fired);
 	listing_text(listing, item->name);

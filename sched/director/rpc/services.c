@@ -7,7 +7,6 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/api/services.h"
-#include "sched/auth/policy.h"
 #include "sched/auth/redact.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
@@ -208,7 +207,7 @@ void rpc_handle_service_show(struct director *d, const struct rpc_request *reque
 		refuse_not_found(d, args.name, reply, outbox);
 		return;
 	}
-	if (!policy_may_manage(&reply->caller, service.uid, service.owner)) {
+	if (!principal_may_manage(&reply->caller, service.uid, service.owner)) {
 		buffer_clear(&d->scratch.record);
 		redact_job_file(service.text, &d->scratch.record);
 		service.text = buffer_bytes(&d->scratch.record);

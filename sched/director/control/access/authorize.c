@@ -1,7 +1,6 @@
 /* The director's authorization rules. */
 #include "sched/director/control/access/authorize.h"
 
-#include "sched/auth/policy.h"
 #include "sched/director/control/reply.h"
 
 #define ROOT_UID 0u
@@ -58,7 +57,7 @@ bool authorize_read_own_job(struct director *d, const struct job_entry *entry, s
 {
 	if (txn_read_job(d, entry, job) != OK)
 		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
-	else if (!policy_may_manage(&reply->caller, job->uid, job->owner))
+	else if (!principal_may_manage(&reply->caller, job->uid, job->owner))
 		reply_refuse(d, reply, EXIT_DENIED,
 			     "the job belongs to another user; only its owner and admins may "
 			     "manage it or read its output",

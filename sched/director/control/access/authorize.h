@@ -1,13 +1,13 @@
 /* The director's authorization rules.
  *
- * A remote caller has a token, and its role has passed the table in sched/auth/policy.h.
+ * A remote caller has a token, and its role has passed the table in core/proto/rpc_methods.h.
  *
  * A local caller's identity is a uid. The node that accepts a request on its local socket
  * takes the uid from the kernel; the director trusts the uid that another node forwards. Access
  * to that socket (root and group witan) or to the cluster key is the only authentication.
  *
  * In secure mode only schedulers forward a uid, and a local caller has a role too. In shared-key
- * mode the functions below and policy_is_privileged() are all the rules for local callers, so any
+ * mode the functions below and the table's `privileged` are all the rules for local callers, so any
  * user who can reach a node's socket may:
  *
  *   - submit jobs, with any priority and to any group;

@@ -8,7 +8,6 @@
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 #include "sched/api/jobs.h"
-#include "sched/auth/policy.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
 #include "sched/director/control/jobs/wait_reason.h"
@@ -83,7 +82,7 @@ static void send_status(struct director *d, const struct job_entry *entry,
 	status.signal = job.signal;
 	status.out_size = job.out_size;
 	status.err_size = job.err_size;
-	if (policy_may_manage(&reply->caller, job.uid, job.owner)) {
+	if (principal_may_manage(&reply->caller, job.uid, job.owner)) {
 		status.out_tail = job.out_tail;
 		status.err_tail = job.err_tail;
 	}
