@@ -29,9 +29,9 @@ int limit_flag_cpu(struct resource_limits *limits, const char *value)
 
 int limit_flag_processes(struct resource_limits *limits, const char *value)
 {
-	if (text_to_u32(value, &limits->processes) == OK && limits->processes > 0)
+	if (text_to_u32(value, &limits->processes) == OK)
 		return EXIT_OK;
-	return fail(EXIT_USAGE, "--processes takes a positive number, not `%s`", value);
+	return fail(EXIT_USAGE, "--processes takes a number, not `%s`", value);
 }
 
 int limit_flag_gpus(char request[RESOURCE_REQUEST_SIZE], const char *value)

@@ -15,7 +15,6 @@
 #include "sched/job/dependency.h"
 #include "sched/job/submit_request.h"
 
-#define CONSTRAINTS_MAX   16u
 #define DIRECTORY_MAX_LEN (sizeof(((struct job_spec *)0)->directory) - 1)
 
 enum {
@@ -33,7 +32,7 @@ struct job_builder {
 	struct submit_request request;
 	struct job_source source;
 	struct buffer parts[PART_COUNT], indexes; /* the request borrows from these */
-	const char *constraints[CONSTRAINTS_MAX];
+	const char *constraints[ARGV_MAX];
 	uint32_t constraint_count;
 	struct dependency_list dependencies;
 	struct secret_list secrets;
@@ -127,7 +126,7 @@ static int set_backoff(void *target, const char *value)
 	if (text_to_duration(value, &us) != OK || us > STEP_BACKOFF_MAX_MS * UINT64_C(1000))
 		return fail(EXIT_USAGE, "--backoff takes a time up to %um, like 10s, not `%s`",
 			    STEP_BACKOFF_MAX_MS / 60000, value);
-	job->backoff_ms = (uint32_t)(us / 1000);
+	job->backoff_ms = (uint32_t)((us + 999) / 1000);
 	return EXIT_OK;
 }
 
@@ -145,8 +144,8 @@ static int set_max_parallel(void *target, const char *value)
 {
 	struct job_array *array = &spec_of(target)->array;
 
-	if (text_to_u32(value, &array->max_parallel) != OK || array->max_parallel == 0)
-		return fail(EXIT_USAGE, "--max-parallel takes a positive number, not `%s`", value);
+	if (text_to_u32(value, &array->max_parallel) != OK)
+		return fail(EXIT_USAGE, "--max-parallel takes a number, not `%s`", value);
 	return EXIT_OK;
 }
 
@@ -228,7 +227,7 @@ const struct command_option job_spec_options[] = {
 	{.name = "--on",
 	 .value = "LABEL=VALUE",
 	 .help = "Run only on workers with this label",
-	 .max_count = CONSTRAINTS_MAX,
+	 .max_count = ARGV_MAX,
 	 .set = add_constraint},
 	{.name = "--group",
 	 .value = "NAME",

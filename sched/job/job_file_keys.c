@@ -115,13 +115,26 @@ static enum err parse_resources(struct job_file_parser *parser, const char *valu
 	return error ? job_file_error(parser, "resources: %s", error) : OK;
 }
 
+/* Any later director parses a stored file again, so it keeps the limits of older versions. */
+static enum err stored_limit_error(struct job_file_parser *parser, const char *key,
+				   const char *expected, const char *value)
+{
+	return job_file_error(parser, "%s: a service or calendar entry takes %s, not `%.64s`", key,
+			      expected, value);
+}
+
 static enum err parse_cpu(struct job_file_parser *parser, const char *value,
 			  struct resource_limits *limits)
 {
+	uint64_t millicores;
+
 	if (resource_limits_parse_cpu(value, limits) != OK)
 		return job_file_error(parser,
 				      "cpu: expected a number of cores like 2 or 0.5, not `%.64s`",
 				      value);
+	if (!parser->options->allow_secrets && text_to_millicores(value, &millicores) == OK &&
+	    millicores > 1024000)
+		return stored_limit_error(parser, "cpu", "at most 1024 cores", value);
 	return OK;
 }
 
@@ -149,10 +162,12 @@ static enum err parse_dependencies(struct job_file_parser *parser, const char *k
 static enum err parse_constraints(struct job_file_parser *parser, const char *value,
 				  struct buffer *out)
 {
+	/* Older directors refuse `a=` when they parse a stored file. */
+	const size_t min_len = parser->options->allow_secrets ? 2 : 3;
 	struct bytes left = bytes_str(value), item;
 
 	while (text_list_next(&left, LIST_COMMAS, &item)) {
-		if (item.len < 3 || item.data[0] == '=' || !memchr(item.data, '=', item.len))
+		if (item.len < min_len || item.data[0] == '=' || !memchr(item.data, '=', item.len))
 			return job_file_error(parser, "on: expected label=value, not `%.*s`",
 					      (int)(item.len < 64 ? item.len : 64),
 					      (const char *)item.data);
@@ -353,7 +368,11 @@ static enum err parse_retries(struct job_file_parser *parser, const char *key, c
 	struct step_draft *target = draft ? draft : &parser->drafts[0];
 
 	target->has_retries = true;
-	return parse_number(parser, key, value, 1000, &target->step.retries);
+	enum err err = parse_number(parser, key, value, UINT32_MAX, &target->step.retries);
+
+	if (err == OK && !parser->options->allow_secrets && target->step.retries > 1000)
+		return stored_limit_error(parser, key, "a number from 0 to 1000", value);
+	return err;
 }
 
 static enum err parse_backoff(struct job_file_parser *parser, const char *key, const char *value,

@@ -7,8 +7,6 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-#define CORES_MAX 1024u
-
 /* Wire tags; never reuse a number. An option's tag is TAG_FIRST_OPTION + its enum value. */
 enum { TAG_COMMAND = 1, TAG_FIRST_OPTION };
 
@@ -27,7 +25,7 @@ enum err resource_limits_parse_cpu(const char *text, struct resource_limits *lim
 	uint64_t millicores;
 
 	if (text_to_millicores(text, &millicores) != OK || millicores < 10 ||
-	    millicores > CORES_MAX * UINT64_C(1000))
+	    millicores > UINT32_MAX * UINT64_C(10))
 		return ERR_MALFORMED;
 	limits->cpu_percent = (uint32_t)(millicores / 10);
 	return OK;

@@ -30,7 +30,7 @@ static const struct api_schema step_schema = {"StepRequest", step_fields, NULL};
 static const struct api_field limit_fields[] = {
 	FIELD("memory_bytes", INTEGER, "For all of the job's processes", .min = JOB_MEMORY_MIN),
 	FIELD("cpu_percent", INTEGER, "100 per core", .min = 1, .max = UINT32_MAX),
-	FIELD("processes", INTEGER, "Processes and threads", .min = 1, .max = UINT32_MAX),
+	FIELD("processes", INTEGER, "Processes and threads", .max = UINT32_MAX),
 	{0},
 };
 static const struct api_schema limit_schema = {"LimitsRequest", limit_fields, NULL};
@@ -40,7 +40,7 @@ static const struct api_field array_fields[] = {
 	FIELD("last", INTEGER, "The last index", .max = ARRAY_INDEX_MAX),
 	FIELD("step", INTEGER, "The increment (default: 1)", .min = 1, .max = ARRAY_INDEX_MAX),
 	FIELD("indexes", STRING, "Instead of those: a list such as 1,3,7-9", .min = 1),
-	FIELD("max_parallel", INTEGER, "Limit on active elements", .min = 1, .max = UINT32_MAX),
+	FIELD("max_parallel", INTEGER, "Limit on active elements", .max = UINT32_MAX),
 	{0},
 };
 static const struct api_schema array_schema = {"ArrayRequest", array_fields, NULL};
@@ -68,8 +68,7 @@ static const struct api_field spec_fields[] = {
 	      .max_items = JOB_RESOURCES_MAX, .documented_as_counts = true),
 	FIELD("max_output_bytes", INTEGER, "Per stream; head and tail are kept", .min = 1),
 	FIELD("timeout_ms", INTEGER, "Terminate an attempt that runs longer"),
-	FIELD("kill_after_ms", INTEGER, "The time from SIGTERM to SIGKILL", .min = 1,
-	      .max = UINT32_MAX),
+	FIELD("kill_after_ms", INTEGER, "The time from SIGTERM to SIGKILL", .max = UINT32_MAX),
 	FIELD("retries", INTEGER, "Extra tries after a failure", .max = UINT32_MAX),
 	FIELD("backoff_ms", INTEGER, "Before the first retry, then doubled (default: 1000)",
 	      .max = STEP_BACKOFF_MAX_MS),

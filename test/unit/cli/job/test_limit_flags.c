@@ -11,8 +11,8 @@
 static void what_is_no_size_no_number_and_no_name_is_refused(void **state)
 {
 	static const char *const sizes[] = {"", "M", "5", "64Q", "1,5G", "-1M", "99999999999T"};
-	static const char *const cores[] = {"",       "0",  "0.00", ".",   "1.",
-					    "1.2345", "-1", "1,5",  "9999"};
+	static const char *const cores[] = {"",       "0",  "0.00", ".",       "1.",
+					    "1.2345", "-1", "1,5",  "42949673"};
 	static const char *const names[] = {"A", "=x", "A-B=x", "1A=x", "A=/nobody/has/this"};
 	struct secret_list secrets = {0};
 	struct resource_limits b = {0};
@@ -24,7 +24,7 @@ static void what_is_no_size_no_number_and_no_name_is_refused(void **state)
 		assert_int_equal(limit_flag_cpu(&b, cores[i]), EXIT_USAGE);
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
 		assert_int_equal(secret_list_add(&secrets, names[i]), EXIT_USAGE);
-	assert_int_equal(limit_flag_processes(&b, "0"), EXIT_USAGE);
+	assert_int_equal(limit_flag_processes(&b, "-1"), EXIT_USAGE);
 	secret_list_wipe(&secrets);
 }
 

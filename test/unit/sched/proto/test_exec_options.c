@@ -137,7 +137,7 @@ static void cpu_is_read_as_cores_or_millicores(void **state)
 	} valid[] = {{"2", 200},    {"0.5", 50}, {".5", 50},     {"1.25", 125},
 		     {"0.333", 33}, {"10m", 1},  {"1500m", 150}, {"1024", 102400}};
 	static const char *const invalid[] = {
-		"",      "0",    "9m",   "0.009",  "1025",
+		"",      "0",    "9m",   "0.009",  "42949673",
 		"10m.5", "1.5m", "500M", "m",      "1.",
 		"1,5",   "-1",   "1 2",  "2cores", "99999999999999999999"};
 	struct resource_limits limits;
