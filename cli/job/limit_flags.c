@@ -14,7 +14,9 @@
 
 int limit_flag_memory(struct resource_limits *limits, const char *value)
 {
-	if (resource_limits_parse_memory(value, limits) == OK && limits->memory >= JOB_MEMORY_MIN)
+	if (resource_limits_parse_memory(value, limits) != OK)
+		return fail(EXIT_USAGE, "--memory takes a size like 512M or 2G, not `%s`", value);
+	if (limits->memory >= JOB_MEMORY_MIN)
 		return EXIT_OK;
 	return fail(EXIT_USAGE, "--memory takes a size of at least %s, like 512M or 2G, not `%s`",
 		    text_size(JOB_MEMORY_MIN).s, value);
@@ -24,14 +26,14 @@ int limit_flag_cpu(struct resource_limits *limits, const char *value)
 {
 	if (resource_limits_parse_cpu(value, limits) == OK)
 		return EXIT_OK;
-	return fail(EXIT_USAGE, "--cpu takes a number of cores, like 2 or 0.5, not `%s`", value);
+	return fail(EXIT_USAGE, "--cpu takes a number of cores like 2 or 0.5, not `%s`", value);
 }
 
 int limit_flag_processes(struct resource_limits *limits, const char *value)
 {
 	if (text_to_u32(value, &limits->processes) == OK)
 		return EXIT_OK;
-	return fail(EXIT_USAGE, "--processes takes a number, not `%s`", value);
+	return fail(EXIT_USAGE, "--processes takes a number from 0 to 4294967295, not `%s`", value);
 }
 
 int limit_flag_gpus(char request[RESOURCE_REQUEST_SIZE], const char *value)
@@ -57,8 +59,8 @@ int limit_flag_timeout(uint64_t *timeout_ms, const char *value)
 	uint64_t us;
 
 	if (text_to_duration(value, &us) != OK)
-		return fail(EXIT_USAGE, "--timeout takes a time like 30s, 5m or 500ms, not `%s`",
-			    value);
+		return fail(EXIT_USAGE,
+			    "--timeout takes a duration like 500ms, 30s or 5m, not `%s`", value);
 	*timeout_ms = us / 1000 + (us % 1000 != 0); /* 0 would mean no timeout */
 	return EXIT_OK;
 }

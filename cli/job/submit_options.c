@@ -82,7 +82,8 @@ static int set_max_output(void *target, const char *value)
 	struct resource_limits size; /* same syntax as --memory */
 
 	if (resource_limits_parse_memory(value, &size) != OK)
-		return fail(EXIT_USAGE, "--max-output takes a size like 1G, not `%s`", value);
+		return fail(EXIT_USAGE, "--max-output takes a size like 512M or 2G, not `%s`",
+			    value);
 	spec_of(target)->max_output = size.memory;
 	return EXIT_OK;
 }
@@ -114,7 +115,8 @@ static int set_retries(void *target, const char *value)
 	struct job_builder *job = target;
 
 	if (text_to_u32(value, &job->retries) != OK)
-		return fail(EXIT_USAGE, "--retries takes a number, not `%s`", value);
+		return fail(EXIT_USAGE, "--retries takes a number from 0 to 4294967295, not `%s`",
+			    value);
 	return EXIT_OK;
 }
 
@@ -123,8 +125,11 @@ static int set_backoff(void *target, const char *value)
 	struct job_builder *job = target;
 	uint64_t us;
 
-	if (text_to_duration(value, &us) != OK || us > STEP_BACKOFF_MAX_MS * UINT64_C(1000))
-		return fail(EXIT_USAGE, "--backoff takes a time up to %um, like 10s, not `%s`",
+	if (text_to_duration(value, &us) != OK)
+		return fail(EXIT_USAGE,
+			    "--backoff takes a duration like 500ms, 30s or 5m, not `%s`", value);
+	if (us > STEP_BACKOFF_MAX_MS * UINT64_C(1000))
+		return fail(EXIT_USAGE, "--backoff takes a duration of at most %um, not `%s`",
 			    STEP_BACKOFF_MAX_MS / 60000, value);
 	job->backoff_ms = (uint32_t)((us + 999) / 1000);
 	return EXIT_OK;
@@ -145,7 +150,8 @@ static int set_max_parallel(void *target, const char *value)
 	struct job_array *array = &spec_of(target)->array;
 
 	if (text_to_u32(value, &array->max_parallel) != OK)
-		return fail(EXIT_USAGE, "--max-parallel takes a number, not `%s`", value);
+		return fail(EXIT_USAGE,
+			    "--max-parallel takes a number from 0 to 4294967295, not `%s`", value);
 	return EXIT_OK;
 }
 
@@ -205,10 +211,6 @@ const struct command_option job_spec_options[] = {
 	 .value = "NAME",
 	 .help = "Name in listings (default: the command)",
 	 .max_len = NAME_MAX_LEN},
-	{.name = "--kind",
-	 .value = "KIND",
-	 .help = "Category for filters and `witan workers`, such as deployment or control",
-	 .max_len = JOB_KIND_MAX},
 	ENV_OPTION,
 	{.name = "--secret",
 	 .value = "NAME=FILE",
@@ -299,6 +301,10 @@ const struct command_option job_spec_options[] = {
 	 .value = "N",
 	 .help = "Run at most N array elements at a time",
 	 .set = set_max_parallel},
+	{.name = "--kind",
+	 .value = "KIND",
+	 .help = "Category for filters and `witan workers`, such as deployment or control",
+	 .max_len = JOB_KIND_MAX},
 	{.name = "--keep", .help = "Do not archive the job automatically when it succeeds"},
 	{0},
 };

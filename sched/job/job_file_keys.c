@@ -60,8 +60,8 @@ static enum err parse_size(struct job_file_parser *parser, const char *key, cons
 			   uint64_t *out)
 {
 	if (text_to_size(value, out) != OK || *out == 0)
-		return job_file_error(
-			parser, "%s: expected a size like 512MiB or 2GiB, not `%.64s`", key, value);
+		return job_file_error(parser, "%s: expected a size like 512M or 2G, not `%.64s`",
+				      key, value);
 	return OK;
 }
 
@@ -93,6 +93,11 @@ static enum err parse_memory(struct job_file_parser *parser, const char *value,
 	if (resource_limits_parse_memory(value, limits) != OK)
 		return job_file_error(
 			parser, "memory: expected a size like 512M or 2G, not `%.64s`", value);
+	if (limits->memory < JOB_MEMORY_MIN)
+		return job_file_error(
+			parser,
+			"memory: expected a size of at least 1MiB, like 512M or 2G, not `%.64s`",
+			value);
 	return OK;
 }
 
@@ -332,7 +337,9 @@ static enum err parse_kill_after(struct job_file_parser *parser, const char *key
 	enum err err = parse_duration(parser, key, value, &ms);
 
 	if (err == OK && ms > UINT32_MAX)
-		return job_file_error(parser, "kill_after: must be at most half the worker lease");
+		return job_file_error(
+			parser, "kill_after: expected a duration of at most %ums, not `%.64s`",
+			UINT32_MAX, value);
 	spec->kill_after_ms = (uint32_t)ms;
 	return err;
 }
@@ -383,8 +390,9 @@ static enum err parse_backoff(struct job_file_parser *parser, const char *key, c
 	enum err err = parse_duration(parser, key, value, &ms);
 
 	if (err == OK && ms > STEP_BACKOFF_MAX_MS)
-		return job_file_error(parser, "backoff: must be at most %u min",
-				      STEP_BACKOFF_MAX_MS / 60000);
+		return job_file_error(parser,
+				      "backoff: expected a duration of at most %um, not `%.64s`",
+				      STEP_BACKOFF_MAX_MS / 60000, value);
 	target->has_backoff = true;
 	target->step.backoff_ms = (uint32_t)ms;
 	return err;
