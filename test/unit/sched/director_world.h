@@ -102,8 +102,9 @@ struct world {
 	uint32_t offers, stopped, muted;
 	uint32_t
 		dies_at; /* the director dies instead of the delivery of that word from now on; 0: it does not */
-	uint32_t reads, reads_most; /* of files; at one time */
-	struct buffer large;        /* the last answer that has no room in `answer` */
+	uint32_t reads, reads_most;       /* of files; at one time */
+	struct buffer large;              /* the last answer that has no room in `answer` */
+	void (*observe)(struct world *w); /* optional; called after each delivery */
 };
 
 static struct id world_id(uint8_t n)
@@ -491,6 +492,8 @@ static void world_deliver(struct world *w, struct note *n)
 	}
 	free(n->body);
 	world_check(w);
+	if (w->observe)
+		w->observe(w);
 }
 
 /* Until nobody has anything more to say at this moment. */
