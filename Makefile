@@ -29,10 +29,12 @@ HTTP_LIBS := -lmicrohttpd -lgnutls -lhogweed -lgmp -ljansson
 CFLAGS_debug := -O1 -g
 CFLAGS_release := -O2 -g -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fPIE
 CFLAGS_asan  := -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
+CFLAGS_coverage := -O0 -g --coverage -fprofile-abs-path
 CFLAGS_tsan  := -O1 -g -fsanitize=thread
 CFLAGS_fuzz  := -O1 -g -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=undefined
 LDFLAGS_release := -pie -Wl,-z,relro,-z,now
 LDFLAGS_asan := -fsanitize=address,undefined
+LDFLAGS_coverage := --coverage
 LDFLAGS_tsan := -fsanitize=thread
 LDFLAGS_fuzz := -fsanitize=fuzzer,address,undefined
 
@@ -154,10 +156,26 @@ $(B)/test/unit/net/uv/test_fetch $(B)/test/unit/net/uv/test_fetch_tls: | $(B)/wi
 
 # ThreadSanitizer turns vfork into fork, so the keeper no longer waits for the exec. Skip the test that depends on it.
 unit_here := $(if $(filter tsan,$(MODE)),$(filter-out %/test_keeper_process,$(unit)),$(unit))
+# TEST is a shell pattern for the program's name, with or without `test_`, or for the end of its path.
+ifdef TEST
+selected  := $(shell find test/unit -name 'test_*.c' \( -name 'test_$(TEST).c' -o -path '*/$(TEST).c' \))
+unit_here := $(filter $(selected:%.c=$(B)/%),$(unit_here))
+endif
 export TSAN_OPTIONS ?= suppressions=$(CURDIR)/test/unit/tsan
 .PHONY: unit
 unit: $(unit_here)
+	$(if $^,,$(error no unit test matches TEST=$(TEST)))
 	$(Q)test/unit/run $(B)/unit-log $^
+
+# The lines of the product that the unit tests run. TEST= selects as for `make unit`.
+.PHONY: coverage
+coverage: writable
+	@DEPS=$(DEPS) test/need build check coverage
+	$(Q)test ! -d build/coverage || find build/coverage -name '*.gcda' -delete
+	@$(MAKE) --no-print-directory MODE=coverage all unit
+	$(Q)mkdir -p build/coverage/html
+	$(Q)gcovr -j $$(nproc) --print-summary --html-details build/coverage/html/index.html $(addprefix build/coverage/,$(FOLDERS))
+	@echo 'report: build/coverage/html/index.html'
 
 # test/proof without its main().
 WORLD_SOURCES := $(filter-out %/main.c,$(wildcard test/proof/*.c))
@@ -331,14 +349,21 @@ lint:
 tidy:
 	$(Q)test/check all layers sizes format lint $(analyzers)
 
+# For clangd and other editors' tools. Phony, because it is quick and any new file outdates it.
+.PHONY: compile_commands.json
+compile_commands.json:
+	$(Q)test/tidy/compile_commands.py $(filter %.c,$(all_sources)) -- $(CC) $(filter-out -M%,$(ALL_CFLAGS)) >$@
+
 clean:
-	$(Q)rm -rf build
+	$(Q)rm -rf build compile_commands.json
 
 help:
 	@echo 'make              build build/debug/witan and its helpers (MODE=release, asan or tsan)'
 	@echo 'make demo         run a small cluster on this machine'
-	@echo 'make check        run the tests that need no root; make check-all adds the long ones (root)'
-	@echo 'make unit         run the unit tests; unit-core, unit-gossip, ... for one folder'
+	@echo 'make check        run the tests that need no root; check-ci adds sanitizers, linters and labs, check-all the long runs (root)'
+	@echo 'make unit         run the unit tests; TEST="lease*" or TEST="gossip/*" for some'
+	@echo 'make coverage     report the lines that the unit tests run: TEST='
+	@echo 'make compile_commands.json  write the compilation database for clangd'
 	@echo 'make tidy         check layers, sizes and format; run gcc -fanalyzer, cppcheck, clang-tidy, shellcheck and flake8 if installed'
 	@echo 'make cli-docs     regenerate the man page and bash completion from the command tables'
 	@echo 'make sim          simulate clusters in virtual time: SEED= SEEDS= NODES= T=seconds'
