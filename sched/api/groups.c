@@ -4,14 +4,12 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "core/base/codec.h"
 #include "core/base/must.h"
-#include "core/base/pack.h"
 #include "core/base/text.h"
 #include "core/config/config.h"
-#include "sched/job/fields.h"
+#include "sched/api/field_types.h"
 #include "sched/job/spec.h"
-
-enum { RECORD_FIELDS = 4, REQUEST_FIELDS = 1, SET_FIELDS_MIN = 2, SET_FIELDS = 3 };
 
 static const char *const policy_names[POLICY_COUNT] = {
 	[POLICY_ROUND_ROBIN] = "round-robin",
@@ -36,20 +34,6 @@ bool group_policy_parse(const char *name, enum group_policy *out)
 	return false;
 }
 
-enum err group_record_encode(const struct group_record *record, struct buffer *out)
-{
-	struct pack p;
-
-	must(record->policy < POLICY_COUNT);
-	pack_init(&p, out);
-	pack_array(&p, RECORD_FIELDS);
-	pack_u64(&p, record->policy);
-	pack_u64(&p, record->max_active);
-	field_encode_array(&p, record->constraints);
-	field_encode_array(&p, record->members);
-	return pack_end(&p);
-}
-
 static struct bytes decode_members(struct unpack *u)
 {
 	struct bytes start = u->remaining;
@@ -68,26 +52,13 @@ static struct bytes decode_members(struct unpack *u)
 	return start;
 }
 
-enum err group_record_decode(struct bytes encoded, struct group_record *out)
-{
-	struct group_record record = {0};
-	struct unpack u;
-	uint32_t n, policy;
+CODEC_VALUE_TYPE(group_members, struct bytes, field_encode_array, decode_members);
 
-	unpack_init(&u, encoded);
-	n = unpack_array(&u, RECORD_FIELDS);
-	policy = unpack_u32(&u);
-	if (policy >= POLICY_COUNT)
-		unpack_fail(&u, ERR_MALFORMED);
-	record.max_active = unpack_u32(&u);
-	record.constraints = string_array_decode(&u, 0);
-	record.members = decode_members(&u);
-	if (unpack_end(&u, n - RECORD_FIELDS) != OK)
-		return unpack_err(&u);
-	record.policy = (enum group_policy)policy;
-	*out = record;
-	return OK;
-}
+CODEC(group_record,
+      FIELD_ENUM(policy, POLICY_COUNT),
+      FIELD_U32(max_active),
+      FIELD_CUSTOM(constraints, string_array),
+      FIELD_CUSTOM(members, group_members));
 
 /* Encode `name` or `name:priority`. `priority` supplies the default and receives the value used. */
 static enum err encode_member(struct pack *p, struct bytes item, uint32_t *priority)
@@ -154,60 +125,10 @@ const char *group_record_validate(const char *name, const struct group_record *r
 	return group_name_validate(name);
 }
 
-enum err group_request_encode(const struct group_request *request, struct buffer *out)
-{
-	struct pack p;
+CODEC(group_request, FIELD_STR(name), ALLOW_TRAILING_BYTES);
 
-	pack_init(&p, out);
-	pack_array(&p, REQUEST_FIELDS);
-	pack_str(&p, request->name);
-	return pack_end(&p);
-}
-
-enum err group_request_decode(struct bytes body, struct group_request *out)
-{
-	struct group_request request = {0};
-	struct unpack u;
-	uint32_t n;
-
-	unpack_init(&u, body);
-	n = unpack_array(&u, REQUEST_FIELDS);
-	unpack_str(&u, request.name, sizeof(request.name));
-	unpack_skip(&u, n - REQUEST_FIELDS);
-	if (unpack_err(&u) != OK)
-		return unpack_err(&u);
-	*out = request;
-	return OK;
-}
-
-enum err group_set_request_encode(const struct group_set_request *request, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, SET_FIELDS);
-	pack_str(&p, request->name);
-	pack_bin(&p, request->record);
-	pack_u64(&p, request->fields);
-	return pack_end(&p);
-}
-
-enum err group_set_request_decode(struct bytes body, struct group_set_request *out)
-{
-	struct group_set_request request = {.fields = GROUP_FIELDS_ALL};
-	struct unpack u;
-	uint32_t n;
-
-	unpack_init(&u, body);
-	n = unpack_array(&u, SET_FIELDS_MIN);
-	unpack_str(&u, request.name, sizeof(request.name));
-	request.record = unpack_bin(&u, JOB_TEXT_MAX);
-	if (n >= SET_FIELDS) {
-		request.fields = unpack_u32(&u);
-		unpack_skip(&u, n - SET_FIELDS);
-	}
-	if (unpack_err(&u) != OK)
-		return unpack_err(&u);
-	*out = request;
-	return OK;
-}
+CODEC(group_set_request,
+      FIELD_STR(name),
+      FIELD_BIN(record, JOB_TEXT_MAX),
+      FIELDS_OPTIONAL(FIELD_U32_DEFAULT(fields, GROUP_FIELDS_ALL)),
+      ALLOW_TRAILING_BYTES);

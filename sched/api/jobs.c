@@ -3,52 +3,15 @@
 
 #include <string.h>
 
+#include "core/base/codec.h"
 #include "core/base/must.h"
-#include "core/base/pack.h"
-#include "sched/job/fields.h"
+#include "sched/api/field_types.h"
 #include "sched/job/parallel_steps.h"
 
-/* Field counts of a job_status: the base, then the groups that older directors omit. */
-enum {
-	STATUS_FIELDS = 15,
-	STATUS_STEPS = 3,
-	STATUS_WORKER_NAME = 1,
-	STATUS_PARALLEL = 1,
-	STATUS_ARRAY = 1,
-};
-
-enum err submit_response_encode(const struct submit_response *response, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, response->warning[0] ? 3 : 2);
-	pack_id(&p, response->job);
-	pack_u64(&p, response->position);
-	if (response->warning[0])
-		pack_str(&p, response->warning);
-	return pack_err(&p);
-}
-
-enum err submit_response_decode(struct bytes body, struct submit_response *out)
-{
-	struct unpack u;
-	struct submit_response response = {0};
-	uint32_t n;
-
-	unpack_init(&u, body);
-	n = unpack_array(&u, 2);
-	response.job = unpack_id(&u);
-	response.position = unpack_u64(&u);
-	if (n > 2) {
-		unpack_str(&u, response.warning, sizeof(response.warning));
-		n--;
-	}
-	if (unpack_end(&u, n - 2) != OK)
-		return unpack_err(&u);
-	*out = response;
-	return OK;
-}
+CODEC(submit_response,
+      FIELD_ID(job),
+      FIELD_U64(position),
+      FIELDS_IF_SET(FIELD_STR(warning)));
 
 enum err job_request_encode(const char *prefix, struct buffer *out)
 {
@@ -75,34 +38,10 @@ enum err job_request_decode(struct bytes body, char prefix[JOB_REF_LEN + 1])
 	return OK;
 }
 
-enum err job_action_request_encode(const struct job_action_request *request, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, 3);
-	pack_str(&p, request->prefix);
-	pack_u64(&p, request->action);
-	pack_str(&p, request->step);
-	return pack_err(&p);
-}
-
-enum err job_action_request_decode(struct bytes body, struct job_action_request *out)
-{
-	struct unpack u;
-	struct job_action_request request;
-	uint32_t n;
-
-	unpack_init(&u, body);
-	n = unpack_array(&u, 3);
-	unpack_str(&u, request.prefix, sizeof(request.prefix));
-	request.action = (enum job_action)field_decode_enum(&u, JOB_ACTION_COUNT);
-	unpack_str(&u, request.step, sizeof(request.step));
-	if (unpack_end(&u, n - 3) != OK)
-		return unpack_err(&u);
-	*out = request;
-	return OK;
-}
+CODEC(job_action_request,
+      FIELD_STR(prefix),
+      FIELD_ENUM(action, JOB_ACTION_COUNT),
+      FIELD_STR(step));
 
 enum rpc_method job_action_method(enum job_action action)
 {
@@ -138,157 +77,49 @@ bool job_action_was_needless(enum job_action action, const struct rpc_response *
 	       (response->kind == RPC_ERROR_CONFLICT || response->kind == RPC_ERROR_NOT_FOUND);
 }
 
-enum err job_list_request_encode(const struct job_list_request *request, struct buffer *out)
+CODEC(job_list_request,
+      FIELD_BOOL(all),
+      FIELD_U32(limit),
+      FIELDS_OPTIONAL(FIELD_BOOL(failed_only)));
+
+CODEC(job_wait_request,
+      FIELD_STR(prefix),
+      FIELD_U64(cursor),
+      FIELD_U32(wait_ms));
+
+static struct bytes decode_parallel_steps(struct unpack *u)
 {
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, 3);
-	pack_bool(&p, request->all);
-	pack_u64(&p, request->limit);
-	pack_bool(&p, request->failed_only);
-	return pack_err(&p);
-}
-
-enum err job_list_request_decode(struct bytes body, struct job_list_request *out)
-{
-	struct unpack u;
-	struct job_list_request request;
-	uint32_t n;
-
-	unpack_init(&u, body);
-	n = unpack_array(&u, 2);
-	request.all = unpack_bool(&u);
-	request.limit = unpack_u32(&u);
-	request.failed_only = n > 2 && unpack_bool(&u);
-	if (unpack_end(&u, n > 3 ? n - 3 : 0) != OK)
-		return unpack_err(&u);
-	*out = request;
-	return OK;
-}
-
-enum err job_wait_request_encode(const struct job_wait_request *request, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, 3);
-	pack_str(&p, request->prefix);
-	pack_u64(&p, request->cursor);
-	pack_u64(&p, request->wait_ms);
-	return pack_err(&p);
-}
-
-enum err job_wait_request_decode(struct bytes body, struct job_wait_request *out)
-{
-	struct unpack u;
-	struct job_wait_request request;
-	uint32_t n;
-
-	unpack_init(&u, body);
-	n = unpack_array(&u, 3);
-	unpack_str(&u, request.prefix, sizeof(request.prefix));
-	request.cursor = unpack_u64(&u);
-	request.wait_ms = unpack_u32(&u);
-	if (unpack_end(&u, n - 3) != OK)
-		return unpack_err(&u);
-	*out = request;
-	return OK;
-}
-
-enum err job_status_encode(const struct job_status *status, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, STATUS_FIELDS + STATUS_STEPS + STATUS_WORKER_NAME + STATUS_PARALLEL +
-			       STATUS_ARRAY + (status->archived_unsuccessful ? 1u : 0u));
-	pack_id(&p, status->job);
-	pack_u64(&p, status->state);
-	pack_id(&p, status->worker);
-	pack_u64(&p, status->step);
-	pack_u64(&p, status->attempt);
-	pack_i64(&p, status->exit_code);
-	pack_i64(&p, status->signal);
-	pack_str(&p, status->reason);
-	pack_u64(&p, status->out_size);
-	pack_u64(&p, status->err_size);
-	pack_bin(&p, status->out_tail);
-	pack_bin(&p, status->err_tail);
-	pack_bool(&p, status->unknown);
-	pack_u64(&p, status->cursor);
-	pack_bool(&p, status->held);
-	pack_u64(&p, status->step_count);
-	field_encode_array(&p, status->step_results);
-	field_encode_array(&p, status->step_names);
-	pack_str(&p, status->worker_name);
-	field_encode_array(&p, status->parallel_steps);
-	pack_bool(&p, status->is_array);
-	if (status->archived_unsuccessful)
-		pack_bool(&p, true);
-	return pack_err(&p);
-}
-
-enum err job_status_decode(struct bytes body, struct job_status *out)
-{
-	struct unpack u;
-	struct job_status status;
-	uint32_t n, known;
 	bool restart_pending;
 
-	unpack_init(&u, body);
-	n = unpack_array(&u, STATUS_FIELDS - 1);
-	status.job = unpack_id(&u);
-	status.state = (enum job_state)field_decode_enum(&u, JOB_STATE_COUNT);
-	status.worker = unpack_id(&u);
-	status.step = unpack_u32(&u);
-	status.attempt = unpack_u32(&u);
-	status.exit_code = field_decode_i32(&u);
-	status.signal = field_decode_i32(&u);
-	unpack_str(&u, status.reason, sizeof(status.reason));
-	status.out_size = unpack_u64(&u);
-	status.err_size = unpack_u64(&u);
-	status.out_tail = unpack_bin(&u, OUTPUT_TAIL_MAX);
-	status.err_tail = unpack_bin(&u, OUTPUT_TAIL_MAX);
-	status.unknown = unpack_bool(&u);
-	status.cursor = unpack_u64(&u);
-	/* The oldest directors omit this field. */
-	status.held = n >= STATUS_FIELDS && unpack_bool(&u);
-	known = n < STATUS_FIELDS ? n : STATUS_FIELDS;
-	status.step_count = 1;
-	status.step_results = (struct bytes){0};
-	status.step_names = (struct bytes){0};
-	if (n >= STATUS_FIELDS + STATUS_STEPS) {
-		known += STATUS_STEPS;
-		status.step_count = unpack_u32(&u);
-		status.step_results = step_results_decode(&u);
-		status.step_names = string_array_decode(&u, 0);
-	}
-	status.worker_name[0] = '\0';
-	if (n >= STATUS_FIELDS + STATUS_STEPS + STATUS_WORKER_NAME) {
-		known += STATUS_WORKER_NAME;
-		unpack_str(&u, status.worker_name, sizeof(status.worker_name));
-	}
-	status.parallel_steps = (struct bytes){0};
-	if (n >= STATUS_FIELDS + STATUS_STEPS + STATUS_WORKER_NAME + STATUS_PARALLEL) {
-		known += STATUS_PARALLEL;
-		status.parallel_steps = parallel_steps_decode(&u, &restart_pending);
-	}
-	status.is_array = status.archived_unsuccessful = false;
-	if (n >=
-	    STATUS_FIELDS + STATUS_STEPS + STATUS_WORKER_NAME + STATUS_PARALLEL + STATUS_ARRAY) {
-		known += STATUS_ARRAY;
-		status.is_array = unpack_bool(&u);
-		if (n > known) {
-			known++;
-			status.archived_unsuccessful = unpack_bool(&u);
-		}
-	}
-	if (unpack_end(&u, n - known) != OK)
-		return unpack_err(&u);
-	*out = status;
-	return OK;
+	return parallel_steps_decode(u, &restart_pending);
 }
+
+CODEC_VALUE_TYPE(parallel_steps, struct bytes, field_encode_array, decode_parallel_steps);
+CODEC_VALUE_TYPE(step_results, struct bytes, field_encode_array, step_results_decode);
+
+CODEC(job_status,
+      FIELD_ID(job),
+      FIELD_ENUM(state, JOB_STATE_COUNT),
+      FIELD_ID(worker),
+      FIELD_U32(step),
+      FIELD_U32(attempt),
+      FIELD_I32(exit_code),
+      FIELD_I32(signal),
+      FIELD_STR(reason),
+      FIELD_U64(out_size),
+      FIELD_U64(err_size),
+      FIELD_BIN(out_tail, OUTPUT_TAIL_MAX),
+      FIELD_BIN(err_tail, OUTPUT_TAIL_MAX),
+      FIELD_BOOL(unknown),
+      FIELD_U64(cursor),
+      FIELDS_OPTIONAL(FIELD_BOOL(held)),
+      FIELDS_OPTIONAL(FIELD_U32_DEFAULT(step_count, 1),
+		      FIELD_CUSTOM(step_results, step_results),
+		      FIELD_CUSTOM(step_names, string_array)),
+      FIELDS_OPTIONAL(FIELD_STR(worker_name)),
+      FIELDS_OPTIONAL(FIELD_CUSTOM(parallel_steps, parallel_steps)),
+      FIELDS_OPTIONAL(FIELD_BOOL(is_array)),
+      FIELDS_IF_SET(FIELD_BOOL(archived_unsuccessful)));
 
 const char *job_status_step_name(const struct job_status *status, uint32_t step,
 				 char out[NAME_MAX_LEN + 1])

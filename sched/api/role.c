@@ -3,10 +3,8 @@
 
 #include <string.h>
 
+#include "core/base/codec.h"
 #include "core/base/must.h"
-#include "core/base/pack.h"
-
-enum { SWITCHOVER_FIELDS = 4, CHANGE_FIELDS = 3, EPOCH_FIELDS = 2 };
 
 const char *role_state_name(enum role_state state)
 {
@@ -37,66 +35,19 @@ bool role_state_parse(const char *name, enum role_state *out)
 	return false;
 }
 
-enum err switchover_request_encode(const struct switchover_request *request, struct buffer *out)
-{
-	struct pack p;
+CODEC(switchover_request,
+      FIELD_STR(to),
+      FIELD_BOOL(wait),
+      FIELD_BOOL(force),
+      FIELD_BOOL(preferred));
 
-	pack_init(&p, out);
-	pack_array(&p, SWITCHOVER_FIELDS);
-	pack_str(&p, request->to);
-	pack_bool(&p, request->wait);
-	pack_bool(&p, request->force);
-	pack_bool(&p, request->preferred);
-	return pack_end(&p);
-}
-
-enum err switchover_request_decode(struct bytes body, struct switchover_request *out)
-{
-	struct switchover_request request = {0};
-	struct unpack u;
-	uint32_t n;
-
-	unpack_init(&u, body);
-	n = unpack_array(&u, SWITCHOVER_FIELDS);
-	unpack_str(&u, request.to, sizeof(request.to));
-	request.wait = unpack_bool(&u);
-	request.force = unpack_bool(&u);
-	request.preferred = unpack_bool(&u);
-	if (unpack_end(&u, n - SWITCHOVER_FIELDS) != OK)
-		return unpack_err(&u);
-	*out = request;
-	return OK;
-}
-
-enum err switchover_response_encode(const struct role_change *change, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, CHANGE_FIELDS);
-	pack_str(&p, change->to);
-	pack_str(&p, change->from);
-	pack_u64(&p, change->took_ms);
-	return pack_end(&p);
-}
-
-enum err switchover_response_decode(struct bytes body, struct role_change *out)
-{
-	struct role_change change = {0};
-	struct unpack u;
-	uint32_t n;
-
-	unpack_init(&u, body);
-	n = unpack_array(&u, CHANGE_FIELDS);
-	unpack_str(&u, change.to, sizeof(change.to));
-	unpack_str(&u, change.from, sizeof(change.from));
-	change.took_ms = unpack_u64(&u);
-	unpack_skip(&u, n - CHANGE_FIELDS);
-	if (unpack_err(&u) != OK)
-		return unpack_err(&u);
-	*out = change;
-	return OK;
-}
+CODEC_TABLE(switchover_response, role_change,
+	    FIELD_STR(to),
+	    FIELD_STR(from),
+	    FIELD_U64(took_ms),
+	    ALLOW_TRAILING_BYTES);
+CODEC_ENCODER(switchover_response, role_change);
+CODEC_DECODER(switchover_response, role_change, CODEC_NO_CHECK);
 
 enum err drill_request_encode(const struct drill_request *request, struct buffer *out)
 {
@@ -126,60 +77,17 @@ enum err drill_request_decode(struct bytes body, struct drill_request *out)
 	return OK;
 }
 
-enum err drill_start_response_encode(const struct epoch *epoch, struct buffer *out)
-{
-	struct pack p;
+CODEC_TABLE(drill_start_response, epoch,
+	    FIELD_U64(generation),
+	    FIELD_U64(term),
+	    ALLOW_TRAILING_BYTES);
+CODEC_ENCODER(drill_start_response, epoch);
+CODEC_DECODER(drill_start_response, epoch, CODEC_NO_CHECK);
 
-	pack_init(&p, out);
-	pack_array(&p, EPOCH_FIELDS);
-	pack_u64(&p, epoch->generation);
-	pack_u64(&p, epoch->term);
-	return pack_end(&p);
-}
-
-enum err drill_start_response_decode(struct bytes body, struct epoch *out)
-{
-	struct epoch epoch = {0};
-	struct unpack u;
-	uint32_t n;
-
-	unpack_init(&u, body);
-	n = unpack_array(&u, EPOCH_FIELDS);
-	epoch.generation = unpack_u64(&u);
-	epoch.term = unpack_u64(&u);
-	unpack_skip(&u, n - EPOCH_FIELDS);
-	if (unpack_err(&u) != OK)
-		return unpack_err(&u);
-	*out = epoch;
-	return OK;
-}
-
-enum err drill_result_response_encode(const struct role_change *change, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, CHANGE_FIELDS);
-	pack_str(&p, change->from);
-	pack_str(&p, change->to);
-	pack_u64(&p, change->took_ms);
-	return pack_end(&p);
-}
-
-enum err drill_result_response_decode(struct bytes body, struct role_change *out)
-{
-	struct role_change change = {0};
-	struct unpack u;
-	uint32_t n;
-
-	unpack_init(&u, body);
-	n = unpack_array(&u, CHANGE_FIELDS);
-	unpack_str(&u, change.from, sizeof(change.from));
-	unpack_str(&u, change.to, sizeof(change.to));
-	change.took_ms = unpack_u64(&u);
-	unpack_skip(&u, n - CHANGE_FIELDS);
-	if (unpack_err(&u) != OK)
-		return unpack_err(&u);
-	*out = change;
-	return OK;
-}
+CODEC_TABLE(drill_result_response, role_change,
+	    FIELD_STR(from),
+	    FIELD_STR(to),
+	    FIELD_U64(took_ms),
+	    ALLOW_TRAILING_BYTES);
+CODEC_ENCODER(drill_result_response, role_change);
+CODEC_DECODER(drill_result_response, role_change, CODEC_NO_CHECK);

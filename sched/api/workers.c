@@ -3,10 +3,8 @@
 
 #include <string.h>
 
+#include "core/base/codec.h"
 #include "core/base/must.h"
-#include "core/base/pack.h"
-
-enum { REQUEST_FIELDS = 4, RESPONSE_FIELDS = 3 };
 
 const char *worker_status_name(enum worker_status status)
 {
@@ -45,68 +43,36 @@ bool worker_action_parse(const char *name, enum worker_action *out)
 	return false;
 }
 
-enum err worker_admin_request_encode(const struct worker_admin_request *request, struct buffer *out)
+static void pack_action(struct pack *p, const enum worker_action *action)
 {
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, REQUEST_FIELDS);
-	pack_str(&p, worker_action_name(request->action));
-	pack_str(&p, request->node);
-	pack_bool(&p, request->has_deadline);
-	pack_u64(&p, request->deadline_ms);
-	return pack_end(&p);
+	pack_str(p, worker_action_name(*action));
 }
 
-enum err worker_admin_request_decode(struct bytes body, struct worker_admin_request *out)
+static void unpack_action(struct unpack *u, enum worker_action *out)
 {
-	struct worker_admin_request request = {0};
-	char action[16];
-	struct unpack u;
-	uint32_t n;
+	char name[16];
 
-	unpack_init(&u, body);
-	n = unpack_array(&u, REQUEST_FIELDS);
-	unpack_str(&u, action, sizeof(action));
-	unpack_str(&u, request.node, sizeof(request.node));
-	request.has_deadline = unpack_bool(&u);
-	request.deadline_ms = unpack_u64(&u);
-	if (!worker_action_parse(action, &request.action) || request.node[0] == '\0' ||
-	    request.deadline_ms > DRAIN_MAX_MS)
-		unpack_fail(&u, ERR_MALFORMED);
-	if (unpack_end(&u, n - REQUEST_FIELDS) != OK)
-		return unpack_err(&u);
-	*out = request;
-	return OK;
+	unpack_str(u, name, sizeof(name));
+	if (!worker_action_parse(name, out))
+		unpack_fail(u, ERR_MALFORMED);
 }
 
-enum err worker_admin_response_encode(const struct worker_admin_response *response,
-				      struct buffer *out)
-{
-	struct pack p;
+CODEC_TYPE(worker_action, enum worker_action, pack_action, unpack_action);
 
-	pack_init(&p, out);
-	pack_array(&p, RESPONSE_FIELDS);
-	pack_str(&p, response->name);
-	pack_u64(&p, response->job_count);
-	pack_bool(&p, response->draining);
-	return pack_end(&p);
+static enum err check_admin_request(const struct worker_admin_request *request)
+{
+	return request->node[0] != '\0' && request->deadline_ms <= DRAIN_MAX_MS ? OK
+										: ERR_MALFORMED;
 }
 
-enum err worker_admin_response_decode(struct bytes body, struct worker_admin_response *out)
-{
-	struct worker_admin_response response = {0};
-	struct unpack u;
-	uint32_t n;
+CODEC_CHECKED(worker_admin_request, check_admin_request,
+	      FIELD_CUSTOM(action, worker_action),
+	      FIELD_STR(node),
+	      FIELD_BOOL(has_deadline),
+	      FIELD_U64(deadline_ms));
 
-	unpack_init(&u, body);
-	n = unpack_array(&u, RESPONSE_FIELDS);
-	unpack_str(&u, response.name, sizeof(response.name));
-	response.job_count = unpack_u64(&u);
-	response.draining = unpack_bool(&u);
-	unpack_skip(&u, n - RESPONSE_FIELDS);
-	if (unpack_err(&u) != OK)
-		return unpack_err(&u);
-	*out = response;
-	return OK;
-}
+CODEC(worker_admin_response,
+      FIELD_STR(name),
+      FIELD_U64(job_count),
+      FIELD_BOOL(draining),
+      ALLOW_TRAILING_BYTES);
