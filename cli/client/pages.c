@@ -97,63 +97,51 @@ int pages_next(struct pages *pages, struct client *c, struct table *page)
 	return EXIT_OK;
 }
 
-/* A listing with the columns of the first page. */
-struct joined {
-	struct listing_builder listing;
-	char text[LISTING_COLUMNS_MAX][NAME_MAX_LEN + 2];
-	const char *names[LISTING_COLUMNS_MAX + 1], *data_names[LISTING_COLUMNS_MAX + 1];
-};
-
-static void joined_init(struct joined *joined, const struct table *page)
+/* The first page sets the columns. Returns false if a later one has others. */
+static bool join_page(struct listing_builder *joined, const struct table *page)
 {
 	const uint32_t first_data = page->column_count - page->data_column_count;
+	const bool is_first = joined->column_count == 0;
+	char name[NAME_MAX_LEN + 2];
 
-	for (uint32_t i = 0; i < page->column_count; i++) {
-		snprintf(joined->text[i], sizeof(joined->text[i]), "%s%.*s",
-			 page->wide_only[i] ? "+" : "", (int)page->names[i].len,
-			 (const char *)page->names[i].data);
-		if (i < first_data)
-			joined->names[i] = joined->text[i];
-		else
-			joined->data_names[i - first_data] = joined->text[i];
+	for (uint32_t i = 0; is_first && i < page->column_count; i++) {
+		snprintf(name, sizeof(name), "%s%.*s",
+			 page->wide_only[i]     ? "+"
+			 : page->client_only[i] ? "."
+						: "",
+			 (int)page->names[i].len, (const char *)page->names[i].data);
+		listing_add_column(joined, name, i >= first_data);
 	}
-	listing_init(&joined->listing, joined->names, JOINED_MAX);
-	listing_add_data_columns(&joined->listing, joined->data_names);
-}
-
-/* Returns false if the page has other columns than the first. */
-static bool joined_add(struct joined *joined, const struct table *page)
-{
-	if (joined->listing.column_count == 0)
-		joined_init(joined, page);
-	if (page->column_count != joined->listing.column_count ||
-	    page->data_column_count != joined->listing.data_column_count)
+	if (page->column_count != joined->column_count ||
+	    page->data_column_count != joined->data_column_count)
 		return false;
 	for (size_t i = 0; i < (size_t)page->row_count * page->column_count; i++)
-		listing_copy(&joined->listing, page->cells[i]);
+		listing_copy(joined, page->cells[i]);
 	return true;
 }
 
 int pages_read_all(struct pages *pages, struct client *c, struct bytes *listing)
 {
 	static struct buffer encoded = {.limit = JOINED_MAX};
-	struct joined joined = {0};
+	struct listing_builder joined;
 	struct table page;
 	int code = EXIT_OK;
 
+	listing_init(&joined, NULL, JOINED_MAX);
+	joined.typed = true;
 	while (code == EXIT_OK && !pages->done) {
 		code = pages_next(pages, c, &page);
 		if (code != EXIT_OK)
 			break;
-		if (!joined_add(&joined, &page))
+		if (!join_page(&joined, &page))
 			code = set_error(
 				c, "the columns of the listing changed between pages; try again");
 		table_fini(&page);
 	}
 	buffer_clear(&encoded);
-	if (code == EXIT_OK && listing_encode(&joined.listing, &encoded) != OK)
+	if (code == EXIT_OK && listing_encode(&joined, &encoded) != OK)
 		code = set_error(c, "the listing is too large to hold in memory; filter it");
-	listing_fini(&joined.listing);
+	listing_fini(&joined);
 	*listing = buffer_bytes(&encoded);
 	return code;
 }

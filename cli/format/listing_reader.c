@@ -15,52 +15,11 @@
 #define COMMAND_SHORT 24u
 #define ELLIPSIS      "…"
 
-enum err table_decode(struct bytes encoded, struct table *table)
-{
-	struct listing_cursor reader;
-	enum err err = listing_cursor_init(encoded, &reader);
-
-	if (err)
-		return err;
-	must(reader.column_count <= LISTING_COLUMNS_MAX);
-	*table = (struct table){.column_count = reader.column_count,
-				.data_column_count = reader.data_column_count,
-				.row_count = reader.row_count,
-				.paged = reader.paged,
-				.next = reader.next};
-	for (uint32_t i = 0; i < reader.column_count; i++) {
-		struct bytes name = listing_column_name(&reader, i);
-
-		table->wide_only[i] = name.len && name.data[0] == '+';
-		table->names[i] =
-			bytes_of(name.data + table->wide_only[i], name.len - table->wide_only[i]);
-	}
-	table->cells =
-		calloc((size_t)table->row_count * table->column_count + 1, sizeof(*table->cells));
-	must(table->cells);
-	for (size_t i = 0; i < (size_t)table->row_count * table->column_count; i++) {
-		err = listing_cursor_next(&reader, &table->cells[i]);
-		must(err == OK); /* listing_cursor_init() validated every cell */
-	}
-	return OK;
-}
-
-void table_fini(struct table *table)
-{
-	free(table->cells);
-	*table = (struct table){.row_count = 0};
-}
-
-const struct listing_cell *table_cell(const struct table *table, uint32_t row, uint32_t column)
-{
-	must(row < table->row_count);
-	must(column < table->column_count);
-	return &table->cells[(size_t)row * table->column_count + column];
-}
-
 /* Returns false if the text was truncated. */
 static bool format_raw_cell(const struct listing_cell *cell, char *out, size_t size)
 {
+	struct text_short storage;
+	const struct bytes text = listing_cell_format(*cell, &storage).text;
 	int len = 0;
 
 	switch (cell->kind) {
@@ -69,8 +28,9 @@ static bool format_raw_cell(const struct listing_cell *cell, char *out, size_t s
 		out[0] = '\0';
 		break;
 	case CELL_TEXT:
-		len = snprintf(out, size, "%.*s", (int)cell->text.len,
-			       (const char *)cell->text.data);
+	case CELL_TIME:
+	case CELL_DURATION:
+		len = snprintf(out, size, "%.*s", (int)text.len, (const char *)text.data);
 		break;
 	case CELL_U64:
 		len = snprintf(out, size, "%" PRIu64, cell->number);
@@ -133,40 +93,16 @@ struct bytes *table_sorted_texts(const struct table *table, uint32_t column)
 	return texts;
 }
 
-/* Returns column_count if there is no such column. */
-static uint32_t find_column(const struct table *table, const char *name)
-{
-	uint32_t i = 0;
-
-	while (i < table->column_count && !bytes_equal(table->names[i], bytes_str(name)))
-		i++;
-	return i;
-}
-
 bool table_shows_column(const struct table *table, uint32_t column, bool wide)
 {
 	return column < table->column_count - table->data_column_count &&
 	       (wide || !table->wide_only[column]);
 }
 
-bool table_has_column(const struct table *table, const char *column)
-{
-	return find_column(table, column) < table->column_count;
-}
-
-struct listing_cell table_get(const struct table *table, uint32_t row, const char *column)
-{
-	uint32_t index = find_column(table, column);
-
-	if (row >= table->row_count || index == table->column_count)
-		return (struct listing_cell){.kind = CELL_NIL};
-	return *table_cell(table, row, index);
-}
-
 const char *table_text(const struct table *table, uint32_t row, const char *column, char *out,
 		       size_t size)
 {
-	uint32_t index = find_column(table, column);
+	uint32_t index = table_find_column(table, column);
 
 	out[0] = '\0';
 	if (index < table->column_count)
@@ -176,7 +112,7 @@ const char *table_text(const struct table *table, uint32_t row, const char *colu
 
 uint32_t table_find_row(const struct table *table, const char *column, const char *text)
 {
-	uint32_t index = find_column(table, column), row = 0;
+	uint32_t index = table_find_column(table, column), row = 0;
 
 	if (index == table->column_count)
 		return table->row_count;
@@ -208,11 +144,16 @@ static bool is_elapsed_time_column(struct bytes name)
 	return false;
 }
 
-static bool cells_equal(const struct listing_cell *a, const struct listing_cell *b)
+/* Whether they look the same. */
+static bool cells_equal(const struct listing_cell *left, const struct listing_cell *right)
 {
-	return a->kind == b->kind &&
-	       (a->kind == CELL_TEXT || a->kind == CELL_LIST ? bytes_equal(a->text, b->text)
-							     : a->number == b->number);
+	struct text_short storage[2];
+	const struct listing_cell a = listing_cell_format(*left, &storage[0]),
+				  b = listing_cell_format(*right, &storage[1]);
+
+	return a.kind == b.kind &&
+	       (a.kind == CELL_TEXT || a.kind == CELL_LIST ? bytes_equal(a.text, b.text)
+							   : a.number == b.number);
 }
 
 struct diff {
@@ -225,6 +166,7 @@ static bool rows_equal(const struct diff *diff, uint32_t old_row, uint32_t row)
 {
 	for (uint32_t i = 0; i < diff->after->column_count; i++)
 		if ((diff->wide || table_shows_column(diff->after, i, false)) &&
+		    !diff->after->client_only[i] &&
 		    !is_elapsed_time_column(diff->after->names[i]) &&
 		    !cells_equal(table_cell(diff->before, old_row, i),
 				 table_cell(diff->after, row, i)))
@@ -392,10 +334,10 @@ enum err row_fill_defaults(struct bytes encoded, const struct row_default *defau
 	for (uint32_t i = 0; i < reader.column_count; i++) {
 		struct bytes text = listing_column_name(&reader, i);
 		snprintf(name[i], sizeof(name[i]), "%.*s", (int)text.len, (const char *)text.data);
-		names[i] = name[i];
+		names[i] = name[i][0] == '.' ? NULL : name[i]; /* never printed, and last */
 	}
 	listing_init(&listing, names, FRAME_MAX);
-	for (uint32_t i = 0; i < reader.column_count; i++) {
+	for (uint32_t i = 0; i < listing.column_count; i++) {
 		const char *column = name[i] + (name[i][0] == '+');
 		const struct row_default *value = find_default(defaults, column);
 		struct listing_cell cell;

@@ -1,5 +1,5 @@
-/* Random access to a listing (core/proto/listing.h). The table_* functions work on a decoded
- * listing; the row_* functions read single cells straight from an encoded one. */
+/* Display, search and comparison of listings. The table_* functions work on a decoded
+ * listing (core/proto/table.h); the row_* functions read single cells straight from an encoded one. */
 #ifndef CLI_FORMAT_LISTING_READER_H
 #define CLI_FORMAT_LISTING_READER_H
 
@@ -10,29 +10,10 @@
 #include "core/base/err.h"
 #include "core/base/id.h"
 #include "core/base/limits.h"
-#include "core/proto/listing.h"
+#include "sched/api/column_reader.h"
 
-struct table {
-	struct bytes names[LISTING_COLUMNS_MAX]; /* without the '+' prefix */
-	bool wide_only[LISTING_COLUMNS_MAX];
-	uint32_t column_count;
-	uint32_t data_column_count; /* the last columns; only JSON shows them */
-	uint32_t row_count;
-	struct listing_cell *cells; /* row-major */
-	bool paged;                 /* this and `next` are as in struct listing_cursor */
-	struct bytes next;
-	bool truncate_lines; /* when rendering, clip lines to the terminal width */
-};
-
-/* The table borrows from `encoded`. On failure there is nothing to free. */
-MUST_USE enum err table_decode(struct bytes encoded, struct table *table);
-void table_fini(struct table *table);
-const struct listing_cell *table_cell(const struct table *table, uint32_t row, uint32_t column);
 /* Whether the table formats show the column. */
 bool table_shows_column(const struct table *table, uint32_t column, bool wide);
-bool table_has_column(const struct table *table, const char *column);
-/* A cell by column name; nil if there is no such row or column. */
-struct listing_cell table_get(const struct table *table, uint32_t row, const char *column);
 
 /* Format a cell for display: sanitized, truncated to fit, and "-" if empty. Returns the length. */
 int table_cell_text(const struct listing_cell *cell, char *out, size_t size);

@@ -61,9 +61,13 @@ static void print_json_key(struct bytes name)
 
 static void print_json_scalar(const struct listing_cell *c)
 {
+	struct text_short storage;
+
 	switch (c->kind) {
 	case CELL_TEXT:
-		print_json_string(c->text);
+	case CELL_TIME:
+	case CELL_DURATION:
+		print_json_string(listing_cell_format(*c, &storage).text);
 		break;
 	case CELL_U64:
 		printf("%llu", (unsigned long long)c->number);
@@ -96,6 +100,8 @@ void render_json_row(const struct table *table, uint32_t row)
 	putchar('{');
 	for (uint32_t i = 0; i < table->column_count; i++) {
 		const struct listing_cell *c = table_cell(table, row, i);
+		if (table->client_only[i])
+			continue;
 		if (i)
 			putchar(',');
 		print_json_key(table->names[i]);

@@ -1,6 +1,7 @@
 /* Encoding and decoding of listings. */
 #include "core/proto/listing.h"
 
+#include <endian.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,35 +12,78 @@
 #define LISTING_FIELDS  2u
 #define EXTENDED_FIELDS 5u
 
+/* A time or a duration is a bin: this tag, then the microseconds in big-endian order. */
+#define TAG_TIME       't'
+#define TAG_DURATION   'd'
+#define TYPED_CELL_LEN 9u
+
+static void format_duration(uint64_t duration_us, struct text_short *out)
+{
+	const unsigned long long seconds = duration_us / 1000000, minutes = seconds / 60,
+				 hours = minutes / 60, days = hours / 24;
+
+	if (days)
+		snprintf(out->s, sizeof(out->s), "%llud %lluh", days, hours % 24);
+	else if (hours)
+		snprintf(out->s, sizeof(out->s), "%lluh %llum", hours, minutes % 60);
+	else if (minutes)
+		snprintf(out->s, sizeof(out->s), "%llum %llus", minutes, seconds % 60);
+	else
+		snprintf(out->s, sizeof(out->s), "%llus", seconds);
+}
+
+struct listing_cell listing_cell_format(struct listing_cell cell, struct text_short *storage)
+{
+	if (cell.kind == CELL_TIME)
+		*storage = text_time(cell.number);
+	else if (cell.kind == CELL_DURATION)
+		format_duration(cell.number, storage);
+	else
+		return cell;
+	return (struct listing_cell){.kind = CELL_TEXT, .text = bytes_str(storage->s)};
+}
+
 /* --- Writing --- */
 
 void listing_init(struct listing_builder *listing, const char *const *names, size_t limit)
 {
-	*listing = (struct listing_builder){.names = names};
-	while (names[listing->column_count] != NULL)
-		listing->column_count++;
-	must(listing->column_count > 0);
-	must(listing->column_count <= LISTING_COLUMNS_MAX);
+	*listing = (struct listing_builder){0};
+	buffer_init(&listing->names, FRAME_MAX);
+	buffer_init(&listing->data_names, FRAME_MAX);
+	buffer_init(&listing->scratch, FRAME_MAX);
 	buffer_init(&listing->rows, limit);
 	pack_init(&listing->pack, &listing->rows);
 	buffer_init(&listing->data_rows, limit);
 	pack_init(&listing->data_pack, &listing->data_rows);
+	for (; names && *names; names++)
+		listing_add_column(listing, *names, false);
+}
+
+void listing_add_column(struct listing_builder *listing, const char *name, bool is_data)
+{
+	struct pack p;
+
+	must(listing->rows.len == 0 && (is_data || listing->data_column_count == 0));
+	must(listing->column_count < LISTING_COLUMNS_MAX);
+	pack_init(&p, is_data ? &listing->data_names : &listing->names);
+	pack_str(&p, name);
+	listing->column_count++;
+	listing->data_column_count += is_data;
 }
 
 void listing_add_data_columns(struct listing_builder *listing, const char *const *names)
 {
-	must(listing->rows.len == 0 && listing->data_column_count == 0);
-	listing->data_names = names;
-	while (names[listing->data_column_count] != NULL)
-		listing->data_column_count++;
-	listing->column_count += listing->data_column_count;
-	must(listing->column_count <= LISTING_COLUMNS_MAX);
+	for (; *names; names++)
+		listing_add_column(listing, *names, true);
 }
 
 void listing_fini(struct listing_builder *listing)
 {
+	buffer_fini(&listing->scratch);
 	buffer_fini(&listing->data_rows);
 	buffer_fini(&listing->rows);
+	buffer_fini(&listing->data_names);
+	buffer_fini(&listing->names);
 }
 
 /* Call before writing each cell. Starts a row at its first cell and counts it at its last. */
@@ -117,9 +161,28 @@ void listing_list(struct listing_builder *listing, uint32_t count)
 	listing->items_left = count;
 }
 
+static void add_typed_cell(struct listing_builder *listing, uint8_t tag, uint64_t value_us)
+{
+	const uint64_t big_endian = htobe64(value_us);
+	uint8_t encoded[TYPED_CELL_LEN] = {tag};
+
+	memcpy(encoded + 1, &big_endian, sizeof(big_endian));
+	pack_bin(begin_cell(listing), bytes_of(encoded, sizeof(encoded)));
+}
+
 void listing_copy(struct listing_builder *listing, struct listing_cell cell)
 {
+	struct text_short text;
+
+	if (!listing->typed)
+		cell = listing_cell_format(cell, &text);
 	switch (cell.kind) {
+	case CELL_TIME:
+		add_typed_cell(listing, TAG_TIME, cell.number);
+		break;
+	case CELL_DURATION:
+		add_typed_cell(listing, TAG_DURATION, cell.number);
+		break;
 	case CELL_NIL:
 		listing_nil(listing);
 		break;
@@ -141,12 +204,12 @@ void listing_copy(struct listing_builder *listing, struct listing_cell cell)
 	}
 }
 
-static void encode_columns(struct pack *p, const char *const *names, uint32_t column_count,
+static void encode_columns(struct pack *p, const struct buffer *names, uint32_t column_count,
 			   const struct buffer *rows, uint32_t row_count)
 {
 	pack_array(p, column_count);
-	for (uint32_t i = 0; i < column_count; i++)
-		pack_str(p, names[i]);
+	if (names->len > 0)
+		pack_raw(p, buffer_bytes(names));
 	pack_array(p, column_count ? row_count : 0);
 	if (rows->len > 0)
 		pack_raw(p, buffer_bytes(rows));
@@ -164,7 +227,7 @@ enum err listing_encode(struct listing_builder *listing, struct buffer *out)
 		return pack_err(&listing->data_pack);
 	pack_init(&p, out);
 	pack_array(&p, extended ? EXTENDED_FIELDS : LISTING_FIELDS);
-	encode_columns(&p, listing->names, listing->column_count - listing->data_column_count,
+	encode_columns(&p, &listing->names, listing->column_count - listing->data_column_count,
 		       &listing->rows, listing->row_count);
 	if (!extended)
 		return pack_end(&p);
@@ -172,12 +235,27 @@ enum err listing_encode(struct listing_builder *listing, struct buffer *out)
 		pack_str(&p, listing->next);
 	else
 		pack_nil(&p);
-	encode_columns(&p, listing->data_names, listing->data_column_count, &listing->data_rows,
+	encode_columns(&p, &listing->data_names, listing->data_column_count, &listing->data_rows,
 		       listing->row_count);
 	return pack_end(&p);
 }
 
 /* --- Reading --- */
+
+static struct listing_cell decode_typed_cell(struct unpack *u)
+{
+	const struct bytes encoded = unpack_bin(u, TYPED_CELL_LEN);
+	const uint8_t tag = encoded.len == TYPED_CELL_LEN ? encoded.data[0] : 0;
+	uint64_t big_endian = 0;
+
+	if (tag == TAG_TIME || tag == TAG_DURATION)
+		memcpy(&big_endian, encoded.data + 1, sizeof(big_endian));
+	else
+		unpack_fail(u, ERR_MALFORMED);
+	return (struct listing_cell){.kind = tag == TAG_TIME ? CELL_TIME : CELL_DURATION,
+				     .text = BYTES(""),
+				     .number = be64toh(big_endian)};
+}
 
 /* The msgpack tag determines the cell's kind. */
 static struct listing_cell decode_cell(struct unpack *u)
@@ -187,6 +265,8 @@ static struct listing_cell decode_cell(struct unpack *u)
 
 	if (unpack_nil(u))
 		return cell;
+	if (tag == 0xc4)
+		return decode_typed_cell(u);
 	if (tag == 0xc2 || tag == 0xc3) {
 		cell.kind = CELL_BOOL;
 		cell.number = unpack_bool(u);

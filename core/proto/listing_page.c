@@ -43,6 +43,17 @@ const char *listing_page_init(struct listing_page *page, const struct rpc_reques
 	return NULL;
 }
 
+const char *listing_page_init_view(struct listing_page *page, const struct rpc_request *request,
+				   const struct column_view *view)
+{
+	const char *error = listing_page_init(page, request, NULL);
+
+	if (!error)
+		listing_set_view(&page->listing, view, request,
+				 page->has_query || !view->json_needs_query);
+	return error;
+}
+
 struct bytes listing_page_key(const struct listing_page *page)
 {
 	return bytes_of(page->position + 1, page->key_len);

@@ -110,7 +110,7 @@ void page_list(struct api_call *call)
 
 void page_respond_single(struct api_call *call, struct bytes body)
 {
-	json_t *rows = api_listing_rows(body, NULL);
+	json_t *rows = api_listing_sources(body, call->operation->response);
 
 	if (json_array_size(rows) == 0)
 		api_fail(call, 404, NULL, "%s does not exist", call->x->path);

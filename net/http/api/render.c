@@ -7,8 +7,8 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "core/proto/listing.h"
 #include "net/http/api/value.h"
+#include "sched/api/column_reader.h"
 
 /* Returns NULL if `text` is not a number. */
 static json_t *parse_count(const char *text)
@@ -86,7 +86,7 @@ json_t *api_render(const struct api_schema *schema, json_t *source)
 {
 	json_t *object = schema->base ? api_render(schema->base, source) : json_object();
 
-	for (const struct api_field *field = schema->fields; field->name; field++) {
+	for (const struct api_field *field = NULL; (field = api_schema_next(schema, field));) {
 		json_t *value = render_field(field, source);
 
 		if (!field->omit_null || !json_is_null(value))
@@ -100,12 +100,16 @@ json_t *api_render(const struct api_schema *schema, json_t *source)
 static json_t *cell_value(struct listing_cell cell)
 {
 	struct listing_cell item;
+	struct text_short storage;
 
 	switch (cell.kind) {
 	case CELL_NIL:
 		return json_null();
 	case CELL_TEXT:
-		return value_from_bytes(cell.text);
+	case CELL_TIME:
+		return value_from_bytes(listing_cell_format(cell, &storage).text);
+	case CELL_DURATION:
+		return value_from_u64(cell.number / 1000);
 	case CELL_U64:
 		return value_from_u64(cell.number);
 	case CELL_BOOL:
@@ -124,50 +128,93 @@ static void format_key(struct bytes column, char key[NAME_MAX_LEN + 1])
 {
 	size_t len = 0;
 
-	for (size_t i = 0; i < column.len && len < NAME_MAX_LEN; i++)
-		if (column.data[i] != '+')
-			key[len++] = (char)(column.data[i] == ' ' ? '_' : tolower(column.data[i]));
+	for (; len < column.len && len < NAME_MAX_LEN; len++)
+		key[len] = (char)(column.data[len] == ' ' ? '_' : tolower(column.data[len]));
 	key[len] = '\0';
 }
 
-static json_t *read_rows(struct bytes listing, const struct api_schema *schema, uint32_t limit)
+/* For a listing without a column table. */
+static json_t *source_by_names(const struct table *table, uint32_t row)
 {
-	char keys[LISTING_COLUMNS_MAX][NAME_MAX_LEN + 1];
-	struct listing_cursor reader;
-	struct listing_cell cell;
+	json_t *source = json_object();
+	char key[NAME_MAX_LEN + 1];
 
-	if (listing_cursor_init(listing, &reader) != OK ||
-	    reader.column_count > LISTING_COLUMNS_MAX)
+	for (uint32_t i = 0; i < table->column_count; i++) {
+		format_key(table->names[i], key);
+		json_object_set_new(source, key, cell_value(*table_cell(table, row, i)));
+	}
+	return source;
+}
+
+json_t *api_row_source(const struct table *table, uint32_t row, const struct api_schema *schema)
+{
+	while (schema && !schema->fields->view)
+		schema = schema->base;
+	if (!schema)
+		return source_by_names(table, row);
+	const struct column_view *view = schema->fields->view;
+	json_t *source = json_object();
+
+	for (uint32_t id = 0; id < view->count; id++) {
+		const struct api_field *field = &schema->fields->columns[id];
+
+		if (!field->name || field->type == API_OBJECT || !column_view_place(view, id))
+			continue;
+		const struct listing_cell cell = column_read(table, row, &view->columns[id]);
+
+		if (cell.kind == CELL_NIL)
+			continue;
+		if (field->parent && !json_object_get(source, field->parent))
+			json_object_set_new(source, field->parent, json_object());
+		json_object_set_new_nocheck(field->parent ? json_object_get(source, field->parent)
+							  : source,
+					    field->name, cell_value(cell));
+	}
+	return source;
+}
+
+static json_t *read_rows(struct bytes listing, const struct api_schema *schema, bool render,
+			 uint32_t limit)
+{
+	struct table table;
+
+	if (table_decode(listing, &table) != OK)
 		return NULL;
-	const uint32_t column_count = reader.column_count;
 	json_t *rows = json_array();
 
-	for (uint32_t i = 0; i < column_count; i++)
-		format_key(listing_column_name(&reader, i), keys[i]);
-	for (uint32_t row = 0; row < reader.row_count && row < limit; row++) {
-		json_t *source = json_object();
+	for (uint32_t row = 0; row < table.row_count && row < limit; row++) {
+		json_t *source = api_row_source(&table, row, schema);
 
-		for (uint32_t i = 0; i < column_count && listing_cursor_next(&reader, &cell) == OK;
-		     i++)
-			json_object_set_new(source, keys[i], cell_value(cell));
 		json_array_append_new(rows,
-				      schema ? api_render(schema, source) : json_incref(source));
+				      render ? api_render(schema, source) : json_incref(source));
 		json_decref(source);
 	}
+	table_fini(&table);
 	return rows;
 }
 
 json_t *api_listing_rows(struct bytes listing, const struct api_schema *schema)
 {
-	return read_rows(listing, schema, UINT32_MAX);
+	return read_rows(listing, schema, schema != NULL, UINT32_MAX);
+}
+
+json_t *api_listing_sources(struct bytes listing, const struct api_schema *schema)
+{
+	return read_rows(listing, schema, false, UINT32_MAX);
+}
+
+json_t *api_listing_source(struct bytes listing, const struct api_schema *schema)
+{
+	json_t *rows = read_rows(listing, schema, false, 1),
+	       *first = json_incref(json_array_get(rows, 0));
+
+	json_decref(rows);
+	return first;
 }
 
 json_t *api_listing_first(struct bytes listing)
 {
-	json_t *rows = read_rows(listing, NULL, 1), *first = json_incref(json_array_get(rows, 0));
-
-	json_decref(rows);
-	return first;
+	return api_listing_source(listing, NULL);
 }
 
 json_t *api_listing_cursor(struct bytes listing)

@@ -1,11 +1,11 @@
 /* Builds responses from field tables.
  *
- * A source is a JSON object of raw values. That of a listing's row has a key for each column, in
- * lower case with underscores. All functions return a new reference. */
+ * A source is a JSON object of raw values. That of a listing's row has the API name of each column
+ * that is not nil. All functions return a new reference. */
 #ifndef NET_HTTP_API_RENDER_H
 #define NET_HTTP_API_RENDER_H
 
-#include "core/base/bytes.h"
+#include "core/proto/table.h"
 #include "net/http/api/schema.h"
 
 /* An object with exactly the schema's fields. A value that is missing, empty text or of another
@@ -14,7 +14,12 @@ json_t *api_render(const struct api_schema *schema, json_t *source);
 
 /* The rendered rows, or their sources if `schema` is NULL. NULL for an invalid listing. */
 json_t *api_listing_rows(struct bytes listing, const struct api_schema *schema);
-/* The source of the first row, or NULL. */
+/* The source of one row, of all rows, or of the first. `schema` or its base has the column table.
+ * The last two return NULL for an invalid listing, and the last also for an empty one. */
+json_t *api_row_source(const struct table *table, uint32_t row, const struct api_schema *schema);
+json_t *api_listing_sources(struct bytes listing, const struct api_schema *schema);
+json_t *api_listing_source(struct bytes listing, const struct api_schema *schema);
+/* The same without a column table. */
 json_t *api_listing_first(struct bytes listing);
 /* The cursor of the next page, or NULL. */
 json_t *api_listing_cursor(struct bytes listing);

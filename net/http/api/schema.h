@@ -7,6 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "core/proto/column.h"
+
 enum api_type {
 	API_STRING,
 	API_INTEGER, /* never negative */
@@ -43,6 +45,12 @@ struct api_field {
 	const char *column;
 	json_t *(*compute)(json_t *source);
 	bool omit_null; /* leave the key out instead */
+
+	/* In a column table, and in API_COLUMNS(). */
+	const char *parent; /* the field is nested in the object with this name */
+	uint8_t parts;      /* bits that assign the fields of one table to several schemas */
+	const struct api_field *columns;
+	const struct column_view *view;
 };
 
 struct api_schema {
@@ -57,6 +65,30 @@ struct api_schema {
 		.name = (key), .type = API_##kind, .help = __VA_ARGS__                             \
 	}
 
+/* The entry for a row of a column table. Other members may follow the help text in API(). */
+#define COLUMN_FIELD(id, type, name, places, api) {AS_FIELD_##type, api},
+#define API(key, ...)                             .name = (key), .help = __VA_ARGS__
+#define NO_API                                    .name = NULL
+
+/* The `fields` of a schema that is made from a column table: those of `table`, an array of
+ * COLUMN_FIELD entries, that are in the view. `.parent` or `.parts` may follow the view, to select the
+ * fields with that parent, or with one of those parts. Otherwise it has those with neither. */
+#define API_COLUMNS(table, ...) (&(const struct api_field){.columns = (table), .view = __VA_ARGS__})
+
+#define AS_FIELD_TEXT           .type = API_STRING
+#define AS_FIELD_NUMBER         .type = API_INTEGER
+#define AS_FIELD_BOOL           .type = API_BOOL
+#define AS_FIELD_TIME           .type = API_TIME
+#define AS_FIELD_DURATION       .type = API_INTEGER /* milliseconds */
+#define AS_FIELD_SUMMARY        .type = API_OBJECT
+#define AS_FIELD_TEXTS          .type = API_STRING, .list = true
+#define AS_FIELD_NUMBERS        .type = API_INTEGER, .list = true
+#define AS_FIELD_MAP            .type = API_MAP
+#define AS_FIELD_COUNTS         .type = API_COUNT_MAP
+
+/* Iterate over the schema's own fields, without those of the base. Start with NULL. */
+const struct api_field *api_schema_next(const struct api_schema *schema,
+					const struct api_field *previous);
 /* The field at `index`, counting those of the base, or NULL after the last. */
 const struct api_field *api_schema_field(const struct api_schema *schema, uint32_t index);
 /* `schema` may be NULL. */

@@ -13,3 +13,14 @@ bool rpc_page_begin(struct director *d, struct listing_page *page,
 		reply_refuse(d, reply, EXIT_USAGE, error, outbox);
 	return !error;
 }
+
+bool rpc_page_begin_view(struct director *d, struct listing_page *page,
+			 const struct rpc_request *request, const struct column_view *view,
+			 const struct reply_target *reply, struct outbox *outbox)
+{
+	const char *error = listing_page_init_view(page, request, view);
+
+	if (error)
+		reply_refuse(d, reply, EXIT_USAGE, error, outbox);
+	return !error;
+}

@@ -1,0 +1,227 @@
+/* Writes the rows of a listing from its column table. */
+#include "core/proto/column.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "core/base/must.h"
+#include "core/proto/rpc.h"
+
+enum column_place column_view_place(const struct column_view *view, uint32_t id)
+{
+	must(id < view->count);
+	if (&view->columns[id] == view->also_in_table)
+		return IN_TABLE;
+	return (enum column_place)(view->columns[id].places >> (view->is_detail ? 3 : 0) & 7);
+}
+
+static void add_column(struct listing_builder *listing, uint32_t id)
+{
+	const struct column *column = &listing->view->columns[id];
+	const enum column_place place = column_view_place(listing->view, id);
+	const bool typed_only = place == IN_CLIENT || (column->places & TYPED_ONLY);
+	const char *prefix = place == IN_WIDE ? "+" : place == IN_CLIENT ? "." : "";
+	char name[sizeof(column->name) + 2];
+
+	if (place == 0 || (typed_only && !listing->typed))
+		return;
+	snprintf(name, sizeof(name), "%s%.*s", prefix, (int)sizeof(column->name), column->name);
+	listing_add_column(listing, name, place >= IN_JSON);
+	listing->column_ids[listing->column_count - 1] = (uint8_t)id;
+}
+
+void listing_set_view(struct listing_builder *listing, const struct column_view *view,
+		      const struct rpc_request *request, bool with_json)
+{
+	uint8_t order[UINT8_MAX];
+	uint32_t count = 0;
+
+	must(listing->column_count == 0 && view->count <= UINT8_MAX);
+	(void)request;
+	listing->view = view;
+	for (; count < view->order_count; count++)
+		order[count] = view->order[count];
+	for (uint32_t id = 0; id < view->count; id++)
+		if (!view->order || !memchr(view->order, (int)id, view->order_count))
+			order[count++] = (uint8_t)id;
+	for (uint32_t i = 0; i < count; i++)
+		if (column_view_place(view, order[i]) < IN_JSON)
+			add_column(listing, order[i]);
+	for (enum column_place place = with_json ? IN_JSON : IN_CLIENT; place <= IN_CLIENT; place++)
+		for (uint32_t i = 0; i < count; i++)
+			if (column_view_place(view, order[i]) == place)
+				add_column(listing, order[i]);
+}
+
+void listing_init_view(struct listing_builder *listing, const struct column_view *view,
+		       const struct rpc_request *request, size_t limit)
+{
+	listing_init(listing, NULL, limit);
+	listing_set_view(listing, view, request, true);
+}
+
+static bool has_type(struct listing_cell cell, enum column_type type)
+{
+	static const enum listing_cell_kind kinds[] = {
+		[COLUMN_TYPE_TEXT] = CELL_TEXT,         [COLUMN_TYPE_NUMBER] = CELL_U64,
+		[COLUMN_TYPE_BOOL] = CELL_BOOL,         [COLUMN_TYPE_TIME] = CELL_TIME,
+		[COLUMN_TYPE_DURATION] = CELL_DURATION, [COLUMN_TYPE_SUMMARY] = CELL_TEXT,
+		[COLUMN_TYPE_TEXTS] = CELL_LIST,        [COLUMN_TYPE_NUMBERS] = CELL_LIST,
+		[COLUMN_TYPE_MAP] = CELL_LIST,          [COLUMN_TYPE_COUNTS] = CELL_LIST,
+	};
+
+	/* Some released columns have an empty text in place of nil. */
+	return cell.kind == kinds[type] || cell.kind == CELL_NIL ||
+	       (cell.kind == CELL_TEXT && cell.text.len == 0);
+}
+
+void listing_add_row(struct listing_builder *listing, column_getter *get, const void *row)
+{
+	for (uint32_t i = 0; i < listing->column_count; i++) {
+		const uint32_t id = listing->column_ids[i];
+
+		buffer_clear(&listing->scratch);
+		const struct listing_cell cell = get(&listing->scratch, row, id);
+
+		must(has_type(cell, listing->view->columns[id].type));
+		listing_copy(listing, cell);
+	}
+}
+
+/* --- Cells --- */
+
+struct listing_cell cell_nil(void)
+{
+	return (struct listing_cell){.kind = CELL_NIL, .text = BYTES("")};
+}
+
+struct listing_cell cell_if(bool condition, struct listing_cell cell)
+{
+	return condition ? cell : cell_nil();
+}
+
+struct listing_cell cell_bool(bool value)
+{
+	return (struct listing_cell){.kind = CELL_BOOL, .number = value};
+}
+
+struct listing_cell cell_number(uint64_t value)
+{
+	return (struct listing_cell){.kind = CELL_U64, .number = value};
+}
+
+struct listing_cell cell_optional_number(uint64_t value)
+{
+	return cell_if(value != 0, cell_number(value));
+}
+
+struct listing_cell cell_time(uint64_t wall_us)
+{
+	return cell_if(wall_us != 0, (struct listing_cell){.kind = CELL_TIME, .number = wall_us});
+}
+
+struct listing_cell cell_duration(uint64_t from_us, uint64_t to_us)
+{
+	return (struct listing_cell){.kind = CELL_DURATION,
+				     .number = to_us > from_us ? to_us - from_us : 0};
+}
+
+/* A cell is made from one record, which is far smaller than the buffer's limit. */
+struct listing_cell cell_append(struct buffer *scratch, const char *separator, struct bytes item)
+{
+	enum err err = scratch->len ? buffer_append(scratch, bytes_str(separator)) : OK;
+
+	if (err == OK)
+		err = buffer_append(scratch, item);
+	must(err == OK);
+	return (struct listing_cell){.kind = CELL_TEXT, .text = buffer_bytes(scratch)};
+}
+
+struct listing_cell cell_append_strings(struct buffer *scratch, const char *separator,
+					struct bytes strings)
+{
+	struct unpack u;
+
+	unpack_init(&u, strings);
+	for (uint32_t count = strings.len ? unpack_array(&u, 0) : 0; count > 0; count--)
+		cell_append(scratch, separator, unpack_text(&u, FRAME_MAX));
+	return cell_bytes(scratch, BYTES(""));
+}
+
+struct listing_cell cell_bytes(struct buffer *scratch, struct bytes text)
+{
+	return cell_append(scratch, "", text);
+}
+
+struct listing_cell cell_text(struct buffer *scratch, const char *text)
+{
+	return cell_bytes(scratch, bytes_str(text));
+}
+
+struct listing_cell cell_optional_text(struct buffer *scratch, const char *text)
+{
+	return text[0] ? cell_text(scratch, text) : cell_nil();
+}
+
+struct listing_cell cell_id(struct buffer *scratch, struct id id)
+{
+	return id_is_none(id) ? cell_nil() : cell_text(scratch, id_text(id).s);
+}
+
+struct listing_cell cell_format(struct buffer *scratch, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	const int len = vsnprintf(NULL, 0, format, args);
+	va_end(args);
+	must(len >= 0);
+	char *text = (char *)buffer_reserve(scratch, (size_t)len + 1);
+	must(text);
+	va_start(args, format);
+	(void)vsnprintf(text, (size_t)len + 1, format, args);
+	va_end(args);
+	scratch->len += (size_t)len;
+	return cell_bytes(scratch, BYTES(""));
+}
+
+struct listing_cell cell_list(void)
+{
+	return (struct listing_cell){.kind = CELL_LIST};
+}
+
+static void count_item(const struct pack *p, struct listing_cell *list)
+{
+	must(pack_err(p) == OK);
+	list->text = buffer_bytes(p->out);
+	list->number++;
+}
+
+void cell_list_add_number(struct buffer *scratch, struct listing_cell *list, uint64_t value)
+{
+	struct pack p;
+
+	pack_init(&p, scratch);
+	pack_u64(&p, value);
+	count_item(&p, list);
+}
+
+void cell_list_add_text(struct buffer *scratch, struct listing_cell *list, struct bytes text)
+{
+	struct pack p;
+
+	pack_init(&p, scratch);
+	pack_text(&p, text);
+	count_item(&p, list);
+}
+
+struct listing_cell cell_strings(struct buffer *scratch, struct bytes strings)
+{
+	struct listing_cell list = cell_list();
+	struct unpack u;
+
+	unpack_init(&u, strings);
+	for (uint32_t count = strings.len ? unpack_array(&u, 0) : 0; count > 0; count--)
+		cell_list_add_text(scratch, &list, unpack_text(&u, FRAME_MAX));
+	return list;
+}

@@ -1,0 +1,30 @@
+/* A decoded listing (core/proto/listing.h), for random access. */
+#ifndef CORE_PROTO_TABLE_H
+#define CORE_PROTO_TABLE_H
+
+#include "core/proto/listing.h"
+
+struct table {
+	struct bytes names[LISTING_COLUMNS_MAX]; /* without their prefix */
+	bool wide_only[LISTING_COLUMNS_MAX];
+	bool client_only[LISTING_COLUMNS_MAX]; /* data columns that are never printed */
+	uint32_t column_count;
+	uint32_t data_column_count; /* the last columns; only JSON shows them */
+	uint32_t row_count;
+	struct listing_cell *cells; /* row-major */
+	bool paged;                 /* this and `next` are as in struct listing_cursor */
+	struct bytes next;
+	bool truncate_lines; /* when rendering, clip lines to the terminal width */
+};
+
+/* The table borrows from `encoded`. On failure there is nothing to free. */
+MUST_USE enum err table_decode(struct bytes encoded, struct table *table);
+void table_fini(struct table *table);
+const struct listing_cell *table_cell(const struct table *table, uint32_t row, uint32_t column);
+/* Returns column_count if there is no such column. */
+uint32_t table_find_column(const struct table *table, const char *name);
+bool table_has_column(const struct table *table, const char *name);
+/* A cell by column name; nil if there is no such row or column. */
+struct listing_cell table_get(const struct table *table, uint32_t row, const char *name);
+
+#endif

@@ -1,0 +1,18 @@
+/* Recovers typed values from the listings of older nodes, for column_read().
+ *
+ * This is the only place that parses display text. Released nodes send those texts, so they are wire
+ * format. */
+#ifndef SCHED_API_COLUMN_COMPAT_H
+#define SCHED_API_COLUMN_COMPAT_H
+
+#include "core/proto/column.h"
+#include "core/proto/table.h"
+
+/* Convert a time or a duration that was sent as text, which has whole seconds at best. Returns nil
+ * for text that is neither, and any other cell unchanged. */
+struct listing_cell column_compat_parse(struct listing_cell cell, const struct column *column);
+/* The value of a column that the table lacks, from its other columns. Nil if they do not have it. */
+struct listing_cell column_compat_derive(const struct table *table, uint32_t row,
+					 const struct column *column);
+
+#endif
