@@ -199,8 +199,10 @@ static bool flush_requests(struct client *c)
 uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 		     struct bytes arguments)
 {
-	struct rpc_request request = {
-		.method = (uint8_t)method, .node = node, .arguments = arguments};
+	struct rpc_request request = {.method = (uint8_t)method,
+				      .node = node,
+				      .arguments = arguments,
+				      .typed_cells = true};
 	struct buffer body;
 
 	if (c->lazy_config && client_connect(c, c->lazy_config) != EXIT_OK)

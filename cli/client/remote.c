@@ -276,7 +276,8 @@ bool remote_send(struct remote *r, enum rpc_method method, struct id node, struc
 	struct rpc_request request = {.method = (uint8_t)method,
 				      .node = node,
 				      .uid = (uint32_t)geteuid(),
-				      .arguments = arguments};
+				      .arguments = arguments,
+				      .typed_cells = true};
 	struct buffer body, out;
 
 	buffer_init(&body, READ_CHUNK);

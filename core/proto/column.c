@@ -37,7 +37,7 @@ void listing_set_view(struct listing_builder *listing, const struct column_view 
 	uint32_t count = 0;
 
 	must(listing->column_count == 0 && view->count <= UINT8_MAX);
-	(void)request;
+	listing->typed = request && request->typed_cells;
 	listing->view = view;
 	for (; count < view->order_count; count++)
 		order[count] = view->order[count];

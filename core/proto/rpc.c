@@ -23,13 +23,14 @@ enum err rpc_request_encode(const struct rpc_request *request, struct buffer *ou
 {
 	struct bytes arguments =
 		request->arguments.len == 0 ? RPC_NO_ARGUMENTS : request->arguments;
+	const bool has_role_field = request->local_role != 0 || request->typed_cells;
 	struct pack p;
 
 	must(rpc_method_route(request->method) != ROUTE_NODE || !id_is_none(request->node));
 	must(is_array(arguments));
 	pack_init(&p, out);
-	pack_array(&p,
-		   REQUEST_FIELDS + (request->has_token ? TOKEN_FIELDS : request->local_role != 0));
+	pack_array(&p, REQUEST_FIELDS + (request->has_token ? TOKEN_FIELDS : has_role_field) +
+			       request->typed_cells);
 	pack_u64(&p, request->has_token ? RPC_TOKEN_MARKER : request->method);
 	pack_id(&p, request->node);
 	pack_u64(&p, request->uid);
@@ -38,9 +39,11 @@ enum err rpc_request_encode(const struct rpc_request *request, struct buffer *ou
 	if (request->has_token) {
 		pack_u64(&p, request->method);
 		pack_bin(&p, request->token);
-	} else if (request->local_role != 0) {
+	} else if (has_role_field) {
 		pack_u64(&p, request->local_role);
 	}
+	if (request->typed_cells)
+		pack_bool(&p, true);
 	return pack_end(&p);
 }
 
@@ -51,7 +54,8 @@ enum err rpc_request_encode_with_token(const struct rpc_request *request, struct
 					    .node = request->node,
 					    .arguments = request->arguments,
 					    .has_token = true,
-					    .token = token};
+					    .token = token,
+					    .typed_cells = request->typed_cells};
 
 	return rpc_request_encode(&wrapped, out);
 }
@@ -75,6 +79,11 @@ enum err rpc_request_decode(struct bytes body, struct rpc_request *out)
 		n -= TOKEN_FIELDS;
 	} else if (n > REQUEST_FIELDS) {
 		request.local_role = unpack_u8(&u);
+		n--;
+	}
+	/* Older versions accept any value in this place. */
+	if (n > REQUEST_FIELDS) {
+		request.typed_cells = bytes_equal(unpack_raw(&u, FRAME_MAX), BYTES("\xc3"));
 		n--;
 	}
 	unpack_skip(&u, n - REQUEST_FIELDS);

@@ -50,6 +50,9 @@ struct rpc_request {
 	/* Secure mode: the enum access_role that the first node gave `uid`; otherwise 0. Encoded as
 	 * a sixth field, if it is set and there is no token. */
 	uint8_t local_role;
+	/* The client reads typed cells in listings (core/proto/listing.h). Encoded after all of the
+	 * above, if true. An older node drops it when it forwards the request. */
+	bool typed_cells;
 };
 
 /* Wire format. Tells apart failures that share an exit code. */

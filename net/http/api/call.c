@@ -240,7 +240,7 @@ void api_respond_result(struct api_call *call, struct bytes body)
 		api_respond_list(call, api_listing_rows(body, operation->response),
 				 api_listing_cursor(body));
 	else
-		api_respond(call, api_listing_first(body));
+		api_respond(call, api_listing_source(body, operation->response));
 }
 
 /* --- streams --- */

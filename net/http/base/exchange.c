@@ -106,8 +106,10 @@ void exchange_fini(struct exchange *x)
 void exchange_rpc(struct exchange *x, enum rpc_method method, struct id node,
 		  struct bytes arguments, uint32_t tag, exchange_rpc_fn *done)
 {
-	struct rpc_request request = {
-		.method = (uint8_t)method, .node = node, .arguments = arguments};
+	struct rpc_request request = {.method = (uint8_t)method,
+				      .node = node,
+				      .arguments = arguments,
+				      .typed_cells = true};
 
 	x->ops->rpc(x, &request, tag, done);
 }

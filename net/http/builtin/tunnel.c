@@ -24,6 +24,17 @@ static void on_response(struct exchange *x, uint32_t method, const struct rpc_re
 	buffer_fini(&encoded);
 }
 
+/* Only the client knows whether it reads typed cells. Its claims about the caller are dropped. */
+static void forward(struct exchange *x, const struct rpc_request *received)
+{
+	const struct rpc_request request = {.method = received->method,
+					    .node = received->node,
+					    .arguments = received->arguments,
+					    .typed_cells = received->typed_cells};
+
+	x->ops->rpc(x, &request, request.method, on_response);
+}
+
 void builtin_rpc(struct exchange *x)
 {
 	struct rpc_request request;
@@ -36,6 +47,5 @@ void builtin_rpc(struct exchange *x)
 		exchange_fail(x, 400, "invalid_request", "cannot decode the RPC request: %s",
 			      err_text(err));
 	else if (request.method != RPC_USER_EVENT || exchange_stream_begin(x, content_type))
-		exchange_rpc(x, (enum rpc_method)request.method, request.node, request.arguments,
-			     request.method, on_response);
+		forward(x, &request);
 }
