@@ -27,9 +27,6 @@
 #include "sched/director/rpc/worker_listing.h"
 #include "sched/director/rpc/workers.h"
 
-typedef void request_handler(struct director *d, const struct rpc_request *request,
-			     const struct reply_target *reply, struct outbox *outbox);
-
 static void handle_job_stats(struct director *d, const struct rpc_request *request,
 			     const struct reply_target *reply, struct outbox *outbox)
 {
@@ -40,7 +37,7 @@ static void handle_job_stats(struct director *d, const struct rpc_request *reque
 	reply_listing(d, reply, &listing, outbox);
 }
 
-static request_handler *const handlers[] = {
+static rpc_handler *const handlers[] = {
 	[RPC_SUBMIT] = rpc_handle_submit,
 	[RPC_LINES_PUT] = rpc_handle_lines_put,
 	[RPC_JOBS] = rpc_handle_job_list,

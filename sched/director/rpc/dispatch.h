@@ -1,8 +1,4 @@
-/* Routes client requests to their handlers.
- *
- * Handlers run only on the active director. Each decodes its arguments and responds once:
- * immediately, or after a commit, fence or long poll. Held requests are bounded in number and
- * time. `request` and `reply` are borrowed for the call. */
+/* Routes client requests to their handlers. */
 #ifndef SCHED_DIRECTOR_RPC_DISPATCH_H
 #define SCHED_DIRECTOR_RPC_DISPATCH_H
 

@@ -7,15 +7,10 @@
 #ifndef SCHED_DIRECTOR_RPC_DRILL_H
 #define SCHED_DIRECTOR_RPC_DRILL_H
 
-#include "core/machine/outbox.h"
-#include "core/proto/rpc.h"
-#include "sched/director/model/pending_batch.h"
-
-struct director;
+#include "sched/director/rpc/handler.h"
 
 /* RPC_DRILL: start a drill or ask for its result. */
-void rpc_handle_drill(struct director *d, const struct rpc_request *request,
-		      const struct reply_target *reply, struct outbox *outbox);
+rpc_handler rpc_handle_drill;
 
 /* The drill's audit record has committed: respond and go silent. */
 void rpc_drill_committed(struct director *d, const struct commit_action *action,

@@ -4,12 +4,8 @@
 #ifndef SCHED_DIRECTOR_RPC_EXPLAIN_H
 #define SCHED_DIRECTOR_RPC_EXPLAIN_H
 
-#include "core/machine/outbox.h"
-#include "core/proto/rpc.h"
-#include "sched/director/model/pending_batch.h"
 #include "sched/director/placement/placement.h"
-
-struct director;
+#include "sched/director/rpc/handler.h"
 
 /* Respond with one row per worker, starting with those that could run the job now or later.
  * Every row repeats `summary`; without workers there is one row with only that. */
@@ -18,11 +14,9 @@ void rpc_list_candidates(struct director *d, const struct rpc_request *request,
 			 const struct reply_target *reply, struct outbox *outbox);
 
 /* RPC_PLAN: where a job would run if it were next in the queue. */
-void rpc_handle_plan(struct director *d, const struct rpc_request *request,
-		     const struct reply_target *reply, struct outbox *outbox);
+rpc_handler rpc_handle_plan;
 
 /* RPC_JOB_EXPLAIN: what a job is doing and, if it is queued, why each worker does not take it. */
-void rpc_handle_job_explain(struct director *d, const struct rpc_request *request,
-			    const struct reply_target *reply, struct outbox *outbox);
+rpc_handler rpc_handle_job_explain;
 
 #endif

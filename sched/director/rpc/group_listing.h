@@ -2,15 +2,10 @@
 #ifndef SCHED_DIRECTOR_RPC_GROUP_LISTING_H
 #define SCHED_DIRECTOR_RPC_GROUP_LISTING_H
 
-#include "core/machine/outbox.h"
-#include "core/proto/rpc.h"
-#include "sched/director/model/pending_batch.h"
-
-struct director;
+#include "sched/director/rpc/handler.h"
 
 /* RPC_GROUPS: `all`, then the others by name. */
-void rpc_list_groups(struct director *d, const struct rpc_request *request,
-		     const struct reply_target *reply, struct outbox *outbox);
+rpc_handler rpc_list_groups;
 
 /* RPC_GROUP. The group must exist. */
 void rpc_list_group_workers(struct director *d, const struct rpc_request *request, const char *name,

@@ -2,18 +2,12 @@
 #ifndef SCHED_DIRECTOR_RPC_GROUPS_H
 #define SCHED_DIRECTOR_RPC_GROUPS_H
 
-#include "core/machine/outbox.h"
-#include "core/proto/rpc.h"
-#include "sched/director/model/pending_batch.h"
-
-struct director;
+#include "sched/director/rpc/handler.h"
 
 /* RPC_GROUP_SET: create a group, or update some of its fields. */
-void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
-			  const struct reply_target *reply, struct outbox *outbox);
+rpc_handler rpc_handle_group_set;
 
 /* RPC_GROUP and RPC_GROUP_REMOVE. */
-void rpc_handle_group(struct director *d, const struct rpc_request *request,
-		      const struct reply_target *reply, struct outbox *outbox);
+rpc_handler rpc_handle_group;
 
 #endif

@@ -8,6 +8,7 @@
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/invites.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/reply.h"
 
 #define SECOND_US UINT64_C(1000000)
 

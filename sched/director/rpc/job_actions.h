@@ -7,19 +7,13 @@
 #ifndef SCHED_DIRECTOR_RPC_JOB_ACTIONS_H
 #define SCHED_DIRECTOR_RPC_JOB_ACTIONS_H
 
-#include "core/machine/outbox.h"
-#include "core/proto/rpc.h"
-#include "sched/director/model/pending_batch.h"
-
-struct director;
+#include "sched/director/rpc/handler.h"
 
 /* RPC_JOB_CANCEL. */
-void rpc_handle_job_cancel(struct director *d, const struct rpc_request *request,
-			   const struct reply_target *reply, struct outbox *outbox);
+rpc_handler rpc_handle_job_cancel;
 
 /* RPC_JOB_ACTION: every action except cancel. */
-void rpc_handle_job_action(struct director *d, const struct rpc_request *request,
-			   const struct reply_target *reply, struct outbox *outbox);
+rpc_handler rpc_handle_job_action;
 
 /* Run the actions that waited for their job's batch. Call after a batch has committed or failed. */
 void rpc_job_actions_run_deferred(struct director *d, struct outbox *outbox);

@@ -2,22 +2,15 @@
 #ifndef SCHED_DIRECTOR_RPC_JOB_QUERIES_H
 #define SCHED_DIRECTOR_RPC_JOB_QUERIES_H
 
-#include "core/machine/outbox.h"
-#include "core/proto/rpc.h"
-#include "sched/director/model/pending_batch.h"
-
-struct director;
+#include "sched/director/rpc/handler.h"
 
 /* RPC_JOBS: see job_listing.h. */
-void rpc_handle_job_list(struct director *d, const struct rpc_request *request,
-			 const struct reply_target *reply, struct outbox *outbox);
+rpc_handler rpc_handle_job_list;
 
 /* RPC_JOB and RPC_JOB_STEPS. */
-void rpc_handle_job_show(struct director *d, const struct rpc_request *request,
-			 const struct reply_target *reply, struct outbox *outbox);
+rpc_handler rpc_handle_job_show;
 
 /* RPC_JOB_WAIT: a long poll on the job's status. */
-void rpc_handle_job_wait(struct director *d, const struct rpc_request *request,
-			 const struct reply_target *reply, struct outbox *outbox);
+rpc_handler rpc_handle_job_wait;
 
 #endif

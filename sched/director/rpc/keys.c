@@ -7,6 +7,7 @@
 #include "core/proto/credentials.h"
 #include "sched/api/keys.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/reply.h"
 
 #define SECOND_US UINT64_C(1000000)
 

@@ -4,12 +4,8 @@
 
 #include <stdint.h>
 
-#include "core/machine/outbox.h"
-#include "core/proto/rpc.h"
-#include "sched/director/model/pending_batch.h"
+#include "sched/director/rpc/handler.h"
 #include "sched/job/submit_request.h"
-
-struct director;
 
 struct submit_origin {
 	uint32_t author_uid; /* wrote the specification; see authorize_job_spec() */
@@ -23,9 +19,7 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 		    const struct submit_origin *origin, struct outbox *outbox);
 
 /* RPC_SUBMIT. */
-void rpc_handle_submit(struct director *d, const struct rpc_request *request,
-		       const struct reply_target *reply, struct outbox *outbox);
-void rpc_handle_lines_put(struct director *d, const struct rpc_request *request,
-			  const struct reply_target *reply, struct outbox *outbox);
+rpc_handler rpc_handle_submit;
+rpc_handler rpc_handle_lines_put;
 
 #endif

@@ -2,14 +2,9 @@
 #ifndef SCHED_DIRECTOR_RPC_WORKER_LISTING_H
 #define SCHED_DIRECTOR_RPC_WORKER_LISTING_H
 
-#include "core/machine/outbox.h"
-#include "core/proto/rpc.h"
-#include "sched/director/model/pending_batch.h"
-
-struct director;
+#include "sched/director/rpc/handler.h"
 
 /* RPC_WORKERS, ordered by id. */
-void rpc_list_workers(struct director *d, const struct rpc_request *request,
-		      const struct reply_target *reply, struct outbox *outbox);
+rpc_handler rpc_list_workers;
 
 #endif
