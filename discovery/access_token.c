@@ -1,6 +1,7 @@
 /* Validation and expiry of cached bearer tokens. */
 #include "discovery/access_token.h"
 
+#include "core/base/bytes_ops.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 
@@ -42,9 +43,9 @@ bool access_token_set(struct access_token *token, struct bytes value, struct byt
 	if (value.len == 0 || value.len > FETCH_VALUE_MAX)
 		return false;
 	buffer_clear(&token->header);
-	must(buffer_append(&token->header, BYTES("Authorization: Bearer ")) == OK);
-	must(buffer_append(&token->header, value) == OK);
-	must(buffer_append(&token->header, bytes_of("", 1)) == OK);
+	buffer_must_append(&token->header, BYTES("Authorization: Bearer "));
+	buffer_must_append(&token->header, value);
+	buffer_must_append(&token->header, bytes_of("", 1));
 	token->expires_us = now_us + parse_seconds(expires_in) * 1000000;
 	if (token->expires_us < now_us + REFRESH_MARGIN_US + MIN_USE_US)
 		token->expires_us = now_us + REFRESH_MARGIN_US + MIN_USE_US;

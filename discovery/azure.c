@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/config/config.h"
 #include "core/proto/node_info.h"
@@ -292,8 +293,8 @@ static void handle_page(struct azure *a, struct poller *poller, struct fetch_res
 			entry.tag_mask |= 1u << (value.path_index - FIELD_TAG);
 		if (value.path_index == FIELD_NEXT_LINK && value.text.len > 0) {
 			buffer_clear(&a->next_link);
-			must(buffer_append(&a->next_link, value.text) == OK);
-			must(buffer_append(&a->next_link, bytes_of("", 1)) == OK);
+			buffer_must_append(&a->next_link, value.text);
+			buffer_must_append(&a->next_link, bytes_of("", 1));
 		}
 	}
 	report_entry(a, poller, &entry);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 
 #define METADATA_TIMEOUT_MS 5000u
@@ -140,11 +141,8 @@ static bool set_if_empty(struct bytes text, char out[CLOUD_NAME_MAX + 1])
 {
 	if (out[0])
 		return true; /* keep the configured value */
-	if (text.len == 0 || text.len > CLOUD_NAME_MAX)
-		return false;
-	memcpy(out, text.data, text.len);
-	out[text.len] = '\0';
-	return true;
+	return text.len > 0 && text.len <= CLOUD_NAME_MAX &&
+	       bytes_to_string(text, out, CLOUD_NAME_MAX + 1);
 }
 
 bool azure_identity_handle_response(struct azure_identity *a, struct poller *poller,

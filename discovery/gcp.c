@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/config/config.h"
 #include "core/proto/node_info.h"
@@ -221,7 +222,7 @@ static void handle_page(struct gcp *g, struct poller *poller, struct fetch_respo
 			entry.warning_text = value.text;
 		if (value.path_index == FIELD_PAGE_TOKEN) {
 			buffer_clear(&g->page_token);
-			must(buffer_append(&g->page_token, value.text) == OK);
+			buffer_must_append(&g->page_token, value.text);
 		}
 	}
 	report_entry(g, poller, &entry);

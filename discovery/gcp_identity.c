@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 
 #define METADATA_TIMEOUT_MS 5000u
@@ -54,11 +55,8 @@ static bool copy_last_segment(struct bytes text, char out[CLOUD_NAME_MAX + 1])
 
 	if (slash)
 		text = bytes_of(slash + 1, text.len - (size_t)(slash + 1 - text.data));
-	if (text.len == 0 || text.len > CLOUD_NAME_MAX)
-		return false;
-	memcpy(out, text.data, text.len);
-	out[text.len] = '\0';
-	return true;
+	return text.len > 0 && text.len <= CLOUD_NAME_MAX &&
+	       bytes_to_string(text, out, CLOUD_NAME_MAX + 1);
 }
 
 /* True for HTTP 200 from a real metadata server. Otherwise fails the poll. */

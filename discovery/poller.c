@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/backoff.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/node_info.h"
@@ -256,10 +257,8 @@ void poller_retry_after(struct poller *poller, struct bytes seconds)
 	char text[8];
 	uint32_t value;
 
-	if (seconds.len == 0 || seconds.len >= sizeof(text))
+	if (seconds.len == 0 || !bytes_to_string(seconds, text, sizeof(text)))
 		return;
-	memcpy(text, seconds.data, seconds.len);
-	text[seconds.len] = '\0';
 	if (text_to_u32(text, &value) == OK)
 		poller_delay(poller,
 			     value > RETRY_AFTER_MAX_MS / 1000 ? RETRY_AFTER_MAX_MS : value * 1000);
@@ -353,10 +352,8 @@ bool poller_add_address(struct poller *poller, struct bytes ip, uint8_t roles)
 	char text[ADDR_TEXT_LEN];
 	struct addr addr;
 
-	if (ip.len == 0 || ip.len >= sizeof(text))
+	if (ip.len == 0 || !bytes_to_string(ip, text, sizeof(text)))
 		return false;
-	memcpy(text, ip.data, ip.len);
-	text[ip.len] = '\0';
 	if (addr_parse(text, poller->config->default_port, &addr) != OK)
 		return false;
 	/* Skip unusable addresses. A dual-stack host is reached through this node's address

@@ -1,6 +1,8 @@
 /* Trimming, unquoting and splitting of values that people write. */
 #include "core/base/text_value.h"
 
+#include "core/base/bytes_ops.h"
+
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
 
 /* The last two come from text that was copied from a web page. */
@@ -14,15 +16,10 @@ static struct bytes skip(struct bytes text, size_t len)
 	return len ? bytes_of(text.data + len, text.len - len) : text;
 }
 
-static bool starts_with(struct bytes text, const char *prefix)
-{
-	return text.len >= strlen(prefix) && memcmp(text.data, prefix, strlen(prefix)) == 0;
-}
-
 static size_t leading_blank_len(struct bytes text)
 {
 	for (size_t i = 0; i < COUNT(blanks); i++)
-		if (starts_with(text, blanks[i]))
+		if (bytes_has_prefix(text, bytes_str(blanks[i])))
 			return strlen(blanks[i]);
 	return 0;
 }
@@ -32,7 +29,8 @@ static size_t trailing_blank_len(struct bytes text)
 	for (size_t i = 0; i < COUNT(blanks); i++) {
 		size_t len = strlen(blanks[i]);
 
-		if (text.len >= len && starts_with(skip(text, text.len - len), blanks[i]))
+		if (text.len >= len &&
+		    bytes_has_prefix(skip(text, text.len - len), bytes_str(blanks[i])))
 			return len;
 	}
 	return 0;
@@ -53,7 +51,7 @@ struct bytes text_trim(struct bytes text)
 static size_t quoted_len(struct bytes text, struct bytes *content)
 {
 	for (size_t i = 0; i < COUNT(quotes); i++) {
-		if (!starts_with(text, quotes[i].open))
+		if (!bytes_has_prefix(text, bytes_str(quotes[i].open)))
 			continue;
 		const size_t quote_len = strlen(quotes[i].open);
 		const struct bytes rest = skip(text, quote_len);
@@ -114,7 +112,7 @@ bool text_list_next(struct bytes *rest, enum text_list_separator separator, stru
 		len++;
 	*item = text_plain(bytes_of(text.data, len));
 	*rest = text_trim(skip(text, len));
-	if (starts_with(*rest, ","))
+	if (bytes_has_prefix(*rest, bytes_str(",")))
 		*rest = skip(*rest, 1);
 	return true;
 }

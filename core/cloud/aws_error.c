@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 
 #define CLOCK_SKEW_MAX_US 240000000 /* AWS rejects signatures that are 5 minutes off */
@@ -32,9 +33,8 @@ static int64_t clock_skew_us(uint64_t wall_us, struct bytes date)
 	char text[40] = "";
 	uint64_t server_us;
 
-	if (date.len == 0 || date.len >= sizeof(text))
+	if (date.len == 0 || !bytes_to_string(date, text, sizeof(text)))
 		return 0;
-	memcpy(text, date.data, date.len);
 	if (text_to_time(text, &server_us) != OK)
 		return 0;
 	return (int64_t)wall_us - (int64_t)server_us;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 
@@ -26,11 +27,7 @@ static bool is_safe_value(struct bytes text, size_t size)
 
 bool aws_copy_checked(struct bytes from, char *to, size_t size)
 {
-	if (!is_safe_value(from, size))
-		return false;
-	memcpy(to, from.data, from.len);
-	to[from.len] = '\0';
-	return true;
+	return is_safe_value(from, size) && bytes_to_string(from, to, size);
 }
 
 /* Store all of the credentials, or none if any part is invalid. Without a readable expiration they

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/config/config_internal.h"
 #include "core/proto/node_info.h"
@@ -21,10 +22,8 @@ enum err config_parse_group(struct bytes item, uint32_t port, struct addr *out)
 	char text[ADDR_TEXT_LEN];
 	struct addr a;
 
-	if (item.len >= sizeof(text))
+	if (!bytes_to_string(item, text, sizeof(text)))
 		return ERR_MALFORMED;
-	memcpy(text, item.data, item.len);
-	text[item.len] = '\0';
 	if (addr_parse(text, 0, &a) != OK || a.port != 0 ||
 	    (a.family == ADDR_V4 ? (a.ip[0] & 0xf0) != 0xe0 : a.ip[0] != 0xff))
 		return ERR_MALFORMED;

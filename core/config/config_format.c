@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/config/config_internal.h"
@@ -77,7 +78,7 @@ static const char *value_text(const struct config *c, enum setting_id id, struct
 {
 	buffer_clear(b);
 	must(config_format_value(c, id, b) == OK);
-	must(buffer_append(b, bytes_of("", 1)) == OK);
+	buffer_must_append(b, bytes_of("", 1));
 	return (const char *)b->data;
 }
 

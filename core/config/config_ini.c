@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/suggest.h"
 #include "core/base/text_file.h"
 #include "core/base/text_value.h"
@@ -20,11 +21,7 @@ static const char *const *sections(void)
 /* Copy `text` into a string, truncating it to fit. */
 static const char *copy_string(struct bytes text, char *out, size_t size)
 {
-	size_t len = text.len < size - 1 ? text.len : size - 1;
-
-	if (len)
-		memcpy(out, text.data, len);
-	out[len] = '\0';
+	bytes_to_string(text, out, size);
 	return out;
 }
 

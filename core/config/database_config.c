@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/config/host_spec.h"
 #include "core/proto/node_info.h"
 
@@ -14,29 +15,20 @@ bool config_uses_database(const struct config *c)
 	       ((c->role & ROLE_SCHEDULER) || (c->discovery & DISCOVER_STORE));
 }
 
-static bool strip_prefix(struct bytes *text, struct bytes prefix)
-{
-	if (text->len < prefix.len || memcmp(text->data, prefix.data, prefix.len) != 0)
-		return false;
-	*text = bytes_of(text->data + prefix.len, text->len - prefix.len);
-	return true;
-}
-
 enum err config_etcd_url(const struct config *c, struct bytes host, struct etcd_url *out)
 {
 	bool tls = c->etcd_ca_file[0] || c->etcd_cert_file[0];
 	char text[CONFIG_HOST_MAX + 1] = "";
 	struct host_spec spec;
 
-	if (strip_prefix(&host, BYTES("https://")))
+	if (bytes_strip_prefix(&host, BYTES("https://")))
 		tls = true;
-	else if (strip_prefix(&host, BYTES("http://")))
+	else if (bytes_strip_prefix(&host, BYTES("http://")))
 		tls = false;
 	if (host.len > 0 && host.data[host.len - 1] == '/')
 		host.len--;
-	if (host.len >= sizeof(text))
+	if (!bytes_to_string(host, text, sizeof(text)))
 		return ERR_TOO_BIG;
-	memcpy(text, host.data, host.len);
 	if (host_spec_parse(text, ETCD_CLIENT_PORT, &spec) != OK || host_spec_is_srv(&spec))
 		return ERR_MALFORMED;
 	(void)snprintf(out->s, sizeof(out->s), "%s://%s", tls ? "https" : "http",

@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 
 /* inih's line buffer also holds "\r\n" and the terminator. */
@@ -33,18 +34,9 @@ static void reject(struct parser *p, const char *error)
 	emit(p, (struct ini_entry){.kind = INI_INVALID, .error = error});
 }
 
-static bool is_blank(uint8_t c)
+static struct bytes trim(struct bytes text)
 {
-	return c == ' ' || c == '\t' || c == '\r';
-}
-
-static struct bytes trim(struct bytes t)
-{
-	while (t.len > 0 && is_blank(t.data[0]))
-		t = bytes_of(t.data + 1, t.len - 1);
-	while (t.len > 0 && is_blank(t.data[t.len - 1]))
-		t.len--;
-	return t;
+	return bytes_trim(text, " \t\r");
 }
 
 /* inih truncates section names to 49 bytes, does not report empty or repeated sections and ignores
@@ -108,12 +100,10 @@ static int emit_value(void *parser, const char *section, const char *name, const
 
 enum err ini_read(struct bytes text, ini_visit *visit, void *context)
 {
-	static const uint8_t bom[] = {0xef, 0xbb, 0xbf};
 	struct parser p = {.unread = text, .visit = visit, .context = context};
 
 	must(text.len <= INT_MAX - LINE_OVERHEAD);
-	if (text.len >= sizeof(bom) && memcmp(text.data, bom, sizeof(bom)) == 0)
-		p.unread = bytes_of(text.data + sizeof(bom), text.len - sizeof(bom));
+	bytes_strip_prefix(&p.unread, BYTES("\xef\xbb\xbf"));
 	ini_allow_bom = false;
 	ini_allow_inline_comments = false;
 	ini_allow_multiline = false;

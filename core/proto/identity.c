@@ -5,6 +5,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 
 #define SECRET_LEN      32u
@@ -30,15 +31,6 @@ static bool next_line(struct bytes *file, struct bytes *line)
 		return false;
 	*line = bytes_of(file->data, (size_t)(end - file->data));
 	*file = bytes_of(end + 1, file->len - line->len - 1);
-	return true;
-}
-
-/* If `line` starts with `prefix`, remove it and return true. */
-static bool strip_prefix(struct bytes *line, struct bytes prefix)
-{
-	if (line->len < prefix.len || !bytes_equal(bytes_of(line->data, prefix.len), prefix))
-		return false;
-	*line = bytes_of(line->data + prefix.len, line->len - prefix.len);
 	return true;
 }
 
@@ -213,9 +205,9 @@ static enum err keys_decode(struct bytes file, struct keyring *ring)
 
 		if (has_store_key || !next_line(&file, &line))
 			return ERR_MALFORMED;
-		if (strip_prefix(&line, BYTES("key ")))
+		if (bytes_strip_prefix(&line, BYTES("key ")))
 			err = add_key(ring, line);
-		else if (strip_prefix(&line, BYTES("store "))) {
+		else if (bytes_strip_prefix(&line, BYTES("store "))) {
 			err = hex_decode(line, ring->store_key);
 			has_store_key = true;
 		}
@@ -237,7 +229,7 @@ enum err keyring_decode(struct bytes file, struct keyring *ring)
 
 	if (!next_line(&file, &line) || !bytes_equal(line, BYTES(KEYRING_HEADER)))
 		return ERR_MALFORMED;
-	if (!next_line(&file, &line) || !strip_prefix(&line, BYTES("cluster ")))
+	if (!next_line(&file, &line) || !bytes_strip_prefix(&line, BYTES("cluster ")))
 		return ERR_MALFORMED;
 	err = set_cluster_id(&result, line);
 	if (err == OK)

@@ -2,6 +2,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
+#include "core/base/bytes_ops.h"
 #include "net/fetch/extract.h"
 
 static void emit_scalar(struct extractor *extractor, const json_t *value)
@@ -48,12 +49,11 @@ static void walk(struct extractor *extractor, json_t *value)
 
 void extract_json(struct extractor *extractor, struct bytes document)
 {
-	const struct bytes bom = BYTES("\xef\xbb\xbf"); /* some servers send a byte order mark */
 	json_error_t error;
 	json_t *root;
 
-	if (document.len >= bom.len && memcmp(document.data, bom.data, bom.len) == 0)
-		document = bytes_of(document.data + bom.len, document.len - bom.len);
+	/* Some servers send a byte order mark. */
+	bytes_strip_prefix(&document, BYTES("\xef\xbb\xbf"));
 	if (document.len > FETCH_JSON_MAX) {
 		extract_fail(extractor, ERR_TOO_BIG, "the response is larger than %u MiB",
 			     FETCH_JSON_MAX >> 20);

@@ -4,22 +4,9 @@
 #include <string.h>
 #include <strings.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "net/fetch/extract.h"
-
-static bool is_space(uint8_t c)
-{
-	return c == ' ' || c == '\t' || c == '\r';
-}
-
-static struct bytes trimmed(struct bytes text)
-{
-	while (text.len > 0 && is_space(text.data[0]))
-		text = bytes_of(text.data + 1, text.len - 1);
-	while (text.len > 0 && is_space(text.data[text.len - 1]))
-		text.len--;
-	return text;
-}
 
 /* Match a "Name: value" line against the "@name" paths, ignoring case. */
 static void extract_header(struct extractor *extractor, const struct fetch_request *request,
@@ -36,7 +23,7 @@ static void extract_header(struct extractor *extractor, const struct fetch_reque
 		if (name[0] == '@' && strlen(name + 1) == len &&
 		    strncasecmp(name + 1, (const char *)line.data, len) == 0)
 			extract_emit(extractor, i,
-				     trimmed(bytes_of(colon + 1, line.len - len - 1)));
+				     bytes_trim(bytes_of(colon + 1, line.len - len - 1), " \t\r"));
 	}
 }
 

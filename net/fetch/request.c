@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 
@@ -81,31 +82,21 @@ void fetch_task_fail(struct fetch_task *task, enum err err, const char *format, 
 	text_sanitize(task->error, false);
 }
 
-static bool is_space(uint8_t c)
-{
-	return c == ' ' || (c >= '\t' && c <= '\r');
-}
-
 bool fetch_task_read_file(struct fetch_task *task, struct buffer *out)
 {
 	int fd = open(task->request.file, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	uint8_t text[FETCH_VALUE_MAX + 1];
 	ssize_t n = fd < 0 ? -1 : read(fd, text, sizeof(text));
-	size_t from = 0, to = n > 0 ? (size_t)n : 0;
+	const struct bytes token = bytes_trim(bytes_of(text, n > 0 ? (size_t)n : 0), " \t\n\v\f\r");
 
 	if (n < 0)
 		fetch_task_fail(task, ERR_IO, "cannot read %s: %s", task->request.file,
 				strerror(errno));
 	if (fd >= 0)
 		close(fd);
-	while (from < to && is_space(text[from]))
-		from++;
-	while (to > from && is_space(text[to - 1]))
-		to--;
-	if (n >= 0 && from == to)
+	if (n >= 0 && token.len == 0)
 		fetch_task_fail(task, ERR_NOT_FOUND, "%s is empty", task->request.file);
-	if (n > (ssize_t)FETCH_VALUE_MAX ||
-	    buffer_append(out, bytes_of(text + from, to - from)) != OK)
+	if (n > (ssize_t)FETCH_VALUE_MAX || buffer_append(out, token) != OK)
 		fetch_task_fail(task, ERR_TOO_BIG, "%s is too large for a token",
 				task->request.file);
 	return !task->done;

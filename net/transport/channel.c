@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/proto/credentials.h"
 #include "core/proto/node_info.h"
@@ -132,30 +133,17 @@ static void record_end(struct buffer *out, size_t record_offset)
 	put_u16(out->data + record_offset, (uint16_t)len);
 }
 
-static enum err fill_record_buffer(struct channel *c, struct bytes *in, size_t len)
-{
-	size_t missing = len > c->record.len ? len - c->record.len : 0;
-
-	if (missing > in->len)
-		missing = in->len;
-	enum err err = buffer_append(&c->record, bytes_of(in->data, missing));
-	if (err)
-		return err;
-	*in = bytes_of(in->data + missing, in->len - missing);
-	return c->record.len < len ? ERR_TRUNCATED : OK;
-}
-
 /* Buffer one record. Returns OK once it is complete, or ERR_TRUNCATED if `in` ran out first. */
 static enum err read_record(struct channel *c, struct bytes *in, size_t max)
 {
-	enum err err = fill_record_buffer(c, in, RECORD_HEADER_LEN);
+	enum err err = buffer_fill(&c->record, in, RECORD_HEADER_LEN);
 
 	if (err)
 		return err;
 	size_t len = get_u16(c->record.data);
 	if (len > max)
 		return ERR_TOO_BIG;
-	return fill_record_buffer(c, in, RECORD_HEADER_LEN + len);
+	return buffer_fill(&c->record, in, RECORD_HEADER_LEN + len);
 }
 
 static struct bytes record_body(const struct channel *c)

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 
 #define RETAINED_CAPACITY (16u << 10) /* A read buffer larger than this is freed after use. */
@@ -60,20 +61,6 @@ static void parse_frame(const uint8_t *pos, struct frame *out)
 	out->body = bytes_of(pos + FRAME_HEADER_LEN, get_u32(pos));
 }
 
-/* Move bytes from `in` until `len` are buffered. Returns ERR_TRUNCATED if `in` runs out first. */
-static enum err fill_buffer(struct frame_reader *reader, struct bytes *in, size_t len)
-{
-	size_t missing = len > reader->buffered.len ? len - reader->buffered.len : 0;
-
-	if (missing > in->len)
-		missing = in->len;
-	enum err err = buffer_append(&reader->buffered, bytes_of(in->data, missing));
-	if (err)
-		return err;
-	*in = bytes_of(in->data + missing, in->len - missing);
-	return reader->buffered.len < len ? ERR_TRUNCATED : OK;
-}
-
 static void reset_buffer(struct frame_reader *reader)
 {
 	reader->delivered = false;
@@ -114,12 +101,12 @@ enum err frame_reader_next(struct frame_reader *reader, struct bytes *in, struct
 	if (reader->buffered.len == 0 && (err = read_in_place(reader, in, out)) != ERR_TRUNCATED)
 		return err;
 
-	if ((err = fill_buffer(reader, in, LENGTH_FIELD_LEN)))
+	if ((err = buffer_fill(&reader->buffered, in, LENGTH_FIELD_LEN)))
 		goto incomplete;
 	uint32_t len = get_u32(reader->buffered.data);
 	if (len > reader->buffered.limit - FRAME_HEADER_LEN)
 		return reader->err = ERR_TOO_BIG;
-	if ((err = fill_buffer(reader, in, FRAME_HEADER_LEN + len)))
+	if ((err = buffer_fill(&reader->buffered, in, FRAME_HEADER_LEN + len)))
 		goto incomplete;
 	parse_frame(reader->buffered.data, out);
 	reader->delivered = true;

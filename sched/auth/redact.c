@@ -1,7 +1,7 @@
 /* Redaction of job files. */
 #include "sched/auth/redact.h"
 
-#include "core/base/must.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/text_value.h"
 #include "core/config/ini.h"
 
@@ -9,13 +9,6 @@ struct redaction {
 	const uint8_t *copied; /* the end of the input that has been handled */
 	struct buffer *out;
 };
-
-static void append(struct redaction *r, struct bytes text)
-{
-	enum err err = buffer_append(r->out, text);
-
-	must(err == OK);
-}
 
 /* A comment may be a disabled `env` line, so it ends at its second `=`. */
 static void copy_line(struct redaction *r, struct bytes line)
@@ -26,9 +19,9 @@ static void copy_line(struct redaction *r, struct bytes line)
 		(void)bytes_split(line, '=', &value);
 		(void)bytes_split(value, '=', &value);
 	}
-	append(r, bytes_of(line.data, line.len - value.len));
+	buffer_must_append(r->out, bytes_of(line.data, line.len - value.len));
 	if (value.len > 0)
-		append(r, BYTES("*"));
+		buffer_must_append(r->out, BYTES("*"));
 }
 
 static void copy_until(struct redaction *r, const uint8_t *end)
@@ -40,7 +33,7 @@ static void copy_until(struct redaction *r, const uint8_t *end)
 
 		copy_line(r, line);
 		if (line.data + line.len < end)
-			append(r, BYTES("\n"));
+			buffer_must_append(r->out, BYTES("\n"));
 	}
 }
 
@@ -56,7 +49,7 @@ static enum err visit(void *context, const struct ini_entry *entry)
 	(void)bytes_split(entry->value, '=', &value);
 	if (value.len > 0) {
 		copy_until(r, value.data);
-		append(r, BYTES("*"));
+		buffer_must_append(r->out, BYTES("*"));
 		r->copied = value.data + value.len;
 	}
 	return OK;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/bytes.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/base/text_value.h"
@@ -22,9 +23,8 @@ static enum err parse_number(struct bytes *left, uint8_t delimiter, uint32_t *ou
 	struct bytes digits = bytes_split(*left, delimiter, left);
 	char text[16] = "";
 
-	if (digits.len == 0 || digits.len >= sizeof(text))
+	if (digits.len == 0 || !bytes_to_string(digits, text, sizeof(text)))
 		return ERR_USAGE;
-	memcpy(text, digits.data, digits.len);
 	return text_to_u32(text, out);
 }
 
@@ -135,9 +135,9 @@ static enum err parse_item(struct bytes item, struct job_array *out)
 {
 	char text[40] = "";
 
-	if (item.len == 0 || item.len >= sizeof(text) || memchr(item.data, 0, item.len))
+	if (item.len == 0 || !bytes_to_string(item, text, sizeof(text)) ||
+	    memchr(item.data, 0, item.len))
 		return ERR_USAGE;
-	memcpy(text, item.data, item.len);
 	return job_array_parse(text, out);
 }
 

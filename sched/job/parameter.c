@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
-#include "core/base/must.h"
 #include "core/base/suggest.h"
 #include "core/base/text.h"
 #include "core/base/text_value.h"
@@ -101,10 +101,8 @@ static bool matches_type(const struct parameter *param, struct bytes value)
 
 	if (param->type == PARAMETER_TEXT)
 		return true;
-	if (value.len == 0 || value.len >= sizeof(text))
+	if (value.len == 0 || !bytes_to_string(value, text, sizeof(text)))
 		return false;
-	memcpy(text, value.data, value.len);
-	text[value.len] = '\0';
 	return param->type == PARAMETER_NUMBER ? text_to_u64(text, &number) == OK
 					       : text_to_bool(text, &boolean) == OK;
 }
@@ -153,9 +151,9 @@ static struct bytes canonical_value(const struct parameter *param, struct bytes 
 	char text[8] = "";
 	bool boolean;
 
-	if (param->type != PARAMETER_BOOL || value.len == 0 || value.len >= sizeof(text))
+	if (param->type != PARAMETER_BOOL || value.len == 0 ||
+	    !bytes_to_string(value, text, sizeof(text)))
 		return value;
-	memcpy(text, value.data, value.len);
 	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++)
 		if (!strcmp(text, words[i]))
 			return value;

@@ -5,16 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
-
-static void copy_text(struct bytes text, char out[HOST_LOAD_TEXT_MAX + 1])
-{
-	size_t len = text.len < HOST_LOAD_TEXT_MAX ? text.len : HOST_LOAD_TEXT_MAX;
-
-	if (len)
-		memcpy(out, text.data, len);
-	out[len] = '\0';
-}
 
 /* The first line is `cpu user nice system idle iowait irq softirq steal ...`. */
 void host_load_update_cpu(struct host_load *load, struct bytes text)
@@ -22,7 +14,7 @@ void host_load_update_cpu(struct host_load *load, struct bytes text)
 	char line[HOST_LOAD_TEXT_MAX + 1];
 	uint64_t ticks[8], total_ticks = 0, idle_ticks;
 
-	copy_text(text, line);
+	bytes_to_string(text, line, sizeof(line));
 	if (sscanf(line,
 		   "cpu %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64
 		   " %" SCNu64 " %" SCNu64,
@@ -47,7 +39,7 @@ void host_load_update_memory(struct host_load *load, struct bytes text)
 	uint64_t total, available;
 	const char *match;
 
-	copy_text(text, lines);
+	bytes_to_string(text, lines, sizeof(lines));
 	match = strstr(lines, "MemAvailable:");
 	if (!match || sscanf(match, "MemAvailable: %" SCNu64, &available) != 1 ||
 	    sscanf(lines, "MemTotal: %" SCNu64, &total) != 1 || total == 0 || available > total)

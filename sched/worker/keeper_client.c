@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/backoff.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/worker/device_env.h"
 #include "sched/worker/internal.h"
@@ -147,18 +148,13 @@ void keeper_client_kill(struct worker *w, struct spool_entry *entry, struct outb
 
 /* --- Spawning --- */
 
-static bool starts_with(struct bytes text, const char *name)
-{
-	size_t len = strlen(name);
-
-	return text.len >= len && memcmp(text.data, name, len) == 0;
-}
-
 /* The WITAN_ variables that the director sets, for calendar runs and array elements. */
 static bool is_director_variable(struct bytes entry)
 {
-	return starts_with(entry, "WITAN_SCHEDULED=") || starts_with(entry, "WITAN_INDEX=") ||
-	       starts_with(entry, "WITAN_ARRAY=") || starts_with(entry, "WITAN_LINE=");
+	return bytes_has_prefix(entry, bytes_str("WITAN_SCHEDULED=")) ||
+	       bytes_has_prefix(entry, bytes_str("WITAN_INDEX=")) ||
+	       bytes_has_prefix(entry, bytes_str("WITAN_ARRAY=")) ||
+	       bytes_has_prefix(entry, bytes_str("WITAN_LINE="));
 }
 
 /* Encode the assignment's variables, except those that the worker sets, and return their number.
@@ -174,12 +170,12 @@ static uint32_t encode_job_env(struct pack *p, const struct assignment *assignme
 	for (uint32_t i = 0; i < count; i++) {
 		struct bytes entry = unpack_text(&u, JOB_TEXT_MAX);
 
-		if (starts_with(entry, "WITAN_") && !is_director_variable(entry))
+		if (bytes_has_prefix(entry, bytes_str("WITAN_")) && !is_director_variable(entry))
 			continue;
-		if (starts_with(entry, GPU_VARIABLE) &&
+		if (bytes_has_prefix(entry, bytes_str(GPU_VARIABLE)) &&
 		    resource_set_find(&assignment->resources, RESOURCE_GPU))
 			continue;
-		if (found != NULL && starts_with(entry, name))
+		if (found != NULL && bytes_has_prefix(entry, bytes_str(name)))
 			*found = true;
 		if (p != NULL)
 			pack_text(p, entry);

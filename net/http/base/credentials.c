@@ -3,21 +3,14 @@
 
 #include <strings.h>
 
-static struct bytes trim(struct bytes text)
-{
-	while (text.len > 0 && text.data[0] == ' ')
-		text = bytes_of(text.data + 1, text.len - 1);
-	while (text.len > 0 && text.data[text.len - 1] == ' ')
-		text.len--;
-	return text;
-}
+#include "core/base/bytes_ops.h"
 
 static struct bytes find_cookie(const char *header, const char *name)
 {
 	struct bytes rest = bytes_str(header ? header : ""), value;
 
 	while (rest.len > 0) {
-		struct bytes pair = trim(bytes_split(rest, ';', &rest));
+		struct bytes pair = bytes_trim(bytes_split(rest, ';', &rest), " ");
 
 		if (bytes_equal(bytes_split(pair, '=', &value), bytes_str(name)))
 			return value;
@@ -32,7 +25,7 @@ bool credentials_extract(struct exchange *x, const char *cookie_name)
 
 	/* Another scheme may be meant for a proxy in front of us. */
 	if (authorization && strncasecmp(authorization, scheme, strlen(scheme)) == 0) {
-		x->token = trim(bytes_str(authorization + strlen(scheme)));
+		x->token = bytes_trim(bytes_str(authorization + strlen(scheme)), " ");
 		return true;
 	}
 	struct bytes cookie = find_cookie(exchange_header(x, "Cookie"), cookie_name);

@@ -1,6 +1,8 @@
 /* Decodes PROXY headers, and the list of peers that send them. */
 #include "net/http/base/proxy_header.h"
 
+#include "core/base/bytes_ops.h"
+
 #define SIGNATURE "\r\n\r\n\0\r\nQUIT\n"
 
 enum { COMMAND_AT = 12, FAMILY_AT = 13, LENGTH_AT = 14, ADDRESSES_AT = 16 };
@@ -46,9 +48,8 @@ static bool parse_range(struct bytes item, struct cidr *range)
 {
 	char text[ADDR_TEXT_LEN] = "";
 
-	if (item.len >= sizeof text)
+	if (!bytes_to_string(item, text, sizeof(text)))
 		return false;
-	memcpy(text, item.data, item.len);
 	return cidr_parse(text, range) == OK;
 }
 

@@ -9,6 +9,8 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#include "core/base/bytes_ops.h"
+
 #define SCALAR_SIZE   32u
 #define SERIAL_SIZE   16u
 #define DNS_NAME_MAX  253u
@@ -116,9 +118,8 @@ static bool parse_ip(struct bytes name, struct addr *addr)
 {
 	char text[ADDR_TEXT_LEN] = "";
 
-	if (name.len == 0 || name.len >= sizeof text)
+	if (name.len == 0 || !bytes_to_string(name, text, sizeof(text)))
 		return false;
-	memcpy(text, name.data, name.len);
 	return addr_parse(text, 0, addr) == OK && addr->port == 0;
 }
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/store/encryption.h"
 #include "sched/store/raft/crc.h"
@@ -59,13 +60,6 @@ void snapshot_writer_fini(struct snapshot_writer *w)
 	w->frozen = NULL;
 }
 
-static void append(struct buffer *to, struct bytes data)
-{
-	enum err err = buffer_append(to, data);
-
-	must(err == OK);
-}
-
 static void encode_record(struct snapshot_writer *w, struct buffer *out, uint8_t type,
 			  struct bytes body)
 {
@@ -77,8 +71,8 @@ static void encode_record(struct snapshot_writer *w, struct buffer *out, uint8_t
 	crc = crc32c(0, bytes_of(header, 4));
 	crc = crc32c(crc, bytes_of(header + 8, 1));
 	put_u32(header + 4, crc32c(crc, body));
-	append(out, bytes_of(header, sizeof(header)));
-	append(out, body);
+	buffer_must_append(out, bytes_of(header, sizeof(header)));
+	buffer_must_append(out, body);
 	if (w->tag_key != NULL)
 		store_tag_extend(&w->tag, w->tag_key, body);
 }
@@ -97,7 +91,7 @@ static void encode_header(struct snapshot_writer *w, struct buffer *out)
 	put_u64(fixed + 28, header->index);
 	put_u64(fixed + 36, header->epoch.term);
 	put_u64(fixed + 44, header->voters_index);
-	append(&body, bytes_of(fixed, sizeof(fixed)));
+	buffer_must_append(&body, bytes_of(fixed, sizeof(fixed)));
 	err = voters_encode(&header->voters, &body);
 	must(err == OK);
 	encode_record(w, out, RECORD_HEADER, buffer_bytes(&body));
@@ -111,9 +105,9 @@ static void encode_row(void *context, struct bytes key, struct bytes value)
 
 	put_u32(header, (uint32_t)key.len);
 	put_u32(header + 4, (uint32_t)value.len);
-	append(plain, bytes_of(header, sizeof(header)));
-	append(plain, key);
-	append(plain, value);
+	buffer_must_append(plain, bytes_of(header, sizeof(header)));
+	buffer_must_append(plain, key);
+	buffer_must_append(plain, value);
 }
 
 /* Move about one chunk of rows out of the frozen map. Returns false when it is empty. Releasing

@@ -3,6 +3,7 @@
 
 #include <sodium.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 
 _Static_assert((DATABASE_VALUE_MAX + 2) / 3 * 4 <= FETCH_VALUE_MAX, "a record must fit a value");
@@ -12,9 +13,7 @@ _Static_assert((FETCH_VALUE_MAX + 1024) * DATABASE_PAGE_MAX <= FETCH_RESPONSE_MA
 static void copy_key(char to[DATABASE_KEY_MAX + 1], struct bytes key)
 {
 	must(key.len <= DATABASE_KEY_MAX);
-	if (key.len > 0)
-		memcpy(to, key.data, key.len);
-	to[key.len] = '\0';
+	bytes_to_string(key, to, DATABASE_KEY_MAX + 1);
 }
 
 struct page_query page_query_make(const struct database_request *request)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/store/raft/crc.h"
 #include "sched/store/raft/voters.h"
@@ -65,13 +66,6 @@ void wal_delete(struct wal *w, struct outbox *outbox)
 
 /* ---- writing ---- */
 
-static void append(struct buffer *to, struct bytes data)
-{
-	enum err err = buffer_append(to, data);
-
-	must(err == OK);
-}
-
 /* finish_records fills in the group offset and the CRC later. */
 static void encode_record_header(struct buffer *to, enum wal_type type, size_t body)
 {
@@ -79,7 +73,7 @@ static void encode_record_header(struct buffer *to, enum wal_type type, size_t b
 
 	put_u32(header, (uint32_t)(5 + body));
 	header[8] = (uint8_t)type;
-	append(to, bytes_of(header, sizeof(header)));
+	buffer_must_append(to, bytes_of(header, sizeof(header)));
 }
 
 static void encode_state(struct buffer *to, const struct wal_state *state)
@@ -91,13 +85,14 @@ static void encode_state(struct buffer *to, const struct wal_state *state)
 	memcpy(body + 16, state->vote.b, 16);
 	put_u64(body + 32, state->boot);
 	encode_record_header(to, WAL_STATE, sizeof(body));
-	append(to, bytes_of(body, sizeof(body)));
+	buffer_must_append(to, bytes_of(body, sizeof(body)));
 }
 
 static void encode_proposal(struct buffer *to, const struct wal *w)
 {
 	encode_record_header(to, WAL_PROPOSAL, (size_t)w->proposal_count * sizeof(struct id));
-	append(to, bytes_of(w->proposal, (size_t)w->proposal_count * sizeof(struct id)));
+	buffer_must_append(to,
+			   bytes_of(w->proposal, (size_t)w->proposal_count * sizeof(struct id)));
 }
 
 static void encode_generation(struct buffer *to, enum wal_type type, const struct generation *gen)
@@ -111,7 +106,7 @@ static void encode_generation(struct buffer *to, enum wal_type type, const struc
 		must(err == OK);
 	}
 	encode_record_header(to, type, body.len);
-	append(to, buffer_bytes(&body));
+	buffer_must_append(to, buffer_bytes(&body));
 	buffer_fini(&body);
 }
 
@@ -151,8 +146,8 @@ void wal_append_entry(struct wal *w, const struct raft_entry *entry)
 	put_u64(header + 8, entry->term);
 	header[16] = (uint8_t)entry->kind;
 	encode_record_header(&w->pending, WAL_ENTRY, sizeof(header) + entry->body.len);
-	append(&w->pending, bytes_of(header, sizeof(header)));
-	append(&w->pending, entry->body);
+	buffer_must_append(&w->pending, bytes_of(header, sizeof(header)));
+	buffer_must_append(&w->pending, entry->body);
 	if (entry->index < w->pending_first_index)
 		w->pending_first_index = entry->index;
 	w->next_index = entry->index + 1;
@@ -166,7 +161,7 @@ void wal_append_base(struct wal *w, uint64_t index, uint64_t term)
 	put_u64(body, index);
 	put_u64(body + 8, term);
 	encode_record_header(&w->pending, WAL_BASE, sizeof(body));
-	append(&w->pending, bytes_of(body, sizeof(body)));
+	buffer_must_append(&w->pending, bytes_of(body, sizeof(body)));
 	if (index + 1 < w->pending_first_index)
 		w->pending_first_index = index + 1;
 	w->next_index = index + 1;
@@ -202,7 +197,7 @@ static void begin_file(struct wal *w)
 	put_u32(header + 56, previous_end);
 	put_u32(header + 60, crc32c(0, bytes_of(header, 60)));
 	buffer_clear(&w->inflight);
-	append(&w->inflight, bytes_of(header, sizeof(header)));
+	buffer_must_append(&w->inflight, bytes_of(header, sizeof(header)));
 	encode_state(&w->inflight, &w->state);
 	if (w->proposal_count > 0)
 		encode_proposal(&w->inflight, w);
@@ -210,7 +205,7 @@ static void begin_file(struct wal *w)
 		encode_generation(&w->inflight, WAL_GENERATION, &w->generation);
 	if (w->rival.number > 0)
 		encode_generation(&w->inflight, WAL_RIVAL, &w->rival);
-	append(&w->inflight, buffer_bytes(&w->pending));
+	buffer_must_append(&w->inflight, buffer_bytes(&w->pending));
 	buffer_clear(&w->pending);
 }
 
