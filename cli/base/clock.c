@@ -1,12 +1,9 @@
 /* Monotonic clock. */
 #include "cli/base/clock.h"
 
-#include <time.h>
+#include "core/os/clock.h"
 
 int64_t monotonic_ms(void)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
+	return (int64_t)(clock_read_us(CLOCK_MONOTONIC) / 1000);
 }

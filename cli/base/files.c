@@ -9,6 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/os/fd.h"
+
 static enum err err_from_errno(int errnum)
 {
 	switch (errnum) {
@@ -30,36 +32,20 @@ static enum err err_from_errno(int errnum)
 enum err file_read(const char *path, struct buffer *out)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	enum err err = OK;
 
 	if (fd < 0)
 		return err_from_errno(errno);
-	while (!err) {
-		uint8_t chunk[4096];
-		ssize_t n = read(fd, chunk, sizeof(chunk));
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0)
-			err = err_from_errno(errno);
-		if (n <= 0)
-			break;
-		err = buffer_append(out, bytes_of(chunk, (size_t)n)) ? ERR_TOO_BIG : OK;
-	}
-	close(fd);
-	return err;
+	const bool is_complete = fd_read_all(fd, out);
+
+	fd_close(fd);
+	if (is_complete)
+		return OK;
+	return errno == EFBIG ? ERR_TOO_BIG : err_from_errno(errno);
 }
 
 static enum err write_and_sync(int fd, struct bytes text)
 {
-	while (text.len) {
-		ssize_t n = write(fd, text.data, text.len);
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0)
-			return err_from_errno(errno);
-		text = bytes_of(text.data + n, text.len - (size_t)n);
-	}
-	return fsync(fd) == 0 ? OK : err_from_errno(errno);
+	return fd_write_all(fd, text) && fsync(fd) == 0 ? OK : err_from_errno(errno);
 }
 
 enum err file_write(const char *path, struct bytes text, mode_t mode, gid_t group)

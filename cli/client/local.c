@@ -9,7 +9,6 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "cli/base/clock.h"
@@ -17,6 +16,7 @@
 #include "cli/client/https_process.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "core/os/fd.h"
 #include "core/proto/frame_types.h"
 
 #define READ_CHUNK                   65536u
@@ -46,9 +46,7 @@ static int connect_to(const char *path)
 	memcpy(address.sun_path, path, strlen(path) + 1);
 	if (connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0)
 		return fd;
-	int saved_errno = errno;
-	close(fd);
-	errno = saved_errno;
+	fd_close(fd);
 	return -1;
 }
 

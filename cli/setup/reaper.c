@@ -9,6 +9,8 @@
 #include <sys/types.h>
 #include <unistd.h>
 
+#include "core/os/fd.h"
+
 /* Return the parent's pid, or 0 if the process is gone. The command name may itself contain `)`. */
 static long parent_of(const char *pid)
 {
@@ -16,12 +18,7 @@ static long parent_of(const char *pid)
 	long parent = 0;
 
 	snprintf(path, sizeof(path), "/proc/%.20s/stat", pid);
-	FILE *f = fopen(path, "re");
-	if (!f)
-		return 0;
-	size_t len = fread(text, 1, sizeof(text) - 1, f);
-	fclose(f);
-	text[len] = '\0';
+	read_file_string(path, text, sizeof(text));
 	const char *name_end = strrchr(text, ')');
 	return name_end && sscanf(name_end, ") %*c %ld", &parent) == 1 ? parent : 0;
 }

@@ -1,9 +1,7 @@
 /* The system clocks, in microseconds. */
 #include "core/os/clock.h"
 
-#include <time.h>
-
-static uint64_t clock_us(clockid_t clock_id)
+uint64_t clock_read_us(clockid_t clock_id)
 {
 	struct timespec t;
 
@@ -13,10 +11,10 @@ static uint64_t clock_us(clockid_t clock_id)
 
 uint64_t clock_now_us(void)
 {
-	return clock_us(CLOCK_BOOTTIME);
+	return clock_read_us(CLOCK_BOOTTIME);
 }
 
 uint64_t clock_wall_us(void)
 {
-	return clock_us(CLOCK_REALTIME);
+	return clock_read_us(CLOCK_REALTIME);
 }

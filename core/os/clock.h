@@ -3,7 +3,9 @@
 #define CORE_OS_CLOCK_H
 
 #include <stdint.h>
+#include <time.h>
 
+uint64_t clock_read_us(clockid_t clock_id);
 uint64_t clock_now_us(void);  /* CLOCK_BOOTTIME, which keeps running during suspend */
 uint64_t clock_wall_us(void); /* CLOCK_REALTIME */
 

@@ -7,19 +7,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/os/clock.h"
 
-uint64_t clock_ms(void)
+static uint64_t clock_ms(void)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+	return clock_read_us(CLOCK_MONOTONIC) / 1000;
 }
 
 struct fetch_task *fetch_task_open(uint64_t token, struct bytes encoded)

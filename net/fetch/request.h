@@ -15,7 +15,7 @@ struct fetch_task {
 	uint64_t token;
 	struct buffer encoded, strings; /* storage that `request` points into */
 	struct fetch_request request;
-	uint64_t deadline_ms;        /* on the clock_ms clock */
+	uint64_t deadline_ms;        /* CLOCK_MONOTONIC */
 	struct buffer headers, body; /* the response received so far */
 	struct fetch_http *http;     /* at most one of `http` and `command` is set */
 	struct fetch_command *command;
@@ -25,9 +25,6 @@ struct fetch_task {
 	bool tls_failed;
 	char error[FETCH_ERROR_MAX];
 };
-
-/* CLOCK_MONOTONIC in milliseconds. */
-uint64_t clock_ms(void);
 
 /* Copy and decode a request. Returns NULL if it is invalid. */
 struct fetch_task *fetch_task_open(uint64_t token, struct bytes encoded);

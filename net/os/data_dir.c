@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/os/fd.h"
 #include "net/os/safe_path.h"
 #include "net/os/sockaddr.h"
 #include "net/os/wal_prealloc.h"
@@ -122,9 +123,7 @@ static int open_file(struct data_dir *dir, const char *name)
 	if (dir_fd < 0)
 		return -1;
 	int fd = openat(dir_fd, leaf, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
-	int saved_errno = errno;
-	close(dir_fd);
-	errno = saved_errno;
+	fd_close(dir_fd);
 	return fd;
 }
 
@@ -276,27 +275,13 @@ enum err data_dir_truncate(struct data_dir *dir, struct file_cache *cache, const
 	return OK;
 }
 
-static enum err write_all(int fd, struct bytes body)
-{
-	while (body.len > 0) {
-		ssize_t n = write(fd, body.data, body.len);
-
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n <= 0)
-			return n < 0 ? err_from_file_errno(errno) : ERR_IO;
-		body = bytes_of(body.data + n, body.len - (size_t)n);
-	}
-	return OK;
-}
-
 /* Fast path for a lazy put: write a new or empty file in place. A partial write then destroys no
  * earlier content. */
 static bool write_if_empty(int dir_fd, const char *leaf, struct bytes body)
 {
 	int fd = openat(dir_fd, leaf, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	struct stat st;
-	bool done = fd >= 0 && fstat(fd, &st) == 0 && st.st_size == 0 && write_all(fd, body) == OK;
+	bool done = fd >= 0 && fstat(fd, &st) == 0 && st.st_size == 0 && fd_write_all(fd, body);
 
 	if (fd >= 0)
 		close(fd);
@@ -314,7 +299,7 @@ static enum err replace_atomically(int dir_fd, const char *leaf, struct bytes bo
 			0600);
 	if (fd < 0)
 		return err_from_file_errno(errno);
-	enum err err = write_all(fd, body);
+	enum err err = fd_write_all(fd, body) ? OK : err_from_file_errno(errno);
 	if (err == OK && sync && fdatasync(fd) < 0)
 		err = err_from_file_errno(errno);
 	close(fd);
@@ -426,19 +411,17 @@ enum err data_dir_read(struct data_dir *dir, const char *name, uint64_t offset, 
 	if (dir_fd < 0)
 		return err_from_file_errno(errno);
 	int fd = openat(dir_fd, leaf, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
-	int saved_errno = errno;
-	close(dir_fd);
+	fd_close(dir_fd);
 	if (fd < 0)
-		return err_from_file_errno(saved_errno);
+		return err_from_file_errno(errno);
 	while (total < len) {
 		ssize_t n = pread(fd, to + total, len - total, (off_t)(offset + total));
 
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0) {
-			saved_errno = errno;
-			close(fd);
-			return err_from_file_errno(saved_errno);
+			fd_close(fd);
+			return err_from_file_errno(errno);
 		}
 		if (n == 0)
 			break;
@@ -588,15 +571,13 @@ static enum err disk_list(void *self, const char *directory,
 	if (parent < 0)
 		return errno == ENOENT ? OK : err_from_file_errno(errno);
 	int fd = openat(parent, leaf, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-	int saved_errno = errno;
-	close(parent);
+	fd_close(parent);
 	if (fd < 0)
-		return saved_errno == ENOENT ? OK : err_from_file_errno(saved_errno);
+		return errno == ENOENT ? OK : err_from_file_errno(errno);
 	int count = scandirat(fd, ".", &entries, is_visible, compare_names);
-	saved_errno = errno;
-	close(fd);
+	fd_close(fd);
 	if (count < 0)
-		return err_from_file_errno(saved_errno);
+		return err_from_file_errno(errno);
 	for (int i = 0; i < count; i++) {
 		callback(context, entries[i]->d_name);
 		free(entries[i]);

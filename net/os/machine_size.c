@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/os/fd.h"
+
 #define CGROUP_ROOT "/sys/fs/cgroup"
 
 /* The number at position `index` in a control file. Returns 0 for `max`, -1 or a missing file. */
@@ -17,13 +19,9 @@ static uint64_t read_limit(const char *directory, const char *name, uint32_t ind
 	long long value = 0;
 
 	snprintf(path, sizeof(path), "%s/%s", directory, name);
-	FILE *file = fopen(path, "re");
-	if (!file)
-		return 0;
-	if (fgets(line, sizeof(line), file))
-		for (uint32_t i = 0; i <= index; i++)
-			value = strtoll(next, &next, 10);
-	fclose(file);
+	read_file_string(path, line, sizeof(line));
+	for (uint32_t i = 0; i <= index; i++)
+		value = strtoll(next, &next, 10);
 	return value > 0 ? (uint64_t)value : 0;
 }
 

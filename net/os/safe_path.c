@@ -119,18 +119,26 @@ static int force_open_dir(int dir_fd, const char *name)
 	return subdir_fd;
 }
 
-static void remove_children(struct removal *removal, int dir_fd, uint32_t depth)
+/* A stream of all entries, which leaves `dir_fd` open. NULL on failure. */
+static DIR *open_stream(int dir_fd)
 {
 	int dup_fd = fcntl(dir_fd, F_DUPFD_CLOEXEC, 0);
 	DIR *dir = dup_fd < 0 ? NULL : fdopendir(dup_fd);
+
+	if (dir != NULL)
+		rewinddir(dir);
+	else if (dup_fd >= 0)
+		close(dup_fd);
+	return dir;
+}
+
+static void remove_children(struct removal *removal, int dir_fd, uint32_t depth)
+{
+	DIR *dir = open_stream(dir_fd);
 	struct dirent *entry;
 
-	if (dir == NULL) {
-		if (dup_fd >= 0)
-			close(dup_fd);
+	if (dir == NULL)
 		return;
-	}
-	rewinddir(dir);
 	while ((entry = readdir(dir)) != NULL)
 		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
 			remove_entry(removal, dir_fd, entry->d_name, depth);
@@ -196,16 +204,11 @@ static bool is_leftover(const char *name)
 
 static void remove_leftovers(int dir_fd, uint32_t depth)
 {
-	int dup_fd = fcntl(dir_fd, F_DUPFD_CLOEXEC, 0);
-	DIR *dir = dup_fd < 0 ? NULL : fdopendir(dup_fd);
+	DIR *dir = open_stream(dir_fd);
 	struct dirent *entry;
 
-	if (dir == NULL) {
-		if (dup_fd >= 0)
-			close(dup_fd);
+	if (dir == NULL)
 		return;
-	}
-	rewinddir(dir);
 	while ((entry = readdir(dir)) != NULL) {
 		if (is_leftover(entry->d_name)) {
 			safe_path_remove(dir_fd, entry->d_name);

@@ -18,6 +18,7 @@
 #include "core/base/must.h"
 #include "core/machine/outbox.h"
 #include "core/os/clock.h"
+#include "core/os/fd.h"
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
 #include "net/os/log_queue.h"
@@ -349,13 +350,11 @@ static void raise_file_limit(void)
 static bool read_hex_id(const char *path, uint8_t out[16])
 {
 	char text[64];
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	const ssize_t len = read_file_start(path, text, sizeof text);
 	uint32_t digits = 0;
 
-	if (fd < 0)
+	if (len < 0)
 		return false;
-	ssize_t len = read(fd, text, sizeof text);
-	close(fd);
 	memset(out, 0, 16);
 	for (ssize_t i = 0; i < len && digits < 32; i++) {
 		char c = text[i];

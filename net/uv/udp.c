@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/os/fd.h"
 #include "net/os/sockaddr.h"
 
 /* Large enough to absorb a burst, such as a thousand members joining, while the loop is busy. */
@@ -51,9 +52,7 @@ static int udp_bind(struct addr *addr)
 		*addr = addr_with_port(*addr, sockaddr_to_addr(&sa.any).port);
 		return fd;
 	}
-	int saved_errno = errno;
-	close(fd);
-	errno = saved_errno;
+	fd_close(fd);
 	return -1;
 }
 

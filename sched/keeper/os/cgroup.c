@@ -17,6 +17,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "core/os/fd.h"
 #include "sched/keeper/os/file_owner.h"
 
 #define MODE_USABLE 0755
@@ -106,9 +107,7 @@ bool cgroup_write(int cgroup_fd, const char *file, const char *format, ...)
 	if (fd < 0)
 		return false;
 	bool written = write(fd, text, (size_t)len) == len;
-	int saved_errno = errno;
-	close(fd);
-	errno = saved_errno;
+	fd_close(fd);
 	return written;
 }
 
@@ -116,15 +115,8 @@ bool cgroup_read(const char *cgroup, const char *file, char *out, size_t size)
 {
 	char path[KEEPER_TEXT_MAX + 32];
 
-	out[0] = '\0';
 	snprintf(path, sizeof(path), "%s/%s", cgroup, file);
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return false;
-	ssize_t len = read(fd, out, size - 1);
-	close(fd);
-	out[len > 0 ? len : 0] = '\0';
-	return true;
+	return read_file_string(path, out, size);
 }
 
 /* The value of `key` in a file of `KEY VALUE` lines, or `otherwise`. */

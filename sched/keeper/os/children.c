@@ -18,6 +18,7 @@
 #include "core/base/limits.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "core/os/fd.h"
 #include "sched/keeper/os/cgroup.h"
 #include "sched/keeper/os/dir_pool.h"
 #include "sched/keeper/os/exec.h"
@@ -98,16 +99,12 @@ struct children {
 struct children *children_open(const char *user, const char *cgroup, const char **error)
 {
 	struct children *c = calloc(1, sizeof(*c));
-	char proc_cgroup[4096] = "";
-	int fd = open("/proc/self/cgroup", O_RDONLY | O_CLOEXEC);
-	ssize_t len = fd < 0 ? 0 : read(fd, proc_cgroup, sizeof(proc_cgroup) - 1);
+	char proc_cgroup[4096];
 
 	must(c != NULL);
 	LIST_INIT(&c->running);
 	LIST_INIT(&c->polled);
-	if (fd >= 0)
-		close(fd);
-	proc_cgroup[len > 0 ? len : 0] = '\0';
+	read_file_string("/proc/self/cgroup", proc_cgroup, sizeof(proc_cgroup));
 	controllers_init(&c->controllers, cgroup, "/sys/fs/cgroup", proc_cgroup);
 	c->sampler = usage_sampler_open();
 	c->launcher = launcher_open(user, &c->controllers, error);

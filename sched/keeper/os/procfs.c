@@ -9,34 +9,16 @@
 #include <unistd.h>
 
 #include "core/base/grow.h"
-#include "core/base/must.h"
+#include "core/os/fd.h"
 
 #define INITIAL_CAPACITY 256u
-
-static size_t read_file(const char *path, char *out, size_t size)
-{
-	size_t len = 0;
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		return 0;
-	while (len < size) {
-		ssize_t received = read(fd, out + len, size - len);
-
-		if (received <= 0)
-			break;
-		len += (size_t)received;
-	}
-	close(fd);
-	return len;
-}
 
 void procfs_read_text(int32_t pid, const char *file, char *out, size_t size)
 {
 	char path[64];
 
 	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, file);
-	out[read_file(path, out, size - 1)] = '\0';
+	read_file_string(path, out, size);
 }
 
 /* Fields of /proc/PID/stat, numbered as in proc(5). */
@@ -205,7 +187,9 @@ size_t procfs_read_environment(int32_t pid, char *out, size_t size)
 	char path[64];
 
 	snprintf(path, sizeof(path), "/proc/%d/environ", (int)pid);
-	return read_file(path, out, size);
+	const ssize_t len = read_file_start(path, out, size);
+
+	return len > 0 ? (size_t)len : 0;
 }
 
 bool procfs_environment_has(const char *environment, size_t len, const char *entry)

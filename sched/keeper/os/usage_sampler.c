@@ -137,18 +137,10 @@ static void sample_all(struct usage_sampler *s)
 	free(trees);
 }
 
-static uint64_t read_clock_us(clockid_t clock)
-{
-	struct timespec time;
-
-	clock_gettime(clock, &time);
-	return (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_nsec / 1000;
-}
-
 /* A wait ends early only for a signal on `wakeup`. */
 static void wait_us(struct usage_sampler *s, uint64_t delay_us)
 {
-	const uint64_t until_us = read_clock_us(CLOCK_MONOTONIC) + delay_us;
+	const uint64_t until_us = clock_read_us(CLOCK_MONOTONIC) + delay_us;
 	const struct timespec until = {.tv_sec = (time_t)(until_us / 1000000),
 				       .tv_nsec = (long)(until_us % 1000000) * 1000};
 
@@ -184,10 +176,10 @@ static void *thread_main(void *argument)
 	while (!s->stopping) {
 		wait_for_jobs(s);
 		wait_us(s, rest_us > INTERVAL_MIN_US ? rest_us : INTERVAL_MIN_US);
-		const uint64_t cpu_before_us = read_clock_us(CLOCK_THREAD_CPUTIME_ID);
+		const uint64_t cpu_before_us = clock_read_us(CLOCK_THREAD_CPUTIME_ID);
 
 		sample_all(s);
-		rest_us = (read_clock_us(CLOCK_THREAD_CPUTIME_ID) - cpu_before_us) * REST_FACTOR;
+		rest_us = (clock_read_us(CLOCK_THREAD_CPUTIME_ID) - cpu_before_us) * REST_FACTOR;
 	}
 	pthread_mutex_unlock(&s->lock);
 	return NULL;

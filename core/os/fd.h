@@ -1,0 +1,23 @@
+/* Blocking I/O on descriptors. Reads and writes continue after a signal. */
+#ifndef CORE_OS_FD_H
+#define CORE_OS_FD_H
+
+#include <sys/types.h>
+
+#include "core/base/bytes.h"
+
+/* Returns false, with errno set, after an error. */
+MUST_USE bool fd_write_all(int fd, struct bytes data);
+/* Append up to the end of the file. Returns false, with errno set, after an error: EFBIG at the
+ * buffer's limit. */
+MUST_USE bool fd_read_all(int fd, struct buffer *out);
+/* Like close(), but keeps errno, for use after a call that may have failed. */
+void fd_close(int fd);
+
+/* Read the first `size` bytes of a file. Returns their number, or -1 if it cannot be opened. An
+ * error ends the data, as when the process behind a file in /proc exits. */
+ssize_t read_file_start(const char *path, char *out, size_t size);
+/* The same, as a string that is empty if the file cannot be opened. Returns false then. */
+bool read_file_string(const char *path, char *out, size_t size);
+
+#endif
