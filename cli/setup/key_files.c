@@ -163,28 +163,6 @@ int key_files_load_credentials_or_report(const struct config *c, const char *dat
 	return code == EXIT_OK ? code : fail(code, "%s%s%s", error, fix[0] ? ": " : "", fix);
 }
 
-int key_files_load_keyring(const struct config *c, const char *data_dir, struct keyring *ring,
-			   char error[CONFIG_ERROR_MAX], const char **fix)
-{
-	struct credentials credentials = {0};
-	const int code = key_files_load_credentials(c, data_dir, &credentials, error, fix);
-
-	if (code == EXIT_OK)
-		*ring = credentials.keyring;
-	credentials_wipe(&credentials);
-	return code;
-}
-
-int key_files_load_keyring_or_report(const struct config *c, const char *data_dir,
-				     struct keyring *ring)
-{
-	char error[CONFIG_ERROR_MAX];
-	const char *fix;
-	int code = key_files_load_keyring(c, data_dir, ring, error, &fix);
-
-	return code == EXIT_OK ? code : fail(code, "%s%s%s", error, fix[0] ? ": " : "", fix);
-}
-
 int key_files_refuse_demotion(const struct credentials *credentials, uint32_t roles,
 			      const char *data_dir)
 {

@@ -24,11 +24,6 @@ int key_files_load_credentials_or_report(const struct config *c, const char *dat
 int key_files_load_credentials(const struct config *c, const char *data_dir,
 			       struct credentials *out, char error[CONFIG_ERROR_MAX],
 			       const char **fix);
-/* Likewise, for only the cluster and store keys. */
-int key_files_load_keyring_or_report(const struct config *c, const char *data_dir,
-				     struct keyring *ring);
-int key_files_load_keyring(const struct config *c, const char *data_dir, struct keyring *ring,
-			   char error[CONFIG_ERROR_MAX], const char **fix);
 /* Refuse to run a worker with a scheduler's credentials. Reports the error; returns the exit code. */
 int key_files_refuse_demotion(const struct credentials *credentials, uint32_t roles,
 			      const char *data_dir);

@@ -12,14 +12,6 @@
 #include "core/proto/node_rpc.h"
 #include "net/http/base/limits.h"
 
-const char *exchange_query(const struct exchange *x, const char *name)
-{
-	for (uint32_t i = 0; i < x->query_count; i++)
-		if (strcmp(x->query[i].name, name) == 0)
-			return x->query[i].value;
-	return NULL;
-}
-
 const char *exchange_header(const struct exchange *x, const char *name)
 {
 	for (uint32_t i = 0; i < x->header_count; i++)

@@ -59,7 +59,6 @@ struct exchange {
 };
 
 /* The first value with this name, or NULL. Header names are case-insensitive. */
-const char *exchange_query(const struct exchange *x, const char *name);
 const char *exchange_header(const struct exchange *x, const char *name);
 /* Parse the body as a JSON object of bounded depth and size; an empty body or `null` counts as {}.
  * The caller owns the result. On bad input, responds with an error and returns NULL. */
