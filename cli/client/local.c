@@ -13,6 +13,7 @@
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
+#include "cli/base/retry.h"
 #include "cli/client/https_process.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
@@ -130,18 +131,17 @@ int client_connect(struct client *c, const struct config *config)
 
 bool client_reconnect(struct client *c, int timeout_ms)
 {
-	int64_t deadline_ms = monotonic_ms() + timeout_ms;
+	const struct retry retry = retry_begin(timeout_ms, c->remote ? REMOTE_RECONNECT_INTERVAL_MS
+								     : RECONNECT_INTERVAL_MS);
 
 	/* Do not spin on a server that claims to be ready but drops every request. */
 	if (c->remote)
 		poll(NULL, 0, RECONNECT_INTERVAL_MS);
 	while (reconnect_once(c) != EXIT_OK) {
-		if (monotonic_ms() >= deadline_ms || is_interrupted(c)) {
+		if (is_interrupted(c) || !retry_wait(&retry)) {
 			c->error_code = EXIT_UNAVAILABLE;
 			return false;
 		}
-		/* A signal may shorten the pause. */
-		poll(NULL, 0, c->remote ? REMOTE_RECONNECT_INTERVAL_MS : RECONNECT_INTERVAL_MS);
 	}
 	return true;
 }

@@ -1,9 +1,7 @@
 /* Building and sending the requests of `witan user` and `witan token`. */
 #include "cli/cmd/access_common.h"
 
-#include <poll.h>
-
-#include "cli/base/clock.h"
+#include "cli/base/retry.h"
 #include "core/base/must.h"
 
 #define RETRY_FOR_MS   10000
@@ -48,17 +46,14 @@ int access_call(struct command_context *ctx, enum rpc_method method,
 
 int access_call_encoded(struct command_context *ctx, enum rpc_method method, struct bytes arguments)
 {
-	const int64_t deadline_ms = monotonic_ms() + RETRY_FOR_MS;
+	const struct retry retry = retry_begin(RETRY_FOR_MS, RETRY_PAUSE_MS);
 	struct bytes body;
 	int code;
 
-	for (;;) {
+	do
 		code = client_call(ctx->client, method, id_none, arguments, FORWARD_TIMEOUT_MS,
 				   &body);
-		if (code != EXIT_NO_DIRECTOR || monotonic_ms() >= deadline_ms)
-			break;
-		(void)poll(NULL, 0, RETRY_PAUSE_MS);
-	}
+	while (code == EXIT_NO_DIRECTOR && retry_wait(&retry));
 	/* The arguments have been checked, so a node did not know the method. */
 	if (code == EXIT_USAGE)
 		return fail(code, "%s; if some nodes run an older version, upgrade them first",

@@ -1,18 +1,20 @@
 /* `witan certificate`: what a client needs in order to trust a scheduler. */
-#include <unistd.h>
 
+#include "cli/base/retry.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "core/base/text.h"
 #include "core/proto/https_status.h"
 
 /* A scheduler is ready slightly before its listener has a certificate. */
-#define START_POLLS   200
-#define START_POLL_US 50000
+#define START_TIMEOUT_MS 10000
+#define START_POLL_MS    50
 
 static int fetch_status(struct client *client, struct https_status *status)
 {
-	for (int i = 0; i < START_POLLS; i++) {
+	const struct retry retry = retry_begin(START_TIMEOUT_MS, START_POLL_MS);
+
+	do {
 		struct bytes body;
 		int code = client_call_or_fail(client, RPC_HTTPS_STATUS, RPC_NO_ARGUMENTS, &body);
 
@@ -28,8 +30,7 @@ static int fetch_status(struct client *client, struct https_status *status)
 		if (status->state == HTTPS_DISABLED)
 			return fail(EXIT_ERROR, "this node does not serve HTTPS; run the command "
 						"on a scheduler whose public_port is not 0");
-		usleep(START_POLL_US);
-	}
+	} while (retry_wait(&retry));
 	return fail(EXIT_TIMEOUT, "witan-http is still starting; see the scheduler's log");
 }
 

@@ -3,14 +3,13 @@
  * Nothing is written until a member, the contact, has completed a handshake with the invite's key.
  * The command then installs keys and configuration, starts the unit, and verifies membership and
  * ports from this machine. In secure mode the contact is a scheduler, and the keys come from it. */
-#include <poll.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/base/clock.h"
 #include "cli/base/files.h"
 #include "cli/base/prompt.h"
+#include "cli/base/retry.h"
 #include "cli/client/remote.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
@@ -323,18 +322,15 @@ static int choose_role(struct join *join)
 /* Waits out an election. */
 static int request_credentials(struct join *join, struct credentials *out)
 {
-	const int64_t deadline_ms = monotonic_ms() + JOIN_TIMEOUT_MS;
+	const struct retry retry = retry_begin(JOIN_TIMEOUT_MS, RETRY_PAUSE_MS);
 	struct identity identity;
 	int code = install_create_identity(&join->install, &identity);
 
 	if (code != EXIT_OK)
 		return code;
-	for (;;) {
+	do
 		code = enrol_request(&join->enrol, &identity, (uint8_t)join->config->role, out);
-		if (!enrol_may_retry(code) || monotonic_ms() >= deadline_ms)
-			break;
-		(void)poll(NULL, 0, RETRY_PAUSE_MS);
-	}
+	while (enrol_may_retry(code) && retry_wait(&retry));
 	identity_wipe(&identity);
 	return code == EXIT_OK ? code : fail_enrolment(join, code);
 }

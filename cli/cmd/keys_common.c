@@ -1,11 +1,11 @@
 /* Starts a change to the cluster's keys and follows it. */
 #include "cli/cmd/keys_common.h"
 
-#include <poll.h>
 #include <stdio.h>
 
 #include "cli/base/clock.h"
 #include "cli/base/prompt.h"
+#include "cli/base/retry.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 
@@ -39,18 +39,16 @@ const struct command_option keys_wait_options[] = {
 static int call(struct command_context *ctx, enum rpc_method method, struct bytes arguments,
 		struct bytes *body)
 {
-	const int64_t deadline_ms = monotonic_ms() + RETRY_FOR_MS;
+	const struct retry retry = retry_begin(RETRY_FOR_MS, POLL_MS);
 	struct client *c = ctx->client;
 	int code = c->lazy_config ? command_connect(ctx) : EXIT_OK;
 
 	if (code != EXIT_OK)
 		return code;
 	while ((code = client_call(c, method, id_none, arguments, REQUEST_TIMEOUT_MS, body))) {
-		if (monotonic_ms() >= deadline_ms ||
-		    !(c->fd < 0 ? client_reconnect(c, AGENT_RESTART_TIMEOUT_MS)
-				: client_is_retryable(code)))
+		if ((c->fd >= 0 && !client_is_retryable(code)) || !retry_wait(&retry) ||
+		    (c->fd < 0 && !client_reconnect(c, AGENT_RESTART_TIMEOUT_MS)))
 			return fail(code, "%s", c->error);
-		(void)poll(NULL, 0, POLL_MS);
 	}
 	return EXIT_OK;
 }
@@ -126,7 +124,7 @@ static int wait_for_nodes(struct command_context *ctx, const struct keys_request
 			  int64_t timeout_ms)
 {
 	struct progress progress = {.phase_since_ms = monotonic_ms()};
-	const int64_t deadline_ms = progress.phase_since_ms + timeout_ms;
+	const struct retry retry = retry_begin(timeout_ms, POLL_MS);
 
 	do {
 		struct bytes encoded;
@@ -139,8 +137,7 @@ static int wait_for_nodes(struct command_context *ctx, const struct keys_request
 		table_fini(&nodes);
 		if (complete)
 			return EXIT_OK;
-		(void)poll(NULL, 0, POLL_MS);
-	} while (monotonic_ms() < deadline_ms);
+	} while (retry_wait(&retry));
 	return fail(EXIT_TIMEOUT,
 		    "the change is committed, but not every node has confirmed it yet; see `witan "
 		    "keys`, or repeat the command with --force to go on without them");

@@ -1,11 +1,10 @@
 /* DescribeTable and CreateTable. The table's name was validated, and needs no escaping. */
 #include "cli/setup/dynamodb_table.h"
 
-#include <poll.h>
 #include <stdio.h>
 
-#include "cli/base/clock.h"
 #include "cli/base/fail.h"
+#include "cli/base/retry.h"
 
 /* DynamoDB usually takes a few seconds. */
 #define CREATE_TIMEOUT_MS 300000
@@ -79,7 +78,7 @@ static int create_table(struct database_client *client, const struct config *con
 
 int dynamodb_table_ensure(struct database_client *client, const struct config *config)
 {
-	const int64_t deadline_ms = monotonic_ms() + CREATE_TIMEOUT_MS;
+	const struct retry retry = retry_begin(CREATE_TIMEOUT_MS, POLL_INTERVAL_MS);
 	struct dynamodb_table table = dynamodb_table_describe(client, config);
 
 	if (table.result.status == DATABASE_NO_TABLE) {
@@ -92,12 +91,11 @@ int dynamodb_table_ensure(struct database_client *client, const struct config *c
 	/* DescribeTable is eventually consistent, and may not find a new table at first. */
 	while (table.result.status == DATABASE_NO_TABLE ||
 	       (table.result.status == DATABASE_OK && !table.ready && !table.problem)) {
-		if (monotonic_ms() > deadline_ms)
+		if (!retry_wait(&retry))
 			return fail(
 				EXIT_TIMEOUT,
 				"DynamoDB table %s is not ready after %d s; run this again later",
 				config->dynamodb_table, CREATE_TIMEOUT_MS / 1000);
-		poll(NULL, 0, POLL_INTERVAL_MS);
 		table = dynamodb_table_describe(client, config);
 	}
 	if (table.problem)

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <grp.h>
-#include <poll.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,15 +11,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
+#include "cli/base/retry.h"
 #include "cli/client/local.h"
 #include "cli/setup/address.h"
 #include "cli/setup/config_edit.h"
 #include "cli/setup/key_files.h"
 #include "core/base/limits.h"
-#include "core/base/must.h"
 #include "core/base/text_file.h"
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
@@ -330,17 +328,15 @@ int install_wait_for_status(const struct config *c,
 			    bool (*is_ready)(void *context, struct bytes status), void *context,
 			    int wait_ms, struct buffer *body)
 {
-	int64_t deadline_ms = monotonic_ms() + wait_ms;
+	const struct retry retry = retry_begin(wait_ms, POLL_INTERVAL_MS);
 	struct client client;
 
 	for (;;) {
 		int code = request_status(c, &client, body);
 		if (code == EXIT_OK && is_ready(context, buffer_bytes(body)))
 			return EXIT_OK;
-		if (monotonic_ms() < deadline_ms) {
-			poll(NULL, 0, POLL_INTERVAL_MS);
+		if (retry_wait(&retry))
 			continue;
-		}
 		if (code == EXIT_OK)
 			return EXIT_TIMEOUT;
 		const char *unit = c->role & ROLE_SCHEDULER ? "scheduler" : "worker";
