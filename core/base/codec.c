@@ -68,7 +68,6 @@ static uint32_t count_to_write(const struct codec_field *table, const void *mess
 	return needed;
 }
 
-/* NOLINTBEGIN(misc-no-recursion): as deep as the tables nest, whatever the input */
 static void pack_list(struct pack *p, const struct codec_field *field, const uint8_t *message)
 {
 	const uint32_t count = *(const uint32_t *)(const void *)(message + field->count_offset);
@@ -116,6 +115,9 @@ static void pack_field(struct pack *p, const struct codec_field *field, const ui
 	case CODEC_STR:
 		pack_str(p, member);
 		break;
+	case CODEC_STR_POINTER:
+		pack_str(p, *(const char *const *)member);
+		break;
 	case CODEC_TEXT:
 		pack_text(p, *(const struct bytes *)member);
 		break;
@@ -123,6 +125,7 @@ static void pack_field(struct pack *p, const struct codec_field *field, const ui
 		pack_bin(p, *(const struct bytes *)member);
 		break;
 	case CODEC_VERSION:
+	case CODEC_IGNORED:
 		pack_u64(p, field->max);
 		break;
 	case CODEC_RECORD:
@@ -244,6 +247,10 @@ static void unpack_field(struct unpack *u, const struct codec_field *field, uint
 	case CODEC_STR:
 		unpack_str(u, member, field->size);
 		break;
+	case CODEC_STR_POINTER:
+		*(const char **)member = (const char *)message + field->storage_offset;
+		unpack_str(u, (char *)message + field->storage_offset, field->size);
+		break;
 	case CODEC_TEXT:
 		*(struct bytes *)member = unpack_text(u, field->max);
 		break;
@@ -254,8 +261,11 @@ static void unpack_field(struct unpack *u, const struct codec_field *field, uint
 		unpack_fixed(u, member, field->size);
 		break;
 	case CODEC_VERSION:
-		if (unpack_u64(u) != field->max)
+		if (unpack_u32(u) != field->max)
 			unpack_fail(u, ERR_VERSION);
+		break;
+	case CODEC_IGNORED:
+		(void)unpack_u32(u);
 		break;
 	case CODEC_RECORD:
 		codec_unpack(u, field->table(), member);
@@ -281,6 +291,8 @@ static void set_absent(const struct codec_field *field, uint8_t *message)
 
 	if (field->kind == CODEC_U32)
 		*(uint32_t *)member = (uint32_t)field->if_absent;
+	else if (field->kind == CODEC_STR_POINTER)
+		*(const char **)member = "";
 	else if (field->kind == CODEC_LIST)
 		*(uint32_t *)(void *)(message + field->count_offset) = 0;
 	else if (is_field(field))
@@ -311,7 +323,6 @@ void codec_unpack(struct unpack *u, const struct codec_field *table, void *out)
 {
 	unpack_record(u, table, out);
 }
-/* NOLINTEND(misc-no-recursion) */
 
 enum err codec_decode(const struct codec_field *table, struct bytes body, void *out)
 {

@@ -34,7 +34,9 @@ enum codec_kind {
 	CODEC_TEXT,
 	CODEC_BIN,
 	CODEC_FIXED,
+	CODEC_STR_POINTER,
 	CODEC_VERSION,
+	CODEC_IGNORED,
 	CODEC_RECORD,
 	CODEC_LIST,
 	CODEC_CUSTOM,
@@ -64,6 +66,7 @@ struct codec_field {
 			void (*pack)(struct pack *p, const void *member);
 			void (*unpack)(struct unpack *u, void *member);
 		};
+		uint32_t storage_offset;
 		bool (*is_needed)(const void *message);
 	};
 };
@@ -78,7 +81,6 @@ void codec_pack(struct pack *p, const struct codec_field *table, const void *rec
 void codec_unpack(struct unpack *u, const struct codec_field *table, void *out);
 
 /* clang-format off */
-/* NOLINTBEGIN(bugprone-macro-parentheses,bugprone-sizeof-expression): arguments are types and members */
 
 /* Define name_table(), which returns the rows for `struct tag`. */
 #define CODEC_TABLE(name, tag, ...)                                                                \
@@ -148,6 +150,10 @@ void codec_unpack(struct unpack *u, const struct codec_field *table, void *out);
 #define FIELD_ENUM(member, count) {CODEC_ROW(CODEC_ENUM, member, unsigned *), .max = (count) - 1}
 /* A NUL-terminated string in a char array. */
 #define FIELD_STR(member) {CODEC_ROW(CODEC_STR, member, char (*)[])}
+/* The same through a `const char *`, which the decoder points at the char array `storage`. */
+#define FIELD_STR_POINTER(member, storage)                                                         \
+	{.kind = CODEC_STR_POINTER, .offset = CODEC_OFFSET(member, const char **),                 \
+	 .size = sizeof(CODEC_MEMBER(storage)), .storage_offset = CODEC_OFFSET(storage, char (*)[])}
 /* Text or binary data of at most `max_len` bytes. The decoded member borrows from the input. */
 #define FIELD_TEXT(member, max_len) {CODEC_ROW(CODEC_TEXT, member, struct bytes *), .max = (max_len)}
 #define FIELD_BIN(member, max_len)  {CODEC_ROW(CODEC_BIN, member, struct bytes *), .max = (max_len)}
@@ -155,6 +161,8 @@ void codec_unpack(struct unpack *u, const struct codec_field *table, void *out);
 #define FIELD_FIXED(member) {CODEC_ROW(CODEC_FIXED, member, uint8_t (*)[])}
 /* A format version, which has no member. Any other number is ERR_VERSION. */
 #define FIELD_VERSION(number) {.kind = CODEC_VERSION, .max = (number)}
+/* A number that is written, and that the decoder does not use. */
+#define FIELD_IGNORED(number) {.kind = CODEC_IGNORED, .max = (number)}
 /* A `struct tag` as a nested array, described by tag_table(). */
 #define FIELD_RECORD(member, tag) {CODEC_ROW(CODEC_RECORD, member, struct tag *), .table = tag##_table}
 /* An array of such records, of which the first `count_member` are in use. */
@@ -165,6 +173,10 @@ void codec_unpack(struct unpack *u, const struct codec_field *table, void *out);
 #define FIELD_CUSTOM(member, type_name)                                                            \
 	{CODEC_ROW(CODEC_CUSTOM, member, type_name##_member *), .pack = type_name##_pack_member,   \
 	 .unpack = type_name##_unpack_member}
+/* The same for a value that involves several members: the type is the message itself. */
+#define FIELD_OF_MESSAGE(type_name)                                                                \
+	{.kind = _Generic((codec_struct *)0, type_name##_member *: CODEC_CUSTOM),                  \
+	 .pack = type_name##_pack_member, .unpack = type_name##_unpack_member}
 
 /* For pack_fn(p, const type *) and unpack_fn(u, type *). */
 #define CODEC_TYPE(type_name, type, pack_fn, unpack_fn)                                            \
@@ -172,10 +184,11 @@ void codec_unpack(struct unpack *u, const struct codec_field *table, void *out);
 /* For pack_fn(p, type) and type unpack_fn(u). */
 #define CODEC_VALUE_TYPE(type_name, type, pack_fn, unpack_fn)                                      \
 	CODEC_ADAPTERS(type_name, type, pack_fn(p, *value), *value = unpack_fn(u))
+/* For any two expressions in `p` or `u`, and `type *value`. */
 #define CODEC_ADAPTERS(type_name, type, pack_call, unpack_call)                                    \
 	static inline void type_name##_pack_member(struct pack *p, const void *member)             \
 	{                                                                                          \
-		const type *value = member;                                                        \
+		type const *value = member;                                                        \
 		pack_call;                                                                         \
 	}                                                                                          \
 	static inline void type_name##_unpack_member(struct unpack *u, void *member)               \
@@ -196,7 +209,6 @@ void codec_unpack(struct unpack *u, const struct codec_field *table, void *out);
 /* As the last row: accept bytes after the array, as some released decoders do. */
 #define ALLOW_TRAILING_BYTES {.kind = CODEC_END_UNCHECKED}
 
-/* NOLINTEND(bugprone-macro-parentheses,bugprone-sizeof-expression) */
 /* clang-format on */
 
 #endif
