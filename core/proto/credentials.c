@@ -4,6 +4,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "core/base/codec.h"
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
@@ -11,7 +12,6 @@
 
 #define FILE_HEADER    BYTES("witan-credentials 1\n")
 #define FILE_FIELDS    8u
-#define REQUEST_FIELDS 6u
 #define SECRET_LEN     ((size_t)32)
 #define CHECKSUM_LEN   16u
 #define SIGNATURE_LEN  64u
@@ -307,35 +307,15 @@ enum err credentials_decode(struct bytes file, struct credentials *out)
 
 /* --- The exchange --- */
 
-enum err credentials_request_encode(const struct credentials_request *request, struct buffer *out)
-{
-	struct pack p;
+CODEC_TYPE(certificate, struct certificate, certificate_pack, certificate_unpack);
 
-	pack_init(&p, out);
-	pack_array(&p, REQUEST_FIELDS);
-	pack_bin(&p, bytes_of(request->key, sizeof(request->key)));
-	pack_u64(&p, request->roles);
-	certificate_pack(&p, &request->certificate);
-	pack_u64(&p, request->saved_digest);
-	pack_bin(&p, request->invite);
-	pack_bin(&p, request->bundle);
-	return pack_end(&p);
-}
-
-enum err credentials_request_decode(struct bytes arguments, struct credentials_request *out)
-{
-	struct unpack u;
-
-	unpack_init(&u, arguments);
-	uint32_t count = unpack_array(&u, REQUEST_FIELDS);
-	unpack_items(&u, out->key, sizeof(out->key), 1, 1);
-	out->roles = unpack_u8(&u);
-	certificate_unpack(&u, &out->certificate);
-	out->saved_digest = unpack_u64(&u);
-	out->invite = unpack_bin(&u, INVITE_LEN_MAX);
-	out->bundle = unpack_bin(&u, TRUST_BUNDLE_MAX);
-	return unpack_end(&u, count - REQUEST_FIELDS);
-}
+CODEC(credentials_request,
+      FIELD_FIXED(key),
+      FIELD_U8(roles),
+      FIELD_CUSTOM(certificate, certificate),
+      FIELD_U64(saved_digest),
+      FIELD_BIN(invite, INVITE_LEN_MAX),
+      FIELD_BIN(bundle, TRUST_BUNDLE_MAX));
 
 struct buffer credentials_notice(void)
 {

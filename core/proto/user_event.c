@@ -3,10 +3,8 @@
 
 #include <assert.h>
 
+#include "core/base/codec.h"
 #include "core/base/must.h"
-
-#define EVENT_FIELDS    9u
-#define RESPONSE_FIELDS 7u
 
 static bool is_letter(uint8_t c)
 {
@@ -49,8 +47,7 @@ const char *user_event_validate(const struct user_event *event)
 
 static void encode_signature(struct pack *p, const uint8_t *signature)
 {
-	if (signature)
-		pack_bin(p, bytes_of(signature, USER_EVENT_SIGNATURE_LEN));
+	pack_bin(p, bytes_of(signature, USER_EVENT_SIGNATURE_LEN));
 }
 
 static const uint8_t *decode_signature(struct unpack *u)
@@ -63,85 +60,68 @@ static const uint8_t *decode_signature(struct unpack *u)
 	return NULL;
 }
 
+static bool event_is_signed(const void *event)
+{
+	return ((const struct user_event *)event)->signature != NULL;
+}
+
+static bool response_is_signed(const void *response)
+{
+	return ((const struct query_response *)response)->signature != NULL;
+}
+
+CODEC_VALUE_TYPE(signature, const uint8_t *, encode_signature, decode_signature);
+
+CODEC_TABLE(user_event, user_event,
+	    FIELD_ID(origin),
+	    FIELD_U64(boot),
+	    FIELD_U64(lamport_time),
+	    FIELD_U32(uid),
+	    FIELD_U32(age_ms),
+	    FIELD_U32(wait_ms),
+	    FIELD_TEXT(name, USER_EVENT_SIZE_MAX),
+	    FIELD_TEXT(selector, USER_EVENT_SIZE_MAX),
+	    FIELD_TEXT(payload, USER_EVENT_SIZE_MAX),
+	    FIELDS_IF(event_is_signed, FIELD_U64(incarnation), FIELD_CUSTOM(signature, signature)));
+
 void user_event_encode(struct pack *p, const struct user_event *event)
 {
 	must(!user_event_validate(event));
 	must(!id_is_none(event->origin));
-
-	pack_array(p, EVENT_FIELDS + (event->signature ? 2 : 0));
-	pack_id(p, event->origin);
-	pack_u64(p, event->boot);
-	pack_u64(p, event->lamport_time);
-	pack_u64(p, event->uid);
-	pack_u64(p, event->age_ms);
-	pack_u64(p, event->wait_ms);
-	pack_text(p, event->name);
-	pack_text(p, event->selector);
-	pack_text(p, event->payload);
-	if (event->signature)
-		pack_u64(p, event->incarnation);
-	encode_signature(p, event->signature);
+	codec_pack(p, user_event_table(), event);
 }
 
 void user_event_decode(struct unpack *u, struct user_event *out)
 {
-	uint32_t n = unpack_array(u, EVENT_FIELDS);
-
 	*out = (struct user_event){0};
-	out->origin = unpack_id(u);
-	out->boot = unpack_u64(u);
-	out->lamport_time = unpack_u64(u);
-	out->uid = unpack_u32(u);
-	out->age_ms = unpack_u32(u);
-	out->wait_ms = unpack_u32(u);
-	out->name = unpack_text(u, USER_EVENT_SIZE_MAX);
-	out->selector = unpack_text(u, USER_EVENT_SIZE_MAX);
-	out->payload = unpack_text(u, USER_EVENT_SIZE_MAX);
+	codec_unpack(u, user_event_table(), out);
 	if (unpack_err(u) == OK && (user_event_validate(out) || id_is_none(out->origin) ||
 				    out->lamport_time > USER_EVENT_TIME_MAX))
 		unpack_fail(u, ERR_MALFORMED);
-	if (n >= EVENT_FIELDS + 2) {
-		out->incarnation = unpack_u64(u);
-		out->signature = decode_signature(u);
-		n -= 2;
-	}
-	unpack_skip(u, n - EVENT_FIELDS);
 }
+
+CODEC_TABLE(query_response, query_response,
+	    FIELD_ID(origin),
+	    FIELD_U64(boot),
+	    FIELD_U64(lamport_time),
+	    FIELD_ID(from),
+	    FIELD_U8(code),
+	    FIELD_BOOL(truncated),
+	    FIELD_BIN(payload, QUERY_RESPONSE_SIZE_MAX),
+	    FIELDS_IF(response_is_signed, FIELD_CUSTOM(signature, signature)));
 
 void query_response_encode(struct pack *p, const struct query_response *response)
 {
 	must(response->payload.len <= QUERY_RESPONSE_SIZE_MAX);
-
-	pack_array(p, RESPONSE_FIELDS + (response->signature ? 1 : 0));
-	pack_id(p, response->origin);
-	pack_u64(p, response->boot);
-	pack_u64(p, response->lamport_time);
-	pack_id(p, response->from);
-	pack_u64(p, response->code);
-	pack_bool(p, response->truncated);
-	pack_bin(p, response->payload);
-	encode_signature(p, response->signature);
+	codec_pack(p, query_response_table(), response);
 }
 
 void query_response_decode(struct unpack *u, struct query_response *out)
 {
-	uint32_t n = unpack_array(u, RESPONSE_FIELDS);
-
 	*out = (struct query_response){0};
-	out->origin = unpack_id(u);
-	out->boot = unpack_u64(u);
-	out->lamport_time = unpack_u64(u);
-	out->from = unpack_id(u);
-	out->code = unpack_u8(u);
-	out->truncated = unpack_bool(u);
-	out->payload = unpack_bin(u, QUERY_RESPONSE_SIZE_MAX);
+	codec_unpack(u, query_response_table(), out);
 	if (id_is_none(out->origin) || id_is_none(out->from))
 		unpack_fail(u, ERR_MALFORMED);
-	if (n > RESPONSE_FIELDS) {
-		out->signature = decode_signature(u);
-		n--;
-	}
-	unpack_skip(u, n - RESPONSE_FIELDS);
 }
 
 /* --- signatures --- */

@@ -4,13 +4,17 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#include "core/base/codec.h"
 #include "core/base/must.h"
-#include "core/base/pack.h"
 #include "core/proto/node_info.h"
 #include "sched/store/encryption.h"
 #include "sched/store/external/database.h"
 
-#define CONTACT_FIELDS 4u
+CODEC_TABLE(contact, contact,
+	    FIELD_ID(node),
+	    FIELD_ADDR(addr),
+	    FIELD_U8(roles),
+	    FIELD_U64(renewed_us));
 
 /* The id is keyed and names the cluster, so no other record has this context. */
 static struct encryption_context list_context(const struct keyring *keyring)
@@ -42,13 +46,8 @@ void contact_list_seal(const struct contact_list *list, const struct keyring *ke
 	buffer_init(&plaintext, DATABASE_VALUE_MAX);
 	pack_init(&p, &plaintext);
 	pack_array(&p, list->count);
-	for (uint32_t i = 0; i < list->count; i++) {
-		pack_array(&p, CONTACT_FIELDS);
-		pack_id(&p, list->items[i].node);
-		pack_addr(&p, list->items[i].addr);
-		pack_u64(&p, list->items[i].roles);
-		pack_u64(&p, list->items[i].renewed_us);
-	}
+	for (uint32_t i = 0; i < list->count; i++)
+		codec_pack(&p, contact_table(), &list->items[i]);
 	enum err err = pack_end(&p);
 	if (err == OK)
 		err = encryption_seal(keyring->store_key, &context, buffer_bytes(&plaintext), out);
@@ -63,17 +62,8 @@ enum err contact_list_decode(struct bytes plaintext, struct contact_list *out)
 	unpack_init(&u, plaintext);
 	const uint32_t count = unpack_array(&u, 0);
 
-	for (out->count = 0; out->count < count && out->count < CONTACTS_MAX; out->count++) {
-		struct contact *contact = &out->items[out->count];
-		const uint32_t fields = unpack_array(&u, CONTACT_FIELDS);
-
-		contact->node = unpack_id(&u);
-		contact->addr = unpack_addr(&u);
-		contact->roles = unpack_u8(&u);
-		contact->renewed_us = unpack_u64(&u);
-		if (fields > CONTACT_FIELDS)
-			unpack_skip(&u, fields - CONTACT_FIELDS);
-	}
+	for (out->count = 0; out->count < count && out->count < CONTACTS_MAX; out->count++)
+		codec_unpack(&u, contact_table(), &out->items[out->count]);
 	const enum err err = unpack_end(&u, count - out->count);
 
 	if (err != OK)

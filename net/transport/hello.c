@@ -1,79 +1,53 @@
 /* Codec for the handshake's hello message. */
 #include "net/transport/hello.h"
 
-#include <string.h>
-
+#include "core/base/codec.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
-#include "core/base/pack.h"
 
-#define HELLO_FIELDS 12u
-#define RELAY_FIELDS 3u
+/* A format that this release does not know counts as no certificate. */
+static void unpack_certificate(struct unpack *u, struct certificate *out)
+{
+	if (certificate_decode(unpack_bin(u, CERTIFICATE_MAX), out) != OK)
+		*out = (struct certificate){0};
+}
+
+static bool has_relay_fields(const void *message)
+{
+	const struct hello *hello = message;
+
+	return hello->wants_relay || !id_is_none(hello->director);
+}
+
+static enum err check_hello(struct hello *hello)
+{
+	hello->id = id_from_key(hello->key);
+	return hello->version_min <= hello->version_max ? OK : ERR_MALFORMED;
+}
+
+CODEC_TYPE(certificate, struct certificate, certificate_pack, unpack_certificate);
+
+CODEC_TABLE(hello, hello,
+	    FIELD_FIXED(key),
+	    FIELD_CUSTOM(certificate, certificate),
+	    FIELD_STR(cluster),
+	    FIELD_U8(version_min),
+	    FIELD_U8(version_max),
+	    FIELD_ID(store),
+	    FIELD_U64(epoch.generation),
+	    FIELD_U64(epoch.term),
+	    FIELD_U64(boot),
+	    FIELD_U8(purpose),
+	    FIELD_U8(roles),
+	    FIELD_U16(port),
+	    FIELDS_IF(has_relay_fields,
+		      FIELD_BOOL(wants_relay),
+		      FIELD_ID(director),
+		      FIELD_ADDR(director_addr)));
+CODEC_DECODER(hello, hello, check_hello);
 
 enum err hello_encode(const struct hello *hello, struct buffer *out)
 {
-	const bool has_relay_fields = hello->wants_relay || !id_is_none(hello->director);
-	struct pack p;
-
 	must(hello->version_min <= hello->version_max);
-
-	pack_init(&p, out);
-	pack_array(&p, HELLO_FIELDS + (has_relay_fields ? RELAY_FIELDS : 0));
-	pack_bin(&p, bytes_of(hello->key, sizeof(hello->key)));
-	certificate_pack(&p, &hello->certificate);
-	pack_str(&p, hello->cluster);
-	pack_u64(&p, hello->version_min);
-	pack_u64(&p, hello->version_max);
-	pack_id(&p, hello->store);
-	pack_u64(&p, hello->epoch.generation);
-	pack_u64(&p, hello->epoch.term);
-	pack_u64(&p, hello->boot);
-	pack_u64(&p, hello->purpose);
-	pack_u64(&p, hello->roles);
-	pack_u64(&p, hello->port);
-	if (has_relay_fields) {
-		pack_bool(&p, hello->wants_relay);
-		pack_id(&p, hello->director);
-		pack_addr(&p, hello->director_addr);
-	}
-	return pack_err(&p);
-}
-
-enum err hello_decode(struct bytes encoded, struct hello *out)
-{
-	struct hello hello = {0};
-	struct unpack u;
-
-	unpack_init(&u, encoded);
-	uint32_t field_count = unpack_array(&u, HELLO_FIELDS);
-	struct bytes key = unpack_bin(&u, sizeof(hello.key));
-	/* A format that this release does not know counts as no certificate. */
-	if (certificate_decode(unpack_bin(&u, CERTIFICATE_MAX), &hello.certificate) != OK)
-		hello.certificate = (struct certificate){0};
-	unpack_str(&u, hello.cluster, sizeof(hello.cluster));
-	hello.version_min = unpack_u8(&u);
-	hello.version_max = unpack_u8(&u);
-	hello.store = unpack_id(&u);
-	hello.epoch.generation = unpack_u64(&u);
-	hello.epoch.term = unpack_u64(&u);
-	hello.boot = unpack_u64(&u);
-	hello.purpose = unpack_u8(&u);
-	hello.roles = unpack_u8(&u);
-	hello.port = unpack_u16(&u);
-	if (field_count >= HELLO_FIELDS + RELAY_FIELDS) {
-		hello.wants_relay = unpack_bool(&u);
-		hello.director = unpack_id(&u);
-		hello.director_addr = unpack_addr(&u);
-		field_count -= RELAY_FIELDS;
-	}
-	enum err err = unpack_end(&u, field_count - HELLO_FIELDS);
-	if (err)
-		return err;
-	if (key.len != sizeof(hello.key) || hello.version_min > hello.version_max)
-		return ERR_MALFORMED;
-
-	memcpy(hello.key, key.data, sizeof(hello.key));
-	hello.id = id_from_key(hello.key);
-	*out = hello;
-	return OK;
+	return codec_encode(hello_table(), hello, out);
 }

@@ -3,53 +3,26 @@
 
 #include <string.h>
 
-#include "core/base/pack.h"
+#include "core/base/codec.h"
 #include "sched/auth/records.h"
 
-#define FIELDS 9u
-
-enum err invite_record_encode(const struct invite_record *invite, struct buffer *out)
+static enum err check_invite(const struct invite_record *invite)
 {
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, FIELDS);
-	pack_bin(&p, bytes_of(invite->hash.b, sizeof(invite->hash.b)));
-	pack_u64(&p, invite->roles);
-	pack_u64(&p, invite->uses);
-	pack_u64(&p, invite->used);
-	pack_u64(&p, invite->created_us);
-	pack_u64(&p, invite->expires_us);
-	pack_bool(&p, invite->revoked);
-	pack_str(&p, invite->creator);
-	pack_bin(&p, invite->nodes);
-	return pack_end(&p);
+	if (!invite_roles_name(invite->roles) || invite->nodes.len % sizeof(struct id) != 0)
+		return ERR_MALFORMED;
+	return OK;
 }
 
-enum err invite_record_decode(struct bytes value, struct invite_record *out)
-{
-	struct unpack u;
-
-	*out = (struct invite_record){0};
-	unpack_init(&u, value);
-	const uint32_t fields = unpack_array(&u, FIELDS);
-	const struct bytes hash = unpack_bin(&u, sizeof(out->hash.b));
-
-	out->roles = unpack_u8(&u);
-	out->uses = unpack_u32(&u);
-	out->used = unpack_u64(&u);
-	out->created_us = unpack_u64(&u);
-	out->expires_us = unpack_u64(&u);
-	out->revoked = unpack_bool(&u);
-	unpack_str(&u, out->creator, sizeof(out->creator));
-	out->nodes = unpack_bin(&u, value.len);
-	if (hash.len != sizeof(out->hash.b) || !invite_roles_name(out->roles) ||
-	    out->nodes.len % sizeof(struct id) != 0)
-		unpack_fail(&u, ERR_MALFORMED);
-	else
-		memcpy(out->hash.b, hash.data, hash.len);
-	return unpack_end(&u, fields - FIELDS);
-}
+CODEC_CHECKED(invite_record, check_invite,
+	      FIELD_FIXED(hash.b),
+	      FIELD_U8(roles),
+	      FIELD_U32(uses),
+	      FIELD_U64(used),
+	      FIELD_U64(created_us),
+	      FIELD_U64(expires_us),
+	      FIELD_BOOL(revoked),
+	      FIELD_STR(creator),
+	      FIELD_BIN(nodes, SIZE_MAX));
 
 struct state_key invite_record_key(const struct invite_record *invite)
 {

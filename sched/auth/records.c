@@ -3,65 +3,27 @@
 
 #include <stdio.h>
 
-enum { USER_FIELDS = 4, TOKEN_FIELDS = 6 };
+#include "core/base/codec.h"
 
-enum err user_record_encode(const struct user_record *user, struct buffer *out)
+CODEC(user_record,
+      FIELD_ENUM(role, ACCESS_ADMIN + 1),
+      FIELD_STR(password_hash),
+      FIELD_U64(created_us),
+      FIELD_U64(password_us));
+
+/* A token without a name would pass for a local user. */
+static enum err check_token(const struct token_record *token)
 {
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, USER_FIELDS);
-	pack_u64(&p, user->role);
-	pack_str(&p, user->password_hash);
-	pack_u64(&p, user->created_us);
-	pack_u64(&p, user->password_us);
-	return pack_end(&p);
+	return token->name[0] ? OK : ERR_MALFORMED;
 }
 
-enum err user_record_decode(struct bytes record, struct user_record *out)
-{
-	struct unpack u;
-
-	unpack_init(&u, record);
-	uint32_t n = unpack_array(&u, USER_FIELDS);
-	out->role = access_role_unpack(&u);
-	unpack_str(&u, out->password_hash, sizeof(out->password_hash));
-	out->created_us = unpack_u64(&u);
-	out->password_us = unpack_u64(&u);
-	return unpack_end(&u, n - USER_FIELDS);
-}
-
-enum err token_record_encode(const struct token_record *token, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, TOKEN_FIELDS);
-	pack_str(&p, token->name);
-	pack_u64(&p, token->role);
-	pack_u64(&p, token->created_us);
-	pack_u64(&p, token->expires_us);
-	pack_u64(&p, token->password_us);
-	pack_str(&p, token->creator);
-	return pack_end(&p);
-}
-
-enum err token_record_decode(struct bytes record, struct token_record *out)
-{
-	struct unpack u;
-
-	unpack_init(&u, record);
-	uint32_t n = unpack_array(&u, TOKEN_FIELDS);
-	unpack_str(&u, out->name, sizeof(out->name));
-	out->role = access_role_unpack(&u);
-	out->created_us = unpack_u64(&u);
-	out->expires_us = unpack_u64(&u);
-	out->password_us = unpack_u64(&u);
-	unpack_str(&u, out->creator, sizeof(out->creator));
-	if (!out->name[0]) /* it would pass for a local user */
-		unpack_fail(&u, ERR_MALFORMED);
-	return unpack_end(&u, n - TOKEN_FIELDS);
-}
+CODEC_CHECKED(token_record, check_token,
+	      FIELD_STR(name),
+	      FIELD_ENUM(role, ACCESS_ADMIN + 1),
+	      FIELD_U64(created_us),
+	      FIELD_U64(expires_us),
+	      FIELD_U64(password_us),
+	      FIELD_STR(creator));
 
 bool token_record_is_session(const struct token_record *token)
 {

@@ -3,12 +3,10 @@
 
 #include <string.h>
 
+#include "core/base/codec.h"
 #include "core/base/must.h"
-#include "core/base/pack.h"
 #include "sched/job/service.h"
 #include "sched/job/spec.h"
-
-enum { RECORD_FIELDS = 11, FIRED_FIELDS = 3, HISTORY_FIELDS = 4 };
 
 const char *const catchup_names[] = {"last", "none", "all", NULL};
 
@@ -21,91 +19,43 @@ bool calendar_zone_name_is_valid(const char *name)
 		       len;
 }
 
+CODEC_TYPE(time_zone, struct time_zone, timezone_encode, timezone_decode);
+CODEC_ADAPTERS(settings, struct bytes, pack_raw(p, *value), *value = string_array_decode(u, 0));
+
+/* An entry names a service or holds a job file. */
+static enum err check_record(const struct calendar_record *record)
+{
+	const bool has_text = record->text.len > 0;
+
+	if (record->service[0] ? has_text || !service_name_is_valid(record->service) : !has_text)
+		return ERR_MALFORMED;
+	return calendar_zone_name_is_valid(record->zone_name) ? OK : ERR_MALFORMED;
+}
+
+CODEC_CHECKED(calendar_record, check_record,
+	      FIELD_STR(cron),
+	      FIELD_STR(zone_name),
+	      FIELD_CUSTOM(zone, time_zone),
+	      FIELD_ENUM(catchup, CATCHUP_ALL + 1),
+	      FIELD_BOOL(no_overlap),
+	      FIELD_BOOL(paused),
+	      FIELD_U32(uid),
+	      FIELD_U64(updated_us),
+	      FIELD_STR(service),
+	      FIELD_CUSTOM(settings, settings),
+	      FIELD_TEXT(text, JOB_TEXT_MAX),
+	      FIELDS_IF_SET(FIELD_STR(owner)));
+
 void calendar_record_pack(struct pack *p, const struct calendar_record *record)
 {
-	must(record->settings.len > 0);
-	pack_array(p, RECORD_FIELDS + (record->owner[0] != '\0'));
-	pack_str(p, record->cron);
-	pack_str(p, record->zone_name);
-	timezone_encode(p, &record->zone);
-	pack_u64(p, record->catchup);
-	pack_bool(p, record->no_overlap);
-	pack_bool(p, record->paused);
-	pack_u64(p, record->uid);
-	pack_u64(p, record->updated_us);
-	pack_str(p, record->service);
-	pack_raw(p, record->settings);
-	pack_text(p, record->text);
-	if (record->owner[0])
-		pack_str(p, record->owner);
+	codec_pack(p, calendar_record_table(), record);
 }
 
 void calendar_record_unpack(struct unpack *u, struct calendar_record *record)
 {
-	uint32_t n = unpack_array(u, RECORD_FIELDS), catchup;
-
-	unpack_str(u, record->cron, sizeof(record->cron));
-	unpack_str(u, record->zone_name, sizeof(record->zone_name));
-	timezone_decode(u, &record->zone);
-	catchup = unpack_u32(u);
-	record->no_overlap = unpack_bool(u);
-	record->paused = unpack_bool(u);
-	record->uid = unpack_u32(u);
-	record->updated_us = unpack_u64(u);
-	unpack_str(u, record->service, sizeof(record->service));
-	record->settings = string_array_decode(u, 0);
-	record->text = unpack_text(u, JOB_TEXT_MAX);
-	record->owner[0] = '\0';
-	if (n > RECORD_FIELDS) {
-		unpack_str(u, record->owner, sizeof(record->owner));
-		n--;
-	}
-	if (catchup > CATCHUP_ALL ||
-	    (unpack_err(u) == OK && !calendar_zone_name_is_valid(record->zone_name)) ||
-	    (record->service[0] ? !service_name_is_valid(record->service) || record->text.len > 0
-				: record->text.len == 0))
+	codec_unpack(u, calendar_record_table(), record);
+	if (unpack_err(u) == OK && check_record(record) != OK)
 		unpack_fail(u, ERR_MALFORMED);
-	record->catchup = (enum catchup)catchup;
-	if (unpack_err(u) == OK)
-		unpack_skip(u, n - RECORD_FIELDS);
-}
-
-enum err calendar_record_encode(const struct calendar_record *record, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	calendar_record_pack(&p, record);
-	return pack_end(&p);
-}
-
-enum err calendar_record_decode(struct bytes encoded, struct calendar_record *out)
-{
-	struct calendar_record record;
-	struct unpack u;
-
-	unpack_init(&u, encoded);
-	calendar_record_unpack(&u, &record);
-	if (unpack_end(&u, 0) != OK)
-		return unpack_err(&u);
-	*out = record;
-	return OK;
-}
-
-enum err fired_record_encode(const struct fired_record *fired, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, FIRED_FIELDS + HISTORY_FIELDS);
-	pack_i64(&p, fired->time_s);
-	pack_id(&p, fired->job);
-	pack_str(&p, fired->reason);
-	pack_i64(&p, fired->history.floor_s);
-	pack_i64(&p, fired->history.since_s);
-	pack_i64(&p, fired->history.early_after_s);
-	pack_i64(&p, fired->history.early_until_s);
-	return pack_end(&p);
 }
 
 static int64_t unpack_time_s(struct unpack *u)
@@ -117,26 +67,13 @@ static int64_t unpack_time_s(struct unpack *u)
 	return time_s;
 }
 
-enum err fired_record_decode(struct bytes encoded, struct fired_record *out)
-{
-	struct fired_record fired = {0};
-	struct unpack u;
-	uint32_t n;
+CODEC_VALUE_TYPE(time_s, int64_t, pack_i64, unpack_time_s);
 
-	unpack_init(&u, encoded);
-	n = unpack_array(&u, FIRED_FIELDS);
-	fired.time_s = unpack_time_s(&u);
-	fired.job = unpack_id(&u);
-	unpack_str(&u, fired.reason, sizeof(fired.reason));
-	if (n >= FIRED_FIELDS + HISTORY_FIELDS) {
-		fired.history.floor_s = unpack_time_s(&u);
-		fired.history.since_s = unpack_time_s(&u);
-		fired.history.early_after_s = unpack_time_s(&u);
-		fired.history.early_until_s = unpack_time_s(&u);
-		n -= HISTORY_FIELDS;
-	}
-	if (unpack_end(&u, n - FIRED_FIELDS) != OK)
-		return unpack_err(&u);
-	*out = fired;
-	return OK;
-}
+CODEC(fired_record,
+      FIELD_CUSTOM(time_s, time_s),
+      FIELD_ID(job),
+      FIELD_STR(reason),
+      FIELDS_OPTIONAL(FIELD_CUSTOM(history.floor_s, time_s),
+		      FIELD_CUSTOM(history.since_s, time_s),
+		      FIELD_CUSTOM(history.early_after_s, time_s),
+		      FIELD_CUSTOM(history.early_until_s, time_s)));

@@ -6,10 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/codec.h"
 #include "core/base/must.h"
-#include "core/base/pack.h"
-
-enum { KEY_FIELDS = 3 };
 
 void idempotency_key_generate(uint64_t wall_us, const uint8_t random[16], char out[JOB_KEY_MAX + 1])
 {
@@ -66,31 +64,7 @@ uint64_t idempotency_digest(struct bytes body, uint32_t uid)
 	return hash;
 }
 
-enum err idempotency_record_encode(const struct idempotency_record *key, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, KEY_FIELDS);
-	pack_id(&p, key->job);
-	pack_u64(&p, key->digest);
-	pack_u64(&p, key->expires_us);
-	return pack_err(&p);
-}
-
-enum err idempotency_record_decode(struct bytes record, struct idempotency_record *out)
-{
-	struct unpack u;
-	struct idempotency_record key;
-	uint32_t n;
-
-	unpack_init(&u, record);
-	n = unpack_array(&u, KEY_FIELDS);
-	key.job = unpack_id(&u);
-	key.digest = unpack_u64(&u);
-	key.expires_us = unpack_u64(&u);
-	if (unpack_end(&u, n - KEY_FIELDS) != OK)
-		return unpack_err(&u);
-	*out = key;
-	return OK;
-}
+CODEC(idempotency_record,
+      FIELD_ID(job),
+      FIELD_U64(digest),
+      FIELD_U64(expires_us));

@@ -2,36 +2,36 @@
 #include "sched/job/parallel_steps.h"
 
 #include "core/base/must.h"
-
-enum { PARALLEL_STEP_FIELDS = 9 };
+#include "sched/proto/protocol_fields.h"
 
 /* --- encoding: [restart_pending, step, step, …] --- */
+
+static bool has_devices(const void *step)
+{
+	return device_masks_any(&((const struct parallel_step *)step)->devices);
+}
+
+CODEC_TABLE(parallel_step, parallel_step,
+	    FIELD_U32(step),
+	    FIELD_ENUM(state, JOB_STATE_COUNT),
+	    FIELD_U32(attempt),
+	    FIELD_ID(worker),
+	    FIELD_U64(worker_boot),
+	    FIELD_U32(rejections),
+	    FIELD_U64(assigned_us),
+	    FIELD_U32(failed_tries),
+	    FIELD_U64(due_us),
+	    FIELDS_IF(has_devices, FIELD_CUSTOM(devices, device_masks)));
 
 static struct parallel_step decode_step(struct unpack *u)
 {
 	struct parallel_step member = {0};
-	uint32_t n = unpack_array(u, PARALLEL_STEP_FIELDS), state;
 
-	member.step = unpack_u32(u);
-	state = unpack_u32(u);
-	member.attempt = unpack_u32(u);
-	member.worker = unpack_id(u);
-	member.worker_boot = unpack_u64(u);
-	member.rejections = unpack_u32(u);
-	member.assigned_us = unpack_u64(u);
-	member.failed_tries = unpack_u32(u);
-	member.due_us = unpack_u64(u);
-	if (n > PARALLEL_STEP_FIELDS) {
-		member.devices = device_masks_decode(u);
-		n--;
-	}
-	if (unpack_err(u) == OK)
-		unpack_skip(u, n - PARALLEL_STEP_FIELDS);
-	if (member.step >= STEPS_MAX || state == JOB_NONE || state >= JOB_STATE_COUNT)
+	codec_unpack(u, parallel_step_table(), &member);
+	if (member.step >= STEPS_MAX || member.state == JOB_NONE)
 		unpack_fail(u, ERR_MALFORMED);
 	if (unpack_err(u) != OK)
 		return (struct parallel_step){0};
-	member.state = (enum job_state)state;
 	if (job_state_is_assigned(member.state) &&
 	    (member.attempt == 0 || id_is_none(member.worker)))
 		unpack_fail(u, ERR_MALFORMED);
@@ -72,23 +72,8 @@ struct bytes parallel_steps_encode(bool restart_pending, const struct parallel_s
 	pack_init(&p, out);
 	pack_array(&p, n + 1);
 	pack_bool(&p, restart_pending);
-	for (uint32_t i = 0; i < n; i++) {
-		const struct parallel_step *member = &steps[i];
-		const bool with_devices = device_masks_any(&member->devices);
-
-		pack_array(&p, PARALLEL_STEP_FIELDS + with_devices);
-		pack_u64(&p, member->step);
-		pack_u64(&p, member->state);
-		pack_u64(&p, member->attempt);
-		pack_id(&p, member->worker);
-		pack_u64(&p, member->worker_boot);
-		pack_u64(&p, member->rejections);
-		pack_u64(&p, member->assigned_us);
-		pack_u64(&p, member->failed_tries);
-		pack_u64(&p, member->due_us);
-		if (with_devices)
-			device_masks_encode(&p, &member->devices);
-	}
+	for (uint32_t i = 0; i < n; i++)
+		codec_pack(&p, parallel_step_table(), &steps[i]);
 	must(pack_err(&p) == OK);
 	return buffer_bytes(out);
 }

@@ -1,9 +1,8 @@
 /* Reads and updates the encoded step results of a job. */
 #include "sched/job/step_results.h"
 
+#include "core/base/codec.h"
 #include "core/base/must.h"
-
-enum { RESULT_FIELDS = 8 };
 
 const char *step_state_name(enum step_state state)
 {
@@ -13,52 +12,38 @@ const char *step_state_name(enum step_state state)
 	return names[state];
 }
 
+CODEC_TABLE(step_result, step_result,
+	    FIELD_ENUM(state, STEP_STATE_COUNT),
+	    FIELD_ID(worker),
+	    FIELD_U32(attempt),
+	    FIELD_I32(exit_code),
+	    FIELD_U64(started_us),
+	    FIELD_U64(ended_us),
+	    FIELD_U64(out_size),
+	    FIELD_U64(err_size));
+
+/* A pending step is an empty array. */
 static struct step_result decode_result(struct unpack *u)
 {
 	struct step_result result = {0};
-	uint32_t n = unpack_array(u, 0);
-	uint32_t state;
-	int64_t code;
+	struct unpack after_header = *u;
 
-	if (n == 0)
+	if (unpack_array(&after_header, 0) == 0) {
+		*u = after_header;
 		return result;
-	if (n < RESULT_FIELDS)
+	}
+	codec_unpack(u, step_result_table(), &result);
+	if (result.state == STEP_PENDING)
 		unpack_fail(u, ERR_MALFORMED);
-	state = unpack_u32(u);
-	result.worker = unpack_id(u);
-	result.attempt = unpack_u32(u);
-	code = unpack_i64(u);
-	result.started_us = unpack_u64(u);
-	result.ended_us = unpack_u64(u);
-	result.out_size = unpack_u64(u);
-	result.err_size = unpack_u64(u);
-	if (unpack_err(u) == OK)
-		unpack_skip(u, n - RESULT_FIELDS);
-	if (state == STEP_PENDING || state >= STEP_STATE_COUNT || code < INT32_MIN ||
-	    code > INT32_MAX)
-		unpack_fail(u, ERR_MALFORMED);
-	if (unpack_err(u) != OK)
-		return (struct step_result){0};
-	result.state = (enum step_state)state;
-	result.exit_code = (int32_t)code;
-	return result;
+	return unpack_err(u) == OK ? result : (struct step_result){0};
 }
 
 static void encode_result(struct pack *p, const struct step_result *result)
 {
-	if (result->state == STEP_PENDING) {
+	if (result->state == STEP_PENDING)
 		pack_array(p, 0);
-		return;
-	}
-	pack_array(p, RESULT_FIELDS);
-	pack_u64(p, result->state);
-	pack_id(p, result->worker);
-	pack_u64(p, result->attempt);
-	pack_i64(p, result->exit_code);
-	pack_u64(p, result->started_us);
-	pack_u64(p, result->ended_us);
-	pack_u64(p, result->out_size);
-	pack_u64(p, result->err_size);
+	else
+		codec_pack(p, step_result_table(), result);
 }
 
 struct bytes step_results_decode(struct unpack *u)

@@ -1,182 +1,10 @@
 /* Codec and framing for messages between the agent and the keeper. */
 #include "sched/proto/keeper_protocol.h"
 
-#include <string.h>
-
 #include "core/base/must.h"
+#include "sched/proto/protocol_fields.h"
 
-/* Required fields after the message type. An attempt takes three consecutive fields. */
-enum {
-	ATTEMPT_FIELDS = 3,
-	LIST_FIELDS = 1, /* the agent's version */
-	LEASE_FIELDS = 2,
-	SPAWN_FIELDS = ATTEMPT_FIELDS + 11,
-	KILL_FIELDS = ATTEMPT_FIELDS + 2,
-	ACK_FIELDS = ATTEMPT_FIELDS, /* also for OUTPUT */
-	FOLLOW_FIELDS = ATTEMPT_FIELDS + 2,
-	RUNNING_FIELDS = ATTEMPT_FIELDS + 1,
-	LIST_END_FIELDS = 5,
-	REFUSED_FIELDS = ATTEMPT_FIELDS + 1,
-	EXITED_FIELDS = ATTEMPT_FIELDS + 7,
-	FRAME_HEADER_SIZE = 4,
-};
-
-static uint32_t required_fields(enum keeper_message_type type)
-{
-	switch (type) {
-	case KEEPER_LIST:
-		return LIST_FIELDS;
-	case KEEPER_LEASE:
-		return LEASE_FIELDS;
-	case KEEPER_SPAWN:
-		return SPAWN_FIELDS;
-	case KEEPER_KILL:
-		return KILL_FIELDS;
-	case KEEPER_ACK:
-	case KEEPER_OUTPUT:
-		return ACK_FIELDS;
-	case KEEPER_FOLLOW:
-		return FOLLOW_FIELDS;
-	case KEEPER_RUNNING:
-	case KEEPER_SPAWNED:
-		return RUNNING_FIELDS;
-	case KEEPER_LIST_END:
-		return LIST_END_FIELDS;
-	case KEEPER_REFUSED:
-		return REFUSED_FIELDS;
-	case KEEPER_EXITED:
-		return EXITED_FIELDS;
-	}
-	return UINT32_MAX;
-}
-
-/* The number of trailing fields that an older peer may omit. */
-static uint32_t optional_fields(enum keeper_message_type type)
-{
-	return type == KEEPER_SPAWN || type == KEEPER_LIST_END || type == KEEPER_EXITED ? 3 : 0;
-}
-
-static bool has_attempt(enum keeper_message_type type)
-{
-	return type != KEEPER_LIST && type != KEEPER_LEASE && type != KEEPER_LIST_END;
-}
-
-static void encode_spawn(struct pack *p, const struct keeper_message *message)
-{
-	pack_u64(p, message->spawn.on_lost);
-	pack_u64(p, message->spawn.kill_after_ms);
-	pack_u64(p, message->spawn.timeout_ms);
-	pack_u64(p, message->spawn.max_output);
-	pack_raw(p,
-		 exec_options_any(&message->spawn.options) ? BYTES("\x90") : message->spawn.argv);
-	pack_raw(p, message->spawn.env);
-	pack_str(p, message->spawn.directory);
-	pack_str(p, message->spawn.user);
-	pack_str(p, message->spawn.out_path);
-	pack_str(p, message->spawn.err_path);
-	pack_bool(p, message->spawn.create_workdir);
-	exec_options_encode(p, &message->spawn.options, message->spawn.argv);
-	pack_bool(p, message->spawn.require_workdir);
-	pack_str(p, message->spawn.isolated_owner);
-}
-
-static void encode_exited(struct pack *p, const struct keeper_message *message)
-{
-	pack_i64(p, message->exited.code);
-	pack_i64(p, message->exited.signal);
-	pack_u64(p, message->exited.started_wall_us);
-	pack_u64(p, message->exited.ended_wall_us);
-	pack_u64(p, message->exited.out_size);
-	pack_u64(p, message->exited.err_size);
-	pack_str(p, message->exited.reason);
-	pack_bool(p, message->exited.clean);
-	pack_u64(p, message->exited.cpu_us);
-	pack_u64(p, message->exited.peak_memory);
-}
-
-static void encode_payload(struct pack *p, const struct keeper_message *message)
-{
-	switch (message->type) {
-	case KEEPER_LIST:
-		pack_u64(p, KEEPER_VERSION);
-		break;
-	case KEEPER_LEASE:
-		pack_u64(p, message->lease.expires_us);
-		pack_u64(p, message->lease.lease_ms);
-		break;
-	case KEEPER_SPAWN:
-		encode_spawn(p, message);
-		break;
-	case KEEPER_KILL:
-		pack_bool(p, message->kill.force);
-		pack_str(p, message->kill.reason);
-		break;
-	case KEEPER_ACK:
-	case KEEPER_OUTPUT:
-		break;
-	case KEEPER_FOLLOW:
-		pack_u64(p, message->follow.out_size);
-		pack_u64(p, message->follow.err_size);
-		break;
-	case KEEPER_RUNNING:
-	case KEEPER_SPAWNED:
-		pack_i64(p, message->running.pid);
-		break;
-	case KEEPER_LIST_END:
-		pack_u64(p, message->list_end.version);
-		pack_u64(p, message->list_end.started_us);
-		pack_u64(p, message->list_end.lease_expires_us);
-		pack_u64(p, message->list_end.count);
-		pack_i64(p, message->list_end.pid);
-		pack_u64(p, message->list_end.capabilities);
-		self_test_encode(p, &message->list_end.self_test);
-		self_test_encode(p, &message->list_end.isolation_test);
-		break;
-	case KEEPER_REFUSED:
-		pack_str(p, message->refused.reason);
-		break;
-	case KEEPER_EXITED:
-		encode_exited(p, message);
-		break;
-	}
-}
-
-enum err keeper_message_encode(const struct keeper_message *message, struct buffer *out)
-{
-	const size_t start_len = out->len;
-	struct pack p;
-
-	must(required_fields(message->type) != UINT32_MAX);
-	pack_init(&p, out);
-	pack_array(&p, 1 + required_fields(message->type) + optional_fields(message->type));
-	pack_u64(&p, message->type);
-	if (has_attempt(message->type)) {
-		pack_id(&p, message->attempt.job);
-		pack_u64(&p, message->attempt.step);
-		pack_u64(&p, message->attempt.number);
-	}
-	encode_payload(&p, message);
-	if (pack_err(&p) != OK)
-		out->len = start_len;
-	return pack_err(&p);
-}
-
-static const char *decode_string(struct unpack *u, struct keeper_message *out, uint32_t slot)
-{
-	must(slot < sizeof(out->text) / sizeof(out->text[0]));
-	unpack_str(u, out->text[slot], sizeof(out->text[slot]));
-	return out->text[slot];
-}
-
-static int32_t decode_i32(struct unpack *u)
-{
-	int64_t value = unpack_i64(u);
-
-	if (value >= INT32_MIN && value <= INT32_MAX)
-		return (int32_t)value;
-	unpack_fail(u, ERR_TOO_BIG);
-	return 0;
-}
+enum { FRAME_HEADER_SIZE = 4 };
 
 /* Validate an array of at least `min_count` strings and return it still encoded. */
 static struct bytes decode_string_array(struct unpack *u, uint32_t min_count)
@@ -193,30 +21,25 @@ static struct bytes decode_string_array(struct unpack *u, uint32_t min_count)
 	return bytes_of(start.data, start.len - u->remaining.len);
 }
 
-static void decode_spawn(struct unpack *u, struct keeper_message *out)
+/* With options, the command travels among them, and this field is empty. */
+static void pack_argv(struct pack *p, const struct keeper_message *message)
 {
-	uint8_t on_lost = unpack_u8(u);
-
-	if (on_lost > ON_LOST_HOLD)
-		unpack_fail(u, ERR_MALFORMED);
-	out->spawn.on_lost = on_lost <= ON_LOST_HOLD ? (enum on_lost)on_lost : ON_LOST_RESTART;
-	out->spawn.kill_after_ms = unpack_u32(u);
-	out->spawn.timeout_ms = unpack_u64(u);
-	out->spawn.max_output = unpack_u64(u);
-	/* empty if the options carry the command */
-	out->spawn.argv = decode_string_array(u, 0);
-	out->spawn.env = decode_string_array(u, 0);
-	out->spawn.directory = decode_string(u, out, 0);
-	out->spawn.user = decode_string(u, out, 1);
-	out->spawn.out_path = decode_string(u, out, 2);
-	out->spawn.err_path = decode_string(u, out, 3);
-	out->spawn.create_workdir = unpack_bool(u);
-	if (out->spawn.directory[0] != '/' || out->spawn.out_path[0] != '/' ||
-	    out->spawn.err_path[0] != '/')
-		unpack_fail(u, ERR_MALFORMED);
+	pack_raw(p,
+		 exec_options_any(&message->spawn.options) ? BYTES("\x90") : message->spawn.argv);
 }
 
-static void decode_options(struct unpack *u, struct keeper_message *out)
+static void unpack_argv(struct unpack *u, struct keeper_message *out)
+{
+	out->spawn.argv = decode_string_array(u, 0);
+	out->spawn.options = (struct exec_options){0}; /* an older agent omits them */
+}
+
+static void pack_options(struct pack *p, const struct keeper_message *message)
+{
+	exec_options_encode(p, &message->spawn.options, message->spawn.argv);
+}
+
+static void unpack_options(struct unpack *u, struct keeper_message *out)
 {
 	struct bytes command = {0};
 	struct unpack inner;
@@ -232,95 +55,127 @@ static void decode_options(struct unpack *u, struct keeper_message *out)
 		unpack_fail(u, ERR_MALFORMED);
 }
 
-/* Decode the optional fields among the `remaining` ones. Returns how many were consumed. */
-static uint32_t decode_optional_fields(struct unpack *u, struct keeper_message *out,
-				       uint32_t remaining)
-{
-	const uint32_t known = optional_fields(out->type);
+CODEC_TYPE(argv, struct keeper_message, pack_argv, unpack_argv);
+CODEC_TYPE(options, struct keeper_message, pack_options, unpack_options);
+CODEC_ADAPTERS(strings, struct bytes, pack_raw(p, *value), *value = decode_string_array(u, 0));
 
-	if (out->type == KEEPER_LIST_END) {
-		out->list_end.capabilities = remaining ? unpack_u32(u) : 0;
-		out->list_end.self_test = (struct self_test){0};
-		if (remaining > 1)
-			self_test_decode(u, &out->list_end.self_test);
-		out->list_end.isolation_test = (struct self_test){0};
-		if (remaining > 2)
-			self_test_decode(u, &out->list_end.isolation_test);
-	}
-	if (out->type == KEEPER_EXITED) {
-		out->exited.clean = remaining && unpack_bool(u);
-		out->exited.cpu_us = remaining > 1 ? unpack_u64(u) : 0;
-		out->exited.peak_memory = remaining > 2 ? unpack_u64(u) : 0;
-	}
-	if (out->type == KEEPER_SPAWN) {
-		out->spawn.options = (struct exec_options){0};
-		if (remaining)
-			decode_options(u, out);
-		if (unpack_err(u) == OK && out->spawn.argv.len <= 1)
-			unpack_fail(u, ERR_MALFORMED);
-		out->spawn.require_workdir = remaining > 1 && unpack_bool(u);
-		out->spawn.isolated_owner[0] = '\0';
-		if (remaining > 2)
-			unpack_str(u, out->spawn.isolated_owner, sizeof(out->spawn.isolated_owner));
-	}
-	return remaining < known ? remaining : known;
-}
+#define FIELD_TYPE FIELD_ENUM(type, UINT8_MAX + 1)
 
-static void decode_exited(struct unpack *u, struct keeper_message *out)
-{
-	out->exited.code = decode_i32(u);
-	out->exited.signal = decode_i32(u);
-	out->exited.started_wall_us = unpack_u64(u);
-	out->exited.ended_wall_us = unpack_u64(u);
-	out->exited.out_size = unpack_u64(u);
-	out->exited.err_size = unpack_u64(u);
-	out->exited.reason = decode_string(u, out, 0);
-	out->exited.end_reason = end_reason_decode(out->exited.reason);
-}
+CODEC_TABLE(list, keeper_message, FIELD_TYPE, FIELD_IGNORED(KEEPER_VERSION));
+CODEC_TABLE(attempt_only, keeper_message, FIELD_TYPE, FIELDS_ATTEMPT(attempt));
 
-static void decode_payload(struct unpack *u, struct keeper_message *out)
+CODEC_TABLE(lease, keeper_message,
+	    FIELD_TYPE,
+	    FIELD_U64(lease.expires_us),
+	    FIELD_U32(lease.lease_ms));
+
+CODEC_TABLE(spawn, keeper_message,
+	    FIELD_TYPE,
+	    FIELDS_ATTEMPT(attempt),
+	    FIELD_ENUM(spawn.on_lost, ON_LOST_HOLD + 1),
+	    FIELD_U32(spawn.kill_after_ms),
+	    FIELD_U64(spawn.timeout_ms),
+	    FIELD_U64(spawn.max_output),
+	    FIELD_OF_MESSAGE(argv),
+	    FIELD_CUSTOM(spawn.env, strings),
+	    FIELD_STR_POINTER(spawn.directory, text[0]),
+	    FIELD_STR_POINTER(spawn.user, text[1]),
+	    FIELD_STR_POINTER(spawn.out_path, text[2]),
+	    FIELD_STR_POINTER(spawn.err_path, text[3]),
+	    FIELD_BOOL(spawn.create_workdir),
+	    FIELDS_OPTIONAL(FIELD_OF_MESSAGE(options)),
+	    FIELDS_OPTIONAL(FIELD_BOOL(spawn.require_workdir)),
+	    FIELDS_OPTIONAL(FIELD_STR(spawn.isolated_owner)));
+
+CODEC_TABLE(kill, keeper_message,
+	    FIELD_TYPE,
+	    FIELDS_ATTEMPT(attempt),
+	    FIELD_BOOL(kill.force),
+	    FIELD_STR_POINTER(kill.reason, text[0]));
+
+CODEC_TABLE(follow, keeper_message,
+	    FIELD_TYPE,
+	    FIELDS_ATTEMPT(attempt),
+	    FIELD_U64(follow.out_size),
+	    FIELD_U64(follow.err_size));
+
+CODEC_TABLE(running, keeper_message,
+	    FIELD_TYPE,
+	    FIELDS_ATTEMPT(attempt),
+	    FIELD_I32(running.pid));
+
+CODEC_TABLE(list_end, keeper_message,
+	    FIELD_TYPE,
+	    FIELD_U32(list_end.version),
+	    FIELD_U64(list_end.started_us),
+	    FIELD_U64(list_end.lease_expires_us),
+	    FIELD_U32(list_end.count),
+	    FIELD_I32(list_end.pid),
+	    FIELDS_OPTIONAL(FIELD_U32(list_end.capabilities)),
+	    FIELDS_OPTIONAL(FIELD_CUSTOM(list_end.self_test, self_test)),
+	    FIELDS_OPTIONAL(FIELD_CUSTOM(list_end.isolation_test, self_test)));
+
+CODEC_TABLE(refused, keeper_message,
+	    FIELD_TYPE,
+	    FIELDS_ATTEMPT(attempt),
+	    FIELD_STR_POINTER(refused.reason, text[0]));
+
+CODEC_TABLE(exited, keeper_message,
+	    FIELD_TYPE,
+	    FIELDS_ATTEMPT(attempt),
+	    FIELD_I32(exited.code),
+	    FIELD_I32(exited.signal),
+	    FIELD_U64(exited.started_wall_us),
+	    FIELD_U64(exited.ended_wall_us),
+	    FIELD_U64(exited.out_size),
+	    FIELD_U64(exited.err_size),
+	    FIELD_STR_POINTER(exited.reason, text[0]),
+	    FIELDS_OPTIONAL(FIELD_BOOL(exited.clean)),
+	    FIELDS_OPTIONAL(FIELD_U64(exited.cpu_us)),
+	    FIELDS_OPTIONAL(FIELD_U64(exited.peak_memory)));
+
+/* Returns NULL for an unknown type. */
+static const struct codec_field *find_table(enum keeper_message_type type)
 {
-	switch (out->type) {
+	switch (type) {
 	case KEEPER_LIST:
-		(void)unpack_u32(u);
-		break;
+		return list_table();
 	case KEEPER_LEASE:
-		out->lease.expires_us = unpack_u64(u);
-		out->lease.lease_ms = unpack_u32(u);
-		break;
+		return lease_table();
 	case KEEPER_SPAWN:
-		decode_spawn(u, out);
-		break;
+		return spawn_table();
 	case KEEPER_KILL:
-		out->kill.force = unpack_bool(u);
-		out->kill.reason = decode_string(u, out, 0);
-		break;
+		return kill_table();
 	case KEEPER_ACK:
 	case KEEPER_OUTPUT:
-		break;
+		return attempt_only_table();
 	case KEEPER_FOLLOW:
-		out->follow.out_size = unpack_u64(u);
-		out->follow.err_size = unpack_u64(u);
-		break;
+		return follow_table();
 	case KEEPER_RUNNING:
 	case KEEPER_SPAWNED:
-		out->running.pid = decode_i32(u);
-		break;
+		return running_table();
 	case KEEPER_LIST_END:
-		out->list_end.version = unpack_u32(u);
-		out->list_end.started_us = unpack_u64(u);
-		out->list_end.lease_expires_us = unpack_u64(u);
-		out->list_end.count = unpack_u32(u);
-		out->list_end.pid = decode_i32(u);
-		break;
+		return list_end_table();
 	case KEEPER_REFUSED:
-		out->refused.reason = decode_string(u, out, 0);
-		out->refused.end_reason = end_reason_decode(out->refused.reason);
-		break;
+		return refused_table();
 	case KEEPER_EXITED:
-		decode_exited(u, out);
-		break;
+		return exited_table();
 	}
+	return NULL;
+}
+
+enum err keeper_message_encode(const struct keeper_message *message, struct buffer *out)
+{
+	const struct codec_field *table = find_table(message->type);
+
+	must(table != NULL);
+	return codec_encode(table, message, out);
+}
+
+static bool spawn_is_valid(const struct keeper_message *message)
+{
+	return message->spawn.argv.len > 1 && message->spawn.directory[0] == '/' &&
+	       message->spawn.out_path[0] == '/' && message->spawn.err_path[0] == '/';
 }
 
 enum err keeper_message_decode(struct bytes body, struct keeper_message *out)
@@ -328,26 +183,21 @@ enum err keeper_message_decode(struct bytes body, struct keeper_message *out)
 	struct unpack u;
 
 	unpack_init(&u, body);
-	uint32_t count = unpack_array(&u, 1);
-	uint8_t type = unpack_u8(&u);
+	(void)unpack_array(&u, 1);
+	out->type = (enum keeper_message_type)unpack_u8(&u);
 	if (unpack_err(&u) != OK)
 		return unpack_err(&u);
-	out->type = (enum keeper_message_type)type;
-	uint32_t known = required_fields(out->type);
-	if (known == UINT32_MAX)
-		return ERR_VERSION;
-	if (count < 1 + known)
-		return ERR_MALFORMED;
-	if (has_attempt(out->type)) {
-		out->attempt.job = unpack_id(&u);
-		out->attempt.step = unpack_u32(&u);
-		out->attempt.number = unpack_u32(&u);
-		if (out->attempt.number == 0)
-			unpack_fail(&u, ERR_MALFORMED);
-	}
-	decode_payload(&u, out);
-	known += decode_optional_fields(&u, out, count - 1 - known);
-	return unpack_end(&u, count - 1 - known);
+
+	const struct codec_field *table = find_table(out->type);
+	const enum err err = table ? codec_decode(table, body, out) : ERR_VERSION;
+
+	if (err != OK)
+		return err;
+	if (out->type == KEEPER_REFUSED)
+		out->refused.end_reason = end_reason_decode(out->refused.reason);
+	if (out->type == KEEPER_EXITED)
+		out->exited.end_reason = end_reason_decode(out->exited.reason);
+	return out->type != KEEPER_SPAWN || spawn_is_valid(out) ? OK : ERR_MALFORMED;
 }
 
 enum err keeper_frame_encode(struct bytes body, struct buffer *out)

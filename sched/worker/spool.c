@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/codec.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
 
@@ -12,15 +13,6 @@
 /* command, environment and options */
 #define ASSIGNMENT_SIZE_MAX JOB_RECORD_MAX
 #define FILE_MAX            (ASSIGNMENT_SIZE_MAX + JOB_TEXT_MAX)
-
-enum {
-	ASSIGNMENT_FIELDS = 4,
-	STATUS_LEGACY_FIELDS = 11,
-	STATUS_FIELDS = 12, /* adds disk_bytes */
-	USAGE_FIELDS = 2,   /* optional, after those */
-	RESULTS_FIELDS = 3, /* optional, after the usage */
-	EPOCH_FIELDS = 4,
-};
 
 /* The state stored in a status file. */
 enum { STATUS_UNACKED, STATUS_ACKED, STATUS_LOST };
@@ -359,171 +351,117 @@ enum err spool_parse_name(const char *name, struct attempt *out)
 
 /* --- File formats --- */
 
-static uint32_t decode_begin(struct unpack *u, struct bytes file, uint32_t fields)
-{
-	unpack_init(u, file);
-	uint32_t count = unpack_array(u, fields);
-	uint32_t version = unpack_u32(u);
-	if (unpack_err(u) == OK && version != SPOOL_VERSION)
-		unpack_fail(u, ERR_VERSION);
-	return count;
-}
+struct assignment_file {
+	struct bytes machine_boot;
+	uint64_t accepted_us;
+	struct bytes assignment;
+};
+
+CODEC_TABLE(assignment_file, assignment_file,
+	    FIELD_VERSION(SPOOL_VERSION),
+	    FIELD_BIN(machine_boot, 16),
+	    FIELD_U64(accepted_us),
+	    FIELD_BIN(assignment, ASSIGNMENT_SIZE_MAX));
 
 enum err spool_assignment_encode(const struct spool_entry *entry, const uint8_t machine_boot[16],
 				 struct buffer *out)
 {
-	struct pack p;
+	const struct assignment_file record = {.machine_boot = bytes_of(machine_boot, 16),
+					       .accepted_us = entry->accepted_us,
+					       .assignment = buffer_bytes(&entry->assignment)};
 
-	pack_init(&p, out);
-	pack_array(&p, ASSIGNMENT_FIELDS);
-	pack_u64(&p, SPOOL_VERSION);
-	pack_bin(&p, bytes_of(machine_boot, 16));
-	pack_u64(&p, entry->accepted_us);
-	pack_bin(&p, buffer_bytes(&entry->assignment));
-	return pack_end(&p);
+	return codec_encode(assignment_file_table(), &record, out);
 }
 
 enum err spool_assignment_decode(struct bytes file, const uint8_t machine_boot[16],
 				 struct spool_entry *entry, bool *same_boot)
 {
-	struct unpack u;
+	struct assignment_file record;
 	struct assignment assignment;
-	uint32_t count = decode_begin(&u, file, ASSIGNMENT_FIELDS);
-	struct bytes boot = unpack_bin(&u, 16);
-	uint64_t accepted_us = unpack_u64(&u);
-	struct bytes packed = unpack_bin(&u, ASSIGNMENT_SIZE_MAX);
-	enum err err = unpack_end(&u, count - ASSIGNMENT_FIELDS);
+	enum err err = codec_decode(assignment_file_table(), file, &record);
 
 	if (err == OK)
-		err = assignment_decode(packed, &assignment);
+		err = assignment_decode(record.assignment, &assignment);
 	if (err != OK)
 		return err;
 	if (!attempt_equal(assignment.attempt, entry->attempt))
 		return ERR_CORRUPT;
 	entry->epoch = assignment.fence.epoch;
-	entry->accepted_us = accepted_us;
+	entry->accepted_us = record.accepted_us;
 	entry->noop = assignment.noop;
 	entry->owns_workdir = assignment.directory[0] == '\0' && assignment.run == 0;
-	*same_boot = bytes_equal(boot, bytes_of(machine_boot, 16));
+	*same_boot = bytes_equal(record.machine_boot, bytes_of(machine_boot, 16));
 	buffer_clear(&entry->assignment);
-	return buffer_append(&entry->assignment, packed);
+	return buffer_append(&entry->assignment, record.assignment);
 }
+
+struct status_file {
+	uint8_t status;
+	struct bytes out_tail, err_tail;
+	struct spool_entry entry;
+};
+
+CODEC_TABLE(status_file, status_file,
+	    FIELD_VERSION(SPOOL_VERSION),
+	    FIELD_U8(status),
+	    FIELD_I32(entry.code),
+	    FIELD_I32(entry.signal),
+	    FIELD_U64(entry.started_wall_us),
+	    FIELD_U64(entry.ended_wall_us),
+	    FIELD_U64(entry.out_size),
+	    FIELD_U64(entry.err_size),
+	    FIELD_BIN(out_tail, OUTPUT_TAIL_MAX),
+	    FIELD_BIN(err_tail, OUTPUT_TAIL_MAX),
+	    FIELD_STR(entry.reason),
+	    FIELDS_OPTIONAL(FIELD_U64(entry.disk_bytes)),
+	    FIELDS_OPTIONAL(FIELD_U64(entry.usage.cpu_us), FIELD_U64(entry.usage.peak_memory)),
+	    FIELDS_OPTIONAL(FIELD_U64(entry.results.end),
+			    FIELD_BOOL(entry.results.shared),
+			    FIELD_U32(entry.results.owner)));
 
 enum err spool_status_encode(const struct spool_entry *entry, struct buffer *out)
 {
-	struct pack p;
+	const struct status_file record = {.status = entry->lost                   ? STATUS_LOST
+						     : entry->state == SPOOL_ACKED ? STATUS_ACKED
+										   : STATUS_UNACKED,
+					   .out_tail = buffer_bytes(&entry->out_tail),
+					   .err_tail = buffer_bytes(&entry->err_tail),
+					   .entry = *entry};
 
-	pack_init(&p, out);
-	pack_array(&p, STATUS_FIELDS + USAGE_FIELDS + RESULTS_FIELDS);
-	pack_u64(&p, SPOOL_VERSION);
-	pack_u64(&p, entry->lost                   ? STATUS_LOST
-		     : entry->state == SPOOL_ACKED ? STATUS_ACKED
-						   : STATUS_UNACKED);
-	pack_i64(&p, entry->code);
-	pack_i64(&p, entry->signal);
-	pack_u64(&p, entry->started_wall_us);
-	pack_u64(&p, entry->ended_wall_us);
-	pack_u64(&p, entry->out_size);
-	pack_u64(&p, entry->err_size);
-	pack_bin(&p, buffer_bytes(&entry->out_tail));
-	pack_bin(&p, buffer_bytes(&entry->err_tail));
-	pack_str(&p, entry->reason);
-	pack_u64(&p, entry->disk_bytes);
-	pack_u64(&p, entry->usage.cpu_us);
-	pack_u64(&p, entry->usage.peak_memory);
-	pack_u64(&p, entry->results.end);
-	pack_bool(&p, entry->results.shared);
-	pack_u64(&p, entry->results.owner);
-	return pack_end(&p);
+	return codec_encode(status_file_table(), &record, out);
 }
 
 enum err spool_status_decode(struct bytes file, struct spool_entry *entry)
 {
-	struct unpack u;
-	uint32_t count = decode_begin(&u, file, STATUS_LEGACY_FIELDS);
-	uint8_t status = unpack_u8(&u);
-	int64_t code = unpack_i64(&u);
-	int64_t signal = unpack_i64(&u);
-	uint64_t values[4];
+	struct status_file record = {.entry = *entry};
+	enum err err = codec_decode(status_file_table(), file, &record);
 
-	for (uint32_t i = 0; i < 4; i++)
-		values[i] = unpack_u64(&u);
-	struct bytes out_tail = unpack_bin(&u, OUTPUT_TAIL_MAX);
-	struct bytes err_tail = unpack_bin(&u, OUTPUT_TAIL_MAX);
-	char reason[sizeof(entry->reason)] = "";
-	unpack_str(&u, reason, sizeof(reason));
-	uint64_t bytes = count < STATUS_FIELDS ? 0 : unpack_u64(&u);
-	struct resource_usage usage = {0};
-	if (count >= STATUS_FIELDS + USAGE_FIELDS) {
-		usage.cpu_us = unpack_u64(&u);
-		usage.peak_memory = unpack_u64(&u);
-		count -= USAGE_FIELDS;
-	}
-	struct unfetched_results results = {0};
-	if (count >= STATUS_FIELDS + RESULTS_FIELDS) {
-		results.end = unpack_u64(&u);
-		results.shared = unpack_bool(&u);
-		results.owner = unpack_u32(&u);
-		count -= RESULTS_FIELDS;
-	}
-	if (status > STATUS_LOST || code < INT32_MIN || code > INT32_MAX || signal < 0 ||
-	    signal > INT32_MAX)
-		unpack_fail(&u, ERR_MALFORMED);
-	enum err err = unpack_end(
-		&u, count - (count < STATUS_FIELDS ? STATUS_LEGACY_FIELDS : STATUS_FIELDS));
 	if (err != OK)
 		return err;
-	entry->disk_bytes = bytes;
-	entry->usage = usage;
-	entry->results = results;
-	entry->state = status == STATUS_UNACKED ? SPOOL_ENDED
-		       : status == STATUS_ACKED ? SPOOL_ACKED
-						: SPOOL_LOST;
-	entry->lost = status == STATUS_LOST;
-	entry->code = (int32_t)code;
-	entry->signal = (int32_t)signal;
-	entry->started_wall_us = values[0];
-	entry->ended_wall_us = values[1];
-	entry->out_size = values[2];
-	entry->err_size = values[3];
-	memcpy(entry->reason, reason, sizeof(reason));
+	if (record.status > STATUS_LOST || record.entry.signal < 0)
+		return ERR_MALFORMED;
+	*entry = record.entry;
+	entry->state = record.status == STATUS_UNACKED ? SPOOL_ENDED
+		       : record.status == STATUS_ACKED ? SPOOL_ACKED
+						       : SPOOL_LOST;
+	entry->lost = record.status == STATUS_LOST;
 	buffer_clear(&entry->out_tail);
 	buffer_clear(&entry->err_tail);
-	if (status != STATUS_UNACKED)
+	if (record.status != STATUS_UNACKED)
 		return OK;
-	err = buffer_append(&entry->out_tail, out_tail);
-	return err == OK ? buffer_append(&entry->err_tail, err_tail) : err;
+	err = buffer_append(&entry->out_tail, record.out_tail);
+	return err == OK ? buffer_append(&entry->err_tail, record.err_tail) : err;
 }
 
-enum err spool_epoch_encode(const struct fence *fence, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, EPOCH_FIELDS);
-	pack_u64(&p, SPOOL_VERSION);
-	pack_id(&p, fence->store);
-	pack_u64(&p, fence->epoch.generation);
-	pack_u64(&p, fence->epoch.term);
-	return pack_end(&p);
-}
-
-enum err spool_epoch_decode(struct bytes file, struct fence *out)
-{
-	struct unpack u;
-	uint32_t count = decode_begin(&u, file, EPOCH_FIELDS);
-	struct fence fence;
-
-	fence.store = unpack_id(&u);
-	fence.epoch.generation = unpack_u64(&u);
-	fence.epoch.term = unpack_u64(&u);
-	if (unpack_err(&u) == OK)
-		unpack_skip(&u, count - EPOCH_FIELDS);
-	/* Trailing bytes are allowed: the record may have overwritten a longer one in place. */
-	if (unpack_err(&u) == OK)
-		*out = fence;
-	return unpack_err(&u);
-}
+/* Trailing bytes are allowed: the record may have overwritten a longer one in place. */
+CODEC_TABLE(spool_epoch, fence,
+	    FIELD_VERSION(SPOOL_VERSION),
+	    FIELD_ID(store),
+	    FIELD_U64(epoch.generation),
+	    FIELD_U64(epoch.term),
+	    ALLOW_TRAILING_BYTES);
+CODEC_ENCODER(spool_epoch, fence);
+CODEC_DECODER(spool_epoch, fence, CODEC_NO_CHECK);
 
 /* --- Recovery --- */
 

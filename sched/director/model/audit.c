@@ -3,48 +3,16 @@
 
 #include <stdlib.h>
 
+#include "core/base/codec.h"
 #include "core/base/must.h"
-#include "core/base/pack.h"
 #include "core/base/text.h"
 
-enum { AUDIT_FIELDS = 4 };
-
-enum err audit_record_encode(const struct audit_record *record, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, AUDIT_FIELDS + (record->owner[0] != '\0'));
-	pack_u64(&p, record->uid);
-	pack_id(&p, record->node);
-	pack_str(&p, record->action);
-	pack_str(&p, record->text);
-	if (record->owner[0])
-		pack_str(&p, record->owner);
-	return pack_err(&p);
-}
-
-enum err audit_record_decode(struct bytes encoded, struct audit_record *out)
-{
-	struct audit_record record = {0};
-	struct unpack u;
-	uint32_t n;
-
-	unpack_init(&u, encoded);
-	n = unpack_array(&u, AUDIT_FIELDS);
-	record.uid = unpack_u32(&u);
-	record.node = unpack_id(&u);
-	unpack_str(&u, record.action, sizeof(record.action));
-	unpack_str(&u, record.text, sizeof(record.text));
-	if (n > AUDIT_FIELDS) {
-		unpack_str(&u, record.owner, sizeof(record.owner));
-		n--;
-	}
-	if (unpack_end(&u, n - AUDIT_FIELDS) != OK)
-		return unpack_err(&u);
-	*out = record;
-	return OK;
-}
+CODEC(audit_record,
+      FIELD_U32(uid),
+      FIELD_ID(node),
+      FIELD_STR(action),
+      FIELD_STR(text),
+      FIELDS_IF_SET(FIELD_STR(owner)));
 
 struct state_key audit_key(uint64_t stamp_us)
 {

@@ -1,10 +1,8 @@
 /* Codecs for the `role` and `held` records. */
 #include "sched/director/model/role_codec.h"
 
+#include "core/base/codec.h"
 #include "core/base/must.h"
-#include "core/base/pack.h"
-
-enum { ROLE_FIELDS = 10, HELD_FIELDS_MIN = 7, HELD_FIELDS = 8 };
 
 const char *role_cause_name(enum role_cause cause)
 {
@@ -19,96 +17,64 @@ const char *role_cause_name(enum role_cause cause)
 	return names[cause];
 }
 
+static enum err check_role(const struct role_record *role)
+{
+	return id_is_none(role->node) ? ERR_MALFORMED : OK;
+}
+
+CODEC_TABLE(role_record, role_record,
+	    FIELD_ID(node),
+	    FIELD_U64(epoch.generation),
+	    FIELD_U64(epoch.term),
+	    FIELD_U64(since_us),
+	    FIELD_ENUM(cause, ROLE_CAUSE_COUNT),
+	    FIELD_ID(previous),
+	    FIELD_U64(outage_ms),
+	    FIELD_BOOL(by_operator),
+	    FIELD_STR(name),
+	    FIELD_STR(previous_name));
+CODEC_DECODER(role_record, role_record, check_role);
+
 enum err role_record_encode(const struct role_record *role, struct buffer *out)
 {
-	struct pack p;
-
 	must(role->cause < ROLE_CAUSE_COUNT);
-	pack_init(&p, out);
-	pack_array(&p, ROLE_FIELDS);
-	pack_id(&p, role->node);
-	pack_u64(&p, role->epoch.generation);
-	pack_u64(&p, role->epoch.term);
-	pack_u64(&p, role->since_us);
-	pack_u64(&p, role->cause);
-	pack_id(&p, role->previous);
-	pack_u64(&p, role->outage_ms);
-	pack_bool(&p, role->by_operator);
-	pack_str(&p, role->name);
-	pack_str(&p, role->previous_name);
-	return pack_err(&p);
+	return codec_encode(role_record_table(), role, out);
 }
 
-enum err role_record_decode(struct bytes record, struct role_record *out)
+static bool has_schedulers(const void *record)
 {
-	struct role_record role;
-	struct unpack u;
-	uint32_t n, cause;
-
-	unpack_init(&u, record);
-	n = unpack_array(&u, ROLE_FIELDS);
-	role.node = unpack_id(&u);
-	role.epoch.generation = unpack_u64(&u);
-	role.epoch.term = unpack_u64(&u);
-	role.since_us = unpack_u64(&u);
-	cause = unpack_u32(&u);
-	role.previous = unpack_id(&u);
-	role.outage_ms = unpack_u64(&u);
-	role.by_operator = unpack_bool(&u);
-	unpack_str(&u, role.name, sizeof(role.name));
-	unpack_str(&u, role.previous_name, sizeof(role.previous_name));
-	if (cause >= ROLE_CAUSE_COUNT || id_is_none(role.node))
-		unpack_fail(&u, ERR_MALFORMED);
-	if (unpack_end(&u, n - ROLE_FIELDS) != OK)
-		return unpack_err(&u);
-	role.cause = (enum role_cause)cause;
-	*out = role;
-	return OK;
+	return ((const struct held_record *)record)->scheduler_count > 0;
 }
 
-enum err held_record_encode(const struct held_record *held, struct buffer *out)
+static void pack_schedulers(struct pack *p, const struct held_record *held)
 {
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, held->scheduler_count > 0 ? HELD_FIELDS : HELD_FIELDS_MIN);
-	pack_id(&p, held->node);
-	pack_u64(&p, held->since_us);
-	pack_u64(&p, held->expires_us);
-	pack_bool(&p, held->is_voter);
-	pack_str(&p, held->name);
-	pack_bool(&p, held->by_operator);
-	pack_u64(&p, held->boot);
-	if (held->scheduler_count > 0)
-		pack_array(&p, held->scheduler_count);
+	pack_array(p, held->scheduler_count);
 	for (uint32_t i = 0; i < held->scheduler_count; i++)
-		pack_id(&p, held->schedulers[i]);
-	return pack_err(&p);
+		pack_id(p, held->schedulers[i]);
 }
 
-enum err held_record_decode(struct bytes record, struct held_record *out)
+static void unpack_schedulers(struct unpack *u, struct held_record *held)
 {
-	struct held_record held = {0};
-	struct unpack u;
-	uint32_t n;
-
-	unpack_init(&u, record);
-	n = unpack_array(&u, HELD_FIELDS_MIN);
-	held.node = unpack_id(&u);
-	held.since_us = unpack_u64(&u);
-	held.expires_us = unpack_u64(&u);
-	held.is_voter = unpack_bool(&u);
-	unpack_str(&u, held.name, sizeof(held.name));
-	held.by_operator = unpack_bool(&u);
-	held.boot = unpack_u64(&u);
-	if (n >= HELD_FIELDS)
-		held.scheduler_count = unpack_array(&u, 0);
-	if (id_is_none(held.node) || held.scheduler_count > STORE_REPLICAS_MAX)
-		unpack_fail(&u, ERR_MALFORMED);
-	for (uint32_t i = 0; i < held.scheduler_count && unpack_err(&u) == OK; i++)
-		held.schedulers[i] = unpack_id(&u);
-	if (unpack_end(&u, n > HELD_FIELDS ? n - HELD_FIELDS : 0) != OK)
-		return unpack_err(&u);
-	*out = held;
-	return OK;
+	held->scheduler_count = unpack_array(u, 0);
+	if (held->scheduler_count > STORE_REPLICAS_MAX)
+		unpack_fail(u, ERR_MALFORMED);
+	for (uint32_t i = 0; i < held->scheduler_count && unpack_err(u) == OK; i++)
+		held->schedulers[i] = unpack_id(u);
 }
+
+static enum err check_held(const struct held_record *held)
+{
+	return id_is_none(held->node) ? ERR_MALFORMED : OK;
+}
+
+CODEC_TYPE(schedulers, struct held_record, pack_schedulers, unpack_schedulers);
+
+CODEC_CHECKED(held_record, check_held,
+	      FIELD_ID(node),
+	      FIELD_U64(since_us),
+	      FIELD_U64(expires_us),
+	      FIELD_BOOL(is_voter),
+	      FIELD_STR(name),
+	      FIELD_BOOL(by_operator),
+	      FIELD_U64(boot),
+	      FIELDS_IF(has_schedulers, FIELD_OF_MESSAGE(schedulers)));

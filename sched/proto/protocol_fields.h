@@ -1,0 +1,20 @@
+/* Rows and field types that the scheduler's codec tables share. See core/base/codec.h. */
+#ifndef SCHED_PROTO_PROTOCOL_FIELDS_H
+#define SCHED_PROTO_PROTOCOL_FIELDS_H
+
+#include "core/base/codec.h"
+#include "sched/proto/resources.h"
+#include "sched/proto/self_test.h"
+
+/* A `struct attempt` and a `struct fence` each take three consecutive fields. */
+#define FIELDS_ATTEMPT(member)                                                                     \
+	FIELD_ID(member.job), FIELD_U32(member.step), FIELD_U32_IN(member.number, 1, UINT32_MAX)
+#define FIELDS_FENCE(member)                                                                       \
+	FIELD_ID(member.store), FIELD_U64(member.epoch.generation), FIELD_U64(member.epoch.term)
+
+CODEC_TYPE(resources, struct resources, resources_encode, resources_decode);
+CODEC_TYPE(self_test, struct self_test, self_test_encode, self_test_decode);
+CODEC_ADAPTERS(device_masks, struct device_masks, device_masks_encode(p, value),
+	       *value = device_masks_decode(u));
+
+#endif
