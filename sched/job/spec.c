@@ -4,9 +4,11 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "sched/job/attribute.h"
 #include "sched/job/dependency.h"
 #include "sched/job/fields.h"
 #include "sched/job/service.h"
+#include "sched/state/schema_version.h"
 
 _Static_assert(JOB_SIZE_MAX == 768 << 10 && JOB_TEXT_MAX == 64 << 10 &&
 		       JOB_ARGUMENTS_MAX == 65536 && ARGV_MAX == 1024,
@@ -21,29 +23,8 @@ enum {
 	KNOWN_FLAGS = FLAG_PAUSE_BEFORE | FLAG_WITH_PREVIOUS,
 };
 
-/* Extension tags. The values are wire format and must never be reused. */
-enum tag {
-	TAG_COMMAND = 1,
-	TAG_STEPS,
-	TAG_GROUP,
-	TAG_CONSTRAINTS,
-	TAG_AFFINITY,
-	TAG_NOT_BEFORE,
-	TAG_KEEP,
-	TAG_NOOP,
-	TAG_MEMORY,
-	TAG_CPU,
-	TAG_PROCESSES,
-	TAG_SECRETS,
-	TAG_SERVICE,
-	TAG_DEPENDENCIES,
-	TAG_ARRAY,
-	TAG_KIND, /* this and the later ones need SCHEMA_WORKLOADS */
-	TAG_LINES,
-	TAG_RESOURCES,
-	TAG_FILES,
-	TAG_END,
-};
+/* The other extension tags are in the attribute table. */
+enum { TAG_COMMAND = 1, TAG_STEPS, TAG_LIMIT = 64 };
 
 /* --- string arrays --- */
 
@@ -206,7 +187,7 @@ uint32_t job_spec_block_end(const struct job_spec *spec, uint32_t i)
 	return end;
 }
 
-bool job_spec_has_parallel_steps(const struct job_spec *spec)
+static bool has_parallel_steps(const struct job_spec *spec)
 {
 	uint32_t count = job_spec_step_count(spec), i = 0;
 
@@ -217,184 +198,146 @@ bool job_spec_has_parallel_steps(const struct job_spec *spec)
 
 /* --- extensions --- */
 
-static enum exec_option option_for_tag(uint32_t tag)
+static bool is_extension_set(const struct job_attribute *attribute, const struct job_spec *spec)
 {
-	_Static_assert(TAG_SECRETS - TAG_MEMORY == (int)EXEC_OPTION_SECRETS,
-		       "tags must follow the order of enum exec_option");
-	return (enum exec_option)(tag - TAG_MEMORY);
-}
+	const void *member = job_attribute_member(attribute, spec);
 
-static bool extension_is_set(const struct job_spec *spec, enum tag tag)
-{
-	switch (tag) {
-	case TAG_COMMAND:
-		return spec->command.len > 0;
-	case TAG_STEPS:
-		return spec->steps.len > 0;
-	case TAG_GROUP:
-		return spec->group[0] != '\0';
-	case TAG_CONSTRAINTS:
-		return spec->constraints.len > 1; /* an empty array is one byte */
-	case TAG_AFFINITY:
-		return spec->affinity[0] != '\0';
-	case TAG_NOT_BEFORE:
-		return spec->not_before_us != 0;
-	case TAG_RESOURCES:
-		return spec->resources[0] != '\0';
-	case TAG_KEEP:
-		return spec->keep;
-	case TAG_NOOP:
-		return spec->noop;
-	case TAG_MEMORY:
-	case TAG_CPU:
-	case TAG_PROCESSES:
-	case TAG_SECRETS:
-		return exec_option_is_set(&spec->exec_options, option_for_tag(tag));
-	case TAG_SERVICE:
-		return spec->service[0] != '\0';
-	case TAG_DEPENDENCIES:
-		return spec->dependencies.len > 0;
-	case TAG_FILES:
-		return exec_option_is_set(&spec->exec_options, EXEC_OPTION_FILES);
-	case TAG_ARRAY:
+	switch (attribute->type) {
+	case ATTRIBUTE_TEXT:
+	case ATTRIBUTE_RESOURCES:
+		return *(const char *)member != '\0';
+	case ATTRIBUTE_BOOL:
+	case ATTRIBUTE_NUMBER:
+		return job_attribute_get(attribute, spec) != 0;
+	case ATTRIBUTE_LIST:
+		return ((const struct bytes *)member)->len > 1; /* an empty array is one byte */
+	case ATTRIBUTE_ARRAY:
 		return spec->array.step > 0;
-	case TAG_KIND:
-		return spec->kind[0] != '\0';
-	case TAG_LINES:
+	case ATTRIBUTE_LINES:
 		return spec->lines.count > 0;
-	case TAG_END:
+	case ATTRIBUTE_FILES:
+		return job_files_any(member);
+	case ATTRIBUTE_INDIRECT:
 		break;
 	}
 	return false;
 }
 
-static void encode_extension(struct pack *p, const struct job_spec *spec, enum tag tag)
+static void encode_extension(struct pack *p, const struct job_attribute *attribute,
+			     const struct job_spec *spec)
 {
-	switch (tag) {
-	case TAG_COMMAND:
-		field_encode_array(p, spec->command);
-		break;
-	case TAG_STEPS:
-		pack_raw(p, spec->steps);
-		break;
-	case TAG_GROUP:
-		pack_str(p, spec->group);
-		break;
-	case TAG_CONSTRAINTS:
-		field_encode_array(p, spec->constraints);
-		break;
-	case TAG_AFFINITY:
-		pack_str(p, spec->affinity);
-		break;
-	case TAG_NOT_BEFORE:
-		pack_u64(p, spec->not_before_us);
-		break;
-	case TAG_KEEP:
-	case TAG_NOOP:
+	const void *member = job_attribute_member(attribute, spec);
+	const enum attribute_type type = attribute->type;
+
+	pack_u64(p, attribute->tag);
+	if (type == ATTRIBUTE_NUMBER)
+		pack_u64(p, job_attribute_get(attribute, spec));
+	else if (type == ATTRIBUTE_BOOL)
 		pack_bool(p, true);
-		break;
-	case TAG_MEMORY:
-	case TAG_CPU:
-	case TAG_PROCESSES:
-	case TAG_SECRETS:
-		exec_option_encode(p, &spec->exec_options, option_for_tag(tag));
-		break;
-	case TAG_RESOURCES:
-		pack_str(p, spec->resources);
-		break;
-	case TAG_SERVICE:
-		pack_str(p, spec->service);
-		break;
-	case TAG_DEPENDENCIES:
-		pack_raw(p, spec->dependencies);
-		break;
-	case TAG_FILES:
-		exec_option_encode(p, &spec->exec_options, EXEC_OPTION_FILES);
-		break;
-	case TAG_ARRAY:
-		job_array_encode(p, &spec->array);
-		break;
-	case TAG_KIND:
-		pack_str(p, spec->kind);
-		break;
-	case TAG_LINES:
-		job_lines_encode(p, &spec->lines);
-		break;
-	case TAG_END:
-		break;
-	}
+	else if (type == ATTRIBUTE_LIST)
+		pack_raw(p, *(const struct bytes *)member);
+	else if (type == ATTRIBUTE_ARRAY)
+		job_array_encode(p, member);
+	else if (type == ATTRIBUTE_LINES)
+		job_lines_encode(p, member);
+	else if (type == ATTRIBUTE_FILES)
+		job_files_encode(p, member);
+	else
+		pack_str(p, member);
 }
 
-static void decode_extension(struct unpack *u, uint32_t tag, struct job_spec *spec)
+static void decode_extension(struct unpack *u, const struct job_attribute *attribute,
+			     struct job_spec *spec)
 {
-	switch (tag) {
-	case TAG_COMMAND:
-		spec->command = decode_strings(u, 1, JOB_ARGUMENTS_MAX);
-		break;
-	case TAG_STEPS:
-		spec->steps = decode_steps(u);
-		break;
-	case TAG_GROUP:
-		unpack_str(u, spec->group, sizeof(spec->group));
-		break;
-	case TAG_CONSTRAINTS:
-		spec->constraints = string_array_decode(u, 1);
-		break;
-	case TAG_AFFINITY:
-		unpack_str(u, spec->affinity, sizeof(spec->affinity));
-		break;
-	case TAG_NOT_BEFORE:
-		spec->not_before_us = unpack_u64(u);
-		break;
-	case TAG_KEEP:
-		spec->keep = unpack_bool(u);
-		break;
-	case TAG_NOOP:
-		spec->noop = unpack_bool(u);
-		break;
-	case TAG_MEMORY:
-	case TAG_CPU:
-	case TAG_PROCESSES:
-	case TAG_SECRETS:
-		exec_option_decode(u, option_for_tag(tag), &spec->exec_options);
-		break;
-	case TAG_RESOURCES:
-		resource_request_decode(u, spec->resources);
-		break;
-	case TAG_SERVICE:
-		unpack_str(u, spec->service, sizeof(spec->service));
-		break;
-	case TAG_DEPENDENCIES:
-		spec->dependencies = dependencies_decode(u);
-		break;
-	case TAG_FILES:
-		exec_option_decode(u, EXEC_OPTION_FILES, &spec->exec_options);
-		break;
-	case TAG_ARRAY:
+	void *member = job_attribute_member(attribute, spec);
+	const enum attribute_type type = attribute->type;
+	const uint64_t number = type == ATTRIBUTE_NUMBER ? unpack_u64(u) : 0;
+
+	if (number > attribute->max)
+		unpack_fail(u, ERR_TOO_BIG);
+	else if (type == ATTRIBUTE_NUMBER)
+		job_attribute_set(attribute, spec, number);
+	else if (type == ATTRIBUTE_BOOL)
+		job_attribute_set(attribute, spec, unpack_bool(u));
+	else if (type == ATTRIBUTE_LIST)
+		*(struct bytes *)member =
+			attribute->decode ? attribute->decode(u) : string_array_decode(u, 1);
+	else if (type == ATTRIBUTE_ARRAY)
 		spec->array = job_array_decode(u);
-		break;
-	case TAG_KIND:
-		unpack_str(u, spec->kind, sizeof(spec->kind));
-		break;
-	case TAG_LINES:
+	else if (type == ATTRIBUTE_LINES)
 		spec->lines = job_lines_decode(u);
-		break;
-	default:
-		unpack_fail(u, ERR_VERSION);
-		break;
-	}
-	if (unpack_err(u) == OK && !extension_is_set(spec, (enum tag)tag))
+	else if (type == ATTRIBUTE_FILES)
+		job_files_decode(u, member);
+	else if (type == ATTRIBUTE_RESOURCES)
+		resource_request_decode(u, member);
+	else
+		unpack_str(u, member, attribute->size);
+	if (unpack_err(u) == OK && !is_extension_set(attribute, spec))
 		unpack_fail(u, ERR_MALFORMED); /* not canonical: defaults must be omitted */
 }
 
-static uint32_t count_extensions(const struct job_spec *spec)
+/* NULL if the tag is unknown. */
+static const struct job_attribute *find_extension(uint32_t tag)
 {
-	uint32_t count = 0;
-
-	for (enum tag tag = TAG_STEPS; tag < TAG_END; tag++)
-		count += extension_is_set(spec, tag);
-	return count ? count + extension_is_set(spec, TAG_COMMAND) : 0;
+	for (const struct job_attribute *a = job_attributes; a->name; a++)
+		if (a->tag && a->tag == tag)
+			return a;
+	return NULL;
 }
+
+/* A bit for the tag of each attribute that is set. */
+static uint64_t extension_tags(const struct job_spec *spec)
+{
+	uint64_t tags = 0;
+
+	for (const struct job_attribute *a = job_attributes; a->name; a++)
+		if (a->tag && is_extension_set(a, spec))
+			tags |= UINT64_C(1) << a->tag;
+	return tags;
+}
+
+static void encode_extensions(struct pack *p, const struct job_spec *spec, uint64_t tags)
+{
+	pack_array(p, 2 * (1 + (uint32_t)__builtin_popcountll(tags)));
+	pack_u64(p, spec->steps.len > 0 ? TAG_STEPS : TAG_COMMAND);
+	pack_raw(p, spec->steps.len > 0 ? spec->steps : spec->command);
+	for (uint32_t tag = 0; tag < TAG_LIMIT; tag++)
+		if (tags >> tag & 1)
+			encode_extension(p, find_extension(tag), spec);
+}
+
+static void decode_extensions(struct unpack *u, struct job_spec *spec)
+{
+	uint32_t n = unpack_array(u, 2), previous_tag = 0;
+
+	if (n % 2 != 0)
+		unpack_fail(u, ERR_MALFORMED);
+	for (uint32_t i = 0; i < n && unpack_err(u) == OK; i += 2) {
+		const uint32_t tag = unpack_u32(u);
+		const struct job_attribute *attribute = find_extension(tag);
+
+		if (tag <= previous_tag)
+			unpack_fail(u, ERR_MALFORMED);
+		else if (tag == TAG_COMMAND)
+			spec->command = decode_strings(u, 1, JOB_ARGUMENTS_MAX);
+		else if (tag == TAG_STEPS)
+			spec->steps = decode_steps(u);
+		else if (attribute)
+			decode_extension(u, attribute, spec);
+		else
+			unpack_fail(u, ERR_VERSION);
+		previous_tag = tag;
+	}
+	if (previous_tag <= TAG_COMMAND) /* a command alone has no extended form */
+		unpack_fail(u, ERR_MALFORMED);
+}
+
+bool job_spec_has_extensions(const struct job_spec *spec)
+{
+	return spec->steps.len > 0 || extension_tags(spec) != 0;
+}
+
+/* --- sizes and versions --- */
 
 size_t job_spec_size(const struct job_spec *spec)
 {
@@ -444,13 +387,19 @@ static bool is_large(const struct job_spec *spec)
 	return false;
 }
 
-bool job_spec_needs_workloads_schema(const struct job_spec *spec)
+uint32_t job_spec_schema_version(const struct job_spec *spec)
 {
-	for (enum tag tag = TAG_KIND; tag < TAG_END; tag++)
-		if (extension_is_set(spec, tag))
-			return true;
-	return is_large(spec) || job_spec_size(spec) > JOB_TEXT_MAX || spec->array.runs.len > 0 ||
-	       dependencies_count(spec->dependencies) > DEPENDENCIES_BEFORE_WORKLOADS_MAX;
+	uint32_t version = spec->steps.len > 0 ? SCHEMA_STEPS : SCHEMA_INITIAL;
+
+	if (is_large(spec) || job_spec_size(spec) > JOB_TEXT_MAX || spec->array.runs.len > 0 ||
+	    dependencies_count(spec->dependencies) > DEPENDENCIES_BEFORE_WORKLOADS_MAX)
+		version = SCHEMA_WORKLOADS;
+	else if (has_parallel_steps(spec))
+		version = SCHEMA_PARALLEL_STEPS;
+	for (const struct job_attribute *a = job_attributes; a->name; a++)
+		if (a->since > version && is_extension_set(a, spec))
+			version = a->since;
+	return version;
 }
 
 uint32_t job_spec_required_capabilities(const struct job_spec *spec)
@@ -459,40 +408,6 @@ uint32_t job_spec_required_capabilities(const struct job_spec *spec)
 
 	return exec_options_required_capabilities(&spec->exec_options) |
 	       (has_line || is_large(spec) ? EXEC_CAP_LARGE_JOBS : 0u);
-}
-
-bool job_spec_has_extensions(const struct job_spec *spec)
-{
-	return count_extensions(spec) > 0;
-}
-
-static void encode_extensions(struct pack *p, const struct job_spec *spec, uint32_t count)
-{
-	pack_array(p, 2 * count);
-	for (enum tag tag = TAG_COMMAND; tag < TAG_END; tag++) {
-		if (!extension_is_set(spec, tag))
-			continue;
-		pack_u64(p, tag);
-		encode_extension(p, spec, tag);
-	}
-}
-
-static void decode_extensions(struct unpack *u, struct job_spec *spec)
-{
-	uint32_t n = unpack_array(u, 2), previous_tag = 0;
-
-	if (n % 2 != 0)
-		unpack_fail(u, ERR_MALFORMED);
-	for (uint32_t i = 0; i < n && unpack_err(u) == OK; i += 2) {
-		uint32_t tag = unpack_u32(u);
-
-		if (tag <= previous_tag)
-			unpack_fail(u, ERR_MALFORMED);
-		previous_tag = tag;
-		decode_extension(u, tag, spec);
-	}
-	if (previous_tag <= TAG_COMMAND) /* a command alone has no extended form */
-		unpack_fail(u, ERR_MALFORMED);
 }
 
 /* --- spec --- */
@@ -505,8 +420,8 @@ uint32_t job_spec_field_count(const struct job_spec *spec)
 void job_spec_encode(struct pack *p, const struct job_spec *spec)
 {
 	const struct bytes none = {0};
-	const uint32_t extension_count = count_extensions(spec);
-	const bool extended = extension_count > 0;
+	const uint64_t tags = extension_tags(spec);
+	const bool extended = spec->steps.len > 0 || tags != 0;
 
 	must((spec->command.len > 0) != (spec->steps.len > 0));
 	field_encode_array(p, extended ? none : spec->command);
@@ -520,7 +435,7 @@ void job_spec_encode(struct pack *p, const struct job_spec *spec)
 	pack_u64(p, spec->kill_after_ms);
 	pack_u64(p, spec->max_output);
 	if (extended)
-		encode_extensions(p, spec, extension_count);
+		encode_extensions(p, spec, tags);
 }
 
 void job_spec_decode(struct unpack *u, uint32_t field_count, struct job_spec *spec)

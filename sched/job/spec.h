@@ -47,7 +47,7 @@ struct job_spec {
 	uint32_t kill_after_ms;
 	uint64_t max_output;
 
-	/* Extensions. */
+	/* Extensions. Each has a row in attribute_table.c. */
 	char group[NAME_MAX_LEN + 1];     /* worker group; empty for any worker */
 	struct bytes constraints;         /* encoded array of `label=value`; all must match */
 	char affinity[NAME_MAX_LEN + 1];  /* jobs with the same key prefer the same worker */
@@ -70,8 +70,8 @@ uint32_t job_spec_field_count(const struct job_spec *spec);
  * fields or tags fail with ERR_VERSION. */
 void job_spec_decode(struct unpack *u, uint32_t field_count, struct job_spec *spec);
 bool job_spec_has_extensions(const struct job_spec *spec);
-/* Whether the spec has a field or a size that SCHEMA_WORKLOADS introduced. */
-bool job_spec_needs_workloads_schema(const struct job_spec *spec);
+/* The lowest schema version that allows the spec's attributes and sizes. */
+uint32_t job_spec_schema_version(const struct job_spec *spec);
 /* The bytes of the lists in the spec, which are nearly all of a large one. */
 size_t job_spec_size(const struct job_spec *spec);
 /* Attach a list of lines. Unless the job already has indexes, it gets one for each line. */
@@ -88,7 +88,6 @@ uint32_t job_spec_step_count(const struct job_spec *spec); /* at least 1 */
 struct job_step job_spec_step(const struct job_spec *spec, uint32_t i);
 /* The first step after `i` without `with_previous`, or the step count if there is none. */
 uint32_t job_spec_block_end(const struct job_spec *spec, uint32_t i);
-bool job_spec_has_parallel_steps(const struct job_spec *spec);
 /* Encode 1 to STEPS_MAX steps for job_spec.steps. */
 MUST_USE enum err job_steps_encode(const struct job_step *steps, uint32_t count,
 				   struct buffer *out);

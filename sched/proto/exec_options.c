@@ -10,6 +10,17 @@
 /* Wire tags; never reuse a number. An option's tag is TAG_FIRST_OPTION + its enum value. */
 enum { TAG_COMMAND = 1, TAG_FIRST_OPTION };
 
+/* Add new ones only at the end. */
+enum exec_option {
+	EXEC_OPTION_MEMORY,
+	EXEC_OPTION_CPU,
+	EXEC_OPTION_PROCESSES,
+	EXEC_OPTION_SECRETS,
+	EXEC_OPTION_WITHHELD,
+	EXEC_OPTION_FILES,
+	EXEC_OPTION_COUNT,
+};
+
 enum err resource_limits_parse_memory(const char *text, struct resource_limits *limits)
 {
 	uint64_t bytes;
@@ -51,7 +62,7 @@ struct resource_limits_text resource_limits_text(const struct resource_limits *l
 
 /* --- Single options --- */
 
-bool exec_option_is_set(const struct exec_options *options, enum exec_option option)
+static bool exec_option_is_set(const struct exec_options *options, enum exec_option option)
 {
 	switch (option) {
 	case EXEC_OPTION_MEMORY:
@@ -72,7 +83,8 @@ bool exec_option_is_set(const struct exec_options *options, enum exec_option opt
 	return false;
 }
 
-void exec_option_encode(struct pack *p, const struct exec_options *options, enum exec_option option)
+static void exec_option_encode(struct pack *p, const struct exec_options *options,
+			       enum exec_option option)
 {
 	must(exec_option_is_set(options, option));
 	if (option == EXEC_OPTION_MEMORY)
@@ -89,7 +101,8 @@ void exec_option_encode(struct pack *p, const struct exec_options *options, enum
 		pack_bool(p, true);
 }
 
-void exec_option_decode(struct unpack *u, enum exec_option option, struct exec_options *options)
+static void exec_option_decode(struct unpack *u, enum exec_option option,
+			       struct exec_options *options)
 {
 	must(option < EXEC_OPTION_COUNT);
 	if (option == EXEC_OPTION_MEMORY)

@@ -44,23 +44,6 @@ struct exec_options {
 	struct job_files files;
 };
 
-/* The wire tags in assignments, SPAWN messages and job specs derive from these values, so add new
- * ones only at the end. */
-enum exec_option {
-	EXEC_OPTION_MEMORY,
-	EXEC_OPTION_CPU,
-	EXEC_OPTION_PROCESSES,
-	EXEC_OPTION_SECRETS,
-	EXEC_OPTION_WITHHELD,
-	EXEC_OPTION_FILES,
-	EXEC_OPTION_COUNT,
-};
-
-bool exec_option_is_set(const struct exec_options *options, enum exec_option option);
-void exec_option_encode(struct pack *p, const struct exec_options *options,
-			enum exec_option option);
-void exec_option_decode(struct unpack *u, enum exec_option option, struct exec_options *options);
-
 /* Capability bits: the options that a worker can enforce. */
 enum {
 	EXEC_CAP_MEMORY = 1,

@@ -62,12 +62,7 @@ const char *admission_check_spec(const struct director *d, const struct job_spec
 	if (spec->not_before_us && spec->not_before_us + START_TIME_PAST_MAX_US < d->wall_us)
 		return "the job's start time has passed";
 	*code = EXIT_NO_DIRECTOR;
-	if ((job_spec_has_extensions(spec) && !schema_upgrade_reached(d, SCHEMA_STEPS)) ||
-	    (job_spec_has_parallel_steps(spec) &&
-	     !schema_upgrade_reached(d, SCHEMA_PARALLEL_STEPS)) ||
-	    ((spec->dependencies.len > 0 || spec->array.step > 0) &&
-	     !schema_upgrade_reached(d, SCHEMA_ARRAYS)) ||
-	    (!schema_upgrade_reached(d, SCHEMA_WORKLOADS) && job_spec_needs_workloads_schema(spec)))
+	if (!schema_upgrade_reached(d, job_spec_schema_version(spec)))
 		return ERROR_JOB_NEEDS_UPGRADE;
 	return NULL;
 }

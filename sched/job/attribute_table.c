@@ -1,0 +1,153 @@
+/* The table of job attributes. Help, the OpenAPI document and the manual follow its order. */
+#include <stddef.h>
+
+#include "sched/job/attribute.h"
+#include "sched/job/dependency.h"
+#include "sched/job/spec.h"
+#include "sched/state/schema_version.h"
+
+#define SIZE_OF(owner, member) sizeof(((struct owner *)0)->member)
+#define MEMBER(owner, member)                                                                      \
+	.offset = offsetof(struct owner, member), .size = SIZE_OF(owner, member)
+#define JOB(member)          MEMBER(job_spec, member)
+#define STEP(member)         MEMBER(job_step, member), .scope = OF_STEP
+#define EACH_STEP(member)    MEMBER(job_step, member), .scope = OF_EACH_STEP
+
+#define TEXT(member)         JOB(member), .type = ATTRIBUTE_TEXT, .max = SIZE_OF(job_spec, member) - 1
+#define BOOL                 .type = ATTRIBUTE_BOOL, .max = true
+#define NUMBER(of, from, to) .type = ATTRIBUTE_NUMBER, .unit = UNIT_##of, .min = (from), .max = (to)
+#define CHOICE(names)        NUMBER(CHOICE, 0, sizeof(names) / sizeof(*(names)) - 2), .choices = (names)
+
+/* Tags 1 and 2 are the command and the steps. A unit test checks that tags are unique. */
+#define EXTENSION(number, version) .tag = (number), .since = (version)
+
+const char *const on_lost_names[] = {
+	[ON_LOST_RESTART] = "restart", [ON_LOST_FAIL] = "fail", [ON_LOST_HOLD] = "hold", NULL};
+
+/* clang-format off */
+const struct job_attribute job_attributes[] = {
+	{.name = "command", .flag = "", .key = "run",
+	 .help = "The program and its arguments; after `--` on the command line"},
+	{.name = "steps", .flag = "", .key = "",
+	 .help = "Instead of a command; the `[step NAME]` sections of a job file"},
+	{.name = "name", TEXT(name), .value = "NAME", .quoting = QUOTING_WARN,
+	 .api_with_file = true,
+	 .help = "Name in listings (default: the command)",
+	 .api_help = "Shown in listings"},
+	{.name = "env"},
+	{.name = "secret", JOB(exec_options.secrets), .type = ATTRIBUTE_LIST,
+	 .decode = secrets_decode, EXTENSION(12, SCHEMA_STEPS),
+	 .api = "secrets", .api_with_file = true},
+	{.name = "directory", TEXT(directory), .value = "PATH", .quoting = QUOTING_IF_QUOTED,
+	 .help = "Working directory on the worker (default: a new, empty one)",
+	 .api_help = "The working directory (default: a new, empty one)"},
+	/* In the API's responses, `user` is the job's owner. */
+	{.name = "user", TEXT(user), .value = "NAME", .api = "run_as",
+	 .help = "Run as this user; only root may ask, and the worker must run as root",
+	 .api_help = "An account on the worker. Refused for tokens: only local root may choose "
+		     "it."},
+
+	/* Placement. */
+	{.name = "on", JOB(constraints), .type = ATTRIBUTE_LIST, EXTENSION(4, SCHEMA_STEPS),
+	 .api = "constraints"},
+	{.name = "group", TEXT(group), EXTENSION(3, SCHEMA_STEPS), .value = "NAME",
+	 .help = "Run only on workers of this group"},
+	{.name = "affinity", TEXT(affinity), EXTENSION(5, SCHEMA_STEPS), .value = "KEY",
+	 .quoting = QUOTING_WARN,
+	 .help = "Prefer the same worker for all jobs with this key",
+	 .api_help = "Jobs with this key prefer the same worker"},
+	{.name = "priority", JOB(priority), NUMBER(COUNT, 0, JOB_PRIORITY_MAX), .value = "N",
+	 .help = "Queue priority from 0 (default) to 100; higher runs first",
+	 .api_help = "Higher runs first (default: 0)"},
+
+	/* Resources and limits. */
+	{.name = "memory", JOB(exec_options.limits.memory),
+	 NUMBER(BYTES, JOB_MEMORY_MIN, UINT64_MAX), EXTENSION(9, SCHEMA_STEPS), .value = "SIZE",
+	 .api_object = "limits", .api = "memory_bytes",
+	 .help = "Reserve memory for the job's processes, such as 512M; the job is killed if it "
+		 "exceeds it",
+	 .api_help = "For all of the job's processes"},
+	{.name = "cpu", JOB(exec_options.limits.cpu_percent), NUMBER(CPU_PERCENT, 1, UINT32_MAX),
+	 .stored_max = 1024 * 100, EXTENSION(10, SCHEMA_STEPS), .value = "CORES",
+	 .api_object = "limits", .api = "cpu_percent",
+	 .help = "Reserve CPU cores, such as 1.5; the job is throttled above that",
+	 .api_help = "100 per core"},
+	{.name = "gpus", .api = ""},
+	{.name = "resources", JOB(resources), .type = ATTRIBUTE_RESOURCES,
+	 EXTENSION(18, SCHEMA_WORKLOADS), .flag = "resource"},
+	{.name = "processes", JOB(exec_options.limits.processes), NUMBER(COUNT, 0, UINT32_MAX),
+	 EXTENSION(11, SCHEMA_STEPS), .value = "N", .api_object = "limits",
+	 .help = "Limit on the number of processes and threads",
+	 .api_help = "Processes and threads"},
+	{.name = "max_output", JOB(max_output), NUMBER(BYTES, 1, UINT64_MAX), .value = "SIZE",
+	 .api = "max_output_bytes",
+	 .help = "Output limit per stream; head and tail are kept",
+	 .api_help = "Per stream; head and tail are kept"},
+
+	/* Timing and failures. */
+	{.name = "timeout", JOB(timeout_ms), NUMBER(MS, 0, UINT64_MAX), .value = "DURATION",
+	 .api = "timeout_ms",
+	 .help = "Terminate an attempt that runs longer than this, such as 30s",
+	 .api_help = "Terminate an attempt that runs longer"},
+	{.name = "timeout", STEP(timeout_ms), NUMBER(MS, 0, UINT64_MAX), .flag = "",
+	 .api = "timeout_ms",
+	 .help = "For each try"},
+	{.name = "kill_after", JOB(kill_after_ms), NUMBER(MS, 0, UINT32_MAX), .flag = "",
+	 .api = "kill_after_ms",
+	 .help = "The time from SIGTERM to SIGKILL"},
+	{.name = "retries", EACH_STEP(retries), NUMBER(COUNT, 0, UINT32_MAX), .stored_max = 1000,
+	 .value = "N",
+	 .help = "Retry up to N times if the command fails",
+	 .api_help = "Extra tries after a failure"},
+	{.name = "backoff", EACH_STEP(backoff_ms), NUMBER(MS, 0, STEP_BACKOFF_MAX_MS),
+	 .value = "DURATION", .api = "backoff_ms",
+	 .help = "Delay before the first retry, doubled each time (default: 1s)",
+	 .api_help = "Before the first retry, then doubled (default: 1000)"},
+	{.name = "on_lost", JOB(on_lost), CHOICE(on_lost_names), .value = "POLICY",
+	 .help = "If the worker is lost: start again elsewhere (default), give up, or wait for it "
+		 "to return",
+	 .api_help = "If the worker is lost (default: restart)"},
+	{.name = "not_before", JOB(not_before_us), NUMBER(WALL_US, 0, UINT64_MAX),
+	 EXTENSION(6, SCHEMA_STEPS), .flag = "at", .api = "start_at", .api_with_file = true,
+	 .help = "The earliest start"},
+	{.name = "pause_before", STEP(pause_before), BOOL, .flag = "",
+	 .help = "Stop the job here until it is resumed"},
+	{.name = "beside", STEP(with_previous), BOOL, .flag = "", .api = "parallel",
+	 .help = "Run at the same time as the previous step"},
+
+	/* Input and arrays. */
+	{.name = "upload", .api = ""},
+	{.name = "upload_id", .flag = "", .api_with_file = true,
+	 .help = "Instead of `upload`: the ID of a finished upload"},
+	{.name = "stdin", .key = "", .api = "stdin_id", .api_with_file = true},
+	{.name = "array", JOB(array), .type = ATTRIBUTE_ARRAY, EXTENSION(15, SCHEMA_ARRAYS)},
+	{.name = "each_line", JOB(lines), .type = ATTRIBUTE_LINES, EXTENSION(17, SCHEMA_WORKLOADS),
+	 .api_with_file = true},
+	{.name = "max_parallel", JOB(array.max_parallel), NUMBER(COUNT, 0, UINT32_MAX),
+	 .value = "N", .api_object = "array",
+	 .help = "Run at most N array elements at a time",
+	 .api_help = "Limit on active elements"},
+
+	/* The rest. */
+	{.name = "kind", TEXT(kind), EXTENSION(16, SCHEMA_WORKLOADS), .value = "KIND",
+	 .help = "Category for filters and `witan workers`, such as deployment or control",
+	 .api_help = "A category, such as deployment or control"},
+	/* Its extension also holds the upload and standard input. */
+	{.name = "download", JOB(exec_options.files), .type = ATTRIBUTE_FILES,
+	 EXTENSION(19, SCHEMA_WORKLOADS)},
+	{.name = "keep", JOB(keep), BOOL, EXTENSION(7, SCHEMA_STEPS),
+	 .help = "Do not archive the job automatically when it succeeds",
+	 .api_help = "Do not archive the job when it succeeds"},
+	{.name = "noop", JOB(noop), BOOL, EXTENSION(8, SCHEMA_STEPS), .flag = "",
+	 .help = "Start no process; for measuring overhead"},
+	{.name = "after", JOB(dependencies), .type = ATTRIBUTE_LIST, .decode = dependencies_decode,
+	 EXTENSION(14, SCHEMA_ARRAYS), .api_with_file = true},
+	{.name = "after_ok", .api_with_file = true},
+	{.name = "service", TEXT(service), EXTENSION(13, SCHEMA_STEPS),
+	 .flag = "", .key = "", .api = ""},
+	{0},
+};
+/* clang-format on */
+
+_Static_assert(sizeof(job_attributes) / sizeof(*job_attributes) <= JOB_ATTRIBUTES_MAX,
+	       "raise JOB_ATTRIBUTES_MAX");
