@@ -69,10 +69,10 @@ static enum err build_step(struct job_file_parser *parser, struct step_draft *dr
 
 	if (!draft->run_line)
 		return job_file_error(parser, "step %s has no `run`", draft->step.name);
-	if (!draft->has_retries)
-		draft->step.retries = parser->drafts[0].step.retries;
-	if (!draft->has_backoff)
-		draft->step.backoff_ms = parser->drafts[0].step.backoff_ms;
+	for (const struct job_attribute *a = job_attributes; a->name; a++)
+		if (a->scope == OF_EACH_STEP && !draft->has_attribute[a - job_attributes])
+			job_attribute_set(a, &draft->step,
+					  job_attribute_get(a, &parser->drafts[0].step));
 	err = build_command(parser, draft);
 	if (err == OK)
 		err = encode_constraints(parser, &draft->constraints, constraints);

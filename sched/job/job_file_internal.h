@@ -3,12 +3,13 @@
 #define SCHED_JOB_JOB_FILE_INTERNAL_H
 
 #include "core/config/ini.h"
+#include "sched/job/attribute.h"
 #include "sched/job/dependency.h"
 #include "sched/job/job_file.h"
 
 enum section_kind { SECTION_NONE, SECTION_JOB, SECTION_PARAMETER, SECTION_STEP };
 
-#define KEYS_MAX 64u
+#define KEYS_MAX (JOB_ATTRIBUTES_MAX + 32u)
 
 /* A step being parsed. Its command is built last, because `shell` may follow `run`. */
 struct step_draft {
@@ -16,7 +17,8 @@ struct step_draft {
 	struct buffer run; /* the `run` lines, joined by newlines */
 	struct buffer command, constraints;
 	uint32_t run_line;
-	bool shell, has_shell, has_retries, has_backoff;
+	bool shell, has_shell;
+	bool has_attribute[JOB_ATTRIBUTES_MAX]; /* by row of the attribute table */
 };
 
 struct job_file_parser {
@@ -36,6 +38,7 @@ struct job_file_parser {
 	uint32_t env_count;
 	struct dependency_list dependencies;
 	struct buffer constraints;
+	const char *key;     /* the current key */
 	struct buffer value; /* the current value, expanded and NUL-terminated */
 };
 
