@@ -9,60 +9,21 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
-#include "core/base/text.h"
 #include "core/proto/rpc.h"
 
-int limit_flag_memory(struct resource_limits *limits, const char *value)
+int limit_flag_parse(const struct job_attribute *attribute, const char *value, uint64_t *out)
 {
-	if (resource_limits_parse_memory(value, limits) != OK)
-		return fail(EXIT_USAGE, "--memory takes a size like 512M or 2G, not `%s`", value);
-	if (limits->memory >= JOB_MEMORY_MIN)
+	struct attribute_text expected;
+
+	if (job_attribute_parse(attribute, value, out, &expected))
 		return EXIT_OK;
-	return fail(EXIT_USAGE, "--memory takes a size of at least %s, like 512M or 2G, not `%s`",
-		    text_size(JOB_MEMORY_MIN).s, value);
-}
-
-int limit_flag_cpu(struct resource_limits *limits, const char *value)
-{
-	if (resource_limits_parse_cpu(value, limits) == OK)
-		return EXIT_OK;
-	return fail(EXIT_USAGE, "--cpu takes a number of cores like 2 or 0.5, not `%s`", value);
-}
-
-int limit_flag_processes(struct resource_limits *limits, const char *value)
-{
-	if (text_to_u32(value, &limits->processes) == OK)
-		return EXIT_OK;
-	return fail(EXIT_USAGE, "--processes takes a number from 0 to 4294967295, not `%s`", value);
-}
-
-int limit_flag_gpus(char request[RESOURCE_REQUEST_SIZE], const char *value)
-{
-	uint32_t count;
-
-	if (text_to_u32(value, &count) != OK || count > RESOURCE_DEVICES_MAX)
-		return fail(EXIT_USAGE, "--gpus takes a number up to %u, not `%s`",
-			    RESOURCE_DEVICES_MAX, value);
-	const char *error = resource_request_add(request, RESOURCE_GPU, count);
-	return error ? fail(EXIT_USAGE, "--gpus: %s", error) : EXIT_OK;
-}
-
-int limit_flag_resource(char request[RESOURCE_REQUEST_SIZE], const char *value)
-{
-	const char *error = resource_request_add_list(request, value);
-
-	return error ? fail(EXIT_USAGE, "--resource `%s`: %s", value, error) : EXIT_OK;
+	return fail(EXIT_USAGE, "%s takes %s, not `%s`", job_attribute_flag(attribute).s,
+		    expected.s, value);
 }
 
 int limit_flag_timeout(uint64_t *timeout_ms, const char *value)
 {
-	uint64_t us;
-
-	if (text_to_duration(value, &us) != OK)
-		return fail(EXIT_USAGE,
-			    "--timeout takes a duration like 500ms, 30s or 5m, not `%s`", value);
-	*timeout_ms = us / 1000 + (us % 1000 != 0); /* 0 would mean no timeout */
-	return EXIT_OK;
+	return limit_flag_parse(job_attribute_named("timeout"), value, timeout_ms);
 }
 
 /* --- secrets --- */

@@ -1,18 +1,14 @@
-/* Parses the values of --timeout, --memory, --cpu, --processes, --gpus, --resource and --secret.
- * Functions that return an exit code print their errors. */
+/* Parses the values of numeric job flags and of --secret. Functions that return an exit code
+ * print their errors. */
 #ifndef CLI_JOB_LIMIT_FLAGS_H
 #define CLI_JOB_LIMIT_FLAGS_H
 
 #include "core/base/bytes.h"
-#include "core/proto/resource_set.h"
+#include "sched/job/attribute.h"
 #include "sched/proto/exec_options.h"
 
+int limit_flag_parse(const struct job_attribute *attribute, const char *value, uint64_t *out);
 int limit_flag_timeout(uint64_t *timeout_ms, const char *value);
-int limit_flag_memory(struct resource_limits *limits, const char *value);
-int limit_flag_cpu(struct resource_limits *limits, const char *value);
-int limit_flag_processes(struct resource_limits *limits, const char *value);
-int limit_flag_gpus(char request[RESOURCE_REQUEST_SIZE], const char *value);
-int limit_flag_resource(char request[RESOURCE_REQUEST_SIZE], const char *value);
 
 /* secret_list_add() takes `NAME=FILE`, or `NAME=-` for stdin, and reads the value verbatim. */
 struct secret_list {

@@ -9,13 +9,12 @@
 #include "cli/job/limit_flags.h"
 #include "cli/job/parse_time.h"
 #include "cli/job/source.h"
+#include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/base/text_value.h"
 #include "core/os/clock.h"
 #include "sched/job/dependency.h"
 #include "sched/job/submit_request.h"
-
-#define DIRECTORY_MAX_LEN (sizeof(((struct job_spec *)0)->directory) - 1)
 
 enum {
 	PART_ARGV,
@@ -36,8 +35,7 @@ struct job_builder {
 	uint32_t constraint_count;
 	struct dependency_list dependencies;
 	struct secret_list secrets;
-	uint32_t retries;
-	uint32_t backoff_ms;
+	struct job_step step; /* its retries and backoff */
 };
 
 /* --- option values --- */
@@ -47,45 +45,23 @@ static struct job_spec *spec_of(struct job_builder *job)
 	return &job->request.spec;
 }
 
-static int set_timeout(void *target, const char *value)
-{
-	return limit_flag_timeout(&spec_of(target)->timeout_ms, value);
-}
-
-static int set_memory(void *target, const char *value)
-{
-	return limit_flag_memory(&spec_of(target)->exec_options.limits, value);
-}
-
-static int set_cpu(void *target, const char *value)
-{
-	return limit_flag_cpu(&spec_of(target)->exec_options.limits, value);
-}
-
 static int set_gpus(void *target, const char *value)
 {
-	return limit_flag_gpus(spec_of(target)->resources, value);
+	uint32_t count;
+
+	if (text_to_u32(value, &count) != OK || count > RESOURCE_DEVICES_MAX)
+		return fail(EXIT_USAGE, "--gpus takes a number up to %u, not `%s`",
+			    RESOURCE_DEVICES_MAX, value);
+	const char *error = resource_request_add(spec_of(target)->resources, RESOURCE_GPU, count);
+
+	return error ? fail(EXIT_USAGE, "--gpus: %s", error) : EXIT_OK;
 }
 
 static int add_resource(void *target, const char *value)
 {
-	return limit_flag_resource(spec_of(target)->resources, value);
-}
+	const char *error = resource_request_add_list(spec_of(target)->resources, value);
 
-static int set_processes(void *target, const char *value)
-{
-	return limit_flag_processes(&spec_of(target)->exec_options.limits, value);
-}
-
-static int set_max_output(void *target, const char *value)
-{
-	struct resource_limits size; /* same syntax as --memory */
-
-	if (resource_limits_parse_memory(value, &size) != OK)
-		return fail(EXIT_USAGE, "--max-output takes a size like 512M or 2G, not `%s`",
-			    value);
-	spec_of(target)->max_output = size.memory;
-	return EXIT_OK;
+	return error ? fail(EXIT_USAGE, "--resource `%s`: %s", value, error) : EXIT_OK;
 }
 
 static int set_start_time(void *target, const char *value)
@@ -100,41 +76,6 @@ static int set_start_time(void *target, const char *value)
 	return EXIT_OK;
 }
 
-static int set_priority(void *target, const char *value)
-{
-	struct job_spec *spec = spec_of(target);
-
-	if (text_to_u32(value, &spec->priority) != OK || spec->priority > JOB_PRIORITY_MAX)
-		return fail(EXIT_USAGE, "--priority takes a number from 0 to %u, not `%s`",
-			    JOB_PRIORITY_MAX, value);
-	return EXIT_OK;
-}
-
-static int set_retries(void *target, const char *value)
-{
-	struct job_builder *job = target;
-
-	if (text_to_u32(value, &job->retries) != OK)
-		return fail(EXIT_USAGE, "--retries takes a number from 0 to 4294967295, not `%s`",
-			    value);
-	return EXIT_OK;
-}
-
-static int set_backoff(void *target, const char *value)
-{
-	struct job_builder *job = target;
-	uint64_t us;
-
-	if (text_to_duration(value, &us) != OK)
-		return fail(EXIT_USAGE,
-			    "--backoff takes a duration like 500ms, 30s or 5m, not `%s`", value);
-	if (us > STEP_BACKOFF_MAX_MS * UINT64_C(1000))
-		return fail(EXIT_USAGE, "--backoff takes a duration of at most %um, not `%s`",
-			    STEP_BACKOFF_MAX_MS / 60000, value);
-	job->backoff_ms = (uint32_t)((us + 999) / 1000);
-	return EXIT_OK;
-}
-
 static int set_array(void *target, const char *value)
 {
 	struct job_builder *job = target;
@@ -143,16 +84,6 @@ static int set_array(void *target, const char *value)
 
 	return expected ? fail(EXIT_USAGE, "--array takes %s, not `%.100s`", expected, value)
 			: EXIT_OK;
-}
-
-static int set_max_parallel(void *target, const char *value)
-{
-	struct job_array *array = &spec_of(target)->array;
-
-	if (text_to_u32(value, &array->max_parallel) != OK)
-		return fail(EXIT_USAGE,
-			    "--max-parallel takes a number from 0 to 4294967295, not `%s`", value);
-	return EXIT_OK;
 }
 
 static int add_secret(void *target, const char *value)
@@ -203,14 +134,8 @@ static int add_after_ok(void *target, const char *value)
 
 /* --- option tables --- */
 
-static const char *const on_lost_names[] = {
-	[ON_LOST_RESTART] = "restart", [ON_LOST_FAIL] = "fail", [ON_LOST_HOLD] = "hold", NULL};
-
-const struct command_option job_spec_options[] = {
-	{.name = "--name",
-	 .value = "NAME",
-	 .help = "Name in listings (default: the command)",
-	 .max_len = NAME_MAX_LEN},
+/* The flags of attributes that are not scalars. */
+static const struct command_option own_options[] = {
 	ENV_OPTION,
 	{.name = "--secret",
 	 .value = "NAME=FILE",
@@ -218,41 +143,11 @@ const struct command_option job_spec_options[] = {
 		 "path in $WITAN_SECRET_NAME",
 	 .max_count = SECRETS_MAX,
 	 .set = add_secret},
-	{.name = "--directory",
-	 .value = "PATH",
-	 .help = "Working directory on the worker (default: a new, empty one)",
-	 .max_len = DIRECTORY_MAX_LEN},
-	{.name = "--user",
-	 .value = "NAME",
-	 .help = "Run as this user; only root may ask, and the worker must run as root",
-	 .max_len = NAME_MAX_LEN},
 	{.name = "--on",
 	 .value = "LABEL=VALUE",
 	 .help = "Run only on workers with this label",
 	 .max_count = ARGV_MAX,
 	 .set = add_constraint},
-	{.name = "--group",
-	 .value = "NAME",
-	 .help = "Run only on workers of this group",
-	 .max_len = NAME_MAX_LEN,
-	 .kind = VALUE_GROUP},
-	{.name = "--affinity",
-	 .value = "KEY",
-	 .help = "Prefer the same worker for all jobs with this key",
-	 .max_len = NAME_MAX_LEN},
-	{.name = "--priority",
-	 .value = "N",
-	 .help = "Queue priority from 0 (default) to 100; higher runs first",
-	 .set = set_priority},
-	{.name = "--memory",
-	 .value = "SIZE",
-	 .help = "Reserve memory for the job's processes, such as 512M; the job is killed if "
-		 "it exceeds it",
-	 .set = set_memory},
-	{.name = "--cpu",
-	 .value = "CORES",
-	 .help = "Reserve CPU cores, such as 1.5; the job is throttled above that",
-	 .set = set_cpu},
 	{.name = "--gpus",
 	 .value = "N",
 	 .help = "Reserve N GPUs; the job finds them in $CUDA_VISIBLE_DEVICES",
@@ -262,31 +157,6 @@ const struct command_option job_spec_options[] = {
 	 .help = "Reserve N units of a resource from the worker's `resources` setting",
 	 .max_count = JOB_RESOURCES_MAX,
 	 .set = add_resource},
-	{.name = "--processes",
-	 .value = "N",
-	 .help = "Limit on the number of processes and threads",
-	 .set = set_processes},
-	{.name = "--max-output",
-	 .value = "SIZE",
-	 .help = "Output limit per stream; head and tail are kept",
-	 .set = set_max_output},
-	{.name = "--timeout",
-	 .value = "DURATION",
-	 .help = "Terminate an attempt that runs longer than this, such as 30s",
-	 .set = set_timeout},
-	{.name = "--retries",
-	 .value = "N",
-	 .help = "Retry up to N times if the command fails",
-	 .set = set_retries},
-	{.name = "--backoff",
-	 .value = "DURATION",
-	 .help = "Delay before the first retry, doubled each time (default: 1s)",
-	 .set = set_backoff},
-	{.name = "--on-lost",
-	 .value = "POLICY",
-	 .help = "If the worker is lost: start again elsewhere (default), give up, or wait for it "
-		 "to return",
-	 .choices = on_lost_names},
 	{.name = "--array",
 	 .value = "INDEXES",
 	 .help = "Run once for each index, passed in $WITAN_INDEX: 1-1000, 1,3,7-9, or 0-30:10 for "
@@ -297,15 +167,6 @@ const struct command_option job_spec_options[] = {
 	 .help = "Run once for each line of FILE (- for stdin) that is not blank, passed in "
 		 "$WITAN_LINE",
 	 .kind = VALUE_FILE},
-	{.name = "--max-parallel",
-	 .value = "N",
-	 .help = "Run at most N array elements at a time",
-	 .set = set_max_parallel},
-	{.name = "--kind",
-	 .value = "KIND",
-	 .help = "Category for filters and `witan workers`, such as deployment or control",
-	 .max_len = JOB_KIND_MAX},
-	{.name = "--keep", .help = "Do not archive the job automatically when it succeeds"},
 	{0},
 };
 
@@ -349,7 +210,81 @@ const struct command_option submit_options[] = {
 	{0},
 };
 
+struct command_option job_spec_options[JOB_ATTRIBUTES_MAX];
+/* By row of the attribute table. The options of scalars point to these. */
+static struct attribute_text flag_names[JOB_ATTRIBUTES_MAX];
+
+static const struct command_option *find_option(const struct command_option *table,
+						const char *name)
+{
+	while (table->name && strcmp(table->name, name) != 0)
+		table++;
+	return table->name ? table : NULL;
+}
+
+/* Runs before main(), because the constant command tables point to the result. */
+__attribute__((constructor)) static void build_job_spec_options(void)
+{
+	struct command_option *option = job_spec_options;
+
+	for (const struct job_attribute *a = job_attributes; a->name; a++) {
+		struct attribute_text *flag = &flag_names[a - job_attributes];
+
+		*flag = job_attribute_flag(a);
+		if (!flag->s[0] || find_option(submit_options, flag->s))
+			continue;
+		const struct command_option *own = find_option(own_options, flag->s);
+
+		must(own || job_attribute_is_scalar(a));
+		*option++ = own ? *own
+				: (struct command_option){
+					  .name = flag->s,
+					  .value = a->value,
+					  .help = a->help,
+					  .choices = a->choices,
+					  .max_len = a->type == ATTRIBUTE_TEXT ? a->max : 0,
+					  .kind = strcmp(a->name, "group") == 0 ? VALUE_GROUP
+										: VALUE_TEXT};
+	}
+}
+
 /* --- reading the command line --- */
+
+/* NULL unless `option` is the flag of a scalar attribute. */
+static const struct job_attribute *scalar_for(const struct command_option *option)
+{
+	for (const struct job_attribute *a = job_attributes; a->name; a++)
+		if (option->name == flag_names[a - job_attributes].s)
+			return a;
+	return NULL;
+}
+
+static int apply_option(const struct command_line *line, const struct option_use *use,
+			struct job_builder *job)
+{
+	if (use->option->set)
+		return use->option->set(job, use->value);
+	const struct job_attribute *attribute = scalar_for(use->option);
+
+	if (!attribute)
+		return EXIT_OK;
+	void *owner = attribute->scope == OF_JOB ? (void *)spec_of(job) : &job->step;
+	uint64_t number = true; /* for a flag without a value */
+	int code = EXIT_OK;
+
+	if (attribute->type == ATTRIBUTE_TEXT) {
+		option_copy(line, use->option->name, job_attribute_member(attribute, owner),
+			    attribute->size);
+		return EXIT_OK;
+	}
+	if (attribute->choices)
+		number = option_choice(line, use->option->name);
+	else if (attribute->type == ATTRIBUTE_NUMBER)
+		code = limit_flag_parse(attribute, use->value, &number);
+	if (code == EXIT_OK)
+		job_attribute_set(attribute, owner, number);
+	return code;
+}
 
 static int read_source(const struct command_line *line, struct job_source *source)
 {
@@ -392,22 +327,15 @@ static void job_builder_fini(struct job_builder *job)
 /* Call job_builder_fini() in either case. */
 static int read_options(const struct command_line *line, struct job_builder *job)
 {
-	struct job_spec *spec = spec_of(job);
-
-	*job = (struct job_builder){.backoff_ms = STEP_BACKOFF_MS};
+	*job = (struct job_builder){.step.backoff_ms = STEP_BACKOFF_MS};
 	for (int i = 0; i < PART_COUNT; i++)
 		buffer_init(&job->parts[i], JOB_SIZE_MAX);
-	option_copy(line, "--kind", spec->kind, sizeof(spec->kind));
 	option_copy(line, "--key", job->request.key, sizeof(job->request.key));
-	option_copy(line, "--name", spec->name, sizeof(spec->name));
-	option_copy(line, "--user", spec->user, sizeof(spec->user));
-	option_copy(line, "--directory", spec->directory, sizeof(spec->directory));
-	option_copy(line, "--group", spec->group, sizeof(spec->group));
-	option_copy(line, "--affinity", spec->affinity, sizeof(spec->affinity));
-	spec->on_lost = (enum on_lost)option_choice(line, "--on-lost");
-	spec->keep = option_is_set(line, "--keep");
 	int code = read_source(line, &job->source);
-	return code == EXIT_OK ? options_apply(line, job) : code;
+
+	for (uint32_t i = 0; code == EXIT_OK && i < line->option_count; i++)
+		code = apply_option(line, &line->options[i], job);
+	return code;
 }
 
 /* --- encoding --- */
@@ -417,15 +345,13 @@ static int encode_argv(const struct command_line *line, struct job_builder *job)
 {
 	const char *error = job_command_encode((const char *const *)line->job_argv, line->job_argc,
 					       &job->parts[PART_ARGV]);
-	const struct job_step step = {.command = buffer_bytes(&job->parts[PART_ARGV]),
-				      .retries = job->retries,
-				      .backoff_ms = job->backoff_ms};
 
 	if (error)
 		return fail(EXIT_USAGE, "%s", error);
-	if (job->retries == 0)
-		spec_of(job)->command = step.command;
-	else if (job_steps_encode(&step, 1, &job->parts[PART_STEPS]) != OK)
+	job->step.command = buffer_bytes(&job->parts[PART_ARGV]);
+	if (job->step.retries == 0)
+		spec_of(job)->command = job->step.command;
+	else if (job_steps_encode(&job->step, 1, &job->parts[PART_STEPS]) != OK)
 		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
 	spec_of(job)->steps = buffer_bytes(&job->parts[PART_STEPS]);
 	return EXIT_OK;

@@ -6,8 +6,9 @@
 #include "cli/base/options.h"
 #include "cli/job/submission.h"
 
-/* Options that define the job. A job file or a service has keys for these instead. */
-extern const struct command_option job_spec_options[];
+/* Options that define the job, built from the attribute table. A job file or a service has keys for
+ * these instead. */
+extern struct command_option job_spec_options[];
 /* Options that are also valid with a job file or a service. */
 extern const struct command_option submit_options[];
 

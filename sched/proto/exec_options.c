@@ -21,27 +21,6 @@ enum exec_option {
 	EXEC_OPTION_COUNT,
 };
 
-enum err resource_limits_parse_memory(const char *text, struct resource_limits *limits)
-{
-	uint64_t bytes;
-
-	if (text_to_size(text, &bytes) != OK || bytes == 0)
-		return ERR_MALFORMED;
-	limits->memory = bytes;
-	return OK;
-}
-
-enum err resource_limits_parse_cpu(const char *text, struct resource_limits *limits)
-{
-	uint64_t millicores;
-
-	if (text_to_millicores(text, &millicores) != OK || millicores < 10 ||
-	    millicores > UINT32_MAX * UINT64_C(10))
-		return ERR_MALFORMED;
-	limits->cpu_percent = (uint32_t)(millicores / 10);
-	return OK;
-}
-
 struct resource_limits_text resource_limits_text(const struct resource_limits *limits)
 {
 	struct resource_limits_text out = {""};

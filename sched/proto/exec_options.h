@@ -25,11 +25,6 @@ struct resource_limits {
 	uint32_t processes;
 };
 
-/* Parse a size (512M means 512MiB), or a number of cores like 2, .5 or 500m, rounded down to a
- * hundredth. Invalid text or zero gives ERR_MALFORMED and leaves `limits` unchanged. */
-MUST_USE enum err resource_limits_parse_memory(const char *text, struct resource_limits *limits);
-MUST_USE enum err resource_limits_parse_cpu(const char *text, struct resource_limits *limits);
-
 struct resource_limits_text {
 	char s[112];
 };

@@ -15,34 +15,36 @@ static void what_is_no_size_no_number_and_no_name_is_refused(void **state)
 					    "1.2345", "-1", "1,5",  "42949673"};
 	static const char *const names[] = {"A", "=x", "A-B=x", "1A=x", "A=/nobody/has/this"};
 	struct secret_list secrets = {0};
-	struct resource_limits b = {0};
+	uint64_t b;
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(sizes) / sizeof(*sizes); i++)
-		assert_int_equal(limit_flag_memory(&b, sizes[i]), EXIT_USAGE);
+		assert_int_equal(limit_flag_parse(job_attribute_named("memory"), sizes[i], &b),
+				 EXIT_USAGE);
 	for (size_t i = 0; i < sizeof(cores) / sizeof(*cores); i++)
-		assert_int_equal(limit_flag_cpu(&b, cores[i]), EXIT_USAGE);
+		assert_int_equal(limit_flag_parse(job_attribute_named("cpu"), cores[i], &b),
+				 EXIT_USAGE);
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
 		assert_int_equal(secret_list_add(&secrets, names[i]), EXIT_USAGE);
-	assert_int_equal(limit_flag_processes(&b, "-1"), EXIT_USAGE);
+	assert_int_equal(limit_flag_parse(job_attribute_named("processes"), "-1", &b), EXIT_USAGE);
 	secret_list_wipe(&secrets);
 }
 
 static void sizes_are_binary_and_cores_have_two_digits_behind_the_point(void **state)
 {
-	struct resource_limits b;
+	uint64_t b;
 
 	(void)state;
-	assert_int_equal(limit_flag_memory(&b, "512M"), EXIT_OK);
-	assert_int_equal(b.memory, 512u << 20);
-	assert_int_equal(limit_flag_memory(&b, "2GiB"), EXIT_OK);
-	assert_true(b.memory == 2ull << 30);
-	assert_int_equal(limit_flag_cpu(&b, "1.5"), EXIT_OK);
-	assert_int_equal(b.cpu_percent, 150);
-	assert_int_equal(limit_flag_cpu(&b, "0.05"), EXIT_OK);
-	assert_int_equal(b.cpu_percent, 5);
-	assert_int_equal(limit_flag_cpu(&b, "12"), EXIT_OK);
-	assert_int_equal(b.cpu_percent, 1200);
+	assert_int_equal(limit_flag_parse(job_attribute_named("memory"), "512M", &b), EXIT_OK);
+	assert_int_equal(b, 512u << 20);
+	assert_int_equal(limit_flag_parse(job_attribute_named("memory"), "2GiB", &b), EXIT_OK);
+	assert_true(b == 2ull << 30);
+	assert_int_equal(limit_flag_parse(job_attribute_named("cpu"), "1.5", &b), EXIT_OK);
+	assert_int_equal(b, 150);
+	assert_int_equal(limit_flag_parse(job_attribute_named("cpu"), "0.05", &b), EXIT_OK);
+	assert_int_equal(b, 5);
+	assert_int_equal(limit_flag_parse(job_attribute_named("cpu"), "12", &b), EXIT_OK);
+	assert_int_equal(b, 1200);
 }
 
 static void a_secret_is_its_files_bytes_and_no_other_has_its_name(void **state)

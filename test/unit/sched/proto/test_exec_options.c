@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "core/base/bytes.h"
+#include "sched/job/attribute.h"
 #include "sched/proto/exec_options.h"
 
 #define LS BYTES("\x91\xa2ls")
@@ -140,15 +141,17 @@ static void cpu_is_read_as_cores_or_millicores(void **state)
 		"",      "0",    "9m",   "0.009",  "42949673",
 		"10m.5", "1.5m", "500M", "m",      "1.",
 		"1,5",   "-1",   "1 2",  "2cores", "99999999999999999999"};
-	struct resource_limits limits;
+	const struct job_attribute *cpu = job_attribute_named("cpu");
+	struct attribute_text expected;
+	uint64_t percent;
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(valid) / sizeof(*valid); i++) {
-		assert_int_equal(resource_limits_parse_cpu(valid[i].text, &limits), OK);
-		assert_int_equal(limits.cpu_percent, valid[i].percent);
+		assert_true(job_attribute_parse(cpu, valid[i].text, &percent, &expected));
+		assert_int_equal(percent, valid[i].percent);
 	}
 	for (size_t i = 0; i < sizeof(invalid) / sizeof(*invalid); i++)
-		assert_int_equal(resource_limits_parse_cpu(invalid[i], &limits), ERR_MALFORMED);
+		assert_false(job_attribute_parse(cpu, invalid[i], &percent, &expected));
 }
 
 int main(void)
