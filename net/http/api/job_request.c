@@ -7,92 +7,55 @@
 #include "core/base/must.h"
 #include "core/base/text_file.h"
 #include "net/http/api/value.h"
+#include "sched/job/attribute.h"
 #include "sched/job/dependency.h"
 #include "sched/job/job_file.h"
 
-#define JOB_ID_PATTERN    "^[0-9A-Fa-f][0-9A-Fa-f.-]*$"
-#define DIRECTORY_MAX_LEN (sizeof(((struct job_spec *)0)->directory) - 1)
+#define JOB_ID_PATTERN "^[0-9A-Fa-f][0-9A-Fa-f.-]*$"
 
-static const struct api_field step_fields[] = {
-	FIELD("name", STRING, "Unique within the job", .required = true, .min = 1,
-	      .max = NAME_MAX_LEN),
-	FIELD_COMMAND("The program and its arguments", .required = true),
-	FIELD("timeout_ms", INTEGER, "For each try"),
-	FIELD("retries", INTEGER, "Default: the job's", .max = UINT32_MAX),
-	FIELD("backoff_ms", INTEGER, "Default: the job's", .max = STEP_BACKOFF_MAX_MS),
-	FIELD("pause_before", BOOL, "Stop the job here until it is resumed"),
-	FIELD("parallel", BOOL, "Run at the same time as the previous step"),
-	FIELD_CONSTRAINTS("Place this step on its own, on a worker with these labels"),
-	{0},
-};
-static const struct api_schema step_schema = {"StepRequest", step_fields, NULL};
+/* --- the schema --- */
 
-static const struct api_field limit_fields[] = {
-	FIELD("memory_bytes", INTEGER, "For all of the job's processes", .min = JOB_MEMORY_MIN),
-	FIELD("cpu_percent", INTEGER, "100 per core", .min = 1, .max = UINT32_MAX),
-	FIELD("processes", INTEGER, "Processes and threads", .max = UINT32_MAX),
-	{0},
-};
-static const struct api_schema limit_schema = {"LimitsRequest", limit_fields, NULL};
-
-static const struct api_field array_fields[] = {
-	FIELD("first", INTEGER, "The first index", .max = ARRAY_INDEX_MAX),
-	FIELD("last", INTEGER, "The last index", .max = ARRAY_INDEX_MAX),
-	FIELD("step", INTEGER, "The increment (default: 1)", .min = 1, .max = ARRAY_INDEX_MAX),
-	FIELD("indexes", STRING, "Instead of those: a list such as 1,3,7-9", .min = 1),
-	FIELD("max_parallel", INTEGER, "Limit on active elements", .max = UINT32_MAX),
-	{0},
-};
-static const struct api_schema array_schema = {"ArrayRequest", array_fields, NULL};
-
-static const char *const on_lost_names[] = {
-	[ON_LOST_RESTART] = "restart", [ON_LOST_FAIL] = "fail", [ON_LOST_HOLD] = "hold", NULL};
-
-/* A job file replaces these. */
-static const struct api_field spec_fields[] = {
-	FIELD_COMMAND("The program and its arguments; no shell is involved"),
-	FIELD("steps", OBJECT, "Instead of `command`", .list = true, .schema = &step_schema,
-	      .min_items = 1, .max_items = STEPS_MAX),
-	FIELD("env", MAP, "Environment variables", .max_items = ARGV_MAX),
-	FIELD("directory", STRING, "The working directory (default: a new, empty one)",
-	      .max = DIRECTORY_MAX_LEN),
-	FIELD("run_as", STRING,
-	      "An account on the worker. Refused for tokens: only local root may choose it.",
-	      .max = NAME_MAX_LEN),
-	FIELD_CONSTRAINTS("Run only on workers with these labels"),
-	FIELD("group", STRING, "Run only on workers of this group", .max = NAME_MAX_LEN),
-	FIELD("affinity", STRING, "Jobs with this key prefer the same worker", .max = NAME_MAX_LEN),
-	FIELD("priority", INTEGER, "Higher runs first (default: 0)", .max = JOB_PRIORITY_MAX),
-	FIELD("limits", OBJECT, "Resource limits", .schema = &limit_schema),
-	FIELD("resources", SCALAR_MAP, "Units to reserve of each named resource, such as `gpu`",
-	      .max_items = JOB_RESOURCES_MAX, .documented_as_counts = true),
-	FIELD("max_output_bytes", INTEGER, "Per stream; head and tail are kept", .min = 1),
-	FIELD("timeout_ms", INTEGER, "Terminate an attempt that runs longer"),
-	FIELD("kill_after_ms", INTEGER, "The time from SIGTERM to SIGKILL", .max = UINT32_MAX),
-	FIELD("retries", INTEGER, "Extra tries after a failure", .max = UINT32_MAX),
-	FIELD("backoff_ms", INTEGER, "Before the first retry, then doubled (default: 1000)",
-	      .max = STEP_BACKOFF_MAX_MS),
-	FIELD("on_lost", STRING, "If the worker is lost (default: restart)",
-	      .choices = on_lost_names),
-	FIELD("array", OBJECT, "Run once for each $WITAN_INDEX", .schema = &array_schema),
-	FIELD("kind", STRING, "A category, such as deployment or control", .max = JOB_KIND_MAX),
-	FIELD("download", STRING, "Paths or wildcards to keep as result files", .list = true),
-	FIELD("keep", BOOL, "Do not archive the job when it succeeds"),
-	FIELD("noop", BOOL, "Start no process; for measuring overhead"),
-	{0},
-};
-static const struct api_schema spec_schema = {NULL, spec_fields, NULL};
-
-static const struct api_field request_fields[] = {
+/* build_schemas() adds the attribute table's rows to these. A job file replaces `spec_fields`. */
+static struct api_field spec_fields[JOB_ATTRIBUTES_MAX], limit_fields[JOB_ATTRIBUTES_MAX];
+static struct api_field request_fields[JOB_ATTRIBUTES_MAX] = {
 	FIELD("file", STRING,
 	      "The text of a job file. Combines only with parameters, name, secrets, start_at, "
 	      "each_line, upload_id, stdin_id, after and after_ok.",
 	      .min = 1, .max = JOB_SIZE_MAX),
 	FIELD_PARAMETERS,
-	FIELD("name", STRING, "Shown in listings", .max = NAME_MAX_LEN),
+};
+static struct api_field step_fields[JOB_ATTRIBUTES_MAX] = {
+	FIELD("name", STRING, "Unique within the job", .required = true, .min = 1,
+	      .max = NAME_MAX_LEN),
+	FIELD_COMMAND("The program and its arguments", .required = true),
+};
+static struct api_field array_fields[JOB_ATTRIBUTES_MAX] = {
+	FIELD("first", INTEGER, "The first index", .max = ARRAY_INDEX_MAX),
+	FIELD("last", INTEGER, "The last index", .max = ARRAY_INDEX_MAX),
+	FIELD("step", INTEGER, "The increment (default: 1)", .min = 1, .max = ARRAY_INDEX_MAX),
+	FIELD("indexes", STRING, "Instead of those: a list such as 1,3,7-9", .min = 1),
+};
+
+static const struct api_schema step_schema = {"StepRequest", step_fields, NULL};
+static const struct api_schema limit_schema = {"LimitsRequest", limit_fields, NULL};
+static const struct api_schema array_schema = {"ArrayRequest", array_fields, NULL};
+static const struct api_schema spec_schema = {NULL, spec_fields, NULL};
+const struct api_schema job_request_schema = {"JobRequest", request_fields, &spec_schema};
+
+/* The fields of attributes that are not scalars. */
+static const struct api_field own_fields[] = {
+	FIELD_COMMAND("The program and its arguments; no shell is involved"),
+	FIELD("steps", OBJECT, "Instead of `command`", .list = true, .schema = &step_schema,
+	      .min_items = 1, .max_items = STEPS_MAX),
+	FIELD("env", MAP, "Environment variables", .max_items = ARGV_MAX),
+	FIELD_CONSTRAINTS("Run only on workers with these labels"),
+	FIELD("limits", OBJECT, "Resource limits", .schema = &limit_schema),
+	FIELD("resources", SCALAR_MAP, "Units to reserve of each named resource, such as `gpu`",
+	      .max_items = JOB_RESOURCES_MAX, .documented_as_counts = true),
+	FIELD("array", OBJECT, "Run once for each $WITAN_INDEX", .schema = &array_schema),
+	FIELD("download", STRING, "Paths or wildcards to keep as result files", .list = true),
 	FIELD("secrets", MAP, "The job reads each from the path in $WITAN_SECRET_NAME",
 	      .max_items = SECRETS_MAX),
-	FIELD_START_AT,
 	FIELD("upload_id", STRING, "An uploaded archive to unpack into the job's directory"),
 	FIELD("stdin_id", STRING, "An upload to pass as standard input"),
 	FIELD("each_line", STRING,
@@ -105,7 +68,70 @@ static const struct api_field request_fields[] = {
 	      .max_items = DEPENDENCIES_MAX),
 	{0},
 };
-const struct api_schema job_request_schema = {"JobRequest", request_fields, &spec_schema};
+
+static struct api_field own_field(const char *name)
+{
+	const struct api_field *field =
+		api_schema_find(&(struct api_schema){.fields = own_fields}, name);
+
+	must(field);
+	return *field;
+}
+
+static struct api_field field_for(const struct job_attribute *a)
+{
+	struct api_field field = FIELD(job_attribute_api_name(a), STRING,
+				       a->api_help ? a->api_help : a->help, .choices = a->choices);
+
+	if (!job_attribute_is_scalar(a))
+		return own_field(field.name);
+	if (a->type == ATTRIBUTE_BOOL) {
+		field.type = API_BOOL;
+	} else if (a->unit == UNIT_WALL_US) {
+		field.type = API_TIME;
+	} else if (!a->choices) {
+		field.type = a->type == ATTRIBUTE_TEXT ? API_STRING : API_INTEGER;
+		field.min = a->min;
+		field.max = a->max < API_INTEGER_MAX ? a->max : API_INTEGER_MAX;
+	}
+	return field;
+}
+
+/* Does nothing if there is a field of that name. */
+static void add_field(struct api_field *fields, struct api_field field)
+{
+	while (fields->name && strcmp(fields->name, field.name) != 0)
+		fields++;
+	if (!fields->name)
+		*fields = field;
+}
+
+/* Runs before main(), because the constant operation tables point to the result. */
+__attribute__((constructor)) static void build_schemas(void)
+{
+	for (const struct job_attribute *a = job_attributes; a->name; a++) {
+		if (!job_attribute_api_name(a)[0])
+			continue;
+		struct api_field field = field_for(a);
+
+		if (a->api_object) {
+			add_field(spec_fields, own_field(a->api_object));
+			add_field(!strcmp(a->api_object, "array") ? array_fields : limit_fields,
+				  field);
+		} else if (a->scope != OF_STEP) {
+			add_field(a->api_with_file ? request_fields : spec_fields, field);
+		}
+		if (a->scope == OF_EACH_STEP)
+			field.help = "Default: the job's";
+		if (a->scope != OF_JOB)
+			add_field(step_fields, field);
+	}
+	add_field(step_fields,
+		  (struct api_field)FIELD_CONSTRAINTS(
+			  "Place this step on its own, on a worker with these labels"));
+}
+
+/* --- building the request --- */
 
 struct builder {
 	struct api_call *call;
@@ -153,6 +179,32 @@ static bool fail_too_large(const struct builder *b)
 	return api_fail(b->call, 413, NULL, ERROR_JOB_TOO_LARGE);
 }
 
+/* Copy the scalar attributes of one scope from a validated request or step. Those that are absent
+ * keep their value. */
+static void read_scalars(const json_t *input, enum attribute_scope scope, void *owner)
+{
+	for (const struct job_attribute *a = job_attributes; a->name; a++) {
+		const char *name = job_attribute_api_name(a);
+		const json_t *object =
+			a->api_object ? json_object_get(input, a->api_object) : input;
+
+		if (a->scope != scope || !job_attribute_is_scalar(a) || !value_has(object, name))
+			continue;
+		if (a->type == ATTRIBUTE_TEXT)
+			value_copy(object, name, job_attribute_member(a, owner), a->size);
+		else if (a->type == ATTRIBUTE_BOOL)
+			job_attribute_set(a, owner, value_bool(object, name));
+		else if (a->choices)
+			job_attribute_set(
+				a, owner,
+				(uint64_t)api_choice_index(a->choices, value_string(object, name)));
+		else if (a->unit == UNIT_WALL_US)
+			job_attribute_set(a, owner, value_time_us(object, name));
+		else
+			job_attribute_set(a, owner, value_u64(object, name, 0));
+	}
+}
+
 /* --- a job in JSON --- */
 
 static struct job_step read_step(struct builder *b, const json_t *object, struct job_step step)
@@ -160,23 +212,19 @@ static struct job_step read_step(struct builder *b, const json_t *object, struct
 	value_copy(object, "name", step.name, sizeof(step.name));
 	step.command = add_strings(b, object, "command");
 	step.constraints = add_strings(b, object, "constraints");
-	step.timeout_ms = value_u64(object, "timeout_ms", 0);
-	step.retries = value_u32(object, "retries", step.retries);
-	step.backoff_ms = value_u32(object, "backoff_ms", step.backoff_ms);
-	step.pause_before = value_bool(object, "pause_before");
-	step.with_previous = value_bool(object, "parallel");
+	read_scalars(object, OF_STEP, &step);
+	read_scalars(object, OF_EACH_STEP, &step);
 	return step;
 }
 
 static bool read_steps(struct builder *b, const json_t *input, struct job_spec *spec)
 {
-	const struct job_step defaults = {.retries = value_u32(input, "retries", 0),
-					  .backoff_ms =
-						  value_u32(input, "backoff_ms", STEP_BACKOFF_MS)};
+	struct job_step defaults = {.backoff_ms = STEP_BACKOFF_MS};
 	const json_t *list = json_object_get(input, "steps");
 	struct job_step steps[STEPS_MAX];
 	uint32_t count = 0;
 
+	read_scalars(input, OF_EACH_STEP, &defaults);
 	for (; count < json_array_size(list); count++) {
 		steps[count] = read_step(b, json_array_get(list, count), defaults);
 		for (uint32_t i = 0; i < count; i++)
@@ -209,10 +257,9 @@ static bool read_range(struct builder *b, const json_t *object, struct job_array
 
 	if (missing)
 		return api_fail(b->call, 400, missing, "`%s` is required", missing);
-	*array = (struct job_array){.first = value_u32(object, "first", 0),
-				    .last = value_u32(object, "last", 0),
-				    .step = value_u32(object, "step", 1),
-				    .max_parallel = value_u32(object, "max_parallel", 0)};
+	array->first = value_u32(object, "first", 0);
+	array->last = value_u32(object, "last", 0);
+	array->step = value_u32(object, "step", 1);
 	if (array->last < array->first)
 		return api_fail(b->call, 400, "array.last", "`array.last` is below `array.first`");
 	array->last -= (array->last - array->first) % array->step;
@@ -226,7 +273,6 @@ static bool read_array(struct builder *b, const json_t *object, struct job_array
 
 	if (json_object_size(object) == 0)
 		return true;
-	array->max_parallel = value_u32(object, "max_parallel", 0);
 	if (!value_has(object, "indexes"))
 		return (!has_range && value_has(b->call->input, "each_line")) ||
 		       read_range(b, object, array);
@@ -260,32 +306,14 @@ static bool read_resources(const struct builder *b, json_t *resources, struct jo
 
 static bool read_spec(struct builder *b, const json_t *input, struct job_spec *spec)
 {
-	const json_t *limits = json_object_get(input, "limits");
-
 	if (value_has(input, "command") == value_has(input, "steps"))
 		return api_fail(b->call, 400, "command",
 				"give exactly one of `command`, `steps` and `file`");
 	if (value_has_content(input, "parameters"))
 		return api_fail(b->call, 400, "parameters", "`parameters` requires `file`");
-	value_copy(input, "directory", spec->directory, sizeof(spec->directory));
-	value_copy(input, "run_as", spec->user, sizeof(spec->user));
-	value_copy(input, "kind", spec->kind, sizeof(spec->kind));
-	value_copy(input, "group", spec->group, sizeof(spec->group));
-	value_copy(input, "affinity", spec->affinity, sizeof(spec->affinity));
+	read_scalars(input, OF_JOB, spec);
 	spec->env = add_map(b, "env");
 	spec->constraints = add_strings(b, input, "constraints");
-	spec->priority = value_u32(input, "priority", 0);
-	spec->max_output = value_u64(input, "max_output_bytes", 0);
-	spec->timeout_ms = value_u64(input, "timeout_ms", 0);
-	spec->kill_after_ms = value_u32(input, "kill_after_ms", 0);
-	spec->keep = value_bool(input, "keep");
-	spec->noop = value_bool(input, "noop");
-	spec->exec_options.limits.memory = value_u64(limits, "memory_bytes", 0);
-	spec->exec_options.limits.cpu_percent = value_u32(limits, "cpu_percent", 0);
-	spec->exec_options.limits.processes = value_u32(limits, "processes", 0);
-	if (value_has(input, "on_lost"))
-		spec->on_lost = (enum on_lost)api_choice_index(on_lost_names,
-							       value_string(input, "on_lost"));
 	return read_array(b, json_object_get(input, "array"), &spec->array) &&
 	       read_resources(b, json_object_get(input, "resources"), spec) &&
 	       read_steps(b, input, spec);
@@ -331,6 +359,7 @@ static bool read_file(struct builder *b, const json_t *input)
 	if (job_file_parse(buffer_bytes(&b->file_text), &options, &b->file, error) != OK)
 		return api_fail(b->call, 400, "file", "%s", error);
 	value_append_lines(b->extras->warnings, buffer_bytes(&b->file.warnings));
+	read_scalars(input, OF_JOB, &b->file.submit.spec); /* only those that override the file */
 	return check_file_secrets(b);
 }
 
@@ -451,9 +480,6 @@ static bool read_job(struct builder *b, const json_t *input)
 		return false;
 	if (b->too_large)
 		return fail_too_large(b);
-	value_copy(input, "name", spec->name, sizeof(spec->name));
-	if (value_has(input, "start_at"))
-		spec->not_before_us = value_time_us(input, "start_at");
 	const char *error = job_spec_validate(spec);
 
 	return !error || api_fail(b->call, 400, NULL, "%s", error);
