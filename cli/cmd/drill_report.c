@@ -2,12 +2,12 @@
 #include "cli/cmd/drill_report.h"
 
 #include "cli/format/listing_reader.h"
-#include "sched/api/cells.h"
-#include "sched/api/columns.h"
+#include "sched/api/job_columns.h"
+#include "sched/job/job.h"
 
 struct job_snapshot {
 	bool exists;
-	enum job_state state; /* JOB_NONE if unrecognized */
+	bool is_executing, has_failed;
 	uint64_t attempt;
 	bool has_exit_code;
 	bool worker_unreachable;
@@ -20,31 +20,32 @@ static void decode_or_empty(struct bytes encoded, struct table *table)
 		*table = (struct table){0};
 }
 
+static struct listing_cell read_cell(const struct table *jobs, uint32_t row, enum job_column id)
+{
+	return column_read(jobs, row, &job_columns[id]);
+}
+
 static struct job_snapshot read_job(const struct table *jobs, uint32_t row)
 {
-	struct job_state_cell cell = {.state = JOB_NONE};
-	char state[CELL_STRING_MAX];
+	const struct bytes state = read_cell(jobs, row, JOB_COLUMN_STATE).text;
 
-	if (row >= jobs->row_count)
-		return (struct job_snapshot){.exists = false};
-	(void)job_state_cell_parse(table_text(jobs, row, COLUMN_STATE, state, sizeof(state)),
-				   &cell);
 	return (struct job_snapshot){
-		.exists = true,
-		.state = cell.state,
-		.attempt = table_get(jobs, row, COLUMN_ATTEMPT).number,
-		.has_exit_code = table_get(jobs, row, COLUMN_CODE).kind != CELL_NIL,
-		.worker_unreachable = table_get(jobs, row, COLUMN_UNKNOWN).number != 0,
+		.exists = row < jobs->row_count,
+		.is_executing = bytes_equal(state, bytes_str(job_state_name(JOB_EXECUTING))),
+		.has_failed = bytes_equal(state, bytes_str(job_state_name(JOB_FAILED))),
+		.attempt = read_cell(jobs, row, JOB_COLUMN_ATTEMPT).number,
+		.has_exit_code = read_cell(jobs, row, JOB_COLUMN_EXIT_CODE).kind != CELL_NIL,
+		.worker_unreachable = read_cell(jobs, row, JOB_COLUMN_UNREACHABLE).number != 0,
 	};
 }
 
 static void count_job(struct drill_report *report, struct job_snapshot before,
 		      struct job_snapshot after)
 {
-	const bool was_running = before.state == JOB_EXECUTING;
+	const bool was_running = before.is_executing;
 
 	/* A job that failed on its own has an exit code. */
-	if (!after.exists || (after.state == JOB_FAILED && !after.has_exit_code))
+	if (!after.exists || (after.has_failed && !after.has_exit_code))
 		report->lost++;
 	else if (was_running && after.attempt != before.attempt)
 		report->restarted++;
@@ -58,6 +59,7 @@ struct drill_report drill_report_build(struct bytes before, struct bytes after,
 				       struct bytes (*fetch_job)(void *context, const char *id),
 				       void *context)
 {
+	const char *id_column = job_columns[JOB_COLUMN_ID].name;
 	struct table old_jobs, new_jobs, single;
 	struct drill_report report = {0};
 	char id[ID_TEXT_LEN + 1];
@@ -65,9 +67,9 @@ struct drill_report drill_report_build(struct bytes before, struct bytes after,
 	decode_or_empty(before, &old_jobs);
 	decode_or_empty(after, &new_jobs);
 	for (uint32_t row = 0; row < old_jobs.row_count; row++) {
-		table_text(&old_jobs, row, COLUMN_ID, id, sizeof(id));
+		table_text(&old_jobs, row, id_column, id, sizeof(id));
 		struct job_snapshot job =
-			read_job(&new_jobs, table_find_row(&new_jobs, COLUMN_ID, id));
+			read_job(&new_jobs, table_find_row(&new_jobs, id_column, id));
 
 		if (!job.exists) {
 			decode_or_empty(fetch_job(context, id), &single);

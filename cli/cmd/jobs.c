@@ -6,22 +6,23 @@
 #include "cli/cmd/job_filter.h"
 #include "cli/cmd/listing.h"
 #include "core/base/must.h"
-#include "sched/api/columns.h"
+#include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 
 /* Move the jobs that `overview` lists to the front, in its order. */
 static void order_like(struct table *jobs, const struct table *overview)
 {
+	const struct column *id_column = &job_columns[JOB_COLUMN_ID];
 	struct listing_cell moved[LISTING_COLUMNS_MAX];
 	const size_t width = jobs->column_count, row_size = width * sizeof(*moved);
 	uint32_t placed = 0;
 
 	for (uint32_t i = 0; i < overview->row_count; i++) {
-		const struct bytes id = table_get(overview, i, COLUMN_ID).text;
+		const struct bytes id = column_read(overview, i, id_column).text;
 		uint32_t row = placed;
 
 		while (row < jobs->row_count &&
-		       !bytes_equal(table_get(jobs, row, COLUMN_ID).text, id))
+		       !bytes_equal(column_read(jobs, row, id_column).text, id))
 			row++;
 		if (row == jobs->row_count)
 			continue;

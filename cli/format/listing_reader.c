@@ -11,6 +11,7 @@
 #include "core/base/text.h"
 #include "core/proto/status_values.h"
 #include "sched/api/columns.h"
+#include "sched/api/job_columns.h"
 
 #define COMMAND_SHORT 24u
 #define ELLIPSIS      "…"
@@ -64,11 +65,12 @@ static struct bytes text_prefix(struct bytes text, size_t max)
 void table_display_text(const struct table *table, uint32_t row, uint32_t column, char *out,
 			size_t size)
 {
+	const struct column *name = &job_columns[JOB_COLUMN_NAME];
 	struct listing_cell cell = *table_cell(table, row, column);
 
-	if (bytes_equal(table->names[column], BYTES(COLUMN_NAME)) &&
-	    table_has_column(table, COLUMN_JOB_NAME) &&
-	    table_get(table, row, COLUMN_JOB_NAME).kind == CELL_NIL)
+	if (bytes_equal(table->names[column], bytes_str(job_columns[JOB_COLUMN_NAME_TEXT].name)) &&
+	    table_has_column(table, name->name) &&
+	    table_get(table, row, name->name).kind == CELL_NIL)
 		cell.text = text_prefix(cell.text, COMMAND_SHORT);
 	const size_t full_len = cell.text.len;
 	cell.text = text_prefix(cell.text, size - sizeof(ELLIPSIS));

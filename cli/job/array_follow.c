@@ -12,8 +12,7 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "sched/api/cells.h"
-#include "sched/api/columns.h"
+#include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 
 #define REQUEST_TIMEOUT_MS 10000
@@ -67,7 +66,7 @@ static int wait_for_element(struct client *c, const struct follow_options *optio
 static int fetch_range(struct client *c, struct id array, struct buffer *storage,
 		       struct job_array *out)
 {
-	char name[ID_TEXT_LEN + 1], text[256];
+	char name[ID_TEXT_LEN + 1];
 	struct table table;
 	struct buffer arguments;
 	struct bytes body;
@@ -82,14 +81,12 @@ static int fetch_range(struct client *c, struct id array, struct buffer *storage
 		return code;
 	if (table_decode(body, &table) != OK)
 		return EXIT_ERROR;
-	const struct bytes indexes = table_get(&table, 0, COLUMN_ARRAY_INDEXES).text;
+	const struct bytes indexes =
+		column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_INDEXES]).text;
 
 	table_fini(&table);
-	if (indexes.len > 0)
-		return job_array_parse_list(indexes, storage, out) ? EXIT_ERROR : EXIT_OK;
-	/* An older director has only ranges. */
-	(void)row_text(body, 0, COLUMN_ARRAY, text, sizeof(text));
-	return array_cell_parse(text, out) ? EXIT_OK : EXIT_ERROR;
+	return indexes.len == 0 || job_array_parse_list(indexes, storage, out) ? EXIT_ERROR
+									       : EXIT_OK;
 }
 
 static int follow_element(struct client *c, const struct follow_options *options,

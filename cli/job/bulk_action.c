@@ -7,7 +7,7 @@
 #include "cli/base/fail.h"
 #include "cli/client/pipeline.h"
 #include "core/base/grow.h"
-#include "sched/api/columns.h"
+#include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 
 #define OUTAGE_MS 30000
@@ -22,7 +22,6 @@ struct selection {
 
 static int select_jobs(struct client *c, struct pages *pages, struct selection *out)
 {
-	char text[NAME_MAX_LEN];
 	struct table page;
 
 	while (!pages->done) {
@@ -31,10 +30,11 @@ static int select_jobs(struct client *c, struct pages *pages, struct selection *
 		if (code != EXIT_OK)
 			return code;
 		GROW(out->jobs, out->capacity, out->count + page.row_count, 64);
-		for (uint32_t row = 0; row < page.row_count; row++)
-			if (id_parse(table_text(&page, row, COLUMN_ID, text, sizeof(text)),
-				     &out->jobs[out->count]) == OK)
-				out->count++;
+		for (uint32_t row = 0; row < page.row_count; row++) {
+			out->jobs[out->count] =
+				column_read_id(&page, row, &job_columns[JOB_COLUMN_ID]);
+			out->count += !id_is_none(out->jobs[out->count]);
+		}
 		table_fini(&page);
 	}
 	return EXIT_OK;

@@ -1,6 +1,7 @@
 /* Writes the rows of a listing from its column table. */
 #include "core/proto/column.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -213,6 +214,15 @@ void cell_list_add_text(struct buffer *scratch, struct listing_cell *list, struc
 	pack_init(&p, scratch);
 	pack_text(&p, text);
 	count_item(&p, list);
+}
+
+void cell_list_add_count(struct buffer *scratch, struct listing_cell *list, const char *name,
+			 uint64_t count)
+{
+	char text[NAME_MAX_LEN + sizeof("=18446744073709551615")];
+
+	snprintf(text, sizeof(text), "%s=%" PRIu64, name, count);
+	cell_list_add_text(scratch, list, bytes_str(text));
 }
 
 struct listing_cell cell_strings(struct buffer *scratch, struct bytes strings)

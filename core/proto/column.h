@@ -103,7 +103,8 @@ typedef struct listing_cell column_getter(struct buffer *scratch, const void *ro
 void listing_add_row(struct listing_builder *listing, column_getter *get, const void *row);
 
 /* Cells. The optional ones are nil for 0 or an empty text, as are cell_time() and cell_id() for 0
- * and id_none. Those that take `scratch` copy their arguments into it. */
+ * and id_none. Those that take `scratch` append their text to it and return all that it holds, so
+ * several calls build one cell. */
 struct listing_cell cell_nil(void);
 struct listing_cell cell_bool(bool value);
 struct listing_cell cell_number(uint64_t value);
@@ -129,6 +130,8 @@ struct listing_cell cell_append_strings(struct buffer *scratch, const char *sepa
 struct listing_cell cell_list(void);
 void cell_list_add_number(struct buffer *scratch, struct listing_cell *list, uint64_t value);
 void cell_list_add_text(struct buffer *scratch, struct listing_cell *list, struct bytes text);
+void cell_list_add_count(struct buffer *scratch, struct listing_cell *list, const char *name,
+			 uint64_t count);
 /* The list of an encoded array of strings, which may be empty. */
 struct listing_cell cell_strings(struct buffer *scratch, struct bytes strings);
 

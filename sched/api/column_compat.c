@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "sched/api/job_columns.h"
+
 /* Longer than any text that is parsed here. */
 #define PARSED_TEXT_MAX 256u
 
@@ -67,11 +69,28 @@ struct listing_cell column_compat_parse(struct listing_cell cell, const struct c
 
 /* --- Missing columns --- */
 
+/* The text of `source` before the first `separator`. Nil if that is missing and `required`. */
+static struct listing_cell text_before(const struct table *table, uint32_t row,
+				       const struct column *source, const char *separator,
+				       bool required)
+{
+	struct listing_cell cell = table_get(table, row, source->name);
+	const struct parsed_text text = text_of(cell);
+	const char *found = strstr(text.s, separator);
+
+	if (found)
+		cell.text.len = (size_t)(found - text.s);
+	return cell_if(cell.kind == CELL_TEXT && (found || !required), cell);
+}
+
 struct listing_cell column_compat_derive(const struct table *table, uint32_t row,
 					 const struct column *column)
 {
-	(void)table;
-	(void)row;
-	(void)column;
+	/* `executing (unknown)`. The overview, which has no JSON columns, needs this too. */
+	if (column == &job_columns[JOB_COLUMN_STATE])
+		return text_before(table, row, &job_columns[JOB_COLUMN_STATE_TEXT], " (", false);
+	/* `0-30:10: 2 waiting, ...` */
+	if (column == &job_columns[JOB_COLUMN_ARRAY_INDEXES])
+		return text_before(table, row, &job_columns[JOB_COLUMN_ARRAY], ": ", true);
 	return cell_nil();
 }

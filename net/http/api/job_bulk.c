@@ -3,6 +3,8 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
+#include "sched/api/column_reader.h"
+#include "sched/api/job_columns.h"
 
 struct bulk {
 	enum job_action action;
@@ -39,7 +41,7 @@ static void bulk_fini(void *state)
 
 static const char *current_job(const struct bulk *bulk)
 {
-	return value_string(json_array_get(bulk->jobs, bulk->next), "id");
+	return json_string_value(json_array_get(bulk->jobs, bulk->next));
 }
 
 static void send_action(struct api_call *call, const char *job, api_result_fn *done)
@@ -88,9 +90,23 @@ static bool on_refused(struct api_call *call, const struct rpc_response *respons
 	return true;
 }
 
+static json_t *job_ids(struct bytes listing)
+{
+	json_t *ids = json_array();
+	struct table jobs;
+
+	if (table_decode(listing, &jobs) != OK)
+		return ids;
+	for (uint32_t row = 0; row < jobs.row_count; row++)
+		json_array_append_new(
+			ids, value_from_bytes(
+				     column_read(&jobs, row, &job_columns[JOB_COLUMN_ID]).text));
+	table_fini(&jobs);
+	return ids;
+}
+
 static void on_listed(struct api_call *call, struct bytes body)
 {
-	static const struct api_field id_field[] = {FIELD("id", STRING, "The job's id"), {0}};
 	struct bulk *bulk = call->state;
 	struct listing_cursor reader;
 
@@ -99,7 +115,7 @@ static void on_listed(struct api_call *call, struct bytes body)
 		api_fail_bad_response(call);
 		return;
 	}
-	bulk->jobs = api_listing_rows(body, &(struct api_schema){NULL, id_field, NULL});
+	bulk->jobs = job_ids(body);
 	call->result = json_pack("{s:[],s:[],s:o*}", "changed", "refused", "next_cursor",
 				 api_listing_cursor(body));
 	call->failed = on_refused;

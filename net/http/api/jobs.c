@@ -5,6 +5,7 @@
 #include "net/http/api/page.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
+#include "sched/api/job_columns.h"
 
 /* The default is below the idle timeout of common proxies. */
 #define WAIT_DEFAULT_MS 25000u
@@ -32,91 +33,19 @@ bool jobs_read_reference(struct api_call *call, char out[JOB_REF_LEN + 1])
 
 /* --- list and show --- */
 
-static const struct api_field array_fields[] = {
-	FIELD("first", INTEGER, "The first index", .required = true, .column = "array_first"),
-	FIELD("last", INTEGER, "The last index", .required = true, .column = "array_last"),
-	FIELD("step", INTEGER, "The increment", .required = true, .column = "array_step"),
-	FIELD("max_parallel", INTEGER, "Limit on active elements", .column = "array_max_parallel"),
-	FIELD("total", INTEGER, "All elements", .required = true, .column = "array_total"),
-	FIELD("waiting", INTEGER, "Not yet started", .required = true, .column = "array_waiting"),
-	FIELD("running", INTEGER, "Running", .required = true, .column = "array_running"),
-	FIELD("succeeded", INTEGER, "Succeeded", .required = true, .column = "array_succeeded"),
-	FIELD("failed", INTEGER, "Failed", .required = true, .column = "array_failed"),
-	{0},
-};
-static const struct api_schema array_schema = {"ArrayProgress", array_fields, NULL};
+static const struct api_schema array_schema, limit_schema;
+static const struct api_field job_fields[] = {JOB_COLUMNS(COLUMN_FIELD)};
 
-static const struct api_field outcome_fields[] = {
-	FIELD("id", STRING, "The job's id", .required = true),
-	FIELD("state", STRING, "Its state", .required = true, .choices = states,
-	      .column = "status"),
-	FIELD("succeeded", BOOL, "Null until it has ended"),
-	FIELD("exit_code", INTEGER, "Null until its command has ended", .column = "code"),
-	FIELD("reason", STRING, "Why it waits, or how it ended"),
-	FIELD("worker", STRING, "The name of its worker"),
-	FIELD("unreachable", BOOL, "Its worker cannot be reached", .required = true,
-	      .column = "unknown"),
-	FIELD("attempt", INTEGER, "0 before the first; counts across steps", .required = true),
-	FIELD("step", INTEGER, "The current step, from 1", .required = true,
-	      .column = "step_number"),
-	FIELD("step_count", INTEGER, "The number of steps", .required = true),
-	{0},
-};
-static const struct api_schema outcome_schema = {NULL, outcome_fields, NULL};
-
-static const struct api_field summary_fields[] = {
-	FIELD("name", STRING, "Null if it has none", .column = "job_name"),
-	FIELD("command", STRING, "Of the current step; shortened above 64 KiB", .list = true,
-	      .column = "argv"),
-	FIELD("user", STRING, "The owner; null for a local user", .column = "owner"),
-	FIELD("uid", INTEGER, "Identifies a local user"),
-	FIELD("worker_id", STRING, "The node id of its worker"),
-	FIELD("priority", INTEGER, "Higher runs first", .required = true),
-	FIELD("submitted_at", TIME, "When it was accepted", .required = true,
-	      .column = "submitted"),
-	FIELD("started_at", TIME, "When it started", .column = "began"),
-	FIELD("ended_at", TIME, "When it ended", .column = "ended"),
-	FIELD("array", OBJECT, "Null unless it is an array", .schema = &array_schema,
-	      .column = "array_total"),
-	FIELD("array_id", STRING, "The array that it is an element of"),
-	FIELD("array_index", INTEGER, "Its index there"),
-	FIELD("line", STRING, "Its line, if that array has `each_line`"),
-	FIELD("kind", STRING, "Null if it has none"),
-	{0},
-};
-static const struct api_schema summary_schema = {"JobSummary", summary_fields, &outcome_schema};
-
-static const struct api_field limit_fields[] = {
-	FIELD("memory_bytes", INTEGER, "For all its processes"),
-	FIELD("cpu_percent", INTEGER, "100 per core"),
-	FIELD("processes", INTEGER, "Processes and threads"),
-	{0},
-};
-static const struct api_schema limit_schema = {"JobLimits", limit_fields, NULL};
-
-static const struct api_field job_fields[] = {
-	FIELD("signal", INTEGER, "The signal that ended it"),
-	FIELD("on_lost", STRING, "restart, fail or hold", .required = true),
-	FIELD("upload_bytes", INTEGER, "The size of its uploaded archive"),
-	FIELD("stdin_bytes", INTEGER, "The size of its standard input"),
-	FIELD("download", STRING, "The paths of its result files, for display"),
-	FIELD("run_as", STRING, "The account on the worker, if not the default", .column = "user"),
-	FIELD("group", STRING, "Its worker group"),
-	FIELD("service", STRING, "The service that it is a run of"),
-	FIELD("constraints", STRING, "Conditions on the worker's labels", .list = true),
-	FIELD("timeout_ms", INTEGER, "For each attempt"),
-	FIELD("assigned_at", TIME, "When it got its worker", .column = "assigned"),
-	FIELD("stdout_bytes", INTEGER, "Known at the end", .required = true, .column = "out_bytes"),
-	FIELD("stderr_bytes", INTEGER, "Known at the end", .required = true, .column = "err_bytes"),
-	FIELD("limits", OBJECT, "Its resource limits", .required = true, .schema = &limit_schema),
-	FIELD("array_indexes", STRING, "All indexes of an array, such as 1-100 or 1,3,7-9"),
-	FIELD("resources", COUNT_MAP, "Units that it reserves of each named resource"),
-	FIELD("cpu_time_ms", INTEGER, "Used by its attempts that have ended"),
-	FIELD("peak_memory_bytes", INTEGER, "The highest of those attempts"),
-	FIELD("failed_indexes", INTEGER, "The failed elements of an array", .list = true),
-	{0},
-};
-static const struct api_schema job_schema = {"Job", job_fields, &summary_schema};
+static const struct api_schema array_schema = {
+	"ArrayProgress", API_COLUMNS(job_fields, &job_list_view, .parent = "array"), NULL};
+static const struct api_schema limit_schema = {
+	"JobLimits", API_COLUMNS(job_fields, &job_detail_view, .parent = "limits"), NULL};
+static const struct api_schema outcome_schema = {
+	NULL, API_COLUMNS(job_fields, &job_list_view, .parts = JOB_OUTCOME), NULL};
+const struct api_schema job_summary_schema = {"JobSummary", API_COLUMNS(job_fields, &job_list_view),
+					      &outcome_schema};
+static const struct api_schema job_schema = {"Job", API_COLUMNS(job_fields, &job_detail_view),
+					     &outcome_schema};
 
 static const struct api_field filter_fields[] = {
 	FIELD("state", STRING, "Only in these states", .list = true, .choices = states),
@@ -158,7 +87,7 @@ const struct api_operation api_job_list = {
 	.handler = list_jobs,
 	.rpc = RPC_JOBS,
 	.query = &job_filter_schema,
-	.response = &summary_schema,
+	.response = &job_summary_schema,
 	.is_list = true,
 };
 
@@ -178,22 +107,9 @@ const struct api_operation api_job_get = {
 	.response = &job_schema,
 };
 
-static const struct api_field step_fields[] = {
-	FIELD("step", INTEGER, "Its number, from 1", .required = true),
-	FIELD("name", STRING, "Null if it has none"),
-	FIELD("state", STRING, "pending, good, failed, skipped, or a job state while it is current",
-	      .required = true),
-	FIELD("command", STRING, "The program and its arguments", .list = true, .column = "argv"),
-	FIELD("worker", STRING, "Where it last ran"),
-	FIELD("attempt", INTEGER, "Its last attempt; 0 before the first", .required = true),
-	FIELD("exit_code", INTEGER, "Null until it has ended", .column = "code"),
-	FIELD("started_at", TIME, "When it started", .column = "began"),
-	FIELD("ended_at", TIME, "When it ended", .column = "ended"),
-	FIELD("stdout_bytes", INTEGER, "Known at the end", .required = true, .column = "out_bytes"),
-	FIELD("stderr_bytes", INTEGER, "Known at the end", .required = true, .column = "err_bytes"),
-	{0},
-};
-static const struct api_schema step_schema = {"Step", step_fields, NULL};
+static const struct api_field step_fields[] = {STEP_COLUMNS(COLUMN_FIELD)};
+static const struct api_schema step_schema = {"Step", API_COLUMNS(step_fields, &step_list_view),
+					      NULL};
 
 const struct api_operation api_job_steps = {
 	.id = "listJobSteps",
@@ -282,12 +198,12 @@ json_t *jobs_status_source(const struct job_status *status)
 
 	return json_pack(
 		"{s:o*,s:s,s:s,s:b,s:i,s:i,s:o,s:o,s:b,s:o,s:o,s:o}", "succeeded",
-		ended ? json_boolean(succeeded) : NULL, "id", id_text(status->job).s, "status",
-		job_state_name(status->state), "ended", ended, "code",
+		ended ? json_boolean(succeeded) : NULL, "id", id_text(status->job).s, "state",
+		job_state_name(status->state), "ended", ended, "exit_code",
 		has_code ? status->exit_code : -1, "signal", status->signal ? status->signal : -1,
 		"reason", value_from_string(status->reason), "worker",
-		value_from_string(status->worker_name), "unknown", status->unknown, "attempt",
-		value_from_u64(status->attempt), "step_number", value_from_u64(status->step + 1),
+		value_from_string(status->worker_name), "unreachable", status->unknown, "attempt",
+		value_from_u64(status->attempt), "step", value_from_u64(status->step + 1),
 		"step_count", value_from_u64(status->step_count));
 }
 

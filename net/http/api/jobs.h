@@ -9,8 +9,8 @@
 /* Copy the path's job reference. Responds with an error if it cannot be one. */
 bool jobs_read_reference(struct api_call *call, char out[JOB_REF_LEN + 1]);
 
-extern const struct api_schema job_filter_schema;
-/* The query for those parameters. */
+extern const struct api_schema job_summary_schema, job_filter_schema;
+/* The query for the parameters of the filter. */
 struct listing_query jobs_filter_query(const struct api_call *call);
 
 extern const struct api_schema job_status_schema;

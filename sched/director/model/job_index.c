@@ -305,7 +305,7 @@ static void reindex(struct job_index *index, struct job_entry *entry)
 	else if (placeable && !entry->queue_node.linked)
 		enqueue(index, entry);
 	else if (scheduled && entry->timer.index == 0)
-		timer_heap_add(&index->timers, &entry->timer, entry->ended_us);
+		timer_heap_add(&index->timers, &entry->timer, entry->due_us);
 	if (entry->worker && (!assigned || !id_equal(entry->worker->id, entry->worker_id)))
 		release_worker_slot(index, entry);
 	if (!entry->worker && assigned)
@@ -426,7 +426,11 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	if (entry->submitted_us != job->submitted_us)
 		entry->queue_us = job->submitted_us;
 	entry->submitted_us = job->submitted_us;
-	entry->ended_us = job->state == JOB_SCHEDULED ? job->due_us : job->ended_us;
+	if (job->state == JOB_SCHEDULED)
+		entry->due_us = job->due_us;
+	else
+		entry->started_us = 0;
+	entry->ended_us = job->ended_us;
 	entry->stale = worker && job->assigned_us < worker->registered_us;
 	link_to_array(index, entry, job);
 }

@@ -39,8 +39,11 @@ struct job_entry {
 	uint64_t worker_boot;
 	uint64_t submitted_us;
 	uint64_t queue_us; /* the place in the queue: submitted_us, or earlier after a rewind */
-	/* Also holds the due time of a scheduled job, and the start time of a running one once its
-	 * worker has reported it. */
+	union {
+		uint64_t due_us; /* while it is scheduled */
+		uint64_t
+			started_us; /* while it is assigned; 0 until its worker reports the start */
+	};
 	uint64_t ended_us;
 	uint64_t pending_token;
 	struct pending_submit *pending_submit;

@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#include "core/base/must.h"
-#include "sched/api/columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/rpc/job_rows.h"
@@ -92,9 +90,9 @@ static bool matches_search(const struct job *job, const char *search)
 {
 	struct buffer name;
 
-	job_rows_name(job, &name);
-	enum err err = buffer_append(&name, BYTES("\0"));
-	must(err == OK);
+	buffer_init(&name, FRAME_MAX);
+	job_rows_name(&name, job);
+	cell_bytes(&name, BYTES("\0"));
 	bool found = strcasestr((const char *)name.data, search) ||
 		     strcasestr(id_text(job->id).s, search);
 	buffer_fini(&name);
@@ -128,7 +126,7 @@ static void examine(struct scan *scan, const struct job_entry *entry)
 	else if (!read_if_matching(scan, entry, &job))
 		listing_page_skip(scan->page, bytes_of(&key, sizeof(key)));
 	else if (listing_page_offer(scan->page, bytes_of(&key, sizeof(key))))
-		job_rows_add_summary(scan->d, &scan->page->listing, entry, &job);
+		job_rows_add(scan->d, &scan->page->listing, entry, &job);
 }
 
 bool job_listing_fill_page(struct director *d, struct listing_page *page,
@@ -149,7 +147,6 @@ bool job_listing_fill_page(struct director *d, struct listing_page *page,
 	after = invert(after);
 	if (query->until_us && query->until_us <= be64toh(after.submitted_us))
 		after = (struct job_key){htobe64(query->until_us), id_none};
-	listing_add_data_columns(&page->listing, job_list_data_columns);
 	const uint32_t oldest = job_order_rank(order, query->since_us, id_none);
 	for (uint32_t i = job_order_rank(order, be64toh(after.submitted_us), after.id);
 	     i > oldest && !listing_page_has_ended(page); i--)
@@ -169,7 +166,7 @@ static void add_job_row(struct director *d, struct listing_builder *listing,
 	if (entry->pending_submit || job_index_parent_array(&d->jobs, entry) ||
 	    txn_read_job(d, entry, &job) != OK)
 		return;
-	job_rows_add_summary(d, listing, entry, &job);
+	job_rows_add(d, listing, entry, &job);
 }
 
 /* Find running jobs through their workers, because the active list may hold a million queued

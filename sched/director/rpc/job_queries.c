@@ -1,7 +1,7 @@
 /* Request handlers that list, show and wait for jobs. */
 #include "sched/director/rpc/job_queries.h"
 
-#include "sched/api/columns.h"
+#include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_lookup.h"
@@ -45,8 +45,9 @@ void rpc_handle_job_list(struct director *d, const struct rpc_request *request,
 		reply_error(reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}
-	if (!rpc_page_begin(d, &page, request,
-			    has_arrays ? job_list_array_columns : job_list_columns, reply, outbox))
+	if (!rpc_page_begin_view(d, &page, request,
+				 has_arrays ? &job_list_with_arrays_view : &job_list_view, reply,
+				 outbox))
 		return;
 	if (!page.has_query) {
 		job_listing_fill_overview(d, &page.listing, &args);
@@ -57,7 +58,8 @@ void rpc_handle_job_list(struct director *d, const struct rpc_request *request,
 	reply_listing(d, reply, &page.listing, outbox);
 }
 
-static void show_job(struct director *d, const struct reply_target *reply, struct job_entry *entry,
+static void show_job(struct director *d, const struct rpc_request *request,
+		     const struct reply_target *reply, struct job_entry *entry,
 		     struct outbox *outbox)
 {
 	struct listing_builder listing;
@@ -67,26 +69,14 @@ static void show_job(struct director *d, const struct reply_target *reply, struc
 		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
 		return;
 	}
-	listing_init(&listing, job_detail_columns, FRAME_MAX / 16 * 15);
-	listing_add_data_columns(&listing, job_detail_data_columns);
-	job_rows_add_detail(d, &listing, entry, &job);
-	reply_listing(d, reply, &listing, outbox);
-}
-
-static void show_steps(struct director *d, const struct reply_target *reply,
-		       struct job_entry *entry, struct outbox *outbox)
-{
-	struct listing_builder listing;
-	struct job job;
-
-	if (txn_read_job(d, entry, &job) != OK) {
-		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
-		return;
+	if (request->method == RPC_JOB_STEPS) {
+		listing_init_view(&listing, &step_list_view, request, FRAME_MAX / 2);
+		for (uint32_t i = 0; i < job_spec_step_count(&job.spec); i++)
+			job_rows_add_step(d, &listing, &job, i);
+	} else {
+		listing_init_view(&listing, &job_detail_view, request, FRAME_MAX / 16 * 15);
+		job_rows_add(d, &listing, entry, &job);
 	}
-	listing_init(&listing, job_step_columns, FRAME_MAX / 2);
-	listing_add_data_columns(&listing, job_step_data_columns);
-	for (uint32_t i = 0; i < job_spec_step_count(&job.spec); i++)
-		job_rows_add_step(d, &listing, &job, i);
 	reply_listing(d, reply, &listing, outbox);
 }
 
@@ -101,10 +91,8 @@ void rpc_handle_job_show(struct director *d, const struct rpc_request *request,
 		return;
 	}
 	entry = job_lookup(d, prefix, reply, outbox);
-	if (entry && request->method == RPC_JOB_STEPS)
-		show_steps(d, reply, entry, outbox);
-	else if (entry)
-		show_job(d, reply, entry, outbox);
+	if (entry)
+		show_job(d, request, reply, entry, outbox);
 }
 
 void rpc_handle_job_wait(struct director *d, const struct rpc_request *request,

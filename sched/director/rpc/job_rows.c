@@ -1,4 +1,4 @@
-/* The rows of the job listings, in the column order of sched/api/columns.h. */
+/* The getters of the columns in sched/api/job_columns.h. */
 #include "sched/director/rpc/job_rows.h"
 
 #include <inttypes.h>
@@ -7,21 +7,35 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
-#include "sched/api/cells.h"
+#include "sched/api/job_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
 #include "sched/director/control/jobs/wait_reason.h"
 #include "sched/director/control/txn.h"
-#include "sched/director/rpc/cells.h"
-#include "sched/director/rpc/resource_cells.h"
 #include "sched/job/parallel_steps.h"
 
-/* Bytes of the command that stand in for a name, in a listing without data columns. */
+/* Bytes of the command that stand in for a name, in a listing without JSON columns. */
 #define COMMAND_SHORT 24u
 /* Twice what the history retains. It keeps the row within a frame while pruning lags behind. */
 #define FAILED_INDEXES_MAX (2u * HISTORY_MAX)
 
-/* --- Cells --- */
+/* The failed elements that still have a record, in ascending order. */
+struct failed_indexes {
+	uint32_t *items;
+	uint32_t count, capacity;
+	bool has_more; /* others have been pruned, or are about to be */
+};
+
+struct job_row {
+	const struct director *d;
+	const struct job_entry *entry;
+	const struct job *job;
+	const struct listing_builder *listing;
+	struct array_counts counts;   /* of an array */
+	struct failed_indexes failed; /* in the detail only */
+};
+
+/* --- Commands and names --- */
 
 /* A row repeats a command and must fit a frame, so a large job shows only the first arguments, and
  * then one that counts the others. The result may borrow from `storage`, which the caller frees. */
@@ -55,48 +69,47 @@ static struct bytes shown_command(const struct job *job, uint32_t step, struct b
 	return buffer_bytes(storage);
 }
 
-static void add_command_cell(struct listing_builder *listing, const struct job *job, uint32_t step,
-			     void (*add_cell)(struct listing_builder *, struct bytes))
+static struct listing_cell command_cell(struct buffer *scratch, const struct job *job,
+					uint32_t step, bool as_list)
 {
 	struct buffer storage;
+	const struct bytes command = shown_command(job, step, &storage);
+	const struct listing_cell cell = as_list ? cell_strings(scratch, command)
+						 : cell_append_strings(scratch, " ", command);
 
-	add_cell(listing, shown_command(job, step, &storage));
 	buffer_fini(&storage);
+	return cell;
 }
 
-static void add_line_cell(struct listing_builder *listing, const struct job *job)
+struct listing_cell job_rows_name(struct buffer *scratch, const struct job *job)
 {
-	const struct bytes line = job_spec_line(&job->spec);
-
-	if (job_is_element(job) && line.len > 0)
-		listing_bytes(listing, line);
-	else
-		listing_nil(listing);
+	return job->spec.name[0] ? cell_text(scratch, job->spec.name)
+				 : command_cell(scratch, job, 0, false);
 }
 
-static void add_indexes_cell(struct listing_builder *listing, const struct job_array *array)
+/* A client that gets the JSON columns shortens the command itself, and only in tables. */
+static struct listing_cell name_text(struct buffer *scratch, const struct job_row *row)
 {
-	struct buffer text;
+	if (row->listing->view->is_detail)
+		return cell_text(scratch, row->job->spec.name);
+	struct listing_cell name = job_rows_name(scratch, row->job);
 
-	buffer_init(&text, FRAME_MAX);
-	if (array->step > 0 && job_array_format(array, &text) == OK)
-		listing_bytes(listing, buffer_bytes(&text));
-	else
-		listing_nil(listing);
-	buffer_fini(&text);
+	if (!row->job->spec.name[0] && !row->listing->paged && name.text.len > COMMAND_SHORT)
+		name.text.len = COMMAND_SHORT;
+	return name;
 }
 
-static void add_worker_cell(const struct director *d, struct listing_builder *listing, struct id id)
+static struct listing_cell worker_name(struct buffer *scratch, const struct director *d,
+				       struct id id)
 {
 	const struct worker_entry *worker =
 		id_is_none(id) ? NULL : worker_table_find(&d->workers, id);
 	char name[NAME_MAX_LEN + 1];
 
-	if (worker)
-		listing_text(listing, worker_entry_name(worker, name));
-	else
-		rpc_cell_id(listing, id);
+	return worker ? cell_text(scratch, worker_entry_name(worker, name)) : cell_id(scratch, id);
 }
+
+/* --- Progress --- */
 
 enum job_state job_rows_state(const struct director *d, const struct job_entry *entry,
 			      const struct job *job)
@@ -112,172 +125,101 @@ enum job_state job_rows_state(const struct director *d, const struct job_entry *
 									 : job->state;
 }
 
-static void add_state_cell(const struct director *d, struct listing_builder *listing,
-			   const struct job_entry *entry, const struct job *job)
+static struct listing_cell state_name(struct buffer *scratch, const struct job_row *row)
 {
-	struct job_state_cell cell = {.state = job_rows_state(d, entry, job),
-				      .unknown = job_entry_is_unknown(entry)};
-
-	listing_text(listing, job_state_cell_format(cell).s);
+	return cell_text(scratch, job_state_name(job_rows_state(row->d, row->entry, row->job)));
 }
 
-static void add_exit_code_cell(struct listing_builder *listing, const struct job *job)
+static struct listing_cell state_text(struct buffer *scratch, const struct job_row *row)
+{
+	const struct listing_cell name = state_name(scratch, row);
+
+	return job_entry_is_unknown(row->entry) && !row->listing->view->is_detail
+		       ? cell_append(scratch, " ", BYTES("(unknown)"))
+		       : name;
+}
+
+static struct listing_cell exit_code(const struct job *job)
 {
 	bool interrupted = job->state == JOB_CANCELLED || job->state == JOB_ABORTED;
 	/* An interrupted job has an exit code only if a worker reported its end. */
 	bool reported = !interrupted || job->started_us > 0;
 
-	if (job_state_is_ended(job->state) && job->exit_code >= 0 && reported)
-		listing_u64(listing, (uint64_t)job->exit_code);
-	else
-		listing_nil(listing);
+	return cell_if(job_state_is_ended(job->state) && job->exit_code >= 0 && reported,
+		       cell_number((uint64_t)job->exit_code));
 }
 
-static void add_reason_cell(const struct director *d, struct listing_builder *listing,
-			    const struct job_entry *entry, const struct job *job)
+static struct listing_cell reason_text(struct buffer *scratch, const struct job_row *row)
 {
+	const struct director *d = row->d;
+	const struct job_entry *entry = row->entry;
+	const struct job *job = row->job;
 	char reason[REASON_TEXT_MAX];
 
-	if (job_is_array(job) && job->state == JOB_QUEUED &&
-	    arrays_count_elements(d, entry, job).running > 0)
-		listing_text(listing, arrays_progress_text(d, entry, job, reason));
-	else if (job->state == JOB_QUEUED && job->reason[0])
-		listing_format(listing, "%s; %s", job->reason,
-			       wait_reason_queued(d, entry, reason));
-	else if (job->state == JOB_QUEUED)
-		listing_text(listing, wait_reason_queued(d, entry, reason));
-	else if (job->state == JOB_PENDING)
-		listing_text(listing, wait_reason_pending(d, job, reason));
-	else if (job_entry_is_unknown(entry))
-		listing_text(listing, wait_reason_unreachable(d, entry, reason));
-	else if (entry->preassigned)
-		listing_text(listing, "assigned; waiting for a free slot on the worker");
-	else
-		listing_text(listing, job->reason);
+	if (job->state == JOB_QUEUED && row->counts.running > 0)
+		return cell_text(scratch, arrays_progress_text(d, entry, job, reason));
+	if (job->state == JOB_QUEUED) {
+		cell_text(scratch, job->reason);
+		return cell_append(scratch, "; ", bytes_str(wait_reason_queued(d, entry, reason)));
+	}
+	if (job->state == JOB_PENDING)
+		return cell_text(scratch, wait_reason_pending(d, job, reason));
+	if (job_entry_is_unknown(entry))
+		return cell_text(scratch, wait_reason_unreachable(d, entry, reason));
+	if (entry->preassigned)
+		return cell_text(scratch, "assigned; waiting for a free slot on the worker");
+	return cell_text(scratch, job->reason);
 }
 
-void job_rows_name(const struct job *job, struct buffer *out)
+/* `2/3 build`, or `2-3/5` for parallel steps. */
+static struct listing_cell step_text(struct buffer *scratch, const struct job *job)
 {
-	struct buffer storage = {0};
+	const uint32_t count = job_spec_step_count(&job->spec);
 
-	buffer_init(out, FRAME_MAX);
-	if (job->spec.name[0])
-		rpc_text_append(out, "", bytes_str(job->spec.name));
-	else
-		rpc_text_append_strings(out, " ", shown_command(job, 0, &storage));
-	buffer_fini(&storage);
+	if (job->parallel_steps.len)
+		return cell_format(scratch, "%u-%u/%u", job->step + 1,
+				   job_spec_block_end(&job->spec, job->step), count);
+	if (!job_has_shared_workdir(job))
+		return cell_nil();
+	return cell_format(scratch, "%u/%u %s", job->step + 1, count,
+			   job_spec_step(&job->spec, job->step).name);
 }
 
-/* A client that gets the data columns shortens the command itself, and only in tables. */
-static void add_name_cell(struct listing_builder *listing, const struct job *job)
-{
-	struct buffer name;
-
-	job_rows_name(job, &name);
-	if (!job->spec.name[0] && !listing->data_column_count && name.len > COMMAND_SHORT)
-		name.len = COMMAND_SHORT;
-	listing_bytes(listing, buffer_bytes(&name));
-	buffer_fini(&name);
-}
-
-/* While an attempt runs, its start time is known only in memory, in entry->ended_us. */
+/* The record has the start time only once the attempt has ended. */
 static uint64_t start_time_us(const struct job_entry *entry, const struct job *job)
 {
-	return job_state_is_assigned(job->state) ? entry->ended_us : job->started_us;
+	return job_state_is_assigned(job->state) ? entry->started_us : job->started_us;
 }
 
-static void add_array_data(const struct director *d, struct listing_builder *listing,
-			   const struct job_entry *entry, const struct job *job)
-{
-	const struct job_array *range = &job->spec.array;
-	const struct array_counts counts =
-		job_is_array(job) ? arrays_count_elements(d, entry, job) : (struct array_counts){0};
-	const uint32_t values[] = {range->first,        range->last,      range->step,
-				   range->max_parallel, counts.total,     counts.waiting,
-				   counts.running,      counts.succeeded, counts.failed};
+/* --- Arrays --- */
 
-	rpc_cell_id(listing, job->array_id);
+/* An element's `ID.INDEX`, or an array's progress. In the detail, its range comes first. */
+static struct listing_cell array_text(struct buffer *scratch, const struct job_row *row)
+{
+	const struct job *job = row->job;
+	char progress[REASON_TEXT_MAX];
+
 	if (job_is_element(job))
-		listing_u64(listing, job->array_index);
-	else
-		listing_nil(listing);
-	for (size_t i = 0; i < sizeof(values) / sizeof(*values); i++) {
-		if (job_is_array(job))
-			listing_u64(listing, values[i]);
-		else
-			listing_nil(listing);
-	}
+		return cell_format(scratch, "%s.%u", id_text(job->array_id).s, job->array_index);
+	if (!job_is_array(job))
+		return cell_nil();
+	const char *text = arrays_progress_text(row->d, row->entry, job, progress);
+
+	return row->listing->view->is_detail ? cell_format(scratch, "%s: %.100s",
+							   job_array_text(&job->spec.array).s, text)
+					     : cell_text(scratch, text);
 }
 
-/* The data columns that the list and the detail share. */
-static void add_job_data(const struct director *d, struct listing_builder *listing,
-			 const struct job_entry *entry, const struct job *job)
+static struct listing_cell array_indexes(struct buffer *scratch, const struct job_array *array)
 {
-	rpc_cell_optional_text(listing, job->spec.name);
-	add_command_cell(listing, job, job->step, rpc_cell_strings);
-	listing_text(listing, job_state_name(job_rows_state(d, entry, job)));
-	rpc_cell_id(listing, job->worker);
-	listing_u64(listing, job->step + 1);
-	listing_u64(listing, job_spec_step_count(&job->spec));
-	if (job_state_is_ended(job->state))
-		listing_bool(listing, job_succeeded(job));
-	else
-		listing_nil(listing);
-	add_array_data(d, listing, entry, job);
+	if (array->step == 0 || job_array_format(array, scratch) != OK)
+		return cell_nil();
+	return cell_text(scratch, "");
 }
 
-/* --- The job list --- */
-
-void job_rows_add_summary(const struct director *d, struct listing_builder *listing,
-			  const struct job_entry *entry, const struct job *job)
+static struct listing_cell array_number(const struct job *job, uint32_t value)
 {
-	char reason[REASON_TEXT_MAX];
-
-	listing_text(listing, id_text(job->id).s);
-	add_name_cell(listing, job);
-	add_state_cell(d, listing, entry, job);
-	add_worker_cell(d, listing, job->worker);
-	listing_u64(listing, job->attempt);
-	add_exit_code_cell(listing, job);
-	rpc_cell_duration(listing, job->submitted_us, d->wall_us);
-	add_reason_cell(d, listing, entry, job);
-	rpc_cell_time(listing, job->submitted_us);
-	listing_u64(listing, job->spec.priority);
-	listing_u64(listing, job->uid);
-	listing_bool(listing, job_entry_is_unknown(entry));
-	if (job->parallel_steps.len)
-		listing_format(listing, "%u-%u/%u", job->step + 1,
-			       job_spec_block_end(&job->spec, job->step),
-			       job_spec_step_count(&job->spec));
-	else if (job_has_shared_workdir(job))
-		listing_format(listing, "%u/%u %s", job->step + 1, job_spec_step_count(&job->spec),
-			       job_spec_step(&job->spec, job->step).name);
-	else
-		listing_nil(listing);
-	if (job_is_array(job))
-		listing_text(listing, arrays_progress_text(d, entry, job, reason));
-	else if (job_is_element(job))
-		listing_format(listing, "%s.%u", id_text(job->array_id).s, job->array_index);
-	else
-		listing_nil(listing);
-	rpc_cell_optional_text(listing, job->owner);
-	rpc_cell_optional_text(listing, job->spec.kind);
-	if (!listing->data_column_count)
-		return;
-	add_job_data(d, listing, entry, job);
-	rpc_cell_time(listing, start_time_us(entry, job));
-	rpc_cell_time(listing, job->ended_us);
-	add_line_cell(listing, job);
-}
-
-/* --- A single job --- */
-
-static const char *on_lost_name(enum on_lost on_lost)
-{
-	static const char *const name[] = {"restart", "fail", "hold"};
-
-	must(on_lost <= ON_LOST_HOLD);
-	return name[on_lost];
+	return cell_if(job_is_array(job), cell_number(value));
 }
 
 static int compare_u32(const void *a, const void *b)
@@ -286,13 +228,6 @@ static int compare_u32(const void *a, const void *b)
 
 	return (x > y) - (x < y);
 }
-
-/* The failed elements that still have a record, in ascending order. */
-struct failed_indexes {
-	uint32_t *items;
-	uint32_t count, capacity;
-	bool has_more; /* others have been pruned, or are about to be */
-};
 
 static struct failed_indexes find_failed(const struct director *d, const struct job_entry *entry)
 {
@@ -315,123 +250,292 @@ static struct failed_indexes find_failed(const struct director *d, const struct 
 	return failed;
 }
 
+static struct listing_cell failed_list(struct buffer *scratch, const struct failed_indexes *failed)
+{
+	struct listing_cell list = cell_list();
+
+	for (uint32_t i = 0; i < failed->count; i++)
+		cell_list_add_number(scratch, &list, failed->items[i]);
+	return list;
+}
+
 /* For example `3, 17-19`. */
-static void add_failed_cell(struct listing_builder *listing, const struct failed_indexes *failed,
-			    uint32_t step)
+static struct listing_cell failed_text(struct buffer *scratch, const struct failed_indexes *failed,
+				       uint32_t step)
 {
 	const uint32_t *indexes = failed->items;
-	struct buffer text;
-	char run[32];
 
-	buffer_init(&text, FRAME_MAX);
 	for (uint32_t i = 0, last; i < failed->count; i = last + 1) {
-		for (last = i;
-		     last + 1 < failed->count && indexes[last + 1] == indexes[last] + step;)
+		last = i;
+		while (last + 1 < failed->count && indexes[last + 1] == indexes[last] + step)
 			last++;
+		cell_format(scratch, "%s%" PRIu32, i ? ", " : "", indexes[i]);
 		if (last > i)
-			snprintf(run, sizeof(run), "%" PRIu32 "-%" PRIu32, indexes[i],
-				 indexes[last]);
-		else
-			snprintf(run, sizeof(run), "%" PRIu32, indexes[i]);
-		rpc_text_append(&text, ", ", bytes_str(run));
+			cell_format(scratch, "-%" PRIu32, indexes[last]);
 	}
-	if (failed->has_more)
-		rpc_text_append(&text, ", ", BYTES("…"));
-	listing_bytes(listing, buffer_bytes(&text));
-	buffer_fini(&text);
+	return failed->has_more ? cell_append(scratch, ", ", BYTES("…")) : cell_text(scratch, "");
 }
 
-/* ARRAY and FAILED ELEMENTS. For an element, ARRAY is its ID.INDEX. */
-static void add_array_cells(const struct director *d, struct listing_builder *listing,
-			    const struct job_entry *entry, const struct job *job,
-			    const struct failed_indexes *failed)
+/* --- Resources and files --- */
+
+/* Parallel steps have devices of their own, and a waiting job has none. */
+static struct resource_set named_resources(const struct job *job)
 {
-	char text[REASON_TEXT_MAX];
+	const struct device_masks none = {{0}};
+	const bool placed = !id_is_none(job->worker) && job->parallel_steps.len == 0;
+	struct resource_set set;
+
+	device_masks_apply(placed ? &job->devices : &none, job->spec.resources, &set);
+	return set;
+}
+
+static struct listing_cell resource_counts(struct buffer *scratch, const struct job *job)
+{
+	const struct resource_set set = named_resources(job);
+	struct listing_cell list = cell_list();
+
+	for (uint32_t i = 0; i < set.count; i++)
+		cell_list_add_count(scratch, &list, set.items[i].name, set.items[i].count);
+	return list;
+}
+
+/* For example `memory=2GiB gpu=2 (devices 0,3)`. */
+static struct listing_cell limits_text(struct buffer *scratch, const struct job *job)
+{
+	const struct resource_set set = named_resources(job);
+	struct listing_cell text =
+		cell_text(scratch, resource_limits_text(&job->spec.exec_options.limits).s);
+
+	for (uint32_t i = 0; i < set.count; i++) {
+		text = cell_format(scratch, "%s%s=%u", text.text.len ? " " : "", set.items[i].name,
+				   set.items[i].count);
+		if (set.items[i].devices)
+			text = cell_format(scratch, " (devices %s)",
+					   device_list_text(set.items[i].devices).s);
+	}
+	return text;
+}
+
+static struct listing_cell download_text(struct buffer *scratch, struct bytes lines)
+{
+	struct listing_cell text = cell_nil();
+
+	while (lines.len > 0)
+		text = cell_append(scratch, " ", bytes_split(lines, '\n', &lines));
+	return text;
+}
+
+/* --- Jobs --- */
+
+static struct listing_cell job_cell(struct buffer *scratch, const void *context, uint32_t id)
+{
+	static const char *const on_lost_text[] = {"restart", "fail", "hold"};
+	const struct job_row *row = context;
+	const struct job *job = row->job;
+	const struct job_spec *spec = &job->spec;
+	const bool has_usage = job->usage.cpu_us || job->usage.peak_memory;
+
+	switch ((enum job_column)id) {
+	case JOB_COLUMN_ID:
+		return cell_text(scratch, id_text(job->id).s);
+	case JOB_COLUMN_STATE:
+		return state_name(scratch, row);
+	case JOB_COLUMN_SUCCEEDED:
+		return cell_if(job_state_is_ended(job->state), cell_bool(job_succeeded(job)));
+	case JOB_COLUMN_EXIT_CODE:
+		return exit_code(job);
+	case JOB_COLUMN_REASON:
+		return reason_text(scratch, row);
+	case JOB_COLUMN_WORKER:
+		return worker_name(scratch, row->d, job->worker);
+	case JOB_COLUMN_UNREACHABLE:
+		return cell_bool(job_entry_is_unknown(row->entry));
+	case JOB_COLUMN_ATTEMPT:
+		return cell_number(job->attempt);
+	case JOB_COLUMN_STEP:
+		return cell_number(job->step + 1);
+	case JOB_COLUMN_STEP_COUNT:
+		return cell_number(job_spec_step_count(spec));
+	case JOB_COLUMN_NAME:
+		return cell_optional_text(scratch, spec->name);
+	case JOB_COLUMN_COMMAND:
+		return command_cell(scratch, job, job->step, true);
+	case JOB_COLUMN_OWNER:
+		return cell_optional_text(scratch, job->owner);
+	case JOB_COLUMN_UID:
+		return cell_number(job->uid);
+	case JOB_COLUMN_WORKER_ID:
+		return cell_id(scratch, job->worker);
+	case JOB_COLUMN_PRIORITY:
+		return cell_number(spec->priority);
+	case JOB_COLUMN_SUBMITTED:
+		return cell_time(job->submitted_us);
+	case JOB_COLUMN_STARTED:
+		return cell_time(start_time_us(row->entry, job));
+	case JOB_COLUMN_ENDED:
+		return cell_time(job->ended_us);
+	case JOB_COLUMN_ARRAY:
+		return array_text(scratch, row);
+	case JOB_COLUMN_ARRAY_ID:
+		return cell_id(scratch, job->array_id);
+	case JOB_COLUMN_ARRAY_INDEX:
+		return cell_if(job_is_element(job), cell_number(job->array_index));
+	case JOB_COLUMN_ARRAY_FIRST:
+		return array_number(job, spec->array.first);
+	case JOB_COLUMN_ARRAY_LAST:
+		return array_number(job, spec->array.last);
+	case JOB_COLUMN_ARRAY_STEP:
+		return array_number(job, spec->array.step);
+	case JOB_COLUMN_MAX_PARALLEL:
+		return array_number(job, spec->array.max_parallel);
+	case JOB_COLUMN_ARRAY_TOTAL:
+		return array_number(job, row->counts.total);
+	case JOB_COLUMN_ARRAY_WAITING:
+		return array_number(job, row->counts.waiting);
+	case JOB_COLUMN_ARRAY_RUNNING:
+		return array_number(job, row->counts.running);
+	case JOB_COLUMN_ARRAY_SUCCEEDED:
+		return array_number(job, row->counts.succeeded);
+	case JOB_COLUMN_ARRAY_FAILED:
+		return array_number(job, row->counts.failed);
+	case JOB_COLUMN_LINE:
+		return job_is_element(job) && job_spec_line(spec).len > 0
+			       ? cell_bytes(scratch, job_spec_line(spec))
+			       : cell_nil();
+	case JOB_COLUMN_KIND:
+		return cell_optional_text(scratch, spec->kind);
+	case JOB_COLUMN_SIGNAL:
+		return cell_if(job->signal > 0, cell_number((uint64_t)job->signal));
+	case JOB_COLUMN_ON_LOST:
+		return cell_text(scratch, on_lost_text[spec->on_lost]);
+	case JOB_COLUMN_UPLOAD_BYTES:
+		return cell_optional_number(spec->exec_options.files.upload.size);
+	case JOB_COLUMN_STDIN_BYTES:
+		return cell_optional_number(spec->exec_options.files.input.size);
+	case JOB_COLUMN_DOWNLOAD:
+		return download_text(scratch, spec->exec_options.files.download);
+	case JOB_COLUMN_RUN_AS:
+		return cell_text(scratch, spec->user);
+	case JOB_COLUMN_GROUP:
+		return cell_optional_text(scratch, spec->group);
+	case JOB_COLUMN_SERVICE:
+		return cell_optional_text(scratch, spec->service);
+	case JOB_COLUMN_CONSTRAINTS:
+		return cell_strings(scratch, spec->constraints);
+	case JOB_COLUMN_TIMEOUT_MS:
+		return cell_optional_number(spec->timeout_ms);
+	case JOB_COLUMN_ASSIGNED:
+		return cell_time(job->assigned_us);
+	case JOB_COLUMN_STDOUT_BYTES:
+		return cell_number(job->out_size);
+	case JOB_COLUMN_STDERR_BYTES:
+		return cell_number(job->err_size);
+	case JOB_COLUMN_LIMITS:
+		return limits_text(scratch, job);
+	case JOB_COLUMN_MEMORY_LIMIT:
+		return cell_optional_number(spec->exec_options.limits.memory);
+	case JOB_COLUMN_CPU_LIMIT:
+		return cell_optional_number(spec->exec_options.limits.cpu_percent);
+	case JOB_COLUMN_PROCESS_LIMIT:
+		return cell_optional_number(spec->exec_options.limits.processes);
+	case JOB_COLUMN_ARRAY_INDEXES:
+		return array_indexes(scratch, &spec->array);
+	case JOB_COLUMN_RESOURCES:
+		return resource_counts(scratch, job);
+	case JOB_COLUMN_CPU_TIME_MS:
+		return cell_if(has_usage, cell_number(job->usage.cpu_us / 1000));
+	case JOB_COLUMN_PEAK_MEMORY:
+		return cell_optional_number(job->usage.peak_memory);
+	case JOB_COLUMN_FAILED_INDEXES:
+		return failed_list(scratch, &row->failed);
+	case JOB_COLUMN_NAME_TEXT:
+		return name_text(scratch, row);
+	case JOB_COLUMN_STATE_TEXT:
+		return state_text(scratch, row);
+	case JOB_COLUMN_AGE:
+		return cell_duration(job->submitted_us, row->d->wall_us);
+	case JOB_COLUMN_STEP_TEXT:
+		return step_text(scratch, job);
+	case JOB_COLUMN_COMMAND_TEXT:
+		return command_cell(scratch, job, job->step, false);
+	case JOB_COLUMN_TIMEOUT:
+		return cell_if(spec->timeout_ms != 0, cell_duration(0, spec->timeout_ms * 1000));
+	case JOB_COLUMN_FAILED_TEXT:
+		return cell_if(job_is_array(job),
+			       failed_text(scratch, &row->failed, spec->array.step));
+	case JOB_COLUMN_CPU_TIME_TEXT:
+		return cell_if(has_usage,
+			       cell_format(scratch, "%.3fs", (double)job->usage.cpu_us / 1e6));
+	case JOB_COLUMN_PEAK_MEMORY_TEXT:
+		return cell_if(job->usage.peak_memory != 0,
+			       cell_text(scratch, resources_memory_text(job->usage.peak_memory).s));
+	}
+	return cell_nil();
+}
+
+void job_rows_add(const struct director *d, struct listing_builder *listing,
+		  const struct job_entry *entry, const struct job *job)
+{
+	struct job_row row = {.d = d, .entry = entry, .job = job, .listing = listing};
 
 	if (job_is_array(job))
-		listing_text(listing, array_cell_format(&job->spec.array,
-							arrays_progress_text(d, entry, job, text))
-					      .s);
-	else if (job_is_element(job))
-		listing_format(listing, "%s.%u", id_text(job->array_id).s, job->array_index);
-	else
-		listing_nil(listing);
-	if (job_is_array(job))
-		add_failed_cell(listing, failed, job->spec.array.step);
-	else
-		listing_nil(listing);
+		row.counts = arrays_count_elements(d, entry, job);
+	if (listing->view->is_detail)
+		row.failed = find_failed(d, entry);
+	listing_add_row(listing, job_cell, &row);
+	free(row.failed.items);
 }
 
-static void add_detail_data(struct listing_builder *listing, const struct job_spec *spec,
-			    const struct failed_indexes *failed)
+/* --- Steps --- */
+
+struct step_row {
+	const struct director *d;
+	const struct job *job;
+	uint32_t index;
+	bool is_current;
+	struct step_result result;
+};
+
+static struct listing_cell step_cell(struct buffer *scratch, const void *context, uint32_t id)
 {
-	rpc_cell_optional_text(listing, spec->group);
-	rpc_cell_optional_text(listing, spec->service);
-	rpc_cell_strings(listing, spec->constraints);
-	rpc_cell_optional_u64(listing, spec->timeout_ms);
-	rpc_cell_optional_u64(listing, spec->exec_options.limits.memory);
-	rpc_cell_optional_u64(listing, spec->exec_options.limits.cpu_percent);
-	rpc_cell_optional_u64(listing, spec->exec_options.limits.processes);
-	listing_list(listing, failed->count);
-	for (uint32_t i = 0; i < failed->count; i++)
-		listing_u64(listing, failed->items[i]);
-	add_indexes_cell(listing, &spec->array);
-}
+	const struct step_row *row = context;
+	const struct step_result *result = &row->result;
+	const bool has_ended = result->ended_us && !row->is_current;
 
-static void add_file_cells(struct listing_builder *listing, const struct job_files *files)
-{
-	char paths[DOWNLOAD_TEXT_MAX] = "";
-
-	for (size_t i = 0; i + 1 < files->download.len; i++)
-		paths[i] = (char)(files->download.data[i] == '\n' ? ' ' : files->download.data[i]);
-	rpc_cell_optional_u64(listing, files->upload.size);
-	rpc_cell_optional_u64(listing, files->input.size);
-	rpc_cell_optional_text(listing, paths);
-}
-
-void job_rows_add_detail(const struct director *d, struct listing_builder *listing,
-			 const struct job_entry *entry, const struct job *job)
-{
-	struct failed_indexes failed = find_failed(d, entry);
-
-	listing_text(listing, id_text(job->id).s);
-	listing_text(listing, job->spec.name);
-	listing_text(listing, job_state_name(job_rows_state(d, entry, job)));
-	listing_bool(listing, job_entry_is_unknown(entry));
-	add_worker_cell(d, listing, job->worker);
-	listing_u64(listing, job->attempt);
-	add_exit_code_cell(listing, job);
-	if (job->signal > 0)
-		listing_u64(listing, (uint64_t)job->signal);
-	else
-		listing_nil(listing);
-	add_reason_cell(d, listing, entry, job);
-	add_command_cell(listing, job, job->step, rpc_cell_joined);
-	listing_u64(listing, job->spec.priority);
-	listing_text(listing, on_lost_name(job->spec.on_lost));
-	listing_u64(listing, job->uid);
-	listing_text(listing, job->spec.user);
-	if (job->spec.timeout_ms)
-		rpc_cell_duration(listing, 0, job->spec.timeout_ms * 1000);
-	else
-		listing_nil(listing);
-	rpc_cell_time(listing, job->submitted_us);
-	rpc_cell_time(listing, job->assigned_us);
-	rpc_cell_time(listing, start_time_us(entry, job));
-	rpc_cell_time(listing, job->ended_us);
-	listing_u64(listing, job->out_size);
-	listing_u64(listing, job->err_size);
-	resource_cell_limits(listing, job);
-	add_array_cells(d, listing, entry, job, &failed);
-	rpc_cell_optional_text(listing, job->owner);
-	rpc_cell_optional_text(listing, job->spec.kind);
-	add_line_cell(listing, job);
-	add_file_cells(listing, &job->spec.exec_options.files);
-	resource_cells_job(listing, job);
-	add_job_data(d, listing, entry, job);
-	add_detail_data(listing, &job->spec, &failed);
-	resource_cells_job_data(listing, job);
-	free(failed.items);
+	switch ((enum step_column)id) {
+	case STEP_COLUMN_NUMBER:
+		return cell_number(row->index + 1);
+	case STEP_COLUMN_NAME:
+		return cell_text(scratch, job_spec_step(&row->job->spec, row->index).name);
+	case STEP_COLUMN_STATE:
+		return cell_text(scratch, row->is_current ? job_state_name(row->job->state)
+							  : step_state_name(result->state));
+	case STEP_COLUMN_COMMAND:
+		return command_cell(scratch, row->job, row->index, true);
+	case STEP_COLUMN_WORKER:
+		return worker_name(scratch, row->d, result->worker);
+	case STEP_COLUMN_WORKER_ID:
+		return cell_id(scratch, result->worker);
+	case STEP_COLUMN_ATTEMPT:
+		return cell_number(result->attempt);
+	case STEP_COLUMN_EXIT_CODE:
+		return cell_if(has_ended && result->exit_code >= 0,
+			       cell_number((uint64_t)result->exit_code));
+	case STEP_COLUMN_DURATION:
+		return cell_if(has_ended && result->started_us,
+			       cell_duration(result->started_us, result->ended_us));
+	case STEP_COLUMN_COMMAND_TEXT:
+		return command_cell(scratch, row->job, row->index, false);
+	case STEP_COLUMN_STARTED:
+		return cell_time(result->started_us);
+	case STEP_COLUMN_ENDED:
+		return cell_time(result->ended_us);
+	case STEP_COLUMN_STDOUT_BYTES:
+		return cell_number(result->out_size);
+	case STEP_COLUMN_STDERR_BYTES:
+		return cell_number(result->err_size);
+	}
+	return cell_nil();
 }
 
 /* A current step shows the job's state, any other its stored result. A job with one step stores
@@ -444,7 +548,6 @@ void job_rows_add_step(const struct director *d, struct listing_builder *listing
 					? &step_view
 					: parent;
 	struct step_result result = step_results_at(job->step_results, i);
-	struct job_step step = job_spec_step(&job->spec, i);
 	bool is_current = i == job->step && !job_state_is_ended(job->state) &&
 			  (job != parent || !parent->parallel_steps.len);
 
@@ -465,25 +568,5 @@ void job_rows_add_step(const struct director *d, struct listing_builder *listing
 			start_time_us(job_index_find_step(&d->jobs, job_attempt(job)), job);
 		result.ended_us = 0;
 	}
-	listing_u64(listing, i + 1);
-	listing_text(listing, step.name);
-	listing_text(listing,
-		     is_current ? job_state_name(job->state) : step_state_name(result.state));
-	add_worker_cell(d, listing, result.worker);
-	listing_u64(listing, result.attempt);
-	if (result.ended_us && result.exit_code >= 0 && !is_current)
-		listing_u64(listing, (uint64_t)result.exit_code);
-	else
-		listing_nil(listing);
-	if (result.started_us && result.ended_us && !is_current)
-		rpc_cell_duration(listing, result.started_us, result.ended_us);
-	else
-		listing_nil(listing);
-	add_command_cell(listing, job, i, rpc_cell_joined);
-	rpc_cell_time(listing, result.started_us);
-	rpc_cell_time(listing, result.ended_us);
-	listing_u64(listing, result.out_size);
-	listing_u64(listing, result.err_size);
-	add_command_cell(listing, job, i, rpc_cell_strings);
-	rpc_cell_id(listing, result.worker);
+	listing_add_row(listing, step_cell, &(struct step_row){d, job, i, is_current, result});
 }

@@ -106,7 +106,7 @@ static void handle_current_attempt(struct director *d, struct job_entry *entry,
 	if (is_drained(report) && (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING))
 		record_drained(d, entry, report, peer);
 	else if (report->kind == REPORT_STARTED)
-		entry->ended_us = report->started_wall_us; /* holds the start time while running */
+		entry->started_us = report->started_wall_us;
 	else if (report->kind == REPORT_ENDED)
 		record_result(d, entry, report, peer);
 	else if (report->kind == REPORT_REFUSED)
