@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/machine/respond.h"
 #include "core/proto/rpc.h"
 #include "sched/proto/keeper_protocol.h"
 #include "sched/worker/unfetched.h"
@@ -74,16 +75,11 @@ void output_server_fini(struct output_server *server)
 static void send_response(const struct peer *to, enum link_purpose purpose, uint64_t request_id,
 			  uint8_t code, struct bytes body, const char *error, struct outbox *outbox)
 {
-	struct buffer out;
 	struct rpc_response response = {.code = code, .body = body, .error = bytes_str(error)};
 
 	if (code == EXIT_ERROR) /* a reader fails only because its output is gone */
 		response.kind = RPC_ERROR_NOT_FOUND;
-	buffer_init(&out, FRAME_MAX);
-	enum err err = rpc_response_encode(&response, &out);
-	must(err == OK);
-	outbox_frame(outbox, to, purpose, FRAME_RESPONSE, request_id, buffer_bytes(&out));
-	buffer_fini(&out);
+	outbox_respond(outbox, to, purpose, request_id, response);
 }
 
 static void reject_request(const struct event *event, uint8_t code, const char *error,

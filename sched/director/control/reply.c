@@ -2,6 +2,7 @@
 #include "sched/director/control/reply.h"
 
 #include "core/base/must.h"
+#include "core/machine/respond.h"
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
 
@@ -10,16 +11,9 @@ static void send_response(const struct reply_target *reply, uint8_t code, enum r
 {
 	struct rpc_response response = {
 		.code = code, .body = body, .error = bytes_str(reason), .kind = kind};
-	struct buffer frame;
-	enum err err;
 
 	must(code == EXIT_OK || reason[0]);
-	buffer_init(&frame, FRAME_MAX);
-	err = rpc_response_encode(&response, &frame);
-	must(err == OK);
-	outbox_frame(outbox, &reply->peer, reply->purpose, FRAME_RESPONSE, reply->request_id,
-		     buffer_bytes(&frame));
-	buffer_fini(&frame);
+	outbox_respond(outbox, &reply->peer, reply->purpose, reply->request_id, response);
 }
 
 void reply_ok(const struct reply_target *reply, struct outbox *outbox)

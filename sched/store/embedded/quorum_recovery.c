@@ -22,6 +22,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/machine/respond.h"
 #include "core/proto/rpc.h"
 #include "sched/store/embedded/internal.h"
 
@@ -66,15 +67,9 @@ static void respond(struct embedded_store *s, uint8_t code, struct bytes body, c
 		    struct outbox *outbox)
 {
 	struct rpc_response response = {.code = code, .body = body, .error = bytes_str(reason)};
-	struct buffer encoded;
-	enum err err;
 
-	buffer_init(&encoded, FRAME_MAX);
-	err = rpc_response_encode(&response, &encoded);
-	must(err == OK);
-	outbox_frame(outbox, &s->recovery.client, s->recovery.purpose, FRAME_RESPONSE,
-		     s->recovery.request_id, buffer_bytes(&encoded));
-	buffer_fini(&encoded);
+	outbox_respond(outbox, &s->recovery.client, s->recovery.purpose, s->recovery.request_id,
+		       response);
 	s->recovery.phase = RECOVERY_IDLE;
 }
 

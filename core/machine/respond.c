@@ -1,0 +1,21 @@
+/* Encodes an RPC response as a frame. */
+#include "core/machine/respond.h"
+
+#include "core/base/must.h"
+
+void outbox_respond(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,
+		    uint64_t request_id, struct rpc_response response)
+{
+	struct buffer encoded;
+
+	buffer_init(&encoded, FRAME_MAX);
+	if (rpc_response_encode(&response, &encoded) != OK) {
+		response = (struct rpc_response){.code = EXIT_ERROR,
+						 .error = BYTES("the response is too large")};
+		buffer_clear(&encoded);
+		enum err err = rpc_response_encode(&response, &encoded);
+		must(err == OK);
+	}
+	outbox_frame(outbox, to, purpose, FRAME_RESPONSE, request_id, buffer_bytes(&encoded));
+	buffer_fini(&encoded);
+}
