@@ -88,13 +88,6 @@ bool authenticate_own_info(struct swim *s, const struct node_info *info)
 
 /* --- user events and query responses --- */
 
-static const struct member *find_member(const struct swim *s, struct id id)
-{
-	uint32_t slot = member_table_find(&s->members, id);
-
-	return slot == SLOT_NONE ? NULL : member_table_at(&s->members, slot);
-}
-
 /* See user_event_expire(). */
 static bool is_recent(const struct member *origin, const struct user_event *event)
 {
@@ -109,7 +102,7 @@ bool authenticate_user_event(const struct swim *s, const struct user_event *even
 	if (!trust_is_secure(s->trust))
 		return true;
 
-	const struct member *origin = find_member(s, event->origin);
+	const struct member *origin = swim_find(s, event->origin);
 	return origin != NULL && (origin->info->roles & ROLE_SCHEDULER) &&
 	       is_recent(origin, event) &&
 	       user_event_verify(event, s->cluster_id, origin->info->public_key);
@@ -120,7 +113,7 @@ bool authenticate_response(const struct swim *s, const struct query_response *re
 	if (!trust_is_secure(s->trust))
 		return true;
 
-	const struct member *responder = find_member(s, response->from);
+	const struct member *responder = swim_find(s, response->from);
 	return responder != NULL &&
 	       query_response_verify(response, s->cluster_id, responder->info->public_key);
 }

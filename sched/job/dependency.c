@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/base/pack.h"
@@ -27,10 +28,7 @@ static bool decode_dependency(struct unpack *u, struct job_dependency *out)
 	struct bytes text = unpack_text(u, prefix_len + ID_TEXT_LEN);
 
 	*out = (struct job_dependency){.must_succeed =
-					       text.len >= prefix_len &&
-					       memcmp(text.data, SUCCESS_PREFIX, prefix_len) == 0};
-	if (out->must_succeed)
-		text = bytes_of(text.data + prefix_len, text.len - prefix_len);
+					       bytes_strip_prefix(&text, BYTES(SUCCESS_PREFIX))};
 	if (text.len == 0 || text.len > ID_TEXT_LEN)
 		return false;
 	memcpy(out->job, text.data, text.len);

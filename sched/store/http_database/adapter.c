@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 
@@ -46,9 +47,8 @@ static struct bytes find_line(const struct fetch_response *response, struct byte
 	struct fetch_value line;
 
 	while (fetch_response_next(&rest, &line))
-		if (line.text.len >= start.len &&
-		    memcmp(line.text.data, start.data, start.len) == 0)
-			return bytes_of(line.text.data + start.len, line.text.len - start.len);
+		if (bytes_strip_prefix(&line.text, start))
+			return line.text;
 	return BYTES("");
 }
 

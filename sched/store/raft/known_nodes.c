@@ -59,10 +59,7 @@ const struct known_node *known_nodes_find_const(const struct known_nodes *table,
 
 struct known_node *known_nodes_find(struct known_nodes *table, struct id node)
 {
-	uint32_t slot = lower_bound(table, node);
-
-	return slot < table->count && id_equal(table->nodes[slot].node, node) ? &table->nodes[slot]
-									      : NULL;
+	return (struct known_node *)known_nodes_find_const(table, node);
 }
 
 static void remove_at(struct known_nodes *table, uint32_t slot)
