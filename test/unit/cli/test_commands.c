@@ -16,6 +16,7 @@
 #include "cli/base/options.h"
 #include "cli/base/settings.h"
 #include "cli/dispatch.h"
+#include "cli/format/attribute_reference.h"
 #include "cli/format/completion.h"
 #include "cli/format/help.h"
 #include "cli/format/man_page.h"
@@ -170,7 +171,7 @@ static void policy_choices_match_the_api(void **state)
 	options_fini(&line);
 }
 
-static void assert_up_to_date(const char *path, const char *end_marker,
+static void assert_up_to_date(const char *path, const char *begin_marker, const char *end_marker,
 			      void (*generate)(const struct command_topic *topics, FILE *out))
 {
 	struct buffer file;
@@ -178,7 +179,7 @@ static void assert_up_to_date(const char *path, const char *end_marker,
 	size_t len;
 	FILE *out = open_memstream(&expected, &len);
 
-	fputs("; do not edit.\n", out);
+	fputs(begin_marker, out);
 	generate(command_topics, out);
 	fputs(end_marker, out);
 	fclose(out);
@@ -194,13 +195,22 @@ static void assert_up_to_date(const char *path, const char *end_marker,
 static void man_page_is_up_to_date(void **state)
 {
 	(void)state;
-	assert_up_to_date("conf/man/witan.1", ".\\\" END GENERATED\n", man_page_print);
+	assert_up_to_date("conf/man/witan.1", "do not edit.\n", ".\\\" END GENERATED\n",
+			  man_page_print);
 }
 
 static void completion_is_up_to_date(void **state)
 {
 	(void)state;
-	assert_up_to_date("conf/completion/witan", "# END GENERATED\n", completion_print);
+	assert_up_to_date("conf/completion/witan", "do not edit.\n", "# END GENERATED\n",
+			  completion_print);
+}
+
+static void attribute_reference_is_up_to_date(void **state)
+{
+	(void)state;
+	assert_up_to_date("conf/guide/job-attributes.md", "do not edit. -->\n",
+			  "<!-- END GENERATED -->\n", attribute_reference_print);
 }
 
 int main(void)
@@ -213,6 +223,7 @@ int main(void)
 		cmocka_unit_test(policy_choices_match_the_api),
 		cmocka_unit_test(man_page_is_up_to_date),
 		cmocka_unit_test(completion_is_up_to_date),
+		cmocka_unit_test(attribute_reference_is_up_to_date),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
