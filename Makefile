@@ -100,7 +100,7 @@ $(call archive,$(1)): $(patsubst %.c,$(B)/%.o,$(call sources,$(1)))
 
 unit_$(1) := $$(patsubst %.c,$(B)/%,$$(call find,test/unit/$(1),test_*.c))
 $$(unit_$(1)): $(B)/test/unit/$(1)/%: $(B)/test/unit/$(1)/%.o $(with_$(1)) $(foreach f,$(deps_$(1)),$(call archive,$(f)))
-	$$(Q)$$(CC) $$(ALL_LDFLAGS) -o $$@ $$< $(with_$(1)) $(call link,$(1)) $(PKG_LIBS) \
+	$$(Q)$$(CC) $$(ALL_LDFLAGS) -o $$@ $$< $(with_$(1)) $(call link,$(1)) $$(test_libs) $(PKG_LIBS) \
 		$(if $(filter $(READER),$(with_$(1))),$(READER_LIBS)) -lcmocka $(if $(filter net,$(1)),$(HTTP_LIBS) -lcurl)
 unit += $$(unit_$(1))
 .PHONY: unit-$(1)
@@ -117,12 +117,13 @@ $(B)/docgen: $(B)/cli/docgen.o $(foreach f,$(FOLDERS),$(call archive,$(f)))
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(call link,cli) $(PKG_LIBS)
 
 # $(call regenerate,KIND,FILE): replace the lines between FILE's markers with the output of `docgen KIND`.
-regenerate = { sed '/ BEGIN GENERATED /q' $(2) && $(B)/docgen $(1) && sed -n '/ END GENERATED$$/,$$p' $(2); } \
+regenerate = { sed '/ BEGIN GENERATED /q' $(2) && $(B)/docgen $(1) && sed -n '/ END GENERATED/,$$p' $(2); } \
 	>$(B)/docgen.out && cp $(B)/docgen.out $(2)
 .PHONY: cli-docs
 cli-docs: $(B)/docgen
 	$(Q)$(call regenerate,man,conf/man/witan.1)
 	$(Q)$(call regenerate,completion,conf/completion/witan)
+	$(Q)$(call regenerate,attributes,conf/guide/job-attributes.md)
 
 $(READER): $(patsubst %.c,$(B)/%.o,$(filter-out net/fetch/main.c,$(wildcard net/fetch/*.c net/https_client/*.c)))
 	@rm -f $@
@@ -151,6 +152,10 @@ $(B)/assets.o: $(B)/assets.c
 $(B)/witan-http: $(B)/net/http/main.o $(B)/assets.o $(HTTP) $(foreach f,$(deps_net),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(HTTP) $(call link,net) $(PKG_LIBS) $(HTTP_LIBS)
+
+# This test gives the same job to the CLI and to the API.
+$(B)/test/unit/cli/job/test_attribute_inputs: $(HTTP)
+$(B)/test/unit/cli/job/test_attribute_inputs: test_libs = $(HTTP) $(call link,net) $(HTTP_LIBS)
 
 $(B)/test/unit/net/uv/test_fetch $(B)/test/unit/net/uv/test_fetch_tls: | $(B)/witan-fetch
 
@@ -365,7 +370,7 @@ help:
 	@echo 'make coverage     report the lines that the unit tests run: TEST='
 	@echo 'make compile_commands.json  write the compilation database for clangd'
 	@echo 'make tidy         check layers, sizes and format; run gcc -fanalyzer, cppcheck, clang-tidy, shellcheck and flake8 if installed'
-	@echo 'make cli-docs     regenerate the man page and bash completion from the command tables'
+	@echo 'make cli-docs     regenerate the man page, bash completion and job attribute reference from their tables'
 	@echo 'make sim          simulate clusters in virtual time: SEED= SEEDS= NODES= T=seconds'
 	@echo 'make proof        test the store with scripted and random schedules: SEED= SEEDS='
 	@echo 'make mutations    check that the store tests catch injected bugs'
