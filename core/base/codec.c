@@ -16,11 +16,11 @@ static bool is_end(const struct codec_field *row)
 /* The number of fields from `row` to the end of its group. */
 static uint32_t group_length(const struct codec_field *row)
 {
-	uint32_t count = 0;
+	const struct codec_field *end = row;
 
-	while (is_field(&row[count]))
-		count++;
-	return count;
+	while (is_field(end))
+		end++;
+	return (uint32_t)(end - row);
 }
 
 static bool field_is_set(const struct codec_field *field, const uint8_t *message)
@@ -169,8 +169,15 @@ enum err codec_encode(const struct codec_field *table, const void *message, stru
 /* Returns 0 on error. */
 static inline uint64_t unpack_bounded(struct unpack *u, const struct codec_field *field)
 {
-	const uint64_t value = unpack_u64(u);
+	uint64_t value;
 
+	/* Most numbers are below 128, and are their own encoding. */
+	if (u->err == OK && u->remaining.len > 0 && u->remaining.data[0] < 0x80) {
+		value = *u->remaining.data++;
+		u->remaining.len--;
+	} else {
+		value = unpack_u64(u);
+	}
 	if (value >= field->min && value <= field->max)
 		return value;
 	unpack_fail(u,
@@ -285,7 +292,7 @@ static void unpack_field(struct unpack *u, const struct codec_field *field, uint
 	}
 }
 
-static void set_absent(const struct codec_field *field, uint8_t *message)
+static void set_absent(const struct codec_field *field, uint8_t *message, bool is_zeroed)
 {
 	void *member = message + field->offset;
 
@@ -293,6 +300,8 @@ static void set_absent(const struct codec_field *field, uint8_t *message)
 		*(uint32_t *)member = (uint32_t)field->if_absent;
 	else if (field->kind == CODEC_STR_POINTER)
 		*(const char **)member = "";
+	else if (is_zeroed)
+		return;
 	else if (field->kind == CODEC_LIST)
 		*(uint32_t *)(void *)(message + field->count_offset) = 0;
 	else if (is_field(field))
@@ -301,7 +310,7 @@ static void set_absent(const struct codec_field *field, uint8_t *message)
 
 /* Returns the row that ends the table. */
 static const struct codec_field *unpack_record(struct unpack *u, const struct codec_field *row,
-					       void *out)
+					       void *out, bool is_zeroed)
 {
 	uint32_t length = group_length(row), remaining = unpack_array(u, length);
 
@@ -313,7 +322,7 @@ static const struct codec_field *unpack_record(struct unpack *u, const struct co
 		length = group_length(++row);
 	}
 	for (; !is_end(row); row++)
-		set_absent(row, out);
+		set_absent(row, out, is_zeroed);
 	if (remaining > 0)
 		unpack_skip(u, remaining);
 	return row;
@@ -321,15 +330,27 @@ static const struct codec_field *unpack_record(struct unpack *u, const struct co
 
 void codec_unpack(struct unpack *u, const struct codec_field *table, void *out)
 {
-	unpack_record(u, table, out);
+	unpack_record(u, table, out, false);
 }
 
-enum err codec_decode(const struct codec_field *table, struct bytes body, void *out)
+static enum err decode(const struct codec_field *table, struct bytes body, void *out,
+		       bool is_zeroed)
 {
 	struct unpack u;
 
 	unpack_init(&u, body);
-	if (unpack_record(&u, table, out)->kind == CODEC_END && u.remaining.len > 0)
+	if (unpack_record(&u, table, out, is_zeroed)->kind == CODEC_END && u.remaining.len > 0)
 		unpack_fail(&u, ERR_MALFORMED);
 	return u.err;
+}
+
+enum err codec_decode(const struct codec_field *table, struct bytes body, void *out)
+{
+	return decode(table, body, out, false);
+}
+
+enum err codec_decode_new(const struct codec_field *table, struct bytes body, void *out,
+			  size_t size)
+{
+	return decode(table, body, memset(out, 0, size), true);
 }

@@ -76,7 +76,10 @@ MUST_USE enum err codec_encode(const struct codec_field *table, const void *mess
 			       struct buffer *out);
 /* Set the members that the table names, and no others. On error their values are unspecified. */
 MUST_USE enum err codec_decode(const struct codec_field *table, struct bytes body, void *out);
-/* The same for a record inside another message. */
+/* The same, but first zero all `size` bytes of `out`. */
+MUST_USE enum err codec_decode_new(const struct codec_field *table, struct bytes body, void *out,
+				   size_t size);
+/* Encode or decode a record inside another message. */
 void codec_pack(struct pack *p, const struct codec_field *table, const void *record);
 void codec_unpack(struct unpack *u, const struct codec_field *table, void *out);
 
@@ -104,8 +107,8 @@ void codec_unpack(struct unpack *u, const struct codec_field *table, void *out);
 #define CODEC_DECODER(name, tag, check)                                                            \
 	enum err name##_decode(struct bytes body, struct tag *out)                                 \
 	{                                                                                          \
-		struct tag message = {0};                                                          \
-		enum err err = codec_decode(name##_table(), body, &message);                       \
+		struct tag message;                                                                \
+		enum err err = codec_decode_new(name##_table(), body, &message, sizeof(message));  \
 		if (err == OK)                                                                     \
 			err = check(&message);                                                     \
 		if (err == OK)                                                                     \

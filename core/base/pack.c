@@ -34,11 +34,15 @@ static inline int write_packed(void *context, const char *data, size_t len)
 
 	if (p->err != OK)
 		return -1;
-	/* Most writes are one tag or small integer. */
-	if (len == 1 && out->len < out->capacity)
-		out->data[out->len++] = (uint8_t)*data;
-	else
-		p->err = buffer_append(out, bytes_of(data, len));
+	if (len == 0)
+		return 0;
+	/* Most writes are a tag, an integer or an id, for which the buffer has room. */
+	if (len <= sizeof(struct id) && len <= out->capacity - out->len) {
+		memcpy(out->data + out->len, data, len);
+		out->len += len;
+		return 0;
+	}
+	p->err = buffer_append(out, bytes_of(data, len));
 	return p->err == OK ? 0 : -1;
 }
 

@@ -74,7 +74,13 @@ static inline uint64_t read_big_endian(struct unpack *u, size_t len)
 	uint64_t v = 0;
 
 	must(len <= 8);
-	for (size_t i = 0; data != NULL && i < len; i++)
+	if (data == NULL)
+		return 0;
+	if (len == 1)
+		return *data;
+	if (len == 8)
+		return __builtin_bswap64(get_u64(data));
+	for (size_t i = 0; i < len; i++)
 		v = v << 8 | data[i];
 	return v;
 }
@@ -108,9 +114,12 @@ static inline bool read_array_header(struct unpack *u, uint8_t tag, uint32_t *co
 
 static inline bool read_bin_header(struct unpack *u, uint8_t tag, uint32_t *len)
 {
-	if (tag < TAG_BIN8 || tag > TAG_BIN8 + 2)
+	if (tag == TAG_BIN8)
+		*len = check_length(u, read_big_endian(u, 1));
+	else if (tag == TAG_BIN8 + 1 || tag == TAG_BIN8 + 2)
+		*len = check_length(u, read_big_endian(u, tag == TAG_BIN8 + 1 ? 2 : 4));
+	else
 		return false;
-	*len = check_length(u, read_big_endian(u, (size_t)1 << (tag - TAG_BIN8)));
 	return true;
 }
 
