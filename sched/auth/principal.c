@@ -23,16 +23,6 @@ enum access_role access_role_parse(const char *name)
 	return ACCESS_NONE;
 }
 
-enum access_role access_role_unpack(struct unpack *u)
-{
-	uint32_t role = unpack_u32(u);
-
-	if (role <= ACCESS_ADMIN)
-		return (enum access_role)role;
-	unpack_fail(u, ERR_MALFORMED);
-	return ACCESS_NONE;
-}
-
 bool principal_name_is_valid(const char *name)
 {
 	size_t len = strlen(name);

@@ -27,15 +27,3 @@ struct token_hash token_hash_of(struct bytes token)
 	crypto_generichash(hash.b, sizeof(hash.b), token.data, token.len, NULL, 0);
 	return hash;
 }
-
-struct token_hash token_hash_unpack(struct unpack *u)
-{
-	struct token_hash hash = {0};
-	struct bytes bytes = unpack_bin(u, sizeof(hash.b));
-
-	if (bytes.len == sizeof(hash.b))
-		memcpy(hash.b, bytes.data, bytes.len);
-	else
-		unpack_fail(u, ERR_MALFORMED);
-	return hash;
-}

@@ -6,7 +6,6 @@
 #define SCHED_AUTH_TOKEN_H
 
 #include "core/base/bytes.h"
-#include "core/base/pack.h"
 
 #define TOKEN_RANDOM_SIZE 32u
 #define TOKEN_TEXT_LEN    (6u + 2u * TOKEN_RANDOM_SIZE)
@@ -21,6 +20,5 @@ struct token_hash token_generate(const uint8_t random[TOKEN_RANDOM_SIZE],
 bool token_is_well_formed(struct bytes token);
 /* BLAKE2b. A token is too long to guess, so it needs no salt or slow hash. */
 struct token_hash token_hash_of(struct bytes token);
-struct token_hash token_hash_unpack(struct unpack *u);
 
 #endif

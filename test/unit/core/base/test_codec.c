@@ -45,6 +45,12 @@ struct versioned {
 	uint32_t last;
 };
 
+struct label {
+	const char *text, *note;
+	char storage[2][4];
+	uint32_t width, height;
+};
+
 static void pack_letter(struct pack *p, char letter)
 {
 	pack_u64(p, (uint64_t)(letter - 'a'));
@@ -107,6 +113,21 @@ CODEC_CHECKED(versioned, check_order,
 	      FIELDS_OPTIONAL(FIELD_U32(low), FIELD_U32(high)),
 	      FIELDS_IF_SET(FIELD_STR(note), FIELD_BIN(data, 2)),
 	      FIELDS_IF(last_is_odd, FIELD_U32(last)));
+
+/* A square is sent as the length of its side. */
+CODEC_ADAPTERS(side, struct label, pack_u64(p, value->width),
+	       value->width = value->height = unpack_u32(u));
+
+CODEC_TABLE(label, label,
+	    FIELD_IGNORED(2),
+	    FIELD_STR_POINTER(text, storage[0]),
+	    FIELD_OF_MESSAGE(side),
+	    FIELDS_OPTIONAL(FIELD_STR_POINTER(note, storage[1])));
+
+static enum err label_encode(const struct label *message, struct buffer *out)
+{
+	return codec_encode(label_table(), message, out);
+}
 
 #define assert_encodes(name, message, expected)                                                    \
 	do {                                                                                       \
@@ -222,6 +243,19 @@ static void unset_groups_are_omitted(void **state)
 	assert_encodes(versioned, &v, "\x96\x00\x00\x00\x00\xa0\xc4\x01x");
 }
 
+static void string_pointers_use_their_storage(void **state)
+{
+	struct label l;
+
+	(void)state;
+	assert_int_equal(codec_decode(label_table(), BYTES("\x93\x09\xa3xyz\x05"), &l), OK);
+	assert_ptr_equal(l.text, l.storage[0]);
+	assert_int_equal(l.height, 5);
+	assert_encodes(label, &l, "\x94\x02\xa3xyz\x05\xa0");
+	assert_int_equal(codec_decode(label_table(), BYTES("\x93\x02\xa4wxyz\x05"), &l),
+			 ERR_TOO_BIG);
+}
+
 static void full_buffer_is_left_unchanged(void **state)
 {
 	struct buffer out;
@@ -243,6 +277,7 @@ int main(void)
 		cmocka_unit_test(records_and_lists_nest),
 		cmocka_unit_test(absent_groups_get_defaults),
 		cmocka_unit_test(unset_groups_are_omitted),
+		cmocka_unit_test(string_pointers_use_their_storage),
 		cmocka_unit_test(full_buffer_is_left_unchanged),
 	};
 
