@@ -8,8 +8,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "core/base/bytes.h"
 #include "core/base/limits.h"
-#include "core/base/pack.h"
 #include "core/proto/rpc_methods.h"
 
 struct principal {
@@ -21,7 +21,6 @@ struct principal {
 const char *access_role_name(enum access_role role);
 /* Returns ACCESS_NONE unless `name` is viewer, operator or admin. */
 enum access_role access_role_parse(const char *name);
-enum access_role access_role_unpack(struct unpack *u);
 
 #define PRINCIPAL_NAME_RULE                                                                        \
 	"a name has up to 64 letters, digits and . _ - @, and starts with a letter"
