@@ -330,7 +330,8 @@ static void enforce_deadlines(struct keeper *k, uint64_t now_us, struct outbox *
 		if (now_us < slot_deadline_us(k, slot))
 			continue;
 		if (slot->state == SLOT_RUNNING && now_us >= slot->run_deadline_us)
-			terminate(k, slot, "timeout", now_us + grace_period_us(slot), outbox);
+			terminate(k, slot, END_TEXT_TIMEOUT, now_us + grace_period_us(slot),
+				  outbox);
 		else if (slot->state == SLOT_RUNNING)
 			terminate(k, slot, end_reason_wire_text(END_REASON_LEASE_EXPIRED),
 				  k->lease_expires_us, outbox);
@@ -516,7 +517,7 @@ static void handle_spawned(struct keeper *k, const struct event *event, struct o
 /* An OOM kill overrides any earlier reason. */
 static void record_oom_kill(struct slot *slot)
 {
-	snprintf(slot->reason, sizeof(slot->reason), "killed: it needed more than %s of memory",
+	snprintf(slot->reason, sizeof(slot->reason), END_TEXT_OUT_OF_MEMORY "%s of memory",
 		 text_size(slot->memory_limit).s);
 }
 

@@ -10,6 +10,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+/* These decide nothing, but sched/job/end_cause.c finds them in stored jobs. Do not reword. */
+#define END_TEXT_TIMEOUT       "timeout"
+#define END_TEXT_OUT_OF_MEMORY "killed: it needed more than " /* the limit follows */
+
 /* The numeric values are never stored or sent. */
 enum end_reason {
 	/* No reason, or free text such as "timeout" or a system error. */

@@ -12,6 +12,8 @@
 #include "sched/director/control/jobs/arrays.h"
 #include "sched/director/control/jobs/wait_reason.h"
 #include "sched/director/control/txn.h"
+#include "sched/job/attribute.h"
+#include "sched/job/end_cause.h"
 #include "sched/job/parallel_steps.h"
 
 /* Bytes of the command that stand in for a name, in a listing without JSON columns. */
@@ -329,7 +331,6 @@ static struct listing_cell download_text(struct buffer *scratch, struct bytes li
 
 static struct listing_cell job_cell(struct buffer *scratch, const void *context, uint32_t id)
 {
-	static const char *const on_lost_text[] = {"restart", "fail", "hold"};
 	const struct job_row *row = context;
 	const struct job *job = row->job;
 	const struct job_spec *spec = &job->spec;
@@ -404,10 +405,14 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 			       : cell_nil();
 	case JOB_COLUMN_KIND:
 		return cell_optional_text(scratch, spec->kind);
+	case JOB_COLUMN_END_CAUSE:
+		return job_state_is_ended(job->state)
+			       ? cell_text(scratch, end_cause_names[job_end_cause(job)])
+			       : cell_nil();
 	case JOB_COLUMN_SIGNAL:
 		return cell_if(job->signal > 0, cell_number((uint64_t)job->signal));
 	case JOB_COLUMN_ON_LOST:
-		return cell_text(scratch, on_lost_text[spec->on_lost]);
+		return cell_text(scratch, on_lost_names[spec->on_lost]);
 	case JOB_COLUMN_UPLOAD_BYTES:
 		return cell_optional_number(spec->exec_options.files.upload.size);
 	case JOB_COLUMN_STDIN_BYTES:

@@ -1,0 +1,54 @@
+/* Classifies the end of a job. */
+#include "sched/job/end_cause.h"
+
+#include <string.h>
+
+#include "core/proto/rpc.h"
+#include "sched/proto/end_reason.h"
+
+const char *const end_cause_names[] = {
+	[END_CAUSE_SUCCEEDED] = "succeeded",
+	[END_CAUSE_EXIT_CODE] = "exit_code",
+	[END_CAUSE_SIGNAL] = "signal",
+	[END_CAUSE_TIMEOUT] = "timeout",
+	[END_CAUSE_OUT_OF_MEMORY] = "out_of_memory",
+	[END_CAUSE_WORKER] = "worker_error",
+	[END_CAUSE_ELEMENTS] = "failed_elements",
+	[END_CAUSE_ABORTED] = "aborted",
+	[END_CAUSE_CANCELLED] = "cancelled",
+	[END_CAUSE_NONE] = NULL,
+};
+
+static bool reason_starts_with(const struct job *job, const char *prefix)
+{
+	return strncmp(job->reason, prefix, strlen(prefix)) == 0;
+}
+
+/* Archiving replaces the state, and then only the reason still names it. */
+static bool ended_as(const struct job *job, enum job_state state)
+{
+	return job->state == state ||
+	       (job->state == JOB_DONE && reason_starts_with(job, job_state_name(state)));
+}
+
+enum end_cause job_end_cause(const struct job *job)
+{
+	if (!job_state_is_ended(job->state))
+		return END_CAUSE_NONE;
+	if (job_succeeded(job))
+		return END_CAUSE_SUCCEEDED;
+	if (ended_as(job, JOB_CANCELLED))
+		return END_CAUSE_CANCELLED;
+	if (ended_as(job, JOB_ABORTED))
+		return END_CAUSE_ABORTED;
+	if (job_is_array(job))
+		return END_CAUSE_ELEMENTS;
+	if (strcmp(job->reason, END_TEXT_TIMEOUT) == 0)
+		return END_CAUSE_TIMEOUT;
+	if (reason_starts_with(job, END_TEXT_OUT_OF_MEMORY))
+		return END_CAUSE_OUT_OF_MEMORY;
+	/* job_fail() sets this code. A command that exits with it leaves no reason. */
+	if (job->exit_code == EXIT_RUN_FAILED && job->reason[0])
+		return END_CAUSE_WORKER;
+	return job->signal > 0 ? END_CAUSE_SIGNAL : END_CAUSE_EXIT_CODE;
+}

@@ -1,0 +1,27 @@
+/* Why a job ended, for programs. The job's reason says it for people.
+ *
+ * The cause is not stored. It follows from the record, so jobs of older versions have one too. */
+#ifndef SCHED_JOB_END_CAUSE_H
+#define SCHED_JOB_END_CAUSE_H
+
+#include "sched/job/job.h"
+
+enum end_cause {
+	END_CAUSE_SUCCEEDED,
+	END_CAUSE_EXIT_CODE,
+	END_CAUSE_SIGNAL,
+	END_CAUSE_TIMEOUT,
+	END_CAUSE_OUT_OF_MEMORY,
+	END_CAUSE_WORKER,   /* the attempt was lost, or no worker could start it */
+	END_CAUSE_ELEMENTS, /* of an array, some failed */
+	END_CAUSE_ABORTED,
+	END_CAUSE_CANCELLED,
+	END_CAUSE_NONE, /* the job has not ended */
+};
+
+/* Clients compare these names. That of END_CAUSE_NONE is NULL. */
+extern const char *const end_cause_names[];
+
+enum end_cause job_end_cause(const struct job *job);
+
+#endif
