@@ -5,6 +5,7 @@
 
 #include "core/proto/rpc.h"
 #include "sched/proto/end_reason.h"
+#include "sched/proto/worker_protocol.h"
 
 const char *const end_cause_names[] = {
 	[END_CAUSE_SUCCEEDED] = "succeeded",
@@ -47,8 +48,8 @@ enum end_cause job_end_cause(const struct job *job)
 		return END_CAUSE_TIMEOUT;
 	if (reason_starts_with(job, END_TEXT_OUT_OF_MEMORY))
 		return END_CAUSE_OUT_OF_MEMORY;
-	/* job_fail() sets this code. A command that exits with it leaves no reason. */
-	if (job->exit_code == EXIT_RUN_FAILED && job->reason[0])
+	/* The director's code and the worker's. A command that exits with one leaves no reason. */
+	if ((job->exit_code == EXIT_RUN_FAILED || job->exit_code == CODE_LOST) && job->reason[0])
 		return END_CAUSE_WORKER;
 	return job->signal > 0 ? END_CAUSE_SIGNAL : END_CAUSE_EXIT_CODE;
 }
