@@ -80,7 +80,9 @@
 	  API("line", "Its line, if that array has `each_line`"))                                  \
 	X(JOB_COLUMN_KIND, TEXT, "KIND", IN_WIDE | IN_DETAIL(IN_TABLE),                            \
 	  API("kind", "Null if it has none"))                                                      \
-	X(JOB_COLUMN_END_CAUSE, TEXT, "END CAUSE", IN_BOTH(IN_CLIENT), NO_API)                     \
+	X(JOB_COLUMN_END_CAUSE, TEXT, "END CAUSE", IN_BOTH(IN_CLIENT),                             \
+	  API("end_cause", "Null until it has ended, and through older nodes",                     \
+	      .choices = end_cause_names))                                                         \
 	X(JOB_COLUMN_SIGNAL, NUMBER, "SIGNAL", IN_DETAIL(IN_TABLE),                                \
 	  API("signal", "The signal that ended it"))                                               \
 	X(JOB_COLUMN_ON_LOST, TEXT, "ON LOST", IN_DETAIL(IN_TABLE),                                \

@@ -6,6 +6,7 @@
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
 #include "sched/api/job_columns.h"
+#include "sched/job/end_cause.h"
 
 /* The default is below the idle timeout of common proxies. */
 #define WAIT_DEFAULT_MS 25000u
