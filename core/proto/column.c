@@ -91,51 +91,20 @@ void listing_add_row(struct listing_builder *listing, column_getter *get, const 
 
 /* --- Cells --- */
 
-struct listing_cell cell_nil(void)
-{
-	return (struct listing_cell){.kind = CELL_NIL, .text = BYTES("")};
-}
-
-struct listing_cell cell_if(bool condition, struct listing_cell cell)
-{
-	return condition ? cell : cell_nil();
-}
-
-struct listing_cell cell_bool(bool value)
-{
-	return (struct listing_cell){.kind = CELL_BOOL, .number = value};
-}
-
-struct listing_cell cell_number(uint64_t value)
-{
-	return (struct listing_cell){.kind = CELL_U64, .number = value};
-}
-
-struct listing_cell cell_optional_number(uint64_t value)
-{
-	return cell_if(value != 0, cell_number(value));
-}
-
-struct listing_cell cell_time(uint64_t wall_us)
-{
-	return cell_if(wall_us != 0, (struct listing_cell){.kind = CELL_TIME, .number = wall_us});
-}
-
-struct listing_cell cell_duration(uint64_t from_us, uint64_t to_us)
-{
-	return (struct listing_cell){.kind = CELL_DURATION,
-				     .number = to_us > from_us ? to_us - from_us : 0};
-}
-
 /* A cell is made from one record, which is far smaller than the buffer's limit. */
-struct listing_cell cell_append(struct buffer *scratch, const char *separator, struct bytes item)
+struct listing_cell cell_bytes(struct buffer *scratch, struct bytes text)
 {
-	enum err err = scratch->len ? buffer_append(scratch, bytes_str(separator)) : OK;
+	const enum err err = buffer_append(scratch, text);
 
-	if (err == OK)
-		err = buffer_append(scratch, item);
 	must(err == OK);
 	return (struct listing_cell){.kind = CELL_TEXT, .text = buffer_bytes(scratch)};
+}
+
+struct listing_cell cell_append(struct buffer *scratch, const char *separator, struct bytes item)
+{
+	if (scratch->len > 0)
+		cell_text(scratch, separator);
+	return cell_bytes(scratch, item);
 }
 
 struct listing_cell cell_append_strings(struct buffer *scratch, const char *separator,
@@ -147,11 +116,6 @@ struct listing_cell cell_append_strings(struct buffer *scratch, const char *sepa
 	for (uint32_t count = strings.len ? unpack_array(&u, 0) : 0; count > 0; count--)
 		cell_append(scratch, separator, unpack_text(&u, FRAME_MAX));
 	return cell_bytes(scratch, BYTES(""));
-}
-
-struct listing_cell cell_bytes(struct buffer *scratch, struct bytes text)
-{
-	return cell_append(scratch, "", text);
 }
 
 struct listing_cell cell_text(struct buffer *scratch, const char *text)

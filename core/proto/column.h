@@ -102,23 +102,56 @@ typedef struct listing_cell column_getter(struct buffer *scratch, const void *ro
 
 void listing_add_row(struct listing_builder *listing, column_getter *get, const void *row);
 
-/* Cells. The optional ones are nil for 0 or an empty text, as are cell_time() and cell_id() for 0
- * and id_none. Those that take `scratch` append their text to it and return all that it holds, so
- * several calls build one cell. */
-struct listing_cell cell_nil(void);
-struct listing_cell cell_bool(bool value);
-struct listing_cell cell_number(uint64_t value);
-struct listing_cell cell_optional_number(uint64_t value);
-struct listing_cell cell_time(uint64_t wall_us);
-struct listing_cell cell_duration(uint64_t from_us, uint64_t to_us); /* never negative */
+/* --- Cells --- */
+
+static inline struct listing_cell cell_nil(void)
+{
+	return (struct listing_cell){.kind = CELL_NIL, .text = BYTES("")};
+}
+
+/* `cell` if the condition holds, and otherwise nil. */
+static inline struct listing_cell cell_if(bool condition, struct listing_cell cell)
+{
+	return condition ? cell : cell_nil();
+}
+
+static inline struct listing_cell cell_bool(bool value)
+{
+	return (struct listing_cell){.kind = CELL_BOOL, .number = value};
+}
+
+static inline struct listing_cell cell_number(uint64_t value)
+{
+	return (struct listing_cell){.kind = CELL_U64, .number = value};
+}
+
+/* Nil for 0. */
+static inline struct listing_cell cell_optional_number(uint64_t value)
+{
+	return cell_if(value != 0, cell_number(value));
+}
+
+/* Nil for 0. */
+static inline struct listing_cell cell_time(uint64_t wall_us)
+{
+	return cell_if(wall_us != 0, (struct listing_cell){.kind = CELL_TIME, .number = wall_us});
+}
+
+/* Never negative. */
+static inline struct listing_cell cell_duration(uint64_t from_us, uint64_t to_us)
+{
+	return (struct listing_cell){.kind = CELL_DURATION,
+				     .number = to_us > from_us ? to_us - from_us : 0};
+}
+
+/* Texts. Each appends to `scratch` and returns all that it holds, so several calls build one cell.
+ * An empty optional text and id_none are nil. */
 struct listing_cell cell_bytes(struct buffer *scratch, struct bytes text);
 struct listing_cell cell_text(struct buffer *scratch, const char *text);
 struct listing_cell cell_optional_text(struct buffer *scratch, const char *text);
 struct listing_cell cell_id(struct buffer *scratch, struct id id);
 struct listing_cell cell_format(struct buffer *scratch, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
-/* `cell` if the condition holds, and otherwise nil. */
-struct listing_cell cell_if(bool condition, struct listing_cell cell);
 
 /* Text in parts: append an item, after `separator` unless it is the first. Returns all so far. */
 struct listing_cell cell_append(struct buffer *scratch, const char *separator, struct bytes item);

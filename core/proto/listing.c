@@ -161,27 +161,25 @@ void listing_list(struct listing_builder *listing, uint32_t count)
 	listing->items_left = count;
 }
 
-static void add_typed_cell(struct listing_builder *listing, uint8_t tag, uint64_t value_us)
+static void add_typed_cell(struct listing_builder *listing, struct listing_cell cell)
 {
-	const uint64_t big_endian = htobe64(value_us);
-	uint8_t encoded[TYPED_CELL_LEN] = {tag};
+	const uint64_t big_endian = htobe64(cell.number);
+	uint8_t encoded[TYPED_CELL_LEN] = {cell.kind == CELL_TIME ? TAG_TIME : TAG_DURATION};
+	struct text_short text;
 
 	memcpy(encoded + 1, &big_endian, sizeof(big_endian));
-	pack_bin(begin_cell(listing), bytes_of(encoded, sizeof(encoded)));
+	if (listing->typed)
+		pack_bin(begin_cell(listing), bytes_of(encoded, sizeof(encoded)));
+	else
+		listing_bytes(listing, listing_cell_format(cell, &text).text);
 }
 
 void listing_copy(struct listing_builder *listing, struct listing_cell cell)
 {
-	struct text_short text;
-
-	if (!listing->typed)
-		cell = listing_cell_format(cell, &text);
 	switch (cell.kind) {
 	case CELL_TIME:
-		add_typed_cell(listing, TAG_TIME, cell.number);
-		break;
 	case CELL_DURATION:
-		add_typed_cell(listing, TAG_DURATION, cell.number);
+		add_typed_cell(listing, cell);
 		break;
 	case CELL_NIL:
 		listing_nil(listing);
