@@ -18,13 +18,16 @@ bool bytes_strip_prefix(struct bytes *text, struct bytes prefix)
 	return true;
 }
 
+static bool is_one_of(uint8_t c, const char *characters)
+{
+	return c != '\0' && strchr(characters, c) != NULL;
+}
+
 struct bytes bytes_trim(struct bytes text, const char *characters)
 {
-	const size_t count = strlen(characters);
-
-	while (text.len > 0 && memchr(characters, text.data[0], count))
+	while (text.len > 0 && is_one_of(text.data[0], characters))
 		text = bytes_of(text.data + 1, text.len - 1);
-	while (text.len > 0 && memchr(characters, text.data[text.len - 1], count))
+	while (text.len > 0 && is_one_of(text.data[text.len - 1], characters))
 		text.len--;
 	return text;
 }
