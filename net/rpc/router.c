@@ -8,6 +8,7 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/request_table.h"
+#include "core/machine/respond.h"
 
 #define UNREACHABLE_MAX 16u /* when full, the oldest entry is replaced */
 /* Time left for a replaced director to respond to requests already sent to it. */
@@ -80,23 +81,6 @@ enum err router_decode_request(const struct event *event, struct rpc_request *re
 	return OK;
 }
 
-static void send_response(const struct peer *to, enum link_purpose purpose, uint64_t request_id,
-			  struct rpc_response response, struct outbox *outbox)
-{
-	struct buffer encoded;
-
-	buffer_init(&encoded, FRAME_MAX);
-	if (rpc_response_encode(&response, &encoded) != OK) {
-		response = (struct rpc_response){.code = EXIT_ERROR,
-						 .error = BYTES("the response is too large")};
-		buffer_clear(&encoded);
-		enum err err = rpc_response_encode(&response, &encoded);
-		must(err == OK);
-	}
-	outbox_frame(outbox, to, purpose, FRAME_RESPONSE, request_id, buffer_bytes(&encoded));
-	buffer_fini(&encoded);
-}
-
 void router_respond(const struct event *event, uint8_t code, struct bytes body, const char *error,
 		    struct outbox *outbox)
 {
@@ -111,8 +95,8 @@ void router_respond_with(const struct event *event, const struct rpc_response *r
 			 struct outbox *outbox)
 {
 	must(event->kind == EVENT_FRAME);
-	send_response(&event->frame.peer, event->frame.purpose, event->frame.request_id, *response,
-		      outbox);
+	outbox_respond(outbox, &event->frame.peer, event->frame.purpose, event->frame.request_id,
+		       *response);
 }
 
 void router_respond_error(const struct event *event, uint8_t code, const char *error,
@@ -140,8 +124,8 @@ static void forward_fail(const struct forward *forward, uint8_t code, const char
 		.error = bytes_str(error),
 		.kind = forward->held.len ? RPC_ERROR_OTHER : RPC_ERROR_OUTCOME_UNKNOWN};
 
-	send_response(&forward->from, forward->purpose, forward->caller_request_id, response,
-		      outbox);
+	outbox_respond(outbox, &forward->from, forward->purpose, forward->caller_request_id,
+		       response);
 }
 
 static void forward_remove(struct router *r, struct forward *forward)
@@ -425,8 +409,8 @@ static void handle_response(struct router *r, const struct event *event, struct 
 	    rpc_response_decode(event->frame.body, &response) == OK &&
 	    response.code == EXIT_NO_DIRECTOR) {
 		response.error = bytes_str(forward->no_director_reason);
-		send_response(&forward->from, forward->purpose, forward->caller_request_id,
-			      response, outbox);
+		outbox_respond(outbox, &forward->from, forward->purpose, forward->caller_request_id,
+			       response);
 	} else {
 		outbox_frame(outbox, &forward->from, forward->purpose, FRAME_RESPONSE,
 			     forward->caller_request_id, event->frame.body);
