@@ -4,11 +4,11 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
+#include "core/proto/node_columns.h"
 #include "discovery/file.h"
 #include "discovery/multicast.h"
 #include "discovery/poller.h"
 #include "discovery/static.h"
-#include "discovery/status.h"
 
 /* List ids, which keep the seed lists' DNS tokens distinct. */
 enum { LIST_STATIC, LIST_DNS, LIST_FILE };
@@ -186,7 +186,7 @@ uint64_t discovery_deadline_us(const struct discovery *d)
 void discovery_list_status(const struct discovery *d, uint64_t now_us,
 			   struct listing_builder *listing)
 {
-	discovery_status_init(listing);
+	listing_init_view(listing, &discovery_view, NULL, 64u << 10);
 	if (d->config.multicast)
 		multicast_list_status(&d->multicast, now_us, listing);
 	seed_list_status(&d->seeds, now_us, listing);

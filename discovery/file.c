@@ -179,11 +179,14 @@ void seed_file_list_status(const struct seed_file *file, uint64_t now_us,
 {
 	if (!file->path[0])
 		return;
-	listing_text(listing, "file");
-	listing_text(listing, file->path);
-	listing_text(listing, file->state == SEED_FILE_READING ? DISCOVERY_TEXT_READING
-			      : file->failures                 ? "no good"
-							       : "read");
-	discovery_status_end_row(listing, file->last_read_us, file->due_us, now_us, file->error);
+	const char *state = file->state == SEED_FILE_READING ? DISCOVERY_TEXT_READING
+			    : file->failures                 ? "no good"
+							     : "read";
+
+	discovery_status_add(listing,
+			     (struct discovery_status){"file", file->path, state,
+						       file->last_read_us, file->due_us,
+						       file->error},
+			     now_us);
 	seed_list_status(&file->hosts, now_us, listing);
 }

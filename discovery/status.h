@@ -1,4 +1,4 @@
-/* The columns of the `witan discovery` listing, and the cells common to all its rows. */
+/* The rows of the `witan discovery` listing. */
 #ifndef DISCOVERY_STATUS_H
 #define DISCOVERY_STATUS_H
 
@@ -6,10 +6,15 @@
 
 #include "core/proto/listing.h"
 
-void discovery_status_init(struct listing_builder *listing);
-/* Complete a row after its mechanism, target and state. `last_response_us` is 0 if the target has
- * never responded. */
-void discovery_status_end_row(struct listing_builder *listing, uint64_t last_response_us,
-			      uint64_t next_us, uint64_t now_us, const char *error);
+struct discovery_status {
+	const char *mechanism, *target, *state;
+	uint64_t last_response_us; /* 0 if the target has never responded */
+	uint64_t next_us;
+	const char *error;
+};
+
+/* Add a row of discovery_view. */
+void discovery_status_add(struct listing_builder *listing, struct discovery_status status,
+			  uint64_t now_us);
 
 #endif

@@ -1,13 +1,11 @@
 /* Queries on a view: lookups, counts and the `witan members` listing. */
+#include <sodium.h>
 #include <stdlib.h>
 
 #include "core/base/must.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
 #include "gossip/internal.h"
-
-const char *const swim_columns[] = {"view",  "address",  "id",           "name",         "roles",
-				    "zone",  "state",    "since_s",      "+labels",      "+version",
-				    "+boot", "+machine", "+incarnation", "+fingerprint", NULL};
 
 uint32_t swim_size(const struct swim *s)
 {
@@ -117,37 +115,95 @@ static const char *roles_name(uint8_t roles)
 	return names[roles & (ROLE_SCHEDULER | ROLE_WORKER)];
 }
 
-static void add_hex_cell(struct listing_builder *listing, const uint8_t bytes[16])
+static struct listing_cell hex_cell(struct buffer *scratch, const uint8_t bytes[16])
 {
 	char text[33];
 
-	for (int i = 0; i < 16; i++) {
-		text[2 * i] = "0123456789abcdef"[bytes[i] >> 4];
-		text[2 * i + 1] = "0123456789abcdef"[bytes[i] & 15];
-	}
-	text[32] = 0;
-	listing_text(listing, text);
+	return cell_text(scratch, sodium_bin2hex(text, sizeof(text), bytes, 16));
 }
 
-static void add_member_row(struct swim *s, const struct member *member, uint64_t now_us,
-			   struct listing_builder *listing)
+static struct listing_cell comma_list_cell(struct buffer *scratch, const char *text)
+{
+	struct listing_cell list = cell_list();
+
+	for (struct bytes rest = bytes_str(text); rest.len > 0;)
+		cell_list_add_text(scratch, &list, bytes_split(rest, ',', &rest));
+	return list;
+}
+
+struct member_row {
+	const struct swim *swim;
+	const struct member *member;
+	const struct node_info *info;
+	uint64_t state_age_s;
+};
+
+static struct listing_cell member_cell(struct buffer *scratch, const void *data, uint32_t column)
+{
+	const struct member_row *row = data;
+	const struct member *member = row->member;
+	const struct node_info *info = row->info;
+
+	switch ((enum member_column)column) {
+	case MEMBER_VIEW:
+		return cell_text(scratch, view_name(row->swim->view));
+	case MEMBER_ID:
+		return cell_text(scratch, id_text(info->id).s);
+	case MEMBER_NAME:
+		return cell_text(scratch, info->name);
+	case MEMBER_ADDRESS:
+		return cell_text(scratch, addr_text(swim_member_addr(row->swim, member)).s);
+	case MEMBER_ROLES_TEXT:
+		return cell_text(scratch, roles_name(info->roles));
+	case MEMBER_ROLES:
+		return comma_list_cell(scratch, roles_name(info->roles));
+	case MEMBER_ZONE:
+		return cell_text(scratch, info->zone);
+	case MEMBER_STATE:
+		return cell_text(scratch, state_name(member->state));
+	case MEMBER_STATE_AGE_S:
+		return cell_number(row->state_age_s);
+	case MEMBER_STATE_AGE:
+		return cell_duration(0, row->state_age_s * 1000000);
+	case MEMBER_LABELS_TEXT:
+		return cell_text(scratch, info->labels);
+	case MEMBER_LABELS:
+		return comma_list_cell(scratch, info->labels);
+	case MEMBER_VERSION:
+		return cell_text(scratch, info->version);
+	case MEMBER_BOOT:
+		return cell_number(member->boot);
+	case MEMBER_MACHINE:
+		return hex_cell(scratch, info->machine_hash);
+	case MEMBER_INCARNATION:
+		return cell_number(member->incarnation);
+	case MEMBER_FINGERPRINT:
+		return hex_cell(scratch, info->fingerprint);
+	}
+	return cell_nil();
+}
+
+/* A page key, which compares like sort_entry_cmp(). */
+struct member_key {
+	uint8_t family, ip[16], port[2];
+	struct id id;
+};
+
+static void offer_member(struct swim *s, const struct member *member, uint64_t now_us,
+			 struct listing_page *page)
 {
 	const struct node_info *info = swim_node_info(s, member->info->id);
+	const uint64_t age_us = now_us > member->since_us ? now_us - member->since_us : 0;
+	struct member_key key = {
+		.family = info->addr.family,
+		.port = {(uint8_t)(info->addr.port >> 8), (uint8_t)info->addr.port},
+		.id = info->id};
 
-	listing_text(listing, view_name(s->view));
-	listing_text(listing, addr_text(swim_member_addr(s, member)).s);
-	listing_text(listing, id_text(member->info->id).s);
-	listing_text(listing, info->name);
-	listing_text(listing, roles_name(info->roles));
-	listing_text(listing, info->zone);
-	listing_text(listing, state_name(member->state));
-	listing_u64(listing, now_us > member->since_us ? (now_us - member->since_us) / 1000000 : 0);
-	listing_text(listing, info->labels);
-	listing_text(listing, info->version);
-	listing_u64(listing, member->boot);
-	add_hex_cell(listing, info->machine_hash);
-	listing_u64(listing, member->incarnation);
-	add_hex_cell(listing, info->fingerprint);
+	memcpy(key.ip, info->addr.ip, sizeof(key.ip));
+	if (listing_query_matches_worker(&page->query, info->id, info->name) &&
+	    listing_page_offer(page, bytes_of(&key, sizeof(key))))
+		listing_add_row(&page->listing, member_cell,
+				&(struct member_row){s, member, info, age_us / 1000000});
 }
 
 struct sort_entry {
@@ -163,7 +219,7 @@ static int sort_entry_cmp(const void *a, const void *b)
 	return order != 0 ? order : id_cmp(x->member->info->id, y->member->info->id);
 }
 
-void swim_list_members(struct swim *s, uint64_t now_us, struct listing_builder *listing)
+void swim_list_members(struct swim *s, uint64_t now_us, struct listing_page *page)
 {
 	uint32_t count = 0;
 	struct sort_entry *entries = malloc(member_table_count(&s->members) * sizeof(*entries));
@@ -177,7 +233,7 @@ void swim_list_members(struct swim *s, uint64_t now_us, struct listing_builder *
 	}
 	must(count == member_table_count(&s->members));
 	qsort(entries, count, sizeof(*entries), sort_entry_cmp);
-	for (uint32_t i = 0; i < count; i++)
-		add_member_row(s, entries[i].member, now_us, listing);
+	for (uint32_t i = 0; i < count && !listing_page_has_ended(page); i++)
+		offer_member(s, entries[i].member, now_us, page);
 	free(entries);
 }

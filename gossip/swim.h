@@ -23,7 +23,7 @@
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
 #include "core/proto/identity.h"
-#include "core/proto/listing.h"
+#include "core/proto/listing_page.h"
 #include "core/proto/node_info.h"
 #include "core/proto/trust.h"
 #include "core/proto/user_event.h"
@@ -151,8 +151,7 @@ void swim_respond(struct swim *s, const struct query_response *response, uint32_
 
 /* Log the full member list. */
 void swim_log_members(struct swim *s, uint64_t now_us, struct outbox *outbox);
-/* Columns and rows for `witan members`, including tombstones, sorted by address. */
-extern const char *const swim_columns[];
-void swim_list_members(struct swim *s, uint64_t now_us, struct listing_builder *listing);
+/* Fill a page of member_view, including tombstones, sorted by address. */
+void swim_list_members(struct swim *s, uint64_t now_us, struct listing_page *page);
 
 #endif

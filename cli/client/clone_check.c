@@ -15,6 +15,7 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "core/proto/listing_query.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/node_info.h"
 #include "core/proto/node_rpc.h"
 #include "gossip/persist_codec.h"
@@ -61,8 +62,8 @@ static struct addr member_addr(struct bytes listing, struct id id)
 
 	if (table_decode(listing, &table) != OK)
 		return (struct addr){0};
-	table_text(&table, table_find_row(&table, "id", id_text(id).s), "address", text,
-		   sizeof(text));
+	table_text(&table, table_find_row(&table, member_columns[MEMBER_ID].name, id_text(id).s),
+		   "address", text, sizeof(text));
 	table_fini(&table);
 	if (addr_parse(text, 0, &addr) != OK)
 		return (struct addr){0};

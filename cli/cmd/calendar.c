@@ -11,7 +11,7 @@
 #include "core/base/must.h"
 #include "core/base/suggest.h"
 #include "sched/api/calendar.h"
-#include "sched/api/columns.h"
+#include "sched/api/record_columns.h"
 #include "sched/job/spec.h"
 
 #define ZONEINFO_DIR   "/usr/share/zoneinfo"
@@ -169,24 +169,6 @@ static int call_entry(struct command_context *ctx, enum rpc_method method, bool 
 	return code;
 }
 
-/* Print the other fields, and then the job file as it was written. */
-static int print_with_file(struct bytes encoded, struct bytes file, enum output_format format)
-{
-	const char *names[LISTING_COLUMNS_MAX] = {0};
-	struct listing_builder listing;
-
-	for (uint32_t i = 0; strcmp(calendar_columns[i], "+" COLUMN_FILE) != 0; i++)
-		names[i] = calendar_columns[i];
-	listing_init(&listing, names, FRAME_MAX);
-	for (uint32_t i = 0; names[i]; i++)
-		row_copy_cell(encoded, 0, names[i] + (names[i][0] == '+'), &listing);
-	int code = render_builder(&listing, format, true);
-	listing_fini(&listing);
-	putchar('\n');
-	render_text(file);
-	return code;
-}
-
 static int run_show(struct command_context *ctx)
 {
 	struct table table;
@@ -197,11 +179,16 @@ static int run_show(struct command_context *ctx)
 		return code;
 	if (table_decode(body, &table) != OK)
 		return fail_bad_response();
-	const struct bytes file = table_get(&table, 0, COLUMN_FILE).text;
-	if (output_format_is_table(ctx->format) && file.len > 0)
-		code = print_with_file(body, file, ctx->format);
-	else
-		render_table(&table, ctx->format, true);
+	const struct bytes file = table_get(&table, 0, calendar_columns[CALENDAR_FILE].name).text;
+	const bool prints_file = output_format_is_table(ctx->format) && file.len > 0;
+
+	/* The file is the last column. Print it after the others, as it was written. */
+	table.data_column_count += prints_file;
+	render_table(&table, ctx->format, true);
+	if (prints_file) {
+		putchar('\n');
+		render_text(file);
+	}
 	table_fini(&table);
 	return code;
 }

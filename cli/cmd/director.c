@@ -6,8 +6,8 @@
 #include "cli/cmd/common.h"
 #include "cli/cmd/recovery.h"
 #include "core/base/must.h"
+#include "core/proto/node_columns.h"
 #include "sched/api/role.h"
-#include "sched/store/status_listing.h"
 
 #define SWITCH_OVER_TIMEOUT_MS 50000 /* longer than a node waits for a forwarded request */
 #define DETAILS_TIMEOUT_MS     2000
@@ -25,12 +25,12 @@ static int run_director(struct command_context *ctx)
 	buffer_init(&first, FRAME_MAX);
 	enum err err = buffer_append(&first, body);
 	must(err == OK);
-	const struct id director = row_id(body, 0, "DIRECTOR");
+	const struct id director = row_id(body, 0, director_columns[DIRECTOR_ID].name);
 	if (id_is_none(director) ||
 	    client_call(ctx->client, RPC_DIRECTOR_STATUS, director, RPC_NO_ARGUMENTS,
 			DETAILS_TIMEOUT_MS, &body) != EXIT_OK)
 		body = buffer_bytes(&first);
-	code = render_with_header(body, ctx->format, STORE_LISTING_SHARED_COLUMNS);
+	code = render_with_header(body, ctx->format, DIRECTOR_SHARED_COLUMNS);
 	buffer_fini(&first);
 	return code;
 }

@@ -6,6 +6,7 @@
 #include "cli/cmd/common.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/must.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
 
 struct event_cursor {
@@ -59,7 +60,9 @@ static int print_new_events(void *context, struct bytes body)
 	if (table_decode(body, &table) != OK)
 		return fail_bad_response();
 	if (table.row_count > 0)
-		cursor->last_number = table_get(&table, table.row_count - 1, "number").number;
+		cursor->last_number =
+			table_get(&table, table.row_count - 1, history_columns[HISTORY_NUMBER].name)
+				.number;
 	if (output_format_is_table(cursor->format))
 		for (uint32_t row = 0; row < table.row_count; row++)
 			print_line(&table, row, cursor->format == FORMAT_WIDE);

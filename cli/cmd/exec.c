@@ -18,7 +18,7 @@
 #include "cli/job/limit_flags.h"
 #include "cli/job/standard_input.h"
 #include "core/base/must.h"
-#include "sched/api/columns.h"
+#include "sched/api/worker_columns.h"
 
 #define REQUEST_TIMEOUT_MS 10000
 #define TICK_MS            100
@@ -88,22 +88,24 @@ static int build_submission(struct exec *exec, const struct command_line *line)
 
 static bool matches_constraints(const struct table *plan, uint32_t row)
 {
-	return table_get(plan, row, COLUMN_FITS).number != 0;
+	return table_get(plan, row, worker_columns[CANDIDATE_FITS].name).number != 0;
 }
 
 static void add_task(struct exec *exec, const struct table *plan, uint32_t row)
 {
 	struct exec_result *result = &exec->results[exec->task_count];
 	struct exec_task *task = &exec->tasks[exec->task_count++];
-	const struct id node = worker_row_id(plan, row);
+	const struct id node = column_read_id(plan, row, &worker_columns[CANDIDATE_ID]);
 	char state[sizeof(result->reason)];
 
-	table_text(plan, row, COLUMN_WORKER, result->name, sizeof(result->name));
+	table_text(plan, row, worker_columns[CANDIDATE_NAME].name, result->name,
+		   sizeof(result->name));
 	exec_task_init(task, result, node, &exec->submission, exec->format != FORMAT_TABLE);
 	if (id_is_none(node))
 		exec_task_fail(task, "the worker has no id");
 	else if (!worker_row_accepts_jobs(plan, row))
-		exec_task_fail(task, table_text(plan, row, COLUMN_STATE, state, sizeof(state)));
+		exec_task_fail(task, table_text(plan, row, worker_columns[WORKER_STATE_TEXT].name,
+						state, sizeof(state)));
 }
 
 static void add_tasks(struct exec *exec, const struct table *plan)
@@ -113,7 +115,7 @@ static void add_tasks(struct exec *exec, const struct table *plan)
 	for (uint32_t row = 0; row < plan->row_count; row++) {
 		if (!matches_constraints(plan, row))
 			continue;
-		if (table_get(plan, row, COLUMN_LEFT).number != 0)
+		if (table_get(plan, row, worker_columns[CANDIDATE_HAS_LEFT].name).number != 0)
 			skipped++;
 		else
 			add_task(exec, plan, row);
@@ -135,7 +137,7 @@ static int select_workers(struct exec *exec)
 		return fail(code, "%s", exec->client->error);
 	if (table_decode(body, &table) != OK)
 		return fail_bad_response();
-	if (table.row_count && !table_has_column(&table, COLUMN_FITS)) {
+	if (table.row_count && !table_has_column(&table, worker_columns[CANDIDATE_FITS].name)) {
 		table_fini(&table);
 		return fail(EXIT_ERROR, "the director is too old for `witan exec`; upgrade it");
 	}
@@ -169,8 +171,9 @@ static bool is_queued(const struct exec_task *task)
  * at its limit. */
 static bool is_blocked(const struct table *plan, uint32_t row)
 {
-	return table_get(plan, row, COLUMN_WHY).text.len == 0 &&
-	       table_find_row(plan, "TAKES IT", "next") == plan->row_count;
+	return table_get(plan, row, worker_columns[CANDIDATE_REASON].name).text.len == 0 &&
+	       table_find_row(plan, worker_columns[CANDIDATE_VERDICT].name, "next") ==
+		       plan->row_count;
 }
 
 static bool has_timed_out(const struct exec *exec)
@@ -186,20 +189,24 @@ static void check_queued_task(const struct exec *exec, struct exec_task *task,
 			      const struct table *table)
 {
 	char reason[sizeof(task->result->reason)];
-	uint32_t row = table_find_row(table, COLUMN_ID, id_text(task->node).s);
+	uint32_t row =
+		table_find_row(table, worker_columns[CANDIDATE_ID].name, id_text(task->node).s);
 
 	if (row == table->row_count) {
 		exec_task_cancel(task, "gone");
 	} else if (!worker_row_accepts_jobs(table, row)) {
 		exec_task_cancel(task,
-				 table_text(table, row, COLUMN_STATE, reason, sizeof(reason)));
+				 table_text(table, row, worker_columns[WORKER_STATE_TEXT].name,
+					    reason, sizeof(reason)));
 	} else if (task->wait_reported && is_blocked(table, row) && has_timed_out(exec)) {
 		exec_task_cancel(task, "not started within the timeout");
 	} else if (!task->wait_reported) {
-		if (table_get(table, row, COLUMN_WHY).text.len > 0)
-			table_text(table, row, COLUMN_WHY, reason, sizeof(reason));
+		if (table_get(table, row, worker_columns[CANDIDATE_REASON].name).text.len > 0)
+			table_text(table, row, worker_columns[CANDIDATE_REASON].name, reason,
+				   sizeof(reason));
 		else if (is_blocked(table, row))
-			table_text(table, row, COLUMN_ANSWER, reason, sizeof(reason));
+			table_text(table, row, worker_columns[CANDIDATE_ANSWER].name, reason,
+				   sizeof(reason));
 		else
 			snprintf(reason, sizeof(reason), "see `witan why %.8s`",
 				 id_text(task->job).s);

@@ -7,8 +7,8 @@
 #include "cli/cmd/listing.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "sched/api/columns.h"
 #include "sched/api/groups.h"
+#include "sched/api/worker_columns.h"
 #include "sched/job/spec.h"
 
 #define CONSTRAINTS_MAX    16u
@@ -168,7 +168,8 @@ static void warn_unknown_members(struct command_context *ctx, const char *member
 		snprintf(name, sizeof(name), "%.*s", (int)strcspn(members, ",:"), members);
 		members += strcspn(members, ",");
 		members += *members == ',';
-		if (table_find_row(&table, COLUMN_WORKER, name) == table.row_count)
+		if (table_find_row(&table, worker_columns[CANDIDATE_NAME].name, name) ==
+		    table.row_count)
 			fprintf(stderr,
 				"witan: warning: no worker is named %s; see `witan workers`\n",
 				name);

@@ -17,6 +17,7 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "core/proto/invite.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/rpc.h"
 
 #define DIRECTOR_WAIT_MS 20000
@@ -103,7 +104,8 @@ static bool has_director(void *context, struct bytes status)
 	char name[NAME_MAX_LEN + 1];
 
 	(void)context;
-	return row_text(status, 0, "director", name, sizeof(name)) && name[0];
+	return row_text(status, 0, status_columns[STATUS_DIRECTOR].name, name, sizeof(name)) &&
+	       name[0];
 }
 
 static int print_cluster(const struct config *config, const char *cluster, bool started)
@@ -123,7 +125,9 @@ static int print_cluster(const struct config *config, const char *cluster, bool 
 		fail(code,
 		     "cluster \"%s\" is up, but has no director yet; see `journalctl -u scheduler`",
 		     cluster);
-	if (code == EXIT_OK && row_text(buffer_bytes(&status), 0, "director", name, sizeof(name)) &&
+	if (code == EXIT_OK &&
+	    row_text(buffer_bytes(&status), 0, status_columns[STATUS_DIRECTOR].name, name,
+		     sizeof(name)) &&
 	    (code = address_select_or_report(config, &addr)) == EXIT_OK)
 		printf("cluster \"%s\" is up, director %s (%s). ", cluster, name,
 		       addr_ip_text(addr).s);

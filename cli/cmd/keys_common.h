@@ -7,12 +7,14 @@
 
 #include "cli/cmd/common.h"
 #include "sched/api/keys.h"
+#include "sched/api/record_columns.h"
 
 extern const struct command_option keys_wait_options[]; /* --timeout */
 
 /* Fetch the RPC_KEYS listing. Both results borrow from the client; free `nodes` on success. */
 int keys_fetch(struct command_context *ctx, struct bytes *encoded, struct table *nodes);
-bool keys_cell_is(const struct table *nodes, uint32_t row, const char *column, const char *text);
+bool keys_cell_is(const struct table *nodes, uint32_t row, enum keys_column column,
+		  const char *text);
 /* Request a change, with --force if that was given, and wait until all online nodes have it. */
 int keys_change(struct command_context *ctx, enum keys_action action, struct id node);
 /* Print the cluster's keys and the state of each node. */

@@ -7,6 +7,7 @@
 #include "cli/format/listing_reader.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/proto/node_columns.h"
 #include "sched/api/workers.h"
 #include "sched/proto/held_results.h"
 
@@ -99,7 +100,8 @@ void node_results_warn_local(struct client *c)
 
 	if (client_call(c, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, REQUEST_TIMEOUT_MS, &status) ==
 		    EXIT_OK &&
-	    call_node(c, row_id(status, 0, "id"), false, &results) == EXIT_OK)
+	    call_node(c, row_id(status, 0, status_columns[STATUS_ID].name), false, &results) ==
+		    EXIT_OK)
 		print_warning(&results, true);
 }
 

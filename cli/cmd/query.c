@@ -7,6 +7,7 @@
 #include "cli/cmd/common.h"
 #include "cli/cmd/event_args.h"
 #include "core/base/text.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
 
 #define AGENT_GRACE_MS   5000 /* beyond the query timeout; then the local node is hung */
@@ -20,17 +21,22 @@ struct query_results {
 	bool done;
 };
 
+static struct listing_cell read_cell(const struct table *table, uint32_t row, enum query_column id)
+{
+	return column_read(table, row, &query_columns[id]);
+}
+
 /* Prefix each line of the payload with the node name and response time. */
 static void print_lines(const char *name, const struct table *table, uint32_t row)
 {
-	uint64_t elapsed_us = table_cell(table, row, QUERY_COLUMN_ELAPSED_US)->number,
-		 code = table_cell(table, row, QUERY_COLUMN_CODE)->number;
-	struct bytes text = table_cell(table, row, QUERY_COLUMN_PAYLOAD)->text;
+	uint64_t elapsed_us = read_cell(table, row, QUERY_ELAPSED_US).number,
+		 code = read_cell(table, row, QUERY_CODE).number;
+	struct bytes text = read_cell(table, row, QUERY_PAYLOAD).text;
 	char line[QUERY_RESPONSE_SIZE_MAX + 1], suffix[64] = "";
 
 	if (code != 0)
 		snprintf(suffix, sizeof(suffix), "  (exit %" PRIu64 ")", code);
-	else if (table_cell(table, row, QUERY_COLUMN_TRUNCATED)->number)
+	else if (read_cell(table, row, QUERY_TRUNCATED).number)
 		snprintf(suffix, sizeof(suffix), "  (truncated)");
 	do {
 		struct bytes raw_line = bytes_split(text, '\n', &text);
@@ -47,12 +53,12 @@ static void handle_row(struct query_results *results, const struct table *table,
 {
 	char name[NAME_MAX_LEN + 1];
 
-	table_cell_text(table_cell(table, row, QUERY_COLUMN_NODE), name, sizeof(name));
+	table_text(table, row, query_columns[QUERY_NODE].name, name, sizeof(name));
 	if (results->format == FORMAT_JSON) {
 		fputs(results->answered + results->silent ? ",\n " : "[", stdout);
 		render_json_row(table, row);
 	}
-	if (table_cell(table, row, QUERY_COLUMN_CODE)->kind == CELL_NIL) {
+	if (read_cell(table, row, QUERY_CODE).kind == CELL_NIL) {
 		size_t len = strlen(results->silent_names);
 
 		if (results->silent++ < SILENT_NAMES_MAX)
@@ -61,7 +67,7 @@ static void handle_row(struct query_results *results, const struct table *table,
 		return;
 	}
 	results->answered++;
-	results->failed += table_cell(table, row, QUERY_COLUMN_CODE)->number != 0;
+	results->failed += read_cell(table, row, QUERY_CODE).number != 0;
 	if (results->format == FORMAT_TABLE)
 		print_lines(name, table, row);
 }
@@ -76,10 +82,6 @@ static int handle_batch(struct query_results *results, struct bytes body)
 		return fail_bad_response();
 	results->expected = progress.node_count;
 	results->done = progress.is_last;
-	if (table.column_count < QUERY_COLUMN_COUNT) {
-		table_fini(&table);
-		return fail_bad_response();
-	}
 	for (uint32_t row = 0; row < table.row_count; row++)
 		handle_row(results, &table, row);
 	if (results->format == FORMAT_JSONL)

@@ -9,6 +9,7 @@
 #include "cli/format/listing_reader.h"
 #include "core/base/must.h"
 #include "core/base/suggest.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
 #include "gossip/vivaldi.h"
 
@@ -29,8 +30,8 @@ static int fail_unknown_node(const struct table *members, const char *name)
 
 	must(names && text);
 	for (uint32_t i = 0; i < members->row_count; i++)
-		names[i] = table_text(members, i, "name", text + i * (NAME_MAX_LEN + 1),
-				      NAME_MAX_LEN + 1);
+		names[i] = table_text(members, i, member_columns[MEMBER_NAME].name,
+				      text + i * (NAME_MAX_LEN + 1), NAME_MAX_LEN + 1);
 	const char *suggestion = suggest_closest(name, names);
 	int code = suggestion ? fail(EXIT_USAGE, "there is no node `%s`: did you mean `%s`?", name,
 				     suggestion)
@@ -45,8 +46,11 @@ static bool member_matches(const struct table *members, uint32_t row, const char
 {
 	char text[NAME_MAX_LEN + 1];
 
-	return !strcmp(table_text(members, row, "name", text, sizeof(text)), name) ||
-	       !strcmp(table_text(members, row, "id", text, sizeof(text)), name);
+	return !strcmp(table_text(members, row, member_columns[MEMBER_NAME].name, text,
+				  sizeof(text)),
+		       name) ||
+	       !strcmp(table_text(members, row, member_columns[MEMBER_ID].name, text, sizeof(text)),
+		       name);
 }
 
 /* Find a member by name or id. A live member takes precedence over dead ones of the same name. */
@@ -58,7 +62,7 @@ static int find_member(const struct table *members, const char *name, struct end
 	for (uint32_t i = 0; i < members->row_count; i++) {
 		if (!member_matches(members, i, name))
 			continue;
-		table_text(members, i, "state", state, sizeof(state));
+		table_text(members, i, member_columns[MEMBER_STATE].name, state, sizeof(state));
 		bool is_live = member_text_is_live(state);
 		live_count += is_live;
 		row = is_live || row == members->row_count ? i : row;
@@ -67,12 +71,14 @@ static int find_member(const struct table *members, const char *name, struct end
 		return fail_unknown_node(members, name);
 	if (live_count == 0)
 		return fail(EXIT_UNAVAILABLE, "node %s is unavailable: its state is %s", name,
-			    table_text(members, row, "state", state, sizeof(state)));
+			    table_text(members, row, member_columns[MEMBER_STATE].name, state,
+				       sizeof(state)));
 	if (live_count > 1)
 		return fail(EXIT_USAGE, "%u nodes are named %s; select one by id", live_count,
 			    name);
-	table_text(members, row, "name", out->name, sizeof(out->name));
-	return id_parse(table_text(members, row, "id", id, sizeof(id)), &out->id) == OK
+	table_text(members, row, member_columns[MEMBER_NAME].name, out->name, sizeof(out->name));
+	return id_parse(table_text(members, row, member_columns[MEMBER_ID].name, id, sizeof(id)),
+			&out->id) == OK
 		       ? EXIT_OK
 		       : fail_bad_response();
 }
@@ -128,7 +134,7 @@ static int find_endpoints(struct command_context *ctx, struct endpoint endpoints
 
 	if (code != EXIT_OK)
 		return code;
-	(void)row_text(body, 0, "id", local_id, sizeof(local_id));
+	(void)row_text(body, 0, status_columns[STATUS_ID].name, local_id, sizeof(local_id));
 	code = command_fetch_members(ctx, &members);
 	if (code != EXIT_OK)
 		return code;

@@ -4,6 +4,8 @@
 #include "cli/base/prompt.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/keys_common.h"
+#include "core/proto/node_columns.h"
+#include "sched/api/record_columns.h"
 
 /* A worker's socket would lose the right to follow the conversion. */
 static int require_scheduler(struct command_context *ctx)
@@ -12,7 +14,8 @@ static int require_scheduler(struct command_context *ctx)
 	char roles[32];
 	int code = client_call_or_fail(ctx->client, RPC_STATUS, RPC_NO_ARGUMENTS, &status);
 
-	if (code == EXIT_OK && row_text(status, 0, "role", roles, sizeof(roles)) &&
+	if (code == EXIT_OK &&
+	    row_text(status, 0, status_columns[STATUS_ROLE].name, roles, sizeof(roles)) &&
 	    !strstr(roles, "scheduler"))
 		return fail(EXIT_USAGE, "this node is a worker; run `witan secure` on a scheduler");
 	return code;
@@ -44,7 +47,7 @@ static int run_secure(struct command_context *ctx)
 		code = keys_fetch(ctx, &listing, &nodes);
 	if (code != EXIT_OK)
 		return code;
-	const bool is_secure = keys_cell_is(&nodes, 0, "mode", KEYS_MODE_SECURE);
+	const bool is_secure = keys_cell_is(&nodes, 0, KEYS_MODE, KEYS_MODE_SECURE);
 
 	table_fini(&nodes);
 	if (is_secure) {

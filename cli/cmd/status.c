@@ -7,79 +7,89 @@
 #include "cli/format/director_row.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/limits.h"
+#include "core/proto/node_columns.h"
 #include "sched/proto/self_test.h"
 
 #define STATUS_TIMEOUT_MS 10000
 #define ROLE_TIMEOUT_MS   2000 /* short, because the other fields are useful without it */
 
+struct cluster_status {
+	char state[256], held[256];
+	const struct health_description *health;
+};
+
+static void ask_scheduler(struct client *c, uint64_t members, struct cluster_status *out)
+{
+	enum health_condition condition = CONDITION_NO_DIRECTOR;
+	struct bytes body;
+
+	if (client_call(c, RPC_DIRECTOR_STATUS, id_none, RPC_NO_ARGUMENTS, ROLE_TIMEOUT_MS,
+			&body) == EXIT_OK) {
+		(void)row_text(body, 0, director_columns[DIRECTOR_STATE].name, out->state,
+			       sizeof(out->state));
+		(void)row_text(body, 0, director_columns[DIRECTOR_HELD].name, out->held,
+			       sizeof(out->held));
+		condition = director_row_condition(body, members);
+	} else {
+		snprintf(out->state, sizeof(out->state), "not known here: %.200s", c->error);
+	}
+	out->health = health_describe(condition);
+}
+
+static struct listing_cell read_cell(const struct table *status, enum status_column id)
+{
+	return column_read(status, 0, &status_columns[id]);
+}
+
+static void fill_cell(struct table *status, enum status_column id, const char *text, bool replace)
+{
+	const uint32_t index = table_find_column(status, status_columns[id].name);
+
+	if (index < status->column_count && text[0] &&
+	    (replace || status->cells[index].kind == CELL_NIL))
+		status->cells[index] =
+			(struct listing_cell){.kind = CELL_TEXT, .text = bytes_str(text)};
+}
+
 /* Only schedulers know the cluster's state and health. If the local node leaves them empty, fill
  * them in from a scheduler, or else with the error. An unavailable cluster outranks a problem that
  * only degrades this node. */
-static int fetch_status(struct client *c, struct buffer *row)
+static void print_status(struct command_context *ctx, struct table *status)
 {
-	char state[256], held[256], own_level[16];
-	enum health_condition condition = CONDITION_NO_DIRECTOR;
-	struct bytes body;
-	int code = client_call(c, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, STATUS_TIMEOUT_MS, &body);
+	struct cluster_status cluster = {0};
 
-	if (code != EXIT_OK)
-		return code;
-	if (buffer_append(row, body) != OK)
-		return EXIT_ERROR;
-	if (!row_text(body, 0, "state", state, sizeof(state)) || state[0])
-		return EXIT_OK;
-	(void)row_text(body, 0, "health", own_level, sizeof(own_level));
-	held[0] = '\0';
-	if (client_call(c, RPC_DIRECTOR_STATUS, id_none, RPC_NO_ARGUMENTS, ROLE_TIMEOUT_MS,
-			&body) == EXIT_OK) {
-		(void)row_text(body, 0, "STATE", state, sizeof(state));
-		(void)row_text(body, 0, "HELD", held, sizeof(held));
-		condition =
-			director_row_condition(body, row_number(buffer_bytes(row), 0, "members"));
-	} else {
-		snprintf(state, sizeof(state), "not known here: %.200s", c->error);
+	if (status->row_count > 0 && read_cell(status, STATUS_STATE).text.len == 0) {
+		ask_scheduler(ctx->client, read_cell(status, STATUS_MEMBERS).number, &cluster);
+		const bool is_worse = cluster.health->level == HEALTH_UNAVAILABLE &&
+				      bytes_equal(read_cell(status, STATUS_HEALTH).text,
+						  bytes_str(health_level_name(HEALTH_DEGRADED)));
+
+		fill_cell(status, STATUS_STATE, cluster.state, false);
+		fill_cell(status, STATUS_HELD, cluster.held, false);
+		fill_cell(status, STATUS_HEALTH, health_level_name(cluster.health->level),
+			  is_worse);
+		fill_cell(status, STATUS_PROBLEM, cluster.health->problem, is_worse);
 	}
-	const struct health_description *health = health_describe(condition);
-	const bool is_worse = health->level == HEALTH_UNAVAILABLE &&
-			      strcmp(own_level, health_level_name(HEALTH_DEGRADED)) == 0;
-	const struct row_default defaults[] = {
-		{"state", state, false},
-		{"held", held, false},
-		{"health", health_level_name(health->level), is_worse},
-		{"problem", health->problem, is_worse},
-		{0}};
-	struct buffer local_row = *row;
-	buffer_init(row, FRAME_MAX);
-	enum err err = row_fill_defaults(buffer_bytes(&local_row), defaults, row);
-	buffer_fini(&local_row);
-	return err == OK ? EXIT_OK : EXIT_ERROR;
+	render_table(status, ctx->format, true);
 }
 
 /* For readiness probes. Depends on the local node only. */
-static int check_ready(struct client *c)
+static int check_ready(const struct table *status)
 {
-	char result[16], detail[SELF_TEST_DETAIL_MAX];
-	struct table table;
-	struct bytes body;
-	int code = client_call(c, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, STATUS_TIMEOUT_MS, &body);
+	const struct listing_cell ready = read_cell(status, STATUS_READY);
+	const struct bytes result = read_cell(status, STATUS_SELF_TEST).text;
+	const struct bytes detail = read_cell(status, STATUS_SELF_TEST_DETAIL).text;
 
-	if (code != EXIT_OK)
-		return fail(code, "%s", c->error);
-	if (table_decode(body, &table) != OK)
-		return fail_bad_response();
-	const struct listing_cell ready = table_get(&table, 0, "ready");
-	table_fini(&table);
 	if (ready.kind != CELL_BOOL)
 		return fail(EXIT_ERROR, "the running node is too old for --ready; restart it");
 	if (ready.number) {
 		puts("ready");
 		return EXIT_OK;
 	}
-	(void)row_text(body, 0, "self_test", result, sizeof(result));
-	(void)row_text(body, 0, "self_test_detail", detail, sizeof(detail));
-	if (strcmp(result, self_test_result_name(SELF_TEST_FAILED)) == 0)
-		return fail(EXIT_ERROR, "not ready: %s", detail);
-	if (strcmp(result, SELF_TEST_PENDING) == 0)
+	if (bytes_equal(result, bytes_str(self_test_result_name(SELF_TEST_FAILED))))
+		return fail(EXIT_ERROR, "not ready: %.*s", (int)detail.len,
+			    (const char *)detail.data);
+	if (bytes_equal(result, BYTES(SELF_TEST_PENDING)))
 		return fail(EXIT_ERROR, "not ready: the keeper has not answered");
 	return fail(EXIT_NO_DIRECTOR,
 		    "not ready: the node has not reached a director; see `witan doctor`");
@@ -88,17 +98,24 @@ static int check_ready(struct client *c)
 static int run_status(struct command_context *ctx)
 {
 	struct client *c = ctx->client;
-	struct buffer row;
+	struct buffer copy; /* the next call overwrites `body` */
+	struct table status;
+	struct bytes body;
+	int code = client_call(c, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, STATUS_TIMEOUT_MS, &body);
 
+	if (code != EXIT_OK)
+		return fail(code, "%s", c->error);
+	buffer_init(&copy, FRAME_MAX);
+	if (buffer_append(&copy, body) != OK || table_decode(buffer_bytes(&copy), &status) != OK) {
+		buffer_fini(&copy);
+		return fail_bad_response();
+	}
 	if (option_is_set(ctx->line, "--ready"))
-		return check_ready(c);
-	buffer_init(&row, FRAME_MAX);
-	int code = fetch_status(c, &row);
-	if (code == EXIT_OK)
-		code = render_listing(buffer_bytes(&row), ctx->format, true);
+		code = check_ready(&status);
 	else
-		fail(code, "%s", c->error[0] ? c->error : BAD_RESPONSE_MESSAGE);
-	buffer_fini(&row);
+		print_status(ctx, &status);
+	table_fini(&status);
+	buffer_fini(&copy);
 	return code;
 }
 

@@ -15,6 +15,7 @@
 #include "cli/format/listing_reader.h"
 #include "core/base/must.h"
 #include "core/proto/listing.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
 
 #define STATUS_TIMEOUT_MS 6000 /* long enough to detect a dead node */
@@ -42,13 +43,15 @@ static void collect_schedulers(const struct table *members, struct replica_list 
 	for (uint32_t row = 0; row < members->row_count && replicas->count < REPLICAS_MAX; row++) {
 		struct replica *replica = &replicas->items[replicas->count];
 
-		table_text(members, row, "roles", roles, sizeof(roles));
-		table_text(members, row, "state", state, sizeof(state));
-		table_text(members, row, "id", id, sizeof(id));
+		table_text(members, row, member_columns[MEMBER_ROLES_TEXT].name, roles,
+			   sizeof(roles));
+		table_text(members, row, member_columns[MEMBER_STATE].name, state, sizeof(state));
+		table_text(members, row, member_columns[MEMBER_ID].name, id, sizeof(id));
 		if (!roles_text_has_scheduler(roles) || !member_text_is_live(state) ||
 		    id_parse(id, &replica->id) != OK)
 			continue;
-		table_text(members, row, "name", replica->name, sizeof(replica->name));
+		table_text(members, row, member_columns[MEMBER_NAME].name, replica->name,
+			   sizeof(replica->name));
 		snprintf(replica->error, sizeof(replica->error), "no response");
 		buffer_init(&replica->row, FRAME_MAX);
 		replicas->count++;
@@ -67,8 +70,8 @@ static void handle_response(struct replica_list *replicas, uint64_t request_id,
 			snprintf(replica->error, sizeof(replica->error), "%.*s",
 				 (int)response->error.len, (const char *)response->error.data);
 		else
-			(void)row_text(response->body, 0, "side", replica->side,
-				       sizeof(replica->side));
+			(void)row_text(response->body, 0, replica_columns[REPLICA_SIDE].name,
+				       replica->side, sizeof(replica->side));
 	}
 }
 
@@ -105,21 +108,18 @@ static int compare_by_side(const void *a, const void *b)
 
 static int print_replicas(struct replica_list *replicas, enum output_format format)
 {
-	static const char *const names[] = {"side",    "node",    "director",    "since",
-					    "waiting", "running", "ended",       "last_entry",
-					    "changed", "+store",  "+generation", NULL};
 	struct listing_builder listing;
 
 	qsort(replicas->items, replicas->count, sizeof(replicas->items[0]), compare_by_side);
-	listing_init(&listing, names, FRAME_MAX);
+	listing_init_view(&listing, &replica_view, NULL, FRAME_MAX);
 	for (uint32_t i = 0; i < replicas->count; i++) {
 		const struct replica *replica = &replicas->items[i];
 		if (!replica->side[0])
 			fail(EXIT_ERROR, "cannot get the store status of %s: %s", replica->name,
 			     replica->error);
-		for (uint32_t n = 0; replica->side[0] && names[n]; n++)
+		for (uint32_t n = 0; replica->side[0] && n < listing.column_count; n++)
 			row_copy_cell(buffer_bytes(&replica->row), 0,
-				      names[n] + (names[n][0] == '+'), &listing);
+				      replica_columns[listing.column_ids[n]].name, &listing);
 	}
 	int code = render_builder(&listing, format, false);
 	listing_fini(&listing);

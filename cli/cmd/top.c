@@ -14,8 +14,9 @@
 #include "cli/format/terminal.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
-#include "sched/api/columns.h"
+#include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 
 #define RESPONSE_TIMEOUT_MS 2000
@@ -58,7 +59,8 @@ static void encode_arguments(const struct top *top, enum part part, struct buffe
 
 static struct id director_id(const struct top *top)
 {
-	return row_id(buffer_bytes(&top->listings[PART_DIRECTOR]), 0, "DIRECTOR");
+	return row_id(buffer_bytes(&top->listings[PART_DIRECTOR]), 0,
+		      director_columns[DIRECTOR_ID].name);
 }
 
 /* Stops at the first request that fails, and returns its exit code. */
@@ -134,15 +136,18 @@ static void draw_nodes(const struct top_view *view, uint32_t max_rows)
 /* Show only as many columns as fit a typical terminal. */
 static void draw_jobs(struct table *jobs, uint32_t max_rows)
 {
-	static const char *const shown[] = {COLUMN_ID,     COLUMN_NAME, COLUMN_STATE, COLUMN_STEP,
-					    COLUMN_WORKER, COLUMN_CODE, COLUMN_AGE,   NULL};
+	static const enum job_column shown[] = {JOB_COLUMN_ID,         JOB_COLUMN_NAME_TEXT,
+						JOB_COLUMN_STATE_TEXT, JOB_COLUMN_STEP_TEXT,
+						JOB_COLUMN_WORKER,     JOB_COLUMN_EXIT_CODE,
+						JOB_COLUMN_AGE};
 
-	for (uint32_t i = 0; i < jobs->column_count; i++) {
-		uint32_t k = 0;
+	for (uint32_t i = 0; i < jobs->column_count; i++)
+		jobs->wide_only[i] = true;
+	for (size_t i = 0; i < sizeof(shown) / sizeof(*shown); i++) {
+		const uint32_t index = table_find_column(jobs, job_columns[shown[i]].name);
 
-		while (shown[k] && !bytes_equal(jobs->names[i], bytes_str(shown[k])))
-			k++;
-		jobs->wide_only[i] = !shown[k];
+		if (index < jobs->column_count)
+			jobs->wide_only[index] = false;
 	}
 	if (jobs->row_count > max_rows)
 		jobs->row_count = max_rows;

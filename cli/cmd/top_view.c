@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "cli/format/worker_row.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
-#include "sched/api/cells.h"
-#include "sched/api/columns.h"
+#include "sched/api/worker_columns.h"
 
 const char *const top_view_columns[] = {"NODE", "ROLE", "STATE", "WORKER", "SLOTS", "HEARD", NULL};
 
@@ -27,43 +27,45 @@ static void print_director(const struct table *director, FILE *out)
 
 	if (director->row_count == 0)
 		fputs("director unknown", out);
-	else if (table_get(director, 0, "DIRECTOR NAME").text.len == 0)
-		fprintf(out, "no director: %s", first_row_text(director, "STATE", state));
+	else if (table_get(director, 0, director_columns[DIRECTOR_NAME].name).text.len == 0)
+		fprintf(out, "no director: %s",
+			first_row_text(director, director_columns[DIRECTOR_STATE].name, state));
 	else
 		fprintf(out, "director %s since %s: %s, %s",
-			first_row_text(director, "DIRECTOR NAME", name),
-			first_row_text(director, "SINCE", since),
-			first_row_text(director, "STATE", state),
-			first_row_text(director, "SURVIVES", survives));
+			first_row_text(director, director_columns[DIRECTOR_NAME].name, name),
+			first_row_text(director, director_columns[DIRECTOR_SINCE].name, since),
+			first_row_text(director, director_columns[DIRECTOR_STATE].name, state),
+			first_row_text(director, director_columns[DIRECTOR_FAULT_TOLERANCE].name,
+				       survives));
 	putc('\n', out);
 }
 
 void top_view_print_summary(const struct top_view *view, FILE *out)
 {
 	char text[CELL_TEXT_MAX], running[CELL_TEXT_MAX], ended[CELL_TEXT_MAX];
-	uint32_t alive = 0, used = 0, slots = 0;
+	uint64_t used = 0, slots = 0;
+	uint32_t alive = 0;
 
 	print_director(&view->director, out);
 	for (uint32_t i = 0; i < view->members.row_count; i++)
-		alive += !strcmp(table_text(&view->members, i, "state", text, CELL_TEXT_MAX),
+		alive += !strcmp(table_text(&view->members, i, member_columns[MEMBER_STATE].name,
+					    text, CELL_TEXT_MAX),
 				 MEMBER_TEXT_ALIVE);
 	for (uint32_t i = 0; i < view->workers.row_count; i++) {
-		struct slots_cell cell;
-
-		table_text(&view->workers, i, COLUMN_SLOTS, text, sizeof(text));
-		if (worker_row_accepts_jobs(&view->workers, i) && slots_cell_parse(text, &cell)) {
-			used += cell.used;
-			slots += cell.total;
-		}
+		if (!worker_row_accepts_jobs(&view->workers, i))
+			continue;
+		used += column_read(&view->workers, i, &worker_columns[WORKER_SLOTS_USED]).number;
+		slots += column_read(&view->workers, i, &worker_columns[WORKER_SLOTS_TOTAL]).number;
 	}
 	fprintf(out,
-		"%" PRIu32 " of %" PRIu32 " nodes alive; %" PRIu32 " of %" PRIu32 " slots used",
+		"%" PRIu32 " of %" PRIu32 " nodes alive; %" PRIu64 " of %" PRIu64 " slots used",
 		alive, view->members.row_count, used, slots);
 	if (view->store.row_count)
 		fprintf(out, "; jobs: %s waiting, %s running, %s ended",
-			first_row_text(&view->store, "waiting", text),
-			first_row_text(&view->store, "running", running),
-			first_row_text(&view->store, "ended", ended));
+			first_row_text(&view->store, replica_columns[REPLICA_WAITING].name, text),
+			first_row_text(&view->store, replica_columns[REPLICA_RUNNING].name,
+				       running),
+			first_row_text(&view->store, replica_columns[REPLICA_ENDED].name, ended));
 	putc('\n', out);
 }
 
@@ -83,18 +85,23 @@ void top_view_list_nodes(const struct top_view *view, uint32_t max, struct listi
 	char id[CELL_TEXT_MAX];
 
 	for (uint32_t i = 0; i < view->members.row_count && i < max; i++) {
-		table_text(&view->members, i, "id", id, CELL_TEXT_MAX);
-		uint32_t replica = table_find_row(&view->director, "MEMBER", id);
-		uint32_t worker = table_find_row(&view->workers, COLUMN_ID, id);
+		table_text(&view->members, i, member_columns[MEMBER_ID].name, id, CELL_TEXT_MAX);
+		uint32_t replica = table_find_row(&view->director,
+						  director_columns[DIRECTOR_MEMBER_ID].name, id);
+		uint32_t worker =
+			table_find_row(&view->workers, worker_columns[WORKER_ID].name, id);
 
-		copy_cell(&view->members, i, "name", listing);
+		copy_cell(&view->members, i, member_columns[MEMBER_NAME].name, listing);
 		if (replica < view->director.row_count)
-			copy_cell(&view->director, replica, "ROLE", listing);
+			copy_cell(&view->director, replica,
+				  director_columns[DIRECTOR_MEMBER_ROLE].name, listing);
 		else
-			copy_cell(&view->members, i, "roles", listing);
-		copy_cell(&view->members, i, "state", listing);
-		copy_cell(&view->workers, worker, COLUMN_STATE, listing);
-		copy_cell(&view->workers, worker, COLUMN_SLOTS, listing);
-		copy_cell(&view->workers, worker, COLUMN_LAST_HEARD, listing);
+			copy_cell(&view->members, i, member_columns[MEMBER_ROLES_TEXT].name,
+				  listing);
+		copy_cell(&view->members, i, member_columns[MEMBER_STATE].name, listing);
+		copy_cell(&view->workers, worker, worker_columns[WORKER_STATE_TEXT].name, listing);
+		copy_cell(&view->workers, worker, worker_columns[WORKER_SLOTS_TEXT].name, listing);
+		copy_cell(&view->workers, worker, worker_columns[WORKER_LAST_CONTACT].name,
+			  listing);
 	}
 }

@@ -4,15 +4,20 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/listing.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
-#include "sched/api/columns.h"
+#include "sched/api/worker_columns.h"
 
 static bool is_alive_with_roles(const struct table *members, uint32_t row, const char *roles)
 {
 	char text[32];
 
-	return !strcmp(table_text(members, row, "roles", text, sizeof(text)), roles) &&
-	       !strcmp(table_text(members, row, "state", text, sizeof(text)), MEMBER_TEXT_ALIVE);
+	return !strcmp(table_text(members, row, member_columns[MEMBER_ROLES_TEXT].name, text,
+				  sizeof(text)),
+		       roles) &&
+	       !strcmp(table_text(members, row, member_columns[MEMBER_STATE].name, text,
+				  sizeof(text)),
+		       MEMBER_TEXT_ALIVE);
 }
 
 /* A scheduler with in_process_worker = auto keeps the worker role, but leaves the listing. */
@@ -25,9 +30,10 @@ static void report_idle_schedulers(const struct table *members, const struct tab
 	for (uint32_t row = 0; row < members->row_count; row++) {
 		has_dedicated_worker |= is_alive_with_roles(members, row, "worker");
 		if (is_alive_with_roles(members, row, "scheduler,worker"))
-			idle += table_find_row(workers, COLUMN_ID,
-					       table_text(members, row, "id", id, sizeof(id))) ==
-				workers->row_count;
+			idle += table_find_row(workers, worker_columns[WORKER_ID].name,
+					       table_text(members, row,
+							  member_columns[MEMBER_ID].name, id,
+							  sizeof(id))) == workers->row_count;
 	}
 	if (has_dedicated_worker && idle > 0)
 		fail(EXIT_OK,

@@ -7,6 +7,7 @@
 #include "cli/doctor/internal.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/must.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
 #include "net/uv/discovery_check.h"
 
@@ -102,11 +103,13 @@ static bool report_row(struct doctor *d, const struct discovery_check_result *re
 	struct bytes listing = buffer_bytes(&result->listing);
 	const char *fix = is_list(mechanism) ? "correct this entry, or use --seeds=ADDRESS" : "";
 
-	if (!row_text(listing, row, "mechanism", name, sizeof(name)))
+	if (!row_text(listing, row, discovery_columns[DISCOVERY_MECHANISM].name, name,
+		      sizeof(name)))
 		return false;
-	(void)row_text(listing, row, "target", target, sizeof(target));
-	(void)row_text(listing, row, "state", state, sizeof(state));
-	(void)row_text(listing, row, "error", error, sizeof(error));
+	(void)row_text(listing, row, discovery_columns[DISCOVERY_TARGET].name, target,
+		       sizeof(target));
+	(void)row_text(listing, row, discovery_columns[DISCOVERY_STATE].name, state, sizeof(state));
+	(void)row_text(listing, row, discovery_columns[DISCOVERY_ERROR].name, error, sizeof(error));
 	snprintf(check, sizeof(check), "%s %s", name, target);
 	/* An API that has returned addresses may still be fetching its next page. */
 	if (!error[0] &&
@@ -176,10 +179,15 @@ static void report_node_errors(struct doctor *d)
 	if (!d->node_responds || doctor_request(d, RPC_DISCOVERY, &listing) != EXIT_OK)
 		return;
 	snprintf(fix, sizeof(fix), "journalctl -u %s", d->unit);
-	for (uint32_t row = 0; row_text(listing, row, "mechanism", name, sizeof(name)); row++) {
-		if (!row_text(listing, row, "error", error, sizeof(error)) || !error[0])
+	for (uint32_t row = 0; row_text(listing, row, discovery_columns[DISCOVERY_MECHANISM].name,
+					name, sizeof(name));
+	     row++) {
+		if (!row_text(listing, row, discovery_columns[DISCOVERY_ERROR].name, error,
+			      sizeof(error)) ||
+		    !error[0])
 			continue;
-		(void)row_text(listing, row, "target", target, sizeof(target));
+		(void)row_text(listing, row, discovery_columns[DISCOVERY_TARGET].name, target,
+			       sizeof(target));
 		snprintf(check, sizeof(check), "%s %s\n", name, target);
 		if (d->failed_targets.len > 0 &&
 		    memmem(d->failed_targets.data, d->failed_targets.len, check, strlen(check)))

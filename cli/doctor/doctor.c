@@ -10,8 +10,8 @@
 #include "cli/format/director_row.h"
 #include "cli/format/listing_reader.h"
 #include "core/config/database_config.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/node_info.h"
-#include "sched/api/columns.h"
 
 static void check_cluster(struct doctor *d)
 {
@@ -27,10 +27,11 @@ static void check_cluster(struct doctor *d)
 		finding_skipped(f, "director", "no node is reachable");
 		return;
 	}
-	(void)row_text(listing, 0, COLUMN_STATE, state, sizeof(state));
-	(void)row_text(listing, 0, "DIRECTOR NAME", name, sizeof(name));
-	(void)row_text(listing, 0, "EPOCH", epoch, sizeof(epoch));
-	(void)row_text(listing, 0, "SURVIVES", survives, sizeof(survives));
+	(void)row_text(listing, 0, director_columns[DIRECTOR_STATE].name, state, sizeof(state));
+	(void)row_text(listing, 0, director_columns[DIRECTOR_NAME].name, name, sizeof(name));
+	(void)row_text(listing, 0, director_columns[DIRECTOR_EPOCH].name, epoch, sizeof(epoch));
+	(void)row_text(listing, 0, director_columns[DIRECTOR_FAULT_TOLERANCE].name, survives,
+		       sizeof(survives));
 	const enum health_condition condition = director_row_condition(listing, d->member_count);
 	const struct health_description *health = health_describe(condition);
 	if (condition == CONDITION_DATABASE_FAULT && !config_uses_database(d->config))

@@ -4,9 +4,10 @@
 
 #include "cli/doctor/internal.h"
 #include "cli/format/listing_reader.h"
+#include "cli/format/worker_row.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
-#include "sched/api/cells.h"
-#include "sched/api/columns.h"
+#include "sched/api/worker_columns.h"
 #include "sched/proto/self_test.h"
 
 /* A keeper answers within this time of the node's start, even on a slow machine. */
@@ -18,7 +19,8 @@ static void check_isolation(struct doctor *d, struct bytes status)
 {
 	char isolation[16] = "";
 
-	(void)row_text(status, 0, "isolation", isolation, sizeof(isolation));
+	(void)row_text(status, 0, status_columns[STATUS_ISOLATION].name, isolation,
+		       sizeof(isolation));
 	if (strcmp(isolation, ISOLATION_ON) == 0)
 		finding_ok(&d->findings, "isolation", "each owner's jobs have their own uid");
 	else if (strcmp(isolation, ISOLATION_OFF) == 0)
@@ -37,10 +39,12 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 	char result[16], detail[SELF_TEST_DETAIL_MAX], limits[64], fix[PATH_MAX + 96];
 	struct findings *f = &d->findings;
 
-	if (!row_text(status, 0, "self_test", result, sizeof(result)) || result[0] == '\0')
+	if (!row_text(status, 0, status_columns[STATUS_SELF_TEST].name, result, sizeof(result)) ||
+	    result[0] == '\0')
 		return; /* an older node, or one that runs no jobs */
-	(void)row_text(status, 0, "self_test_detail", detail, sizeof(detail));
-	(void)row_text(status, 0, "limits", limits, sizeof(limits));
+	(void)row_text(status, 0, status_columns[STATUS_SELF_TEST_DETAIL].name, detail,
+		       sizeof(detail));
+	(void)row_text(status, 0, status_columns[STATUS_LIMITS].name, limits, sizeof(limits));
 	if (strcmp(result, self_test_result_name(SELF_TEST_PASSED)) == 0) {
 		finding_ok(f, "jobs", "a trial job ran; limits: %s", limits);
 	} else if (strcmp(result, self_test_result_name(SELF_TEST_FAILED)) == 0) {
@@ -55,7 +59,7 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 		finding_skipped(f, "jobs", "%s",
 				detail[0] ? detail
 					  : "the previous version's keeper is still running");
-	} else if (row_number(status, 0, "uptime_s") < KEEPER_START_S) {
+	} else if (row_number(status, 0, status_columns[STATUS_UPTIME_S].name) < KEEPER_START_S) {
 		finding_skipped(f, "jobs", "the keeper is starting");
 	} else {
 		snprintf(fix, sizeof(fix),
@@ -71,30 +75,29 @@ static void check_worker(struct doctor *d, const struct table *workers, uint32_t
 {
 	char text[FINDING_MAX], name[NAME_MAX_LEN + 1], id[NAME_MAX_LEN + 1], gossip[16];
 	struct findings *f = &d->findings;
-	struct worker_state_cell state;
+	const bool is_unhealthy = worker_row_has_status(workers, row, WORKER_STATUS_UNHEALTHY);
+	const bool is_enabled =
+		column_read(workers, row, &worker_columns[WORKER_ENABLED]).number != 0;
 
-	if (!worker_state_cell_parse(table_text(workers, row, COLUMN_STATE, text, sizeof(text)),
-				     &state))
-		return;
-	table_text(workers, row, COLUMN_ID, id, sizeof(id));
-	if (state.status == WORKER_STATUS_UNHEALTHY && strcmp(id, id_text(d->id).s) == 0)
+	table_text(workers, row, worker_columns[WORKER_ID].name, id, sizeof(id));
+	if (is_unhealthy && strcmp(id, id_text(d->id).s) == 0)
 		return; /* doctor_check_self_test() reports it */
-	table_text(workers, row, COLUMN_NAME, name, sizeof(name));
-	table_text(workers, row, COLUMN_GOSSIP, gossip, sizeof(gossip));
-	table_text(workers, row, COLUMN_WHY, text, sizeof(text));
-	if (state.status == WORKER_STATUS_UNHEALTHY) {
+	table_text(workers, row, worker_columns[WORKER_NAME].name, name, sizeof(name));
+	table_text(workers, row, worker_columns[WORKER_GOSSIP_STATE].name, gossip, sizeof(gossip));
+	table_text(workers, row, worker_columns[WORKER_REASON].name, text, sizeof(text));
+	if (is_unhealthy) {
 		finding_failed(f, "workers", FIX_DOCTOR_THERE, "%s: %s", name, text);
-	} else if (state.disabled || strcmp(gossip, MEMBER_TEXT_LEFT) == 0) {
+	} else if (!is_enabled || strcmp(gossip, MEMBER_TEXT_LEFT) == 0) {
 		return;
 	} else if (strcmp(gossip, MEMBER_TEXT_DEAD) == 0) {
 		/* By id, because its replacement may have the same name. */
 		snprintf(text, sizeof(text), "start it, or if it is gone: witan node remove %.8s",
 			 id);
 		finding_failed(f, "workers", text, "%s: down or unreachable", name);
-	} else if (state.status == WORKER_STATUS_DISCONNECTED) {
+	} else if (worker_row_has_status(workers, row, WORKER_STATUS_DISCONNECTED)) {
 		finding_failed(f, "workers", FIX_DOCTOR_THERE, "%s: not connected to the director",
 			       name);
-	} else if (state.status == WORKER_STATUS_INCOMPATIBLE) {
+	} else if (worker_row_has_status(workers, row, WORKER_STATUS_INCOMPATIBLE)) {
 		finding_failed(f, "workers", "match the director's settings and version there",
 			       "%s: %s", name, text);
 	}

@@ -13,6 +13,7 @@
 #include "cli/format/listing_reader.h"
 #include "cli/setup/address.h"
 #include "cli/setup/ports.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/node_info.h"
 #include "core/proto/status_values.h"
 #include "net/os/interfaces.h"
@@ -122,7 +123,8 @@ static void check_duplicate_identity(struct doctor *d, struct bytes status)
 {
 	char fix[PATH_MAX + 160], other[ADDR_TEXT_LEN];
 
-	if (!row_text(status, 0, "copy", other, sizeof(other)) || !other[0])
+	if (!row_text(status, 0, status_columns[STATUS_CLONE].name, other, sizeof(other)) ||
+	    !other[0])
 		return;
 	d->node_isolated = true;
 	snprintf(fix, sizeof(fix),
@@ -141,7 +143,7 @@ static void check_node_address(struct doctor *d, struct bytes status)
 {
 	char text[160];
 
-	if (!row_text(status, 0, "address", text, sizeof(text)) ||
+	if (!row_text(status, 0, status_columns[STATUS_ADDRESS].name, text, sizeof(text)) ||
 	    addr_parse(text, d->local_addr.port, &d->advertised_addr) != OK)
 		return;
 	if (interfaces_have_addr(d->advertised_addr)) {
@@ -166,14 +168,16 @@ static void check_node_status(struct doctor *d, struct bytes status)
 {
 	char name[NAME_MAX_LEN + 1], role[32], version[VERSION_MAX_LEN + 1], text[128];
 
-	(void)row_text(status, 0, "name", name, sizeof(name));
-	(void)row_text(status, 0, "role", role, sizeof(role));
-	(void)row_text(status, 0, "version", version, sizeof(version));
-	d->id = row_id(status, 0, "id");
+	(void)row_text(status, 0, status_columns[STATUS_NAME].name, name, sizeof(name));
+	(void)row_text(status, 0, status_columns[STATUS_ROLE].name, role, sizeof(role));
+	(void)row_text(status, 0, status_columns[STATUS_VERSION].name, version, sizeof(version));
+	d->id = row_id(status, 0, status_columns[STATUS_ID].name);
 	d->is_scheduler = !strcmp(role, ROLE_TEXT_SCHEDULER);
 	d->unit = d->is_scheduler ? "scheduler" : "worker";
-	d->member_count = row_number(status, 0, "members");
-	d->has_director = row_text(status, 0, "director", text, sizeof(text)) && text[0];
+	d->member_count = row_number(status, 0, status_columns[STATUS_MEMBERS].name);
+	d->has_director =
+		row_text(status, 0, status_columns[STATUS_DIRECTOR].name, text, sizeof(text)) &&
+		text[0];
 	finding_ok(&d->findings, "node", "%s, %s, version %s, members=%llu", name, role, version,
 		   (unsigned long long)d->member_count);
 	check_duplicate_identity(d, status);

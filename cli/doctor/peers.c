@@ -12,6 +12,7 @@
 #include "cli/setup/cluster_store.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/node_info.h"
 #include "core/proto/node_rpc.h"
 #include "core/proto/status_values.h"
@@ -53,17 +54,20 @@ static bool fetch_peer_status(struct doctor *d, struct checked_peer *peer, const
 	int code = remote_call(&peer->remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS,
 			       DOCTOR_TIMEOUT_MS, &body);
 	struct bytes status = buffer_bytes(&body);
-	int64_t peer_clock_ms = (int64_t)row_number(status, 0, "clock_ms");
+	int64_t peer_clock_ms =
+		(int64_t)row_number(status, 0, status_columns[STATUS_CLOCK_MS].name);
 	if (peer_clock_ms > 0)
 		peer->clock_offset_ms = peer_clock_ms - (before_ms + wall_ms()) / 2;
-	if (code == EXIT_OK && row_text(status, 0, "address", text, sizeof(text)))
+	if (code == EXIT_OK &&
+	    row_text(status, 0, status_columns[STATUS_ADDRESS].name, text, sizeof(text)))
 		(void)!addr_parse(text, peer->addr.port, &peer->addr);
-	peer->id = row_id(status, 0, "id");
-	(void)row_text(status, 0, "name", peer->name, sizeof(peer->name));
-	peer->is_scheduler = row_text(status, 0, "role", text, sizeof(text)) &&
-			     !strcmp(text, ROLE_TEXT_SCHEDULER);
+	peer->id = row_id(status, 0, status_columns[STATUS_ID].name);
+	(void)row_text(status, 0, status_columns[STATUS_NAME].name, peer->name, sizeof(peer->name));
+	peer->is_scheduler =
+		row_text(status, 0, status_columns[STATUS_ROLE].name, text, sizeof(text)) &&
+		!strcmp(text, ROLE_TEXT_SCHEDULER);
 	peer->store = cluster_store_from_status(status);
-	peer->member_count = row_number(status, 0, "members");
+	peer->member_count = row_number(status, 0, status_columns[STATUS_MEMBERS].name);
 	buffer_fini(&body);
 	if (code != EXIT_OK)
 		finding_failed(&d->findings, check, "There: journalctl -u scheduler -u worker",
@@ -222,10 +226,12 @@ static void add_members(struct doctor *d)
 	buffer_fini(&arguments);
 	if (code != EXIT_OK)
 		return;
-	for (uint32_t row = 0; d->candidate_count < PEERS_MAX + 1 &&
-			       row_text(listing, row, "address", text, sizeof(text));
+	for (uint32_t row = 0;
+	     d->candidate_count < PEERS_MAX + 1 &&
+	     row_text(listing, row, member_columns[MEMBER_ADDRESS].name, text, sizeof(text));
 	     row++)
-		if (row_text(listing, row, "state", state, sizeof(state)) &&
+		if (row_text(listing, row, member_columns[MEMBER_STATE].name, state,
+			     sizeof(state)) &&
 		    member_text_is_live(state) && addr_parse(text, 0, &addr) == OK) {
 			addr.port = (uint16_t)(addr.port - 2 * VIEW_PORT_STEP);
 			if (!addr_equal(addr, d->advertised_addr))

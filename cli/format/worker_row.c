@@ -1,38 +1,14 @@
 /* Decodes the cells of a worker's row. */
 #include "cli/format/worker_row.h"
 
-#include "sched/api/cells.h"
-#include "sched/api/columns.h"
-
-struct id worker_row_id(const struct table *table, uint32_t row)
+bool worker_row_has_status(const struct table *table, uint32_t row, enum worker_status status)
 {
-	char text[ID_TEXT_LEN + 1];
-	struct id id;
-
-	table_text(table, row, COLUMN_ID, text, sizeof(text));
-	return id_parse(text, &id) == OK ? id : id_none;
-}
-
-/* Fails for a state that only a newer director knows. */
-static bool read_state(const struct table *table, uint32_t row, struct worker_state_cell *out)
-{
-	char text[CELL_STRING_MAX];
-
-	table_text(table, row, COLUMN_STATE, text, sizeof(text));
-	return worker_state_cell_parse(text, out);
+	return bytes_equal(column_read(table, row, &worker_columns[WORKER_STATUS]).text,
+			   bytes_str(worker_status_name(status)));
 }
 
 bool worker_row_accepts_jobs(const struct table *table, uint32_t row)
 {
-	struct worker_state_cell state;
-
-	return read_state(table, row, &state) && state.status == WORKER_STATUS_CONNECTED &&
-	       !state.disabled;
-}
-
-bool worker_row_is_disconnected(const struct table *table, uint32_t row)
-{
-	struct worker_state_cell state;
-
-	return read_state(table, row, &state) && state.status == WORKER_STATUS_DISCONNECTED;
+	return worker_row_has_status(table, row, WORKER_STATUS_CONNECTED) &&
+	       column_read(table, row, &worker_columns[WORKER_ENABLED]).number != 0;
 }

@@ -3,12 +3,11 @@
 #define CLI_FORMAT_WORKER_ROW_H
 
 #include "cli/format/listing_reader.h"
-#include "core/base/id.h"
+#include "sched/api/worker_columns.h"
+#include "sched/api/workers.h"
 
-/* id_none if the row has no id. */
-struct id worker_row_id(const struct table *table, uint32_t row);
+bool worker_row_has_status(const struct table *table, uint32_t row, enum worker_status status);
 /* Connected, and neither draining, disabled, unhealthy nor incompatible. */
 bool worker_row_accepts_jobs(const struct table *table, uint32_t row);
-bool worker_row_is_disconnected(const struct table *table, uint32_t row);
 
 #endif

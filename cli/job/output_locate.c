@@ -31,8 +31,9 @@ static uint32_t probe_workers(struct client *c, const struct table *table, struc
 	for (uint32_t row = 0; row < table->row_count; row++) {
 		struct probe *probe = &probes[count];
 
-		probe->worker = worker_row_id(table, row);
-		if (id_is_none(probe->worker) || worker_row_is_disconnected(table, row))
+		probe->worker = column_read_id(table, row, &worker_columns[WORKER_ID]);
+		if (id_is_none(probe->worker) ||
+		    worker_row_has_status(table, row, WORKER_STATUS_DISCONNECTED))
 			continue;
 		probe->request_id =
 			client_send(c, RPC_OUTPUT, probe->worker, buffer_bytes(&arguments));

@@ -4,6 +4,7 @@
 #include "cli/client/remote.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/must.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
 #include "core/proto/status_values.h"
 
@@ -14,7 +15,8 @@ struct cluster_store cluster_store_from_status(struct bytes status)
 {
 	struct cluster_store store = {""};
 
-	(void)row_text(status, 0, "backend", store.name, sizeof(store.name));
+	(void)row_text(status, 0, status_columns[STATUS_BACKEND].name, store.name,
+		       sizeof(store.name));
 	return store;
 }
 
@@ -53,10 +55,12 @@ static struct cluster_store ask_schedulers(const struct keyring *keyring,
 
 	for (uint32_t row = 0; row < members->row_count && tried < SCHEDULERS_MAX && !store.name[0];
 	     row++) {
-		if (!strstr(table_text(members, row, "roles", text, sizeof(text)),
+		if (!strstr(table_text(members, row, member_columns[MEMBER_ROLES_TEXT].name, text,
+				       sizeof(text)),
 			    ROLE_TEXT_SCHEDULER) ||
-		    addr_parse(table_text(members, row, "address", text, sizeof(text)), 0, &addr) !=
-			    OK)
+		    addr_parse(table_text(members, row, member_columns[MEMBER_ADDRESS].name, text,
+					  sizeof(text)),
+			       0, &addr) != OK)
 			continue;
 		store = ask_node(keyring, addr);
 		tried++;

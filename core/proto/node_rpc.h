@@ -100,17 +100,6 @@ struct query_progress {
 MUST_USE enum err query_progress_encode(const struct query_progress *progress, struct buffer *out);
 MUST_USE enum err query_progress_decode(struct bytes body, struct query_progress *out);
 
-/* The columns of query_progress.listing. A node that did not respond has only NODE and ID. */
-enum query_column {
-	QUERY_COLUMN_NODE,
-	QUERY_COLUMN_PAYLOAD,
-	QUERY_COLUMN_CODE,
-	QUERY_COLUMN_TRUNCATED,
-	QUERY_COLUMN_ELAPSED_US,
-	QUERY_COLUMN_ID,
-	QUERY_COLUMN_COUNT,
-};
-
 /* RPC_CONFIRM_LOSS and RPC_RETIRE take two rounds. The first only describes what would happen. The
  * second sets `execute` and repeats the digest of the first response, and is refused if the
  * situation has changed in between. Encoded as [execute, digest, [name, ...]]. */

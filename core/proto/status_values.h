@@ -30,10 +30,6 @@ bool member_text_is_live(const char *state);
 #define DISCOVERY_TEXT_READING   "reading"   /* the discovery file is being read */
 #define DISCOVERY_TEXT_ASKING    "asking"    /* an API request is in progress */
 
-/* RPC_DISCOVERY, data columns. */
-#define DISCOVERY_COLUMN_LAST_RESPONSE_MS "last_response_ms"
-#define DISCOVERY_COLUMN_NEXT_ATTEMPT_MS  "next_attempt_ms"
-
 /* RPC_DIRECTOR_STATUS, column "SURVIVES". Only these prefixes are fixed; the rest is prose. */
 #define SURVIVES_PREFIX_TOLERATES "tolerates "
 #define SURVIVES_PREFIX_ONE_VOTER "one voter"

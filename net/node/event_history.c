@@ -9,6 +9,7 @@
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/proto/node_columns.h"
 
 static const char kind_failed[] = "failed";
 
@@ -107,30 +108,48 @@ void event_history_member_changed(struct event_history *history, const struct ev
 	}
 }
 
-void event_history_listing(const struct event_history *history, const struct node_info *self,
-			   uint64_t after, struct listing_builder *listing)
+struct history_row {
+	const struct node_info *self;
+	const struct event_history_entry *entry;
+	uint64_t number;
+};
+
+static struct listing_cell history_cell(struct buffer *scratch, const void *data, uint32_t column)
 {
-	static const char *const columns[] = {"+number", "when", "what",   "name",
-					      "address", "+id",  "detail", NULL};
-	static const char *const data_columns[] = {"history", NULL};
+	const struct history_row *row = data;
+	const struct event_history_entry *entry = row->entry;
+	const bool has_node = !id_is_none(entry->id);
+
+	switch ((enum history_column)column) {
+	case HISTORY_NUMBER:
+		return cell_number(row->number);
+	case HISTORY_TIME:
+		return cell_time(entry->wall_us);
+	case HISTORY_KIND:
+		return cell_text(scratch, entry->kind);
+	case HISTORY_NODE:
+		return cell_text(scratch, entry->name);
+	case HISTORY_NODE_ID:
+		return cell_text(scratch, has_node ? id_text(entry->id).s : "");
+	case HISTORY_ADDRESS:
+		return cell_text(scratch, has_node ? addr_text(entry->addr).s : "");
+	case HISTORY_DETAIL:
+		return cell_text(scratch, entry->detail ? entry->detail : "");
+	case HISTORY_ID:
+		return cell_format(scratch, "%s.%" PRIu64, id_text(row->self->id).s,
+				   row->self->boot);
+	}
+	return cell_nil();
+}
+
+void event_history_list(const struct event_history *history, const struct node_info *self,
+			uint64_t after, struct listing_builder *listing)
+{
 	uint64_t overwritten = history->last_number > history->capacity
 				       ? history->last_number - history->capacity
 				       : 0;
 
-	listing_init(listing, columns, FRAME_MAX);
-	listing_add_data_columns(listing, data_columns);
-	for (uint64_t i = after > overwritten ? after : overwritten; i < history->last_number;
-	     i++) {
-		const struct event_history_entry *entry = entry_at(history, i + 1);
-		bool has_node = !id_is_none(entry->id);
-
-		listing_u64(listing, i + 1);
-		listing_text(listing, text_time(entry->wall_us).s);
-		listing_text(listing, entry->kind);
-		listing_text(listing, entry->name);
-		listing_text(listing, has_node ? addr_text(entry->addr).s : "");
-		listing_text(listing, has_node ? id_text(entry->id).s : "");
-		listing_text(listing, entry->detail ? entry->detail : "");
-		listing_format(listing, "%s.%" PRIu64, id_text(self->id).s, self->boot);
-	}
+	for (uint64_t i = after > overwritten ? after : overwritten; i < history->last_number; i++)
+		listing_add_row(listing, history_cell,
+				&(struct history_row){self, entry_at(history, i + 1), i + 1});
 }

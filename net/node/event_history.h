@@ -42,9 +42,9 @@ void event_history_member_changed(struct event_history *history, const struct ev
 void event_history_add(struct event_history *history, const struct event *event, const char *kind,
 		       const struct node_info *info, const char *format, ...)
 	__attribute__((format(printf, 5, 6)));
-/* List the entries numbered above `after`, oldest first. Initializes `listing`, which the caller
- * must free. The `history` column is the id and boot of `self`, to which the numbers belong. */
-void event_history_listing(const struct event_history *history, const struct node_info *self,
-			   uint64_t after, struct listing_builder *listing);
+/* Add a row of history_view for each entry numbered above `after`, oldest first. HISTORY_ID is the
+ * id and boot of `self`, to which the numbers belong. */
+void event_history_list(const struct event_history *history, const struct node_info *self,
+			uint64_t after, struct listing_builder *listing);
 
 #endif

@@ -7,8 +7,8 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/https_status.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
-#include "core/proto/status_values.h"
 #include "discovery/discovery.h"
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
@@ -17,18 +17,17 @@
 #include "net/node/health.h"
 #include "net/node/internal.h"
 #include "net/node/lifecycle.h"
-#include "net/node/member_listing.h"
+#include "net/node/node_listing.h"
 #include "net/node/routing.h"
 #include "net/node/stats.h"
 #include "sched/director/director.h"
-#include "sched/proto/exec_options.h"
 #include "sched/proto/held_results.h"
-#include "sched/state/schema_version.h"
 #include "sched/store/external/external.h"
 #include "sched/store/status_listing.h"
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
 
+/* Frees `listing`. */
 static void respond_with_listing(const struct event *event, struct listing_builder *listing,
 				 struct outbox *outbox)
 {
@@ -41,134 +40,17 @@ static void respond_with_listing(const struct event *event, struct listing_build
 		router_respond_error(event, EXIT_ERROR, "the listing is too large for one response",
 				     outbox);
 	buffer_fini(&body);
+	listing_fini(listing);
 }
 
-/* Only schedulers track the role state. */
-static void add_role_columns(const struct node *n, struct listing_builder *listing)
+static void handle_status(struct node *n, const struct event *event,
+			  const struct rpc_request *request, struct outbox *outbox)
 {
-	const struct role_monitor *role = &n->lifecycle.role;
-	char text[ROLE_HELD_TEXT_MAX];
-
-	if (n->director)
-		listing_text(listing, role_state_name(role->state));
-	else
-		listing_nil(listing);
-	if (n->director && role_monitor_is_held_for_other(role))
-		listing_text(listing, role_held_text(&role->held, text));
-	else
-		listing_nil(listing);
-}
-
-/* A worker stays ready during a failover, so that a rollout need not wait for the election. */
-static void add_readiness_columns(const struct node *n, struct listing_builder *listing)
-{
-	const struct worker_health health =
-		n->worker ? worker_health(n->worker) : (struct worker_health){0};
-	const bool takes_jobs = health.registered && health.has_keeper &&
-				health.self_test.result != SELF_TEST_FAILED;
-
-	listing_bool(listing,
-		     n->views[VIEW_SCHEDULERS] ? !id_is_none(routing_director_id(n)) : takes_jobs);
-	if (health.has_keeper) {
-		listing_text(listing, self_test_result_name(health.self_test.result));
-		listing_text(listing, health.self_test.detail);
-		listing_format(listing, "%s%s%s",
-			       health.capabilities & EXEC_CAP_MEMORY ? "memory" : "",
-			       health.capabilities & EXEC_CAP_CPU ? ",cpu" : "",
-			       health.capabilities & EXEC_CAP_PROCESSES ? ",processes" : "");
-		listing_text(listing, health.isolation);
-		return;
-	}
-	if (n->worker)
-		listing_text(listing, SELF_TEST_PENDING);
-	else
-		listing_nil(listing);
-	listing_nil(listing);
-	listing_nil(listing);
-	listing_nil(listing);
-}
-
-/* A worker without a problem of its own leaves these nil, and the client asks a scheduler. */
-static void add_health_columns(const struct node *n, struct listing_builder *listing)
-{
-	const struct health_description *health = health_describe(node_health(n).condition);
-
-	if (n->director || health->level != HEALTH_OK)
-		listing_text(listing, health_level_name(health->level));
-	else
-		listing_nil(listing);
-	if (health->level != HEALTH_OK)
-		listing_text(listing, health->problem);
-	else
-		listing_nil(listing);
-}
-
-static void handle_status(struct node *n, const struct event *event, struct outbox *outbox)
-{
-	static const char *const columns[] = {"name",
-					      "role",
-					      "id",
-					      "address",
-					      "cluster",
-					      "members",
-					      "schedulers",
-					      "director",
-					      "epoch",
-					      "state",
-					      "held",
-					      "+version",
-					      "+uptime_s",
-					      "+level",
-					      "+clock_ms",
-					      "+copy",
-					      "+ready",
-					      "+self_test",
-					      "+self_test_detail",
-					      "+limits",
-					      "+isolation",
-					      "health",
-					      "problem",
-					      "+generation",
-					      "+backend",
-					      NULL};
 	struct listing_builder listing;
-	struct peer director = routing_director_peer(n);
-	const struct node_info *director_info = swim_node_info(n->views[VIEW_ALL], director.id);
-	const bool lacks_quorum = n->lifecycle.role.state == ROLE_NO_QUORUM ||
-				  n->lifecycle.role.state == ROLE_LOSS_UNCONFIRMED;
-	const struct addr duplicate_addr = swim_conflict_addr(n->views[VIEW_ALL]);
 
-	listing_init(&listing, columns, FRAME_MAX);
-	listing_text(&listing, n->info.name);
-	listing_text(&listing, n->views[VIEW_SCHEDULERS] ? ROLE_TEXT_SCHEDULER : ROLE_TEXT_WORKER);
-	listing_text(&listing, id_text(n->identity->id).s);
-	listing_text(&listing, addr_text(n->info.addr).s);
-	listing_text(&listing, n->keyring->cluster);
-	listing_u64(&listing, swim_size(n->views[VIEW_ALL]));
-	listing_u64(&listing, swim_count(n->views[VIEW_ALL], ROLE_SCHEDULER, 0));
-	listing_text(&listing, director_info && !lacks_quorum ? director_info->name : "");
-	listing_u64(&listing, routing_epoch(n).term);
-	add_role_columns(n, &listing);
-	listing_text(&listing, n->info.version);
-	listing_u64(&listing, (n->now_us - n->lifecycle.started_us) / 1000000);
-	if (n->views[VIEW_SCHEDULERS])
-		listing_u64(&listing, schema_version_read(store_map(n->store)));
-	else
-		listing_nil(&listing);
-	listing_u64(&listing, n->wall_us / 1000);
-	if (addr_is_none(duplicate_addr))
-		listing_nil(&listing);
-	else
-		listing_text(&listing, addr_text(duplicate_addr).s);
-	add_readiness_columns(n, &listing);
-	add_health_columns(n, &listing);
-	listing_u64(&listing, routing_epoch(n).generation);
-	if (n->views[VIEW_SCHEDULERS])
-		listing_text(&listing, config_setting(SETTING_store)->choices[n->config->store]);
-	else
-		listing_nil(&listing);
+	listing_init_view(&listing, &status_view, request, FRAME_MAX);
+	node_listing_add_status(n, &listing);
 	respond_with_listing(event, &listing, outbox);
-	listing_fini(&listing);
 }
 
 static void handle_members(struct node *n, const struct event *event,
@@ -189,14 +71,13 @@ static void handle_members(struct node *n, const struct event *event,
 			outbox);
 		return;
 	}
-	const char *error = listing_page_init(&page, request, swim_columns);
+	const char *error = listing_page_init_view(&page, request, &member_view);
 	if (error) {
 		router_respond_error(event, EXIT_USAGE, error, outbox);
 		return;
 	}
-	member_listing_fill(&page, n->views[args.view], n->now_us);
+	swim_list_members(n->views[args.view], n->now_us, &page);
 	respond_with_listing(event, &page.listing, outbox);
-	listing_fini(&page.listing);
 }
 
 static void handle_udp_check(struct node *n, const struct event *event,
@@ -213,7 +94,8 @@ static void handle_udp_check(struct node *n, const struct event *event,
 }
 
 /* List the store's members, together with the state of the director role. */
-static void handle_director_status(struct node *n, const struct event *event, struct outbox *outbox)
+static void handle_director_status(struct node *n, const struct event *event,
+				   const struct rpc_request *request, struct outbox *outbox)
 {
 	const struct role_monitor *role = &n->lifecycle.role;
 	struct store_role_columns columns = {.state = role_state_name(role->state), .held = ""};
@@ -232,22 +114,17 @@ static void handle_director_status(struct node *n, const struct event *event, st
 		columns.outage_ms = role->record.outage_ms;
 	}
 	store_describe(n->store, n->now_us, &store);
-	listing_init(&listing, store_listing_columns, FRAME_MAX);
+	listing_init_view(&listing, &director_view, request, FRAME_MAX);
 	store_listing_add_rows(&store, &columns, &listing);
 	respond_with_listing(event, &listing, outbox);
-	listing_fini(&listing);
 }
 
 /* Summarize the local store, for an operator who must choose between two stores or generations
  * after a split brain. */
-static void handle_store_status(struct node *n, const struct event *event, struct outbox *outbox)
+static void handle_store_status(struct node *n, const struct event *event,
+				const struct rpc_request *request, struct outbox *outbox)
 {
-	static const char *const columns[] = {"side",    "node",    "director",    "since",
-					      "waiting", "running", "ended",       "last_entry",
-					      "changed", "+store",  "+generation", NULL};
-	const struct role_monitor *role = &n->lifecycle.role;
 	struct store_description store;
-	struct director_stats stats = {0};
 	struct listing_builder listing;
 
 	store_describe(n->store, n->now_us, &store);
@@ -263,21 +140,9 @@ static void handle_store_status(struct node *n, const struct event *event, struc
 				     outbox);
 		return;
 	}
-	stats = director_stats(n->director);
-	listing_init(&listing, columns, FRAME_MAX);
-	listing_text(&listing, id_text(generation_check_local_id(n)).s);
-	listing_text(&listing, n->info.name);
-	listing_text(&listing, role->has_record ? role->record.name : "");
-	listing_text(&listing, role->has_record ? text_time(role->record.since_us).s : "");
-	listing_u64(&listing, stats.active - stats.running);
-	listing_u64(&listing, stats.running);
-	listing_u64(&listing, stats.ended);
-	listing_u64(&listing, store_status(n->store).stats.committed);
-	listing_text(&listing, stats.last_change_us ? text_time(stats.last_change_us).s : "");
-	listing_text(&listing, id_text(store.id).s);
-	listing_u64(&listing, store.epoch.generation);
+	listing_init_view(&listing, &replica_view, request, FRAME_MAX);
+	node_listing_add_replica(n, &store, &listing);
 	respond_with_listing(event, &listing, outbox);
-	listing_fini(&listing);
 }
 
 static void handle_coordinate(struct node *n, const struct event *event, struct outbox *outbox)
@@ -309,7 +174,6 @@ static void handle_discovery(struct node *n, const struct event *event, struct o
 
 	discovery_list_status(n->discovery, n->now_us, &listing);
 	respond_with_listing(event, &listing, outbox);
-	listing_fini(&listing);
 }
 
 static void handle_events(struct node *n, const struct event *event,
@@ -322,9 +186,9 @@ static void handle_events(struct node *n, const struct event *event,
 		router_respond_error(event, EXIT_USAGE, "the request could not be read", outbox);
 		return;
 	}
-	event_history_listing(&n->history, &n->info, args.after, &listing);
+	listing_init_view(&listing, &history_view, request, FRAME_MAX);
+	event_history_list(&n->history, &n->info, args.after, &listing);
 	respond_with_listing(event, &listing, outbox);
-	listing_fini(&listing);
 }
 
 static void handle_metrics(struct node *n, const struct event *event, struct outbox *outbox)
@@ -454,7 +318,7 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 {
 	switch (request->method) {
 	case RPC_STATUS:
-		handle_status(n, event, outbox);
+		handle_status(n, event, request, outbox);
 		break;
 	case RPC_MEMBERS:
 		handle_members(n, event, request, outbox);
@@ -502,10 +366,10 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 		handle_recovery(n, event, outbox);
 		break;
 	case RPC_DIRECTOR_STATUS:
-		handle_director_status(n, event, outbox);
+		handle_director_status(n, event, request, outbox);
 		break;
 	case RPC_STORE_STATUS:
-		handle_store_status(n, event, outbox);
+		handle_store_status(n, event, request, outbox);
 		break;
 	case RPC_NODE_RESULTS:
 		handle_results(n, event, request, outbox);

@@ -6,16 +6,10 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
-#include "core/proto/listing.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
 #include "core/proto/rpc.h"
 #include "net/rpc/router.h"
-
-static const char *const columns[QUERY_COLUMN_COUNT + 1] = {
-	[QUERY_COLUMN_NODE] = "node",           [QUERY_COLUMN_PAYLOAD] = "answer",
-	[QUERY_COLUMN_CODE] = "+code",          [QUERY_COLUMN_TRUNCATED] = "+cut",
-	[QUERY_COLUMN_ELAPSED_US] = "+took_us", [QUERY_COLUMN_ID] = "+id",
-};
 
 static void remove_query(struct queries *queries, struct query *query)
 {
@@ -95,34 +89,47 @@ static void send_rows(const struct query *query, bool is_last, struct listing_bu
 	listing_fini(listing);
 }
 
-static void add_row(struct listing_builder *listing, const struct query_target *target,
-		    const struct query_response *response, uint64_t elapsed_us)
-{
-	char text[QUERY_RESPONSE_SIZE_MAX + 1];
+struct query_row {
+	const struct query_target *target;
+	const struct query_response *response; /* NULL if there was none */
+	uint64_t elapsed_us;
+};
 
-	listing_text(listing, target->name);
-	if (response) {
-		snprintf(text, sizeof(text), "%.*s", (int)response->payload.len,
-			 (const char *)response->payload.data);
-		listing_text(listing, text);
-		listing_u64(listing, response->code);
-		listing_bool(listing, response->truncated);
-		listing_u64(listing, elapsed_us);
-	} else {
-		for (uint32_t i = QUERY_COLUMN_PAYLOAD; i < QUERY_COLUMN_ID; i++)
-			listing_nil(listing);
+static struct listing_cell query_cell(struct buffer *scratch, const void *data, uint32_t column)
+{
+	const struct query_row *row = data;
+	const struct query_response *response = row->response;
+
+	if (!response && column != QUERY_NODE && column != QUERY_NODE_ID)
+		return cell_nil();
+
+	switch ((enum query_column)column) {
+	case QUERY_NODE:
+		return cell_text(scratch, row->target->name);
+	case QUERY_NODE_ID:
+		return cell_text(scratch, id_text(row->target->id).s);
+	case QUERY_CODE:
+		return cell_number(response->code);
+	case QUERY_PAYLOAD:
+		return cell_format(scratch, "%.*s", (int)response->payload.len,
+				   (const char *)response->payload.data);
+	case QUERY_TRUNCATED:
+		return cell_bool(response->truncated);
+	case QUERY_ELAPSED_US:
+		return cell_number(row->elapsed_us);
 	}
-	listing_text(listing, id_text(target->id).s);
+	return cell_nil();
 }
 
 static void finish_query(struct queries *queries, struct query *query, struct outbox *outbox)
 {
 	struct listing_builder listing;
 
-	listing_init(&listing, columns, FRAME_MAX / 2);
+	listing_init_view(&listing, &query_view, NULL, FRAME_MAX / 2);
 	for (uint32_t i = 0, rows = 0; i < query->target_count && rows < QUERY_ROWS_MAX; i++)
 		if (id_map_find(&query->pending, query->targets[i].id) != ID_MAP_NONE) {
-			add_row(&listing, &query->targets[i], NULL, 0);
+			listing_add_row(&listing, query_cell,
+					&(struct query_row){.target = &query->targets[i]});
 			rows++;
 		}
 	send_rows(query, true, &listing, outbox);
@@ -143,8 +150,10 @@ void queries_handle_response(struct queries *queries, const struct query_respons
 	uint32_t index = id_map_remove(&query->pending, response->from);
 	if (index == ID_MAP_NONE)
 		return;
-	listing_init(&listing, columns, FRAME_MAX / 2);
-	add_row(&listing, &query->targets[index], response, now_us - query->started_us);
+	listing_init_view(&listing, &query_view, NULL, FRAME_MAX / 2);
+	listing_add_row(
+		&listing, query_cell,
+		&(struct query_row){&query->targets[index], response, now_us - query->started_us});
 	send_rows(query, false, &listing, outbox);
 	if (query->pending.count == 0)
 		finish_query(queries, query, outbox);

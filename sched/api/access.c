@@ -3,9 +3,6 @@
 
 #include "core/base/codec.h"
 
-const char *const user_list_columns[] = {"NAME", "ROLE", "SESSIONS", "CREATED", NULL};
-const char *const token_list_columns[] = {"NAME", "ROLE", "CREATED", "EXPIRES", "CREATOR", NULL};
-
 CODEC(access_request,
       FIELD_STR(name),
       FIELD_ENUM(role, ACCESS_ADMIN + 1),

@@ -67,9 +67,4 @@ MUST_USE enum err authorize_request_decode(struct bytes body, struct authorize_r
 
 /* --- RPC_USERS, RPC_TOKENS: [] -> listing, complete and in order of name --- */
 
-/* NAME, ROLE, SESSIONS (a number), CREATED (RFC 3339). */
-extern const char *const user_list_columns[];
-/* NAME, ROLE, CREATED, EXPIRES (RFC 3339 or nil), CREATOR. Sessions are not listed. */
-extern const char *const token_list_columns[];
-
 #endif

@@ -3,9 +3,6 @@
 
 #include "core/base/codec.h"
 
-const char *const invite_list_columns[] = {"ID",      "ROLE",    "USED",    "LEFT",
-					   "CREATED", "EXPIRES", "CREATOR", NULL};
-
 CODEC(invite_request,
       FIELD_STR(id.s),
       FIELD_FIXED(hash.b),

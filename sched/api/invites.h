@@ -19,8 +19,6 @@ struct invite_request {
 	struct id node; /* RPC_INVITE_REDEEM: the node that wants `roles` */
 };
 
-extern const char *const invite_list_columns[];
-
 MUST_USE enum err invite_request_encode(const struct invite_request *request, struct buffer *out);
 MUST_USE enum err invite_request_decode(struct bytes body, struct invite_request *out);
 

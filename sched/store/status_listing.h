@@ -5,12 +5,6 @@
 #include "core/proto/listing.h"
 #include "sched/store/store.h"
 
-/* This many leading columns have the same value in every row. */
-#define STORE_LISTING_SHARED_COLUMNS 11u
-
-/* Column names, ending with NULL. They are also the JSON keys. */
-extern const char *const store_listing_columns[];
-
 /* The columns about the director role, which the store does not track. Strings are borrowed. */
 struct store_role_columns {
 	const char *state;
@@ -24,7 +18,7 @@ struct store_role_columns {
 	uint64_t outage_ms;
 };
 
-/* Add one row per member. Without members, add one row that has only the shared columns. */
+/* Add a row of director_view per member. Without members, add one with only the shared columns. */
 void store_listing_add_rows(const struct store_description *store,
 			    const struct store_role_columns *role, struct listing_builder *listing);
 

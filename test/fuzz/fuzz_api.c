@@ -3,13 +3,16 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/proto/node_columns.h"
 #include "sched/api/access.h"
 #include "sched/api/audit.h"
 #include "sched/api/calendar.h"
-#include "sched/api/cells.h"
+#include "sched/api/column_reader.h"
 #include "sched/api/groups.h"
+#include "sched/api/job_columns.h"
 #include "sched/api/role.h"
 #include "sched/api/services.h"
+#include "sched/api/worker_columns.h"
 #include "sched/api/workers.h"
 #include "sched/auth/redact.h"
 
@@ -54,34 +57,36 @@ static void fuzz_redaction(struct bytes text)
 	buffer_fini(&out);
 }
 
+/* Read every column from a listing whose only column, `source`, holds `text`. */
+static void fuzz_derived_columns(const struct column_view *view, uint32_t source, const char *text)
+{
+	struct listing_cell cell = {.kind = CELL_TEXT, .text = bytes_str(text)}, item;
+	const struct table table = {.names = {bytes_str(view->columns[source].name)},
+				    .column_count = 1,
+				    .row_count = 1,
+				    .cells = &cell};
+
+	for (uint32_t id = 0; id < view->count; id++)
+		for (struct listing_cell value = column_read(&table, 0, &view->columns[id]);
+		     listing_list_next(&value, &item);)
+			must(item.kind == CELL_TEXT && item.text.len <= cell.text.len);
+}
+
 static void fuzz_cells(const char *text)
 {
-	struct worker_state_cell worker;
-	struct job_state_cell job;
-	struct slots_cell slots, parsed_slots;
-	struct job_array range, parsed_range;
+	const struct column_view *const views[] = {&job_list_view, &worker_view, &director_view};
 	enum role_state role;
 
-	if (worker_state_cell_parse(text, &worker))
-		must(strcmp(worker_state_cell_format(worker).s, text) == 0);
-	if (job_state_cell_parse(text, &job))
-		must(strcmp(job_state_cell_format(job).s, text) == 0);
 	if (role_state_parse(text, &role))
 		must(strcmp(role_state_name(role), text) == 0);
-	if (slots_cell_parse(text, &slots)) {
-		must(slots_cell_parse(slots_cell_format(slots).s, &parsed_slots));
-		must(slots.used == parsed_slots.used && slots.total == parsed_slots.total);
-	}
-	if (array_cell_parse(text, &range)) {
-		must(array_cell_parse(array_cell_format(&range, text).s, &parsed_range));
-		must(memcmp(&range, &parsed_range, sizeof(range)) == 0);
-	}
+	for (size_t i = 0; i < sizeof(views) / sizeof(*views); i++)
+		fuzz_derived_columns(views[i], (uint8_t)text[0] % views[i]->count, text + 1);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct bytes body = bytes_of(data, size);
-	char text[2 * CELL_STRING_MAX] = "";
+	char text[320] = "";
 
 	ROUND_TRIP(worker_admin_request, worker_admin_request, body);
 	ROUND_TRIP(worker_admin_response, worker_admin_response, body);

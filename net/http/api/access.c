@@ -5,6 +5,7 @@
 #include "net/http/api/value.h"
 #include "net/http/builtin/builtin.h"
 #include "net/http/builtin/site.h"
+#include "sched/api/record_columns.h"
 
 static const char *const roles[] = {"viewer", "operator", "admin", NULL};
 
@@ -52,12 +53,9 @@ static void forward_change(struct api_call *call)
 
 /* --- users --- */
 
-static const struct api_field user_fields[] = {
-	FIELD("sessions", INTEGER, "Current logins", .required = true),
-	FIELD("created_at", TIME, "When it was added", .required = true, .column = "created"),
-	{0},
-};
-static const struct api_schema user_schema = {"User", user_fields, &principal_schema};
+static const struct api_field user_fields[] = {USER_COLUMNS(COLUMN_FIELD)};
+static const struct api_schema user_schema = {"User", API_COLUMNS(user_fields, &user_view),
+					      &principal_schema};
 
 const struct api_operation api_user_list = {
 	.id = "listUsers",
@@ -148,13 +146,9 @@ const struct api_operation api_user_remove = {
 
 /* --- tokens --- */
 
-static const struct api_field token_fields[] = {
-	FIELD("creator", STRING, "Who created it"),
-	FIELD("created_at", TIME, "When it was created", .required = true, .column = "created"),
-	FIELD("expires_at", TIME, "Null for never", .column = "expires"),
-	{0},
-};
-static const struct api_schema token_schema = {"Token", token_fields, &principal_schema};
+static const struct api_field token_fields[] = {TOKEN_COLUMNS(COLUMN_FIELD)};
+static const struct api_schema token_schema = {"Token", API_COLUMNS(token_fields, &token_view),
+					       &principal_schema};
 
 const struct api_operation api_token_list = {
 	.id = "listTokens",

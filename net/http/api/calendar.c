@@ -8,34 +8,18 @@
 #include "net/http/api/services.h"
 #include "net/http/api/value.h"
 #include "sched/api/command_job.h"
+#include "sched/api/record_columns.h"
 
 #define ZONE_FILE_MAX (64u << 10) /* the largest in tzdata has 4 KiB */
 
 enum { ACTION_PAUSE = 1 };
 
-static const struct api_field summary_fields[] = {
-	FIELD("cron", STRING, "The schedule", .required = true),
-	FIELD("timezone", STRING, "Of the schedule", .required = true),
-	FIELD("service", STRING, "Null if the entry has its own job file"),
-	FIELD("parameters", MAP, "Values for the job file's parameters", .column = "setting_list"),
-	FIELD("catchup", STRING, "Which missed runs are made up", .required = true,
-	      .choices = catchup_names),
-	FIELD("overlap", BOOL, "It runs even while its previous job is active", .required = true),
-	FIELD("paused", BOOL, "It is paused", .required = true),
-	FIELD("next_at", TIME, "The next run"),
-	FIELD("last_at", TIME, "The last run"),
-	FIELD("last_job", STRING, "The job of the last run", .column = "job"),
-	FIELD("reason", STRING, "Why the last run created no job"),
-	{0},
-};
-static const struct api_schema summary_schema = {"CalendarSummary", summary_fields,
-						 &stored_job_schema};
-
-static const struct api_field entry_fields[] = {
-	FIELD("file", STRING, "Null if the entry runs a service"),
-	{0},
-};
-static const struct api_schema entry_schema = {"CalendarEntry", entry_fields, &summary_schema};
+static const struct api_field calendar_fields[] = {CALENDAR_COLUMNS(COLUMN_FIELD)};
+static const struct api_schema summary_schema = {
+	"CalendarSummary", API_COLUMNS(calendar_fields, &calendar_view), &stored_job_schema};
+static const struct api_schema entry_schema = {
+	"CalendarEntry", API_COLUMNS(calendar_fields, &calendar_view, .parts = PART_JOB_FILE),
+	&summary_schema};
 
 const struct api_operation api_calendar_list = {
 	.id = "listCalendar",

@@ -1,6 +1,5 @@
 /* Operations on the director role: its status, switch-over and the failover drill. */
-#include <stdlib.h>
-
+#include "core/proto/node_columns.h"
 #include "net/http/api/operations.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
@@ -9,60 +8,28 @@
 #define DETAILS_TIMEOUT_MS 1000u
 #define DRILL_TIMEOUT_MS   30000u /* far longer than a failover should take */
 
-/* The wire format of the EPOCH column is GENERATION.TERM. */
-static json_t *generation(json_t *row)
-{
-	return value_from_u64(strtoull(value_string(row, "epoch"), NULL, 10));
-}
+static const struct api_field director_fields[] = {DIRECTOR_COLUMNS(COLUMN_FIELD)};
+static const struct api_schema member_schema = {
+	"StoreMember", API_COLUMNS(director_fields, &director_view, .parent = "members"), NULL};
+static const struct api_schema role_schema = {NULL, API_COLUMNS(director_fields, &director_view),
+					      NULL};
 
-static json_t *term(json_t *row)
-{
-	const char *dot = strchr(value_string(row, "epoch"), '.');
-
-	return value_from_u64(dot ? strtoull(dot + 1, NULL, 10) : 0);
-}
-
-static const struct api_field member_fields[] = {
-	FIELD("id", STRING, "The node id", .required = true, .column = "member"),
-	FIELD("name", STRING, "The node's name"),
-	FIELD("role", STRING, "Its part in the store, such as standby", .required = true),
-	FIELD("votes", BOOL, "It is a voter", .required = true),
-	FIELD("healthy", BOOL, "It is reachable and can write", .required = true),
-	FIELD("position", INTEGER, "The last log entry that it has", .column = "match"),
-	FIELD("lag", INTEGER, "Log entries that it lacks", .column = "behind"),
-	FIELD("last_contact_ms", INTEGER, "Time since it was last heard", .column = "heard_ms"),
-	FIELD("schema_version", INTEGER, "The newest that it supports", .column = "level"),
-	{0},
-};
-static const struct api_schema member_schema = {"StoreMember", member_fields, NULL};
-
-static const struct api_field director_fields[] = {
-	FIELD("state", STRING, "Of the role, such as coupled or no-quorum", .required = true),
-	FIELD("condition", STRING, "As in /v1/health"),
-	FIELD("id", STRING, "The director's node id", .column = "director"),
-	FIELD("name", STRING, "The director's name", .column = "director_name"),
-	FIELD("generation", INTEGER, "Increases with each confirmed loss", .required = true,
-	      .compute = generation),
-	FIELD("term", INTEGER, "Increases with each election", .required = true, .compute = term),
-	FIELD("changed_at", TIME, "When the role last moved", .column = "since"),
-	FIELD("cause", STRING, "Why it moved", .column = "how"),
-	FIELD("previous", STRING, "The previous director's name", .column = "from"),
-	FIELD("outage_ms", INTEGER, "How long there was no director", .column = "took_ms"),
-	FIELD("held", STRING, "Describes a hold for a stopped director"),
-	FIELD("fault_tolerance", STRING, "Describes the failures that the store survives",
-	      .column = "survives"),
-	FIELD("store_id", STRING, "The store's id", .column = "store"),
+static const struct api_field members_fields[] = {
 	FIELD("members", OBJECT, "The store's members", .list = true, .schema = &member_schema),
 	{0},
 };
-static const struct api_schema director_schema = {"Director", director_fields, NULL};
+static const struct api_schema director_schema = {"Director", members_fields, &role_schema};
 
+/* Collect the member of each row in the first. */
 static json_t *read_director(struct bytes body)
 {
-	json_t *director = api_listing_first(body);
+	json_t *rows = api_listing_sources(body, &director_schema), *members = json_array();
+	json_t *director = json_incref(json_array_get(rows, 0));
 
-	if (value_has(director, "member"))
-		json_object_set_new(director, "members", api_listing_rows(body, NULL));
+	for (size_t i = 0; i < json_array_size(rows); i++)
+		json_array_append(members, json_object_get(json_array_get(rows, i), "members"));
+	json_object_set_new(director, "members", members);
+	json_decref(rows);
 	return director;
 }
 
@@ -86,7 +53,7 @@ static void on_details(struct exchange *x, uint32_t tag, const struct rpc_respon
 static void on_local_view(struct api_call *call, struct bytes body)
 {
 	call->result = read_director(body);
-	const struct id director = value_id(call->result, "director");
+	const struct id director = value_id(call->result, "id");
 
 	if (id_is_none(director)) {
 		respond_with_local_view(call->x);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "core/base/text.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
 #include "net/http/api/job_request.h"
 #include "net/http/api/operations.h"
@@ -23,18 +24,14 @@ static json_t *event_id(json_t *row)
 			    value_u64(row, "number", 0));
 }
 
-static const struct api_field event_fields[] = {
+static const struct api_field id_fields[] = {
 	FIELD("id", STRING, "For resuming", .required = true, .compute = event_id),
-	FIELD("time", TIME, "When this scheduler saw it", .required = true, .column = "when"),
-	FIELD("kind", STRING, "started, joined, left, failed, restarted, director, state or event",
-	      .required = true, .column = "what"),
-	FIELD("node", STRING, "The node that it concerns", .column = "name"),
-	FIELD("node_id", STRING, "That node's id", .column = "id"),
-	FIELD("address", STRING, "That node's address"),
-	FIELD("detail", STRING, "For a user event, its name and payload"),
 	{0},
 };
-static const struct api_schema event_schema = {"Event", event_fields, NULL};
+static const struct api_schema id_schema = {NULL, id_fields, NULL};
+static const struct api_field history_fields[] = {HISTORY_COLUMNS(COLUMN_FIELD)};
+static const struct api_schema event_schema = {"Event", API_COLUMNS(history_fields, &history_view),
+					       &id_schema};
 
 /* The last event that the client has. */
 struct position {
@@ -75,7 +72,7 @@ static bool is_at(const json_t *row, const struct position *position)
 static void on_events(struct api_call *call, struct bytes body)
 {
 	struct position *last = call->state;
-	json_t *first = api_listing_first(body);
+	json_t *first = api_listing_source(body, &event_schema);
 	const bool continues = last->number == 0 || is_at(first, last);
 
 	json_decref(first);
@@ -88,7 +85,8 @@ static void on_events(struct api_call *call, struct bytes body)
 		request_events(call->x);
 		return;
 	}
-	json_t *rows = api_listing_rows(body, call->streaming ? NULL : &event_schema);
+	json_t *rows = call->streaming ? api_listing_sources(body, &event_schema)
+				       : api_listing_rows(body, &event_schema);
 
 	if (last->number > 0)
 		json_array_remove(rows, 0);
@@ -235,16 +233,9 @@ static const struct api_field query_fields[] = {
 };
 static const struct api_schema query_schema = {"QueryRequest", query_fields, &send_schema};
 
-static const struct api_field response_fields[] = {
-	FIELD("node", STRING, "The node's name", .required = true),
-	FIELD("node_id", STRING, "Its id", .required = true, .column = "id"),
-	FIELD("code", INTEGER, "0 for success; null if it did not respond"),
-	FIELD("payload", STRING, "Its response", .column = "answer"),
-	FIELD("truncated", BOOL, "The response was too long", .column = "cut"),
-	FIELD("took_us", INTEGER, "Time until the response arrived"),
-	{0},
-};
-static const struct api_schema response_schema = {"QueryResponse", response_fields, NULL};
+static const struct api_field response_fields[] = {QUERY_COLUMNS(COLUMN_FIELD)};
+static const struct api_schema response_schema = {"QueryResponse",
+						  API_COLUMNS(response_fields, &query_view), NULL};
 
 static const struct api_field result_fields[] = {
 	FIELD("nodes", INTEGER, "Nodes that were asked", .required = true),
@@ -261,7 +252,7 @@ static void on_progress(struct api_call *call, struct bytes body)
 		api_fail_bad_response(call);
 		return;
 	}
-	json_t *rows = api_listing_rows(progress.listing, NULL);
+	json_t *rows = api_listing_sources(progress.listing, &response_schema);
 
 	json_array_extend(call->result, rows);
 	json_decref(rows);

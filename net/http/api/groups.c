@@ -6,6 +6,7 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
 #include "net/http/api/value.h"
+#include "sched/api/worker_columns.h"
 
 static const char *const policies[POLICY_COUNT + 1] = {"round-robin", "fixed-priority",
 						       "least-loaded", "affinity"};
@@ -35,18 +36,9 @@ static const struct api_field member_fields[] = {
 static const struct api_schema member_schema = {"GroupMember", member_fields, NULL};
 static const struct api_schema member_request_schema = {"GroupMemberRequest", member_fields, NULL};
 
-static const struct api_field group_fields[] = {
-	FIELD("name", STRING, "Its name", .required = true),
-	FIELD("policy", STRING, "How a worker is chosen", .required = true, .choices = policies),
-	FIELD("constraints", STRING, "The labels that select its workers", .list = true),
-	FIELD("members", OBJECT, "Its listed workers", .list = true, .schema = &member_schema,
-	      .compute = zip_members),
-	FIELD("workers", INTEGER, "Workers that belong to it now", .required = true),
-	FIELD("active_jobs", INTEGER, "Jobs running in it", .required = true, .column = "active"),
-	FIELD("max_active", INTEGER, "The limit on those", .column = "most"),
-	{0},
-};
-static const struct api_schema group_schema = {"Group", group_fields, NULL};
+static const struct api_field group_fields[] = {GROUP_COLUMNS(COLUMN_FIELD)};
+static const struct api_schema group_schema = {"Group", API_COLUMNS(group_fields, &group_view),
+					       NULL};
 
 const struct api_operation api_group_list = {
 	.id = "listGroups",

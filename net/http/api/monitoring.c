@@ -58,7 +58,7 @@ static const struct api_schema target_schema = {"PrometheusTarget", target_field
 
 static void add_target(struct api_call *call, const json_t *member)
 {
-	const json_t *first_role = json_array_get(json_object_get(member, "role_list"), 0);
+	const json_t *first_role = json_array_get(json_object_get(member, "roles"), 0);
 	const char *role = json_is_string(first_role) ? json_string_value(first_role) : "";
 	const char *wanted = value_string(call->input, "role");
 	const char *id = value_string(member, "id");
@@ -79,7 +79,7 @@ static void add_target(struct api_call *call, const json_t *member)
 /* Prometheus does not page, so the response holds all pages. */
 static void on_members(struct api_call *call, struct bytes body)
 {
-	json_t *members = api_listing_rows(body, NULL);
+	json_t *members = api_listing_sources(body, api_member_list.response);
 	json_t *cursor = api_listing_cursor(body);
 
 	for (size_t i = 0; i < json_array_size(members); i++)

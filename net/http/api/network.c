@@ -1,6 +1,7 @@
 /* Operations that describe the network: peer discovery and round-trip estimates. */
 #include <string.h>
 
+#include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
 #include "gossip/vivaldi.h"
 #include "net/http/api/operations.h"
@@ -10,16 +11,9 @@
 
 /* --- discovery --- */
 
-static const struct api_field discovery_fields[] = {
-	FIELD("mechanism", STRING, "Such as static or dns", .required = true),
-	FIELD("target", STRING, "The address, name or service that it queries"),
-	FIELD("state", STRING, "The result of the last attempt", .required = true),
-	FIELD(DISCOVERY_COLUMN_LAST_RESPONSE_MS, INTEGER, "Time since it responded"),
-	FIELD(DISCOVERY_COLUMN_NEXT_ATTEMPT_MS, INTEGER, "Time until the next attempt"),
-	FIELD("error", STRING, "Why the last attempt failed"),
-	{0},
-};
-static const struct api_schema discovery_schema = {"DiscoveryTarget", discovery_fields, NULL};
+static const struct api_field discovery_fields[] = {DISCOVERY_COLUMNS(COLUMN_FIELD)};
+static const struct api_schema discovery_schema = {
+	"DiscoveryTarget", API_COLUMNS(discovery_fields, &discovery_view), NULL};
 
 const struct api_operation api_discovery = {
 	.id = "listDiscovery",
@@ -113,7 +107,7 @@ static bool check_endpoints(struct api_call *call)
 static void on_members(struct api_call *call, struct bytes body)
 {
 	const struct estimate *estimate = call->state;
-	json_t *members = api_listing_rows(body, NULL);
+	json_t *members = api_listing_sources(body, api_member_list.response);
 	json_t *cursor = api_listing_cursor(body);
 
 	for (size_t i = 0; i < json_array_size(members); i++)

@@ -6,13 +6,14 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
 #include "net/http/api/value.h"
+#include "sched/api/record_columns.h"
 #include "sched/api/services.h"
 #include "sched/job/job_file.h"
 
 static const struct api_field stored_fields[] = {
 	FIELD("name", STRING, "Its name", .required = true),
-	FIELD("updated_at", TIME, "When it was last stored", .required = true, .column = "put"),
-	FIELD("user", STRING, "The owner; null for a local user", .column = "owner"),
+	FIELD("updated_at", TIME, "When it was last stored", .required = true),
+	FIELD("user", STRING, "The owner; null for a local user"),
 	FIELD("uid", INTEGER, "Identifies a local user"),
 	{0},
 };
@@ -62,14 +63,9 @@ void services_put(struct api_call *call, enum err encoded)
 	api_rpc(call, call->operation->rpc, encoded, on_stored);
 }
 
-static const struct api_field summary_fields[] = {
-	FIELD("step_count", INTEGER, "Null if this version cannot read the file",
-	      .column = "steps"),
-	FIELD("parameters", STRING, "Their names", .list = true, .column = "parameter_names"),
-	{0},
-};
-static const struct api_schema summary_schema = {"ServiceSummary", summary_fields,
-						 &stored_job_schema};
+static const struct api_field summary_fields[] = {SERVICE_COLUMNS(COLUMN_FIELD)};
+static const struct api_schema summary_schema = {
+	"ServiceSummary", API_COLUMNS(summary_fields, &service_view), &stored_job_schema};
 
 const struct api_operation api_service_list = {
 	.id = "listServices",
@@ -139,9 +135,9 @@ static void on_service(struct api_call *call, struct bytes body)
 		return;
 	}
 	json_t *source = json_pack(
-		"{s:s,s:s,s:o,s:o,s:o}", "name", call->name, "put", text_time(service.updated_us).s,
-		"owner", value_from_string(service.owner), "uid", value_from_u64(service.uid),
-		"file", value_from_bytes(service.text));
+		"{s:s,s:s,s:o,s:o,s:o}", "name", call->name, "updated_at",
+		text_time(service.updated_us).s, "user", value_from_string(service.owner), "uid",
+		value_from_u64(service.uid), "file", value_from_bytes(service.text));
 
 	describe_file(service.text, source);
 	api_respond(call, source);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "core/base/text.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
 #include "core/proto/status_values.h"
 #include "net/http/api/operations.h"
@@ -12,22 +13,15 @@
 
 #define STATUS_TIMEOUT_MS 6000u /* long enough to detect a dead node */
 
-static const struct api_field replica_fields[] = {
+static const struct api_field node_fields[] = {
 	FIELD("node", STRING, "The scheduler's name", .required = true),
 	FIELD("error", STRING, "Why it gave no status; the other fields are then null"),
-	FIELD("side", STRING, "More than one side means a split brain"),
-	FIELD("director", STRING, "The director of that side"),
-	FIELD("director_since", TIME, "When it took the role", .column = "since"),
-	FIELD("waiting", INTEGER, "Waiting jobs"),
-	FIELD("running", INTEGER, "Running jobs"),
-	FIELD("ended", INTEGER, "Ended jobs"),
-	FIELD("last_entry", INTEGER, "The last committed log entry"),
-	FIELD("changed_at", TIME, "When the state last changed", .column = "changed"),
-	FIELD("store_id", STRING, "The store's id", .column = "store"),
-	FIELD("generation", INTEGER, "Increases with each confirmed loss"),
 	{0},
 };
-static const struct api_schema replica_schema = {"Replica", replica_fields, NULL};
+static const struct api_schema node_schema = {NULL, node_fields, NULL};
+static const struct api_field replica_fields[] = {REPLICA_COLUMNS(COLUMN_FIELD)};
+static const struct api_schema replica_schema = {
+	"Replica", API_COLUMNS(replica_fields, &replica_view), &node_schema};
 
 /* Takes the reference to `source`. */
 static json_t *render_replica(json_t *source)
@@ -51,8 +45,9 @@ static void on_replica(struct exchange *x, uint32_t index, const struct rpc_resp
 	uint32_t *pending = call->state;
 
 	if (response->code == EXIT_OK)
-		json_array_set_new(call->result, index,
-				   render_replica(api_listing_first(response->body)));
+		json_array_set_new(
+			call->result, index,
+			render_replica(api_listing_source(response->body, &replica_schema)));
 	else
 		json_object_set_new(json_array_get(call->result, index), "error",
 				    value_from_bytes(response->error));
@@ -64,7 +59,7 @@ static void on_replica(struct exchange *x, uint32_t index, const struct rpc_resp
 static void on_schedulers(struct api_call *call, struct bytes body)
 {
 	uint32_t *pending = api_state_new(call, sizeof(*pending), NULL);
-	json_t *members = api_listing_rows(body, NULL);
+	json_t *members = api_listing_sources(body, api_member_list.response);
 
 	call->result = json_array();
 	for (size_t i = 0; i < json_array_size(members); i++) {

@@ -1,42 +1,17 @@
 /* Operations on workers. */
 #include "sched/api/workers.h"
 
+#include "net/http/api/jobs.h"
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
+#include "net/http/api/render.h"
 #include "net/http/api/value.h"
+#include "sched/api/worker_columns.h"
 #include "sched/proto/held_results.h"
 
-static json_t *kind_counts(json_t *row)
-{
-	return value_from_comma_list(value_bytes(row, "kinds"));
-}
-
-static const struct api_field worker_fields[] = {
-	FIELD("id", STRING, "The node id", .required = true),
-	FIELD("name", STRING, "The node's name", .required = true),
-	FIELD("address", STRING, "Its private address"),
-	FIELD("state", STRING, "connected, disconnected, incompatible, unhealthy or draining",
-	      .required = true, .column = "status"),
-	FIELD("enabled", BOOL, "It has not been disabled", .required = true),
-	FIELD("drained", BOOL, "It is draining and has no jobs left", .required = true),
-	FIELD("slots_used", INTEGER, "Slots in use", .required = true),
-	FIELD("slots_total", INTEGER, "Slots offered", .required = true),
-	FIELD("jobs", INTEGER, "Jobs assigned to it", .required = true),
-	FIELD("kinds", COUNT_MAP, "The number of its jobs of each kind", .compute = kind_counts),
-	FIELD("cpu_percent_reserved", INTEGER, "100 per core"),
-	FIELD("cpu_percent_total", INTEGER, "Including overcommit"),
-	FIELD("memory_bytes_reserved", INTEGER, "By its jobs"),
-	FIELD("memory_bytes_total", INTEGER, "Including overcommit"),
-	FIELD("resources_reserved", COUNT_MAP, "Units of each named resource in use"),
-	FIELD("resources_total", COUNT_MAP, "Units of each named resource offered"),
-	FIELD("last_contact_ms", INTEGER, "Time since the director last heard from it"),
-	FIELD("lease_remaining_ms", INTEGER, "Time until its jobs count as lost"),
-	FIELD("version", STRING, "Its version"),
-	FIELD("reason", STRING, "Explains the state", .column = "why"),
-	FIELD("gossip_state", STRING, "alive, dead or left", .required = true, .column = "gossip"),
-	{0},
-};
-static const struct api_schema worker_schema = {"Worker", worker_fields, NULL};
+static const struct api_field worker_fields[] = {WORKER_COLUMNS(COLUMN_FIELD)};
+static const struct api_schema worker_schema = {"Worker", API_COLUMNS(worker_fields, &worker_view),
+						NULL};
 
 const struct api_operation api_worker_list = {
 	.id = "listWorkers",
@@ -63,6 +38,38 @@ const struct api_operation api_worker_get = {
 	.rpc = RPC_WORKERS,
 	.response = &worker_schema,
 };
+
+/* --- placement --- */
+
+static const struct api_schema candidate_schema = {
+	"Candidate", API_COLUMNS(worker_fields, &candidate_view, .parts = PART_CANDIDATE), NULL};
+
+static const struct api_field placement_fields[] = {
+	FIELD("summary", STRING, "The answer in words"),
+	FIELD("workers", OBJECT, "Those that fit come first", .list = true,
+	      .schema = &candidate_schema),
+	FIELD("next_cursor", STRING, "The `cursor` for more workers"),
+	{0},
+};
+const struct api_schema placement_schema = {"Placement", placement_fields, NULL};
+
+static void on_placement(struct api_call *call, struct bytes body)
+{
+	json_t *first = api_listing_source(body, &candidate_schema);
+
+	api_respond(call,
+		    json_pack("{s:s,s:o*,s:o*}", "summary", value_string(first, "summary"),
+			      "workers",
+			      value_has(first, "id") ? api_listing_sources(body, &candidate_schema)
+						     : NULL,
+			      "next_cursor", api_listing_cursor(body)));
+	json_decref(first);
+}
+
+void jobs_explain_placement(struct api_call *call, enum err encoded)
+{
+	page_request(call, encoded, page_query(call, API_PAGE_MAX), on_placement);
+}
 
 /* --- actions --- */
 

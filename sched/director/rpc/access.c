@@ -7,6 +7,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/api/access.h"
+#include "sched/api/record_columns.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 
@@ -38,6 +39,28 @@ static struct token_list list_tokens(const struct director *d, bool sessions)
 	return list;
 }
 
+struct user_row {
+	const struct user_cursor *cursor;
+	uint32_t session_count;
+};
+
+static struct listing_cell user_cell(struct buffer *scratch, const void *data, uint32_t column)
+{
+	const struct user_row *row = data;
+
+	switch ((enum user_column)column) {
+	case USER_NAME:
+		return cell_text(scratch, row->cursor->name);
+	case USER_ROLE:
+		return cell_text(scratch, access_role_name(row->cursor->user.role));
+	case USER_SESSIONS:
+		return cell_number(row->session_count);
+	case USER_CREATED:
+		return cell_time(row->cursor->user.created_us);
+	}
+	return cell_nil();
+}
+
 void rpc_handle_user_list(struct director *d, const struct rpc_request *request,
 			  const struct reply_target *reply, struct outbox *outbox)
 {
@@ -45,21 +68,36 @@ void rpc_handle_user_list(struct director *d, const struct rpc_request *request,
 	struct listing_builder listing;
 	uint32_t next = 0;
 
-	(void)request;
-	listing_init(&listing, user_list_columns, FRAME_MAX / 2);
+	listing_init_view(&listing, &user_view, request, FRAME_MAX / 2);
 	for (struct user_cursor c = {0}; user_cursor_next(d->map, &c);) {
 		uint32_t count = 0;
 
 		for (; next < sessions.count && strcmp(sessions.items[next].name, c.name) <= 0;
 		     next++)
 			count += sessions.items[next].password_us == c.user.password_us;
-		listing_text(&listing, c.name);
-		listing_text(&listing, access_role_name(c.user.role));
-		listing_u64(&listing, count);
-		listing_text(&listing, text_time(c.user.created_us).s);
+		listing_add_row(&listing, user_cell, &(struct user_row){&c, count});
 	}
 	free(sessions.items);
 	reply_listing(d, reply, &listing, outbox);
+}
+
+static struct listing_cell token_cell(struct buffer *scratch, const void *data, uint32_t column)
+{
+	const struct token_record *token = data;
+
+	switch ((enum token_column)column) {
+	case TOKEN_NAME:
+		return cell_text(scratch, token->name);
+	case TOKEN_ROLE:
+		return cell_text(scratch, access_role_name(token->role));
+	case TOKEN_CREATOR:
+		return cell_text(scratch, token->creator);
+	case TOKEN_CREATED:
+		return cell_time(token->created_us);
+	case TOKEN_EXPIRES:
+		return cell_time(token->expires_us);
+	}
+	return cell_nil();
 }
 
 void rpc_handle_token_list(struct director *d, const struct rpc_request *request,
@@ -68,20 +106,9 @@ void rpc_handle_token_list(struct director *d, const struct rpc_request *request
 	struct token_list tokens = list_tokens(d, false);
 	struct listing_builder listing;
 
-	(void)request;
-	listing_init(&listing, token_list_columns, FRAME_MAX / 2);
-	for (uint32_t i = 0; i < tokens.count; i++) {
-		const struct token_record *token = &tokens.items[i];
-
-		listing_text(&listing, token->name);
-		listing_text(&listing, access_role_name(token->role));
-		listing_text(&listing, text_time(token->created_us).s);
-		if (token->expires_us)
-			listing_text(&listing, text_time(token->expires_us).s);
-		else
-			listing_nil(&listing);
-		listing_text(&listing, token->creator);
-	}
+	listing_init_view(&listing, &token_view, request, FRAME_MAX / 2);
+	for (uint32_t i = 0; i < tokens.count; i++)
+		listing_add_row(&listing, token_cell, &tokens.items[i]);
 	free(tokens.items);
 	reply_listing(d, reply, &listing, outbox);
 }

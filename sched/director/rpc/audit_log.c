@@ -4,13 +4,11 @@
 #include <stdlib.h>
 
 #include "core/base/grow.h"
-#include "core/base/text.h"
 #include "sched/api/audit.h"
-#include "sched/api/columns.h"
+#include "sched/api/record_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/model/audit.h"
-#include "sched/director/rpc/cells.h"
 #include "sched/director/rpc/paging.h"
 
 struct stamped_record {
@@ -18,23 +16,42 @@ struct stamped_record {
 	struct bytes value;
 };
 
+struct audit_row {
+	uint64_t stamp_us;
+	struct audit_record record;
+};
+
+static struct listing_cell audit_cell(struct buffer *scratch, const void *data, uint32_t column)
+{
+	const struct audit_row *row = data;
+
+	switch ((enum audit_column)column) {
+	case AUDIT_TIME:
+		return cell_time(row->stamp_us);
+	case AUDIT_PRINCIPAL:
+		return cell_optional_text(scratch, row->record.owner);
+	case AUDIT_UID:
+		return cell_number(row->record.uid);
+	case AUDIT_NODE:
+		return cell_text(scratch, id_text(row->record.node).s);
+	case AUDIT_ACTION:
+		return cell_text(scratch, row->record.action);
+	case AUDIT_DETAIL:
+		return cell_text(scratch, row->record.text);
+	}
+	return cell_nil();
+}
+
 static void offer_record(struct listing_page *page, const struct stamped_record *stamped)
 {
 	const uint64_t key = htobe64(~stamped->stamp_us); /* newest first */
-	struct listing_builder *listing = &page->listing;
-	struct audit_record record;
+	struct audit_row row = {.stamp_us = stamped->stamp_us};
 
-	if (!listing_query_matches_time(&page->query, stamped->stamp_us) ||
-	    audit_record_decode(stamped->value, &record) != OK ||
-	    !listing_query_matches_user(&page->query, record.owner, record.uid) ||
-	    !listing_page_offer(page, bytes_of(&key, sizeof(key))))
-		return;
-	listing_text(listing, text_time(stamped->stamp_us).s);
-	listing_u64(listing, record.uid);
-	listing_text(listing, id_text(record.node).s);
-	listing_text(listing, record.action);
-	listing_text(listing, record.text);
-	rpc_cell_optional_text(listing, record.owner);
+	if (listing_query_matches_time(&page->query, row.stamp_us) &&
+	    audit_record_decode(stamped->value, &row.record) == OK &&
+	    listing_query_matches_user(&page->query, row.record.owner, row.record.uid) &&
+	    listing_page_offer(page, bytes_of(&key, sizeof(key))))
+		listing_add_row(&page->listing, audit_cell, &row);
 }
 
 /* The map iterates only forwards. A full scan is cheap because eviction bounds the log. */
@@ -63,7 +80,7 @@ void rpc_handle_audit(struct director *d, const struct rpc_request *request,
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}
-	if (!rpc_page_begin(d, &page, request, audit_columns, reply, outbox))
+	if (!rpc_page_begin_view(d, &page, request, &audit_view, reply, outbox))
 		return;
 	if (args.limit && args.limit < page.row_limit)
 		page.row_limit = args.limit;

@@ -196,7 +196,7 @@ void rpc_handle_calendar_show(struct director *d, const struct rpc_request *requ
 	}
 	const struct next_run *item = next_runs_find(&d->next_runs, bytes_str(name));
 	if (item)
-		rpc_show_calendar_entry(d, item, reply, outbox);
+		rpc_show_calendar_entry(d, request, item, reply, outbox);
 	else
 		refuse_not_found(d, name, reply, outbox);
 }

@@ -3,42 +3,93 @@
 
 #include <inttypes.h>
 
-#include "core/base/text.h"
-#include "sched/api/columns.h"
+#include "sched/api/record_columns.h"
 #include "sched/auth/redact.h"
 #include "sched/calendar/civil.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/services/calendar_records.h"
-#include "sched/director/rpc/cells.h"
 #include "sched/director/rpc/paging.h"
 
 /* For example `2026-12-18 02:30:00 +0100`. */
-static void add_local_time_cell(struct listing_builder *listing, int64_t unix_s,
-				const struct time_zone *zone)
+static struct listing_cell local_time_cell(struct buffer *scratch, int64_t unix_s,
+					   const struct time_zone *zone)
 {
 	int32_t offset = timezone_span(zone, unix_s).offset,
 		minutes = (offset < 0 ? -offset : offset) / 60;
 	int64_t local = unix_s + offset, day = local / DAY_SECONDS, of_day = local % DAY_SECONDS;
 	struct civil_date date = civil_from_days(day);
 
-	listing_format(listing, "%" PRId64 "-%02u-%02u %02d:%02d:%02d %c%02d%02d", date.year,
-		       date.month, date.day, (int)(of_day / 3600), (int)(of_day / 60 % 60),
-		       (int)(of_day % 60), offset < 0 ? '-' : '+', minutes / 60, minutes % 60);
+	return cell_format(scratch, "%" PRId64 "-%02u-%02u %02d:%02d:%02d %c%02d%02d", date.year,
+			   date.month, date.day, (int)(of_day / 3600), (int)(of_day / 60 % 60),
+			   (int)(of_day % 60), offset < 0 ? '-' : '+', minutes / 60, minutes % 60);
 }
 
-static bool has_fired(const struct fired_record *fired)
-{
-	return !id_is_none(fired->job) || fired->reason[0];
-}
+struct calendar_row {
+	const struct next_run *item;
+	const struct time_zone *zone;
+	struct calendar_record record;
+	struct fired_record fired;
+	bool with_file;
+};
 
-static void add_entry_data(struct listing_builder *listing, const struct next_run *item,
-			   const struct calendar_record *record, const struct fired_record *fired)
+static struct listing_cell calendar_cell(struct buffer *scratch, const void *data, uint32_t column)
 {
-	rpc_cell_time(listing, item->paused ? 0 : (uint64_t)item->next_s * CALENDAR_SECOND_US);
-	rpc_cell_time(listing, has_fired(fired) ? (uint64_t)fired->time_s * CALENDAR_SECOND_US : 0);
-	rpc_cell_optional_text(listing, record->service);
-	rpc_cell_strings(listing, record->settings);
+	const struct calendar_row *row = data;
+	const struct next_run *item = row->item;
+	const struct calendar_record *record = &row->record;
+	const struct fired_record *fired = &row->fired;
+	const bool has_fired = !id_is_none(fired->job) || fired->reason[0];
+
+	switch ((enum calendar_column)column) {
+	case CALENDAR_NAME:
+		return cell_text(scratch, item->name);
+	case CALENDAR_NEXT_TEXT:
+		return item->paused ? cell_text(scratch, "paused")
+				    : local_time_cell(scratch, item->next_s, row->zone);
+	case CALENDAR_LAST_TEXT:
+		return has_fired ? local_time_cell(scratch, fired->time_s, row->zone) : cell_nil();
+	case CALENDAR_CRON:
+		return cell_text(scratch, record->cron);
+	case CALENDAR_TIMEZONE:
+		return cell_text(scratch, record->zone_name);
+	case CALENDAR_RUNS:
+		return record->service[0] ? cell_format(scratch, "service:%s", record->service)
+					  : cell_text(scratch, "a job file");
+	case CALENDAR_SERVICE:
+		return cell_optional_text(scratch, record->service);
+	case CALENDAR_SETTINGS_TEXT:
+		return cell_append_strings(scratch, " ", record->settings);
+	case CALENDAR_SETTINGS:
+		return cell_strings(scratch, record->settings);
+	case CALENDAR_CATCHUP:
+		return cell_text(scratch, catchup_names[record->catchup]);
+	case CALENDAR_OVERLAP:
+		return cell_bool(!record->no_overlap);
+	case CALENDAR_PAUSED:
+		return cell_bool(record->paused);
+	case CALENDAR_NEXT:
+		return cell_if(!item->paused,
+			       cell_time((uint64_t)item->next_s * CALENDAR_SECOND_US));
+	case CALENDAR_LAST:
+		return cell_if(has_fired, cell_time((uint64_t)fired->time_s * CALENDAR_SECOND_US));
+	case CALENDAR_LAST_JOB:
+		return cell_id(scratch, fired->job);
+	case CALENDAR_REASON:
+		return cell_text(scratch, fired->reason);
+	case CALENDAR_UPDATED:
+		return cell_time(record->updated_us);
+	case CALENDAR_UID:
+		return cell_number(record->uid);
+	case CALENDAR_OWNER:
+		return cell_optional_text(scratch, record->owner);
+	case CALENDAR_FILE:
+		if (row->with_file && record->text.len)
+			return cell_format(scratch, "%.*s", (int)record->text.len,
+					   (const char *)record->text.data);
+		break;
+	}
+	return cell_nil();
 }
 
 /* Hide the parameter values and the environment. The record then borrows d->scratch.record. */
@@ -55,46 +106,16 @@ static void add_entry_row(struct director *d, const struct principal *caller,
 			  struct listing_builder *listing, const struct next_run *item,
 			  bool with_file)
 {
-	const struct time_zone *zone = &d->next_runs.zones[item->zone_index].zone;
-	struct fired_record fired = {0};
-	struct calendar_record record;
+	struct calendar_row row = {.item = item,
+				   .zone = &d->next_runs.zones[item->zone_index].zone,
+				   .with_file = with_file};
 
-	if (!calendar_records_read(d, item->name, &record))
+	if (!calendar_records_read(d, item->name, &row.record))
 		return;
-	if (!principal_may_manage(caller, record.uid, record.owner))
-		redact_entry(d, &record, with_file);
-	(void)calendar_records_read_fired(d, item->name, &fired);
-	listing_text(listing, item->name);
-	if (item->paused)
-		listing_text(listing, "paused");
-	else
-		add_local_time_cell(listing, item->next_s, zone);
-	if (!has_fired(&fired))
-		listing_nil(listing);
-	else
-		add_local_time_cell(listing, fired.time_s, zone);
-	listing_text(listing, record.cron);
-	listing_text(listing, record.zone_name);
-	if (record.service[0])
-		listing_format(listing, "service:%s", record.service);
-	else
-		listing_text(listing, "a job file");
-	listing_text(listing, fired.reason);
-	rpc_cell_id(listing, fired.job);
-	rpc_cell_joined(listing, record.settings);
-	listing_text(listing, catchup_names[record.catchup]);
-	listing_bool(listing, !record.no_overlap);
-	listing_bool(listing, record.paused);
-	listing_text(listing, text_time(record.updated_us).s);
-	listing_u64(listing, record.uid);
-	rpc_cell_optional_text(listing, record.owner);
-	if (with_file && record.text.len)
-		listing_format(listing, "%.*s", (int)record.text.len,
-			       (const char *)record.text.data);
-	else
-		listing_nil(listing);
-	if (listing->data_column_count)
-		add_entry_data(listing, item, &record, &fired);
+	if (!principal_may_manage(caller, row.record.uid, row.record.owner))
+		redact_entry(d, &row.record, with_file);
+	(void)calendar_records_read_fired(d, item->name, &row.fired);
+	listing_add_row(listing, calendar_cell, &row);
 }
 
 void rpc_list_calendar(struct director *d, const struct rpc_request *request,
@@ -102,10 +123,8 @@ void rpc_list_calendar(struct director *d, const struct rpc_request *request,
 {
 	struct listing_page page;
 
-	if (!rpc_page_begin(d, &page, request, calendar_columns, reply, outbox))
+	if (!rpc_page_begin_view(d, &page, request, &calendar_view, reply, outbox))
 		return;
-	if (page.has_query)
-		listing_add_data_columns(&page.listing, calendar_data_columns);
 	for (uint32_t i = 0; i < d->next_runs.count; i++) {
 		const struct next_run *item = &d->next_runs.slots[d->next_runs.by_name[i]];
 
@@ -115,13 +134,13 @@ void rpc_list_calendar(struct director *d, const struct rpc_request *request,
 	reply_listing(d, reply, &page.listing, outbox);
 }
 
-void rpc_show_calendar_entry(struct director *d, const struct next_run *item,
-			     const struct reply_target *reply, struct outbox *outbox)
+void rpc_show_calendar_entry(struct director *d, const struct rpc_request *request,
+			     const struct next_run *item, const struct reply_target *reply,
+			     struct outbox *outbox)
 {
 	struct listing_builder listing;
 
-	listing_init(&listing, calendar_columns, FRAME_MAX / 2);
-	listing_add_data_columns(&listing, calendar_data_columns);
+	listing_init_view(&listing, &calendar_view, request, FRAME_MAX / 2);
 	add_entry_row(d, &reply->caller, &listing, item, true);
 	reply_listing(d, reply, &listing, outbox);
 }

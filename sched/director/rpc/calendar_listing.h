@@ -9,7 +9,8 @@
 rpc_handler rpc_list_calendar;
 
 /* Respond with one entry and its job file. */
-void rpc_show_calendar_entry(struct director *d, const struct next_run *item,
-			     const struct reply_target *reply, struct outbox *outbox);
+void rpc_show_calendar_entry(struct director *d, const struct rpc_request *request,
+			     const struct next_run *item, const struct reply_target *reply,
+			     struct outbox *outbox);
 
 #endif

@@ -32,8 +32,7 @@ static void handle_job_stats(struct director *d, const struct rpc_request *reque
 {
 	struct listing_builder listing;
 
-	(void)request;
-	job_stats_listing(&d->job_stats, &d->jobs, &listing);
+	job_stats_listing(&d->job_stats, &d->jobs, request, &listing);
 	reply_listing(d, reply, &listing, outbox);
 }
 

@@ -4,99 +4,22 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "sched/api/columns.h"
+#include "core/proto/listing_query.h"
 #include "sched/api/jobs.h"
+#include "sched/api/worker_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/jobs/assign.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/wait_reason.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
-#include "sched/director/rpc/cells.h"
-#include "sched/director/rpc/paging.h"
-#include "sched/director/rpc/resource_cells.h"
+#include "sched/director/rpc/worker_listing.h"
 
 /* Room to name one parallel step with its worker, and to count the rest. */
 #define STEP_TEXT_MAX (STEP_LABEL_MAX + NAME_MAX_LEN + 64u)
 /* Every row repeats the summary, and a full page must fit in a frame. */
 #define SUMMARY_TEXT_MAX 512u
-
-static bool may_start(const struct director *d, const struct placement_requirements *requirements)
-{
-	return failover_may_assign(d) && !worker_group_is_full(requirements->group) &&
-	       !worker_group_is_full(d->workers.groups[0]);
-}
-
-static void add_candidate_cells(struct director *d, struct listing_builder *listing,
-				const struct placement_requirements *requirements,
-				const struct worker_entry *worker, bool next, bool fits)
-{
-	const struct group_member *member =
-		worker_group_find_member(&d->workers, requirements->group, worker);
-	char name[NAME_MAX_LEN + 1], reason[PLACEMENT_REASON_MAX];
-
-	placement_reject_reason(&d->workers, worker, requirements, reason);
-	listing_text(listing, worker_entry_name(worker, name));
-	listing_text(listing, next ? "next" : reason[0] ? "no" : "yes");
-	listing_text(listing, reason);
-	rpc_cell_slots(listing, worker);
-	listing_format(listing, "%u%%", worker_entry_load(worker) / 10);
-	if (member)
-		listing_u64(listing, member->priority);
-	else
-		listing_nil(listing);
-	listing_text(listing, id_text(worker->id).s);
-	rpc_cell_worker_state(d, listing, worker);
-	listing_bool(listing, fits);
-	/* A worker that stopped with jobs running is expected back until its lease is over. */
-	const bool has_left = worker_entry_has_left(worker) &&
-			      (worker->used_slots == 0 || worker->absence.since_us != 0);
-	listing_bool(listing, has_left || worker_table_is_replaced(&d->workers, worker));
-	resource_cells_worker(d, listing, worker);
-	rpc_cell_slot_counts(listing, worker);
-	listing_u64(listing, worker_entry_load(worker) / 10);
-	resource_cells_worker_data(listing, worker);
-}
-
-void rpc_list_candidates(struct director *d, const struct rpc_request *request,
-			 const struct placement_requirements *requirements, const char *summary,
-			 const struct reply_target *reply, struct outbox *outbox)
-{
-	const struct worker_entry *next =
-		may_start(d, requirements) ? placement_select(&d->workers, requirements) : NULL;
-	struct listing_page page;
-
-	if (!rpc_page_begin(d, &page, request, placement_columns, reply, outbox))
-		return;
-	/* The first page of a plan has no query, but needs a cursor. */
-	page.listing.paged = true;
-	if (!page.has_query)
-		page.row_limit = JOB_LISTING_ROWS_MAX;
-	listing_add_data_columns(&page.listing, placement_data_columns);
-	/* Two passes over the table: the workers that fit, then the rest. */
-	for (uint32_t i = 0; i < 2 * d->workers.count && !listing_page_has_ended(&page); i++) {
-		const struct worker_entry *worker = d->workers.entries[i % d->workers.count];
-		enum placement_reject rejection =
-			placement_check(&d->workers, worker, requirements);
-		bool fits = placement_is_eligible(rejection);
-		uint8_t key[1 + sizeof(worker->id)] = {!fits};
-
-		memcpy(key + 1, &worker->id, sizeof(worker->id));
-		if (!worker_entry_is_listed(worker) || fits != (i < d->workers.count) ||
-		    !listing_page_offer(&page, bytes_of(key, sizeof(key))))
-			continue;
-		listing_text(&page.listing, summary);
-		add_candidate_cells(d, &page.listing, requirements, worker, worker == next, fits);
-	}
-	if (page.listing.row_count == 0 && !page.query.cursor[0]) {
-		listing_text(&page.listing, summary);
-		for (uint32_t i = 1; i < page.listing.column_count; i++)
-			listing_nil(&page.listing);
-	}
-	reply_listing(d, reply, &page.listing, outbox);
-}
 
 void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 		     const struct reply_target *reply, struct outbox *outbox)
@@ -105,7 +28,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 		summary[REASON_TEXT_MAX + NAME_MAX_LEN + 32];
 	struct job_entry entry = {0};
 	const char *refusal;
-	struct worker_entry *worker;
+	const struct worker_entry *worker;
 	struct submit_request submit;
 	struct placement_requirements requirements;
 	struct job job;
@@ -128,7 +51,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	job = (struct job){.spec = submit.spec, .uid = request->uid};
 	entry.flow = job_index_ref_flow(&d->jobs, &job);
 	requirements = assign_requirements(d, &entry, &submit.spec);
-	worker = may_start(d, &requirements) ? placement_select(&d->workers, &requirements) : NULL;
+	worker = rpc_next_worker(d, &requirements);
 	if (worker)
 		snprintf(summary, sizeof(summary), "it would run on %s%s%s",
 			 worker_entry_name(worker, name),
@@ -209,6 +132,7 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 			    const struct reply_target *reply, struct outbox *outbox)
 {
 	char prefix[JOB_REF_LEN + 1], summary[SUMMARY_TEXT_MAX];
+	const char *const columns[] = {worker_columns[CANDIDATE_ANSWER].name, NULL};
 	const struct job_entry *waiting;
 	struct job_entry *entry;
 	struct listing_builder listing;
@@ -233,7 +157,7 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 		rpc_list_candidates(d, request, &requirements, summary, reply, outbox);
 		return;
 	}
-	listing_init(&listing, explanation_columns, FRAME_MAX / 2);
+	listing_init(&listing, columns, FRAME_MAX / 2);
 	listing.paged = true;
 	listing_text(&listing, summary);
 	reply_listing(d, reply, &listing, outbox);

@@ -4,14 +4,7 @@
 #ifndef SCHED_DIRECTOR_RPC_EXPLAIN_H
 #define SCHED_DIRECTOR_RPC_EXPLAIN_H
 
-#include "sched/director/placement/placement.h"
 #include "sched/director/rpc/handler.h"
-
-/* Respond with one row per worker, starting with those that could run the job now or later.
- * Every row repeats `summary`; without workers there is one row with only that. */
-void rpc_list_candidates(struct director *d, const struct rpc_request *request,
-			 const struct placement_requirements *requirements, const char *summary,
-			 const struct reply_target *reply, struct outbox *outbox);
 
 /* RPC_PLAN: where a job would run if it were next in the queue. */
 rpc_handler rpc_handle_plan;

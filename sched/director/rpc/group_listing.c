@@ -4,14 +4,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "sched/api/columns.h"
 #include "sched/api/groups.h"
+#include "sched/api/worker_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
-#include "sched/director/rpc/cells.h"
-#include "sched/director/rpc/explain.h"
 #include "sched/director/rpc/paging.h"
+#include "sched/director/rpc/worker_listing.h"
 
 /* Returns the number of members. `u` then yields the name and the priority of each. */
 static uint32_t read_members(const struct group_record *record, struct unpack *u)
@@ -21,63 +20,82 @@ static uint32_t read_members(const struct group_record *record, struct unpack *u
 }
 
 /* The group's constraints, then its members as NAME:PRIORITY. */
-static void add_members_cell(struct listing_builder *listing, const struct group_record *record)
+static struct listing_cell members_text_cell(struct buffer *scratch,
+					     const struct group_record *record)
 {
-	char priority[16];
-	struct buffer text;
+	struct listing_cell cell = cell_append_strings(scratch, ",", record->constraints);
 	struct unpack u;
 
-	buffer_init(&text, FRAME_MAX);
-	rpc_text_append_strings(&text, ",", record->constraints);
 	for (uint32_t count = read_members(record, &u); count > 0; count--) {
-		rpc_text_append(&text, ",", unpack_text(&u, NAME_MAX_LEN));
-		snprintf(priority, sizeof(priority), "%" PRIu32, unpack_u32(&u));
-		rpc_text_append(&text, ":", bytes_str(priority));
+		cell_append(scratch, ",", unpack_text(&u, NAME_MAX_LEN));
+		cell = cell_format(scratch, ":%" PRIu32, unpack_u32(&u));
 	}
-	listing_bytes(listing, buffer_bytes(&text));
-	buffer_fini(&text);
+	return cell;
 }
 
-static void add_group_data(struct listing_builder *listing, const struct group_record *record)
+/* The list of the members' names, or of their priorities. */
+static struct listing_cell members_cell(struct buffer *scratch, const struct group_record *record,
+					bool names)
 {
-	struct unpack names;
-	const uint32_t count = read_members(record, &names);
-	struct unpack priorities = names;
+	struct listing_cell list = cell_list();
+	struct unpack u;
 
-	rpc_cell_strings(listing, record->constraints);
-	listing_list(listing, count);
-	for (uint32_t i = 0; i < count; i++) {
-		listing_bytes(listing, unpack_text(&names, NAME_MAX_LEN));
-		unpack_skip(&names, 1);
+	for (uint32_t count = read_members(record, &u); count > 0; count--) {
+		const struct bytes name = unpack_text(&u, NAME_MAX_LEN);
+		const uint32_t priority = unpack_u32(&u);
+
+		if (names)
+			cell_list_add_text(scratch, &list, name);
+		else
+			cell_list_add_number(scratch, &list, priority);
 	}
-	listing_list(listing, count);
-	for (uint32_t i = 0; i < count; i++) {
-		unpack_skip(&priorities, 1);
-		listing_u64(listing, unpack_u32(&priorities));
-	}
+	return list;
 }
 
-static void add_group_row(struct director *d, struct listing_builder *listing,
-			  struct worker_group *group)
+static uint32_t count_workers(const struct worker_group *group)
 {
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < group->member_count; i++)
+		count += worker_entry_is_listed(group->members[i].worker);
+	return count;
+}
+
+struct group_row {
+	const struct director *d;
+	const struct worker_group *group;
+};
+
+static struct listing_cell group_cell(struct buffer *scratch, const void *data, uint32_t column)
+{
+	const struct group_row *row = data;
+	const struct worker_group *group = row->group;
 	char name[NAME_MAX_LEN + 1];
-	uint32_t workers = 0;
 
-	worker_group_refresh(&d->workers, group);
-	for (uint32_t k = 0; k < group->member_count; k++)
-		workers += worker_entry_is_listed(group->members[k].worker);
-	listing_text(listing, group->name);
-	listing_text(listing, group_policy_name(group->record.policy));
-	if (group == d->workers.groups[0])
-		listing_text(listing, "all workers");
-	else
-		add_members_cell(listing, &group->record);
-	listing_u64(listing, workers);
-	listing_u64(listing, group->active_jobs);
-	rpc_cell_optional_u64(listing, group->record.max_active);
-	listing_text(listing, failover_node_name(d, group->last_selected, name));
-	if (listing->data_column_count)
-		add_group_data(listing, &group->record);
+	switch ((enum group_column)column) {
+	case GROUP_NAME:
+		return cell_text(scratch, group->name);
+	case GROUP_POLICY:
+		return cell_text(scratch, group_policy_name(group->record.policy));
+	case GROUP_CONSTRAINTS:
+		return cell_strings(scratch, group->record.constraints);
+	case GROUP_MEMBERS:
+		return group == row->d->workers.groups[0]
+			       ? cell_text(scratch, "all workers")
+			       : members_text_cell(scratch, &group->record);
+	case GROUP_MEMBER_NAMES:
+	case GROUP_MEMBER_PRIORITIES:
+		return members_cell(scratch, &group->record, column == GROUP_MEMBER_NAMES);
+	case GROUP_WORKERS:
+		return cell_number(count_workers(group));
+	case GROUP_ACTIVE_JOBS:
+		return cell_number(group->active_jobs);
+	case GROUP_MAX_ACTIVE:
+		return cell_optional_number(group->record.max_active);
+	case GROUP_LAST_SELECTED:
+		return cell_text(scratch, failover_node_name(row->d, group->last_selected, name));
+	}
+	return cell_nil();
 }
 
 void rpc_list_groups(struct director *d, const struct rpc_request *request,
@@ -86,18 +104,18 @@ void rpc_list_groups(struct director *d, const struct rpc_request *request,
 	const struct bytes key_of_all = BYTES("\0"); /* sorts before every name */
 	struct listing_page page;
 
-	if (!rpc_page_begin(d, &page, request, group_list_columns, reply, outbox))
+	if (!rpc_page_begin_view(d, &page, request, &group_view, reply, outbox))
 		return;
-	if (page.has_query)
-		listing_add_data_columns(&page.listing, group_data_columns);
 	for (uint32_t i = 0; i < d->workers.group_count; i++) {
 		struct worker_group *group = d->workers.groups[i];
 
 		if ((i > 0 && !group->has_record) ||
 		    (page.query.name[0] && strcmp(page.query.name, group->name) != 0))
 			continue;
-		if (listing_page_offer(&page, i == 0 ? key_of_all : bytes_str(group->name)))
-			add_group_row(d, &page.listing, group);
+		if (!listing_page_offer(&page, i == 0 ? key_of_all : bytes_str(group->name)))
+			continue;
+		worker_group_refresh(&d->workers, group);
+		listing_add_row(&page.listing, group_cell, &(struct group_row){d, group});
 	}
 	reply_listing(d, reply, &page.listing, outbox);
 }

@@ -5,6 +5,7 @@
 
 #include "core/base/text.h"
 #include "sched/api/invites.h"
+#include "sched/api/record_columns.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/invites.h"
 #include "sched/director/control/context.h"
@@ -117,21 +118,27 @@ void rpc_handle_invite_change(struct director *d, const struct rpc_request *requ
 		reply_ok_on_commit(access_records_batch(d), reply);
 }
 
-static void add_row(struct listing_builder *listing, const struct invite_record *invite)
+static struct listing_cell invite_cell(struct buffer *scratch, const void *data, uint32_t column)
 {
-	listing_text(listing, invite_id_of(&invite->hash).s);
-	listing_text(listing, invite_roles_name(invite->roles));
-	listing_u64(listing, invite->used);
-	if (invite->uses)
-		listing_u64(listing, invite->uses - invite->used);
-	else
-		listing_nil(listing);
-	listing_text(listing, text_time(invite->created_us).s);
-	if (invite->expires_us)
-		listing_text(listing, text_time(invite->expires_us).s);
-	else
-		listing_nil(listing);
-	listing_text(listing, invite->creator);
+	const struct invite_record *invite = data;
+
+	switch ((enum invite_column)column) {
+	case INVITE_ID:
+		return cell_text(scratch, invite_id_of(&invite->hash).s);
+	case INVITE_ROLE:
+		return cell_text(scratch, invite_roles_name(invite->roles));
+	case INVITE_USED:
+		return cell_number(invite->used);
+	case INVITE_USES_LEFT:
+		return cell_if(invite->uses != 0, cell_number(invite->uses - invite->used));
+	case INVITE_CREATED:
+		return cell_time(invite->created_us);
+	case INVITE_EXPIRES:
+		return cell_time(invite->expires_us);
+	case INVITE_CREATOR:
+		return cell_text(scratch, invite->creator);
+	}
+	return cell_nil();
 }
 
 void rpc_handle_invite_list(struct director *d, const struct rpc_request *request,
@@ -139,13 +146,12 @@ void rpc_handle_invite_list(struct director *d, const struct rpc_request *reques
 {
 	struct listing_builder listing;
 
-	(void)request;
-	listing_init(&listing, invite_list_columns, FRAME_MAX / 2);
+	listing_init_view(&listing, &invite_view, request, FRAME_MAX / 2);
 	for (struct invite_cursor c = {0}; invite_cursor_next(d->map, &c);) {
 		const enum invite_status status = invite_record_status(&c.invite, d->wall_us);
 
 		if (status == INVITE_USABLE || status == INVITE_USED_UP)
-			add_row(&listing, &c.invite);
+			listing_add_row(&listing, invite_cell, &c.invite);
 	}
 	reply_listing(d, reply, &listing, outbox);
 }

@@ -1,4 +1,4 @@
-/* The KINDS cell of the worker listing. */
+/* The kind counts of the worker listing. */
 #include "sched/director/rpc/job_kinds.h"
 
 #include <stdio.h>
@@ -8,7 +8,6 @@
 #include "core/base/grow.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/txn.h"
-#include "sched/director/rpc/cells.h"
 
 struct kind {
 	char name[JOB_KIND_MAX + 1];
@@ -19,25 +18,27 @@ static int compare_kinds(const void *a, const void *b)
 	return strcmp(((const struct kind *)a)->name, ((const struct kind *)b)->name);
 }
 
-static void add_counts(struct listing_builder *listing, struct kind *kinds, uint32_t count)
+static struct listing_cell counts_cell(struct buffer *scratch, struct kind *kinds, uint32_t count,
+				       bool as_list)
 {
+	struct listing_cell cell = cell_list();
 	char item[JOB_KIND_MAX + 16];
-	struct buffer text;
 
 	qsort(kinds, count, sizeof(*kinds), compare_kinds);
-	buffer_init(&text, FRAME_MAX);
 	for (uint32_t first = 0, end = 0; first < count; first = end) {
 		while (end < count && compare_kinds(&kinds[first], &kinds[end]) == 0)
 			end++;
 		snprintf(item, sizeof(item), "%s=%u", kinds[first].name, end - first);
-		rpc_text_append(&text, ",", bytes_str(item));
+		if (as_list)
+			cell_list_add_text(scratch, &cell, bytes_str(item));
+		else
+			cell = cell_append(scratch, ",", bytes_str(item));
 	}
-	listing_bytes(listing, buffer_bytes(&text));
-	buffer_fini(&text);
+	return cell;
 }
 
-void job_kinds_add_cell(const struct director *d, struct listing_builder *listing,
-			const struct worker_entry *worker)
+struct listing_cell job_kinds_cell(struct buffer *scratch, const struct director *d,
+				   const struct worker_entry *worker, bool as_list)
 {
 	struct kind *kinds = NULL;
 	uint32_t count = 0, capacity = 0;
@@ -50,9 +51,9 @@ void job_kinds_add_cell(const struct director *d, struct listing_builder *listin
 		GROW(kinds, capacity, count + 1, 16);
 		memcpy(kinds[count++].name, job.spec.kind, sizeof(job.spec.kind));
 	}
-	if (count > 0)
-		add_counts(listing, kinds, count);
-	else
-		listing_nil(listing);
+	const struct listing_cell cell =
+		count ? counts_cell(scratch, kinds, count, as_list) : cell_nil();
+
 	free(kinds);
+	return cell;
 }

@@ -2,13 +2,13 @@
 #ifndef SCHED_DIRECTOR_RPC_JOB_KINDS_H
 #define SCHED_DIRECTOR_RPC_JOB_KINDS_H
 
-#include "core/proto/listing.h"
+#include "core/proto/column.h"
 
 struct director;
 struct worker_entry;
 
-/* Add a cell such as `control=1,deployment=2`, or nil if no job there has a kind. */
-void job_kinds_add_cell(const struct director *d, struct listing_builder *listing,
-			const struct worker_entry *worker);
+/* `control=1,deployment=2`, or the same items as a list. Nil if no job there has a kind. */
+struct listing_cell job_kinds_cell(struct buffer *scratch, const struct director *d,
+				   const struct worker_entry *worker, bool as_list);
 
 #endif

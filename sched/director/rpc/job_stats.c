@@ -1,64 +1,83 @@
 /* Lists the job time series and the cluster's capacity. */
 #include "sched/director/rpc/job_stats.h"
 
-#include "core/base/text.h"
+#include "sched/api/worker_columns.h"
 
-#define CAPACITY_COLUMN_COUNT 4u
-
-static const char *const columns[] = {
-	"time",        "interval_ms", "waiting", "queued",  "running",           "ended",
-	"submitted",   "succeeded",   "failed",  "workers", "workers_connected", "slots_used",
-	"slots_total", NULL};
-
-static void add_sample(struct listing_builder *listing, uint64_t wall_us,
-		       const struct job_sample *sample)
-{
-	listing_text(listing, text_time(wall_us).s);
-	listing_u64(listing, JOB_STATS_INTERVAL_US / 1000);
-	listing_u64(listing, sample->gauges.waiting);
-	listing_u64(listing, sample->gauges.queued);
-	listing_u64(listing, sample->gauges.running);
-	listing_u64(listing, sample->gauges.ended);
-	listing_u64(listing, sample->submitted);
-	listing_u64(listing, sample->succeeded);
-	listing_u64(listing, sample->failed);
-}
+struct stats_row {
+	uint64_t start_us;
+	struct job_sample sample;
+	bool is_current; /* only then are the fields below set */
+	uint64_t workers, connected, slots_used, slots_total;
+};
 
 /* Free slots count only on workers that accept jobs. */
-static void add_capacity(struct listing_builder *listing, const struct worker_table *workers)
+static void count_capacity(struct stats_row *row, const struct worker_table *workers)
 {
-	uint64_t listed = 0, connected = 0, slots_used = 0, slots_total = 0;
-
 	for (uint32_t i = 0; i < workers->count; i++) {
 		const struct worker_entry *worker = workers->entries[i];
 		uint32_t used = worker->used_slots - worker->preassigned;
 
 		if (!worker_entry_is_listed(worker))
 			continue;
-		listed++;
-		connected += worker_entry_status(workers, worker) != WORKER_STATUS_DISCONNECTED;
-		slots_used += used;
-		slots_total += worker_entry_is_schedulable(workers, worker) ? worker->slots : used;
+		row->workers++;
+		row->connected +=
+			worker_entry_status(workers, worker) != WORKER_STATUS_DISCONNECTED;
+		row->slots_used += used;
+		row->slots_total +=
+			worker_entry_is_schedulable(workers, worker) ? worker->slots : used;
 	}
-	listing_u64(listing, listed);
-	listing_u64(listing, connected);
-	listing_u64(listing, slots_used);
-	listing_u64(listing, slots_total);
+}
+
+static struct listing_cell stats_cell(struct buffer *scratch, const void *data, uint32_t column)
+{
+	const struct stats_row *row = data;
+
+	(void)scratch;
+	switch ((enum stats_column)column) {
+	case STATS_TIME:
+		return cell_time(row->start_us);
+	case STATS_WAITING:
+		return cell_number(row->sample.gauges.waiting);
+	case STATS_QUEUED:
+		return cell_number(row->sample.gauges.queued);
+	case STATS_RUNNING:
+		return cell_number(row->sample.gauges.running);
+	case STATS_ENDED:
+		return cell_number(row->sample.gauges.ended);
+	case STATS_SUBMITTED:
+		return cell_number(row->sample.submitted);
+	case STATS_SUCCEEDED:
+		return cell_number(row->sample.succeeded);
+	case STATS_FAILED:
+		return cell_number(row->sample.failed);
+	case STATS_WORKERS:
+		return cell_if(row->is_current, cell_number(row->workers));
+	case STATS_CONNECTED:
+		return cell_if(row->is_current, cell_number(row->connected));
+	case STATS_SLOTS_USED:
+		return cell_if(row->is_current, cell_number(row->slots_used));
+	case STATS_SLOTS_TOTAL:
+		return cell_if(row->is_current, cell_number(row->slots_total));
+	case STATS_INTERVAL_MS:
+		return cell_number(JOB_STATS_INTERVAL_US / 1000);
+	}
+	return cell_nil();
 }
 
 void job_stats_listing(const struct job_stats *stats, const struct job_index *jobs,
-		       struct listing_builder *listing)
+		       const struct rpc_request *request, struct listing_builder *listing)
 {
-	struct job_sample current = *job_stats_sample(stats, 0);
+	listing_init_view(listing, &stats_view, request, FRAME_MAX / 2);
+	for (uint32_t age = stats->count; age-- > 0;) {
+		struct stats_row row = {.start_us =
+						stats->start_wall_us - age * JOB_STATS_INTERVAL_US,
+					.sample = *job_stats_sample(stats, age),
+					.is_current = age == 0};
 
-	listing_init(listing, columns, FRAME_MAX / 2);
-	for (uint32_t age = stats->count - 1; age > 0; age--) {
-		add_sample(listing, stats->start_wall_us - age * JOB_STATS_INTERVAL_US,
-			   job_stats_sample(stats, age));
-		for (uint32_t i = 0; i < CAPACITY_COLUMN_COUNT; i++)
-			listing_nil(listing);
+		if (row.is_current) {
+			row.sample.gauges = job_stats_gauges(jobs);
+			count_capacity(&row, jobs->workers);
+		}
+		listing_add_row(listing, stats_cell, &row);
 	}
-	current.gauges = job_stats_gauges(jobs);
-	add_sample(listing, stats->start_wall_us, &current);
-	add_capacity(listing, jobs->workers);
 }

@@ -6,15 +6,13 @@
 #include "core/base/text.h"
 #include "core/proto/credentials.h"
 #include "sched/api/keys.h"
+#include "sched/api/record_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 
 #define SECOND_US UINT64_C(1000000)
 
 /* --- The listing --- */
-
-static const char *const columns[] = {"mode", "generation", "rotation", "store_keys", "expires",
-				      "name", "id",         "role",     "state",      NULL};
 
 static const char *rotation_name(const struct director *d)
 {
@@ -42,30 +40,46 @@ static bool is_scheduler(const struct director *d, const struct worker_entry *no
 	return node->is_scheduler || standbys_find(d, node->id);
 }
 
-static void add_row(struct listing_builder *listing, const struct director *d, struct id id,
-		    const char *state)
+struct keys_row {
+	const struct director *d;
+	struct id node;
+	const char *state;
+};
+
+static struct listing_cell keys_cell(struct buffer *scratch, const void *data, uint32_t column)
 {
 	static const char *const modes[] = {[TRUST_SHARED_KEY] = KEYS_MODE_SHARED,
 					    [TRUST_CONVERTING] = "converting",
 					    [TRUST_SECURE] = KEYS_MODE_SECURE};
-	const struct credentials *own = d->config.credentials;
-	const struct worker_entry *node = worker_table_find(&d->workers, id);
+	const struct keys_row *row = data;
+	const struct credentials *own = row->d->config.credentials;
+	const struct worker_entry *node = worker_table_find(&row->d->workers, row->node);
 
-	listing_text(listing, modes[own->bundle.mode]);
-	listing_u64(listing, own->bundle.generation);
-	listing_text(listing, rotation_name(d));
-	listing_u64(listing, 1 + own->keyring.other_store_key_count);
-	if (trust_has_ca(&own->trust))
-		listing_text(listing, text_time(own->bundle.expires_s * SECOND_US).s);
-	else
-		listing_nil(listing);
-	listing_text(listing, node ? node->name : "");
-	listing_text(listing, id_text(id).s);
-	if (node)
-		listing_text(listing, is_scheduler(d, node) ? "scheduler" : "worker");
-	else
-		listing_nil(listing);
-	listing_text(listing, state);
+	switch ((enum keys_column)column) {
+	case KEYS_MODE:
+		return cell_text(scratch, modes[own->bundle.mode]);
+	case KEYS_GENERATION:
+		return cell_number(own->bundle.generation);
+	case KEYS_ROTATION:
+		return cell_text(scratch, rotation_name(row->d));
+	case KEYS_STORE_KEYS:
+		return cell_number(1 + own->keyring.other_store_key_count);
+	case KEYS_EXPIRES:
+		return cell_if(trust_has_ca(&own->trust),
+			       cell_time(own->bundle.expires_s * SECOND_US));
+	case KEYS_NODE_NAME:
+		return cell_text(scratch, node ? node->name : "");
+	case KEYS_NODE_ID:
+		return cell_text(scratch, id_text(row->node).s);
+	case KEYS_NODE_ROLE:
+		if (node)
+			return cell_text(scratch,
+					 is_scheduler(row->d, node) ? "scheduler" : "worker");
+		break;
+	case KEYS_NODE_STATE:
+		return cell_text(scratch, row->state);
+	}
+	return cell_nil();
 }
 
 static bool manages_keys(struct director *d, const struct reply_target *reply,
@@ -81,21 +95,22 @@ void rpc_list_keys(struct director *d, const struct rpc_request *request,
 {
 	struct listing_builder listing;
 
-	(void)request;
 	if (!manages_keys(d, reply, outbox))
 		return;
 	const struct trust *trust = &d->config.credentials->trust;
 
 	standbys_add_entries(d);
-	listing_init(&listing, columns, FRAME_MAX);
+	listing_init_view(&listing, &keys_view, request, FRAME_MAX);
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		const struct worker_entry *node = d->workers.entries[i];
 
 		if (key_rotation_is_member(d, node))
-			add_row(&listing, d, node->id, node_state(d, node));
+			listing_add_row(&listing, keys_cell,
+					&(struct keys_row){d, node->id, node_state(d, node)});
 	}
 	for (uint32_t i = 0; i < trust->revoked_count; i++)
-		add_row(&listing, d, trust->revoked[i], KEYS_NODE_REVOKED);
+		listing_add_row(&listing, keys_cell,
+				&(struct keys_row){d, trust->revoked[i], KEYS_NODE_REVOKED});
 	reply_listing(d, reply, &listing, outbox);
 }
 

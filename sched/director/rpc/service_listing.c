@@ -1,53 +1,65 @@
 /* The service listing. */
 #include "sched/director/rpc/service_listing.h"
 
-#include "core/base/text.h"
-#include "sched/api/columns.h"
+#include "sched/api/record_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/rpc/cells.h"
 #include "sched/director/rpc/paging.h"
 #include "sched/job/job_file.h"
 #include "sched/job/service.h"
 #include "sched/job/state_key.h"
 
-static void add_parameters_cell(struct listing_builder *listing, const struct job_file *file)
-{
-	struct buffer text;
+struct service_row {
+	struct bytes name;
+	const struct service_record *record;
+	bool parsed; /* the file may use syntax from a newer version */
+	struct job_file file;
+	char error[JOB_FILE_ERROR_MAX];
+};
 
-	buffer_init(&text, FRAME_MAX);
-	for (uint32_t i = 0; i < file->parameters.count; i++)
-		rpc_text_append(&text, " ", bytes_str(file->parameters.items[i].name));
-	listing_bytes(listing, buffer_bytes(&text));
-	buffer_fini(&text);
+static struct listing_cell service_cell(struct buffer *scratch, const void *data, uint32_t column)
+{
+	const struct service_row *row = data;
+	const uint32_t parameter_count = row->parsed ? row->file.parameters.count : 0;
+	struct listing_cell list = cell_list();
+
+	switch ((enum service_column)column) {
+	case SERVICE_NAME:
+		return cell_bytes(scratch, row->name);
+	case SERVICE_PARAMETERS_TEXT:
+		if (!row->parsed)
+			return cell_format(scratch, "cannot parse the job file%s", row->error);
+		for (uint32_t i = 0; i < parameter_count; i++)
+			cell_append(scratch, " ", bytes_str(row->file.parameters.items[i].name));
+		return cell_text(scratch, "");
+	case SERVICE_STEP_COUNT:
+		return cell_optional_number(
+			row->parsed ? job_spec_step_count(&row->file.submit.spec) : 0);
+	case SERVICE_PARAMETERS:
+		for (uint32_t i = 0; i < parameter_count; i++)
+			cell_list_add_text(scratch, &list,
+					   bytes_str(row->file.parameters.items[i].name));
+		return list;
+	case SERVICE_UPDATED:
+		return cell_time(row->record->updated_us);
+	case SERVICE_UID:
+		return cell_number(row->record->uid);
+	case SERVICE_OWNER:
+		return cell_optional_text(scratch, row->record->owner);
+	}
+	return cell_nil();
 }
 
 static void add_service_row(struct listing_builder *listing, struct bytes name,
-			    const struct service_record *service)
+			    const struct service_record *record)
 {
-	struct job_file_options options = {.path = "", .validate_only = true};
-	char reason[JOB_FILE_ERROR_MAX];
-	struct job_file file;
-	/* The file may use syntax from a newer version. */
-	const bool parsed = job_file_parse(service->text, &options, &file, reason) == OK;
-	const uint32_t parameter_count = parsed ? file.parameters.count : 0;
+	const struct job_file_options options = {.path = "", .validate_only = true};
+	struct service_row row = {.name = name, .record = record};
 
-	listing_bytes(listing, name);
-	if (parsed)
-		add_parameters_cell(listing, &file);
-	else
-		listing_format(listing, "cannot parse the job file%s", reason);
-	rpc_cell_optional_u64(listing, parsed ? job_spec_step_count(&file.submit.spec) : 0);
-	listing_text(listing, text_time(service->updated_us).s);
-	listing_u64(listing, service->uid);
-	rpc_cell_optional_text(listing, service->owner);
-	if (listing->data_column_count) {
-		listing_list(listing, parameter_count);
-		for (uint32_t i = 0; i < parameter_count; i++)
-			listing_text(listing, file.parameters.items[i].name);
-	}
-	if (parsed)
-		job_file_fini(&file);
+	row.parsed = job_file_parse(record->text, &options, &row.file, row.error) == OK;
+	listing_add_row(listing, service_cell, &row);
+	if (row.parsed)
+		job_file_fini(&row.file);
 }
 
 void rpc_list_services(struct director *d, const struct rpc_request *request,
@@ -57,10 +69,8 @@ void rpc_list_services(struct director *d, const struct rpc_request *request,
 	struct service_record service;
 	struct listing_page page;
 
-	if (!rpc_page_begin(d, &page, request, service_list_columns, reply, outbox))
+	if (!rpc_page_begin_view(d, &page, request, &service_view, reply, outbox))
 		return;
-	if (page.has_query)
-		listing_add_data_columns(&page.listing, service_data_columns);
 	while (kv_next(d->map, key, &key, &value) == OK &&
 	       state_key_kind(key, &name) == STATE_SERVICE)
 		if (name.len <= NAME_MAX_LEN && listing_page_offer(&page, name) &&

@@ -1,16 +1,16 @@
-/* The worker listing. */
+/* The getter of the worker columns, and the pages of its two views. */
 #include "sched/director/rpc/worker_listing.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "core/proto/status_values.h"
-#include "sched/api/columns.h"
+#include "sched/api/worker_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/rpc/cells.h"
+#include "sched/director/control/role/failover.h"
+#include "sched/director/rpc/job_kinds.h"
 #include "sched/director/rpc/paging.h"
-#include "sched/director/rpc/resource_cells.h"
 
 /* The WHY column. Stale jobs take precedence, because they need an operator's decision. */
 static const char *worker_note(const struct director *d, const struct worker_entry *worker,
@@ -41,52 +41,174 @@ static const char *gossip_state(const struct worker_entry *worker)
 	return MEMBER_TEXT_ALIVE;
 }
 
-static void add_worker_data(const struct director *d, struct listing_builder *listing,
-			    const struct worker_entry *worker, uint64_t lease_us)
+static struct resources reserved_on(const struct worker_entry *worker)
 {
-	const enum worker_status status = worker_entry_status(&d->workers, worker);
+	const struct room all = room_of(&worker->capacity), *left = &worker->allocations.free;
+	struct resources reserved = {.cpu_percent = (uint64_t)(all.cpu_percent - left->cpu_percent),
+				     .memory = (uint64_t)(all.memory - left->memory),
+				     .named = worker->capacity.named};
 
-	listing_text(listing, worker_status_name(status));
-	listing_bool(listing, status == WORKER_STATUS_DRAINING && worker_entry_is_drained(worker));
-	rpc_cell_slot_counts(listing, worker);
-	if (worker->last_contact_us)
-		listing_u64(listing, (d->now_us - worker->last_contact_us) / 1000);
-	else
-		listing_nil(listing);
-	rpc_cell_optional_u64(listing, lease_us / 1000);
+	for (uint32_t i = 0; i < reserved.named.count; i++)
+		reserved.named.items[i].count = (uint32_t)(all.units[i] - left->units[i]);
+	return reserved;
 }
 
-static void add_worker_row(const struct director *d, struct listing_builder *listing,
-			   const struct worker_entry *worker)
+static struct listing_cell fraction_cell(struct buffer *scratch,
+					 struct text_short (*format)(uint64_t), uint64_t reserved,
+					 uint64_t total)
 {
-	uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
-	uint64_t lease_us = worker->used_slots && expiry_us > d->now_us ? expiry_us - d->now_us : 0;
+	return cell_if(total != 0,
+		       cell_format(scratch, "%s/%s", format(reserved).s, format(total).s));
+}
+
+/* For example `gpu=1/2,licence=0/5`. */
+static struct listing_cell resources_text_cell(struct buffer *scratch,
+					       const struct resource_set *reserved,
+					       const struct resource_set *total)
+{
+	struct listing_cell cell = cell_nil();
+
+	for (uint32_t i = 0; i < total->count; i++)
+		cell = cell_format(scratch, "%s%s=%u/%u", i ? "," : "", total->items[i].name,
+				   reserved->items[i].count, total->items[i].count);
+	return cell;
+}
+
+static struct listing_cell counts_cell(struct buffer *scratch, const struct resource_set *set)
+{
+	struct listing_cell list = cell_list();
+	char item[sizeof(set->items[0].name) + 16];
+
+	for (uint32_t i = 0; i < set->count; i++) {
+		snprintf(item, sizeof(item), "%s=%u", set->items[i].name, set->items[i].count);
+		cell_list_add_text(scratch, &list, bytes_str(item));
+	}
+	return list;
+}
+
+/* A worker that stopped with jobs running is expected back until its lease is over. */
+static bool has_left_for_good(const struct director *d, const struct worker_entry *worker)
+{
+	return (worker_entry_has_left(worker) &&
+		(worker->used_slots == 0 || worker->absence.since_us != 0)) ||
+	       worker_table_is_replaced(&d->workers, worker);
+}
+
+struct worker_row {
+	const struct director *d;
+	const struct worker_entry *worker; /* NULL for a row with only the answer */
+	struct resources reserved;
+	/* Candidates only. */
+	const char *answer;
+	const struct group_member *member;
+	char rejection[PLACEMENT_REASON_MAX];
+	bool is_next, fits;
+};
+
+static struct listing_cell worker_cell(struct buffer *scratch, const void *data, uint32_t column)
+{
+	const struct worker_row *row = data;
+	const struct director *d = row->d;
+	const struct worker_entry *worker = row->worker;
+
+	if (!worker)
+		return cell_if(column == CANDIDATE_ANSWER, cell_text(scratch, row->answer));
+	const struct resources *reserved = &row->reserved, *total = &worker->capacity;
+	const enum worker_status status = worker_entry_status(&d->workers, worker);
+	const bool drained = status == WORKER_STATUS_DRAINING && worker_entry_is_drained(worker);
+	const uint32_t slots_used = worker->used_slots - worker->preassigned;
+	const uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
+	const uint64_t lease_us =
+		worker->used_slots && expiry_us > d->now_us ? expiry_us - d->now_us : 0;
 	char name[NAME_MAX_LEN + 1], reason[WORKER_ENTRY_REASON_MAX];
 
-	listing_text(listing, id_text(worker->id).s);
-	listing_text(listing, worker_entry_name(worker, name));
-	if (worker->has_node_info)
-		listing_text(listing, addr_text(worker->addr).s);
-	else
-		listing_nil(listing);
-	rpc_cell_worker_state(d, listing, worker);
-	rpc_cell_slots(listing, worker);
-	listing_u64(listing, worker->used_slots);
-	if (worker->last_contact_us)
-		rpc_cell_duration(listing, worker->last_contact_us, d->now_us);
-	else
-		listing_nil(listing);
-	listing_text(listing, worker->version);
-	listing_text(listing, worker_note(d, worker, reason));
-	listing_bool(listing, !worker->admin.disabled);
-	if (lease_us)
-		rpc_cell_duration(listing, 0, lease_us);
-	else
-		listing_nil(listing);
-	listing_text(listing, gossip_state(worker));
-	resource_cells_worker(d, listing, worker);
-	add_worker_data(d, listing, worker, lease_us);
-	resource_cells_worker_data(listing, worker);
+	switch ((enum worker_column)column) {
+	case WORKER_ID:
+	case CANDIDATE_ID:
+		return cell_text(scratch, id_text(worker->id).s);
+	case WORKER_NAME:
+	case CANDIDATE_NAME:
+		return cell_text(scratch, worker_entry_name(worker, name));
+	case WORKER_ADDRESS:
+		return cell_if(worker->has_node_info,
+			       cell_text(scratch, addr_text(worker->addr).s));
+	case WORKER_STATE_TEXT:
+		return cell_format(scratch, "%s%s",
+				   drained ? WORKER_TEXT_DRAINED : worker_status_name(status),
+				   worker->admin.disabled ? WORKER_TEXT_DISABLED : "");
+	case WORKER_STATUS:
+		return cell_text(scratch, worker_status_name(status));
+	case WORKER_ENABLED:
+		return cell_bool(!worker->admin.disabled);
+	case WORKER_DRAINED:
+		return cell_bool(drained);
+	case WORKER_SLOTS_TEXT:
+		return cell_format(scratch, "%u/%u", slots_used, worker->slots);
+	case WORKER_SLOTS_USED:
+	case CANDIDATE_SLOTS_USED:
+		return cell_number(slots_used);
+	case WORKER_SLOTS_TOTAL:
+	case CANDIDATE_SLOTS_TOTAL:
+		return cell_number(worker->slots);
+	case WORKER_JOBS:
+		return cell_number(worker->used_slots);
+	case WORKER_CPU_TEXT:
+		return fraction_cell(scratch, resources_cpu_text, reserved->cpu_percent,
+				     total->cpu_percent);
+	case WORKER_MEMORY_TEXT:
+		return fraction_cell(scratch, resources_memory_text, reserved->memory,
+				     total->memory);
+	case WORKER_RESOURCES_TEXT:
+		return resources_text_cell(scratch, &reserved->named, &total->named);
+	case WORKER_KINDS_TEXT:
+	case WORKER_KINDS:
+		return job_kinds_cell(scratch, d, worker, column == WORKER_KINDS);
+	case WORKER_CPU_RESERVED:
+		return cell_number(reserved->cpu_percent);
+	case WORKER_CPU_TOTAL:
+		return cell_optional_number(total->cpu_percent);
+	case WORKER_MEMORY_RESERVED:
+		return cell_number(reserved->memory);
+	case WORKER_MEMORY_TOTAL:
+		return cell_optional_number(total->memory);
+	case WORKER_RESOURCES_RESERVED:
+		return counts_cell(scratch, &reserved->named);
+	case WORKER_RESOURCES_TOTAL:
+		return counts_cell(scratch, &total->named);
+	case WORKER_LAST_CONTACT:
+		return cell_if(worker->last_contact_us != 0,
+			       cell_duration(worker->last_contact_us, d->now_us));
+	case WORKER_LAST_CONTACT_MS:
+		return cell_if(worker->last_contact_us != 0,
+			       cell_number((d->now_us - worker->last_contact_us) / 1000));
+	case WORKER_LEASE:
+		return cell_if(lease_us != 0, cell_duration(0, lease_us));
+	case WORKER_LEASE_MS:
+		return cell_optional_number(lease_us / 1000);
+	case WORKER_VERSION:
+		return cell_text(scratch, worker->version);
+	case WORKER_REASON:
+		return cell_text(scratch, worker_note(d, worker, reason));
+	case WORKER_GOSSIP_STATE:
+		return cell_text(scratch, gossip_state(worker));
+	case CANDIDATE_ANSWER:
+		return cell_text(scratch, row->answer);
+	case CANDIDATE_VERDICT:
+		return cell_text(scratch, row->is_next ? "next" : row->rejection[0] ? "no" : "yes");
+	case CANDIDATE_REASON:
+		return cell_text(scratch, row->rejection);
+	case CANDIDATE_FITS:
+		return cell_bool(row->fits);
+	case CANDIDATE_HAS_LEFT:
+		return cell_bool(has_left_for_good(d, worker));
+	case CANDIDATE_LOAD_TEXT:
+		return cell_format(scratch, "%u%%", worker_entry_load(worker) / 10);
+	case CANDIDATE_LOAD:
+		return cell_number(worker_entry_load(worker) / 10);
+	case CANDIDATE_PRIORITY:
+		return row->member ? cell_number(row->member->priority) : cell_nil();
+	}
+	return cell_nil();
 }
 
 /* The name of a replaced worker refers to its successor. */
@@ -104,17 +226,71 @@ void rpc_list_workers(struct director *d, const struct rpc_request *request,
 {
 	struct listing_page page;
 
-	if (!rpc_page_begin(d, &page, request, worker_list_columns, reply, outbox))
+	if (!rpc_page_begin_view(d, &page, request, &worker_view, reply, outbox))
 		return;
 	if (!page.has_query)
 		page.row_limit = JOB_LISTING_ROWS_MAX;
-	listing_add_data_columns(&page.listing, worker_data_columns);
 	for (uint32_t i = 0; i < d->workers.count && !listing_page_has_ended(&page); i++) {
 		const struct worker_entry *worker = d->workers.entries[i];
 
 		if (worker_entry_is_listed(worker) && matches_query(d, &page.query, worker) &&
 		    listing_page_offer(&page, bytes_of(&worker->id, sizeof(worker->id))))
-			add_worker_row(d, &page.listing, worker);
+			listing_add_row(&page.listing, worker_cell,
+					&(struct worker_row){.d = d,
+							     .worker = worker,
+							     .reserved = reserved_on(worker)});
 	}
+	reply_listing(d, reply, &page.listing, outbox);
+}
+
+const struct worker_entry *rpc_next_worker(struct director *d,
+					   const struct placement_requirements *requirements)
+{
+	if (!failover_may_assign(d) || worker_group_is_full(requirements->group) ||
+	    worker_group_is_full(d->workers.groups[0]))
+		return NULL;
+	return placement_select(&d->workers, requirements);
+}
+
+void rpc_list_candidates(struct director *d, const struct rpc_request *request,
+			 const struct placement_requirements *requirements, const char *summary,
+			 const struct reply_target *reply, struct outbox *outbox)
+{
+	const struct worker_entry *next = rpc_next_worker(d, requirements);
+	struct listing_page page;
+
+	if (!rpc_page_begin_view(d, &page, request, &candidate_view, reply, outbox))
+		return;
+	/* The first page of a plan has no query, but needs a cursor. */
+	page.listing.paged = true;
+	if (!page.has_query)
+		page.row_limit = JOB_LISTING_ROWS_MAX;
+	/* Two passes over the table: the workers that fit, then the rest. */
+	for (uint32_t i = 0; i < 2 * d->workers.count && !listing_page_has_ended(&page); i++) {
+		const struct worker_entry *worker = d->workers.entries[i % d->workers.count];
+		enum placement_reject rejection =
+			placement_check(&d->workers, worker, requirements);
+		bool fits = placement_is_eligible(rejection);
+		uint8_t key[1 + sizeof(worker->id)] = {!fits};
+
+		memcpy(key + 1, &worker->id, sizeof(worker->id));
+		if (!worker_entry_is_listed(worker) || fits != (i < d->workers.count) ||
+		    !listing_page_offer(&page, bytes_of(key, sizeof(key))))
+			continue;
+		struct worker_row row = {.d = d,
+					 .worker = worker,
+					 .reserved = reserved_on(worker),
+					 .answer = summary,
+					 .member = worker_group_find_member(
+						 &d->workers, requirements->group, worker),
+					 .is_next = worker == next,
+					 .fits = fits};
+
+		placement_reject_reason(&d->workers, worker, requirements, row.rejection);
+		listing_add_row(&page.listing, worker_cell, &row);
+	}
+	if (page.listing.row_count == 0 && !page.query.cursor[0])
+		listing_add_row(&page.listing, worker_cell,
+				&(struct worker_row){.answer = summary});
 	reply_listing(d, reply, &page.listing, outbox);
 }

@@ -206,30 +206,6 @@ static void every_kind_of_cell_is_read(void **state)
 	buffer_fini(&b);
 }
 
-static void only_what_is_nil_is_filled(void **state)
-{
-	const struct row_default fill[] = {
-		{"name", "c", false}, {"gone", "here", false}, {"gon", "x", false}, {0}};
-	struct buffer b = two_rows(), out;
-	char text[32];
-
-	(void)state;
-	buffer_init(&out, 4096);
-	assert_int_not_equal(row_fill_defaults(BYTES("\xff"), fill, &out), OK);
-	assert_int_equal(out.len, 0);
-	assert_int_equal(row_fill_defaults(buffer_bytes(&b), fill, &out), OK);
-	assert_true(row_text(buffer_bytes(&out), 0, "name", text, sizeof(text)));
-	assert_string_equal(text, "a");
-	assert_true(row_text(buffer_bytes(&out), 0, "gone", text, sizeof(text)));
-	assert_string_equal(text, "here");
-	assert_int_equal(row_number(buffer_bytes(&out), 0, "members"), 2);
-	assert_true(row_text(buffer_bytes(&out), 0, "wide", text, sizeof(text)));
-	assert_string_equal(text, "yes");
-	assert_false(row_text(buffer_bytes(&out), 1, "name", text, sizeof(text)));
-	buffer_fini(&b);
-	buffer_fini(&out);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -241,7 +217,6 @@ int main(void)
 		cmocka_unit_test(what_is_no_sheet_has_no_cell),
 		cmocka_unit_test(a_row_or_column_that_is_not_there_has_no_cell),
 		cmocka_unit_test(what_does_not_fit_is_not_given_in_part),
-		cmocka_unit_test(only_what_is_nil_is_filled),
 		cmocka_unit_test(every_kind_of_cell_is_read),
 	};
 

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/proto/node_columns.h"
 #include "net/node/event_history.h"
 
 static struct event_history c;
@@ -48,7 +49,8 @@ static void reads(uint64_t after, const char *wanted)
 	char said[512] = "";
 
 	buffer_init(&packed, FRAME_MAX);
-	event_history_listing(&c, &(struct node_info){0}, after, &s);
+	listing_init_view(&s, &history_view, NULL, FRAME_MAX);
+	event_history_list(&c, &(struct node_info){0}, after, &s);
 	assert_int_equal(listing_encode(&s, &packed), OK);
 	assert_int_equal(listing_cursor_init(buffer_bytes(&packed), &r), OK);
 	for (uint32_t row = 0; row < r.row_count; row++) {
@@ -108,7 +110,8 @@ static void only_the_newest_are_kept(void **state)
 	told(2, 1, MEMBER_ALIVE);
 	reads(3 * EVENT_HISTORY_MAX - 1, "state , joined h2, ");
 	struct listing_builder s;
-	event_history_listing(&c, &(struct node_info){0}, 0, &s);
+	listing_init_view(&s, &history_view, NULL, FRAME_MAX);
+	event_history_list(&c, &(struct node_info){0}, 0, &s);
 	assert_int_equal(s.row_count, EVENT_HISTORY_MAX);
 	listing_fini(&s);
 }

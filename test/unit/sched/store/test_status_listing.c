@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "core/base/text.h"
+#include "core/proto/node_columns.h"
 #include "sched/store/status_listing.h"
 
 struct table {
@@ -25,7 +26,7 @@ static void assert_cell(const char *column, const struct table *table, const cha
 	char text[128] = "-";
 	size_t i = 0;
 
-	listing_init(&listing, store_listing_columns, FRAME_MAX);
+	listing_init_view(&listing, &director_view, NULL, FRAME_MAX);
 	buffer_init(&encoded, FRAME_MAX);
 	store_listing_add_rows(&table->store, &table->role, &listing);
 	assert_int_equal(listing_encode(&listing, &encoded), OK);
@@ -33,7 +34,8 @@ static void assert_cell(const char *column, const struct table *table, const cha
 	assert_int_equal(cursor.row_count, 1);
 	do {
 		assert_int_equal(listing_cursor_next(&cursor, &cell), OK);
-	} while (strcmp(store_listing_columns[i++], column) != 0);
+	} while (strcmp(director_columns[listing.column_ids[i++]].name,
+			column + (column[0] == '+')) != 0);
 	if (cell.kind == CELL_TEXT)
 		snprintf(text, sizeof(text), "%.*s", (int)cell.text.len,
 			 (const char *)cell.text.data);
@@ -53,8 +55,9 @@ static void empty_store_has_only_shared_columns(void **state)
 	assert_cell("DIRECTOR", &table, "-");
 	assert_cell("SINCE", &table, "-");
 	assert_cell("HELD", &table, "-");
-	for (size_t i = STORE_LISTING_SHARED_COLUMNS; store_listing_columns[i] != NULL; i++)
-		assert_cell(store_listing_columns[i], &table, "-");
+	for (size_t i = DIRECTOR_MEMBER_ID; i < director_view.count; i++)
+		assert_cell(director_columns[i].name, &table, "-");
+	assert_cell("CONDITION", &table, "-");
 }
 
 static void shared_columns_describe_director(void **state)

@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "core/proto/node_columns.h"
 #include "sched/store/status_listing.h"
 #include "test/unit/sched/settled.h"
 
@@ -546,7 +547,7 @@ static void the_sheet_has_a_row_for_each_member(void **state)
 	struct buffer out;
 
 	(void)state;
-	listing_init(&sheet, store_listing_columns, FRAME_MAX);
+	listing_init_view(&sheet, &director_view, NULL, FRAME_MAX);
 	buffer_init(&out, FRAME_MAX);
 	store_describe(&w->node[0].store->base, w->now, &description);
 	store_listing_add_rows(&description, &role, &sheet);
