@@ -241,11 +241,12 @@ void multicast_list_status(const struct multicast *m, uint64_t now_us,
 {
 	enum err err = m->socket_err != OK ? m->socket_err : m->decode_err;
 
-	for (uint32_t i = 0; i < m->config->group_count; i++) {
-		listing_text(listing, "multicast");
-		listing_text(listing, addr_text(m->config->groups[i]).s);
-		listing_text(listing, m->joined ? "joined" : DISCOVERY_TEXT_TRYING);
-		discovery_status_end_row(listing, m->last_received_us, m->next_beacon_us, now_us,
-					 err == OK ? "" : err_text(err));
-	}
+	for (uint32_t i = 0; i < m->config->group_count; i++)
+		discovery_status_add(
+			listing,
+			(struct discovery_status){"multicast", addr_text(m->config->groups[i]).s,
+						  m->joined ? "joined" : DISCOVERY_TEXT_TRYING,
+						  m->last_received_us, m->next_beacon_us,
+						  err == OK ? "" : err_text(err)},
+			now_us);
 }

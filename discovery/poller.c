@@ -453,15 +453,16 @@ uint64_t poller_deadline_us(const struct poller *poller)
 void poller_list_status(const struct poller *poller, uint64_t now_us,
 			struct listing_builder *listing)
 {
+	const char *target = poller->provider.ops->describe_target(poller->provider.context);
 	const char *state = poller->state == POLLER_POLLING ? DISCOVERY_TEXT_ASKING : "waiting";
 
 	if (poller->state == POLLER_WAITING && poller->error[0])
 		state = poller->missing[0] ? "in part" : "failed";
 	else if (poller->state == POLLER_WAITING && poller->joined)
 		state = "joined";
-	listing_text(listing, poller->provider.ops->name);
-	listing_text(listing, poller->provider.ops->describe_target(poller->provider.context));
-	listing_text(listing, state);
-	discovery_status_end_row(listing, poller->last_response_us, poller->due_us, now_us,
-				 poller->error);
+	discovery_status_add(listing,
+			     (struct discovery_status){poller->provider.ops->name, target, state,
+						       poller->last_response_us, poller->due_us,
+						       poller->error},
+			     now_us);
 }

@@ -321,16 +321,17 @@ void seed_list_status(const struct seed_list *s, uint64_t now_us, struct listing
 {
 	for (uint32_t i = 0; i < s->count; i++) {
 		const struct seed *seed = &s->seeds[i];
+		const char *state = seed->joined ? "joined" : DISCOVERY_TEXT_TRYING;
 
-		listing_text(listing, s->mechanism);
-		listing_text(listing, host_spec_text(&seed->host).s);
 		if (seed_is_self(s, seed))
-			listing_text(listing, DISCOVERY_TEXT_SELF);
+			state = DISCOVERY_TEXT_SELF;
 		else if (seed->state == SEED_RESOLVING)
-			listing_text(listing, DISCOVERY_TEXT_RESOLVING);
-		else
-			listing_text(listing, seed->joined ? "joined" : DISCOVERY_TEXT_TRYING);
-		discovery_status_end_row(listing, seed->last_response_us, seed->due_us, now_us,
-					 seed->error == OK ? "" : error_text(seed->error));
+			state = DISCOVERY_TEXT_RESOLVING;
+		discovery_status_add(
+			listing,
+			(struct discovery_status){s->mechanism, host_spec_text(&seed->host).s,
+						  state, seed->last_response_us, seed->due_us,
+						  seed->error == OK ? "" : error_text(seed->error)},
+			now_us);
 	}
 }

@@ -27,6 +27,7 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/proto/invite.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/node_info.h"
 #include "core/proto/status_values.h"
 #include "net/uv/discovery_check.h"
@@ -162,12 +163,13 @@ static int read_contact_status(struct join *join, struct remote *remote)
 		struct bytes listing = buffer_bytes(&body);
 		/* The connection may be to a gossip port; RPCs need the private_port. */
 		join->contact = remote->addr;
-		if (row_text(listing, 0, "address", text, sizeof(text)) &&
+		if (row_text(listing, 0, status_columns[STATUS_ADDRESS].name, text, sizeof(text)) &&
 		    addr_parse(text, remote->addr.port, &remote->addr) == OK)
 			join->contact.port = remote->addr.port;
-		join->contact_is_scheduler = row_text(listing, 0, "role", text, sizeof(text)) &&
+		join->contact_is_scheduler = row_text(listing, 0, status_columns[STATUS_ROLE].name,
+						      text, sizeof(text)) &&
 					     !strcmp(text, ROLE_TEXT_SCHEDULER);
-		join->schedulers = row_number(listing, 0, "schedulers");
+		join->schedulers = row_number(listing, 0, status_columns[STATUS_SCHEDULERS].name);
 	}
 	buffer_fini(&body);
 	return code;
@@ -432,7 +434,8 @@ static uint64_t contact_member_count(const struct join *join)
 			CONNECT_TIMEOUT_MS) == CONNECT_OK) {
 		if (remote_call(&remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
 				&body) == EXIT_OK)
-			members = row_number(buffer_bytes(&body), 0, "members");
+			members = row_number(buffer_bytes(&body), 0,
+					     status_columns[STATUS_MEMBERS].name);
 		remote_close(&remote);
 	}
 	buffer_fini(&body);
@@ -445,14 +448,15 @@ static bool is_joined(void *context, struct bytes status)
 	const struct join *join = progress->join;
 	struct buffer body;
 
-	progress->members = row_number(status, 0, "members");
-	progress->schedulers = row_number(status, 0, "schedulers");
+	progress->members = row_number(status, 0, status_columns[STATUS_MEMBERS].name);
+	progress->schedulers = row_number(status, 0, status_columns[STATUS_SCHEDULERS].name);
 	if (progress->members < 2 || progress->members != contact_member_count(join))
 		return false;
 	buffer_init(&body, FRAME_MAX);
 	progress->tolerance[0] = '\0';
 	if (call_local(join->config, RPC_DIRECTOR_STATUS, &body) == EXIT_OK)
-		(void)row_text(buffer_bytes(&body), 0, "SURVIVES", progress->tolerance,
+		(void)row_text(buffer_bytes(&body), 0,
+			       director_columns[DIRECTOR_FAULT_TOLERANCE].name, progress->tolerance,
 			       sizeof(progress->tolerance));
 	buffer_fini(&body);
 	/* The third scheduler becomes a voter shortly after it has joined. */
@@ -493,7 +497,7 @@ static int check_ports(const struct join *join, struct port_check_local *local)
 	buffer_init(&status, FRAME_MAX);
 	code = remote_call(&remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
 			   &status);
-	struct id contact = row_id(buffer_bytes(&status), 0, "id");
+	struct id contact = row_id(buffer_bytes(&status), 0, status_columns[STATUS_ID].name);
 	buffer_fini(&status);
 	if (code != EXIT_OK)
 		fail(code, "cannot get the status of %s: %s", addr_text(join->contact).s,
@@ -529,7 +533,7 @@ static int verify_join(const struct join *join)
 	buffer_init(&status, FRAME_MAX);
 	code = install_wait_for_status(join->config, is_joined, &progress, JOIN_TIMEOUT_MS,
 				       &status);
-	local.id = row_id(buffer_bytes(&status), 0, "id");
+	local.id = row_id(buffer_bytes(&status), 0, status_columns[STATUS_ID].name);
 	buffer_fini(&status);
 	if (code != EXIT_OK && code != EXIT_TIMEOUT)
 		return code;

@@ -8,6 +8,7 @@
 #include "cli/base/retry.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "sched/api/record_columns.h"
 
 #define REQUEST_TIMEOUT_MS 10000
 #define RETRY_FOR_MS       30000
@@ -62,9 +63,10 @@ int keys_fetch(struct command_context *ctx, struct bytes *encoded, struct table 
 	return code;
 }
 
-bool keys_cell_is(const struct table *nodes, uint32_t row, const char *column, const char *text)
+bool keys_cell_is(const struct table *nodes, uint32_t row, enum keys_column column,
+		  const char *text)
 {
-	return bytes_equal(table_get(nodes, row, column).text, bytes_str(text));
+	return bytes_equal(column_read(nodes, row, &keys_columns[column]).text, bytes_str(text));
 }
 
 int keys_report(struct command_context *ctx)
@@ -87,14 +89,16 @@ struct progress {
 /* The name of a node that holds up the change, or "". */
 static void find_laggard(const struct table *nodes, char name[NAME_MAX_LEN + 1])
 {
-	uint32_t row = table_find_row(nodes, "state", KEYS_NODE_PENDING);
+	uint32_t row = table_find_row(nodes, keys_columns[KEYS_NODE_STATE].name, KEYS_NODE_PENDING);
 
-	if (row == nodes->row_count && !keys_cell_is(nodes, 0, "mode", KEYS_MODE_SECURE))
-		row = table_find_row(nodes, "state", KEYS_NODE_OFFLINE);
+	if (row == nodes->row_count && !keys_cell_is(nodes, 0, KEYS_MODE, KEYS_MODE_SECURE))
+		row = table_find_row(nodes, keys_columns[KEYS_NODE_STATE].name, KEYS_NODE_OFFLINE);
 	name[0] = '\0';
-	if (row < nodes->row_count)
-		table_text(nodes, row, keys_cell_is(nodes, row, "name", "") ? "id" : "name", name,
-			   NAME_MAX_LEN + 1);
+	if (row == nodes->row_count)
+		return;
+	const bool has_name = !keys_cell_is(nodes, row, KEYS_NODE_NAME, "");
+	table_text(nodes, row, keys_columns[has_name ? KEYS_NODE_NAME : KEYS_NODE_ID].name, name,
+		   NAME_MAX_LEN + 1);
 }
 
 /* Print what has changed. Returns true if the change is complete. */
@@ -102,12 +106,12 @@ static bool observe(struct progress *p, const struct keys_request *request,
 		    const struct table *nodes)
 {
 	const bool is_last_phase = request->action == KEYS_REVOKE ||
-				   keys_cell_is(nodes, 0, "rotation", KEYS_ROTATION_NONE);
+				   keys_cell_is(nodes, 0, KEYS_ROTATION, KEYS_ROTATION_NONE);
 	char laggard[NAME_MAX_LEN + 1];
 
-	if (request->action != KEYS_REVOKE && !keys_cell_is(nodes, 0, "rotation", p->phase)) {
+	if (request->action != KEYS_REVOKE && !keys_cell_is(nodes, 0, KEYS_ROTATION, p->phase)) {
 		*p = (struct progress){.phase_since_ms = monotonic_ms()};
-		table_text(nodes, 0, "rotation", p->phase, sizeof(p->phase));
+		table_text(nodes, 0, keys_columns[KEYS_ROTATION].name, p->phase, sizeof(p->phase));
 		fprintf(stderr, "%s keys\n", is_last_phase ? "retiring old" : p->phase);
 	}
 	find_laggard(nodes, laggard);
@@ -116,7 +120,7 @@ static bool observe(struct progress *p, const struct keys_request *request,
 	if (stalled && !p->named_laggard)
 		fprintf(stderr, "%s has not confirmed; see its log\n", laggard);
 	p->named_laggard |= stalled;
-	return is_last_phase && !keys_cell_is(nodes, 0, "mode", KEYS_MODE_SHARED) &&
+	return is_last_phase && !keys_cell_is(nodes, 0, KEYS_MODE, KEYS_MODE_SHARED) &&
 	       (!laggard[0] || (stalled && request->force));
 }
 
@@ -171,11 +175,12 @@ static int match_quality(const struct table *nodes, uint32_t row, const char *te
 	char id[ID_TEXT_LEN + 1];
 
 	if (strlen(text) >= ID_PREFIX_MIN &&
-	    strncmp(table_text(nodes, row, "id", id, sizeof(id)), text, strlen(text)) == 0)
+	    strncmp(table_text(nodes, row, keys_columns[KEYS_NODE_ID].name, id, sizeof(id)), text,
+		    strlen(text)) == 0)
 		return 3;
-	if (!keys_cell_is(nodes, row, "name", text))
+	if (!keys_cell_is(nodes, row, KEYS_NODE_NAME, text))
 		return 0;
-	return keys_cell_is(nodes, row, "state", KEYS_NODE_REVOKED) ? 1 : 2;
+	return keys_cell_is(nodes, row, KEYS_NODE_STATE, KEYS_NODE_REVOKED) ? 1 : 2;
 }
 
 /* Returns the number of equally good matches, and the row of one. */
@@ -208,12 +213,12 @@ int keys_run_revoke(struct command_context *ctx)
 	if (code != EXIT_OK)
 		return code;
 	const uint32_t matches = find_node(&nodes, text, &row);
-	const bool is_scheduler = keys_cell_is(&nodes, row, "role", "scheduler");
-	const bool is_secure = keys_cell_is(&nodes, 0, "mode", KEYS_MODE_SECURE);
-	struct id id = row_id(encoded, row, "id");
+	const bool is_scheduler = keys_cell_is(&nodes, row, KEYS_NODE_ROLE, "scheduler");
+	const bool is_secure = keys_cell_is(&nodes, 0, KEYS_MODE, KEYS_MODE_SECURE);
+	struct id id = row_id(encoded, row, keys_columns[KEYS_NODE_ID].name);
 
 	if (matches == 1)
-		table_text(&nodes, row, "name", name, sizeof(name));
+		table_text(&nodes, row, keys_columns[KEYS_NODE_NAME].name, name, sizeof(name));
 	table_fini(&nodes);
 	if (matches > 1)
 		return fail(EXIT_USAGE, "more than one node matches `%s`; give its id", text);

@@ -9,9 +9,9 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "core/proto/status_values.h"
-#include "sched/api/columns.h"
+#include "core/proto/node_columns.h"
 #include "sched/api/job_columns.h"
+#include "sched/api/worker_columns.h"
 
 #define COMMAND_SHORT 24u
 #define ELLIPSIS      "…"
@@ -129,19 +129,21 @@ uint32_t table_find_row(const struct table *table, const char *column, const cha
 /* Columns that change merely because time passes. */
 static bool is_elapsed_time_column(struct bytes name)
 {
-	static const char *const names[] = {"since_s",
-					    COLUMN_AGE,
-					    COLUMN_LAST_HEARD,
-					    COLUMN_LEASE_OVER,
-					    "answered",
-					    "next",
-					    COLUMN_LAST_CONTACT_MS,
-					    COLUMN_LEASE_REMAINING_MS,
-					    DISCOVERY_COLUMN_LAST_RESPONSE_MS,
-					    DISCOVERY_COLUMN_NEXT_ATTEMPT_MS};
+	static const struct column *const columns[] = {
+		&job_columns[JOB_COLUMN_AGE],
+		&member_columns[MEMBER_STATE_AGE_S],
+		&worker_columns[WORKER_LAST_CONTACT],
+		&worker_columns[WORKER_LAST_CONTACT_MS],
+		&worker_columns[WORKER_LEASE],
+		&worker_columns[WORKER_LEASE_MS],
+		&discovery_columns[DISCOVERY_ANSWERED],
+		&discovery_columns[DISCOVERY_NEXT],
+		&discovery_columns[DISCOVERY_LAST_RESPONSE_MS],
+		&discovery_columns[DISCOVERY_NEXT_ATTEMPT_MS],
+	};
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
-		if (bytes_equal(name, bytes_str(names[i])))
+	for (size_t i = 0; i < sizeof(columns) / sizeof(*columns); i++)
+		if (bytes_equal(name, bytes_str(columns[i]->name)))
 			return true;
 	return false;
 }
@@ -188,7 +190,7 @@ static uint32_t find_id_column(const struct table *table)
 {
 	for (uint32_t i = 0; i < table->column_count; i++)
 		if (bytes_equal(table->names[i], BYTES("id")) ||
-		    bytes_equal(table->names[i], BYTES(COLUMN_ID)))
+		    bytes_equal(table->names[i], BYTES("ID")))
 			return i;
 	return LISTING_COLUMNS_MAX;
 }
@@ -301,14 +303,6 @@ struct id row_id(struct bytes encoded, uint32_t row, const char *column)
 		       : id_none;
 }
 
-static const struct row_default *find_default(const struct row_default *defaults,
-					      const char *column)
-{
-	while (defaults->column != NULL && strcmp(defaults->column, column) != 0)
-		defaults++;
-	return defaults->column != NULL && defaults->text[0] ? defaults : NULL;
-}
-
 void row_copy_cell(struct bytes encoded, uint32_t row, const char *column,
 		   struct listing_builder *listing)
 {
@@ -318,38 +312,4 @@ void row_copy_cell(struct bytes encoded, uint32_t row, const char *column,
 		listing_nil(listing);
 	else
 		listing_copy(listing, cell);
-}
-
-enum err row_fill_defaults(struct bytes encoded, const struct row_default *defaults,
-			   struct buffer *out)
-{
-	char name[LISTING_COLUMNS_MAX][NAME_MAX_LEN + 1];
-	const char *names[LISTING_COLUMNS_MAX + 1] = {0};
-	struct listing_cursor reader;
-	struct listing_builder listing;
-	enum err err = listing_cursor_init(encoded, &reader);
-
-	if (err == OK && reader.row_count == 0)
-		err = ERR_NOT_FOUND;
-	if (err != OK)
-		return err;
-	for (uint32_t i = 0; i < reader.column_count; i++) {
-		struct bytes text = listing_column_name(&reader, i);
-		snprintf(name[i], sizeof(name[i]), "%.*s", (int)text.len, (const char *)text.data);
-		names[i] = name[i][0] == '.' ? NULL : name[i]; /* never printed, and last */
-	}
-	listing_init(&listing, names, FRAME_MAX);
-	for (uint32_t i = 0; i < listing.column_count; i++) {
-		const char *column = name[i] + (name[i][0] == '+');
-		const struct row_default *value = find_default(defaults, column);
-		struct listing_cell cell;
-		if (value != NULL && find_cell(encoded, 0, column, &cell) &&
-		    (cell.kind == CELL_NIL || value->overrides))
-			listing_text(&listing, value->text);
-		else
-			row_copy_cell(encoded, 0, column, &listing);
-	}
-	err = listing_encode(&listing, out);
-	listing_fini(&listing);
-	return err;
 }

@@ -65,14 +65,4 @@ uint64_t row_number(struct bytes encoded, uint32_t row, const char *column);
 void row_copy_cell(struct bytes encoded, uint32_t row, const char *column,
 		   struct listing_builder *listing);
 
-struct row_default {
-	const char *column; /* NULL ends the array */
-	const char *text;   /* "" leaves the cell nil */
-	bool overrides;     /* also replace a cell that is not nil */
-};
-
-/* Encode the first row into `out` as a new listing, with nil cells replaced by `defaults`. */
-MUST_USE enum err row_fill_defaults(struct bytes encoded, const struct row_default *defaults,
-				    struct buffer *out);
-
 #endif

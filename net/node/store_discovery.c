@@ -293,12 +293,12 @@ static void list_status(const struct discovery_extension *self, uint64_t now_us,
 			struct listing_builder *listing)
 {
 	const struct store_discovery *d = (const struct store_discovery *)self;
+	const uint64_t next_us = d->phase == PHASE_WAITING ? d->due_us : now_us;
 
-	listing_text(listing, "store");
-	listing_text(listing, d->database->name);
-	listing_text(listing, state_text(d));
-	discovery_status_end_row(listing, d->answered_us,
-				 d->phase == PHASE_WAITING ? d->due_us : now_us, now_us, d->error);
+	discovery_status_add(listing,
+			     (struct discovery_status){"store", d->database->name, state_text(d),
+						       d->answered_us, next_us, d->error},
+			     now_us);
 }
 
 static void close_discovery(struct discovery_extension *self)

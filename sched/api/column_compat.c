@@ -5,7 +5,11 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "core/base/text.h"
+#include "core/proto/node_columns.h"
 #include "sched/api/job_columns.h"
+#include "sched/api/worker_columns.h"
+#include "sched/api/workers.h"
 
 /* Longer than any text that is parsed here. */
 #define PARSED_TEXT_MAX 256u
@@ -83,6 +87,69 @@ static struct listing_cell text_before(const struct table *table, uint32_t row,
 	return cell_if(cell.kind == CELL_TEXT && (found || !required), cell);
 }
 
+/* One of the two numbers in `3/8` or `1.12`. */
+static struct listing_cell number_of_pair(const struct table *table, uint32_t row,
+					  const struct column *source, char separator,
+					  uint32_t index)
+{
+	struct parsed_text text = text_of(table_get(table, row, source->name));
+	char *second = strchr(text.s, separator);
+	uint64_t numbers[2];
+
+	if (!second)
+		return cell_nil();
+	*second++ = '\0';
+	if (text_to_u64(text.s, &numbers[0]) != OK || text_to_u64(second, &numbers[1]) != OK)
+		return cell_nil();
+	return cell_number(numbers[index]);
+}
+
+/* A time or a duration from a number of units. */
+static struct listing_cell scaled(const struct table *table, uint32_t row,
+				  const struct column *source, enum listing_cell_kind kind,
+				  uint64_t unit_us)
+{
+	const struct listing_cell cell = table_get(table, row, source->name);
+
+	return cell_if(cell.kind == CELL_U64,
+		       (struct listing_cell){.kind = kind, .number = cell.number * unit_us});
+}
+
+/* `connected` or `drained, disabled` */
+static struct listing_cell from_worker_state(const struct table *table, uint32_t row,
+					     const struct column *column)
+{
+	const struct column *source = &worker_columns[WORKER_STATE_TEXT];
+	struct listing_cell status = text_before(table, row, source, WORKER_TEXT_DISABLED, false);
+
+	if (status.kind == CELL_NIL)
+		return status;
+	const bool drained = bytes_equal(status.text, BYTES(WORKER_TEXT_DRAINED));
+
+	if (column == &worker_columns[WORKER_ENABLED])
+		return cell_bool(status.text.len == table_get(table, row, source->name).text.len);
+	if (column == &worker_columns[WORKER_DRAINED])
+		return cell_bool(drained);
+	if (drained)
+		status.text = bytes_str(worker_status_name(WORKER_STATUS_DRAINING));
+	return status;
+}
+
+/* `a=1,b=2`. The list is valid until the next call. */
+static struct listing_cell split_at_commas(struct listing_cell cell)
+{
+	static struct buffer items;
+	struct listing_cell list = cell_list();
+
+	if (cell.kind != CELL_TEXT)
+		return cell_nil();
+	buffer_fini(&items);
+	buffer_init(&items, 2 * cell.text.len + 8); /* an item's header replaces its comma */
+	while (cell.text.len > 0)
+		cell_list_add_text(&items, &list, bytes_split(cell.text, ',', &cell.text));
+	return list;
+}
+
 struct listing_cell column_compat_derive(const struct table *table, uint32_t row,
 					 const struct column *column)
 {
@@ -92,5 +159,28 @@ struct listing_cell column_compat_derive(const struct table *table, uint32_t row
 	/* `0-30:10: 2 waiting, ...` */
 	if (column == &job_columns[JOB_COLUMN_ARRAY_INDEXES])
 		return text_before(table, row, &job_columns[JOB_COLUMN_ARRAY], ": ", true);
+	if (column == &worker_columns[WORKER_STATUS] || column == &worker_columns[WORKER_ENABLED] ||
+	    column == &worker_columns[WORKER_DRAINED])
+		return from_worker_state(table, row, column);
+	if (column == &worker_columns[WORKER_SLOTS_USED] ||
+	    column == &worker_columns[CANDIDATE_SLOTS_USED])
+		return number_of_pair(table, row, &worker_columns[WORKER_SLOTS_TEXT], '/', 0);
+	if (column == &worker_columns[WORKER_SLOTS_TOTAL] ||
+	    column == &worker_columns[CANDIDATE_SLOTS_TOTAL])
+		return number_of_pair(table, row, &worker_columns[WORKER_SLOTS_TEXT], '/', 1);
+	if (column == &worker_columns[WORKER_KINDS])
+		return split_at_commas(
+			table_get(table, row, worker_columns[WORKER_KINDS_TEXT].name));
+	if (column == &director_columns[DIRECTOR_GENERATION])
+		return number_of_pair(table, row, &director_columns[DIRECTOR_EPOCH], '.', 0);
+	if (column == &director_columns[DIRECTOR_TERM])
+		return number_of_pair(table, row, &director_columns[DIRECTOR_EPOCH], '.', 1);
+	if (column == &status_columns[STATUS_UPTIME])
+		return scaled(table, row, &status_columns[STATUS_UPTIME_S], CELL_DURATION, 1000000);
+	if (column == &status_columns[STATUS_CLOCK])
+		return scaled(table, row, &status_columns[STATUS_CLOCK_MS], CELL_TIME, 1000);
+	if (column == &member_columns[MEMBER_STATE_AGE])
+		return scaled(table, row, &member_columns[MEMBER_STATE_AGE_S], CELL_DURATION,
+			      1000000);
 	return cell_nil();
 }

@@ -121,48 +121,6 @@ const struct api_operation api_job_steps = {
 	.is_list = true,
 };
 
-/* --- placement --- */
-
-static const struct api_field candidate_fields[] = {
-	FIELD("id", STRING, "The node id", .required = true),
-	FIELD("name", STRING, "The worker's name", .required = true, .column = "worker"),
-	FIELD("verdict", STRING, "Whether it takes the job now: next, yes or no", .required = true,
-	      .column = "takes_it"),
-	FIELD("reason", STRING, "Why not", .column = "why"),
-	FIELD("fits", BOOL, "It meets the requirements, available or not", .required = true),
-	FIELD("slots_used", INTEGER, "Slots in use", .required = true),
-	FIELD("slots_total", INTEGER, "Slots offered", .required = true),
-	FIELD("load_percent", INTEGER, "Of its scarcest resource", .required = true),
-	FIELD("priority", INTEGER, "Within the group"),
-	{0},
-};
-static const struct api_schema candidate_schema = {"Candidate", candidate_fields, NULL};
-
-static const struct api_field placement_fields[] = {
-	FIELD("summary", STRING, "The answer in words", .column = "answer"),
-	FIELD("workers", OBJECT, "Those that fit come first", .list = true,
-	      .schema = &candidate_schema),
-	FIELD("next_cursor", STRING, "The `cursor` for more workers"),
-	{0},
-};
-const struct api_schema placement_schema = {"Placement", placement_fields, NULL};
-
-static void on_placement(struct api_call *call, struct bytes body)
-{
-	json_t *first = api_listing_first(body);
-
-	api_respond(call,
-		    json_pack("{s:s,s:o*,s:o*}", "answer", value_string(first, "answer"), "workers",
-			      value_has(first, "id") ? api_listing_rows(body, NULL) : NULL,
-			      "next_cursor", api_listing_cursor(body)));
-	json_decref(first);
-}
-
-void jobs_explain_placement(struct api_call *call, enum err encoded)
-{
-	page_request(call, encoded, page_query(call, API_PAGE_MAX), on_placement);
-}
-
 static void explain_job(struct api_call *call)
 {
 	char job[JOB_REF_LEN + 1];

@@ -199,13 +199,14 @@ static void request_status(struct reader *r)
 static void on_workers(struct api_call *call, struct bytes body)
 {
 	struct worker_search *search = &((struct reader *)call->state)->search;
-	json_t *rows = api_listing_rows(body, NULL), *cursor = api_listing_cursor(body);
+	json_t *rows = api_listing_sources(body, api_worker_list.response);
+	json_t *cursor = api_listing_cursor(body);
 
 	for (size_t i = 0; i < json_array_size(rows); i++) {
 		const json_t *row = json_array_get(rows, i);
 		const struct id id = value_id(row, "id");
 
-		if (strcmp(value_string(row, "status"), "disconnected") != 0 &&
+		if (strcmp(value_string(row, "state"), "disconnected") != 0 &&
 		    buffer_append(&search->ids, bytes_of(&id, sizeof(id))) != OK)
 			break;
 	}

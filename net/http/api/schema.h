@@ -69,6 +69,8 @@ struct api_schema {
 #define COLUMN_FIELD(id, type, name, places, api) {AS_FIELD_##type, api},
 #define API(key, ...)                             .name = (key), .help = __VA_ARGS__
 #define NO_API                                    .name = NULL
+/* The column is in the source under `key`, for a field that is declared elsewhere or computed. */
+#define API_SOURCE(key) .name = (key), .parts = 0x80
 
 /* The `fields` of a schema that is made from a column table: those of `table`, an array of
  * COLUMN_FIELD entries, that are in the view. `.parent` or `.parts` may follow the view, to select the
