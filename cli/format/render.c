@@ -9,6 +9,7 @@
 #include "cli/base/fail.h"
 #include "cli/format/terminal.h"
 #include "core/base/id.h"
+#include "core/base/json_escape.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/listing.h"
@@ -29,21 +30,13 @@ bool output_format_is_table(enum output_format format)
 
 static void print_json_string(struct bytes text)
 {
-	putchar('"');
-	while (text.len > 0) {
-		uint32_t c;
-		size_t len = text_decode_utf8(text, &c);
+	struct json_escaper escaper = {.rest = text};
 
-		if (len == 0)
-			fputs("\\ufffd", stdout);
-		else if (c == '"' || c == '\\')
-			printf("\\%c", (int)c);
-		else if (c < 0x20)
-			printf("\\u%04x", c);
-		else
-			fwrite(text.data, 1, len, stdout);
-		len += len == 0;
-		text = bytes_of(text.data + len, text.len - len);
+	putchar('"');
+	while (escaper.rest.len > 0) {
+		const struct bytes piece = json_escape_next(&escaper);
+
+		fwrite(piece.data, 1, piece.len, stdout);
 	}
 	putchar('"');
 }
