@@ -51,7 +51,9 @@ struct job_file_options {
 	const char *env;       /* an extra `NAME=value`, or NULL */
 	bool validate_only;    /* use placeholders for unset required parameters */
 	bool stores_uploads;   /* the caller will add `upload_id` before it stores the text */
-	bool allow_secrets;    /* the caller can read the secrets' files */
+	/* The caller can read local files, such as secrets. Otherwise the cluster stores this file,
+	 * so it has the limits of older versions (job_attribute.stored_max). */
+	bool allow_secrets;
 };
 
 /* On success, release `out` with job_file_fini. On failure `out` is empty and `error` holds the
