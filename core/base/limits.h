@@ -44,8 +44,9 @@
 #define PACK_DEPTH_MAX 8u
 /* The error message of a response: a few lines. Longer ones are truncated. */
 #define RPC_ERROR_MAX 1024u
-/* Columns of a listing. Bounds the per-column state of a reader. */
-#define LISTING_COLUMNS_MAX 64u
+/* Columns of a listing. Bounds the per-column state of a reader. Clients that predate typed
+ * cells accept only 64. */
+#define LISTING_COLUMNS_MAX 128u
 
 /* --- Names and configuration --- */
 
