@@ -2,7 +2,7 @@
 """examples.py BUILD_DIR: run the manual's examples, each page against a new `witan dev` cluster.
 
 An example is an indented line that starts with "$ ", and must exit with 0. A page's examples share one shell. An
-indented block that starts with "; NAME.job" is written to that file first.
+indented block that starts with "; NAME.job" is written to that file first. tutorial.py checks the tutorial.
 """
 import os
 import re
@@ -46,7 +46,7 @@ def run_page(text, commands, directory, env):
 def main(build_dir):
     env = {"PATH": f"{Path(build_dir).resolve()}:{os.environ['PATH']}"}
     count = 0
-    for page in sorted(GUIDE.glob("*.md")):
+    for page in sorted(set(GUIDE.glob("*.md")) - {GUIDE / "tutorial.md"}):
         text = page.read_text()
         if commands := re.findall(r"^    \$ (.*)$", text, re.M):
             # Not under build/: the path of a Unix socket is limited to 107 bytes.

@@ -1,0 +1,107 @@
+#!/usr/bin/env python3
+"""tutorial.py BUILD_DIR: type the tutorial into one shell, without root, and compare the output with the page.
+
+A command must exit with 0 and print the lines that follow it. "…" matches any text within a line, or by itself any
+number of lines. Spacing and the values in VARIABLE may differ. A command that only reads is repeated until it matches.
+"""
+import os
+import pwd
+import re
+import select
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+PAGE = Path(__file__).resolve().parents[2] / "conf/guide/tutorial.md"
+TIMEOUT_S = 60
+READ_ONLY = re.compile(r"cat |witan (members|director|jobs)\b")
+VARIABLE = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|(?<=127\.0\.0\.1:)\d+|(?<=^DIRECTOR NAME )s\d")
+WORKER_PORT = 23081
+END_MARKER = "end of command, status"
+
+
+def read_steps(text):
+    """The page's (command, output) pairs."""
+    steps = re.findall(r"^    \$ ((?:.*\\\n)*.*)\n((?:    (?!\$ ).*\n)*)", text, re.M)
+    assert len(steps) == text.count("\n    $ ") > 0
+    return steps
+
+
+def normalize(output):
+    return [VARIABLE.sub("?", " ".join(line.split())) for line in output.splitlines()]
+
+
+def matches(shown, output):
+    pattern = "".join(r"(?:.*\n)*" if line == "…" else re.escape(line).replace("…", ".*") + "\n"
+                      for line in normalize(shown))
+    return re.fullmatch(pattern, "".join(line + "\n" for line in normalize(output)))
+
+
+def type_command(shell, command, deadline):
+    """Return the command's exit status and output."""
+    shell.stdin.write(f"{{ {command}\n}} </dev/null; echo {END_MARKER} $?\n".encode())
+    output = b""
+    while not (end := re.search(rf"{END_MARKER} (\d+)\n".encode(), output)):
+        ready = select.select([shell.stdout], [], [], max(deadline - time.monotonic(), 1))[0]
+        assert ready and (data := shell.stdout.read(65536)), f"`{command}` did not finish:\n{output.decode()}"
+        output += data
+    return int(end[1]), output[:end.start()].decode()
+
+
+def check_step(shell, command, shown):
+    deadline = time.monotonic() + TIMEOUT_S
+    while True:
+        status, output = type_command(shell, command, deadline)
+        if status == 0 and matches(shown, output):
+            return
+        assert READ_ONLY.match(command) and time.monotonic() < deadline, \
+            f"`{command}` exited with {status} and printed:\n{output}The tutorial shows:\n{shown}"
+        time.sleep(0.1)
+
+
+def reserve_worker_port():
+    """The tutorial's port, or a later one if another run of this test has it. Returns the port and its lock."""
+    lock = socket.socket(socket.AF_UNIX)
+    for port in range(WORKER_PORT, WORKER_PORT + 100):
+        try:
+            lock.bind(f"\0witan-tutorial-{port}")
+            return port, lock
+        except OSError:
+            continue
+    raise AssertionError("no port is free")
+
+
+def follow(steps, directory):
+    user = {}
+    if os.geteuid() == 0:
+        nobody = pwd.getpwnam("nobody")
+        os.chown(directory, nobody.pw_uid, nobody.pw_gid)
+        user = {"user": nobody.pw_uid, "group": nobody.pw_gid, "extra_groups": []}
+    env = {"PATH": f"{directory}:/usr/bin:/bin", "TMPDIR": directory}
+    with subprocess.Popen(["bash"], cwd=directory, env=env, bufsize=0, start_new_session=True, stdin=subprocess.PIPE,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **user) as shell:
+        try:
+            for command, shown in steps:
+                check_step(shell, command, shown)
+        finally:
+            os.killpg(shell.pid, signal.SIGTERM)
+
+
+def main(build_dir):
+    port, lock = reserve_worker_port()
+    steps = read_steps(PAGE.read_text().replace(f"={WORKER_PORT}", f"={port}"))
+    with lock, tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as directory:
+        # Another user may not be able to reach the build directory.
+        for program in ["witan", "witan-files", "witan-http"]:
+            shutil.copy(Path(build_dir) / program, directory)
+        follow(steps, directory)
+    print(f"ran {len(steps)} commands of the tutorial")
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
