@@ -113,10 +113,16 @@ static void reply_to_newcomer(struct multicast *m, uint64_t now_us, struct outbo
 	emit_candidate(m, m->newcomer, m->newcomer_roles, now_us, outbox);
 }
 
+static uint64_t hint_due_us(const struct multicast *m)
+{
+	return m->hint_logged || m->joined || m->last_received_us > 0
+		       ? UINT64_MAX
+		       : m->started_us + HINT_DELAY_US;
+}
+
 static void log_hint_if_silent(struct multicast *m, uint64_t now_us, struct outbox *outbox)
 {
-	if (m->hint_logged || m->joined || m->last_received_us > 0 ||
-	    now_us - m->started_us < HINT_DELAY_US)
+	if (now_us < hint_due_us(m))
 		return;
 	m->hint_logged = true;
 	outbox_log(outbox, LOG_LEVEL_INFO,
@@ -235,6 +241,8 @@ uint64_t multicast_deadline_us(const struct multicast *m)
 	uint64_t earliest_us =
 		m->reply_due_us < m->next_beacon_us ? m->reply_due_us : m->next_beacon_us;
 
+	if (hint_due_us(m) < earliest_us)
+		earliest_us = hint_due_us(m);
 	return earliest_us < m->next_rejoin_us ? earliest_us : m->next_rejoin_us;
 }
 

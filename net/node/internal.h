@@ -167,6 +167,8 @@ struct node {
 	struct outbox *outbox;     /* the caller's outbox, for raw effects */
 	uint64_t now_us;
 	uint64_t wall_us;
+	/* The director or the store got an event after its last turn, and may have work. */
+	bool director_turn_due, store_turn_due;
 	struct queued_event *events; /* FIFO of events between components */
 	size_t event_count, event_capacity;
 	/* Sends and closes, deferred so that the link manager is not re-entered. */

@@ -37,9 +37,11 @@ static void step_component(struct node *n, enum component component, const struc
 		discovery_step(n->discovery, event, n->effects);
 		break;
 	case COMPONENT_STORE:
+		n->store_turn_due = true;
 		store_step(n->store, event, n->effects);
 		break;
 	case COMPONENT_DIRECTOR:
+		n->director_turn_due = n->director != NULL;
 		if (n->director)
 			director_step(n->director, event, n->effects);
 		break;
@@ -540,10 +542,12 @@ void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox 
 		node_files_turn(n);
 		drain_queues(n);
 		if (n->director) {
+			n->director_turn_due = false;
 			director_turn(n->director, now_us, wall_us, n->effects);
 			node_dispatch_effects(n, COMPONENT_DIRECTOR);
 			drain_queues(n);
 		}
+		n->store_turn_due = false;
 		store_turn(n->store, now_us, wall_us, n->effects);
 		node_dispatch_effects(n, COMPONENT_STORE);
 		drain_queues(n);
@@ -561,6 +565,8 @@ uint64_t node_deadline_us(const struct node *n)
 {
 	if (n->lifecycle.state < LIFECYCLE_RUNNING)
 		return n->lifecycle.wake_us;
+	if (n->director_turn_due || n->store_turn_due)
+		return n->now_us;
 
 	uint64_t earliest_us = earlier(links_deadline_us(n->links), node_health_deadline_us(n));
 

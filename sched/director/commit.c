@@ -183,7 +183,6 @@ void commit_handle_result(struct director *d, const struct notification *notific
 			   err_text(notification->batch.err), batch->job_count);
 	}
 	release_batch(d, batch);
-	txn_request_turn(d);
 	reports_process_deferred(d, outbox);
 	rpc_job_actions_run_deferred(d, outbox);
 	announce_reattach_flagged(d, outbox);

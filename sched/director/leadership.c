@@ -32,7 +32,6 @@ static void start_serving(struct director *d, const struct notification *notific
 				  .epoch = notification->leader.epoch};
 	d->serving_since_us = d->now_us;
 	txn_start(d);
-	txn_request_turn(d);
 	job_timers_start(d);
 	job_attempts_reset(d);
 	admission_start(d);

@@ -37,6 +37,7 @@ static void try_next_peer(struct transfer *t, struct blob_fetch *f, struct outbo
 	}
 	blob_writer_close(f->writer, outbox);
 	f->writer = NULL;
+	t->turn_again = true; /* another fetch may start */
 }
 
 static struct blob_fetch *find_or_start(struct transfer *t, const struct blob_id *id, struct id job,

@@ -47,14 +47,16 @@ void transfer_step(struct transfer *t, const struct event *event, struct outbox 
 	if (event->kind == EVENT_NOTIFICATION) {
 		const enum notification_kind kind = event->notification.kind;
 
-		if (kind == NOTIFY_MEMBER)
+		if (kind == NOTIFY_MEMBER) {
 			schedulers_handle_member(t, &event->notification);
-		else if (kind == NOTIFY_APPLIED || kind == NOTIFY_RESTORED)
+		} else if (kind == NOTIFY_APPLIED || kind == NOTIFY_RESTORED) {
 			t->scan.stale = true;
-		else if (kind == NOTIFY_LEADER)
+			t->scan.waiting = false; /* the record at the cursor may have changed */
+		} else if (kind == NOTIFY_LEADER) {
 			t->leader_since_us = id_is_none(event->notification.leader.node_id)
 						     ? UINT64_MAX
 						     : t->now_us;
+		}
 	} else if (event->kind == EVENT_READ) {
 		blob_reads_complete(t, event, outbox);
 	}

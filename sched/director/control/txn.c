@@ -245,14 +245,8 @@ void txn_back_off(struct director *d)
 	d->txn.audit_evicted_us = 0;
 }
 
-void txn_request_turn(struct director *d)
-{
-	d->txn.turn_due = true;
-}
-
 bool txn_expire_backoff(struct director *d)
 {
-	d->txn.turn_due = false;
 	if (!d->txn.retry_us || d->now_us < d->txn.retry_us)
 		return false;
 	d->txn.retry_us = 0;
@@ -263,7 +257,5 @@ uint64_t txn_deadline_us(const struct director *d)
 {
 	uint64_t deadline_us = is_lingering(d) ? d->txn.last_sent_us + BATCH_LINGER_US : UINT64_MAX;
 
-	if (d->txn.turn_due)
-		return d->now_us;
 	return d->txn.retry_us && d->txn.retry_us < deadline_us ? d->txn.retry_us : deadline_us;
 }

@@ -26,7 +26,6 @@ struct txn_state {
 	uint64_t retry_us;         /* end of the back-off after a failed commit; 0 if none */
 	uint64_t audit_evicted_us; /* stamp of the last audit record staged for deletion */
 	uint64_t audit_counted_us; /* stamp of the last audit record in audit_count */
-	bool turn_due;             /* a commit result arrived after the last turn */
 	uint32_t audit_count;      /* up to AUDIT_MAX */
 };
 
@@ -82,10 +81,7 @@ void txn_flush(struct director *d, struct outbox *outbox);
 /* Pause proposals for DIRECTOR_RETRY_MS after a failed commit. */
 void txn_back_off(struct director *d);
 
-/* The store's turn follows the director's, so work that waited for a result needs another turn. */
-void txn_request_turn(struct director *d);
-
-/* Call in every turn. Ends the back-off if its time has come. Returns true if this call ended it. */
+/* End the back-off if its time has come. Returns true if this call ended it. */
 bool txn_expire_backoff(struct director *d);
 
 uint64_t txn_deadline_us(const struct director *d);

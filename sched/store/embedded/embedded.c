@@ -410,6 +410,8 @@ static void run_raft(struct embedded_store *s, struct outbox *outbox)
 {
 	bool was_writing = s->raft.writing;
 	uint64_t token = was_writing ? s->wal_token : embedded_new_disk_token(s, DISK_OP_WAL_WRITE);
+	const uint64_t commit_index = s->raft.commit_index;
+	const enum raft_role role = s->raft.role;
 
 	if (s->wal.truncate_due && s->wal.torn_file == 0 && !was_writing)
 		outbox_log(outbox, LOG_LEVEL_WARN,
@@ -422,6 +424,7 @@ static void run_raft(struct embedded_store *s, struct outbox *outbox)
 	raft_turn(&s->raft, s->boot_synced, token, outbox);
 	if (s->raft.writing && !was_writing)
 		s->wal_token = token;
+	s->turn_due = s->raft.commit_index != commit_index || s->raft.role != role;
 }
 
 static void op_turn(struct store *store, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
@@ -472,9 +475,8 @@ static uint64_t op_deadline_us(const struct store *store)
 	deadline_us = earliest(deadline_us, snapshot_transfer_deadline_us(s));
 	if (s->boot_synced)
 		deadline_us = earliest(deadline_us, raft_deadline_us(&s->raft));
-	/* Raft's turn follows the membership's, and may have confirmed the fence it waits for. */
-	if (s->boot_synced && s->membership.fence_round != 0 &&
-	    raft_confirmed_round(&s->raft) >= s->membership.fence_round)
+	/* Raft's turn follows the membership's, and may have completed what it waits for. */
+	if (s->turn_due || (s->boot_synced && membership_is_due(s)))
 		deadline_us = s->now_us;
 	deadline_us = earliest(deadline_us, s->leadership.log_loss_us);
 	if (s->disk_full)

@@ -54,6 +54,7 @@ struct embedded_store {
 	/* The boot count is durable. Until then this node takes no part in Raft. */
 	bool boot_synced;
 	bool ready_logged;
+	bool turn_due; /* Raft advanced after the modules that wait for it had their turn */
 	uint64_t quorum_lost_us; /* embedded_quorum_lost_us as of the last turn */
 
 	/* The state machine and the director's pending requests (commits.h). */

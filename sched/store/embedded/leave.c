@@ -327,6 +327,8 @@ uint64_t leave_deadline_us(const struct embedded_store *s)
 			       !raft_is_leader(&s->raft);
 		uint64_t next_us = resends ? release->next_send_us : release->deadline_us;
 
+		if (is_hopeless_stop(s, release))
+			return s->now_us;
 		if (release->deadline_us < next_us)
 			next_us = release->deadline_us;
 		if (next_us < deadline_us)

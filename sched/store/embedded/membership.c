@@ -340,20 +340,30 @@ static bool has_unconfirmed_voter(const struct embedded_store *s)
 	return false;
 }
 
+static bool may_change(const struct embedded_store *s)
+{
+	return raft_is_leader(&s->raft) && raft_can_change_membership(&s->raft) &&
+	       !has_unconfirmed_voter(s) && !(s->raft.cfg.witness && has_transfer_target(s));
+}
+
+bool membership_is_due(const struct embedded_store *s)
+{
+	const bool due = s->membership.fence_round == 0
+				 ? s->membership.next_plan_us <= s->now_us
+				 : raft_confirmed_round(&s->raft) >= s->membership.fence_round;
+
+	return due && may_change(s);
+}
+
 void membership_turn(struct embedded_store *s, struct outbox *outbox)
 {
 	struct voters before;
 	struct membership_plan plan;
 
 	track_voter_changes(s);
-	if (!raft_is_leader(&s->raft) || !raft_can_change_membership(&s->raft) ||
-	    has_unconfirmed_voter(s) || (s->raft.cfg.witness && has_transfer_target(s))) {
+	if (!may_change(s))
 		s->membership.fence_round = 0;
-		return;
-	}
-	if (s->membership.fence_round == 0
-		    ? s->membership.next_plan_us > s->now_us
-		    : raft_confirmed_round(&s->raft) < s->membership.fence_round)
+	if (!membership_is_due(s))
 		return;
 	s->membership.next_plan_us = s->now_us + s->raft.cfg.heartbeat_us / 2;
 	if (!next_change(s, &plan)) {

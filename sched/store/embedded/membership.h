@@ -20,6 +20,8 @@ struct membership_state {
 uint32_t membership_candidates(const struct embedded_store *s,
 			       struct membership_candidate out[STORE_MEMBERS_MAX]);
 struct membership_policy membership_policy(const struct embedded_store *s);
+/* Whether membership_turn() has work now. */
+bool membership_is_due(const struct embedded_store *s);
 void membership_turn(struct embedded_store *s, struct outbox *outbox);
 
 #endif
