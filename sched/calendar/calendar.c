@@ -8,7 +8,7 @@
 #include "sched/job/service.h"
 #include "sched/job/spec.h"
 
-enum { RECORD_FIELDS = 11, FIRED_FIELDS = 3, HISTORY_FIELDS = 4 };
+enum { RECORD_FIELDS = 11, FIRED_FIELDS = 3, HISTORY_FIELDS = 3 };
 
 const char *const catchup_names[] = {"last", "none", "all", NULL};
 
@@ -103,8 +103,11 @@ enum err fired_record_encode(const struct fired_record *fired, struct buffer *ou
 	pack_str(&p, fired->reason);
 	pack_i64(&p, fired->history.floor_s);
 	pack_i64(&p, fired->history.since_s);
-	pack_i64(&p, fired->history.early_after_s);
-	pack_i64(&p, fired->history.early_until_s);
+	pack_array(&p, 2 * fired->history.early_count);
+	for (uint32_t i = 0; i < fired->history.early_count; i++) {
+		pack_i64(&p, fired->history.early[i].after_s);
+		pack_i64(&p, fired->history.early[i].until_s);
+	}
 	return pack_end(&p);
 }
 
@@ -115,6 +118,23 @@ static int64_t unpack_time_s(struct unpack *u)
 	if (time_s < 0 || time_s > UINT32_MAX * INT64_C(8)) /* the year 3058 */
 		unpack_fail(u, ERR_MALFORMED);
 	return time_s;
+}
+
+static void unpack_history(struct unpack *u, struct run_history *history)
+{
+	history->floor_s = unpack_time_s(u);
+	history->since_s = unpack_time_s(u);
+	const uint32_t count = unpack_array(u, 0);
+
+	if (count % 2 != 0 || count > 2 * EARLY_RANGES_MAX) {
+		unpack_fail(u, ERR_MALFORMED);
+		return;
+	}
+	history->early_count = count / 2;
+	for (uint32_t i = 0; i < history->early_count; i++) {
+		history->early[i].after_s = unpack_time_s(u);
+		history->early[i].until_s = unpack_time_s(u);
+	}
 }
 
 enum err fired_record_decode(struct bytes encoded, struct fired_record *out)
@@ -129,10 +149,7 @@ enum err fired_record_decode(struct bytes encoded, struct fired_record *out)
 	fired.job = unpack_id(&u);
 	unpack_str(&u, fired.reason, sizeof(fired.reason));
 	if (n >= FIRED_FIELDS + HISTORY_FIELDS) {
-		fired.history.floor_s = unpack_time_s(&u);
-		fired.history.since_s = unpack_time_s(&u);
-		fired.history.early_after_s = unpack_time_s(&u);
-		fired.history.early_until_s = unpack_time_s(&u);
+		unpack_history(&u, &fired.history);
 		n -= HISTORY_FIELDS;
 	}
 	if (unpack_end(&u, n - FIRED_FIELDS) != OK)

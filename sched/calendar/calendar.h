@@ -56,12 +56,20 @@ void calendar_record_unpack(struct unpack *u, struct calendar_record *record);
 /* True if `name` is safe to use as a path under the zoneinfo directory. */
 bool calendar_zone_name_is_valid(const char *name);
 
+#define EARLY_RANGES_MAX 4
+
+struct time_range {
+	int64_t after_s, until_s;
+};
+
 /* Which instants may have run, so that an entry can resume when its clock is set back: those up to
  * floor_s, those after since_s up to the last run, and the early ones. All zeros: every instant up
  * to the last run. */
 struct run_history {
 	int64_t floor_s, since_s;
-	int64_t early_after_s, early_until_s; /* ran while the clock was ahead */
+	/* Ran before the clock was set back. Disjoint, and in ascending order. */
+	struct time_range early[EARLY_RANGES_MAX];
+	uint32_t early_count;
 };
 
 struct fired_record {

@@ -131,12 +131,6 @@ static const struct time_zone *zone_of(const struct next_runs *runs, const struc
 	return &runs->zones[run->zone_index].zone;
 }
 
-static bool ran_early(const struct next_run *run)
-{
-	return run->next_s > run->history.early_after_s &&
-	       run->next_s <= run->history.early_until_s;
-}
-
 /* Schedule the run after `last_s`, unless a run is being committed. */
 static void schedule_next(struct next_runs *runs, struct next_run *run)
 {
@@ -146,8 +140,12 @@ static void schedule_next(struct next_runs *runs, struct next_run *run)
 	if (run->batch_token)
 		return;
 	run->next_s = cron_next(&run->cron, zone_of(runs, run), run->last_s);
-	if (ran_early(run))
-		run->next_s = cron_next(&run->cron, zone_of(runs, run), run->history.early_until_s);
+	for (uint32_t i = 0; i < run->history.early_count; i++) {
+		const struct time_range early = run->history.early[i];
+
+		if (run->next_s > early.after_s && run->next_s <= early.until_s)
+			run->next_s = cron_next(&run->cron, zone_of(runs, run), early.until_s);
+	}
 	if (!run->paused && run->next_s != CRON_NEVER)
 		due_us = (uint64_t)run->next_s * SECOND_US;
 	err = heap_set(&runs->due, slot_of(runs, run), due_us);
@@ -223,26 +221,48 @@ void next_runs_remove(struct next_runs *runs, struct bytes name)
 
 /* --- due runs --- */
 
+/* Continue with the first run after `time_s`. */
+static void skip_until(struct next_runs *runs, struct next_run *run, int64_t time_s)
+{
+	if (time_s >= run->next_s) {
+		if (run->last_s != run->history.since_s) /* it ran since the last skip */
+			run->history.floor_s = run->last_s;
+		run->history.since_s = time_s;
+	}
+	run->last_s = time_s;
+	schedule_next(runs, run);
+}
+
+/* An entry follows a clock that is set back, even by mistake. When the clock returns, the instants
+ * before the time that it went back from were not missed. A new director knows that time only from
+ * the early runs. */
+static void skip_repeated_time(struct next_runs *runs, struct next_run *run, int64_t now_s)
+{
+	int64_t from_s = runs->went_back_from_s;
+
+	for (uint32_t i = 0; i < run->history.early_count; i++)
+		if (run->history.early[i].after_s <= now_s)
+			from_s = MAX(from_s, run->history.early[i].after_s);
+	if (run->next_s + CALENDAR_GRACE_S < from_s)
+		skip_until(runs, run, from_s);
+}
+
 /* Apply the catch-up policy to missed runs. Returns false if no run is due after that. */
 static bool catch_up(struct next_runs *runs, struct next_run *run, int64_t now_s)
 {
 	const struct time_zone *zone = zone_of(runs, run);
 	int64_t missed_before_s = now_s - CALENDAR_GRACE_S;
 
+	skip_repeated_time(runs, run, now_s);
 	if (run->next_s >= missed_before_s || run->catchup == CATCHUP_ALL)
-		return true;
+		return run->next_s <= now_s;
 	if (run->catchup == CATCHUP_LAST) {
 		const int64_t last_missed_s =
 			cron_last(&run->cron, zone, run->next_s, missed_before_s);
 
 		missed_before_s = last_missed_s - 1;
 	}
-	if (missed_before_s >= run->next_s) { /* runs are skipped */
-		run->history.floor_s = run->last_s;
-		run->history.since_s = missed_before_s;
-	}
-	run->last_s = missed_before_s;
-	schedule_next(runs, run);
+	skip_until(runs, run, missed_before_s);
 	return run->next_s <= now_s;
 }
 
@@ -267,6 +287,38 @@ struct next_run *next_runs_pop_due(struct next_runs *runs, uint64_t wall_us)
 	return NULL;
 }
 
+/* If there is no space, the two closest ranges merge, and the instants between them are lost. */
+static void add_early_range(struct run_history *history, struct time_range added)
+{
+	struct time_range ranges[EARLY_RANGES_MAX + 1];
+	uint32_t count = 0, position = 0, closest = 0;
+
+	for (uint32_t i = 0; i < history->early_count; i++) {
+		const struct time_range old = history->early[i];
+
+		if (old.after_s <= added.until_s && added.after_s <= old.until_s) {
+			added.after_s = MIN(added.after_s, old.after_s);
+			added.until_s = MAX(added.until_s, old.until_s);
+		} else if (old.until_s > history->floor_s) {
+			ranges[count++] = old;
+			position += old.until_s < added.after_s;
+		}
+	}
+	memmove(ranges + position + 1, ranges + position, (count++ - position) * sizeof(*ranges));
+	ranges[position] = added;
+	if (count > EARLY_RANGES_MAX) {
+		for (uint32_t i = 1; i < EARLY_RANGES_MAX; i++)
+			if (ranges[i + 1].after_s - ranges[i].until_s <
+			    ranges[closest + 1].after_s - ranges[closest].until_s)
+				closest = i;
+		ranges[closest + 1].after_s = ranges[closest].after_s;
+		memmove(ranges + closest, ranges + closest + 1,
+			(--count - closest) * sizeof(*ranges));
+	}
+	memcpy(history->early, ranges, count * sizeof(*ranges));
+	history->early_count = count;
+}
+
 void next_runs_rewind(struct next_runs *runs, struct next_run *run, int64_t now_s)
 {
 	struct run_history *history = &run->history;
@@ -274,11 +326,7 @@ void next_runs_rewind(struct next_runs *runs, struct next_run *run, int64_t now_
 
 	must(!run->batch_token);
 	if (resume_s < history->since_s && resume_s < run->last_s) {
-		const bool merge = history->early_until_s > resume_s;
-
-		history->early_after_s =
-			merge ? MIN(history->early_after_s, history->since_s) : history->since_s;
-		history->early_until_s = MAX(history->early_until_s, run->last_s);
+		add_early_range(history, (struct time_range){history->since_s, run->last_s});
 		history->since_s = run->last_s = resume_s;
 	}
 	schedule_next(runs, run);

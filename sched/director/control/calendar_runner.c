@@ -13,6 +13,7 @@
 #include "sched/director/control/failover.h"
 #include "sched/director/control/service_records.h"
 #include "sched/director/control/txn.h"
+#include "sched/director/control/wall_clock.h"
 
 #define ZONE_RELOAD_INTERVAL_S 43200 /* the files change a few times a year */
 #define ZONE_FILE_MAX          (64u << 10)
@@ -179,7 +180,11 @@ static void watch_clock(struct director *d, struct outbox *outbox)
 	if (state->backward_steps != d->wall_clock.backward_steps)
 		state->rewind_due = true;
 	state->backward_steps = d->wall_clock.backward_steps;
-	d->next_runs.catch_up_suspended = d->wall_clock.step.ahead_us > 0;
+	d->next_runs.catch_up_suspended = wall_clock_is_suspect(d);
+	d->next_runs.went_back_from_s =
+		d->wall_clock.returned_us
+			? (int64_t)(d->wall_clock.before_back.wall_us / CALENDAR_SECOND_US)
+			: 0;
 	if (state->rewind_due)
 		rewind_entries(d, outbox);
 }

@@ -60,9 +60,25 @@ static void rewind_stamps(struct director *d, struct outbox *outbox)
 	txn_rewind_stamp(d, d->wall_us);
 }
 
+/* A clock that has passed the time it went back from was right for too long to be the wrong one. */
+static bool undoes_step_back(const struct director *d, const struct clock_step *previous)
+{
+	struct clock_step before_back = d->wall_clock.before_back;
+
+	return previous->wall_us < before_back.wall_us &&
+	       clock_step_update(&before_back, d->now_us, d->wall_us) == 0;
+}
+
+bool wall_clock_is_suspect(const struct director *d)
+{
+	return d->wall_clock.step.ahead_us >= d->wall_clock.returned_us + CLOCK_STEP_MIN_US;
+}
+
 void wall_clock_update(struct director *d, struct outbox *outbox)
 {
 	struct wall_clock_state *state = &d->wall_clock;
+	const struct clock_step previous = state->step;
+	const bool was_suspect = wall_clock_is_suspect(d);
 	const int64_t step_us = clock_step_update(&state->step, d->now_us, d->wall_us);
 
 	if (step_us != 0)
@@ -71,6 +87,11 @@ void wall_clock_update(struct director *d, struct outbox *outbox)
 			   (long long)(step_us / 1000000),
 			   state->step.ahead_us ? CLOCK_STEP_SUSPENSION_S : 0);
 	state->backward_steps += step_us < 0;
+	if (step_us < 0) /* a clock that was seen to step ahead is not one to return to */
+		state->before_back = was_suspect ? (struct clock_step){0} : previous;
+	if (state->returned_us > state->step.ahead_us ||
+	    (step_us > 0 && undoes_step_back(d, &previous)))
+		state->returned_us = state->step.ahead_us;
 	if (d->serving && d->wall_us != 0 && d->txn.stamp_us > d->wall_us + CLOCK_STEP_MIN_US &&
 	    d->now_us >= state->retry_us)
 		rewind_stamps(d, outbox);

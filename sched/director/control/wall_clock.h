@@ -3,6 +3,7 @@
 #ifndef SCHED_DIRECTOR_CONTROL_WALL_CLOCK_H
 #define SCHED_DIRECTOR_CONTROL_WALL_CLOCK_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/clock_step.h"
@@ -12,9 +13,14 @@ struct director;
 
 struct wall_clock_state {
 	struct clock_step step;
-	uint64_t backward_steps; /* how many have been seen */
-	uint64_t retry_us;       /* when to try again to rewind the timestamps */
+	uint64_t backward_steps;       /* how many have been seen */
+	struct clock_step before_back; /* the last reading before the last step back */
+	uint64_t returned_us;          /* the part of step.ahead_us that only undid that step */
+	uint64_t retry_us;             /* when to try again to rewind the timestamps */
 };
+
+/* Whether the clock recently stepped ahead, other than to undo a step back. */
+bool wall_clock_is_suspect(const struct director *d);
 
 /* Call before every step and turn, once d->now_us and d->wall_us are set. */
 void wall_clock_update(struct director *d, struct outbox *outbox);
