@@ -7,6 +7,7 @@
  * sim --replace N       every machine is replaced N times under load: no job lost, no manual step
  * sim --uploads         the input of jobs, with crashes, lost copies and a small quota
  * sim --cuts            every single cut link among three schedulers and two workers, and blocked UDP
+ * sim --clocks          wall clocks that step by hours and are corrected
  * sim --keys            conversion, key rotation and revocation, with a crash in each phase
  * sim --grow N          N hosts started together: how long until all agree
  * sim --attach N        N workers attach again after a fail-over, and after a start of all schedulers
@@ -18,6 +19,7 @@
 #include <time.h>
 
 #include "core/base/must.h"
+#include "test/sim/clocks.h"
 #include "test/sim/cuts.h"
 #include "test/sim/database.h"
 #include "test/sim/health.h"
@@ -33,6 +35,7 @@ struct wish {
 	bool keys;
 	bool uploads;
 	bool cuts;
+	bool clocks;
 	uint64_t seed, seeds, hosts, schedulers, seconds;
 	bool faults, loud, twice, picky;
 	bool unsized; /* no job reserves resources */
@@ -322,6 +325,8 @@ int main(int argc, char **argv)
 			w.uploads = true;
 		else if (!strcmp(word, "--cuts"))
 			w.cuts = true;
+		else if (!strcmp(word, "--clocks"))
+			w.clocks = true;
 		else if (!strcmp(word, "--loud"))
 			w.loud = true;
 		else if (!strcmp(word, "--picky"))
@@ -377,6 +382,8 @@ int main(int argc, char **argv)
 		return each_seed(&w, keys_run);
 	if (w.cuts)
 		return each_seed(&w, cuts_run);
+	if (w.clocks)
+		return each_seed(&w, clocks_run);
 	if (w.uploads)
 		return each_seed(&w, uploads_run);
 	if (rounds)

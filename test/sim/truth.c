@@ -17,6 +17,7 @@
 #include "sched/store/embedded/internal.h"
 #include "sched/store/external/internal.h"
 #include "sched/store/raft/crc.h"
+#include "test/sim/clocks.h"
 #include "test/sim/reservations.h"
 #include "test/sim/sim.h"
 
@@ -540,6 +541,7 @@ static void check_and_apply(struct sim *s, struct host *h, struct bytes batch)
 	must(err == OK);
 	while (batch_reader_next(&r, &key, &value, &drop) == OK) {
 		check_record(s, key, value, drop);
+		clocks_observe(s->truth->map, key, value, drop);
 		if (state_key_kind(key, &name) == STATE_FIRED)
 			calendar_committed(s, h, name, value);
 	}

@@ -1,0 +1,18 @@
+/* `sim --clocks`: wall clocks that step by hours and are corrected later. */
+#ifndef TEST_SIM_CLOCKS_H
+#define TEST_SIM_CLOCKS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/base/bytes.h"
+
+struct kv;
+
+/* `store` is NULL for the embedded store. Prints the failure, if any. */
+bool clocks_run(uint64_t seed, const char *store, bool loud);
+/* For truth.c: a committed batch is about to change `key` in `state`. Does nothing outside
+ * clocks_run(). */
+void clocks_observe(const struct kv *state, struct bytes key, struct bytes value, bool deleted);
+
+#endif
