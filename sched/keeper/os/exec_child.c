@@ -1,5 +1,11 @@
 /* Job process creation. The child shares the parent's memory and stack until exec, so the child_*
  * functions must not allocate or take locks, and report back only through child_status. */
+
+/* On 32-bit targets, SYS_setresuid and its relatives truncate ids to 16 bits. */
+#if defined(__SIZEOF_LONG__) && __SIZEOF_LONG__ != 8
+#error "witan needs a 64-bit target"
+#endif
+
 #include "sched/keeper/os/exec_child.h"
 
 #include <errno.h>
@@ -33,9 +39,6 @@
 #else
 #define CAN_SHARE_STACK 1
 #endif
-
-/* On 32-bit targets, SYS_setresuid and its relatives truncate ids to 16 bits. */
-_Static_assert(sizeof(long) == 8, "witan needs a 64-bit target");
 
 static _Noreturn void child_fail(const struct launch_plan *plan, enum stage stage, const char *call,
 				 const char *path)
