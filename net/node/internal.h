@@ -126,6 +126,7 @@ struct node {
 	uint32_t uid;                  /* the user that this node runs as */
 	uint32_t (*cpu_count)(void);
 	machine_size_fn *machine_size;
+	bool has_keeper_capacity;         /* the capacity was detected again once the keeper ran */
 	const struct https_status *https; /* may be NULL */
 
 	/* This node's own state. */

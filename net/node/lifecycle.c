@@ -541,6 +541,7 @@ static void record_role_state(struct node *n)
 
 void lifecycle_turn(struct node *n, struct outbox *outbox)
 {
+	reload_detect_keeper_limits(n, outbox);
 	if (!n->director)
 		return;
 	if (n->external)

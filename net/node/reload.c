@@ -32,6 +32,24 @@ static bool info_matches_config(const struct node *n)
 	       strcmp(n->info.labels, n->config->labels) == 0;
 }
 
+static void update_capacity(struct node *n, struct outbox *outbox)
+{
+	const struct resources capacity = node_capacity(n->config, n->machine_size);
+
+	worker_set_capacity(n->worker, n->now_us, &capacity, outbox);
+}
+
+void reload_detect_keeper_limits(struct node *n, struct outbox *outbox)
+{
+	if (n->has_keeper_capacity || !n->worker || n->config->keeper_socket[0] == '\0' ||
+	    !worker_health(n->worker).has_keeper)
+		return;
+	n->has_keeper_capacity = true;
+	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
+	update_capacity(n, outbox);
+	node_dispatch_effects(n, COMPONENT_WORKER);
+}
+
 void reload_apply(struct node *n, struct outbox *outbox)
 {
 	struct discovery_config lists = discovery_reloadable_config(n->config);
@@ -42,9 +60,7 @@ void reload_apply(struct node *n, struct outbox *outbox)
 			swim_set_log_members_max(n->views[view], n->config->log_members_max);
 	discovery_reload(n->discovery, &lists, n->now_us);
 	if (n->worker) {
-		const struct resources capacity = node_capacity(n->config, n->machine_size);
-
-		worker_set_capacity(n->worker, n->now_us, &capacity, outbox);
+		update_capacity(n, outbox);
 		worker_set_slots(n->worker, n->now_us, node_slots(n), outbox);
 	}
 	node_dispatch_effects(n, COMPONENT_WORKER);

@@ -14,5 +14,7 @@ void reload_trust(struct node *n, struct outbox *outbox);
 
 /* The number of job slots: the `slots` setting, or else the CPU count. */
 uint32_t node_slots(const struct node *n);
+/* Detect the capacity again once the keeper runs, because its unit has no cgroup before that. */
+void reload_detect_keeper_limits(struct node *n, struct outbox *outbox);
 
 #endif
