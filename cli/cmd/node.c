@@ -15,11 +15,8 @@
 
 #define REQUEST_TIMEOUT_MS 10000
 #define DRAIN_POLL_MS      300
-#define REMOVE_ADVICE                                                                              \
-	"A removal needs a director: start the stopped schedulers, and try again.\n"               \
-	"Before `witan store migrate` it is optional: leave the standbys stopped, do not wait "    \
-	"for "                                                                                     \
-	"one voter, stop the scheduler that was the director, and migrate there."
+#define REMOVE_RETRIES     20
+#define REMOVE_RETRY_MS    200
 
 static int set_deadline(void *target, const char *value)
 {
@@ -74,6 +71,38 @@ static int wait_until_drained(struct client *c, struct worker_admin_request *req
 	return EXIT_OK;
 }
 
+/* Retries, because a director that loses its quorum first steps down, and then has to sync the
+ * pending removal. */
+static int remove_node(struct client *c, const struct worker_admin_request *request)
+{
+	struct worker_admin_response response = {0};
+
+	node_results_warn(c, request->node, false); /* afterwards, the director does not know it */
+	int code = call_worker_admin(c, request, &response);
+
+	for (int i = 0; i < REMOVE_RETRIES && code == EXIT_NO_DIRECTOR && c->fd >= 0; i++) {
+		(void)poll(NULL, 0, REMOVE_RETRY_MS);
+		code = call_worker_admin(c, request, &response);
+	}
+	if (code == EXIT_NO_DIRECTOR)
+		return fail(code,
+			    "%s\nA removal needs a director: start the stopped schedulers, and try "
+			    "again.",
+			    c->error);
+	if (code != EXIT_OK)
+		return fail(code, "%s", c->error);
+	if (response.removal_is_pending)
+		fail(EXIT_OK,
+		     "warning: the removal of %s is pending, because there is no quorum. The last "
+		     "director has recorded that all stopped schedulers give up their votes.\n"
+		     "To migrate, stop it and run `witan store migrate` there; do not start the "
+		     "others with `store = embedded`, because they can still elect a director.\n"
+		     "Otherwise nothing is scheduled until a majority runs again. Then repeat this "
+		     "command.",
+		     request->node);
+	return EXIT_OK;
+}
+
 static int run_worker_action(struct command_context *ctx)
 {
 	const struct command_line *line = ctx->line;
@@ -88,11 +117,9 @@ static int run_worker_action(struct command_context *ctx)
 	snprintf(request.node, sizeof(request.node), "%s", line->arguments[0]);
 	if (!request.node[0])
 		return fail(EXIT_USAGE, "NODE is empty; `witan workers` lists the workers");
-	if (action == WORKER_ACTION_REMOVE) /* afterwards, the director does not know the node */
-		node_results_warn(ctx->client, request.node, false);
+	if (action == WORKER_ACTION_REMOVE)
+		return remove_node(ctx->client, &request);
 	code = call_worker_admin(ctx->client, &request, &worker);
-	if (action == WORKER_ACTION_REMOVE && (code == EXIT_NO_DIRECTOR || code == EXIT_TIMEOUT))
-		return fail(code, "%s\n%s", ctx->client->error, REMOVE_ADVICE);
 	if (code != EXIT_OK)
 		return fail(code, "%s", ctx->client->error);
 	if (option_is_set(line, "--wait"))

@@ -1,9 +1,13 @@
 /* Locates the director, and chooses the nodes to forward requests to. */
 #include "net/node/routing.h"
 
+#include "core/base/must.h"
+#include "core/proto/node_rpc.h"
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
 #include "net/transport/link.h"
+#include "sched/api/workers.h"
+#include "sched/store/embedded/embedded.h"
 #include "sched/store/external/external.h"
 #include "sched/worker/worker.h"
 
@@ -198,9 +202,33 @@ void routing_hold_request(struct node *n, const struct event *event,
 	router_hold(n->router, event, question, &view, outbox);
 }
 
+/* Answer `witan node remove` for a standby whose stop has cost this node its quorum. */
+static bool answer_pending_removal(struct node *n, const struct event *event,
+				   const struct rpc_request *request, struct outbox *outbox)
+{
+	const struct worker_admin_response response = {.removal_is_pending = true};
+	struct worker_admin_request args;
+	struct buffer body;
+
+	/* Only a director verifies a relayed token. */
+	if (request->method != RPC_WORKER_ADMIN || request->has_token || !n->embedded ||
+	    worker_admin_request_decode(request->arguments, &args) != OK ||
+	    args.action != WORKER_ACTION_REMOVE ||
+	    !embedded_remove_stopped(n->embedded, args.node, outbox))
+		return false;
+	buffer_init(&body, NODE_RPC_SMALL_MAX);
+	enum err err = worker_admin_response_encode(&response, &body);
+	must(err == OK);
+	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
+	buffer_fini(&body);
+	return true;
+}
+
 enum router_target routing_route_request(struct node *n, const struct event *event,
 					 const struct rpc_request *request, struct outbox *outbox)
 {
+	if (answer_pending_removal(n, event, request, outbox))
+		return ROUTER_HANDLED;
 	const struct router_view view = current_view(n, event, request);
 
 	return router_route(n->router, event, request, &view, outbox);

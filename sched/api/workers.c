@@ -86,10 +86,12 @@ enum err worker_admin_response_encode(const struct worker_admin_response *respon
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, RESPONSE_FIELDS);
+	pack_array(&p, RESPONSE_FIELDS + (response->removal_is_pending ? 1u : 0u));
 	pack_str(&p, response->name);
 	pack_u64(&p, response->job_count);
 	pack_bool(&p, response->draining);
+	if (response->removal_is_pending)
+		pack_bool(&p, true);
 	return pack_end(&p);
 }
 
@@ -104,7 +106,10 @@ enum err worker_admin_response_decode(struct bytes body, struct worker_admin_res
 	unpack_str(&u, response.name, sizeof(response.name));
 	response.job_count = unpack_u64(&u);
 	response.draining = unpack_bool(&u);
-	unpack_skip(&u, n - RESPONSE_FIELDS);
+	if (n > RESPONSE_FIELDS) {
+		response.removal_is_pending = unpack_bool(&u);
+		unpack_skip(&u, n - RESPONSE_FIELDS - 1);
+	}
 	if (unpack_err(&u) != OK)
 		return unpack_err(&u);
 	*out = response;

@@ -56,6 +56,7 @@ struct worker_admin_response {
 	char name[NAME_MAX_LEN + 1];
 	uint64_t job_count;
 	bool draining;
+	bool removal_is_pending; /* there is no quorum to commit it; omitted if false */
 };
 
 MUST_USE enum err worker_admin_request_encode(const struct worker_admin_request *request,

@@ -34,6 +34,11 @@ bool damage_is_present(const struct embedded_store *s)
 	return s->damage.reason[0] != '\0';
 }
 
+const char *embedded_damage(const struct embedded_store *s)
+{
+	return s->damage.reason;
+}
+
 enum err damage_handle(struct embedded_store *s, char error[200])
 {
 	const bool has_peers = damage_has_peers(s) || !embedded_is_scheduler(s);

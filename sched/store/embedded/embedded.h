@@ -70,6 +70,14 @@ struct store *embedded_as_store(struct embedded_store *s);
 
 /* True on the leader if `node` votes, and the other responsive voters are not a quorum. */
 bool embedded_quorum_depends_on(const struct embedded_store *s, struct id node);
+/* Without a quorum, on a director whose standbys have all stopped and include `name`: propose that
+ * they lose their votes. True once the proposal is on disk, so repeat the call until then. */
+bool embedded_remove_stopped(struct embedded_store *s, const char *name, struct outbox *outbox);
+
+/* Why this node does not use its replica; "" if that is not damaged. */
+const char *embedded_damage(const struct embedded_store *s);
+/* The directory to which this node has moved a replica since it started, or "". */
+const char *embedded_set_aside_dir(const struct embedded_store *s);
 
 /* The store and generation of a node, as exchanged in connection handshakes. Fields are zero while
  * unknown. Nodes without a replica also learn of every generation after the first. */

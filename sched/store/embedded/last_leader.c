@@ -28,22 +28,28 @@ static bool others_have_stopped(const struct embedded_store *s, const struct vot
 	return !voters_have_quorum(set, may_run);
 }
 
+bool last_leader_is_self(const struct embedded_store *s)
+{
+	const struct raft *r = &s->raft;
+	uint64_t index;
+
+	if (s->leave.led_term == 0 || s->leave.led_term != raft_term(r) ||
+	    s->leave.announced_term > s->leave.led_term || !embedded_is_scheduler(s))
+		return false;
+	/* The others may lack an uncommitted configuration. */
+	const struct voters committed = raft_voters_at(r, r->commit_index, &index);
+	return others_have_stopped(s, &r->voters) && others_have_stopped(s, &committed);
+}
+
 void last_leader_record(const struct embedded_store *s, struct outbox *outbox)
 {
 	const struct raft *r = &s->raft;
 	struct addr peers[STORE_REPLICAS_MAX];
 	uint32_t count = 0;
-	uint64_t index;
 	struct buffer body;
 	struct pack p;
 
-	if (s->leave.led_term == 0 || s->leave.led_term != raft_term(r) ||
-	    s->leave.announced_term > s->leave.led_term || !embedded_is_scheduler(s) ||
-	    voters_is_sole_voter(&r->voters, s->wal.voter))
-		return;
-	/* The others may lack an uncommitted configuration. */
-	const struct voters committed = raft_voters_at(r, r->commit_index, &index);
-	if (!others_have_stopped(s, &r->voters) || !others_have_stopped(s, &committed))
+	if (!last_leader_is_self(s) || voters_is_sole_voter(&r->voters, s->wal.voter))
 		return;
 	for (uint32_t i = 0; i < r->voters.count; i++) {
 		const struct raft_member *member = &r->voters.members[i];

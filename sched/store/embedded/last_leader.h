@@ -22,7 +22,9 @@ struct last_leader {
 };
 
 MUST_USE enum err last_leader_decode(struct bytes bytes, struct last_leader *out);
-/* Write the record if the above holds. Call when this node stops. */
+/* True if the above holds for this node. */
+bool last_leader_is_self(const struct embedded_store *s);
+/* Write the record if it does. Call when this node stops. */
 void last_leader_record(const struct embedded_store *s, struct outbox *outbox);
 /* True if the record is from the last boot and term of the replica just opened. Fills `peers`. */
 bool last_leader_verify(const struct embedded_store *s, const struct disk_reader *disk,

@@ -56,6 +56,7 @@ void quarantine_forget_replica(struct embedded_store *s)
 	s->clones.count = 0;
 	s->clones.own_clone_logged = false;
 	s->leave.count = 0;
+	s->leave.led_term = 0;
 	s->membership.fence_round = s->membership.seen_index = s->membership.third_wait_started_us =
 		0;
 	s->wal_token = s->compaction.writer_token = s->incoming.sync_token = s->readback_token = 0;
@@ -94,6 +95,11 @@ void quarantine_begin(struct embedded_store *s, const char *reason, struct outbo
 	if (embedded_is_scheduler(s))
 		outbox_notify(outbox, &restored);
 	quarantine_move_files(s, reason, outbox);
+}
+
+const char *embedded_set_aside_dir(const struct embedded_store *s)
+{
+	return s->quarantine.dir_name;
 }
 
 bool quarantine_in_progress(const struct embedded_store *s)

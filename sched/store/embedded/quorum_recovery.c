@@ -131,20 +131,10 @@ static bool is_voter(const struct embedded_store *s, const struct raft_member *m
 	return voters_has_vote(&s->raft.voters, member->voter);
 }
 
-/* Match the node's name, or a prefix of its id of at least four characters. */
-static bool matches_name(const struct embedded_store *s, const struct raft_member *member,
-			 const char *name)
-{
-	size_t len = strlen(name);
-
-	return (len > 0 && strcmp(embedded_node_name(s, member->node), name) == 0) ||
-	       (len >= 4 && strncmp(id_text(member->node).s, name, len) == 0);
-}
-
 static bool is_named(const struct embedded_store *s, const struct raft_member *member)
 {
 	for (uint32_t i = 0; i < s->recovery.request.name_count; i++)
-		if (matches_name(s, member, s->recovery.request.names[i]))
+		if (embedded_member_has_name(s, member, s->recovery.request.names[i]))
 			return true;
 	return false;
 }
@@ -242,8 +232,8 @@ static bool has_invalid_name(const struct embedded_store *s, struct reply_text *
 
 		for (uint32_t i = 0; i < s->raft.voters.count; i++)
 			matches += is_voter(s, &s->raft.voters.members[i]) &&
-				   matches_name(s, &s->raft.voters.members[i],
-						s->recovery.request.names[n]);
+				   embedded_member_has_name(s, &s->raft.voters.members[i],
+							    s->recovery.request.names[n]);
 		if (matches == 1)
 			continue;
 		append(text, "`%s` matches %s voter", s->recovery.request.names[n],

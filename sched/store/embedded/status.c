@@ -135,6 +135,15 @@ const char *embedded_node_name(const struct embedded_store *s, struct id node)
 	return slot == VOTERS_NONE ? "" : s->raft.voters.members[slot].name;
 }
 
+bool embedded_member_has_name(const struct embedded_store *s, const struct raft_member *member,
+			      const char *name)
+{
+	size_t len = strlen(name);
+
+	return (len > 0 && strcmp(embedded_node_name(s, member->node), name) == 0) ||
+	       (len >= 4 && strncmp(id_text(member->node).s, name, len) == 0);
+}
+
 /* Append the member's name, or its id if no name identifies it. */
 static void append_name(const struct embedded_store *s, const struct raft_member *member,
 			const char *separator, char out[STORE_NAMES_MAX])
@@ -216,6 +225,13 @@ static struct store_quorum count_quorum(const struct embedded_store *s)
 	return quorum;
 }
 
+bool embedded_is_becoming_sole_voter(const struct embedded_store *s)
+{
+	const struct voters next = voters_leave_joint(&s->raft.voters);
+
+	return voters_is_joint(&s->raft.voters) && voters_is_sole_voter(&next, s->wal.voter);
+}
+
 const char *embedded_fault_tolerance(const struct embedded_store *s, char out[STORE_TOLERANCE_MAX])
 {
 	const struct store_quorum quorum = count_quorum(s);
@@ -231,7 +247,12 @@ const char *embedded_fault_tolerance(const struct embedded_store *s, char out[ST
 			 "store`, then retire one");
 		return out;
 	}
-	if (missing.needed[0] != '\0')
+	if (quorum.lost && embedded_is_becoming_sole_voter(s))
+		snprintf(out, STORE_TOLERANCE_MAX,
+			 SURVIVES_PREFIX_ONE_VOTER
+			 " is pending; no quorum: nothing is committed%s%.50s",
+			 missing.needed[0] != '\0' ? "; waiting for " : "", missing.needed);
+	else if (missing.needed[0] != '\0')
 		snprintf(out, STORE_TOLERANCE_MAX,
 			 "no quorum: nothing is committed; waiting for %.80s", missing.needed);
 	else if (quorum.lost)

@@ -216,6 +216,9 @@ bool raft_can_change_membership(const struct raft *r);
  * `to` does not support that, only one vote is changed towards `to`. Returns false if the joint
  * configuration would have too many members. */
 MUST_USE bool raft_change_membership(struct raft *r, const struct voters *to);
+/* Begin a change without a quorum. This node must have been the established leader of the current
+ * term since it last started, and the previous configuration must be committed. */
+void raft_append_voters_after_step_down(struct raft *r, const struct voters *joint);
 /* True for this node, and for a member in contact within the maximum election timeout. */
 bool raft_is_responsive(const struct raft *r, struct id voter);
 /* True if `voter` is responsive and its disk is not stalled. Leader only. */

@@ -107,12 +107,11 @@ static void append_entry(struct raft *r, const struct raft_entry *entry)
 		replicate_reload_voters(r);
 }
 
-uint64_t raft_append(struct raft *r, enum raft_entry_kind kind, struct bytes body)
+static uint64_t append_own_entry(struct raft *r, enum raft_entry_kind kind, struct bytes body)
 {
 	struct raft_entry entry = {log_last_index(&r->log) + 1, raft_term(r), kind, body};
 	struct buffer tagged;
 
-	must(raft_is_leader(r));
 	must(raft_entry_is_valid((uint8_t)kind, body));
 	buffer_init(&tagged, FRAME_MAX);
 	if (kind != ENTRY_BATCH && r->cfg.append_tag != NULL) {
@@ -127,6 +126,12 @@ uint64_t raft_append(struct raft *r, enum raft_entry_kind kind, struct bytes bod
 	return entry.index;
 }
 
+uint64_t raft_append(struct raft *r, enum raft_entry_kind kind, struct bytes body)
+{
+	must(raft_is_leader(r));
+	return append_own_entry(r, kind, body);
+}
+
 bool raft_has_capacity(const struct raft *r)
 {
 	return r->log.resident_size <= LOG_MEMORY_MAX &&
@@ -139,7 +144,7 @@ bool raft_can_change_membership(const struct raft *r)
 	       !voters_is_joint(&r->voters) && id_is_none(r->transfer_to) && !r->leaving;
 }
 
-void replicate_append_voters(struct raft *r, const struct voters *set)
+static void append_voters(struct raft *r, const struct voters *set)
 {
 	struct buffer body;
 	enum err err;
@@ -147,8 +152,23 @@ void replicate_append_voters(struct raft *r, const struct voters *set)
 	buffer_init(&body, FRAME_MAX);
 	err = voters_encode(set, &body);
 	must(err == OK);
-	raft_append(r, ENTRY_VOTERS, buffer_bytes(&body));
+	append_own_entry(r, ENTRY_VOTERS, buffer_bytes(&body));
 	buffer_fini(&body);
+}
+
+void replicate_append_voters(struct raft *r, const struct voters *set)
+{
+	must(raft_is_leader(r));
+	append_voters(r, set);
+}
+
+void raft_append_voters_after_step_down(struct raft *r, const struct voters *joint)
+{
+	must(id_equal(r->wal->state.vote, r->wal->voter));
+	must(log_term(&r->log, r->commit_index) == raft_term(r));
+	must(r->voters_index <= r->commit_index);
+	must(voters_is_joint(joint));
+	append_voters(r, joint);
 }
 
 /* The first protocol version reads only the new half of a joint configuration. That is harmless on

@@ -45,11 +45,13 @@ static void expect_and_clear(struct buffer *actual, struct bytes expected)
 static void worker_admin_bytes(void **state)
 {
 	struct worker_admin_request request = {WORKER_ACTION_DRAIN, "w", true, 5};
-	struct worker_admin_response response = {"w", 2, true};
+	struct worker_admin_response response = {"w", 2, true, false};
 
 	(void)state;
 	EXPECT_WIRE(worker_admin_request, request, "\224\245drain\241w\303\005");
 	EXPECT_WIRE(worker_admin_response, response, "\223\241w\002\303");
+	response.removal_is_pending = true;
+	EXPECT_WIRE(worker_admin_response, response, "\224\241w\002\303\303");
 }
 
 static void worker_action_names_are_stable(void **state)

@@ -1,6 +1,15 @@
 /* Schedulers stop and start in random order. The fault tolerance that the cluster reports must be
- * real, and a confirm-loss that it advises must be accepted. */
+ * real, and what it advises must work:
+ *
+ *   start the needed voters            the no-quorum error and log line
+ *   director confirm-loss              the same, and the log of a damaged replica
+ *   store salvage --check              the log of a damaged replica
+ *   stop the director last, migrate    the refusal of `store migrate`, and `node remove`
+ *   start a majority                   a pending `node remove` */
 #include "sched/director/model/role_monitor.h"
+#include "sched/store/embedded/export.h"
+#include "sched/store/embedded/salvage.h"
+#include "test/proof/disk_damage.h"
 #include "test/unit/sched/settled.h"
 
 enum { SEEDS = 24, STEPS = 12, TICK_MS = 100, RECOVERY_MS = 8000, CONFIRM_AFTER_MS = 4000 };
@@ -263,12 +272,210 @@ static void needed_voter_waits_for_a_spare_that_is_catching_up(void **state)
 	close_cluster(&c);
 }
 
+static const char *name_of(const struct cluster *c, uint32_t viewer, uint32_t node)
+{
+	return embedded_node_name(c->w->node[viewer].store, c->w->node[node].id);
+}
+
+/* Starts as many of the named voters as `node` says that it needs, and no more. */
+static void start_needed_voters(struct cluster *c, uint32_t node)
+{
+	const struct store_missing missing = describe(c, node).missing;
+	const unsigned long stated = strtoul(missing.needed, NULL, 10);
+
+	assert_non_null(strstr(c->monitors[node].no_quorum_text, missing.needed));
+	for (unsigned long left = stated ? stated : c->w->count, tries = 0; left > 0 && tries < 100;
+	     tries++) {
+		const uint32_t other = (uint32_t)(rng_next(&c->w->rng) % c->w->count);
+
+		if (runs(c, other) || !strstr(missing.needed, name_of(c, node, other)))
+			continue;
+		start(c, other);
+		left--;
+	}
+}
+
+/* Follows the advice to its end: the preview, and then the confirmation. */
+static void confirm_advised_loss(struct cluster *c, uint32_t node)
+{
+	struct store_missing missing = describe(c, node).missing;
+	const char *names[STORE_REPLICAS_MAX + 1];
+	char *rest;
+
+	assert_true(follow_advice(c, node));
+	names[0] = strtok_r(missing.lost, " ", &rest);
+	for (uint32_t i = 0; names[i] != NULL; i++)
+		names[i + 1] = strtok_r(NULL, " ", &rest);
+	world_call(c->w, node, RPC_CONFIRM_LOSS, true, c->w->told.facts, names);
+	advance(c, RECOVERY_MS);
+	assert_true(c->w->told.came && c->w->told.code == EXIT_OK);
+}
+
+static void either_advice_for_a_lost_quorum_restores_commits(void **state)
+{
+	(void)state;
+	for (uint64_t seed = 1; seed <= 12; seed++) {
+		struct cluster c =
+			open_cluster(seed, 3 + (uint32_t)(seed % 3), seed % 3 == 2 ? 5 : 3, false);
+
+		while (stopped_count(&c) + 1 < c.w->count)
+			stop(&c, pick(&c, true));
+		advance(&c, 2 * RECOVERY_MS);
+		if (seed % 2)
+			start_needed_voters(&c, pick(&c, true));
+		else
+			confirm_advised_loss(&c, pick(&c, true));
+		if (!commits(&c))
+			fail_msg("seed %d: no commit after following the advice", (int)seed);
+		close_cluster(&c);
+	}
+}
+
+static void each_advice_for_a_damaged_replica_works(void **state)
+{
+	enum { START_OTHERS, CONFIRM_LOSS, SALVAGE, STEP_COUNT };
+	static const char *const texts[] = {"start the other voters", "director confirm-loss",
+					    "store salvage --check"};
+
+	(void)state;
+	for (uint32_t advice = 0; advice < STEP_COUNT; advice++) {
+		struct cluster c = open_cluster(advice + 1, 3, 3, false);
+
+		assert_true(commits(&c));
+		world_kill(c.w, 2);
+		disk_damage_stop_node(c.w, 1);
+		disk_damage_file(c.w, 1, "store/wal-00000001", DISK_DAMAGE_TRUNCATE, 100);
+		advance(&c, RECOVERY_MS); /* a director would replace the replica */
+		start(&c, 1);
+		advance(&c, RECOVERY_MS);
+		assert_true(world_said(&c.w->node[1], texts[advice]));
+		if (advice == START_OTHERS)
+			start(&c, 2);
+		else
+			world_stop(c.w, 1);
+		advance(&c, 2 * RECOVERY_MS);
+		if (advice == CONFIRM_LOSS)
+			confirm_advised_loss(&c, 0);
+		if (advice == SALVAGE) {
+			const struct disk_reader disk = shelf_disk(&c.w->node[1].shelf);
+			struct embedded_salvage found;
+			char error[200];
+
+			assert_int_equal(embedded_salvage(&c.w->node[1].credentials->keyring, &disk,
+							  &found, error),
+					 OK);
+			assert_true(found.damage[0] != '\0' && found.has_peers);
+			kv_close(found.map);
+		} else {
+			assert_true(commits(&c));
+		}
+		close_cluster(&c);
+	}
+}
+
+/* `witan node remove` on node 0, which retries. */
+static bool removes_without_quorum(struct cluster *c, uint32_t node)
+{
+	for (uint32_t ms = 0; ms < 4000; ms += TICK_MS) {
+		const bool done = embedded_remove_stopped(c->w->node[0].store, name_of(c, 0, node),
+							  c->outbox);
+
+		outbox_clear(c->outbox);
+		if (done)
+			return true;
+		advance(c, TICK_MS);
+	}
+	return false;
+}
+
+static struct cluster open_with_pending_removal(uint64_t seed, uint32_t voters)
+{
+	struct cluster c = open_cluster(seed, voters, voters, false);
+
+	assert_int_equal(server(c.w), 0);
+	assert_true(commits(&c));
+	for (uint32_t i = 1; i < voters; i++)
+		stop(&c, i);
+	for (uint32_t i = 1; i < voters; i++)
+		assert_true(removes_without_quorum(&c, i));
+	assert_int_equal(describe(&c, 0).quorum.voters, 1);
+	return c;
+}
+
+static void director_that_stops_last_can_migrate(void **state)
+{
+	(void)state;
+	for (uint32_t voters = 3; voters <= 5; voters += 2) {
+		struct cluster c = open_with_pending_removal(voters, voters);
+
+		stop(&c, 0);
+		for (uint32_t i = 0; i < voters; i++) {
+			const struct disk_reader disk = shelf_disk(&c.w->node[i].shelf);
+			struct embedded_export replica;
+			char error[200];
+
+			assert_int_equal(embedded_export(&c.w->node[i].credentials->keyring, &disk,
+							 &replica, error),
+					 OK);
+			assert_int_equal(replica.is_last_leader, i == 0);
+			assert_false(replica.is_sole_voter);
+			kv_close(replica.map);
+		}
+		close_cluster(&c);
+	}
+}
+
+/* The world checks after every step that no two histories diverge and no commit is lost. */
+static void any_majority_restarts_after_a_pending_removal(void **state)
+{
+	(void)state;
+	for (uint64_t seed = 1; seed <= 12; seed++) {
+		const uint32_t absent = (uint32_t)(seed % 3);
+		struct cluster c = open_with_pending_removal(seed, 3);
+
+		if (seed % 2) {
+			world_kill(c.w, 0);
+			start(&c, 0);
+		}
+		assert_false(commits(&c));
+		assert_int_equal(describe(&c, 0).quorum.voters, 1);
+		world_cut(c.w, absent, true, true);
+		start(&c, 1);
+		start(&c, 2);
+		assert_true(commits(&c));
+		assert_int_not_equal(server(c.w), absent);
+		world_heal(c.w);
+		advance(&c, 2 * RECOVERY_MS);
+		assert_int_equal(reported_tolerance(&c), 1);
+		assert_true(survives_reported_loss(&c));
+		close_cluster(&c);
+	}
+}
+
+static void removal_needs_a_quorum_if_a_voter_may_still_run(void **state)
+{
+	struct cluster c = open_cluster(1, 3, 3, false);
+
+	(void)state;
+	stop(&c, 1);
+	world_cut(c.w, 2, true, true);
+	assert_false(removes_without_quorum(&c, 1));
+	assert_false(removes_without_quorum(&c, 2));
+	assert_int_equal(describe(&c, 0).quorum.voters, 3);
+	close_cluster(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(reported_tolerance_and_advice_hold_in_any_order),
 		cmocka_unit_test(shrink_on_stop_makes_restart_depend_on_the_last_voter),
 		cmocka_unit_test(needed_voter_waits_for_a_spare_that_is_catching_up),
+		cmocka_unit_test(either_advice_for_a_lost_quorum_restores_commits),
+		cmocka_unit_test(each_advice_for_a_damaged_replica_works),
+		cmocka_unit_test(director_that_stops_last_can_migrate),
+		cmocka_unit_test(any_majority_restarts_after_a_pending_removal),
+		cmocka_unit_test(removal_needs_a_quorum_if_a_voter_may_still_run),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
