@@ -56,6 +56,7 @@ static void run_checks(struct doctor *d)
 	buffer_init(&d->failed_targets, FRAME_MAX);
 	doctor_check_security(d);
 	doctor_check_local(d);
+	doctor_check_store_files(d);
 	doctor_check_https(d);
 	doctor_check_database(d);
 	if (d->has_ring && !addr_is_none(d->local_addr)) {

@@ -49,6 +49,10 @@ struct doctor {
 void doctor_check_security(struct doctor *d);
 /* Check this machine and its node, and fill in what `d` knows about them. */
 void doctor_check_local(struct doctor *d);
+/* Report a damaged replica, from the local node's RPC_STATUS listing. */
+void doctor_check_running_replica(struct doctor *d, struct bytes status);
+/* Report damage in the replica of a stopped scheduler, and replicas that were set aside. */
+void doctor_check_store_files(struct doctor *d);
 /* Check the database of an external store, if this node uses one. */
 void doctor_check_database(struct doctor *d);
 /* Run each configured discovery mechanism and add the addresses it finds to d->candidates. */

@@ -178,6 +178,7 @@ static void check_node_status(struct doctor *d, struct bytes status)
 		   (unsigned long long)d->member_count);
 	check_duplicate_identity(d, status);
 	doctor_check_self_test(d, status);
+	doctor_check_running_replica(d, status);
 	check_node_address(d, status);
 	if (strcmp(version, WITAN_VERSION) != 0) {
 		snprintf(text, sizeof(text), "sudo systemctl restart %s", d->unit);

@@ -11,6 +11,9 @@
 #define ROLE_TEXT_SCHEDULER "scheduler"
 #define ROLE_TEXT_WORKER    "worker"
 
+/* RPC_STATUS, column "replica". The reason follows. */
+#define REPLICA_PREFIX_DAMAGED "not in use: "
+
 /* RPC_MEMBERS, column "roles": one or both of the above. */
 bool roles_text_has_scheduler(const char *roles);
 

@@ -8,6 +8,7 @@
 #include "net/node/internal.h"
 #include "net/node/routing.h"
 #include "net/transport/link.h"
+#include "sched/store/embedded/embedded.h"
 #include "sched/store/external/external.h"
 #include "sched/worker/worker.h"
 
@@ -39,6 +40,8 @@ static enum health_condition assess_as_scheduler(const struct node *n, struct st
 		.members = swim_size(n->views[VIEW_ALL]),
 	};
 
+	if (n->embedded && embedded_damage(n->embedded)[0])
+		return CONDITION_STORE_DAMAGED;
 	const enum health_condition condition = health_assess(&facts);
 	const bool is_leaderless = condition == CONDITION_NO_DIRECTOR ||
 				   condition == CONDITION_NO_QUORUM ||

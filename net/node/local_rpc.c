@@ -24,6 +24,7 @@
 #include "sched/proto/exec_options.h"
 #include "sched/proto/held_results.h"
 #include "sched/state/schema_version.h"
+#include "sched/store/embedded/embedded.h"
 #include "sched/store/external/external.h"
 #include "sched/store/status_listing.h"
 #include "sched/store/store.h"
@@ -103,6 +104,19 @@ static void add_health_columns(const struct node *n, struct listing_builder *lis
 		listing_nil(listing);
 }
 
+static void add_replica_column(const struct node *n, struct listing_builder *listing)
+{
+	const char *damage = n->embedded ? embedded_damage(n->embedded) : "";
+	const char *set_aside = n->embedded ? embedded_set_aside_dir(n->embedded) : "";
+
+	if (damage[0])
+		listing_format(listing, REPLICA_PREFIX_DAMAGED "%s", damage);
+	else if (set_aside[0])
+		listing_format(listing, "the previous one was set aside in %s/", set_aside);
+	else
+		listing_nil(listing);
+}
+
 static void handle_status(struct node *n, const struct event *event, struct outbox *outbox)
 {
 	static const char *const columns[] = {"name",
@@ -130,6 +144,7 @@ static void handle_status(struct node *n, const struct event *event, struct outb
 					      "problem",
 					      "+generation",
 					      "+backend",
+					      "replica",
 					      NULL};
 	struct listing_builder listing;
 	struct peer director = routing_director_peer(n);
@@ -167,6 +182,7 @@ static void handle_status(struct node *n, const struct event *event, struct outb
 		listing_text(&listing, config_setting(SETTING_store)->choices[n->config->store]);
 	else
 		listing_nil(&listing);
+	add_replica_column(n, &listing);
 	respond_with_listing(event, &listing, outbox);
 	listing_fini(&listing);
 }

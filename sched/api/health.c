@@ -48,6 +48,13 @@ static const struct health_description descriptions[CONDITION_COUNT] = {
 	[CONDITION_DATABASE_FAULT] =
 		{"database-fault", HEALTH_UNAVAILABLE, "the scheduler cannot use its database",
 		 "`witan store` shows the cause; `witan doctor` tests the connection"},
+	[CONDITION_STORE_DAMAGED] =
+		{"store-damaged", HEALTH_UNAVAILABLE,
+		 "the scheduler's replica is damaged; keep its store/, and run `witan doctor` "
+		 "there",
+		 "keep store/, and start the other voters; if they have no quorum, stop this node "
+		 "and run `witan director confirm-loss` on an intact scheduler; if none is left, "
+		 "stop it and run `witan store salvage --check`"},
 };
 
 /* There is no quorum, and a scheduler that is gone matters only if it was the last standby. */

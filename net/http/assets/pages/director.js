@@ -29,6 +29,7 @@ const STATE_MEANINGS = {
 /** @type {Record<string, string | undefined>} These take precedence. */
 const CONDITION_MEANINGS = {
   'database-fault': 'This scheduler cannot use its database',
+  'store-damaged': 'This scheduler’s replica is damaged. Keep its files, and run witan doctor there',
   'split-brain': 'Scheduling is paused, because two generations of the cluster exist',
 };
 
