@@ -48,7 +48,8 @@
 	X(STATUS_HEALTH, TEXT, "health", IN_TABLE, \
 	  API("health", "ok, degraded or unavailable", .required = true)) \
 	X(STATUS_PROBLEM, TEXT, "problem", IN_TABLE, API("problem", "Why the health is not ok")) \
-	X(STATUS_BACKEND, TEXT, "backend", IN_WIDE, NO_API)
+	X(STATUS_BACKEND, TEXT, "backend", IN_WIDE, NO_API) \
+	X(STATUS_REPLICA, TEXT, "replica", IN_TABLE, NO_API)
 enum status_column { STATUS_COLUMNS(COLUMN_ENUM) };
 extern const struct column status_columns[];
 extern const struct column_view status_view;

@@ -126,6 +126,7 @@ struct node {
 	uint32_t uid;                  /* the user that this node runs as */
 	uint32_t (*cpu_count)(void);
 	machine_size_fn *machine_size;
+	bool has_keeper_capacity;         /* the capacity was detected again once the keeper ran */
 	const struct https_status *https; /* may be NULL */
 
 	/* This node's own state. */
@@ -167,6 +168,8 @@ struct node {
 	struct outbox *outbox;     /* the caller's outbox, for raw effects */
 	uint64_t now_us;
 	uint64_t wall_us;
+	/* The director or the store got an event after its last turn, and may have work. */
+	bool director_turn_due, store_turn_due;
 	struct queued_event *events; /* FIFO of events between components */
 	size_t event_count, event_capacity;
 	/* Sends and closes, deferred so that the link manager is not re-entered. */

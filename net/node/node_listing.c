@@ -11,6 +11,7 @@
 #include "sched/director/director.h"
 #include "sched/proto/exec_options.h"
 #include "sched/state/schema_version.h"
+#include "sched/store/embedded/embedded.h"
 #include "sched/worker/worker.h"
 
 struct status_row {
@@ -120,6 +121,14 @@ static struct listing_cell status_cell(struct buffer *scratch, const void *data,
 		return cell_if(is_scheduler,
 			       cell_text(scratch,
 					 config_setting(SETTING_store)->choices[n->config->store]));
+	case STATUS_REPLICA:
+		if (n->embedded && embedded_damage(n->embedded)[0])
+			return cell_format(scratch, REPLICA_PREFIX_DAMAGED "%s",
+					   embedded_damage(n->embedded));
+		if (n->embedded && embedded_set_aside_dir(n->embedded)[0])
+			return cell_format(scratch, "the previous one was set aside in %s/",
+					   embedded_set_aside_dir(n->embedded));
+		break;
 	}
 	return cell_nil();
 }

@@ -75,4 +75,5 @@ CODEC(worker_admin_response,
       FIELD_STR(name),
       FIELD_U64(job_count),
       FIELD_BOOL(draining),
+      FIELDS_IF_SET(FIELD_BOOL(removal_is_pending)),
       ALLOW_TRAILING_BYTES);

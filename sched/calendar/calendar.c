@@ -69,11 +69,14 @@ static int64_t unpack_time_s(struct unpack *u)
 
 CODEC_VALUE_TYPE(time_s, int64_t, pack_i64, unpack_time_s);
 
+CODEC_TABLE(time_range, time_range,
+	    FIELD_CUSTOM(after_s, time_s),
+	    FIELD_CUSTOM(until_s, time_s));
+
 CODEC(fired_record,
       FIELD_CUSTOM(time_s, time_s),
       FIELD_ID(job),
       FIELD_STR(reason),
       FIELDS_OPTIONAL(FIELD_CUSTOM(history.floor_s, time_s),
 		      FIELD_CUSTOM(history.since_s, time_s),
-		      FIELD_CUSTOM(history.early_after_s, time_s),
-		      FIELD_CUSTOM(history.early_until_s, time_s)));
+		      FIELD_LIST(history.early, history.early_count, time_range)));

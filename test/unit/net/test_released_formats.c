@@ -246,9 +246,9 @@ static void job_records(void **state)
 	       .cron = "@daily", .zone_name = "UTC", .zone = timezone_utc, .catchup = CATCHUP_ALL,
 	       .no_overlap = true, .uid = 3, .updated_us = 4, .settings = BYTES("\x90"),
 	       .text = BYTES("t"), .owner = "o");
-	EXPECT(fired_record, "9701c410aa000000000000000000000000000000a17202030405", .time_s = 1,
-	       .job = a, .reason = "r",
-	       .history = {.floor_s = 2, .since_s = 3, .early_after_s = 4, .early_until_s = 5});
+	EXPECT(fired_record, "9601c410aa000000000000000000000000000000a172020391920405",
+	       .time_s = 1, .job = a, .reason = "r",
+	       .history = {.floor_s = 2, .since_s = 3, .early = {{4, 5}}, .early_count = 1});
 }
 
 static void cluster_records(void **state)

@@ -10,6 +10,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/role/failover.h"
+#include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/services/service_records.h"
 #include "sched/director/control/txn.h"
@@ -179,7 +180,11 @@ static void watch_clock(struct director *d, struct outbox *outbox)
 	if (state->backward_steps != d->wall_clock.backward_steps)
 		state->rewind_due = true;
 	state->backward_steps = d->wall_clock.backward_steps;
-	d->next_runs.catch_up_suspended = d->wall_clock.step.ahead_us > 0;
+	d->next_runs.catch_up_suspended = wall_clock_is_suspect(d);
+	d->next_runs.went_back_from_s =
+		d->wall_clock.returned_us
+			? (int64_t)(d->wall_clock.before_back.wall_us / CALENDAR_SECOND_US)
+			: 0;
 	if (state->rewind_due)
 		rewind_entries(d, outbox);
 }
