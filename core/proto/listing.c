@@ -71,12 +71,6 @@ void listing_add_column(struct listing_builder *listing, const char *name, bool 
 	listing->data_column_count += is_data;
 }
 
-void listing_add_data_columns(struct listing_builder *listing, const char *const *names)
-{
-	for (; *names; names++)
-		listing_add_column(listing, *names, true);
-}
-
 void listing_fini(struct listing_builder *listing)
 {
 	buffer_fini(&listing->scratch);

@@ -44,9 +44,8 @@ struct listing_builder {
 /* `names` is NULL-terminated, or NULL. `limit` bounds the rows, in bytes. Cells are then added row
  * by row. */
 void listing_init(struct listing_builder *listing, const char *const *names, size_t limit);
-/* Call these before the first cell, and add the data columns last. */
+/* Call before the first cell, and add the data columns last. */
 void listing_add_column(struct listing_builder *listing, const char *name, bool is_data);
-void listing_add_data_columns(struct listing_builder *listing, const char *const *names);
 void listing_fini(struct listing_builder *listing);
 void listing_text(struct listing_builder *listing, const char *text);
 void listing_bytes(struct listing_builder *listing, struct bytes text);

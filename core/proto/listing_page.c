@@ -22,7 +22,7 @@ static bool parse_cursor(struct listing_page *page, uint8_t method)
 }
 
 const char *listing_page_init(struct listing_page *page, const struct rpc_request *request,
-			      const char *const *columns)
+			      const struct column_view *view)
 {
 	*page = (struct listing_page){.position = {request->method}, .row_limit = UINT32_MAX};
 	enum err err = listing_query_decode(request->arguments, &page->query);
@@ -38,20 +38,10 @@ const char *listing_page_init(struct listing_page *page, const struct rpc_reques
 	if (page->has_query)
 		page->row_limit =
 			limit && limit < JOB_LISTING_ROWS_MAX ? limit : JOB_LISTING_ROWS_MAX;
-	listing_init(&page->listing, columns, FRAME_MAX - OVERHEAD_BYTES);
+	listing_init(&page->listing, NULL, FRAME_MAX - OVERHEAD_BYTES);
+	listing_set_view(&page->listing, view, request, page->has_query || !view->json_needs_query);
 	page->listing.paged = page->has_query;
 	return NULL;
-}
-
-const char *listing_page_init_view(struct listing_page *page, const struct rpc_request *request,
-				   const struct column_view *view)
-{
-	const char *error = listing_page_init(page, request, NULL);
-
-	if (!error)
-		listing_set_view(&page->listing, view, request,
-				 page->has_query || !view->json_needs_query);
-	return error;
 }
 
 struct bytes listing_page_key(const struct listing_page *page)

@@ -28,10 +28,7 @@ struct listing_page {
 /* Returns NULL, or an error message if the request's query is invalid. On success the caller must
  * free `listing`. */
 const char *listing_page_init(struct listing_page *page, const struct rpc_request *request,
-			      const char *const *columns);
-/* The same for a listing with a column table. */
-const char *listing_page_init_view(struct listing_page *page, const struct rpc_request *request,
-				   const struct column_view *view);
+			      const struct column_view *view);
 /* The last key examined, on this page or an earlier one. Empty at the start of the listing. */
 struct bytes listing_page_key(const struct listing_page *page);
 /* Returns true if the row with this key belongs on the page. The caller then adds it, unless a

@@ -71,7 +71,7 @@ static void handle_members(struct node *n, const struct event *event,
 			outbox);
 		return;
 	}
-	const char *error = listing_page_init_view(&page, request, &member_view);
+	const char *error = listing_page_init(&page, request, &member_view);
 	if (error) {
 		router_respond_error(event, EXIT_USAGE, error, outbox);
 		return;

@@ -1,17 +1,17 @@
 /* Sheets from outside: refused when they are opened, or read to their end without a fault and with all their cells. */
 #include "core/base/must.h"
 #include "core/proto/listing_page.h"
+#include "core/proto/node_columns.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void check_query(struct bytes arguments)
 {
-	static const char *const columns[] = {"A", NULL};
 	const struct rpc_request request = {.method = RPC_JOBS, .arguments = arguments};
 	struct listing_page page;
 	struct buffer stripped;
 
-	if (!listing_page_init(&page, &request, columns)) {
+	if (!listing_page_init(&page, &request, &member_view)) {
 		must(listing_page_key(&page).len <= LISTING_KEY_MAX);
 		listing_fini(&page.listing);
 	}

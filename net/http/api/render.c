@@ -1,10 +1,8 @@
 /* From listings to sources, and from sources to responses. */
 #include "net/http/api/render.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 
-#include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "net/http/api/value.h"
@@ -70,10 +68,8 @@ static json_t *render_item(const struct api_field *field, json_t *value, json_t 
 
 static json_t *render_field(const struct api_field *field, json_t *source)
 {
-	json_t *value = field->compute
-				? field->compute(source)
-				: json_incref(json_object_get(source, field->column ? field->column
-										    : field->name));
+	json_t *value = field->compute ? field->compute(source)
+				       : json_incref(json_object_get(source, field->name));
 	json_t *result = field->list ? json_array() : render_item(field, value, source);
 
 	for (size_t i = 0; field->list && i < json_array_size(value); i++)
@@ -124,34 +120,11 @@ static json_t *cell_value(struct listing_cell cell)
 	return items;
 }
 
-static void format_key(struct bytes column, char key[NAME_MAX_LEN + 1])
-{
-	size_t len = 0;
-
-	for (; len < column.len && len < NAME_MAX_LEN; len++)
-		key[len] = (char)(column.data[len] == ' ' ? '_' : tolower(column.data[len]));
-	key[len] = '\0';
-}
-
-/* For a listing without a column table. */
-static json_t *source_by_names(const struct table *table, uint32_t row)
-{
-	json_t *source = json_object();
-	char key[NAME_MAX_LEN + 1];
-
-	for (uint32_t i = 0; i < table->column_count; i++) {
-		format_key(table->names[i], key);
-		json_object_set_new(source, key, cell_value(*table_cell(table, row, i)));
-	}
-	return source;
-}
-
 json_t *api_row_source(const struct table *table, uint32_t row, const struct api_schema *schema)
 {
 	while (schema && !schema->fields->view)
 		schema = schema->base;
-	if (!schema)
-		return source_by_names(table, row);
+	must(schema);
 	const struct column_view *view = schema->fields->view;
 	json_t *source = json_object();
 
@@ -195,7 +168,7 @@ static json_t *read_rows(struct bytes listing, const struct api_schema *schema, 
 
 json_t *api_listing_rows(struct bytes listing, const struct api_schema *schema)
 {
-	return read_rows(listing, schema, schema != NULL, UINT32_MAX);
+	return read_rows(listing, schema, true, UINT32_MAX);
 }
 
 json_t *api_listing_sources(struct bytes listing, const struct api_schema *schema)
@@ -210,11 +183,6 @@ json_t *api_listing_source(struct bytes listing, const struct api_schema *schema
 
 	json_decref(rows);
 	return first;
-}
-
-json_t *api_listing_first(struct bytes listing)
-{
-	return api_listing_source(listing, NULL);
 }
 
 json_t *api_listing_cursor(struct bytes listing)

@@ -12,15 +12,13 @@
  * type becomes null, or an empty list or map. */
 json_t *api_render(const struct api_schema *schema, json_t *source);
 
-/* The rendered rows, or their sources if `schema` is NULL. NULL for an invalid listing. */
+/* The rendered rows, or NULL for an invalid listing. */
 json_t *api_listing_rows(struct bytes listing, const struct api_schema *schema);
 /* The source of one row, of all rows, or of the first. `schema` or its base has the column table.
  * The last two return NULL for an invalid listing, and the last also for an empty one. */
 json_t *api_row_source(const struct table *table, uint32_t row, const struct api_schema *schema);
 json_t *api_listing_sources(struct bytes listing, const struct api_schema *schema);
 json_t *api_listing_source(struct bytes listing, const struct api_schema *schema);
-/* The same without a column table. */
-json_t *api_listing_first(struct bytes listing);
 /* The cursor of the next page, or NULL. */
 json_t *api_listing_cursor(struct bytes listing);
 

@@ -40,9 +40,8 @@ struct api_field {
 	bool documented_as_counts; /* an API_SCALAR_MAP whose values must be whole numbers */
 
 	/* Responses only. The value comes from `compute`, which returns a new reference or NULL, or
-	 * else from the source's key `column`, or else from its key `name`. If that is not an object
-	 * but the field is, the nested fields come from the same source. */
-	const char *column;
+	 * else from the source's key `name`. If that is not an object but the field is, the nested
+	 * fields come from the same source. */
 	json_t *(*compute)(json_t *source);
 	bool omit_null; /* leave the key out instead */
 

@@ -80,7 +80,7 @@ void rpc_handle_audit(struct director *d, const struct rpc_request *request,
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}
-	if (!rpc_page_begin_view(d, &page, request, &audit_view, reply, outbox))
+	if (!rpc_page_begin(d, &page, request, &audit_view, reply, outbox))
 		return;
 	if (args.limit && args.limit < page.row_limit)
 		page.row_limit = args.limit;

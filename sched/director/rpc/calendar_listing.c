@@ -123,7 +123,7 @@ void rpc_list_calendar(struct director *d, const struct rpc_request *request,
 {
 	struct listing_page page;
 
-	if (!rpc_page_begin_view(d, &page, request, &calendar_view, reply, outbox))
+	if (!rpc_page_begin(d, &page, request, &calendar_view, reply, outbox))
 		return;
 	for (uint32_t i = 0; i < d->next_runs.count; i++) {
 		const struct next_run *item = &d->next_runs.slots[d->next_runs.by_name[i]];

@@ -104,7 +104,7 @@ void rpc_list_groups(struct director *d, const struct rpc_request *request,
 	const struct bytes key_of_all = BYTES("\0"); /* sorts before every name */
 	struct listing_page page;
 
-	if (!rpc_page_begin_view(d, &page, request, &group_view, reply, outbox))
+	if (!rpc_page_begin(d, &page, request, &group_view, reply, outbox))
 		return;
 	for (uint32_t i = 0; i < d->workers.group_count; i++) {
 		struct worker_group *group = d->workers.groups[i];

@@ -45,9 +45,9 @@ void rpc_handle_job_list(struct director *d, const struct rpc_request *request,
 		reply_error(reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}
-	if (!rpc_page_begin_view(d, &page, request,
-				 has_arrays ? &job_list_with_arrays_view : &job_list_view, reply,
-				 outbox))
+	if (!rpc_page_begin(d, &page, request,
+			    has_arrays ? &job_list_with_arrays_view : &job_list_view, reply,
+			    outbox))
 		return;
 	if (!page.has_query) {
 		job_listing_fill_overview(d, &page.listing, &args);

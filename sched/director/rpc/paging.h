@@ -10,11 +10,7 @@ struct director;
 
 /* Initialize `page`, or refuse the request and return false. reply_listing() frees the page. */
 bool rpc_page_begin(struct director *d, struct listing_page *page,
-		    const struct rpc_request *request, const char *const *columns,
+		    const struct rpc_request *request, const struct column_view *view,
 		    const struct reply_target *reply, struct outbox *outbox);
-/* The same for a listing with a column table. */
-bool rpc_page_begin_view(struct director *d, struct listing_page *page,
-			 const struct rpc_request *request, const struct column_view *view,
-			 const struct reply_target *reply, struct outbox *outbox);
 
 #endif

@@ -69,7 +69,7 @@ void rpc_list_services(struct director *d, const struct rpc_request *request,
 	struct service_record service;
 	struct listing_page page;
 
-	if (!rpc_page_begin_view(d, &page, request, &service_view, reply, outbox))
+	if (!rpc_page_begin(d, &page, request, &service_view, reply, outbox))
 		return;
 	while (kv_next(d->map, key, &key, &value) == OK &&
 	       state_key_kind(key, &name) == STATE_SERVICE)

@@ -226,7 +226,7 @@ void rpc_list_workers(struct director *d, const struct rpc_request *request,
 {
 	struct listing_page page;
 
-	if (!rpc_page_begin_view(d, &page, request, &worker_view, reply, outbox))
+	if (!rpc_page_begin(d, &page, request, &worker_view, reply, outbox))
 		return;
 	if (!page.has_query)
 		page.row_limit = JOB_LISTING_ROWS_MAX;
@@ -259,7 +259,7 @@ void rpc_list_candidates(struct director *d, const struct rpc_request *request,
 	const struct worker_entry *next = rpc_next_worker(d, requirements);
 	struct listing_page page;
 
-	if (!rpc_page_begin_view(d, &page, request, &candidate_view, reply, outbox))
+	if (!rpc_page_begin(d, &page, request, &candidate_view, reply, outbox))
 		return;
 	/* The first page of a plan has no query, but needs a cursor. */
 	page.listing.paged = true;

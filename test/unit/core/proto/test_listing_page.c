@@ -8,7 +8,7 @@
 
 #include "core/proto/listing_page.h"
 
-static const char *const columns[] = {"A", NULL}, *const data_columns[] = {"B", NULL};
+static const char *const columns[] = {"A", NULL};
 
 static void data_columns_follow_the_fields_that_older_clients_read(void **state)
 {
@@ -20,7 +20,7 @@ static void data_columns_follow_the_fields_that_older_clients_read(void **state)
 	(void)state;
 	buffer_init(&out, 100);
 	listing_init(&listing, columns, 100);
-	listing_add_data_columns(&listing, data_columns);
+	listing_add_column(&listing, "B", true);
 	listing_u64(&listing, 1);
 	listing_list(&listing, 2);
 	listing_text(&listing, "x");
