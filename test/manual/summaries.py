@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""summaries.py BUILD_DIR: check that the manual's tables of commands and API routes name all that exist, and no others."""
+"""summaries.py BUILD_DIR: check that the manual lists every command and API route, and only real ones."""
 import re
 import subprocess
 import sys
