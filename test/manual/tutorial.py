@@ -21,7 +21,6 @@ PAGE = Path(__file__).resolve().parents[2] / "conf/guide/tutorial.md"
 TIMEOUT_S = 60
 READ_ONLY = re.compile(r"cat |witan (members|director|jobs)\b")
 VARIABLE = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|(?<=127\.0\.0\.1:)\d+|(?<=^DIRECTOR NAME )s\d")
-WORKER_PORT = 23081
 END_MARKER = "end of command, status"
 
 
@@ -64,16 +63,17 @@ def check_step(shell, command, shown):
         time.sleep(0.1)
 
 
-def reserve_worker_port():
-    """The tutorial's port, or a later one if another run of this test has it. Returns the port and its lock."""
+def lock_ports():
+    """Wait for other runs of this test, by any user: the page names a port. Closing the result releases the lock."""
     lock = socket.socket(socket.AF_UNIX)
-    for port in range(WORKER_PORT, WORKER_PORT + 100):
+    deadline = time.monotonic() + 2 * TIMEOUT_S
+    while True:
         try:
-            lock.bind(f"\0witan-tutorial-{port}")
-            return port, lock
+            lock.bind("\0witan-tutorial")
+            return lock
         except OSError:
-            continue
-    raise AssertionError("no port is free")
+            assert time.monotonic() < deadline, "another run of this test does not end"
+            time.sleep(0.1)
 
 
 def follow(steps, directory):
@@ -93,9 +93,8 @@ def follow(steps, directory):
 
 
 def main(build_dir):
-    port, lock = reserve_worker_port()
-    steps = read_steps(PAGE.read_text().replace(f"={WORKER_PORT}", f"={port}"))
-    with lock, tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as directory:
+    steps = read_steps(PAGE.read_text())
+    with lock_ports(), tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as directory:
         # Another user may not be able to reach the build directory.
         for program in ["witan", "witan-files", "witan-http"]:
             shutil.copy(Path(build_dir) / program, directory)
