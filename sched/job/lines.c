@@ -5,12 +5,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/codec.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text_file.h"
 #include "core/base/text_value.h"
-
-enum { PART_FIELDS = 3, RECORD_FIELDS = 3 };
 
 void job_lines_encode(struct pack *p, const struct job_lines *lines)
 {
@@ -94,18 +93,6 @@ struct lines_part lines_take(struct lines_part *rest, size_t max_bytes)
 	return part;
 }
 
-enum err lines_part_encode(const struct lines_part *part, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, PART_FIELDS);
-	pack_id(&p, part->hash);
-	pack_u64(&p, part->first);
-	pack_bin(&p, part->text);
-	return pack_end(&p);
-}
-
 static bool is_valid_text(struct bytes text)
 {
 	if (text.len == 0 || text.data[text.len - 1] != '\n' || memchr(text.data, 0, text.len))
@@ -116,20 +103,14 @@ static bool is_valid_text(struct bytes text)
 	return true;
 }
 
-enum err lines_part_decode(struct bytes body, struct lines_part *out)
+static enum err check_part(const struct lines_part *part)
 {
-	struct unpack u;
-
-	unpack_init(&u, body);
-	const uint32_t n = unpack_array(&u, PART_FIELDS);
-
-	out->hash = unpack_id(&u);
-	out->first = unpack_u32(&u);
-	out->text = unpack_bin(&u, LINES_PART_MAX);
-	if (out->first == 0 || out->first > LINES_SIZE_MAX || !is_valid_text(out->text))
-		unpack_fail(&u, ERR_MALFORMED);
-	return unpack_end(&u, n - PART_FIELDS);
+	if (part->first == 0 || part->first > LINES_SIZE_MAX || !is_valid_text(part->text))
+		return ERR_MALFORMED;
+	return OK;
 }
+
+CODEC_CHECKED(lines_part, check_part, FIELD_ID(hash), FIELD_U32(first), FIELD_BIN(text, LINES_PART_MAX));
 
 struct id lines_storage_id(struct id hash, uint32_t uid, const char *owner)
 {
@@ -142,27 +123,4 @@ struct id lines_storage_id(struct id hash, uint32_t uid, const char *owner)
 	return id;
 }
 
-enum err lines_record_encode(const struct lines_record *record, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, RECORD_FIELDS);
-	pack_u64(&p, record->first);
-	pack_u64(&p, record->expires_us);
-	pack_bin(&p, record->text);
-	return pack_end(&p);
-}
-
-enum err lines_record_decode(struct bytes value, struct lines_record *out)
-{
-	struct unpack u;
-
-	unpack_init(&u, value);
-	const uint32_t n = unpack_array(&u, RECORD_FIELDS);
-
-	out->first = unpack_u32(&u);
-	out->expires_us = unpack_u64(&u);
-	out->text = unpack_bin(&u, LINE_LENGTH_MAX + 1);
-	return unpack_end(&u, n - RECORD_FIELDS);
-}
+CODEC(lines_record, FIELD_U32(first), FIELD_U64(expires_us), FIELD_BIN(text, LINE_LENGTH_MAX + 1));
