@@ -405,11 +405,6 @@ static void handle_response(void *context, struct poller *poller, struct fetch_r
 	warn_of_profile(a, poller);
 }
 
-static const char *describe_target(const void *context)
-{
-	return ((const struct aws *)context)->target;
-}
-
 static void aws_close(void *context)
 {
 	struct aws *a = context;
@@ -423,8 +418,7 @@ static void aws_close(void *context)
 
 struct discovery_provider aws_open(const struct aws_config *config)
 {
-	static const struct provider_ops ops = {"aws", begin_poll, handle_response, describe_target,
-						aws_close};
+	static const struct provider_ops ops = {"aws", begin_poll, handle_response, aws_close};
 	struct aws *a = calloc(1, sizeof(*a));
 
 	must(a);
@@ -436,5 +430,5 @@ struct discovery_provider aws_open(const struct aws_config *config)
 	url_init(&a->headers);
 	url_init(&a->body);
 	format_target(a);
-	return (struct discovery_provider){&ops, a};
+	return (struct discovery_provider){&ops, a, a->target};
 }

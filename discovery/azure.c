@@ -375,13 +375,6 @@ static void handle_response(void *context, struct poller *poller, struct fetch_r
 	}
 }
 
-static const char *describe_target(const void *context)
-{
-	const struct azure *a = context;
-
-	return a->target;
-}
-
 static void azure_close(void *context)
 {
 	struct azure *a = context;
@@ -410,8 +403,7 @@ static void parse_tags(struct azure *a)
 
 struct discovery_provider azure_open(const struct azure_config *config)
 {
-	static const struct provider_ops ops = {"azure", begin_poll, handle_response,
-						describe_target, azure_close};
+	static const struct provider_ops ops = {"azure", begin_poll, handle_response, azure_close};
 	struct azure *a = calloc(1, sizeof(*a));
 
 	must(a);
@@ -423,5 +415,5 @@ struct discovery_provider azure_open(const struct azure_config *config)
 	buffer_init(&a->vm_names, VM_NAMES_MAX);
 	buffer_init(&a->next_link, FETCH_VALUE_MAX + 1);
 	url_init(&a->url);
-	return (struct discovery_provider){&ops, a};
+	return (struct discovery_provider){&ops, a, a->target};
 }

@@ -45,17 +45,12 @@ static void handle_response(void *context, struct poller *poller, struct fetch_r
 	poller_finish(poller);
 }
 
-static const char *describe_target(const void *context)
-{
-	return context;
-}
-
-static const struct provider_ops ops = {"exec", begin_poll, handle_response, describe_target, free};
+static const struct provider_ops ops = {"exec", begin_poll, handle_response, free};
 
 struct discovery_provider exec_provider_open(const char *command)
 {
 	char *copy = strdup(command);
 
 	must(copy);
-	return (struct discovery_provider){&ops, copy};
+	return (struct discovery_provider){&ops, copy, copy};
 }

@@ -368,13 +368,6 @@ static void handle_response(void *context, struct poller *poller, struct fetch_r
 	}
 }
 
-static const char *describe_target(const void *context)
-{
-	const struct gcp *g = context;
-
-	return g->target;
-}
-
 static void gcp_close(void *context)
 {
 	struct gcp *g = context;
@@ -387,8 +380,7 @@ static void gcp_close(void *context)
 
 struct discovery_provider gcp_open(const struct gcp_config *config)
 {
-	static const struct provider_ops ops = {"gcp", begin_poll, handle_response, describe_target,
-						gcp_close};
+	static const struct provider_ops ops = {"gcp", begin_poll, handle_response, gcp_close};
 	struct gcp *g = calloc(1, sizeof(*g));
 
 	must(g);
@@ -398,5 +390,5 @@ struct discovery_provider gcp_open(const struct gcp_config *config)
 	format_target(g);
 	buffer_init(&g->page_token, FETCH_VALUE_MAX);
 	url_init(&g->url);
-	return (struct discovery_provider){&ops, g};
+	return (struct discovery_provider){&ops, g, g->target};
 }

@@ -424,13 +424,6 @@ static void handle_response(void *context, struct poller *poller, struct fetch_r
 		handle_error(k, poller, &page);
 }
 
-static const char *describe_target(const void *context)
-{
-	const struct kubernetes *k = context;
-
-	return k->target;
-}
-
 static void kubernetes_close(void *context)
 {
 	struct kubernetes *k = context;
@@ -440,7 +433,7 @@ static void kubernetes_close(void *context)
 	free(k);
 }
 
-static const struct provider_ops ops = {"kubernetes", begin_poll, handle_response, describe_target,
+static const struct provider_ops ops = {"kubernetes", begin_poll, handle_response,
 					kubernetes_close};
 
 static void copy_setting(char *field, size_t size, const char *text)
@@ -468,5 +461,5 @@ struct discovery_provider kubernetes_open(const struct kubernetes_config *config
 		       all[0] && schedulers[0] ? "," : "", schedulers);
 	url_init(&k->url);
 	buffer_init(&k->continue_token, FETCH_VALUE_MAX);
-	return (struct discovery_provider){&ops, k};
+	return (struct discovery_provider){&ops, k, k->target};
 }

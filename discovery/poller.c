@@ -165,7 +165,7 @@ static void log_result(struct poller *poller)
 	else if (poller->last_response_us == 0)
 		outbox_log(poller->outbox, LOG_LEVEL_INFO,
 			   "%s answered: addresses=%u target=\"%s\"", name, seen,
-			   poller->provider.ops->describe_target(poller->provider.context));
+			   poller->provider.target);
 }
 
 void poller_finish(struct poller *poller)
@@ -453,7 +453,7 @@ uint64_t poller_deadline_us(const struct poller *poller)
 void poller_list_status(const struct poller *poller, uint64_t now_us,
 			struct listing_builder *listing)
 {
-	const char *target = poller->provider.ops->describe_target(poller->provider.context);
+	const char *target = poller->provider.target;
 	const char *state = poller->state == POLLER_POLLING ? DISCOVERY_TEXT_ASKING : "waiting";
 
 	if (poller->state == POLLER_WAITING && poller->error[0])

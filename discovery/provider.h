@@ -13,14 +13,14 @@ struct provider_ops {
 	/* Handle the response to the last request: send the next one, or end the poll. */
 	void (*handle_response)(void *context, struct poller *poller,
 				struct fetch_response *response);
-	/* Describe what is being searched for. The provider owns the string. */
-	const char *(*describe_target)(const void *context);
 	void (*close)(void *context);
 };
 
 struct discovery_provider {
 	const struct provider_ops *ops;
 	void *context;
+	/* What is being searched for. The provider owns the string, and may rewrite it in place. */
+	const char *target;
 };
 
 #endif

@@ -185,8 +185,7 @@ static void a_mechanism_that_asks_an_api_is_opened_when_it_is_wanted(void **stat
 	assert_false(d.multicast);
 	assert_int_equal(d.provider_count, 1);
 	assert_string_equal(d.providers[0].ops->name, "gcp");
-	assert_string_equal(d.providers[0].ops->describe_target(d.providers[0].context),
-			    "cluster=builds in this project, zones: all");
+	assert_string_equal(d.providers[0].target, "cluster=builds in this project, zones: all");
 	d.providers[0].ops->close(d.providers[0].context);
 }
 
@@ -210,8 +209,7 @@ static void a_region_is_the_settings_or_else_the_environments(void **state)
 		d = discovery_configure(&c, amazon, id_number(1), addr_v4(10, 0, 0, 1, 8081), 5);
 		assert_int_equal(d.provider_count, 1);
 		assert_string_equal(d.providers[0].ops->name, "aws");
-		assert_string_equal(d.providers[0].ops->describe_target(d.providers[0].context),
-				    targets[i]);
+		assert_string_equal(d.providers[0].target, targets[i]);
 		d.providers[0].ops->close(d.providers[0].context);
 		assert_int_equal(config_set(&c, "aws_region", "us-east-1", ORIGIN_FLAG, why),
 				 i == 0 ? OK : ERR_USAGE);

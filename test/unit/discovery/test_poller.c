@@ -77,12 +77,6 @@ static void village_answered(void *self, struct poller *s, struct fetch_response
 		poller_finish(s);
 }
 
-static const char *village_target(const void *self)
-{
-	(void)self;
-	return "everybody";
-}
-
 static void village_close(void *self)
 {
 	(void)self;
@@ -90,13 +84,13 @@ static void village_close(void *self)
 }
 
 static const struct provider_ops village = {"village", village_begin, village_answered,
-					    village_target, village_close};
+					    village_close};
 
 static int fresh(void **state)
 {
 	(void)state;
 	closed = 0;
-	cloudy_open(&c, (struct discovery_provider){&village, NULL}, ROLE_SCHEDULER);
+	cloudy_open(&c, (struct discovery_provider){&village, NULL, "everybody"}, ROLE_SCHEDULER);
 	return 0;
 }
 
@@ -306,7 +300,7 @@ static void a_fleet_spares_the_api(void **state)
 		world_prepare(&c.w, "", false, ROLE_WORKER);
 		c.w.config.rng_seed = seed;
 		c.w.config.providers[c.w.config.provider_count++] =
-			(struct discovery_provider){&village, NULL};
+			(struct discovery_provider){&village, NULL, "everybody"};
 		world_begin(&c.w);
 		began = c.w.now_us;
 		while (c.w.now_us < began + 10 * SECOND && cloudy_wait(&c, 10 * SECOND)) {
