@@ -122,9 +122,8 @@ static json_t *cell_value(struct listing_cell cell)
 
 json_t *api_row_source(const struct table *table, uint32_t row, const struct api_schema *schema)
 {
-	while (schema && !schema->fields->view)
-		schema = schema->base;
-	must(schema);
+	for (; !schema->fields->view; schema = schema->base)
+		must(schema->base);
 	const struct column_view *view = schema->fields->view;
 	json_t *source = json_object();
 
