@@ -355,8 +355,8 @@ static bool retry_or_fail_step(struct job *job, const char *reason, uint64_t sta
 		return false;
 	}
 	job->failed_tries++;
-	snprintf(job->reason, sizeof(job->reason), "try %u of %u%s%s ended with code %d",
-		 job->failed_tries, step.retries + 1,
+	snprintf(job->reason, sizeof(job->reason), "try %u of %llu%s%s ended with code %d",
+		 job->failed_tries, step.retries + 1ull,
 		 job_has_shared_workdir(job) ? " of step " : "",
 		 job_has_shared_workdir(job) ? job_step_label(job, job->step, label) : "",
 		 job->exit_code);

@@ -55,8 +55,8 @@ static void set_wait_reason(struct job *job, const struct parallel_step *steps, 
 	while (i < n && steps[i].state != JOB_SCHEDULED)
 		i++;
 	must(i < n);
-	snprintf(job->reason, sizeof(job->reason), "try %u of %u of step %s failed",
-		 steps[i].failed_tries, job_spec_step(&job->spec, steps[i].step).retries + 1,
+	snprintf(job->reason, sizeof(job->reason), "try %u of %llu of step %s failed",
+		 steps[i].failed_tries, job_spec_step(&job->spec, steps[i].step).retries + 1ull,
 		 job_step_label(job, steps[i].step, text));
 }
 
