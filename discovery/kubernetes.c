@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "core/base/text.h"
 #include "core/cloud/url.h"
 #include "core/proto/node_info.h"
 #include "discovery/poller.h"

@@ -1,6 +1,5 @@
 /* Addresses, paths and policies that follow from the settings. */
 #include <stdio.h>
-#include <string.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"

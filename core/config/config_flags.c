@@ -1,5 +1,4 @@
 /* Settings from command-line flags and environment variables, and their --help text. */
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 

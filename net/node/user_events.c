@@ -2,9 +2,7 @@
 #include "net/node/user_events.h"
 
 #include <stdio.h>
-#include <string.h>
 
-#include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/config/selector.h"
 #include "core/proto/node_rpc.h"

@@ -5,7 +5,6 @@
 #include <resolv.h>
 #include <sodium.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "core/base/must.h"
 #include "net/os/dns_srv.h"

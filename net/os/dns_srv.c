@@ -3,7 +3,6 @@
 
 #include <arpa/nameser.h>
 #include <resolv.h>
-#include <string.h>
 
 /* Sizes of the message header, and of the fixed fields after the name in a question and a
  * record. */

@@ -8,7 +8,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "core/base/must.h"
 #include "net/os/sockaddr.h"
 
 _Static_assert(INTERFACE_NAME_MAX == IFNAMSIZ, "must match the kernel's limit");

@@ -8,7 +8,6 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "net/os/wal_prealloc.h"
-#include "net/uv/timer.h"
 #include "sched/proto/job_files.h"
 
 /* Job output has its own lane, so that spool syncs and clients following output do not delay each

@@ -2,7 +2,6 @@
 #include "sched/archive/upload_check.h"
 
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "core/base/grow.h"

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "core/base/must.h"
 #include "sched/calendar/civil.h"
 
 #define HISTORY_SECONDS     (366 * (int64_t)DAY_SECONDS)

@@ -2,7 +2,6 @@
 #include "sched/job/job.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "core/base/backoff.h"
 #include "core/base/must.h"

@@ -1,7 +1,6 @@
 /* Director selection, fencing and lease timing. worker.c sends the messages. */
 #include "sched/worker/director_session.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "core/base/must.h"

@@ -1,7 +1,6 @@
 /* Worker shutdown: either a restart that leaves jobs running, or a stop that terminates them. */
 #include <stdio.h>
 
-#include "core/base/must.h"
 #include "sched/worker/internal.h"
 
 void worker_prepare_restart(struct worker *w, uint64_t now_us, struct outbox *outbox)

@@ -1,11 +1,8 @@
 /* Audit records: encoding and eviction. */
 #include "sched/director/model/audit.h"
 
-#include <stdlib.h>
-
 #include "core/base/codec.h"
 #include "core/base/must.h"
-#include "core/base/text.h"
 
 CODEC(audit_record,
       FIELD_U32(uid),

@@ -1,8 +1,6 @@
 /* Request handlers for worker groups. */
 #include "sched/director/rpc/groups.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "sched/api/groups.h"

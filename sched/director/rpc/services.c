@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "core/base/text.h"
 #include "sched/api/services.h"
 #include "sched/auth/redact.h"
 #include "sched/director/control/access/authorize.h"

@@ -1,10 +1,8 @@
 /* Tracks the growth of a job's output files, writes their index and enforces max_output. */
 #include "sched/keeper/os/output_watch.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/inotify.h>
 #include <sys/stat.h>
 #include <unistd.h>

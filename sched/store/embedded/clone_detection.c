@@ -15,9 +15,7 @@
 #include "sched/store/embedded/clone_detection.h"
 
 #include <inttypes.h>
-#include <string.h>
 
-#include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
 
 /* A message from an earlier boot is assumed not to be delayed for longer than this. */

@@ -3,8 +3,6 @@
  * offset that it wants next. The leader resends after a timeout. */
 #include "sched/store/embedded/snapshot_transfer.h"
 
-#include <string.h>
-
 #include "core/base/must.h"
 #include "sched/store/embedded/authenticity.h"
 #include "sched/store/embedded/internal.h"

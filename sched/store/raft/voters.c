@@ -1,8 +1,6 @@
 /* Raft configurations: quorums, joint consensus and encoding. */
 #include "sched/store/raft/voters.h"
 
-#include <string.h>
-
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
