@@ -4,12 +4,11 @@
 #include <stdio.h>
 
 #include "cli/base/clock.h"
-#include "core/base/must.h"
+#include "cli/client/arguments.h"
 
 /* Enough to share commits, and no more than the HTTPS client sends at once. */
-#define WINDOW        32u
-#define TICK_MS       100
-#define ARGUMENTS_MAX 256u
+#define WINDOW  32u
+#define TICK_MS 100
 
 struct slot {
 	bool used;
@@ -30,19 +29,15 @@ struct window {
 static void send_requests(struct window *w)
 {
 	const int64_t now_ms = monotonic_ms();
-	struct buffer arguments;
 
 	for (struct slot *slot = w->slots; slot < w->slots + WINDOW; slot++) {
 		if (!slot->used && w->started < w->pipeline->item_count)
 			*slot = (struct slot){.used = true, .item = w->started++};
 		if (!slot->used || slot->request_id || now_ms < slot->retry_ms)
 			continue;
-		buffer_init(&arguments, ARGUMENTS_MAX);
-		enum err err = w->pipeline->encode(w->pipeline->context, slot->item, &arguments);
-		must(err == OK);
-		slot->request_id = client_send(w->client, w->pipeline->method, id_none,
-					       buffer_bytes(&arguments));
-		buffer_fini(&arguments);
+		const struct bytes arguments =
+			ARGUMENTS(w->pipeline->encode, w->pipeline->context, slot->item);
+		slot->request_id = client_send(w->client, w->pipeline->method, id_none, arguments);
 	}
 }
 

@@ -1,10 +1,10 @@
 /* Options and helpers that several commands share. */
 #include "cli/cmd/common.h"
 
+#include "cli/client/arguments.h"
 #include "cli/cmd/listing.h"
 #include "cli/job/standard_input.h"
 #include "cli/job/submit_options.h"
-#include "core/base/must.h"
 #include "core/proto/node_rpc.h"
 #include "sched/api/jobs.h"
 #include "sched/job/service.h"
@@ -87,15 +87,11 @@ int command_call_job(struct command_context *ctx, enum rpc_method method, const 
 int command_fetch_members(struct command_context *ctx, struct table *members)
 {
 	const struct members_request request = {.view = VIEW_ALL};
-	struct buffer arguments;
+	const struct bytes arguments = ARGUMENTS(members_request_encode, &request);
 	struct bytes body;
 
-	buffer_init(&arguments, NODE_RPC_SMALL_MAX);
-	enum err err = members_request_encode(&request, &arguments);
-	must(err == OK);
-	struct pages pages = {.method = RPC_MEMBERS, .arguments = buffer_bytes(&arguments)};
+	struct pages pages = {.method = RPC_MEMBERS, .arguments = arguments};
 	int code = pages_read_all(&pages, ctx->client, &body);
-	buffer_fini(&arguments);
 	if (code != EXIT_OK)
 		return fail(code, "%s", ctx->client->error);
 	return table_decode(body, members) == OK ? EXIT_OK : fail_bad_response();

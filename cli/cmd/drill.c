@@ -4,10 +4,10 @@
 #include <stdio.h>
 
 #include "cli/base/prompt.h"
+#include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/drill_report.h"
-#include "core/base/must.h"
 #include "sched/api/jobs.h"
 #include "sched/api/role.h"
 
@@ -18,34 +18,22 @@
 
 static int fetch_jobs(struct client *c, bool all, struct buffer *out)
 {
-	struct buffer arguments;
+	const struct job_list_request request = {.all = all, .limit = JOB_LISTING_ROWS_MAX};
 	struct bytes body;
-	enum err err;
+	int code = client_call(c, RPC_JOBS, id_none, ARGUMENTS(job_list_request_encode, &request),
+			       REQUEST_TIMEOUT_MS, &body);
 
-	buffer_init(&arguments, 64);
-	err = job_list_request_encode(
-		&(struct job_list_request){.all = all, .limit = JOB_LISTING_ROWS_MAX}, &arguments);
-	must(err == OK);
-	int code = client_call(c, RPC_JOBS, id_none, buffer_bytes(&arguments), REQUEST_TIMEOUT_MS,
-			       &body);
 	buffer_clear(out);
 	if (code == EXIT_OK && buffer_append(out, body) != OK)
-		code = EXIT_ERROR;
-	buffer_fini(&arguments);
+		return EXIT_ERROR;
 	return code;
 }
 
 static int call_drill(struct client *c, const struct drill_request *request, struct bytes *body)
 {
-	struct buffer arguments;
+	const struct bytes arguments = ARGUMENTS(drill_request_encode, request);
 
-	buffer_init(&arguments, 64);
-	enum err err = drill_request_encode(request, &arguments);
-	must(err == OK);
-	int code = client_call(c, RPC_DRILL, id_none, buffer_bytes(&arguments), REQUEST_TIMEOUT_MS,
-			       body);
-	buffer_fini(&arguments);
-	return code;
+	return client_call(c, RPC_DRILL, id_none, arguments, REQUEST_TIMEOUT_MS, body);
 }
 
 /* Make the director stop responding. *epoch receives the epoch that ends with it. */
@@ -88,21 +76,16 @@ static int wait_for_failover(struct client *c, struct epoch epoch)
 static struct bytes fetch_job(void *context, const char *id)
 {
 	struct client *c = context;
-	struct buffer arguments;
+	const struct bytes arguments = ARGUMENTS(job_request_encode, id);
 	struct bytes body = {0};
 
-	buffer_init(&arguments, 64);
-	enum err err = job_request_encode(id, &arguments);
-	must(err == OK);
 	int code = EXIT_NO_DIRECTOR;
 	for (int waited_ms = 0; client_is_retryable(code) && waited_ms < RECONNECT_TIMEOUT_MS;
 	     waited_ms += POLL_INTERVAL_MS) {
-		code = client_call(c, RPC_JOB, id_none, buffer_bytes(&arguments),
-				   REQUEST_TIMEOUT_MS, &body);
+		code = client_call(c, RPC_JOB, id_none, arguments, REQUEST_TIMEOUT_MS, &body);
 		if (client_is_retryable(code))
 			poll(NULL, 0, POLL_INTERVAL_MS);
 	}
-	buffer_fini(&arguments);
 	return code == EXIT_OK ? body : (struct bytes){0};
 }
 

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cli/base/settings.h"
+#include "cli/client/arguments.h"
 #include "cli/cmd/access_common.h"
 #include "cli/cmd/commands.h"
 #include "cli/setup/install.h"
@@ -57,20 +58,6 @@ static int require_secure(const struct config *config)
 
 	keyring_wipe(&invite.ring);
 	return code == EXIT_OK && !invite.is_secure ? fail_shared_key() : code;
-}
-
-static int call(struct command_context *ctx, enum rpc_method method,
-		const struct invite_request *request)
-{
-	struct buffer arguments;
-
-	buffer_init(&arguments, FRAME_MAX);
-	enum err err = invite_request_encode(request, &arguments);
-	must(err == OK);
-	const int code = access_call_encoded(ctx, method, buffer_bytes(&arguments));
-
-	buffer_fini(&arguments);
-	return code;
 }
 
 /* --- create --- */
@@ -153,7 +140,8 @@ static int register_invite(struct command_context *ctx, struct invite_request *r
 	randombytes_buf(invite->secret, sizeof(invite->secret));
 	request->hash = invite_hash_of(invite->secret);
 	invite->roles = request->roles = request->roles ? request->roles : ROLE_WORKER;
-	const int code = call(ctx, RPC_INVITE_CREATE, request);
+	const int code = access_call_encoded(ctx, RPC_INVITE_CREATE,
+					     ARGUMENTS(invite_request_encode, request));
 
 	if (code != EXIT_OK)
 		return code;
@@ -223,7 +211,8 @@ static int run_revoke(struct command_context *ctx)
 		return fail(EXIT_USAGE,
 			    "expected an id from `witan invite list`, or a wi2- invite");
 	}
-	return call(ctx, RPC_INVITE_REVOKE, &request);
+	return access_call_encoded(ctx, RPC_INVITE_REVOKE,
+				   ARGUMENTS(invite_request_encode, &request));
 }
 
 static const struct command_option create_options[] = {

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/job_filter.h"
@@ -9,7 +10,6 @@
 #include "cli/job/download.h"
 #include "cli/job/limit_flags.h"
 #include "cli/job/wait.h"
-#include "core/base/must.h"
 #include "sched/api/jobs.h"
 
 #define ACTION_TIMEOUT_MS 10000
@@ -118,20 +118,16 @@ static int apply_action(struct client *c, enum job_action action, const char *jo
 {
 	const bool cancels = action == JOB_ACTION_CANCEL; /* has a method of its own */
 	struct job_action_request request = {.action = action};
-	struct buffer arguments;
 	struct bytes body;
 
 	if (strlen(job) >= sizeof(request.prefix))
 		return fail(EXIT_USAGE, "`%s` is not a job id", job);
 	snprintf(request.prefix, sizeof(request.prefix), "%s", job);
 	snprintf(request.step, sizeof(request.step), "%s", step);
-	buffer_init(&arguments, 256);
-	enum err err = cancels ? job_request_encode(job, &arguments)
-			       : job_action_request_encode(&request, &arguments);
-	must(err == OK);
-	int code = client_call(c, job_action_method(action), id_none, buffer_bytes(&arguments),
-			       ACTION_TIMEOUT_MS, &body);
-	buffer_fini(&arguments);
+	const struct bytes arguments = cancels ? ARGUMENTS(job_request_encode, job)
+					       : ARGUMENTS(job_action_request_encode, &request);
+	int code = client_call(c, job_action_method(action), id_none, arguments, ACTION_TIMEOUT_MS,
+			       &body);
 	if (code == EXIT_OK)
 		return code;
 	return one_of_several ? fail(code, "%s: %s", job, c->error) : fail(code, "%s", c->error);
@@ -140,7 +136,6 @@ static int apply_action(struct client *c, enum job_action action, const char *jo
 static int run_action_by_filter(struct command_context *ctx, enum job_action action)
 {
 	struct pages pages = {.method = RPC_JOBS};
-	struct buffer arguments;
 	int code = job_filter_parse(ctx, &pages);
 
 	if (code != EXIT_OK)
@@ -153,15 +148,11 @@ static int run_action_by_filter(struct command_context *ctx, enum job_action act
 			    job_action_name(action));
 	if (!pages.query.states)
 		pages.query.states = job_action_default_states(action);
-	buffer_init(&arguments, 64);
-	enum err err = job_list_request_encode(&(struct job_list_request){.all = true}, &arguments);
-	must(err == OK);
-	pages.arguments = buffer_bytes(&arguments);
-	code = option_is_set(ctx->line, "--dry-run")
+	pages.arguments =
+		ARGUMENTS(job_list_request_encode, &(struct job_list_request){.all = true});
+	return option_is_set(ctx->line, "--dry-run")
 		       ? command_show_pages(ctx, &pages, 0)
 		       : bulk_action_apply(ctx->client, &pages, action, ctx->format);
-	buffer_fini(&arguments);
-	return code;
 }
 
 /* Continues after a failure, and returns the exit code of the first. */

@@ -1,10 +1,10 @@
 /* `witan logs`: print or follow a job's output. */
 #include <stdio.h>
 
+#include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/job/follow.h"
-#include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
 
@@ -69,15 +69,11 @@ static int resolve_job(struct client *c, const char *prefix, struct id *out)
 {
 	struct job_wait_request request = {0};
 	struct job_status status;
-	struct buffer arguments;
 	struct bytes body;
 
 	snprintf(request.prefix, sizeof(request.prefix), "%s", prefix);
-	buffer_init(&arguments, 256);
-	enum err err = job_wait_request_encode(&request, &arguments);
-	must(err == OK);
-	int code = client_call_or_fail(c, RPC_JOB_WAIT, buffer_bytes(&arguments), &body);
-	buffer_fini(&arguments);
+	const struct bytes arguments = ARGUMENTS(job_wait_request_encode, &request);
+	int code = client_call_or_fail(c, RPC_JOB_WAIT, arguments, &body);
 	if (code != EXIT_OK)
 		return code;
 	if (job_status_decode(body, &status) != OK)

@@ -1,7 +1,7 @@
 /* `witan members`: the local node's gossip membership. */
+#include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
-#include "core/base/must.h"
 #include "core/proto/node_rpc.h"
 
 static const char *const view_names[] = {"all", "schedulers", NULL};
@@ -11,19 +11,13 @@ static int run_members(struct command_context *ctx)
 {
 	const struct members_request request = {.view = views[option_choice(ctx->line, "--view")]};
 	const bool to_log = option_is_set(ctx->line, "--log");
-	struct buffer arguments;
 	struct bytes body;
 
 	if (to_log && option_is_set(ctx->line, "--watch"))
 		return fail(EXIT_USAGE, "--log and --watch cannot be combined");
-	buffer_init(&arguments, NODE_RPC_SMALL_MAX);
-	enum err err = members_request_encode(&request, &arguments);
-	must(err == OK);
-	int code = to_log ? client_call_or_fail(ctx->client, RPC_MEMBERS_LOG,
-						buffer_bytes(&arguments), &body)
-			  : command_show_listing(ctx, RPC_MEMBERS, buffer_bytes(&arguments));
-	buffer_fini(&arguments);
-	return code;
+	const struct bytes arguments = ARGUMENTS(members_request_encode, &request);
+	return to_log ? client_call_or_fail(ctx->client, RPC_MEMBERS_LOG, arguments, &body)
+		      : command_show_listing(ctx, RPC_MEMBERS, arguments);
 }
 
 static const struct command_option options[] = {

@@ -4,11 +4,11 @@
 #include <stdio.h>
 
 #include "cli/base/prompt.h"
+#include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/keys_common.h"
 #include "cli/cmd/node_results.h"
-#include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/node_rpc.h"
 #include "sched/api/workers.h"
@@ -37,15 +37,10 @@ static int set_deadline(void *target, const char *value)
 static int call_worker_admin(struct client *c, const struct worker_admin_request *request,
 			     struct worker_admin_response *out)
 {
-	struct buffer arguments;
+	const struct bytes arguments = ARGUMENTS(worker_admin_request_encode, request);
 	struct bytes body = {0};
 
-	buffer_init(&arguments, 256);
-	enum err err = worker_admin_request_encode(request, &arguments);
-	must(err == OK);
-	int code = client_call(c, RPC_WORKER_ADMIN, id_none, buffer_bytes(&arguments),
-			       REQUEST_TIMEOUT_MS, &body);
-	buffer_fini(&arguments);
+	int code = client_call(c, RPC_WORKER_ADMIN, id_none, arguments, REQUEST_TIMEOUT_MS, &body);
 	if (code != EXIT_OK || body.len == 0 || worker_admin_response_decode(body, out) == OK)
 		return code;
 	snprintf(c->error, sizeof(c->error), BAD_RESPONSE_MESSAGE);
@@ -148,7 +143,6 @@ static int shut_down(struct command_context *ctx, enum rpc_method method, const 
 	struct stop_request request = {.hand_over = option_is_set(ctx->line, "--hand-over"),
 				       .has_deadline = option_is_set(ctx->line, "--deadline")};
 	struct stop_response response;
-	struct buffer arguments;
 	struct bytes body = {0};
 	int code = options_apply(ctx->line, &request.deadline_ms);
 
@@ -166,11 +160,8 @@ static int shut_down(struct command_context *ctx, enum rpc_method method, const 
 	if (code != EXIT_OK)
 		return code;
 
-	buffer_init(&arguments, NODE_RPC_SMALL_MAX);
-	enum err err = stop_request_encode(&request, &arguments);
-	must(err == OK);
-	code = client_call(c, method, id_none, buffer_bytes(&arguments), REQUEST_TIMEOUT_MS, &body);
-	buffer_fini(&arguments);
+	const struct bytes arguments = ARGUMENTS(stop_request_encode, &request);
+	code = client_call(c, method, id_none, arguments, REQUEST_TIMEOUT_MS, &body);
 	if (method == RPC_ABORT && c->fd < 0)
 		return EXIT_OK; /* the node exits without responding */
 	if (code != EXIT_OK)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/client/arguments.h"
 #include "core/base/must.h"
 #include "core/proto/node_rpc.h"
 
@@ -13,15 +14,10 @@
 static int run_round(struct client *c, enum rpc_method method, struct recovery_request *request)
 {
 	struct recovery_response response;
-	struct buffer arguments;
+	const struct bytes arguments = ARGUMENTS(recovery_request_encode, request);
 	struct bytes body;
 
-	buffer_init(&arguments, FRAME_MAX);
-	enum err err = recovery_request_encode(request, &arguments);
-	must(err == OK);
-	int code = client_call(c, method, id_none, buffer_bytes(&arguments), RECOVERY_TIMEOUT_MS,
-			       &body);
-	buffer_fini(&arguments);
+	int code = client_call(c, method, id_none, arguments, RECOVERY_TIMEOUT_MS, &body);
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
 	if (recovery_response_decode(body, &response) != OK)

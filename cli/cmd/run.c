@@ -3,30 +3,24 @@
 #include <unistd.h>
 
 #include "cli/base/prompt.h"
+#include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/job/array_follow.h"
 #include "cli/job/download.h"
 #include "cli/job/standard_input.h"
 #include "cli/job/submit_options.h"
-#include "core/base/must.h"
 
 /* On failure, c->error has the reason. */
 static bool cancel_job(struct client *c, struct id job)
 {
-	struct buffer arguments;
+	const struct bytes arguments = ARGUMENTS(job_request_encode, id_text(job).s);
 	struct bytes body;
 
-	buffer_init(&arguments, 256);
-	enum err err = job_request_encode(id_text(job).s, &arguments);
-	must(err == OK);
-	int code = client_call(c, RPC_JOB_CANCEL, id_none, buffer_bytes(&arguments),
-			       SUBMIT_TIMEOUT_MS, &body);
+	int code = client_call(c, RPC_JOB_CANCEL, id_none, arguments, SUBMIT_TIMEOUT_MS, &body);
 	/* The node may have gone while the user was asked. Cancelling twice is harmless. */
 	if (c->fd < 0 && client_reconnect(c, 0))
-		code = client_call(c, RPC_JOB_CANCEL, id_none, buffer_bytes(&arguments),
-				   SUBMIT_TIMEOUT_MS, &body);
-	buffer_fini(&arguments);
+		code = client_call(c, RPC_JOB_CANCEL, id_none, arguments, SUBMIT_TIMEOUT_MS, &body);
 	return code == EXIT_OK;
 }
 

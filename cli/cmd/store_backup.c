@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "cli/base/prompt.h"
+#include "cli/client/arguments.h"
 #include "core/base/must.h"
 #include "sched/api/backup.h"
 
@@ -32,19 +33,6 @@ static int fail_write(const char *path)
 		    strerror(errno));
 }
 
-static int request_chunk(struct download *d, struct bytes *body)
-{
-	struct buffer arguments;
-
-	buffer_init(&arguments, FRAME_MAX);
-	enum err err = backup_request_encode(&d->next, &arguments);
-	must(err == OK);
-	int code = client_call(d->client, RPC_BACKUP, id_none, buffer_bytes(&arguments),
-			       BACKUP_IDLE_MS, body);
-	buffer_fini(&arguments);
-	return code;
-}
-
 static int download(struct download *d)
 {
 	struct backup_response chunk = {0};
@@ -52,7 +40,9 @@ static int download(struct download *d)
 
 	while (!chunk.is_last) {
 		struct bytes body;
-		int code = request_chunk(d, &body);
+		int code = client_call(d->client, RPC_BACKUP, id_none,
+				       ARGUMENTS(backup_request_encode, &d->next), BACKUP_IDLE_MS,
+				       &body);
 
 		if (*d->client->interrupted)
 			return fail(EXIT_INTERRUPTED, "interrupted; %s was not written", d->path);

@@ -7,6 +7,7 @@
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
+#include "cli/client/arguments.h"
 #include "cli/job/idempotency_key.h"
 #include "core/base/must.h"
 
@@ -67,20 +68,15 @@ static void request_status(struct exec_task *task, struct client *c)
 {
 	struct job_wait_request request = {.cursor = task->status_cursor,
 					   .wait_ms = task->status_cursor ? long_poll_ms(c) : 0};
-	struct buffer arguments;
 
 	id_format(task->job, request.prefix);
-	buffer_init(&arguments, 256);
-	enum err err = job_wait_request_encode(&request, &arguments);
-	must(err == OK);
-	task->job_request_id = client_send(c, RPC_JOB_WAIT, id_none, buffer_bytes(&arguments));
-	buffer_fini(&arguments);
+	const struct bytes arguments = ARGUMENTS(job_wait_request_encode, &request);
+	task->job_request_id = client_send(c, RPC_JOB_WAIT, id_none, arguments);
 }
 
 static void request_output(struct exec_task *task, struct client *c)
 {
 	struct output_request *request = &task->output_request;
-	struct buffer arguments;
 
 	*request = (struct output_request){.attempt = {.job = task->job, .number = task->attempt},
 					   .wait_ms = task->job_ended ? 0 : long_poll_ms(c)};
@@ -88,24 +84,15 @@ static void request_output(struct exec_task *task, struct client *c)
 		request->offset[stream] = task->offsets[stream];
 		request->len[stream] = OUTPUT_CHUNK_MAX / 2;
 	}
-	buffer_init(&arguments, 256);
-	enum err err = output_request_encode(request, &arguments);
-	must(err == OK);
-	task->output_request_id =
-		client_send(c, RPC_OUTPUT, task->worker, buffer_bytes(&arguments));
-	buffer_fini(&arguments);
+	const struct bytes arguments = ARGUMENTS(output_request_encode, request);
+	task->output_request_id = client_send(c, RPC_OUTPUT, task->worker, arguments);
 }
 
 static void send_cancel(struct exec_task *task, struct client *c)
 {
-	char name[ID_TEXT_LEN + 1];
-	struct buffer arguments;
+	const struct bytes arguments = ARGUMENTS(job_request_encode, id_text(task->job).s);
 
-	buffer_init(&arguments, 256);
-	enum err err = job_request_encode(id_format(task->job, name), &arguments);
-	must(err == OK);
-	task->cancel_request_id = client_send(c, RPC_JOB_CANCEL, id_none, buffer_bytes(&arguments));
-	buffer_fini(&arguments);
+	task->cancel_request_id = client_send(c, RPC_JOB_CANCEL, id_none, arguments);
 }
 
 void exec_task_send(struct exec_task *task, struct client *c)

@@ -8,6 +8,7 @@
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
+#include "cli/client/arguments.h"
 #include "cli/job/output_locate.h"
 #include "cli/job/printer.h"
 #include "cli/job/progress.h"
@@ -66,22 +67,16 @@ static void request_status(struct follower *f)
 	struct job_wait_request request = {
 		.cursor = f->has_status ? f->status.cursor : 0,
 		.wait_ms = f->options->until_end && f->has_status ? LONG_POLL_MS : 0};
-	struct buffer arguments;
 
 	id_format(f->options->job, request.prefix);
-	buffer_init(&arguments, 256);
-	enum err err = job_wait_request_encode(&request, &arguments);
-	must(err == OK);
-	f->status_request_id =
-		client_send(f->client, RPC_JOB_WAIT, id_none, buffer_bytes(&arguments));
-	buffer_fini(&arguments);
+	const struct bytes arguments = ARGUMENTS(job_wait_request_encode, &request);
+	f->status_request_id = client_send(f->client, RPC_JOB_WAIT, id_none, arguments);
 }
 
 static void request_output(struct follower *f)
 {
 	/* --tail first collects only what has been written so far. */
 	bool long_poll = f->options->until_end && !f->attempt_ended && !f->printer.buffering;
-	struct buffer arguments;
 
 	for (uint32_t i = 0; i < READS_MAX; i++) {
 		struct pending_read *pending = &f->reads[i];
@@ -90,12 +85,8 @@ static void request_output(struct follower *f)
 			continue;
 		if (!merge_next_request(&f->merge, long_poll ? LONG_POLL_MS : 0, &pending->request))
 			return;
-		buffer_init(&arguments, 256);
-		enum err err = output_request_encode(&pending->request, &arguments);
-		must(err == OK);
-		pending->request_id =
-			client_send(f->client, RPC_OUTPUT, f->worker, buffer_bytes(&arguments));
-		buffer_fini(&arguments);
+		const struct bytes arguments = ARGUMENTS(output_request_encode, &pending->request);
+		pending->request_id = client_send(f->client, RPC_OUTPUT, f->worker, arguments);
 		if (pending->request_id == 0)
 			return; /* connection lost */
 	}

@@ -5,8 +5,8 @@
 #include <stdio.h>
 
 #include "cli/base/fail.h"
+#include "cli/client/arguments.h"
 #include "cli/client/local.h"
-#include "core/base/must.h"
 #include "core/proto/https_status.h"
 #include "sched/api/access.h"
 
@@ -31,16 +31,10 @@ static int fetch_listener(struct client *c, struct https_status *out)
 
 static int call(struct client *c, enum rpc_method method, const struct access_request *request)
 {
-	struct buffer arguments;
+	const struct bytes arguments = ARGUMENTS(access_request_encode, request);
 	struct bytes body;
 
-	buffer_init(&arguments, FRAME_MAX);
-	enum err err = access_request_encode(request, &arguments);
-	must(err == OK);
-	int code = client_call(c, method, id_none, buffer_bytes(&arguments), REQUEST_TIMEOUT_MS,
-			       &body);
-	buffer_fini(&arguments);
-	return code;
+	return client_call(c, method, id_none, arguments, REQUEST_TIMEOUT_MS, &body);
 }
 
 static int replace_token(struct client *c, char token[TOKEN_TEXT_LEN + 1])
