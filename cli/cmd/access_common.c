@@ -2,7 +2,7 @@
 #include "cli/cmd/access_common.h"
 
 #include "cli/base/retry.h"
-#include "core/base/must.h"
+#include "cli/client/arguments.h"
 
 #define RETRY_FOR_MS   10000
 #define RETRY_PAUSE_MS 100
@@ -33,15 +33,7 @@ int access_prepare(const struct command_context *ctx, const char *role, struct a
 int access_call(struct command_context *ctx, enum rpc_method method,
 		const struct access_request *request)
 {
-	struct buffer arguments;
-
-	buffer_init(&arguments, FRAME_MAX);
-	enum err err = access_request_encode(request, &arguments);
-	must(err == OK);
-	const int code = access_call_encoded(ctx, method, buffer_bytes(&arguments));
-
-	buffer_fini(&arguments);
-	return code;
+	return access_call_encoded(ctx, method, ARGUMENTS(access_request_encode, request));
 }
 
 int access_call_encoded(struct command_context *ctx, enum rpc_method method, struct bytes arguments)

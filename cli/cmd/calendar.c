@@ -4,11 +4,11 @@
 #include <time.h>
 
 #include "cli/base/files.h"
+#include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/job/file_options.h"
 #include "cli/job/source.h"
-#include "core/base/must.h"
 #include "core/base/suggest.h"
 #include "sched/api/calendar.h"
 #include "sched/api/record_columns.h"
@@ -156,17 +156,12 @@ static int call_entry(struct command_context *ctx, enum rpc_method method, bool 
 		      struct bytes *body)
 {
 	const char *name = ctx->line->arguments[0];
-	struct buffer arguments;
 	int code = command_check_name(name);
 
 	if (code != EXIT_OK)
 		return code;
-	buffer_init(&arguments, 256);
-	enum err err = calendar_request_encode(name, paused, &arguments);
-	must(err == OK);
-	code = client_call_or_fail(ctx->client, method, buffer_bytes(&arguments), body);
-	buffer_fini(&arguments);
-	return code;
+	const struct bytes arguments = ARGUMENTS(calendar_request_encode, name, paused);
+	return client_call_or_fail(ctx->client, method, arguments, body);
 }
 
 static int run_show(struct command_context *ctx)
@@ -242,6 +237,11 @@ static const struct command_option put_options[] = {
 	{0},
 };
 
+#define ENTRY_ARGUMENT                                                                             \
+	{                                                                                          \
+		.name = "NAME", .help = "Name of the calendar entry", .kind = VALUE_CALENDAR       \
+	}
+
 static const struct command subcommands[] = {
 	{
 		.name = "put",
@@ -249,9 +249,7 @@ static const struct command subcommands[] = {
 		.description = "Each run gets its scheduled time in $WITAN_SCHEDULED. Replacing a "
 			       "paused entry leaves it paused.",
 		.arguments =
-			{{.name = "NAME",
-			  .help = "Name of the calendar entry",
-			  .kind = VALUE_CALENDAR},
+			{ENTRY_ARGUMENT,
 			 {.name = "JOB",
 			  .help = "Instead of a command: a job file, - for stdin, or service:NAME",
 			  .kind = VALUE_FILE,
@@ -273,9 +271,7 @@ static const struct command subcommands[] = {
 	{
 		.name = "show",
 		.summary = "Show an entry and its job file",
-		.arguments = {{.name = "NAME",
-			       .help = "Name of the calendar entry",
-			       .kind = VALUE_CALENDAR}},
+		.arguments = {ENTRY_ARGUMENT},
 		.options = {output_options},
 		.examples = {"witan calendar show nightly"},
 		.run = run_show,
@@ -283,27 +279,21 @@ static const struct command subcommands[] = {
 	{
 		.name = "pause",
 		.summary = "Stop starting jobs for an entry",
-		.arguments = {{.name = "NAME",
-			       .help = "Name of the calendar entry",
-			       .kind = VALUE_CALENDAR}},
+		.arguments = {ENTRY_ARGUMENT},
 		.examples = {"witan calendar pause nightly"},
 		.run = run_pause,
 	},
 	{
 		.name = "resume",
 		.summary = "Resume a paused entry",
-		.arguments = {{.name = "NAME",
-			       .help = "Name of the calendar entry",
-			       .kind = VALUE_CALENDAR}},
+		.arguments = {ENTRY_ARGUMENT},
 		.examples = {"witan calendar resume nightly"},
 		.run = run_resume,
 	},
 	{
 		.name = "remove",
 		.summary = "Remove an entry",
-		.arguments = {{.name = "NAME",
-			       .help = "Name of the calendar entry",
-			       .kind = VALUE_CALENDAR}},
+		.arguments = {ENTRY_ARGUMENT},
 		.examples = {"witan calendar remove nightly"},
 		.run = run_remove,
 	},

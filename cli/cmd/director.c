@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/recovery.h"
@@ -40,22 +41,18 @@ static int run_switch_over(struct command_context *ctx)
 	struct switchover_request request = {.wait = option_is_set(ctx->line, "--wait"),
 					     .force = option_is_set(ctx->line, "--force")};
 	struct role_change change;
-	struct buffer arguments;
 	struct bytes body;
 	int code;
 
 	if (request.wait && request.force)
 		return fail(EXIT_USAGE, "--wait and --force cannot be combined");
 	option_copy(ctx->line, "--to", request.to, sizeof(request.to));
-	buffer_init(&arguments, 256);
-	enum err err = switchover_request_encode(&request, &arguments);
-	must(err == OK);
+	const struct bytes arguments = ARGUMENTS(switchover_request_encode, &request);
 	/* With --wait, a timeout means that the director is still waiting for jobs. */
 	do
-		code = client_call(ctx->client, RPC_SWITCH_OVER, id_none, buffer_bytes(&arguments),
+		code = client_call(ctx->client, RPC_SWITCH_OVER, id_none, arguments,
 				   SWITCH_OVER_TIMEOUT_MS, &body);
 	while (code == EXIT_TIMEOUT && request.wait);
-	buffer_fini(&arguments);
 	if (code != EXIT_OK)
 		return fail(code, "%s", ctx->client->error);
 	if (switchover_response_decode(body, &change) != OK)

@@ -1,18 +1,17 @@
 /* `witan events`: the local node's history of cluster events. */
 #include <stdio.h>
 
+#include "cli/client/arguments.h"
 #include "cli/client/watch.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/format/listing_reader.h"
-#include "core/base/must.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
 
 struct event_cursor {
 	enum output_format format;
 	uint64_t last_number; /* sequence number of the last event printed */
-	struct buffer arguments;
 };
 
 static struct bytes next_arguments(void *context, bool reconnected)
@@ -21,11 +20,8 @@ static struct bytes next_arguments(void *context, bool reconnected)
 
 	if (reconnected)
 		cursor->last_number = 0; /* a restarted node counts from 1 again */
-	buffer_clear(&cursor->arguments);
-	const struct events_request request = {.after = cursor->last_number};
-	enum err err = events_request_encode(&request, &cursor->arguments);
-	must(err == OK);
-	return buffer_bytes(&cursor->arguments);
+	return ARGUMENTS(events_request_encode,
+			 &(struct events_request){.after = cursor->last_number});
 }
 
 /* Use fixed column widths, because later rows are not known yet. */
@@ -77,15 +73,10 @@ static int run_events(struct command_context *ctx)
 {
 	struct event_cursor cursor = {.format = ctx->format};
 	const struct watcher watcher = {&cursor, fetch_new_events, print_new_events};
-	int code;
 
-	buffer_init(&cursor.arguments, NODE_RPC_SMALL_MAX);
 	if (option_is_set(ctx->line, "--follow"))
-		code = watch_poll(ctx->client, &watcher);
-	else
-		code = command_show_listing(ctx, RPC_EVENTS, next_arguments(&cursor, false));
-	buffer_fini(&cursor.arguments);
-	return code;
+		return watch_poll(ctx->client, &watcher);
+	return command_show_listing(ctx, RPC_EVENTS, next_arguments(&cursor, false));
 }
 
 static const struct command_option options[] = {

@@ -2,10 +2,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/listing.h"
-#include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/api/groups.h"
 #include "sched/api/worker_columns.h"
@@ -18,19 +18,15 @@
 static int call_group(struct command_context *ctx, enum rpc_method method, struct bytes *body)
 {
 	struct group_request request;
-	struct buffer arguments;
 
 	snprintf(request.name, sizeof(request.name), "%s", ctx->line->arguments[0]);
-	buffer_init(&arguments, 256);
-	enum err err = group_request_encode(&request, &arguments);
-	must(err == OK);
-	struct pages pages = {.method = method, .arguments = buffer_bytes(&arguments)};
+	const struct bytes arguments = ARGUMENTS(group_request_encode, &request);
+	struct pages pages = {.method = method, .arguments = arguments};
 	int code = method == RPC_GROUP ? pages_read_all(&pages, ctx->client, body)
 				       : client_call(ctx->client, method, id_none, pages.arguments,
 						     REQUEST_TIMEOUT_MS, body);
 	if (pages.cut)
 		fputs("witan: " PAGES_OLD_DIRECTOR_CUT "\n", stderr);
-	buffer_fini(&arguments);
 	return code;
 }
 
@@ -226,6 +222,12 @@ static const struct command_option set_options[] = {
 	{0},
 };
 
+#define GROUP_ARGUMENT                                                                             \
+	{                                                                                          \
+		.name = "NAME", .help = "Name of the group", .kind = VALUE_GROUP,                  \
+		.max_len = NAME_MAX_LEN, .verbatim = true                                          \
+	}
+
 static const struct command subcommands[] = {
 	{
 		.name = "set",
@@ -235,11 +237,7 @@ static const struct command subcommands[] = {
 			       "fixed-priority prefers the members in the order listed. "
 			       "least-loaded compares slots, CPU and memory. affinity sends jobs "
 			       "of the same name to the same worker.",
-		.arguments = {{.name = "NAME",
-			       .help = "Name of the group",
-			       .kind = VALUE_GROUP,
-			       .max_len = NAME_MAX_LEN,
-			       .verbatim = true}},
+		.arguments = {GROUP_ARGUMENT},
 		.options = {set_options},
 		.examples = {"witan group set build --members w1,w2",
 			     "witan group set batch --on disk=ssd --policy least-loaded "
@@ -256,11 +254,7 @@ static const struct command subcommands[] = {
 	{
 		.name = "show",
 		.summary = "Show a group's workers and which is next",
-		.arguments = {{.name = "NAME",
-			       .help = "Name of the group",
-			       .kind = VALUE_GROUP,
-			       .max_len = NAME_MAX_LEN,
-			       .verbatim = true}},
+		.arguments = {GROUP_ARGUMENT},
 		.options = {output_options},
 		.examples = {"witan group show all"},
 		.run = run_show,
@@ -268,11 +262,7 @@ static const struct command subcommands[] = {
 	{
 		.name = "remove",
 		.summary = "Remove a group",
-		.arguments = {{.name = "NAME",
-			       .help = "Name of the group",
-			       .kind = VALUE_GROUP,
-			       .max_len = NAME_MAX_LEN,
-			       .verbatim = true}},
+		.arguments = {GROUP_ARGUMENT},
 		.examples = {"witan group remove build"},
 		.run = run_remove,
 	},

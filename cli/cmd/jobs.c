@@ -1,11 +1,11 @@
 /* `witan jobs`: the job listing. */
 #include <stdio.h>
 
+#include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/job_filter.h"
 #include "cli/cmd/listing.h"
-#include "core/base/must.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 
@@ -91,7 +91,6 @@ static int run_jobs(struct command_context *ctx)
 						 .failed_only =
 							 option_is_set(ctx->line, "--failed"),
 						 .limit = JOB_LISTING_ROWS_MAX};
-	struct buffer arguments;
 	const bool is_single_table =
 		output_format_is_table(ctx->format) && !option_is_set(ctx->line, "--watch");
 	struct pages pages = {.method = RPC_JOBS,
@@ -100,17 +99,11 @@ static int run_jobs(struct command_context *ctx)
 
 	if (code != EXIT_OK)
 		return code;
-	buffer_init(&arguments, 64);
-	enum err err = job_list_request_encode(&request, &arguments);
-	must(err == OK);
-	pages.arguments = buffer_bytes(&arguments);
+	pages.arguments = ARGUMENTS(job_list_request_encode, &request);
 	if (!option_is_set(ctx->line, "--watch") && !option_is_set(ctx->line, "--limit") &&
 	    !listing_query_has_filter(&pages.query))
-		code = show_unfiltered(ctx, &pages);
-	else
-		code = command_show_pages(ctx, &pages, 0);
-	buffer_fini(&arguments);
-	return code;
+		return show_unfiltered(ctx, &pages);
+	return command_show_pages(ctx, &pages, 0);
 }
 
 const struct command jobs_command = {

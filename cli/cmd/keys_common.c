@@ -6,7 +6,7 @@
 #include "cli/base/clock.h"
 #include "cli/base/prompt.h"
 #include "cli/base/retry.h"
-#include "core/base/must.h"
+#include "cli/client/arguments.h"
 #include "core/base/text.h"
 #include "sched/api/record_columns.h"
 
@@ -152,17 +152,13 @@ int keys_change(struct command_context *ctx, enum keys_action action, struct id 
 	const struct keys_request request = {
 		.action = action, .force = option_is_set(ctx->line, "--force"), .node = node};
 	int64_t timeout_ms = DEFAULT_TIMEOUT_MS;
-	struct buffer arguments;
 	struct bytes body;
 	int code = options_apply(ctx->line, &timeout_ms);
 
 	if (code != EXIT_OK)
 		return code;
-	buffer_init(&arguments, KEYS_REQUEST_MAX);
-	enum err err = keys_request_encode(&request, &arguments);
-	must(err == OK);
-	code = call(ctx, RPC_KEYS_CHANGE, buffer_bytes(&arguments), &body);
-	buffer_fini(&arguments);
+	const struct bytes arguments = ARGUMENTS(keys_request_encode, &request);
+	code = call(ctx, RPC_KEYS_CHANGE, arguments, &body);
 	return code == EXIT_OK ? wait_for_nodes(ctx, &request, timeout_ms) : code;
 }
 

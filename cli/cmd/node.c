@@ -231,6 +231,12 @@ static const struct command_option revoke_options[] = {
 	{0},
 };
 
+#define WORKER_ARGUMENT                                                                            \
+	{                                                                                          \
+		.name = "NODE", .help = "Worker name or id prefix; see `witan workers`",           \
+		.kind = VALUE_WORKER, .max_len = NAME_MAX_LEN                                      \
+	}
+
 static const struct command subcommands[] = {
 	{
 		.name = "drain",
@@ -239,10 +245,7 @@ static const struct command subcommands[] = {
 			       "or the deadline passes. "
 			       "`witan node enable` ends the drain. Warns of result files that "
 			       "exist only on the worker.",
-		.arguments = {{.name = "NODE",
-			       .help = "Worker name or id prefix; see `witan workers`",
-			       .kind = VALUE_WORKER,
-			       .max_len = NAME_MAX_LEN}},
+		.arguments = {WORKER_ARGUMENT},
 		.options = {deadline_options, drain_options},
 		.examples = {"witan node drain w1 --deadline 10m --wait"},
 		.run = run_worker_action,
@@ -253,10 +256,7 @@ static const struct command subcommands[] = {
 		.summary = "Stop assigning jobs to a worker",
 		.description = "Running jobs continue. The worker stays disabled until `witan node "
 			       "enable`.",
-		.arguments = {{.name = "NODE",
-			       .help = "Worker name or id prefix; see `witan workers`",
-			       .kind = VALUE_WORKER,
-			       .max_len = NAME_MAX_LEN}},
+		.arguments = {WORKER_ARGUMENT},
 		.examples = {"witan node disable w1"},
 		.run = run_worker_action,
 		.action = WORKER_ACTION_DISABLE,
@@ -264,10 +264,7 @@ static const struct command subcommands[] = {
 	{
 		.name = "enable",
 		.summary = "Assign jobs to a disabled or drained worker again",
-		.arguments = {{.name = "NODE",
-			       .help = "Worker name or id prefix; see `witan workers`",
-			       .kind = VALUE_WORKER,
-			       .max_len = NAME_MAX_LEN}},
+		.arguments = {WORKER_ARGUMENT},
 		.examples = {"witan node enable w1"},
 		.run = run_worker_action,
 		.action = WORKER_ACTION_ENABLE,
@@ -279,10 +276,7 @@ static const struct command subcommands[] = {
 			       "Refused while it is connected or the lease of its jobs has "
 			       "not expired. If it does return with jobs still running, decide "
 			       "about them with `witan node restore` or `witan node discard`.",
-		.arguments = {{.name = "NODE",
-			       .help = "Worker name or id prefix; see `witan workers`",
-			       .kind = VALUE_WORKER,
-			       .max_len = NAME_MAX_LEN}},
+		.arguments = {WORKER_ARGUMENT},
 		.examples = {"witan node remove w1"},
 		.run = run_worker_action,
 		.action = WORKER_ACTION_REMOVE,
@@ -294,10 +288,7 @@ static const struct command subcommands[] = {
 			"Prints the id of each job whose files nobody has fetched, oldest "
 			"first. The worker has the only copy. It keeps them for "
 			"output_keep_s, and refuses new results that do not fit in spool_max.",
-		.arguments = {{.name = "NODE",
-			       .help = "Worker name or id prefix; see `witan workers`",
-			       .kind = VALUE_WORKER,
-			       .max_len = NAME_MAX_LEN}},
+		.arguments = {WORKER_ARGUMENT},
 		.options = {results_options},
 		.examples = {"witan node results w1"},
 		.run = node_results_run,
@@ -321,10 +312,7 @@ static const struct command subcommands[] = {
 		.name = "restore",
 		.summary = "Accept the jobs that a removed worker returned with",
 		.description = "They continue, and their results count.",
-		.arguments = {{.name = "NODE",
-			       .help = "Worker name or id prefix; see `witan workers`",
-			       .kind = VALUE_WORKER,
-			       .max_len = NAME_MAX_LEN}},
+		.arguments = {WORKER_ARGUMENT},
 		.examples = {"witan node restore w1"},
 		.run = run_worker_action,
 		.action = WORKER_ACTION_RESTORE,
@@ -333,10 +321,7 @@ static const struct command subcommands[] = {
 		.name = "discard",
 		.summary = "Reject the jobs that a removed worker returned with",
 		.description = "They are treated as lost, and their results do not count.",
-		.arguments = {{.name = "NODE",
-			       .help = "Worker name or id prefix; see `witan workers`",
-			       .kind = VALUE_WORKER,
-			       .max_len = NAME_MAX_LEN}},
+		.arguments = {WORKER_ARGUMENT},
 		.examples = {"witan node discard w1"},
 		.run = run_worker_action,
 		.action = WORKER_ACTION_DISCARD,

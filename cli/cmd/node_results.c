@@ -4,26 +4,23 @@
 
 #include <stdio.h>
 
+#include "cli/client/arguments.h"
 #include "cli/format/listing_reader.h"
-#include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/node_columns.h"
 #include "sched/api/workers.h"
 #include "sched/proto/held_results.h"
 
 #define REQUEST_TIMEOUT_MS 5000
-#define ARGUMENTS_MAX      256u
 #define NAMED_JOBS_MAX     10u /* in a warning */
 
-/* Frees `arguments`. The result borrows from the client until its next request. */
-static int call(struct client *c, enum rpc_method method, struct id node, struct buffer *arguments,
+/* The result borrows from the client until its next request. */
+static int call(struct client *c, enum rpc_method method, struct id node, struct bytes arguments,
 		struct held_results *out)
 {
 	struct bytes body = {0};
-	const int code =
-		client_call(c, method, node, buffer_bytes(arguments), REQUEST_TIMEOUT_MS, &body);
+	const int code = client_call(c, method, node, arguments, REQUEST_TIMEOUT_MS, &body);
 
-	buffer_fini(arguments);
 	if (code != EXIT_OK || held_results_decode(body, out) == OK)
 		return code;
 	snprintf(c->error, sizeof(c->error), BAD_RESPONSE_MESSAGE);
@@ -33,23 +30,16 @@ static int call(struct client *c, enum rpc_method method, struct id node, struct
 static int call_director(struct client *c, const char *node, struct held_results *out)
 {
 	struct worker_admin_request request = {.action = WORKER_ACTION_QUERY};
-	struct buffer arguments;
 
 	snprintf(request.node, sizeof(request.node), "%s", node);
-	buffer_init(&arguments, ARGUMENTS_MAX);
-	enum err err = worker_admin_request_encode(&request, &arguments);
-	must(err == OK);
-	return call(c, RPC_WORKER_RESULTS, id_none, &arguments, out);
+	return call(c, RPC_WORKER_RESULTS, id_none,
+		    ARGUMENTS(worker_admin_request_encode, &request), out);
 }
 
 static int call_node(struct client *c, struct id node, bool release, struct held_results *out)
 {
-	struct buffer arguments;
-
-	buffer_init(&arguments, ARGUMENTS_MAX);
-	enum err err = held_results_request_encode(release, &arguments);
-	must(err == OK);
-	return call(c, RPC_NODE_RESULTS, node, &arguments, out);
+	return call(c, RPC_NODE_RESULTS, node, ARGUMENTS(held_results_request_encode, release),
+		    out);
 }
 
 static void print_warning(const struct held_results *results, bool from_node)

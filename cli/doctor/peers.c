@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/client/arguments.h"
 #include "cli/client/pages.h"
 #include "cli/doctor/hints.h"
 #include "cli/doctor/internal.h"
@@ -210,21 +211,16 @@ static void check_peer(struct doctor *d, struct peer_list *peers, struct addr ad
 static void add_members(struct doctor *d)
 {
 	const struct members_request request = {.view = VIEW_ALL};
-	struct buffer arguments;
 	char text[ADDR_TEXT_LEN], state[32];
 	struct bytes listing;
 	struct addr addr;
 
-	buffer_init(&arguments, NODE_RPC_SMALL_MAX);
-	must(members_request_encode(&request, &arguments) == OK);
 	/* Only a few peers are checked, so one page is enough. */
 	struct pages pages = {.method = RPC_MEMBERS,
-			      .arguments = buffer_bytes(&arguments),
+			      .arguments = ARGUMENTS(members_request_encode, &request),
 			      .max_rows = JOB_LISTING_ROWS_MAX,
 			      .timeout_ms = DOCTOR_TIMEOUT_MS};
-	int code = pages_read_all(&pages, &d->client, &listing);
-	buffer_fini(&arguments);
-	if (code != EXIT_OK)
+	if (pages_read_all(&pages, &d->client, &listing) != EXIT_OK)
 		return;
 	for (uint32_t row = 0;
 	     d->candidate_count < PEERS_MAX + 1 &&

@@ -6,11 +6,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/client/arguments.h"
 #include "cli/format/listing_reader.h"
 #include "cli/job/array_lookahead.h"
 #include "cli/job/printer.h"
 #include "core/base/limits.h"
-#include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
@@ -24,18 +24,13 @@ static int fetch_status(struct client *c, struct id array, const uint32_t *eleme
 {
 	struct job_wait_request request = {.cursor = cursor,
 					   .wait_ms = cursor ? POLL_INTERVAL_MS : 0};
-	struct buffer arguments;
 	struct bytes body;
 	size_t len = strlen(id_format(array, request.prefix));
 
 	if (element)
 		snprintf(request.prefix + len, sizeof(request.prefix) - len, ".%u", *element);
-	buffer_init(&arguments, 256);
-	enum err err = job_wait_request_encode(&request, &arguments);
-	must(err == OK);
-	int code = client_call(c, RPC_JOB_WAIT, id_none, buffer_bytes(&arguments),
-			       REQUEST_TIMEOUT_MS, &body);
-	buffer_fini(&arguments);
+	const struct bytes arguments = ARGUMENTS(job_wait_request_encode, &request);
+	int code = client_call(c, RPC_JOB_WAIT, id_none, arguments, REQUEST_TIMEOUT_MS, &body);
 	return code == EXIT_OK && job_status_decode(body, out) != OK ? EXIT_ERROR : code;
 }
 
@@ -68,15 +63,10 @@ static int fetch_range(struct client *c, struct id array, struct buffer *storage
 {
 	char name[ID_TEXT_LEN + 1];
 	struct table table;
-	struct buffer arguments;
+	const struct bytes arguments = ARGUMENTS(job_request_encode, id_format(array, name));
 	struct bytes body;
 
-	buffer_init(&arguments, 64);
-	enum err err = job_request_encode(id_format(array, name), &arguments);
-	must(err == OK);
-	int code = client_call(c, RPC_JOB, id_none, buffer_bytes(&arguments), REQUEST_TIMEOUT_MS,
-			       &body);
-	buffer_fini(&arguments);
+	int code = client_call(c, RPC_JOB, id_none, arguments, REQUEST_TIMEOUT_MS, &body);
 	if (code != EXIT_OK)
 		return code;
 	if (table_decode(body, &table) != OK)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "cli/base/clock.h"
+#include "cli/client/arguments.h"
 #include "cli/client/pages.h"
 #include "cli/format/listing_reader.h"
 #include "cli/format/worker_row.h"
@@ -22,12 +23,9 @@ static uint32_t probe_workers(struct client *c, const struct table *table, struc
 			      struct probe *probes)
 {
 	const struct output_request request = {.attempt = attempt};
-	struct buffer arguments;
+	const struct bytes arguments = ARGUMENTS(output_request_encode, &request);
 	uint32_t count = 0;
 
-	buffer_init(&arguments, 256);
-	enum err err = output_request_encode(&request, &arguments);
-	must(err == OK);
 	for (uint32_t row = 0; row < table->row_count; row++) {
 		struct probe *probe = &probes[count];
 
@@ -35,11 +33,9 @@ static uint32_t probe_workers(struct client *c, const struct table *table, struc
 		if (id_is_none(probe->worker) ||
 		    worker_row_has_status(table, row, WORKER_STATUS_DISCONNECTED))
 			continue;
-		probe->request_id =
-			client_send(c, RPC_OUTPUT, probe->worker, buffer_bytes(&arguments));
+		probe->request_id = client_send(c, RPC_OUTPUT, probe->worker, arguments);
 		count += probe->request_id != 0;
 	}
-	buffer_fini(&arguments);
 	return count;
 }
 

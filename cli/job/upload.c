@@ -11,6 +11,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/base/prompt.h"
+#include "cli/client/arguments.h"
 #include "cli/job/files_child.h"
 #include "cli/job/transfer_meter.h"
 #include "core/base/backoff.h"
@@ -38,7 +39,7 @@ struct uploader {
 	uint64_t first_request_id; /* earlier responses belong to an earlier try */
 	struct blob_status status;
 	struct transfer_meter meter;
-	struct buffer chunk, arguments;
+	struct buffer chunk;
 };
 
 static int set_error(struct uploader *u, int code, const char *text)
@@ -110,14 +111,12 @@ static int confirm(struct uploader *u)
 	struct bytes body;
 	int code;
 
-	buffer_clear(&u->arguments);
-	enum err err =
-		blob_request_encode(&(struct blob_request){.id = u->status.id}, &u->arguments);
-	must(err == OK);
+	const struct bytes arguments =
+		ARGUMENTS(blob_request_encode, &(struct blob_request){.id = u->status.id});
 	do {
 		transfer_meter_add(&meter, 0);
-		code = client_call(u->c, RPC_UPLOAD_CONFIRM, id_none, buffer_bytes(&u->arguments),
-				   CALL_TIMEOUT_MS, &body);
+		code = client_call(u->c, RPC_UPLOAD_CONFIRM, id_none, arguments, CALL_TIMEOUT_MS,
+				   &body);
 		if (code == EXIT_OK && blob_status_decode(body, &u->status) != OK)
 			code = bad_response(u);
 	} while (code == EXIT_OK && u->status.state == BLOB_PENDING);
@@ -146,15 +145,12 @@ static int begin_session(struct uploader *u)
 	return upload_session_decode(body, &u->session) == OK ? EXIT_OK : bad_response(u);
 }
 
-static struct bytes encode_write(struct uploader *u, uint64_t offset, struct bytes data)
+static struct bytes encode_write(const struct uploader *u, uint64_t offset, struct bytes data)
 {
 	const struct upload_write write = {u->session.serial, offset, data,
 					   data.len < FILE_CHUNK_MAX};
 
-	buffer_clear(&u->arguments);
-	enum err err = upload_write_encode(&write, &u->arguments);
-	must(err == OK);
-	return buffer_bytes(&u->arguments);
+	return ARGUMENTS(upload_write_encode, &write);
 }
 
 /* Free the session's share of the quota at once. Keeps the client's error. */
@@ -306,7 +302,6 @@ static int upload(struct uploader *u, bool no_wait, struct blob_id *out)
 {
 	u->window = UPLOAD_WINDOW;
 	buffer_init(&u->chunk, FILE_CHUNK_MAX);
-	buffer_init(&u->arguments, FILE_CHUNK_MAX + FILE_MESSAGE_MAX);
 	if (u->c->lazy_config && client_connect(u->c, u->c->lazy_config) != EXIT_OK)
 		return fail(u->c->error_code, "%s", u->c->error);
 	u->c->interrupted = prompt_catch_interrupts();
@@ -314,7 +309,6 @@ static int upload(struct uploader *u, bool no_wait, struct blob_id *out)
 
 	u->c->interrupted = NULL;
 	buffer_fini(&u->chunk);
-	buffer_fini(&u->arguments);
 	if (code != EXIT_OK)
 		return u->c->error[0] ? fail(code, "cannot upload: %s", u->c->error) : code;
 	if (u->status.degraded)
@@ -328,10 +322,8 @@ uint64_t upload_size_max(struct client *c)
 {
 	struct uploader u = {.c = c};
 
-	buffer_init(&u.arguments, FILE_MESSAGE_MAX);
 	if (begin_session(&u) == EXIT_OK)
 		discard_session(&u);
-	buffer_fini(&u.arguments);
 	return size_max(&u);
 }
 

@@ -1,9 +1,9 @@
 /* Reads the store's name from the status of a scheduler. */
 #include "cli/setup/cluster_store.h"
 
+#include "cli/client/arguments.h"
 #include "cli/client/remote.h"
 #include "cli/format/listing_reader.h"
-#include "core/base/must.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
 #include "core/proto/status_values.h"
@@ -72,21 +72,19 @@ struct cluster_store cluster_store_query(const struct keyring *keyring, struct a
 {
 	const struct members_request request = {.view = VIEW_ALL};
 	struct cluster_store store = ask_node(keyring, contact);
-	struct buffer arguments, body;
+	struct buffer body;
 	struct table members;
 
 	if (store.name[0])
 		return store;
-	buffer_init(&arguments, NODE_RPC_SMALL_MAX);
 	buffer_init(&body, FRAME_MAX);
-	const enum err err = members_request_encode(&request, &arguments);
-	must(err == OK);
-	if (call(keyring, contact, RPC_MEMBERS, buffer_bytes(&arguments), &body) &&
+	if (call(keyring, contact, RPC_MEMBERS, ARGUMENTS(members_request_encode, &request),
+		 &body) &&
 	    table_decode(buffer_bytes(&body), &members) == OK) {
 		store = ask_schedulers(keyring, &members);
 		table_fini(&members);
 	}
-	buffer_fini(&arguments);
+
 	buffer_fini(&body);
 	return store;
 }
