@@ -1,5 +1,5 @@
 /* `witan store backup`: downloads a backup from the director, which encrypts it. */
-#include "cli/cmd/store_backup.h"
+#include "cli/cmd/store_commands.h"
 
 #include <errno.h>
 #include <fcntl.h>

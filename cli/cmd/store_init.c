@@ -1,5 +1,5 @@
 /* `witan store init`: create the DynamoDB table. It needs neither a node nor a keyring. */
-#include "cli/cmd/store_init.h"
+#include "cli/cmd/store_commands.h"
 
 #include <stdio.h>
 

@@ -1,6 +1,6 @@
 /* Moves the cluster state between back ends, and exports a stopped store. The protocol is in
  * cli/store_copy/README.md. */
-#include "cli/cmd/store_migrate.h"
+#include "cli/cmd/store_commands.h"
 
 #include <inttypes.h>
 #include <sodium.h>

@@ -2,7 +2,7 @@
  *
  * The whole file is verified first. The store is then staged, read back and activated,
  * so an interrupted restore leaves no store and can be repeated. */
-#include "cli/cmd/store_restore.h"
+#include "cli/cmd/store_commands.h"
 
 #include <errno.h>
 #include <inttypes.h>

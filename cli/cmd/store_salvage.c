@@ -3,7 +3,7 @@
  *
  * The new replica is written to store-salvage-TIME/store/, read back, and exchanged with store/ in
  * one rename. store/ is thus always one of the two, and the damaged files are never written to. */
-#include "cli/cmd/store_salvage.h"
+#include "cli/cmd/store_commands.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
-#include "cli/doctor/https_check.h"
 #include "cli/doctor/internal.h"
 #include "cli/format/director_row.h"
 #include "cli/format/listing_reader.h"

@@ -1,5 +1,5 @@
 /* Reports a failed listener, and an unusable or expiring certificate. */
-#include "cli/doctor/https_check.h"
+#include "cli/doctor/internal.h"
 
 #include "core/base/text.h"
 #include "core/os/clock.h"

@@ -49,6 +49,8 @@ struct doctor {
 void doctor_check_security(struct doctor *d);
 /* Check this machine and its node, and fill in what `d` knows about them. */
 void doctor_check_local(struct doctor *d);
+/* Check the HTTPS listener, if the local node responds and is meant to serve HTTPS. */
+void doctor_check_https(struct doctor *d);
 /* Report a damaged replica, from the local node's RPC_STATUS listing. */
 void doctor_check_running_replica(struct doctor *d, struct bytes status);
 /* Report damage in the replica of a stopped scheduler, and replicas that were set aside. */
