@@ -2,7 +2,6 @@
 #include "cli/client/remote.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <netdb.h>
 #include <poll.h>
 #include <sodium.h>

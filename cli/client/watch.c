@@ -3,8 +3,6 @@
 
 #include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -12,7 +10,6 @@
 #include "cli/base/fail.h"
 #include "cli/format/terminal.h"
 #include "core/base/limits.h"
-#include "core/base/must.h"
 #include "core/base/text.h"
 
 #define POLL_INTERVAL_MS 500

@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "cli/client/arguments.h"
+#include "cli/client/pages.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
-#include "cli/cmd/listing.h"
 #include "core/base/text.h"
 #include "sched/api/groups.h"
 #include "sched/api/worker_columns.h"

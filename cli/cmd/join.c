@@ -332,7 +332,7 @@ static int request_credentials(struct join *join, struct credentials *out)
 		return code;
 	do
 		code = enrol_request(&join->enrol, &identity, (uint8_t)join->config->role, out);
-	while (enrol_may_retry(code) && retry_wait(&retry));
+	while (client_is_retryable(code) && retry_wait(&retry));
 	identity_wipe(&identity);
 	return code == EXIT_OK ? code : fail_enrolment(join, code);
 }

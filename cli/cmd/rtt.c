@@ -1,6 +1,5 @@
 /* `witan rtt`: estimate a round-trip time from the Vivaldi coordinates of two nodes. No packet is
  * sent between them. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

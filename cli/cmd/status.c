@@ -1,6 +1,5 @@
 /* `witan status`: a summary of the local node. */
 #include <stdio.h>
-#include <string.h>
 
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"

@@ -59,17 +59,6 @@ struct migration {
 	struct kv *map;
 };
 
-static uint32_t store_option(const struct command_context *ctx, const char *option)
-{
-	uint32_t store = 0;
-
-	while (store_names[store] &&
-	       strcmp(store_names[store], option_value(ctx->line, option)) != 0)
-		store++;
-	must(store_names[store] != NULL);
-	return store;
-}
-
 static int load_keyring(struct migration *m)
 {
 	int code = install_locate(&m->install, m->config, "scheduler");
@@ -318,8 +307,8 @@ int store_migrate_run(struct command_context *ctx)
 	const bool aborting = option_is_set(ctx->line, "--abort");
 	struct migration m = {
 		.config = ctx->config,
-		.from = store_option(ctx, "--from"),
-		.to = store_option(ctx, "--to"),
+		.from = option_choice(ctx->line, "--from"),
+		.to = option_choice(ctx->line, "--to"),
 		.check = option_is_set(ctx->line, "--check"),
 		.overwrite = option_is_set(ctx->line, "--overwrite"),
 	};
@@ -371,7 +360,7 @@ static int write_backup(struct migration *m, const char *path)
 
 int store_export_run(struct command_context *ctx)
 {
-	struct migration m = {.config = ctx->config, .from = store_option(ctx, "--from")};
+	struct migration m = {.config = ctx->config, .from = option_choice(ctx->line, "--from")};
 	const char *path = ctx->line->arguments[0];
 
 	if (!strcmp(path, "-") || file_exists(path))

@@ -27,11 +27,6 @@ void findings_init(struct findings *f, enum output_format output_format)
 	listing_init(&f->listing, names, FINDINGS_BYTES_MAX);
 }
 
-static bool is_table_output(const struct findings *f)
-{
-	return f->output_format == FORMAT_TABLE || f->output_format == FORMAT_WIDE;
-}
-
 /* Failures are red and skipped checks yellow. */
 static void print_line(const struct findings *f, const char *check, enum verdict verdict,
 		       const char *state, const char *fix)
@@ -56,7 +51,7 @@ static void add_finding(struct findings *f, const char *check, enum verdict verd
 	text_sanitize(clean_check, false); /* may contain names from other nodes */
 	text_sanitize(clean_fix, false);
 	f->failure_count += verdict == VERDICT_FAILED;
-	if (is_table_output(f))
+	if (output_format_is_table(f->output_format))
 		print_line(f, clean_check, verdict, state, clean_fix);
 	listing_text(&f->listing, clean_check);
 	if (verdict == VERDICT_SKIPPED)
@@ -129,7 +124,7 @@ int findings_finish(struct findings *f)
 	buffer_init(&encoded, FINDINGS_BYTES_MAX);
 	enum err err = listing_encode(&f->listing, &encoded);
 	must(err == OK);
-	if (!is_table_output(f)) {
+	if (!output_format_is_table(f->output_format)) {
 		int render_code = render_listing(buffer_bytes(&encoded), f->output_format, false);
 		code = render_code == EXIT_OK ? code : render_code;
 	}

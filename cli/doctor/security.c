@@ -1,5 +1,4 @@
 /* Doctor's checks of this machine's keys: that they exist, what they protect, and who can read them. */
-#include <stdio.h>
 
 #include "cli/doctor/internal.h"
 #include "cli/setup/key_files.h"

@@ -7,11 +7,10 @@
 #include <unistd.h>
 
 #include "cli/client/arguments.h"
-#include "cli/format/listing_reader.h"
 #include "cli/job/array_lookahead.h"
 #include "cli/job/printer.h"
 #include "core/base/limits.h"
-#include "core/base/text.h"
+#include "sched/api/column_reader.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 

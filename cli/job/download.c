@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "cli/base/clock.h"
@@ -13,6 +12,7 @@
 #include "cli/job/files_child.h"
 #include "cli/job/transfer_meter.h"
 #include "core/base/id_map.h"
+#include "core/os/clock.h"
 #include "sched/api/results_reader.h"
 
 #define WINDOW          8u
@@ -211,13 +211,8 @@ static int read_page(struct downloader *d, const struct results_request *request
 		return fail_bad_response();
 	if (page->download.len == 0)
 		return fail(EXIT_ERROR, "the job kept no files; submit it with --download PATH");
-	if (page->age_us > 0 && d->submitted_us == 0) {
-		struct timespec now;
-
-		clock_gettime(CLOCK_REALTIME, &now);
-		d->submitted_us = (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000 -
-				  page->age_us;
-	}
+	if (page->age_us > 0 && d->submitted_us == 0)
+		d->submitted_us = clock_wall_us() - page->age_us;
 	return EXIT_OK;
 }
 

@@ -6,7 +6,6 @@
 #include "cli/base/clock.h"
 #include "cli/client/arguments.h"
 #include "cli/client/pages.h"
-#include "cli/format/listing_reader.h"
 #include "cli/format/worker_row.h"
 #include "core/base/must.h"
 #include "sched/proto/output_protocol.h"

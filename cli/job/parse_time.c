@@ -2,7 +2,6 @@
 #include "cli/job/parse_time.h"
 
 #include <stdbool.h>
-#include <string.h>
 #include <time.h>
 
 #include "core/base/text.h"

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/client/local.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "net/os/systemd.h"
@@ -189,7 +190,7 @@ int enrol_request(struct enrol *e, const struct identity *identity, uint8_t role
 
 	clear_error(e);
 	/* The first scheduler may be cut off from the director. */
-	for (uint32_t i = 0; i <= e->info.addr_count && enrol_may_retry(code); i++) {
+	for (uint32_t i = 0; i <= e->info.addr_count && client_is_retryable(code); i++) {
 		struct remote remote;
 
 		if (!open_link(e, identity, i == 0 ? e->scheduler : e->info.addrs[i - 1], &remote))
@@ -198,9 +199,4 @@ int enrol_request(struct enrol *e, const struct identity *identity, uint8_t role
 		remote_close(&remote);
 	}
 	return code;
-}
-
-bool enrol_may_retry(int code)
-{
-	return code == EXIT_UNAVAILABLE || code == EXIT_NO_DIRECTOR || code == EXIT_TIMEOUT;
 }

@@ -31,7 +31,5 @@ int enrol_find_scheduler(struct enrol *e);
 /* Exchange the invite for credentials. Repeating it with the same identity is not another use. */
 int enrol_request(struct enrol *e, const struct identity *identity, uint8_t roles,
 		  struct credentials *out);
-/* True for a failure that may pass, such as an election. */
-bool enrol_may_retry(int code);
 
 #endif

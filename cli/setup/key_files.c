@@ -68,9 +68,7 @@ static int read_keyring(const char *path, struct keyring *ring, bool *found,
 		code = fail_into(error, EXIT_CONFIG, "%s is not a keyring", path);
 		*fix = "remove it and run \"witan join INVITE\"";
 	}
-	if (text.data)
-		sodium_memzero(text.data, text.len);
-	buffer_fini(&text);
+	credentials_buffer_fini(&text);
 	return code;
 }
 
@@ -197,9 +195,7 @@ int key_files_load_identity(const char *data_dir, struct identity *identity)
 		code = fail(EXIT_CONFIG,
 			    "%s is damaged; remove it to start this node with a new identity",
 			    path);
-	if (text.data)
-		sodium_memzero(text.data, text.len);
-	buffer_fini(&text);
+	credentials_buffer_fini(&text);
 	return code;
 }
 
@@ -211,9 +207,7 @@ int key_files_write_keyring(const char *path, const struct keyring *ring, unsign
 	enum err err = keyring_encode(ring, &text);
 	if (!err)
 		err = file_write(path, buffer_bytes(&text), 0640, (gid_t)group);
-	if (text.data)
-		sodium_memzero(text.data, text.len);
-	buffer_fini(&text);
+	credentials_buffer_fini(&text);
 	return err ? fail(EXIT_CONFIG, "%s: %s", path, err_text(err)) : EXIT_OK;
 }
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
+#include "cli/client/local.h"
 #include "cli/setup/enrol.h"
 #include "cli/setup/invite_text.h"
 #include "cli/setup/key_files.h"
@@ -83,7 +84,7 @@ int unattended_enrol(const struct config *config, const char *data_dir,
 
 	(void)signal(SIGTERM, exit_on_signal);
 	(void)signal(SIGINT, exit_on_signal);
-	while (enrol_may_retry(code = attempt(&e, identity, &credentials))) {
+	while (client_is_retryable(code = attempt(&e, identity, &credentials))) {
 		report_waiting(log, e.error, reported);
 		(void)poll(NULL, 0, (int)(pause_ms / 2 + randombytes_uniform(pause_ms / 2)));
 		pause_ms = backoff_next(pause_ms, RETRY_MIN_MS, RETRY_MAX_MS);

@@ -3,7 +3,6 @@
 
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
-#include "net/http/api/render.h"
 #include "net/http/api/value.h"
 #include "sched/api/job_columns.h"
 #include "sched/job/end_cause.h"

@@ -1,8 +1,6 @@
 /* The route table, and the operations that concern the server itself. */
 #include "net/http/api/routes.h"
 
-#include <stdlib.h>
-
 #include "core/base/must.h"
 #include "net/http/api/openapi.h"
 #include "net/http/api/operations.h"
