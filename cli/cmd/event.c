@@ -6,17 +6,12 @@
 static int run_event(struct command_context *ctx)
 {
 	struct event_args args;
-	struct buffer arguments;
 	struct bytes body;
 	int code = event_args_read(&args, false, ctx->line);
 
 	if (code != EXIT_OK)
 		return code;
-	buffer_init(&arguments, FRAME_MAX);
-	event_args_encode(&args, &arguments);
-	code = client_call_or_fail(ctx->client, RPC_USER_EVENT, buffer_bytes(&arguments), &body);
-	buffer_fini(&arguments);
-	return code;
+	return client_call_or_fail(ctx->client, RPC_USER_EVENT, event_args_encode(&args), &body);
 }
 
 const struct command event_command = {

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cli/base/fail.h"
-#include "core/base/must.h"
+#include "cli/client/arguments.h"
 #include "core/base/text.h"
 #include "core/proto/node_rpc.h"
 
@@ -75,13 +75,12 @@ int event_args_read(struct event_args *args, bool is_query, const struct command
 	return error ? fail(EXIT_USAGE, "%s", error) : EXIT_OK;
 }
 
-void event_args_encode(const struct event_args *args, struct buffer *out)
+struct bytes event_args_encode(const struct event_args *args)
 {
 	const struct user_event_request request = {.name = args->event.name,
 						   .selector = args->event.selector,
 						   .payload = args->event.payload,
 						   .wait_ms = args->event.wait_ms};
-	enum err err = user_event_request_encode(&request, out);
 
-	must(err == OK);
+	return ARGUMENTS(user_event_request_encode, &request);
 }

@@ -17,7 +17,7 @@ extern const struct command_option query_options[];
 /* The first argument is the name; the others, joined by spaces, are the payload. Prints any error
  * and returns the exit code. */
 int event_args_read(struct event_args *args, bool is_query, const struct command_line *line);
-/* Append the RPC_USER_EVENT request. */
-void event_args_encode(const struct event_args *args, struct buffer *out);
+/* The RPC_USER_EVENT request, from ARGUMENTS(). */
+struct bytes event_args_encode(const struct event_args *args);
 
 #endif

@@ -135,16 +135,11 @@ static int run_query(struct command_context *ctx)
 	struct client *c = ctx->client;
 	struct query_results results = {.format = ctx->format};
 	struct event_args args;
-	struct buffer arguments;
 	int code = event_args_read(&args, true, ctx->line);
 
 	if (code != EXIT_OK)
 		return code;
-	buffer_init(&arguments, FRAME_MAX);
-	event_args_encode(&args, &arguments);
-	bool sent = client_send(c, RPC_USER_EVENT, id_none, buffer_bytes(&arguments)) != 0;
-	buffer_fini(&arguments);
-	if (!sent)
+	if (!client_send(c, RPC_USER_EVENT, id_none, event_args_encode(&args)))
 		return fail(c->error_code, "%s", c->error);
 	return collect_responses(c, &results, (int)args.event.wait_ms + AGENT_GRACE_MS);
 }

@@ -6,6 +6,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "cli/client/arguments.h"
 #include "cli/client/pages.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
@@ -41,19 +42,16 @@ static void on_quit_signal(int signal_number)
 
 /* --- fetching --- */
 
-static void encode_arguments(const struct top *top, enum part part, struct buffer *out)
+static struct bytes encode_arguments(const struct top *top, enum part part)
 {
 	const struct job_list_request jobs = {.all = true, .limit = top->rows};
 	const struct members_request members = {.view = VIEW_ALL};
-	enum err err;
 
 	if (part == PART_JOBS)
-		err = job_list_request_encode(&jobs, out);
-	else if (part == PART_MEMBERS)
-		err = members_request_encode(&members, out);
-	else
-		err = buffer_append(out, RPC_NO_ARGUMENTS);
-	must(err == OK);
+		return ARGUMENTS(job_list_request_encode, &jobs);
+	if (part == PART_MEMBERS)
+		return ARGUMENTS(members_request_encode, &members);
+	return RPC_NO_ARGUMENTS;
 }
 
 static struct id director_id(const struct top *top)
@@ -72,22 +70,18 @@ static int refresh(struct top *top)
 	top->error[0] = '\0';
 	for (enum part i = 0; i < PART_COUNT && code == EXIT_OK; i++) {
 		struct id node = i == PART_STORE ? director_id(top) : id_none;
-		struct buffer arguments;
 		struct bytes body;
 
 		if (i == PART_STORE && id_is_none(node))
 			continue;
-		buffer_init(&arguments, 64);
-		encode_arguments(top, i, &arguments);
 		struct pages pages = {.method = methods[i],
-				      .arguments = buffer_bytes(&arguments),
+				      .arguments = encode_arguments(top, i),
 				      .timeout_ms = RESPONSE_TIMEOUT_MS};
 		if (i == PART_MEMBERS || i == PART_WORKERS)
 			code = pages_read_all(&pages, top->client, &body);
 		else
-			code = client_call(top->client, methods[i], node, buffer_bytes(&arguments),
+			code = client_call(top->client, methods[i], node, pages.arguments,
 					   RESPONSE_TIMEOUT_MS, &body);
-		buffer_fini(&arguments);
 		if (pages.cut)
 			snprintf(top->error, sizeof(top->error), "%s", PAGES_OLD_DIRECTOR_CUT);
 		if (code != EXIT_OK)
