@@ -1,6 +1,4 @@
 /* Request handlers that read users and tokens. */
-#include "sched/director/rpc/access.h"
-
 #include <stdlib.h>
 
 #include "core/base/grow.h"
@@ -10,6 +8,7 @@
 #include "sched/api/record_columns.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
+#include "sched/director/rpc/handlers.h"
 
 struct token_list {
 	struct token_record *items;

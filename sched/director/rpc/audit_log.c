@@ -1,6 +1,4 @@
 /* Request handler for the audit log. */
-#include "sched/director/rpc/audit_log.h"
-
 #include <stdlib.h>
 
 #include "core/base/grow.h"
@@ -9,6 +7,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/model/audit.h"
+#include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
 
 struct stamped_record {

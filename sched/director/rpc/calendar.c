@@ -1,6 +1,4 @@
 /* Request handlers for calendar entries. */
-#include "sched/director/rpc/calendar.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,6 +16,7 @@
 #include "sched/director/control/services/service_records.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/rpc/calendar_listing.h"
+#include "sched/director/rpc/handlers.h"
 #include "sched/job/state_key.h"
 
 static void refuse_not_found(struct director *d, const char *name, const struct reply_target *reply,

@@ -3,10 +3,7 @@
 #define SCHED_DIRECTOR_RPC_CALENDAR_LISTING_H
 
 #include "sched/calendar/next_runs.h"
-#include "sched/director/rpc/handler.h"
-
-/* RPC_CALENDARS, ordered by name. */
-rpc_handler rpc_list_calendar;
+#include "sched/director/rpc/handlers.h"
 
 /* Respond with one entry and its job file. */
 void rpc_show_calendar_entry(struct director *d, const struct rpc_request *request,

@@ -7,10 +7,7 @@
 #ifndef SCHED_DIRECTOR_RPC_DRILL_H
 #define SCHED_DIRECTOR_RPC_DRILL_H
 
-#include "sched/director/rpc/handler.h"
-
-/* RPC_DRILL: start a drill or ask for its result. */
-rpc_handler rpc_handle_drill;
+#include "sched/director/rpc/handlers.h"
 
 /* The drill's audit record has committed: respond and go silent. */
 void rpc_drill_committed(struct director *d, const struct commit_action *action,

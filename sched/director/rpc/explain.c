@@ -1,6 +1,6 @@
-/* Request handlers that explain placement, for `witan plan` and `witan why`. */
-#include "sched/director/rpc/explain.h"
-
+/* Request handlers that explain placement, for `witan plan` and `witan why`.
+ *
+ * They use the same placement code as the scheduling loop, but assign nothing. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -14,6 +14,7 @@
 #include "sched/director/control/jobs/wait_reason.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/txn.h"
+#include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/worker_listing.h"
 
 /* Room to name one parallel step with its worker, and to count the rest. */

@@ -2,10 +2,7 @@
 #ifndef SCHED_DIRECTOR_RPC_GROUP_LISTING_H
 #define SCHED_DIRECTOR_RPC_GROUP_LISTING_H
 
-#include "sched/director/rpc/handler.h"
-
-/* RPC_GROUPS: `all`, then the others by name. */
-rpc_handler rpc_list_groups;
+#include "sched/director/rpc/handlers.h"
 
 /* RPC_GROUP. The group must exist. */
 void rpc_list_group_workers(struct director *d, const struct rpc_request *request, const char *name,

@@ -1,6 +1,4 @@
 /* Request handlers for worker groups. */
-#include "sched/director/rpc/groups.h"
-
 #include <string.h>
 
 #include "sched/api/groups.h"
@@ -11,6 +9,7 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/group_records.h"
 #include "sched/director/rpc/group_listing.h"
+#include "sched/director/rpc/handlers.h"
 #include "sched/job/state_key.h"
 
 /* Write the group's record, or delete it if `record` is empty. Responds after the commit. */

@@ -1,6 +1,4 @@
 /* Request handlers that create, list and revoke invites. */
-#include "sched/director/rpc/invites.h"
-
 #include <stdio.h>
 
 #include "core/base/text.h"
@@ -10,6 +8,7 @@
 #include "sched/director/control/access/invites.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/rpc/handlers.h"
 
 #define SECOND_US UINT64_C(1000000)
 

@@ -7,13 +7,7 @@
 #ifndef SCHED_DIRECTOR_RPC_JOB_ACTIONS_H
 #define SCHED_DIRECTOR_RPC_JOB_ACTIONS_H
 
-#include "sched/director/rpc/handler.h"
-
-/* RPC_JOB_CANCEL. */
-rpc_handler rpc_handle_job_cancel;
-
-/* RPC_JOB_ACTION: every action except cancel. */
-rpc_handler rpc_handle_job_action;
+#include "sched/director/rpc/handlers.h"
 
 /* Run the actions that waited for their job's batch. Call after a batch has committed or failed. */
 void rpc_job_actions_run_deferred(struct director *d, struct outbox *outbox);

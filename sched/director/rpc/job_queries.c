@@ -1,6 +1,4 @@
 /* Request handlers that list, show and wait for jobs. */
-#include "sched/director/rpc/job_queries.h"
-
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 #include "sched/director/control/context.h"
@@ -8,6 +6,7 @@
 #include "sched/director/control/jobs/job_watch.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/txn.h"
+#include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/job_listing.h"
 #include "sched/director/rpc/job_rows.h"
 #include "sched/director/rpc/paging.h"

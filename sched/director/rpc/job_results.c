@@ -1,6 +1,4 @@
 /* Lists the attempts that hold a job's result files. */
-#include "sched/director/rpc/job_results.h"
-
 #include "core/base/must.h"
 #include "sched/api/files.h"
 #include "sched/director/control/access/authorize.h"
@@ -8,6 +6,7 @@
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/txn.h"
+#include "sched/director/rpc/handlers.h"
 
 /* Indexes examined for one page, which bounds the time that it takes. */
 #define INDEXES_PER_PAGE 2048u

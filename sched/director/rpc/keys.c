@@ -1,6 +1,4 @@
 /* Checks and stages operators' changes to the trust bundle, and reports their progress. */
-#include "sched/director/rpc/keys.h"
-
 #include <stdio.h>
 
 #include "core/base/text.h"
@@ -9,6 +7,7 @@
 #include "sched/api/record_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/rpc/handlers.h"
 
 #define SECOND_US UINT64_C(1000000)
 

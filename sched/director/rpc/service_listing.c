@@ -1,9 +1,8 @@
 /* The service listing. */
-#include "sched/director/rpc/service_listing.h"
-
 #include "sched/api/record_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
 #include "sched/job/job_file.h"
 #include "sched/job/service.h"

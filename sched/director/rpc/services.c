@@ -1,6 +1,6 @@
-/* Request handlers for services: stored job files that are run by name. */
-#include "sched/director/rpc/services.h"
-
+/* Request handlers for services: stored job files that are run by name.
+ *
+ * A job file is validated when it is stored, and again with the actual parameters when it runs. */
 #include <stdio.h>
 #include <string.h>
 
@@ -16,6 +16,7 @@
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/services/service_records.h"
 #include "sched/director/control/txn.h"
+#include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/submit.h"
 #include "sched/job/idempotency.h"
 #include "sched/job/service.h"

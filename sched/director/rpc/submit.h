@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#include "sched/director/rpc/handler.h"
+#include "sched/director/rpc/handlers.h"
 #include "sched/job/submit_request.h"
 
 struct submit_origin {
@@ -17,9 +17,5 @@ struct submit_origin {
  * its commit. */
 void rpc_submit_job(struct director *d, const struct submit_request *submit,
 		    const struct submit_origin *origin, struct outbox *outbox);
-
-/* RPC_SUBMIT. */
-rpc_handler rpc_handle_submit;
-rpc_handler rpc_handle_lines_put;
 
 #endif

@@ -1,6 +1,6 @@
-/* Request handler for `witan director switch-over`. */
-#include "sched/director/rpc/switchover.h"
-
+/* Request handler for `witan director switch-over`.
+ *
+ * It chooses and checks the target; sched/director/control/role/failover.h moves the role. */
 #include <stdio.h>
 
 #include "sched/api/role.h"
@@ -8,6 +8,7 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/standbys.h"
+#include "sched/director/rpc/handlers.h"
 
 static bool is_member(const struct worker_entry *worker)
 {

@@ -1,12 +1,11 @@
 /* The request handler for all changes to users, tokens and sessions. */
-#include "sched/director/rpc/users.h"
-
 #include <stdio.h>
 
 #include "core/base/text.h"
 #include "sched/api/access.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/context.h"
+#include "sched/director/rpc/handlers.h"
 
 #define SECOND_US UINT64_C(1000000)
 /* A login this recent proves that a user who sets a new password knows the current one. */

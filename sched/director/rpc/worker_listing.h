@@ -3,10 +3,7 @@
 #define SCHED_DIRECTOR_RPC_WORKER_LISTING_H
 
 #include "sched/director/placement/placement.h"
-#include "sched/director/rpc/handler.h"
-
-/* RPC_WORKERS, ordered by id. */
-rpc_handler rpc_list_workers;
+#include "sched/director/rpc/handlers.h"
 
 /* The worker that would get such a job now, or NULL. */
 const struct worker_entry *rpc_next_worker(struct director *d,

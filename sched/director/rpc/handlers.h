@@ -1,0 +1,104 @@
+/* The director's request handlers. dispatch.c binds one to each method.
+ *
+ * Handlers run only on the active director. Each decodes its arguments and responds once:
+ * immediately, or after a commit, fence or long poll. Held requests are bounded in number and
+ * time. `request` and `reply` are borrowed for the call. */
+#ifndef SCHED_DIRECTOR_RPC_HANDLERS_H
+#define SCHED_DIRECTOR_RPC_HANDLERS_H
+
+#include "core/machine/outbox.h"
+#include "core/proto/rpc.h"
+#include "sched/director/model/pending_batch.h"
+
+struct director;
+
+typedef void rpc_handler(struct director *d, const struct rpc_request *request,
+			 const struct reply_target *reply, struct outbox *outbox);
+
+/* --- Jobs --- */
+
+/* RPC_SUBMIT. */
+rpc_handler rpc_handle_submit;
+rpc_handler rpc_handle_lines_put;
+/* RPC_JOBS: see job_listing.h. */
+rpc_handler rpc_handle_job_list;
+/* RPC_JOB and RPC_JOB_STEPS. */
+rpc_handler rpc_handle_job_show;
+/* RPC_JOB_WAIT: a long poll on the job's status. */
+rpc_handler rpc_handle_job_wait;
+/* RPC_JOB_RESULTS: where the result files of an ended job or array are. */
+rpc_handler rpc_handle_job_results;
+/* RPC_JOB_CANCEL. */
+rpc_handler rpc_handle_job_cancel;
+/* RPC_JOB_ACTION: every action except cancel. */
+rpc_handler rpc_handle_job_action;
+/* RPC_PLAN: where a job would run if it were next in the queue. */
+rpc_handler rpc_handle_plan;
+/* RPC_JOB_EXPLAIN: what a job is doing and, if it is queued, why each worker does not take it. */
+rpc_handler rpc_handle_job_explain;
+
+/* --- Workers and groups --- */
+
+/* RPC_WORKERS, ordered by id. */
+rpc_handler rpc_list_workers;
+/* RPC_WORKER_ADMIN: see enum worker_action. */
+rpc_handler rpc_handle_worker_admin;
+/* List the ended jobs that saved result files on a worker. */
+rpc_handler rpc_handle_worker_results;
+/* RPC_GROUPS: `all`, then the others by name. */
+rpc_handler rpc_list_groups;
+/* RPC_GROUP_SET: create a group, or update some of its fields. */
+rpc_handler rpc_handle_group_set;
+/* RPC_GROUP and RPC_GROUP_REMOVE. */
+rpc_handler rpc_handle_group;
+
+/* --- Services and calendar entries --- */
+
+/* RPC_SERVICES, ordered by name. */
+rpc_handler rpc_list_services;
+/* RPC_SERVICE_PUT and RPC_SERVICE_REMOVE. */
+rpc_handler rpc_handle_service_change;
+/* RPC_SERVICE: responds with the stored record. */
+rpc_handler rpc_handle_service_show;
+/* RPC_SERVICE_SUBMIT: run a service. */
+rpc_handler rpc_handle_service_submit;
+/* RPC_CALENDARS, ordered by name. */
+rpc_handler rpc_list_calendar;
+/* RPC_CALENDAR_PUT: create or replace an entry. A new or changed schedule counts from now. */
+rpc_handler rpc_handle_calendar_put;
+/* RPC_CALENDAR_REMOVE, and RPC_CALENDAR_PAUSE, which also resumes. */
+rpc_handler rpc_handle_calendar_change;
+/* RPC_CALENDAR: one entry, with its job file. */
+rpc_handler rpc_handle_calendar_show;
+
+/* --- The cluster --- */
+
+/* RPC_SWITCH_OVER, from an operator or from a scheduler that is configured as preferred. */
+rpc_handler rpc_handle_switchover;
+/* RPC_DRILL: start a drill or ask for its result. */
+rpc_handler rpc_handle_drill;
+/* RPC_AUDIT. */
+rpc_handler rpc_handle_audit;
+/* RPC_KEYS. */
+rpc_handler rpc_list_keys;
+/* Responds once the change has begun. Repeating a request while it is in progress is harmless. */
+rpc_handler rpc_handle_keys_change;
+/* RPC_BACKUP. */
+rpc_handler rpc_handle_backup;
+
+/* --- Access --- */
+
+rpc_handler rpc_handle_user_list;
+rpc_handler rpc_handle_token_list;
+rpc_handler rpc_handle_login_begin;
+/* RPC_AUTHORIZE: decide a request that a scheduler cannot decide from its own replica. */
+rpc_handler rpc_handle_authorize;
+/* RPC_USER_ADD, _PASSWORD, _ROLE and _REMOVE, RPC_TOKEN_CREATE and _REVOKE, RPC_LOGIN_FINISH and
+ * RPC_LOGOUT. Repeating a request that created something succeeds, so clients can retry. */
+rpc_handler rpc_handle_access_change;
+/* RPC_INVITE_CREATE, RPC_INVITE_REVOKE and RPC_INVITE_REDEEM. All are safe to repeat. */
+rpc_handler rpc_handle_invite_change;
+/* Lists the invites that are neither expired nor revoked. */
+rpc_handler rpc_handle_invite_list;
+
+#endif
