@@ -308,7 +308,8 @@ void seed_list_joined(struct seed_list *s, struct addr addr, struct id id, uint6
 
 uint64_t seed_list_deadline_us(const struct seed_list *s)
 {
-	uint64_t earliest_us = UINT64_MAX;
+	const bool warns = s->count > 0 && !s->joined && s->next_warning_us != 0;
+	uint64_t earliest_us = warns ? s->next_warning_us : UINT64_MAX;
 
 	for (uint32_t i = 0; i < s->count; i++)
 		if (s->seeds[i].due_us < earliest_us)

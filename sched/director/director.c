@@ -308,6 +308,7 @@ uint64_t director_deadline_us(const struct director *d)
 	deadline_us = earlier(deadline_us, job_attempts_deadline_us(d));
 	deadline_us = earlier(deadline_us, announce_deadline_us(d));
 	deadline_us = earlier(deadline_us, calendar_runner_deadline_us(d));
+	deadline_us = earlier(deadline_us, wall_clock_deadline_us(d));
 	return earlier(deadline_us, txn_deadline_us(d));
 }
 

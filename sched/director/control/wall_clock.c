@@ -19,13 +19,21 @@ static bool has_stale_job(const struct worker_entry *worker)
 	return false;
 }
 
+static bool waits_for_commit(const struct director *d, const struct worker_entry *worker)
+{
+	return worker->pending_writes > 0 &&
+	       (worker->registered_us > d->wall_us || worker->registered_us == REGISTERED_FIRST_US);
+}
+
 /* An attempt that was assigned before its worker registered is stale, so a registration in the
  * future has to move first. Returns true once the committed registration is in the past. */
 static bool rewind_registration(struct director *d, struct worker_entry *worker)
 {
+	if (waits_for_commit(d, worker))
+		return false;
 	if (worker->registered_us <= d->wall_us)
-		return worker->registered_us != REGISTERED_FIRST_US || worker->pending_writes == 0;
-	if (worker->pending_writes > 0 || !txn_has_capacity(d))
+		return true;
+	if (!txn_has_capacity(d))
 		return false;
 	if (!worker->registered) {
 		worker->registered_us = 0;
@@ -42,6 +50,11 @@ static bool rewind_registration(struct director *d, struct worker_entry *worker)
 	worker->registered_us = REGISTERED_FIRST_US;
 	worker_registry_stage(d, worker, batch);
 	return false;
+}
+
+static bool stamps_are_ahead(const struct director *d)
+{
+	return d->serving && d->wall_us != 0 && d->txn.stamp_us > d->wall_us + CLOCK_STEP_MIN_US;
 }
 
 static void rewind_stamps(struct director *d, struct outbox *outbox)
@@ -74,6 +87,13 @@ bool wall_clock_is_suspect(const struct director *d)
 	return d->wall_clock.step.ahead_us >= d->wall_clock.returned_us + CLOCK_STEP_MIN_US;
 }
 
+uint64_t wall_clock_without_step_back_us(const struct director *d)
+{
+	const struct clock_step *before = &d->wall_clock.before_back;
+
+	return d->wall_us < before->wall_us ? before->wall_us + (d->now_us - before->now_us) : 0;
+}
+
 void wall_clock_update(struct director *d, struct outbox *outbox)
 {
 	struct wall_clock_state *state = &d->wall_clock;
@@ -92,7 +112,18 @@ void wall_clock_update(struct director *d, struct outbox *outbox)
 	if (state->returned_us > state->step.ahead_us ||
 	    (step_us > 0 && undoes_step_back(d, &previous)))
 		state->returned_us = state->step.ahead_us;
-	if (d->serving && d->wall_us != 0 && d->txn.stamp_us > d->wall_us + CLOCK_STEP_MIN_US &&
-	    d->now_us >= state->retry_us)
+	if (stamps_are_ahead(d) && d->now_us >= state->retry_us)
 		rewind_stamps(d, outbox);
+}
+
+uint64_t wall_clock_deadline_us(const struct director *d)
+{
+	if (!stamps_are_ahead(d))
+		return UINT64_MAX;
+	if (d->now_us < d->wall_clock.retry_us)
+		return d->wall_clock.retry_us;
+	for (uint32_t i = 0; i < d->workers.count; i++)
+		if (waits_for_commit(d, d->workers.entries[i]))
+			return UINT64_MAX;
+	return d->batches.unsent_bytes > 0 ? UINT64_MAX : d->now_us;
 }

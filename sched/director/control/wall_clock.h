@@ -22,7 +22,11 @@ struct wall_clock_state {
 /* Whether the clock recently stepped ahead, other than to undo a step back. */
 bool wall_clock_is_suspect(const struct director *d);
 
+/* What the clock would show without its last step back; 0 once it has passed the time of that step. */
+uint64_t wall_clock_without_step_back_us(const struct director *d);
+
 /* Call before every step and turn, once d->now_us and d->wall_us are set. */
 void wall_clock_update(struct director *d, struct outbox *outbox);
+uint64_t wall_clock_deadline_us(const struct director *d);
 
 #endif

@@ -412,6 +412,7 @@ static void run_raft(struct embedded_store *s, struct outbox *outbox)
 	uint64_t token = was_writing ? s->wal_token : embedded_new_disk_token(s, DISK_OP_WAL_WRITE);
 	const uint64_t commit_index = s->raft.commit_index;
 	const enum raft_role role = s->raft.role;
+	const bool stalled = raft_disk_is_stalled(&s->raft);
 
 	if (s->wal.truncate_due && s->wal.torn_file == 0 && !was_writing)
 		outbox_log(outbox, LOG_LEVEL_WARN,
@@ -424,7 +425,8 @@ static void run_raft(struct embedded_store *s, struct outbox *outbox)
 	raft_turn(&s->raft, s->boot_synced, token, outbox);
 	if (s->raft.writing && !was_writing)
 		s->wal_token = token;
-	s->turn_due = s->raft.commit_index != commit_index || s->raft.role != role;
+	s->turn_due = s->raft.commit_index != commit_index || s->raft.role != role ||
+		      raft_disk_is_stalled(&s->raft) != stalled;
 }
 
 static void op_turn(struct store *store, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)

@@ -729,6 +729,8 @@ void raft_turn(struct raft *r, bool boot_synced, uint64_t token, struct outbox *
 			replicate_all(r, outbox);
 		if (raft_is_leader(r))
 			replicate_advance_commit(r);
+		if (raft_is_leader(r)) /* the commit may have begun a transfer */
+			replicate_send_timeout_now(r, outbox);
 	}
 	send_durable_responses(r, outbox);
 	r->timing.due_us = raft_deadline_us(r);

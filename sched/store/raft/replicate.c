@@ -346,8 +346,7 @@ static void replicate_one(struct raft *r, struct raft_progress *follower, struct
 	}
 }
 
-/* Complete a leadership transfer once the target has the whole log. */
-static void send_timeout_now(struct raft *r, struct outbox *outbox)
+void replicate_send_timeout_now(struct raft *r, struct outbox *outbox)
 {
 	struct raft_progress *follower = raft_find_progress(r, r->transfer_to);
 	struct raft_message msg = {.kind = RAFT_TIMEOUT_NOW};
@@ -370,7 +369,6 @@ void replicate_all(struct raft *r, struct outbox *outbox)
 		replicate_one(r, &r->followers[i], outbox);
 	r->fence_due = false;
 	log_evict(&r->log, r->log.resident_max / 4);
-	send_timeout_now(r, outbox);
 }
 
 /* The highest value that a quorum has reached in a uint64_t field of struct raft_progress. `own` is

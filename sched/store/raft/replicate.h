@@ -16,6 +16,8 @@ void replicate_init_progress(struct raft *r);
 void replicate_append_voters(struct raft *r, const struct voters *set);
 /* Send the entries, heartbeats and TimeoutNow that are due. */
 void replicate_all(struct raft *r, struct outbox *outbox);
+/* Complete a leadership transfer once the target has the whole log. */
+void replicate_send_timeout_now(struct raft *r, struct outbox *outbox);
 void replicate_handle_append_response(struct raft *r, const struct raft_message *msg);
 /* Advance the commit index and continue a membership change. May step down. */
 void replicate_advance_commit(struct raft *r);

@@ -97,6 +97,8 @@ static void a_seed_that_is_not_there_is_asked_for_ever_ever_more_rarely(void **s
 	last = w.now_us;
 	for (int i = 0; i < 100; i++) {
 		world_wake(&w);
+		if (outbox_count(w.out) == 1 && world_count(&w, EFFECT_LOG) == 1)
+			world_wake(&w); /* the warning has its own deadline */
 		assert_true(world_given(&w, VIEW_ALL, addr_v4(10, 0, 0, 2, 8081)));
 		assert_true(w.now_us - last >= 125000);
 		assert_true(w.now_us - last <= 10 * SECOND);
