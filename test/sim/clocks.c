@@ -1,5 +1,5 @@
 /* Steps the wall clock of one host or of all, ahead or back by up to ten days, and corrects it
- * before the suspension ends. Meanwhile the director may change, and then a calendar entry is added.
+ * before the suspension ends. Meanwhile the director may change; entries are added before and after.
  *
  * No scheduled instant may run twice, and nothing may be deleted before its time. After the
  * correction every entry must run within one period, and new records must carry the right time. */
@@ -28,8 +28,8 @@
 #define HOSTS     5u /* the last is a worker that stays absent */
 #define STEPS     3u
 #define POLICIES  3u /* of enum catchup */
-#define ENTRIES   (POLICIES + STEPS)
-#define PERIOD_S  10u
+#define ENTRIES   (POLICIES + 2 * STEPS)
+#define PERIOD_S  20u
 #define KEEP_S    3600u /* longer than a run, and shorter than a step */
 /* The shortest step, so that a run never reaches the instants that started early. */
 #define STEP_MIN_US (2 * HOUR_US)
@@ -48,6 +48,7 @@ struct clocks {
 	size_t job_count, job_capacity;
 	uint32_t entries;
 	uint64_t on_time_us[ENTRIES]; /* the last instant that ran when it was due */
+	uint64_t added_us[ENTRIES];   /* by the right clock */
 	uint64_t right_since_us;      /* UINT64_MAX while a clock is wrong */
 	struct job earlier_job;       /* ended just before the step */
 };
@@ -83,6 +84,10 @@ static void check_calendar_job(struct clocks *c, const struct job *job)
 		if (c->jobs[i].entry == run.entry && c->jobs[i].scheduled_us == run.scheduled_us)
 			sim_break(c->sim, "no scheduled instant runs twice", "%s at %s",
 				  job->spec.name, text);
+	if (is_recent(c->sim, job->submitted_us) &&
+	    run.scheduled_us + CLOCK_STEP_MIN_US + SLACK_US < c->added_us[run.entry])
+		sim_break(c->sim, "no entry catches up on the time before it was added", "%s at %s",
+			  job->spec.name, text);
 	GROW(c->jobs, c->job_capacity, c->job_count + 1, 256);
 	c->jobs[c->job_count++] = run;
 	if (is_recent(c->sim, run.scheduled_us))
@@ -173,6 +178,7 @@ static void add_entry(struct clocks *c, enum catchup catchup)
 	struct buffer request;
 	char name[16];
 
+	c->added_us[c->entries] = true_wall_us(c->sim);
 	snprintf(name, sizeof(name), "e%u", c->entries);
 	snprintf(record.cron, sizeof(record.cron), "%u/%u * * * * *", c->entries++, PERIOD_S);
 	buffer_init(&request, FRAME_MAX);
@@ -258,6 +264,8 @@ static void step_and_correct(struct clocks *c)
 	c->right_since_us = UINT64_MAX;
 	step_clocks(s);
 	advance(s, rng_between(&s->rng, SECOND_US, 70 * SECOND_US));
+	add_entry(c, (enum catchup)rng_below(&s->rng, POLICIES));
+	advance(s, rng_between(&s->rng, SECOND_US, 15 * SECOND_US));
 	const uint64_t change = rng_below(&s->rng, 3);
 
 	if (change == 1)

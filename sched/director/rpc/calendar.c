@@ -17,6 +17,7 @@
 #include "sched/director/control/schema_upgrade.h"
 #include "sched/director/control/service_records.h"
 #include "sched/director/control/txn.h"
+#include "sched/director/control/wall_clock.h"
 #include "sched/director/rpc/calendar_listing.h"
 #include "sched/job/state_key.h"
 
@@ -86,6 +87,19 @@ static bool has_same_schedule(const struct calendar_record *a, const struct cale
 	return !strcmp(a->cron, b->cron) && !strcmp(a->zone_name, b->zone_name);
 }
 
+/* If the clock was set back by mistake, an empty range of early runs tells the next director where
+ * to continue. That director's clock may differ by less than a step. */
+static struct run_history new_history(const struct director *d, int64_t now_s)
+{
+	const int64_t later_s = (int64_t)(wall_clock_without_step_back_us(d) / CALENDAR_SECOND_US) -
+				CLOCK_STEP_MIN_S;
+	struct run_history history = {.since_s = now_s};
+
+	if (later_s > now_s)
+		history.early[history.early_count++] = (struct time_range){later_s, later_s};
+	return history;
+}
+
 void rpc_handle_calendar_put(struct director *d, const struct rpc_request *request,
 			     const struct reply_target *reply, struct outbox *outbox)
 {
@@ -123,7 +137,7 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 	    !has_same_schedule(&old, &record)) {
 		fired.time_s = (int64_t)(d->wall_us / CALENDAR_SECOND_US);
 		fired.reason[0] = '\0';
-		fired.history = (struct run_history){.since_s = fired.time_s};
+		fired.history = new_history(d, fired.time_s);
 		calendar_records_stage_fired(d, batch, name, &fired);
 	}
 	txn_audit(d, batch, reply, "calendar put", name);
