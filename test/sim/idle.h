@@ -1,4 +1,4 @@
-/* The invariant that the director proposes staged changes without waiting for an unrelated timer. */
+/* The invariant that no core has work left while its deadline lies in the future. */
 #ifndef TEST_SIM_IDLE_H
 #define TEST_SIM_IDLE_H
 
