@@ -304,6 +304,7 @@ uint64_t director_deadline_us(const struct director *d)
 	deadline_us = min_u64(deadline_us, job_attempts_deadline_us(d));
 	deadline_us = min_u64(deadline_us, announce_deadline_us(d));
 	deadline_us = min_u64(deadline_us, calendar_runner_deadline_us(d));
+	deadline_us = min_u64(deadline_us, wall_clock_deadline_us(d));
 	return min_u64(deadline_us, txn_deadline_us(d));
 }
 
