@@ -20,7 +20,8 @@
  *        4     users and tokens; the owner of jobs, services, calendar entries and audit
  *              records
  *        5     secure mode: keys, invites and revocations; resources and files; job
- *              kinds, index lists, input lines, and jobs above 64 KiB */
+ *              kinds, index lists, input lines, and jobs above 64 KiB
+ *        6     certified labels: of invites, of nodes, and in constraints */
 #ifndef SCHED_STATE_SCHEMA_VERSION_H
 #define SCHED_STATE_SCHEMA_VERSION_H
 
@@ -30,7 +31,7 @@
 #include "core/base/err.h"
 #include "sched/state/kv.h"
 
-#define SCHEMA_LATEST         5u /* the highest version that this build supports */
+#define SCHEMA_LATEST         6u /* the highest version that this build supports */
 #define SCHEMA_INITIAL        1u
 #define SCHEMA_STEPS          2u
 #define SCHEMA_GROUPS         2u
@@ -41,6 +42,7 @@
 #define SCHEMA_ACCESS         4u
 #define SCHEMA_SECURE         5u
 #define SCHEMA_WORKLOADS      5u
+#define SCHEMA_CERTIFIED      6u
 
 /* The version that a worker needs to run the jobs of a cluster at `version`. */
 uint32_t schema_version_for_workers(uint32_t version);
