@@ -30,6 +30,14 @@
 #define SPACING_PER_MEMBER_US 60000u
 #define SPACING_MAX_US        10000000u
 
+/* By default journald drops a service's entries beyond 10,000 in 30 s. Its window can overlap two
+ * of ours, and jobs are logged too. Joins get only a part, so that a node that has just found a
+ * large cluster still logs other changes. Long labels cost more, to fit into the log queue. */
+#define EVENT_WINDOW_US      30000000u
+#define EVENT_COST_MAX       4000u
+#define JOIN_COST_MAX        3000u
+#define LABEL_BYTES_PER_COST 256u
+
 void member_log_init(struct member_log *log, enum view view, uint32_t members_max,
 		     uint64_t saved_version, uint64_t now_us)
 {
@@ -61,6 +69,57 @@ struct addr view_addr(enum view view, struct addr node)
 	must(view < VIEW_COUNT);
 
 	return addr_with_port(node, (uint16_t)(node.port + (view + 1) * VIEW_PORT_STEP));
+}
+
+/* --- entries about single members --- */
+
+/* Count an entry against the rate limit. Returns false if the window already holds `cost_max`. */
+static bool charge_entry(struct member_log *log, uint32_t cost, uint32_t cost_max, uint64_t now_us)
+{
+	if (now_us >= log->window_end_us) {
+		log->window_end_us = now_us + EVENT_WINDOW_US;
+		log->window_cost = 0;
+	}
+	if (log->window_cost >= cost_max)
+		return false;
+	log->window_cost += cost;
+	return true;
+}
+
+void member_log_event(struct member_log *log, enum log_event event, const struct node_info *info,
+		      uint64_t now_us, struct outbox *outbox)
+{
+	const bool labels = event == LOG_EVENT_LABELS;
+	const uint32_t cost =
+		1 + (labels ? (uint32_t)strlen(info->labels) / LABEL_BYTES_PER_COST : 0);
+
+	if (log->view != VIEW_ALL)
+		return;
+	if (!charge_entry(log, cost, event == LOG_EVENT_JOINED ? JOIN_COST_MAX : EVENT_COST_MAX,
+			  now_us)) {
+		log->dropped_count++;
+		/* The next block reports the loss, and a label change alone causes none. */
+		if (log->full_list_due_us == UINT64_MAX)
+			log->full_list_due_us = now_us + FULL_LIST_DELAY_US;
+	} else if (labels) {
+		outbox_log_event(outbox, LOG_LEVEL_INFO, event, log_subject_of(info),
+				 "member updated: name=%s zone=\"%s\" labels=\"%s\"", info->name,
+				 info->zone, info->labels);
+	} else {
+		outbox_log_event(outbox, LOG_LEVEL_INFO, event, log_subject_of(info),
+				 "member %s: name=%s id=%s addr=%s", log_event_name(event),
+				 info->name, id_text(info->id).s, addr_text(info->addr).s);
+	}
+}
+
+static void report_dropped(struct member_log *log, struct outbox *outbox)
+{
+	if (log->dropped_count == 0)
+		return;
+	outbox_log_event(outbox, LOG_LEVEL_WARN, LOG_EVENT_DROPPED, (struct log_subject){0},
+			 "too many member changes to log each one: dropped=%u",
+			 (unsigned)log->dropped_count);
+	log->dropped_count = 0;
 }
 
 /* --- recording changes --- */
@@ -144,21 +203,28 @@ void member_log_left(struct member_log *log, const struct node_info *info, uint6
 /* If more than half of the view fails at once, this node is probably the one cut off, so log a
  * single warning. `failing_count` includes suspects, which are likely to fail next. */
 static void log_failure(struct member_log *log, const struct node_info *info, uint32_t suspected_ms,
-			uint32_t accuser_count, uint32_t failing_count, struct outbox *outbox)
+			uint32_t accuser_count, uint32_t failing_count, uint64_t now_us,
+			struct outbox *outbox)
 {
 	if (failing_count < 3 || 2 * failing_count <= log->size_before_loss) {
-		outbox_log(outbox, LOG_LEVEL_INFO,
-			   "member failed: id=%s view=%s addr=%s after_ms=%u accusers=%u",
-			   id_text(info->id).s, view_name(log->view), addr_text(info->addr).s,
-			   (unsigned)suspected_ms, (unsigned)accuser_count);
-	} else if (!log->isolated) {
-		log->isolated = true;
-		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "isolated: view=%s lost=%u of=%u; lost contact with more than half "
-			   "of the members at once, trying to reconnect",
-			   view_name(log->view), (unsigned)failing_count,
-			   (unsigned)log->size_before_loss);
+		/* A failure is never dropped. */
+		(void)charge_entry(log, 1, EVENT_COST_MAX, now_us);
+		outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_FAILED, log_subject_of(info),
+				 "member failed: id=%s view=%s addr=%s after_ms=%u accusers=%u",
+				 id_text(info->id).s, view_name(log->view), addr_text(info->addr).s,
+				 (unsigned)suspected_ms, (unsigned)accuser_count);
+		return;
 	}
+	if (!log->isolated) {
+		log->isolated = true;
+		outbox_log_event(
+			outbox, LOG_LEVEL_WARN, LOG_EVENT_ISOLATED, (struct log_subject){0},
+			"isolated: view=%s lost=%u of=%u; lost contact with more than half "
+			"of the members at once, trying to reconnect",
+			view_name(log->view), (unsigned)failing_count,
+			(unsigned)log->size_before_loss);
+	}
+	member_log_event(log, LOG_EVENT_UNREACHABLE, info, now_us, outbox);
 }
 
 void member_log_failed(struct member_log *log, const struct node_info *info, uint32_t suspected_ms,
@@ -183,7 +249,7 @@ void member_log_failed(struct member_log *log, const struct node_info *info, uin
 	log->lost_count++;
 	if (suspect_count >= 2)
 		extend_batch(log, MASS_FAILURE_US, now_us);
-	log_failure(log, info, suspected_ms, accuser_count, log->lost_count + suspect_count,
+	log_failure(log, info, suspected_ms, accuser_count, log->lost_count + suspect_count, now_us,
 		    outbox);
 }
 
@@ -387,6 +453,7 @@ bool member_log_flush(struct member_log *log, const struct member_table *table, 
 	}
 	bool large = view_size(table) > log->members_max;
 	bool full_list = log->change_count == 0 && now_us >= log->full_list_due_us;
+	report_dropped(log, outbox);
 	format_cause(log, full_list, cause);
 	if (!large || full_list) {
 		log->full_list_due_us = UINT64_MAX;

@@ -20,14 +20,17 @@
  * ten seconds do not produce a hundred long blocks.
  *
  * Above log_members_max members, a block lists only the changes. The full list follows after 10 s
- * without a change. */
+ * without a change.
+ *
+ * Each change in the view `all` also gets an entry of its own, with the member in journal fields.
+ * These are rate-limited, and the next block is preceded by the number that was dropped. */
 #ifndef GOSSIP_MEMBER_LOG_H
 #define GOSSIP_MEMBER_LOG_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/machine/outbox.h"
+#include "core/machine/log_event.h"
 #include "core/proto/view.h"
 #include "gossip/member.h"
 
@@ -65,6 +68,11 @@ struct member_log {
 	uint64_t loss_started_us;
 	uint32_t lost_count, size_before_loss;
 	bool isolated;
+
+	/* The rate limit of entries about single members. */
+	uint64_t window_end_us;
+	uint32_t window_cost;
+	uint32_t dropped_count; /* since the last block */
 };
 
 /* `saved_version` comes from the previous boot, or is 0. This node's start counts as a join. */
@@ -74,6 +82,10 @@ void member_log_fini(struct member_log *log);
 
 /* Convert a node's base address (port P) to its gossip address for `view`. */
 struct addr view_addr(enum view view, struct addr node);
+
+/* Log an entry about one member at once, unless the rate limit drops it. */
+void member_log_event(struct member_log *log, enum log_event event, const struct node_info *info,
+		      uint64_t now_us, struct outbox *outbox);
 
 void member_log_joined(struct member_log *log, const struct node_info *info, uint64_t now_us);
 void member_log_restarted(struct member_log *log, const struct node_info *info, uint64_t now_us);
