@@ -21,7 +21,7 @@ static const struct {
 	[LOG_EVENT_REMOVED] = {"removed", "0f70cc0d9da34d1bae4f3738d225aa4f"},
 	[LOG_EVENT_FAILED] = {"failed", "419cbf9453f34ceab1cb00f609ca81cb"},
 	[LOG_EVENT_UNREACHABLE] = {"unreachable", "bc2b42ddd2d3421a8fb5bd1ae33646c9"},
-	[LOG_EVENT_LABELS] = {"labels", "967dcdaa0f504b26ae6997a109a10e27"},
+	[LOG_EVENT_LABELS] = {"updated", "967dcdaa0f504b26ae6997a109a10e27"},
 	[LOG_EVENT_ISOLATED] = {"isolated", "36fc6c20e5f6491c84f8a1944f77a6df"},
 	[LOG_EVENT_DROPPED] = {"dropped", "c4f98f19ef23432aa2b95e2782fc4263"},
 	[LOG_EVENT_DIRECTOR] = {"director", "6cb4b86c9aa64b91aadfdb046ad953f8"},
