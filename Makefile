@@ -399,6 +399,9 @@ IS_ROOT := $(filter 0,$(shell id -u))
 AS_ROOT := $(if $(DESTDIR),,$(IS_ROOT))
 # Set under sudo in a user's checkout, where the build runs as that user.
 OWNER   := $(if $(IS_ROOT),$(filter-out 0,$(shell stat -c %u .)))
+CATALOG := /usr/lib/systemd/catalog/witan.catalog
+# For the package, systemd's dpkg trigger does this.
+update_catalog = $(if $(AS_ROOT),$(Q)! command -v journalctl >/dev/null || journalctl --update-catalog)
 
 .PHONY: install uninstall all-as-owner not-packaged
 all-as-owner:
@@ -419,6 +422,7 @@ install: not-packaged $(if $(OWNER),all-as-owner,all)
 	done
 	$(Q)mkdir -p -m 750 $(DATADIR)/scheduler $(DATADIR)/worker
 	$(Q)install -D -m 644 conf/sysusers/witan.conf $(DESTDIR)/usr/lib/sysusers.d/witan.conf
+	$(Q)install -D -m 644 conf/witan.catalog $(DESTDIR)$(CATALOG)
 	$(Q)install -D -m 644 conf/needrestart/witan.conf $(DESTDIR)/etc/needrestart/conf.d/witan.conf
 	$(Q)test -e $(DESTDIR)/etc/witan/witan.conf || \
 		install -m 640 conf/witan.conf $(DESTDIR)/etc/witan/witan.conf
@@ -426,6 +430,7 @@ install: not-packaged $(if $(OWNER),all-as-owner,all)
 	$(Q)umask 022 && awk -f conf/man/settings.awk conf/witan.conf conf/man/witan.conf.5.in >$(SHARE)/man/man5/witan.conf.5
 	$(Q)install -D -m 644 conf/completion/witan $(SHARE)/bash-completion/completions/witan
 	$(if $(AS_ROOT),$(Q)conf/sysusers/make-user)
+	$(update_catalog)
 
 uninstall: not-packaged
 	$(if $(AS_ROOT),$(Q)conf/stop-node $(PREFIX)/bin/witan)
@@ -433,7 +438,8 @@ uninstall: not-packaged
 	$(Q)rm -f $(addprefix $(DESTDIR)$(PREFIX)/bin/,witan witan-fetch witan-http witan-files) $(addprefix $(DESTDIR)$(UNITDIR)/,$(UNITS)) \
 		$(DESTDIR)/usr/lib/sysusers.d/witan.conf $(SHARE)/bash-completion/completions/witan \
 		$(addprefix $(SHARE)/man/,man1/witan.1 man1/witan-fetch.1 man1/witan-http.1 man1/witan-files.1 man5/witan.conf.5) \
-		$(DESTDIR)/etc/needrestart/conf.d/witan.conf
+		$(DESTDIR)/etc/needrestart/conf.d/witan.conf $(DESTDIR)$(CATALOG)
+	$(update_catalog)
 	$(if $(AS_ROOT),$(Q)test ! -d /run/systemd/system || systemctl daemon-reload)
 	@echo 'kept: $(DESTDIR)/etc/witan, $(DATADIR), user and group witan'
 

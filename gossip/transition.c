@@ -95,6 +95,7 @@ void transition_to_alive(struct swim *s, uint32_t slot, uint64_t incarnation)
 	transition_set_state(s, slot, MEMBER_ALIVE, incarnation);
 	if (old_state == MEMBER_DEAD) {
 		node_info_cache_expand(member->info, &info);
+		member_log_event(&s->log, LOG_EVENT_RETURNED, &info, s->now_us, s->outbox);
 		member_log_joined(&s->log, &info, s->now_us);
 		announce_join(s, slot, false);
 		return;
@@ -230,8 +231,21 @@ void transition_to_left(struct swim *s, uint32_t slot, const struct member_leave
 	if (!was_live)
 		return;
 	node_info_cache_expand(member->info, &info);
+	member_log_event(&s->log, LOG_EVENT_LEFT, &info, s->now_us, s->outbox);
 	member_log_left(&s->log, &info, s->now_us);
 	notify_state(s, MEMBER_LEFT, &info);
+}
+
+/* Takes over the reference to `cached`. */
+static void replace_info(struct swim *s, uint32_t slot, struct cached_node_info *cached)
+{
+	struct node_info previous, info;
+
+	node_info_cache_expand(member_table_at(&s->members, slot)->info, &previous);
+	node_info_cache_expand(cached, &info);
+	member_table_set_info(&s->members, s->info_cache, slot, cached);
+	if (strcmp(previous.labels, info.labels) != 0 || strcmp(previous.zone, info.zone) != 0)
+		member_log_event(&s->log, LOG_EVENT_LABELS, &info, s->now_us, s->outbox);
 }
 
 /* Replace the member's previous boot (invariant 1). Takes over the reference to `cached`. */
@@ -250,10 +264,12 @@ static void apply_restart(struct swim *s, uint32_t slot, const struct member_upd
 	broadcast_queue_remove(&s->broadcasts, slot);
 	member_table_set_state(&s->members, slot, MEMBER_ALIVE, cached->boot, update->incarnation,
 			       &s->rng, s->now_us);
-	member_table_set_info(&s->members, s->info_cache, slot, cached);
+	node_info_cache_expand(cached, &info);
+	member_log_event(&s->log, was_live ? LOG_EVENT_RESTARTED : LOG_EVENT_RETURNED, &info,
+			 s->now_us, s->outbox);
+	replace_info(s, slot, cached);
 	member->revived = false;
 	member->refutations = 0;
-	node_info_cache_expand(cached, &info);
 	if (was_live)
 		member_log_restarted(&s->log, &info, s->now_us);
 	else
@@ -271,7 +287,7 @@ static void apply_new_info(struct swim *s, uint32_t slot, const struct member_up
 		node_info_cache_release(s->info_cache, cached);
 		return;
 	}
-	member_table_set_info(&s->members, s->info_cache, slot, cached);
+	replace_info(s, slot, cached);
 	if (update->incarnation > member->incarnation)
 		transition_to_alive(s, slot, update->incarnation);
 	swim_broadcast(s, slot, BROADCAST_NODE_INFO);
@@ -303,6 +319,7 @@ void transition_expel(struct swim *s, uint32_t slot)
 
 	node_info_cache_expand(member->info, &info);
 	if (member_is_live(member)) {
+		member_log_event(&s->log, LOG_EVENT_REMOVED, &info, s->now_us, s->outbox);
 		member_log_left(&s->log, &info, s->now_us);
 		notify_state(s, state, &info);
 	}
@@ -386,6 +403,7 @@ void transition_admit(struct swim *s, const struct member_update *update,
 	}
 	struct node_info info;
 	node_info_cache_expand(cached, &info);
+	member_log_event(&s->log, LOG_EVENT_JOINED, &info, s->now_us, s->outbox);
 	member_log_joined(&s->log, &info, s->now_us);
 	announce_join(s, slot, quiet);
 	if (update->state == MEMBER_SUSPECT)

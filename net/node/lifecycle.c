@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "core/base/must.h"
+#include "core/machine/log_event.h"
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
 #include "net/node/internal.h"
@@ -107,10 +108,10 @@ static void enter_running(struct node *n, const struct event *event, struct outb
 	n->lifecycle.restart_allowed_us =
 		n->lifecycle.self_restarted ? event->now_us + SELF_RESTART_INTERVAL_US : 0;
 	n->lifecycle.leaderless_since_us = event->now_us;
-	outbox_log(outbox, LOG_LEVEL_INFO, "started: version=%s role=%s name=%s id=%s",
-		   n->info.version,
-		   n->views[VIEW_SCHEDULERS] ? "scheduler" : role_name(n->info.roles), n->info.name,
-		   id_text(n->identity->id).s);
+	outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_STARTED, log_subject_of(&n->info),
+			 "started: version=%s role=%s name=%s id=%s", n->info.version,
+			 n->views[VIEW_SCHEDULERS] ? "scheduler" : role_name(n->info.roles),
+			 n->info.name, id_text(n->identity->id).s);
 	outbox_log(outbox, LOG_LEVEL_INFO, "listening: rpc=%s tcp", addr_text(addr).s);
 	if (n->views[VIEW_SCHEDULERS])
 		outbox_log(outbox, LOG_LEVEL_INFO, "listening: schedulers=%s udp,tcp",
@@ -179,11 +180,13 @@ static void handle_leader_change(struct node *n, const struct event *event, stru
 	lifecycle->is_director =
 		event->notification.leader.is_self && event->notification.leader.serving;
 	if (lifecycle->is_director && !was_director)
-		outbox_log(outbox, LOG_LEVEL_INFO, "director is %s: epoch=%llu self=yes",
-			   n->info.name, (unsigned long long)lifecycle->epoch.term);
+		outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_DIRECTOR,
+				 log_subject_of(&n->info), "director is %s: epoch=%llu self=yes",
+				 n->info.name, (unsigned long long)lifecycle->epoch.term);
 	else if (was_director && !lifecycle->is_director)
-		outbox_log(outbox, LOG_LEVEL_WARN, "no longer the director: epoch=%llu",
-			   (unsigned long long)lifecycle->epoch.term);
+		outbox_log_event(outbox, LOG_LEVEL_WARN, LOG_EVENT_STEPPED_DOWN,
+				 log_subject_of(&n->info), "no longer the director: epoch=%llu",
+				 (unsigned long long)lifecycle->epoch.term);
 }
 
 /* With `in_process_worker = auto`, a scheduler accepts jobs only while there is no dedicated
@@ -350,8 +353,9 @@ void lifecycle_shutdown(struct node *n, const struct shutdown_options *options,
 	    n->lifecycle.state != LIFECYCLE_STOPPING_WORKER)
 		return;
 	n->lifecycle.shutdown = *options;
-	outbox_log(outbox, LOG_LEVEL_INFO, "%s: role=%s", options->leave ? "leaving" : "stopping",
-		   role_name(n->info.roles));
+	outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_STOPPING, log_subject_of(&n->info),
+			 "%s: role=%s", options->leave ? "leaving" : "stopping",
+			 role_name(n->info.roles));
 	/* Always drain when leaving, or when there are no jobs to keep across a restart. */
 	n->lifecycle.shutdown.drain |=
 		options->leave || (n->worker && worker_running_count(n->worker) == 0);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/machine/log_event.h"
 #include "discovery/configure.h"
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
@@ -111,8 +112,9 @@ void reload_turn(struct node *n, struct outbox *outbox)
 			   err_text(err));
 		return;
 	}
-	outbox_log(outbox, LOG_LEVEL_INFO, "node info updated: zone=\"%s\" labels=\"%s\"",
-		   n->info.zone, n->info.labels);
+	outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_LABELS, log_subject_of(&n->info),
+			 "node info updated: zone=\"%s\" labels=\"%s\"", n->info.zone,
+			 n->info.labels);
 	publish_node_info(n, outbox);
 }
 

@@ -2,6 +2,7 @@
 #include "net/node/routing.h"
 
 #include "core/base/must.h"
+#include "core/machine/log_event.h"
 #include "core/proto/node_rpc.h"
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
@@ -91,9 +92,15 @@ void routing_turn(struct node *n)
 	if (!id_is_none(n->lifecycle.last_director))
 		router_director_replaced(n->router, n->lifecycle.last_director, n->now_us);
 	n->lifecycle.last_director = current;
-	event_history_add(&n->history, &event, "director",
-			  swim_node_info(n->views[VIEW_ALL], current), "epoch=%llu",
-			  (unsigned long long)routing_epoch(n).term);
+	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], current);
+	unsigned long long epoch = routing_epoch(n).term;
+
+	event_history_add(&n->history, &event, "director", info, "epoch=%llu", epoch);
+	/* A worker and the director itself log this on their own. */
+	if (!n->worker && info != NULL && !id_equal(current, n->identity->id))
+		outbox_log_event(n->outbox, LOG_LEVEL_INFO, LOG_EVENT_DIRECTOR,
+				 log_subject_of(info), "director is %s: epoch=%llu", info->name,
+				 epoch);
 }
 
 /* Choose a member with `roles` to forward to. Skips `excluded`, the lost leader and nodes that were

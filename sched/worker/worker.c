@@ -8,6 +8,7 @@
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "core/machine/log_event.h"
 #include "core/proto/rpc.h"
 #include "sched/state/schema_version.h"
 #include "sched/worker/internal.h"
@@ -259,9 +260,11 @@ static void log_director(struct worker *w, struct outbox *outbox)
 		return;
 	w->logged_director = id;
 	w->logged_epoch = w->session.highest_fence.epoch;
-	outbox_log(outbox, LOG_LEVEL_INFO, "director is %s: epoch=%llu",
-		   name[0] == '\0' ? id_text(id).s : name,
-		   (unsigned long long)w->session.highest_fence.epoch.term);
+	outbox_log_event(
+		outbox, LOG_LEVEL_INFO, LOG_EVENT_DIRECTOR,
+		(struct log_subject){.name = name, .id = id, .addr = w->session.director.addr},
+		"director is %s: epoch=%llu", name[0] == '\0' ? id_text(id).s : name,
+		(unsigned long long)w->session.highest_fence.epoch.term);
 }
 
 /* Unstarted attempts were in the inventory that this director accepted, so they start under its

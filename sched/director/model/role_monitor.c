@@ -7,6 +7,7 @@
 
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/machine/log_event.h"
 #include "sched/job/state_key.h"
 
 /* A gap without a director that is shorter than this is taken for a hand-over. */
@@ -266,15 +267,19 @@ static void log_transition(const struct role_monitor *monitor, enum role_state t
 {
 	bool warn = to == ROLE_NO_QUORUM || to == ROLE_LOSS_UNCONFIRMED || to == ROLE_HELD;
 	char reason[200], name[NAME_MAX_LEN + 1];
+	struct log_subject director = {.id = monitor->director};
 
-	outbox_log(outbox, warn ? LOG_LEVEL_WARN : LOG_LEVEL_INFO,
-		   "state moved: from=%s to=%s director=%s epoch=%" PRIu64 ".%" PRIu64
-		   " why=\"%s\" took_ms=%" PRIu64 " lasted_ms=%" PRIu64,
-		   role_state_name(monitor->state), role_state_name(to),
-		   director_name(monitor, name), monitor->epoch.generation, monitor->epoch.term,
-		   transition_reason(monitor, to, observed, reason),
-		   outage_ms(monitor, to, leaderless_us),
-		   (observed->now_us - monitor->state_since_us) / 1000);
+	if (monitor->has_record && id_equal(monitor->record.node, monitor->director))
+		director.name = monitor->record.name;
+	outbox_log_event(outbox, warn ? LOG_LEVEL_WARN : LOG_LEVEL_INFO, LOG_EVENT_DIRECTOR_STATE,
+			 director,
+			 "state moved: from=%s to=%s director=%s epoch=%" PRIu64 ".%" PRIu64
+			 " why=\"%s\" took_ms=%" PRIu64 " lasted_ms=%" PRIu64,
+			 role_state_name(monitor->state), role_state_name(to),
+			 director_name(monitor, name), monitor->epoch.generation,
+			 monitor->epoch.term, transition_reason(monitor, to, observed, reason),
+			 outage_ms(monitor, to, leaderless_us),
+			 (observed->now_us - monitor->state_since_us) / 1000);
 }
 
 static void transition(struct role_monitor *monitor, enum role_state to, uint64_t leaderless_us,
