@@ -83,6 +83,8 @@ int pages_next(struct pages *pages, struct client *c, struct table *page)
 		table_fini(page);
 		return code;
 	}
+	if (pages->member_filter)
+		member_filter_apply(pages->member_filter, page);
 	snprintf(pages->query.cursor, sizeof(pages->query.cursor), "%.*s", (int)page->next.len,
 		 (const char *)page->next.data);
 	pages->done = page->next.len == 0;

@@ -5,6 +5,7 @@
 #include "cli/client/local.h"
 #include "cli/format/listing_reader.h"
 #include "core/proto/listing_query.h"
+#include "sched/api/member_filter.h"
 
 #define PAGES_OLD_DIRECTOR_CUT                                                                     \
 	"the listing is incomplete: the director runs an older version that lists at most 1000 "   \
@@ -15,8 +16,9 @@ struct pages {
 	enum rpc_method method;
 	struct bytes arguments;
 	struct listing_query query;
-	uint32_t max_rows; /* 0 for all */
-	int timeout_ms;    /* for each page; 0 for the default */
+	const struct member_filter *member_filter; /* for RPC_MEMBERS; may be NULL */
+	uint32_t max_rows;                         /* 0 for all */
+	int timeout_ms;                            /* for each page; 0 for the default */
 
 	uint32_t row_count;
 	bool done;

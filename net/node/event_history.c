@@ -2,9 +2,11 @@
 #include "net/node/event_history.h"
 
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
@@ -64,8 +66,10 @@ void event_history_add(struct event_history *history, const struct event *event,
 	entry->wall_us = event->wall_us;
 	set_subject(entry, kind, info);
 	va_start(args, format);
-	(void)vsnprintf(detail, sizeof(detail), format, args);
+	const int len = vsnprintf(detail, sizeof(detail), format, args);
 	va_end(args);
+	if (len >= (int)sizeof(detail))
+		memcpy(detail + sizeof(detail) - sizeof("..."), "...", sizeof("..."));
 	entry->detail = detail[0] ? strdup(detail) : NULL;
 }
 
@@ -79,20 +83,51 @@ static bool is_restart(const struct event_history *history, const struct event *
 	       id_equal(last->id, event->notification.member.info->id);
 }
 
+/* Never ID_MAP_NONE. */
+static uint32_t hash_zone_and_labels(const struct node_info *info)
+{
+	static const uint8_t key[crypto_shorthash_KEYBYTES];
+	char text[sizeof(info->zone) + sizeof(info->labels)];
+	uint8_t hash[crypto_shorthash_BYTES];
+	uint32_t value;
+
+	snprintf(text, sizeof(text), "%s\n%s", info->zone, info->labels);
+	crypto_shorthash(hash, (const uint8_t *)text, strlen(text), key);
+	memcpy(&value, hash, sizeof(value));
+	return value >> 1;
+}
+
+void event_history_add_update(struct event_history *history, const struct event *event,
+			      const struct node_info *info)
+{
+	event_history_add(history, event, "updated", info, "zone=\"%s\" labels=\"%s\"", info->zone,
+			  info->labels);
+}
+
+static void member_alive(struct event_history *history, const struct event *event)
+{
+	const struct node_info *info = event->notification.member.info;
+	const uint32_t hash = hash_zone_and_labels(info);
+	const uint32_t previous = id_map_remove(&history->live_members, info->id);
+
+	if (id_map_add(&history->live_members, info->id, hash) != OK || hash == previous)
+		return;
+	if (previous != ID_MAP_NONE)
+		event_history_add_update(history, event, info);
+	else if (is_restart(history, event))
+		set_subject(entry_at(history, history->last_number), "restarted", info);
+	else
+		event_history_add(history, event, "joined", info, "%s", "");
+}
+
 void event_history_member_changed(struct event_history *history, const struct event *event)
 {
 	const struct node_info *info = event->notification.member.info;
-	bool was_live = id_map_find(&history->live_members, info->id) != ID_MAP_NONE;
 
 	must(event->notification.kind == NOTIFY_MEMBER);
 	switch (event->notification.member.state) {
 	case MEMBER_ALIVE:
-		if (was_live || id_map_add(&history->live_members, info->id, 0) != OK)
-			return;
-		if (is_restart(history, event))
-			set_subject(entry_at(history, history->last_number), "restarted", info);
-		else
-			event_history_add(history, event, "joined", info, "%s", "");
+		member_alive(history, event);
 		return;
 	case MEMBER_SUSPECT:
 		return;

@@ -3,8 +3,8 @@
  * kept, in memory. The log is the complete record.
  *
  * Invariants:
- *  1. A member is recorded as `joined` only if it was not live, and as `left` or `failed` only if
- *     it was.
+ *  1. A member is recorded as `joined` only if it was not live, and as `updated`, `left` or
+ *     `failed` only if it was.
  *  2. Entries are numbered from 1 without gaps. Numbers are not reused until the node restarts. */
 #ifndef NET_NODE_EVENT_HISTORY_H
 #define NET_NODE_EVENT_HISTORY_H
@@ -15,7 +15,7 @@
 #include "core/machine/event.h"
 #include "core/proto/listing.h"
 
-/* The longest detail is the name and payload of a user event. */
+/* Enough for the name and payload of a user event. A longer list of labels ends in "...". */
 #define EVENT_HISTORY_DETAIL_MAX (NAME_MAX_LEN + USER_EVENT_SIZE_MAX + 2u)
 
 struct event_history_entry {
@@ -30,14 +30,17 @@ struct event_history_entry {
 struct event_history {
 	struct event_history_entry *entries; /* grows to EVENT_HISTORY_MAX, then wraps */
 	uint32_t capacity;
-	uint64_t last_number; /* also the number of entries ever added */
-	struct id_map live_members;
+	uint64_t last_number;       /* also the number of entries ever added */
+	struct id_map live_members; /* to a hash of the zone and labels */
 };
 
 void event_history_init(struct event_history *history);
 void event_history_fini(struct event_history *history);
 /* Record a NOTIFY_MEMBER from the view `all`. */
 void event_history_member_changed(struct event_history *history, const struct event *event);
+/* Record a change of a node's zone or labels. */
+void event_history_add_update(struct event_history *history, const struct event *event,
+			      const struct node_info *info);
 /* Add an entry with the timestamps of `event`. `kind` must be a literal; `info` may be NULL. */
 void event_history_add(struct event_history *history, const struct event *event, const char *kind,
 		       const struct node_info *info, const char *format, ...)

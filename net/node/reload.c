@@ -115,6 +115,8 @@ void reload_turn(struct node *n, struct outbox *outbox)
 	outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_LABELS, log_subject_of(&n->info),
 			 "node info updated: zone=\"%s\" labels=\"%s\"", n->info.zone,
 			 n->info.labels);
+	const struct event event = node_make_event(n, EVENT_WAKE);
+	event_history_add_update(&n->history, &event, &n->info);
 	publish_node_info(n, outbox);
 }
 

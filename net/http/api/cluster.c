@@ -1,12 +1,14 @@
 /* Operations that describe the cluster: status, health, statistics, members and the audit log. */
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
+#include "net/http/api/job_request.h"
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
 #include "sched/api/audit.h"
 #include "sched/api/health.h"
+#include "sched/api/member_filter.h"
 #include "sched/api/record_columns.h"
 #include "sched/api/worker_columns.h"
 
@@ -107,17 +109,85 @@ static const struct api_schema member_schema = {"Member", API_COLUMNS(member_fie
 static const char *const views[] = {"all", "schedulers", NULL};
 static const struct api_field member_query_fields[] = {
 	FIELD("view", STRING, "The membership view (default: all)", .choices = views),
+	FIELD_CONSTRAINTS("Only members with all of these labels"),
+	FIELD("state", STRING, "Only members in one of these states", .list = true,
+	      .choices = member_filter_states),
+	FIELD("role", STRING, "Only members with one of these roles", .list = true,
+	      .choices = member_filter_roles),
 	{0},
 };
 static const struct api_schema member_query_schema = {NULL, member_query_fields, &page_schema};
+
+static uint8_t read_bits(const json_t *values, const char *const *names)
+{
+	uint8_t bits = 0;
+
+	for (size_t i = 0; i < json_array_size(values); i++)
+		bits |= member_filter_bit(names,
+					  bytes_str(json_string_value(json_array_get(values, i))));
+	return bits;
+}
+
+static json_t *render_member(const struct table *members, uint32_t row)
+{
+	json_t *source = api_row_source(members, row, &member_schema);
+	json_t *member = api_render(&member_schema, source);
+
+	json_decref(source);
+	return member;
+}
+
+/* The filter borrows from `input`. */
+static void read_member_filter(const json_t *input, struct member_filter *out)
+{
+	const json_t *constraints = json_object_get(input, "constraints");
+
+	out->states = read_bits(json_object_get(input, "state"), member_filter_states);
+	out->roles = read_bits(json_object_get(input, "role"), member_filter_roles);
+	out->selector_count = (uint32_t)json_array_size(constraints);
+	for (uint32_t i = 0; i < out->selector_count; i++)
+		out->selectors[i] = json_string_value(json_array_get(constraints, i));
+}
+
+/* The node's pages are not filtered, and only their ends have a cursor. So a page with too many
+ * matches is requested again, ending at the last match that fits. */
+static void on_members(struct api_call *call, struct bytes body)
+{
+	const uint32_t limit = value_u32(call->input, "limit", API_PAGE_MAX);
+	struct member_filter filter;
+	struct table members;
+	uint32_t row = 0;
+
+	if (table_decode(body, &members) != OK) {
+		api_fail_bad_response(call);
+		return;
+	}
+	json_t *items = json_array();
+	read_member_filter(call->input, &filter);
+	for (; row < members.row_count && json_array_size(items) < limit; row++)
+		if (member_filter_matches(&filter, &members, row))
+			json_array_append_new(items, render_member(&members, row));
+	if (row < members.row_count)
+		page_request_again(call, NULL, row);
+	else if (json_array_size(items) == 0 && members.next.len > 0)
+		page_request_again(call, &members.next, API_PAGE_MAX);
+	else
+		api_respond_list(call, json_incref(items), api_listing_cursor(body));
+	json_decref(items);
+	table_fini(&members);
+}
 
 static void list_members(struct api_call *call)
 {
 	const bool schedulers = strcmp(value_string(call->input, "view"), "schedulers") == 0;
 	const struct members_request request = {.view = schedulers ? VIEW_SCHEDULERS : VIEW_ALL};
+	struct listing_query query = page_query(call, API_PAGE_MAX);
 
-	page_request(call, members_request_encode(&request, api_arguments(call)),
-		     page_query(call, API_PAGE_MAX), api_respond_result);
+	if (value_has(call->input, "constraints") || value_has(call->input, "state") ||
+	    value_has(call->input, "role"))
+		query.limit = API_PAGE_MAX;
+	page_request(call, members_request_encode(&request, api_arguments(call)), query,
+		     on_members);
 }
 
 const struct api_operation api_member_list = {

@@ -68,9 +68,7 @@ static void on_page(struct api_call *call, struct bytes body)
 	} else if (!reader.paged && listing_query_has_filter(&page->query)) {
 		api_fail(call, 503, NULL, "the director cannot filter this listing; upgrade it");
 	} else if (reader.row_count == 0 && reader.next.len > 0) {
-		snprintf(page->query.cursor, sizeof(page->query.cursor), "%.*s",
-			 (int)reader.next.len, (const char *)reader.next.data);
-		api_rpc(call, call->operation->rpc, encode_page(call), on_page);
+		page_request_again(call, &reader.next, page->query.limit);
 	} else {
 		page->done(call, body);
 	}
@@ -84,6 +82,17 @@ void page_request(struct api_call *call, enum err encoded, struct listing_query 
 	*page = (struct page){.arguments = call->arguments, .query = query, .done = done};
 	buffer_init(&call->arguments, FRAME_MAX);
 	api_rpc(call, call->operation->rpc, encoded == OK ? encode_page(call) : encoded, on_page);
+}
+
+void page_request_again(struct api_call *call, const struct bytes *cursor, uint32_t limit)
+{
+	struct page *page = call->state;
+
+	if (cursor)
+		snprintf(page->query.cursor, sizeof(page->query.cursor), "%.*s", (int)cursor->len,
+			 (const char *)cursor->data);
+	page->query.limit = limit;
+	api_rpc(call, call->operation->rpc, encode_page(call), on_page);
 }
 
 void page_request_members(struct api_call *call, const char *cursor, api_result_fn *done)

@@ -18,6 +18,8 @@ struct listing_query page_query(const struct api_call *call, uint32_t default_li
  * not the last. Uses `call->state`. */
 void page_request(struct api_call *call, enum err encoded, struct listing_query query,
 		  api_result_fn *done);
+/* From `done`: repeat the request with another limit, and from `cursor` unless that is NULL. */
+void page_request_again(struct api_call *call, const struct bytes *cursor, uint32_t limit);
 /* The handler of a listing without arguments or filters. */
 void page_list(struct api_call *call);
 /* Respond with the only row that a filter on the path parameter has left. */

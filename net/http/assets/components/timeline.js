@@ -9,6 +9,7 @@ const KINDS = {
   started: ['ok', 'started'],
   joined: ['ok', 'joined'],
   restarted: ['warn', 'restarted'],
+  updated: ['neutral', 'changed its labels or zone'],
   failed: ['bad', 'failed'],
   director: ['info', 'became director'],
   state: ['neutral', 'Director state changed'],

@@ -1,0 +1,48 @@
+/* Builds a member filter from the command line. */
+#include "cli/cmd/member_options.h"
+
+#include "cli/base/fail.h"
+
+#define CHOICES_MAX 16u
+
+const struct command_option member_filter_options[] = {
+	{.name = "--on",
+	 .value = "LABEL=VALUE",
+	 .help = "Select only members with this label",
+	 .max_count = ARGV_MAX},
+	{.name = "--state",
+	 .value = "STATE",
+	 .help = "Select members in this state",
+	 .choices = member_filter_states,
+	 .max_count = CHOICES_MAX},
+	{.name = "--role",
+	 .value = "ROLE",
+	 .help = "Select members with this role",
+	 .choices = member_filter_roles,
+	 .max_count = CHOICES_MAX},
+	{0},
+};
+
+static uint8_t read_bits(const struct command_line *line, const char *option,
+			 const char *const *names)
+{
+	const char *values[CHOICES_MAX];
+	const uint32_t count = option_values(line, option, values);
+	uint8_t bits = 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		bits |= member_filter_bit(names, bytes_str(values[i]));
+	return bits;
+}
+
+int member_options_parse(const struct command_line *line, struct member_filter *out)
+{
+	out->states = read_bits(line, "--state", member_filter_states);
+	out->roles = read_bits(line, "--role", member_filter_roles);
+	out->selector_count = option_values(line, "--on", out->selectors);
+	for (uint32_t i = 0; i < out->selector_count; i++)
+		if (!option_is_pair(out->selectors[i]))
+			return fail(EXIT_USAGE, "--on takes LABEL=VALUE, not `%s`",
+				    out->selectors[i]);
+	return EXIT_OK;
+}
