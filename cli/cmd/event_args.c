@@ -8,6 +8,7 @@
 #include "cli/client/arguments.h"
 #include "core/base/text.h"
 #include "core/proto/node_rpc.h"
+#include "sched/job/certified_label.h"
 
 #define DEFAULT_TIMEOUT_MS 5000u
 
@@ -24,6 +25,8 @@ static int add_selector(void *target, const char *value)
 {
 	struct event_args *args = target;
 
+	if (certified_has_prefix(bytes_str(value)))
+		return fail(EXIT_USAGE, "--on: certified labels apply only to jobs and groups");
 	if (!option_is_pair(value) || strchr(value, ','))
 		return fail(EXIT_USAGE, "--on takes LABEL=VALUE, not `%s`", value);
 	append_item(args->selector, sizeof(args->selector), ',', value);

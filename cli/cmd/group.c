@@ -9,6 +9,7 @@
 #include "core/base/text.h"
 #include "sched/api/groups.h"
 #include "sched/api/worker_columns.h"
+#include "sched/job/certified_label.h"
 #include "sched/job/spec.h"
 
 #define CONSTRAINTS_MAX    16u
@@ -89,7 +90,7 @@ static int add_constraint(void *target, const char *value)
 {
 	struct group_update *update = target;
 
-	if (!option_is_pair(value))
+	if (!option_is_pair(value) && !certified_has_prefix(bytes_str(value)))
 		return fail(EXIT_USAGE, "--on takes LABEL=VALUE, not `%s`", value);
 	update->constraints[update->constraint_count++] = value;
 	update->fields |= GROUP_FIELD_MEMBERS;

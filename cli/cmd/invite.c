@@ -108,6 +108,22 @@ static int parse_limits(const char *uses, const char *ttl, struct invite_request
 	return EXIT_OK;
 }
 
+static int add_label(void *target, const char *value)
+{
+	struct invite_request *request = target;
+	const size_t len = strlen(request->labels), room = sizeof(request->labels) - len;
+
+	if (!option_is_pair(value) || strchr(value, ','))
+		return fail(EXIT_USAGE, "--certify-label takes one KEY=VALUE, not `%s`", value);
+	if ((size_t)snprintf(request->labels + len, room, "%s%s", len ? "," : "", value) >= room)
+		return fail(EXIT_USAGE,
+			    "--certify-label: the labels are longer than %u bytes in all",
+			    CERTIFIED_LABELS_MAX_LEN);
+	const char *error = certified_labels_validate(request->labels);
+
+	return error ? fail(EXIT_USAGE, "--certify-label %s: %s", value, error) : EXIT_OK;
+}
+
 static void add_other_schedulers(struct client *client, struct invite *invite)
 {
 	struct enrol_info info;
@@ -121,17 +137,19 @@ static void add_other_schedulers(struct client *client, struct invite *invite)
 		invite_add_address(invite, info.addrs[i]);
 }
 
-static void describe(const struct invite_request *request)
+static void describe(const struct invite_request *request, uint8_t roles)
 {
 	char uses[16] = "unlimited";
 
 	if (request->uses)
 		snprintf(uses, sizeof(uses), "%u", request->uses);
 	fprintf(stderr,
-		"Invite %s: role %s, uses %s, ttl %s. On the new machine, run `sudo witan join -` "
+		"Invite %s: role %s, uses %s, ttl %s%s%s. On the new machine, run `sudo witan join "
+		"-` "
 		"and paste:\n",
-		invite_id_of(&request->hash).s, invite_roles_name(request->roles), uses,
-		request->ttl_s ? text_duration(request->ttl_s * SECOND_US).s : "unlimited");
+		invite_id_of(&request->hash).s, invite_roles_name(roles), uses,
+		request->ttl_s ? text_duration(request->ttl_s * SECOND_US).s : "unlimited",
+		request->labels[0] ? ", certifies " : "", request->labels);
 }
 
 static int register_invite(struct command_context *ctx, struct invite_request *request,
@@ -140,6 +158,8 @@ static int register_invite(struct command_context *ctx, struct invite_request *r
 	randombytes_buf(invite->secret, sizeof(invite->secret));
 	request->hash = invite_hash_of(invite->secret);
 	invite->roles = request->roles = request->roles ? request->roles : ROLE_WORKER;
+	if (request->labels[0])
+		request->roles |= INVITE_HAS_LABELS;
 	const int code = access_call_encoded(ctx, RPC_INVITE_CREATE,
 					     ARGUMENTS(invite_request_encode, request));
 
@@ -147,7 +167,7 @@ static int register_invite(struct command_context *ctx, struct invite_request *r
 		return code;
 	add_other_schedulers(ctx->client, invite);
 	if (isatty(STDOUT_FILENO))
-		describe(request);
+		describe(request, invite->roles);
 	return EXIT_OK;
 }
 
@@ -161,6 +181,8 @@ static int run_create(struct command_context *ctx)
 	int code = parse_limits(uses, ttl, &request);
 
 	if (code == EXIT_OK)
+		code = options_apply(ctx->line, &request);
+	if (code == EXIT_OK)
 		code = take_role_flag(ctx, &request.roles);
 	if (code == EXIT_OK)
 		code = load_cluster(ctx->config, &invite);
@@ -168,6 +190,10 @@ static int run_create(struct command_context *ctx)
 		code = install_add_own_address(ctx->config, &invite);
 	if (code == EXIT_OK && invite.is_secure)
 		code = register_invite(ctx, &request, &invite);
+	else if (code == EXIT_OK && request.labels[0])
+		code = fail(EXIT_USAGE,
+			    "--certify-label needs secure mode, because with a shared key any node "
+			    "can act as an admin; `witan secure` converts the cluster");
 	else if (code == EXIT_OK && (uses || ttl))
 		code = fail_shared_key();
 	else if (code == EXIT_OK && request.roles)
@@ -228,6 +254,12 @@ static const struct command_option create_options[] = {
 	 .global = true,
 	 .value = "DURATION",
 	 .help = "Expire after this time, or unlimited (default: 1h)"},
+	{.name = "--certify-label",
+	 .global = true,
+	 .value = "KEY=VALUE",
+	 .help = "Give each machine this label, for --on certified:KEY:VALUE",
+	 .max_count = UNLIMITED,
+	 .set = add_label},
 	{0},
 };
 
@@ -266,7 +298,8 @@ const struct command invite_command = {
 		"In shared-key mode it contains the cluster key, and has no limits.",
 	.options = {create_options},
 	.examples = {"sudo witan invite",
-		     "sudo witan invite --role worker --uses unlimited --ttl 90d"},
+		     "sudo witan invite --role worker --uses unlimited --ttl 90d",
+		     "sudo witan invite --certify-label tier=payments"},
 	.settings = SETTINGS_NODE,
 	.scope = SCOPE_LOCAL,
 	.subcommands = subcommands,

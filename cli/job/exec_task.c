@@ -10,6 +10,7 @@
 #include "cli/client/arguments.h"
 #include "cli/job/idempotency_key.h"
 #include "core/base/must.h"
+#include "sched/job/certified_label.h"
 
 #define LONG_POLL_MS 20000u
 #define RETRY_MS     100
@@ -45,15 +46,16 @@ void exec_task_fini(struct exec_task *task)
 static void send_submit(struct exec_task *task, struct client *c)
 {
 	char constraint[sizeof("node=") + ID_TEXT_LEN];
-	const char *const constraints[] = {constraint};
 	struct submit_request submission = *task->submission;
 	struct buffer encoded, out;
 
 	snprintf(constraint, sizeof(constraint), "node=%s", id_text(task->node).s);
 	memcpy(submission.key, task->key, sizeof(submission.key));
-	buffer_init(&encoded, 256);
+	buffer_init(&encoded, FRAME_MAX);
 	buffer_init(&out, FRAME_MAX);
-	enum err err = string_array_encode(constraints, 1, &encoded);
+	/* Another worker could take the id as its name, so the certified constraints still apply. */
+	enum err err =
+		certified_constraints_copy(constraint, submission.spec.constraints, &encoded);
 	must(err == OK);
 	submission.spec.constraints = buffer_bytes(&encoded);
 	if (submit_request_encode(&submission, &out) == OK)

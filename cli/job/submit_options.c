@@ -13,6 +13,7 @@
 #include "core/base/text.h"
 #include "core/base/text_value.h"
 #include "core/os/clock.h"
+#include "sched/job/certified_label.h"
 #include "sched/job/dependency.h"
 #include "sched/job/submit_request.h"
 
@@ -97,7 +98,7 @@ static int add_constraint(void *target, const char *value)
 {
 	struct job_builder *job = target;
 
-	if (!option_is_pair(value))
+	if (!option_is_pair(value) && !certified_has_prefix(bytes_str(value)))
 		return fail(EXIT_USAGE, "--on takes LABEL=VALUE, not `%s`", value);
 	job->constraints[job->constraint_count++] = value;
 	return EXIT_OK;

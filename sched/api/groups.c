@@ -9,6 +9,7 @@
 #include "core/base/text.h"
 #include "core/config/config.h"
 #include "sched/api/field_types.h"
+#include "sched/job/certified_label.h"
 #include "sched/job/spec.h"
 
 static const char *const policy_names[POLICY_COUNT] = {
@@ -54,8 +55,30 @@ static struct bytes decode_members(struct unpack *u)
 
 CODEC_VALUE_TYPE(group_members, struct bytes, field_encode_array, decode_members);
 
+/* An older director does not check a group's constraints, but refuses an unknown policy. */
+#define POLICY_FLAG_CERTIFIED 0x40u
+
+static void pack_policy(struct pack *p, const struct group_record *record)
+{
+	const bool is_certified = certified_constraints_exist(record->constraints);
+
+	pack_u64(p, record->policy | (is_certified ? POLICY_FLAG_CERTIFIED : 0));
+}
+
+static void unpack_policy(struct unpack *u, struct group_record *record)
+{
+	const uint32_t policy = unpack_u32(u) & ~POLICY_FLAG_CERTIFIED;
+
+	if (policy < POLICY_COUNT)
+		record->policy = (enum group_policy)policy;
+	else
+		unpack_fail(u, ERR_MALFORMED);
+}
+
+CODEC_TYPE(flagged_policy, struct group_record, pack_policy, unpack_policy);
+
 CODEC(group_record,
-      FIELD_ENUM(policy, POLICY_COUNT),
+      FIELD_OF_MESSAGE(flagged_policy),
       FIELD_U32(max_active),
       FIELD_CUSTOM(constraints, string_array),
       FIELD_CUSTOM(members, group_members));
@@ -122,7 +145,9 @@ const char *group_record_validate(const char *name, const struct group_record *r
 		return "all workers are in the group `all`: only its policy and limit can be set";
 	if (record->members.len > 1 && record->constraints.len > 1)
 		return "a group can have a member list or `on` constraints, but not both";
-	return group_name_validate(name);
+	const char *error = certified_constraints_validate(record->constraints);
+
+	return error ? error : group_name_validate(name);
 }
 
 CODEC(group_request, FIELD_STR(name), ALLOW_TRAILING_BYTES);

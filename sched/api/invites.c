@@ -9,4 +9,5 @@ CODEC(invite_request,
       FIELD_U8(roles),
       FIELD_U32_IN(uses, 0, INVITE_USES_MAX),
       FIELD_U32_IN(ttl_s, 0, INVITE_TTL_MAX_S),
-      FIELD_ID(node));
+      FIELD_ID(node),
+      FIELDS_IF_SET(FIELD_STR(labels)));

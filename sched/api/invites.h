@@ -3,13 +3,18 @@
 #define SCHED_API_INVITES_H
 
 #include "core/proto/invite.h"
+#include "sched/job/certified_label.h"
 
 /* An invite's record names each node that has used it. Larger fleets use an unlimited invite. */
 #define INVITE_USES_MAX 1000u
 /* Ten years; keeps the expiry time from overflowing. */
 #define INVITE_TTL_MAX_S (3650u * 86400u)
 
-/* [id, hash, roles, uses, ttl_s, node] */
+/* Added to `roles` if there are labels. An older director then refuses the invite, instead of
+ * creating it without them. */
+#define INVITE_HAS_LABELS 0x80u
+
+/* [id, hash, roles, uses, ttl_s, node, labels] */
 struct invite_request {
 	struct invite_id id; /* RPC_INVITE_REVOKE reads only this */
 	struct invite_hash hash;
@@ -17,6 +22,7 @@ struct invite_request {
 	uint32_t uses;  /* 0 for unlimited */
 	uint32_t ttl_s; /* 0 for no expiry */
 	struct id node; /* RPC_INVITE_REDEEM: the node that wants `roles` */
+	char labels[CERTIFIED_LABELS_MAX_LEN + 1]; /* to certify */
 };
 
 MUST_USE enum err invite_request_encode(const struct invite_request *request, struct buffer *out);

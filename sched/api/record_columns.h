@@ -104,7 +104,8 @@ extern const struct column_view token_view;
 	X(INVITE_USES_LEFT, NUMBER, "LEFT", IN_TABLE, NO_API) \
 	X(INVITE_CREATED, TIME, "CREATED", IN_TABLE, NO_API) \
 	X(INVITE_EXPIRES, TIME, "EXPIRES", IN_TABLE, NO_API) \
-	X(INVITE_CREATOR, TEXT, "CREATOR", IN_TABLE, NO_API)
+	X(INVITE_CREATOR, TEXT, "CREATOR", IN_TABLE, NO_API) \
+	X(INVITE_CERTIFIED_LABELS, TEXT, "CERTIFIED", IN_TABLE, NO_API)
 enum invite_column { INVITE_COLUMNS(COLUMN_ENUM) };
 extern const struct column invite_columns[];
 extern const struct column_view invite_view;

@@ -62,6 +62,9 @@ enum { PART_CANDIDATE = 1, PART_QUEUE_DEPTH = 2, PART_SAMPLE = 4 };
 	X(WORKER_REASON, TEXT, "WHY", IN_TABLE, API("reason", "Explains the state")) \
 	X(WORKER_GOSSIP_STATE, TEXT, "GOSSIP", IN_WIDE, \
 	  API("gossip_state", "alive, dead or left", .required = true)) \
+	X(WORKER_CERTIFIED_TEXT, TEXT, "CERTIFIED", IN_WIDE, NO_API) \
+	X(WORKER_CERTIFIED, MAP, "CERTIFIED LABELS", IN_CLIENT, \
+	  API("certified_labels", "The labels that its invite certified")) \
 	X(CANDIDATE_ANSWER, TEXT, "ANSWER", IN_DETAIL(IN_TABLE), API_SOURCE("summary")) \
 	X(CANDIDATE_ID, TEXT, "ID", IN_DETAIL(IN_WIDE), \
 	  API("id", "The node id", .required = true, .parts = PART_CANDIDATE)) \

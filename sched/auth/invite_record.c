@@ -22,7 +22,8 @@ CODEC_CHECKED(invite_record, check_invite,
 	      FIELD_U64(expires_us),
 	      FIELD_BOOL(revoked),
 	      FIELD_STR(creator),
-	      FIELD_BIN(nodes, SIZE_MAX));
+	      FIELD_BIN(nodes, SIZE_MAX),
+	      FIELDS_IF_SET(FIELD_STR(labels)));
 
 struct state_key invite_record_key(const struct invite_record *invite)
 {

@@ -1,10 +1,12 @@
 /* The replicated record of an invite (core/proto/invite.h). It holds only a hash of the secret.
  *
- *     invite/ID   [hash, roles, uses, used, created_us, expires_us, revoked, creator, nodes] */
+ *     invite/ID   [hash, roles, uses, used, created_us, expires_us, revoked, creator, nodes,
+ *                labels] */
 #ifndef SCHED_AUTH_INVITE_RECORD_H
 #define SCHED_AUTH_INVITE_RECORD_H
 
 #include "core/proto/invite.h"
+#include "sched/job/certified_label.h"
 #include "sched/job/state_key.h"
 
 struct invite_record {
@@ -17,6 +19,7 @@ struct invite_record {
 	bool revoked;
 	char creator[NAME_MAX_LEN + 1];
 	struct bytes nodes; /* the ids of nodes that have used it, oldest first; borrowed */
+	char labels[CERTIFIED_LABELS_MAX_LEN + 1]; /* certified for those nodes */
 };
 
 enum invite_status { INVITE_USABLE, INVITE_REVOKED, INVITE_EXPIRED, INVITE_USED_UP };

@@ -117,6 +117,17 @@ static void apply_job(struct director *d, struct bytes name, struct bytes record
 			announce_to_worker(d, entry->worker, outbox);
 }
 
+static void apply_certified_labels(struct director *d, struct bytes name)
+{
+	struct id id;
+
+	memcpy(id.b, name.data, sizeof(id.b));
+	struct worker_entry *worker = worker_table_find(&d->workers, id);
+
+	if (worker)
+		worker_table_load_certified(&d->workers, worker);
+}
+
 /* The audit log is bounded, so a caller could push an action out of it. The journal keeps it. */
 static void log_remote_action(struct bytes value, struct outbox *outbox)
 {
@@ -151,6 +162,9 @@ void apply_batch(struct director *d, const struct notification *notification, st
 			break;
 		case STATE_WORKER:
 			worker_registry_apply(d, name, deleted ? none : value);
+			break;
+		case STATE_CERTIFIED:
+			apply_certified_labels(d, name);
 			break;
 		case STATE_ROUND_ROBIN:
 		case STATE_GROUP_ROUND_ROBIN:

@@ -70,6 +70,7 @@ struct director *director_open(const struct director_config *config, const struc
 	d->config = with_defaults(*config);
 	d->map = map;
 	worker_table_init(&d->workers, config->fingerprint);
+	d->workers.map = map;
 	d->workers.schedulers_only = config->schedulers_only;
 	job_index_init(&d->jobs, &d->workers);
 	pending_batches_init(&d->batches);

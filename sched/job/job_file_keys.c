@@ -6,6 +6,7 @@
 #include "core/base/suggest.h"
 #include "core/base/text.h"
 #include "core/base/text_value.h"
+#include "sched/job/certified_label.h"
 #include "sched/job/job_file_internal.h"
 
 enum {
@@ -180,7 +181,8 @@ static enum err parse_constraints(struct job_file_parser *parser, const char *va
 	enum err err = OK;
 
 	while (err == OK && text_list_next(&left, LIST_COMMAS, &item)) {
-		if (item.len < min_len || item.data[0] == '=' || !memchr(item.data, '=', item.len))
+		if (!certified_has_prefix(item) && (item.len < min_len || item.data[0] == '=' ||
+						    !memchr(item.data, '=', item.len)))
 			return job_file_error(parser, "on: expected label=value, not `%.*s`",
 					      (int)(item.len < 64 ? item.len : 64),
 					      (const char *)item.data);

@@ -5,6 +5,7 @@
 
 #include "core/base/must.h"
 #include "sched/job/attribute.h"
+#include "sched/job/certified_label.h"
 #include "sched/job/dependency.h"
 #include "sched/job/fields.h"
 #include "sched/job/service.h"
@@ -387,12 +388,27 @@ static bool is_large(const struct job_spec *spec)
 	return false;
 }
 
+bool job_spec_has_certified_constraint(const struct job_spec *spec)
+{
+	struct unpack u;
+
+	if (certified_constraints_exist(spec->constraints))
+		return true;
+	unpack_init(&u, spec->steps);
+	for (uint32_t left = spec->steps.len ? unpack_array(&u, 1) : 0; left > 0; left--)
+		if (certified_constraints_exist(decode_step(&u).constraints))
+			return true;
+	return false;
+}
+
 uint32_t job_spec_schema_version(const struct job_spec *spec)
 {
 	uint32_t version = spec->steps.len > 0 ? SCHEMA_STEPS : SCHEMA_INITIAL;
 
-	if (is_large(spec) || job_spec_size(spec) > JOB_TEXT_MAX || spec->array.runs.len > 0 ||
-	    dependencies_count(spec->dependencies) > DEPENDENCIES_BEFORE_WORKLOADS_MAX)
+	if (job_spec_has_certified_constraint(spec))
+		version = SCHEMA_CERTIFIED;
+	else if (is_large(spec) || job_spec_size(spec) > JOB_TEXT_MAX || spec->array.runs.len > 0 ||
+		 dependencies_count(spec->dependencies) > DEPENDENCIES_BEFORE_WORKLOADS_MAX)
 		version = SCHEMA_WORKLOADS;
 	else if (has_parallel_steps(spec))
 		version = SCHEMA_PARALLEL_STEPS;
@@ -475,7 +491,7 @@ void job_spec_decode(struct unpack *u, uint32_t field_count, struct job_spec *sp
 /* --- validation --- */
 
 /* True if every string has a non-empty name followed by `=`. */
-static bool all_name_value_pairs(struct bytes strings)
+static bool all_name_value_pairs(struct bytes strings, bool allow_certified)
 {
 	struct unpack u;
 	uint32_t n;
@@ -488,7 +504,8 @@ static bool all_name_value_pairs(struct bytes strings)
 		struct bytes text = unpack_text(&u, JOB_TEXT_MAX);
 		const uint8_t *equals = text.len ? memchr(text.data, '=', text.len) : NULL;
 
-		if (!equals || equals == text.data)
+		if ((!equals || equals == text.data) &&
+		    !(allow_certified && certified_has_prefix(text)))
 			return false;
 	}
 	return unpack_err(&u) == OK;
@@ -542,14 +559,21 @@ const char *job_spec_validate(const struct job_spec *spec)
 
 		if (!has_program(step.command))
 			return "the job has no program to run";
-		if (!all_name_value_pairs(step.constraints))
+		if (!all_name_value_pairs(step.constraints, true))
 			return "a step's `on` is not label=value";
+		problem = certified_constraints_validate(step.constraints);
+		if (problem)
+			return problem;
+		if (step.constraints.len > 1 &&
+		    !certified_constraints_include(step.constraints, spec->constraints))
+			return "a step's `on` replaces the job's, so it must repeat the job's "
+			       "certified constraints";
 		if (i == 0 && step.with_previous)
 			return "the first step cannot have `beside`";
 		if (step.with_previous && step.pause_before)
 			return "a step cannot have both `beside` and `pause_before`";
 	}
-	if (!all_name_value_pairs(spec->env))
+	if (!all_name_value_pairs(spec->env, false))
 		return "an environment entry is not NAME=value";
 	if (spec->lines.count > 0 &&
 	    (spec->array.first == 0 || spec->array.last > spec->lines.count))
@@ -557,8 +581,11 @@ const char *job_spec_validate(const struct job_spec *spec)
 	if (spec->kind[0] && !service_name_is_valid(spec->kind))
 		return "a kind has only letters, digits and . _ -, and starts with a letter or "
 		       "digit";
-	if (!all_name_value_pairs(spec->constraints))
+	if (!all_name_value_pairs(spec->constraints, true))
 		return "an `on` constraint is not label=value";
+	problem = certified_constraints_validate(spec->constraints);
+	if (problem)
+		return problem;
 	if (spec->exec_options.limits.memory != 0 &&
 	    spec->exec_options.limits.memory < JOB_MEMORY_MIN)
 		return "the memory limit must be at least 1MiB";

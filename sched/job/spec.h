@@ -72,6 +72,8 @@ void job_spec_decode(struct unpack *u, uint32_t field_count, struct job_spec *sp
 bool job_spec_has_extensions(const struct job_spec *spec);
 /* The lowest schema version that allows the spec's attributes and sizes. */
 uint32_t job_spec_schema_version(const struct job_spec *spec);
+/* In the job or in a step. */
+bool job_spec_has_certified_constraint(const struct job_spec *spec);
 /* The bytes of the lists in the spec, which are nearly all of a large one. */
 size_t job_spec_size(const struct job_spec *spec);
 /* Attach a list of lines. Unless the job already has indexes, it gets one for each line. */

@@ -24,6 +24,7 @@ static const char *const prefixes[] = {
 	[STATE_TOKEN] = "token/",
 	[STATE_LINES] = "lines/",
 	[STATE_INVITE] = "invite/",
+	[STATE_CERTIFIED] = "certified/",
 };
 
 static struct state_key make_key(enum state_kind kind, struct bytes name)
@@ -47,6 +48,11 @@ struct state_key state_key_job(struct id job)
 struct state_key state_key_worker(struct id worker)
 {
 	return make_key(STATE_WORKER, bytes_of(worker.b, sizeof(worker.b)));
+}
+
+struct state_key state_key_certified(struct id node)
+{
+	return make_key(STATE_CERTIFIED, bytes_of(node.b, sizeof(node.b)));
 }
 
 struct state_key state_key_idempotency(const char *key)
@@ -109,7 +115,8 @@ enum state_kind state_key_kind(struct bytes key, struct bytes *name)
 		if (key.len < len || memcmp(key.data, prefixes[kind], len) != 0)
 			continue;
 		*name = bytes_of(key.data + len, key.len - len);
-		if ((kind == STATE_JOB || kind == STATE_WORKER) && name->len != sizeof(struct id))
+		if ((kind == STATE_JOB || kind == STATE_WORKER || kind == STATE_CERTIFIED) &&
+		    name->len != sizeof(struct id))
 			break;
 		if (kind == STATE_AUDIT && name->len != 8)
 			break;

@@ -12,6 +12,7 @@
  *     audit/STAMP     sched/director/model/audit.h
  *     user/NAME       sched/auth/records.h, as is token/HASH
  *     invite/NAME     sched/auth/invite_record.h
+ *     certified/ID    sched/auth/certified_record.h
  *     trust           core/proto/trust_bundle.h
  *     level           sched/state/schema_version.h
  *
@@ -50,11 +51,13 @@ enum state_kind {
 	STATE_INVITE,
 	STATE_LINES,
 	STATE_TRUST,
+	STATE_CERTIFIED,
 	STATE_KIND_COUNT,
 };
 
 struct state_key state_key_job(struct id job);
 struct state_key state_key_worker(struct id worker);
+struct state_key state_key_certified(struct id node);
 struct state_key state_key_idempotency(const char *key);
 /* Pass "" for the group `all`. */
 struct state_key state_key_round_robin(const char *group);

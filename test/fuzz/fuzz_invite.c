@@ -1,4 +1,4 @@
-/* The decoders of enrolment: invites, their requests and records, and enrol_info. */
+/* The decoders of enrolment: invites, their requests and records, certified labels, and enrol_info. */
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -6,6 +6,7 @@
 #include "core/base/must.h"
 #include "core/proto/enrol_info.h"
 #include "sched/api/invites.h"
+#include "sched/auth/certified_record.h"
 #include "sched/auth/invite_record.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -38,6 +39,22 @@ static void check_invite(struct bytes input)
 	}
 }
 
+static void check_certified_labels(struct bytes input)
+{
+	struct certified_record record;
+	struct selector selector;
+	struct bytes value;
+
+	if (certified_record_decode(input, &record) == OK &&
+	    !certified_labels_validate(record.labels) &&
+	    certified_labels_find(record.labels, BYTES("certified:a"), &value))
+		must(value.len > 0);
+	if (certified_constraint_parse(input, &selector))
+		must(certified_has_prefix(selector.name) && !memchr(input.data, '=', input.len));
+	if (certified_constraints_validate(input))
+		must(certified_constraints_exist(input));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const struct bytes input = bytes_of(data, size);
@@ -48,6 +65,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	must(sodium_init() >= 0);
 	check_invite(input);
+	check_certified_labels(input);
 	buffer_init(&out, FRAME_MAX);
 	if (invite_request_decode(input, &request) == OK)
 		must(invite_request_encode(&request, &out) == OK);

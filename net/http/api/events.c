@@ -12,6 +12,7 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
+#include "sched/job/certified_label.h"
 
 #define EVENT_ID_MAX     128u
 #define QUERY_DEFAULT_MS 5000u
@@ -194,6 +195,11 @@ static void broadcast(struct api_call *call, uint32_t wait_ms, api_result_fn *do
 	for (size_t i = 0, len = 0; i < json_array_size(constraints); i++) {
 		const char *item = json_string_value(json_array_get(constraints, i));
 
+		if (certified_has_prefix(bytes_str(item))) {
+			api_fail(call, 400, "constraints",
+				 "certified labels apply only to jobs and groups");
+			return;
+		}
 		len += (size_t)snprintf(selector + len, sizeof(selector) - len, "%s%s",
 					i ? "," : "", item);
 		if (len >= sizeof(selector) || strchr(item, ',')) {

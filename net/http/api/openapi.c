@@ -29,8 +29,9 @@ static json_t *string_schema(const struct api_field *field)
 		json_array_append_new(json_object_get(schema, "enum"),
 				      json_string(field->choices[i]));
 	if (field->pair || field->pattern)
-		json_object_set_new(schema, "pattern",
-				    json_string(field->pair ? "^[^=]+=" : field->pattern));
+		json_object_set_new(
+			schema, "pattern",
+			json_string(field->pair ? "^([^=]+=|(not-)?certified:)" : field->pattern));
 	set_limit(schema, "minLength", field->min);
 	set_limit(schema, "maxLength", field->max);
 	return schema;

@@ -8,6 +8,7 @@
 #include "core/base/suggest.h"
 #include "core/base/text.h"
 #include "net/http/api/value.h"
+#include "sched/job/certified_label.h"
 
 #define SUGGESTIONS_MAX 64u
 
@@ -50,7 +51,8 @@ static bool check_string(const struct api_field *field, const json_t *value,
 		return reject(out, "must be at least %" PRIu64 " bytes long", field->min);
 	if (field->max && len > field->max)
 		return reject(out, "must be at most %" PRIu64 " bytes long", field->max);
-	if (field->pair && (text[0] == '=' || !strchr(text, '=')))
+	if (field->pair && (text[0] == '=' || !strchr(text, '=')) &&
+	    !certified_has_prefix(bytes_str(text)))
 		return reject(out, "must have the form LABEL=VALUE or LABEL!=VALUE");
 	if (!field->choices || api_choice_index(field->choices, text) >= 0)
 		return true;

@@ -2,6 +2,7 @@
 #include "sched/director/model/constraint.h"
 
 #include "core/base/limits.h"
+#include "sched/job/certified_label.h"
 
 void constraint_reader_init(struct constraint_reader *reader, struct bytes constraints)
 {
@@ -17,7 +18,8 @@ bool constraint_reader_next(struct constraint_reader *reader, struct selector *o
 		return false;
 	reader->remaining--;
 	text = unpack_text(&reader->u, JOB_TEXT_MAX);
-	*out = selector_parse(text);
+	if (!certified_constraint_parse(text, out))
+		*out = selector_parse(text);
 	return unpack_err(&reader->u) == OK;
 }
 
@@ -36,14 +38,25 @@ bool constraint_attribute(const struct worker_entry *worker, struct bytes name, 
 {
 	const struct selector_node attributes = attributes_of(worker);
 
+	if (certified_has_prefix(name))
+		return worker->certified_labels &&
+		       certified_labels_find(worker->certified_labels, name, value);
 	return selector_node_value(&attributes, name, value);
 }
 
 bool constraint_matches(const struct worker_entry *worker, const struct selector *constraint)
 {
 	const struct selector_node attributes = attributes_of(worker);
+	struct bytes value;
 
-	return worker->has_node_info && selector_matches(&attributes, constraint);
+	if (!worker->has_node_info)
+		return false;
+	if (!certified_has_prefix(constraint->name))
+		return selector_matches(&attributes, constraint);
+	const bool equal = constraint_attribute(worker, constraint->name, &value) &&
+			   bytes_equal(value, constraint->value);
+
+	return equal != constraint->negated;
 }
 
 bool constraint_find_unmet(const struct worker_entry *worker, struct bytes constraints,

@@ -1,5 +1,6 @@
-/* Placement constraints: `name=value` and `name!=value` selectors (core/config/selector.h), all of
- * which must match. No constraint matches a worker until gossip has delivered its node info. */
+/* Placement constraints: `name=value` and `name!=value` selectors (core/config/selector.h), and
+ * tests of certified labels (sched/job/certified_label.h), all of which must match. No constraint
+ * matches a worker until gossip has delivered its node info. */
 #ifndef SCHED_DIRECTOR_MODEL_CONSTRAINT_H
 #define SCHED_DIRECTOR_MODEL_CONSTRAINT_H
 

@@ -10,6 +10,7 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "sched/auth/certified_record.h"
 #include "sched/director/model/tailq.h"
 #include "sched/director/model/worker_group.h"
 
@@ -27,6 +28,7 @@ static void free_entry(struct worker_entry *worker)
 {
 	free(worker->pinned_jobs);
 	free(worker->labels);
+	free(worker->certified_labels);
 	free(worker->config_mismatch);
 	free(worker->self_test_detail);
 	free(worker->shortage);
@@ -97,7 +99,21 @@ struct worker_entry *worker_table_add(struct worker_table *table, struct id id)
 	table->entries[index] = worker;
 	table->count++;
 	table->version++;
+	worker_table_load_certified(table, worker);
 	return worker;
+}
+
+void worker_table_load_certified(struct worker_table *table, struct worker_entry *worker)
+{
+	struct certified_record record;
+	const bool found = table->map && certified_record_read(table->map, worker->id, &record);
+
+	if (!found && !worker->certified_labels)
+		return;
+	free(worker->certified_labels);
+	worker->certified_labels = found ? strdup(record.labels) : NULL;
+	must(worker->certified_labels || !found);
+	table->version++;
 }
 
 bool worker_entry_is_live(const struct worker_entry *worker)

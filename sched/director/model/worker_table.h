@@ -25,6 +25,7 @@
 #include "sched/director/model/queue.h"
 #include "sched/job/worker_record.h"
 #include "sched/proto/worker_protocol.h"
+#include "sched/state/kv.h"
 
 #define PREASSIGNED_MAX        16u /* per worker */
 
@@ -63,6 +64,7 @@ struct worker_entry {
 	struct worker_admin_state admin;
 	struct worker_absence absence;
 	struct resources capacity; /* see worker_table_set_capacity */
+	char *certified_labels;    /* `k=v,k=v`, or NULL; independent of `registered` */
 	/* Uncommitted changes to its record. It gets no new jobs until they commit. */
 	uint32_t pending_writes;
 
@@ -134,6 +136,7 @@ struct worker_entry {
 };
 
 struct worker_table {
+	const struct kv *map;          /* has the certified labels of new entries; may be NULL */
 	struct worker_entry **entries; /* sorted by id */
 	uint32_t count;
 	uint32_t capacity;
@@ -176,6 +179,8 @@ struct queue_node *worker_entry_first_pinned(const struct worker_entry *worker);
  * then increment the table's version. */
 bool worker_entry_update_member(struct worker_entry *worker, enum member_state state,
 				const struct node_info *info);
+/* Read the worker's certified labels from the table's map. */
+void worker_table_load_certified(struct worker_table *table, struct worker_entry *worker);
 /* An empty `reason` clears the mismatch. */
 void worker_table_set_config_mismatch(struct worker_table *table, struct worker_entry *worker,
 				      const char *reason);

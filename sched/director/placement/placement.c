@@ -8,6 +8,7 @@
 
 #include "core/base/must.h"
 #include "sched/director/model/constraint.h"
+#include "sched/job/certified_label.h"
 
 /* --- filtering --- */
 
@@ -260,8 +261,12 @@ __attribute__((format(printf, 2, 3))) static void append(struct reason_buffer *t
 
 static void append_constraint(struct reason_buffer *text, const struct selector *constraint)
 {
-	append(text, "%.*s%s%.*s", (int)constraint->name.len, (const char *)constraint->name.data,
-	       constraint->negated ? "!=" : "=", (int)constraint->value.len,
+	const bool is_certified = certified_has_prefix(constraint->name);
+	const char *relation = constraint->negated ? "!=" : "=";
+
+	append(text, "%s%.*s%s%.*s", is_certified && constraint->negated ? "not-" : "",
+	       (int)constraint->name.len, (const char *)constraint->name.data,
+	       is_certified ? ":" : relation, (int)constraint->value.len,
 	       (const char *)constraint->value.data);
 }
 
@@ -447,7 +452,9 @@ static void append_seen_values(const struct placement_requirements *req, struct 
 		       (const char *)value.data);
 		count++;
 	}
-	if (count == 0)
+	if (count == 0 && certified_has_prefix(name))
+		append(text, "; see `witan invite --certify-label`");
+	else if (count == 0)
 		append(text, "; no worker sets %.*s", (int)name.len, (const char *)name.data);
 }
 

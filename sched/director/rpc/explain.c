@@ -7,6 +7,7 @@
 #include "core/proto/listing_query.h"
 #include "sched/api/jobs.h"
 #include "sched/api/worker_columns.h"
+#include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/jobs/assign.h"
@@ -32,6 +33,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	const struct worker_entry *worker;
 	struct submit_request submit;
 	struct placement_requirements requirements;
+	uint8_t code = EXIT_USAGE;
 	struct job job;
 
 	buffer_clear(&d->scratch.record);
@@ -44,8 +46,10 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	}
 	refusal = job_spec_validate(&submit.spec);
 	refusal = refusal ? refusal : admission_check_group(d, &submit.spec, reason);
+	if (!refusal && job_spec_has_certified_constraint(&submit.spec))
+		refusal = certified_labels_check_available(d, &code);
 	if (refusal) {
-		reply_refuse(d, reply, EXIT_USAGE, refusal, outbox);
+		reply_refuse(d, reply, code, refusal, outbox);
 		return;
 	}
 	/* Build a temporary entry for the job's first step. */

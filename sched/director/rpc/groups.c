@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "sched/api/groups.h"
+#include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
@@ -10,6 +11,7 @@
 #include "sched/director/control/workers/group_records.h"
 #include "sched/director/rpc/group_listing.h"
 #include "sched/director/rpc/handlers.h"
+#include "sched/job/certified_label.h"
 #include "sched/job/state_key.h"
 
 /* Write the group's record, or delete it if `record` is empty. Responds after the commit. */
@@ -67,6 +69,7 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 	const struct worker_group *current;
 	struct group_set_request args;
 	const char *error = NULL;
+	uint8_t code = EXIT_USAGE;
 	struct group_record record;
 
 	if (group_set_request_decode(request->arguments, &args) != OK) {
@@ -90,8 +93,10 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 	error = error ? error : group_record_validate(args.name, &record);
 	if (!error && d->workers.group_count > WORKER_GROUPS_MAX)
 		error = "there are too many groups";
+	if (!error && certified_constraints_exist(record.constraints))
+		error = certified_labels_check_available(d, &code);
 	if (error)
-		reply_refuse(d, reply, EXIT_USAGE, error, outbox);
+		reply_refuse(d, reply, code, error, outbox);
 	else if (!schema_upgrade_reached(d, SCHEMA_GROUPS))
 		reply_refuse(
 			d, reply, EXIT_ERROR,

@@ -5,6 +5,7 @@
 #include "sched/api/invites.h"
 #include "sched/api/record_columns.h"
 #include "sched/director/control/access/access_records.h"
+#include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/access/invites.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
@@ -44,9 +45,10 @@ static void commit(struct director *d, const struct invite_record *invite, const
 		return;
 	if (invite->uses)
 		snprintf(uses, sizeof(uses), "%u", invite->uses);
-	snprintf(text, sizeof(text), "%s role=%s uses=%s expires=%s", invite_id_of(&invite->hash).s,
-		 invite_roles_name(invite->roles), uses,
-		 invite->expires_us ? text_time(invite->expires_us).s : "never");
+	snprintf(text, sizeof(text), "%s role=%s uses=%s expires=%s%s%s",
+		 invite_id_of(&invite->hash).s, invite_roles_name(invite->roles), uses,
+		 invite->expires_us ? text_time(invite->expires_us).s : "never",
+		 invite->labels[0] ? " labels=" : "", invite->labels);
 	if (action)
 		txn_audit(d, access_records_batch(d), reply, action, text);
 	reply_ok_on_commit(access_records_batch(d), reply);
@@ -58,15 +60,22 @@ static void create_invite(struct director *d, const struct invite_request *args,
 	struct invite_record existing;
 	struct invite_record invite = {
 		.hash = args->hash,
-		.roles = args->roles,
+		.roles = (uint8_t)(args->roles & ~INVITE_HAS_LABELS),
 		.uses = args->uses,
 		.created_us = txn_stamp(d),
 		.expires_us = args->ttl_s ? d->wall_us + args->ttl_s * SECOND_US : 0,
 	};
+	uint8_t code = EXIT_USAGE;
+	const char *refusal = certified_labels_validate(args->labels);
 
+	if (!refusal && args->labels[0])
+		refusal = certified_labels_check_available(d, &code);
+	memcpy(invite.labels, args->labels, sizeof(invite.labels));
 	memcpy(invite.creator, principal_text(reply->caller.uid, reply->caller.name).s,
 	       sizeof(invite.creator));
-	if (!invite_roles_name(args->roles))
+	if (refusal)
+		reply_refuse(d, reply, code, refusal, outbox);
+	else if (!invite_roles_name(invite.roles))
 		reply_refuse(d, reply, EXIT_USAGE, "the role must be worker, scheduler or any",
 			     outbox);
 	else if (invite_record_read(access_records_view(d), invite_id_of(&args->hash), &existing))
@@ -136,6 +145,8 @@ static struct listing_cell invite_cell(struct buffer *scratch, const void *data,
 		return cell_time(invite->expires_us);
 	case INVITE_CREATOR:
 		return cell_text(scratch, invite->creator);
+	case INVITE_CERTIFIED_LABELS:
+		return cell_optional_text(scratch, invite->labels);
 	}
 	return cell_nil();
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/config/config.h"
 #include "core/proto/status_values.h"
 #include "sched/api/worker_columns.h"
 #include "sched/director/control/context.h"
@@ -86,6 +87,16 @@ static struct listing_cell counts_cell(struct buffer *scratch, const struct reso
 	return list;
 }
 
+static struct listing_cell labels_cell(struct buffer *scratch, const char *labels)
+{
+	struct listing_cell list = cell_list();
+	struct bytes label;
+
+	while (config_next_item(&labels, &label))
+		cell_list_add_text(scratch, &list, label);
+	return list;
+}
+
 /* A worker that stopped with jobs running is expected back until its lease is over. */
 static bool has_left_for_good(const struct director *d, const struct worker_entry *worker)
 {
@@ -120,6 +131,7 @@ static struct listing_cell worker_cell(struct buffer *scratch, const void *data,
 	const uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
 	const uint64_t lease_us =
 		worker->used_slots && expiry_us > d->now_us ? expiry_us - d->now_us : 0;
+	const char *certified = worker->certified_labels ? worker->certified_labels : "";
 	char name[NAME_MAX_LEN + 1], reason[WORKER_ENTRY_REASON_MAX];
 
 	switch ((enum worker_column)column) {
@@ -191,6 +203,10 @@ static struct listing_cell worker_cell(struct buffer *scratch, const void *data,
 		return cell_text(scratch, worker_note(d, worker, reason));
 	case WORKER_GOSSIP_STATE:
 		return cell_text(scratch, gossip_state(worker));
+	case WORKER_CERTIFIED_TEXT:
+		return cell_optional_text(scratch, certified);
+	case WORKER_CERTIFIED:
+		return labels_cell(scratch, certified);
 	case CANDIDATE_ANSWER:
 		return cell_text(scratch, row->answer);
 	case CANDIDATE_VERDICT:

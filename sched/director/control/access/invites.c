@@ -8,6 +8,7 @@
 #include "core/base/text.h"
 #include "sched/api/invites.h"
 #include "sched/director/control/access/access_records.h"
+#include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/context.h"
 #include "sched/job/state_key.h"
 
@@ -109,6 +110,8 @@ bool invites_redeem(struct director *d, struct invite_hash hash, struct id node,
 		reply_refuse(d, reply, EXIT_DENIED, refusal, outbox);
 		return false;
 	}
+	if (!certified_labels_grant(d, node, invite.labels, reply, outbox))
+		return false;
 	/* A retry writes the record again, because the first write may still fail. */
 	if (invite_record_has_node(&invite, node))
 		return invites_put(d, &invite, reply, outbox);

@@ -5,6 +5,7 @@
 
 #include "core/base/must.h"
 #include "core/proto/credentials.h"
+#include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/access/invites.h"
 #include "sched/director/control/context.h"
 #include "sched/job/state_key.h"
@@ -125,6 +126,7 @@ bool key_rotation_may_change(const struct director *d)
 
 static struct pending_batch *write_record(struct director *d, const struct trust_bundle *bundle)
 {
+	certified_labels_withdraw(d, bundle);
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 	struct pack p;
 

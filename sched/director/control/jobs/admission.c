@@ -8,6 +8,7 @@
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 #include "sched/api/jobs.h"
+#include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/wait_reason.h"
 #include "sched/director/control/reply.h"
@@ -58,6 +59,12 @@ void admission_fini(struct director *d)
 const char *admission_check_spec(const struct director *d, const struct job_spec *spec,
 				 uint8_t *code)
 {
+	const char *unavailable = job_spec_has_certified_constraint(spec)
+					  ? certified_labels_check_available(d, code)
+					  : NULL;
+
+	if (unavailable)
+		return unavailable;
 	*code = EXIT_USAGE;
 	if (spec->not_before_us && spec->not_before_us + START_TIME_PAST_MAX_US < d->wall_us)
 		return "the job's start time has passed";

@@ -93,6 +93,7 @@ void worker_registry_load(struct director *d)
 		d->workers.entries[i]->registered = false;
 		d->workers.entries[i]->admin = (struct worker_admin_state){0};
 		d->workers.entries[i]->absence = (struct worker_absence){0};
+		worker_table_load_certified(&d->workers, d->workers.entries[i]);
 	}
 	while (kv_next(d->map, key, &key, &value) == OK &&
 	       state_key_kind(key, &name) == STATE_WORKER)

@@ -1,0 +1,15 @@
+/* Encoding and reading the records of certified labels. */
+#include "sched/auth/certified_record.h"
+
+#include "core/base/codec.h"
+
+CODEC(certified_record, FIELD_U64(certified_us), FIELD_STR(labels));
+
+bool certified_record_read(const struct kv *map, struct id node, struct certified_record *out)
+{
+	const struct state_key key = state_key_certified(node);
+	struct bytes value;
+
+	return kv_get(map, state_key_bytes(&key), &value) == OK &&
+	       certified_record_decode(value, out) == OK;
+}

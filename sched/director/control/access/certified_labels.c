@@ -1,0 +1,102 @@
+/* Granting and withdrawing certified labels. */
+#include "sched/director/control/access/certified_labels.h"
+
+#include <stdio.h>
+
+#include "core/base/must.h"
+#include "core/proto/credentials.h"
+#include "sched/auth/certified_record.h"
+#include "sched/director/control/access/access_records.h"
+#include "sched/director/control/context.h"
+
+_Static_assert(CERTIFIED_NODES_MAX > WORKER_TABLE_MAX, "some record can always be replaced");
+
+const char *certified_labels_check_available(const struct director *d, uint8_t *code)
+{
+	*code = EXIT_USAGE;
+	if (!d->config.credentials || !trust_is_secure(&d->config.credentials->trust))
+		return "certified labels need secure mode, because with a shared key any node can "
+		       "act as an admin; `witan secure` converts the cluster";
+	*code = EXIT_NO_DIRECTOR;
+	if (!schema_upgrade_reached(d, SCHEMA_CERTIFIED))
+		return "some nodes run a version without certified labels; upgrade them, then try "
+		       "again";
+	return NULL;
+}
+
+static void make_room(struct director *d, struct outbox *outbox)
+{
+	struct state_key key = {0};
+	struct bytes name, value;
+	uint64_t oldest_us = UINT64_MAX;
+	struct id oldest = id_none;
+	uint32_t count = 0;
+
+	while (records_next(access_records_view(d), STATE_CERTIFIED, &key, &name, &value)) {
+		struct certified_record record;
+		struct id node;
+
+		count++;
+		if (certified_record_decode(value, &record) != OK ||
+		    record.certified_us >= oldest_us)
+			continue;
+		memcpy(node.b, name.data, sizeof(node.b));
+		const struct worker_entry *worker = worker_table_find(&d->workers, node);
+
+		if (!worker ||
+		    !(worker->registered || worker->attached || worker_entry_is_live(worker))) {
+			oldest_us = record.certified_us;
+			oldest = node;
+		}
+	}
+	if (count < CERTIFIED_NODES_MAX)
+		return;
+	outbox_log(outbox, LOG_LEVEL_WARN,
+		   "too many nodes have certified labels, dropping those of an absent one: id=%s",
+		   id_text(oldest).s);
+	access_records_delete(d, state_key_certified(oldest));
+}
+
+bool certified_labels_grant(struct director *d, struct id node, const char *labels,
+			    const struct reply_target *reply, struct outbox *outbox)
+{
+	struct certified_record record = {0};
+
+	if (!labels[0])
+		return true;
+	const bool exists = certified_record_read(access_records_view(d), node, &record);
+
+	if (exists && strcmp(record.labels, labels) != 0) {
+		reply_refuse(d, reply, EXIT_DENIED,
+			     "the node already has other certified labels; use an invite without "
+			     "labels, or enrol the machine as a new node",
+			     outbox);
+		return false;
+	}
+	if (!access_records_has_space(d)) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "the cluster state is full: try again in 60 s", outbox);
+		return false;
+	}
+	if (!exists) {
+		make_room(d, outbox);
+		record.certified_us = txn_stamp(d);
+		snprintf(record.labels, sizeof(record.labels), "%s", labels);
+	}
+	/* A retry writes the record again, because the first write may still fail. */
+	buffer_clear(&d->scratch.record);
+	enum err err = certified_record_encode(&record, &d->scratch.record);
+	must(err == OK);
+	access_records_put(d, state_key_certified(node), buffer_bytes(&d->scratch.record));
+	return true;
+}
+
+void certified_labels_withdraw(struct director *d, const struct trust_bundle *bundle)
+{
+	struct certified_record record;
+
+	access_records_begin(d);
+	for (uint32_t i = 0; i < bundle->revoked_count; i++)
+		if (certified_record_read(access_records_view(d), bundle->revoked[i], &record))
+			access_records_delete(d, state_key_certified(bundle->revoked[i]));
+}
