@@ -9,10 +9,13 @@
 #include "gossip/internal.h"
 #include "net/node/internal.h"
 #include "net/transport/link.h"
+#include "sched/api/invites.h"
 #include "sched/api/jobs.h"
 #include "sched/api/keys.h"
 #include "sched/api/workers.h"
+#include "sched/auth/certified_record.h"
 #include "sched/auth/principal.h"
+#include "sched/director/control/context.h"
 #include "sched/proto/output_protocol.h"
 #include "sched/store/store.h"
 #include "test/sim/secure.h"
@@ -423,6 +426,24 @@ static bool enable_itself(struct trial *t, bool permitted)
 	return administer(t, actor(t, permitted), t->director, WORKER_ACTION_ENABLE, t->worker);
 }
 
+/* The worker knows the hash of a labelled invite, but not its secret. */
+static bool certify_own_label(struct trial *t, bool permitted)
+{
+	const struct invite_request invite = {
+		.roles = ROLE_WORKER, .node = t->worker->identity.id, .labels = "tier=payments"};
+	struct certified_record record;
+
+	require(invite_request_encode(&invite, &t->body));
+	const int created = trial_call(t, t->standby, t->director, PURPOSE_RPC,
+				       as_root(RPC_INVITE_CREATE, NULL));
+
+	must(created == EXIT_OK);
+	require(invite_request_encode(&invite, &t->body));
+	(void)trial_call(t, actor(t, permitted), t->director, PURPOSE_RPC,
+			 as_root(RPC_INVITE_REDEEM, NULL));
+	return certified_record_read(t->director->node->director->map, invite.node, &record);
+}
+
 static bool decrypt_store_as_witness(struct trial *t, bool permitted)
 {
 	bool has_witness = false, has_key = false;
@@ -660,6 +681,7 @@ static const struct rule {
 	{RULE(drain_another_node)},
 	{RULE(drain_the_relay)},
 	{RULE(enable_itself)},
+	{RULE(certify_own_label)},
 	{RULE(decrypt_store_as_witness), .shared_key_control = true},
 	{RULE(list_jobs_on_worker_socket)},
 	{RULE(cancel_another_users_job)},
