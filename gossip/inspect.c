@@ -17,6 +17,19 @@ uint64_t swim_version(const struct swim *s)
 	return s->log.version;
 }
 
+uint64_t swim_revision(const struct swim *s)
+{
+	return s->members.revision;
+}
+
+bool swim_is_incomplete(const struct swim *s)
+{
+	for (uint32_t i = 0; i < SYNCS_MAX; i++)
+		if (s->syncs[i].request_id != 0 && s->syncs[i].finished_us == 0)
+			return true;
+	return s->pending.count > 0 || (s->members.live.count == 0 && s->saved.peer_count > 0);
+}
+
 uint64_t swim_printed_version(const struct swim *s)
 {
 	return s->log.printed_version;

@@ -200,6 +200,7 @@ uint32_t member_table_add(struct member_table *table, struct cached_node_info *i
 	if (table->by_id.count >= MEMBERS_MAX)
 		return SLOT_NONE;
 	uint32_t slot = alloc_slot(table);
+	table->revision++;
 	table->entries[slot] = (struct member){
 		.boot = info->boot,
 		.incarnation = incarnation,
@@ -223,6 +224,7 @@ void member_table_set_state(struct member_table *table, uint32_t slot, enum memb
 
 	must(boot > member->boot ||
 	     (boot == member->boot && incarnation >= member->incarnation)); /* invariant 2 */
+	table->revision++;
 	remove_from_totals(table, member);
 	if (member->state != state || boot != member->boot) {
 		free_state_data(member);
@@ -249,6 +251,7 @@ void member_table_set_info(struct member_table *table, struct node_info_cache *c
 	struct member *member = member_table_at(table, slot);
 
 	must(id_equal(member->info->id, info->id));
+	table->revision++;
 	remove_from_totals(table, member);
 	node_info_cache_release(cache, member->info);
 	member->info = info;
@@ -263,6 +266,7 @@ void member_table_reap(struct member_table *table, struct node_info_cache *cache
 	must(member->list_index != SLOT_NONE);
 	member_table_raise_floor(table, member->info->id, member->boot,
 				 member->state == MEMBER_LEFT ? UINT64_MAX : member->incarnation);
+	table->revision++;
 	unlink_tombstone(table, slot);
 	member_index_remove(&table->by_id, table->entries, slot);
 	free_state_data(member);

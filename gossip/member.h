@@ -83,7 +83,8 @@ struct member_table {
 	struct slot_list tombstones; /* dead and left */
 	uint32_t probe_cursor;       /* position of the next probe target in `live` */
 	uint32_t suspect_count;
-	uint64_t digest; /* sum of the hashes of all live members, including this node */
+	uint64_t digest;   /* sum of the hashes of all live members, including this node */
+	uint64_t revision; /* increases with every change of an entry */
 	struct member_index by_id;
 	struct member_floor *floors; /* ring of at most REAPED_MEMBERS_MAX */
 	uint32_t floor_cursor, floor_capacity;

@@ -115,6 +115,11 @@ void swim_set_log_members_max(struct swim *s, uint32_t members_max);
 /* Number of live (alive or suspect) members, including this node. */
 uint32_t swim_size(const struct swim *s);
 uint64_t swim_version(const struct swim *s);
+/* Increases whenever a member or tombstone is added, changed or reaped. It restarts with each boot. */
+uint64_t swim_revision(const struct swim *s);
+/* True while more members are expected: none of the saved peers has answered, or a sync or the
+ * verification of its members is in progress. */
+bool swim_is_incomplete(const struct swim *s);
 /* The highest version that this boot has logged or an earlier one may have. Never decreases. */
 uint64_t swim_printed_version(const struct swim *s);
 /* Count live members, including this node, that have all of `roles` and none of

@@ -62,6 +62,8 @@ struct rpc_method_info {
 	X(RPC_STATUS, 1, ROUTE_LOCAL, ACCESS_VIEWER, .peer = PEER_GUEST, .repeatable = true)       \
 	/* members_request -> listing */                                                           \
 	X(RPC_MEMBERS, 2, ROUTE_LOCAL, ACCESS_VIEWER, .peer = PEER_GUEST, .repeatable = true)      \
+	/* membership_status -> membership_status, once it differs; on the local socket only */    \
+	X(RPC_MEMBERS_WAIT, 17, ROUTE_LOCAL, ACCESS_VIEWER, .cost = COST_LONG_POLL)                \
 	/* -> nothing; logs both views */                                                          \
 	X(RPC_MEMBERS_LOG, 3, ROUTE_LOCAL, ACCESS_NONE)                                            \
 	/* -> text */                                                                              \

@@ -9,6 +9,7 @@
 #include "net/node/director_relay.h"
 #include "net/node/enrolment.h"
 #include "net/node/event_history.h"
+#include "net/node/member_wait.h"
 #include "net/node/node.h"
 #include "net/node/user_events.h"
 #include "net/rpc/router.h"
@@ -158,6 +159,7 @@ struct node {
 	struct node_info_cache *info_cache; /* shared by both views */
 	bool owns_info_cache;
 	struct event_history history;
+	struct member_waiters member_waiters;
 	struct user_events user_events;
 	struct metrics *metrics; /* the caller's, or `own_metrics` */
 	struct metrics own_metrics;

@@ -323,6 +323,9 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 	case RPC_MEMBERS:
 		handle_members(n, event, request, outbox);
 		break;
+	case RPC_MEMBERS_WAIT:
+		member_wait_handle_request(n, event, request, outbox);
+		break;
 	case RPC_MEMBERS_LOG:
 		handle_as_signal(n, event, SIGNAL_LOG_MEMBERS, outbox);
 		break;

@@ -203,6 +203,7 @@ static void route_link(struct node *n, const struct event *event)
 		step_component(n, COMPONENT_RPC, event);
 		break;
 	case PURPOSE_LOCAL:
+		member_wait_handle_link(n, event);
 		step_component(n, COMPONENT_USER_EVENTS, event);
 		/* fallthrough */
 	case PURPOSE_BULK:
@@ -553,6 +554,9 @@ void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox 
 		node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 		drain_queues(n);
 		routing_turn(n);
+		member_wait_turn(n, n->effects);
+		node_dispatch_effects(n, COMPONENT_RPC);
+		drain_queues(n);
 	}
 	n->outbox = NULL;
 }

@@ -441,6 +441,7 @@ void node_close(struct node *n)
 	credential_manager_fini(n);
 	router_close(n->router);
 	udp_checks_fini(&n->udp_checks);
+	member_waiters_fini(&n->member_waiters);
 	event_history_fini(&n->history);
 	user_events_fini(&n->user_events);
 	outbox_close(n->effects);
