@@ -1,0 +1,206 @@
+/* `witan watch`: run a command whenever the members change. */
+#include <errno.h>
+
+#include "cli/base/clock.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
+#include "cli/cmd/member_options.h"
+#include "cli/watcher/handler.h"
+#include "cli/watcher/json_input.h"
+#include "cli/watcher/member_feed.h"
+#include "cli/watcher/serf_events.h"
+#include "cli/watcher/wakeup.h"
+#include "core/base/backoff.h"
+
+#define DEFAULT_TIMEOUT_MS 60000
+#define DEFAULT_SETTLE_MS  30000
+#define RETRY_MIN_MS       1000u
+#define RETRY_MAX_MS       30000u
+
+/* All zero unless the last run failed. */
+struct run_retry {
+	uint32_t delay_ms;
+	int64_t due_ms;
+};
+
+struct watch {
+	struct member_feed feed;
+	struct handler handler;
+	bool has_started; /* the command has been started at least once */
+	int code;         /* the watch ends once this is not EXIT_OK */
+
+	struct json_input json;
+	struct run_retry json_retry;
+
+	struct member_list serf_told;
+	/* Serf ignores exit codes, so a handler may always fail for one event. That must not hold
+	 * back the others. */
+	struct run_retry serf_retries[SERF_EVENT_COUNT];
+};
+
+/* `input` is NULL if it could not be opened. Returns whether the run succeeded. */
+static bool run_handler(struct watch *w, FILE *input, struct run_retry *retry)
+{
+	const enum handler_result result = input ? handler_run(&w->handler, input) : HANDLER_FAILED;
+
+	if (result == HANDLER_NOT_EXECUTABLE && !w->has_started) {
+		w->code = fail(EXIT_USAGE, "`%s` %s", w->handler.argv[0], w->handler.error);
+		return false;
+	}
+	w->has_started = true;
+	if (result == HANDLER_SUCCEEDED) {
+		if (retry->delay_ms != 0)
+			wakeup_log("`%s` succeeded", w->handler.argv[0]);
+		*retry = (struct run_retry){0};
+		return true;
+	}
+	retry->delay_ms = backoff_next(retry->delay_ms, RETRY_MIN_MS, RETRY_MAX_MS);
+	retry->due_ms = monotonic_ms() + retry->delay_ms;
+	if (!wakeup_stop_requested)
+		wakeup_log("`%s` %s; retrying in %u s", w->handler.argv[0], w->handler.error,
+			   retry->delay_ms / 1000);
+	return false;
+}
+
+/* These run the handler if that is due, and return when to call them again without a change. */
+
+/* A failed run may have applied a change in part, so it is repeated even if that was undone. */
+static int64_t deliver_json(struct watch *w)
+{
+	const struct member_snapshot *now = &w->feed.snapshot;
+	struct run_retry *retry = &w->json_retry;
+
+	if (monotonic_ms() < retry->due_ms)
+		return retry->due_ms;
+	if (retry->delay_ms == 0 && !json_input_has_changes(&w->json, now))
+		return NO_DEADLINE;
+	FILE *input = handler_open_input(&w->handler);
+
+	if (input)
+		json_input_write(&w->json, now, input);
+	if (!run_handler(w, input, retry))
+		return retry->due_ms;
+	json_input_delivered(&w->json, now);
+	return NO_DEADLINE;
+}
+
+static int64_t deliver_serf_event(struct watch *w, enum serf_event event)
+{
+	const struct member_list *now = &w->feed.snapshot.members;
+	struct run_retry *retry = &w->serf_retries[event];
+
+	if (!serf_events_is_due(&w->serf_told, now, event)) {
+		*retry = (struct run_retry){0};
+		return NO_DEADLINE;
+	}
+	if (monotonic_ms() < retry->due_ms)
+		return retry->due_ms;
+	FILE *input = handler_open_input(&w->handler);
+
+	if (input)
+		serf_events_write(&w->serf_told, now, event, input);
+	serf_events_set_environment(member_list_find(now, w->feed.snapshot.self), event);
+	const bool succeeded = run_handler(w, input, retry);
+
+	serf_events_record(&w->serf_told, now, event, succeeded);
+	return succeeded ? NO_DEADLINE : retry->due_ms;
+}
+
+/* An event can make only later ones due, so one pass is enough. */
+static int64_t deliver_serf(struct watch *w)
+{
+	int64_t earliest_ms = NO_DEADLINE;
+
+	for (enum serf_event event = SERF_NONE + 1;
+	     event < SERF_EVENT_COUNT && w->code == EXIT_OK && !wakeup_stop_requested; event++) {
+		const int64_t due_ms = deliver_serf_event(w, event);
+
+		earliest_ms = due_ms < earliest_ms ? due_ms : earliest_ms;
+	}
+	return earliest_ms;
+}
+
+static int follow_members(struct watch *w, int64_t (*deliver)(struct watch *w))
+{
+	int64_t deadline_ms = NO_DEADLINE;
+
+	if (!wakeup_init())
+		return fail(EXIT_ERROR, "cannot set up signal handling: %s", strerror(errno));
+	while (w->code == EXIT_OK) {
+		w->code = member_feed_next(&w->feed, deadline_ms);
+		if (w->code == EXIT_OK && w->feed.has_snapshot)
+			deadline_ms = deliver(w);
+	}
+	member_feed_fini(&w->feed);
+	json_input_fini(&w->json);
+	member_list_fini(&w->serf_told);
+	return w->code == EXIT_INTERRUPTED ? EXIT_OK : w->code;
+}
+
+static int parse_duration(const struct command_line *line, const char *option, int64_t *out_ms)
+{
+	const char *text = option_value(line, option);
+	uint64_t us;
+
+	if (!text)
+		return EXIT_OK;
+	if (text_to_duration(text, &us) != OK)
+		return fail(EXIT_USAGE, "%s needs a duration such as 30s or 5m, not `%s`", option,
+			    text);
+	*out_ms = (int64_t)(us / 1000 + (us % 1000 != 0));
+	return EXIT_OK;
+}
+
+static int run_watch(struct command_context *ctx)
+{
+	const struct command_line *line = ctx->line;
+	const bool is_serf = option_is_set(line, "--serf");
+	struct member_filter filter = {0};
+	struct watch w = {.feed = {.client = ctx->client,
+				   .config = ctx->config,
+				   .filter = &filter,
+				   .settle_ms = DEFAULT_SETTLE_MS},
+			  .handler = {.argv = line->job_argv, .timeout_ms = DEFAULT_TIMEOUT_MS},
+			  .json.with_director = option_is_set(line, "--director")};
+
+	if (line->job_argc == 0)
+		return fail(EXIT_USAGE, "missing command; use `witan watch -- COMMAND`");
+	if (is_serf && (w.json.with_director || option_is_set(line, "--state")))
+		return fail(EXIT_USAGE, "--serf cannot be combined with --director or --state");
+	int code = member_options_parse(line, &filter);
+
+	if (code == EXIT_OK)
+		code = parse_duration(line, "--timeout", &w.handler.timeout_ms);
+	if (code == EXIT_OK)
+		code = parse_duration(line, "--settle", &w.feed.settle_ms);
+	return code == EXIT_OK ? follow_members(&w, is_serf ? deliver_serf : deliver_json) : code;
+}
+
+static const struct command_option options[] = {
+	{.name = "--director", .help = "Also report the director, and run when it changes"},
+	{.name = "--serf", .help = "Give the command Serf's variables and input instead of JSON"},
+	{.name = "--timeout",
+	 .value = "DURATION",
+	 .help = "End a run that takes longer; 0 for never (default: 60s)"},
+	{.name = "--settle",
+	 .value = "DURATION",
+	 .help = "How long a starting agent may take to find the members (default: 30s)"},
+	{0},
+};
+
+const struct command watch_command = {
+	.name = "watch",
+	.summary = "Run a command whenever the members change",
+	.description =
+		"Runs the command at the start and after each change of the matching members, with "
+		"the list and the changes as JSON on standard input. Runs never overlap, and a "
+		"failed run is retried. It works without a director.\n"
+		"Without --state, the members that are alive match. A suspect counts as alive "
+		"unless --state names `suspect`.",
+	.options = {member_filter_options, options},
+	.examples = {"witan watch -- cat", "witan watch --on app=web -- ./update-backends",
+		     "witan watch --serf -- ./serf-handler.sh"},
+	.takes_job_command = true,
+	.scope = SCOPE_LOCAL,
+	.run = run_watch,
+};

@@ -1,0 +1,107 @@
+/* The process of a watcher's command. */
+#include "cli/watcher/handler.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cli/base/clock.h"
+#include "cli/watcher/wakeup.h"
+#include "core/base/text.h"
+#include "core/os/fd.h"
+#include "core/os/process.h"
+
+#define KILL_DELAY_MS 2000 /* from SIGTERM to SIGKILL */
+
+static void set_input_error(struct handler *handler)
+{
+	snprintf(handler->error, sizeof(handler->error), "cannot be given its input: %s",
+		 strerror(errno));
+}
+
+FILE *handler_open_input(struct handler *handler)
+{
+	const int fd = memfd_create("members", MFD_CLOEXEC);
+	FILE *input = fd >= 0 ? fdopen(fd, "w+") : NULL;
+
+	if (!input)
+		set_input_error(handler);
+	if (!input && fd >= 0)
+		fd_close(fd);
+	return input;
+}
+
+/* The child is not reaped, so that the id of its group cannot be reused yet. */
+static bool has_exited(pid_t pid)
+{
+	siginfo_t info = {0};
+
+	return waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0 ||
+	       info.si_pid != 0;
+}
+
+static void terminate_group(pid_t pid)
+{
+	const int64_t deadline_ms = monotonic_ms() + KILL_DELAY_MS;
+
+	kill(-pid, SIGTERM);
+	while (!has_exited(pid) && monotonic_ms() < deadline_ms)
+		wakeup_wait(-1, deadline_ms);
+	kill(-pid, SIGKILL);
+	process_kill(pid); /* it may have left the group */
+}
+
+static enum handler_result await_exit(struct handler *handler, pid_t pid)
+{
+	const int64_t deadline_ms =
+		handler->timeout_ms ? monotonic_ms() + handler->timeout_ms : NO_DEADLINE;
+
+	while (!has_exited(pid)) {
+		if (wakeup_stop_requested || monotonic_ms() >= deadline_ms) {
+			terminate_group(pid);
+			snprintf(handler->error, sizeof(handler->error), "timed out after %s",
+				 text_duration((uint64_t)handler->timeout_ms * 1000).s);
+			return HANDLER_FAILED;
+		}
+		wakeup_wait(-1, deadline_ms);
+	}
+	const int status = process_wait(pid);
+
+	if (WIFSIGNALED(status))
+		snprintf(handler->error, sizeof(handler->error), "was killed by signal %d",
+			 WTERMSIG(status));
+	else
+		snprintf(handler->error, sizeof(handler->error), "exited with code %d",
+			 WEXITSTATUS(status));
+	return status == 0 ? HANDLER_SUCCEEDED : HANDLER_FAILED;
+}
+
+enum handler_result handler_run(struct handler *handler, FILE *input)
+{
+	const struct process_options options = {.argv = handler->argv,
+						.fds = {{fileno(input), STDIN_FILENO}},
+						.fd_count = 1,
+						.search_path = true,
+						.own_process_group = true};
+	pid_t pid;
+
+	if (fflush(input) != 0 || ferror(input) || fseek(input, 0, SEEK_SET) != 0) {
+		set_input_error(handler);
+		(void)fclose(input);
+		return HANDLER_FAILED;
+	}
+	const int errnum = process_spawn(&options, &pid);
+	enum handler_result result = HANDLER_FAILED;
+
+	if (errnum == 0)
+		result = await_exit(handler, pid);
+	else
+		snprintf(handler->error, sizeof(handler->error), "cannot be started: %s%s",
+			 strerror(errnum), errnum == ENOEXEC ? "; a script needs a #! line" : "");
+	if (errnum == ENOENT || errnum == EACCES || errnum == ENOEXEC)
+		result = HANDLER_NOT_EXECUTABLE;
+	(void)fclose(input);
+	return result;
+}

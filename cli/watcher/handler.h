@@ -1,0 +1,27 @@
+/* Runs a watcher's command once, in a process group of its own and with a timeout. */
+#ifndef CLI_WATCHER_HANDLER_H
+#define CLI_WATCHER_HANDLER_H
+
+#include <stdint.h>
+#include <stdio.h>
+
+struct handler {
+	char *const *argv;
+	int64_t timeout_ms; /* 0 for none */
+	char error[256];    /* why the last run did not succeed */
+};
+
+enum handler_result {
+	HANDLER_SUCCEEDED,
+	HANDLER_FAILED,
+	HANDLER_NOT_EXECUTABLE,
+};
+
+/* Open a file in memory for the input, so that nothing depends on the command reading it or on disk
+ * space. Returns NULL, with `error` set, on failure. */
+FILE *handler_open_input(struct handler *handler);
+/* Run the command and close `input`. At the timeout, or when the watcher is to stop, its process
+ * group is terminated. After a normal exit the group is left alone: it may have started a daemon. */
+enum handler_result handler_run(struct handler *handler, FILE *input);
+
+#endif

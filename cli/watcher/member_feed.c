@@ -1,0 +1,165 @@
+/* Long polls and listings of the members. */
+#include "cli/watcher/member_feed.h"
+
+#include <stdio.h>
+
+#include "cli/base/clock.h"
+#include "cli/base/fail.h"
+#include "cli/client/arguments.h"
+#include "cli/client/pages.h"
+#include "cli/watcher/wakeup.h"
+#include "core/proto/node_rpc.h"
+
+#define RECONNECT_INTERVAL_MS 250
+#define RESPONSE_TIMEOUT_MS   10000
+
+void member_feed_fini(struct member_feed *feed)
+{
+	member_list_fini(&feed->snapshot.members);
+}
+
+static void sleep_until(int64_t deadline_ms)
+{
+	while (!wakeup_stop_requested && monotonic_ms() < deadline_ms)
+		wakeup_wait(-1, deadline_ms);
+}
+
+/* Return on a change, at the deadline, or when the connection is lost. */
+static void await_change(const struct member_feed *feed, int64_t deadline_ms)
+{
+	struct client *c = feed->client;
+	const uint64_t sent_id = client_send(c, RPC_MEMBERS_WAIT, id_none,
+					     ARGUMENTS(membership_status_encode, &feed->status));
+	struct rpc_response response;
+	uint64_t request_id;
+
+	while (sent_id && !wakeup_stop_requested && monotonic_ms() < deadline_ms) {
+		if (client_receive(c, 0, &request_id, &response)) {
+			if (request_id == sent_id)
+				return;
+		} else if (c->fd < 0) {
+			return;
+		} else {
+			wakeup_wait(c->fd, deadline_ms);
+		}
+	}
+}
+
+static int set_error(struct client *c, int code, const char *message)
+{
+	snprintf(c->error, sizeof(c->error), "%s", message);
+	return code;
+}
+
+static int read_status(struct client *c, struct membership_status *status)
+{
+	struct bytes body;
+	const int code =
+		client_call(c, RPC_MEMBERS_WAIT, id_none,
+			    ARGUMENTS(membership_status_encode, &(struct membership_status){0}),
+			    RESPONSE_TIMEOUT_MS, &body);
+
+	if (code == EXIT_USAGE)
+		return set_error(c, EXIT_ERROR,
+				 "the agent runs an older version that cannot be watched; upgrade "
+				 "and restart it");
+	if (code == EXIT_OK && membership_status_decode(body, status) != OK)
+		return set_error(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
+	return code;
+}
+
+/* Paging reconnects by itself, so check that one agent sent the status and all pages. */
+static int read_listing(struct client *c, struct membership_status *status, struct table *listing)
+{
+	struct membership_status after;
+	struct bytes body;
+	int code = read_status(c, status);
+	struct pages pages = {.method = RPC_MEMBERS,
+			      .arguments = ARGUMENTS(members_request_encode,
+						     &(struct members_request){.view = VIEW_ALL})};
+
+	if (code == EXIT_OK)
+		code = pages_read_all(&pages, c, &body);
+	if (code == EXIT_OK)
+		code = read_status(c, &after);
+	if (code != EXIT_OK)
+		return code;
+	if (after.boot != status->boot || !id_equal(after.node, status->node))
+		return set_error(c, EXIT_UNAVAILABLE, "the agent restarted");
+	return table_decode(body, listing) == OK ? EXIT_OK
+						 : set_error(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
+}
+
+static void update_snapshot(struct member_feed *feed, const struct table *listing)
+{
+	const int64_t unsettled_ms = feed->settle_ms - (int64_t)feed->status.uptime_ms;
+	struct member_snapshot next = {.self = feed->status.node,
+				       .director = feed->status.director};
+
+	feed->settled_ms = unsettled_ms > 0 ? monotonic_ms() + unsettled_ms : NO_DEADLINE;
+	if (unsettled_ms > 0 && feed->status.incomplete && !feed->has_snapshot)
+		return;
+	member_list_read(&next.members, listing, feed->filter);
+	if (unsettled_ms > 0) {
+		member_list_keep_missing(&next.members, &feed->snapshot.members);
+		if (id_is_none(next.director))
+			next.director = feed->snapshot.director;
+	}
+	member_feed_fini(feed);
+	feed->snapshot = next;
+	feed->has_snapshot = true;
+}
+
+static int refresh(struct member_feed *feed)
+{
+	struct client *c = feed->client;
+	struct table listing;
+	int code = EXIT_OK;
+
+	sleep_until(feed->next_listing_ms);
+	const int64_t started_ms = monotonic_ms();
+
+	if (c->fd < 0) {
+		client_close(c);
+		code = client_open(c, feed->config);
+		c->interrupted = &wakeup_stop_requested;
+	}
+	if (code == EXIT_OK)
+		code = read_listing(c, &feed->status, &listing);
+	if (code != EXIT_OK) {
+		feed->next_listing_ms = monotonic_ms() + RECONNECT_INTERVAL_MS;
+		return code;
+	}
+	/* While a large cluster keeps changing, leave the agent at least half of its time. */
+	feed->next_listing_ms = 2 * monotonic_ms() - started_ms;
+	update_snapshot(feed, &listing);
+	table_fini(&listing);
+	return EXIT_OK;
+}
+
+int member_feed_next(struct member_feed *feed, int64_t deadline_ms)
+{
+	if (feed->client->fd >= 0)
+		await_change(feed, deadline_ms < feed->settled_ms ? deadline_ms : feed->settled_ms);
+	for (;;) {
+		const int code = wakeup_stop_requested ? EXIT_INTERRUPTED : refresh(feed);
+
+		if (wakeup_stop_requested)
+			return EXIT_INTERRUPTED;
+		if (code == EXIT_OK)
+			break;
+		/* A starting agent creates its socket before it sets the permissions. */
+		if (!client_is_retryable(code) && !(code == EXIT_DENIED && feed->was_connected))
+			return fail(code, "%s", feed->client->error);
+		if (!feed->outage_reported)
+			wakeup_log("waiting for the agent: %s", feed->client->error);
+		feed->outage_reported = true;
+	}
+	if (feed->outage_reported)
+		wakeup_log("connected to the agent");
+	if (!feed->was_connected && !feed->has_snapshot)
+		wakeup_log("waiting for the agent to join its cluster");
+	feed->was_connected = true;
+	feed->outage_reported = false;
+	return EXIT_OK;
+}

@@ -1,0 +1,35 @@
+/* Follows the members of the local node, across restarts of its agent.
+ *
+ * Every change is read as a whole listing, so no event can be missed. An agent that has just
+ * started knows only part of the cluster. Until it has run for `settle_ms`, the feed keeps the
+ * members and the director that it has not heard of yet. If the feed has none to keep, it waits
+ * until the agent has joined. */
+#ifndef CLI_WATCHER_MEMBER_FEED_H
+#define CLI_WATCHER_MEMBER_FEED_H
+
+#include "cli/client/local.h"
+#include "cli/watcher/member_list.h"
+#include "core/proto/membership_status.h"
+
+/* The caller sets the first group of fields and leaves the rest zero. */
+struct member_feed {
+	struct client *client;
+	const struct config *config;
+	const struct member_filter *filter;
+	int64_t settle_ms;
+
+	struct member_snapshot snapshot;
+	bool has_snapshot;
+	struct membership_status status; /* from just before the last listing */
+	int64_t next_listing_ms;         /* the earliest time for another */
+	int64_t settled_ms;              /* when to list again even without a change */
+	bool was_connected, outage_reported;
+};
+
+void member_feed_fini(struct member_feed *feed);
+/* Wait for a change or until the deadline, and update the snapshot. Waits out the absence of the
+ * agent. Returns EXIT_OK, EXIT_INTERRUPTED if the watcher is to stop, or prints an error and
+ * returns its exit code. */
+int member_feed_next(struct member_feed *feed, int64_t deadline_ms);
+
+#endif

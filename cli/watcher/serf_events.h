@@ -1,0 +1,35 @@
+/* Serf's member events, derived from the difference between the members and what a handler has been
+ * told. As in Serf, a member is identified by its name. */
+#ifndef CLI_WATCHER_SERF_EVENTS_H
+#define CLI_WATCHER_SERF_EVENTS_H
+
+#include <stdio.h>
+
+#include "cli/watcher/member_list.h"
+
+/* In the order of delivery. */
+enum serf_event {
+	SERF_NONE,
+	SERF_FAILED,
+	SERF_LEAVE,
+	SERF_REAP,
+	SERF_JOIN,
+	SERF_UPDATE,
+	SERF_EVENT_COUNT,
+};
+
+/* `told` starts empty, and only serf_events_record() changes it. */
+
+bool serf_events_is_due(const struct member_list *told, const struct member_list *now,
+			enum serf_event event);
+/* Write a line for each member to which the event applies. */
+void serf_events_write(const struct member_list *told, const struct member_list *now,
+		       enum serf_event event, FILE *out);
+/* Record a run for the event. If it failed, it may still have had an effect. The event then stays
+ * due for each of its members until another one replaces it. */
+void serf_events_record(struct member_list *told, const struct member_list *now,
+			enum serf_event event, bool succeeded);
+/* Replace the SERF_ variables of this process. `self` may be NULL. */
+void serf_events_set_environment(const struct watched_member *self, enum serf_event event);
+
+#endif
