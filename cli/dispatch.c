@@ -136,8 +136,8 @@ static const struct command *const admin_commands[] = {
 static const struct command *const access_commands[] = {
 	&login_command,       &logout_command, &whoami_command, &user_command, &token_command,
 	&certificate_command, &secure_command, &keys_command,   NULL};
-static const struct command *const other_commands[] = {&event_command, &query_command,
-						       &version_command, &help_command, NULL};
+static const struct command *const other_commands[] = {
+	&watch_command, &event_command, &query_command, &version_command, &help_command, NULL};
 
 const struct command_topic command_topics[] = {
 	{.title = "Setup commands", .commands = setup_commands},

@@ -16,6 +16,7 @@ extern const struct command doctor_command;
 extern const struct command drill_command;
 extern const struct command event_command;
 extern const struct command events_command;
+extern const struct command watch_command;
 extern const struct command exec_command;
 extern const struct command get_command;
 extern const struct command group_command;

@@ -28,9 +28,9 @@ int process_spawn(const struct process_options *options, pid_t *pid)
 	posix_spawnattr_setflags(&attributes,
 				 (short)((options->own_process_group ? POSIX_SPAWN_SETPGROUP : 0) |
 					 (options->block_sigint ? POSIX_SPAWN_SETSIGMASK : 0)));
-	const int errnum = posix_spawn(pid, options->program ? options->program : options->argv[0],
-				       &actions, &attributes, options->argv,
-				       options->environment ? options->environment : environ);
+	const int errnum = (options->search_path ? posix_spawnp : posix_spawn)(
+		pid, options->program ? options->program : options->argv[0], &actions, &attributes,
+		options->argv, options->environment ? options->environment : environ);
 
 	posix_spawnattr_destroy(&attributes);
 	posix_spawn_file_actions_destroy(&actions);

@@ -19,6 +19,7 @@ struct process_options {
 		int from, to;
 	} fds[PROCESS_FDS_MAX];
 	uint32_t fd_count;
+	bool search_path; /* for a program without a slash */
 	bool own_process_group;
 	bool block_sigint;
 };
