@@ -1,13 +1,15 @@
 /* Configuration reload. New values are pushed to the cores, which never poll the config.
  *
  * Zone and labels are part of the node info, so a change must be signed and gossiped to every
- * member. That happens at most once every ten seconds, however often the config is reloaded. */
+ * member. That happens at most once every ten seconds, however often the config is reloaded.
+ * Only `witan label` (live_labels.h) is not delayed. */
 #include "net/node/reload.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/config/label_overrides.h"
 #include "core/machine/log_event.h"
 #include "discovery/configure.h"
 #include "gossip/swim.h"
@@ -29,8 +31,26 @@ uint32_t node_slots(const struct node *n)
 
 static bool info_matches_config(const struct node *n)
 {
+	char labels[LABELS_MAX_LEN + 1];
+
 	return strcmp(n->info.zone, n->config->zone) == 0 &&
-	       strcmp(n->info.labels, n->config->labels) == 0;
+	       label_overrides_merge(n->labels.overrides, n->config->labels, labels) == OK &&
+	       strcmp(n->info.labels, labels) == 0;
+}
+
+static void warn_of_overridden_labels(const struct node *n, struct outbox *outbox)
+{
+	struct bytes item;
+
+	for (const char *cursor = n->config->labels; config_next_item(&cursor, &item);) {
+		const struct bytes override = label_find(n->labels.overrides, item);
+
+		if (override.len > 0 && !bytes_equal(override, item))
+			outbox_log(outbox, LOG_LEVEL_WARN,
+				   "a configured label is overridden until `witan label reset`: "
+				   "label=\"%.*s\"",
+				   (int)item.len, (const char *)item.data);
+	}
 }
 
 static void update_capacity(struct node *n, struct outbox *outbox)
@@ -55,6 +75,7 @@ void reload_apply(struct node *n, struct outbox *outbox)
 {
 	struct discovery_config lists = discovery_reloadable_config(n->config);
 
+	warn_of_overridden_labels(n, outbox);
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 	for (enum view view = 0; view < VIEW_COUNT; view++)
 		if (n->views[view])
@@ -80,9 +101,10 @@ static enum err update_node_info(struct node *n)
 
 	info.revision++;
 	snprintf(info.zone, sizeof(info.zone), "%s", n->config->zone);
-	snprintf(info.labels, sizeof(info.labels), "%s", n->config->labels);
-	enum err err =
-		node_info_sign(&info, n->identity->secret_key, bytes_str(n->keyring->cluster));
+	enum err err = label_overrides_merge(n->labels.overrides, n->config->labels, info.labels);
+	if (err == OK)
+		err = node_info_sign(&info, n->identity->secret_key,
+				     bytes_str(n->keyring->cluster));
 	if (err == OK)
 		n->info = info;
 	return err;
@@ -99,18 +121,18 @@ static void publish_node_info(struct node *n, struct outbox *outbox)
 	node_notify_self_member(n);
 }
 
-void reload_turn(struct node *n, struct outbox *outbox)
+enum err reload_update_node_info(struct node *n, struct outbox *outbox)
 {
-	if (n->now_us < n->lifecycle.next_info_update_us || n->lifecycle.state != LIFECYCLE_RUNNING)
-		return;
 	n->lifecycle.next_info_update_us = UINT64_MAX;
-	n->lifecycle.info_signed_us = n->now_us;
+	if (info_matches_config(n) || n->lifecycle.state >= LIFECYCLE_LEAVING)
+		return OK;
 	enum err err = update_node_info(n);
 	if (err != OK) {
 		outbox_log(outbox, LOG_LEVEL_ERROR,
 			   "cannot update zone and labels, keeping the previous values: %s",
-			   err_text(err));
-		return;
+			   err == ERR_TOO_BIG ? "with those from `witan label`, they exceed 4 KiB"
+					      : err_text(err));
+		return err;
 	}
 	outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_LABELS, log_subject_of(&n->info),
 			 "node info updated: zone=\"%s\" labels=\"%s\"", n->info.zone,
@@ -118,6 +140,15 @@ void reload_turn(struct node *n, struct outbox *outbox)
 	const struct event event = node_make_event(n, EVENT_WAKE);
 	event_history_add_update(&n->history, &event, &n->info);
 	publish_node_info(n, outbox);
+	return OK;
+}
+
+void reload_turn(struct node *n, struct outbox *outbox)
+{
+	if (n->now_us < n->lifecycle.next_info_update_us || n->lifecycle.state != LIFECYCLE_RUNNING)
+		return;
+	n->lifecycle.info_signed_us = n->now_us;
+	(void)reload_update_node_info(n, outbox);
 }
 
 static void publish_certificate(struct node *n, struct outbox *outbox)

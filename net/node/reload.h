@@ -8,6 +8,8 @@
 void reload_apply(struct node *n, struct outbox *outbox);
 /* Sign and gossip changed zone and labels once the rate limit allows. */
 void reload_turn(struct node *n, struct outbox *outbox);
+/* The same without the rate limit. A failure is logged, and keeps the previous values. */
+enum err reload_update_node_info(struct node *n, struct outbox *outbox);
 /* Apply new credentials to the links and views, and clear `trust_changed`. Must not be called from
  * inside links_step(). */
 void reload_trust(struct node *n, struct outbox *outbox);
