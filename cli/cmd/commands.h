@@ -27,6 +27,7 @@ extern const struct command jobs_command;
 extern const struct command join_command;
 extern const struct command keeper_command;
 extern const struct command keys_command;
+extern const struct command label_command;
 extern const struct command login_command;
 extern const struct command logout_command;
 extern const struct command logs_command;

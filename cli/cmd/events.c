@@ -88,7 +88,8 @@ const struct command events_command = {
 	.name = "events",
 	.summary = "Show recent cluster events seen by the local node",
 	.description = "Lists, with their times, members that joined, left, failed or restarted, "
-		       "changes of the director and its state, and events sent with `witan event`.",
+		       "changes of labels, of the director and its state, and events sent with "
+		       "`witan event`.",
 	.options = {options, output_options},
 	.examples = {"witan events", "witan events -f -o jsonl"},
 	.run = run_events,

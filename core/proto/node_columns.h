@@ -177,7 +177,7 @@ extern const struct column_view discovery_view;
 	X(HISTORY_TIME, TIME, "when", IN_TABLE, \
 	  API("time", "When this scheduler saw it", .required = true)) \
 	X(HISTORY_KIND, TEXT, "what", IN_TABLE, \
-	  API("kind", "started, joined, left, failed, restarted, director, state or event", \
+	  API("kind", "started, joined, updated, left, failed, restarted, director, state or event", \
 	      .required = true)) \
 	X(HISTORY_NODE, TEXT, "name", IN_TABLE, API("node", "The node that it concerns")) \
 	X(HISTORY_NODE_ID, TEXT, "id", IN_WIDE, API("node_id", "That node's id")) \

@@ -74,6 +74,10 @@ struct rpc_method_info {
 	X(RPC_EVENTS, 12, ROUTE_LOCAL, ACCESS_VIEWER)                                              \
 	/* user_event_request -> nothing or query_progress */                                      \
 	X(RPC_USER_EVENT, 90, ROUTE_LOCAL, ACCESS_ADMIN, .cost = COST_SLOW)                        \
+	/* -> listing (core/proto/label_rpc.h) */                                                  \
+	X(RPC_LABELS, 14, ROUTE_LOCAL, ACCESS_VIEWER, .repeatable = true)                          \
+	/* label_request -> as RPC_LABELS, once the change is durable */                           \
+	X(RPC_LABELS_CHANGE, 15, ROUTE_LOCAL, ACCESS_NONE)                                         \
 	/* -> https_status */                                                                      \
 	X(RPC_HTTPS_STATUS, 13, ROUTE_LOCAL, ACCESS_VIEWER, .repeatable = true)                    \
 	/* udp_check_request -> udp_check_response */                                              \

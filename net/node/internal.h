@@ -9,6 +9,7 @@
 #include "net/node/director_relay.h"
 #include "net/node/enrolment.h"
 #include "net/node/event_history.h"
+#include "net/node/live_labels.h"
 #include "net/node/member_wait.h"
 #include "net/node/node.h"
 #include "net/node/user_events.h"
@@ -32,6 +33,7 @@ enum component {
 	COMPONENT_USER_EVENTS,
 	COMPONENT_CREDENTIALS,
 	COMPONENT_TRANSFER,
+	COMPONENT_LABELS,
 	COMPONENT_COUNT,
 };
 
@@ -132,6 +134,7 @@ struct node {
 
 	/* This node's own state. */
 	struct node_info info;
+	struct live_labels labels;
 	bool trust_changed; /* see reload_trust() */
 	struct lifecycle lifecycle;
 	char status_line[256];       /* as last reported to the supervisor */

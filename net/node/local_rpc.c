@@ -364,6 +364,10 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 	case RPC_USER_EVENT:
 		user_events_handle_request(n, event, request, outbox);
 		break;
+	case RPC_LABELS:
+	case RPC_LABELS_CHANGE:
+		live_labels_handle_request(n, event, request, outbox);
+		break;
 	case RPC_CONFIRM_LOSS:
 	case RPC_RETIRE:
 		handle_recovery(n, event, outbox);

@@ -64,6 +64,9 @@ static void step_component(struct node *n, enum component component, const struc
 	case COMPONENT_TRANSFER:
 		transfer_step(n->transfer, event, n->effects);
 		break;
+	case COMPONENT_LABELS:
+		live_labels_handle_write(n, event, n->effects);
+		break;
 	case COMPONENT_LIFECYCLE:
 		lifecycle_step(n, event, n->effects);
 		break;
@@ -386,6 +389,8 @@ static uint64_t component_deadline_us(const struct node *n, enum component compo
 		return credential_manager_deadline_us(n);
 	case COMPONENT_TRANSFER:
 		return transfer_deadline_us(n->transfer);
+	case COMPONENT_LABELS:
+		return UINT64_MAX;
 	case COMPONENT_LIFECYCLE:
 		return lifecycle_deadline_us(n);
 	case COMPONENT_COUNT:

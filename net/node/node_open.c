@@ -87,7 +87,6 @@ static enum err init_node_info(struct node *n, const struct node_options *option
 	memcpy(info->machine_hash, options->machine_id, sizeof(info->machine_hash));
 	snprintf(info->name, sizeof(info->name), "%s", settings->name);
 	snprintf(info->zone, sizeof(info->zone), "%s", settings->zone);
-	snprintf(info->labels, sizeof(info->labels), "%s", settings->labels);
 	snprintf(info->version, sizeof(info->version), "%s", WITAN_VERSION);
 	config_fingerprint(settings, info->fingerprint);
 	return node_info_sign(info, options->identity->secret_key, bytes_str(n->keyring->cluster));
@@ -383,6 +382,8 @@ enum err node_open(const struct node_options *options, struct node **out, char e
 	n->lifecycle.self_restarted = options->self_restarted;
 
 	enum err err = read_boot_number(options, &boot, &n->lifecycle.boot_file_len, error);
+	if (!err)
+		err = live_labels_init(n, options->disk, error);
 	if (!err && (err = init_node_info(n, options,
 					  next_boot_number(boot, derive_seed(options, 7)))) != OK)
 		snprintf(error, 200,
@@ -444,6 +445,7 @@ void node_close(struct node *n)
 	member_waiters_fini(&n->member_waiters);
 	event_history_fini(&n->history);
 	user_events_fini(&n->user_events);
+	live_labels_fini(&n->labels);
 	outbox_close(n->effects);
 	if (n->owns_credentials) {
 		credentials_wipe(n->credentials);
