@@ -123,9 +123,7 @@ static const char *state_name(uint8_t state)
 
 static const char *roles_name(uint8_t roles)
 {
-	static const char *const names[] = {"", "scheduler", "worker", "scheduler,worker"};
-
-	return names[roles & (ROLE_SCHEDULER | ROLE_WORKER)];
+	return roles == (ROLE_SCHEDULER | ROLE_WORKER) ? "scheduler,worker" : node_role_name(roles);
 }
 
 static struct listing_cell hex_cell(struct buffer *scratch, const uint8_t bytes[16])

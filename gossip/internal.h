@@ -156,6 +156,8 @@ struct swim {
 	uint64_t last_received_us; /* last valid packet from any peer */
 	struct member_log log;
 	struct tunnel tunnel;
+	struct director_hint director;
+	uint64_t director_received_us;
 
 	uint64_t timers[TIMER_COUNT];
 	uint32_t last_seq; /* last ping sequence number */
@@ -388,5 +390,10 @@ void sync_reconnect(struct swim *s);
 /* Report finished joins to discovery. */
 void sync_complete_joins(struct swim *s);
 uint64_t sync_reconnect_interval_us(struct swim *s);
+
+/* director_hint.c */
+/* Appends nothing unless `to`, which may be NULL, is a member-only node, and there is room. */
+void director_hint_append(const struct swim *s, const struct member *to, struct buffer *out);
+void director_hint_receive(struct swim *s, const struct director_hint *hint);
 
 #endif

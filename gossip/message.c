@@ -92,6 +92,17 @@ static void decode_digest(struct unpack *u, struct view_digest *digest)
 	unpack_skip(u, n - 4);
 }
 
+static void decode_director(struct unpack *u, struct director_hint *hint)
+{
+	uint32_t n = unpack_array(u, 4);
+
+	hint->id = unpack_id(u);
+	hint->epoch.generation = unpack_u64(u);
+	hint->epoch.term = unpack_u64(u);
+	hint->age_ms = unpack_u32(u);
+	unpack_skip(u, n - 4);
+}
+
 static void decode_part(struct unpack *u, struct view_summary *summary)
 {
 	*summary = (struct view_summary){0};
@@ -156,7 +167,7 @@ static enum swim_message_type decode_type(uint8_t type)
 	if (type == LONG_NODE_INFO_TYPE)
 		return MESSAGE_NODE_INFO;
 
-	bool is_known = type <= MESSAGE_SUMMARY_REQUEST ||
+	bool is_known = type <= MESSAGE_SUMMARY_REQUEST || type == MESSAGE_DIRECTOR ||
 			(type >= MESSAGE_USER_EVENT && type <= MESSAGE_QUERY_RECEIPT);
 
 	return is_known ? (enum swim_message_type)type : MESSAGE_UNKNOWN;
@@ -194,6 +205,9 @@ static void decode_message(struct unpack *u, struct swim_message *out)
 		break;
 	case MESSAGE_SUMMARY_REQUEST:
 		decode_summary_request(u, &out->summary);
+		break;
+	case MESSAGE_DIRECTOR:
+		decode_director(u, &out->director);
 		break;
 	case MESSAGE_USER_EVENT:
 		user_event_decode(u, &out->user_event);
@@ -371,6 +385,20 @@ enum err message_encode_digest(struct buffer *out, const struct view_digest *dig
 	pack_u64(&p, digest->version);
 	pack_u64(&p, digest->size);
 	pack_bool(&p, digest->wants_reply);
+	return end_message(&p, out, start);
+}
+
+enum err message_encode_director(struct buffer *out, const struct director_hint *hint)
+{
+	size_t start = out->len;
+	struct pack p;
+
+	begin_message(&p, out, MESSAGE_DIRECTOR);
+	pack_array(&p, 4);
+	pack_id(&p, hint->id);
+	pack_u64(&p, hint->epoch.generation);
+	pack_u64(&p, hint->epoch.term);
+	pack_u64(&p, hint->age_ms);
 	return end_message(&p, out, start);
 }
 

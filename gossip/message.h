@@ -18,6 +18,7 @@
  *    SUMMARY         10  [bits, part, [update…]]
  *    SUMMARY_REQUEST 11  [bits, part]
  *    (long NODE_INFO) 12  over 900 bytes, at which an older node would reject the whole body
+ *    DIRECTOR        13  [id, generation, term, age_ms]: only to member-only nodes
  *    USER_EVENT      16  see core/proto/user_event.h
  *    QUERY_RESPONSE  17  see core/proto/user_event.h
  *    QUERY_RECEIPT   18  [responder, origin, boot, lamport_time]: acknowledges a response
@@ -52,6 +53,7 @@ enum swim_message_type {
 	MESSAGE_DIGEST,
 	MESSAGE_SUMMARY,
 	MESSAGE_SUMMARY_REQUEST,
+	MESSAGE_DIRECTOR = 13,
 	MESSAGE_USER_EVENT = 16,
 	MESSAGE_QUERY_RESPONSE,
 	MESSAGE_QUERY_RECEIPT,
@@ -108,6 +110,12 @@ struct query_receipt {
 	uint64_t lamport_time;
 };
 
+struct director_hint {
+	struct id id;
+	struct epoch epoch;
+	uint32_t age_ms; /* since a scheduler or worker reported it */
+};
+
 struct swim_message {
 	enum swim_message_type type;
 	union {
@@ -118,6 +126,7 @@ struct swim_message {
 		struct member_leave leave;
 		struct view_digest digest;
 		struct view_summary summary; /* SUMMARY_REQUEST sets only bits and part */
+		struct director_hint director;
 		struct user_event user_event;
 		struct query_response response;
 		struct query_receipt receipt;
@@ -141,6 +150,7 @@ MUST_USE enum err message_encode_info_request(struct buffer *out, const struct i
 					      uint32_t count);
 MUST_USE enum err message_encode_leave(struct buffer *out, const struct member_leave *leave);
 MUST_USE enum err message_encode_digest(struct buffer *out, const struct view_digest *digest);
+MUST_USE enum err message_encode_director(struct buffer *out, const struct director_hint *hint);
 MUST_USE enum err message_encode_summary_request(struct buffer *out, uint8_t bits, uint8_t part);
 MUST_USE enum err message_encode_user_event(struct buffer *out, const struct user_event *event);
 MUST_USE enum err message_encode_response(struct buffer *out,

@@ -108,6 +108,7 @@ static void send_ping(struct swim *s, uint32_t slot, uint32_t seq)
 	must(err == OK);
 	err = message_encode_digest(&s->packet, &digest);
 	must(err == OK);
+	director_hint_append(s, member, &s->packet);
 	packet_send(s, swim_member_addr(s, member));
 }
 
@@ -499,6 +500,7 @@ void probe_handle_message(struct swim *s, const struct swim_message *message)
 	case MESSAGE_USER_EVENT:
 	case MESSAGE_QUERY_RESPONSE:
 	case MESSAGE_QUERY_RECEIPT:
+	case MESSAGE_DIRECTOR:
 		never("not a probe message");
 	}
 }

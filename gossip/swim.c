@@ -117,6 +117,9 @@ static void dispatch_message(struct swim *s, struct swim_message *message, bool 
 	case MESSAGE_QUERY_RECEIPT:
 		user_event_handle_message(s, message);
 		break;
+	case MESSAGE_DIRECTOR:
+		director_hint_receive(s, &message->director);
+		break;
 	case MESSAGE_UNKNOWN:
 		s->rejected_count++;
 		break;
@@ -161,6 +164,8 @@ static void handle_body(struct swim *s, const struct swim_sender *from, uint64_t
 			update_check_sender_floor(s, boot);
 		if (message.type != MESSAGE_ACK || !is_stale_boot(s, from, boot))
 			dispatch_message(s, &message, from->stream);
+		if (message.type == MESSAGE_PING || message.type == MESSAGE_SUMMARY_REQUEST)
+			director_hint_append(s, swim_find(s, from->id), &s->reply.body);
 	}
 	if (is_stale_boot(s, from, boot))
 		reply_member(s, member_table_find(&s->members, from->id), true);

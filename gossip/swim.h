@@ -144,6 +144,13 @@ bool swim_udp_is_blocked(const struct swim *s);
 /* This node's network coordinate. */
 const struct vivaldi_coordinate *swim_coordinate(const struct swim *s);
 
+/* On a scheduler or worker: set the director, or none, that member-only nodes are told about. */
+void swim_set_director(struct swim *s, struct id director, struct epoch epoch);
+/* On a member-only node: the director according to its peers, if that is a live scheduler and the
+ * report is recent; otherwise none. */
+struct id swim_director(const struct swim *s);
+struct epoch swim_director_epoch(const struct swim *s);
+
 /* Broadcast a user event or query. Every member, including this node, gets NOTIFY_USER_EVENT. Sets
  * the event's origin, boot, Lamport time and age; the caller sets the rest. Returns ERR_FULL if too
  * many events are active, or ERR_TOO_BIG if the signed event does not fit a datagram. */

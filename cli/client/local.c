@@ -60,7 +60,7 @@ static void init_buffers(struct client *c)
 int client_open(struct client *c, const struct config *config)
 {
 	static const char *const installed[] = {"/run/witan/scheduler.sock",
-						"/run/witan/worker.sock"};
+						"/run/witan/member.sock", "/run/witan/worker.sock"};
 	char configured[CONFIG_SOCKET_MAX + 1];
 	const char *tried = configured;
 
@@ -70,7 +70,9 @@ int client_open(struct client *c, const struct config *config)
 	c->fd = connect_to(configured);
 	if (config->origin[SETTING_socket] == ORIGIN_DEFAULT &&
 	    config->origin[SETTING_data_dir] == ORIGIN_DEFAULT)
-		for (size_t i = 0; c->fd < 0 && errno != EACCES && i < 2; i++)
+		for (size_t i = 0;
+		     c->fd < 0 && errno != EACCES && i < sizeof(installed) / sizeof(*installed);
+		     i++)
 			c->fd = connect_to(tried = installed[i]);
 	snprintf(c->path, sizeof(c->path), "%s", tried);
 	if (c->fd >= 0)

@@ -31,6 +31,7 @@ extern const struct command label_command;
 extern const struct command login_command;
 extern const struct command logout_command;
 extern const struct command logs_command;
+extern const struct command member_command;
 extern const struct command members_command;
 extern const struct command metrics_command;
 extern const struct command node_command;

@@ -24,6 +24,7 @@
 #include "cli/setup/invite_text.h"
 #include "cli/setup/key_files.h"
 #include "cli/setup/lan_discovery.h"
+#include "cli/setup/member_check.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/proto/invite.h"
@@ -300,7 +301,7 @@ static int choose_role(struct join *join)
 
 	if (wrong_role)
 		return fail(EXIT_DENIED, "%s", wrong_role);
-	join->role = "worker";
+	join->role = chosen == ROLE_MEMBER ? "member" : "worker";
 	join->failover_schedulers = SCHEDULERS_WANTED;
 	if (chosen ? !(chosen & ROLE_SCHEDULER) : join->schedulers >= SCHEDULERS_WANTED)
 		return EXIT_OK;
@@ -346,7 +347,7 @@ static bool load_current_credentials(const struct join *join, struct credentials
 
 	if (key_files_load_credentials(join->config, join->install.data_dir, out, error, &fix) !=
 		    EXIT_OK ||
-	    (join->config->role & ~(uint32_t)out->trust.certificate.roles) ||
+	    !trust_grants_roles(&out->trust.certificate, join->config->role) ||
 	    remote_open(&remote, &out->keyring, join->enrol.local_addr, join->contact,
 			CONNECT_TIMEOUT_MS) != CONNECT_OK)
 		return false;
@@ -366,6 +367,8 @@ static int install_keys(struct join *join, bool start, bool *enrolled)
 		code = request_credentials(join, &credentials);
 	if (join->invite.is_secure)
 		join->invite.ring = credentials.keyring;
+	if (code == EXIT_OK && join->config->role == ROLE_MEMBER)
+		code = member_check_schedulers(&join->invite.ring, join->contact);
 	if (code == EXIT_OK && start && !strcmp(join->role, "scheduler"))
 		code = database_setup_prepare(join->config, &join->invite.ring,
 					      DATABASE_SETUP_JOIN);
@@ -460,7 +463,8 @@ static bool is_joined(void *context, struct bytes status)
 			       sizeof(progress->tolerance));
 	buffer_fini(&body);
 	/* The third scheduler becomes a voter shortly after it has joined. */
-	return progress->schedulers < join->failover_schedulers ||
+	return join->config->role == ROLE_MEMBER ||
+	       progress->schedulers < join->failover_schedulers ||
 	       fault_tolerance_parse(progress->tolerance) == FAULT_TOLERANCE_REDUNDANT;
 }
 
@@ -592,7 +596,7 @@ static int run_join(struct command_context *ctx)
 	return code;
 }
 
-static const char *const role_names[] = {"scheduler", "worker", NULL};
+static const char *const role_names[] = {"scheduler", "worker", "member", NULL};
 
 static const struct command_option options[] = {
 	/* A setting, so its value arrives in the configuration. Listed here for the help. */
@@ -608,11 +612,13 @@ static const struct command_option options[] = {
 const struct command join_command = {
 	.name = "join",
 	.summary = "Add this machine to a cluster",
-	.description = "Contacts the cluster, saves its key and any settings given as flags, "
-		       "starts the node and checks the ports in both directions. The first three "
-		       "machines become schedulers, and later ones workers, unless the invite is "
-		       "for one role. With an external "
-		       "store, only a machine that is given its settings can become a scheduler.",
+	.description =
+		"Contacts the cluster, saves its key and any settings given as flags, "
+		"starts the node and checks the ports in both directions. The first three "
+		"machines become schedulers, and later ones workers, unless the invite is "
+		"for one role. With --role member, the machine runs no jobs and never votes. "
+		"With an external "
+		"store, only a machine that is given its settings can become a scheduler.",
 	.arguments = {{.name = "INVITE",
 		       .help = "As printed by `witan init` or `witan invite`, or - to read it from "
 			       "stdin, which keeps it out of logs; on the same LAN, the "

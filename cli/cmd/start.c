@@ -1,4 +1,4 @@
-/* `witan start`, and its fixed-role forms `witan scheduler` and `witan worker`: load the keys,
+/* `witan start`, and its fixed-role forms `witan scheduler`, `worker` and `member`: load the keys,
  * select the private address and run the agent's event loop. */
 #include <errno.h>
 #include <limits.h>
@@ -101,13 +101,15 @@ static int check_certificate(const struct loop_options *options)
 	struct credentials *credentials = options->credentials;
 	struct certificate *certificate = &credentials->trust.certificate;
 	const uint8_t *key = options->identity->public_key;
+	const char *role = node_role_name(options->roles);
 
 	if (!trust_has_ca(&credentials->trust))
 		return EXIT_OK;
-	if (options->roles & ~certificate->roles)
+	if (!trust_grants_roles(certificate, options->roles))
 		return fail(EXIT_CONFIG,
-			    "this node has a worker's certificate; to make it a scheduler, run "
-			    "`witan join --role scheduler` with an invite for that role");
+			    "this node has a %s's certificate; to make it a %s, run "
+			    "`witan join --role %s` with an invite for that role",
+			    node_role_name(certificate->roles), role, role);
 	if (key_files_refuse_demotion(credentials, options->roles, options->root) != EXIT_OK)
 		return EXIT_CONFIG;
 	if (memcmp(certificate->key, key, sizeof(certificate->key)) == 0)
@@ -148,6 +150,24 @@ static int prepare_data_dir(const char *data_dir, char root[PATH_MAX])
 		hint = "; mount it read-write";
 	return fail(errno == EACCES ? EXIT_DENIED : EXIT_CONFIG, "cannot use data_dir %s: %s%s",
 		    data_dir, strerror(errno), hint);
+}
+
+/* The cluster would keep waiting for the vote and the jobs of the node's former role. */
+static int check_member_data_dir(const struct config *config, const char *root)
+{
+	static const char *const folders[] = {"store", "spool"};
+	char path[PATH_MAX + 8];
+
+	for (size_t i = 0; config->role == ROLE_MEMBER && i < 2; i++) {
+		snprintf(path, sizeof(path), "%s/%s", root, folders[i]);
+		if (file_exists(path))
+			return fail(
+				EXIT_CONFIG,
+				"%s belongs to a worker or scheduler; run `witan node leave` in "
+				"that role, and give the member-only node another data_dir",
+				root);
+	}
+	return EXIT_OK;
 }
 
 static bool replace_address(void *context)
@@ -214,12 +234,14 @@ static int run_node(struct agent *agent)
 
 	if (config_check(config, error) != OK)
 		return fail(EXIT_CONFIG, "%s", error);
-	if (check_job_user(config->job_user) != EXIT_OK)
+	if (config->role != ROLE_MEMBER && check_job_user(config->job_user) != EXIT_OK)
 		return EXIT_CONFIG;
 	set_default_name(config);
 	config_data_dir(config, data_dir);
 	config_socket(config, socket);
 	int code = prepare_data_dir(data_dir, root);
+	if (code == EXIT_OK)
+		code = check_member_data_dir(config, root);
 	if (code != EXIT_OK)
 		return code;
 	delegation_repair();
@@ -290,6 +312,20 @@ const struct command worker_command = {
 		       "the cluster key from `witan join`, or an invite_file.",
 	.examples = {"sudo witan worker --seeds=10.0.0.1 --slots=4 --labels=disk=ssd"},
 	.role = "worker",
+	.run = run_start,
+	.settings = SETTINGS_NODE,
+	.lists_settings = true,
+};
+
+const struct command member_command = {
+	.name = "member",
+	.summary = "Run a member-only node in the foreground",
+	.description =
+		"A member-only node takes part in gossip, events and queries. It runs no jobs "
+		"and never votes. The machine needs the cluster key from `witan join`, or an "
+		"invite_file.",
+	.examples = {"sudo witan member --seeds=10.0.0.1 --labels=service=web"},
+	.role = "member",
 	.run = run_start,
 	.settings = SETTINGS_NODE,
 	.lists_settings = true,

@@ -7,6 +7,7 @@
 #include "cli/format/listing_reader.h"
 #include "core/base/limits.h"
 #include "core/proto/node_columns.h"
+#include "core/proto/status_values.h"
 #include "sched/proto/self_test.h"
 
 #define STATUS_TIMEOUT_MS 10000
@@ -90,6 +91,9 @@ static int check_ready(const struct table *status)
 			    (const char *)detail.data);
 	if (bytes_equal(result, BYTES(SELF_TEST_PENDING)))
 		return fail(EXIT_ERROR, "not ready: the keeper has not answered");
+	if (bytes_equal(read_cell(status, STATUS_ROLE).text, BYTES(ROLE_TEXT_MEMBER)))
+		return fail(EXIT_NO_DIRECTOR,
+			    "not ready: the node has not joined the cluster; see `witan doctor`");
 	return fail(EXIT_NO_DIRECTOR,
 		    "not ready: the node has not reached a director; see `witan doctor`");
 }

@@ -99,7 +99,7 @@ int doctor_run(struct config *config, int load_code, char error[CONFIG_ERROR_MAX
 	finding_ok(&d.findings, "configuration", "%s",
 		   config->path[0] ? config->path : "no file, defaults");
 	d.is_scheduler = config->role & ROLE_SCHEDULER;
-	d.unit = d.is_scheduler ? "scheduler" : "worker";
+	d.unit = node_role_name(config->role);
 	code = install_locate(&d.install, config, NULL);
 	if (code != EXIT_OK)
 		return code;

@@ -22,7 +22,7 @@ struct doctor {
 	struct addr local_addr;      /* the private address and port; none if selection failed */
 	struct addr advertised_addr; /* where peers reach a responding node, else local_addr */
 	bool is_scheduler;           /* as the node reports it, else as configured */
-	const char *unit;            /* the systemd unit: "scheduler" or "worker" */
+	const char *unit;            /* the systemd unit: node_role_name() */
 
 	/* The local node. */
 	bool node_running; /* something listens on its socket */

@@ -17,6 +17,7 @@
 #include "core/proto/node_info.h"
 #include "core/proto/status_values.h"
 #include "net/os/interfaces.h"
+#include "sched/api/health.h"
 
 #define DISK_FREE_MIN (128u << 20) /* enough for the Raft log, snapshots and some job output */
 
@@ -79,7 +80,7 @@ static bool check_writable(struct doctor *d, const char *data_dir, const struct 
 	}
 	if (d->install.has_systemd &&
 	    (st->st_uid != d->install.user || find_foreign_file(data_dir, d->install.user, file)) &&
-	    install_unit_runs_as_witan(d->is_scheduler)) {
+	    install_unit_runs_as_witan(d->unit)) {
 		snprintf(fix, sizeof(fix), "sudo chown -R witan: %s", data_dir);
 		finding_failed(&d->findings, "data directory", fix,
 			       "%s does not belong to user witan",
@@ -164,6 +165,16 @@ static void check_node_address(struct doctor *d, struct bytes status)
 		       addr_ip_text(d->local_addr).s);
 }
 
+static void check_old_scheduler(struct doctor *d, struct bytes status)
+{
+	const struct health_description *old = health_describe(CONDITION_OLD_SCHEDULER);
+	char problem[128];
+
+	if (row_text(status, 0, status_columns[STATUS_PROBLEM].name, problem, sizeof(problem)) &&
+	    !strcmp(problem, old->problem))
+		finding_failed(&d->findings, "schedulers", old->fix, "%s", problem);
+}
+
 static void check_node_status(struct doctor *d, struct bytes status)
 {
 	char name[NAME_MAX_LEN + 1], role[32], version[VERSION_MAX_LEN + 1], text[128];
@@ -174,6 +185,8 @@ static void check_node_status(struct doctor *d, struct bytes status)
 	d->id = row_id(status, 0, status_columns[STATUS_ID].name);
 	d->is_scheduler = !strcmp(role, ROLE_TEXT_SCHEDULER);
 	d->unit = d->is_scheduler ? "scheduler" : "worker";
+	if (!strcmp(role, ROLE_TEXT_MEMBER))
+		d->unit = ROLE_TEXT_MEMBER;
 	d->member_count = row_number(status, 0, status_columns[STATUS_MEMBERS].name);
 	d->has_director =
 		row_text(status, 0, status_columns[STATUS_DIRECTOR].name, text, sizeof(text)) &&
@@ -181,6 +194,7 @@ static void check_node_status(struct doctor *d, struct bytes status)
 	finding_ok(&d->findings, "node", "%s, %s, version %s, members=%llu", name, role, version,
 		   (unsigned long long)d->member_count);
 	check_duplicate_identity(d, status);
+	check_old_scheduler(d, status);
 	doctor_check_self_test(d, status);
 	doctor_check_running_replica(d, status);
 	check_node_address(d, status);

@@ -12,7 +12,7 @@ static void report_mode(struct doctor *d, const struct trust *trust)
 {
 	if (trust_is_secure(trust))
 		finding_ok(&d->findings, "security", "secure mode, with a %s's certificate",
-			   trust->certificate.roles & ROLE_SCHEDULER ? "scheduler" : "worker");
+			   node_role_name(trust->certificate.roles));
 	else if (trust_has_ca(trust))
 		finding_warning(
 			&d->findings, "security",

@@ -72,9 +72,7 @@ int install_locate(struct install *install, const struct config *c, const char *
 	install->user = is_root && user ? user->pw_uid : geteuid();
 	install->group = is_root && group ? group->gr_gid : getegid();
 	install->has_systemd = is_root && stat("/run/systemd/system", &st) == 0 &&
-			       unit_installed(role                         ? role
-					      : (c->role & ROLE_SCHEDULER) ? "scheduler"
-									   : "worker");
+			       unit_installed(role ? role : node_role_name(c->role));
 	return EXIT_OK;
 }
 
@@ -169,11 +167,14 @@ int install_save_credentials(const struct install *install, const struct credent
 
 const char *install_find_membership(const struct install *install, const struct config *c)
 {
-	static const char *const defaults[] = {"/var/lib/witan/scheduler", "/var/lib/witan/worker"};
+	static const char *const defaults[] = {"/var/lib/witan/scheduler", "/var/lib/witan/worker",
+					       "/var/lib/witan/member"};
 
 	if (key_files_has_credentials(install->data_dir))
 		return install->data_dir;
-	for (size_t i = 0; i < 2 && c->origin[SETTING_data_dir] == ORIGIN_DEFAULT; i++)
+	for (size_t i = 0; i < sizeof(defaults) / sizeof(*defaults) &&
+			   c->origin[SETTING_data_dir] == ORIGIN_DEFAULT;
+	     i++)
 		if (key_files_has_credentials(defaults[i]))
 			return defaults[i];
 	return file_exists(install->keyring_path) ? install->data_dir : NULL;
@@ -276,7 +277,8 @@ static int systemctl(const char *verb, const char *unit, bool show_errors)
 
 int install_restart(const struct install *install)
 {
-	static const char *const units[] = {"scheduler.service", "worker.service"};
+	static const char *const units[] = {"scheduler.service", "worker.service",
+					    "member.service"};
 
 	if (!install->has_systemd || strcmp(install->config_path, CONFIG_FILE) != 0) {
 		puts("restart the node to apply the change");
@@ -293,12 +295,12 @@ int install_restart(const struct install *install)
 	return EXIT_OK;
 }
 
-bool install_unit_runs_as_witan(bool scheduler)
+bool install_unit_runs_as_witan(const char *unit)
 {
-	char user[NAME_MAX_LEN + 2];
-	FILE *output = popen(scheduler ? "systemctl show --value -p User scheduler.service"
-				       : "systemctl show --value -p User worker.service",
-			     "re");
+	char user[NAME_MAX_LEN + 2], command[96];
+
+	snprintf(command, sizeof(command), "systemctl show --value -p User %s.service", unit);
+	FILE *output = popen(command, "re");
 
 	if (output == NULL)
 		return false;
@@ -338,7 +340,7 @@ int install_wait_for_status(const struct config *c,
 			continue;
 		if (code == EXIT_OK)
 			return EXIT_TIMEOUT;
-		const char *unit = c->role & ROLE_SCHEDULER ? "scheduler" : "worker";
+		const char *unit = node_role_name(c->role);
 		return fail(code, "%s was started, but does not respond: %s; see journalctl -u %s",
 			    unit, client.error, unit);
 	}

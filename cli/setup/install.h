@@ -52,7 +52,7 @@ int install_start(const struct install *install, const struct config *c, const c
  * the user to. */
 int install_restart(const struct install *install);
 /* False if a drop-in gave the unit another User=. */
-bool install_unit_runs_as_witan(bool scheduler);
+bool install_unit_runs_as_witan(const char *unit);
 /* Poll the local node's status until `is_ready` accepts it. The last status is left in `body`. If
  * the node responds but is not ready after `wait_ms`, returns EXIT_TIMEOUT and prints nothing. */
 int install_wait_for_status(const struct config *c,

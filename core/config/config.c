@@ -11,7 +11,7 @@
 #include "core/config/config_internal.h"
 
 /* The values of CHOICE and SET settings, in the order of their enums. */
-static const char *const choices_role[] = {"scheduler", "worker", NULL};
+static const char *const choices_role[] = {"scheduler", "worker", "member", NULL};
 static const char *const choices_discovery[] = {"multicast", "static", "none",       "aws",
 						"gcp",       "azure",  "kubernetes", "exec",
 						"dns",       "file",   "store",      NULL};

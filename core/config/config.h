@@ -48,7 +48,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 /* clang-format off */
 #define CONFIG_SETTINGS(X)                                                                         \
 	X(node, SET, role, "worker", 1, 0, PLAIN,                                                  \
-	  "Roles of this node: scheduler, worker or scheduler,worker")                             \
+	  "Roles of this node: scheduler, worker, scheduler,worker or member")                     \
 	X(node, TEXT, name, "", 0, NAME_MAX_LEN, PLAIN,                                            \
 	  "Node name in listings and logs; empty: the host name")                                  \
 	X(node, TEXT, cluster_id, "", 0, CLUSTER_ID_MAX_LEN, PLAIN,                                \

@@ -6,6 +6,7 @@
 #include "core/base/suggest.h"
 #include "core/config/config_internal.h"
 #include "core/config/database_config.h"
+#include "core/proto/node_info.h"
 #include "core/proto/resource_set.h"
 
 #define INTERFACE_LEN_MAX 15u /* IFNAMSIZ - 1 */
@@ -461,10 +462,20 @@ static enum err check_paths(const struct config *c, char error[CONFIG_ERROR_MAX]
 	return OK;
 }
 
+static enum err check_role(const struct config *c, char error[CONFIG_ERROR_MAX])
+{
+	if ((c->role & ROLE_MEMBER) && c->role != ROLE_MEMBER)
+		return refuse(c, SETTING_role, error,
+			      "role: member cannot be combined with another role");
+	return OK;
+}
+
 enum err config_check(const struct config *c, char error[CONFIG_ERROR_MAX])
 {
-	enum err err = check_discovery(c, error);
+	enum err err = check_role(c, error);
 
+	if (err == OK)
+		err = check_discovery(c, error);
 	if (err == OK)
 		err = check_kubernetes(c, error);
 	if (err == OK)

@@ -67,17 +67,13 @@ uint16_t config_gossip_port(const struct config *c, enum view view)
 	return (uint16_t)(c->private_port + ((uint32_t)view + 1) * VIEW_PORT_STEP);
 }
 
-static const char *node_role_name(const struct config *c)
-{
-	return c->role & ROLE_SCHEDULER ? "scheduler" : "worker";
-}
-
 void config_data_dir(const struct config *c, char out[CONFIG_PATH_MAX + 1])
 {
 	if (c->data_dir[0])
 		(void)snprintf(out, CONFIG_PATH_MAX + 1, "%s", c->data_dir);
 	else
-		(void)snprintf(out, CONFIG_PATH_MAX + 1, "/var/lib/witan/%s", node_role_name(c));
+		(void)snprintf(out, CONFIG_PATH_MAX + 1, "/var/lib/witan/%s",
+			       node_role_name(c->role));
 }
 
 void config_socket(const struct config *c, char out[CONFIG_SOCKET_MAX + 1])
@@ -87,5 +83,6 @@ void config_socket(const struct config *c, char out[CONFIG_SOCKET_MAX + 1])
 	else if (c->data_dir[0])
 		(void)snprintf(out, CONFIG_SOCKET_MAX + 1, "%.100s/socket", c->data_dir);
 	else
-		(void)snprintf(out, CONFIG_SOCKET_MAX + 1, "/run/witan/%s.sock", node_role_name(c));
+		(void)snprintf(out, CONFIG_SOCKET_MAX + 1, "/run/witan/%s.sock",
+			       node_role_name(c->role));
 }

@@ -12,6 +12,7 @@ struct selector_node selector_node_from_info(const struct node_info *info)
 		.zone = info->zone,
 		.labels = info->labels,
 		.is_scheduler = (info->roles & ROLE_SCHEDULER) != 0,
+		.is_member_only = info->roles == ROLE_MEMBER,
 	};
 }
 
@@ -40,6 +41,8 @@ bool selector_node_value(const struct selector_node *node, struct bytes name, st
 
 	if (equals(name, "node"))
 		*value = bytes_str(node->name);
+	else if (equals(name, "role") && node->is_member_only)
+		*value = BYTES("member");
 	else if (equals(name, "role"))
 		*value = bytes_str(node->is_scheduler ? "scheduler" : "worker");
 	else if (equals(name, "zone"))

@@ -1,6 +1,6 @@
 /* Node selectors, as given to `--on`: `name=value` or `name!=value`.
  *
- *     node=NAME or ID    role=worker|scheduler    zone=ZONE    any other name: a node label
+ *     node=NAME or ID    role=scheduler|worker|member    zone=ZONE    any other name: a node label
  *
  * A missing attribute equals no value, so `disk!=ssd` matches a node without a `disk` label. */
 #ifndef CORE_CONFIG_SELECTOR_H
@@ -24,7 +24,7 @@ struct selector_node {
 	const char *name;
 	const char *zone;
 	const char *labels; /* k=v,k=v */
-	bool is_scheduler;
+	bool is_scheduler, is_member_only;
 };
 
 /* The result borrows from `info`. */

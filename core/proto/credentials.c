@@ -126,7 +126,7 @@ static void sign_certificate(struct credentials *c)
 
 	must(credentials_has_ca_secret(c));
 	identity_from_seed(&ca, c->ca_secret);
-	if (c->trust.certificate.roles & ROLE_SCHEDULER)
+	if (c->trust.certificate.roles & (ROLE_SCHEDULER | ROLE_MEMBER))
 		c->trust.certificate.roles |= ROLE_WORKER;
 	c->trust.certificate.issued_s = c->bundle.issued_s;
 	c->trust.certificate.expires_s = c->bundle.expires_s;

@@ -12,13 +12,15 @@ enum frame_sender {
 	FROM_SCHEDULER = 1,
 	FROM_WORKER = 2,
 	FROM_CLIENT = 4, /* a program on the local socket */
+	FROM_MEMBER = 8, /* a node with a member-only certificate */
 	FROM_NODE = FROM_SCHEDULER | FROM_WORKER,
-	FROM_ANY = FROM_NODE | FROM_CLIENT,
+	FROM_PEER = FROM_NODE | FROM_MEMBER,
+	FROM_ANY = FROM_PEER | FROM_CLIENT,
 };
 
 /* The columns are: name, wire number, permitted senders. */
 #define FRAME_TYPES(X)                                                                             \
-	X(FRAME_GOSSIP, 1, FROM_NODE)  /* a view, then messages (gossip/message.h) */              \
+	X(FRAME_GOSSIP, 1, FROM_PEER)  /* a view, then messages (gossip/message.h) */              \
 	X(FRAME_STORE, 2, FROM_NODE)   /* one store message (sched/store/) */                      \
 	X(FRAME_ATTACH, 10, FROM_NODE) /* 10 to 18: sched/proto/worker_protocol.h */               \
 	X(FRAME_ATTACH_RESPONSE, 11, FROM_SCHEDULER)                                               \
@@ -30,7 +32,7 @@ enum frame_sender {
 	X(FRAME_KILL, 17, FROM_SCHEDULER)     /* cancel or abort an attempt */                     \
 	X(FRAME_ANNOUNCE, 18, FROM_SCHEDULER) /* a new director asks workers to attach */          \
 	X(FRAME_REQUEST, 20, FROM_ANY)        /* core/proto/rpc.h */                               \
-	X(FRAME_RESPONSE, 21, FROM_NODE)      /* a response, or one part of it */
+	X(FRAME_RESPONSE, 21, FROM_PEER)      /* a response, or one part of it */
 
 enum frame_type {
 #define X(name, number, from) name = number,

@@ -244,17 +244,20 @@ struct invite_id invite_id_of(const struct invite_hash *hash)
 
 const char *invite_roles_name(uint8_t roles)
 {
-	static const char *const names[] = {[ROLE_SCHEDULER] = "scheduler",
-					    [ROLE_WORKER] = "worker",
-					    [INVITE_ANY_ROLE] = "any"};
-
-	return roles <= INVITE_ANY_ROLE ? names[roles] : NULL;
+	if (roles == 0 || roles > ROLE_MEMBER)
+		return NULL;
+	return roles == INVITE_ANY_ROLE ? "any" : node_role_name(roles);
 }
 
 const char *invite_check_role(uint8_t roles, uint8_t node_roles)
 {
 	const bool is_scheduler = node_roles & ROLE_SCHEDULER;
 
+	if (roles == ROLE_MEMBER)
+		return node_roles == ROLE_MEMBER ? NULL
+						 : "the invite is for a member-only node; a worker "
+						   "or scheduler needs "
+						   "one from `witan invite --role ROLE`";
 	if (roles & (is_scheduler ? ROLE_SCHEDULER : ROLE_WORKER))
 		return NULL;
 	return is_scheduler ? "the invite is for a worker; a scheduler needs one from `witan "

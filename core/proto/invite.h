@@ -28,7 +28,7 @@ struct invite {
 	bool is_secure;                /* the remaining fields are set */
 	uint8_t ca_key[32];
 	uint8_t secret[INVITE_SECRET_LEN];
-	uint8_t roles; /* ROLE_WORKER, ROLE_SCHEDULER or INVITE_ANY_ROLE */
+	uint8_t roles; /* one enum node_role, or INVITE_ANY_ROLE; a worker's admits a member too */
 };
 
 struct invite_hash {
@@ -58,7 +58,7 @@ void invite_first_secret(const struct identity *ca, uint8_t secret[INVITE_SECRET
 struct invite_hash invite_hash_of(const uint8_t secret[INVITE_SECRET_LEN]);
 struct invite_id invite_id_of(const struct invite_hash *hash);
 
-/* "worker", "scheduler" or "any"; NULL for other values. */
+/* The role's name or "any"; NULL for other values. */
 const char *invite_roles_name(uint8_t roles);
 /* NULL if an invite for `roles` admits a node with `node_roles`, otherwise an error message. */
 const char *invite_check_role(uint8_t roles, uint8_t node_roles);

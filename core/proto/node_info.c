@@ -9,8 +9,20 @@
 
 #define FIELDS           13u /* without a certificate */
 #define SIGNATURE_DOMAIN "witan-facts-1"
-#define ROLES_KNOWN      (ROLE_SCHEDULER | ROLE_WORKER)
+#define MEMBER_SUFFIX    "+member"
 #define PORT_STEP_MAX    2000u /* the gossip ports are up to this far above the private port */
+
+const char *node_role_name(uint32_t roles)
+{
+	if (roles & ROLE_SCHEDULER)
+		return "scheduler";
+	return roles & ROLE_MEMBER ? "member" : "worker";
+}
+
+bool node_version_knows_members(const char *version)
+{
+	return strncmp(version, "0.1.", 4) != 0 && strncmp(version, "0.2.", 4) != 0;
+}
 
 /* Control characters are rejected: a newline in a name could forge a line of the member list. */
 static bool is_printable(const char *text)
@@ -28,7 +40,9 @@ static enum err validate(const struct node_info *info)
 	if (addr_is_none(info->addr) || info->addr.port == 0 ||
 	    info->addr.port > UINT16_MAX - PORT_STEP_MAX)
 		return ERR_MALFORMED;
-	if (info->roles == 0 || (info->roles & ~ROLES_KNOWN) != 0)
+	if (info->roles == 0 || info->roles > ROLE_MEMBER ||
+	    (info->roles == ROLE_MEMBER &&
+	     strlen(info->version) + strlen(MEMBER_SUFFIX) > VERSION_MAX_LEN))
 		return ERR_MALFORMED;
 	if (!is_printable(info->name) || !is_printable(info->zone))
 		return ERR_MALFORMED;
@@ -37,17 +51,23 @@ static enum err validate(const struct node_info *info)
 
 static void encode_signed_fields(struct pack *p, const struct node_info *info)
 {
+	const bool is_member = info->roles == ROLE_MEMBER;
+	char version[sizeof(info->version) + sizeof(MEMBER_SUFFIX)];
+
+	memcpy(version, info->version, sizeof(info->version));
+	if (is_member)
+		memcpy(version + strlen(version), MEMBER_SUFFIX, sizeof(MEMBER_SUFFIX));
 	pack_id(p, info->id);
 	pack_bin(p, bytes_of(info->public_key, sizeof(info->public_key)));
 	pack_u64(p, info->boot);
 	pack_u64(p, info->revision);
 	pack_addr(p, info->addr);
-	pack_u64(p, info->roles);
+	pack_u64(p, is_member ? ROLE_WORKER : info->roles);
 	pack_bin(p, bytes_of(info->machine_hash, sizeof(info->machine_hash)));
 	pack_str(p, info->name);
 	pack_str(p, info->zone);
 	pack_str(p, info->labels);
-	pack_str(p, info->version);
+	pack_str(p, version);
 	pack_bin(p, bytes_of(info->fingerprint, sizeof(info->fingerprint)));
 	if (certificate_is_present(&info->certificate))
 		certificate_pack(p, &info->certificate);
@@ -119,6 +139,19 @@ static void decode_fixed(struct unpack *u, uint8_t *out, size_t len)
 		memcpy(out, raw.data, len);
 }
 
+/* The inverse of what encode_signed_fields() does to the roles and the version. */
+static void decode_member_role(struct unpack *u, struct node_info *info)
+{
+	char *suffix = strrchr(info->version, '+');
+
+	if (info->roles & ROLE_MEMBER) {
+		unpack_fail(u, ERR_MALFORMED);
+	} else if (info->roles == ROLE_WORKER && suffix && strcmp(suffix, MEMBER_SUFFIX) == 0) {
+		info->roles = ROLE_MEMBER;
+		memset(suffix, 0, strlen(MEMBER_SUFFIX));
+	}
+}
+
 enum err node_info_decode(struct bytes encoded, struct node_info *out)
 {
 	struct node_info info = {.roles = 0};
@@ -141,6 +174,7 @@ enum err node_info_decode(struct bytes encoded, struct node_info *out)
 	unpack_str(&u, info.zone, sizeof(info.zone));
 	unpack_str(&u, info.labels, sizeof(info.labels));
 	unpack_str(&u, info.version, sizeof(info.version));
+	decode_member_role(&u, &info);
 	decode_fixed(&u, info.fingerprint, sizeof(info.fingerprint));
 	if (field_count > FIELDS) {
 		certificate_unpack(&u, &info.certificate);

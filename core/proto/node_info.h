@@ -9,7 +9,10 @@
  *                version, fingerprint, certificate if there is one, signature]
  *     signed    "witan-facts-1", the cluster id as msgpack text, the fields before the signature
  *
- * Any other number of fields is ERR_VERSION, because signed fields cannot be skipped. */
+ * Any other number of fields is ERR_VERSION, because signed fields cannot be skipped.
+ *
+ * Releases before 0.3 reject unknown roles, which would split the view. ROLE_MEMBER is therefore
+ * encoded as ROLE_WORKER, with "+member" after the version. */
 #ifndef CORE_PROTO_NODE_INFO_H
 #define CORE_PROTO_NODE_INFO_H
 
@@ -25,7 +28,13 @@
 enum node_role {
 	ROLE_SCHEDULER = 1,
 	ROLE_WORKER = 2,
+	ROLE_MEMBER = 4, /* takes part in gossip only; a node with this role has no other */
 };
+
+/* The highest of `roles`: "scheduler", "worker" or "member". */
+const char *node_role_name(uint32_t roles);
+/* Whether a node of this version tells a member-only node from a worker. */
+bool node_version_knows_members(const char *version);
 
 struct node_info {
 	struct id id;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/proto/node_info.h"
 
 static int compare_ids(const void *a, const void *b)
 {
@@ -19,6 +20,17 @@ bool trust_is_revoked(const struct trust *trust, struct id node)
 	       bsearch(&node, trust->revoked, trust->revoked_count, sizeof(node), compare_ids);
 }
 
+bool trust_grants_roles(const struct certificate *certificate, uint32_t roles)
+{
+	uint32_t granted = certificate->roles;
+
+	if (granted & ROLE_MEMBER)
+		granted = ROLE_MEMBER;
+	else if (granted & ROLE_WORKER)
+		granted |= ROLE_MEMBER;
+	return (roles & ~granted) == 0;
+}
+
 enum trust_verdict trust_check(const struct trust *trust, const struct certificate *certificate,
 			       const uint8_t key[32], uint8_t roles, bool verified)
 {
@@ -29,7 +41,7 @@ enum trust_verdict trust_check(const struct trust *trust, const struct certifica
 	if (memcmp(certificate->key, key, sizeof(certificate->key)) != 0 ||
 	    !(verified || certificate_verify(certificate, trust->ca_key)))
 		return TRUST_BAD_CERTIFICATE;
-	if ((roles & ~certificate->roles) != 0)
+	if (!trust_grants_roles(certificate, roles))
 		return TRUST_WRONG_ROLE;
 	return certificate->expires_s < trust->expiry_cutoff_s ? TRUST_EXPIRED : TRUST_ACCEPTED;
 }

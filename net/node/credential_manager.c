@@ -126,6 +126,8 @@ static bool has_director(const struct node *n)
 	const struct member *leader = swim_find(n->views[VIEW_ALL], n->lifecycle.leader);
 	struct peer session;
 
+	if (node_is_member_only(n))
+		return !id_is_none(routing_director_id(n));
 	if (!is_scheduler(n))
 		return n->worker && worker_director(n->worker, &session);
 	if (id_equal(n->lifecycle.leader, n->identity->id))
@@ -426,7 +428,7 @@ static bool handle_grant(struct node *n, const struct event *event, struct bytes
 
 	const bool covers = trust_bundle_covers(&granted.bundle, own);
 	if (covers && granted.bundle.version > own->version &&
-	    (n->info.roles & ~granted.trust.certificate.roles) == 0) {
+	    trust_grants_roles(&granted.trust.certificate, n->info.roles)) {
 		adopt_grant(n, &granted, outbox);
 		if (event->frame.purpose == PURPOSE_ENROL)
 			rejoin(event->frame.peer.addr, outbox);

@@ -19,7 +19,7 @@ static uint8_t conversion_roles(const struct node *n, const struct event *event,
 	    !swim_find(n->views[VIEW_ALL], event->frame.peer.id))
 		return 0;
 	if (!(wanted & ROLE_SCHEDULER))
-		return ROLE_WORKER;
+		return wanted == ROLE_MEMBER ? ROLE_MEMBER : ROLE_WORKER;
 	for (uint32_t i = 0; i < bundle->scheduler_count; i++)
 		if (id_equal(bundle->schedulers[i], event->frame.peer.id))
 			return ROLE_SCHEDULER;

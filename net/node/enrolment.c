@@ -111,6 +111,8 @@ void enrolment_handle_info(struct node *n, const struct event *event, struct out
 
 static uint8_t wanted_role(const struct credentials_request *request)
 {
+	if (request->roles == ROLE_MEMBER)
+		return ROLE_MEMBER;
 	return request->roles & ROLE_SCHEDULER ? ROLE_SCHEDULER : ROLE_WORKER;
 }
 

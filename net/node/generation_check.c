@@ -47,7 +47,8 @@ void generation_check_link(struct node *n, const struct event *event)
 {
 	struct embedded_identity peer_store;
 
-	if (!event->link.up || !peer_store_identity(n, event->link.peer.link, &peer_store))
+	if (node_is_member_only(n) || !event->link.up ||
+	    !peer_store_identity(n, event->link.peer.link, &peer_store))
 		return;
 	if (n->external) {
 		if (id_is_none(peer_store.store))

@@ -37,7 +37,9 @@ static enum health_condition assess_as_scheduler(const struct node *n, struct st
 		.one_voter = quorum.voters == 1,
 		.one_voter_wanted = n->config->voters == 1,
 		.tolerates_failure = quorum.tolerance > 0,
-		.members = swim_size(n->views[VIEW_ALL]),
+		/* Counting scans all members, and matters only without a spare voter. */
+		.members =
+			quorum.tolerance > 0 ? 0 : swim_count(n->views[VIEW_ALL], 0, ROLE_MEMBER),
 	};
 
 	if (n->embedded && embedded_damage(n->embedded)[0])
@@ -60,6 +62,14 @@ static enum health_condition assess_as_worker(const struct node *n)
 		return CONDITION_NO_DIRECTOR;
 	const struct member *member = swim_find(n->views[VIEW_ALL], director.id);
 	return member && !member_is_live(member) ? CONDITION_NO_DIRECTOR : CONDITION_OK;
+}
+
+/* A member-only node does its work without a director. */
+static enum health_condition assess_as_member(const struct node *n)
+{
+	if (swim_size(n->views[VIEW_ALL]) == 1)
+		return CONDITION_ISOLATED;
+	return n->lifecycle.sees_old_scheduler ? CONDITION_OLD_SCHEDULER : CONDITION_OK;
 }
 
 static bool has_failed_self_test(const struct node *n)
@@ -93,7 +103,7 @@ struct node_health node_health(const struct node *n)
 		health.quorum = store.quorum;
 		health.cluster = assess_as_scheduler(n, store.quorum);
 	} else {
-		health.cluster = assess_as_worker(n);
+		health.cluster = node_is_member_only(n) ? assess_as_member(n) : assess_as_worker(n);
 	}
 	health.condition = assess_node(n, health.cluster);
 	return health;
@@ -110,6 +120,9 @@ static void format_status_line(const struct node *n, char *out, size_t size)
 		snprintf(out, size, "%s", store_problem);
 	else if (health->level != HEALTH_OK)
 		snprintf(out, size, "%s: %s", health_level_name(health->level), health->problem);
+	else if (node_is_member_only(n))
+		snprintf(out, size, "member-only; the director is %s",
+			 director ? director->name : "unknown");
 	else if (n->lifecycle.is_director)
 		snprintf(out, size, "acting as director%s",
 			 n->lifecycle.joined ? "" : "; no other node has joined");

@@ -93,6 +93,7 @@ struct lifecycle {
 	uint64_t phase_deadline_us; /* timeout of the current shutdown state */
 	struct shutdown_options shutdown;
 	bool joined;
+	bool sees_old_scheduler;     /* member-only nodes: see node_version_knows_members() */
 	bool self_restarted;         /* the previous boot ended with EXIT_RESTART */
 	uint64_t restart_allowed_us; /* earliest self-restart; UINT64_MAX while one is pending */
 	/* Leadership, as last reported by the store. */
@@ -181,6 +182,11 @@ struct node {
 	struct effect *link_effects;
 	size_t link_effect_count, link_effect_capacity;
 };
+
+static inline bool node_is_member_only(const struct node *n)
+{
+	return n->info.roles == ROLE_MEMBER;
+}
 
 /* The link manager's `deliver` callback, in node.c. */
 void node_deliver(void *context, const struct event *event);

@@ -95,7 +95,7 @@ static const char *role_name(uint8_t roles)
 {
 	if (roles == (ROLE_SCHEDULER | ROLE_WORKER))
 		return "scheduler,worker";
-	return roles & ROLE_SCHEDULER ? "scheduler" : "worker";
+	return node_role_name(roles);
 }
 
 static void enter_running(struct node *n, const struct event *event, struct outbox *outbox)
@@ -211,10 +211,34 @@ static void update_in_process_worker(struct node *n, struct outbox *outbox)
 	node_dispatch_effects(n, COMPONENT_WORKER);
 }
 
+static void find_old_scheduler(void *context, const struct member *member)
+{
+	struct node *n = context;
+
+	if (member->info->roles & ROLE_SCHEDULER)
+		n->lifecycle.sees_old_scheduler |= !node_version_knows_members(
+			swim_node_info(n->views[VIEW_ALL], member->info->id)->version);
+}
+
+/* The node stays, because leaving would take a working server out of its load balancers. */
+static void check_scheduler_versions(struct node *n, struct outbox *outbox)
+{
+	const bool has_warned = n->lifecycle.sees_old_scheduler;
+
+	n->lifecycle.sees_old_scheduler = false;
+	swim_for_each(n->views[VIEW_ALL], find_old_scheduler, n);
+	if (n->lifecycle.sees_old_scheduler && !has_warned)
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "a scheduler older than 0.3 takes this member-only node for a worker, "
+			   "and may stop running jobs itself; upgrade it");
+}
+
 static void handle_member_change(struct node *n, const struct event *event, struct outbox *outbox)
 {
 	event_history_member_changed(&n->history, event);
 	update_in_process_worker(n, outbox);
+	if (node_is_member_only(n) && (event->notification.member.info->roles & ROLE_SCHEDULER))
+		check_scheduler_versions(n, outbox);
 	if (event->notification.member.state == MEMBER_ALIVE &&
 	    !id_equal(event->notification.member.info->id, n->identity->id))
 		mark_joined(n, outbox);

@@ -33,6 +33,8 @@ static const char *director_name(const struct node *n)
 /* A worker stays ready during a failover, so that a rollout need not wait for the election. */
 static bool is_ready(const struct node *n, const struct worker_health *worker)
 {
+	if (node_is_member_only(n))
+		return n->lifecycle.joined;
 	if (n->views[VIEW_SCHEDULERS])
 		return !id_is_none(routing_director_id(n));
 	return worker->registered && worker->has_keeper &&
@@ -62,7 +64,7 @@ static struct listing_cell status_cell(struct buffer *scratch, const void *data,
 	case STATUS_NAME:
 		return cell_text(scratch, n->info.name);
 	case STATUS_ROLE:
-		return cell_text(scratch, is_scheduler ? ROLE_TEXT_SCHEDULER : ROLE_TEXT_WORKER);
+		return cell_text(scratch, node_role_name(n->info.roles));
 	case STATUS_ID:
 		return cell_text(scratch, id_text(n->identity->id).s);
 	case STATUS_ADDRESS:

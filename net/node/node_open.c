@@ -18,6 +18,7 @@
 #include "sched/director/director.h"
 #include "sched/state/schema_version.h"
 #include "sched/store/embedded/embedded.h"
+#include "sched/store/embedded/no_replica.h"
 #include "sched/store/external/external.h"
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
@@ -134,8 +135,8 @@ static void fill_hello(void *context, struct hello *out)
 
 	generation_check_fill_hello(n, out);
 	out->boot = n->info.boot;
-	out->roles = n->views[VIEW_SCHEDULERS] ? (uint8_t)(n->info.roles | ROLE_SCHEDULER)
-					       : n->info.roles;
+	/* Releases before 0.3 drop all frames from a peer that has neither of their roles. */
+	out->roles = node_is_member_only(n) ? ROLE_WORKER : n->info.roles;
 	out->port = n->info.addr.port;
 }
 
@@ -146,6 +147,7 @@ static enum err open_transport(struct node *n, const struct node_options *option
 		.keyring = n->keyring,
 		.trust = n->trust,
 		.reject_log = &n->reject_log,
+		.close_idle = node_is_member_only(n),
 		.context = n,
 		.fill_hello = fill_hello,
 		.deliver = node_deliver,
@@ -258,6 +260,10 @@ static enum err open_external_store(struct node *n, const struct node_options *o
 
 static enum err open_store(struct node *n, const struct node_options *options, char error[200])
 {
+	if (node_is_member_only(n)) {
+		n->store = no_replica_open();
+		return OK;
+	}
 	if (options->config->store != CONFIG_STORE_EMBEDDED)
 		return open_external_store(n, options, error);
 	n->embedded = load_embedded(n, options, error);

@@ -52,6 +52,8 @@ struct id routing_director_id(const struct node *n)
 	struct peer session_peer;
 	bool has_session = n->worker && worker_director(n->worker, &session_peer);
 
+	if (node_is_member_only(n))
+		return swim_director(n->views[VIEW_ALL]);
 	if (!n->views[VIEW_SCHEDULERS])
 		return has_session ? session_peer.id : live_store_leader(n);
 	if (!id_is_none(n->lifecycle.leader))
@@ -77,6 +79,8 @@ struct peer routing_director_peer(const struct node *n)
 /* A worker that is not a store member learns the epoch only from its director. */
 struct epoch routing_epoch(const struct node *n)
 {
+	if (node_is_member_only(n))
+		return swim_director_epoch(n->views[VIEW_ALL]);
 	if (n->worker && epoch_cmp(worker_epoch(n->worker), n->lifecycle.epoch) > 0)
 		return worker_epoch(n->worker);
 	return n->lifecycle.epoch;
@@ -87,6 +91,8 @@ void routing_turn(struct node *n)
 	struct event event = node_make_event(n, EVENT_WAKE);
 	struct id current = routing_director_id(n);
 
+	if (!node_is_member_only(n))
+		swim_set_director(n->views[VIEW_ALL], current, routing_epoch(n));
 	if (id_is_none(current) || id_equal(current, n->lifecycle.last_director))
 		return;
 	if (!id_is_none(n->lifecycle.last_director))
@@ -140,12 +146,15 @@ static struct peer pick_relay(struct node *n, const struct event *event, struct 
 /* Prefer the director, because only the leader knows the state of every replica. */
 static struct peer pick_scheduler(struct node *n, const struct event *event)
 {
-	struct peer director = routing_director_peer(n);
+	const struct peer director = routing_director_peer(n);
 
-	if (id_is_none(director.id) || id_equal(director.id, event->frame.peer.id) ||
-	    router_is_unreachable(n->router, director.id, n->now_us))
-		return pick_other_member(n, event->frame.peer.id, ROLE_SCHEDULER);
-	return director;
+	if (!id_is_none(director.id) && !id_equal(director.id, event->frame.peer.id) &&
+	    !router_is_unreachable(n->router, director.id, n->now_us))
+		return director;
+	const struct peer other = pick_other_member(n, event->frame.peer.id, ROLE_SCHEDULER);
+
+	/* A member-only node closes idle links, which also marks their peers as unreachable. */
+	return id_is_none(other.id) && node_is_member_only(n) ? director : other;
 }
 
 /* Choose a member that may reach `target` when we cannot. Prefer the director, which has a link to

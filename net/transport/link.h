@@ -60,6 +60,7 @@ struct links_config {
 	uint8_t random[32];
 	struct reject_log *reject_log;    /* borrowed */
 	uint8_t version_min, version_max; /* protocol versions; 0 for this build's range */
+	bool close_idle;                  /* every link to a peer expires like a gossip link */
 	void *context;
 	/* Fill in the current store, epoch, boot, roles and port. */
 	void (*fill_hello)(void *context, struct hello *out);

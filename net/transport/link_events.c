@@ -90,7 +90,8 @@ static enum trust_verdict judge_peer(struct links *l, struct link *link)
 			certificate_cache_verify(&l->verified, &hello->certificate, trust->ca_key);
 	if (!trust_is_secure(trust))
 		return TRUST_ACCEPTED;
-	return trust_check(trust, &hello->certificate, hello->key, hello->roles,
+	/* A member-only node claims ROLE_WORKER too. peer_may_send() limits it. */
+	return trust_check(trust, &hello->certificate, hello->key, hello->roles & ROLE_SCHEDULER,
 			   link->certificate_verified);
 }
 
@@ -224,10 +225,12 @@ static void close_stale_links(struct links *l, const struct link *link, struct o
 	}
 }
 
-static enum link_list established_list(const struct link *link)
+static enum link_list established_list(const struct links *l, const struct link *link)
 {
 	if (link->channel.enrolment)
 		return LINK_ENROLMENT;
+	if (l->config.close_idle && !link->channel.unencrypted)
+		return LINK_GOSSIP;
 	/* Guests have the timeout of gossip links, but traffic does not extend it. */
 	return link->purpose == PURPOSE_GOSSIP || link->purpose == PURPOSE_ENROL ? LINK_GOSSIP
 										 : LINK_PERSISTENT;
@@ -287,7 +290,7 @@ static void handle_handshake_done(struct links *l, struct link *link, struct out
 	}
 	link->up = true;
 	link->last_active_us = l->now_us;
-	link_table_move(&l->table, link, established_list(link));
+	link_table_move(&l->table, link, established_list(l, link));
 	l->stats.opened++;
 	if (link->channel.used_secondary_key)
 		outbox_log(outbox, LOG_LEVEL_INFO,
@@ -306,6 +309,8 @@ static bool peer_may_send(const struct link *link, uint8_t type)
 				       ? FROM_CLIENT
 				       : link->channel.peer_hello.roles & FROM_NODE;
 
+	if (link->channel.peer_hello.certificate.roles & ROLE_MEMBER)
+		sender_roles = FROM_MEMBER;
 	if (link->purpose == PURPOSE_ENROL)
 		return type == (link->outbound ? FRAME_RESPONSE : FRAME_REQUEST);
 	if (type == FRAME_CERTIFICATE)

@@ -42,9 +42,9 @@ const struct api_operation api_metrics = {
 
 /* --- service discovery --- */
 
-static const char *const roles[] = {"scheduler", "worker", NULL};
+static const char *const roles[] = {"scheduler", "worker", "member", NULL};
 static const struct api_field target_query_fields[] = {
-	FIELD("role", STRING, "Only the schedulers, or only the other nodes", .choices = roles),
+	FIELD("role", STRING, "Only the nodes with this as their highest role", .choices = roles),
 	{0},
 };
 static const struct api_schema target_query_schema = {NULL, target_query_fields, NULL};

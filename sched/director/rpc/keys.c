@@ -39,6 +39,11 @@ static bool is_scheduler(const struct director *d, const struct worker_entry *no
 	return node->is_scheduler || standbys_find(d, node->id);
 }
 
+static bool is_member_only(const struct worker_entry *node)
+{
+	return node->has_node_info && !node->is_scheduler && !node->is_worker;
+}
+
 struct keys_row {
 	const struct director *d;
 	struct id node;
@@ -71,6 +76,8 @@ static struct listing_cell keys_cell(struct buffer *scratch, const void *data, u
 	case KEYS_NODE_ID:
 		return cell_text(scratch, id_text(row->node).s);
 	case KEYS_NODE_ROLE:
+		if (node && is_member_only(node))
+			return cell_text(scratch, "member");
 		if (node)
 			return cell_text(scratch,
 					 is_scheduler(row->d, node) ? "scheduler" : "worker");
@@ -200,7 +207,7 @@ static const char *conversion_obstacle(const struct change *c, const struct work
 	if (is_scheduler(c->d, node) && c->bundle.scheduler_count == CONVERTED_SCHEDULERS_MAX)
 		return "exceeds the number of schedulers that can be converted; remove it first";
 	if (c->args.force || c->bundle.mode == TRUST_CONVERTING || node->attached ||
-	    (node->is_scheduler && worker_entry_is_live(node)))
+	    ((node->is_scheduler || is_member_only(node)) && worker_entry_is_live(node)))
 		return NULL;
 	return "is not connected and would be locked out; start it, run `witan node remove`, or "
 	       "use --force and enrol it again later";

@@ -47,7 +47,8 @@ static const char *check_target(const struct director *d, const struct worker_en
 		snprintf(reason, REASON_TEXT_MAX, "%s is the director already", name);
 	else if (worker->has_node_info && !worker->is_scheduler)
 		snprintf(reason, REASON_TEXT_MAX,
-			 "%s is a worker; only a scheduler can become director", name);
+			 "%s is a %s; only a scheduler can become director", name,
+			 worker->is_worker ? "worker" : "member-only node");
 	else if (!standby || !standby->reachable)
 		snprintf(reason, REASON_TEXT_MAX, "%s is unreachable", name);
 	else if (!standby->is_voter)

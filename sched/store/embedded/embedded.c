@@ -297,7 +297,7 @@ static void handle_disk(struct embedded_store *s, const struct event *event, str
 static bool is_relevant(const struct embedded_store *s, const struct node_info *info)
 {
 	return (info->roles & ROLE_SCHEDULER) != 0 ||
-	       witness_list_allows(&s->witnesses, info->id) ||
+	       ((info->roles & ROLE_WORKER) && witness_list_allows(&s->witnesses, info->id)) ||
 	       voters_find_node(&s->raft.voters, info->id) != VOTERS_NONE ||
 	       known_nodes_find_const(&s->known_nodes, info->id) != NULL;
 }

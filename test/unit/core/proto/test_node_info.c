@@ -128,7 +128,7 @@ static void facts_without_role_or_address_are_refused(void **state)
 	f.roles = 0;
 	assert_int_equal(get_changed(&f), ERR_MALFORMED);
 	assert_int_equal(node_info_sign(&f, me.secret_key, CLUSTER), ERR_MALFORMED);
-	f.roles = 4;
+	f.roles = 8;
 	assert_int_equal(get_changed(&f), ERR_MALFORMED);
 	f = signed_facts();
 	f.addr = (struct addr){0};

@@ -1,0 +1,60 @@
+/* Reads the schedulers' versions from a node's member list. */
+#include "cli/setup/member_check.h"
+
+#include <string.h>
+
+#include "cli/base/fail.h"
+#include "cli/client/arguments.h"
+#include "cli/client/remote.h"
+#include "cli/format/listing_reader.h"
+#include "core/proto/node_columns.h"
+#include "core/proto/node_info.h"
+#include "core/proto/node_rpc.h"
+#include "core/proto/status_values.h"
+
+#define TIMEOUT_MS 5000
+
+static int check_row(const struct table *members, uint32_t row)
+{
+	char roles[32], state[16], version[VERSION_MAX_LEN + 1], name[NAME_MAX_LEN + 1];
+
+	table_text(members, row, member_columns[MEMBER_ROLES_TEXT].name, roles, sizeof(roles));
+	table_text(members, row, member_columns[MEMBER_STATE].name, state, sizeof(state));
+	table_text(members, row, member_columns[MEMBER_VERSION].name, version, sizeof(version));
+	table_text(members, row, member_columns[MEMBER_NAME].name, name, sizeof(name));
+	if (!strstr(roles, ROLE_TEXT_SCHEDULER) || node_version_knows_members(version) ||
+	    !strcmp(state, MEMBER_TEXT_DEAD) || !strcmp(state, MEMBER_TEXT_LEFT))
+		return EXIT_OK;
+	return fail(EXIT_CONFIG,
+		    "scheduler %s runs version %s, which would take a member-only node for a "
+		    "worker; upgrade the schedulers first",
+		    name, version);
+}
+
+int member_check_schedulers(const struct keyring *keyring, struct addr contact)
+{
+	const struct members_request request = {.view = VIEW_ALL};
+	struct remote remote;
+	struct buffer body;
+	struct table members;
+
+	if (remote_open(&remote, keyring, (struct addr){0}, contact, TIMEOUT_MS) != CONNECT_OK)
+		return fail(EXIT_UNAVAILABLE, "cannot connect to %s for the list of members",
+			    addr_text(contact).s);
+	buffer_init(&body, FRAME_MAX);
+	int code = remote_call(&remote, RPC_MEMBERS, id_none,
+			       ARGUMENTS(members_request_encode, &request), TIMEOUT_MS, &body);
+
+	if (code != EXIT_OK) {
+		fail(code, "cannot list the members of %s: %s", addr_text(contact).s, remote.error);
+	} else if (table_decode(buffer_bytes(&body), &members) != OK) {
+		code = fail_bad_response();
+	} else {
+		for (uint32_t row = 0; row < members.row_count && code == EXIT_OK; row++)
+			code = check_row(&members, row);
+		table_fini(&members);
+	}
+	buffer_fini(&body);
+	remote_close(&remote);
+	return code;
+}

@@ -1,0 +1,98 @@
+/* The store interface without a replica. */
+#include "sched/store/embedded/no_replica.h"
+
+#include <stdlib.h>
+
+#include "core/base/must.h"
+#include "sched/state/schema_version.h"
+#include "sched/store/backend.h"
+#include "sched/store/raft/raft_message.h"
+
+struct no_replica {
+	struct store store;
+	struct kv *map;
+};
+
+static void close_store(struct store *store)
+{
+	kv_close(((struct no_replica *)store)->map);
+	free(store);
+}
+
+/* A leader before 0.3 takes this node for a worker, and would wait for it as its witness for ever.
+ * It chooses another node when this one is too old for the schema. */
+static void decline_invitation(const struct event *event, struct outbox *outbox)
+{
+	const struct raft_message response = {.kind = RAFT_HELLO_RESPONSE,
+					      .hello = {.replica = REPLICA_EMPTY,
+							.supported_schema = SCHEMA_INITIAL,
+							.current_schema = SCHEMA_INITIAL}};
+	struct raft_message request;
+	struct buffer body;
+
+	if (raft_message_decode(event->frame.body, &request) != OK || request.kind != RAFT_HELLO)
+		return;
+	buffer_init(&body, FRAME_MAX);
+	enum err err = raft_message_encode(&response, &body);
+	must(err == OK);
+	outbox_frame(outbox, &event->frame.peer, PURPOSE_STORE, FRAME_STORE, 0,
+		     buffer_bytes(&body));
+	buffer_fini(&body);
+}
+
+static void step(struct store *store, const struct event *event, struct outbox *outbox)
+{
+	const struct notification released = {.kind = NOTIFY_VOTE_RELEASED,
+					      .vote_release.result = VOTE_RELEASE_NOT_NEEDED};
+
+	(void)store;
+	if (event->kind == EVENT_FRAME && event->frame.type == FRAME_STORE)
+		decline_invitation(event, outbox);
+	else if (event->kind == EVENT_NOTIFICATION &&
+		 event->notification.kind == NOTIFY_RELEASE_VOTE)
+		outbox_notify(outbox, &released);
+}
+
+static void turn(struct store *store, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
+{
+	(void)store, (void)now_us, (void)wall_us, (void)outbox;
+}
+
+static uint64_t deadline_us(const struct store *store)
+{
+	(void)store;
+	return UINT64_MAX;
+}
+
+static const struct kv *map(const struct store *store)
+{
+	return ((const struct no_replica *)store)->map;
+}
+
+static struct store_status status(const struct store *store)
+{
+	(void)store;
+	return (struct store_status){.state = STORE_EMPTY, .reason = ""};
+}
+
+static void describe(const struct store *store, uint64_t now_us, struct store_description *out)
+{
+	(void)store, (void)now_us;
+	*out = (struct store_description){.director_name = ""};
+}
+
+struct store *no_replica_open(void)
+{
+	static const struct store_ops ops = {.close = close_store,
+					     .step = step,
+					     .turn = turn,
+					     .deadline_us = deadline_us,
+					     .map = map,
+					     .status = status,
+					     .describe = describe};
+	struct no_replica *s = malloc(sizeof(*s));
+
+	must(s);
+	*s = (struct no_replica){.store.ops = &ops, .map = kv_open(0)};
+	return &s->store;
+}
