@@ -420,7 +420,7 @@ install: not-packaged $(if $(OWNER),all-as-owner,all)
 	$(Q)umask 022 && for unit in $(UNITS); do \
 		sed 's|@PREFIX@|$(PREFIX)|' conf/systemd/$$unit >$(DESTDIR)$(UNITDIR)/$$unit || exit 1; \
 	done
-	$(Q)mkdir -p -m 750 $(DATADIR)/scheduler $(DATADIR)/worker
+	$(Q)mkdir -p -m 750 $(DATADIR)/scheduler $(DATADIR)/worker $(DATADIR)/member
 	$(Q)install -D -m 644 conf/sysusers/witan.conf $(DESTDIR)/usr/lib/sysusers.d/witan.conf
 	$(Q)install -D -m 644 conf/witan.catalog $(DESTDIR)$(CATALOG)
 	$(Q)install -D -m 644 conf/needrestart/witan.conf $(DESTDIR)/etc/needrestart/conf.d/witan.conf
@@ -434,7 +434,7 @@ install: not-packaged $(if $(OWNER),all-as-owner,all)
 
 uninstall: not-packaged
 	$(if $(AS_ROOT),$(Q)conf/stop-node $(PREFIX)/bin/witan)
-	$(if $(AS_ROOT),$(Q)test ! -d /run/systemd/system || systemctl --quiet disable scheduler.service worker.service || true)
+	$(if $(AS_ROOT),$(Q)test ! -d /run/systemd/system || systemctl --quiet disable scheduler.service worker.service member.service || true)
 	$(Q)rm -f $(addprefix $(DESTDIR)$(PREFIX)/bin/,witan witan-fetch witan-http witan-files) $(addprefix $(DESTDIR)$(UNITDIR)/,$(UNITS)) \
 		$(DESTDIR)/usr/lib/sysusers.d/witan.conf $(SHARE)/bash-completion/completions/witan \
 		$(addprefix $(SHARE)/man/,man1/witan.1 man1/witan-fetch.1 man1/witan-http.1 man1/witan-files.1 man5/witan.conf.5) \

@@ -163,15 +163,14 @@ static void count_change(struct member_log *log, uint64_t now_us)
 
 static void set_cause(struct member_log *log, const struct node_info *info, const char *verb)
 {
-	bool scheduler = info->roles & ROLE_SCHEDULER;
-	bool worker = info->roles & ROLE_WORKER;
+	const bool has_both = info->roles == (ROLE_SCHEDULER | ROLE_WORKER);
 	char name[NAME_MAX_LEN + 1];
 
 	memcpy(name, info->name, sizeof(name));
 	text_sanitize(name, false);
-	snprintf(log->cause, sizeof(log->cause), "%s %s (%s%s%s%s%s)", addr_ip_text(info->addr).s,
-		 verb, scheduler ? "scheduler" : "", scheduler && worker ? "+" : "",
-		 worker ? "worker" : "", name[0] ? " " : "", name);
+	snprintf(log->cause, sizeof(log->cause), "%s %s (%s%s%s)", addr_ip_text(info->addr).s, verb,
+		 has_both ? "scheduler+worker" : node_role_name(info->roles), name[0] ? " " : "",
+		 name);
 }
 
 void member_log_joined(struct member_log *log, const struct node_info *info, uint64_t now_us)

@@ -71,7 +71,7 @@ static int take_role_flag(struct command_context *ctx, uint8_t *role)
 
 	if (ctx->config->origin[SETTING_role] != ORIGIN_FLAG)
 		return EXIT_OK;
-	*role = ctx->config->role & ROLE_SCHEDULER ? ROLE_SCHEDULER : ROLE_WORKER;
+	*role = ctx->config->role & ROLE_SCHEDULER ? ROLE_SCHEDULER : (uint8_t)ctx->config->role;
 	char **words = calloc((size_t)ctx->argc + 1, sizeof(*words));
 
 	must(words);
@@ -245,7 +245,7 @@ static const struct command_option create_options[] = {
 	{.name = "--role",
 	 .value = "ROLE",
 	 .help = "Role of the invited machine (default: worker)",
-	 .choices = (const char *const[]){"worker", "scheduler", NULL}},
+	 .choices = (const char *const[]){"worker", "scheduler", "member", NULL}},
 	{.name = "--uses",
 	 .global = true,
 	 .value = "N",

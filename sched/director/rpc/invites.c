@@ -76,8 +76,8 @@ static void create_invite(struct director *d, const struct invite_request *args,
 	if (refusal)
 		reply_refuse(d, reply, code, refusal, outbox);
 	else if (!invite_roles_name(invite.roles))
-		reply_refuse(d, reply, EXIT_USAGE, "the role must be worker, scheduler or any",
-			     outbox);
+		reply_refuse(d, reply, EXIT_USAGE,
+			     "the role must be worker, scheduler, member or any", outbox);
 	else if (invite_record_read(access_records_view(d), invite_id_of(&args->hash), &existing))
 		commit(d, &existing, NULL, reply, outbox);
 	else if (!make_room(d))
