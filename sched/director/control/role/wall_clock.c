@@ -94,6 +94,15 @@ uint64_t wall_clock_without_step_back_us(const struct director *d)
 	return d->wall_us < before->wall_us ? before->wall_us + (d->now_us - before->now_us) : 0;
 }
 
+uint64_t wall_clock_undone_step_back_us(const struct director *d)
+{
+	const uint64_t from_us = d->wall_clock.before_back.wall_us;
+	/* returned_us may be left from an earlier step back that was larger than the last one. */
+	const bool is_behind = d->wall_us + CLOCK_STEP_MIN_US < from_us;
+
+	return d->wall_clock.returned_us && !is_behind ? from_us : 0;
+}
+
 void wall_clock_update(struct director *d, struct outbox *outbox)
 {
 	struct wall_clock_state *state = &d->wall_clock;

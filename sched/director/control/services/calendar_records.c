@@ -1,6 +1,7 @@
 /* Calendar records: keeps the index of next runs in step with the replicated state. */
 #include "sched/director/control/services/calendar_records.h"
 
+#include "core/base/clock_step.h"
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/job/state_key.h"
@@ -63,6 +64,14 @@ void calendar_records_stage_run(struct director *d, const struct pending_submit 
 	item->batch_token = batch->token;
 }
 
+static void apply_fired(struct director *d, struct bytes name, const struct fired_record *fired)
+{
+	next_runs_apply_fired(&d->next_runs, name, fired);
+	/* A resumed entry's record can predate a step back, and then undoes the entry's rewind. */
+	if (fired->time_s > (int64_t)(d->wall_us / CALENDAR_SECOND_US) + CLOCK_STEP_MIN_S)
+		d->calendar_runner.rewind_due = true;
+}
+
 void calendar_records_apply(struct director *d, enum state_kind kind, struct bytes name,
 			    struct bytes value, struct outbox *outbox)
 {
@@ -78,7 +87,7 @@ void calendar_records_apply(struct director *d, enum state_kind kind, struct byt
 		outbox_log(outbox, LOG_LEVEL_ERROR, "ignoring unreadable calendar entry: name=%.*s",
 			   (int)name.len, (const char *)name.data);
 	else if (kind == STATE_FIRED && fired_record_decode(value, &fired) == OK)
-		next_runs_apply_fired(&d->next_runs, name, &fired);
+		apply_fired(d, name, &fired);
 }
 
 void calendar_records_load(struct director *d, struct outbox *outbox)

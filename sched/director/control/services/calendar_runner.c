@@ -182,9 +182,7 @@ static void watch_clock(struct director *d, struct outbox *outbox)
 	state->backward_steps = d->wall_clock.backward_steps;
 	d->next_runs.catch_up_suspended = wall_clock_is_suspect(d);
 	d->next_runs.went_back_from_s =
-		d->wall_clock.returned_us
-			? (int64_t)(d->wall_clock.before_back.wall_us / CALENDAR_SECOND_US)
-			: 0;
+		(int64_t)(wall_clock_undone_step_back_us(d) / CALENDAR_SECOND_US);
 	if (state->rewind_due)
 		rewind_entries(d, outbox);
 }
