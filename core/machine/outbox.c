@@ -69,15 +69,26 @@ void outbox_clear(struct outbox *outbox)
 	outbox->bytes = 0;
 }
 
+void outbox_trim(struct outbox *outbox)
+{
+	if (outbox->count > 0 || outbox->bytes > 0)
+		return;
+	for (size_t i = 0; i < EFFECT_BLOCKS && outbox->effects[i] != NULL; i++) {
+		free(outbox->effects[i]);
+		outbox->effects[i] = NULL;
+	}
+	for (size_t i = 0; i < BYTE_BLOCKS && outbox->blocks[i] != NULL; i++) {
+		free(outbox->blocks[i]);
+		outbox->blocks[i] = NULL;
+	}
+}
+
 void outbox_close(struct outbox *outbox)
 {
 	if (outbox == NULL)
 		return;
 	outbox_clear(outbox);
-	for (size_t i = 0; i < EFFECT_BLOCKS; i++)
-		free(outbox->effects[i]);
-	for (size_t i = 0; i < BYTE_BLOCKS; i++)
-		free(outbox->blocks[i]);
+	outbox_trim(outbox);
 	free(outbox);
 }
 

@@ -20,6 +20,8 @@ struct outbox;
 struct outbox *outbox_open(void);
 void outbox_close(struct outbox *outbox);
 void outbox_clear(struct outbox *outbox);
+/* Free the memory that is kept for reuse. Does nothing unless the outbox is empty. */
+void outbox_trim(struct outbox *outbox);
 
 size_t outbox_count(const struct outbox *outbox);
 const struct effect *outbox_at(const struct outbox *outbox, size_t i);

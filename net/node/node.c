@@ -566,6 +566,11 @@ void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox 
 	n->outbox = NULL;
 }
 
+void node_trim(struct node *n)
+{
+	outbox_trim(n->effects);
+}
+
 uint64_t node_deadline_us(const struct node *n)
 {
 	if (n->lifecycle.state < LIFECYCLE_RUNNING)

@@ -54,6 +54,8 @@ void node_step(struct node *n, const struct event *event, struct outbox *outbox)
 /* Call at the end of each loop iteration. Batches the work of the preceding steps (group
  * commit). */
 void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox *outbox);
+/* Free the buffers that a burst of work has grown. Call between turns. */
+void node_trim(struct node *n);
 /* When the node next needs an EVENT_WAKE; UINT64_MAX for never. */
 uint64_t node_deadline_us(const struct node *n);
 

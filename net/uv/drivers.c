@@ -10,6 +10,7 @@
 #include "core/base/must.h"
 #include "core/config/config.h"
 #include "core/os/clock.h"
+#include "core/os/pages.h"
 #include "core/proto/node_info.h"
 #include "net/uv/external_file.h"
 
@@ -185,6 +186,12 @@ void drivers_start_accepting(struct drivers *d)
 	if (!d->accepting)
 		streams_start_accepting(d->streams);
 	d->accepting = true;
+}
+
+void drivers_trim(struct drivers *d)
+{
+	pages_discard(&d->recv_batch, sizeof d->recv_batch);
+	streams_trim(d->streams);
 }
 
 static void send_packet(struct drivers *d, const struct effect *effect)

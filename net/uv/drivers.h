@@ -54,6 +54,8 @@ void drivers_start_accepting(struct drivers *d);
 int drivers_dispatch(struct drivers *d, const struct effect *effect);
 /* Start the I/O queued during this turn. Afterwards the outbox may be cleared. */
 void drivers_flush(struct drivers *d);
+/* Release the pages of the receive buffers. Not to be called from an event's handler. */
+void drivers_trim(struct drivers *d);
 /* Finish pending writes and close the drivers. Returns false on timeout: `d` is then still in use,
  * and the process must end with _exit(). */
 bool drivers_close(struct drivers *d);

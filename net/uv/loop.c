@@ -18,6 +18,8 @@
 #include "core/machine/outbox.h"
 #include "core/os/clock.h"
 #include "core/os/fd.h"
+#include "core/os/pages.h"
+#include "core/proto/credentials.h"
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
 #include "net/os/log_queue.h"
@@ -42,8 +44,12 @@
 #define MALLOC_TRIM_THRESHOLD (8u << 20)
 /* Only allocations this large use mmap, where they can grow without copying. */
 #define MALLOC_MMAP_THRESHOLD (2 * FRAME_MAX)
-/* A turn with more effect data than this schedules a heap trim. */
-#define LARGE_TURN_BYTES (64u << 10)
+/* While the node opens, allocations this large use mmap. Most are tables that stay nearly empty,
+ * and calloc() need not touch fresh pages. */
+#define STARTUP_MMAP_THRESHOLD (16u << 10)
+#define MALLOC_TOP_PAD         (128u << 10) /* glibc's default */
+/* A turn with more effect data than this schedules a trim. An idle node's turns have less. */
+#define LARGE_TURN_BYTES 1024u
 
 static const int handled_signals[] = {SIGTERM, SIGINT, SIGHUP, SIGUSR1};
 #define HANDLED_SIGNAL_COUNT (sizeof handled_signals / sizeof handled_signals[0])
@@ -130,9 +136,24 @@ static void sort_malloc_free_list(struct event_loop *loop)
 	loop->odd_turn = !loop->odd_turn;
 }
 
-static void trim_heap(uv_timer_t *timer)
+/* Loading the credentials clears this large array, which is nearly always empty. */
+static void trim_revocation_list(struct trust_bundle *bundle)
 {
-	(void)timer;
+	pages_discard(bundle->revoked + bundle->revoked_count,
+		      (REVOKED_NODES_MAX - bundle->revoked_count) * sizeof *bundle->revoked);
+}
+
+/* Without this, a node would keep the memory of its busiest moment, usually its first sync. */
+static void trim_memory(uv_timer_t *timer)
+{
+	struct event_loop *loop = timer->data;
+
+	if (loop->ops->trim != NULL)
+		loop->ops->trim(loop->node);
+	outbox_trim(loop->outbox);
+	drivers_trim(&loop->drivers);
+	if (loop->options->credentials != NULL)
+		trim_revocation_list(&loop->options->credentials->bundle);
 	(void)malloc_trim(0);
 }
 
@@ -147,7 +168,7 @@ static void flush_outbox(struct event_loop *loop)
 	drivers_flush(&loop->drivers);
 	if (outbox_bytes(loop->outbox) > LARGE_TURN_BYTES &&
 	    !uv_is_active((uv_handle_t *)&loop->trim_timer))
-		uv_timer_start(&loop->trim_timer, trim_heap, TRIM_INTERVAL_MS, 0);
+		uv_timer_start(&loop->trim_timer, trim_memory, TRIM_INTERVAL_MS, 0);
 	outbox_clear(loop->outbox);
 	sort_malloc_free_list(loop);
 	loop->dispatching = false;
@@ -296,8 +317,6 @@ static void open_signals_and_timers(struct event_loop *loop)
 	uint64_t watchdog_interval_us = systemd_watchdog_timeout_us() / 2;
 
 	(void)signal(SIGPIPE, SIG_IGN);
-	(void)mallopt(M_MMAP_THRESHOLD, MALLOC_MMAP_THRESHOLD);
-	(void)mallopt(M_TRIM_THRESHOLD, MALLOC_TRIM_THRESHOLD);
 	for (size_t i = 0; i < HANDLED_SIGNAL_COUNT; i++) {
 		uv_signal_init(&loop->drivers.loop, &loop->signals[i]);
 		loop->signals[i].data = loop;
@@ -305,6 +324,7 @@ static void open_signals_and_timers(struct event_loop *loop)
 	}
 	uv_timer_init(&loop->drivers.loop, &loop->watchdog_timer);
 	uv_timer_init(&loop->drivers.loop, &loop->trim_timer);
+	loop->trim_timer.data = loop;
 	host_monitor_open(&loop->monitor, &loop->drivers.loop, loop->options, loop->drivers.sink);
 	if (loop->options->roles & ROLE_SCHEDULER)
 		uv_timer_start(&loop->trim_timer, trim_heap_if_worthwhile, TRIM_INTERVAL_MS,
@@ -483,12 +503,24 @@ static void loop_close(struct event_loop *loop)
 	free(loop);
 }
 
+static void tune_malloc(int mmap_threshold, int top_pad)
+{
+	(void)mallopt(M_MMAP_THRESHOLD, mmap_threshold);
+	(void)mallopt(M_TRIM_THRESHOLD, MALLOC_TRIM_THRESHOLD);
+	(void)mallopt(M_TOP_PAD, top_pad);
+	(void)malloc_trim(0); /* free space in the heap would be preferred to mmap */
+}
+
 int loop_run(const struct loop_options *options)
 {
 	char error[DRIVERS_ERROR_MAX] = "";
 	int exit_code = EXIT_ERROR;
-	struct event_loop *loop = loop_open(options, error, &exit_code);
 
+	/* A scheduler loads its whole store, with too many large allocations to map each. */
+	if (!(options->roles & ROLE_SCHEDULER))
+		tune_malloc(STARTUP_MMAP_THRESHOLD, 0);
+	struct event_loop *loop = loop_open(options, error, &exit_code);
+	tune_malloc(MALLOC_MMAP_THRESHOLD, MALLOC_TOP_PAD);
 	if (loop == NULL) {
 		options->log(options->log_context, LOG_LEVEL_ERROR, clock_wall_us(), "", error);
 		return exit_code;

@@ -21,6 +21,7 @@ struct loop_ops {
 	void (*step)(void *context, const struct event *event, struct outbox *outbox);
 	void (*turn)(void *context, uint64_t now_us, uint64_t wall_us, struct outbox *outbox);
 	uint64_t (*deadline)(const void *context);
+	void (*trim)(void *context); /* may be NULL */
 };
 
 extern const struct loop_ops loop_node_ops; /* the real node; see node_adapter.c */

@@ -30,10 +30,16 @@ static uint64_t node_deadline(const void *context)
 	return node_deadline_us(context);
 }
 
+static void trim_node(void *context)
+{
+	node_trim(context);
+}
+
 const struct loop_ops loop_node_ops = {
 	.open = open_node,
 	.close = close_node,
 	.step = step_node,
 	.turn = turn_node,
 	.deadline = node_deadline,
+	.trim = trim_node,
 };

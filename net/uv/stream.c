@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/os/pages.h"
 #include "net/os/sockaddr.h"
 #include "net/uv/stream_internal.h"
 
@@ -460,6 +461,11 @@ struct streams *streams_open(uv_loop_t *loop, struct addr source_addr, struct ev
 	LIST_INIT(&s->dirty);
 	table_grow(s);
 	return s;
+}
+
+void streams_trim(struct streams *s)
+{
+	pages_discard(s->read_buffer, sizeof s->read_buffer);
 }
 
 uint32_t streams_count(const struct streams *s)

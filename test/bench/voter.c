@@ -262,8 +262,8 @@ struct id voter_id(uint32_t number)
 
 int voter_run(const struct voter_start *start)
 {
-	static const struct loop_ops ops = {open_voter, close_voter, step_voter, turn_voter,
-					    deadline_of_voter};
+	static const struct loop_ops ops = {open_voter, close_voter,       step_voter,
+					    turn_voter, deadline_of_voter, NULL};
 	static struct config config;
 	struct identity me;
 	char text[16], path[PATH_MAX + 8];
