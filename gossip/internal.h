@@ -25,6 +25,9 @@
 /* See user_event_expire(). A step exceeds the refutations in an event's lifetime. */
 #define EVENT_EXPIRY_STEP  UINT64_C(32)
 #define EVENT_EXPIRY_STEPS 2u
+/* Ring probing and eager gossip start at this size. In a smaller view, a round of probes is short
+ * and one or two rounds of gossip reach everyone. */
+#define LARGE_VIEW_MIN 16u
 
 /* Indexes into swim.timers. See timer_handlers in swim.c. */
 enum swim_timer {
@@ -160,7 +163,8 @@ struct swim {
 	uint64_t director_received_us;
 
 	uint64_t timers[TIMER_COUNT];
-	uint32_t last_seq; /* last ping sequence number */
+	uint32_t last_seq;          /* last ping sequence number */
+	uint64_t last_probe_period; /* see next_target() in probe.c */
 	struct probe probes[PROBES_MAX];
 	struct probe_relay *relays; /* RELAYS_MAX entries, allocated on first use */
 	struct sync_session syncs[SYNCS_MAX];
@@ -198,6 +202,7 @@ struct swim {
 
 	/* Context and scratch space of the current step. */
 	uint64_t now_us;
+	uint64_t wall_us; /* only for the choice of probe targets */
 	struct outbox *outbox;
 	struct buffer packet;
 	struct swim_reply reply;

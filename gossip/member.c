@@ -105,6 +105,7 @@ static void link_live(struct member_table *table, uint32_t slot, struct rng *rng
 {
 	struct slot_list *list = &table->live;
 
+	table->live_is_ring = false;
 	slot_list_append(list, slot);
 	place_slot(table, list, list->count - 1, slot);
 	must(table->probe_cursor < list->count);
@@ -119,6 +120,7 @@ static void unlink_live(struct member_table *table, uint32_t slot)
 	uint32_t gap = table->entries[slot].list_index;
 
 	must(gap < list->count && list->slots[gap] == slot);
+	table->live_is_ring = false;
 	if (gap < table->probe_cursor) {
 		table->probe_cursor--;
 		place_slot(table, list, gap, list->slots[table->probe_cursor]);
@@ -312,7 +314,7 @@ void member_table_raise_floor(struct member_table *table, struct id id, uint64_t
 	}
 }
 
-/* --- random selection --- */
+/* --- selection --- */
 
 uint32_t member_table_next_probe(struct member_table *table, struct rng *rng)
 {
@@ -324,8 +326,49 @@ uint32_t member_table_next_probe(struct member_table *table, struct rng *rng)
 		for (uint32_t i = list->count - 1; i > 0; i--)
 			swap_slots(table, list, i, (uint32_t)rng_below(rng, i + 1));
 		table->probe_cursor = 0;
+		table->live_is_ring = false;
 	}
 	return list->slots[table->probe_cursor++];
+}
+
+struct ring_entry {
+	bool wrapped; /* the id is below this node's */
+	struct id id;
+	uint32_t slot;
+};
+
+static int compare_ring_entries(const void *left, const void *right)
+{
+	const struct ring_entry *a = left, *b = right;
+
+	return a->wrapped != b->wrapped ? a->wrapped - b->wrapped : id_cmp(a->id, b->id);
+}
+
+static void sort_into_ring(struct member_table *table, struct id self)
+{
+	struct slot_list *list = &table->live;
+	struct ring_entry *ring = grow_resize(NULL, list->count, sizeof(*ring));
+
+	for (uint32_t i = 0; i < list->count; i++) {
+		struct id id = table->entries[list->slots[i]].info->id;
+
+		ring[i] = (struct ring_entry){id_cmp(id, self) < 0, id, list->slots[i]};
+	}
+	qsort(ring, list->count, sizeof(*ring), compare_ring_entries);
+	for (uint32_t i = 0; i < list->count; i++)
+		place_slot(table, list, i, ring[i].slot);
+	free(ring);
+	table->probe_cursor = list->count;
+	table->live_is_ring = true;
+}
+
+uint32_t member_table_ring_peer(struct member_table *table, struct id self, uint64_t skip)
+{
+	must(table->live.count > 0);
+
+	if (!table->live_is_ring)
+		sort_into_ring(table, self);
+	return table->live.slots[skip % table->live.count];
 }
 
 /* Rejection sampling with a bounded number of draws. */

@@ -82,6 +82,7 @@ struct member_table {
 	struct slot_list live;       /* in probe order; excludes this node */
 	struct slot_list tombstones; /* dead and left */
 	uint32_t probe_cursor;       /* position of the next probe target in `live` */
+	bool live_is_ring;           /* `live` is sorted by id, starting after this node's */
 	uint32_t suspect_count;
 	uint64_t digest;   /* sum of the hashes of all live members, including this node */
 	uint64_t revision; /* increases with every change of an entry */
@@ -128,6 +129,9 @@ void member_table_raise_floor(struct member_table *table, struct id id, uint64_t
 /* Return the next probe target, or SLOT_NONE if there are no live peers. Each round visits every
  * member once, in a newly shuffled order (SWIM 4.3). */
 uint32_t member_table_next_probe(struct member_table *table, struct rng *rng);
+/* Return the live peer that comes `skip` peers after the successor of `self` on the ring of ids.
+ * There must be a live peer. Ends the current round of member_table_next_probe(). */
+uint32_t member_table_ring_peer(struct member_table *table, struct id self, uint64_t skip);
 /* Pick up to `count` distinct random slots other than `except`. Returns the number picked, which
  * can be lower even if the list is long enough. */
 uint32_t slot_list_sample(const struct slot_list *list, struct rng *rng, uint32_t except,

@@ -134,9 +134,26 @@ static struct probe *start_probe(struct swim *s, uint32_t slot, bool is_recheck)
 	return probe;
 }
 
+/* With independent orders, over a third of the members go unprobed in any interval. If all members
+ * instead probe at the same distance on the ring of ids, each is probed once per interval. The wall
+ * clock supplies that distance. A member whose clock or view differs only picks another target.
+ *
+ * The ring visits every peer only if the periods are consecutive. They are not with degraded local
+ * health, or after a pause or a clock step. */
+static uint32_t next_target(struct swim *s)
+{
+	uint64_t period = s->wall_us / (s->probe_interval_ms * UINT64_C(1000));
+	bool consecutive = period == s->last_probe_period + 1;
+
+	s->last_probe_period = period;
+	if (has_feature(s, SWIM_RING_PROBE) && consecutive && swim_size(s) >= LARGE_VIEW_MIN)
+		return member_table_ring_peer(&s->members, s->identity->id, period);
+	return member_table_next_probe(&s->members, &s->rng);
+}
+
 void probe_tick(struct swim *s)
 {
-	uint32_t slot = member_table_next_probe(&s->members, &s->rng);
+	uint32_t slot = next_target(s);
 
 	s->timers[TIMER_PROBE] = NEVER;
 	if (slot == SLOT_NONE)

@@ -34,11 +34,16 @@ struct member_update swim_make_update(const struct swim *s, uint32_t slot)
 
 /* --- broadcasts --- */
 
+/* An idle member gossips at once, so a single change spreads at the speed of the network. Further
+ * changes wait for the timer, and share its packets. */
 void swim_broadcast(struct swim *s, uint32_t slot, enum broadcast_kind kind)
 {
+	bool eager = has_feature(s, SWIM_EAGER_GOSSIP) && s->timers[TIMER_GOSSIP] == NEVER &&
+		     swim_size(s) >= LARGE_VIEW_MIN;
+	uint64_t delay_us = eager ? 0 : rng_below(&s->rng, (uint64_t)s->gossip_interval_ms * 1000);
+
 	broadcast_queue_add(&s->broadcasts, slot, kind);
-	arm_timer(s, TIMER_GOSSIP,
-		  s->now_us + rng_below(&s->rng, (uint64_t)s->gossip_interval_ms * 1000));
+	arm_timer(s, TIMER_GOSSIP, s->now_us + delay_us);
 }
 
 /* The digest does not cover suspicions, so matching digests do not prove that they have spread. */

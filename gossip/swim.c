@@ -341,6 +341,7 @@ void swim_step(struct swim *s, const struct event *event, struct outbox *outbox)
 
 	uint64_t due_us = next_timer_us(s);
 	s->now_us = event->now_us;
+	s->wall_us = event->wall_us;
 	s->outbox = outbox;
 	if (!s->started)
 		start(s);

@@ -57,7 +57,9 @@ enum swim_feature {
 	SWIM_PORT_CLOSED = 1u << 9,  /* a refused connection shortens a suspicion */
 	/* Derive the direct timeout from the RTT. */
 	SWIM_ADAPTIVE_TIMEOUT = 1u << 10,
-	SWIM_ALL_FEATURES = (1u << 11) - 1,
+	SWIM_RING_PROBE = 1u << 11,   /* members choose different probe targets */
+	SWIM_EAGER_GOSSIP = 1u << 12, /* an idle member forwards a broadcast at once */
+	SWIM_ALL_FEATURES = (1u << 13) - 1,
 };
 
 /* Records recent user events, for deduplication across restarts. */

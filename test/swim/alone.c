@@ -29,7 +29,7 @@ struct alone {
 
 static void step(struct alone *a, struct event *e)
 {
-	e->now_us = a->now_us;
+	e->now_us = e->wall_us = a->now_us;
 	outbox_clear(a->out);
 	atomic_store(a->counts, true);
 	swim_step(a->swim, e, a->out);

@@ -32,6 +32,8 @@ static const struct plan plans[] = {
 	{"without-witness", 0, 0, SWIM_NACK_CONFIRM},
 	{"without-check", 0, 0, SWIM_VERIFY_SUSPECT},
 	{"without-trip", 0, 0, SWIM_ADAPTIVE_TIMEOUT},
+	{"without-ring", 0, 0, SWIM_RING_PROBE},
+	{"without-eager", 0, 0, SWIM_EAGER_GOSSIP},
 };
 
 static int usage(const char *name)

@@ -14,6 +14,8 @@
 #define DIAL_US      (HANDSHAKE_TIMEOUT_MS * UINT64_C(1000))
 #define DISK_US      1000u
 #define VERIFY_US    100u
+/* Wall clocks differ by less than this. */
+#define CLOCK_SKEW_MS 50u
 
 struct parcel {
 	uint64_t at_us, order;
@@ -327,6 +329,7 @@ static void carry_all(struct world *w, uint32_t i)
 static void tell(struct world *w, uint32_t i, struct event *e)
 {
 	e->now_us = w->now_us;
+	e->wall_us = w->now_us + i % CLOCK_SKEW_MS * UINT64_C(1000);
 	w->turn = whose_turn(w, w->node[i].swim, e);
 	swim_step(w->node[i].swim, e, w->out);
 	carry_all(w, i);

@@ -37,6 +37,7 @@ struct node {
 	uint64_t boot;
 	uint64_t outlived;  /* NOTIFY_STALE_BOOT, of whatever life */
 	uint64_t frozen_us; /* runs no step before */
+	uint64_t wall_offset_us;
 	uint32_t life;
 	struct buffer disk, heard; /* two files */
 	uint64_t disk_token;       /* of the last PUT */
@@ -392,6 +393,7 @@ static inline void world_carry(struct world *w, uint32_t i)
 static inline void world_tell(struct world *w, uint32_t i, struct event e)
 {
 	e.now_us = w->now_us;
+	e.wall_us = w->now_us + w->node[i].wall_offset_us;
 	swim_step(w->node[i].swim, &e, w->out);
 	world_carry(w, i);
 }
