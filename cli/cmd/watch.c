@@ -16,10 +16,13 @@
 #define DEFAULT_SETTLE_MS  30000
 #define RETRY_MIN_MS       1000u
 #define RETRY_MAX_MS       30000u
+/* Serf ignores exit codes, so a handler may always fail for one event. That must neither hold back
+ * the others nor collect members without limit. */
+#define SERF_ATTEMPTS_MAX 20u
 
 /* All zero unless the last run failed. */
 struct run_retry {
-	uint32_t delay_ms;
+	uint32_t failures;
 	int64_t due_ms;
 };
 
@@ -33,33 +36,36 @@ struct watch {
 	struct run_retry json_retry;
 
 	struct member_list serf_told;
-	/* Serf ignores exit codes, so a handler may always fail for one event. That must not hold
-	 * back the others. */
 	struct run_retry serf_retries[SERF_EVENT_COUNT];
 };
 
-/* `input` is NULL if it could not be opened. Returns whether the run succeeded. */
-static bool run_handler(struct watch *w, FILE *input, struct run_retry *retry)
+/* `input` is NULL if it could not be opened. Returns false if the run is to be retried. */
+static bool run_handler(struct watch *w, FILE *input, struct run_retry *retry,
+			uint32_t attempts_max)
 {
 	const enum handler_result result = input ? handler_run(&w->handler, input) : HANDLER_FAILED;
+	const char *name = w->handler.argv[0];
 
-	if (result == HANDLER_NOT_EXECUTABLE && !w->has_started) {
-		w->code = fail(EXIT_USAGE, "`%s` %s", w->handler.argv[0], w->handler.error);
+	if (result == HANDLER_NOT_EXECUTABLE && !w->has_started)
+		w->code = fail(EXIT_USAGE, "`%s` %s", name, w->handler.error);
+	w->has_started = true;
+	if (w->code != EXIT_OK || wakeup_stop_requested)
+		return false;
+	if (result != HANDLER_SUCCEEDED && ++retry->failures < attempts_max) {
+		const uint32_t delay_ms =
+			backoff_nth(RETRY_MIN_MS, retry->failures - 1, RETRY_MAX_MS);
+
+		retry->due_ms = monotonic_ms() + delay_ms;
+		wakeup_log("`%s` %s; retrying in %u s", name, w->handler.error, delay_ms / 1000);
 		return false;
 	}
-	w->has_started = true;
-	if (result == HANDLER_SUCCEEDED) {
-		if (retry->delay_ms != 0)
-			wakeup_log("`%s` succeeded", w->handler.argv[0]);
-		*retry = (struct run_retry){0};
-		return true;
-	}
-	retry->delay_ms = backoff_next(retry->delay_ms, RETRY_MIN_MS, RETRY_MAX_MS);
-	retry->due_ms = monotonic_ms() + retry->delay_ms;
-	if (!wakeup_stop_requested)
-		wakeup_log("`%s` %s; retrying in %u s", w->handler.argv[0], w->handler.error,
-			   retry->delay_ms / 1000);
-	return false;
+	if (result != HANDLER_SUCCEEDED)
+		wakeup_log("`%s` %s; giving up on this event after %u attempts", name,
+			   w->handler.error, retry->failures);
+	else if (retry->failures > 0)
+		wakeup_log("`%s` succeeded", name);
+	*retry = (struct run_retry){0};
+	return true;
 }
 
 /* These run the handler if that is due, and return when to call them again without a change. */
@@ -72,13 +78,13 @@ static int64_t deliver_json(struct watch *w)
 
 	if (monotonic_ms() < retry->due_ms)
 		return retry->due_ms;
-	if (retry->delay_ms == 0 && !json_input_has_changes(&w->json, now))
+	if (retry->failures == 0 && !json_input_has_changes(&w->json, now))
 		return NO_DEADLINE;
 	FILE *input = handler_open_input(&w->handler);
 
 	if (input)
 		json_input_write(&w->json, now, input);
-	if (!run_handler(w, input, retry))
+	if (!run_handler(w, input, retry, UINT32_MAX))
 		return retry->due_ms;
 	json_input_delivered(&w->json, now);
 	return NO_DEADLINE;
@@ -100,10 +106,10 @@ static int64_t deliver_serf_event(struct watch *w, enum serf_event event)
 	if (input)
 		serf_events_write(&w->serf_told, now, event, input);
 	serf_events_set_environment(member_list_find(now, w->feed.snapshot.self), event);
-	const bool succeeded = run_handler(w, input, retry);
+	const bool is_done = run_handler(w, input, retry, SERF_ATTEMPTS_MAX);
 
-	serf_events_record(&w->serf_told, now, event, succeeded);
-	return succeeded ? NO_DEADLINE : retry->due_ms;
+	serf_events_record(&w->serf_told, now, event, is_done);
+	return is_done ? NO_DEADLINE : retry->due_ms;
 }
 
 /* An event can make only later ones due, so one pass is enough. */
