@@ -1,5 +1,6 @@
 /* Any node RPC body that decodes must encode again, and that encoding must be stable. */
 #include "core/base/must.h"
+#include "core/proto/membership_status.h"
 #include "core/proto/node_rpc.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -29,6 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	ROUND_TRIP(stop_response);
 	ROUND_TRIP(udp_check_request);
 	ROUND_TRIP(udp_check_response);
+	ROUND_TRIP(membership_status);
 	ROUND_TRIP(user_event_request);
 	ROUND_TRIP(query_progress);
 	ROUND_TRIP(recovery_request);

@@ -17,7 +17,7 @@ def test_package_version_is_the_programs(release):
 def test_package_has_units_man_pages_and_completion(release):
     contents = release.builder.run("dpkg-deb -c witan/build/witan_*.deb")
     for name in ("scheduler.service", "worker.service", "witan-keeper@.service", "witan-keeper@.socket",
-                 "man1/witan.1.gz", "man5/witan.conf.5.gz", "completions/witan"):
+                 "witan-watch@.service", "man1/witan.1.gz", "man5/witan.conf.5.gz", "completions/witan"):
         expect(contents, f"/{name}$")
     page = release.builder.run("man -l witan/build/deb/witan/debian/witan/usr/share/man/man5/witan.conf.5.gz")
     expect(page, r"^ +private_port = 8081$")
