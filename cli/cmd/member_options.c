@@ -2,6 +2,7 @@
 #include "cli/cmd/member_options.h"
 
 #include "cli/base/fail.h"
+#include "sched/job/certified_label.h"
 
 #define CHOICES_MAX 16u
 
@@ -40,9 +41,13 @@ int member_options_parse(const struct command_line *line, struct member_filter *
 	out->states = read_bits(line, "--state", member_filter_states);
 	out->roles = read_bits(line, "--role", member_filter_roles);
 	out->selector_count = option_values(line, "--on", out->selectors);
-	for (uint32_t i = 0; i < out->selector_count; i++)
+	for (uint32_t i = 0; i < out->selector_count; i++) {
+		if (certified_has_prefix(bytes_str(out->selectors[i])))
+			return fail(EXIT_USAGE,
+				    "--on: certified labels apply only to jobs and groups");
 		if (!option_is_pair(out->selectors[i]))
 			return fail(EXIT_USAGE, "--on takes LABEL=VALUE, not `%s`",
 				    out->selectors[i]);
+	}
 	return EXIT_OK;
 }

@@ -11,6 +11,7 @@
 #include "sched/api/member_filter.h"
 #include "sched/api/record_columns.h"
 #include "sched/api/worker_columns.h"
+#include "sched/job/certified_label.h"
 
 /* --- status and health --- */
 
@@ -182,9 +183,17 @@ static void list_members(struct api_call *call)
 	const bool schedulers = strcmp(value_string(call->input, "view"), "schedulers") == 0;
 	const struct members_request request = {.view = schedulers ? VIEW_SCHEDULERS : VIEW_ALL};
 	struct listing_query query = page_query(call, API_PAGE_MAX);
+	struct member_filter filter;
 
-	if (value_has(call->input, "constraints") || value_has(call->input, "state") ||
-	    value_has(call->input, "role"))
+	read_member_filter(call->input, &filter);
+	for (uint32_t i = 0; i < filter.selector_count; i++) {
+		if (certified_has_prefix(bytes_str(filter.selectors[i]))) {
+			api_fail(call, 400, "constraints",
+				 "certified labels apply only to jobs and groups");
+			return;
+		}
+	}
+	if (filter.selector_count || filter.states || filter.roles)
 		query.limit = API_PAGE_MAX;
 	page_request(call, members_request_encode(&request, api_arguments(call)), query,
 		     on_members);
