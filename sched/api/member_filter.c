@@ -34,14 +34,19 @@ static const char *copy_text(struct bytes text, char *out, size_t size)
 	return out;
 }
 
-/* A node that predates member-only nodes shows no role for one. */
+/* A node that predates member-only nodes lists one as a worker, with a suffix to its version. */
 static uint8_t read_roles(const struct table *members, uint32_t row)
 {
+	const struct bytes version = read_text(members, row, MEMBER_VERSION);
+	const struct bytes suffix = BYTES("+member");
 	uint8_t roles = 0;
 
+	if (version.len >= suffix.len &&
+	    memcmp(version.data + version.len - suffix.len, suffix.data, suffix.len) == 0)
+		return BIT_MEMBER;
 	for (struct bytes rest = read_text(members, row, MEMBER_ROLES_TEXT); rest.len > 0;)
 		roles |= member_filter_bit(member_filter_roles, bytes_split(rest, ',', &rest));
-	return roles ? roles : BIT_MEMBER;
+	return roles;
 }
 
 static bool matches_selectors(const struct member_filter *filter, const struct table *members,
@@ -55,6 +60,7 @@ static bool matches_selectors(const struct member_filter *filter, const struct t
 		.labels = copy_text(read_text(members, row, MEMBER_LABELS_TEXT), labels,
 				    sizeof(labels)),
 		.is_scheduler = (read_roles(members, row) & BIT_SCHEDULER) != 0,
+		.is_member_only = read_roles(members, row) == BIT_MEMBER,
 	};
 
 	for (uint32_t i = 0; i < filter->selector_count; i++) {

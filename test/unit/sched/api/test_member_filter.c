@@ -11,13 +11,15 @@
 
 #include "sched/api/member_filter.h"
 
-static const char *const columns[] = {"id", "name", "roles", "zone", "state", "+labels", NULL};
-static const char *const members[][5] = {
-	{"s1", "scheduler", "a", "alive", ""},
-	{"s2", "scheduler,worker", "b", "suspect", "tier=db"},
-	{"w1", "worker", "a", "alive", "tier=web,disk=ssd"},
-	{"w2", "worker", "", "dead", "tier = \"web\""},
-	{"m1", "member", "b", "left", "tier=webmail"},
+static const char *const columns[] = {"id",    "name",    "roles",    "zone",
+				      "state", "+labels", "+version", NULL};
+static const char *const members[][6] = {
+	{"s1", "scheduler", "a", "alive", "", "0.3.0"},
+	{"s2", "scheduler,worker", "b", "suspect", "tier=db", "0.3.0"},
+	{"w1", "worker", "a", "alive", "tier=web,disk=ssd", "0.3.0"},
+	{"w2", "worker", "", "dead", "tier = \"web\"", "0.3.0"},
+	{"m1", "member", "b", "left", "tier=webmail", "0.3.0"},
+	{"m2", "worker", "", "left", "tier=db", "0.3.0+deb1+member"},
 };
 
 static void expect_names(const struct member_filter *filter, const char *expected)
@@ -30,7 +32,7 @@ static void expect_names(const struct member_filter *filter, const char *expecte
 	listing_init(&listing, columns, FRAME_MAX);
 	for (uint8_t row = 0; row < sizeof(members) / sizeof(*members); row++) {
 		listing_text(&listing, id_text((struct id){{1, row}}).s);
-		for (size_t i = 0; i < 5; i++)
+		for (size_t i = 0; i < 6; i++)
 			listing_text(&listing, members[row][i]);
 	}
 	buffer_init(&encoded, FRAME_MAX);
@@ -63,7 +65,7 @@ static uint8_t role(const char *name)
 static void empty_filter_selects_all(void **state)
 {
 	(void)state;
-	expect_names(&(struct member_filter){0}, "s1 s2 w1 w2 m1");
+	expect_names(&(struct member_filter){0}, "s1 s2 w1 w2 m1 m2");
 }
 
 static void selectors_mean_the_same_as_for_jobs(void **state)
@@ -72,9 +74,10 @@ static void selectors_mean_the_same_as_for_jobs(void **state)
 
 	(void)state;
 	expect_selected("tier=web", "w1 w2");
-	expect_selected("tier!=web", "s1 s2 m1");
+	expect_selected("tier!=web", "s1 s2 m1 m2");
 	expect_selected("zone=a", "s1 w1");
 	expect_selected("role=scheduler", "s1 s2");
+	expect_selected("role=member", "m1 m2");
 	expect_selected("node=m1", "m1");
 	expect_selected("rack=1", "");
 	snprintf(by_id, sizeof(by_id), "node=%s", id_text((struct id){{1, 2}}).s);
@@ -86,7 +89,7 @@ static void any_role_or_state_is_enough(void **state)
 	(void)state;
 	expect_names(&(struct member_filter){.roles = role("worker")}, "s2 w1 w2");
 	expect_names(&(struct member_filter){.roles = role("scheduler") | role("member")},
-		     "s1 s2 m1");
+		     "s1 s2 m1 m2");
 	expect_names(&(struct member_filter){.states = MEMBER_FILTER_LIVE}, "s1 s2 w1");
 }
 
