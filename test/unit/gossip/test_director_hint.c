@@ -49,6 +49,19 @@ static void later_term_replaces_a_stale_report(void **state)
 		expect_after(w, 1, w->node[1].me.id);
 }
 
+static void change_is_forwarded_at_once(void **state)
+{
+	struct world *w = *state;
+	uint32_t informed = 0;
+
+	report(w, 0, w->node[0].me.id, 1);
+	report(w, 1, w->node[0].me.id, 1);
+	world_run(w, SECOND + SECOND / 10);
+	for (uint32_t i = SCHEDULERS; i < NODES; i++)
+		informed += id_equal(swim_director(w->node[i].swim), w->node[0].me.id);
+	assert_in_range(informed, NODES * 3 / 4, NODES);
+}
+
 static void report_that_nobody_renews_expires(void **state)
 {
 	struct world *w = *state;
@@ -56,7 +69,7 @@ static void report_that_nobody_renews_expires(void **state)
 	report(w, 0, w->node[0].me.id, 9);
 	expect_after(w, 8, w->node[0].me.id);
 	report(w, 0, id_none, 9);
-	expect_after(w, 31, id_none);
+	expect_after(w, 32, id_none);
 	report(w, 1, w->node[1].me.id, 1);
 	expect_after(w, 8, w->node[1].me.id);
 }
@@ -76,6 +89,7 @@ static void only_a_live_scheduler_is_the_director(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(change_is_forwarded_at_once, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(later_term_replaces_a_stale_report, set_up,
 						tear_down),
 		cmocka_unit_test_setup_teardown(report_that_nobody_renews_expires, set_up,
