@@ -162,6 +162,9 @@ enum err drivers_open(struct drivers *d, const struct loop_options *options, str
 
 	if (err != OK)
 		return err;
+	/* A member-only node needs one thread for its few files and one for signature checks. */
+	if (options->roles == ROLE_MEMBER)
+		setenv("UV_THREADPOOL_SIZE", "2", 0);
 	err = drivers_open_for_discovery(d, sink, error);
 	if (err != OK) {
 		data_dir_close(&data_dir);
