@@ -30,8 +30,8 @@ static void expect_names(const struct member_filter *filter, const char *expecte
 	char names[64] = "";
 
 	listing_init(&listing, columns, FRAME_MAX);
-	for (uint8_t row = 0; row < sizeof(members) / sizeof(*members); row++) {
-		listing_text(&listing, id_text((struct id){{1, row}}).s);
+	for (size_t row = 0; row < sizeof(members) / sizeof(*members); row++) {
+		listing_text(&listing, id_text((struct id){{1, (uint8_t)row}}).s);
 		for (size_t i = 0; i < 6; i++)
 			listing_text(&listing, members[row][i]);
 	}
