@@ -329,6 +329,8 @@ static void open_signals_and_timers(struct event_loop *loop)
 	if (loop->options->roles & ROLE_SCHEDULER)
 		uv_timer_start(&loop->trim_timer, trim_heap_if_worthwhile, TRIM_INTERVAL_MS,
 			       TRIM_INTERVAL_MS);
+	else /* a member-only node in a small cluster never has a large turn */
+		uv_timer_start(&loop->trim_timer, trim_memory, TRIM_INTERVAL_MS, 0);
 	if (watchdog_interval_us > 0)
 		uv_timer_start(&loop->watchdog_timer, on_watchdog_timer, 0,
 			       watchdog_interval_us < 1000 ? 1 : watchdog_interval_us / 1000);
