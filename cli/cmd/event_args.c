@@ -25,7 +25,7 @@ static int add_selector(void *target, const char *value)
 {
 	struct event_args *args = target;
 
-	if (certified_has_prefix(bytes_str(value)))
+	if (is_certified_constraint(bytes_str(value)))
 		return fail(EXIT_USAGE, "--on: certified labels apply only to jobs and groups");
 	if (!option_is_pair(value) || strchr(value, ','))
 		return fail(EXIT_USAGE, "--on takes LABEL=VALUE, not `%s`", value);

@@ -6,10 +6,10 @@
 #include "cli/client/pages.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/job/constraint_option.h"
 #include "core/base/text.h"
 #include "sched/api/groups.h"
 #include "sched/api/worker_columns.h"
-#include "sched/job/certified_label.h"
 #include "sched/job/spec.h"
 
 #define CONSTRAINTS_MAX    16u
@@ -90,8 +90,8 @@ static int add_constraint(void *target, const char *value)
 {
 	struct group_update *update = target;
 
-	if (!option_is_pair(value) && !certified_has_prefix(bytes_str(value)))
-		return fail(EXIT_USAGE, "--on takes LABEL=VALUE, not `%s`", value);
+	if (!constraint_option_check(value))
+		return EXIT_USAGE;
 	update->constraints[update->constraint_count++] = value;
 	update->fields |= GROUP_FIELD_MEMBERS;
 	return EXIT_OK;

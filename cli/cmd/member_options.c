@@ -42,7 +42,7 @@ int member_options_parse(const struct command_line *line, struct member_filter *
 	out->roles = read_bits(line, "--role", member_filter_roles);
 	out->selector_count = option_values(line, "--on", out->selectors);
 	for (uint32_t i = 0; i < out->selector_count; i++) {
-		if (certified_has_prefix(bytes_str(out->selectors[i])))
+		if (is_certified_constraint(bytes_str(out->selectors[i])))
 			return fail(EXIT_USAGE,
 				    "--on: certified labels apply only to jobs and groups");
 		if (!option_is_pair(out->selectors[i]))

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/base/fail.h"
+#include "cli/job/constraint_option.h"
 #include "cli/job/env_list.h"
 #include "cli/job/idempotency_key.h"
 #include "cli/job/limit_flags.h"
@@ -13,7 +14,6 @@
 #include "core/base/text.h"
 #include "core/base/text_value.h"
 #include "core/os/clock.h"
-#include "sched/job/certified_label.h"
 #include "sched/job/dependency.h"
 #include "sched/job/submit_request.h"
 
@@ -98,8 +98,8 @@ static int add_constraint(void *target, const char *value)
 {
 	struct job_builder *job = target;
 
-	if (!option_is_pair(value) && !certified_has_prefix(bytes_str(value)))
-		return fail(EXIT_USAGE, "--on takes LABEL=VALUE, not `%s`", value);
+	if (!constraint_option_check(value))
+		return EXIT_USAGE;
 	job->constraints[job->constraint_count++] = value;
 	return EXIT_OK;
 }

@@ -15,7 +15,8 @@
 struct selector {
 	struct bytes name;
 	struct bytes value;
-	bool negated; /* != */
+	bool negated;   /* != */
+	bool certified; /* see sched/job/certified_label.h */
 };
 
 /* The attributes of a node that a selector can test. */

@@ -68,11 +68,11 @@ bool certified_labels_find(const char *labels, struct bytes name, struct bytes *
 
 /* --- One constraint --- */
 
-bool certified_has_prefix(struct bytes text)
+bool is_certified_constraint(struct bytes text)
 {
 	text = text_plain(text);
 	(void)strip_prefix(&text, BYTES("not-"));
-	return strip_prefix(&text, BYTES("certified:"));
+	return strip_prefix(&text, BYTES("certified:")) && !memchr(text.data, '=', text.len);
 }
 
 bool certified_constraint_parse(struct bytes text, struct selector *out)
@@ -85,7 +85,8 @@ bool certified_constraint_parse(struct bytes text, struct selector *out)
 		return false;
 	*out = (struct selector){.name = bytes_of(text.data, text.len - value.len - 1),
 				 .value = value,
-				 .negated = negated};
+				 .negated = negated,
+				 .certified = true};
 	return true;
 }
 
@@ -106,13 +107,13 @@ static struct cursor cursor_of(struct bytes constraints)
 	return c;
 }
 
-/* Advance to the next constraint with a prefix. A quoted name can hide it, as in `"certified:a"=b`. */
+/* Advance to the next certified constraint. */
 static bool cursor_next(struct cursor *c)
 {
 	while (c->remaining > 0 && unpack_err(&c->u) == OK) {
 		c->remaining--;
 		c->text = unpack_text(&c->u, JOB_TEXT_MAX);
-		if (certified_has_prefix(selector_parse(c->text).name))
+		if (is_certified_constraint(c->text))
 			return true;
 	}
 	return false;
@@ -131,8 +132,7 @@ const char *certified_constraints_validate(struct bytes constraints)
 
 	for (struct cursor c = cursor_of(constraints); cursor_next(&c);)
 		if (!certified_constraint_parse(c.text, &selector))
-			return "write certified:KEY:VALUE or not-certified:KEY:VALUE, without "
-			       "`=`; " WORD_RULE;
+			return "write certified:KEY:VALUE or not-certified:KEY:VALUE; " WORD_RULE;
 	return NULL;
 }
 

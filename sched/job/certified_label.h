@@ -19,8 +19,8 @@ const char *certified_labels_validate(const char *labels);
 /* Look up the name of a selector from certified_constraint_parse(). */
 bool certified_labels_find(const char *labels, struct bytes name, struct bytes *value);
 
-/* True if a constraint, or a selector's name, has one of the two prefixes. The rest may be invalid. */
-bool certified_has_prefix(struct bytes text);
+/* True if a constraint has one of the two prefixes and no `=`. The rest may be invalid. */
+bool is_certified_constraint(struct bytes text);
 /* The selector's name is `certified:KEY`. Returns false for any other or invalid constraint. */
 bool certified_constraint_parse(struct bytes text, struct selector *out);
 

@@ -181,8 +181,8 @@ static enum err parse_constraints(struct job_file_parser *parser, const char *va
 	enum err err = OK;
 
 	while (err == OK && text_list_next(&left, LIST_COMMAS, &item)) {
-		if (!certified_has_prefix(item) && (item.len < min_len || item.data[0] == '=' ||
-						    !memchr(item.data, '=', item.len)))
+		if (!is_certified_constraint(item) && (item.len < min_len || item.data[0] == '=' ||
+						       !memchr(item.data, '=', item.len)))
 			return job_file_error(parser, "on: expected label=value, not `%.*s`",
 					      (int)(item.len < 64 ? item.len : 64),
 					      (const char *)item.data);

@@ -505,7 +505,7 @@ static bool all_name_value_pairs(struct bytes strings, bool allow_certified)
 		const uint8_t *equals = text.len ? memchr(text.data, '=', text.len) : NULL;
 
 		if ((!equals || equals == text.data) &&
-		    !(allow_certified && certified_has_prefix(text)))
+		    !(allow_certified && is_certified_constraint(text)))
 			return false;
 	}
 	return unpack_err(&u) == OK;

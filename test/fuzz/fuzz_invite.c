@@ -50,7 +50,7 @@ static void check_certified_labels(struct bytes input)
 	    certified_labels_find(record.labels, BYTES("certified:a"), &value))
 		must(value.len > 0);
 	if (certified_constraint_parse(input, &selector))
-		must(certified_has_prefix(selector.name) && !memchr(input.data, '=', input.len));
+		must(selector.certified && is_certified_constraint(input));
 	if (certified_constraints_validate(input))
 		must(certified_constraints_exist(input));
 }

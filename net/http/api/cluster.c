@@ -187,7 +187,7 @@ static void list_members(struct api_call *call)
 
 	read_member_filter(call->input, &filter);
 	for (uint32_t i = 0; i < filter.selector_count; i++) {
-		if (certified_has_prefix(bytes_str(filter.selectors[i]))) {
+		if (is_certified_constraint(bytes_str(filter.selectors[i]))) {
 			api_fail(call, 400, "constraints",
 				 "certified labels apply only to jobs and groups");
 			return;

@@ -195,7 +195,7 @@ static void broadcast(struct api_call *call, uint32_t wait_ms, api_result_fn *do
 	for (size_t i = 0, len = 0; i < json_array_size(constraints); i++) {
 		const char *item = json_string_value(json_array_get(constraints, i));
 
-		if (certified_has_prefix(bytes_str(item))) {
+		if (is_certified_constraint(bytes_str(item))) {
 			api_fail(call, 400, "constraints",
 				 "certified labels apply only to jobs and groups");
 			return;

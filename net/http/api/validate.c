@@ -52,7 +52,7 @@ static bool check_string(const struct api_field *field, const json_t *value,
 	if (field->max && len > field->max)
 		return reject(out, "must be at most %" PRIu64 " bytes long", field->max);
 	if (field->pair && (text[0] == '=' || !strchr(text, '=')) &&
-	    !certified_has_prefix(bytes_str(text)))
+	    !is_certified_constraint(bytes_str(text)))
 		return reject(out, "must have the form LABEL=VALUE or LABEL!=VALUE");
 	if (!field->choices || api_choice_index(field->choices, text) >= 0)
 		return true;

@@ -34,14 +34,15 @@ static struct selector_node attributes_of(const struct worker_entry *worker)
 	};
 }
 
-bool constraint_attribute(const struct worker_entry *worker, struct bytes name, struct bytes *value)
+bool constraint_attribute(const struct worker_entry *worker, const struct selector *constraint,
+			  struct bytes *value)
 {
 	const struct selector_node attributes = attributes_of(worker);
 
-	if (certified_has_prefix(name))
+	if (constraint->certified)
 		return worker->certified_labels &&
-		       certified_labels_find(worker->certified_labels, name, value);
-	return selector_node_value(&attributes, name, value);
+		       certified_labels_find(worker->certified_labels, constraint->name, value);
+	return selector_node_value(&attributes, constraint->name, value);
 }
 
 bool constraint_matches(const struct worker_entry *worker, const struct selector *constraint)
@@ -51,9 +52,9 @@ bool constraint_matches(const struct worker_entry *worker, const struct selector
 
 	if (!worker->has_node_info)
 		return false;
-	if (!certified_has_prefix(constraint->name))
+	if (!constraint->certified)
 		return selector_matches(&attributes, constraint);
-	const bool equal = constraint_attribute(worker, constraint->name, &value) &&
+	const bool equal = constraint_attribute(worker, constraint, &value) &&
 			   bytes_equal(value, constraint->value);
 
 	return equal != constraint->negated;

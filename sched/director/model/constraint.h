@@ -18,9 +18,9 @@ struct constraint_reader {
 
 void constraint_reader_init(struct constraint_reader *reader, struct bytes constraints);
 bool constraint_reader_next(struct constraint_reader *reader, struct selector *out);
-/* Look up a worker's label or built-in attribute; `node` yields its name. Returns false if it is
+/* Look up the label or attribute that a constraint tests; `node` yields its name. Returns false if it is
  * not set. */
-bool constraint_attribute(const struct worker_entry *worker, struct bytes name,
+bool constraint_attribute(const struct worker_entry *worker, const struct selector *constraint,
 			  struct bytes *value);
 bool constraint_matches(const struct worker_entry *worker, const struct selector *constraint);
 /* Returns true, with the first unmet constraint in `out`, unless all match. */

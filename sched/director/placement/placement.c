@@ -8,7 +8,6 @@
 
 #include "core/base/must.h"
 #include "sched/director/model/constraint.h"
-#include "sched/job/certified_label.h"
 
 /* --- filtering --- */
 
@@ -261,12 +260,11 @@ __attribute__((format(printf, 2, 3))) static void append(struct reason_buffer *t
 
 static void append_constraint(struct reason_buffer *text, const struct selector *constraint)
 {
-	const bool is_certified = certified_has_prefix(constraint->name);
 	const char *relation = constraint->negated ? "!=" : "=";
 
-	append(text, "%s%.*s%s%.*s", is_certified && constraint->negated ? "not-" : "",
+	append(text, "%s%.*s%s%.*s", constraint->certified && constraint->negated ? "not-" : "",
 	       (int)constraint->name.len, (const char *)constraint->name.data,
-	       is_certified ? ":" : relation, (int)constraint->value.len,
+	       constraint->certified ? ":" : relation, (int)constraint->value.len,
 	       (const char *)constraint->value.data);
 }
 
@@ -332,7 +330,7 @@ const char *placement_reject_reason(const struct worker_table *table,
 			break;
 		if (!worker->has_node_info)
 			append(&text, "its labels are not known yet");
-		else if (constraint_attribute(worker, constraint.name, &value))
+		else if (constraint_attribute(worker, &constraint, &value))
 			append(&text, "%.*s is %.*s", (int)constraint.name.len,
 			       (const char *)constraint.name.data, (int)value.len,
 			       (const char *)value.data);
@@ -428,8 +426,8 @@ static struct worker_counts count_workers(const struct worker_table *table,
 }
 
 /* List the distinct values that the members have for an attribute, to help spot a typo. */
-static void append_seen_values(const struct placement_requirements *req, struct bytes name,
-			       struct reason_buffer *text)
+static void append_seen_values(const struct placement_requirements *req,
+			       const struct selector *constraint, struct reason_buffer *text)
 {
 	struct bytes seen[8], value;
 	uint32_t count = 0;
@@ -437,7 +435,7 @@ static void append_seen_values(const struct placement_requirements *req, struct 
 	for (uint32_t i = 0; i < req->group->member_count; i++) {
 		const struct worker_entry *worker = req->group->members[i].worker;
 		bool skip = !worker_entry_is_listed(worker) ||
-			    !constraint_attribute(worker, name, &value);
+			    !constraint_attribute(worker, constraint, &value);
 
 		for (uint32_t k = 0; k < count && !skip; k++)
 			skip = bytes_equal(seen[k], value);
@@ -452,10 +450,11 @@ static void append_seen_values(const struct placement_requirements *req, struct 
 		       (const char *)value.data);
 		count++;
 	}
-	if (count == 0 && certified_has_prefix(name))
+	if (count == 0 && constraint->certified)
 		append(text, "; see `witan invite --certify-label`");
 	else if (count == 0)
-		append(text, "; no worker sets %.*s", (int)name.len, (const char *)name.data);
+		append(text, "; no worker sets %.*s", (int)constraint->name.len,
+		       (const char *)constraint->name.data);
 }
 
 static bool any_member_matches(const struct placement_requirements *req,
@@ -484,7 +483,7 @@ static void append_unmet_constraint(const struct worker_table *table,
 	     constraint_reader_next(&reader, &constraint);)
 		if (!any_member_matches(req, &constraint)) {
 			append_constraint(text, &constraint);
-			append_seen_values(req, constraint.name, text);
+			append_seen_values(req, &constraint, text);
 			return;
 		}
 	for (constraint_reader_init(&reader, req->constraints);

@@ -151,6 +151,23 @@ static void own_labels_attract_no_certified_job(void **state)
 	expect_trace(w, "job 1 done", "job 2 done");
 }
 
+/* Released versions allow any label name, so a constraint with `=` keeps its meaning. */
+static void ordinary_label_may_have_the_prefix(void **state)
+{
+	struct world *w = secure_world(state);
+
+	assert_string_equal(enrol(w, "w1", "tier=payments"), "");
+	start_worker(w, "w1", "");
+	forget_trace(w);
+	submit_on(w, "certified:tier=payments", "");
+	expect_trace(w, "job 1 queued");
+
+	start_worker(w, "w2", FORGED);
+	forget_trace(w);
+	exit_job(w, 1, "w2", 0);
+	expect_trace(w, "job 1 done");
+}
+
 static void negative_constraint_ignores_own_labels(void **state)
 {
 	struct world *w = secure_world(state);
@@ -223,12 +240,9 @@ static void older_scheduler_causes_refusal(void **state)
 
 static void malformed_input_is_refused(void **state)
 {
-	static const char *const constraints[] = {
-		"certified:tier=payments", "certified:tier!=payments",
-		"not-certified:tier=a",    "\"certified:tier\"=a",
-		" certified:tier:a",       "certified:tier",
-		"certified:tier:",         "certified::a",
-		"certified:a:b:c"};
+	static const char *const constraints[] = {" certified:tier:a", "certified:tier",
+						  "certified:tier:", "certified::a",
+						  "certified:a:b:c"};
 	static const char *const labels[] = {"tier", "tier=", "=a", "a=b c", "a=b,,c=d", "a:b=c"};
 	struct world *w = secure_world(state);
 
@@ -279,6 +293,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(own_labels_attract_no_certified_job),
+		trace_test(ordinary_label_may_have_the_prefix),
 		trace_test(negative_constraint_ignores_own_labels),
 		trace_test(waiting_job_starts_when_its_worker_is_certified),
 		trace_test(labels_outlast_rejoining_removal_and_failover),
