@@ -16,6 +16,9 @@
 
 #define VERIFIER_COUNT 3u  /* expected number of members that verify an accusation */
 #define NACK_PERCENT   80u /* send the nack at this share of the timeout (Lifeguard) */
+/* The distance on the ring advances by a prime above any view size, so it still visits every peer.
+ * With a stride of one, network coordinates converge more slowly. */
+#define RING_STRIDE 1000003u
 
 static void arm_probe_timer(struct swim *s, const struct probe *probe)
 {
@@ -147,7 +150,7 @@ static uint32_t next_target(struct swim *s)
 
 	s->last_probe_period = period;
 	if (has_feature(s, SWIM_RING_PROBE) && consecutive && swim_size(s) >= LARGE_VIEW_MIN)
-		return member_table_ring_peer(&s->members, s->identity->id, period);
+		return member_table_ring_peer(&s->members, s->identity->id, period * RING_STRIDE);
 	return member_table_next_probe(&s->members, &s->rng);
 }
 
