@@ -78,7 +78,9 @@ static const struct command subcommands[] = {
 	{
 		.name = "set",
 		.summary = "Add labels or change their values",
-		.arguments = {{.name = "NAME=VALUE", .help = "A label", .max_count = UNLIMITED}},
+		.arguments = {{.name = "NAME=VALUE",
+			       .help = "A label and its value",
+			       .max_count = UNLIMITED}},
 		.options = {output_options},
 		.examples = {"sudo witan label set tier=web disk=ssd"},
 		.run = run_change,
