@@ -365,7 +365,7 @@ clean:
 help:
 	@echo 'make              build build/debug/witan and its helpers (MODE=release, asan or tsan)'
 	@echo 'make demo         run a small cluster on this machine'
-	@echo 'make check        run the tests that need no root; check-ci adds sanitizers, linters and labs, check-all the long runs (root)'
+	@echo 'make check        run the tests that need no root; check-ci adds sanitizers, more simulations, linters and labs, check-all the long runs (root)'
 	@echo 'make unit         run the unit tests; TEST="lease*" or TEST="gossip/*" for some'
 	@echo 'make coverage     report the lines that the unit tests run: TEST='
 	@echo 'make compile_commands.json  write the compilation database for clangd'
