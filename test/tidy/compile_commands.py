@@ -6,4 +6,5 @@ import sys
 
 split = sys.argv.index('--')
 files, command = sys.argv[1:split], sys.argv[split + 1:]
-print(json.dumps([{'directory': os.getcwd(), 'file': file, 'arguments': [*command, '-c', file]} for file in files], indent=1))
+entries = [{'directory': os.getcwd(), 'file': file, 'arguments': [*command, '-c', file]} for file in files]
+print(json.dumps(entries, indent=1))

@@ -106,7 +106,7 @@ uint64_t wall_clock_undone_step_back_us(const struct director *d)
 void wall_clock_update(struct director *d, struct outbox *outbox)
 {
 	struct wall_clock_state *state = &d->wall_clock;
-	const struct clock_step previous = state->step;
+	const struct clock_step previous = state->step, no_reading = {0};
 	const bool was_suspect = wall_clock_is_suspect(d);
 	const int64_t step_us = clock_step_update(&state->step, d->now_us, d->wall_us);
 
@@ -117,7 +117,7 @@ void wall_clock_update(struct director *d, struct outbox *outbox)
 			   state->step.ahead_us ? CLOCK_STEP_SUSPENSION_S : 0);
 	state->backward_steps += step_us < 0;
 	if (step_us < 0) /* a clock that was seen to step ahead is not one to return to */
-		state->before_back = was_suspect ? (struct clock_step){0} : previous;
+		state->before_back = was_suspect ? no_reading : previous;
 	if (state->returned_us > state->step.ahead_us ||
 	    (step_us > 0 && undoes_step_back(d, &previous)))
 		state->returned_us = state->step.ahead_us;
