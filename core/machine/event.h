@@ -103,8 +103,9 @@ struct event {
 			uint8_t type;
 			uint64_t request_id;
 			struct bytes body;
-			uint32_t uid;  /* of a local client */
-			uint64_t boot; /* the sender's boot number */
+			const char *account; /* the name of `uid`, or NULL */
+			uint32_t uid;        /* of a local client */
+			uint64_t boot;       /* the sender's boot number */
 			/* Secure mode: the sender is another node, and not a certified scheduler.
 			 * Always set on an inbound enrolment link. */
 			bool worker_only;
@@ -150,6 +151,7 @@ struct event {
 			enum listener_kind listener; /* ACCEPTED */
 			struct addr from;            /* ACCEPTED */
 			uint32_t uid;                /* ACCEPTED on LISTENER_LOCAL */
+			const char *account;         /* the name of `uid`, or NULL */
 			enum err err;                /* DIALED, CLOSED */
 			struct bytes body;           /* INPUT */
 			bool congested;              /* CONGESTED */

@@ -23,14 +23,16 @@ enum err rpc_request_encode(const struct rpc_request *request, struct buffer *ou
 {
 	struct bytes arguments =
 		request->arguments.len == 0 ? RPC_NO_ARGUMENTS : request->arguments;
-	const bool has_role_field = request->local_role != 0 || request->typed_cells;
+	const bool has_account = request->account[0] && !request->has_token;
+	const bool has_cells_field = request->typed_cells || has_account;
+	const bool has_role_field = request->local_role != 0 || has_cells_field;
 	struct pack p;
 
 	must(rpc_method_route(request->method) != ROUTE_NODE || !id_is_none(request->node));
 	must(is_array(arguments));
 	pack_init(&p, out);
 	pack_array(&p, REQUEST_FIELDS + (request->has_token ? TOKEN_FIELDS : has_role_field) +
-			       request->typed_cells);
+			       has_cells_field + has_account);
 	pack_u64(&p, request->has_token ? RPC_TOKEN_MARKER : request->method);
 	pack_id(&p, request->node);
 	pack_u64(&p, request->uid);
@@ -42,8 +44,10 @@ enum err rpc_request_encode(const struct rpc_request *request, struct buffer *ou
 	} else if (has_role_field) {
 		pack_u64(&p, request->local_role);
 	}
-	if (request->typed_cells)
-		pack_bool(&p, true);
+	if (has_cells_field)
+		pack_bool(&p, request->typed_cells);
+	if (has_account)
+		pack_str(&p, request->account);
 	return pack_end(&p);
 }
 
@@ -58,6 +62,17 @@ enum err rpc_request_encode_with_token(const struct rpc_request *request, struct
 					    .typed_cells = request->typed_cells};
 
 	return rpc_request_encode(&wrapped, out);
+}
+
+/* Any other value counts as no account, as it does for older versions. */
+static void read_account(struct bytes field, char out[NAME_MAX_LEN + 1])
+{
+	struct unpack u;
+
+	unpack_init(&u, field);
+	unpack_str(&u, out, NAME_MAX_LEN + 1);
+	if (!unpack_done(&u))
+		out[0] = '\0';
 }
 
 enum err rpc_request_decode(struct bytes body, struct rpc_request *out)
@@ -84,6 +99,10 @@ enum err rpc_request_decode(struct bytes body, struct rpc_request *out)
 	/* Older versions accept any value in this place. */
 	if (n > REQUEST_FIELDS) {
 		request.typed_cells = bytes_equal(unpack_raw(&u, FRAME_MAX), BYTES("\xc3"));
+		n--;
+	}
+	if (n > REQUEST_FIELDS && !request.has_token) {
+		read_account(unpack_raw(&u, FRAME_MAX), request.account);
 		n--;
 	}
 	unpack_skip(&u, n - REQUEST_FIELDS);

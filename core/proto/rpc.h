@@ -13,6 +13,7 @@
 #include "core/base/bytes.h"
 #include "core/base/err.h"
 #include "core/base/id.h"
+#include "core/base/limits.h"
 #include "core/proto/rpc_methods.h"
 
 enum {
@@ -53,6 +54,9 @@ struct rpc_request {
 	/* The client reads typed cells in listings (core/proto/listing.h). Encoded after all of the
 	 * above, if true. An older node drops it when it forwards the request. */
 	bool typed_cells;
+	/* The name of `uid` on the first node; empty for root, or if it is unknown. Encoded last, if
+	 * it is set and there is no token. */
+	char account[NAME_MAX_LEN + 1];
 };
 
 /* Wire format. Tells apart failures that share an exit code. */

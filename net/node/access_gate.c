@@ -9,6 +9,7 @@
 #include "net/node/routing.h"
 #include "net/transport/link.h"
 #include "sched/api/access.h"
+#include "sched/auth/owner.h"
 #include "sched/director/director.h"
 #include "sched/job/codec.h"
 #include "sched/proto/output_protocol.h"
@@ -67,13 +68,22 @@ static bool answer_whoami(const struct gate *g, const struct whoami_response *ca
 	return false;
 }
 
+struct principal access_gate_caller(const struct node *n, const struct rpc_request *request)
+{
+	if (n->director && !request->has_token)
+		return request_caller(store_map(n->store), request);
+	return (struct principal){.uid = request->uid,
+				  .role = (enum access_role)request->local_role};
+}
+
 /* The first node checks privileges, because a uid has a meaning only on its own machine. */
 static bool admit_local_user(const struct gate *g)
 {
 	const uint32_t uid = g->request->uid;
 
 	if (g->request->method == RPC_WHOAMI)
-		return answer_whoami(g, &(struct whoami_response){.principal.uid = uid});
+		return answer_whoami(g, &(struct whoami_response){
+						.principal = access_gate_caller(g->n, g->request)});
 	if (g->event->frame.purpose != PURPOSE_LOCAL ||
 	    !rpc_method_info(g->request->method)->privileged || uid == 0 ||
 	    (g->n->director && uid == director_uid(g->n->director)))
@@ -90,6 +100,7 @@ static bool admit_principal(const struct gate *g, const struct whoami_response *
 	if (g->request->method == RPC_WHOAMI)
 		return answer_whoami(g, caller);
 	g->request->uid = caller->principal.uid;
+	memcpy(g->request->account, caller->principal.account, sizeof(g->request->account));
 	g->request->has_token = rpc_method_route(g->request->method) == ROUTE_DIRECTOR;
 	return true;
 }
@@ -113,6 +124,7 @@ static bool ask_director(const struct gate *g)
 	struct user_event_request user_event;
 	struct buffer body;
 
+	memcpy(question.account, g->request->account, sizeof(question.account));
 	if (args.method == RPC_OUTPUT)
 		args.job = output_job(g->request);
 	if (args.method == RPC_USER_EVENT &&
@@ -138,7 +150,7 @@ static bool owns_job(const struct kv *map, const struct principal *caller, struc
 	struct job job;
 
 	return kv_get(map, state_key_bytes(&key), &record) == OK &&
-	       job_decode(record, &job) == OK && principal_owns(caller, job.uid, job.owner);
+	       job_decode(record, &job) == OK && owner_allows(OWNER_OF(map, &job), caller);
 }
 
 static bool needs_director(const struct gate *g, const struct principal *caller)
@@ -216,6 +228,7 @@ static bool admit_unprivileged_peer(const struct gate *g)
 	if (g->request->method == RPC_WORKER_ADMIN && !g->n->lifecycle.is_director)
 		return refuse(g, EXIT_NO_DIRECTOR, "this worker is not connected to the director");
 	g->request->uid = NOBODY_UID;
+	g->request->account[0] = '\0';
 	g->request->local_role = ACCESS_VIEWER;
 	return true;
 }
@@ -233,10 +246,10 @@ static bool admit_local_role(const struct gate *g)
 {
 	const uint8_t method = g->request->method;
 	const uint32_t uid = g->request->uid;
-	const struct principal caller = {
-		.uid = uid, .role = uid == 0 || uid == g->n->uid ? ACCESS_ADMIN : ACCESS_OPERATOR};
 
-	g->request->local_role = (uint8_t)caller.role;
+	g->request->local_role = uid == 0 || uid == g->n->uid ? ACCESS_ADMIN : ACCESS_OPERATOR;
+	const struct principal caller = access_gate_caller(g->n, g->request);
+
 	if (method == RPC_WHOAMI)
 		return answer_whoami(g, &(struct whoami_response){.principal = caller});
 	if (caller.role == ACCESS_ADMIN || rpc_method_allows_peer(method, PEER_GUEST))

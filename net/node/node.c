@@ -95,6 +95,9 @@ static void route_request(struct node *n, const struct event *event,
 	    credential_server_guard_quorum(n, event, &request, n->effects))
 		target = ROUTER_HANDLED;
 	node_dispatch_effects(n, COMPONENT_RPC);
+	/* Uploads belong to a uid, and a user's may differ between machines. */
+	if (target != ROUTER_HANDLED && rpc_method_info(request.method)->role == ACCESS_OPERATOR)
+		request.uid = access_gate_caller(n, &request).uid;
 	if (target != ROUTER_HANDLED &&
 	    transfer_take_request(n->transfer, event, &request, n->effects))
 		target = ROUTER_HANDLED;

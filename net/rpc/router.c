@@ -76,6 +76,8 @@ enum err router_decode_request(const struct event *event, struct rpc_request *re
 	if (event->frame.purpose == PURPOSE_LOCAL) {
 		request->uid = event->frame.uid;
 		request->local_role = 0;
+		snprintf(request->account, sizeof(request->account), "%s",
+			 event->frame.account ? event->frame.account : "");
 	}
 	return OK;
 }

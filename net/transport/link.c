@@ -57,6 +57,7 @@ void link_free(struct link *link)
 {
 	channel_fini(&link->channel);
 	buffer_fini(&link->pending_frames);
+	free(link->account);
 	free(link);
 }
 

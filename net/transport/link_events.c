@@ -354,6 +354,7 @@ static void handle_frame(struct links *l, struct link *link, const struct frame 
 	event.frame.request_id = frame->request_id;
 	event.frame.body = frame->body;
 	event.frame.uid = link->uid;
+	event.frame.account = link->account;
 	event.frame.boot = link->channel.peer_hello.boot;
 	event.frame.worker_only = is_worker_only(l, link);
 	l->config.deliver(l->config.context, &event);
@@ -393,11 +394,12 @@ static void handle_input(struct links *l, struct link *link, struct bytes in, st
 	}
 }
 
-static bool accept_local(struct links *l, struct link *link, uint32_t uid)
+static bool accept_local(struct links *l, struct link *link, const struct event *event)
 {
 	link->list = LINK_PERSISTENT;
 	link->purpose = PURPOSE_LOCAL;
-	link->uid = uid;
+	link->uid = event->stream.uid;
+	link->account = event->stream.account ? strdup(event->stream.account) : NULL;
 	link->up = true;
 	channel_init_local(&link->channel);
 	return link_table_add(&l->table, link);
@@ -436,7 +438,7 @@ static void handle_accepted(struct links *l, const struct event *event, struct o
 		link->addr = event->stream.from;
 	}
 	if (link == NULL ||
-	    !(local ? accept_local(l, link, event->stream.uid) : accept_remote(l, link, outbox))) {
+	    !(local ? accept_local(l, link, event) : accept_remote(l, link, outbox))) {
 		if (link != NULL)
 			link_free(link);
 		l->stats.evicted++;

@@ -55,6 +55,7 @@ struct link {
 	uint8_t enrolment_requests;
 	uint8_t purpose;
 	uint32_t uid;
+	char *account;    /* the name of `uid`, or NULL */
 	struct id peer;   /* actual or expected peer; none if neither is known */
 	struct addr addr; /* dialled address, or source IP with the hello's port */
 	enum link_route route;

@@ -92,6 +92,33 @@ static bool throttle_accept(struct listener *listener)
 	return true;
 }
 
+static void announce_stream(struct stream *stream, struct event *event)
+{
+	stream->suppress_events = false;
+	stream_start_reading(stream);
+	event->stream.conn = stream->conn;
+	sink_emit(&stream->owner->sink, event);
+}
+
+static void on_account_found(void *context, uint64_t conn, uint32_t uid, const char *account)
+{
+	struct event event = {.kind = EVENT_ACCEPTED};
+
+	event.stream.listener = LISTENER_LOCAL;
+	event.stream.uid = uid;
+	event.stream.account = account;
+	announce_stream(stream_find(context, conn), &event);
+}
+
+/* The node learns of the stream only with the name. Until then, only streams_close() closes it. */
+static void await_account(struct streams *s, struct stream *stream, uint32_t uid)
+{
+	stream->suppress_events = true;
+	if (!s->accounts)
+		s->accounts = account_lookup_open(s->loop, on_account_found, s);
+	account_lookup_start(s->accounts, stream->conn, uid);
+}
+
 static void on_connection(uv_stream_t *handle, int status)
 {
 	struct listener *listener = handle->data;
@@ -114,10 +141,11 @@ static void on_connection(uv_stream_t *handle, int status)
 		return;
 	}
 	stream_register(stream, ++s->last_conn);
-	stream_start_reading(stream);
-	event.stream.conn = stream->conn;
 	event.stream.listener = listener->kind;
-	sink_emit(&s->sink, &event);
+	if (listener->kind == LISTENER_LOCAL && event.stream.uid != 0)
+		await_account(s, stream, event.stream.uid);
+	else
+		announce_stream(stream, &event);
 }
 
 static struct listener *listener_add(struct streams *s, enum listener_kind kind)

@@ -81,6 +81,11 @@ void stream_register(struct stream *stream, uint64_t conn)
 	table_add(stream->owner, stream);
 }
 
+struct stream *stream_find(const struct streams *s, uint64_t conn)
+{
+	return table_find(s, conn);
+}
+
 static void table_remove(struct streams *s, struct stream *stream)
 {
 	LIST_REMOVE(stream, bucket_entry);
@@ -525,6 +530,7 @@ void streams_close(struct streams *s)
 	stream_flush(s);
 	s->closing = true;
 	close_listeners(s);
+	account_lookup_close(s->accounts);
 	for_each_stream(s, close_gracefully);
 	uv_timer_start(&s->close_timer, on_close_timeout, EXIT_FLUSH_MS, 0);
 	finish_close_if_empty(s);

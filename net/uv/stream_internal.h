@@ -5,6 +5,7 @@
 #include <sys/queue.h>
 #include <sys/un.h>
 
+#include "net/uv/account_lookup.h"
 #include "net/uv/stream.h"
 
 #define LISTENERS_MAX   4u
@@ -62,9 +63,10 @@ struct streams {
 	uv_timer_t close_timer; /* limits the final flush */
 	uint64_t last_conn;     /* number of the last accepted connection */
 	struct stream_list *buckets;
-	uint32_t bucket_count;    /* a power of two */
-	struct stream_list dirty; /* streams with output for stream_flush() */
-	uint32_t count;           /* streams in the table */
+	uint32_t bucket_count;           /* a power of two */
+	struct stream_list dirty;        /* streams with output for stream_flush() */
+	uint32_t count;                  /* streams in the table */
+	struct account_lookup *accounts; /* NULL until a user other than root connects */
 	char local_path[sizeof((struct sockaddr_un *)NULL)->sun_path];
 	uint8_t read_buffer[INPUT_MAX];
 };
@@ -73,6 +75,7 @@ struct streams {
 struct stream *stream_new(struct streams *s, bool local);
 /* Add the stream to the table under the number `conn`. */
 void stream_register(struct stream *stream, uint64_t conn);
+struct stream *stream_find(const struct streams *s, uint64_t conn);
 /* Mark a connected stream as open, set its TCP options and start reading. */
 void stream_start_reading(struct stream *stream);
 /* Call from each handle's close callback. Frees `s` after the last one. */

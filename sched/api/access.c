@@ -15,7 +15,8 @@ CODEC(whoami_response,
       FIELD_STR(principal.name),
       FIELD_ENUM(principal.role, ACCESS_ADMIN + 1),
       FIELD_BOOL(is_session),
-      FIELD_U64(expires_us));
+      FIELD_U64(expires_us),
+      FIELDS_IF_SET(FIELD_STR(principal.account)));
 
 enum token_status whoami_from_token(const struct kv *map, struct bytes token, uint64_t wall_us,
 				    struct whoami_response *out)

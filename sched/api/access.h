@@ -37,7 +37,7 @@ struct access_request {
 MUST_USE enum err access_request_encode(const struct access_request *request, struct buffer *out);
 MUST_USE enum err access_request_decode(struct bytes body, struct access_request *out);
 
-/* --- RPC_WHOAMI: [] -> [uid, name, role, is_session, expires_us] --- */
+/* --- RPC_WHOAMI: [] -> [uid, name, role, is_session, expires_us, optional account] --- */
 
 struct whoami_response {
 	struct principal principal;

@@ -52,18 +52,6 @@ bool principal_is_local(const struct principal *principal)
 	return principal->name[0] == '\0';
 }
 
-bool principal_owns(const struct principal *principal, uint32_t owner_uid, const char *owner)
-{
-	return principal->uid == owner_uid && strcmp(principal->name, owner) == 0;
-}
-
-bool principal_may_manage(const struct principal *caller, uint32_t owner_uid, const char *owner)
-{
-	return (principal_is_local(caller) && caller->role == ACCESS_NONE) ||
-	       caller->role == ACCESS_ADMIN ||
-	       (caller->role == ACCESS_OPERATOR && principal_owns(caller, owner_uid, owner));
-}
-
 struct principal_text principal_text(uint32_t uid, const char *name)
 {
 	struct principal_text text;

@@ -1,7 +1,7 @@
 /* The identity of a caller: a local user, or a named user or token of the public interface.
  *
  * Users and tokens share one namespace. Jobs, services, calendar entries and audit records store
- * that name next to the uid; it is empty for a local user. */
+ * that name next to the uid; it is empty for a local user. For ownership, see owner.h. */
 #ifndef SCHED_AUTH_PRINCIPAL_H
 #define SCHED_AUTH_PRINCIPAL_H
 
@@ -13,9 +13,11 @@
 #include "core/proto/rpc_methods.h"
 
 struct principal {
-	uint32_t uid;                /* from the kernel, or principal_uid(name) */
+	uint32_t uid;                /* of the account, or principal_uid(name) */
 	char name[NAME_MAX_LEN + 1]; /* empty for a local user */
 	enum access_role role;       /* ACCESS_NONE for a local user in shared-key mode */
+	/* The Unix account that a node authenticated or an admin linked. Empty for root. */
+	char account[NAME_MAX_LEN + 1];
 };
 
 const char *access_role_name(enum access_role role);
@@ -33,9 +35,6 @@ uint32_t principal_uid(const char *name);
 /* The owner of a stored record. It has no role. */
 struct principal principal_of(uint32_t uid, const char *name);
 bool principal_is_local(const struct principal *principal);
-bool principal_owns(const struct principal *principal, uint32_t owner_uid, const char *owner);
-/* True if `caller` may act on a job with this owner, and read its output. */
-bool principal_may_manage(const struct principal *caller, uint32_t owner_uid, const char *owner);
 
 struct principal_text {
 	char s[NAME_MAX_LEN + 1];

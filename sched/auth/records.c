@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "core/base/codec.h"
+#include "sched/auth/account_records.h"
 
 CODEC(user_record,
       FIELD_ENUM(role, ACCESS_ADMIN + 1),
@@ -90,6 +91,18 @@ bool token_cursor_next(const struct kv *map, struct token_cursor *cursor)
 	return false;
 }
 
+bool login_exists(const struct kv *map, const char *name)
+{
+	struct user_record user;
+
+	if (user_record_read(map, name, &user))
+		return true;
+	for (struct token_cursor c = {0}; token_cursor_next(map, &c);)
+		if (strcmp(c.token.name, name) == 0)
+			return true;
+	return false;
+}
+
 enum token_status token_verify(const struct kv *map, struct bytes token, uint64_t wall_us,
 			       struct principal *principal, struct token_record *record)
 {
@@ -103,7 +116,7 @@ enum token_status token_verify(const struct kv *map, struct bytes token, uint64_
 		return TOKEN_UNKNOWN;
 	if (token_record_is_expired(record, wall_us))
 		return TOKEN_EXPIRED;
-	*principal = principal_of(principal_uid(record->name), record->name);
+	*principal = login_principal(map, record->name);
 	principal->role = record->role;
 	if (!token_record_is_session(record))
 		return TOKEN_VALID;
@@ -126,10 +139,10 @@ const char *token_status_error(enum token_status status)
 struct principal admin_find_by_uid(const struct kv *map, uint32_t uid)
 {
 	for (struct user_cursor c = {0}; user_cursor_next(map, &c);)
-		if (c.user.role == ACCESS_ADMIN && principal_uid(c.name) == uid)
+		if (c.user.role == ACCESS_ADMIN && login_principal(map, c.name).uid == uid)
 			return principal_of(uid, c.name);
 	for (struct token_cursor c = {0}; token_cursor_next(map, &c);)
-		if (c.token.role == ACCESS_ADMIN && principal_uid(c.token.name) == uid)
+		if (c.token.role == ACCESS_ADMIN && login_principal(map, c.token.name).uid == uid)
 			return principal_of(uid, c.token.name);
 	return principal_of(uid, "");
 }

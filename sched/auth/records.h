@@ -63,6 +63,8 @@ struct token_cursor {
 
 bool user_cursor_next(const struct kv *map, struct user_cursor *cursor);
 bool token_cursor_next(const struct kv *map, struct token_cursor *cursor);
+/* True for a user or a named token. Scans the tokens. */
+bool login_exists(const struct kv *map, const char *name);
 
 enum token_status { TOKEN_VALID, TOKEN_MALFORMED, TOKEN_UNKNOWN, TOKEN_EXPIRED };
 

@@ -44,7 +44,8 @@ CODEC_CHECKED(calendar_record, check_record,
 	      FIELD_STR(service),
 	      FIELD_CUSTOM(settings, settings),
 	      FIELD_TEXT(text, JOB_TEXT_MAX),
-	      FIELDS_IF_SET(FIELD_STR(owner)));
+	      FIELDS_IF_SET(FIELD_STR(owner)),
+	      FIELDS_IF_SET(FIELD_STR(account)));
 
 void calendar_record_pack(struct pack *p, const struct calendar_record *record)
 {

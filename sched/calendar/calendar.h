@@ -1,7 +1,7 @@
 /* Records of the calendar, which submits jobs on a cron schedule.
  *
  *     calendar/NAME   [cron, zone_name, zone, catchup, no_overlap, paused, uid, updated_us,
- *                      service, settings, text, optional owner]
+ *                      service, settings, text, optional owner, optional account]
  *     fired/NAME      [time_s, job, reason, optional run_history fields]
  *
  * `fired` holds the scheduled time of the last run, not the time at which it was processed, and is
@@ -43,7 +43,8 @@ struct calendar_record {
 	char service[NAME_MAX_LEN + 1]; /* if empty, `text` is the job file */
 	struct bytes settings;          /* encoded array of `name=value` */
 	struct bytes text;
-	char owner[NAME_MAX_LEN + 1]; /* a user or token; empty for a local user */
+	char owner[NAME_MAX_LEN + 1];   /* a user or token; empty for a local user */
+	char account[NAME_MAX_LEN + 1]; /* see sched/auth/owner.h */
 };
 
 MUST_USE enum err calendar_record_encode(const struct calendar_record *record, struct buffer *out);

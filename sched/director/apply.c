@@ -196,6 +196,7 @@ void apply_batch(struct director *d, const struct notification *notification, st
 		case STATE_USER:
 		case STATE_TOKEN:
 		case STATE_INVITE:
+		case STATE_IDENTITY:
 		case STATE_LINES:
 		case STATE_TRUST:
 		case STATE_KIND_COUNT:

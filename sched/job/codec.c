@@ -123,7 +123,8 @@ CODEC_TABLE(job, job,
 	    FIELDS_IF(has_losses,
 		      FIELD_U32(losses.count),
 		      FIELD_U32(losses.last_attempt),
-		      FIELD_BOOL(losses.limit_reached)));
+		      FIELD_BOOL(losses.limit_reached)),
+	    FIELDS_IF_SET(FIELD_STR(account)));
 CODEC_DECODER(job, job, check_job);
 
 enum err job_encode(const struct job *job, struct buffer *out)

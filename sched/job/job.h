@@ -53,7 +53,8 @@ struct job {
 	uint64_t assigned_us;
 	uint64_t ended_us;
 	struct job_spec spec;
-	char owner[NAME_MAX_LEN + 1]; /* a user or token; empty for a local user */
+	char owner[NAME_MAX_LEN + 1];   /* a user or token; empty for a local user */
+	char account[NAME_MAX_LEN + 1]; /* see sched/auth/owner.h */
 
 	struct device_masks devices; /* of the latest attempt */
 	struct resource_usage usage; /* CPU time of all reported attempts, and their highest peak */

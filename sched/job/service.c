@@ -18,4 +18,5 @@ CODEC(service_record,
       FIELD_U32(uid),
       FIELD_U64(updated_us),
       FIELD_TEXT(text, JOB_TEXT_MAX),
-      FIELDS_IF_SET(FIELD_STR(owner)));
+      FIELDS_IF_SET(FIELD_STR(owner)),
+      FIELDS_IF_SET(FIELD_STR(account)));

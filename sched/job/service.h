@@ -1,7 +1,7 @@
 /* Services: job files stored in the cluster under a name, which any user can run. The text is
  * stored verbatim so that it can be shown and edited, and is parsed for each run.
  *
- *     service/NAME   [uid, updated_us, text, optional owner]
+ *     service/NAME   [uid, updated_us, text, optional owner, optional account]
  *
  * Only root, admins and the user who stored a service may change it. */
 #ifndef SCHED_JOB_SERVICE_H
@@ -15,7 +15,8 @@ struct service_record {
 	uint32_t uid;
 	uint64_t updated_us;
 	struct bytes text;
-	char owner[NAME_MAX_LEN + 1]; /* a user or token; empty for a local user */
+	char owner[NAME_MAX_LEN + 1];   /* a user or token; empty for a local user */
+	char account[NAME_MAX_LEN + 1]; /* see sched/auth/owner.h */
 };
 
 MUST_USE enum err service_record_encode(const struct service_record *service, struct buffer *out);

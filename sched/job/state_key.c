@@ -25,6 +25,7 @@ static const char *const prefixes[] = {
 	[STATE_LINES] = "lines/",
 	[STATE_INVITE] = "invite/",
 	[STATE_CERTIFIED] = "certified/",
+	[STATE_IDENTITY] = "identity/",
 };
 
 static struct state_key make_key(enum state_kind kind, struct bytes name)

@@ -13,6 +13,7 @@
  *     user/NAME       sched/auth/records.h, as is token/HASH
  *     invite/NAME     sched/auth/invite_record.h
  *     certified/ID    sched/auth/certified_record.h
+ *     identity/...    sched/auth/account_records.h
  *     trust           core/proto/trust_bundle.h
  *     level           sched/state/schema_version.h
  *
@@ -52,6 +53,7 @@ enum state_kind {
 	STATE_LINES,
 	STATE_TRUST,
 	STATE_CERTIFIED,
+	STATE_IDENTITY,
 	STATE_KIND_COUNT,
 };
 

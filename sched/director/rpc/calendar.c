@@ -34,7 +34,7 @@ static void refuse_not_found(struct director *d, const char *name, const struct 
 static const char *check_change(const struct director *d, const struct calendar_record *old,
 				const struct principal *caller, uint8_t *code)
 {
-	const char *denied = old ? authorize_change(caller, old->uid, old->owner) : NULL;
+	const char *denied = old ? authorize_change(caller, OWNER_OF(d->map, old)) : NULL;
 
 	*code = EXIT_NO_DIRECTOR;
 	if (!schema_upgrade_reached(d, SCHEMA_SERVICES))
@@ -118,6 +118,7 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 	bool exists = calendar_records_read(d, name, &old);
 	record.uid = request->uid;
 	memcpy(record.owner, reply->caller.name, sizeof(record.owner));
+	memcpy(record.account, reply->caller.account, sizeof(record.account));
 	record.updated_us = txn_stamp(d);
 	record.paused = exists && old.paused;
 	reason = check_change(d, exists ? &old : NULL, &reply->caller, &code);

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "sched/api/record_columns.h"
+#include "sched/auth/owner.h"
 #include "sched/auth/redact.h"
 #include "sched/calendar/civil.h"
 #include "sched/director/control/context.h"
@@ -112,7 +113,7 @@ static void add_entry_row(struct director *d, const struct principal *caller,
 
 	if (!calendar_records_read(d, item->name, &row.record))
 		return;
-	if (!principal_may_manage(caller, row.record.uid, row.record.owner))
+	if (!owner_allows(OWNER_OF(d->map, &row.record), caller))
 		redact_entry(d, &row.record, with_file);
 	(void)calendar_records_read_fired(d, item->name, &row.fired);
 	listing_add_row(listing, calendar_cell, &row);

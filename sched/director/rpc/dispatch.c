@@ -2,6 +2,8 @@
 #include "sched/director/rpc/dispatch.h"
 
 #include "core/proto/rpc.h"
+#include "sched/auth/owner.h"
+#include "sched/director/control/access/accounts.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/handlers.h"
@@ -82,8 +84,7 @@ static bool identify_caller(struct director *d, struct rpc_request *request,
 	enum token_status status = TOKEN_VALID;
 	struct token_record token;
 
-	reply->caller.uid = request->uid;
-	reply->caller.role = (enum access_role)request->local_role;
+	reply->caller = request_caller(d->map, request);
 	if (request->has_token)
 		status = token_verify(d->map, request->token, d->wall_us, &reply->caller, &token);
 	request->uid = reply->caller.uid;
@@ -111,6 +112,8 @@ void rpc_dispatch_request(struct director *d, const struct event *event, struct 
 	}
 	if (!identify_caller(d, &request, &reply, outbox))
 		return;
+	if (rpc_method_info(request.method)->role == ACCESS_OPERATOR)
+		accounts_register_caller(d, &reply.caller);
 	if (request.method < sizeof(handlers) / sizeof(*handlers) && handlers[request.method])
 		handlers[request.method](d, &request, &reply, outbox);
 	else

@@ -54,6 +54,8 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	}
 	/* Build a temporary entry for the job's first step. */
 	job = (struct job){.spec = submit.spec, .uid = request->uid};
+	memcpy(job.owner, reply->caller.name, sizeof(job.owner));
+	memcpy(job.account, reply->caller.account, sizeof(job.account));
 	entry.flow = job_index_ref_flow(&d->jobs, &job);
 	requirements = assign_requirements(d, &entry, &submit.spec);
 	worker = rpc_next_worker(d, &requirements);

@@ -25,9 +25,10 @@ static void audit_if_not_owner(struct director *d, struct pending_batch *batch,
 			       const struct job *job, enum job_action action,
 			       const struct reply_target *reply)
 {
+	const struct owner owner = OWNER_OF(d->map, job);
 	char what[AUDIT_ACTION_MAX], text[AUDIT_TEXT_MAX];
 
-	if (principal_owns(&reply->caller, job->uid, job->owner))
+	if (owner_is_caller(&owner, &reply->caller))
 		return;
 	snprintf(what, sizeof(what), "job %s", job_action_name(action));
 	snprintf(text, sizeof(text), "%s of %s", id_text(job->id).s,

@@ -81,7 +81,7 @@ static const char *check_change(const struct director *d, const char *name,
 {
 	struct service_record old;
 	bool exists = service_records_read(d, name, &old);
-	const char *denied = exists ? authorize_change(caller, old.uid, old.owner) : NULL;
+	const char *denied = exists ? authorize_change(caller, OWNER_OF(d->map, &old)) : NULL;
 
 	*code = EXIT_NO_DIRECTOR;
 	if (!schema_upgrade_reached(d, SCHEMA_SERVICES))
@@ -136,6 +136,7 @@ static void put_service(struct director *d, const struct rpc_request *request,
 	batch = pending_batches_current(&d->batches);
 	reply_ok_on_commit(batch, reply);
 	memcpy(service.owner, reply->caller.name, sizeof(service.owner));
+	memcpy(service.account, reply->caller.account, sizeof(service.account));
 	buffer_clear(&d->scratch.record);
 	err = service_record_encode(&service, &d->scratch.record);
 	must(err == OK);
@@ -207,7 +208,7 @@ void rpc_handle_service_show(struct director *d, const struct rpc_request *reque
 		refuse_not_found(d, args.name, reply, outbox);
 		return;
 	}
-	if (!principal_may_manage(&reply->caller, service.uid, service.owner)) {
+	if (!owner_allows(OWNER_OF(d->map, &service), &reply->caller)) {
 		buffer_clear(&d->scratch.record);
 		redact_job_file(service.text, &d->scratch.record);
 		service.text = buffer_bytes(&d->scratch.record);

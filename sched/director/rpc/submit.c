@@ -67,7 +67,7 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 		reply_refuse(d, reply, EXIT_DENIED, reason, outbox);
 		return;
 	}
-	if (copy.key[0] && !principal_is_local(&reply->caller))
+	if (copy.key[0] && !principal_is_local(&reply->caller) && !reply->caller.account[0])
 		idempotency_key_scope(copy.key, reply->caller.name);
 	if (submit->key[0] &&
 	    admission_deduplicate(d, &copy, origin->digest, &key_expiry_us, reply, outbox))

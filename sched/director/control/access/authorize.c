@@ -1,6 +1,7 @@
 /* The director's authorization rules. */
 #include "sched/director/control/access/authorize.h"
 
+#include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 
 #define ROOT_UID 0u
@@ -17,16 +18,16 @@ const char *authorize_job_spec(const struct job_spec *spec, uint32_t author_uid)
 	return NULL;
 }
 
-const char *authorize_change(const struct principal *caller, uint32_t owner_uid, const char *owner)
+const char *authorize_change(const struct principal *caller, struct owner owner)
 {
-	if (!is_root_or_admin(caller) && !principal_owns(caller, owner_uid, owner))
+	if (!is_root_or_admin(caller) && !owner_is_caller(&owner, caller))
 		return "it belongs to another user; only its owner and root may change it";
 	return NULL;
 }
 
 const char *authorize_backup(const struct principal *caller, uint32_t own_uid)
 {
-	if (!is_root_or_admin(caller) && !principal_owns(caller, own_uid, ""))
+	if (!is_root_or_admin(caller) && !(principal_is_local(caller) && caller->uid == own_uid))
 		return "only root and the director's own user may take one; use sudo";
 	return NULL;
 }
@@ -57,7 +58,7 @@ bool authorize_read_own_job(struct director *d, const struct job_entry *entry, s
 {
 	if (txn_read_job(d, entry, job) != OK)
 		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
-	else if (!principal_may_manage(&reply->caller, job->uid, job->owner))
+	else if (!owner_allows(OWNER_OF(d->map, job), &reply->caller))
 		reply_refuse(d, reply, EXIT_DENIED,
 			     "the job belongs to another user; only its owner and admins may "
 			     "manage it or read its output",

@@ -28,6 +28,7 @@
 #include <stdint.h>
 
 #include "sched/api/workers.h"
+#include "sched/auth/owner.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/spec.h"
 
@@ -36,7 +37,7 @@
 const char *authorize_job_spec(const struct job_spec *spec, uint32_t author_uid);
 
 /* Only its owner, root and admins may change or remove an existing service or calendar entry. */
-const char *authorize_change(const struct principal *caller, uint32_t owner_uid, const char *owner);
+const char *authorize_change(const struct principal *caller, struct owner owner);
 
 /* A backup holds every job's secrets. Only admins, root and the user that the director runs as may
  * take one; the last two can read the store's files anyway. */

@@ -209,6 +209,7 @@ void admission_add_job(struct director *d, const struct submit_request *submit,
 
 	must(pending);
 	memcpy(job.owner, owner->name, sizeof(job.owner));
+	memcpy(job.account, owner->account, sizeof(job.account));
 	if (job.spec.kill_after_ms == 0)
 		job.spec.kill_after_ms = d->config.kill_after_ms;
 	if (job.spec.max_output == 0)

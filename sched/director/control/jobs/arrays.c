@@ -107,6 +107,7 @@ static struct pending_batch *create_element(struct director *d, struct array_sta
 	buffer_init(&env, JOB_RECORD_MAX);
 	encode_element_env(array, index, line, &env);
 	memcpy(job.owner, array->owner, sizeof(job.owner));
+	memcpy(job.account, array->account, sizeof(job.account));
 	job.spec.env = buffer_bytes(&env);
 	job.spec.array = (struct job_array){0};
 	job.spec.lines = (struct job_lines){0};

@@ -8,6 +8,7 @@
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 #include "sched/api/jobs.h"
+#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
 #include "sched/director/control/jobs/wait_reason.h"
@@ -82,7 +83,7 @@ static void send_status(struct director *d, const struct job_entry *entry,
 	status.signal = job.signal;
 	status.out_size = job.out_size;
 	status.err_size = job.err_size;
-	if (principal_may_manage(&reply->caller, job.uid, job.owner)) {
+	if (owner_allows(OWNER_OF(d->map, &job), &reply->caller)) {
 		status.out_tail = job.out_tail;
 		status.err_tail = job.err_tail;
 	}

@@ -7,6 +7,7 @@
 
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
+#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/role/failover.h"
@@ -103,7 +104,7 @@ static enum err build_job(struct director *d, const struct next_run *item, struc
 		snprintf(reason, JOB_FILE_ERROR_MAX, "cannot read the calendar entry");
 		return ERR_NOT_FOUND;
 	}
-	*owner = principal_of(record.uid, record.owner);
+	*owner = record_author(d->map, record.uid, record.owner, record.account);
 	options.settings = record.settings;
 	snprintf(scheduled_var, sizeof(scheduled_var), "WITAN_SCHEDULED=%s",
 		 text_time((uint64_t)item->next_s * CALENDAR_SECOND_US).s);

@@ -68,8 +68,12 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 		job_attempts_handle_refusal(d, entry, &report, &worker->peer);
 		return;
 	}
+	/* This selects the isolated uid. A login that is or was linked goes by its uid. */
 	snprintf(assignment.owner, sizeof(assignment.owner), "%s",
-		 principal_text(job.uid, job.owner).s);
+		 principal_text(job.uid, job.owner[0] && job.uid == principal_uid(job.owner)
+						 ? job.owner
+						 : "")
+			 .s);
 	memcpy(assignment.user, job.spec.user, sizeof(assignment.user));
 	memcpy(assignment.directory, job.spec.directory, sizeof(assignment.directory));
 	buffer_clear(&d->scratch.body);

@@ -31,16 +31,21 @@ static void only_root_may_set_the_job_user(void **state)
 static void owner_and_root_may_change_an_object(void **state)
 {
 	(void)state;
-	assert_null(authorize_change(&(struct principal){.uid = ALICE}, ALICE, ""));
-	assert_null(authorize_change(&(struct principal){.uid = ROOT}, ALICE, ""));
-	assert_null(authorize_change(&(struct principal){.uid = ROOT}, ROOT, ""));
+	assert_null(
+		authorize_change(&(struct principal){.uid = ALICE}, (struct owner){.uid = ALICE}));
+	assert_null(
+		authorize_change(&(struct principal){.uid = ROOT}, (struct owner){.uid = ALICE}));
+	assert_null(
+		authorize_change(&(struct principal){.uid = ROOT}, (struct owner){.uid = ROOT}));
 }
 
 static void other_users_may_not_change_an_object(void **state)
 {
 	(void)state;
-	assert_non_null(authorize_change(&(struct principal){.uid = BOB}, ALICE, ""));
-	assert_non_null(authorize_change(&(struct principal){.uid = ALICE}, ROOT, ""));
+	assert_non_null(
+		authorize_change(&(struct principal){.uid = BOB}, (struct owner){.uid = ALICE}));
+	assert_non_null(
+		authorize_change(&(struct principal){.uid = ALICE}, (struct owner){.uid = ROOT}));
 }
 
 static void only_the_worker_itself_may_leave(void **state)
