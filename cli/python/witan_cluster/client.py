@@ -1,0 +1,138 @@
+"""Submits jobs, and reads the cluster's state."""
+from __future__ import annotations
+
+import io
+import json
+import re
+import tempfile
+import uuid
+import warnings
+from typing import Any, Iterable, Iterator, Sequence
+
+from . import files
+from .errors import JobError
+from .job import Job, Result, describe_failure
+from .login import find_login
+from .transport import Transport
+
+
+def parse_size(size: int | str) -> int:
+    if isinstance(size, int):
+        return size
+    match = re.fullmatch(r"(\d+(?:\.\d+)?) ?(?:([KMGT])I?)?B?", size.strip().upper())
+    if not match:
+        raise ValueError(f"invalid size {size!r}: write a number of bytes, or a size such as 512M or 2GiB")
+    return round(float(match[1]) * (1 << 10 * " KMGT".index(match[2] or " ")))
+
+
+def job_id(value: object) -> str:
+    if not isinstance(value, Job):
+        raise TypeError(f"a job attribute cannot be a {type(value).__name__}")
+    return value.id
+
+
+class Client:
+    """A connection to a cluster, which threads may share.
+
+    Without arguments it uses WITAN_ADDRESS and WITAN_TOKEN, or else the login that `witan login` saved. A request that
+    finds no scheduler or no director is repeated for `retry_s` seconds.
+    """
+
+    def __init__(self, address: str | Sequence[str] | None = None, *, token: str | None = None,
+                 ca_file: str | None = None, ca_fingerprint: str | None = None, retry_s: float = 60) -> None:
+        self._transport = Transport(find_login(address, token, ca_file, ca_fingerprint), retry_s)
+
+    def __enter__(self) -> Client:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Close the idle connections."""
+        self._transport.close()
+
+    def submit(self, command: str | Sequence[str] | None = None, *,
+               upload: files.PathName | Iterable[files.PathName] = (), download: str | Iterable[str] = (),
+               stdin: bytes | str = b"", cpu: float | None = None, memory: int | str | None = None,
+               gpus: int | None = None, timeout: float | None = None, key: str | None = None, **fields: Any) -> Job:
+        """Queue a job. A string is run by `sh -c`. `timeout` is in seconds, and `key` is an idempotency key.
+
+        Other keywords are fields of the API's job request, such as `name`, `env`, `retries`, `array` and `after_ok`.
+        A Job may stand for its id.
+        """
+        if command is not None:
+            fields["command"] = ["sh", "-c", command] if isinstance(command, str) else files.path_list(command)
+        if cpu:
+            fields["limits"] = {**fields.get("limits", {}), "cpu_percent": round(cpu * 100)}
+        if memory:
+            fields["limits"] = {**fields.get("limits", {}), "memory_bytes": parse_size(memory)}
+        if gpus:
+            fields["resources"] = {**fields.get("resources", {}), "gpu": gpus}
+        if timeout:
+            fields["timeout_ms"] = max(1, round(timeout * 1000))
+        if patterns := files.path_list(download):
+            fields["download"] = patterns
+        if paths := files.path_list(upload):
+            with tempfile.TemporaryFile() as archive:
+                files.pack(paths, archive)
+                fields["upload_id"] = files.upload(self._transport, archive)
+        if stdin:
+            content = io.BytesIO(stdin.encode() if isinstance(stdin, str) else stdin)
+            fields["stdin_id"] = files.upload(self._transport, content)
+        response = self.request("POST", "/v1/jobs", json.loads(json.dumps(fields, default=job_id)),
+                                key=key or str(uuid.uuid4()))
+        for warning in response["warnings"]:
+            warnings.warn(warning, stacklevel=2)
+        return self.job(response["id"])
+
+    def run(self, command: str | Sequence[str] | None = None, *, check: bool = False, **attributes: Any) -> Result:
+        """Submit a job, wait for it and return its output. Ctrl-C cancels it. With `check`, a failure raises."""
+        if "array" in attributes or "each_line" in attributes:
+            raise ValueError("run() takes one job; use submit() for an array")
+        job = self.submit(command, **attributes)
+        try:
+            status = job.wait()
+        except KeyboardInterrupt:
+            job.cancel()
+            raise
+        stdout, stderr = (job.logs("stdout"), job.logs("stderr")) if status["worker"] else (b"", b"")
+        if check and not status["succeeded"]:
+            raise JobError(f"{describe_failure(status)}\n{stderr[-2000:].decode(errors='replace')}".strip(), status)
+        return Result(job, status["succeeded"], status["exit_code"], status["reason"], stdout, stderr)
+
+    def job(self, job_id: str) -> Job:
+        """An existing job, by its id, a unique prefix, or ID.INDEX for an array element."""
+        return Job(self._transport, job_id)
+
+    def jobs(self, **filters: Any) -> Iterator[dict[str, Any]]:
+        """The jobs that match filters such as `state`, `name` and `array`."""
+        return self._transport.items("/v1/jobs", **filters)
+
+    def members(self, **filters: Any) -> list[dict[str, Any]]:
+        """The nodes that match the filters `view`, `constraints`, `state` and `role`."""
+        return list(self._transport.items("/v1/members", **filters))
+
+    def workers(self) -> list[dict[str, Any]]:
+        return list(self._transport.items("/v1/workers"))
+
+    def events(self, *, follow: bool = False) -> Iterator[dict[str, Any]]:
+        """Recent cluster events, and with `follow`, new ones without end.
+
+        Each scheduler has its own history. After a move to another, the events of the last second may repeat.
+        """
+        if not follow:
+            yield from self._transport.get("/v1/events")["items"]
+            return
+        last_time = skip_before = ""
+        for name, event in self._transport.events("/v1/events/stream"):
+            if name == "reset":
+                skip_before = last_time
+            elif event["time"] >= skip_before:
+                last_time, skip_before = event["time"], ""
+                yield event
+
+    def request(self, method: str, path: str, body: Any = None, *, key: str | None = None) -> Any:
+        """Call any route of the API. A change is sent again only if it has an idempotency `key`."""
+        headers = {"Idempotency-Key": key} if key else {}
+        return self._transport.call(method, path, body, headers, repeatable=method == "GET" or bool(key))

@@ -1,0 +1,113 @@
+"""A submitted job: its state, output and result files."""
+from __future__ import annotations
+
+import base64
+import tarfile
+import tempfile
+import time
+import warnings
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path, PurePosixPath
+from typing import Any, Iterator
+from urllib.parse import quote
+
+from . import files
+from .errors import ApiError, JobError, WitanError
+from .transport import Transport
+
+POLL_S = 10.0
+
+
+def describe_failure(status: dict[str, Any]) -> str:
+    cause = status["reason"] or (f"signal {status['signal']}" if status["signal"] else None)
+    cause = cause or (f"exit code {status['exit_code']}" if status["exit_code"] else status["state"])
+    return f"job {status['id']} did not succeed: {cause}"
+
+
+class Job:
+    """Get one from Client.submit() or Client.job(). The job continues when this object or the program is gone."""
+
+    def __init__(self, transport: Transport, job_id: str) -> None:
+        self.id = job_id
+        self._transport = transport
+        self._path = f"/v1/jobs/{quote(job_id, safe='')}"
+
+    def __str__(self) -> str:
+        return self.id
+
+    def __repr__(self) -> str:
+        return f"<Job {self.id}>"
+
+    def status(self) -> dict[str, Any]:
+        """All that is known about the job, such as `state`, `succeeded`, `exit_code` and `worker`."""
+        return dict(self._transport.get(self._path))
+
+    def wait(self, timeout: float | None = None, *, check: bool = False) -> dict[str, Any]:
+        """Return the job's state once it has ended. Raises TimeoutError, and with `check`, JobError."""
+        deadline = time.monotonic() + (float("inf") if timeout is None else timeout)
+        while True:
+            poll_s = max(0.0, min(POLL_S, deadline - time.monotonic()))
+            status: dict[str, Any] = self._transport.get(f"{self._path}/wait", timeout_ms=round(poll_s * 1000))
+            if status["ended"]:
+                if check and not status["succeeded"]:
+                    raise JobError(describe_failure(status), status)
+                return status
+            if time.monotonic() >= deadline:
+                raise TimeoutError(f"job {self.id} is still {status['state']}")
+
+    def cancel(self) -> None:
+        """Cancel the job, unless it has ended."""
+        try:
+            self._transport.call("POST", f"{self._path}/cancel")
+        except ApiError as error:
+            if error.code != "conflict" or not self._transport.get(f"{self._path}/wait", timeout_ms=0)["ended"]:
+                raise
+
+    def logs(self, stream: str | None = None, *, tail_bytes: int | None = None) -> bytes:
+        """What the job has written so far to "stdout", to "stderr", or by default to both."""
+        return bytes(self._transport.get(f"{self._path}/output", stream=stream, tail_bytes=tail_bytes))
+
+    def follow(self) -> Iterator[tuple[str, bytes]]:
+        """Yield ("stdout" or "stderr", data) until the job ends. Output that is missing causes a warning."""
+        for name, event in self._transport.events(f"{self._path}/output/stream"):
+            if name == "end":
+                return
+            if name == "output":
+                yield event["stream"], base64.b64decode(event["base64"]) if event["base64"] else event["text"].encode()
+            elif name == "gap":
+                warnings.warn(f"some output of job {self.id} is missing: {event.get('reason')}", stacklevel=2)
+
+    @contextmanager
+    def _results(self) -> Iterator[tarfile.TarFile]:
+        with tempfile.SpooledTemporaryFile(files.PART_SIZE) as content:
+            files.download(self._transport, f"{self._path}/files", content)
+            try:
+                with tarfile.open(fileobj=content, mode="r:") as archive:
+                    yield archive
+            except tarfile.TarError as error:
+                raise WitanError(f"the results of job {self.id} are damaged: {error}") from None
+
+    def fetch(self, to: files.PathName = ".", *, overwrite: bool = False) -> list[Path]:
+        """Copy the results of an ended job into a directory, and return their paths."""
+        with self._results() as archive:
+            return files.unpack(archive, Path(to), overwrite)
+
+    def read(self, name: str) -> bytes:
+        """The content of one result file."""
+        with self._results() as archive:
+            entry = files.list_entries(archive).get(PurePosixPath(name))
+            if not entry or not entry.isfile():
+                raise FileNotFoundError(f"job {self.id} saved no file {name!r}")
+            return files.content_of(archive, entry).read()
+
+
+@dataclass(frozen=True)
+class Result:
+    """The outcome of Client.run(). `exit_code` is None if the command did not run."""
+    job: Job
+    succeeded: bool
+    exit_code: int | None
+    reason: str | None
+    stdout: bytes
+    stderr: bytes

@@ -1,0 +1,116 @@
+"""Finds the cluster and its credentials in arguments, the environment and saved logins, as the CLI does."""
+from __future__ import annotations
+
+import os
+import re
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Sequence
+from urllib.parse import urlsplit
+
+from .errors import LoginError
+
+Address = tuple[str, int]
+LOCAL_VARIABLES = ("WITAN_SOCKET", "WITAN_DATA_DIR", "WITAN_CONFIG")
+
+
+@dataclass(frozen=True)
+class Login:
+    """With neither `ca_file` nor `fingerprint`, the system's CAs are trusted."""
+    addresses: tuple[Address, ...]
+    token: str = field(default="", repr=False)
+    ca_file: str = ""
+    fingerprint: str = ""  # SHA-256, in lower-case hex
+    is_default: bool = False
+
+
+def parse_address(text: str) -> Address:
+    is_url = "://" in text
+    if not is_url and text.count(":") > 1 and not text.startswith("["):
+        text = f"[{text}]"
+    try:
+        url = urlsplit(text if is_url else f"https://{text}")
+        if url.scheme == "https" and url.hostname and not url.username and not url.path.strip("/"):
+            return url.hostname, url.port or (443 if is_url else 8080)
+    except ValueError:
+        pass
+    raise LoginError(f"invalid address {text!r}: write HOST, HOST:PORT or https://HOST")
+
+
+def parse_addresses(text: str) -> tuple[Address, ...]:
+    return tuple(dict.fromkeys(parse_address(word) for word in text.replace(",", " ").split()))
+
+
+def parse_fingerprint(text: str) -> str:
+    digits = text.strip().lower().removeprefix("sha256:").replace(":", "")
+    if text and not re.fullmatch("[0-9a-f]{64}", digits):
+        raise LoginError("a CA fingerprint is `sha256:` and 64 hex digits, as `witan certificate` prints them")
+    return digits
+
+
+def saved_logins() -> list[Login]:
+    """Newest first. Another user's file, as under `sudo -E`, has none."""
+    base = os.environ.get("XDG_CONFIG_HOME", "")
+    path = Path(base if os.path.isabs(base) else os.path.expanduser("~/.config"), "witan/logins")
+    try:
+        info = path.stat()
+    except OSError:
+        return []
+    if info.st_uid != os.geteuid():
+        return []
+    if info.st_mode & 0o077:
+        raise LoginError(f"other users can access your saved logins; run `chmod 600 {path}`")
+    logins = []
+    for name, body in re.findall(r"(?m)^\[(\w+)\]\s*\n((?:(?!\[).*\n?)*)", path.read_text("utf-8-sig", "replace")):
+        values = dict(re.findall(r"(?m)^(\w+) *= *(.*\S)", body))
+        if "address" not in values or "token" not in values:
+            raise LoginError(f"cannot read {path}; delete it and run `witan login`")
+        logins.append(Login(parse_addresses(values["address"]), values["token"], values.get("ca_file", ""),
+                            parse_fingerprint(values.get("ca_fingerprint", "")), name == "default"))
+    return logins
+
+
+def may_use(saved: Login, wanted: Login) -> bool:
+    """A pinned CA identifies the cluster at any address. Any other CA may also sign for strangers."""
+    if wanted.fingerprint:
+        return wanted.fingerprint == saved.fingerprint
+    if wanted.ca_file and wanted.ca_file != saved.ca_file:
+        return False
+    known = [address in saved.addresses for address in wanted.addresses]
+    return any(known) if saved.fingerprint else all(known)
+
+
+def find_addresses(address: str | Sequence[str] | None, default: Login | None) -> tuple[Address, ...]:
+    text = (address if isinstance(address, str) else ",".join(address or ())) or os.environ.get("WITAN_ADDRESS", "")
+    if text != "local" and (addresses := parse_addresses(text)):
+        return addresses
+    local = [name for name in LOCAL_VARIABLES if os.environ.get(name)] if text != "local" else ["the address `local`"]
+    # The CLI would use another cluster than the saved login's.
+    if local:
+        raise LoginError(f"{local[0]} selects a local node, but this package needs HTTPS; set WITAN_ADDRESS instead")
+    if not default:
+        raise LoginError("not logged in: run `witan login`, or set WITAN_ADDRESS, WITAN_CA_FINGERPRINT and WITAN_TOKEN")
+    return default.addresses
+
+
+def find_login(address: str | Sequence[str] | None, token: str | None, ca_file: str | None,
+               fingerprint: str | None) -> Login:
+    if not ca_file and not fingerprint:
+        ca_file, fingerprint = os.environ.get("WITAN_CA_FILE"), os.environ.get("WITAN_CA_FINGERPRINT")
+    if ca_file and fingerprint:
+        raise LoginError("give either a CA file or a CA fingerprint, not both")
+    token = (token or os.environ.get("WITAN_TOKEN") or "").strip()
+    logins = saved_logins()
+    default = logins[0] if logins and logins[0].is_default else None
+    wanted = Login(find_addresses(address, default), token, os.path.realpath(ca_file) if ca_file else "",
+                   parse_fingerprint(fingerprint or ""))
+    saved = next((login for login in logins if may_use(login, wanted)), None)
+    # This may be another address of the default cluster. Its pin will tell.
+    if not (saved or token or ca_file or fingerprint) and default and default.fingerprint:
+        saved = default
+    login = replace(saved, addresses=wanted.addresses, token=token or saved.token) if saved else wanted
+    if not login.token:
+        raise LoginError("not logged in to this cluster: run `witan login`, or set WITAN_TOKEN")
+    if not re.fullmatch("[!-~]+", login.token):
+        raise LoginError("the token contains white space or unprintable characters")
+    return login

@@ -1,0 +1,227 @@
+"""HTTPS requests and event streams that move to another scheduler when one fails."""
+from __future__ import annotations
+
+import hashlib
+import http.client
+import json
+import os
+import random
+import select
+import ssl
+import time
+from contextlib import closing, contextmanager
+from functools import partial
+from typing import Any, Callable, Iterator, Mapping, TypeVar
+from urllib.parse import urlencode
+
+from .errors import ApiError, LoginError, UnavailableError
+from .login import Address, Login
+
+T = TypeVar("T")
+CONNECT_TIMEOUT_S = 3.0
+# Above a scheduler's 10 s of queueing, and the 15 s between the comments of an idle stream.
+READ_TIMEOUT_S = 20.0
+CA_SIZE_MAX = 1 << 16
+
+
+class Interrupted(Exception):
+    """A scheduler failed or had no director, so another try may succeed."""
+
+    def __init__(self, message: str, sent: bool) -> None:
+        super().__init__(message)
+        self.sent = sent
+
+
+class Connection(http.client.HTTPSConnection):
+    def __init__(self, address: Address, context: ssl.SSLContext) -> None:
+        super().__init__(*address, context=context, timeout=CONNECT_TIMEOUT_S)
+        self.address = address
+        self.pid = os.getpid()
+
+    def is_reusable(self, address: Address) -> bool:
+        """An idle connection becomes readable when the server closes it."""
+        if self.address != address or self.pid != os.getpid() or not self.sock:
+            return False
+        poll = select.poll()
+        poll.register(self.sock, select.POLLIN)
+        return not poll.poll(0)
+
+
+def pinned_context(address: Address, fingerprint: str) -> ssl.SSLContext:
+    """Get the CA over an unverified connection that carries nothing else, and trust it if it has the fingerprint."""
+    unverified = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    unverified.check_hostname, unverified.verify_mode = False, ssl.CERT_NONE
+    with closing(Connection(address, unverified)) as connection:
+        connection.request("GET", "/ca.pem")
+        try:
+            der = ssl.PEM_cert_to_DER_cert(connection.getresponse().read(CA_SIZE_MAX).decode())
+        except ValueError:
+            der = b""
+    if hashlib.sha256(der).hexdigest() != fingerprint:
+        raise ssl.SSLCertVerificationError(ssl.SSL_ERROR_SSL, "the server's CA does not have the expected fingerprint")
+    context = ssl.create_default_context(cadata=der)
+    context.check_hostname = False  # this CA signs only for the cluster's schedulers
+    return context
+
+
+def api_error(response: http.client.HTTPResponse) -> ApiError:
+    try:
+        error = json.load(response)["error"]
+        return ApiError(error["message"], response.status, error["code"])
+    except (ValueError, LookupError, TypeError):
+        return ApiError(f"HTTP status {response.status} {response.reason}", response.status)
+
+
+def with_query(path: str, parameters: Mapping[str, Any]) -> str:
+    values = {name: str(value).lower() if isinstance(value, bool) else value
+              for name, value in parameters.items() if value is not None}
+    return f"{path}?{urlencode(values, doseq=True)}" if values else path
+
+
+class Transport:
+    """Safe to share between threads."""
+
+    def __init__(self, login: Login, retry_s: float) -> None:
+        self.login = login
+        self.retry_s = retry_s
+        self.address = login.addresses[0]
+        self.idle: list[Connection] = []
+        self.has_connected = False
+        self.errors: dict[Address, Exception] = {}
+        try:
+            self.context = None if login.fingerprint else ssl.create_default_context(cafile=login.ca_file or None)
+        except OSError as error:
+            raise LoginError(f"cannot read the CA file {login.ca_file}: {error}") from None
+
+    def close(self) -> None:
+        while connection := self.take_idle():
+            connection.close()
+
+    def take_idle(self) -> Connection | None:
+        try:
+            return self.idle.pop()
+        except IndexError:
+            return None
+
+    def connect(self, address: Address) -> Connection:
+        while connection := self.take_idle():
+            if connection.is_reusable(address):
+                return connection
+            connection.close()
+        self.context = self.context or pinned_context(address, self.login.fingerprint)
+        connection = Connection(address, self.context)
+        connection.connect()
+        self.has_connected = True
+        return connection
+
+    def fail_over(self, address: Address, error: Exception, sent: bool) -> Exception:
+        """Select the next address. If none has ever worked, waiting is unlikely to help."""
+        addresses = self.login.addresses
+        self.address = addresses[(addresses.index(address) + 1) % len(addresses)]
+        self.errors[address] = error
+        if self.has_connected or len(self.errors) < len(addresses):
+            return Interrupted(f"{address[0]} port {address[1]}: {error}", sent)
+        errors, self.errors = self.errors, {}
+        text = "; ".join(f"{host} port {port}: {cause}" for (host, port), cause in errors.items())
+        if any(isinstance(cause, ssl.SSLCertVerificationError) for cause in errors.values()):
+            return LoginError(f"cannot verify the TLS certificate: {text}")
+        return UnavailableError(f"cannot connect to {text}")
+
+    @contextmanager
+    def open(self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None,
+             timeout_s: float = READ_TIMEOUT_S) -> Iterator[http.client.HTTPResponse]:
+        """One try, which raises Interrupted if it is worth another. A body other than bytes is sent as JSON."""
+        headers = {"Authorization": f"Bearer {self.login.token}", **(headers or {})}
+        if body is not None and not isinstance(body, bytes):
+            body, headers = json.dumps(body).encode(), {**headers, "Content-Type": "application/json"}
+        address, connection = self.address, None
+        try:
+            connection = self.connect(address)
+            connection.sock.settimeout(timeout_s)
+            connection.request(method, path, body, headers)
+            with connection.getresponse() as response:
+                if response.status in (429, 502, 503, 504):
+                    raise self.fail_over(address, api_error(response), True)
+                if response.status >= 300:
+                    raise api_error(response)
+                yield response
+                if response.isclosed():
+                    self.idle.append(connection)
+                    connection = None
+        except (OSError, http.client.HTTPException) as error:
+            raise self.fail_over(address, error, connection is not None) from None
+        finally:
+            if connection:
+                connection.close()
+
+    def retry(self, operation: Callable[[], T], repeatable: bool = True) -> T:
+        """Call `operation` until it succeeds, or has kept failing for retry_s."""
+        deadline, delay_s = None, 0.02
+        while True:
+            try:
+                return operation()
+            except Interrupted as error:
+                if error.sent and not repeatable:
+                    raise UnavailableError(f"the outcome of the request is unknown: {error}") from None
+                deadline = deadline or time.monotonic() + self.retry_s
+                if time.monotonic() >= deadline:
+                    raise UnavailableError(f"no scheduler served the request in {self.retry_s:g} s: {error}") from None
+            time.sleep(delay_s * random.uniform(0.5, 1))
+            delay_s = min(delay_s * 2, 1)
+
+    def try_call(self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None,
+                 timeout_s: float = READ_TIMEOUT_S) -> Any:
+        """The decoded JSON of the response, or else its bytes."""
+        with self.open(method, path, body, headers, timeout_s) as response:
+            data = response.read()
+            return json.loads(data) if data and response.headers.get_content_type() == "application/json" else data
+
+    def call(self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None,
+             repeatable: bool = True) -> Any:
+        return self.retry(partial(self.try_call, method, path, body, headers), repeatable)
+
+    def get(self, path: str, **parameters: Any) -> Any:
+        return self.call("GET", with_query(path, parameters))
+
+    def items(self, path: str, **parameters: Any) -> Iterator[dict[str, Any]]:
+        cursor = None
+        while True:
+            page = self.get(path, cursor=cursor, **parameters)
+            yield from page["items"]
+            if not (cursor := page["next_cursor"]):
+                return
+
+    def events(self, path: str) -> Iterator[tuple[str, dict[str, Any]]]:
+        """The names and data of server-sent events. A broken stream resumes after the last one."""
+        headers: dict[str, str] = {}
+
+        def read() -> Iterator[tuple[str, dict[str, Any]] | None]:
+            with self.open("GET", path, headers=headers) as response:
+                fields: dict[str, str] = {}
+                for line in response:
+                    if line != b"\n":
+                        name, _, value = line.decode(errors="replace").rstrip("\n").partition(": ")
+                        fields[name] = value
+                        continue
+                    if "id" in fields:
+                        headers["Last-Event-ID"] = fields["id"]
+                    yield (fields["event"], json.loads(fields["data"])) if "data" in fields else None
+                    fields = {}
+                raise ConnectionError("the stream ended early")
+
+        stream = read()
+
+        def read_next() -> tuple[str, dict[str, Any]] | None:
+            nonlocal stream
+            try:
+                return next(stream)
+            except Interrupted:
+                stream = read()
+                raise
+
+        while True:
+            event = self.retry(read_next)
+            if event and event[0] == "failure":
+                raise ApiError(event[1]["error"]["message"], code=event[1]["error"]["code"])
+            if event:
+                yield event
