@@ -24,9 +24,9 @@ class Runners(unittest.TestCase):
         path.write_text(f"#!/bin/bash\n{body}\n")
         path.chmod(0o755)
 
-    def run_script(self, name, *arguments, ci=""):
-        return subprocess.run([self.root / "test" / name, *arguments], env={**os.environ, "CI": ci}, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    def run_script(self, name, *arguments, ci="", **variables):
+        return subprocess.run([self.root / "test" / name, *arguments], env={**os.environ, "CI": ci, **variables},
+                              text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
     def lab_code(self, body):
         self.script("lab/sample", f'. "$(dirname "$0")/result"\n{body}')
@@ -60,6 +60,14 @@ class Runners(unittest.TestCase):
         for labs, code in (("passes skips", 0), ("skips", 77), ("passes silent", 1), ("", 1), ("passes pases", 64)):
             self.assertEqual(self.run_script("lab/all", "witan", *labs.split()).returncode, code, labs)
         self.assertIn("skipped skips: needs root", self.run_script("lab/all", "witan", "passes", "skips").stdout)
+
+    def test_labs_at_once_each_run_once_and_count(self):
+        for name, other, code in (("first", "second", 0), ("second", "first", 1)):
+            self.script(f"lab/{name}", f'cd "$(dirname "$0")"; echo >>{name}.ran; echo ok {name}\n'
+                        f"timeout 60 sh -c 'until [ -e {other}.ran ]; do sleep 0.01; done' && exit {code}")
+        result = self.run_script("lab/all", "witan", LABS_AT_ONCE="2")
+        self.assertIn("failed labs: second\nlab: 1 passed, 1 failed", result.stdout)
+        self.assertEqual([path.read_text() for path in self.root.glob("test/lab/*.ran")], ["\n", "\n"])
 
     def test_failure_reaches_the_exit_code(self):
         self.assertEqual(self.lab_code("at_exit false"), 0)

@@ -10,6 +10,7 @@ it. Each node has its own network namespace on a bridge, and uses the default po
 
 With begin("name", secure=True), each node enrols at its first start, with the invite that `init --secure` printed.
 """
+import fcntl
 import itertools
 import json
 import os
@@ -249,11 +250,13 @@ def debian_program(name, *packages):
     """The path of a program, from PATH or unpacked under build/. Installing a server's package would also start it."""
     folder = ROOT / "build/packages" / packages[0]
     search = f"{os.environ['PATH']}:{folder}/usr/bin:{folder}/usr/sbin"
-    if not shutil.which(name, path=search):
-        if not shutil.which("apt-get"):
-            skip(f"{name} is not installed")
-        folder.mkdir(parents=True, exist_ok=True)
-        run("apt-get", "download", *packages, cwd=folder, timeout=600)
-        for archive in folder.glob("*.deb"):
-            run("dpkg-deb", "--extract", archive, folder)
+    folder.mkdir(parents=True, exist_ok=True)
+    with open(folder / "lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # another lab may be unpacking it
+        if not shutil.which(name, path=search):
+            if not shutil.which("apt-get"):
+                skip(f"{name} is not installed")
+            run("apt-get", "download", *packages, cwd=folder, timeout=600)
+            for archive in folder.glob("*.deb"):
+                run("dpkg-deb", "--extract", archive, folder)
     return shutil.which(name, path=search)
