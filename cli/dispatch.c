@@ -132,9 +132,9 @@ static const struct command *const setup_commands[] = {&init_command,
 						       &keeper_command,
 						       NULL};
 static const struct command *const job_commands[] = {
-	&run_command,     &submit_command,   &plan_command, &exec_command,
-	&jobs_command,    &job_command,      &logs_command, &why_command,
-	&service_command, &calendar_command, NULL};
+	&run_command,   &submit_command,  &plan_command,     &exec_command,
+	&jobs_command,  &job_command,     &logs_command,     &why_command,
+	&usage_command, &service_command, &calendar_command, NULL};
 static const struct command *const status_commands[] = {
 	&status_command, &top_command,     &members_command, &workers_command,
 	&get_command,    &events_command,  &audit_command,   &discovery_command,

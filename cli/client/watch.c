@@ -142,6 +142,8 @@ int watch_pages(struct client *c, const struct pages *request, enum output_forma
 				  .full_screen =
 					  isatty(STDOUT_FILENO) && output_format_is_table(format)};
 
+	if (format == FORMAT_CSV)
+		return fail(EXIT_USAGE, "--watch has no CSV output; use -o jsonl");
 	if (w.full_screen && w.request.max_rows == 0)
 		w.request.max_rows = JOB_LISTING_ROWS_MAX;
 	buffer_init(&w.responses[0], SIZE_MAX);

@@ -8,10 +8,14 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/job/file_options.h"
+#include "cli/job/idempotency_key.h"
 #include "cli/job/source.h"
+#include "cli/job/submission.h"
+#include "core/base/must.h"
 #include "core/base/suggest.h"
 #include "sched/api/calendar.h"
 #include "sched/api/record_columns.h"
+#include "sched/api/services.h"
 #include "sched/job/spec.h"
 
 #define ZONEINFO_DIR   "/usr/share/zoneinfo"
@@ -188,6 +192,36 @@ static int run_show(struct command_context *ctx)
 	return code;
 }
 
+static int run_now(struct command_context *ctx)
+{
+	const bool is_json = ctx->format == FORMAT_JSON || ctx->format == FORMAT_JSONL;
+	struct submission submission = {.method = RPC_CALENDAR_RUN,
+					.has_explicit_key = option_is_set(ctx->line, "--key")};
+	struct service_submit_request request = {0};
+	struct id job;
+	int code = command_check_name(ctx->line->arguments[0]);
+
+	if (code == EXIT_OK)
+		code = command_connect(ctx);
+	if (code != EXIT_OK)
+		return code;
+	if (submission.has_explicit_key)
+		option_copy(ctx->line, "--key", submission.key, sizeof(submission.key));
+	if (!submission.key[0])
+		idempotency_key_random(submission.key);
+	memcpy(request.key, submission.key, sizeof(request.key));
+	snprintf(request.name, sizeof(request.name), "%s", ctx->line->arguments[0]);
+	buffer_init(&submission.request, FRAME_MAX);
+	const enum err err = service_submit_request_encode(&request, &submission.request);
+
+	must(err == OK);
+	code = submission_send(&submission, ctx->client, &job);
+	submission_fini(&submission);
+	if (code == EXIT_OK)
+		printf(is_json ? "{\"id\": \"%s\"}\n" : "%s\n", id_text(job).s);
+	return code;
+}
+
 static int run_pause(struct command_context *ctx)
 {
 	struct bytes body;
@@ -237,6 +271,14 @@ static const struct command_option put_options[] = {
 	{0},
 };
 
+static const struct command_option run_options[] = {
+	{.name = "--key",
+	 .value = "KEY",
+	 .help = "Idempotency key: repeating the command with it starts no second job",
+	 .max_len = JOB_KEY_MAX},
+	{0},
+};
+
 #define ENTRY_ARGUMENT                                                                             \
 	{                                                                                          \
 		.name = "NAME", .help = "Name of the calendar entry", .kind = VALUE_CALENDAR       \
@@ -275,6 +317,17 @@ static const struct command subcommands[] = {
 		.options = {output_options},
 		.examples = {"witan calendar show nightly"},
 		.run = run_show,
+	},
+	{
+		.name = "run",
+		.summary = "Submit an entry's job now, and print its id",
+		.description =
+			"The job belongs to the entry's owner. The schedule does not change, "
+			"and the entry may be paused.",
+		.arguments = {ENTRY_ARGUMENT},
+		.options = {run_options, json_output_options},
+		.examples = {"witan calendar run nightly"},
+		.run = run_now,
 	},
 	{
 		.name = "pause",

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cli/client/arguments.h"
+#include "cli/client/pages.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/job_filter.h"
@@ -10,7 +11,9 @@
 #include "cli/job/download.h"
 #include "cli/job/limit_flags.h"
 #include "cli/job/wait.h"
+#include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
+#include "sched/api/usage.h"
 
 #define ACTION_TIMEOUT_MS 10000
 
@@ -34,6 +37,23 @@ static int print_steps_if_several(struct command_context *ctx, const char *job)
 	return EXIT_OK;
 }
 
+/* Prints nothing if the cluster does not record usage yet. */
+static int print_array_usage(struct command_context *ctx, struct id array)
+{
+	const struct usage_request request = {.by = 0};
+	struct pages pages = {.method = RPC_USAGE,
+			      .arguments = ARGUMENTS(usage_request_encode, &request)};
+	struct bytes listing;
+
+	memcpy(pages.query.array, id_text(array).s, ID_TEXT_LEN);
+	const int code = pages_read_all(&pages, ctx->client, &listing);
+
+	if (code != EXIT_OK)
+		return code == EXIT_USAGE ? EXIT_OK : fail(code, "%s", ctx->client->error);
+	putchar('\n');
+	return render_listing(listing, ctx->format, false);
+}
+
 static int run_show(struct command_context *ctx)
 {
 	const char *job = ctx->line->arguments[0];
@@ -42,15 +62,27 @@ static int run_show(struct command_context *ctx)
 
 	if (code == EXIT_OK)
 		code = render_listing(body, ctx->format, true);
-	if (code == EXIT_OK && output_format_is_table(ctx->format))
-		code = print_steps_if_several(ctx, job);
-	return code;
+	if (code != EXIT_OK || !output_format_is_table(ctx->format))
+		return code;
+	const struct id id = row_id(body, 0, job_columns[JOB_COLUMN_ID].name);
+	const bool is_array = row_number(body, 0, job_columns[JOB_COLUMN_ARRAY_TOTAL].name) > 0;
+
+	code = print_steps_if_several(ctx, job);
+	return code == EXIT_OK && is_array ? print_array_usage(ctx, id) : code;
 }
 
 static int run_steps(struct command_context *ctx)
 {
 	struct bytes body;
 	int code = command_call_job(ctx, RPC_JOB_STEPS, ctx->line->arguments[0], &body);
+
+	return code == EXIT_OK ? render_listing(body, ctx->format, false) : code;
+}
+
+static int run_attempts(struct command_context *ctx)
+{
+	struct bytes body;
+	int code = command_call_job(ctx, RPC_JOB_ATTEMPTS, ctx->line->arguments[0], &body);
 
 	return code == EXIT_OK ? render_listing(body, ctx->format, false) : code;
 }
@@ -188,11 +220,21 @@ static const struct command subcommands[] = {
 	{
 		.name = "show",
 		.summary = "Show the details of a job",
-		.description = "The table formats also list the steps of a job that has several.",
+		.description = "The table formats also list the steps of a job that has several, "
+			       "and the usage of an array.",
 		.arguments = {{.name = "ID", .help = JOB_ID_HELP, .kind = VALUE_JOB}},
 		.options = {output_options},
 		.examples = {"witan job show 3ce67dc0"},
 		.run = run_show,
+	},
+	{
+		.name = "attempts",
+		.summary = "List where and when a job ran, and how each attempt ended",
+		.description = "A job keeps its latest 32 attempts. Each step is one.",
+		.arguments = {{.name = "ID", .help = JOB_ID_HELP, .kind = VALUE_JOB}},
+		.options = {output_options},
+		.examples = {"witan job attempts 3ce67dc0"},
+		.run = run_attempts,
 	},
 	{
 		.name = "steps",

@@ -31,7 +31,11 @@ static bool format_raw_cell(const struct listing_cell *cell, char *out, size_t s
 	case CELL_TEXT:
 	case CELL_TIME:
 	case CELL_DURATION:
+	case CELL_DATE:
 		len = snprintf(out, size, "%.*s", (int)text.len, (const char *)text.data);
+		break;
+	case CELL_DECIMAL:
+		len = snprintf(out, size, "%.2f", (double)cell->number / 1e6);
 		break;
 	case CELL_U64:
 		len = snprintf(out, size, "%" PRIu64, cell->number);

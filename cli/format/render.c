@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
+#include "cli/format/csv.h"
 #include "cli/format/terminal.h"
 #include "core/base/id.h"
 #include "core/base/json_escape.h"
@@ -19,7 +20,7 @@
 #define COLUMN_GAP    2u
 #define SHORT_ID_LEN  8u
 
-const char *const output_format_names[] = {"table", "wide", "json", "jsonl", "name", NULL};
+const char *const output_format_names[] = {"table", "wide", "json", "jsonl", "name", "csv", NULL};
 
 bool output_format_is_table(enum output_format format)
 {
@@ -60,7 +61,12 @@ static void print_json_scalar(const struct listing_cell *c)
 	case CELL_TEXT:
 	case CELL_TIME:
 	case CELL_DURATION:
+	case CELL_DATE:
 		print_json_string(listing_cell_format(*c, &storage).text);
+		break;
+	case CELL_DECIMAL:
+		(void)listing_cell_format(*c, &storage);
+		fputs(storage.s, stdout);
 		break;
 	case CELL_U64:
 		printf("%llu", (unsigned long long)c->number);
@@ -319,9 +325,14 @@ int render_with_header(struct bytes encoded, enum output_format format, uint32_t
 
 void render_table(const struct table *table, enum output_format format, bool vertical)
 {
+	static bool has_csv_header; /* the pages of a listing share it */
 	char text[CELL_TEXT_MAX];
 
 	switch (format) {
+	case FORMAT_CSV:
+		csv_write_table(stdout, table, !has_csv_header);
+		has_csv_header = true;
+		break;
 	case FORMAT_TABLE:
 	case FORMAT_WIDE:
 		if (vertical)

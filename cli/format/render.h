@@ -6,7 +6,14 @@
 
 #include "cli/format/listing_reader.h"
 
-enum output_format { FORMAT_TABLE, FORMAT_WIDE, FORMAT_JSON, FORMAT_JSONL, FORMAT_NAME };
+enum output_format {
+	FORMAT_TABLE,
+	FORMAT_WIDE,
+	FORMAT_JSON,
+	FORMAT_JSONL,
+	FORMAT_NAME,
+	FORMAT_CSV,
+};
 
 /* Indexed by enum output_format; NULL-terminated. */
 extern const char *const output_format_names[];

@@ -32,6 +32,8 @@ enum column_type {
 	COLUMN_TYPE_BOOL,
 	COLUMN_TYPE_TIME,
 	COLUMN_TYPE_DURATION,
+	COLUMN_TYPE_DATE,
+	COLUMN_TYPE_DECIMAL, /* not in the API */
 	/* Text for people. In the API, the object of the fields that have it as their `parent`. */
 	COLUMN_TYPE_SUMMARY,
 	/* Lists, which cannot be in a table. */

@@ -12,9 +12,10 @@
 #define LISTING_FIELDS  2u
 #define EXTENDED_FIELDS 5u
 
-/* A time or a duration is a bin: this tag, then the microseconds in big-endian order. */
-#define TAG_TIME       't'
-#define TAG_DURATION   'd'
+/* A typed cell is a bin: this tag, then its number in big-endian order. Released clients know only
+ * times and durations, so their listings cannot have the others. */
+static const uint8_t typed_tags[] = {
+	[CELL_TIME] = 't', [CELL_DURATION] = 'd', [CELL_DATE] = 'D', [CELL_DECIMAL] = 'n'};
 #define TYPED_CELL_LEN 9u
 
 static void format_duration(uint64_t duration_us, struct text_short *out)
@@ -38,6 +39,12 @@ struct listing_cell listing_cell_format(struct listing_cell cell, struct text_sh
 		*storage = text_time(cell.number);
 	else if (cell.kind == CELL_DURATION)
 		format_duration(cell.number, storage);
+	else if (cell.kind == CELL_DATE)
+		snprintf(storage->s, sizeof(storage->s), "%.10s", text_time(cell.number).s);
+	else if (cell.kind == CELL_DECIMAL)
+		snprintf(storage->s, sizeof(storage->s), "%llu.%06u",
+			 (unsigned long long)(cell.number / 1000000),
+			 (unsigned)(cell.number % 1000000));
 	else
 		return cell;
 	return (struct listing_cell){.kind = CELL_TEXT, .text = bytes_str(storage->s)};
@@ -158,7 +165,7 @@ void listing_list(struct listing_builder *listing, uint32_t count)
 static void add_typed_cell(struct listing_builder *listing, struct listing_cell cell)
 {
 	const uint64_t big_endian = htobe64(cell.number);
-	uint8_t encoded[TYPED_CELL_LEN] = {cell.kind == CELL_TIME ? TAG_TIME : TAG_DURATION};
+	uint8_t encoded[TYPED_CELL_LEN] = {typed_tags[cell.kind]};
 	struct text_short text;
 
 	memcpy(encoded + 1, &big_endian, sizeof(big_endian));
@@ -173,6 +180,8 @@ void listing_copy(struct listing_builder *listing, struct listing_cell cell)
 	switch (cell.kind) {
 	case CELL_TIME:
 	case CELL_DURATION:
+	case CELL_DATE:
+	case CELL_DECIMAL:
 		add_typed_cell(listing, cell);
 		break;
 	case CELL_NIL:
@@ -238,13 +247,15 @@ static struct listing_cell decode_typed_cell(struct unpack *u)
 {
 	const struct bytes encoded = unpack_bin(u, TYPED_CELL_LEN);
 	const uint8_t tag = encoded.len == TYPED_CELL_LEN ? encoded.data[0] : 0;
+	const uint8_t *found = tag ? memchr(typed_tags, tag, sizeof(typed_tags)) : NULL;
 	uint64_t big_endian = 0;
 
-	if (tag == TAG_TIME || tag == TAG_DURATION)
+	if (found)
 		memcpy(&big_endian, encoded.data + 1, sizeof(big_endian));
 	else
 		unpack_fail(u, ERR_MALFORMED);
-	return (struct listing_cell){.kind = tag == TAG_TIME ? CELL_TIME : CELL_DURATION,
+	return (struct listing_cell){.kind = found ? (enum listing_cell_kind)(found - typed_tags)
+						   : CELL_NIL,
 				     .text = BYTES(""),
 				     .number = be64toh(big_endian)};
 }

@@ -66,7 +66,9 @@ enum listing_cell_kind {
 	CELL_BOOL,
 	CELL_LIST,
 	CELL_TIME,
-	CELL_DURATION
+	CELL_DURATION,
+	CELL_DATE,    /* a time of which only the day in UTC matters */
+	CELL_DECIMAL, /* a number in millionths */
 };
 struct listing_cell {
 	enum listing_cell_kind kind;
@@ -75,7 +77,8 @@ struct listing_cell {
 };
 
 /* Turn a time into text such as `2026-12-24T17:00:00Z`, and a duration into `12s`, `3m 5s`, `2h 10m`
- * or `3d 4h`. The result borrows from `storage`. Other cells are returned unchanged. */
+ * or `3d 4h`; likewise a date and a decimal. The result borrows from `storage`. Other cells are
+ * returned unchanged. */
 struct listing_cell listing_cell_format(struct listing_cell cell, struct text_short *storage);
 /* Append a cell of any kind. */
 void listing_copy(struct listing_builder *listing, struct listing_cell cell);

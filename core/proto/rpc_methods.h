@@ -123,6 +123,14 @@ struct rpc_method_info {
 	X(RPC_JOB, 24, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true, .cost = COST_SMALL)      \
 	/* job_request -> listing */                                                               \
 	X(RPC_JOB_STEPS, 51, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                    \
+	/* job_request -> listing */                                                               \
+	X(RPC_JOB_ATTEMPTS, 176, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                \
+	/* usage_request -> listing */                                                             \
+	X(RPC_USAGE, 175, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                       \
+	/* -> listing; makes the workers report their load for a while */                          \
+	X(RPC_WORKER_LOAD, 177, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                 \
+	/* service_submit_request, naming a calendar entry -> submit_response */                   \
+	X(RPC_CALENDAR_RUN, 178, ROUTE_DIRECTOR, ACCESS_OPERATOR)                                  \
 	/* job_request -> as PLAN, for a queued job */                                             \
 	X(RPC_JOB_EXPLAIN, 81, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                  \
 	/* -> listing: recent queue depth and throughput */                                        \

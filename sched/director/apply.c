@@ -197,6 +197,7 @@ void apply_batch(struct director *d, const struct notification *notification, st
 		case STATE_TOKEN:
 		case STATE_INVITE:
 		case STATE_IDENTITY:
+		case STATE_USAGE:
 		case STATE_LINES:
 		case STATE_TRUST:
 		case STATE_KIND_COUNT:

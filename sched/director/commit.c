@@ -162,6 +162,7 @@ static void release_batch(struct director *d, struct pending_batch *batch)
 	schema_upgrade_batch_done(d, batch->token);
 	retention_batch_done(d, batch->token);
 	access_records_batch_done(d, batch->token);
+	usage_ledger_batch_done(&d->accounting.ledger, batch->token);
 	pending_batch_free(batch);
 }
 

@@ -80,6 +80,7 @@ struct director *director_open(const struct director_config *config, const struc
 	buffer_init(&d->scratch.step_results, STEP_RESULTS_SIZE_MAX);
 	buffer_init(&d->scratch.parallel_steps, PARALLEL_STEPS_SIZE_MAX);
 	buffer_init(&d->scratch.body, FRAME_MAX);
+	accounting_init(d);
 	job_watch_init(d);
 	leases_init(d);
 	retention_init(d);
@@ -95,6 +96,7 @@ void director_close(struct director *d)
 		return;
 	reports_drop_deferred(d);
 	access_records_fini(d);
+	accounting_fini(d);
 	admission_fini(d);
 	backup_fini(d);
 	deferred_actions_fini(d);
@@ -232,6 +234,7 @@ static bool may_schedule(const struct director *d)
 static void schedule(struct director *d, struct outbox *outbox)
 {
 	retention_turn(d, outbox);
+	usage_ledger_turn(&d->accounting.ledger, d->map, &d->batches);
 	access_records_turn(d);
 	schema_upgrade_turn(d);
 	job_timers_turn(d);

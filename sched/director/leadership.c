@@ -32,6 +32,7 @@ static void start_serving(struct director *d, const struct notification *notific
 				  .epoch = notification->leader.epoch};
 	d->serving_since_us = d->now_us;
 	txn_start(d);
+	usage_ledger_start(&d->accounting.ledger, d->map, d->fence.epoch);
 	job_timers_start(d);
 	job_attempts_reset(d);
 	admission_start(d);

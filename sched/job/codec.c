@@ -5,6 +5,7 @@
 #include "sched/job/codec.h"
 
 #include "core/base/must.h"
+#include "sched/job/attempt_history.h"
 #include "sched/job/fields.h"
 #include "sched/job/parallel_steps.h"
 #include "sched/proto/protocol_fields.h"
@@ -43,6 +44,13 @@ static bool has_losses(const void *record)
 	return ((const struct job *)record)->losses.count > 0;
 }
 
+static bool has_history(const void *record)
+{
+	const struct job *job = record;
+
+	return job->ready_us || job->history.len;
+}
+
 static void pack_spec(struct pack *p, const struct job *job)
 {
 	struct job_spec spec = job->spec;
@@ -74,6 +82,7 @@ static enum err check_job(struct job *job)
 CODEC_ADAPTERS(spec, struct job, pack_spec(p, value),
 	       job_spec_decode(u, unpack_array(u, 1), &value->spec));
 CODEC_VALUE_TYPE(step_results, struct bytes, field_encode_array, step_results_decode);
+CODEC_VALUE_TYPE(history, struct bytes, field_encode_array, attempt_history_decode);
 CODEC_ADAPTERS(parallel_block, struct job, field_encode_array(p, value->parallel_steps),
 	       value->parallel_steps = parallel_steps_decode(u, &value->restart_pending));
 
@@ -124,7 +133,8 @@ CODEC_TABLE(job, job,
 		      FIELD_U32(losses.count),
 		      FIELD_U32(losses.last_attempt),
 		      FIELD_BOOL(losses.limit_reached)),
-	    FIELDS_IF_SET(FIELD_STR(account)));
+	    FIELDS_IF_SET(FIELD_STR(account)),
+	    FIELDS_IF(has_history, FIELD_U64(ready_us), FIELD_CUSTOM(history, history)));
 CODEC_DECODER(job, job, check_job);
 
 enum err job_encode(const struct job *job, struct buffer *out)

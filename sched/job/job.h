@@ -60,6 +60,9 @@ struct job {
 	struct resource_usage usage; /* CPU time of all reported attempts, and their highest peak */
 	struct job_losses losses;    /* since submission or the last `job retry` */
 
+	struct bytes history; /* see sched/job/attempt_history.h */
+	uint64_t ready_us;    /* when it could first start, if that was not at its submission */
+
 	/* Result of the latest attempt. */
 	int32_t exit_code;
 	int32_t signal;

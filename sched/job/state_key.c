@@ -22,6 +22,7 @@ static const char *const prefixes[] = {
 	[STATE_TRUST] = "trust",
 	[STATE_USER] = "user/",
 	[STATE_TOKEN] = "token/",
+	[STATE_USAGE] = "usage/",
 	[STATE_LINES] = "lines/",
 	[STATE_INVITE] = "invite/",
 	[STATE_CERTIFIED] = "certified/",

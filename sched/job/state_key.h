@@ -14,6 +14,7 @@
  *     invite/NAME     sched/auth/invite_record.h
  *     certified/ID    sched/auth/certified_record.h
  *     identity/...    sched/auth/account_records.h
+ *     usage/...       sched/job/usage_record.h
  *     trust           core/proto/trust_bundle.h
  *     level           sched/state/schema_version.h
  *
@@ -50,6 +51,7 @@ enum state_kind {
 	STATE_USER,
 	STATE_TOKEN,
 	STATE_INVITE,
+	STATE_USAGE,
 	STATE_LINES,
 	STATE_TRUST,
 	STATE_CERTIFIED,

@@ -145,7 +145,8 @@ CODEC(lease_request,
       FIELD_ID(node),
       FIELD_U64(sent_us),
       FIELDS_OPTIONAL(FIELD_U32(load)),
-      FIELDS_OPTIONAL(FIELD_BOOL(restarting)));
+      FIELDS_OPTIONAL(FIELD_BOOL(restarting)),
+      FIELDS_IF_SET(FIELD_U32(cpu_sample), FIELD_U32(memory_sample)));
 
 CODEC(lease_grant,
       FIELDS_FENCE(fence),

@@ -164,6 +164,7 @@ struct lease_request {
 	uint64_t sent_us; /* on the worker's clock; echoed in the grant */
 	uint32_t load;    /* host_load_permille(); 0 unless requested */
 	bool restarting;  /* the agent is about to restart and needs a longer lease */
+	uint32_t cpu_sample, memory_sample; /* the parts of `load`, plus 1; 0 if not measured */
 };
 
 struct lease_grant {

@@ -25,9 +25,11 @@ void host_load_update_cpu(struct host_load *load, struct bytes text)
 		total_ticks += ticks[i];
 	idle_ticks = ticks[3] + ticks[4];
 	if (load->total_ticks > 0 && total_ticks > load->total_ticks &&
-	    total_ticks - idle_ticks >= load->busy_ticks)
+	    total_ticks - idle_ticks >= load->busy_ticks) {
 		load->cpu_permille = (uint32_t)((total_ticks - idle_ticks - load->busy_ticks) *
 						1000 / (total_ticks - load->total_ticks));
+		load->has_cpu = true;
+	}
 	load->cpu_permille = load->cpu_permille < 1000 ? load->cpu_permille : 1000;
 	load->total_ticks = total_ticks;
 	load->busy_ticks = total_ticks - idle_ticks;
@@ -45,6 +47,7 @@ void host_load_update_memory(struct host_load *load, struct bytes text)
 	    sscanf(lines, "MemTotal: %" SCNu64, &total) != 1 || total == 0 || available > total)
 		return;
 	load->memory_permille = (uint32_t)((total - available) * 1000 / total);
+	load->has_memory = true;
 	must(load->memory_permille <= 1000);
 }
 

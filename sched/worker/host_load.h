@@ -15,6 +15,7 @@ struct host_load {
 	uint64_t busy_ticks, total_ticks; /* since boot, at the last sample; 0: no sample */
 	uint32_t cpu_permille;            /* between the last two samples */
 	uint32_t memory_permille;
+	bool has_cpu, has_memory; /* the values above have been measured */
 };
 
 /* Update from the file's content. Text that cannot be parsed is ignored. */

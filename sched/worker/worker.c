@@ -183,6 +183,8 @@ void worker_turn(struct worker *w, struct outbox *outbox)
 						.load = host_load_permille(&w->load),
 						.restarting = w->restarting};
 
+		request.cpu_sample = w->load.has_cpu ? w->load.cpu_permille + 1 : 0;
+		request.memory_sample = w->load.has_memory ? w->load.memory_permille + 1 : 0;
 		buffer_clear(&w->scratch);
 		enum err err = lease_request_encode(&request, &w->scratch);
 		must(err == OK);

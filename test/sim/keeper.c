@@ -11,6 +11,7 @@
 #include "sched/worker/spool.h"
 #include "test/sim/sim.h"
 #include "test/sim/uploads.h"
+#include "test/sim/usage.h"
 
 #define HOP_US   60u
 #define BIRTH_US 2000u
@@ -358,6 +359,8 @@ static void child_ends(struct sim *s, struct host *h, const struct happening *wh
 	struct event e = {.kind = EVENT_EXITED};
 	e.exited.pid = c->pid;
 	e.exited.status = (int32_t)what->b;
+	e.exited.cpu_us = usage_cpu_us(&c->attempt);
+	e.exited.peak_memory = USAGE_PEAK_MIB << 20;
 	e.exited.clean = c->pid % 2 == 0;
 	if (e.exited.clean)
 		files_drop(h->files, spool_path(c->attempt, "").s);

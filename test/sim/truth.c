@@ -20,6 +20,7 @@
 #include "test/sim/clocks.h"
 #include "test/sim/reservations.h"
 #include "test/sim/sim.h"
+#include "test/sim/usage.h"
 
 #define COMPARE_EVERY 16  /* positions between comparisons of the whole map */
 #define CODE_LOST     137 /* as if SIGKILL had ended it */
@@ -530,6 +531,11 @@ static void add_position(struct sim *s, uint64_t term, struct bytes body)
 	}
 }
 
+static bool has_started(struct sim *s, const struct attempt *attempt)
+{
+	return birth_of(s->truth, attempt) != NULL;
+}
+
 static void check_and_apply(struct sim *s, struct host *h, struct bytes batch)
 {
 	struct batch_reader r;
@@ -537,6 +543,7 @@ static void check_and_apply(struct sim *s, struct host *h, struct bytes batch)
 	bool drop;
 
 	check_held(s, batch);
+	usage_check_batch(s, s->truth->map, batch, has_started);
 	enum err err = batch_reader_init(batch, &r);
 	must(err == OK);
 	while (batch_reader_next(&r, &key, &value, &drop) == OK) {

@@ -5,6 +5,8 @@
 #include "net/http/api/page.h"
 #include "net/http/api/value.h"
 #include "sched/api/job_columns.h"
+#include "sched/api/usage.h"
+#include "sched/job/attempt_history.h"
 #include "sched/job/end_cause.h"
 
 /* The default is below the idle timeout of common proxies. */
@@ -117,6 +119,19 @@ const struct api_operation api_job_steps = {
 	.handler = forward_reference,
 	.rpc = RPC_JOB_STEPS,
 	.response = &step_schema,
+	.is_list = true,
+};
+
+static const struct api_field attempt_fields[] = {ATTEMPT_COLUMNS(COLUMN_FIELD)};
+static const struct api_schema attempt_schema = {"Attempt",
+						 API_COLUMNS(attempt_fields, &attempt_view), NULL};
+
+const struct api_operation api_job_attempts = {
+	.id = "listJobAttempts",
+	.summary = "List the latest 32 attempts of a job that have ended, then those that run",
+	.handler = forward_reference,
+	.rpc = RPC_JOB_ATTEMPTS,
+	.response = &attempt_schema,
 	.is_list = true,
 };
 

@@ -24,7 +24,7 @@ extern const struct api_operation api_group_list, api_group_get, api_group_worke
 /* jobs.c */
 extern const struct api_operation api_job_list, api_job_get, api_job_steps, api_job_why,
 	api_job_wait, api_job_cancel, api_job_stop, api_job_resume, api_job_abort, api_job_retry,
-	api_job_skip, api_job_archive;
+	api_job_skip, api_job_archive, api_job_attempts;
 
 /* job_bulk.c */
 extern const struct api_operation api_jobs_cancel, api_jobs_retry;
@@ -42,6 +42,9 @@ extern const struct api_operation api_store_status, api_confirm_loss, api_store_
 	api_store_backup;
 /* submit.c */
 extern const struct api_operation api_job_submit, api_job_plan, api_service_run;
+extern const struct api_operation api_calendar_run;
+/* usage.c */
+extern const struct api_operation api_usage_list, api_load_list;
 /* workers.c */
 extern const struct api_operation api_worker_list, api_worker_get, api_worker_drain,
 	api_worker_disable, api_worker_enable, api_worker_restore, api_worker_discard,

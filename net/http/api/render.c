@@ -103,6 +103,8 @@ static json_t *cell_value(struct listing_cell cell)
 		return json_null();
 	case CELL_TEXT:
 	case CELL_TIME:
+	case CELL_DATE:
+	case CELL_DECIMAL:
 		return value_from_bytes(listing_cell_format(cell, &storage).text);
 	case CELL_DURATION:
 		return value_from_u64(cell.number / 1000);

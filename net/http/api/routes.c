@@ -75,8 +75,10 @@ const struct api_route api_routes[] = {
 	{"GET", "/v1/members", "cluster", &api_member_list},
 	{"GET", "/v1/discovery", "cluster", &api_discovery},
 	{"GET", "/v1/rtt", "cluster", &api_rtt},
+	{"GET", "/v1/usage", "cluster", &api_usage_list},
 	{"GET", "/v1/audit", "cluster", &api_audit_list},
 
+	{"GET", "/v1/load", "workers", &api_load_list},
 	{"GET", "/v1/workers", "workers", &api_worker_list},
 	{"GET", "/v1/workers/{name}", "workers", &api_worker_get},
 	{"DELETE", "/v1/workers/{name}", "workers", &api_worker_remove},
@@ -102,6 +104,7 @@ const struct api_route api_routes[] = {
 	{"POST", "/v1/jobs/retry", "jobs", &api_jobs_retry},
 	{"GET", "/v1/jobs/{id}", "jobs", &api_job_get},
 	{"GET", "/v1/jobs/{id}/steps", "jobs", &api_job_steps},
+	{"GET", "/v1/jobs/{id}/attempts", "jobs", &api_job_attempts},
 	{"GET", "/v1/jobs/{id}/why", "jobs", &api_job_why},
 	{"GET", "/v1/jobs/{id}/wait", "jobs", &api_job_wait},
 	{"GET", "/v1/jobs/{id}/output", "jobs", &api_job_output},
@@ -133,6 +136,7 @@ const struct api_route api_routes[] = {
 	{"GET", "/v1/calendar/{name}", "calendar", &api_calendar_get},
 	{"PUT", "/v1/calendar/{name}", "calendar", &api_calendar_put},
 	{"DELETE", "/v1/calendar/{name}", "calendar", &api_calendar_remove},
+	{"POST", "/v1/calendar/{name}/run", "calendar", &api_calendar_run},
 	{"POST", "/v1/calendar/{name}/pause", "calendar", &api_calendar_pause},
 	{"POST", "/v1/calendar/{name}/resume", "calendar", &api_calendar_resume},
 

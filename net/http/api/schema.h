@@ -81,6 +81,8 @@ struct api_schema {
 #define AS_FIELD_BOOL           .type = API_BOOL
 #define AS_FIELD_TIME           .type = API_TIME
 #define AS_FIELD_DURATION       .type = API_INTEGER /* milliseconds */
+#define AS_FIELD_DATE           .type = API_STRING
+#define AS_FIELD_DECIMAL        .type = API_STRING
 #define AS_FIELD_SUMMARY        .type = API_OBJECT
 #define AS_FIELD_TEXTS          .type = API_STRING, .list = true
 #define AS_FIELD_NUMBERS        .type = API_INTEGER, .list = true

@@ -184,7 +184,7 @@ static void send_service_run(struct api_call *call)
 	if (err == OK)
 		err = service_submit_request_encode(&request, api_arguments(call));
 	buffer_fini(&settings);
-	api_rpc(call, RPC_SERVICE_SUBMIT, err, on_submitted);
+	api_rpc(call, call->operation->rpc, err, on_submitted);
 }
 
 static void run_service(struct api_call *call)
@@ -200,6 +200,17 @@ const struct api_operation api_service_run = {
 	.rpc = RPC_SERVICE_SUBMIT,
 	.keyed = true,
 	.body = &run_schema,
+	.response = &created_schema,
+	.creates = true,
+};
+
+const struct api_operation api_calendar_run = {
+	.id = "runCalendarEntry",
+	.summary = "Submit the job of a calendar entry now",
+	.description = "The job belongs to the entry's owner. The schedule does not change.",
+	.handler = run_service,
+	.rpc = RPC_CALENDAR_RUN,
+	.keyed = true,
 	.response = &created_schema,
 	.creates = true,
 };

@@ -11,6 +11,7 @@
 #include "sched/calendar/next_runs.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/key_rotation.h"
+#include "sched/director/control/jobs/accounting.h"
 #include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/jobs/assign.h"
 #include "sched/director/control/jobs/deferred_actions.h"
@@ -67,6 +68,7 @@ struct director {
 
 	/* Module state. */
 	struct access_records_state access_records;
+	struct accounting_state accounting;
 	struct admission_state admission;
 	struct announce_state announce;
 	struct assign_state assign;

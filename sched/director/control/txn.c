@@ -95,7 +95,7 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 {
 	struct state_key key = state_key_job(job->id);
 	struct pending_batch *batch;
-	struct job parent, adjusted;
+	struct job parent, adjusted, accounted;
 	enum err err;
 
 	must(d->serving);
@@ -110,6 +110,7 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 		job = &parent;
 	}
 	job = keep_retry_order(d, entry, job, &adjusted);
+	job = accounting_observe(d, entry, job, &accounted);
 	buffer_clear(&d->scratch.record);
 	err = job_encode(job, &d->scratch.record);
 	must(err == OK);
@@ -117,6 +118,7 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
 			  buffer_bytes(&d->scratch.record));
 	pending_batch_add_job(batch, job->id);
+	accounting_stage(d, batch);
 	job_index_set_pending(&d->jobs, entry, batch->token);
 	job_index_update(&d->jobs, job);
 	return batch;
@@ -229,6 +231,7 @@ void txn_flush(struct director *d, struct outbox *outbox)
 			.batch = {.token = batch->token, .epoch = d->fence.epoch}};
 		enum err err;
 
+		usage_ledger_write_journal(&d->accounting.ledger, &d->batches, batch);
 		buffer_clear(&d->scratch.body);
 		err = batch_encode(&batch->batch, d->txn.stamp_us, &d->scratch.body);
 		must(err == OK);

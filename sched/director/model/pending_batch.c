@@ -102,6 +102,7 @@ void pending_batch_free(struct pending_batch *pending)
 	if (!pending)
 		return;
 	batch_fini(&pending->batch);
+	kv_close(pending->usage);
 	free(pending->jobs);
 	free(pending->actions);
 	free(pending);

@@ -53,6 +53,7 @@ struct pending_batch {
 	uint32_t job_count, job_capacity;
 	struct commit_action *actions;
 	uint32_t action_count, action_capacity;
+	struct kv *usage; /* not yet written into `batch`; see usage_ledger.h */
 	bool sent;
 	TAILQ_ENTRY(pending_batch) link;
 };

@@ -105,9 +105,10 @@ struct worker_entry {
 	uint64_t lease_start_us; /* latest time at which a lease could have started */
 	/* Latest expiry of a restart grace lease, or 0. */
 	uint64_t grace_until_us;
-	uint64_t lease_requested_us; /* by the worker's clock */
-	uint32_t load;               /* in thousandths, from the last lease request */
-	uint64_t lease_fence;        /* fence that must complete before the grant, or 0 */
+	uint64_t lease_requested_us;        /* by the worker's clock */
+	uint32_t load;                      /* in thousandths, from the last lease request */
+	uint32_t cpu_sample, memory_sample; /* as in that request */
+	uint64_t lease_fence;               /* fence that must complete before the grant, or 0 */
 	bool wants_lease;
 	bool in_lease_queue; /* may stay set after wants_lease is cleared */
 	TAILQ_ENTRY(worker_entry) lease_link;

@@ -24,6 +24,8 @@ static rpc_handler *const handlers[] = {
 	[RPC_JOBS] = rpc_handle_job_list,
 	[RPC_JOB] = rpc_handle_job_show,
 	[RPC_JOB_STEPS] = rpc_handle_job_show,
+	[RPC_JOB_ATTEMPTS] = rpc_handle_job_show,
+	[RPC_USAGE] = rpc_handle_usage,
 	[RPC_JOB_RESULTS] = rpc_handle_job_results,
 	[RPC_JOB_WAIT] = rpc_handle_job_wait,
 	[RPC_JOB_CANCEL] = rpc_handle_job_cancel,
@@ -33,6 +35,7 @@ static rpc_handler *const handlers[] = {
 	[RPC_PLAN] = rpc_handle_plan,
 
 	[RPC_WORKERS] = rpc_list_workers,
+	[RPC_WORKER_LOAD] = rpc_list_worker_load,
 	[RPC_WORKER_ADMIN] = rpc_handle_worker_admin,
 	[RPC_WORKER_RESULTS] = rpc_handle_worker_results,
 	[RPC_GROUPS] = rpc_list_groups,
@@ -48,6 +51,7 @@ static rpc_handler *const handlers[] = {
 
 	[RPC_CALENDARS] = rpc_list_calendar,
 	[RPC_CALENDAR] = rpc_handle_calendar_show,
+	[RPC_CALENDAR_RUN] = rpc_handle_calendar_run,
 	[RPC_CALENDAR_PUT] = rpc_handle_calendar_put,
 	[RPC_CALENDAR_REMOVE] = rpc_handle_calendar_change,
 	[RPC_CALENDAR_PAUSE] = rpc_handle_calendar_change,

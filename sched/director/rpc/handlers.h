@@ -22,8 +22,9 @@ rpc_handler rpc_handle_submit;
 rpc_handler rpc_handle_lines_put;
 /* RPC_JOBS: see job_listing.h. */
 rpc_handler rpc_handle_job_list;
-/* RPC_JOB and RPC_JOB_STEPS. */
+/* RPC_JOB, RPC_JOB_STEPS and RPC_JOB_ATTEMPTS. */
 rpc_handler rpc_handle_job_show;
+rpc_handler rpc_handle_usage;
 /* RPC_JOB_WAIT: a long poll on the job's status. */
 rpc_handler rpc_handle_job_wait;
 /* RPC_JOB_RESULTS: where the result files of an ended job or array are. */
@@ -41,6 +42,7 @@ rpc_handler rpc_handle_job_explain;
 
 /* RPC_WORKERS, ordered by id. */
 rpc_handler rpc_list_workers;
+rpc_handler rpc_list_worker_load;
 /* RPC_WORKER_ADMIN: see enum worker_action. */
 rpc_handler rpc_handle_worker_admin;
 /* List the ended jobs that saved result files on a worker. */
@@ -70,6 +72,8 @@ rpc_handler rpc_handle_calendar_put;
 rpc_handler rpc_handle_calendar_change;
 /* RPC_CALENDAR: one entry, with its job file. */
 rpc_handler rpc_handle_calendar_show;
+/* RPC_CALENDAR_RUN: submit the entry's job now, as its owner. The schedule does not change. */
+rpc_handler rpc_handle_calendar_run;
 
 /* --- The cluster --- */
 

@@ -7,6 +7,7 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/rpc/handlers.h"
+#include "sched/director/rpc/job_attempts.h"
 #include "sched/director/rpc/job_listing.h"
 #include "sched/director/rpc/job_rows.h"
 #include "sched/director/rpc/paging.h"
@@ -68,7 +69,9 @@ static void show_job(struct director *d, const struct rpc_request *request,
 		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
 		return;
 	}
-	if (request->method == RPC_JOB_STEPS) {
+	if (request->method == RPC_JOB_ATTEMPTS) {
+		job_attempts_listing(d, request, entry, &job, &listing);
+	} else if (request->method == RPC_JOB_STEPS) {
 		listing_init_view(&listing, &step_list_view, request, FRAME_MAX / 2);
 		for (uint32_t i = 0; i < job_spec_step_count(&job.spec); i++)
 			job_rows_add_step(d, &listing, &job, i);

@@ -108,6 +108,8 @@ static struct pending_batch *create_element(struct director *d, struct array_sta
 	encode_element_env(array, index, line, &env);
 	memcpy(job.owner, array->owner, sizeof(job.owner));
 	memcpy(job.account, array->account, sizeof(job.account));
+	if (schema_upgrade_reached(d, SCHEMA_USAGE))
+		job.ready_us = array->ready_us ? array->ready_us : array->submitted_us;
 	job.spec.env = buffer_bytes(&env);
 	job.spec.array = (struct job_array){0};
 	job.spec.lines = (struct job_lines){0};

@@ -90,9 +90,9 @@ static void skip_run(struct director *d, struct next_run *item, struct id job, c
 	item->batch_token = batch->token;
 }
 
-/* On success `owner` is the entry's owner, and the caller frees `out`. */
-static enum err build_job(struct director *d, const struct next_run *item, struct job_file *out,
-			  struct principal *owner, char reason[JOB_FILE_ERROR_MAX])
+enum err calendar_runner_build_job(struct director *d, const struct next_run *item,
+				   struct job_file *out, struct principal *owner,
+				   char reason[JOB_FILE_ERROR_MAX])
 {
 	char scheduled_var[64];
 	struct job_file_options options = {.path = item->name, .env = scheduled_var};
@@ -131,7 +131,7 @@ static bool start_run(struct director *d, struct next_run *item, struct outbox *
 		skip_run(d, item, item->last_job, "the previous job had not ended", outbox);
 		return true;
 	}
-	if (build_job(d, item, &file, &owner, reason) != OK) {
+	if (calendar_runner_build_job(d, item, &file, &owner, reason) != OK) {
 		skip_run(d, item, id_none, reason, outbox);
 		return true;
 	}

@@ -9,6 +9,8 @@
 
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
+#include "sched/auth/principal.h"
+#include "sched/calendar/next_runs.h"
 #include "sched/job/job_file.h"
 #include "sched/job/spec.h"
 
@@ -29,6 +31,11 @@ void calendar_runner_stop(struct director *d);
 /* Handle EVENT_READ. If the file is missing or invalid, the rules stored with the entry stay in
  * use. */
 void calendar_runner_handle_zone_file(struct director *d, const struct event *event);
+
+/* The job for the entry's next time. On success `owner` is the entry's, and the caller frees `out`. */
+MUST_USE enum err calendar_runner_build_job(struct director *d, const struct next_run *item,
+					    struct job_file *out, struct principal *owner,
+					    char reason[JOB_FILE_ERROR_MAX]);
 
 /* Like admission_check_job(), for a job that runs from the calendar. */
 const char *calendar_runner_check_job(const struct director *d, const struct job_spec *spec,

@@ -101,6 +101,8 @@ void leases_handle_request(struct director *d, const struct event *event, struct
 	}
 	worker->last_contact_us = d->now_us;
 	worker->load = request.load;
+	worker->cpu_sample = request.cpu_sample;
+	worker->memory_sample = request.memory_sample;
 	/* The request proves that this boot is alive, so its next inventory can be trusted. */
 	if (worker->inventory_unconfirmed) {
 		worker->confirmed_boot = worker->boot;
@@ -114,6 +116,12 @@ void leases_handle_request(struct director *d, const struct event *event, struct
 	read_fence_request(d);
 }
 
+/* A worker needs three renewals to report its CPU use, so ask for more than a lease. */
+void leases_request_load(struct director *d)
+{
+	d->leases.load_until_us = d->now_us + (d->config.lease_ms + 30000) * UINT64_C(1000);
+}
+
 void leases_fence_started(struct director *d, uint64_t token)
 {
 	worker_table_set_lease_fence(&d->workers, token);
@@ -121,7 +129,8 @@ void leases_fence_started(struct director *d, uint64_t token)
 
 void leases_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox)
 {
-	bool wants_load = worker_groups_need_load(&d->workers);
+	bool wants_load =
+		worker_groups_need_load(&d->workers) || d->now_us < d->leases.load_until_us;
 	struct worker_entry *worker;
 
 	must(token != 0);

@@ -17,6 +17,7 @@
 struct director;
 
 struct leases_state {
+	uint64_t load_until_us; /* a client wants the workers' load until then */
 	/* No lease, contact deadline or pre-assignment expires before this time. */
 	uint64_t check_us;
 };
@@ -50,5 +51,8 @@ void leases_fence_done(struct director *d, uint64_t token, enum err err, struct 
 /* Grant the longer lease for an agent restart, now that it has committed. */
 void leases_grant_restart_grace(struct director *d, const struct commit_action *action,
 				struct outbox *outbox);
+
+/* Make the workers report their load with their lease requests, for a while. */
+void leases_request_load(struct director *d);
 
 #endif

@@ -166,7 +166,9 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 		worker->backoff_ms = 0;
 	if (entry && entry->worker && entry->worker == worker &&
 	    attempt_equal(job_entry_attempt(entry), report.attempt)) {
+		accounting_set_report(d, &report);
 		handle_current_attempt(d, entry, &report, peer, outbox);
+		accounting_set_report(d, NULL);
 		return;
 	}
 	if (report.kind != REPORT_ENDED && report.kind != REPORT_REFUSED)

@@ -1,0 +1,72 @@
+/* Operations that show what jobs and workers use. */
+#include "sched/api/usage.h"
+
+#include "net/http/api/operations.h"
+#include "net/http/api/page.h"
+#include "net/http/api/value.h"
+#include "sched/job/array.h"
+
+static const struct api_field query_fields[] = {
+	FIELD("by", STRING, "What to group by: " USAGE_BY_RULE " (default: owner)",
+	      .max = NAME_MAX_LEN),
+	FIELD("since", TIME, "Only from the day, in UTC, that contains this time"),
+	FIELD("until", TIME, "Only the days that begin before this time"),
+	FIELD("owner", STRING, "Only of this user, token, account or uid", .min = 1,
+	      .max = OWNER_KEY_MAX),
+	FIELD("worker", STRING, "Only on the worker with this name", .min = 1, .max = NAME_MAX_LEN),
+	FIELD("array", STRING, "Instead, the total of this array's elements", .min = 1,
+	      .max = JOB_REF_LEN),
+	{0},
+};
+static const struct api_schema query_schema = {NULL, query_fields, &page_schema};
+
+static const struct api_field usage_fields[] = {USAGE_COLUMNS(COLUMN_FIELD)};
+static const struct api_schema usage_schema = {"Usage", API_COLUMNS(usage_fields, &usage_view),
+					       NULL};
+
+static void list_usage(struct api_call *call)
+{
+	const char *by = value_has(call->input, "array") ? "total" : "owner";
+	struct listing_query query = page_query(call, API_PAGE_MAX);
+	struct usage_request request = {0};
+
+	if (value_has(call->input, "by"))
+		by = value_string(call->input, "by");
+	if (!usage_grouping_parse(by, &request.by)) {
+		api_fail(call, 400, "by", "`by` must be " USAGE_BY_RULE);
+		return;
+	}
+	value_copy(call->input, "owner", request.owner, sizeof(request.owner));
+	value_copy(call->input, "worker", query.worker, sizeof(query.worker));
+	value_copy(call->input, "array", query.array, sizeof(query.array));
+	page_request(call, usage_request_encode(&request, api_arguments(call)), query,
+		     api_respond_result);
+}
+
+const struct api_operation api_usage_list = {
+	.id = "listUsage",
+	.summary = "List usage totals by day, owner or worker",
+	.description = "An attempt is counted when it ends. The order is by day, owner and worker.",
+	.handler = list_usage,
+	.rpc = RPC_USAGE,
+	.query = &query_schema,
+	.response = &usage_schema,
+	.is_list = true,
+};
+
+static const struct api_field load_fields[] = {LOAD_COLUMNS(COLUMN_FIELD)};
+static const struct api_schema load_schema = {"WorkerLoad", API_COLUMNS(load_fields, &load_view),
+					      NULL};
+
+const struct api_operation api_load_list = {
+	.id = "listWorkerLoad",
+	.summary = "List the current CPU and memory use of each worker",
+	.description =
+		"Workers report it with their lease renewals, and only for a while after such "
+		"a request. Poll until the values appear.",
+	.handler = page_list,
+	.rpc = RPC_WORKER_LOAD,
+	.query = &page_schema,
+	.response = &load_schema,
+	.is_list = true,
+};

@@ -1,0 +1,263 @@
+/* Turns the attempts that a change ends into history entries and usage. */
+#include "sched/director/control/jobs/accounting.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "core/base/bytes_ops.h"
+#include "core/base/grow.h"
+#include "sched/director/control/context.h"
+#include "sched/job/attempt_history.h"
+#include "sched/job/codec.h"
+#include "sched/job/state_key.h"
+
+/* Bounds the rows of one attempt. What it used earlier counts for the first of these days. */
+#define SPLIT_DAYS_MAX 366u
+
+void accounting_init(struct director *d)
+{
+	buffer_init(&d->accounting.history, ATTEMPT_HISTORY_SIZE_MAX);
+}
+
+void accounting_fini(struct director *d)
+{
+	buffer_fini(&d->accounting.history);
+	free(d->accounting.charges);
+}
+
+void accounting_set_report(struct director *d, const struct attempt_report *report)
+{
+	d->accounting.report = report;
+}
+
+static uint64_t now_us(const struct director *d)
+{
+	return MAX(d->wall_us, d->txn.stamp_us);
+}
+
+/* --- Finding the attempts that end --- */
+
+static bool is_still_assigned(const struct job_entry *entry, const struct job *job)
+{
+	struct parallel_step step = {
+		.step = job->step, .state = job->state, .attempt = job->attempt};
+
+	if (job->parallel_steps.len > 0 &&
+	    !parallel_steps_find(job->parallel_steps, entry->step, &step))
+		return false;
+	return job_state_is_assigned(step.state) && step.step == entry->step &&
+	       step.attempt == entry->attempt;
+}
+
+static uint64_t assigned_us(const struct director *d, const struct job_entry *entry,
+			    const struct job *job)
+{
+	const struct state_key key = state_key_job(entry->id);
+	struct bytes record;
+	struct job applied;
+
+	/* Only a further attempt replaces the time, so most results need no second decoding. */
+	if (!entry->parent && job_state_is_ended(job->state))
+		return job->assigned_us;
+	if (kv_get(d->map, state_key_bytes(&key), &record) != OK ||
+	    job_decode(record, &applied) != OK ||
+	    (entry->parent && !parallel_select_step(&applied, entry->step)))
+		return job->assigned_us;
+	return applied.assigned_us;
+}
+
+/* An attempt that was sent to a worker and never reported is assumed to have started. */
+static bool has_started(const struct job_entry *entry, const struct attempt_report *report)
+{
+	if (!report)
+		return !entry->preassigned;
+	if (report->kind == REPORT_REFUSED)
+		return report->code == CODE_LOST;
+	return report->end_reason != END_REASON_DRAINED_UNSTARTED;
+}
+
+static enum attempt_cause cause_of(const struct job_entry *entry,
+				   const struct attempt_report *report)
+{
+	if (!report || report->kind == REPORT_REFUSED)
+		return ATTEMPT_LOST;
+	if (entry->state == JOB_CANCELLING)
+		return ATTEMPT_CANCELLED;
+	if (report->end_reason == END_REASON_DRAINED)
+		return ATTEMPT_DRAINED;
+	if (report->code == 0 && report->signal == 0)
+		return ATTEMPT_SUCCEEDED;
+	if (entry->state == JOB_ABORTING)
+		return ATTEMPT_ABORTED;
+	if (strcmp(report->reason, END_TEXT_TIMEOUT) == 0)
+		return ATTEMPT_TIMEOUT;
+	if (bytes_has_prefix(bytes_str(report->reason), BYTES(END_TEXT_OUT_OF_MEMORY)))
+		return ATTEMPT_OUT_OF_MEMORY;
+	if (report->code == CODE_LOST && report->signal == 0 && report->reason[0])
+		return ATTEMPT_LOST;
+	return report->signal > 0 ? ATTEMPT_SIGNAL : ATTEMPT_EXIT_CODE;
+}
+
+/* The worker measures the duration, but its clock may be wrong. The attempt is therefore moved, and
+ * if need be shortened, to lie within the job's life by the director's clock. Without a report it
+ * lasts from its assignment until now, which is how long it kept its reservation. */
+static struct past_attempt describe_attempt(const struct director *d, const struct job_entry *entry,
+					    const struct job *job,
+					    const struct attempt_report *report)
+{
+	const uint64_t end_us = now_us(d);
+	const uint64_t first_us = MIN(assigned_us(d, entry, job), end_us);
+	struct past_attempt attempt = {
+		.number = entry->attempt,
+		.step = entry->step,
+		.worker = entry->worker_id,
+		.started_us = first_us,
+		.ended_us = end_us,
+		.cause = cause_of(entry, report),
+		.exit_code = report && report->kind == REPORT_ENDED ? report->code : -1};
+
+	if (!report || report->started_wall_us == 0 ||
+	    report->ended_wall_us < report->started_wall_us)
+		return attempt;
+	const uint64_t duration_us = MIN(report->ended_wall_us - report->started_wall_us,
+					 end_us - MIN(job->submitted_us, first_us));
+
+	attempt.started_us = MIN(MAX(report->started_wall_us, first_us), end_us - duration_us);
+	attempt.ended_us = attempt.started_us + duration_us;
+	return attempt;
+}
+
+static uint64_t to_mib(uint64_t bytes)
+{
+	return (bytes >> 20) + (bytes % (1u << 20) > 0);
+}
+
+static void add_charge(struct director *d, const struct job_entry *entry, const struct job *job,
+		       const struct past_attempt *attempt, const struct attempt_report *report)
+{
+	struct accounting_state *state = &d->accounting;
+	struct resource_set named;
+	const struct job_size size = job_size_of(&job->spec, &named);
+	const struct resource *gpu = size.named ? resource_set_find(&named, RESOURCE_GPU) : NULL;
+	const uint64_t ready_ms = (job->ready_us ? job->ready_us : job->submitted_us) / 1000;
+	struct charge charge = {.row.totals.attempts = 1,
+				.array = job->array_id,
+				.start_ms = attempt->started_us / 1000,
+				.end_ms = attempt->ended_us / 1000,
+				.cpu_percent = (uint64_t)size.cpu_percent,
+				.memory_mib = to_mib((uint64_t)size.memory),
+				.gpus = gpu ? gpu->count : 0,
+				.cpu_used_us = report ? report->usage.cpu_us : 0,
+				.peak_mib = report ? to_mib(report->usage.peak_memory) : 0};
+	char name[NAME_MAX_LEN + 1];
+
+	if (job->history.len == 0) {
+		charge.row.totals.jobs = 1;
+		charge.row.totals.wait_ms = charge.start_ms - MIN(ready_ms, charge.start_ms);
+	}
+	memcpy(charge.row.owner, OWNER_OF(d->map, job).key, sizeof(charge.row.owner));
+	snprintf(charge.row.worker, sizeof(charge.row.worker), "%s",
+		 entry->worker ? worker_entry_name(entry->worker, name)
+			       : id_text(entry->worker_id).s);
+	GROW(state->charges, state->charge_capacity, state->charge_count + 1, 4);
+	state->charges[state->charge_count++] = charge;
+}
+
+static const struct job *end_attempt(struct director *d, const struct job_entry *entry,
+				     const struct job *job, struct job *copy)
+{
+	const struct attempt_report *report = d->accounting.report;
+
+	if (report && !attempt_equal(report->attempt, job_entry_attempt(entry)))
+		report = NULL;
+	if (!has_started(entry, report))
+		return job;
+	const struct past_attempt attempt = describe_attempt(d, entry, job, report);
+
+	add_charge(d, entry, job, &attempt, report);
+	if (job->state == JOB_DONE && job->history.len == 0 && !entry->parent)
+		return job;
+	*copy = *job;
+	copy->history = attempt_history_append(job->history, &attempt, &d->accounting.history);
+	return copy;
+}
+
+/* Time before a job's start time, dependencies or `resume` is not waiting time. */
+static bool becomes_ready(const struct job_entry *entry, const struct job *job)
+{
+	return job->state == JOB_QUEUED && job->history.len == 0 &&
+	       (entry->state == JOB_PENDING || entry->state == JOB_SCHEDULED ||
+		entry->state == JOB_STOPPED);
+}
+
+const struct job *accounting_observe(struct director *d, const struct job_entry *entry,
+				     const struct job *job, struct job *copy)
+{
+	if (!schema_upgrade_reached(d, SCHEMA_USAGE))
+		return job;
+	for (const struct job_entry *step = entry->next_step ? entry->next_step : entry; step;
+	     step = step->next_step)
+		if (job_state_is_assigned(step->state) && !is_still_assigned(step, job))
+			job = end_attempt(d, step, job, copy);
+	if (!becomes_ready(entry, job))
+		return job;
+	*copy = *job;
+	copy->ready_us = now_us(d);
+	return copy;
+}
+
+/* --- Splitting by day --- */
+
+/* The worker reports only the total CPU time, so it is spread evenly. */
+static uint64_t cpu_used_until_us(const struct charge *charge, uint64_t until_ms)
+{
+	if (until_ms >= charge->end_ms)
+		return charge->cpu_used_us;
+	const uint64_t whole_ms = charge->end_ms - charge->start_ms;
+	const uint64_t part_ms = until_ms - charge->start_ms;
+
+	return charge->cpu_used_us / whole_ms * part_ms +
+	       usage_multiply(charge->cpu_used_us % whole_ms, part_ms) / whole_ms;
+}
+
+static void stage_charge(struct director *d, struct pending_batch *batch,
+			 const struct charge *charge)
+{
+	const uint32_t last_day = (uint32_t)(charge->end_ms / USAGE_DAY_MS);
+	struct usage_row row = charge->row;
+	struct usage_totals sum = {0};
+	uint64_t from_ms = charge->start_ms;
+
+	row.day = (uint32_t)(from_ms / USAGE_DAY_MS);
+	if (last_day - row.day >= SPLIT_DAYS_MAX)
+		row.day = last_day - SPLIT_DAYS_MAX + 1;
+	do {
+		const uint64_t to_ms = MIN(charge->end_ms, (row.day + 1) * USAGE_DAY_MS);
+		const uint64_t ms = to_ms - from_ms;
+
+		row.totals.run_ms = ms;
+		row.totals.cpu_reserved_percent_ms = usage_multiply(charge->cpu_percent, ms);
+		row.totals.cpu_used_us = cpu_used_until_us(charge, to_ms) - sum.cpu_used_us;
+		row.totals.memory_reserved_mib_ms = usage_multiply(charge->memory_mib, ms);
+		row.totals.memory_used_mib_ms = usage_multiply(charge->peak_mib, ms);
+		row.totals.gpu_reserved_ms = usage_multiply(charge->gpus, ms);
+		usage_ledger_add(&d->accounting.ledger, &d->batches, batch, &row);
+		usage_totals_add(&sum, &row.totals);
+		row.totals = (struct usage_totals){0};
+		row.day++;
+		from_ms = to_ms;
+	} while (from_ms < charge->end_ms);
+	if (id_is_none(charge->array))
+		return;
+	row = usage_array_row(charge->array);
+	row.totals = sum;
+	usage_ledger_add(&d->accounting.ledger, &d->batches, batch, &row);
+}
+
+void accounting_stage(struct director *d, struct pending_batch *batch)
+{
+	for (uint32_t i = 0; i < d->accounting.charge_count; i++)
+		stage_charge(d, batch, &d->accounting.charges[i]);
+	d->accounting.charge_count = 0;
+}

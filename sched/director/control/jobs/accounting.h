@@ -1,0 +1,43 @@
+/* Accounts for each attempt that ends: in its job's history, and in the usage totals.
+ *
+ * Every change to a job passes through txn_stage_job(), which calls these functions. An attempt ends
+ * when a change takes it out of the job's record. That happens once, and its usage is in the same
+ * batch, so it counts once whatever ended it. */
+#ifndef SCHED_DIRECTOR_CONTROL_JOBS_ACCOUNTING_H
+#define SCHED_DIRECTOR_CONTROL_JOBS_ACCOUNTING_H
+
+#include "sched/director/model/job_index.h"
+#include "sched/director/model/usage_ledger.h"
+
+struct director;
+
+/* An attempt that has ended, with what it reserved and used per unit of time. */
+struct charge {
+	struct usage_row
+		row;     /* the owner and worker, and the totals that belong to its first day */
+	struct id array; /* id_none unless the job is an element */
+	uint64_t start_ms, end_ms;
+	uint64_t cpu_percent, memory_mib, gpus; /* reserved */
+	uint64_t cpu_used_us, peak_mib;
+};
+
+struct accounting_state {
+	struct usage_ledger ledger;
+	const struct attempt_report *report; /* being handled, or NULL */
+	struct charge *charges;              /* of the change being staged */
+	uint32_t charge_count, charge_capacity;
+	struct buffer history; /* borrowed by the job being staged */
+};
+
+void accounting_init(struct director *d);
+void accounting_fini(struct director *d);
+/* Name the report that causes the following changes. Pass NULL afterwards. */
+void accounting_set_report(struct director *d, const struct attempt_report *report);
+/* Compare `job` with its entry, which still shows the previous state. Returns the record to stage:
+ * `job`, or `copy` with the history updated. */
+const struct job *accounting_observe(struct director *d, const struct job_entry *entry,
+				     const struct job *job, struct job *copy);
+/* Add the usage that accounting_observe() found to the batch that has the job's record. */
+void accounting_stage(struct director *d, struct pending_batch *batch);
+
+#endif

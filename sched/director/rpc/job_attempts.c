@@ -1,0 +1,80 @@
+/* The getter of the attempt columns. */
+#include "sched/director/rpc/job_attempts.h"
+
+#include "sched/api/usage.h"
+#include "sched/director/control/context.h"
+#include "sched/job/attempt_history.h"
+
+struct attempt_row {
+	const struct director *d;
+	struct past_attempt attempt; /* ended_us is 0 while it runs */
+};
+
+static struct listing_cell attempt_cell(struct buffer *scratch, const void *data, uint32_t column)
+{
+	const struct attempt_row *row = data;
+	const struct past_attempt *attempt = &row->attempt;
+	const struct worker_entry *worker = worker_table_find(&row->d->workers, attempt->worker);
+	const bool has_ended = attempt->ended_us != 0;
+	char name[NAME_MAX_LEN + 1];
+
+	switch ((enum attempt_column)column) {
+	case ATTEMPT_COLUMN_NUMBER:
+		return cell_number(attempt->number);
+	case ATTEMPT_COLUMN_STEP:
+		return cell_number(attempt->step + 1);
+	case ATTEMPT_COLUMN_WORKER:
+		return worker ? cell_text(scratch, worker_entry_name(worker, name))
+			      : cell_id(scratch, attempt->worker);
+	case ATTEMPT_COLUMN_STARTED:
+		return cell_time(attempt->started_us);
+	case ATTEMPT_COLUMN_ENDED:
+		return cell_time(attempt->ended_us);
+	case ATTEMPT_COLUMN_DURATION:
+		return cell_if(has_ended, cell_duration(attempt->started_us, attempt->ended_us));
+	case ATTEMPT_COLUMN_CAUSE:
+		return cell_if(has_ended, cell_text(scratch, attempt_cause_names[attempt->cause]));
+	case ATTEMPT_COLUMN_EXIT_CODE:
+		return cell_if(has_ended && attempt->exit_code >= 0,
+			       cell_number((uint64_t)attempt->exit_code));
+	case ATTEMPT_COLUMN_WORKER_ID:
+		return cell_id(scratch, attempt->worker);
+	}
+	return cell_nil();
+}
+
+/* The job's latest attempt, or that of the parallel step that `job` is a view of. */
+static struct past_attempt latest_attempt(const struct job *job, uint64_t started_us)
+{
+	return (struct past_attempt){.number = job->attempt,
+				     .step = job->step,
+				     .worker = job->worker,
+				     .started_us = started_us ? started_us : job->assigned_us};
+}
+
+void job_attempts_listing(const struct director *d, const struct rpc_request *request,
+			  const struct job_entry *entry, const struct job *job,
+			  struct listing_builder *listing)
+{
+	struct past_attempt past[ATTEMPT_HISTORY_MAX];
+	uint32_t count = attempt_history_list(job->history, past);
+
+	if (count == 0 && job_succeeded(job) && job->started_us != 0) {
+		past[count++] = latest_attempt(job, job->started_us);
+		past[0].ended_us = job->ended_us;
+	}
+	listing_init_view(listing, &attempt_view, request, FRAME_MAX / 2);
+	for (uint32_t i = 0; i < count; i++)
+		listing_add_row(listing, attempt_cell, &(struct attempt_row){d, past[i]});
+	for (entry = entry->next_step ? entry->next_step : entry; entry; entry = entry->next_step) {
+		struct job step = *job;
+
+		if (entry->unsent || (entry->parent && !parallel_select_step(&step, entry->step)) ||
+		    !job_state_is_assigned(step.state))
+			continue;
+		const struct attempt_row row = {
+			d, latest_attempt(&step, entry->worker ? entry->started_us : 0)};
+
+		listing_add_row(listing, attempt_cell, &row);
+	}
+}

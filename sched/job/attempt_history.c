@@ -1,0 +1,76 @@
+/* The encoding of a job's attempt history. */
+#include "sched/job/attempt_history.h"
+
+#include "core/base/codec.h"
+#include "core/base/must.h"
+
+const char *const attempt_cause_names[] = {
+	[ATTEMPT_SUCCEEDED] = "succeeded",
+	[ATTEMPT_EXIT_CODE] = "exit_code",
+	[ATTEMPT_SIGNAL] = "signal",
+	[ATTEMPT_TIMEOUT] = "timeout",
+	[ATTEMPT_OUT_OF_MEMORY] = "out_of_memory",
+	[ATTEMPT_CANCELLED] = "cancelled",
+	[ATTEMPT_ABORTED] = "aborted",
+	[ATTEMPT_DRAINED] = "drained",
+	[ATTEMPT_LOST] = "lost",
+	[ATTEMPT_CAUSE_COUNT] = NULL,
+};
+
+CODEC_TABLE(past_attempt, past_attempt,
+	    FIELD_U32(number),
+	    FIELD_U32(step),
+	    FIELD_ID(worker),
+	    FIELD_U64(started_us),
+	    FIELD_U64(ended_us),
+	    FIELD_ENUM(cause, ATTEMPT_CAUSE_COUNT),
+	    FIELD_I32(exit_code));
+
+static uint32_t unpack_attempts(struct unpack *u, struct past_attempt out[ATTEMPT_HISTORY_MAX])
+{
+	const uint32_t count = unpack_array(u, 0);
+
+	if (count > ATTEMPT_HISTORY_MAX)
+		unpack_fail(u, ERR_TOO_BIG);
+	for (uint32_t i = 0; i < count && unpack_err(u) == OK; i++)
+		codec_unpack(u, past_attempt_table(), &out[i]);
+	return unpack_err(u) == OK ? count : 0;
+}
+
+struct bytes attempt_history_decode(struct unpack *u)
+{
+	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
+	const struct bytes start = u->remaining;
+
+	if (unpack_attempts(u, attempts) == 0)
+		return (struct bytes){0};
+	return bytes_of(start.data, start.len - u->remaining.len);
+}
+
+uint32_t attempt_history_list(struct bytes history, struct past_attempt out[ATTEMPT_HISTORY_MAX])
+{
+	struct unpack u;
+
+	if (history.len == 0)
+		return 0;
+	unpack_init(&u, history);
+	return unpack_attempts(&u, out);
+}
+
+struct bytes attempt_history_append(struct bytes history, const struct past_attempt *attempt,
+				    struct buffer *scratch)
+{
+	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
+	const uint32_t count = attempt_history_list(history, attempts);
+	const uint32_t first = count == ATTEMPT_HISTORY_MAX ? 1 : 0;
+	struct pack p;
+
+	buffer_clear(scratch);
+	pack_init(&p, scratch);
+	pack_array(&p, count - first + 1);
+	for (uint32_t i = first; i < count; i++)
+		codec_pack(&p, past_attempt_table(), &attempts[i]);
+	codec_pack(&p, past_attempt_table(), attempt);
+	must(pack_err(&p) == OK);
+	return buffer_bytes(scratch);
+}

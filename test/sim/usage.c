@@ -1,0 +1,163 @@
+/* Independent accounting of the attempts in each committed batch. */
+#include "test/sim/usage.h"
+
+#include <inttypes.h>
+#include <sys/param.h>
+
+#include "core/base/must.h"
+#include "sched/job/codec.h"
+#include "sched/job/parallel_steps.h"
+#include "sched/job/state_key.h"
+#include "sched/job/usage_record.h"
+#include "sched/state/batch.h"
+#include "sched/state/schema_version.h"
+
+#define INVARIANT "10: usage is the sum over attempts"
+
+/* Where an attempt has no result, the director cannot always know whether it started, or what it
+ * used. Results are exact. */
+struct range {
+	uint64_t min, max;
+};
+
+struct expected {
+	struct range attempts, cpu_us, array_cpu_us, jobs;
+	struct range cpu_percent; /* of any of the attempts */
+};
+
+uint64_t usage_cpu_us(const struct attempt *attempt)
+{
+	return 1000 + attempt->job.b[0] * 1000u + attempt->step * 31u + attempt->number;
+}
+
+static void expect(struct range *range, uint64_t amount, bool is_certain)
+{
+	range->min += is_certain ? amount : 0;
+	range->max += amount;
+}
+
+/* Returns the number of attempts that hold a slot. */
+static uint32_t list_assigned(const struct job *job, struct attempt out[STEPS_MAX])
+{
+	struct parallel_step steps[STEPS_MAX];
+	uint32_t step_count = 1, count = 0;
+
+	if (job->parallel_steps.len > 0)
+		step_count = parallel_steps_list(job, steps);
+	else
+		steps[0] = (struct parallel_step){
+			.step = job->step, .state = job->state, .attempt = job->attempt};
+	for (uint32_t i = 0; i < step_count; i++)
+		if (job_state_is_assigned(steps[i].state))
+			out[count++] = (struct attempt){
+				.job = job->id, .step = steps[i].step, .number = steps[i].attempt};
+	return count;
+}
+
+static void expect_job(struct sim *s, struct expected *expected, const struct job *before,
+		       const struct job *after,
+		       bool (*has_started)(struct sim *s, const struct attempt *attempt))
+{
+	struct attempt old[STEPS_MAX], current[STEPS_MAX];
+	const uint32_t old_count = list_assigned(before, old);
+	const uint32_t count = list_assigned(after, current);
+	const uint64_t cpu_percent = before->spec.exec_options.limits.cpu_percent;
+	const bool has_result = after->usage.cpu_us != before->usage.cpu_us;
+
+	for (uint32_t i = 0; i < old_count; i++) {
+		uint32_t j = 0;
+
+		while (j < count && !attempt_equal(old[i], current[j]))
+			j++;
+		if (j < count || after->attempt < before->attempt)
+			continue; /* it goes on, or was withdrawn */
+		const bool started = has_started(s, &old[i]);
+		const uint64_t cpu_us = started ? usage_cpu_us(&old[i]) : 0;
+
+		expect(&expected->attempts, 1, has_result);
+		expect(&expected->cpu_us, cpu_us, has_result);
+		expect(&expected->array_cpu_us, job_is_element(before) ? cpu_us : 0, has_result);
+		/* A job with an earlier result must not count again. */
+		if (before->usage.cpu_us == 0)
+			expect(&expected->jobs, 1,
+			       has_result && before->attempt == 1 && before->step == 0);
+		expected->cpu_percent.min = MIN(expected->cpu_percent.min, cpu_percent);
+		expected->cpu_percent.max = MAX(expected->cpu_percent.max, cpu_percent);
+	}
+}
+
+struct stored {
+	struct usage_totals totals;
+	uint64_t journal_array_cpu_us;
+};
+
+static void add_stored(struct stored *sum, struct bytes name, struct bytes value)
+{
+	struct usage_row row;
+
+	while (name.data[0] != USAGE_COUNTS && usage_row_take(&value, &row))
+		if (row.tier != USAGE_ARRAY)
+			usage_totals_add(&sum->totals, &row.totals);
+		else if (name.data[0] == USAGE_JOURNAL)
+			sum->journal_array_cpu_us += row.totals.cpu_used_us;
+}
+
+static void check(struct sim *s, const char *what, uint64_t actual, uint64_t min, uint64_t max)
+{
+	if (actual < min || actual > max)
+		sim_break(s, INVARIANT,
+			  "a batch adds %" PRId64 " to %s, not %" PRIu64 " to %" PRIu64,
+			  (int64_t)actual, what, min, max);
+}
+
+static void compare(struct sim *s, const struct expected *expected, const struct stored *removed,
+		    const struct stored *added)
+{
+	const struct usage_totals *old = &removed->totals, *new = &added->totals;
+	const uint64_t run_ms = new->run_ms - old->run_ms;
+	const uint64_t time_max = expected->attempts.max > 0 ? INT64_MAX : 0;
+
+	check(s, "attempts", new->attempts - old->attempts, expected->attempts.min,
+	      expected->attempts.max);
+	check(s, "jobs", new->jobs - old->jobs, expected->jobs.min, expected->jobs.max);
+	check(s, "used CPU", new->cpu_used_us - old->cpu_used_us, expected->cpu_us.min,
+	      expected->cpu_us.max);
+	check(s, "the CPU of arrays", added->journal_array_cpu_us, expected->array_cpu_us.min,
+	      expected->array_cpu_us.max);
+	check(s, "run time", run_ms, 0, time_max);
+	check(s, "waiting time", new->wait_ms - old->wait_ms, 0, time_max);
+	check(s, "reserved CPU", new->cpu_reserved_percent_ms - old->cpu_reserved_percent_ms,
+	      run_ms * expected->cpu_percent.min, run_ms * expected->cpu_percent.max);
+	check(s, "used memory", new->memory_used_mib_ms - old->memory_used_mib_ms,
+	      expected->attempts.min == expected->attempts.max ? run_ms * USAGE_PEAK_MIB : 0,
+	      run_ms * USAGE_PEAK_MIB);
+}
+
+void usage_check_batch(struct sim *s, const struct kv *map, struct bytes batch,
+		       bool (*has_started)(struct sim *s, const struct attempt *attempt))
+{
+	struct expected expected = {.cpu_percent.min = UINT32_MAX};
+	struct stored removed = {0}, added = {0};
+	struct bytes key, value, name, old;
+	struct batch_reader reader;
+	struct job before, after;
+	bool is_delete;
+	const enum err err = batch_reader_init(batch, &reader);
+
+	must(err == OK);
+	while (batch_reader_next(&reader, &key, &value, &is_delete) == OK) {
+		const enum state_kind kind = state_key_kind(key, &name);
+
+		if (kv_get(map, key, &old) != OK)
+			old = (struct bytes){0};
+		if (kind == STATE_USAGE) {
+			add_stored(&removed, name, old);
+			add_stored(&added, name, value);
+		} else if (kind == STATE_JOB && job_decode(old, &before) == OK &&
+			   job_decode(value, &after) == OK) {
+			expect_job(s, &expected, &before, &after, has_started);
+		}
+	}
+	if (schema_version_read(map) >= SCHEMA_USAGE)
+		compare(s, &expected, &removed, &added);
+}

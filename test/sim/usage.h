@@ -1,0 +1,18 @@
+/* The invariant that usage totals equal the sum over attempts. It compares each committed batch's
+ * effect on the stored usage with the attempts that the batch ends, and with what their simulated
+ * processes used. It shares only the record decoders with the director. */
+#ifndef TEST_SIM_USAGE_H
+#define TEST_SIM_USAGE_H
+
+#include "sched/state/kv.h"
+#include "test/sim/sim.h"
+
+/* What the process of an attempt uses. */
+uint64_t usage_cpu_us(const struct attempt *attempt);
+#define USAGE_PEAK_MIB 3u
+
+/* `map` is the state before `batch`. */
+void usage_check_batch(struct sim *s, const struct kv *map, struct bytes batch,
+		       bool (*has_started)(struct sim *s, const struct attempt *attempt));
+
+#endif
