@@ -26,6 +26,7 @@ extern const struct command job_command;
 extern const struct command jobs_command;
 extern const struct command join_command;
 extern const struct command keeper_command;
+extern const struct command session_command;
 extern const struct command keys_command;
 extern const struct command label_command;
 extern const struct command login_command;

@@ -5,6 +5,7 @@
 #include "cli/cmd/listing.h"
 #include "cli/job/standard_input.h"
 #include "cli/job/submit_options.h"
+#include "cli/session/terminal_job.h"
 #include "core/proto/node_rpc.h"
 #include "sched/api/jobs.h"
 #include "sched/job/service.h"
@@ -112,6 +113,8 @@ int command_submit(struct command_context *ctx, struct id *job, bool *has_result
 	struct submission submission;
 	int code = submit_options_encode(ctx->line, &submission);
 
+	if (code == EXIT_OK && !id_is_none(ctx->terminal))
+		code = terminal_job_apply(ctx->line, ctx->terminal, &submission);
 	if (code == EXIT_OK)
 		code = command_connect(ctx);
 	if (code == EXIT_OK)
@@ -119,7 +122,7 @@ int command_submit(struct command_context *ctx, struct id *job, bool *has_result
 					  submission.method, &submission.request, has_results);
 	if (code == EXIT_OK)
 		code = submission_send(&submission, ctx->client, job);
-	if (code == EXIT_OK)
+	if (code == EXIT_OK && id_is_none(ctx->terminal))
 		standard_input_warn_if_unread(ctx->line);
 	submission_fini(&submission);
 	return code;

@@ -21,6 +21,7 @@ struct command_context {
 	/* The result of loading `config`. Only SETTINGS_DIAGNOSE commands can see a failure. */
 	int config_code;
 	char config_error[CONFIG_ERROR_MAX];
+	struct id terminal; /* `run --pty`: the session of the job to submit */
 };
 
 extern const struct command_option output_options[];        /* -o */

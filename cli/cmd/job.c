@@ -7,6 +7,7 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/job_filter.h"
+#include "cli/cmd/job_session.h"
 #include "cli/job/bulk_action.h"
 #include "cli/job/download.h"
 #include "cli/job/limit_flags.h"
@@ -253,6 +254,40 @@ static const struct command subcommands[] = {
 		.name = "logs",
 		.summary = "Print a job's output, like `witan logs`",
 		.same_as = &logs_command,
+	},
+	{
+		.name = "exec",
+		.summary = "Run a command inside a running job",
+		.description =
+			"The command gets the job's account, environment, directory and limits, "
+			"and ends with the job. Standard input, output, error and signals are "
+			"passed on. Exits with its exit code, or with 125 if there is none.",
+		.arguments = {{.name = "ID",
+			       .help = JOB_ID_HELP,
+			       .kind = VALUE_ACTIVE_JOB,
+			       .max_len = JOB_REF_LEN}},
+		.options = {job_exec_options},
+		.examples = {"witan job exec 3ce67dc0 -- ls -l",
+			     "witan job exec 3ce67dc0 --pty -- bash"},
+		.takes_job_command = true,
+		.run = job_exec_run,
+	},
+	{
+		.name = "forward",
+		.summary = "Forward a local port to a running job",
+		.description = "Listens on 127.0.0.1, and carries each connection to a port on the "
+			       "loopback of the job's worker, if the job listens there. Runs until "
+			       "Ctrl-C or the end of the job.",
+		.arguments = {{.name = "ID",
+			       .help = JOB_ID_HELP,
+			       .kind = VALUE_ACTIVE_JOB,
+			       .max_len = JOB_REF_LEN},
+			      {.name = "LOCAL:REMOTE",
+			       .help = "The two ports, or one number for both; a LOCAL of 0 picks "
+				       "a free port"}},
+		.options = {job_forward_options},
+		.examples = {"witan job forward 3ce67dc0 8888:8888"},
+		.run = job_forward_run,
 	},
 	{
 		.name = "fetch",

@@ -10,6 +10,9 @@
 #include "cli/job/download.h"
 #include "cli/job/standard_input.h"
 #include "cli/job/submit_options.h"
+#include "cli/session/attach.h"
+#include "cli/session/open.h"
+#include "cli/session/terminal_job.h"
 
 /* On failure, c->error has the reason. */
 static bool cancel_job(struct client *c, struct id job)
@@ -34,11 +37,11 @@ static int handle_interrupt(struct client *c, struct id job, int signal_number)
 	return 128 + signal_number;
 }
 
-static int follow_to_end(struct client *c, struct id job, bool has_results)
+static int follow_to_end(struct client *c, struct id job, bool has_results, bool report_progress)
 {
 	const struct follow_options options = {.job = job,
 					       .until_end = true,
-					       .report_progress = isatty(STDERR_FILENO),
+					       .report_progress = report_progress,
 					       .report_waiting = true,
 					       .step = "",
 					       .interrupted = prompt_catch_interrupts()};
@@ -72,14 +75,53 @@ static int follow_to_end(struct client *c, struct id job, bool has_results)
 		    id_text(job).s);
 }
 
+/* Nobody else can connect to the terminal, so the job is of no use without us. */
+static int follow_terminal(struct client *c, struct id job, struct session_address *address,
+			   bool has_results)
+{
+	bool ended = false;
+
+	c->interrupted = prompt_catch_interrupts();
+	int code = session_await_job(c, job, address, &ended);
+	const int signal_number = *c->interrupted;
+
+	c->interrupted = NULL;
+	if (code != EXIT_OK) {
+		code = signal_number ? 128 + signal_number : fail(EXIT_RUN_FAILED, "%s", c->error);
+		if (!cancel_job(c, job))
+			fprintf(stderr, "witan: cannot cancel the job: %s\n", c->error);
+		return code;
+	}
+	const enum attach_end end =
+		ended ? ATTACH_JOB_ENDED : session_attach(c, address, true, &code);
+
+	if (end == ATTACH_LEFT)
+		fprintf(stderr, "\nwitan: hung up job %.8s\n", id_text(job).s);
+	return end == ATTACH_LEFT || end == ATTACH_FAILED
+		       ? code
+		       : follow_to_end(c, job, has_results, false);
+}
+
 static int run_job(struct command_context *ctx)
 {
+	const bool on_terminal = option_is_set(ctx->line, "--pty");
+	struct session_address address;
 	struct id job;
 	bool has_results = false;
-	int code = command_submit(ctx, &job, &has_results);
 
+	if (!on_terminal && option_is_set(ctx->line, "--disconnect-timeout"))
+		return fail(EXIT_USAGE, "--disconnect-timeout requires --pty");
+	int code = on_terminal ? session_address_init(&address, ctx->line) : EXIT_OK;
+
+	if (code != EXIT_OK)
+		return code;
+	if (on_terminal)
+		ctx->terminal = session_id_of(address.secret);
+	code = command_submit(ctx, &job, &has_results);
+	if (code == EXIT_OK && on_terminal)
+		return follow_terminal(ctx->client, job, &address, has_results);
 	if (code == EXIT_OK) {
-		code = follow_to_end(ctx->client, job, has_results);
+		code = follow_to_end(ctx->client, job, has_results, isatty(STDERR_FILENO));
 		standard_input_warn_if_unread(ctx->line); /* a slow writer may have caught up */
 		return code;
 	}
@@ -102,8 +144,8 @@ const struct command run_command = {
 		"and with a job file also --after, --after-ok, --upload, --download and --stdin.",
 	.arguments =
 		{{.name = "JOB", .help = JOB_SOURCE_HELP, .kind = VALUE_FILE, .optional = true}},
-	.options = {job_spec_options, submit_options},
-	.examples = {"witan run -- hostname",
+	.options = {job_spec_options, submit_options, terminal_job_options},
+	.examples = {"witan run -- hostname", "witan run --pty -- bash",
 		     "witan run --memory 512M --timeout 30s --retries 2 -- uname -a",
 		     "witan run --array 1-4 -- sh -c 'echo part $WITAN_INDEX'",
 		     "printf '[job]\\nrun = hostname\\n' | witan run -"},

@@ -61,7 +61,9 @@ enum effect_kind {
 	EFFECT_EXIT,  /* exit_code: stop the node */
 	/* --- Only from the node to its drivers --- */
 	EFFECT_PACKET, /* send.listener, to, body: an encrypted datagram */
-	EFFECT_DIAL,   /* stream.conn (chosen by the node), to */
+	/* stream.conn (chosen by the node), and `to` or in `body` the name of a session's socket.
+	 * Only a failure to connect to the latter is reported. */
+	EFFECT_DIAL,
 	EFFECT_OUTPUT, /* stream.conn, body */
 	EFFECT_HANGUP, /* stream.conn: close after flushing */
 	/* --- Only from the keeper to its drivers --- */
@@ -96,6 +98,10 @@ struct spawn_request {
 	/* A msgpack array [name, value, ...]. The values become open files, from fd 3. */
 	struct bytes secrets;
 	struct bytes files; /* an encoded struct job_files; empty if the job has none */
+
+	/* For the helper of a session (sched/proto/session_protocol.h); otherwise zero. */
+	struct id job, session;
+	bool joins_attempt; /* whose cgroups and workdir exist already; it has no output files */
 };
 
 struct effect {

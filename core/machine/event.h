@@ -170,6 +170,7 @@ struct event {
 			const char *failed_call;
 			/* the shared work directory of an earlier step no longer exists */
 			bool workdir_missing;
+			struct id session; /* if it was to join an attempt */
 		} spawned;
 		struct {
 			int32_t pid;

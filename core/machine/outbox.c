@@ -369,6 +369,7 @@ void outbox_add(struct outbox *outbox, const struct effect *effect)
 	case EFFECT_NOTIFY:
 		to->notification = copy_notification(outbox, &effect->notification);
 		break;
+	case EFFECT_DIAL:
 	case EFFECT_OUTPUT:
 		to->stream.body = copy_bytes(outbox, effect->stream.body);
 		break;
@@ -381,7 +382,6 @@ void outbox_add(struct outbox *outbox, const struct effect *effect)
 	case EFFECT_MULTICAST_REJOIN:
 	case EFFECT_CLOSE_LINK:
 	case EFFECT_EXIT:
-	case EFFECT_DIAL:
 	case EFFECT_HANGUP:
 		break;
 	}

@@ -31,6 +31,7 @@ enum frame_sender {
 	X(FRAME_LEASE_GRANT, 16, FROM_SCHEDULER)                                                   \
 	X(FRAME_KILL, 17, FROM_SCHEDULER)     /* cancel or abort an attempt */                     \
 	X(FRAME_ANNOUNCE, 18, FROM_SCHEDULER) /* a new director asks workers to attach */          \
+	X(FRAME_SESSION, 25, FROM_SCHEDULER)  /* an assignment that joins a running attempt */     \
 	X(FRAME_REQUEST, 20, FROM_ANY)        /* core/proto/rpc.h */                               \
 	X(FRAME_RESPONSE, 21, FROM_PEER)      /* a response, or one part of it */
 

@@ -142,6 +142,12 @@ struct rpc_method_info {
 	X(RPC_JOB_CANCEL, 26, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)                 \
 	/* job_action_request -> nothing */                                                        \
 	X(RPC_JOB_ACTION, 50, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)                 \
+	/* session_open_request -> nothing (sched/proto/session_protocol.h) */                     \
+	X(RPC_SESSION_OPEN, 200, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true,              \
+	  .cost = COST_SMALL)                                                                      \
+	/* session_request -> session_segment */                                                   \
+	X(RPC_SESSION_IO, 201, ROUTE_NODE, ACCESS_OPERATOR, .repeatable = true,                    \
+	  .cost = COST_LONG_POLL, .for_worker = true)                                              \
 	/* [attempt, offsets, wait_ms] -> a chunk of output */                                     \
 	X(RPC_OUTPUT, 40, ROUTE_NODE, ACCESS_OPERATOR, .repeatable = true, .cost = COST_LONG_POLL, \
 	  .for_worker = true)                                                                      \

@@ -13,6 +13,7 @@
 #include "sched/director/director.h"
 #include "sched/job/codec.h"
 #include "sched/proto/output_protocol.h"
+#include "sched/proto/session_protocol.h"
 #include "sched/store/store.h"
 
 #define SMALL_BODY_MAX 256u /* a whoami_response or an authorize_request */
@@ -108,8 +109,12 @@ static bool admit_principal(const struct gate *g, const struct whoami_response *
 /* A malformed request names no job, so only an admin's reaches the worker, which refuses it. */
 static struct id output_job(const struct rpc_request *request)
 {
+	struct session_request session;
 	struct output_request args;
 
+	if (request->method == RPC_SESSION_IO)
+		return session_request_decode(request->arguments, &session) == OK ? session.job
+										  : id_none;
 	return output_request_decode(request->arguments, &args) == OK ? args.attempt.job : id_none;
 }
 
@@ -125,7 +130,7 @@ static bool ask_director(const struct gate *g)
 	struct buffer body;
 
 	memcpy(question.account, g->request->account, sizeof(question.account));
-	if (args.method == RPC_OUTPUT)
+	if (rpc_method_info(args.method)->for_worker)
 		args.job = output_job(g->request);
 	if (args.method == RPC_USER_EVENT &&
 	    user_event_request_decode(g->request->arguments, &user_event) == OK &&
@@ -157,7 +162,7 @@ static bool needs_director(const struct gate *g, const struct principal *caller)
 {
 	if (!rpc_method_allows(g->request->method, caller->role))
 		return false;
-	if (g->request->method == RPC_OUTPUT)
+	if (rpc_method_info(g->request->method)->for_worker)
 		return caller->role != ACCESS_ADMIN &&
 		       !owns_job(store_map(g->n->store), caller, output_job(g->request));
 	return g->request->method == RPC_USER_EVENT;

@@ -12,6 +12,7 @@
 #include "net/node/live_labels.h"
 #include "net/node/member_wait.h"
 #include "net/node/node.h"
+#include "net/node/session_relay.h"
 #include "net/node/user_events.h"
 #include "net/rpc/router.h"
 #include "net/rpc/udp_check.h"
@@ -164,6 +165,7 @@ struct node {
 	bool owns_info_cache;
 	struct event_history history;
 	struct member_waiters member_waiters;
+	struct session_relay session_relay;
 	struct user_events user_events;
 	struct metrics *metrics; /* the caller's, or `own_metrics` */
 	struct metrics own_metrics;

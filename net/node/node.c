@@ -102,6 +102,10 @@ static void route_request(struct node *n, const struct event *event,
 	    transfer_take_request(n->transfer, event, &request, n->effects))
 		target = ROUTER_HANDLED;
 	node_dispatch_effects(n, COMPONENT_TRANSFER);
+	if (target == ROUTER_WORKER && request.method == RPC_SESSION_IO) {
+		session_relay_handle_request(n, event, &request, n->effects);
+		target = ROUTER_HANDLED;
+	}
 	if (target == ROUTER_LOCAL) {
 		verified.frame.uid = request.uid; /* the token's holder, not witan-http's user */
 		local_rpc_handle(n, &verified, &request, n->effects);
@@ -171,6 +175,7 @@ static void route_frame(struct node *n, const struct event *event)
 	case FRAME_REPORT_ACK:
 	case FRAME_LEASE_GRANT:
 	case FRAME_KILL:
+	case FRAME_SESSION:
 		step_component(n, COMPONENT_WORKER, event);
 		break;
 	case FRAME_REQUEST:
@@ -427,7 +432,10 @@ static void route_event(struct node *n, const struct event *event)
 	case EVENT_DIALED:
 	case EVENT_INPUT:
 	case EVENT_CLOSED:
-		links_step(n->links, event, n->outbox);
+		if (session_relay_handle_stream(n, event, n->effects))
+			node_dispatch_effects(n, COMPONENT_RPC);
+		else
+			links_step(n->links, event, n->outbox);
 		break;
 	case EVENT_FRAME:
 		route_frame(n, event);

@@ -449,6 +449,7 @@ void node_close(struct node *n)
 	router_close(n->router);
 	udp_checks_fini(&n->udp_checks);
 	member_waiters_fini(&n->member_waiters);
+	session_relay_fini(&n->session_relay);
 	event_history_fini(&n->history);
 	user_events_fini(&n->user_events);
 	live_labels_fini(&n->labels);

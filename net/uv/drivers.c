@@ -218,7 +218,10 @@ int drivers_dispatch(struct drivers *d, const struct effect *effect)
 		send_packet(d, effect);
 		return 0;
 	case EFFECT_DIAL:
-		stream_dial(d->streams, effect->stream.conn, effect->stream.to);
+		if (effect->stream.body.len > 0)
+			stream_dial_session(d->streams, effect->stream.conn, effect->stream.body);
+		else
+			stream_dial(d->streams, effect->stream.conn, effect->stream.to);
 		return 0;
 	case EFFECT_OUTPUT:
 		stream_write(d->streams, effect->stream.conn, effect->stream.body);

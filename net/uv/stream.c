@@ -11,6 +11,7 @@
 #include "core/os/pages.h"
 #include "net/os/sockaddr.h"
 #include "net/uv/stream_internal.h"
+#include "sched/keeper/os/session_socket.h"
 
 #define KEEPALIVE_IDLE_S 60
 /* Close a connection whose data stays unacknowledged this long. After a partition, TCP's backoff
@@ -312,6 +313,25 @@ void stream_dial(struct streams *s, uint64_t conn, struct addr to)
 	}
 	if (rc != 0)
 		dial_failed(stream, err_from_socket_errno(-rc), true);
+}
+
+void stream_dial_session(struct streams *s, uint64_t conn, struct bytes name)
+{
+	struct stream *stream = stream_new(s, true);
+
+	stream_register(stream, conn);
+	const int fd = session_socket_dial(name);
+
+	if (fd < 0) {
+		dial_failed(stream,
+			    errno == ECONNREFUSED || errno == EACCES ? ERR_NOT_FOUND : ERR_IO,
+			    true);
+		return;
+	}
+	const int rc = uv_pipe_open(&stream->pipe, fd);
+
+	must(rc == 0);
+	stream_start_reading(stream);
 }
 
 /* --- writing --- */

@@ -38,6 +38,9 @@ int streams_listen(struct streams *s, enum listener_kind kind, struct addr *addr
 int streams_listen_local(struct streams *s, const char *path);
 void streams_start_accepting(struct streams *s);
 void stream_dial(struct streams *s, uint64_t conn, struct addr to);
+/* Connect to a session's helper. It is open at once, so DIALED reports only a failure:
+ * ERR_NOT_FOUND if there is no such helper. */
+void stream_dial_session(struct streams *s, uint64_t conn, struct bytes name);
 /* Queue `body`, which must stay valid until stream_flush() has written or copied it. An unknown
  * `conn` is ignored, since the connection may just have closed. */
 void stream_write(struct streams *s, uint64_t conn, struct bytes body);

@@ -57,7 +57,7 @@ enum token_status whoami_from_token(const struct kv *map, struct bytes token, ui
 
 struct authorize_request {
 	uint8_t method;
-	struct id job;                     /* for RPC_OUTPUT */
+	struct id job;                     /* for RPC_OUTPUT and RPC_SESSION_IO */
 	char event_name[NAME_MAX_LEN + 1]; /* for RPC_USER_EVENT */
 };
 

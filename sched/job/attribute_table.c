@@ -143,6 +143,8 @@ const struct job_attribute job_attributes[] = {
 	{.name = "after", JOB(dependencies), .type = ATTRIBUTE_LIST, .decode = dependencies_decode,
 	 EXTENSION(14, SCHEMA_ARRAYS), .api_with_file = true},
 	{.name = "after_ok", .api_with_file = true},
+	{.name = "terminal", TEXT(terminal), EXTENSION(28, SCHEMA_SESSIONS),
+	 .flag = "", .key = "", .api = ""},
 	{.name = "service", TEXT(service), EXTENSION(13, SCHEMA_STEPS),
 	 .flag = "", .key = "", .api = ""},
 	{0},

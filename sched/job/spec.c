@@ -423,6 +423,7 @@ uint32_t job_spec_required_capabilities(const struct job_spec *spec)
 	const bool has_line = spec->lines.count > 0 || job_spec_line(spec).len > 0;
 
 	return exec_options_required_capabilities(&spec->exec_options) |
+	       (spec->terminal[0] ? EXEC_CAP_SESSIONS : 0u) |
 	       (has_line || is_large(spec) ? EXEC_CAP_LARGE_JOBS : 0u);
 }
 
@@ -589,6 +590,11 @@ const char *job_spec_validate(const struct job_spec *spec)
 	if (spec->exec_options.limits.memory != 0 &&
 	    spec->exec_options.limits.memory < JOB_MEMORY_MIN)
 		return "the memory limit must be at least 1MiB";
+	if (spec->terminal[0] && (spec->steps.len > 0 || spec->array.step > 0 ||
+				  spec->exec_options.files.input.size > 0))
+		return "a job on a terminal runs once, and reads the terminal: it cannot have "
+		       "steps, "
+		       "retries, an array or --stdin";
 	if (spec->directory[0] != '\0' && spec->directory[0] != '/')
 		return "the directory is not an absolute path";
 	if (spec->exec_options.files.upload.size > 0 && spec->directory[0])

@@ -48,12 +48,13 @@ struct job_spec {
 	uint64_t max_output;
 
 	/* Extensions. Each has a row in attribute_table.c. */
-	char group[NAME_MAX_LEN + 1];     /* worker group; empty for any worker */
-	struct bytes constraints;         /* encoded array of `label=value`; all must match */
-	char affinity[NAME_MAX_LEN + 1];  /* jobs with the same key prefer the same worker */
-	uint64_t not_before_us;           /* wall clock; 0 for no delay */
-	bool keep;                        /* do not archive automatically */
-	bool noop;                        /* start no process; for measuring overhead */
+	char group[NAME_MAX_LEN + 1];    /* worker group; empty for any worker */
+	struct bytes constraints;        /* encoded array of `label=value`; all must match */
+	char affinity[NAME_MAX_LEN + 1]; /* jobs with the same key prefer the same worker */
+	uint64_t not_before_us;          /* wall clock; 0 for no delay */
+	bool keep;                       /* do not archive automatically */
+	char terminal[ID_TEXT_LEN + 1]; /* the id of its session; "" unless it runs on a terminal */
+	bool noop;                      /* start no process; for measuring overhead */
 	struct exec_options exec_options; /* includes secrets, which must never be shown */
 	char service[NAME_MAX_LEN + 1];   /* the service that this job is a run of */
 	struct bytes dependencies;        /* see sched/job/dependency.h */

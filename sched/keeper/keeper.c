@@ -1,6 +1,7 @@
 /* The keeper's state machine. Invariant numbers refer to keeper.h. */
 #include "sched/keeper/keeper.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +12,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/keeper/os_error.h"
+#include "sched/keeper/session_argv.h"
 #include "sched/proto/end_reason.h"
 #include "sched/proto/keeper_protocol.h"
 
@@ -386,10 +388,15 @@ static void emit_spawn(struct keeper *k, const struct slot *slot,
 	char cgroup[KEEPER_TEXT_MAX];
 	const char **argv = decode_strings(message->spawn.argv);
 	const char **env = decode_strings(message->spawn.env);
+	const struct session_spec *session = &message->spawn.options.session;
+	const char **helper_argv = session->kind ? session_argv(session, slot->pid, argv) : NULL;
 
 	slot_cgroup_path(k, slot, cgroup);
 	struct spawn_request request = {.token = (uint64_t)(slot - k->slots),
-					.argv = argv,
+					.argv = helper_argv ? helper_argv : argv,
+					.job = slot->attempt.job,
+					.session = session->id,
+					.joins_attempt = session_joins_attempt(session),
 					.env = env,
 					.directory = message->spawn.directory,
 					.user = message->spawn.user,
@@ -409,6 +416,7 @@ static void emit_spawn(struct keeper *k, const struct slot *slot,
 	memcpy(request.isolated_owner, message->spawn.isolated_owner,
 	       sizeof(request.isolated_owner));
 	outbox_spawn(outbox, &request);
+	free(helper_argv);
 	free(argv);
 	free(env);
 }
@@ -418,6 +426,11 @@ static void handle_spawn(struct keeper *k, const struct keeper_message *message,
 {
 	struct slot *slot = find_slot(k, message->attempt);
 
+	if (session_joins_attempt(&message->spawn.options.session)) {
+		if (slot != NULL && slot->state == SLOT_RUNNING)
+			emit_spawn(k, slot, message, outbox);
+		return;
+	}
 	if (slot != NULL) { /* duplicate: repeat the outcome (invariant 1) */
 		if (slot->state == SLOT_ENDED)
 			send_exited(k, slot, outbox);
@@ -487,6 +500,24 @@ static void record_spawn_failure(struct slot *slot, const struct event *event)
 	else
 		snprintf(slot->reason, sizeof(slot->reason), "%s: %s", prefix,
 			 strerror(event->spawned.errnum));
+}
+
+/* A session's helper has no slot. It counts as one of its attempt's processes. */
+static void handle_session_spawned(struct keeper *k, const struct event *event,
+				   struct outbox *outbox)
+{
+	const char *reason =
+		event->spawned.reason ? event->spawned.reason : event->spawned.failed_call;
+
+	if (event->spawned.err == OK || event->spawned.errnum == EADDRINUSE) /* a repetition */
+		return;
+	send_to_agent(
+		k,
+		&(struct keeper_message){
+			.type = KEEPER_SESSION_REFUSED,
+			.refused = {.session = event->spawned.session,
+				    .reason = reason ? reason : strerror(event->spawned.errnum)}},
+		outbox);
 }
 
 static void handle_spawned(struct keeper *k, const struct event *event, struct outbox *outbox)
@@ -682,6 +713,7 @@ static void handle_message(struct keeper *k, const struct event *event, struct o
 	case KEEPER_LIST_END:
 	case KEEPER_SPAWNED:
 	case KEEPER_REFUSED:
+	case KEEPER_SESSION_REFUSED:
 	case KEEPER_EXITED:
 	case KEEPER_OUTPUT:
 		outbox_log(outbox, LOG_LEVEL_WARN,
@@ -732,6 +764,8 @@ void keeper_step(struct keeper *k, const struct event *event, struct outbox *out
 {
 	if (event->kind == EVENT_AGENT)
 		handle_agent_event(k, event, outbox);
+	else if (event->kind == EVENT_SPAWNED && !id_is_none(event->spawned.session))
+		handle_session_spawned(k, event, outbox);
 	else if (event->kind == EVENT_SPAWNED)
 		handle_spawned(k, event, outbox);
 	else if (event->kind == EVENT_EXITED)

@@ -7,10 +7,9 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-/* Wire tags; never reuse a number. An option's tag is TAG_FIRST_OPTION + its enum value. */
-enum { TAG_COMMAND = 1, TAG_FIRST_OPTION };
+enum { TAG_COMMAND = 1 };
 
-/* Add new ones only at the end. */
+/* In the order of their tags. */
 enum exec_option {
 	EXEC_OPTION_MEMORY,
 	EXEC_OPTION_CPU,
@@ -18,7 +17,15 @@ enum exec_option {
 	EXEC_OPTION_SECRETS,
 	EXEC_OPTION_WITHHELD,
 	EXEC_OPTION_FILES,
+	EXEC_OPTION_SESSION,
 	EXEC_OPTION_COUNT,
+};
+
+/* Wire format; never reuse a number. */
+static const uint8_t option_tags[EXEC_OPTION_COUNT] = {
+	[EXEC_OPTION_MEMORY] = 2,   [EXEC_OPTION_CPU] = 3,      [EXEC_OPTION_PROCESSES] = 4,
+	[EXEC_OPTION_SECRETS] = 5,  [EXEC_OPTION_WITHHELD] = 6, [EXEC_OPTION_FILES] = 7,
+	[EXEC_OPTION_SESSION] = 15,
 };
 
 struct resource_limits_text resource_limits_text(const struct resource_limits *limits)
@@ -56,6 +63,8 @@ static bool exec_option_is_set(const struct exec_options *options, enum exec_opt
 		return options->secrets_omitted;
 	case EXEC_OPTION_FILES:
 		return job_files_any(&options->files);
+	case EXEC_OPTION_SESSION:
+		return options->session.kind != SESSION_NONE;
 	case EXEC_OPTION_COUNT:
 		break;
 	}
@@ -76,6 +85,8 @@ static void exec_option_encode(struct pack *p, const struct exec_options *option
 		pack_raw(p, options->secrets);
 	else if (option == EXEC_OPTION_FILES)
 		job_files_encode(p, &options->files);
+	else if (option == EXEC_OPTION_SESSION)
+		session_spec_encode(p, &options->session);
 	else
 		pack_bool(p, true);
 }
@@ -94,6 +105,8 @@ static void exec_option_decode(struct unpack *u, enum exec_option option,
 		options->secrets = secrets_decode(u);
 	else if (option == EXEC_OPTION_FILES)
 		job_files_decode(u, &options->files);
+	else if (option == EXEC_OPTION_SESSION)
+		session_spec_decode(u, &options->session);
 	else
 		options->secrets_omitted = unpack_bool(u);
 	if (unpack_err(u) == OK && !exec_option_is_set(options, option))
@@ -122,6 +135,7 @@ uint32_t exec_options_required_capabilities(const struct exec_options *options)
 	       (options->limits.cpu_percent ? EXEC_CAP_CPU : 0u) |
 	       (options->limits.processes ? EXEC_CAP_PROCESSES : 0u) |
 	       (job_files_any(&options->files) ? EXEC_CAP_FILES : 0u) |
+	       (options->session.kind != SESSION_NONE ? EXEC_CAP_SESSIONS : 0u) |
 	       (options->secrets.len > 0 || options->secrets_omitted ? EXEC_CAP_SECRETS : 0u);
 }
 
@@ -132,6 +146,8 @@ const char *exec_options_reject_reason(const struct exec_options *options, uint3
 	if (missing & EXEC_CAP_FILES)
 		return "cannot transfer files: witan-files is not installed on the worker, or its "
 		       "version is too old";
+	if (missing & EXEC_CAP_SESSIONS)
+		return "the worker's version does not support terminals; upgrade it";
 	if (missing && capabilities == 0)
 		return "the worker's version does not support limits or secrets; upgrade it";
 	if (missing & EXEC_CAP_MEMORY)
@@ -155,7 +171,7 @@ void exec_options_encode(struct pack *p, const struct exec_options *options, str
 	pack_bin(p, command);
 	for (enum exec_option option = 0; option < EXEC_OPTION_COUNT; option++)
 		if (exec_option_is_set(options, option)) {
-			pack_u64(p, TAG_FIRST_OPTION + option);
+			pack_u64(p, option_tags[option]);
 			exec_option_encode(p, options, option);
 		}
 }
@@ -170,14 +186,17 @@ void exec_options_decode(struct unpack *u, struct exec_options *options, struct 
 		unpack_fail(u, ERR_MALFORMED);
 	for (uint32_t i = 0; i < n && unpack_err(u) == OK; i += 2) {
 		uint32_t tag = unpack_u32(u);
+		const uint8_t *known = tag <= UINT8_MAX
+					       ? memchr(option_tags, (int)tag, sizeof(option_tags))
+					       : NULL;
 
 		if (tag <= last_tag)
 			unpack_fail(u, ERR_MALFORMED);
 		last_tag = tag;
 		if (tag == TAG_COMMAND)
 			nested_command = unpack_bin(u, JOB_SIZE_MAX);
-		else if (tag - TAG_FIRST_OPTION < EXEC_OPTION_COUNT)
-			exec_option_decode(u, (enum exec_option)(tag - TAG_FIRST_OPTION), options);
+		else if (known != NULL)
+			exec_option_decode(u, (enum exec_option)(known - option_tags), options);
 		else
 			unpack_fail(u, ERR_VERSION);
 	}

@@ -17,6 +17,7 @@
 #include "core/base/limits.h"
 #include "core/base/pack.h"
 #include "sched/proto/job_files.h"
+#include "sched/proto/session_spec.h"
 
 /* Zero means unlimited. */
 struct resource_limits {
@@ -37,6 +38,7 @@ struct exec_options {
 	struct bytes secrets; /* msgpack array: name, bytes, name, bytes… */
 	bool secrets_omitted; /* the job has secrets, but this copy does not contain them */
 	struct job_files files;
+	struct session_spec session;
 };
 
 /* Capability bits: the options that a worker can enforce. */
@@ -48,6 +50,7 @@ enum {
 	/* Over ARGV_MAX arguments or JOB_TEXT_MAX bytes, and WITAN_LINE. */
 	EXEC_CAP_LARGE_JOBS = 1024,
 	EXEC_CAP_FILES = 16,
+	EXEC_CAP_SESSIONS = 1 << 16,
 };
 
 /* An agent below SCHEMA_WORKLOADS passes on all bits of a newer keeper, but supports only these. */

@@ -120,6 +120,11 @@ CODEC_TABLE(refused, keeper_message,
 	    FIELDS_ATTEMPT(attempt),
 	    FIELD_STR_POINTER(refused.reason, text[0]));
 
+CODEC_TABLE(session_refused, keeper_message,
+	    FIELD_TYPE,
+	    FIELD_ID(refused.session),
+	    FIELD_STR_POINTER(refused.reason, text[0]));
+
 CODEC_TABLE(exited, keeper_message,
 	    FIELD_TYPE,
 	    FIELDS_ATTEMPT(attempt),
@@ -158,6 +163,8 @@ static const struct codec_field *find_table(enum keeper_message_type type)
 		return list_end_table();
 	case KEEPER_REFUSED:
 		return refused_table();
+	case KEEPER_SESSION_REFUSED:
+		return session_refused_table();
 	case KEEPER_EXITED:
 		return exited_table();
 	}

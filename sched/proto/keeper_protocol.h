@@ -43,6 +43,7 @@ enum keeper_message_type {
 	KEEPER_REFUSED = 13,
 	KEEPER_EXITED = 14,
 	KEEPER_OUTPUT = 15,
+	KEEPER_SESSION_REFUSED = 20, /* answers a SPAWN that was to join a running attempt */
 };
 
 struct keeper_message {
@@ -98,6 +99,7 @@ struct keeper_message {
 		struct {
 			const char *reason;
 			enum end_reason end_reason; /* set from `reason` by the decoder */
+			struct id session;          /* SESSION_REFUSED, which has no attempt */
 		} refused;
 		struct {
 			int32_t code;   /* exit code, or 128 + signal */

@@ -21,7 +21,8 @@
  *              records
  *        5     secure mode: keys, invites and revocations; resources and files; job
  *              kinds, index lists, input lines, and jobs above 64 KiB
- *        6     certified labels: of invites, of nodes, and in constraints;
+ *        6     jobs on a terminal;
+ *              certified labels: of invites, of nodes, and in constraints;
  *              the accounts of owners, links of logins, and the users of login nodes; usage totals, and
  *              the attempt history of jobs */
 #ifndef SCHED_STATE_SCHEMA_VERSION_H
@@ -45,6 +46,7 @@
 #define SCHEMA_SECURE         5u
 #define SCHEMA_WORKLOADS      5u
 #define SCHEMA_USAGE          6u
+#define SCHEMA_SESSIONS       6u
 #define SCHEMA_CERTIFIED      6u
 #define SCHEMA_ACCOUNTS       6u
 

@@ -15,6 +15,7 @@
 #include "sched/worker/director_session.h"
 #include "sched/worker/host_load.h"
 #include "sched/worker/output_server.h"
+#include "sched/worker/sessions.h"
 #include "sched/worker/spool.h"
 #include "sched/worker/workdir_table.h"
 #include "sched/worker/worker.h"
@@ -68,6 +69,7 @@ struct worker {
 	struct director_session session;
 	struct spool spool;
 	struct output_server output_server;
+	struct session_refusals session_refusals;
 	struct workdir_table workdirs;
 	struct host_load load;
 	uint64_t cpu_token, memory_token; /* of the latest load sample; 0: none */
@@ -177,6 +179,9 @@ uint64_t keeper_client_deadline_us(const struct worker *w);
 void keeper_client_send_lease(struct worker *w, struct outbox *outbox);
 /* Send SPAWN for an ACCEPTED attempt, or refuse it if it can no longer run here. */
 void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
+/* Send SPAWN for a session's helper, which joins that RUNNING attempt. */
+void keeper_client_spawn_session(struct worker *w, const struct spool_entry *entry,
+				 const struct assignment *assignment, struct outbox *outbox);
 void keeper_client_kill(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
 /* Let the keeper forget the attempt. */
 void keeper_client_ack(struct worker *w, struct spool_entry *entry, struct outbox *outbox);

@@ -310,10 +310,48 @@ static struct path attempt_path(const struct worker *w, struct attempt attempt, 
 	return absolute_path(w, spool_path(attempt, name));
 }
 
+static void send_spawn(struct worker *w, const struct spool_entry *entry,
+		       const struct assignment *assignment, struct outbox *outbox)
+{
+	struct path workdir = assignment->run
+				      ? absolute_path(w, workdir_path(assignment->attempt.job,
+								      assignment->run))
+				      : attempt_path(w, entry->attempt, "work"),
+		    out_path = attempt_path(w, entry->attempt, "out"),
+		    err_path = attempt_path(w, entry->attempt, "err");
+	const char *directory =
+		assignment->directory[0] == '\0' ? workdir.s : assignment->directory;
+	bool create_workdir = assignment->directory[0] == '\0';
+	struct buffer env;
+
+	buffer_init(&env, KEEPER_FRAME_MAX);
+	build_environment(w, assignment, entry->epoch, directory, &env);
+	struct keeper_message message = {
+		.type = KEEPER_SPAWN,
+		.attempt = entry->attempt,
+		.spawn = {.on_lost = assignment->on_lost,
+			  .kill_after_ms = assignment->kill_after_ms > 0 ? assignment->kill_after_ms
+									 : w->kill_after_ms,
+			  .timeout_ms = assignment->timeout_ms,
+			  .max_output = assignment->max_output > 0 ? assignment->max_output
+								   : w->max_output,
+			  .argv = assignment->command,
+			  .env = buffer_bytes(&env),
+			  .directory = directory,
+			  .user = assignment->user[0] == '\0' ? w->user : assignment->user,
+			  .out_path = out_path.s,
+			  .err_path = err_path.s,
+			  .create_workdir = create_workdir,
+			  .require_workdir = assignment->run && !assignment->creates_workdir,
+			  .options = assignment->options}};
+	isolation_owner(&w->isolation, assignment, message.spawn.isolated_owner);
+	send_to_keeper(w, &message, outbox);
+	buffer_fini(&env);
+}
+
 void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
 	struct assignment assignment;
-	struct buffer env;
 
 	must(entry->state == SPOOL_ACCEPTED);
 	must(w->keeper_state == KEEPER_READY);
@@ -336,42 +374,36 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 		w->input_check_due = true;
 		return;
 	}
-	struct path workdir = assignment.run ? absolute_path(w, workdir_path(assignment.attempt.job,
-									     assignment.run))
-					     : attempt_path(w, entry->attempt, "work"),
-		    out_path = attempt_path(w, entry->attempt, "out"),
-		    err_path = attempt_path(w, entry->attempt, "err");
-	const char *directory = assignment.directory[0] == '\0' ? workdir.s : assignment.directory;
-	bool create_workdir = assignment.directory[0] == '\0';
-	entry->owns_workdir = create_workdir && assignment.run == 0;
+	entry->owns_workdir = assignment.directory[0] == '\0' && assignment.run == 0;
 	if (assignment.run)
 		workdirs_mark_used(w, assignment.attempt.job, assignment.run);
 	entry->unstarted = false;
 	entry->in_keeper = true;
 	entry->state = SPOOL_STARTING;
-	buffer_init(&env, KEEPER_FRAME_MAX);
-	build_environment(w, &assignment, entry->epoch, directory, &env);
-	struct keeper_message message = {
-		.type = KEEPER_SPAWN,
-		.attempt = entry->attempt,
-		.spawn = {.on_lost = assignment.on_lost,
-			  .kill_after_ms = assignment.kill_after_ms > 0 ? assignment.kill_after_ms
-									: w->kill_after_ms,
-			  .timeout_ms = assignment.timeout_ms,
-			  .max_output =
-				  assignment.max_output > 0 ? assignment.max_output : w->max_output,
-			  .argv = assignment.command,
-			  .env = buffer_bytes(&env),
-			  .directory = directory,
-			  .user = assignment.user[0] == '\0' ? w->user : assignment.user,
-			  .out_path = out_path.s,
-			  .err_path = err_path.s,
-			  .create_workdir = create_workdir,
-			  .require_workdir = assignment.run && !assignment.creates_workdir,
-			  .options = assignment.options}};
-	isolation_owner(&w->isolation, &assignment, message.spawn.isolated_owner);
-	send_to_keeper(w, &message, outbox);
-	buffer_fini(&env);
+	send_spawn(w, entry, &assignment, outbox);
+}
+
+static void record_session_refusal(struct worker *w, struct id session, const char *reason)
+{
+	struct session_refusals *refusals = &w->session_refusals;
+	const uint32_t i = refusals->next++ % (sizeof(refusals->items) / sizeof(*refusals->items));
+
+	refusals->items[i].session = session;
+	snprintf(refusals->items[i].reason, sizeof(refusals->items[i].reason),
+		 "the worker cannot start a process in the job: %.140s", reason);
+}
+
+void keeper_client_spawn_session(struct worker *w, const struct spool_entry *entry,
+				 const struct assignment *assignment, struct outbox *outbox)
+{
+	const char *reason = exec_options_reject_reason(&assignment->options, w->capabilities);
+
+	if (reason == NULL)
+		reason = isolation_refusal(&w->isolation, assignment);
+	if (reason != NULL)
+		record_session_refusal(w, assignment->options.session.id, reason);
+	else
+		send_spawn(w, entry, assignment, outbox);
 }
 
 /* --- Messages from the keeper --- */
@@ -588,7 +620,9 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 	if (w->keeper_state == KEEPER_READY &&
 	    (message.type == KEEPER_RUNNING || message.type == KEEPER_LIST_END))
 		return; /* response to a duplicate LIST; it may predate later spawns */
-	entry = message.type == KEEPER_LIST_END ? NULL : spool_find(&w->spool, message.attempt);
+	entry = message.type == KEEPER_LIST_END || message.type == KEEPER_SESSION_REFUSED
+			? NULL
+			: spool_find(&w->spool, message.attempt);
 	switch (message.type) {
 	case KEEPER_RUNNING:
 		handle_running(w, &message, outbox);
@@ -606,6 +640,9 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 	case KEEPER_REFUSED:
 		if (entry != NULL && entry->state == SPOOL_STARTING)
 			handle_refused(w, entry, &message, outbox);
+		break;
+	case KEEPER_SESSION_REFUSED:
+		record_session_refusal(w, message.refused.session, message.refused.reason);
 		break;
 	case KEEPER_OUTPUT:
 		output_server_notify(&w->output_server, message.attempt);

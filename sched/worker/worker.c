@@ -459,6 +459,9 @@ static void handle_frame(struct worker *w, const struct event *event, struct out
 	case FRAME_KILL:
 		attempt_handle_kill(w, event, outbox);
 		break;
+	case FRAME_SESSION:
+		worker_start_session(w, event, outbox);
+		break;
 	case FRAME_REQUEST:
 		if (rpc_request_decode(event->frame.body, &request) == OK &&
 		    request.method == RPC_OUTPUT)

@@ -153,7 +153,8 @@ void rpc_handle_authorize(struct director *d, const struct rpc_request *request,
 	}
 	/* If the role is too low, the node that asked refuses the request. */
 	if (rpc_method_allows(args.method, caller.principal.role)) {
-		if (args.method == RPC_OUTPUT && !check_output(d, args.job, reply, outbox))
+		if (rpc_method_info(args.method)->for_worker &&
+		    !check_output(d, args.job, reply, outbox))
 			return;
 		if (args.method == RPC_USER_EVENT)
 			txn_audit(d, pending_batches_current(&d->batches), reply, "event",

@@ -33,6 +33,7 @@ static rpc_handler *const handlers[] = {
 	[RPC_JOB_EXPLAIN] = rpc_handle_job_explain,
 	[RPC_JOB_STATS] = handle_job_stats,
 	[RPC_PLAN] = rpc_handle_plan,
+	[RPC_SESSION_OPEN] = rpc_handle_session_open,
 
 	[RPC_WORKERS] = rpc_list_workers,
 	[RPC_WORKER_LOAD] = rpc_list_worker_load,

@@ -29,6 +29,8 @@ rpc_handler rpc_handle_usage;
 rpc_handler rpc_handle_job_wait;
 /* RPC_JOB_RESULTS: where the result files of an ended job or array are. */
 rpc_handler rpc_handle_job_results;
+/* RPC_SESSION_OPEN: start a command or a port forward in a running job. */
+rpc_handler rpc_handle_session_open;
 /* RPC_JOB_CANCEL. */
 rpc_handler rpc_handle_job_cancel;
 /* RPC_JOB_ACTION: every action except cancel. */

@@ -56,7 +56,8 @@ struct child {
 	LIST_ENTRY(child) link;
 	LIST_ENTRY(child) polled_link;
 	bool polled;
-	uint64_t token; /* from the SPAWN effect */
+	uint64_t token;    /* from the SPAWN effect */
+	struct id joining; /* the session, if this is a helper that joins another child */
 	enum child_phase phase;
 	uint64_t started_us;
 	struct output_pump pump;
@@ -134,7 +135,8 @@ struct self_test children_init_isolation(struct children *c, const struct job_na
 uint32_t children_capabilities(const struct children *c)
 {
 	return controllers_capabilities(&c->controllers) | EXEC_CAP_MEMORY | EXEC_CAP_SECRETS |
-	       EXEC_CAP_LARGE_JOBS | (files_helper_is_installed() ? EXEC_CAP_FILES : 0);
+	       EXEC_CAP_LARGE_JOBS | EXEC_CAP_SESSIONS |
+	       (files_helper_is_installed() ? EXEC_CAP_FILES : 0);
 }
 
 void children_close(struct children *c)
@@ -171,6 +173,7 @@ static struct child *create_child(const struct spawn_request *spawn)
 
 	must(child != NULL);
 	child->token = spawn->token;
+	child->joining = spawn->joins_attempt ? spawn->session : id_none;
 	output_watch_init(&child->output, spawn->stdout_path, spawn->stderr_path,
 			  spawn->max_output);
 	child->isolated = spawn->isolated_owner[0] != '\0';
@@ -238,7 +241,8 @@ bool children_next_spawned(struct children *c, struct event *out)
 	out->spawned.reason = result->reason[0] ? result->reason : NULL;
 	out->spawned.workdir_missing = result->workdir_missing;
 	out->spawned.failed_call = result->error.text[0] ? result->error.text : NULL;
-	if (result->err == OK)
+	out->spawned.session = child->joining;
+	if (result->err == OK && id_is_none(child->joining))
 		add_running_child(c, child, result, out->now_us);
 	else
 		free(child);

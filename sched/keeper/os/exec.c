@@ -212,7 +212,7 @@ static bool prepare_cgroups(struct launch_plan *plan)
 
 	if (cgroup[0] == '\0')
 		return true;
-	if (has_limits)
+	if (has_limits && !plan->spawn->joins_attempt)
 		resource_limits_reset(plan->controllers, cgroup);
 	int fd = cgroup_open(cgroup);
 	if (fd < 0)
@@ -232,15 +232,31 @@ static bool prepare_cgroups(struct launch_plan *plan)
 	       os_error_set(&plan->error, "open cgroup.procs in", cgroup);
 }
 
+static bool open_unread_pipes(int write_fds[STREAM_COUNT])
+{
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+		int ends[2];
+
+		if (pipe2(ends, O_CLOEXEC) != 0)
+			return false;
+		close(ends[0]);
+		write_fds[i] = ends[1];
+	}
+	return true;
+}
+
 static bool prepare_resources(struct launch_plan *plan)
 {
 	find_candidates(plan);
 	if (!job_dirs_prepare(plan) || !fill_environment(plan))
 		return false;
-	if (!output_pump_open(
-		    &plan->pump,
-		    (const char *const[]){plan->spawn->stdout_path, plan->spawn->stderr_path},
-		    plan->isolated ? geteuid() : plan->user.uid, plan->write_fds))
+	if (plan->spawn->joins_attempt
+		    ? !open_unread_pipes(plan->write_fds)
+		    : !output_pump_open(&plan->pump,
+					(const char *const[]){plan->spawn->stdout_path,
+							      plan->spawn->stderr_path},
+					plan->isolated ? geteuid() : plan->user.uid,
+					plan->write_fds))
 		return os_error_set(&plan->error, "create output pipes", "");
 	return create_secret_fds(plan) &&
 	       files_helper_open(plan->spawn, plan->helper_fds, &plan->error) &&

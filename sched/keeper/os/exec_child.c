@@ -160,7 +160,7 @@ static void child_set_up_fds(const struct launch_plan *plan)
 	child_check(plan, "dup2", dup2(plan->write_fds[STREAM_ERR], 2));
 	for (uint32_t i = 0; i < plan->secret_count; i++)
 		child_check(plan, "dup2", dup2(plan->secret_fds[i], (int)(SECRET_FIRST_FD + i)));
-	if (plan->helper_fds[HELPER_PROGRAM] >= 0)
+	if (highest_fd(-1, plan->helper_fds, HELPER_FD_COUNT) >= 0)
 		child_set_up_helper_fds(plan);
 	else
 		child_close_range(plan, SECRET_FIRST_FD + plan->secret_count, ~0u);

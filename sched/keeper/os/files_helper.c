@@ -10,10 +10,15 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/os/fd.h"
 #include "sched/keeper/os/job_dirs.h"
+#include "sched/keeper/os/session_socket.h"
+#include "sched/proto/session_protocol.h"
 
 static_assert(FILES_INPUT_FD == FILES_UPLOAD_FD + HELPER_INPUT &&
-		      FILES_RESULTS_FD == FILES_UPLOAD_FD + HELPER_RESULTS,
+		      FILES_RESULTS_FD == FILES_UPLOAD_FD + HELPER_RESULTS &&
+		      SESSION_PROGRAM_FD == FILES_UPLOAD_FD + HELPER_SESSION_PROGRAM &&
+		      SESSION_LISTENER_FD == FILES_UPLOAD_FD + HELPER_SESSION_LISTENER,
 	      "the helper's descriptors must be consecutive");
 static_assert(SECRET_FIRST_FD + SECRETS_MAX < FILES_UPLOAD_FD &&
 		      FILES_UPLOAD_FD + HELPER_FD_COUNT < HIGH_FD,
@@ -58,6 +63,21 @@ static bool open_blob(const char *out_path, const struct blob_id *blob, int *fd,
 	return open_staged(path, O_RDONLY | O_NOFOLLOW, fd, error);
 }
 
+static bool open_session(const struct spawn_request *spawn, int fds[HELPER_FD_COUNT],
+			 struct os_error *error)
+{
+	const int fd =
+		session_socket_listen(bytes_str(session_socket_name(spawn->job, spawn->session).s));
+
+	if (fd >= 0) {
+		fds[HELPER_SESSION_LISTENER] = fcntl(fd, F_DUPFD_CLOEXEC, HIGH_FD);
+		fd_close(fd);
+	}
+	if (fds[HELPER_SESSION_LISTENER] < 0)
+		return os_error_set(error, "create the session's socket", "");
+	return open_staged("/proc/self/exe", O_PATH, &fds[HELPER_SESSION_PROGRAM], error);
+}
+
 bool files_helper_open(const struct spawn_request *spawn, int fds[HELPER_FD_COUNT],
 		       struct os_error *error)
 {
@@ -66,6 +86,8 @@ bool files_helper_open(const struct spawn_request *spawn, int fds[HELPER_FD_COUN
 	char path[PATH_MAX];
 	struct unpack u;
 
+	if (!id_is_none(spawn->session) && !open_session(spawn, fds, error))
+		return false;
 	if (spawn->files.len == 0)
 		return true;
 	unpack_init(&u, spawn->files);

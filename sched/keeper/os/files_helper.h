@@ -8,7 +8,15 @@
 #include "sched/proto/job_files.h"
 
 /* The child gets these on consecutive descriptors from FILES_UPLOAD_FD. */
-enum helper_fd { HELPER_UPLOAD, HELPER_INPUT, HELPER_RESULTS, HELPER_PROGRAM, HELPER_FD_COUNT };
+enum helper_fd {
+	HELPER_UPLOAD,
+	HELPER_INPUT,
+	HELPER_RESULTS,
+	HELPER_PROGRAM,
+	HELPER_SESSION_PROGRAM,
+	HELPER_SESSION_LISTENER,
+	HELPER_FD_COUNT,
+};
 
 /* Whether FILES_HELPER is next to this program. */
 bool files_helper_is_installed(void);

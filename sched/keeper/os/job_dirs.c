@@ -203,7 +203,23 @@ static bool prepare_workdir(struct launch_plan *plan)
 	       os_error_set(&plan->error, "chown", spawn->directory);
 }
 
+/* Find the workdir that prepare_workdir() made for an attempt that is running. */
+static bool find_workdir(struct launch_plan *plan)
+{
+	const struct spawn_request *spawn = plan->spawn;
+	const bool is_in_guard = plan->isolated && spawn->create_workdir &&
+				 private_guard_length(spawn) == 0 &&
+				 !predates_isolation(spawn->directory);
+
+	plan->takes_workdir = plan->adopts_workdir = false;
+	snprintf(plan->directory, sizeof(plan->directory), "%s%s", spawn->directory,
+		 is_in_guard ? "/work" : "");
+	return true;
+}
+
 bool job_dirs_prepare(struct launch_plan *plan)
 {
+	if (plan->spawn->joins_attempt)
+		return find_workdir(plan);
 	return ensure_parent(plan->spawn->stdout_path, true, plan) && prepare_workdir(plan);
 }

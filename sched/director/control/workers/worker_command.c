@@ -13,11 +13,46 @@
 #include "sched/director/control/workers/preassign.h"
 #include "sched/proto/end_reason.h"
 
+static void build_assignment(const struct director *d, const struct worker_entry *worker,
+			     const struct job *job, struct assignment *assignment)
+{
+	const struct job_step step = job_spec_step(&job->spec, job->step);
+
+	*assignment = (struct assignment){
+		.fence = d->fence,
+		.serial = worker->attach_serial,
+		.attempt = job_attempt(job),
+		.on_lost = job->spec.on_lost,
+		.kill_after_ms = job->spec.kill_after_ms,
+		.timeout_ms = step.timeout_ms ? step.timeout_ms : job->spec.timeout_ms,
+		.max_output = job->spec.max_output,
+		.command = step.command,
+		.env = job->spec.env,
+		.run = job->spec.directory[0] || !id_equal(job->worker, job->workdir_worker)
+			       ? 0
+			       : job->workdir_attempt,
+		.creates_workdir = !job_workdir_exists(job),
+		.noop = job->spec.noop,
+		.options = job->spec.exec_options};
+	if (job_step_has_own_placement(job, job->step))
+		assignment->run = 0; /* use a private workdir */
+	device_masks_apply(&job->devices, job->spec.resources, &assignment->resources);
+	/* This selects the isolated uid. A login that is or was linked goes by its uid. */
+	snprintf(assignment->owner, sizeof(assignment->owner), "%s",
+		 principal_text(job->uid, job->owner[0] && job->uid == principal_uid(job->owner)
+						  ? job->owner
+						  : "")
+			 .s);
+	memcpy(assignment->user, job->spec.user, sizeof(assignment->user));
+	memcpy(assignment->directory, job->spec.directory, sizeof(assignment->directory));
+	if (id_parse(job->spec.terminal, &assignment->options.session.id) == OK)
+		assignment->options.session.kind = SESSION_JOB;
+}
+
 void worker_command_start(struct director *d, struct job_entry *entry, struct outbox *outbox)
 {
 	struct worker_entry *worker = entry->worker;
 	struct assignment assignment;
-	struct job_step step;
 	struct job job;
 	const char *reason;
 	enum err err;
@@ -36,27 +71,8 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 		announce_require_reattach(d, worker); /* the assignment is repeated then */
 		return;
 	}
-	step = job_spec_step(&job.spec, job.step);
-	assignment = (struct assignment){
-		.fence = d->fence,
-		.serial = worker->attach_serial,
-		.attempt = job_attempt(&job),
-		.on_lost = job.spec.on_lost,
-		.kill_after_ms = job.spec.kill_after_ms,
-		.timeout_ms = step.timeout_ms ? step.timeout_ms : job.spec.timeout_ms,
-		.max_output = job.spec.max_output,
-		.command = step.command,
-		.env = job.spec.env,
-		.run = job.spec.directory[0] || !id_equal(job.worker, job.workdir_worker)
-			       ? 0
-			       : job.workdir_attempt,
-		.creates_workdir = !job_workdir_exists(&job),
-		.noop = job.spec.noop,
-		.options = job.spec.exec_options};
-	if (job_step_has_own_placement(&job, job.step))
-		assignment.run = 0; /* use a private workdir */
+	build_assignment(d, worker, &job, &assignment);
 	reason = exec_options_reject_reason(&assignment.options, worker->capabilities);
-	device_masks_apply(&job.devices, job.spec.resources, &assignment.resources);
 	if ((assignment.resources.count > 0 && !resources_any(&worker->capacity)) ||
 	    (large && !(worker->capabilities & EXEC_CAP_LARGE_JOBS)))
 		reason = "the worker's version does not support this job; upgrade it";
@@ -68,14 +84,6 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 		job_attempts_handle_refusal(d, entry, &report, &worker->peer);
 		return;
 	}
-	/* This selects the isolated uid. A login that is or was linked goes by its uid. */
-	snprintf(assignment.owner, sizeof(assignment.owner), "%s",
-		 principal_text(job.uid, job.owner[0] && job.uid == principal_uid(job.owner)
-						 ? job.owner
-						 : "")
-			 .s);
-	memcpy(assignment.user, job.spec.user, sizeof(assignment.user));
-	memcpy(assignment.directory, job.spec.directory, sizeof(assignment.directory));
 	buffer_clear(&d->scratch.body);
 	err = assignment_encode(&assignment, &d->scratch.body);
 	must(err == OK);
@@ -83,6 +91,28 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 		     buffer_bytes(&d->scratch.body));
 	leases_extend(d, worker);
 	d->stats.assigned++;
+}
+
+bool worker_command_session(struct director *d, const struct job_entry *entry,
+			    const struct job *job, const struct session_open_request *request,
+			    struct outbox *outbox)
+{
+	struct assignment assignment;
+
+	build_assignment(d, entry->worker, job, &assignment);
+	/* An assignment needs a command, even if it only forwards a port. */
+	assignment.command = request->command.len > 0 ? request->command : BYTES("\x91\xa1-");
+	assignment.options.session = request->spec;
+	assignment.options.files = (struct job_files){0};
+	if (assignment.command.len + assignment.env.len + assignment.options.secrets.len >
+	    JOB_SIZE_MAX)
+		return false;
+	buffer_clear(&d->scratch.body);
+	enum err err = assignment_encode(&assignment, &d->scratch.body);
+	must(err == OK);
+	outbox_frame(outbox, &entry->worker->peer, PURPOSE_RPC, FRAME_SESSION, 0,
+		     buffer_bytes(&d->scratch.body));
+	return true;
 }
 
 void worker_command_kill(struct director *d, const struct worker_entry *worker,

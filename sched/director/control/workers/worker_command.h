@@ -10,6 +10,7 @@
 #include "core/machine/outbox.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/worker_table.h"
+#include "sched/proto/session_protocol.h"
 #include "sched/proto/worker_protocol.h"
 
 struct director;
@@ -17,6 +18,11 @@ struct director;
 /* Send a committed assignment, unless it has to wait for a slot. If the worker lacks a
  * capability that the job needs, stage a refusal instead. */
 void worker_command_start(struct director *d, struct job_entry *entry, struct outbox *outbox);
+
+/* Have the worker start a session in the entry's attempt. Returns false if that is too large. */
+bool worker_command_session(struct director *d, const struct job_entry *entry,
+			    const struct job *job, const struct session_open_request *request,
+			    struct outbox *outbox);
 
 /* End an attempt. With `force` the worker sends SIGKILL at once. */
 void worker_command_kill(struct director *d, const struct worker_entry *worker,

@@ -1,0 +1,12 @@
+/* `witan job exec` and `witan job forward`. */
+#ifndef CLI_CMD_JOB_SESSION_H
+#define CLI_CMD_JOB_SESSION_H
+
+#include "cli/cmd/common.h"
+
+extern const struct command_option job_exec_options[], job_forward_options[];
+
+int job_exec_run(struct command_context *ctx);
+int job_forward_run(struct command_context *ctx);
+
+#endif

@@ -1,0 +1,64 @@
+/* Asks the director where a job runs. */
+#include "cli/session/locate.h"
+
+#include <stdio.h>
+
+#include "cli/base/fail.h"
+#include "cli/client/arguments.h"
+#include "sched/job/parallel_steps.h"
+
+#define CALL_TIMEOUT_MS 3000
+#define STATUS_WAIT_MS  1000u
+
+int session_read_status(struct client *c, const char *job, uint64_t cursor, struct job_status *out)
+{
+	struct job_wait_request request = {.cursor = cursor, .wait_ms = STATUS_WAIT_MS};
+	struct bytes body;
+
+	if (c->fd < 0 && !client_reconnect(c, 0))
+		return EXIT_UNAVAILABLE;
+	snprintf(request.prefix, sizeof(request.prefix), "%s", job);
+	const int code =
+		client_call(c, RPC_JOB_WAIT, id_none, ARGUMENTS(job_wait_request_encode, &request),
+			    CALL_TIMEOUT_MS, &body);
+
+	if (code != EXIT_OK || job_status_decode(body, out) == OK)
+		return code;
+	snprintf(c->error, sizeof(c->error), BAD_RESPONSE_MESSAGE);
+	return EXIT_ERROR;
+}
+
+bool session_locate_step(const struct job_status *status, uint32_t step,
+			 struct session_address *out)
+{
+	struct parallel_step found = {.step = status->step,
+				      .state = status->state,
+				      .attempt = status->attempt,
+				      .worker = status->worker};
+
+	if (status->parallel_steps.len > 0 &&
+	    !parallel_steps_find(status->parallel_steps, step, &found))
+		return false;
+	out->attempt = (struct attempt){status->job, found.step, found.attempt};
+	out->worker = found.worker;
+	return found.step == step && job_state_is_assigned(found.state) &&
+	       !id_is_none(found.worker);
+}
+
+bool session_attempt_has_ended(struct client *c, struct attempt attempt, bool wait)
+{
+	struct session_address current;
+	struct job_status status = {0};
+	char error[sizeof(c->error)];
+	bool ended = false;
+
+	memcpy(error, c->error, sizeof(error));
+	for (int i = 0; i <= wait && !ended; i++)
+		ended = session_read_status(c, id_text(attempt.job).s, status.cursor, &status) ==
+				EXIT_OK &&
+			!(session_locate_step(&status, attempt.step, &current) &&
+			  attempt_equal(current.attempt, attempt) &&
+			  status.state != JOB_CANCELLING && status.state != JOB_ABORTING);
+	memcpy(c->error, error, sizeof(error));
+	return ended;
+}

@@ -1,0 +1,26 @@
+/* Finds the attempt and the worker of a session's job. */
+#ifndef CLI_SESSION_LOCATE_H
+#define CLI_SESSION_LOCATE_H
+
+#include "cli/client/local.h"
+#include "sched/api/jobs.h"
+
+/* Where a session is. */
+struct session_address {
+	struct id secret;
+	struct attempt attempt;
+	struct id worker;
+	uint32_t timeout_ms;
+};
+
+/* Waits up to a second for a status other than `cursor`. Returns the exit code, with the client's
+ * `error` set. The result borrows from the client. */
+int session_read_status(struct client *c, const char *job, uint64_t cursor, struct job_status *out);
+/* Set the attempt and worker. Returns false unless that step has a worker. */
+bool session_locate_step(const struct job_status *status, uint32_t step,
+			 struct session_address *out);
+/* Whether the director says that the attempt is over. With `wait`, give its report a moment to
+ * arrive. Keeps the client's `error`. */
+bool session_attempt_has_ended(struct client *c, struct attempt attempt, bool wait);
+
+#endif

@@ -1,0 +1,137 @@
+/* Opening a session. */
+#include "cli/session/open.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+#include "cli/base/clock.h"
+#include "cli/base/fail.h"
+#include "cli/client/arguments.h"
+#include "cli/job/progress.h"
+#include "core/base/text.h"
+#include "sched/api/job_steps.h"
+
+#define OPEN_TIMEOUT_MS 30000 /* covers a change of director */
+#define CALL_TIMEOUT_MS 5000
+#define REOPEN_FIRST_MS 500
+#define PAUSE_MAX_MS    250
+
+/* Sleep for a quarter of the time that has passed, which keeps a quick start quick. */
+static void pause_since(int64_t start_ms)
+{
+	const int64_t pause_ms = 1 + (monotonic_ms() - start_ms) / 4;
+
+	poll(NULL, 0, pause_ms < PAUSE_MAX_MS ? (int)pause_ms : PAUSE_MAX_MS);
+}
+
+static bool may_retry(int code, int64_t start_ms)
+{
+	if (!client_is_retryable(code) || monotonic_ms() - start_ms >= OPEN_TIMEOUT_MS)
+		return false;
+	pause_since(start_ms);
+	return true;
+}
+
+static int locate(struct client *c, const char *job, const char *step_name,
+		  struct session_address *address)
+{
+	const int64_t start_ms = monotonic_ms();
+	struct job_status status;
+	int code;
+
+	do
+		code = session_read_status(c, job, 0, &status);
+	while (may_retry(code, start_ms));
+	if (code != EXIT_OK)
+		return fail(code, "%s", c->error);
+	uint32_t step = status.step;
+
+	if (status.is_array)
+		return fail(EXIT_USAGE, "the job is an array; name an element, as in %.8s.1",
+			    id_text(status.job).s);
+	if (step_name && !job_status_find_step(&status, step_name, &step))
+		return fail(EXIT_USAGE, "the job has no step `%s`", step_name);
+	if (!step_name && status.parallel_steps.len > 0)
+		return fail(EXIT_USAGE, "the job has parallel steps; choose one with --step");
+	if (session_locate_step(&status, step, address))
+		return EXIT_OK;
+	return step_name ? fail(EXIT_ERROR, "step `%s` is not running", step_name)
+			 : fail(EXIT_ERROR, "the job is not running: it is %s",
+				job_state_name(status.state));
+}
+
+static int request_helper(struct client *c, const struct session_open_request *request)
+{
+	struct bytes body;
+
+	if (c->fd < 0 && !client_reconnect(c, 0))
+		return EXIT_UNAVAILABLE;
+	return client_call(c, RPC_SESSION_OPEN, id_none,
+			   ARGUMENTS(session_open_request_encode, request), CALL_TIMEOUT_MS, &body);
+}
+
+int session_open(struct client *c, const char *job, const char *step,
+		 struct session_open_request request, struct session_address *address)
+{
+	int code = locate(c, job, step, address);
+	const int64_t start_ms = monotonic_ms();
+	int64_t reopen_ms = 0;
+	bool may_appear = true;
+
+	if (code != EXIT_OK)
+		return code;
+	request.attempt = address->attempt;
+	request.spec.id = session_id_of(address->secret);
+	/* The director's message to the worker may be lost, or precede the job's start. */
+	for (; may_appear && monotonic_ms() - start_ms < OPEN_TIMEOUT_MS; pause_since(start_ms)) {
+		if (monotonic_ms() - start_ms >= reopen_ms) {
+			code = request_helper(c, &request);
+			may_appear = code == EXIT_OK || client_is_retryable(code);
+			if (code != EXIT_OK)
+				continue;
+			reopen_ms = 2 * (monotonic_ms() - start_ms) + REOPEN_FIRST_MS;
+		}
+		code = session_probe(c, address, &may_appear);
+		if (code == EXIT_OK)
+			return code;
+	}
+	return fail(code, "%s%s", c->error,
+		    code == EXIT_USAGE ? "; sessions need all nodes to run this version" : "");
+}
+
+int session_await_job(struct client *c, struct id job, struct session_address *address, bool *ended)
+{
+	struct job_progress progress = {.brief = !isatty(STDERR_FILENO)};
+	int64_t assigned_ms = monotonic_ms(), answered_ms = assigned_ms;
+	char message[PROGRESS_TEXT_MAX];
+	uint64_t cursor = 0;
+
+	for (bool may_appear = true; !*c->interrupted;) {
+		struct job_status status;
+		int code = session_read_status(c, id_text(job).s, cursor, &status);
+
+		if (code == EXIT_NO_DIRECTOR)
+			answered_ms = monotonic_ms() - PAUSE_MAX_MS; /* the job waits for one too */
+		if (may_retry(code, answered_ms))
+			continue;
+		*ended = code == EXIT_OK && job_state_is_ended(status.state);
+		if (code != EXIT_OK || *ended)
+			return code;
+		answered_ms = monotonic_ms();
+		if (progress_next_message(&progress, &status, answered_ms, message)) {
+			text_sanitize(message, false);
+			fprintf(stderr, "witan: %s\n", message);
+		}
+		cursor = status.cursor;
+		if (!session_locate_step(&status, 0, address)) {
+			assigned_ms = answered_ms;
+			continue;
+		}
+		code = session_probe(c, address, &may_appear);
+		if (code == EXIT_OK || !may_appear)
+			return code;
+		cursor = 0;
+		pause_since(assigned_ms);
+	}
+	return EXIT_INTERRUPTED;
+}

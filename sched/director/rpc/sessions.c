@@ -1,0 +1,97 @@
+/* Authorizes a session in a running job, and sends it to the job's worker. */
+#include <stdio.h>
+
+#include "core/base/text.h"
+#include "sched/director/control/access/authorize.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/workers/worker_command.h"
+#include "sched/director/rpc/handlers.h"
+#include "sched/proto/session_protocol.h"
+
+/* Returns false, having responded, unless the attempt's worker can start a session now. */
+static bool check_worker(struct director *d, const struct job_entry *entry,
+			 const struct reply_target *reply, struct outbox *outbox)
+{
+	if (!entry->worker || !entry->worker->accepted || entry->preassigned)
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     entry->preassigned
+				     ? "the job is waiting for a slot"
+				     : "the job's worker is not connected to the director",
+			     outbox);
+	else if (!(entry->worker->capabilities & EXEC_CAP_SESSIONS))
+		reply_conflict(
+			d, reply,
+			"the job's worker, or the keeper that started the job, is too old for "
+			"sessions; upgrade the worker",
+			outbox);
+	else if (!txn_has_capacity(d) || !outbox_has_space(outbox))
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the director is busy; try again", outbox);
+	else
+		return true;
+	return false;
+}
+
+/* Only the program is recorded, because arguments may hold secrets. */
+static void audit(struct director *d, const struct session_open_request *args,
+		  const struct reply_target *reply)
+{
+	struct pending_batch *batch = pending_batches_current(&d->batches);
+	const bool is_forward = args->spec.kind == SESSION_FORWARD;
+	char text[AUDIT_TEXT_MAX];
+	struct unpack u;
+
+	unpack_init(&u, args->command);
+	(void)unpack_array(&u, 1);
+	const struct bytes program = unpack_text(&u, JOB_TEXT_MAX);
+
+	if (is_forward)
+		snprintf(text, sizeof(text), "%s port %u", id_text(args->attempt.job).s,
+			 args->spec.port);
+	else
+		snprintf(text, sizeof(text), "%s %.*s", id_text(args->attempt.job).s,
+			 (int)program.len, (const char *)program.data);
+	text_sanitize(text, false);
+	txn_audit(d, batch, reply, is_forward ? "job forward" : "job exec", text);
+	reply_ok_on_commit(batch, reply);
+}
+
+void rpc_handle_session_open(struct director *d, const struct rpc_request *request,
+			     const struct reply_target *reply, struct outbox *outbox)
+{
+	struct session_open_request args;
+	struct job job;
+
+	if (session_open_request_decode(request->arguments, &args) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		return;
+	}
+	struct job_entry *entry = job_index_find_step(&d->jobs, args.attempt);
+
+	if (!entry || txn_read_job(d, entry, &job) != OK) {
+		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
+		return;
+	}
+	const struct owner owner = OWNER_OF(d->map, &job);
+
+	/* Unlike other requests, this one is not open to every local user in shared-key mode. */
+	if (authorize_change(&reply->caller, owner) != NULL) {
+		reply_refuse(
+			d, reply, EXIT_DENIED,
+			"the job belongs to another user; only its owner and admins may enter it",
+			outbox);
+	} else if (!job_state_is_assigned(entry->state) ||
+		   !attempt_equal(job_entry_attempt(entry), args.attempt)) {
+		reply_conflict(d, reply, "the job is no longer running", outbox);
+	} else if (!check_worker(d, entry, reply, outbox)) {
+		return;
+	} else if (!worker_command_session(d, entry, &job, &args, outbox)) {
+		reply_refuse(d, reply, EXIT_USAGE,
+			     "the command and the job's environment are too large together",
+			     outbox);
+	} else if (owner_is_caller(&owner, &reply->caller) && entry->owner_session_audited) {
+		reply_ok(reply, outbox); /* an owner's many sessions must not displace the log */
+	} else {
+		entry->owner_session_audited |= owner_is_caller(&owner, &reply->caller);
+		audit(d, &args, reply);
+	}
+}

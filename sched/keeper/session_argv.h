@@ -1,0 +1,16 @@
+/* The command line of a session's helper:
+ *
+ *     /proc/self/fd/N session KIND PORT LEADER -- COMMAND...
+ *
+ * It names the program by descriptor, because the job's user may be unable to reach it by path. */
+#ifndef SCHED_KEEPER_SESSION_ARGV_H
+#define SCHED_KEEPER_SESSION_ARGV_H
+
+#include "sched/proto/session_spec.h"
+
+/* `leader` is the first process of the attempt to join, or 0. The result borrows the strings of
+ * `command`; the caller frees it. */
+const char **session_argv(const struct session_spec *spec, int32_t leader,
+			  const char *const *command);
+
+#endif

@@ -1,0 +1,72 @@
+/* Codecs for the messages of sessions. */
+#include "sched/proto/session_protocol.h"
+
+#include <sodium.h>
+#include <stdio.h>
+
+#include "sched/proto/protocol_fields.h"
+
+CODEC_TABLE(session_spec, session_spec,
+	    FIELD_ENUM(kind, SESSION_KIND_COUNT),
+	    FIELD_ID(id),
+	    FIELD_U16(port));
+
+void session_spec_encode(struct pack *p, const struct session_spec *spec)
+{
+	codec_pack(p, session_spec_table(), spec);
+}
+
+void session_spec_decode(struct unpack *u, struct session_spec *out)
+{
+	codec_unpack(u, session_spec_table(), out);
+}
+
+static enum err check_open_request(const struct session_open_request *request)
+{
+	struct unpack u;
+
+	if (request->spec.kind == SESSION_FORWARD)
+		return request->spec.port != 0 && request->command.len == 0 ? OK : ERR_MALFORMED;
+	unpack_init(&u, request->command);
+	const uint32_t count = unpack_array(&u, 1);
+
+	for (uint32_t i = 0; i < count && i < JOB_ARGUMENTS_MAX; i++)
+		(void)unpack_text(&u, JOB_TEXT_MAX);
+	return request->spec.kind == SESSION_EXEC && count <= JOB_ARGUMENTS_MAX && unpack_done(&u)
+		       ? OK
+		       : ERR_MALFORMED;
+}
+
+CODEC_CHECKED(session_open_request, check_open_request,
+	      FIELDS_ATTEMPT(attempt),
+	      FIELD_RECORD(spec, session_spec),
+	      FIELD_BIN(command, JOB_SIZE_MAX));
+
+CODEC(session_segment,
+      FIELD_U64(ack),
+      FIELD_U64(sequence),
+      FIELD_BIN(data, SESSION_SEGMENT_MAX));
+
+CODEC(session_request,
+      FIELD_ID(job),
+      FIELD_ID(secret),
+      FIELD_U64(generation),
+      FIELD_U32_IN(timeout_ms, SESSION_TIMEOUT_MIN_MS, SESSION_TIMEOUT_MAX_MS),
+      FIELD_BOOL(close),
+      FIELD_RECORD(segment, session_segment));
+
+struct id session_id_of(struct id secret)
+{
+	uint8_t hash[sizeof(secret.b)];
+
+	crypto_generichash(hash, sizeof(hash), secret.b, sizeof(secret.b), NULL, 0);
+	return id_from_random(hash);
+}
+
+struct session_socket_name session_socket_name(struct id job, struct id session)
+{
+	struct session_socket_name name;
+
+	snprintf(name.s, sizeof(name.s), "witan-session/%s/%s", id_text(job).s, id_text(session).s);
+	return name;
+}

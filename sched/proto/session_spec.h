@@ -1,0 +1,35 @@
+/* What a session connects its client to. See net/session/README.md. */
+#ifndef SCHED_PROTO_SESSION_SPEC_H
+#define SCHED_PROTO_SESSION_SPEC_H
+
+#include "core/base/pack.h"
+
+/* Wire format. */
+enum session_kind {
+	SESSION_NONE,
+	SESSION_JOB,     /* the job's own command, on a terminal */
+	SESSION_EXEC,    /* another command in a running job */
+	SESSION_FORWARD, /* a port on which a running job listens */
+	SESSION_KIND_COUNT,
+};
+
+struct session_spec {
+	enum session_kind kind;
+	struct id id;  /* the hash of a secret that only the client has */
+	uint16_t port; /* SESSION_FORWARD */
+};
+
+/* The helper's descriptors: the witan program, and the socket on which it accepts the agent. */
+#define SESSION_PROGRAM_FD  24
+#define SESSION_LISTENER_FD 25
+
+/* Whether the session's helper joins an attempt that is running already. */
+static inline bool session_joins_attempt(const struct session_spec *spec)
+{
+	return spec->kind == SESSION_EXEC || spec->kind == SESSION_FORWARD;
+}
+
+void session_spec_encode(struct pack *p, const struct session_spec *spec);
+void session_spec_decode(struct unpack *u, struct session_spec *out);
+
+#endif
