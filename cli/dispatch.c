@@ -140,8 +140,8 @@ static const struct command *const admin_commands[] = {&node_command,
 						       &drill_command,
 						       NULL};
 static const struct command *const access_commands[] = {
-	&login_command,       &logout_command, &whoami_command, &user_command, &token_command,
-	&certificate_command, &secure_command, &keys_command,   NULL};
+	&login_command,      &logout_command,      &whoami_command, &user_command, &token_command,
+	&login_node_command, &certificate_command, &secure_command, &keys_command, NULL};
 static const struct command *const other_commands[] = {
 	&watch_command, &event_command, &query_command, &version_command, &help_command, NULL};
 

@@ -42,13 +42,15 @@ int fail_bad_response(void)
 	return fail(EXIT_ERROR, BAD_RESPONSE_MESSAGE);
 }
 
-/* Membership of the group would not let a user run jobs from a secure worker. Anyone can search
- * the data directories of the units. */
+/* Membership of the group alone would not let a user run jobs from a secure node that is not a
+ * scheduler. Anyone can search the data directories of the units. */
 const char *fix_permission_denied(void)
 {
-	if (access("/var/lib/witan/worker/" CREDENTIALS_FILE, F_OK) == 0 &&
+	if ((access("/var/lib/witan/worker/" CREDENTIALS_FILE, F_OK) == 0 ||
+	     access("/var/lib/witan/member/" CREDENTIALS_FILE, F_OK) == 0) &&
 	    access("/var/lib/witan/scheduler/" CREDENTIALS_FILE, F_OK) != 0)
-		return "on a secure worker, use `witan login USER --address SCHEDULER` for jobs, "
-		       "and sudo for commands about this node";
+		return "for jobs, use `witan login USER --address SCHEDULER`, or ask an admin to "
+		       "add you to both group witan and `witan login-node`; for commands about "
+		       "this node, use sudo";
 	return "sudo usermod -aG witan $USER, then log in again";
 }

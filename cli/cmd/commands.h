@@ -52,6 +52,7 @@ extern const struct command version_command;
 extern const struct command whoami_command;
 extern const struct command token_command;
 extern const struct command usage_command;
+extern const struct command login_node_command;
 extern const struct command user_command;
 extern const struct command why_command;
 extern const struct command worker_command;

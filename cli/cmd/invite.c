@@ -8,6 +8,7 @@
 #include "cli/base/settings.h"
 #include "cli/client/arguments.h"
 #include "cli/cmd/access_common.h"
+#include "cli/cmd/accounts.h"
 #include "cli/cmd/commands.h"
 #include "cli/setup/install.h"
 #include "cli/setup/invite_text.h"
@@ -158,7 +159,7 @@ static int register_invite(struct command_context *ctx, struct invite_request *r
 	randombytes_buf(invite->secret, sizeof(invite->secret));
 	request->hash = invite_hash_of(invite->secret);
 	invite->roles = request->roles = request->roles ? request->roles : ROLE_WORKER;
-	if (request->labels[0])
+	if (request->labels[0] || request->login_users.len > 0)
 		request->roles |= INVITE_HAS_LABELS;
 	const int code = access_call_encoded(ctx, RPC_INVITE_CREATE,
 					     ARGUMENTS(invite_request_encode, request));
@@ -178,8 +179,13 @@ static int run_create(struct command_context *ctx)
 	struct invite_request request = {0};
 	struct invite invite = {0};
 	char text[INVITE_TEXT_MAX];
-	int code = parse_limits(uses, ttl, &request);
+	const char *login_users = option_value(ctx->line, "--login-users");
+	struct buffer users;
+	int code = accounts_parse(ctx, login_users ? login_users : "", &users);
 
+	request.login_users = buffer_bytes(&users);
+	if (code == EXIT_OK)
+		code = parse_limits(uses, ttl, &request);
 	if (code == EXIT_OK)
 		code = options_apply(ctx->line, &request);
 	if (code == EXIT_OK)
@@ -194,6 +200,9 @@ static int run_create(struct command_context *ctx)
 		code = fail(EXIT_USAGE,
 			    "--certify-label needs secure mode, because with a shared key any node "
 			    "can act as an admin; `witan secure` converts the cluster");
+	else if (code == EXIT_OK && login_users)
+		code = fail(EXIT_USAGE, "--login-users needs secure mode; with a shared key, every "
+					"node already acts for all its users");
 	else if (code == EXIT_OK && (uses || ttl))
 		code = fail_shared_key();
 	else if (code == EXIT_OK && request.roles)
@@ -203,6 +212,7 @@ static int run_create(struct command_context *ctx)
 		must(err == OK);
 		puts(text);
 	}
+	buffer_fini(&users);
 	sodium_memzero(&invite, sizeof(invite));
 	sodium_memzero(text, sizeof(text));
 	return code;
@@ -260,6 +270,10 @@ static const struct command_option create_options[] = {
 	 .help = "Give each machine this label, for --on certified:KEY:VALUE",
 	 .max_count = UNLIMITED,
 	 .set = add_label},
+	{.name = "--login-users",
+	 .global = true,
+	 .value = "USERS",
+	 .help = "Let each machine act for these local users, separated by commas"},
 	{0},
 };
 

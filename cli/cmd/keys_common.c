@@ -197,6 +197,35 @@ static uint32_t find_node(const struct table *nodes, const char *text, uint32_t 
 	return count;
 }
 
+/* Without a match, `text` may be a full id. */
+static int check_matches(const char *text, uint32_t matches, struct id *id)
+{
+	if (matches > 1)
+		return fail(EXIT_USAGE, "more than one node matches `%s`; give its id", text);
+	if (matches == 0 && id_parse(text, id) != OK)
+		return fail(EXIT_USAGE,
+			    "no node is called `%s`; see `witan keys`, and give at least %u "
+			    "characters of an id, or the full id of a node that was removed",
+			    text, ID_PREFIX_MIN);
+	return EXIT_OK;
+}
+
+int keys_find_node(struct command_context *ctx, const char *text, struct id *id)
+{
+	uint32_t row = UINT32_MAX;
+	struct bytes encoded;
+	struct table nodes;
+	const int code = keys_fetch(ctx, &encoded, &nodes);
+
+	if (code != EXIT_OK)
+		return code;
+	const uint32_t matches = find_node(&nodes, text, &row);
+
+	*id = row_id(encoded, row, keys_columns[KEYS_NODE_ID].name);
+	table_fini(&nodes);
+	return check_matches(text, matches, id);
+}
+
 int keys_run_revoke(struct command_context *ctx)
 {
 	const char *text = ctx->line->arguments[0];
@@ -216,13 +245,9 @@ int keys_run_revoke(struct command_context *ctx)
 	if (matches == 1)
 		table_text(&nodes, row, keys_columns[KEYS_NODE_NAME].name, name, sizeof(name));
 	table_fini(&nodes);
-	if (matches > 1)
-		return fail(EXIT_USAGE, "more than one node matches `%s`; give its id", text);
-	if (matches == 0 && id_parse(text, &id) != OK)
-		return fail(EXIT_USAGE,
-			    "no node is called `%s`; see `witan keys`, and give at least %u "
-			    "characters of an id, or the full id of a node that was removed",
-			    text, ID_PREFIX_MIN);
+	code = check_matches(text, matches, &id);
+	if (code != EXIT_OK)
+		return code;
 	snprintf(warning, sizeof(warning),
 		 "%.64s (%s) will be shut out permanently, and its running jobs will be lost.",
 		 name, id_text(id).s);

@@ -19,6 +19,8 @@ bool keys_cell_is(const struct table *nodes, uint32_t row, enum keys_column colu
 int keys_change(struct command_context *ctx, enum keys_action action, struct id node);
 /* Print the cluster's keys and the state of each node. */
 int keys_report(struct command_context *ctx);
+/* Resolve a name, an id or its prefix. */
+int keys_find_node(struct command_context *ctx, const char *text, struct id *id);
 /* `witan node revoke` */
 int keys_run_revoke(struct command_context *ctx);
 

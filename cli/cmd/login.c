@@ -224,7 +224,8 @@ const struct command logout_command = {
 
 static int run_whoami(struct command_context *ctx)
 {
-	static const char *const columns[] = {"name", "role", "expires", "address", NULL};
+	static const char *const columns[] = {"name",    "role",    "expires",
+					      "address", "account", NULL};
 	struct client *c = ctx->client;
 	char addresses[REMOTE_LIST_SIZE];
 	struct whoami_response identity;
@@ -243,6 +244,10 @@ static int run_whoami(struct command_context *ctx)
 		listing_nil(&listing);
 	listing_text(&listing, c->remote ? remote_addresses_format(&c->remote->addresses, addresses)
 					 : c->path);
+	if (identity.principal.account[0])
+		listing_text(&listing, identity.principal.account);
+	else
+		listing_nil(&listing);
 	code = render_builder(&listing, ctx->format, true);
 	listing_fini(&listing);
 	return code;

@@ -99,7 +99,7 @@ static const struct command subcommands[] = {
 		.name = "revoke",
 		.summary = "Revoke a token, or end a user's sessions",
 		.description = "Its jobs and calendar entries continue. A new token with the same "
-			       "name owns them.",
+			       "name owns them, unless this one was linked to an account.",
 		.arguments = {{.name = "NAME", .help = "Name of the token or user"}},
 		.examples = {"witan token revoke ci"},
 		.run = run_revoke,

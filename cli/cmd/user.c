@@ -4,6 +4,7 @@
 
 #include "cli/base/prompt.h"
 #include "cli/cmd/access_common.h"
+#include "cli/cmd/accounts.h"
 #include "cli/cmd/commands.h"
 
 static int confirm_password(const char *password)
@@ -101,10 +102,29 @@ static const struct command subcommands[] = {
 		.action = RPC_USER_ROLE,
 	},
 	{
+		.name = "link",
+		.summary = "Make a user or token the same owner as a Unix account",
+		.description = "Each then owns the other's jobs, services and calendar entries, "
+			       "including earlier ones. The account keeps them after an unlink.",
+		.arguments = {{.name = "NAME", .help = "Name of the user or token"},
+			      {.name = "ACCOUNT", .help = "Name of the Unix account"}},
+		.examples = {"witan user link ops alice"},
+		.run = accounts_run_link,
+	},
+	{
+		.name = "unlink",
+		.summary = "Separate a user or token from its Unix account",
+		.description = "The account keeps all jobs, services and calendar entries.",
+		.arguments = {{.name = "NAME", .help = "Name of the user or token"}},
+		.examples = {"witan user unlink ops"},
+		.run = accounts_run_link,
+	},
+	{
 		.name = "remove",
 		.summary = "Remove a user",
 		.description = "Ends the user's sessions. The jobs, services, calendar entries and "
-			       "tokens that the user created remain.",
+			       "tokens that the user created remain. A later user with that name "
+			       "does not own them.",
 		.arguments = {{.name = "NAME", .help = "Name of the user"}},
 		.examples = {"witan user remove ops"},
 		.run = run_change,

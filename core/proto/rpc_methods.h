@@ -236,6 +236,13 @@ struct rpc_method_info {
 	X(RPC_TOKEN_CREATE, 111, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                 \
 	/* access_request -> nothing */                                                            \
 	X(RPC_TOKEN_REVOKE, 112, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                 \
+	/* link_request -> nothing */                                                              \
+	X(RPC_USER_LINK, 165, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                    \
+	/* -> listing */                                                                           \
+	X(RPC_LOGIN_NODES, 167, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                  \
+	  .repeatable = true)                                                                      \
+	/* login_node_request -> nothing */                                                        \
+	X(RPC_LOGIN_NODE_CHANGE, 168, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)            \
                                                                                                    \
 	/* --- keys and enrolment --- */                                                           \
 	/* credentials_request -> a grant, or nothing; checked by net/node/credential_server.c */  \
@@ -250,6 +257,9 @@ struct rpc_method_info {
 	X(RPC_ENROL_INFO, 130, ROUTE_LOCAL, ACCESS_NONE, .peer = PEER_ENROLLING)                   \
 	/* -> listing */                                                                           \
 	X(RPC_INVITES, 132, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true)  \
+	/* -> text: a secure invite whose secret is zero */                                        \
+	X(RPC_INVITE_TEMPLATE, 166, ROUTE_LOCAL, ACCESS_ADMIN, .privileged = true,                 \
+	  .repeatable = true)                                                                      \
 	/* invite_request -> nothing */                                                            \
 	X(RPC_INVITE_CREATE, 131, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                \
 	/* invite_request -> nothing */                                                            \

@@ -9,6 +9,8 @@
 #include "net/node/routing.h"
 #include "net/transport/link.h"
 #include "sched/api/access.h"
+#include "sched/auth/account_records.h"
+#include "sched/auth/login_users.h"
 #include "sched/auth/owner.h"
 #include "sched/director/director.h"
 #include "sched/job/codec.h"
@@ -73,8 +75,11 @@ struct principal access_gate_caller(const struct node *n, const struct rpc_reque
 {
 	if (n->director && !request->has_token)
 		return request_caller(store_map(n->store), request);
-	return (struct principal){.uid = request->uid,
-				  .role = (enum access_role)request->local_role};
+	struct principal caller = {.uid = request->uid,
+				   .role = (enum access_role)request->local_role};
+
+	memcpy(caller.account, request->account, sizeof(caller.account));
+	return caller;
 }
 
 /* The first node checks privileges, because a uid has a meaning only on its own machine. */
@@ -100,9 +105,10 @@ static bool admit_principal(const struct gate *g, const struct whoami_response *
 		return refuse_role(g, &caller->principal);
 	if (g->request->method == RPC_WHOAMI)
 		return answer_whoami(g, caller);
+	g->request->local_role = g->request->has_token ? 0 : (uint8_t)caller->principal.role;
 	g->request->uid = caller->principal.uid;
 	memcpy(g->request->account, caller->principal.account, sizeof(g->request->account));
-	g->request->has_token = rpc_method_route(g->request->method) == ROUTE_DIRECTOR;
+	g->request->has_token &= rpc_method_route(g->request->method) == ROUTE_DIRECTOR;
 	return true;
 }
 
@@ -130,6 +136,8 @@ static bool ask_director(const struct gate *g)
 	struct buffer body;
 
 	memcpy(question.account, g->request->account, sizeof(question.account));
+	if (g->event->frame.worker_only)
+		args.login_node = g->event->frame.peer.id;
 	if (rpc_method_info(args.method)->for_worker)
 		args.job = output_job(g->request);
 	if (args.method == RPC_USER_EVENT &&
@@ -206,9 +214,37 @@ static bool admit_released(const struct gate *g, const struct rpc_response *appr
 
 static bool refuse_user_on_worker(const struct gate *g)
 {
-	return refuse(g, EXIT_DENIED,
-		      "a worker cannot act for a user in a secure cluster; run this command on a "
-		      "scheduler, or use `witan login USER --address SCHEDULER`");
+	return refuse(
+		g, EXIT_DENIED,
+		"in a secure cluster, only a scheduler can act for root or an admin, or for a "
+		"user without an account name; run this command on a scheduler, or use `witan "
+		"login USER --address SCHEDULER`");
+}
+
+/* Whether a login node may make this request for one of its users. */
+static bool is_login_request(const struct rpc_request *request)
+{
+	const struct rpc_method_info *method = rpc_method_info(request->method);
+
+	return account_name_is_valid(request->account) && !request->has_token &&
+	       !method->privileged && !method->node_only &&
+	       rpc_method_allows(request->method, ACCESS_OPERATOR);
+}
+
+/* Only the account name is taken from the request, and only if an admin has listed it. */
+static bool admit_login_user(const struct gate *g)
+{
+	char error[RPC_ERROR_MAX];
+	struct principal caller;
+	const bool is_listed = login_users_identify(store_map(g->n->store), g->event->frame.peer.id,
+						    g->request->account, &caller, error);
+
+	if (!is_listed && g->n->lifecycle.is_director)
+		return refuse(g, EXIT_DENIED, error);
+	/* Without a role, the question grants nothing if an older director ignores the node. */
+	g->request->uid = is_listed ? caller.uid : NOBODY_UID;
+	g->request->local_role = is_listed ? ACCESS_OPERATOR : ACCESS_NONE;
+	return !is_listed || needs_director(g, &caller) ? ask_director(g) : true;
 }
 
 static enum peer_rank peer_rank(const struct gate *g)
@@ -220,11 +256,15 @@ static enum peer_rank peer_rank(const struct gate *g)
 	return hello && hello->purpose != PURPOSE_ENROL ? PEER_GUEST : PEER_ENROLLING;
 }
 
-/* A request from a peer that is not a scheduler. The user that it names is ignored. */
+/* A request from a peer that is not a scheduler. The user that it names is ignored, unless
+ * it is a login node. */
 static bool admit_unprivileged_peer(const struct gate *g)
 {
 	const enum peer_rank rank = peer_rank(g);
 
+	if (rank == PEER_WORKER && g->n->director && is_login_request(g->request) &&
+	    !rpc_method_allows_peer(g->request->method, rank))
+		return admit_login_user(g);
 	if (g->request->has_token || !rpc_method_allows_peer(g->request->method, rank))
 		return rank == PEER_WORKER
 			       ? refuse_user_on_worker(g)
@@ -263,7 +303,7 @@ static bool admit_local_role(const struct gate *g)
 		return refuse(g, EXIT_DENIED,
 			      "this needs the admin role, but local users have the operator role; "
 			      "use sudo");
-	return needs_director(g, &caller) ? ask_director(g) : true;
+	return g->n->director && needs_director(g, &caller) ? ask_director(g) : true;
 }
 
 bool access_gate_admit(struct node *n, const struct event *event, struct rpc_request *request,
@@ -279,7 +319,9 @@ bool access_gate_admit(struct node *n, const struct event *event, struct rpc_req
 	if (approval)
 		return admit_released(&g, approval);
 	if (is_local && trust_is_secure(n->trust)) {
-		if (!n->director && !worker_serves(request))
+		/* A scheduler decides whether this is a login node. */
+		if (!n->director && !worker_serves(request) &&
+		    (request->uid == 0 || request->uid == n->uid || !is_login_request(request)))
 			return refuse_user_on_worker(&g);
 		if (!request->has_token)
 			return admit_local_role(&g);

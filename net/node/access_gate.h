@@ -2,14 +2,15 @@
  * method table (core/proto/rpc_methods.h).
  *
  * A scheduler decides from its own replica, which works without a quorum. If the replica lacks the
- * token, or the job whose output is requested, it may merely be behind: the router then holds the
+ * token, a login node's user, or the job whose output is requested, it may merely be behind: the router then holds the
  * request while the director answers RPC_AUTHORIZE. User events take the same path, to be audited.
  *
  * A request for the director keeps its token, which the director verifies again. Any other request
  * is decided here in full, and continues with only the principal's uid.
  *
- * In secure mode a local user has a role too, and only a scheduler may speak for a user. Other
- * peers can call just the methods that the table opens to them. */
+ * In secure mode a local user has a role too, and only a scheduler may speak for any user. A login
+ * node may speak for those on its list (sched/auth/login_users.h), as operators. Other peers can
+ * call just the methods that the table opens to them. */
 #ifndef NET_NODE_ACCESS_GATE_H
 #define NET_NODE_ACCESS_GATE_H
 

@@ -6,13 +6,15 @@
 #include "core/base/must.h"
 #include "core/base/rng.h"
 #include "core/proto/enrol_info.h"
+#include "core/proto/invite.h"
 #include "discovery/beacon.h"
 #include "gossip/swim.h"
 #include "net/node/routing.h"
 #include "sched/api/invites.h"
 
 #define BEACON_INTERVAL_US 200000u /* one reply serves every machine that is listening */
-#define SMALL_BODY_MAX     256u    /* an enrol_info or an invite_request */
+#define INVITE_ADDRESSES   3u
+#define SMALL_BODY_MAX     256u /* an enrol_info or an invite_request */
 
 void enrolment_init(struct enrolment *e, const struct node *n, const uint8_t random[32])
 {
@@ -105,6 +107,38 @@ void enrolment_handle_info(struct node *n, const struct event *event, struct out
 	must(err == OK);
 	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	buffer_fini(&body);
+}
+
+void enrolment_handle_template(struct node *n, const struct event *event, struct outbox *outbox)
+{
+	const struct rpc_response refusal = {
+		.code = EXIT_ERROR,
+		.kind = RPC_ERROR_CONFLICT,
+		.error = BYTES("only the schedulers of a secure cluster create invites this way; "
+			       "run `witan invite` on a node")};
+	struct id id = n->identity->id;
+	char text[INVITE_TEXT_MAX];
+	struct invite invite;
+
+	if (!n->director || !trust_is_secure(n->trust)) {
+		router_respond_with(event, &refusal, outbox);
+		return;
+	}
+	invite_init_secure(&invite, n->credentials->keyring.cluster, n->trust->ca_key, ROLE_WORKER);
+	invite_add_address(&invite, n->info.addr);
+	const uint32_t count = swim_count(n->views[VIEW_ALL], ROLE_SCHEDULER, 0);
+
+	for (uint32_t i = 1; i < count && i < INVITE_ADDRESSES &&
+			     swim_next_member(n->views[VIEW_ALL], id, ROLE_SCHEDULER, &id);
+	     i++) {
+		const struct node_info *member = swim_node_info(n->views[VIEW_ALL], id);
+
+		if (member)
+			invite_add_address(&invite, member->addr);
+	}
+	enum err err = invite_format(&invite, text);
+	must(err == OK);
+	router_respond(event, EXIT_OK, bytes_str(text), NULL, outbox);
 }
 
 /* --- Redeeming an invite --- */

@@ -39,6 +39,8 @@ void enrolment_send_beacon(struct enrolment *e, struct node *n, bool alone);
 bool enrolment_handle_beacon(struct enrolment *e, struct node *n, struct bytes packet);
 
 void enrolment_handle_info(struct node *n, const struct event *event, struct outbox *outbox);
+/* RPC_INVITE_TEMPLATE */
+void enrolment_handle_template(struct node *n, const struct event *event, struct outbox *outbox);
 /* Serve a request with an invite, on a scheduler. The caller has checked that its key is the
  * peer's, and is not revoked. `approval` is the director's answer, or NULL at first. */
 void enrolment_handle_request(struct node *n, const struct event *event,

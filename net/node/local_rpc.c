@@ -352,6 +352,9 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 	case RPC_ENROL_INFO:
 		enrolment_handle_info(n, event, outbox);
 		break;
+	case RPC_INVITE_TEMPLATE:
+		enrolment_handle_template(n, event, outbox);
+		break;
 	case RPC_DISCOVERY:
 		handle_discovery(n, event, outbox);
 		break;

@@ -207,6 +207,15 @@ static struct router_view current_view(struct node *n, const struct event *event
 		view.named_node = member_peer(n, request->node);
 		view.named_relay = pick_named_relay(n, request->node);
 	}
+	/* Only a scheduler can tell whether a login node's user may ask a node, even this one. */
+	if (!view.is_scheduler && event->frame.purpose == PURPOSE_LOCAL &&
+	    request->local_role == ACCESS_OPERATOR &&
+	    rpc_method_route(request->method) == ROUTE_NODE &&
+	    !rpc_method_allows_peer(request->method, PEER_WORKER)) {
+		view.self = id_none;
+		view.named_node = view.scheduler;
+		view.named_relay = (struct peer){0};
+	}
 	return view;
 }
 

@@ -34,4 +34,5 @@ enum token_status whoami_from_token(const struct kv *map, struct bytes token, ui
 CODEC(authorize_request,
       FIELD_U8(method),
       FIELD_ID(job),
-      FIELD_STR(event_name));
+      FIELD_STR(event_name),
+      FIELDS_IF_SET(FIELD_ID(login_node)));

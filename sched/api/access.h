@@ -53,12 +53,13 @@ MUST_USE enum err whoami_response_decode(struct bytes body, struct whoami_respon
 enum token_status whoami_from_token(const struct kv *map, struct bytes token, uint64_t wall_us,
 				    struct whoami_response *out);
 
-/* --- RPC_AUTHORIZE, between nodes: [method, job, event_name] -> whoami_response --- */
+/* --- RPC_AUTHORIZE, between nodes: [method, job, event_name, login_node] -> whoami_response --- */
 
 struct authorize_request {
 	uint8_t method;
 	struct id job;                     /* for RPC_OUTPUT and RPC_SESSION_IO */
 	char event_name[NAME_MAX_LEN + 1]; /* for RPC_USER_EVENT */
+	struct id login_node; /* if one claims to act for the account in the envelope */
 };
 
 MUST_USE enum err authorize_request_encode(const struct authorize_request *request,

@@ -3,6 +3,7 @@
 #define SCHED_API_INVITES_H
 
 #include "core/proto/invite.h"
+#include "sched/auth/login_users.h"
 #include "sched/job/certified_label.h"
 
 /* An invite's record names each node that has used it. Larger fleets use an unlimited invite. */
@@ -10,11 +11,11 @@
 /* Ten years; keeps the expiry time from overflowing. */
 #define INVITE_TTL_MAX_S (3650u * 86400u)
 
-/* Added to `roles` if there are labels. An older director then refuses the invite, instead of
+/* Added to `roles` if there are labels or login users. An older director then refuses the invite, instead of
  * creating it without them. */
 #define INVITE_HAS_LABELS 0x80u
 
-/* [id, hash, roles, uses, ttl_s, node, labels] */
+/* [id, hash, roles, uses, ttl_s, node, labels, login_users] */
 struct invite_request {
 	struct invite_id id; /* RPC_INVITE_REVOKE reads only this */
 	struct invite_hash hash;
@@ -23,6 +24,7 @@ struct invite_request {
 	uint32_t ttl_s; /* 0 for no expiry */
 	struct id node; /* RPC_INVITE_REDEEM: the node that wants `roles` */
 	char labels[CERTIFIED_LABELS_MAX_LEN + 1]; /* to certify */
+	struct bytes login_users;
 };
 
 MUST_USE enum err invite_request_encode(const struct invite_request *request, struct buffer *out);

@@ -42,6 +42,8 @@
 	  API("user", "The owner; null for a local user"))                                         \
 	X(JOB_COLUMN_UID, NUMBER, "UID", IN_WIDE | IN_DETAIL(IN_TABLE),                            \
 	  API("uid", "Identifies a local user"))                                                   \
+	X(JOB_COLUMN_ACCOUNT, TEXT, "ACCOUNT", IN_WIDE | IN_DETAIL(IN_TABLE) | TYPED_ONLY,         \
+	  API("account", "The owner's Unix account; null for root, or if it has none"))            \
 	X(JOB_COLUMN_WORKER_ID, TEXT, "WORKER ID", IN_BOTH(IN_JSON),                               \
 	  API("worker_id", "The node id of its worker"))                                           \
 	X(JOB_COLUMN_PRIORITY, NUMBER, "PRIORITY", IN_WIDE | IN_DETAIL(IN_TABLE),                  \

@@ -79,7 +79,8 @@ extern const struct column_view audit_view;
 	X(USER_SESSIONS, NUMBER, "SESSIONS", IN_TABLE, \
 	  API("sessions", "Current logins", .required = true)) \
 	X(USER_CREATED, TIME, "CREATED", IN_TABLE, \
-	  API("created_at", "When it was added", .required = true))
+	  API("created_at", "When it was added", .required = true)) \
+	X(USER_ACCOUNT, TEXT, "ACCOUNT", IN_TABLE, API("account", "The linked Unix account"))
 enum user_column { USER_COLUMNS(COLUMN_ENUM) };
 extern const struct column user_columns[];
 extern const struct column_view user_view;
@@ -91,21 +92,27 @@ extern const struct column_view user_view;
 	X(TOKEN_CREATOR, TEXT, "CREATOR", IN_TABLE, API("creator", "Who created it")) \
 	X(TOKEN_CREATED, TIME, "CREATED", IN_TABLE, \
 	  API("created_at", "When it was created", .required = true)) \
-	X(TOKEN_EXPIRES, TIME, "EXPIRES", IN_TABLE, API("expires_at", "Null for never"))
+	X(TOKEN_EXPIRES, TIME, "EXPIRES", IN_TABLE, API("expires_at", "Null for never")) \
+	X(TOKEN_ACCOUNT, TEXT, "ACCOUNT", IN_TABLE, API("account", "The linked Unix account"))
 enum token_column { TOKEN_COLUMNS(COLUMN_ENUM) };
 extern const struct column token_columns[];
 extern const struct column_view token_view;
 
 /* RPC_INVITES */
 #define INVITE_COLUMNS(X) \
-	X(INVITE_ID, TEXT, "ID", IN_TABLE, NO_API) \
-	X(INVITE_ROLE, TEXT, "ROLE", IN_TABLE, NO_API) \
-	X(INVITE_USED, NUMBER, "USED", IN_TABLE, NO_API) \
-	X(INVITE_USES_LEFT, NUMBER, "LEFT", IN_TABLE, NO_API) \
-	X(INVITE_CREATED, TIME, "CREATED", IN_TABLE, NO_API) \
-	X(INVITE_EXPIRES, TIME, "EXPIRES", IN_TABLE, NO_API) \
-	X(INVITE_CREATOR, TEXT, "CREATOR", IN_TABLE, NO_API) \
-	X(INVITE_CERTIFIED_LABELS, TEXT, "CERTIFIED", IN_TABLE, NO_API)
+	X(INVITE_ID, TEXT, "ID", IN_TABLE, API("id", "Its public name", .required = true)) \
+	X(INVITE_ROLE, TEXT, "ROLE", IN_TABLE, \
+	  API("role", "worker, scheduler, member or any", .required = true)) \
+	X(INVITE_USED, NUMBER, "USED", IN_TABLE, \
+	  API("used", "Machines that it has admitted", .required = true)) \
+	X(INVITE_USES_LEFT, NUMBER, "LEFT", IN_TABLE, API("uses_left", "Null for unlimited")) \
+	X(INVITE_CREATED, TIME, "CREATED", IN_TABLE, \
+	  API("created_at", "When it was created", .required = true)) \
+	X(INVITE_EXPIRES, TIME, "EXPIRES", IN_TABLE, API("expires_at", "Null for never")) \
+	X(INVITE_CREATOR, TEXT, "CREATOR", IN_TABLE, API("creator", "Who created it")) \
+	X(INVITE_CERTIFIED_LABELS, TEXT, "CERTIFIED", IN_TABLE, API_SOURCE("certified_labels")) \
+	X(INVITE_LOGIN_USERS, NUMBER, "LOGIN_USERS", IN_TABLE, \
+	  API("login_user_count", "Local users that its machines may act for; null for none"))
 enum invite_column { INVITE_COLUMNS(COLUMN_ENUM) };
 extern const struct column invite_columns[];
 extern const struct column_view invite_view;

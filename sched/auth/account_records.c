@@ -100,6 +100,17 @@ uint32_t account_uid(const struct kv *map, const char *account, uint32_t local_u
 	return principal_uid(text);
 }
 
+bool account_has_former_uid(const struct kv *map, const char *account, uint32_t uid)
+{
+	struct account_record record;
+
+	account_record_read(map, account, &record);
+	for (uint32_t i = 0; i < FORMER_LOGINS_MAX && record.former_logins[i].name[0]; i++)
+		if (record.former_logins[i].uid == uid)
+			return true;
+	return false;
+}
+
 uint32_t login_unlinked_uid(const char *login, const struct link_record *link)
 {
 	char text[KEY_NAME_SIZE];

@@ -55,6 +55,8 @@ bool link_record_read(const struct kv *map, const char *login, struct link_recor
 bool account_name_is_valid(const char *account);
 /* The uid that an account has, or would get. `local_uid` is its uid on a scheduler, or 0. */
 uint32_t account_uid(const struct kv *map, const char *account, uint32_t local_uid);
+/* True if `uid` is that of a login before it was linked to `account`. */
+bool account_has_former_uid(const struct kv *map, const char *account, uint32_t uid);
 /* The uid of a login while it is not linked. */
 uint32_t login_unlinked_uid(const char *login, const struct link_record *link);
 /* A user or token, with the account and uid of its link. It has no role. */

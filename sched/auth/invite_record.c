@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/codec.h"
+#include "sched/auth/login_users.h"
 #include "sched/auth/records.h"
 
 static enum err check_invite(const struct invite_record *invite)
@@ -23,7 +24,8 @@ CODEC_CHECKED(invite_record, check_invite,
 	      FIELD_BOOL(revoked),
 	      FIELD_STR(creator),
 	      FIELD_BIN(nodes, SIZE_MAX),
-	      FIELDS_IF_SET(FIELD_STR(labels)));
+	      FIELDS_IF_SET(FIELD_STR(labels)),
+	      FIELDS_IF_SET(FIELD_TEXT(login_users, LOGIN_USERS_MAX_LEN)));
 
 struct state_key invite_record_key(const struct invite_record *invite)
 {

@@ -1,7 +1,7 @@
 /* The replicated record of an invite (core/proto/invite.h). It holds only a hash of the secret.
  *
  *     invite/ID   [hash, roles, uses, used, created_us, expires_us, revoked, creator, nodes,
- *                labels] */
+ *                labels, login_users] */
 #ifndef SCHED_AUTH_INVITE_RECORD_H
 #define SCHED_AUTH_INVITE_RECORD_H
 
@@ -20,6 +20,7 @@ struct invite_record {
 	char creator[NAME_MAX_LEN + 1];
 	struct bytes nodes; /* the ids of nodes that have used it, oldest first; borrowed */
 	char labels[CERTIFIED_LABELS_MAX_LEN + 1]; /* certified for those nodes */
+	struct bytes login_users; /* likewise (sched/auth/login_users.h); borrowed */
 };
 
 enum invite_status { INVITE_USABLE, INVITE_REVOKED, INVITE_EXPIRED, INVITE_USED_UP };

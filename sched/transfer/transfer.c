@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
+#include "sched/auth/account_records.h"
 #include "sched/transfer/internal.h"
 
 #define COLLECT_INTERVAL_US (600 * SECOND_US)
@@ -134,7 +135,9 @@ static bool refuse_unless_stored(struct transfer *t, const struct caller *caller
 	for (size_t i = 0; i < 2; i++) {
 		if (ids[i]->size == 0)
 			continue;
-		if (ids[i]->uid != request->uid) {
+		if (ids[i]->uid != request->uid &&
+		    !(t->config.map &&
+		      account_has_former_uid(t->config.map, request->account, ids[i]->uid))) {
 			caller_refuse(caller, EXIT_DENIED, "the upload belongs to another user",
 				      outbox);
 			return true;

@@ -18,6 +18,7 @@
 #include "sched/director/control/context.h"
 #include "sched/proto/output_protocol.h"
 #include "sched/store/store.h"
+#include "test/sim/login_rights.h"
 #include "test/sim/secure.h"
 #include "test/sim/trial.h"
 
@@ -687,6 +688,19 @@ static const struct rule {
 	{RULE(cancel_another_users_job)},
 	{RULE(read_another_users_output)},
 	{RULE(stop_node_as_operator)},
+	{RULE(login_node_acts_for_unlisted_user)},
+	{RULE(login_node_uses_another_nodes_list)},
+	{RULE(login_node_acts_for_root)},
+	{RULE(login_node_claims_admin_role)},
+	{RULE(login_node_claims_owners_uid)},
+	{RULE(login_node_reads_another_users_output)},
+	{RULE(login_node_reads_output_from_worker)},
+	{RULE(login_node_acts_for_removed_user)},
+	{RULE(login_node_asks_stale_standby)},
+	{RULE(login_node_acts_after_revocation)},
+	{RULE(login_node_serves_own_output)},
+	{RULE(local_client_claims_account)},
+	{RULE(operator_links_account)},
 	{RULE(originate_event)},
 	{RULE(forge_event)},
 	{RULE(forge_query)},

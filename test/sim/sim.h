@@ -191,6 +191,7 @@ struct sim {
 	struct crier *crier;           /* NULL: nobody says anything to all */
 	struct secure_cluster *secure; /* NULL unless secure_open() was called */
 	uint32_t local_uid;            /* of new local clients, if `secure` is set */
+	const char *local_account;     /* its name, or NULL */
 	struct truth *truth;
 	struct reservations *reservations; /* NULL if no job has a size */
 	struct sim_database *database;     /* NULL with the embedded store */

@@ -494,6 +494,7 @@ uint64_t wire_local(struct sim *s, struct host *h)
 	e.stream.conn = t->end[0].conn;
 	e.stream.listener = LISTENER_LOCAL;
 	e.stream.uid = s->secure ? s->local_uid : 1000;
+	e.stream.account = s->local_account;
 	uint64_t number = t->number;
 	host_adds(h, t->end[0].conn, number);
 	host_tell(s, h, &e);

@@ -5,6 +5,7 @@
 #include "net/http/api/value.h"
 #include "net/http/builtin/builtin.h"
 #include "net/http/builtin/site.h"
+#include "sched/api/accounts.h"
 #include "sched/api/record_columns.h"
 
 static const char *const roles[] = {"viewer", "operator", "admin", NULL};
@@ -144,6 +145,38 @@ const struct api_operation api_user_remove = {
 	.rpc = RPC_USER_REMOVE,
 };
 
+static const struct api_field link_fields[] = {
+	FIELD("account", STRING, "A Unix account; NAME:UID also gives its uid on the schedulers",
+	      .required = true, .min = 1, .max = NAME_MAX_LEN + 11),
+	{0},
+};
+static const struct api_schema link_schema = {"LinkRequest", link_fields, NULL};
+
+static void change_link(struct api_call *call)
+{
+	struct link_request request = {.account = value_bytes(call->input, "account")};
+
+	memcpy(request.name, call->name, sizeof(request.name));
+	api_forward(call, link_request_encode(&request, api_arguments(call)));
+}
+
+const struct api_operation api_user_link = {
+	.id = "linkAccount",
+	.summary = "Make a user or token the same owner as a Unix account",
+	.handler = change_link,
+	.rpc = RPC_USER_LINK,
+	.repeatable = true,
+	.body = &link_schema,
+};
+
+const struct api_operation api_user_unlink = {
+	.id = "unlinkAccount",
+	.summary = "Separate a user or token from its Unix account, which keeps all jobs",
+	.handler = change_link,
+	.rpc = RPC_USER_LINK,
+	.repeatable = true,
+};
+
 /* --- tokens --- */
 
 static const struct api_field token_fields[] = {TOKEN_COLUMNS(COLUMN_FIELD)};
@@ -217,6 +250,7 @@ const struct api_operation api_token_revoke = {
 
 static const struct api_field identity_fields[] = {
 	FIELD("expires_at", TIME, "Null for never"),
+	FIELD("account", STRING, "The linked Unix account", .omit_null = true),
 	{0},
 };
 static const struct api_schema identity_schema = {"Identity", identity_fields, &principal_schema};

@@ -141,6 +141,15 @@ static json_t *string_parameter(json_t *name, const char *place, uint64_t max, c
 			 string_schema(&(struct api_field){.min = max > 0, .max = max}));
 }
 
+static const char *path_parameter_help(const char *path)
+{
+	if (strstr(path, "{id}"))
+		return "A job's id or a unique prefix; ID.INDEX for an array element";
+	if (strstr(path, "{node}"))
+		return "A node's full id";
+	return strstr(path, "{invite}") ? "An invite's id" : "The name; for a node, also its id";
+}
+
 static json_t *parameters(struct generator g, const struct api_route *route)
 {
 	const char *brace = strchr(route->path, '{');
@@ -150,11 +159,7 @@ static json_t *parameters(struct generator g, const struct api_route *route)
 	if (brace)
 		json_array_append_new(
 			list, string_parameter(json_stringn(brace + 1, strcspn(brace + 1, "}")),
-					       "path", NAME_MAX_LEN,
-					       strstr(brace, "{id}")
-						       ? "A job's id or a unique prefix; "
-							 "ID.INDEX for an array element"
-						       : "The name; for a node, also its id"));
+					       "path", NAME_MAX_LEN, path_parameter_help(brace)));
 	for (uint32_t i = 0; (field = api_schema_field(route->operation->query, i)); i++)
 		json_array_append_new(list,
 				      json_pack("{s:s,s:s,s:b,s:s,s:b,s:o}", "name", field->name,

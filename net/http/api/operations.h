@@ -7,7 +7,7 @@
 /* access.c */
 extern const struct api_operation api_user_list, api_user_add, api_user_password, api_user_role,
 	api_user_remove, api_token_list, api_token_create, api_token_revoke, api_whoami, api_login,
-	api_logout;
+	api_logout, api_user_link, api_user_unlink;
 /* calendar.c */
 extern const struct api_operation api_calendar_list, api_calendar_get, api_calendar_remove,
 	api_calendar_pause, api_calendar_resume, api_calendar_put;
@@ -32,6 +32,9 @@ extern const struct api_operation api_jobs_cancel, api_jobs_retry;
 extern const struct api_operation api_metrics, api_prometheus_targets;
 /* network.c */
 extern const struct api_operation api_discovery, api_rtt;
+/* nodes.c */
+extern const struct api_operation api_invite_list, api_invite_create, api_invite_revoke,
+	api_login_node_list, api_login_node_put, api_node_revoke;
 /* output.c */
 extern const struct api_operation api_job_output, api_job_output_stream;
 /* services.c */

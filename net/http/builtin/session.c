@@ -53,11 +53,12 @@ static void on_whoami(struct exchange *x, uint32_t is_login, const struct rpc_re
 		set_cookie(x, token);
 		token = NULL;
 	}
-	exchange_respond_json(x, 200,
-			      json_pack("{s:s,s:s,s:s?,s:s*}", "name", whoami.principal.name,
-					"role", access_role_name(whoami.principal.role),
-					"expires_at", whoami.expires_us ? expiry.s : NULL, "token",
-					token));
+	exchange_respond_json(
+		x, 200,
+		json_pack("{s:s,s:s,s:s?,s:s*,s:s*}", "name", whoami.principal.name, "role",
+			  access_role_name(whoami.principal.role), "expires_at",
+			  whoami.expires_us ? expiry.s : NULL, "token", token, "account",
+			  whoami.principal.account[0] ? whoami.principal.account : NULL));
 }
 
 void builtin_whoami(struct exchange *x)

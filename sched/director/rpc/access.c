@@ -6,6 +6,8 @@
 #include "core/base/text.h"
 #include "sched/api/access.h"
 #include "sched/api/record_columns.h"
+#include "sched/auth/account_records.h"
+#include "sched/auth/login_users.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/rpc/handlers.h"
@@ -39,6 +41,7 @@ static struct token_list list_tokens(const struct director *d, bool sessions)
 }
 
 struct user_row {
+	const struct kv *map;
 	const struct user_cursor *cursor;
 	uint32_t session_count;
 };
@@ -56,6 +59,9 @@ static struct listing_cell user_cell(struct buffer *scratch, const void *data, u
 		return cell_number(row->session_count);
 	case USER_CREATED:
 		return cell_time(row->cursor->user.created_us);
+	case USER_ACCOUNT:
+		return cell_optional_text(scratch,
+					  login_principal(row->map, row->cursor->name).account);
 	}
 	return cell_nil();
 }
@@ -74,15 +80,21 @@ void rpc_handle_user_list(struct director *d, const struct rpc_request *request,
 		for (; next < sessions.count && strcmp(sessions.items[next].name, c.name) <= 0;
 		     next++)
 			count += sessions.items[next].password_us == c.user.password_us;
-		listing_add_row(&listing, user_cell, &(struct user_row){&c, count});
+		listing_add_row(&listing, user_cell, &(struct user_row){d->map, &c, count});
 	}
 	free(sessions.items);
 	reply_listing(d, reply, &listing, outbox);
 }
 
+struct token_row {
+	const struct kv *map;
+	const struct token_record *token;
+};
+
 static struct listing_cell token_cell(struct buffer *scratch, const void *data, uint32_t column)
 {
-	const struct token_record *token = data;
+	const struct token_row *row = data;
+	const struct token_record *token = row->token;
 
 	switch ((enum token_column)column) {
 	case TOKEN_NAME:
@@ -95,6 +107,8 @@ static struct listing_cell token_cell(struct buffer *scratch, const void *data, 
 		return cell_time(token->created_us);
 	case TOKEN_EXPIRES:
 		return cell_time(token->expires_us);
+	case TOKEN_ACCOUNT:
+		return cell_optional_text(scratch, login_principal(row->map, token->name).account);
 	}
 	return cell_nil();
 }
@@ -107,7 +121,8 @@ void rpc_handle_token_list(struct director *d, const struct rpc_request *request
 
 	listing_init_view(&listing, &token_view, request, FRAME_MAX / 2);
 	for (uint32_t i = 0; i < tokens.count; i++)
-		listing_add_row(&listing, token_cell, &tokens.items[i]);
+		listing_add_row(&listing, token_cell,
+				&(struct token_row){d->map, &tokens.items[i]});
 	free(tokens.items);
 	reply_listing(d, reply, &listing, outbox);
 }
@@ -143,6 +158,8 @@ void rpc_handle_authorize(struct director *d, const struct rpc_request *request,
 			  const struct reply_target *reply, struct outbox *outbox)
 {
 	struct whoami_response caller = {.principal = reply->caller};
+	struct reply_target identified = *reply;
+	char error[RPC_ERROR_MAX];
 	struct authorize_request args;
 
 	if (authorize_request_decode(request->arguments, &args) != OK ||
@@ -151,10 +168,17 @@ void rpc_handle_authorize(struct director *d, const struct rpc_request *request,
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}
+	if (!id_is_none(args.login_node) &&
+	    !login_users_identify(d->map, args.login_node, request->account, &caller.principal,
+				  error)) {
+		reply_refuse(d, reply, EXIT_DENIED, error, outbox);
+		return;
+	}
+	identified.caller = caller.principal;
 	/* If the role is too low, the node that asked refuses the request. */
 	if (rpc_method_allows(args.method, caller.principal.role)) {
 		if (rpc_method_info(args.method)->for_worker &&
-		    !check_output(d, args.job, reply, outbox))
+		    !check_output(d, args.job, &identified, outbox))
 			return;
 		if (args.method == RPC_USER_EVENT)
 			txn_audit(d, pending_batches_current(&d->batches), reply, "event",

@@ -102,6 +102,9 @@ rpc_handler rpc_handle_authorize;
 /* RPC_USER_ADD, _PASSWORD, _ROLE and _REMOVE, RPC_TOKEN_CREATE and _REVOKE, RPC_LOGIN_FINISH and
  * RPC_LOGOUT. Repeating a request that created something succeeds, so clients can retry. */
 rpc_handler rpc_handle_access_change;
+rpc_handler rpc_handle_user_link;
+rpc_handler rpc_list_login_nodes;
+rpc_handler rpc_handle_login_node_change;
 /* RPC_INVITE_CREATE, RPC_INVITE_REVOKE and RPC_INVITE_REDEEM. All are safe to repeat. */
 rpc_handler rpc_handle_invite_change;
 /* Lists the invites that are neither expired nor revoked. */

@@ -7,6 +7,7 @@
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/access/invites.h"
+#include "sched/director/control/access/login_nodes.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/handlers.h"
@@ -39,15 +40,18 @@ static bool make_room(struct director *d)
 static void commit(struct director *d, const struct invite_record *invite, const char *action,
 		   const struct reply_target *reply, struct outbox *outbox)
 {
-	char text[AUDIT_TEXT_MAX], uses[16] = "unlimited";
+	char text[2 * AUDIT_TEXT_MAX], uses[16] = "unlimited", users[32] = "";
 
+	if (invite->login_users.len > 0)
+		snprintf(users, sizeof(users), " login_users=%u",
+			 login_users_count(invite->login_users));
 	if (!invites_put(d, invite, reply, outbox))
 		return;
 	if (invite->uses)
 		snprintf(uses, sizeof(uses), "%u", invite->uses);
-	snprintf(text, sizeof(text), "%s role=%s uses=%s expires=%s%s%s",
+	snprintf(text, sizeof(text), "%s role=%s uses=%s expires=%s%s%s%s",
 		 invite_id_of(&invite->hash).s, invite_roles_name(invite->roles), uses,
-		 invite->expires_us ? text_time(invite->expires_us).s : "never",
+		 invite->expires_us ? text_time(invite->expires_us).s : "never", users,
 		 invite->labels[0] ? " labels=" : "", invite->labels);
 	if (action)
 		txn_audit(d, access_records_batch(d), reply, action, text);
@@ -64,10 +68,16 @@ static void create_invite(struct director *d, const struct invite_request *args,
 		.uses = args->uses,
 		.created_us = txn_stamp(d),
 		.expires_us = args->ttl_s ? d->wall_us + args->ttl_s * SECOND_US : 0,
+		.login_users = args->login_users,
 	};
 	uint8_t code = EXIT_USAGE;
 	const char *refusal = certified_labels_validate(args->labels);
 
+	if (args->login_users.len > 0 && !login_nodes_check(d, args->login_users, reply, outbox))
+		return;
+	if (args->login_users.len > 0 && (invite.roles & ROLE_SCHEDULER))
+		refusal = "a scheduler already acts for all its users; login users are for a "
+			  "worker or member";
 	if (!refusal && args->labels[0])
 		refusal = certified_labels_check_available(d, &code);
 	memcpy(invite.labels, args->labels, sizeof(invite.labels));
@@ -101,7 +111,7 @@ static void revoke_invite(struct director *d, struct invite_id id, const struct 
 	const char *action = invite.revoked ? NULL : "invite revoke";
 
 	invite.revoked = true;
-	invite.nodes = (struct bytes){0};
+	invite.nodes = invite.login_users = (struct bytes){0};
 	commit(d, &invite, action, reply, outbox);
 }
 
@@ -147,6 +157,8 @@ static struct listing_cell invite_cell(struct buffer *scratch, const void *data,
 		return cell_text(scratch, invite->creator);
 	case INVITE_CERTIFIED_LABELS:
 		return cell_optional_text(scratch, invite->labels);
+	case INVITE_LOGIN_USERS:
+		return cell_optional_number(login_users_count(invite->login_users));
 	}
 	return cell_nil();
 }

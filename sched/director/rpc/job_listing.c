@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/rpc/job_rows.h"
@@ -99,6 +100,14 @@ static bool matches_search(const struct job *job, const char *search)
 	return found;
 }
 
+static bool matches_owner(const struct scan *scan, const struct job *job)
+{
+	const struct listing_query *query = &scan->page->query;
+
+	return listing_query_matches_user(query, job->owner, job->uid) ||
+	       strcmp(OWNER_OF(scan->d->map, job).account, query->user) == 0;
+}
+
 /* Returns true, with the record in `job`, if it passes the filters. */
 static bool read_if_matching(struct scan *scan, const struct job_entry *entry, struct job *job)
 {
@@ -110,7 +119,7 @@ static bool read_if_matching(struct scan *scan, const struct job_entry *entry, s
 	return (scan->states & 1u << job_rows_state(scan->d, entry, job)) &&
 	       (!query->name[0] || strcmp(query->name, job->spec.name) == 0) &&
 	       (!query->kind[0] || strcmp(query->kind, job->spec.kind) == 0) &&
-	       listing_query_matches_user(query, job->owner, job->uid) &&
+	       matches_owner(scan, job) &&
 	       (!query->worker[0] || matches_worker(scan, entry, job)) &&
 	       (!query->search[0] || matches_search(job, query->search));
 }

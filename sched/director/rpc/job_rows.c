@@ -8,6 +8,7 @@
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "sched/api/job_columns.h"
+#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
 #include "sched/director/control/jobs/wait_reason.h"
@@ -365,6 +366,9 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 		return cell_optional_text(scratch, job->owner);
 	case JOB_COLUMN_UID:
 		return cell_number(job->uid);
+	case JOB_COLUMN_ACCOUNT:
+		return cell_if(job->uid != 0,
+			       cell_optional_text(scratch, job_account(row->d->map, job).s));
 	case JOB_COLUMN_WORKER_ID:
 		return cell_id(scratch, job->worker);
 	case JOB_COLUMN_PRIORITY:

@@ -221,7 +221,7 @@ void rpc_handle_service_show(struct director *d, const struct rpc_request *reque
 
 /* The digest excludes the request's key. Each client generates a different one, yet the key in
  * the job file may make their requests the same job. */
-static uint64_t request_digest(struct director *d, struct service_submit_request args, uint32_t uid)
+static struct bytes without_key(struct director *d, struct service_submit_request args)
 {
 	enum err err;
 
@@ -229,7 +229,7 @@ static uint64_t request_digest(struct director *d, struct service_submit_request
 	buffer_clear(&d->scratch.body);
 	err = service_submit_request_encode(&args, &d->scratch.body);
 	must(err == OK);
-	return idempotency_digest(buffer_bytes(&d->scratch.body), uid);
+	return buffer_bytes(&d->scratch.body);
 }
 
 void rpc_handle_service_submit(struct director *d, const struct rpc_request *request,
@@ -261,7 +261,8 @@ void rpc_handle_service_submit(struct director *d, const struct rpc_request *req
 		memcpy(file.submit.key, args.key, sizeof(args.key));
 	if (args.not_before_us)
 		file.submit.spec.not_before_us = args.not_before_us;
-	origin.digest = request_digest(d, args, request->uid);
+	origin.request = without_key(d, args);
+	origin.digest = idempotency_digest(origin.request, request->uid);
 	rpc_submit_job(d, &file.submit, &origin, outbox);
 	job_file_fini(&file);
 }

@@ -9,6 +9,7 @@
 #include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/rpc/key_scope.h"
 #include "sched/job/dependency.h"
 #include "sched/job/idempotency.h"
 
@@ -67,10 +68,10 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 		reply_refuse(d, reply, EXIT_DENIED, reason, outbox);
 		return;
 	}
-	if (copy.key[0] && !principal_is_local(&reply->caller) && !reply->caller.account[0])
-		idempotency_key_scope(copy.key, reply->caller.name);
+	const uint64_t digest = copy.key[0] ? key_scope_apply(d, origin, copy.key) : 0;
+
 	if (submit->key[0] &&
-	    admission_deduplicate(d, &copy, origin->digest, &key_expiry_us, reply, outbox))
+	    admission_deduplicate(d, &copy, digest, &key_expiry_us, reply, outbox))
 		return;
 	reason = admission_check_job(d, &submit->spec, text, &code);
 	if (reason) {
@@ -87,7 +88,7 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 			     "the job's lines have expired or were never stored; submit it again",
 			     outbox);
 	else if (resolve_dependencies(d, &copy.spec, &dependencies, reply, outbox))
-		admission_add_job(d, &copy, &reply->caller, origin->digest, key_expiry_us, reply);
+		admission_add_job(d, &copy, &reply->caller, digest, key_expiry_us, reply);
 	buffer_fini(&dependencies);
 }
 
@@ -103,6 +104,7 @@ void rpc_handle_submit(struct director *d, const struct rpc_request *request,
 			     outbox);
 		return;
 	}
+	origin.request = request->arguments;
 	origin.digest = idempotency_digest(request->arguments, request->uid);
 	rpc_submit_job(d, &submit, &origin, outbox);
 }

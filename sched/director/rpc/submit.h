@@ -10,6 +10,8 @@
 struct submit_origin {
 	uint32_t author_uid; /* wrote the specification; see authorize_job_spec() */
 	uint64_t digest;     /* of the request; must match when an idempotency key is reused */
+	struct bytes
+		request; /* what was digested; if empty, keys from before a link do not apply */
 	struct reply_target reply; /* its caller will own the job */
 };
 

@@ -4,6 +4,7 @@
 #include "core/base/text.h"
 #include "sched/api/access.h"
 #include "sched/director/control/access/access_records.h"
+#include "sched/director/control/access/accounts.h"
 #include "sched/director/control/context.h"
 #include "sched/director/rpc/handlers.h"
 
@@ -125,6 +126,7 @@ static void add_user(struct change *c)
 	} else {
 		c->user = (struct user_record){.role = c->args.role, .created_us = txn_stamp(c->d)};
 		store_password(c);
+		accounts_unlink(c->d, c->args.name); /* an expired token's link */
 		finish_audited(c, "user add");
 	}
 }
@@ -180,6 +182,7 @@ static void remove_user(struct change *c)
 	}
 	access_records_delete(c->d, state_key_named(STATE_USER, c->args.name));
 	access_records_delete_tokens(c->d, c->args.name);
+	accounts_retire_login(c->d, c->args.name);
 	finish_audited(c, "user remove");
 }
 
@@ -230,6 +233,7 @@ static void create_token(struct change *c)
 			       c->outbox);
 	} else {
 		access_records_delete_tokens(c->d, c->args.name); /* an expired one */
+		accounts_unlink(c->d, c->args.name);
 		store_token(c, c->args.ttl_s);
 		finish_audited(c, "token create");
 	}
@@ -237,6 +241,8 @@ static void create_token(struct change *c)
 
 static void revoke_token(struct change *c)
 {
+	if (!c->has_user && count_tokens(c).name_in_use)
+		accounts_unlink(c->d, c->args.name);
 	if (access_records_delete_tokens(c->d, c->args.name) > 0 || c->has_user)
 		finish_audited(c, "token revoke");
 	else

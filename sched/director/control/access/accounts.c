@@ -1,8 +1,17 @@
 /* Writing the records of accounts and links. */
 #include "sched/director/control/access/accounts.h"
 
+#include <stdio.h>
+
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
+
+#define LINK_ROWS_SIZE_MAX 2048u
+
+bool accounts_have_space(const struct director *d)
+{
+	return kv_has_space(access_records_view(d), LINK_ROWS_SIZE_MAX);
+}
 
 static void put_account(struct director *d, const char *account,
 			const struct account_record *record)
@@ -29,8 +38,58 @@ void accounts_register(struct director *d, const char *account, uint32_t local_u
 void accounts_register_caller(struct director *d, const struct principal *caller)
 {
 	if (!caller->account[0] || failover_check_writable(d) ||
-	    kv_size(d->map) >= d->config.state_max || !access_records_has_space(d))
+	    kv_size(d->map) >= d->config.state_max || !accounts_have_space(d))
 		return;
 	access_records_begin(d);
 	accounts_register(d, caller->account, caller->uid);
+}
+
+static void put_link(struct director *d, const char *login, const struct link_record *link)
+{
+	buffer_clear(&d->scratch.record);
+	enum err err = link_record_encode(link, &d->scratch.record);
+	must(err == OK);
+	access_records_put(d, link_record_key(login), buffer_bytes(&d->scratch.record));
+}
+
+void accounts_link(struct director *d, const char *login, const char *account, uint32_t local_uid)
+{
+	struct account_record record;
+	struct former_login *former = record.former_logins;
+	struct link_record link;
+
+	accounts_register(d, account, local_uid);
+	account_record_read(access_records_view(d), account, &record);
+	link_record_read(access_records_view(d), login, &link);
+	const uint32_t uid = login_unlinked_uid(login, &link);
+
+	/* A retry writes the records again, because the first write may still fail. */
+	if (!link.account[0]) {
+		memmove(former + 1, former, (FORMER_LOGINS_MAX - 1) * sizeof(*former));
+		former->uid = uid;
+		snprintf(former->name, sizeof(former->name), "%s", login);
+	}
+	put_account(d, account, &record);
+	access_records_put(d, uid_record_key(uid, login), bytes_str(account));
+	snprintf(link.account, sizeof(link.account), "%s", account);
+	put_link(d, login, &link);
+}
+
+void accounts_unlink(struct director *d, const char *login)
+{
+	struct link_record link;
+
+	if (link_record_read(access_records_view(d), login, &link))
+		put_link(
+			d, login,
+			&(struct link_record){.unlinks = link.unlinks + (link.account[0] != '\0')});
+}
+
+void accounts_retire_login(struct director *d, const char *login)
+{
+	struct link_record link;
+
+	link_record_read(access_records_view(d), login, &link);
+	if (schema_upgrade_reached(d, SCHEMA_ACCOUNTS))
+		put_link(d, login, &(struct link_record){.unlinks = link.unlinks + 1});
 }

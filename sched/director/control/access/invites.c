@@ -9,6 +9,7 @@
 #include "sched/api/invites.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/certified_labels.h"
+#include "sched/director/control/access/login_nodes.h"
 #include "sched/director/control/context.h"
 #include "sched/job/state_key.h"
 
@@ -110,7 +111,8 @@ bool invites_redeem(struct director *d, struct invite_hash hash, struct id node,
 		reply_refuse(d, reply, EXIT_DENIED, refusal, outbox);
 		return false;
 	}
-	if (!certified_labels_grant(d, node, invite.labels, reply, outbox))
+	if (!certified_labels_grant(d, node, invite.labels, reply, outbox) ||
+	    !login_nodes_grant(d, node, invite.login_users, reply, outbox))
 		return false;
 	/* A retry writes the record again, because the first write may still fail. */
 	if (invite_record_has_node(&invite, node))

@@ -7,6 +7,7 @@
 #include "core/proto/credentials.h"
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/access/invites.h"
+#include "sched/director/control/access/login_nodes.h"
 #include "sched/director/control/context.h"
 #include "sched/job/state_key.h"
 
@@ -127,6 +128,7 @@ bool key_rotation_may_change(const struct director *d)
 static struct pending_batch *write_record(struct director *d, const struct trust_bundle *bundle)
 {
 	certified_labels_withdraw(d, bundle);
+	login_nodes_withdraw(d, bundle);
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 	struct pack p;
 

@@ -93,6 +93,10 @@ static const char *const released[] = {
 	"147 RPC_WORKER_RESULTS director admin scheduler",
 	"148 RPC_BLOB_RECEIVE local none scheduler node-only",
 	"150 RPC_LINES_PUT director operator scheduler repeatable",
+	"165 RPC_USER_LINK director admin scheduler privileged",
+	"166 RPC_INVITE_TEMPLATE local admin scheduler privileged repeatable",
+	"167 RPC_LOGIN_NODES director admin scheduler privileged repeatable",
+	"168 RPC_LOGIN_NODE_CHANGE director admin scheduler privileged",
 };
 
 static const char *const names[UINT8_MAX + 1] = {

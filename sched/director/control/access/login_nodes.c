@@ -1,0 +1,99 @@
+/* Granting and withdrawing the users of login nodes. */
+#include "sched/director/control/access/login_nodes.h"
+
+#include <stdio.h>
+
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "core/proto/credentials.h"
+#include "sched/director/control/context.h"
+
+/* All login nodes fit in one listing. */
+#define TOTAL_SIZE_MAX (FRAME_MAX * 3u / 4u)
+#define ROW_OVERHEAD   128u
+
+bool login_nodes_check(struct director *d, struct bytes users, const struct reply_target *reply,
+		       struct outbox *outbox)
+{
+	char reason[RPC_ERROR_MAX];
+	struct bytes entry;
+	const char *invalid = login_users_validate(users, &entry);
+
+	if (invalid) {
+		snprintf(reason, sizeof(reason), "invalid user `%.*s`: %s",
+			 (int)(entry.len < 80 ? entry.len : 80), (const char *)entry.data, invalid);
+		text_sanitize(reason, false);
+		reply_refuse(d, reply, EXIT_USAGE, reason, outbox);
+	} else if (login_users_count(users) > LOGIN_USERS_MAX) {
+		reply_conflict(d, reply, LOGIN_USERS_TOO_MANY, outbox);
+	} else if (!d->config.credentials || !trust_is_secure(&d->config.credentials->trust)) {
+		reply_conflict(d, reply,
+			       "login nodes need secure mode; with a shared key, every node "
+			       "already acts for all its users",
+			       outbox);
+	} else if (!schema_upgrade_reached(d, SCHEMA_ACCOUNTS)) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "some nodes run a version without login nodes; upgrade them, then try "
+			     "again",
+			     outbox);
+	} else {
+		return true;
+	}
+	return false;
+}
+
+static bool has_room(const struct director *d, struct id node, size_t len)
+{
+	size_t total = ROW_OVERHEAD + len;
+
+	for (struct login_node_cursor c = {0}; login_node_cursor_next(access_records_view(d), &c);)
+		if (!id_equal(c.node, node))
+			total += ROW_OVERHEAD + c.users.len;
+	return total <= TOTAL_SIZE_MAX;
+}
+
+bool login_nodes_put(struct director *d, struct id node, struct bytes users,
+		     const struct reply_target *reply, struct outbox *outbox)
+{
+	if (!has_room(d, node, users.len)) {
+		reply_conflict(d, reply,
+			       "the login nodes have too many users in all; revoke those that no "
+			       "longer exist, or shorten their lists",
+			       outbox);
+		return false;
+	}
+	if (!kv_has_space(access_records_view(d), STATE_KEY_MAX + users.len)) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "the cluster state is full: try again in 60 s", outbox);
+		return false;
+	}
+	/* `users` may borrow from the row that is replaced. */
+	buffer_clear(&d->scratch.record);
+	enum err err = buffer_append(&d->scratch.record, users);
+	must(err == OK);
+	access_records_put(d, login_users_key(node), buffer_bytes(&d->scratch.record));
+	return true;
+}
+
+bool login_nodes_grant(struct director *d, struct id node, struct bytes users,
+		       const struct reply_target *reply, struct outbox *outbox)
+{
+	struct bytes existing;
+
+	if (users.len == 0)
+		return true;
+	/* A retry writes the record again, because the first write may still fail. */
+	if (login_users_read(access_records_view(d), node, &existing))
+		users = existing;
+	return login_nodes_put(d, node, users, reply, outbox);
+}
+
+void login_nodes_withdraw(struct director *d, const struct trust_bundle *bundle)
+{
+	struct bytes users;
+
+	access_records_begin(d);
+	for (uint32_t i = 0; i < bundle->revoked_count; i++)
+		if (login_users_read(access_records_view(d), bundle->revoked[i], &users))
+			access_records_delete(d, login_users_key(bundle->revoked[i]));
+}

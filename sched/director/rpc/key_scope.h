@@ -1,0 +1,12 @@
+/* Gives each owner its own idempotency keys. */
+#ifndef SCHED_DIRECTOR_RPC_KEY_SCOPE_H
+#define SCHED_DIRECTOR_RPC_KEY_SCOPE_H
+
+#include "sched/director/rpc/submit.h"
+
+/* Replace `key` with the one to store, and return the digest to store with it. If the caller's
+ * account has used the key under an earlier identity, the result is that key and digest. */
+uint64_t key_scope_apply(const struct director *d, const struct submit_origin *origin,
+			 char key[JOB_KEY_MAX + 1]);
+
+#endif
