@@ -35,7 +35,9 @@ static bool format_raw_cell(const struct listing_cell *cell, char *out, size_t s
 		len = snprintf(out, size, "%.*s", (int)text.len, (const char *)text.data);
 		break;
 	case CELL_DECIMAL:
-		len = snprintf(out, size, "%.2f", (double)cell->number / 1e6);
+		/* Small values get more digits, so that a few short jobs do not show as zero. */
+		len = snprintf(out, size, "%.*f", cell->number > 0 && cell->number < 100000 ? 4 : 2,
+			       (double)cell->number / 1e6);
 		break;
 	case CELL_U64:
 		len = snprintf(out, size, "%" PRIu64, cell->number);

@@ -74,6 +74,9 @@ static bool has_started(const struct job_entry *entry, const struct attempt_repo
 		return !entry->preassigned;
 	if (report->kind == REPORT_REFUSED)
 		return report->code == CODE_LOST;
+	if ((entry->state == JOB_CANCELLING || entry->state == JOB_ABORTING) && report->code != 0 &&
+	    report->ended_wall_us == report->started_wall_us && report->usage.cpu_us == 0)
+		return false; /* the worker ended it before starting a process */
 	return report->end_reason != END_REASON_DRAINED_UNSTARTED;
 }
 

@@ -112,6 +112,31 @@ static void lost_attempt_counts_until_it_is_given_up(void **state)
 	assert_true(id_equal(history[1].worker, w->worker[1].id));
 }
 
+static void attempts_that_never_start_do_not_count(void **state)
+{
+	struct world *w = world_with_running_job(state, "w1", restartable);
+	struct fake *worker = &w->worker[0];
+	struct attempt_report report = {.node = worker->id,
+					.attempt = {.job = trace.job[0], .number = 2},
+					.kind = REPORT_ENDED,
+					.code = 143,
+					.started_wall_us = WALL,
+					.ended_wall_us = WALL};
+	struct buffer body;
+
+	fake_report(w, worker, (struct attempt){.job = trace.job[0], .number = 1}, REPORT_REFUSED,
+		    0);
+	advance(w, 5 * SECOND);
+	worker->mute = true;
+	(void)cancel(w, trace.job[0]);
+	worker->mute = false;
+	buffer_init(&body, FRAME_MAX);
+	fake_say(w, worker, FRAME_REPORT, attempt_report_encode(&report, &body), &body);
+	world_pump(w);
+	assert_string_equal(trace.job_line[0], "cancelled");
+	assert_int_equal(totals(w).attempts, 0);
+}
+
 static void history_keeps_the_latest_attempts(void **state)
 {
 	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
@@ -224,7 +249,7 @@ static void old_rows_are_combined_without_changing_the_total(void **state)
 	assert_int_equal(list_usage(w, 0, query, &rows, &attempts), EXIT_USAGE);
 
 	query = (struct listing_query){0};
-	snprintf(query.worker, sizeof(query.worker), "%064u", 3);
+	snprintf(query.worker, sizeof(query.worker), "%064d", 3);
 	assert_int_equal(list_usage(w, 0, query, &rows, &attempts), EXIT_USAGE);
 	query.since_us = (JANUARY + 199) * DAY_US;
 	assert_int_equal(list_usage(w, 0, query, &rows, &attempts), EXIT_OK);
@@ -260,6 +285,7 @@ int main(void)
 		trace_test(wrong_worker_clock_keeps_duration_and_day),
 		trace_test(result_counts_once_whatever_the_store_does),
 		trace_test(lost_attempt_counts_until_it_is_given_up),
+		trace_test(attempts_that_never_start_do_not_count),
 		trace_test(history_keeps_the_latest_attempts),
 		trace_test(pages_list_each_group_once),
 		trace_test(old_rows_are_combined_without_changing_the_total),
