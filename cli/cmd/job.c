@@ -217,6 +217,13 @@ static int run_skip(struct command_context *ctx)
 	return apply_action(ctx->client, JOB_ACTION_SKIP, job, step ? step : "", false);
 }
 
+static int run_requeue(struct command_context *ctx)
+{
+	struct bytes body;
+
+	return command_call_job(ctx, RPC_JOB_REQUEUE, ctx->line->arguments[0], &body);
+}
+
 static const struct command subcommands[] = {
 	{
 		.name = "show",
@@ -368,6 +375,16 @@ static const struct command subcommands[] = {
 		.examples = {"witan job retry 3ce67dc0", "witan job retry --failed --since 2h"},
 		.run = run_action,
 		.action = JOB_ACTION_RETRY,
+	},
+	{
+		.name = "requeue",
+		.summary = "Terminate a running job and queue it again under the same id",
+		.description = "The current step runs again, whatever its exit code, and no retry "
+			       "is used up. "
+			       "A failed or aborted job is retried.",
+		.arguments = {{.name = "ID", .help = JOB_ID_HELP, .kind = VALUE_JOB}},
+		.examples = {"witan job requeue 3ce67dc0"},
+		.run = run_requeue,
 	},
 	{
 		.name = "skip",

@@ -140,6 +140,8 @@ struct rpc_method_info {
 	  .cost = COST_LONG_POLL)                                                                  \
 	/* job_request -> nothing */                                                               \
 	X(RPC_JOB_CANCEL, 26, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)                 \
+	/* job_request -> nothing */                                                               \
+	X(RPC_JOB_REQUEUE, 230, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)               \
 	/* job_action_request -> nothing */                                                        \
 	X(RPC_JOB_ACTION, 50, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)                 \
 	/* session_open_request -> nothing (sched/proto/session_protocol.h) */                     \

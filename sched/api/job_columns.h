@@ -85,6 +85,8 @@
 	X(JOB_COLUMN_END_CAUSE, TEXT, "END CAUSE", IN_BOTH(IN_CLIENT),                             \
 	  API("end_cause", "Null until it has ended, and through older nodes",                     \
 	      .choices = end_cause_names))                                                         \
+	X(JOB_COLUMN_NUMBER, NUMBER, "NUMBER", IN_WIDE | IN_DETAIL(IN_TABLE) | TYPED_ONLY,         \
+	  API("number", "Names the job as nNUMBER; null until all nodes support numbers"))         \
 	X(JOB_COLUMN_SIGNAL, NUMBER, "SIGNAL", IN_DETAIL(IN_TABLE),                                \
 	  API("signal", "The signal that ended it"))                                               \
 	X(JOB_COLUMN_ON_LOST, TEXT, "ON LOST", IN_DETAIL(IN_TABLE),                                \

@@ -35,6 +35,7 @@ struct job_action_request {
 	enum job_action action;
 	/* For JOB_ACTION_SKIP: the step's name or number, or empty for the current step. */
 	char step[NAME_MAX_LEN + 1];
+	bool requeue; /* not encoded: the director holds an RPC_JOB_REQUEUE in this form */
 };
 
 MUST_USE enum err job_action_request_encode(const struct job_action_request *request,

@@ -199,6 +199,7 @@ void apply_batch(struct director *d, const struct notification *notification, st
 		case STATE_IDENTITY:
 		case STATE_USAGE:
 		case STATE_LINES:
+		case STATE_NUMBERS:
 		case STATE_TRUST:
 		case STATE_KIND_COUNT:
 			break;

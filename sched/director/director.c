@@ -77,6 +77,8 @@ struct director *director_open(const struct director_config *config, const struc
 	pending_submits_init(&d->pending_submits);
 	next_runs_init(&d->next_runs);
 	buffer_init(&d->scratch.record, JOB_RECORD_MAX);
+	buffer_init(&d->scratch.command, FRAME_MAX);
+	buffer_init(&d->scratch.env, FRAME_MAX);
 	buffer_init(&d->scratch.step_results, STEP_RESULTS_SIZE_MAX);
 	buffer_init(&d->scratch.parallel_steps, PARALLEL_STEPS_SIZE_MAX);
 	buffer_init(&d->scratch.body, FRAME_MAX);
@@ -109,6 +111,8 @@ void director_close(struct director *d)
 	job_index_fini(&d->jobs);
 	worker_table_fini(&d->workers);
 	buffer_fini(&d->scratch.record);
+	buffer_fini(&d->scratch.command);
+	buffer_fini(&d->scratch.env);
 	buffer_fini(&d->scratch.step_results);
 	buffer_fini(&d->scratch.parallel_steps);
 	buffer_fini(&d->scratch.body);

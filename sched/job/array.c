@@ -266,6 +266,25 @@ uint32_t job_array_next(const struct job_array *array, uint32_t index)
 	return run.first > index ? run.first : index + 1;
 }
 
+uint32_t job_array_position(const struct job_array *array, uint32_t index)
+{
+	uint32_t position = (index - array->first) / array->step;
+
+	for (size_t i = 1; i < run_count(array) && run_at(array, i).first <= index; i++)
+		position -= run_at(array, i).first - run_at(array, i - 1).last - 1;
+	return position;
+}
+
+bool job_array_at(const struct job_array *array, uint32_t position, uint32_t *index)
+{
+	if (position > (array->last - array->first) / array->step)
+		return false;
+	*index = array->first + position * array->step;
+	for (size_t i = 1; i < run_count(array) && run_at(array, i - 1).last < *index; i++)
+		*index += run_at(array, i).first - run_at(array, i - 1).last - 1;
+	return *index <= array->last;
+}
+
 /* The splitmix64 finalizer, a bijection. */
 static uint64_t mix(uint64_t x)
 {

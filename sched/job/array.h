@@ -57,6 +57,9 @@ uint32_t job_array_count(const struct job_array *array);
 bool job_array_contains(const struct job_array *array, uint32_t index);
 /* The index after `index`; above `last` if there is none. */
 uint32_t job_array_next(const struct job_array *array, uint32_t index);
+/* How many of the array's indexes are below `index`, which is one of them; and the reverse. */
+uint32_t job_array_position(const struct job_array *array, uint32_t index);
+bool job_array_at(const struct job_array *array, uint32_t position, uint32_t *index);
 struct id job_array_element_id(struct id array, uint32_t index);
 void job_array_encode(struct pack *p, const struct job_array *array);
 struct job_array job_array_decode(struct unpack *u);

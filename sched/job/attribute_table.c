@@ -72,6 +72,12 @@ const struct job_attribute job_attributes[] = {
 	 .api_object = "limits", .api = "cpu_percent",
 	 .help = "Reserve CPU cores, such as 1.5; the job is throttled above that",
 	 .api_help = "100 per core"},
+	{.name = "reserve_cpu", JOB(reserved_cpu_percent), NUMBER(CPU_PERCENT, 1, UINT32_MAX),
+	 EXTENSION(40, SCHEMA_BATCH_OPTIONS), .value = "CORES", .api = "reserve_cpu_percent",
+	 .help = "Reserve CPU cores without limiting the job to them; needs no cgroup",
+	 .api_help = "100 per core; reserved, but not enforced"},
+	{.name = "exclusive", JOB(exclusive), BOOL, EXTENSION(41, SCHEMA_BATCH_OPTIONS),
+	 .help = "Run no other job on the worker at the same time"},
 	{.name = "gpus", .api = ""},
 	{.name = "resources", JOB(resources), .type = ATTRIBUTE_RESOURCES,
 	 EXTENSION(18, SCHEMA_WORKLOADS), .flag = "resource"},
@@ -83,6 +89,12 @@ const struct job_attribute job_attributes[] = {
 	 .api = "max_output_bytes",
 	 .help = "Output limit per stream; head and tail are kept",
 	 .api_help = "Per stream; head and tail are kept"},
+	{.name = "stdout_file", TEXT(stdout_path), EXTENSION(42, SCHEMA_BATCH_OPTIONS),
+	 .value = "PATH",
+	 .help = "Append standard output to this file on the worker, not to the log; %j is the "
+		 "job's id, %n its number and %i its index"},
+	{.name = "stderr_file", TEXT(stderr_path), EXTENSION(43, SCHEMA_BATCH_OPTIONS),
+	 .value = "PATH", .help = "The same for standard error"},
 
 	/* Timing and failures. */
 	{.name = "timeout", JOB(timeout_ms), NUMBER(MS, 0, UINT64_MAX), .value = "DURATION",

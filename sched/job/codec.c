@@ -134,7 +134,8 @@ CODEC_TABLE(job, job,
 		      FIELD_U32(losses.last_attempt),
 		      FIELD_BOOL(losses.limit_reached)),
 	    FIELDS_IF_SET(FIELD_STR(account)),
-	    FIELDS_IF(has_history, FIELD_U64(ready_us), FIELD_CUSTOM(history, history)));
+	    FIELDS_IF(has_history, FIELD_U64(ready_us), FIELD_CUSTOM(history, history)),
+	    FIELDS_IF_SET(FIELD_BOOL(requeue)));
 CODEC_DECODER(job, job, check_job);
 
 enum err job_encode(const struct job *job, struct buffer *out)

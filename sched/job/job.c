@@ -302,6 +302,15 @@ static void fail_lost_job(struct job *job, const char *reason, uint64_t stamp_us
 			 job->losses.count == 1 ? "" : "s", reason);
 }
 
+/* The attempt that `job requeue` aborted has ended. */
+static void finish_requeue(struct job *job)
+{
+	job->requeue = false;
+	job_transition(job, JOB_ABORTED);
+	job_retry(job);
+	set_reason(job, "requeued");
+}
+
 void job_mark_lost(struct job *job, enum job_loss loss, const char *reason, uint64_t stamp_us,
 		   struct buffer *scratch)
 {
@@ -312,6 +321,11 @@ void job_mark_lost(struct job *job, enum job_loss loss, const char *reason, uint
 	must(reason[0] != '\0');
 	if (job->state == JOB_CANCELLING) {
 		job_force_cancel(job, reason, stamp_us);
+	} else if (job->state == JOB_ABORTING && job->requeue) {
+		if (workdir_lost)
+			job_reset_steps(job, scratch);
+		release_unused_workdir(job);
+		finish_requeue(job);
 	} else if (job->state == JOB_ABORTING) {
 		end_job(job, JOB_ABORTED, reason, stamp_us);
 	} else if (!job_restarts_when_lost(job)) {
@@ -428,6 +442,10 @@ bool job_finish_attempt(struct job *job, const struct attempt_report *report, ui
 	if (job->state == JOB_CANCELLING) {
 		job_transition(job, JOB_CANCELLED);
 		job->ended_us = stamp_us;
+		return false;
+	}
+	if (job->state == JOB_ABORTING && job->requeue) {
+		finish_requeue(job);
 		return false;
 	}
 	if (report->code != 0 || report->signal != 0)

@@ -62,6 +62,7 @@ struct job {
 
 	struct bytes history; /* see sched/job/attempt_history.h */
 	uint64_t ready_us;    /* when it could first start, if that was not at its submission */
+	bool requeue;         /* JOB_ABORTING: queue it again once the attempt has ended */
 
 	/* Result of the latest attempt. */
 	int32_t exit_code;

@@ -548,6 +548,12 @@ static bool has_program(struct bytes command)
 	return unpack_text(&u, JOB_TEXT_MAX).len > 0;
 }
 
+uint32_t job_spec_cpu_percent(const struct job_spec *spec)
+{
+	return spec->reserved_cpu_percent ? spec->reserved_cpu_percent
+					  : spec->exec_options.limits.cpu_percent;
+}
+
 const char *job_spec_validate(const struct job_spec *spec)
 {
 	uint32_t count = job_spec_step_count(spec);

@@ -59,9 +59,12 @@ struct job_spec {
 	char service[NAME_MAX_LEN + 1];   /* the service that this job is a run of */
 	struct bytes dependencies;        /* see sched/job/dependency.h */
 	struct job_array array;
-	char resources[RESOURCE_REQUEST_SIZE]; /* named resources, such as "gpu=2" */
-	struct job_lines lines;                /* for the elements of an array */
-	char kind[JOB_KIND_MAX + 1];           /* such as `deployment`; may be empty */
+	char resources[RESOURCE_REQUEST_SIZE];   /* named resources, such as "gpu=2" */
+	struct job_lines lines;                  /* for the elements of an array */
+	bool exclusive;                          /* no other job runs on its worker */
+	uint32_t reserved_cpu_percent;           /* reserved, but not enforced */
+	char stdout_path[256], stderr_path[256]; /* see sched/job/launch.h; empty to keep logs */
+	char kind[JOB_KIND_MAX + 1];             /* such as `deployment`; may be empty */
 };
 
 /* Append job_spec_field_count() elements to an array that the caller has started. */
@@ -83,6 +86,8 @@ void job_spec_set_lines(struct job_spec *spec, struct job_lines lines);
 struct bytes job_spec_line(const struct job_spec *spec);
 /* The EXEC_CAP_* bits that a worker needs to run the job. */
 uint32_t job_spec_required_capabilities(const struct job_spec *spec);
+/* The CPU that the job reserves, with or without a limit. */
+uint32_t job_spec_cpu_percent(const struct job_spec *spec);
 /* Returns NULL if the spec is valid, otherwise an error message. */
 const char *job_spec_validate(const struct job_spec *spec);
 

@@ -23,6 +23,7 @@
  *              kinds, index lists, input lines, and jobs above 64 KiB
  *        6     jobs on a terminal;
  *              certified labels: of invites, of nodes, and in constraints;
+ *              job numbers, requeue, exclusive jobs, unenforced CPU and output files;
  *              the accounts of owners, links of logins, and the users of login nodes; usage totals, and
  *              the attempt history of jobs */
 #ifndef SCHED_STATE_SCHEMA_VERSION_H
@@ -45,6 +46,8 @@
 #define SCHEMA_ACCESS         4u
 #define SCHEMA_SECURE         5u
 #define SCHEMA_WORKLOADS      5u
+#define SCHEMA_NUMBERS        6u
+#define SCHEMA_BATCH_OPTIONS  6u
 #define SCHEMA_USAGE          6u
 #define SCHEMA_SESSIONS       6u
 #define SCHEMA_CERTIFIED      6u

@@ -152,6 +152,7 @@ void keeper_client_kill(struct worker *w, struct spool_entry *entry, struct outb
 static bool is_director_variable(struct bytes entry)
 {
 	return bytes_has_prefix(entry, bytes_str("WITAN_SCHEDULED=")) ||
+	       bytes_has_prefix(entry, bytes_str("WITAN_NUMBER=")) ||
 	       bytes_has_prefix(entry, bytes_str("WITAN_INDEX=")) ||
 	       bytes_has_prefix(entry, bytes_str("WITAN_ARRAY=")) ||
 	       bytes_has_prefix(entry, bytes_str("WITAN_LINE="));

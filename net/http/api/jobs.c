@@ -274,6 +274,13 @@ const struct api_operation api_job_cancel = {
 	.repeatable = true,
 };
 
+const struct api_operation api_job_requeue = {
+	.id = "requeueJob",
+	.summary = "Terminate a running job and queue it again under the same id",
+	.handler = forward_reference,
+	.rpc = RPC_JOB_REQUEUE,
+};
+
 const struct api_operation api_job_stop = {
 	ACTION(STOP),
 	.id = "stopJob",

@@ -116,6 +116,7 @@ const struct api_route api_routes[] = {
 	{"POST", "/v1/jobs/{id}/resume", "jobs", &api_job_resume},
 	{"POST", "/v1/jobs/{id}/abort", "jobs", &api_job_abort},
 	{"POST", "/v1/jobs/{id}/retry", "jobs", &api_job_retry},
+	{"POST", "/v1/jobs/{id}/requeue", "jobs", &api_job_requeue},
 	{"POST", "/v1/jobs/{id}/skip", "jobs", &api_job_skip},
 	{"POST", "/v1/jobs/{id}/archive", "jobs", &api_job_archive},
 

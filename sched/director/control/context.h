@@ -17,6 +17,7 @@
 #include "sched/director/control/jobs/deferred_actions.h"
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/jobs/job_lookup.h"
+#include "sched/director/control/jobs/job_numbers.h"
 #include "sched/director/control/jobs/job_timers.h"
 #include "sched/director/control/jobs/job_watch.h"
 #include "sched/director/control/jobs/line_records.h"
@@ -78,6 +79,7 @@ struct director {
 	struct deferred_actions deferred_actions;
 	struct failover_state failover;
 	struct job_lookup_state job_lookup;
+	struct job_numbers_state job_numbers;
 	struct job_timers_state job_timers;
 	struct job_watch_state job_watch;
 	struct key_rotation_state key_rotation;
@@ -97,6 +99,7 @@ struct director {
 	struct {
 		struct buffer record;         /* a value for the store */
 		struct buffer body;           /* a frame or a batch */
+		struct buffer command, env;   /* borrowed by the assignment being sent */
 		struct buffer step_results;   /* borrowed by the job being changed */
 		struct buffer parallel_steps; /* likewise */
 	} scratch;

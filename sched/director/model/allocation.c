@@ -21,7 +21,8 @@ static uint64_t duration_us(const struct job_spec *spec)
 
 struct job_size job_size_of(const struct job_spec *spec, struct resource_set *named)
 {
-	struct job_size size = {.cpu_percent = spec->exec_options.limits.cpu_percent,
+	struct job_size size = {.cpu_percent = job_spec_cpu_percent(spec),
+				.exclusive = spec->exclusive,
 				.memory = amount_of(spec->exec_options.limits.memory)};
 
 	if (spec->resources[0] && !resource_set_parse_request(spec->resources, named))
@@ -33,6 +34,8 @@ struct job_size job_size_of(const struct job_spec *spec, struct resource_set *na
 
 int job_size_compare(const struct job_size *a, const struct job_size *b)
 {
+	if (a->exclusive != b->exclusive)
+		return a->exclusive - b->exclusive;
 	if (a->cpu_percent != b->cpu_percent)
 		return a->cpu_percent < b->cpu_percent ? -1 : 1;
 	if (a->memory != b->memory)
@@ -49,6 +52,11 @@ bool job_size_exceeds(const struct job_size *size, const struct resources *capac
 	const struct room all = room_of(capacity);
 
 	return size->cpu_percent > all.cpu_percent || size->memory > all.memory;
+}
+
+bool job_size_runs_alone(const struct job_size *size, const struct resources *capacity)
+{
+	return size->exclusive || job_size_exceeds(size, capacity);
 }
 
 /* --- Room --- */
@@ -112,7 +120,7 @@ void allocations_refresh(struct worker_allocations *all, const struct resources 
 		room_subtract(&hold->spare, capacity, hold->size);
 	LIST_FOREACH (allocation, &all->list, link) {
 		room_subtract(&all->free, capacity, allocation->size);
-		all->exclusive = all->exclusive || job_size_exceeds(allocation->size, capacity);
+		all->exclusive = all->exclusive || job_size_runs_alone(allocation->size, capacity);
 		if (hold->flow && (allocation->assigned_us <= hold->from_us ||
 				   allocation->assigned_us > hold->to_us))
 			room_subtract(&hold->spare, capacity, allocation->size);

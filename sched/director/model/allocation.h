@@ -16,6 +16,7 @@ struct job_size {
 	int64_t memory;
 	const struct resource_set *named; /* NULL if there are none */
 	uint64_t duration_us;             /* limit from its timeout; 0 if there is none */
+	bool exclusive;                   /* it takes the whole worker */
 };
 
 /* The result borrows `named`. */
@@ -24,7 +25,7 @@ int job_size_compare(const struct job_size *a, const struct job_size *b);
 
 static inline bool job_size_any(const struct job_size *size)
 {
-	return size->cpu_percent || size->memory || size->named;
+	return size->cpu_percent || size->memory || size->named || size->exclusive;
 }
 
 /* A part of one worker's capacity. Amounts are negative where it is over-reserved. */
@@ -64,7 +65,7 @@ struct worker_hold {
 struct worker_allocations {
 	LIST_HEAD(, allocation) list;
 	struct room free;
-	bool exclusive; /* one of them is larger than the worker, and runs alone */
+	bool exclusive; /* one of them runs alone */
 	struct worker_hold hold;
 };
 
@@ -76,5 +77,7 @@ struct device_masks allocations_pick_devices(const struct worker_allocations *al
 					     const struct job_size *size);
 /* Whether the job asks for more CPU or memory than the worker has. */
 bool job_size_exceeds(const struct job_size *size, const struct resources *capacity);
+/* Whether it asked for that, or exceeds the worker. */
+bool job_size_runs_alone(const struct job_size *size, const struct resources *capacity);
 
 #endif

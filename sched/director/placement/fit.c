@@ -16,7 +16,8 @@ bool fit_is_possible(const struct worker_entry *worker, const struct job_size *s
 struct job_need fit_need_on(const struct worker_entry *worker, const struct job_size *size)
 {
 	const struct room all = room_of(&worker->capacity);
-	struct job_need need = {.size = *size, .alone = job_size_exceeds(size, &worker->capacity)};
+	struct job_need need = {.size = *size,
+				.alone = job_size_runs_alone(size, &worker->capacity)};
 
 	need.size.cpu_percent = MIN(size->cpu_percent, all.cpu_percent);
 	need.size.memory = MIN(size->memory, all.memory);
@@ -91,7 +92,7 @@ static bool delays_holder(const struct worker_table *table, const struct worker_
 		return true;
 	if (need->size.duration_us && table->stamp_us + need->size.duration_us <= hold->ready_us)
 		return false;
-	return job_size_exceeds(&hold->flow->job_class->size, &worker->capacity) ||
+	return job_size_runs_alone(&hold->flow->job_class->size, &worker->capacity) ||
 	       !room_fits(&hold->spare, &worker->capacity, &need->size);
 }
 
@@ -173,7 +174,11 @@ struct fit_text fit_reason(const struct worker_entry *worker, const struct job_s
 		snprintf(out.s, sizeof(out.s), "needs %s %s, %s of %s free", lack.needed.s,
 			 lack.name, lack.left.s, lack.total.s);
 	} else if (fit == FIT_EXCLUSIVE) {
-		snprintf(out.s, sizeof(out.s), "an oversized job runs there alone");
+		snprintf(out.s, sizeof(out.s), "%s job runs there alone",
+			 LIST_FIRST(&worker->allocations.list)->size->exclusive ? "an exclusive"
+										: "an oversized");
+	} else if (fit == FIT_NOT_IDLE && size->exclusive) {
+		snprintf(out.s, sizeof(out.s), "the job is exclusive, and others run there");
 	} else if (fit == FIT_NOT_IDLE) {
 		snprintf(out.s, sizeof(out.s), "%.80s; waits to run there alone",
 			 fit_too_small_reason(worker, size).s);

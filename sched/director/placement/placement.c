@@ -84,11 +84,12 @@ static struct job_need find_need(const struct worker_table *table,
 		    (worker->has_node_info &&
 		     check_attributes(table, worker, &req) != PLACEMENT_OK))
 			continue;
-		if (!req.need.alone)
+		if (!job_size_exceeds(&size, &worker->capacity))
 			return req.need;
 		if (!best.alone || is_larger(&req.need.size, &best.size))
 			best = req.need;
 	}
+	best.alone = best.alone || size.exclusive;
 	return best;
 }
 
@@ -294,7 +295,7 @@ const char *placement_warning(const struct placement_requirements *req,
 	struct reason_buffer text = {.out = out};
 
 	out[0] = '\0';
-	if (!req->need.alone)
+	if (asked->memory <= largest->memory && asked->cpu_percent <= largest->cpu_percent)
 		return out;
 	if (asked->memory > largest->memory)
 		append(&text,

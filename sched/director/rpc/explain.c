@@ -62,8 +62,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	if (worker)
 		snprintf(summary, sizeof(summary), "it would run on %s%s%s",
 			 worker_entry_name(worker, name),
-			 requirements.need.alone ? "; warning: " : "",
-			 placement_warning(&requirements, reason));
+			 placement_warning(&requirements, reason)[0] ? "; warning: " : "", reason);
 	else
 		snprintf(summary, sizeof(summary), "it would wait: %s",
 			 wait_reason_queued(d, &entry, reason));

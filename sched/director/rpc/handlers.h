@@ -31,8 +31,8 @@ rpc_handler rpc_handle_job_wait;
 rpc_handler rpc_handle_job_results;
 /* RPC_SESSION_OPEN: start a command or a port forward in a running job. */
 rpc_handler rpc_handle_session_open;
-/* RPC_JOB_CANCEL. */
-rpc_handler rpc_handle_job_cancel;
+/* RPC_JOB_CANCEL and RPC_JOB_REQUEUE. */
+rpc_handler rpc_handle_job_cancel, rpc_handle_job_requeue;
 /* RPC_JOB_ACTION: every action except cancel. */
 rpc_handler rpc_handle_job_action;
 /* RPC_PLAN: where a job would run if it were next in the queue. */

@@ -1,5 +1,5 @@
-/* Request handlers for operator actions on a job: cancel, stop, abort, resume, retry, skip and
- * archive. */
+/* Request handlers for operator actions on a job: cancel, stop, abort, resume, retry, skip,
+ * archive and requeue. */
 #include "sched/director/rpc/job_actions.h"
 
 #include <stdio.h>
@@ -21,8 +21,11 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/worker_command.h"
 
+#define ERROR_ACTION_NEEDS_UPGRADE                                                                 \
+	"some nodes run a version that does not support this action; upgrade them, then try again"
+
 static void audit_if_not_owner(struct director *d, struct pending_batch *batch,
-			       const struct job *job, enum job_action action,
+			       const struct job *job, const char *action,
 			       const struct reply_target *reply)
 {
 	const struct owner owner = OWNER_OF(d->map, job);
@@ -30,10 +33,20 @@ static void audit_if_not_owner(struct director *d, struct pending_batch *batch,
 
 	if (owner_is_caller(&owner, &reply->caller))
 		return;
-	snprintf(what, sizeof(what), "job %s", job_action_name(action));
+	snprintf(what, sizeof(what), "job %s", action);
 	snprintf(text, sizeof(text), "%s of %s", id_text(job->id).s,
 		 principal_text(job->uid, job->owner).s);
 	txn_audit(d, batch, reply, what, text);
+}
+
+static void commit_action(struct director *d, struct job_entry *entry, const struct job *job,
+			  const char *action, const struct reply_target *reply)
+{
+	struct pending_batch *batch = txn_stage_job(d, entry, job);
+
+	reply_ok_on_commit(batch, reply);
+	job_attempts_cancel_on_commit(batch, entry);
+	audit_if_not_owner(d, batch, job, action, reply);
 }
 
 /* --- Cancel --- */
@@ -73,23 +86,18 @@ static bool repeat_cancel(struct director *d, const struct job_entry *entry, str
 static void cancel_array(struct director *d, struct job_entry *entry, struct job *job,
 			 const struct reply_target *reply, struct outbox *outbox)
 {
-	struct pending_batch *batch;
-
 	must(job_is_array(job));
 	if (job->progress.cancelled) {
 		reply_ok(reply, outbox);
 		return;
 	}
 	job->progress.cancelled = true;
-	batch = txn_stage_job(d, entry, job);
-	reply_ok_on_commit(batch, reply);
-	audit_if_not_owner(d, batch, job, JOB_ACTION_CANCEL, reply);
+	commit_action(d, entry, job, "cancel", reply);
 }
 
 static void run_cancel(struct director *d, struct job_entry *entry,
 		       const struct reply_target *reply, struct outbox *outbox)
 {
-	struct pending_batch *batch;
 	char reason[JOB_REASON_MAX];
 	struct job job;
 	bool already_cancelling;
@@ -117,10 +125,7 @@ static void run_cancel(struct director *d, struct job_entry *entry,
 		parallel_apply_action(&job, JOB_ACTION_CANCEL, txn_stamp(d), txn_step_buffers(d));
 	else if (!already_cancelling)
 		job_cancel(&job, reason, txn_stamp(d));
-	batch = txn_stage_job(d, entry, &job);
-	reply_ok_on_commit(batch, reply);
-	job_attempts_cancel_on_commit(batch, entry);
-	audit_if_not_owner(d, batch, &job, JOB_ACTION_CANCEL, reply);
+	commit_action(d, entry, &job, "cancel", reply);
 }
 
 /* --- Other actions. Functions that return a string return NULL or an error message. --- */
@@ -223,7 +228,6 @@ static void run_action(struct director *d, struct job_entry *entry,
 		       const struct job_action_request *args, const struct reply_target *reply,
 		       struct outbox *outbox)
 {
-	struct pending_batch *batch;
 	char text[REASON_TEXT_MAX];
 	const char *reason, *unreachable, *array_refusal;
 	struct job job;
@@ -234,6 +238,8 @@ static void run_action(struct director *d, struct job_entry *entry,
 	/* An empty reason means that the action is already in effect. That cannot be confirmed
 	 * while the worker is unreachable. */
 	reason = job_action_check(args->action, job.state);
+	if (args->action == JOB_ACTION_ABORT && job.state == JOB_ABORTING && job.requeue)
+		reason = "the job is being requeued; use `witan job cancel` instead";
 	unreachable = reason && reason[0] ? NULL : wait_reason_unreachable(d, entry, text);
 	reason = unreachable ? unreachable : reason;
 	array_refusal = check_array_action(d, entry, &job, args->action);
@@ -249,10 +255,37 @@ static void run_action(struct director *d, struct job_entry *entry,
 		reply_conflict(d, reply, reason, outbox);
 		return;
 	}
-	batch = txn_stage_job(d, entry, &job);
-	reply_ok_on_commit(batch, reply);
-	job_attempts_cancel_on_commit(batch, entry);
-	audit_if_not_owner(d, batch, &job, args->action, reply);
+	commit_action(d, entry, &job, job_action_name(args->action), reply);
+}
+
+/* A requeue aborts a running job, which then queues itself again, and retries any other. */
+static void run_requeue(struct director *d, struct job_entry *entry,
+			const struct reply_target *reply, struct outbox *outbox)
+{
+	char text[REASON_TEXT_MAX];
+	struct job job;
+
+	if (!authorize_read_own_job(d, entry, &job, reply, outbox))
+		return;
+	const char *reason = wait_reason_unreachable(d, entry, text);
+
+	if (job_is_array(&job) || job.parallel_steps.len > 0) {
+		reason = "cannot requeue a whole array or parallel steps; use `witan job retry`";
+	} else if (!job_state_is_assigned(job.state)) {
+		run_action(d, entry, &(struct job_action_request){.action = JOB_ACTION_RETRY},
+			   reply, outbox);
+		return;
+	} else if (!reason && job.state != JOB_ABORTING) {
+		reason = job_action_check(JOB_ACTION_ABORT, job.state);
+	}
+	if (reason) {
+		reply_conflict(d, reply, reason, outbox);
+		return;
+	}
+	if (job.state != JOB_ABORTING)
+		job_abort(&job);
+	job.requeue = true;
+	commit_action(d, entry, &job, "requeue", reply);
 }
 
 /* --- Requests --- */
@@ -261,14 +294,18 @@ static void run_deferred(struct director *d, struct job_entry *entry,
 			 const struct job_action_request *args, const struct reply_target *reply,
 			 struct outbox *outbox)
 {
-	if (args->action == JOB_ACTION_CANCEL)
+	if (args->requeue)
+		run_requeue(d, entry, reply, outbox);
+	else if (args->action == JOB_ACTION_CANCEL)
 		run_cancel(d, entry, reply, outbox);
 	else
 		run_action(d, entry, args, reply, outbox);
 }
 
-void rpc_handle_job_cancel(struct director *d, const struct rpc_request *request,
-			   const struct reply_target *reply, struct outbox *outbox)
+/* For the methods whose only argument is the job. */
+static void handle_job_request(struct director *d, const struct rpc_request *request,
+			       const struct job_action_request *args,
+			       const struct reply_target *reply, struct outbox *outbox)
 {
 	char prefix[JOB_REF_LEN + 1];
 	struct job_entry *entry;
@@ -278,14 +315,27 @@ void rpc_handle_job_cancel(struct director *d, const struct rpc_request *request
 		return;
 	}
 	entry = job_lookup(d, prefix, reply, outbox);
-	if (!entry)
-		return;
-	if (job_entry_is_committed(entry))
-		run_cancel(d, entry, reply, outbox);
+	if (entry && job_entry_is_committed(entry))
+		run_deferred(d, entry, args, reply, outbox);
+	else if (entry)
+		deferred_actions_add(d, entry, args, reply, outbox);
+}
+
+void rpc_handle_job_cancel(struct director *d, const struct rpc_request *request,
+			   const struct reply_target *reply, struct outbox *outbox)
+{
+	handle_job_request(d, request, &(struct job_action_request){.action = JOB_ACTION_CANCEL},
+			   reply, outbox);
+}
+
+void rpc_handle_job_requeue(struct director *d, const struct rpc_request *request,
+			    const struct reply_target *reply, struct outbox *outbox)
+{
+	if (schema_upgrade_reached(d, SCHEMA_BATCH_OPTIONS))
+		handle_job_request(d, request, &(struct job_action_request){.requeue = true}, reply,
+				   outbox);
 	else
-		deferred_actions_add(d, entry,
-				     &(struct job_action_request){.action = JOB_ACTION_CANCEL},
-				     reply, outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE, outbox);
 }
 
 void rpc_handle_job_action(struct director *d, const struct rpc_request *request,
@@ -300,10 +350,7 @@ void rpc_handle_job_action(struct director *d, const struct rpc_request *request
 		return;
 	}
 	if (!schema_upgrade_reached(d, SCHEMA_STEPS)) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "some nodes run a version that does not support this action; upgrade "
-			     "them, then try again",
-			     outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE, outbox);
 		return;
 	}
 	entry = job_lookup(d, args.prefix, reply, outbox);

@@ -407,6 +407,8 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 		return job_is_element(job) && job_spec_line(spec).len > 0
 			       ? cell_bytes(scratch, job_spec_line(spec))
 			       : cell_nil();
+	case JOB_COLUMN_NUMBER:
+		return cell_optional_number(job_numbers_of(row->d, job));
 	case JOB_COLUMN_KIND:
 		return cell_optional_text(scratch, spec->kind);
 	case JOB_COLUMN_END_CAUSE:

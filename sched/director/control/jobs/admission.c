@@ -19,6 +19,7 @@
 #include "sched/director/control/workers/group_records.h"
 #include "sched/job/codec.h"
 #include "sched/job/idempotency.h"
+#include "sched/job/launch.h"
 #include "sched/job/state_key.h"
 
 /* A start time further in the past is a mistake, not a submission that waited for a director. */
@@ -66,6 +67,8 @@ const char *admission_check_spec(const struct director *d, const struct job_spec
 	if (unavailable)
 		return unavailable;
 	*code = EXIT_USAGE;
+	if (launch_check_output_files(spec))
+		return launch_check_output_files(spec);
 	if (spec->not_before_us && spec->not_before_us + START_TIME_PAST_MAX_US < d->wall_us)
 		return "the job's start time has passed";
 	*code = EXIT_NO_DIRECTOR;
@@ -200,7 +203,7 @@ void admission_add_job(struct director *d, const struct submit_request *submit,
 		       const struct reply_target *reply)
 {
 	struct pending_submit *pending = calloc(1, sizeof(*pending));
-	struct job job = {.id = generate_job_id(d),
+	struct job job = {.id = job_numbers_take(d, &submit->spec, generate_job_id(d)),
 			  .uid = owner->uid,
 			  .submitted_us = txn_stamp(d),
 			  .spec = submit->spec};
@@ -258,6 +261,7 @@ void admission_accept(struct director *d, struct pending_submit *pending,
 {
 	must(pending->batch_token == 0);
 	pending->batch_token = batch->token;
+	job_numbers_stage(d, batch);
 	if (pending->calendar_name[0]) {
 		calendar_records_stage_run(d, pending, batch);
 		return;

@@ -1,5 +1,5 @@
-/* Resolves the job references that clients send: an id, a unique id prefix, or ID.INDEX for an
- * array element. */
+/* Resolves the job references that clients send: an id, a unique id prefix, nNUMBER, or ID.INDEX
+ * for an array element. */
 #include "sched/director/control/jobs/job_lookup.h"
 
 #include <stdio.h>
@@ -136,6 +136,32 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 	return NULL;
 }
 
+static struct job_entry *find_by_number(struct director *d, const char *name, uint32_t number,
+					const struct reply_target *reply, struct outbox *outbox)
+{
+	const struct array_state *array = NULL;
+	char element[JOB_REF_LEN + 2];
+	struct job_numbering numbering;
+	struct job_entry *entry = NULL;
+	struct id match;
+	uint32_t index;
+
+	if (job_numbering_read(d->map, &numbering)) {
+		if (count_matches(d, job_number_into_id(numbering.salt, number, id_none),
+				  JOB_NUMBER_DIGITS, &match) == 1)
+			entry = job_index_find(&d->jobs, match);
+		else
+			array = job_numbers_find_element(d, numbering.salt, number, &index);
+	}
+	if (array) {
+		snprintf(element, sizeof(element), "%s.%u", id_text(array->job).s, index);
+		return find_element(d, element, element + ID_TEXT_LEN, reply, outbox);
+	}
+	if (!entry)
+		defer_not_found(d, name, reply, outbox);
+	return entry;
+}
+
 struct job_entry *job_lookup(struct director *d, const char *prefix,
 			     const struct reply_target *reply, struct outbox *outbox)
 {
@@ -143,10 +169,12 @@ struct job_entry *job_lookup(struct director *d, const char *prefix,
 	char reason[REASON_TEXT_MAX];
 	struct job_entry *entry = NULL;
 	struct id lowest, match;
-	uint32_t digits, count;
+	uint32_t digits, count, number;
 
 	if (dot)
 		return find_element(d, prefix, dot, reply, outbox);
+	if (job_number_parse(prefix, &number))
+		return find_by_number(d, prefix, number, reply, outbox);
 	if (!parse_prefix(prefix, &lowest, &digits)) {
 		reply_refuse(d, reply, EXIT_USAGE, "not a valid job id or id prefix", outbox);
 		return NULL;

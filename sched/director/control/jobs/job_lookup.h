@@ -1,5 +1,5 @@
-/* Resolves the job references that clients send: an id, a unique id prefix, or ID.INDEX for an
- * array element. */
+/* Resolves the job references that clients send: an id, a unique id prefix, nNUMBER, or ID.INDEX
+ * for an array element. */
 #ifndef SCHED_DIRECTOR_CONTROL_JOBS_JOB_LOOKUP_H
 #define SCHED_DIRECTOR_CONTROL_JOBS_JOB_LOOKUP_H
 

@@ -11,9 +11,10 @@
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/preassign.h"
+#include "sched/job/launch.h"
 #include "sched/proto/end_reason.h"
 
-static void build_assignment(const struct director *d, const struct worker_entry *worker,
+static void build_assignment(struct director *d, const struct worker_entry *worker,
 			     const struct job *job, struct assignment *assignment)
 {
 	const struct job_step step = job_spec_step(&job->spec, job->step);
@@ -27,7 +28,7 @@ static void build_assignment(const struct director *d, const struct worker_entry
 		.timeout_ms = step.timeout_ms ? step.timeout_ms : job->spec.timeout_ms,
 		.max_output = job->spec.max_output,
 		.command = step.command,
-		.env = job->spec.env,
+		.env = launch_environment(job, job_numbers_of(d, job), &d->scratch.env),
 		.run = job->spec.directory[0] || !id_equal(job->worker, job->workdir_worker)
 			       ? 0
 			       : job->workdir_attempt,
@@ -72,6 +73,8 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 		return;
 	}
 	build_assignment(d, worker, &job, &assignment);
+	assignment.command = launch_command(&job, job_numbers_of(d, &job), assignment.command,
+					    &d->scratch.command);
 	reason = exec_options_reject_reason(&assignment.options, worker->capabilities);
 	if ((assignment.resources.count > 0 && !resources_any(&worker->capacity)) ||
 	    (large && !(worker->capabilities & EXEC_CAP_LARGE_JOBS)))

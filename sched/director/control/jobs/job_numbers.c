@@ -1,0 +1,101 @@
+/* The director's counter of job numbers. */
+#include "sched/director/control/jobs/job_numbers.h"
+
+#include "core/base/bytes_ops.h"
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+#include "sched/job/state_key.h"
+
+void job_numbers_start(struct director *d)
+{
+	d->job_numbers = (struct job_numbers_state){0};
+}
+
+static struct job_numbering load_numbering(const struct director *d, uint32_t random)
+{
+	const uint64_t generation = d->fence.epoch.generation;
+	struct job_numbering numbering;
+
+	if (!job_numbering_read(d->map, &numbering))
+		return (struct job_numbering){.salt = random, .next = 1, .generation = generation};
+	if (generation > numbering.generation)
+		numbering.next +=
+			(uint32_t)(generation - numbering.generation) * JOB_NUMBERS_PER_GENERATION;
+	numbering.generation = generation;
+	return numbering;
+}
+
+/* By a job from before the numbers, or from before they wrapped around. */
+static bool is_taken(const struct director *d, struct id id)
+{
+	struct state_key prefix = state_key_job(id);
+	struct bytes key, value;
+
+	prefix.len -= sizeof(id) - JOB_NUMBER_DIGITS / 2;
+	return kv_next(d->map, state_key_bytes(&prefix), &key, &value) == OK &&
+	       bytes_has_prefix(key, state_key_bytes(&prefix));
+}
+
+struct id job_numbers_take(struct director *d, const struct job_spec *spec, struct id id)
+{
+	struct job_numbering *numbering = &d->job_numbers.numbering;
+	const uint32_t element_count = spec->array.step ? job_array_count(&spec->array) : 0;
+
+	if (!schema_upgrade_reached(d, SCHEMA_NUMBERS))
+		return id;
+	if (numbering->next == 0)
+		*numbering = load_numbering(d, get_u32(id.b));
+	do {
+		if (numbering->next == 0 || numbering->next >= UINT32_MAX - element_count)
+			numbering->next = 1;
+		id = job_number_into_id(numbering->salt, numbering->next++, id);
+	} while (is_taken(d, id));
+	numbering->next += element_count;
+	d->job_numbers.staged_token = 0;
+	return id;
+}
+
+void job_numbers_stage(struct director *d, struct pending_batch *batch)
+{
+	struct job_numbers_state *state = &d->job_numbers;
+
+	if (state->numbering.next == 0 || state->staged_token == batch->token)
+		return;
+	buffer_clear(&d->scratch.record);
+	const enum err err = job_numbering_encode(&state->numbering, &d->scratch.record);
+
+	must(err == OK);
+	pending_batch_put(&d->batches, batch, state_key_prefix(STATE_NUMBERS),
+			  buffer_bytes(&d->scratch.record));
+	state->staged_token = batch->token;
+}
+
+uint32_t job_numbers_of(const struct director *d, const struct job *job)
+{
+	struct job_numbering numbering = d->job_numbers.numbering;
+
+	if (numbering.next == 0 && !job_numbering_read(d->map, &numbering))
+		return 0;
+	if (!job_is_element(job))
+		return job_number_from_id(numbering.salt, job->id);
+	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
+	const struct array_state *array = entry ? job_index_parent_array(&d->jobs, entry) : NULL;
+
+	return array && array->entry ? job_number_from_id(numbering.salt, job->array_id) + 1 +
+					       job_array_position(&array->range, job->array_index)
+				     : 0;
+}
+
+const struct array_state *job_numbers_find_element(const struct director *d, uint32_t salt,
+						   uint32_t number, uint32_t *index)
+{
+	for (uint32_t slot = 1; slot < d->jobs.arrays.capacity; slot++) {
+		const struct array_state *array = d->jobs.arrays.slots[slot];
+
+		if (array && array->entry &&
+		    job_array_at(&array->range, number - job_number_from_id(salt, array->job) - 1,
+				 index))
+			return array;
+	}
+	return NULL;
+}

@@ -1,0 +1,32 @@
+/* Gives out job numbers (sched/job/job_number.h). The next number commits together with the jobs
+ * that took the ones before it, so no client sees a number twice. */
+#ifndef SCHED_DIRECTOR_CONTROL_JOBS_JOB_NUMBERS_H
+#define SCHED_DIRECTOR_CONTROL_JOBS_JOB_NUMBERS_H
+
+#include "sched/director/model/job_index.h"
+#include "sched/director/model/pending_batch.h"
+#include "sched/job/job_number.h"
+
+/* A restore or a confirmed loss forgets jobs whose numbers are in use in file names and scripts. */
+#define JOB_NUMBERS_PER_GENERATION 1000000u
+
+struct director;
+
+struct job_numbers_state {
+	struct job_numbering numbering; /* `next` is 0 until this director numbers a job */
+	uint64_t staged_token;          /* of the batch that has `numbering`, or 0 */
+};
+
+void job_numbers_start(struct director *d);
+/* Put the next number into a new job's random id, and reserve one for each of its elements. */
+struct id job_numbers_take(struct director *d, const struct job_spec *spec, struct id id);
+/* Call with the batch of each new job. */
+void job_numbers_stage(struct director *d, struct pending_batch *batch);
+
+/* 0 while the cluster has no numbers. */
+uint32_t job_numbers_of(const struct director *d, const struct job *job);
+/* The array that has an element with this number, and that element's index; or NULL. */
+const struct array_state *job_numbers_find_element(const struct director *d, uint32_t salt,
+						   uint32_t number, uint32_t *index);
+
+#endif

@@ -1,0 +1,18 @@
+/* What the director adds to a job's command and environment when it starts an attempt. */
+#ifndef SCHED_JOB_LAUNCH_H
+#define SCHED_JOB_LAUNCH_H
+
+#include "sched/job/job.h"
+
+/* Each result borrows from its input, or from `scratch`, which it clears. */
+
+/* The job's environment with WITAN_NUMBER, unless `number` is 0. */
+struct bytes launch_environment(const struct job *job, uint32_t number, struct buffer *scratch);
+/* If the job has output files, a shell that opens them and executes `command`. They are thus opened
+ * with the job's rights, and in its directory. */
+struct bytes launch_command(const struct job *job, uint32_t number, struct bytes command,
+			    struct buffer *scratch);
+/* Returns NULL, or why the spec's output files are invalid. */
+const char *launch_check_output_files(const struct job_spec *spec);
+
+#endif
