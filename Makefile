@@ -75,7 +75,7 @@ link = -Wl,--start-group $(foreach f,$(deps_$(1)),$(call archive,$(f))) -Wl,--en
 all: $(B)/witan $(B)/witan-fetch $(B)/witan-http $(B)/witan-files
 
 missing_tools = $(shell for t in $(firstword $(CC)) pkg-config; do command -v $$t >/dev/null || echo $$t; done)
-missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson libmicrohttpd gnutls libarchive; do pkg-config --exists $$p || echo $$p; done)
+missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson libmicrohttpd gnutls libarchive libzstd; do pkg-config --exists $$p || echo $$p; done)
 require = $(if $(1),$(error missing $(1); run: sudo apt-get install $(shell sed -n 's/^build //p' test/packages)))
 check_tools    = $(call require,$(or $(missing_tools),$(missing_libs)))
 check_writable = $(if $(shell test ! -e build -o -w build || echo no),$(error cannot write to build/; run: sudo rm -rf build))
@@ -135,7 +135,7 @@ $(B)/witan-fetch: $(B)/net/fetch/main.o $(READER) $(foreach f,$(deps_net),$(call
 
 $(B)/witan-files: $(patsubst %.c,$(B)/%.o,$(wildcard sched/archive/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) -larchive
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) -larchive -lzstd
 
 $(HTTP): $(patsubst %.c,$(B)/%.o,$(filter-out net/http/main.c,$(call find,net/http,*.c)))
 	@mkdir -p $(@D)

@@ -21,10 +21,16 @@ static int spawn(struct files_child *child, const char **argv, int child_fd)
 {
 	int fds[2];
 
+	unsetenv(FILES_VARIABLE);
+	if (child_fd == FILES_CHILD_SOCKET) {
+		child->fd = process_spawn_connected(
+			(struct process_options){.argv = (char *const *)argv, .block_sigint = true},
+			&child->pid);
+		return child->fd < 0 ? -child->fd : 0;
+	}
 	if (pipe2(fds, O_CLOEXEC) != 0)
 		return errno;
 	(void)fcntl(fds[0], F_SETPIPE_SZ, PIPE_BYTES);
-	unsetenv(FILES_VARIABLE);
 	/* After Ctrl-C it finds the pipe closed, and removes a half-written file. */
 	const struct process_options options = {.argv = (char *const *)argv,
 						.fds = {{fds[child_fd], child_fd}},

@@ -7,13 +7,15 @@
 
 #include "core/base/bytes.h"
 
+#define FILES_CHILD_SOCKET (-1)
+
 struct files_child {
 	pid_t pid; /* 0 if it is not running */
 	int fd;
 };
 
 /* `arguments` holds NUL-terminated strings. The pipe becomes the child's `child_fd`, stdin or
- * stdout. */
+ * stdout. With FILES_CHILD_SOCKET, its stdin is a socket instead. */
 bool files_child_start(struct files_child *child, const char *verb, const char *directory,
 		       struct bytes arguments, int child_fd);
 /* Close the pipe and wait. Returns whether it succeeded, or was not running. */

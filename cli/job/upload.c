@@ -9,12 +9,15 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/base/prompt.h"
 #include "cli/client/arguments.h"
 #include "cli/job/files_child.h"
 #include "cli/job/transfer_meter.h"
+#include "cli/job/upload_parts.h"
 #include "core/base/backoff.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/api/files.h"
@@ -22,6 +25,7 @@
 #define CALL_TIMEOUT_MS    15000
 #define WRITE_TIMEOUT_MS   120000 /* the last write waits for a sync */
 #define DISCARD_TIMEOUT_MS 1000
+#define SESSION_FRESH_MS   30000 /* an idle one expires after 60 s */
 #define RETRY_MIN_MS       50
 #define RETRY_MAX_MS       3200
 /* Outlasts a failover, and the grace period of the uploads that fill a quota. */
@@ -32,7 +36,10 @@ struct uploader {
 	const char *directory; /* NULL to read `fd` */
 	struct bytes paths;
 	int fd;
-	bool checked;
+	bool is_whole; /* sent as one blob, instead of only what has changed */
+	uint32_t tries, preparations;
+	uint64_t parts_size; /* while a root is being sent */
+	int64_t begun_ms;
 	struct files_child packer;
 	struct upload_session session; /* its serial is 0 unless it is open */
 	uint32_t window, in_flight;
@@ -124,8 +131,9 @@ static int confirm(struct uploader *u)
 	if (code != EXIT_OK || u->status.state == BLOB_READY)
 		return code;
 	return set_error(u,
-			 u->status.state == BLOB_MISSING ? EXIT_UNAVAILABLE
-							 : blob_state_error(u->status.state).code,
+			 u->status.state == BLOB_MISSING || u->status.state == BLOB_DAMAGED
+				 ? EXIT_UNAVAILABLE
+				 : blob_state_error(u->status.state).code,
 			 blob_state_text(u->status.state));
 }
 
@@ -141,6 +149,7 @@ static int begin_session(struct uploader *u)
 					   "a node's version does not support files; upgrade it")
 			       : code;
 	u->in_flight = 0;
+	u->begun_ms = monotonic_ms();
 	u->first_request_id = u->c->next_request_id;
 	return upload_session_decode(body, &u->session) == OK ? EXIT_OK : bad_response(u);
 }
@@ -148,7 +157,7 @@ static int begin_session(struct uploader *u)
 static struct bytes encode_write(const struct uploader *u, uint64_t offset, struct bytes data)
 {
 	const struct upload_write write = {u->session.serial, offset, data,
-					   data.len < FILE_CHUNK_MAX};
+					   data.len < FILE_CHUNK_MAX, u->parts_size};
 
 	return ARGUMENTS(upload_write_encode, &write);
 }
@@ -197,23 +206,55 @@ static int await_write(struct uploader *u)
 	return EXIT_OK;
 }
 
+/* After the last chunk, this waits until the blob is stored. */
+static int send_chunk(struct uploader *u, uint64_t offset, struct bytes data)
+{
+	const uint32_t max_in_flight = data.len == FILE_CHUNK_MAX ? u->window - 1 : 0;
+	int code = EXIT_OK;
+
+	if (!client_send(u->c, RPC_UPLOAD_WRITE, u->session.node, encode_write(u, offset, data)))
+		return u->c->error_code;
+	u->in_flight++;
+	while (code == EXIT_OK && u->in_flight > max_in_flight)
+		code = await_write(u);
+	return code;
+}
+
+/* From `fd`, which is at its start. */
 static int send_content(struct uploader *u)
 {
-	int code = rewind_content(u, "uploading");
+	int code = EXIT_OK;
 
-	for (bool more = true; code == EXIT_OK && more;) {
+	for (bool more = true; code == EXIT_OK && more; more = u->chunk.len == FILE_CHUNK_MAX) {
 		const uint64_t offset = u->meter.bytes;
 
 		code = read_chunk(u);
-		if (code != EXIT_OK)
-			break;
-		more = u->chunk.len == FILE_CHUNK_MAX;
-		if (!client_send(u->c, RPC_UPLOAD_WRITE, u->session.node,
-				 encode_write(u, offset, buffer_bytes(&u->chunk))))
-			return u->c->error_code;
-		for (u->in_flight++; code == EXIT_OK && u->in_flight >= (more ? u->window : 1);)
-			code = await_write(u);
+		if (code == EXIT_OK)
+			code = send_chunk(u, offset, buffer_bytes(&u->chunk));
 	}
+	transfer_meter_end(&u->meter, code == EXIT_OK ? "uploaded" : NULL);
+	return code;
+}
+
+static int send_part(void *context, struct bytes content, uint64_t parts_size, struct blob_id *out)
+{
+	struct uploader *u = context;
+	int code = u->session.serial != 0 && monotonic_ms() - u->begun_ms < SESSION_FRESH_MS
+			   ? EXIT_OK
+			   : begin_session(u);
+
+	u->parts_size = parts_size;
+	for (size_t offset = 0; code == EXIT_OK && offset <= content.len;
+	     offset += FILE_CHUNK_MAX) {
+		const size_t len = (size_t)min_u64(content.len - offset, FILE_CHUNK_MAX);
+
+		code = *u->c->interrupted
+			       ? EXIT_INTERRUPTED
+			       : send_chunk(u, offset, bytes_of(content.data + offset, len));
+		transfer_meter_add(&u->meter, len);
+	}
+	u->parts_size = 0;
+	*out = u->status.id;
 	return code;
 }
 
@@ -222,42 +263,68 @@ static uint64_t size_max(const struct uploader *u)
 	return u->session.size_max > 0 ? u->session.size_max : BLOB_SIZE_MAX;
 }
 
-/* Refuses oversize content before it is read. witan-files also prints its warnings here, once. */
-static int check_content(struct uploader *u)
+/* Hashing costs about as much as sending over the local socket, so only content that would cross
+ * the network is hashed first, to ask whether it is there already. */
+static bool asks_first(const struct uploader *u)
 {
-	char size[24];
-	struct buffer arguments;
+	return u->tries > 0 || u->c->remote || u->session.forwarded;
+}
 
-	u->checked = true;
-	if (!u->directory)
-		return u->meter.total <= size_max(u)
-			       ? EXIT_OK
-			       : set_error(u, upload_refuse_input(size_max(u)), "");
-	snprintf(size, sizeof(size), "%" PRIu64, size_max(u));
-	buffer_init(&arguments, sizeof(size) + u->paths.len);
-	const bool built = buffer_append(&arguments, bytes_of(size, strlen(size) + 1)) == OK &&
+static bool start_preparing(struct uploader *u)
+{
+	char numbers[48];
+	struct buffer arguments;
+	const int len = snprintf(numbers, sizeof(numbers), "%" PRIu64 "%c%" PRIu32, size_max(u),
+				 '\0', u->preparations++);
+
+	buffer_init(&arguments, sizeof(numbers) + u->paths.len);
+	const bool built = buffer_append(&arguments, bytes_of(numbers, (size_t)len + 1)) == OK &&
 			   buffer_append(&arguments, u->paths) == OK;
 
 	must(built);
-	const bool started = files_child_start(&u->packer, "check", u->directory,
-					       buffer_bytes(&arguments), STDOUT_FILENO);
+	const bool started = files_child_start(&u->packer, "prepare", u->directory,
+					       buffer_bytes(&arguments), FILES_CHILD_SOCKET);
 
 	buffer_fini(&arguments);
 	u->fd = u->packer.fd;
-	return started ? read_chunk(u) : set_error(u, EXIT_ERROR, "");
+	return started;
 }
 
-/* Hashing costs about as much as sending over the local socket, so only content that would cross
- * the network is hashed first, to ask whether it is there already. */
-static int try_upload(struct uploader *u, bool is_retry)
+/* Has witan-files check the files, and sends what has changed or a small archive. If they need a
+ * whole archive instead, it only sets `is_whole`. */
+static int send_changes(struct uploader *u)
 {
-	int code = begin_session(u);
+	enum prepare_message last;
 
-	if (code == EXIT_OK && !u->checked)
-		code = check_content(u);
-	if (code != EXIT_OK)
-		return code;
-	if (is_retry || u->c->remote || u->session.forwarded) {
+	if (!start_preparing(u))
+		return set_error(u, EXIT_ERROR, "");
+	u->meter = transfer_meter_start("uploading", 0);
+	int code = upload_parts_serve(
+		&(struct parts_exchange){u->c, u->fd, asks_first(u), send_part, u}, &last);
+
+	if (code != EXIT_OK || *u->c->interrupted)
+		return code != EXIT_OK ? code : EXIT_INTERRUPTED;
+	if (last == PREPARE_ARCHIVE) {
+		files_child_kill(&u->packer);
+		u->status = (struct blob_status){0};
+		u->is_whole = true;
+		return EXIT_OK;
+	}
+	if (last == PREPARE_SMALL) {
+		code = send_content(u);
+	} else {
+		transfer_meter_end(&u->meter, last == PREPARE_ROOT ? "uploaded" : NULL);
+		if (!files_child_finish(&u->packer) || last != PREPARE_ROOT)
+			code = set_error(u, EXIT_USAGE, "");
+	}
+	return code == EXIT_OK ? confirm(u) : code;
+}
+
+static int send_whole(struct uploader *u)
+{
+	int code = EXIT_OK;
+
+	if (asks_first(u)) {
 		discard_session(u);
 		code = u->status.id.size == 0 ? compute_id(u) : EXIT_OK;
 		u->status.state = BLOB_PENDING;
@@ -266,22 +333,37 @@ static int try_upload(struct uploader *u, bool is_retry)
 		if (u->status.state != BLOB_MISSING && u->status.state != BLOB_UNREACHABLE &&
 		    u->status.state != BLOB_DAMAGED)
 			return code;
-		code = begin_session(u);
 	}
+	code = u->session.serial == 0 ? begin_session(u) : EXIT_OK;
+	if (code == EXIT_OK)
+		code = rewind_content(u, "uploading");
 	if (code == EXIT_OK)
 		code = send_content(u);
-	transfer_meter_end(&u->meter, code == EXIT_OK ? "uploaded" : NULL);
 	return code == EXIT_OK ? confirm(u) : code;
+}
+
+static int try_upload(struct uploader *u)
+{
+	int code = begin_session(u);
+
+	if (code != EXIT_OK)
+		return code;
+	if (!u->directory && u->meter.total > size_max(u))
+		return set_error(u, upload_refuse_input(size_max(u)), "");
+	if (!u->is_whole)
+		code = send_changes(u);
+	return code == EXIT_OK && u->is_whole ? send_whole(u) : code;
 }
 
 static int upload_with_retries(struct uploader *u, bool no_wait)
 {
 	for (uint32_t waited_ms = 0, pause_ms = RETRY_MIN_MS;; waited_ms += pause_ms) {
-		const int code = try_upload(u, waited_ms > 0);
+		const int code = try_upload(u);
 
 		/* Parallel writes can overflow a slow link, or time out on it. */
 		if (u->session.serial != 0 && u->window > 1)
 			u->window /= 2;
+		u->tries++;
 		transfer_meter_end(&u->meter, NULL);
 		files_child_kill(&u->packer);
 		discard_session(u);
@@ -346,8 +428,10 @@ int upload_file(struct client *c, int fd, bool no_wait, struct blob_id *out)
 	const off_t size = lseek(fd, 0, SEEK_END);
 
 	*out = (struct blob_id){0};
-	return size == 0
-		       ? EXIT_OK
-		       : upload(&(struct uploader){.c = c, .fd = fd, .meter.total = (uint64_t)size},
-				no_wait, out);
+	return size == 0 ? EXIT_OK
+			 : upload(&(struct uploader){.c = c,
+						     .fd = fd,
+						     .is_whole = true,
+						     .meter.total = (uint64_t)size},
+				  no_wait, out);
 }

@@ -198,6 +198,8 @@ struct rpc_method_info {
 	/* blob_request -> blob_status */                                                          \
 	X(RPC_UPLOAD_CONFIRM, 142, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true,            \
 	  .cost = COST_LONG_POLL)                                                                  \
+	/* upload_query -> whether each part is stored */                                          \
+	X(RPC_UPLOAD_QUERY, 180, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)              \
 	/* blob_request -> content; a worker gets only the files of its own jobs */                \
 	X(RPC_BLOB_READ, 143, ROUTE_LOCAL, ACCESS_NONE, .peer = PEER_WORKER, .node_only = true)    \
 	/* blob_request -> blob_status; only between schedulers */                                 \

@@ -2,8 +2,14 @@
 #include "net/node/file_transfer.h"
 
 #include "net/node/dispatch.h"
+#include "sched/director/director.h"
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
+
+static bool workers_take_parts(const void *director)
+{
+	return director_workers_support(director, EXEC_CAP_FILES, EXEC_CAP_UPLOAD_PARTS);
+}
 
 struct transfer *node_files_open(const struct node *n, const struct node_options *options,
 				 uint64_t seed)
@@ -13,6 +19,8 @@ struct transfer *node_files_open(const struct node *n, const struct node_options
 		.name = n->info.name,
 		.seed = seed,
 		.quota = n->config->files_max ? n->config->files_max : options->disk_size / 10,
+		.workers_take_parts = workers_take_parts,
+		.context = n->director,
 		.map = n->director ? store_map(n->store) : NULL};
 
 	return transfer_open(&config, options->disk, options->now_us);
@@ -35,6 +43,10 @@ static struct input_status look_up_input(void *context, struct id job,
 
 void node_files_turn(struct node *n)
 {
+	struct job_files suspect;
+
+	if (n->worker && worker_take_suspect_input(n->worker, &suspect))
+		transfer_suspect_input(n->transfer, &suspect);
 	if (n->worker)
 		worker_check_inputs(n->worker, n->now_us, n->wall_us, look_up_input, n, n->effects);
 	node_dispatch_effects(n, COMPONENT_WORKER);

@@ -11,11 +11,22 @@ CODEC(upload_session,
       FIELD_BOOL(forwarded),
       FIELDS_OPTIONAL(FIELD_U64(size_max)));
 
-CODEC(upload_write,
+static enum err check_root_size(const struct upload_write *write)
+{
+	return write->parts_size == 0 || write->offset + write->data.len <= BLOB_ROOT_SIZE_MAX
+		       ? OK
+		       : ERR_TOO_BIG;
+}
+
+CODEC_CHECKED(upload_write, check_root_size,
       FIELD_U64(serial),
       FIELD_U64_IN(offset, 0, BLOB_SIZE_MAX - FILE_CHUNK_MAX),
       FIELD_BOOL(last),
-      FIELD_BIN(data, FILE_CHUNK_MAX));
+      FIELD_BIN(data, FILE_CHUNK_MAX),
+      FIELDS_IF_SET(FIELD_U64_IN(parts_size, 0, BLOB_SIZE_MAX)));
+
+CODEC(upload_query,
+      FIELD_BIN(parts, BLOB_ROOT_SIZE_MAX));
 
 static enum err check_blob_offset(const struct blob_request *request)
 {
@@ -25,7 +36,8 @@ static enum err check_blob_offset(const struct blob_request *request)
 CODEC_CHECKED(blob_request, check_blob_offset,
 	      FIELD_CUSTOM(id, blob_id),
 	      FIELD_ID(job),
-	      FIELD_U64(offset));
+	      FIELD_U64(offset),
+	      FIELDS_IF_SET(FIELD_BOOL(was_damaged)));
 
 static const struct {
 	uint8_t code;
@@ -42,6 +54,7 @@ static const struct {
 			      "cannot store the upload: the node's disk is full or failing"},
 	[BLOB_DAMAGED] = {EXIT_ERROR, "a scheduler's copy of the upload is damaged"},
 	[BLOB_UNSUPPORTED] = {EXIT_ERROR, "some schedulers cannot store uploads; upgrade them"},
+	[BLOB_INVALID] = {EXIT_USAGE, "the upload's list of parts is invalid"},
 };
 
 const char *blob_state_text(enum blob_state state)

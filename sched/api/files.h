@@ -35,10 +35,21 @@ struct upload_write {
 	uint64_t offset;
 	struct bytes data;
 	bool last;
+	uint64_t parts_size; /* in the last write of a root */
 };
 
 MUST_USE enum err upload_write_encode(const struct upload_write *write, struct buffer *out);
 MUST_USE enum err upload_write_decode(struct bytes body, struct upload_write *out);
+
+/* --- RPC_UPLOAD_QUERY: upload_query -> a byte for each part, not encoded, which is 1 if the director
+ *     has it from this user. EXIT_USAGE means: send an archive. --- */
+
+struct upload_query {
+	struct bytes parts; /* as in a root (sched/proto/blob_parts.h) */
+};
+
+MUST_USE enum err upload_query_encode(const struct upload_query *query, struct buffer *out);
+MUST_USE enum err upload_query_decode(struct bytes body, struct upload_query *out);
 
 /* --- RPC_UPLOAD_CONFIRM, RPC_BLOB_COPY: blob_request -> blob_status, as a long poll
  *     RPC_BLOB_RECEIVE: blob_request, of which only the uid counts -> upload_session
@@ -48,6 +59,7 @@ struct blob_request {
 	struct blob_id id; /* RPC_UPLOAD_CONFIRM replaces the uid with the caller's */
 	struct id job;     /* for a worker's read: the job that needs it */
 	uint64_t offset;
+	bool was_damaged; /* for a read: the last one did not match the hash */
 };
 
 MUST_USE enum err blob_request_encode(const struct blob_request *request, struct buffer *out);
@@ -64,6 +76,7 @@ enum blob_state {
 	BLOB_DISK_FAILED,
 	BLOB_DAMAGED,
 	BLOB_UNSUPPORTED,
+	BLOB_INVALID,
 	BLOB_STATE_COUNT,
 };
 

@@ -33,6 +33,8 @@ struct creator {
 	bool adds_unchanged;                   /* only those files; otherwise only the rest */
 	const char *filter;         /* a download pattern that names must match, or NULL */
 	struct upload_check *check; /* if set, it gets the entries instead of the archive */
+	upload_visitor *visitor;
+	void *context;
 	struct ignore_rules ignored;
 };
 
@@ -179,7 +181,7 @@ static bool add_entry(struct creator *c, const FTSENT *file, const char *name)
 	case FTS_NS:
 		return read_failed(c, file->fts_path, file->fts_errno);
 	case FTS_DEFAULT: /* sockets, pipes and devices are left out */
-		report("%s is neither a file nor a directory, and is left out", file->fts_path);
+		report(LEFT_OUT_FORMAT, file->fts_path);
 		return file->fts_level > 0 || c->tolerate_changes;
 	default:
 		return true;
@@ -238,6 +240,12 @@ static bool visit(struct creator *c, const FTSENT *file, const char *name)
 		return false;
 	if (!c->check)
 		return add_entry(c, file, name);
+	if (kind != FTS_DP)
+		c->visitor(c->context, file->fts_path, name,
+			   kind == FTS_DNR || kind == FTS_ERR || kind == FTS_NS || kind == FTS_DC ||
+					   (kind == FTS_DEFAULT && file->fts_level == 0)
+				   ? NULL
+				   : file->fts_statp);
 	/* Packing reports the other kinds. */
 	return (kind != FTS_D && kind != FTS_F && kind != FTS_SL && kind != FTS_SLNONE) ||
 	       upload_check_add(c->check, file->fts_path, name, file->fts_statp);
@@ -331,16 +339,14 @@ bool create_upload(int fd, char *const *paths)
 	return creator_finish(&c, ok);
 }
 
-bool check_upload(char *const *paths, uint64_t size_max)
+bool check_upload(char *const *paths, struct upload_check *check, upload_visitor *visitor,
+		  void *context)
 {
-	struct upload_check check;
-
-	upload_check_init(&check, size_max);
-	const bool ok = add_upload(&(struct creator){.check = &check}, paths);
+	const bool ok = add_upload(
+		&(struct creator){.check = check, .visitor = visitor, .context = context}, paths);
 
 	if (ok)
-		upload_check_links(&check);
-	upload_check_fini(&check);
+		upload_check_links(check);
 	return ok;
 }
 

@@ -6,15 +6,21 @@
 #include <stdbool.h>
 
 #include "core/base/bytes.h"
+#include "sched/archive/upload_check.h"
 #include "sched/archive/uploaded.h"
 
 /* In a workdir that steps share: empty while the upload is being unpacked. Never archived. */
-#define UNPACK_MARKER ".witan-upload"
+#define UNPACK_MARKER   ".witan-upload"
+#define LEFT_OUT_FORMAT "%s is neither a file nor a directory, and is left out"
 
 /* Archive the NULL-terminated `paths`, except what .witanignore lists. */
 bool create_upload(int fd, char *const *paths);
-/* Walk the same files without reading them; see upload_check.h. */
-bool check_upload(char *const *paths, uint64_t size_max);
+/* `st` is NULL for an entry that would make create_upload() fail. */
+typedef void upload_visitor(void *context, const char *path, const char *name,
+			    const struct stat *st);
+/* Walk the same files without reading them, and pass each to `check` and `visitor`. */
+bool check_upload(char *const *paths, struct upload_check *check, upload_visitor *visitor,
+		  void *context);
 /* Archive whatever matches the patterns (see struct job_files). The unchanged files come last,
  * after `changed_size` bytes. Unreadable files are reported and left out, and clear `complete`. */
 bool create_results(int fd, struct bytes patterns, const struct uploaded_files *uploaded,

@@ -11,6 +11,7 @@
 #include "core/base/must.h"
 #include "sched/archive/pattern.h"
 #include "sched/archive/report.h"
+#include "sched/archive/tree_extract.h"
 #include "sched/proto/job_files.h"
 
 #define READ_BYTES (256 << 10)
@@ -176,7 +177,13 @@ static bool extract(struct extractor *e, int fd)
 
 bool extract_upload(int fd)
 {
-	return extract(&(struct extractor){0}, fd);
+	if (!tree_is_offered(fd))
+		return extract(&(struct extractor){0}, fd);
+	const struct tree *tree = tree_receive(fd);
+	const bool ok = tree && tree_extract(tree);
+
+	tree_close_packs();
+	return ok;
 }
 
 bool extract_results(int fd, struct destination *destination, struct bytes patterns,

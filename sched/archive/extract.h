@@ -13,7 +13,7 @@ struct stream_range {
 	uint64_t start, end;
 };
 
-/* Into the current directory. The archive may be compressed with gzip. */
+/* Into the current directory. The archive may be compressed with gzip, or be a tree (tree.h). */
 bool extract_upload(int fd);
 /* Also refuses hard links and entries that match none of the patterns (see struct job_files), so a
  * job can replace only what its user asked for. Fails if a pattern matches nothing. Entries in the `unchanged` range never replace a local file. */

@@ -1,7 +1,8 @@
 /* witan-files: everything that needs libarchive. The keeper starts it as a wrapper (wrapper.h), and
  * the CLI as:
  *
- *     witan-files check DIRECTORY SIZE PATH... check an upload, which may have SIZE bytes
+ *     witan-files prepare DIRECTORY SIZE TRY PATH...
+ *                                              store an upload of up to SIZE bytes (prepare.h)
  *     witan-files pack DIRECTORY PATH...       write an archive to stdout
  *     witan-files unpack DIRECTORY PATTERNS [START END SUBMITTED]
  *                                              read one from stdin
@@ -10,12 +11,14 @@
  * is the job's submission time, in microseconds. */
 #include <errno.h>
 #include <signal.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "core/proto/rpc.h"
 #include "sched/archive/create.h"
 #include "sched/archive/extract.h"
+#include "sched/archive/prepare.h"
 #include "sched/archive/report.h"
 #include "sched/archive/wrapper.h"
 #include "sched/proto/job_files.h"
@@ -50,10 +53,12 @@ int main(int argc, char **argv)
 {
 	const char *plan = getenv(FILES_VARIABLE);
 
+	(void)!sodium_init(); /* selects the fastest BLAKE2b */
 	if (plan && argc > 0)
 		return wrapper_run(plan, argv);
-	if (argc >= 5 && strcmp(argv[1], "check") == 0)
-		return enter(argv[2]) && check_upload(argv + 4, strtoull(argv[3], NULL, 10))
+	if (argc >= 6 && strcmp(argv[1], "prepare") == 0)
+		return enter(argv[2]) && prepare_upload(argv + 5, strtoull(argv[3], NULL, 10),
+							strcmp(argv[4], "0") != 0)
 			       ? EXIT_OK
 			       : EXIT_ERROR;
 	if (argc >= 4 && strcmp(argv[1], "pack") == 0)

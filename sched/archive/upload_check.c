@@ -92,7 +92,10 @@ bool upload_check_add(struct upload_check *check, const char *path, const char *
 		if (!existed)
 			entry = add_directory(check, &plain);
 	}
-	if (existed && (entry->device != st->st_dev || entry->inode != st->st_ino) &&
+	if (existed && !(S_ISDIR(entry->mode) && S_ISDIR(st->st_mode)))
+		check->has_repeated_name = true;
+	if (existed && !check->is_quiet &&
+	    (entry->device != st->st_dev || entry->inode != st->st_ino) &&
 	    !(S_ISDIR(entry->mode) && S_ISDIR(st->st_mode)))
 		report("warning: %s replaces another file that is uploaded as %s", path, name);
 	if (entry)
@@ -125,7 +128,7 @@ static bool has_target(const struct upload_check *check, const struct checked_en
 
 void upload_check_links(const struct upload_check *check)
 {
-	for (uint32_t i = 0; i < check->count; i++) {
+	for (uint32_t i = 0; i < check->count && !check->is_quiet; i++) {
 		const struct checked_entry *entry = &check->entries[i];
 
 		if (entry->link_name && (entry->link_target[0] == '/' || !has_target(check, entry)))

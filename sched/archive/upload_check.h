@@ -19,6 +19,8 @@ struct upload_check {
 	struct id_map by_name; /* digest_name() to an index in `entries` */
 	struct checked_entry *entries;
 	uint32_t count, capacity;
+	bool is_quiet;          /* prints no warnings */
+	bool has_repeated_name; /* other than that of a directory */
 };
 
 void upload_check_init(struct upload_check *check, uint64_t size_max);

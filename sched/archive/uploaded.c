@@ -11,6 +11,7 @@
 #include "sched/archive/digest.h"
 #include "sched/archive/pattern.h"
 #include "sched/archive/report.h"
+#include "sched/archive/tree.h"
 
 #define BLOCK_BYTES (64 << 10)
 #define NAMES_MAX   (1u << 26)
@@ -29,29 +30,29 @@ static bool is_result(struct bytes patterns, const char *name)
 }
 
 /* Size and time are not enough: a fast job can rewrite a file within the same second. */
-static bool is_unchanged(struct archive_entry *entry, const char *name, struct id digest)
+static bool is_unchanged(const struct stat *uploaded, const char *name, struct id digest)
 {
 	struct stat st;
 
 	return lstat(name, &st) == 0 &&
-	       (S_ISLNK(st.st_mode) || (!((st.st_mode ^ archive_entry_mode(entry)) & S_IRWXU) &&
-					st.st_size == archive_entry_size(entry) &&
-					st.st_mtime == archive_entry_mtime(entry))) &&
+	       (S_ISLNK(st.st_mode) ||
+		(!((st.st_mode ^ uploaded->st_mode) & S_IRWXU) && st.st_size == uploaded->st_size &&
+		 st.st_mtime == uploaded->st_mtime)) &&
 	       id_equal(digest, digest_path(name));
 }
 
 /* Of entries with the same name, the last one counts. */
-static void add_file(struct uploaded_files *files, struct archive *upload,
-		     struct archive_entry *entry, const char *name)
+static void add_file(struct uploaded_files *files, const char *name, const struct stat *uploaded,
+		     struct id digest)
 {
-	const struct id key = digest_name(name, strlen(name)), digest = digest_entry(upload, entry);
+	const struct id key = digest_name(name, strlen(name));
 
 	(void)id_map_remove(&files->by_name, key);
 	if (id_is_none(digest) || id_map_add(&files->by_name, key, files->count) != OK)
 		return;
 	GROW(files->items, files->capacity, files->count + 1, 16);
 	files->items[files->count++] =
-		(struct uploaded_file){digest, is_unchanged(entry, name, digest)};
+		(struct uploaded_file){digest, is_unchanged(uploaded, name, digest)};
 }
 
 void uploaded_files_init(struct uploaded_files *files)
@@ -60,8 +61,36 @@ void uploaded_files_init(struct uploaded_files *files)
 	id_map_init(&files->by_name, NAMES_MAX);
 }
 
+static bool compare_tree(struct uploaded_files *files, const struct tree *tree,
+			 struct bytes patterns)
+{
+	struct manifest_entry entry;
+	char name[PATH_MAX];
+	struct unpack u;
+
+	if (!tree)
+		return false;
+	for (unpack_init(&u, tree->manifest);
+	     !unpack_done(&u) && manifest_entry_decode(&u, &entry);) {
+		const struct stat uploaded = {.st_mode = entry.mode,
+					      .st_size = (off_t)entry.size,
+					      .st_mtim = entry.mtime};
+
+		if (S_ISLNK(entry.mode))
+			entry.digest =
+				digest_name((const char *)entry.target.data, entry.target.len);
+		snprintf(name, sizeof(name), "%.*s", (int)entry.name.len,
+			 (const char *)entry.name.data);
+		if (is_result(patterns, name))
+			add_file(files, name, &uploaded, entry.digest);
+	}
+	return true;
+}
+
 bool uploaded_files_compare(struct uploaded_files *files, int upload_fd, struct bytes patterns)
 {
+	if (tree_is_offered(upload_fd))
+		return compare_tree(files, tree_receive(upload_fd), patterns);
 	struct archive *upload = archive_read_new();
 	struct archive_entry *entry;
 
@@ -79,7 +108,8 @@ bool uploaded_files_compare(struct uploaded_files *files, int upload_fd, struct 
 		while (name && !strncmp(name, "./", 2))
 			name += 2;
 		if (name && is_result(patterns, name))
-			add_file(files, upload, entry, name);
+			add_file(files, name, archive_entry_stat(entry),
+				 digest_entry(upload, entry));
 	}
 	archive_read_free(upload);
 	return status == ARCHIVE_EOF || report("cannot read the upload to compare the results");

@@ -348,6 +348,17 @@ struct director_worker_counts director_count_workers(const struct director *d)
 	return counts;
 }
 
+bool director_workers_support(const struct director *d, uint32_t base, uint32_t wanted)
+{
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		const struct worker_entry *worker = d->workers.entries[i];
+
+		if (worker->attached && (worker->capabilities & (base | wanted)) == base)
+			return false;
+	}
+	return true;
+}
+
 void director_confirm_bundle(struct director *d, struct id node, uint64_t digest)
 {
 	key_rotation_confirm(d, node, digest);

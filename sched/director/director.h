@@ -132,6 +132,9 @@ struct director_worker_counts {
 /* All zero on a standby, which has no worker sessions. Visits every worker. */
 struct director_worker_counts director_count_workers(const struct director *d);
 
+/* Whether every attached worker that has the capability `base` also has `wanted`. */
+bool director_workers_support(const struct director *d, uint32_t base, uint32_t wanted);
+
 /* Record that `node` has saved the trust bundle with this digest. */
 void director_confirm_bundle(struct director *d, struct id node, uint64_t digest);
 

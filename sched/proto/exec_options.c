@@ -136,6 +136,7 @@ uint32_t exec_options_required_capabilities(const struct exec_options *options)
 	       (options->limits.processes ? EXEC_CAP_PROCESSES : 0u) |
 	       (job_files_any(&options->files) ? EXEC_CAP_FILES : 0u) |
 	       (options->session.kind != SESSION_NONE ? EXEC_CAP_SESSIONS : 0u) |
+	       (options->files.upload.parts_size > 0 ? EXEC_CAP_UPLOAD_PARTS : 0u) |
 	       (options->secrets.len > 0 || options->secrets_omitted ? EXEC_CAP_SECRETS : 0u);
 }
 
@@ -143,7 +144,7 @@ const char *exec_options_reject_reason(const struct exec_options *options, uint3
 {
 	uint32_t missing = exec_options_required_capabilities(options) & ~capabilities;
 
-	if (missing & EXEC_CAP_FILES)
+	if (missing & (EXEC_CAP_FILES | EXEC_CAP_UPLOAD_PARTS))
 		return "cannot transfer files: witan-files is not installed on the worker, or its "
 		       "version is too old";
 	if (missing & EXEC_CAP_SESSIONS)

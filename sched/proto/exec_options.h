@@ -51,6 +51,7 @@ enum {
 	EXEC_CAP_LARGE_JOBS = 1024,
 	EXEC_CAP_FILES = 16,
 	EXEC_CAP_SESSIONS = 1 << 16,
+	EXEC_CAP_UPLOAD_PARTS = 1 << 13,
 };
 
 /* An agent below SCHEMA_WORKLOADS passes on all bits of a newer keeper, but supports only these. */

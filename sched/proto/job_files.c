@@ -12,7 +12,14 @@
 
 bool blob_id_equal(const struct blob_id *a, const struct blob_id *b)
 {
-	return a->size == b->size && a->uid == b->uid && !memcmp(a->hash, b->hash, sizeof(a->hash));
+	return a->size == b->size && a->uid == b->uid && a->parts_size == b->parts_size &&
+	       !memcmp(a->hash, b->hash, sizeof(a->hash));
+}
+
+static bool has_valid_sizes(const struct blob_id *id)
+{
+	return id->size > 0 && id->parts_size <= BLOB_SIZE_MAX &&
+	       id->size <= (id->parts_size > 0 ? BLOB_ROOT_SIZE_MAX : BLOB_SIZE_MAX);
 }
 
 static struct blob_text format_id(const char *prefix, const struct blob_id *id)
@@ -22,6 +29,10 @@ static struct blob_text format_id(const char *prefix, const struct blob_id *id)
 
 	sodium_bin2hex(hex, sizeof(hex), id->hash, sizeof(id->hash));
 	snprintf(out.s, sizeof(out.s), "%s%s-%" PRIu64 "-%" PRIu32, prefix, hex, id->size, id->uid);
+	const size_t len = strlen(out.s);
+
+	if (id->parts_size > 0)
+		snprintf(out.s + len, sizeof(out.s) - len, "-%" PRIu64, id->parts_size);
 	return out;
 }
 
@@ -45,11 +56,12 @@ enum err blob_id_parse(struct bytes text, struct blob_id *out)
 		return ERR_MALFORMED;
 	memcpy(copy.s, text.data, text.len);
 	id.size = strtoull(copy.s + HASH_TEXT_LEN + 1, &end, 10);
-	if (*end != '-' || id.size == 0 || id.size > BLOB_SIZE_MAX ||
+	if (*end != '-' ||
 	    sodium_hex2bin(id.hash, sizeof(id.hash), copy.s, HASH_TEXT_LEN, NULL, NULL, NULL) != 0)
 		return ERR_MALFORMED;
-	id.uid = (uint32_t)strtoull(end + 1, NULL, 10);
-	if (!bytes_equal(text, bytes_str(blob_id_text(&id).s)))
+	id.uid = (uint32_t)strtoull(end + 1, &end, 10);
+	id.parts_size = *end == '-' ? strtoull(end + 1, NULL, 10) : 0;
+	if (!has_valid_sizes(&id) || !bytes_equal(text, bytes_str(blob_id_text(&id).s)))
 		return ERR_MALFORMED;
 	*out = id;
 	return OK;
@@ -61,10 +73,12 @@ void blob_id_encode(struct pack *p, const struct blob_id *id)
 		pack_nil(p);
 		return;
 	}
-	pack_array(p, 3);
+	pack_array(p, id->parts_size > 0 ? 4 : 3);
 	pack_bin(p, bytes_of(id->hash, sizeof(id->hash)));
 	pack_u64(p, id->size);
 	pack_u64(p, id->uid);
+	if (id->parts_size > 0)
+		pack_u64(p, id->parts_size);
 }
 
 struct blob_id blob_id_decode(struct unpack *u)
@@ -73,13 +87,17 @@ struct blob_id blob_id_decode(struct unpack *u)
 
 	if (unpack_nil(u))
 		return id;
-	if (unpack_array(u, 3) != 3)
+	const uint32_t fields = unpack_array(u, 3);
+
+	if (fields > 4)
 		unpack_fail(u, ERR_VERSION);
 	struct bytes hash = unpack_bin(u, sizeof(id.hash));
 
 	id.size = unpack_u64(u);
 	id.uid = unpack_u32(u);
-	if (hash.len != sizeof(id.hash) || id.size == 0 || id.size > BLOB_SIZE_MAX)
+	id.parts_size = fields == 4 ? unpack_u64(u) : 0;
+	if (hash.len != sizeof(id.hash) || !has_valid_sizes(&id) ||
+	    (fields == 4 && id.parts_size == 0))
 		unpack_fail(u, ERR_MALFORMED);
 	else
 		memcpy(id.hash, hash.data, hash.len);
@@ -105,6 +123,8 @@ void job_files_decode(struct unpack *u, struct job_files *out)
 		unpack_fail(u, ERR_VERSION);
 	out->upload = blob_id_decode(u);
 	out->input = blob_id_decode(u);
+	if (out->input.parts_size > 0)
+		unpack_fail(u, ERR_MALFORMED);
 	out->download = unpack_text(u, DOWNLOAD_TEXT_MAX);
 }
 

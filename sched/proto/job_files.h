@@ -8,6 +8,8 @@
 #define BLOB_HASH_SIZE 32u
 /* Above any disk, and low enough that the sizes of all blobs add up without overflow. */
 #define BLOB_SIZE_MAX (UINT64_C(1) << 44)
+/* A root is read at once. */
+#define BLOB_ROOT_SIZE_MAX (256u << 10)
 /* All download patterns of a job. One pattern can match any number of files. */
 #define DOWNLOAD_TEXT_MAX 16384u
 
@@ -17,16 +19,18 @@ struct blob_id {
 	uint8_t hash[BLOB_HASH_SIZE]; /* BLAKE2b-256 */
 	uint64_t size;                /* 0: no blob */
 	uint32_t uid;
+	/* Not 0 for a root, which lists other blobs of this total size (blob_parts.h). */
+	uint64_t parts_size;
 };
 
 struct blob_text {
-	char s[104];
+	char s[128];
 };
 
 #define BLOB_DIRECTORY "files"
 
 bool blob_id_equal(const struct blob_id *a, const struct blob_id *b);
-/* HASH-SIZE-UID */
+/* HASH-SIZE-UID, and -PARTS_SIZE for a root */
 struct blob_text blob_id_text(const struct blob_id *id);
 /* The blob's file, relative to the data directory. */
 struct blob_text blob_id_path(const struct blob_id *id);
@@ -36,7 +40,7 @@ void blob_id_encode(struct pack *p, const struct blob_id *id);
 struct blob_id blob_id_decode(struct unpack *u);
 
 struct job_files {
-	struct blob_id upload; /* a tar archive, unpacked into the workdir */
+	struct blob_id upload; /* a tar archive or a root, unpacked into the workdir */
 	struct blob_id input;  /* standard input */
 	struct bytes download; /* borrowed: normalized glob patterns, each followed by a newline */
 };

@@ -23,6 +23,7 @@
  *              kinds, index lists, input lines, and jobs above 64 KiB
  *        6     jobs on a terminal;
  *              certified labels: of invites, of nodes, and in constraints;
+ *              incremental uploads;
  *              job numbers, requeue, exclusive jobs, unenforced CPU and output files;
  *              the accounts of owners, links of logins, and the users of login nodes; usage totals, and
  *              the attempt history of jobs */
@@ -43,6 +44,7 @@
 #define SCHEMA_ADMIN_STATE    2u
 #define SCHEMA_PARALLEL_STEPS 3u
 #define SCHEMA_ARRAYS         3u
+#define SCHEMA_UPLOAD_PARTS   6u
 #define SCHEMA_ACCESS         4u
 #define SCHEMA_SECURE         5u
 #define SCHEMA_WORKLOADS      5u

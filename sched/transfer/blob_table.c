@@ -19,8 +19,21 @@ static struct id key_of(const struct blob_id *id)
 
 	memcpy(key.b, id->hash, sizeof(key.b));
 	put_u32(key.b, get_u32(key.b) ^ id->uid);
-	put_u64(key.b + 8, get_u64(key.b + 8) ^ id->size);
+	put_u64(key.b + 8, get_u64(key.b + 8) ^ id->size ^ (id->parts_size << 19));
 	return key;
+}
+
+void blob_mark_needed(struct blob *blob, enum blob_need need)
+{
+	blob->need = need > blob->need ? need : blob->need;
+	blob->next_need = need > blob->next_need ? need : blob->next_need;
+}
+
+void blob_mark_verified(struct blob *blob, uint64_t now_us)
+{
+	blob->is_suspect = false;
+	blob->checked_until_us = now_us + BLOB_CHECK_US;
+	blob->verified_until_us = now_us + VERIFIED_US;
 }
 
 struct blob *blob_table_find(const struct blob_table *table, const struct blob_id *id)

@@ -21,7 +21,12 @@ struct blob {
 	uint64_t used_us;
 	uint64_t checked_until_us;   /* its file is assumed to exist */
 	uint64_t confirmed_until_us; /* jobs may refer to it */
+	uint64_t verified_until_us;  /* its content is assumed to match the hash */
+	bool is_suspect;             /* it is hashed again before its next use */
 };
+
+void blob_mark_needed(struct blob *blob, enum blob_need need);
+void blob_mark_verified(struct blob *blob, uint64_t now_us);
 
 struct blob_table {
 	struct blob *blobs;

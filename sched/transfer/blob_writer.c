@@ -88,6 +88,13 @@ static void handle_disk(struct blob_writer *w, const struct event *event, struct
 		w->table->bytes -= w->reserved;
 		w->reserved = 0;
 		blob_table_add(w->table, &w->id, event->now_us);
+		struct blob *blob = blob_table_find(w->table, &w->id);
+
+		/* A file that was there already has not been replaced. */
+		if (blob && err == OK)
+			blob_mark_verified(blob, event->now_us);
+		if (blob)
+			blob->used_us = event->now_us;
 		w->state = BLOB_READY;
 	} else {
 		w->state = BLOB_DISK_FAILED;

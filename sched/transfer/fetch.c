@@ -58,6 +58,7 @@ static struct blob_fetch *find_or_start(struct transfer *t, const struct blob_id
 	*f = (struct blob_fetch){.next = {.id = *id, .job = job},
 				 .round = peer_round_begin(t, BLOB_MISSING),
 				 .writer = blob_writer_open(&t->table, ++t->last_serial, id->uid)};
+	f->writer->id.parts_size = id->parts_size;
 	try_next_peer(t, f, outbox);
 	return f;
 }
@@ -65,10 +66,19 @@ static struct blob_fetch *find_or_start(struct transfer *t, const struct blob_id
 enum blob_state blob_fetches_want(struct transfer *t, const struct blob_id *id, struct id job,
 				  struct outbox *outbox)
 {
+	return id->parts_size > 0 ? parts_want(t, id, job, outbox)
+				  : blob_fetches_want_one(t, id, job, outbox);
+}
+
+enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *id, struct id job,
+				      struct outbox *outbox)
+{
 	struct blob *blob = blob_table_find(&t->table, id);
 
 	if (blob) {
 		blob->used_us = t->now_us;
+		if (blob->is_suspect)
+			return verify_start(t, id, outbox);
 		if (t->now_us < blob->checked_until_us)
 			return BLOB_READY;
 		blob_reads_check(t, id, outbox);
@@ -147,11 +157,17 @@ void blob_fetches_step(struct transfer *t, const struct event *event, struct out
 
 static void fail_locally(struct transfer *t, struct blob_fetch *f, struct outbox *outbox)
 {
-	if (f->writer->state == BLOB_DAMAGED)
-		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "fetched upload does not match its hash; delete it on that scheduler: "
-			   "id=%s file=%s",
-			   id_text(f->round.peer.id).s, blob_id_path(&f->next.id).s);
+	if (f->writer->state == BLOB_DAMAGED) {
+		const struct blob_request report = {
+			.id = f->next.id, .job = f->next.job, .was_damaged = true};
+
+		outbox_log(
+			outbox, LOG_LEVEL_WARN,
+			"fetched upload does not match its hash; that scheduler checks its copy: "
+			"id=%s file=%s",
+			id_text(f->round.peer.id).s, blob_id_path(&f->next.id).s);
+		peer_round_send(&f->round, RPC_BLOB_READ, ++t->last_serial, &report, outbox);
+	}
 	if (f->writer->state == BLOB_DISK_FAILED)
 		t->disk_failed_until_us = t->now_us + DISK_FAILED_US;
 	f->round.failure = f->writer->state;

@@ -47,7 +47,8 @@ struct transfer {
 	uint64_t next_collect_us;
 	uint64_t leader_since_us; /* UINT64_MAX while no leader is known */
 	uint64_t disk_failed_until_us;
-	bool turn_again; /* a task has ended, which its callers have yet to see */
+	bool turn_again;  /* a task has ended, which its callers have yet to see */
+	uint64_t version; /* changes with every step and turn */
 	struct scan scan;
 
 	struct scheduler_peer *schedulers; /* except this node */
@@ -65,6 +66,9 @@ struct transfer {
 	uint32_t copy_count, copy_capacity;
 	struct blob_poll *polls;
 	uint32_t poll_count, poll_capacity;
+	struct part_list *lists;
+	uint32_t list_count, list_capacity;
+	struct verification *verifications[VERIFICATIONS_MAX];
 	struct {
 		struct id worker;
 		uint64_t until_us;
@@ -143,12 +147,45 @@ void blob_reads_complete(struct transfer *t, const struct event *event, struct o
 /* The blob's state on this node. Starts a fetch if it is missing. A scheduler needs no `job`. */
 enum blob_state blob_fetches_want(struct transfer *t, const struct blob_id *id, struct id job,
 				  struct outbox *outbox);
+/* The same, without the parts of a root. */
+enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *id, struct id job,
+				      struct outbox *outbox);
 /* Forget that no scheduler had the blob, because one may have received it since. */
 void blob_fetches_forget_missing(struct transfer *t, const struct blob_id *id);
 void blob_fetches_step(struct transfer *t, const struct event *event, struct outbox *outbox);
 void blob_fetches_turn(struct transfer *t, struct outbox *outbox);
 uint64_t blob_fetches_deadline_us(const struct transfer *t);
 void blob_fetches_fini(struct transfer *t);
+
+/* --- verify.c: hashing stored blobs again --- */
+/* Call until the blob is no longer suspect, or gone. Returns BLOB_PENDING or a failure. */
+enum blob_state verify_start(struct transfer *t, const struct blob_id *id, struct outbox *outbox);
+void verify_complete_read(struct transfer *t, const struct event *event, struct outbox *outbox);
+void verify_turn(struct transfer *t);
+uint64_t verify_deadline_us(const struct transfer *t);
+void verify_fini(struct transfer *t);
+
+/* --- parts.c: roots and their parts --- */
+/* Remember the list in a root's verified content. */
+void parts_load(struct transfer *t, const struct blob_id *root, struct bytes content);
+/* blob_fetches_want() for a root. */
+enum blob_state parts_want(struct transfer *t, const struct blob_id *root, struct id job,
+			   struct outbox *outbox);
+/* Like blob_table_find(), but a root counts only with all its parts. */
+struct blob *parts_find_whole(const struct transfer *t, const struct blob_id *id);
+/* Mark a blob, and any parts of it, as suspect. */
+void parts_suspect(struct transfer *t, const struct blob_id *id);
+/* BLOB_READY if `root` lists `id`, BLOB_INVALID if it does not, or why that is unknown. */
+enum blob_state parts_contain(struct transfer *t, const struct blob_id *root,
+			      const struct blob_id *id, struct outbox *outbox);
+/* The scan's visit to the parts of a root that is here. Returns false while it has to wait. */
+bool parts_visit(struct transfer *t, const struct blob_id *root, enum blob_need need,
+		 struct outbox *outbox);
+/* Whether the replicated state may refer to roots. */
+bool parts_are_allowed(const struct transfer *t);
+void parts_answer_query(struct transfer *t, const struct caller *caller,
+			const struct rpc_request *request, struct outbox *outbox);
+void parts_fini(struct transfer *t);
 
 /* --- replicate.c: the second copy --- */
 /* Like blob_fetches_want(), but ready only once invariant 2 holds. */
@@ -170,6 +207,9 @@ struct job_files references_in_request(const struct rpc_request *request);
 enum blob_need references_in_record(struct bytes key, struct bytes record, struct job_files *out);
 /* Whether `args` names input of a job that is assigned to `worker`. */
 bool references_allow_read(const struct kv *map, struct id worker, const struct blob_request *args);
+
+/* The upload of `job` if that is assigned to `worker`; otherwise its size is 0. */
+struct blob_id references_upload_of(const struct kv *map, struct id worker, struct id job);
 
 /* --- scan.c: marks the blobs in use, and fetches the missing ones --- */
 void scan_turn(struct transfer *t, struct outbox *outbox);

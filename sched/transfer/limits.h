@@ -40,6 +40,15 @@
 /* A fetch ends when nobody has asked for it this long. */
 #define ABANDON_US (5 * SECOND_US)
 
+/* For one root: fetches, which leave room for another job's, and checks that files exist. */
+#define PART_FETCHES_MAX (FETCHES_ACTIVE_MAX - 1)
+#define PART_CHECKS_MAX  12u
+/* Lists of parts in memory, at 40 bytes for each part. */
+#define PART_LISTS_MAX 512u
+/* Blobs that are being hashed again. A worker does that before it uses a part after this long. */
+#define VERIFICATIONS_MAX 4u
+#define VERIFIED_US       (3600 * SECOND_US)
+
 /* Workers that read large blobs from one scheduler at a time, which bounds its send queues. */
 #define READERS_MAX 16u
 /* Disk reads in flight for them and for other schedulers. */

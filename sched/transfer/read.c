@@ -42,18 +42,40 @@ static bool admit_reader(struct transfer *t, struct id worker, const struct blob
 	return true;
 }
 
+/* As for parts_contain(). */
+static enum blob_state worker_may_read(struct transfer *t, const struct caller *caller,
+				       const struct blob_request *args, struct outbox *outbox)
+{
+	if (caller->purpose == PURPOSE_LOCAL)
+		return BLOB_INVALID;
+	if (references_allow_read(t->config.map, caller->peer.id, args))
+		return BLOB_READY;
+	const struct blob_id root = references_upload_of(t->config.map, caller->peer.id, args->job);
+
+	return root.parts_size > 0 ? parts_contain(t, &root, &args->id, outbox) : BLOB_INVALID;
+}
+
 void blob_reads_serve(struct transfer *t, const struct event *frame,
 		      const struct blob_request *args, struct outbox *outbox)
 {
 	const struct caller caller = caller_of(frame);
 	const bool is_worker = !schedulers_sent(t, frame);
 	const uint32_t reads_max = args->offset == 0 ? READS_MAX / 4 : READS_MAX;
+	const enum blob_state allowed =
+		is_worker ? worker_may_read(t, &caller, args, outbox) : BLOB_READY;
+	struct blob *blob = blob_table_find(&t->table, &args->id);
 
-	if (is_worker && (caller.purpose == PURPOSE_LOCAL ||
-			  !references_allow_read(t->config.map, caller.peer.id, args)))
+	if (blob && allowed == BLOB_READY && args->was_damaged)
+		blob->is_suspect = true;
+	if (allowed == BLOB_INVALID)
 		caller_refuse(&caller, EXIT_DENIED, "no job on that node needs the file", outbox);
-	else if (!blob_table_find(&t->table, &args->id))
+	else if (allowed != BLOB_READY)
+		caller_respond(&caller, blob_state_error(allowed), outbox);
+	else if (!blob)
 		caller_respond(&caller, blob_state_error(BLOB_MISSING), outbox);
+	else if (blob->is_suspect && args->offset == 0)
+		caller_respond(&caller, blob_state_error(verify_start(t, &args->id, outbox)),
+			       outbox);
 	else if (t->read_count >= reads_max ||
 		 (is_worker && !admit_reader(t, caller.peer.id, args)))
 		caller_refuse(&caller, EXIT_NO_DIRECTOR, "too many nodes are reading files",

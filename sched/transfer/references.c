@@ -65,6 +65,18 @@ static bool is_assigned_to(const struct job *job, struct id worker)
 	return id_equal(job->worker, worker) && job_state_is_assigned(job->state);
 }
 
+struct blob_id references_upload_of(const struct kv *map, struct id worker, struct id id)
+{
+	const struct state_key key = state_key_job(id);
+	struct bytes record;
+	struct job job;
+
+	if (kv_get(map, state_key_bytes(&key), &record) != OK || job_decode(record, &job) != OK ||
+	    !is_assigned_to(&job, worker))
+		return (struct blob_id){0};
+	return job.spec.exec_options.files.upload;
+}
+
 bool references_allow_read(const struct kv *map, struct id worker, const struct blob_request *args)
 {
 	const struct state_key key = state_key_job(args->job);

@@ -53,7 +53,8 @@ static void start_copy(struct transfer *t, const struct blob_id *id, struct outb
 
 	*copy = (struct copy_request){.args.id = *id,
 				      .round = peer_round_begin(t, BLOB_UNREACHABLE)};
-	copy->round.next = id->hash[0]; /* ask the same scheduler again next time */
+	/* Ask the same scheduler again next time, and the one that has the owner's other parts. */
+	copy->round.next = id->parts_size > 0 ? id->uid : id->hash[0];
 	try_next_peer(t, copy, outbox);
 }
 
@@ -61,7 +62,7 @@ struct replica_state replicas_want(struct transfer *t, const struct blob_id *id,
 				   struct outbox *outbox)
 {
 	const enum blob_state here = blob_fetches_want(t, id, id_none, outbox);
-	const struct blob *blob = blob_table_find(&t->table, id);
+	const struct blob *blob = parts_find_whole(t, id);
 	const struct copy_request *copy = find_copy(t, id);
 	const bool needs_two_others = !blob && schedulers_store_instead(t) &&
 				      (here == BLOB_PENDING || here == BLOB_DISK_FAILED);
@@ -93,7 +94,7 @@ static enum blob_state decode_answer(struct bytes frame)
 static void handle_answer(struct transfer *t, struct copy_request *copy, enum blob_state state,
 			  struct outbox *outbox)
 {
-	struct blob *blob = blob_table_find(&t->table, &copy->args.id);
+	struct blob *blob = parts_find_whole(t, &copy->args.id);
 
 	if (blob ? state == BLOB_READY : !schedulers_store_instead(t)) {
 		if (blob)
@@ -137,6 +138,7 @@ void replicas_poll(struct transfer *t, const struct caller *caller, const struct
 		caller_refuse(caller, EXIT_NO_DIRECTOR, "too many uploads are in progress", outbox);
 		return;
 	}
+	t->version++;
 	/* A client asks before and after it uploads, possibly to another scheduler. */
 	blob_fetches_forget_missing(t, id);
 	if (copy && !blob && copy->round.failed)

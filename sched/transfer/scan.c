@@ -12,9 +12,10 @@ static bool visit_blob(struct transfer *t, const struct blob_id *id, enum blob_n
 	struct blob *blob = blob_table_find(&t->table, id);
 
 	if (blob) {
-		blob->need = need > blob->need ? need : blob->need;
-		blob->next_need = need > blob->next_need ? need : blob->next_need;
-	} else if (need == NEED_ACTIVE) {
+		blob_mark_needed(blob, need);
+		return id->parts_size == 0 || need == NEED_NONE || parts_visit(t, id, need, outbox);
+	}
+	if (need == NEED_ACTIVE) {
 		if (blob_fetches_want(t, id, id_none, outbox) == BLOB_PENDING)
 			return false;
 		t->scan.stale = true; /* try again in the next scan */

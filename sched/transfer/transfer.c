@@ -20,6 +20,7 @@ struct transfer *transfer_open(const struct transfer_config *config, const struc
 	t->last_serial = config->seed >> 16; /* differs between boots, and fits an I/O token */
 	t->rotation = (uint16_t)config->seed;
 	t->leader_since_us = UINT64_MAX;
+	t->version = 1;
 	t->scan.stale = true;
 	buffer_init(&t->scan.cursor, BATCH_MAX);
 	blob_table_init(&t->table, config->quota ? config->quota : BLOB_SIZE_MAX, disk, now_us);
@@ -32,6 +33,8 @@ void transfer_close(struct transfer *t)
 		return;
 	uploads_fini(t);
 	blob_fetches_fini(t);
+	verify_fini(t);
+	parts_fini(t);
 	blob_table_fini(&t->table);
 	buffer_fini(&t->scan.cursor);
 	free(t->schedulers);
@@ -45,6 +48,7 @@ void transfer_close(struct transfer *t)
 void transfer_step(struct transfer *t, const struct event *event, struct outbox *outbox)
 {
 	t->now_us = event->now_us;
+	t->version++;
 	if (event->kind == EVENT_NOTIFICATION) {
 		const enum notification_kind kind = event->notification.kind;
 
@@ -60,6 +64,7 @@ void transfer_step(struct transfer *t, const struct event *event, struct outbox 
 		}
 	} else if (event->kind == EVENT_READ) {
 		blob_reads_complete(t, event, outbox);
+		verify_complete_read(t, event, outbox);
 	}
 	uploads_step(t, event, outbox);
 	redirects_step(t, event, outbox);
@@ -82,12 +87,14 @@ void transfer_turn(struct transfer *t, uint64_t now_us, struct outbox *outbox)
 {
 	t->now_us = now_us;
 	t->turn_again = false;
+	verify_turn(t);
 	uploads_turn(t, outbox);
 	redirects_turn(t, outbox);
 	replicas_turn(t, outbox);
 	scan_turn(t, outbox);
 	blob_fetches_turn(t, outbox);
 	release_unused(t);
+	t->version++;
 	if (now_us >= t->next_collect_us) {
 		blob_table_collect(&t->table, now_us, outbox);
 		t->next_collect_us = now_us + COLLECT_INTERVAL_US;
@@ -102,6 +109,7 @@ uint64_t transfer_deadline_us(const struct transfer *t)
 	due_us = min_u64(due_us, redirects_deadline_us(t));
 	due_us = min_u64(due_us, blob_fetches_deadline_us(t));
 	due_us = min_u64(due_us, replicas_deadline_us(t));
+	due_us = min_u64(due_us, verify_deadline_us(t));
 	return t->turn_again ? t->now_us : min_u64(due_us, scan_deadline_us(t));
 }
 
@@ -125,6 +133,13 @@ enum blob_state transfer_want_input(struct transfer *t, struct id job,
 	return state;
 }
 
+void transfer_suspect_input(struct transfer *t, const struct job_files *files)
+{
+	parts_suspect(t, &files->upload);
+	parts_suspect(t, &files->input);
+	t->version++;
+}
+
 static bool refuse_unless_stored(struct transfer *t, const struct caller *caller,
 				 const struct rpc_request *request, struct outbox *outbox)
 {
@@ -140,6 +155,10 @@ static bool refuse_unless_stored(struct transfer *t, const struct caller *caller
 		      account_has_former_uid(t->config.map, request->account, ids[i]->uid))) {
 			caller_refuse(caller, EXIT_DENIED, "the upload belongs to another user",
 				      outbox);
+			return true;
+		}
+		if (ids[i]->parts_size > 0 && !parts_are_allowed(t)) {
+			caller_send_failure(caller, BLOB_UNSUPPORTED, NULL, outbox);
 			return true;
 		}
 		const struct replica_state replica = replicas_want(t, ids[i], outbox);
@@ -192,6 +211,9 @@ bool transfer_take_request(struct transfer *t, const struct event *event,
 		return true;
 	case RPC_UPLOAD_WRITE:
 		uploads_write(t, &caller, request, outbox);
+		return true;
+	case RPC_UPLOAD_QUERY:
+		parts_answer_query(t, &caller, request, outbox);
 		return true;
 	case RPC_UPLOAD_CONFIRM:
 	case RPC_BLOB_READ:

@@ -5,7 +5,8 @@
  *  1. A file with a blob's name was verified against that name and synced.
  *  2. A job is admitted only while its input is on two schedulers, or here if no other is alive.
  *  3. A scheduler never evicts the input of an unfinished job, a service or a calendar entry.
- *  4. A worker can read only the input of jobs assigned to it, and users can use only their own. */
+ *  4. A worker can read only the input of jobs assigned to it, and users can use only their own.
+ * Each of these covers the parts of a root. */
 #ifndef SCHED_TRANSFER_TRANSFER_H
 #define SCHED_TRANSFER_TRANSFER_H
 
@@ -20,6 +21,9 @@ struct transfer_config {
 	uint64_t seed;
 	uint64_t quota;       /* bytes; 0 for none */
 	const struct kv *map; /* borrowed: the replicated state on a scheduler, else NULL */
+	/* Optional: whether every worker that takes uploads also takes roots. */
+	bool (*workers_take_parts)(const void *context);
+	const void *context;
 };
 
 struct transfer;
@@ -43,5 +47,8 @@ bool transfer_take_request(struct transfer *t, const struct event *event,
 enum blob_state transfer_want_input(struct transfer *t, struct id job,
 				    const struct job_files *files, uint64_t now_us,
 				    struct outbox *outbox);
+
+/* An attempt may have failed on damaged input: hash it again before its next use. */
+void transfer_suspect_input(struct transfer *t, const struct job_files *files);
 
 #endif

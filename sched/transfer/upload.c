@@ -9,7 +9,7 @@
 
 struct open_write {
 	struct caller caller;
-	uint64_t offset;
+	uint64_t offset, parts_size;
 	bool last;
 	struct buffer data; /* only while it is early */
 };
@@ -79,6 +79,7 @@ static void append_next(struct upload *upload, struct bytes data, struct outbox 
 	struct open_write *write = &upload->writes[upload->appended++];
 
 	blob_writer_append(upload->writer, data, outbox);
+	upload->writer->id.parts_size = write->parts_size;
 	if (write->last)
 		blob_writer_finish(upload->writer, NULL, outbox);
 	buffer_fini(&write->data);
@@ -91,8 +92,10 @@ static void accept_write(struct upload *upload, const struct caller *caller,
 
 	for (; i > upload->appended && upload->writes[i - 1].offset > args->offset; i--)
 		upload->writes[i] = upload->writes[i - 1];
-	upload->writes[i] =
-		(struct open_write){.caller = *caller, .offset = args->offset, .last = args->last};
+	upload->writes[i] = (struct open_write){.caller = *caller,
+						.offset = args->offset,
+						.parts_size = args->parts_size,
+						.last = args->last};
 	if (i == upload->appended && is_next(upload, args->offset)) {
 		append_next(upload, args->data, outbox);
 	} else {

@@ -20,6 +20,13 @@ static void handle_failure(struct worker *w, struct spool_entry *entry,
 	attempt_refuse(w, entry, reason, outbox);
 }
 
+bool worker_take_suspect_input(struct worker *w, struct job_files *out)
+{
+	*out = w->suspect_input;
+	w->suspect_input = (struct job_files){0};
+	return job_files_any(out);
+}
+
 void worker_check_inputs(struct worker *w, uint64_t now_us, uint64_t wall_us, input_lookup *lookup,
 			 void *context, struct outbox *outbox)
 {

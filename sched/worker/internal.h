@@ -77,6 +77,7 @@ struct worker {
 	uint64_t now_us;
 	uint64_t wall_us;
 	struct clock_step clock_step;
+	struct job_files suspect_input;
 	bool input_check_due; /* an attempt has begun to wait for its input */
 	uint64_t last_token;  /* tokens match disk completions to their requests */
 	bool disk_failed;     /* the last spool write failed */

@@ -7,6 +7,7 @@
 #include "core/base/backoff.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
+#include "core/proto/rpc.h"
 #include "sched/worker/device_env.h"
 #include "sched/worker/internal.h"
 
@@ -492,6 +493,8 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 		return;
 	}
 	entry->code = message->exited.code;
+	if (entry->code == EXIT_RUN_FAILED && job_files_any(&entry->input))
+		w->suspect_input = entry->input;
 	entry->signal = message->exited.signal;
 	entry->started_wall_us = message->exited.started_wall_us;
 	entry->ended_wall_us = message->exited.ended_wall_us;

@@ -115,6 +115,8 @@ typedef struct input_status input_lookup(void *context, struct id job,
 /* Ask about the uploaded input of each attempt that has yet to start. Call in every turn. */
 void worker_check_inputs(struct worker *w, uint64_t now_us, uint64_t wall_us, input_lookup *lookup,
 			 void *context, struct outbox *outbox);
+/* The input of the latest attempt that ended as if witan-files had failed, once. */
+bool worker_take_suspect_input(struct worker *w, struct job_files *out);
 
 /* Append the response to RPC_NODE_RESULTS. */
 void worker_encode_results(const struct worker *w, struct buffer *out);

@@ -243,6 +243,7 @@ def begin(name, secure=False):
     run("mount", "-t", "tmpfs", "-o", "mode=755", "none", "/run")
     run("ip", "-batch", "-", input="link set lo up\nlink add br0 address 02:00:00:00:00:fe type bridge\n"
         f"addr add {HUB}/24 dev br0\nlink set br0 up\n")
+    os.environ["XDG_CACHE_HOME"] = "/run/cache"
     return Lab(name, sys.argv[1], secure)
 
 

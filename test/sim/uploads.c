@@ -134,7 +134,7 @@ static bool upload(struct sim *s, const struct host *director, struct bytes cont
 			session.serial, offset,
 			bytes_of(content.data + offset,
 				 last ? content.len - offset : FILE_CHUNK_MAX),
-			last};
+			last, 0};
 
 		maybe_crash(s);
 		if (call(s, director, RPC_UPLOAD_WRITE,

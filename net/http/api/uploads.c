@@ -76,7 +76,7 @@ static void write_next(struct api_call *call)
 	const size_t len = u->unsent.len < FILE_CHUNK_MAX ? u->unsent.len : FILE_CHUNK_MAX;
 	const struct upload_write write = {u->session.serial, u->offset,
 					   bytes_of(u->unsent.data, len),
-					   !u->more && len == u->unsent.len};
+					   !u->more && len == u->unsent.len, 0};
 
 	if (len > 0)
 		u->unsent = bytes_of(u->unsent.data + len, u->unsent.len - len);

@@ -420,7 +420,8 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 	case JOB_COLUMN_ON_LOST:
 		return cell_text(scratch, on_lost_names[spec->on_lost]);
 	case JOB_COLUMN_UPLOAD_BYTES:
-		return cell_optional_number(spec->exec_options.files.upload.size);
+		return cell_optional_number(spec->exec_options.files.upload.size +
+					    spec->exec_options.files.upload.parts_size);
 	case JOB_COLUMN_STDIN_BYTES:
 		return cell_optional_number(spec->exec_options.files.input.size);
 	case JOB_COLUMN_DOWNLOAD:

@@ -13,6 +13,7 @@
 #include "core/os/fd.h"
 #include "sched/keeper/os/job_dirs.h"
 #include "sched/keeper/os/session_socket.h"
+#include "sched/keeper/os/upload_parts.h"
 #include "sched/proto/session_protocol.h"
 
 static_assert(FILES_INPUT_FD == FILES_UPLOAD_FD + HELPER_INPUT &&
@@ -60,7 +61,10 @@ static bool open_blob(const char *out_path, const struct blob_id *blob, int *fd,
 		return true;
 	snprintf(path, sizeof(path), "%.*s/%s", (int)job_dirs_data_length(out_path), out_path,
 		 blob_id_path(blob).s);
-	return open_staged(path, O_RDONLY | O_NOFOLLOW, fd, error);
+	return open_staged(path, O_RDONLY | O_NOFOLLOW, fd, error) &&
+	       (blob->parts_size == 0 ||
+		upload_parts_open(bytes_of(out_path, job_dirs_data_length(out_path)), blob, fd,
+				  error));
 }
 
 static bool open_session(const struct spawn_request *spawn, int fds[HELPER_FD_COUNT],

@@ -273,6 +273,8 @@ void attach_handle_request(struct director *d, const struct event *event, struct
 	rebooted = registered && memcmp(worker->machine_boot, attach.machine_boot, 16) != 0;
 	if (attach.schema_version < SCHEMA_WORKLOADS)
 		attach.capabilities &= EXEC_CAPS_BASIC;
+	if (attach.schema_version < SCHEMA_UPLOAD_PARTS)
+		attach.capabilities &= ~(uint32_t)EXEC_CAP_UPLOAD_PARTS;
 	resized = !resources_equal(&worker->capacity, &attach.capacity);
 	worker_table_set_capacity(&d->workers, worker, &attach.capacity);
 	if (!worker->attached || worker->capabilities != attach.capabilities)

@@ -1,0 +1,35 @@
+/* Finds each chunk of an upload in the packs of the previous one, or adds it to a new pack. */
+#ifndef SCHED_ARCHIVE_CHUNK_STORE_H
+#define SCHED_ARCHIVE_CHUNK_STORE_H
+
+#include <sys/stat.h>
+
+#include "core/base/id_map.h"
+#include "sched/archive/pack_writer.h"
+
+struct chunk_store {
+	struct upload_index index; /* the previous upload, and then this one */
+	struct pack_writer writer;
+	struct id_map files_by_inode, chunks_by_digest; /* those in reusable packs */
+	struct timespec scan_started;
+};
+
+/* Takes `previous`, and asks the CLI which of its packs are still stored. `scan_started` is a time
+ * before the first file's status was read. */
+void chunk_store_init(struct chunk_store *s, struct upload_index *previous, uint64_t upload_size,
+		      struct timespec scan_started);
+struct file_version file_version_of(const struct stat *st);
+/* Sets the file's number in the index. It is read only if the cache does not vouch for it. Errors
+ * are printed. */
+bool chunk_store_add_file(struct chunk_store *s, const char *path,
+			  const struct file_version *version, uint32_t *number);
+uint32_t chunk_store_add_bytes(struct chunk_store *s, struct bytes content);
+/* Replace `out` with the extents of a file whose packs have been flushed. */
+MUST_USE enum err chunk_store_extents(const struct chunk_store *s, uint32_t number,
+				      struct buffer *out);
+/* An index of only these files. */
+void chunk_store_select(const struct chunk_store *s, const uint32_t *numbers, size_t count,
+			struct upload_index *out);
+void chunk_store_fini(struct chunk_store *s);
+
+#endif

@@ -1,0 +1,14 @@
+/* Content-defined chunking with a gear hash, as in FastCDC: an insertion moves only the boundaries
+ * next to it. Changing it breaks nothing, but makes users send their large files once more. */
+#ifndef SCHED_ARCHIVE_CHUNKER_H
+#define SCHED_ARCHIVE_CHUNKER_H
+
+#include "core/base/bytes.h"
+
+#define CHUNK_MAX (256u << 10)
+
+/* The length of the first chunk. `data` has at least CHUNK_MAX bytes, unless it is all that is
+ * left. */
+size_t chunker_next(struct bytes data);
+
+#endif

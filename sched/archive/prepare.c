@@ -1,0 +1,255 @@
+/* Lists the files, stores their content, and then the manifest and the root. */
+#include "sched/archive/prepare.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "sched/archive/chunk_store.h"
+#include "sched/archive/create.h"
+#include "sched/archive/manifest.h"
+#include "sched/archive/report.h"
+#include "sched/proto/blob_parts.h"
+
+/* Up to this size, with a header for each entry, one archive is cheaper than several parts. */
+#define SMALL_UPLOAD_MAX (128u << 10)
+#define TAR_HEADER_BYTES 2048u
+/* Above this, the parts may be too many. */
+#define LARGE_UPLOAD_MIN (UINT64_C(96) << 30)
+
+struct listed_entry {
+	char *path;
+	char *name; /* without empty or `.` components */
+	mode_t mode;
+	struct file_version version;
+};
+
+struct listing {
+	struct listed_entry *entries;
+	uint32_t count, capacity;
+	uint64_t size; /* of the files */
+	bool needs_archive;
+	struct timespec started;
+};
+
+enum outcome { STORED, FAILED, TOO_LARGE };
+
+static char *plain_name(const char *name)
+{
+	char *plain = malloc(strlen(name) + 1);
+	size_t len = 0;
+
+	must(plain);
+	for (struct bytes rest = bytes_str(name); rest.len > 0;) {
+		const struct bytes part = bytes_split(rest, '/', &rest);
+
+		if (part.len == 0 || bytes_equal(part, BYTES(".")))
+			continue;
+		if (len > 0)
+			plain[len++] = '/';
+		memcpy(plain + len, part.data, part.len);
+		len += part.len;
+	}
+	plain[len] = '\0';
+	return plain;
+}
+
+static bool is_special(mode_t mode)
+{
+	return !S_ISREG(mode) && !S_ISDIR(mode) && !S_ISLNK(mode);
+}
+
+static void list_entry(void *context, const char *path, const char *name, const struct stat *st)
+{
+	struct listing *listing = context;
+
+	/* Packing reports what cannot be sent. */
+	if (!st || listing->count == MANIFEST_ENTRIES_MAX || strlen(name) >= PATH_MAX)
+		listing->needs_archive = true;
+	if (listing->needs_archive || name[0] == '\0')
+		return;
+	GROW(listing->entries, listing->capacity, listing->count + 1, 256);
+	listing->entries[listing->count] = (struct listed_entry){.path = strdup(path),
+								 .name = plain_name(name),
+								 .mode = st->st_mode,
+								 .version = file_version_of(st)};
+	must(listing->entries[listing->count].path);
+	listing->count++;
+	listing->size += S_ISREG(st->st_mode) ? (uint64_t)st->st_size : 0;
+}
+
+/* `numbers` has the files' numbers in the index, in the order of the listing. */
+static enum outcome encode_manifest(const struct listing *listing, const struct chunk_store *store,
+				    const uint32_t *numbers, struct buffer *extents,
+				    struct buffer *out)
+{
+	char target[PATH_MAX];
+	struct pack p;
+
+	pack_init(&p, out);
+	for (uint32_t i = 0; i < listing->count; i++) {
+		const struct listed_entry *listed = &listing->entries[i];
+		const struct file_version *version = &listed->version;
+		struct manifest_entry entry = {
+			.name = bytes_str(listed->name),
+			.mode = listed->mode & (S_IFMT | 0777),
+			.mtime = {version->mtime_s > 0 ? (time_t)version->mtime_s : 0,
+				  (long)version->mtime_ns}};
+
+		if (S_ISLNK(listed->mode)) {
+			const ssize_t len = readlink(listed->path, target, sizeof(target) - 1);
+
+			if (len <= 0) {
+				report("cannot read %s: %s", listed->path, strerror(errno));
+				return FAILED;
+			}
+			entry.target = bytes_of(target, (size_t)len);
+		} else if (S_ISREG(listed->mode)) {
+			if (chunk_store_extents(store, *numbers, extents) != OK)
+				return TOO_LARGE;
+			entry.size = version->size;
+			entry.digest = store->index.files[*numbers++].digest;
+			entry.extents = buffer_bytes(extents);
+		}
+		if (!is_special(listed->mode))
+			manifest_entry_encode(&p, &entry);
+	}
+	return pack_end(&p) == OK && out->len > 0 ? STORED : TOO_LARGE;
+}
+
+/* The manifest is stored like a file, but in packs of its own: its times differ between copies of a
+ * project. Returns its extents, and appends its number. */
+static enum outcome store_entries(const struct listing *listing, struct chunk_store *store,
+				  uint32_t *numbers, uint32_t *count, struct buffer *extents)
+{
+	struct buffer manifest;
+
+	for (uint32_t i = 0; i < listing->count; i++) {
+		const struct listed_entry *entry = &listing->entries[i];
+
+		if (S_ISREG(entry->mode) &&
+		    !chunk_store_add_file(store, entry->path, &entry->version,
+					  &numbers[(*count)++]))
+			return FAILED;
+	}
+	pack_writer_flush(&store->writer);
+	buffer_init(&manifest, MANIFEST_SIZE_MAX);
+	enum outcome outcome = encode_manifest(listing, store, numbers, extents, &manifest);
+
+	if (outcome == STORED) {
+		numbers[*count] = chunk_store_add_bytes(store, buffer_bytes(&manifest));
+		pack_writer_flush(&store->writer);
+		if (chunk_store_extents(store, numbers[(*count)++], extents) != OK)
+			outcome = TOO_LARGE;
+	}
+	buffer_fini(&manifest);
+	return outcome;
+}
+
+static enum outcome send_root(const struct upload_index *index, struct bytes manifest_extents,
+			      uint64_t size_max)
+{
+	struct blob_id *ids = grow_resize(NULL, index->pack_count + 1, sizeof(*ids));
+	uint64_t size = 0;
+	struct buffer root;
+
+	for (uint32_t i = 0; i < index->pack_count; i++) {
+		ids[i] = (struct blob_id){.size = index->packs[i].size};
+		memcpy(ids[i].hash, index->packs[i].hash, BLOB_HASH_SIZE);
+		size += ids[i].size;
+	}
+	buffer_init(&root, BLOB_ROOT_SIZE_MAX - 1);
+	bool fits = blob_parts_encode(ids, index->pack_count, &root) == OK &&
+		    buffer_append(&root, manifest_extents) == OK && size + root.len <= size_max;
+
+	/* The list is sorted now, and extents name a pack by the start of its hash. */
+	for (uint32_t i = 1; fits && i < index->pack_count; i++)
+		fits = memcmp(ids[i - 1].hash, ids[i].hash, PACK_KEY_SIZE) != 0;
+	if (fits)
+		cli_send(PREPARE_ROOT, buffer_bytes(&root));
+	buffer_fini(&root);
+	free(ids);
+	return fits ? STORED : TOO_LARGE;
+}
+
+/* `index` is that of the previous upload. It becomes this one's, or empty after a failure. */
+static enum outcome store_upload(const struct listing *listing, uint64_t size_max,
+				 struct upload_index *index)
+{
+	uint32_t *numbers = grow_resize(NULL, listing->count + 1, sizeof(*numbers)), count = 0;
+	struct chunk_store store;
+	struct buffer extents;
+
+	buffer_init(&extents, MANIFEST_SIZE_MAX);
+	chunk_store_init(&store, index, listing->size, listing->started);
+	enum outcome outcome = store_entries(listing, &store, numbers, &count, &extents);
+
+	if (outcome == STORED) {
+		chunk_store_select(&store, numbers, count, index);
+		outcome = send_root(index, buffer_bytes(&extents), size_max);
+	}
+	if (outcome != STORED)
+		upload_index_fini(index);
+	chunk_store_fini(&store);
+	buffer_fini(&extents);
+	free(numbers);
+	return outcome;
+}
+
+static bool send_listed(const struct listing *listing, char *const *paths, uint64_t size_max,
+			bool is_retry)
+{
+	struct upload_index index;
+	char cache[PATH_MAX];
+
+	upload_index_path(paths, cache);
+	upload_index_load(&index, cache);
+	const bool had_cache = index.pack_count > 0;
+	enum outcome outcome = store_upload(listing, size_max, &index);
+
+	/* New packs hold nothing that is unused. */
+	if (outcome == TOO_LARGE && had_cache)
+		outcome = store_upload(listing, size_max, &index);
+	if (outcome == TOO_LARGE)
+		cli_send(PREPARE_ARCHIVE, BYTES(""));
+	if (outcome == STORED)
+		upload_index_save(&index, cache);
+	for (uint32_t i = 0; outcome == STORED && !is_retry && i < listing->count; i++)
+		if (is_special(listing->entries[i].mode))
+			report(LEFT_OUT_FORMAT, listing->entries[i].path);
+	upload_index_fini(&index);
+	return outcome != FAILED;
+}
+
+bool prepare_upload(char *const *paths, uint64_t size_max, bool is_retry)
+{
+	struct listing listing = {0};
+	struct upload_check check;
+
+	clock_gettime(CLOCK_REALTIME, &listing.started);
+	upload_check_init(&check, size_max);
+	check.is_quiet = is_retry;
+	bool ok = check_upload(paths, &check, list_entry, &listing);
+	/* In an archive, the last entry with a name replaces the others. */
+	const bool needs_archive = listing.needs_archive || check.has_repeated_name ||
+				   listing.size >= LARGE_UPLOAD_MIN;
+
+	upload_check_fini(&check);
+	if (ok && needs_archive) {
+		cli_send(PREPARE_ARCHIVE, BYTES(""));
+	} else if (ok &&
+		   listing.size + (uint64_t)listing.count * TAR_HEADER_BYTES <= SMALL_UPLOAD_MAX) {
+		cli_send(PREPARE_SMALL, BYTES(""));
+		ok = create_upload(STDIN_FILENO, paths);
+	} else if (ok) {
+		ok = send_listed(&listing, paths, size_max, is_retry);
+	}
+	for (uint32_t i = 0; i < listing.count; i++) {
+		free(listing.entries[i].path);
+		free(listing.entries[i].name);
+	}
+	free(listing.entries);
+	return ok;
+}

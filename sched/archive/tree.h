@@ -1,0 +1,25 @@
+/* An incremental upload on the worker: its verified manifest, and its packs. Errors are printed. */
+#ifndef SCHED_ARCHIVE_TREE_H
+#define SCHED_ARCHIVE_TREE_H
+
+#include "sched/archive/pack_reader.h"
+
+struct tree {
+	struct pack_set packs;
+	struct bytes manifest; /* all its entries are valid */
+	uint32_t entry_count;
+};
+
+/* `packs` has the root's parts and trailer. The caller frees the manifest, also after a failure. */
+bool tree_load_manifest(struct tree *tree);
+
+/* Whether the job's FILES_UPLOAD_FD has a tree instead of an archive. */
+bool tree_is_offered(int fd);
+/* Accept only this root, whichever the socket names. Call before tree_receive(). */
+void tree_expect(const struct blob_id *root);
+/* The first call receives the tree, and later ones return the same. NULL after a failure. */
+const struct tree *tree_receive(int fd);
+/* Close the packs, which the job's command must not inherit. The manifest remains. */
+void tree_close_packs(void);
+
+#endif

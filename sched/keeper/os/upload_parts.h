@@ -1,0 +1,13 @@
+/* Passes the parts of an incremental upload to witan-files, which cannot open them by name. */
+#ifndef SCHED_KEEPER_OS_UPLOAD_PARTS_H
+#define SCHED_KEEPER_OS_UPLOAD_PARTS_H
+
+#include "sched/keeper/os_error.h"
+#include "sched/proto/job_files.h"
+
+/* `fd` is the open root, and becomes the socket that sched/proto/blob_parts.h describes. The caller
+ * closes it, also after a failure. Nothing is verified here: witan-files does that. */
+bool upload_parts_open(struct bytes data_dir, const struct blob_id *root, int *fd,
+		       struct os_error *error);
+
+#endif

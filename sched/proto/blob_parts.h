@@ -1,0 +1,32 @@
+/* The start of a root blob, which lists the parts of an incremental upload:
+ *
+ *     "witan-p1"  count:u32  count x (hash:32 size:u64)  trailer
+ *
+ * Parts are plain blobs of the root's owner, in ascending order of their hashes. Only witan-files
+ * reads the trailer and the parts (sched/archive/README.md). */
+#ifndef SCHED_PROTO_BLOB_PARTS_H
+#define SCHED_PROTO_BLOB_PARTS_H
+
+#include "sched/proto/job_files.h"
+
+/* A job gets a descriptor for each, and the kernel's default hard limit is 4,096. */
+#define BLOB_PARTS_MAX 2048u
+
+struct blob_parts {
+	struct bytes records, trailer; /* borrowed */
+	uint32_t count;
+	uint64_t size; /* of all parts */
+};
+
+/* Sorts `ids`, which must differ. */
+MUST_USE enum err blob_parts_encode(struct blob_id *ids, uint32_t count, struct buffer *out);
+MUST_USE enum err blob_parts_decode(struct bytes content, struct blob_parts *out);
+struct blob_id blob_parts_at(const struct blob_parts *parts, uint32_t index, uint32_t uid);
+/* The index of the part whose hash starts with `prefix`, or `count`. */
+uint32_t blob_parts_find(const struct blob_parts *parts, struct bytes prefix);
+
+/* For a root, FILES_UPLOAD_FD is a socket. Each of its messages is the root's id as text, with up to
+ * this many descriptors: the root's first, and then those of its parts. */
+#define PART_FDS_PER_MESSAGE 250u
+
+#endif

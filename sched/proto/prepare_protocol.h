@@ -1,0 +1,23 @@
+/* How `witan-files prepare` has the CLI store an upload, over a stream socket. Each message is one
+ * byte of enum prepare_message, a little-endian 32-bit length, and that many bytes. An answer is not
+ * framed, because witan-files knows its length. The CLI ends witan-files if it cannot go on. */
+#ifndef SCHED_PROTO_PREPARE_PROTOCOL_H
+#define SCHED_PROTO_PREPARE_PROTOCOL_H
+
+#include "sched/proto/job_files.h"
+
+enum prepare_message {
+	PREPARE_QUERY = 'q', /* a list of parts, answered like RPC_UPLOAD_QUERY */
+	PREPARE_PART = 'p',  /* the content of a part; not answered */
+	PREPARE_IDS = 'i',   /* empty; answered with the hash of each part since the last time */
+
+	/* One of these is the last. */
+	PREPARE_ROOT = 'r',    /* the content of the root */
+	PREPARE_ARCHIVE = 'a', /* empty: the files need `witan-files pack` */
+	PREPARE_SMALL = 's',   /* empty, and followed by a small archive, up to the end */
+};
+
+#define PREPARE_HEADER_SIZE 5u
+#define PREPARE_MESSAGE_MAX (256u << 20)
+
+#endif

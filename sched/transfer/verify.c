@@ -1,0 +1,130 @@
+/* Hashes stored blobs again, and deletes the damaged ones so that they are fetched anew. This also
+ * loads a root, which takes one read. */
+#include <stdlib.h>
+
+#include "core/base/must.h"
+#include "sched/transfer/internal.h"
+
+struct verification {
+	crypto_generichash_state hash;
+	struct blob_id id;
+	uint64_t offset, token;
+	uint64_t retry_us; /* not 0 after a read has failed */
+};
+
+static void read_next(struct transfer *t, struct verification *v, struct outbox *outbox)
+{
+	v->token = ++t->last_serial;
+	outbox_read(outbox, blob_id_path(&v->id).s, v->offset, chunk_len(&v->id, v->offset),
+		    v->token);
+}
+
+enum blob_state verify_start(struct transfer *t, const struct blob_id *id, struct outbox *outbox)
+{
+	struct verification **unused = NULL;
+
+	for (uint32_t i = 0; i < VERIFICATIONS_MAX; i++) {
+		const struct verification *other = t->verifications[i];
+
+		if (!other)
+			unused = &t->verifications[i];
+		else if (blob_id_equal(&other->id, id))
+			return other->retry_us ? BLOB_DISK_FAILED : BLOB_PENDING;
+	}
+	if (!unused)
+		return BLOB_PENDING;
+	struct verification *v = aligned_alloc(_Alignof(struct verification), sizeof(*v));
+
+	must(v);
+	*v = (struct verification){.id = *id};
+	crypto_generichash_init(&v->hash, NULL, 0, BLOB_HASH_SIZE);
+	*unused = v;
+	read_next(t, v, outbox);
+	return BLOB_PENDING;
+}
+
+static bool matches(struct verification *v)
+{
+	uint8_t hash[BLOB_HASH_SIZE];
+
+	crypto_generichash_final(&v->hash, hash, sizeof(hash));
+	return v->offset == v->id.size && memcmp(hash, v->id.hash, sizeof(hash)) == 0;
+}
+
+/* Returns false once the verification has ended. */
+static bool take_chunk(struct transfer *t, struct verification *v, const struct event *event,
+		       struct outbox *outbox)
+{
+	const struct bytes data = event->read.body;
+	const bool is_whole = event->read.err == OK && data.len == chunk_len(&v->id, v->offset);
+	struct blob *blob = blob_table_find(&t->table, &v->id);
+
+	if (!blob)
+		return false;
+	/* Other errors, such as a lack of descriptors, are no reason to delete a copy. */
+	if (event->read.err != OK && event->read.err != ERR_NOT_FOUND) {
+		v->retry_us = t->now_us + RETRY_US;
+		return true;
+	}
+	if (is_whole) {
+		crypto_generichash_update(&v->hash, data.data, data.len);
+		v->offset += data.len;
+	}
+	if (is_whole && v->offset < v->id.size) {
+		read_next(t, v, outbox);
+		return true;
+	}
+	if (matches(v)) {
+		blob_mark_verified(blob, t->now_us);
+		if (v->id.parts_size > 0)
+			parts_load(t, &v->id, data);
+		return false;
+	}
+	outbox_log(outbox, LOG_LEVEL_WARN, "stored upload is damaged, and is deleted: file=%s",
+		   blob_id_path(&v->id).s);
+	blob_table_remove(&t->table, &v->id, outbox);
+	t->scan.stale = true;
+	return false;
+}
+
+static void end_verification(struct transfer *t, uint32_t index)
+{
+	free(t->verifications[index]);
+	t->verifications[index] = NULL;
+	t->turn_again = true;
+}
+
+void verify_complete_read(struct transfer *t, const struct event *event, struct outbox *outbox)
+{
+	for (uint32_t i = 0; i < VERIFICATIONS_MAX; i++)
+		if (t->verifications[i] && t->verifications[i]->token == event->read.token &&
+		    !take_chunk(t, t->verifications[i], event, outbox))
+			end_verification(t, i);
+}
+
+static uint64_t retry_time_us(const struct verification *v)
+{
+	return v && v->retry_us ? v->retry_us : UINT64_MAX;
+}
+
+void verify_turn(struct transfer *t)
+{
+	for (uint32_t i = 0; i < VERIFICATIONS_MAX; i++)
+		if (t->now_us >= retry_time_us(t->verifications[i]))
+			end_verification(t, i);
+}
+
+uint64_t verify_deadline_us(const struct transfer *t)
+{
+	uint64_t due_us = UINT64_MAX;
+
+	for (uint32_t i = 0; i < VERIFICATIONS_MAX; i++)
+		due_us = min_u64(due_us, retry_time_us(t->verifications[i]));
+	return due_us;
+}
+
+void verify_fini(struct transfer *t)
+{
+	for (uint32_t i = 0; i < VERIFICATIONS_MAX; i++)
+		free(t->verifications[i]);
+}
