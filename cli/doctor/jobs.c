@@ -8,6 +8,7 @@
 #include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
 #include "sched/api/worker_columns.h"
+#include "sched/proto/exec_options.h"
 #include "sched/proto/self_test.h"
 
 /* A keeper answers within this time of the node's start, even on a slow machine. */
@@ -32,6 +33,22 @@ static void check_isolation(struct doctor *d, struct bytes status)
 			&d->findings, "isolation",
 			"to run jobs without it, set job_isolation = no and restart the node",
 			"required but unavailable, so no job starts here");
+}
+
+/* Not a failure, because a cluster may not use images. */
+static void check_images(struct doctor *d, struct bytes status)
+{
+	const uint64_t capabilities = row_number(status, 0, status_columns[STATUS_IMAGES].name);
+
+	if (capabilities == EXEC_CAPS_IMAGE)
+		finding_ok(&d->findings, "images", "a trial container was created");
+	else if (capabilities & EXEC_CAP_IMAGE_TOOLS)
+		finding_warning(&d->findings, "images",
+				"this node " LACKS_IMAGE_KERNEL "; see `" IMAGE_HELPER " check`");
+	else
+		finding_skipped(&d->findings, "images",
+				"this node " LACKS_IMAGE_TOOLS
+				"; restart it after installing them");
 }
 
 void doctor_check_self_test(struct doctor *d, struct bytes status)
@@ -68,6 +85,8 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 		finding_failed(f, "jobs", fix, "the keeper does not answer");
 	}
 	check_isolation(d, status);
+	if (strcmp(result, SELF_TEST_PENDING) != 0)
+		check_images(d, status);
 }
 
 /* A worker that was shut down or disabled may be absent. */

@@ -24,6 +24,7 @@ enum {
 	PART_CONSTRAINTS,
 	PART_SECRETS,
 	PART_DEPENDENCIES,
+	PART_MOUNTS,
 	PART_COUNT
 };
 
@@ -144,6 +145,10 @@ static const struct command_option own_options[] = {
 		 "path in $WITAN_SECRET_NAME",
 	 .max_count = SECRETS_MAX,
 	 .set = add_secret},
+	{.name = "--mount",
+	 .value = "HOST:PATH[:ro]",
+	 .help = "Make the worker's file or directory HOST appear at PATH in the image",
+	 .max_count = IMAGE_MOUNTS_MAX},
 	{.name = "--on",
 	 .value = "LABEL=VALUE",
 	 .help = "Run only on workers with this label",
@@ -349,7 +354,8 @@ static int encode_argv(const struct command_line *line, struct job_builder *job)
 
 	if (error)
 		return fail(EXIT_USAGE, "%s", error);
-	job->step.command = buffer_bytes(&job->parts[PART_ARGV]);
+	job->step.command =
+		line->job_argc > 0 ? buffer_bytes(&job->parts[PART_ARGV]) : IMAGE_COMMAND;
 	if (job->step.retries == 0)
 		spec_of(job)->command = job->step.command;
 	else if (job_steps_encode(&job->step, 1, &job->parts[PART_STEPS]) != OK)
@@ -376,21 +382,41 @@ static int encode_lists(const struct command_line *line, struct job_builder *job
 	return encode_argv(line, job);
 }
 
+static int encode_image(const struct command_line *line, struct job_builder *job)
+{
+	struct job_image *image = &spec_of(job)->exec_options.image;
+	const char *mounts[IMAGE_MOUNTS_MAX];
+	const uint32_t count = option_values(line, "--mount", mounts);
+
+	if (option_is_set(line, "--image") && !image->reference[0])
+		return fail(EXIT_USAGE, "--image is empty");
+	if (option_is_set(line, "--entrypoint") && !image->entrypoint[0]) /* as in Docker */
+		memcpy(image->entrypoint, NO_ENTRYPOINT, sizeof(NO_ENTRYPOINT));
+	if (count > 0 && string_array_encode(mounts, count, &job->parts[PART_MOUNTS]) != OK)
+		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
+	image->mounts = buffer_bytes(&job->parts[PART_MOUNTS]);
+	const char *error = job_image_validate(image);
+
+	return error ? fail(EXIT_USAGE, "%s", error) : EXIT_OK;
+}
+
 static int encode_command(const struct command_line *line, struct job_builder *job,
 			  struct submission *out)
 {
 	const char *each_line = option_value(line, "--each-line");
 	struct job_spec *spec = spec_of(job);
 
-	if (line->job_argc == 0)
+	if (line->job_argc == 0 && !option_is_set(line, "--image"))
 		return fail(EXIT_USAGE, "missing command: witan %s -- COMMAND...",
 			    line->root->name);
 	if (job->source.parameter_count)
 		return fail(EXIT_USAGE, "--set requires a job file or service");
 	if (spec->array.max_parallel && !spec->array.step && !each_line)
 		return fail(EXIT_USAGE, "--max-parallel requires --array or --each-line");
-	int code = encode_lists(line, job);
+	int code = encode_image(line, job);
 
+	if (code == EXIT_OK)
+		code = encode_lists(line, job);
 	if (code == EXIT_OK && each_line)
 		code = line_file_read(&out->line_file, each_line, spec);
 	return code == EXIT_OK ? submission_encode(out, &job->request) : code;

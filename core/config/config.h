@@ -267,6 +267,8 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Total size limit for the output of finished jobs; 0: a tenth of the disk")              \
 	X(jobs, SIZE, files_max, "0", 0, (1ull << 50), PLAIN,                                      \
 	  "Total size limit for uploaded files on this node; 0: a tenth of the disk")              \
+	X(jobs, SIZE, image_cache_max, "0", 0, (1ull << 50), PLAIN,                                \
+	  "Size limit for each owner's container images on this node; 0: a tenth of the disk")     \
 	X(jobs, CHOICE, job_isolation, "auto", 0, 0, PLAIN,                                        \
 	  "Give each owner's jobs a separate uid: auto (in secure mode under systemd), yes or no") \
 	X(jobs, FLAG, distributed_execution, "yes", 0, 1, PLAIN,                                   \

@@ -28,6 +28,7 @@
 	X(STATUS_SELF_TEST_DETAIL, TEXT, "self_test_detail", IN_WIDE, NO_API) \
 	X(STATUS_LIMITS, TEXT, "limits", IN_WIDE, NO_API) \
 	X(STATUS_ISOLATION, TEXT, "isolation", IN_WIDE, NO_API) \
+	X(STATUS_IMAGES, NUMBER, "image_capabilities", IN_CLIENT, NO_API) \
 	X(STATUS_CLUSTER, TEXT, "cluster", IN_TABLE, \
 	  API("cluster", "The cluster's name", .required = true)) \
 	X(STATUS_MEMBERS, NUMBER, "members", IN_TABLE, \

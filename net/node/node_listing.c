@@ -93,6 +93,9 @@ static struct listing_cell status_cell(struct buffer *scratch, const void *data,
 		return cell_if(worker->has_keeper, limits_cell(scratch, worker->capabilities));
 	case STATUS_ISOLATION:
 		return worker->has_keeper ? cell_text(scratch, worker->isolation) : cell_nil();
+	case STATUS_IMAGES:
+		return cell_if(worker->has_keeper,
+			       cell_number(worker->capabilities & EXEC_CAPS_IMAGE));
 	case STATUS_CLUSTER:
 		return cell_text(scratch, n->keyring->cluster);
 	case STATUS_MEMBERS:

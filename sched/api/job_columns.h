@@ -130,6 +130,10 @@
 	  API("peak_memory_bytes", "The highest of those attempts"))                               \
 	X(JOB_COLUMN_FAILED_INDEXES, NUMBERS, "FAILED INDEXES", IN_DETAIL(IN_JSON),                \
 	  API("failed_indexes", "The failed elements of an array"))                                \
+	X(JOB_COLUMN_IMAGE, TEXT, "IMAGE", IN_DETAIL(IN_TABLE) | TYPED_ONLY,                       \
+	  API("image", "Its container image, with the digest once that is resolved"))              \
+	X(JOB_COLUMN_MOUNTS, TEXTS, "MOUNTS", IN_DETAIL(IN_JSON) | TYPED_ONLY,                     \
+	  API("mounts", "The worker's paths that appear in the image"))                            \
 	X(JOB_COLUMN_NAME_TEXT, TEXT, "NAME", IN_BOTH(IN_TABLE), NO_API)                           \
 	X(JOB_COLUMN_STATE_TEXT, TEXT, "STATE", IN_BOTH(IN_TABLE), NO_API)                         \
 	X(JOB_COLUMN_AGE, DURATION, "AGE", IN_TABLE, NO_API)                                       \

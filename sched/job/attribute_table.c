@@ -47,6 +47,20 @@ const struct job_attribute job_attributes[] = {
 	 .api_help = "An account on the worker. Refused for tokens: only local root may choose "
 		     "it."},
 
+	/* Container images. */
+	{.name = "image", TEXT(exec_options.image.reference), EXTENSION(30, SCHEMA_IMAGES),
+	 .value = "REFERENCE",
+	 .help = "Run in this container image: a registry's name for it, oci-archive:FILE or "
+		 "docker-archive:FILE"},
+	{.name = "entrypoint", TEXT(exec_options.image.entrypoint), EXTENSION(31, SCHEMA_IMAGES),
+	 .min = 1, .value = "PROGRAM",
+	 .help = "Replace the image's entry point; `none` removes it"},
+	{.name = "mount", JOB(exec_options.image.mounts), .type = ATTRIBUTE_LIST,
+	 EXTENSION(32, SCHEMA_IMAGES), .api = "mounts"},
+	{.name = "workdir", TEXT(exec_options.image.workdir), EXTENSION(33, SCHEMA_IMAGES),
+	 .value = "PATH",
+	 .help = "Directory in the image to start in; the job's own is /job"},
+
 	/* Placement. */
 	{.name = "on", JOB(constraints), .type = ATTRIBUTE_LIST, EXTENSION(4, SCHEMA_STEPS),
 	 .api = "constraints"},

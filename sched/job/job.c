@@ -27,7 +27,10 @@ bool job_succeeded(const struct job *job)
 
 struct attempt job_attempt(const struct job *job)
 {
-	return (struct attempt){.job = job->id, .step = job->step, .number = job->attempt};
+	const uint32_t flag =
+		job_image_is_unpinned(&job->spec.exec_options.image) ? ATTEMPT_RESOLVES_IMAGE : 0;
+
+	return (struct attempt){.job = job->id, .step = job->step | flag, .number = job->attempt};
 }
 
 static void set_reason(struct job *job, const char *reason)

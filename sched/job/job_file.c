@@ -186,11 +186,13 @@ enum err job_file_parse(struct bytes text, const struct job_file_options *option
 	buffer_init(&out->constraints, JOB_TEXT_MAX);
 	buffer_init(&out->uploads, JOB_SIZE_MAX);
 	buffer_init(&out->downloads, DOWNLOAD_TEXT_MAX);
+	buffer_init(&out->mounts, JOB_TEXT_MAX);
 	buffer_init(&out->warnings, JOB_FILE_WARNINGS_MAX);
 	buffer_init(&out->secrets, JOB_TEXT_MAX);
 	buffer_init(&out->dependencies, JOB_SIZE_MAX);
 	buffer_init(&parser.value, JOB_SIZE_MAX);
 	buffer_init(&parser.constraints, JOB_TEXT_MAX);
+	buffer_init(&parser.mounts, IMAGE_MOUNTS_SIZE);
 	add_draft(&parser)->step.backoff_ms = STEP_BACKOFF_MS;
 	err = read_parameters(&parser, text);
 	if (err == OK)
@@ -209,6 +211,7 @@ enum err job_file_parse(struct bytes text, const struct job_file_options *option
 	free(parser.drafts);
 	buffer_fini(&parser.value);
 	buffer_fini(&parser.constraints);
+	buffer_fini(&parser.mounts);
 	if (err != OK)
 		job_file_fini(out);
 	return err;
@@ -225,6 +228,7 @@ void job_file_fini(struct job_file *file)
 	buffer_fini(&file->indexes);
 	buffer_fini(&file->uploads);
 	buffer_fini(&file->downloads);
+	buffer_fini(&file->mounts);
 	buffer_fini(&file->warnings);
 	buffer_fini(&file->dependencies);
 	*file = (struct job_file){0};

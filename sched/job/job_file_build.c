@@ -16,6 +16,8 @@ static enum err build_command(struct job_file_parser *parser, struct step_draft 
 	const struct bytes run = draft->run.len ? buffer_bytes(&draft->run) : BYTES("");
 	char error[PARAMETER_ERROR_MAX];
 
+	if (!draft->run_line) /* the image has one */
+		return buffer_append(&draft->command, IMAGE_COMMAND);
 	parser->error_line = draft->run_line;
 	if (draft->shell) {
 		char *script = strndup((const char *)run.data, run.len);
@@ -62,12 +64,20 @@ static enum err encode_constraints(struct job_file_parser *parser, const struct 
 	return OK;
 }
 
+static enum err build_mounts(struct job_file_parser *parser)
+{
+	if (encode_constraints(parser, &parser->mounts, &parser->out->mounts) != OK)
+		return job_file_error(parser, "mount: more than %u", IMAGE_MOUNTS_MAX);
+	parser->out->submit.spec.exec_options.image.mounts = buffer_bytes(&parser->out->mounts);
+	return OK;
+}
+
 static enum err build_step(struct job_file_parser *parser, struct step_draft *draft,
 			   struct buffer *constraints)
 {
 	enum err err;
 
-	if (!draft->run_line)
+	if (!draft->run_line && draft != parser->drafts)
 		return job_file_error(parser, "step %s has no `run`", draft->step.name);
 	for (const struct job_attribute *a = job_attributes; a->name; a++)
 		if (a->scope == OF_EACH_STEP && !draft->has_attribute[a - job_attributes])
@@ -119,7 +129,8 @@ static enum err build_command_or_steps(struct job_file_parser *parser)
 		return job_file_error(parser,
 				      "run: not allowed under [job] when the job has steps");
 	}
-	if (!job_draft->run_line && parser->draft_count == 1)
+	if (!job_draft->run_line && parser->draft_count == 1 &&
+	    !spec->exec_options.image.reference[0])
 		return job_file_error(parser, "there is nothing to run: add `run = …` under [job], "
 					      "or a [step NAME] section");
 	if (parser->draft_count > 1 || job_draft->step.retries) {
@@ -171,6 +182,8 @@ enum err job_file_build(struct job_file_parser *parser)
 		err = build_environment(parser);
 	if (err == OK)
 		err = encode_constraints(parser, &parser->constraints, &parser->out->constraints);
+	if (err == OK)
+		err = build_mounts(parser);
 	if (err == OK && dependencies_encode(parser->dependencies.items, parser->dependencies.count,
 					     &parser->out->dependencies) != OK)
 		err = job_file_error(parser, "after: too long");

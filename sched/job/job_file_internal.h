@@ -37,7 +37,7 @@ struct job_file_parser {
 	const char **env;
 	uint32_t env_count;
 	struct dependency_list dependencies;
-	struct buffer constraints;
+	struct buffer constraints, mounts;
 	const char *key;     /* the current key */
 	struct buffer value; /* the current value, expanded and NUL-terminated */
 };

@@ -259,6 +259,14 @@ static enum err parse_download(struct job_file_parser *parser, const char *value
 	return report(parser, problem);
 }
 
+static enum err parse_mount(struct job_file_parser *parser, const char *value)
+{
+	const char *problem = image_mount_parse(bytes_str(value), &(struct image_mount){0});
+
+	return problem ? report(parser, problem)
+		       : append_string(parser, &parser->mounts, bytes_str(value));
+}
+
 static enum err parse_array(struct job_file_parser *parser, const char *value)
 {
 	struct job_file *file = parser->out;
@@ -327,6 +335,7 @@ static const struct key own_keys[] = {
 	{"upload", IN_JOB, .parse = parse_upload, .repeatable = true},
 	{"upload_id", IN_JOB, .parse = parse_upload_id, .quoting = QUOTING_KEEP},
 	{"download", IN_JOB, .parse = parse_download, .repeatable = true},
+	{"mount", IN_JOB, .parse = parse_mount, .repeatable = true},
 	{"secret", IN_JOB, .parse = parse_secret, .quoting = QUOTING_IF_QUOTED, .repeatable = true},
 	{"on", IN_BOTH, .parse = parse_constraints, .quoting = QUOTING_IF_QUOTED,
 	 .repeatable = true},

@@ -344,7 +344,7 @@ size_t job_spec_size(const struct job_spec *spec)
 {
 	return spec->command.len + spec->steps.len + spec->env.len + spec->constraints.len +
 	       spec->dependencies.len + spec->array.runs.len + spec->exec_options.secrets.len +
-	       spec->exec_options.files.download.len;
+	       spec->exec_options.image.mounts.len + spec->exec_options.files.download.len;
 }
 
 void job_spec_set_lines(struct job_spec *spec, struct job_lines lines)
@@ -559,12 +559,15 @@ const char *job_spec_validate(const struct job_spec *spec)
 	uint32_t count = job_spec_step_count(spec);
 	const char *problem = check_sizes(spec);
 
+	if (!problem)
+		problem = job_image_validate(&spec->exec_options.image);
 	if (problem)
 		return problem;
 	for (uint32_t i = 0; i < count; i++) {
 		struct job_step step = job_spec_step(spec, i);
 
-		if (!has_program(step.command))
+		if (!has_program(step.command) && (!spec->exec_options.image.reference[0] ||
+						   !bytes_equal(step.command, IMAGE_COMMAND)))
 			return "the job has no program to run";
 		if (!all_name_value_pairs(step.constraints, true))
 			return "a step's `on` is not label=value";

@@ -382,11 +382,27 @@ static struct bytes encode_files(struct keeper *k, const struct job_files *files
 	return buffer_bytes(&k->scratch);
 }
 
+/* The caller frees the result. */
+static const char **decode_command(const struct keeper_message *message)
+{
+	struct buffer wrapped;
+
+	if (!message->spawn.options.image.reference[0])
+		return decode_strings(message->spawn.argv);
+	buffer_init(&wrapped, 2 * (size_t)KEEPER_FRAME_MAX);
+	job_image_wrap_command(&message->spawn.options.image, message->spawn.argv,
+			       session_joins_attempt(&message->spawn.options.session), &wrapped);
+	const char **argv = decode_strings(buffer_bytes(&wrapped));
+
+	buffer_fini(&wrapped);
+	return argv;
+}
+
 static void emit_spawn(struct keeper *k, const struct slot *slot,
 		       const struct keeper_message *message, struct outbox *outbox)
 {
 	char cgroup[KEEPER_TEXT_MAX];
-	const char **argv = decode_strings(message->spawn.argv);
+	const char **argv = decode_command(message);
 	const char **env = decode_strings(message->spawn.env);
 	const struct session_spec *session = &message->spawn.options.session;
 	const char **helper_argv = session->kind ? session_argv(session, slot->pid, argv) : NULL;
@@ -411,6 +427,7 @@ static void emit_spawn(struct keeper *k, const struct slot *slot,
 					.memory = message->spawn.options.limits.memory,
 					.cpu_percent = message->spawn.options.limits.cpu_percent,
 					.processes = message->spawn.options.limits.processes,
+					.has_image = message->spawn.options.image.reference[0],
 					.secrets = message->spawn.options.secrets,
 					.files = encode_files(k, &message->spawn.options.files)};
 	memcpy(request.isolated_owner, message->spawn.isolated_owner,

@@ -18,6 +18,7 @@ enum exec_option {
 	EXEC_OPTION_WITHHELD,
 	EXEC_OPTION_FILES,
 	EXEC_OPTION_SESSION,
+	EXEC_OPTION_IMAGE,
 	EXEC_OPTION_COUNT,
 };
 
@@ -25,7 +26,7 @@ enum exec_option {
 static const uint8_t option_tags[EXEC_OPTION_COUNT] = {
 	[EXEC_OPTION_MEMORY] = 2,   [EXEC_OPTION_CPU] = 3,      [EXEC_OPTION_PROCESSES] = 4,
 	[EXEC_OPTION_SECRETS] = 5,  [EXEC_OPTION_WITHHELD] = 6, [EXEC_OPTION_FILES] = 7,
-	[EXEC_OPTION_SESSION] = 15,
+	[EXEC_OPTION_SESSION] = 15, [EXEC_OPTION_IMAGE] = 17,
 };
 
 struct resource_limits_text resource_limits_text(const struct resource_limits *limits)
@@ -65,6 +66,8 @@ static bool exec_option_is_set(const struct exec_options *options, enum exec_opt
 		return job_files_any(&options->files);
 	case EXEC_OPTION_SESSION:
 		return options->session.kind != SESSION_NONE;
+	case EXEC_OPTION_IMAGE:
+		return options->image.reference[0] != '\0';
 	case EXEC_OPTION_COUNT:
 		break;
 	}
@@ -87,6 +90,8 @@ static void exec_option_encode(struct pack *p, const struct exec_options *option
 		job_files_encode(p, &options->files);
 	else if (option == EXEC_OPTION_SESSION)
 		session_spec_encode(p, &options->session);
+	else if (option == EXEC_OPTION_IMAGE)
+		job_image_encode(p, &options->image);
 	else
 		pack_bool(p, true);
 }
@@ -107,6 +112,8 @@ static void exec_option_decode(struct unpack *u, enum exec_option option,
 		job_files_decode(u, &options->files);
 	else if (option == EXEC_OPTION_SESSION)
 		session_spec_decode(u, &options->session);
+	else if (option == EXEC_OPTION_IMAGE)
+		job_image_decode(u, &options->image);
 	else
 		options->secrets_omitted = unpack_bool(u);
 	if (unpack_err(u) == OK && !exec_option_is_set(options, option))
@@ -137,6 +144,7 @@ uint32_t exec_options_required_capabilities(const struct exec_options *options)
 	       (job_files_any(&options->files) ? EXEC_CAP_FILES : 0u) |
 	       (options->session.kind != SESSION_NONE ? EXEC_CAP_SESSIONS : 0u) |
 	       (options->files.upload.parts_size > 0 ? EXEC_CAP_UPLOAD_PARTS : 0u) |
+	       (options->image.reference[0] ? EXEC_CAPS_IMAGE : 0u) |
 	       (options->secrets.len > 0 || options->secrets_omitted ? EXEC_CAP_SECRETS : 0u);
 }
 
@@ -149,6 +157,9 @@ const char *exec_options_reject_reason(const struct exec_options *options, uint3
 		       "version is too old";
 	if (missing & EXEC_CAP_SESSIONS)
 		return "the worker's version does not support terminals; upgrade it";
+	if (missing & EXEC_CAPS_IMAGE)
+		return missing & EXEC_CAP_IMAGE_TOOLS ? "the worker " LACKS_IMAGE_TOOLS
+						      : "the worker " LACKS_IMAGE_KERNEL;
 	if (missing && capabilities == 0)
 		return "the worker's version does not support limits or secrets; upgrade it";
 	if (missing & EXEC_CAP_MEMORY)

@@ -17,6 +17,7 @@
 #include "core/base/limits.h"
 #include "core/base/pack.h"
 #include "sched/proto/job_files.h"
+#include "sched/proto/job_image.h"
 #include "sched/proto/session_spec.h"
 
 /* Zero means unlimited. */
@@ -39,6 +40,7 @@ struct exec_options {
 	bool secrets_omitted; /* the job has secrets, but this copy does not contain them */
 	struct job_files files;
 	struct session_spec session;
+	struct job_image image;
 };
 
 /* Capability bits: the options that a worker can enforce. */
@@ -52,10 +54,17 @@ enum {
 	EXEC_CAP_FILES = 16,
 	EXEC_CAP_SESSIONS = 1 << 16,
 	EXEC_CAP_UPLOAD_PARTS = 1 << 13,
+	EXEC_CAP_IMAGE_TOOLS = 1 << 18,  /* witan-image, skopeo and umoci */
+	EXEC_CAP_IMAGE_KERNEL = 1 << 19, /* user namespaces and overlays without privileges */
 };
 
 /* An agent below SCHEMA_WORKLOADS passes on all bits of a newer keeper, but supports only these. */
 #define EXEC_CAPS_BASIC (EXEC_CAP_MEMORY | EXEC_CAP_CPU | EXEC_CAP_PROCESSES | EXEC_CAP_SECRETS)
+
+#define EXEC_CAPS_IMAGE (EXEC_CAP_IMAGE_TOOLS | EXEC_CAP_IMAGE_KERNEL)
+/* What a worker without each of these lacks. */
+#define LACKS_IMAGE_TOOLS  "lacks skopeo, umoci or witan-image, or runs an older version"
+#define LACKS_IMAGE_KERNEL "cannot create user namespaces with overlay mounts"
 
 bool exec_options_any(const struct exec_options *options);
 /* The EXEC_CAP_* bits that a worker needs for these options. */

@@ -31,6 +31,9 @@
 #include "sched/proto/resources.h"
 #include "sched/proto/self_test.h"
 
+/* In `step`: the attempt only resolves the image's tag (director/control/jobs/image_pin.h). */
+#define ATTEMPT_RESOLVES_IMAGE (1u << 16)
+
 struct attempt {
 	struct id job;
 	uint32_t step;

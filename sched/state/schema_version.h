@@ -22,7 +22,7 @@
  *        5     secure mode: keys, invites and revocations; resources and files; job
  *              kinds, index lists, input lines, and jobs above 64 KiB
  *        6     jobs on a terminal;
- *              certified labels: of invites, of nodes, and in constraints;
+ *              certified labels: of invites, of nodes, and in constraints; container images;
  *              incremental uploads;
  *              job numbers, requeue, exclusive jobs, unenforced CPU and output files;
  *              the accounts of owners, links of logins, and the users of login nodes; usage totals, and
@@ -53,6 +53,7 @@
 #define SCHEMA_USAGE          6u
 #define SCHEMA_SESSIONS       6u
 #define SCHEMA_CERTIFIED      6u
+#define SCHEMA_IMAGES         6u
 #define SCHEMA_ACCOUNTS       6u
 
 /* The version that a worker needs to run the jobs of a cluster at `version`. */

@@ -255,11 +255,17 @@ static void build_environment(const struct worker *w, const struct assignment *a
 		(unsigned long long)epoch.term);
 	env_add(&added, "WITAN_NODE=%s", id_text(w->self).s);
 	env_add(&added, "WITAN_NODE_NAME=%s", w->name);
-	env_add_default(&added, assignment, "PATH=", w->path);
-	if (assignment->user[0] == '\0') /* otherwise the keeper looks up that user's home */
-		env_add_default(&added, assignment,
-				"HOME=", w->home[0] == '\0' ? directory : w->home);
-	env_add_default(&added, assignment, "LANG=", w->lang);
+	if (assignment->options.image.reference[0]) { /* the image has the defaults */
+		env_add(&added, IMAGE_QUOTA_VARIABLE "=%llu",
+			(unsigned long long)w->image_cache_max);
+	} else {
+		env_add_default(&added, assignment, "PATH=", w->path);
+		if (assignment->user[0] ==
+		    '\0') /* otherwise the keeper looks up that user's home */
+			env_add_default(&added, assignment,
+					"HOME=", w->home[0] == '\0' ? directory : w->home);
+		env_add_default(&added, assignment, "LANG=", w->lang);
+	}
 	if (resource_set_find(&w->capacity.named, RESOURCE_GPU) &&
 	    !resource_set_find(&assignment->resources, RESOURCE_GPU))
 		env_add_default(&added, assignment, GPU_VARIABLE, ""); /* hide other jobs' GPUs */

@@ -51,6 +51,7 @@ struct worker_config {
 	uint32_t kill_after_ms; /* default delay between SIGTERM and SIGKILL */
 	/* default limit, in bytes per stream */
 	uint64_t max_output;
+	uint64_t image_cache_max;
 	uint64_t output_keep_s; /* maximum age of retained output; 0: unlimited */
 	uint64_t spool_max;     /* maximum bytes of retained output; 0: unlimited */
 	char name[NAME_MAX_LEN + 1];

@@ -54,6 +54,9 @@ static const struct api_field own_fields[] = {
 	      .max_items = JOB_RESOURCES_MAX, .documented_as_counts = true),
 	FIELD("array", OBJECT, "Run once for each $WITAN_INDEX", .schema = &array_schema),
 	FIELD("download", STRING, "Paths or wildcards to keep as result files", .list = true),
+	FIELD("mounts", STRING,
+	      "Each HOST:PATH or HOST:PATH:ro makes a path of the worker appear in the image",
+	      .list = true, .max_items = IMAGE_MOUNTS_MAX),
 	FIELD("secrets", MAP, "The job reads each from the path in $WITAN_SECRET_NAME",
 	      .max_items = SECRETS_MAX),
 	FIELD("upload_id", STRING, "An uploaded archive to unpack into the job's directory"),
@@ -217,6 +220,11 @@ static struct job_step read_step(struct builder *b, const json_t *object, struct
 	return step;
 }
 
+static struct bytes read_command(struct builder *b, const json_t *input)
+{
+	return value_has(input, "command") ? add_strings(b, input, "command") : IMAGE_COMMAND;
+}
+
 static bool read_steps(struct builder *b, const json_t *input, struct job_spec *spec)
 {
 	struct job_step defaults = {.backoff_ms = STEP_BACKOFF_MS};
@@ -239,10 +247,10 @@ static bool read_steps(struct builder *b, const json_t *input, struct job_spec *
 	}
 	if (count == 0 && defaults.retries > 0) { /* only steps have retries */
 		steps[0] = defaults;
-		steps[count++].command = add_strings(b, input, "command");
+		steps[count++].command = read_command(b, input);
 	}
 	if (count == 0)
-		spec->command = add_strings(b, input, "command");
+		spec->command = read_command(b, input);
 	else if (job_steps_encode(steps, count, &b->steps) != OK)
 		b->too_large = true;
 	spec->steps = buffer_bytes(&b->steps);
@@ -306,7 +314,8 @@ static bool read_resources(const struct builder *b, json_t *resources, struct jo
 
 static bool read_spec(struct builder *b, const json_t *input, struct job_spec *spec)
 {
-	if (value_has(input, "command") == value_has(input, "steps"))
+	if (value_has(input, "command") == value_has(input, "steps") &&
+	    (value_has(input, "command") || !value_has_content(input, "image")))
 		return api_fail(b->call, 400, "command",
 				"give exactly one of `command`, `steps` and `file`");
 	if (value_has_content(input, "parameters"))
@@ -314,6 +323,8 @@ static bool read_spec(struct builder *b, const json_t *input, struct job_spec *s
 	read_scalars(input, OF_JOB, spec);
 	spec->env = add_map(b, "env");
 	spec->constraints = add_strings(b, input, "constraints");
+	if (value_has_content(input, "mounts"))
+		spec->exec_options.image.mounts = add_strings(b, input, "mounts");
 	return read_array(b, json_object_get(input, "array"), &spec->array) &&
 	       read_resources(b, json_object_get(input, "resources"), spec) &&
 	       read_steps(b, input, spec);

@@ -203,6 +203,8 @@ void array_state_update(struct array_index *index, struct array_state *array, co
 	must(err == OK);
 	array->range = job->spec.array;
 	array->range.runs = buffer_bytes(&array->runs);
+	if (job_image_is_unpinned(&job->spec.exec_options.image))
+		array->range.max_parallel = 1; /* one element resolves the tag for all */
 	if (job->spec.lines.count > 0)
 		array->lines = lines_storage_id(job->spec.lines.hash, job->uid, job->owner);
 	array->progress = job->progress;

@@ -109,7 +109,7 @@ struct job_entry *job_index_find_step(const struct job_index *index, struct atte
 	struct job_entry *entry = job_index_find(index, attempt.job),
 			 *step = entry ? entry->next_step : NULL;
 
-	while (step && step->step != attempt.step)
+	while (step && step->step != (attempt.step & ~ATTEMPT_RESOLVES_IMAGE))
 		step = step->next_step;
 	return step ? step : entry;
 }
@@ -408,8 +408,9 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	}
 	update_allocation(entry, job);
 	entry->unsent = entry->unsent && job->state == JOB_EXECUTING;
-	if (entry->attempt != job->attempt || entry->step != job->step)
+	if (!attempt_equal(job_entry_attempt(entry), job_attempt(job)))
 		entry->acknowledged = false;
+	entry->resolves_image = job_attempt(job).step & ATTEMPT_RESOLVES_IMAGE;
 	update_queued_count(index, entry, job->state);
 	entry->state = job->state;
 	entry->ended = job_state_is_ended(job->state);
@@ -772,7 +773,10 @@ struct job_entry *job_entry_from_timer(struct timer_node *timer)
 
 struct attempt job_entry_attempt(const struct job_entry *entry)
 {
-	return (struct attempt){.job = entry->id, .step = entry->step, .number = entry->attempt};
+	const uint32_t flag = entry->resolves_image ? ATTEMPT_RESOLVES_IMAGE : 0;
+
+	return (struct attempt){
+		.job = entry->id, .step = entry->step | flag, .number = entry->attempt};
 }
 
 struct job_entry *job_entry_root(struct job_entry *entry)

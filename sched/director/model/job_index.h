@@ -68,6 +68,7 @@ struct job_entry {
 	bool unsent;        /* pre-assigned by this director, and no worker or client knows of it */
 	bool own_placement; /* see job_step_has_own_placement */
 	bool stale;         /* assigned before its worker was removed and registered again */
+	bool resolves_image;        /* see ATTEMPT_RESOLVES_IMAGE */
 	bool owner_session_audited; /* by this director */
 	uint32_t array_slot;        /* in the array index, for arrays and elements; otherwise 0 */
 };

@@ -283,6 +283,8 @@ static const char *missing_feature(const struct worker_entry *worker,
 
 	if (missing & EXEC_CAP_FILES)
 		return "lacks witan-files, or runs an older version";
+	if (missing & EXEC_CAPS_IMAGE)
+		return missing & EXEC_CAP_IMAGE_TOOLS ? LACKS_IMAGE_TOOLS : LACKS_IMAGE_KERNEL;
 	if (missing & ~(uint32_t)EXEC_CAPS_BASIC)
 		return "runs an older version; upgrade and restart its agent and keeper";
 	return NULL;

@@ -86,6 +86,10 @@ static struct listing_cell command_cell(struct buffer *scratch, const struct job
 
 struct listing_cell job_rows_name(struct buffer *scratch, const struct job *job)
 {
+	if (!job->spec.name[0] && bytes_equal(job_spec_step(&job->spec, 0).command, IMAGE_COMMAND))
+		return cell_bytes(scratch,
+				  bytes_split(bytes_str(job->spec.exec_options.image.reference),
+					      '@', &(struct bytes){0}));
 	return job->spec.name[0] ? cell_text(scratch, job->spec.name)
 				 : command_cell(scratch, job, 0, false);
 }
@@ -460,6 +464,10 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 		return cell_optional_number(job->usage.peak_memory);
 	case JOB_COLUMN_FAILED_INDEXES:
 		return failed_list(scratch, &row->failed);
+	case JOB_COLUMN_IMAGE:
+		return cell_optional_text(scratch, spec->exec_options.image.reference);
+	case JOB_COLUMN_MOUNTS:
+		return cell_strings(scratch, spec->exec_options.image.mounts);
 	case JOB_COLUMN_NAME_TEXT:
 		return name_text(scratch, row);
 	case JOB_COLUMN_STATE_TEXT:

@@ -22,6 +22,7 @@
 #include "sched/keeper/os/dir_pool.h"
 #include "sched/keeper/os/exec.h"
 #include "sched/keeper/os/files_helper.h"
+#include "sched/keeper/os/image_helper.h"
 #include "sched/keeper/os/janitor.h"
 #include "sched/keeper/os/job_dirs.h"
 #include "sched/keeper/os/output_watch.h"
@@ -135,7 +136,7 @@ struct self_test children_init_isolation(struct children *c, const struct job_na
 uint32_t children_capabilities(const struct children *c)
 {
 	return controllers_capabilities(&c->controllers) | EXEC_CAP_MEMORY | EXEC_CAP_SECRETS |
-	       EXEC_CAP_LARGE_JOBS | EXEC_CAP_SESSIONS |
+	       EXEC_CAP_LARGE_JOBS | EXEC_CAP_SESSIONS | image_helper_capabilities() |
 	       (files_helper_is_installed() ? EXEC_CAP_FILES | EXEC_CAP_UPLOAD_PARTS : 0);
 }
 

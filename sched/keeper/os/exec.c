@@ -18,6 +18,7 @@
 #include "core/os/clock.h"
 #include "sched/keeper/os/cgroup.h"
 #include "sched/keeper/os/exec_child.h"
+#include "sched/keeper/os/image_helper.h"
 #include "sched/keeper/os/job_dirs.h"
 #include "sched/keeper/os/owner_table.h"
 
@@ -147,6 +148,10 @@ static bool fill_environment(struct launch_plan *plan)
 	uint32_t count = 0;
 	bool found[2] = {false, false};
 
+	if (plan->spawn->has_image) { /* the image has its own user */
+		plan->env[count++] = plan->image_cache;
+		found[0] = found[1] = true;
+	}
 	for (const char *const *entry = plan->spawn->env; *entry != NULL; entry++) {
 		if (plan->isolated && strncmp(*entry, "HOME=", 5) == 0 &&
 		    strcmp(*entry + 5, plan->spawn->directory) == 0)
@@ -248,7 +253,7 @@ static bool open_unread_pipes(int write_fds[STREAM_COUNT])
 static bool prepare_resources(struct launch_plan *plan)
 {
 	find_candidates(plan);
-	if (!job_dirs_prepare(plan) || !fill_environment(plan))
+	if (!job_dirs_prepare(plan) || !image_helper_prepare(plan) || !fill_environment(plan))
 		return false;
 	if (plan->spawn->joins_attempt
 		    ? !open_unread_pipes(plan->write_fds)
@@ -282,6 +287,8 @@ static void close_child_fds(const struct launch_plan *plan)
 	for (uint32_t i = 0; i < HELPER_FD_COUNT; i++)
 		if (plan->helper_fds[i] >= 0)
 			close(plan->helper_fds[i]);
+	if (plan->image_fd >= 0)
+		close(plan->image_fd);
 	errno = saved_errno;
 }
 
@@ -474,6 +481,7 @@ bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn
 		(struct output_pump){.pipe_fds = {-1, -1}, .file_fds = {-1, -1}, .stop_fd = -1};
 	plan->write_fds[STREAM_OUT] = plan->write_fds[STREAM_ERR] = -1;
 	plan->cgroup_fd = -1;
+	plan->image_fd = -1;
 	for (uint32_t i = 0; i < CONTROLLER_COUNT + 1; i++)
 		plan->join_fds[i] = -1;
 	for (uint32_t i = 0; i < HELPER_FD_COUNT; i++)

@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "core/os/clock.h"
+#include "sched/keeper/os/image_helper.h"
 #include "sched/keeper/os/job_dirs.h"
 #include "sched/keeper/os/workdir_adopt.h"
 
@@ -98,6 +99,9 @@ static void child_take_ownership(const struct launch_plan *plan)
 		child_check(plan, "fchown", fchown(fd, plan->user.uid, plan->user.gid));
 	if (plan->adopts_workdir && !workdir_adopt(plan->user.uid, plan->user.gid))
 		child_fail(plan, STAGE_SETUP, "chown", plan->directory);
+	if (plan->image_fd >= 0)
+		child_check(plan, "chown",
+			    lchown(image_helper_cache(plan), plan->user.uid, plan->user.gid));
 	if (!plan->takes_workdir)
 		return;
 	child_check(plan, "chown", chown("..", (uid_t)-1, plan->user.gid));
@@ -133,6 +137,7 @@ static void child_unshare_fds(const struct launch_plan *plan)
 	highest = highest_fd(highest, plan->join_fds, CONTROLLER_COUNT + 1);
 	highest = highest_fd(highest, plan->secret_fds, plan->secret_count);
 	highest = highest_fd(highest, plan->helper_fds, HELPER_FD_COUNT);
+	highest = highest_fd(highest, &plan->image_fd, 1);
 	child_check(plan, "close_range",
 		    syscall(SYS_close_range, (unsigned)highest + 1, ~0u, CLOSE_RANGE_UNSHARE));
 }
@@ -150,6 +155,8 @@ static void child_set_up_helper_fds(const struct launch_plan *plan)
 			child_check(plan, "dup3",
 				    dup3(plan->helper_fds[i], FILES_UPLOAD_FD + i,
 					 i == HELPER_PROGRAM ? O_CLOEXEC : 0));
+	if (plan->image_fd >= 0)
+		child_check(plan, "dup2", dup2(plan->image_fd, IMAGE_HELPER_FD));
 	child_close_range(plan, HIGH_FD, ~0u);
 }
 
@@ -160,7 +167,7 @@ static void child_set_up_fds(const struct launch_plan *plan)
 	child_check(plan, "dup2", dup2(plan->write_fds[STREAM_ERR], 2));
 	for (uint32_t i = 0; i < plan->secret_count; i++)
 		child_check(plan, "dup2", dup2(plan->secret_fds[i], (int)(SECRET_FIRST_FD + i)));
-	if (highest_fd(-1, plan->helper_fds, HELPER_FD_COUNT) >= 0)
+	if (highest_fd(plan->image_fd, plan->helper_fds, HELPER_FD_COUNT) >= 0)
 		child_set_up_helper_fds(plan);
 	else
 		child_close_range(plan, SECRET_FIRST_FD + plan->secret_count, ~0u);

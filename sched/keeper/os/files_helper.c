@@ -25,23 +25,23 @@ static_assert(SECRET_FIRST_FD + SECRETS_MAX < FILES_UPLOAD_FD &&
 		      FILES_UPLOAD_FD + HELPER_FD_COUNT < HIGH_FD,
 	      "the helper's descriptors must not overlap secrets or staged descriptors");
 
-static void find_program(char path[PATH_MAX])
+void helper_find(const char *name, char path[PATH_MAX])
 {
-	char self[PATH_MAX - sizeof(FILES_HELPER)] = "/";
+	char self[PATH_MAX - NAME_MAX] = "/";
 
 	(void)!readlink("/proc/self/exe", self, sizeof(self) - 1);
-	snprintf(path, PATH_MAX, "%s/%s", dirname(self), FILES_HELPER);
+	snprintf(path, PATH_MAX, "%s/%s", dirname(self), name);
 }
 
 bool files_helper_is_installed(void)
 {
 	char path[PATH_MAX];
 
-	find_program(path);
+	helper_find(FILES_HELPER, path);
 	return access(path, X_OK) == 0;
 }
 
-static bool open_staged(const char *path, int flags, int *fd, struct os_error *error)
+bool open_staged(const char *path, int flags, int *fd, struct os_error *error)
 {
 	int low_fd = open(path, flags | O_CLOEXEC, 0600);
 
@@ -97,7 +97,7 @@ bool files_helper_open(const struct spawn_request *spawn, int fds[HELPER_FD_COUN
 	unpack_init(&u, spawn->files);
 	job_files_decode(&u, &files);
 	must(unpack_done(&u)); /* encoded by the keeper's core */
-	find_program(path);
+	helper_find(FILES_HELPER, path);
 	if (!open_staged(path, O_PATH, &fds[HELPER_PROGRAM], error) ||
 	    !open_blob(out, &files.upload, &fds[HELPER_UPLOAD], error) ||
 	    !open_blob(out, &files.input, &fds[HELPER_INPUT], error))

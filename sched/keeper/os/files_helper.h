@@ -3,6 +3,8 @@
 #ifndef SCHED_KEEPER_OS_FILES_HELPER_H
 #define SCHED_KEEPER_OS_FILES_HELPER_H
 
+#include <limits.h>
+
 #include "core/machine/effect.h"
 #include "sched/keeper/os_error.h"
 #include "sched/proto/job_files.h"
@@ -18,6 +20,10 @@ enum helper_fd {
 	HELPER_FD_COUNT,
 };
 
+/* The path of a helper, which is next to this program. */
+void helper_find(const char *name, char path[PATH_MAX]);
+/* Open a file on a descriptor that the child's dup2 calls leave alone. `fd` must be -1. */
+bool open_staged(const char *path, int flags, int *fd, struct os_error *error);
 /* Whether FILES_HELPER is next to this program. */
 bool files_helper_is_installed(void);
 /* Set the entries of `fds` that the job needs. The caller closes them, also after a failure. */

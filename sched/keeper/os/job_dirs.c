@@ -24,7 +24,7 @@ size_t job_dirs_data_length(const char *out)
 
 /* Add search permission, but not read permission, to the workdir's ancestors so that the job's user
  * can reach it by name. Nothing above the data directory is changed. */
-static void allow_traversal(const char *directory, size_t data_dir_len)
+void job_dirs_allow_traversal(const char *directory, size_t data_dir_len)
 {
 	char path[KEEPER_TEXT_MAX];
 	struct stat st;
@@ -149,7 +149,7 @@ static bool prepare_isolated_workdir(struct launch_plan *plan)
 	char guard[KEEPER_TEXT_MAX];
 
 	snprintf(guard, private_len > 0 ? private_len + 1 : sizeof(guard), "%s", spawn->directory);
-	allow_traversal(guard, job_dirs_data_length(spawn->stdout_path));
+	job_dirs_allow_traversal(guard, job_dirs_data_length(spawn->stdout_path));
 	plan->adopts_workdir = private_len == 0 && predates_isolation(guard);
 	if (plan->adopts_workdir)
 		return true;
@@ -187,7 +187,8 @@ static bool prepare_workdir(struct launch_plan *plan)
 	if (!ensure_parent(spawn->directory, false, plan))
 		return false;
 	if (plan->switches_user)
-		allow_traversal(spawn->directory, job_dirs_data_length(spawn->stdout_path));
+		job_dirs_allow_traversal(spawn->directory,
+					 job_dirs_data_length(spawn->stdout_path));
 	if (mkdir(spawn->directory, 0700) < 0) {
 		if (errno != EEXIST)
 			return os_error_set(&plan->error, "mkdir", spawn->directory);

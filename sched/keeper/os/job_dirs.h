@@ -19,6 +19,8 @@
 bool job_dirs_discard_workdir(const char *guard);
 /* Length of DATA in the path `DATA/spool/ATTEMPT/out`. */
 size_t job_dirs_data_length(const char *out);
+/* Let every user search the ancestors of `directory`, up to the data directory. */
+void job_dirs_allow_traversal(const char *directory, size_t data_dir_len);
 /* Whether the workdir of earlier steps was removed, or is out of reach because isolation was turned
  * off. The step must not run in an empty one. */
 bool job_dirs_workdir_is_missing(const struct spawn_request *spawn);

@@ -46,8 +46,10 @@ struct launch_plan {
 	int join_fds[CONTROLLER_COUNT + 1]; /* cgroup.procs files to join; -1: none */
 	int secret_fds[SECRETS_MAX];
 	uint32_t secret_count;
-	int helper_fds[HELPER_FD_COUNT]; /* -1: none */
-	bool switches_user;              /* the job's uid differs from the keeper's */
+	int helper_fds[HELPER_FD_COUNT];        /* -1: none */
+	int image_fd;                           /* -1: none */
+	char image_cache[KEEPER_TEXT_MAX + 48]; /* an entry of the environment */
+	bool switches_user;                     /* the job's uid differs from the keeper's */
 	bool isolated;          /* the child itself takes over its pipes, secrets and workdir */
 	bool takes_workdir;     /* isolated, and the workdir may not be the job user's yet */
 	bool adopts_workdir;    /* see workdir_adopt.h */

@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/image_pin.h"
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/jobs/job_watch.h"
 #include "sched/director/control/jobs/steps.h"
@@ -47,7 +48,10 @@ static void record_result(struct director *d, struct job_entry *entry,
 
 	if (txn_read_job(d, entry, &job) != OK)
 		return;
-	batch = steps_finish_attempt(d, entry, &job, report);
+	batch = entry->resolves_image ? image_pin_record(d, entry, &job, report)
+				      : steps_finish_attempt(d, entry, &job, report);
+	if (!batch)
+		return;
 	job_attempts_ack_on_commit(batch, report->attempt, peer);
 	d->stats.finished++;
 }

@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/image_pin.h"
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
@@ -48,6 +49,8 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 	memcpy(assignment->directory, job->spec.directory, sizeof(assignment->directory));
 	if (id_parse(job->spec.terminal, &assignment->options.session.id) == OK)
 		assignment->options.session.kind = SESSION_JOB;
+	if (assignment->options.image.reference[0])
+		image_pin_prepare_assignment(d, job, assignment);
 }
 
 void worker_command_start(struct director *d, struct job_entry *entry, struct outbox *outbox)

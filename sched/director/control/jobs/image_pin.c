@@ -1,0 +1,104 @@
+/* Attempts that resolve an image's tag. */
+#include "sched/director/control/jobs/image_pin.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/bytes_ops.h"
+#include "core/base/text.h"
+#include "core/proto/rpc.h"
+#include "sched/auth/owner.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/jobs/job_attempts.h"
+#include "sched/director/control/jobs/steps.h"
+
+void image_pin_prepare_assignment(const struct director *d, const struct job *job,
+				  struct assignment *assignment)
+{
+	struct exec_options *options = &assignment->options;
+
+	snprintf(options->image.owner, sizeof(options->image.owner), "%s",
+		 OWNER_OF(d->map, job).key);
+	options->image.uses_job_directory = job->spec.directory[0] || job_has_shared_workdir(job) ||
+					    options->files.upload.size > 0 ||
+					    options->files.download.len > 0;
+	if (!job_image_is_unpinned(&options->image))
+		return;
+	/* Whatever creates a shared workdir has to unpack the upload. */
+	const struct exec_options all = *options;
+
+	*options = (struct exec_options){.secrets = all.secrets, .image = all.image};
+	if (assignment->run != 0 || job_image_is_in_job_directory(&all.image))
+		options->files.upload = all.files.upload;
+	options->image.resolve_only = true;
+	assignment->noop = false;
+}
+
+/* The attempt counts as a failed try of its step. Its message is the reason. */
+static struct pending_batch *record_failure(struct director *d, struct job_entry *entry,
+					    struct job *job, const struct attempt_report *report)
+{
+	struct attempt_report failure = *report;
+	struct bytes rest, message = bytes_split(report->err_tail, '\n', &rest);
+
+	if (bytes_has_prefix(message, BYTES("witan: ")))
+		(void)bytes_split(message, ' ', &message);
+	failure.out_size = failure.out_tail.len = 0;
+	if (failure.code == 0)
+		failure.code = EXIT_RUN_FAILED;
+	if (message.len == 0)
+		message = BYTES("the job's image was not resolved");
+	if (!failure.reason[0])
+		snprintf(failure.reason, sizeof(failure.reason), "%.*s", (int)message.len,
+			 (const char *)message.data);
+	text_sanitize(failure.reason, false);
+	return steps_finish_attempt(d, entry, job, &failure);
+}
+
+/* Parallel steps that are still resolving start now too. Their own results will be ignored. */
+static struct pending_batch *stage_and_start(struct director *d, struct job_entry *root,
+					     const struct job *job)
+{
+	struct pending_batch *batch = txn_stage_job(d, root, job);
+
+	for (const struct job_entry *step = root->next_step ? root->next_step : root; step;
+	     step = step->next_step)
+		if (step->worker)
+			pending_batch_on_commit(
+				batch, &(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,
+							       .subject = job->id,
+							       .attempt = job_entry_attempt(step)});
+	job_attempts_cancel_on_commit(batch, root);
+	return batch;
+}
+
+struct pending_batch *image_pin_record(struct director *d, struct job_entry *entry, struct job *job,
+				       const struct attempt_report *report)
+{
+	struct job_entry *root = job_entry_root(entry);
+	struct array_state *elements = job_index_parent_array(&d->jobs, root);
+	struct bytes digest = report->code == 0 ? report->out_tail : (struct bytes){0};
+	struct job whole, array;
+
+	if (txn_read_job(d, root, &whole) != OK)
+		return NULL;
+	if (elements && !elements->entry)
+		elements = NULL;
+	if (elements && (!job_entry_is_committed(elements->entry) ||
+			 txn_read_job(d, elements->entry, &array) != OK))
+		return NULL;
+	if (elements && !job_image_is_unpinned(&array.spec.exec_options.image))
+		digest = job_image_digest(&array.spec.exec_options.image);
+	if ((job->state != JOB_EXECUTING && job->state != JOB_STOPPING) ||
+	    !image_digest_is_valid(digest) ||
+	    !job_image_pin(&whole.spec.exec_options.image, digest))
+		return record_failure(d, entry, job, report);
+	if (elements && job_image_is_unpinned(&array.spec.exec_options.image) &&
+	    job_image_pin(&array.spec.exec_options.image, digest)) {
+		(void)txn_stage_job(d, elements->entry, &array);
+		job_index_requeue_array(&d->jobs, elements, elements->served_us);
+	}
+	if (!entry->parent)
+		whole.worker_boot = entry->worker->boot;
+	return stage_and_start(d, root, &whole);
+}

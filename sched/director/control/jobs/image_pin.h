@@ -1,0 +1,19 @@
+/* Fixes the digest of a job's image, so that all its steps, retries and elements run the same one.
+ *
+ * While the reference has no digest, an assigned attempt has ATTEMPT_RESOLVES_IMAGE in its step. To
+ * the worker that is an attempt like any other, which prints the digest. The director appends the
+ * digest to the reference, and then starts the real attempt under the same number. */
+#ifndef SCHED_DIRECTOR_CONTROL_JOBS_IMAGE_PIN_H
+#define SCHED_DIRECTOR_CONTROL_JOBS_IMAGE_PIN_H
+
+#include "sched/director/control/txn.h"
+
+/* Complete the options of an assignment with an image. */
+void image_pin_prepare_assignment(const struct director *d, const struct job *job,
+				  struct assignment *assignment);
+/* Stage the result of an attempt with ATTEMPT_RESOLVES_IMAGE. Returns NULL if the worker has to
+ * report it again later. */
+struct pending_batch *image_pin_record(struct director *d, struct job_entry *entry, struct job *job,
+				       const struct attempt_report *report);
+
+#endif

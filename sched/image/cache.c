@@ -1,0 +1,223 @@
+/* Locking, eviction and garbage collection in the image cache. */
+#include "sched/image/cache.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "core/base/grow.h"
+#include "core/os/fd.h"
+#include "sched/archive/report.h"
+#include "sched/image/files.h"
+
+#define IMAGE_SIZE "size"
+#define TRIM_DUE   "over-quota"
+
+struct cached_image {
+	struct cache_key key;
+	uint64_t size;
+	struct timespec used;
+};
+
+struct cache_key cache_key(struct bytes text)
+{
+	uint8_t hash[crypto_hash_sha256_BYTES];
+	struct cache_key key;
+
+	crypto_hash_sha256(hash, text.data, text.len);
+	sodium_bin2hex(key.s, sizeof(key.s), hash, sizeof(hash));
+	return key;
+}
+
+bool cache_open(struct cache *cache, const char *directory, const char *owner, uint64_t quota)
+{
+	const struct cache_key key = cache_key(bytes_str(owner));
+	const int parent = directory_open(AT_FDCWD, directory);
+	struct statvfs disk;
+	struct stat st;
+
+	if (parent < 0 || fstat(parent, &st) != 0 || fstatvfs(parent, &disk) != 0)
+		return report("cannot open the image cache %s: %s", directory, strerror(errno));
+	if (st.st_uid != geteuid() || (st.st_mode & (S_IRWXG | S_IRWXO)))
+		return report("the image cache %s must belong to uid %u and have mode 700",
+			      directory, geteuid());
+	snprintf(cache->path, sizeof(cache->path), "%s/%s", directory, key.s);
+	cache->quota = quota ? quota : (uint64_t)disk.f_blocks * disk.f_frsize / 10;
+	cache->fd = mkdirat(parent, key.s, 0700) == 0 || errno == EEXIST
+			    ? directory_open(parent, key.s)
+			    : -1;
+	fd_close(parent);
+	return cache->fd >= 0 ||
+	       report("cannot create the image cache in %s: %s", directory, strerror(errno));
+}
+
+/* Fails with ENOENT also if the directory was removed or renamed before the lock was granted. */
+static int lock_directory(int parent, const char *name, int operation)
+{
+	const int fd = directory_open(parent, name);
+	struct stat locked, named;
+
+	if (fd < 0)
+		return -1;
+	if (flock(fd, operation) == 0 && fstat(fd, &locked) == 0 &&
+	    fstatat(parent, name, &named, AT_SYMLINK_NOFOLLOW) == 0) {
+		if (locked.st_ino == named.st_ino)
+			return fd;
+		errno = ENOENT;
+	}
+	fd_close(fd);
+	return -1;
+}
+
+/* --- Scratch space --- */
+
+bool scratch_open(const struct cache *cache, const char *name, bool wait, struct scratch *out)
+{
+	snprintf(out->name, sizeof(out->name), SCRATCH_PREFIX "%s", name);
+	do {
+		if (mkdirat(cache->fd, out->name, 0700) != 0 && errno != EEXIST)
+			return false;
+		out->fd = lock_directory(cache->fd, out->name, LOCK_EX | (wait ? 0 : LOCK_NB));
+	} while (out->fd < 0 && errno == ENOENT);
+	if (out->fd < 0 || tree_empty(out->fd))
+		return out->fd >= 0;
+	fd_close(out->fd);
+	return false;
+}
+
+static void remove_locked(const struct cache *cache, int fd, const char *name)
+{
+	if (tree_empty(fd))
+		(void)unlinkat(cache->fd, name, AT_REMOVEDIR);
+	close(fd);
+}
+
+void scratch_remove(const struct cache *cache, const struct scratch *scratch)
+{
+	remove_locked(cache, scratch->fd, scratch->name);
+}
+
+void cache_sweep(const struct cache *cache)
+{
+	DIR *directory = opendir(fd_path(cache->fd, "").s);
+
+	for (const struct dirent *entry; directory && (entry = readdir(directory));) {
+		if (strncmp(entry->d_name, SCRATCH_PREFIX, strlen(SCRATCH_PREFIX)) != 0)
+			continue;
+		const int fd = lock_directory(cache->fd, entry->d_name, LOCK_EX | LOCK_NB);
+
+		if (fd >= 0)
+			remove_locked(cache, fd, entry->d_name);
+	}
+	if (directory)
+		closedir(directory);
+}
+
+/* --- Images --- */
+
+int cache_use(const struct cache *cache, const char *key)
+{
+	const int fd = lock_directory(cache->fd, key, LOCK_SH);
+
+	if (fd >= 0)
+		(void)futimens(fd, NULL);
+	return fd;
+}
+
+int cache_add(const struct cache *cache, const struct scratch *scratch, const char *name,
+	      const char *key, uint64_t size)
+{
+	const int fd = lock_directory(scratch->fd, name, LOCK_SH);
+	char text[24];
+
+	snprintf(text, sizeof(text), "%" PRIu64, size);
+	/* After a power failure, the name must not vouch for content that was lost. */
+	if (fd < 0 || (file_write(fd, IMAGE_SIZE, bytes_str(text)) && syncfs(fd) == 0 &&
+		       renameat(scratch->fd, name, cache->fd, key) == 0))
+		return fd;
+	fd_close(fd);
+	return -1;
+}
+
+static bool evict(const struct cache *cache, const char *key)
+{
+	const int fd = lock_directory(cache->fd, key, LOCK_EX | LOCK_NB);
+	char name[128];
+
+	if (fd < 0)
+		return false;
+	snprintf(name, sizeof(name), SCRATCH_PREFIX "evicted-%d-%s", (int)getpid(), key);
+	if (renameat(cache->fd, key, cache->fd, name) != 0) {
+		close(fd);
+		return false;
+	}
+	remove_locked(cache, fd, name);
+	return true;
+}
+
+static int compare_last_use(const void *a, const void *b)
+{
+	const struct timespec *x = &((const struct cached_image *)a)->used,
+			      *y = &((const struct cached_image *)b)->used;
+
+	return x->tv_sec != y->tv_sec ? (x->tv_sec > y->tv_sec) - (x->tv_sec < y->tv_sec)
+				      : (x->tv_nsec > y->tv_nsec) - (x->tv_nsec < y->tv_nsec);
+}
+
+static bool describe_image(const struct cache *cache, const char *name, struct cached_image *out)
+{
+	char path[sizeof(out->key.s) + sizeof(IMAGE_SIZE)], size[24];
+	struct stat st;
+
+	if (strlen(name) != sizeof(out->key.s) - 1 || fstatat(cache->fd, name, &st, 0) != 0)
+		return false;
+	memcpy(out->key.s, name, sizeof(out->key.s));
+	snprintf(path, sizeof(path), "%s/" IMAGE_SIZE, out->key.s);
+	read_file_string(fd_path(cache->fd, path).s, size, sizeof(size));
+	out->size = strtoull(size, NULL, 10);
+	out->used = st.st_mtim;
+	return true;
+}
+
+uint32_t cache_trim(const struct cache *cache, uint64_t limit)
+{
+	DIR *directory = opendir(fd_path(cache->fd, "").s);
+	struct cached_image *images = NULL;
+	uint32_t count = 0, capacity = 0, evicted = 0;
+	uint64_t total = 0;
+
+	if (!directory)
+		return 0;
+	for (const struct dirent *entry; (entry = readdir(directory));) {
+		GROW(images, capacity, count + 1, 16);
+		if (describe_image(cache, entry->d_name, &images[count]))
+			total += images[count++].size;
+	}
+	closedir(directory);
+	if (count > 1)
+		qsort(images, count, sizeof(*images), compare_last_use);
+	for (uint32_t i = 0; i < count && total > limit; i++)
+		if (evict(cache, images[i].key.s)) {
+			total -= images[i].size;
+			evicted++;
+		}
+	free(images);
+	if (total > cache->quota)
+		(void)file_write(cache->fd, TRIM_DUE, BYTES(""));
+	return evicted;
+}
+
+void cache_trim_if_due(const struct cache *cache)
+{
+	if (unlinkat(cache->fd, TRIM_DUE, 0) == 0)
+		(void)cache_trim(cache, cache->quota);
+}

@@ -1,0 +1,56 @@
+/* One owner's unpacked images on a worker. Locks are flock() on directories.
+ *
+ *     KEY/          an image: rootfs, config.json and size. It appears and disappears by a rename.
+ *                   Its users hold a shared lock; its mtime is the last use.
+ *     tmp.NAME/     scratch space of one process, which holds an exclusive lock. Without the lock
+ *                   it is garbage. A pull uses tmp.KEY, so that a second pull waits for the first. */
+#ifndef SCHED_IMAGE_CACHE_H
+#define SCHED_IMAGE_CACHE_H
+
+#include <limits.h>
+#include <stdint.h>
+
+#include "core/base/bytes.h"
+
+#define IMAGE_ROOT     "rootfs"
+#define IMAGE_CONFIG   "config.json"
+#define SCRATCH_PREFIX "tmp."
+
+struct cache {
+	int fd;
+	char path[PATH_MAX];
+	uint64_t quota;
+};
+
+struct cache_key {
+	char s[65];
+};
+
+struct scratch {
+	int fd;
+	char name[128];
+};
+
+struct cache_key cache_key(struct bytes text);
+
+/* `directory` must belong to this user alone. A `quota` of 0 is a tenth of the disk. Reports a
+ * failure. */
+bool cache_open(struct cache *cache, const char *directory, const char *owner, uint64_t quota);
+/* Returns a descriptor that keeps the image from eviction, or -1 if it is not cached. */
+int cache_use(const struct cache *cache, const char *key);
+/* Move the complete image `name` from `scratch` into the cache, and use it. Returns -1 and sets
+ * errno on failure. */
+int cache_add(const struct cache *cache, const struct scratch *scratch, const char *name,
+	      const char *key, uint64_t size);
+/* Evict unused images, least recently used first, down to `limit` bytes. Returns their number. */
+uint32_t cache_trim(const struct cache *cache, uint64_t limit);
+/* Trim to the quota if images that were in use have prevented that. */
+void cache_trim_if_due(const struct cache *cache);
+/* Remove the scratch space of processes that were killed. */
+void cache_sweep(const struct cache *cache);
+
+/* Lock an empty directory. Without `wait`, fails with EWOULDBLOCK if another process has it. */
+bool scratch_open(const struct cache *cache, const char *name, bool wait, struct scratch *out);
+void scratch_remove(const struct cache *cache, const struct scratch *scratch);
+
+#endif

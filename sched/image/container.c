@@ -1,0 +1,207 @@
+/* Creates a container: user and mount namespaces, an overlay, and pivot_root. */
+#include "sched/image/container.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "core/os/fd.h"
+#include "sched/archive/report.h"
+#include "sched/image/files.h"
+
+#define NETWORK_FILE_MAX (64u << 20)
+
+/* The container uses the worker's network, so it needs the same names. */
+static const char *const network_files[] = {"/etc/resolv.conf", "/etc/hosts"};
+#define NETWORK_FILE_COUNT (sizeof(network_files) / sizeof(*network_files))
+
+static bool fail(const char *action, const char *path)
+{
+	return report("cannot %s%s: %s", action, path,
+		      errno == ENOSPC ? "the worker's disk is full" : strerror(errno));
+}
+
+void binds_add(struct binds *binds, struct bytes host, struct bytes path, bool read_only)
+{
+	const struct bind bind = {.host = strndup((const char *)host.data, host.len),
+				  .path = strndup((const char *)path.data, path.len),
+				  .read_only = read_only};
+	uint32_t i = binds->count;
+
+	must(bind.host && bind.path);
+	GROW(binds->items, binds->capacity, binds->count + 1, 16);
+	/* Ordered by length, so that no bind hides one below it. */
+	for (binds->count++; i > 0 && strlen(binds->items[i - 1].path) > path.len; i--)
+		binds->items[i] = binds->items[i - 1];
+	binds->items[i] = bind;
+}
+
+static bool write_proc(const char *path, const char *text)
+{
+	const int fd = open(path, O_WRONLY | O_CLOEXEC);
+	const bool ok = fd >= 0 && fd_write_all(fd, bytes_str(text));
+
+	if (fd >= 0)
+		fd_close(fd);
+	return ok || fail("write ", path);
+}
+
+static bool create_namespaces(const struct image_user *user)
+{
+	char uid_map[32], gid_map[32];
+
+	snprintf(uid_map, sizeof(uid_map), "%u %u 1", user->uid, geteuid());
+	snprintf(gid_map, sizeof(gid_map), "%u %u 1", user->gid, getegid());
+	if (unshare(CLONE_NEWUSER | CLONE_NEWNS) != 0)
+		return report("cannot create a user namespace: %s",
+			      errno == ENOSPC ? "user.max_user_namespaces is too low"
+					      : strerror(errno));
+	return write_proc("/proc/self/setgroups", "deny") &&
+	       write_proc("/proc/self/uid_map", uid_map) &&
+	       write_proc("/proc/self/gid_map", gid_map);
+}
+
+/* The kernel checks the path with the account's own rights, and keeps restrictions such as
+ * read-only on the copy. */
+static bool clone_tree(struct bind *bind)
+{
+	struct mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY};
+
+	bind->tree_fd =
+		open_tree(AT_FDCWD, bind->host, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE);
+	return (bind->tree_fd >= 0 &&
+		(!bind->read_only || mount_setattr(bind->tree_fd, "", AT_EMPTY_PATH | AT_RECURSIVE,
+						   &read_only, sizeof(read_only)) == 0)) ||
+	       fail("mount the worker's ", bind->host);
+}
+
+/* Paths are relative, because a comma or colon in one would be syntax. The overlay covers `layer`.
+ * `volatile` spares the sync of the whole file system when it is unmounted. */
+static bool mount_overlay(const char *lower, const char *layer)
+{
+	char upper[160], work[160], options[512];
+
+	snprintf(upper, sizeof(upper), "%s/upper", layer);
+	snprintf(work, sizeof(work), "%s/work", layer);
+	snprintf(options, sizeof(options), "lowerdir=%s,upperdir=%s,workdir=%s,userxattr,volatile",
+		 lower, upper, work);
+	if (mkdir(upper, 0755) != 0 || mkdir(work, 0700) != 0)
+		return fail("create the container's root", "");
+	return mount("overlay", layer, "overlay", 0, options) == 0 ||
+	       fail("mount an overlay on the image cache's file system", "");
+}
+
+/* The cache's descriptor belongs to the previous mount namespace, where nothing can be mounted. */
+static bool enter_cache(const struct cache *cache)
+{
+	struct stat opened, entered;
+
+	if (chdir(cache->path) != 0 || stat(".", &entered) != 0 || fstat(cache->fd, &opened) != 0)
+		return fail("enter ", cache->path);
+	return (entered.st_dev == opened.st_dev && entered.st_ino == opened.st_ino) ||
+	       report("the image cache %s was replaced", cache->path);
+}
+
+static bool change_root(const char *directory)
+{
+	return (chdir(directory) == 0 && syscall(SYS_pivot_root, ".", ".") == 0 &&
+		umount2(".", MNT_DETACH) == 0 && chdir("/") == 0) ||
+	       fail("enter the container's root", "");
+}
+
+/* Like `mkdir -p`, or the same for an empty file. */
+static bool create_path(const char *path, bool is_directory)
+{
+	char parent[PATH_MAX];
+
+	if (access(path, F_OK) == 0)
+		return true;
+	for (size_t i = 1; i < sizeof(parent) && path[0] && path[i]; i++)
+		if (path[i] == '/') {
+			snprintf(parent, i + 1, "%s", path);
+			(void)mkdir(parent, 0755);
+		}
+	return (is_directory ? mkdir(path, 0755) : mknod(path, S_IFREG | 0644, 0)) == 0 ||
+	       errno == EEXIST;
+}
+
+/* After the change of root, so that the image's symbolic links cannot lead out of it. */
+static bool attach_tree(const struct bind *bind)
+{
+	struct stat st;
+
+	if (fstat(bind->tree_fd, &st) != 0 || !create_path(bind->path, S_ISDIR(st.st_mode)) ||
+	    move_mount(bind->tree_fd, "", AT_FDCWD, bind->path,
+		       MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_SYMLINKS) != 0)
+		return report("cannot mount %s on %s: %s", bind->host, bind->path,
+			      errno == EINVAL ? "only one of them is a directory"
+					      : strerror(errno));
+	close(bind->tree_fd);
+	return true;
+}
+
+static bool complete_root(const struct buffer contents[NETWORK_FILE_COUNT])
+{
+	if (mkdir("/tmp", 0700) == 0)
+		(void)chmod("/tmp", 01777);
+	(void)mkdir("/etc", 0755);
+	for (size_t i = 0; i < NETWORK_FILE_COUNT; i++)
+		if (contents[i].len > 0 &&
+		    !file_write(AT_FDCWD, network_files[i], buffer_bytes(&contents[i])))
+			return fail("write the container's ", network_files[i]);
+	return true;
+}
+
+bool container_create(const struct cache *cache, const char *key, const struct scratch *scratch,
+		      const struct image_user *user, struct binds *binds)
+{
+	struct buffer contents[NETWORK_FILE_COUNT];
+	char lower[128];
+	bool ok = create_namespaces(user);
+
+	for (size_t i = 0; i < NETWORK_FILE_COUNT; i++) {
+		buffer_init(&contents[i], NETWORK_FILE_MAX);
+		(void)file_read(AT_FDCWD, network_files[i], &contents[i]);
+	}
+	for (uint32_t i = 0; ok && i < binds->count; i++)
+		ok = clone_tree(&binds->items[i]);
+	snprintf(lower, sizeof(lower), "%s/" IMAGE_ROOT, key);
+	ok = ok && enter_cache(cache) && mount_overlay(lower, scratch->name) &&
+	     change_root(scratch->name) && complete_root(contents);
+	for (uint32_t i = 0; ok && i < binds->count; i++)
+		ok = attach_tree(&binds->items[i]);
+	for (size_t i = 0; i < NETWORK_FILE_COUNT; i++)
+		buffer_fini(&contents[i]);
+	return ok;
+}
+
+bool container_join(int pid_fd)
+{
+	return setns(pid_fd, CLONE_NEWUSER | CLONE_NEWNS) == 0 ||
+	       fail("enter the job's container", "");
+}
+
+bool container_enter_directory(const char *path)
+{
+	return (create_path(path, true) && chdir(path) == 0) || fail("enter the directory ", path);
+}
+
+bool container_check(void)
+{
+	struct bind bind = {.host = (char[]){"/proc"}, .read_only = true};
+
+	return create_namespaces(&(struct image_user){0}) && clone_tree(&bind) &&
+	       ((mount("tmpfs", "/dev", "tmpfs", 0, NULL) == 0 && chdir("/dev") == 0 &&
+		 mkdir("lower", 0700) == 0 && mkdir("layer", 0700) == 0) ||
+		fail("mount a tmpfs", "")) &&
+	       mount_overlay("lower", "layer") && change_root("layer");
+}

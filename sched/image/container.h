@@ -1,0 +1,39 @@
+/* The namespaces and mounts of a container. It shares the network, the process ids and the cgroup
+ * with the job, and its one user is the job's account under the image's uid. */
+#ifndef SCHED_IMAGE_CONTAINER_H
+#define SCHED_IMAGE_CONTAINER_H
+
+#include "sched/image/cache.h"
+#include "sched/image/user.h"
+
+#define CONTAINER_JOB_DIRECTORY "/job"
+
+struct bind {
+	char *host, *path;
+	bool read_only;
+	int tree_fd;
+};
+
+/* The files, directories and device nodes of the worker that a container gets. */
+struct binds {
+	struct bind *items;
+	uint32_t count, capacity;
+};
+
+/* Copies the paths. A later bind covers an earlier one at the same `path`. */
+void binds_add(struct binds *binds, struct bytes host, struct bytes path, bool read_only);
+
+/* These report their failures. */
+
+/* Move this process into a new container, whose root is the cached image `key` below a writable
+ * layer in `scratch`. A relative `host` path starts in the current directory. */
+bool container_create(const struct cache *cache, const char *key, const struct scratch *scratch,
+		      const struct image_user *user, struct binds *binds);
+/* Move this process into the container of another. */
+bool container_join(int pid_fd);
+/* Create the directory if necessary, and enter it. */
+bool container_enter_directory(const char *path);
+/* Whether this kernel lets this user create containers. Leaves the process unusable. */
+bool container_check(void);
+
+#endif

@@ -1,0 +1,43 @@
+/* The default binds and the environment of a container. */
+#include "sched/image/contents.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/must.h"
+#include "sched/image/source.h"
+
+#define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+/* The job's own variables take precedence. */
+static void add_image_variables(const struct image_config *config)
+{
+	for (size_t i = json_array_size(config->env); i-- > 0;) {
+		const char *entry = json_string_value(json_array_get(config->env, i));
+		const size_t len = strcspn(entry, "=");
+		char *name = strndup(entry, len);
+
+		must(name);
+		if (entry[len])
+			(void)setenv(name, entry + len + 1, false);
+		free(name);
+	}
+}
+
+bool contents_prepare(const struct image_config *config, const struct image_user *user,
+		      struct binds *binds)
+{
+	/* All of /dev: the account's permissions and the job's cgroup decide what it can open. */
+	binds_add(binds, BYTES("/dev"), BYTES("/dev"), false);
+	binds_add(binds, BYTES("/proc"), BYTES("/proc"), false);
+	binds_add(binds, BYTES("/sys"), BYTES("/sys"), false);
+	binds_add(binds, BYTES("."), BYTES(CONTAINER_JOB_DIRECTORY), false);
+
+	source_drop_login();
+	unsetenv(IMAGE_CACHE_VARIABLE);
+	unsetenv(IMAGE_QUOTA_VARIABLE);
+	add_image_variables(config);
+	setenv("PATH", DEFAULT_PATH, false);
+	setenv("HOME", user->home, false);
+	return true;
+}

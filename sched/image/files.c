@@ -1,0 +1,93 @@
+/* Small files, and walks over directory trees. */
+#include "sched/image/files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/os/fd.h"
+
+struct fd_path fd_path(int fd, const char *name)
+{
+	struct fd_path path;
+
+	snprintf(path.s, sizeof(path.s), "/proc/self/fd/%d%s%s", fd, name[0] ? "/" : "", name);
+	return path;
+}
+
+int directory_open(int parent, const char *name)
+{
+	return openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+bool file_read(int directory, const char *name, struct buffer *out)
+{
+	const int fd = openat(directory, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return false;
+	const bool ok = fd_read_all(fd, out);
+
+	fd_close(fd);
+	return ok;
+}
+
+bool file_write(int directory, const char *name, struct bytes content)
+{
+	(void)unlinkat(directory, name, 0);
+	const int fd = openat(directory, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+
+	if (fd < 0)
+		return false;
+	const bool ok = fd_write_all(fd, content);
+
+	fd_close(fd);
+	return ok;
+}
+
+static FTS *walk(int directory)
+{
+	struct fd_path root = fd_path(directory, ".");
+
+	return fts_open((char *[]){root.s, NULL}, FTS_PHYSICAL | FTS_XDEV, NULL);
+}
+
+bool tree_empty(int directory)
+{
+	FTS *tree = walk(directory);
+	int errnum = tree ? 0 : errno;
+
+	for (const FTSENT *entry; tree && (entry = fts_read(tree));) {
+		if (entry->fts_level == FTS_ROOTLEVEL)
+			continue;
+		if (entry->fts_info != FTS_D)
+			errnum = remove(entry->fts_accpath) == 0 ? errnum : errno;
+		else if ((entry->fts_statp->st_mode & S_IRWXU) != S_IRWXU)
+			(void)chmod(entry->fts_accpath, S_IRWXU);
+	}
+	if (tree)
+		fts_close(tree);
+	errno = errnum;
+	return errnum == 0;
+}
+
+uint64_t tree_size(int directory)
+{
+	FTS *tree = walk(directory);
+	uint64_t size = 0;
+
+	for (const FTSENT *entry; tree && (entry = fts_read(tree));) {
+		const struct stat *st = entry->fts_statp;
+
+		if (entry->fts_info == FTS_D)
+			size += (uint64_t)st->st_blocks * 512;
+		else if (entry->fts_info == FTS_F && st->st_nlink > 0)
+			size += (uint64_t)st->st_blocks * 512 / st->st_nlink;
+	}
+	if (tree)
+		fts_close(tree);
+	return size;
+}

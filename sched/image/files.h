@@ -1,0 +1,25 @@
+/* File operations of witan-image. Failures set errno. */
+#ifndef SCHED_IMAGE_FILES_H
+#define SCHED_IMAGE_FILES_H
+
+#include <stdint.h>
+
+#include "core/base/bytes.h"
+
+struct fd_path {
+	char s[320];
+};
+
+/* A path to the descriptor, and then to `name` in it unless that is "". */
+struct fd_path fd_path(int fd, const char *name);
+int directory_open(int parent, const char *name);
+/* Append the file to `out`. */
+bool file_read(int directory, const char *name, struct buffer *out);
+/* Replace whatever has that name by a file. */
+bool file_write(int directory, const char *name, struct bytes content);
+/* Remove a directory's contents, whatever their modes. */
+bool tree_empty(int directory);
+/* The bytes of disk that a directory's contents take. */
+uint64_t tree_size(int directory);
+
+#endif

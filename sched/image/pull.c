@@ -1,0 +1,224 @@
+/* The steps of a pull. They run in scratch space, and the last one is a rename. */
+#include "sched/image/pull.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "sched/archive/report.h"
+#include "sched/image/config.h"
+#include "sched/image/files.h"
+
+#if defined(__x86_64__)
+#define ARCHITECTURE "amd64"
+#elif defined(__aarch64__)
+#define ARCHITECTURE "arm64"
+#elif defined(__powerpc64__)
+#define ARCHITECTURE "ppc64le"
+#elif defined(__riscv)
+#define ARCHITECTURE "riscv64"
+#elif defined(__s390x__)
+#define ARCHITECTURE "s390x"
+#else
+#define ARCHITECTURE "unknown"
+#endif
+
+/* In the scratch directory. */
+#define LAYOUT   "layout:image"
+#define UNPACKED "image"
+
+#define SKOPEO   "skopeo", "--tmpdir=/proc/self/cwd"
+/* Uncompressed layers of a Docker archive would keep the media type of gzip. */
+#define FAST_GZIP "--dest-compress-level=1"
+#define ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+struct pull {
+	struct source *source;
+	const struct cache *cache;
+	struct scratch scratch;
+	int unpacked_fd;
+	struct pull_error *error;
+};
+
+static bool run(const struct pull *pull, const char *const *argv, const char *progress,
+		struct buffer *output)
+{
+	return tool_run(&(struct tool_call){argv, pull->scratch.fd, progress, output}, pull->error);
+}
+
+static bool check_platform(struct bytes text, struct pull_error *error)
+{
+	struct image_config config;
+
+	if (!image_config_parse(text, &config))
+		return pull_fail(error, "its configuration is malformed");
+	const bool ok = (!config.os[0] || strcmp(config.os, "linux") == 0) &&
+			(!config.architecture[0] || strcmp(config.architecture, ARCHITECTURE) == 0);
+
+	if (!ok)
+		pull_fail(error, "it is for %.32s/%.32s, but this worker is linux/" ARCHITECTURE,
+			  config.os, config.architecture);
+	image_config_fini(&config);
+	return ok;
+}
+
+static bool save_config(const struct pull *pull, const char *const *argv)
+{
+	struct buffer text;
+
+	buffer_init(&text, IMAGE_CONFIG_MAX);
+	const bool ok = run(pull, argv, NULL, &text) &&
+			check_platform(buffer_bytes(&text), pull->error) &&
+			(file_write(pull->unpacked_fd, IMAGE_CONFIG, buffer_bytes(&text)) ||
+			 pull_fail_errno(pull->error, "save its configuration"));
+
+	buffer_fini(&text);
+	return ok;
+}
+
+/* A registry can tell the platform before the layers are downloaded. */
+static bool copy_to_layout(const struct pull *pull)
+{
+	const struct source *source = pull->source;
+
+	if (source->reference.source == IMAGE_REGISTRY)
+		return save_config(pull,
+				   ARGV(SKOPEO, "--command-timeout=60s", "inspect", "--config",
+					source->auth_option, source->skopeo_name)) &&
+		       run(pull,
+			   ARGV(SKOPEO, "copy", "--quiet", "--retry-times=2", "--remove-signatures",
+				FAST_GZIP, source->auth_option, source->skopeo_name,
+				("oci:" LAYOUT)),
+			   "downloading the image", NULL);
+	return run(pull,
+		   ARGV(SKOPEO, "copy", "--quiet", FAST_GZIP, source->skopeo_name, ("oci:" LAYOUT)),
+		   "copying the image", NULL) &&
+	       source_is_unchanged(source, pull->error) &&
+	       save_config(pull, ARGV(SKOPEO, "inspect", "--config", ("oci:" LAYOUT)));
+}
+
+static void discard(const struct pull *pull, const char *name)
+{
+	const int fd = directory_open(pull->scratch.fd, name);
+
+	if (fd >= 0) {
+		(void)tree_empty(fd);
+		close(fd);
+	}
+}
+
+/* umoci 0.4 cannot read zstd layers, and skopeo decompresses only into a plain directory. */
+static bool decompress_zstd(const struct pull *pull)
+{
+	struct buffer manifest;
+
+	buffer_init(&manifest, IMAGE_CONFIG_MAX);
+	bool ok = run(pull, ARGV(SKOPEO, "inspect", "--raw", ("oci:" LAYOUT)), NULL, &manifest);
+
+	if (ok && manifest.len > 0 && memmem(manifest.data, manifest.len, "+zstd\"", 6)) {
+		ok = run(pull,
+			 ARGV(SKOPEO, "--insecure-policy", "copy", "--quiet", "--dest-decompress",
+			      ("oci:" LAYOUT), "dir:plain"),
+			 "decompressing the image", NULL);
+		discard(pull, "layout");
+		ok = ok && run(pull,
+			       ARGV(SKOPEO, "--insecure-policy", "copy", "--quiet", FAST_GZIP,
+				    "dir:plain", ("oci:" LAYOUT)),
+			       "decompressing the image", NULL);
+		discard(pull, "plain");
+	}
+	buffer_fini(&manifest);
+	return ok;
+}
+
+static int add_to_cache(const struct pull *pull, const char *key)
+{
+	const uint64_t size = tree_size(pull->unpacked_fd);
+
+	if (size > pull->cache->quota) {
+		pull_fail(pull->error,
+			  "its %" PRIu64 " MiB exceed this worker's image_cache_max of %" PRIu64
+			  " MiB",
+			  (size >> 20) + 1, pull->cache->quota >> 20);
+		return -1;
+	}
+	discard(pull, "layout");
+	const int fd = cache_add(pull->cache, &pull->scratch, UNPACKED, key, size);
+
+	if (fd < 0)
+		pull_fail_errno(pull->error, "add it to the cache");
+	return fd;
+}
+
+static int pull_into_scratch(struct pull *pull, const char *key)
+{
+	int fd = -1;
+
+	if (mkdirat(pull->scratch.fd, UNPACKED, 0700) != 0 ||
+	    (pull->unpacked_fd = directory_open(pull->scratch.fd, UNPACKED)) < 0) {
+		pull_fail_errno(pull->error, "create a directory in the cache");
+		return -1;
+	}
+	if (copy_to_layout(pull) && decompress_zstd(pull) &&
+	    run(pull,
+		ARGV("umoci", "raw", "unpack", "--rootless", "--image", LAYOUT,
+		     (UNPACKED "/" IMAGE_ROOT)),
+		"unpacking the image", NULL))
+		fd = add_to_cache(pull, key);
+	close(pull->unpacked_fd);
+	return fd;
+}
+
+static bool lock_pull(struct pull *pull, const char *key)
+{
+	if (scratch_open(pull->cache, key, false, &pull->scratch))
+		return true;
+	if (errno == EWOULDBLOCK)
+		report("waiting for another job, which pulls the same image");
+	return scratch_open(pull->cache, key, true, &pull->scratch) ||
+	       pull_fail_errno(pull->error, "create a directory in the cache");
+}
+
+static int try_pull(struct pull *pull, const char *key)
+{
+	const struct bytes name = pull->source->reference.name;
+	sigset_t termination, previous;
+
+	if (!lock_pull(pull, key))
+		return -1;
+	/* These take effect once the scratch space is gone. */
+	sigemptyset(&termination);
+	sigaddset(&termination, SIGTERM);
+	sigaddset(&termination, SIGINT);
+	sigprocmask(SIG_BLOCK, &termination, &previous);
+	int fd = cache_use(pull->cache, key);
+
+	if (fd < 0 && source_open(pull->source, pull->cache, pull->error)) {
+		report("pulling %.*s (%.19s)", (int)name.len, (const char *)name.data,
+		       pull->source->digest);
+		fd = pull_into_scratch(pull, key);
+		source_close(pull->source);
+	}
+	scratch_remove(pull->cache, &pull->scratch);
+	sigprocmask(SIG_SETMASK, &previous, NULL);
+	return fd;
+}
+
+int pull_if_missing(struct source *source, const struct cache *cache, struct pull_error *error)
+{
+	const struct cache_key key = source_key(source);
+	struct pull pull = {.source = source, .cache = cache, .error = error};
+	int fd = cache_use(cache, key.s);
+
+	if (fd >= 0)
+		return fd;
+	fd = try_pull(&pull, key.s);
+	if (fd < 0 && error->disk_full && cache_trim(cache, 0) > 0)
+		fd = try_pull(&pull, key.s);
+	if (fd >= 0)
+		(void)cache_trim(cache, cache->quota);
+	return fd;
+}

@@ -1,0 +1,258 @@
+/* Resolves references to digests, and passes archives and logins to skopeo. */
+#include "sched/image/source.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "core/base/bytes_ops.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "core/os/fd.h"
+#include "sched/image/config.h"
+#include "sched/image/files.h"
+
+#define AUTH_VARIABLE "WITAN_SECRET_" AUTH_SECRET
+#define AUTH_MAX      (1u << 20)
+#define TEXT(bytes)   (int)(bytes).len, (const char *)(bytes).data
+
+bool source_init(struct source *source, const char *text, struct pull_error *error)
+{
+	*source = (struct source){.fd = -1};
+	const char *problem = image_reference_parse(text, &source->reference);
+
+	if (problem)
+		return pull_fail(error, "%s", problem);
+	snprintf(source->digest, sizeof(source->digest), "%.*s", TEXT(source->reference.digest));
+	return true;
+}
+
+struct cache_key source_key(const struct source *source)
+{
+	const struct image_reference *reference = &source->reference;
+	const struct bytes name =
+		reference->source == IMAGE_REGISTRY ? reference->name : reference->tag;
+	char text[IMAGE_REFERENCE_MAX + 16];
+
+	snprintf(text, sizeof(text), "%d %s %.*s", (int)reference->source, source->digest,
+		 TEXT(name));
+	return cache_key(bytes_str(text));
+}
+
+/* --- Registries --- */
+
+static struct bytes registry_host(struct bytes repository)
+{
+	struct bytes path;
+	const struct bytes first = bytes_split(repository, '/', &path);
+
+	return path.len > 0 && (memchr(first.data, '.', first.len) ||
+				memchr(first.data, ':', first.len) ||
+				bytes_equal(first, BYTES("localhost")))
+		       ? first
+		       : BYTES("docker.io");
+}
+
+static bool write_login(const struct source *source, struct bytes login, struct pull_error *error)
+{
+	if (login.len == 0 || login.data[0] == '{')
+		return fd_write_all(source->fd, login.len > 0 ? login : BYTES("{}")) ||
+		       pull_fail_errno(error, "pass on the login");
+	if (!memchr(login.data, ':', login.len))
+		return pull_fail(error,
+				 "the login is neither USER:PASSWORD nor Docker's config.json");
+	const size_t size = sodium_base64_encoded_len(login.len, sodium_base64_VARIANT_ORIGINAL);
+	const struct bytes host = registry_host(source->reference.name);
+	char *encoded = malloc(size);
+
+	must(encoded);
+	sodium_bin2base64(encoded, size, login.data, login.len, sodium_base64_VARIANT_ORIGINAL);
+	const bool ok = dprintf(source->fd, "{\"auths\": {\"%.*s\": {\"auth\": \"%s\"}}}",
+				TEXT(host), encoded) > 0;
+
+	free(encoded);
+	return ok || pull_fail_errno(error, "pass on the login");
+}
+
+/* skopeo always gets a file, so that it searches for no other. */
+static bool open_login(struct source *source, struct pull_error *error)
+{
+	const char *path =
+		getenv(AUTH_VARIABLE) ? getenv(AUTH_VARIABLE) : getenv("REGISTRY_AUTH_FILE");
+	struct buffer login;
+
+	source->fd = memfd_create("login", 0);
+	if (source->fd < 0)
+		return pull_fail_errno(error, "create a file");
+	snprintf(source->auth_option, sizeof(source->auth_option), "--authfile=%.40s",
+		 fd_path(source->fd, "").s);
+	buffer_init(&login, AUTH_MAX);
+	bool ok = !path || file_read(AT_FDCWD, path, &login) ||
+		  pull_fail(error, "cannot read the login in %s: %s", path, strerror(errno));
+
+	while (login.len > 0 &&
+	       (login.data[login.len - 1] == '\n' || login.data[login.len - 1] == '\r'))
+		login.len--;
+	ok = ok && write_login(source, buffer_bytes(&login), error);
+	buffer_fini(&login);
+	return ok;
+}
+
+void source_drop_login(void)
+{
+	const char *path = getenv(AUTH_VARIABLE);
+	uint32_t fd;
+
+	if (path && strrchr(path, '/') && text_to_u32(strrchr(path, '/') + 1, &fd) == OK)
+		close((int)fd);
+	unsetenv(AUTH_VARIABLE);
+}
+
+/* The digest of an image, or of an index of platforms, is the hash of its manifest. */
+static bool resolve_tag(struct source *source, const struct cache *cache, struct pull_error *error)
+{
+	const struct image_reference *reference = &source->reference;
+	const struct bytes tag = reference->tag.len > 0 ? reference->tag : BYTES("latest");
+	struct buffer manifest;
+
+	snprintf(source->skopeo_name, sizeof(source->skopeo_name), "docker://%.*s:%.*s",
+		 TEXT(reference->name), TEXT(tag));
+	buffer_init(&manifest, IMAGE_CONFIG_MAX);
+	const char *const argv[] = {"skopeo", "--command-timeout=60s", "inspect",
+				    "--raw",  source->auth_option,     source->skopeo_name,
+				    NULL};
+	const bool ok = tool_run(
+		&(struct tool_call){.argv = argv, .directory = cache->fd, .output = &manifest},
+		error);
+
+	if (ok)
+		snprintf(source->digest, sizeof(source->digest), IMAGE_DIGEST_PREFIX "%s",
+			 cache_key(buffer_bytes(&manifest)).s);
+	buffer_fini(&manifest);
+	return ok;
+}
+
+static bool open_registry(struct source *source, const struct cache *cache,
+			  struct pull_error *error)
+{
+	if (!open_login(source, error) ||
+	    (!source->digest[0] && !resolve_tag(source, cache, error)))
+		return false;
+	snprintf(source->skopeo_name, sizeof(source->skopeo_name), "docker://%.*s@%s",
+		 TEXT(source->reference.name), source->digest);
+	return true;
+}
+
+/* --- Archives --- */
+
+struct file_version {
+	char s[128];
+};
+
+static struct file_version file_version(const struct stat *st)
+{
+	struct file_version version;
+
+	snprintf(version.s, sizeof(version.s), "%ju %ju %jd %jd.%ld ", (uintmax_t)st->st_dev,
+		 (uintmax_t)st->st_ino, (intmax_t)st->st_size, (intmax_t)st->st_ctim.tv_sec,
+		 st->st_ctim.tv_nsec);
+	return version;
+}
+
+static bool hash_file(int fd, char digest[IMAGE_DIGEST_LEN + 1])
+{
+	static uint8_t block[1u << 18];
+	const size_t prefix_len = strlen(IMAGE_DIGEST_PREFIX);
+	uint8_t hash[crypto_hash_sha256_BYTES];
+	crypto_hash_sha256_state state;
+	ssize_t len;
+
+	crypto_hash_sha256_init(&state);
+	while ((len = read(fd, block, sizeof(block))) > 0)
+		crypto_hash_sha256_update(&state, block, (size_t)len);
+	crypto_hash_sha256_final(&state, hash);
+	memcpy(digest, IMAGE_DIGEST_PREFIX, prefix_len + 1);
+	sodium_bin2hex(digest + prefix_len, IMAGE_DIGEST_LEN + 1 - prefix_len, hash, sizeof(hash));
+	return len == 0;
+}
+
+/* An archive can have gigabytes, so a note in the cache keeps the digest of each absolute path. */
+static bool find_digest(const struct source *source, const struct cache *cache,
+			char digest[IMAGE_DIGEST_LEN + 1], struct pull_error *error)
+{
+	const struct file_version version = file_version(&source->opened);
+	const size_t len = strlen(version.s);
+	char name[80], note[sizeof(version.s) + IMAGE_DIGEST_LEN];
+
+	snprintf(name, sizeof(name), "digest.%s", cache_key(source->reference.name).s);
+	read_file_string(fd_path(cache->fd, name).s, note, sizeof(note));
+	if (strncmp(note, version.s, len) == 0 && image_digest_is_valid(bytes_str(note + len))) {
+		memcpy(digest, note + len, IMAGE_DIGEST_LEN + 1);
+		return true;
+	}
+	if (!hash_file(source->fd, digest))
+		return pull_fail_errno(error, "read the file");
+	snprintf(note, sizeof(note), "%s%s", version.s, digest);
+	if (source->reference.name.data[0] == '/')
+		(void)file_write(cache->fd, name, bytes_str(note));
+	return source_is_unchanged(source, error);
+}
+
+static bool open_archive(struct source *source, const struct cache *cache, struct pull_error *error)
+{
+	const struct image_reference *reference = &source->reference;
+	char path[IMAGE_REFERENCE_MAX + 1], digest[IMAGE_DIGEST_LEN + 1];
+
+	snprintf(path, sizeof(path), "%.*s", TEXT(reference->name));
+	source->fd = open(path, O_RDONLY | O_NONBLOCK);
+	if (source->fd < 0 || fstat(source->fd, &source->opened) != 0)
+		return pull_fail(error, "%s%s", strerror(errno),
+				 errno == ENOENT && path[0] != '/'
+					 ? "; to send the file with the job, use --upload"
+					 : "");
+	if (!S_ISREG(source->opened.st_mode))
+		return pull_fail(error, "not a regular file");
+	if (!find_digest(source, cache, digest, error))
+		return false;
+	if (source->digest[0] && strcmp(source->digest, digest) != 0)
+		return pull_fail(error, "the file has changed: its digest is now %s", digest);
+	memcpy(source->digest, digest, sizeof(digest));
+	snprintf(source->skopeo_name, sizeof(source->skopeo_name), "%s-archive:%.32s%s%.*s",
+		 reference->source == IMAGE_OCI_ARCHIVE ? "oci" : "docker",
+		 fd_path(source->fd, "").s, reference->tag.len > 0 ? ":" : "",
+		 TEXT(reference->tag));
+	return true;
+}
+
+bool source_is_unchanged(const struct source *source, struct pull_error *error)
+{
+	struct stat now;
+
+	return source->reference.source == IMAGE_REGISTRY ||
+	       (fstat(source->fd, &now) == 0 && now.st_size == source->opened.st_size &&
+		now.st_mtim.tv_sec == source->opened.st_mtim.tv_sec &&
+		now.st_mtim.tv_nsec == source->opened.st_mtim.tv_nsec) ||
+	       pull_fail(error, "the file changed while it was read");
+}
+
+bool source_open(struct source *source, const struct cache *cache, struct pull_error *error)
+{
+	const bool ok = source->reference.source == IMAGE_REGISTRY
+				? open_registry(source, cache, error)
+				: open_archive(source, cache, error);
+
+	if (!ok)
+		source_close(source);
+	return ok;
+}
+
+void source_close(const struct source *source)
+{
+	if (source->fd >= 0)
+		close(source->fd);
+}

@@ -1,0 +1,33 @@
+/* Where an image comes from: a registry with its login, or an archive file. */
+#ifndef SCHED_IMAGE_SOURCE_H
+#define SCHED_IMAGE_SOURCE_H
+
+#include <sys/stat.h>
+
+#include "sched/image/cache.h"
+#include "sched/image/tool.h"
+#include "sched/proto/job_image.h"
+
+struct source {
+	struct image_reference reference;
+	char digest[IMAGE_DIGEST_LEN + 1]; /* "" until it is resolved */
+	/* The rest is valid between source_open() and source_close(). */
+	int fd; /* the archive or the authentication file, which the tools inherit */
+	struct stat opened;
+	char skopeo_name[IMAGE_REFERENCE_MAX + 64];
+	char auth_option[64];
+};
+
+/* `text` must outlive the source. Does no I/O. */
+bool source_init(struct source *source, const char *text, struct pull_error *error);
+/* Resolves the digest if there is none. Fails if an archive does not have the given one. */
+bool source_open(struct source *source, const struct cache *cache, struct pull_error *error);
+/* Whether an archive is still as source_open() found it. */
+bool source_is_unchanged(const struct source *source, struct pull_error *error);
+void source_close(const struct source *source);
+/* The image's name in the cache. Requires the digest. */
+struct cache_key source_key(const struct source *source);
+/* Close the secret with the login, and remove its variable: the image must not see it. */
+void source_drop_login(void);
+
+#endif

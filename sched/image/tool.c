@@ -1,0 +1,215 @@
+/* The child processes of a pull. */
+#include "sched/image/tool.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "core/os/fd.h"
+#include "sched/archive/report.h"
+#include "sched/image/files.h"
+#include "sched/image/user.h"
+#include "sched/proto/job_image.h"
+
+#define TICK_MS        200
+#define PROGRESS_TICKS 15u   /* 3 s */
+#define STALL_TICKS    3000u /* 10 min in which nothing was written */
+#define MESSAGE_MAX    4096
+
+#define DISK_FULL      "the worker's disk is full"
+#define NO_LOGIN                                                                                   \
+	"the registry refused access; check the name, and the login in --secret " AUTH_SECRET      \
+	"=FILE"
+#define NO_IMAGE    "the registry has no such image"
+#define NO_PLATFORM "it has no variant for this worker's architecture"
+
+/* The tools have one exit code for every failure. The first match counts. */
+static const struct {
+	const char *text, *cause;
+	bool disk_full;
+} causes[] = {
+	{"no space left on device", DISK_FULL, true},
+	{"disk quota exceeded", DISK_FULL, true},
+	{"no image found in manifest list", NO_PLATFORM, false},
+	{"no image found in image index", NO_PLATFORM, false},
+	{"manifest unknown", NO_IMAGE, false},
+	{"name unknown", NO_IMAGE, false},
+	{"unauthorized", NO_LOGIN, false},
+	{"authentication required", NO_LOGIN, false},
+	{"invalid username/password", NO_LOGIN, false},
+	{"access to the resource is denied", NO_LOGIN, false},
+};
+
+bool pull_fail(struct pull_error *error, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(error->text, sizeof(error->text), format, args);
+	va_end(args);
+	return false;
+}
+
+bool pull_fail_errno(struct pull_error *error, const char *action)
+{
+	error->disk_full = errno == ENOSPC || errno == EDQUOT;
+	return error->disk_full ? pull_fail(error, DISK_FULL)
+				: pull_fail(error, "cannot %s: %s", action, strerror(errno));
+}
+
+/* The job's other variables are meant for the image. */
+static bool is_proxy_variable(const char *entry)
+{
+	return strncasecmp(entry, "http_proxy=", 11) == 0 ||
+	       strncasecmp(entry, "https_proxy=", 12) == 0 ||
+	       strncasecmp(entry, "no_proxy=", 9) == 0;
+}
+
+static _Noreturn void exec_tool(const struct tool_call *call, int out_fd, int err_fd, pid_t parent)
+{
+	/* Few threads, because the job's limits apply. */
+	const char *env[10] = {"PATH=" IMAGE_TOOL_PATH, "HOME=/nonexistent", "GOMAXPROCS=2"};
+	size_t count = 3;
+	sigset_t none;
+
+	for (char **entry = environ; *entry && count + 1 < sizeof(env) / sizeof(*env); entry++)
+		if (is_proxy_variable(*entry))
+			env[count++] = *entry;
+	environ = (char **)env;
+	sigemptyset(&none);
+	/* skopeo tries to give the files of an OCI archive their owners. */
+	if (dup2(out_fd, STDOUT_FILENO) >= 0 && dup2(err_fd, STDERR_FILENO) >= 0 &&
+	    prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent &&
+	    sigprocmask(SIG_SETMASK, &none, NULL) == 0 && fchdir(call->directory) == 0 &&
+	    ignore_chown())
+		execvp(call->argv[0], (char *const *)call->argv);
+	fprintf(stderr, "cannot start it: %s\n", strerror(errno));
+	_exit(127);
+}
+
+static bool is_interrupted(void)
+{
+	sigset_t pending;
+
+	return sigpending(&pending) == 0 &&
+	       (sigismember(&pending, SIGTERM) || sigismember(&pending, SIGINT));
+}
+
+/* Returns NULL once the tool has exited, or why it has to be killed. */
+static const char *watch_tool(const struct tool_call *call, int pid_fd)
+{
+	struct pollfd exited = {.fd = pid_fd, .events = POLLIN};
+	uint64_t last_size = 0;
+
+	for (uint32_t tick = 1, idle = 0; idle < STALL_TICKS; tick++, idle++) {
+		const int ready = poll(&exited, 1, TICK_MS);
+
+		if (is_interrupted())
+			return "the pull was interrupted";
+		if (ready > 0)
+			return NULL;
+		if (!call->progress || tick % PROGRESS_TICKS != 0)
+			continue;
+		const uint64_t size = tree_size(call->directory);
+
+		if (size >> 20 != last_size >> 20)
+			report("%s: %" PRIu64 " MiB", call->progress, size >> 20);
+		idle = size == last_size ? idle : 0;
+		last_size = size;
+	}
+	return "the pull made no progress for 10 minutes";
+}
+
+/* The last line, without the log's `time=… level=… msg="…"` and its escapes. */
+static char *last_message(char *text)
+{
+	size_t len = strlen(text);
+
+	while (len > 0 && strchr("\n\" ", text[len - 1]))
+		text[--len] = '\0';
+	char *line = strrchr(text, '\n') ? strrchr(text, '\n') + 1 : text;
+	char *message = strstr(line, "msg=\"") ? strstr(line, "msg=\"") + 5 : line;
+	char *to = message;
+
+	while (*message == ' ' || (unsigned char)*message >= 0x80) /* umoci's marker */
+		to = ++message;
+	for (const char *from = message; *from; from++)
+		if (*from != '\\')
+			*to++ = *from;
+	*to = '\0';
+	return message;
+}
+
+static bool explain_failure(const char *tool, int status, int err_fd, struct pull_error *error)
+{
+	const off_t size = lseek(err_fd, 0, SEEK_END);
+	char text[MESSAGE_MAX + 1] = "";
+
+	if (WIFSIGNALED(status))
+		return pull_fail(error, "%s was killed by signal %d", tool, WTERMSIG(status));
+	(void)!pread(err_fd, text, MESSAGE_MAX, size > MESSAGE_MAX ? size - MESSAGE_MAX : 0);
+	if (WEXITSTATUS(status) == 2 && strstr(text, "goroutine "))
+		return pull_fail(error, "%s crashed; the job's --processes may be too low for it",
+				 tool);
+	const char *message = last_message(text);
+
+	for (size_t i = 0; i < sizeof(causes) / sizeof(*causes); i++)
+		if (strcasestr(message, causes[i].text)) {
+			error->disk_full = causes[i].disk_full;
+			return pull_fail(error, "%s", causes[i].cause);
+		}
+	return pull_fail(error, "%s: %s", tool, message);
+}
+
+static bool run_with_files(const struct tool_call *call, int out_fd, int err_fd,
+			   struct pull_error *error)
+{
+	const pid_t parent = getpid(), pid = fork();
+	int status = 0;
+
+	if (pid == 0)
+		exec_tool(call, out_fd, err_fd, parent);
+	if (pid < 0)
+		return pull_fail_errno(error, "start a process");
+	const int pid_fd = (int)syscall(SYS_pidfd_open, pid, 0);
+	const char *stopped = pid_fd < 0 ? NULL : watch_tool(call, pid_fd);
+
+	if (stopped)
+		kill(pid, SIGKILL);
+	waitpid(pid, &status, 0);
+	if (pid_fd >= 0)
+		close(pid_fd);
+	if (stopped)
+		return pull_fail(error, "%s", stopped);
+	if (status != 0)
+		return explain_failure(call->argv[0], status, err_fd, error);
+	return !call->output ||
+	       (lseek(out_fd, 0, SEEK_SET) == 0 && fd_read_all(out_fd, call->output)) ||
+	       pull_fail_errno(error, "read the image's description");
+}
+
+bool tool_run(const struct tool_call *call, struct pull_error *error)
+{
+	/* In memory, because the disk may be full. */
+	const int out_fd = memfd_create("stdout", MFD_CLOEXEC),
+		  err_fd = memfd_create("stderr", MFD_CLOEXEC);
+	const bool ok = out_fd >= 0 && err_fd >= 0 ? run_with_files(call, out_fd, err_fd, error)
+						   : pull_fail_errno(error, "create a file");
+
+	if (out_fd >= 0)
+		close(out_fd);
+	if (err_fd >= 0)
+		close(err_fd);
+	return ok;
+}

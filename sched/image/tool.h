@@ -1,0 +1,32 @@
+/* Runs skopeo and umoci, shows their progress, and explains their failures. */
+#ifndef SCHED_IMAGE_TOOL_H
+#define SCHED_IMAGE_TOOL_H
+
+#include "core/base/bytes.h"
+
+/* The secret with the login for the registry. */
+#define AUTH_SECRET "REGISTRY_AUTH"
+
+struct pull_error {
+	bool disk_full;
+	char text[768];
+};
+
+struct tool_call {
+	const char *const *argv;
+	int directory;         /* the working directory */
+	const char *progress;  /* if set, a label for the growing size of that directory */
+	struct buffer *output; /* for stdout; may be NULL */
+};
+
+/* Returns false. */
+__attribute__((format(printf, 2, 3))) bool pull_fail(struct pull_error *error, const char *format,
+						     ...);
+/* The same, for errno. */
+bool pull_fail_errno(struct pull_error *error, const char *action);
+
+/* The tool inherits the descriptors that lack FD_CLOEXEC. A blocked SIGTERM or SIGINT ends it, and
+ * stays pending. */
+bool tool_run(const struct tool_call *call, struct pull_error *error);
+
+#endif

@@ -1,0 +1,145 @@
+/* Reads an image's account files, and restricts the container's root. */
+#include "sched/image/user.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <linux/audit.h>
+#include <linux/capability.h>
+#include <linux/filter.h>
+#include <linux/openat2.h>
+#include <linux/seccomp.h>
+#include <pwd.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "core/base/text.h"
+#include "sched/archive/report.h"
+#include "sched/image/cache.h"
+#include "sched/image/files.h"
+
+static FILE *open_in_image(int image_fd, const char *path)
+{
+	struct open_how how = {.flags = O_RDONLY | O_NONBLOCK | O_CLOEXEC,
+			       .resolve = RESOLVE_IN_ROOT};
+	const int root = directory_open(image_fd, IMAGE_ROOT);
+
+	if (root < 0)
+		return NULL;
+	const int fd = (int)syscall(SYS_openat2, root, path, &how, sizeof(how));
+
+	close(root);
+	return fd < 0 ? NULL : fdopen(fd, "r");
+}
+
+/* A number needs no entry. */
+static bool find_user(int image_fd, const char *name, struct image_user *out)
+{
+	const bool is_number = text_to_u32(name, &out->uid) == OK;
+	FILE *file = open_in_image(image_fd, "/etc/passwd");
+	const struct passwd *entry = NULL;
+
+	while (file && (entry = fgetpwent(file)))
+		if (is_number ? entry->pw_uid == out->uid : strcmp(entry->pw_name, name) == 0) {
+			*out = (struct image_user){.uid = entry->pw_uid, .gid = entry->pw_gid};
+			snprintf(out->home, sizeof(out->home), "%s",
+				 entry->pw_dir && entry->pw_dir[0] ? entry->pw_dir : "/");
+			break;
+		}
+	if (file)
+		fclose(file);
+	return is_number || entry || strcmp(name, "root") == 0;
+}
+
+static bool find_group(int image_fd, const char *name, uint32_t *gid)
+{
+	if (text_to_u32(name, gid) == OK)
+		return true;
+	FILE *file = open_in_image(image_fd, "/etc/group");
+	const struct group *entry = NULL;
+
+	while (file && (entry = fgetgrent(file)))
+		if (strcmp(entry->gr_name, name) == 0) {
+			*gid = entry->gr_gid;
+			break;
+		}
+	if (file)
+		fclose(file);
+	return entry != NULL;
+}
+
+bool image_user_find(int image_fd, const char *text, struct image_user *out)
+{
+	const char *group = strchr(text, ':');
+	char name[256];
+
+	*out = (struct image_user){.home = "/"};
+	snprintf(name, sizeof(name), "%.*s", (int)strcspn(text, ":"), text);
+	return (find_user(image_fd, name[0] ? name : "0", out) &&
+		(!group || !group[1] || find_group(image_fd, group + 1, &out->gid))) ||
+	       report("the image's user %s is not in its /etc/passwd or /etc/group", text);
+}
+
+#if defined(__x86_64__)
+#define NATIVE_ABI AUDIT_ARCH_X86_64
+#elif defined(__aarch64__)
+#define NATIVE_ABI AUDIT_ARCH_AARCH64
+#elif defined(__powerpc64__)
+#define NATIVE_ABI AUDIT_ARCH_PPC64LE
+#elif defined(__riscv)
+#define NATIVE_ABI AUDIT_ARCH_RISCV64
+#elif defined(__s390x__)
+#define NATIVE_ABI AUDIT_ARCH_S390X
+#else
+#define NATIVE_ABI 0
+#endif
+
+#define LOAD(member) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, member))
+#define SUCCEED_IF(call)                                                                           \
+	BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, call, 0, 1),                                           \
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO)
+
+bool ignore_chown(void)
+{
+	struct sock_filter filter[] = {
+		LOAD(arch),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, NATIVE_ABI, 1, 0),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+		LOAD(nr),
+		SUCCEED_IF(SYS_fchown),
+		SUCCEED_IF(SYS_fchownat),
+#ifdef SYS_chown
+		SUCCEED_IF(SYS_chown),
+		SUCCEED_IF(SYS_lchown),
+#endif
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+	};
+	const struct sock_fprog program = {sizeof(filter) / sizeof(*filter), filter};
+
+	/* The flag avoids the slow mitigations that older kernels tie to any filter. */
+	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+	       syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW,
+		       &program) == 0;
+}
+
+bool image_user_restrict(void)
+{
+	/* Those of Docker's defaults that have an effect here. They apply only to the account's own
+	 * files and processes. */
+	const uint64_t kept = 1u << CAP_CHOWN | 1u << CAP_DAC_OVERRIDE | 1u << CAP_FOWNER |
+			      1u << CAP_FSETID | 1u << CAP_KILL | 1u << CAP_SETGID |
+			      1u << CAP_SETUID | 1u << CAP_SETPCAP | 1u << CAP_SYS_CHROOT;
+
+	/* Every other id is unmapped, so chown would fail, and with it tar, cp -a and dpkg. */
+	if (geteuid() == 0 && !ignore_chown())
+		return report("cannot install a system call filter: %s", strerror(errno));
+	for (unsigned capability = 0; capability < 64; capability++)
+		if (!(kept >> capability & 1) && prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) != 0)
+			return errno == EINVAL ||
+			       report("cannot drop capabilities: %s", strerror(errno));
+	return true;
+}

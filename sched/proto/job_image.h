@@ -1,0 +1,80 @@
+/* The container image of a job, and the command line of the helper that runs it. See
+ * sched/image/README.md. */
+#ifndef SCHED_PROTO_JOB_IMAGE_H
+#define SCHED_PROTO_JOB_IMAGE_H
+
+#include "core/base/pack.h"
+
+#define IMAGE_DIGEST_PREFIX "sha256:"
+#define IMAGE_DIGEST_LEN    71u
+#define IMAGE_REFERENCE_MAX 383u /* including `@` and a digest */
+#define IMAGE_MOUNTS_MAX    64u
+#define IMAGE_MOUNTS_SIZE   32768u /* encoded */
+#define NO_ENTRYPOINT       "none"
+
+/* The encoded command of a job that runs the image's own: one empty string. */
+#define IMAGE_COMMAND BYTES("\x91\xa0")
+
+struct job_image {
+	/* "": the job has no image. The director appends the digest that a worker has resolved. */
+	char reference[IMAGE_REFERENCE_MAX + 1];
+	char entrypoint[256]; /* "": the image's; NO_ENTRYPOINT; or a program */
+	char workdir[256];    /* in the container; "": the default */
+	struct bytes mounts;  /* borrowed: an encoded array of HOST:PATH[:ro] */
+
+	/* Only in assignments. */
+	char owner[80];          /* names the cache */
+	bool resolve_only;       /* print the digest, and run nothing */
+	bool uses_job_directory; /* the job has files there, or has named it */
+};
+
+enum image_source { IMAGE_REGISTRY, IMAGE_OCI_ARCHIVE, IMAGE_DOCKER_ARCHIVE };
+
+/* The parts borrow from the text. */
+struct image_reference {
+	enum image_source source;
+	struct bytes name;   /* the repository, or the archive's path */
+	struct bytes tag;    /* may be empty; for an archive, which of its images */
+	struct bytes digest; /* may be empty; for an archive, the hash of the file */
+};
+
+struct image_mount {
+	struct bytes host, path;
+	bool read_only;
+};
+
+/* These three return NULL, or an error message. */
+const char *image_reference_parse(const char *text, struct image_reference *out);
+const char *image_mount_parse(struct bytes text, struct image_mount *out);
+const char *job_image_validate(const struct job_image *image);
+
+bool image_digest_is_valid(struct bytes text);
+/* Borrowed from the reference; empty if it has none. */
+struct bytes job_image_digest(const struct job_image *image);
+/* Whether there is an image, and its reference has no digest yet. */
+bool job_image_is_unpinned(const struct job_image *image);
+/* Append a valid digest to an unpinned reference. Returns false if it does not fit. */
+bool job_image_pin(struct job_image *image, struct bytes digest);
+/* Whether the image is an archive in the job's directory. */
+bool job_image_is_in_job_directory(const struct job_image *image);
+
+void job_image_encode(struct pack *p, const struct job_image *image);
+void job_image_decode(struct unpack *u, struct job_image *out);
+
+/* The job's user may be unable to reach the helper by name, so the keeper opens it on a descriptor.
+ * Other helpers that come first keep that open, and execute IMAGE_HELPER_PATH like any command. */
+#define IMAGE_HELPER      "witan-image"
+#define IMAGE_HELPER_FD   40
+#define IMAGE_HELPER_PATH "/proc/self/fd/40"
+#define IMAGE_TOOL_PATH   "/usr/local/bin:/usr/bin:/bin" /* of skopeo and umoci */
+/* From the keeper: a directory of the job's account. */
+#define IMAGE_CACHE_VARIABLE "WITAN_IMAGE_CACHE"
+/* From the worker: image_cache_max, in bytes. */
+#define IMAGE_QUOTA_VARIABLE "WITAN_IMAGE_CACHE_MAX"
+
+/* Encode the argv that runs `command`, an encoded argv, in the image. With `joins`, it runs in the
+ * container that the attempt already has. */
+void job_image_wrap_command(const struct job_image *image, struct bytes command, bool joins,
+			    struct buffer *out);
+
+#endif
