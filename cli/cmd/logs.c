@@ -55,6 +55,7 @@ static int read_options(const struct command_line *line, struct follow_options *
 	follow->step = step ? step : "";
 	follow->until_end = option_is_set(line, "--follow");
 	follow->quiet = !follow->until_end; /* status messages matter only while waiting */
+	follow->label_ranks = option_is_set(line, "--label");
 	follow->timestamps = option_is_set(line, "--timestamps");
 	follow->skip_stream[STREAM_OUT] = wants_stderr && !wants_stdout;
 	follow->skip_stream[STREAM_ERR] = wants_stdout && !wants_stderr;
@@ -113,6 +114,7 @@ static const struct command_option options[] = {
 	 .set = set_attempt},
 	{.name = "--stdout", .help = "Print only stdout"},
 	{.name = "--stderr", .help = "Print only stderr"},
+	LABEL_OPTION,
 	{.name = "--timestamps", .help = "Prefix each line with the time it was written"},
 	{.name = "--tail", .value = "N", .help = "Start with the last N lines", .set = set_tail},
 	{.name = "--since",

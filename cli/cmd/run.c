@@ -37,12 +37,14 @@ static int handle_interrupt(struct client *c, struct id job, int signal_number)
 	return 128 + signal_number;
 }
 
-static int follow_to_end(struct client *c, struct id job, bool has_results, bool report_progress)
+static int follow_to_end(struct client *c, struct id job, bool has_results, bool report_progress,
+			 bool label_ranks)
 {
 	const struct follow_options options = {.job = job,
 					       .until_end = true,
 					       .report_progress = report_progress,
 					       .report_waiting = true,
+					       .label_ranks = label_ranks,
 					       .step = "",
 					       .interrupted = prompt_catch_interrupts()};
 	struct follow_result result;
@@ -99,7 +101,7 @@ static int follow_terminal(struct client *c, struct id job, struct session_addre
 		fprintf(stderr, "\nwitan: hung up job %.8s\n", id_text(job).s);
 	return end == ATTACH_LEFT || end == ATTACH_FAILED
 		       ? code
-		       : follow_to_end(c, job, has_results, false);
+		       : follow_to_end(c, job, has_results, false, false);
 }
 
 static int run_job(struct command_context *ctx)
@@ -121,13 +123,16 @@ static int run_job(struct command_context *ctx)
 	if (code == EXIT_OK && on_terminal)
 		return follow_terminal(ctx->client, job, &address, has_results);
 	if (code == EXIT_OK) {
-		code = follow_to_end(ctx->client, job, has_results, isatty(STDERR_FILENO));
+		code = follow_to_end(ctx->client, job, has_results, isatty(STDERR_FILENO),
+				     option_is_set(ctx->line, "--label"));
 		standard_input_warn_if_unread(ctx->line); /* a slow writer may have caught up */
 		return code;
 	}
 	/* Scripts must be able to tell this from a job that exited with 1. */
 	return code == EXIT_ERROR ? EXIT_RUN_FAILED : code;
 }
+
+static const struct command_option run_options[] = {LABEL_OPTION, {0}};
 
 const struct command run_command = {
 	.name = "run",
@@ -144,7 +149,7 @@ const struct command run_command = {
 		"and with a job file also --after, --after-ok, --upload, --download and --stdin.",
 	.arguments =
 		{{.name = "JOB", .help = JOB_SOURCE_HELP, .kind = VALUE_FILE, .optional = true}},
-	.options = {job_spec_options, submit_options, terminal_job_options},
+	.options = {job_spec_options, submit_options, terminal_job_options, run_options},
 	.examples = {"witan run -- hostname", "witan run --pty -- bash",
 		     "witan run --memory 512M --timeout 30s --retries 2 -- uname -a",
 		     "witan run --array 1-4 -- sh -c 'echo part $WITAN_INDEX'",

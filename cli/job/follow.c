@@ -3,6 +3,7 @@
 
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -19,7 +20,10 @@
 
 #define LONG_POLL_MS        20000u
 #define RESPONSE_TIMEOUT_MS 60000
-#define RETRY_MS            100
+/* A remote client has 64 calls in progress at most, so many tasks must take turns. */
+#define LONG_POLLS_MAX 32u
+#define SHORT_POLL_MS  250u
+#define RETRY_MS       100
 /* Reads of a running attempt may fail for about a second before that is reported. */
 #define SILENT_REFUSALS 10u
 #define READS_MAX       (MERGE_WINDOW + 1)
@@ -39,6 +43,7 @@ struct follower {
 	struct buffer step_results, parallel_steps, step_names, tails[STREAM_COUNT];
 	bool has_status;
 	bool job_ended;
+	bool needs_task_followers;  /* the job is a gang, so this follower prints nothing */
 	uint64_t status_request_id; /* 0 if none is outstanding */
 	/* The attempt whose output is being printed. */
 	uint32_t step;
@@ -78,12 +83,16 @@ static void request_output(struct follower *f)
 	/* --tail first collects only what has been written so far. */
 	bool long_poll = f->options->until_end && !f->attempt_ended && !f->printer.buffering;
 
+	const uint32_t poll_ms = f->status.is_gang && f->status.step_count > LONG_POLLS_MAX
+					 ? SHORT_POLL_MS
+					 : LONG_POLL_MS;
+
 	for (uint32_t i = 0; i < READS_MAX; i++) {
 		struct pending_read *pending = &f->reads[i];
 
 		if (pending->request_id != 0)
 			continue;
-		if (!merge_next_request(&f->merge, long_poll ? LONG_POLL_MS : 0, &pending->request))
+		if (!merge_next_request(&f->merge, long_poll ? poll_ms : 0, &pending->request))
 			return;
 		const struct bytes arguments = ARGUMENTS(output_request_encode, &pending->request);
 		pending->request_id = client_send(f->client, RPC_OUTPUT, f->worker, arguments);
@@ -121,7 +130,9 @@ static void switch_to_attempt(struct follower *f, uint32_t step, const struct st
 
 	if (f->attempt > 0 && step <= f->step) {
 		snprintf(text, sizeof(text), "retrying %s: attempt %u",
-			 step == f->step && f->status.step_count > 1 ? "the step" : "the job",
+			 step == f->step && f->status.step_count > 1 && !f->status.is_gang
+				 ? "the step"
+				 : "the job",
 			 result->attempt);
 		notify_user(f, text);
 	}
@@ -297,6 +308,12 @@ static void handle_status(struct follower *f, const struct rpc_response *respons
 
 	if (job_status_decode(response->body, &status) != OK)
 		return;
+	f->needs_task_followers =
+		status.is_gang && !f->options->step[0] && status.step_count - 1 < STEPS_MAX;
+	if (f->needs_task_followers) {
+		f->status.step_count = status.step_count;
+		return;
+	}
 	f->director_lost = false;
 	if (f->has_status && status.unknown && !f->status.unknown)
 		notify_user(f, "the worker is unreachable; waiting for it");
@@ -458,7 +475,7 @@ static void advance(struct follower *f)
 
 static bool is_finished(const struct follower *f)
 {
-	if (f->printer.closed)
+	if (f->printer.closed || f->needs_task_followers)
 		return true;
 	if (f->failure_code != EXIT_OK ||
 	    (f->has_status && f->status.is_array && !f->options->wait_for_array))
@@ -468,13 +485,15 @@ static bool is_finished(const struct follower *f)
 }
 
 /* The job is unaffected by the loss of the node that we talk to, so resume where the output stopped. */
-static bool reconnect(struct follower *f)
+static bool reconnect(struct follower *all, uint32_t count)
 {
-	f->status_request_id = 0;
-	memset(f->reads, 0, sizeof(f->reads));
-	merge_reset_requests(&f->merge);
-	return (f->options->until_end || f->client->remote) &&
-	       client_reconnect(f->client, AGENT_RESTART_TIMEOUT_MS);
+	for (struct follower *f = all; f < all + count; f++) {
+		f->status_request_id = 0;
+		memset(f->reads, 0, sizeof(f->reads));
+		merge_reset_requests(&f->merge);
+	}
+	return (all->options->until_end || all->client->remote) &&
+	       client_reconnect(all->client, AGENT_RESTART_TIMEOUT_MS);
 }
 
 static void report_progress(struct follower *f)
@@ -486,41 +505,65 @@ static void report_progress(struct follower *f)
 		notify_user(f, text);
 }
 
-static int follow_loop(struct follower *f)
+static bool all_are_finished(const struct follower *all, uint32_t count)
 {
-	const struct follow_options *options = f->options;
+	uint32_t finished = 0;
 
-	while (!is_finished(f)) {
+	for (const struct follower *f = all; f < all + count; f++) {
+		if (f->printer.closed || f->failure_code != EXIT_OK)
+			return true;
+		finished += is_finished(f);
+	}
+	return finished == count;
+}
+
+/* The followers share the first one's requests for the job's status. */
+static void send_requests(struct follower *all, uint32_t count)
+{
+	if (!all->status_request_id && !all->job_ended &&
+	    (all->options->until_end || !all->has_status))
+		request_status(all);
+	for (struct follower *f = all; f < all + count; f++) {
+		f->status_request_id = all->status_request_id;
+		if (f->has_status && !f->idle && !id_is_none(f->worker))
+			request_output(f);
+	}
+}
+
+static int follow_loop(struct follower *all, uint32_t count)
+{
+	const struct follow_options *options = all->options;
+	const int timeout_ms = options->report_progress || options->report_waiting
+				       ? PROGRESS_DELAY_MS
+				       : RESPONSE_TIMEOUT_MS;
+
+	while (!all_are_finished(all, count)) {
 		struct rpc_response response;
 		uint64_t request_id = 0;
 		bool back_off = false;
 
-		if (!f->status_request_id && !f->job_ended &&
-		    (options->until_end || !f->has_status))
-			request_status(f);
-		if (f->has_status && !f->idle && !id_is_none(f->worker))
-			request_output(f);
-		if (!f->job_ended) /* the final message follows the output */
-			report_progress(f);
-		if (client_receive(f->client,
-				   options->report_progress || options->report_waiting
-					   ? PROGRESS_DELAY_MS
-					   : RESPONSE_TIMEOUT_MS,
-				   &request_id, &response))
-			handle_response(f, request_id, &response, &back_off);
-		else if (f->client->fd < 0 && !reconnect(f))
+		send_requests(all, count);
+		if (!all->job_ended) /* the final message follows the output */
+			report_progress(all);
+		const bool received =
+			client_receive(all->client, timeout_ms, &request_id, &response);
+
+		for (uint32_t i = 0; received && i < count; i++)
+			handle_response(&all[i], request_id, &response, &back_off);
+		if (!received && all->client->fd < 0 && !reconnect(all, count))
 			return EXIT_UNAVAILABLE;
 		if (options->interrupted && *options->interrupted)
 			return EXIT_INTERRUPTED;
-		advance(f);
+		for (uint32_t i = 0; i < count; i++)
+			advance(&all[i]);
 		if (back_off)
 			poll(NULL, 0, RETRY_MS);
 	}
-	if (f->failure_code != EXIT_OK)
-		return f->failure_code;
-	report_progress(f);
-	return f->step_not_found ? fail(EXIT_USAGE, "the job has no step `%s`", options->step)
-				 : EXIT_OK;
+	if (all->failure_code != EXIT_OK)
+		return all->failure_code;
+	report_progress(all);
+	return all->step_not_found ? fail(EXIT_USAGE, "the job has no step `%s`", options->step)
+				   : EXIT_OK;
 }
 
 static void follower_init(struct follower *f, struct client *c,
@@ -537,6 +580,7 @@ static void follower_init(struct follower *f, struct client *c,
 	if (options->tail)
 		f->tail_bytes = estimate > TAIL_BYTES_MIN ? estimate : TAIL_BYTES_MIN;
 	printer_init(&f->printer, options->timestamps, options->tail);
+	f->printer.label = options->label;
 	buffer_init(&f->step_results, STEP_RESULTS_SIZE_MAX);
 	buffer_init(&f->parallel_steps, PARALLEL_STEPS_SIZE_MAX);
 	buffer_init(&f->step_names, JOB_TEXT_MAX);
@@ -563,11 +607,74 @@ static void describe_failed_step(const struct follower *f, char reason[JOB_REASO
 	     i++) {
 		struct step_result result = step_results_at(buffer_bytes(&f->step_results), i);
 
-		if (result.state == STEP_FAILED)
+		if (f->status.is_gang && result.exit_code == f->status.exit_code &&
+		    result.state == STEP_FAILED)
+			snprintf(reason, JOB_REASON_MAX, "task %u ended with code %d", i,
+				 result.exit_code);
+		else if (result.state == STEP_FAILED && !f->status.is_gang)
 			snprintf(reason, JOB_REASON_MAX, "step %u%s%s ended with code %d", i + 1,
 				 job_status_step_name(&f->status, i, name)[0] ? ", " : "", name,
 				 result.exit_code);
 	}
+}
+
+static void follower_fini(struct follower *f)
+{
+	merge_fini(&f->merge);
+	printer_fini(&f->printer);
+	buffer_fini(&f->step_results);
+	buffer_fini(&f->parallel_steps);
+	buffer_fini(&f->step_names);
+	buffer_fini(&f->tails[STREAM_OUT]);
+	buffer_fini(&f->tails[STREAM_ERR]);
+}
+
+static int run_followers(struct follower *all, uint32_t count, struct follow_result *out)
+{
+	const int code = follow_loop(all, count);
+
+	*out = (struct follow_result){.state = all->status.state,
+				      .code = all->status.exit_code,
+				      .is_array = all->status.is_array};
+	memcpy(out->reason, all->status.reason, sizeof(out->reason));
+	describe_failed_step(all, out->reason);
+	for (struct follower *f = all; f < all + count; f++) {
+		out->stdout_closed |= f->printer.closed;
+		out->output_lost |= f->output_lost;
+		out->output_cut |= f->output_cut;
+		follower_fini(f);
+	}
+	return code;
+}
+
+/* Print the output of all tasks as it comes, with a follower for each. */
+static int follow_tasks(struct client *c, const struct follow_options *options, uint32_t count,
+			struct follow_result *out)
+{
+	struct task {
+		struct follow_options options;
+		char step[12], label[16];
+	} *tasks = calloc(count, sizeof(*tasks));
+	struct follower *all = calloc(count, sizeof(*all));
+
+	must(tasks && all);
+	for (uint32_t rank = 0; rank < count; rank++) {
+		struct task *task = &tasks[rank];
+
+		snprintf(task->step, sizeof(task->step), "%u", rank + 1);
+		snprintf(task->label, sizeof(task->label), "%u: ", rank);
+		task->options = *options;
+		task->options.step = task->step;
+		task->options.label = options->label_ranks ? task->label : NULL;
+		task->options.quiet |= rank > 0;
+		follower_init(&all[rank], c, &task->options);
+		all[rank].printer.whole_lines = options->label_ranks;
+	}
+	const int code = run_followers(all, count, out);
+
+	free(all);
+	free(tasks);
+	return code;
 }
 
 int follow_job(struct client *c, const struct follow_options *options, struct follow_result *out)
@@ -575,21 +682,9 @@ int follow_job(struct client *c, const struct follow_options *options, struct fo
 	struct follower f;
 
 	follower_init(&f, c, options);
-	int code = follow_loop(&f);
-	out->state = f.status.state;
-	out->code = f.status.exit_code;
-	out->stdout_closed = f.printer.closed;
-	out->output_lost = f.output_lost;
-	out->output_cut = f.output_cut;
-	out->is_array = f.status.is_array;
-	memcpy(out->reason, f.status.reason, sizeof(out->reason));
-	describe_failed_step(&f, out->reason);
-	merge_fini(&f.merge);
-	printer_fini(&f.printer);
-	buffer_fini(&f.step_results);
-	buffer_fini(&f.parallel_steps);
-	buffer_fini(&f.step_names);
-	buffer_fini(&f.tails[STREAM_OUT]);
-	buffer_fini(&f.tails[STREAM_ERR]);
-	return code;
+	const int code = run_followers(&f, 1, out);
+
+	return code == EXIT_OK && f.needs_task_followers
+		       ? follow_tasks(c, options, f.status.step_count, out)
+		       : code;
 }

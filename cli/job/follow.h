@@ -21,12 +21,20 @@ struct follow_options {
 	const char *step;     /* name or number of the only step to print; "" for all */
 	uint32_t attempt;     /* 0 for the latest */
 	bool skip_stream[STREAM_COUNT];
+	bool label_ranks; /* start the lines of a multi-node job with their task's rank */
 	bool timestamps;
-	bool tail; /* start with the last tail_lines lines */
+	const char *label; /* starts every line; may be NULL */
+	bool tail;         /* start with the last tail_lines lines */
 	uint64_t tail_lines;
 	uint64_t since_us;                  /* skip output before this wall-clock time */
 	volatile sig_atomic_t *interrupted; /* optional; set by a signal handler */
 };
+
+#define LABEL_OPTION                                                                               \
+	{                                                                                          \
+		.name = "--label",                                                                 \
+		.help = "Start each line of a multi-node job with its task's rank"                 \
+	}
 
 struct follow_result {
 	enum job_state state;

@@ -8,18 +8,30 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-#define RECORD_HEADER_LEN 13u
+#define RECORD_HEADER_LEN   13u
+#define UNFINISHED_LINE_MAX (64u << 10)
 
 static const char *const stream_names[STREAM_COUNT] = {"stdout", "stderr"};
 
 void printer_init(struct printer *p, bool timestamps, bool buffering)
 {
 	*p = (struct printer){.timestamps = timestamps, .buffering = buffering};
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		buffer_init(&p->unfinished[i], UNFINISHED_LINE_MAX);
 	buffer_init(&p->buffer, PRINTER_BUFFER_MAX);
 }
 
 void printer_fini(struct printer *p)
 {
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+		if (p->unfinished[i].len > 0)
+			printer_write(p, i, 0, BYTES("\n"));
+		buffer_fini(&p->unfinished[i]);
+	}
+	/* The next label has to start a line. */
+	for (uint32_t i = 0; p->label && i < STREAM_COUNT; i++)
+		if (p->mid_line[i])
+			printer_write(p, i, 0, BYTES("\n"));
 	buffer_fini(&p->buffer);
 }
 
@@ -37,16 +49,18 @@ static void print_time(FILE *out, uint64_t wall_us)
 			(unsigned)(wall_us / 1000 % 1000));
 }
 
-static void write_data(struct printer *p, uint32_t stream, uint64_t wall_us, struct bytes data)
+static void write_now(struct printer *p, uint32_t stream, uint64_t wall_us, struct bytes data)
 {
 	FILE *out = stream == STREAM_OUT ? stdout : stderr;
 
 	errno = 0;
-	while (p->timestamps && data.len > 0) {
+	while ((p->timestamps || p->label) && data.len > 0) {
 		const uint8_t *end = memchr(data.data, '\n', data.len);
 		size_t len = end == NULL ? data.len : (size_t)(end - data.data) + 1;
 
-		if (!p->mid_line[stream])
+		if (!p->mid_line[stream] && p->label)
+			fputs(p->label, out);
+		if (!p->mid_line[stream] && p->timestamps)
 			print_time(out, wall_us);
 		fwrite(data.data, 1, len, out);
 		p->mid_line[stream] = end == NULL;
@@ -58,6 +72,30 @@ static void write_data(struct printer *p, uint32_t stream, uint64_t wall_us, str
 	/* Like a local program, ignore a closed or full stderr, but stop on a broken pipe. */
 	if ((fflush(out) != 0 || ferror(out)) && (out == stdout || errno == EPIPE))
 		p->closed = true;
+}
+
+static void write_data(struct printer *p, uint32_t stream, uint64_t wall_us, struct bytes data)
+{
+	struct buffer *unfinished = &p->unfinished[stream];
+
+	if (!p->whole_lines || data.len == 0) {
+		write_now(p, stream, wall_us, data);
+		return;
+	}
+	const uint8_t *last = memrchr(data.data, '\n', data.len);
+	size_t whole = last ? (size_t)(last - data.data) + 1 : 0;
+
+	if (data.len - whole + (last ? 0 : unfinished->len) > UNFINISHED_LINE_MAX)
+		whole = data.len;
+	if (whole > 0 && unfinished->len > 0) {
+		write_now(p, stream, wall_us, buffer_bytes(unfinished));
+		buffer_clear(unfinished);
+	}
+	write_now(p, stream, wall_us, bytes_of(data.data, whole));
+	const enum err err =
+		buffer_append(unfinished, bytes_of(data.data + whole, data.len - whole));
+
+	must(err == OK);
 }
 
 /* A gap usually starts in the middle of a line. */

@@ -15,7 +15,10 @@
 
 struct printer {
 	bool timestamps;
+	const char *label; /* starts every line; may be NULL */
 	bool mid_line[STREAM_COUNT];
+	bool whole_lines; /* keep an unfinished line back, because other printers are active */
+	struct buffer unfinished[STREAM_COUNT];
 	bool buffering;
 	bool closed;          /* the output can no longer be written */
 	struct buffer buffer; /* records: stream (1 byte), wall_us (8), length (4), data */

@@ -98,6 +98,7 @@ struct job_status {
 	bool is_array; /* the output belongs to its elements */
 	/* It is `done`, but had not succeeded. Encoded only if true. */
 	bool archived_unsuccessful;
+	bool is_gang; /* its steps are tasks. Encoded only if true. */
 };
 
 MUST_USE enum err job_wait_request_encode(const struct job_wait_request *request,

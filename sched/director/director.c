@@ -104,6 +104,7 @@ void director_close(struct director *d)
 	deferred_actions_fini(d);
 	job_lookup_fini(d);
 	job_watch_fini(d);
+	gangs_stop(d);
 	retention_fini(d);
 	wait_reason_fini(d);
 	pending_batches_fini(&d->batches);

@@ -58,6 +58,7 @@ void leadership_stop(struct director *d, const char *reason, struct outbox *outb
 	admission_stop(d, outbox);
 	backup_stop(d, outbox);
 	deferred_actions_stop(d, outbox);
+	gangs_stop(d);
 	job_lookup_stop(d, outbox);
 	job_watch_stop(d, outbox);
 	failover_stop(d, outbox);

@@ -70,6 +70,11 @@ const struct job_attribute job_attributes[] = {
 	 .quoting = QUOTING_WARN,
 	 .help = "Prefer the same worker for all jobs with this key",
 	 .api_help = "Jobs with this key prefer the same worker"},
+	{.name = "nodes", JOB(nodes), NUMBER(COUNT, 1, STEPS_MAX), EXTENSION(44, SCHEMA_BATCH_OPTIONS),
+	 .value = "N", .help = "Run the command on N workers at the same time, or not at all"},
+	{.name = "tasks_per_node", JOB(tasks_per_node), NUMBER(COUNT, 1, STEPS_MAX),
+	 EXTENSION(45, SCHEMA_BATCH_OPTIONS), .value = "N",
+	 .help = "Run it N times on each of them; every task gets a slot and the job's resources"},
 	{.name = "priority", JOB(priority), NUMBER(COUNT, 0, JOB_PRIORITY_MAX), .value = "N",
 	 .help = "Queue priority from 0 (default) to 100; higher runs first",
 	 .api_help = "Higher runs first (default: 0)"},
@@ -106,7 +111,7 @@ const struct job_attribute job_attributes[] = {
 	{.name = "stdout_file", TEXT(stdout_path), EXTENSION(42, SCHEMA_BATCH_OPTIONS),
 	 .value = "PATH",
 	 .help = "Append standard output to this file on the worker, not to the log; %j is the "
-		 "job's id, %n its number and %i its index"},
+		 "job's id, %n its number and %i its index or rank"},
 	{.name = "stderr_file", TEXT(stderr_path), EXTENSION(43, SCHEMA_BATCH_OPTIONS),
 	 .value = "PATH", .help = "The same for standard error"},
 

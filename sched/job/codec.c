@@ -74,6 +74,8 @@ static enum err check_job(struct job *job)
 	if (is_assigned && job->parallel_steps.len == 0 &&
 	    (job->attempt == 0 || id_is_none(job->worker)))
 		return ERR_MALFORMED;
+	if (job_spec_task_count(&job->spec) > STEPS_MAX)
+		return ERR_MALFORMED;
 	if (job->step >= job_spec_step_count(&job->spec) || !parallel_block_is_valid(job))
 		return ERR_MALFORMED;
 	return OK;

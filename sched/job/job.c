@@ -90,20 +90,25 @@ const char *job_step_label(const struct job *job, uint32_t step, char out[STEP_L
 	return out;
 }
 
-bool job_step_has_own_placement(const struct job *job, uint32_t step)
+static bool has_own_constraints(const struct job *job, uint32_t step)
 {
 	return job->spec.steps.len > 0 && job_spec_step(&job->spec, step).constraints.len > 1;
 }
 
+bool job_step_has_own_placement(const struct job *job, uint32_t step)
+{
+	return job_spec_is_gang(&job->spec) || has_own_constraints(job, step);
+}
+
 const char *job_step_group(const struct job *job, uint32_t step)
 {
-	return job_step_has_own_placement(job, step) ? "" : job->spec.group;
+	return has_own_constraints(job, step) ? "" : job->spec.group;
 }
 
 struct bytes job_step_constraints(const struct job *job, uint32_t step)
 {
-	return job_step_has_own_placement(job, step) ? job_spec_step(&job->spec, step).constraints
-						     : job->spec.constraints;
+	return has_own_constraints(job, step) ? job_spec_step(&job->spec, step).constraints
+					      : job->spec.constraints;
 }
 
 uint32_t job_next_step(const struct job *job, uint32_t from_step)
@@ -305,8 +310,7 @@ static void fail_lost_job(struct job *job, const char *reason, uint64_t stamp_us
 			 job->losses.count == 1 ? "" : "s", reason);
 }
 
-/* The attempt that `job requeue` aborted has ended. */
-static void finish_requeue(struct job *job)
+void job_finish_requeue(struct job *job)
 {
 	job->requeue = false;
 	job_transition(job, JOB_ABORTED);
@@ -328,7 +332,7 @@ void job_mark_lost(struct job *job, enum job_loss loss, const char *reason, uint
 		if (workdir_lost)
 			job_reset_steps(job, scratch);
 		release_unused_workdir(job);
-		finish_requeue(job);
+		job_finish_requeue(job);
 	} else if (job->state == JOB_ABORTING) {
 		end_job(job, JOB_ABORTED, reason, stamp_us);
 	} else if (!job_restarts_when_lost(job)) {
@@ -365,7 +369,8 @@ static bool retry_or_fail_step(struct job *job, const char *reason, uint64_t sta
 	struct job_step step = job_spec_step(&job->spec, job->step);
 	char label[STEP_LABEL_MAX];
 
-	if (job->state == JOB_ABORTING || job->failed_tries >= step.retries) {
+	if (job->state == JOB_ABORTING || job->failed_tries >= step.retries ||
+	    job_spec_is_gang(&job->spec)) {
 		end_job(job, job->state == JOB_ABORTING ? JOB_ABORTED : JOB_FAILED, reason,
 			stamp_us);
 		return false;
@@ -448,7 +453,7 @@ bool job_finish_attempt(struct job *job, const struct attempt_report *report, ui
 		return false;
 	}
 	if (job->state == JOB_ABORTING && job->requeue) {
-		finish_requeue(job);
+		job_finish_requeue(job);
 		return false;
 	}
 	if (report->code != 0 || report->signal != 0)

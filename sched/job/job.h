@@ -176,13 +176,15 @@ void job_stop(struct job *job);
 void job_abort(struct job *job);
 void job_resume(struct job *job);
 void job_retry(struct job *job);
+/* The attempt that `job requeue` aborted has ended. */
+void job_finish_requeue(struct job *job);
 void job_archive(struct job *job);
 /* Returns NULL on success, or an error message if the step is running or has succeeded. */
 const char *job_skip(struct job *job, uint32_t step, uint64_t stamp_us, struct buffer *scratch);
 
 /* True if the job has more than one step. */
 bool job_has_shared_workdir(const struct job *job);
-/* True if the step has its own constraints. It then runs on any matching worker, in a separate
+/* True for a task, or a step with its own constraints. It then runs on any matching worker, in a separate
  * directory, and later steps return to the shared workdir. */
 bool job_step_has_own_placement(const struct job *job, uint32_t step);
 /* The worker group and the encoded constraints that apply to a step. */

@@ -1,17 +1,39 @@
-/* Adds the job's number to its environment, and its output files to its command. */
+/* Adds variables to the job's environment, and its output files to its command. */
 #include "sched/job/launch.h"
 
+#include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
-#include "sched/job/job_number.h"
 
 #define REDIRECT_ARGUMENTS 6u
 
-/* With `p` NULL, only count. A job that submits another may pass its own number on. */
-static uint32_t encode_other_variables(struct pack *p, struct bytes env)
+void launch_add(struct launch_variables *variables, const char *format, ...)
+{
+	va_list arguments;
+
+	must(variables->count < LAUNCH_VARIABLES_MAX);
+	va_start(arguments, format);
+	const int len = vasprintf(&variables->entries[variables->count++], format, arguments);
+	va_end(arguments);
+	must(len > 0);
+}
+
+static bool is_replaced(struct bytes entry, const struct launch_variables *added)
+{
+	for (uint32_t i = 0; i < added->count; i++)
+		if (bytes_has_prefix(entry, bytes_of(added->entries[i],
+						     strcspn(added->entries[i], "=") + 1)))
+			return true;
+	return false;
+}
+
+/* With `p` NULL, only count. A job that submits another may pass its own variables on. */
+static uint32_t encode_other_variables(struct pack *p, struct bytes env,
+				       const struct launch_variables *added)
 {
 	uint32_t kept = 0;
 	struct unpack u;
@@ -20,7 +42,7 @@ static uint32_t encode_other_variables(struct pack *p, struct bytes env)
 	for (uint32_t left = env.len > 0 ? unpack_array(&u, 0) : 0; left > 0; left--) {
 		const struct bytes entry = unpack_text(&u, JOB_TEXT_MAX);
 
-		if (bytes_has_prefix(entry, BYTES(JOB_NUMBER_VARIABLE)))
+		if (is_replaced(entry, added))
 			continue;
 		kept++;
 		if (p)
@@ -29,22 +51,23 @@ static uint32_t encode_other_variables(struct pack *p, struct bytes env)
 	return kept;
 }
 
-struct bytes launch_environment(const struct job *job, uint32_t number, struct buffer *scratch)
+struct bytes launch_environment(const struct job *job, struct launch_variables *added,
+				struct buffer *scratch)
 {
-	const uint32_t count = encode_other_variables(NULL, job->spec.env);
-	char variable[sizeof(JOB_NUMBER_VARIABLE) + 10];
+	const uint32_t count = encode_other_variables(NULL, job->spec.env, added) + added->count;
 	struct pack p;
 
-	if (number == 0 || count >= ARGV_MAX)
-		return job->spec.env;
-	snprintf(variable, sizeof(variable), JOB_NUMBER_VARIABLE "%u", number);
 	buffer_clear(scratch);
 	pack_init(&p, scratch);
-	pack_array(&p, count + 1);
-	pack_str(&p, variable);
-	encode_other_variables(&p, job->spec.env);
+	pack_array(&p, count);
+	for (uint32_t i = 0; i < added->count; i++)
+		pack_str(&p, added->entries[i]);
+	encode_other_variables(&p, job->spec.env, added);
 	must(pack_err(&p) == OK);
-	return buffer_bytes(scratch);
+	while (added->count > 0)
+		free(added->entries[--added->count]);
+	/* A job that uses every variable itself does without its number. */
+	return count > ARGV_MAX ? job->spec.env : buffer_bytes(scratch);
 }
 
 struct output_path {
@@ -67,7 +90,9 @@ static bool expand(const char *pattern, const struct job *job, uint32_t number,
 			len += (size_t)snprintf(end, room, "%s", id_text(job->id).s);
 		else if (*pattern == 'n' || *pattern == 'i')
 			len += (size_t)snprintf(end, room, "%u",
-						*pattern == 'n' ? number : job->array_index);
+						*pattern == 'n'                ? number
+						: job_spec_is_gang(&job->spec) ? job->step
+									       : job->array_index);
 		else
 			return false;
 	}

@@ -4,10 +4,19 @@
 
 #include "sched/job/job.h"
 
+struct launch_variables {
+	char *entries[LAUNCH_VARIABLES_MAX]; /* owned; NAME=value */
+	uint32_t count;
+};
+
+void launch_add(struct launch_variables *variables, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+
 /* Each result borrows from its input, or from `scratch`, which it clears. */
 
-/* The job's environment with WITAN_NUMBER, unless `number` is 0. */
-struct bytes launch_environment(const struct job *job, uint32_t number, struct buffer *scratch);
+/* The job's environment with `added`, which replace its own, and are freed. */
+struct bytes launch_environment(const struct job *job, struct launch_variables *added,
+				struct buffer *scratch);
 /* If the job has output files, a shell that opens them and executes `command`. They are thus opened
  * with the job's rights, and in its directory. */
 struct bytes launch_command(const struct job *job, uint32_t number, struct bytes command,

@@ -128,10 +128,10 @@ bool job_in_parallel_block(const struct job *job)
 {
 	uint32_t count = 0, end;
 
-	if (job->spec.steps.len == 0 || job->is_step_view)
+	if (job->is_step_view)
 		return false;
-	if (job->parallel_steps.len > 0)
-		return true;
+	if (job->parallel_steps.len > 0 || job->spec.steps.len == 0 || job_spec_is_gang(&job->spec))
+		return job->parallel_steps.len > 0;
 	end = parallel_block_end(job);
 	for (uint32_t i = job->step; i < end; i++)
 		count += step_results_at(job->step_results, i).state != STEP_SKIPPED;
@@ -190,6 +190,7 @@ void parallel_view_step(struct job *job, const struct parallel_step *member)
 {
 	must(!job->is_step_view);
 	job->is_step_view = true;
+	job->requeue = false;
 	job->last_attempt = job->attempt;
 	job->step = member->step;
 	job->state = member->state;
@@ -230,6 +231,8 @@ bool parallel_block_is_valid(const struct job *job)
 			return false;
 		assigned += job_state_is_assigned(steps[i].state);
 	}
+	if (job_spec_is_gang(&job->spec))
+		return n == end && assigned > 0 && job_state_is_assigned(job->state);
 	return job->state != JOB_EXECUTED &&
 	       parallel_aggregate_state(job->state, steps, n) == job->state &&
 	       (assigned > 0 || !job->restart_pending);

@@ -146,12 +146,22 @@ static struct bytes decode_steps(struct unpack *u)
 	return start;
 }
 
+uint32_t job_spec_task_count(const struct job_spec *spec)
+{
+	return (spec->nodes ? spec->nodes : 1) * (spec->tasks_per_node ? spec->tasks_per_node : 1);
+}
+
+bool job_spec_is_gang(const struct job_spec *spec)
+{
+	return spec->nodes > 1 || spec->tasks_per_node > 1;
+}
+
 uint32_t job_spec_step_count(const struct job_spec *spec)
 {
 	struct unpack u;
 
-	if (spec->steps.len == 0)
-		return 1;
+	if (spec->steps.len == 0 || job_spec_is_gang(spec))
+		return job_spec_task_count(spec);
 	unpack_init(&u, spec->steps);
 	return unpack_array(&u, 1);
 }
@@ -166,7 +176,7 @@ struct job_step job_spec_step(const struct job_spec *spec, uint32_t i)
 		return step;
 	unpack_init(&u, spec->steps);
 	(void)unpack_array(&u, 1);
-	unpack_skip(&u, i);
+	unpack_skip(&u, job_spec_is_gang(spec) ? 0 : i);
 	step = decode_step(&u);
 	must(unpack_err(&u) == OK); /* validated by job_spec_decode */
 	return step;
@@ -177,8 +187,8 @@ uint32_t job_spec_block_end(const struct job_spec *spec, uint32_t i)
 	struct unpack u;
 	uint32_t count, end = i + 1;
 
-	if (spec->steps.len == 0)
-		return 1;
+	if (spec->steps.len == 0 || job_spec_is_gang(spec))
+		return job_spec_task_count(spec);
 	unpack_init(&u, spec->steps);
 	count = unpack_array(&u, 1);
 	must(i < count);
@@ -539,6 +549,30 @@ static const char *check_sizes(const struct job_spec *spec)
 	return NULL;
 }
 
+static const char *check_tasks(const struct job_spec *spec)
+{
+	struct unpack u;
+
+	if (!spec->nodes && !spec->tasks_per_node)
+		return NULL;
+	if (count_strings(spec->env) > ARGV_MAX - LAUNCH_VARIABLES_MAX)
+		return "a job with `nodes` or `tasks_per_node` has at most 1,000 environment "
+		       "variables";
+	unpack_init(&u, spec->steps);
+	if (job_spec_task_count(spec) > STEPS_MAX)
+		return "a job has at most 256 tasks; to start more processes, use one task per "
+		       "node";
+	if (spec->steps.len > 0 &&
+	    (unpack_array(&u, 1) > 1 || job_spec_step(spec, 0).constraints.len > 1))
+		return "a job with `nodes` or `tasks_per_node` has one command, not steps";
+	if (job_spec_is_gang(spec) && spec->array.step > 0)
+		return "an array's elements cannot have several nodes or tasks";
+	if (job_spec_is_gang(spec) && spec->terminal[0])
+		return "a job with several nodes or tasks has no terminal; use `witan job exec "
+		       "--pty`";
+	return NULL;
+}
+
 static bool has_program(struct bytes command)
 {
 	struct unpack u;
@@ -557,7 +591,7 @@ uint32_t job_spec_cpu_percent(const struct job_spec *spec)
 const char *job_spec_validate(const struct job_spec *spec)
 {
 	uint32_t count = job_spec_step_count(spec);
-	const char *problem = check_sizes(spec);
+	const char *problem = check_tasks(spec) ? check_tasks(spec) : check_sizes(spec);
 
 	if (!problem)
 		problem = job_image_validate(&spec->exec_options.image);

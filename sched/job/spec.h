@@ -20,6 +20,8 @@
 #include "sched/proto/worker_protocol.h"
 
 #define JOB_KIND_MAX 32u
+/* What the director adds to the environment of a task; see sched/job/launch.h. */
+#define LAUNCH_VARIABLES_MAX 24u
 
 /* The byte fields of a step and of a spec are borrowed. */
 struct job_step {
@@ -61,6 +63,7 @@ struct job_spec {
 	struct job_array array;
 	char resources[RESOURCE_REQUEST_SIZE];   /* named resources, such as "gpu=2" */
 	struct job_lines lines;                  /* for the elements of an array */
+	uint32_t nodes, tasks_per_node;          /* see sched/job/gang.h; 0 means 1 */
 	bool exclusive;                          /* no other job runs on its worker */
 	uint32_t reserved_cpu_percent;           /* reserved, but not enforced */
 	char stdout_path[256], stderr_path[256]; /* see sched/job/launch.h; empty to keep logs */
@@ -91,6 +94,9 @@ uint32_t job_spec_cpu_percent(const struct job_spec *spec);
 /* Returns NULL if the spec is valid, otherwise an error message. */
 const char *job_spec_validate(const struct job_spec *spec);
 
+uint32_t job_spec_task_count(const struct job_spec *spec); /* at least 1 */
+/* True if it has several tasks. Each of them then counts as a step. */
+bool job_spec_is_gang(const struct job_spec *spec);
 uint32_t job_spec_step_count(const struct job_spec *spec); /* at least 1 */
 /* Requires i < job_spec_step_count(). The result borrows from the spec. */
 struct job_step job_spec_step(const struct job_spec *spec, uint32_t i);

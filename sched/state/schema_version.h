@@ -24,7 +24,7 @@
  *        6     jobs on a terminal;
  *              certified labels: of invites, of nodes, and in constraints; container images;
  *              incremental uploads;
- *              job numbers, requeue, exclusive jobs, unenforced CPU and output files;
+ *              job numbers, requeue, multi-node and exclusive jobs, unenforced CPU, output files;
  *              the accounts of owners, links of logins, and the users of login nodes; usage totals, and
  *              the attempt history of jobs */
 #ifndef SCHED_STATE_SCHEMA_VERSION_H

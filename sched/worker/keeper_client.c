@@ -154,6 +154,8 @@ static bool is_director_variable(struct bytes entry)
 {
 	return bytes_has_prefix(entry, bytes_str("WITAN_SCHEDULED=")) ||
 	       bytes_has_prefix(entry, bytes_str("WITAN_NUMBER=")) ||
+	       bytes_has_prefix(entry, bytes_str("WITAN_NODES=")) ||
+	       bytes_has_prefix(entry, bytes_str("WITAN_IPS=")) ||
 	       bytes_has_prefix(entry, bytes_str("WITAN_INDEX=")) ||
 	       bytes_has_prefix(entry, bytes_str("WITAN_ARRAY=")) ||
 	       bytes_has_prefix(entry, bytes_str("WITAN_LINE="));

@@ -11,6 +11,7 @@
 #include "sched/job/codec.h"
 #include "sched/job/dependency.h"
 #include "sched/job/idempotency.h"
+#include "test/sim/gangs.h"
 #include "test/sim/reservations.h"
 #include "test/sim/secure.h"
 #include "test/sim/sim.h"
@@ -270,6 +271,8 @@ static void next(struct sim *s)
 		u->waits = true;
 	}
 	reservations_draw_size(s, &u->submit.spec);
+	if (l->wish.gangs && !array && rng_below(&l->dice, 2))
+		gangs_draw(&l->dice, &u->submit.spec, &u->steps);
 	write_after(s, u);
 	if (array) { /* somebody looks after it, too */
 		if (!array_shorten(&l->ties, &u->submit.spec))

@@ -37,7 +37,7 @@ struct wish {
 	bool cuts;
 	bool clocks;
 	uint64_t seed, seeds, hosts, schedulers, seconds;
-	bool faults, loud, twice, picky;
+	bool faults, loud, twice, picky, gangs;
 	bool unsized; /* no job reserves resources */
 	bool secure;
 	const char *store; /* NULL for the default */
@@ -84,6 +84,7 @@ static bool life_of_a_cluster(const struct wish *w, uint64_t seed, uint64_t *has
 	if (!w->unsized && seed % 4 != 0)
 		reservations_vary(s);
 	s->wish.picky = w->picky;
+	s->wish.gangs = w->gangs;
 	for (uint32_t i = 0; i < s->hosts && w->picky; i++)
 		load_label(&s->host[i]);
 	if (w->faults)
@@ -331,6 +332,8 @@ int main(int argc, char **argv)
 			w.loud = true;
 		else if (!strcmp(word, "--picky"))
 			w.picky = true;
+		else if (!strcmp(word, "--gangs"))
+			w.gangs = true;
 		else if (!strcmp(word, "--secure"))
 			w.secure = true;
 		else if (!strcmp(word, "--rights"))

@@ -78,6 +78,7 @@ struct load_wish {
 	size_t weight;               /* bytes of environment with each job */
 	bool own_keys;               /* none with a time in it: clocks jump */
 	uint32_t at;                 /* the host that is asked; 0: any */
+	bool gangs;                  /* half of the jobs have several tasks */
 	bool picky;                  /* two of three jobs ask for some hosts only: load_label */
 };
 

@@ -18,6 +18,7 @@
 #include "sched/store/external/internal.h"
 #include "sched/store/raft/crc.h"
 #include "test/sim/clocks.h"
+#include "test/sim/gangs.h"
 #include "test/sim/reservations.h"
 #include "test/sim/sim.h"
 #include "test/sim/usage.h"
@@ -137,6 +138,7 @@ void truth_born(struct sim *s, struct host *h, const struct attempt *a, struct e
 	}
 	calendar_born(s, h, &job);
 	array_born(s, &job);
+	gangs_check_start(s, &all, *a);
 	if (job.spec.dependencies.len > 0)
 		sim_break(s, "a job begins after those that it waits for",
 			  "host %u began job %s, which waits", h->index, id_text(a->job).s);
@@ -424,6 +426,7 @@ static void check_record(struct sim *s, struct bytes key, struct bytes value, bo
 		sim_break(s, "2: a job comes to be waiting, or with its first attempt",
 			  "job %s came to be with attempt %u", id_text(is.id).s, is.attempt);
 	reservations_record(s, &is);
+	gangs_check_record(s, known ? &was : NULL, &is);
 	check_places(s, known ? &was : NULL, &is);
 	if (!known)
 		return;

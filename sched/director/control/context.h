@@ -15,6 +15,7 @@
 #include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/jobs/assign.h"
 #include "sched/director/control/jobs/deferred_actions.h"
+#include "sched/director/control/jobs/gangs.h"
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/job_numbers.h"
@@ -78,6 +79,7 @@ struct director {
 	struct calendar_runner_state calendar_runner;
 	struct deferred_actions deferred_actions;
 	struct failover_state failover;
+	struct gangs_state gangs;
 	struct job_lookup_state job_lookup;
 	struct job_numbers_state job_numbers;
 	struct job_timers_state job_timers;

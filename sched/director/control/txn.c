@@ -8,6 +8,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/model/audit.h"
 #include "sched/job/codec.h"
+#include "sched/job/gang.h"
 #include "sched/job/state_key.h"
 
 #define BATCH_LINGER_US 10000u
@@ -95,6 +96,7 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 {
 	struct state_key key = state_key_job(job->id);
 	struct pending_batch *batch;
+	bool aborts_tasks = false;
 	struct job parent, adjusted, accounted;
 	enum err err;
 
@@ -106,7 +108,9 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 		entry = entry->parent;
 		err = txn_read_job(d, entry, &parent);
 		must(err == OK);
-		parallel_merge_step(&parent, job, txn_stamp(d), txn_step_buffers(d));
+		(job_spec_is_gang(&job->spec) ? gang_merge_task : parallel_merge_step)(
+			&parent, job, txn_stamp(d), txn_step_buffers(d));
+		aborts_tasks = job_spec_is_gang(&job->spec) && entry->state == JOB_EXECUTING;
 		job = &parent;
 	}
 	job = keep_retry_order(d, entry, job, &adjusted);
@@ -121,7 +125,20 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 	accounting_stage(d, batch);
 	job_index_set_pending(&d->jobs, entry, batch->token);
 	job_index_update(&d->jobs, job);
+	if (aborts_tasks)
+		txn_end_attempts_on_commit(batch, entry);
 	return batch;
+}
+
+void txn_end_attempts_on_commit(struct pending_batch *batch, const struct job_entry *entry)
+{
+	for (entry = entry->next_step ? entry->next_step : entry; entry; entry = entry->next_step)
+		if (entry->state == JOB_ABORTING || entry->state == JOB_CANCELLING)
+			pending_batch_on_commit(
+				batch,
+				&(struct commit_action){.kind = ON_COMMIT_END_ATTEMPT,
+							.subject = entry->id,
+							.attempt = job_entry_attempt(entry)});
 }
 
 void txn_reload_job(struct director *d, struct id id)

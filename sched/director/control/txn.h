@@ -58,6 +58,9 @@ struct parallel_buffers txn_step_buffers(struct director *d);
 struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 				    const struct job *job);
 
+/* When `batch` commits, end those of the job's attempts that are cancelling or aborting. */
+void txn_end_attempts_on_commit(struct pending_batch *batch, const struct job_entry *entry);
+
 /* Reset the job's index entry to what the map holds. Frees the entry if there is no record. */
 void txn_reload_job(struct director *d, struct id id);
 

@@ -32,8 +32,42 @@ struct job_size job_size_of(const struct job_spec *spec, struct resource_set *na
 	return size;
 }
 
+struct job_size job_size_of_whole(const struct job_spec *spec, struct resource_set *named)
+{
+	struct job_size size = job_size_of(spec, named);
+
+	if (job_spec_is_gang(spec)) {
+		size.nodes = spec->nodes ? spec->nodes : 1;
+		size.tasks_per_node = job_spec_task_count(spec) / size.nodes;
+	}
+	return size;
+}
+
+struct job_size job_size_times(const struct job_size *size, uint32_t count,
+			       struct resource_set *named)
+{
+	struct job_size total = *size;
+
+	total.cpu_percent *= count;
+	total.memory *= count;
+	if (!size->named)
+		return total;
+	*named = *size->named;
+	for (uint32_t i = 0; i < named->count; i++) {
+		const uint64_t units = (uint64_t)named->items[i].count * count;
+
+		named->items[i].count = units < UINT32_MAX ? (uint32_t)units : UINT32_MAX;
+	}
+	total.named = named;
+	return total;
+}
+
 int job_size_compare(const struct job_size *a, const struct job_size *b)
 {
+	if (a->nodes != b->nodes)
+		return a->nodes < b->nodes ? -1 : 1;
+	if (a->tasks_per_node != b->tasks_per_node)
+		return a->tasks_per_node < b->tasks_per_node ? -1 : 1;
 	if (a->exclusive != b->exclusive)
 		return a->exclusive - b->exclusive;
 	if (a->cpu_percent != b->cpu_percent)
@@ -144,19 +178,24 @@ static uint64_t free_devices(const struct worker_allocations *all, const struct 
 	return devices;
 }
 
+uint64_t device_mask_lowest(uint64_t devices, uint32_t count)
+{
+	uint64_t rest = devices;
+
+	for (; rest && count > 0; count--)
+		rest &= rest - 1;
+	return devices & ~rest;
+}
+
 struct device_masks allocations_pick_devices(const struct worker_allocations *all,
 					     const struct resources *capacity,
 					     const struct job_size *size)
 {
 	struct device_masks picked = {{0}};
 
-	for (uint32_t i = 0; size->named && i < size->named->count; i++) {
-		const uint64_t available = free_devices(all, capacity, size->named->items[i].name);
-		uint64_t rest = available;
-
-		for (uint32_t n = 0; rest && n < size->named->items[i].count; n++)
-			rest &= rest - 1;
-		picked.masks[i] = available & ~rest;
-	}
+	for (uint32_t i = 0; size->named && i < size->named->count; i++)
+		picked.masks[i] =
+			device_mask_lowest(free_devices(all, capacity, size->named->items[i].name),
+					   size->named->items[i].count);
 	return picked;
 }

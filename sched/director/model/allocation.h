@@ -17,10 +17,17 @@ struct job_size {
 	const struct resource_set *named; /* NULL if there are none */
 	uint64_t duration_us;             /* limit from its timeout; 0 if there is none */
 	bool exclusive;                   /* it takes the whole worker */
+	/* Only in the class of a queued gang, which needs the above for each of its tasks. */
+	uint32_t nodes, tasks_per_node;
 };
 
 /* The result borrows `named`. */
 struct job_size job_size_of(const struct job_spec *spec, struct resource_set *named);
+/* The same with `nodes` and `tasks_per_node`, for a job that has not started. */
+struct job_size job_size_of_whole(const struct job_spec *spec, struct resource_set *named);
+/* The sum of `count` attempts. It borrows `named`. */
+struct job_size job_size_times(const struct job_size *size, uint32_t count,
+			       struct resource_set *named);
 int job_size_compare(const struct job_size *a, const struct job_size *b);
 
 static inline bool job_size_any(const struct job_size *size)
@@ -67,10 +74,14 @@ struct worker_allocations {
 	struct room free;
 	bool exclusive; /* one of them runs alone */
 	struct worker_hold hold;
+	const struct job_flow
+		*gang; /* that has reserved the worker (control/jobs/gangs.h), or NULL */
 };
 
 /* Recompute the derived fields after a change to the worker's capacity, allocations or hold. */
 void allocations_refresh(struct worker_allocations *all, const struct resources *capacity);
+/* The lowest `count` devices of a mask. */
+uint64_t device_mask_lowest(uint64_t devices, uint32_t count);
 /* Choose the lowest free devices for a job that fits. */
 struct device_masks allocations_pick_devices(const struct worker_allocations *all,
 					     const struct resources *capacity,

@@ -373,7 +373,8 @@ static void link_to_array(struct job_index *index, struct job_entry *entry, cons
 struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *job)
 {
 	struct resource_set named;
-	const struct job_size size = job_size_of(&job->spec, &named);
+	const struct job_size size =
+		(job->is_step_view ? job_size_of : job_size_of_whole)(&job->spec, &named);
 
 	return fair_queue_ref_flow(&index->fair_queue, job_step_group(job, job->step),
 				   job_step_constraints(job, job->step),
@@ -451,9 +452,8 @@ static void update_step_entries(struct job_index *index, struct job_entry *entry
 				const struct job *job)
 {
 	struct parallel_step steps[STEPS_MAX];
-	bool parallel = (entry->next_step || job->spec.steps.len > 0) &&
-			!job_state_is_ended(job->state) && !job_is_array(job) &&
-			job_in_parallel_block(job);
+	bool parallel =
+		!job_state_is_ended(job->state) && !job_is_array(job) && job_in_parallel_block(job);
 	uint32_t n = parallel && (job->parallel_steps.len || job->state == JOB_QUEUED)
 			     ? parallel_steps_list(job, steps)
 			     : 0;

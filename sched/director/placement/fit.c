@@ -96,6 +96,14 @@ static bool delays_holder(const struct worker_table *table, const struct worker_
 	       !room_fits(&hold->spare, &worker->capacity, &need->size);
 }
 
+static bool is_reserved_against(const struct worker_entry *worker, const struct job_flow *flow)
+{
+	const struct job_flow *gang = worker->allocations.gang;
+
+	return gang && (!flow || (flow->job_class != gang->job_class &&
+				  flow->submitter->priority <= gang->submitter->priority));
+}
+
 enum fit fit_check(const struct worker_table *table, const struct worker_entry *worker,
 		   const struct job_need *need, const struct job_flow *flow)
 {
@@ -103,6 +111,8 @@ enum fit fit_check(const struct worker_table *table, const struct worker_entry *
 
 	if (fit != FIT_OK)
 		return fit;
+	if (is_reserved_against(worker, flow))
+		return FIT_GANG;
 	if (delays_pinned(worker, need))
 		return FIT_PINNED;
 	return fit_hold_applies(worker, flow) && delays_holder(table, worker, need) ? FIT_HELD
@@ -182,6 +192,8 @@ struct fit_text fit_reason(const struct worker_entry *worker, const struct job_s
 	} else if (fit == FIT_NOT_IDLE) {
 		snprintf(out.s, sizeof(out.s), "%.80s; waits to run there alone",
 			 fit_too_small_reason(worker, size).s);
+	} else if (fit == FIT_GANG) {
+		snprintf(out.s, sizeof(out.s), "keeping room for a multi-node job");
 	} else if (fit != FIT_OK) {
 		const struct job_entry *entry =
 			(const void *)(fit == FIT_HELD

@@ -10,6 +10,7 @@ enum fit {
 	FIT_EXCLUSIVE, /* the worker runs a job alone */
 	FIT_NOT_IDLE,  /* this job has to run alone */
 	FIT_HELD,      /* it would delay the job that the worker is held for */
+	FIT_GANG,      /* the worker is reserved for a multi-node job */
 	FIT_PINNED,    /* it would delay a job whose workdir is on the worker */
 };
 

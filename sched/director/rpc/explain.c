@@ -15,6 +15,7 @@
 #include "sched/director/control/jobs/wait_reason.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/txn.h"
+#include "sched/director/placement/gang_fit.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/worker_listing.h"
 
@@ -22,6 +23,16 @@
 #define STEP_TEXT_MAX (STEP_LABEL_MAX + NAME_MAX_LEN + 64u)
 /* Every row repeats the summary, and a full page must fit in a frame. */
 #define SUMMARY_TEXT_MAX 512u
+
+static const struct worker_entry *first_gang_worker(const struct director *d,
+						    const struct job_flow *flow)
+{
+	struct worker_entry *workers[STEPS_MAX];
+
+	return gang_select(&d->workers, flow, false, workers) == flow->job_class->size.nodes
+		       ? workers[0]
+		       : NULL;
+}
 
 void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 		     const struct reply_target *reply, struct outbox *outbox)
@@ -58,7 +69,8 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	memcpy(job.account, reply->caller.account, sizeof(job.account));
 	entry.flow = job_index_ref_flow(&d->jobs, &job);
 	requirements = assign_requirements(d, &entry, &submit.spec);
-	worker = rpc_next_worker(d, &requirements);
+	worker = job_spec_is_gang(&submit.spec) ? first_gang_worker(d, entry.flow)
+						: rpc_next_worker(d, &requirements);
 	if (worker)
 		snprintf(summary, sizeof(summary), "it would run on %s%s%s",
 			 worker_entry_name(worker, name),

@@ -20,6 +20,7 @@
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/worker_command.h"
+#include "sched/job/gang.h"
 
 #define ERROR_ACTION_NEEDS_UPGRADE                                                                 \
 	"some nodes run a version that does not support this action; upgrade them, then try again"
@@ -45,8 +46,13 @@ static void commit_action(struct director *d, struct job_entry *entry, const str
 	struct pending_batch *batch = txn_stage_job(d, entry, job);
 
 	reply_ok_on_commit(batch, reply);
-	job_attempts_cancel_on_commit(batch, entry);
+	txn_end_attempts_on_commit(batch, entry);
 	audit_if_not_owner(d, batch, job, action, reply);
+}
+
+static bool is_running_gang(const struct job *job)
+{
+	return job_spec_is_gang(&job->spec) && job->parallel_steps.len > 0;
 }
 
 /* --- Cancel --- */
@@ -72,7 +78,9 @@ static bool repeat_cancel(struct director *d, const struct job_entry *entry, str
 			continue;
 		}
 		abandoned = true;
-		if (entry->parent)
+		if (is_running_gang(job))
+			gang_force_cancel_task(job, entry->step, txn_stamp(d), txn_step_buffers(d));
+		else if (entry->parent)
 			parallel_force_cancel_step(job, entry->step, txn_stamp(d),
 						   txn_step_buffers(d));
 		else
@@ -121,7 +129,10 @@ static void run_cancel(struct director *d, struct job_entry *entry,
 	}
 	snprintf(reason, sizeof(reason), "cancelled by %s",
 		 principal_text(reply->caller.uid, reply->caller.name).s);
-	if (!already_cancelling && job.parallel_steps.len > 0)
+	if (!already_cancelling && is_running_gang(&job)) {
+		gang_terminate(&job, JOB_CANCELLING, txn_step_buffers(d));
+		memcpy(job.reason, reason, sizeof(job.reason));
+	} else if (!already_cancelling && job.parallel_steps.len > 0)
 		parallel_apply_action(&job, JOB_ACTION_CANCEL, txn_stamp(d), txn_step_buffers(d));
 	else if (!already_cancelling)
 		job_cancel(&job, reason, txn_stamp(d));
@@ -192,6 +203,15 @@ static const char *check_element_action(const struct director *d, const struct j
 static const char *apply_action(struct director *d, struct job *job,
 				const struct job_action_request *args)
 {
+	if (args->action == JOB_ACTION_SKIP && job_spec_is_gang(&job->spec))
+		return "the tasks of a multi-node job cannot be skipped";
+	if (is_running_gang(job)) {
+		if (args->action != JOB_ACTION_ABORT)
+			return "a running multi-node job can only be aborted, requeued or "
+			       "cancelled";
+		gang_terminate(job, JOB_ABORTING, txn_step_buffers(d));
+		return NULL;
+	}
 	if (args->action == JOB_ACTION_SKIP)
 		return skip_step(d, job, args->step);
 	if (args->action == JOB_ACTION_RETRY) {
@@ -269,7 +289,7 @@ static void run_requeue(struct director *d, struct job_entry *entry,
 		return;
 	const char *reason = wait_reason_unreachable(d, entry, text);
 
-	if (job_is_array(&job) || job.parallel_steps.len > 0) {
+	if (job_is_array(&job) || (job.parallel_steps.len > 0 && !is_running_gang(&job))) {
 		reason = "cannot requeue a whole array or parallel steps; use `witan job retry`";
 	} else if (!job_state_is_assigned(job.state)) {
 		run_action(d, entry, &(struct job_action_request){.action = JOB_ACTION_RETRY},
@@ -282,7 +302,9 @@ static void run_requeue(struct director *d, struct job_entry *entry,
 		reply_conflict(d, reply, reason, outbox);
 		return;
 	}
-	if (job.state != JOB_ABORTING)
+	if (job.state != JOB_ABORTING && is_running_gang(&job))
+		gang_terminate(&job, JOB_ABORTING, txn_step_buffers(d));
+	else if (job.state != JOB_ABORTING)
 		job_abort(&job);
 	job.requeue = true;
 	commit_action(d, entry, &job, "requeue", reply);

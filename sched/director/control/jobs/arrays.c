@@ -164,7 +164,7 @@ static void cancel_elements(struct director *d, const struct array_state *elemen
 					      txn_step_buffers(d));
 		else
 			job_cancel(&job, "its array was cancelled", txn_stamp(d));
-		job_attempts_cancel_on_commit(txn_stage_job(d, entry, &job), entry);
+		txn_end_attempts_on_commit(txn_stage_job(d, entry, &job), entry);
 	}
 }
 

@@ -48,6 +48,13 @@ static struct pending_batch *assign_next(struct director *d, struct job_entry *e
 		admission_accept(d, entry->pending_submit, batch);
 		return batch;
 	}
+	if (job_spec_is_gang(&job.spec)) {
+		batch = gangs_assign(d, entry, &job);
+		/* Reservations may have changed, unless it only began to wait. */
+		d->assign.has_backlog |= batch || !job_class->blocked;
+		d->workers.stamp_us = batch ? d->txn.stamp_us : d->workers.stamp_us;
+		return batch;
+	}
 	requirements = assign_requirements(d, entry, &job.spec);
 	worker = worker_group_is_full(job_class->group)
 			 ? NULL
@@ -58,7 +65,8 @@ static struct pending_batch *assign_next(struct director *d, struct job_entry *e
 		fair_queue_block(&d->jobs.fair_queue, job_class, &block);
 		return NULL;
 	}
-	if (backfill_hold_worker(&d->jobs.fair_queue, worker, entry->flow)) {
+	if (gangs_reserve_before(d, worker, entry->flow) ||
+	    backfill_hold_worker(&d->jobs.fair_queue, worker, entry->flow)) {
 		d->assign.has_backlog = true; /* the holder may already fit */
 		return NULL;
 	}
@@ -81,6 +89,7 @@ void assign_turn(struct director *d)
 	uint32_t free_workers, misses_left = FAILED_PLACEMENTS_PER_TURN;
 
 	d->assign.has_backlog = false;
+	gangs_turn(d);
 	if (queue->count == 0 || !failover_may_assign(d))
 		return;
 	/* Below the next stamp, and not below any earlier one. */

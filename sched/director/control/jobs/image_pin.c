@@ -68,7 +68,7 @@ static struct pending_batch *stage_and_start(struct director *d, struct job_entr
 				batch, &(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,
 							       .subject = job->id,
 							       .attempt = job_entry_attempt(step)});
-	job_attempts_cancel_on_commit(batch, root);
+	txn_end_attempts_on_commit(batch, root);
 	return batch;
 }
 

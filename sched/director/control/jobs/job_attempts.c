@@ -10,6 +10,7 @@
 #include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/job/codec.h"
+#include "sched/job/gang.h"
 #include "sched/job/state_key.h"
 
 void job_attempts_reset(struct director *d)
@@ -66,15 +67,23 @@ struct pending_batch *job_attempts_assign(struct director *d, struct job_entry *
 	return batch;
 }
 
-void job_attempts_cancel_on_commit(struct pending_batch *batch, const struct job_entry *entry)
+struct pending_batch *job_attempts_assign_gang(struct director *d, struct job_entry *entry,
+					       struct job *job, struct parallel_step *tasks)
 {
-	for (entry = entry->next_step ? entry->next_step : entry; entry; entry = entry->next_step)
-		if (entry->state == JOB_ABORTING || entry->state == JOB_CANCELLING)
-			pending_batch_on_commit(
-				batch,
-				&(struct commit_action){.kind = ON_COMMIT_END_ATTEMPT,
-							.subject = entry->id,
-							.attempt = job_entry_attempt(entry)});
+	skip_forgotten_attempts(d, job);
+	gang_assign(job, tasks, txn_stamp(d), txn_step_buffers(d));
+	struct pending_batch *batch = txn_stage_job(d, entry, job);
+
+	if (entry->pending_submit)
+		admission_accept(d, entry->pending_submit, batch);
+	for (const struct job_entry *task = entry->next_step; task; task = task->next_step) {
+		pending_batch_on_commit(
+			batch, &(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,
+						       .subject = job->id,
+						       .attempt = job_entry_attempt(task)});
+		leases_extend(d, task->worker);
+	}
+	return batch;
 }
 
 void job_attempts_ack_on_commit(struct pending_batch *batch, struct attempt attempt,

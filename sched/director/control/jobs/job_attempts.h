@@ -12,6 +12,7 @@
 #include "sched/director/model/pending_batch.h"
 #include "sched/director/model/worker_table.h"
 #include "sched/job/job.h"
+#include "sched/job/parallel_steps.h"
 #include "sched/proto/worker_protocol.h"
 
 struct director;
@@ -28,8 +29,9 @@ void job_attempts_reset(struct director *d);
 struct pending_batch *job_attempts_assign(struct director *d, struct job_entry *entry,
 					  struct worker_entry *worker, struct job *job);
 
-/* When `batch` commits, end those of the job's attempts that are cancelling or aborting. */
-void job_attempts_cancel_on_commit(struct pending_batch *batch, const struct job_entry *entry);
+/* The same for all the tasks of a gang; see gang_assign(). */
+struct pending_batch *job_attempts_assign_gang(struct director *d, struct job_entry *entry,
+					       struct job *job, struct parallel_step *tasks);
 
 /* When `batch` commits, tell the worker that it may forget the attempt. */
 void job_attempts_ack_on_commit(struct pending_batch *batch, struct attempt attempt,

@@ -11,6 +11,7 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/model/role_monitor.h"
+#include "sched/director/placement/gang_fit.h"
 #include "sched/job/dependency.h"
 
 void wait_reason_init(struct director *d)
@@ -77,7 +78,10 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 		if (cache->class_serial != entry->flow->job_class->serial ||
 		    cache->computed_us != d->now_us) {
 			requirements = placement_flow_requirements(&d->workers, entry->flow);
-			placement_pending_reason(&d->workers, &requirements, cache->reason);
+			if (entry->flow->job_class->size.nodes > 0)
+				gang_pending_reason(&d->workers, entry->flow, cache->reason);
+			else
+				placement_pending_reason(&d->workers, &requirements, cache->reason);
 		}
 		cache->class_serial = entry->flow->job_class->serial;
 		cache->computed_us = d->now_us;
@@ -91,7 +95,7 @@ void wait_reason_warning(const struct director *d, struct id job, char out[PLACE
 	const struct job_entry *entry = job_index_find(&d->jobs, job);
 
 	out[0] = '\0';
-	if (!entry || !entry->flow)
+	if (!entry || !entry->flow || entry->flow->job_class->size.nodes > 0)
 		return;
 	const struct placement_requirements requirements =
 		placement_flow_requirements(&d->workers, entry->flow);

@@ -12,6 +12,7 @@
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/preassign.h"
+#include "sched/director/control/workers/task_environment.h"
 #include "sched/job/launch.h"
 #include "sched/proto/end_reason.h"
 
@@ -19,7 +20,12 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 			     const struct job *job, struct assignment *assignment)
 {
 	const struct job_step step = job_spec_step(&job->spec, job->step);
+	const uint32_t number = job_numbers_of(d, job);
+	struct launch_variables variables = {0};
 
+	if (number > 0)
+		launch_add(&variables, JOB_NUMBER_VARIABLE "%u", number);
+	task_environment_add(&d->workers, job, number, &variables);
 	*assignment = (struct assignment){
 		.fence = d->fence,
 		.serial = worker->attach_serial,
@@ -29,7 +35,7 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 		.timeout_ms = step.timeout_ms ? step.timeout_ms : job->spec.timeout_ms,
 		.max_output = job->spec.max_output,
 		.command = step.command,
-		.env = launch_environment(job, job_numbers_of(d, job), &d->scratch.env),
+		.env = launch_environment(job, &variables, &d->scratch.env),
 		.run = job->spec.directory[0] || !id_equal(job->worker, job->workdir_worker)
 			       ? 0
 			       : job->workdir_attempt,

@@ -1,0 +1,13 @@
+/* The variables that tell each task of a multi-node job its rank, and where the others are. */
+#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_TASK_ENVIRONMENT_H
+#define SCHED_DIRECTOR_CONTROL_WORKERS_TASK_ENVIRONMENT_H
+
+#include "sched/director/model/worker_table.h"
+#include "sched/job/launch.h"
+
+/* `job` is assigned, and a view of one task if it has several. Adds nothing unless it has `nodes` or
+ * `tasks_per_node`. */
+void task_environment_add(const struct worker_table *workers, const struct job *job,
+			  uint32_t number, struct launch_variables *out);
+
+#endif

@@ -1,0 +1,148 @@
+/* The state transitions of a multi-node job. */
+#include "sched/job/gang.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "core/base/bytes_ops.h"
+#include "core/base/must.h"
+#include "core/proto/rpc.h"
+
+static void store_tasks(struct job *job, const struct parallel_step *tasks,
+			struct parallel_buffers buffers)
+{
+	job->parallel_steps =
+		parallel_steps_encode(job->restart_pending, tasks, job_spec_task_count(&job->spec),
+				      buffers.parallel_steps);
+}
+
+void gang_assign(struct job *job, struct parallel_step *tasks, uint64_t stamp_us,
+		 struct parallel_buffers buffers)
+{
+	job->step_results = (struct bytes){0};
+	job_assign(job, tasks[0].worker, tasks[0].worker_boot, stamp_us);
+	for (uint32_t rank = 0; rank < job_spec_task_count(&job->spec); rank++) {
+		tasks[rank].step = rank;
+		tasks[rank].state = JOB_EXECUTING;
+		tasks[rank].attempt = job->attempt;
+		tasks[rank].rejections = job->rejections;
+		tasks[rank].assigned_us = stamp_us;
+	}
+	store_tasks(job, tasks, buffers);
+}
+
+/* Returns the number of tasks that are still assigned. */
+static uint32_t follow_job_state(const struct job *job, struct parallel_step *tasks)
+{
+	uint32_t assigned = 0;
+
+	for (uint32_t rank = 0; rank < job_spec_task_count(&job->spec); rank++) {
+		if (!job_state_is_assigned(tasks[rank].state))
+			continue;
+		tasks[rank].state = job->state == JOB_FAILING ? JOB_ABORTING : job->state;
+		assigned++;
+	}
+	return assigned;
+}
+
+void gang_terminate(struct job *job, enum job_state state, struct parallel_buffers buffers)
+{
+	struct parallel_step tasks[STEPS_MAX];
+
+	parallel_steps_list(job, tasks);
+	job_transition(job, state);
+	follow_job_state(job, tasks);
+	store_tasks(job, tasks, buffers);
+}
+
+static void describe_failure(struct job *job, const struct job *view)
+{
+	/* job_end_cause() recognizes these reasons. A client names the task from the step results. */
+	if (view->reason[0] == '\0' || strcmp(view->reason, END_TEXT_TIMEOUT) == 0 ||
+	    bytes_has_prefix(bytes_str(view->reason), BYTES(END_TEXT_OUT_OF_MEMORY)))
+		memcpy(job->reason, view->reason, sizeof(job->reason));
+	else
+		snprintf(job->reason, sizeof(job->reason), "task %u: %.110s", view->step,
+			 view->reason);
+	job->exit_code = view->exit_code;
+	job->signal = view->signal;
+}
+
+/* Every task has certainly ended. */
+static void end_attempt(struct job *job, uint64_t stamp_us)
+{
+	const bool restarts = job->restart_pending;
+	const bool retries = job->failed_tries < job_spec_step(&job->spec, 0).retries;
+
+	job->parallel_steps = (struct bytes){0};
+	job->restart_pending = false;
+	if (job->state == JOB_EXECUTING) {
+		job->exit_code = job->signal = 0;
+		(void)job_advance(job, job_spec_task_count(&job->spec), "", stamp_us);
+	} else if (job->state == JOB_ABORTING && job->requeue) {
+		job_finish_requeue(job);
+	} else if (job->state != JOB_FAILING ||
+		   (!restarts && (!retries || job->losses.limit_reached))) {
+		job_transition(job, job->state == JOB_FAILING    ? JOB_FAILED
+				    : job->state == JOB_ABORTING ? JOB_ABORTED
+								 : JOB_CANCELLED);
+		job->ended_us = stamp_us;
+	} else {
+		job_transition(job, JOB_QUEUED);
+		job->worker = id_none;
+		job->worker_boot = 0;
+		job->failed_tries += !restarts;
+		if (!restarts && job_retry_backoff_us(job) > 0) {
+			job_transition(job, JOB_SCHEDULED);
+			job->due_us = stamp_us + job_retry_backoff_us(job);
+		}
+	}
+}
+
+void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
+		     struct parallel_buffers buffers)
+{
+	struct parallel_step tasks[STEPS_MAX];
+	const bool was_lost = view->losses.count > job->losses.count;
+
+	must(view->is_step_view && !job_state_is_assigned(view->state));
+	parallel_steps_list(job, tasks);
+	tasks[view->step].state = job_state_is_ended(view->state) ? view->state : JOB_ABORTED;
+	job->usage = view->usage;
+	job->losses = view->losses;
+	job->step_results = view->step_results;
+	job->rejections = MAX(job->rejections, view->rejections);
+	if (view->step == 0) {
+		job->started_us = view->started_us;
+		job->out_size = view->out_size;
+		job->err_size = view->err_size;
+		job->out_tail = view->out_tail;
+		job->err_tail = view->err_tail;
+	}
+	if (job->state == JOB_EXECUTING && view->state != JOB_EXECUTED) {
+		job_transition(job, JOB_FAILING);
+		job->restart_pending = view->state == JOB_QUEUED;
+		describe_failure(job, view);
+	} else if (job->state == JOB_FAILING && was_lost) {
+		/* The other tasks notice a lost worker long before the director is certain of it. */
+		job->restart_pending = job_restarts_when_lost(view);
+		describe_failure(job, view);
+		job->exit_code = EXIT_RUN_FAILED;
+	}
+	if (follow_job_state(job, tasks) > 0)
+		store_tasks(job, tasks, buffers);
+	else
+		end_attempt(job, stamp_us);
+}
+
+void gang_force_cancel_task(struct job *job, uint32_t rank, uint64_t stamp_us,
+			    struct parallel_buffers buffers)
+{
+	struct job view = *job;
+
+	if (!parallel_select_step(&view, rank))
+		return;
+	job_force_cancel(&view, "", stamp_us);
+	gang_merge_task(job, &view, stamp_us, buffers);
+}
