@@ -319,6 +319,10 @@ bench-growth:
 bench-files:
 	@$(MAKE) --no-print-directory MODE=release all
 	test/bench/files build/release/witan
+.PHONY: bench-sessions
+bench-sessions:
+	@$(MAKE) --no-print-directory MODE=release all
+	test/bench/sessions build/release/witan
 .PHONY: bench-secure
 bench-secure:
 	@$(MAKE) --no-print-directory MODE=release all
@@ -385,6 +389,7 @@ help:
 	@echo 'make bench-output benchmark live job output, direct and relayed, against a bare socket'
 	@echo 'make bench-secure compare secure mode with shared-key mode (root): ROUNDS= NODES= JOBS= IDLE='
 	@echo 'make bench-api    benchmark submits, paging and streams over HTTPS (root): ROUNDS= JOBS= STREAMS='
+	@echo 'make bench-sessions compare keystroke echo and port forwarding with OpenSSH (root): ROUNDS= MIB='
 	@echo 'make bench-gossip benchmark membership against serf, if installed (root)'
 	@echo 'make lab          test real processes in network namespaces (root)'
 	@echo 'make fuzz T=60    fuzz every decoder for T seconds each'

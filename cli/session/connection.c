@@ -11,7 +11,7 @@
 #include "core/base/text.h"
 
 #define TIMEOUT_DEFAULT_US    UINT64_C(120000000)
-#define SILENCE_MAX_MS        (INT64_C(3) * SESSION_POLL_MS)
+#define STALL_MAX_MS          (INT64_C(3) * SESSION_POLL_MS)
 #define RETRY_MIN_MS          10
 #define RETRY_MAX_MS          500
 #define REPORT_LOSS_MS        3000 /* a shorter interruption is not mentioned */
@@ -92,7 +92,7 @@ void session_connection_init(struct session_connection *s, struct client *c,
 					 .generation = 1,
 					 .first_request_id = c->next_request_id,
 					 .wanted = 1,
-					 .last_response_ms = monotonic_ms()};
+					 .last_progress_ms = monotonic_ms()};
 	channels_init(&s->channels, owner);
 	/* Keep the buffers of large frames, instead of mapping and faulting them for each one. */
 	(void)mallopt(M_MMAP_THRESHOLD, 2 * FRAME_MAX);
@@ -178,6 +178,8 @@ static void handle_response(struct session_connection *s, uint64_t request_id,
 			    const struct rpc_response *response)
 {
 	const bool is_current = request_id >= s->first_request_id;
+	const struct session_stream *stream = &s->channels.stream;
+	const uint64_t progress = stream->received + stream->acked;
 	struct session_segment segment;
 
 	s->outstanding -= is_current && s->outstanding > 0;
@@ -192,7 +194,10 @@ static void handle_response(struct session_connection *s, uint64_t request_id,
 			end_session(s, "the session received invalid data");
 		return;
 	}
-	s->last_response_ms = monotonic_ms();
+	/* A proxy that repeats requests can lose a segment without causing an error. */
+	if (stream->received + stream->acked > progress ||
+	    (segment.sequence <= stream->received && stream->acked == stream->sent))
+		s->last_progress_ms = monotonic_ms();
 	s->wanted = segment.data.len >= BULK_MIN_BYTES ? SESSION_WAITING_MAX : 1;
 	if (!is_current)
 		return;
@@ -210,7 +215,7 @@ static void resume(struct session_connection *s)
 	if (monotonic_ms() >= s->next_job_check_ms)
 		check_job(s);
 	s->first_request_id = s->client->next_request_id;
-	s->last_response_ms = monotonic_ms();
+	s->last_progress_ms = monotonic_ms();
 	/* This is answered at once, unlike a request that waits for data. */
 	s->outstanding += send_request(s->client, &s->address, (struct session_request){0}) != 0;
 	s->wanted = 2;
@@ -245,7 +250,7 @@ static bool receive_responses(struct session_connection *s)
 	}
 	if (s->code != EXIT_OK || s->retry_ms != 0)
 		return any;
-	if (!any && s->client->fd >= 0 && monotonic_ms() - s->last_response_ms >= SILENCE_MAX_MS) {
+	if (!any && s->client->fd >= 0 && monotonic_ms() - s->last_progress_ms >= STALL_MAX_MS) {
 		snprintf(s->client->error, sizeof(s->client->error), "the worker does not answer");
 		client_close(s->client);
 	}
@@ -263,8 +268,7 @@ void session_connection_turn(struct session_connection *s, struct pollfd *own, u
 		send_requests(s);
 
 	const bool busy = (s->client->fd >= 0 || s->retry_ms == 0) && receive_responses(s);
-	const int64_t due_ms =
-		s->retry_ms != 0 ? s->retry_ms : s->last_response_ms + SILENCE_MAX_MS;
+	const int64_t due_ms = s->retry_ms != 0 ? s->retry_ms : s->last_progress_ms + STALL_MAX_MS;
 	const int64_t wait_ms = due_ms - monotonic_ms();
 
 	own[0] = (struct pollfd){.fd = s->client->fd, .events = POLLIN};

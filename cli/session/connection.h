@@ -22,7 +22,7 @@ struct session_connection {
 	uint64_t first_request_id; /* of this generation */
 	uint32_t outstanding;
 	uint32_t wanted; /* outstanding requests; more than one while much data arrives */
-	int64_t last_response_ms;
+	int64_t last_progress_ms;
 	int64_t failing_since_ms; /* 0 while it works */
 	int64_t retry_ms;
 	int64_t next_job_check_ms;

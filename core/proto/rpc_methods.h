@@ -147,9 +147,9 @@ struct rpc_method_info {
 	/* session_open_request -> nothing (sched/proto/session_protocol.h) */                     \
 	X(RPC_SESSION_OPEN, 200, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true,              \
 	  .cost = COST_SMALL)                                                                      \
-	/* session_request -> session_segment */                                                   \
-	X(RPC_SESSION_IO, 201, ROUTE_NODE, ACCESS_OPERATOR, .repeatable = true,                    \
-	  .cost = COST_LONG_POLL, .for_worker = true)                                              \
+	/* session_request -> session_segment; a repetition would hide a lost response */          \
+	X(RPC_SESSION_IO, 201, ROUTE_NODE, ACCESS_OPERATOR, .cost = COST_LONG_POLL,                \
+	  .for_worker = true)                                                                      \
 	/* [attempt, offsets, wait_ms] -> a chunk of output */                                     \
 	X(RPC_OUTPUT, 40, ROUTE_NODE, ACCESS_OPERATOR, .repeatable = true, .cost = COST_LONG_POLL, \
 	  .for_worker = true)                                                                      \

@@ -258,7 +258,8 @@ static void forward_with_fallback(struct router *r, const struct event *event,
 	forward->fallback = direct ? view->named_relay : view->named_node;
 	forwarded.hops++;
 	buffer_init(&forward->resend, RESEND_BYTES_MAX);
-	if (rpc_request_encode(&forwarded, &forward->resend) != OK)
+	if (request->method == RPC_SESSION_IO ||
+	    rpc_request_encode(&forwarded, &forward->resend) != OK)
 		buffer_fini(&forward->resend);
 	if (!direct)
 		probe_link(r, &view->named_node, outbox);

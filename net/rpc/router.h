@@ -9,7 +9,7 @@
  * another node. The hop limit ends the search when there really is no director.
  *
  * A local client's ROUTE_NODE request goes through another member if the link to its node is down.
- * These methods only read, so one that was in flight is sent again. That member forwards directly,
+ * Those that only read are sent again if they were in flight. That member forwards directly,
  * as every release does, so the path has two hops. Other methods that name a node are not relayed,
  * because an older member might answer them itself.
  *

@@ -121,6 +121,8 @@ static void serve(struct agent_server *s, uint64_t request_id,
 	} else {
 		if (s->waiting_count == SESSION_WAITING_MAX)
 			answer_oldest(s, session_stream_next(stream));
+		if (s->waiting_count == 0)
+			s->waiting_since_us = s->last_request_us;
 		if (s->fd >= 0)
 			s->waiting[s->waiting_count++] = request_id;
 	}
@@ -154,15 +156,18 @@ void agent_server_read(struct agent_server *s)
 int agent_server_turn(struct agent_server *s)
 {
 	struct session_stream *stream = &s->channels->stream;
-	const uint64_t idle_ms = (clock_now_us() - s->last_request_us) / 1000;
-	/* The client shows that it is alive by replacing the requests that we answer. */
-	const uint64_t poll_ms = min_u64(SESSION_POLL_MS, s->timeout_ms / 4);
+	const uint64_t now_us = clock_now_us();
+	/* Each end sees that the other is alive, because the client replaces answered requests. */
+	const uint64_t poll_end_us =
+		s->waiting_since_us + min_u64(SESSION_POLL_MS, s->timeout_ms / 4) * 1000;
+	const uint64_t timeout_us = s->last_request_us + s->timeout_ms * UINT64_C(1000);
 
 	channels_fill(s->channels);
-	while (s->waiting_count > 0 && (session_stream_is_due(stream) || idle_ms >= poll_ms))
+	while (s->waiting_count > 0 && (session_stream_is_due(stream) || now_us >= poll_end_us))
 		answer_oldest(s, session_stream_next(stream));
-	if (idle_ms < s->timeout_ms)
-		return (int)((s->waiting_count > 0 ? poll_ms : s->timeout_ms) - idle_ms);
+	if (now_us < timeout_us)
+		return (int)(((s->waiting_count > 0 ? poll_end_us : timeout_us) - now_us) / 1000 +
+			     1);
 	if (s->client == CLIENT_PRESENT)
 		s->client = CLIENT_VANISHED;
 	return 0;

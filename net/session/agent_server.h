@@ -25,6 +25,7 @@ struct agent_server {
 	uint64_t generation;
 	uint64_t waiting[SESSION_WAITING_MAX]; /* request ids, oldest first */
 	uint32_t waiting_count;
+	uint64_t waiting_since_us; /* since when there has been one */
 	uint64_t last_request_us;
 	uint32_t timeout_ms;
 };

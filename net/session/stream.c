@@ -58,15 +58,13 @@ bool session_stream_is_due(const struct session_stream *s)
 
 struct session_segment session_stream_next(struct session_stream *s)
 {
-	struct session_segment segment = {.ack = s->received};
+	struct session_segment segment = {.ack = s->received, .sequence = s->sent};
 
 	s->announced = s->received;
 	if (s->sent == s->sealed && has_open_data(s))
 		s->sealed++;
-	if (s->sent < s->sealed) {
-		segment.sequence = s->sent++;
-		segment.data = buffer_bytes(&s->out[segment.sequence % STREAM_SEGMENTS]);
-	}
+	if (s->sent < s->sealed)
+		segment.data = buffer_bytes(&s->out[s->sent++ % STREAM_SEGMENTS]);
 	return segment;
 }
 

@@ -30,7 +30,7 @@ MUST_USE enum err session_open_request_decode(struct bytes body, struct session_
 /* The response to RPC_SESSION_IO, and a part of its request. */
 struct session_segment {
 	uint64_t ack;      /* the number of segments that have arrived in order */
-	uint64_t sequence; /* the number of this one, unless `data` is empty */
+	uint64_t sequence; /* the number of this one; without `data`, of the next one */
 	struct bytes data;
 };
 
