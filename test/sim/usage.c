@@ -77,10 +77,12 @@ static void expect_job(struct sim *s, struct expected *expected, const struct jo
 		expect(&expected->attempts, 1, has_result);
 		expect(&expected->cpu_us, cpu_us, has_result);
 		expect(&expected->array_cpu_us, job_is_element(before) ? cpu_us : 0, has_result);
-		/* A job with an earlier result must not count again. */
+		/* A job with an earlier result must not count again. One with a lost task may have
+		 * counted already. */
 		if (before->usage.cpu_us == 0)
 			expect(&expected->jobs, 1,
-			       has_result && before->attempt == 1 && before->step == 0);
+			       has_result && before->attempt == 1 && before->step == 0 &&
+				       old_count >= job_spec_task_count(&before->spec));
 		expected->cpu_percent.min = MIN(expected->cpu_percent.min, cpu_percent);
 		expected->cpu_percent.max = MAX(expected->cpu_percent.max, cpu_percent);
 	}
