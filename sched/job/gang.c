@@ -81,6 +81,7 @@ static void end_attempt(struct job *job, uint64_t stamp_us)
 		job->exit_code = job->signal = 0;
 		(void)job_advance(job, job_spec_task_count(&job->spec), "", stamp_us);
 	} else if (job->state == JOB_ABORTING && job->requeue) {
+		job->losses = (struct job_losses){0};
 		job_finish_requeue(job);
 	} else if (job->state != JOB_FAILING ||
 		   (!restarts && (!retries || job->losses.limit_reached))) {
@@ -126,9 +127,17 @@ void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
 		describe_failure(job, view);
 	} else if (job->state == JOB_FAILING && was_lost) {
 		/* The other tasks notice a lost worker long before the director is certain of it. */
-		job->restart_pending = job_restarts_when_lost(view);
+		job->restart_pending = true;
 		describe_failure(job, view);
 		job->exit_code = EXIT_RUN_FAILED;
+	}
+	/* Other tasks may have run, so even a refusal must not start the job again. */
+	if (!job_restarts_when_lost(job) &&
+	    step_results_at(job->step_results, view->step).attempt == 0) {
+		job->exit_code = job->restart_pending ? EXIT_RUN_FAILED : job->exit_code;
+		job->restart_pending = false;
+		job->losses.count = MAX(job->losses.count, 1);
+		job->losses.limit_reached = true;
 	}
 	if (follow_job_state(job, tasks) > 0)
 		store_tasks(job, tasks, buffers);
