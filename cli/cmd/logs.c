@@ -4,6 +4,7 @@
 #include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/job/array_follow.h"
 #include "cli/job/follow.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
@@ -66,7 +67,7 @@ static int read_options(const struct command_line *line, struct follow_options *
 }
 
 /* Expand an id prefix or ID.INDEX to the full id. */
-static int resolve_job(struct client *c, const char *prefix, struct id *out)
+static int resolve_job(struct client *c, const char *prefix, struct id *out, bool *is_array)
 {
 	struct job_wait_request request = {0};
 	struct job_status status;
@@ -79,11 +80,33 @@ static int resolve_job(struct client *c, const char *prefix, struct id *out)
 		return code;
 	if (job_status_decode(body, &status) != OK)
 		return fail_bad_response();
-	if (status.is_array)
-		return fail(EXIT_USAGE,
-			    "the job is an array; select an element with `witan logs %s.INDEX`",
-			    prefix);
+	*is_array = status.is_array;
 	*out = status.job;
+	return EXIT_OK;
+}
+
+static int print_array(struct client *c, const struct follow_options *follow, const char *indexes)
+{
+	struct job_array selected = {0};
+	struct buffer storage = {0};
+	struct array_logs logs;
+	const char *expected =
+		indexes ? job_array_parse_list(bytes_str(indexes), &storage, &selected) : NULL;
+	const int code = expected ? EXIT_USAGE
+				  : follow_array_logs(c, follow, indexes ? &selected : NULL, &logs);
+
+	buffer_fini(&storage);
+	if (expected)
+		return fail(code, "--indexes takes %s, not `%.100s`", expected, indexes);
+	if (code != EXIT_OK)
+		return code == EXIT_USAGE || code == EXIT_INTERRUPTED ? code
+								      : fail(code, "%s", c->error);
+	if (logs.next_index > 0)
+		return fail(EXIT_ERROR, "stopped after %u indexes; continue with --indexes %u-%u",
+			    ARRAY_LOGS_MAX, logs.next_index, logs.next_index + ARRAY_LOGS_MAX - 1);
+	if (logs.lost > 0)
+		return fail(EXIT_ERROR, "the output of %u elements is no longer available in full",
+			    logs.lost);
 	return EXIT_OK;
 }
 
@@ -91,14 +114,19 @@ static int run_logs(struct command_context *ctx)
 {
 	struct follow_options follow = {0};
 	struct follow_result result;
+	bool is_array = false;
 
 	if (ctx->format != FORMAT_TABLE)
 		return fail(EXIT_USAGE, "`witan logs` prints raw output and does not take -o");
 	int code = read_options(ctx->line, &follow);
 	if (code == EXIT_OK)
-		code = resolve_job(ctx->client, ctx->line->arguments[0], &follow.job);
+		code = resolve_job(ctx->client, ctx->line->arguments[0], &follow.job, &is_array);
 	if (code != EXIT_OK)
 		return code;
+	if (is_array)
+		return print_array(ctx->client, &follow, option_value(ctx->line, "--indexes"));
+	if (option_is_set(ctx->line, "--indexes"))
+		return fail(EXIT_USAGE, "--indexes requires an array");
 	code = follow_job(ctx->client, &follow, &result);
 	if (code == EXIT_UNAVAILABLE || code == EXIT_ERROR || code == EXIT_DENIED)
 		return fail(code, "%s", ctx->client->error);
@@ -112,6 +140,9 @@ static const struct command_option options[] = {
 	 .value = "N",
 	 .help = "Print an earlier attempt, if its worker still has the output",
 	 .set = set_attempt},
+	{.name = "--indexes",
+	 .value = "INDEXES",
+	 .help = "Print only these elements of an array, such as 1-100 or 1,3,7-9"},
 	{.name = "--stdout", .help = "Print only stdout"},
 	{.name = "--stderr", .help = "Print only stderr"},
 	LABEL_OPTION,
@@ -129,7 +160,8 @@ const struct command logs_command = {
 	.summary = "Print a job's output",
 	.description = "Prints stdout and stderr in the order they were written. The output is "
 		       "stored on the worker; if that is gone, only the last 4 KiB of each stream "
-		       "remain. Exits with 1 if some output is unavailable.",
+		       "remain. Exits with 1 if some output is unavailable. For an array, it "
+		       "prints one element after another, and starts each line with the index.",
 	.arguments =
 		{{.name = "ID", .help = JOB_ID_HELP, .kind = VALUE_JOB, .max_len = JOB_REF_LEN}},
 	.options = {options, unused_output_options},

@@ -58,7 +58,7 @@ static int wait_for_element(struct client *c, const struct follow_options *optio
 }
 
 static int fetch_range(struct client *c, struct id array, struct buffer *storage,
-		       struct job_array *out)
+		       struct job_array *out, uint32_t *unstarted)
 {
 	char name[ID_TEXT_LEN + 1];
 	struct table table;
@@ -73,6 +73,8 @@ static int fetch_range(struct client *c, struct id array, struct buffer *storage
 	const struct bytes indexes =
 		column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_INDEXES]).text;
 
+	*unstarted =
+		(uint32_t)column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_WAITING]).number;
 	table_fini(&table);
 	return indexes.len == 0 || job_array_parse_list(indexes, storage, out) ? EXIT_ERROR
 									       : EXIT_OK;
@@ -134,7 +136,8 @@ int follow_array(struct client *c, const struct follow_options *options, struct 
 	struct follow_result elements = {0};
 	struct job_array range = {0};
 	struct buffer indexes = {0};
-	int code = fetch_range(c, options->job, &indexes, &range);
+	uint32_t unstarted = 0;
+	int code = fetch_range(c, options->job, &indexes, &range, &unstarted);
 
 	parent.wait_for_array = true;
 	if (code == EXIT_OK && job_array_count(&range) > HISTORY_MAX && is_stdout_discarded())
@@ -144,6 +147,9 @@ int follow_array(struct client *c, const struct follow_options *options, struct 
 			id_text(options->job).s);
 	else if (code == EXIT_OK)
 		code = follow_elements(c, options, &range, &elements);
+	/* An array that ended at max_failures has elements that never had any output. */
+	if (code == EXIT_OK && elements.output_lost)
+		(void)fetch_range(c, options->job, &indexes, &range, &unstarted);
 	buffer_fini(&indexes);
 	if (code != EXIT_OK || elements.stdout_closed) {
 		*out = elements;
@@ -151,12 +157,85 @@ int follow_array(struct client *c, const struct follow_options *options, struct 
 	}
 	code = follow_job(c, &parent, out);
 	out->output_cut = elements.output_cut;
-	if (elements.output_lost && out->state != JOB_CANCELLED) {
+	if (elements.output_lost && out->state != JOB_CANCELLED && unstarted == 0) {
 		out->output_lost = true;
 		fprintf(stderr,
 			"witan: the output of some elements is no longer available; see `witan "
 			"logs %s.INDEX`\n",
 			id_text(options->job).s);
 	}
+	return code;
+}
+
+/* --- `witan logs` --- */
+
+/* Returns EXIT_ERROR if the element has no record. */
+static int print_labelled(struct client *c, const struct follow_options *options, uint32_t index,
+			  struct follow_result *out)
+{
+	volatile sig_atomic_t never_interrupted = 0;
+	struct follow_options element = *options;
+	struct job_status status;
+	char label[16];
+	int code;
+
+	snprintf(label, sizeof(label), "%u: ", index);
+	element.interrupted = &never_interrupted;
+	if (options->until_end)
+		code = wait_for_element(c, &element, index, &status.job);
+	else
+		code = fetch_status(c, options->job, &index, 0, &status);
+	if (code != EXIT_OK)
+		return code;
+	element.job = status.job;
+	element.label = label;
+	element.interrupted = options->interrupted;
+	return follow_job(c, &element, out);
+}
+
+static int print_elements(struct client *c, const struct follow_options *options,
+			  const struct job_array *range, const struct job_array *selected,
+			  uint32_t started, struct array_logs *out)
+{
+	uint32_t next = range->first, position = 0; /* of index `i` in the whole array */
+
+	for (uint32_t i = selected->first, visited = 0; i <= selected->last;
+	     i = job_array_next(selected, i)) {
+		struct follow_result result = {0};
+
+		if (visited++ == ARRAY_LOGS_MAX) {
+			out->next_index = i;
+			break;
+		}
+		for (; next < i && next <= range->last; position++)
+			next = job_array_next(range, next);
+		if (!job_array_contains(range, i))
+			continue;
+		const int code = print_labelled(c, options, i, &result);
+
+		if (code != EXIT_OK && code != EXIT_ERROR)
+			return code;
+		/* Elements start in order. One without a record has left the history, or has not started. */
+		if (result.stdout_closed || (code == EXIT_ERROR && position >= started))
+			break;
+		out->lost += code == EXIT_ERROR || result.output_lost;
+	}
+	return EXIT_OK;
+}
+
+int follow_array_logs(struct client *c, const struct follow_options *options,
+		      const struct job_array *selected, struct array_logs *out)
+{
+	struct job_array range = {0};
+	struct buffer indexes = {0};
+	uint32_t unstarted = 0;
+
+	*out = (struct array_logs){0};
+	int code = fetch_range(c, options->job, &indexes, &range, &unstarted);
+
+	if (code == EXIT_OK)
+		code = print_elements(c, options, &range, selected ? selected : &range,
+				      job_array_count(&range) - unstarted, out);
+	buffer_fini(&indexes);
 	return code;
 }

@@ -8,4 +8,17 @@
 MUST_USE int follow_array(struct client *c, const struct follow_options *options,
 			  struct follow_result *out);
 
+/* Indexes for one call. Each costs a few requests. */
+#define ARRAY_LOGS_MAX 10000u
+
+struct array_logs {
+	uint32_t lost;       /* elements whose output is incomplete or gone */
+	uint32_t next_index; /* the first that ARRAY_LOGS_MAX left out, or 0 */
+};
+
+/* Print the output of the `selected` elements, or of all if that is NULL. Each line starts with its
+ * element's index. Returns what follow_job() does. */
+MUST_USE int follow_array_logs(struct client *c, const struct follow_options *options,
+			       const struct job_array *selected, struct array_logs *out);
+
 #endif

@@ -158,21 +158,44 @@ static int read_archive(struct downloader *d, const struct result_source *source
 	return EXIT_OK;
 }
 
-/* An archive that is missing as a whole is counted, and the download continues. */
-static int copy_archive(struct downloader *d, const struct result_source *source)
+/* Ask again where the archive is, because its node may have failed since. */
+static void locate_again(struct downloader *d, struct result_source *source)
 {
+	struct results_request request = {0};
+	struct results_page page;
+	char error[sizeof(d->c->error)];
+	struct bytes body;
+
+	id_format(source->attempt.job, request.prefix);
+	memcpy(error, d->c->error, sizeof(error));
+	buffer_clear(&d->arguments);
+	if (results_request_encode(&request, &d->arguments) == OK &&
+	    client_call(d->c, RPC_JOB_RESULTS, id_none, buffer_bytes(&d->arguments),
+			READ_TIMEOUT_MS, &body) == EXIT_OK &&
+	    results_page_decode(body, &page) == OK)
+		for (uint32_t i = 0; i < page.count; i++)
+			if (attempt_equal(page.sources[i].attempt, source->attempt))
+				source->worker = page.sources[i].worker;
+	memcpy(d->c->error, error, sizeof(error));
+}
+
+/* An archive that is missing as a whole is counted, and the download continues. */
+static int copy_archive(struct downloader *d, const struct result_source *listed)
+{
+	struct result_source located = *listed, *source = &located;
 	struct results_reader reader = RESULTS_READER_START;
 	int code;
 
+	if (id_map_find(&d->unreachable, source->worker) != ID_MAP_NONE)
+		locate_again(d, source);
 	if (id_map_find(&d->unreachable, source->worker) != ID_MAP_NONE) {
 		d->missing++;
 		return EXIT_OK;
 	}
 	reader.changed_only = d->unpacker.pid != 0;
 	d->failing_since_ms = 0;
-	do
-		code = read_archive(d, source, &reader);
-	while (should_retry(d, code));
+	while (should_retry(d, code = read_archive(d, source, &reader)))
+		locate_again(d, source);
 	if (*d->c->interrupted)
 		return EXIT_INTERRUPTED;
 	if (code == EXIT_OK || !d->c->error[0])

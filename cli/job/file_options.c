@@ -10,6 +10,7 @@
 #include "cli/job/upload.h"
 #include "sched/job/job_file.h"
 #include "sched/job/stored_upload.h"
+#include "sched/proto/job_inputs.h"
 
 static int send_listed(const struct job_file_uploads *listed, struct client *c, bool no_wait,
 		       struct blob_id *out)
@@ -85,6 +86,24 @@ static int add_downloads(const struct command_line *line, struct buffer *list,
 	return EXIT_OK;
 }
 
+/* They follow those of the job file. `spec` then borrows from `text`. */
+static int add_inputs(const struct command_line *line, struct buffer *text, struct job_spec *spec)
+{
+	if (buffer_append(text, spec->exec_options.files.inputs.text) != OK)
+		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
+	for (uint32_t i = 0; i < line->option_count; i++) {
+		const struct option_use *use = &line->options[i];
+		const char *error = strcmp(use->option->name, "--input") != 0
+					    ? NULL
+					    : job_inputs_add(text, bytes_str(use->value));
+
+		if (error)
+			return fail(EXIT_USAGE, "--input %.100s: %s", use->value, error);
+	}
+	spec->exec_options.files.inputs.text = buffer_bytes(text);
+	return EXIT_OK;
+}
+
 static int check_upload(const struct command_line *line, const struct job_file_uploads *listed,
 			const struct job_spec *spec)
 {
@@ -101,6 +120,9 @@ static int check_upload(const struct command_line *line, const struct job_file_u
 
 static int refuse_for_service(const struct command_line *line)
 {
+	if (option_is_set(line, "--input"))
+		return fail(EXIT_USAGE, "--input cannot be used with a service; give its job file "
+					"a parameter, as in `input = ${job}`");
 	if (option_is_set(line, "--upload") || option_is_set(line, "--download") ||
 	    option_is_set(line, "--stdin"))
 		return fail(EXIT_USAGE, "--upload, --download and --stdin cannot be used with a "
@@ -122,7 +144,7 @@ int file_options_apply(const struct command_line *line, const struct job_file_up
 		       struct client *c, enum rpc_method method, struct buffer *request,
 		       bool *has_results)
 {
-	struct buffer original = *request, downloads;
+	struct buffer original = *request, downloads, inputs;
 	struct submit_request job;
 	struct job_files *files = &job.spec.exec_options.files;
 
@@ -133,10 +155,13 @@ int file_options_apply(const struct command_line *line, const struct job_file_up
 		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
 	buffer_init(request, original.limit);
 	buffer_init(&downloads, DOWNLOAD_TEXT_MAX);
+	buffer_init(&inputs, INPUTS_TEXT_MAX);
 	int code = check_upload(line, listed, &job.spec);
 
 	if (code == EXIT_OK)
 		code = add_downloads(line, &downloads, files);
+	if (code == EXIT_OK)
+		code = add_inputs(line, &inputs, &job.spec);
 	if (code == EXIT_OK)
 		code = file_options_send_input(line, listed, c, files);
 	if (code == EXIT_OK && submit_request_encode(&job, request) != OK)
@@ -145,6 +170,7 @@ int file_options_apply(const struct command_line *line, const struct job_file_up
 		warn_if_results_may_expire(&job.spec);
 	*has_results = downloads.len > 0;
 	buffer_fini(&downloads);
+	buffer_fini(&inputs);
 	buffer_fini(&original);
 	return code;
 }

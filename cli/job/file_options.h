@@ -21,6 +21,14 @@
 			"fetch` copy to the current directory",                                    \
 		.max_count = UNLIMITED                                                             \
 	}
+#define INPUT_OPTION                                                                               \
+	{                                                                                          \
+		.name = "--input", .value = "ID[:PATH]",                                           \
+		.help = "Start after that job or array has succeeded, with its result files in "   \
+			"inputs/1, "                                                               \
+			"or inputs/1/INDEX; the next --input goes to inputs/2",                    \
+		.max_count = UNLIMITED, .kind = VALUE_JOB                                          \
+	}
 #define STDIN_OPTION                                                                               \
 	{                                                                                          \
 		.name = "--stdin",                                                                 \

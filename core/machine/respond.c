@@ -1,4 +1,4 @@
-/* Encodes an RPC response as a frame. */
+/* Encodes RPC responses and requests as frames. */
 #include "core/machine/respond.h"
 
 #include "core/base/must.h"
@@ -17,5 +17,21 @@ void outbox_respond(struct outbox *outbox, const struct peer *to, enum link_purp
 		must(err == OK);
 	}
 	outbox_frame(outbox, to, purpose, FRAME_RESPONSE, request_id, buffer_bytes(&encoded));
+	buffer_fini(&encoded);
+}
+
+void outbox_request(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,
+		    uint64_t request_id, enum rpc_method method, struct bytes arguments)
+{
+	const struct rpc_request request = {.method = (uint8_t)method,
+					    .node = to->id,
+					    .uid = UINT32_MAX,
+					    .arguments = arguments};
+	struct buffer encoded;
+
+	buffer_init(&encoded, FRAME_MAX);
+	enum err err = rpc_request_encode(&request, &encoded);
+	must(err == OK);
+	outbox_frame(outbox, to, purpose, FRAME_REQUEST, request_id, buffer_bytes(&encoded));
 	buffer_fini(&encoded);
 }

@@ -1,4 +1,4 @@
-/* Sends the response to an RPC request. */
+/* Sends RPC responses, and the requests that a node makes for itself. */
 #ifndef CORE_MACHINE_RESPOND_H
 #define CORE_MACHINE_RESPOND_H
 
@@ -8,5 +8,8 @@
 /* A response that does not fit in a frame is replaced with an error. */
 void outbox_respond(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,
 		    uint64_t request_id, struct rpc_response response);
+/* The request is addressed to `to`, and names no user. */
+void outbox_request(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,
+		    uint64_t request_id, enum rpc_method method, struct bytes arguments);
 
 #endif

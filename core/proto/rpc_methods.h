@@ -206,6 +206,9 @@ struct rpc_method_info {
 	X(RPC_BLOB_COPY, 144, ROUTE_LOCAL, ACCESS_NONE, .node_only = true)                         \
 	/* blob_request -> upload_session; only between schedulers */                              \
 	X(RPC_BLOB_RECEIVE, 148, ROUTE_LOCAL, ACCESS_NONE, .node_only = true)                      \
+	/* input_request -> input_page, or content; only for a worker's own jobs */                \
+	X(RPC_INPUT_LIST, 190, ROUTE_LOCAL, ACCESS_NONE, .peer = PEER_WORKER, .node_only = true)   \
+	X(RPC_INPUT_READ, 191, ROUTE_LOCAL, ACCESS_NONE, .peer = PEER_WORKER, .node_only = true)   \
 	/* results_request -> results_page */                                                      \
 	X(RPC_JOB_RESULTS, 145, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)               \
 	/* -> held_results (sched/proto/held_results.h): those that the node knows as unfetched */ \

@@ -1,14 +1,32 @@
 /* Connects the transfer core to the node and its worker. */
 #include "net/node/file_transfer.h"
 
+#include "gossip/swim.h"
 #include "net/node/dispatch.h"
 #include "sched/director/director.h"
 #include "sched/store/store.h"
+#include "sched/transfer/results.h"
 #include "sched/worker/worker.h"
 
-static bool workers_take_parts(const void *director)
+static bool workers_take_parts(const void *context)
 {
-	return director_workers_support(director, EXEC_CAP_FILES, EXEC_CAP_UPLOAD_PARTS);
+	const struct node *n = context;
+
+	return director_workers_support(n->director, EXEC_CAP_FILES, EXEC_CAP_UPLOAD_PARTS);
+}
+
+static bool locate_member(const void *context, struct id id, struct peer *out)
+{
+	const struct node *n = context;
+	const struct member *member = swim_find(n->views[VIEW_ALL], id);
+
+	if (id_equal(id, n->identity->id))
+		*out = (struct peer){.id = id, .addr = n->info.addr};
+	else if (member && member_is_live(member))
+		*out = (struct peer){.id = id, .addr = member->info->addr};
+	else
+		return false;
+	return true;
 }
 
 struct transfer *node_files_open(const struct node *n, const struct node_options *options,
@@ -18,9 +36,10 @@ struct transfer *node_files_open(const struct node *n, const struct node_options
 		.self = n->identity->id,
 		.name = n->info.name,
 		.seed = seed,
+		.locate = locate_member,
+		.context = n,
 		.quota = n->config->files_max ? n->config->files_max : options->disk_size / 10,
 		.workers_take_parts = workers_take_parts,
-		.context = n->director,
 		.map = n->director ? store_map(n->store) : NULL};
 
 	return transfer_open(&config, options->disk, options->now_us);
@@ -34,11 +53,29 @@ static struct input_status look_up_input(void *context, struct id job,
 	node_dispatch_effects(n, COMPONENT_WORKER);
 	const enum blob_state state =
 		transfer_want_input(n->transfer, job, files, n->now_us, n->effects);
+	struct bundle_status bundle = {.ready = true};
 
+	if (files->inputs.bundle.size > 0)
+		bundle = transfer_want_bundle(n->transfer, job, &files->inputs.bundle, n->now_us,
+					      n->effects);
 	node_dispatch_effects(n, COMPONENT_TRANSFER);
+	if (!bundle.ready && state <= BLOB_PENDING)
+		return (struct input_status){.error = bundle.error, .permanent = bundle.permanent};
 	return (struct input_status){.ready = state == BLOB_READY,
 				     .error = state > BLOB_PENDING ? blob_state_text(state) : NULL,
 				     .permanent = state == BLOB_TOO_LARGE};
+}
+
+static struct copy_outcome look_up_copy(void *context, const struct copy_task *task)
+{
+	struct node *n = context;
+
+	node_dispatch_effects(n, COMPONENT_DIRECTOR);
+	const struct copy_outcome outcome =
+		transfer_want_copy(n->transfer, task, n->now_us, n->effects);
+
+	node_dispatch_effects(n, COMPONENT_TRANSFER);
+	return outcome;
 }
 
 void node_files_turn(struct node *n)
@@ -47,9 +84,23 @@ void node_files_turn(struct node *n)
 
 	if (n->worker && worker_take_suspect_input(n->worker, &suspect))
 		transfer_suspect_input(n->transfer, &suspect);
+	if (n->director)
+		director_copy_results(n->director, n->now_us, n->wall_us, look_up_copy, n,
+				      n->effects);
+	node_dispatch_effects(n, COMPONENT_DIRECTOR);
 	if (n->worker)
 		worker_check_inputs(n->worker, n->now_us, n->wall_us, look_up_input, n, n->effects);
 	node_dispatch_effects(n, COMPONENT_WORKER);
 	transfer_turn(n->transfer, n->now_us, n->effects);
 	node_dispatch_effects(n, COMPONENT_TRANSFER);
+}
+
+bool node_files_take_download(struct node *n, const struct event *event,
+			      const struct rpc_request *request)
+{
+	node_dispatch_effects(n, COMPONENT_RPC);
+	const bool taken = transfer_take_download(n->transfer, event, request, n->effects);
+
+	node_dispatch_effects(n, COMPONENT_TRANSFER);
+	return taken;
 }

@@ -10,5 +10,8 @@ struct transfer *node_files_open(const struct node *n, const struct node_options
 				 uint64_t seed);
 /* Fetch the input that the worker waits for, and run the core's turn. */
 void node_files_turn(struct node *n);
+/* See transfer_take_download(). */
+bool node_files_take_download(struct node *n, const struct event *event,
+			      const struct rpc_request *request);
 
 #endif

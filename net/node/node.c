@@ -89,7 +89,8 @@ static void route_request(struct node *n, const struct event *event,
 		router_respond_error(event, EXIT_USAGE, "the request could not be read",
 				     n->effects);
 	else if (!credential_server_handle(n, event, &request, approval, n->effects) &&
-		 access_gate_admit(n, event, &request, approval, n->effects))
+		 access_gate_admit(n, event, &request, approval, n->effects) &&
+		 !node_files_take_download(n, event, &request))
 		target = routing_route_request(n, event, &request, n->effects);
 	if (target == ROUTER_DIRECTOR &&
 	    credential_server_guard_quorum(n, event, &request, n->effects))

@@ -5,6 +5,7 @@
 
 #include "core/proto/rpc.h"
 #include "sched/job/array.h"
+#include "sched/job/result_sources.h"
 #include "sched/proto/job_files.h"
 #include "sched/proto/worker_protocol.h"
 
@@ -102,14 +103,6 @@ struct results_request {
 
 MUST_USE enum err results_request_encode(const struct results_request *request, struct buffer *out);
 MUST_USE enum err results_request_decode(struct bytes body, struct results_request *out);
-
-/* An attempt whose archive belongs to the results. RPC_OUTPUT reads it. */
-struct result_source {
-	struct attempt attempt;
-	struct id worker;
-	bool succeeded; /* otherwise it may have been killed before it saved any */
-	uint32_t index; /* of an array element; 0 from older directors */
-};
 
 /* The steps of one job are never split between pages. */
 #define RESULT_SOURCES_MAX (2u * STEPS_MAX)

@@ -97,6 +97,14 @@
 	  API("stdin_bytes", "The size of its standard input"))                                    \
 	X(JOB_COLUMN_DOWNLOAD, TEXT, "DOWNLOAD", IN_DETAIL(IN_TABLE),                              \
 	  API("download", "The paths of its result files, for display"))                           \
+	X(JOB_COLUMN_INPUTS, TEXT, "INPUTS", IN_DETAIL(IN_TABLE) | TYPED_ONLY,                     \
+	  API("inputs", "The jobs whose result files it gets, for display"))                       \
+	X(JOB_COLUMN_REPLICATION, TEXT, "REPLICATION", IN_DETAIL(IN_TABLE) | TYPED_ONLY,           \
+	  API("replication", "Of its result files: pending, replicated, copied or failed; null "   \
+			     "if none is needed"))                                                 \
+	X(JOB_COLUMN_REPLICATION_REASON, TEXT, "REPLICATION REASON",                               \
+	  IN_DETAIL(IN_TABLE) | TYPED_ONLY,                                                        \
+	  API("replication_reason", "Why they are not replicated"))                                \
 	X(JOB_COLUMN_RUN_AS, TEXT, "USER", IN_DETAIL(IN_TABLE),                                    \
 	  API("run_as", "The account on the worker, if not the default"))                          \
 	X(JOB_COLUMN_GROUP, TEXT, "GROUP", IN_DETAIL(IN_JSON), API("group", "Its worker group"))   \

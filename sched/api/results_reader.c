@@ -2,6 +2,7 @@
 #include "sched/api/results_reader.h"
 
 #include "core/base/must.h"
+#include "core/machine/respond.h"
 #include "sched/proto/output_protocol.h"
 
 static const uint8_t trailer[1024] = {0};
@@ -52,4 +53,20 @@ enum err results_reader_take(struct results_reader *reader, struct bytes respons
 struct bytes results_trailer(void)
 {
 	return bytes_of(trailer, sizeof(trailer));
+}
+
+void results_request_chunk(const struct peer *worker, enum link_purpose purpose,
+			   uint64_t request_id, struct results_chunk chunk, struct outbox *outbox)
+{
+	const struct output_request request = {.attempt = chunk.attempt,
+					       .offset[STREAM_OUT] = chunk.offset,
+					       .results = true,
+					       .use = chunk.use};
+	struct buffer arguments;
+
+	buffer_init(&arguments, FILE_MESSAGE_MAX);
+	enum err err = output_request_encode(&request, &arguments);
+	must(err == OK);
+	outbox_request(outbox, worker, purpose, request_id, RPC_OUTPUT, buffer_bytes(&arguments));
+	buffer_fini(&arguments);
 }

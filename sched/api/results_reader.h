@@ -3,7 +3,9 @@
 #ifndef SCHED_API_RESULTS_READER_H
 #define SCHED_API_RESULTS_READER_H
 
+#include "core/machine/outbox.h"
 #include "sched/api/files.h"
+#include "sched/proto/output_protocol.h"
 
 struct results_reader {
 	uint64_t offset; /* of the next chunk in RESULTS_FILE */
@@ -24,5 +26,15 @@ void results_reader_encode(const struct result_source *source, uint64_t offset, 
 MUST_USE enum err results_reader_take(struct results_reader *reader, struct bytes response,
 				      struct bytes *entries);
 struct bytes results_trailer(void);
+
+struct results_chunk {
+	struct attempt attempt;
+	uint64_t offset;
+	enum results_use use;
+};
+
+/* A scheduler's own request to a worker. */
+void results_request_chunk(const struct peer *worker, enum link_purpose purpose,
+			   uint64_t request_id, struct results_chunk chunk, struct outbox *outbox);
 
 #endif

@@ -30,6 +30,7 @@ struct extractor {
 	struct archive *in, *out;
 	struct destination *download; /* NULL for an upload */
 	struct stream_range unchanged;
+	const struct extract_source *source; /* if there is no descriptor */
 	struct pattern *patterns;
 	size_t count, capacity;
 };
@@ -140,6 +141,10 @@ static bool extract_entry(struct extractor *e, struct archive_entry *entry)
 		end_element(e, name + strlen(ELEMENT_END_PREFIX));
 		return true;
 	}
+	if (e->source && name &&
+	    !e->source->selects(e->source->context, name,
+				(uint64_t)archive_read_header_position(e->in)))
+		return true;
 	const char *why = name ? refusal(e, entry, name) : "it has no name";
 	const bool is_directory = archive_entry_filetype(entry) == AE_IFDIR;
 
@@ -164,7 +169,9 @@ static bool extract(struct extractor *e, int fd)
 	if (!e->download)
 		archive_read_support_filter_gzip(e->in);
 	archive_write_disk_set_options(e->out, EXTRACT_FLAGS);
-	bool ok = archive_read_open_fd(e->in, fd, READ_BYTES) == ARCHIVE_OK ||
+	bool ok = (e->source ? archive_read_open(e->in, e->source->context, NULL, e->source->read,
+						 NULL)
+			     : archive_read_open_fd(e->in, fd, READ_BYTES)) == ARCHIVE_OK ||
 		  failed("the files", e->in);
 
 	while (ok && (status = archive_read_next_header(e->in, &entry)) != ARCHIVE_EOF)
@@ -184,6 +191,11 @@ bool extract_upload(int fd)
 
 	tree_close_packs();
 	return ok;
+}
+
+bool extract_selected(const struct extract_source *source)
+{
+	return extract(&(struct extractor){.source = source}, -1);
 }
 
 bool extract_results(int fd, struct destination *destination, struct bytes patterns,

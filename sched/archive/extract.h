@@ -20,4 +20,14 @@ bool extract_upload(int fd);
 bool extract_results(int fd, struct destination *destination, struct bytes patterns,
 		     struct stream_range unchanged);
 
+struct extract_source {
+	archive_read_callback *read;
+	/* Whether to unpack the entry whose header is at `position`. */
+	bool (*selects)(void *context, const char *name, uint64_t position);
+	void *context;
+};
+
+/* Like extract_upload(), for some entries of a stream. */
+bool extract_selected(const struct extract_source *source);
+
 #endif

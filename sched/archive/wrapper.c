@@ -17,9 +17,11 @@
 #include "core/proto/rpc.h"
 #include "sched/archive/create.h"
 #include "sched/archive/extract.h"
+#include "sched/archive/inputs.h"
 #include "sched/archive/report.h"
 #include "sched/keeper/os/interpreter.h"
 #include "sched/proto/job_files.h"
+#include "sched/proto/job_inputs.h"
 
 #define FEED_BYTES (1u << 20)
 
@@ -33,15 +35,28 @@ static int lock_workdir(void)
 	return fd;
 }
 
+static bool job_has_upload(void)
+{
+	return fcntl(FILES_UPLOAD_FD, F_GETFD) >= 0;
+}
+
+static bool unpack_files(void)
+{
+	const char *inputs = getenv(INPUTS_VARIABLE);
+
+	return (!job_has_upload() || extract_upload(FILES_UPLOAD_FD)) &&
+	       (!inputs || !inputs[0] || inputs_unpack(FILES_BUNDLE_FD, inputs));
+}
+
 static bool unpack_with_marker(void)
 {
 	const int fd = open(UNPACK_MARKER, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 
 	if (fd < 0)
 		return report("cannot create " UNPACK_MARKER ": %s", strerror(errno));
-	const bool ok = extract_upload(FILES_UPLOAD_FD) &&
-			(ftruncate(fd, 1) == 0 ||
-			 report("cannot write " UNPACK_MARKER ": %s", strerror(errno)));
+	const bool ok =
+		unpack_files() && (ftruncate(fd, 1) == 0 ||
+				   report("cannot write " UNPACK_MARKER ": %s", strerror(errno)));
 	close(fd);
 	return ok;
 }
@@ -51,7 +66,7 @@ static bool unpack(enum unpack_mode mode)
 	struct stat marker;
 
 	if (mode == UNPACK_NOTHING || mode == UNPACK_PRIVATE)
-		return mode == UNPACK_NOTHING || extract_upload(FILES_UPLOAD_FD);
+		return mode == UNPACK_NOTHING || unpack_files();
 	const int lock = lock_workdir();
 	const bool due =
 		lstat(UNPACK_MARKER, &marker) == 0 ? marker.st_size == 0 : mode == UNPACK_SHARED;
@@ -71,6 +86,8 @@ static _Noreturn void exec_command(char **argv)
 	close(FILES_UPLOAD_FD);
 	close(FILES_INPUT_FD);
 	close(FILES_RESULTS_FD);
+	close(FILES_BUNDLE_FD);
+	unsetenv(INPUTS_VARIABLE);
 	unsetenv(FILES_VARIABLE);
 	execvp(argv[0], argv);
 	const int errnum = errno;
@@ -229,7 +246,7 @@ int wrapper_run(const char *plan, char **argv)
 		/* Save now too, in case one of them stays until SIGKILL. */
 		const int lock = lock_workdir();
 
-		(void)save_results(bytes_str(patterns), plan[0] != UNPACK_NOTHING, &(bool){true});
+		(void)save_results(bytes_str(patterns), job_has_upload(), &(bool){true});
 		close(lock);
 		while (wait(NULL) > 0)
 			;
@@ -238,7 +255,7 @@ int wrapper_run(const char *plan, char **argv)
 	if (patterns[0]) {
 		/* Held until exit, so the step that ends last has the latest results. */
 		(void)lock_workdir();
-		if (!save_results(bytes_str(patterns), plan[0] != UNPACK_NOTHING, &complete)) {
+		if (!save_results(bytes_str(patterns), job_has_upload(), &complete)) {
 			(void)!ftruncate(FILES_RESULTS_FD, 0);
 			ok = false;
 		}

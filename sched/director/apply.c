@@ -183,6 +183,10 @@ void apply_batch(struct director *d, const struct notification *notification, st
 		case STATE_FIRED:
 			calendar_records_apply(d, kind, name, deleted ? none : value, outbox);
 			break;
+		case STATE_RESULT_COPY:
+			if (!deleted)
+				result_copies_apply(d, value, outbox);
+			break;
 		case STATE_OTHER:
 			if (!deleted)
 				exit_unknown_key(d, key, outbox);

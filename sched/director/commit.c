@@ -94,6 +94,8 @@ static void complete_batch(struct director *d, struct pending_batch *batch, uint
 			continue;
 		job_index_set_pending(&d->jobs, entry, 0);
 		dependencies_job_committed(d, entry);
+		inputs_job_committed(d, entry);
+		result_copies_job_committed(d, entry);
 		arrays_job_committed(d, entry);
 		job_timers_job_committed(d, entry);
 	}
@@ -179,6 +181,7 @@ void commit_handle_result(struct director *d, const struct notification *notific
 		next_runs_batch_failed(&d->next_runs, batch->token);
 		roll_back(d, batch, outbox);
 		txn_back_off(d);
+		result_copies_audit_soon(d);
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "batch was not committed, rolling back: why=\"%s\" jobs=%u",
 			   err_text(notification->batch.err), batch->job_count);

@@ -105,6 +105,7 @@ void director_close(struct director *d)
 	job_lookup_fini(d);
 	job_watch_fini(d);
 	gangs_stop(d);
+	result_copies_fini(d);
 	retention_fini(d);
 	wait_reason_fini(d);
 	pending_batches_fini(&d->batches);
@@ -148,6 +149,8 @@ static void handle_notification(struct director *d, const struct event *event,
 		break;
 	case NOTIFY_MEMBER:
 		liveness_handle_member(d, event, outbox);
+		if (notification->member.info->roles & ROLE_SCHEDULER)
+			result_copies_audit_soon(d);
 		break;
 	case NOTIFY_GENERATION:
 		failover_handle_generation(d, notification);
@@ -245,6 +248,7 @@ static void schedule(struct director *d, struct outbox *outbox)
 	job_timers_turn(d);
 	pinned_jobs_turn(d);
 	dependencies_turn(d);
+	inputs_turn(d);
 	arrays_turn(d);
 	calendar_runner_turn(d, outbox);
 	assign_turn(d);
@@ -261,6 +265,13 @@ static void start_requested_fence(struct director *d, struct outbox *outbox)
 	leases_fence_started(d, token);
 	job_lookup_fence_started(d, token);
 	backup_fence_started(d, token);
+}
+
+void director_copy_results(struct director *d, uint64_t now_us, uint64_t wall_us,
+			   copy_lookup *lookup, void *context, struct outbox *outbox)
+{
+	update_clock(d, now_us, wall_us, outbox);
+	result_copies_turn(d, lookup, context, outbox);
 }
 
 void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
@@ -305,7 +316,9 @@ uint64_t director_deadline_us(const struct director *d)
 	if (may_schedule(d)) {
 		deadline_us = min_u64(deadline_us, job_timers_deadline_us(d));
 		deadline_us = min_u64(deadline_us, pinned_jobs_deadline_us(d));
+		deadline_us = min_u64(deadline_us, inputs_deadline_us(d));
 	}
+	deadline_us = min_u64(deadline_us, result_copies_deadline_us(d));
 	deadline_us = min_u64(deadline_us, key_rotation_deadline_us(d));
 	deadline_us = min_u64(deadline_us, leases_deadline_us(d));
 	deadline_us = min_u64(deadline_us, worker_admin_deadline_us(d));

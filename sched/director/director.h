@@ -34,6 +34,7 @@
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
 #include "sched/api/workers.h"
+#include "sched/job/result_copy.h"
 #include "sched/state/kv.h"
 
 struct credentials;
@@ -95,6 +96,11 @@ void director_step(struct director *d, const struct event *event, struct outbox 
 /* Run timers, schedule jobs, and propose the staged changes in as few batches as possible. Call
  * after each round of steps and when the deadline has passed. */
 void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct outbox *outbox);
+
+/* Have result archives copied through `lookup`, and stage what it reports. Call before every turn. */
+typedef struct copy_outcome copy_lookup(void *context, const struct copy_task *task);
+void director_copy_results(struct director *d, uint64_t now_us, uint64_t wall_us,
+			   copy_lookup *lookup, void *context, struct outbox *outbox);
 
 /* Monotonic time at which the next turn is needed, or UINT64_MAX. */
 uint64_t director_deadline_us(const struct director *d);

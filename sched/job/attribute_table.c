@@ -158,6 +158,9 @@ const struct job_attribute job_attributes[] = {
 	 .value = "N", .api_object = "array",
 	 .help = "Run at most N array elements at a time",
 	 .api_help = "Limit on active elements"},
+	{.name = "max_failures", JOB(max_failures), NUMBER(COUNT, 1, UINT32_MAX),
+	 EXTENSION(26, SCHEMA_PIPELINES), .value = "N", .api_object = "array",
+	 .help = "Start no more array elements once N have failed"},
 
 	/* The rest. */
 	{.name = "kind", TEXT(kind), EXTENSION(16, SCHEMA_WORKLOADS), .value = "KIND",
@@ -166,6 +169,9 @@ const struct job_attribute job_attributes[] = {
 	/* Its extension also holds the upload and standard input. */
 	{.name = "download", JOB(exec_options.files), .type = ATTRIBUTE_FILES,
 	 EXTENSION(19, SCHEMA_WORKLOADS)},
+	{.name = "input", .api = "inputs", .api_with_file = true},
+	{.name = "replicate", JOB(replicate), BOOL, EXTENSION(25, SCHEMA_PIPELINES),
+	 .help = "Copy the result files to the schedulers, so that they outlive the worker"},
 	{.name = "keep", JOB(keep), BOOL, EXTENSION(7, SCHEMA_STEPS),
 	 .help = "Do not archive the job automatically when it succeeds",
 	 .api_help = "Do not archive the job when it succeeds"},

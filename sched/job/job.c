@@ -8,6 +8,7 @@
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 #include "sched/job/parallel_steps.h"
+#include "sched/proto/job_inputs.h"
 
 bool job_is_array(const struct job *job)
 {
@@ -23,6 +24,12 @@ bool job_succeeded(const struct job *job)
 {
 	return job->state == JOB_EXECUTED ||
 	       (job->state == JOB_DONE && !job->archived_unsuccessful);
+}
+
+bool job_must_wait(const struct job *job)
+{
+	return job->spec.dependencies.len > 0 ||
+	       job_inputs_are_pending(&job->spec.exec_options.files.inputs);
 }
 
 struct attempt job_attempt(const struct job *job)
@@ -204,7 +211,7 @@ void job_submit(struct job *job)
 	must(job->state == JOB_NONE);
 	job->due_us = job->spec.not_before_us;
 	job->progress.next_index = job->spec.array.first;
-	if (job->spec.dependencies.len > 0)
+	if (job_must_wait(job))
 		job->state = JOB_PENDING;
 	else
 		enter_initial_state(job);
@@ -213,7 +220,7 @@ void job_submit(struct job *job)
 void job_release(struct job *job)
 {
 	must(job->state == JOB_PENDING);
-	must(job->spec.dependencies.len == 0);
+	must(!job_must_wait(job));
 	set_reason(job, "");
 	enter_initial_state(job);
 }
@@ -580,7 +587,7 @@ void job_resume(struct job *job)
 	}
 	if (job->failed_tries > 0)
 		job->due_us = 0; /* resuming skips the rest of the retry backoff */
-	if (job->spec.dependencies.len > 0) {
+	if (job_must_wait(job)) {
 		job_transition(job, JOB_PENDING);
 		set_reason(job, "");
 		return;

@@ -102,6 +102,8 @@ struct job {
 bool job_is_array(const struct job *job);
 bool job_is_element(const struct job *job);
 bool job_succeeded(const struct job *job);
+/* Whether it has dependencies that are not met, or inputs that are not ready. */
+bool job_must_wait(const struct job *job);
 struct attempt job_attempt(const struct job *job);
 
 /* The transition must be legal. */

@@ -187,6 +187,7 @@ enum err job_file_parse(struct bytes text, const struct job_file_options *option
 	buffer_init(&out->uploads, JOB_SIZE_MAX);
 	buffer_init(&out->downloads, DOWNLOAD_TEXT_MAX);
 	buffer_init(&out->mounts, JOB_TEXT_MAX);
+	buffer_init(&out->inputs, INPUTS_TEXT_MAX);
 	buffer_init(&out->warnings, JOB_FILE_WARNINGS_MAX);
 	buffer_init(&out->secrets, JOB_TEXT_MAX);
 	buffer_init(&out->dependencies, JOB_SIZE_MAX);
@@ -229,6 +230,7 @@ void job_file_fini(struct job_file *file)
 	buffer_fini(&file->uploads);
 	buffer_fini(&file->downloads);
 	buffer_fini(&file->mounts);
+	buffer_fini(&file->inputs);
 	buffer_fini(&file->warnings);
 	buffer_fini(&file->dependencies);
 	*file = (struct job_file){0};

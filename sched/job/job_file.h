@@ -39,8 +39,8 @@ struct job_file {
 	struct buffer secrets;
 	uint32_t secret_count;
 	struct buffer uploads; /* NUL-terminated paths, which that client packs */
-	struct buffer downloads;
 	struct buffer mounts;
+	struct buffer downloads, inputs;
 	char each_line[4096]; /* a path that the submitting client reads, or "" */
 	/* Lines of the form `FILE:LINE: message`, for values that may not mean what was intended. */
 	struct buffer warnings;

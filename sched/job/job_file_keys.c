@@ -8,6 +8,7 @@
 #include "core/base/text_value.h"
 #include "sched/job/certified_label.h"
 #include "sched/job/job_file_internal.h"
+#include "sched/proto/job_inputs.h"
 
 enum {
 	IN_JOB = 1 << SECTION_JOB,
@@ -267,6 +268,15 @@ static enum err parse_mount(struct job_file_parser *parser, const char *value)
 		       : append_string(parser, &parser->mounts, bytes_str(value));
 }
 
+static enum err parse_input(struct job_file_parser *parser, const char *value)
+{
+	struct job_file *file = parser->out;
+	const char *problem = job_inputs_add(&file->inputs, bytes_str(value));
+
+	file->submit.spec.exec_options.files.inputs.text = buffer_bytes(&file->inputs);
+	return report(parser, problem);
+}
+
 static enum err parse_array(struct job_file_parser *parser, const char *value)
 {
 	struct job_file *file = parser->out;
@@ -336,6 +346,7 @@ static const struct key own_keys[] = {
 	{"upload_id", IN_JOB, .parse = parse_upload_id, .quoting = QUOTING_KEEP},
 	{"download", IN_JOB, .parse = parse_download, .repeatable = true},
 	{"mount", IN_JOB, .parse = parse_mount, .repeatable = true},
+	{"input", IN_JOB, .parse = parse_input, .repeatable = true},
 	{"secret", IN_JOB, .parse = parse_secret, .quoting = QUOTING_IF_QUOTED, .repeatable = true},
 	{"on", IN_BOTH, .parse = parse_constraints, .quoting = QUOTING_IF_QUOTED,
 	 .repeatable = true},

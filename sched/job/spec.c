@@ -9,6 +9,7 @@
 #include "sched/job/dependency.h"
 #include "sched/job/fields.h"
 #include "sched/job/service.h"
+#include "sched/proto/job_inputs.h"
 #include "sched/state/schema_version.h"
 
 _Static_assert(JOB_SIZE_MAX == 768 << 10 && JOB_TEXT_MAX == 64 << 10 &&
@@ -354,7 +355,8 @@ size_t job_spec_size(const struct job_spec *spec)
 {
 	return spec->command.len + spec->steps.len + spec->env.len + spec->constraints.len +
 	       spec->dependencies.len + spec->array.runs.len + spec->exec_options.secrets.len +
-	       spec->exec_options.image.mounts.len + spec->exec_options.files.download.len;
+	       spec->exec_options.image.mounts.len + spec->exec_options.files.download.len +
+	       spec->exec_options.files.inputs.text.len;
 }
 
 void job_spec_set_lines(struct job_spec *spec, struct job_lines lines)
@@ -417,6 +419,8 @@ uint32_t job_spec_schema_version(const struct job_spec *spec)
 
 	if (job_spec_has_certified_constraint(spec))
 		version = SCHEMA_CERTIFIED;
+	else if (spec->exec_options.files.inputs.text.len > 0)
+		version = SCHEMA_PIPELINES;
 	else if (is_large(spec) || job_spec_size(spec) > JOB_TEXT_MAX || spec->array.runs.len > 0 ||
 		 dependencies_count(spec->dependencies) > DEPENDENCIES_BEFORE_WORKLOADS_MAX)
 		version = SCHEMA_WORKLOADS;
@@ -643,5 +647,13 @@ const char *job_spec_validate(const struct job_spec *spec)
 	if (spec->exec_options.files.upload.size > 0 && spec->directory[0])
 		return "upload cannot be combined with a directory: files are unpacked into a new "
 		       "one";
+	if (spec->exec_options.files.inputs.text.len > 0 && spec->directory[0])
+		return "input cannot be combined with a directory: files are unpacked into a new "
+		       "one";
+	if (spec->max_failures > 0 && spec->array.step == 0 && spec->lines.count == 0)
+		return "max_failures requires an array";
+	problem = job_inputs_validate(spec->exec_options.files.inputs.text);
+	if (problem)
+		return problem;
 	return NULL;
 }

@@ -68,6 +68,8 @@ struct job_spec {
 	uint32_t reserved_cpu_percent;           /* reserved, but not enforced */
 	char stdout_path[256], stderr_path[256]; /* see sched/job/launch.h; empty to keep logs */
 	char kind[JOB_KIND_MAX + 1];             /* such as `deployment`; may be empty */
+	bool replicate;                          /* see sched/job/result_copy.h */
+	uint32_t max_failures;                   /* of an array; 0 for no limit */
 };
 
 /* Append job_spec_field_count() elements to an array that the caller has started. */

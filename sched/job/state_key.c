@@ -27,6 +27,7 @@ static const char *const prefixes[] = {
 	[STATE_LINES] = "lines/",
 	[STATE_INVITE] = "invite/",
 	[STATE_CERTIFIED] = "certified/",
+	[STATE_RESULT_COPY] = "copy/",
 	[STATE_IDENTITY] = "identity/",
 };
 

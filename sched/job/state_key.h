@@ -4,6 +4,7 @@
  *     worker/ID       sched/job/worker_record.h
  *     key/KEY         sched/job/idempotency.h
  *     lines/ID+N      sched/job/lines.h
+ *     copy/ID+STEP    sched/job/result_copy.h
  *     service/NAME    sched/job/service.h
  *     calendar/NAME   sched/calendar/calendar.h, as is fired/NAME
  *     group/NAME      sched/api/groups.h
@@ -55,6 +56,7 @@ enum state_kind {
 	STATE_LINES,
 	STATE_TRUST,
 	STATE_CERTIFIED,
+	STATE_RESULT_COPY,
 	STATE_IDENTITY,
 	STATE_NUMBERS,
 	STATE_KIND_COUNT,

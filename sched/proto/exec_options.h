@@ -56,6 +56,7 @@ enum {
 	EXEC_CAP_UPLOAD_PARTS = 1 << 13,
 	EXEC_CAP_IMAGE_TOOLS = 1 << 18,  /* witan-image, skopeo and umoci */
 	EXEC_CAP_IMAGE_KERNEL = 1 << 19, /* user namespaces and overlays without privileges */
+	EXEC_CAP_INPUTS = 1 << 14,
 };
 
 /* An agent below SCHEMA_WORKLOADS passes on all bits of a newer keeper, but supports only these. */

@@ -39,10 +39,21 @@ MUST_USE enum err blob_id_parse(struct bytes text, struct blob_id *out);
 void blob_id_encode(struct pack *p, const struct blob_id *id);
 struct blob_id blob_id_decode(struct unpack *u);
 
+/* All `--input` values of a job: about 800 without paths. */
+#define INPUTS_TEXT_MAX 32768u
+
+/* See job_inputs.h. */
+struct job_inputs {
+	struct bytes text;     /* borrowed: a line for each input */
+	struct blob_id bundle; /* set by the director once they are ready */
+	struct id holder;      /* with it: the worker that has most of their bytes */
+};
+
 struct job_files {
 	struct blob_id upload; /* a tar archive or a root, unpacked into the workdir */
 	struct blob_id input;  /* standard input */
 	struct bytes download; /* borrowed: normalized glob patterns, each followed by a newline */
+	struct job_inputs inputs;
 };
 
 bool job_files_any(const struct job_files *files);
@@ -59,6 +70,7 @@ const char *job_files_add_download(struct buffer *list, const char *pattern);
 #define FILES_UPLOAD_FD  20
 #define FILES_INPUT_FD   21
 #define FILES_RESULTS_FD 22
+#define FILES_BUNDLE_FD  26
 
 enum unpack_mode {
 	UNPACK_NOTHING = '-',

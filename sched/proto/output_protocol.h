@@ -21,6 +21,15 @@
 
 #define OUTPUT_INDEX_CHUNK_MAX (512u * OUTPUT_INDEX_ENTRY_SIZE) /* index bytes per response */
 
+/* What reading result files does to their protection on the worker (sched/worker/unfetched.h). */
+enum results_use {
+	RESULTS_FETCH,   /* by a client: reading the end releases them */
+	RESULTS_COPY,    /* nothing */
+	RESULTS_KEEP,    /* a dependent needs them: protect them again, and restart their age */
+	RESULTS_RELEASE, /* like a client's, but never served from a copy */
+	RESULTS_USE_COUNT,
+};
+
 struct output_request {
 	struct attempt attempt;
 	uint64_t offset[STREAM_COUNT];
@@ -29,6 +38,7 @@ struct output_request {
 	uint64_t wait_ms;           /* how long to wait for new output */
 	/* Read RESULTS_FILE in place of stdout, without waiting. A trailing field, if true. */
 	bool results;
+	enum results_use use;
 	bool legacy; /* set by the decoder */
 };
 

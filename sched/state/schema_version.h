@@ -26,7 +26,8 @@
  *              incremental uploads;
  *              job numbers, requeue, multi-node and exclusive jobs, unenforced CPU, output files;
  *              the accounts of owners, links of logins, and the users of login nodes; usage totals, and
- *              the attempt history of jobs */
+ *              the attempt history of jobs;
+ *              inputs of jobs, copies of results, and `max_failures` */
 #ifndef SCHED_STATE_SCHEMA_VERSION_H
 #define SCHED_STATE_SCHEMA_VERSION_H
 
@@ -54,6 +55,7 @@
 #define SCHEMA_SESSIONS       6u
 #define SCHEMA_CERTIFIED      6u
 #define SCHEMA_IMAGES         6u
+#define SCHEMA_PIPELINES      6u
 #define SCHEMA_ACCOUNTS       6u
 
 /* The version that a worker needs to run the jobs of a cluster at `version`. */

@@ -69,6 +69,10 @@ struct transfer {
 	struct part_list *lists;
 	uint32_t list_count, list_capacity;
 	struct verification *verifications[VERIFICATIONS_MAX];
+	struct result_read *result_reads;
+	uint32_t result_read_count, result_read_capacity;
+	struct result_pull *result_pulls; /* a list, as is the next */
+	struct input_bundle *input_bundles;
 	struct {
 		struct id worker;
 		uint64_t until_us;
@@ -205,6 +209,9 @@ uint64_t replicas_deadline_us(const struct transfer *t);
 /* --- references.c: which requests and records refer to blobs --- */
 struct job_files references_in_request(const struct rpc_request *request);
 enum blob_need references_in_record(struct bytes key, struct bytes record, struct job_files *out);
+/* The files of `job`, if it is assigned to `worker`. They borrow from the map. */
+bool references_of_assignment(const struct kv *map, struct id worker, struct id job,
+			      struct job_files *out);
 /* Whether `args` names input of a job that is assigned to `worker`. */
 bool references_allow_read(const struct kv *map, struct id worker, const struct blob_request *args);
 

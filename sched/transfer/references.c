@@ -3,6 +3,7 @@
 #include "sched/api/services.h"
 #include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
+#include "sched/job/result_copy.h"
 #include "sched/job/service.h"
 #include "sched/job/state_key.h"
 #include "sched/job/stored_upload.h"
@@ -38,6 +39,7 @@ enum blob_need references_in_record(struct bytes key, struct bytes record, struc
 {
 	struct service_record service;
 	struct calendar_record entry;
+	struct result_copy copy;
 	struct bytes name;
 	struct job job;
 	const enum state_kind kind = state_key_kind(key, &name);
@@ -46,6 +48,10 @@ enum blob_need references_in_record(struct bytes key, struct bytes record, struc
 	if (kind == STATE_JOB && job_decode(record, &job) == OK) {
 		*out = job.spec.exec_options.files;
 		return need_of(job.state);
+	}
+	if (kind == STATE_RESULT_COPY && result_copy_decode(record, &copy) == OK) {
+		out->input = copy.blob;
+		return result_copy_is_pinned(&copy) ? NEED_ACTIVE : NEED_NONE;
 	}
 	if (kind == STATE_SERVICE && service_record_decode(record, &service) == OK)
 		out->upload = stored_upload_find(service.text);
@@ -65,28 +71,32 @@ static bool is_assigned_to(const struct job *job, struct id worker)
 	return id_equal(job->worker, worker) && job_state_is_assigned(job->state);
 }
 
+bool references_of_assignment(const struct kv *map, struct id worker, struct id job,
+			      struct job_files *out)
+{
+	const struct state_key key = state_key_job(job);
+	struct bytes record;
+	struct job decoded;
+
+	if (kv_get(map, state_key_bytes(&key), &record) != OK || job_decode(record, &decoded) != OK)
+		return false;
+	*out = decoded.spec.exec_options.files;
+	return is_assigned_to(&decoded, worker);
+}
+
 struct blob_id references_upload_of(const struct kv *map, struct id worker, struct id id)
 {
-	const struct state_key key = state_key_job(id);
-	struct bytes record;
-	struct job job;
+	struct job_files files = {0};
 
-	if (kv_get(map, state_key_bytes(&key), &record) != OK || job_decode(record, &job) != OK ||
-	    !is_assigned_to(&job, worker))
+	if (!references_of_assignment(map, worker, id, &files))
 		return (struct blob_id){0};
-	return job.spec.exec_options.files.upload;
+	return files.upload;
 }
 
 bool references_allow_read(const struct kv *map, struct id worker, const struct blob_request *args)
 {
-	const struct state_key key = state_key_job(args->job);
-	struct bytes record;
-	struct job job;
+	struct job_files files;
 
-	if (kv_get(map, state_key_bytes(&key), &record) != OK || job_decode(record, &job) != OK)
-		return false;
-	const struct job_files *files = &job.spec.exec_options.files;
-
-	return is_assigned_to(&job, worker) && (blob_id_equal(&files->upload, &args->id) ||
-						blob_id_equal(&files->input, &args->id));
+	return references_of_assignment(map, worker, args->job, &files) &&
+	       (blob_id_equal(&files.upload, &args->id) || blob_id_equal(&files.input, &args->id));
 }

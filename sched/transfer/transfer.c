@@ -5,7 +5,7 @@
 
 #include "core/base/must.h"
 #include "sched/auth/account_records.h"
-#include "sched/transfer/internal.h"
+#include "sched/transfer/results_internal.h"
 
 #define COLLECT_INTERVAL_US (600 * SECOND_US)
 
@@ -32,6 +32,9 @@ void transfer_close(struct transfer *t)
 	if (!t)
 		return;
 	uploads_fini(t);
+	result_pulls_fini(t);
+	input_bundles_fini(t);
+	free(t->result_reads);
 	blob_fetches_fini(t);
 	verify_fini(t);
 	parts_fini(t);
@@ -70,6 +73,9 @@ void transfer_step(struct transfer *t, const struct event *event, struct outbox 
 	redirects_step(t, event, outbox);
 	blob_fetches_step(t, event, outbox);
 	replicas_step(t, event, outbox);
+	result_pulls_step(t, event, outbox);
+	result_reads_step(t, event, outbox);
+	input_bundles_step(t, event, outbox);
 }
 
 /* A scheduler that has just started, or is cut off, may not know of every job. It relies on a scan
@@ -91,6 +97,9 @@ void transfer_turn(struct transfer *t, uint64_t now_us, struct outbox *outbox)
 	uploads_turn(t, outbox);
 	redirects_turn(t, outbox);
 	replicas_turn(t, outbox);
+	result_pulls_turn(t, outbox);
+	result_reads_turn(t, outbox);
+	input_bundles_turn(t, outbox);
 	scan_turn(t, outbox);
 	blob_fetches_turn(t, outbox);
 	release_unused(t);
@@ -110,6 +119,9 @@ uint64_t transfer_deadline_us(const struct transfer *t)
 	due_us = min_u64(due_us, blob_fetches_deadline_us(t));
 	due_us = min_u64(due_us, replicas_deadline_us(t));
 	due_us = min_u64(due_us, verify_deadline_us(t));
+	due_us = min_u64(due_us, result_pulls_deadline_us(t));
+	due_us = min_u64(due_us, result_reads_deadline_us(t));
+	due_us = min_u64(due_us, input_bundles_deadline_us(t));
 	return t->turn_again ? t->now_us : min_u64(due_us, scan_deadline_us(t));
 }
 
@@ -137,6 +149,7 @@ void transfer_suspect_input(struct transfer *t, const struct job_files *files)
 {
 	parts_suspect(t, &files->upload);
 	parts_suspect(t, &files->input);
+	parts_suspect(t, &files->inputs.bundle);
 	t->version++;
 }
 
@@ -220,6 +233,10 @@ bool transfer_take_request(struct transfer *t, const struct event *event,
 	case RPC_BLOB_COPY:
 	case RPC_BLOB_RECEIVE:
 		handle_blob_request(t, event, request, outbox);
+		return true;
+	case RPC_INPUT_LIST:
+	case RPC_INPUT_READ:
+		result_reads_serve_input(t, event, request, outbox);
 		return true;
 	default:
 		return refuse_unless_stored(t, &caller, request, outbox);

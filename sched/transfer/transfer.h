@@ -6,7 +6,8 @@
  *  2. A job is admitted only while its input is on two schedulers, or here if no other is alive.
  *  3. A scheduler never evicts the input of an unfinished job, a service or a calendar entry.
  *  4. A worker can read only the input of jobs assigned to it, and users can use only their own.
- * Each of these covers the parts of a root. */
+ * Each of these covers the parts of a root.
+ *  5. A result archive is reported as replicated only after two schedulers have synced it. */
 #ifndef SCHED_TRANSFER_TRANSFER_H
 #define SCHED_TRANSFER_TRANSFER_H
 
@@ -23,6 +24,8 @@ struct transfer_config {
 	const struct kv *map; /* borrowed: the replicated state on a scheduler, else NULL */
 	/* Optional: whether every worker that takes uploads also takes roots. */
 	bool (*workers_take_parts)(const void *context);
+	/* Find the address of a live member. */
+	bool (*locate)(const void *context, struct id node, struct peer *out);
 	const void *context;
 };
 

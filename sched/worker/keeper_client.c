@@ -8,6 +8,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
+#include "sched/proto/job_inputs.h"
 #include "sched/worker/device_env.h"
 #include "sched/worker/internal.h"
 
@@ -220,7 +221,8 @@ static void env_add_default(struct worker_env *added, const struct assignment *a
 
 static enum unpack_mode unpack_mode_of(const struct assignment *assignment)
 {
-	if (assignment->options.files.upload.size == 0)
+	if (assignment->options.files.upload.size == 0 &&
+	    assignment->options.files.inputs.text.len == 0)
 		return UNPACK_NOTHING;
 	if (assignment->run == 0)
 		return UNPACK_PRIVATE;
@@ -231,11 +233,14 @@ static void encode_files_variable(struct pack *p, const struct assignment *assig
 {
 	const struct job_files *files = &assignment->options.files;
 	char text[sizeof(FILES_VARIABLE "=--") + DOWNLOAD_TEXT_MAX];
+	char inputs[INPUTS_VARIABLE_MAX];
 
 	snprintf(text, sizeof(text), FILES_VARIABLE "=%c%c%.*s", unpack_mode_of(assignment),
 		 files->input.size > 0 ? 'i' : '-', (int)files->download.len,
 		 (const char *)files->download.data);
 	pack_str(p, text);
+	job_inputs_variable(&files->inputs, inputs);
+	pack_str(p, inputs);
 }
 
 /* Build the job's environment from its identity, defaults and the assignment's variables. The
@@ -274,7 +279,8 @@ static void build_environment(const struct worker *w, const struct assignment *a
 	for (uint32_t i = 0; i < secret_count; i++)
 		env_add(&added, "WITAN_SECRET_%s=/dev/fd/%u", secrets[i].name, SECRET_FIRST_FD + i);
 	pack_init(&p, out);
-	pack_array(&p, added.count + has_files + device_env_encode(NULL, &assignment->resources) +
+	pack_array(&p, added.count + 2 * has_files +
+			       device_env_encode(NULL, &assignment->resources) +
 			       encode_job_env(NULL, assignment, NULL, NULL));
 	for (uint32_t i = 0; i < added.count; i++)
 		pack_str(&p, added.entries[i]);
@@ -379,7 +385,8 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 		return;
 	}
 	entry->input = (struct job_files){.upload = assignment.options.files.upload,
-					  .input = assignment.options.files.input};
+					  .input = assignment.options.files.input,
+					  .inputs.bundle = assignment.options.files.inputs.bundle};
 	if (job_files_any(&entry->input) && !entry->has_input) {
 		w->input_check_due = true;
 		return;

@@ -395,11 +395,14 @@ static void complete_read(struct output_server *server, struct output_reader *re
 }
 
 static void send_results(struct output_server *server, struct output_reader *reader,
-			 struct bytes data, struct spool *spool, struct outbox *outbox)
+			 const struct event *event, struct spool *spool, struct outbox *outbox)
 {
+	const struct bytes data = event->read.body;
 	const uint64_t offset = reader->offset[STREAM_OUT];
 
-	if (data.len > 0)
+	if (data.len > 0 && reader->request.use == RESULTS_KEEP)
+		unfetched_keep(spool, reader->request.attempt, offset, event->wall_us, outbox);
+	else if (data.len > 0 && reader->request.use != RESULTS_COPY)
 		unfetched_mark_sent(spool, reader->request.attempt, offset + data.len, outbox);
 	send_chunk(server, reader,
 		   &(struct output_chunk){.body[STREAM_OUT] = data, .offset[STREAM_OUT] = offset},
@@ -415,8 +418,7 @@ bool output_server_handle_read(struct output_server *server, const struct event 
 		for (uint32_t part = 0; part < READ_COUNT; part++)
 			if (reader->tokens[part] == event->read.token) {
 				if (reader->request.results)
-					send_results(server, reader, event->read.body,
-						     server->spool, outbox);
+					send_results(server, reader, event, server->spool, outbox);
 				else
 					complete_read(server, reader, part, event, outbox);
 				return true;

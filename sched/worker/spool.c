@@ -319,17 +319,6 @@ bool spool_expire_unfetched(struct spool *s, uint64_t cutoff_wall_us, struct att
 
 /* --- Paths --- */
 
-struct spool_path spool_path(struct attempt attempt, const char *name)
-{
-	struct spool_path out;
-	int len = snprintf(out.s, sizeof(out.s), "spool/%s.%u.%u%s%s", id_text(attempt.job).s,
-			   attempt.step, attempt.number, name[0] == '\0' ? "" : "/", name);
-
-	must(len > 0);
-	must((size_t)len < sizeof(out.s));
-	return out;
-}
-
 enum err spool_parse_name(const char *name, struct attempt *out)
 {
 	char job[ID_TEXT_LEN + 1];

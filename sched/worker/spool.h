@@ -30,6 +30,7 @@
 #include "core/base/limits.h"
 #include "core/machine/disk.h"
 #include "sched/proto/held_results.h"
+#include "sched/proto/spool_path.h"
 #include "sched/proto/worker_protocol.h"
 #include "sched/worker/retained_output.h"
 
@@ -186,11 +187,6 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 /* The same for unfetched results, by age alone. Call it after spool_evict_next(). */
 bool spool_expire_unfetched(struct spool *s, uint64_t cutoff_wall_us, struct attempt *out);
 
-/* "spool/JOB.STEP.NUMBER/name", or the directory itself if `name` is "". */
-struct spool_path {
-	char s[FILE_NAME_MAX + 1];
-};
-struct spool_path spool_path(struct attempt attempt, const char *name);
 /* Parse the directory name JOB.STEP.NUMBER. Anything else is ERR_MALFORMED. */
 MUST_USE enum err spool_parse_name(const char *name, struct attempt *out);
 

@@ -170,6 +170,31 @@ void unfetched_mark_sent(struct spool *s, struct attempt attempt, uint64_t offse
 	}
 }
 
+void unfetched_keep(struct spool *s, struct attempt attempt, uint64_t end, uint64_t wall_us,
+		    struct outbox *outbox)
+{
+	struct retained_outputs *const queues[] = {&s->unfetched, &s->preferred};
+	struct spool_entry *entry = spool_find(s, attempt);
+
+	outbox_remove_lazy(outbox, spool_path(attempt, SPOOL_RELEASED_FILE).s);
+	if (entry && entry->results.end == 0)
+		entry->results.end = end;
+	for (size_t i = 0; !entry && i < sizeof(queues) / sizeof(*queues); i++) {
+		const struct retained_output *found = retained_outputs_find(queues[i], attempt);
+
+		if (!found)
+			continue;
+		struct retained_output output = *found;
+
+		retained_outputs_remove(queues[i],
+					(uint32_t)(found - retained_outputs_at(queues[i], 0)));
+		output.ended_wall_us = wall_us;
+		output.results.end = output.results.end > 0 ? output.results.end : end;
+		retained_outputs_add(&s->unfetched, &output);
+		return;
+	}
+}
+
 void unfetched_release_oldest(struct spool *s, uint32_t count_max, struct outbox *outbox)
 {
 	uint32_t count = 0;

@@ -17,6 +17,9 @@ void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes he
 /* Record that a client was sent RESULTS_FILE up to `offset`. */
 void unfetched_mark_sent(struct spool *s, struct attempt attempt, uint64_t offset,
 			 struct outbox *outbox);
+/* Protect the results again until a client reads `end`, and count their age from `wall_us`. */
+void unfetched_keep(struct spool *s, struct attempt attempt, uint64_t end, uint64_t wall_us,
+		    struct outbox *outbox);
 /* Release up to `count_max` attempts, oldest first. */
 void unfetched_release_oldest(struct spool *s, uint32_t count_max, struct outbox *outbox);
 /* Returns the disk usage of the unfetched attempts. Appends their job ids to `jobs`. */

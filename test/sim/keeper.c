@@ -9,6 +9,7 @@
 #include "sched/keeper/keeper.h"
 #include "sched/proto/keeper_protocol.h"
 #include "sched/worker/spool.h"
+#include "test/sim/results.h"
 #include "test/sim/sim.h"
 #include "test/sim/uploads.h"
 #include "test/sim/usage.h"
@@ -143,6 +144,7 @@ static void spawn(struct sim *s, struct host *h, const struct spawn_request *how
 			    .attempt = attempt_of(how->env),
 			    .epoch = epoch_of(how->env)};
 	uploads_check_spawn(s, h, how->files);
+	results_spawn(s, h, c->attempt, how->files);
 	truth_starts(s, h, &c->attempt, c->epoch);
 	c->ms = how->argv[1] ? strtoull(how->argv[1], NULL, 10) : 1;
 	c->code = how->argv[1] && how->argv[2] ? strtoull(how->argv[2], NULL, 10) : 0;
@@ -305,8 +307,9 @@ void keeper_effect(struct sim *s, struct host *h, const struct effect *e)
 	if (!w->keeper) {
 		struct keeper_config c = {.now_us = host_now_us(s, h) + BIRTH_US,
 					  .cgroup = "",
-					  .capabilities = EXEC_CAP_FILES | EXEC_CAP_MEMORY |
-							  EXEC_CAP_CPU | EXEC_CAP_SECRETS};
+					  .capabilities = EXEC_CAP_FILES | EXEC_CAP_INPUTS |
+							  EXEC_CAP_MEMORY | EXEC_CAP_CPU |
+							  EXEC_CAP_SECRETS};
 		w->keeper = keeper_open(&c);
 		w->life++;
 		w->wake_at = UINT64_MAX;
@@ -361,7 +364,8 @@ static void child_ends(struct sim *s, struct host *h, const struct happening *wh
 	e.exited.status = (int32_t)what->b;
 	e.exited.cpu_us = usage_cpu_us(&c->attempt);
 	e.exited.peak_memory = USAGE_PEAK_MIB << 20;
-	e.exited.clean = c->pid % 2 == 0;
+	e.exited.clean =
+		c->pid % 2 == 0 && !files_have(h->files, spool_path(c->attempt, RESULTS_FILE).s);
 	if (e.exited.clean)
 		files_drop(h->files, spool_path(c->attempt, "").s);
 	truth_ended(s, &c->attempt, c->told && what->b == 0 ? SIGTERM : (int32_t)what->b);

@@ -6,6 +6,7 @@
  * sim --twins N         the birth of a store in bad weather, N times: never a second one
  * sim --replace N       every machine is replaced N times under load: no job lost, no manual step
  * sim --uploads         the input of jobs, with crashes, lost copies and a small quota
+ * sim --results         copies of result files and their dependents, with lost nodes
  * sim --cuts            every single cut link among three schedulers and two workers, and blocked UDP
  * sim --clocks          wall clocks that step by hours and are corrected
  * sim --keys            conversion, key rotation and revocation, with a crash in each phase
@@ -26,6 +27,7 @@
 #include "test/sim/keys.h"
 #include "test/sim/replace.h"
 #include "test/sim/reservations.h"
+#include "test/sim/results.h"
 #include "test/sim/rights.h"
 #include "test/sim/secure.h"
 #include "test/sim/sim.h"
@@ -34,6 +36,7 @@
 struct wish {
 	bool keys;
 	bool uploads;
+	bool results;
 	bool cuts;
 	bool clocks;
 	uint64_t seed, seeds, hosts, schedulers, seconds;
@@ -324,6 +327,8 @@ int main(int argc, char **argv)
 			w.keys = true;
 		else if (!strcmp(word, "--uploads"))
 			w.uploads = true;
+		else if (!strcmp(word, "--results"))
+			w.results = true;
 		else if (!strcmp(word, "--cuts"))
 			w.cuts = true;
 		else if (!strcmp(word, "--clocks"))
@@ -389,6 +394,8 @@ int main(int argc, char **argv)
 		return each_seed(&w, clocks_run);
 	if (w.uploads)
 		return each_seed(&w, uploads_run);
+	if (w.results)
+		return each_seed(&w, results_run);
 	if (rounds)
 		return replacements(&w, rounds);
 	if (outages)

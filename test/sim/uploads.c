@@ -49,6 +49,8 @@ static void run_for(struct sim *s, uint64_t duration_us)
 static int call(struct sim *s, const struct host *to, enum rpc_method method, enum err encoded)
 {
 	const struct rpc_request request = {.method = (uint8_t)method,
+					    .node = to->identity.id,
+					    .typed_cells = true,
 					    .uid = USER_UID,
 					    .arguments = buffer_bytes(&client.arguments)};
 	struct host *from = &s->host[HOSTS - 1];
@@ -70,6 +72,28 @@ static int call(struct sim *s, const struct host *to, enum rpc_method method, en
 	for (uint32_t ms = 0; ms < 5000 && client.code == NO_RESPONSE; ms++)
 		run_for(s, 1000);
 	return client.code;
+}
+
+void uploads_client_open(struct sim *s)
+{
+	s->host[HOSTS - 1].node->links->config.deliver = observe;
+	buffer_init(&client.arguments, FRAME_MAX);
+	buffer_init(&client.body, FRAME_MAX);
+}
+
+void uploads_client_close(void)
+{
+	buffer_fini(&client.arguments);
+	buffer_fini(&client.body);
+}
+
+int uploads_client_call(struct sim *s, const struct host *to, enum rpc_method method,
+			struct bytes arguments, struct bytes *body)
+{
+	const int code = call(s, to, method, buffer_append(&client.arguments, arguments));
+
+	*body = buffer_bytes(&client.body);
+	return code;
 }
 
 struct disk_check {
@@ -258,12 +282,9 @@ bool uploads_run(uint64_t seed, const char *store, bool loud)
 		host_start(s, &s->host[i]);
 	}
 	run_for(s, 60 * SECOND_US);
-	s->host[HOSTS - 1].node->links->config.deliver = observe;
-	buffer_init(&client.arguments, FRAME_MAX);
-	buffer_init(&client.body, FRAME_MAX);
+	uploads_client_open(s);
 	run_rounds(s);
-	buffer_fini(&client.arguments);
-	buffer_fini(&client.body);
+	uploads_client_close();
 
 	const bool passed = !s->broken;
 

@@ -2,10 +2,17 @@
 #ifndef TEST_SIM_UPLOADS_H
 #define TEST_SIM_UPLOADS_H
 
+#include "core/proto/rpc.h"
 #include "test/sim/sim.h"
 
 bool uploads_run(uint64_t seed, const char *store, bool loud);
 /* A process starts only while its input is on its host. */
 void uploads_check_spawn(struct sim *s, struct host *h, struct bytes encoded_files);
+
+/* A user on the last of six hosts, which must stay up. A call returns -1 if there is no response. */
+void uploads_client_open(struct sim *s);
+void uploads_client_close(void);
+int uploads_client_call(struct sim *s, const struct host *to, enum rpc_method method,
+			struct bytes arguments, struct bytes *body);
 
 #endif

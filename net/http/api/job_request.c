@@ -10,6 +10,7 @@
 #include "sched/job/attribute.h"
 #include "sched/job/dependency.h"
 #include "sched/job/job_file.h"
+#include "sched/proto/job_inputs.h"
 
 #define JOB_ID_PATTERN "^[0-9A-Fa-f][0-9A-Fa-f.-]*$"
 
@@ -20,7 +21,7 @@ static struct api_field spec_fields[JOB_ATTRIBUTES_MAX], limit_fields[JOB_ATTRIB
 static struct api_field request_fields[JOB_ATTRIBUTES_MAX] = {
 	FIELD("file", STRING,
 	      "The text of a job file. Combines only with parameters, name, secrets, start_at, "
-	      "each_line, upload_id, stdin_id, after and after_ok.",
+	      "each_line, upload_id, stdin_id, inputs, after and after_ok.",
 	      .min = 1, .max = JOB_SIZE_MAX),
 	FIELD_PARAMETERS,
 };
@@ -57,6 +58,10 @@ static const struct api_field own_fields[] = {
 	FIELD("mounts", STRING,
 	      "Each HOST:PATH or HOST:PATH:ro makes a path of the worker appear in the image",
 	      .list = true, .max_items = IMAGE_MOUNTS_MAX),
+	FIELD("inputs", STRING,
+	      "ID or ID:PATH. Start after these jobs have succeeded, with their result files in "
+	      "inputs/1, inputs/2 and so on",
+	      .list = true, .min = 1),
 	FIELD("secrets", MAP, "The job reads each from the path in $WITAN_SECRET_NAME",
 	      .max_items = SECRETS_MAX),
 	FIELD("upload_id", STRING, "An uploaded archive to unpack into the job's directory"),
@@ -480,6 +485,23 @@ static bool read_files(struct builder *b, const json_t *input, struct job_files 
 			"`upload_id`");
 }
 
+/* They follow those of the job file. */
+static bool read_inputs(struct builder *b, const json_t *input, struct job_inputs *inputs)
+{
+	const json_t *values = json_object_get(input, "inputs");
+
+	b->file.inputs.limit = INPUTS_TEXT_MAX;
+	for (size_t i = 0; i < json_array_size(values); i++) {
+		const char *error = job_inputs_add(
+			&b->file.inputs, bytes_str(json_string_value(json_array_get(values, i))));
+
+		if (error)
+			return api_fail(b->call, 400, "inputs", "`inputs`: %s", error);
+	}
+	inputs->text = buffer_bytes(&b->file.inputs);
+	return true;
+}
+
 static bool read_job(struct builder *b, const json_t *input)
 {
 	struct job_spec *spec = &b->file.submit.spec;
@@ -487,7 +509,8 @@ static bool read_job(struct builder *b, const json_t *input)
 	if (!(value_has(input, "file") ? read_file(b, input) : read_spec(b, input, spec)) ||
 	    !read_secrets(b, json_object_get(input, "secrets"), spec) ||
 	    !read_dependencies(b, input, spec) || !read_lines(b, input, spec) ||
-	    !read_files(b, input, &spec->exec_options.files))
+	    !read_files(b, input, &spec->exec_options.files) ||
+	    !read_inputs(b, input, &spec->exec_options.files.inputs))
 		return false;
 	if (b->too_large)
 		return fail_too_large(b);

@@ -16,12 +16,14 @@
 #include "sched/director/control/jobs/assign.h"
 #include "sched/director/control/jobs/deferred_actions.h"
 #include "sched/director/control/jobs/gangs.h"
+#include "sched/director/control/jobs/inputs.h"
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/job_numbers.h"
 #include "sched/director/control/jobs/job_timers.h"
 #include "sched/director/control/jobs/job_watch.h"
 #include "sched/director/control/jobs/line_records.h"
+#include "sched/director/control/jobs/result_copies.h"
 #include "sched/director/control/jobs/retention.h"
 #include "sched/director/control/jobs/wait_reason.h"
 #include "sched/director/control/role/backup.h"
@@ -80,6 +82,7 @@ struct director {
 	struct deferred_actions deferred_actions;
 	struct failover_state failover;
 	struct gangs_state gangs;
+	struct inputs_state inputs;
 	struct job_lookup_state job_lookup;
 	struct job_numbers_state job_numbers;
 	struct job_timers_state job_timers;
@@ -89,6 +92,7 @@ struct director {
 	struct line_records_state line_records;
 	struct read_fence_state read_fence;
 	struct reports_state reports;
+	struct result_copies_state result_copies;
 	struct retention_state retention;
 	struct schema_upgrade_state schema_upgrade;
 	struct standbys_state standbys;

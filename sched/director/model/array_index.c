@@ -208,8 +208,18 @@ void array_state_update(struct array_index *index, struct array_state *array, co
 	if (job->spec.lines.count > 0)
 		array->lines = lines_storage_id(job->spec.lines.hash, job->uid, job->owner);
 	array->progress = job->progress;
+	array->max_failures = job->spec.max_failures;
 	if (array->next_index < array->progress.next_index)
 		array->next_index = array->progress.next_index;
+}
+
+/* Elements that have left the history are never retried, so they count only before a retry. */
+bool array_state_has_failed(const struct array_state *array)
+{
+	const uint32_t pruned = array->progress.retried_us == 0 ? array->progress.failed : 0;
+
+	return array->max_failures > 0 &&
+	       array->ended[ELEMENT_FAILED].count + pruned >= array->max_failures;
 }
 
 bool array_state_can_start(const struct array_state *array)
@@ -217,6 +227,7 @@ bool array_state_can_start(const struct array_state *array)
 	return !array->progress.cancelled && !array->paused &&
 	       (array->spec_size <= JOB_TEXT_MAX ||
 		(uint64_t)array->active.count * array->spec_size < ACTIVE_SPEC_BYTES_MAX) &&
-	       (array->to_retry.count > 0 || array->next_index <= array->range.last) &&
+	       (array->to_retry.count > 0 ||
+		(array->next_index <= array->range.last && !array_state_has_failed(array))) &&
 	       (array->range.max_parallel == 0 || array->active.count < array->range.max_parallel);
 }

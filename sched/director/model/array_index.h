@@ -36,6 +36,7 @@ struct array_state {
 	struct buffer runs;
 	struct id lines;                /* the storage id of its list of lines, or id_none */
 	struct array_progress progress; /* from the record, possibly uncommitted */
+	uint32_t max_failures;          /* 0 for no limit */
 	size_t spec_size;               /* every element has a copy of the spec */
 	bool keeps_elements;            /* its successes are in the `kept` history */
 	uint32_t next_index;            /* lowest index that may not have started */
@@ -92,6 +93,8 @@ void array_index_list_changed(struct array_index *index, struct array_state *arr
  * caller must first empty `to_retry` and the list of failed elements. */
 void array_state_update(struct array_index *index, struct array_state *array,
 			const struct job *job);
+/* True once `max_failures` elements have failed since the last retry. */
+bool array_state_has_failed(const struct array_state *array);
 /* True if the array has an element to start and its own limits allow that. */
 bool array_state_can_start(const struct array_state *array);
 

@@ -7,6 +7,7 @@
 
 #include "core/base/must.h"
 #include "sched/job/dependency.h"
+#include "sched/proto/job_inputs.h"
 
 _Static_assert(offsetof(struct dependent, job) == 0, "compare_ids reads the first field");
 _Static_assert(offsetof(struct prerequisite, job) == 0, "compare_ids reads the first field");
@@ -100,6 +101,24 @@ void dependency_index_set(struct dependency_index *index, struct id job, struct 
 	tree_insert(&index->dependents, dependent);
 	index->count++;
 	mark_dirty(index, dependent);
+}
+
+void dependency_index_set_inputs(struct dependency_index *index, const struct job *job)
+{
+	struct bytes text = job->spec.exec_options.files.inputs.text;
+	const bool may_run = !job_state_is_ended(job->state) || job->state == JOB_FAILED ||
+			     job->state == JOB_ABORTED;
+	struct dependency_list list = {0};
+	struct buffer encoded;
+
+	for (struct job_input input; may_run && job_inputs_next(&text, &input);)
+		(void)!dependency_list_add(&list, bytes_str(input.job), false);
+	buffer_init(&encoded, JOB_RECORD_MAX);
+	enum err err = dependencies_encode(list.items, list.count, &encoded);
+	must(err == OK);
+	dependency_index_set(index, job->id, buffer_bytes(&encoded));
+	buffer_fini(&encoded);
+	dependency_list_fini(&list);
 }
 
 void dependency_index_job_ended(struct dependency_index *index, struct id job)

@@ -14,6 +14,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"
+#include "sched/job/job.h"
 
 struct dependency_edge {
 	struct dependent *dependent;
@@ -49,6 +50,8 @@ void dependency_index_fini(struct dependency_index *index);
 /* Replace the job's dependencies (sched/job/dependency.h) and mark it dirty. An empty list removes
  * the job. */
 void dependency_index_set(struct dependency_index *index, struct id job, struct bytes dependencies);
+/* The same with the job's inputs, for as long as it may run or be retried. */
+void dependency_index_set_inputs(struct dependency_index *index, const struct job *job);
 /* Mark every job that depends on `job` dirty. Call when `job` ends or is deleted. */
 void dependency_index_job_ended(struct dependency_index *index, struct id job);
 /* Mark the jobs dirty that need `job` to succeed, whatever else they wait for. */

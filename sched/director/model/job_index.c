@@ -27,6 +27,7 @@ void job_index_init(struct job_index *index, struct worker_table *workers)
 	TAILQ_INIT(&index->active.entries);
 	TAILQ_INIT(&index->ended.entries);
 	dependency_index_init(&index->dependencies);
+	dependency_index_init(&index->inputs);
 	job_history_init(&index->history);
 	array_index_init(&index->arrays);
 	fair_queue_init(&index->fair_queue, workers);
@@ -51,6 +52,7 @@ void job_index_fini(struct job_index *index)
 	job_order_fini(&index->order);
 	timer_heap_fini(&index->timers);
 	dependency_index_fini(&index->dependencies);
+	dependency_index_fini(&index->inputs);
 	array_index_fini(&index->arrays);
 	job_index_init(index, index->workers);
 }
@@ -424,6 +426,8 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 						    : job->workdir_worker;
 	entry->has_workdir = job->workdir_attempt > 0;
 	entry->is_retry = job->failed_tries > 0;
+	entry->replicate = job->spec.replicate;
+	entry->has_inputs = job->spec.exec_options.files.inputs.text.len > 0;
 	entry->worker_boot = job->worker_boot;
 	if (entry->submitted_us != job->submitted_us)
 		entry->queue_us = job->submitted_us;
@@ -500,6 +504,10 @@ static void update_dependencies(struct job_index *index, const struct job *job)
 		dependency_index_job_ended(&index->dependencies, job->id);
 	if (ended && !job_succeeded(job))
 		dependency_index_job_failed(&index->dependencies, job->id);
+	if (job->spec.exec_options.files.inputs.text.len > 0 && !job_is_element(job))
+		dependency_index_set_inputs(&index->inputs, job);
+	if (ended)
+		dependency_index_job_ended(&index->inputs, job->id);
 }
 
 /* True if applying `job` moves the entry to another job_list. */
@@ -596,6 +604,8 @@ void job_index_remove(struct job_index *index, struct job_entry *entry)
 	must(!entry->pending_submit && !entry->parent);
 	dependency_index_set(&index->dependencies, entry->id, (struct bytes){0});
 	dependency_index_job_ended(&index->dependencies, entry->id);
+	dependency_index_set(&index->inputs, entry->id, (struct bytes){0});
+	dependency_index_job_ended(&index->inputs, entry->id);
 	while (entry->next_step) {
 		struct job_entry *obsolete = entry->next_step;
 

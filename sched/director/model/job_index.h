@@ -70,7 +70,9 @@ struct job_entry {
 	bool stale;         /* assigned before its worker was removed and registered again */
 	bool resolves_image;        /* see ATTEMPT_RESOLVES_IMAGE */
 	bool owner_session_audited; /* by this director */
-	uint32_t array_slot;        /* in the array index, for arrays and elements; otherwise 0 */
+	bool replicate : 1, has_inputs : 1;
+	bool copy_queued : 1; /* for result_copies.c */
+	uint32_t array_slot;  /* in the array index, for arrays and elements; otherwise 0 */
 };
 
 struct job_slab;
@@ -85,6 +87,7 @@ struct job_index {
 	uint32_t queued_count; /* jobs in JOB_QUEUED */
 	struct timer_heap timers;
 	struct dependency_index dependencies;
+	struct dependency_index inputs; /* of jobs and arrays that may still run or be retried */
 	/* In order of submission, except that a retried job goes to the end. Array elements are in
 	 * neither this list nor the next. */
 	struct job_list active;

@@ -181,6 +181,8 @@ static uint64_t rendezvous_hash(struct bytes key, struct id id)
 static uint64_t score_worker(const struct placement_requirements *req,
 			     const struct worker_entry *worker)
 {
+	if (id_equal(worker->id, req->preferred))
+		return UINT64_MAX;
 	if (req->affinity_key.len)
 		return rendezvous_hash(req->affinity_key, worker->id);
 	return req->group->record.policy == POLICY_LEAST_LOADED ? 1000 - worker_entry_load(worker)
@@ -192,7 +194,8 @@ static struct worker_entry *select_worker(const struct worker_table *table,
 					  enum worker_availability min_availability)
 {
 	struct worker_group *group = req->group;
-	bool round_robin = !req->affinity_key.len && group->record.policy != POLICY_LEAST_LOADED;
+	bool round_robin = !req->affinity_key.len && id_is_none(req->preferred) &&
+			   group->record.policy != POLICY_LEAST_LOADED;
 	const struct group_member *best = NULL;
 	uint64_t best_score = 0;
 	uint32_t start;

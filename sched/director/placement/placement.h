@@ -29,6 +29,7 @@ struct placement_requirements {
 	/* EXEC_CAP_* bits. */
 	uint32_t required_capabilities;
 	struct bytes affinity_key; /* equal keys prefer the same worker; may be empty */
+	struct id preferred;       /* a worker that has the job's data, or id_none */
 	bool allow_preassign;
 	struct job_need need;
 	const struct job_flow *flow; /* NULL for no job in particular */

@@ -1,4 +1,4 @@
-/* Lists the attempts that hold a job's result files. */
+/* Tells a client where to read a job's result files. */
 #include "core/base/must.h"
 #include "sched/api/files.h"
 #include "sched/director/control/access/authorize.h"
@@ -11,49 +11,13 @@
 /* Indexes examined for one page, which bounds the time that it takes. */
 #define INDEXES_PER_PAGE 2048u
 
-/* Every step saves the results, so of those that share a directory only the last to end counts. */
-static uint32_t last_shared_step(const struct job *job, uint32_t count)
+static void add_job(const struct director *d, struct results_page *page, const struct job *job)
 {
-	uint32_t last = count, block_end = 0;
-	uint64_t ended_us = 0;
+	struct result_source *source = &page->sources[page->count];
 
-	for (uint32_t i = 0; i < count; i++) {
-		const struct step_result result = step_results_at(job->step_results, i);
-
-		if (id_is_none(result.worker) || job_step_has_own_placement(job, i) ||
-		    (i < block_end && result.ended_us < ended_us))
-			continue;
-		last = i;
-		ended_us = result.ended_us;
-		block_end = job_spec_block_end(&job->spec, i);
-	}
-	return last;
-}
-
-static void add_job(struct results_page *page, const struct job *job)
-{
-	const uint32_t count = job_spec_step_count(&job->spec);
-
-	if (count == 1) {
-		if (!id_is_none(job->worker))
-			page->sources[page->count++] =
-				(struct result_source){{job->id, 0, job->attempt},
-						       job->worker,
-						       job_succeeded(job),
-						       job->array_index};
-		return;
-	}
-	for (uint32_t i = 0, shared = last_shared_step(job, count); i < count; i++) {
-		const struct step_result result = step_results_at(job->step_results, i);
-
-		if (i == shared ||
-		    (!id_is_none(result.worker) && job_step_has_own_placement(job, i)))
-			page->sources[page->count++] =
-				(struct result_source){{job->id, i, result.attempt},
-						       result.worker,
-						       result.state == STEP_SUCCEEDED,
-						       job->array_index};
-	}
+	for (page->count += result_sources_list(job, source); source < &page->sources[page->count];
+	     source++)
+		source->worker = result_copies_locate(d, job, source->attempt, source->worker);
 }
 
 static void add_elements(struct director *d, struct results_page *page, const struct job *array,
@@ -70,7 +34,7 @@ static void add_elements(struct director *d, struct results_page *page, const st
 			job_index_find(&d->jobs, job_array_element_id(array->id, index));
 
 		if (entry && txn_read_job(d, entry, &element) == OK) {
-			add_job(page, &element);
+			add_job(d, page, &element);
 			found++;
 		}
 		index = job_array_next(range, index);
@@ -92,7 +56,7 @@ static void send_page(struct director *d, const struct job *job, uint32_t cursor
 	if (page.download.len > 0 && job_is_array(job))
 		add_elements(d, &page, job, cursor);
 	else if (page.download.len > 0)
-		add_job(&page, job);
+		add_job(d, &page, job);
 	buffer_clear(&d->scratch.body);
 	enum err err = results_page_encode(&page, &d->scratch.body);
 	must(err == OK);

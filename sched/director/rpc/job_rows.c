@@ -430,6 +430,14 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 		return cell_optional_number(spec->exec_options.files.input.size);
 	case JOB_COLUMN_DOWNLOAD:
 		return download_text(scratch, spec->exec_options.files.download);
+	case JOB_COLUMN_INPUTS:
+		return download_text(scratch, spec->exec_options.files.inputs.text);
+	case JOB_COLUMN_REPLICATION:
+		return cell_optional_text(scratch,
+					  result_copies_describe(row->d, row->entry).state);
+	case JOB_COLUMN_REPLICATION_REASON:
+		return cell_optional_text(scratch,
+					  result_copies_describe(row->d, row->entry).reason);
 	case JOB_COLUMN_RUN_AS:
 		return cell_text(scratch, spec->user);
 	case JOB_COLUMN_GROUP:

@@ -10,6 +10,7 @@
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/key_scope.h"
+#include "sched/director/rpc/submit_inputs.h"
 #include "sched/job/dependency.h"
 #include "sched/job/idempotency.h"
 
@@ -51,7 +52,7 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 	char text[REASON_TEXT_MAX];
 	const char *reason = job_spec_validate(&submit->spec);
 	struct submit_request copy = *submit;
-	struct buffer dependencies;
+	struct buffer dependencies, inputs;
 	uint8_t code;
 
 	if (!reason && submit->spec.kill_after_ms > d->config.lease_ms / 2) {
@@ -80,6 +81,7 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 	}
 	reason = admission_check_capacity(d, text);
 	buffer_init(&dependencies, JOB_SIZE_MAX);
+	buffer_init(&inputs, INPUTS_TEXT_MAX);
 	if (reason)
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, reason, outbox);
 	else if (copy.spec.lines.count > 0 &&
@@ -87,9 +89,11 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 		reply_refuse(d, reply, EXIT_ERROR,
 			     "the job's lines have expired or were never stored; submit it again",
 			     outbox);
-	else if (resolve_dependencies(d, &copy.spec, &dependencies, reply, outbox))
+	else if (submit_inputs_resolve(d, &copy.spec, &inputs, reply, outbox) &&
+		 resolve_dependencies(d, &copy.spec, &dependencies, reply, outbox))
 		admission_add_job(d, &copy, &reply->caller, digest, key_expiry_us, reply);
 	buffer_fini(&dependencies);
+	buffer_fini(&inputs);
 }
 
 void rpc_handle_submit(struct director *d, const struct rpc_request *request,

@@ -19,7 +19,8 @@
 static_assert(FILES_INPUT_FD == FILES_UPLOAD_FD + HELPER_INPUT &&
 		      FILES_RESULTS_FD == FILES_UPLOAD_FD + HELPER_RESULTS &&
 		      SESSION_PROGRAM_FD == FILES_UPLOAD_FD + HELPER_SESSION_PROGRAM &&
-		      SESSION_LISTENER_FD == FILES_UPLOAD_FD + HELPER_SESSION_LISTENER,
+		      SESSION_LISTENER_FD == FILES_UPLOAD_FD + HELPER_SESSION_LISTENER &&
+		      FILES_BUNDLE_FD == FILES_UPLOAD_FD + HELPER_BUNDLE,
 	      "the helper's descriptors must be consecutive");
 static_assert(SECRET_FIRST_FD + SECRETS_MAX < FILES_UPLOAD_FD &&
 		      FILES_UPLOAD_FD + HELPER_FD_COUNT < HIGH_FD,
@@ -100,6 +101,7 @@ bool files_helper_open(const struct spawn_request *spawn, int fds[HELPER_FD_COUN
 	helper_find(FILES_HELPER, path);
 	if (!open_staged(path, O_PATH, &fds[HELPER_PROGRAM], error) ||
 	    !open_blob(out, &files.upload, &fds[HELPER_UPLOAD], error) ||
+	    !open_blob(out, &files.inputs.bundle, &fds[HELPER_BUNDLE], error) ||
 	    !open_blob(out, &files.input, &fds[HELPER_INPUT], error))
 		return false;
 	snprintf(path, sizeof(path), "%.*s/%s", (int)(strrchr(out, '/') - out), out, RESULTS_FILE);

@@ -115,6 +115,7 @@ static struct pending_batch *create_element(struct director *d, struct array_sta
 	job.spec.lines = (struct job_lines){0};
 	job.spec.not_before_us = 0;
 	job.spec.keep = false;
+	job.spec.max_failures = 0;
 	job.state = JOB_QUEUED;
 	struct job_entry *entry = job_index_update(&d->jobs, &job);
 
@@ -202,6 +203,12 @@ static void finish_array(struct director *d, struct job_entry *entry, struct job
 		job_cancel(job, "cancelled", txn_stamp(d));
 	} else if (counts.failed == 0) {
 		job_complete_array(job, "", txn_stamp(d));
+	} else if (counts.waiting > 0) {
+		snprintf(reason, sizeof(reason),
+			 "%" PRIu32 " of %" PRIu32 " failed; max_failures kept %" PRIu32
+			 " from starting",
+			 counts.failed, counts.total, counts.waiting);
+		job_fail(job, reason, txn_stamp(d));
 	} else {
 		snprintf(reason, sizeof(reason), "%" PRIu32 " of %" PRIu32 " failed", counts.failed,
 			 counts.total);
@@ -233,7 +240,8 @@ void arrays_turn(struct director *d)
 		if (elements->progress.cancelled)
 			cancel_elements(d, elements);
 		else if (entry->state != JOB_QUEUED || elements->to_retry.count > 0 ||
-			 job_index_next_element(&d->jobs, elements, &index))
+			 (!array_state_has_failed(elements) &&
+			  job_index_next_element(&d->jobs, elements, &index)))
 			continue;
 		if (elements->active.count == 0 && elements->pending_writes == 0)
 			finish_array(d, entry, &job);
@@ -277,7 +285,7 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 	for (struct job_entry *entry = job_list_first(&elements->ended[kind]); entry && count < max;
 	     entry = job_list_next(entry))
 		if (job_entry_is_committed(entry) && txn_read_job(d, entry, &job) == OK &&
-		    job.array_index < array.progress.next_index)
+		    job.array_index < array.progress.next_index && !inputs_retain_job(d, entry))
 			pruned[count++] = entry;
 	if (count == 0)
 		return NULL;
@@ -331,7 +339,8 @@ static struct pending_batch *sweep_elements(struct director *d, const struct arr
 			expired ? PRUNE_BATCH_MAX
 				: excess_elements(d, history, elements, rule.max_count);
 
-		if (count > 0)
+		if (count > 0 && (kind == ELEMENT_FAILED ||
+				  !dependency_index_has_dependents(&d->jobs.inputs, elements->job)))
 			batch = prune_elements(d, elements, kind, count);
 	}
 	return batch;

@@ -24,6 +24,8 @@ struct placement_requirements assign_requirements(const struct director *d,
 
 	requirements.allow_preassign = spec->on_lost == ON_LOST_RESTART && !entry->parent;
 	requirements.affinity_key = bytes_str(spec->affinity);
+	if (!spec->affinity[0])
+		requirements.preferred = spec->exec_options.files.inputs.holder;
 	if (!requirements.affinity_key.len && job_class->group->record.policy == POLICY_AFFINITY)
 		requirements.affinity_key = bytes_str(spec->name);
 	return requirements;

@@ -53,7 +53,7 @@ static void stage_remaining(struct director *d, struct job_entry *entry, struct 
 	enum err err = dependencies_encode(remaining->items, remaining->count, &encoded);
 	must(err == OK);
 	job->spec.dependencies = buffer_bytes(&encoded);
-	if (remaining->count == 0 && job->state == JOB_PENDING)
+	if (job->state == JOB_PENDING && !job_must_wait(job))
 		job_release(job);
 	(void)txn_stage_job(d, entry, job);
 	buffer_fini(&encoded);

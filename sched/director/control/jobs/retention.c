@@ -47,7 +47,8 @@ static void evict(struct director *d, struct job_entry *entry)
 
 	if (!job_entry_is_committed(entry))
 		return;
-	if (dependency_index_has_dependents(&d->jobs.dependencies, entry->id)) {
+	if (dependency_index_has_dependents(&d->jobs.dependencies, entry->id) ||
+	    inputs_retain_job(d, entry)) {
 		job_history_move(&d->jobs.history, &entry->history, HISTORY_AWAITED);
 		return;
 	}

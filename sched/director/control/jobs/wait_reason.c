@@ -114,7 +114,7 @@ const char *wait_reason_pending(const struct director *d, const struct job *job,
 
 	out[0] = '\0';
 	if (reader.left == 0)
-		return out;
+		return inputs_wait_reason(d, job, out);
 	first = dependencies_at(job->spec.dependencies, 0);
 	while (dependencies_next(&reader, &next)) { /* a long list includes some that are met */
 		entry = id_parse(next.job, &id) == OK ? job_index_find(&d->jobs, id) : NULL;

@@ -70,6 +70,8 @@ const char *calendar_runner_check_job(const struct director *d, const struct job
 	*code = EXIT_USAGE;
 	if (spec->dependencies.len > 0)
 		return "a calendar job cannot depend on other jobs; remove `after`";
+	if (spec->exec_options.files.inputs.text.len > 0)
+		return "a calendar job cannot depend on other jobs; remove `input`";
 	return admission_check_job(d, spec, reason, code);
 }
 

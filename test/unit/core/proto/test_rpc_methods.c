@@ -97,6 +97,8 @@ static const char *const released[] = {
 	"166 RPC_INVITE_TEMPLATE local admin scheduler privileged repeatable",
 	"167 RPC_LOGIN_NODES director admin scheduler privileged repeatable",
 	"168 RPC_LOGIN_NODE_CHANGE director admin scheduler privileged",
+	"190 RPC_INPUT_LIST local none worker node-only",
+	"191 RPC_INPUT_READ local none worker node-only",
 };
 
 static const char *const names[UINT8_MAX + 1] = {

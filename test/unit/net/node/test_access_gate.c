@@ -48,9 +48,9 @@ static const uint8_t privileged[] = {RPC_USERS,           RPC_USER_ADD,     RPC_
 				     RPC_LOGIN_FINISH,    RPC_INVITES,      RPC_INVITE_CREATE,
 				     RPC_INVITE_REVOKE,   RPC_KEYS_CHANGE,  RPC_USER_LINK,
 				     RPC_INVITE_TEMPLATE, RPC_LOGIN_NODES,  RPC_LOGIN_NODE_CHANGE};
-static const uint8_t for_nodes[] = {RPC_AUTHORIZE,         RPC_INVITE_REDEEM, RPC_BLOB_READ,
-				    RPC_BLOB_COPY,         RPC_BLOB_RECEIVE,  RPC_CREDENTIALS,
-				    RPC_CREDENTIALS_NOTICE};
+static const uint8_t for_nodes[] = {RPC_AUTHORIZE,          RPC_INVITE_REDEEM, RPC_BLOB_READ,
+				    RPC_BLOB_COPY,          RPC_BLOB_RECEIVE,  RPC_CREDENTIALS,
+				    RPC_CREDENTIALS_NOTICE, RPC_INPUT_LIST,    RPC_INPUT_READ};
 
 #define IS_IN(list, method) (memchr(list, method, sizeof(list)) != NULL)
 

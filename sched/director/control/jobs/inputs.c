@@ -1,0 +1,218 @@
+/* Releases jobs whose inputs are ready, and cancels those whose inputs are gone. */
+#include "sched/director/control/jobs/inputs.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/txn.h"
+#include "sched/job/input_list.h"
+
+/* Listing an archive takes a few microseconds. The pause keeps that a small share of the CPU. */
+#define PAUSE_PER_ARCHIVE_US 20u
+#define ARCHIVES_PER_TURN    2048u
+
+/* From best to worst. */
+enum input_status { INPUT_READY, INPUT_RUNNING, INPUT_FAILED, INPUT_GONE };
+
+static enum input_status check_input(const struct director *d, const struct job_input *input,
+				     char reason[JOB_REASON_MAX])
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, job_input_id(input));
+	struct job job;
+
+	if (!entry || txn_read_job(d, entry, &job) != OK) {
+		snprintf(reason, JOB_REASON_MAX, "input job %.8s has expired from the history",
+			 input->job);
+		return INPUT_GONE;
+	}
+	if (!entry->ended || !job_entry_is_committed(entry)) {
+		snprintf(reason, JOB_REASON_MAX, "waits for input job %.8s", input->job);
+		return INPUT_RUNNING;
+	}
+	if (job_succeeded(&job))
+		return INPUT_READY;
+	if (job.state == JOB_FAILED || job.state == JOB_ABORTED) {
+		snprintf(reason, JOB_REASON_MAX,
+			 "input job %.8s %s; `witan job retry %.8s` continues", input->job,
+			 job.state == JOB_FAILED ? "failed" : "was aborted", input->job);
+		return INPUT_FAILED;
+	}
+	snprintf(reason, JOB_REASON_MAX, "input job %.8s %s", input->job,
+		 job.state == JOB_CANCELLED ? "was cancelled" : "was archived without succeeding");
+	return INPUT_GONE;
+}
+
+/* The first of the worst. Writes `reason` unless all are ready. */
+static enum input_status check_inputs(const struct director *d, struct bytes text,
+				      char reason[JOB_REASON_MAX])
+{
+	enum input_status worst = INPUT_READY;
+	char next_reason[JOB_REASON_MAX];
+
+	for (struct job_input input; job_inputs_next(&text, &input);) {
+		const enum input_status status = check_input(d, &input, next_reason);
+
+		if (status > worst) {
+			worst = status;
+			memcpy(reason, next_reason, JOB_REASON_MAX);
+		}
+	}
+	return worst;
+}
+
+const char *inputs_wait_reason(const struct director *d, const struct job *job,
+			       char out[JOB_REASON_MAX])
+{
+	if (check_inputs(d, job->spec.exec_options.files.inputs.text, out) == INPUT_READY)
+		snprintf(out, JOB_REASON_MAX, "%s",
+			 job->reason[0] ? job->reason : "the files of its inputs are being copied");
+	return out;
+}
+
+bool inputs_retain_job(const struct director *d, const struct job_entry *entry)
+{
+	struct job job;
+
+	return dependency_index_has_dependents(&d->jobs.inputs, entry->id) &&
+	       txn_read_job(d, entry, &job) == OK && job_succeeded(&job);
+}
+
+/* --- The bundle --- */
+
+struct listing {
+	crypto_generichash_state hash;
+	uint64_t size;
+	uint64_t *worker_bytes; /* by the worker's position in the table */
+	uint64_t most_bytes;
+	struct id holder;
+};
+
+static void add_entry(const struct director *d, struct listing *listing,
+		      const struct input_entry *entry)
+{
+	const uint32_t after = worker_table_upper_bound(&d->workers, entry->worker);
+	uint8_t encoded[INPUT_ENTRY_SIZE];
+
+	input_entry_encode(entry, encoded);
+	crypto_generichash_update(&listing->hash, encoded, sizeof(encoded));
+	listing->size += sizeof(encoded) + entry->archive.size;
+	if (after == 0 || !id_equal(d->workers.entries[after - 1]->id, entry->worker))
+		return;
+	listing->worker_bytes[after - 1] += entry->archive.size;
+	if (listing->worker_bytes[after - 1] > listing->most_bytes) {
+		listing->most_bytes = listing->worker_bytes[after - 1];
+		listing->holder = entry->worker;
+	}
+}
+
+static void explain_group(const struct director *d, const struct input_group *group,
+			  char reason[JOB_REASON_MAX])
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, group->worker);
+	char index[16] = "", name[NAME_MAX_LEN + 1];
+
+	if (group->index != INPUT_NO_INDEX)
+		snprintf(index, sizeof(index), ".%u", group->index);
+	if (group->state == COPY_UNREACHABLE && worker)
+		snprintf(reason, JOB_REASON_MAX,
+			 "waits for worker %.48s, which has the files of input job %.8s%s",
+			 worker_entry_name(worker, name), id_text(group->input).s, index);
+	else
+		snprintf(reason, JOB_REASON_MAX, "input job %.8s%s: %s", id_text(group->input).s,
+			 index, copy_state_reason(group->state));
+}
+
+/* Set the job's bundle if every archive can be read. Counts the jobs that it looks at. */
+static enum input_status list_archives(const struct director *d, struct job *job, uint32_t *count,
+				       char reason[JOB_REASON_MAX])
+{
+	struct job_inputs *inputs = &job->spec.exec_options.files.inputs;
+	struct input_list list = input_list_open(d->map, inputs->text, (struct input_cursor){0});
+	struct listing listing = {.worker_bytes = calloc(d->workers.count + 1, sizeof(uint64_t))};
+	enum input_status status = INPUT_READY;
+	struct input_group group;
+
+	must(listing.worker_bytes);
+	crypto_generichash_init(&listing.hash, NULL, 0, BLOB_HASH_SIZE);
+	for (; status == INPUT_READY && input_list_next(&list, &group); (*count)++) {
+		if (group.state == COPY_PENDING) {
+			status = INPUT_RUNNING;
+		} else if (group.state >= COPY_UNREACHABLE) {
+			status = group.state == COPY_UNREACHABLE ? INPUT_FAILED : INPUT_GONE;
+			explain_group(d, &group, reason);
+		}
+		for (uint32_t i = 0; status == INPUT_READY && i < group.count; i++)
+			add_entry(d, &listing, &group.entries[i]);
+		if (listing.size > BLOB_SIZE_MAX) {
+			status = INPUT_GONE;
+			snprintf(reason, JOB_REASON_MAX, "its inputs exceed the limit of 16 TiB");
+		}
+	}
+	free(listing.worker_bytes);
+	if (status != INPUT_READY)
+		return status;
+	inputs->bundle = (struct blob_id){.size = listing.size, .uid = job->uid};
+	inputs->holder = listing.holder;
+	crypto_generichash_final(&listing.hash, inputs->bundle.hash, BLOB_HASH_SIZE);
+	return INPUT_READY;
+}
+
+static void evaluate_dependent(struct director *d, struct job_entry *entry, uint32_t *count)
+{
+	char reason[JOB_REASON_MAX] = "";
+	struct job job;
+
+	if (entry->ended || txn_read_job(d, entry, &job) != OK ||
+	    !job_inputs_are_pending(&job.spec.exec_options.files.inputs))
+		return;
+	enum input_status status = check_inputs(d, job.spec.exec_options.files.inputs.text, reason);
+
+	if (status == INPUT_READY)
+		status = list_archives(d, &job, count, reason);
+	else if (status != INPUT_GONE)
+		return; /* inputs_wait_reason() explains it */
+	if (status == INPUT_GONE)
+		job_cancel(&job, reason, txn_stamp(d));
+	else if (status == INPUT_READY && job.state == JOB_PENDING && !job_must_wait(&job))
+		job_release(&job);
+	else if (status == INPUT_FAILED && job.state == JOB_PENDING &&
+		 strcmp(job.reason, reason) != 0)
+		memcpy(job.reason, reason, sizeof(job.reason));
+	else if (status != INPUT_READY)
+		return;
+	(void)txn_stage_job(d, entry, &job);
+}
+
+void inputs_job_committed(struct director *d, const struct job_entry *entry)
+{
+	dependency_index_mark_dirty(&d->jobs.inputs, entry->id);
+	if (entry->ended)
+		dependency_index_job_ended(&d->jobs.inputs, entry->id);
+}
+
+void inputs_turn(struct director *d)
+{
+	uint32_t count = 0;
+	struct id id;
+
+	if (d->now_us < d->inputs.next_us)
+		return;
+	for (; count < ARCHIVES_PER_TURN && txn_has_capacity(d) &&
+	       dependency_index_pop_dirty(&d->jobs.inputs, &id);
+	     count++) {
+		struct job_entry *entry = job_index_find(&d->jobs, id);
+
+		must(entry);
+		if (job_entry_is_committed(entry)) /* otherwise its commit queues it again */
+			evaluate_dependent(d, entry, &count);
+	}
+	d->inputs.next_us = d->now_us + (uint64_t)count * PAUSE_PER_ARCHIVE_US;
+}
+
+uint64_t inputs_deadline_us(const struct director *d)
+{
+	return dependency_index_has_dirty(&d->jobs.inputs) ? d->inputs.next_us : UINT64_MAX;
+}

@@ -1,0 +1,450 @@
+/* The copies of result archives: what to copy, confirm and release. */
+#include "sched/director/control/jobs/result_copies.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "core/base/grow.h"
+#include "core/base/minmax.h"
+#include "core/base/must.h"
+#include "sched/api/results_reader.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/role/failover.h"
+#include "sched/director/control/txn.h"
+#include "sched/proto/job_inputs.h"
+
+/* The pauses grow with the number of copies, so that their share of the CPU does not. */
+#define AUDIT_PAUSE_US          UINT64_C(60000000)
+#define AUDIT_PAUSE_PER_COPY_US UINT64_C(20000)
+#define SHORT_PAUSE_US          UINT64_C(1000000)
+#define SHORT_PAUSE_PER_COPY_US UINT64_C(200)
+
+static void push(struct copy_stack *stack, struct id job, uint32_t source)
+{
+	GROW(stack->items, stack->capacity, stack->count + 1, 64);
+	stack->items[stack->count++] = (struct copy_item){job, source};
+}
+
+void result_copies_fini(struct director *d)
+{
+	free(d->result_copies.fresh.items);
+	free(d->result_copies.audit.items);
+	free(d->result_copies.delayed.items);
+	free(d->result_copies.tasks);
+}
+
+void result_copies_start(struct director *d)
+{
+	struct result_copies_state *state = &d->result_copies;
+
+	state->task_count = 0;
+	state->audit_us = d->now_us;
+	state->sweep_us = state->delayed_us = UINT64_MAX;
+}
+
+/* --- What is needed --- */
+
+static bool is_input(const struct director *d, const struct job_entry *entry)
+{
+	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
+
+	return dependency_index_has_dependents(&d->jobs.inputs, entry->id) ||
+	       (array && dependency_index_has_dependents(&d->jobs.inputs, array->job));
+}
+
+static bool is_needed(const struct director *d, const struct job_entry *entry)
+{
+	return entry->ended && !job_index_as_array(&d->jobs, entry) &&
+	       (entry->replicate ||
+		((entry->state == JOB_DONE || entry->state == JOB_EXECUTED) && is_input(d, entry)));
+}
+
+static void queue_if_needed(struct director *d, struct job_entry *entry)
+{
+	if (!entry || entry->copy_queued || !is_needed(d, entry))
+		return;
+	entry->copy_queued = true;
+	push(&d->result_copies.fresh, entry->id, 0);
+}
+
+static void queue_inputs(struct director *d, struct bytes text)
+{
+	for (struct job_input input; job_inputs_next(&text, &input);) {
+		struct job_entry *entry = job_index_find(&d->jobs, job_input_id(&input));
+		const struct array_state *array =
+			entry ? job_index_as_array(&d->jobs, entry) : NULL;
+
+		queue_if_needed(d, entry);
+		for (entry = array ? job_list_first(&array->ended[ELEMENT_SUCCEEDED]) : NULL; entry;
+		     entry = job_list_next(entry))
+			queue_if_needed(d, entry);
+	}
+}
+
+static void sweep_soon(struct director *d)
+{
+	d->result_copies.sweep_us = d->result_copies.next_sweep_us;
+}
+
+void result_copies_job_committed(struct director *d, struct job_entry *entry)
+{
+	struct job job;
+
+	queue_if_needed(d, entry);
+	if (!entry->has_inputs || job_index_parent_array(&d->jobs, entry))
+		return;
+	if (entry->ended)
+		sweep_soon(d);
+	else if (txn_read_job(d, entry, &job) == OK &&
+		 job_inputs_are_pending(&job.spec.exec_options.files.inputs))
+		queue_inputs(d, job.spec.exec_options.files.inputs.text);
+}
+
+void result_copies_audit_soon(struct director *d)
+{
+	struct result_copies_state *state = &d->result_copies;
+
+	if (state->audit_us != UINT64_MAX)
+		state->audit_us = min_u64(state->audit_us, state->next_sweep_us);
+}
+
+/* --- The worker's own archive --- */
+
+static const struct worker_entry *attached_worker(const struct director *d, struct id id)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, id);
+
+	return worker && worker->attached ? worker : NULL;
+}
+
+/* Whether the worker need not protect its archive any more. With `replicate` and only one
+ * scheduler, the worker has the second copy. */
+static bool replaces_original(const struct director *d, const struct result_copy *copy,
+			      bool replicate)
+{
+	return copy->state == COPY_REPLICATED ||
+	       (copy->state == COPY_SINGLE &&
+		(!replicate || id_equal(copy->worker, d->config.self)));
+}
+
+/* The response is ignored. A lost release leaves the results unfetched, and each audit repeats the
+ * request to keep them. */
+static void tell_worker(const struct director *d, const struct result_copy *copy,
+			enum results_use use, struct outbox *outbox)
+{
+	const struct worker_entry *worker = attached_worker(d, copy->worker);
+
+	if (worker && copy->blob.size > 0)
+		results_request_chunk(
+			&worker->peer, PURPOSE_RPC, 0,
+			(struct results_chunk){copy->attempt, copy->blob.size - 1, use}, outbox);
+}
+
+struct id result_copies_locate(const struct director *d, const struct job *job,
+			       struct attempt attempt, struct id worker)
+{
+	struct result_copy copy;
+
+	if (!result_copy_find(d->map, attempt, &copy) || !copy_state_is_stored(copy.state))
+		return worker;
+	return attached_worker(d, worker) && !replaces_original(d, &copy, job->spec.replicate)
+		       ? worker
+		       : d->config.self;
+}
+
+/* --- Records --- */
+
+static void stage_copy(struct director *d, const struct result_copy *copy)
+{
+	const struct state_key key = result_copy_key(copy->attempt);
+
+	buffer_clear(&d->scratch.record);
+	enum err err = result_copy_encode(copy, &d->scratch.record);
+	must(err == OK);
+	pending_batch_put(&d->batches, pending_batches_current(&d->batches), state_key_bytes(&key),
+			  buffer_bytes(&d->scratch.record));
+}
+
+void result_copies_apply(struct director *d, struct bytes record, struct outbox *outbox)
+{
+	struct result_copy copy;
+	struct job_entry *entry = d->serving && result_copy_decode(record, &copy) == OK
+					  ? job_index_find(&d->jobs, copy.attempt.job)
+					  : NULL;
+
+	if (!entry)
+		return;
+	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
+
+	dependency_index_job_ended(&d->jobs.inputs, entry->id);
+	if (array)
+		dependency_index_job_ended(&d->jobs.inputs, array->job);
+	if (!copy.needed)
+		queue_if_needed(d, entry); /* a dependent may have come since it was staged */
+	else if (replaces_original(d, &copy, entry->replicate))
+		tell_worker(d, &copy, RESULTS_RELEASE, outbox);
+}
+
+static void count_if_pinned(struct result_copies_state *state, const struct result_copy *copy)
+{
+	if (result_copy_is_pinned(copy)) {
+		state->pinned_bytes += copy->blob.size;
+		state->pinned_count++;
+	}
+}
+
+/* Delete the records of jobs that are gone, and release the copies that are no longer needed.
+ * Returns the number of records. */
+static uint32_t sweep_records(struct director *d)
+{
+	struct result_copies_state *state = &d->result_copies;
+	struct bytes key = state_key_prefix(STATE_RESULT_COPY), record, name;
+	struct result_copy copy;
+	uint32_t count = 0;
+	bool complete = true;
+
+	state->pinned_bytes = state->pinned_count = 0;
+	for (; kv_next(d->map, key, &key, &record) == OK &&
+	       state_key_kind(key, &name) == STATE_RESULT_COPY;
+	     count++) {
+		const struct job_entry *entry = result_copy_decode(record, &copy) == OK
+							? job_index_find(&d->jobs, copy.attempt.job)
+							: NULL;
+
+		if (entry && (!copy.needed || is_needed(d, entry))) {
+			count_if_pinned(state, &copy);
+		} else if (!txn_has_capacity(d)) {
+			complete = false;
+		} else if (entry) {
+			copy.needed = false;
+			stage_copy(d, &copy);
+		} else {
+			pending_batch_delete(&d->batches, pending_batches_current(&d->batches),
+					     key);
+		}
+	}
+	state->next_sweep_us = d->now_us + SHORT_PAUSE_US + count * SHORT_PAUSE_PER_COPY_US;
+	state->sweep_us = complete ? UINT64_MAX : state->next_sweep_us;
+	return count;
+}
+
+static void begin_audit(struct director *d)
+{
+	struct result_copies_state *state = &d->result_copies;
+	const struct job_order *order = &d->jobs.order;
+	const uint32_t record_count = sweep_records(d);
+
+	state->audit.count = state->delayed.count = 0;
+	for (uint32_t i = 0; i < order->count; i++)
+		if (order->slots[i].entry && is_needed(d, order->slots[i].entry))
+			push(&state->audit, order->slots[i].entry->id, 0);
+	state->audit_us =
+		record_count + state->audit.count == 0
+			? UINT64_MAX
+			: d->now_us + AUDIT_PAUSE_US + state->audit.count * AUDIT_PAUSE_PER_COPY_US;
+}
+
+/* --- Tasks --- */
+
+static bool has_task(const struct result_copies_state *state, struct attempt attempt)
+{
+	for (uint32_t i = 0; i < state->task_count; i++)
+		if (attempt_equal(state->tasks[i].copy.attempt, attempt))
+			return true;
+	return false;
+}
+
+/* Start tasks for the job on top of `stack`, and put it back if they do not all fit. */
+static void start_tasks(struct director *d, struct copy_stack *stack)
+{
+	struct result_copies_state *state = &d->result_copies;
+	const struct copy_item item = stack->items[--stack->count];
+	struct job_entry *entry = job_index_find(&d->jobs, item.job);
+	struct result_source sources[STEPS_MAX];
+	struct job job;
+
+	if (entry && stack == &state->fresh)
+		entry->copy_queued = false;
+	if (!entry || !job_entry_is_committed(entry) || !is_needed(d, entry) ||
+	    txn_read_job(d, entry, &job) != OK)
+		return; /* a commit queues it again */
+	if (!state->tasks)
+		state->tasks = grow_resize(NULL, COPY_TASKS_MAX, sizeof(*state->tasks));
+	if (state->audit_us == UINT64_MAX)
+		state->audit_us = d->now_us + AUDIT_PAUSE_US;
+	for (uint32_t i = item.source, count = result_sources_list(&job, sources); i < count; i++) {
+		struct copy_task task = {.copy = {sources[i].attempt, sources[i].worker},
+					 .uid = job.uid};
+
+		(void)result_copy_find(d->map, sources[i].attempt, &task.copy);
+		if ((task.copy.needed && stack == &state->fresh) ||
+		    has_task(state, task.copy.attempt))
+			continue;
+		if (state->task_count == COPY_TASKS_MAX) {
+			push(stack, item.job, i);
+			return;
+		}
+		state->tasks[state->task_count++] = task;
+	}
+}
+
+static void finish_task(struct director *d, const struct copy_task *task,
+			const struct copy_outcome *outcome, struct outbox *outbox)
+{
+	struct result_copies_state *state = &d->result_copies;
+	const struct job_entry *entry = job_index_find(&d->jobs, task->copy.attempt.job);
+	const struct result_copy copy = {task->copy.attempt, task->copy.worker, outcome->blob,
+					 outcome->state, true};
+
+	if (!entry || !is_needed(d, entry))
+		return;
+	if (outcome->may_improve) {
+		push(&state->delayed, entry->id, 0);
+		state->delayed_us = min_u64(state->delayed_us, d->now_us + SHORT_PAUSE_US);
+	}
+	if (!copy_state_is_stored(copy.state) && is_input(d, entry))
+		tell_worker(d, &copy, RESULTS_KEEP, outbox);
+	if (copy.state == task->copy.state && task->copy.needed)
+		return;
+	if (!result_copy_is_pinned(&task->copy))
+		count_if_pinned(state, &copy);
+	stage_copy(d, &copy);
+}
+
+static bool may_stage(const struct director *d)
+{
+	return d->serving && txn_has_capacity(d) && !txn_is_blocked(d) && failover_may_commit(d);
+}
+
+static void run_timers(struct director *d)
+{
+	struct result_copies_state *state = &d->result_copies;
+
+	if (d->now_us >= state->audit_us)
+		begin_audit(d);
+	if (d->now_us >= state->sweep_us)
+		(void)sweep_records(d);
+	if (d->now_us < state->delayed_us)
+		return;
+	state->delayed_us = state->delayed.count == 0
+				    ? UINT64_MAX
+				    : d->now_us + SHORT_PAUSE_US +
+					      state->delayed.count * SHORT_PAUSE_PER_COPY_US;
+	/* A job with several archives may be there several times in a row. */
+	for (uint32_t i = 0; i < state->delayed.count; i++)
+		if (i == 0 ||
+		    !id_equal(state->delayed.items[i].job, state->delayed.items[i - 1].job))
+			push(&state->audit, state->delayed.items[i].job, 0);
+	state->delayed.count = 0;
+}
+
+static bool can_start_task(const struct result_copies_state *state)
+{
+	return state->task_count < COPY_TASKS_MAX && state->fresh.count + state->audit.count > 0;
+}
+
+void result_copies_turn(struct director *d, copy_lookup *lookup, void *context,
+			struct outbox *outbox)
+{
+	struct result_copies_state *state = &d->result_copies;
+
+	if (may_stage(d)) {
+		run_timers(d);
+		for (uint32_t left = SWEEP_PER_TURN; left > 0 && can_start_task(state); left--)
+			start_tasks(d, state->fresh.count > 0 ? &state->fresh : &state->audit);
+	}
+	for (uint32_t i = state->task_count; d->serving && i-- > 0;) {
+		struct copy_task task = state->tasks[i];
+		const struct worker_entry *worker =
+			worker_table_find(&d->workers, task.copy.worker);
+
+		task.worker_removed = !worker || !worker->registered;
+		task.pinned_bytes = state->pinned_bytes;
+		task.pinned_count = state->pinned_count;
+		const struct copy_outcome outcome = lookup(context, &task);
+
+		if (outcome.state == COPY_PENDING)
+			continue;
+		state->tasks[i] = state->tasks[--state->task_count];
+		finish_task(d, &task, &outcome, outbox);
+	}
+}
+
+uint64_t result_copies_deadline_us(const struct director *d)
+{
+	const struct result_copies_state *state = &d->result_copies;
+
+	if (!may_stage(d))
+		return UINT64_MAX;
+	if (can_start_task(state))
+		return d->now_us;
+	return min_u64(state->audit_us, min_u64(state->sweep_us, state->delayed_us));
+}
+
+/* --- Reporting --- */
+
+struct copy_tally {
+	uint32_t counts[COPY_STATE_COUNT];
+	uint32_t total;
+};
+
+static void tally_job(const struct director *d, const struct job_entry *entry,
+		      struct copy_tally *tally)
+{
+	struct result_source sources[STEPS_MAX];
+	struct result_copy copy;
+	struct job job;
+
+	if (!is_needed(d, entry) || txn_read_job(d, entry, &job) != OK)
+		return;
+	for (uint32_t i = result_sources_list(&job, sources); i-- > 0; tally->total++)
+		tally->counts[result_copy_find(d->map, sources[i].attempt, &copy) && copy.needed
+				      ? copy.state
+				      : COPY_PENDING]++;
+}
+
+static struct copy_tally tally_copies(const struct director *d, const struct job_entry *entry)
+{
+	const struct array_state *array = job_index_as_array(&d->jobs, entry);
+	struct copy_tally tally = {0};
+
+	tally_job(d, entry, &tally);
+	for (enum element_outcome kind = 0; array && kind < ELEMENT_OUTCOME_COUNT; kind++)
+		for (entry = job_list_first(&array->ended[kind]); entry;
+		     entry = job_list_next(entry))
+			tally_job(d, entry, &tally);
+	if (array) { /* elements that have left the history */
+		tally.counts[COPY_LOST] += array->progress.succeeded;
+		tally.total += array->progress.succeeded;
+	}
+	return tally;
+}
+
+struct replication result_copies_describe(const struct director *d, const struct job_entry *entry)
+{
+	struct replication out = {.state = ""};
+
+	if (!entry->replicate && !is_input(d, entry))
+		return out;
+	const struct copy_tally tally = tally_copies(d, entry);
+	enum copy_state worst = COPY_STATE_COUNT - 1;
+
+	while (worst > COPY_PENDING && tally.counts[worst] == 0)
+		worst--;
+	if (worst <= COPY_SINGLE && (!entry->ended || tally.counts[COPY_PENDING] > 0))
+		worst = COPY_PENDING;
+	if (entry->ended && tally.total == 0)
+		return out;
+	out.state = worst == COPY_PENDING      ? "pending"
+		    : worst == COPY_REPLICATED ? "replicated"
+		    : worst == COPY_SINGLE     ? "copied"
+					       : "failed";
+	if (worst == COPY_PENDING && !entry->ended)
+		snprintf(out.reason, sizeof(out.reason), "the job has not ended");
+	else if (worst != COPY_REPLICATED && tally.total > 1)
+		snprintf(out.reason, sizeof(out.reason), "%u of %u: %s", tally.counts[worst],
+			 tally.total, copy_state_reason(worst));
+	else
+		snprintf(out.reason, sizeof(out.reason), "%s", copy_state_reason(worst));
+	return out;
+}

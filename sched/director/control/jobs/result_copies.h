@@ -1,0 +1,62 @@
+/* Decides which result archives get a copy on the schedulers, and keeps their records
+ * (sched/job/result_copy.h) true. The transfer core moves the content.
+ *
+ * The results of an ended job are needed if it has `replicate`, or while a dependent has it as an
+ * input. Nothing but the records is replicated: a new director begins with an audit, which confirms
+ * or repairs every needed copy. So does a change among the schedulers. */
+#ifndef SCHED_DIRECTOR_CONTROL_JOBS_RESULT_COPIES_H
+#define SCHED_DIRECTOR_CONTROL_JOBS_RESULT_COPIES_H
+
+#include "sched/director/director.h"
+#include "sched/director/model/job_index.h"
+#include "sched/job/result_copy.h"
+
+#define COPY_TASKS_MAX 16u
+
+struct copy_stack {
+	struct copy_item {
+		struct id job;
+		uint32_t source; /* the first to look at */
+	} * items;
+	uint32_t count, capacity;
+};
+
+struct result_copies_state {
+	struct copy_stack fresh;   /* may lack a record */
+	struct copy_stack audit;   /* to confirm, when no fresh one waits */
+	struct copy_stack delayed; /* to try again at `delayed_us` */
+	struct copy_task *tasks;   /* COPY_TASKS_MAX, from the first use */
+	uint32_t task_count;
+	uint64_t audit_us, sweep_us, delayed_us; /* UINT64_MAX if there is no need */
+	uint64_t next_sweep_us;                  /* the earliest */
+	uint64_t pinned_bytes;
+	uint32_t pinned_count;
+};
+
+struct director;
+
+void result_copies_fini(struct director *d);
+/* Call on becoming director. */
+void result_copies_start(struct director *d);
+/* Call when a scheduler comes or goes, or a batch has failed. */
+void result_copies_audit_soon(struct director *d);
+void result_copies_job_committed(struct director *d, struct job_entry *entry);
+void result_copies_apply(struct director *d, struct bytes record, struct outbox *outbox);
+/* See director_copy_results(). */
+void result_copies_turn(struct director *d, copy_lookup *lookup, void *context,
+			struct outbox *outbox);
+uint64_t result_copies_deadline_us(const struct director *d);
+
+/* The node from which a client should read the archive of `attempt`, which ran on `worker`. */
+struct id result_copies_locate(const struct director *d, const struct job *job,
+			       struct attempt attempt, struct id worker);
+
+/* The state of all copies of a job or array. */
+struct replication {
+	const char *state; /* pending, replicated, copied or failed; empty if no copy is needed */
+	char reason[160];
+};
+
+struct replication result_copies_describe(const struct director *d, const struct job_entry *entry);
+
+#endif

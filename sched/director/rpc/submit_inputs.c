@@ -1,0 +1,67 @@
+/* Resolves and authorizes the inputs of a new job. */
+#include "sched/director/rpc/submit_inputs.h"
+
+#include <stdio.h>
+
+#include "sched/director/control/access/authorize.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/jobs/job_lookup.h"
+#include "sched/director/control/reply.h"
+#include "sched/proto/job_inputs.h"
+
+/* Returns NULL if the results of `job` may still arrive. */
+static const char *check_producer(const struct job *job)
+{
+	if (job->spec.exec_options.files.download.len == 0)
+		return "keeps no files; submit it with --download PATH";
+	if (job->state == JOB_CANCELLED || job->archived_unsuccessful)
+		return "did not succeed, and cannot be retried";
+	if (job->progress.succeeded > 0)
+		return "has elements that have left the job history";
+	return NULL;
+}
+
+static bool append_input(struct buffer *text, struct id job, struct bytes path)
+{
+	return buffer_append(text, bytes_str(id_text(job).s)) == OK &&
+	       buffer_append(text, path.len > 0 ? BYTES(":") : BYTES("")) == OK &&
+	       buffer_append(text, path) == OK && buffer_append(text, BYTES("\n")) == OK;
+}
+
+bool submit_inputs_resolve(struct director *d, struct job_spec *spec, struct buffer *text,
+			   const struct reply_target *reply, struct outbox *outbox)
+{
+	struct job_files *files = &spec->exec_options.files;
+	struct bytes rest = files->inputs.text;
+	char error[REASON_TEXT_MAX] = "";
+	uint64_t count = 0;
+	struct job job;
+
+	if (spec->replicate && files->download.len == 0)
+		snprintf(error, sizeof(error),
+			 "there is nothing to replicate; add --download PATH");
+	for (struct job_input input; !error[0] && job_inputs_next(&rest, &input);) {
+		const struct job_entry *entry = job_lookup(d, input.job, reply, outbox);
+
+		if (!entry || !authorize_read_own_job(d, entry, &job, reply, outbox))
+			return false;
+		const char *problem = check_producer(&job);
+
+		count += job_is_array(&job) ? job_array_count(&job.spec.array) : 1;
+		if (problem)
+			snprintf(error, sizeof(error), "input job %.8s %s", id_text(job.id).s,
+				 problem);
+		else if (count > INPUT_JOBS_MAX)
+			snprintf(error, sizeof(error),
+				 "the inputs have more than %u jobs and elements; reduce them in "
+				 "stages",
+				 INPUT_JOBS_MAX);
+		else if (!append_input(text, job.id, input.path))
+			snprintf(error, sizeof(error),
+				 "the inputs exceed 32 KiB with full job ids");
+	}
+	files->inputs = (struct job_inputs){.text = buffer_bytes(text)};
+	if (error[0])
+		reply_refuse(d, reply, EXIT_USAGE, error, outbox);
+	return !error[0];
+}

@@ -1,0 +1,47 @@
+/* Lists the attempts that hold a job's result files. */
+#include "sched/job/result_sources.h"
+
+/* Every step saves the results, so of those that share a directory only the last to end counts. */
+static uint32_t last_shared_step(const struct job *job, uint32_t count)
+{
+	uint32_t last = count, block_end = 0;
+	uint64_t ended_us = 0;
+
+	for (uint32_t i = 0; i < count; i++) {
+		const struct step_result result = step_results_at(job->step_results, i);
+
+		if (id_is_none(result.worker) || job_step_has_own_placement(job, i) ||
+		    (i < block_end && result.ended_us < ended_us))
+			continue;
+		last = i;
+		ended_us = result.ended_us;
+		block_end = job_spec_block_end(&job->spec, i);
+	}
+	return last;
+}
+
+uint32_t result_sources_list(const struct job *job, struct result_source out[STEPS_MAX])
+{
+	const uint32_t count = job_spec_step_count(&job->spec);
+	uint32_t found = 0;
+
+	if (count == 1) {
+		if (!id_is_none(job->worker))
+			out[found++] = (struct result_source){{job->id, 0, job->attempt},
+							      job->worker,
+							      job_succeeded(job),
+							      job->array_index};
+		return found;
+	}
+	for (uint32_t i = 0, shared = last_shared_step(job, count); i < count; i++) {
+		const struct step_result result = step_results_at(job->step_results, i);
+
+		if (i == shared ||
+		    (!id_is_none(result.worker) && job_step_has_own_placement(job, i)))
+			out[found++] = (struct result_source){{job->id, i, result.attempt},
+							      result.worker,
+							      result.state == STEP_SUCCEEDED,
+							      job->array_index};
+	}
+	return found;
+}

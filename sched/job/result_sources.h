@@ -1,0 +1,18 @@
+/* The attempts whose archives make up the result files of an ended job. */
+#ifndef SCHED_JOB_RESULT_SOURCES_H
+#define SCHED_JOB_RESULT_SOURCES_H
+
+#include "sched/job/job.h"
+
+/* An attempt whose archive belongs to the results. RPC_OUTPUT reads it. */
+struct result_source {
+	struct attempt attempt;
+	struct id worker;
+	bool succeeded; /* otherwise it may have been killed before it saved any */
+	uint32_t index; /* of an array element; 0 from older directors */
+};
+
+/* Returns their number. Later ones override earlier ones. An array itself has none. */
+uint32_t result_sources_list(const struct job *job, struct result_source out[STEPS_MAX]);
+
+#endif

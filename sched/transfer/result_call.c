@@ -1,0 +1,46 @@
+/* Requests for the chunks of result archives, and their responses. */
+#include "core/base/must.h"
+#include "core/machine/respond.h"
+#include "sched/api/results_reader.h"
+#include "sched/transfer/results_internal.h"
+
+_Static_assert(FILE_CHUNK_MAX == OUTPUT_CHUNK_MAX, "a chunk of a copy is a chunk of its archive");
+
+void result_call_send(const struct peer *to, enum rpc_method method, uint64_t request_id,
+		      const struct input_request *args, struct outbox *outbox)
+{
+	struct buffer arguments;
+
+	buffer_init(&arguments, FILE_MESSAGE_MAX);
+	enum err err = input_request_encode(args, &arguments);
+	must(err == OK);
+	outbox_request(outbox, to, PURPOSE_BULK, request_id, method, buffer_bytes(&arguments));
+	buffer_fini(&arguments);
+}
+
+void result_call_worker(const struct peer *worker, struct attempt attempt, uint64_t offset,
+			uint64_t request_id, struct outbox *outbox)
+{
+	results_request_chunk(worker, PURPOSE_BULK, request_id,
+			      (struct results_chunk){attempt, offset, RESULTS_COPY}, outbox);
+}
+
+bool result_call_matches(const struct event *event, const struct peer *peer, uint64_t request_id,
+			 struct rpc_response *out)
+{
+	return event->kind == EVENT_FRAME && request_id != 0 &&
+	       event->frame.request_id == request_id && id_equal(event->frame.peer.id, peer->id) &&
+	       rpc_response_decode(event->frame.body, out) == OK;
+}
+
+enum copy_state result_call_content(const struct rpc_response *response, struct bytes *out)
+{
+	struct output_chunk chunk;
+
+	if (response->code != EXIT_OK)
+		return response->kind == RPC_ERROR_NOT_FOUND ? COPY_LOST : COPY_UNREACHABLE;
+	if (output_chunk_decode(response->body, &(struct output_request){0}, &chunk) != OK)
+		return COPY_UNREACHABLE;
+	*out = chunk.body[STREAM_OUT];
+	return out->len > 0 ? COPY_PENDING : COPY_LOST;
+}

@@ -1,0 +1,317 @@
+/* The director's copy of a result archive. It reads the archive from its worker into a blob, and has
+ * a second scheduler confirm that. An archive that does not fit is only hashed, so that dependents
+ * can still verify it.
+ *
+ *     READING -> STORING -> CONFIRMING -> ENDED        a known blob begins at CONFIRMING, and goes
+ *        |                                  ^          to READING if no scheduler has it
+ *        +---- hashed only, or failed ------+ */
+#include <stdlib.h>
+
+#include "core/base/must.h"
+#include "sched/transfer/results_internal.h"
+
+/* Copies may take this part of the quota. Nothing evicts them, and uploads need the rest. */
+#define QUOTA_DIVISOR 2u
+
+enum pull_phase { PULL_READING, PULL_STORING, PULL_CONFIRMING, PULL_ENDED };
+
+struct result_pull {
+	crypto_generichash_state hash; /* while there is no writer */
+	struct result_pull *next;
+	struct copy_task task;
+	struct copy_outcome outcome;
+	enum pull_phase phase;
+	enum copy_state unstored; /* why the archive is only hashed, or COPY_PENDING */
+	bool was_read;            /* the worker has been asked */
+	bool is_probe;            /* only the last byte is read, because the hash is known */
+	struct peer_round worker; /* of one peer */
+	struct blob_writer *writer;
+	uint64_t size; /* 0 until the first chunk */
+	uint64_t received, requested;
+	uint64_t request_ids[FETCH_WINDOW]; /* unanswered, oldest first */
+	uint32_t in_flight;
+	uint64_t wanted_us;
+};
+
+static void close_writer(struct result_pull *pull, struct outbox *outbox)
+{
+	blob_writer_close(pull->writer, outbox);
+	pull->writer = NULL;
+}
+
+static void end_pull(struct transfer *t, struct result_pull *pull, enum copy_state state,
+		     struct outbox *outbox)
+{
+	close_writer(pull, outbox);
+	pull->in_flight = 0;
+	pull->phase = PULL_ENDED;
+	pull->outcome.state = state;
+	pull->outcome.may_improve = pull->outcome.may_improve || state == COPY_UNREACHABLE;
+	t->turn_again = true;
+}
+
+/* The worker cannot supply the archive. A scheduler that is down may still have a copy. */
+static void fail_pull(struct transfer *t, struct result_pull *pull, enum copy_state state,
+		      struct outbox *outbox)
+{
+	if (state == COPY_UNREACHABLE && pull->task.worker_removed)
+		state = COPY_LOST;
+	for (uint32_t i = 0; i < t->scheduler_count; i++)
+		if (!t->schedulers[i].live && result_copy_is_pinned(&pull->task.copy))
+			state = COPY_UNREACHABLE;
+	end_pull(t, pull, state, outbox);
+}
+
+static bool has_room(const struct transfer *t, const struct result_pull *pull, uint64_t size)
+{
+	uint64_t bytes = pull->task.pinned_bytes + size;
+
+	if (result_copy_is_pinned(&pull->task.copy))
+		return true; /* it is counted already */
+	for (const struct result_pull *other = t->result_pulls; other; other = other->next)
+		if (other != pull && other->unstored == COPY_PENDING)
+			bytes += other->size;
+	return bytes <= t->table.quota / QUOTA_DIVISOR &&
+	       pull->task.pinned_count < BLOBS_MAX / QUOTA_DIVISOR;
+}
+
+static void send_reads(struct transfer *t, struct result_pull *pull, struct outbox *outbox)
+{
+	while (pull->phase == PULL_READING &&
+	       (pull->size == 0 ? pull->in_flight == 0 : pull->requested < pull->size) &&
+	       pull->in_flight + (pull->writer ? pull->writer->unwritten : 0) < FETCH_WINDOW) {
+		pull->request_ids[pull->in_flight++] = ++t->last_serial;
+		result_call_worker(&pull->worker.peer, pull->task.copy.attempt, pull->requested,
+				   t->last_serial, outbox);
+		pull->requested += FILE_CHUNK_MAX;
+		pull->worker.deadline_us = t->now_us + PEER_TIMEOUT_US;
+	}
+}
+
+static void begin_reading(struct transfer *t, struct result_pull *pull, struct outbox *outbox)
+{
+	const uint64_t known_size = pull->outcome.blob.size;
+
+	close_writer(pull, outbox);
+	if (known_size > 0 && !has_room(t, pull, known_size))
+		pull->unstored = COPY_NO_QUOTA;
+	pull->phase = PULL_READING;
+	pull->was_read = true;
+	pull->is_probe = known_size > 0 && pull->unstored != COPY_PENDING;
+	pull->size = pull->is_probe ? known_size : 0;
+	pull->received = pull->requested = pull->is_probe ? known_size - 1 : 0;
+	pull->in_flight = 0;
+	crypto_generichash_init(&pull->hash, NULL, 0, BLOB_HASH_SIZE);
+	if (t->config.locate(t->config.context, pull->task.copy.worker, &pull->worker.peer))
+		send_reads(t, pull, outbox);
+	else
+		fail_pull(t, pull, COPY_UNREACHABLE, outbox);
+}
+
+/* The first chunk tells the size. Returns false if the archive is incomplete. */
+static bool take_header(struct transfer *t, struct result_pull *pull, struct bytes data,
+			struct outbox *outbox)
+{
+	const uint64_t archive_size = results_archive_size(data);
+
+	if (archive_size == 0 || archive_size > BLOB_SIZE_MAX - RESULTS_HEADER_SIZE)
+		return false;
+	pull->size = RESULTS_HEADER_SIZE + archive_size;
+	if (pull->unstored == COPY_PENDING && !has_room(t, pull, pull->size))
+		pull->unstored = COPY_NO_QUOTA;
+	if (pull->unstored == COPY_PENDING) {
+		pull->writer = blob_writer_open(&t->table, ++t->last_serial, pull->task.uid);
+		blob_writer_reserve(pull->writer, pull->size, outbox);
+	}
+	return true;
+}
+
+static void finish_reading(struct transfer *t, struct result_pull *pull, struct outbox *outbox)
+{
+	struct blob_id *known = &pull->outcome.blob,
+		       id = {.size = pull->size, .uid = pull->task.uid};
+
+	if (pull->writer) {
+		pull->phase = PULL_STORING;
+		blob_writer_finish(pull->writer, known->size > 0 ? known : NULL, outbox);
+		return;
+	}
+	crypto_generichash_final(&pull->hash, id.hash, BLOB_HASH_SIZE);
+	if (known->size == 0)
+		*known = id;
+	if (pull->is_probe || blob_id_equal(known, &id))
+		end_pull(t, pull, pull->unstored, outbox);
+	else
+		fail_pull(t, pull, COPY_DAMAGED, outbox);
+}
+
+static void take_chunk(struct transfer *t, struct result_pull *pull,
+		       const struct rpc_response *response, struct outbox *outbox)
+{
+	struct bytes data;
+	enum copy_state failure = result_call_content(response, &data);
+
+	if (failure == COPY_PENDING && pull->size == 0 && !take_header(t, pull, data, outbox))
+		failure = COPY_LOST;
+	const uint32_t len = chunk_len(&(struct blob_id){.size = pull->size}, pull->received);
+
+	if (failure == COPY_PENDING && data.len < len)
+		failure = COPY_DAMAGED;
+	if (failure != COPY_PENDING) {
+		fail_pull(t, pull, failure, outbox);
+		return;
+	}
+	memmove(pull->request_ids, pull->request_ids + 1,
+		--pull->in_flight * sizeof(pull->request_ids[0]));
+	pull->worker.deadline_us = t->now_us + PEER_TIMEOUT_US;
+	pull->received += len;
+	if (pull->writer)
+		blob_writer_append(pull->writer, bytes_of(data.data, len), outbox);
+	else
+		crypto_generichash_update(&pull->hash, data.data, len);
+	if (pull->received == pull->size)
+		finish_reading(t, pull, outbox);
+}
+
+void result_pulls_step(struct transfer *t, const struct event *event, struct outbox *outbox)
+{
+	struct rpc_response response;
+
+	for (struct result_pull *pull = t->result_pulls; pull; pull = pull->next) {
+		blob_writer_step(pull->writer, event, outbox);
+		peer_round_check_loss(&pull->worker, event);
+		for (uint32_t i = 0; i < pull->in_flight; i++) {
+			if (!result_call_matches(event, &pull->worker.peer, pull->request_ids[i],
+						 &response))
+				continue;
+			if (i == 0) {
+				take_chunk(t, pull, &response, outbox);
+			} else { /* it overtook an earlier one, so both are read again */
+				pull->in_flight = 0;
+				pull->requested = pull->received;
+			}
+			break;
+		}
+	}
+}
+
+static void confirm(struct transfer *t, struct result_pull *pull, struct outbox *outbox)
+{
+	const struct replica_state replica = replicas_want(t, &pull->outcome.blob, outbox);
+	const struct blob *blob = blob_table_find(&t->table, &pull->outcome.blob);
+	const enum copy_state recorded = pull->task.copy.state;
+
+	if (replica.state == BLOB_PENDING)
+		return;
+	if (replica.state == BLOB_READY || blob) {
+		const bool is_elsewhere = replica.state == BLOB_READY && schedulers_any_live(t) &&
+					  (!blob || t->now_us < blob->confirmed_until_us);
+
+		pull->outcome.may_improve = replica.state == BLOB_UNREACHABLE;
+		end_pull(t, pull, is_elsewhere ? COPY_REPLICATED : COPY_SINGLE, outbox);
+	} else if (is_storage_failure(replica.state) && copy_state_is_stored(recorded) &&
+		   pull->task.copy.needed) {
+		/* Others may have it, but this node cannot tell how many. */
+		end_pull(t, pull, COPY_SINGLE, outbox);
+	} else if (pull->was_read) {
+		fail_pull(t, pull, COPY_UNREACHABLE, outbox);
+	} else {
+		begin_reading(t, pull, outbox);
+	}
+}
+
+static void advance(struct transfer *t, struct result_pull *pull, struct outbox *outbox)
+{
+	const enum blob_state written = pull->writer ? pull->writer->state : BLOB_PENDING;
+
+	if (written == BLOB_READY) {
+		pull->outcome.blob = pull->writer->id;
+		close_writer(pull, outbox);
+		pull->phase = PULL_CONFIRMING;
+	} else if (written == BLOB_DAMAGED) {
+		fail_pull(t, pull, COPY_DAMAGED, outbox);
+	} else if (written != BLOB_PENDING) {
+		pull->unstored = written == BLOB_DISK_FAILED ? COPY_DISK_FAILED : COPY_NO_QUOTA;
+		begin_reading(t, pull, outbox);
+	} else if (pull->in_flight > 0 && t->now_us >= pull->worker.deadline_us) {
+		fail_pull(t, pull, COPY_UNREACHABLE, outbox);
+	}
+	if (pull->phase == PULL_CONFIRMING)
+		confirm(t, pull, outbox);
+	send_reads(t, pull, outbox);
+}
+
+static void start_pull(struct transfer *t, struct result_pull **link, const struct copy_task *task,
+		       struct outbox *outbox)
+{
+	struct result_pull *pull = aligned_alloc(_Alignof(struct result_pull), sizeof(*pull));
+	struct blob *blob = blob_table_find(&t->table, &task->copy.blob);
+
+	must(pull);
+	*pull = (struct result_pull){
+		.task = *task, .outcome.blob = task->copy.blob, .phase = PULL_CONFIRMING};
+	*link = pull;
+	if (blob)
+		blob->confirmed_until_us = 0; /* that scheduler may have failed since */
+	const bool may_be_stored =
+		result_copy_is_pinned(&task->copy) || task->copy.state == COPY_LOST || blob != NULL;
+
+	if (task->copy.blob.size == 0 || !may_be_stored || !has_room(t, pull, task->copy.blob.size))
+		begin_reading(t, pull, outbox);
+}
+
+static void remove_pull(struct result_pull **link, struct outbox *outbox)
+{
+	struct result_pull *pull = *link;
+
+	*link = pull->next;
+	close_writer(pull, outbox);
+	free(pull);
+}
+
+struct copy_outcome transfer_want_copy(struct transfer *t, const struct copy_task *task,
+				       uint64_t now_us, struct outbox *outbox)
+{
+	struct result_pull **link = &t->result_pulls;
+
+	t->now_us = now_us;
+	while (*link && !attempt_equal((*link)->task.copy.attempt, task->copy.attempt))
+		link = &(*link)->next;
+	if (!*link)
+		start_pull(t, link, task, outbox);
+	(*link)->task = *task;
+	(*link)->wanted_us = now_us;
+	advance(t, *link, outbox);
+	const struct copy_outcome outcome = (*link)->outcome;
+
+	if ((*link)->phase == PULL_ENDED)
+		remove_pull(link, outbox);
+	return outcome;
+}
+
+/* The director asks before every turn, so a pull that it skipped is no longer wanted. */
+void result_pulls_turn(struct transfer *t, struct outbox *outbox)
+{
+	for (struct result_pull **link = &t->result_pulls; *link;) {
+		if ((*link)->wanted_us < t->now_us)
+			remove_pull(link, outbox);
+		else
+			link = &(*link)->next;
+	}
+}
+
+uint64_t result_pulls_deadline_us(const struct transfer *t)
+{
+	uint64_t due_us = UINT64_MAX;
+
+	for (const struct result_pull *pull = t->result_pulls; pull; pull = pull->next)
+		if (pull->in_flight > 0)
+			due_us = min_u64(due_us, pull->worker.deadline_us);
+	return due_us;
+}
+
+void result_pulls_fini(struct transfer *t)
+{
+	while (t->result_pulls)
+		remove_pull(&t->result_pulls, NULL);
+}

@@ -1,0 +1,251 @@
+/* Serves result archives on a scheduler: to clients whose worker is gone, and to the workers of
+ * dependents. A chunk comes from this node's copy, else from another scheduler's, else from the
+ * archive's worker. Workers therefore never connect to each other. */
+#include <stdio.h>
+
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "sched/proto/output_protocol.h"
+#include "sched/transfer/results_internal.h"
+
+/* Chunks in progress. Further requests are refused as retryable. */
+#define RESULT_READS_MAX 64u
+
+enum read_source { SOURCE_DISK, SOURCE_SCHEDULER, SOURCE_WORKER };
+
+struct result_read {
+	struct caller caller;
+	struct result_copy copy;
+	uint64_t offset;
+	bool is_download; /* answer as RPC_OUTPUT does */
+	enum read_source source;
+	struct peer_round round;
+	uint64_t token;
+};
+
+static void fail_read(struct transfer *t, struct result_read *read, enum copy_state state,
+		      struct outbox *outbox)
+{
+	char error[RPC_ERROR_MAX];
+
+	if (read->copy.state == COPY_LOST || read->copy.state == COPY_DAMAGED)
+		state = read->copy.state;
+	else if (result_copy_is_pinned(&read->copy))
+		state = COPY_UNREACHABLE; /* the schedulers may only be busy */
+	const bool is_final = state != COPY_UNREACHABLE;
+
+	snprintf(error, sizeof(error), "job %.8s: %s", id_text(read->copy.attempt.job).s,
+		 copy_state_reason(state));
+	caller_respond(
+		&read->caller,
+		(struct rpc_response){.code = is_final ? EXIT_ERROR : EXIT_UNAVAILABLE,
+				      .kind = is_final ? RPC_ERROR_NOT_FOUND : RPC_ERROR_OTHER,
+				      .error = bytes_str(error)},
+		outbox);
+	*read = t->result_reads[--t->result_read_count];
+}
+
+static void try_next_source(struct transfer *t, struct result_read *read, struct outbox *outbox)
+{
+	read->token = ++t->last_serial;
+	if (read->source == SOURCE_WORKER) {
+		fail_read(t, read, COPY_UNREACHABLE, outbox);
+	} else if (peer_round_next(t, &read->round)) {
+		read->source = SOURCE_SCHEDULER;
+		peer_round_send(
+			&read->round, RPC_BLOB_READ, read->token,
+			&(struct blob_request){.id = read->copy.blob, .offset = read->offset},
+			outbox);
+	} else if (t->config.locate(t->config.context, read->copy.worker, &read->round.peer)) {
+		read->source = SOURCE_WORKER;
+		read->round.failed = false;
+		read->round.deadline_us = t->now_us + PEER_TIMEOUT_US;
+		result_call_worker(&read->round.peer, read->copy.attempt, read->offset, read->token,
+				   outbox);
+	} else {
+		fail_read(t, read, COPY_UNREACHABLE, outbox);
+	}
+}
+
+static void start_read(struct transfer *t, struct result_read wanted, struct outbox *outbox)
+{
+	struct blob *blob = blob_table_find(&t->table, &wanted.copy.blob);
+
+	if (wanted.offset >= wanted.copy.blob.size) {
+		caller_refuse(&wanted.caller, EXIT_USAGE, "the offset is beyond the files", outbox);
+		return;
+	}
+	if (t->result_read_count == RESULT_READS_MAX) {
+		caller_refuse(&wanted.caller, EXIT_NO_DIRECTOR, "too many nodes are reading files",
+			      outbox);
+		return;
+	}
+	GROW(t->result_reads, t->result_read_capacity, t->result_read_count + 1, 8);
+	struct result_read *read = &t->result_reads[t->result_read_count++];
+
+	*read = wanted;
+	read->round = peer_round_begin(t, BLOB_MISSING);
+	if (read->copy.state == COPY_NO_QUOTA || read->copy.state == COPY_DISK_FAILED)
+		read->round.left = 0;
+	if (!blob) {
+		try_next_source(t, read, outbox);
+		return;
+	}
+	blob->used_us = t->now_us;
+	read->token = ++t->last_serial;
+	outbox_read(outbox, blob_id_path(&blob->id).s, read->offset,
+		    chunk_len(&blob->id, read->offset), read->token);
+}
+
+static void send_chunk(struct transfer *t, struct result_read *read, struct bytes data,
+		       struct outbox *outbox)
+{
+	struct buffer body;
+
+	buffer_init(&body, FRAME_MAX);
+	if (read->is_download) {
+		const struct output_chunk chunk = {.body[STREAM_OUT] = data,
+						   .offset[STREAM_OUT] = read->offset};
+		enum err err = output_chunk_encode(&chunk, &body);
+
+		must(err == OK);
+		data = buffer_bytes(&body);
+	}
+	caller_respond(&read->caller, (struct rpc_response){.body = data}, outbox);
+	buffer_fini(&body);
+	*read = t->result_reads[--t->result_read_count];
+}
+
+static void handle_event(struct transfer *t, struct result_read *read, const struct event *event,
+			 struct outbox *outbox)
+{
+	const uint32_t len = chunk_len(&read->copy.blob, read->offset);
+	enum copy_state failure = COPY_PENDING;
+	struct rpc_response response;
+	struct bytes data = {0};
+
+	if (read->source == SOURCE_DISK) {
+		if (event->kind != EVENT_READ || event->read.token != read->token)
+			return;
+		if (event->read.err == OK)
+			data = event->read.body;
+		if (data.len < len)
+			blob_reads_check(t, &read->copy.blob, outbox);
+	} else if (!result_call_matches(event, &read->round.peer, read->token, &response)) {
+		peer_round_check_loss(&read->round, event);
+		return;
+	} else if (read->source == SOURCE_WORKER) {
+		failure = result_call_content(&response, &data);
+	} else if (response.code == EXIT_OK) {
+		data = response.body;
+	}
+	if (data.len >= len)
+		send_chunk(t, read, bytes_of(data.data, len), outbox);
+	else if (read->source == SOURCE_WORKER)
+		fail_read(t, read, failure == COPY_PENDING ? COPY_DAMAGED : failure, outbox);
+	else
+		try_next_source(t, read, outbox);
+}
+
+void result_reads_step(struct transfer *t, const struct event *event, struct outbox *outbox)
+{
+	for (uint32_t i = t->result_read_count; i-- > 0;)
+		handle_event(t, &t->result_reads[i], event, outbox);
+}
+
+void result_reads_turn(struct transfer *t, struct outbox *outbox)
+{
+	for (uint32_t i = t->result_read_count; i-- > 0;)
+		if (t->result_reads[i].source != SOURCE_DISK &&
+		    t->now_us >= t->result_reads[i].round.deadline_us)
+			try_next_source(t, &t->result_reads[i], outbox);
+}
+
+uint64_t result_reads_deadline_us(const struct transfer *t)
+{
+	uint64_t due_us = UINT64_MAX;
+
+	for (uint32_t i = 0; i < t->result_read_count; i++)
+		if (t->result_reads[i].source != SOURCE_DISK)
+			due_us = min_u64(due_us, t->result_reads[i].round.deadline_us);
+	return due_us;
+}
+
+/* --- Requests --- */
+
+bool transfer_take_download(struct transfer *t, const struct event *event,
+			    const struct rpc_request *request, struct outbox *outbox)
+{
+	struct result_read read = {.caller = caller_of(event), .is_download = true};
+	struct output_request args;
+
+	if (request->method != RPC_OUTPUT || !t->config.map ||
+	    !id_equal(request->node, t->config.self) ||
+	    output_request_decode(request->arguments, &args) != OK || !args.results ||
+	    args.use != RESULTS_FETCH || !result_copy_find(t->config.map, args.attempt, &read.copy))
+		return false;
+	/* This node's own worker has to see the download, unless it has released the archive. */
+	if (read.copy.blob.size == 0 ||
+	    (id_equal(read.copy.worker, t->config.self) && !copy_state_is_stored(read.copy.state)))
+		return false;
+	t->now_us = event->now_us;
+	read.offset = args.offset[STREAM_OUT];
+	start_read(t, read, outbox);
+	return true;
+}
+
+static void send_page(const struct transfer *t, const struct caller *caller, struct bytes text,
+		      struct input_cursor from, struct outbox *outbox)
+{
+	struct input_list list = input_list_open(t->config.map, text, from);
+	struct input_group group;
+	struct buffer entries, body;
+	enum err err = OK;
+
+	buffer_init(&entries, FRAME_MAX);
+	buffer_init(&body, FRAME_MAX);
+	while (entries.len / INPUT_ENTRY_SIZE < INPUT_PAGE_ENTRIES &&
+	       input_list_next(&list, &group))
+		for (uint32_t i = 0; i < group.count && err == OK; i++) {
+			uint8_t entry[INPUT_ENTRY_SIZE];
+
+			input_entry_encode(&group.entries[i], entry);
+			err = buffer_append(&entries, bytes_of(entry, sizeof(entry)));
+		}
+	if (err == OK)
+		err = input_page_encode(&(struct input_page){buffer_bytes(&entries), list.cursor},
+					&body);
+	must(err == OK);
+	caller_respond(caller, (struct rpc_response){.body = buffer_bytes(&body)}, outbox);
+	buffer_fini(&entries);
+	buffer_fini(&body);
+}
+
+void result_reads_serve_input(struct transfer *t, const struct event *event,
+			      const struct rpc_request *request, struct outbox *outbox)
+{
+	struct result_read read = {.caller = caller_of(event)};
+	struct input_request args;
+	struct input_entry entry;
+	struct job_files files;
+
+	if (input_request_decode(request->arguments, &args) != OK) {
+		caller_refuse(&read.caller, EXIT_USAGE, "cannot decode the file request", outbox);
+		return;
+	}
+	const bool is_assigned =
+		t->config.map && read.caller.purpose != PURPOSE_LOCAL &&
+		references_of_assignment(t->config.map, read.caller.peer.id, args.job, &files);
+
+	read.offset = args.offset;
+	if (is_assigned && request->method == RPC_INPUT_LIST)
+		send_page(t, &read.caller, files.inputs.text, args.cursor, outbox);
+	else if (is_assigned && args.entry.len == INPUT_ENTRY_SIZE &&
+		 input_entry_decode(args.entry.data, &entry) == OK &&
+		 input_list_covers(files.inputs.text, &entry) &&
+		 result_copy_find(t->config.map, entry.attempt, &read.copy))
+		start_read(t, read, outbox);
+	else
+		caller_refuse(&read.caller, EXIT_DENIED, "no job on that node needs the file",
+			      outbox);
+}
