@@ -118,7 +118,7 @@ static int run_job(struct command_context *ctx)
 	if (code != EXIT_OK)
 		return code;
 	if (on_terminal)
-		ctx->terminal = session_id_of(address.secret);
+		ctx->terminal = session_id_of(address.key.public_key);
 	code = command_submit(ctx, &job, &has_results);
 	if (code == EXIT_OK && on_terminal)
 		return follow_terminal(ctx->client, job, &address, has_results);

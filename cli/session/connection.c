@@ -2,7 +2,6 @@
 #include "cli/session/connection.h"
 
 #include <malloc.h>
-#include <sodium.h>
 #include <stdio.h>
 
 #include "cli/base/clock.h"
@@ -23,23 +22,27 @@ int session_address_init(struct session_address *address, const struct command_l
 {
 	const char *text = option_value(line, "--disconnect-timeout");
 	uint64_t timeout_us = TIMEOUT_DEFAULT_US;
-	uint8_t random[16];
 
 	if (text && (text_to_duration(text, &timeout_us) != OK ||
 		     timeout_us / 1000 < SESSION_TIMEOUT_MIN_MS ||
 		     timeout_us / 1000 > SESSION_TIMEOUT_MAX_MS))
 		return fail(EXIT_USAGE, "--disconnect-timeout takes 1s to 7d, not `%s`", text);
-	randombytes_buf(random, sizeof(random));
-	*address = (struct session_address){.secret = id_from_random(random),
-					    .timeout_ms = (uint32_t)(timeout_us / 1000)};
+	*address = (struct session_address){.timeout_ms = (uint32_t)(timeout_us / 1000)};
+	input_key_init(&address->key);
 	return EXIT_OK;
 }
 
 static uint64_t send_request(struct client *c, const struct session_address *address,
 			     struct session_request request)
 {
+	uint8_t tag[INPUT_TAG_SIZE];
+
+	if (address->key.agreed && request.segment.data.len > 0) {
+		input_key_tag(&address->key, &request.segment, tag);
+		request.segment.auth = bytes_of(tag, sizeof(tag));
+	}
 	request.job = address->attempt.job;
-	request.secret = address->secret;
+	memcpy(request.key, address->key.public_key, sizeof(request.key));
 	request.timeout_ms = address->timeout_ms;
 	return client_send(c, RPC_SESSION_IO, address->worker,
 			   ARGUMENTS(session_request_encode, &request));
@@ -65,9 +68,10 @@ static void copy_error(struct client *c, const struct rpc_response *response)
 	text_sanitize(c->error, false); /* the job can write it */
 }
 
-int session_probe(struct client *c, const struct session_address *address, bool *may_appear)
+int session_probe(struct client *c, struct session_address *address, bool *may_appear)
 {
 	struct rpc_response response;
+	struct session_segment answer;
 
 	*may_appear = true;
 	if (c->fd < 0 && !client_reconnect(c, 0))
@@ -79,6 +83,8 @@ int session_probe(struct client *c, const struct session_address *address, bool 
 	}
 	if (response.code != EXIT_OK)
 		copy_error(c, &response);
+	else if (session_segment_decode(response.body, &answer) == OK)
+		input_key_agree(&address->key, answer.auth);
 	*may_appear = client_is_retryable(response.code) || response.kind == RPC_ERROR_NOT_FOUND;
 	return response.code;
 }

@@ -32,12 +32,11 @@ struct session_connection {
 	bool job_ended;
 };
 
-/* Choose a secret, and read DISCONNECT_TIMEOUT_OPTION. Prints any error and returns the exit code. */
+/* Create a key, and read DISCONNECT_TIMEOUT_OPTION. Prints any error and returns the exit code. */
 MUST_USE int session_address_init(struct session_address *address, const struct command_line *line);
 /* Whether the helper is ready: EXIT_OK, or an exit code with the client's `error` set. `may_appear`
- * then tells whether to try again. */
-MUST_USE int session_probe(struct client *c, const struct session_address *address,
-			   bool *may_appear);
+ * then tells whether to try again. Completes the address's key. */
+MUST_USE int session_probe(struct client *c, struct session_address *address, bool *may_appear);
 
 void session_connection_init(struct session_connection *s, struct client *c,
 			     const struct session_address *address, struct channels_owner owner);

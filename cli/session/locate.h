@@ -3,11 +3,12 @@
 #define CLI_SESSION_LOCATE_H
 
 #include "cli/client/local.h"
+#include "net/session/input_key.h"
 #include "sched/api/jobs.h"
 
 /* Where a session is. */
 struct session_address {
-	struct id secret;
+	struct input_key key;
 	struct attempt attempt;
 	struct id worker;
 	uint32_t timeout_ms;

@@ -81,7 +81,7 @@ int session_open(struct client *c, const char *job, const char *step,
 	if (code != EXIT_OK)
 		return code;
 	request.attempt = address->attempt;
-	request.spec.id = session_id_of(address->secret);
+	request.spec.id = session_id_of(address->key.public_key);
 	/* The director's message to the worker may be lost, or precede the job's start. */
 	for (; may_appear && monotonic_ms() - start_ms < OPEN_TIMEOUT_MS; pause_since(start_ms)) {
 		if (monotonic_ms() - start_ms >= reopen_ms) {

@@ -24,7 +24,7 @@ int terminal_job_apply(const struct command_line *line, struct id session,
 	for (size_t i = 0; i < sizeof(conflicts) / sizeof(*conflicts); i++)
 		if (option_is_set(line, conflicts[i]))
 			return fail(EXIT_USAGE, "--pty cannot be combined with %s", conflicts[i]);
-	if (line->job_argc == 0)
+	if (line->argument_count > 0 || option_is_set(line, "--file"))
 		return fail(EXIT_USAGE, "--pty needs a command, not a job file or service");
 	const enum err err = submit_request_decode(buffer_bytes(&original), &request);
 

@@ -90,7 +90,7 @@ void session_relay_handle_request(struct node *n, const struct event *event,
 		return;
 	}
 	struct relayed_session *session =
-		find_or_dial(&n->session_relay, args.job, session_id_of(args.secret), outbox);
+		find_or_dial(&n->session_relay, args.job, session_id_of(args.key), outbox);
 
 	while (session && index < CALLS_MAX && session->calls[index].in_use)
 		index++;

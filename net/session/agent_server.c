@@ -15,13 +15,16 @@
 #define FIRST_REQUEST_TIMEOUT_MS 60000u
 #define SEND_TIMEOUT_S           10 /* an agent that reads nothing for this long must reconnect */
 
-void agent_server_init(struct agent_server *s, struct channels *channels, int listen_fd)
+void agent_server_init(struct agent_server *s, struct channels *channels, int listen_fd,
+		       const struct session_spec *spec)
 {
 	*s = (struct agent_server){.channels = channels,
+				   .spec = *spec,
 				   .listen_fd = listen_fd,
 				   .fd = -1,
 				   .last_request_us = clock_now_us(),
 				   .timeout_ms = FIRST_REQUEST_TIMEOUT_MS};
+	input_key_init(&s->key);
 	frame_reader_init(&s->frames);
 	buffer_init(&s->response, FRAME_MAX);
 }
@@ -102,6 +105,10 @@ static void serve(struct agent_server *s, uint64_t request_id,
 		  const struct session_request *request)
 {
 	struct session_stream *stream = &s->channels->stream;
+	/* Any process on the worker can connect to a port, so its data is not worth the cost. */
+	const bool needs_tags = s->spec.kind != SESSION_FORWARD;
+	const struct session_segment own_key = {
+		.auth = bytes_of(s->key.public_key, needs_tags ? SESSION_KEY_SIZE : 0)};
 
 	s->last_request_us = clock_now_us();
 	s->timeout_ms = request->timeout_ms;
@@ -111,13 +118,14 @@ static void serve(struct agent_server *s, uint64_t request_id,
 		session_stream_rewind(stream);
 		s->generation = request->generation;
 	}
-	if (!channels_receive(s->channels, &request->segment)) {
+	if ((needs_tags && !input_key_verify(&s->key, s->spec.id, request)) ||
+	    !channels_receive(s->channels, &request->segment)) {
 		s->client = CLIENT_INVALID;
 		refuse(s, request_id, EXIT_ERROR, "the session received invalid data");
 	} else if (request->close || request->generation == 0 ||
 		   request->generation < s->generation) {
 		s->client = request->close ? CLIENT_CLOSED : s->client;
-		respond(s, request_id, (struct session_segment){0});
+		respond(s, request_id, own_key);
 	} else {
 		if (s->waiting_count == SESSION_WAITING_MAX)
 			answer_oldest(s, session_stream_next(stream));

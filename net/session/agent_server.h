@@ -6,6 +6,7 @@
 #define NET_SESSION_AGENT_SERVER_H
 
 #include "net/session/channels.h"
+#include "net/session/input_key.h"
 #include "net/transport/frame.h"
 
 enum client_state {
@@ -17,6 +18,8 @@ enum client_state {
 
 struct agent_server {
 	struct channels *channels;
+	struct session_spec spec;
+	struct input_key key;
 	enum client_state client;
 	int listen_fd;
 	int fd; /* -1 while the agent is not connected */
@@ -30,7 +33,8 @@ struct agent_server {
 	uint32_t timeout_ms;
 };
 
-void agent_server_init(struct agent_server *s, struct channels *channels, int listen_fd);
+void agent_server_init(struct agent_server *s, struct channels *channels, int listen_fd,
+		       const struct session_spec *spec);
 void agent_server_fini(struct agent_server *s);
 void agent_server_accept(struct agent_server *s);
 void agent_server_read(struct agent_server *s);

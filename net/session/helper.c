@@ -20,7 +20,7 @@
 /* The keeper may send SIGTERM to the job's first process this long before it signals us. */
 #define SIGTERM_DELAY_MS 300
 
-enum { ARGUMENT_KIND, ARGUMENT_PORT, ARGUMENT_LEADER, ARGUMENT_COUNT };
+enum { ARGUMENT_KIND, ARGUMENT_PORT, ARGUMENT_LEADER, ARGUMENT_ID, ARGUMENT_COUNT };
 
 struct helper {
 	struct session_spec spec;
@@ -131,11 +131,12 @@ static int job_exit_code(const struct helper *h, bool was_running)
 	return was_running ? 128 + SIGHUP : EXIT_RUN_FAILED;
 }
 
-static bool parse_arguments(int argc, char **argv, uint32_t numbers[ARGUMENT_COUNT])
+static bool parse_arguments(int argc, char **argv, uint32_t numbers[ARGUMENT_ID], struct id *id)
 {
-	if (argc < ARGUMENT_COUNT + 2 || strcmp(argv[ARGUMENT_COUNT], "--") != 0)
+	if (argc < ARGUMENT_COUNT + 2 || strcmp(argv[ARGUMENT_COUNT], "--") != 0 ||
+	    id_parse(argv[ARGUMENT_ID], id) != OK)
 		return false;
-	for (int i = 0; i < ARGUMENT_COUNT; i++)
+	for (int i = 0; i < ARGUMENT_ID; i++)
 		if (text_to_u32(argv[i], &numbers[i]) != OK)
 			return false;
 	return fcntl(SESSION_LISTENER_FD, F_SETFD, FD_CLOEXEC) == 0;
@@ -144,18 +145,18 @@ static bool parse_arguments(int argc, char **argv, uint32_t numbers[ARGUMENT_COU
 int session_helper_main(int argc, char **argv)
 {
 	static struct helper h = {.leader_fd = -1};
-	uint32_t numbers[ARGUMENT_COUNT];
+	uint32_t numbers[ARGUMENT_ID];
 	sigset_t all;
 
-	if (!parse_arguments(argc, argv, numbers)) {
+	if (!parse_arguments(argc, argv, numbers, &h.spec.id)) {
 		fprintf(stderr,
 			"witan: only the keeper starts a session; see `witan help job exec`\n");
 		return EXIT_USAGE;
 	}
 	const pid_t leader = (pid_t)numbers[ARGUMENT_LEADER];
 
-	h.spec = (struct session_spec){.kind = (enum session_kind)numbers[ARGUMENT_KIND],
-				       .port = (uint16_t)numbers[ARGUMENT_PORT]};
+	h.spec.kind = (enum session_kind)numbers[ARGUMENT_KIND];
+	h.spec.port = (uint16_t)numbers[ARGUMENT_PORT];
 	close(SESSION_PROGRAM_FD);
 	prctl(PR_SET_NAME, "witan-session");
 	sigfillset(&all);
@@ -166,7 +167,7 @@ int session_helper_main(int argc, char **argv)
 	channels_init(&h.channels, (struct channels_owner){.context = &h,
 							   .handle = handle_record,
 							   .connected = handle_connected});
-	agent_server_init(&h.server, &h.channels, SESSION_LISTENER_FD);
+	agent_server_init(&h.server, &h.channels, SESSION_LISTENER_FD, &h.spec);
 	h.command = (struct session_command){.argv = argv + ARGUMENT_COUNT + 1,
 					     .channels = &h.channels};
 	if (h.spec.kind == SESSION_FORWARD)

@@ -6,9 +6,9 @@
 
 #include "core/base/must.h"
 
-enum { PROGRAM, SUBCOMMAND, KIND, PORT, LEADER, SEPARATOR, PREFIX_COUNT };
+enum { PROGRAM, SUBCOMMAND, KIND, PORT, LEADER, ID, SEPARATOR, PREFIX_COUNT };
 
-#define WORD_SIZE 24u
+#define WORD_SIZE (ID_TEXT_LEN + 1u)
 
 const char **session_argv(const struct session_spec *spec, int32_t leader,
 			  const char *const *command)
@@ -28,6 +28,7 @@ const char **session_argv(const struct session_spec *spec, int32_t leader,
 	snprintf(words[KIND], WORD_SIZE, "%d", (int)spec->kind);
 	snprintf(words[PORT], WORD_SIZE, "%u", spec->port);
 	snprintf(words[LEADER], WORD_SIZE, "%d", (int)leader);
+	id_format(spec->id, words[ID]);
 	snprintf(words[SEPARATOR], WORD_SIZE, "--");
 	for (size_t i = 0; i < PREFIX_COUNT + count; i++)
 		argv[i] = i < PREFIX_COUNT ? words[i] : command[i - PREFIX_COUNT];

@@ -1,6 +1,6 @@
 /* The command line of a session's helper:
  *
- *     /proc/self/fd/N session KIND PORT LEADER -- COMMAND...
+ *     /proc/self/fd/N session KIND PORT LEADER ID -- COMMAND...
  *
  * It names the program by descriptor, because the job's user may be unable to reach it by path. */
 #ifndef SCHED_KEEPER_SESSION_ARGV_H

@@ -45,21 +45,22 @@ CODEC_CHECKED(session_open_request, check_open_request,
 CODEC(session_segment,
       FIELD_U64(ack),
       FIELD_U64(sequence),
-      FIELD_BIN(data, SESSION_SEGMENT_MAX));
+      FIELD_BIN(data, SESSION_SEGMENT_MAX),
+      FIELD_BIN(auth, SESSION_KEY_SIZE));
 
 CODEC(session_request,
       FIELD_ID(job),
-      FIELD_ID(secret),
+      FIELD_FIXED(key),
       FIELD_U64(generation),
       FIELD_U32_IN(timeout_ms, SESSION_TIMEOUT_MIN_MS, SESSION_TIMEOUT_MAX_MS),
       FIELD_BOOL(close),
       FIELD_RECORD(segment, session_segment));
 
-struct id session_id_of(struct id secret)
+struct id session_id_of(const uint8_t key[SESSION_KEY_SIZE])
 {
-	uint8_t hash[sizeof(secret.b)];
+	uint8_t hash[sizeof(struct id)];
 
-	crypto_generichash(hash, sizeof(hash), secret.b, sizeof(secret.b), NULL, 0);
+	crypto_generichash(hash, sizeof(hash), key, SESSION_KEY_SIZE, NULL, 0);
 	return id_from_random(hash);
 }
 

@@ -5,6 +5,7 @@
 #include "sched/proto/session_spec.h"
 #include "sched/proto/worker_protocol.h"
 
+#define SESSION_KEY_SIZE    32u
 #define SESSION_SEGMENT_MAX (256u << 10)
 /* A client has at most this many requests outstanding, and the helper keeps at most this many of
  * them waiting. The difference lets the client send at any time. */
@@ -32,6 +33,9 @@ struct session_segment {
 	uint64_t ack;      /* the number of segments that have arrived in order */
 	uint64_t sequence; /* the number of this one; without `data`, of the next one */
 	struct bytes data;
+	/* The tag of the client's data, or the helper's key in the answer to a probe. Empty if the
+	 * session is for a port. See net/session/input_key.h. */
+	struct bytes auth;
 };
 
 MUST_USE enum err session_segment_encode(const struct session_segment *message, struct buffer *out);
@@ -40,9 +44,9 @@ MUST_USE enum err session_segment_decode(struct bytes body, struct session_segme
 /* RPC_SESSION_IO, to the job's worker. */
 struct session_request {
 	struct id job;
-	struct id secret; /* see session_id_of() */
+	uint8_t key[SESSION_KEY_SIZE]; /* the client's public key */
 	/* Rises whenever a request or response may have been lost. Both sides then repeat what is
-	 * unacknowledged. A request with 0 only tests whether the helper is ready. */
+	 * unacknowledged. A request with 0 is a probe, which is answered at once. */
 	uint64_t generation;
 	uint32_t timeout_ms; /* the helper hangs up after this long without a request */
 	bool close;          /* the client is leaving */
@@ -52,8 +56,8 @@ struct session_request {
 MUST_USE enum err session_request_encode(const struct session_request *message, struct buffer *out);
 MUST_USE enum err session_request_decode(struct bytes body, struct session_request *out);
 
-/* Ids are visible on the worker and stored with jobs, but only their secret reaches a helper. */
-struct id session_id_of(struct id secret);
+/* Ids are visible on the worker and stored with jobs, but only their key reaches a helper. */
+struct id session_id_of(const uint8_t key[SESSION_KEY_SIZE]);
 
 /* The name of the helper's socket, in the abstract namespace. */
 struct session_socket_name {

@@ -15,7 +15,7 @@ enum session_kind {
 
 struct session_spec {
 	enum session_kind kind;
-	struct id id;  /* the hash of a secret that only the client has */
+	struct id id;  /* the hash of the client's key */
 	uint16_t port; /* SESSION_FORWARD */
 };
 

@@ -23,8 +23,9 @@ static void receive_segments(struct bytes in)
 		(void)channels_add_duplex(&channels, id, id ? CHANNEL_SOCKET : CHANNEL_FILES,
 					  open("/dev/null", O_RDWR | O_CLOEXEC));
 	while (in.len >= 3 && in.len - 3 >= in.data[2]) {
-		const struct session_segment segment = {in.data[0], in.data[1],
-							bytes_of(in.data + 3, in.data[2])};
+		const struct session_segment segment = {.ack = in.data[0],
+							.sequence = in.data[1],
+							.data = bytes_of(in.data + 3, in.data[2])};
 		const struct session_stream *stream = &channels.stream;
 
 		if (!channels_receive(&channels, &segment))
