@@ -8,6 +8,7 @@
 
 #include "cli/base/clock.h"
 #include "cli/base/prompt.h"
+#include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/format/listing_reader.h"
@@ -18,6 +19,7 @@
 #include "cli/job/limit_flags.h"
 #include "cli/job/standard_input.h"
 #include "core/base/must.h"
+#include "sched/api/limits.h"
 #include "sched/api/worker_columns.h"
 
 #define REQUEST_TIMEOUT_MS 10000
@@ -126,10 +128,35 @@ static void add_tasks(struct exec *exec, const struct table *plan)
 			skipped, skipped == 1 ? "worker that was" : "workers that were");
 }
 
+/* An older director has no limits. Any other failure shows in the next request. */
+static void limit_priority(struct exec *exec)
+{
+	const struct limits_request request = {.for_caller = true};
+	struct bytes body;
+	struct table table;
+
+	if (client_call(exec->client, RPC_LIMITS, id_none,
+			ARGUMENTS(limits_request_encode, &request), REQUEST_TIMEOUT_MS,
+			&body) != EXIT_OK ||
+	    table_decode(body, &table) != OK)
+		return;
+	const struct listing_cell limit = table_get(&table, 0, quota_columns[QUOTA_PRIORITY].name);
+
+	if (limit.kind == CELL_U64 && limit.number < JOB_PRIORITY_MAX) {
+		exec->submission.spec.priority = (uint32_t)limit.number;
+		buffer_clear(&exec->plan_request);
+		enum err err = submit_request_encode(&exec->submission, &exec->plan_request);
+		must(err == OK);
+	}
+	table_fini(&table);
+}
+
 static int select_workers(struct exec *exec)
 {
 	struct bytes body;
 	struct table table;
+
+	limit_priority(exec);
 	int code = client_call(exec->client, RPC_PLAN, id_none, buffer_bytes(&exec->plan_request),
 			       REQUEST_TIMEOUT_MS, &body);
 

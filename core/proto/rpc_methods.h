@@ -168,6 +168,12 @@ struct rpc_method_info {
 	/* group_request -> nothing */                                                             \
 	X(RPC_GROUP_REMOVE, 85, ROUTE_DIRECTOR, ACCESS_ADMIN)                                      \
                                                                                                    \
+	/* --- owners' limits --- */                                                               \
+	/* limits_request -> listing */                                                            \
+	X(RPC_LIMITS, 170, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                      \
+	/* limit_set_request -> nothing */                                                         \
+	X(RPC_LIMIT_SET, 171, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                    \
+                                                                                                   \
 	/* --- services and the calendar --- */                                                    \
 	/* -> listing */                                                                           \
 	X(RPC_SERVICES, 61, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                     \

@@ -29,6 +29,7 @@ void apply_load_state(struct director *d, struct outbox *outbox)
 	group_records_load(d);
 	failover_load(d);
 	job_index_load(&d->jobs, d->map, &unreadable);
+	limit_records_load(d);
 	wait_reason_invalidate(d);
 
 	/* The map has no batch timestamps, so resume after those in the newest records. */
@@ -171,6 +172,12 @@ void apply_batch(struct director *d, const struct notification *notification, st
 		case STATE_GROUP:
 			group_records_apply(d, kind, name, deleted ? none : value);
 			break;
+		case STATE_LIMIT:
+			limit_records_apply(d, name);
+			break;
+		case STATE_IDENTITY:
+			limit_records_apply_identity(d, name);
+			break;
 		case STATE_SCHEMA_VERSION:
 			apply_schema_version(
 				d, deleted ? SCHEMA_INITIAL : schema_version_decode(value), outbox);
@@ -200,8 +207,8 @@ void apply_batch(struct director *d, const struct notification *notification, st
 		case STATE_USER:
 		case STATE_TOKEN:
 		case STATE_INVITE:
-		case STATE_IDENTITY:
 		case STATE_USAGE:
+		case STATE_SHARE:
 		case STATE_LINES:
 		case STATE_NUMBERS:
 		case STATE_TRUST:

@@ -165,6 +165,7 @@ static void release_batch(struct director *d, struct pending_batch *batch)
 	retention_batch_done(d, batch->token);
 	access_records_batch_done(d, batch->token);
 	usage_ledger_batch_done(&d->accounting.ledger, batch->token);
+	limit_records_batch_done(d);
 	pending_batch_free(batch);
 }
 

@@ -211,6 +211,7 @@ static void update_clock(struct director *d, uint64_t now_us, uint64_t wall_us,
 		d->now_us = now_us;
 	d->wall_us = wall_us;
 	job_stats_advance(&d->job_stats, &d->jobs, d->now_us, wall_us);
+	fair_share_advance(&d->jobs.fair_queue.owners.share, d->now_us);
 	wall_clock_update(d, outbox);
 }
 
@@ -245,6 +246,8 @@ static void schedule(struct director *d, struct outbox *outbox)
 	usage_ledger_turn(&d->accounting.ledger, d->map, &d->batches);
 	access_records_turn(d);
 	schema_upgrade_turn(d);
+	limit_records_turn(d);
+	share_records_turn(d);
 	job_timers_turn(d);
 	pinned_jobs_turn(d);
 	dependencies_turn(d);

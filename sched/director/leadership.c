@@ -41,6 +41,7 @@ static void start_serving(struct director *d, const struct notification *notific
 	attach_reset_sessions(d);
 	leases_start(d);
 	worker_admin_check_now(d);
+	limit_records_start(d);
 	fair_queue_unblock_all(&d->jobs.fair_queue);
 	failover_start(d, outbox);
 	calendar_runner_start(d, outbox);
@@ -67,6 +68,7 @@ void leadership_stop(struct director *d, const char *reason, struct outbox *outb
 	for (uint32_t i = 0; i < d->workers.count; i++)
 		worker_entry_detach(d->workers.entries[i]);
 	d->serving = false;
+	share_records_configure(d);
 	announce_stop(d);
 	read_fence_cancel(d);
 	outbox_log(outbox, LOG_LEVEL_INFO, "director stopped acting: epoch=%llu why=\"%s\"",

@@ -8,6 +8,8 @@
  *     service/NAME    sched/job/service.h
  *     calendar/NAME   sched/calendar/calendar.h, as is fired/NAME
  *     group/NAME      sched/api/groups.h
+ *     limit/OWNER     sched/auth/owner_limits.h
+ *     share/OWNER     sched/api/limits.h
  *     turn/NAME       id of the worker last selected in a group; `turn` for the group `all`
  *     role, held      sched/director/model/role_codec.h
  *     audit/STAMP     sched/director/model/audit.h
@@ -44,6 +46,8 @@ enum state_kind {
 	STATE_ROLE,
 	STATE_HELD,
 	STATE_AUDIT,
+	STATE_LIMIT,
+	STATE_SHARE,
 	STATE_GROUP,
 	STATE_GROUP_ROUND_ROBIN,
 	STATE_SERVICE,

@@ -25,6 +25,7 @@
  *              certified labels: of invites, of nodes, and in constraints; container images;
  *              incremental uploads;
  *              job numbers, requeue, multi-node and exclusive jobs, unenforced CPU, output files;
+ *              owners' limits and their recent use;
  *              the accounts of owners, links of logins, and the users of login nodes; usage totals, and
  *              the attempt history of jobs;
  *              inputs of jobs, copies of results, and `max_failures` */
@@ -53,6 +54,7 @@
 #define SCHEMA_BATCH_OPTIONS  6u
 #define SCHEMA_USAGE          6u
 #define SCHEMA_SESSIONS       6u
+#define SCHEMA_LIMITS         6u
 #define SCHEMA_CERTIFIED      6u
 #define SCHEMA_IMAGES         6u
 #define SCHEMA_PIPELINES      6u

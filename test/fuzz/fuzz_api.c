@@ -10,6 +10,7 @@
 #include "sched/api/column_reader.h"
 #include "sched/api/groups.h"
 #include "sched/api/job_columns.h"
+#include "sched/api/limits.h"
 #include "sched/api/role.h"
 #include "sched/api/services.h"
 #include "sched/api/worker_columns.h"
@@ -98,6 +99,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	ROUND_TRIP(audit_request, audit_request, body);
 	ROUND_TRIP(group_request, group_request, body);
 	ROUND_TRIP(group_set_request, group_set_request, body);
+	ROUND_TRIP(limits_request, limits_request, body);
+	ROUND_TRIP(limit_set_request, limit_set_request, body);
+	ROUND_TRIP(owner_limits, owner_limits, body);
+	ROUND_TRIP(share_record, share_record, body);
 	ROUND_TRIP(service_request, service_request, body);
 	ROUND_TRIP(service_submit_request, service_submit_request, body);
 	ROUND_TRIP(access_request, access_request, body);

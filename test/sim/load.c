@@ -12,6 +12,7 @@
 #include "sched/job/dependency.h"
 #include "sched/job/idempotency.h"
 #include "test/sim/gangs.h"
+#include "test/sim/owners.h"
 #include "test/sim/reservations.h"
 #include "test/sim/secure.h"
 #include "test/sim/sim.h"
@@ -352,7 +353,7 @@ static void ask(struct sim *s, uint32_t i)
 	must(err == OK);
 	frame_reader_fini(&u->frames);
 	frame_reader_init(&u->frames);
-	u->stream = wire_local(s, h);
+	u->stream = owners_connect(s, h, i);
 	uint64_t stream = u->stream;
 	wire_local_write(s, stream, buffer_bytes(&out));
 	sim_later(s, ANSWER_US + (u->want == WANT_END ? WAIT_MS * UINT64_C(1000) : 0),
@@ -519,6 +520,8 @@ static bool told_to_try(struct sim *s, struct user *u, const struct rpc_response
 
 	if (a->code == EXIT_NO_DIRECTOR || a->code == EXIT_TIMEOUT || a->code == EXIT_UNAVAILABLE)
 		return true;
+	if (s->owners && a->code == EXIT_DENIED && (u->want == WANT_JOB || u->want == WANT_ACT))
+		return true; /* until the limit changes */
 	if (u->want == WANT_ACT && a->code == EXIT_ERROR && !is_denied(a->error)) {
 		u->act = plan_act(&s->load->dice);
 		go_on(s, u); /* its state does not allow it */

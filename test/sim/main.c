@@ -25,6 +25,7 @@
 #include "test/sim/database.h"
 #include "test/sim/health.h"
 #include "test/sim/keys.h"
+#include "test/sim/owners.h"
 #include "test/sim/replace.h"
 #include "test/sim/reservations.h"
 #include "test/sim/results.h"
@@ -43,6 +44,7 @@ struct wish {
 	bool faults, loud, twice, picky, gangs;
 	bool unsized; /* no job reserves resources */
 	bool secure;
+	uint32_t owners;   /* who get limits; 0 for one without */
 	const char *store; /* NULL for the default */
 };
 
@@ -62,6 +64,7 @@ static bool settle(struct sim *s, char why[200])
 			return false;
 		if (check_settled(s, why))
 			return true;
+		owners_relax(s);
 		chaos_raise(s); /* who slept over the word to stop ends only now */
 	}
 	return false;
@@ -86,6 +89,8 @@ static bool life_of_a_cluster(const struct wish *w, uint64_t seed, uint64_t *has
 	s->wish.until_us = end;
 	if (!w->unsized && seed % 4 != 0)
 		reservations_vary(s);
+	if (w->owners)
+		owners_open(s, w->owners, NULL);
 	s->wish.picky = w->picky;
 	s->wish.gangs = w->gangs;
 	for (uint32_t i = 0; i < s->hosts && w->picky; i++)
@@ -98,7 +103,7 @@ static bool life_of_a_cluster(const struct wish *w, uint64_t seed, uint64_t *has
 	load_begin(s, s->wish);
 	if (w->faults)
 		chaos_begin(s, end);
-	bool good = sim_run(s, end + 13000000);
+	bool good = owners_run(s, end + 13000000);
 	if (good && w->faults)
 		chaos_heal(s);
 	s->faults_ended = true;
@@ -302,7 +307,7 @@ int main(int argc, char **argv)
 	struct wish w = {.seed = 1, .seeds = 1, .hosts = 7, .schedulers = 3, .seconds = 60};
 	bool growing = false;
 	uint64_t twins = 0, hours = 0;
-	uint32_t crowded = 0, rounds = 0, outages = 0, entries = 0, saturated = 0;
+	uint32_t crowded = 0, rounds = 0, outages = 0, entries = 0, saturated = 0, shared = 0;
 
 	if (sodium_init() < 0)
 		return 1;
@@ -357,6 +362,10 @@ int main(int argc, char **argv)
 			rounds = (uint32_t)number(next), i++;
 		else if (!strcmp(word, "--health"))
 			outages = (uint32_t)number(next), i++;
+		else if (!strcmp(word, "--limits"))
+			w.owners = (uint32_t)number(next), i++;
+		else if (!strcmp(word, "--fair-share"))
+			shared = (uint32_t)number(next), i++;
 		else if (!strcmp(word, "--saturate"))
 			saturated = (uint32_t)number(next), i++;
 		else if (!strcmp(word, "--attach"))
@@ -373,11 +382,13 @@ int main(int argc, char **argv)
 			return 64;
 		}
 	}
-	if (w.store &&
-	    (hours || rounds || outages || entries || crowded || twins || growing || saturated)) {
+	if (w.store && (hours || rounds || outages || entries || crowded || twins || growing ||
+			saturated || shared)) {
 		fprintf(stderr, "sim: --store applies only to seeded runs and --kept\n");
 		return 64;
 	}
+	if (shared)
+		return !fair_share_run(w.seed, shared, w.seconds, w.picky);
 	if (saturated)
 		return !saturate_run(w.seed, saturated, w.seconds);
 	if (w.secure && (hours || rounds || outages || entries || crowded || twins)) {

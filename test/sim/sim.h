@@ -191,10 +191,11 @@ struct sim {
 	struct times *times;           /* NULL: nobody looks at the calendar */
 	struct crier *crier;           /* NULL: nobody says anything to all */
 	struct secure_cluster *secure; /* NULL unless secure_open() was called */
-	uint32_t local_uid;            /* of new local clients, if `secure` is set */
+	uint32_t local_uid;            /* of new local clients, if `secure` or `owners` is set */
 	const char *local_account;     /* its name, or NULL */
 	struct truth *truth;
 	struct reservations *reservations; /* NULL if no job has a size */
+	struct owners *owners;             /* NULL if all jobs have one owner and no limits */
 	struct sim_database *database;     /* NULL with the embedded store */
 	struct reign *reign;               /* [REIGNS], by term */
 

@@ -19,6 +19,7 @@
 #include "sched/store/raft/crc.h"
 #include "test/sim/clocks.h"
 #include "test/sim/gangs.h"
+#include "test/sim/owners.h"
 #include "test/sim/reservations.h"
 #include "test/sim/sim.h"
 #include "test/sim/usage.h"
@@ -551,6 +552,7 @@ static void check_and_apply(struct sim *s, struct host *h, struct bytes batch)
 	must(err == OK);
 	while (batch_reader_next(&r, &key, &value, &drop) == OK) {
 		check_record(s, key, value, drop);
+		owners_record(s, key, value, drop);
 		clocks_observe(s->truth->map, key, value, drop);
 		if (state_key_kind(key, &name) == STATE_FIRED)
 			calendar_committed(s, h, name, value);

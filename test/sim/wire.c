@@ -493,7 +493,7 @@ uint64_t wire_local(struct sim *s, struct host *h)
 	t->end[1] = (struct side){.host = h->index, .open = true};
 	e.stream.conn = t->end[0].conn;
 	e.stream.listener = LISTENER_LOCAL;
-	e.stream.uid = s->secure ? s->local_uid : 1000;
+	e.stream.uid = s->secure || s->owners ? s->local_uid : 1000;
 	e.stream.account = s->local_account;
 	uint64_t number = t->number;
 	host_adds(h, t->end[0].conn, number);

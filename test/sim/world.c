@@ -10,6 +10,7 @@
 #include "test/database/model.h"
 #include "test/sim/database.h"
 #include "test/sim/idle.h"
+#include "test/sim/owners.h"
 #include "test/sim/reservations.h"
 #include "test/sim/secure.h"
 #include "test/sim/sim.h"
@@ -735,6 +736,7 @@ void sim_close(struct sim *s)
 	crier_close(s);
 	secure_close(s);
 	reservations_close(s);
+	owners_close(s);
 	truth_close(s->truth);
 	id_map_fini(&s->host_by_id);
 	free(s->reign);

@@ -18,6 +18,9 @@ extern const struct api_operation api_status, api_health, api_stats, api_member_
 extern const struct api_operation api_director, api_switch_over, api_drill;
 /* events.c */
 extern const struct api_operation api_event_list, api_event_stream, api_event_send, api_query_send;
+/* owner_limits.c */
+extern const struct api_operation api_limit_list, api_limit_get, api_limit_put, api_limit_patch,
+	api_limit_remove;
 /* groups.c */
 extern const struct api_operation api_group_list, api_group_get, api_group_workers,
 	api_group_remove, api_group_put, api_group_patch;

@@ -127,6 +127,12 @@ const struct api_route api_routes[] = {
 	{"DELETE", "/v1/groups/{name}", "groups", &api_group_remove},
 	{"GET", "/v1/groups/{name}/workers", "groups", &api_group_workers},
 
+	{"GET", "/v1/limits", "limits", &api_limit_list},
+	{"GET", "/v1/limits/{owner}", "limits", &api_limit_get},
+	{"PUT", "/v1/limits/{owner}", "limits", &api_limit_put},
+	{"PATCH", "/v1/limits/{owner}", "limits", &api_limit_patch},
+	{"DELETE", "/v1/limits/{owner}", "limits", &api_limit_remove},
+
 	{"GET", "/v1/services", "services", &api_service_list},
 	{"GET", "/v1/services/{name}", "services", &api_service_get},
 	{"PUT", "/v1/services/{name}", "services", &api_service_put},

@@ -26,6 +26,8 @@
 #include "sched/director/control/jobs/result_copies.h"
 #include "sched/director/control/jobs/retention.h"
 #include "sched/director/control/jobs/wait_reason.h"
+#include "sched/director/control/limits/limit_records.h"
+#include "sched/director/control/limits/share_records.h"
 #include "sched/director/control/role/backup.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/read_fence.h"
@@ -89,12 +91,14 @@ struct director {
 	struct job_watch_state job_watch;
 	struct key_rotation_state key_rotation;
 	struct leases_state leases;
+	struct limit_records_state limit_records;
 	struct line_records_state line_records;
 	struct read_fence_state read_fence;
 	struct reports_state reports;
 	struct result_copies_state result_copies;
 	struct retention_state retention;
 	struct schema_upgrade_state schema_upgrade;
+	struct share_records_state share_records;
 	struct standbys_state standbys;
 	struct txn_state txn;
 	struct wait_reason_cache *wait_reason_cache; /* a pointer, so const queries can fill it */

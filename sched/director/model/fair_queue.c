@@ -13,6 +13,15 @@
 
 _Static_assert(offsetof(struct job_flow, node) == 0, "nodes are cast to flows");
 _Static_assert(offsetof(struct submitter, node) == 0, "nodes are cast to submitters");
+_Static_assert(offsetof(struct job_class, node) == 0, "nodes are cast to classes");
+
+/* The flows of a blocked class that stay active, for unblocking and backfill to find. */
+#define ACTIVE_FLOWS 8u
+/* A position in `ready` is the priority, then the rank if fair share is on, then the round. */
+#define PRIORITY_SHIFT 57
+#define RANK_SHIFT     26
+/* Ranks differ a little all the time. A hold that gave way to each would never be met. */
+#define OUTRANK_FACTOR 1.1
 
 /* --- holds --- */
 
@@ -44,16 +53,125 @@ static void release_holds(struct fair_queue *queue, const struct job_flow *flow)
 					    &(struct worker_hold){0});
 }
 
-/* --- ready lists (invariant 1) --- */
+/* --- the order of submitters --- */
 
-/* Link `node` at `stamp` if it is ready, otherwise unlink it. */
-static void sync_node(struct stamp_list *list, struct queue_node *node, bool ready, uint64_t stamp)
+static uint64_t position_of(const struct fair_queue *queue, const struct submitter *submitter)
 {
-	if (node->linked && (!ready || node->stamp != stamp))
-		stamp_list_remove(list, node);
-	if (ready && !node->linked)
-		stamp_list_insert(list, node, stamp);
+	const uint64_t priority = (uint64_t)(JOB_PRIORITY_MAX - submitter->priority)
+				  << PRIORITY_SHIFT;
+
+	if (!fair_share_is_on(&queue->owners.share))
+		return priority | submitter->round;
+	/* Floats that are not negative have the same order as their bits. */
+	const float rank = (float)submitter->owner->share.rank;
+	uint32_t bits;
+
+	memcpy(&bits, &rank, sizeof(bits));
+	return priority | (uint64_t)bits << RANK_SHIFT | submitter->round % (1u << RANK_SHIFT);
 }
+
+bool submitter_outranks(const struct submitter *a, const struct submitter *b)
+{
+	if (a->priority != b->priority)
+		return a->priority > b->priority;
+	return a->owner->share.rank * OUTRANK_FACTOR < b->owner->share.rank;
+}
+
+static void insert_node(struct fair_queue *queue, struct flow_tree *tree, struct flow_node *node,
+			uint64_t stamp)
+{
+	node->stamp = stamp;
+	node->own.serial = ++queue->last_flow_serial;
+	flow_tree_insert(tree, node);
+}
+
+/* Have `node` in the tree at `stamp` if it is wanted, and otherwise not. */
+static void sync_node(struct fair_queue *queue, struct flow_tree *tree, struct flow_node *node,
+		      bool *linked, bool wanted, uint64_t stamp)
+{
+	if (*linked && (!wanted || node->stamp != stamp)) {
+		flow_tree_remove(tree, node);
+		*linked = false;
+	}
+	if (wanted && !*linked)
+		insert_node(queue, tree, node, stamp);
+	*linked = wanted;
+}
+
+static void sync_submitter(struct fair_queue *queue, struct submitter *submitter)
+{
+	sync_node(queue, &queue->ready, &submitter->node, &submitter->is_ready,
+		  submitter->flows.root && !submitter->at_limit, position_of(queue, submitter));
+}
+
+/* --- owners' limits --- */
+
+struct limit_excess fair_queue_find_excess(const struct fair_queue *queue,
+					   const struct job_flow *flow)
+{
+	const struct owner_entry *owner = flow->submitter->owner;
+
+	return owner_find_excess(&queue->owners, owner, &owner->running, &flow->job_class->size);
+}
+
+bool fair_queue_is_within_limits(const struct fair_queue *queue, const struct job_flow *flow)
+{
+	return fair_queue_find_excess(queue, flow).bound == BOUND_NONE;
+}
+
+/* In a submitter's `flows`, the mask has a bit for each enum owner_bound. */
+static struct flow_summary summarize_excess(const struct limit_excess *excess)
+{
+	struct flow_summary summary = {.wait_mask = UINT64_C(1) << excess->bound,
+				       .least = {{INT64_MAX, INT32_MAX, INT32_MAX}}};
+
+	if (excess->bound == BOUND_MEMORY)
+		summary.least[0].memory = (int64_t)excess->needed;
+	else if (excess->bound == BOUND_CPU)
+		summary.least[0].cpu_percent = (int32_t)MIN(excess->needed, INT32_MAX);
+	else if (excess->bound != BOUND_NONE)
+		summary.least[0].units = (int32_t)MIN(excess->needed, INT32_MAX);
+	return summary;
+}
+
+struct limit_search {
+	const struct owner_table *table;
+	const struct owner_entry *owner;
+};
+
+static bool may_be_within_limits(const struct flow_summary *summary, const void *context)
+{
+	const struct limit_search *search = context;
+	const struct least_need *least = &summary->least[0];
+
+	for (uint64_t mask = summary->wait_mask; mask; mask &= mask - 1) {
+		const enum owner_bound bound = (enum owner_bound)__builtin_ctzll(mask);
+		const int64_t needed = bound == BOUND_MEMORY ? least->memory
+				       : bound == BOUND_CPU  ? least->cpu_percent
+							     : least->units;
+
+		if (bound == BOUND_NONE ||
+		    (uint64_t)needed <= owner_remaining(search->table, search->owner, bound))
+			return true;
+	}
+	return false;
+}
+
+/* The submitter's first flow that is not known to exceed a limit, or NULL. */
+static struct job_flow *first_candidate(const struct fair_queue *queue,
+					const struct submitter *submitter)
+{
+	const struct limit_search search = {&queue->owners, submitter->owner};
+
+	if (!owner_has_limits(search.table, search.owner))
+		return (struct job_flow *)flow_tree_first(&submitter->flows);
+	if (owner_remaining(search.table, search.owner, BOUND_RUNNING) == 0)
+		return NULL;
+	return (struct job_flow *)flow_tree_next(&submitter->flows, NULL, may_be_within_limits,
+						 &search);
+}
+
+/* --- the trees of flows (invariants 1 and 4) --- */
 
 static struct flow_summary summarize_block(const struct class_block *block)
 {
@@ -76,19 +194,43 @@ static struct flow_summary summarize_block(const struct class_block *block)
 	return summary;
 }
 
-static void link_flow(struct fair_queue *queue, struct job_flow *flow, struct flow_tree *tree)
+static void unlink_flow(struct job_flow *flow)
 {
-	const struct job_class *job_class = flow->job_class;
-	struct submitter *submitter = flow->submitter;
+	struct job_class *job_class = flow->job_class;
 
-	flow->tree = tree;
-	flow->node.stamp = TAILQ_FIRST(&flow->jobs)->stamp;
-	flow->node.own =
-		job_class->blocked ? summarize_block(&job_class->block) : (struct flow_summary){0};
-	flow->node.own.serial = ++queue->last_flow_serial;
-	flow_tree_insert(tree, &flow->node);
-	if (!job_class->blocked)
+	if (flow->state == FLOW_EMPTY)
 		return;
+	flow_tree_remove(flow->tree, &flow->node);
+	if (flow->tree == &flow->submitter->blocked)
+		job_class->group->blocked_flows -= flow->node.own.wait_mask == WAIT_BIT_GROUP;
+	if (flow->state == FLOW_ACTIVE) {
+		LIST_REMOVE(flow, class_link);
+		job_class->active_count--;
+	}
+	flow->state = FLOW_EMPTY;
+	flow->tree = NULL;
+}
+
+/* Add an unlinked flow that has a job to its submitter, as active or limited. */
+static void link_flow(struct fair_queue *queue, struct job_flow *flow)
+{
+	const struct limit_excess excess = fair_queue_find_excess(queue, flow);
+	struct job_class *job_class = flow->job_class;
+	struct submitter *submitter = flow->submitter;
+	const bool blocked = excess.bound == BOUND_NONE && job_class->blocked;
+
+	flow->state = excess.bound == BOUND_NONE ? FLOW_ACTIVE : FLOW_LIMITED;
+	flow->tree = blocked ? &submitter->blocked : &submitter->flows;
+	flow->node.own = blocked ? summarize_block(&job_class->block) : summarize_excess(&excess);
+	insert_node(queue, flow->tree, &flow->node, TAILQ_FIRST(&flow->jobs)->stamp);
+	if (flow->state == FLOW_LIMITED)
+		return;
+	LIST_INSERT_HEAD(&job_class->active, flow, class_link);
+	job_class->active_count++;
+	if (!blocked) {
+		submitter->at_limit = false;
+		return;
+	}
 	queue->last_blocked_serial = queue->last_flow_serial;
 	job_class->group->blocked_flows += flow->node.own.wait_mask == WAIT_BIT_GROUP;
 	if (!submitter->in_blocked_list)
@@ -96,31 +238,79 @@ static void link_flow(struct fair_queue *queue, struct job_flow *flow, struct fl
 	submitter->in_blocked_list = true;
 }
 
-static void sync_flow(struct fair_queue *queue, struct job_flow *flow)
+/* The caller then calls sync_class(), as after the next three. */
+static void relink_flow(struct fair_queue *queue, struct job_flow *flow)
 {
-	struct submitter *submitter = flow->submitter;
-	const struct queue_node *first = TAILQ_FIRST(&flow->jobs);
-	struct flow_tree *tree = flow->job_class->blocked ? &submitter->blocked : &submitter->flows;
-
-	if (flow->tree && (!first || flow->tree != tree || flow->node.stamp != first->stamp)) {
-		flow_tree_remove(flow->tree, &flow->node);
-		flow->tree = NULL;
-		flow->job_class->group->blocked_flows -= flow->node.own.wait_mask == WAIT_BIT_GROUP;
-	}
-	if (!first)
+	unlink_flow(flow);
+	if (!TAILQ_EMPTY(&flow->jobs))
+		link_flow(queue, flow);
+	if (flow->state != FLOW_ACTIVE)
 		release_holds(queue, flow);
-	else if (!flow->tree)
-		link_flow(queue, flow, tree);
-	sync_node(&queue->ready[submitter->priority], &submitter->node,
-		  submitter->flows.root != NULL, submitter->node.stamp);
+	sync_submitter(queue, flow->submitter);
+}
+
+static void relink_active_flows(struct fair_queue *queue, const struct job_class *job_class)
+{
+	/* A flow is added at the head, so it is not visited again. */
+	for (struct job_flow *flow = LIST_FIRST(&job_class->active), *next; flow; flow = next) {
+		next = LIST_NEXT(flow, class_link);
+		relink_flow(queue, flow);
+	}
+}
+
+static void move_to_overflow(struct fair_queue *queue, struct job_flow *flow)
+{
+	unlink_flow(flow);
+	flow->state = FLOW_OVERFLOW;
+	flow->tree = &flow->job_class->overflow;
+	insert_node(queue, flow->tree, &flow->node, position_of(queue, flow->submitter));
+	sync_submitter(queue, flow->submitter);
+}
+
+/* Take the first flow out of the overflow, or only correct its stamp if that is out of date. */
+static void advance_overflow(struct fair_queue *queue, const struct job_class *job_class)
+{
+	struct job_flow *flow = (struct job_flow *)flow_tree_first(&job_class->overflow);
+
+	if (flow->node.stamp == position_of(queue, flow->submitter))
+		relink_flow(queue, flow);
+	else
+		move_to_overflow(queue, flow);
+}
+
+/* Move all active flows to the overflow, from which sync_class() takes the first few back. */
+static void overflow_active_flows(struct fair_queue *queue, const struct job_class *job_class)
+{
+	for (struct job_flow *flow = LIST_FIRST(&job_class->active), *next; flow; flow = next) {
+		next = LIST_NEXT(flow, class_link);
+		if (flow->hold_count == 0)
+			move_to_overflow(queue, flow);
+	}
 }
 
 static void sync_class(struct fair_queue *queue, struct job_class *job_class)
 {
-	struct job_flow *flow;
+	if (job_class->blocked && job_class->active_count > 2 * ACTIVE_FLOWS)
+		overflow_active_flows(queue, job_class);
+	while (job_class->blocked && job_class->active_count < ACTIVE_FLOWS &&
+	       job_class->overflow.root)
+		advance_overflow(queue, job_class);
+	job_class->blocked = job_class->blocked && job_class->active_count > 0;
+	const struct flow_node *first = flow_tree_first(&job_class->overflow);
+	sync_node(queue, &queue->open_classes, &job_class->node, &job_class->is_open,
+		  first && !job_class->blocked, first ? first->stamp : 0);
+}
 
-	SLIST_FOREACH (flow, &job_class->flows, class_link)
-		sync_flow(queue, flow);
+/* Call after a change to the flow's jobs. */
+static void sync_flow(struct fair_queue *queue, struct job_flow *flow)
+{
+	const struct queue_node *first = TAILQ_FIRST(&flow->jobs);
+
+	if (first && flow->state != FLOW_EMPTY &&
+	    (flow->state == FLOW_OVERFLOW || flow->node.stamp == first->stamp))
+		return;
+	relink_flow(queue, flow);
+	sync_class(queue, flow->job_class);
 }
 
 /* --- classes, submitters and flows --- */
@@ -172,70 +362,88 @@ static struct job_class *find_or_add_class(struct fair_queue *queue, const char 
 
 static void free_class(struct fair_queue *queue, struct job_class *job_class)
 {
-	must(SLIST_EMPTY(&job_class->flows));
+	must(!job_class->is_open);
 	tdelete(job_class, &queue->classes, compare_classes);
 	worker_group_unref(queue->workers, job_class->group);
 	free(job_class);
 }
 
 /* A new submitter joins the end of the rotation. */
-static struct submitter *find_or_add_submitter(struct fair_queue *queue, uint32_t uid,
+static struct submitter *find_or_add_submitter(struct fair_queue *queue, const char *owner_key,
 					       uint32_t priority)
 {
+	struct owner_entry *owner = owner_table_add(&queue->owners, owner_key);
 	struct submitter *submitter;
 
-	SLIST_FOREACH (submitter, &queue->submitters[priority], link)
-		if (submitter->uid == uid)
+	LIST_FOREACH (submitter, &owner->submitters, owner_link)
+		if (submitter->priority == priority)
 			return submitter;
 	submitter = malloc(sizeof(*submitter));
 	must(submitter);
 	*submitter = (struct submitter){
-		.node.stamp = ++queue->round_stamp, .uid = uid, .priority = priority};
-	SLIST_INSERT_HEAD(&queue->submitters[priority], submitter, link);
+		.round = ++queue->round_stamp, .owner = owner, .priority = priority};
+	LIST_INSERT_HEAD(&owner->submitters, submitter, owner_link);
 	return submitter;
 }
 
 static void free_submitter(struct fair_queue *queue, struct submitter *submitter)
 {
-	must(!submitter->node.linked);
+	must(!submitter->is_ready);
 	if (submitter->in_blocked_list)
 		LIST_REMOVE(submitter, blocked_link);
-	SLIST_REMOVE(&queue->submitters[submitter->priority], submitter, submitter, link);
+	LIST_REMOVE(submitter, owner_link);
+	owner_table_remove_if_unused(&queue->owners, submitter->owner);
 	free(submitter);
+}
+
+static int compare_flows(const void *a, const void *b)
+{
+	const struct job_flow *x = a, *y = b;
+
+	if (x->job_class != y->job_class)
+		return x->job_class->serial < y->job_class->serial ? -1 : 1;
+	if (x->submitter->owner != y->submitter->owner)
+		return strcmp(x->submitter->owner->key, y->submitter->owner->key);
+	return (int)x->submitter->priority - (int)y->submitter->priority;
 }
 
 static void free_flow(struct fair_queue *queue, struct job_flow *flow)
 {
-	must(!flow->tree);
-	SLIST_REMOVE(&flow->job_class->flows, flow, job_flow, class_link);
-	if (--flow->submitter->ref_count == 0)
+	must(flow->state == FLOW_EMPTY);
+	tdelete(flow, &queue->flows, compare_flows);
+	LIST_REMOVE(flow, submitter_link);
+	if (LIST_EMPTY(&flow->submitter->all_flows))
 		free_submitter(queue, flow->submitter);
-	if (SLIST_EMPTY(&flow->job_class->flows))
+	if (--flow->job_class->ref_count == 0)
 		free_class(queue, flow->job_class);
 	free(flow);
 }
 
 struct job_flow *fair_queue_ref_flow(struct fair_queue *queue, const char *group,
 				     struct bytes constraints, uint32_t required_capabilities,
-				     const struct job_size *size, uint32_t uid, uint32_t priority)
+				     const struct job_size *size, const char *owner_key,
+				     uint32_t priority)
 {
-	struct job_class *job_class =
-		find_or_add_class(queue, group, constraints, required_capabilities, size);
-	struct job_flow *flow = SLIST_FIRST(&job_class->flows);
-
 	must(priority <= JOB_PRIORITY_MAX);
-	while (flow && (flow->submitter->uid != uid || flow->submitter->priority != priority))
-		flow = SLIST_NEXT(flow, class_link);
-	if (!flow) {
-		flow = malloc(sizeof(*flow));
-		must(flow);
-		*flow = (struct job_flow){.submitter = find_or_add_submitter(queue, uid, priority),
-					  .job_class = job_class};
-		TAILQ_INIT(&flow->jobs);
-		flow->submitter->ref_count++;
-		SLIST_INSERT_HEAD(&job_class->flows, flow, class_link);
+	const struct job_flow key = {
+		.job_class =
+			find_or_add_class(queue, group, constraints, required_capabilities, size),
+		.submitter = find_or_add_submitter(queue, owner_key, priority)};
+	struct job_flow **found = tfind(&key, &queue->flows, compare_flows);
+
+	if (found) {
+		(*found)->ref_count++;
+		return *found;
 	}
-	flow->ref_count++;
+	struct job_flow *flow = malloc(sizeof(*flow));
+	must(flow);
+	*flow = key;
+	flow->ref_count = 1;
+	TAILQ_INIT(&flow->jobs);
+	LIST_INSERT_HEAD(&flow->submitter->all_flows, flow, submitter_link);
+	flow->job_class->ref_count++;
+	found = tsearch(flow, &queue->flows, compare_flows);
+	must(found && *found == flow);
 	return flow;
 }
 
@@ -252,8 +460,8 @@ void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queu
 		    uint64_t stamp)
 {
 	stamp_list_insert(&flow->jobs, node, stamp);
+	flow->job_count++;
 	sync_flow(queue, flow);
-	flow->job_class->queued_count++;
 	queue->count++;
 }
 
@@ -261,38 +469,96 @@ void fair_queue_remove(struct fair_queue *queue, struct job_flow *flow, struct q
 {
 	must(queue->count > 0);
 	stamp_list_remove(&flow->jobs, node);
+	flow->job_count--;
 	sync_flow(queue, flow);
 	queue->count--;
-	if (--flow->job_class->queued_count == 0)
-		fair_queue_unblock(queue, flow->job_class);
 }
 
-struct queue_node *fair_queue_first(const struct fair_queue *queue)
+struct queue_node *fair_queue_first(struct fair_queue *queue)
 {
-	for (uint32_t i = 0; queue->count > 0 && i <= JOB_PRIORITY_MAX; i++) {
-		const struct stamp_list *ready = &queue->ready[JOB_PRIORITY_MAX - i];
+	for (;;) {
+		struct submitter *submitter = (void *)flow_tree_first(&queue->ready);
+		struct job_class *open = (void *)flow_tree_first(&queue->open_classes);
 
-		if (!TAILQ_EMPTY(ready)) {
-			const struct submitter *submitter = (void *)TAILQ_FIRST(ready);
-			const struct job_flow *flow = (void *)flow_tree_first(&submitter->flows);
-
-			return TAILQ_FIRST(&flow->jobs);
+		if (open && (!submitter || open->node.stamp <= submitter->node.stamp)) {
+			advance_overflow(queue, open);
+			sync_class(queue, open);
+			continue;
 		}
+		if (!submitter)
+			return NULL;
+		struct job_flow *flow = first_candidate(queue, submitter);
+		if (!flow) {
+			submitter->at_limit = true;
+			sync_submitter(queue, submitter);
+			continue;
+		}
+		const bool is_within_limits = fair_queue_is_within_limits(queue, flow);
+		if (is_within_limits && flow->state == FLOW_ACTIVE)
+			return TAILQ_FIRST(&flow->jobs);
+		if (is_within_limits) /* no worker has searched on behalf of this flow */
+			fair_queue_unblock(queue, flow->job_class);
+		relink_flow(queue, flow);
+		sync_class(queue, flow->job_class);
 	}
-	return NULL;
 }
 
 void fair_queue_mark_served(struct fair_queue *queue, struct job_flow *flow)
 {
-	struct submitter *submitter = flow->submitter;
-
 	flow->served_us = queue->workers->stamp_us;
-	release_holds(queue, flow);
-	if (submitter->node.linked)
-		sync_node(&queue->ready[submitter->priority], &submitter->node, true,
-			  ++queue->round_stamp);
-	else
-		submitter->node.stamp = ++queue->round_stamp;
+	/* Fair share holds workers for several jobs of a flow. Those are partly empty by now. */
+	if (!fair_share_is_on(&queue->owners.share) || flow->hold_count >= flow->job_count)
+		release_holds(queue, flow);
+	flow->submitter->round = ++queue->round_stamp;
+	sync_submitter(queue, flow->submitter);
+}
+
+/* --- owners --- */
+
+void fair_queue_charge(struct fair_queue *queue, struct owner_entry *owner)
+{
+	struct owner_table *owners = &queue->owners;
+	struct submitter *submitter;
+
+	if (fair_share_is_on(&owners->share))
+		fair_share_charge(&owners->share, &owner->share, &owner->running,
+				  owner_weight(owners, owner));
+	LIST_FOREACH (submitter, &owner->submitters, owner_link)
+		sync_submitter(queue, submitter);
+}
+
+void fair_queue_add_running(struct fair_queue *queue, const struct job_flow *flow)
+{
+	struct owner_entry *owner = flow->submitter->owner;
+
+	resource_total_add(&owner->running, 1, &flow->job_class->size);
+	fair_queue_charge(queue, owner);
+}
+
+void fair_queue_remove_running(struct fair_queue *queue, const struct job_flow *flow)
+{
+	struct owner_entry *owner = flow->submitter->owner;
+	struct submitter *submitter;
+
+	resource_total_remove(&owner->running, &flow->job_class->size);
+	queue->owners.version += owner_has_limits(&queue->owners, owner);
+	LIST_FOREACH (submitter, &owner->submitters, owner_link)
+		submitter->at_limit = false;
+	fair_queue_charge(queue, owner);
+}
+
+void fair_queue_reorder(struct fair_queue *queue, struct owner_entry *owner)
+{
+	const struct submitter *submitter;
+	struct job_flow *flow;
+
+	fair_queue_charge(queue, owner);
+	LIST_FOREACH (submitter, &owner->submitters, owner_link)
+		LIST_FOREACH (flow, &submitter->all_flows, submitter_link) {
+			fair_queue_unblock(queue, flow->job_class);
+			relink_flow(queue, flow);
+			sync_class(queue, flow->job_class);
+		}
 }
 
 /* --- blocked classes --- */
@@ -303,6 +569,9 @@ void fair_queue_block(struct fair_queue *queue, struct job_class *job_class,
 	must(!job_class->blocked);
 	job_class->blocked = true;
 	job_class->block = *block;
+	if (job_class->overflow.root || job_class->active_count > ACTIVE_FLOWS)
+		overflow_active_flows(queue, job_class);
+	relink_active_flows(queue, job_class);
 	sync_class(queue, job_class);
 }
 
@@ -311,6 +580,7 @@ void fair_queue_unblock(struct fair_queue *queue, struct job_class *job_class)
 	if (!job_class->blocked)
 		return;
 	job_class->blocked = false;
+	relink_active_flows(queue, job_class);
 	sync_class(queue, job_class);
 }
 
@@ -340,19 +610,18 @@ void fair_queue_prune_blocked(struct fair_queue *queue)
 void fair_queue_init(struct fair_queue *queue, struct worker_table *workers)
 {
 	*queue = (struct fair_queue){.workers = workers};
-	for (uint32_t priority = 0; priority <= JOB_PRIORITY_MAX; priority++)
-		TAILQ_INIT(&queue->ready[priority]);
 }
 
 void fair_queue_fini(struct fair_queue *queue)
 {
-	while (queue->classes) {
-		struct job_class *root = *(struct job_class **)queue->classes;
-		struct job_flow *flow = SLIST_FIRST(&root->flows);
+	while (queue->flows) {
+		struct job_flow *flow = *(struct job_flow **)queue->flows;
 
+		flow->job_class->blocked = false; /* so that no other flow is relinked */
 		TAILQ_INIT(&flow->jobs);
 		sync_flow(queue, flow);
 		free_flow(queue, flow);
 	}
+	owner_table_fini(&queue->owners);
 	fair_queue_init(queue, queue->workers);
 }

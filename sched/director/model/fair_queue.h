@@ -1,23 +1,29 @@
 /* The queue of jobs awaiting placement.
  *
  * Higher priorities go first. Within a priority, submitters are served round-robin, so a user with
- * ten thousand jobs cannot starve a user with one. Each submitter's jobs go oldest first.
+ * ten thousand jobs cannot starve a user with one; with fair share, by their owner's rank. Each
+ * submitter's jobs go oldest first.
  *
  * Jobs with the same placement requirements form a class. A class that cannot be placed is blocked:
- * its jobs are skipped, without delaying others, until something changes for it. A scheduling pass
- * therefore costs in proportion to the jobs it can start, not to the queue length.
+ * its jobs are skipped, without delaying others, until something changes for it. So are the jobs
+ * that would exceed their owner's limits. A scheduling pass therefore costs in proportion to the
+ * jobs it can start, not to the queue length.
  *
- *     ready[priority]   submitters, least recently served first
+ *     ready             submitters, by priority and then least recently served first
  *       submitter       its flows, ordered by their oldest job
  *         flow          its jobs of one priority and class, oldest first
+ *
+ * A class can have a flow for each of thousands of owners. Only its first few are blocked and
+ * unblocked with it. The others are in its overflow, and come out one by one as their turn comes.
  *
  * The lists are intrusive: adding a job to a flow allocates nothing, and any job can be removed.
  *
  * Invariants:
- *  1. A flow that has a job is in one of its submitter's trees, depending on whether its class is
- *     blocked. A submitter is in `ready` exactly while it has a flow that is not blocked.
- *  2. No class is blocked without a queued job.
- *  3. A worker is held only for a flow that has a job. */
+ *  1. A flow that has a job is in one tree (enum flow_state). A submitter is in `ready` exactly
+ *     while its `flows` are not empty and it is not known to be at its limit.
+ *  2. No class is blocked without an active flow.
+ *  3. A worker is held only for an active flow.
+ *  4. The stamp of a flow in an overflow is at most its submitter's position in `ready`. */
 #ifndef SCHED_DIRECTOR_MODEL_FAIR_QUEUE_H
 #define SCHED_DIRECTOR_MODEL_FAIR_QUEUE_H
 
@@ -28,6 +34,7 @@
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "sched/director/model/flow_tree.h"
+#include "sched/director/model/owner_table.h"
 #include "sched/director/model/queue.h"
 #include "sched/director/model/worker_table.h"
 
@@ -51,16 +58,27 @@ struct class_block {
 };
 
 struct job_class {
+	struct flow_node node; /* must be first; has the stamp of the first flow in `overflow` */
+	bool is_open;          /* in the queue's `open_classes` */
 	struct worker_group *group;
 	struct bytes constraints; /* see sched/director/model/constraint.h */
 	/* EXEC_CAP_* bits. */
 	uint32_t required_capabilities;
 	struct job_size size;
-	uint32_t queued_count;
-	uint64_t serial; /* unique within the queue, from 1 */
-	SLIST_HEAD(, job_flow) flows;
+	uint64_t serial;    /* unique within the queue, from 1 */
+	uint32_t ref_count; /* flows */
+	LIST_HEAD(, job_flow) active;
+	uint32_t active_count;
+	struct flow_tree overflow;
 	bool blocked;
 	struct class_block block; /* the latest */
+};
+
+enum flow_state {
+	FLOW_EMPTY,
+	FLOW_ACTIVE,   /* in its submitter's `flows` or `blocked`, according to its class */
+	FLOW_LIMITED,  /* in its submitter's `flows`, marked with the limit that it last exceeded */
+	FLOW_OVERFLOW, /* in its class's `overflow`, with its submitter's position as its stamp */
 };
 
 struct job_flow {
@@ -69,29 +87,38 @@ struct job_flow {
 	struct stamp_list jobs;
 	struct submitter *submitter;
 	struct job_class *job_class;
-	SLIST_ENTRY(job_flow) class_link;
+	enum flow_state state;
+	LIST_ENTRY(job_flow) class_link; /* while it is active */
+	LIST_ENTRY(job_flow) submitter_link;
 	uint32_t ref_count;  /* jobs that are queued or may be requeued */
+	uint32_t job_count;  /* in `jobs` */
 	uint32_t hold_count; /* workers held for it */
 	uint64_t next_hold_us;
 	uint64_t served_us;
 };
 
+/* One owner's jobs of one priority. */
 struct submitter {
-	struct queue_node node; /* must be first; has the round_stamp of its last turn */
+	struct flow_node node; /* must be first; the stamp is its position in `ready` */
+	bool is_ready;
+	bool at_limit;  /* all of `flows` exceed the owner's limits */
+	uint64_t round; /* the round_stamp of its last turn */
 	struct flow_tree flows, blocked;
 	LIST_ENTRY(submitter) blocked_link;
 	bool in_blocked_list;
-	uint32_t uid;
+	struct owner_entry *owner;
 	uint32_t priority;
-	uint32_t ref_count; /* flows */
-	SLIST_ENTRY(submitter) link;
+	LIST_HEAD(, job_flow) all_flows;
+	LIST_ENTRY(submitter) owner_link;
 };
 
 struct fair_queue {
 	struct worker_table *workers; /* owns the groups */
-	struct stamp_list ready[JOB_PRIORITY_MAX + 1];
-	SLIST_HEAD(, submitter) submitters[JOB_PRIORITY_MAX + 1];
-	void *classes; /* tsearch tree by requirements */
+	struct owner_table owners;
+	struct flow_tree ready;
+	struct flow_tree open_classes; /* those that have an overflow and are not blocked */
+	void *flows;                   /* tsearch tree by class and submitter */
+	void *classes;                 /* tsearch tree by requirements */
 	uint64_t last_class_serial;
 	/* Submitters with blocked flows. Those that have none left are removed lazily. */
 	LIST_HEAD(, submitter) blocked;
@@ -108,14 +135,15 @@ void fair_queue_fini(struct fair_queue *queue);
 /* Find or create the flow for such a job. Release it with fair_queue_unref_flow. */
 struct job_flow *fair_queue_ref_flow(struct fair_queue *queue, const char *group,
 				     struct bytes constraints, uint32_t required_capabilities,
-				     const struct job_size *size, uint32_t uid, uint32_t priority);
+				     const struct job_size *size, const char *owner_key,
+				     uint32_t priority);
 void fair_queue_unref_flow(struct fair_queue *queue, struct job_flow *flow);
 /* Insert in stamp order, so that a requeued job regains its position. */
 void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node,
 		    uint64_t stamp);
 void fair_queue_remove(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node);
-/* The next job to place, or NULL if the queue is empty or all classes are blocked. */
-struct queue_node *fair_queue_first(const struct fair_queue *queue);
+/* The next job to place, or NULL if every job is blocked or would exceed its owner's limits. */
+struct queue_node *fair_queue_first(struct fair_queue *queue);
 /* Move the flow's submitter to the end of the rotation, and release its holds. */
 void fair_queue_mark_served(struct fair_queue *queue, struct job_flow *flow);
 void fair_queue_block(struct fair_queue *queue, struct job_class *job_class,
@@ -127,5 +155,19 @@ void fair_queue_prune_blocked(struct fair_queue *queue);
 /* Replace the worker's hold. One without a flow releases the worker. */
 void fair_queue_set_hold(struct fair_queue *queue, struct worker_entry *worker,
 			 const struct worker_hold *hold);
+
+/* Count an attempt of the flow as assigned, or no longer. */
+void fair_queue_add_running(struct fair_queue *queue, const struct job_flow *flow);
+void fair_queue_remove_running(struct fair_queue *queue, const struct job_flow *flow);
+/* Bring the owner's fair-share rank up to date. */
+void fair_queue_charge(struct fair_queue *queue, struct owner_entry *owner);
+/* Call when the owner's limits have changed, or the rank may have fallen. Visits each flow. */
+void fair_queue_reorder(struct fair_queue *queue, struct owner_entry *owner);
+/* The limit that keeps the flow's next job from starting, or BOUND_NONE. */
+struct limit_excess fair_queue_find_excess(const struct fair_queue *queue,
+					   const struct job_flow *flow);
+bool fair_queue_is_within_limits(const struct fair_queue *queue, const struct job_flow *flow);
+/* Whether the jobs of `a` must not wait for those of `b`, by priority or by fair share. */
+bool submitter_outranks(const struct submitter *a, const struct submitter *b);
 
 #endif

@@ -1,5 +1,6 @@
 /* An ordered set of the fair queue's flows: an intrusive treap in which every node summarizes its
- * subtree, so that a search skips the flows that a worker cannot serve. */
+ * subtree, so that a search skips the flows that a worker cannot serve. The queue also orders its
+ * submitters and classes in such trees, without summaries. */
 #ifndef SCHED_DIRECTOR_MODEL_FLOW_TREE_H
 #define SCHED_DIRECTOR_MODEL_FLOW_TREE_H
 

@@ -205,6 +205,7 @@ static void release_worker_slot(struct job_index *index, struct job_entry *entry
 		return;
 	must(worker->used_slots > 0);
 	worker_group_remove_active(index->workers, entry->flow->job_class->group);
+	fair_queue_remove_running(&index->fair_queue, entry->flow);
 	LIST_REMOVE(entry, worker_link);
 	LIST_NEXT(entry, worker_link) = NULL; /* ends any iteration that still points here */
 	entry->worker = NULL;
@@ -233,6 +234,7 @@ static void occupy_worker_slot(struct job_index *index, struct job_entry *entry)
 		worker_entry_refresh_room(worker);
 	}
 	worker_group_add_active(index->workers, entry->flow->job_class->group);
+	fair_queue_add_running(&index->fair_queue, entry->flow);
 }
 
 /* After each element an array goes behind its submitter's other jobs. */
@@ -273,8 +275,18 @@ static void stop_waiting(struct job_index *index, struct job_entry *entry)
 	entry->pinned = false;
 }
 
+static void count_as_queued(struct job_entry *entry, bool queued)
+{
+	if (queued == entry->counts_as_queued)
+		return;
+	entry->flow->submitter->owner->queued += queued;
+	entry->flow->submitter->owner->queued -= entry->counts_as_queued;
+	entry->counts_as_queued = queued;
+}
+
 static void leave_flow(struct job_index *index, struct job_entry *entry)
 {
+	count_as_queued(entry, false);
 	stop_waiting(index, entry);
 	if (entry->flow)
 		fair_queue_unref_flow(&index->fair_queue, entry->flow);
@@ -314,8 +326,10 @@ static void reindex(struct job_index *index, struct job_entry *entry)
 		occupy_worker_slot(index, entry);
 	if (job_state_is_ended(entry->state))
 		leave_flow(index, entry);
-	if (!entry->parent && !job_index_parent_array(index, entry))
+	if (!entry->parent && !job_index_parent_array(index, entry)) {
 		job_history_update(&index->history, &entry->history, entry->state);
+		count_as_queued(entry, entry->flow && !job_state_is_assigned(entry->state));
+	}
 }
 
 static void reindex_with_steps(struct job_index *index, struct job_entry *entry)
@@ -377,10 +391,11 @@ struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *j
 	struct resource_set named;
 	const struct job_size size =
 		(job->is_step_view ? job_size_of : job_size_of_whole)(&job->spec, &named);
+	const struct owner owner = OWNER_OF(index->workers->map, job);
 
 	return fair_queue_ref_flow(&index->fair_queue, job_step_group(job, job->step),
 				   job_step_constraints(job, job->step),
-				   job_spec_required_capabilities(&job->spec), &size, job->uid,
+				   job_spec_required_capabilities(&job->spec), &size, owner.key,
 				   job->spec.priority);
 }
 
@@ -618,6 +633,33 @@ void job_index_remove(struct job_index *index, struct job_entry *entry)
 	if (entry->array_slot)
 		unlink_from_array(index, entry);
 	free_entry(index, entry);
+}
+
+static void change_owner(struct job_index *index, struct job_entry *entry, const char *key)
+{
+	struct job_flow *old = entry->flow;
+	const struct job_class *job_class = old->job_class;
+
+	stop_waiting(index, entry);
+	count_as_queued(entry, false);
+	entry->flow = fair_queue_ref_flow(&index->fair_queue, job_class->group->name,
+					  job_class->constraints, job_class->required_capabilities,
+					  &job_class->size, key, old->submitter->priority);
+	if (entry->worker) {
+		fair_queue_remove_running(&index->fair_queue, old);
+		fair_queue_add_running(&index->fair_queue, entry->flow);
+	}
+	fair_queue_unref_flow(&index->fair_queue, old);
+	reindex(index, entry);
+}
+
+void job_index_change_owner(struct job_index *index, const char *from_key, const char *to_key)
+{
+	for (size_t i = 0; i < index->capacity; i++)
+		for (struct job_entry *entry = index->table[i]; entry; entry = entry->next_step)
+			if (entry->flow &&
+			    strcmp(entry->flow->submitter->owner->key, from_key) == 0)
+				change_owner(index, entry, to_key);
 }
 
 /* --- rewinding --- */

@@ -71,8 +71,9 @@ struct job_entry {
 	bool resolves_image;        /* see ATTEMPT_RESOLVES_IMAGE */
 	bool owner_session_audited; /* by this director */
 	bool replicate : 1, has_inputs : 1;
-	bool copy_queued : 1; /* for result_copies.c */
-	uint32_t array_slot;  /* in the array index, for arrays and elements; otherwise 0 */
+	bool copy_queued : 1;  /* for result_copies.c */
+	bool counts_as_queued; /* in its owner's `queued` */
+	uint32_t array_slot;   /* in the array index, for arrays and elements; otherwise 0 */
 };
 
 struct job_slab;
@@ -112,6 +113,8 @@ struct job_entry *job_index_update(struct job_index *index, const struct job *jo
 void job_index_remove(struct job_index *index, struct job_entry *entry);
 /* Set pending_token, or clear it with 0. This may dequeue or enqueue the job. */
 void job_index_set_pending(struct job_index *index, struct job_entry *entry, uint64_t token);
+/* Give one owner's active jobs to another. Visits every job. The keys must not be an entry's own. */
+void job_index_change_owner(struct job_index *index, const char *from_key, const char *to_key);
 /* Rebuild the index from the state. Records that do not decode are skipped and counted. */
 void job_index_load(struct job_index *index, const struct kv *map, uint32_t *unreadable);
 /* NULL unless the entry is an array. */

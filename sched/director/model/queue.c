@@ -8,9 +8,10 @@
 
 void job_queue_init(struct job_queue *queue)
 {
-	for (uint32_t priority = 0; priority <= JOB_PRIORITY_MAX; priority++)
+	for (uint32_t priority = 0; priority <= PRIORITY_DEFERRED; priority++)
 		TAILQ_INIT(&queue->by_priority[priority]);
 	queue->count = 0;
+	queue->deferred_version = 0;
 }
 
 /* The node after which `stamp` belongs, or NULL for the head. Searches from both ends at once,
@@ -54,7 +55,7 @@ void stamp_list_remove(struct stamp_list *list, struct queue_node *node)
 void job_queue_add(struct job_queue *queue, struct queue_node *node, uint32_t priority,
 		   uint64_t stamp)
 {
-	must(priority <= JOB_PRIORITY_MAX);
+	must(priority <= PRIORITY_DEFERRED);
 	node->priority = priority;
 	stamp_list_insert(&queue->by_priority[priority], node, stamp);
 	queue->count++;
@@ -69,24 +70,23 @@ void job_queue_remove(struct job_queue *queue, struct queue_node *node)
 	queue->count--;
 }
 
-struct queue_node *job_queue_first(const struct job_queue *queue)
+static struct queue_node *first_below(const struct job_queue *queue, uint32_t priority)
 {
-	if (queue->count == 0)
-		return NULL;
-	for (uint32_t priority = JOB_PRIORITY_MAX; priority > 0; priority--)
+	while (priority-- > 0)
 		if (!TAILQ_EMPTY(&queue->by_priority[priority]))
 			return TAILQ_FIRST(&queue->by_priority[priority]);
-	must(!TAILQ_EMPTY(&queue->by_priority[0]));
-	return TAILQ_FIRST(&queue->by_priority[0]);
+	return TAILQ_FIRST(&queue->by_priority[PRIORITY_DEFERRED]);
+}
+
+struct queue_node *job_queue_first(const struct job_queue *queue)
+{
+	return queue->count > 0 ? first_below(queue, JOB_PRIORITY_MAX + 1) : NULL;
 }
 
 struct queue_node *job_queue_next(const struct job_queue *queue, const struct queue_node *node)
 {
 	must(node->linked);
-	if (TAILQ_NEXT(node, link))
+	if (TAILQ_NEXT(node, link) || node->priority == PRIORITY_DEFERRED)
 		return TAILQ_NEXT(node, link);
-	for (uint32_t priority = node->priority; priority-- > 0;)
-		if (!TAILQ_EMPTY(&queue->by_priority[priority]))
-			return TAILQ_FIRST(&queue->by_priority[priority]);
-	return NULL;
+	return first_below(queue, node->priority);
 }

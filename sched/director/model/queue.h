@@ -21,8 +21,12 @@ struct queue_node {
 
 TAILQ_HEAD(stamp_list, queue_node);
 
+/* In place of a priority, for jobs that cannot start now. They come after all others. */
+#define PRIORITY_DEFERRED (JOB_PRIORITY_MAX + 1)
+
 struct job_queue {
-	struct stamp_list by_priority[JOB_PRIORITY_MAX + 1];
+	struct stamp_list by_priority[PRIORITY_DEFERRED + 1];
+	uint64_t deferred_version; /* owner_table.version when those were last checked */
 	uint32_t count;
 };
 

@@ -11,6 +11,9 @@
 #define NEXT_HOLD_MIN_US UINT64_C(10000000)
 /* A held worker is partly idle, so beyond this share only the first waiting job gets one. */
 #define WORKERS_PER_HOLD 8u
+/* With fair share, a flow holds one more worker for each such lead of the passing job's owner. A
+ * smaller value gives more exact shares, and leaves more idle. */
+#define RANK_GAP_PER_HOLD 0.025
 
 /* Jobs that were assigned later have passed the flow's first job. */
 static uint64_t waiting_since_us(const struct job_flow *flow)
@@ -63,13 +66,30 @@ static uint64_t find_ready_us(const struct worker_entry *worker, const struct jo
 
 static uint64_t hold_from_us(const struct job_flow *flow, const struct job_flow *passing)
 {
-	return flow->submitter->priority > passing->submitter->priority ? 0
-									: waiting_since_us(flow);
+	return submitter_outranks(flow->submitter, passing->submitter) ? 0 : waiting_since_us(flow);
 }
 
-static bool may_hold_another(const struct fair_queue *queue, const struct job_flow *flow)
+/* Under fair share, owners of small jobs would otherwise take all the room that large jobs leave. */
+static bool is_owed_another(const struct job_flow *flow, const struct job_flow *passing)
 {
-	return flow->hold_count == 0 || queue->workers->stamp_us >= flow->next_hold_us;
+	const double own = flow->submitter->owner->share.rank;
+	const double other = passing->submitter->owner->share.rank;
+
+	return other > own * (1 + flow->hold_count * RANK_GAP_PER_HOLD) &&
+	       flow->job_count > flow->hold_count;
+}
+
+/* The fewer jobs have to end, the less stays idle meanwhile. */
+static bool is_quick_to_empty(const struct worker_table *table, const struct worker_entry *worker)
+{
+	return worker->used_slots * table->count <= table->groups[0]->active_jobs;
+}
+
+static bool may_hold_another(const struct fair_queue *queue, const struct worker_entry *worker,
+			     const struct job_flow *flow, const struct job_flow *passing)
+{
+	return flow->hold_count == 0 || queue->workers->stamp_us >= flow->next_hold_us ||
+	       (is_quick_to_empty(queue->workers, worker) && is_owed_another(flow, passing));
 }
 
 static bool could_hold(const struct flow_summary *summary, const void *context)
@@ -94,8 +114,8 @@ static struct job_flow *find_candidate(const struct fair_queue *queue,
 			break;
 		struct job_flow *flow = (struct job_flow *)node;
 		const struct placement_requirements req = placement_blocked_requirements(flow);
-		if ((!few_holds || may_hold_another(queue, flow)) &&
-		    !worker_group_is_full(req.group) &&
+		if ((!few_holds || may_hold_another(queue, worker, flow, passing)) &&
+		    !worker_group_is_full(req.group) && fair_queue_is_within_limits(queue, flow) &&
 		    fits_without_newer(worker, &req.need, hold_from_us(flow, passing)) &&
 		    placement_is_eligible(placement_check(queue->workers, worker, &req)))
 			return flow;
@@ -105,9 +125,10 @@ static struct job_flow *find_candidate(const struct fair_queue *queue,
 
 static bool is_ahead(const struct job_flow *a, const struct job_flow *b)
 {
-	if (a->submitter->priority != b->submitter->priority)
-		return a->submitter->priority > b->submitter->priority;
-	return waiting_since_us(a) < waiting_since_us(b);
+	if (submitter_outranks(b->submitter, a->submitter))
+		return false;
+	return submitter_outranks(a->submitter, b->submitter) ||
+	       waiting_since_us(a) < waiting_since_us(b);
 }
 
 bool backfill_hold_worker(struct fair_queue *queue, struct worker_entry *worker,
@@ -119,14 +140,14 @@ bool backfill_hold_worker(struct fair_queue *queue, struct worker_entry *worker,
 	struct job_flow *best = NULL;
 
 	LIST_FOREACH (submitter, &queue->blocked, blocked_link) {
-		if (submitter->priority < passing->submitter->priority ||
-		    (holder && submitter->priority <= holder->submitter->priority))
+		if (submitter_outranks(passing->submitter, submitter) ||
+		    (holder && !submitter_outranks(submitter, holder->submitter)))
 			continue;
 		struct job_flow *flow = find_candidate(queue, submitter, worker, passing);
 		if (flow && (!best || is_ahead(flow, best)))
 			best = flow;
 	}
-	if (!best || !may_hold_another(queue, best))
+	if (!best || !may_hold_another(queue, worker, best, passing))
 		return false;
 	const uint64_t waited_us = now_us - MIN(now_us, waiting_since_us(best));
 	const struct worker_hold hold = {

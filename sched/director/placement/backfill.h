@@ -2,7 +2,8 @@
  *
  * Jobs pass one that does not fit. That costs it nothing as long as older jobs are in its way. Once
  * a worker lacks room only because of jobs that passed it, the worker is held for it. A job of lower
- * priority does not pass at all, and causes a hold at once.
+ * priority does not pass at all, and causes a hold at once. With fair share, neither does a job
+ * whose owner has clearly used more. No worker is held for a job that exceeds its owner's limits.
  *
  * A held worker still takes jobs that do not delay the holder (fit.h). The holder takes the first
  * worker that has room, held or not. Holds follow from the job records and are not stored. */

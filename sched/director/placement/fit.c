@@ -59,7 +59,8 @@ const struct job_class *fit_pinned_class(const struct worker_entry *worker)
 {
 	const struct job_entry *first = (const void *)worker_entry_first_pinned(worker);
 
-	return first ? first->flow->job_class : NULL;
+	return first && first->queue_node.priority != PRIORITY_DEFERRED ? first->flow->job_class
+									: NULL;
 }
 
 static bool delays_pinned(const struct worker_entry *worker, const struct job_need *need)
@@ -80,7 +81,7 @@ bool fit_hold_applies(const struct worker_entry *worker, const struct job_flow *
 	const struct job_flow *holder = worker->allocations.hold.flow;
 
 	return holder && (!flow || (flow->job_class != holder->job_class &&
-				    flow->submitter->priority <= holder->submitter->priority));
+				    !submitter_outranks(flow->submitter, holder->submitter)));
 }
 
 static bool delays_holder(const struct worker_table *table, const struct worker_entry *worker,

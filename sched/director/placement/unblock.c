@@ -12,7 +12,7 @@ struct search {
 	const struct worker_table *table;
 	const struct worker_entry *worker; /* NULL: for groups that are no longer full */
 	uint64_t after_serial;
-	uint32_t priority; /* of the flows being searched */
+	const struct submitter *submitter; /* of the flows being searched */
 };
 
 static bool may_fit(const struct flow_summary *summary, const struct room *room)
@@ -42,7 +42,7 @@ static bool may_match(const struct flow_summary *summary, const void *context)
 	    !may_fit(summary, &worker->allocations.free))
 		return false;
 	const struct worker_hold *hold = &worker->allocations.hold;
-	return !hold->flow || search->priority > hold->flow->submitter->priority ||
+	return !hold->flow || submitter_outranks(search->submitter, hold->flow->submitter) ||
 	       search->table->stamp_us + (uint64_t)summary->duration_us <= hold->ready_us ||
 	       may_fit(summary, &hold->spare);
 }
@@ -65,7 +65,7 @@ static bool unblock_matches(struct fair_queue *queue, struct search *search)
 		struct flow_node *node, *rejected = NULL;
 		uint32_t count = 0;
 
-		search->priority = submitter->priority;
+		search->submitter = submitter;
 		while (count < UNBLOCK_MAX &&
 		       (node = flow_tree_next(&submitter->blocked, rejected, may_match, search))) {
 			const struct job_flow *flow = (const struct job_flow *)node;
@@ -123,7 +123,8 @@ static void observe_worker(struct fair_queue *queue, struct worker_entry *worker
 		worker_entry_room_changed(worker);
 	worker->pinned_serial = pinned_serial;
 	if (holder && (!worker_entry_is_schedulable(queue->workers, worker) ||
-		       worker_group_is_full(holder->job_class->group)))
+		       worker_group_is_full(holder->job_class->group) ||
+		       !fair_queue_is_within_limits(queue, holder)))
 		fair_queue_set_hold(queue, worker, &(struct worker_hold){0});
 }
 

@@ -8,6 +8,7 @@
 #include "sched/api/calendar.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/schema_upgrade.h"
@@ -77,6 +78,8 @@ static const char *validate_entry(const struct director *d, const char *name,
 		refusal = authorize_job_spec(&file.submit.spec, owner);
 		*code = EXIT_DENIED;
 	}
+	if (!refusal)
+		refusal = limit_checks_spec(d, OWNER_OF(d->map, record), &file.submit.spec, reason);
 	job_file_fini(&file);
 	return refusal;
 }

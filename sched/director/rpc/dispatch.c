@@ -8,6 +8,7 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/job_stats.h"
+#include "sched/director/rpc/limits.h"
 
 static void handle_job_stats(struct director *d, const struct rpc_request *request,
 			     const struct reply_target *reply, struct outbox *outbox)
@@ -44,6 +45,9 @@ static rpc_handler *const handlers[] = {
 	[RPC_GROUP] = rpc_handle_group,
 	[RPC_GROUP_SET] = rpc_handle_group_set,
 	[RPC_GROUP_REMOVE] = rpc_handle_group,
+
+	[RPC_LIMITS] = rpc_list_limits,
+	[RPC_LIMIT_SET] = rpc_handle_limit_set,
 
 	[RPC_SERVICES] = rpc_list_services,
 	[RPC_SERVICE] = rpc_handle_service_show,

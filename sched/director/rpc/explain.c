@@ -13,6 +13,7 @@
 #include "sched/director/control/jobs/assign.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/wait_reason.h"
+#include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/placement/gang_fit.h"
@@ -59,6 +60,11 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	refusal = refusal ? refusal : admission_check_group(d, &submit.spec, reason);
 	if (!refusal && job_spec_has_certified_constraint(&submit.spec))
 		refusal = certified_labels_check_available(d, &code);
+	if (!refusal) {
+		code = EXIT_DENIED;
+		refusal = limit_checks_spec(d, owner_of_caller(d->map, &reply->caller),
+					    &submit.spec, reason);
+	}
 	if (refusal) {
 		reply_refuse(d, reply, code, refusal, outbox);
 		return;
@@ -71,7 +77,11 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	requirements = assign_requirements(d, &entry, &submit.spec);
 	worker = job_spec_is_gang(&submit.spec) ? first_gang_worker(d, entry.flow)
 						: rpc_next_worker(d, &requirements);
-	if (worker)
+	if (!fair_queue_is_within_limits(&d->jobs.fair_queue, entry.flow))
+		worker = NULL;
+	if (limit_checks_admit(d, owner_of_caller(d->map, &reply->caller), &submit.spec, reason))
+		snprintf(summary, sizeof(summary), "it would be refused: %s", reason);
+	else if (worker)
 		snprintf(summary, sizeof(summary), "it would run on %s%s%s",
 			 worker_entry_name(worker, name),
 			 placement_warning(&requirements, reason)[0] ? "; warning: " : "", reason);
@@ -109,6 +119,18 @@ static void describe_parallel_steps(const struct job_entry *entry, const struct 
 		more += !job_state_is_ended(entry->state);
 	if (more > 0)
 		snprintf(out + len, size - len, " and %u more: see `witan job steps`", more);
+}
+
+/* Add the limit that one of the job's parallel steps waits for. */
+static void describe_step_limit(const struct director *d, const struct job_entry *entry, char *out,
+				size_t size)
+{
+	const struct job_entry *step = job_entry_queued_step(entry);
+	const size_t len = strlen(out);
+	char reason[REASON_TEXT_MAX];
+
+	if (step != entry && step->flow && limit_checks_wait_reason(d, step->flow, reason))
+		snprintf(out + len, size - len, "; %s", reason);
 }
 
 static void describe_job(const struct director *d, const struct job_entry *entry,
@@ -169,6 +191,8 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 		return;
 	}
 	describe_job(d, entry, &job, summary, sizeof(summary));
+	if (job.state != JOB_QUEUED)
+		describe_step_limit(d, entry, summary, sizeof(summary));
 	waiting = job_entry_queued_step(entry);
 	if (waiting->state == JOB_QUEUED && waiting->flow && !waiting->pinned) {
 		requirements = assign_requirements(d, waiting, &job.spec);

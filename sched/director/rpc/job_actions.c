@@ -16,6 +16,7 @@
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/steps.h"
 #include "sched/director/control/jobs/wait_reason.h"
+#include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
@@ -269,6 +270,11 @@ static void run_action(struct director *d, struct job_entry *entry,
 		return;
 	}
 	reason = reason ? reason : check_element_action(d, entry, args->action);
+	if (!reason && args->action == JOB_ACTION_RETRY &&
+	    limit_checks_retry(d, entry, &job, text)) {
+		reply_refuse(d, reply, EXIT_DENIED, text, outbox);
+		return;
+	}
 	if (!reason)
 		reason = apply_action(d, &job, args);
 	if (reason) {

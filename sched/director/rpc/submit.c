@@ -8,6 +8,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/jobs/job_lookup.h"
+#include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/key_scope.h"
 #include "sched/director/rpc/submit_inputs.h"
@@ -77,6 +78,11 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 	reason = admission_check_job(d, &submit->spec, text, &code);
 	if (reason) {
 		reply_refuse(d, reply, code, reason, outbox);
+		return;
+	}
+	reason = limit_checks_admit(d, owner_of_caller(d->map, &reply->caller), &copy.spec, text);
+	if (reason) {
+		reply_refuse(d, reply, EXIT_DENIED, reason, outbox);
 		return;
 	}
 	reason = admission_check_capacity(d, text);

@@ -263,7 +263,9 @@ const struct worker_entry *rpc_next_worker(struct director *d,
 					   const struct placement_requirements *requirements)
 {
 	if (!failover_may_assign(d) || worker_group_is_full(requirements->group) ||
-	    worker_group_is_full(d->workers.groups[0]))
+	    worker_group_is_full(d->workers.groups[0]) ||
+	    (requirements->flow &&
+	     !fair_queue_is_within_limits(&d->jobs.fair_queue, requirements->flow)))
 		return NULL;
 	return placement_select(&d->workers, requirements);
 }

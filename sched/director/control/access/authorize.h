@@ -10,7 +10,7 @@
  * mode the functions below and the table's `privileged` are all the rules for local callers, so any
  * user who can reach a node's socket may:
  *
- *   - submit jobs, with any priority and to any group;
+ *   - submit jobs, to any group, and with any priority that the owner's limits allow;
  *   - list, inspect and wait for any job, which reveals its command and the end of its output;
  *   - cancel, stop, abort, resume, retry, skip or archive any job, including root's;
  *   - create services and calendar entries under unused names, and read those of other users;

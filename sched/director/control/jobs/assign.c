@@ -72,6 +72,8 @@ static struct pending_batch *assign_next(struct director *d, struct job_entry *e
 		d->assign.has_backlog = true; /* the holder may already fit */
 		return NULL;
 	}
+	if (worker->allocations.hold.flow == entry->flow)
+		fair_queue_set_hold(&d->jobs.fair_queue, worker, &(struct worker_hold){0});
 	fair_queue_mark_served(&d->jobs.fair_queue, entry->flow);
 	batch = job_is_array(&job) ? arrays_start_element(d, entry, worker, &job)
 				   : job_attempts_assign(d, entry, worker, &job);

@@ -160,7 +160,8 @@ void gangs_turn(struct director *d)
 		struct waiting_gang *gang = &d->gangs.waiting[i];
 
 		gang->may_reserve = true;
-		if (TAILQ_EMPTY(&gang->flow->jobs))
+		if (TAILQ_EMPTY(&gang->flow->jobs) ||
+		    !fair_queue_is_within_limits(queue, gang->flow))
 			stop_waiting(d, gang);
 		else if (gang->has_reservation && !reservation_suffices(d, gang->flow))
 			release_workers(d, gang);

@@ -53,6 +53,47 @@ static bool groups_have_capacity(const struct director *d, const struct queue_no
 	       !worker_group_is_full(d->workers.groups[0]);
 }
 
+static void move_job(const struct worker_entry *worker, struct queue_node *node, uint32_t priority)
+{
+	job_queue_remove(worker->pinned_jobs, node);
+	job_queue_add(worker->pinned_jobs, node, priority, node->stamp);
+}
+
+static bool is_within_limits(const struct director *d, const struct queue_node *node)
+{
+	return fair_queue_is_within_limits(&d->jobs.fair_queue,
+					   ((const struct job_entry *)node)->flow);
+}
+
+static void resume_deferred(const struct director *d, const struct worker_entry *worker)
+{
+	struct job_queue *queue = worker->pinned_jobs;
+
+	if (!queue || queue->deferred_version == d->jobs.fair_queue.owners.version)
+		return;
+	queue->deferred_version = d->jobs.fair_queue.owners.version;
+	for (struct queue_node *node = TAILQ_FIRST(&queue->by_priority[PRIORITY_DEFERRED]), *next;
+	     node; node = next) {
+		next = TAILQ_NEXT(node, link);
+		if (is_within_limits(d, node))
+			move_job(worker, node, ((struct job_entry *)node)->priority);
+	}
+}
+
+/* Defers the jobs before it, so that they neither delay others nor have room kept for them. */
+static struct queue_node *first_within_limits(const struct director *d,
+					      const struct worker_entry *worker)
+{
+	struct queue_node *node;
+
+	while ((node = worker_entry_first_pinned(worker)) && node->priority != PRIORITY_DEFERRED) {
+		if (is_within_limits(d, node))
+			return node;
+		move_job(worker, node, PRIORITY_DEFERRED);
+	}
+	return NULL;
+}
+
 /* The first job, or else a later one that fits without delaying it, or NULL. */
 static struct job_entry *find_fitting(const struct director *d, const struct worker_entry *worker)
 {
@@ -64,7 +105,7 @@ static struct job_entry *find_fitting(const struct director *d, const struct wor
 		const enum fit fit = i == 0 ? fit_check_pinned(worker, entry)
 					    : fit_check(&d->workers, worker, &need, entry->flow);
 
-		if (fit == FIT_OK && groups_have_capacity(d, node))
+		if (fit == FIT_OK && groups_have_capacity(d, node) && is_within_limits(d, node))
 			return entry;
 		node = job_queue_next(worker->pinned_jobs, node);
 	}
@@ -75,7 +116,8 @@ static void schedule_worker(struct director *d, struct worker_entry *worker)
 {
 	struct queue_node *first;
 
-	while ((first = worker_entry_first_pinned(worker)) && failover_may_assign(d) &&
+	resume_deferred(d, worker);
+	while ((first = first_within_limits(d, worker)) && failover_may_assign(d) &&
 	       groups_have_capacity(d, first) && worker_entry_can_run_pinned(&d->workers, worker) &&
 	       !worker_admin_drain_expired(d, worker) && txn_has_capacity(d)) {
 		struct job_entry *entry = find_fitting(d, worker);
@@ -87,7 +129,7 @@ static void schedule_worker(struct director *d, struct worker_entry *worker)
 		must(err == OK);
 		(void)job_attempts_assign(d, entry, worker, &job);
 	}
-	if (first && pinned_jobs_worker_is_lost(d, worker))
+	if (worker_entry_first_pinned(worker) && pinned_jobs_worker_is_lost(d, worker))
 		lose_pinned_jobs(d, worker);
 }
 

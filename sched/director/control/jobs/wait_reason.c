@@ -8,6 +8,7 @@
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/model/role_monitor.h"
@@ -68,6 +69,8 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 	}
 	if (d->failover.holding)
 		return role_held_text(&d->failover.held, out);
+	if (limit_checks_wait_reason(d, entry->flow, out))
+		return out;
 	if (entry->pinned && failover_may_assign(d))
 		return pinned_reason(d, entry, out);
 	if (!failover_may_assign(d)) {
@@ -100,6 +103,10 @@ void wait_reason_warning(const struct director *d, struct id job, char out[PLACE
 	const struct placement_requirements requirements =
 		placement_flow_requirements(&d->workers, entry->flow);
 	placement_warning(&requirements, out);
+	if (owner_limit(&d->jobs.fair_queue.owners, entry->flow->submitter->owner, LIMIT_RUNNING) ==
+	    0)
+		snprintf(out, PLACEMENT_REASON_MAX,
+			 "your limit is running=0, so the job waits until an admin raises it");
 }
 
 const char *wait_reason_pending(const struct director *d, const struct job *job,

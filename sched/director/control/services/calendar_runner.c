@@ -10,6 +10,7 @@
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/admission.h"
+#include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/services/calendar_records.h"
@@ -138,6 +139,9 @@ static bool start_run(struct director *d, struct next_run *item, struct outbox *
 		return true;
 	}
 	refusal = calendar_runner_check_job(d, &file.submit.spec, reason, &code);
+	if (!refusal)
+		refusal = limit_checks_admit(d, owner_of_caller(d->map, &owner), &file.submit.spec,
+					     reason);
 	if (refusal) {
 		skip_run(d, item, id_none, refusal, outbox);
 		job_file_fini(&file);

@@ -20,7 +20,7 @@ static void wait(struct fair_queue *t, struct one *o, uint64_t age)
 	o->age = age;
 	if (!o->line)
 		o->line = fair_queue_ref_flow(t, "", on(asked[o->asks]), 0, &(struct job_size){0},
-					      o->uid, o->priority);
+					      text_size(o->uid).s, o->priority);
 	fair_queue_add(t, o->line, &o->place, age);
 }
 

@@ -1,0 +1,132 @@
+/* Admission under an owner's limits, and the messages that name a limit. */
+#include "sched/director/control/limits/limit_checks.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "core/base/minmax.h"
+#include "sched/director/control/context.h"
+
+static const char *refuse(const struct director *d, const struct owner *owner,
+			  const struct limit_excess *excess, const char *what,
+			  char text[REASON_TEXT_MAX])
+{
+	snprintf(text, REASON_TEXT_MAX,
+		 "the job asks for %.27s=%.16s, but %.40s has the limit %.27s=%.16s: see `witan "
+		 "limit show`",
+		 what, limit_text(excess->unit, excess->needed).s, owner_text(d->map, owner).s,
+		 excess->name, limit_text(excess->unit, excess->limit).s);
+	return text;
+}
+
+static struct limit_excess compare(const struct owner_table *table, const struct owner_entry *entry,
+				   enum limit_kind kind, uint64_t needed)
+{
+	return (struct limit_excess){.name = limit_infos[kind].name,
+				     .unit = limit_infos[kind].unit,
+				     .limit = owner_limit(table, entry, kind),
+				     .needed = needed};
+}
+
+static bool is_exceeded(const struct limit_excess *excess)
+{
+	return limit_is_number(excess->limit) && excess->needed > excess->limit;
+}
+
+static uint64_t longest_timeout_ms(const struct job_spec *spec)
+{
+	uint64_t longest_ms = spec->timeout_ms;
+
+	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
+		longest_ms = max_u64(longest_ms, job_spec_step(spec, i).timeout_ms);
+	return longest_ms;
+}
+
+const char *limit_checks_spec(const struct director *d, struct owner owner, struct job_spec *spec,
+			      char text[REASON_TEXT_MAX])
+{
+	const struct owner_table *table = &d->jobs.fair_queue.owners;
+	const struct owner_entry *entry = owner_table_get(table, owner.key);
+	struct resource_set named;
+
+	if (!owner_has_limits(table, entry))
+		return NULL;
+	struct limit_excess excess = compare(table, entry, LIMIT_PRIORITY, spec->priority);
+	if (is_exceeded(&excess))
+		return refuse(d, &owner, &excess, excess.name, text);
+
+	excess = compare(table, entry, LIMIT_MAX_TIMEOUT, longest_timeout_ms(spec));
+	if (is_exceeded(&excess))
+		return refuse(d, &owner, &excess, "timeout", text);
+	const uint64_t default_ms =
+		min_u64(excess.limit, owner_limit(table, entry, LIMIT_DEFAULT_TIMEOUT));
+	if (spec->timeout_ms == 0 && limit_is_number(default_ms))
+		spec->timeout_ms = default_ms;
+
+	const struct job_size size = job_size_of_whole(spec, &named);
+	excess = owner_find_excess(table, entry, NULL, &size);
+	return excess.bound == BOUND_NONE ? NULL : refuse(d, &owner, &excess, excess.name, text);
+}
+
+const char *limit_checks_admit(const struct director *d, struct owner owner, struct job_spec *spec,
+			       char text[REASON_TEXT_MAX])
+{
+	const struct owner_table *table = &d->jobs.fair_queue.owners;
+	const struct owner_entry *entry = owner_table_get(table, owner.key);
+	const uint64_t limit = owner_limit(table, entry, LIMIT_QUEUED);
+
+	if (limit_checks_spec(d, owner, spec, text))
+		return text;
+	if (entry->queued < limit)
+		return NULL;
+	snprintf(text, REASON_TEXT_MAX,
+		 "%.40s is at the limit queued=%" PRIu64 ", with %" PRIu32
+		 " waiting: see `witan limit show`",
+		 owner_text(d->map, &owner).s, limit, entry->queued);
+	return text;
+}
+
+const char *limit_checks_retry(const struct director *d, const struct job_entry *entry,
+			       struct job *job, char text[REASON_TEXT_MAX])
+{
+	const struct owner owner = OWNER_OF(d->map, job);
+
+	return entry->ended && !job_is_element(job) ? limit_checks_admit(d, owner, &job->spec, text)
+						    : limit_checks_spec(d, owner, &job->spec, text);
+}
+
+const char *limit_checks_wait_reason(const struct director *d, const struct job_flow *flow,
+				     char text[REASON_TEXT_MAX])
+{
+	const struct fair_queue *queue = &d->jobs.fair_queue;
+	const struct owner_entry *entry = flow->submitter->owner;
+	struct limit_excess excess =
+		owner_find_excess(&queue->owners, entry, NULL, &flow->job_class->size);
+	const bool is_too_large = excess.bound != BOUND_NONE;
+	struct owner owner;
+
+	if (!is_too_large)
+		excess = fair_queue_find_excess(queue, flow);
+	if (excess.bound == BOUND_NONE || !owner_parse(d->map, entry->key, &owner))
+		return NULL;
+	const struct owner_text name = owner_text(d->map, &owner);
+	const struct text_short limit = limit_text(excess.unit, excess.limit),
+				used = limit_text(excess.unit, excess.used),
+				needed = limit_text(excess.unit, excess.needed);
+
+	if (is_too_large)
+		snprintf(
+			text, REASON_TEXT_MAX,
+			"%.40s has the limit %.27s=%.16s, and the job needs %.16s; it cannot start "
+			"until an admin raises the limit",
+			name.s, excess.name, limit.s, needed.s);
+	else if (excess.bound == BOUND_RUNNING && excess.needed == 1)
+		snprintf(text, REASON_TEXT_MAX, "%.40s is at the limit running=%s, with %s running",
+			 name.s, limit.s, used.s);
+	else
+		snprintf(
+			text, REASON_TEXT_MAX,
+			"%.40s is at the limit %.27s=%.16s, with %.16s in use; the job needs %.16s",
+			name.s, excess.name, limit.s, used.s, needed.s);
+	return text;
+}

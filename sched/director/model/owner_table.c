@@ -1,0 +1,212 @@
+/* The sorted table of owners, and the comparison of their usage with their limits. */
+#include "sched/director/model/owner_table.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/grow.h"
+#include "core/base/must.h"
+
+static void free_owner(struct owner_entry *owner)
+{
+	resource_total_fini(&owner->running);
+	free(owner->limits);
+	free(owner);
+}
+
+void owner_table_fini(struct owner_table *table)
+{
+	for (uint32_t i = 0; i < table->count; i++)
+		free_owner(table->entries[i]);
+	free(table->entries);
+	free(table->defaults);
+	resource_total_fini(&table->share.capacity);
+	*table = (struct owner_table){0};
+}
+
+static uint32_t lower_bound(const struct owner_table *table, const char *key)
+{
+	uint32_t low = 0, high = table->count;
+
+	while (low < high) {
+		const uint32_t middle = low + (high - low) / 2;
+
+		if (strcmp(table->entries[middle]->key, key) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+struct owner_entry *owner_table_find(const struct owner_table *table, const char *key)
+{
+	const uint32_t i = lower_bound(table, key);
+
+	return i < table->count && strcmp(table->entries[i]->key, key) == 0 ? table->entries[i]
+									    : NULL;
+}
+
+const struct owner_entry *owner_table_get(const struct owner_table *table, const char *key)
+{
+	static const struct owner_entry empty;
+	const struct owner_entry *owner = owner_table_find(table, key);
+
+	return owner ? owner : &empty;
+}
+
+struct owner_entry *owner_table_add(struct owner_table *table, const char *key)
+{
+	struct owner_entry *owner = owner_table_find(table, key);
+
+	if (!owner) {
+		const uint32_t i = lower_bound(table, key);
+
+		owner = calloc(1, sizeof(*owner));
+		must(owner);
+		snprintf(owner->key, sizeof(owner->key), "%s", key);
+		GROW(table->entries, table->capacity, table->count + 1, 8);
+		memmove(&table->entries[i + 1], &table->entries[i],
+			(table->count++ - i) * sizeof(struct owner_entry *));
+		table->entries[i] = owner;
+	}
+	return owner;
+}
+
+void owner_table_remove_if_unused(struct owner_table *table, struct owner_entry *owner)
+{
+	if (!LIST_EMPTY(&owner->submitters) || owner->limits || owner->share.use > 0)
+		return;
+	const uint32_t i = lower_bound(table, owner->key);
+
+	memmove(&table->entries[i], &table->entries[i + 1],
+		(--table->count - i) * sizeof(struct owner_entry *));
+	free_owner(owner);
+}
+
+bool owner_table_set_limits(struct owner_table *table, struct owner_entry *owner,
+			    const struct owner_limits *limits)
+{
+	struct owner_limits **slot = owner ? &owner->limits : &table->defaults;
+
+	if (*slot ? owner_limits_equal(*slot, limits) : owner_limits_is_empty(limits))
+		return false;
+	table->version++;
+	table->record_count -= owner && *slot;
+	free(*slot);
+	*slot = NULL;
+	if (owner_limits_is_empty(limits))
+		return true;
+	*slot = malloc(sizeof(**slot));
+	must(*slot);
+	**slot = *limits;
+	table->record_count += owner != NULL;
+	return true;
+}
+
+/* --- Limits --- */
+
+uint64_t owner_limit(const struct owner_table *table, const struct owner_entry *owner,
+		     enum limit_kind kind)
+{
+	return owner_limits_value(owner->limits, table->defaults, kind);
+}
+
+uint64_t owner_weight(const struct owner_table *table, const struct owner_entry *owner)
+{
+	const uint64_t weight = owner_limit(table, owner, LIMIT_WEIGHT);
+
+	return limit_is_number(weight) ? weight : 1;
+}
+
+static struct limit_excess describe_bound(const struct owner_table *table,
+					  const struct owner_entry *owner,
+					  const struct resource_total *running,
+					  enum owner_bound bound, uint64_t needed)
+{
+	if (bound >= BOUND_NAMED) {
+		const uint32_t i = bound - BOUND_NAMED;
+		const struct owner_limits *limits =
+			i < LIMIT_RESOURCES_MAX ? owner->limits : table->defaults;
+		const struct resource_limit *item = &limits->resources[i % LIMIT_RESOURCES_MAX];
+
+		return (struct limit_excess){.bound = bound,
+					     .name = item->name,
+					     .limit = item->value,
+					     .used = resource_total_units(running, item->name),
+					     .needed = needed};
+	}
+	const enum limit_kind kind = bound == BOUND_RUNNING ? LIMIT_RUNNING
+				     : bound == BOUND_CPU   ? LIMIT_CPU
+							    : LIMIT_MEMORY;
+
+	return (struct limit_excess){.bound = bound,
+				     .name = limit_infos[kind].name,
+				     .unit = limit_infos[kind].unit,
+				     .limit = owner_limit(table, owner, kind),
+				     .used = bound == BOUND_RUNNING ? running->slots
+					     : bound == BOUND_CPU   ? running->cpu_percent
+								    : running->memory,
+				     .needed = needed};
+}
+
+static uint64_t remaining(const struct limit_excess *excess)
+{
+	return excess->limit > excess->used ? excess->limit - excess->used : 0;
+}
+
+uint64_t owner_remaining(const struct owner_table *table, const struct owner_entry *owner,
+			 enum owner_bound bound)
+{
+	const struct limit_excess excess = describe_bound(table, owner, &owner->running, bound, 0);
+
+	return remaining(&excess);
+}
+
+static enum owner_bound find_named_bound(const struct owner_table *table,
+					 const struct owner_entry *owner, const char *name)
+{
+	const struct resource_limit *item = owner_limits_find_resource(owner->limits, name);
+
+	if (item)
+		return BOUND_NAMED + (uint32_t)(item - owner->limits->resources);
+	item = owner_limits_find_resource(table->defaults, name);
+	if (item)
+		return BOUND_NAMED + LIMIT_RESOURCES_MAX +
+		       (uint32_t)(item - table->defaults->resources);
+	return BOUND_NONE;
+}
+
+struct limit_excess owner_find_excess(const struct owner_table *table,
+				      const struct owner_entry *owner,
+				      const struct resource_total *running,
+				      const struct job_size *size)
+{
+	static const struct resource_total nothing;
+
+	if (!owner_has_limits(table, owner))
+		return (struct limit_excess){0};
+	/* The tasks of a multi-node job start together. */
+	const uint64_t tasks = size->nodes ? (uint64_t)size->nodes * size->tasks_per_node : 1;
+	const uint64_t amounts[BOUND_NAMED] = {[BOUND_RUNNING] = running || tasks > 1,
+					       [BOUND_CPU] = (uint64_t)size->cpu_percent,
+					       [BOUND_MEMORY] = (uint64_t)size->memory};
+	const uint32_t count = BOUND_NAMED + (size->named ? size->named->count : 0);
+
+	for (uint32_t i = BOUND_RUNNING; i < count; i++) {
+		const struct resource *item =
+			i < BOUND_NAMED ? NULL : &size->named->items[i - BOUND_NAMED];
+		const enum owner_bound bound =
+			item ? find_named_bound(table, owner, item->name) : i;
+
+		if (bound == BOUND_NONE)
+			continue;
+		const struct limit_excess excess =
+			describe_bound(table, owner, running ? running : &nothing, bound,
+				       tasks * (item ? item->count : amounts[i]));
+		if (excess.needed > remaining(&excess))
+			return excess;
+	}
+	return (struct limit_excess){0};
+}
