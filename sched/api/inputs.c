@@ -19,7 +19,8 @@ CODEC(input_request,
       FIELD_U32(cursor.input),
       FIELD_U32(cursor.index),
       FIELD_BIN(entry, INPUT_ENTRY_SIZE),
-      FIELD_U64_IN(offset, 0, BLOB_SIZE_MAX));
+      FIELD_U64_IN(offset, 0, BLOB_SIZE_MAX),
+      FIELD_BOOL(was_damaged));
 
 CODEC_CHECKED(input_page, check_page,
 	      FIELD_BIN(entries, (INPUT_PAGE_ENTRIES + STEPS_MAX) * (size_t)INPUT_ENTRY_SIZE),

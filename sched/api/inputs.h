@@ -15,6 +15,7 @@ struct input_request {
 	struct input_cursor cursor; /* for a page */
 	struct bytes entry;         /* for a chunk: an encoded input_entry */
 	uint64_t offset;
+	bool was_damaged; /* the archive did not match its hash, so the scheduler checks its copy */
 };
 
 MUST_USE enum err input_request_encode(const struct input_request *request, struct buffer *out);

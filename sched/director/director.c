@@ -274,7 +274,7 @@ void director_copy_results(struct director *d, uint64_t now_us, uint64_t wall_us
 			   copy_lookup *lookup, void *context, struct outbox *outbox)
 {
 	update_clock(d, now_us, wall_us, outbox);
-	result_copies_turn(d, lookup, context, outbox);
+	result_copies_run_tasks(d, lookup, context, outbox);
 }
 
 void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
@@ -294,6 +294,7 @@ void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct
 	failover_turn(d, outbox);
 	if (txn_expire_backoff(d))
 		announce_to_all(d, outbox); /* the rollback may have detached workers */
+	result_copies_turn(d);
 	if (may_schedule(d))
 		schedule(d, outbox);
 	start_requested_fence(d, outbox);

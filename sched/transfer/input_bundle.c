@@ -100,7 +100,7 @@ static void fail_damaged(struct transfer *t, struct input_bundle *b, const char 
 	outbox_log(outbox, LOG_LEVEL_WARN, "input rejected: job=%s from=%s why=\"%s\"",
 		   id_text(b->job).s, id_text(b->round.peer.id).s, error);
 	b->damaged_tries++;
-	fail_bundle(t, b, error, b->damaged_tries > t->scheduler_count + 1, outbox);
+	fail_bundle(t, b, error, b->damaged_tries > t->scheduler_count + 2, outbox);
 }
 
 /* --- Reading --- */
@@ -200,6 +200,21 @@ static void finish_bundle(struct transfer *t, struct input_bundle *b, struct out
 	b->writer->id = b->id; /* the file is renamed only after it has been synced */
 }
 
+/* The response is ignored. */
+static void report_damage(struct transfer *t, struct input_bundle *b,
+			  const struct input_entry *damaged, struct outbox *outbox)
+{
+	uint8_t entry[INPUT_ENTRY_SIZE];
+
+	input_entry_encode(damaged, entry);
+	send_request(t, b, RPC_INPUT_READ,
+		     &(struct input_request){.job = b->job,
+					     .entry = bytes_of(entry, sizeof(entry)),
+					     .offset = damaged->archive.size - 1,
+					     .was_damaged = true},
+		     outbox);
+}
+
 static void write_chunks(struct transfer *t, struct input_bundle *b, struct outbox *outbox)
 {
 	char error[sizeof(b->error)];
@@ -210,6 +225,8 @@ static void write_chunks(struct transfer *t, struct input_bundle *b, struct outb
 		if (!write_chunk(b, chunk, outbox)) {
 			snprintf(error, sizeof(error), "the result files of job %.8s are damaged",
 				 id_text(chunk->entry.attempt.job).s);
+			if (!chunk->is_local)
+				report_damage(t, b, &chunk->entry, outbox);
 			fail_damaged(t, b, error, outbox);
 			return;
 		}

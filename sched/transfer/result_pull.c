@@ -12,6 +12,8 @@
 
 /* Copies may take this part of the quota. Nothing evicts them, and uploads need the rest. */
 #define QUOTA_DIVISOR 2u
+/* A new director may not have heard of every scheduler yet. */
+#define MEMBERS_KNOWN_US (30 * SECOND_US)
 
 enum pull_phase { PULL_READING, PULL_STORING, PULL_CONFIRMING, PULL_ENDED };
 
@@ -23,6 +25,7 @@ struct result_pull {
 	enum pull_phase phase;
 	enum copy_state unstored; /* why the archive is only hashed, or COPY_PENDING */
 	bool was_read;            /* the worker has been asked */
+	bool may_be_elsewhere;    /* a scheduler could not say whether it has the blob */
 	bool is_probe;            /* only the last byte is read, because the hash is known */
 	struct peer_round worker; /* of one peer */
 	struct blob_writer *writer;
@@ -50,15 +53,24 @@ static void end_pull(struct transfer *t, struct result_pull *pull, enum copy_sta
 	t->turn_again = true;
 }
 
-/* The worker cannot supply the archive. A scheduler that is down may still have a copy. */
+static bool schedulers_may_have_copy(const struct transfer *t, const struct result_pull *pull)
+{
+	bool unsure = pull->may_be_elsewhere ||
+		      t->now_us - min_u64(t->leader_since_us, t->now_us) < MEMBERS_KNOWN_US;
+
+	for (uint32_t i = 0; i < t->scheduler_count; i++)
+		unsure = unsure || !t->schedulers[i].live;
+	return unsure && result_copy_is_pinned(&pull->task.copy);
+}
+
+/* The worker cannot supply the archive. Losing it cancels dependents, so that has to be certain. */
 static void fail_pull(struct transfer *t, struct result_pull *pull, enum copy_state state,
 		      struct outbox *outbox)
 {
-	if (state == COPY_UNREACHABLE && pull->task.worker_removed)
+	if (schedulers_may_have_copy(t, pull))
+		state = COPY_UNREACHABLE;
+	else if (state == COPY_UNREACHABLE && pull->task.worker_removed)
 		state = COPY_LOST;
-	for (uint32_t i = 0; i < t->scheduler_count; i++)
-		if (!t->schedulers[i].live && result_copy_is_pinned(&pull->task.copy))
-			state = COPY_UNREACHABLE;
 	end_pull(t, pull, state, outbox);
 }
 
@@ -216,6 +228,8 @@ static void confirm(struct transfer *t, struct result_pull *pull, struct outbox 
 	} else if (pull->was_read) {
 		fail_pull(t, pull, COPY_UNREACHABLE, outbox);
 	} else {
+		pull->may_be_elsewhere =
+			replica.state != BLOB_MISSING && replica.state != BLOB_DAMAGED;
 		begin_reading(t, pull, outbox);
 	}
 }

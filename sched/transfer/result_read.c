@@ -18,6 +18,7 @@ struct result_read {
 	struct result_copy copy;
 	uint64_t offset;
 	bool is_download; /* answer as RPC_OUTPUT does */
+	bool was_damaged;
 	enum read_source source;
 	struct peer_round round;
 	uint64_t token;
@@ -87,7 +88,11 @@ static void start_read(struct transfer *t, struct result_read wanted, struct out
 	read->round = peer_round_begin(t, BLOB_MISSING);
 	if (read->copy.state == COPY_NO_QUOTA || read->copy.state == COPY_DISK_FAILED)
 		read->round.left = 0;
-	if (!blob) {
+	if (blob && read->was_damaged)
+		blob->is_suspect = true;
+	if (blob && blob->is_suspect)
+		(void)verify_start(t, &blob->id, outbox);
+	if (!blob || blob->is_suspect) {
 		try_next_source(t, read, outbox);
 		return;
 	}
@@ -238,6 +243,7 @@ void result_reads_serve_input(struct transfer *t, const struct event *event,
 		references_of_assignment(t->config.map, read.caller.peer.id, args.job, &files);
 
 	read.offset = args.offset;
+	read.was_damaged = args.was_damaged;
 	if (is_assigned && request->method == RPC_INPUT_LIST)
 		send_page(t, &read.caller, files.inputs.text, args.cursor, outbox);
 	else if (is_assigned && args.entry.len == INPUT_ENTRY_SIZE &&

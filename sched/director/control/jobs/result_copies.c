@@ -316,10 +316,12 @@ static bool may_stage(const struct director *d)
 	return d->serving && txn_has_capacity(d) && !txn_is_blocked(d) && failover_may_commit(d);
 }
 
-static void run_timers(struct director *d)
+void result_copies_turn(struct director *d)
 {
 	struct result_copies_state *state = &d->result_copies;
 
+	if (!may_stage(d))
+		return;
 	if (d->now_us >= state->audit_us)
 		begin_audit(d);
 	if (d->now_us >= state->sweep_us)
@@ -343,16 +345,14 @@ static bool can_start_task(const struct result_copies_state *state)
 	return state->task_count < COPY_TASKS_MAX && state->fresh.count + state->audit.count > 0;
 }
 
-void result_copies_turn(struct director *d, copy_lookup *lookup, void *context,
-			struct outbox *outbox)
+void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context,
+			     struct outbox *outbox)
 {
 	struct result_copies_state *state = &d->result_copies;
 
-	if (may_stage(d)) {
-		run_timers(d);
-		for (uint32_t left = SWEEP_PER_TURN; left > 0 && can_start_task(state); left--)
-			start_tasks(d, state->fresh.count > 0 ? &state->fresh : &state->audit);
-	}
+	for (uint32_t left = SWEEP_PER_TURN; left > 0 && can_start_task(state) && may_stage(d);
+	     left--)
+		start_tasks(d, state->fresh.count > 0 ? &state->fresh : &state->audit);
 	for (uint32_t i = state->task_count; d->serving && i-- > 0;) {
 		struct copy_task task = state->tasks[i];
 		const struct worker_entry *worker =

@@ -42,9 +42,11 @@ void result_copies_start(struct director *d);
 void result_copies_audit_soon(struct director *d);
 void result_copies_job_committed(struct director *d, struct job_entry *entry);
 void result_copies_apply(struct director *d, struct bytes record, struct outbox *outbox);
+/* Run the audits and retries that are due. */
+void result_copies_turn(struct director *d);
 /* See director_copy_results(). */
-void result_copies_turn(struct director *d, copy_lookup *lookup, void *context,
-			struct outbox *outbox);
+void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context,
+			     struct outbox *outbox);
 uint64_t result_copies_deadline_us(const struct director *d);
 
 /* The node from which a client should read the archive of `attempt`, which ran on `worker`. */

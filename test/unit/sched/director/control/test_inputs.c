@@ -1,0 +1,192 @@
+/* Inputs and the copies of their results: retention, failover and the schema gate. */
+#include "sched/job/result_copy.h"
+#include "test/unit/sched/director_talk.h"
+
+#define MINUTE  (60 * (uint64_t)SECOND)
+#define HISTORY 4u
+
+static enum copy_state next_outcome;
+static uint32_t task_count;
+
+static struct copy_outcome copy_at_once(void *context, const struct copy_task *task)
+{
+	(void)context;
+	task_count++;
+	return (struct copy_outcome){.state = next_outcome,
+				     .blob = {.size = 2000, .uid = task->uid}};
+}
+
+/* The world has no transfer core. Lets four seconds pass. */
+static void settle(struct world *w)
+{
+	struct outbox *outbox = outbox_open();
+
+	for (int i = 0; i < 4; i++) {
+		director_copy_results(w->director[w->leader], w->now_us, w->wall_us, copy_at_once,
+				      NULL, outbox);
+		w->now_us += SECOND;
+		w->wall_us += SECOND;
+		world_pump(w);
+	}
+	outbox_close(outbox);
+}
+
+static int open_world(void **state)
+{
+	struct world *w = *state = world_open(1000);
+	const struct director_config config = {.self = world_id(0xd1),
+					       .boot = 1,
+					       .lease_ms = LEASE_MS,
+					       .history_max = HISTORY,
+					       .history_keep_s = 600};
+
+	director_close(w->director[1]);
+	w->director[1] = director_open(&config, w->kv);
+	w->level = SCHEMA_LATEST;
+	world_lead(w, 1);
+	w->worker[0].can_hold = EXEC_CAP_FILES | EXEC_CAP_INPUTS;
+	world_connect(w, 0);
+	next_outcome = COPY_REPLICATED;
+	task_count = 0;
+	return 0;
+}
+
+static int close_world(void **state)
+{
+	world_close(*state);
+	return 0;
+}
+
+static struct id submit_spec(struct world *w, struct job_spec spec)
+{
+	struct buffer b;
+
+	spec.command = BYTES("\x91\xa4true");
+	buffer_init(&b, JOB_SIZE_MAX);
+	return submitted_id(
+		w, ask(w, RPC_SUBMIT, 1000,
+		       submit_request_encode(&(struct submit_request){.spec = spec}, &b), &b));
+}
+
+static struct id submit_producer(struct world *w, uint32_t elements)
+{
+	return submit_spec(w, (struct job_spec){.exec_options.files.download = BYTES("f\n"),
+						.array = {elements > 0, elements, elements > 0,
+							  elements > 0}});
+}
+
+/* It waits for a worker with a label that none has. */
+static struct id submit_dependent(struct world *w, struct id input)
+{
+	char text[ID_TEXT_LEN + 2];
+
+	snprintf(text, sizeof(text), "%s\n", id_text(input).s);
+	return submit_spec(w, (struct job_spec){.constraints = BYTES("\x91\xa3k=v"),
+						.exec_options.files.inputs.text = bytes_str(text)});
+}
+
+static uint32_t count_rows(const struct world *w, enum state_kind kind)
+{
+	struct bytes key = state_key_prefix(kind), value, name;
+	uint32_t count = 0;
+
+	while (kv_next(w->kv, key, &key, &value) == OK && state_key_kind(key, &name) == kind)
+		count++;
+	return count;
+}
+
+static void pass_minutes(struct world *w, uint32_t minutes)
+{
+	for (const uint64_t end_us = w->now_us + minutes * MINUTE; w->now_us < end_us;)
+		settle(w);
+}
+
+static void an_input_outlasts_the_history_until_its_dependent_ends(void **state)
+{
+	struct world *w = *state;
+	const uint32_t elements = 3 * HISTORY;
+	const struct id array = submit_producer(w, elements),
+			dependent = submit_dependent(w, array);
+
+	for (uint32_t i = 1; i <= elements; i++)
+		end_job(w, 0, job_array_element_id(array, i), 0);
+	assert_int_equal(look(w, dependent).state, JOB_PENDING);
+	settle(w);
+	assert_int_equal(look(w, dependent).state, JOB_QUEUED);
+	assert_true(id_equal(look(w, dependent).spec.exec_options.files.inputs.holder,
+			     w->worker[0].id));
+	pass_minutes(w, 12);
+	assert_int_equal(count_rows(w, STATE_JOB), elements + 2);
+	assert_int_equal(count_rows(w, STATE_RESULT_COPY), elements);
+	cancel(w, dependent);
+	pass_minutes(w, 14);
+	assert_int_equal(count_rows(w, STATE_JOB), 0);
+	assert_int_equal(count_rows(w, STATE_RESULT_COPY), 0);
+}
+
+static void a_dependent_waits_until_its_failed_input_expires(void **state)
+{
+	struct world *w = *state;
+	const struct id input = submit_producer(w, 0), dependent = submit_dependent(w, input);
+
+	end_job(w, 0, input, 1);
+	pass_minutes(w, 8);
+	assert_int_equal(look(w, dependent).state, JOB_PENDING);
+	pass_minutes(w, 3);
+	assert_int_equal(look(w, dependent).state, JOB_CANCELLED);
+	assert_non_null(strstr(look(w, dependent).reason, "has expired"));
+	assert_int_equal(task_count, 0);
+}
+
+static void a_new_director_checks_every_copy(void **state)
+{
+	struct world *w = *state;
+	const struct id job =
+		submit_spec(w, (struct job_spec){.replicate = true,
+						 .exec_options.files.download = BYTES("f\n")});
+	struct result_copy copy = {0};
+
+	end_job(w, 0, job, 0);
+	settle(w);
+	assert_true(result_copy_find(w->kv, (struct attempt){job, 0, 1}, &copy));
+	assert_int_equal(copy.state, COPY_REPLICATED);
+	next_outcome = COPY_SINGLE;
+	world_fail_over(w);
+	settle(w);
+	assert_true(result_copy_find(w->kv, (struct attempt){job, 0, 1}, &copy));
+	assert_int_equal(copy.state, COPY_SINGLE);
+}
+
+static void other_results_are_not_copied(void **state)
+{
+	struct world *w = *state;
+
+	end_job(w, 0, submit_producer(w, 0), 0);
+	pass_minutes(w, 2);
+	assert_int_equal(task_count, 0);
+}
+
+static void inputs_need_the_new_schema(void **state)
+{
+	const struct job_spec spec = {.command = BYTES("\x91\xa4true"),
+				      .exec_options.files.inputs.text = BYTES("ab\n")};
+
+	(void)state;
+	assert_int_equal(job_spec_schema_version(&spec), SCHEMA_PIPELINES);
+	assert_non_null(exec_options_reject_reason(&spec.exec_options, EXEC_CAP_FILES));
+}
+
+#define world_test(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		world_test(an_input_outlasts_the_history_until_its_dependent_ends),
+		world_test(a_dependent_waits_until_its_failed_input_expires),
+		world_test(a_new_director_checks_every_copy),
+		world_test(other_results_are_not_copied),
+		cmocka_unit_test(inputs_need_the_new_schema),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

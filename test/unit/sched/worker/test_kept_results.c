@@ -1,0 +1,45 @@
+/* A worker protects results again when a dependent needs them. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "sched/worker/unfetched.h"
+
+#define END 5000u
+
+static void kept_results_survive_pressure_and_their_first_expiry(void **state)
+{
+	const struct attempt kept = {.job = {{1}}, .number = 1},
+			     other = {.job = {{2}}, .number = 1};
+	struct outbox *outbox = outbox_open();
+	struct attempt evicted;
+	struct spool s;
+
+	(void)state;
+	spool_init(&s);
+	retained_outputs_add(
+		&s.preferred,
+		&(struct retained_output){.attempt = kept, .ended_wall_us = 10, .bytes = END});
+	retained_outputs_add(
+		&s.preferred,
+		&(struct retained_output){.attempt = other, .ended_wall_us = 20, .bytes = END});
+	unfetched_keep(&s, kept, END, 1000, outbox);
+	assert_true(spool_evict_next(&s, 0, 1, &evicted) && attempt_equal(evicted, other));
+	assert_false(spool_evict_next(&s, 0, 1, &evicted));
+	assert_false(spool_expire_unfetched(&s, 500, &evicted));
+	unfetched_mark_sent(&s, kept, END, outbox);
+	assert_true(spool_evict_next(&s, 0, 1, &evicted) && attempt_equal(evicted, kept));
+	spool_fini(&s);
+	outbox_close(outbox);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(kept_results_survive_pressure_and_their_first_expiry)};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
