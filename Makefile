@@ -60,7 +60,7 @@ with_net       := $(MODELS) $(WORLD) $(HTTP) $(READER)
 with_discovery := $(READER)
 # $(call find,FOLDERS,PATTERN): the matching files, at any depth.
 find     = $(sort $(foreach d,$(1),$(wildcard $(d)/$(2)) $(call find,$(patsubst %/.,%,$(wildcard $(d)/*/.)),$(2))))
-sources  = $(filter-out cli/main.c cli/docgen.c net/fetch/% sched/archive/% sched/image/% net/http/% net/https_client/%,$(call find,$(1),*.c))
+sources  = $(filter-out cli/main.c cli/docgen.c net/fetch/% sched/archive/% sched/image/% sched/launcher/os/% net/http/% net/https_client/%,$(call find,$(1),*.c))
 archive  = $(B)/lib$(1).a
 
 deps_core      := core
@@ -72,7 +72,7 @@ deps_cli       := cli $(deps_net)
 link = -Wl,--start-group $(foreach f,$(deps_$(1)),$(call archive,$(f))) -Wl,--end-group
 
 .PHONY: all
-all: $(B)/witan $(B)/witan-fetch $(B)/witan-http $(B)/witan-files $(B)/witan-image
+all: $(B)/witan $(B)/witan-fetch $(B)/witan-http $(B)/witan-files $(B)/witan-image $(B)/witan-launcher
 
 missing_tools = $(shell for t in $(firstword $(CC)) pkg-config; do command -v $$t >/dev/null || echo $$t; done)
 missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson libmicrohttpd gnutls libarchive libzstd; do pkg-config --exists $$p || echo $$p; done)
@@ -140,6 +140,13 @@ $(B)/witan-files: $(patsubst %.c,$(B)/%.o,$(wildcard sched/archive/*.c)) $(forea
 $(B)/witan-image: $(patsubst %.c,$(B)/%.o,$(wildcard sched/image/*.c) sched/archive/report.c) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) -ljansson
+
+# The launcher runs as root. It shares a few functions with the worker and the keeper, and links only those.
+$(addprefix $(B)/sched/,worker/keeper_client.o keeper/os/exec.o keeper/os/files_helper.o keeper/os/image_helper.o proto/worker_protocol.o): \
+	ALL_CFLAGS += -ffunction-sections -fdata-sections
+$(B)/witan-launcher: $(patsubst %.c,$(B)/%.o,$(wildcard sched/launcher/os/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
+	@[ "$(V)" = 1 ] || echo "  LINK  $@"
+	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,--gc-sections -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS)
 
 $(HTTP): $(patsubst %.c,$(B)/%.o,$(filter-out net/http/main.c,$(call find,net/http,*.c)))
 	@mkdir -p $(@D)
@@ -425,7 +432,7 @@ not-packaged:
 		$(error witan is installed as a package; to remove it, run: sudo apt remove witan))
 
 install: not-packaged $(if $(OWNER),all-as-owner,all)
-	$(Q)install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(B)/witan $(B)/witan-fetch $(B)/witan-http $(B)/witan-files $(B)/witan-image
+	$(Q)install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(B)/witan $(B)/witan-fetch $(B)/witan-http $(B)/witan-files $(B)/witan-image $(B)/witan-launcher
 	$(Q)install -d $(DESTDIR)$(UNITDIR) $(DESTDIR)/etc/witan $(DATADIR) $(SHARE)/man/man5
 	$(Q)umask 022 && for unit in $(UNITS); do \
 		sed 's|@PREFIX@|$(PREFIX)|' conf/systemd/$$unit >$(DESTDIR)$(UNITDIR)/$$unit || exit 1; \
@@ -445,9 +452,9 @@ install: not-packaged $(if $(OWNER),all-as-owner,all)
 uninstall: not-packaged
 	$(if $(AS_ROOT),$(Q)conf/stop-node $(PREFIX)/bin/witan)
 	$(if $(AS_ROOT),$(Q)test ! -d /run/systemd/system || systemctl --quiet disable scheduler.service worker.service member.service || true)
-	$(Q)rm -f $(addprefix $(DESTDIR)$(PREFIX)/bin/,witan witan-fetch witan-http witan-files witan-image) $(addprefix $(DESTDIR)$(UNITDIR)/,$(UNITS)) \
+	$(Q)rm -f $(addprefix $(DESTDIR)$(PREFIX)/bin/,witan witan-fetch witan-http witan-files witan-image witan-launcher) $(addprefix $(DESTDIR)$(UNITDIR)/,$(UNITS)) \
 		$(DESTDIR)/usr/lib/sysusers.d/witan.conf $(SHARE)/bash-completion/completions/witan \
-		$(addprefix $(SHARE)/man/,man1/witan.1 man1/witan-fetch.1 man1/witan-http.1 man1/witan-files.1 man1/witan-image.1 man5/witan.conf.5) \
+		$(addprefix $(SHARE)/man/,man1/witan.1 man1/witan-fetch.1 man1/witan-http.1 man1/witan-files.1 man1/witan-image.1 man1/witan-launcher.1 man5/witan.conf.5) \
 		$(DESTDIR)/etc/needrestart/conf.d/witan.conf $(DESTDIR)$(CATALOG)
 	$(update_catalog)
 	$(if $(AS_ROOT),$(Q)test ! -d /run/systemd/system || systemctl daemon-reload)

@@ -9,6 +9,7 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/setup/install.h"
+#include "cli/setup/launcher_trust.h"
 
 static int validate(const struct config *config)
 {
@@ -80,6 +81,9 @@ static int run_set(struct command_context *ctx)
 		return fail(EXIT_USAGE, "to change the role, use `witan join --role`");
 	int code = install_locate(&install, config, NULL);
 
+	if (code == EXIT_OK && (config->origin[SETTING_job_account] == ORIGIN_FLAG ||
+				config->origin[SETTING_job_root] == ORIGIN_FLAG))
+		code = launcher_trust_install(&install, config, NULL, &needs_restart);
 	if (code == EXIT_OK)
 		code = install_configure(&install, config, NULL, NULL, &changed);
 	if (code != EXIT_OK)

@@ -72,6 +72,7 @@ static int build_submission(struct exec *exec, const struct command_line *line)
 	if (string_array_encode(constraints, constraint_count, &exec->constraints) != OK)
 		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
 	option_copy(line, "--group", spec->group, sizeof(spec->group));
+	option_copy(line, "--user", spec->user, sizeof(spec->user));
 	spec->command = buffer_bytes(&exec->command);
 	spec->env = buffer_bytes(&exec->env);
 	if (constraint_count > 0)
@@ -426,6 +427,10 @@ static const struct command_option options[] = {
 	 .help = "Run only on workers of this group",
 	 .max_len = NAME_MAX_LEN,
 	 .kind = VALUE_GROUP},
+	{.name = "--user",
+	 .value = "NAME",
+	 .help = "For admins: run as this account; root needs job_root on the worker",
+	 .max_len = NAME_MAX_LEN},
 	ENV_OPTION,
 	UPLOAD_OPTION,
 	STDIN_OPTION,

@@ -13,6 +13,7 @@
 #include "cli/setup/database_setup.h"
 #include "cli/setup/install.h"
 #include "cli/setup/key_files.h"
+#include "cli/setup/launcher_trust.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
@@ -192,7 +193,7 @@ static int run_init(struct command_context *ctx)
 	const bool start = !option_is_set(ctx->line, "--no-start");
 	struct credentials credentials = {0};
 	struct install install;
-	bool changed = false;
+	bool changed = false, trust_changed = false;
 
 	if (cluster && !keyring_is_valid_cluster_id(cluster))
 		return fail(EXIT_USAGE,
@@ -204,11 +205,18 @@ static int run_init(struct command_context *ctx)
 	const char *existing_dir = install_find_membership(&install, config);
 
 	key_files_forbid_core_dumps();
-	code = install_keys(ctx, &install, existing_dir, &credentials);
+	code = launcher_trust_check_mode(config,
+					 existing_dir || option_is_set(ctx->line, "--secure"));
+	if (code == EXIT_OK)
+		code = install_keys(ctx, &install, existing_dir, &credentials);
+	if (code == EXIT_OK)
+		code = launcher_trust_install(&install, config,
+					      existing_dir ? NULL : credentials.trust.ca_key,
+					      &trust_changed);
 	if (code == EXIT_OK)
 		code = install_configure(&install, config, role, NULL, &changed);
 	if (code == EXIT_OK && start)
-		code = install_start(&install, config, role, changed);
+		code = install_start(&install, config, role, changed || trust_changed);
 	if (code == EXIT_OK)
 		code = print_result(config, &credentials, start && install.has_systemd,
 				    !existing_dir);

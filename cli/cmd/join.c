@@ -24,6 +24,7 @@
 #include "cli/setup/invite_text.h"
 #include "cli/setup/key_files.h"
 #include "cli/setup/lan_discovery.h"
+#include "cli/setup/launcher_trust.h"
 #include "cli/setup/member_check.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
@@ -390,7 +391,12 @@ static int install_node(struct join *join, bool start)
 		return fail(EXIT_CONFIG, "%s", error);
 	int code = install_locate(&join->install, join->config, join->role);
 	if (code == EXIT_OK)
+		code = launcher_trust_check_mode(join->config, join->invite.is_secure);
+	if (code == EXIT_OK)
 		code = install_keys(join, start, &enrolled);
+	if (code == EXIT_OK)
+		code = launcher_trust_install(&join->install, join->config, join->invite.ca_key,
+					      &enrolled);
 	/* The founder would get itself as its seed. */
 	if (code == EXIT_OK && file_exists(join->install.founder_path))
 		seeds = NULL;

@@ -63,6 +63,8 @@ void doctor_check_discovery(struct doctor *d);
  * does not respond, also fetch d->director_status from one of them. */
 void doctor_check_peers(struct doctor *d);
 /* Report the result of the local node's self-test, from its RPC_STATUS listing. */
+/* Returns whether jobs are to run as their submitters, so that isolation is not the question. */
+bool doctor_check_launcher(struct doctor *d, struct bytes status);
 void doctor_check_self_test(struct doctor *d, struct bytes status);
 /* Report other workers whose self-test failed, from the RPC_WORKERS listing. */
 void doctor_check_workers(struct doctor *d, struct bytes listing);

@@ -84,7 +84,8 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 			 d->install.data_dir);
 		finding_failed(f, "jobs", fix, "the keeper does not answer");
 	}
-	check_isolation(d, status);
+	if (!doctor_check_launcher(d, status))
+		check_isolation(d, status);
 	if (strcmp(result, SELF_TEST_PENDING) != 0)
 		check_images(d, status);
 }

@@ -19,6 +19,7 @@ static const char *const choices_store[] = {"embedded", "etcd", "dynamodb", NULL
 static const char *const choices_on_stop[] = {"auto", "hold", "hand-over", NULL};
 static const char *const choices_in_process_worker[] = {"auto", "yes", "no", NULL};
 static const char *const choices_job_isolation[] = {"auto", "yes", "no", NULL};
+static const char *const choices_job_account[] = {"default", "submitter", NULL};
 static const char *const choices_log_level[] = {"error", "warn", "info", "debug", NULL};
 static const char *const choices_log_format[] = {"text", "json", NULL};
 

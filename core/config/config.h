@@ -271,6 +271,16 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Size limit for each owner's container images on this node; 0: a tenth of the disk")     \
 	X(jobs, CHOICE, job_isolation, "auto", 0, 0, PLAIN,                                        \
 	  "Give each owner's jobs a separate uid: auto (in secure mode under systemd), yes or no") \
+	X(jobs, CHOICE, job_account, "default", 0, 0, PLAIN, \
+	  "Unix account of jobs: default (see job_isolation) or submitter, in secure mode") \
+	X(jobs, NUMBER, job_min_uid, "1000", 1, INT32_MAX, PLAIN, \
+	  "Lowest uid that job_account = submitter accepts") \
+	X(jobs, FLAG, job_setuid, "no", 0, 1, PLAIN, \
+	  "Let jobs that run as their submitter gain privileges, as ping and sudo do") \
+	X(jobs, FLAG, job_root, "no", 0, 1, PLAIN, \
+	  "Let admins run jobs as root on this node, with --user root, in secure mode") \
+	X(jobs, TEXT, launcher_dir, "/var/lib/witan-launcher", 1, CONFIG_PATH_MAX, PLAIN, \
+	  "Directory for the working directories of jobs that run as their submitter or as root") \
 	X(jobs, FLAG, distributed_execution, "yes", 0, 1, PLAIN,                                   \
 	  "Run jobs on all workers; no: only on schedulers. Set it on every scheduler")            \
 	X(jobs, CHOICE, in_process_worker, "auto", 0, 0, PLAIN,                                    \
@@ -312,6 +322,7 @@ enum config_discovery {
 enum config_store { CONFIG_STORE_EMBEDDED, CONFIG_STORE_ETCD, CONFIG_STORE_DYNAMODB };
 enum config_on_stop { ON_STOP_AUTO, ON_STOP_HOLD, ON_STOP_HAND_OVER };
 enum config_in_process { IN_PROCESS_AUTO, IN_PROCESS_YES, IN_PROCESS_NO };
+enum config_job_account { JOB_ACCOUNT_DEFAULT, JOB_ACCOUNT_SUBMITTER };
 enum config_isolation { ISOLATION_AUTO, ISOLATION_YES, ISOLATION_NO };
 enum config_log_format { LOG_FORMAT_TEXT, LOG_FORMAT_JSON };
 

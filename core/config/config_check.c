@@ -450,6 +450,8 @@ static enum err check_paths(const struct config *c, char error[CONFIG_ERROR_MAX]
 	enum err err = check_absolute(c, SETTING_data_dir, error);
 
 	if (err == OK)
+		err = check_absolute(c, SETTING_launcher_dir, error);
+	if (err == OK)
 		err = check_absolute(c, SETTING_discovery_file, error);
 	if (err != OK)
 		return err;

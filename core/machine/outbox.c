@@ -220,6 +220,7 @@ static struct spawn_request copy_spawn(struct outbox *outbox, const struct spawn
 	spawn.cgroup = copy_str(outbox, from->cgroup);
 	spawn.secrets = copy_bytes(outbox, from->secrets);
 	spawn.files = copy_bytes(outbox, from->files);
+	spawn.launch_order = copy_bytes(outbox, from->launch_order);
 	return spawn;
 }
 

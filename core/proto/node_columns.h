@@ -29,6 +29,8 @@
 	X(STATUS_LIMITS, TEXT, "limits", IN_WIDE, NO_API) \
 	X(STATUS_ISOLATION, TEXT, "isolation", IN_WIDE, NO_API) \
 	X(STATUS_IMAGES, NUMBER, "image_capabilities", IN_CLIENT, NO_API) \
+	X(STATUS_RUNS_AS, TEXT, "runs_as", IN_WIDE | TYPED_ONLY, NO_API) \
+	X(STATUS_LAUNCHER_PROBLEM, TEXT, "launcher_problem", IN_CLIENT, NO_API) \
 	X(STATUS_CLUSTER, TEXT, "cluster", IN_TABLE, \
 	  API("cluster", "The cluster's name", .required = true)) \
 	X(STATUS_MEMBERS, NUMBER, "members", IN_TABLE, \

@@ -96,6 +96,13 @@ static struct listing_cell status_cell(struct buffer *scratch, const void *data,
 	case STATUS_IMAGES:
 		return cell_if(worker->has_keeper,
 			       cell_number(worker->capabilities & EXEC_CAPS_IMAGE));
+	case STATUS_RUNS_AS:
+		return cell_if(
+			worker->has_keeper,
+			cell_text(scratch, exec_capabilities_accounts(worker->capabilities)));
+	case STATUS_LAUNCHER_PROBLEM:
+		return worker->has_keeper ? cell_text(scratch, worker->launcher_problem)
+					  : cell_nil();
 	case STATUS_CLUSTER:
 		return cell_text(scratch, n->keyring->cluster);
 	case STATUS_MEMBERS:

@@ -339,6 +339,7 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 		.isolation = {.always = settings->job_isolation == ISOLATION_YES,
 			      .in_secure_mode = settings->job_isolation == ISOLATION_AUTO &&
 						settings->keeper_socket[0] != '\0',
+			      .as_submitter = settings->job_account == JOB_ACCOUNT_SUBMITTER,
 			      .trust = n->trust},
 	};
 

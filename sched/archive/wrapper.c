@@ -16,6 +16,7 @@
 
 #include "core/proto/rpc.h"
 #include "sched/archive/create.h"
+#include "sched/archive/expected.h"
 #include "sched/archive/extract.h"
 #include "sched/archive/inputs.h"
 #include "sched/archive/report.h"
@@ -231,7 +232,7 @@ static void die_by(int signal_number)
 
 int wrapper_run(const char *plan, char **argv)
 {
-	if (strlen(plan) < 2 || !unpack((enum unpack_mode)plan[0]))
+	if (strlen(plan) < 2 || !expected_files_verify() || !unpack((enum unpack_mode)plan[0]))
 		return EXIT_RUN_FAILED;
 	const bool has_input = plan[1] == 'i';
 	const char *patterns = plan + 2;

@@ -43,9 +43,8 @@ const struct job_attribute job_attributes[] = {
 	 .api_help = "The working directory (default: a new, empty one)"},
 	/* In the API's responses, `user` is the job's owner. */
 	{.name = "user", TEXT(user), .value = "NAME", .api = "run_as",
-	 .help = "Run as this user; only root may ask, and the worker must run as root",
-	 .api_help = "An account on the worker. Refused for tokens: only local root may choose "
-		     "it."},
+	 .help = "For admins: run as this account, where job_account or job_root allows it",
+	 .api_help = "An account on the worker. Only admins may choose it, in secure mode."},
 
 	/* Container images. */
 	{.name = "image", TEXT(exec_options.image.reference), EXTENSION(30, SCHEMA_IMAGES),

@@ -14,6 +14,7 @@
 #include "sched/keeper/os_error.h"
 #include "sched/keeper/session_argv.h"
 #include "sched/proto/end_reason.h"
+#include "sched/proto/exec_strings.h"
 #include "sched/proto/keeper_protocol.h"
 
 #define CODE_NOT_EXECUTED 126 /* 126, 127 and 128 + signal follow the shell's convention */
@@ -71,6 +72,7 @@ struct keeper {
 	uint32_t capabilities;
 	struct self_test self_test;
 	struct self_test isolation_test;
+	struct self_test launcher_test;
 	uint64_t lease_expires_us; /* 0: no lease yet */
 	uint32_t lease_ms;
 	/* No slot_deadline_us() is earlier. Whatever can advance a deadline must lower this. */
@@ -113,6 +115,15 @@ void keeper_close(struct keeper *k)
 	buffer_fini(&k->scratch);
 	free(k->slots);
 	free(k);
+}
+
+void keeper_set_launcher_status(struct keeper *k, uint32_t capabilities,
+				const struct self_test *test)
+{
+	const uint32_t mask = EXEC_CAP_ACCOUNTS | EXEC_CAP_ROOT;
+
+	k->capabilities = (k->capabilities & ~mask) | (capabilities & mask);
+	k->launcher_test = *test;
 }
 
 uint32_t keeper_attempt_count(const struct keeper *k)
@@ -344,31 +355,6 @@ static void enforce_deadlines(struct keeper *k, uint64_t now_us, struct outbox *
 
 /* --- Process start and exit --- */
 
-/* Convert a validated msgpack string array to a NULL-terminated list. Pointers and strings share
- * one allocation, which the caller frees. */
-static const char **decode_strings(struct bytes packed)
-{
-	struct unpack u;
-
-	unpack_init(&u, packed);
-	uint32_t count = unpack_array(&u, 0);
-	const char **list = malloc((count + 1) * sizeof(*list) + packed.len + count);
-	must(list != NULL);
-	char *text = (char *)(list + count + 1);
-	for (uint32_t i = 0; i < count; i++) {
-		struct bytes item = unpack_text(&u, JOB_TEXT_MAX);
-
-		list[i] = text;
-		if (item.len > 0)
-			memcpy(text, item.data, item.len);
-		text[item.len] = '\0';
-		text += item.len + 1;
-	}
-	list[count] = NULL;
-	must(unpack_err(&u) == OK);
-	return list;
-}
-
 /* The result is valid until the next use of k->scratch. */
 static struct bytes encode_files(struct keeper *k, const struct job_files *files)
 {
@@ -382,28 +368,12 @@ static struct bytes encode_files(struct keeper *k, const struct job_files *files
 	return buffer_bytes(&k->scratch);
 }
 
-/* The caller frees the result. */
-static const char **decode_command(const struct keeper_message *message)
-{
-	struct buffer wrapped;
-
-	if (!message->spawn.options.image.reference[0])
-		return decode_strings(message->spawn.argv);
-	buffer_init(&wrapped, 2 * (size_t)KEEPER_FRAME_MAX);
-	job_image_wrap_command(&message->spawn.options.image, message->spawn.argv,
-			       session_joins_attempt(&message->spawn.options.session), &wrapped);
-	const char **argv = decode_strings(buffer_bytes(&wrapped));
-
-	buffer_fini(&wrapped);
-	return argv;
-}
-
 static void emit_spawn(struct keeper *k, const struct slot *slot,
 		       const struct keeper_message *message, struct outbox *outbox)
 {
 	char cgroup[KEEPER_TEXT_MAX];
-	const char **argv = decode_command(message);
-	const char **env = decode_strings(message->spawn.env);
+	const char **argv = exec_command_decode(message->spawn.argv, &message->spawn.options);
+	const char **env = exec_strings_decode(message->spawn.env, 0);
 	const struct session_spec *session = &message->spawn.options.session;
 	const char **helper_argv = session->kind ? session_argv(session, slot->pid, argv) : NULL;
 
@@ -428,6 +398,7 @@ static void emit_spawn(struct keeper *k, const struct slot *slot,
 					.cpu_percent = message->spawn.options.limits.cpu_percent,
 					.processes = message->spawn.options.limits.processes,
 					.has_image = message->spawn.options.image.reference[0],
+					.launch_order = message->spawn.launch_order,
 					.secrets = message->spawn.options.secrets,
 					.files = encode_files(k, &message->spawn.options.files)};
 	memcpy(request.isolated_owner, message->spawn.isolated_owner,
@@ -497,6 +468,8 @@ static const char *spawn_refusal(const struct event *event)
 
 	if (event->spawned.workdir_missing)
 		return end_reason_wire_text(END_REASON_NO_WORKDIR);
+	if (event->spawned.err == ERR_AUTH) /* the launcher refused */
+		return event->spawned.reason;
 	return event->spawned.err == ERR_IO && os_error_is_transient(errnum) ? strerror(errnum)
 									     : NULL;
 }
@@ -590,6 +563,8 @@ static void handle_exited(struct keeper *k, const struct event *event, struct ou
 		slot->state = SLOT_ENDED;
 		if (!k->agent_connected) /* keep this result for the full linger time */
 			k->idle_since_us = event->now_us;
+		if (event->exited.lost)
+			set_reason_once(slot, end_reason_wire_text(END_REASON_WORKER_STOPPED));
 		slot->signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
 		slot->code =
 			slot->signal != 0 ? CODE_SIGNALLED + slot->signal : WEXITSTATUS(status);
@@ -676,6 +651,7 @@ static void send_inventory(struct keeper *k, struct outbox *outbox)
 							    .pid = k->pid,
 							    .capabilities = k->capabilities,
 							    .self_test = k->self_test,
+							    .launcher_test = k->launcher_test,
 							    .isolation_test = k->isolation_test}},
 		      outbox);
 }

@@ -48,6 +48,10 @@ void keeper_step(struct keeper *k, const struct event *event, struct outbox *out
 /* When the keeper next needs EVENT_WAKE, or UINT64_MAX. */
 uint64_t keeper_deadline_us(const struct keeper *k);
 
+/* Set what later inventories say about witan-launcher. */
+void keeper_set_launcher_status(struct keeper *k, uint32_t capabilities,
+				const struct self_test *test);
+
 /* The number of attempts that have not ended, and the total including unacknowledged results. */
 uint32_t keeper_running_count(const struct keeper *k);
 uint32_t keeper_attempt_count(const struct keeper *k);

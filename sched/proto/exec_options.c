@@ -47,6 +47,13 @@ struct resource_limits_text resource_limits_text(const struct resource_limits *l
 	return out;
 }
 
+const char *exec_capabilities_accounts(uint32_t capabilities)
+{
+	if (capabilities & EXEC_CAP_ACCOUNTS)
+		return capabilities & EXEC_CAP_ROOT ? "submitter,root" : "submitter";
+	return capabilities & EXEC_CAP_ROOT ? "root" : "";
+}
+
 /* --- Single options --- */
 
 static bool exec_option_is_set(const struct exec_options *options, enum exec_option option)

@@ -57,6 +57,9 @@ enum {
 	EXEC_CAP_IMAGE_TOOLS = 1 << 18,  /* witan-image, skopeo and umoci */
 	EXEC_CAP_IMAGE_KERNEL = 1 << 19, /* user namespaces and overlays without privileges */
 	EXEC_CAP_INPUTS = 1 << 14,
+	/* Not options: the launcher starts jobs as their submitters, or as root. */
+	EXEC_CAP_ACCOUNTS = 1 << 11,
+	EXEC_CAP_ROOT = 1 << 12,
 };
 
 /* An agent below SCHEMA_WORKLOADS passes on all bits of a newer keeper, but supports only these. */
@@ -66,6 +69,8 @@ enum {
 /* What a worker without each of these lacks. */
 #define LACKS_IMAGE_TOOLS  "lacks skopeo, umoci or witan-image, or runs an older version"
 #define LACKS_IMAGE_KERNEL "cannot create user namespaces with overlay mounts"
+/* "submitter", "root", "submitter,root" or "": the accounts that a worker's launcher allows. */
+const char *exec_capabilities_accounts(uint32_t capabilities);
 
 bool exec_options_any(const struct exec_options *options);
 /* The EXEC_CAP_* bits that a worker needs for these options. */

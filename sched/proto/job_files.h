@@ -71,6 +71,8 @@ const char *job_files_add_download(struct buffer *list, const char *pattern);
 #define FILES_INPUT_FD   21
 #define FILES_RESULTS_FD 22
 #define FILES_BUNDLE_FD  26
+/* Set by the launcher: the ids of the upload and the input (or `-`), and a private directory. */
+#define FILES_EXPECTED_VARIABLE "WITAN_FILES_EXPECTED"
 
 enum unpack_mode {
 	UNPACK_NOTHING = '-',

@@ -85,7 +85,8 @@ CODEC_TABLE(spawn, keeper_message,
 	    FIELD_BOOL(spawn.create_workdir),
 	    FIELDS_OPTIONAL(FIELD_OF_MESSAGE(options)),
 	    FIELDS_OPTIONAL(FIELD_BOOL(spawn.require_workdir)),
-	    FIELDS_OPTIONAL(FIELD_STR(spawn.isolated_owner)));
+	    FIELDS_OPTIONAL(FIELD_STR(spawn.isolated_owner)),
+	    FIELDS_IF_SET(FIELD_BIN(spawn.launch_order, KEEPER_FRAME_MAX)));
 
 CODEC_TABLE(kill, keeper_message,
 	    FIELD_TYPE,
@@ -104,6 +105,13 @@ CODEC_TABLE(running, keeper_message,
 	    FIELDS_ATTEMPT(attempt),
 	    FIELD_I32(running.pid));
 
+static bool has_launcher_test(const void *message)
+{
+	const struct keeper_message *list_end = message;
+
+	return list_end->list_end.launcher_test.result != SELF_TEST_NONE;
+}
+
 CODEC_TABLE(list_end, keeper_message,
 	    FIELD_TYPE,
 	    FIELD_U32(list_end.version),
@@ -113,7 +121,8 @@ CODEC_TABLE(list_end, keeper_message,
 	    FIELD_I32(list_end.pid),
 	    FIELDS_OPTIONAL(FIELD_U32(list_end.capabilities)),
 	    FIELDS_OPTIONAL(FIELD_CUSTOM(list_end.self_test, self_test)),
-	    FIELDS_OPTIONAL(FIELD_CUSTOM(list_end.isolation_test, self_test)));
+	    FIELDS_OPTIONAL(FIELD_CUSTOM(list_end.isolation_test, self_test)),
+	    FIELDS_IF(has_launcher_test, FIELD_CUSTOM(list_end.launcher_test, self_test)));
 
 CODEC_TABLE(refused, keeper_message,
 	    FIELD_TYPE,

@@ -72,6 +72,9 @@ struct keeper_message {
 			/* Run under this owner's own uid; "": not isolated. An older keeper would
 			 * ignore it, so it requires a passed `isolation_test`. */
 			char isolated_owner[NAME_MAX_LEN + 1];
+			/* An encoded struct launch_order, if the launcher starts the job. It then
+			 * replaces argv, env and the secrets. */
+			struct bytes launch_order;
 		} spawn;
 		struct {
 			bool force; /* SIGKILL at once */
@@ -91,6 +94,7 @@ struct keeper_message {
 			struct self_test self_test;
 			/* Whether it can isolate jobs; SELF_TEST_NONE from an older keeper. */
 			struct self_test isolation_test;
+			struct self_test launcher_test; /* likewise, whether the launcher works */
 		} list_end;
 		struct {
 			uint64_t out_size;

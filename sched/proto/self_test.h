@@ -20,6 +20,7 @@ enum self_test_result {
 #define SELF_TEST_PENDING      "pending"
 
 #define SELF_TEST_NO_ISOLATION "cannot isolate jobs"
+#define SELF_TEST_NO_ACCOUNTS  "cannot run jobs as their submitters"
 
 /* The `isolation` column of a status. */
 #define ISOLATION_ON     "on"

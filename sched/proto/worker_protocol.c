@@ -2,6 +2,7 @@
 #include "sched/proto/worker_protocol.h"
 
 #include "core/base/must.h"
+#include "sched/proto/launch_ticket.h"
 #include "sched/proto/protocol_fields.h"
 
 CODEC_TABLE(held_attempt, held_attempt,
@@ -105,7 +106,20 @@ CODEC_CHECKED(assignment, check_assignment,
 	      FIELDS_OPTIONAL(FIELD_U32(run), FIELD_BOOL(creates_workdir)),
 	      FIELDS_OPTIONAL(FIELD_OF_MESSAGE(options)),
 	      FIELDS_OPTIONAL(FIELD_BOOL(noop)),
-	      FIELDS_OPTIONAL(FIELD_STR(owner), FIELD_CUSTOM(resources, resource_set)));
+	      FIELDS_OPTIONAL(FIELD_STR(owner), FIELD_CUSTOM(resources, resource_set)),
+	      FIELDS_IF_SET(FIELD_BIN(ticket, LAUNCH_TICKET_MAX)));
+
+CODEC_TABLE(launch_description, assignment,
+	    FIELDS_ATTEMPT(attempt),
+	    FIELD_OF_MESSAGE(command),
+	    FIELD_BIN(env, JOB_RECORD_MAX),
+	    FIELD_STR(directory),
+	    FIELD_U32(run),
+	    FIELD_BOOL(creates_workdir),
+	    FIELD_OF_MESSAGE(options),
+	    FIELD_CUSTOM(resources, resource_set));
+CODEC_ENCODER(launch_description, assignment);
+CODEC_DECODER(launch_description, assignment, check_assignment);
 
 static enum err derive_end_reason(struct attempt_report *report)
 {

@@ -119,6 +119,7 @@ struct assignment {
 	struct exec_options options;
 	char owner[NAME_MAX_LEN + 1];  /* the submitter; "" from older versions */
 	struct resource_set resources; /* the named resources and devices reserved for it */
+	struct bytes ticket;           /* if the launcher starts it: see launch_ticket.h */
 };
 
 enum report_kind {
@@ -202,6 +203,10 @@ MUST_USE enum err attach_response_decode(struct bytes body, struct attach_respon
 MUST_USE enum err assignment_encode(const struct assignment *assignment, struct buffer *out);
 /* `out` borrows from `body`. */
 MUST_USE enum err assignment_decode(struct bytes body, struct assignment *out);
+/* The part of an assignment that decides what runs, which a launch ticket covers. */
+MUST_USE enum err launch_description_encode(const struct assignment *assignment,
+					    struct buffer *out);
+MUST_USE enum err launch_description_decode(struct bytes body, struct assignment *out);
 MUST_USE enum err attempt_report_encode(const struct attempt_report *report, struct buffer *out);
 /* `out` borrows from `body`. */
 MUST_USE enum err attempt_report_decode(struct bytes body, struct attempt_report *out);

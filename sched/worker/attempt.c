@@ -88,7 +88,8 @@ static const char *job_refusal(const struct worker *w, const struct assignment *
 		return "the job's working directory is not an absolute path";
 	if (isolation_refusal(&w->isolation, assignment) != NULL)
 		return isolation_refusal(&w->isolation, assignment);
-	if (assignment->user[0] != '\0' && strcmp(assignment->user, w->user) != 0 && !w->any_user)
+	if (assignment->ticket.len == 0 && assignment->user[0] != '\0' &&
+	    strcmp(assignment->user, w->user) != 0 && !w->any_user)
 		return "cannot switch user: the worker does not run as root";
 	return exec_options_reject_reason(&assignment->options, w->capabilities);
 }

@@ -3,6 +3,11 @@
 
 #include <stdio.h>
 
+#include "sched/proto/launch_ticket.h"
+
+/* How an assignment names root, whose jobs run as on any other worker. */
+#define ROOT_OWNER "uid 0"
+
 /* A converting cluster counts as secure, because its nodes are already receiving the new keys. */
 bool isolation_is_required(const struct isolation *isolation)
 {
@@ -10,10 +15,30 @@ bool isolation_is_required(const struct isolation *isolation)
 	       (isolation->config.in_secure_mode && trust_has_ca(isolation->config.trust));
 }
 
+uint32_t isolation_set_launcher(struct isolation *isolation, const struct self_test *launcher_test,
+				uint32_t capabilities)
+{
+	const char *cause = launcher_test->detail;
+
+	isolation->launcher_test = *launcher_test;
+	if (!isolation->config.as_submitter)
+		return capabilities & ~(uint32_t)EXEC_CAP_ACCOUNTS;
+	if (launcher_test->result == SELF_TEST_NONE)
+		cause = "the previous version's keeper runs until its jobs end";
+	else if (launcher_test->result == SELF_TEST_PASSED)
+		cause = "the launcher's configuration file lacks job_account = submitter";
+	isolation->accounts_test =
+		capabilities & EXEC_CAP_ACCOUNTS
+			? (struct self_test){.result = SELF_TEST_PASSED}
+			: self_test_of(SELF_TEST_FAILED, SELF_TEST_NO_ACCOUNTS, cause);
+	return capabilities;
+}
+
 bool isolation_has_failed(const struct isolation *isolation)
 {
-	return isolation_is_required(isolation) &&
-	       isolation->isolation_test.result != SELF_TEST_PASSED;
+	return isolation->accounts_test.result == SELF_TEST_FAILED ||
+	       (isolation_is_required(isolation) &&
+		isolation->isolation_test.result != SELF_TEST_PASSED);
 }
 
 const char *isolation_status(const struct isolation *isolation)
@@ -31,6 +56,8 @@ const struct self_test *isolation_self_test(const struct isolation *isolation)
 
 	if (!isolation_has_failed(isolation) || isolation->launch_test.result == SELF_TEST_FAILED)
 		return &isolation->launch_test;
+	if (isolation->accounts_test.result == SELF_TEST_FAILED)
+		return &isolation->accounts_test;
 	return isolation->isolation_test.result == SELF_TEST_FAILED ? &isolation->isolation_test
 								    : &old_keeper;
 }
@@ -39,7 +66,11 @@ void isolation_log(struct isolation *isolation, struct outbox *outbox)
 {
 	const bool required = isolation_is_required(isolation);
 
-	if (required && !isolation_has_failed(isolation) && !isolation->logged_on) {
+	if (isolation->config.as_submitter) {
+		if (!isolation_has_failed(isolation) && !isolation->logged_on)
+			outbox_log(outbox, LOG_LEVEL_INFO, "new jobs run as their submitters");
+		isolation->logged_on = !isolation_has_failed(isolation);
+	} else if (required && !isolation_has_failed(isolation) && !isolation->logged_on) {
 		isolation->logged_on = true;
 		outbox_log(outbox, LOG_LEVEL_INFO,
 			   "new jobs are isolated: each owner has its own uid");
@@ -54,15 +85,27 @@ void isolation_log(struct isolation *isolation, struct outbox *outbox)
 const char *isolation_refusal(const struct isolation *isolation,
 			      const struct assignment *assignment)
 {
-	if (isolation_is_required(isolation) && assignment->user[0] != '\0')
+	const bool restricts_user =
+		isolation_is_required(isolation) || isolation->config.as_submitter;
+
+	if (assignment->ticket.len > 0)
+		return NULL; /* the launcher decides */
+	if (restricts_user && strcmp(assignment->user, ROOT_ACCOUNT) == 0)
+		return "--user is not allowed: root needs an admin's own job, and job_root on the "
+		       "worker";
+	if (isolation->config.as_submitter && assignment->user[0] != '\0')
+		return "--user is not allowed: it needs an admin's own job";
+	if (restricts_user && assignment->user[0] != '\0')
 		return "--user is not allowed on a worker that isolates jobs (see job_isolation)";
+	if (isolation->config.as_submitter && strcmp(assignment->owner, ROOT_OWNER) != 0)
+		return "job_account = submitter needs secure mode, and schedulers of this version";
 	return NULL;
 }
 
 void isolation_owner(const struct isolation *isolation, const struct assignment *assignment,
 		     char out[NAME_MAX_LEN + 1])
 {
-	if (!isolation_is_required(isolation))
+	if (!isolation_is_required(isolation) || assignment->ticket.len > 0)
 		out[0] = '\0';
 	else if (assignment->owner[0] != '\0')
 		snprintf(out, NAME_MAX_LEN + 1, "%s", assignment->owner);

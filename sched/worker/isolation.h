@@ -10,17 +10,22 @@
 struct isolation_config {
 	bool always;
 	bool in_secure_mode;
+	bool as_submitter;         /* job_account = submitter */
 	const struct trust *trust; /* borrowed; may be NULL */
 };
 
 struct isolation {
 	struct isolation_config config;
-	struct self_test launch_test, isolation_test; /* of the last keeper that answered */
+	struct self_test launch_test, isolation_test;  /* of the last keeper that answered */
+	struct self_test launcher_test, accounts_test; /* see isolation_set_launcher() */
 	bool logged_on, logged_off;
 };
 
 bool isolation_is_required(const struct isolation *isolation);
-/* Whether it is required and the keeper cannot provide it. */
+/* Record what the keeper says about the launcher. Returns the `capabilities` that apply. */
+uint32_t isolation_set_launcher(struct isolation *isolation, const struct self_test *launcher_test,
+				uint32_t capabilities);
+/* Whether it or the launcher is required, and the keeper cannot provide it. */
 bool isolation_has_failed(const struct isolation *isolation);
 /* ISOLATION_ON, ISOLATION_OFF or ISOLATION_FAILED. */
 const char *isolation_status(const struct isolation *isolation);

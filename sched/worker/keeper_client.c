@@ -11,6 +11,8 @@
 #include "sched/proto/job_inputs.h"
 #include "sched/worker/device_env.h"
 #include "sched/worker/internal.h"
+#include "sched/worker/job_environment.h"
+#include "sched/worker/launch_order.h"
 
 #define LIST_RETRY_US     UINT64_C(2000000)
 #define INHERITED_IDLE_US UINT64_C(1000000)
@@ -243,10 +245,8 @@ static void encode_files_variable(struct pack *p, const struct assignment *assig
 	pack_str(p, inputs);
 }
 
-/* Build the job's environment from its identity, defaults and the assignment's variables. The
- * agent's environment is not inherited. */
-static void build_environment(const struct worker *w, const struct assignment *assignment,
-			      struct epoch epoch, const char *directory, struct buffer *out)
+void job_environment_build(const struct job_host *host, const struct assignment *assignment,
+			   struct epoch epoch, const char *directory, struct buffer *out)
 {
 	struct secret secrets[SECRETS_MAX];
 	uint32_t secret_count = secrets_list(assignment->options.secrets, secrets);
@@ -260,21 +260,20 @@ static void build_environment(const struct worker *w, const struct assignment *a
 	env_add(&added, "WITAN_ATTEMPT=%u", assignment->attempt.number);
 	env_add(&added, "WITAN_EPOCH=%llu.%llu", (unsigned long long)epoch.generation,
 		(unsigned long long)epoch.term);
-	env_add(&added, "WITAN_NODE=%s", id_text(w->self).s);
-	env_add(&added, "WITAN_NODE_NAME=%s", w->name);
+	env_add(&added, "WITAN_NODE=%s", id_text(host->node).s);
+	env_add(&added, "WITAN_NODE_NAME=%s", host->name);
 	if (assignment->options.image.reference[0]) { /* the image has the defaults */
 		env_add(&added, IMAGE_QUOTA_VARIABLE "=%llu",
-			(unsigned long long)w->image_cache_max);
+			(unsigned long long)host->image_cache_max);
 	} else {
-		env_add_default(&added, assignment, "PATH=", w->path);
+		env_add_default(&added, assignment, "PATH=", host->path);
 		if (assignment->user[0] ==
 		    '\0') /* otherwise the keeper looks up that user's home */
 			env_add_default(&added, assignment,
-					"HOME=", w->home[0] == '\0' ? directory : w->home);
-		env_add_default(&added, assignment, "LANG=", w->lang);
+					"HOME=", host->home[0] == '\0' ? directory : host->home);
+		env_add_default(&added, assignment, "LANG=", host->lang);
 	}
-	if (resource_set_find(&w->capacity.named, RESOURCE_GPU) &&
-	    !resource_set_find(&assignment->resources, RESOURCE_GPU))
+	if (host->has_gpus && !resource_set_find(&assignment->resources, RESOURCE_GPU))
 		env_add_default(&added, assignment, GPU_VARIABLE, ""); /* hide other jobs' GPUs */
 	for (uint32_t i = 0; i < secret_count; i++)
 		env_add(&added, "WITAN_SECRET_%s=/dev/fd/%u", secrets[i].name, SECRET_FIRST_FD + i);
@@ -289,6 +288,18 @@ static void build_environment(const struct worker *w, const struct assignment *a
 	device_env_encode(&p, &assignment->resources);
 	encode_job_env(&p, assignment, NULL, NULL);
 	must(pack_err(&p) == OK);
+}
+
+static struct job_host host_of(const struct worker *w)
+{
+	return (struct job_host){.node = w->self,
+				 .name = w->name,
+				 .path = w->path,
+				 .home = w->home,
+				 .lang = w->lang,
+				 .image_cache_max = w->image_cache_max,
+				 .has_gpus = resource_set_find(&w->capacity.named, RESOURCE_GPU) !=
+					     NULL};
 }
 
 struct path {
@@ -338,10 +349,11 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 	const char *directory =
 		assignment->directory[0] == '\0' ? workdir.s : assignment->directory;
 	bool create_workdir = assignment->directory[0] == '\0';
+	const struct job_host host = host_of(w);
 	struct buffer env;
 
 	buffer_init(&env, KEEPER_FRAME_MAX);
-	build_environment(w, assignment, entry->epoch, directory, &env);
+	job_environment_build(&host, assignment, entry->epoch, directory, &env);
 	struct keeper_message message = {
 		.type = KEEPER_SPAWN,
 		.attempt = entry->attempt,
@@ -361,6 +373,7 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 			  .require_workdir = assignment->run && !assignment->creates_workdir,
 			  .options = assignment->options}};
 	isolation_owner(&w->isolation, assignment, message.spawn.isolated_owner);
+	launch_order_apply(&host, assignment, entry->epoch, &message, &env);
 	send_to_keeper(w, &message, outbox);
 	buffer_fini(&env);
 }
@@ -559,10 +572,11 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 {
 	w->isolation.launch_test = message->list_end.self_test;
 	w->isolation.isolation_test = message->list_end.isolation_test;
+	const uint32_t capabilities = isolation_set_launcher(
+		&w->isolation, &message->list_end.launcher_test, message->list_end.capabilities);
 	const bool retested = update_self_test(w, outbox);
-	bool lost = false,
-	     capabilities_changed = w->session.attached &&
-				    (retested || w->capabilities != message->list_end.capabilities);
+	bool lost = false, capabilities_changed = w->session.attached &&
+						  (retested || w->capabilities != capabilities);
 
 	if (w->spool.torn_files > 0)
 		outbox_log(outbox, LOG_LEVEL_WARN,
@@ -577,7 +591,7 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 	w->keeper_state = KEEPER_READY;
 	w->keeper_failures = 0;
 	w->has_keeper = true;
-	w->capabilities = message->list_end.capabilities;
+	w->capabilities = capabilities;
 	w->keeper_inherited = message->list_end.started_us < w->session.started_us;
 	for (uint32_t i = 0; i < w->spool.count; i++) {
 		struct spool_entry *entry = w->spool.entries[i];

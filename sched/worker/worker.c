@@ -102,6 +102,7 @@ struct worker_health worker_health(const struct worker *w)
 				      .has_keeper = w->has_keeper,
 				      .capabilities = w->capabilities,
 				      .isolation = isolation_status(&w->isolation),
+				      .launcher_problem = w->isolation.launcher_test.detail,
 				      .self_test = w->self_test};
 }
 

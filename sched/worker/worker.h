@@ -136,6 +136,7 @@ struct worker_health {
 	uint32_t capabilities;
 	struct self_test self_test;
 	const char *isolation; /* see isolation_status() */
+	const char *launcher_problem;
 };
 
 struct worker_health worker_health(const struct worker *w);

@@ -37,6 +37,7 @@
 #include "sched/director/control/services/calendar_runner.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
+#include "sched/director/control/workers/launch_tickets.h"
 #include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/reports.h"
 #include "sched/director/control/workers/worker_admin.h"
@@ -90,6 +91,7 @@ struct director {
 	struct job_timers_state job_timers;
 	struct job_watch_state job_watch;
 	struct key_rotation_state key_rotation;
+	struct launch_tickets_state launch_tickets;
 	struct leases_state leases;
 	struct limit_records_state limit_records;
 	struct line_records_state line_records;

@@ -557,6 +557,9 @@ const char *worker_entry_reject_reason(const struct worker_table *table,
 		return NULL;
 	if (status == WORKER_STATUS_INCOMPATIBLE && worker->config_mismatch)
 		return table->incompatible_reason;
+	if (status == WORKER_STATUS_UNHEALTHY && worker->self_test_detail &&
+	    strstr(worker->self_test_detail, SELF_TEST_NO_ACCOUNTS))
+		return "unhealthy: " SELF_TEST_NO_ACCOUNTS;
 	if (status != WORKER_STATUS_CONNECTED)
 		return worker_status_name(status);
 	if (worker->admin.disabled)

@@ -65,7 +65,11 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 		reply_refuse(d, reply, EXIT_USAGE, reason, outbox);
 		return;
 	}
-	reason = authorize_job_spec(&submit->spec, origin->author_uid);
+	const bool is_admin_login = !principal_is_local(&reply->caller) &&
+				    reply->caller.role == ACCESS_ADMIN &&
+				    launch_tickets_are_possible(d);
+
+	reason = is_admin_login ? NULL : authorize_job_spec(&submit->spec, origin->author_uid);
 	if (reason) {
 		reply_refuse(d, reply, EXIT_DENIED, reason, outbox);
 		return;
@@ -96,8 +100,10 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 			     "the job's lines have expired or were never stored; submit it again",
 			     outbox);
 	else if (submit_inputs_resolve(d, &copy.spec, &inputs, reply, outbox) &&
-		 resolve_dependencies(d, &copy.spec, &dependencies, reply, outbox))
+		 resolve_dependencies(d, &copy.spec, &dependencies, reply, outbox)) {
+		launch_tickets_audit(d, &copy.spec, reply);
 		admission_add_job(d, &copy, &reply->caller, digest, key_expiry_us, reply);
+	}
 	buffer_fini(&dependencies);
 	buffer_fini(&inputs);
 }

@@ -207,6 +207,9 @@ static struct listing_cell worker_cell(struct buffer *scratch, const void *data,
 		return cell_optional_text(scratch, certified);
 	case WORKER_CERTIFIED:
 		return labels_cell(scratch, certified);
+	case WORKER_RUNS_AS:
+		return cell_optional_text(scratch,
+					  exec_capabilities_accounts(worker->capabilities));
 	case CANDIDATE_ANSWER:
 		return cell_text(scratch, row->answer);
 	case CANDIDATE_VERDICT:

@@ -41,7 +41,8 @@
 #define MEMORY_CHECK_INTERVAL_US UINT64_C(100000)
 /* A child gets a pump thread at this age even if it has written nothing. */
 #define PUMP_THREAD_DELAY_US UINT64_C(20000)
-#define INOTIFY_READ_MAX     4096u /* bytes per read */
+#define WORKDIR_RELEASE_US   UINT64_C(1000000) /* usually, after a job's last step */
+#define INOTIFY_READ_MAX     4096u             /* bytes per read */
 
 enum child_phase {
 	PHASE_RUNNING,
@@ -63,6 +64,8 @@ struct child {
 	uint64_t started_us;
 	struct output_pump pump;
 	struct output_watch output;
+	int launcher_fd; /* if tree.supervisor is set */
+	bool shares_workdir;
 	bool isolated;
 	bool has_limits;
 	bool oom_killed;
@@ -84,6 +87,7 @@ struct children {
 	uint32_t draining_count;
 	struct usage_sampler *sampler;
 	struct launcher *launcher;
+	struct launcher_client *launcher_client; /* may be NULL */
 	struct spawn_pool *spawn_pool;
 	struct cgroup_controllers controllers;
 	struct janitor janitor;
@@ -133,6 +137,12 @@ struct self_test children_init_isolation(struct children *c, const struct job_na
 	return self_test_isolation(c->launcher, data_dir);
 }
 
+void children_set_launcher(struct children *c, struct launcher_client *client)
+{
+	c->launcher_client = client;
+	launcher_set_client(c->launcher, client);
+}
+
 uint32_t children_capabilities(const struct children *c)
 {
 	return controllers_capabilities(&c->controllers) | EXEC_CAP_MEMORY | EXEC_CAP_SECRETS |
@@ -180,6 +190,7 @@ static struct child *create_child(const struct spawn_request *spawn)
 	output_watch_init(&child->output, spawn->stdout_path, spawn->stderr_path,
 			  spawn->max_output);
 	child->isolated = spawn->isolated_owner[0] != '\0';
+	child->shares_workdir = job_dirs_workdir_is_shared(spawn);
 	child->has_limits = resource_limits_requested(spawn);
 	child->memory_limit = spawn->memory;
 	process_tree_init(&child->tree, spawn);
@@ -214,6 +225,10 @@ static void add_running_child(struct children *c, struct child *child,
 			      const struct launch_result *result, uint64_t now_us)
 {
 	child->tree.leader = result->pid;
+	child->tree.supervisor = result->supervisor;
+	child->launcher_fd = result->launcher_fd;
+	if (result->supervisor != 0)
+		launcher_client_add_job(c->launcher_client, child->token, child->launcher_fd);
 	child->pump = result->pump;
 	child->cgroup_cpu_us = result->cgroup_cpu_us;
 	child->probe = usage_sampler_add(c->sampler, &child->tree,
@@ -302,6 +317,10 @@ void children_kill(struct children *c, int32_t pid, int signal)
 		set_phase(c, child, PHASE_ENDING);
 	} else if (child->phase == PHASE_RUNNING) {
 		set_phase(c, child, PHASE_TERMINATING);
+	}
+	if (child->tree.supervisor != 0) {
+		launcher_client_signal(child->launcher_fd, signal == SIGKILL);
+		return;
 	}
 	kill(-pid, signal);
 	child->pending_signal = signal;
@@ -526,6 +545,22 @@ static uint64_t survivors_cpu_us(struct children *c, const struct child *child)
 	return cpu_us;
 }
 
+/* Returns the wait status of a job that witan-launcher has reaped. */
+static int read_launcher_exit(struct children *c, struct child *child, uint64_t now_us,
+			      struct event *out)
+{
+	struct launcher_reply reply;
+
+	if (child->shares_workdir)
+		launcher_client_schedule_probe(c->launcher_client, now_us + WORKDIR_RELEASE_US);
+	out->exited.lost = !launcher_client_finish(c->launcher_client, child->token, &reply);
+	if (out->exited.lost)
+		return SIGKILL;
+	child->cpu_us = reply.cpu_us;
+	child->max_rss = reply.max_rss;
+	return reply.status;
+}
+
 /* Kill what is left of a child whose leader is a zombie, and describe its exit. */
 static void end_child(struct children *c, struct child *child, uint64_t now_us, struct event *out)
 {
@@ -536,13 +571,17 @@ static void end_child(struct children *c, struct child *child, uint64_t now_us, 
 		cgroup_us != CGROUP_NO_USAGE && cgroup_us >= child->cgroup_cpu_us;
 	uint64_t size[STREAM_COUNT] = {0};
 
-	if (!cgroup_counts)
+	const bool is_ours = child->tree.supervisor == 0;
+
+	if (is_ours && !cgroup_counts)
 		child->cpu_us += survivors_cpu_us(c, child);
-	kill(-child->tree.leader, SIGKILL);
+	if (is_ours)
+		kill(-child->tree.leader, SIGKILL);
 	cgroup_kill(child->tree.cgroup);
 	out->kind = EVENT_EXITED;
 	out->exited.pid = child->tree.leader;
-	out->exited.status = reap_process(child->tree.leader, child);
+	out->exited.status = is_ours ? reap_process(child->tree.leader, child)
+				     : read_launcher_exit(c, child, now_us, out);
 	if (output_pump_close(&child->pump))
 		output_watch_finish(&child->output, c->inotify_fd, size);
 	out->exited.out_size = size[STREAM_OUT];
@@ -592,8 +631,29 @@ static pid_t next_zombie(struct children *c)
 	return 0;
 }
 
+/* A child of witan-launcher that has ended, or NULL. One that is not running yet comes again. */
+static struct child *next_launcher_exit(struct children *c)
+{
+	struct child *child;
+	int fd;
+
+	while (c->launcher_client && (fd = launcher_client_next_exit(c->launcher_client)) >= 0) {
+		LIST_FOREACH (child, &c->running, link) {
+			if (child->tree.supervisor != 0 && child->launcher_fd == fd)
+				return child;
+		}
+	}
+	return NULL;
+}
+
 bool children_reap(struct children *c, uint64_t now_us, struct event *out)
 {
+	struct child *launched = next_launcher_exit(c);
+
+	if (launched != NULL) {
+		end_child(c, launched, now_us, out);
+		return true;
+	}
 	c->reap_due = false;
 	c->reap_deferred = true; /* until no zombie is left */
 	do {

@@ -17,6 +17,7 @@
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
 #include "sched/keeper/os/job_namespace.h"
+#include "sched/keeper/os/launcher_client.h"
 #include "sched/proto/self_test.h"
 
 struct children;
@@ -32,6 +33,8 @@ struct self_test children_self_test(struct children *c, char *cgroup, const char
 /* Set up isolation and try it. Call once, before any spawn. Borrows `ns`. */
 struct self_test children_init_isolation(struct children *c, const struct job_namespace *ns,
 					 const char *data_dir);
+/* Have witan-launcher start the jobs that have a launch order. Borrows `client`. */
+void children_set_launcher(struct children *c, struct launcher_client *client);
 /* The options that can be enforced here, as EXEC_CAP_* bits. */
 uint32_t children_capabilities(const struct children *c);
 /* Spawn a child asynchronously. An exec failure is also written to the job's stderr file. */

@@ -57,6 +57,7 @@ struct options {
 struct keeper_daemon {
 	struct keeper *keeper;
 	struct children *children;
+	struct launcher_client *launcher;
 	struct outbox *outbox;
 	const char *socket;
 	ino_t socket_inode;
@@ -196,6 +197,7 @@ static void accept_agent(struct keeper_daemon *d)
 		buffer_clear(&d->out);
 	}
 	d->agent_fd = fd;
+	launcher_client_schedule_probe(d->launcher, 0); /* it may have been set up meanwhile */
 	struct event event = make_event(EVENT_AGENT);
 	event.agent.up = true;
 	dispatch(d, &event);
@@ -284,6 +286,7 @@ static void arm_timer(struct keeper_daemon *d)
 	uint64_t due_us = min_u64(keeper_deadline_us(d->keeper), children_deadline_us(d->children));
 	struct itimerspec when = {0};
 
+	due_us = min_u64(due_us, launcher_client_deadline_us(d->launcher));
 	due_us = due_us == 0 ? 1 : due_us; /* zero would disarm the timer */
 	if (due_us == d->timer_due_us)
 		return;
@@ -301,6 +304,7 @@ static void handle_timer(struct keeper_daemon *d)
 
 	d->timer_due_us = 0; /* setting the timer again also clears it */
 	children_sweep(d->children, event.now_us);
+	launcher_client_turn(d->launcher, event.now_us);
 	dispatch(d, &event);
 }
 
@@ -312,6 +316,18 @@ static void collect_output(struct keeper_daemon *d, bool inotify_ready)
 		children_read_inotify(d->children, event.now_us);
 	while (children_next_output(d->children, event.now_us, &event))
 		dispatch(d, &event);
+}
+
+/* The agent learns of a change from the inventory, which it requests when it reconnects. */
+static void update_launcher_status(struct keeper_daemon *d)
+{
+	struct launcher_status status;
+
+	if (!launcher_client_take_status(d->launcher, &status))
+		return;
+	keeper_set_launcher_status(d->keeper, status.capabilities, &status.test);
+	if (d->agent_fd >= 0)
+		shutdown(d->agent_fd, SHUT_RDWR);
 }
 
 static void poll_once(struct keeper_daemon *d)
@@ -326,6 +342,7 @@ static void poll_once(struct keeper_daemon *d)
 		{.fd = d->agent_fd, .events = (short)(wants_write ? POLLIN | POLLOUT : POLLIN)},
 		{.fd = children_inotify_fd(d->children), .events = POLLIN},
 		{.fd = d->activation_fd, .events = POLLIN},
+		{.fd = launcher_client_fd(d->launcher), .events = POLLIN},
 	};
 
 	arm_timer(d);
@@ -335,7 +352,7 @@ static void poll_once(struct keeper_daemon *d)
 		collect_spawned(d);
 	if (fds[0].revents)
 		handle_signals(d);
-	if (fds[0].revents || children_reap_is_deferred(d->children))
+	if (fds[0].revents || fds[6].revents || children_reap_is_deferred(d->children))
 		collect_exited(d);
 	if (fds[1].revents)
 		handle_timer(d);
@@ -347,6 +364,7 @@ static void poll_once(struct keeper_daemon *d)
 		accept_agent(d);
 	if (fds[5].revents)
 		handle_activation(d);
+	update_launcher_status(d);
 	children_flush_signals(d->children, clock_now_us());
 	if (coalescing || !d->coalescing)
 		flush_to_agent(d);
@@ -420,6 +438,9 @@ static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 					.isolation_test = isolation_test,
 					.capabilities = children_capabilities(d->children)});
 	d->agent_fd = -1;
+	d->launcher = launcher_client_open(options->node, options->data_dir);
+	children_set_launcher(d->children, d->launcher);
+	update_launcher_status(d);
 	buffer_init(&d->in, KEEPER_FRAME_MAX + 4 + READ_MAX);
 	buffer_init(&d->out, SEND_BUFFER_MAX);
 	return true;
@@ -437,6 +458,7 @@ static void daemon_fini(struct keeper_daemon *d)
 	keeper_close(d->keeper);
 	outbox_close(d->outbox);
 	children_close(d->children);
+	launcher_client_close(d->launcher);
 }
 
 /* Close everything inherited from the agent except descriptors 0 to 2 and `keep` (-1: none). */

@@ -20,6 +20,7 @@
 #include "sched/keeper/os/exec_child.h"
 #include "sched/keeper/os/image_helper.h"
 #include "sched/keeper/os/job_dirs.h"
+#include "sched/keeper/os/launcher_client.h"
 #include "sched/keeper/os/owner_table.h"
 
 #define EXEC_TIMEOUT_US UINT64_C(5000000) /* from vfork to exec */
@@ -33,6 +34,7 @@ struct launcher {
 	struct job_user default_user;
 	const struct cgroup_controllers *controllers;
 	struct owner_table *owners;
+	struct launcher_client *client;
 	int user_namespace_fd;
 	int null_fd;
 	pid_t keeper_pid;
@@ -65,6 +67,11 @@ void launcher_set_isolation(struct launcher *launcher, const struct job_namespac
 {
 	launcher->owners = owner_table_open(ns, data_dir);
 	launcher->user_namespace_fd = ns->fd;
+}
+
+void launcher_set_client(struct launcher *launcher, struct launcher_client *client)
+{
+	launcher->client = client;
 }
 
 void launcher_close(struct launcher *launcher)
@@ -227,6 +234,10 @@ static bool prepare_cgroups(struct launch_plan *plan)
 		close(fd);
 		return false;
 	}
+	if (plan->spawn->launch_order.len > 0) {
+		plan->join_fds[CONTROLLER_COUNT] = fd;
+		return true;
+	}
 	if (cgroup_is_v2(fd) && exec_child_has_clone3()) {
 		plan->cgroup_fd = fd;
 		return true;
@@ -253,7 +264,9 @@ static bool open_unread_pipes(int write_fds[STREAM_COUNT])
 static bool prepare_resources(struct launch_plan *plan)
 {
 	find_candidates(plan);
-	if (!job_dirs_prepare(plan) || !image_helper_prepare(plan) || !fill_environment(plan))
+	if (!job_dirs_prepare(plan) ||
+	    (plan->spawn->launch_order.len == 0 && !image_helper_prepare(plan)) ||
+	    !fill_environment(plan))
 		return false;
 	if (plan->spawn->joins_attempt
 		    ? !open_unread_pipes(plan->write_fds)
@@ -391,7 +404,10 @@ static struct launch_result start_child(struct launch_plan *plan)
 struct launch_result launch_run(struct launch_plan *plan)
 {
 	const uint64_t cpu_us = cgroup_cpu_us(plan->spawn->cgroup);
-	struct launch_result result = start_child(plan);
+	struct launch_result result =
+		plan->spawn->launch_order.len > 0
+			? launcher_client_start(plan->launcher_client, plan->launcher_fd, plan)
+			: start_child(plan);
 
 	result.cgroup_cpu_us = cpu_us;
 	close_child_fds(plan);
@@ -399,6 +415,34 @@ struct launch_result launch_run(struct launch_plan *plan)
 	if (result.err != OK)
 		output_pump_close(&result.pump);
 	return result;
+}
+
+struct launch_result launch_run_prepared(struct launch_plan *plan)
+{
+	find_candidates(plan);
+	if (fill_environment(plan) && create_secret_fds(plan))
+		return start_child(plan);
+	return (struct launch_result){.err = ERR_IO, .errnum = errno, .error = plan->error};
+}
+
+void launch_plan_reset(struct launch_plan *plan)
+{
+	*plan->status = (struct child_status){0};
+	plan->pump =
+		(struct output_pump){.pipe_fds = {-1, -1}, .file_fds = {-1, -1}, .stop_fd = -1};
+	plan->write_fds[STREAM_OUT] = plan->write_fds[STREAM_ERR] = -1;
+	plan->cgroup_fd = -1;
+	plan->image_fd = -1;
+	for (uint32_t i = 0; i < CONTROLLER_COUNT + 1; i++)
+		plan->join_fds[i] = -1;
+	for (uint32_t i = 0; i < HELPER_FD_COUNT; i++)
+		plan->helper_fds[i] = -1;
+	plan->secret_count = 0;
+}
+
+void launch_plan_close_fds(const struct launch_plan *plan)
+{
+	close_child_fds(plan);
 }
 
 static bool is_default_user(const struct launcher *launcher, const char *user)
@@ -472,26 +516,22 @@ bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn
 		out->workdir_missing = true;
 		return false;
 	}
-	*plan->status = (struct child_status){0};
+	launch_plan_reset(plan);
 	plan->spawn = spawn;
 	plan->controllers = launcher->controllers;
 	plan->user = *user;
 	plan->null_fd = launcher->null_fd;
-	plan->pump =
-		(struct output_pump){.pipe_fds = {-1, -1}, .file_fds = {-1, -1}, .stop_fd = -1};
-	plan->write_fds[STREAM_OUT] = plan->write_fds[STREAM_ERR] = -1;
-	plan->cgroup_fd = -1;
-	plan->image_fd = -1;
-	for (uint32_t i = 0; i < CONTROLLER_COUNT + 1; i++)
-		plan->join_fds[i] = -1;
-	for (uint32_t i = 0; i < HELPER_FD_COUNT; i++)
-		plan->helper_fds[i] = -1;
-	plan->secret_count = 0;
-	plan->switches_user = user->uid != geteuid();
+	if (spawn->launch_order.len > 0)
+		plan->user.uid = geteuid(); /* the launcher hands the pipes over */
+	plan->switches_user = plan->user.uid != geteuid();
 	plan->keeper_pid = launcher->keeper_pid;
 	plan->nofile = launcher->nofile;
-	if (prepare_isolation(launcher, plan) && prepare_resources(plan))
+	if (prepare_isolation(launcher, plan) && prepare_resources(plan)) {
+		plan->launcher_client = launcher->client;
+		if (spawn->launch_order.len > 0)
+			plan->launcher_fd = launcher_client_connect(launcher->client, plan);
 		return true;
+	}
 	*out = failure(ERR_IO, errno);
 	out->error = plan->error;
 	close_child_fds(plan);

@@ -13,6 +13,7 @@
 #include "sched/keeper/os/resource_limits.h"
 
 struct launcher;
+struct launcher_client;
 
 /* `user` is the default job user ("": the keeper's own). `controllers` is borrowed. Returns NULL
  * and a static message in `error` if jobs cannot run as that user. */
@@ -21,11 +22,16 @@ struct launcher *launcher_open(const char *user, const struct cgroup_controllers
 /* Required before a spawn with an isolated owner. Borrows `ns`. */
 void launcher_set_isolation(struct launcher *launcher, const struct job_namespace *ns,
 			    const char *data_dir);
+/* Required before a spawn with a launch order. Borrows `client`. */
+void launcher_set_client(struct launcher *launcher, struct launcher_client *client);
 void launcher_close(struct launcher *launcher);
 
 struct launch_result {
 	int32_t pid;
-	/* ERR_NOT_FOUND, ERR_DENIED: cannot execute; ERR_IO: setup failed */
+	int32_t supervisor; /* its parent in witan-launcher; 0: the keeper */
+	int launcher_fd;    /* the connection to that process */
+	/* ERR_NOT_FOUND, ERR_DENIED: cannot execute; ERR_IO: setup failed; ERR_AUTH: the launcher
+	 * refused */
 	enum err err;
 	int32_t errnum;
 	bool workdir_missing;   /* the workdir of earlier steps is gone */
@@ -58,5 +64,11 @@ bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn
 /* Start the child and block until its exec succeeds or fails. The child is killed when the calling
  * thread exits (PR_SET_PDEATHSIG). */
 struct launch_result launch_run(struct launch_plan *plan);
+
+/* For witan-launcher, which fills a plan itself: reset it, set its spawn, user, directory and
+ * descriptors, run it, and close the descriptors. */
+void launch_plan_reset(struct launch_plan *plan);
+struct launch_result launch_run_prepared(struct launch_plan *plan);
+void launch_plan_close_fds(const struct launch_plan *plan);
 
 #endif

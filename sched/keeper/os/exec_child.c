@@ -68,7 +68,8 @@ static void child_drop_privileges(const struct launch_plan *plan)
 	if (user->uid == 0)
 		return;
 	if (plan->switches_user) {
-		for (int capability = 0; prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) == 0;
+		for (int capability = 0;
+		     !plan->allows_setuid && prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) == 0;
 		     capability++)
 			;
 		child_check(plan, "setgroups",
@@ -223,7 +224,8 @@ static _Noreturn void child_main(const struct launch_plan *plan)
 		child_fail(plan, STAGE_CHDIR, "chdir", plan->directory);
 	umask(022);
 	/* Changing user clears PDEATHSIG, so set it afterwards. The keeper may be dead by then. */
-	child_check(plan, "prctl", prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0));
+	if (!plan->allows_setuid)
+		child_check(plan, "prctl", prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0));
 	child_check(plan, "prctl", prctl(PR_SET_PDEATHSIG, SIGKILL));
 	if (getppid() != plan->keeper_pid)
 		_exit(127);

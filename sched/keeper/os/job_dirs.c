@@ -92,6 +92,11 @@ static size_t private_guard_length(const struct spawn_request *spawn)
 	return strncmp(spawn->directory, spawn->stdout_path, len + 1) == 0 ? len : 0;
 }
 
+bool job_dirs_workdir_is_shared(const struct spawn_request *spawn)
+{
+	return spawn->create_workdir && private_guard_length(spawn) == 0;
+}
+
 /* Whether earlier steps ran in this shared workdir before isolation was turned on. */
 static bool predates_isolation(const char *directory)
 {
@@ -118,6 +123,8 @@ bool job_dirs_workdir_is_missing(const struct spawn_request *spawn)
 		return false;
 	if (lstat(spawn->directory, &st) != 0)
 		return errno == ENOENT;
+	if ((st.st_mode & 07777) == LAUNCHER_MARKER_MODE)
+		return spawn->launch_order.len == 0;
 	snprintf(work, sizeof(work), "%s/work", spawn->directory);
 	return spawn->isolated_owner[0] == '\0' && is_guard(&st) && access(work, F_OK) == 0;
 }
@@ -179,6 +186,9 @@ static bool prepare_workdir(struct launch_plan *plan)
 	plan->takes_workdir = plan->adopts_workdir = false;
 	if (!spawn->create_workdir)
 		return true;
+	if (spawn->launch_order.len > 0)
+		return !job_dirs_workdir_is_shared(spawn) ||
+		       ensure_real_directory(spawn->directory, LAUNCHER_MARKER_MODE, &plan->error);
 	if (plan->isolated)
 		return prepare_isolated_workdir(plan);
 	if (!plan->switches_user &&

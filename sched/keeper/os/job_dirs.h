@@ -13,7 +13,9 @@
 #define GUARD_MODE 01710
 /* With the node's group, so that the keeper can see whether it is empty. */
 #define ISOLATED_WORKDIR_MODE 0750
-#define WORKDIR_TRASH         ".work.old"
+/* An empty directory that stands for a shared workdir of witan-launcher. */
+#define LAUNCHER_MARKER_MODE 01500
+#define WORKDIR_TRASH        ".work.old"
 
 /* Remove the workdir in `guard`. Returns true if it was not empty and is now WORKDIR_TRASH. */
 bool job_dirs_discard_workdir(const char *guard);
@@ -24,6 +26,8 @@ void job_dirs_allow_traversal(const char *directory, size_t data_dir_len);
 /* Whether the workdir of earlier steps was removed, or is out of reach because isolation was turned
  * off. The step must not run in an empty one. */
 bool job_dirs_workdir_is_missing(const struct spawn_request *spawn);
+/* Whether the job's steps share a workdir that witan provides. */
+bool job_dirs_workdir_is_shared(const struct spawn_request *spawn);
 /* Sets plan->directory. On failure, sets errno and plan->error. */
 bool job_dirs_prepare(struct launch_plan *plan);
 

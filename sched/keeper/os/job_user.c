@@ -5,6 +5,7 @@
 #include <grp.h>
 #include <pwd.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -37,6 +38,8 @@ const char *job_user_resolve(const char *name, struct job_user *out)
 			return "the user's name or home directory is too long";
 		memcpy(user.name, found->pw_name, strlen(found->pw_name) + 1);
 		memcpy(user.home, found->pw_dir, strlen(found->pw_dir) + 1);
+		snprintf(user.shell, sizeof(user.shell), "%s",
+			 found->pw_shell ? found->pw_shell : "");
 		user.uid = found->pw_uid;
 		user.gid = found->pw_gid;
 	}

@@ -11,6 +11,7 @@
 struct job_user {
 	char name[NAME_MAX_LEN + 1]; /* "": the uid has no passwd entry */
 	char home[KEEPER_TEXT_MAX];
+	char shell[KEEPER_TEXT_MAX];
 	uid_t uid;
 	gid_t gid;
 	gid_t groups[GROUPS_MAX];

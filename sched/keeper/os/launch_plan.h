@@ -56,6 +56,10 @@ struct launch_plan {
 	int user_namespace_fd;  /* borrowed; -1: none */
 	int mount_namespace_fd; /* -1: none */
 	char directory[KEEPER_TEXT_MAX + 8]; /* the job's working directory */
+	bool allows_setuid; /* keep the bounding set, and do not set no_new_privs */
+	/* For a job that witan-launcher starts. `join_fds` are then the cgroups' directories. */
+	const struct launcher_client *launcher_client;
+	int launcher_fd;
 	pid_t keeper_pid;
 	uint64_t deadline_us; /* the child is killed unless it has called exec by then */
 	struct rlimit nofile;

@@ -97,6 +97,9 @@ void process_trees_mark(struct process_tree *const *trees, uint32_t count,
 
 		if (leader != NULL)
 			leader->mark = trees[i];
+		for (uint32_t k = 0; trees[i]->supervisor != 0 && k < processes->count; k++)
+			if (processes->items[k].parent == trees[i]->supervisor)
+				processes->items[k].mark = trees[i];
 	}
 	for (uint32_t i = 0; i < processes->count; i++) {
 		struct procfs_process *process = &processes->items[i];

@@ -18,7 +18,8 @@
 #define MARKER_SIZE  64u
 
 struct process_tree {
-	int32_t leader; /* the first process; it leads a session and a process group */
+	int32_t supervisor; /* the leader's parent, which adopts its orphans; 0: the keeper */
+	int32_t leader;     /* the first process; it leads a session and a process group */
 	char cgroup[KEEPER_TEXT_MAX];            /* "": none */
 	char markers[MARKER_COUNT][MARKER_SIZE]; /* "WITAN_JOB=…" */
 };

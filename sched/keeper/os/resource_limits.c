@@ -232,6 +232,10 @@ bool resource_limits_apply(const struct cgroup_controllers *c, const struct spaw
 		if (fd < 0)
 			return os_error_set(error, "mkdir", path);
 		bool applied = set_v1_limit(spawn, i, fd);
+		if (applied && spawn->launch_order.len > 0) {
+			join_fds[i] = fd;
+			continue;
+		}
 		if (applied)
 			join_fds[i] = openat(fd, "cgroup.procs", O_WRONLY | O_CLOEXEC);
 		close(fd);

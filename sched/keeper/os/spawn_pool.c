@@ -103,7 +103,7 @@ static struct spawn_task *create_task(const struct spawn_request *spawn)
 	size_t argc, env_count;
 	size_t size = strings_size(spawn->argv, &argc) + strings_size(spawn->env, &env_count) +
 		      strlen(spawn->directory) + strlen(spawn->user) + strlen(spawn->cgroup) + 3 +
-		      spawn->secrets.len + spawn->files.len;
+		      spawn->secrets.len + spawn->files.len + spawn->launch_order.len;
 	size_t pointers_size = (argc + env_count + 2) * sizeof(char *);
 	struct spawn_task *task = malloc(sizeof(*task) + pointers_size + size);
 
@@ -118,6 +118,7 @@ static struct spawn_task *create_task(const struct spawn_request *spawn)
 	task->spawn.cgroup = copy_string(spawn->cgroup, &cursor);
 	task->spawn.secrets = copy_bytes(spawn->secrets, &cursor);
 	task->spawn.files = copy_bytes(spawn->files, &cursor);
+	task->spawn.launch_order = copy_bytes(spawn->launch_order, &cursor);
 	return task;
 }
 

@@ -10,6 +10,7 @@
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
+#include "sched/director/control/workers/launch_tickets.h"
 #include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/director/control/workers/task_environment.h"
@@ -63,6 +64,7 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 {
 	struct worker_entry *worker = entry->worker;
 	struct assignment assignment;
+	uint8_t ticket[LAUNCH_TICKET_MAX];
 	struct job job;
 	const char *reason;
 	enum err err;
@@ -96,6 +98,7 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 		job_attempts_handle_refusal(d, entry, &report, &worker->peer);
 		return;
 	}
+	launch_tickets_attach(d, worker, &job, &assignment, ticket);
 	buffer_clear(&d->scratch.body);
 	err = assignment_encode(&assignment, &d->scratch.body);
 	must(err == OK);
@@ -110,6 +113,7 @@ bool worker_command_session(struct director *d, const struct job_entry *entry,
 			    struct outbox *outbox)
 {
 	struct assignment assignment;
+	uint8_t ticket[LAUNCH_TICKET_MAX];
 
 	build_assignment(d, entry->worker, job, &assignment);
 	/* An assignment needs a command, even if it only forwards a port. */
@@ -119,6 +123,7 @@ bool worker_command_session(struct director *d, const struct job_entry *entry,
 	if (assignment.command.len + assignment.env.len + assignment.options.secrets.len >
 	    JOB_SIZE_MAX)
 		return false;
+	launch_tickets_attach(d, entry->worker, job, &assignment, ticket);
 	buffer_clear(&d->scratch.body);
 	enum err err = assignment_encode(&assignment, &d->scratch.body);
 	must(err == OK);

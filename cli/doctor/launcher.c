@@ -1,0 +1,38 @@
+/* Doctor's check of the accounts that jobs run as. */
+#include <string.h>
+
+#include "cli/doctor/internal.h"
+#include "cli/format/listing_reader.h"
+#include "core/proto/node_columns.h"
+#include "sched/proto/self_test.h"
+
+static void check_setting(struct doctor *d, const char *check, bool wanted, bool works,
+			  const char *problem, const char *effect)
+{
+	if (works)
+		finding_ok(&d->findings, check, "%s", effect);
+	else if (wanted && problem[0] != '\0')
+		finding_failed(&d->findings, check, "see systemctl status witan-launcher.socket",
+			       "%s", problem);
+	else if (wanted)
+		finding_failed(&d->findings, check,
+			       "restart the node; the keeper is replaced once its jobs have ended",
+			       "the setting is not in effect yet");
+}
+
+bool doctor_check_launcher(struct doctor *d, struct bytes status)
+{
+	const bool wants_accounts = d->config->job_account == JOB_ACCOUNT_SUBMITTER;
+	char runs_as[32] = "", problem[SELF_TEST_DETAIL_MAX] = "";
+
+	(void)row_text(status, 0, status_columns[STATUS_RUNS_AS].name, runs_as, sizeof(runs_as));
+	(void)row_text(status, 0, status_columns[STATUS_LAUNCHER_PROBLEM].name, problem,
+		       sizeof(problem));
+	const bool has_accounts = strstr(runs_as, "submitter") != NULL;
+
+	check_setting(d, "accounts", wants_accounts, has_accounts, problem,
+		      "jobs run as their submitters");
+	check_setting(d, "root jobs", d->config->job_root, strstr(runs_as, "root") != NULL, problem,
+		      "admins may run jobs as root here");
+	return wants_accounts || has_accounts;
+}

@@ -1,0 +1,126 @@
+/* Issues launch tickets. */
+#include "sched/director/control/workers/launch_tickets.h"
+
+#include <sodium.h>
+#include <stdio.h>
+
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "core/proto/credentials.h"
+#include "sched/auth/owner.h"
+#include "sched/director/control/context.h"
+
+#define AUDIT_REPEAT_US UINT64_C(10000000)
+
+bool launch_tickets_are_possible(const struct director *d)
+{
+	return d->config.credentials != NULL && trust_is_secure(&d->config.credentials->trust);
+}
+
+/* By the role of today. The owner counts, not the author: anyone may run an admin's service, with
+ * their own arguments. */
+static bool is_owned_by_admin(const struct director *d, const struct job *job)
+{
+	struct user_record user;
+
+	if (job->owner[0] == '\0')
+		return job->uid == 0;
+	if (user_record_read(d->map, job->owner, &user))
+		return user.role == ACCESS_ADMIN;
+	for (struct token_cursor c = {0}; token_cursor_next(d->map, &c);)
+		if (c.token.role == ACCESS_ADMIN && strcmp(c.token.name, job->owner) == 0)
+			return true;
+	return false;
+}
+
+/* False if the job does not go through the launcher. Root's own jobs do only with --user. */
+static bool choose_account(const struct director *d, uint32_t capabilities, const struct job *job,
+			   struct launch_ticket *ticket)
+{
+	const char *user = job->spec.user;
+	const bool as_root = strcmp(user, ROOT_ACCOUNT) == 0;
+
+	if (!(capabilities & (as_root ? EXEC_CAP_ROOT : EXEC_CAP_ACCOUNTS)))
+		return false;
+	ticket->admin = user[0] != '\0';
+	if (ticket->admin) {
+		snprintf(ticket->account, sizeof(ticket->account), "%s", user);
+		return is_owned_by_admin(d, job);
+	}
+	snprintf(ticket->account, sizeof(ticket->account), "%s", job_account(d->map, job).s);
+	return strcmp(ticket->account, ROOT_ACCOUNT) != 0;
+}
+
+void launch_tickets_attach(struct director *d, const struct worker_entry *worker,
+			   const struct job *job, struct assignment *assignment,
+			   uint8_t storage[LAUNCH_TICKET_MAX])
+{
+	const struct credentials *credentials = d->config.credentials;
+	struct launch_ticket ticket = {.node = worker->id, .issued_s = d->wall_us / 1000000};
+	struct buffer *scratch = &d->scratch.body;
+
+	if (!launch_tickets_are_possible(d) ||
+	    !choose_account(d, worker->capabilities, job, &ticket))
+		return;
+	must(credentials_has_ca_secret(credentials));
+	ticket.expires_s = ticket.issued_s + LAUNCH_TICKET_LIFETIME_S;
+	memcpy(ticket.machine_boot, worker->machine_boot, sizeof(ticket.machine_boot));
+	buffer_clear(scratch);
+	enum err err = launch_description_encode(assignment, scratch);
+
+	must(err == OK);
+	launch_digest(buffer_bytes(scratch), ticket.digest);
+	buffer_clear(scratch);
+	err = launch_ticket_sign(&ticket, credentials->ca_secret, credentials->trust.ca_key,
+				 scratch);
+	must(err == OK && scratch->len <= LAUNCH_TICKET_MAX);
+	assignment->ticket = bytes_of(memcpy(storage, scratch->data, scratch->len), scratch->len);
+}
+
+/* A failed batch or a new term may have lost the last record, so they count as a difference. */
+static struct id request_digest(const struct director *d, const struct job_spec *spec,
+				const struct principal *caller)
+{
+	const uint64_t numbers[] = {caller->uid, d->stats.rolled_back, d->serving_since_us};
+	const struct bytes parts[] = {bytes_of(numbers, sizeof(numbers)),
+				      bytes_of(caller->name, strlen(caller->name) + 1),
+				      bytes_of(spec->user, strlen(spec->user) + 1),
+				      spec->command,
+				      spec->steps,
+				      spec->env};
+	crypto_generichash_state hash;
+	struct id digest;
+
+	crypto_generichash_init(&hash, NULL, 0, sizeof(digest.b));
+	for (size_t i = 0; i < sizeof(parts) / sizeof(*parts); i++)
+		crypto_generichash_update(&hash, parts[i].data, parts[i].len);
+	crypto_generichash_final(&hash, digest.b, sizeof(digest.b));
+	return digest;
+}
+
+void launch_tickets_audit(struct director *d, const struct job_spec *spec,
+			  const struct reply_target *request)
+{
+	char text[AUDIT_TEXT_MAX];
+	struct unpack u;
+
+	if (spec->user[0] == '\0' || !launch_tickets_are_possible(d))
+		return;
+	const struct id digest = request_digest(d, spec, &request->caller);
+
+	if (id_equal(digest, d->launch_tickets.audited) &&
+	    d->now_us < d->launch_tickets.audited_us + AUDIT_REPEAT_US)
+		return;
+	d->launch_tickets = (struct launch_tickets_state){digest, d->now_us};
+	size_t len = (size_t)snprintf(text, sizeof(text), "%s:", spec->user);
+
+	unpack_init(&u, job_spec_step(spec, 0).command);
+	for (uint32_t left = unpack_array(&u, 0); left > 0 && len < sizeof(text); left--) {
+		const struct bytes word = unpack_text(&u, JOB_TEXT_MAX);
+
+		len += (size_t)snprintf(text + len, sizeof(text) - len, " %.*s", (int)word.len,
+					(const char *)word.data);
+	}
+	text_sanitize(text, false);
+	txn_audit(d, pending_batches_current(&d->batches), request, "run as", text);
+}

@@ -1,0 +1,32 @@
+/* Decides which Unix account a job runs as, and signs that for the worker's launcher. */
+#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_LAUNCH_TICKETS_H
+#define SCHED_DIRECTOR_CONTROL_WORKERS_LAUNCH_TICKETS_H
+
+#include "sched/proto/launch_ticket.h"
+#include "sched/proto/worker_protocol.h"
+
+struct director;
+struct job;
+struct job_spec;
+struct reply_target;
+struct worker_entry;
+
+struct launch_tickets_state {
+	struct id audited; /* a hash of the last audited request */
+	uint64_t audited_us;
+};
+
+/* Only in secure mode. */
+bool launch_tickets_are_possible(const struct director *d);
+/* Audit a submission that names its user. `witan exec` submits the same job for every worker, which
+ * would flush the audit log, so repeats within ten seconds share a record. */
+void launch_tickets_audit(struct director *d, const struct job_spec *spec,
+			  const struct reply_target *request);
+
+/* Set assignment->ticket, which borrows from `storage`, if the worker's launcher is to start this
+ * assignment of `job`. Call it last: the ticket covers the other members. Uses d->scratch.body. */
+void launch_tickets_attach(struct director *d, const struct worker_entry *worker,
+			   const struct job *job, struct assignment *assignment,
+			   uint8_t storage[LAUNCH_TICKET_MAX]);
+
+#endif

@@ -1,0 +1,76 @@
+/* Checks of a launch order. */
+#include "sched/launcher/check.h"
+
+#include <ctype.h>
+
+#define NOBODY_UID 65534u
+#define NO_UID_16  65535u
+
+/* A job may put the name in a command or a path. */
+static void sanitize_node_name(char *name)
+{
+	for (char *c = name; *c != '\0'; c++)
+		if (!isalnum((unsigned char)*c) && (c == name || strchr("._-", *c) == NULL))
+			*c = '_';
+}
+
+const char *launch_check_order(const struct launch_policy *policy, struct bytes order,
+			       uint64_t now_s, struct checked_launch *out)
+{
+	const struct launch_ticket *ticket = &out->ticket;
+	uint8_t digest[LAUNCH_DIGEST_SIZE];
+
+	if (launch_order_decode(order, &out->order) != OK)
+		return "the launch order is malformed";
+	if (launch_ticket_open(out->order.ticket, policy->trust.ca_key, &out->ticket) != OK)
+		return "the launch ticket is not signed by the cluster in " LAUNCHER_TRUST_FILE;
+	if (!id_equal(ticket->node, policy->trust.node))
+		return "the launch ticket is for another node than the one in " LAUNCHER_TRUST_FILE;
+	if (memcmp(ticket->machine_boot, policy->machine_boot, sizeof(ticket->machine_boot)) != 0)
+		return "the launch ticket is from before this machine's reboot";
+	if (now_s >= ticket->expires_s)
+		return "the launch ticket has expired; compare this node's clock with the "
+		       "director's";
+	if (ticket->issued_s > now_s + LAUNCH_TICKET_LIFETIME_S)
+		return "the launch ticket is not valid yet; compare this node's clock with the "
+		       "director's";
+	launch_digest(out->order.description, digest);
+	if (memcmp(digest, ticket->digest, sizeof(digest)) != 0)
+		return "the job differs from the one in its launch ticket";
+	if (launch_description_decode(out->order.description, &out->assignment) != OK)
+		return "this version of " LAUNCHER_PROGRAM " cannot read the job";
+	sanitize_node_name(out->order.node_name);
+	return NULL;
+}
+
+static bool is_for_root(const struct launch_ticket *ticket)
+{
+	return strcmp(ticket->account, ROOT_ACCOUNT) == 0;
+}
+
+const char *launch_check_account(const struct launch_policy *policy,
+				 const struct launch_ticket *ticket)
+{
+	if (is_for_root(ticket) && !ticket->admin)
+		return "only an admin may run a job as root";
+	if (is_for_root(ticket))
+		return policy->allows_root ? NULL
+					   : "this worker runs no jobs as root (see job_root)";
+	if (!policy->allows_accounts)
+		return "this worker runs no jobs as their submitters (see job_account)";
+	if (ticket->account[0] == '\0')
+		return "the submitter has no Unix account; an admin can link one with `witan user "
+		       "link`";
+	return NULL;
+}
+
+const char *launch_check_uid(const struct launch_policy *policy, const struct launch_ticket *ticket,
+			     uint32_t uid)
+{
+	if (is_for_root(ticket))
+		return uid == 0 ? NULL : "does not have uid 0 on this worker";
+	if (uid == 0 || uid < policy->min_uid || uid == policy->node_uid || uid == NOBODY_UID ||
+	    uid == NO_UID_16 || uid == UINT32_MAX)
+		return "is a system account on this worker (see job_min_uid)";
+	return NULL;
+}

@@ -1,0 +1,306 @@
+/* Starts one job as its account. */
+#include "sched/launcher/os/job_start.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "core/base/bytes_ops.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "core/os/clock.h"
+#include "sched/keeper/session_argv.h"
+#include "sched/launcher/os/descriptors.h"
+#include "sched/proto/exec_strings.h"
+#include "sched/worker/job_environment.h"
+
+/* In memory, like the boot id that each ticket names. */
+#define USED_TICKETS_FILE "/run/witan-launcher.used"
+#define ACCOUNT_CACHE_US  UINT64_C(1000000)
+#define LOOKUP_TIMEOUT_S  5u
+#define NOFILE_SOFT_MAX   1024u
+#define ACCOUNT_VARIABLES 3u
+
+#define USER_PATH         "/usr/local/bin:/usr/bin:/bin"
+#define ROOT_PATH         "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+static __attribute__((format(printf, 3, 4))) bool set_reply(struct launcher_reply *out,
+							    enum launcher_reply_type type,
+							    const char *format, ...)
+{
+	va_list args;
+
+	out->type = type;
+	va_start(args, format);
+	vsnprintf(out->reason, sizeof(out->reason), format, args);
+	va_end(args);
+	text_sanitize(out->reason, false);
+	return false;
+}
+
+/* Returns whether `reason` is NULL. */
+static bool passes(const char *reason, enum launcher_reply_type type, struct launcher_reply *out)
+{
+	return reason == NULL || set_reply(out, type, "%s", reason);
+}
+
+void job_starter_init(struct job_starter *s, const char *config_path, uid_t keeper_uid)
+{
+	*s = (struct job_starter){.plan = launch_plan_open(), .workdirs.main_pid = getppid()};
+	launcher_settings_init(&s->settings, config_path);
+	s->settings.policy.node_uid = keeper_uid;
+	s->plan->keeper_pid = getpid();
+	s->plan->null_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
+	s->plan->user_namespace_fd = s->plan->mount_namespace_fd = -1;
+	s->plan->switches_user = true;
+	const int err = getrlimit(RLIMIT_NOFILE, &s->plan->nofile);
+
+	must(err == 0);
+	if (s->plan->nofile.rlim_cur > NOFILE_SOFT_MAX)
+		s->plan->nofile.rlim_cur = NOFILE_SOFT_MAX;
+}
+
+/* The space is reserved first, since a write to a mapping cannot report a full file system. */
+static bool map_used_tickets(struct job_starter *s, struct os_error *error)
+{
+	void *table = MAP_FAILED;
+
+	s->used_fd = open(USED_TICKETS_FILE, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (s->used_fd >= 0 && (errno = posix_fallocate(s->used_fd, 0, sizeof(*s->used))) == 0)
+		table = mmap(NULL, sizeof(*s->used), PROT_READ | PROT_WRITE, MAP_SHARED, s->used_fd,
+			     0);
+	if (table != MAP_FAILED) {
+		s->used = table;
+		return true;
+	}
+	os_error_set(error, "open", USED_TICKETS_FILE);
+	if (s->used_fd >= 0)
+		close(s->used_fd);
+	return false;
+}
+
+bool job_starter_prepare(struct job_starter *s, struct launcher_reply *refusal)
+{
+	struct os_error error;
+
+	if (!launcher_settings_refresh(&s->settings))
+		return set_reply(refusal, LAUNCHER_REFUSED, "%s", s->settings.error);
+	return ((s->used != NULL || map_used_tickets(s, &error)) &&
+		(s->leader != 0 || workdirs_open(&s->workdirs, s->settings.directory, &error))) ||
+	       set_reply(refusal, LAUNCHER_REFUSED, "%s", error.text);
+}
+
+static const char *use_ticket(const struct job_starter *s, const struct launch_ticket *ticket)
+{
+	if (flock(s->used_fd, LOCK_EX) != 0)
+		return "cannot lock " USED_TICKETS_FILE;
+	const char *reason = used_tickets_add(s->used, ticket);
+
+	(void)flock(s->used_fd, LOCK_UN);
+	return reason;
+}
+
+/* Sets plan->user. If a directory server hangs, SIGALRM ends this process. */
+static bool resolve_account(struct job_starter *s, const struct launch_ticket *ticket,
+			    struct launcher_reply *out)
+{
+	const uint64_t now_us = clock_now_us();
+	const char *problem = NULL;
+
+	if (now_us >= s->cached_until_us || strcmp(s->cached_account, ticket->account) != 0) {
+		alarm(LOOKUP_TIMEOUT_S);
+		problem = job_user_resolve(ticket->account, &s->plan->user);
+		alarm(0);
+		memcpy(s->cached_account, ticket->account, sizeof(s->cached_account));
+		s->cached_until_us = problem == NULL ? now_us + ACCOUNT_CACHE_US : 0;
+	}
+	if (problem != NULL)
+		return set_reply(
+			out, problem == job_user_unavailable ? LAUNCHER_REFUSED : LAUNCHER_FAILED,
+			"cannot run as %s: %s", ticket->account, problem);
+	problem = launch_check_uid(&s->settings.policy, ticket, s->plan->user.uid);
+	return problem == NULL ||
+	       set_reply(out, LAUNCHER_FAILED, "%s %s", ticket->account, problem);
+}
+
+static const char *check_session(const struct job_starter *s, const struct assignment *assignment,
+				 bool joins)
+{
+	if (joins != session_joins_attempt(&assignment->options.session))
+		return "the launch ticket is for another kind of process";
+	if (joins && (s->leader == 0 || !attempt_equal(assignment->attempt, s->attempt) ||
+		      s->plan->user.uid != s->uid))
+		return "the job is not running as that account";
+	return NULL;
+}
+
+static bool prepare_directory(struct job_starter *s, const struct assignment *assignment,
+			      struct launcher_reply *out)
+{
+	struct launch_plan *plan = s->plan;
+
+	if (session_joins_attempt(&assignment->options.session))
+		return true; /* it is still the job's */
+	if (!workdirs_set_account(&s->workdirs, &plan->user, &plan->error) ||
+	    (plan->image_fd >= 0 &&
+	     !workdirs_create_image_cache(&s->workdirs, &plan->user, &plan->error)))
+		return set_reply(out, LAUNCHER_REFUSED, "%s", plan->error.text);
+	snprintf(plan->image_cache, sizeof(plan->image_cache),
+		 IMAGE_CACHE_VARIABLE "=%s/" IMAGE_CACHE_NAME, s->workdirs.account_path);
+	snprintf(plan->directory, sizeof(plan->directory), "%s", assignment->directory);
+	if (assignment->directory[0] != '\0' ||
+	    workdirs_prepare(&s->workdirs, assignment, &plan->user, plan->directory, &plan->error))
+		return true;
+	out->workdir_missing = errno == ENOENT && assignment->run != 0;
+	return set_reply(out, LAUNCHER_REFUSED, "%s", plan->error.text);
+}
+
+static void add_default(const char **env, const char *entry)
+{
+	const size_t name_len = strcspn(entry, "=") + 1;
+
+	for (; *env != NULL; env++)
+		if (strncmp(*env, entry, name_len) == 0)
+			return;
+	env[0] = entry;
+	env[1] = NULL;
+}
+
+struct account_variables {
+	char logname[NAME_MAX_LEN + 16];
+	char shell[KEEPER_TEXT_MAX + 16];
+	char expected[2 * sizeof(struct blob_text) + CONFIG_PATH_MAX + 64];
+};
+
+static struct blob_text blob_or_dash(const struct blob_id *id)
+{
+	return id->size > 0 ? blob_id_text(id) : (struct blob_text){"-"};
+}
+
+/* The result borrows from `added`, and the caller frees it. */
+static const char **build_environment(const struct job_starter *s,
+				      const struct checked_launch *launch,
+				      struct account_variables *added)
+{
+	const struct job_files *files = &launch->assignment.options.files;
+	const struct job_user *user = &s->plan->user;
+	const struct job_host host = {.node = launch->ticket.node,
+				      .name = launch->order.node_name,
+				      .path = user->uid == 0 ? ROOT_PATH : USER_PATH,
+				      .home = user->home,
+				      .lang = "C.UTF-8",
+				      .image_cache_max = launch->order.image_cache_max,
+				      .has_gpus = launch->order.has_gpus};
+	struct buffer packed;
+
+	buffer_init(&packed, KEEPER_FRAME_MAX);
+	job_environment_build(&host, &launch->assignment, launch->order.epoch, s->plan->directory,
+			      &packed);
+	const char **env = exec_strings_decode(buffer_bytes(&packed), ACCOUNT_VARIABLES);
+
+	buffer_fini(&packed);
+	snprintf(added->logname, sizeof(added->logname), "LOGNAME=%s", user->name);
+	snprintf(added->shell, sizeof(added->shell), "SHELL=%s",
+		 user->shell[0] != '\0' ? user->shell : "/bin/sh");
+	if (!launch->assignment.options.image.reference[0]) { /* the image has its own user */
+		add_default(env, added->logname);
+		add_default(env, added->shell);
+	}
+	snprintf(added->expected, sizeof(added->expected), FILES_EXPECTED_VARIABLE "=%s %s %s",
+		 blob_or_dash(&files->upload).s, blob_or_dash(&files->input).s,
+		 s->workdirs.account_path);
+	if (job_files_any(files))
+		add_default(env, added->expected);
+	return env;
+}
+
+static void describe_result(const struct launch_result *result, struct launcher_reply *out)
+{
+	const char *cause = result->error.text[0] ? result->error.text : strerror(result->errnum);
+
+	out->not_found = result->err == ERR_NOT_FOUND;
+	if (result->err == OK)
+		*out = (struct launcher_reply){
+			.type = LAUNCHER_STARTED, .pid = result->pid, .supervisor = getpid()};
+	else if (result->reason[0] != '\0')
+		set_reply(out, LAUNCHER_FAILED, "%s", result->reason);
+	else if (result->err != ERR_IO)
+		set_reply(out, LAUNCHER_FAILED, "could not be executed: %s",
+			  strerror(result->errnum));
+	else if (os_error_is_transient(result->errnum))
+		set_reply(out, LAUNCHER_REFUSED, "%s", cause);
+	else
+		set_reply(out, LAUNCHER_FAILED, "job setup failed: %s", cause);
+}
+
+static void execute(struct job_starter *s, const struct checked_launch *launch,
+		    uint64_t deadline_us, struct launcher_reply *out)
+{
+	struct account_variables added;
+	const char **argv =
+		exec_command_decode(launch->assignment.command, &launch->assignment.options);
+	const char **env = build_environment(s, launch, &added);
+	const struct session_spec *session = &launch->assignment.options.session;
+	const char **helper_argv = session->kind ? session_argv(session, s->leader, argv) : NULL;
+	const struct spawn_request spawn = {.argv = helper_argv ? helper_argv : argv,
+					    .env = env,
+					    .directory = s->plan->directory,
+					    .has_image = s->plan->image_fd >= 0,
+					    .cgroup = "the job's cgroup",
+					    .start_deadline_us = deadline_us,
+					    .secrets = launch->assignment.options.secrets};
+	static const struct cgroup_controllers controllers;
+
+	s->plan->spawn = &spawn;
+	s->plan->controllers = &controllers;
+	s->plan->allows_setuid = s->settings.allows_setuid || s->plan->user.uid == 0;
+	const struct launch_result result = launch_run_prepared(s->plan);
+
+	s->plan->spawn = NULL;
+	describe_result(&result, out);
+	if (launch->ticket.admin && result.err == OK)
+		fprintf(stderr, "started a job for an admin: account=%s job=%s attempt=%u pid=%d\n",
+			launch->ticket.account, id_text(launch->assignment.attempt.job).s,
+			launch->assignment.attempt.number, (int)result.pid);
+	if (result.err == OK && !session_joins_attempt(session)) {
+		s->leader = result.pid;
+		s->attempt = launch->assignment.attempt;
+		s->uid = s->plan->user.uid;
+	}
+	free(helper_argv);
+	free(argv);
+	free(env);
+}
+
+/* The ticket is used before the workdir is touched: a replay must not disturb the running job. */
+struct launcher_reply job_start(struct job_starter *s, const struct launcher_request *request,
+				const int fds[LAUNCHER_FD_COUNT])
+{
+	const struct launch_policy *policy = &s->settings.policy;
+	struct launcher_reply reply = {0};
+	struct launch_plan *plan = s->plan;
+	const bool joins = fds[LAUNCHER_FD_REPLY] >= 0;
+	struct checked_launch launch;
+
+	launch_plan_reset(plan);
+	if (job_starter_prepare(s, &reply) &&
+	    passes(launch_check_order(policy, request->order, clock_wall_us() / 1000000, &launch),
+		   LAUNCHER_REFUSED, &reply) &&
+	    passes(launch_check_account(policy, &launch.ticket), LAUNCHER_FAILED, &reply) &&
+	    resolve_account(s, &launch.ticket, &reply) &&
+	    passes(check_session(s, &launch.assignment, joins), LAUNCHER_REFUSED, &reply) &&
+	    (descriptors_adopt(plan, fds, policy->node_uid, &launch.assignment.options) ||
+	     set_reply(&reply, LAUNCHER_REFUSED, "%s", plan->error.text)) &&
+	    passes(use_ticket(s, &launch.ticket), LAUNCHER_REFUSED, &reply) &&
+	    prepare_directory(s, &launch.assignment, &reply))
+		execute(s, &launch, request->deadline_us, &reply);
+	launch_plan_close_fds(plan);
+	if (reply.type == LAUNCHER_REFUSED)
+		fprintf(stderr, "refused a launch: why=\"%s\"\n", reply.reason);
+	return reply;
+}

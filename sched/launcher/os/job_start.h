@@ -1,0 +1,32 @@
+/* Turns a launch order into a running process: checks, account, workdir, environment and exec. */
+#ifndef SCHED_LAUNCHER_OS_JOB_START_H
+#define SCHED_LAUNCHER_OS_JOB_START_H
+
+#include "sched/keeper/os/exec.h"
+#include "sched/launcher/os/workdirs.h"
+#include "sched/launcher/used_tickets.h"
+
+/* What the launches on one connection share. */
+struct job_starter {
+	struct launcher_settings settings;
+	struct workdirs workdirs;
+	int used_fd;
+	struct used_tickets *used; /* a mapping of used_fd; NULL until job_starter_prepare() */
+	struct launch_plan *plan;
+	char cached_account[NAME_MAX_LEN + 1]; /* the name behind plan->user; or "" */
+	uint64_t cached_until_us;
+	/* The job that is running. The caller zeroes `leader` when that process is reaped. */
+	pid_t leader;
+	struct attempt attempt;
+	uid_t uid;
+};
+
+void job_starter_init(struct job_starter *s, const char *config_path, uid_t keeper_uid);
+/* Bring the settings and files up to date. On failure, fills `refusal`. */
+bool job_starter_prepare(struct job_starter *s, struct launcher_reply *refusal);
+/* Returns LAUNCHER_STARTED, LAUNCHER_REFUSED or LAUNCHER_FAILED. Borrows `fds`. With a
+ * LAUNCHER_FD_REPLY, the order must be for a session in the running job. */
+struct launcher_reply job_start(struct job_starter *s, const struct launcher_request *request,
+				const int fds[LAUNCHER_FD_COUNT]);
+
+#endif

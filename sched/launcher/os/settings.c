@@ -1,0 +1,134 @@
+/* Loads the launcher's settings. */
+#include "sched/launcher/os/settings.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "core/base/must.h"
+#include "core/os/fd.h"
+
+#define FILE_MAX (1u << 20)
+
+enum { CONFIG_FILE, TRUST_FILE, FILE_COUNT };
+
+/* Follows symbolic links. Shortens `path`. */
+static bool prefixes_are_protected(char *path)
+{
+	struct stat st;
+
+	for (;;) {
+		if (stat(path[0] ? path : "/", &st) != 0 || st.st_uid != 0 ||
+		    (st.st_mode & (S_IWGRP | S_IWOTH)))
+			return false;
+		char *slash = strrchr(path, '/');
+
+		if (slash == NULL)
+			return path[0] == '\0';
+		*slash = '\0';
+	}
+}
+
+bool path_is_protected(const char *path)
+{
+	char given[PATH_MAX], resolved[PATH_MAX];
+
+	snprintf(given, sizeof(given), "%s", path);
+	return realpath(path, resolved) != NULL && prefixes_are_protected(resolved) &&
+	       prefixes_are_protected(given);
+}
+
+static bool fail(struct launcher_settings *s, const char *path, const char *problem)
+{
+	snprintf(s->error, sizeof(s->error), "%.48s: %.76s", path, problem);
+	return false;
+}
+
+static bool read_protected(struct launcher_settings *s, const char *path, struct buffer *out)
+{
+	if (access(path, F_OK) != 0)
+		return fail(s, path, strerror(errno));
+	if (!path_is_protected(path))
+		return fail(s, path, "it and its directories must be writable only by root");
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	buffer_clear(out);
+	const bool was_read = (fd >= 0 && fd_read_all(fd, out)) || fail(s, path, strerror(errno));
+
+	if (fd >= 0)
+		close(fd);
+	return was_read;
+}
+
+static bool parse_config(struct launcher_settings *s, struct bytes text)
+{
+	struct config *config = malloc(sizeof(*config));
+	char error[CONFIG_ERROR_MAX];
+
+	must(config != NULL);
+	config_init(config);
+	const bool valid = config_parse_file(config, s->paths[CONFIG_FILE], text, error) == OK;
+
+	s->policy.allows_accounts = config->job_account == JOB_ACCOUNT_SUBMITTER;
+	s->policy.allows_root = config->job_root;
+	s->policy.min_uid = config->job_min_uid;
+	s->allows_setuid = config->job_setuid;
+	memcpy(s->directory, config->launcher_dir, sizeof(s->directory));
+	sodium_memzero(config, sizeof(*config));
+	free(config);
+	return valid || fail(s, s->paths[CONFIG_FILE], "it is invalid; see `witan config check`");
+}
+
+static bool read_boot_id(struct launcher_settings *s)
+{
+	static const char path[] = "/proc/sys/kernel/random/boot_id";
+	char text[ID_TEXT_LEN + 1];
+	struct id boot;
+
+	if (!read_file_string(path, text, sizeof(text)) || id_parse(text, &boot) != OK)
+		return fail(s, path, "cannot read it");
+	memcpy(s->policy.machine_boot, boot.b, sizeof(boot.b));
+	return true;
+}
+
+static bool load(struct launcher_settings *s)
+{
+	struct buffer text;
+
+	s->error[0] = '\0';
+	buffer_init(&text, FILE_MAX);
+	const bool loaded = read_boot_id(s) && read_protected(s, s->paths[CONFIG_FILE], &text) &&
+			    parse_config(s, buffer_bytes(&text)) &&
+			    read_protected(s, s->paths[TRUST_FILE], &text) &&
+			    (launcher_trust_parse(buffer_bytes(&text), &s->policy.trust) == OK ||
+			     fail(s, s->paths[TRUST_FILE], "it is damaged"));
+
+	buffer_fini(&text);
+	return loaded;
+}
+
+void launcher_settings_init(struct launcher_settings *s, const char *config_path)
+{
+	*s = (struct launcher_settings){.error = "not loaded"};
+	snprintf(s->paths[CONFIG_FILE], PATH_MAX, "%s", config_path);
+	snprintf(s->paths[TRUST_FILE], PATH_MAX, "%.*s/" LAUNCHER_TRUST_FILE,
+		 (int)(strrchr(config_path, '/') - config_path), config_path);
+}
+
+bool launcher_settings_refresh(struct launcher_settings *s)
+{
+	bool changed = s->error[0] != '\0';
+
+	for (uint32_t i = 0; i < FILE_COUNT; i++) {
+		const struct stat before = s->loaded[i];
+
+		changed |=
+			stat(s->paths[i], &s->loaded[i]) != 0 ||
+			before.st_ino != s->loaded[i].st_ino ||
+			memcmp(&before.st_ctim, &s->loaded[i].st_ctim, sizeof(before.st_ctim)) != 0;
+	}
+	return !changed || load(s);
+}

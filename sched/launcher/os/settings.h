@@ -1,0 +1,29 @@
+/* The launcher's settings, read only from files that nobody but root can change. */
+#ifndef SCHED_LAUNCHER_OS_SETTINGS_H
+#define SCHED_LAUNCHER_OS_SETTINGS_H
+
+#include <limits.h>
+#include <sys/stat.h>
+
+#include "core/config/config.h"
+#include "sched/launcher/check.h"
+
+struct launcher_settings {
+	struct launch_policy policy;
+	bool allows_setuid;
+	char directory[CONFIG_PATH_MAX + 1];
+	char error[128]; /* "" if the rest is valid */
+
+	char paths[2][PATH_MAX]; /* the configuration file and the trust file */
+	struct stat loaded[2];
+};
+
+/* `config_path` is absolute. */
+void launcher_settings_init(struct launcher_settings *s, const char *config_path);
+/* Read the files again if they have changed. False if s->error is set. */
+bool launcher_settings_refresh(struct launcher_settings *s);
+
+/* Whether `path` and all directories above it are root's, and writable by nobody else. */
+bool path_is_protected(const char *path);
+
+#endif

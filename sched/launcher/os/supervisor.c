@@ -1,0 +1,278 @@
+/* The request loop of a connection, and the supervision of its job. */
+#include "sched/launcher/os/supervisor.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "core/base/minmax.h"
+#include "core/base/must.h"
+#include "core/os/clock.h"
+#include "sched/keeper/os/launcher_socket.h"
+#include "sched/keeper/os/procfs.h"
+#include "sched/launcher/os/descriptors.h"
+#include "sched/launcher/os/job_start.h"
+
+/* A killed process that waits for a file server may not exit. The job ends after this long anyway. */
+#define KILL_WAIT_US    UINT64_C(2000000)
+#define KILL_RETRY_MS   10
+#define FRAME_TIMEOUT_S 10 /* for the rest of a frame that has begun */
+
+struct supervisor {
+	int fd, signal_fd;
+	bool closing; /* the keeper is gone, or this process must stop */
+	struct buffer request_body;
+	struct job_starter starter;
+};
+
+struct job {
+	pid_t leader;
+	bool leader_reaped;
+	bool terminating; /* after SIGTERM, every process gets the grace period */
+	bool killed;
+	struct launcher_reply exit;
+};
+
+static void release_request(struct supervisor *s, const int fds[LAUNCHER_FD_COUNT])
+{
+	for (uint32_t i = 0; i < LAUNCHER_FD_COUNT; i++)
+		if (fds[i] >= 0)
+			close(fds[i]);
+	sodium_memzero(s->request_body.data, s->request_body.len); /* it may hold secrets */
+}
+
+/* Returns whether the keeper has sent something. */
+static bool wait_for_event(struct supervisor *s, bool watch_keeper, int timeout_ms)
+{
+	struct pollfd fds[] = {{.fd = s->signal_fd, .events = POLLIN},
+			       {.fd = watch_keeper ? s->fd : -1, .events = POLLIN}};
+	struct signalfd_siginfo info[2];
+
+	if (poll(fds, 2, timeout_ms) <= 0)
+		return false;
+	const ssize_t len = fds[0].revents ? read(s->signal_fd, info, sizeof(info)) : 0;
+
+	for (ssize_t i = 0; i < len / (ssize_t)sizeof(info[0]); i++)
+		s->closing |= info[i].ssi_signo == SIGTERM;
+	return fds[1].revents != 0;
+}
+
+static bool receive(struct supervisor *s, struct launcher_request *request,
+		    int fds[LAUNCHER_FD_COUNT])
+{
+	s->closing |= !launcher_receive_request(s->fd, &s->request_body, request, fds);
+	return !s->closing;
+}
+
+static void send_reply(struct supervisor *s, const struct launcher_reply *reply)
+{
+	s->closing |= !launcher_send_reply(s->fd, reply);
+}
+
+/* --- The job --- */
+
+static uint64_t timeval_us(struct timeval time)
+{
+	return (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_usec;
+}
+
+/* Returns whether any process is left. */
+static bool reap(struct job *job)
+{
+	struct rusage usage;
+	int status;
+	pid_t pid;
+
+	while ((pid = wait4(-1, &status, WNOHANG | __WALL, &usage)) > 0) {
+		job->exit.cpu_us += timeval_us(usage.ru_utime) + timeval_us(usage.ru_stime);
+		job->exit.max_rss = max_u64(job->exit.max_rss, (uint64_t)usage.ru_maxrss * 1024);
+		if (pid == job->leader && !job->leader_reaped) {
+			job->leader_reaped = true;
+			job->exit.status = status;
+		}
+	}
+	return pid == 0;
+}
+
+static void terminate(struct job *job)
+{
+	struct procfs_snapshot processes;
+
+	job->terminating = true;
+	kill(-job->leader, SIGTERM);
+	procfs_snapshot_init(&processes);
+	for (uint32_t i = 0; i < processes.count; i++)
+		if (processes.items[i].parent == getpid())
+			processes.items[i].mark = job;
+	procfs_spread_marks(&processes);
+	for (uint32_t i = 0; i < processes.count; i++)
+		if (processes.items[i].mark == job &&
+		    getpgid(processes.items[i].pid) != job->leader)
+			kill(processes.items[i].pid, SIGTERM);
+	procfs_snapshot_fini(&processes);
+}
+
+/* Their children are adopted in turn. A child's pid is not reused before it is reaped. */
+static void kill_children(void)
+{
+	struct procfs_snapshot processes;
+
+	procfs_snapshot_init_adopted(&processes);
+	for (uint32_t i = 0; i < processes.count; i++) {
+		if (processes.items[i].parent != getpid())
+			continue;
+		kill(-processes.items[i].pid, SIGKILL);
+		kill(processes.items[i].pid, SIGKILL);
+	}
+	procfs_snapshot_fini(&processes);
+}
+
+static bool is_join(const struct launcher_request *request, const int fds[LAUNCHER_FD_COUNT])
+{
+	return request->type == LAUNCHER_START && fds[LAUNCHER_FD_REPLY] >= 0;
+}
+
+/* The reply has its own socket, since the keeper expects only the job's exit on the connection. */
+static void handle_join(struct supervisor *s, const struct launcher_request *request,
+			const int fds[LAUNCHER_FD_COUNT])
+{
+	if (!descriptor_leads_to_keeper(fds[LAUNCHER_FD_REPLY],
+					s->starter.settings.policy.node_uid))
+		return;
+	const struct launcher_reply reply = job_start(&s->starter, request, fds);
+
+	(void)fcntl(fds[LAUNCHER_FD_REPLY], F_SETFL, O_NONBLOCK);
+	(void)launcher_send_reply(fds[LAUNCHER_FD_REPLY], &reply);
+}
+
+static void handle_job_request(struct supervisor *s, struct job *job)
+{
+	struct launcher_request request;
+	int fds[LAUNCHER_FD_COUNT];
+
+	if (!receive(s, &request, fds))
+		return;
+	if (is_join(&request, fds))
+		handle_join(s, &request, fds);
+	else if (request.type != LAUNCHER_SIGNAL)
+		s->closing = true;
+	else if (request.force)
+		job->killed = true;
+	else if (!job->terminating)
+		terminate(job);
+	release_request(s, fds);
+}
+
+static void supervise(struct supervisor *s, pid_t leader)
+{
+	struct job job = {.leader = leader, .exit = {.type = LAUNCHER_EXITED, .status = SIGKILL}};
+	bool has_processes = true;
+
+	while (has_processes && !s->closing && !job.killed &&
+	       (!job.leader_reaped || job.terminating)) {
+		const bool has_request = wait_for_event(s, true, -1);
+
+		has_processes = reap(&job);
+		if (job.leader_reaped)
+			s->starter.leader = 0;
+		if (has_request && (!job.leader_reaped || job.terminating))
+			handle_job_request(s, &job);
+	}
+	s->starter.leader = 0;
+	const bool interrupted = s->closing && !job.leader_reaped;
+	const uint64_t until_us = clock_now_us() + KILL_WAIT_US;
+
+	while (has_processes && (!job.leader_reaped || clock_now_us() < until_us)) {
+		kill_children();
+		(void)wait_for_event(s, false, KILL_RETRY_MS);
+		has_processes = reap(&job);
+	}
+	/* Without a reply the keeper takes the job for lost. */
+	if (!interrupted)
+		send_reply(s, &job.exit);
+	if (has_processes) {
+		shutdown(s->fd, SHUT_RDWR);
+		s->closing = true;
+	}
+}
+
+/* --- Requests --- */
+
+static struct launcher_reply answer_probe(struct supervisor *s, struct id node, int spool_fd)
+{
+	const struct launch_policy *policy = &s->starter.settings.policy;
+	struct launcher_reply reply = {.type = LAUNCHER_READY};
+
+	if (!job_starter_prepare(&s->starter, &reply))
+		return reply;
+	if (!id_equal(node, policy->trust.node))
+		return (struct launcher_reply){
+			.type = LAUNCHER_REFUSED,
+			.reason = LAUNCHER_TRUST_FILE
+			" is for another node: run `sudo witan join` again, with an invite"};
+	workdirs_discard_released(&s->starter.workdirs, spool_fd);
+	reply.capabilities = (policy->allows_accounts ? EXEC_CAP_ACCOUNTS : 0u) |
+			     (policy->allows_root ? EXEC_CAP_ROOT : 0u);
+	return reply;
+}
+
+static void handle_request(struct supervisor *s)
+{
+	struct launcher_request request;
+	struct launcher_reply reply;
+	int fds[LAUNCHER_FD_COUNT];
+
+	if (!receive(s, &request, fds))
+		return;
+	if (request.type == LAUNCHER_SIGNAL ||
+	    is_join(&request, fds)) { /* it crossed the job's exit */
+		release_request(s, fds);
+		return;
+	}
+	reply = request.type == LAUNCHER_START
+			? job_start(&s->starter, &request, fds)
+			: answer_probe(s, request.node, fds[LAUNCHER_FD_SPOOL]);
+	release_request(s, fds);
+	send_reply(s, &reply);
+	if (reply.type == LAUNCHER_STARTED)
+		supervise(s, reply.pid);
+	workdirs_end_job(&s->starter.workdirs);
+}
+
+int supervisor_main(int fd, const char *config_path)
+{
+	const struct timeval timeout = {.tv_sec = FRAME_TIMEOUT_S};
+	static struct supervisor s;
+	struct ucred peer;
+	socklen_t size = sizeof(peer);
+	sigset_t signals;
+
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0 || sodium_init() < 0)
+		return 1;
+	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
+	(void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
+	sigemptyset(&signals);
+	sigaddset(&signals, SIGCHLD);
+	sigaddset(&signals, SIGTERM);
+	s.signal_fd = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
+	must(s.signal_fd >= 0);
+	sigaddset(&signals, SIGPIPE); /* a job's error is written to the keeper's pipe */
+	sigprocmask(SIG_SETMASK, &signals, NULL);
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
+	s.fd = fd;
+	buffer_init(&s.request_body, KEEPER_FRAME_MAX);
+	job_starter_init(&s.starter, config_path, peer.uid);
+	while (!s.closing)
+		if (wait_for_event(&s, true, -1))
+			handle_request(&s);
+	workdirs_close(&s.starter.workdirs);
+	return 0;
+}

@@ -1,0 +1,257 @@
+/* Creates, reuses and discards working directories. */
+#include "sched/launcher/os/workdirs.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <signal.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "core/os/clock.h"
+#include "core/os/fd.h"
+
+#define OPEN_DIRECTORY  (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+#define PRIVATE_MODE    0700
+#define WORKDIR_PATTERN "*-*-*-*-*.[0-9]*"
+#define PRIVATE_PATTERN WORKDIR_PATTERN ".*"
+
+static int open_or_create(int parent_fd, const char *name, mode_t mode)
+{
+	const int fd = openat(parent_fd, name, OPEN_DIRECTORY);
+
+	if (fd >= 0 || errno != ENOENT || (mkdirat(parent_fd, name, mode) != 0 && errno != EEXIST))
+		return fd;
+	return openat(parent_fd, name, OPEN_DIRECTORY);
+}
+
+bool workdirs_open(struct workdirs *w, const char *root, struct os_error *error)
+{
+	char work[sizeof(w->root) + 8], trash[sizeof(work)];
+
+	if (strcmp(w->root, root) == 0)
+		return true;
+	workdirs_close(w);
+	if (mkdir(root, 0755) != 0 && errno != EEXIST)
+		return os_error_set(error, "mkdir", root);
+	if (!path_is_protected(root)) {
+		snprintf(error->text, sizeof(error->text),
+			 "launcher_dir and the directories above it must be writable only by root");
+		return false;
+	}
+	snprintf(work, sizeof(work), "%s/work", root);
+	snprintf(trash, sizeof(trash), "%s/trash", root);
+	w->work_fd = open_or_create(AT_FDCWD, work, 0711);
+	if (w->work_fd < 0)
+		return os_error_set(error, "mkdir", work);
+	w->trash_fd = open_or_create(AT_FDCWD, trash, PRIVATE_MODE);
+	if (w->trash_fd < 0) {
+		fd_close(w->work_fd);
+		return os_error_set(error, "mkdir", trash);
+	}
+	w->account_fd = -1;
+	snprintf(w->root, sizeof(w->root), "%s", root);
+	return true;
+}
+
+static void discard(const struct workdirs *w, int account_fd, const char *name)
+{
+	char unique[64];
+
+	if (unlinkat(account_fd, name, AT_REMOVEDIR) == 0 || errno == ENOENT)
+		return;
+	snprintf(unique, sizeof(unique), "%d.%llu", (int)getpid(),
+		 (unsigned long long)clock_wall_us());
+	/* On a full disk this can fail. The launcher's next start tries again. */
+	if (renameat(account_fd, name, w->trash_fd, unique) == 0)
+		kill(w->main_pid, TRASH_SIGNAL);
+}
+
+static void discard_private_name(struct workdirs *w)
+{
+	if (w->private_name[0] != '\0')
+		discard(w, w->account_fd, w->private_name);
+	w->private_name[0] = '\0';
+}
+
+static void close_account(struct workdirs *w)
+{
+	discard_private_name(w);
+	if (w->account_fd >= 0)
+		close(w->account_fd);
+	w->account_fd = -1;
+}
+
+void workdirs_close(struct workdirs *w)
+{
+	if (w->root[0] == '\0')
+		return;
+	close_account(w);
+	close(w->work_fd);
+	close(w->trash_fd);
+	w->root[0] = '\0';
+}
+
+/* Give a directory that root has just created to the user. She cannot substitute another of root's
+ * with this mode: moving a directory takes write permission on it. */
+static bool hand_over(int fd, const struct job_user *user)
+{
+	struct stat st;
+
+	if (fd < 0 || fstat(fd, &st) != 0)
+		return false;
+	if (st.st_uid == user->uid)
+		return true;
+	errno = EEXIST;
+	return st.st_uid == 0 && (st.st_mode & 0777) == PRIVATE_MODE &&
+	       fchown(fd, user->uid, user->gid) == 0;
+}
+
+bool workdirs_set_account(struct workdirs *w, const struct job_user *user, struct os_error *error)
+{
+	char name[16];
+	struct stat st;
+
+	if (w->account_fd >= 0 && w->uid == user->uid && fstat(w->account_fd, &st) == 0 &&
+	    (st.st_mode & 07777) == PRIVATE_MODE && st.st_nlink > 0)
+		return true;
+	close_account(w);
+	snprintf(name, sizeof(name), "%u", (unsigned)user->uid);
+	snprintf(w->account_path, sizeof(w->account_path), "%s/work/%s", w->root, name);
+	w->uid = user->uid;
+	w->account_fd = open_or_create(w->work_fd, name, PRIVATE_MODE);
+	if (hand_over(w->account_fd, user) && fchmod(w->account_fd, PRIVATE_MODE) == 0)
+		return true;
+	os_error_set(error, "mkdir", w->account_path);
+	close_account(w);
+	return false;
+}
+
+static bool create_workdir(const struct workdirs *w, const char *name, const struct job_user *user)
+{
+	const int fd = open_or_create(w->account_fd, name, PRIVATE_MODE);
+	const bool created = hand_over(fd, user);
+
+	if (fd >= 0)
+		fd_close(fd);
+	return created;
+}
+
+bool workdirs_create_image_cache(const struct workdirs *w, const struct job_user *user,
+				 struct os_error *error)
+{
+	return create_workdir(w, IMAGE_CACHE_NAME, user) ||
+	       os_error_set(error, "mkdir " IMAGE_CACHE_NAME " in", w->account_path);
+}
+
+/* A rename costs a twentieth of creating and removing a directory. */
+static bool prepare_private(struct workdirs *w, const char *name, const struct job_user *user)
+{
+	const bool reused = w->private_name[0] != '\0' &&
+			    renameat(w->account_fd, w->private_name, w->account_fd, name) == 0;
+
+	if (!reused)
+		discard_private_name(w);
+	snprintf(w->private_name, sizeof(w->private_name), "%s", name);
+	return reused || create_workdir(w, name, user);
+}
+
+bool workdirs_prepare(struct workdirs *w, const struct assignment *assignment,
+		      const struct job_user *user, char path[KEEPER_TEXT_MAX],
+		      struct os_error *error)
+{
+	const struct attempt attempt = assignment->attempt;
+	char name[sizeof(w->private_name)];
+	struct stat st;
+	bool ready;
+
+	if (assignment->run == 0) {
+		snprintf(name, sizeof(name), "%s.%u.%u", id_text(attempt.job).s, attempt.step,
+			 attempt.number);
+		ready = prepare_private(w, name, user);
+	} else {
+		snprintf(name, sizeof(name), "%s.%u", id_text(attempt.job).s, assignment->run);
+		ready = assignment->creates_workdir
+				? create_workdir(w, name, user)
+				: fstatat(w->account_fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0;
+	}
+	snprintf(path, KEEPER_TEXT_MAX, "%s/%s", w->account_path, name);
+	return ready || os_error_set(error, "mkdir", path);
+}
+
+static DIR *open_listing(int parent_fd, const char *name)
+{
+	const int fd = openat(parent_fd, name, OPEN_DIRECTORY);
+	DIR *directory = fd < 0 ? NULL : fdopendir(fd);
+
+	if (directory == NULL && fd >= 0)
+		close(fd);
+	return directory;
+}
+
+static bool is_reusable(const struct workdirs *w)
+{
+	DIR *directory = open_listing(w->account_fd, w->private_name);
+	uint32_t count = 0;
+	struct stat st;
+
+	if (directory == NULL)
+		return false;
+	while (count <= 2 && readdir(directory) != NULL)
+		count++;
+	const bool reusable = count == 2 && fstat(dirfd(directory), &st) == 0 &&
+			      st.st_uid == w->uid && (st.st_mode & 07777) == PRIVATE_MODE;
+
+	closedir(directory);
+	return reusable;
+}
+
+void workdirs_end_job(struct workdirs *w)
+{
+	if (w->private_name[0] != '\0' && !is_reusable(w))
+		discard_private_name(w);
+}
+
+/* With `spool_fd` -1, the private workdirs are unused. */
+static bool is_unused(const char *name, int spool_fd)
+{
+	const bool is_private = fnmatch(PRIVATE_PATTERN, name, 0) == 0;
+	struct stat st;
+
+	if (spool_fd < 0)
+		return is_private;
+	return !is_private && fnmatch(WORKDIR_PATTERN, name, 0) == 0 &&
+	       fstatat(spool_fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT;
+}
+
+static void discard_unused(const struct workdirs *w, int spool_fd)
+{
+	DIR *accounts = open_listing(w->work_fd, ".");
+	const struct dirent *entry;
+
+	while (accounts != NULL && (entry = readdir(accounts)) != NULL) {
+		DIR *account =
+			entry->d_name[0] == '.' ? NULL : open_listing(w->work_fd, entry->d_name);
+
+		if (account == NULL)
+			continue;
+		while ((entry = readdir(account)) != NULL)
+			if (is_unused(entry->d_name, spool_fd))
+				discard(w, dirfd(account), entry->d_name);
+		closedir(account);
+	}
+	if (accounts != NULL)
+		closedir(accounts);
+}
+
+void workdirs_discard_released(const struct workdirs *w, int spool_fd)
+{
+	if (spool_fd >= 0)
+		discard_unused(w, spool_fd);
+}
+
+void workdirs_discard_private(const struct workdirs *w)
+{
+	discard_unused(w, -1);
+}

@@ -1,0 +1,51 @@
+/* The working directories of the launcher's jobs.
+ *
+ *     LAUNCHER_DIR/work/UID/JOB.STEP.ATTEMPT    private to one attempt
+ *     LAUNCHER_DIR/work/UID/JOB.RUN             shared by a job's steps
+ *     LAUNCHER_DIR/work/UID/images              the account's cache of container images
+ *     LAUNCHER_DIR/trash/                       waiting to be deleted
+ *
+ * They are outside the node's data directory, where the agent could fill or swap them. UID belongs
+ * to the account, with mode 0700. Root follows no symbolic link in it. */
+#ifndef SCHED_LAUNCHER_OS_WORKDIRS_H
+#define SCHED_LAUNCHER_OS_WORKDIRS_H
+
+#include "sched/keeper/os/job_user.h"
+#include "sched/keeper/os_error.h"
+#include "sched/launcher/os/settings.h"
+
+#define IMAGE_CACHE_NAME "images"
+#define TRASH_SIGNAL     SIGUSR1
+
+struct workdirs {
+	pid_t main_pid;                 /* gets TRASH_SIGNAL when there is something to delete */
+	char root[CONFIG_PATH_MAX + 1]; /* "": not open */
+	int work_fd, trash_fd;
+	int account_fd; /* -1: none */
+	uid_t uid;
+	char account_path[CONFIG_PATH_MAX + 24];
+	char private_name
+		[64]; /* in account_fd: the running job's, or an empty one to reuse; or "" */
+};
+
+/* `w` starts as zero, except for main_pid. Does nothing if it is already open at `root`. */
+bool workdirs_open(struct workdirs *w, const char *root, struct os_error *error);
+void workdirs_close(struct workdirs *w);
+
+/* Create the account's directory, and set w->account_path. */
+bool workdirs_set_account(struct workdirs *w, const struct job_user *user, struct os_error *error);
+bool workdirs_create_image_cache(const struct workdirs *w, const struct job_user *user,
+				 struct os_error *error);
+/* Find or create the job's workdir. Fails with ENOENT if that of earlier steps is gone. */
+bool workdirs_prepare(struct workdirs *w, const struct assignment *assignment,
+		      const struct job_user *user, char path[KEEPER_TEXT_MAX],
+		      struct os_error *error);
+/* Call when the job has ended. */
+void workdirs_end_job(struct workdirs *w);
+
+/* Discard the shared workdirs that have no namesake in the worker's spool. */
+void workdirs_discard_released(const struct workdirs *w, int spool_fd);
+/* Discard all private ones. No job may be running. */
+void workdirs_discard_private(const struct workdirs *w);
+
+#endif

@@ -1,0 +1,22 @@
+/* The environment of a job. The worker builds it, or else the launcher, which must not trust the
+ * worker's. */
+#ifndef SCHED_WORKER_JOB_ENVIRONMENT_H
+#define SCHED_WORKER_JOB_ENVIRONMENT_H
+
+#include "sched/proto/worker_protocol.h"
+
+/* The node that a job runs on. The strings are borrowed. */
+struct job_host {
+	struct id node;
+	const char *name;
+	const char *path, *home, *lang; /* defaults; without a home, the job's directory */
+	uint64_t image_cache_max;
+	bool has_gpus;
+};
+
+/* Append it as a msgpack array, made from the job's identity, the defaults and the assignment's
+ * variables. The agent's environment is not inherited. */
+void job_environment_build(const struct job_host *host, const struct assignment *assignment,
+			   struct epoch epoch, const char *directory, struct buffer *out);
+
+#endif
