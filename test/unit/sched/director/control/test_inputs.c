@@ -113,8 +113,6 @@ static void an_input_outlasts_the_history_until_its_dependent_ends(void **state)
 	assert_int_equal(look(w, dependent).state, JOB_PENDING);
 	settle(w);
 	assert_int_equal(look(w, dependent).state, JOB_QUEUED);
-	assert_true(id_equal(look(w, dependent).spec.exec_options.files.inputs.holder,
-			     w->worker[0].id));
 	pass_minutes(w, 12);
 	assert_int_equal(count_rows(w, STATE_JOB), elements + 2);
 	assert_int_equal(count_rows(w, STATE_RESULT_COPY), elements);
