@@ -56,7 +56,7 @@ static size_t find_escape(void *context, uint8_t *data, size_t len)
 }
 
 /* O_NONBLOCK on an inherited descriptor would affect the other processes that have it, so pipes and
- * terminals are opened again. If that is not permitted, writing blocks. */
+ * terminals are opened again. If that is not permitted, writing is slower. */
 static int open_output(int fd)
 {
 	char path[32];

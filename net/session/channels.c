@@ -3,8 +3,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/base/minmax.h"
@@ -66,6 +68,13 @@ void channels_fini(struct channels *c)
 	buffer_fini(&c->control);
 }
 
+static bool is_blocking_pipe(int fd)
+{
+	struct stat st;
+
+	return !(fcntl(fd, F_GETFL) & O_NONBLOCK) && fstat(fd, &st) == 0 && S_ISFIFO(st.st_mode);
+}
+
 struct channel *channels_add(struct channels *c, uint32_t id, enum channel_kind kind, int read_fd,
 			     int write_fd)
 {
@@ -76,6 +85,7 @@ struct channel *channels_add(struct channels *c, uint32_t id, enum channel_kind 
 				    .kind = kind,
 				    .read_fd = read_fd,
 				    .write_fd = write_fd,
+				    .write_blocks = is_blocking_pipe(write_fd),
 				    .credit = WINDOW_FIRST,
 				    .window = WINDOW_FIRST,
 				    .granted = WINDOW_FIRST};
@@ -176,6 +186,11 @@ static void fail_write(struct channels *c, struct channel *channel)
 /* Returns the number of bytes written. A failure ends this direction. */
 static size_t write_some(struct channels *c, struct channel *channel, struct bytes data)
 {
+	if (channel->write_blocks) {
+		if (poll(&(struct pollfd){.fd = channel->write_fd, .events = POLLOUT}, 1, 0) <= 0)
+			return 0;
+		data.len = min_u64(data.len, PIPE_BUF);
+	}
 	ssize_t n = send(channel->write_fd, data.data, data.len, MSG_DONTWAIT | MSG_NOSIGNAL);
 
 	if (n < 0 && errno == ENOTSOCK)

@@ -30,6 +30,7 @@ struct channel {
 	enum channel_kind kind;
 	int read_fd, write_fd; /* -1 once that direction has ended */
 	bool readable;
+	bool write_blocks;   /* unless poll() allows it, and it is small */
 	uint32_t drain_left; /* if not 0, see channel_drain() */
 	uint32_t credit;     /* bytes that we may send */
 	uint32_t window;
@@ -67,8 +68,7 @@ void channels_init(struct channels *c, struct channels_owner owner);
 /* Resets the connections that are still open. */
 void channels_fini(struct channels *c);
 
-/* Takes the descriptors, of which one may be -1. Writing to `write_fd` must not block, unless it is
- * a socket. There must be fewer than CHANNELS_MAX channels. */
+/* Takes the descriptors, of which one may be -1. There must be fewer than CHANNELS_MAX channels. */
 struct channel *channels_add(struct channels *c, uint32_t id, enum channel_kind kind, int read_fd,
 			     int write_fd);
 /* The same for one descriptor in both directions. NULL, having closed it, if descriptors run out. */
