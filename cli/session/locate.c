@@ -53,7 +53,7 @@ bool session_attempt_has_ended(struct client *c, struct attempt attempt, bool wa
 	bool ended = false;
 
 	memcpy(error, c->error, sizeof(error));
-	for (int i = 0; i <= wait && !ended; i++)
+	for (int tries = wait ? 2 : 1; tries > 0 && !ended; tries--)
 		ended = session_read_status(c, id_text(attempt.job).s, status.cursor, &status) ==
 				EXIT_OK &&
 			!(session_locate_step(&status, attempt.step, &current) &&
