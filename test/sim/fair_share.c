@@ -1,21 +1,20 @@
-/* Fair share in a saturated cluster. The owners differ in weight, job size and duration, and in
+/* Fair share in a saturated cluster. The owners differ in weight and job duration, and in
  * which resource they use most. No job has a timeout. */
 #include <sys/param.h>
 
 #include "test/sim/owners.h"
 #include "test/sim/reservations.h"
 
-#define SECOND_US          UINT64_C(1000000)
-#define GIB                (UINT64_C(1) << 30)
-#define SCHEDULERS         3u
-#define WORKER_CORES       16u
-#define WORKER_MEMORY      (64 * GIB)
-#define OWNER_COUNT        10u
-#define QUEUED_PER_OWNER   30u
-#define WARM_UP_S          120u
-#define NEWCOMERS          20u
-#define WHOLE_WORKER_OWNER 6u
-#define HALF_LIFE_MS       600000u
+#define SECOND_US        UINT64_C(1000000)
+#define GIB              (UINT64_C(1) << 30)
+#define SCHEDULERS       3u
+#define WORKER_CORES     16u
+#define WORKER_MEMORY    (64 * GIB)
+#define OWNER_COUNT      10u
+#define QUEUED_PER_OWNER 30u
+#define WARM_UP_S        120u
+#define NEWCOMERS        20u
+#define HALF_LIFE_MS     600000u
 
 static const struct {
 	uint32_t weight, min_cores, max_cores, gib_per_core, max_s;
@@ -89,20 +88,24 @@ static void start_cluster(struct sim *s)
 	sim_run(s, s->now_us + SECOND_US);
 }
 
-static uint32_t draw_cores(struct sim *s, uint32_t owner, bool whole_workers)
+static uint32_t draw_cores(struct sim *s, uint32_t owner, bool own_sizes)
 {
-	if (whole_workers && owner == WHOLE_WORKER_OWNER)
-		return WORKER_CORES;
+	/* As in saturate.c. */
+	static const uint32_t sizes[] = {1, 1, 1, 1, 1, 1, 2,  2,
+					 2, 3, 4, 4, 6, 8, 12, WORKER_CORES};
+
+	if (!own_sizes)
+		return sizes[rng_below(&s->rng, sizeof(sizes) / sizeof(*sizes))];
 	return (uint32_t)rng_between(&s->rng, profiles[owner].min_cores, profiles[owner].max_cores);
 }
 
-static void fill_queue(struct sim *s, bool whole_workers)
+static void fill_queue(struct sim *s, bool own_sizes)
 {
 	if (load_accepted(s) < load_offered(s))
 		return;
 	for (uint32_t owner = 0; owner < OWNER_COUNT; owner++)
 		for (uint32_t i = owners_holdings(s, owner).waiting; i < QUEUED_PER_OWNER; i++)
-			submit_job(s, owner, draw_cores(s, owner, whole_workers),
+			submit_job(s, owner, draw_cores(s, owner, own_sizes),
 				   profiles[owner].gib_per_core, profiles[owner].max_s);
 }
 
@@ -136,7 +139,7 @@ static double largest_error(const double use[OWNER_COUNT])
 	return largest;
 }
 
-bool fair_share_run(uint64_t seed, uint32_t workers, uint64_t seconds, bool whole_workers)
+bool fair_share_run(uint64_t seed, uint32_t workers, uint64_t seconds, bool own_sizes)
 {
 	struct sim *s = sim_open(seed, workers + SCHEDULERS, SCHEDULERS);
 	double use[OWNER_COUNT] = {0};
@@ -145,7 +148,7 @@ bool fair_share_run(uint64_t seed, uint32_t workers, uint64_t seconds, bool whol
 
 	start_cluster(s);
 	for (uint64_t second = 0; good && second < WARM_UP_S + seconds; second++) {
-		fill_queue(s, whole_workers);
+		fill_queue(s, own_sizes);
 		if (newcomers.count == newcomers.started && newcomers.count < NEWCOMERS &&
 		    second >= WARM_UP_S + newcomers.count * seconds / (NEWCOMERS + 2)) {
 			newcomers.cores = 1u << newcomers.count % 5;

@@ -41,7 +41,7 @@ struct holdings owners_holdings(const struct sim *s, uint32_t owner);
 struct holdings owners_worker_holdings(const struct sim *s, struct id worker);
 
 /* `--fair-share`: ten owners saturate the cluster, while newcomers arrive and a director fails.
- * With `whole_workers`, each job of one owner needs a whole worker. */
-bool fair_share_run(uint64_t seed, uint32_t workers, uint64_t seconds, bool whole_workers);
+ * With `own_sizes`, some owners have only small jobs and others only large ones. */
+bool fair_share_run(uint64_t seed, uint32_t workers, uint64_t seconds, bool own_sizes);
 
 #endif
