@@ -9,8 +9,8 @@
 #include "sched/api/limits.h"
 
 static const struct api_field quota_fields[] = {QUOTA_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema quota_schema = {"Limits", API_COLUMNS(quota_fields, &quota_view),
-					       NULL};
+static const struct api_schema quota_schema = {"OwnerLimits",
+					       API_COLUMNS(quota_fields, &quota_view), NULL};
 
 static void list_limits(struct api_call *call)
 {
@@ -70,7 +70,7 @@ static const struct api_field set_fields[] = {
 	FIELD_NAMES("unset", "Fields or resources for which the default applies again"),
 	{0},
 };
-static const struct api_schema set_schema = {"LimitsRequest", set_fields, NULL};
+static const struct api_schema set_schema = {"OwnerLimitsRequest", set_fields, NULL};
 
 static const char *set_by_name(struct owner_limits *change, const char *name, uint64_t value)
 {
