@@ -48,6 +48,7 @@ struct copy_task {
 	struct result_copy copy; /* as recorded, or COPY_PENDING */
 	uint32_t uid;            /* of the job */
 	bool worker_removed;     /* it is not expected back */
+	uint64_t owner_limit;    /* on the bytes that its owner stores; UINT64_MAX for none */
 	/* Of all pinned copies. */
 	uint64_t pinned_bytes;
 	uint32_t pinned_count;

@@ -17,7 +17,7 @@ static const char *check_line(struct bytes line)
 	size_t valid = 0;
 
 	while (valid < job.len && job.data[valid] &&
-	       strchr("0123456789abcdefABCDEF-.", job.data[valid]))
+	       strchr("0123456789abcdefABCDEF-.n", job.data[valid]))
 		valid++;
 	if (valid == 0 || valid < job.len || job.len >= sizeof(((struct job_input *)0)->job))
 		return "expected a job id, optionally followed by :PATH";

@@ -76,15 +76,22 @@ static void fail_pull(struct transfer *t, struct result_pull *pull, enum copy_st
 
 static bool has_room(const struct transfer *t, const struct result_pull *pull, uint64_t size)
 {
-	uint64_t bytes = pull->task.pinned_bytes + size;
+	const struct copy_task *task = &pull->task;
+	uint64_t bytes = task->pinned_bytes + size, own_bytes = size;
 
-	if (result_copy_is_pinned(&pull->task.copy))
+	if (result_copy_is_pinned(&task->copy))
 		return true; /* it is counted already */
-	for (const struct result_pull *other = t->result_pulls; other; other = other->next)
-		if (other != pull && other->unstored == COPY_PENDING)
-			bytes += other->size;
-	return bytes <= t->table.quota / QUOTA_DIVISOR &&
-	       pull->task.pinned_count < BLOBS_MAX / QUOTA_DIVISOR;
+	for (const struct result_pull *other = t->result_pulls; other; other = other->next) {
+		if (other == pull || other->unstored != COPY_PENDING)
+			continue;
+		bytes += other->size;
+		own_bytes += other->task.uid == task->uid ? other->size : 0;
+	}
+	for (uint32_t i = 0; task->owner_limit != UINT64_MAX && i < t->table.count; i++)
+		if (t->table.blobs[i].id.uid == task->uid && t->table.blobs[i].need == NEED_ACTIVE)
+			own_bytes += t->table.blobs[i].id.size;
+	return own_bytes <= task->owner_limit && bytes <= t->table.quota / QUOTA_DIVISOR &&
+	       task->pinned_count < BLOBS_MAX / QUOTA_DIVISOR;
 }
 
 static void send_reads(struct transfer *t, struct result_pull *pull, struct outbox *outbox)
@@ -210,7 +217,7 @@ void result_pulls_step(struct transfer *t, const struct event *event, struct out
 static void confirm(struct transfer *t, struct result_pull *pull, struct outbox *outbox)
 {
 	const struct replica_state replica = replicas_want(t, &pull->outcome.blob, outbox);
-	const struct blob *blob = blob_table_find(&t->table, &pull->outcome.blob);
+	struct blob *blob = blob_table_find(&t->table, &pull->outcome.blob);
 	const enum copy_state recorded = pull->task.copy.state;
 
 	if (replica.state == BLOB_PENDING)
@@ -219,6 +226,8 @@ static void confirm(struct transfer *t, struct result_pull *pull, struct outbox 
 		const bool is_elsewhere = replica.state == BLOB_READY && schedulers_any_live(t) &&
 					  (!blob || t->now_us < blob->confirmed_until_us);
 
+		if (blob) /* for the owner's limit, until the scan has seen the record */
+			blob_mark_needed(blob, NEED_ACTIVE);
 		pull->outcome.may_improve = replica.state == BLOB_UNREACHABLE;
 		end_pull(t, pull, is_elsewhere ? COPY_REPLICATED : COPY_SINGLE, outbox);
 	} else if (is_storage_failure(replica.state) && copy_state_is_stored(recorded) &&

@@ -8,6 +8,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/api/results_reader.h"
+#include "sched/auth/owner_limits.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
@@ -268,13 +269,16 @@ static void start_tasks(struct director *d, struct copy_stack *stack)
 	if (!entry || !job_entry_is_committed(entry) || !is_needed(d, entry) ||
 	    txn_read_job(d, entry, &job) != OK)
 		return; /* a commit queues it again */
+	const struct owner owner = OWNER_OF(d->map, &job);
+
 	if (!state->tasks)
 		state->tasks = grow_resize(NULL, COPY_TASKS_MAX, sizeof(*state->tasks));
 	if (state->audit_us == UINT64_MAX)
 		state->audit_us = d->now_us + AUDIT_PAUSE_US;
 	for (uint32_t i = item.source, count = result_sources_list(&job, sources); i < count; i++) {
 		struct copy_task task = {.copy = {sources[i].attempt, sources[i].worker},
-					 .uid = job.uid};
+					 .uid = job.uid,
+					 .owner_limit = owner_limits_stored_files(d->map, &owner)};
 
 		(void)result_copy_find(d->map, sources[i].attempt, &task.copy);
 		if ((task.copy.needed && stack == &state->fresh) ||
