@@ -326,6 +326,7 @@ bench-growth:
 bench-files:
 	@$(MAKE) --no-print-directory MODE=release all
 	test/bench/files build/release/witan
+	test/bench/edits build/release/witan
 .PHONY: bench-sessions
 bench-sessions:
 	@$(MAKE) --no-print-directory MODE=release all
@@ -344,7 +345,9 @@ bench-gossip:
 fuzzers := $(patsubst test/fuzz/%.c,%,$(wildcard test/fuzz/fuzz_*.c))
 .PHONY: fuzz fuzz-build
 $(addprefix $(B)/,$(fuzzers)): $(B)/%: $(B)/test/fuzz/%.o $(HTTP) $(READER) $(foreach f,$(deps_net),$(call archive,$(f)))
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(HTTP) $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) $(HTTP_LIBS)
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(HTTP) $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) $(HTTP_LIBS)
+$(B)/fuzz_upload_parts: $(patsubst %,$(B)/sched/archive/%.o,manifest pack_reader tree upload_index)
+$(B)/fuzz_upload_parts: READER_LIBS += -lzstd
 fuzz-build: $(addprefix $(B)/,$(fuzzers))
 fuzz:
 	@$(MAKE) --no-print-directory MODE=fuzz CC=clang fuzz-build

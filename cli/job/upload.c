@@ -41,7 +41,9 @@ struct uploader {
 	uint64_t parts_size; /* while a root is being sent */
 	int64_t begun_ms;
 	struct files_child packer;
-	struct upload_session session; /* its serial is 0 unless it is open */
+	struct upload_session session;      /* its serial is 0 unless it is open */
+	struct upload_session next_session; /* likewise; for the next part */
+	uint64_t next_session_request;
 	uint32_t window, in_flight;
 	uint64_t first_request_id; /* earlier responses belong to an earlier try */
 	struct blob_status status;
@@ -192,6 +194,12 @@ static int await_write(struct uploader *u)
 					    : set_error(u, EXIT_TIMEOUT,
 							"the scheduler does not answer");
 	u->in_flight--;
+	if (id == u->next_session_request) {
+		if (response.code != EXIT_OK ||
+		    upload_session_decode(response.body, &u->next_session) != OK)
+			u->next_session.serial = 0;
+		return EXIT_OK;
+	}
 	if (response.code != EXIT_OK) {
 		snprintf(u->c->error, sizeof(u->c->error), "%.*s", (int)response.error.len,
 			 (const char *)response.error.data);
@@ -243,6 +251,13 @@ static int send_part(void *context, struct bytes content, uint64_t parts_size, s
 			   ? EXIT_OK
 			   : begin_session(u);
 
+	/* On a long link, opening the next part's session meanwhile saves a round trip. */
+	if (code == EXIT_OK && content.len > FILE_CHUNK_MAX && u->window == UPLOAD_WINDOW) {
+		u->next_session_request =
+			client_send(u->c, RPC_UPLOAD_BEGIN, id_none, RPC_NO_ARGUMENTS);
+		u->in_flight += u->next_session_request != 0;
+		u->begun_ms = monotonic_ms();
+	}
 	u->parts_size = parts_size;
 	for (size_t offset = 0; code == EXIT_OK && offset <= content.len;
 	     offset += FILE_CHUNK_MAX) {
@@ -253,6 +268,12 @@ static int send_part(void *context, struct bytes content, uint64_t parts_size, s
 			       : send_chunk(u, offset, bytes_of(content.data + offset, len));
 		transfer_meter_add(&u->meter, len);
 	}
+	if (u->next_session.serial != 0) {
+		discard_session(u); /* open only after a failure */
+		u->session = u->next_session;
+		u->next_session.serial = 0;
+	}
+	u->next_session_request = 0;
 	u->parts_size = 0;
 	*out = u->status.id;
 	return code;

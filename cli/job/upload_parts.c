@@ -14,11 +14,14 @@
 #include "sched/proto/blob_parts.h"
 
 #define QUERY_TIMEOUT_MS 15000
+/* After this many new parts in a row, only one in this many is worth a round trip to ask. */
+#define NEW_PARTS_RUN 4u
 
 struct server {
 	const struct parts_exchange *x;
 	struct buffer body, hashes;
-	bool is_refused; /* the cluster takes no parts */
+	uint32_t new_parts; /* since the last that was stored already */
+	bool is_refused;    /* the cluster takes no parts */
 };
 
 static bool receive(const struct server *s, uint8_t *to, size_t len)
@@ -102,8 +105,11 @@ static int store_part(struct server *s)
 {
 	struct blob_id id = {.size = s->body.len};
 	bool is_stored = false;
-	int code = s->x->asks_first ? ask_for_part(s, &id, &is_stored) : EXIT_OK;
+	const bool asks = s->x->asks_first &&
+			  (s->new_parts < NEW_PARTS_RUN || s->new_parts % NEW_PARTS_RUN == 0);
+	int code = asks ? ask_for_part(s, &id, &is_stored) : EXIT_OK;
 
+	s->new_parts = is_stored ? 0 : s->new_parts + 1;
 	if (code == EXIT_OK && !is_stored)
 		code = s->x->send(s->x->context, buffer_bytes(&s->body), 0, &id);
 	enum err err = buffer_append(&s->hashes, bytes_of(id.hash, sizeof(id.hash)));
@@ -127,6 +133,7 @@ static int handle_message(struct server *s, enum prepare_message kind)
 	} else if (kind == PREPARE_IDS) {
 		answer(s, buffer_bytes(&s->hashes));
 		buffer_clear(&s->hashes);
+		s->new_parts = 0;
 	} else if (kind == PREPARE_ROOT) {
 		code = blob_parts_decode(buffer_bytes(&s->body), &parts) == OK
 			       ? s->x->send(s->x->context, buffer_bytes(&s->body), parts.size,

@@ -73,6 +73,7 @@ struct transfer {
 	uint32_t result_read_count, result_read_capacity;
 	struct result_pull *result_pulls; /* a list, as is the next */
 	struct input_bundle *input_bundles;
+	uint64_t over_limit_since_us[OVER_LIMIT_OWNERS_MAX]; /* by a hash of the uid */
 	struct {
 		struct id worker;
 		uint64_t until_us;
@@ -177,8 +178,9 @@ enum blob_state parts_want(struct transfer *t, const struct blob_id *root, struc
 			   struct outbox *outbox);
 /* Like blob_table_find(), but a root counts only with all its parts. */
 struct blob *parts_find_whole(const struct transfer *t, const struct blob_id *id);
-/* Mark a blob, and any parts of it, as suspect. */
-void parts_suspect(struct transfer *t, const struct blob_id *id);
+/* Visit a blob and any parts of it, as far as they are here. */
+void parts_for_each(struct transfer *t, const struct blob_id *id,
+		    void (*visit)(struct blob *blob, void *context), void *context);
 /* BLOB_READY if `root` lists `id`, BLOB_INVALID if it does not, or why that is unknown. */
 enum blob_state parts_contain(struct transfer *t, const struct blob_id *root,
 			      const struct blob_id *id, struct outbox *outbox);
@@ -190,6 +192,12 @@ bool parts_are_allowed(const struct transfer *t);
 void parts_answer_query(struct transfer *t, const struct caller *caller,
 			const struct rpc_request *request, struct outbox *outbox);
 void parts_fini(struct transfer *t);
+
+/* --- owner_quota.c: an owner's limit --- */
+/* For a request whose `files` are stored. Returns true if it has responded. */
+bool owner_quota_refuse(struct transfer *t, const struct caller *caller,
+			const struct rpc_request *request, const struct job_files *files,
+			struct outbox *outbox);
 
 /* --- replicate.c: the second copy --- */
 /* Like blob_fetches_want(), but ready only once invariant 2 holds. */

@@ -49,6 +49,9 @@
 #define VERIFICATIONS_MAX 4u
 #define VERIFIED_US       (3600 * SECOND_US)
 
+/* Owners whose submissions wait for a scan before their limit refuses them. */
+#define OVER_LIMIT_OWNERS_MAX 16u
+
 /* Workers that read large blobs from one scheduler at a time, which bounds its send queues. */
 #define READERS_MAX 16u
 /* Disk reads in flight for them and for other schedulers. */

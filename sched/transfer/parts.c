@@ -157,7 +157,8 @@ struct blob *parts_find_whole(const struct transfer *t, const struct blob_id *id
 	return blob_table_find(&t->table, id);
 }
 
-void parts_suspect(struct transfer *t, const struct blob_id *id)
+void parts_for_each(struct transfer *t, const struct blob_id *id,
+		    void (*visit)(struct blob *blob, void *context), void *context)
 {
 	const struct part_list *list = id->parts_size > 0 ? find_list(t, id) : NULL;
 
@@ -166,7 +167,7 @@ void parts_suspect(struct transfer *t, const struct blob_id *id)
 		struct blob *blob = blob_table_find(&t->table, &member);
 
 		if (blob)
-			blob->is_suspect = true;
+			visit(blob, context);
 	}
 }
 

@@ -145,11 +145,17 @@ enum blob_state transfer_want_input(struct transfer *t, struct id job,
 	return state;
 }
 
+static void mark_suspect(struct blob *blob, void *context)
+{
+	(void)context;
+	blob->is_suspect = true;
+}
+
 void transfer_suspect_input(struct transfer *t, const struct job_files *files)
 {
-	parts_suspect(t, &files->upload);
-	parts_suspect(t, &files->input);
-	parts_suspect(t, &files->inputs.bundle);
+	parts_for_each(t, &files->inputs.bundle, mark_suspect, NULL);
+	parts_for_each(t, &files->upload, mark_suspect, NULL);
+	parts_for_each(t, &files->input, mark_suspect, NULL);
 	t->version++;
 }
 
@@ -181,7 +187,7 @@ static bool refuse_unless_stored(struct transfer *t, const struct caller *caller
 	}
 	if (worst.state != BLOB_READY)
 		caller_send_failure(caller, worst.state, schedulers_name(t, worst.node), outbox);
-	return worst.state != BLOB_READY;
+	return worst.state != BLOB_READY || owner_quota_refuse(t, caller, request, &files, outbox);
 }
 
 static void handle_blob_request(struct transfer *t, const struct event *event,

@@ -26,6 +26,8 @@ struct transfer_config {
 	bool (*workers_take_parts)(const void *context);
 	/* Find the address of a live member. */
 	bool (*locate)(const void *context, struct id node, struct peer *out);
+	/* Optional: the limit on stored bytes for the caller of `request`, or UINT64_MAX. */
+	uint64_t (*stored_files_limit)(const void *context, const struct rpc_request *request);
 	const void *context;
 };
 

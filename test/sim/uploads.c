@@ -1,5 +1,6 @@
 /* Each round uploads content and submits a job, perhaps with a crash on the way. At the moment of
- * acceptance the director loses power and its copies. The job must still succeed. */
+ * acceptance the director loses power and its copies. The job must still succeed. Every other upload
+ * is a root with several parts, one of which all roots share. */
 #include "test/sim/uploads.h"
 
 #include <inttypes.h>
@@ -10,6 +11,7 @@
 #include "net/transport/link_internal.h"
 #include "sched/api/files.h"
 #include "sched/api/jobs.h"
+#include "sched/proto/blob_parts.h"
 #include "test/sim/database.h"
 
 #define SECOND_US   UINT64_C(1000000)
@@ -18,6 +20,7 @@
 #define ROUNDS      12u
 #define CONTENT_MAX (3u * FILE_CHUNK_MAX)
 #define QUOTA       (UINT64_C(3) * CONTENT_MAX)
+#define PARTS_MAX   5u
 #define TRIES_MAX   200u
 #define USER_UID    1000u
 #define NO_RESPONSE (-1)
@@ -144,7 +147,7 @@ static void maybe_crash(struct sim *s)
 }
 
 static bool upload(struct sim *s, const struct host *director, struct bytes content,
-		   struct blob_id *out)
+		   uint64_t parts_size, struct blob_id *out)
 {
 	struct upload_session session;
 	struct blob_status status = {0};
@@ -158,7 +161,7 @@ static bool upload(struct sim *s, const struct host *director, struct bytes cont
 			session.serial, offset,
 			bytes_of(content.data + offset,
 				 last ? content.len - offset : FILE_CHUNK_MAX),
-			last, 0};
+			last, parts_size};
 
 		maybe_crash(s);
 		if (call(s, director, RPC_UPLOAD_WRITE,
@@ -170,6 +173,32 @@ static bool upload(struct sim *s, const struct host *director, struct bytes cont
 	return true;
 }
 
+static bool upload_parts(struct sim *s, const struct host *director, struct bytes content,
+			 struct blob_id *out)
+{
+	struct blob_id parts[PARTS_MAX];
+	uint32_t count = 1;
+	struct buffer root;
+
+	if (!upload(s, director, BYTES("shared"), 0, parts))
+		return false;
+	const uint64_t size = parts[0].size + content.len;
+
+	for (size_t len; content.len > 0;
+	     content = bytes_of(content.data + len, content.len - len)) {
+		len = content.len < CONTENT_MAX / (PARTS_MAX - 1) ? content.len
+								  : CONTENT_MAX / (PARTS_MAX - 1);
+		if (!upload(s, director, bytes_of(content.data, len), 0, &parts[count++]))
+			return false;
+	}
+	buffer_init(&root, BLOB_ROOT_SIZE_MAX);
+	must(blob_parts_encode(parts, count, &root) == OK);
+	const bool ok = upload(s, director, buffer_bytes(&root), size, out);
+
+	buffer_fini(&root);
+	return ok;
+}
+
 /* It skips RPC_UPLOAD_CONFIRM, so that only admission stands for the second copy. */
 static struct id submit(struct sim *s, uint32_t round, uint64_t delay_us, struct blob_id *input)
 {
@@ -179,6 +208,7 @@ static struct id submit(struct sim *s, uint32_t round, uint64_t delay_us, struct
 		.spec = {.command = BYTES("\x91\xa4work"),
 			 .not_before_us = host_wall_us(s, s->host) + delay_us}};
 	struct submit_response response = {0};
+	const bool has_parts = (round / 2 + s->seed) % 2;
 	int code = EXIT_USAGE;
 
 	rng_fill(&s->rng, content, len);
@@ -188,10 +218,13 @@ static struct id submit(struct sim *s, uint32_t round, uint64_t delay_us, struct
 		const struct host *director = check_director(s);
 
 		if (!director ||
-		    (code == EXIT_USAGE && !upload(s, director, bytes_of(content, len), input)))
+		    (code == EXIT_USAGE &&
+		     !(has_parts ? upload_parts(s, director, bytes_of(content, len), input)
+				 : upload(s, director, bytes_of(content, len), 0, input))))
 			continue;
 		maybe_crash(s);
-		request.spec.exec_options.files.input = *input;
+		*(has_parts ? &request.spec.exec_options.files.upload
+			    : &request.spec.exec_options.files.input) = *input;
 		code = call(s, director, RPC_SUBMIT,
 			    submit_request_encode(&request, &client.arguments));
 	}
@@ -200,12 +233,52 @@ static struct id submit(struct sim *s, uint32_t round, uint64_t delay_us, struct
 	return response.job;
 }
 
-static uint32_t count_copies(const struct sim *s, const struct blob_id *id)
+/* A blob, and the parts that this host's copy of it lists. Returns their number. */
+static uint32_t list_members(struct host *h, const struct blob_id *id,
+			     struct blob_id out[1 + PARTS_MAX])
+{
+	const struct disk_reader disk = disk_of(h);
+	struct blob_parts parts = {0};
+	struct buffer root;
+
+	buffer_init(&root, BLOB_ROOT_SIZE_MAX);
+	if (id->parts_size > 0 && disk.read(disk.self, blob_id_path(id).s, &root) == OK)
+		must(blob_parts_decode(buffer_bytes(&root), &parts) == OK);
+	for (uint32_t i = 0; i < parts.count; i++)
+		out[i] = blob_parts_at(&parts, i, id->uid);
+	out[parts.count] = *id;
+	buffer_fini(&root);
+	return parts.count + 1;
+}
+
+static bool has_copy(struct host *h, const struct blob_id *id)
+{
+	struct blob_id members[1 + PARTS_MAX];
+
+	for (uint32_t i = list_members(h, id, members); i-- > 0;)
+		if (!files_have(h->files, blob_id_path(&members[i]).s))
+			return false;
+	return true;
+}
+
+/* Of a root, it may keep some of the files. */
+static void lose_copy(struct sim *s, struct host *h, const struct blob_id *id)
+{
+	struct blob_id members[1 + PARTS_MAX];
+	const uint32_t count = list_members(h, id, members);
+	const uint64_t certain = rng_below(&s->rng, count);
+
+	for (uint32_t i = 0; i < count; i++)
+		if (i == certain || rng_below(&s->rng, 2))
+			files_drop(h->files, blob_id_path(&members[i]).s);
+}
+
+static uint32_t count_copies(struct sim *s, const struct blob_id *id)
 {
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < SCHEDULERS; i++)
-		count += files_have(s->host[i].files, blob_id_path(id).s);
+		count += has_copy(&s->host[i], id);
 	return count;
 }
 
@@ -216,8 +289,8 @@ static void lose_directors_copies(struct sim *s, const struct blob_id *a, const 
 	if (!director)
 		return;
 	host_power(s, director);
-	files_drop(director->files, blob_id_path(a).s);
-	files_drop(director->files, blob_id_path(b).s);
+	lose_copy(s, director, a);
+	lose_copy(s, director, b);
 	run_for(s, rng_below(&s->rng, 10 * SECOND_US));
 	host_start(s, director);
 }
@@ -266,7 +339,8 @@ void uploads_check_spawn(struct sim *s, struct host *h, struct bytes encoded_fil
 
 	unpack_init(&u, encoded_files);
 	job_files_decode(&u, &files);
-	if (files.input.size > 0 && !files_have(h->files, blob_id_path(&files.input).s))
+	if ((files.input.size > 0 && !has_copy(h, &files.input)) ||
+	    (files.upload.size > 0 && !has_copy(h, &files.upload)))
 		sim_break(s, "a process starts with its input", "host %u", h->index);
 }
 
