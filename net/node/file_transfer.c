@@ -2,7 +2,10 @@
 #include "net/node/file_transfer.h"
 
 #include "gossip/swim.h"
+#include "net/node/access_gate.h"
 #include "net/node/dispatch.h"
+#include "sched/auth/owner_limits.h"
+#include "sched/auth/records.h"
 #include "sched/director/director.h"
 #include "sched/store/store.h"
 #include "sched/transfer/results.h"
@@ -13,6 +16,24 @@ static bool workers_take_parts(const void *context)
 	const struct node *n = context;
 
 	return director_workers_support(n->director, EXEC_CAP_FILES, EXEC_CAP_UPLOAD_PARTS);
+}
+
+static uint64_t stored_files_limit(const void *context, const struct rpc_request *request)
+{
+	const struct node *n = context;
+
+	if (!n->director)
+		return UINT64_MAX;
+	struct principal caller = access_gate_caller(n, request);
+	struct token_record token;
+
+	/* The director refuses a token that is no longer valid. */
+	if (request->has_token)
+		(void)token_verify(store_map(n->store), request->token, n->wall_us, &caller,
+				   &token);
+	const struct owner owner = owner_of_caller(store_map(n->store), &caller);
+
+	return owner_limits_stored_files(store_map(n->store), &owner);
 }
 
 static bool locate_member(const void *context, struct id id, struct peer *out)
@@ -39,6 +60,7 @@ struct transfer *node_files_open(const struct node *n, const struct node_options
 		.locate = locate_member,
 		.context = n,
 		.quota = n->config->files_max ? n->config->files_max : options->disk_size / 10,
+		.stored_files_limit = stored_files_limit,
 		.workers_take_parts = workers_take_parts,
 		.map = n->director ? store_map(n->store) : NULL};
 

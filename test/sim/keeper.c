@@ -307,9 +307,9 @@ void keeper_effect(struct sim *s, struct host *h, const struct effect *e)
 	if (!w->keeper) {
 		struct keeper_config c = {.now_us = host_now_us(s, h) + BIRTH_US,
 					  .cgroup = "",
-					  .capabilities = EXEC_CAP_FILES | EXEC_CAP_UPLOAD_PARTS | EXEC_CAP_INPUTS |
-							  EXEC_CAP_MEMORY | EXEC_CAP_CPU |
-							  EXEC_CAP_SECRETS};
+					  .capabilities = EXEC_CAP_FILES | EXEC_CAP_UPLOAD_PARTS |
+							  EXEC_CAP_INPUTS | EXEC_CAP_MEMORY |
+							  EXEC_CAP_CPU | EXEC_CAP_SECRETS};
 		w->keeper = keeper_open(&c);
 		w->life++;
 		w->wake_at = UINT64_MAX;
