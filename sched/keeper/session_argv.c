@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
+#include "core/base/text.h"
 
 enum { PROGRAM, SUBCOMMAND, KIND, PORT, LEADER, ID, SEPARATOR, PREFIX_COUNT };
 
@@ -33,4 +34,20 @@ const char **session_argv(const struct session_spec *spec, int32_t leader,
 	for (size_t i = 0; i < PREFIX_COUNT + count; i++)
 		argv[i] = i < PREFIX_COUNT ? words[i] : command[i - PREFIX_COUNT];
 	return argv;
+}
+
+int32_t session_argv_leader(struct bytes cmdline)
+{
+	struct bytes words[ID];
+	char digits[WORD_SIZE];
+	uint32_t leader;
+
+	for (size_t i = 0; i < ID; i++)
+		words[i] = bytes_split(cmdline, '\0', &cmdline);
+	snprintf(digits, sizeof(digits), "%.*s", (int)words[LEADER].len,
+		 words[LEADER].len > 0 ? (const char *)words[LEADER].data : "");
+	return bytes_equal(words[SUBCOMMAND], BYTES("session")) &&
+			       text_to_u32(digits, &leader) == OK && leader <= INT32_MAX
+		       ? (int32_t)leader
+		       : 0;
 }

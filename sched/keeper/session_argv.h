@@ -12,5 +12,7 @@
  * `command`; the caller frees it. */
 const char **session_argv(const struct session_spec *spec, int32_t leader,
 			  const char *const *command);
+/* The `leader` in such a command line, as /proc/PID/cmdline has it; 0 for any other. */
+int32_t session_argv_leader(struct bytes cmdline);
 
 #endif

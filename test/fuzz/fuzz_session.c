@@ -4,6 +4,7 @@
 
 #include "core/base/must.h"
 #include "net/session/channels.h"
+#include "sched/keeper/session_argv.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -57,6 +58,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (session_segment_decode(in, &segment) == OK)
 		must(session_segment_encode(&segment, &out) == OK);
 	buffer_fini(&out);
+	must(session_argv_leader(in) >= 0);
 	receive_segments(in);
 	return 0;
 }

@@ -4,9 +4,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/os/fd.h"
+#include "sched/keeper/session_argv.h"
 
 static const char *const marker_prefixes[MARKER_COUNT] = {
 	"WITAN_JOB=", "WITAN_STEP=", "WITAN_ATTEMPT="};
@@ -74,6 +77,33 @@ static struct process_tree *match_environment(struct process_tree *const *trees,
 	return found;
 }
 
+static bool have_same_user(int32_t a, int32_t b)
+{
+	struct stat first, second;
+	char paths[2][32];
+
+	snprintf(paths[0], sizeof(paths[0]), "/proc/%d", (int)a);
+	snprintf(paths[1], sizeof(paths[1]), "/proc/%d", (int)b);
+	return stat(paths[0], &first) == 0 && stat(paths[1], &second) == 0 &&
+	       first.st_uid == second.st_uid;
+}
+
+/* The keeper cannot read the environment of an isolated process, but it can read its arguments. */
+static struct process_tree *match_session_helper(struct process_tree *const *trees, uint32_t count,
+						 int32_t pid)
+{
+	char path[32], text[128];
+
+	snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
+	const ssize_t len = read_file_start(path, text, sizeof(text));
+	const int32_t leader = len > 0 ? session_argv_leader(bytes_of(text, (size_t)len)) : 0;
+
+	for (uint32_t i = 0; leader != 0 && i < count; i++)
+		if (trees[i]->leader == leader && have_same_user(pid, leader))
+			return trees[i];
+	return NULL;
+}
+
 struct process_tree *process_trees_match(struct process_tree *const *trees, uint32_t count,
 					 const struct procfs_process *orphan, bool *has_markers)
 {
@@ -83,7 +113,9 @@ struct process_tree *process_trees_match(struct process_tree *const *trees, uint
 			return trees[i];
 	struct process_tree *found = match_cgroup(trees, count, orphan->pid);
 
-	return found != NULL ? found : match_environment(trees, count, orphan->pid, has_markers);
+	if (found == NULL)
+		found = match_environment(trees, count, orphan->pid, has_markers);
+	return found != NULL ? found : match_session_helper(trees, count, orphan->pid);
 }
 
 void process_trees_mark(struct process_tree *const *trees, uint32_t count,

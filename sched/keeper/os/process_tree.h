@@ -2,7 +2,8 @@
  *
  * A job's tree is its first process, the members of that one's session, the job's orphans, and all
  * their descendants. An orphan is a process that was reparented to the keeper. It is matched by its
- * session, by its cgroup, or by WITAN_JOB, WITAN_STEP and WITAN_ATTEMPT in its environment. */
+ * session, by its cgroup, or by WITAN_JOB, WITAN_STEP and WITAN_ATTEMPT in its environment. A
+ * session's helper is also matched by its arguments. */
 #ifndef SCHED_KEEPER_OS_PROCESS_TREE_H
 #define SCHED_KEEPER_OS_PROCESS_TREE_H
 
