@@ -1,0 +1,66 @@
+/* The launcher's messages and checks. No input passes under a key that never signed it. The input
+ * is also signed as a description, to reach the code behind the signature. */
+#include <sodium.h>
+#include <stdlib.h>
+
+#include "core/base/must.h"
+#include "core/proto/identity.h"
+#include "sched/launcher/check.h"
+#include "sched/proto/exec_strings.h"
+#include "sched/worker/job_environment.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static const uint8_t ca_secret[32] = {7};
+static struct launch_policy policy;
+
+static void check_signed(struct bytes description)
+{
+	const struct job_host host = {.name = "w", .path = "/bin", .home = "/", .lang = "C"};
+	struct launch_ticket ticket = {.expires_s = 2};
+	struct buffer signature, order, env;
+	struct checked_launch launch;
+
+	buffer_init(&signature, LAUNCH_TICKET_MAX);
+	buffer_init(&order, 2 * (size_t)KEEPER_FRAME_MAX);
+	buffer_init(&env, 2 * (size_t)KEEPER_FRAME_MAX);
+	launch_digest(description, ticket.digest);
+	must(launch_ticket_sign(&ticket, ca_secret, policy.trust.ca_key, &signature) == OK);
+	must(launch_order_encode(&(struct launch_order){.ticket = buffer_bytes(&signature),
+							.description = description},
+				 &order) == OK);
+	if (launch_check_order(&policy, buffer_bytes(&order), 1, &launch) == NULL) {
+		free(exec_command_decode(launch.assignment.command, &launch.assignment.options));
+		job_environment_build(&host, &launch.assignment, launch.order.epoch, "/", &env);
+		free(exec_strings_decode(buffer_bytes(&env), 0));
+	}
+	buffer_fini(&signature);
+	buffer_fini(&order);
+	buffer_fini(&env);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	const struct bytes input = bytes_of(data, size);
+	struct launcher_request request;
+	struct launcher_reply reply;
+	struct launcher_trust trust;
+	struct checked_launch launch;
+	struct identity ca;
+
+	if (sodium_is_zero(policy.trust.ca_key, sizeof(policy.trust.ca_key))) {
+		must(sodium_init() >= 0);
+		identity_from_seed(&ca, ca_secret);
+		memcpy(policy.trust.ca_key, ca.public_key, sizeof(ca.public_key));
+	}
+	must(launch_check_order(&policy, input, 1, &launch) != NULL);
+	if (launcher_request_decode(input, &request) == OK)
+		must(launch_check_order(&policy, request.order, 1, &launch) != NULL);
+	if (launcher_reply_decode(input, &reply) == OK)
+		must(strlen(reply.reason) < sizeof(reply.reason));
+	if (launcher_trust_parse(input, &trust) == OK)
+		must(strlen(launcher_trust_text(&trust).s) == size);
+	if (launch_description_decode(input, &launch.assignment) == OK)
+		check_signed(input);
+	return 0;
+}

@@ -1,0 +1,110 @@
+"""Jobs as their submitters. Scheduler a serves NFS with Debian's defaults, and worker b runs the jobs."""
+import shlex
+from typing import Any
+
+import checks
+from machine import Machine, machines
+from support import expect
+
+PACKAGES = "nfs-kernel-server iputils-ping libcap2-bin openssh-client cron"
+ACCOUNTS = """set -e
+    groupadd -g 1600 lab && groupadd -g 1601 ops
+    useradd -u 1501 -m -s /bin/bash -G witan,lab alice && useradd -u 1502 -m -s /bin/bash -G witan,ops bob
+    chmod 700 /home/alice /home/bob"""
+SHARES = {"alice": "/nfs/lab", "bob": "/nfs/ops"}
+
+
+def setup(release: Any) -> Any:
+    root = release.rootfs("accounts")
+    root.copy_from(release.stock)
+    root.install(PACKAGES)
+    return machines(release, root, "accounts", 2)
+
+
+def job(a: Machine, user: str, script: str, options: str = "", code: int = 0) -> str:
+    return a.run(f"witan run {options} -- sh -ec {shlex.quote(script)}", code, user)
+
+
+def test_join_turns_the_launcher_on(a: Machine, b: Machine) -> None:
+    a.run(f"{checks.INSTALL} && sudo witan init --secure --in_process_worker=no --discovery=none")
+    b.run(f"{checks.INSTALL} && sudo witan join {a.root('witan invite 2>/dev/null')} --slots=4 "
+          f"--discovery=static --seeds={a.address} --job_account=submitter")
+    for machine in (a, b):
+        machine.root(ACCOUNTS)
+    b.until("witan doctor", "^accounts +ok")
+    a.until("witan workers -o jsonl", '"runs_as":"submitter"')
+    a.root("test ! -e /run/witan-launcher.sock && ! systemctl is-active witan-launcher")
+
+
+def test_each_user_reads_her_home_and_writes_her_share(a: Machine, b: Machine) -> None:
+    a.root(f"""set -e
+        grep -x manage-gids=y /etc/nfs.conf
+        install -d -m 2770 -g lab /srv/nfs/lab && install -d -m 2770 -g ops /srv/nfs/ops
+        echo '/srv/nfs {b.address}(rw,no_subtree_check)' >/etc/exports && systemctl restart nfs-server
+        echo Y >/proc/fs/nfsd/v4_end_grace || true""")
+    b.root(f"mkdir /nfs && mount {a.address}:/srv/nfs /nfs")
+    for user, share in SHARES.items():
+        b.run(f"echo of {user} >in", user=user)
+        job(a, user, f"mkdir {share}/results && cp ~/in {share}/results/out")
+        assert a.run(f"cat /srv{share}/results/out && rm -r /srv{share}/results", user=user) == f"of {user}"
+
+
+def test_neither_reaches_the_others_files_jobs_or_secrets(a: Machine, b: Machine) -> None:
+    for owner, other in (("alice", "bob"), ("bob", "alice")):
+        script = "chmod 777 . && echo private | tee file && echo $$ $PWD >~/mark && exec sleep 600"
+        victim = a.run(f"echo example | witan submit --secret A=- -- sh -c {shlex.quote(script)} 2>/dev/null",
+                       user=owner)
+        pid, workdir = b.until(f"cat /home/{owner}/mark", "work").split()
+        files = [f"/home/{owner}/in", f"/proc/{pid}/fd/3", f"/proc/{pid}/environ", f"{workdir}/file"]
+        b.root(f"cat {' '.join(files)} >/dev/null")
+        attempts = [*(f"cat {file}" for file in files), f"kill -0 {pid}", f"ls {SHARES[owner]}",
+                    f"touch {SHARES[owner]}/x", "cat /var/lib/witan/worker/credentials",
+                    f"echo max >{checks.OWN_CGROUP}/memory.max"]
+        lines = job(a, other, "; ".join(f"echo $( ({attempt}) 2>&1)" for attempt in attempts)).splitlines()
+        for attempt, line in zip(attempts, lines, strict=True):
+            expect(f"{attempt}: {line}", "(?i)permission denied|not permitted")
+        for command in (f"logs {victim}", f"job cancel {victim}", f"job exec {victim} -- true"):
+            expect(a.attempt(f"witan {command}", other)[1], "another user")
+        a.run(f"witan job cancel {victim}", user=owner)
+        b.until(f"test ! -e /proc/{pid} && ! find /var/lib/witan-launcher -name file | grep .")
+
+
+def test_job_does_what_a_shell_can(a: Machine, b: Machine) -> None:
+    expect(job(a, "alice", "systemctl is-active cron && ssh -G a"), "(?s)^active$.*^user alice$")
+    expect(job(a, "alice", "ping -c 1 127.0.0.1 || echo failed"), "(?s)not permitted.*failed")
+    b.root("witan config set --job_setuid=yes")
+    expect(job(a, "alice", "ping -c 1 127.0.0.1"), "1 received")
+
+
+def test_kernel_enforces_limits(a: Machine, b: Machine) -> None:
+    expect(job(a, "alice", "tail /dev/zero", "--memory 32M", code=137), "needed more than 32MiB")
+    expect(b.root("dmesg"), r"oom_memcg=/system.slice/witan-keeper@worker.service/slot-")
+    expect(job(a, "alice", f"cat {checks.OWN_CGROUP}/cpu.max", "--cpu 0.2"), "^20000 100000$")
+
+
+def test_admin_restarts_a_service(a: Machine, b: Machine) -> None:
+    restart, cron = "witan exec --user root -- systemctl restart cron", "systemctl show --value -p MainPID cron"
+    before = b.root(cron)
+    expect(a.root(restart, code=1), "job_root")
+    b.root("witan config set --job_root=yes")
+    a.until("witan workers -o jsonl", '"runs_as":"submitter,root"')
+    expect(a.attempt(restart, "alice")[1], "only root")
+    assert b.root(cron) == before
+    a.root(restart)
+    assert b.root(cron) != before
+    expect(a.root("witan audit"), "run as .*root: systemctl restart cron")
+    expect(b.root("journalctl -u witan-launcher"), "account=root")
+
+
+def test_job_runs_again_after_the_launcher_is_killed(a: Machine, b: Machine) -> None:
+    script = "[ $WITAN_ATTEMPT != 1 ] || { setsid sleep 600 & echo $! >~/daemon; wait; }"
+    victim = a.run(f"witan submit -- sh -c {shlex.quote(script)} 2>/dev/null", user="alice")
+    pid = b.until("cat /home/alice/daemon", r"\d")
+    b.root("systemctl kill -s KILL witan-launcher")
+    b.until(f"test ! -e /proc/{pid}")
+    a.until(f"witan job show {victim} -o jsonl", '"state":"done"')
+
+
+def test_existing_node_turns_it_on(a: Machine, b: Machine) -> None:
+    a.root("witan config set --job_account=submitter --in_process_worker=yes --labels=host=a")
+    assert job(a, "bob", "id -un", "--on host=a").endswith("bob")
