@@ -335,6 +335,10 @@ bench-sessions:
 bench-secure:
 	@$(MAKE) --no-print-directory MODE=release all
 	test/bench/secure build/release/witan
+.PHONY: bench-accounts
+bench-accounts:
+	@$(MAKE) --no-print-directory MODE=release all
+	test/bench/accounts build/release/witan
 .PHONY: bench-gossip
 bench-gossip:
 	@$(MAKE) --no-print-directory MODE=release all build/release/bench-seen
@@ -398,6 +402,7 @@ help:
 	@echo 'make bench-jobs   benchmark job throughput and latency: ROUNDS='
 	@echo 'make bench-output benchmark live job output, direct and relayed, against a bare socket'
 	@echo 'make bench-secure compare secure mode with shared-key mode (root): ROUNDS= NODES= JOBS= IDLE='
+	@echo 'make bench-accounts compare jobs that run as their submitter with isolated ones (root): ROUNDS= JOBS='
 	@echo 'make bench-api    benchmark submits, paging and streams over HTTPS (root): ROUNDS= JOBS= STREAMS='
 	@echo 'make bench-sessions compare keystroke echo and port forwarding with OpenSSH (root): ROUNDS= MIB='
 	@echo 'make bench-gossip benchmark membership against serf, if installed (root)'
