@@ -46,9 +46,5 @@ int access_call_encoded(struct command_context *ctx, enum rpc_method method, str
 		code = client_call(ctx->client, method, id_none, arguments, FORWARD_TIMEOUT_MS,
 				   &body);
 	while (code == EXIT_NO_DIRECTOR && retry_wait(&retry));
-	/* The arguments have been checked, so a node did not know the method. */
-	if (code == EXIT_USAGE)
-		return fail(code, "%s; if some nodes run an older version, upgrade them first",
-			    ctx->client->error);
 	return code == EXIT_OK ? code : fail(code, "%s", ctx->client->error);
 }

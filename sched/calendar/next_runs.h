@@ -19,6 +19,7 @@ struct next_run {
 	bool no_overlap, paused;
 	int64_t last_s; /* scheduled Unix time of the last run */
 	struct id last_job;
+	struct id admitted_job; /* the last that this director admitted, committed or not */
 	struct run_history history;
 	int64_t next_s;       /* or CRON_NEVER */
 	uint64_t batch_token; /* batch that commits the run at next_s, or 0 */

@@ -204,6 +204,7 @@ void apply_batch(struct director *d, const struct notification *notification, st
 			break;
 		case STATE_IDEMPOTENCY:
 		case STATE_SERVICE:
+		case STATE_MANUAL_RUN:
 		case STATE_USER:
 		case STATE_TOKEN:
 		case STATE_INVITE:

@@ -7,6 +7,7 @@
  *     copy/ID+STEP    sched/job/result_copy.h
  *     service/NAME    sched/job/service.h
  *     calendar/NAME   sched/calendar/calendar.h, as is fired/NAME
+ *     manual/NAME     sched/director/control/services/calendar_overlap.h
  *     group/NAME      sched/api/groups.h
  *     limit/OWNER     sched/auth/owner_limits.h
  *     share/OWNER     sched/api/limits.h
@@ -53,6 +54,7 @@ enum state_kind {
 	STATE_SERVICE,
 	STATE_CALENDAR,
 	STATE_FIRED,
+	STATE_MANUAL_RUN,
 	STATE_USER,
 	STATE_TOKEN,
 	STATE_INVITE,

@@ -26,6 +26,7 @@
  *              incremental uploads;
  *              job numbers, requeue, multi-node and exclusive jobs, unenforced CPU, output files;
  *              owners' limits and their recent use;
+ *              manual runs of calendar entries;
  *              the accounts of owners, links of logins, and the users of login nodes; usage totals, and
  *              the attempt history of jobs;
  *              inputs of jobs, copies of results, and `max_failures` */
@@ -45,6 +46,7 @@
 #define SCHEMA_SERVICES       2u
 #define SCHEMA_ADMIN_STATE    2u
 #define SCHEMA_PARALLEL_STEPS 3u
+#define SCHEMA_MANUAL_RUNS    6u
 #define SCHEMA_ARRAYS         3u
 #define SCHEMA_UPLOAD_PARTS   6u
 #define SCHEMA_ACCESS         4u

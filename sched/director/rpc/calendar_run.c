@@ -5,17 +5,19 @@
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/services/calendar_overlap.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/rpc/submit.h"
 #include "sched/job/idempotency.h"
 
-static void submit_run(struct director *d, const struct next_run *item,
+static void submit_run(struct director *d, struct next_run *item,
 		       const struct service_submit_request *args, const struct reply_target *reply,
 		       struct outbox *outbox)
 {
 	/* The entry's job was authorized when the entry was written, as for a scheduled run. */
 	struct submit_origin origin = {.author_uid = 0, .reply = *reply};
 	const uint32_t pending_count = d->pending_submits.count;
+	const struct id blocking_job = calendar_overlap_blocking_job(d, item);
 	char reason[JOB_FILE_ERROR_MAX];
 	struct next_run now = *item;
 	struct job_file file;
@@ -25,15 +27,24 @@ static void submit_run(struct director *d, const struct next_run *item,
 		reply_conflict(d, reply, reason, outbox);
 		return;
 	}
+	if (!id_is_none(blocking_job)) {
+		snprintf(reason, sizeof(reason),
+			 "calendar entry %s has --no-overlap, and its job %.8s has not ended",
+			 args->name, id_text(blocking_job).s);
+		origin.conflict = reason;
+	}
 	memcpy(file.submit.key, args->key, sizeof(args->key));
 	if (file.submit.spec.kill_after_ms > d->config.lease_ms / 2)
 		file.submit.spec.kill_after_ms = d->config.lease_ms / 2;
 	origin.digest = idempotency_digest(bytes_str(args->name), reply->caller.uid);
 	rpc_submit_job(d, &file.submit, &origin, outbox);
 	job_file_fini(&file);
-	if (d->pending_submits.count > pending_count)
-		txn_audit(d, pending_batches_current(&d->batches), reply, "calendar run",
-			  args->name);
+	if (d->pending_submits.count == pending_count)
+		return;
+	struct pending_batch *batch = pending_batches_current(&d->batches);
+
+	calendar_overlap_stage_manual_run(d, batch, item);
+	txn_audit(d, batch, reply, "calendar run", args->name);
 }
 
 void rpc_handle_calendar_run(struct director *d, const struct rpc_request *request,
@@ -47,7 +58,7 @@ void rpc_handle_calendar_run(struct director *d, const struct rpc_request *reque
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}
-	const struct next_run *item = next_runs_find(&d->next_runs, bytes_str(args.name));
+	struct next_run *item = next_runs_find(&d->next_runs, bytes_str(args.name));
 
 	if (!item || !calendar_records_read(d, args.name, &record)) {
 		snprintf(reason, sizeof(reason), "no calendar entry %s: see `witan calendar list`",
@@ -55,17 +66,10 @@ void rpc_handle_calendar_run(struct director *d, const struct rpc_request *reque
 		reply_not_found(d, reply, reason, outbox);
 		return;
 	}
-	const struct job_entry *previous = job_index_find(&d->jobs, item->last_job);
-
 	if (authorize_change(&reply->caller, OWNER_OF(d->map, &record))) {
 		reply_refuse(d, reply, EXIT_DENIED,
 			     "only its owner, root or an admin may run a calendar entry", outbox);
-	} else if (item->no_overlap && previous && !job_state_is_ended(previous->state)) {
-		snprintf(reason, sizeof(reason),
-			 "calendar entry %s has --no-overlap, and its job %.8s has not ended",
-			 args.name, id_text(previous->id).s);
-		reply_conflict(d, reply, reason, outbox);
-	} else {
-		submit_run(d, item, &args, reply, outbox);
+		return;
 	}
+	submit_run(d, item, &args, reply, outbox);
 }

@@ -79,6 +79,10 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 	if (submit->key[0] &&
 	    admission_deduplicate(d, &copy, digest, &key_expiry_us, reply, outbox))
 		return;
+	if (origin->conflict) {
+		reply_conflict(d, reply, origin->conflict, outbox);
+		return;
+	}
 	reason = admission_check_job(d, &submit->spec, text, &code);
 	if (reason) {
 		reply_refuse(d, reply, code, reason, outbox);

@@ -13,6 +13,8 @@ struct submit_origin {
 	struct bytes
 		request; /* what was digested; if empty, keys from before a link do not apply */
 	struct reply_target reply; /* its caller will own the job */
+	/* If set, why a new job is refused. A repeated request still gets its earlier job. */
+	const char *conflict;
 };
 
 /* Validate, authorize, deduplicate and admit a decoded job. The response for a new job follows

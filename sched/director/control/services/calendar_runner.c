@@ -13,6 +13,7 @@
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/wall_clock.h"
+#include "sched/director/control/services/calendar_overlap.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/services/service_records.h"
 #include "sched/director/control/txn.h"
@@ -122,7 +123,6 @@ enum err calendar_runner_build_job(struct director *d, const struct next_run *it
 /* Start or skip a due run. Returns false if it has to wait for capacity. */
 static bool start_run(struct director *d, struct next_run *item, struct outbox *outbox)
 {
-	const struct job_entry *previous = job_index_find(&d->jobs, item->last_job);
 	char reason[JOB_FILE_ERROR_MAX];
 	const char *refusal;
 	struct job_file file;
@@ -130,7 +130,7 @@ static bool start_run(struct director *d, struct next_run *item, struct outbox *
 	uint8_t code;
 	bool started;
 
-	if (item->no_overlap && previous && !job_state_is_ended(previous->state)) {
+	if (!id_is_none(calendar_overlap_blocking_job(d, item))) {
 		skip_run(d, item, item->last_job, "the previous job had not ended", outbox);
 		return true;
 	}
@@ -149,6 +149,8 @@ static bool start_run(struct director *d, struct next_run *item, struct outbox *
 	}
 	file.submit.key[0] = '\0'; /* the `fired` record already prevents duplicates */
 	started = admission_add_calendar_job(d, &file.submit, &owner, item->name, outbox);
+	if (started)
+		item->admitted_job = pending_submits_last(&d->pending_submits)->job;
 	job_file_fini(&file);
 	return started;
 }

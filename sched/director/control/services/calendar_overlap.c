@@ -1,0 +1,55 @@
+/* Finds the active job that keeps a calendar entry with `no_overlap` from running. */
+#include "sched/director/control/services/calendar_overlap.h"
+
+#include <string.h>
+
+#include "sched/director/control/context.h"
+#include "sched/director/control/role/schema_upgrade.h"
+#include "sched/job/state_key.h"
+
+static struct id last_manual_job(const struct director *d, const char *name)
+{
+	const struct state_key key = state_key_named(STATE_MANUAL_RUN, name);
+	struct id job = id_none;
+	struct bytes value;
+
+	if (kv_get(d->map, state_key_bytes(&key), &value) == OK && value.len == sizeof(job))
+		memcpy(&job, value.data, sizeof(job));
+	return job;
+}
+
+struct id calendar_overlap_blocking_job(const struct director *d, const struct next_run *item)
+{
+	if (!item->no_overlap)
+		return id_none;
+	const struct id jobs[] = {item->admitted_job, item->last_job,
+				  last_manual_job(d, item->name)};
+
+	for (size_t i = 0; i < sizeof(jobs) / sizeof(*jobs); i++) {
+		const struct job_entry *entry = job_index_find(&d->jobs, jobs[i]);
+
+		if (entry && !job_state_is_ended(entry->state))
+			return jobs[i];
+	}
+	return id_none;
+}
+
+void calendar_overlap_stage_manual_run(struct director *d, struct pending_batch *batch,
+				       struct next_run *item)
+{
+	const struct state_key key = state_key_named(STATE_MANUAL_RUN, item->name);
+
+	item->admitted_job = pending_submits_last(&d->pending_submits)->job;
+	if (schema_upgrade_reached(d, SCHEMA_MANUAL_RUNS))
+		pending_batch_put(&d->batches, batch, state_key_bytes(&key),
+				  bytes_of(&item->admitted_job, sizeof(item->admitted_job)));
+}
+
+void calendar_overlap_stage_removal(struct director *d, struct pending_batch *batch,
+				    const char *name)
+{
+	const struct state_key key = state_key_named(STATE_MANUAL_RUN, name);
+
+	if (schema_upgrade_reached(d, SCHEMA_MANUAL_RUNS))
+		pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+}
