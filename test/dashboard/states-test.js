@@ -56,6 +56,7 @@ const SLEEP = 'exec sleep 600';
 const STUBBORN = 'trap "" TERM; echo ready; sleep 600';
 await putService('two', `[step one]\nrun = sleep 600\n[step two]\nrun = true\n`);
 await putService('broken', '[step one]\nrun = false\n[step two]\nrun = true\n');
+await putService('pair', '[step one]\nrun = sleep 600\n[step two]\nbeside = yes\nrun = sleep 600\n');
 await putService('half', '[step one]\nrun = false\n[step two]\nbeside = yes\nrun = sleep 600\n');
 
 /** @type {(script: string, ...flags: string[]) => Promise<string>} */
@@ -86,9 +87,10 @@ const JOB_STATES = [
   ['scheduled', 'Scheduled', async () => job('false', '--retries', '1', '--backoff', '5m'), ['Stop', 'Cancel']],
   ['queued', 'Queued', waiting, ['Stop', 'Cancel']],
   ['stopped', 'Stopped', async () => act(await waiting(), 'queued', 'stop'), ['Resume', 'Cancel']],
-  ['executing', 'Executing', () => service('two'), ['Stop', 'Abort', 'Cancel', SKIPS[1]]],
+  ['executing', 'Executing', () => service('two'), ['Stop', 'Requeue', 'Abort', 'Cancel', SKIPS[1]]],
   ['stopping', 'Stopping', async () => act(await service('two'), 'executing', 'stop'),
     ['Resume', 'Abort', 'Cancel', SKIPS[1]]],
+  ['parallel steps', 'Executing', () => service('pair'), ['Stop', 'Abort', 'Cancel']],
   ['failing', 'Failing', () => service('half'), ['Abort', 'Cancel']],
   ['failed', 'Failed', () => service('broken'), ['Retry', 'Archive', ...SKIPS]],
   ['aborted', 'Aborted', async () => act(await job(SLEEP), 'executing', 'abort'), ['Retry', 'Archive']],
@@ -101,7 +103,8 @@ const JOB_STATES = [
   ['a stopped array', 'Stopped', async () => act(await waiting('--array', '1-2'), 'queued', 'stop'),
     ['Resume', 'Cancel']],
   ['a failed array', 'Failed', () => job('false', '--array', '1-2'), ['Retry', 'Archive']],
-  ['a running element', 'Executing', () => firstElement(SLEEP, 'executing', 'executing'), ['Abort', 'Cancel']],
+  ['a running element', 'Executing', () => firstElement(SLEEP, 'executing', 'executing'),
+    ['Requeue', 'Abort', 'Cancel']],
   ['a failed element of a running array', 'Failed',
     () => firstElement(`[ $WITAN_INDEX = 2 ] && ${SLEEP}`, 'executing', 'failed'), ['Retry']],
   ['a failed element of an ended array', 'Failed', () => firstElement('false', 'failed', 'failed'), []],

@@ -13,14 +13,20 @@ import { auditPage } from './pages/audit.js';
 import { calendarEntryPage } from './pages/calendar-entry.js';
 import { calendarPage } from './pages/calendar.js';
 import { directorPage } from './pages/director.js';
+import { groupsPage } from './pages/groups.js';
+import { invitesPage } from './pages/invites.js';
 import { jobPage } from './pages/job.js';
 import { jobsPage } from './pages/jobs.js';
+import { limitsPage } from './pages/limits.js';
 import { loginPage } from './pages/login.js';
 import { membersPage } from './pages/members.js';
 import { overviewPage } from './pages/overview.js';
 import { runPage } from './pages/run.js';
 import { servicePage } from './pages/service.js';
 import { servicesPage } from './pages/services.js';
+import { tokensPage } from './pages/tokens.js';
+import { usagePage } from './pages/usage.js';
+import { usersPage } from './pages/users.js';
 import { workerPage } from './pages/worker.js';
 import { workersPage } from './pages/workers.js';
 /** @import { View } from './lib/dom.js' */
@@ -40,6 +46,12 @@ const PAGES = {
   '/workers/ID': workerPage,
   '/members': membersPage,
   '/director': directorPage,
+  '/groups': groupsPage,
+  '/invites': invitesPage,
+  '/limits': limitsPage,
+  '/tokens': tokensPage,
+  '/usage': usagePage,
+  '/users': usersPage,
   '/audit': auditPage,
 };
 

@@ -47,8 +47,8 @@ function interaction(state, last) {
   };
 }
 
-/** @type {(state: ChartState, times: number[], series: Series[]) => View} */
-function plot({ width, cursor }, times, series) {
+/** @type {(state: ChartState, times: number[], series: Series[], timeText: (time: number) => string) => View} */
+function plot({ width, cursor }, times, series, timeText) {
   const last = times.length - 1;
   const step = gridStep(Math.max(...series.flatMap(({ values }) => values)));
   /** @param {number} index */
@@ -62,7 +62,7 @@ function plot({ width, cursor }, times, series) {
     ]),
     ['start', 'middle', 'end'].map((anchor, half) =>
       h('text', { x: x(last * half / 2), y: PLOT.bottom + 19, 'text-anchor': anchor },
-        clockTime(times[0] + (times[last] - times[0]) * half / 2))),
+        timeText(times[0] + (times[last] - times[0]) * half / 2))),
     series.toReversed().map(({ tone, values }) => {
       const points = values.map((value, index) => `${x(index)},${y(value)}`).join(' ');
       return h('g', { class: tone },
@@ -76,9 +76,9 @@ function plot({ width, cursor }, times, series) {
 
 /**
  * `times` are evenly spaced.
- * @type {(label: string, times: number[], series: Series[]) => View}
+ * @type {(label: string, times: number[], series: Series[], timeText?: (time: number) => string) => View}
  */
-export function chart(label, times, series) {
+export function chart(label, times, series, timeText = clockTime) {
   if (times.length < 2) return h('p', { class: 'empty muted' }, 'Collecting the first samples…');
   /** @type {ChartState} */
   const state = retain(`chart ${label}`, () => ({ width: 500, cursor: null }));
@@ -90,12 +90,12 @@ export function chart(label, times, series) {
     h('div', { class: 'legend row' },
       series.map(({ title, tone, values }) =>
         h('span', { class: `dot ${tone}` }, `${title} `, h('strong', {}, number(values[index])))),
-      h('small', { class: 'push' }, state.cursor !== null && clockTime(times[index]))),
+      h('small', { class: 'push' }, state.cursor !== null && timeText(times[index]))),
     h('svg', {
       class: 'chart',
       role: 'img',
       'aria-label': `${label}. ${peaks.join(' ')}`,
       ...interaction(state, last),
-    }, plot(state, times, series)),
+    }, plot(state, times, series, timeText)),
   ];
 }

@@ -50,5 +50,5 @@ export function dialogView() {
   },
   h('h2', { id: 'dialog-title' }, shown.title),
   h('p', { id: 'dialog-text', class: 'muted' }, shown.text),
-  form({ ...shown, submit, cancel: button('Close', closeDialog) }, shown.fields));
+  form({ cancel: button('Close', closeDialog), ...shown, submit }, shown.fields));
 }

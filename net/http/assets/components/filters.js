@@ -29,6 +29,10 @@ export function textFilter(name, label) {
   return input(name, { type: 'search', placeholder: label, maxlength: 64, ...bind(name, label) });
 }
 
+/** @type {(name: string, label: string) => View} */
+export const dateFilter = (name, label) =>
+  input(name, { type: 'date', title: label, max: '9998-12-31', ...bind(name, label) });
+
 /** @type {(name: string, label: string, choices: [string, string][], alsoSet?: Query) => View} */
 export const choiceFilter = (name, label, choices, alsoSet) => select(name, choices, bind(name, label, alsoSet));
 

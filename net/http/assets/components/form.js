@@ -19,9 +19,9 @@ const VERBATIM = { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'fals
 /** @type {(name: string, props?: Props) => VElement} */
 export const input = (name, props) => h('input', { name, ...VERBATIM, ...props });
 
-/** @type {(name: string, props?: Props) => VElement} */
-export function textarea(name, props) {
-  return h('textarea', { name, class: 'mono', rows: 3, ...VERBATIM, ...props });
+/** @type {(name: string, props?: Props, initial?: string) => VElement} */
+export function textarea(name, props, initial) {
+  return h('textarea', { name, class: 'mono', rows: 3, ...VERBATIM, ...props }, initial);
 }
 
 /** @type {(name: string, choices: [value: string, title: string][], props?: Props) => VElement} */
@@ -35,13 +35,36 @@ export function checkbox(label, props) {
   return h('label', { class: 'check' }, h('input', { type: 'checkbox', ...props }), label);
 }
 
+/** @param {string} id */
+const fieldError = (id) => retain(`error ${id}`, () => ({ message: '' }));
+
 /** @type {(label: string, control: VElement, help?: View) => View} */
 export function field(label, { tag, props, children }, help) {
   const id = `field-${props.name}`;
-  return h('div', { class: 'field', key: id },
-    h('label', { for: id }, label),
-    h(tag, { ...props, id, 'aria-describedby': help && `${id}-help` }, children),
-    help && h('small', { id: `${id}-help` }, help));
+  // Deferred to each render, because a dialog keeps the fields that it was opened with.
+  return () => {
+    const { message } = fieldError(id);
+    const described = [message && `${id}-error`, help && `${id}-help`].filter(Boolean).join(' ');
+    return h('div', { class: 'field', key: id },
+      h('label', { for: id }, label),
+      h(tag, { ...props, id, 'aria-describedby': described || null, 'aria-invalid': message ? 'true' : null },
+        children),
+      message && h('small', { id: `${id}-error`, class: 'field-error', role: 'alert' }, capitalize(message)),
+      help && h('small', { id: `${id}-help` }, help));
+  };
+}
+
+/**
+ * Show an error at the field that it names. Returns false if the form has no such field.
+ * @type {(element: HTMLFormElement, error: Error & {field?: string}) => boolean}
+ */
+function showAtField(element, error) {
+  const control = document.getElementById(`field-${error.field?.replace(/[[.].*/, '')}`);
+  if (!control || !element.contains(control)) return false;
+  fieldError(control.id).message = error.message;
+  control.closest('details')?.setAttribute('open', '');
+  control.focus();
+  return true;
 }
 
 /** @type {(options: FormOptions, ...fields: View[]) => View} */
@@ -53,11 +76,13 @@ export function form({ label, submit, danger, cancel }, ...fields) {
     event.preventDefault();
     if (state.busy) return;
     Object.assign(state, { busy: true, error: '' });
+    for (const { id } of event.target.querySelectorAll('[aria-invalid]')) fieldError(id).message = '';
     redraw();
     try {
       await submit(/** @type {Values} */ (Object.fromEntries(new FormData(event.target))));
-    } catch (error) {
-      state.error = /** @type {Error} */ (error).message;
+    } catch (caught) {
+      const error = /** @type {Error} */ (caught);
+      if (!showAtField(event.target, error)) state.error = error.message;
     }
     state.busy = false;
     redraw();

@@ -29,6 +29,11 @@ const ACTIONS = [
     warning: 'An archived job cannot be retried.',
   },
   {
+    name: 'requeue',
+    applies: (job) => !job.array && job.state === 'executing' && job.worker_id !== null,
+    warning: 'This terminates the current step and all its processes, and queues the step again.',
+  },
+  {
     name: 'abort',
     applies: (job) => !job.array && ['executing', 'stopping', 'failing'].includes(job.state),
     warning: 'This terminates the current step and all its processes. The job can be retried.',
@@ -42,7 +47,7 @@ const ACTIONS = [
 
 /**
  * Submit a job and go to its page.
- * @type {(segments: string[], body: object) => Promise<void>}
+ * @type {(segments: string[], body?: object) => Promise<void>}
  */
 export async function startJob(segments, body) {
   const { id, warnings } = await submitJob(segments, body);

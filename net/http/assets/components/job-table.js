@@ -32,10 +32,10 @@ function progress({ array, reason, step, step_count: stepCount, ended_at: ended 
 
 /** @param {Job} job */
 function nameCell(job) {
-  const details = [job.kind, job.line, progress(job)];
+  const details = [job.number && !job.array_id && `n${job.number}`, job.kind, job.line, progress(job)];
   return [
     h('a', { href: href('jobs', job.id) }, jobTitle(job)),
-    h('small', {}, h('code', {}, shortId(job.id)), details.map((detail) => detail && [' · ', detail])),
+    h('small', {}, h('code', {}, shortId(job.id)), details.map((detail) => (detail ? [' · ', detail] : null))),
   ];
 }
 

@@ -52,9 +52,11 @@ function sidebar(route) {
       brand(),
       link('overview', ''),
       h('p', { class: 'nav-group' }, 'Workload'),
-      link('jobs'), link('services'), link('calendar'),
+      link('jobs'), link('services'), link('calendar'), link('usage'), link('limits'),
       h('p', { class: 'nav-group' }, 'Cluster'),
-      link('workers'), link('members'), link('director'), isAdmin() && link('audit'),
+      link('workers'), link('groups'), link('members'), link('director'),
+      isAdmin() && [h('p', { class: 'nav-group' }, 'Administration'),
+        link('users'), link('tokens'), link('invites'), link('audit')],
       account()));
 }
 

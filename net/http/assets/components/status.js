@@ -7,11 +7,12 @@ import { icon } from './icon.js';
 
 const STATES_BY_TONE = Object.entries({
   ok: ['ok', 'healthy', 'alive', 'connected', 'succeeded', 'active', 'coupled', 'switched-over'],
-  info: ['executing', 'director', 'streaming'],
+  info: ['executing', 'director', 'streaming', 'running'],
   warn: ['degraded', 'suspect', 'draining', 'queued', 'unknown', 'stopping', 'aborting',
     'cancelling', 'uncoupled', 'failed-over', 'held', 'reconnecting'],
   bad: ['unavailable', 'dead', 'disconnected', 'incompatible', 'unhealthy', 'failed', 'failing',
-    'aborted', 'no-director', 'no-quorum', 'loss-unconfirmed', 'fault'],
+    'aborted', 'no-director', 'no-quorum', 'loss-unconfirmed', 'fault', 'killed', 'timed out', 'out of memory',
+    'lost'],
 });
 
 /** @param {string} state */

@@ -12,10 +12,12 @@ export class ApiError extends Error {
   /**
    * @param {number} status 0 if there was no response
    * @param {string} message
+   * @param {string} [field] of the request, if one is the cause
    */
-  constructor(status, message) {
+  constructor(status, message, field) {
     super(message);
     this.status = status;
+    this.field = field;
   }
 
   get temporary() {
@@ -40,7 +42,7 @@ async function open(url, options) {
   if (response.status === 401) apiEvents.dispatchEvent(new Event('unauthenticated'));
   const body = await response.json().catch(() => null);
   throw new ApiError(response.status,
-    body?.error?.message ?? `The request failed with HTTP status ${response.status}`);
+    body?.error?.message ?? `The request failed with HTTP status ${response.status}`, body?.error?.field);
 }
 
 /** @type {(url: string, options: RequestInit) => Promise<any>} */
@@ -118,7 +120,7 @@ let unconfirmed = { content: '', key: '' };
 /**
  * Start a job. Repeating a submission whose response was lost reuses its
  * idempotency key, so the job runs once.
- * @type {(segments: string[], body: object) => Promise<{id: string, warnings: string[]}>}
+ * @type {(segments: string[], body?: object) => Promise<{id: string, warnings: string[]}>}
  */
 export async function submitJob(segments, body) {
   const content = JSON.stringify([segments, body]);

@@ -40,7 +40,7 @@ import { live } from './live.js';
  * @typedef {Execution & Outcome & {id: string, worker_id: string?, reason: string?,
  *   user: string?, uid: number, priority: number, step: number?, step_count: number,
  *   submitted_at: string, array: JobArray?, array_id: string?, array_index: number?,
- *   kind: string?, line: string?}} Job
+ *   kind: string?, line: string?, number: number?, account: string?}} Job
  * @typedef {Job & {signal: number?, on_lost: string, run_as: string?, group: string?, array_indexes: string?,
  *   resources: Record<string, number>, cpu_time_ms: number?, peak_memory_bytes: number?,
  *   upload_bytes: number?, stdin_bytes: number?, download: string?,
@@ -62,6 +62,25 @@ import { live } from './live.js';
  *   address: string?, detail: string?}} ClusterEvent
  * @typedef {{time: string, user: string?, uid: number, node: string?, action: string,
  *   detail: string?}} AuditRecord
+ * @typedef {{attempt: number, step: number, worker: string?, worker_id: string?, started_at: string?,
+ *   duration_ms: number?, cause: string?, exit_code: number?}} Attempt
+ * @typedef {{id: string, cpu_percent: number?, memory_percent: number?}} Load
+ * @typedef {{day: string?, days: number, owner: string?, worker: string?, jobs: number, attempts: number,
+ *   wait_ms: number, run_ms: number, reserved_cpu_ms: number, used_cpu_ms: number,
+ *   reserved_memory_mib_s: number, used_memory_mib_s: number, reserved_gpu_ms: number}} Usage
+ * @typedef {{name: string, role: string, account: string?, created_at: string}} Login
+ * @typedef {Login & {sessions: number}} User
+ * @typedef {Login & {creator: string?, expires_at: string?}} Token
+ * @typedef {{name: string, policy: string, constraints: string[]?, members: {name: string, priority: number?}[]?,
+ *   workers: number, active_jobs: number, max_active: number?}} Group
+ * @typedef {'running' | 'queued' | 'cpu_percent' | 'memory_bytes' | 'priority' | 'stored_files_bytes' |
+ *   'default_timeout_ms' | 'max_timeout_ms' | 'weight'} LimitName
+ * @typedef {Record<LimitName, number?> & {owner: string, key: string, own: string[], weight: number,
+ *   resources: Record<string, number>?, resources_used: Record<string, number>?, running_used: number?,
+ *   queued_used: number?, cpu_percent_used: number?, memory_bytes_used: number?, fair_share: boolean,
+ *   half_life_ms: number?, share_permille: number?, use_permille: number?}} Limits
+ * @typedef {{id: string, role: string, used: number, uses_left: number?, created_at: string, expires_at: string?,
+ *   creator: string?, certified_labels: Record<string, string>?, login_user_count: number?}} Invite
  */
 
 const CLOCK_TOLERANCE_MS = 3000; // smaller differences may be latency
@@ -116,3 +135,20 @@ export const calendar = () => live(['calendar'], { allPages: true });
 export const calendarEntry = (name) => live(['calendar', name]);
 /** @type {(query: Query) => Resource<List<AuditRecord>>} */
 export const audit = (query) => live(['audit'], { query });
+/** @type {(id: string) => Resource<List<Attempt>>} */
+export const attempts = (id) => live(['jobs', id, 'attempts']);
+/** @type {() => Resource<List<Load>>} */
+export const load = () => live(['load'], { allPages: true, intervalMs: 5000 });
+/** @type {(by: string, query: Query) => Resource<List<Usage>>} Each request reads all rows of the period. */
+export const usage = (by, query) =>
+  live(['usage'], { query: { ...query, by, limit: 1000 }, name: by, allPages: true, intervalMs: 30_000 });
+/** @type {() => Resource<List<User>>} */
+export const users = () => live(['users'], { allPages: true });
+/** @type {() => Resource<List<Token>>} */
+export const tokens = () => live(['tokens'], { allPages: true });
+/** @type {() => Resource<List<Group>>} */
+export const groups = () => live(['groups'], { allPages: true });
+/** @type {() => Resource<List<Limits>>} The first item has the defaults. */
+export const limits = () => live(['limits'], { allPages: true });
+/** @type {() => Resource<List<Invite>>} */
+export const invites = () => live(['invites'], { allPages: true });

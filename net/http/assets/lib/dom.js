@@ -10,7 +10,7 @@
  * @typedef {Record<string, any>} Props
  * @typedef {{tag: string, props: Props, children: View[]}} VElement
  * @typedef {VElement | string | number | boolean | null | undefined} Leaf
- * @typedef {Leaf | {length: number, [index: number]: View}} View
+ * @typedef {Leaf | (() => VElement) | {length: number, [index: number]: View}} View
  */
 
 const SVG = 'http://www.w3.org/2000/svg';
@@ -32,6 +32,8 @@ export const h = (tag, props = {}, ...children) => ({ tag, props, children });
 function flatten(view, position, out) {
   if (Array.isArray(view)) {
     view.forEach((child, index) => flatten(child, `${position}.${index}`, out));
+  } else if (typeof view === 'function') {
+    flatten(view(), position, out);
   } else if (typeof view === 'string' || typeof view === 'number') {
     if (view !== '') out.set(position, String(view));
   } else if (view && view !== true && 'tag' in view) {

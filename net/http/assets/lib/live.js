@@ -83,7 +83,7 @@ export class Resource {
       page = await get(withQuery(this.path, { ...this.query, cursor: page.next_cursor }), signal);
       data.items.push(...page.items);
     }
-    this.intervalMs = Math.max(INTERVAL_MS, data.items.length * INTERVAL_PER_ITEM_MS);
+    this.intervalMs = Math.max(this.options.intervalMs ?? INTERVAL_MS, data.items.length * INTERVAL_PER_ITEM_MS);
     return data;
   }
 

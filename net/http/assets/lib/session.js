@@ -2,7 +2,7 @@
 import { apiEvents, apiUrl, get, send } from './api.js';
 import { redraw } from './render.js';
 /** @import { ApiError } from './api.js' */
-/** @typedef {{name: string, role: 'viewer' | 'operator' | 'admin'}} User */
+/** @typedef {{name: string, role: 'viewer' | 'operator' | 'admin', account?: string}} User */
 
 const RETRY_MS = 2000;
 
@@ -17,8 +17,15 @@ export const session = {
 
 export const isAdmin = () => session.user?.role === 'admin';
 export const mayRun = () => isAdmin() || session.user?.role === 'operator';
-/** @param {{user: string | null}} owned a job, service or calendar entry */
-export const mayManage = (owned) => isAdmin() || (mayRun() && owned.user === session.user?.name);
+
+/** @param {{user: string | null, account?: string | null}} owned a job, service or calendar entry */
+export function mayManage({ user, account }) {
+  if (isAdmin() || !mayRun()) return isAdmin();
+  const linked = session.user?.account;
+  // Only jobs report their account. For a linked login, the cluster decides about the others.
+  if (linked && account !== null) return account === undefined || account === linked;
+  return user === session.user?.name;
+}
 
 /** @param {Partial<typeof session>} changes */
 function update(changes) {

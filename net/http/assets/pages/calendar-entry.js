@@ -1,4 +1,5 @@
 // One calendar entry, and what it runs.
+import { runNowButton } from '../components/calendar-run.js';
 import { lastResult } from '../components/last-run.js';
 import { card, cardBody, facts, loaded, pageHeader, split } from '../components/layout.js';
 import { snippet } from '../components/snippet.js';
@@ -36,5 +37,6 @@ function body(entry) {
 export function calendarEntryPage({ id }) {
   const entry = cluster.calendarEntry(id);
   const status = entry.data && badge(entry.data.paused ? 'paused' : 'active');
-  return [pageHeader(id, { subtitle: 'Calendar entry', status }), loaded(entry, body)];
+  const actions = entry.data && runNowButton(entry.data);
+  return [pageHeader(id, { subtitle: 'Calendar entry', status, actions }), loaded(entry, body)];
 }

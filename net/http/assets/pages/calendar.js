@@ -1,5 +1,6 @@
 // The cluster's cron table.
 import { button } from '../components/button.js';
+import { runNowButton } from '../components/calendar-run.js';
 import { confirmAction } from '../components/dialog.js';
 import { filterBar, search, textFilter } from '../components/filters.js';
 import { lastResult } from '../components/last-run.js';
@@ -33,6 +34,7 @@ function actions(entry) {
     submit: () => send('DELETE', ['calendar', name]),
   });
   return [
+    runNowButton(entry),
     button(verb, toggle, { label: `${verb} ${name}`, disabledReason }),
     button('Remove', remove, { label: `Remove ${name}`, kind: 'danger', disabledReason }),
   ];

@@ -2,6 +2,7 @@
 import { button } from '../components/button.js';
 import { byName } from '../components/filters.js';
 import { jobActions, skipButton } from '../components/job-actions.js';
+import { jobAttempts } from '../components/job-attempts.js';
 import { jobOutput } from '../components/job-output.js';
 import { jobTable, workerLink } from '../components/job-table.js';
 import { card, cardBody, emptyState, facts, loaded, pageHeader, split, tabs } from '../components/layout.js';
@@ -83,7 +84,9 @@ function elements(job, { total, succeeded, failed, running, waiting }) {
 function details(job) {
   const { memory_bytes: memory, cpu_percent: cpu, processes } = job.limits;
   return facts({
+    Number: job.number ? `n${job.number}` : null,
     User: owner(job),
+    Account: job.account,
     Kind: job.kind,
     Worker: workerLink(job.worker, job.worker_id),
     Service: job.service && h('a', { href: href('services', job.service) }, job.service),
@@ -124,6 +127,7 @@ function body(job) {
     reasonView(job),
     steps && card({ title: 'Steps' }, loaded(steps, ({ items }) => stepTable(job, items))),
     job.array ? elements(job, job.array) : jobOutput(job, steps?.data?.items ?? []),
+    jobAttempts(job),
   ], [
     card({ title: 'Details' }, details(job)),
     !steps && card({ title: 'Command' }, cardBody(snippet(commandText(job.command)))),

@@ -1,24 +1,16 @@
-// The form that runs a command.
+// The forms that run a command or a job file.
 import { checkbox, field, form, input, textarea } from '../components/form.js';
 import { startJob } from '../components/job-actions.js';
-import { card, cardBody, emptyState, pageHeader } from '../components/layout.js';
+import { jobFileForm } from '../components/job-file-form.js';
+import { card, cardBody, emptyState, pageHeader, tabs } from '../components/layout.js';
 import { toast } from '../components/toast.js';
 import { h } from '../lib/dom.js';
+import { parsePairs, words } from '../lib/fields.js';
 import { mayRun } from '../lib/session.js';
 import { upload, uploadFiles } from '../lib/upload.js';
 /** @import { Values } from '../components/form.js' */
+/** @import { Route } from '../lib/router.js' */
 
-/** @type {(items: string[], what: string, shape: string) => Record<string, string>} */
-function parsePairs(items, what, shape) {
-  return Object.fromEntries(items.filter((item) => item.trim()).map((item) => {
-    const [, name, value] = /^\s*([^=\s]+)=(.*)$/.exec(item) ?? [];
-    if (!name) throw new Error(`The ${what} “${item}” is not of the form ${shape}`);
-    return [name, value];
-  }));
-}
-
-/** @param {string} text */
-const words = (text) => text.split(/[\s,]+/).filter(Boolean);
 /** @type {(text: string, unit?: number) => number | string} */
 const scaled = (text, unit = 1) => text && Math.round(Number(text) * unit);
 
@@ -42,11 +34,14 @@ async function submit(values) {
       group: values.group,
       directory: values.directory,
       constraints: values.labels && words(values.labels),
-      env: given(parsePairs(values.env.split('\n'), 'environment line', 'NAME=value')),
+      env: given(parsePairs('env', values.env.split('\n'), 'environment line', 'NAME=value')),
       array: given({ indexes: values.array.trim() }),
       each_line: values.lines,
       limits: given({ cpu_percent: scaled(values.cpu, 100), memory_bytes: scaled(values.memory, 1024 ** 3) }),
-      resources: given({ gpu: values.gpus, ...parsePairs(words(values.resources), 'resource', 'NAME=N') }),
+      resources: given({
+        gpu: values.gpus,
+        ...parsePairs('resources', words(values.resources), 'resource', 'NAME=N'),
+      }),
       timeout_ms: scaled(values.minutes, 60_000),
       retries: scaled(values.retries),
       priority: scaled(values.priority),
@@ -86,11 +81,14 @@ function runForm() {
       checkbox('Do not archive automatically', { name: 'keep' }))));
 }
 
-export function runPage() {
+/** @param {Route} route */
+export function runPage({ query }) {
+  const fromFile = query.from === 'file';
   return [
     pageHeader('Run a job', {}),
-    h('div', { class: 'narrow' }, card({}, mayRun()
-      ? cardBody(runForm())
+    mayRun() && tabs('Source', 'from', { 'A command': '', 'A job file': 'file' }),
+    h('div', { class: 'narrow', key: fromFile }, card({}, mayRun()
+      ? cardBody(fromFile ? jobFileForm() : runForm())
       : emptyState('Not permitted', 'Running a job needs the operator role.'))),
   ];
 }

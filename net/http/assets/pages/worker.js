@@ -5,6 +5,7 @@ import { reservedCpu, reservedMemory, reservedResources } from '../components/re
 import { badge, notice, slotUsage } from '../components/status.js';
 import { PAGE_SIZE, cursorPager, paged } from '../components/table.js';
 import { workerActions, workerState } from '../components/worker-actions.js';
+import { workerLoad } from '../components/worker-load.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
 import { capitalize, pairs, relative } from '../lib/format.js';
@@ -27,6 +28,8 @@ function body(worker, cursor) {
       [jobTable(items, { empty: emptyState('No ended jobs'), compact: true }), cursorPager(next)])),
   ], card({ title: 'Details' }, facts({
     Slots: slotUsage(worker),
+    'CPU in use': workerLoad(worker, 'cpu_percent'),
+    'Memory in use': workerLoad(worker, 'memory_percent'),
     'CPU reserved': reservedCpu(worker),
     'Memory reserved': reservedMemory(worker),
     Resources: reservedResources(worker),

@@ -5,6 +5,7 @@ import { reservedCpu, reservedMemory, reservedResources } from '../components/re
 import { badge, slotUsage } from '../components/status.js';
 import { paged, table } from '../components/table.js';
 import { drainOrEnable, workerState } from '../components/worker-actions.js';
+import { workerLoad } from '../components/worker-load.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
 import { number, pairs, relative } from '../lib/format.js';
@@ -22,6 +23,13 @@ function categoryOf(worker) {
   return ['disabled', 'draining', 'drained', 'stopped'].includes(state) ? 'maintenance' : 'failing';
 }
 
+/** @param {Worker} worker */
+function inUse(worker) {
+  const cpu = workerLoad(worker, 'cpu_percent');
+  return cpu && h('div', { class: 'load' },
+    h('small', {}, 'CPU'), cpu, h('small', {}, 'Memory'), workerLoad(worker, 'memory_percent'));
+}
+
 /** @param {Worker[]} workers */
 function workerTable(workers) {
   return table(workers, {
@@ -29,13 +37,13 @@ function workerTable(workers) {
     key: ({ id }) => id,
     empty: emptyState('No workers found', h('a', { href: href('director') }, 'How to add a node')),
     columns: [
-      ['Worker', ({ id, name, reason }) =>
-        [h('a', { href: href('workers', id) }, name), h('small', {}, reason)]],
+      ['Worker', ({ id, name, address, reason }) =>
+        [h('a', { href: href('workers', id) }, name), h('small', { class: 'mono' }, address), h('small', {}, reason)]],
       ['State', (worker) => badge(workerState(worker))],
       ['Slots', (worker) => [slotUsage(worker), h('small', {}, pairs(worker.kinds))]],
-      ['CPU', (worker) => [reservedCpu(worker), h('small', {}, reservedResources(worker))], 'minor'],
-      ['Memory', reservedMemory, 'minor'],
-      ['Address', ({ address }) => h('code', {}, address), 'minor'],
+      ['In use', inUse, 'long'],
+      ['CPU reserved', (worker) => [reservedCpu(worker), h('small', {}, reservedResources(worker))], 'minor'],
+      ['Memory reserved', reservedMemory, 'minor'],
       ['Last contact', ({ last_contact_ms: ms }) => ms !== null && relative(ms)],
       ['Version', ({ version }) => version, 'minor'],
       isAdmin() && ['Actions', drainOrEnable, 'actions'],
