@@ -74,8 +74,8 @@ async function takeSecret() {
   return secret;
 }
 
-await control('add', WORKER, { labels: 'rack=odd' });
-await signIn(tokens.admin, 'boss');
+await control('start', WORKER);
+await test('an admin signs in', () => signIn(tokens.admin, 'boss'));
 await api('load'); // workers start to measure
 
 await test('a job file runs with its parameters, and errors are at their fields', async () => {
@@ -294,7 +294,7 @@ await test('an invite is created and revoked, and a node is revoked', async () =
   await inspect('invite-dialog');
   await fill({ 'Certified labels': 'tier=gold' });
   await ui.click('Create invite');
-  await control('add', 'invited', { invite: await takeSecret() });
+  await control('join', 'invited', await takeSecret());
   await until('the invite’s use', async () => (await rows('members')).some(({ name }) => name === 'invited'));
   await ui.setHidden(false);
   await ui.see('1 of 3', 'tbody');

@@ -13,7 +13,7 @@ export const lab = JSON.parse(process.env.LAB);
 const socket = new Socket({ fd: lab.control });
 const responses = createInterface({ input: socket })[Symbol.asyncIterator]();
 
-/** Apply `add`, `start`, `stop`, `kill`, `disconnect`, `reconnect`, `describe` or `witan` to a node. */
+/** Apply `add`, `join`, `start`, `stop`, `kill`, `disconnect`, `reconnect`, `describe` or `witan` to a node. */
 export async function control(...request) {
   socket.write(`${JSON.stringify(request)}\n`);
   const { result, error } = JSON.parse((await responses.next()).value);
