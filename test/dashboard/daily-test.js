@@ -143,7 +143,11 @@ await test('a user is added with the keyboard, changed, linked and removed', asy
   await ui.visit('/users');
   await ui.role('button', 'Add a user').press('Enter');
   await ui.focused(ui.field('Name'));
-  await page.keyboard.type(`${MARKUP}\tOperator\t${PASSWORD}\tanother password\n`);
+  for (const text of [MARKUP, 'Operator', PASSWORD]) {
+    await page.keyboard.type(text);
+    await page.keyboard.press('Tab');
+  }
+  await page.keyboard.type('another password\n');
   await seeErrorAt('Repeat the password', 'differ');
   await page.keyboard.press('Control+A');
   await page.keyboard.type(`${PASSWORD}\n`);
@@ -278,10 +282,10 @@ await test('the chart has a point for each day, with simulated history', async (
 await test('workers show their measured CPU and memory', async () => {
   await until('a measurement', async () => (await api('load')).items.every((row) => row.cpu_percent !== null));
   await ui.visit('/workers');
-  await until('four meters', async () => await page.locator('.load .usage').count() === 4);
+  await until('four figures', async () => await page.locator('tbody').getByText(/^\d+% in use$/).count() === 4);
   await inspect('workers');
   await ui.follow(WORKER);
-  await until('two figures', async () => await page.locator('.facts').getByText(/^\d+%$/).count() === 2);
+  await until('two figures', async () => await page.locator('.facts').getByText(/^\d+% in use$/).count() === 2);
   await inspect('worker');
 });
 

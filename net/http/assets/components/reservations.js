@@ -7,20 +7,21 @@ import { meter } from './status.js';
 
 /**
  * An older worker reports no total.
- * @type {(reserved: number?, total: number?, format: (value: number) => string) => View}
+ * @type {(reserved: number?, total: number?, format: (value: number) => string, withMeter: boolean) => View}
  */
-function share(reserved, total, format) {
+function share(reserved, total, format, withMeter) {
   if (!total) return null;
-  return h('span', { class: 'usage' }, meter(total, { info: reserved ?? 0 }),
+  return h('span', { class: 'usage' }, withMeter && meter(total, { info: reserved ?? 0 }),
     `${format(reserved ?? 0)} / ${format(total)}`);
 }
 
 /** @param {Worker} worker */
-export const reservedCpu = (worker) =>
-  share(worker.cpu_percent_reserved, worker.cpu_percent_total, (percent) => String(percent / 100));
+export const reservedCpu = (worker, withMeter = true) =>
+  share(worker.cpu_percent_reserved, worker.cpu_percent_total, (percent) => String(percent / 100), withMeter);
 
 /** @param {Worker} worker */
-export const reservedMemory = (worker) => share(worker.memory_bytes_reserved, worker.memory_bytes_total, size);
+export const reservedMemory = (worker, withMeter = true) =>
+  share(worker.memory_bytes_reserved, worker.memory_bytes_total, size, withMeter);
 
 /** @param {Worker} worker */
 export function reservedResources({ resources_reserved: reserved, resources_total: totals }) {

@@ -17,5 +17,5 @@ export function workerLoad(worker, measure) {
       'Measuring…');
   }
   return h('span', { class: 'usage' },
-    meter(100, { [percent >= HIGH_PERCENT ? 'warn' : 'ok']: percent }), `${percent}%`);
+    meter(100, { [percent >= HIGH_PERCENT ? 'warn' : 'ok']: percent }), `${percent}% in use`);
 }

@@ -28,8 +28,8 @@ function body(worker, cursor) {
       [jobTable(items, { empty: emptyState('No ended jobs'), compact: true }), cursorPager(next)])),
   ], card({ title: 'Details' }, facts({
     Slots: slotUsage(worker),
-    'CPU in use': workerLoad(worker, 'cpu_percent'),
-    'Memory in use': workerLoad(worker, 'memory_percent'),
+    CPU: workerLoad(worker, 'cpu_percent'),
+    Memory: workerLoad(worker, 'memory_percent'),
     'CPU reserved': reservedCpu(worker),
     'Memory reserved': reservedMemory(worker),
     Resources: reservedResources(worker),

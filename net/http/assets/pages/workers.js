@@ -12,6 +12,7 @@ import { number, pairs, relative } from '../lib/format.js';
 import { href } from '../lib/router.js';
 import { isAdmin } from '../lib/session.js';
 /** @import { Worker } from '../lib/cluster.js' */
+/** @import { View } from '../lib/dom.js' */
 /** @import { Route } from '../lib/router.js' */
 
 const CATEGORIES = { All: '', Ready: 'ready', Maintenance: 'maintenance', Failing: 'failing' };
@@ -23,12 +24,8 @@ function categoryOf(worker) {
   return ['disabled', 'draining', 'drained', 'stopped'].includes(state) ? 'maintenance' : 'failing';
 }
 
-/** @param {Worker} worker */
-function inUse(worker) {
-  const cpu = workerLoad(worker, 'cpu_percent');
-  return cpu && h('div', { class: 'load' },
-    h('small', {}, 'CPU'), cpu, h('small', {}, 'Memory'), workerLoad(worker, 'memory_percent'));
-}
+/** @param {View} share */
+const reserved = (share) => share && h('small', { class: 'nowrap' }, share, ' reserved');
 
 /** @param {Worker[]} workers */
 function workerTable(workers) {
@@ -41,9 +38,12 @@ function workerTable(workers) {
         [h('a', { href: href('workers', id) }, name), h('small', { class: 'mono' }, address), h('small', {}, reason)]],
       ['State', (worker) => badge(workerState(worker))],
       ['Slots', (worker) => [slotUsage(worker), h('small', {}, pairs(worker.kinds))]],
-      ['In use', inUse, 'long'],
-      ['CPU reserved', (worker) => [reservedCpu(worker), h('small', {}, reservedResources(worker))], 'minor'],
-      ['Memory reserved', reservedMemory, 'minor'],
+      ['CPU', (worker) => [
+        workerLoad(worker, 'cpu_percent'),
+        reserved(reservedCpu(worker, false)),
+        h('small', {}, reservedResources(worker)),
+      ], 'wide'],
+      ['Memory', (worker) => [workerLoad(worker, 'memory_percent'), reserved(reservedMemory(worker, false))], 'long'],
       ['Last contact', ({ last_contact_ms: ms }) => ms !== null && relative(ms)],
       ['Version', ({ version }) => version, 'minor'],
       isAdmin() && ['Actions', drainOrEnable, 'actions'],
