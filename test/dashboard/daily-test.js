@@ -90,7 +90,7 @@ run = echo \${word} \${count} $(cat $WITAN_SECRET_DB)
   const choose = (/** @type {Buffer} */ buffer) =>
     ui.field('Choose a file').setInputFiles({ name: 'a.job', mimeType: 'text/plain', buffer });
   await choose(Buffer.from([0xff, 0xfe, 0x41]));
-  await ui.see('not UTF-8');
+  await ui.see('not UTF-8', '#field-chooser-error');
   await choose(Buffer.from(file));
   await ui.see(MARKUP, '.field small');
   await ui.click('Run job file');
@@ -160,7 +160,8 @@ await test('a user is added with the keyboard, changed, linked and removed', asy
   await perform('Role of ann', { Role: 'admin' }, 'Change role');
   await perform('Password of ann', { Password: 'a new password', 'Repeat the password': 'a new password' },
     'Set password');
-  const login = await page.request.post(`${lab.url}/v1/login`, { data: { user: 'ann', password: 'a new password' } });
+  const { request } = await page.context().browser().newContext({ ignoreHTTPSErrors: true });
+  const login = await request.post(`${lab.url}/v1/login`, { data: { user: 'ann', password: 'a new password' } });
   assert.equal((await login.json()).role, 'admin');
   await perform('Link ann', { Account: 'carol' }, 'Link account');
   await ui.see('carol', 'tbody');

@@ -38,6 +38,11 @@ export function checkbox(label, props) {
 /** @param {string} id */
 const fieldError = (id) => retain(`error ${id}`, () => ({ message: '' }));
 
+/** @type {(name: string, message: string) => void} An empty message clears the error. */
+export function setFieldError(name, message) {
+  fieldError(`field-${name}`).message = message;
+}
+
 /** @type {(label: string, control: VElement, help?: View) => View} */
 export function field(label, { tag, props, children }, help) {
   const id = `field-${props.name}`;

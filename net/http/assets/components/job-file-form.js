@@ -2,9 +2,8 @@
 import { h } from '../lib/dom.js';
 import { FieldError } from '../lib/fields.js';
 import { redraw, retain } from '../lib/render.js';
-import { field, form, input, textarea } from './form.js';
+import { field, form, input, setFieldError, textarea } from './form.js';
 import { startJob } from './job-actions.js';
-import { toast } from './toast.js';
 /** @import { ApiError } from '../lib/api.js' */
 /** @import { Values } from './form.js' */
 /** @typedef {{parameters: Map<string, Map<string, string>>, secrets: Set<string>}} Inputs */
@@ -65,8 +64,10 @@ export function jobFileForm() {
     const file = target.files?.[0];
     try {
       if (file) editor().value = await readText(file);
+      setFieldError('chooser', '');
+      setFieldError('file', '');
     } catch (error) {
-      toast('bad', `Cannot read ${file?.name}: ${/** @type {Error} */ (error).message}`);
+      setFieldError('chooser', `Cannot read ${file?.name}: ${/** @type {Error} */ (error).message}`);
       target.value = '';
     }
     edited();
