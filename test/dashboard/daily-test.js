@@ -240,7 +240,7 @@ await test('limits are set, lifted and removed, and other fields keep their exac
   await inspect('limits');
   await perform('Edit Mar1', { 'Running jobs': '', Resources: '' }, 'Save limits');
   assert.deepEqual(await inForce(), [10, 110, 1.5 * 1024 ** 3, 100_001_000, { gpu: 2 }, 3]);
-  await perform('Remove Mar1', {}, 'Remove limits of');
+  await perform('Remove Mar1', {}, 'Remove limits');
   assert.deepEqual((await api('limits/Mar1')).own, []);
 });
 

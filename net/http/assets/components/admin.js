@@ -24,17 +24,17 @@ export function adminPage(title, { subtitle, actions }, content) {
 
 /**
  * A button that deletes a resource after asking.
- * @type {(options: {verb: string, noun: string, name: string, text: string, path: string[]}) => View}
+ * @type {(options: {verb: string, noun: string, name: string, joiner?: string, text: string, path: string[]}) => View}
  */
-export function deleteButton({ verb, noun, name, text, path }) {
+export function deleteButton({ verb, noun, name, joiner = ' ', text, path }) {
   return button(verb, () => confirmAction({
-    title: `${verb} ${noun} ${name}?`,
+    title: `${verb} ${noun}${joiner}${name}?`,
     text,
     label: `${verb} ${noun}`,
     danger: true,
     async submit() {
       await send('DELETE', path);
-      toast('ok', `${verb}d ${noun} ${name}`);
+      toast('ok', `${verb}d ${noun}${joiner}${name}`);
     },
   }), { label: `${verb} ${name}`, kind: 'danger' });
 }

@@ -102,7 +102,7 @@ export function editFairShare({ key, fair_share: enabled, half_life_ms: halfLife
   const before = halfLifeMs ? toText(halfLifeMs, HOUR_MS) : '';
   confirmAction({
     title: 'Fair share',
-    text: 'When jobs wait, those of the owner who has lately used least, for their weight, start first.',
+    text: 'The owner with the least recent use for their weight goes first. Turning it off discards the recent use.',
     fields: [
       checkbox('Use fair share', { name: 'enabled', checked: enabled }),
       field('Half-life in hours', input('half_life_ms', { type: 'number', min: 0, step: 'any', value: before }),

@@ -60,7 +60,8 @@ function actions(defaults, row) {
   const text = 'The owner’s own limits and weight are deleted, and the defaults apply.';
   return [
     button('Edit', () => editLimits(defaults, row), { label: `Edit ${name}` }),
-    row.own.length > 0 && deleteButton({ verb: 'Remove', noun: 'limits of', name, text, path: ['limits', key] }),
+    row.own.length > 0 &&
+      deleteButton({ verb: 'Remove', noun: 'limits', name, joiner: ' of ', text, path: ['limits', key] }),
   ];
 }
 
@@ -71,7 +72,8 @@ function ownerTable(defaults, rows) {
     key: ({ key }) => key,
     empty: emptyState('No owners found', 'Owners are listed while they have jobs, recent use or limits of their own.'),
     columns: [
-      ['Owner', ({ owner, own }) => [h('strong', {}, owner), h('small', {}, own.length > 0 && 'Has own limits')]],
+      ['Owner', ({ owner }) => h('strong', {}, owner)],
+      ['Limits', ({ own }) => (own.length > 0 ? 'Own' : 'Default')],
       ['Running', (row) => usage(row.running_used, row.running, number)],
       ['Queued', (row) => usage(row.queued_used, row.queued, number)],
       ['CPU cores', (row) => usage(row.cpu_percent_used, row.cpu_percent, cores)],
