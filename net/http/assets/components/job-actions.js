@@ -1,6 +1,6 @@
 // The actions that apply to a job in its current state.
 import { send, submitJob } from '../lib/api.js';
-import { outcome } from '../lib/cluster.js';
+import { outcome, steps } from '../lib/cluster.js';
 import { capitalize } from '../lib/format.js';
 import { ENDED, FAILED, WAITING, jobTitle } from '../lib/job.js';
 import { href } from '../lib/router.js';
@@ -12,6 +12,12 @@ import { toast } from './toast.js';
 /** @import { View } from '../lib/dom.js' */
 
 const ACTIVE = [...WAITING, 'executing', 'stopping', 'stopped'];
+
+/** @param {JobDetail} job */
+function hasParallelSteps(job) {
+  if (job.step_count < 2) return false;
+  return steps(job.id).data?.items.filter(({ state }) => ['executing', 'queued'].includes(state)).length !== 1;
+}
 
 /** @type {{name: string, applies: (job: JobDetail) => boolean, warning?: string, result?: string}[]} */
 const ACTIONS = [
@@ -30,7 +36,7 @@ const ACTIONS = [
   },
   {
     name: 'requeue',
-    applies: (job) => !job.array && job.state === 'executing' && job.worker_id !== null,
+    applies: (job) => !job.array && job.state === 'executing' && !hasParallelSteps(job),
     warning: 'This terminates the current step and all its processes, and queues the step again.',
   },
   {
