@@ -331,6 +331,10 @@ bench-files:
 bench-sessions:
 	@$(MAKE) --no-print-directory MODE=release all
 	test/bench/sessions build/release/witan
+.PHONY: bench-images
+bench-images:
+	@$(MAKE) --no-print-directory MODE=release all
+	test/bench/images build/release/witan
 .PHONY: bench-secure
 bench-secure:
 	@$(MAKE) --no-print-directory MODE=release all
@@ -352,6 +356,7 @@ $(addprefix $(B)/,$(fuzzers)): $(B)/%: $(B)/test/fuzz/%.o $(HTTP) $(READER) $(fo
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(HTTP) $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) $(HTTP_LIBS)
 $(B)/fuzz_upload_parts: $(patsubst %,$(B)/sched/archive/%.o,manifest pack_reader tree upload_index)
 $(B)/fuzz_upload_parts: READER_LIBS += -lzstd
+$(B)/fuzz_image: $(B)/sched/image/config.o
 fuzz-build: $(addprefix $(B)/,$(fuzzers))
 fuzz:
 	@$(MAKE) --no-print-directory MODE=fuzz CC=clang fuzz-build
@@ -405,6 +410,7 @@ help:
 	@echo 'make bench-accounts compare jobs that run as their submitter with isolated ones (root): ROUNDS= JOBS='
 	@echo 'make bench-api    benchmark submits, paging and streams over HTTPS (root): ROUNDS= JOBS= STREAMS='
 	@echo 'make bench-sessions compare keystroke echo and port forwarding with OpenSSH (root): ROUNDS= MIB='
+	@echo 'make bench-images compare the start of a cached image with runc (root): ROUNDS='
 	@echo 'make bench-gossip benchmark membership against serf, if installed (root)'
 	@echo 'make lab          test real processes in network namespaces (root)'
 	@echo 'make fuzz T=60    fuzz every decoder for T seconds each'

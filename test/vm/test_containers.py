@@ -1,0 +1,84 @@
+"""Jobs in container images under the shipped units, with one account and with a uid for each owner."""
+import runpy
+import shlex
+from typing import Any
+
+import checks
+from machine import Machine, machines
+from support import TOP, expect
+
+ARCHIVE = "oci-archive:/srv/image.tar"
+REGISTRY = "127.0.0.1:5000"
+IMAGE = f"{REGISTRY}/app:1"
+CACHE = "/var/lib/witan/scheduler/images"
+
+
+def setup(release: Any) -> Any:
+    root = release.rootfs("containers")
+    root.copy_from(release.stock)
+    root.install("skopeo umoci docker-registry")
+    root.root("systemctl disable docker-registry")
+    write_archive = runpy.run_path(TOP / "test/lab/oci_images.py")["write_archive"]
+    write_archive(root.path / "srv/image.tar", {"locked/": (b"", 0), "locked/file": b""}, Cmd=["echo", "default"])
+    return machines(release, root, "containers", 1)
+
+
+def job(machine: Machine, script: str, options: str = "", code: int = 0, user: str = "root") -> str:
+    return machine.run(f"witan run --image {IMAGE} {options} -- sh -ec {shlex.quote(script)}", code, user)
+
+
+def start_registry(a: Machine) -> None:
+    config = f"{{version: 0.1, storage: {{filesystem: {{rootdirectory: /srv/blobs}}}}, http: {{addr: '{REGISTRY}'}}}}"
+    a.root(f"""set -e
+        echo "{config}" >/srv/registry.yml
+        printf '[[registry]]\\nlocation = "{REGISTRY}"\\ninsecure = true\\n' >/etc/containers/registries.conf
+        systemd-run --unit=registry -E OTEL_TRACES_EXPORTER=none docker-registry serve /srv/registry.yml
+        skopeo copy {ARCHIVE} docker-archive:/srv/docker.tar""")
+    a.until(f"skopeo copy {ARCHIVE} docker://{IMAGE}")
+
+
+def check_container(a: Machine, user: str, account: str) -> None:
+    for image in (IMAGE, ARCHIVE, "docker-archive:/srv/docker.tar"):
+        expect(a.run(f"witan run --image {image}", user=user), "^default$")
+    a.run("cd && rm -f out && echo upload >in", user=user)
+    script = ("id -u; touch /etc/new /locked/new; chown 5 /etc/new; cat in $WITAN_SECRET_S - >out; "
+              "grep ' a b' /etc/hosts; touch /host/made; ! ls /node/ 2>/dev/null")
+    options = "--upload in --download out --secret S=in --stdin --mount /var/tmp:/host --mount /root:/node <in"
+    expect(a.run(f"cd && witan run --image {IMAGE} {options} -- sh -ec {shlex.quote(script)} && cat out", user=user),
+           r"(?s)^0\n127.0.0.1 localhost a b$.*^upload\nupload\nupload$")
+    expect(a.root("stat -c %u /var/tmp/made && rm /var/tmp/made"), f"^{account}$")
+    expect(job(a, "tail /dev/zero", "--memory 32M", 137, user), "needed more than 32MiB")
+    graceful = "trap 'sleep 1; cat /tmp/f; exit' TERM; echo saved >/tmp/f; while :; do sleep 1; done"
+    expect(a.attempt(f"witan run --image {IMAGE} --timeout 5s -- sh -c {shlex.quote(graceful)}", user)[1], "^saved$")
+    a.root(f"! ls -d {CACHE}/{account}/*/tmp.*")
+
+
+def test_images_run_as_the_nodes_user(a: Machine) -> None:
+    start_registry(a)
+    a.run(checks.INSTALL + " && sudo witan init --in_process_worker=yes --slots=4 --discovery=none")
+    a.until("witan doctor | cat", "^images +ok")
+    check_container(a, "root", a.root("id -u witan"))
+
+
+def test_container_outlives_the_agent(a: Machine) -> None:
+    running = checks.RunningJob(a, f"--image {IMAGE} --mount /tmp:/tmp")
+    checks.restart(a, "scheduler")
+    expect(a.root(f"witan job exec {running.id} -- ls /locked"), "^file$")
+    running.finish()
+
+
+def test_each_owner_has_a_cache_of_its_own(a: Machine) -> None:
+    a.root("witan secure --yes && useradd -mG witan ci")
+    a.until("witan doctor | cat", "^isolation +ok")
+    uid = a.run("witan run -- id -u 2>/dev/null", user="ci")
+    check_container(a, "ci", uid)
+    expect(checks.job(a, f"ls {CACHE}/{uid}", code=2), "Permission denied")
+
+
+def test_worker_without_user_namespaces_gets_no_such_job(a: Machine) -> None:
+    a.root("echo 0 >/proc/sys/kernel/unprivileged_userns_clone")
+    checks.restart(a, "scheduler")
+    a.until("witan doctor | cat", "^images .*cannot create user namespaces")
+    waiting = a.root(f"witan submit --image {IMAGE} 2>/dev/null")
+    a.until(f"witan why {waiting}", "cannot create user namespaces")
+    checks.job(a, "true")
