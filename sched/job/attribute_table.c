@@ -47,8 +47,8 @@ const struct job_attribute job_attributes[] = {
 	 .api_help = "An account on the worker. Only admins may choose it, in secure mode."},
 
 	/* Container images. */
-	{.name = "image", TEXT(exec_options.image.reference), EXTENSION(30, SCHEMA_IMAGES),
-	 .value = "REFERENCE",
+	{.name = "image", JOB(exec_options.image.reference), .type = ATTRIBUTE_TEXT,
+	 .max = IMAGE_NAME_MAX, EXTENSION(30, SCHEMA_IMAGES), .value = "REFERENCE",
 	 .help = "Run in this container image: a registry's name for it, oci-archive:FILE or "
 		 "docker-archive:FILE"},
 	{.name = "entrypoint", TEXT(exec_options.image.entrypoint), EXTENSION(31, SCHEMA_IMAGES),

@@ -6,6 +6,7 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/codec.h"
+#include "core/base/limits.h"
 #include "core/base/must.h"
 
 #define DIGITS  "0123456789"
@@ -76,7 +77,7 @@ const char *image_reference_parse(const char *text, struct image_reference *out)
 	*out = (struct image_reference){.digest = trailing_digest(text)};
 	if (out->digest.len > 0)
 		rest.len -= out->digest.len + 1;
-	if (rest.len + 1 + IMAGE_DIGEST_LEN > IMAGE_REFERENCE_MAX)
+	if (rest.len > IMAGE_NAME_MAX)
 		return "the image reference is longer than 311 bytes without its digest";
 	if (remove_prefix(&rest, "oci-archive:"))
 		out->source = IMAGE_OCI_ARCHIVE;
@@ -171,7 +172,8 @@ CODEC_TABLE(job_image, job_image,
 	    FIELD_BIN(mounts, IMAGE_MOUNTS_SIZE),
 	    FIELD_STR(owner),
 	    FIELD_BOOL(resolve_only),
-	    FIELD_BOOL(uses_job_directory));
+	    FIELD_BOOL(uses_job_directory),
+	    FIELD_U32(outer_words));
 
 void job_image_encode(struct pack *p, const struct job_image *image)
 {
@@ -202,10 +204,12 @@ void job_image_wrap_command(const struct job_image *image, struct bytes command,
 	unpack_init(&mounts, image->mounts);
 	unpack_init(&argv, command);
 	const uint32_t mount_count = image->mounts.len > 0 ? unpack_array(&mounts, 0) : 0;
+	const uint32_t argc = unpack_array(&argv, 1);
 
 	pack_init(&p, out);
-	pack_array(&p, word_count + 1 + image->uses_job_directory + 2 * mount_count +
-			       unpack_array(&argv, 1));
+	pack_array(&p, word_count + 1 + image->uses_job_directory + 2 * mount_count + argc);
+	for (uint32_t i = 0; i < image->outer_words && i + 1 < argc; i++)
+		pack_text(&p, unpack_text(&argv, JOB_TEXT_MAX));
 	for (uint32_t i = 0; i < word_count; i++)
 		pack_str(&p, words[i]);
 	if (image->uses_job_directory)

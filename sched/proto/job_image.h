@@ -7,7 +7,8 @@
 
 #define IMAGE_DIGEST_PREFIX "sha256:"
 #define IMAGE_DIGEST_LEN    71u
-#define IMAGE_REFERENCE_MAX 383u /* including `@` and a digest */
+#define IMAGE_NAME_MAX      311u /* of a reference as it is submitted */
+#define IMAGE_REFERENCE_MAX (IMAGE_NAME_MAX + 1 + IMAGE_DIGEST_LEN)
 #define IMAGE_MOUNTS_MAX    64u
 #define IMAGE_MOUNTS_SIZE   32768u /* encoded */
 #define NO_ENTRYPOINT       "none"
@@ -23,7 +24,9 @@ struct job_image {
 	struct bytes mounts;  /* borrowed: an encoded array of HOST:PATH[:ro] */
 
 	/* Only in assignments. */
-	char owner[80];          /* names the cache */
+	char owner[80]; /* names the cache */
+	/* The command's first words run outside the image, and execute the rest. */
+	uint32_t outer_words;
 	bool resolve_only;       /* print the digest, and run nothing */
 	bool uses_job_directory; /* the job has files there, or has named it */
 };

@@ -68,13 +68,22 @@ void attempt_send_report(struct worker *w, const struct spool_entry *entry, stru
 
 /* --- Messages from the director --- */
 
+/* Whether the attempt that resolves its image still has its slot, because a parallel step was faster. */
+static bool succeeds_resolver(struct worker *w, struct attempt attempt)
+{
+	attempt.step |= ATTEMPT_RESOLVES_IMAGE;
+	const struct spool_entry *resolver = spool_find(&w->spool, attempt);
+
+	return resolver != NULL && spool_entry_uses_slot(resolver);
+}
+
 /* Why the worker cannot take more work now, or NULL. A job that continues in its workdir here is
  * admitted even when new jobs are not. */
-static const char *capacity_refusal(const struct worker *w, const struct assignment *assignment)
+static const char *capacity_refusal(struct worker *w, const struct assignment *assignment)
 {
 	if (!w->accepting && (assignment->run == 0 || assignment->creates_workdir))
 		return "the worker is not accepting new jobs";
-	if (spool_used_slots(&w->spool) >= w->slots)
+	if (spool_used_slots(&w->spool) >= w->slots && !succeeds_resolver(w, assignment->attempt))
 		return "no free slot";
 	if (spool_held_count(&w->spool) >= SLOTS_MAX)
 		return "too many results are not yet acknowledged";

@@ -60,6 +60,14 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 		image_pin_prepare_assignment(d, job, assignment);
 }
 
+static uint32_t count_words(struct bytes command)
+{
+	struct unpack u;
+
+	unpack_init(&u, command);
+	return unpack_array(&u, 0);
+}
+
 void worker_command_start(struct director *d, struct job_entry *entry, struct outbox *outbox)
 {
 	struct worker_entry *worker = entry->worker;
@@ -84,8 +92,13 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 		return;
 	}
 	build_assignment(d, worker, &job, &assignment);
-	assignment.command = launch_command(&job, job_numbers_of(d, &job), assignment.command,
-					    &d->scratch.command);
+	const struct bytes command = assignment.command;
+
+	if (!entry->resolves_image)
+		assignment.command =
+			launch_command(&job, job_numbers_of(d, &job), command, &d->scratch.command);
+	assignment.options.image.outer_words =
+		count_words(assignment.command) - count_words(command);
 	reason = exec_options_reject_reason(&assignment.options, worker->capabilities);
 	if ((assignment.resources.count > 0 && !resources_any(&worker->capacity)) ||
 	    (large && !(worker->capabilities & EXEC_CAP_LARGE_JOBS)))

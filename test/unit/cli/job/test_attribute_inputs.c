@@ -171,6 +171,11 @@ static void describe(struct job_forms *job, const struct job_attribute *a, bool 
 		add_key(job, "retries", "2");
 		json_object_set_new(job->request, "retries", json_integer(2));
 	}
+	if (!strcmp(a->name, "entrypoint") || !strcmp(a->name, "workdir")) {
+		add_flag(job, "--image", "a");
+		add_key(job, "image", "a");
+		json_object_set_new(job->request, "image", json_string("a"));
+	}
 	add_key(job, job_attribute_key(a), text);
 	json_object_set_new(object, job_attribute_api_name(a), json);
 	if (flag.s[0] && !in_step)
