@@ -68,22 +68,28 @@ void attempt_send_report(struct worker *w, const struct spool_entry *entry, stru
 
 /* --- Messages from the director --- */
 
-/* Whether the attempt that resolves its image still has its slot, because a parallel step was faster. */
-static bool succeeds_resolver(struct worker *w, struct attempt attempt)
+/* Once one parallel step has resolved the job's image, the director reuses the others' slots. */
+static uint32_t count_resolvers(const struct worker *w, struct id job)
 {
-	attempt.step |= ATTEMPT_RESOLVES_IMAGE;
-	const struct spool_entry *resolver = spool_find(&w->spool, attempt);
+	uint32_t count = 0;
 
-	return resolver != NULL && spool_entry_uses_slot(resolver);
+	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {
+		const struct spool_entry *entry = w->spool.entries[i];
+
+		count += (entry->attempt.step & ATTEMPT_RESOLVES_IMAGE) &&
+			 id_equal(entry->attempt.job, job) && spool_entry_uses_slot(entry);
+	}
+	return count;
 }
 
 /* Why the worker cannot take more work now, or NULL. A job that continues in its workdir here is
  * admitted even when new jobs are not. */
-static const char *capacity_refusal(struct worker *w, const struct assignment *assignment)
+static const char *capacity_refusal(const struct worker *w, const struct assignment *assignment)
 {
 	if (!w->accepting && (assignment->run == 0 || assignment->creates_workdir))
 		return "the worker is not accepting new jobs";
-	if (spool_used_slots(&w->spool) >= w->slots && !succeeds_resolver(w, assignment->attempt))
+	if (spool_used_slots(&w->spool) >= w->slots &&
+	    spool_used_slots(&w->spool) - count_resolvers(w, assignment->attempt.job) >= w->slots)
 		return "no free slot";
 	if (spool_held_count(&w->spool) >= SLOTS_MAX)
 		return "too many results are not yet acknowledged";
