@@ -169,6 +169,12 @@ static bool explain_failure(const char *tool, int status, int err_fd, struct pul
 			error->disk_full = causes[i].disk_full;
 			return pull_fail(error, "%s", causes[i].cause);
 		}
+	if (strstr(message, "dial tcp"))
+		return pull_fail(error, "cannot reach the registry: %s",
+				 strstr(message, "dial tcp"));
+	if (strstr(message, "x509: "))
+		return pull_fail(error, "the worker does not trust the registry: %s",
+				 strstr(message, "x509: "));
 	return pull_fail(error, "%s: %s", tool, message);
 }
 

@@ -175,6 +175,23 @@ static bool find_output(struct spool *spool, struct output_reader *reader)
 	return retained != NULL || (entry != NULL && entry->state != SPOOL_REFUSED);
 }
 
+/* An attempt never starts if its image cannot be resolved. The resolver's message is its output. */
+static bool find_failed_resolver(struct spool *spool, struct output_reader *reader)
+{
+	struct attempt resolver = reader->request.attempt;
+
+	resolver.step |= ATTEMPT_RESOLVES_IMAGE;
+	const struct spool_entry *entry = spool_find(spool, resolver);
+	const struct retained_output *retained = spool_find_retained(spool, resolver);
+
+	if (entry != NULL
+		    ? entry->state >= SPOOL_CLOSING && entry->out_size == 0 && entry->err_size > 0
+		    : retained != NULL && retained->size[STREAM_OUT] == 0 &&
+			      retained->size[STREAM_ERR] > 0)
+		reader->request.attempt = resolver;
+	return find_output(spool, reader);
+}
+
 static void start_read(struct output_server *server, struct output_reader *reader, uint32_t part,
 		       uint64_t offset, uint32_t len, struct outbox *outbox)
 {
@@ -470,7 +487,7 @@ void output_server_notify(struct output_server *server, struct attempt attempt)
 static void serve_reader(struct output_server *server, struct output_reader *reader,
 			 uint64_t now_us, struct spool *spool, struct outbox *outbox)
 {
-	if (!find_output(spool, reader)) {
+	if (!find_output(spool, reader) && !find_failed_resolver(spool, reader)) {
 		fail_reader(server, reader,
 			    "this worker has no output for that attempt; it may have expired",
 			    outbox);
