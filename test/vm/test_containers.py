@@ -1,4 +1,4 @@
-"""Jobs in container images under the shipped units, with one account and with a uid for each owner."""
+"""Jobs in container images under the shipped units, with one account, a uid for each owner, or real accounts."""
 import runpy
 import shlex
 from typing import Any
@@ -75,10 +75,18 @@ def test_each_owner_has_a_cache_of_its_own(a: Machine) -> None:
     expect(checks.job(a, f"ls {CACHE}/{uid}", code=2), "Permission denied")
 
 
+def test_images_run_as_their_submitter(a: Machine) -> None:
+    a.root("witan config set --job_account=submitter")
+    a.until("witan workers -o jsonl", '"runs_as":"submitter"')
+    expect(job(a, "id -u; touch /home/made", "--mount /home/ci:/home", user="ci"), "^0$")
+    expect(a.root("stat -c %U /home/ci/made"), "^ci$")
+    a.run(f"ls /var/lib/witan-launcher/work/{a.root('id -u ci')}/images/*/*/rootfs/bin/sh", user="ci")
+
+
 def test_worker_without_user_namespaces_gets_no_such_job(a: Machine) -> None:
     a.root("echo 0 >/proc/sys/kernel/unprivileged_userns_clone")
     checks.restart(a, "scheduler")
     a.until("witan doctor | cat", "^images .*cannot create user namespaces")
-    waiting = a.root(f"witan submit --image {IMAGE} 2>/dev/null")
+    waiting = a.run(f"witan submit --image {IMAGE} 2>/dev/null", user="ci")
     a.until(f"witan why {waiting}", "cannot create user namespaces")
-    checks.job(a, "true")
+    a.run("witan run -- true", user="ci")
