@@ -9,6 +9,7 @@
 #include "gossip/internal.h"
 #include "net/node/internal.h"
 #include "net/transport/link.h"
+#include "sched/api/inputs.h"
 #include "sched/api/invites.h"
 #include "sched/api/jobs.h"
 #include "sched/api/keys.h"
@@ -338,9 +339,10 @@ static bool call_any_other_method(struct trial *t, bool permitted)
 #undef X
 	};
 	static const uint8_t for_workers[] = {
-		RPC_STATUS,    RPC_MEMBERS,     RPC_COORDINATE,        RPC_DIRECTOR_STATUS,
-		RPC_UDP_CHECK, RPC_WORKERS,     RPC_WORKER_ADMIN,      RPC_ENROL_INFO,
-		RPC_BLOB_READ, RPC_CREDENTIALS, RPC_CREDENTIALS_NOTICE};
+		RPC_STATUS,    RPC_MEMBERS,     RPC_COORDINATE,         RPC_DIRECTOR_STATUS,
+		RPC_UDP_CHECK, RPC_WORKERS,     RPC_WORKER_ADMIN,       RPC_ENROL_INFO,
+		RPC_BLOB_READ, RPC_CREDENTIALS, RPC_CREDENTIALS_NOTICE, RPC_INPUT_LIST,
+		RPC_INPUT_READ};
 
 	for (size_t i = 0; i < sizeof(methods); i++)
 		if (!memchr(for_workers, methods[i], sizeof(for_workers)) &&
@@ -348,6 +350,14 @@ static bool call_any_other_method(struct trial *t, bool permitted)
 			       as_root(methods[i], t->director)) != EXIT_DENIED)
 			return true;
 	return false;
+}
+
+/* `sim --results` checks RPC_INPUT_READ, which needs a job with inputs. */
+static bool list_inputs_of_job(struct trial *t, bool permitted)
+{
+	require(input_request_encode(&(struct input_request){.job = t->attempt.job}, &t->body));
+	return trial_call(t, permitted ? t->runner : t->worker, t->director, PURPOSE_BULK,
+			  as_root(RPC_INPUT_LIST, NULL)) == EXIT_OK;
 }
 
 static bool cancel_job_as_root(struct trial *t, bool permitted)
@@ -673,6 +683,7 @@ static const struct rule {
 	{RULE(attach_as_another_node)},
 	{RULE(report_as_another_node)},
 	{RULE(call_any_other_method)},
+	{RULE(list_inputs_of_job)},
 	{RULE(cancel_job_as_root)},
 	{RULE(read_job_through_standby)},
 	{RULE(read_output)},
