@@ -10,8 +10,8 @@
 #include "sched/proto/prepare_protocol.h"
 
 struct open_pack {
-	struct buffer content; /* empty if no pack is open */
-	uint32_t number;       /* in the index */
+	struct buffer content;
+	uint32_t number; /* in the index */
 	uint32_t raw_size;
 	bool is_open;
 };

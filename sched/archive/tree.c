@@ -18,6 +18,7 @@ static struct {
 	struct blob_id root, expected;
 	int fds[1 + BLOB_PARTS_MAX + PART_FDS_PER_MESSAGE];
 	uint32_t fd_count;
+	struct rlimit fd_limit; /* the job's, which is raised while the packs are open */
 } received;
 
 static bool copy_piece(void *manifest, const struct pack_piece *piece)
@@ -123,14 +124,12 @@ static bool load_root(void)
 	       report_invalid_upload();
 }
 
-static struct rlimit job_fd_limit;
-
 const struct tree *tree_receive(int fd)
 {
 	if (!received.tried) {
-		getrlimit(RLIMIT_NOFILE, &job_fd_limit);
+		getrlimit(RLIMIT_NOFILE, &received.fd_limit);
 		setrlimit(RLIMIT_NOFILE,
-			  &(struct rlimit){job_fd_limit.rlim_max, job_fd_limit.rlim_max});
+			  &(struct rlimit){received.fd_limit.rlim_max, received.fd_limit.rlim_max});
 		const int errnum = receive_fds(fd);
 
 		received.tried = true;
@@ -146,5 +145,5 @@ void tree_close_packs(void)
 	while (received.fd_count > 0)
 		close(received.fds[--received.fd_count]);
 	if (received.tried)
-		setrlimit(RLIMIT_NOFILE, &job_fd_limit);
+		setrlimit(RLIMIT_NOFILE, &received.fd_limit);
 }
