@@ -36,7 +36,7 @@ struct file_version file_version_of(const struct stat *st)
 
 static struct id inode_key(const struct file_version *version)
 {
-	struct id key;
+	struct id key = {{0}};
 
 	put_u64(key.b, version->inode);
 	put_u64(key.b + 8, version->device);
@@ -92,7 +92,7 @@ static int compare_u32(const void *left, const void *right)
 static void drop_wasteful_packs(const struct upload_index *index, uint32_t average_size,
 				bool *is_reusable)
 {
-	uint32_t small_sizes[BLOB_PARTS_MAX], small_count = 0;
+	uint32_t small_sizes[BLOB_PARTS_MAX] = {0}, small_count = 0;
 	uint64_t raw_size = 0, live_size = 0;
 
 	for (uint32_t i = 0; i < index->pack_count; i++) {

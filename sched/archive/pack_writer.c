@@ -121,7 +121,7 @@ static uint32_t append_raw(struct open_pack *pack, struct bytes data, uint64_t f
 	const size_t padding = (size_t)((file_offset - pack->content.len - magic) % PACK_ALIGNMENT);
 	uint8_t *space = reserve(pack, magic + padding + data.len);
 
-	memcpy(space, RAW_PACK_MAGIC, magic);
+	memcpy(space, BYTES(RAW_PACK_MAGIC).data, magic);
 	memset(space + magic, 0, padding);
 	memcpy(space + magic + padding, data.data, data.len);
 	pack->content.len += magic + padding + data.len;

@@ -63,13 +63,6 @@ static struct blob_fetch *find_or_start(struct transfer *t, const struct blob_id
 	return f;
 }
 
-enum blob_state blob_fetches_want(struct transfer *t, const struct blob_id *id, struct id job,
-				  struct outbox *outbox)
-{
-	return id->parts_size > 0 ? parts_want(t, id, job, outbox)
-				  : blob_fetches_want_one(t, id, job, outbox);
-}
-
 enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *id, struct id job,
 				      struct outbox *outbox)
 {

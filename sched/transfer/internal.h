@@ -149,10 +149,7 @@ void blob_reads_check(struct transfer *t, const struct blob_id *id, struct outbo
 void blob_reads_complete(struct transfer *t, const struct event *event, struct outbox *outbox);
 
 /* --- fetch.c: content from schedulers --- */
-/* The blob's state on this node. Starts a fetch if it is missing. A scheduler needs no `job`. */
-enum blob_state blob_fetches_want(struct transfer *t, const struct blob_id *id, struct id job,
-				  struct outbox *outbox);
-/* The same, without the parts of a root. */
+/* blob_fetches_want(), without the parts of a root. */
 enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *id, struct id job,
 				      struct outbox *outbox);
 /* Forget that no scheduler had the blob, because one may have received it since. */
@@ -171,19 +168,14 @@ uint64_t verify_deadline_us(const struct transfer *t);
 void verify_fini(struct transfer *t);
 
 /* --- parts.c: roots and their parts --- */
-/* Remember the list in a root's verified content. */
-void parts_load(struct transfer *t, const struct blob_id *root, struct bytes content);
-/* blob_fetches_want() for a root. */
-enum blob_state parts_want(struct transfer *t, const struct blob_id *root, struct id job,
-			   struct outbox *outbox);
+/* The blob's state on this node. Starts a fetch if it is missing. A scheduler needs no `job`. */
+enum blob_state blob_fetches_want(struct transfer *t, const struct blob_id *id, struct id job,
+				  struct outbox *outbox);
 /* Like blob_table_find(), but a root counts only with all its parts. */
 struct blob *parts_find_whole(const struct transfer *t, const struct blob_id *id);
 /* Visit a blob and any parts of it, as far as they are here. */
 void parts_for_each(struct transfer *t, const struct blob_id *id,
 		    void (*visit)(struct blob *blob, void *context), void *context);
-/* BLOB_READY if `root` lists `id`, BLOB_INVALID if it does not, or why that is unknown. */
-enum blob_state parts_contain(struct transfer *t, const struct blob_id *root,
-			      const struct blob_id *id, struct outbox *outbox);
 /* The scan's visit to the parts of a root that is here. Returns false while it has to wait. */
 bool parts_visit(struct transfer *t, const struct blob_id *root, enum blob_need need,
 		 struct outbox *outbox);
@@ -191,7 +183,6 @@ bool parts_visit(struct transfer *t, const struct blob_id *root, enum blob_need 
 bool parts_are_allowed(const struct transfer *t);
 void parts_answer_query(struct transfer *t, const struct caller *caller,
 			const struct rpc_request *request, struct outbox *outbox);
-void parts_fini(struct transfer *t);
 
 /* --- owner_quota.c: an owner's limit --- */
 /* For a request whose `files` are stored. Returns true if it has responded. */

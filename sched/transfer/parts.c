@@ -1,81 +1,6 @@
-/* Extends what the core does with a root to the parts that it lists. The most recently used lists
- * are kept in memory. */
-#include <stdlib.h>
-
-#include "core/base/grow.h"
-#include "core/base/must.h"
-#include "sched/proto/blob_parts.h"
+/* Extends what the core does with a root to the parts that it lists. */
 #include "sched/state/schema_version.h"
-#include "sched/transfer/internal.h"
-
-struct part_list {
-	struct blob_id root;
-	struct buffer content;
-	struct blob_parts parts; /* its count is 0 if the root is invalid */
-	uint64_t used_us;
-
-	/* A pass checks each file once, so it ends however slow the disk is. */
-	uint64_t pass_started_us, wanted_us;
-	bool pass_ended;
-
-	/* Many jobs can have the same root. These save repeating the work for each. */
-	uint64_t state_version;
-	enum blob_state state;
-	uint64_t scan_started_us;
-	enum blob_need scanned_need;
-};
-
-static struct part_list *find_list(const struct transfer *t, const struct blob_id *root)
-{
-	for (uint32_t i = 0; i < t->list_count; i++) {
-		if (blob_id_equal(&t->lists[i].root, root)) {
-			t->lists[i].used_us = t->now_us;
-			return &t->lists[i];
-		}
-	}
-	return NULL;
-}
-
-static struct part_list *make_room(struct transfer *t)
-{
-	if (t->list_count < PART_LISTS_MAX) {
-		GROW(t->lists, t->list_capacity, t->list_count + 1, 4);
-		return &t->lists[t->list_count++];
-	}
-	struct part_list *oldest = t->lists;
-
-	for (uint32_t i = 1; i < t->list_count; i++)
-		if (t->lists[i].used_us < oldest->used_us)
-			oldest = &t->lists[i];
-	buffer_fini(&oldest->content);
-	return oldest;
-}
-
-void parts_load(struct transfer *t, const struct blob_id *root, struct bytes content)
-{
-	struct blob_parts parts;
-
-	if (find_list(t, root))
-		return;
-	struct part_list *list = make_room(t);
-
-	*list = (struct part_list){.root = *root, .used_us = t->now_us};
-	buffer_init(&list->content, content.len);
-	if (blob_parts_decode(content, &parts) != OK || parts.size != root->parts_size)
-		return;
-	content.len -= parts.trailer.len;
-	const bool copied = buffer_append(&list->content, content) == OK &&
-			    blob_parts_decode(buffer_bytes(&list->content), &list->parts) == OK;
-
-	must(copied);
-}
-
-/* The parts, and then the root. */
-static struct blob_id member_at(const struct part_list *list, uint32_t index)
-{
-	return index < list->parts.count ? blob_parts_at(&list->parts, index, list->root.uid)
-					 : list->root;
-}
+#include "sched/transfer/part_list.h"
 
 /* A failure is reported only once the files that are here have been checked, so that the client
  * learns of all missing parts at once. */
@@ -86,7 +11,7 @@ static enum blob_state want_members(struct transfer *t, const struct part_list *
 	uint32_t checks = 0, fetches = 0;
 
 	for (uint32_t i = 0; i <= list->parts.count; i++) {
-		const struct blob_id id = member_at(list, i);
+		const struct blob_id id = part_list_member(list, i);
 		struct blob *blob = blob_table_find(&t->table, &id);
 
 		if (blob) {
@@ -108,11 +33,11 @@ static enum blob_state want_members(struct transfer *t, const struct part_list *
 	return checks > 0 ? BLOB_PENDING : worst;
 }
 
-enum blob_state parts_want(struct transfer *t, const struct blob_id *root, struct id job,
-			   struct outbox *outbox)
+static enum blob_state want_root(struct transfer *t, const struct blob_id *root, struct id job,
+				 struct outbox *outbox)
 {
 	struct blob *blob = blob_table_find(&t->table, root);
-	struct part_list *list = find_list(t, root);
+	struct part_list *list = part_list_find(t, root);
 
 	if (root->size + root->parts_size > t->table.quota)
 		return BLOB_TOO_LARGE;
@@ -142,14 +67,21 @@ enum blob_state parts_want(struct transfer *t, const struct blob_id *root, struc
 	return list->state;
 }
 
+enum blob_state blob_fetches_want(struct transfer *t, const struct blob_id *id, struct id job,
+				  struct outbox *outbox)
+{
+	return id->parts_size > 0 ? want_root(t, id, job, outbox)
+				  : blob_fetches_want_one(t, id, job, outbox);
+}
+
 struct blob *parts_find_whole(const struct transfer *t, const struct blob_id *id)
 {
-	const struct part_list *list = id->parts_size > 0 ? find_list(t, id) : NULL;
+	const struct part_list *list = id->parts_size > 0 ? part_list_find(t, id) : NULL;
 
 	if (id->parts_size > 0 && (!list || list->parts.count == 0))
 		return NULL;
 	for (uint32_t i = 0; list && i < list->parts.count; i++) {
-		const struct blob_id part = member_at(list, i);
+		const struct blob_id part = part_list_member(list, i);
 
 		if (!blob_table_find(&t->table, &part))
 			return NULL;
@@ -160,10 +92,10 @@ struct blob *parts_find_whole(const struct transfer *t, const struct blob_id *id
 void parts_for_each(struct transfer *t, const struct blob_id *id,
 		    void (*visit)(struct blob *blob, void *context), void *context)
 {
-	const struct part_list *list = id->parts_size > 0 ? find_list(t, id) : NULL;
+	const struct part_list *list = id->parts_size > 0 ? part_list_find(t, id) : NULL;
 
 	for (uint32_t i = 0; i <= (list ? list->parts.count : 0); i++) {
-		const struct blob_id member = list ? member_at(list, i) : *id;
+		const struct blob_id member = list ? part_list_member(list, i) : *id;
 		struct blob *blob = blob_table_find(&t->table, &member);
 
 		if (blob)
@@ -171,24 +103,10 @@ void parts_for_each(struct transfer *t, const struct blob_id *id,
 	}
 }
 
-enum blob_state parts_contain(struct transfer *t, const struct blob_id *root,
-			      const struct blob_id *id, struct outbox *outbox)
-{
-	const struct part_list *list = find_list(t, root);
-
-	if (!list)
-		return blob_table_find(&t->table, root) ? verify_start(t, root, outbox)
-							: BLOB_MISSING;
-	const struct blob_id found = member_at(
-		list, blob_parts_find(&list->parts, bytes_of(id->hash, sizeof(id->hash))));
-
-	return blob_id_equal(&found, id) ? BLOB_READY : BLOB_INVALID;
-}
-
 bool parts_visit(struct transfer *t, const struct blob_id *root, enum blob_need need,
 		 struct outbox *outbox)
 {
-	struct part_list *list = find_list(t, root);
+	struct part_list *list = part_list_find(t, root);
 	enum blob_state state = BLOB_READY;
 
 	if (!list) {
@@ -198,7 +116,7 @@ bool parts_visit(struct transfer *t, const struct blob_id *root, enum blob_need 
 	if (list->scan_started_us == t->scan.started_us && list->scanned_need >= need)
 		return true;
 	for (uint32_t i = 0; i < list->parts.count; i++) {
-		const struct blob_id id = member_at(list, i);
+		const struct blob_id id = part_list_member(list, i);
 		struct blob *blob = blob_table_find(&t->table, &id);
 
 		if (blob)
@@ -247,11 +165,4 @@ void parts_answer_query(struct transfer *t, const struct caller *caller,
 	}
 	caller_respond(caller, (struct rpc_response){.body = bytes_of(stored, parts.count)},
 		       outbox);
-}
-
-void parts_fini(struct transfer *t)
-{
-	for (uint32_t i = 0; i < t->list_count; i++)
-		buffer_fini(&t->lists[i].content);
-	free(t->lists);
 }

@@ -1,6 +1,6 @@
 /* Reads stored blobs, for other nodes and to check that their files still exist. */
 #include "core/base/grow.h"
-#include "sched/transfer/internal.h"
+#include "sched/transfer/part_list.h"
 
 struct blob_read {
 	uint64_t token;
@@ -40,6 +40,21 @@ static bool admit_reader(struct transfer *t, struct id worker, const struct blob
 	t->readers[place].worker = worker;
 	t->readers[place].until_us = is_last ? 0 : t->now_us + ABANDON_US;
 	return true;
+}
+
+/* BLOB_READY if `root` lists `id`, BLOB_INVALID if it does not, or why that is unknown. */
+static enum blob_state parts_contain(struct transfer *t, const struct blob_id *root,
+				     const struct blob_id *id, struct outbox *outbox)
+{
+	const struct part_list *list = part_list_find(t, root);
+
+	if (!list)
+		return blob_table_find(&t->table, root) ? verify_start(t, root, outbox)
+							: BLOB_MISSING;
+	const struct blob_id found = part_list_member(
+		list, blob_parts_find(&list->parts, bytes_of(id->hash, sizeof(id->hash))));
+
+	return blob_id_equal(&found, id) ? BLOB_READY : BLOB_INVALID;
 }
 
 /* As for parts_contain(). */

@@ -5,6 +5,7 @@
 
 #include "core/base/must.h"
 #include "sched/auth/account_records.h"
+#include "sched/transfer/part_list.h"
 #include "sched/transfer/results_internal.h"
 
 #define COLLECT_INTERVAL_US (600 * SECOND_US)
@@ -37,7 +38,7 @@ void transfer_close(struct transfer *t)
 	free(t->result_reads);
 	blob_fetches_fini(t);
 	verify_fini(t);
-	parts_fini(t);
+	part_lists_fini(t);
 	blob_table_fini(&t->table);
 	buffer_fini(&t->scan.cursor);
 	free(t->schedulers);

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
-#include "sched/transfer/internal.h"
+#include "sched/transfer/part_list.h"
 
 struct verification {
 	crypto_generichash_state hash;
@@ -77,7 +77,7 @@ static bool take_chunk(struct transfer *t, struct verification *v, const struct 
 	if (matches(v)) {
 		blob_mark_verified(blob, t->now_us);
 		if (v->id.parts_size > 0)
-			parts_load(t, &v->id, data);
+			part_list_load(t, &v->id, data);
 		return false;
 	}
 	outbox_log(outbox, LOG_LEVEL_WARN, "stored upload is damaged, and is deleted: file=%s",
