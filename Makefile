@@ -75,7 +75,7 @@ link = -Wl,--start-group $(foreach f,$(deps_$(1)),$(call archive,$(f))) -Wl,--en
 all: $(B)/witan $(B)/witan-fetch $(B)/witan-http $(B)/witan-files $(B)/witan-image $(B)/witan-launcher
 
 missing_tools = $(shell for t in $(firstword $(CC)) pkg-config; do command -v $$t >/dev/null || echo $$t; done)
-missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson libmicrohttpd gnutls libarchive libzstd; do pkg-config --exists $$p || echo $$p; done)
+missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson libmicrohttpd gnutls libarchive libzstd yaml-0.1; do pkg-config --exists $$p || echo $$p; done)
 require = $(if $(1),$(error missing $(1); run: sudo apt-get install $(shell sed -n 's/^build //p' test/packages)))
 check_tools    = $(call require,$(or $(missing_tools),$(missing_libs)))
 check_writable = $(if $(shell test ! -e build -o -w build || echo no),$(error cannot write to build/; run: sudo rm -rf build))
@@ -139,7 +139,7 @@ $(B)/witan-files: $(patsubst %.c,$(B)/%.o,$(wildcard sched/archive/*.c)) $(forea
 
 $(B)/witan-image: $(patsubst %.c,$(B)/%.o,$(wildcard sched/image/*.c) sched/archive/report.c) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) -ljansson
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) -ljansson -lyaml
 
 # The launcher runs as root. It shares a few functions with the worker and the keeper, and links only those.
 $(addprefix $(B)/sched/,worker/keeper_client.o keeper/os/exec.o keeper/os/files_helper.o keeper/os/image_helper.o proto/worker_protocol.o): \

@@ -15,6 +15,7 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/setup/address_wait.h"
+#include "cli/setup/gpu_settings.h"
 #include "cli/setup/key_files.h"
 #include "cli/setup/unattended.h"
 #include "core/base/must.h"
@@ -30,6 +31,7 @@ struct agent {
 	struct log_queue *log;
 	struct interface interface; /* the private address for the next run of the loop */
 	struct config *config;
+	struct gpu_list *gpus;             /* found at the start with `resources = auto`, or NULL */
 	const struct command_context *ctx; /* a reload applies the same flags again */
 };
 
@@ -48,6 +50,18 @@ static void set_default_name(struct config *config)
 		snprintf(config->name, sizeof(config->name), "unnamed");
 }
 
+static void offer_gpus(struct agent *agent, struct config *config)
+{
+	const char *problem = NULL;
+
+	if (!gpu_settings_apply(agent->gpus, config))
+		problem = "the GPUs do not fit into the settings `resources` and `labels`";
+	else if (!agent->gpus && resource_offer_is_auto(config->resources))
+		problem = "no GPU was detected when the node started; if it has one, restart it";
+	if (problem)
+		write_log(agent, LOG_LEVEL_WARN, clock_wall_us(), "", problem);
+}
+
 static bool reload(void *context, uint64_t wall_us)
 {
 	struct agent *agent = context;
@@ -63,6 +77,7 @@ static bool reload(void *context, uint64_t wall_us)
 			    error)) {
 		set_default_name(loaded);
 		unattended_default_seeds(loaded);
+		offer_gpus(agent, loaded);
 		config_reload(agent->config, loaded, &changes);
 		snprintf(text, sizeof(text), "reloaded: changed=\"%s\" needs_restart=\"%s\"",
 			 changes.applied, changes.need_restart);
@@ -259,10 +274,13 @@ static int run_node(struct agent *agent)
 	agent->log = log_queue_open(config->log, config->log_format == LOG_FORMAT_JSON, error);
 	if (agent->log == NULL)
 		return fail(EXIT_CONFIG, "%s", error);
+	agent->gpus = gpu_settings_detect(config);
+	offer_gpus(agent, config);
 
 	struct loop_options options = {
 		.ops = &loop_node_ops,
 		.config = config,
+		.gpus = agent->gpus,
 		.identity = &identity,
 		.credentials = &credentials,
 		.keyring = &credentials.keyring,
@@ -279,6 +297,7 @@ static int run_node(struct agent *agent)
 	if (address_wait(config, agent->log, &agent->interface, &code))
 		code = enrol_and_run(agent, &options, must_enrol);
 	log_queue_close(agent->log, LOG_QUEUE_STALL_MS);
+	free(agent->gpus);
 	credentials_wipe(&credentials);
 	sodium_memzero(&identity, sizeof(identity));
 	return code;

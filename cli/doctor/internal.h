@@ -67,6 +67,7 @@ void doctor_check_peers(struct doctor *d);
 bool doctor_check_launcher(struct doctor *d, struct bytes status);
 void doctor_check_self_test(struct doctor *d, struct bytes status);
 /* Report other workers whose self-test failed, from the RPC_WORKERS listing. */
+void doctor_check_gpus(struct doctor *d);
 void doctor_check_workers(struct doctor *d, struct bytes listing);
 
 /* Send a request without arguments to the local node. Returns an exit code. `body` is valid until

@@ -196,6 +196,7 @@ static void check_node_status(struct doctor *d, struct bytes status)
 	check_duplicate_identity(d, status);
 	check_old_scheduler(d, status);
 	doctor_check_self_test(d, status);
+	doctor_check_gpus(d);
 	doctor_check_running_replica(d, status);
 	check_node_address(d, status);
 	if (strcmp(version, WITAN_VERSION) != 0) {

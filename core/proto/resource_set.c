@@ -136,6 +136,8 @@ static const char *add_list(struct resource_set *set, const char *list, bool is_
 	const char *error = NULL;
 
 	while (!error && text_list_next(&rest, LIST_COMMAS_OR_BLANKS, &item)) {
+		if (is_offer && bytes_equal(item, BYTES("auto")))
+			continue;
 		error = parse_item(item, is_offer, &resource);
 		if (!error)
 			error = insert(set, &resource, is_offer);
@@ -147,6 +149,16 @@ const char *resource_set_parse_offer(const char *text, struct resource_set *out)
 {
 	out->count = 0;
 	return add_list(out, text, true);
+}
+
+bool resource_offer_is_auto(const char *text)
+{
+	struct bytes rest = bytes_str(text), item;
+
+	while (text_list_next(&rest, LIST_COMMAS_OR_BLANKS, &item))
+		if (bytes_equal(item, BYTES("auto")))
+			return true;
+	return false;
 }
 
 const char *resource_set_parse_request(const char *text, struct resource_set *out)

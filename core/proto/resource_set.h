@@ -36,6 +36,8 @@ int resource_set_compare(const struct resource_set *a, const struct resource_set
 
 /* Parse the `resources` setting. `gpu=2` is devices 0 and 1; `gpu:1, gpu:4-5` selects devices. */
 const char *resource_set_parse_offer(const char *text, struct resource_set *out);
+/* Whether it has the item `auto`, which asks for GPUs to be detected. The parser skips that. */
+bool resource_offer_is_auto(const char *text);
 /* Parse a list of NAME=COUNT, without devices. Counts of 0 are dropped. */
 const char *resource_set_parse_request(const char *text, struct resource_set *out);
 

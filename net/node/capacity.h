@@ -2,6 +2,7 @@
 #ifndef NET_NODE_CAPACITY_H
 #define NET_NODE_CAPACITY_H
 
+#include "core/base/gpu_list.h"
 #include "core/config/config.h"
 #include "sched/proto/resources.h"
 

@@ -28,6 +28,7 @@ struct node_options {
 	/* The number of online CPUs, at least 1. Called again on reload. NULL means one CPU. */
 	uint32_t (*cpu_count)(void);
 	machine_size_fn *machine_size; /* likewise; may be NULL */
+	const struct gpu_list *gpus;   /* borrowed; the detected ones, or NULL */
 	uint32_t uid;                  /* effective uid; only root can run jobs as another user */
 	uint64_t seed;                 /* for the cores' random number generators */
 	uint8_t random[32];            /* secret entropy for ephemeral keys and nonces */

@@ -411,6 +411,7 @@ static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX]
 	struct disk_reader disk = data_dir_disk(&loop->drivers.data_dir);
 	struct node_options node_options = {
 		.config = options->config,
+		.gpus = options->gpus,
 		.identity = options->identity,
 		.credentials = options->credentials,
 		.keyring = options->keyring,

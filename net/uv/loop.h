@@ -29,6 +29,7 @@ extern const struct loop_ops loop_node_ops; /* the real node; see node_adapter.c
 struct loop_options {
 	const struct loop_ops *ops;
 	const struct config *config;
+	const struct gpu_list *gpus; /* may be NULL */
 	const struct identity *identity;
 	struct credentials *credentials; /* the node updates them in place; may be NULL */
 	const struct keyring *keyring;   /* in `credentials`, if there are any */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "sched/image/cdi.h"
 #include "sched/image/source.h"
 
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -39,5 +40,5 @@ bool contents_prepare(const struct image_config *config, const struct image_user
 	add_image_variables(config);
 	setenv("PATH", DEFAULT_PATH, false);
 	setenv("HOME", user->home, false);
-	return true;
+	return cdi_add_gpus(binds);
 }

@@ -75,6 +75,7 @@ struct keeper_message {
 			/* An encoded struct launch_order, if the launcher starts the job. It then
 			 * replaces argv, env and the secrets. */
 			struct bytes launch_order;
+			uint64_t denied_gpus; /* a mask; an older keeper ignores it */
 		} spawn;
 		struct {
 			bool force; /* SIGKILL at once */

@@ -19,7 +19,48 @@ static uint32_t encode_variable(struct pack *p, const char *prefix, const char *
 	return 1;
 }
 
-uint32_t device_env_encode(struct pack *p, const struct resource_set *assigned)
+static uint32_t encode_uuids(struct pack *p, const char *variable, uint64_t devices,
+			     const struct gpu_list *gpus)
+{
+	char text[sizeof(GPU_VARIABLE) + (size_t)GPUS_MAX * GPU_UUID_SIZE];
+	size_t len = 0;
+
+	for (uint32_t i = 0; p && i < gpus->count; i++)
+		if (devices >> i & 1)
+			len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s",
+						len ? "," : variable, gpus->items[i].uuid);
+	if (p)
+		pack_str(p, len ? text : variable);
+	return 1;
+}
+
+/* HIP reads CUDA's variable too, and applies it to the GPUs that ROCm's leaves. */
+static uint32_t encode_gpus(struct pack *p, const struct resource *item,
+			    const struct gpu_list *gpus)
+{
+	const struct device_list_text numbers = device_list_text(item->devices);
+	const bool is_amd = gpus && gpus->vendor == GPU_AMD;
+	const char *variable = is_amd ? AMD_GPU_VARIABLE : GPU_VARIABLE;
+	const uint32_t count = gpu_list_has_uuids(gpus)
+				       ? encode_uuids(p, variable, item->devices, gpus)
+				       : encode_variable(p, variable, "", numbers.s);
+
+	if (!is_amd)
+		return count;
+	const uint64_t first = item->count < 64 ? (UINT64_C(1) << item->count) - 1 : UINT64_MAX;
+
+	return count + encode_variable(p, GPU_VARIABLE, "", device_list_text(first).s);
+}
+
+uint64_t device_env_denied_gpus(const struct resource_set *assigned, const struct gpu_list *gpus)
+{
+	const struct resource *item = resource_set_find(assigned, RESOURCE_GPU);
+
+	return gpu_list_has_uuids(gpus) ? ~(item ? item->devices : 0) : 0;
+}
+
+uint32_t device_env_encode(struct pack *p, const struct resource_set *assigned,
+			   const struct gpu_list *gpus)
 {
 	uint32_t count = 0;
 
@@ -33,7 +74,7 @@ uint32_t device_env_encode(struct pack *p, const struct resource_set *assigned)
 		if (item->devices)
 			count += encode_variable(p, "WITAN_DEVICES_", item->name, devices.s);
 		if (strcmp(item->name, RESOURCE_GPU) == 0)
-			count += encode_variable(p, GPU_VARIABLE, "", devices.s);
+			count += encode_gpus(p, item, gpus);
 	}
 	return count;
 }

@@ -54,6 +54,7 @@ struct worker {
 	uint32_t kill_after_ms;
 	uint64_t max_output;
 	uint64_t image_cache_max;
+	const struct gpu_list *gpus;
 	uint64_t output_keep_us;
 	uint64_t spool_max;
 	uint64_t next_retention_us;

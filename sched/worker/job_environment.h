@@ -3,6 +3,7 @@
 #ifndef SCHED_WORKER_JOB_ENVIRONMENT_H
 #define SCHED_WORKER_JOB_ENVIRONMENT_H
 
+#include "core/base/gpu_list.h"
 #include "sched/proto/worker_protocol.h"
 
 /* The node that a job runs on. The strings are borrowed. */
@@ -12,6 +13,7 @@ struct job_host {
 	const char *path, *home, *lang; /* defaults; without a home, the job's directory */
 	uint64_t image_cache_max;
 	bool has_gpus;
+	const struct gpu_list *gpus; /* NULL unless they were detected */
 };
 
 /* Append it as a msgpack array, made from the job's identity, the defaults and the assignment's

@@ -179,7 +179,8 @@ static uint32_t encode_job_env(struct pack *p, const struct assignment *assignme
 
 		if (bytes_has_prefix(entry, bytes_str("WITAN_")) && !is_director_variable(entry))
 			continue;
-		if (bytes_has_prefix(entry, bytes_str(GPU_VARIABLE)) &&
+		if ((bytes_has_prefix(entry, bytes_str(GPU_VARIABLE)) ||
+		     bytes_has_prefix(entry, bytes_str(AMD_GPU_VARIABLE))) &&
 		    resource_set_find(&assignment->resources, RESOURCE_GPU))
 			continue;
 		if (found != NULL && bytes_has_prefix(entry, bytes_str(name)))
@@ -275,17 +276,20 @@ void job_environment_build(const struct job_host *host, const struct assignment 
 	}
 	if (host->has_gpus && !resource_set_find(&assignment->resources, RESOURCE_GPU))
 		env_add_default(&added, assignment, GPU_VARIABLE, ""); /* hide other jobs' GPUs */
+	if (resource_set_find(&assignment->resources,
+			      RESOURCE_GPU)) /* as nvidia-smi numbers them */
+		env_add_default(&added, assignment, "CUDA_DEVICE_ORDER=", "PCI_BUS_ID");
 	for (uint32_t i = 0; i < secret_count; i++)
 		env_add(&added, "WITAN_SECRET_%s=/dev/fd/%u", secrets[i].name, SECRET_FIRST_FD + i);
 	pack_init(&p, out);
 	pack_array(&p, added.count + 2 * has_files +
-			       device_env_encode(NULL, &assignment->resources) +
+			       device_env_encode(NULL, &assignment->resources, host->gpus) +
 			       encode_job_env(NULL, assignment, NULL, NULL));
 	for (uint32_t i = 0; i < added.count; i++)
 		pack_str(&p, added.entries[i]);
 	if (has_files)
 		encode_files_variable(&p, assignment);
-	device_env_encode(&p, &assignment->resources);
+	device_env_encode(&p, &assignment->resources, host->gpus);
 	encode_job_env(&p, assignment, NULL, NULL);
 	must(pack_err(&p) == OK);
 }
@@ -298,6 +302,7 @@ static struct job_host host_of(const struct worker *w)
 				 .home = w->home,
 				 .lang = w->lang,
 				 .image_cache_max = w->image_cache_max,
+				 .gpus = w->gpus,
 				 .has_gpus = resource_set_find(&w->capacity.named, RESOURCE_GPU) !=
 					     NULL};
 }
@@ -371,6 +376,7 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 			  .err_path = err_path.s,
 			  .create_workdir = create_workdir,
 			  .require_workdir = assignment->run && !assignment->creates_workdir,
+			  .denied_gpus = device_env_denied_gpus(&assignment->resources, w->gpus),
 			  .options = assignment->options}};
 	isolation_owner(&w->isolation, assignment, message.spawn.isolated_owner);
 	launch_order_apply(&host, assignment, entry->epoch, &message, &env);

@@ -46,6 +46,7 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 	w->accepting = config->accepting;
 	w->kill_after_ms = config->kill_after_ms;
 	w->max_output = config->max_output;
+	w->gpus = config->gpus;
 	w->image_cache_max = config->image_cache_max;
 	w->output_keep_us = config->output_keep_s * SECOND_US;
 	w->spool_max = config->spool_max;

@@ -27,6 +27,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "core/base/gpu_list.h"
 #include "core/base/id.h"
 #include "core/base/limits.h"
 #include "core/machine/disk.h"
@@ -52,8 +53,9 @@ struct worker_config {
 	/* default limit, in bytes per stream */
 	uint64_t max_output;
 	uint64_t image_cache_max;
-	uint64_t output_keep_s; /* maximum age of retained output; 0: unlimited */
-	uint64_t spool_max;     /* maximum bytes of retained output; 0: unlimited */
+	const struct gpu_list *gpus; /* borrowed; NULL unless they were detected */
+	uint64_t output_keep_s;      /* maximum age of retained output; 0: unlimited */
+	uint64_t spool_max;          /* maximum bytes of retained output; 0: unlimited */
 	char name[NAME_MAX_LEN + 1];
 	/* see sched/proto/config_compat.h */
 	char shared_settings[SHARED_SETTINGS_MAX];

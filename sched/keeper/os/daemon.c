@@ -1,5 +1,6 @@
 /* The keeper process: startup, and the poll loop that drives the keeper core. */
 #include "sched/keeper/os/daemon.h"
+#include "sched/keeper/os/device_filter.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -602,6 +603,7 @@ static int service_main(void)
 	struct os_error error;
 	struct options options;
 
+	device_filter_load();
 	if (!keeper_service_accept(&service, &error)) {
 		fprintf(stderr, "witan keeper: cannot accept a node's start request: %s\n",
 			error.text);
@@ -628,6 +630,7 @@ int keeper_main(int argc, char **argv)
 	if (!parse_options(argc, argv, &options))
 		return usage();
 	close_inherited_fds(options.listen_fd);
+	device_filter_load();
 	job_namespace_init(&options.job_namespace);
 	file_owner_adopt(options.data_dir);
 	if (options.listen_fd >= 0 && !daemonize(&options))

@@ -17,6 +17,7 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "sched/keeper/os/cgroup.h"
+#include "sched/keeper/os/device_filter.h"
 #include "sched/keeper/os/exec_child.h"
 #include "sched/keeper/os/image_helper.h"
 #include "sched/keeper/os/job_dirs.h"
@@ -226,9 +227,16 @@ static bool prepare_cgroups(struct launch_plan *plan)
 		return true;
 	if (has_limits && !plan->spawn->joins_attempt)
 		resource_limits_reset(plan->controllers, cgroup);
+	if (device_filter_is_loaded() && !plan->spawn->joins_attempt)
+		cgroup_mark_stale(cgroup);
 	int fd = cgroup_open(cgroup);
 	if (fd < 0)
 		return os_error_set(&plan->error, "mkdir", cgroup);
+	if (!plan->spawn->joins_attempt && !device_filter_apply(fd, plan->spawn->denied_gpus)) {
+		os_error_set(&plan->error, "deny GPUs to", cgroup);
+		close(fd);
+		return false;
+	}
 	if (has_limits && !resource_limits_apply(plan->controllers, plan->spawn, fd, plan->join_fds,
 						 &plan->error)) {
 		close(fd);

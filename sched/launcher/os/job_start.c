@@ -14,6 +14,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
+#include "core/os/gpu_detect.h"
 #include "sched/keeper/session_argv.h"
 #include "sched/launcher/os/descriptors.h"
 #include "sched/proto/exec_strings.h"
@@ -189,7 +190,11 @@ static const char **build_environment(const struct job_starter *s,
 {
 	const struct job_files *files = &launch->assignment.options.files;
 	const struct job_user *user = &s->plan->user;
+	struct gpu_list *gpus = resource_set_find(&launch->assignment.resources, RESOURCE_GPU)
+					? gpu_detect()
+					: NULL;
 	const struct job_host host = {.node = launch->ticket.node,
+				      .gpus = gpus,
 				      .name = launch->order.node_name,
 				      .path = user->uid == 0 ? ROOT_PATH : USER_PATH,
 				      .home = user->home,
@@ -203,6 +208,7 @@ static const char **build_environment(const struct job_starter *s,
 			      &packed);
 	const char **env = exec_strings_decode(buffer_bytes(&packed), ACCOUNT_VARIABLES);
 
+	free(gpus);
 	buffer_fini(&packed);
 	snprintf(added->logname, sizeof(added->logname), "LOGNAME=%s", user->name);
 	snprintf(added->shell, sizeof(added->shell), "SHELL=%s",

@@ -1,0 +1,87 @@
+/* Doctor's check of what GPU jobs need. They cannot run setuid programs, so they cannot load
+ * NVIDIA's modules or create its device nodes, as CUDA otherwise does on first use. */
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "cli/doctor/internal.h"
+#include "core/os/gpu_detect.h"
+#include "core/proto/resource_set.h"
+
+#define FIX_NVIDIA_NODES                                                                           \
+	"run `nvidia-smi && nvidia-modprobe -u -c 0` as root at every boot, before the node "      \
+	"starts"
+#define FIX_MODE "jobs run under their own uids, so give it mode 0666 with a udev rule"
+
+static bool check_device(struct findings *f, const struct gpu_list *gpus, const char *path)
+{
+	struct stat info;
+
+	if (stat(path, &info) != 0 || !S_ISCHR(info.st_mode)) {
+		finding_failed(f, "gpus",
+			       gpus->vendor == GPU_NVIDIA ? FIX_NVIDIA_NODES
+							  : "load the amdgpu module",
+			       "%s is missing, and a job cannot create it", path);
+		return false;
+	}
+	if ((info.st_mode & 0006) != 0006) {
+		char text[FINDING_MAX];
+
+		snprintf(text, sizeof(text), "only some accounts can open %s; " FIX_MODE, path);
+		finding_warning(f, "gpus", text);
+		return false;
+	}
+	return true;
+}
+
+static bool check_devices(struct findings *f, const struct gpu_list *gpus)
+{
+	const bool is_nvidia = gpus->vendor == GPU_NVIDIA;
+	bool ok = is_nvidia ? check_device(f, gpus, "/dev/nvidiactl") &&
+				      check_device(f, gpus, "/dev/nvidia-uvm")
+			    : check_device(f, gpus, "/dev/kfd");
+	char path[64];
+
+	for (uint32_t i = 0; ok && i < gpus->count; i++) {
+		snprintf(path, sizeof(path), "/dev/%s%u", is_nvidia ? "nvidia" : "dri/renderD",
+			 gpus->items[i].minor);
+		ok = check_device(f, gpus, path);
+	}
+	return ok;
+}
+
+static bool has_cdi_file(void)
+{
+	glob_t files;
+	const bool found =
+		glob("{/var/run/cdi,/etc/cdi}/*.{json,yaml}", GLOB_BRACE, NULL, &files) == 0;
+
+	if (found)
+		globfree(&files);
+	return found;
+}
+
+void doctor_check_gpus(struct doctor *d)
+{
+	const bool is_auto = resource_offer_is_auto(d->config->resources);
+	struct resource_set offered;
+	struct findings *f = &d->findings;
+
+	if (resource_set_parse_offer(d->config->resources, &offered) ||
+	    (!is_auto && !resource_set_find(&offered, RESOURCE_GPU)))
+		return;
+	struct gpu_list *gpus = gpu_detect();
+
+	if (!gpus)
+		finding_warning(f, "gpus", "no NVIDIA or AMD GPU is found; is its driver loaded?");
+	else if (check_devices(f, gpus))
+		finding_ok(f, "gpus", "%u found, such as %s", gpus->count, gpus->items[0].model);
+	if (gpus && is_auto && !gpu_list_has_uuids(gpus))
+		finding_warning(f, "gpus", "some have no UUID, so jobs can open all of them");
+	if (gpus && gpus->vendor == GPU_NVIDIA && !has_cdi_file())
+		finding_warning(f, "gpus",
+				"images get no driver libraries; run `nvidia-ctk cdi generate "
+				"--output=/etc/cdi/nvidia.yaml`");
+	free(gpus);
+}

@@ -1,0 +1,15 @@
+/* Applies `resources = auto`: offers the machine's GPUs, and describes them in labels. */
+#ifndef CLI_SETUP_GPU_SETTINGS_H
+#define CLI_SETUP_GPU_SETTINGS_H
+
+#include "core/base/gpu_list.h"
+#include "core/config/config.h"
+#include "core/proto/resource_set.h"
+
+/* Like gpu_detect(), but only with `auto`. It also asks nvidia-smi, which may take seconds. */
+struct gpu_list *gpu_settings_detect(const struct config *config);
+/* Add to the settings `resources` and `labels`; configured values win. `gpus` may be NULL. Returns
+ * false if some labels did not fit. */
+bool gpu_settings_apply(const struct gpu_list *gpus, struct config *config);
+
+#endif

@@ -1,0 +1,116 @@
+/* Reads /proc/driver/nvidia and the KFD topology. */
+#include "core/os/gpu_detect.h"
+
+#include <glob.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/must.h"
+#include "core/os/fd.h"
+
+#define NVIDIA_MAJOR  195u
+#define DRM_MAJOR     226u
+#define KFD_NODES     "/sys/class/kfd/kfd/topology/nodes"
+#define KFD_NODES_MAX 256u
+#define TEXT_SIZE     4096u
+
+/* The rest of the line that starts with `key`, without leading blanks; or "". */
+static const char *find_value(const char *text, const char *key)
+{
+	for (const char *line = text; *line; line += strspn(line, "\n")) {
+		if (strncmp(line, key, strlen(key)) == 0)
+			return line + strlen(key) + strspn(line + strlen(key), " \t");
+		line += strcspn(line, "\n");
+	}
+	return "";
+}
+
+static uint64_t find_number(const char *text, const char *key)
+{
+	return strtoull(find_value(text, key), NULL, 10);
+}
+
+static void copy_line(char *out, size_t size, const char *line)
+{
+	snprintf(out, size, "%.*s", (int)strcspn(line, "\n"), line);
+}
+
+static void find_nvidia(struct gpu_list *list)
+{
+	char text[TEXT_SIZE];
+	glob_t files;
+
+	if (glob("/proc/driver/nvidia/gpus/*/information", 0, NULL, &files) != 0)
+		return;
+	for (size_t i = 0; i < files.gl_pathc && list->count < GPUS_MAX; i++) {
+		if (!read_file_string(files.gl_pathv[i], text, sizeof(text)) ||
+		    strncmp(find_value(text, "GPU Excluded:"), "Yes", 3) == 0)
+			continue;
+		struct gpu *gpu = &list->items[list->count++];
+
+		copy_line(gpu->model, sizeof(gpu->model), find_value(text, "Model:"));
+		copy_line(gpu->uuid, sizeof(gpu->uuid), find_value(text, "GPU UUID:"));
+		if (strchr(gpu->uuid, '?')) /* until the driver has initialized the GPU */
+			gpu->uuid[0] = '\0';
+		gpu->major = NVIDIA_MAJOR;
+		gpu->minor = (uint32_t)find_number(text, "Device Minor:");
+	}
+	globfree(&files);
+}
+
+static void describe_amd(struct gpu *gpu, uint32_t node, const char *properties)
+{
+	const uint64_t id = find_number(properties, "unique_id ");
+	const uint64_t target = find_number(properties, "gfx_target_version ");
+	char path[PATH_MAX], text[TEXT_SIZE];
+
+	gpu->major = DRM_MAJOR;
+	gpu->minor = (uint32_t)find_number(properties, "drm_render_minor ");
+	if (id != 0)
+		snprintf(gpu->uuid, sizeof(gpu->uuid), "GPU-%016" PRIx64, id);
+	snprintf(path, sizeof(path), KFD_NODES "/%u/mem_banks/0/properties", node);
+	read_file_string(path, text, sizeof(text));
+	gpu->memory = find_number(text, "size_in_bytes ");
+	snprintf(path, sizeof(path), "/sys/class/drm/renderD%u/device/product_name", gpu->minor);
+	read_file_string(path, text, sizeof(text));
+	copy_line(gpu->model, sizeof(gpu->model), text);
+	if (gpu->model[0] == '\0') /* only data centre cards have a name */
+		snprintf(gpu->model, sizeof(gpu->model), "gfx%" PRIu64 "%" PRIx64 "%" PRIx64,
+			 target / 10000, target / 100 % 100, target % 100);
+}
+
+static void find_amd(struct gpu_list *list)
+{
+	char path[PATH_MAX], text[TEXT_SIZE];
+
+	for (uint32_t node = 0; node < KFD_NODES_MAX && list->count < GPUS_MAX; node++) {
+		snprintf(path, sizeof(path), KFD_NODES "/%u/properties", node);
+		if (!read_file_string(path, text, sizeof(text)))
+			break;
+		if (find_number(text, "simd_count ") > 0) /* the others are CPUs */
+			describe_amd(&list->items[list->count++], node, text);
+	}
+	/* The partitions of one card share its id. */
+	for (uint32_t i = list->count; i-- > 1;)
+		if (strcmp(list->items[i].uuid, list->items[i - 1].uuid) == 0)
+			list->items[i].uuid[0] = '\0';
+}
+
+struct gpu_list *gpu_detect(void)
+{
+	struct gpu_list *list = calloc(1, sizeof(*list));
+
+	must(list);
+	find_nvidia(list);
+	if (list->count == 0) {
+		list->vendor = GPU_AMD;
+		find_amd(list);
+	}
+	if (list->count > 0)
+		return list;
+	free(list);
+	return NULL;
+}

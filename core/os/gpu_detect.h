@@ -1,0 +1,11 @@
+/* Finds GPUs in the files that NVIDIA's and AMD's kernel drivers publish. */
+#ifndef CORE_OS_GPU_DETECT_H
+#define CORE_OS_GPU_DETECT_H
+
+#include "core/base/gpu_list.h"
+
+/* NVIDIA's GPUs in PCI order, as nvidia-smi numbers them, and without their memory. If there are
+ * none, AMD's, in ROCm's order. The caller frees the result, which is NULL if there are no GPUs. */
+struct gpu_list *gpu_detect(void);
+
+#endif
