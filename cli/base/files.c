@@ -31,7 +31,9 @@ static enum err err_from_errno(int errnum)
 
 enum err file_read(const char *path, struct buffer *out)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	/* Under sudo or su, the pipe belongs to another user and cannot be opened again. */
+	int fd = strcmp(path, "/dev/stdin") == 0 ? dup(STDIN_FILENO)
+						 : open(path, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
 		return err_from_errno(errno);

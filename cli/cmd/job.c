@@ -297,6 +297,19 @@ static const struct command subcommands[] = {
 		.run = job_forward_run,
 	},
 	{
+		.name = "signal",
+		.summary = "Send a signal to a running job",
+		.arguments = {{.name = "ID",
+			       .help = JOB_ID_HELP,
+			       .kind = VALUE_JOB,
+			       .max_len = JOB_REF_LEN},
+			      {.name = "SIGNAL",
+			       .help = "A name such as USR1, HUP or STOP, or its number"}},
+		.options = {job_signal_options},
+		.examples = {"witan job signal 3ce67dc0 USR1"},
+		.run = job_signal_run,
+	},
+	{
 		.name = "fetch",
 		.summary = "Download the result files of an ended job",
 		.description = "Copies the paths that the job was given with --download, and "

@@ -9,6 +9,7 @@
 #include "cli/session/attach.h"
 #include "cli/session/forward.h"
 #include "cli/session/open.h"
+#include "core/base/signal_name.h"
 #include "core/base/text.h"
 #include "net/session/helper.h"
 #include "sched/job/spec.h"
@@ -63,6 +64,39 @@ int job_exec_run(struct command_context *ctx)
 	if (code == EXIT_OK && session_attach(ctx->client, &address, option_is_set(line, "--pty"),
 					      &code) == ATTACH_JOB_ENDED)
 		fail(code, "the job has ended, and the command with it");
+	return code;
+}
+
+const struct command_option job_signal_options[] = {
+	{.name = "--all", .help = "Signal every process of the job, not only its command"},
+	STEP_OPTION,
+	{0},
+};
+
+int job_signal_run(struct command_context *ctx)
+{
+	const int position = signal_name_find(ctx->line->arguments[1]);
+	struct session_open_request request = {.spec.kind = SESSION_SIGNAL};
+	struct session_address address;
+	struct buffer command;
+
+	if (position < 0)
+		return fail(EXIT_USAGE,
+			    "cannot send `%s`; use a signal such as TERM, HUP, USR1 or STOP",
+			    ctx->line->arguments[1]);
+	if (!freopen("/dev/null", "r", stdin)) /* a session would consume it */
+		return fail(EXIT_ERROR, "cannot open /dev/null: %s", strerror(errno));
+	buffer_init(&command, JOB_SIZE_MAX);
+	(void)job_command_encode((const char *const[]){signal_names[position], "all"},
+				 option_is_set(ctx->line, "--all") ? 2 : 1, &command);
+	request.command = buffer_bytes(&command);
+	int code = open_session(ctx, request, &address);
+
+	buffer_fini(&command);
+	/* The signal may end the job before the answer has left it. */
+	if (code == EXIT_OK &&
+	    session_attach(ctx->client, &address, false, &code) == ATTACH_JOB_ENDED)
+		return EXIT_OK;
 	return code;
 }
 

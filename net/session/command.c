@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "core/proto/rpc.h"
+#include "net/session/job_signal.h"
 #include "sched/keeper/os/interpreter.h"
 #include "sched/keeper/os/procfs.h"
 
@@ -33,6 +34,8 @@ static _Noreturn void exec_command(const struct session_command *command, const 
 	signal(SIGPIPE, SIG_DFL);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
+	if (command->signalled_leader)
+		_exit(job_signal_send(command->signalled_leader, argv));
 	execvp(argv[0], argv);
 	const int errnum = errno;
 

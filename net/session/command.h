@@ -8,6 +8,7 @@
 
 struct session_command {
 	char **argv;
+	pid_t signalled_leader; /* if set, `argv` is not executed, but names a signal for that job */
 	struct channels *channels;
 	bool started;
 	pid_t pid; /* leads a session; 0 unless it is running */

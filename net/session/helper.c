@@ -169,6 +169,8 @@ int session_helper_main(int argc, char **argv)
 							   .connected = handle_connected});
 	agent_server_init(&h.server, &h.channels, SESSION_LISTENER_FD, &h.spec);
 	h.command = (struct session_command){.argv = argv + ARGUMENT_COUNT + 1,
+					     .signalled_leader =
+						     h.spec.kind == SESSION_SIGNAL ? leader : 0,
 					     .channels = &h.channels};
 	if (h.spec.kind == SESSION_FORWARD)
 		prepare_forward(&h, leader);

@@ -1,6 +1,7 @@
 /* The table of job attributes. Help, the OpenAPI document and the manual follow its order. */
 #include <stddef.h>
 
+#include "core/base/signal_name.h"
 #include "sched/job/attribute.h"
 #include "sched/job/dependency.h"
 #include "sched/job/spec.h"
@@ -122,6 +123,12 @@ const struct job_attribute job_attributes[] = {
 	{.name = "timeout", STEP(timeout_ms), NUMBER(MS, 0, UINT64_MAX), .flag = "",
 	 .api = "timeout_ms",
 	 .help = "For each try"},
+	{.name = "warn_before", JOB(warn_before_ms), NUMBER(MS, 0, UINT32_MAX),
+	 EXTENSION(46, SCHEMA_BATCH_OPTIONS), .value = "DURATION", .api = "warn_before_ms",
+	 .help = "Signal the command this long before its timeout"},
+	{.name = "warn_signal", JOB(warn_signal), CHOICE(signal_names),
+	 EXTENSION(47, SCHEMA_BATCH_OPTIONS), .value = "SIGNAL",
+	 .help = "The signal for that (default: TERM)"},
 	{.name = "kill_after", JOB(kill_after_ms), NUMBER(MS, 0, UINT32_MAX), .flag = "",
 	 .api = "kill_after_ms",
 	 .help = "The time from SIGTERM to SIGKILL"},

@@ -1,15 +1,18 @@
-/* Adds variables to the job's environment, and its output files to its command. */
+/* Adds variables to the job's environment, and output files and a timer to its command. */
 #include "sched/job/launch.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
+#include "core/base/signal_name.h"
 
-#define REDIRECT_ARGUMENTS 6u
+#define SHELL_ARGUMENTS 6u
 
 void launch_add(struct launch_variables *variables, const char *format, ...)
 {
@@ -100,13 +103,29 @@ static bool expand(const char *pattern, const struct job *job, uint32_t number,
 	return true;
 }
 
-const char *launch_check_output_files(const struct job_spec *spec)
+static bool needs_shell(const struct job_spec *spec)
+{
+	return spec->stdout_path[0] || spec->stderr_path[0] || spec->warn_before_ms > 0;
+}
+
+static uint64_t timeout_ms(const struct job_spec *spec, uint32_t step)
+{
+	const uint64_t own_ms = job_spec_step(spec, step).timeout_ms;
+
+	return own_ms ? own_ms : spec->timeout_ms;
+}
+
+const char *launch_check_spec(const struct job_spec *spec)
 {
 	static const struct job example;
 	struct output_path path;
 
-	if (!spec->stdout_path[0] && !spec->stderr_path[0])
+	if (spec->warn_signal && !spec->warn_before_ms)
+		return "`warn_signal` needs `warn_before`";
+	if (!needs_shell(spec))
 		return NULL;
+	if (spec->exec_options.image.reference[0])
+		return "a job with an image cannot have output files or `warn_before`";
 	if (!expand(spec->stdout_path, &example, 0, &path) ||
 	    !expand(spec->stderr_path, &example, 0, &path))
 		return "an output file's name may contain only %j (id), %n (number), %i (index) "
@@ -115,8 +134,11 @@ const char *launch_check_output_files(const struct job_spec *spec)
 		struct unpack u;
 
 		unpack_init(&u, job_spec_step(spec, i).command);
-		if (unpack_array(&u, 0) + REDIRECT_ARGUMENTS > JOB_ARGUMENTS_MAX)
-			return "a job with output files has at most 65,530 arguments";
+		if (unpack_array(&u, 0) + SHELL_ARGUMENTS > JOB_ARGUMENTS_MAX)
+			return "a job with output files or `warn_before` has at most 65,530 "
+			       "arguments";
+		if (spec->warn_before_ms > 0 && timeout_ms(spec, i) <= spec->warn_before_ms)
+			return "`warn_before` needs a longer timeout";
 	}
 	return NULL;
 }
@@ -126,25 +148,33 @@ struct bytes launch_command(const struct job *job, uint32_t number, struct bytes
 {
 	const struct job_spec *spec = &job->spec;
 	struct output_path out, err;
-	char script[64];
+	char script[192], timer[112] = "";
 	struct unpack u;
 	struct pack p;
 
-	if ((!spec->stdout_path[0] && !spec->stderr_path[0]) ||
-	    !expand(spec->stdout_path, job, number, &out) ||
+	if (!needs_shell(spec) || !expand(spec->stdout_path, job, number, &out) ||
 	    !expand(spec->stderr_path, job, number, &err))
 		return command;
+	const uint64_t limit_ms = timeout_ms(spec, job->step);
+	const uint64_t delay_ms = limit_ms - MIN(limit_ms, spec->warn_before_ms);
+
+	/* The timer is an orphan, so that the command has no child that it does not know of. */
+	if (spec->warn_before_ms > 0)
+		snprintf(timer, sizeof(timer),
+			 "( (sleep %" PRIu64 ".%03u && kill -s %s $$) >/dev/null 2>&1 & ); ",
+			 delay_ms / 1000, (unsigned)(delay_ms % 1000),
+			 signal_names[spec->warn_signal]);
 	/* Appending loses nothing when attempts, steps or both streams share a file. */
-	snprintf(script, sizeof(script), "exec%s%s; shift 2; exec \"$@\"",
+	snprintf(script, sizeof(script), "%sexec%s%s; shift 2; exec \"$@\"", timer,
 		 out.s[0] ? " >>\"$1\"" : "", err.s[0] ? " 2>>\"$2\"" : "");
-	const char *const arguments[REDIRECT_ARGUMENTS] = {"/bin/sh", "-c",  script,
-							   "witan",   out.s, err.s};
+	const char *const arguments[SHELL_ARGUMENTS] = {"/bin/sh", "-c",  script,
+							"witan",   out.s, err.s};
 
 	buffer_clear(scratch);
 	pack_init(&p, scratch);
 	unpack_init(&u, command);
-	pack_array(&p, REDIRECT_ARGUMENTS + unpack_array(&u, 1));
-	for (uint32_t i = 0; i < REDIRECT_ARGUMENTS; i++)
+	pack_array(&p, SHELL_ARGUMENTS + unpack_array(&u, 1));
+	for (uint32_t i = 0; i < SHELL_ARGUMENTS; i++)
 		pack_str(&p, arguments[i]);
 	pack_raw(&p, u.remaining);
 	must(pack_err(&p) == OK);

@@ -17,11 +17,11 @@ void launch_add(struct launch_variables *variables, const char *format, ...)
 /* The job's environment with `added`, which replace its own, and are freed. */
 struct bytes launch_environment(const struct job *job, struct launch_variables *added,
 				struct buffer *scratch);
-/* If the job has output files, a shell that opens them and executes `command`. They are thus opened
- * with the job's rights, and in its directory. */
+/* If the job has output files or `warn_before`, a shell that sets them up and executes `command`.
+ * Both thus have the job's rights, and no more. */
 struct bytes launch_command(const struct job *job, uint32_t number, struct bytes command,
 			    struct buffer *scratch);
-/* Returns NULL, or why the spec's output files are invalid. */
-const char *launch_check_output_files(const struct job_spec *spec);
+/* Returns NULL, or why the spec's output files or warning are invalid. */
+const char *launch_check_spec(const struct job_spec *spec);
 
 #endif

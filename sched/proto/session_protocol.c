@@ -32,7 +32,8 @@ static enum err check_open_request(const struct session_open_request *request)
 
 	for (uint32_t i = 0; i < count && i < JOB_ARGUMENTS_MAX; i++)
 		(void)unpack_text(&u, JOB_TEXT_MAX);
-	return request->spec.kind == SESSION_EXEC && count <= JOB_ARGUMENTS_MAX && unpack_done(&u)
+	return session_joins_attempt(&request->spec) && count <= JOB_ARGUMENTS_MAX &&
+			       unpack_done(&u)
 		       ? OK
 		       : ERR_MALFORMED;
 }

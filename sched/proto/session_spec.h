@@ -10,6 +10,7 @@ enum session_kind {
 	SESSION_JOB,     /* the job's own command, on a terminal */
 	SESSION_EXEC,    /* another command in a running job */
 	SESSION_FORWARD, /* a port on which a running job listens */
+	SESSION_SIGNAL,  /* like SESSION_EXEC, with the arguments of net/session/job_signal.h */
 	SESSION_KIND_COUNT,
 };
 
@@ -26,7 +27,7 @@ struct session_spec {
 /* Whether the session's helper joins an attempt that is running already. */
 static inline bool session_joins_attempt(const struct session_spec *spec)
 {
-	return spec->kind == SESSION_EXEC || spec->kind == SESSION_FORWARD;
+	return spec->kind > SESSION_JOB;
 }
 
 void session_spec_encode(struct pack *p, const struct session_spec *spec);

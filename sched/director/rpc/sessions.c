@@ -51,7 +51,11 @@ static void audit(struct director *d, const struct session_open_request *args,
 		snprintf(text, sizeof(text), "%s %.*s", id_text(args->attempt.job).s,
 			 (int)program.len, (const char *)program.data);
 	text_sanitize(text, false);
-	txn_audit(d, batch, reply, is_forward ? "job forward" : "job exec", text);
+	txn_audit(d, batch, reply,
+		  is_forward                          ? "job forward"
+		  : args->spec.kind == SESSION_SIGNAL ? "job signal"
+						      : "job exec",
+		  text);
 	reply_ok_on_commit(batch, reply);
 }
 

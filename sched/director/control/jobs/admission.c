@@ -67,8 +67,8 @@ const char *admission_check_spec(const struct director *d, const struct job_spec
 	if (unavailable)
 		return unavailable;
 	*code = EXIT_USAGE;
-	if (launch_check_output_files(spec))
-		return launch_check_output_files(spec);
+	if (launch_check_spec(spec))
+		return launch_check_spec(spec);
 	if (spec->not_before_us && spec->not_before_us + START_TIME_PAST_MAX_US < d->wall_us)
 		return "the job's start time has passed";
 	*code = EXIT_NO_DIRECTOR;

@@ -9,6 +9,7 @@
 #include "core/proto/credentials.h"
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/services/service_records.h"
 
 #define AUDIT_REPEAT_US UINT64_C(10000000)
 
@@ -17,20 +18,35 @@ bool launch_tickets_are_possible(const struct director *d)
 	return d->config.credentials != NULL && trust_is_secure(&d->config.credentials->trust);
 }
 
-/* By the role of today. The owner counts, not the author: anyone may run an admin's service, with
- * their own arguments. */
-static bool is_owned_by_admin(const struct director *d, const struct job *job)
+/* By the role of today. */
+static bool is_admin(const struct director *d, uint32_t uid, const char *login)
 {
 	struct user_record user;
 
-	if (job->owner[0] == '\0')
-		return job->uid == 0;
-	if (user_record_read(d->map, job->owner, &user))
+	if (login[0] == '\0')
+		return uid == 0;
+	if (user_record_read(d->map, login, &user))
 		return user.role == ACCESS_ADMIN;
 	for (struct token_cursor c = {0}; token_cursor_next(d->map, &c);)
-		if (c.token.role == ACCESS_ADMIN && strcmp(c.token.name, job->owner) == 0)
+		if (c.token.role == ACCESS_ADMIN && strcmp(c.token.name, login) == 0)
 			return true;
 	return false;
+}
+
+/* Its author could change it at any time, and so use the account of anyone who runs it. */
+const char *launch_tickets_refusal(const struct director *d, const struct worker_entry *worker,
+				   const struct job *job)
+{
+	struct service_record service;
+
+	if (!job->spec.service[0] || job->uid == 0 || !(worker->capabilities & EXEC_CAP_ACCOUNTS))
+		return NULL;
+	if (service_records_read(d, job->spec.service, &service) &&
+	    (is_admin(d, service.uid, service.owner) ||
+	     strcmp(OWNER_OF(d->map, &service).key, OWNER_OF(d->map, job).key) == 0))
+		return NULL;
+	return "only your own and admins' services run under your account, and only while they "
+	       "exist";
 }
 
 /* False if the job does not go through the launcher. Root's own jobs do only with --user. */
@@ -43,9 +59,9 @@ static bool choose_account(const struct director *d, uint32_t capabilities, cons
 	if (!(capabilities & (as_root ? EXEC_CAP_ROOT : EXEC_CAP_ACCOUNTS)))
 		return false;
 	ticket->admin = user[0] != '\0';
-	if (ticket->admin) {
+	if (ticket->admin) { /* The owner counts, not the author: anyone may run an admin's service. */
 		snprintf(ticket->account, sizeof(ticket->account), "%s", user);
-		return is_owned_by_admin(d, job);
+		return is_admin(d, job->uid, job->owner);
 	}
 	snprintf(ticket->account, sizeof(ticket->account), "%s", job_account(d->map, job).s);
 	return strcmp(ticket->account, ROOT_ACCOUNT) != 0;

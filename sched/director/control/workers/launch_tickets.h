@@ -23,6 +23,9 @@ bool launch_tickets_are_possible(const struct director *d);
 void launch_tickets_audit(struct director *d, const struct job_spec *spec,
 			  const struct reply_target *request);
 
+/* Returns NULL, or why the job must not run on this worker. */
+const char *launch_tickets_refusal(const struct director *d, const struct worker_entry *worker,
+				   const struct job *job);
 /* Set assignment->ticket, which borrows from `storage`, if the worker's launcher is to start this
  * assignment of `job`. Call it last: the ticket covers the other members. Uses d->scratch.body. */
 void launch_tickets_attach(struct director *d, const struct worker_entry *worker,

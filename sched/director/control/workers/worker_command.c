@@ -103,6 +103,7 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 	if ((assignment.resources.count > 0 && !resources_any(&worker->capacity)) ||
 	    (large && !(worker->capabilities & EXEC_CAP_LARGE_JOBS)))
 		reason = "the worker's version does not support this job; upgrade it";
+	reason = reason ? reason : launch_tickets_refusal(d, worker, &job);
 	/* An older worker would ignore the options, so refuse on its behalf. */
 	if (reason) {
 		struct attempt_report report = {.attempt = assignment.attempt,

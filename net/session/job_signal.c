@@ -1,0 +1,79 @@
+/* Finds a job's processes below witan's own helpers, and signals them. */
+#include "net/session/job_signal.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "core/base/signal_name.h"
+#include "core/proto/rpc.h"
+#include "sched/keeper/os/procfs.h"
+
+/* The programs that wrap a job's command. An upgrade may have appended " (deleted)". */
+static bool is_helper(pid_t pid)
+{
+	char link[32], path[PATH_MAX] = "", name[32];
+
+	snprintf(link, sizeof(link), "/proc/%d/exe", (int)pid);
+	(void)!readlink(link, path, sizeof(path) - 1);
+	procfs_read_text(pid, "comm", name, sizeof(name));
+	const char *program = strrchr(path, '/');
+
+	return strcmp(name, "witan-session\n") == 0 ||
+	       (program && (strncmp(program, "/witan-files", 12) == 0 ||
+			    strncmp(program, "/witan-image", 12) == 0));
+}
+
+/* A helper may also have adopted orphans, which are younger. Returns 0 if there is no child. */
+static pid_t oldest_child(const struct procfs_snapshot *processes, pid_t parent)
+{
+	const struct procfs_process *oldest = NULL;
+
+	for (const struct procfs_process *p = processes->items;
+	     p < processes->items + processes->count; p++)
+		if (p->parent == parent && (!oldest || p->start_ticks < oldest->start_ticks))
+			oldest = p;
+	return oldest ? oldest->pid : 0;
+}
+
+static void signal_others(struct procfs_snapshot *processes, pid_t leader, pid_t command,
+			  int number)
+{
+	struct procfs_process *first = procfs_find(processes, leader);
+
+	if (first)
+		first->mark = processes;
+	procfs_spread_marks(processes);
+	for (const struct procfs_process *p = processes->items;
+	     p < processes->items + processes->count; p++)
+		if (p->mark && p->pid != command && !is_helper(p->pid))
+			(void)kill(p->pid, number);
+}
+
+int job_signal_send(pid_t leader, char **argv)
+{
+	const int position = signal_name_find(argv[0]);
+	struct procfs_snapshot processes;
+	const char *error = NULL;
+	pid_t command = leader;
+
+	procfs_snapshot_init(&processes);
+	while (command > 0 && is_helper(command))
+		command = oldest_child(&processes, command);
+	if (position < 0)
+		error = "the worker does not know it";
+	else if (command <= 0)
+		error = "the job's command is not running yet";
+	if (!error && argv[1])
+		signal_others(&processes, leader, command, signal_name_number(position));
+	if (!error && kill(command, signal_name_number(position)) != 0 &&
+	    !(argv[1] && errno == ESRCH))
+		error = strerror(errno);
+	procfs_snapshot_fini(&processes);
+	if (error)
+		fprintf(stderr, "witan: cannot send %s: %s\n", argv[0], error);
+	return error ? EXIT_ERROR : EXIT_OK;
+}
