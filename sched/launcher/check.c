@@ -14,6 +14,14 @@ static void sanitize_node_name(char *name)
 			*c = '_';
 }
 
+static bool is_from_this_boot(const struct launch_policy *policy,
+			      const struct launch_ticket *ticket)
+{
+	return memcmp(ticket->machine_boot, policy->machine_boot, sizeof(ticket->machine_boot)) ==
+		       0 ||
+	       (policy->container_started_s != 0 && ticket->issued_s > policy->container_started_s);
+}
+
 const char *launch_check_order(const struct launch_policy *policy, struct bytes order,
 			       uint64_t now_s, struct checked_launch *out)
 {
@@ -26,7 +34,7 @@ const char *launch_check_order(const struct launch_policy *policy, struct bytes 
 		return "the launch ticket is not signed by the cluster in " LAUNCHER_TRUST_FILE;
 	if (!id_equal(ticket->node, policy->trust.node))
 		return "the launch ticket is for another node than the one in " LAUNCHER_TRUST_FILE;
-	if (memcmp(ticket->machine_boot, policy->machine_boot, sizeof(ticket->machine_boot)) != 0)
+	if (!is_from_this_boot(policy, ticket))
 		return "the launch ticket is from before this machine's reboot";
 	if (now_s >= ticket->expires_s)
 		return "the launch ticket has expired; compare this node's clock with the "

@@ -9,6 +9,8 @@
 struct launch_policy {
 	struct launcher_trust trust;
 	uint8_t machine_boot[16];
+	/* Unix time; not 0 if a container has its own boot id, which the agent's sandbox hides. */
+	uint64_t container_started_s;
 	bool allows_accounts; /* job_account = submitter */
 	bool allows_root;     /* job_root */
 	uint32_t min_uid;     /* job_min_uid */

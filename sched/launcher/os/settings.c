@@ -3,9 +3,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "core/base/must.h"
@@ -86,11 +88,15 @@ static bool read_boot_id(struct launcher_settings *s)
 {
 	static const char path[] = "/proc/sys/kernel/random/boot_id";
 	char text[ID_TEXT_LEN + 1];
+	struct statfs fs;
+	struct stat st;
 	struct id boot;
 
 	if (!read_file_string(path, text, sizeof(text)) || id_parse(text, &boot) != OK)
 		return fail(s, path, "cannot read it");
 	memcpy(s->policy.machine_boot, boot.b, sizeof(boot.b));
+	if (statfs(path, &fs) == 0 && fs.f_type != PROC_SUPER_MAGIC && stat(path, &st) == 0)
+		s->policy.container_started_s = (uint64_t)st.st_mtime;
 	return true;
 }
 
