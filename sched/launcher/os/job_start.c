@@ -247,7 +247,7 @@ static void describe_result(const struct launch_result *result, struct launcher_
 static void execute(struct job_starter *s, const struct checked_launch *launch,
 		    uint64_t deadline_us, struct launcher_reply *out)
 {
-	struct account_variables added;
+	struct account_variables added = {0};
 	const char **argv =
 		exec_command_decode(launch->assignment.command, &launch->assignment.options);
 	const char **env = build_environment(s, launch, &added);
