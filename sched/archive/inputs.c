@@ -23,15 +23,15 @@
 
 struct unpacker {
 	crypto_generichash_state list_hash, archive_hash;
-	int fd, staging_fd;
 	uint64_t offset,
 		end;       /* in the bundle: of the next read, and of the current archive's end */
 	struct bytes text; /* the inputs after the current one */
-	uint32_t input_count; /* including the current one */
 	struct job_input input;
 	struct input_entry entry;
-	uint64_t selected_end;      /* entries from here on are left out */
-	struct buffer patterns;     /* of the input's path; NUL-terminated */
+	uint64_t selected_end;  /* entries from here on are left out */
+	struct buffer patterns; /* of the input's path; NUL-terminated */
+	int fd, staging_fd;
+	uint32_t input_count;       /* including the current one */
 	bool matched[PATTERNS_MAX]; /* in the current job or element */
 	bool has_files;             /* in the current input */
 	uint8_t data[READ_BYTES];

@@ -264,8 +264,8 @@ static void advance(struct transfer *t, struct result_pull *pull, struct outbox 
 	send_reads(t, pull, outbox);
 }
 
-static void start_pull(struct transfer *t, struct result_pull **link, const struct copy_task *task,
-		       struct outbox *outbox)
+static struct result_pull *start_pull(struct transfer *t, struct result_pull **link,
+				      const struct copy_task *task, struct outbox *outbox)
 {
 	struct result_pull *pull = aligned_alloc(_Alignof(struct result_pull), sizeof(*pull));
 	struct blob *blob = blob_table_find(&t->table, &task->copy.blob);
@@ -281,6 +281,7 @@ static void start_pull(struct transfer *t, struct result_pull **link, const stru
 
 	if (task->copy.blob.size == 0 || !may_be_stored || !has_room(t, pull, task->copy.blob.size))
 		begin_reading(t, pull, outbox);
+	return pull;
 }
 
 static void remove_pull(struct result_pull **link, struct outbox *outbox)
@@ -300,14 +301,14 @@ struct copy_outcome transfer_want_copy(struct transfer *t, const struct copy_tas
 	t->now_us = now_us;
 	while (*link && !attempt_equal((*link)->task.copy.attempt, task->copy.attempt))
 		link = &(*link)->next;
-	if (!*link)
-		start_pull(t, link, task, outbox);
-	(*link)->task = *task;
-	(*link)->wanted_us = now_us;
-	advance(t, *link, outbox);
-	const struct copy_outcome outcome = (*link)->outcome;
+	struct result_pull *pull = *link ? *link : start_pull(t, link, task, outbox);
 
-	if ((*link)->phase == PULL_ENDED)
+	pull->task = *task;
+	pull->wanted_us = now_us;
+	advance(t, pull, outbox);
+	const struct copy_outcome outcome = pull->outcome;
+
+	if (pull->phase == PULL_ENDED)
 		remove_pull(link, outbox);
 	return outcome;
 }
