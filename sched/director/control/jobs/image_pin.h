@@ -8,9 +8,6 @@
 
 #include "sched/director/control/txn.h"
 
-/* Complete the options of an assignment with an image. */
-void image_pin_prepare_assignment(const struct director *d, const struct job *job,
-				  struct assignment *assignment);
 /* Stage the result of an attempt with ATTEMPT_RESOLVES_IMAGE. Returns NULL if the worker has to
  * report it again later. */
 struct pending_batch *image_pin_record(struct director *d, struct job_entry *entry, struct job *job,

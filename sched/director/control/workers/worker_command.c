@@ -6,10 +6,10 @@
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/image_pin.h"
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
+#include "sched/director/control/workers/image_assignment.h"
 #include "sched/director/control/workers/launch_tickets.h"
 #include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/preassign.h"
@@ -57,7 +57,7 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 	if (id_parse(job->spec.terminal, &assignment->options.session.id) == OK)
 		assignment->options.session.kind = SESSION_JOB;
 	if (assignment->options.image.reference[0])
-		image_pin_prepare_assignment(d, job, assignment);
+		image_assignment_complete(d, job, assignment);
 }
 
 static uint32_t count_words(struct bytes command)

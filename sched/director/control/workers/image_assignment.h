@@ -1,0 +1,13 @@
+/* Completes the assignment of a job with an image, or cuts it down to the attempt that resolves the
+ * image's tag (control/jobs/image_pin.h). */
+#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_IMAGE_ASSIGNMENT_H
+#define SCHED_DIRECTOR_CONTROL_WORKERS_IMAGE_ASSIGNMENT_H
+
+#include "sched/job/job.h"
+
+struct director;
+
+void image_assignment_complete(const struct director *d, const struct job *job,
+			       struct assignment *assignment);
+
+#endif
