@@ -288,6 +288,7 @@ static void remove_pull(struct result_pull **link, struct outbox *outbox)
 {
 	struct result_pull *pull = *link;
 
+	must(pull);
 	*link = pull->next;
 	close_writer(pull, outbox);
 	free(pull);
