@@ -37,6 +37,15 @@ def start_registry(a: Machine) -> None:
     a.until(f"skopeo copy {ARCHIVE} docker://{IMAGE}")
 
 
+def check_grace_period(a: Machine, user: str) -> None:
+    script = "trap 'sleep 1; cat /tmp/f; exit' TERM; echo saved >/tmp/f; echo ready; while :; do sleep 1; done"
+    running = a.run(f"witan submit --image {ARCHIVE} -- sh -c {shlex.quote(script)} 2>/dev/null", user=user)
+    a.until(f"witan logs {running}", "^ready$")
+    a.run(f"witan job cancel {running}", user=user)
+    a.until(f"witan job show {running} -o jsonl", '"state":"cancelled"')
+    expect(a.run(f"witan logs {running}", user=user), "^saved$")
+
+
 def check_container(a: Machine, user: str, account: str) -> None:
     for image in (IMAGE, ARCHIVE, "docker-archive:/srv/docker.tar"):
         expect(a.run(f"witan run --image {image}", user=user), "^default$")
@@ -48,8 +57,7 @@ def check_container(a: Machine, user: str, account: str) -> None:
            r"(?s)^0\n127.0.0.1 localhost a b$.*^upload\nupload\nupload$")
     expect(a.root("stat -c %u /var/tmp/made && rm /var/tmp/made"), f"^{account}$")
     expect(job(a, "tail /dev/zero", "--memory 32M", 137, user), "needed more than 32MiB")
-    graceful = "trap 'sleep 1; cat /tmp/f; exit' TERM; echo saved >/tmp/f; while :; do sleep 1; done"
-    expect(a.attempt(f"witan run --image {IMAGE} --timeout 5s -- sh -c {shlex.quote(graceful)}", user)[1], "^saved$")
+    check_grace_period(a, user)
     a.root(f"! ls -d {CACHE}/{account}/*/tmp.*")
 
 
