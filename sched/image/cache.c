@@ -141,7 +141,7 @@ int cache_add(const struct cache *cache, const struct scratch *scratch, const ch
 
 	snprintf(text, sizeof(text), "%" PRIu64, size);
 	/* After a power failure, the name must not vouch for content that was lost. */
-	if (fd < 0 || (file_write(fd, IMAGE_SIZE, bytes_str(text)) && syncfs(fd) == 0 &&
+	if (fd < 0 || (file_replace_at(fd, IMAGE_SIZE, bytes_str(text)) && syncfs(fd) == 0 &&
 		       renameat(scratch->fd, name, cache->fd, key) == 0))
 		return fd;
 	fd_close(fd);
@@ -212,7 +212,7 @@ uint32_t cache_trim(const struct cache *cache, uint64_t limit)
 		}
 	free(images);
 	if (total > cache->quota)
-		(void)file_write(cache->fd, TRIM_DUE, BYTES(""));
+		(void)file_replace_at(cache->fd, TRIM_DUE, BYTES(""));
 	return evicted;
 }
 

@@ -156,7 +156,7 @@ static bool complete_root(const struct buffer contents[NETWORK_FILE_COUNT])
 	(void)mkdir("/etc", 0755);
 	for (size_t i = 0; i < NETWORK_FILE_COUNT; i++)
 		if (contents[i].len > 0 &&
-		    !file_write(AT_FDCWD, network_files[i], buffer_bytes(&contents[i])))
+		    !file_replace_at(AT_FDCWD, network_files[i], buffer_bytes(&contents[i])))
 			return fail("write the container's ", network_files[i]);
 	return true;
 }
@@ -170,7 +170,7 @@ bool container_create(const struct cache *cache, const char *key, const struct s
 
 	for (size_t i = 0; i < NETWORK_FILE_COUNT; i++) {
 		buffer_init(&contents[i], NETWORK_FILE_MAX);
-		(void)file_read(AT_FDCWD, network_files[i], &contents[i]);
+		(void)file_read_at(AT_FDCWD, network_files[i], &contents[i]);
 	}
 	for (uint32_t i = 0; ok && i < binds->count; i++)
 		ok = clone_tree(&binds->items[i]);

@@ -23,7 +23,7 @@ int directory_open(int parent, const char *name)
 	return openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 }
 
-bool file_read(int directory, const char *name, struct buffer *out)
+bool file_read_at(int directory, const char *name, struct buffer *out)
 {
 	const int fd = openat(directory, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
@@ -35,7 +35,7 @@ bool file_read(int directory, const char *name, struct buffer *out)
 	return ok;
 }
 
-bool file_write(int directory, const char *name, struct bytes content)
+bool file_replace_at(int directory, const char *name, struct bytes content)
 {
 	(void)unlinkat(directory, name, 0);
 	const int fd = openat(directory, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);

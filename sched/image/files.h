@@ -14,9 +14,9 @@ struct fd_path {
 struct fd_path fd_path(int fd, const char *name);
 int directory_open(int parent, const char *name);
 /* Append the file to `out`. */
-bool file_read(int directory, const char *name, struct buffer *out);
+bool file_read_at(int directory, const char *name, struct buffer *out);
 /* Replace whatever has that name by a file. */
-bool file_write(int directory, const char *name, struct bytes content);
+bool file_replace_at(int directory, const char *name, struct bytes content);
 /* Remove a directory's contents, whatever their modes. */
 bool tree_empty(int directory);
 /* The bytes of disk that a directory's contents take. */

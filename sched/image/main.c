@@ -112,7 +112,7 @@ static bool load_image(struct invocation *job)
 	struct buffer text;
 
 	buffer_init(&text, IMAGE_CONFIG_MAX);
-	const bool ok = file_read(job->image_fd, IMAGE_CONFIG, &text) &&
+	const bool ok = file_read_at(job->image_fd, IMAGE_CONFIG, &text) &&
 			image_config_parse(buffer_bytes(&text), &job->config);
 
 	buffer_fini(&text);

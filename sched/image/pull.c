@@ -72,7 +72,7 @@ static bool save_config(const struct pull *pull, const char *const *argv)
 	buffer_init(&text, IMAGE_CONFIG_MAX);
 	const bool ok = run(pull, argv, NULL, &text) &&
 			check_platform(buffer_bytes(&text), pull->error) &&
-			(file_write(pull->unpacked_fd, IMAGE_CONFIG, buffer_bytes(&text)) ||
+			(file_replace_at(pull->unpacked_fd, IMAGE_CONFIG, buffer_bytes(&text)) ||
 			 pull_fail_errno(pull->error, "save its configuration"));
 
 	buffer_fini(&text);

@@ -92,7 +92,7 @@ static bool open_login(struct source *source, struct pull_error *error)
 	snprintf(source->auth_option, sizeof(source->auth_option), "--authfile=%.40s",
 		 fd_path(source->fd, "").s);
 	buffer_init(&login, AUTH_MAX);
-	bool ok = !path || file_read(AT_FDCWD, path, &login) ||
+	bool ok = !path || file_read_at(AT_FDCWD, path, &login) ||
 		  pull_fail(error, "cannot read the login in %s: %s", path, strerror(errno));
 
 	while (login.len > 0 &&
@@ -199,7 +199,7 @@ static bool find_digest(const struct source *source, const struct cache *cache,
 		return pull_fail_errno(error, "read the file");
 	snprintf(note, sizeof(note), "%s%s", version.s, digest);
 	if (source->reference.name.data[0] == '/')
-		(void)file_write(cache->fd, name, bytes_str(note));
+		(void)file_replace_at(cache->fd, name, bytes_str(note));
 	return source_is_unchanged(source, error);
 }
 
