@@ -133,6 +133,8 @@ bool worker_command_session(struct director *d, const struct job_entry *entry,
 	/* An assignment needs a command, even if it only forwards a port. */
 	assignment.command = request->command.len > 0 ? request->command : BYTES("\x91\xa1-");
 	assignment.options.session = request->spec;
+	if (request->spec.kind != SESSION_EXEC) /* only that has a command for the image */
+		assignment.options.image = (struct job_image){0};
 	assignment.options.files = (struct job_files){0};
 	if (assignment.command.len + assignment.env.len + assignment.options.secrets.len >
 	    JOB_SIZE_MAX)
