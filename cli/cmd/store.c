@@ -152,6 +152,14 @@ static int run_retire(struct command_context *ctx)
 	return recovery_confirm(ctx, RPC_RETIRE);
 }
 
+static const struct command_option backup_options[] = {
+	{.name = "--with-files",
+	 .help = "Include the uploads, standard input and checkpoints of unfinished jobs, services "
+		 "and "
+		 "calendar entries, and replicated results"},
+	{0},
+};
+
 static const struct command_option restore_options[] = {
 	{.name = "--check", .help = "Only verify the file and the key"},
 	{.name = "--credentials",
@@ -184,6 +192,7 @@ static const struct command subcommands[] = {
 		.arguments = {{.name = "FILE",
 			       .help = "Replaced only once the backup is complete",
 			       .kind = VALUE_FILE}},
+		.options = {backup_options},
 		.examples = {"sudo witan store backup /var/backups/witan.backup"},
 		.run = store_backup_run,
 	},

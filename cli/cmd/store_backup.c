@@ -14,6 +14,7 @@
 
 #include "cli/base/prompt.h"
 #include "cli/client/arguments.h"
+#include "cli/store_copy/backup_files.h"
 #include "core/base/must.h"
 #include "sched/api/backup.h"
 
@@ -25,6 +26,8 @@ struct download {
 	const char *path;
 	FILE *file; /* temporary, next to `path` */
 	struct backup_request next;
+	bool needs_files;
+	struct buffer file_list;
 };
 
 static int fail_write(const char *path)
@@ -49,7 +52,8 @@ static int download(struct download *d)
 		if (code == EXIT_NO_DIRECTOR && ++tries < TRIES_MAX) {
 			if (fseek(d->file, 0, SEEK_SET) != 0 || ftruncate(fileno(d->file), 0) != 0)
 				return fail_write(d->path);
-			d->next = (struct backup_request){0};
+			d->next = (struct backup_request){.with_files = d->next.with_files};
+			buffer_clear(&d->file_list);
 			poll(NULL, 0, RETRY_DELAY_MS);
 			continue;
 		}
@@ -57,13 +61,26 @@ static int download(struct download *d)
 			return fail(code, "cannot take a backup: %s%s", d->client->error,
 				    code == EXIT_USAGE ? "; upgrade this node and the director"
 						       : "");
-		if (backup_response_decode(body, &chunk) != OK || chunk.data.len == 0)
+		if (backup_response_decode(body, &chunk) != OK ||
+		    chunk.data.len + chunk.files.len == 0 ||
+		    buffer_append(&d->file_list, chunk.files) != OK)
 			return fail_bad_response();
-		if (fwrite(chunk.data.data, chunk.data.len, 1, d->file) != 1)
+		if (chunk.data.len > 0 && fwrite(chunk.data.data, chunk.data.len, 1, d->file) != 1)
 			return fail_write(d->path);
 		d->next.session = chunk.session;
 		d->next.offset += chunk.data.len;
 	}
+	d->needs_files = chunk.needs_files;
+	if (d->next.with_files && chunk.file_key.len != BACKUP_KEY_LEN)
+		return fail(EXIT_USAGE, "cannot take a backup with files; upgrade the director");
+	const int code = d->next.with_files
+				 ? backup_files_append(d->client, buffer_bytes(&d->file_list),
+						       chunk.file_key.data, d->file, d->path)
+				 : EXIT_OK;
+
+	if (code != EXIT_OK)
+		return code;
+	d->next.offset = (uint64_t)ftello(d->file);
 	return fflush(d->file) == 0 && fsync(fileno(d->file)) == 0 ? EXIT_OK : fail_write(d->path);
 }
 
@@ -100,7 +117,10 @@ int store_backup_run(struct command_context *ctx)
 		return fail_write(d.path);
 	d.file = fdopen(fd, "w");
 	must(d.file);
+	d.next.with_files = option_is_set(ctx->line, "--with-files");
+	buffer_init(&d.file_list, SIZE_MAX / 2);
 	code = download(&d);
+	buffer_fini(&d.file_list);
 	if (fclose(d.file) != 0 && code == EXIT_OK)
 		code = fail_write(d.path);
 	if (code == EXIT_OK)
@@ -112,5 +132,9 @@ int store_backup_run(struct command_context *ctx)
 	printf("wrote %s (%" PRIu64 " bytes); restoring it needs this cluster's keyring, or in "
 	       "secure mode a scheduler's credentials\n",
 	       d.path, d.next.offset);
+	if (d.needs_files && !d.next.with_files)
+		fail(EXIT_OK,
+		     "warning: the backup leaves out the uploads, checkpoints or replicated "
+		     "results that its jobs need; add --with-files to include them");
 	return EXIT_OK;
 }

@@ -8,12 +8,14 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/base/files.h"
 #include "cli/base/prompt.h"
 #include "cli/setup/install.h"
 #include "cli/setup/key_files.h"
+#include "cli/store_copy/backup_files.h"
 #include "cli/store_copy/database_copy.h"
 #include "cli/store_copy/embedded_copy.h"
 #include "core/base/text.h"
@@ -26,6 +28,7 @@
 struct restore {
 	struct install install;
 	struct credentials credentials;
+	const char *path;
 	struct backup_reader backup;
 	struct store_copy *target;
 };
@@ -44,19 +47,32 @@ static int fail_backup(const char *path, enum err err)
 	return fail(EXIT_ERROR, "%s is damaged or incomplete; use another backup", path);
 }
 
-static int read_backup(const char *path, struct backup_reader *backup)
+/* Files are verified, and are saved if there is a `data_dir`. */
+static int read_backup(const struct restore *r, struct backup_reader *backup, const char *data_dir)
 {
+	const struct credentials *credentials = &r->credentials;
+	struct backup_files files = {.data_dir = data_dir};
+	const char *path = r->path;
 	FILE *file = fopen(path, "re");
 	uint8_t chunk[BUFSIZ];
 	enum err err = OK;
 	int code = EXIT_OK;
 
+	backup_reader_init(backup, credentials_stable_secret(credentials));
+	/* For a backup from before the conversion to secure mode. */
+	if (!sodium_is_zero(credentials->shared_store_key, sizeof(credentials->shared_store_key)))
+		backup->fallback_key = credentials->shared_store_key;
+	backup->take_file_record = backup_files_take_record;
+	backup->context = &files;
 	while (file && err == OK && !feof(file) && !ferror(file))
 		err = backup_read(backup, bytes_of(chunk, fread(chunk, 1, sizeof(chunk), file)));
 	if (!file || ferror(file))
 		code = fail(EXIT_ERROR, "cannot read %s: %s", path, strerror(errno));
 	if (file)
 		fclose(file);
+	backup->context = NULL;
+	if (backup_files_finish(&files) != EXIT_OK)
+		code = EXIT_ERROR;
 	if (code != EXIT_OK)
 		return code;
 	if (err == OK)
@@ -64,11 +80,30 @@ static int read_backup(const char *path, struct backup_reader *backup)
 							: ERR_TRUNCATED;
 	if (err != OK)
 		return fail_backup(path, err);
-	printf("%s is intact: store %s, generation %" PRIu64 ", taken %s\n", path,
-	       id_text(backup->origin.store).s, backup->origin.generation,
-	       text_time(backup->origin.wall_us).s);
+	if (!data_dir)
+		printf("%s is intact: store %s, generation %" PRIu64 ", taken %s\n", path,
+		       id_text(backup->origin.store).s, backup->origin.generation,
+		       text_time(backup->origin.wall_us).s);
+	if (backup->origin.has_files)
+		printf("%s %" PRIu64 " file(s), %s\n", data_dir ? "restored" : "it includes",
+		       files.count, text_size(files.bytes).s);
 	fflush(stdout);
 	return EXIT_OK;
+}
+
+/* Reads the backup a second time. Its last nonce depends on all of its content. */
+static int restore_files(const struct restore *r)
+{
+	struct backup_reader again;
+
+	file_owner_adopt(r->install.data_dir);
+	int code = read_backup(r, &again, r->install.data_dir);
+
+	if (code == EXIT_OK &&
+	    memcmp(again.cipher.nonce, r->backup.cipher.nonce, BACKUP_NONCE_LEN) != 0)
+		code = fail(EXIT_ERROR, "%s was replaced during the restore; try again", r->path);
+	backup_reader_fini(&again);
+	return code;
 }
 
 /* A node that has run before may remember a later generation, even if it has no store. */
@@ -117,6 +152,8 @@ static int write_target(struct restore *r, bool overwrite)
 	const struct copy_identity identity = restored_identity(r);
 	int code = r->target->ops->check_target(r->target, &identity, overwrite);
 
+	if (code == EXIT_OK && r->backup.origin.has_files)
+		code = restore_files(r);
 	if (code == EXIT_OK)
 		code = store_copy_stage_verified(r->target, &identity, r->backup.map);
 	return code == EXIT_OK ? r->target->ops->activate(r->target) : code;
@@ -231,16 +268,19 @@ static int load_keys(struct restore *r, const struct command_context *ctx)
 static int run_restore(struct restore *r, const struct command_context *ctx)
 {
 	const struct credentials *credentials = &r->credentials;
+	struct stat st;
 
 	if (!keyring_has_store_key(&credentials->keyring))
 		return fail(EXIT_CONFIG,
 			    "a worker's credentials cannot decrypt a backup; use a scheduler's");
-	backup_reader_init(&r->backup, credentials_stable_secret(credentials));
-	/* For a backup from before the conversion to secure mode. */
-	if (!sodium_is_zero(credentials->shared_store_key, sizeof(credentials->shared_store_key)))
-		r->backup.fallback_key = credentials->shared_store_key;
-	int code = read_backup(ctx->line->arguments[0], &r->backup);
+	r->path = ctx->line->arguments[0];
+	int code = read_backup(r, &r->backup, NULL);
 
+	if (code == EXIT_OK && r->backup.origin.has_files && !option_is_set(ctx->line, "--check") &&
+	    (stat(r->path, &st) != 0 || !S_ISREG(st.st_mode)))
+		code = fail(EXIT_USAGE,
+			    "a backup with files is read twice; save %s as a regular file first",
+			    r->path);
 	if (code == EXIT_OK && !option_is_set(ctx->line, "--check"))
 		code = ctx->config->store == CONFIG_STORE_EMBEDDED ? restore_embedded(r, ctx)
 								   : restore_external(r, ctx);

@@ -215,6 +215,9 @@ struct rpc_method_info {
 	/* input_request -> input_page, or content; only for a worker's own jobs */                \
 	X(RPC_INPUT_LIST, 190, ROUTE_LOCAL, ACCESS_NONE, .peer = PEER_WORKER, .node_only = true)   \
 	X(RPC_INPUT_READ, 191, ROUTE_LOCAL, ACCESS_NONE, .peer = PEER_WORKER, .node_only = true)   \
+	/* blob_request -> content, for `store backup --with-files` */                             \
+	X(RPC_BACKUP_READ, 220, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                  \
+	  .repeatable = true)                                                                      \
 	/* results_request -> results_page */                                                      \
 	X(RPC_JOB_RESULTS, 145, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)               \
 	/* -> held_results (sched/proto/held_results.h): those that the node knows as unfetched */ \

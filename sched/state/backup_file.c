@@ -9,7 +9,7 @@
 
 #define MAGIC "witanbak"
 
-enum { VERSION = 1, ORIGIN_FIELDS = 5, KEY_LEN = 32, HASH_LEN = 16 };
+enum { VERSION = 1, VERSION_WITH_FILES = 2, ORIGIN_FIELDS = 5, KEY_LEN = 32, HASH_LEN = 16 };
 enum { VERSION_AT = 8, FINGERPRINT_AT = 12, CHECKSUM_AT = 28, HEADER_LEN = 44 };
 enum {
 	LENGTH_LEN = 4,
@@ -17,11 +17,20 @@ enum {
 	/* A chunk may end with a page that holds a row as large as a batch. */
 	PLAIN_MAX = 2 * BACKUP_CHUNK_BYTES + BATCH_MAX,
 };
-enum subkey { SUBKEY_FINGERPRINT = 1, SUBKEY_NONCE = 2, SUBKEY_CIPHER = 3 };
+enum subkey { SUBKEY_FINGERPRINT = 1, SUBKEY_NONCE = 2, SUBKEY_CIPHER = 3, SUBKEY_FILES = 4 };
 
 static void derive(const struct backup_cipher *cipher, enum subkey subkey, uint8_t *out, size_t len)
 {
 	crypto_kdf_derive_from_key(out, len, subkey, MAGIC, cipher->store_key);
+}
+
+void backup_derive_file_key(const struct backup_cipher *cipher, uint8_t out[BACKUP_KEY_LEN])
+{
+	uint8_t key[KEY_LEN];
+
+	derive(cipher, SUBKEY_FILES, key, sizeof(key));
+	crypto_generichash(out, BACKUP_KEY_LEN, cipher->nonce, BACKUP_NONCE_LEN, key, sizeof(key));
+	sodium_memzero(key, sizeof(key));
 }
 
 /* --- Writing --- */
@@ -35,7 +44,7 @@ static uint8_t *extend(struct buffer *out, size_t len)
 	return space;
 }
 
-static void write_record(struct backup_cipher *cipher, struct bytes plain, struct buffer *out)
+void backup_write_record(struct backup_cipher *cipher, struct bytes plain, struct buffer *out)
 {
 	uint8_t *record = extend(out, LENGTH_LEN + OVERHEAD + plain.len);
 	uint8_t *nonce = record + LENGTH_LEN, key[KEY_LEN];
@@ -63,40 +72,52 @@ void backup_write_header(struct backup_cipher *cipher, const struct backup_origi
 	struct pack p;
 
 	memcpy(header, BYTES(MAGIC).data, VERSION_AT);
-	put_u32(header + VERSION_AT, VERSION);
+	put_u32(header + VERSION_AT, origin->has_files ? VERSION_WITH_FILES : VERSION);
 	derive(cipher, SUBKEY_FINGERPRINT, header + FINGERPRINT_AT, HASH_LEN);
 	crypto_generichash(header + CHECKSUM_AT, HASH_LEN, header, CHECKSUM_AT, NULL, 0);
 
 	buffer_init(&plain, PLAIN_MAX);
 	pack_init(&p, &plain);
-	pack_array(&p, ORIGIN_FIELDS);
+	/* The header is not authenticated, so a further field confirms that files follow. */
+	pack_array(&p, ORIGIN_FIELDS + origin->has_files);
 	pack_id(&p, origin->store);
 	pack_u64(&p, origin->generation);
 	pack_id(&p, origin->generation_id);
 	pack_u64(&p, origin->wall_us);
 	pack_u64(&p, kv_count(rows));
+	if (origin->has_files)
+		pack_nil(&p);
 	must(pack_err(&p) == OK);
-	write_record(cipher, buffer_bytes(&plain), out);
+	backup_write_record(cipher, buffer_bytes(&plain), out);
 	buffer_fini(&plain);
 }
 
+struct row_writer {
+	struct pack pack;
+	const struct backup_cipher *cipher;
+};
+
 static void pack_row(void *context, struct bytes key, struct bytes value)
 {
-	pack_bin(context, key);
-	pack_bin(context, value);
+	struct row_writer *w = context;
+
+	pack_bin(&w->pack, key);
+	pack_bin(&w->pack, value);
+	if (w->cipher->visit_row)
+		w->cipher->visit_row(w->cipher->context, key, value);
 }
 
 void backup_write_rows(struct backup_cipher *cipher, struct kv *rows, struct buffer *out)
 {
+	struct row_writer w = {.cipher = cipher};
 	struct buffer plain;
-	struct pack p;
 
 	buffer_init(&plain, PLAIN_MAX);
-	pack_init(&p, &plain);
-	while (plain.len < BACKUP_CHUNK_BYTES && kv_pop_page(rows, pack_row, &p))
-		must(pack_err(&p) == OK);
+	pack_init(&w.pack, &plain);
+	while (plain.len < BACKUP_CHUNK_BYTES && kv_pop_page(rows, pack_row, &w))
+		must(pack_err(&w.pack) == OK);
 	if (plain.len > 0)
-		write_record(cipher, buffer_bytes(&plain), out);
+		backup_write_record(cipher, buffer_bytes(&plain), out);
 	buffer_fini(&plain);
 }
 
@@ -116,7 +137,7 @@ void backup_reader_fini(struct backup_reader *r)
 
 bool backup_reader_is_complete(const struct backup_reader *r)
 {
-	return r->has_origin && r->rows_left == 0;
+	return r->has_origin && r->rows_left == 0 && r->files_ended == r->origin.has_files;
 }
 
 static bool matches_fingerprint(const struct backup_cipher *cipher, const uint8_t *header)
@@ -137,7 +158,8 @@ static enum err read_header(struct backup_reader *r)
 	crypto_generichash(expected, HASH_LEN, header, CHECKSUM_AT, NULL, 0);
 	if (memcmp(header + CHECKSUM_AT, expected, HASH_LEN) != 0)
 		return ERR_CORRUPT;
-	if (get_u32(header + VERSION_AT) != VERSION)
+	r->origin.has_files = get_u32(header + VERSION_AT) == VERSION_WITH_FILES;
+	if (!r->origin.has_files && get_u32(header + VERSION_AT) != VERSION)
 		return ERR_VERSION;
 	if (r->fallback_key && !matches_fingerprint(&r->cipher, header))
 		r->cipher.store_key = r->fallback_key;
@@ -156,8 +178,10 @@ static enum err read_origin(struct backup_reader *r, struct unpack *u)
 	r->origin.generation_id = unpack_id(u);
 	r->origin.wall_us = unpack_u64(u);
 	r->rows_left = unpack_u64(u);
-	r->has_origin = unpack_end(u, fields - ORIGIN_FIELDS) == OK && r->origin.generation > 0 &&
-			!id_is_none(r->origin.store) && !id_is_none(r->origin.generation_id);
+	r->has_origin = unpack_end(u, fields - ORIGIN_FIELDS) == OK &&
+			(fields > ORIGIN_FIELDS) == r->origin.has_files &&
+			r->origin.generation > 0 && !id_is_none(r->origin.store) &&
+			!id_is_none(r->origin.generation_id);
 	return r->has_origin ? OK : ERR_CORRUPT;
 }
 
@@ -173,6 +197,12 @@ static enum err read_rows(struct backup_reader *r, struct unpack *u)
 		r->rows_left--;
 	}
 	return OK;
+}
+
+static enum err read_file_record(struct backup_reader *r, struct bytes record)
+{
+	r->files_ended = record.len == 0;
+	return !r->take_file_record || r->take_file_record(r->context, record) ? OK : ERR_CORRUPT;
 }
 
 static enum err read_record(struct backup_reader *r)
@@ -194,8 +224,16 @@ static enum err read_record(struct backup_reader *r)
 	if (failed)
 		return ERR_CORRUPT;
 	memcpy(r->cipher.nonce, nonce, BACKUP_NONCE_LEN);
+	if (r->has_origin && r->rows_left == 0)
+		return read_file_record(r, bytes_of(body, len - OVERHEAD));
 	unpack_init(&u, bytes_of(body, len - OVERHEAD));
-	return r->has_origin ? read_rows(r, &u) : read_origin(r, &u);
+	const enum err err = r->has_origin ? read_rows(r, &u) : read_origin(r, &u);
+
+	if (err == OK && r->rows_left == 0 && r->origin.has_files) {
+		backup_derive_file_key(&r->cipher, r->file_key);
+		r->cipher = (struct backup_cipher){.store_key = r->file_key};
+	}
+	return err;
 }
 
 /* Bytes that the pending header or record is known to lack. */

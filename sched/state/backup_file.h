@@ -6,6 +6,10 @@
  *     first record   [store, generation number, generation id, wall_us, row count]
  *     the others     key, value, key, value, ... as bins, until the row count is reached
  *
+ * Version 2 has files, and is otherwise the same. Their records follow the rows, under the file key:
+ * for each file a record with its name and records with its content, and at the end an empty one.
+ * The file key is derived from the last row's nonce, so the client that gets it can read nothing else.
+ *
  * The keys are derived from credentials_stable_secret(), so key rotation does not affect them.
  * A record's associated data is the previous nonce, and
  * its nonce is a keyed hash of that and its plaintext. Records therefore cannot be dropped,
@@ -17,6 +21,7 @@
 #include "sched/state/kv.h"
 
 #define BACKUP_NONCE_LEN 24u
+#define BACKUP_KEY_LEN   32u
 
 /* Where and when a backup was taken. */
 struct backup_origin {
@@ -24,20 +29,27 @@ struct backup_origin {
 	uint64_t generation;
 	struct id generation_id; /* the store id in generation 1 */
 	uint64_t wall_us;
+	bool has_files;
 };
 
 struct backup_cipher {
 	const uint8_t *store_key;        /* 32 bytes, borrowed */
 	uint8_t nonce[BACKUP_NONCE_LEN]; /* of the previous record; zeros at first */
+	/* Optional: sees each row that is written. */
+	void (*visit_row)(void *context, struct bytes key, struct bytes value);
+	void *context;
 };
 
-/* Both functions append to `out`. What one call appends fits in a frame. */
+/* These functions append to `out`. What one call appends fits in a frame. */
 
 /* Start a file that will hold all of `rows`. */
 void backup_write_header(struct backup_cipher *cipher, const struct backup_origin *origin,
 			 const struct kv *rows, struct buffer *out);
 /* Move about BACKUP_CHUNK_BYTES out of `rows`. The file is complete once `rows` is empty. */
 void backup_write_rows(struct backup_cipher *cipher, struct kv *rows, struct buffer *out);
+/* After the last row: the key of a new cipher for the files. */
+void backup_derive_file_key(const struct backup_cipher *cipher, uint8_t out[BACKUP_KEY_LEN]);
+void backup_write_record(struct backup_cipher *cipher, struct bytes plain, struct buffer *out);
 
 struct backup_reader {
 	struct backup_cipher cipher;
@@ -48,6 +60,11 @@ struct backup_reader {
 	uint64_t rows_left;
 	struct backup_origin origin;
 	struct kv *map; /* the rows read so far */
+	/* May be set after init. Gets each record of the files, and fails the read by returning false. */
+	bool (*take_file_record)(void *context, struct bytes record);
+	void *context;
+	uint8_t file_key[BACKUP_KEY_LEN];
+	bool files_ended;
 };
 
 void backup_reader_init(struct backup_reader *r, const uint8_t store_key[32]);

@@ -5,14 +5,8 @@
 #include "core/base/id_map.h"
 #include "core/machine/disk.h"
 #include "core/machine/outbox.h"
+#include "sched/api/file_references.h"
 #include "sched/api/files.h"
-
-/* What refers to a blob in the replicated state. Lower values are evicted first. */
-enum blob_need {
-	NEED_NONE,
-	NEED_RETRY,  /* a job that has failed */
-	NEED_ACTIVE, /* an unfinished job, a service or a calendar entry: never evicted */
-};
 
 struct blob {
 	struct blob_id id;

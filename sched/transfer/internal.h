@@ -145,6 +145,8 @@ uint64_t redirects_deadline_us(const struct transfer *t);
 void blob_reads_serve(struct transfer *t, const struct event *frame,
 		      const struct blob_request *args, struct outbox *outbox);
 /* Renew `checked_until_us`, or forget the blob if its file is gone. */
+void blob_reads_serve_backup(struct transfer *t, const struct caller *caller,
+			     const struct blob_request *args, struct outbox *outbox);
 void blob_reads_check(struct transfer *t, const struct blob_id *id, struct outbox *outbox);
 void blob_reads_complete(struct transfer *t, const struct event *event, struct outbox *outbox);
 
@@ -207,7 +209,6 @@ uint64_t replicas_deadline_us(const struct transfer *t);
 
 /* --- references.c: which requests and records refer to blobs --- */
 struct job_files references_in_request(const struct rpc_request *request);
-enum blob_need references_in_record(struct bytes key, struct bytes record, struct job_files *out);
 /* The files of `job`, if it is assigned to `worker`. They borrow from the map. */
 bool references_of_assignment(const struct kv *map, struct id worker, struct id job,
 			      struct job_files *out);

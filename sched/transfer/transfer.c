@@ -203,6 +203,8 @@ static void handle_blob_request(struct transfer *t, const struct event *event,
 		caller_refuse(&caller, EXIT_USAGE, "cannot decode the file request", outbox);
 	} else if (request->method == RPC_BLOB_READ) {
 		blob_reads_serve(t, event, &args, outbox);
+	} else if (request->method == RPC_BACKUP_READ) {
+		blob_reads_serve_backup(t, &caller, &args, outbox);
 	} else if (request->method == RPC_UPLOAD_CONFIRM) {
 		args.id.uid = request->uid;
 		replicas_poll(t, &caller, &args.id, true, outbox);
@@ -237,6 +239,7 @@ bool transfer_take_request(struct transfer *t, const struct event *event,
 		return true;
 	case RPC_UPLOAD_CONFIRM:
 	case RPC_BLOB_READ:
+	case RPC_BACKUP_READ:
 	case RPC_BLOB_COPY:
 	case RPC_BLOB_RECEIVE:
 		handle_blob_request(t, event, request, outbox);

@@ -14,16 +14,17 @@ static const uint8_t store_key[32] = {1};
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* Read the input as the header, as the first record and as rows. */
+/* Read the input as the header, as the first record, as rows and as files. */
 static void read_at_each_stage(struct bytes input)
 {
-	for (int stage = 0; stage < 3; stage++) {
+	for (int stage = 0; stage < 4; stage++) {
 		struct backup_reader r;
 
 		backup_reader_init(&r, store_key);
 		r.has_header = stage > 0;
 		r.has_origin = stage > 1;
-		r.rows_left = 4;
+		r.origin.has_files = stage == 3;
+		r.rows_left = stage == 3 ? 0 : 4;
 		if (backup_read(&r, input) == OK)
 			(void)!restored_state_prepare(r.map);
 		must(kv_size(r.map) <= STATE_MAX);

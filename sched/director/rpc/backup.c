@@ -21,8 +21,9 @@ void rpc_handle_backup(struct director *d, const struct rpc_request *request,
 			reply_refuse(d, reply, EXIT_NO_DIRECTOR,
 				     "the backup timed out or the director changed; try again",
 				     outbox);
-	} else if (backup_begin(d, reply)) {
-		txn_audit(d, pending_batches_current(&d->batches), reply, "store backup", "");
+	} else if (backup_begin(d, args.with_files, reply)) {
+		txn_audit(d, pending_batches_current(&d->batches), reply, "store backup",
+			  args.with_files ? "with files" : "");
 	} else {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
 			     "too many backups are in progress; try again in a minute", outbox);

@@ -1,11 +1,13 @@
 /* Backups in progress. */
 #include "sched/director/control/role/backup.h"
 
+#include <stdio.h>
 #include <sys/param.h>
 
 #include "core/base/must.h"
 #include "core/proto/credentials.h"
 #include "core/proto/rpc.h"
+#include "sched/api/file_references.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 
@@ -14,12 +16,58 @@
 
 void backup_fini(struct director *d)
 {
-	for (uint32_t i = 0; i < BACKUPS_MAX; i++)
+	for (uint32_t i = 0; i < BACKUPS_MAX; i++) {
 		if (d->backup.sessions[i].phase != BACKUP_UNUSED)
 			kv_close_incremental(d->backup.sessions[i].rows, SIZE_MAX);
+		buffer_fini(&d->backup.sessions[i].files);
+	}
 }
 
-bool backup_begin(struct director *d, const struct reply_target *reply)
+/* `name` is that of a record of this kind. */
+static void list_file(struct backup_session *session, const struct blob_id *id,
+		      enum state_kind kind, struct bytes name)
+{
+	char line[sizeof(struct blob_text) + NAME_MAX_LEN + 64];
+	struct id job;
+
+	if (id->size == 0)
+		return;
+	session->needs_files = true;
+	if (!session->expected.with_files)
+		return;
+	if (kind == STATE_SERVICE || kind == STATE_CALENDAR) {
+		snprintf(line, sizeof(line), "%s %s %.*s\n", blob_id_text(id).s,
+			 kind == STATE_SERVICE ? "service" : "calendar entry",
+			 (int)MIN(name.len, NAME_MAX_LEN), (const char *)name.data);
+	} else {
+		memcpy(job.b, name.data, sizeof(job.b));
+		snprintf(line, sizeof(line), "%s %sjob %.8s\n", blob_id_text(id).s,
+			 kind == STATE_JOB ? "" : "the results of ", id_text(job).s);
+	}
+	enum err err = buffer_append(&session->files, bytes_str(line));
+	must(err == OK);
+}
+
+static void list_files(void *context, struct bytes key, struct bytes record)
+{
+	struct backup_session *session = context;
+	struct result_copy copy;
+	struct job_files files;
+	struct bytes name;
+	const enum state_kind kind = state_key_kind(key, &name);
+
+	if ((session->needs_files && !session->expected.with_files) ||
+	    references_in_record(key, record, &files) != NEED_ACTIVE)
+		return;
+	/* A copy that no scheduler is known to have would make every backup fail. */
+	if (kind == STATE_RESULT_COPY &&
+	    (result_copy_decode(record, &copy) != OK || !copy_state_is_stored(copy.state)))
+		return;
+	list_file(session, &files.upload, kind, name);
+	list_file(session, &files.input, kind, name);
+}
+
+bool backup_begin(struct director *d, bool with_files, const struct reply_target *reply)
 {
 	/* Session ids are not 0, and differ between nodes and between boots. */
 	uint64_t first_id = (id_hash(d->config.self) ^ (d->config.boot << 24)) >> 1;
@@ -29,7 +77,8 @@ bool backup_begin(struct director *d, const struct reply_target *reply)
 			continue;
 		d->backup.sessions[i] = (struct backup_session){
 			.phase = BACKUP_FENCING,
-			.expected.session = first_id + ++d->backup.started_count,
+			.expected = {.session = first_id + ++d->backup.started_count,
+				     .with_files = with_files},
 			.reply = *reply,
 			.expires_us = d->now_us + IDLE_US,
 			.rows = kv_snapshot(d->map),
@@ -37,6 +86,9 @@ bool backup_begin(struct director *d, const struct reply_target *reply)
 									    d->config.credentials)
 								  : d->config.store_key,
 		};
+		d->backup.sessions[i].cipher.visit_row = list_files;
+		d->backup.sessions[i].cipher.context = &d->backup.sessions[i];
+		buffer_init(&d->backup.sessions[i].files, SIZE_MAX / 2);
 		read_fence_request(d);
 		return true;
 	}
@@ -46,6 +98,7 @@ bool backup_begin(struct director *d, const struct reply_target *reply)
 static void send_chunk(struct director *d, struct backup_session *session, struct outbox *outbox)
 {
 	struct backup_response response = {.session = session->expected.session};
+	uint8_t file_key[BACKUP_KEY_LEN];
 	struct buffer chunk;
 
 	buffer_init(&chunk, FRAME_MAX);
@@ -54,6 +107,7 @@ static void send_chunk(struct director *d, struct backup_session *session, struc
 		struct backup_origin origin = {
 			.store = d->fence.store,
 			.generation = generation,
+			.has_files = session->expected.with_files,
 			.generation_id =
 				generation > 1 ? d->failover.generation_id : d->fence.store,
 			/* A restore recognises the jobs of the backup by this time. */
@@ -62,11 +116,22 @@ static void send_chunk(struct director *d, struct backup_session *session, struc
 		};
 
 		backup_write_header(&session->cipher, &origin, session->rows, &chunk);
-	} else {
+	} else if (kv_count(session->rows) > 0) {
 		backup_write_rows(&session->cipher, session->rows, &chunk);
+	} else {
+		response.files =
+			bytes_of(session->files.data + session->files_sent,
+				 MIN(session->files.len - session->files_sent, BACKUP_CHUNK_BYTES));
+		session->files_sent += response.files.len;
 	}
 	response.data = buffer_bytes(&chunk);
-	response.is_last = kv_count(session->rows) == 0;
+	response.needs_files = session->needs_files;
+	response.is_last =
+		kv_count(session->rows) == 0 && session->files_sent == session->files.len;
+	if (response.is_last && session->expected.with_files) {
+		backup_derive_file_key(&session->cipher, file_key);
+		response.file_key = bytes_of(file_key, sizeof(file_key));
+	}
 	buffer_clear(&d->scratch.body);
 	enum err err = backup_response_encode(&response, &d->scratch.body);
 	must(err == OK);
@@ -137,8 +202,10 @@ void backup_turn(struct director *d, struct outbox *outbox)
 		if (session->expires_us <= d->now_us)
 			abandon(session, outbox);
 		if (session->phase == BACKUP_FREEING &&
-		    kv_close_incremental(session->rows, FREE_STEPS_PER_TURN))
+		    kv_close_incremental(session->rows, FREE_STEPS_PER_TURN)) {
+			buffer_fini(&session->files);
 			*session = (struct backup_session){.phase = BACKUP_UNUSED};
+		}
 	}
 }
 

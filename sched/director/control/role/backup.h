@@ -28,6 +28,9 @@ struct backup_session {
 	uint64_t expires_us;
 	struct kv *rows; /* not sent yet */
 	struct backup_cipher cipher;
+	bool needs_files;
+	struct buffer files; /* see backup_response */
+	size_t files_sent;
 };
 
 struct backup_state {
@@ -38,7 +41,7 @@ struct backup_state {
 void backup_fini(struct director *d);
 
 /* Start a session. Returns false, having sent nothing, if there are BACKUPS_MAX already. */
-bool backup_begin(struct director *d, const struct reply_target *reply);
+bool backup_begin(struct director *d, bool with_files, const struct reply_target *reply);
 /* Send the next chunk. Returns false, having sent nothing, if no session expects the request. */
 bool backup_continue(struct director *d, const struct backup_request *request,
 		     const struct reply_target *reply, struct outbox *outbox);

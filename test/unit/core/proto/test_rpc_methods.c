@@ -99,6 +99,7 @@ static const char *const released[] = {
 	"168 RPC_LOGIN_NODE_CHANGE director admin scheduler privileged",
 	"190 RPC_INPUT_LIST local none worker node-only",
 	"191 RPC_INPUT_READ local none worker node-only",
+	"220 RPC_BACKUP_READ director admin scheduler privileged repeatable",
 };
 
 static const char *const names[UINT8_MAX + 1] = {
