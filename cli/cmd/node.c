@@ -10,6 +10,7 @@
 #include "cli/cmd/keys_common.h"
 #include "cli/cmd/node_results.h"
 #include "core/base/text.h"
+#include "core/os/clock.h"
 #include "core/proto/node_rpc.h"
 #include "sched/api/workers.h"
 
@@ -114,13 +115,19 @@ static int run_worker_action(struct command_context *ctx)
 		return fail(EXIT_USAGE, "NODE is empty; `witan workers` lists the workers");
 	if (action == WORKER_ACTION_REMOVE)
 		return remove_node(ctx->client, &request);
+	const uint64_t deadline_us =
+		request.has_deadline ? clock_now_us() + request.deadline_ms * 1000 : UINT64_MAX;
+
 	code = call_worker_admin(ctx->client, &request, &worker);
 	if (code != EXIT_OK)
 		return fail(code, "%s", ctx->client->error);
 	if (option_is_set(line, "--wait"))
 		code = wait_until_drained(ctx->client, &request, &worker);
-	if (code == EXIT_OK && action == WORKER_ACTION_DRAIN)
+	if (code == EXIT_OK && action == WORKER_ACTION_DRAIN) {
+		node_results_wait(ctx->client, request.node,
+				  option_is_set(line, "--wait") ? deadline_us : 0);
 		node_results_warn(ctx->client, request.node, true);
+	}
 	return code;
 }
 
@@ -167,6 +174,8 @@ static int shut_down(struct command_context *ctx, enum rpc_method method, const 
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
 
+	if (option_is_set(ctx->line, "--wait") && method == RPC_LEAVE)
+		node_results_follow_leave(c);
 	if (option_is_set(ctx->line, "--wait"))
 		wait_for_exit(c);
 	else if (stop_response_decode(body, &response) == OK && response.running_jobs > 0)
@@ -206,7 +215,8 @@ static const struct command_option deadline_options[] = {
 };
 
 static const struct command_option drain_options[] = {
-	{.name = "--wait", .help = "Wait until the worker has no jobs left"},
+	{.name = "--wait",
+	 .help = "Wait until the worker has no jobs left, and has moved its results"},
 	{0},
 };
 
@@ -241,10 +251,11 @@ static const struct command subcommands[] = {
 	{
 		.name = "drain",
 		.summary = "Empty a worker for maintenance",
-		.description = "The worker gets no new jobs. Running jobs continue until they end "
-			       "or the deadline passes. "
-			       "`witan node enable` ends the drain. Warns of result files that "
-			       "exist only on the worker.",
+		.description =
+			"The worker gets no new jobs. Running jobs continue until they end "
+			"or the deadline passes. "
+			"`witan node enable` ends the drain. Unfetched result files move to the "
+			"schedulers; a warning names those that have not.",
 		.arguments = {WORKER_ARGUMENT},
 		.options = {deadline_options, drain_options},
 		.examples = {"witan node drain w1 --deadline 10m --wait"},
@@ -342,7 +353,8 @@ static const struct command subcommands[] = {
 	{
 		.name = "leave",
 		.summary = "Remove the local node from the cluster permanently",
-		.description = "The node gives up the director role and its vote, is removed from "
+		.description = "The node moves its unfetched result files to the schedulers, gives "
+			       "up the director role and its vote, is removed from "
 			       "the worker list, and stops. Asks for confirmation.",
 		.options = {deadline_options, shutdown_options, yes_options},
 		.examples = {"witan node leave --yes --wait"},

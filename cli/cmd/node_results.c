@@ -2,17 +2,23 @@
  * director knows which jobs saved files there. */
 #include "cli/cmd/node_results.h"
 
+#include <poll.h>
 #include <stdio.h>
 
 #include "cli/client/arguments.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/text.h"
+#include "core/os/clock.h"
 #include "core/proto/node_columns.h"
 #include "sched/api/workers.h"
 #include "sched/proto/held_results.h"
+#include "sched/proto/result_moves.h"
 
 #define REQUEST_TIMEOUT_MS 5000
 #define NAMED_JOBS_MAX     10u /* in a warning */
+#define POLL_MS            100
+/* For a node to learn that it is draining. An older one never moves results. */
+#define MOVE_START_US UINT64_C(1000000)
 
 /* The result borrows from the client until its next request. */
 static int call(struct client *c, enum rpc_method method, struct id node, struct bytes arguments,
@@ -57,14 +63,18 @@ static void print_warning(const struct held_results *results, bool from_node)
 			     "warning: %zu job result(s) were saved on %s; any that were not "
 			     "fetched exist only there",
 			     count, name);
-		for (size_t i = 0; i < count && i < NAMED_JOBS_MAX; i++)
-			fprintf(stderr, "  witan job fetch %s\n",
-				id_text(held_results_job(results, i)).s);
+		for (size_t i = 0; i < count && i < NAMED_JOBS_MAX; i++) {
+			const bool has_reason = i < results->move_states.len;
+
+			fprintf(stderr, "  witan job fetch %s%s%s\n",
+				id_text(held_results_job(results, i)).s, has_reason ? "  # " : "",
+				has_reason ? move_state_reason(results->move_states.data[i]) : "");
+		}
 	}
 	if (count > NAMED_JOBS_MAX)
 		fprintf(stderr, "  and %zu more%s\n", count - NAMED_JOBS_MAX,
 			from_node ? ", which `witan node results NODE` lists" : "");
-	if (results->running > 0)
+	if (results->running > 0 && !results->is_moving)
 		fail(EXIT_OK, "warning: %u running job(s) will save result files only on %s",
 		     results->running, name);
 }
@@ -83,16 +93,74 @@ void node_results_warn(struct client *c, const char *node, bool ask_node)
 		print_warning(&results, false);
 }
 
-void node_results_warn_local(struct client *c)
+void node_results_wait(struct client *c, const char *node, uint64_t deadline_us)
 {
 	struct held_results results;
+	uint64_t moving_us = clock_now_us();
+
+	if (call_director(c, node, &results) != EXIT_OK)
+		return;
+	const struct id worker = results.worker;
+	const uint64_t earliest_end_us = moving_us + MOVE_START_US;
+
+	while (call_node(c, worker, false, &results) == EXIT_OK &&
+	       held_results_count(&results) > 0) {
+		const uint64_t now_us = clock_now_us();
+		const struct bytes states = results.move_states;
+
+		if (results.is_moving)
+			moving_us = now_us;
+		if (results.is_moving &&
+		    (states.len == 0 || !memchr(states.data, MOVE_PENDING, states.len)))
+			return;
+		if (now_us >= earliest_end_us &&
+		    (now_us >= deadline_us || now_us >= moving_us + MOVE_START_US))
+			return;
+		(void)poll(NULL, 0, POLL_MS);
+	}
+}
+
+/* id_none if the node does not answer. */
+static struct id local_node(struct client *c)
+{
 	struct bytes status;
 
-	if (client_call(c, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, REQUEST_TIMEOUT_MS, &status) ==
-		    EXIT_OK &&
-	    call_node(c, row_id(status, 0, status_columns[STATUS_ID].name), false, &results) ==
-		    EXIT_OK)
+	if (client_call(c, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, REQUEST_TIMEOUT_MS, &status) !=
+	    EXIT_OK)
+		return id_none;
+	return row_id(status, 0, status_columns[STATUS_ID].name);
+}
+
+void node_results_warn_local(struct client *c)
+{
+	const struct id node = local_node(c);
+	struct held_results results;
+
+	if (id_is_none(node) || call_node(c, node, false, &results) != EXIT_OK)
+		return;
+	print_warning(&results, true);
+	if (held_results_count(&results) > 0 || results.running > 0)
+		fprintf(stderr, "The node first tries to move them to the schedulers; --wait and "
+				"its log name those that it could not move.\n");
+}
+
+void node_results_follow_leave(struct client *c)
+{
+	const struct id node = local_node(c);
+	struct held_results results;
+	struct buffer last;
+
+	buffer_init(&last, FRAME_MAX);
+	for (; !id_is_none(node) && c->fd >= 0; (void)poll(NULL, 0, POLL_MS)) {
+		if (call_node(c, node, false, &results) != EXIT_OK)
+			continue;
+		buffer_clear(&last);
+		if (held_results_encode(&results, &last) != OK)
+			break;
+	}
+	if (held_results_decode(buffer_bytes(&last), &results) == OK && results.is_moving)
 		print_warning(&results, true);
+	buffer_fini(&last);
 }
 
 static int release_all(struct client *c, struct held_results *results)

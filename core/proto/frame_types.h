@@ -32,8 +32,10 @@ enum frame_sender {
 	X(FRAME_KILL, 17, FROM_SCHEDULER)     /* cancel or abort an attempt */                     \
 	X(FRAME_ANNOUNCE, 18, FROM_SCHEDULER) /* a new director asks workers to attach */          \
 	X(FRAME_SESSION, 25, FROM_SCHEDULER)  /* an assignment that joins a running attempt */     \
-	X(FRAME_REQUEST, 20, FROM_ANY)        /* core/proto/rpc.h */                               \
-	X(FRAME_RESPONSE, 21, FROM_PEER)      /* a response, or one part of it */
+	X(FRAME_MOVE_REQUEST, 28, FROM_NODE)  /* sched/proto/result_moves.h, as is the next */     \
+	X(FRAME_MOVE_STATES, 29, FROM_SCHEDULER)                                                   \
+	X(FRAME_REQUEST, 20, FROM_ANY)   /* core/proto/rpc.h */                                    \
+	X(FRAME_RESPONSE, 21, FROM_PEER) /* a response, or one part of it */
 
 enum frame_type {
 #define X(name, number, from) name = number,

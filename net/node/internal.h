@@ -85,7 +85,8 @@ struct lifecycle {
 	enum lifecycle_state state;
 	uint64_t wake_us;
 	uint64_t started_us;
-	bool stop_requested; /* a stop signal arrived before RUNNING */
+	bool stop_requested;       /* a stop signal arrived before RUNNING */
+	uint64_t move_deadline_us; /* for the results of a worker that leaves */
 	/* If the disk is too full for an atomic replace, the boot file is overwritten in place. The
 	 * new number must have the same length, so that a partial write leaves a value no lower
 	 * than the old one. */

@@ -310,8 +310,10 @@ static void enter_handing_over(struct node *n, struct outbox *outbox)
 	n->lifecycle.state = LIFECYCLE_HANDING_OVER;
 	n->lifecycle.phase_deadline_us = n->now_us + HANDOVER_TIMEOUT_US;
 	n->lifecycle.wake_us = n->now_us + SHUTDOWN_POLL_US;
-	if (n->lifecycle.shutdown.leave && n->worker)
+	if (n->lifecycle.shutdown.leave && n->worker) {
+		worker_log_unmoved_results(n->worker, outbox);
 		deregister_worker(n, outbox);
+	}
 	notification.stop.hand_over = n->lifecycle.shutdown.hand_over ||
 				      n->lifecycle.shutdown.leave || config_hands_over(n->config);
 	if (n->director)
@@ -332,6 +334,9 @@ static void enter_stopping_worker(struct node *n, struct outbox *outbox)
 	n->lifecycle.phase_deadline_us =
 		options->drain && running > 0 ? UINT64_MAX : n->now_us + RESTART_GRANT_TIMEOUT_US;
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
+	n->lifecycle.move_deadline_us = options->leave ? options->deadline_us : 0;
+	if (options->leave)
+		worker_move_results(n->worker, n->now_us);
 	if (options->drain)
 		worker_set_accepting(n->worker, n->now_us, false, outbox);
 	else
@@ -340,6 +345,12 @@ static void enter_stopping_worker(struct node *n, struct outbox *outbox)
 	if (options->drain && running > 0)
 		outbox_log(outbox, LOG_LEVEL_INFO,
 			   "draining: will stop after the last job: running=%u", running);
+}
+
+static bool is_saving_files(const struct node *n)
+{
+	return n->now_us < n->lifecycle.move_deadline_us &&
+	       worker_is_moving_results(n->worker, n->now_us);
 }
 
 /* At the drain deadline, stop the remaining jobs and allow time for them to exit. Results that
@@ -362,7 +373,8 @@ static void poll_worker_shutdown(struct node *n, struct outbox *outbox)
 		worker_stop_jobs(n->worker, n->now_us, outbox);
 		node_dispatch_effects(n, COMPONENT_WORKER);
 	} else if (worker_done || n->now_us >= n->lifecycle.phase_deadline_us) {
-		enter_handing_over(n, outbox);
+		if (!is_saving_files(n))
+			enter_handing_over(n, outbox);
 	} else if (!has_jobs && n->lifecycle.phase_deadline_us == UINT64_MAX) {
 		n->lifecycle.phase_deadline_us = n->now_us + FINAL_REPORT_TIMEOUT_US;
 	}

@@ -164,6 +164,7 @@ static void route_frame(struct node *n, const struct event *event)
 			step_component(n, COMPONENT_DIRECTOR, event);
 		break;
 	case FRAME_REPORT:
+	case FRAME_MOVE_REQUEST:
 	case FRAME_LEASE_REQUEST:
 		step_component(n, COMPONENT_DIRECTOR, event);
 		break;
@@ -177,6 +178,7 @@ static void route_frame(struct node *n, const struct event *event)
 	case FRAME_LEASE_GRANT:
 	case FRAME_KILL:
 	case FRAME_SESSION:
+	case FRAME_MOVE_STATES:
 		step_component(n, COMPONENT_WORKER, event);
 		break;
 	case FRAME_REQUEST:

@@ -34,6 +34,7 @@
 #include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/liveness.h"
 #include "sched/director/control/workers/reports.h"
+#include "sched/director/control/workers/result_moves.h"
 #include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/leadership.h"
 #include "sched/director/rpc/dispatch.h"
@@ -190,6 +191,8 @@ static void handle_frame(struct director *d, const struct event *event, struct o
 		attach_handle_request(d, event, outbox);
 	else if (event->frame.type == FRAME_REPORT)
 		reports_handle(d, &event->frame.peer, event->frame.body, outbox);
+	else if (event->frame.type == FRAME_MOVE_REQUEST)
+		result_moves_handle_request(d, event, outbox);
 	else if (event->frame.type == FRAME_LEASE_REQUEST)
 		leases_handle_request(d, event, outbox);
 }

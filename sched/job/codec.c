@@ -137,7 +137,8 @@ CODEC_TABLE(job, job,
 		      FIELD_BOOL(losses.limit_reached)),
 	    FIELDS_IF_SET(FIELD_STR(account)),
 	    FIELDS_IF(has_history, FIELD_U64(ready_us), FIELD_CUSTOM(history, history)),
-	    FIELDS_IF_SET(FIELD_BOOL(requeue)));
+	    FIELDS_IF_SET(FIELD_BOOL(requeue)),
+	    FIELDS_IF_SET(FIELD_U64(results_kept_until_us)));
 CODEC_DECODER(job, job, check_job);
 
 enum err job_encode(const struct job *job, struct buffer *out)

@@ -605,6 +605,7 @@ void job_retry(struct job *job)
 	job->failed_tries = 0;
 	job->rejections = 0;
 	job->ended_us = 0;
+	job->results_kept_until_us = 0;
 	set_reason(job, "retried");
 }
 

@@ -63,6 +63,8 @@ struct job {
 	struct bytes history; /* see sched/job/attempt_history.h */
 	uint64_t ready_us;    /* when it could first start, if that was not at its submission */
 	bool requeue;         /* JOB_ABORTING: queue it again once the attempt has ended */
+	/* A drain has moved its results: the schedulers keep them until this wall-clock time. */
+	uint64_t results_kept_until_us;
 
 	/* Result of the latest attempt. */
 	int32_t exit_code;

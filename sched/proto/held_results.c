@@ -13,12 +13,18 @@ struct id held_results_job(const struct held_results *results, size_t index)
 	return job;
 }
 
+static bool is_moving(const void *message)
+{
+	return ((const struct held_results *)message)->is_moving;
+}
+
 CODEC(held_results,
       FIELD_ID(worker),
       FIELD_STR(name),
       FIELD_BIN(jobs, FRAME_MAX),
       FIELD_U64(bytes),
-      FIELD_U32(running));
+      FIELD_U32(running),
+      FIELDS_IF(is_moving, FIELD_BOOL(is_moving), FIELD_BIN(move_states, UNFETCHED_MAX)));
 
 struct request {
 	bool release;

@@ -20,6 +20,9 @@ struct held_results {
 	struct bytes jobs; /* borrowed: up to UNFETCHED_MAX ids, oldest first */
 	uint64_t bytes;
 	uint32_t running; /* attempts that have not ended, and may save more */
+	bool is_moving;   /* see result_moves.h */
+	struct bytes
+		move_states; /* borrowed; while it is moving: an enum move_state for each job */
 };
 
 static inline size_t held_results_count(const struct held_results *results)

@@ -44,7 +44,8 @@ CODEC(attach_response,
       FIELD_U32(lease_ms),
       FIELD_STR(reason),
       FIELD_U64(serial),
-      FIELDS_OPTIONAL(FIELD_STR(config_diff)));
+      FIELDS_OPTIONAL(FIELD_STR(config_diff)),
+      FIELDS_IF_SET(FIELD_BOOL(moves_results)));
 
 /* With options, the command travels among them. A worker that predates options then finds an empty
  * command, and refuses the assignment. */

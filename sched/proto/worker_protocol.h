@@ -97,6 +97,7 @@ struct attach_response {
 	char reason[128]; /* when not accepted */
 	/* If not "", the worker is accepted but gets no new jobs because these settings differ. */
 	char config_diff[CONFIG_DIFF_MAX];
+	bool moves_results; /* the director takes FRAME_MOVE_REQUEST */
 };
 
 struct assignment {

@@ -24,6 +24,7 @@
  *        6     jobs on a terminal;
  *              certified labels: of invites, of nodes, and in constraints; container images;
  *              incremental uploads;
+ *              checkpoints, and results that a drain has moved;
  *              job numbers, requeue, multi-node and exclusive jobs, unenforced CPU, output files;
  *              owners' limits and their recent use;
  *              manual runs of calendar entries;
@@ -60,6 +61,7 @@
 #define SCHEMA_CERTIFIED      6u
 #define SCHEMA_IMAGES         6u
 #define SCHEMA_PIPELINES      6u
+#define SCHEMA_CHECKPOINTS    6u
 #define SCHEMA_ACCOUNTS       6u
 
 /* The version that a worker needs to run the jobs of a cluster at `version`. */

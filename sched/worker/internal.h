@@ -14,6 +14,7 @@
 #include "sched/proto/keeper_protocol.h"
 #include "sched/worker/director_session.h"
 #include "sched/worker/host_load.h"
+#include "sched/worker/moves.h"
 #include "sched/worker/output_server.h"
 #include "sched/worker/sessions.h"
 #include "sched/worker/spool.h"
@@ -71,6 +72,7 @@ struct worker {
 	struct director_session session;
 	struct spool spool;
 	struct output_server output_server;
+	struct worker_moves moves;
 	struct session_refusals session_refusals;
 	struct workdir_table workdirs;
 	struct host_load load;

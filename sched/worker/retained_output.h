@@ -13,6 +13,7 @@ struct unfetched_results {
 	uint64_t end;   /* a client that has RESULTS_FILE up to here has fetched them; 0: none */
 	uint32_t owner; /* a hash of the name; 0 if it is unknown */
 	bool shared;    /* other steps of the job use the same directory */
+	uint8_t move_state; /* enum move_state */
 };
 
 struct retained_output {

@@ -166,17 +166,21 @@ static bool will_save_results(const struct spool_entry *entry)
 void worker_encode_results(const struct worker *w, struct buffer *out)
 {
 	struct held_results results = {.worker = w->self};
-	struct buffer jobs;
+	struct buffer jobs, states;
 
 	buffer_init(&jobs, UNFETCHED_MAX * sizeof(struct id));
 	memcpy(results.name, w->name, sizeof(results.name));
 	results.bytes = unfetched_list(&w->spool, &jobs);
 	results.jobs = buffer_bytes(&jobs);
+	buffer_init(&states, UNFETCHED_MAX);
+	results.is_moving = moves_list_states(w, &states);
+	results.move_states = buffer_bytes(&states);
 	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)
 		results.running += will_save_results(w->spool.entries[i]);
 	enum err err = held_results_encode(&results, out);
 	must(err == OK);
 	buffer_fini(&jobs);
+	buffer_fini(&states);
 }
 
 void worker_release_results(struct worker *w, struct outbox *outbox)

@@ -209,6 +209,23 @@ void unfetched_release_oldest(struct spool *s, uint32_t count_max, struct outbox
 	}
 }
 
+void unfetched_for_each(const struct spool *s, unfetched_visitor *visit, void *context)
+{
+	for (uint32_t i = s->unfetched.first; i < s->unfetched.end; i++) {
+		struct retained_output *output = &s->unfetched.items[i];
+
+		if (!visit(context, output->attempt, output->ended_wall_us, &output->results))
+			return;
+	}
+	for (uint32_t i = 0; i < s->count; i++) {
+		struct spool_entry *entry = s->entries[i];
+
+		if (entry->results.end > 0 &&
+		    !visit(context, entry->attempt, entry->ended_wall_us, &entry->results))
+			return;
+	}
+}
+
 uint64_t unfetched_list(const struct spool *s, struct buffer *jobs)
 {
 	uint64_t bytes = s->unfetched.bytes;

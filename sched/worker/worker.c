@@ -304,6 +304,7 @@ static void handle_attach_response(struct worker *w, const struct event *event,
 			session_detach(&w->session, w->now_us);
 		break;
 	case SESSION_ATTACHED:
+		w->moves.is_supported = response.moves_results;
 		adopt_unstarted(w);
 		attempts_inventory_accepted(w);
 		if (response.registered && !w->registered) {
@@ -465,6 +466,9 @@ static void handle_frame(struct worker *w, const struct event *event, struct out
 	case FRAME_SESSION:
 		worker_start_session(w, event, outbox);
 		break;
+	case FRAME_MOVE_STATES:
+		moves_handle_states(w, event, outbox);
+		break;
 	case FRAME_REQUEST:
 		if (rpc_request_decode(event->frame.body, &request) == OK &&
 		    request.method == RPC_OUTPUT)
@@ -475,6 +479,7 @@ static void handle_frame(struct worker *w, const struct event *event, struct out
 	case FRAME_ATTACH:
 	case FRAME_REPORT:
 	case FRAME_LEASE_REQUEST:
+	case FRAME_MOVE_REQUEST:
 	case FRAME_RESPONSE:
 		break; /* not for a worker */
 	}
@@ -519,6 +524,7 @@ void worker_step(struct worker *w, const struct event *event, struct outbox *out
 	worker_turn(w, outbox);
 	attempts_turn(w, outbox);
 	workdirs_turn(w, outbox);
+	moves_turn(w, outbox);
 	output_retention_turn(w, outbox);
 	output_server_turn(&w->output_server, w->now_us, &w->spool, outbox);
 }
@@ -531,6 +537,7 @@ uint64_t worker_deadline_us(const struct worker *w)
 		return w->now_us;
 	due_us = min_u64(due_us, keeper_client_deadline_us(w));
 	due_us = min_u64(due_us, attempts_deadline_us(w));
+	due_us = min_u64(due_us, moves_deadline_us(w));
 	due_us = min_u64(due_us, workdirs_deadline_us(w));
 	due_us = min_u64(due_us, output_retention_deadline_us(w));
 	return min_u64(due_us, output_server_deadline_us(&w->output_server));

@@ -123,6 +123,11 @@ bool worker_take_suspect_input(struct worker *w, struct job_files *out);
 
 /* Append the response to RPC_NODE_RESULTS. */
 void worker_encode_results(const struct worker *w, struct buffer *out);
+/* Have the unfetched results copied to the schedulers from now on, because the node leaves. */
+void worker_move_results(struct worker *w, uint64_t now_us);
+/* Whether it is worth waiting for that. */
+bool worker_is_moving_results(struct worker *w, uint64_t now_us);
+void worker_log_unmoved_results(const struct worker *w, struct outbox *outbox);
 /* Let the limits evict some of the unfetched results. Repeat it for the rest. */
 void worker_release_results(struct worker *w, struct outbox *outbox);
 

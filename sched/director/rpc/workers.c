@@ -282,7 +282,8 @@ void rpc_handle_worker_results(struct director *d, const struct rpc_request *req
 		const struct job_entry *entry = d->jobs.order.slots[i].entry;
 
 		if (entry && entry->ended && txn_read_job(d, entry, &job) == OK &&
-		    saved_results_on(&job, worker->id))
+		    saved_results_on(&job, worker->id) &&
+		    strcmp(result_copies_describe(d, entry).state, "replicated") != 0)
 			(void)!buffer_append(&jobs, bytes_of(&entry->id, sizeof(entry->id)));
 	}
 	results.jobs = buffer_bytes(&jobs);

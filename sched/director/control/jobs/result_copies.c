@@ -53,10 +53,18 @@ static bool is_input(const struct director *d, const struct job_entry *entry)
 	       (array && dependency_index_has_dependents(&d->jobs.inputs, array->job));
 }
 
+static bool was_moved(const struct director *d, const struct job_entry *entry)
+{
+	struct job job;
+
+	return entry->has_moved_results && txn_read_job(d, entry, &job) == OK &&
+	       clock_step_expiry_us(&d->wall_clock.step) < job.results_kept_until_us;
+}
+
 static bool is_needed(const struct director *d, const struct job_entry *entry)
 {
 	return entry->ended && !job_index_as_array(&d->jobs, entry) &&
-	       (entry->replicate ||
+	       (entry->replicate || was_moved(d, entry) ||
 		((entry->state == JOB_DONE || entry->state == JOB_EXECUTED) && is_input(d, entry)));
 }
 
@@ -182,7 +190,7 @@ void result_copies_apply(struct director *d, struct bytes record, struct outbox 
 		dependency_index_job_ended(&d->jobs.inputs, array->job);
 	if (!copy.needed)
 		queue_if_needed(d, entry); /* a dependent may have come since it was staged */
-	else if (replaces_original(d, &copy, entry->replicate))
+	else if (!entry->has_moved_results && replaces_original(d, &copy, entry->replicate))
 		tell_worker(d, &copy, RESULTS_RELEASE, outbox);
 }
 
@@ -428,7 +436,7 @@ struct replication result_copies_describe(const struct director *d, const struct
 {
 	struct replication out = {.state = ""};
 
-	if (!entry->replicate && !is_input(d, entry))
+	if (!entry->replicate && !entry->has_moved_results && !is_input(d, entry))
 		return out;
 	const struct copy_tally tally = tally_copies(d, entry);
 	enum copy_state worst = COPY_STATE_COUNT - 1;

@@ -1,8 +1,9 @@
 /* Decides which result archives get a copy on the schedulers, and keeps their records
  * (sched/job/result_copy.h) true. The transfer core moves the content.
  *
- * The results of an ended job are needed if it has `replicate`, or while a dependent has it as an
- * input. Nothing but the records is replicated: a new director begins with an audit, which confirms
+ * The results of an ended job are needed if it has `replicate`, if a drain has moved them, or while a
+ * dependent has it as an input.
+ * Nothing but the records is replicated: a new director begins with an audit, which confirms
  * or repairs every needed copy. So does a change among the schedulers. */
 #ifndef SCHED_DIRECTOR_CONTROL_JOBS_RESULT_COPIES_H
 #define SCHED_DIRECTOR_CONTROL_JOBS_RESULT_COPIES_H

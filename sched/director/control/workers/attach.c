@@ -43,6 +43,7 @@ static void send_response(struct director *d, const struct peer *peer, uint64_t 
 					   .serial = serial};
 	enum err err;
 
+	response.moves_results = worker && worker->schema_version >= SCHEMA_CHECKPOINTS;
 	snprintf(response.reason, sizeof(response.reason), "%s", reason);
 	if (response.accepted && worker && worker->config_mismatch)
 		snprintf(response.config_diff, sizeof(response.config_diff), "%s",
@@ -280,7 +281,7 @@ void attach_handle_request(struct director *d, const struct event *event, struct
 	if (!worker->attached || worker->capabilities != attach.capabilities)
 		d->workers.version++;
 	worker_entry_attach(worker, &attach, peer, d->now_us);
-	if (worker->absence.since_us)
+	if (worker->absence.since_us || worker->admin.draining)
 		worker_admin_check_now(d);
 	compare_settings(d, worker, &attach, outbox);
 	leases_schedule_check(d, worker_entry_contact_deadline_us(worker, d->config.lease_ms));

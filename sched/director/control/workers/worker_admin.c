@@ -5,9 +5,11 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
+#include "sched/director/control/workers/result_moves.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/control/workers/worker_expiry.h"
 #include "sched/director/control/workers/worker_registry.h"
+#include "sched/proto/result_moves.h"
 
 /* Drain deadlines are wall-clock times, and that clock can jump: check at least this often. */
 #define CLOCK_POLL_US UINT64_C(10000000)
@@ -80,6 +82,10 @@ void worker_admin_turn(struct director *d, struct outbox *outbox)
 			end_drained_attempts(d, worker, outbox);
 		else if (worker->admin.draining && worker->admin.drain_deadline_us)
 			schedule_check(d, worker->admin.drain_deadline_us - d->wall_us);
+		if (worker->admin.draining && worker->attached) {
+			result_moves_remind(d, worker, outbox);
+			schedule_check(d, MOVE_REMINDER_US);
+		}
 		if (worker->admin.restart_grace_ms > 0 && worker->registered &&
 		    worker->pending_writes == 0)
 			expire_restart_grace(d, worker);

@@ -1,0 +1,98 @@
+/* Takes over the unfetched results of workers that are drained or leave. */
+#include "sched/director/control/workers/result_moves.h"
+
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/role/failover.h"
+#include "sched/director/control/role/schema_upgrade.h"
+#include "sched/director/control/txn.h"
+#include "sched/job/result_sources.h"
+#include "sched/proto/result_moves.h"
+
+static void send_states(struct director *d, const struct peer *to, struct result_moves *moves,
+			struct outbox *outbox)
+{
+	moves->fence = d->fence;
+	buffer_clear(&d->scratch.body);
+	enum err err = result_moves_encode(moves, &d->scratch.body);
+	must(err == OK);
+	outbox_frame(outbox, to, PURPOSE_RPC, FRAME_MOVE_STATES, 0, buffer_bytes(&d->scratch.body));
+}
+
+void result_moves_remind(struct director *d, const struct worker_entry *worker,
+			 struct outbox *outbox)
+{
+	if (worker->accepted && worker->schema_version >= SCHEMA_CHECKPOINTS)
+		send_states(d, &worker->peer, &(struct result_moves){0}, outbox);
+}
+
+static bool is_source(const struct job *job, struct attempt attempt, struct id worker)
+{
+	struct result_source sources[STEPS_MAX];
+
+	for (uint32_t i = result_sources_list(job, sources); i-- > 0;)
+		if (attempt_equal(sources[i].attempt, attempt) &&
+		    id_equal(sources[i].worker, worker))
+			return true;
+	return false;
+}
+
+static enum move_state state_of_copy(const struct director *d, struct attempt attempt)
+{
+	static const enum move_state states[COPY_STATE_COUNT] = {
+		[COPY_REPLICATED] = MOVE_DONE,     [COPY_SINGLE] = MOVE_DONE,
+		[COPY_NO_QUOTA] = MOVE_NO_QUOTA,   [COPY_DISK_FAILED] = MOVE_DISK_FAILED,
+		[COPY_UNREACHABLE] = MOVE_PENDING, [COPY_LOST] = MOVE_UNREADABLE,
+		[COPY_DAMAGED] = MOVE_UNREADABLE,
+	};
+	struct result_copy copy;
+
+	if (!result_copy_find(d->map, attempt, &copy) || !copy.needed)
+		return MOVE_PENDING;
+	return copy.state == COPY_SINGLE && id_equal(copy.worker, d->config.self)
+		       ? MOVE_NO_SCHEDULER
+		       : states[copy.state];
+}
+
+static enum move_state advance(struct director *d, const struct result_move *move, struct id worker)
+{
+	struct job_entry *entry = job_index_find(&d->jobs, move->attempt.job);
+	struct job job;
+
+	if (!schema_upgrade_reached(d, SCHEMA_CHECKPOINTS))
+		return MOVE_OLD_SCHEMA;
+	if (!entry)
+		return MOVE_DONE;
+	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
+		return MOVE_PENDING;
+	if (!entry->ended && job_has_shared_workdir(&job))
+		return MOVE_NOT_ENDED;
+	if (!is_source(&job, move->attempt, worker))
+		return MOVE_DONE;
+	if (!entry->ended)
+		return MOVE_PENDING; /* its report is on the way */
+	if (clock_step_expiry_us(&d->wall_clock.step) < job.results_kept_until_us)
+		return state_of_copy(d, move->attempt);
+	if (txn_has_capacity(d) && failover_may_commit(d)) {
+		job.results_kept_until_us = d->wall_us + (move->keep_s + UINT64_C(1)) * 1000000;
+		(void)txn_stage_job(d, entry, &job);
+	}
+	return MOVE_PENDING;
+}
+
+void result_moves_handle_request(struct director *d, const struct event *event,
+				 struct outbox *outbox)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, event->frame.peer.id);
+	struct result_moves moves;
+
+	if (result_moves_decode(event->frame.body, &moves) != OK || moves.count == 0) {
+		d->stats.malformed++;
+		return;
+	}
+	if (!worker || !worker->accepted)
+		return;
+	for (uint32_t i = 0; i < moves.count; i++)
+		moves.items[i].state = advance(d, &moves.items[i], worker->id);
+	send_states(d, &event->frame.peer, &moves, outbox);
+}

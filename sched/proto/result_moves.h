@@ -1,0 +1,47 @@
+/* Moves the unfetched results of a worker that is drained or leaves to the schedulers.
+ *
+ *     director --FRAME_MOVE_STATES, empty--> worker      repeated while the worker is draining
+ *     worker   --FRAME_MOVE_REQUEST-------> director     repeated while it has such results
+ *     director --FRAME_MOVE_STATES--------> worker       the same list, with the state of each
+ *
+ * A worker that leaves begins by itself. The copies are those of sched/job/result_copy.h. */
+#ifndef SCHED_PROTO_RESULT_MOVES_H
+#define SCHED_PROTO_RESULT_MOVES_H
+
+#include "sched/proto/worker_protocol.h"
+
+#define RESULT_MOVES_MAX 256u
+/* Between the director's reminders to a draining worker. */
+#define MOVE_REMINDER_US UINT64_C(2000000)
+
+/* Wire format. */
+enum move_state {
+	MOVE_PENDING,
+	MOVE_DONE, /* or nobody can fetch them any more */
+	MOVE_NOT_ENDED,
+	MOVE_NO_QUOTA,
+	MOVE_DISK_FAILED,
+	MOVE_NO_SCHEDULER,
+	MOVE_UNREADABLE,
+	MOVE_OLD_SCHEMA,
+	MOVE_STATE_COUNT,
+};
+
+struct result_move {
+	struct attempt attempt;
+	uint32_t keep_s; /* how much longer the worker would keep them */
+	enum move_state state;
+};
+
+struct result_moves {
+	struct fence fence;
+	uint32_t count;
+	struct result_move items[RESULT_MOVES_MAX];
+};
+
+MUST_USE enum err result_moves_encode(const struct result_moves *moves, struct buffer *out);
+MUST_USE enum err result_moves_decode(struct bytes body, struct result_moves *out);
+/* For users: why results are still on the worker. Accepts any number. */
+const char *move_state_reason(uint32_t state);
+
+#endif

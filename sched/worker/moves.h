@@ -1,0 +1,23 @@
+/* The worker's side of sched/proto/result_moves.h. */
+#ifndef SCHED_WORKER_MOVES_H
+#define SCHED_WORKER_MOVES_H
+
+#include "core/machine/outbox.h"
+
+struct worker_moves {
+	bool is_supported; /* by the director */
+	uint64_t until_us; /* results are moved before this time */
+	uint64_t next_request_us;
+	uint64_t answered_us; /* of the last list of states, or the start */
+	uint64_t changed_us;  /* of the last new state */
+};
+
+struct worker;
+
+void moves_handle_states(struct worker *w, const struct event *event, struct outbox *outbox);
+void moves_turn(struct worker *w, struct outbox *outbox);
+uint64_t moves_deadline_us(const struct worker *w);
+/* Append a byte for each job of unfetched_list(). Returns false if nothing is being moved. */
+bool moves_list_states(const struct worker *w, struct buffer *out);
+
+#endif
