@@ -32,6 +32,8 @@
 /* Time allowed for the director to acknowledge the last job results. */
 #define FINAL_REPORT_TIMEOUT_US UINT64_C(5000000)
 #define DRAIN_POLL_US           UINT64_C(200000)
+/* Further time for it to copy their checkpoints. */
+#define CHECKPOINT_TIMEOUT_US UINT64_C(60000000)
 
 /* Duration of a failover drill, in maximum election timeouts. */
 #define DRILL_ELECTIONS 4u
@@ -349,6 +351,9 @@ static void enter_stopping_worker(struct node *n, struct outbox *outbox)
 
 static bool is_saving_files(const struct node *n)
 {
+	if (n->lifecycle.shutdown.drain && worker_holds_checkpoint(n->worker) &&
+	    n->now_us < n->lifecycle.phase_deadline_us + CHECKPOINT_TIMEOUT_US)
+		return true;
 	return n->now_us < n->lifecycle.move_deadline_us &&
 	       worker_is_moving_results(n->worker, n->now_us);
 }

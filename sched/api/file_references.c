@@ -26,6 +26,7 @@ enum blob_need references_in_record(struct bytes key, struct bytes record, struc
 	*out = (struct job_files){0};
 	if (kind == STATE_JOB && job_decode(record, &job) == OK) {
 		*out = job.spec.exec_options.files;
+		out->checkpoint.blob = job.checkpoint.blob;
 		return need_of(job.state);
 	}
 	if (kind == STATE_RESULT_COPY && result_copy_decode(record, &copy) == OK) {

@@ -105,6 +105,17 @@
 	X(JOB_COLUMN_REPLICATION_REASON, TEXT, "REPLICATION REASON",                               \
 	  IN_DETAIL(IN_TABLE) | TYPED_ONLY,                                                        \
 	  API("replication_reason", "Why they are not replicated"))                                \
+	X(JOB_COLUMN_CHECKPOINT, TEXT, "CHECKPOINT", IN_DETAIL(IN_TABLE) | TYPED_ONLY,             \
+	  API("checkpoint", "The path that passes from one attempt to the next"))                  \
+	X(JOB_COLUMN_CHECKPOINT_ATTEMPT, NUMBER, "CHECKPOINT ATTEMPT",                             \
+	  IN_DETAIL(IN_TABLE) | TYPED_ONLY,                                                        \
+	  API("checkpoint_attempt", "The attempt that saved the stored checkpoint"))               \
+	X(JOB_COLUMN_CHECKPOINT_BYTES, NUMBER, "CHECKPOINT BYTES",                                 \
+	  IN_DETAIL(IN_TABLE) | TYPED_ONLY,                                                        \
+	  API("checkpoint_bytes", "The size of the stored checkpoint"))                            \
+	X(JOB_COLUMN_CHECKPOINT_REASON, TEXT, "CHECKPOINT REASON",                                 \
+	  IN_DETAIL(IN_TABLE) | TYPED_ONLY,                                                        \
+	  API("checkpoint_reason", "Why the latest attempt left no new checkpoint"))               \
 	X(JOB_COLUMN_RUN_AS, TEXT, "USER", IN_DETAIL(IN_TABLE),                                    \
 	  API("run_as", "The account on the worker, if not the default"))                          \
 	X(JOB_COLUMN_GROUP, TEXT, "GROUP", IN_DETAIL(IN_JSON), API("group", "Its worker group"))   \

@@ -16,6 +16,7 @@
 #include "sched/archive/pattern.h"
 #include "sched/archive/report.h"
 #include "sched/archive/upload_check.h"
+#include "sched/proto/job_files.h"
 
 #define BLOCK_BYTES (64 << 10)
 /* Per file; later holes are sent as zeros. libarchive takes quadratic time to read the list. */
@@ -400,4 +401,14 @@ bool create_results(int fd, struct bytes patterns, const struct uploaded_files *
 	ok = ok && (uploaded->count == 0 || add_results(&c, patterns));
 	*complete = !c.incomplete;
 	return creator_finish(&c, ok);
+}
+
+bool create_results_header(int fd, uint64_t changed_size)
+{
+	uint8_t header[RESULTS_HEADER_SIZE];
+
+	put_u64(header, (uint64_t)lseek(fd, 0, SEEK_CUR) - sizeof(header));
+	put_u64(header + RESULTS_CHANGED_OFFSET, changed_size);
+	/* After a power failure, a size must not vouch for content that was lost. */
+	return fdatasync(fd) == 0 && pwrite(fd, header, sizeof(header), 0) == sizeof(header);
 }

@@ -25,5 +25,7 @@ bool check_upload(char *const *paths, struct upload_check *check, upload_visitor
  * after `changed_size` bytes. Unreadable files are reported and left out, and clear `complete`. */
 bool create_results(int fd, struct bytes patterns, const struct uploaded_files *uploaded,
 		    uint64_t *changed_size, bool *complete);
+/* Complete a RESULTS_FILE whose archive ends at the current offset. Sets errno and prints nothing. */
+bool create_results_header(int fd, uint64_t changed_size);
 
 #endif

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "core/proto/rpc.h"
+#include "sched/archive/checkpoint.h"
 #include "sched/archive/create.h"
 #include "sched/archive/expected.h"
 #include "sched/archive/extract.h"
@@ -88,6 +89,9 @@ static _Noreturn void exec_command(char **argv)
 	close(FILES_INPUT_FD);
 	close(FILES_RESULTS_FD);
 	close(FILES_BUNDLE_FD);
+	close(FILES_RESTORE_FD);
+	close(FILES_SAVE_FD);
+	unsetenv(CHECKPOINT_VARIABLE);
 	unsetenv(INPUTS_VARIABLE);
 	unsetenv(FILES_VARIABLE);
 	execvp(argv[0], argv);
@@ -131,8 +135,8 @@ static bool command_has_exited(pid_t command, int options)
 	}
 }
 
-/* Whether the keeper has sent SIGTERM, and other processes are still in their grace period. */
-static bool others_are_terminating(void)
+/* Whether the keeper has sent SIGTERM. Consumes the signal. */
+static bool was_terminated(void)
 {
 	sigset_t term;
 	siginfo_t info;
@@ -140,8 +144,14 @@ static bool others_are_terminating(void)
 	sigemptyset(&term);
 	sigaddset(&term, SIGTERM);
 	return sigtimedwait(&term, &info, &(struct timespec){0}) == SIGTERM &&
-	       info.si_pid == getppid() &&
-	       waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0;
+	       info.si_pid == getppid();
+}
+
+static bool has_children(void)
+{
+	siginfo_t info;
+
+	return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0;
 }
 
 /* Copy until the input ends, or the command closes it or exits. The command gets a pipe because its
@@ -199,23 +209,16 @@ static bool save_results(struct bytes patterns, bool has_upload, bool *complete)
 {
 	struct uploaded_files uploaded;
 	uint64_t changed_size = 0;
-	uint8_t header[RESULTS_HEADER_SIZE];
 
 	uploaded_files_init(&uploaded);
-	(void)lseek(FILES_RESULTS_FD, sizeof(header), SEEK_SET);
+	(void)lseek(FILES_RESULTS_FD, RESULTS_HEADER_SIZE, SEEK_SET);
 	const bool ok =
 		(!has_upload || uploaded_files_compare(&uploaded, FILES_UPLOAD_FD, patterns)) &&
 		create_results(FILES_RESULTS_FD, patterns, &uploaded, &changed_size, complete);
 
 	uploaded_files_fini(&uploaded);
-	if (!ok)
-		return false;
-	put_u64(header, (uint64_t)lseek(FILES_RESULTS_FD, 0, SEEK_CUR) - sizeof(header));
-	put_u64(header + RESULTS_CHANGED_OFFSET, changed_size);
-	/* After a power failure, a size must not vouch for content that was lost. */
-	return (fdatasync(FILES_RESULTS_FD) == 0 &&
-		pwrite(FILES_RESULTS_FD, header, sizeof(header), 0) == sizeof(header)) ||
-	       report("cannot save the result files: %s", strerror(errno));
+	return ok && (create_results_header(FILES_RESULTS_FD, changed_size) ||
+		      report("cannot save the result files: %s", strerror(errno)));
 }
 
 static void die_by(int signal_number)
@@ -232,18 +235,23 @@ static void die_by(int signal_number)
 
 int wrapper_run(const char *plan, char **argv)
 {
-	if (strlen(plan) < 2 || !expected_files_verify() || !unpack((enum unpack_mode)plan[0]))
+	const char *checkpoint =
+		fcntl(FILES_SAVE_FD, F_GETFD) >= 0 ? getenv(CHECKPOINT_VARIABLE) : NULL;
+
+	if (strlen(plan) < 2 || !expected_files_verify() || !unpack((enum unpack_mode)plan[0]) ||
+	    (checkpoint && !checkpoint_restore(FILES_RESTORE_FD, checkpoint)))
 		return EXIT_RUN_FAILED;
 	const bool has_input = plan[1] == 'i';
 	const char *patterns = plan + 2;
 	bool complete = true;
 	int status = 0;
 
-	if (!has_input && !patterns[0])
+	if (!has_input && !patterns[0] && !checkpoint)
 		exec_command(argv);
 	bool ok = run_command(argv, has_input, &status);
+	const bool is_stopping = was_terminated();
 
-	if (patterns[0] && others_are_terminating()) {
+	if (patterns[0] && is_stopping && has_children()) {
 		/* Save now too, in case one of them stays until SIGKILL. */
 		const int lock = lock_workdir();
 
@@ -252,6 +260,12 @@ int wrapper_run(const char *plan, char **argv)
 		while (wait(NULL) > 0)
 			;
 		(void)!ftruncate(FILES_RESULTS_FD, 0);
+	}
+	if (checkpoint && is_stopping) {
+		/* The process that writes it may outlast the command, such as a shell. */
+		while (wait(NULL) > 0)
+			;
+		checkpoint_save(FILES_SAVE_FD, checkpoint);
 	}
 	if (patterns[0]) {
 		/* Held until exit, so the step that ends last has the latest results. */

@@ -178,6 +178,9 @@ const struct job_attribute job_attributes[] = {
 	{.name = "input", .api = "inputs", .api_with_file = true},
 	{.name = "replicate", JOB(replicate), BOOL, EXTENSION(25, SCHEMA_PIPELINES),
 	 .help = "Copy the result files to the schedulers, so that they outlive the worker"},
+	{.name = "checkpoint", TEXT(checkpoint), EXTENSION(34, SCHEMA_CHECKPOINTS), .value = "PATH",
+	 .help = "File or directory that is saved when an attempt is stopped, and restored for "
+		 "the next"},
 	{.name = "keep", JOB(keep), BOOL, EXTENSION(7, SCHEMA_STEPS),
 	 .help = "Do not archive the job automatically when it succeeds",
 	 .api_help = "Do not archive the job when it succeeds"},

@@ -51,6 +51,11 @@ static bool has_history(const void *record)
 	return job->ready_us || job->history.len;
 }
 
+static bool has_checkpoint(const void *record)
+{
+	return ((const struct job *)record)->checkpoint.checked_attempt > 0;
+}
+
 static void pack_spec(struct pack *p, const struct job *job)
 {
 	struct job_spec spec = job->spec;
@@ -67,7 +72,10 @@ static enum err check_job(struct job *job)
 
 	if (job->losses.count == 0)
 		job->losses = (struct job_losses){0};
-	if (job->state == JOB_NONE || job->progress.next_index > 2 * ARRAY_INDEX_MAX)
+	if (!has_checkpoint(job))
+		job->checkpoint = (struct job_checkpoint){0};
+	if (job->state == JOB_NONE || job->checkpoint.blob.parts_size > 0 ||
+	    job->progress.next_index > 2 * ARRAY_INDEX_MAX)
 		return ERR_MALFORMED;
 	if (job_is_array(job) && (job_is_element(job) || is_assigned))
 		return ERR_MALFORMED;
@@ -83,6 +91,7 @@ static enum err check_job(struct job *job)
 
 CODEC_ADAPTERS(spec, struct job, pack_spec(p, value),
 	       job_spec_decode(u, unpack_array(u, 1), &value->spec));
+CODEC_ADAPTERS(blob_id, struct blob_id, blob_id_encode(p, value), *value = blob_id_decode(u));
 CODEC_VALUE_TYPE(step_results, struct bytes, field_encode_array, step_results_decode);
 CODEC_VALUE_TYPE(history, struct bytes, field_encode_array, attempt_history_decode);
 CODEC_ADAPTERS(parallel_block, struct job, field_encode_array(p, value->parallel_steps),
@@ -138,7 +147,12 @@ CODEC_TABLE(job, job,
 	    FIELDS_IF_SET(FIELD_STR(account)),
 	    FIELDS_IF(has_history, FIELD_U64(ready_us), FIELD_CUSTOM(history, history)),
 	    FIELDS_IF_SET(FIELD_BOOL(requeue)),
-	    FIELDS_IF_SET(FIELD_U64(results_kept_until_us)));
+	    FIELDS_IF_SET(FIELD_U64(results_kept_until_us)),
+	    FIELDS_IF(has_checkpoint,
+		      FIELD_CUSTOM(checkpoint.blob, blob_id),
+		      FIELD_U32(checkpoint.attempt),
+		      FIELD_U32(checkpoint.checked_attempt),
+		      FIELD_ENUM(checkpoint.outcome, CHECKPOINT_OUTCOME_COUNT)));
 CODEC_DECODER(job, job, check_job);
 
 enum err job_encode(const struct job *job, struct buffer *out)

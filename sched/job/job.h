@@ -23,6 +23,7 @@
 #include "core/base/id.h"
 #include "core/base/limits.h"
 #include "sched/job/array.h"
+#include "sched/job/checkpoint.h"
 #include "sched/job/job_state.h"
 #include "sched/job/spec.h"
 #include "sched/job/step_results.h"
@@ -65,6 +66,7 @@ struct job {
 	bool requeue;         /* JOB_ABORTING: queue it again once the attempt has ended */
 	/* A drain has moved its results: the schedulers keep them until this wall-clock time. */
 	uint64_t results_kept_until_us;
+	struct job_checkpoint checkpoint;
 
 	/* Result of the latest attempt. */
 	int32_t exit_code;

@@ -6,6 +6,7 @@
 #include "core/base/must.h"
 #include "sched/job/attribute.h"
 #include "sched/job/certified_label.h"
+#include "sched/job/checkpoint.h"
 #include "sched/job/dependency.h"
 #include "sched/job/fields.h"
 #include "sched/job/service.h"
@@ -438,6 +439,7 @@ uint32_t job_spec_required_capabilities(const struct job_spec *spec)
 
 	return exec_options_required_capabilities(&spec->exec_options) |
 	       (spec->terminal[0] ? EXEC_CAP_SESSIONS : 0u) |
+	       (spec->checkpoint[0] ? EXEC_CAP_FILES | EXEC_CAP_CHECKPOINTS : 0u) |
 	       (has_line || is_large(spec) ? EXEC_CAP_LARGE_JOBS : 0u);
 }
 
@@ -599,6 +601,8 @@ const char *job_spec_validate(const struct job_spec *spec)
 
 	if (!problem)
 		problem = job_image_validate(&spec->exec_options.image);
+	if (!problem)
+		problem = checkpoint_validate(spec);
 	if (problem)
 		return problem;
 	for (uint32_t i = 0; i < count; i++) {

@@ -72,6 +72,8 @@ struct job_spec {
 	char kind[JOB_KIND_MAX + 1];             /* such as `deployment`; may be empty */
 	bool replicate;                          /* see sched/job/result_copy.h */
 	uint32_t max_failures;                   /* of an array; 0 for no limit */
+	/* See sched/job/checkpoint.h. */
+	char checkpoint[CHECKPOINT_PATH_MAX + 1];
 };
 
 /* Append job_spec_field_count() elements to an array that the caller has started. */

@@ -153,6 +153,7 @@ uint32_t exec_options_required_capabilities(const struct exec_options *options)
 	       (options->files.upload.parts_size > 0 ? EXEC_CAP_UPLOAD_PARTS : 0u) |
 	       (options->image.reference[0] ? EXEC_CAPS_IMAGE : 0u) |
 	       (options->files.inputs.text.len > 0 ? EXEC_CAP_INPUTS : 0u) |
+	       (options->files.checkpoint.path.len > 0 ? EXEC_CAP_CHECKPOINTS : 0u) |
 	       (options->secrets.len > 0 || options->secrets_omitted ? EXEC_CAP_SECRETS : 0u);
 }
 
@@ -170,6 +171,8 @@ const char *exec_options_reject_reason(const struct exec_options *options, uint3
 						      : "the worker " LACKS_IMAGE_KERNEL;
 	if (missing & EXEC_CAP_INPUTS)
 		return "the worker's version does not support --input; upgrade it";
+	if (missing & EXEC_CAP_CHECKPOINTS)
+		return "the worker's version does not support --checkpoint; upgrade it";
 	if (missing && capabilities == 0)
 		return "the worker's version does not support limits or secrets; upgrade it";
 	if (missing & EXEC_CAP_MEMORY)

@@ -57,6 +57,7 @@ enum {
 	EXEC_CAP_IMAGE_TOOLS = 1 << 18,  /* witan-image, skopeo and umoci */
 	EXEC_CAP_IMAGE_KERNEL = 1 << 19, /* user namespaces and overlays without privileges */
 	EXEC_CAP_INPUTS = 1 << 14,
+	EXEC_CAP_CHECKPOINTS = 1 << 20,
 	/* Not options: the launcher starts jobs as their submitters, or as root. */
 	EXEC_CAP_ACCOUNTS = 1 << 11,
 	EXEC_CAP_ROOT = 1 << 12,

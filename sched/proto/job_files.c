@@ -107,27 +107,36 @@ struct blob_id blob_id_decode(struct unpack *u)
 bool job_files_any(const struct job_files *files)
 {
 	return files->upload.size > 0 || files->input.size > 0 || files->download.len > 0 ||
-	       files->inputs.text.len > 0 || files->inputs.bundle.size > 0;
+	       files->inputs.text.len > 0 || files->inputs.bundle.size > 0 ||
+	       files->checkpoint.path.len > 0 || files->checkpoint.blob.size > 0;
 }
 
 void job_files_encode(struct pack *p, const struct job_files *files)
 {
-	pack_array(p, files->inputs.text.len > 0 ? 6 : 3);
+	const uint32_t count = files->checkpoint.path.len > 0 ? 8
+			       : files->inputs.text.len > 0   ? 6
+							      : 3;
+
+	pack_array(p, count);
 	blob_id_encode(p, &files->upload);
 	blob_id_encode(p, &files->input);
 	pack_text(p, files->download);
-	if (files->inputs.text.len == 0)
+	if (count == 3)
 		return;
 	pack_text(p, files->inputs.text);
 	blob_id_encode(p, &files->inputs.bundle);
 	pack_id(p, files->inputs.holder);
+	if (count == 6)
+		return;
+	pack_text(p, files->checkpoint.path);
+	blob_id_encode(p, &files->checkpoint.blob);
 }
 
 void job_files_decode(struct unpack *u, struct job_files *out)
 {
 	const uint32_t count = unpack_array(u, 3);
 
-	if (count != 3 && count != 6)
+	if (count != 3 && count != 6 && count != 8)
 		unpack_fail(u, ERR_VERSION);
 	out->upload = blob_id_decode(u);
 	out->input = blob_id_decode(u);
@@ -135,12 +144,18 @@ void job_files_decode(struct unpack *u, struct job_files *out)
 		unpack_fail(u, ERR_MALFORMED);
 	out->download = unpack_text(u, DOWNLOAD_TEXT_MAX);
 	out->inputs = (struct job_inputs){0};
-	if (count != 6)
+	out->checkpoint = (struct attempt_checkpoint){0};
+	if (count < 6)
 		return;
 	out->inputs.text = unpack_text(u, INPUTS_TEXT_MAX);
 	out->inputs.bundle = blob_id_decode(u);
 	out->inputs.holder = unpack_id(u);
-	if (out->inputs.text.len == 0)
+	if (count == 8) {
+		out->checkpoint.path = unpack_text(u, CHECKPOINT_PATH_MAX);
+		out->checkpoint.blob = blob_id_decode(u);
+	}
+	if ((count == 8 ? out->checkpoint.path : out->inputs.text).len == 0 ||
+	    out->checkpoint.blob.parts_size > 0)
 		unpack_fail(u, ERR_MALFORMED);
 }
 

@@ -49,11 +49,20 @@ struct job_inputs {
 	struct id holder;      /* with it: the worker that has most of their bytes */
 };
 
+#define CHECKPOINT_PATH_MAX 255u
+
+/* Only in an assignment; see sched/job/checkpoint.h. */
+struct attempt_checkpoint {
+	struct bytes path;   /* borrowed: a download pattern as the user wrote it; empty for none */
+	struct blob_id blob; /* to restore: the CHECKPOINT_FILE of an earlier attempt */
+};
+
 struct job_files {
 	struct blob_id upload; /* a tar archive or a root, unpacked into the workdir */
 	struct blob_id input;  /* standard input */
 	struct bytes download; /* borrowed: normalized glob patterns, each followed by a newline */
 	struct job_inputs inputs;
+	struct attempt_checkpoint checkpoint;
 };
 
 bool job_files_any(const struct job_files *files);
@@ -71,6 +80,10 @@ const char *job_files_add_download(struct buffer *list, const char *pattern);
 #define FILES_INPUT_FD   21
 #define FILES_RESULTS_FD 22
 #define FILES_BUNDLE_FD  26
+#define FILES_RESTORE_FD 27
+#define FILES_SAVE_FD    28
+/* Only with a checkpoint: the id of the blob to restore, if any, a newline, and the path. */
+#define CHECKPOINT_VARIABLE "WITAN_FILES_CHECKPOINT"
 /* Set by the launcher: the ids of the upload and the input (or `-`), and a private directory. */
 #define FILES_EXPECTED_VARIABLE "WITAN_FILES_EXPECTED"
 
@@ -87,6 +100,8 @@ enum unpack_mode {
 #define RESULTS_FILE           "out.files"
 #define RESULTS_HEADER_SIZE    16u
 #define RESULTS_CHANGED_OFFSET 8u
+/* Has the same format. */
+#define CHECKPOINT_FILE "out.checkpoint"
 
 /* In the CLI's stream to the helper, an empty entry follows the files of each array element. Its
  * name is this prefix and the element's. */

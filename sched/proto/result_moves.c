@@ -19,7 +19,7 @@ const char *move_state_reason(uint32_t state)
 		[MOVE_PENDING] = "the copy to the schedulers has not finished",
 		[MOVE_DONE] = "the schedulers have a copy",
 		[MOVE_NOT_ENDED] = "the job has not ended",
-		[MOVE_NO_QUOTA] = "no room in files_max on the director",
+		[MOVE_NO_QUOTA] = "no room in files_max or the owner's limit",
 		[MOVE_DISK_FAILED] = "the director's disk is full",
 		[MOVE_NO_SCHEDULER] = "no other scheduler is running or has room",
 		[MOVE_UNREADABLE] = "the files are damaged or missing",

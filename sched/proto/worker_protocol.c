@@ -154,7 +154,8 @@ enum err attempt_report_encode(const struct attempt_report *report, struct buffe
 CODEC(report_ack,
       FIELDS_FENCE(fence),
       FIELDS_ATTEMPT(attempt),
-      FIELDS_OPTIONAL(FIELD_BOOL(release_workdir)));
+      FIELDS_OPTIONAL(FIELD_BOOL(release_workdir)),
+      FIELDS_IF_SET(FIELD_BOOL(keep_checkpoint)));
 
 CODEC(lease_request,
       FIELD_ID(node),

@@ -33,6 +33,8 @@
 
 /* In `step`: the attempt only resolves the image's tag (director/control/jobs/image_pin.h). */
 #define ATTEMPT_RESOLVES_IMAGE (1u << 16)
+/* In `step` of a request for result files: read CHECKPOINT_FILE instead. */
+#define ATTEMPT_CHECKPOINT (1u << 17)
 
 struct attempt {
 	struct id job;
@@ -162,6 +164,7 @@ struct report_ack {
 	struct fence fence;
 	struct attempt attempt;
 	bool release_workdir; /* delete the job's shared workdirs with run <= attempt.number */
+	bool keep_checkpoint; /* the schedulers could not store it */
 };
 
 struct lease_request {

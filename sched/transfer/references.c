@@ -48,6 +48,7 @@ bool references_of_assignment(const struct kv *map, struct id worker, struct id 
 	if (kv_get(map, state_key_bytes(&key), &record) != OK || job_decode(record, &decoded) != OK)
 		return false;
 	*out = decoded.spec.exec_options.files;
+	out->checkpoint.blob = decoded.checkpoint.blob;
 	return is_assigned_to(&decoded, worker);
 }
 
@@ -65,5 +66,6 @@ bool references_allow_read(const struct kv *map, struct id worker, const struct 
 	struct job_files files;
 
 	return references_of_assignment(map, worker, args->job, &files) &&
-	       (blob_id_equal(&files.upload, &args->id) || blob_id_equal(&files.input, &args->id));
+	       (blob_id_equal(&files.upload, &args->id) || blob_id_equal(&files.input, &args->id) ||
+		blob_id_equal(&files.checkpoint.blob, &args->id));
 }

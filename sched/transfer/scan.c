@@ -55,7 +55,8 @@ static bool visit_next(struct transfer *t, struct outbox *outbox)
 	const enum blob_need need = references_in_record(key, record, &files);
 
 	t->scan.waiting = !visit_blob(t, &files.upload, need, outbox) ||
-			  !visit_blob(t, &files.input, need, outbox);
+			  !visit_blob(t, &files.input, need, outbox) ||
+			  !visit_blob(t, &files.checkpoint.blob, need, outbox);
 	if (t->scan.waiting)
 		return false;
 	buffer_clear(&t->scan.cursor);

@@ -143,6 +143,8 @@ enum blob_state transfer_want_input(struct transfer *t, struct id job,
 		state = blob_fetches_want(t, &files->upload, job, outbox);
 	if (files->input.size > 0)
 		state = worse(state, blob_fetches_want(t, &files->input, job, outbox));
+	if (files->checkpoint.blob.size > 0)
+		state = worse(state, blob_fetches_want(t, &files->checkpoint.blob, job, outbox));
 	return state;
 }
 
@@ -157,6 +159,7 @@ void transfer_suspect_input(struct transfer *t, const struct job_files *files)
 	parts_for_each(t, &files->inputs.bundle, mark_suspect, NULL);
 	parts_for_each(t, &files->upload, mark_suspect, NULL);
 	parts_for_each(t, &files->input, mark_suspect, NULL);
+	parts_for_each(t, &files->checkpoint.blob, mark_suspect, NULL);
 	t->version++;
 }
 

@@ -301,6 +301,10 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 		buffer_fini(&entry->err_tail);
 		if (entry->results_refused)
 			outbox_remove_lazy(outbox, spool_path(entry->attempt, RESULTS_FILE).s);
+		if (entry->checkpoint_bytes > 0 && !ack.keep_checkpoint) {
+			outbox_remove_lazy(outbox, spool_path(entry->attempt, CHECKPOINT_FILE).s);
+			entry->disk_bytes -= entry->checkpoint_bytes;
+		}
 		if (entry->clean)
 			status_written(w, entry, OK, outbox); /* no status file is needed */
 		else
@@ -362,7 +366,8 @@ static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, st
 				       : 0;
 
 	must(entry->state == SPOOL_CLOSING);
-	if (entry->out_token != 0 || entry->err_token != 0 || entry->results_token != 0)
+	if (entry->out_token != 0 || entry->err_token != 0 || entry->results_token != 0 ||
+	    entry->checkpoint_token != 0)
 		return;
 	entry->state = entry->lost ? SPOOL_LOST : SPOOL_ENDED;
 	workdirs_step_ended(w, entry->attempt.job);
@@ -410,6 +415,36 @@ static void read_results_size(struct worker *w, struct spool_entry *entry, struc
 		    entry->results_token);
 }
 
+/* As for the results, an attempt without an assignment may have one. */
+static void read_checkpoint_size(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
+{
+	struct assignment assignment;
+
+	if (entry->clean || entry->unstarted ||
+	    (assignment_decode(buffer_bytes(&entry->assignment), &assignment) == OK &&
+	     assignment.options.files.checkpoint.path.len == 0))
+		return;
+	entry->checkpoint_token = ++w->last_token;
+	outbox_read(outbox, spool_path(entry->attempt, CHECKPOINT_FILE).s, 0, RESULTS_HEADER_SIZE,
+		    entry->checkpoint_token);
+}
+
+static void take_checkpoint_size(struct spool_entry *entry, const struct event *event,
+				 struct outbox *outbox)
+{
+	entry->checkpoint_token = 0;
+	entry->checkpoint_bytes = results_archive_size(event->read.body);
+	entry->disk_bytes += entry->checkpoint_bytes;
+	if (entry->checkpoint_bytes == 0 && event->read.err == OK) /* an interrupted save */
+		outbox_remove_lazy(outbox, spool_path(entry->attempt, CHECKPOINT_FILE).s);
+	/* The director copies a checkpoint when it gets the report, which a lost attempt lacks. */
+	if (entry->checkpoint_bytes > 0 && entry->was_shut_down) {
+		entry->lost = false;
+		snprintf(entry->reason, sizeof(entry->reason), "%s",
+			 end_reason_wire_text(END_REASON_DRAINED));
+	}
+}
+
 void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
 	must(spool_entry_uses_slot(entry));
@@ -419,6 +454,7 @@ void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *o
 	entry->out_token = read_tail(w, entry, "out", entry->out_size, outbox);
 	entry->err_token = read_tail(w, entry, "err", entry->err_size, outbox);
 	read_results_size(w, entry, outbox);
+	read_checkpoint_size(w, entry, outbox);
 	output_server_notify(&w->output_server, entry->attempt);
 	finish_if_tails_read(w, entry, outbox);
 }
@@ -469,6 +505,11 @@ void attempt_handle_read(struct worker *w, const struct event *event, struct out
 		struct spool_entry *entry = w->spool.entries[i];
 		bool is_stdout = entry->out_token == event->read.token;
 
+		if (entry->state == SPOOL_CLOSING && entry->checkpoint_token == event->read.token) {
+			take_checkpoint_size(entry, event, outbox);
+			finish_if_tails_read(w, entry, outbox);
+			return;
+		}
 		if (entry->state == SPOOL_CLOSING && entry->results_token == event->read.token) {
 			entry->results_token = 0;
 			unfetched_admit(&w->spool, entry, event->read.body, w->spool_max, w->name,

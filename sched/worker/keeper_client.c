@@ -244,6 +244,12 @@ static void encode_files_variable(struct pack *p, const struct assignment *assig
 	pack_str(p, text);
 	job_inputs_variable(&files->inputs, inputs);
 	pack_str(p, inputs);
+	if (files->checkpoint.path.len == 0)
+		return;
+	snprintf(text, sizeof(text), CHECKPOINT_VARIABLE "=%s\n%.*s",
+		 files->checkpoint.blob.size > 0 ? blob_id_text(&files->checkpoint.blob).s : "",
+		 (int)files->checkpoint.path.len, (const char *)files->checkpoint.path.data);
+	pack_str(p, text);
 }
 
 void job_environment_build(const struct job_host *host, const struct assignment *assignment,
@@ -283,6 +289,7 @@ void job_environment_build(const struct job_host *host, const struct assignment 
 		env_add(&added, "WITAN_SECRET_%s=/dev/fd/%u", secrets[i].name, SECRET_FIRST_FD + i);
 	pack_init(&p, out);
 	pack_array(&p, added.count + 2 * has_files +
+			       (assignment->options.files.checkpoint.path.len > 0) +
 			       device_env_encode(NULL, &assignment->resources, host->gpus) +
 			       encode_job_env(NULL, assignment, NULL, NULL));
 	for (uint32_t i = 0; i < added.count; i++)
@@ -403,9 +410,11 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 		attempt_refuse(w, entry, reason, outbox);
 		return;
 	}
-	entry->input = (struct job_files){.upload = assignment.options.files.upload,
-					  .input = assignment.options.files.input,
-					  .inputs.bundle = assignment.options.files.inputs.bundle};
+	entry->input =
+		(struct job_files){.upload = assignment.options.files.upload,
+				   .input = assignment.options.files.input,
+				   .inputs.bundle = assignment.options.files.inputs.bundle,
+				   .checkpoint.blob = assignment.options.files.checkpoint.blob};
 	if (job_files_any(&entry->input) && !entry->has_input) {
 		w->input_check_due = true;
 		return;
@@ -539,6 +548,7 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 	snprintf(entry->reason, sizeof(entry->reason), "%.*s", (int)sizeof(entry->reason) - 1,
 		 end_reason_display_text(message->exited.end_reason, message->exited.reason));
 	entry->lost = end_reason_is_lost(message->exited.end_reason);
+	entry->was_shut_down = message->exited.end_reason == END_REASON_WORKER_STOPPED;
 	attempt_ended(w, entry, outbox);
 }
 

@@ -152,10 +152,25 @@ void output_server_handle_request(struct output_server *server, const struct eve
 	TAILQ_INSERT_TAIL(&server->queues[READER_DUE], reader, queue);
 }
 
+static struct attempt attempt_of(const struct output_request *request)
+{
+	struct attempt attempt = request->attempt;
+
+	attempt.step &= ~ATTEMPT_CHECKPOINT;
+	return attempt;
+}
+
+static const char *file_name(const struct output_request *request, uint32_t part)
+{
+	if (!request->results)
+		return file_names[part];
+	return request->attempt.step & ATTEMPT_CHECKPOINT ? CHECKPOINT_FILE : RESULTS_FILE;
+}
+
 /* Record the attempt's state in the reader, and return whether the attempt is known here. */
 static bool find_output(struct spool *spool, struct output_reader *reader)
 {
-	const struct attempt attempt = reader->request.attempt;
+	const struct attempt attempt = attempt_of(&reader->request);
 	const struct spool_entry *entry = spool_find(spool, attempt);
 	const struct retained_output *retained =
 		entry == NULL ? spool_find_retained(spool, attempt) : NULL;
@@ -201,9 +216,7 @@ static void start_read(struct output_server *server, struct output_reader *reade
 		return;
 	reader->tokens[part] = ++*server->last_token;
 	outbox_read(outbox,
-		    spool_path(reader->request.attempt,
-			       reader->request.results ? RESULTS_FILE : file_names[part])
-			    .s,
+		    spool_path(attempt_of(&reader->request), file_name(&reader->request, part)).s,
 		    offset, len, reader->tokens[part]);
 }
 

@@ -92,7 +92,9 @@ struct spool_entry {
 	struct resource_usage usage;
 	uint64_t disk_bytes; /* estimated */
 	struct unfetched_results results;
-	bool results_refused; /* they are deleted once the director has the failure */
+	bool results_refused;      /* they are deleted once the director has the failure */
+	bool was_shut_down;        /* it ended with END_REASON_WORKER_STOPPED */
+	uint64_t checkpoint_bytes; /* of a complete CHECKPOINT_FILE; part of `disk_bytes` */
 	struct buffer out_tail;
 	struct buffer err_tail;
 	char reason[128];
@@ -115,8 +117,9 @@ struct spool_entry {
 	uint64_t write_token; /* of the write in flight; 0: none */
 	uint64_t out_token;   /* of the tail reads in flight */
 	uint64_t err_token;
-	uint64_t results_token; /* of the read of their size */
-	struct job_files input; /* what has to be in the cache before the start */
+	uint64_t results_token;    /* of the read of their size */
+	uint64_t checkpoint_token; /* likewise */
+	struct job_files input;    /* what has to be in the cache before the start */
 	bool has_input;
 	uint64_t input_deadline_us; /* when to give up, while fetching it fails; else 0 */
 	uint64_t next_spawn_us;     /* ACCEPTED: earliest retry */

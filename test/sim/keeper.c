@@ -9,6 +9,7 @@
 #include "sched/keeper/keeper.h"
 #include "sched/proto/keeper_protocol.h"
 #include "sched/worker/spool.h"
+#include "test/sim/checkpoints.h"
 #include "test/sim/results.h"
 #include "test/sim/sim.h"
 #include "test/sim/uploads.h"
@@ -145,6 +146,7 @@ static void spawn(struct sim *s, struct host *h, const struct spawn_request *how
 			    .epoch = epoch_of(how->env)};
 	uploads_check_spawn(s, h, how->files);
 	results_spawn(s, h, c->attempt, how->files);
+	checkpoints_spawn(s, h, c->attempt, how->files);
 	truth_starts(s, h, &c->attempt, c->epoch);
 	c->ms = how->argv[1] ? strtoull(how->argv[1], NULL, 10) : 1;
 	c->code = how->argv[1] && how->argv[2] ? strtoull(how->argv[2], NULL, 10) : 0;
@@ -308,8 +310,9 @@ void keeper_effect(struct sim *s, struct host *h, const struct effect *e)
 		struct keeper_config c = {.now_us = host_now_us(s, h) + BIRTH_US,
 					  .cgroup = "",
 					  .capabilities = EXEC_CAP_FILES | EXEC_CAP_UPLOAD_PARTS |
-							  EXEC_CAP_INPUTS | EXEC_CAP_MEMORY |
-							  EXEC_CAP_CPU | EXEC_CAP_SECRETS};
+							  EXEC_CAP_INPUTS | EXEC_CAP_CHECKPOINTS |
+							  EXEC_CAP_MEMORY | EXEC_CAP_CPU |
+							  EXEC_CAP_SECRETS};
 		w->keeper = keeper_open(&c);
 		w->life++;
 		w->wake_at = UINT64_MAX;

@@ -7,6 +7,7 @@
  * sim --replace N       every machine is replaced N times under load: no job lost, no manual step
  * sim --uploads         the input of jobs, with crashes, lost copies and a small quota
  * sim --results         copies of result files and their dependents, with lost nodes
+ * sim --checkpoints     checkpoints, and the results of drained workers, with crashes
  * sim --cuts            every single cut link among three schedulers and two workers, and blocked UDP
  * sim --clocks          wall clocks that step by hours and are corrected
  * sim --keys            conversion, key rotation and revocation, with a crash in each phase
@@ -20,6 +21,7 @@
 #include <time.h>
 
 #include "core/base/must.h"
+#include "test/sim/checkpoints.h"
 #include "test/sim/clocks.h"
 #include "test/sim/cuts.h"
 #include "test/sim/database.h"
@@ -38,6 +40,7 @@ struct wish {
 	bool keys;
 	bool uploads;
 	bool results;
+	bool checkpoints;
 	bool cuts;
 	bool clocks;
 	uint64_t seed, seeds, hosts, schedulers, seconds;
@@ -334,6 +337,8 @@ int main(int argc, char **argv)
 			w.uploads = true;
 		else if (!strcmp(word, "--results"))
 			w.results = true;
+		else if (!strcmp(word, "--checkpoints"))
+			w.checkpoints = true;
 		else if (!strcmp(word, "--cuts"))
 			w.cuts = true;
 		else if (!strcmp(word, "--clocks"))
@@ -407,6 +412,8 @@ int main(int argc, char **argv)
 		return each_seed(&w, uploads_run);
 	if (w.results)
 		return each_seed(&w, results_run);
+	if (w.checkpoints)
+		return each_seed(&w, checkpoints_run);
 	if (rounds)
 		return replacements(&w, rounds);
 	if (outages)

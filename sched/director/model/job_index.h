@@ -70,7 +70,7 @@ struct job_entry {
 	bool stale;         /* assigned before its worker was removed and registered again */
 	bool resolves_image;        /* see ATTEMPT_RESOLVES_IMAGE */
 	bool owner_session_audited; /* by this director */
-	bool replicate : 1, has_inputs : 1, has_moved_results : 1;
+	bool replicate : 1, has_inputs : 1, has_moved_results : 1, has_checkpoint : 1;
 	bool copy_queued : 1;  /* for result_copies.c */
 	bool counts_as_queued; /* in its owner's `queued` */
 	uint32_t array_slot;   /* in the array index, for arrays and elements; otherwise 0 */

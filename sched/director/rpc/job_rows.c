@@ -438,6 +438,14 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 	case JOB_COLUMN_REPLICATION_REASON:
 		return cell_optional_text(scratch,
 					  result_copies_describe(row->d, row->entry).reason);
+	case JOB_COLUMN_CHECKPOINT:
+		return cell_optional_text(scratch, spec->checkpoint);
+	case JOB_COLUMN_CHECKPOINT_ATTEMPT:
+		return cell_optional_number(job->checkpoint.attempt);
+	case JOB_COLUMN_CHECKPOINT_BYTES:
+		return cell_optional_number(job->checkpoint.blob.size);
+	case JOB_COLUMN_CHECKPOINT_REASON:
+		return cell_optional_text(scratch, checkpoint_reason(&job->checkpoint).s);
 	case JOB_COLUMN_RUN_AS:
 		return cell_text(scratch, spec->user);
 	case JOB_COLUMN_GROUP:

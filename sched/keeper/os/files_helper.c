@@ -20,7 +20,9 @@ static_assert(FILES_INPUT_FD == FILES_UPLOAD_FD + HELPER_INPUT &&
 		      FILES_RESULTS_FD == FILES_UPLOAD_FD + HELPER_RESULTS &&
 		      SESSION_PROGRAM_FD == FILES_UPLOAD_FD + HELPER_SESSION_PROGRAM &&
 		      SESSION_LISTENER_FD == FILES_UPLOAD_FD + HELPER_SESSION_LISTENER &&
-		      FILES_BUNDLE_FD == FILES_UPLOAD_FD + HELPER_BUNDLE,
+		      FILES_BUNDLE_FD == FILES_UPLOAD_FD + HELPER_BUNDLE &&
+		      FILES_RESTORE_FD == FILES_UPLOAD_FD + HELPER_RESTORE &&
+		      FILES_SAVE_FD == FILES_UPLOAD_FD + HELPER_SAVE,
 	      "the helper's descriptors must be consecutive");
 static_assert(SECRET_FIRST_FD + SECRETS_MAX < FILES_UPLOAD_FD &&
 		      FILES_UPLOAD_FD + HELPER_FD_COUNT < HIGH_FD,
@@ -68,6 +70,15 @@ static bool open_blob(const char *out_path, const struct blob_id *blob, int *fd,
 				  error));
 }
 
+static bool create_archive(const char *out_path, const char *name, int *fd, struct os_error *error)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%.*s/%s", (int)(strrchr(out_path, '/') - out_path), out_path,
+		 name);
+	return open_staged(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW, fd, error);
+}
+
 static bool open_session(const struct spawn_request *spawn, int fds[HELPER_FD_COUNT],
 			 struct os_error *error)
 {
@@ -102,10 +113,11 @@ bool files_helper_open(const struct spawn_request *spawn, int fds[HELPER_FD_COUN
 	if (!open_staged(path, O_PATH, &fds[HELPER_PROGRAM], error) ||
 	    !open_blob(out, &files.upload, &fds[HELPER_UPLOAD], error) ||
 	    !open_blob(out, &files.inputs.bundle, &fds[HELPER_BUNDLE], error) ||
+	    !open_blob(out, &files.checkpoint.blob, &fds[HELPER_RESTORE], error) ||
 	    !open_blob(out, &files.input, &fds[HELPER_INPUT], error))
 		return false;
-	snprintf(path, sizeof(path), "%.*s/%s", (int)(strrchr(out, '/') - out), out, RESULTS_FILE);
-	return files.download.len == 0 ||
-	       open_staged(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW, &fds[HELPER_RESULTS],
-			   error);
+	return (files.download.len == 0 ||
+		create_archive(out, RESULTS_FILE, &fds[HELPER_RESULTS], error)) &&
+	       (files.checkpoint.path.len == 0 ||
+		create_archive(out, CHECKPOINT_FILE, &fds[HELPER_SAVE], error));
 }

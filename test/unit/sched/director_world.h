@@ -348,6 +348,7 @@ static void fake_hear(struct world *w, struct fake *f, const struct effect *e)
 			fake_report(w, f, end.attempt, REPORT_ENDED, 143);
 		}
 		break;
+	case FRAME_MOVE_STATES:
 	case FRAME_REQUEST: /* to keep or release result files */
 		break;
 	default:

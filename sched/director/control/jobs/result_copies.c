@@ -10,6 +10,7 @@
 #include "sched/api/results_reader.h"
 #include "sched/auth/owner_limits.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/checkpoints.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
 #include "sched/proto/job_inputs.h"
@@ -23,7 +24,7 @@
 static void push(struct copy_stack *stack, struct id job, uint32_t source)
 {
 	GROW(stack->items, stack->capacity, stack->count + 1, 64);
-	stack->items[stack->count++] = (struct copy_item){job, source};
+	stack->items[stack->count++] = (struct copy_item){.job = job, .source = source};
 }
 
 void result_copies_fini(struct director *d)
@@ -107,6 +108,14 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry)
 	else if (txn_read_job(d, entry, &job) == OK &&
 		 job_inputs_are_pending(&job.spec.exec_options.files.inputs))
 		queue_inputs(d, job.spec.exec_options.files.inputs.text);
+}
+
+void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry)
+{
+	struct copy_stack *fresh = &d->result_copies.fresh;
+
+	push(fresh, entry->id, ATTEMPT_CHECKPOINT);
+	fresh->items[fresh->count - 1].attempt = entry->attempt;
 }
 
 void result_copies_audit_soon(struct director *d)
@@ -263,6 +272,16 @@ static bool has_task(const struct result_copies_state *state, struct attempt att
 	return false;
 }
 
+static void start_checkpoint_task(struct director *d, struct copy_item item)
+{
+	struct result_copies_state *state = &d->result_copies;
+	struct copy_task task;
+
+	if (checkpoints_prepare_task(d, job_index_find(&d->jobs, item.job), &task) &&
+	    task.copy.attempt.number == item.attempt && !has_task(state, task.copy.attempt))
+		state->tasks[state->task_count++] = task;
+}
+
 /* Start tasks for the job on top of `stack`, and put it back if they do not all fit. */
 static void start_tasks(struct director *d, struct copy_stack *stack)
 {
@@ -272,6 +291,12 @@ static void start_tasks(struct director *d, struct copy_stack *stack)
 	struct result_source sources[STEPS_MAX];
 	struct job job;
 
+	if (!state->tasks)
+		state->tasks = grow_resize(NULL, COPY_TASKS_MAX, sizeof(*state->tasks));
+	if (item.source == ATTEMPT_CHECKPOINT) {
+		start_checkpoint_task(d, item);
+		return;
+	}
 	if (entry && stack == &state->fresh)
 		entry->copy_queued = false;
 	if (!entry || !job_entry_is_committed(entry) || !is_needed(d, entry) ||
@@ -279,8 +304,6 @@ static void start_tasks(struct director *d, struct copy_stack *stack)
 		return; /* a commit queues it again */
 	const struct owner owner = OWNER_OF(d->map, &job);
 
-	if (!state->tasks)
-		state->tasks = grow_resize(NULL, COPY_TASKS_MAX, sizeof(*state->tasks));
 	if (state->audit_us == UINT64_MAX)
 		state->audit_us = d->now_us + AUDIT_PAUSE_US;
 	for (uint32_t i = item.source, count = result_sources_list(&job, sources); i < count; i++) {
@@ -378,7 +401,10 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 		if (outcome.state == COPY_PENDING)
 			continue;
 		state->tasks[i] = state->tasks[--state->task_count];
-		finish_task(d, &task, &outcome, outbox);
+		if (task.copy.attempt.step & ATTEMPT_CHECKPOINT)
+			checkpoints_finish_task(d, &task, &outcome);
+		else
+			finish_task(d, &task, &outcome, outbox);
 	}
 }
 

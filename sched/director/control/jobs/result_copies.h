@@ -17,7 +17,8 @@
 struct copy_stack {
 	struct copy_item {
 		struct id job;
-		uint32_t source; /* the first to look at */
+		uint32_t source;  /* the first to look at; for a checkpoint, ATTEMPT_CHECKPOINT */
+		uint32_t attempt; /* for a checkpoint */
 	} * items;
 	uint32_t count, capacity;
 };
@@ -42,6 +43,8 @@ void result_copies_start(struct director *d);
 /* Call when a scheduler comes or goes, or a batch has failed. */
 void result_copies_audit_soon(struct director *d);
 void result_copies_job_committed(struct director *d, struct job_entry *entry);
+/* Copy the checkpoint of the entry's current attempt, which has ended. */
+void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry);
 void result_copies_apply(struct director *d, struct bytes record, struct outbox *outbox);
 /* Run the audits and retries that are due. */
 void result_copies_turn(struct director *d);

@@ -65,6 +65,7 @@ static void list_files(void *context, struct bytes key, struct bytes record)
 		return;
 	list_file(session, &files.upload, kind, name);
 	list_file(session, &files.input, kind, name);
+	list_file(session, &files.checkpoint.blob, kind, name);
 }
 
 bool backup_begin(struct director *d, bool with_files, const struct reply_target *reply)

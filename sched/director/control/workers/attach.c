@@ -276,6 +276,8 @@ void attach_handle_request(struct director *d, const struct event *event, struct
 		attach.capabilities &= EXEC_CAPS_BASIC;
 	if (attach.schema_version < SCHEMA_UPLOAD_PARTS)
 		attach.capabilities &= ~(uint32_t)EXEC_CAP_UPLOAD_PARTS;
+	if (attach.schema_version < SCHEMA_CHECKPOINTS)
+		attach.capabilities &= ~(uint32_t)EXEC_CAP_CHECKPOINTS;
 	resized = !resources_equal(&worker->capacity, &attach.capacity);
 	worker_table_set_capacity(&d->workers, worker, &attach.capacity);
 	if (!worker->attached || worker->capabilities != attach.capabilities)

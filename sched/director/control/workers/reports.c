@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/checkpoints.h"
 #include "sched/director/control/jobs/image_pin.h"
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/jobs/job_watch.h"
@@ -18,8 +19,10 @@
 static void acknowledge(struct director *d, const struct peer *peer, struct attempt attempt,
 			bool release_workdir, struct outbox *outbox)
 {
-	struct report_ack ack = {
-		.fence = d->fence, .attempt = attempt, .release_workdir = release_workdir};
+	struct report_ack ack = {.fence = d->fence,
+				 .attempt = attempt,
+				 .release_workdir = release_workdir,
+				 .keep_checkpoint = checkpoints_is_unstored(d, attempt)};
 	enum err err;
 
 	buffer_clear(&d->scratch.body);
@@ -107,6 +110,10 @@ static void handle_current_attempt(struct director *d, struct job_entry *entry,
 	entry->acknowledged = report->kind != REPORT_REFUSED;
 	if (job_entry_is_stale(entry))
 		return; /* the worker resends it until an operator restores or discards the job */
+	if (checkpoints_delay_report(d, entry, report)) {
+		result_copies_queue_checkpoint(d, entry);
+		return;
+	}
 	if (is_drained(report) && (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING))
 		record_drained(d, entry, report, peer);
 	else if (report->kind == REPORT_STARTED)

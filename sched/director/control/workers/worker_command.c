@@ -43,6 +43,8 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 		.creates_workdir = !job_workdir_exists(job),
 		.noop = job->spec.noop,
 		.options = job->spec.exec_options};
+	assignment->options.files.checkpoint =
+		(struct attempt_checkpoint){bytes_str(job->spec.checkpoint), job->checkpoint.blob};
 	if (job_step_has_own_placement(job, job->step))
 		assignment->run = 0; /* use a private workdir */
 	device_masks_apply(&job->devices, job->spec.resources, &assignment->resources);
@@ -58,6 +60,8 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 		assignment->options.session.kind = SESSION_JOB;
 	if (assignment->options.image.reference[0])
 		image_assignment_complete(d, job, assignment);
+	if (assignment->options.image.reference[0] && job->spec.checkpoint[0])
+		assignment->options.image.uses_job_directory = true;
 }
 
 static uint32_t count_words(struct bytes command)

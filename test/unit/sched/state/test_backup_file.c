@@ -14,7 +14,7 @@ static const uint8_t key[32] = {1}, other_key[32] = {2}, zeros[BATCH_MAX];
 /* Write `count` rows of `size` bytes. Returns the offset of the first record of rows. */
 static size_t write_file(uint32_t count, size_t size, uint64_t wall_us, struct buffer *file)
 {
-	struct backup_origin origin = {{{1}}, 2, {{3}}, wall_us};
+	struct backup_origin origin = {{{1}}, 2, {{3}}, wall_us, false};
 	struct backup_cipher cipher = {.store_key = key};
 	struct kv *map = kv_open(STATE_MAX);
 

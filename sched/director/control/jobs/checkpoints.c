@@ -1,0 +1,99 @@
+/* Decides when a checkpoint is copied, and records the outcome in its job. */
+#include "sched/director/control/jobs/checkpoints.h"
+
+#include "sched/auth/owner_limits.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/txn.h"
+
+static bool read_unchecked(const struct director *d, const struct job_entry *entry, struct job *job)
+{
+	return entry && entry->has_checkpoint && !entry->resolves_image &&
+	       job_state_is_assigned(entry->state) && entry->state != JOB_CANCELLING &&
+	       job_entry_is_committed(entry) && txn_read_job(d, entry, job) == OK &&
+	       job->checkpoint.checked_attempt != job->attempt;
+}
+
+bool checkpoints_delay_report(const struct director *d, const struct job_entry *entry,
+			      const struct attempt_report *report)
+{
+	/* A job may exit with 0 on SIGTERM, and still be run again. */
+	const bool succeeds = report->code == 0 && report->signal == 0 &&
+			      report->end_reason != END_REASON_DRAINED &&
+			      entry->state != JOB_ABORTING;
+	struct job job;
+
+	return report->kind == REPORT_ENDED && !succeeds &&
+	       report->end_reason != END_REASON_DRAINED_UNSTARTED && read_unchecked(d, entry, &job);
+}
+
+bool checkpoints_prepare_task(const struct director *d, const struct job_entry *entry,
+			      struct copy_task *out)
+{
+	struct job job;
+
+	if (!read_unchecked(d, entry, &job))
+		return false;
+	const struct owner owner = OWNER_OF(d->map, &job);
+
+	*out = (struct copy_task){.copy = {job_attempt(&job), job.worker},
+				  .uid = job.uid,
+				  .owner_limit = owner_limits_stored_files(d->map, &owner)};
+	out->copy.attempt.step |= ATTEMPT_CHECKPOINT;
+	return true;
+}
+
+static bool is_unstored(enum checkpoint_outcome outcome)
+{
+	return outcome == CHECKPOINT_NO_QUOTA || outcome == CHECKPOINT_DISK_FAILED;
+}
+
+static void record_outcome(struct job *job, const struct copy_outcome *outcome)
+{
+	struct job_checkpoint *checkpoint = &job->checkpoint;
+
+	checkpoint->checked_attempt = job->attempt;
+	checkpoint->outcome = copy_state_is_stored(outcome->state) ? CHECKPOINT_STORED
+			      : outcome->state == COPY_NO_QUOTA    ? CHECKPOINT_NO_QUOTA
+			      : outcome->state == COPY_DISK_FAILED ? CHECKPOINT_DISK_FAILED
+								   : CHECKPOINT_NOT_SAVED;
+	if (checkpoint->outcome == CHECKPOINT_STORED) {
+		checkpoint->blob = outcome->blob;
+		checkpoint->attempt = job->attempt;
+	}
+	/* Its user decides whether the job starts from nothing. */
+	if (is_unstored(checkpoint->outcome) && checkpoint->blob.size == 0) {
+		job->requeue = false;
+		if (job->state == JOB_EXECUTING)
+			job_stop(job);
+	}
+}
+
+void checkpoints_finish_task(struct director *d, const struct copy_task *task,
+			     const struct copy_outcome *outcome)
+{
+	struct job_entry *entry = job_index_find(&d->jobs, task->copy.attempt.job);
+	struct job job;
+
+	/* The worker's next report starts another task. */
+	if (outcome->state == COPY_UNREACHABLE || !read_unchecked(d, entry, &job) ||
+	    job.attempt != task->copy.attempt.number)
+		return;
+	record_outcome(&job, outcome);
+	/* Either command makes the worker repeat its report at once. */
+	pending_batch_on_commit(txn_stage_job(d, entry, &job),
+				&(struct commit_action){.kind = job.state == JOB_ABORTING
+									? ON_COMMIT_END_ATTEMPT
+									: ON_COMMIT_START_ATTEMPT,
+							.subject = job.id,
+							.attempt = job_attempt(&job)});
+}
+
+bool checkpoints_is_unstored(const struct director *d, struct attempt attempt)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, attempt.job);
+	struct job job;
+
+	return entry && entry->has_checkpoint && txn_read_job(d, entry, &job) == OK &&
+	       job.checkpoint.checked_attempt == attempt.number &&
+	       is_unstored(job.checkpoint.outcome);
+}

@@ -1,0 +1,22 @@
+/* Stores the checkpoints of attempts that have ended (sched/job/checkpoint.h). Their copy tasks run
+ * among those of result_copies.h. */
+#ifndef SCHED_DIRECTOR_CONTROL_JOBS_CHECKPOINTS_H
+#define SCHED_DIRECTOR_CONTROL_JOBS_CHECKPOINTS_H
+
+#include "sched/director/model/job_index.h"
+#include "sched/job/result_copy.h"
+
+struct director;
+
+/* Whether this report about the entry's current attempt has to wait for a checkpoint. */
+bool checkpoints_delay_report(const struct director *d, const struct job_entry *entry,
+			      const struct attempt_report *report);
+/* Returns false if the job has no checkpoint to copy any more. Accepts a NULL entry. */
+bool checkpoints_prepare_task(const struct director *d, const struct job_entry *entry,
+			      struct copy_task *out);
+void checkpoints_finish_task(struct director *d, const struct copy_task *task,
+			     const struct copy_outcome *outcome);
+/* Whether only its worker has the checkpoint of this attempt. */
+bool checkpoints_is_unstored(const struct director *d, struct attempt attempt);
+
+#endif

@@ -1,0 +1,44 @@
+/* The checkpoint of a job (`--checkpoint PATH`): files that pass from one attempt to the next.
+ *
+ *     SIGTERM, and all processes exit     witan-files packs PATH into CHECKPOINT_FILE
+ *     the worker reports the end          the director leaves the report unacknowledged,
+ *                                         copies the file to the schedulers, and commits its id
+ *     the worker repeats its report       the director records the end of the attempt
+ *     the next assignment has the id      witan-files verifies and unpacks it
+ *
+ * The attempt thus counts as running until the copy has succeeded or failed. No later attempt can
+ * start before that, a drain waits for it, and a new director starts over with the next report. */
+#ifndef SCHED_JOB_CHECKPOINT_H
+#define SCHED_JOB_CHECKPOINT_H
+
+#include "sched/proto/job_files.h"
+
+/* Stored format. */
+enum checkpoint_outcome {
+	CHECKPOINT_STORED,
+	CHECKPOINT_NOT_SAVED,
+	CHECKPOINT_NO_QUOTA,
+	CHECKPOINT_DISK_FAILED,
+	CHECKPOINT_OUTCOME_COUNT,
+};
+
+struct job_checkpoint {
+	struct blob_id blob;             /* the latest that was stored */
+	uint32_t attempt;                /* that saved `blob` */
+	uint32_t checked_attempt;        /* the latest whose file the director has looked for */
+	enum checkpoint_outcome outcome; /* of `checked_attempt` */
+};
+
+struct job_spec;
+
+/* Returns NULL, or why the job cannot have its checkpoint. */
+const char *checkpoint_validate(const struct job_spec *spec);
+
+struct checkpoint_text {
+	char s[128];
+};
+
+/* For users: why the latest attempt left no new checkpoint, or "". */
+struct checkpoint_text checkpoint_reason(const struct job_checkpoint *checkpoint);
+
+#endif

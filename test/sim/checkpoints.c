@@ -1,0 +1,214 @@
+/* Each round runs a job whose attempts save a checkpoint and fail, until the last saves results. Its
+ * worker is then drained. Agents crash at random moments of both. Every attempt must start from the
+ * checkpoint of the one before, and the worker may release the results only once a scheduler has them. */
+#include "test/sim/checkpoints.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+
+#include "core/base/must.h"
+#include "sched/api/files.h"
+#include "sched/api/jobs.h"
+#include "sched/api/workers.h"
+#include "sched/proto/spool_path.h"
+#include "sched/worker/spool.h"
+#include "test/sim/database.h"
+#include "test/sim/uploads.h"
+
+#define HOSTS      6u /* the last is the client, and never fails */
+#define SCHEDULERS 3u
+#define ROUNDS     6u
+#define STEP_US    UINT64_C(20000)
+#define STEPS      10000u
+#define CRASHES    3u /* in each half of a round */
+
+static struct {
+	struct blob_id checkpoint; /* of the latest process */
+	uint32_t restored_count;
+} latest;
+
+static struct blob_id id_of(struct bytes content, uint32_t uid)
+{
+	struct blob_id id = {.size = content.len, .uid = uid};
+
+	crypto_generichash(id.hash, sizeof(id.hash), content.data, content.len, NULL, 0);
+	return id;
+}
+
+void checkpoints_spawn(struct sim *s, struct host *h, struct attempt attempt,
+		       struct bytes encoded_files)
+{
+	static uint8_t content[2 * FILE_CHUNK_MAX];
+	struct job_files files = {0};
+	struct unpack u;
+
+	unpack_init(&u, encoded_files);
+	if (encoded_files.len > 0)
+		job_files_decode(&u, &files);
+	if (files.checkpoint.path.len == 0)
+		return;
+	const struct blob_id *given = &files.checkpoint.blob;
+	const size_t len = rng_between(&s->rng, RESULTS_HEADER_SIZE + 1, sizeof(content));
+
+	latest.checkpoint.uid = given->uid;
+	if (!blob_id_equal(given, &latest.checkpoint) ||
+	    (given->size > 0 && !files_have(h->files, blob_id_path(given).s)))
+		sim_break(s, "an attempt starts from the checkpoint of the one before",
+			  "attempt %u", attempt.number);
+	latest.restored_count += given->size > 0;
+	rng_fill(&s->rng, content, len);
+	put_u64(content, len - RESULTS_HEADER_SIZE);
+	files_put(h->files, spool_path(attempt, CHECKPOINT_FILE).s, bytes_of(content, len));
+	latest.checkpoint = id_of(bytes_of(content, len), 0);
+}
+
+/* Repeats the request until a director accepts it, and frees `arguments`. */
+static struct bytes ask_director(struct sim *s, enum rpc_method method, struct buffer *arguments)
+{
+	struct bytes body = {0};
+	int code = EXIT_NO_DIRECTOR;
+
+	for (uint32_t i = 0; i < STEPS && code != EXIT_OK && !s->broken; i++) {
+		const struct host *director = check_director(s);
+
+		if (director)
+			code = uploads_client_call(s, director, method, buffer_bytes(arguments),
+						   &body);
+		if (code != EXIT_OK)
+			(void)sim_run(s, s->now_us + STEP_US);
+	}
+	if (code != EXIT_OK)
+		sim_break(s, "a request is accepted", "method %d", method);
+	buffer_fini(arguments);
+	return body;
+}
+
+static struct id submit_retried_job(struct sim *s)
+{
+	/* Runs for 30 ms, and exits with 1 before attempt 5. */
+	const struct job_step step = {.command = BYTES("\x94\xa4work\xa2"
+						       "30\xa1"
+						       "1\xa1"
+						       "5"),
+				      .retries = 8,
+				      .backoff_ms = 10};
+	struct submit_request request = {
+		.spec = {.checkpoint = "state", .exec_options.files.download = BYTES("f\n")}};
+	struct submit_response response = {0};
+	struct buffer steps, arguments;
+
+	buffer_init(&steps, FRAME_MAX);
+	buffer_init(&arguments, FRAME_MAX);
+	enum err err = job_steps_encode(&step, 1, &steps);
+
+	request.spec.steps = buffer_bytes(&steps);
+	snprintf(request.key, sizeof(request.key), "checkpoint %" PRIu64, s->now_us);
+	if (err == OK)
+		err = submit_request_encode(&request, &arguments);
+	must(err == OK);
+	buffer_fini(&steps);
+	(void)!submit_response_decode(ask_director(s, RPC_SUBMIT, &arguments), &response);
+	return response.job;
+}
+
+static void administer(struct sim *s, struct id worker, enum worker_action action)
+{
+	struct worker_admin_request request = {.action = action};
+	struct buffer arguments;
+
+	id_format(worker, request.node);
+	buffer_init(&arguments, FRAME_MAX);
+	enum err err = worker_admin_request_encode(&request, &arguments);
+	must(err == OK);
+	(void)ask_director(s, RPC_WORKER_ADMIN, &arguments);
+}
+
+/* Crashes come only while there is a director, so that no lease expires and no attempt is lost. */
+static void advance(struct sim *s, uint32_t *crashes_left)
+{
+	struct host *director = check_director(s);
+
+	if (director && *crashes_left > 0 && check_views_agree(s) == HOSTS &&
+	    rng_below(&s->rng, 4) == 0) {
+		struct host *h = *crashes_left == CRASHES ? director
+							  : &s->host[rng_below(&s->rng, HOSTS - 1)];
+
+		--*crashes_left;
+		host_kill(s, h);
+		host_start(s, h);
+	}
+	(void)sim_run(s, s->now_us + rng_below(&s->rng, 2 * STEP_US));
+}
+
+static void check_drain(struct sim *s, const struct job *job)
+{
+	const struct attempt attempt = job_attempt(job);
+	struct host *worker = s->host;
+	uint32_t crashes_left = CRASHES, copies = 0;
+	struct buffer archive;
+
+	while (!id_equal(worker->identity.id, job->worker))
+		worker++;
+	const struct disk_reader disk = disk_of(worker);
+
+	buffer_init(&archive, FRAME_MAX);
+	enum err err = disk.read(disk.self, spool_path(attempt, RESULTS_FILE).s, &archive);
+	must(err == OK);
+	const struct blob_id blob = id_of(buffer_bytes(&archive), job->uid);
+
+	buffer_fini(&archive);
+	administer(s, job->worker, WORKER_ACTION_DRAIN);
+	for (uint32_t i = 0; i < STEPS && !s->broken &&
+			     !files_have(worker->files, spool_path(attempt, SPOOL_RELEASED_FILE).s);
+	     i++)
+		advance(s, &crashes_left);
+	for (uint32_t i = 0; i < SCHEDULERS; i++)
+		copies += &s->host[i] != worker &&
+			  files_have(s->host[i].files, blob_id_path(&blob).s);
+	if (copies == 0 || !files_have(worker->files, spool_path(attempt, SPOOL_RELEASED_FILE).s))
+		sim_break(s, "a drained worker releases its results once a scheduler has them",
+			  "%u copies", copies);
+	administer(s, job->worker, WORKER_ACTION_ENABLE);
+}
+
+static void run_round(struct sim *s)
+{
+	uint32_t crashes_left = CRASHES;
+	struct job job = {0};
+
+	latest.checkpoint = (struct blob_id){0};
+	const struct id id = submit_retried_job(s);
+
+	for (uint32_t i = 0;
+	     i < STEPS && !s->broken && !(truth_job(s, id, &job) && job_succeeded(&job)); i++)
+		advance(s, &crashes_left);
+	if (job_succeeded(&job))
+		check_drain(s, &job);
+	else
+		sim_break(s, "a job with a checkpoint succeeds", "%s", job.reason);
+}
+
+bool checkpoints_run(uint64_t seed, const char *store, bool loud)
+{
+	struct sim *s = sim_open(seed, HOSTS, SCHEDULERS);
+
+	s->loud = loud;
+	latest.restored_count = 0;
+	if (store && !sim_database_open(s, store))
+		sim_break(s, "the store is known", "%s", store);
+	for (struct host *h = s->host; h < s->host + HOSTS; h++)
+		host_start(s, h);
+	(void)sim_run(s, s->now_us + 3000 * STEP_US);
+	uploads_client_open(s);
+	for (uint32_t round = 0; round < ROUNDS && !s->broken; round++)
+		run_round(s);
+	uploads_client_close();
+	if (latest.restored_count < ROUNDS)
+		sim_break(s, "checkpoints are restored", "only %u", latest.restored_count);
+	const char *broken = s->broken;
+
+	printf("seed %" PRIu64 ": %u checkpoints restored: %s %s\n", seed, latest.restored_count,
+	       broken ? broken : "none was lost", s->broken_text);
+	sim_close(s);
+	return !broken;
+}
