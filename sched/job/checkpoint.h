@@ -29,11 +29,6 @@ struct job_checkpoint {
 	enum checkpoint_outcome outcome; /* of `checked_attempt` */
 };
 
-struct job_spec;
-
-/* Returns NULL, or why the job cannot have its checkpoint. */
-const char *checkpoint_validate(const struct job_spec *spec);
-
 struct checkpoint_text {
 	char s[128];
 };

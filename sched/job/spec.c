@@ -6,7 +6,6 @@
 #include "core/base/must.h"
 #include "sched/job/attribute.h"
 #include "sched/job/certified_label.h"
-#include "sched/job/checkpoint.h"
 #include "sched/job/dependency.h"
 #include "sched/job/fields.h"
 #include "sched/job/service.h"
@@ -594,6 +593,31 @@ uint32_t job_spec_cpu_percent(const struct job_spec *spec)
 					  : spec->exec_options.limits.cpu_percent;
 }
 
+static const char *check_checkpoint(const struct job_spec *spec)
+{
+	struct buffer patterns;
+
+	if (spec->exec_options.files.checkpoint.path.len > 0)
+		return "only the director may choose the checkpoint to restore";
+	if (!spec->checkpoint[0])
+		return NULL;
+	if (job_spec_is_gang(spec))
+		return "checkpoint is not supported for multi-node jobs";
+	if (job_spec_step_count(spec) > 1)
+		return "checkpoint is not supported for a job with several steps";
+	if (spec->terminal[0])
+		return "checkpoint is not supported for a job on a terminal";
+	if (spec->directory[0])
+		return "checkpoint cannot be combined with a directory: it is unpacked into a new "
+		       "one";
+	buffer_init(&patterns, DOWNLOAD_TEXT_MAX);
+	const bool is_valid = job_files_add_download(&patterns, spec->checkpoint) == NULL;
+
+	buffer_fini(&patterns);
+	return is_valid ? NULL
+			: "checkpoint must be a path inside the job's directory, such as state/";
+}
+
 const char *job_spec_validate(const struct job_spec *spec)
 {
 	uint32_t count = job_spec_step_count(spec);
@@ -602,7 +626,7 @@ const char *job_spec_validate(const struct job_spec *spec)
 	if (!problem)
 		problem = job_image_validate(&spec->exec_options.image);
 	if (!problem)
-		problem = checkpoint_validate(spec);
+		problem = check_checkpoint(spec);
 	if (problem)
 		return problem;
 	for (uint32_t i = 0; i < count; i++) {

@@ -100,25 +100,14 @@ void blob_reads_serve(struct transfer *t, const struct event *frame,
 			   outbox);
 }
 
-/* A blob that this node lacks is fetched first. The client repeats its request meanwhile. */
-void blob_reads_serve_backup(struct transfer *t, const struct caller *caller,
-			     const struct blob_request *args, struct outbox *outbox)
+void blob_reads_start(struct transfer *t, const struct caller *caller,
+		      const struct blob_request *args, struct outbox *outbox)
 {
-	struct blob *blob = blob_table_find(&t->table, &args->id);
-
-	if (blob && args->was_damaged)
-		blob->is_suspect = true;
-	enum blob_state state = blob && !blob->is_suspect
-					? BLOB_READY
-					: blob_fetches_want_one(t, &args->id, id_none, outbox);
-
-	if (state == BLOB_READY && t->read_count >= READS_MAX)
-		state = BLOB_PENDING;
-	if (state == BLOB_READY)
+	if (t->read_count < READS_MAX)
 		start_read(t, (struct blob_read){.id = args->id, .caller = *caller}, args->offset,
 			   outbox);
 	else
-		caller_respond(caller, blob_state_error(state), outbox);
+		caller_respond(caller, blob_state_error(BLOB_PENDING), outbox);
 }
 
 void blob_reads_check(struct transfer *t, const struct blob_id *id, struct outbox *outbox)

@@ -194,6 +194,24 @@ static bool refuse_unless_stored(struct transfer *t, const struct caller *caller
 	return worst.state != BLOB_READY || owner_quota_refuse(t, caller, request, &files, outbox);
 }
 
+/* A blob that this node lacks is fetched first. The client repeats its request meanwhile. */
+static void serve_backup(struct transfer *t, const struct caller *caller,
+			 const struct blob_request *args, struct outbox *outbox)
+{
+	struct blob *blob = blob_table_find(&t->table, &args->id);
+
+	if (blob && args->was_damaged)
+		blob->is_suspect = true;
+	const enum blob_state state =
+		blob && !blob->is_suspect ? BLOB_READY
+					  : blob_fetches_want_one(t, &args->id, id_none, outbox);
+
+	if (state == BLOB_READY)
+		blob_reads_start(t, caller, args, outbox);
+	else
+		caller_respond(caller, blob_state_error(state), outbox);
+}
+
 static void handle_blob_request(struct transfer *t, const struct event *event,
 				const struct rpc_request *request, struct outbox *outbox)
 {
@@ -207,7 +225,7 @@ static void handle_blob_request(struct transfer *t, const struct event *event,
 	} else if (request->method == RPC_BLOB_READ) {
 		blob_reads_serve(t, event, &args, outbox);
 	} else if (request->method == RPC_BACKUP_READ) {
-		blob_reads_serve_backup(t, &caller, &args, outbox);
+		serve_backup(t, &caller, &args, outbox);
 	} else if (request->method == RPC_UPLOAD_CONFIRM) {
 		args.id.uid = request->uid;
 		replicas_poll(t, &caller, &args.id, true, outbox);
