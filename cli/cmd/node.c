@@ -124,8 +124,8 @@ static int run_worker_action(struct command_context *ctx)
 	if (option_is_set(line, "--wait"))
 		code = wait_until_drained(ctx->client, &request, &worker);
 	if (code == EXIT_OK && action == WORKER_ACTION_DRAIN) {
-		node_results_wait(ctx->client, request.node,
-				  option_is_set(line, "--wait") ? deadline_us : 0);
+		if (option_is_set(line, "--wait"))
+			node_results_wait(ctx->client, request.node, deadline_us);
 		node_results_warn(ctx->client, request.node, true);
 	}
 	return code;

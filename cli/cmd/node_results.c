@@ -7,6 +7,7 @@
 
 #include "cli/client/arguments.h"
 #include "cli/format/listing_reader.h"
+#include "core/base/minmax.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
 #include "core/proto/node_columns.h"
@@ -19,6 +20,8 @@
 #define POLL_MS            100
 /* For a node to learn that it is draining. An older one never moves results. */
 #define MOVE_START_US UINT64_C(1000000)
+/* Even past the deadline: results that the last jobs saved usually move in this time. */
+#define MOVE_WAIT_MIN_US UINT64_C(3000000)
 
 /* The result borrows from the client until its next request. */
 static int call(struct client *c, enum rpc_method method, struct id node, struct bytes arguments,
@@ -101,7 +104,7 @@ void node_results_wait(struct client *c, const char *node, uint64_t deadline_us)
 	if (call_director(c, node, &results) != EXIT_OK)
 		return;
 	const struct id worker = results.worker;
-	const uint64_t earliest_end_us = moving_us + MOVE_START_US;
+	const uint64_t end_us = max_u64(deadline_us, moving_us + MOVE_WAIT_MIN_US);
 
 	while (call_node(c, worker, false, &results) == EXIT_OK &&
 	       held_results_count(&results) > 0) {
@@ -113,8 +116,7 @@ void node_results_wait(struct client *c, const char *node, uint64_t deadline_us)
 		if (results.is_moving &&
 		    (states.len == 0 || !memchr(states.data, MOVE_PENDING, states.len)))
 			return;
-		if (now_us >= earliest_end_us &&
-		    (now_us >= deadline_us || now_us >= moving_us + MOVE_START_US))
+		if (now_us >= end_us || now_us >= moving_us + MOVE_START_US)
 			return;
 		(void)poll(NULL, 0, POLL_MS);
 	}

@@ -8,7 +8,7 @@
  * report. `node` is a name or id prefix. Unless `ask_node` is set, only the director is asked. */
 void node_results_warn(struct client *c, const char *node, bool ask_node);
 void node_results_warn_local(struct client *c);
-/* Wait until the draining node has moved what it can, at most until `deadline_us` on the monotonic
+/* Wait until the draining node has moved what it can, until about `deadline_us` on the monotonic
  * clock. */
 void node_results_wait(struct client *c, const char *node, uint64_t deadline_us);
 /* Wait until the local node has left, and warn of the results that it could not move. */

@@ -11,6 +11,7 @@ CODEC_TABLE(result_move, result_move,
 
 CODEC(result_moves,
       FIELDS_FENCE(fence),
+      FIELD_BOOL(is_leaving),
       FIELD_LIST(items, count, result_move));
 
 const char *move_state_reason(uint32_t state)

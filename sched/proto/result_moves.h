@@ -35,6 +35,7 @@ struct result_move {
 
 struct result_moves {
 	struct fence fence;
+	bool is_leaving; /* otherwise the director ignores a worker that is not draining */
 	uint32_t count;
 	struct result_move items[RESULT_MOVES_MAX];
 };

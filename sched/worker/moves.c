@@ -8,6 +8,8 @@
 #include "sched/worker/unfetched.h"
 
 #define REQUEST_INTERVAL_US UINT64_C(100000)
+/* Lets the client that began a drain count the results first. */
+#define DRAIN_DELAY_US UINT64_C(1000000)
 /* A node that leaves stops waiting for a director that does not answer. */
 #define SILENCE_MAX_US UINT64_C(30000000)
 /* Lets `witan node leave --wait` read the last states. */
@@ -27,7 +29,9 @@ static void keep_moving(struct worker *w, uint64_t until_us)
 	/* A failure from an earlier drain may have passed. */
 	if (w->now_us >= w->moves.until_us || until_us == UINT64_MAX) {
 		unfetched_for_each(&w->spool, reset_state, NULL);
-		w->moves.answered_us = w->moves.next_request_us = w->now_us;
+		w->moves.answered_us = w->now_us;
+		w->moves.next_request_us =
+			w->now_us + (until_us == UINT64_MAX ? 0 : DRAIN_DELAY_US);
 	}
 	w->moves.until_us = max_u64(w->moves.until_us, until_us);
 }
@@ -73,8 +77,10 @@ void moves_turn(struct worker *w, struct outbox *outbox)
 {
 	if (w->now_us < moves_deadline_us(w))
 		return;
-	struct request_builder b = {
-		.w = w, .moves.fence = w->spool.highest_fence, .takes_pending = true};
+	struct request_builder b = {.w = w,
+				    .moves = {.fence = w->spool.highest_fence,
+					      .is_leaving = w->moves.until_us == UINT64_MAX},
+				    .takes_pending = true};
 
 	unfetched_for_each(&w->spool, add_to_request, &b);
 	const bool is_busy = b.moves.count > 0 || spool_held_count(&w->spool) > 0;

@@ -85,8 +85,8 @@ static const struct api_field result_fields[] = {
 	FIELD("jobs", INTEGER, "Jobs assigned to it", .required = true),
 	FIELD("draining", BOOL, "It is being drained", .required = true),
 	FIELD("unfetched_results", INTEGER,
-	      "After a drain: job results that exist only on this worker. If it is unreachable, "
-	      "all that were saved there"),
+	      "After a drain: job results that have yet to move from this worker. If it is "
+	      "unreachable, all that were saved there"),
 	{0},
 };
 static const struct api_schema result_schema = {"WorkerActionResult", result_fields, NULL};

@@ -90,7 +90,7 @@ void result_moves_handle_request(struct director *d, const struct event *event,
 		d->stats.malformed++;
 		return;
 	}
-	if (!worker || !worker->accepted)
+	if (!worker || !worker->accepted || !(worker->admin.draining || moves.is_leaving))
 		return;
 	for (uint32_t i = 0; i < moves.count; i++)
 		moves.items[i].state = advance(d, &moves.items[i], worker->id);
