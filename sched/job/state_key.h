@@ -18,7 +18,7 @@
  *     invite/NAME     sched/auth/invite_record.h
  *     certified/ID    sched/auth/certified_record.h
  *     identity/...    sched/auth/account_records.h
- *     usage/...       sched/job/usage_record.h
+ *     usage/...       sched/director/model/usage_record.h
  *     trust           core/proto/trust_bundle.h
  *     level           sched/state/schema_version.h
  *

@@ -1,8 +1,8 @@
 /* Usage requests, stored usage and attempt histories: accepted input must survive a round trip. */
 #include "core/base/must.h"
 #include "sched/api/usage.h"
+#include "sched/director/model/usage_record.h"
 #include "sched/job/attempt_history.h"
-#include "sched/job/usage_record.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

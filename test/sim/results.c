@@ -156,7 +156,7 @@ static bool download(struct sim *s, struct id job, struct result_source *source)
 		    results_reader_take(&reader, body, &entries) != OK)
 			return false;
 		if (memcmp(entries.data, archive_of(job).data + reader.offset - entries.len,
-			   entries.len))
+			   entries.len) != 0)
 			sim_break(s, "downloaded results are those that were saved", "%s",
 				  id_text(job).s);
 	}

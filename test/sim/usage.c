@@ -5,10 +5,10 @@
 #include <sys/param.h>
 
 #include "core/base/must.h"
+#include "sched/director/model/usage_record.h"
 #include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
 #include "sched/job/state_key.h"
-#include "sched/job/usage_record.h"
 #include "sched/state/batch.h"
 #include "sched/state/schema_version.h"
 

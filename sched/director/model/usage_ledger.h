@@ -1,4 +1,4 @@
-/* The usage totals in the replicated state (sched/job/usage_record.h): adding, merging and reading.
+/* The usage totals in the replicated state (sched/director/model/usage_record.h): adding, merging and reading.
  *
  * A batch holds resulting values, and may be refused while the next one commits. It therefore cannot
  * update a total that an earlier batch in flight updates too. Instead it writes what it adds to a
@@ -12,7 +12,7 @@
 #define SCHED_DIRECTOR_MODEL_USAGE_LEDGER_H
 
 #include "sched/director/model/pending_batch.h"
-#include "sched/job/usage_record.h"
+#include "sched/director/model/usage_record.h"
 
 /* Rows in each tier. Above its limit, a tier's oldest rows move to the next. */
 struct usage_counts {

@@ -1,5 +1,5 @@
 /* The keys, encoding and arithmetic of usage totals. */
-#include "sched/job/usage_record.h"
+#include "sched/director/model/usage_record.h"
 
 #include "core/base/codec.h"
 #include "core/base/must.h"

@@ -3,8 +3,8 @@
  * A key is `usage/`, a tier, and then what identifies the record within that tier. A value is one
  * encoded usage_row, or in the journal several. Days are in UTC. Times are whole milliseconds,
  * which is the difference of two truncated timestamps and so has no bias. */
-#ifndef SCHED_JOB_USAGE_RECORD_H
-#define SCHED_JOB_USAGE_RECORD_H
+#ifndef SCHED_DIRECTOR_MODEL_USAGE_RECORD_H
+#define SCHED_DIRECTOR_MODEL_USAGE_RECORD_H
 
 #include "core/base/id.h"
 #include "core/base/limits.h"

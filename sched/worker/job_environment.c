@@ -1,0 +1,161 @@
+#include "sched/worker/job_environment.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "core/base/bytes_ops.h"
+#include "core/base/must.h"
+#include "sched/proto/job_inputs.h"
+#include "sched/proto/keeper_protocol.h"
+#include "sched/worker/device_env.h"
+
+#define WORKER_ENV_MAX (10u + SECRETS_MAX) /* variables that the worker adds */
+
+/* The WITAN_ variables that the director sets, for calendar runs and array elements. */
+static bool is_director_variable(struct bytes entry)
+{
+	return bytes_has_prefix(entry, bytes_str("WITAN_SCHEDULED=")) ||
+	       bytes_has_prefix(entry, bytes_str("WITAN_NUMBER=")) ||
+	       bytes_has_prefix(entry, bytes_str("WITAN_NODES=")) ||
+	       bytes_has_prefix(entry, bytes_str("WITAN_IPS=")) ||
+	       bytes_has_prefix(entry, bytes_str("WITAN_INDEX=")) ||
+	       bytes_has_prefix(entry, bytes_str("WITAN_ARRAY=")) ||
+	       bytes_has_prefix(entry, bytes_str("WITAN_LINE="));
+}
+
+/* Encode the assignment's variables, except those that the worker sets, and return their number.
+ * With `p` NULL, only count. If `found` is given, set it when an entry starts with `name`. */
+static uint32_t encode_job_env(struct pack *p, const struct assignment *assignment,
+			       const char *name, bool *found)
+{
+	struct unpack u;
+	uint32_t encoded = 0;
+
+	unpack_init(&u, assignment->env);
+	uint32_t count = unpack_array(&u, 0);
+	for (uint32_t i = 0; i < count; i++) {
+		struct bytes entry = unpack_text(&u, JOB_TEXT_MAX);
+
+		if (bytes_has_prefix(entry, bytes_str("WITAN_")) && !is_director_variable(entry))
+			continue;
+		if ((bytes_has_prefix(entry, bytes_str(GPU_VARIABLE)) ||
+		     bytes_has_prefix(entry, bytes_str(AMD_GPU_VARIABLE))) &&
+		    resource_set_find(&assignment->resources, RESOURCE_GPU))
+			continue;
+		if (found != NULL && bytes_has_prefix(entry, bytes_str(name)))
+			*found = true;
+		if (p != NULL)
+			pack_text(p, entry);
+		encoded++;
+	}
+	must(unpack_err(&u) == OK);
+	return encoded;
+}
+
+struct worker_env {
+	char entries[WORKER_ENV_MAX][KEEPER_TEXT_MAX + 16];
+	uint32_t count;
+};
+
+static __attribute__((format(printf, 2, 3))) void env_add(struct worker_env *added,
+							  const char *format, ...)
+{
+	va_list args;
+
+	must(added->count < WORKER_ENV_MAX);
+	va_start(args, format);
+	int len = vsnprintf(added->entries[added->count], sizeof(added->entries[0]), format, args);
+	va_end(args);
+	must(len > 0);
+	must((size_t)len < sizeof(added->entries[0]));
+	added->count++;
+}
+
+static void env_add_default(struct worker_env *added, const struct assignment *assignment,
+			    const char *name, const char *value)
+{
+	bool found = false;
+
+	encode_job_env(NULL, assignment, name, &found);
+	if (!found)
+		env_add(added, "%s%s", name, value);
+}
+
+static enum unpack_mode unpack_mode_of(const struct assignment *assignment)
+{
+	if (assignment->options.files.upload.size == 0 &&
+	    assignment->options.files.inputs.text.len == 0)
+		return UNPACK_NOTHING;
+	if (assignment->run == 0)
+		return UNPACK_PRIVATE;
+	return assignment->creates_workdir ? UNPACK_SHARED : UNPACK_RESUME;
+}
+
+static void encode_files_variable(struct pack *p, const struct assignment *assignment)
+{
+	const struct job_files *files = &assignment->options.files;
+	char text[sizeof(FILES_VARIABLE "=--") + DOWNLOAD_TEXT_MAX];
+	char inputs[INPUTS_VARIABLE_MAX];
+
+	snprintf(text, sizeof(text), FILES_VARIABLE "=%c%c%.*s", unpack_mode_of(assignment),
+		 files->input.size > 0 ? 'i' : '-', (int)files->download.len,
+		 (const char *)files->download.data);
+	pack_str(p, text);
+	job_inputs_variable(&files->inputs, inputs);
+	pack_str(p, inputs);
+	if (files->checkpoint.path.len == 0)
+		return;
+	snprintf(text, sizeof(text), CHECKPOINT_VARIABLE "=%s\n%.*s",
+		 files->checkpoint.blob.size > 0 ? blob_id_text(&files->checkpoint.blob).s : "",
+		 (int)files->checkpoint.path.len, (const char *)files->checkpoint.path.data);
+	pack_str(p, text);
+}
+
+void job_environment_build(const struct job_host *host, const struct assignment *assignment,
+			   struct epoch epoch, const char *directory, struct buffer *out)
+{
+	struct secret secrets[SECRETS_MAX];
+	uint32_t secret_count = secrets_list(assignment->options.secrets, secrets);
+	const bool has_files = job_files_any(&assignment->options.files);
+	struct worker_env added; /* large, so deliberately not zeroed */
+	struct pack p;
+
+	added.count = 0;
+	env_add(&added, "WITAN_JOB=%s", id_text(assignment->attempt.job).s);
+	env_add(&added, "WITAN_STEP=%u", assignment->attempt.step);
+	env_add(&added, "WITAN_ATTEMPT=%u", assignment->attempt.number);
+	env_add(&added, "WITAN_EPOCH=%llu.%llu", (unsigned long long)epoch.generation,
+		(unsigned long long)epoch.term);
+	env_add(&added, "WITAN_NODE=%s", id_text(host->node).s);
+	env_add(&added, "WITAN_NODE_NAME=%s", host->name);
+	if (assignment->options.image.reference[0]) { /* the image has the defaults */
+		env_add(&added, IMAGE_QUOTA_VARIABLE "=%llu",
+			(unsigned long long)host->image_cache_max);
+	} else {
+		env_add_default(&added, assignment, "PATH=", host->path);
+		if (assignment->user[0] ==
+		    '\0') /* otherwise the keeper looks up that user's home */
+			env_add_default(&added, assignment,
+					"HOME=", host->home[0] == '\0' ? directory : host->home);
+		env_add_default(&added, assignment, "LANG=", host->lang);
+	}
+	if (host->has_gpus && !resource_set_find(&assignment->resources, RESOURCE_GPU))
+		env_add_default(&added, assignment, GPU_VARIABLE, ""); /* hide other jobs' GPUs */
+	if (resource_set_find(&assignment->resources,
+			      RESOURCE_GPU)) /* as nvidia-smi numbers them */
+		env_add_default(&added, assignment, "CUDA_DEVICE_ORDER=", "PCI_BUS_ID");
+	for (uint32_t i = 0; i < secret_count; i++)
+		env_add(&added, "WITAN_SECRET_%s=/dev/fd/%u", secrets[i].name, SECRET_FIRST_FD + i);
+	pack_init(&p, out);
+	pack_array(&p, added.count + 2 * has_files +
+			       (assignment->options.files.checkpoint.path.len > 0) +
+			       device_env_encode(NULL, &assignment->resources, host->gpus) +
+			       encode_job_env(NULL, assignment, NULL, NULL));
+	for (uint32_t i = 0; i < added.count; i++)
+		pack_str(&p, added.entries[i]);
+	if (has_files)
+		encode_files_variable(&p, assignment);
+	device_env_encode(&p, &assignment->resources, host->gpus);
+	encode_job_env(&p, assignment, NULL, NULL);
+	must(pack_err(&p) == OK);
+}
