@@ -9,8 +9,9 @@
 #include "sched/proto/job_files.h"
 #include "sched/proto/worker_protocol.h"
 
-/* Content per request. It fits an HTTP body, and is hashed in a fraction of a millisecond. */
-#define FILE_CHUNK_MAX (256u << 10)
+/* Content per request. It fits an HTTP body, and is hashed in a fraction of a millisecond.
+ * Copies of results are read as output, so the sizes are the same. */
+#define FILE_CHUNK_MAX OUTPUT_CHUNK_MAX
 /* Unanswered writes of one upload. They may arrive in any order. */
 #define UPLOAD_WINDOW 8u
 /* Enough for each message here that carries neither content nor a list. */

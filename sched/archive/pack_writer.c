@@ -117,7 +117,7 @@ static bool compresses(struct pack_writer *w, struct bytes data)
 /* Returns the chunk's offset. */
 static uint32_t append_raw(struct open_pack *pack, struct bytes data, uint64_t file_offset)
 {
-	const size_t magic = pack->content.len == 0 ? strlen(RAW_PACK_MAGIC) : 0;
+	const size_t magic = pack->content.len == 0 ? BYTES(RAW_PACK_MAGIC).len : 0;
 	const size_t padding = (size_t)((file_offset - pack->content.len - magic) % PACK_ALIGNMENT);
 	uint8_t *space = reserve(pack, magic + padding + data.len);
 

@@ -4,8 +4,6 @@
 #include "sched/api/results_reader.h"
 #include "sched/transfer/results_internal.h"
 
-_Static_assert(FILE_CHUNK_MAX == OUTPUT_CHUNK_MAX, "a chunk of a copy is a chunk of its archive");
-
 void result_call_send(const struct peer *to, enum rpc_method method, uint64_t request_id,
 		      const struct input_request *args, struct outbox *outbox)
 {

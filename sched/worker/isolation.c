@@ -27,10 +27,11 @@ uint32_t isolation_set_launcher(struct isolation *isolation, const struct self_t
 		cause = "the previous version's keeper runs until its jobs end";
 	else if (launcher_test->result == SELF_TEST_PASSED)
 		cause = "the launcher's configuration file lacks job_account = submitter";
-	isolation->accounts_test =
-		capabilities & EXEC_CAP_ACCOUNTS
-			? (struct self_test){.result = SELF_TEST_PASSED}
-			: self_test_of(SELF_TEST_FAILED, SELF_TEST_NO_ACCOUNTS, cause);
+	if (capabilities & EXEC_CAP_ACCOUNTS)
+		isolation->accounts_test = (struct self_test){.result = SELF_TEST_PASSED};
+	else
+		isolation->accounts_test =
+			self_test_of(SELF_TEST_FAILED, SELF_TEST_NO_ACCOUNTS, cause);
 	return capabilities;
 }
 

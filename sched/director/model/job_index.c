@@ -389,8 +389,8 @@ static void link_to_array(struct job_index *index, struct job_entry *entry, cons
 struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *job)
 {
 	struct resource_set named;
-	const struct job_size size =
-		(job->is_step_view ? job_size_of : job_size_of_whole)(&job->spec, &named);
+	const struct job_size size = job->is_step_view ? job_size_of(&job->spec, &named)
+						       : job_size_of_whole(&job->spec, &named);
 	const struct owner owner = OWNER_OF(index->workers->map, job);
 
 	return fair_queue_ref_flow(&index->fair_queue, job_step_group(job, job->step),
