@@ -1,0 +1,78 @@
+/* Queries on one entry of the job index. */
+#include "sched/director/model/job_index.h"
+
+struct job_entry *job_entry_from_timer(struct timer_node *timer)
+{
+	return timer ? (struct job_entry *)((char *)timer - offsetof(struct job_entry, timer))
+		     : NULL;
+}
+
+struct attempt job_entry_attempt(const struct job_entry *entry)
+{
+	const uint32_t flag = entry->resolves_image ? ATTEMPT_RESOLVES_IMAGE : 0;
+
+	return (struct attempt){
+		.job = entry->id, .step = entry->step | flag, .number = entry->attempt};
+}
+
+struct job_entry *job_entry_root(struct job_entry *entry)
+{
+	return entry->parent ? entry->parent : entry;
+}
+
+const struct job_entry *job_entry_find_step(const struct job_entry *entry,
+					    bool (*predicate)(const struct job_entry *))
+{
+	const struct job_entry *step = entry->parent ? NULL : entry->next_step;
+
+	if (!step)
+		return predicate(entry) ? entry : NULL;
+	while (step && !predicate(step))
+		step = step->next_step;
+	return step;
+}
+
+static bool is_queued(const struct job_entry *entry)
+{
+	return entry->state == JOB_QUEUED;
+}
+
+const struct job_entry *job_entry_queued_step(const struct job_entry *entry)
+{
+	const struct job_entry *step = job_entry_find_step(entry, is_queued);
+
+	return step ? step : entry;
+}
+
+bool job_entry_is_committed(const struct job_entry *entry)
+{
+	return entry->pending_token == 0 &&
+	       !(entry->parent ? entry->parent : entry)->pending_submit;
+}
+
+static bool is_unreachable(const struct job_entry *entry)
+{
+	return job_state_is_assigned(entry->state) &&
+	       (!entry->worker || !entry->worker->attached || entry->stale);
+}
+
+const struct job_entry *job_entry_unreachable_step(const struct job_entry *entry)
+{
+	return job_entry_find_step(entry, is_unreachable);
+}
+
+bool job_entry_is_unknown(const struct job_entry *entry)
+{
+	return job_entry_unreachable_step(entry) != NULL;
+}
+
+static bool is_stale(const struct job_entry *entry)
+{
+	return entry->state == JOB_EXECUTING && entry->worker && entry->worker->registered &&
+	       entry->stale;
+}
+
+bool job_entry_is_stale(const struct job_entry *entry)
+{
+	return job_entry_find_step(entry, is_stale) != NULL;
+}
