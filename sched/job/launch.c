@@ -67,8 +67,9 @@ struct bytes launch_environment(const struct job *job, struct launch_variables *
 		pack_str(&p, added->entries[i]);
 	encode_other_variables(&p, job->spec.env, added);
 	must(pack_err(&p) == OK);
-	while (added->count > 0)
-		free(added->entries[--added->count]);
+	for (uint32_t i = 0; i < added->count; i++)
+		free(added->entries[i]);
+	added->count = 0;
 	/* A job that uses every variable itself does without its number. */
 	return count > ARGV_MAX ? job->spec.env : buffer_bytes(scratch);
 }
@@ -124,8 +125,8 @@ const char *launch_check_spec(const struct job_spec *spec)
 		return "`warn_signal` needs `warn_before`";
 	if (!needs_shell(spec))
 		return NULL;
-	if (spec->exec_options.image.reference[0])
-		return "a job with an image cannot have output files or `warn_before`";
+	if (spec->exec_options.image.reference[0] && spec->warn_before_ms > 0)
+		return "a job with an image cannot have `warn_before`";
 	if (!expand(spec->stdout_path, &example, 0, &path) ||
 	    !expand(spec->stderr_path, &example, 0, &path))
 		return "an output file's name may contain only %j (id), %n (number), %i (index) "

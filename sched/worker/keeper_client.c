@@ -7,6 +7,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
+#include "sched/worker/device_env.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/job_environment.h"
 #include "sched/worker/launch_order.h"
@@ -18,7 +19,7 @@
 #define BACKOFF_MIN_US    50000u
 #define BACKOFF_MAX_US    6400000u
 #define SPAWN_RETRY_US    UINT64_C(500000)
-#define REFUSALS_MAX      3u                  /* then another worker may try */
+#define REFUSALS_MAX      3u /* then another worker may try */
 
 static void send_to_keeper(struct worker *w, const struct keeper_message *message,
 			   struct outbox *outbox)

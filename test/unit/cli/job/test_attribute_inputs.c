@@ -64,6 +64,14 @@ static void begin_job(struct job_forms *job)
 	add_text(job, "[job]\nkey = k\narray = 1-5\nrun = true\n");
 }
 
+static void begin_single_job(struct job_forms *job)
+{
+	*job = (struct job_forms){.file.limit = JOB_SIZE_MAX};
+	job->request = json_pack("{s:[s]}", "command", "true");
+	add_flag(job, "--key=k", NULL);
+	add_text(job, "[job]\nkey = k\nrun = true\n");
+}
+
 /* Returns the request's second step, which is also the file's last section. */
 static json_t *begin_job_with_steps(struct job_forms *job)
 {
@@ -161,6 +169,9 @@ static void describe(struct job_forms *job, const struct job_attribute *a, bool 
 
 	if (in_step) {
 		object = begin_job_with_steps(job);
+	} else if (!strcmp(a->name, "nodes") || !strcmp(a->name, "tasks_per_node")) {
+		begin_single_job(job);
+		object = job->request;
 	} else {
 		begin_job(job);
 		object =
@@ -175,6 +186,16 @@ static void describe(struct job_forms *job, const struct job_attribute *a, bool 
 		add_flag(job, "--image", "a");
 		add_key(job, "image", "a");
 		json_object_set_new(job->request, "image", json_string("a"));
+	}
+	if (!strcmp(a->name, "warn_before") || !strcmp(a->name, "warn_signal")) {
+		add_flag(job, "--timeout", "5000000s");
+		add_key(job, "timeout", "5000000s");
+		json_object_set_new(job->request, "timeout_ms", json_integer(5000000000));
+	}
+	if (!strcmp(a->name, "warn_signal")) {
+		add_flag(job, "--warn-before", "1s");
+		add_key(job, "warn_before", "1s");
+		json_object_set_new(job->request, "warn_before_ms", json_integer(1000));
 	}
 	add_key(job, job_attribute_key(a), text);
 	json_object_set_new(object, job_attribute_api_name(a), json);
