@@ -99,21 +99,21 @@ static int copy_blob(struct appender *a, struct blob_request request, struct buf
 	crypto_generichash_state hash;
 	struct bytes data = {0};
 
+	if (request.id.parts_size > 0)
+		buffer_clear(root);
 	crypto_generichash_init(&hash, NULL, 0, BLOB_HASH_SIZE);
 	for (; code == EXIT_OK && request.offset < request.id.size; request.offset += data.len) {
 		code = read_chunk(a, &request, &data);
 		if (code != EXIT_OK)
 			return code;
+		if (request.id.parts_size > 0 && buffer_append(root, data) != OK)
+			return fail_bad_response();
 		crypto_generichash_update(&hash, data.data, data.len);
 		code = write_record(a, data);
 	}
 	*is_intact = has_hash(&hash, &request.id);
-	if (*is_intact && request.id.parts_size > 0 && buffer_append(root, data) != OK)
-		return fail_bad_response();
 	return code;
 }
-
-_Static_assert(BLOB_ROOT_SIZE_MAX <= FILE_CHUNK_MAX, "a root is one chunk");
 
 static int compare_text(const void *a, const void *b)
 {
