@@ -60,7 +60,7 @@ with_net       := $(MODELS) $(WORLD) $(HTTP) $(READER)
 with_discovery := $(READER)
 # $(call find,FOLDERS,PATTERN): the matching files, at any depth.
 find     = $(sort $(foreach d,$(1),$(wildcard $(d)/$(2)) $(call find,$(patsubst %/.,%,$(wildcard $(d)/*/.)),$(2))))
-sources  = $(filter-out cli/main.c cli/docgen.c net/fetch/% sched/archive/% sched/image/% sched/launcher/os/% net/http/% net/https_client/%,$(call find,$(1),*.c))
+sources  = $(filter-out cli/main.c cli/docgen.c cli/slurm/% net/fetch/% sched/archive/% sched/image/% sched/launcher/os/% net/http/% net/https_client/%,$(call find,$(1),*.c))
 archive  = $(B)/lib$(1).a
 
 deps_core      := core
@@ -72,7 +72,7 @@ deps_cli       := cli $(deps_net)
 link = -Wl,--start-group $(foreach f,$(deps_$(1)),$(call archive,$(f))) -Wl,--end-group
 
 .PHONY: all
-all: $(B)/witan $(B)/witan-fetch $(B)/witan-http $(B)/witan-files $(B)/witan-image $(B)/witan-launcher
+all: $(B)/witan $(B)/witan-fetch $(B)/witan-http $(B)/witan-files $(B)/witan-image $(B)/witan-launcher $(B)/witan-slurm
 
 missing_tools = $(shell for t in $(firstword $(CC)) pkg-config; do command -v $$t >/dev/null || echo $$t; done)
 missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson libmicrohttpd gnutls libarchive libzstd yaml-0.1; do pkg-config --exists $$p || echo $$p; done)
@@ -112,6 +112,13 @@ $(foreach f,$(FOLDERS),$(eval $(call folder,$(f))))
 $(B)/witan: $(B)/cli/main.o $(foreach f,$(FOLDERS),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(call link,cli) $(PKG_LIBS)
+
+# It is called through links, in a directory that users put on their PATH.
+SLURM_COMMANDS := sbatch srun squeue scancel sacct sinfo scontrol sacctmgr
+$(B)/witan-slurm: $(patsubst %.c,$(B)/%.o,$(wildcard cli/slurm/*.c)) $(foreach f,$(FOLDERS),$(call archive,$(f)))
+	@[ "$(V)" = 1 ] || echo "  LINK  $@"
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,cli) $(PKG_LIBS)
+	$(Q)mkdir -p $(B)/slurm && for name in $(SLURM_COMMANDS); do ln -sf ../witan-slurm $(B)/slurm/$$name; done
 
 $(B)/docgen: $(B)/cli/docgen.o $(foreach f,$(FOLDERS),$(call archive,$(f)))
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(call link,cli) $(PKG_LIBS)
@@ -250,10 +257,10 @@ vm: writable
 # Built in a copy: dpkg-buildpackage cleans its source tree and writes beside it.
 deb: writable
 	@DEPS=$(DEPS) test/need build deb
-	$(Q)rm -rf build/deb build/witan_*.deb && mkdir -p build/deb/witan
+	$(Q)rm -rf build/deb build/witan_*.deb build/witan-slurm_*.deb && mkdir -p build/deb/witan
 	$(Q)cp -R Makefile README.md LICENSE $(FOLDERS) conf test debian build/deb/witan
 	$(Q)cd build/deb/witan && env -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage --build=binary --no-sign
-	$(Q)cp build/deb/witan_*.deb build/ && ls build/witan_*.deb
+	$(Q)cp build/deb/witan_*.deb build/deb/witan-slurm_*.deb build/ && ls build/witan*.deb
 
 SEED  ?= 1
 SEEDS ?= 20
@@ -357,6 +364,7 @@ $(addprefix $(B)/,$(fuzzers)): $(B)/%: $(B)/test/fuzz/%.o $(HTTP) $(READER) $(fo
 $(B)/fuzz_upload_parts: $(patsubst %,$(B)/sched/archive/%.o,manifest pack_reader tree upload_index)
 $(B)/fuzz_upload_parts: READER_LIBS += -lzstd
 $(B)/fuzz_image: $(B)/sched/image/config.o
+$(B)/fuzz_slurm: $(patsubst %,$(B)/cli/slurm/%.o,format options protocol request script strings values)
 fuzz-build: $(addprefix $(B)/,$(fuzzers))
 fuzz:
 	@$(MAKE) --no-print-directory MODE=fuzz CC=clang fuzz-build
@@ -415,7 +423,7 @@ help:
 	@echo 'make lab          test real processes in network namespaces (root)'
 	@echo 'make fuzz T=60    fuzz every decoder for T seconds each'
 	@echo 'make vm           install and use witan on Debian 12 and 13 in QEMU (root): VM="--short 12"'
-	@echo 'make deb          build the Debian package, build/witan_*.deb'
+	@echo 'make deb          build the Debian packages, build/witan_*.deb and build/witan-slurm_*.deb'
 	@echo 'make install      PREFIX=/usr/local DESTDIR=; make uninstall'
 
 # --- install ---
@@ -425,6 +433,7 @@ help:
 UNITDIR ?= /lib/systemd/system
 UNITS   := $(notdir $(wildcard conf/systemd/*))
 SHARE   := $(DESTDIR)$(PREFIX)/share
+SLURM_DIR := $(DESTDIR)$(PREFIX)/lib/witan/slurm
 DATADIR := $(DESTDIR)/var/lib/witan
 IS_ROOT := $(filter 0,$(shell id -u))
 AS_ROOT := $(if $(DESTDIR),,$(IS_ROOT))
@@ -447,6 +456,8 @@ not-packaged:
 
 install: not-packaged $(if $(OWNER),all-as-owner,all)
 	$(Q)install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(B)/witan $(B)/witan-fetch $(B)/witan-http $(B)/witan-files $(B)/witan-image $(B)/witan-launcher
+	$(Q)install -m 755 -t $(DESTDIR)$(PREFIX)/bin $(B)/witan-slurm
+	$(Q)install -d $(SLURM_DIR) && for name in $(SLURM_COMMANDS); do ln -sf ../../../bin/witan-slurm $(SLURM_DIR)/$$name || exit 1; done
 	$(Q)install -d $(DESTDIR)$(UNITDIR) $(DESTDIR)/etc/witan $(DATADIR) $(SHARE)/man/man5
 	$(Q)umask 022 && for unit in $(UNITS); do \
 		sed 's|@PREFIX@|$(PREFIX)|' conf/systemd/$$unit >$(DESTDIR)$(UNITDIR)/$$unit || exit 1; \
@@ -470,6 +481,8 @@ uninstall: not-packaged
 		$(DESTDIR)/usr/lib/sysusers.d/witan.conf $(SHARE)/bash-completion/completions/witan \
 		$(addprefix $(SHARE)/man/,man1/witan.1 man1/witan-fetch.1 man1/witan-http.1 man1/witan-files.1 man1/witan-image.1 man1/witan-launcher.1 man5/witan.conf.5) \
 		$(DESTDIR)/etc/needrestart/conf.d/witan.conf $(DESTDIR)$(CATALOG)
+	$(Q)rm -f $(DESTDIR)$(PREFIX)/bin/witan-slurm $(SHARE)/man/man1/witan-slurm.1 $(addprefix $(SLURM_DIR)/,$(SLURM_COMMANDS))
+	$(Q)test ! -d $(SLURM_DIR) || rmdir --ignore-fail-on-non-empty $(SLURM_DIR) $(dir $(SLURM_DIR))
 	$(update_catalog)
 	$(if $(AS_ROOT),$(Q)test ! -d /run/systemd/system || systemctl daemon-reload)
 	@echo 'kept: $(DESTDIR)/etc/witan, $(DATADIR), user and group witan'

@@ -44,7 +44,7 @@ def run_page(text, commands, directory, env):
 
 
 def main(build_dir):
-    env = {"PATH": f"{Path(build_dir).resolve()}:{os.environ['PATH']}"}
+    env = {"PATH": f"{Path(build_dir).resolve()}:{Path(build_dir).resolve()}/slurm:{os.environ['PATH']}"}
     count = 0
     for page in sorted(set(GUIDE.glob("*.md")) - {GUIDE / "tutorial.md"}):
         text = page.read_text()

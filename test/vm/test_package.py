@@ -29,7 +29,7 @@ def test_build_leaves_the_checkout_clean(release):
 
 def test_lintian_finds_nothing(release):
     release.builder.install("lintian")
-    release.builder.run("lintian --fail-on error,warning witan/build/witan_*.deb")
+    release.builder.run("lintian --fail-on error,warning witan/build/witan*.deb")
 
 
 @full_only

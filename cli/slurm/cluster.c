@@ -1,0 +1,202 @@
+/* The connection and its retries. */
+#include "cli/slurm/cluster.h"
+
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "cli/base/clock.h"
+#include "cli/base/fail.h"
+#include "cli/base/retry.h"
+#include "cli/base/settings.h"
+#include "cli/client/target.h"
+#include "sched/api/access.h"
+#include "sched/api/column_reader.h"
+
+#define PAUSE_MS 100
+
+static struct config config;
+
+struct client *slurm_client(void)
+{
+	static const struct command command = {.name = "slurm", .settings = SETTINGS_CLIENT};
+	static bool is_ready;
+	static struct target target;
+	static struct client client;
+	char error[CONFIG_ERROR_MAX];
+	struct word_list rest = {0};
+
+	if (is_ready)
+		return &client;
+	is_ready = true;
+	if (target_resolve(&command, &(struct target_flags){0}, &target) != EXIT_OK)
+		exit(1);
+	config_init(&config);
+	const int code =
+		target.origin ? EXIT_OK : settings_load(&config, &command, 0, NULL, &rest, error);
+
+	free(rest.words);
+	if (code != EXIT_OK)
+		exit(slurm_fail("%s", error));
+	client = (struct client){
+		.fd = -1, .lazy_config = &config, .remote = target.origin ? &target.remote : NULL};
+	return &client;
+}
+
+static struct bytes keep(struct bytes data)
+{
+	return bytes_of(slurm_copy(data), data.len);
+}
+
+static struct rpc_response local_failure(int code, const char *message)
+{
+	return (struct rpc_response){.code = (uint8_t)code, .error = keep(bytes_str(message))};
+}
+
+/* Connect again if the node has restarted. */
+static int ensure_connected(struct client *c)
+{
+	if (c->fd >= 0)
+		return EXIT_OK;
+	client_close(c);
+	return client_connect(c, &config);
+}
+
+static struct rpc_response try_once(enum rpc_method method, struct bytes arguments, int timeout_ms)
+{
+	struct client *c = slurm_client();
+	const int code = ensure_connected(c);
+	struct rpc_response response;
+	uint64_t id = 0;
+
+	if (code != EXIT_OK)
+		return local_failure(code, c->error);
+	const uint64_t sent = client_send(c, method, id_none, arguments);
+
+	if (!sent)
+		return local_failure(c->error_code, c->error);
+	while (id != sent)
+		if (!client_receive(c, timeout_ms, &id, &response))
+			return local_failure(EXIT_UNAVAILABLE,
+					     c->fd < 0 ? c->error
+						       : "the director does not respond");
+	response.body = keep(response.body);
+	response.error = keep(response.error);
+	return response;
+}
+
+struct rpc_response slurm_try(enum rpc_method method, struct bytes arguments, int timeout_ms)
+{
+	const struct retry retry = retry_begin(timeout_ms, PAUSE_MS);
+	struct rpc_response response;
+
+	do
+		response = try_once(
+			method, arguments,
+			(int)MAX(MIN(retry.deadline_ms - monotonic_ms(), timeout_ms / 2), 1000));
+	while (client_is_retryable(response.code) && retry_wait(&retry));
+	return response;
+}
+
+void slurm_exit_after(const struct rpc_response *response)
+{
+	exit(slurm_fail("%s", slurm_copy(response->error)));
+}
+
+static void decode_table(struct bytes listing, struct table *out)
+{
+	if (table_decode(listing, out) != OK)
+		exit(slurm_fail(BAD_RESPONSE_MESSAGE));
+}
+
+bool slurm_read_table(enum rpc_method method, struct bytes arguments, struct table *out)
+{
+	const struct rpc_response response = slurm_try(method, arguments, SLURM_RETRY_MS);
+
+	if (response.kind == RPC_ERROR_NOT_FOUND)
+		return false;
+	if (response.code != EXIT_OK)
+		slurm_exit_after(&response);
+	decode_table(response.body, out);
+	return true;
+}
+
+void slurm_read_pages(const struct pages *request, struct table *out)
+{
+	const struct retry retry = retry_begin(SLURM_RETRY_MS, PAUSE_MS);
+	struct client *c = slurm_client();
+	struct bytes listing = {0};
+	int code;
+
+	do {
+		struct pages pages = *request;
+
+		pages.timeout_ms = SLURM_RETRY_MS / 2;
+		code = ensure_connected(c);
+		if (code == EXIT_OK)
+			code = pages_read_all(&pages, c, &listing);
+		if (pages.cut)
+			exit(slurm_fail(PAGES_OLD_DIRECTOR_CUT));
+	} while (client_is_retryable(code) && retry_wait(&retry));
+	if (code != EXIT_OK)
+		exit(slurm_fail("%s", c->error));
+	decode_table(keep(listing), out);
+}
+
+const char *slurm_cell_text(const struct table *table, uint32_t row, const struct column *column)
+{
+	const struct bytes text = column_read(table, row, column).text;
+
+	return text.len > 0 ? slurm_copy(text) : "";
+}
+
+uint64_t slurm_cell_number(const struct table *table, uint32_t row, const struct column *column)
+{
+	return column_read(table, row, column).number;
+}
+
+const char *slurm_user_name(uint32_t uid)
+{
+	static const char *name; /* a listing asks for the same one many times */
+	static uint32_t named_uid;
+
+	if (!name || uid != named_uid) {
+		const struct passwd *user = getpwuid(uid);
+
+		name = user ? slurm_printf("%s", user->pw_name) : slurm_decimal(uid);
+		named_uid = uid;
+	}
+	return name;
+}
+
+/* Programs pass $USER to mean the caller, whose login may have another name. */
+void slurm_select_user(const char *name, struct listing_query *query)
+{
+	struct whoami_response self;
+
+	if (name && strcmp(name, slurm_user_name(getuid())) != 0) {
+		const struct passwd *user = getpwnam(name);
+
+		snprintf(query->user, sizeof(query->user), "%s", name);
+		query->has_uid = user && !slurm_client()->remote;
+		query->uid = query->has_uid ? user->pw_uid : 0;
+		return;
+	}
+	const struct rpc_response response =
+		slurm_try(RPC_WHOAMI, RPC_NO_ARGUMENTS, SLURM_RETRY_MS);
+
+	if (response.code != EXIT_OK)
+		slurm_exit_after(&response);
+	if (whoami_response_decode(response.body, &self) != OK)
+		exit(slurm_fail(BAD_RESPONSE_MESSAGE));
+	const struct principal *principal = &self.principal;
+	const char *known_as = principal->account[0] ? principal->account : principal->name;
+
+	snprintf(query->user, sizeof(query->user), "%s",
+		 known_as[0] ? known_as : slurm_decimal(principal->uid));
+	query->has_uid = !principal->name[0];
+	query->uid = query->has_uid ? principal->uid : 0;
+}

@@ -1,0 +1,29 @@
+/* Requests to the cluster that `witan` would use. They wait out a change of director; after any
+ * other failure, or if that takes too long, the program exits with a message. */
+#ifndef CLI_SLURM_CLUSTER_H
+#define CLI_SLURM_CLUSTER_H
+
+#include "cli/client/pages.h"
+#include "cli/slurm/strings.h"
+#include "core/proto/column.h"
+
+/* Below the 10 s after which Parsl kills a command. */
+#define SLURM_RETRY_MS 8000
+
+struct client *slurm_client(void);
+/* Returns the last response, whatever its code. The body and the message are in the pool. */
+struct rpc_response slurm_try(enum rpc_method method, struct bytes arguments, int timeout_ms);
+_Noreturn void slurm_exit_after(const struct rpc_response *response);
+/* Returns false if the object does not exist. The caller frees the table otherwise. */
+bool slurm_read_table(enum rpc_method method, struct bytes arguments, struct table *out);
+void slurm_read_pages(const struct pages *request, struct table *out);
+
+/* Cells that are nil give "" or 0. */
+const char *slurm_cell_text(const struct table *table, uint32_t row, const struct column *column);
+uint64_t slurm_cell_number(const struct table *table, uint32_t row, const struct column *column);
+
+/* Select the jobs of a user; NULL is the caller. */
+void slurm_select_user(const char *name, struct listing_query *query);
+const char *slurm_user_name(uint32_t uid);
+
+#endif

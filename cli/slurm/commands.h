@@ -1,0 +1,25 @@
+/* The entry points of witan-slurm. Each returns the exit code. */
+#ifndef CLI_SLURM_COMMANDS_H
+#define CLI_SLURM_COMMANDS_H
+
+#include "cli/slurm/options.h"
+
+extern const struct slurm_option squeue_options[], sacct_options[], scancel_options[],
+	sinfo_options[], scontrol_options[], sacctmgr_options[];
+
+int sbatch_run(struct slurm_options *options);
+/* `words` is the command line that `options` came from. */
+int srun_run(struct slurm_options *options, const struct words *words);
+int squeue_run(struct slurm_options *options);
+int sacct_run(struct slurm_options *options);
+int scancel_run(struct slurm_options *options);
+int sinfo_run(struct slurm_options *options);
+int scontrol_run(struct slurm_options *options);
+int sacctmgr_run(struct slurm_options *options);
+/* The command of a job's task on each node. */
+int supervisor_run(const struct words *command);
+/* What scancel runs inside a job: pass encoded signals to its supervisors. */
+#define SLURM_RELAY_SIGNALS "relay-signals"
+int scancel_relay_signals(const struct words *command);
+
+#endif

@@ -1,0 +1,462 @@
+/* Queries and filters for jobs. */
+#include "cli/slurm/jobs.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/param.h>
+
+#include "cli/client/arguments.h"
+#include "cli/slurm/cluster.h"
+#include "cli/slurm/submit.h"
+#include "sched/api/column_reader.h"
+#include "sched/api/job_columns.h"
+#include "sched/api/jobs.h"
+#include "sched/job/end_cause.h"
+
+#define UNFOLDED_MAX JOBS_MAX
+
+const char *const slurm_state_names[SLURM_STATE_COUNT][2] = {
+	{"PENDING", "PD"},   {"RUNNING", "R"},        {"SUSPENDED", "S"}, {"COMPLETING", "CG"},
+	{"COMPLETED", "CD"}, {"CANCELLED", "CA"},     {"FAILED", "F"},    {"TIMEOUT", "TO"},
+	{"NODE_FAIL", "NF"}, {"OUT_OF_MEMORY", "OOM"}};
+
+struct row {
+	const struct table *table;
+	uint32_t index;
+};
+
+static const char *text(struct row row, enum job_column column)
+{
+	return slurm_cell_text(row.table, row.index, &job_columns[column]);
+}
+
+static uint64_t number(struct row row, enum job_column column)
+{
+	return slurm_cell_number(row.table, row.index, &job_columns[column]);
+}
+
+/* --- One row --- */
+
+static void read_state(struct row row, struct slurm_job *job)
+{
+	static const struct {
+		enum slurm_state state;
+		const char *reason;
+	} by_cause[END_CAUSE_NONE] = {[END_CAUSE_SUCCEEDED] = {SLURM_COMPLETED, "None"},
+				      [END_CAUSE_EXIT_CODE] = {SLURM_FAILED, "NonZeroExitCode"},
+				      [END_CAUSE_SIGNAL] = {SLURM_FAILED, "JobLaunchFailure"},
+				      [END_CAUSE_TIMEOUT] = {SLURM_TIMEOUT, "TimeLimit"},
+				      [END_CAUSE_OUT_OF_MEMORY] = {SLURM_OUT_OF_MEMORY,
+								   "OutOfMemory"},
+				      [END_CAUSE_WORKER] = {SLURM_NODE_FAIL, "NodeDown"},
+				      [END_CAUSE_ELEMENTS] = {SLURM_FAILED, "None"},
+				      [END_CAUSE_ABORTED] = {SLURM_CANCELLED, "None"},
+				      [END_CAUSE_CANCELLED] = {SLURM_CANCELLED, "None"}},
+	  by_state[JOB_STATE_COUNT] = {[JOB_PENDING] = {SLURM_PENDING, "Dependency"},
+				       [JOB_SCHEDULED] = {SLURM_PENDING, "BeginTime"},
+				       [JOB_QUEUED] = {SLURM_PENDING, "Resources"},
+				       [JOB_EXECUTING] = {SLURM_RUNNING, "None"},
+				       [JOB_STOPPING] = {SLURM_RUNNING, "None"},
+				       [JOB_STOPPED] = {SLURM_PENDING, "JobHeldUser"},
+				       [JOB_FAILING] = {SLURM_COMPLETING, "None"},
+				       [JOB_ABORTING] = {SLURM_COMPLETING, "None"},
+				       [JOB_CANCELLING] = {SLURM_COMPLETING, "None"}};
+	const char *state = text(row, JOB_COLUMN_STATE), *cause = text(row, JOB_COLUMN_END_CAUSE);
+
+	for (enum end_cause i = 0; i < END_CAUSE_NONE; i++)
+		if (strcmp(cause, end_cause_names[i]) == 0) {
+			job->state = by_cause[i].state;
+			job->reason = by_cause[i].reason;
+		}
+	for (enum job_state i = JOB_PENDING; i < JOB_STATE_COUNT; i++)
+		if (by_state[i].reason && strcmp(state, job_state_name(i)) == 0) {
+			job->state = by_state[i].state;
+			job->reason = by_state[i].reason;
+		}
+	if (!job->reason || job->number == 0)
+		exit(slurm_fail(
+			"the director's listing lacks job numbers or states; upgrade all nodes"));
+}
+
+static void read_command(struct row row, struct slurm_job *job)
+{
+	struct listing_cell list = column_read(row.table, row.index,
+					       &job_columns[JOB_COLUMN_COMMAND]),
+			    item;
+	struct slurm_options *options = slurm_allocate(1, sizeof(*options));
+	struct words command = {0};
+
+	while (listing_list_next(&list, &item))
+		words_add(&command, slurm_copy(item.text));
+	job->is_supervised = slurm_command_decode(&command, options);
+	if (!job->is_supervised)
+		options->arguments = command;
+	job->options = options;
+	if (slurm_request_read(options, &job->request) ||
+	    slurm_request_shape(&job->request, &job->shape))
+		job->shape = (struct slurm_shape){1, 1, 1, 1, 0, 0};
+	job->name = slurm_option(options, "job-name") ? slurm_option(options, "job-name")
+						      : text(row, JOB_COLUMN_NAME);
+	if (!job->name[0] && options->arguments.count > 0)
+		job->name = basename(options->arguments.items[0]);
+	job->partition = slurm_option(options, "partition") ? slurm_option(options, "partition")
+							    : SLURM_DEFAULT_PARTITION;
+}
+
+static struct slurm_job read_job(struct row row)
+{
+	struct slurm_job job = {
+		.id = column_read_id(row.table, row.index, &job_columns[JOB_COLUMN_ID]),
+		.number = (uint32_t)number(row, JOB_COLUMN_NUMBER),
+		.user = text(row, JOB_COLUMN_ACCOUNT),
+		.worker = text(row, JOB_COLUMN_WORKER),
+		.uid = (uint32_t)number(row, JOB_COLUMN_UID),
+		.step_count = (uint32_t)number(row, JOB_COLUMN_STEP_COUNT),
+		.attempt = (uint32_t)number(row, JOB_COLUMN_ATTEMPT),
+		.priority = (uint32_t)number(row, JOB_COLUMN_PRIORITY),
+		.exit_code = (uint32_t)number(row, JOB_COLUMN_EXIT_CODE),
+		.submitted_us = number(row, JOB_COLUMN_SUBMITTED),
+		.started_us = number(row, JOB_COLUMN_STARTED),
+		.ended_us = number(row, JOB_COLUMN_ENDED)};
+	const char *cause = text(row, JOB_COLUMN_END_CAUSE);
+
+	read_state(row, &job);
+	read_command(row, &job);
+	if (!job.user[0])
+		job.user = text(row, JOB_COLUMN_OWNER);
+	if (!job.user[0])
+		job.user = slurm_user_name(job.uid);
+	/* Listings have no column for the signal. */
+	if (job.exit_code > 128 && job.exit_code < 128 + 65 &&
+	    strcmp(cause, end_cause_names[END_CAUSE_EXIT_CODE]) != 0) {
+		job.signal = job.exit_code - 128;
+		job.exit_code = 0;
+	}
+	if (job.state == SLURM_PENDING)
+		job.started_us = 0;
+	if (job.state < SLURM_COMPLETED)
+		job.ended_us = 0;
+	return job;
+}
+
+const char *slurm_job_id(const struct slurm_job *job)
+{
+	if (job->array_number == 0)
+		return slurm_decimal(job->number);
+	return slurm_printf(job->is_folded ? "%u_[%s]" : "%u_%s", job->array_number, job->indexes);
+}
+
+const char *slurm_job_nodes(const struct slurm_job *job)
+{
+	struct words names = {0};
+	struct table steps;
+
+	if (job->state == SLURM_PENDING || job->is_unstarted)
+		return "";
+	if (job->step_count < 2 ||
+	    !slurm_read_table(RPC_JOB_STEPS, ARGUMENTS(job_request_encode, id_text(job->id).s),
+			      &steps))
+		return job->worker;
+	for (uint32_t row = 0; row < steps.row_count; row++) {
+		const char *name = slurm_cell_text(&steps, row, &step_columns[STEP_COLUMN_WORKER]);
+
+		if (name[0] && !words_contain(&names, name))
+			words_add(&names, name);
+	}
+	table_fini(&steps);
+	return words_join(&names, ",");
+}
+
+/* --- Filters --- */
+
+static bool is_listed(const char *list, const char *value)
+{
+	const struct words items = words_split(list, ",");
+
+	return !list || (value && words_contain(&items, value));
+}
+
+static bool runs_on(const char *list, const struct slurm_job *job)
+{
+	const struct words nodes = words_split(list ? slurm_job_nodes(job) : NULL, ",");
+	struct words wanted = {0};
+
+	if (!slurm_parse_hosts(list, &wanted))
+		exit(slurm_fail("`%s` is not a list of nodes", list));
+	for (uint32_t i = 0; i < nodes.count; i++)
+		if (words_contain(&wanted, nodes.items[i]))
+			return true;
+	return !list;
+}
+
+static void add_if_wanted(struct slurm_jobs *jobs, const struct slurm_job *job)
+{
+	if ((jobs->states && !(jobs->states & 1u << job->state)) ||
+	    !is_listed(jobs->names, job->name) || !is_listed(jobs->partitions, job->partition) ||
+	    !is_listed(jobs->accounts, slurm_option(job->options, "account")) ||
+	    !runs_on(jobs->nodes, job))
+		return;
+	if (jobs->count == jobs->capacity) {
+		jobs->capacity = 2 * jobs->capacity + 16;
+		struct slurm_job **items =
+			slurm_allocate(jobs->capacity, sizeof(struct slurm_job *));
+
+		for (uint32_t i = 0; i < jobs->count; i++)
+			items[i] = jobs->items[i];
+		jobs->items = items;
+	}
+	jobs->items[jobs->count] = slurm_allocate(1, sizeof(*job));
+	*jobs->items[jobs->count++] = *job;
+}
+
+uint32_t slurm_states_parse(const char *list)
+{
+	const struct words names = words_split(list, ",");
+	const struct words never = words_split(
+		"BF BOOT_FAIL CF CONFIGURING DL DEADLINE PR PREEMPTED RQ REQUEUED ST STOPPED", " ");
+	uint32_t states = 0;
+
+	for (uint32_t i = 0; i < names.count; i++) {
+		uint32_t found = strcasecmp(names.items[i], "all") == 0 ? SLURM_ALL_STATES : 0;
+
+		for (uint32_t state = 0; state < SLURM_STATE_COUNT; state++)
+			if (!strcasecmp(names.items[i], slurm_state_names[state][0]) ||
+			    !strcasecmp(names.items[i], slurm_state_names[state][1]))
+				found = 1u << state;
+		for (uint32_t j = 0; j < never.count; j++)
+			if (!strcasecmp(names.items[i], never.items[j]))
+				found = 1u << SLURM_STATE_COUNT;
+		if (!found)
+			exit(slurm_fail("Invalid job state specified: %s", names.items[i]));
+		states |= found;
+	}
+	return states;
+}
+
+/* --- Arrays --- */
+
+static struct job_array read_indexes(struct row row, const struct slurm_job *array,
+				     struct buffer *storage)
+{
+	struct job_array range = {.first = (uint32_t)number(row, JOB_COLUMN_ARRAY_FIRST),
+				  .last = (uint32_t)number(row, JOB_COLUMN_ARRAY_LAST),
+				  .step = (uint32_t)number(row, JOB_COLUMN_ARRAY_STEP),
+				  .max_parallel = (uint32_t)number(row, JOB_COLUMN_MAX_PARALLEL)};
+	struct table detail;
+
+	if (job_array_count(&range) != number(row, JOB_COLUMN_ARRAY_TOTAL) &&
+	    slurm_read_table(RPC_JOB, ARGUMENTS(job_request_encode, id_text(array->id).s),
+			     &detail)) {
+		(void)job_array_parse_list(
+			bytes_str(text((struct row){&detail, 0}, JOB_COLUMN_ARRAY_INDEXES)),
+			storage, &range);
+		table_fini(&detail);
+	}
+	return range;
+}
+
+/* The indexes from `first` on. */
+static const char *folded_text(const struct job_array *range, uint32_t first)
+{
+	struct words parts = {0};
+
+	if (range->runs.len == 0)
+		words_add(&parts, slurm_printf(range->step > 1 ? "%u-%u:%u" : "%u-%u", first,
+					       range->last, range->step));
+	for (size_t offset = 0; offset < range->runs.len; offset += ARRAY_RUN_SIZE) {
+		const uint32_t low = MAX(first, get_u32(range->runs.data + offset)),
+			       high = get_u32(range->runs.data + offset + 4);
+
+		if (low <= high)
+			words_add(&parts, low < high ? slurm_printf("%u-%u", low, high)
+						     : slurm_decimal(low));
+	}
+	return slurm_printf("%s%s",
+			    first == range->last ? slurm_decimal(first) : words_join(&parts, ","),
+			    range->max_parallel ? slurm_printf("%%%u", range->max_parallel) : "");
+}
+
+/* Elements start in order, so these are the last ones. */
+static void add_unstarted(struct slurm_jobs *jobs, struct slurm_job rest,
+			  const struct job_array *range, uint32_t first, const uint32_t *only)
+{
+	rest.is_unstarted = true;
+	rest.state = rest.state >= SLURM_COMPLETING ? SLURM_CANCELLED : SLURM_PENDING;
+	rest.started_us = rest.exit_code = rest.signal = 0;
+	if (rest.state == SLURM_PENDING && strcmp(rest.reason, "None") == 0)
+		rest.reason = range->max_parallel ? "JobArrayTaskLimit" : "Resources";
+	if (only && (*only < first || !job_array_contains(range, *only)))
+		return;
+	if (!only && !jobs->unfolds) {
+		rest.is_folded = true;
+		rest.indexes = folded_text(range, first);
+		add_if_wanted(jobs, &rest);
+		return;
+	}
+	if (!only && job_array_count(range) - job_array_position(range, first) > UNFOLDED_MAX)
+		exit(slurm_fail("job %u has too many elements to list them one by one",
+				rest.array_number));
+	for (uint32_t index = only ? *only : first; index <= (only ? *only : range->last);
+	     index = job_array_next(range, index)) {
+		rest.number = rest.array_number + 1 + job_array_position(range, index);
+		rest.indexes = slurm_decimal(index);
+		add_if_wanted(jobs, &rest);
+	}
+}
+
+static void add_element(struct slurm_jobs *jobs, struct row row, uint32_t array_number)
+{
+	struct slurm_job element = read_job(row);
+
+	element.array_number = array_number;
+	element.indexes = slurm_decimal(number(row, JOB_COLUMN_ARRAY_INDEX));
+	add_if_wanted(jobs, &element);
+}
+
+/* The counts are older than the elements' rows, so an element that starts in between is not missed. */
+static void add_array(struct slurm_jobs *jobs, struct row row, struct slurm_job array,
+		      const uint32_t *only)
+{
+	const uint64_t started = number(row, JOB_COLUMN_ARRAY_RUNNING) +
+				 number(row, JOB_COLUMN_ARRAY_SUCCEEDED) +
+				 number(row, JOB_COLUMN_ARRAY_FAILED);
+	struct pages pages = {.method = RPC_JOBS, .query.since_us = array.submitted_us};
+	struct buffer storage = {0};
+	const struct job_array range = read_indexes(row, &array, &storage);
+	struct table elements;
+	uint32_t first;
+
+	if (!job_array_at(&range, (uint32_t)started, &first))
+		first = UINT32_MAX;
+	id_format(array.id, pages.query.array);
+	pages.arguments =
+		ARGUMENTS(job_list_request_encode, &(struct job_list_request){.all = true});
+	slurm_read_pages(&pages, &elements);
+	for (struct row element = {&elements, 0}; element.index < elements.row_count;
+	     element.index++) {
+		const uint32_t index = (uint32_t)number(element, JOB_COLUMN_ARRAY_INDEX);
+
+		first = MAX(first, job_array_next(&range, index));
+		if (!only || index == *only)
+			add_element(jobs, element, array.number);
+	}
+	table_fini(&elements);
+	array.array_number = array.number;
+	if (first <= range.last)
+		add_unstarted(jobs, array, &range, first, only);
+	buffer_fini(&storage);
+}
+
+/* --- Queries --- */
+
+static void add_row(struct slurm_jobs *jobs, struct row row, const uint32_t *only)
+{
+	const char *array_id = text(row, JOB_COLUMN_ARRAY_ID);
+	const struct slurm_job job = read_job(row);
+	struct table array;
+
+	if (number(row, JOB_COLUMN_ARRAY_STEP) > 0) {
+		add_array(jobs, row, job, only);
+	} else if (array_id[0] &&
+		   slurm_read_table(RPC_JOB, ARGUMENTS(job_request_encode, array_id), &array)) {
+		add_element(jobs, row,
+			    (uint32_t)number((struct row){&array, 0}, JOB_COLUMN_NUMBER));
+		table_fini(&array);
+	} else if (!only) {
+		add_if_wanted(jobs, &job);
+	}
+}
+
+static bool is_owned(const struct slurm_jobs *jobs, struct row row)
+{
+	const struct words users = words_split(jobs->users, ",");
+
+	for (uint32_t i = 0; i < users.count + jobs->only_own; i++) {
+		struct listing_query query = {0};
+
+		slurm_select_user(i < users.count ? users.items[i] : NULL, &query);
+		if (listing_query_matches_user(&query, text(row, JOB_COLUMN_OWNER),
+					       (uint32_t)number(row, JOB_COLUMN_UID)) ||
+		    strcmp(query.user, text(row, JOB_COLUMN_ACCOUNT)) == 0)
+			return true;
+	}
+	return users.count == 0 && !jobs->only_own;
+}
+
+bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id)
+{
+	const char *reference = slurm_job_reference(id);
+	const char *dot = reference ? strchr(reference, '.') : NULL;
+	struct table detail;
+	uint32_t index;
+
+	if (!reference)
+		exit(slurm_fail("Invalid job id %s", id));
+	bool found = slurm_read_table(RPC_JOB, ARGUMENTS(job_request_encode, reference), &detail);
+	const bool asks_array = !found && dot && slurm_parse_number(dot + 1, &index);
+
+	if (asks_array)
+		found = slurm_read_table(
+			RPC_JOB,
+			ARGUMENTS(job_request_encode,
+				  slurm_copy(bytes_of(reference, (size_t)(dot - reference)))),
+			&detail);
+	if (!found)
+		return false;
+	if (is_owned(jobs, (struct row){&detail, 0}))
+		add_row(jobs, (struct row){&detail, 0}, asks_array ? &index : NULL);
+	table_fini(&detail);
+	return true;
+}
+
+static void read_listing(struct slurm_jobs *jobs, struct pages pages)
+{
+	const struct job_list_request request = {.all = !jobs->states ||
+							(jobs->states & ~SLURM_ACTIVE_STATES)};
+	struct table table;
+
+	if (jobs->names && !strchr(jobs->names, ','))
+		snprintf(pages.query.name, sizeof(pages.query.name), "%s",
+			 slurm_stored_name(jobs->names));
+	pages.arguments = ARGUMENTS(job_list_request_encode, &request);
+	slurm_read_pages(&pages, &table);
+	for (struct row row = {&table, 0}; row.index < table.row_count; row.index++)
+		add_row(jobs, row, NULL);
+	table_fini(&table);
+}
+
+static int compare_jobs(const void *left, const void *right)
+{
+	const struct slurm_job *a = *(struct slurm_job *const *)left,
+			       *b = *(struct slurm_job *const *)right;
+
+	return (a->number > b->number) - (a->number < b->number);
+}
+
+bool slurm_jobs_read(struct slurm_jobs *jobs)
+{
+	const struct words ids = words_split(jobs->ids, ", "),
+			   users = words_split(jobs->users, ",");
+	const uint32_t user_count = users.count + jobs->only_own;
+	bool found = !jobs->ids;
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < ids.count; i++)
+		found = slurm_jobs_add(jobs, ids.items[i]) || found;
+	for (uint32_t i = 0; !jobs->ids && i < MAX(user_count, 1); i++) {
+		struct pages pages = {.method = RPC_JOBS};
+
+		if (user_count > 0)
+			slurm_select_user(i < users.count ? users.items[i] : NULL, &pages.query);
+		read_listing(jobs, pages);
+	}
+	if (jobs->count > 1)
+		qsort(jobs->items, jobs->count, sizeof(struct slurm_job *), compare_jobs);
+	for (uint32_t i = 0; i < jobs->count; i++)
+		if (kept == 0 || jobs->items[kept - 1]->number != jobs->items[i]->number)
+			jobs->items[kept++] = jobs->items[i];
+	jobs->count = kept;
+	return found;
+}

@@ -1,0 +1,69 @@
+/* Reads jobs from the director, and describes them in Slurm's terms. */
+#ifndef CLI_SLURM_JOBS_H
+#define CLI_SLURM_JOBS_H
+
+#include "cli/slurm/request.h"
+#include "core/base/id.h"
+
+enum slurm_state {
+	SLURM_PENDING,
+	SLURM_RUNNING,
+	SLURM_SUSPENDED,
+	SLURM_COMPLETING,
+	SLURM_COMPLETED, /* this and the following have ended */
+	SLURM_CANCELLED,
+	SLURM_FAILED,
+	SLURM_TIMEOUT,
+	SLURM_NODE_FAIL,
+	SLURM_OUT_OF_MEMORY,
+	SLURM_STATE_COUNT
+};
+
+#define SLURM_ALL_STATES    ((1u << SLURM_STATE_COUNT) - 1)
+#define SLURM_ACTIVE_STATES ((1u << SLURM_COMPLETED) - 1)
+
+/* The full name and the short one. */
+extern const char *const slurm_state_names[SLURM_STATE_COUNT][2];
+
+/* A job, an element of an array, or the elements that have not started. */
+struct slurm_job {
+	struct id id;
+	uint32_t number;
+	uint32_t array_number; /* 0 unless it is part of an array */
+	const char *indexes;   /* `3`, or `3-9%2` if `is_folded` */
+	bool is_folded, is_unstarted;
+	enum slurm_state state;
+	const char *name, *user, *reason, *partition;
+	const char *worker; /* see slurm_job_nodes() */
+	uint32_t uid, step_count, attempt, priority;
+	uint32_t exit_code, signal;
+	uint64_t submitted_us, started_us, ended_us;
+	bool is_supervised;                  /* by witan-slurm; a native job has no options */
+	const struct slurm_options *options; /* `arguments` is the command */
+	struct slurm_request request;
+	struct slurm_shape shape;
+};
+
+/* The caller sets the first group of members, and zeroes the rest. */
+struct slurm_jobs {
+	uint32_t states; /* a bit for each; 0 for all */
+	const char *ids, *users, *names, *partitions, *nodes, *accounts; /* lists; NULL for all */
+	bool only_own;
+	bool unfolds; /* a row for each element that has not started */
+
+	struct slurm_job **items;
+	uint32_t count, capacity;
+};
+
+/* Add the rows of `12` or `12_3` that pass the filters. Returns false if there is no such job. */
+bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id);
+/* Read all that pass, in ascending order. Returns false if `ids` has none that exists. */
+bool slurm_jobs_read(struct slurm_jobs *jobs);
+/* Exits if a name is unknown. */
+uint32_t slurm_states_parse(const char *list);
+
+const char *slurm_job_id(const struct slurm_job *job);
+/* Asks the director if the job has several. */
+const char *slurm_job_nodes(const struct slurm_job *job);
+
+#endif

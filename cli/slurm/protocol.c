@@ -1,0 +1,164 @@
+/* Encoders and decoders. Each record is an array that a later version may extend. */
+#include "cli/slurm/protocol.h"
+
+#include <string.h>
+
+#include "cli/slurm/request.h"
+#include "core/base/must.h"
+#include "core/base/pack.h"
+
+static void begin(struct pack *p, struct buffer *buffer, uint32_t field_count)
+{
+	buffer_init(buffer, SIZE_MAX / 2); /* whoever sends the result checks its size */
+	pack_init(p, buffer);
+	pack_array(p, field_count);
+}
+
+static struct bytes finish(struct pack *p)
+{
+	must(pack_err(p) == OK);
+	const struct bytes encoded = bytes_of(slurm_copy(buffer_bytes(p->out)), p->out->len);
+
+	buffer_fini(p->out);
+	return encoded;
+}
+
+static void pack_words(struct pack *p, const struct words *words)
+{
+	pack_array(p, words->count);
+	for (uint32_t i = 0; i < words->count; i++)
+		pack_str(p, words->items[i]);
+}
+
+static struct words unpack_words(struct unpack *u, uint32_t min_count)
+{
+	struct words words = {0};
+
+	for (uint32_t left = unpack_array(u, min_count); left > 0; left--)
+		words_add(&words, slurm_copy(unpack_text(u, SIZE_MAX)));
+	return words;
+}
+
+static void unpack_key(struct unpack *u, uint8_t key[SLURM_KEY_SIZE])
+{
+	const struct bytes value = unpack_bin(u, SLURM_KEY_SIZE);
+
+	if (value.len == SLURM_KEY_SIZE)
+		memcpy(key, value.data, value.len);
+	else
+		unpack_fail(u, ERR_MALFORMED);
+}
+
+struct bytes slurm_payload_encode(const struct slurm_payload *payload)
+{
+	struct buffer buffer;
+	struct pack p;
+
+	begin(&p, &buffer, 6);
+	pack_bin(&p, bytes_of(payload->key, sizeof(payload->key)));
+	pack_u64(&p, payload->umask);
+	pack_words(&p, &payload->environment);
+	pack_bin(&p, payload->script);
+	pack_words(&p, &payload->srun);
+	pack_bin(&p, payload->input);
+	return finish(&p);
+}
+
+bool slurm_payload_decode(struct bytes encoded, struct slurm_payload *out)
+{
+	struct unpack u;
+
+	unpack_init(&u, encoded);
+	const uint32_t count = unpack_array(&u, 6);
+
+	unpack_key(&u, out->key);
+	out->umask = unpack_u32(&u);
+	out->environment = unpack_words(&u, 0);
+	out->script = unpack_bin(&u, JOB_SIZE_MAX);
+	out->srun = unpack_words(&u, 0);
+	out->input = unpack_bin(&u, JOB_SIZE_MAX);
+	return unpack_end(&u, count - 6) == OK;
+}
+
+struct bytes slurm_allocation_encode(const struct slurm_allocation *allocation)
+{
+	struct buffer buffer;
+	struct pack p;
+
+	begin(&p, &buffer, 3);
+	pack_bin(&p, bytes_of(allocation->key, sizeof(allocation->key)));
+	pack_u64(&p, allocation->node_gpus);
+	pack_array(&p, allocation->node_count);
+	for (uint32_t i = 0; i < allocation->node_count; i++) {
+		pack_array(&p, 3);
+		pack_str(&p, allocation->nodes[i].name);
+		pack_addr(&p, allocation->nodes[i].address);
+		pack_u64(&p, allocation->nodes[i].cpus);
+	}
+	return finish(&p);
+}
+
+bool slurm_allocation_decode(struct bytes encoded, struct slurm_allocation *out)
+{
+	struct unpack u;
+
+	unpack_init(&u, encoded);
+	const uint32_t count = unpack_array(&u, 3);
+
+	unpack_key(&u, out->key);
+	out->node_gpus = unpack_u32(&u);
+	out->node_count = unpack_array(&u, 1);
+	if (out->node_count > STEPS_MAX)
+		return false;
+	for (uint32_t i = 0; i < out->node_count && unpack_err(&u) == OK; i++) {
+		struct slurm_node *node = &out->nodes[i];
+		const uint32_t field_count = unpack_array(&u, 3);
+
+		node->name = slurm_copy(unpack_text(&u, NAME_MAX_LEN));
+		node->address = unpack_addr(&u);
+		node->cpus = unpack_u32(&u);
+		if (unpack_err(&u) != OK || node->cpus > SLURM_CPUS_MAX)
+			return false;
+		unpack_skip(&u, field_count - 3);
+	}
+	return unpack_end(&u, count - 3) == OK;
+}
+
+struct bytes slurm_step_encode(const struct slurm_step *step)
+{
+	struct buffer buffer;
+	struct pack p;
+
+	begin(&p, &buffer, 9);
+	pack_u64(&p, step->node);
+	pack_u64(&p, step->first_task);
+	pack_u64(&p, step->task_count);
+	pack_u64(&p, step->input_task);
+	pack_u64(&p, step->gpus_per_task);
+	pack_u64(&p, step->umask);
+	pack_str(&p, step->directory);
+	pack_words(&p, &step->command);
+	pack_words(&p, &step->environment);
+	return finish(&p);
+}
+
+bool slurm_step_decode(struct bytes encoded, struct slurm_step *out)
+{
+	struct unpack u;
+
+	unpack_init(&u, encoded);
+	const uint32_t count = unpack_array(&u, 9);
+
+	out->node = unpack_u32(&u);
+	out->first_task = unpack_u32(&u);
+	out->task_count = unpack_u32(&u);
+	out->input_task = unpack_u32(&u);
+	out->gpus_per_task = unpack_u32(&u);
+	out->umask = unpack_u32(&u);
+	out->directory = slurm_copy(unpack_text(&u, SIZE_MAX));
+	out->command = unpack_words(&u, 1);
+	out->environment = unpack_words(&u, 0);
+	return unpack_end(&u, count - 9) == OK && out->task_count > 0 &&
+	       out->task_count <= SLURM_CPUS_MAX && out->first_task < SLURM_TASKS_MAX &&
+	       out->gpus_per_task <= SLURM_CPUS_MAX;
+}

@@ -1,0 +1,76 @@
+/* What sbatch, srun and the supervisors of a job send each other. Decoded values come from the pool
+ * of strings.h, or borrow from the input. */
+#ifndef CLI_SLURM_PROTOCOL_H
+#define CLI_SLURM_PROTOCOL_H
+
+#include "cli/slurm/strings.h"
+#include "core/base/addr.h"
+#include "core/base/limits.h"
+
+#define SLURM_KEY_SIZE 32u
+/* The payload is cut into parts. The first is a secret of the job, and the others, which only a
+ * large job has, are numbered variables in base64. */
+#define SLURM_SECRET        "SLURM"
+#define SLURM_PART_VARIABLE "SLURM_PAYLOAD_%u"
+#define SLURM_PART_SIZE     48000u
+#define SLURM_PAYLOAD_MAX   (512u << 10)
+/* Names a file with a step counter (put_u32) and the allocation. The key is not in the environment,
+ * because scripts print that. */
+#define SLURM_ALLOCATION_VARIABLE "SLURM_WITAN_ALLOCATION"
+#define SLURM_ALLOCATION_FILE     "slurm_allocation" /* in the job's own directory */
+
+/* Each message also has a number, which is explained here. */
+enum slurm_message_type {
+	SLURM_JOIN, /* to the first supervisor: the sender's rank, and an allocation of its node */
+	SLURM_ALLOCATION, /* the response */
+	SLURM_SCRIPT_ENDED,
+	SLURM_START,  /* from srun: a step */
+	SLURM_INPUT,  /* empty at the end. The next one waits for SLURM_INPUT_TAKEN */
+	SLURM_SIGNAL, /* the signal. Instead of SLURM_START: an encoded one for the supervisor */
+	SLURM_INPUT_TAKEN, /* to srun */
+	SLURM_STDOUT,      /* the task's rank */
+	SLURM_STDERR,      /* the same */
+	SLURM_EXIT,        /* the same, and a wait status (put_u32) */
+};
+
+/* The private part of a job. */
+struct slurm_payload {
+	uint8_t key[SLURM_KEY_SIZE];
+	uint32_t umask;
+	struct words environment;
+	struct bytes script;
+	struct words srun; /* instead of a script: the arguments of srun, and its input */
+	struct bytes input;
+};
+
+struct slurm_node {
+	const char *name;
+	struct addr address; /* of its supervisor */
+	uint32_t cpus;
+};
+
+struct slurm_allocation {
+	uint8_t key[SLURM_KEY_SIZE];
+	uint32_t node_gpus, node_count;
+	struct slurm_node nodes[STEPS_MAX];
+};
+
+#define SLURM_ALL_TASKS UINT32_MAX
+
+/* The tasks of a step on one node. */
+struct slurm_step {
+	uint32_t node, first_task, task_count;
+	uint32_t input_task; /* the one that gets the input, or SLURM_ALL_TASKS */
+	uint32_t gpus_per_task, umask;
+	const char *directory;
+	struct words command, environment;
+};
+
+struct bytes slurm_payload_encode(const struct slurm_payload *payload);
+bool slurm_payload_decode(struct bytes encoded, struct slurm_payload *out);
+struct bytes slurm_allocation_encode(const struct slurm_allocation *allocation);
+bool slurm_allocation_decode(struct bytes encoded, struct slurm_allocation *out);
+struct bytes slurm_step_encode(const struct slurm_step *step);
+bool slurm_step_decode(struct bytes encoded, struct slurm_step *out);
+
+#endif

@@ -1,0 +1,331 @@
+/* Reads the options that describe a job or a step. */
+#include "cli/slurm/request.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "core/base/limits.h"
+#include "core/base/text.h"
+
+#define VALUE     .type = SLURM_VALUE
+#define OPTIONAL  .type = SLURM_OPTIONAL
+#define SBATCH    .only = "sbatch"
+#define SRUN      .only = "srun"
+#define NO_EFFECT .has_no_effect = true
+
+/* Only sbatch reads the variables. */
+const struct slurm_option slurm_job_options[] = {
+	{"array", 'a', VALUE, SBATCH, .variable = "SBATCH_ARRAY_INX"},
+	{"begin", 'b', VALUE},
+	{"chdir", 'D', VALUE},
+	{"comment", VALUE},
+	{"constraint", 'C', VALUE, .variable = "SBATCH_CONSTRAINT"},
+	{"cpus-per-gpu", VALUE, .variable = "SBATCH_CPUS_PER_GPU"},
+	{"cpus-per-task", 'c', VALUE},
+	{"dependency", 'd', VALUE},
+	{"distribution", 'm', VALUE, .variable = "SBATCH_DISTRIBUTION"},
+	{"error", 'e', VALUE, .variable = "SBATCH_ERROR"},
+	{"exclude", 'x', VALUE},
+	{"exclusive", OPTIONAL, .variable = "SBATCH_EXCLUSIVE"},
+	{"export", VALUE, .variable = "SBATCH_EXPORT"},
+	{"gpus", 'G', VALUE, .variable = "SBATCH_GPUS"},
+	{"gpus-per-node", VALUE, .variable = "SBATCH_GPUS_PER_NODE"},
+	{"gpus-per-task", VALUE, .variable = "SBATCH_GPUS_PER_TASK"},
+	{"gres", VALUE, .variable = "SBATCH_GRES"},
+	{"input", 'i', VALUE, .variable = "SBATCH_INPUT"},
+	{"job-name", 'J', VALUE, .variable = "SBATCH_JOB_NAME"},
+	{"kill-on-bad-exit", 'K', OPTIONAL, SRUN},
+	{"label", 'l', SRUN},
+	{"mem", VALUE, .variable = "SBATCH_MEM_PER_NODE"},
+	{"mem-per-cpu", VALUE, .variable = "SBATCH_MEM_PER_CPU"},
+	{"mem-per-gpu", VALUE, .variable = "SBATCH_MEM_PER_GPU"},
+	{"mpi", VALUE, SRUN},
+	{"no-requeue", SBATCH, .same_as = "requeue", .variable = "SBATCH_NO_REQUEUE"},
+	{"nodelist", 'w', VALUE},
+	{"nodes", 'N', VALUE},
+	{"ntasks", 'n', VALUE},
+	{"ntasks-per-gpu", VALUE},
+	{"ntasks-per-node", VALUE},
+	{"open-mode", VALUE, .variable = "SBATCH_OPEN_MODE"},
+	{"output", 'o', VALUE, .variable = "SBATCH_OUTPUT"},
+	{"overcommit", 'O', SRUN},
+	{"overlap", SRUN},
+	{"parsable", SBATCH},
+	{"partition", 'p', VALUE, .variable = "SBATCH_PARTITION"},
+	{"quiet", .letter = 'Q'},
+	{"requeue", SBATCH, .variable = "SBATCH_REQUEUE"},
+	{"signal", VALUE, .variable = "SBATCH_SIGNAL"},
+	{"tasks-per-node", VALUE, .same_as = "ntasks-per-node"},
+	{"time", 't', VALUE, .variable = "SBATCH_TIMELIMIT"},
+	{"unbuffered", 'u', SRUN},
+	{"wait", 'W', SBATCH, .variable = "SBATCH_WAIT"},
+	{"wrap", VALUE, SBATCH},
+	{"account", 'A', VALUE, NO_EFFECT, .variable = "SBATCH_ACCOUNT"},
+	{"cpu-bind", VALUE, SRUN, NO_EFFECT},
+	{"cpu_bind", VALUE, SRUN, NO_EFFECT},
+	{"exact", SRUN, NO_EFFECT},
+	{"external-launcher", SRUN, NO_EFFECT},
+	{"hint", VALUE, NO_EFFECT},
+	{"kill-on-invalid-dep", VALUE, SBATCH, NO_EFFECT},
+	{"mail-type", VALUE, NO_EFFECT},
+	{"mail-user", VALUE, NO_EFFECT},
+	{"mem-bind", VALUE, NO_EFFECT},
+	{"nice", OPTIONAL, NO_EFFECT},
+	{"ntasks-per-core", VALUE, NO_EFFECT},
+	{"oversubscribe", 's', NO_EFFECT},
+	{"qos", 'q', VALUE, NO_EFFECT, .variable = "SBATCH_QOS"},
+	{"threads-per-core", VALUE, NO_EFFECT},
+	{"time-min", VALUE, NO_EFFECT},
+	{"verbose", 'v', NO_EFFECT},
+	{"wckey", VALUE, NO_EFFECT},
+	{0},
+};
+
+static const char *const memory_options[] = {"mem", "mem-per-cpu", "mem-per-gpu"};
+
+/* Keeps the first error. */
+struct reader {
+	const struct slurm_options *options;
+	const char *error;
+};
+
+static void reject(struct reader *r, const char *name, const char *expected)
+{
+	if (!r->error)
+		r->error = slurm_printf("--%s takes %s, not `%.100s`", name, expected,
+					slurm_option(r->options, name));
+}
+
+static uint32_t read_number(struct reader *r, const char *name, uint32_t min, uint32_t max)
+{
+	const char *text = slurm_option(r->options, name);
+	uint32_t number = 0;
+
+	if (text && (!slurm_parse_number(text, &number) || number < min || number > max))
+		reject(r, name, slurm_printf("a number from %u to %u", min, max));
+	return number;
+}
+
+/* Of a range, the job gets the minimum. */
+static uint32_t read_nodes(struct reader *r)
+{
+	const char *text = slurm_option(r->options, "nodes");
+	const struct words ends = words_split(text, "-");
+	uint32_t min = 0, max = 0;
+
+	if (text && (text[0] == '-' || ends.count == 0 || ends.count > 2 ||
+		     !slurm_parse_number(ends.items[0], &min) ||
+		     !slurm_parse_number(ends.items[ends.count - 1], &max) || min == 0 ||
+		     min > MIN(max, STEPS_MAX)))
+		reject(r, "nodes", slurm_printf("a number from 1 to %u, or a range", STEPS_MAX));
+	return min;
+}
+
+static uint32_t read_gpus(struct reader *r, const char *name, const char *text)
+{
+	uint32_t count = 0;
+
+	if (text && (!slurm_parse_number(text, &count) || count > SLURM_TASKS_MAX))
+		reject(r, name,
+		       "a number of GPUs without a type (select that with "
+		       "--constraint=LABEL=VALUE)");
+	return count;
+}
+
+static uint32_t read_gres(struct reader *r)
+{
+	const char *text = slurm_option(r->options, "gres");
+
+	if (!text || strcmp(text, "none") == 0)
+		return 0;
+	if (strncmp(text, "gpu:", 4) == 0)
+		return read_gpus(r, "gres", text + 4);
+	if (strcmp(text, "gpu") != 0)
+		reject(r, "gres", "gpu or gpu:N");
+	return 1;
+}
+
+static uint64_t read_memory(struct reader *r, const char *name)
+{
+	const char *text = slurm_option(r->options, name);
+	uint64_t bytes = 0;
+	uint32_t mib;
+
+	if (text && slurm_parse_number(text, &mib))
+		bytes = (uint64_t)mib << 20;
+	else if (text && (text_to_size(text, &bytes) != OK || bytes >> 50))
+		reject(r, name, "a size such as 500M or 4G");
+	return bytes ? MAX(bytes, JOB_MEMORY_MIN) : 0;
+}
+
+static void read_warning(struct reader *r, struct slurm_request *out)
+{
+	const char *text = slurm_option(r->options, "signal");
+
+	if (!text)
+		return;
+	out->warning.is_for_script = strncmp(text, "B:", 2) == 0;
+	const struct words parts = words_split(out->warning.is_for_script ? text + 2 : text, "@");
+
+	out->warning.number = parts.count ? slurm_parse_signal(parts.items[0]) : 0;
+	out->warning_s = 60;
+	if (!out->warning.number || parts.count > 2 ||
+	    (parts.count == 2 && !slurm_parse_number(parts.items[1], &out->warning_s)))
+		reject(r, "signal", "[B:]SIGNAL[@SECONDS], with a common signal such as USR1");
+}
+
+static void check_choice(struct reader *r, const char *name, const char *choices,
+			 const char *expected)
+{
+	const char *text = slurm_option(r->options, name);
+	const struct words allowed = words_split(choices, " ");
+
+	if (text && text[0] && !words_contain(&allowed, text))
+		reject(r, name, expected);
+}
+
+static uint32_t count_memory_options(const struct slurm_options *options)
+{
+	uint32_t count = 0;
+
+	for (size_t i = 0; i < 3; i++)
+		count += slurm_option(options, memory_options[i]) != NULL;
+	return count;
+}
+
+const char *slurm_request_read(const struct slurm_options *options, struct slurm_request *out)
+{
+	const char *time_limit = slurm_option(options, "time");
+	struct reader r = {options, NULL};
+
+	*out = (struct slurm_request){0};
+	out->nodes = read_nodes(&r);
+	out->tasks = read_number(&r, "ntasks", 1, SLURM_TASKS_MAX);
+	out->tasks_per_node = read_number(&r, "ntasks-per-node", 1, SLURM_CPUS_MAX);
+	out->tasks_per_gpu = read_number(&r, "ntasks-per-gpu", 1, SLURM_CPUS_MAX);
+	out->cpus_per_task = read_number(&r, "cpus-per-task", 1, SLURM_CPUS_MAX);
+	out->cpus_per_gpu = read_number(&r, "cpus-per-gpu", 1, SLURM_CPUS_MAX);
+	out->gpus = read_gpus(&r, "gpus", slurm_option(options, "gpus"));
+	out->gpus_per_task = read_gpus(&r, "gpus-per-task", slurm_option(options, "gpus-per-task"));
+	out->gpus_per_node = read_gpus(&r, "gpus-per-node", slurm_option(options, "gpus-per-node"));
+	const uint32_t gres = read_gres(&r);
+
+	out->gpus_per_node = MAX(out->gpus_per_node, gres);
+	out->memory = read_memory(&r, "mem");
+	out->memory_per_cpu = read_memory(&r, "mem-per-cpu");
+	out->memory_per_gpu = read_memory(&r, "mem-per-gpu");
+	if (time_limit && !slurm_parse_time_limit(time_limit, &out->minutes))
+		reject(&r, "time", "minutes, HOURS:MM:SS or DAYS-HH:MM:SS");
+	read_warning(&r, out);
+	check_choice(&r, "open-mode", "append truncate", "append or truncate");
+	check_choice(&r, "exclusive", "exclusive", "no value");
+	check_choice(&r, "kill-on-bad-exit", "0 1", "0 or 1");
+	check_choice(&r, "distribution", "block block:block block:cyclic", "only block");
+	check_choice(&r, "mpi", "none", "only none (start MPI programs with mpirun)");
+	if (!r.error && count_memory_options(options) > 1)
+		return "--mem, --mem-per-cpu and --mem-per-gpu cannot be combined";
+	return r.error;
+}
+
+const char *slurm_request_shape(const struct slurm_request *request, struct slurm_shape *out)
+{
+	uint64_t nodes = MAX(request->nodes, 1), tasks = request->tasks;
+
+	if (!request->nodes && tasks && request->tasks_per_node)
+		nodes = howmany(tasks, request->tasks_per_node);
+	const uint64_t given_gpus = MAX(request->gpus, request->gpus_per_node * nodes);
+
+	if (!tasks && request->tasks_per_gpu && given_gpus)
+		tasks = given_gpus * request->tasks_per_gpu;
+	else if (!tasks && request->gpus_per_task && given_gpus && !request->tasks_per_node)
+		tasks = MAX(given_gpus / request->gpus_per_task, 1);
+	else if (!tasks)
+		tasks = nodes * MAX(request->tasks_per_node, 1);
+	nodes = MIN(nodes, tasks);
+	const uint64_t node_tasks = howmany(tasks, nodes);
+	uint64_t gpus = MAX(howmany(given_gpus, nodes), node_tasks * request->gpus_per_task);
+
+	if (!gpus && request->tasks_per_gpu)
+		gpus = howmany(node_tasks, request->tasks_per_gpu);
+	const uint64_t cpus =
+		MAX(node_tasks * MAX(request->cpus_per_task, 1), gpus * request->cpus_per_gpu);
+
+	if (request->tasks_per_node && node_tasks > request->tasks_per_node)
+		return "--ntasks is more than --nodes times --ntasks-per-node";
+	if (nodes > STEPS_MAX || tasks > SLURM_TASKS_MAX || cpus > SLURM_CPUS_MAX ||
+	    gpus > SLURM_CPUS_MAX)
+		return "a job has at most 256 nodes, 65536 tasks, and 4096 CPUs or GPUs on each "
+		       "node";
+	if (!gpus && (request->memory_per_gpu || request->cpus_per_gpu))
+		return "--mem-per-gpu and --cpus-per-gpu need GPUs";
+	*out = (struct slurm_shape){.nodes = (uint32_t)nodes,
+				    .tasks = (uint32_t)tasks,
+				    .cpus_per_task = (uint32_t)(cpus / node_tasks),
+				    .node_cpus = (uint32_t)cpus,
+				    .node_gpus = (uint32_t)gpus,
+				    .node_memory = request->memory +
+						   request->memory_per_cpu * cpus +
+						   request->memory_per_gpu * gpus};
+	return NULL;
+}
+
+void slurm_request_override(struct slurm_options *options, const struct slurm_options *later)
+{
+	for (size_t i = 0; i < 3 && count_memory_options(later) > 0; i++)
+		slurm_option_set(options, memory_options[i], NULL);
+	for (size_t i = 0; i < SLURM_OPTIONS_MAX; i++)
+		if (later->values[i])
+			options->values[i] = later->values[i];
+}
+
+uint32_t slurm_tasks_on_node(uint32_t tasks, uint32_t nodes, uint32_t node)
+{
+	return tasks / nodes + (node < tasks % nodes);
+}
+
+struct words slurm_command_encode(const struct slurm_options *options)
+{
+	/* Other users can list the command, and the first two may hold passwords. */
+	const struct words omitted =
+		words_split("export wrap dependency mail-user parsable quiet wait", " ");
+	struct words command = {0};
+
+	words_add(&command, SLURM_PROGRAM);
+	words_add(&command, SLURM_SUPERVISE);
+	for (size_t i = 0; slurm_job_options[i].name; i++) {
+		const struct slurm_option *option = &slurm_job_options[i];
+		const char *value = options->values[i];
+
+		if (!value || words_contain(&omitted, option->name) ||
+		    (option->only && strcmp(option->only, "sbatch") != 0))
+			continue;
+		if (option->type == SLURM_FLAG)
+			words_add(&command,
+				  slurm_printf("--%s%s", value[0] ? "no-" : "", option->name));
+		else
+			words_add(&command, slurm_printf("--%s=%s", option->name, value));
+	}
+	words_add(&command, "--");
+	for (uint32_t i = 0; i < options->arguments.count; i++)
+		words_add(&command, options->arguments.items[i]);
+	return command;
+}
+
+bool slurm_command_decode(const struct words *command, struct slurm_options *out)
+{
+	const struct slurm_options none = {.table = slurm_job_options, .command = "sbatch"};
+
+	*out = none;
+	if (command->count > 2 && strcmp(command->items[1], SLURM_SUPERVISE) == 0 &&
+	    !slurm_options_parse(out, command->items + 2, command->count - 2))
+		return true;
+	*out = none;
+	return false;
+}
+
+const char *slurm_output_pattern(const struct slurm_options *options)
+{
+	if (slurm_option(options, "output"))
+		return slurm_option(options, "output");
+	return slurm_option(options, "array") ? "slurm-%A_%a.out" : "slurm-%j.out";
+}

@@ -1,0 +1,212 @@
+/* scancel: cancel or signal jobs. */
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/client/arguments.h"
+#include "cli/session/attach.h"
+#include "cli/session/open.h"
+#include "cli/session/terminal.h"
+#include "cli/slurm/cluster.h"
+#include "cli/slurm/commands.h"
+#include "cli/slurm/connection.h"
+#include "cli/slurm/jobs.h"
+#include "cli/slurm/layout.h"
+#include "cli/slurm/submit.h"
+#include "sched/api/jobs.h"
+
+const struct slurm_option scancel_options[] = {
+	{"account", 'A', .type = SLURM_LIST},
+	{"batch", .letter = 'b'},
+	{"full", .letter = 'f'},
+	{"jobname", .type = SLURM_LIST, .same_as = "name"},
+	{"me", .type = SLURM_FLAG},
+	{"name", 'n', .type = SLURM_LIST},
+	{"nodelist", 'w', .type = SLURM_LIST},
+	{"partition", 'p', .type = SLURM_LIST},
+	{"signal", 's', .type = SLURM_VALUE},
+	{"state", 't', .type = SLURM_LIST},
+	{"user", 'u', .type = SLURM_LIST},
+	{"clusters", 'M', SLURM_VALUE, .has_no_effect = true},
+	{"quiet", 'Q', .has_no_effect = true},
+	{"verbose", 'v', .has_no_effect = true},
+	{0},
+};
+
+int scancel_relay_signals(const struct words *command)
+{
+	static struct slurm_allocation allocation;
+	struct slurm_connection supervisor;
+	struct slurm_message ignored;
+	uint32_t encoded;
+
+	if (slurm_allocation_open(SLURM_ALLOCATION_FILE, &allocation) < 0)
+		return 1;
+	for (uint32_t i = 2; i < command->count && slurm_parse_number(command->items[i], &encoded);
+	     i++)
+		for (uint32_t node = 0; node < allocation.node_count; node++) {
+			/* The previous signal may have ended the job. */
+			if (!slurm_connect(&supervisor, allocation.nodes[node].address,
+					   allocation.key))
+				return i > 2 || node > 0 ? 0
+							 : slurm_fail("cannot reach the job: %s",
+								      strerror(errno));
+			if (slurm_send(&supervisor, SLURM_SIGNAL, encoded, BYTES("")))
+				(void)slurm_receive(&supervisor, &ignored); /* until it closes */
+			slurm_close(&supervisor);
+		}
+	return 0;
+}
+
+static int send_signal(const struct slurm_options *options, const struct slurm_job *job, int number)
+{
+	const bool to_all = slurm_option(options, "full"),
+		   to_script = slurm_option(options, "batch");
+	struct session_open_request request = {.spec.kind = SESSION_EXEC};
+	struct session_address address;
+	struct words command = words_split(SLURM_PROGRAM " " SLURM_RELAY_SIGNALS, " ");
+	struct buffer encoded;
+
+	if (job->state != SLURM_RUNNING)
+		return job->array_number ? 0
+					 : slurm_fail("job %s is not running", slurm_job_id(job));
+	if (!job->is_supervised)
+		return slurm_fail("job %u is not from sbatch or srun; use `witan job signal n%u`",
+				  job->number, job->number);
+	if (to_all || !to_script)
+		words_add(&command, slurm_decimal((uint64_t)slurm_signal_encode(
+					    (struct slurm_signal){number, false})));
+	if (to_all || to_script)
+		words_add(&command, slurm_decimal((uint64_t)slurm_signal_encode(
+					    (struct slurm_signal){number, true})));
+	buffer_init(&encoded, JOB_SIZE_MAX);
+	(void)job_command_encode(command.items, command.count, &encoded);
+	request.command = buffer_bytes(&encoded);
+	int code = session_address_init(&address, &(struct command_line){0});
+
+	if (code == EXIT_OK)
+		code = session_open(slurm_client(), id_text(job->id).s,
+				    job->step_count > 1 ? "1" : NULL, request, &address);
+	buffer_fini(&encoded);
+	if (code == EXIT_OK &&
+	    session_attach(slurm_client(), &address, false, &code) == ATTACH_JOB_ENDED)
+		return 0;
+	return code != EXIT_OK;
+}
+
+static int cancel(const char *reference, bool is_element)
+{
+	const enum job_action action = is_element ? JOB_ACTION_ABORT : JOB_ACTION_CANCEL;
+	const struct rpc_response response =
+		slurm_try(job_action_method(action),
+			  ARGUMENTS(job_action_encode, action, reference), SLURM_RETRY_MS);
+
+	if (response.code == EXIT_OK || job_action_was_needless(action, &response))
+		return 0;
+	if (client_is_retryable(response.code))
+		slurm_exit_after(&response);
+	return slurm_fail("cannot cancel job %s: %s", reference + 1, slurm_copy(response.error));
+}
+
+/* Elements that have not started can only be cancelled with their array, so all of its active rows
+ * must be selected. They are `count` rows from `rows`. */
+static int cancel_array(struct slurm_job *const *rows, uint32_t count)
+{
+	struct slurm_jobs active = {.states = SLURM_ACTIVE_STATES, .unfolds = true};
+	uint32_t selected = 0;
+	int code = 0;
+
+	for (uint32_t i = 0; i < count; i++) {
+		selected += rows[i]->is_unstarted;
+		active.unfolds = active.unfolds && !rows[i]->is_folded;
+	}
+	(void)slurm_jobs_add(&active, slurm_decimal(rows[0]->array_number));
+	bool is_whole = true;
+
+	for (uint32_t i = 0, j = 0; is_whole && i < active.count; i++) {
+		const uint32_t number = active.items[i]->number;
+
+		j = j < count && rows[j]->number <= number ? j : 0;
+		while (j < count && rows[j]->number < number)
+			j++;
+		is_whole = j < count && rows[j]->number == number;
+	}
+	if (is_whole)
+		return cancel(slurm_printf("n%u", rows[0]->array_number), false);
+	for (uint32_t i = 0; i < count; i++)
+		if (!rows[i]->is_unstarted)
+			code |= cancel(slurm_printf("n%u", rows[i]->number), true);
+	return selected == 0 ? code
+			     : slurm_fail("elements of job %u that have not started can only be "
+					  "cancelled with the whole array",
+					  rows[0]->array_number);
+}
+
+static int cancel_all(const struct slurm_jobs *jobs, const struct words *ids)
+{
+	const bool selects_arrays = jobs->states == SLURM_ACTIVE_STATES && !jobs->nodes;
+	int code = 0;
+
+	for (uint32_t i = 0, count; i < jobs->count; i += count) {
+		const uint32_t array = jobs->items[i]->array_number;
+
+		count = 1;
+		while (array && i + count < jobs->count &&
+		       jobs->items[i + count]->array_number == array)
+			count++;
+		if (array && !(selects_arrays &&
+			       (ids->count == 0 || words_contain(ids, slurm_decimal(array)))))
+			code |= cancel_array(jobs->items + i, count);
+		else
+			code |= cancel(slurm_printf("n%u", array ? array : jobs->items[i]->number),
+				       false);
+	}
+	return code;
+}
+
+/* `12_[1-3]` names three elements. */
+static bool read_ids(const struct words *arguments, struct words *out)
+{
+	for (uint32_t i = 0; i < arguments->count; i++)
+		if (!arguments->items[i][0] || !slurm_parse_hosts(arguments->items[i], out))
+			return !slurm_fail("Invalid job id %s", arguments->items[i]);
+	return true;
+}
+
+int scancel_run(struct slurm_options *options)
+{
+	const char *states = slurm_option(options, "state"),
+		   *name = slurm_option(options, "signal");
+	struct slurm_jobs jobs = {.states =
+					  states ? slurm_states_parse(states) : SLURM_ACTIVE_STATES,
+				  .users = slurm_option(options, "user"),
+				  .names = slurm_option(options, "name"),
+				  .partitions = slurm_option(options, "partition"),
+				  .nodes = slurm_option(options, "nodelist"),
+				  .accounts = slurm_option(options, "account"),
+				  .only_own = slurm_option(options, "me")};
+	const int number = name ? slurm_parse_signal(name) : SIGKILL;
+	struct words ids = {0};
+	int code = 0;
+
+	if (!number)
+		return slurm_fail("cannot send the signal `%s`", name);
+	if (!read_ids(&options->arguments, &ids))
+		return 1;
+	jobs.ids = ids.count ? words_join(&ids, ",") : NULL;
+	if (!jobs.ids && !states && !jobs.users && !jobs.names && !jobs.partitions && !jobs.nodes &&
+	    !jobs.accounts && !jobs.only_own)
+		return slurm_fail("No job identification provided");
+	if (!jobs.ids && !jobs.users) /* even for an admin */
+		jobs.only_own = jobs.only_own || getuid() != 0;
+	(void)slurm_jobs_read(&jobs);
+	if (number == SIGKILL)
+		return cancel_all(&jobs, &ids);
+	if (!freopen("/dev/null", "r", stdin)) /* a session would consume it */
+		return slurm_fail("cannot open /dev/null: %s", strerror(errno));
+	for (uint32_t i = 0; i < jobs.count; i++)
+		code |= send_signal(options, jobs.items[i], number);
+	return code;
+}

@@ -1,0 +1,377 @@
+/* The client side of a step. It opens all files, so that each has one writer. */
+#include "cli/slurm/step.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cli/base/clock.h"
+#include "cli/slurm/connection.h"
+#include "cli/slurm/layout.h"
+#include "cli/slurm/process.h"
+#include "core/base/bytes_ops.h"
+#include "core/os/fd.h"
+
+#define LINE_SIZE_MAX 65536u /* a longer line is written in pieces */
+#define KILL_AFTER_MS 10000
+
+struct stream {
+	int fd;
+	struct buffer line; /* not yet written */
+	bool is_mid_line;
+};
+
+struct step_node {
+	const struct slurm_node *node;
+	struct slurm_connection connection;
+	uint32_t first_task, task_count, ended_count;
+	bool holds_input;
+};
+
+struct step {
+	const struct slurm_options *options;
+	struct slurm_layout layout;
+	struct step_node nodes[STEPS_MAX];
+	struct stream *streams; /* two for each task */
+	struct words paths;     /* of the output files */
+	int *path_fds;
+	int input_fd; /* -1 after its end */
+	uint32_t input_task;
+	int label_width; /* 0 without labels */
+	bool buffers_lines, is_stopping, has_lost_output;
+	int64_t deadline_ms; /* for SIGTERM, or for SIGKILL once it is stopping; 0 for none */
+	int code;
+};
+
+/* --- Files --- */
+
+/* Returns -1 after printing an error. */
+static int open_stream(struct step *s, const char *pattern, uint32_t node, uint32_t task)
+{
+	const struct slurm_file_owner owner = {slurm_decimal(s->layout.step),
+					       s->nodes[node].node->name, node, task};
+	const char *path = slurm_file_name(pattern, &owner),
+		   *mode = slurm_option(s->options, "open-mode");
+
+	if (!mode)
+		mode = getenv("SLURM_RESTART_COUNT") && !getenv("SLURM_OPEN_MODE")
+			       ? "append"
+			       : getenv("SLURM_OPEN_MODE");
+	for (uint32_t i = s->paths.count; i > 0; i--)
+		if (strcmp(s->paths.items[i - 1], path) == 0)
+			return s->path_fds[i - 1];
+	words_add(&s->paths, path);
+	s->path_fds[s->paths.count - 1] = slurm_open_output(path, mode && mode[0] == 'a');
+	return s->path_fds[s->paths.count - 1];
+}
+
+static bool open_outputs(struct step *s)
+{
+	const char *output = slurm_option(s->options, "output"),
+		   *error = slurm_option(s->options, "error");
+	const char *const patterns[] = {output, error ? error : output};
+
+	s->streams = slurm_allocate(2 * (size_t)s->layout.task_count, sizeof(*s->streams));
+	s->path_fds = slurm_allocate(2 * (size_t)s->layout.task_count, sizeof(*s->path_fds));
+	for (uint32_t node = 0, task = 0; task < s->layout.task_count; task++) {
+		node += task == s->nodes[node].first_task + s->nodes[node].task_count;
+		for (uint32_t i = 0; i < 2; i++) {
+			struct stream *stream = &s->streams[2 * task + i];
+			const bool is_file = patterns[i] && strcmp(patterns[i], "all") != 0;
+
+			buffer_init(&stream->line, LINE_SIZE_MAX + SLURM_CHUNK_SIZE);
+			stream->fd = is_file ? open_stream(s, patterns[i], node, task) : (int)i + 1;
+			if (stream->fd < 0)
+				return false;
+		}
+	}
+	return true;
+}
+
+static int open_input(struct step *s)
+{
+	const char *input = slurm_option(s->options, "input");
+
+	s->input_task = SLURM_ALL_TASKS;
+	if (!input || strcmp(input, "all") == 0 || slurm_parse_number(input, &s->input_task))
+		return 0;
+	if (strstr(input, "%t") || strstr(input, "%n") || strstr(input, "%N"))
+		return slurm_fail("--input cannot name a file for each task or node");
+	input = slurm_file_name(
+		input, &(struct slurm_file_owner){slurm_decimal(s->layout.step), "", 0, 0});
+	s->input_fd = open(strcmp(input, "none") == 0 ? "/dev/null" : input, O_RDONLY | O_CLOEXEC);
+	return s->input_fd >= 0 ? 0 : slurm_fail("cannot open %s: %s", input, strerror(errno));
+}
+
+static void send_to_all(struct step *s, enum slurm_message_type type, uint32_t number,
+			struct bytes body)
+{
+	for (uint32_t i = 0; i < s->layout.node_count; i++) {
+		struct slurm_connection *connection = &s->nodes[i].connection;
+
+		if (connection->fd >= 0 && s->nodes[i].ended_count < s->nodes[i].task_count &&
+		    slurm_send(connection, type, number, body) && type == SLURM_INPUT)
+			s->nodes[i].holds_input = true;
+	}
+}
+
+static void stop_tasks(struct step *s)
+{
+	send_to_all(s, SLURM_SIGNAL, s->is_stopping ? SIGKILL : SIGTERM, BYTES(""));
+	s->deadline_ms = s->is_stopping ? 0 : monotonic_ms() + KILL_AFTER_MS;
+	s->is_stopping = true;
+}
+
+static void write_piece(struct step *s, uint32_t index, struct bytes piece)
+{
+	struct stream *stream = &s->streams[index];
+	char label[16] = "";
+	struct buffer out;
+
+	if (s->label_width && !stream->is_mid_line)
+		snprintf(label, sizeof(label), "%*u: ", s->label_width, index / 2);
+	stream->is_mid_line = piece.data[piece.len - 1] != '\n';
+	buffer_init(&out, sizeof(label) + piece.len);
+	buffer_must_append(&out, bytes_str(label));
+	buffer_must_append(&out, piece);
+	if (!fd_write_all(stream->fd, buffer_bytes(&out)) && !s->has_lost_output) {
+		s->has_lost_output = true;
+		if (errno != EPIPE)
+			slurm_fail("cannot write the output of task %u: %s", index / 2,
+				   strerror(errno));
+		s->code = MAX(s->code, 1);
+		stop_tasks(s);
+	}
+	buffer_fini(&out);
+}
+
+/* Write the complete lines, or with `all` everything. */
+static void flush_stream(struct step *s, uint32_t index, bool all)
+{
+	struct buffer *line = &s->streams[index].line;
+	size_t done = 0;
+
+	while (done < line->len) {
+		const uint8_t *start = line->data + done;
+		const size_t left = line->len - done;
+		const uint8_t *newline =
+			s->label_width ? memchr(start, '\n', left) : memrchr(start, '\n', left);
+
+		if (!newline && !all && left < LINE_SIZE_MAX)
+			break;
+		const size_t len = newline ? (size_t)(newline - start) + 1 : left;
+
+		write_piece(s, index, bytes_of(start, len));
+		done += len;
+	}
+	buffer_consume(line, done);
+}
+
+static void finish_stream(struct step *s, uint32_t index)
+{
+	flush_stream(s, index, true);
+	if (s->label_width && s->streams[index].is_mid_line)
+		write_piece(s, index, BYTES("\n"));
+}
+
+/* --- Following the tasks --- */
+
+static void handle_exit(struct step *s, struct step_node *node, uint32_t task, int status)
+{
+	const char *kill_others = slurm_option(s->options, "kill-on-bad-exit");
+	const int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+
+	node->ended_count++;
+	finish_stream(s, 2 * task);
+	finish_stream(s, 2 * task + 1);
+	s->code = MAX(s->code, code);
+	if (code == 0)
+		return;
+	slurm_fail("%s: task %u: %s", node->node->name, task,
+		   WIFEXITED(status) ? slurm_printf("Exited with exit code %d", code)
+				     : strsignal(WTERMSIG(status)));
+	if (kill_others && kill_others[0] != '0' && !s->is_stopping)
+		stop_tasks(s);
+}
+
+static void receive_from(struct step *s, struct step_node *node)
+{
+	struct slurm_message message;
+
+	if (!slurm_receive(&node->connection, &message))
+		return;
+	if (message.type == SLURM_INPUT_TAKEN)
+		node->holds_input = false;
+	if (message.number - node->first_task >= node->task_count)
+		return;
+	if (message.type == SLURM_EXIT && message.body.len == 4)
+		handle_exit(s, node, message.number, (int)get_u32(message.body.data));
+	if ((message.type == SLURM_STDOUT || message.type == SLURM_STDERR) &&
+	    message.body.len <= SLURM_CHUNK_SIZE) {
+		const uint32_t index = 2 * message.number + (message.type == SLURM_STDERR);
+
+		buffer_must_append(&s->streams[index].line, message.body);
+		flush_stream(s, index, !s->buffers_lines);
+	}
+}
+
+static void send_input(struct step *s)
+{
+	uint8_t data[SLURM_CHUNK_SIZE];
+	const ssize_t len = read(s->input_fd, data, sizeof(data));
+
+	if (len < 0 && (errno == EAGAIN || errno == EINTR))
+		return;
+	send_to_all(s, SLURM_INPUT, 0, bytes_of(data, (size_t)MAX(len, 0)));
+	if (len <= 0)
+		s->input_fd = -1;
+}
+
+/* Fills an entry for each node, and then one for the input. Returns false if no node is left. */
+static bool prepare_poll(struct step *s, struct pollfd *fds)
+{
+	bool is_running = false, wants_input = true;
+
+	for (uint32_t i = 0; i < s->layout.node_count; i++) {
+		struct step_node *node = &s->nodes[i];
+
+		fds[i] = (struct pollfd){.fd = node->connection.fd, .events = POLLIN};
+		is_running = is_running || fds[i].fd >= 0;
+		wants_input = wants_input && (fds[i].fd < 0 || !node->holds_input);
+		if (fds[i].fd >= 0 || node->ended_count >= node->task_count)
+			continue;
+		node->ended_count = node->task_count;
+		s->code = MAX(s->code, 1);
+		slurm_fail("lost the connection to %s", node->node->name);
+		if (!s->is_stopping)
+			stop_tasks(s);
+	}
+	fds[s->layout.node_count] =
+		(struct pollfd){.fd = wants_input ? s->input_fd : -1, .events = POLLIN};
+	return is_running;
+}
+
+static void follow(struct step *s, int signal_fd)
+{
+	const uint32_t count = s->layout.node_count;
+	struct pollfd fds[STEPS_MAX + 2];
+
+	while (prepare_poll(s, fds)) {
+		fds[count + 1] = (struct pollfd){.fd = signal_fd, .events = POLLIN};
+		poll(fds, count + 2,
+		     s->deadline_ms ? (int)MIN(MAX(s->deadline_ms - monotonic_ms(), 0), INT_MAX)
+				    : -1);
+		for (uint32_t i = 0; i < count; i++)
+			if (fds[i].revents && s->nodes[i].connection.fd >= 0)
+				receive_from(s, &s->nodes[i]);
+		if (fds[count].revents)
+			send_input(s);
+		for (int number; fds[count + 1].revents && (number = slurm_next_signal(signal_fd));)
+			if (number != SIGCHLD)
+				send_to_all(s, SLURM_SIGNAL, (uint32_t)number, BYTES(""));
+		if (!s->deadline_ms || monotonic_ms() < s->deadline_ms)
+			continue;
+		if (!s->is_stopping)
+			slurm_fail("the step has reached its time limit");
+		s->code = MAX(s->code, 1);
+		stop_tasks(s);
+	}
+	for (uint32_t i = 0; i < 2 * s->layout.task_count; i++) {
+		finish_stream(s, i);
+		buffer_fini(&s->streams[i].line);
+	}
+}
+
+/* --- Starting --- */
+
+static void set_step_variables(const struct step *s)
+{
+	uint32_t counts[STEPS_MAX];
+	struct words names = {0};
+
+	for (uint32_t i = 0; i < s->layout.node_count; i++) {
+		words_add(&names, s->nodes[i].node->name);
+		counts[i] = s->nodes[i].task_count;
+	}
+	slurm_set_number("SLURM_STEP_ID", s->layout.step);
+	slurm_set_number("SLURM_STEPID", s->layout.step);
+	slurm_set_number("SLURM_NTASKS", s->layout.task_count);
+	slurm_set_number("SLURM_NPROCS", s->layout.task_count);
+	slurm_set_number("SLURM_STEP_NUM_TASKS", s->layout.task_count);
+	slurm_set_number("SLURM_NNODES", names.count);
+	slurm_set_number("SLURM_STEP_NUM_NODES", names.count);
+	slurm_set_variable("SLURM_STEP_NODELIST", words_join(&names, ","));
+	slurm_set_variable("SLURM_TASKS_PER_NODE", slurm_counts_text(counts, names.count));
+	slurm_set_variable("SLURM_STEP_TASKS_PER_NODE", getenv("SLURM_TASKS_PER_NODE"));
+	slurm_set_variable("SLURM_LAUNCH_NODE_IPADDR",
+			   addr_ip_text(s->layout.allocation.nodes[0].address).s);
+	if (slurm_option(s->options, "cpus-per-task"))
+		slurm_set_number("SLURM_CPUS_PER_TASK", s->layout.cpus_per_task);
+}
+
+static int start_tasks(struct step *s)
+{
+	const char *directory = slurm_option(s->options, "chdir");
+	char current[PATH_MAX];
+
+	if (!getcwd(current, sizeof(current)))
+		return slurm_fail("cannot find the current directory: %s", strerror(errno));
+	set_step_variables(s);
+	struct slurm_step start = {
+		.input_task = s->input_task,
+		.gpus_per_task = s->layout.gpus_per_task,
+		.umask = slurm_umask(),
+		.directory = directory && directory[0] == '/'
+				     ? directory
+				     : slurm_printf("%s/%s", current, directory ? directory : ""),
+		.command = s->options->arguments,
+		.environment = slurm_exported_environment(slurm_option(s->options, "export"))};
+
+	for (; start.node < s->layout.node_count; start.node++) {
+		struct step_node *node = &s->nodes[start.node];
+
+		start.first_task = node->first_task;
+		start.task_count = node->task_count;
+		if (!slurm_connect(&node->connection, node->node->address,
+				   s->layout.allocation.key) ||
+		    !slurm_send(&node->connection, SLURM_START, 0, slurm_step_encode(&start)))
+			return slurm_fail("cannot start tasks on %s at %s: %s", node->node->name,
+					  addr_text(node->node->address).s, strerror(errno));
+	}
+	return 0;
+}
+
+int slurm_step_run(const struct slurm_options *options, const struct slurm_request *request)
+{
+	static struct step s;
+
+	s.options = options;
+	if (slurm_layout_take(options, request, &s.layout) != 0)
+		return 1;
+	for (uint32_t i = 0, task = 0; i < s.layout.node_count; task += s.nodes[i++].task_count)
+		s.nodes[i] =
+			(struct step_node){.node = &s.layout.allocation.nodes[s.layout.nodes[i]],
+					   .first_task = task,
+					   .task_count = slurm_tasks_on_node(
+						   s.layout.task_count, s.layout.node_count, i)};
+	if (slurm_option(options, "label"))
+		s.label_width = (int)strlen(slurm_decimal(s.layout.task_count - 1));
+	s.buffers_lines = s.layout.task_count > 1 && !slurm_option(options, "unbuffered");
+	if (request->minutes)
+		s.deadline_ms = monotonic_ms() + (int64_t)request->minutes * 60000;
+	slurm_raise_file_limit();
+	const int signal_fd = slurm_catch_signals();
+
+	if (open_input(&s) != 0 || !open_outputs(&s) || start_tasks(&s) != 0)
+		return 1;
+	follow(&s, signal_fd);
+	return s.code;
+}

@@ -1,0 +1,35 @@
+/* Strings and lists of them that last until the program exits, and error messages. */
+#ifndef CLI_SLURM_STRINGS_H
+#define CLI_SLURM_STRINGS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/base/bytes.h"
+
+/* Starts zeroed. `items` ends with NULL once it has an item. */
+struct words {
+	const char **items;
+	uint32_t count, capacity;
+};
+
+void *slurm_allocate(size_t count, size_t size); /* zeroed */
+char *slurm_printf(const char *format, ...) __attribute__((format(printf, 1, 2)));
+char *slurm_copy(struct bytes text);
+const char *slurm_decimal(uint64_t number);
+/* Free everything from this module. */
+void slurm_strings_free(void);
+
+void words_add(struct words *words, const char *word);
+/* Empty items are skipped. `text` may be NULL. */
+struct words words_split(const char *text, const char *separators);
+const char *words_join(const struct words *words, const char *separator);
+bool words_contain(const struct words *words, const char *word);
+
+/* Digits only. Unlike text_to_u32(), this accepts leading zeros. */
+bool slurm_parse_number(const char *text, uint32_t *out);
+
+/* Print `COMMAND: error: MESSAGE` on stderr, and return 1. */
+int slurm_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+#endif

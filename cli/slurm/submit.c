@@ -1,0 +1,360 @@
+/* Builds and sends the submit request. */
+#include "cli/slurm/submit.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "cli/base/fail.h"
+#include "cli/client/arguments.h"
+#include "cli/job/idempotency_key.h"
+#include "cli/slurm/cluster.h"
+#include "cli/slurm/process.h"
+#include "core/base/pack.h"
+#include "sched/api/groups.h"
+#include "sched/api/job_columns.h"
+#include "sched/api/jobs.h"
+#include "sched/api/worker_columns.h"
+#include "sched/job/dependency.h"
+#include "sched/job/submit_request.h"
+
+/* The job exists by then, so its number is worth a longer wait. */
+#define NUMBER_TIMEOUT_MS 60000
+
+enum { COMMAND, ENVIRONMENT, SECRETS, CONSTRAINTS, DEPENDENCIES, INDEXES, REQUEST, BUFFER_COUNT };
+
+struct builder {
+	struct slurm_options *options;
+	struct slurm_request request;
+	struct job_spec *spec;
+	struct buffer buffers[BUFFER_COUNT];
+};
+
+const char *slurm_stored_name(const char *name)
+{
+	size_t len = strnlen(name, NAME_MAX_LEN);
+
+	while (len > 0 && (name[len] & 0xc0) == 0x80) /* not within a character */
+		len--;
+	return slurm_copy(bytes_of(name, len));
+}
+
+const char *slurm_job_reference(const char *text)
+{
+	const size_t len = strcspn(text, "_");
+	uint32_t number, index;
+
+	if (!slurm_parse_number(slurm_copy(bytes_of(text, len)), &number) || number == 0)
+		return NULL;
+	if (!text[len])
+		return slurm_printf("n%u", number);
+	return slurm_parse_number(text + len + 1, &index) ? slurm_printf("n%u.%u", number, index)
+							  : NULL;
+}
+
+/* Each of these returns NULL or an error message. */
+
+static const char *set_partition(struct builder *b)
+{
+	const char *name = slurm_option(b->options, "partition");
+	struct group_request group = {0};
+	struct table members;
+
+	if (!name || !name[0] || strcmp(name, SLURM_DEFAULT_PARTITION) == 0) {
+		slurm_option_set(b->options, "partition", SLURM_DEFAULT_PARTITION);
+		return NULL;
+	}
+	if (strchr(name, ','))
+		return "--partition takes only one partition";
+	snprintf(group.name, sizeof(group.name), "%s", name);
+	if (!slurm_read_table(RPC_GROUP, ARGUMENTS(group_request_encode, &group), &members))
+		return slurm_printf("Invalid partition name specified: there is no worker group "
+				    "`%s`; see sinfo",
+				    name);
+	table_fini(&members);
+	memcpy(b->spec->group, group.name, sizeof(group.name));
+	return NULL;
+}
+
+/* Tasks that do not fit on the largest worker of the partition take several. */
+static void spread_tasks(struct builder *b)
+{
+	const struct slurm_request *request = &b->request;
+	struct group_request group = {0};
+	struct table workers;
+	uint64_t largest = 0;
+
+	snprintf(group.name, sizeof(group.name), "%s", slurm_option(b->options, "partition"));
+	if (request->nodes || request->tasks_per_node || request->tasks < 2 ||
+	    !slurm_read_table(RPC_GROUP, ARGUMENTS(group_request_encode, &group), &workers))
+		return;
+	for (uint32_t row = 0; row < workers.row_count; row++)
+		if (slurm_cell_number(&workers, row, &worker_columns[CANDIDATE_FITS]))
+			largest =
+				MAX(largest, slurm_cell_number(&workers, row,
+							       &worker_columns[WORKER_CPU_TOTAL]) /
+						     100);
+	table_fini(&workers);
+	const uint64_t per_node = largest / MAX(request->cpus_per_task, 1);
+
+	if (per_node > 0 && request->tasks > per_node) {
+		b->request.nodes = (uint32_t)howmany(request->tasks, per_node);
+		slurm_option_set(b->options, "nodes", slurm_decimal(request->nodes));
+	}
+}
+
+static const char *set_resources(struct builder *b)
+{
+	struct job_spec *spec = b->spec;
+	struct slurm_shape shape;
+
+	spread_tasks(b);
+	const char *error = slurm_request_shape(&b->request, &shape);
+
+	if (error)
+		return error;
+	spec->nodes = shape.nodes > 1 ? shape.nodes : 0;
+	spec->reserved_cpu_percent = 100 * shape.node_cpus;
+	spec->exec_options.limits.memory = shape.node_memory;
+	spec->timeout_ms = (uint64_t)b->request.minutes * 60000;
+	/* --mem=0 asks for all of a node's memory. */
+	spec->exclusive = slurm_option(b->options, "exclusive") ||
+			  (slurm_option(b->options, "mem") && !shape.node_memory);
+	return shape.node_gpus
+		       ? resource_request_add(spec->resources, RESOURCE_GPU, shape.node_gpus)
+		       : NULL;
+}
+
+static const char *set_constraints(struct builder *b)
+{
+	const char *features = slurm_option(b->options, "constraint");
+	struct words constraints = words_split(features, "&,"), required = {0}, excluded = {0};
+
+	if (features && strpbrk(features, "|[]*()"))
+		return "--constraint takes only labels joined by &";
+	for (uint32_t i = 0; i < constraints.count; i++)
+		if (!strchr(constraints.items[i], '='))
+			constraints.items[i] = slurm_printf("%s=yes", constraints.items[i]);
+	if (!slurm_parse_hosts(slurm_option(b->options, "nodelist"), &required) ||
+	    !slurm_parse_hosts(slurm_option(b->options, "exclude"), &excluded))
+		return "--nodelist or --exclude is not a list of nodes";
+	if (required.count > 1 || (required.count == 1 && b->spec->nodes))
+		return "--nodelist works only for a job with one node; use --exclude or a "
+		       "partition";
+	if (required.count == 1)
+		words_add(&constraints, slurm_printf("node=%s", required.items[0]));
+	for (uint32_t i = 0; i < excluded.count; i++)
+		words_add(&constraints, slurm_printf("node!=%s", excluded.items[i]));
+	if (constraints.count > 0 && string_array_encode(constraints.items, constraints.count,
+							 &b->buffers[CONSTRAINTS]) != OK)
+		return "--exclude and --constraint are too long";
+	b->spec->constraints = buffer_bytes(&b->buffers[CONSTRAINTS]);
+	return NULL;
+}
+
+static const char *add_dependencies(const char *clause, struct dependency_list *list)
+{
+	const struct words parts = words_split(clause, ":");
+	const bool is_bare = parts.count == 1 && slurm_job_reference(parts.items[0]);
+	const bool must_succeed = parts.count > 1 && strcmp(parts.items[0], "afterok") == 0;
+
+	if (!is_bare && !must_succeed &&
+	    (parts.count < 2 || strcmp(parts.items[0], "afterany") != 0))
+		return slurm_printf("--dependency takes afterok:ID and afterany:ID, not `%.100s`",
+				    clause);
+	for (uint32_t i = !is_bare; i < parts.count; i++) {
+		const char *job = slurm_job_reference(parts.items[i]);
+
+		if (!job)
+			return slurm_printf("--dependency: `%.100s` is not a job id",
+					    parts.items[i]);
+		if (dependency_list_add(list, bytes_str(job), must_succeed) != OK)
+			return "--dependency names too many jobs";
+	}
+	return NULL;
+}
+
+static const char *set_start(struct builder *b)
+{
+	const struct words clauses = words_split(slurm_option(b->options, "dependency"), ",");
+	const char *begin = slurm_option(b->options, "begin"), *error = NULL;
+	struct dependency_list list = {0};
+
+	if (begin && !slurm_parse_date(begin, true, &b->spec->not_before_us))
+		return slurm_printf("--begin takes a time such as now+1hour, 16:00 or "
+				    "2030-01-31T18:00, not `%s`",
+				    begin);
+	for (uint32_t i = 0; !error && i < clauses.count; i++)
+		error = add_dependencies(clauses.items[i], &list);
+	if (!error && dependencies_encode(list.items, list.count, &b->buffers[DEPENDENCIES]) != OK)
+		error = ERROR_JOB_TOO_LARGE;
+	dependency_list_fini(&list);
+	b->spec->dependencies = buffer_bytes(&b->buffers[DEPENDENCIES]);
+	return error;
+}
+
+static const char *set_array(struct builder *b)
+{
+	const char *indexes = slurm_option(b->options, "array");
+	const char *expected = indexes ? job_array_parse_list(bytes_str(indexes),
+							      &b->buffers[INDEXES], &b->spec->array)
+				       : NULL;
+
+	if (indexes && b->spec->nodes)
+		return "--array cannot be combined with more than one node";
+	return expected ? slurm_printf("--array takes %s, not `%.100s`", expected, indexes) : NULL;
+}
+
+/* The variables of a job that submits another describe the wrong job. */
+static const char *fill_payload(struct builder *b, struct slurm_payload *payload)
+{
+	const struct words exported =
+		slurm_exported_environment(slurm_option(b->options, "export"));
+	const char *directory = slurm_option(b->options, "chdir");
+	char current[PATH_MAX], host[HOST_NAME_MAX + 1] = "";
+
+	if (!getcwd(current, sizeof(current)))
+		return slurm_printf("cannot find the current directory: %s", strerror(errno));
+	if (!directory || directory[0] != '/')
+		slurm_option_set(b->options, "chdir",
+				 slurm_printf("%s%s%s", current, directory ? "/" : "",
+					      directory ? directory : ""));
+	for (uint32_t i = 0; i < exported.count; i++)
+		if (!getenv("SLURM_JOB_ID") || strncmp(exported.items[i], "SLURM_", 6) != 0)
+			words_add(&payload->environment, exported.items[i]);
+	(void)gethostname(host, sizeof(host));
+	words_add(&payload->environment, slurm_printf("SLURM_SUBMIT_DIR=%s", current));
+	words_add(&payload->environment, slurm_printf("SLURM_SUBMIT_HOST=%s", host));
+	payload->umask = slurm_umask();
+	randombytes_buf(payload->key, sizeof(payload->key));
+	return NULL;
+}
+
+/* The worker looks for the supervisor where this program is, and then in the usual places. */
+static const char *search_path(void)
+{
+	char self[PATH_MAX] = "";
+	char *slash =
+		readlink("/proc/self/exe", self, sizeof(self) - 1) > 0 ? strrchr(self, '/') : NULL;
+
+	if (slash)
+		memcpy(slash, ":", 2);
+	return slurm_printf("PATH=%s/usr/local/bin:/usr/bin:/bin", self);
+}
+
+static const char *set_command(struct builder *b, struct slurm_payload *payload)
+{
+	const char *error = fill_payload(b, payload);
+	const struct bytes encoded = slurm_payload_encode(payload);
+	const struct words command = slurm_command_encode(b->options);
+	struct words variables = {0};
+	struct pack p;
+
+	if (!error && encoded.len > SLURM_PAYLOAD_MAX)
+		error = "the script or input and the environment are larger than 512 KiB together";
+	if (!error)
+		error = job_command_encode(command.items, command.count, &b->buffers[COMMAND]);
+	if (error)
+		return error;
+	words_add(&variables, search_path());
+	for (size_t offset = SLURM_PART_SIZE; offset < encoded.len; offset += SLURM_PART_SIZE) {
+		const size_t size =
+			sodium_base64_ENCODED_LEN(SLURM_PART_SIZE, sodium_base64_VARIANT_ORIGINAL);
+		const char *text = sodium_bin2base64(
+			slurm_allocate(size, 1), size, encoded.data + offset,
+			MIN(encoded.len - offset, SLURM_PART_SIZE), sodium_base64_VARIANT_ORIGINAL);
+
+		words_add(&variables,
+			  slurm_printf(SLURM_PART_VARIABLE "=%s", variables.count, text));
+	}
+	pack_init(&p, &b->buffers[SECRETS]);
+	pack_array(&p, 2);
+	pack_str(&p, SLURM_SECRET);
+	pack_bin(&p, bytes_of(encoded.data, MIN(encoded.len, SLURM_PART_SIZE)));
+	if (pack_end(&p) != OK ||
+	    string_array_encode(variables.items, variables.count, &b->buffers[ENVIRONMENT]) != OK)
+		return ERROR_JOB_TOO_LARGE;
+	b->spec->command = buffer_bytes(&b->buffers[COMMAND]);
+	b->spec->env = buffer_bytes(&b->buffers[ENVIRONMENT]);
+	b->spec->exec_options.secrets = buffer_bytes(&b->buffers[SECRETS]);
+	return job_spec_validate(b->spec);
+}
+
+static const char *build(struct builder *b, struct slurm_payload *payload)
+{
+	static const char *(*const parts[])(struct builder *) = {
+		set_partition, set_resources, set_constraints, set_start, set_array};
+	const char *requeue = slurm_option(b->options, "requeue");
+	const char *error = slurm_request_read(b->options, &b->request);
+
+	for (size_t i = 0; !error && i < sizeof(parts) / sizeof(*parts); i++)
+		error = parts[i](b);
+	snprintf(b->spec->name, sizeof(b->spec->name), "%s",
+		 slurm_stored_name(slurm_option(b->options, "job-name")));
+	b->spec->on_lost =
+		payload->srun.count > 0 || (requeue && requeue[0]) ? ON_LOST_FAIL : ON_LOST_RESTART;
+	return error ? error : set_command(b, payload);
+}
+
+static int read_number(struct id job, uint32_t *number)
+{
+	const struct rpc_response response = slurm_try(
+		RPC_JOB, ARGUMENTS(job_request_encode, id_text(job).s), NUMBER_TIMEOUT_MS);
+	struct table table;
+
+	if (response.code != EXIT_OK || table_decode(response.body, &table) != OK)
+		return slurm_fail("the job was accepted as %s, but its number cannot be read: %s",
+				  id_text(job).s, slurm_copy(response.error));
+	*number = (uint32_t)slurm_cell_number(&table, 0, &job_columns[JOB_COLUMN_NUMBER]);
+	table_fini(&table);
+	return 0;
+}
+
+static int send_request(struct submit_request *request, struct buffer *encoded, struct id *job)
+{
+	struct submit_response accepted;
+
+	idempotency_key_random(request->key);
+	if (submit_request_encode(request, encoded) != OK)
+		return slurm_fail(ERROR_JOB_TOO_LARGE);
+	struct rpc_response response = slurm_try(RPC_SUBMIT, buffer_bytes(encoded), SLURM_RETRY_MS);
+
+	if (response.code == EXIT_CONFIG) {
+		idempotency_key_drop_time(request->key, encoded);
+		response = slurm_try(RPC_SUBMIT, buffer_bytes(encoded), SLURM_RETRY_MS);
+	}
+	if (response.code != EXIT_OK)
+		return slurm_fail("job submission failed: %s%s", slurm_copy(response.error),
+				  client_is_retryable(response.code)
+					  ? "; check squeue before you submit it again"
+					  : "");
+	if (submit_response_decode(response.body, &accepted) != OK)
+		return slurm_fail(BAD_RESPONSE_MESSAGE);
+	/* Some programs take the last word of both streams as the id, so this comes first. */
+	if (accepted.warning[0])
+		fail(0, "warning: %s", accepted.warning);
+	*job = accepted.job;
+	return 0;
+}
+
+int slurm_submit(struct slurm_options *options, struct slurm_payload *payload, struct id *job,
+		 uint32_t *number)
+{
+	struct submit_request request = {0};
+	struct builder b = {.options = options, .spec = &request.spec};
+
+	for (int i = 0; i < BUFFER_COUNT; i++)
+		buffer_init(&b.buffers[i], JOB_SIZE_MAX);
+	const char *error = build(&b, payload);
+	const int code =
+		error ? slurm_fail("%s", error) : send_request(&request, &b.buffers[REQUEST], job);
+
+	for (int i = 0; i < BUFFER_COUNT; i++)
+		buffer_fini(&b.buffers[i]);
+	return code != 0 || !number ? code : read_number(*job, number);
+}

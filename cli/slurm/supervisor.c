@@ -1,0 +1,521 @@
+/* The command of a Slurm job on each of its nodes.
+ *
+ * The others join the supervisor on the first node, which tells them everyone's address, runs the
+ * script and says when that has ended. Meanwhile each of them forks a child (tasks.h) for every
+ * connection from srun. The director takes no part in this. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <pwd.h>
+#include <sched.h>
+#include <signal.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cli/base/clock.h"
+#include "cli/base/files.h"
+#include "cli/base/retry.h"
+#include "cli/slurm/commands.h"
+#include "cli/slurm/process.h"
+#include "cli/slurm/request.h"
+#include "cli/slurm/tasks.h"
+#include "core/os/clock.h"
+#include "core/os/fd.h"
+#include "sched/job/array.h"
+#include "sched/proto/exec_options.h"
+
+#define JOIN_TIMEOUT_MS 300000
+#define JOIN_RETRY_MS   20
+/* Without the first supervisor, the director ends the job long before this. */
+#define ORPHAN_TIMEOUT_MS 120000
+/* Tasks need time to install their handlers before a warning that is due at once. */
+#define EARLIEST_WARNING_S 30
+#define STEPS_AT_ONCE_MAX  SLURM_CPUS_MAX
+
+struct supervisor {
+	struct slurm_options options;
+	struct slurm_request request;
+	struct slurm_shape shape;
+	struct slurm_payload payload;
+	struct slurm_allocation allocation;
+	const char *directory; /* the job's own */
+	uint32_t rank;
+	struct addr first_address;
+	int listener, signal_fd;
+	struct slurm_connection peers[STEPS_MAX]; /* by rank */
+	pid_t script, steps[STEPS_AT_ONCE_MAX];
+	uint32_t step_count;
+	int64_t started_ms, warning_ms; /* the latter is 0 if none is due */
+	bool is_terminating;
+};
+
+/* --- Setting up --- */
+
+static bool read_payload(struct slurm_payload *out)
+{
+	const char *path = getenv("WITAN_SECRET_" SLURM_SECRET), *text;
+	struct buffer encoded;
+	size_t len = 0;
+
+	buffer_init(&encoded, SLURM_PAYLOAD_MAX + SLURM_PART_SIZE);
+	bool ok = path && file_read(path, &encoded) == OK;
+
+	close(SECRET_FIRST_FD);
+	for (uint32_t part = 1; ok && (text = getenv(slurm_printf(SLURM_PART_VARIABLE, part)));
+	     part++) {
+		uint8_t *end = buffer_reserve(&encoded, SLURM_PART_SIZE);
+
+		ok = end && sodium_base642bin(end, SLURM_PART_SIZE, text, strlen(text), NULL, &len,
+					      NULL, sodium_base64_VARIANT_ORIGINAL) == 0;
+		encoded.len += ok ? len : 0;
+	}
+	ok = ok &&
+	     slurm_payload_decode(bytes_of(slurm_copy(buffer_bytes(&encoded)), encoded.len), out);
+	buffer_fini(&encoded);
+	return ok;
+}
+
+static uint32_t count_cpus(const struct supervisor *s)
+{
+	cpu_set_t set;
+
+	if (!slurm_option(&s->options, "exclusive") || sched_getaffinity(0, sizeof(set), &set) != 0)
+		return s->shape.node_cpus;
+	return MAX(s->shape.node_cpus, (uint32_t)CPU_COUNT(&set));
+}
+
+/* A job with one node cannot be reached from the network. */
+static int listen_on_node(struct supervisor *s)
+{
+	const struct words addresses = words_split(getenv("WITAN_IPS"), ",");
+	const uint16_t port = (uint16_t)(slurm_variable_number("MASTER_PORT") + 1);
+	const char *job = getenv("WITAN_JOB"), *name = getenv("WITAN_NODE_NAME");
+	struct addr address = addr_v4(127, 0, 0, 1, 0);
+
+	s->rank = slurm_variable_number("NODE_RANK");
+	if (!job || !name || s->rank >= s->shape.nodes)
+		return slurm_fail("the worker has not described the job");
+	if (s->shape.nodes > 1) {
+		if (addresses.count != s->shape.nodes ||
+		    addr_parse(addresses.items[0], port, &s->first_address) != OK ||
+		    addr_parse(addresses.items[s->rank], port, &address) != OK)
+			return slurm_fail("WITAN_IPS does not list the job's nodes");
+		address.port = s->rank == 0 ? port : 0;
+	}
+	s->listener = slurm_listen(&address);
+	if (s->listener < 0)
+		return slurm_fail("cannot listen on %s: %s", addr_text(address).s, strerror(errno));
+	/* The elements of an array share the payload. */
+	crypto_generichash(s->allocation.key, SLURM_KEY_SIZE, (const uint8_t *)job, strlen(job),
+			   s->payload.key, SLURM_KEY_SIZE);
+	s->allocation.node_gpus = s->shape.node_gpus;
+	s->allocation.node_count = 1;
+	s->allocation.nodes[0] = (struct slurm_node){name, address, count_cpus(s)};
+	slurm_set_variable("SLURMD_NODENAME", name);
+	slurm_set_number("SLURM_CPUS_ON_NODE", s->allocation.nodes[0].cpus);
+	if (s->shape.node_gpus > 0)
+		slurm_set_number("SLURM_GPUS_ON_NODE", s->shape.node_gpus);
+	return 0;
+}
+
+static bool accept_peer(struct supervisor *s)
+{
+	static struct slurm_allocation joining;
+	const int fd = accept4(s->listener, NULL, NULL, SOCK_CLOEXEC);
+	struct slurm_connection peer;
+	struct slurm_message message;
+
+	if (fd < 0 || !slurm_accept(&peer, fd, s->allocation.key) ||
+	    !slurm_receive(&peer, &message))
+		return false;
+	if (message.type != SLURM_JOIN || message.number == 0 || message.number >= s->shape.nodes ||
+	    s->peers[message.number].fd >= 0 || !slurm_allocation_decode(message.body, &joining)) {
+		slurm_close(&peer);
+		return false;
+	}
+	s->peers[message.number] = peer;
+	s->allocation.nodes[message.number] = joining.nodes[0];
+	return true;
+}
+
+static int await_peers(struct supervisor *s)
+{
+	const struct retry retry = retry_begin(JOIN_TIMEOUT_MS, 0);
+
+	while (s->allocation.node_count < s->shape.nodes) {
+		if (!retry_wait(&retry))
+			return slurm_fail(
+				"only %u of %u nodes have connected to %s; check the firewall",
+				s->allocation.node_count, s->shape.nodes,
+				addr_text(s->first_address).s);
+		poll(&(struct pollfd){.fd = s->listener, .events = POLLIN}, 1, 1000);
+		s->allocation.node_count += accept_peer(s);
+	}
+	const struct bytes allocation = slurm_allocation_encode(&s->allocation);
+
+	for (uint32_t rank = 1; rank < s->shape.nodes; rank++)
+		if (!slurm_send(&s->peers[rank], SLURM_ALLOCATION, 0, allocation))
+			return slurm_fail("lost %s: %s", s->allocation.nodes[rank].name,
+					  strerror(errno));
+	return 0;
+}
+
+static int join_first_node(struct supervisor *s)
+{
+	const struct retry retry = retry_begin(JOIN_TIMEOUT_MS, JOIN_RETRY_MS);
+	struct slurm_connection *first = &s->peers[0];
+	struct slurm_message message;
+
+	while (!slurm_connect(first, s->first_address, s->allocation.key) ||
+	       !slurm_send(first, SLURM_JOIN, s->rank, slurm_allocation_encode(&s->allocation)) ||
+	       !slurm_receive(first, &message))
+		if (!retry_wait(&retry))
+			return slurm_fail("cannot connect to the job's first node at %s: %s",
+					  addr_text(s->first_address).s, strerror(errno));
+	if (message.type != SLURM_ALLOCATION ||
+	    !slurm_allocation_decode(message.body, &s->allocation))
+		return slurm_fail("the job's first node runs an incompatible version");
+	return 0;
+}
+
+/* Returns the path, or NULL after printing the error. */
+static const char *write_job_file(const struct supervisor *s, const char *name, struct bytes head,
+				  struct bytes rest)
+{
+	const char *path = slurm_printf("%s/%s", s->directory, name);
+
+	(void)unlink(path); /* from an earlier attempt */
+	const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0700);
+
+	if (fd >= 0 && fd_write_all(fd, head) && fd_write_all(fd, rest) && close(fd) == 0)
+		return path;
+	slurm_fail("cannot write %s: %s", path, strerror(errno));
+	return NULL;
+}
+
+/* --- The script --- */
+
+static void set_array_variables(const char *indexes)
+{
+	const uint32_t index = slurm_variable_number("WITAN_INDEX");
+	struct job_array array = {0};
+	struct buffer storage = {0};
+
+	if (indexes && !job_array_parse_list(bytes_str(indexes), &storage, &array) &&
+	    job_array_contains(&array, index)) {
+		slurm_set_number("SLURM_ARRAY_JOB_ID", slurm_variable_number("WITAN_NUMBER") - 1 -
+							       job_array_position(&array, index));
+		slurm_set_number("SLURM_ARRAY_TASK_ID", index);
+		slurm_set_number("SLURM_ARRAY_TASK_COUNT", job_array_count(&array));
+		slurm_set_number("SLURM_ARRAY_TASK_MIN", array.first);
+		slurm_set_number("SLURM_ARRAY_TASK_MAX", array.last);
+		slurm_set_number("SLURM_ARRAY_TASK_STEP", array.step);
+	}
+	buffer_fini(&storage);
+}
+
+static void set_option_variables(const struct supervisor *s)
+{
+	static const char *const copied[][2] = {{"SLURM_JOB_NAME", "job-name"},
+						{"SLURM_JOB_PARTITION", "partition"},
+						{"SLURM_JOB_ACCOUNT", "account"},
+						{"SLURM_JOB_QOS", "qos"},
+						{"SLURM_CPUS_PER_TASK", "cpus-per-task"},
+						{"SLURM_NTASKS_PER_NODE", "ntasks-per-node"},
+						{"SLURM_GPUS", "gpus"},
+						{"SLURM_GPUS_PER_NODE", "gpus-per-node"},
+						{"SLURM_GPUS_PER_TASK", "gpus-per-task"},
+						{"SLURM_CPUS_PER_GPU", "cpus-per-gpu"},
+						{"SLURM_OPEN_MODE", "open-mode"}};
+	const struct slurm_request *request = &s->request;
+
+	for (size_t i = 0; i < sizeof(copied) / sizeof(*copied); i++)
+		slurm_set_variable(copied[i][0], slurm_option(&s->options, copied[i][1]));
+	if (request->tasks || request->tasks_per_node || s->shape.tasks != s->shape.nodes) {
+		slurm_set_number("SLURM_NTASKS", s->shape.tasks);
+		slurm_set_number("SLURM_NPROCS", s->shape.tasks);
+	}
+	if (request->memory)
+		slurm_set_number("SLURM_MEM_PER_NODE", request->memory >> 20);
+	if (request->memory_per_cpu)
+		slurm_set_number("SLURM_MEM_PER_CPU", request->memory_per_cpu >> 20);
+	set_array_variables(slurm_option(&s->options, "array"));
+}
+
+static void set_job_variables(const struct supervisor *s)
+{
+	const uint32_t restarts = MAX(slurm_variable_number("WITAN_ATTEMPT"), 1) - 1;
+	const struct passwd *user = getpwuid(getuid());
+	uint32_t cpus[STEPS_MAX], tasks[STEPS_MAX];
+	struct words names = {0};
+
+	for (uint32_t i = 0; i < s->shape.nodes; i++) {
+		words_add(&names, s->allocation.nodes[i].name);
+		cpus[i] = s->allocation.nodes[i].cpus;
+		tasks[i] = slurm_tasks_on_node(s->shape.tasks, s->shape.nodes, i);
+	}
+	const char *const variables[][2] = {
+		{"SLURM_JOB_ID", getenv("WITAN_NUMBER")},
+		{"SLURM_JOBID", getenv("WITAN_NUMBER")},
+		{"SLURM_JOB_USER", user ? user->pw_name : getenv("USER")},
+		{"SLURM_JOB_UID", slurm_decimal(getuid())},
+		{"SLURM_JOB_GID", slurm_decimal(getgid())},
+		{"SLURM_CLUSTER_NAME", SLURM_CLUSTER_NAME},
+		{"SLURM_JOB_NODELIST", words_join(&names, ",")},
+		{"SLURM_NODELIST", words_join(&names, ",")},
+		{"SLURM_JOB_NUM_NODES", slurm_decimal(names.count)},
+		{"SLURM_NNODES", slurm_decimal(names.count)},
+		{"SLURM_JOB_CPUS_PER_NODE", slurm_counts_text(cpus, names.count)},
+		{"SLURM_TASKS_PER_NODE", slurm_counts_text(tasks, names.count)},
+		{"SLURM_RESTART_COUNT", restarts ? slurm_decimal(restarts) : NULL},
+		{"SLURM_PROCID", "0"},
+		{"SLURM_LOCALID", "0"},
+		{"SLURM_NODEID", "0"},
+		{"SLURM_GTIDS", "0"},
+		{"ENVIRONMENT", s->payload.script.len ? "BATCH" : getenv("ENVIRONMENT")},
+		{"HOSTNAME", s->allocation.nodes[0].name}};
+
+	for (size_t i = 0; i < sizeof(variables) / sizeof(*variables); i++)
+		slurm_set_variable(variables[i][0], variables[i][1]);
+	if (!getenv("TMPDIR") || access(getenv("TMPDIR"), W_OK) != 0)
+		slurm_set_variable("TMPDIR", "/tmp");
+	set_option_variables(s);
+}
+
+static bool redirect(int fd, int to)
+{
+	return fd >= 0 && dup2(fd, to) == to && close(fd) == 0;
+}
+
+static int redirect_input(const char *path)
+{
+	if (redirect(open(path, O_RDONLY | O_CLOEXEC), STDIN_FILENO))
+		return 0;
+	return slurm_fail("cannot open the input file %s: %s", path, strerror(errno));
+}
+
+/* A job that starts again keeps its earlier output, unless it asks for truncation. */
+static int open_script_files(const struct supervisor *s)
+{
+	const struct slurm_file_owner owner = {.node_name = s->allocation.nodes[0].name};
+	const char *mode = slurm_option(&s->options, "open-mode"),
+		   *input = slurm_option(&s->options, "input");
+	const char *error_pattern = slurm_option(&s->options, "error");
+	const bool append =
+		mode ? strcmp(mode, "append") == 0 : getenv("SLURM_RESTART_COUNT") != NULL;
+	const char *output = slurm_file_name(slurm_output_pattern(&s->options), &owner);
+	const char *error = error_pattern ? slurm_file_name(error_pattern, &owner) : output;
+
+	if (!redirect(slurm_open_output(output, append), STDOUT_FILENO) ||
+	    !redirect(strcmp(error, output) == 0 ? dup(STDOUT_FILENO)
+						 : slurm_open_output(error, append),
+		      STDERR_FILENO))
+		return 1;
+	return input && strcmp(input, "none") != 0 ? redirect_input(slurm_file_name(input, &owner))
+						   : 0;
+}
+
+static int start_script(struct supervisor *s)
+{
+	const char *directory = slurm_option(&s->options, "chdir");
+	const bool is_batch = s->payload.script.len > 0;
+	const char *path = write_job_file(s, is_batch ? "slurm_script" : "slurm_input",
+					  s->payload.script, s->payload.input);
+	const struct words *arguments = is_batch ? &s->options.arguments : &s->payload.srun;
+	struct words command = {0};
+
+	if (!path)
+		return 1;
+	if (!directory || chdir(directory) != 0)
+		return slurm_fail(
+			"cannot change to %s on %s: %s; the workers need a shared directory",
+			directory ? directory : "the directory", s->allocation.nodes[0].name,
+			strerror(errno));
+	slurm_set_variable("PWD", directory);
+	set_job_variables(s);
+	if ((is_batch ? open_script_files(s) : redirect_input(path)) != 0)
+		return 1;
+	words_add(&command, is_batch ? path : "/proc/self/exe");
+	for (uint32_t i = is_batch; i < arguments->count; i++)
+		words_add(&command, arguments->items[i]);
+	s->script = fork();
+	if (s->script == 0) {
+		slurm_set_number("SLURM_TASK_PID", (uint64_t)getpid());
+		slurm_exec(&command);
+	}
+	return s->script > 0 ? 0 : slurm_fail("cannot start the script: %s", strerror(errno));
+}
+
+/* --- Running --- */
+
+static void accept_step(struct supervisor *s)
+{
+	const int fd = accept4(s->listener, NULL, NULL, SOCK_CLOEXEC);
+	const pid_t pid = fd >= 0 && s->step_count < STEPS_AT_ONCE_MAX ? fork() : -1;
+	struct slurm_connection srun;
+
+	if (pid == 0) {
+		close(s->listener);
+		for (uint32_t rank = 0; rank < s->shape.nodes; rank++)
+			slurm_close(&s->peers[rank]);
+		if (slurm_accept(&srun, fd, s->allocation.key))
+			slurm_tasks_serve(&srun, s->signal_fd);
+		_exit(0);
+	}
+	if (pid > 0)
+		s->steps[s->step_count++] = pid;
+	if (fd >= 0)
+		close(fd);
+}
+
+static void deliver(const struct supervisor *s, struct slurm_signal signal)
+{
+	if (signal.is_for_script && s->script > 0)
+		kill(s->script, signal.number);
+	for (uint32_t i = 0; !signal.is_for_script && i < s->step_count; i++)
+		kill(s->steps[i], slurm_signal_encode(signal));
+}
+
+/* Returns true, with its wait status, if the script has ended. */
+static bool reap_children(struct supervisor *s, int *status)
+{
+	for (pid_t pid; (pid = waitpid(-1, status, WNOHANG)) > 0;) {
+		if (pid == s->script)
+			return true;
+		for (uint32_t i = 0; i < s->step_count; i++)
+			if (s->steps[i] == pid)
+				s->steps[i] = s->steps[--s->step_count];
+	}
+	return false;
+}
+
+/* The keeper has sent SIGTERM to every process of the job. */
+static void note_termination(struct supervisor *s)
+{
+	const int64_t limit_ms = (int64_t)s->request.minutes * 60000;
+	const bool is_late = limit_ms > 0 && monotonic_ms() - s->started_ms > limit_ms - 5000;
+
+	if (s->script > 0 && !s->is_terminating)
+		slurm_fail("job %s was %s at %s", getenv("SLURM_JOB_ID"),
+			   is_late ? "stopped by its time limit" : "cancelled or requeued",
+			   slurm_date_text(clock_wall_us()));
+	s->is_terminating = true;
+}
+
+static bool handle_signals(struct supervisor *s, int *status)
+{
+	struct slurm_signal decoded;
+
+	for (int number; (number = slurm_next_signal(s->signal_fd));) {
+		if (number == SIGCHLD && reap_children(s, status))
+			return true;
+		if (number == SIGTERM)
+			note_termination(s);
+		else if (slurm_signal_decode(number, &decoded))
+			deliver(s, decoded);
+		else if (number != SIGCHLD)
+			deliver(s, (struct slurm_signal){number, true});
+	}
+	return false;
+}
+
+/* Returns the wait status to end with. */
+static int serve(struct supervisor *s)
+{
+	int64_t orphaned_ms = 0;
+	struct slurm_message message;
+	int status = 0;
+
+	for (;;) {
+		struct pollfd fds[] = {{s->signal_fd, POLLIN, 0},
+				       {s->listener, POLLIN, 0},
+				       {s->peers[0].fd, POLLIN, 0}};
+		const int64_t due_ms =
+			orphaned_ms ? orphaned_ms + ORPHAN_TIMEOUT_MS : s->warning_ms;
+
+		poll(fds, 3, due_ms ? (int)MIN(MAX(due_ms - monotonic_ms(), 0), INT_MAX) : -1);
+		if (handle_signals(s, &status))
+			return status;
+		if (s->is_terminating && s->rank > 0)
+			return SIGTERM;
+		if (fds[1].revents)
+			accept_step(s);
+		if (fds[2].revents && !slurm_receive(&s->peers[0], &message))
+			orphaned_ms = monotonic_ms();
+		else if (fds[2].revents && message.type == SLURM_SCRIPT_ENDED)
+			return 0;
+		if (!due_ms || monotonic_ms() < due_ms)
+			continue;
+		if (orphaned_ms)
+			return W_EXITCODE(slurm_fail("lost the job's first node"), 0);
+		deliver(s, s->request.warning);
+		s->warning_ms = 0;
+	}
+}
+
+static int end_with(int status)
+{
+	sigset_t set;
+
+	if (WIFEXITED(status))
+		return WEXITSTATUS(status);
+	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
+	signal(WTERMSIG(status), SIG_DFL);
+	sigemptyset(&set);
+	sigaddset(&set, WTERMSIG(status));
+	sigprocmask(SIG_UNBLOCK, &set, NULL);
+	raise(WTERMSIG(status));
+	return 128 + WTERMSIG(status);
+}
+
+static int prepare(struct supervisor *s, const struct words *command)
+{
+	char directory[PATH_MAX];
+
+	if (!slurm_command_decode(command, &s->options) ||
+	    slurm_request_read(&s->options, &s->request) ||
+	    slurm_request_shape(&s->request, &s->shape) || !read_payload(&s->payload))
+		return slurm_fail("cannot decode the job; sbatch may be newer than this "
+				  "worker's " SLURM_PROGRAM);
+	if (!getcwd(directory, sizeof(directory)))
+		return slurm_fail("cannot find the job's directory: %s", strerror(errno));
+	s->directory = slurm_printf("%s", directory);
+	for (uint32_t rank = 0; rank < STEPS_MAX; rank++)
+		s->peers[rank].fd = -1;
+	if (listen_on_node(s) != 0 || (s->rank == 0 ? await_peers(s) : join_first_node(s)) != 0)
+		return 1;
+	const char *path = write_job_file(s, SLURM_ALLOCATION_FILE, BYTES("\0\0\0\0"),
+					  slurm_allocation_encode(&s->allocation));
+
+	slurm_set_variable(SLURM_ALLOCATION_VARIABLE, path);
+	slurm_replace_environment(&s->payload.environment);
+	umask(s->payload.umask);
+	return path ? 0 : 1;
+}
+
+int supervisor_run(const struct words *command)
+{
+	static struct supervisor s;
+
+	s.started_ms = monotonic_ms();
+	if (prepare(&s, command) != 0)
+		return 1;
+	s.signal_fd = slurm_catch_signals();
+	if (s.request.warning.number && s.request.minutes)
+		s.warning_ms = s.started_ms +
+			       1000 * MAX((int64_t)s.request.minutes * 60 - s.request.warning_s,
+					  EARLIEST_WARNING_S);
+	const int status = s.rank == 0 && start_script(&s) != 0 ? W_EXITCODE(1, 0) : serve(&s);
+
+	for (uint32_t rank = 1; s.rank == 0 && !s.is_terminating && rank < s.shape.nodes; rank++)
+		(void)slurm_send(&s.peers[rank], SLURM_SCRIPT_ENDED, 0, BYTES(""));
+	return end_with(status);
+}

@@ -1,0 +1,288 @@
+/* Starts tasks and relays their input, output, signals and exit statuses. */
+#include "cli/slurm/tasks.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/param.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cli/slurm/process.h"
+#include "cli/slurm/values.h"
+
+struct task {
+	pid_t pid;          /* also its process group; 0 if it could not start */
+	struct pollfd *fds; /* of its three standard streams; -1 once closed */
+	size_t input_written;
+	bool has_ended;
+};
+
+struct tasks {
+	struct slurm_connection *srun;
+	struct slurm_step step;
+	struct task *items;
+	uint32_t running;
+	uint8_t input[SLURM_CHUNK_SIZE];
+	size_t input_len; /* 0 once srun has been told that it was taken */
+	bool is_terminating;
+};
+
+static void close_stream(struct pollfd *stream)
+{
+	if (stream->fd >= 0)
+		close(stream->fd);
+	stream->fd = -1;
+}
+
+static void select_gpus(const char *variable, uint32_t first, uint32_t count)
+{
+	const struct words all = words_split(getenv(variable), ",");
+
+	if (count > 0 && first + count <= all.count)
+		slurm_set_variable(variable, words_join(&(struct words){.items = all.items + first,
+									.count = count},
+							","));
+}
+
+static _Noreturn void become_task(const struct slurm_step *step, uint32_t index, int pipes[3][2])
+{
+	setpgid(0, 0);
+	for (int fd = 0; fd < 3; fd++)
+		dup2(pipes[fd][fd > 0], fd);
+	slurm_set_number("SLURM_PROCID", step->first_task + index);
+	slurm_set_number("SLURM_LOCALID", index);
+	slurm_set_number("SLURM_TASK_PID", (uint64_t)getpid());
+	select_gpus("CUDA_VISIBLE_DEVICES", index * step->gpus_per_task, step->gpus_per_task);
+	select_gpus("ROCR_VISIBLE_DEVICES", index * step->gpus_per_task, step->gpus_per_task);
+	if (chdir(step->directory) != 0)
+		_exit(slurm_fail("cannot change to %s on %s: %s", step->directory,
+				 getenv("SLURMD_NODENAME"), strerror(errno)));
+	slurm_exec(&step->command);
+}
+
+static void report_exit(struct tasks *t, uint32_t index, int status)
+{
+	uint8_t body[4];
+
+	put_u32(body, (uint32_t)status);
+	t->items[index].has_ended = true;
+	t->running--;
+	close_stream(&t->items[index].fds[STDIN_FILENO]);
+	(void)slurm_send(t->srun, SLURM_EXIT, t->step.first_task + index,
+			 bytes_of(body, sizeof(body)));
+}
+
+static void start_task(struct tasks *t, uint32_t index)
+{
+	const uint32_t rank = t->step.first_task + index;
+	int pipes[3][2] = {{-1, -1}, {-1, -1}, {-1, -1}};
+	struct task *task = &t->items[index];
+	bool ok = true;
+
+	for (int fd = 0; ok && fd < 3; fd++)
+		ok = pipe2(pipes[fd], O_CLOEXEC) == 0;
+	const pid_t pid = ok ? fork() : -1;
+	const int error = errno;
+
+	if (pid == 0)
+		become_task(&t->step, index, pipes);
+	for (int fd = 0; fd < 3; fd++) {
+		task->fds[fd] =
+			(struct pollfd){.fd = pipes[fd][fd == 0], .events = fd > 0 ? POLLIN : 0};
+		if (task->fds[fd].fd < 0)
+			continue;
+		close(pipes[fd][fd > 0]);
+		(void)fcntl(task->fds[fd].fd, F_SETFL, O_NONBLOCK);
+	}
+	if (t->step.input_task != SLURM_ALL_TASKS && t->step.input_task != rank)
+		close_stream(&task->fds[STDIN_FILENO]);
+	t->running++;
+	if (pid > 0) {
+		task->pid = pid;
+		setpgid(pid, pid);
+		return;
+	}
+	(void)slurm_send(t->srun, SLURM_STDERR, rank,
+			 bytes_str(slurm_printf("srun: error: cannot start the task: %s\n",
+						strerror(error))));
+	report_exit(t, index, W_EXITCODE(1, 0));
+}
+
+static void signal_tasks(const struct tasks *t, int number)
+{
+	for (uint32_t i = 0; i < t->step.task_count; i++)
+		if (t->items[i].pid > 0)
+			kill(-t->items[i].pid, number);
+}
+
+/* Returns the number of bytes relayed. */
+static size_t relay_output(struct tasks *t, uint32_t index, int fd)
+{
+	struct pollfd *stream = &t->items[index].fds[fd];
+	uint8_t data[SLURM_CHUNK_SIZE];
+	const ssize_t len = stream->fd < 0 ? 0 : read(stream->fd, data, sizeof(data));
+
+	if (len == 0)
+		close_stream(stream);
+	if (len <= 0)
+		return 0;
+	(void)slurm_send(t->srun, fd == STDOUT_FILENO ? SLURM_STDOUT : SLURM_STDERR,
+			 t->step.first_task + index, bytes_of(data, (size_t)len));
+	return (size_t)len;
+}
+
+/* Only what is in the pipes now: a background process may write for ever. */
+static void drain_output(struct tasks *t, uint32_t index)
+{
+	for (int fd = STDOUT_FILENO; fd <= STDERR_FILENO; fd++) {
+		int left = 0;
+
+		(void)ioctl(t->items[index].fds[fd].fd, FIONREAD, &left);
+		for (size_t len = 1; left > 0 && len > 0; left -= (int)len)
+			len = relay_output(t, index, fd);
+	}
+}
+
+/* Ended tasks are not reaped, so that the ids of their process groups cannot be reused. */
+static void report_ended_tasks(struct tasks *t)
+{
+	for (uint32_t i = 0; i < t->step.task_count; i++) {
+		siginfo_t info = {0};
+
+		if (t->items[i].has_ended ||
+		    waitid(P_PID, (id_t)t->items[i].pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0 ||
+		    info.si_pid == 0)
+			continue;
+		drain_output(t, i);
+		report_exit(t, i,
+			    info.si_code == CLD_EXITED ? W_EXITCODE(info.si_status, 0)
+						       : info.si_status);
+	}
+}
+
+static void write_input(struct tasks *t)
+{
+	bool is_taken = true;
+
+	for (uint32_t i = 0; i < t->step.task_count; i++) {
+		struct task *task = &t->items[i];
+		struct pollfd *stream = &task->fds[STDIN_FILENO];
+
+		if (stream->fd >= 0 && task->input_written < t->input_len) {
+			const ssize_t len = write(stream->fd, t->input + task->input_written,
+						  t->input_len - task->input_written);
+
+			task->input_written += (size_t)MAX(len, 0);
+		}
+		if (stream->revents & POLLERR)
+			close_stream(stream);
+		stream->events =
+			stream->fd >= 0 && task->input_written < t->input_len ? POLLOUT : 0;
+		is_taken = is_taken && !stream->events;
+	}
+	if (is_taken && t->input_len > 0) {
+		t->input_len = 0;
+		(void)slurm_send(t->srun, SLURM_INPUT_TAKEN, 0, BYTES(""));
+	}
+}
+
+static void handle_message(struct tasks *t, const struct slurm_message *message)
+{
+	/* When the job is terminated, the tasks get their SIGTERM from the keeper. */
+	if (message->type == SLURM_SIGNAL && !(t->is_terminating && message->number == SIGTERM))
+		signal_tasks(t, (int)message->number);
+	if (message->type != SLURM_INPUT || message->body.len > sizeof(t->input))
+		return;
+	t->input_len = message->body.len;
+	memcpy(t->input, message->body.data, t->input_len);
+	for (uint32_t i = 0; i < t->step.task_count; i++) {
+		t->items[i].input_written = 0;
+		if (t->input_len == 0)
+			close_stream(&t->items[i].fds[STDIN_FILENO]);
+	}
+}
+
+static void handle_signals(struct tasks *t, int signal_fd)
+{
+	struct slurm_signal decoded;
+
+	for (int number; (number = slurm_next_signal(signal_fd));)
+		if (number == SIGCHLD)
+			report_ended_tasks(t);
+		else if (number == SIGTERM)
+			t->is_terminating = true;
+		else if (slurm_signal_decode(number, &decoded))
+			signal_tasks(t, decoded.number);
+}
+
+static void set_node_variables(const struct slurm_step *step)
+{
+	struct words ranks = {0};
+
+	slurm_replace_environment(&step->environment);
+	for (uint32_t i = 0; i < step->task_count; i++)
+		words_add(&ranks, slurm_decimal(step->first_task + i));
+	slurm_set_variable("SLURM_GTIDS", words_join(&ranks, ","));
+	slurm_set_number("SLURM_NODEID", step->node);
+	umask(step->umask);
+}
+
+static void relay_until_ended(struct tasks *t, struct pollfd *fds, int signal_fd)
+{
+	struct slurm_message message;
+
+	while (t->running > 0 && t->srun->fd >= 0) {
+		fds[0] = (struct pollfd){.fd = signal_fd, .events = POLLIN};
+		fds[1] = (struct pollfd){.fd = t->srun->fd, .events = POLLIN};
+		if (poll(fds, 2 + 3 * (nfds_t)t->step.task_count, -1) < 0 && errno != EINTR)
+			return;
+		for (uint32_t i = 0; i < t->step.task_count; i++)
+			for (int fd = STDOUT_FILENO; fd <= STDERR_FILENO; fd++)
+				if (t->items[i].fds[fd].revents)
+					relay_output(t, i, fd);
+		if (fds[0].revents)
+			handle_signals(t, signal_fd);
+		if (fds[1].revents && slurm_receive(t->srun, &message))
+			handle_message(t, &message);
+		write_input(t);
+	}
+}
+
+void slurm_tasks_serve(struct slurm_connection *srun, int signal_fd)
+{
+	struct tasks t = {.srun = srun};
+	struct slurm_message message;
+
+	if (!slurm_receive(srun, &message))
+		return;
+	if (message.type == SLURM_SIGNAL)
+		kill(getppid(), (int)message.number);
+	if (message.type != SLURM_START || !slurm_step_decode(message.body, &t.step))
+		return;
+	struct pollfd *fds = slurm_allocate(2 + 3 * (size_t)t.step.task_count, sizeof(*fds));
+
+	slurm_raise_file_limit();
+	set_node_variables(&t.step);
+	t.items = slurm_allocate(t.step.task_count, sizeof(*t.items));
+	for (uint32_t i = 0; i < t.step.task_count; i++) {
+		t.items[i].fds = fds + 2 + 3 * (size_t)i;
+		start_task(&t, i);
+	}
+	relay_until_ended(&t, fds, signal_fd);
+	if (t.is_terminating && srun->fd < 0) /* leave them their grace period */
+		return;
+	signal_tasks(&t, SIGKILL);
+	for (uint32_t i = 0; i < t.step.task_count; i++)
+		drain_output(&t, i);
+	/* Closing a socket that has unread data would discard what is not yet sent. */
+	shutdown(srun->fd, SHUT_WR);
+	while (slurm_receive(srun, &message))
+		continue;
+}

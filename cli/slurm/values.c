@@ -1,0 +1,314 @@
+/* Parsing and formatting of values. */
+#include "cli/slurm/values.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/param.h>
+#include <time.h>
+
+#include "core/base/limits.h"
+
+#define DIGITS "0123456789"
+#define DAY_S  86400u
+
+/* --- Times --- */
+
+bool slurm_parse_time_limit(const char *text, uint32_t *minutes)
+{
+	static const uint32_t units[][3] = {{60}, {60, 1}, {3600, 60, 1}};
+	const char *dash = strchr(text, '-');
+	const struct words parts = words_split(dash ? dash + 1 : text, ":");
+	uint32_t days = 0, number;
+
+	*minutes = 0;
+	if (!strcasecmp(text, "unlimited") || !strcasecmp(text, "infinite") || !strcmp(text, "-1"))
+		return true;
+	if (parts.count == 0 || parts.count > 3 ||
+	    strcmp(words_join(&parts, ":"), dash ? dash + 1 : text) != 0 ||
+	    (dash && !slurm_parse_number(slurm_copy(bytes_of(text, (size_t)(dash - text))), &days)))
+		return false;
+	uint64_t seconds = (uint64_t)days * DAY_S;
+
+	for (uint32_t i = 0; i < parts.count; i++) {
+		if (!slurm_parse_number(parts.items[i], &number))
+			return false;
+		seconds += (uint64_t)number * units[dash ? 2 : parts.count - 1][i];
+	}
+	*minutes = (uint32_t)((seconds + 59) / 60);
+	return seconds <= (uint64_t)36500 * DAY_S;
+}
+
+/* What follows `now`. */
+static bool parse_offset(const char *text, time_t *when)
+{
+	static const struct {
+		const char *name;
+		time_t seconds;
+	} units[] = {{"seconds", 1},
+		     {"minutes", 60},
+		     {"hours", 3600},
+		     {"days", DAY_S},
+		     {"weeks", 604800}};
+
+	if (text[0] != '+' && text[0] != '-')
+		return !text[0];
+	const size_t len = strspn(text + 1, DIGITS);
+	const char *unit = text + 1 + len;
+
+	for (size_t i = 0; len > 0 && len < 9 && i < sizeof(units) / sizeof(*units); i++)
+		if (strncasecmp(units[i].name, unit, strlen(unit)) == 0) {
+			*when += strtol(text, NULL, 10) * units[i].seconds;
+			return true;
+		}
+	return false;
+}
+
+static bool parse_calendar_time(const char *text, bool is_future, time_t *when)
+{
+	static const char *const formats[] = {
+		"%H:%M", "%H:%M:%S", "midnight",       "tomorrow",
+		"today", "%Y-%m-%d", "%Y-%m-%dT%H:%M", "%Y-%m-%dT%H:%M:%S"};
+	const time_t now = *when;
+
+	for (size_t i = 0; i < sizeof(formats) / sizeof(*formats); i++) {
+		struct tm fields;
+
+		localtime_r(&now, &fields);
+		fields.tm_hour = fields.tm_min = fields.tm_sec = 0;
+		const char *end = strptime(text, formats[i], &fields);
+
+		if (!end || *end)
+			continue;
+		fields.tm_isdst = -1;
+		struct tm same_day = fields;
+
+		if (!strcmp(text, "tomorrow") || (i < 3 && is_future && mktime(&same_day) < now))
+			fields.tm_mday++;
+		*when = mktime(&fields);
+		return true;
+	}
+	return false;
+}
+
+bool slurm_parse_date(const char *text, bool is_future, uint64_t *wall_us)
+{
+	time_t when = time(NULL);
+	const bool ok = strncasecmp(text, "now", 3) == 0
+				? parse_offset(text + 3, &when)
+				: parse_calendar_time(text, is_future, &when);
+
+	*wall_us = (uint64_t)MAX(when, 0) * 1000000;
+	return ok;
+}
+
+const char *slurm_duration_text(uint64_t seconds, bool always_hours)
+{
+	const unsigned h = (unsigned)(seconds / 3600 % 24), m = (unsigned)(seconds / 60 % 60),
+		       s = (unsigned)(seconds % 60);
+
+	if (seconds >= DAY_S)
+		return slurm_printf("%" PRIu64 "-%02u:%02u:%02u", seconds / DAY_S, h, m, s);
+	if (h > 0 || always_hours)
+		return slurm_printf("%0*u:%02u:%02u", always_hours ? 2 : 1, h, m, s);
+	return slurm_printf("%u:%02u", m, s);
+}
+
+const char *slurm_date_text(uint64_t wall_us)
+{
+	const time_t when = (time_t)(wall_us / 1000000);
+	char *text = slurm_allocate(32, 1);
+	struct tm fields;
+
+	if (localtime_r(&when, &fields))
+		(void)strftime(text, 32, "%Y-%m-%dT%H:%M:%S", &fields);
+	return text;
+}
+
+/* --- Hosts --- */
+
+/* Append each of `names` followed by each number of `ranges`, such as `01-03,7`. */
+static bool expand_ranges(const struct words *names, const char *ranges, struct words *out)
+{
+	const struct words items = words_split(ranges, ",");
+
+	for (uint32_t n = 0; n < names->count; n++)
+		for (uint32_t i = 0; i < items.count; i++) {
+			const struct words ends = words_split(items.items[i], "-");
+			uint32_t first, last;
+
+			if (ends.count == 0 || ends.count > 2 || strlen(ends.items[0]) > 10 ||
+			    !slurm_parse_number(ends.items[0], &first) ||
+			    !slurm_parse_number(ends.items[ends.count - 1], &last) ||
+			    last < first || last - first >= WORKERS_MAX - out->count)
+				return false;
+			for (uint64_t number = first; number <= last; number++)
+				words_add(out, slurm_printf("%s%0*" PRIu64, names->items[n],
+							    (int)strlen(ends.items[0]), number));
+		}
+	return items.count > 0;
+}
+
+/* Read one item of the list, and advance `text` past it. */
+static bool expand_host(const char **text, struct words *names)
+{
+	words_add(names, "");
+	for (;;) {
+		const size_t len = strcspn(*text, "[], \n");
+		struct words longer = {0};
+
+		if (strlen(names->items[0]) + len > NAME_MAX_LEN)
+			return false;
+		for (uint32_t i = 0; i < names->count; i++)
+			names->items[i] = slurm_printf("%s%.*s", names->items[i], (int)len, *text);
+		*text += len;
+		if (**text != '[')
+			return **text != ']';
+		const char *end = strchr(*text, ']');
+
+		if (!end ||
+		    !expand_ranges(names,
+				   slurm_copy(bytes_of(*text + 1, (size_t)(end - *text - 1))),
+				   &longer))
+			return false;
+		*names = longer;
+		*text = end + 1;
+	}
+}
+
+bool slurm_parse_hosts(const char *text, struct words *out)
+{
+	while (text && *(text += strspn(text, ", \n"))) {
+		struct words names = {0};
+
+		if (!expand_host(&text, &names) || out->count + names.count > WORKERS_MAX)
+			return false;
+		for (uint32_t i = 0; i < names.count; i++)
+			words_add(out, names.items[i]);
+	}
+	return true;
+}
+
+const char *slurm_counts_text(const uint32_t *counts, uint32_t count)
+{
+	struct words runs = {0};
+
+	for (uint32_t i = 0, len; i < count; i += len) {
+		len = 1;
+		while (i + len < count && counts[i + len] == counts[i])
+			len++;
+		words_add(&runs, len > 1 ? slurm_printf("%u(x%u)", counts[i], len)
+					 : slurm_decimal(counts[i]));
+	}
+	return words_join(&runs, ",");
+}
+
+/* --- Signals --- */
+
+/* The order is wire format. Twice as many must fit between FIRST_ENCODED and SIGRTMAX. */
+static const int signals[] = {SIGHUP,  SIGINT,  SIGQUIT, SIGABRT, SIGKILL,
+			      SIGTERM, SIGUSR1, SIGUSR2, SIGALRM, SIGSTOP,
+			      SIGTSTP, SIGCONT, SIGURG,  SIGXCPU, SIGWINCH};
+
+#define SIGNAL_COUNT  ((int)(sizeof(signals) / sizeof(*signals)))
+#define FIRST_ENCODED 35
+
+int slurm_parse_signal(const char *text)
+{
+	const char *name = strncasecmp(text, "SIG", 3) == 0 ? text + 3 : text;
+
+	for (int i = 0; i < SIGNAL_COUNT; i++)
+		if (!strcasecmp(name, sigabbrev_np(signals[i])) ||
+		    !strcmp(text, slurm_decimal((uint64_t)signals[i])))
+			return signals[i];
+	return 0;
+}
+
+int slurm_signal_encode(struct slurm_signal decoded)
+{
+	for (int i = 0; i < SIGNAL_COUNT; i++)
+		if (signals[i] == decoded.number)
+			return FIRST_ENCODED + 2 * i + decoded.is_for_script;
+	return 0;
+}
+
+bool slurm_signal_decode(int encoded, struct slurm_signal *out)
+{
+	const int offset = encoded - FIRST_ENCODED;
+
+	if (offset < 0 || offset >= 2 * SIGNAL_COUNT)
+		return false;
+	*out = (struct slurm_signal){signals[offset / 2], offset % 2 == 1};
+	return true;
+}
+
+/* --- File names --- */
+
+static const char *variable_or(const char *name, const char *fallback)
+{
+	const char *value = getenv(name);
+
+	return value ? value : fallback;
+}
+
+/* NULL for an unknown letter. */
+static const char *replacement(char letter, const struct slurm_file_owner *owner)
+{
+	const char *job = variable_or("SLURM_JOB_ID", "0");
+
+	switch (letter) {
+	case 'A':
+		return variable_or("SLURM_ARRAY_JOB_ID", job);
+	case 'a':
+		return variable_or("SLURM_ARRAY_TASK_ID", "4294967294");
+	case 'J':
+		return owner->step ? slurm_printf("%s.%s", job, owner->step) : job;
+	case 'j':
+		return job;
+	case 'N':
+		return owner->node_name;
+	case 'n':
+		return slurm_decimal(owner->node);
+	case 's':
+		return owner->step ? owner->step : "batch";
+	case 't':
+		return slurm_decimal(owner->task);
+	case 'u':
+		return variable_or("SLURM_JOB_USER", "");
+	case 'x':
+		return variable_or("SLURM_JOB_NAME", "");
+	case '%':
+		return "%";
+	default:
+		return NULL;
+	}
+}
+
+const char *slurm_file_name(const char *pattern, const struct slurm_file_owner *owner)
+{
+	struct words parts = {0};
+
+	if (strchr(pattern, '\\')) { /* turns all replacements off */
+		parts = words_split(pattern, "\\");
+		return words_join(&parts, "");
+	}
+	while (*pattern) {
+		const size_t digits = *pattern == '%' ? strspn(pattern + 1, DIGITS) : 0;
+		const char *value =
+			*pattern == '%' ? replacement(pattern[1 + digits], owner) : NULL;
+
+		if (!value) {
+			words_add(&parts, slurm_copy(bytes_of(pattern++, 1)));
+			continue;
+		}
+		const size_t width = digits ? strtoul(pattern + 1, NULL, 10) : 0;
+
+		for (size_t len = strspn(value, DIGITS); len > 0 && len < MIN(width, 10); len++)
+			words_add(&parts, "0");
+		words_add(&parts, value);
+		pattern += digits + 2;
+	}
+	return words_join(&parts, "");
+}

@@ -1,0 +1,42 @@
+/* Slurm's notations for times, host lists, signals and file names. */
+#ifndef CLI_SLURM_VALUES_H
+#define CLI_SLURM_VALUES_H
+
+#include "cli/slurm/strings.h"
+
+/* MINUTES, M:S, H:M:S, DAYS-H, D-H:M or D-H:M:S, rounded up to minutes. 0 is unlimited. */
+bool slurm_parse_time_limit(const char *text, uint32_t *minutes);
+/* Such as now+1hour, 16:00, tomorrow or 2030-01-31T18:00, in local time. A time of day is the next
+ * such time if `is_future`, and otherwise today's. */
+bool slurm_parse_date(const char *text, bool is_future, uint64_t *wall_us);
+/* 1:05, 2:01:05 or 3-02:01:05; with `always_hours`, 00:01:05. */
+const char *slurm_duration_text(uint64_t seconds, bool always_hours);
+const char *slurm_date_text(uint64_t wall_us);
+
+/* Expand a list such as `a,n[01-03,7]`. */
+bool slurm_parse_hosts(const char *text, struct words *out);
+/* Numbers by node, such as `2(x3),1`. */
+const char *slurm_counts_text(const uint32_t *counts, uint32_t count);
+
+/* A supervisor must know whether a signal is for the script or for the tasks of its steps. Each
+ * pair of signal and receiver therefore travels as one real-time signal. */
+struct slurm_signal {
+	int number;
+	bool is_for_script;
+};
+
+/* A name, with or without SIG, or a number. Returns 0 unless it can be encoded. */
+int slurm_parse_signal(const char *text);
+int slurm_signal_encode(struct slurm_signal decoded);
+bool slurm_signal_decode(int encoded, struct slurm_signal *out);
+
+/* Replace %j, %A and the like. The job's values come from this process's SLURM_* variables. `step`
+ * is NULL for the script. */
+struct slurm_file_owner {
+	const char *step, *node_name;
+	uint32_t node, task;
+};
+
+const char *slurm_file_name(const char *pattern, const struct slurm_file_owner *owner);
+
+#endif

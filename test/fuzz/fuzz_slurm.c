@@ -1,0 +1,68 @@
+/* Batch scripts, option values, output formats, and the messages of supervisors. */
+#include <string.h>
+
+#include "cli/slurm/format.h"
+#include "cli/slurm/protocol.h"
+#include "cli/slurm/request.h"
+#include "cli/slurm/script.h"
+#include "core/base/must.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+/* The supervisor must arrive at the same shape as sbatch. */
+static void check_script(struct bytes input)
+{
+	struct slurm_options options = {.table = slurm_job_options, .command = "sbatch"}, decoded;
+	const struct bytes script = slurm_script_normalize(input);
+	struct slurm_request request;
+	struct slurm_shape shape, again;
+
+	if (slurm_script_check(script) || slurm_script_parse(script, &options) ||
+	    slurm_request_read(&options, &request) || slurm_request_shape(&request, &shape))
+		return;
+	const struct words command = slurm_command_encode(&options);
+
+	must(slurm_command_decode(&command, &decoded));
+	must(!slurm_request_read(&decoded, &request));
+	must(!slurm_request_shape(&request, &again));
+	must(shape.nodes == again.nodes && shape.tasks == again.tasks);
+	must(shape.node_cpus == again.node_cpus && shape.node_memory == again.node_memory);
+}
+
+static void check_value(const char *text)
+{
+	static const struct slurm_field fields[] = {{0, 'i', "JobID", NULL, 8}, {0}};
+	uint64_t wall_us;
+
+	(void)slurm_parse_hosts(text, &(struct words){0});
+	(void)slurm_parse_date(text, true, &wall_us);
+	(void)slurm_file_name(text, &(struct slurm_file_owner){"0", "w1", 1, 2});
+	(void)slurm_format_parse_letters(fields, text, &(struct slurm_format){0});
+	(void)slurm_format_parse_names(fields, text, &(struct slurm_format){0});
+	(void)slurm_format_parse_report(fields, text, &(struct slurm_format){0});
+}
+
+static void check_messages(struct bytes input)
+{
+	static struct slurm_allocation allocation;
+	struct slurm_payload payload;
+	struct slurm_step step;
+
+	if (slurm_payload_decode(input, &payload))
+		must(slurm_payload_decode(slurm_payload_encode(&payload), &payload));
+	if (slurm_allocation_decode(input, &allocation))
+		must(slurm_allocation_decode(slurm_allocation_encode(&allocation), &allocation));
+	if (slurm_step_decode(input, &step))
+		must(slurm_step_decode(slurm_step_encode(&step), &step));
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	const struct bytes input = bytes_of(data, size);
+
+	check_script(input);
+	check_value(slurm_copy(input));
+	check_messages(input);
+	slurm_strings_free();
+	return 0;
+}
