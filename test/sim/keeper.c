@@ -365,7 +365,7 @@ static void child_ends(struct sim *s, struct host *h, const struct happening *wh
 	struct event e = {.kind = EVENT_EXITED};
 	e.exited.pid = c->pid;
 	e.exited.status = (int32_t)what->b;
-	e.exited.cpu_us = usage_cpu_us(&c->attempt);
+	e.exited.cpu_us = c->runs ? usage_cpu_us(&c->attempt) : 0; /* 0 if killed before exec */
 	e.exited.peak_memory = USAGE_PEAK_MIB << 20;
 	e.exited.clean =
 		c->pid % 2 == 0 && !files_have(h->files, spool_path(c->attempt, RESULTS_FILE).s);
