@@ -318,6 +318,7 @@ bench-jobs:
 	@rm -rf build/bench-jobs
 	build/release/bench-jobs build/release/witan build/bench-jobs $(ROUNDS)
 	test/bench/nomad build/release/witan || [ $$? = 77 ]
+	test/bench/slurm build/release/witan || [ $$? = 77 ]
 	test/bench/executor build/release/witan || [ $$? = 77 ]
 $(B)/bench-submits: $(B)/test/bench/submits.o $(B)/test/bench/agent.o
 $(B)/bench-submits: PKG_LIBS += -lgnutls

@@ -15,7 +15,8 @@
 #include "sched/api/jobs.h"
 #include "sched/job/end_cause.h"
 
-#define UNFOLDED_MAX JOBS_MAX
+#define UNFOLDED_MAX       JOBS_MAX
+#define LISTED_INDEXES_MAX 10u /* more are written as FIRST-LAST:STEP */
 
 const char *const slurm_state_names[SLURM_STATE_COUNT][2] = {
 	{"PENDING", "PD"},   {"RUNNING", "R"},        {"SUSPENDED", "S"}, {"COMPLETING", "CG"},
@@ -262,7 +263,10 @@ static const char *folded_text(const struct job_array *range, uint32_t first)
 {
 	struct words parts = {0};
 
-	if (range->runs.len == 0)
+	if (range->step > 1 && (range->last - first) / range->step < LISTED_INDEXES_MAX)
+		for (uint32_t index = first; index <= range->last; index += range->step)
+			words_add(&parts, slurm_decimal(index));
+	else if (range->runs.len == 0)
 		words_add(&parts, slurm_printf(range->step > 1 ? "%u-%u:%u" : "%u-%u", first,
 					       range->last, range->step));
 	for (size_t offset = 0; offset < range->runs.len; offset += ARRAY_RUN_SIZE) {

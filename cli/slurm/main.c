@@ -53,7 +53,7 @@ static int run_command(const struct slurm_command *command, const struct words *
 
 	if (error) {
 		slurm_fail("%s", error);
-		return starts_jobs ? 255 : 1;
+		return starts_jobs ? SLURM_EXIT_BAD_OPTION : 1;
 	}
 	return command->run ? command->run(&options) : srun_run(&options, words);
 }

@@ -54,13 +54,15 @@ struct bytes slurm_payload_encode(const struct slurm_payload *payload)
 	struct buffer buffer;
 	struct pack p;
 
-	begin(&p, &buffer, 6);
+	begin(&p, &buffer, 8);
 	pack_bin(&p, bytes_of(payload->key, sizeof(payload->key)));
 	pack_u64(&p, payload->umask);
 	pack_words(&p, &payload->environment);
 	pack_bin(&p, payload->script);
 	pack_words(&p, &payload->srun);
 	pack_bin(&p, payload->input);
+	pack_u64(&p, payload->fewest_cpus);
+	pack_u64(&p, payload->most_cpus);
 	return finish(&p);
 }
 
@@ -69,7 +71,7 @@ bool slurm_payload_decode(struct bytes encoded, struct slurm_payload *out)
 	struct unpack u;
 
 	unpack_init(&u, encoded);
-	const uint32_t count = unpack_array(&u, 6);
+	const uint32_t count = unpack_array(&u, 8);
 
 	unpack_key(&u, out->key);
 	out->umask = unpack_u32(&u);
@@ -77,7 +79,9 @@ bool slurm_payload_decode(struct bytes encoded, struct slurm_payload *out)
 	out->script = unpack_bin(&u, JOB_SIZE_MAX);
 	out->srun = unpack_words(&u, 0);
 	out->input = unpack_bin(&u, JOB_SIZE_MAX);
-	return unpack_end(&u, count - 6) == OK;
+	out->fewest_cpus = unpack_u32(&u);
+	out->most_cpus = unpack_u32(&u);
+	return unpack_end(&u, count - 8) == OK;
 }
 
 struct bytes slurm_allocation_encode(const struct slurm_allocation *allocation)

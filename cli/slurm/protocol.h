@@ -37,6 +37,7 @@ enum slurm_message_type {
 struct slurm_payload {
 	uint8_t key[SLURM_KEY_SIZE];
 	uint32_t umask;
+	uint32_t fewest_cpus, most_cpus; /* that a worker of the partition offers; 0 if unknown */
 	struct words environment;
 	struct bytes script;
 	struct words srun; /* instead of a script: the arguments of srun, and its input */

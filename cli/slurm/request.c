@@ -81,8 +81,6 @@ const struct slurm_option slurm_job_options[] = {
 	{0},
 };
 
-static const char *const memory_options[] = {"mem", "mem-per-cpu", "mem-per-gpu"};
-
 /* Keeps the first error. */
 struct reader {
 	const struct slurm_options *options;
@@ -184,18 +182,10 @@ static void check_choice(struct reader *r, const char *name, const char *choices
 		reject(r, name, expected);
 }
 
-static uint32_t count_memory_options(const struct slurm_options *options)
-{
-	uint32_t count = 0;
-
-	for (size_t i = 0; i < 3; i++)
-		count += slurm_option(options, memory_options[i]) != NULL;
-	return count;
-}
-
 const char *slurm_request_read(const struct slurm_options *options, struct slurm_request *out)
 {
 	const char *time_limit = slurm_option(options, "time");
+	const char *begin = slurm_option(options, "begin");
 	struct reader r = {options, NULL};
 
 	*out = (struct slurm_request){0};
@@ -205,6 +195,7 @@ const char *slurm_request_read(const struct slurm_options *options, struct slurm
 	out->tasks_per_gpu = read_number(&r, "ntasks-per-gpu", 1, SLURM_CPUS_MAX);
 	out->cpus_per_task = read_number(&r, "cpus-per-task", 1, SLURM_CPUS_MAX);
 	out->cpus_per_gpu = read_number(&r, "cpus-per-gpu", 1, SLURM_CPUS_MAX);
+	out->has_bad_count = r.error != NULL;
 	out->gpus = read_gpus(&r, "gpus", slurm_option(options, "gpus"));
 	out->gpus_per_task = read_gpus(&r, "gpus-per-task", slurm_option(options, "gpus-per-task"));
 	out->gpus_per_node = read_gpus(&r, "gpus-per-node", slurm_option(options, "gpus-per-node"));
@@ -216,14 +207,14 @@ const char *slurm_request_read(const struct slurm_options *options, struct slurm
 	out->memory_per_gpu = read_memory(&r, "mem-per-gpu");
 	if (time_limit && !slurm_parse_time_limit(time_limit, &out->minutes))
 		reject(&r, "time", "minutes, HOURS:MM:SS or DAYS-HH:MM:SS");
+	if (begin && begin[0] && !slurm_parse_date(begin, true, &out->begin_us))
+		reject(&r, "begin", "a time such as now+1hour, 16:00 or 2030-01-31T18:00");
 	read_warning(&r, out);
 	check_choice(&r, "open-mode", "append truncate", "append or truncate");
 	check_choice(&r, "exclusive", "exclusive", "no value");
 	check_choice(&r, "kill-on-bad-exit", "0 1", "0 or 1");
 	check_choice(&r, "distribution", "block block:block block:cyclic", "only block");
 	check_choice(&r, "mpi", "none", "only none (start MPI programs with mpirun)");
-	if (!r.error && count_memory_options(options) > 1)
-		return "--mem, --mem-per-cpu and --mem-per-gpu cannot be combined";
 	return r.error;
 }
 
@@ -256,6 +247,9 @@ const char *slurm_request_shape(const struct slurm_request *request, struct slur
 	    gpus > SLURM_CPUS_MAX)
 		return "a job has at most 256 nodes, 65536 tasks, and 4096 CPUs or GPUs on each "
 		       "node";
+	if ((request->memory > 0) + (request->memory_per_cpu > 0) + (request->memory_per_gpu > 0) >
+	    1)
+		return "--mem, --mem-per-cpu and --mem-per-gpu cannot be combined";
 	if (!gpus && (request->memory_per_gpu || request->cpus_per_gpu))
 		return "--mem-per-gpu and --cpus-per-gpu need GPUs";
 	*out = (struct slurm_shape){.nodes = (uint32_t)nodes,
@@ -271,8 +265,12 @@ const char *slurm_request_shape(const struct slurm_request *request, struct slur
 
 void slurm_request_override(struct slurm_options *options, const struct slurm_options *later)
 {
-	for (size_t i = 0; i < 3 && count_memory_options(later) > 0; i++)
-		slurm_option_set(options, memory_options[i], NULL);
+	if (slurm_option(later, "mem") || slurm_option(later, "mem-per-cpu") ||
+	    slurm_option(later, "mem-per-gpu")) {
+		slurm_option_set(options, "mem", NULL);
+		slurm_option_set(options, "mem-per-cpu", NULL);
+		slurm_option_set(options, "mem-per-gpu", NULL);
+	}
 	for (size_t i = 0; i < SLURM_OPTIONS_MAX; i++)
 		if (later->values[i])
 			options->values[i] = later->values[i];

@@ -12,6 +12,7 @@
 #define SLURM_SUPERVISE         "supervise"
 #define SLURM_CLUSTER_NAME      "witan"
 #define SLURM_DEFAULT_PARTITION "all" /* the group of all workers */
+#define SLURM_EXIT_BAD_OPTION   255   /* but 1 for a bad count */
 #define SLURM_TASKS_MAX         65536u
 #define SLURM_CPUS_MAX          4096u /* on one node */
 
@@ -23,8 +24,10 @@ struct slurm_request {
 	uint32_t gpus, gpus_per_node, gpus_per_task, cpus_per_gpu, tasks_per_gpu;
 	uint64_t memory, memory_per_cpu, memory_per_gpu;
 	uint32_t minutes;
+	uint64_t begin_us;
 	struct slurm_signal warning;
 	uint32_t warning_s; /* before the time limit */
+	bool has_bad_count; /* the error is in a number of nodes, tasks or CPUs */
 };
 
 /* What a job reserves. Every node gets enough for the one with the most tasks. */

@@ -16,8 +16,7 @@
 #include "core/os/fd.h"
 #include "sched/api/jobs.h"
 
-#define EXIT_BAD_OPTION 255
-#define LONG_POLL_MS    20000u
+#define LONG_POLL_MS 20000u
 
 static int read_script(const struct slurm_options *line, struct bytes *out)
 {
@@ -78,7 +77,7 @@ int sbatch_run(struct slurm_options *line)
 	struct slurm_options options = {.table = line->table, .command = line->command},
 			     variables = options;
 	struct slurm_payload payload = {0};
-	struct slurm_request request;
+	struct slurm_request request = {0};
 	uint32_t number;
 	struct id job;
 
@@ -96,7 +95,7 @@ int sbatch_run(struct slurm_options *line)
 		error = slurm_request_read(&options, &request);
 	if (error) {
 		slurm_fail("%s", error);
-		return EXIT_BAD_OPTION;
+		return request.has_bad_count ? 1 : SLURM_EXIT_BAD_OPTION;
 	}
 	options.arguments = line->arguments;
 	if (options.arguments.count == 0)

@@ -119,7 +119,7 @@ int srun_run(struct slurm_options *options, const struct words *words)
 
 	if (error || options->arguments.count == 0) {
 		slurm_fail("%s", error ? error : "no command is given");
-		return error ? 255 : 1;
+		return error && !request.has_bad_count ? SLURM_EXIT_BAD_OPTION : 1;
 	}
 	if (!getenv(SLURM_ALLOCATION_VARIABLE))
 		return run_as_job(options, words);

@@ -2,6 +2,7 @@
 #include "cli/slurm/submit.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -25,12 +26,16 @@
 
 /* The job exists by then, so its number is worth a longer wait. */
 #define NUMBER_TIMEOUT_MS 60000
+#define USUAL_PATH        "/usr/local/bin:/usr/bin:/bin"
 
 enum { COMMAND, ENVIRONMENT, SECRETS, CONSTRAINTS, DEPENDENCIES, INDEXES, REQUEST, BUFFER_COUNT };
 
 struct builder {
 	struct slurm_options *options;
 	struct slurm_request request;
+	struct slurm_payload *payload;
+	struct words workers; /* of the partition; see survey_workers() */
+	uint64_t most_memory;
 	struct job_spec *spec;
 	struct buffer buffers[BUFFER_COUNT];
 };
@@ -81,29 +86,47 @@ static const char *set_partition(struct builder *b)
 	return NULL;
 }
 
-/* Tasks that do not fit on the largest worker of the partition take several. */
-static void spread_tasks(struct builder *b)
+/* Most jobs need nothing from this listing, which is long in a large cluster. */
+static void survey_workers(struct builder *b)
 {
 	const struct slurm_request *request = &b->request;
 	struct group_request group = {0};
 	struct table workers;
-	uint64_t largest = 0;
 
 	snprintf(group.name, sizeof(group.name), "%s", slurm_option(b->options, "partition"));
-	if (request->nodes || request->tasks_per_node || request->tasks < 2 ||
+	if ((request->tasks < 2 && !request->memory && !request->memory_per_cpu &&
+	     !request->memory_per_gpu && !slurm_option(b->options, "exclusive") &&
+	     !slurm_option(b->options, "nodelist")) ||
 	    !slurm_read_table(RPC_GROUP, ARGUMENTS(group_request_encode, &group), &workers))
 		return;
-	for (uint32_t row = 0; row < workers.row_count; row++)
-		if (slurm_cell_number(&workers, row, &worker_columns[CANDIDATE_FITS]))
-			largest =
-				MAX(largest, slurm_cell_number(&workers, row,
-							       &worker_columns[WORKER_CPU_TOTAL]) /
-						     100);
-	table_fini(&workers);
-	const uint64_t per_node = largest / MAX(request->cpus_per_task, 1);
+	for (uint32_t row = 0; row < workers.row_count; row++) {
+		const uint64_t percent =
+			slurm_cell_number(&workers, row, &worker_columns[WORKER_CPU_TOTAL]);
+		const uint64_t memory =
+			slurm_cell_number(&workers, row, &worker_columns[WORKER_MEMORY_TOTAL]);
+		const uint32_t cpus = (uint32_t)MIN(percent / 100, SLURM_CPUS_MAX);
 
-	if (per_node > 0 && request->tasks > per_node) {
-		b->request.nodes = (uint32_t)howmany(request->tasks, per_node);
+		if (!slurm_cell_number(&workers, row, &worker_columns[CANDIDATE_FITS]))
+			continue;
+		words_add(&b->workers,
+			  slurm_cell_text(&workers, row, &worker_columns[CANDIDATE_NAME]));
+		if (cpus > 0 && (b->payload->fewest_cpus == 0 || cpus < b->payload->fewest_cpus))
+			b->payload->fewest_cpus = cpus;
+		b->payload->most_cpus = MAX(b->payload->most_cpus, cpus);
+		b->most_memory = MAX(b->most_memory, memory);
+	}
+	table_fini(&workers);
+}
+
+/* Tasks that do not fit on the largest worker of the partition take several. */
+static void spread_tasks(struct builder *b)
+{
+	struct slurm_request *request = &b->request;
+	const uint32_t per_node = b->payload->most_cpus / MAX(request->cpus_per_task, 1);
+
+	if (!request->nodes && !request->tasks_per_node && per_node > 0 &&
+	    request->tasks > per_node) {
+		request->nodes = howmany(request->tasks, per_node);
 		slurm_option_set(b->options, "nodes", slurm_decimal(request->nodes));
 	}
 }
@@ -113,11 +136,16 @@ static const char *set_resources(struct builder *b)
 	struct job_spec *spec = b->spec;
 	struct slurm_shape shape;
 
+	survey_workers(b);
 	spread_tasks(b);
 	const char *error = slurm_request_shape(&b->request, &shape);
 
 	if (error)
 		return error;
+	if (b->most_memory > 0 && shape.node_memory > b->most_memory)
+		return slurm_printf("Requested node configuration is not available: no worker has "
+				    "more than %" PRIu64 " MiB",
+				    b->most_memory >> 20);
 	spec->nodes = shape.nodes > 1 ? shape.nodes : 0;
 	spec->reserved_cpu_percent = 100 * shape.node_cpus;
 	spec->exec_options.limits.memory = shape.node_memory;
@@ -146,6 +174,9 @@ static const char *set_constraints(struct builder *b)
 	if (required.count > 1 || (required.count == 1 && b->spec->nodes))
 		return "--nodelist works only for a job with one node; use --exclude or a "
 		       "partition";
+	if (required.count == 1 && !words_contain(&b->workers, required.items[0]))
+		return slurm_printf("Invalid node name specified: the partition has no worker `%s`",
+				    required.items[0]);
 	if (required.count == 1)
 		words_add(&constraints, slurm_printf("node=%s", required.items[0]));
 	for (uint32_t i = 0; i < excluded.count; i++)
@@ -182,13 +213,10 @@ static const char *add_dependencies(const char *clause, struct dependency_list *
 static const char *set_start(struct builder *b)
 {
 	const struct words clauses = words_split(slurm_option(b->options, "dependency"), ",");
-	const char *begin = slurm_option(b->options, "begin"), *error = NULL;
+	const char *error = NULL;
 	struct dependency_list list = {0};
 
-	if (begin && !slurm_parse_date(begin, true, &b->spec->not_before_us))
-		return slurm_printf("--begin takes a time such as now+1hour, 16:00 or "
-				    "2030-01-31T18:00, not `%s`",
-				    begin);
+	b->spec->not_before_us = b->request.begin_us;
 	for (uint32_t i = 0; !error && i < clauses.count; i++)
 		error = add_dependencies(clauses.items[i], &list);
 	if (!error && dependencies_encode(list.items, list.count, &b->buffers[DEPENDENCIES]) != OK)
@@ -211,8 +239,9 @@ static const char *set_array(struct builder *b)
 }
 
 /* The variables of a job that submits another describe the wrong job. */
-static const char *fill_payload(struct builder *b, struct slurm_payload *payload)
+static const char *fill_payload(struct builder *b)
 {
+	struct slurm_payload *payload = b->payload;
 	const struct words exported =
 		slurm_exported_environment(slurm_option(b->options, "export"));
 	const char *directory = slurm_option(b->options, "chdir");
@@ -242,14 +271,17 @@ static const char *search_path(void)
 	char *slash =
 		readlink("/proc/self/exe", self, sizeof(self) - 1) > 0 ? strrchr(self, '/') : NULL;
 
-	if (slash)
-		memcpy(slash, ":", 2);
-	return slurm_printf("PATH=%s/usr/local/bin:/usr/bin:/bin", self);
+	if (!slash)
+		return "PATH=" USUAL_PATH;
+	*slash = '\0';
+	/* With --export=NONE, this is also where the script finds srun. */
+	return slurm_printf("PATH=%s:%s/../lib/witan/slurm:" USUAL_PATH, self, self);
 }
 
-static const char *set_command(struct builder *b, struct slurm_payload *payload)
+static const char *set_command(struct builder *b)
 {
-	const char *error = fill_payload(b, payload);
+	struct slurm_payload *payload = b->payload;
+	const char *error = fill_payload(b);
 	const struct bytes encoded = slurm_payload_encode(payload);
 	const struct words command = slurm_command_encode(b->options);
 	struct words variables = {0};
@@ -285,8 +317,9 @@ static const char *set_command(struct builder *b, struct slurm_payload *payload)
 	return job_spec_validate(b->spec);
 }
 
-static const char *build(struct builder *b, struct slurm_payload *payload)
+static const char *build(struct builder *b)
 {
+	struct slurm_payload *payload = b->payload;
 	static const char *(*const parts[])(struct builder *) = {
 		set_partition, set_resources, set_constraints, set_start, set_array};
 	const char *requeue = slurm_option(b->options, "requeue");
@@ -298,7 +331,7 @@ static const char *build(struct builder *b, struct slurm_payload *payload)
 		 slurm_stored_name(slurm_option(b->options, "job-name")));
 	b->spec->on_lost =
 		payload->srun.count > 0 || (requeue && requeue[0]) ? ON_LOST_FAIL : ON_LOST_RESTART;
-	return error ? error : set_command(b, payload);
+	return error ? error : set_command(b);
 }
 
 static int read_number(struct id job, uint32_t *number)
@@ -346,11 +379,11 @@ int slurm_submit(struct slurm_options *options, struct slurm_payload *payload, s
 		 uint32_t *number)
 {
 	struct submit_request request = {0};
-	struct builder b = {.options = options, .spec = &request.spec};
+	struct builder b = {.options = options, .payload = payload, .spec = &request.spec};
 
 	for (int i = 0; i < BUFFER_COUNT; i++)
 		buffer_init(&b.buffers[i], JOB_SIZE_MAX);
-	const char *error = build(&b, payload);
+	const char *error = build(&b);
 	const int code =
 		error ? slurm_fail("%s", error) : send_request(&request, &b.buffers[REQUEST], job);
 

@@ -89,7 +89,11 @@ static uint32_t count_cpus(const struct supervisor *s)
 
 	if (!slurm_option(&s->options, "exclusive") || sched_getaffinity(0, sizeof(set), &set) != 0)
 		return s->shape.node_cpus;
-	return MAX(s->shape.node_cpus, (uint32_t)CPU_COUNT(&set));
+	uint32_t cpus = (uint32_t)CPU_COUNT(&set);
+
+	if (s->payload.most_cpus > 0) /* a job is not told its worker's `cpus` setting */
+		cpus = MAX(MIN(cpus, s->payload.most_cpus), s->payload.fewest_cpus);
+	return MAX(s->shape.node_cpus, cpus);
 }
 
 /* A job with one node cannot be reached from the network. */

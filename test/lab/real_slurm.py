@@ -1,0 +1,59 @@
+"""Debian's Slurm on the hosts of a lab. It is unpacked, not installed, so that no service starts."""
+import os
+from pathlib import Path
+
+import cluster
+from cluster import run, wait_for
+
+PACKAGES = ("slurmctld", "slurmd", "slurm-client", "slurm-wlm-basic-plugins", "munge", "libmunge2", "liblua5.1-0",
+            "libhwloc15")
+CONFIG = """\
+ClusterName=witan
+SlurmctldHost=login({hub})
+SlurmUser=root
+StateSaveLocation=/run/slurm/state
+SlurmdSpoolDir=/run/slurm/%n
+SlurmdPidFile=/run/slurm/%n.pid
+ProctrackType=proctrack/pgid
+TaskPlugin=task/none
+MpiDefault=none
+MailProg=/bin/true
+SelectType=select/cons_tres
+SelectTypeParameters=CR_CPU
+SlurmdParameters=config_overrides
+MaxArraySize=100001
+MaxJobCount=200000
+SchedulerParameters={scheduling}
+PartitionName=all Nodes=ALL Default=YES MaxTime=INFINITE State=UP
+"""
+
+
+def download() -> None:
+    """Call this before cluster.begin()."""
+    cluster.debian_program("slurmctld-wlm", *PACKAGES)
+
+
+def start(lab: cluster.Lab, workers: list[cluster.Node], cpus: int,
+          scheduling: str = "batch_sched_delay=0,sched_min_interval=0,sched_interval=1") -> dict[str, str]:
+    """Each worker's `enter` must set its host name. Returns the environment for Slurm's commands."""
+    unpacked = cluster.ROOT / "build/packages" / PACKAGES[0]
+    run("mount", "-t", "overlay", "-o", f"lowerdir={unpacked}/usr:/usr", "none", "/usr")
+    for directory in ("munge", "slurm", "slurm/state"):
+        Path("/run", directory).mkdir()
+    key = Path("/run/slurm/munge.key")
+    key.touch(0o600)
+    key.write_bytes(os.urandom(128))
+    lab.spawn("munged", "munged", "--foreground", "--force", "--num-threads=10", f"--key-file={key}",
+              "--seed-file=/run/slurm/munge.seed")
+    wait_for("munge", lambda: run("munge", "-n"))
+    config = Path("/run/slurm/slurm.conf")
+    nodes = "".join(f"NodeName={w.name} NodeAddr={w.ip} CPUs={cpus} RealMemory=4000\n" for w in workers)
+    config.write_text(nodes + CONFIG.format(hub=cluster.HUB, scheduling=scheduling))
+    environment = {"PATH": "/usr/bin:/bin:/usr/sbin:/sbin", "SLURM_CONF": str(config)}
+    lab.spawn("slurmctld", "unshare", "--uts", "sh", "-c", "hostname login; exec slurmctld-wlm -D -c", env=environment)
+    for worker in workers:
+        lab.spawn(f"slurmd-{worker.name}", *worker.enter, "slurmd-wlm", "-D", "-N", worker.name,
+                  "-d", "/usr/sbin/slurmstepd-wlm", env=environment)
+    wait_for("Slurm's nodes",
+             lambda: run("sinfo", "-h", "-o", "%D %T", env=environment).stdout == f"{len(workers)} idle\n")
+    return environment
