@@ -155,7 +155,8 @@ void channels_send(struct channels *c, const struct record *record)
 static void send_for(struct channels *c, const struct channel *channel, enum record_type type,
 		     uint32_t value)
 {
-	channels_send(c, &(struct record){.type = type, .channel = channel->id, .value = value});
+	channels_send(
+		c, &(struct record){.type = (uint8_t)type, .channel = channel->id, .value = value});
 }
 
 void channels_reset(struct channels *c, struct channel *channel, const char *message)

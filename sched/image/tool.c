@@ -79,7 +79,7 @@ static bool is_proxy_variable(const char *entry)
 static _Noreturn void exec_tool(const struct tool_call *call, int out_fd, int err_fd, pid_t parent)
 {
 	/* Few threads, because the job's limits apply. */
-	const char *env[10] = {"PATH=" IMAGE_TOOL_PATH, "HOME=/nonexistent", "GOMAXPROCS=2"};
+	const char *env[10] = {("PATH=" IMAGE_TOOL_PATH), "HOME=/nonexistent", "GOMAXPROCS=2"};
 	size_t count = 3;
 	sigset_t none;
 

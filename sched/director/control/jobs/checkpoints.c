@@ -35,7 +35,7 @@ bool checkpoints_prepare_task(const struct director *d, const struct job_entry *
 		return false;
 	const struct owner owner = OWNER_OF(d->map, &job);
 
-	*out = (struct copy_task){.copy = {job_attempt(&job), job.worker},
+	*out = (struct copy_task){.copy = {.attempt = job_attempt(&job), .worker = job.worker},
 				  .uid = job.uid,
 				  .owner_limit = owner_limits_stored_files(d->map, &owner)};
 	out->copy.attempt.step |= ATTEMPT_CHECKPOINT;

@@ -307,9 +307,10 @@ static void start_tasks(struct director *d, struct copy_stack *stack)
 	if (state->audit_us == UINT64_MAX)
 		state->audit_us = d->now_us + AUDIT_PAUSE_US;
 	for (uint32_t i = item.source, count = result_sources_list(&job, sources); i < count; i++) {
-		struct copy_task task = {.copy = {sources[i].attempt, sources[i].worker},
-					 .uid = job.uid,
-					 .owner_limit = owner_limits_stored_files(d->map, &owner)};
+		struct copy_task task = {
+			.copy = {.attempt = sources[i].attempt, .worker = sources[i].worker},
+			.uid = job.uid,
+			.owner_limit = owner_limits_stored_files(d->map, &owner)};
 
 		(void)result_copy_find(d->map, sources[i].attempt, &task.copy);
 		if ((task.copy.needed && stack == &state->fresh) ||
