@@ -24,8 +24,9 @@
 #define LONG_POLLS_MAX 32u
 #define SHORT_POLL_MS  250u
 #define RETRY_MS       100
+#define FIRST_RETRY_MS 4 /* an attempt may be just about to start; doubles up to RETRY_MS */
 /* Reads of a running attempt may fail for about a second before that is reported. */
-#define SILENT_REFUSALS 10u
+#define SILENT_REFUSALS 14u
 #define READS_MAX       (MERGE_WINDOW + 1)
 /* --tail reads at least this much, and eight times more each time it finds too few lines. */
 #define TAIL_BYTES_MIN          (64u << 10)
@@ -536,6 +537,7 @@ static int follow_loop(struct follower *all, uint32_t count)
 	const int timeout_ms = options->report_progress || options->report_waiting
 				       ? PROGRESS_DELAY_MS
 				       : RESPONSE_TIMEOUT_MS;
+	int retry_ms = FIRST_RETRY_MS;
 
 	while (!all_are_finished(all, count)) {
 		struct rpc_response response;
@@ -556,8 +558,10 @@ static int follow_loop(struct follower *all, uint32_t count)
 			return EXIT_INTERRUPTED;
 		for (uint32_t i = 0; i < count; i++)
 			advance(&all[i]);
-		if (back_off)
-			poll(NULL, 0, RETRY_MS);
+		if (back_off) {
+			poll(NULL, 0, retry_ms);
+			retry_ms = 2 * retry_ms < RETRY_MS ? 2 * retry_ms : RETRY_MS;
+		}
 	}
 	if (all->failure_code != EXIT_OK)
 		return all->failure_code;
