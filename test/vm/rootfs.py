@@ -40,5 +40,9 @@ class Rootfs(Shell):
             text=True, errors="replace", timeout=COMMAND_TIMEOUT_S, start_new_session=True)
         return done.returncode, done.stdout
 
+    def forget_package_lists(self):
+        """Otherwise apt tries to download witan's recommended packages, and a guest has no network."""
+        self.root("rm -rf /var/lib/apt/lists/*")
+
     def install(self, packages):
         self.root(f"apt-get update -q && apt-get install -y --no-install-recommends {packages} && apt-get clean")

@@ -18,6 +18,7 @@ def setup(release: Any) -> Any:
     root = release.rootfs("accounts")
     root.copy_from(release.stock)
     root.install(PACKAGES)
+    root.forget_package_lists()
     return machines(release, root, "accounts", 2)
 
 

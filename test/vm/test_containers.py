@@ -17,6 +17,7 @@ def setup(release: Any) -> Any:
     root = release.rootfs("containers")
     root.copy_from(release.stock)
     root.install("skopeo umoci docker-registry")
+    root.forget_package_lists()
     root.root("systemctl disable docker-registry")
     write_archive = runpy.run_path(TOP / "test/lab/oci_images.py")["write_archive"]
     write_archive(root.path / "srv/image.tar", {"locked/": (b"", 0), "locked/file": b""}, Cmd=["echo", "default"])

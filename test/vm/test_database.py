@@ -15,6 +15,7 @@ def setup(release):
     root = release.rootfs("database")
     root.copy_from(release.stock)
     root.install("etcd-server etcd-client")
+    root.forget_package_lists()
     root.root("systemctl disable etcd")
     return machines(release, root, "database", 2)
 

@@ -3,11 +3,10 @@ import runpy
 import shlex
 
 import checks
-import test_containers
 from support import TOP, expect
+from test_containers import ARCHIVE, setup  # noqa: F401
 
 stand_in = runpy.run_path(TOP / "test/lab/stand_in_gpus.py")
-setup = test_containers.setup
 
 
 def job(machine, script, options=""):
@@ -19,7 +18,7 @@ def check_devices(a):
     assert job(a, f"echo $CUDA_VISIBLE_DEVICES; {stand_in['OPENABLE']}", "--gpus 1 --on gpu_memory=80G"
                ).split() == [stand_in["UUIDS"][0], "2"]
     assert job(a, f"cat /usr/lib/libcuda.so.1; {stand_in['OPENABLE']}",
-               f"--gpus 2 --image {test_containers.ARCHIVE}").split() == ["driver", "02"]
+               f"--gpus 2 --image {ARCHIVE}").split() == ["driver", "02"]
 
 
 def test_isolated_job_opens_only_its_gpus(a):
@@ -30,7 +29,7 @@ def test_isolated_job_opens_only_its_gpus(a):
     a.drop_in("scheduler", "BindReadOnlyPaths=/run/driver:/proc/driver")
     a.run("sudo witan init --secure --in_process_worker=yes --discovery=none --resources=auto")
     a.root("useradd -mG witan ci")
-    expect(a.root("witan doctor | cat"), "/dev/nvidia-uvm is missing")
+    expect(a.root("witan doctor", code=1), "/dev/nvidia-uvm is missing")
     check_devices(a)
 
 
