@@ -464,3 +464,15 @@ bool slurm_jobs_read(struct slurm_jobs *jobs)
 	jobs->count = kept;
 	return found;
 }
+
+struct slurm_jobs slurm_jobs_filter(const struct slurm_options *options, const char *states)
+{
+	return (struct slurm_jobs){.states = states ? slurm_states_parse(states)
+						    : SLURM_ACTIVE_STATES,
+				   .users = slurm_option(options, "user"),
+				   .names = slurm_option(options, "name"),
+				   .partitions = slurm_option(options, "partition"),
+				   .nodes = slurm_option(options, "nodelist"),
+				   .accounts = slurm_option(options, "account"),
+				   .only_own = slurm_option(options, "me")};
+}

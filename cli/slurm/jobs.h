@@ -55,6 +55,8 @@ struct slurm_jobs {
 	uint32_t count, capacity;
 };
 
+/* The filters that squeue and scancel share. With `states` NULL, the active jobs pass. */
+struct slurm_jobs slurm_jobs_filter(const struct slurm_options *options, const char *states);
 /* Add the rows of `12` or `12_3` that pass the filters. Returns false if there is no such job. */
 bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id);
 /* Read all that pass, in ascending order. Returns false if `ids` has none that exists. */

@@ -179,14 +179,7 @@ int scancel_run(struct slurm_options *options)
 {
 	const char *states = slurm_option(options, "state"),
 		   *name = slurm_option(options, "signal");
-	struct slurm_jobs jobs = {.states =
-					  states ? slurm_states_parse(states) : SLURM_ACTIVE_STATES,
-				  .users = slurm_option(options, "user"),
-				  .names = slurm_option(options, "name"),
-				  .partitions = slurm_option(options, "partition"),
-				  .nodes = slurm_option(options, "nodelist"),
-				  .accounts = slurm_option(options, "account"),
-				  .only_own = slurm_option(options, "me")};
+	struct slurm_jobs jobs = slurm_jobs_filter(options, states);
 	const int number = name ? slurm_parse_signal(name) : SIGKILL;
 	struct words ids = {0};
 	int code = 0;

@@ -99,20 +99,13 @@ static const char *parse_format(const struct slurm_options *options, struct slur
 int squeue_run(struct slurm_options *options)
 {
 	const char *states = slurm_option(options, "states"), *sort = slurm_option(options, "sort");
-	struct slurm_jobs jobs = {.states =
-					  states ? slurm_states_parse(states) : SLURM_ACTIVE_STATES,
-				  .ids = slurm_option(options, "jobs"),
-				  .users = slurm_option(options, "user"),
-				  .names = slurm_option(options, "name"),
-				  .partitions = slurm_option(options, "partition"),
-				  .nodes = slurm_option(options, "nodelist"),
-				  .accounts = slurm_option(options, "account"),
-				  .only_own = slurm_option(options, "me"),
-				  .unfolds = slurm_option(options, "array")};
+	struct slurm_jobs jobs = slurm_jobs_filter(options, states);
 	struct slurm_format format = {0};
 	const char *error = parse_format(options, &format);
 	const time_t now = time(NULL);
 
+	jobs.ids = slurm_option(options, "jobs");
+	jobs.unfolds = slurm_option(options, "array");
 	if (error || options->arguments.count > 0)
 		return slurm_fail("%s",
 				  error ? error : "it takes no arguments; select jobs with -j");
