@@ -364,7 +364,11 @@ $(addprefix $(B)/,$(fuzzers)): $(B)/%: $(B)/test/fuzz/%.o $(HTTP) $(READER) $(fo
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(HTTP) $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) $(HTTP_LIBS)
 $(B)/fuzz_upload_parts: $(patsubst %,$(B)/sched/archive/%.o,manifest pack_reader tree upload_index)
 $(B)/fuzz_upload_parts: READER_LIBS += -lzstd
+$(B)/fuzz_input_bundle: $(patsubst %.c,$(B)/%.o,$(filter-out %/main.c,$(wildcard sched/archive/*.c)))
+$(B)/fuzz_input_bundle: READER_LIBS += -larchive -lzstd
 $(B)/fuzz_image: $(B)/sched/image/config.o
+$(B)/fuzz_cdi: $(B)/sched/image/cdi.o $(B)/sched/archive/report.o
+$(B)/fuzz_cdi: READER_LIBS += -lyaml
 $(B)/fuzz_slurm: $(patsubst %,$(B)/cli/slurm/%.o,format options protocol request script strings values)
 fuzz-build: $(addprefix $(B)/,$(fuzzers))
 fuzz:
