@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <time.h>
@@ -256,22 +257,40 @@ struct text_short text_size(uint64_t bytes)
 	return bytes == 0 ? format_with_unit(0, &no_unit) : format_with_unit(bytes, size_units);
 }
 
+/* Sets tm_gmtoff to the time's offset from UTC. */
+static bool parse_iso_time(const char *text, struct tm *tm)
+{
+	static const char *const formats[] = {"%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M:%S",
+					      "%Y-%m-%dT%H:%M", "%Y-%m-%d %H:%M"};
+	const char *end = NULL;
+
+	for (size_t i = 0; !end && i < sizeof(formats) / sizeof(*formats); i++)
+		end = strptime(text, formats[i], tm);
+	if (!end)
+		return false;
+	if (*end == '.')
+		end += 1 + strspn(end + 1, "0123456789");
+	end = strptime(end, "%z", tm);
+	return end && *end == '\0' && labs(tm->tm_gmtoff) < 24L * 3600;
+}
+
+static bool parse_http_time(const char *text, struct tm *tm)
+{
+	const char *end = strptime(text, "%a, %d %b %Y %H:%M:%S", tm);
+
+	return end && strcmp(end, " GMT") == 0;
+}
+
 enum err text_to_time(const char *text, uint64_t *out_us)
 {
 	struct tm tm = {0};
-	const char *end = strptime(text, "%Y-%m-%dT%H:%M:%S", &tm);
-	time_t seconds;
-	int day;
 
-	if (end && *end == '.')
-		end += 1 + strspn(end + 1, "0123456789");
-	if (!end || strcmp(end, "Z") != 0) {
-		end = strptime(text, "%a, %d %b %Y %H:%M:%S", &tm);
-		if (!end || strcmp(end, " GMT") != 0)
-			return ERR_MALFORMED;
-	}
-	day = tm.tm_mday;
-	seconds = timegm(&tm);
+	if (!parse_iso_time(text, &tm) && !parse_http_time(text, &tm))
+		return ERR_MALFORMED;
+	const int day = tm.tm_mday;
+	const long offset_s = tm.tm_gmtoff; /* timegm() clears it */
+	const time_t seconds = timegm(&tm) - offset_s;
+
 	if (seconds < 0 || tm.tm_mday != day) /* the day does not exist in that month */
 		return ERR_MALFORMED;
 	*out_us = (uint64_t)seconds * 1000000;

@@ -25,8 +25,9 @@ MUST_USE enum err text_to_duration(const char *text, uint64_t *out_us);
 MUST_USE enum err text_to_size(const char *text, uint64_t *out);
 /* Cores, or thousandths of a core with the unit m: 2, 0.5, 500m. */
 MUST_USE enum err text_to_millicores(const char *text, uint64_t *out);
-/* Accepts 2026-11-21T23:55:06Z, dropping fractions of a second, and the HTTP format Sat, 21 Nov
- * 2026 23:55:06 GMT. Rejects times before 1970. */
+/* Accepts 2026-11-21T23:55:06Z, also with an offset such as +01:00 for the Z, with a space for the T
+ * or without seconds, and the HTTP format Sat, 21 Nov 2026 23:55:06 GMT. Drops fractions of a
+ * second. Rejects times before 1970. */
 MUST_USE enum err text_to_time(const char *text, uint64_t *out_us);
 
 struct text_short {

@@ -187,7 +187,7 @@ static void a_time_is_read_as_it_is_written_here_and_by_http(void **state)
 	static const char *const bad[] = {"",
 					  "2026-11-21",
 					  "2026-11-21T23:55:06",
-					  "2026-11-21T23:55:06+01:00",
+					  "2026-11-21T23:55:06+24:00",
 					  "2026-13-21T23:55:06Z",
 					  "2027-02-31T10:00:00Z",
 					  "Sun, 31 Feb 2027 10:00:00 GMT",
