@@ -465,7 +465,9 @@ static void on_authorized(struct api_call *call, struct bytes body)
 	struct output_position start = {0};
 
 	(void)body;
-	if (!choose_start(r, &start) || (r->follow && !api_stream_begin(call)))
+	if (!choose_start(r, &start))
+		return;
+	if ((r->follow || call->operation->events) && !api_stream_begin(call))
 		return;
 	if (r->at.attempt > 0)
 		open_attempt(r, r->at, true);
@@ -505,7 +507,8 @@ static void read_output(struct api_call *call)
 	const char *id = call->operation->events ? api_last_event_id(call) : "";
 
 	r->call = call;
-	r->follow = call->operation->events || value_bool(call->input, "follow");
+	r->follow = value_has(call->input, "follow") ? value_bool(call->input, "follow")
+						     : call->operation->events != NULL;
 	r->writer = (struct output_writer){.call = call, .merge = &r->merge};
 	buffer_init(&r->status_body, FRAME_MAX);
 	buffer_init(&r->search.ids, FRAME_MAX);
@@ -548,7 +551,11 @@ const struct api_operation api_job_output = {
 	.response_type = "application/octet-stream",
 };
 
-static const struct api_field stream_fields[] = {FIELD_LAST_EVENT_ID, {0}};
+static const struct api_field stream_fields[] = {
+	FIELD("follow", BOOL, "If false, end after what has been written so far (default: true)"),
+	FIELD_LAST_EVENT_ID,
+	{0},
+};
 static const struct api_schema stream_schema = {NULL, stream_fields, &selection_schema};
 
 const struct api_operation api_job_output_stream = {
