@@ -1,9 +1,9 @@
 """Run commands and Python functions on a witan cluster, through its HTTPS API."""
 from .client import Client
-from .errors import (ApiError, JobError, LoginError, PythonVersionError, RemoteTraceback, UnavailableError,
-                     WitanError)
+from .errors import (ApiError, IncompleteOutputError, JobError, LoginError, ProcessError, PythonVersionError,
+                     RemoteTraceback, UnavailableError, WitanError)
 from .executor import Executor
 from .job import Job, Result
 
-__all__ = ["ApiError", "Client", "Executor", "Job", "JobError", "LoginError", "PythonVersionError", "RemoteTraceback",
-           "Result", "UnavailableError", "WitanError"]
+__all__ = ["ApiError", "Client", "Executor", "IncompleteOutputError", "Job", "JobError", "LoginError", "ProcessError",
+           "PythonVersionError", "RemoteTraceback", "Result", "UnavailableError", "WitanError"]

@@ -10,7 +10,7 @@ import warnings
 from typing import Any, Iterable, Iterator, Sequence
 
 from . import files
-from .errors import JobError
+from .errors import IncompleteOutputError, JobError
 from .job import Job, Result, describe_failure
 from .login import find_login
 from .transport import Transport
@@ -87,7 +87,10 @@ class Client:
         return self.job(response["id"])
 
     def run(self, command: str | Sequence[str] | None = None, *, check: bool = False, **attributes: Any) -> Result:
-        """Submit a job, wait for it and return its output. Ctrl-C cancels it. With `check`, a failure raises."""
+        """Submit a job, wait for it and return its output. Ctrl-C cancels it.
+
+        With `check`, a failure raises JobError. Output with a missing part raises IncompleteOutputError.
+        """
         if "array" in attributes or "each_line" in attributes:
             raise ValueError("run() takes one job; use submit() for an array")
         job = self.submit(command, **attributes)
@@ -96,10 +99,21 @@ class Client:
         except KeyboardInterrupt:
             job.cancel()
             raise
-        stdout, stderr = (job.logs("stdout"), job.logs("stderr")) if status["worker"] else (b"", b"")
+        output, losses = {"stdout": b"", "stderr": b""}, []
+        if status["worker"]:
+            for stream in output:
+                try:
+                    output[stream] = job.logs(stream)
+                except IncompleteOutputError as error:
+                    output[stream] = error.partial
+                    losses.append(str(error))
+        stdout, stderr = output["stdout"], output["stderr"]
         if check and not status["succeeded"]:
             raise JobError(f"{describe_failure(status)}\n{stderr[-2000:].decode(errors='replace')}".strip(), status)
-        return Result(job, status["succeeded"], status["exit_code"], status["reason"], stdout, stderr)
+        result = Result(job, status["succeeded"], status["exit_code"], status["reason"], stdout, stderr)
+        if losses:
+            raise IncompleteOutputError("; ".join(dict.fromkeys(losses)), result)
+        return result
 
     def job(self, job_id: str) -> Job:
         """An existing job, by its id, a unique prefix, or ID.INDEX for an array element."""

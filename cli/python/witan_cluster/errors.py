@@ -1,6 +1,7 @@
 """The exceptions of this package."""
 from __future__ import annotations
 
+from concurrent.futures.process import BrokenProcessPool
 from typing import Any
 
 
@@ -25,12 +26,24 @@ class ApiError(WitanError):
         self.code = code
 
 
+class IncompleteOutputError(WitanError):
+    """Some output was cut at its limit or lost. `partial` is what logs() or run() would have returned without it."""
+
+    def __init__(self, message: str, partial: Any = None) -> None:
+        super().__init__(message)
+        self.partial = partial
+
+
 class JobError(WitanError):
     """A job did not succeed. `status` is as from Job.status()."""
 
     def __init__(self, message: str, status: dict[str, Any] | None = None) -> None:
         super().__init__(message)
         self.status = status or {}
+
+
+class ProcessError(JobError, BrokenProcessPool):
+    """An Executor's job ended without a call's result. The Executor remains usable."""
 
 
 class PythonVersionError(JobError):

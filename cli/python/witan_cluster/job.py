@@ -1,18 +1,16 @@
 """A submitted job: its state, output and result files."""
 from __future__ import annotations
 
-import base64
 import tarfile
 import tempfile
 import time
-import warnings
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 from typing import Any, Iterator
 from urllib.parse import quote
 
-from . import files
+from . import files, output
 from .errors import ApiError, JobError, WitanError
 from .transport import Transport
 
@@ -65,18 +63,18 @@ class Job:
                 raise
 
     def logs(self, stream: str | None = None, *, tail_bytes: int | None = None) -> bytes:
-        """What the job has written so far to "stdout", to "stderr", or by default to both."""
-        return bytes(self._transport.get(f"{self._path}/output", stream=stream, tail_bytes=tail_bytes))
+        """What the job has written so far to "stdout", to "stderr", or by default to both.
+
+        Raises IncompleteOutputError if a part is missing.
+        """
+        return output.read(self._transport, self._path, self.id, stream, tail_bytes)
 
     def follow(self) -> Iterator[tuple[str, bytes]]:
-        """Yield ("stdout" or "stderr", data) until the job ends. Output that is missing causes a warning."""
-        for name, event in self._transport.events(f"{self._path}/output/stream"):
-            if name == "end":
-                return
-            if name == "output":
-                yield event["stream"], base64.b64decode(event["base64"]) if event["base64"] else event["text"].encode()
-            elif name == "gap":
-                warnings.warn(f"some output of job {self.id} is missing: {event.get('reason')}", stacklevel=2)
+        """Yield ("stdout" or "stderr", data) until the job ends.
+
+        A missing part causes a warning at once, and IncompleteOutputError after the rest.
+        """
+        return output.follow(self._transport, self._path, self.id)
 
     @contextmanager
     def _results(self) -> Iterator[tarfile.TarFile]:

@@ -1,0 +1,61 @@
+"""Reads a job's output from the API's event stream, which names every missing part. The raw route does not."""
+from __future__ import annotations
+
+import base64
+import warnings
+from typing import Any, Iterator
+
+from .errors import ApiError, IncompleteOutputError
+from .transport import Transport, with_query
+
+
+def events(transport: Transport, job_path: str, **selection: Any) -> Iterator[tuple[str, dict[str, Any]]]:
+    for name, event in transport.events(with_query(f"{job_path}/output/stream", selection)):
+        if name == "end":
+            return
+        yield name, event
+
+
+def data_of(event: dict[str, Any]) -> bytes:
+    return base64.b64decode(event["base64"]) if event["base64"] else str(event["text"]).encode()
+
+
+def describe_gap(job_id: str, event: dict[str, Any]) -> str:
+    amount = f" ({event['bytes']} bytes of {event['stream']})" if event["bytes"] else ""
+    return f"some output of job {job_id} is missing: {event['reason']}{amount}"
+
+
+def collect(job_id: str, source: Iterator[tuple[str, dict[str, Any]]]) -> bytes:
+    data, first_gap = bytearray(), ""
+    for name, event in source:
+        if name == "output":
+            data += data_of(event)
+        elif name == "gap":
+            first_gap = first_gap or describe_gap(job_id, event)
+    if first_gap:
+        raise IncompleteOutputError(first_gap, bytes(data))
+    return bytes(data)
+
+
+def read(transport: Transport, job_path: str, job_id: str, stream: str | None, tail_bytes: int | None) -> bytes:
+    try:
+        return collect(job_id, events(transport, job_path, stream=stream, tail_bytes=tail_bytes, follow=False))
+    except ApiError as error:
+        if error.status != 400:
+            raise
+    # The stream of an older scheduler has no `follow`, and always continues until the job ends.
+    if transport.get(f"{job_path}/wait", timeout_ms=0)["ended"]:
+        return collect(job_id, events(transport, job_path, stream=stream, tail_bytes=tail_bytes))
+    return bytes(transport.get(f"{job_path}/output", stream=stream, tail_bytes=tail_bytes))
+
+
+def follow(transport: Transport, job_path: str, job_id: str) -> Iterator[tuple[str, bytes]]:
+    first_gap = ""
+    for name, event in events(transport, job_path):
+        if name == "output":
+            yield event["stream"], data_of(event)
+        elif name == "gap":
+            warnings.warn(describe_gap(job_id, event), stacklevel=2)
+            first_gap = first_gap or describe_gap(job_id, event)
+    if first_gap:
+        raise IncompleteOutputError(first_gap)
