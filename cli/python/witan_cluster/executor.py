@@ -2,29 +2,32 @@
 from __future__ import annotations
 
 import concurrent.futures
-import pickle
+import mmap
+import os
 import sys
 import tarfile
 import tempfile
 import threading
 import time
+import weakref
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
-from typing import Any, Callable, Generator, Iterable, Iterator, Optional, TypeVar
+from typing import IO, Any, Callable, Generator, Iterable, Iterator, TypeVar, cast
 
 import cloudpickle
 
-from . import files, runner
+from . import calls, files, runner
+from .batch import Batch
 from .client import Client
-from .errors import ApiError, JobError, PythonVersionError, RemoteTraceback, WitanError
-from .job import Job, describe_failure
+from .errors import ApiError
+from .job import Job
 
 T = TypeVar("T")
-# The values of a batch's calls, up to the first that raised, and that exception.
-Outcome = tuple[list[Any], Optional[BaseException]]
 # Each job in progress has a thread and a connection, of which a scheduler accepts 2,048.
 DEFAULT_WORKERS_MAX = 256
-STDERR_TAIL_BYTES = 2000
+REFUSED_KEYWORDS = {"array", "each_line", "key", "stdin", "directory", "steps", "file", "mp_context",
+                    "max_tasks_per_child"}
 # Runs the first of its arguments that exists.
 FIND_PYTHON = ('for python; do command -v "$python" >/dev/null && '
                f'exec "$python" -B {runner.DIRECTORY}/runner.py "$0"; done; '
@@ -34,70 +37,82 @@ FIND_PYTHON = ('for python; do command -v "$python" >/dev/null && '
 class JobFuture(concurrent.futures.Future):  # type: ignore[type-arg]
     """It stays pending until its job has ended, because the base class cannot cancel a running future."""
     job: Job | None = None  # set once it is submitted
+    task: concurrent.futures.Future[None]  # of the thread that submits the job and waits for it
 
     def running(self) -> bool:
         return self.job is not None and not self.done()
 
 
-def load_outcome(job: Job) -> Outcome:
-    status = job.wait()
-    if not status["succeeded"]:
-        stderr = ""
-        with suppress(WitanError):
-            stderr = job.logs("stderr", tail_bytes=STDERR_TAIL_BYTES).decode(errors="replace").strip()
-        if status["exit_code"] == runner.EXIT_WRONG_VERSION:
-            raise PythonVersionError(f"worker {status['worker']} has no matching Python: {stderr}; "
-                                     "select one with Executor(python=...) or Executor(image=...)", status)
-        raise JobError(f"{describe_failure(status)}\n{stderr}".strip(), status)
-    values, pickled_failure, text = pickle.loads(job.read(runner.RESULT_FILE))
-    failure: BaseException | None = None
-    if text:
-        failure = remote = RemoteTraceback(f"in job {job.id} on {status['worker']}:\n{text}")
-        # Not every exception can be pickled and loaded again.
-        with suppress(Exception):
-            failure = pickle.loads(pickled_failure)
-            failure.__cause__ = remote  # type: ignore[union-attr]
-    return pickle.loads(values), failure
+class MappedFile(mmap.mmap):
+    """Unlike an open file, it does not share its position with forked processes."""
+
+    def seek(self, offset: int, whence: int = os.SEEK_SET) -> int:  # type: ignore[override]
+        super().seek(offset, whence)
+        return self.tell()
+
+
+def pack(paths: list[str]) -> IO[bytes]:
+    """The upload of every job. cloudpickle travels with it, so that a worker needs only Python."""
+    sources = {"runner.py": runner.__file__, f"{runner.CALLS_MODULE}.py": calls.__file__}
+    for path in sorted(Path(cloudpickle.__file__).parent.glob("*.py")):
+        sources[f"cloudpickle/{path.name}"] = str(path)
+    with tempfile.TemporaryFile() as content:
+        files.pack(paths, content)
+        content.seek(0)
+        with tarfile.open(fileobj=content, mode="a") as archive:
+            archive.dereference = True
+            for name, source in sources.items():
+                archive.add(source, f"{runner.DIRECTORY}/{name}", filter=files.normalize_entry)
+        content.flush()
+        return cast(IO[bytes], MappedFile(content.fileno(), 0, access=mmap.ACCESS_READ))
 
 
 class Executor(concurrent.futures.Executor):
     """Runs each call, or each batch of a map(), as a job.
 
-    At most `max_workers` jobs are in the cluster at a time: by default twice its slots. `python` is the interpreter on
-    the workers. Modules among the `upload` paths can be imported. Other keywords are those of Client.submit().
+    At most `max_workers` jobs are in the cluster at a time: by default twice its slots. Each job first calls
+    `initializer(*initargs)`. `python` is the interpreter on the workers. Modules among the `upload` paths can be
+    imported. Other keywords are those of Client.submit().
     """
 
     def __init__(self, max_workers: int | None = None, *, client: Client | None = None, python: str | None = None,
+                 initializer: Callable[..., object] | None = None, initargs: Iterable[Any] = (),
                  upload: files.PathName | Iterable[files.PathName] = (), **attributes: Any) -> None:
-        if reserved := {"array", "each_line", "key", "stdin", "directory", "steps", "file"} & set(attributes):
-            raise TypeError(f"an Executor takes no {', '.join(sorted(reserved))}")
+        if refused := REFUSED_KEYWORDS & set(attributes):
+            raise TypeError(f"an Executor takes no {', '.join(sorted(refused))}")
+        if initializer is not None and not callable(initializer):
+            raise TypeError("initializer must be a callable")
+        self._initializer = None if initializer is None else partial(initializer, *initargs)
         self._client = client or Client()
         self._owns_client = client is None
         if max_workers is None:
             slots = sum(worker["slots_total"] or 0 for worker in self._client.workers())
             max_workers = max(2, min(2 * slots, DEFAULT_WORKERS_MAX))
         self._max_workers = max_workers  # Dask reads this name
-        self._threads = concurrent.futures.ThreadPoolExecutor(max_workers, "witan")
+        self._reset_threads()
+        self._is_shut_down = False
         pythons = [python] if python else [sys.executable, "python%d.%d" % sys.version_info[:2], "python3"]
         self._command = ["sh", "-c", FIND_PYTHON, runner.VERSION, *pythons]
         self._attributes: dict[str, Any] = {"name": "python", **attributes}
         self._attributes["download"] = [runner.RESULT_FILE, *files.path_list(attributes.get("download", ()))]
-        self._lock = threading.Lock()
-        self._unfinished: set[JobFuture] = set()
-        self._archive = tempfile.TemporaryFile()
-        self._archive_lock = threading.Lock()
+        self._archive = pack(files.path_list(upload))
         self._upload_id = ""
-        self._pack(files.path_list(upload))
+        executors.add(self)
 
-    def _pack(self, paths: list[str]) -> None:
-        """cloudpickle travels with the jobs, so that a worker needs only Python."""
-        files.pack(paths, self._archive)
-        self._archive.seek(0)
-        with tarfile.open(fileobj=self._archive, mode="a") as archive:
-            archive.dereference = True
-            archive.add(runner.__file__, f"{runner.DIRECTORY}/runner.py", filter=files.normalize_entry)
-            for path in sorted(Path(cloudpickle.__file__).parent.glob("*.py")):
-                archive.add(path, f"{runner.DIRECTORY}/cloudpickle/{path.name}", filter=files.normalize_entry)
+    def _reset_threads(self) -> None:
+        self._threads = concurrent.futures.ThreadPoolExecutor(self._max_workers, "witan")
+        self._lock = threading.Lock()
+        self._archive_lock = threading.Lock()
+        self._unfinished: set[JobFuture] = set()
+
+    def _after_fork(self) -> None:
+        """The child has none of the threads, and the unfinished jobs remain the parent's."""
+        for future in self._unfinished:
+            JobFuture.__init__(future)  # drops the parent's callbacks, and a lock that may be held
+            future.set_exception(RuntimeError("the call was submitted before a fork; its result goes to the parent"))
+        self._reset_threads()
+        if self._is_shut_down:
+            self._threads.shutdown()
 
     def _upload(self, unless_newer_than: str = "") -> str:
         with self._archive_lock:
@@ -114,20 +129,20 @@ class Executor(concurrent.futures.Executor):
             return self._client.submit(self._command, upload_id=self._upload(upload_id), stdin=payload,
                                        **self._attributes)
 
-    def _run(self, future: JobFuture, payload: bytes, is_batch: bool) -> None:
+    def _run(self, future: JobFuture, batch: Batch, payload: bytes, is_map: bool) -> None:
         result: Any = None
         failure: BaseException | None = None
         try:
-            if not future.cancelled():
+            if payload and not future.cancelled():
                 future.job = self._submit_job(payload)
                 if future.cancelled():
                     future.job.cancel()
                 else:
-                    result = load_outcome(future.job)
-                    if not is_batch:
-                        values, failure = result
-                        result = values[0] if failure is None else None
-        except Exception as error:
+                    batch.receive(future.job)
+            if future.cancelled():
+                return
+            result = batch if is_map else batch.load(list(batch.outcomes())[0])
+        except BaseException as error:
             failure = error
         with suppress(concurrent.futures.InvalidStateError):  # it was cancelled
             if failure is None:
@@ -144,13 +159,14 @@ class Executor(concurrent.futures.Executor):
                 # Not in the caller's thread, which may be an event loop's.
                 threading.Thread(target=future.job.cancel, name="witan-cancel").start()
 
-    def _start(self, function: Callable[..., Any], calls: list[Any], keywords: dict[str, Any],
-               is_batch: bool) -> JobFuture:
-        payload = cloudpickle.dumps((function, calls, keywords))
+    def _start(self, function: Callable[..., Any], arguments: list[tuple[Any, ...]], keywords: dict[str, Any],
+               is_map: bool) -> JobFuture:
+        batch = Batch()
+        payload = batch.pack(function, arguments, keywords, self._initializer)
         future = JobFuture()
         future.add_done_callback(self._on_done)
         with self._lock:
-            self._threads.submit(self._run, future, payload, is_batch)
+            future.task = self._threads.submit(self._run, future, batch, payload, is_map)
             self._unfinished.add(future)
         return future
 
@@ -162,21 +178,20 @@ class Executor(concurrent.futures.Executor):
             chunksize: int | None = None) -> Iterator[T]:
         """Each job makes `chunksize` calls. By default, the calls are divided into `max_workers` jobs."""
         deadline = None if timeout is None else time.monotonic() + timeout
-        calls = list(zip(*iterables))
+        arguments = list(zip(*iterables))
         if chunksize is not None and chunksize < 1:
             raise ValueError("chunksize must be at least 1")
-        size = chunksize or max(1, -(-len(calls) // self._max_workers))
-        futures = [self._start(fn, calls[i:i + size], {}, True) for i in range(0, len(calls), size)]
+        size = chunksize or max(1, -(-len(arguments) // self._max_workers))
+        futures = [self._start(fn, arguments[i:i + size], {}, True) for i in range(0, len(arguments), size)]
 
         def results() -> Generator[T, None, None]:
             futures.reverse()
             try:
                 while futures:
-                    values, failure = futures[-1].result(None if deadline is None else deadline - time.monotonic())
+                    batch = futures[-1].result(None if deadline is None else deadline - time.monotonic())
                     futures.pop()
-                    yield from values
-                    if failure is not None:
-                        raise failure
+                    for outcome in batch.outcomes():
+                        yield batch.load(outcome)
             finally:
                 for future in futures:
                     future.cancel()
@@ -185,8 +200,11 @@ class Executor(concurrent.futures.Executor):
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """`cancel_futures` cancels the calls that are not in the cluster yet."""
+        self._is_shut_down = True
+        with self._lock:
+            self._threads.shutdown(wait=False)
         if cancel_futures:
-            self._cancel(lambda future: not future.running())
+            self._cancel(lambda future: future.task.cancel())
         self._threads.shutdown(wait)
         if wait:
             self._archive.close()
@@ -207,3 +225,15 @@ class Executor(concurrent.futures.Executor):
         finally:
             self._cancel(lambda future: True)
             self.shutdown()
+
+
+executors: weakref.WeakSet[Executor] = weakref.WeakSet()
+
+
+def after_fork() -> None:
+    for executor in executors:
+        executor._after_fork()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=after_fork)

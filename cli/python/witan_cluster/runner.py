@@ -4,9 +4,12 @@ It must start under any Python 3, in order to report a wrong version.
 """
 import os
 import sys
+from contextlib import suppress
+from importlib import import_module
 
 DIRECTORY = ".witan-python"
-RESULT_FILE = "witan-result.pickle"
+CALLS_MODULE = "witan_calls"  # calls.py, under a name that hides none of the user's modules
+RESULT_FILE = ".witan-outcomes"
 VERSION = "%s %d.%d" % (sys.implementation.name, *sys.version_info[:2])
 EXIT_WRONG_VERSION = 86
 
@@ -16,33 +19,25 @@ def main() -> None:
     if sys.argv[1] != VERSION:
         print("%s is %s, but the client runs %s" % (sys.executable, VERSION, sys.argv[1]), file=sys.stderr)
         sys.exit(EXIT_WRONG_VERSION)
-    import traceback
-
-    import cloudpickle
-
-    result_path = os.path.abspath(RESULT_FILE)
-    sys.path.insert(1, os.getcwd())
-    values = []
-    failure = None
+    calls = import_module(CALLS_MODULE)
+    sys.path.insert(0, os.getcwd())
+    pid = os.getpid()
+    status = 0
     try:
-        function, calls, keywords = cloudpickle.load(sys.stdin.buffer)
-        for arguments in calls:
-            values.append(function(*arguments, **keywords))
+        with open(RESULT_FILE, "wb") as out:
+            for outcome in calls.run_calls(sys.stdin.buffer):
+                if os.getpid() != pid:
+                    break  # the function forked, and returned in the child too
+                out.write(outcome)
+                out.flush()  # the next call may end the process
     except BaseException as error:
-        failure = error
-    try:
-        pickled_values = cloudpickle.dumps(values)
-    except Exception as error:
-        pickled_values, failure = cloudpickle.dumps([]), error
-    pickled_failure, text = b"", ""
-    if failure is not None:
-        text = "".join(traceback.format_exception(type(failure), failure, failure.__traceback__))
-        try:
-            pickled_failure = cloudpickle.dumps(failure)
-        except Exception:
-            pass  # the client raises the traceback instead
-    with open(result_path, "wb") as out:
-        cloudpickle.dump((pickled_values, pickled_failure, text), out)
+        status = 1
+        os.write(2, calls.describe(error).encode(errors="backslashreplace"))
+    for stream in sys.stdout, sys.stderr, sys.__stdout__, sys.__stderr__:
+        with suppress(Exception):  # a function may have closed or replaced it
+            stream.flush()
+    # A normal exit would wait for the threads and child processes that the functions left behind.
+    os._exit(status)
 
 
 if __name__ == "__main__":

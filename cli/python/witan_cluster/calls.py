@@ -1,0 +1,228 @@
+"""The format of a job's calls and their outcomes. This module runs in the client and on the worker.
+
+Each call and each outcome is a pickle of its own, so that calls share what they would share in a process pool, and no
+more. A process pool sends classes and top-level functions by name: they exist once in a process, with their global
+variables, and a result refers to the caller's own class. Here these are the *definitions*. They are sent once for each
+job, and the other pickles refer to them by number.
+"""
+from __future__ import annotations
+
+import io
+import pickle
+import struct
+import sys
+import traceback
+from types import FunctionType
+from typing import IO, Any, Callable, Iterator, Union
+
+import cloudpickle
+
+# An outcome is the sizes of a pickle and a traceback, then both. With a traceback, the pickle is an exception.
+OUTCOME_HEADER = struct.Struct("<QQ")
+# These are immutable and refer to no other object, so they need no Pickler of their own.
+SCALARS = frozenset({type(None), bool, int, float, str, bytes})
+Arguments = Union[bytes, tuple[Any, ...]]  # a pickle, or scalars
+
+
+def witan_definition(number: int) -> Any:
+    """Only its name is used: Unpickler replaces it with a look-up."""
+    raise pickle.UnpicklingError(f"definition {number} is known only to the Executor that submitted the job")
+
+
+def is_definition(value: Any) -> bool:
+    if type(value) is not FunctionType:
+        return issubclass(type(value), type)
+    if not (value.__closure__ or value.__defaults__ or value.__kwdefaults__ or value.__dict__):
+        return True  # it has no state of its own
+    found: Any = sys.modules.get(value.__module__)
+    for name in value.__qualname__.split("."):
+        found = getattr(found, name, None)
+    return found is value
+
+
+class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
+    """Writes a definition as the number that `find_number` returns, or whole if it returns None."""
+
+    def __init__(self, out: IO[bytes], find_number: Callable[[Any], int | None]) -> None:
+        super().__init__(out)
+        self.find_number = find_number
+
+    def reducer_override(self, value: Any) -> Any:
+        if value is witan_definition:
+            return NotImplemented
+        number = self.find_number(value) if is_definition(value) else None
+        if number is not None:
+            return witan_definition, (number,)
+        reduce = getattr(super(), "reducer_override", None)  # absent on PyPy
+        return reduce(value) if reduce else NotImplemented
+
+
+class Unpickler(pickle.Unpickler):
+    find_definition: Callable[[int], Any]
+
+    def find_class(self, module: str, name: str) -> Any:
+        return self.find_definition if name == witan_definition.__name__ else super().find_class(module, name)
+
+
+class Definitions:
+    """The definitions of one job, which have the same numbers in the client and on the worker."""
+
+    def __init__(self) -> None:
+        self.values: list[Any] = []
+        self.numbers: dict[int, int] = {}  # by id()
+        self.failure: BaseException | None = None  # why there are no further ones
+
+    def append(self, value: Any) -> None:
+        self.numbers[id(value)] = len(self.values)
+        self.values.append(value)
+
+    def find_number(self, value: Any) -> int | None:
+        return self.numbers.get(id(value))
+
+    def find_value(self, number: int) -> Any:
+        if self.failure is not None and number >= len(self.values):
+            raise self.failure
+        return self.values[number]
+
+    def unpickler(self, data: bytes) -> Unpickler:
+        unpickler = Unpickler(io.BytesIO(data))
+        unpickler.find_definition = self.find_value
+        return unpickler
+
+    def dumps(self, value: Any) -> bytes:
+        if type(value) in SCALARS:
+            return pickle.dumps(value)
+        out = io.BytesIO()
+        Pickler(out, self.find_number).dump(value)
+        return out.getvalue()
+
+
+# --- the client ---
+
+
+class DefinitionWriter:
+    """Writes pairs of pickles with one memo: a definition, then the list of all the new ones that it contained."""
+
+    def __init__(self) -> None:
+        self.definitions = Definitions()
+        self.stream = io.BytesIO()
+        self.pairs = 0
+        self._contained: list[Any] = []
+        self._pickler = Pickler(self.stream, self._contained.append)
+
+    def define(self, value: Any) -> int | None:
+        number = self.definitions.find_number(value)
+        if number is not None:
+            return number
+        if self.definitions.failure is not None:
+            raise self.definitions.failure.with_traceback(None)
+        try:
+            self._pickler.dump(value)
+            self._pickler.dump(self._contained.copy())
+        except BaseException as error:
+            self.definitions.failure = error  # the memo now has objects that were not written
+            raise
+        self.pairs += 1
+        for contained in self._contained:
+            self.definitions.append(contained)
+        self._contained.clear()
+        return self.definitions.find_number(value)
+
+
+class CallWriter:
+    """Pickles calls of one function. The constructor and add() raise whatever pickling raises."""
+
+    def __init__(self, function: Callable[..., Any], keywords: dict[str, Any], initializer: Any) -> None:
+        self._writer = DefinitionWriter()
+        self.definitions = self._writer.definitions
+        self.calls: list[Arguments] = []
+        self._initializer, _ = self._dump(initializer)
+        self._function, self._function_memo = self._dump((function, keywords))
+
+    def _dump(self, value: Any, memo: Any = None) -> tuple[bytes, Any]:
+        out = io.BytesIO()
+        pickler = Pickler(out, self._writer.define)
+        if memo is not None:
+            pickler.memo = memo.copy() if isinstance(memo, dict) else memo  # the C pickler makes its own copy
+        pickler.dump(value)
+        return out.getvalue(), pickler.memo
+
+    def add(self, arguments: tuple[Any, ...]) -> None:
+        """The arguments continue the function's pickle, so that one which is part of the function remains so."""
+        if SCALARS.issuperset(map(type, arguments)):
+            self.calls.append(arguments)
+        else:
+            self.calls.append(self._dump(arguments, self._function_memo)[0])
+
+    def payload(self) -> bytes:
+        return pickle.dumps((self._writer.stream.getvalue(), self._writer.pairs, self._initializer, self._function,
+                             self.calls))
+
+
+def read_outcomes(data: bytes) -> Iterator[tuple[bytes, str]]:
+    """The pickle and traceback of each outcome that was written completely."""
+    end = 0
+    while end + OUTCOME_HEADER.size <= len(data):
+        pickle_size, text_size = OUTCOME_HEADER.unpack_from(data, end)
+        start = end + OUTCOME_HEADER.size
+        middle, end = start + pickle_size, start + pickle_size + text_size
+        if end <= len(data):
+            yield data[start:middle], data[middle:end].decode(errors="replace")
+
+
+# --- the worker ---
+
+
+def load_definitions(stream: bytes, pairs: int) -> Definitions:
+    """If one cannot be loaded, only the calls that need it or a later one fail."""
+    definitions = Definitions()
+    unpickler = pickle.Unpickler(io.BytesIO(stream))
+    try:
+        for _ in range(pairs):
+            unpickler.load()
+            for value in unpickler.load():
+                definitions.append(value)
+    except BaseException as error:
+        definitions.failure = error
+    return definitions
+
+
+def describe(error: BaseException) -> str:
+    try:
+        return "".join(traceback.format_exception(type(error), error, error.__traceback__))
+    except BaseException:
+        return f"{type(error).__name__}, whose traceback cannot be formatted\n"
+
+
+def dump_failure(definitions: Definitions, error: BaseException) -> tuple[bytes, str]:
+    """An exception that cannot be pickled is replaced by the one that pickling raised."""
+    try:
+        return definitions.dumps(error), describe(error)
+    except BaseException as pickling_error:
+        try:
+            return definitions.dumps(pickling_error), describe(pickling_error)
+        except BaseException:
+            return b"", describe(pickling_error)
+
+
+def run_call(definitions: Definitions, pickled_function: bytes, call: Arguments) -> tuple[bytes, str]:
+    try:
+        unpickler = definitions.unpickler(pickled_function + call if isinstance(call, bytes) else pickled_function)
+        function, keywords = unpickler.load()
+        arguments = unpickler.load() if isinstance(call, bytes) else call
+        return definitions.dumps(function(*arguments, **keywords)), ""
+    except BaseException as error:
+        return dump_failure(definitions, error)
+
+
+def run_calls(source: IO[bytes]) -> Iterator[bytes]:
+    """Make each call of a CallWriter's payload, and yield its encoded outcome."""
+    stream, pairs, pickled_initializer, function, calls = pickle.load(source)
+    definitions = load_definitions(stream, pairs)
+    initializer = definitions.unpickler(pickled_initializer).load()
+    if initializer is not None:
+        initializer()
+    for call in calls:
+        pickled, text = run_call(definitions, function, call)
+        encoded_text = text.encode(errors="backslashreplace")
+        yield OUTCOME_HEADER.pack(len(pickled), len(encoded_text)) + pickled + encoded_text
