@@ -8,6 +8,7 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "core/base/text_file.h"
 #include "core/base/text_value.h"
 #include "sched/archive/pattern.h"
@@ -40,6 +41,63 @@ static void add_rule(struct ignore_rules *rules, struct bytes untrimmed, size_t 
 		(struct ignore_rule){pattern, base_len, level, directories_only, negated};
 }
 
+static bool is_utf8(struct bytes text)
+{
+	uint32_t code_point;
+
+	while (text.len > 0) {
+		const size_t len = text_decode_utf8(text, &code_point);
+
+		if (len == 0)
+			return false;
+		text = bytes_of(text.data + len, text.len - len);
+	}
+	return true;
+}
+
+static void add_latin1_rule(struct ignore_rules *rules, struct bytes line, size_t base_len,
+			    int level)
+{
+	uint8_t *utf8 = grow_resize(NULL, line.len, 2);
+	size_t len = 0;
+
+	for (size_t i = 0; i < line.len; i++) {
+		const uint8_t c = line.data[i];
+
+		if (c < 0x80) {
+			utf8[len++] = c;
+		} else {
+			utf8[len++] = (uint8_t)(0xc0 | c >> 6);
+			utf8[len++] = (uint8_t)(0x80 | (c & 0x3f));
+		}
+	}
+	add_rule(rules, bytes_of(utf8, len), base_len, level);
+	free(utf8);
+}
+
+/* A pattern that is not UTF-8 matches names with the same bytes, and also the UTF-8 names that it
+ * spells in Latin-1. */
+static void add_rules(struct ignore_rules *rules, const char *path, struct bytes text,
+		      size_t base_len, int level)
+{
+	static bool has_warned; /* a small upload walks its files twice */
+
+	for (uint32_t number = 1; text.len > 0; number++) {
+		const struct bytes line = bytes_split(text, '\n', &text);
+		const size_t count = rules->count;
+
+		add_rule(rules, line, base_len, level);
+		if (rules->count == count || is_utf8(line))
+			continue;
+		add_latin1_rule(rules, line, base_len, level);
+		if (!has_warned)
+			report("warning: %s:%u is not UTF-8, and is read as Latin-1; save the file "
+			       "as UTF-8",
+			       path, number);
+		has_warned = true;
+	}
+}
+
 bool ignore_rules_load(struct ignore_rules *rules, const char *directory, size_t base_len,
 		       int level)
 {
@@ -66,8 +124,8 @@ bool ignore_rules_load(struct ignore_rules *rules, const char *directory, size_t
 
 	if (problem)
 		ok = report("%s: %s", path, problem);
-	for (struct bytes rest = buffer_bytes(&text); ok && rest.len > 0;)
-		add_rule(rules, bytes_split(rest, '\n', &rest), base_len, level);
+	if (ok)
+		add_rules(rules, path, buffer_bytes(&text), base_len, level);
 	buffer_fini(&text);
 	return ok;
 }
