@@ -84,7 +84,7 @@ static int build_submission(struct exec *exec, const struct command_line *line)
 		return fail(EXIT_USAGE, "%s", error);
 	if (submit_request_encode(&exec->submission, &exec->plan_request) != OK)
 		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
-	return EXIT_OK;
+	return env_list_check(spec);
 }
 
 /* --- selecting workers --- */

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
-#include "sched/job/spec.h"
+#include "sched/job/variables.h"
 
 struct env_list {
 	const char *entries[ARGV_MAX];
@@ -53,5 +53,20 @@ int env_list_encode(const struct command_line *line, struct buffer *out)
 			code = add_variable(&list, line->options[i].value);
 	if (code == EXIT_OK && string_array_encode(list.entries, list.count, out) != OK)
 		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
+	return code;
+}
+
+int env_list_check(const struct job_spec *spec)
+{
+	struct buffer text;
+	const int code = job_variables_check(spec, &text) ? EXIT_OK : EXIT_USAGE;
+
+	for (struct bytes rest = buffer_bytes(&text); rest.len > 0;) {
+		const struct bytes line = bytes_split(rest, '\n', &rest);
+
+		fail(code, "%s%.*s", code == EXIT_OK ? "warning: " : "", (int)line.len,
+		     (const char *)line.data);
+	}
+	buffer_fini(&text);
 	return code;
 }

@@ -7,6 +7,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
+#include "cli/job/env_list.h"
 #include "cli/job/idempotency_key.h"
 #include "cli/job/limit_flags.h"
 #include "core/base/text_file.h"
@@ -87,8 +88,9 @@ int source_read_text(const struct job_source *source, struct buffer *out)
 	if (job_file_parse(buffer_bytes(out), &options, &file, error) != OK)
 		return fail(EXIT_USAGE, "%s", error);
 	print_warnings(&file);
+	code = env_list_check(&file.submit.spec);
 	job_file_fini(&file);
-	return EXIT_OK;
+	return code;
 }
 
 /* A job without a name is named after its file. */
@@ -173,6 +175,8 @@ static int encode_with_local_files(const struct job_source *source, struct job_f
 	if (code == EXIT_OK && file->each_line[0])
 		code = read_lines(source, file, &out->line_file);
 	if (code == EXIT_OK)
+		code = env_list_check(&file->submit.spec);
+	if (code == EXIT_OK)
 		code = submission_encode(out, &file->submit);
 	file->submit.spec.exec_options.secrets = (struct bytes){0};
 	buffer_fini(&encoded);
@@ -245,8 +249,10 @@ int source_check(const struct job_source *source)
 	buffer_init(&parameters, JOB_TEXT_MAX);
 	code = parse_file(source, true, &text, &parameters, &file);
 	if (code == EXIT_OK) {
-		printf("%s is good: steps=%u parameters=%u\n", display_name(source),
-		       job_spec_step_count(&file.submit.spec), file.parameters.count);
+		code = env_list_check(&file.submit.spec);
+		if (code == EXIT_OK)
+			printf("%s is good: steps=%u parameters=%u\n", display_name(source),
+			       job_spec_step_count(&file.submit.spec), file.parameters.count);
 		job_file_fini(&file);
 	}
 	buffer_fini(&text);

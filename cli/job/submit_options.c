@@ -420,6 +420,8 @@ static int encode_command(const struct command_line *line, struct job_builder *j
 		code = encode_lists(line, job);
 	if (code == EXIT_OK && each_line)
 		code = line_file_read(&out->line_file, each_line, spec);
+	if (code == EXIT_OK)
+		code = env_list_check(spec);
 	return code == EXIT_OK ? submission_encode(out, &job->request) : code;
 }
 

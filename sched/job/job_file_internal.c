@@ -60,6 +60,20 @@ void job_file_warn_if_ambiguous(struct job_file_parser *parser, const char *key,
 		job_file_warn(parser, parser->ini.line, key, ambiguity);
 }
 
+/* Of two entries with one name, a shell would use the last, and getenv() the first. */
+static void remove_env(struct job_file_parser *parser, const char *entry)
+{
+	const size_t name_len = strcspn(entry, "=");
+
+	for (uint32_t i = 0; i < parser->env_count; i++) {
+		if (strncmp(parser->env[i], entry, name_len + 1) != 0)
+			continue;
+		free((char *)(uintptr_t)parser->env[i]);
+		parser->env[i] = parser->env[--parser->env_count];
+		return;
+	}
+}
+
 enum err job_file_add_env(struct job_file_parser *parser, const char *value)
 {
 	char *copy;
@@ -68,6 +82,7 @@ enum err job_file_add_env(struct job_file_parser *parser, const char *value)
 		return job_file_error(parser, "env: expected NAME=value, not `%.64s`", value);
 	if (strlen(value) > JOB_TEXT_MAX)
 		return job_file_error(parser, "env: longer than %u KiB", JOB_TEXT_MAX >> 10);
+	remove_env(parser, value);
 	if (parser->env_count == ARGV_MAX)
 		return job_file_error(parser, "env: more than %u variables", ARGV_MAX);
 	copy = strdup(value);

@@ -104,7 +104,7 @@ static bool expand(const char *pattern, const struct job *job, uint32_t number,
 	return true;
 }
 
-static bool needs_shell(const struct job_spec *spec)
+bool launch_needs_shell(const struct job_spec *spec)
 {
 	return spec->stdout_path[0] || spec->stderr_path[0] || spec->warn_before_ms > 0;
 }
@@ -123,7 +123,7 @@ const char *launch_check_spec(const struct job_spec *spec)
 
 	if (spec->warn_signal && !spec->warn_before_ms)
 		return "`warn_signal` needs `warn_before`";
-	if (!needs_shell(spec))
+	if (!launch_needs_shell(spec))
 		return NULL;
 	if (spec->exec_options.image.reference[0] && spec->warn_before_ms > 0)
 		return "a job with an image cannot have `warn_before`";
@@ -153,7 +153,7 @@ struct bytes launch_command(const struct job *job, uint32_t number, struct bytes
 	struct unpack u;
 	struct pack p;
 
-	if (!needs_shell(spec) || !expand(spec->stdout_path, job, number, &out) ||
+	if (!launch_needs_shell(spec) || !expand(spec->stdout_path, job, number, &out) ||
 	    !expand(spec->stderr_path, job, number, &err))
 		return command;
 	const uint64_t limit_ms = timeout_ms(spec, job->step);

@@ -21,6 +21,7 @@ struct bytes launch_environment(const struct job *job, struct launch_variables *
  * Both thus have the job's rights, and no more. */
 struct bytes launch_command(const struct job *job, uint32_t number, struct bytes command,
 			    struct buffer *scratch);
+bool launch_needs_shell(const struct job_spec *spec);
 /* Returns NULL, or why the spec's output files or warning are invalid. */
 const char *launch_check_spec(const struct job_spec *spec);
 

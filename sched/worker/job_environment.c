@@ -7,21 +7,10 @@
 #include "core/base/must.h"
 #include "sched/proto/job_inputs.h"
 #include "sched/proto/keeper_protocol.h"
+#include "sched/proto/reserved_variables.h"
 #include "sched/worker/device_env.h"
 
 #define WORKER_ENV_MAX (10u + SECRETS_MAX) /* variables that the worker adds */
-
-/* The WITAN_ variables that the director sets, for calendar runs and array elements. */
-static bool is_director_variable(struct bytes entry)
-{
-	return bytes_has_prefix(entry, bytes_str("WITAN_SCHEDULED=")) ||
-	       bytes_has_prefix(entry, bytes_str("WITAN_NUMBER=")) ||
-	       bytes_has_prefix(entry, bytes_str("WITAN_NODES=")) ||
-	       bytes_has_prefix(entry, bytes_str("WITAN_IPS=")) ||
-	       bytes_has_prefix(entry, bytes_str("WITAN_INDEX=")) ||
-	       bytes_has_prefix(entry, bytes_str("WITAN_ARRAY=")) ||
-	       bytes_has_prefix(entry, bytes_str("WITAN_LINE="));
-}
 
 /* Encode the assignment's variables, except those that the worker sets, and return their number.
  * With `p` NULL, only count. If `found` is given, set it when an entry starts with `name`. */
@@ -36,7 +25,7 @@ static uint32_t encode_job_env(struct pack *p, const struct assignment *assignme
 	for (uint32_t i = 0; i < count; i++) {
 		struct bytes entry = unpack_text(&u, JOB_TEXT_MAX);
 
-		if (bytes_has_prefix(entry, bytes_str("WITAN_")) && !is_director_variable(entry))
+		if (variable_is_reserved(entry))
 			continue;
 		if ((bytes_has_prefix(entry, bytes_str(GPU_VARIABLE)) ||
 		     bytes_has_prefix(entry, bytes_str(AMD_GPU_VARIABLE))) &&

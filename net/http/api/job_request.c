@@ -10,6 +10,7 @@
 #include "sched/job/attribute.h"
 #include "sched/job/dependency.h"
 #include "sched/job/job_file.h"
+#include "sched/job/variables.h"
 #include "sched/proto/job_inputs.h"
 
 #define JOB_ID_PATTERN "^[0-9A-Fa-f][0-9A-Fa-f.-]*$"
@@ -502,6 +503,20 @@ static bool read_inputs(struct builder *b, const json_t *input, struct job_input
 	return true;
 }
 
+bool job_request_check_variables(struct api_call *call, const struct job_spec *spec,
+				 const char *field, json_t *warnings)
+{
+	struct buffer text;
+	const bool is_accepted = job_variables_check(spec, &text);
+
+	if (is_accepted)
+		value_append_lines(warnings, buffer_bytes(&text));
+	else
+		(void)api_fail(call, 400, field, "%.*s", (int)text.len, (const char *)text.data);
+	buffer_fini(&text);
+	return is_accepted;
+}
+
 static bool read_job(struct builder *b, const json_t *input)
 {
 	struct job_spec *spec = &b->file.submit.spec;
@@ -516,7 +531,10 @@ static bool read_job(struct builder *b, const json_t *input)
 		return fail_too_large(b);
 	const char *error = job_spec_validate(spec);
 
-	return !error || api_fail(b->call, 400, NULL, "%s", error);
+	if (error)
+		return api_fail(b->call, 400, NULL, "%s", error);
+	return job_request_check_variables(b->call, spec, value_has(input, "file") ? "file" : "env",
+					   b->extras->warnings);
 }
 
 static bool encode_job(struct builder *b, const char *key, bool is_generated)

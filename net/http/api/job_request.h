@@ -4,6 +4,7 @@
 
 #include "net/http/api/call.h"
 #include "sched/job/lines.h"
+#include "sched/job/spec.h"
 
 #define FIELD_COMMAND(...)                                                                         \
 	FIELD("command", STRING, __VA_ARGS__, .list = true, .min_items = 1,                        \
@@ -30,5 +31,9 @@ void job_extras_fini(struct job_extras *extras);
  * `is_generated`. Responds with an error if the job is invalid. */
 bool job_request_build(struct api_call *call, const char *key, bool is_generated,
 		       struct job_extras *extras);
+/* Responds with an error about `field`, or adds to `warnings`, if the job would not get some of its
+ * variables. */
+bool job_request_check_variables(struct api_call *call, const struct job_spec *spec,
+				 const char *field, json_t *warnings);
 
 #endif

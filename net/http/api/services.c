@@ -3,6 +3,7 @@
 
 #include "core/base/text.h"
 #include "core/base/text_file.h"
+#include "net/http/api/job_request.h"
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
 #include "net/http/api/value.h"
@@ -47,8 +48,11 @@ bool services_read_file(struct api_call *call, struct bytes settings, struct buf
 		return true; /* the director reports it, after it has checked the role */
 	call->result = json_array();
 	value_append_lines(call->result, buffer_bytes(&file.warnings));
+	const bool is_accepted =
+		job_request_check_variables(call, &file.submit.spec, "file", call->result);
+
 	job_file_fini(&file);
-	return true;
+	return is_accepted;
 }
 
 static void on_stored(struct api_call *call, struct bytes body)

@@ -11,6 +11,7 @@
 #include "sched/director/control/jobs/steps.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/txn.h"
+#include "sched/job/launch.h"
 #include "sched/job/state_key.h"
 
 /* Records deleted per batch: about 2 ms of work, and more than a full window of batches can end. */
@@ -25,35 +26,17 @@ _Static_assert(JOB_SIZE_MAX + LINE_LENGTH_MAX + STEP_RESULTS_SIZE_MAX + PARALLEL
 
 /* --- Starting elements --- */
 
-/* Prepend WITAN_LINE if there is a line, WITAN_ARRAY and WITAN_INDEX to the array's environment. */
-static void encode_element_env(const struct job *array, uint32_t index, struct bytes line,
-			       struct buffer *out)
+/* The array's environment, after WITAN_LINE if there is a line, WITAN_ARRAY and WITAN_INDEX. */
+static struct bytes element_environment(const struct job *array, uint32_t index, struct bytes line,
+					struct buffer *scratch)
 {
-	char array_var[64], index_var[32], line_var[sizeof(LINE_VARIABLE) + LINE_LENGTH_MAX];
-	struct bytes inherited = {0};
-	struct unpack u;
-	struct pack p;
-	uint32_t n = 0;
+	struct launch_variables added = {.count = 0};
 
-	if (array->spec.env.len > 0) {
-		unpack_init(&u, array->spec.env);
-		n = unpack_array(&u, 0);
-		inherited = u.remaining;
-	}
-	snprintf(array_var, sizeof(array_var), "WITAN_ARRAY=%s", id_text(array->id).s);
-	snprintf(index_var, sizeof(index_var), "WITAN_INDEX=%" PRIu32, index);
-	pack_init(&p, out);
-	pack_array(&p, n + ARRAY_ENV_COUNT + (line.len > 0));
-	if (line.len > 0) {
-		snprintf(line_var, sizeof(line_var), LINE_VARIABLE "%.*s", (int)line.len,
-			 (const char *)line.data);
-		pack_str(&p, line_var);
-	}
-	pack_str(&p, array_var);
-	pack_str(&p, index_var);
-	if (inherited.len > 0)
-		pack_raw(&p, inherited);
-	must(pack_err(&p) == OK);
+	if (line.len > 0)
+		launch_add(&added, LINE_VARIABLE "%.*s", (int)line.len, (const char *)line.data);
+	launch_add(&added, "WITAN_ARRAY=%s", id_text(array->id).s);
+	launch_add(&added, "WITAN_INDEX=%" PRIu32, index);
+	return launch_environment(array, &added, scratch);
 }
 
 /* An element that starts with parallel steps or returns to its workdir cannot simply take
@@ -105,12 +88,11 @@ static struct pending_batch *create_element(struct director *d, struct array_sta
 		array->spec.lines.count > 0 && !line_records_find(d, elements->lines, index, &line);
 
 	buffer_init(&env, JOB_RECORD_MAX);
-	encode_element_env(array, index, line, &env);
 	memcpy(job.owner, array->owner, sizeof(job.owner));
 	memcpy(job.account, array->account, sizeof(job.account));
 	if (schema_upgrade_reached(d, SCHEMA_USAGE))
 		job.ready_us = array->ready_us ? array->ready_us : array->submitted_us;
-	job.spec.env = buffer_bytes(&env);
+	job.spec.env = element_environment(array, index, line, &env);
 	job.spec.array = (struct job_array){0};
 	job.spec.lines = (struct job_lines){0};
 	job.spec.not_before_us = 0;

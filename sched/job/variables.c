@@ -1,0 +1,146 @@
+/* Lists what the director, the worker and the shell of launch.c do to a job's variables. */
+#include "sched/job/variables.h"
+
+#include <ctype.h>
+#include <stdio.h>
+
+#include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
+#include "sched/job/launch.h"
+#include "sched/proto/reserved_variables.h"
+
+#define NAMES_LISTED_MAX 32u
+#define NAME_LISTED_LEN  64u
+#define TEXT_MAX         8192u
+
+/* Lists of names, separated by spaces. */
+#define ARRAY_NAMES "WITAN_ARRAY WITAN_INDEX"
+#define TASK_NAMES                                                                                 \
+	"WITAN_NODES WITAN_IPS RANK WORLD_SIZE LOCAL_RANK LOCAL_WORLD_SIZE NODE_RANK MASTER_ADDR " \
+	"MASTER_PORT PET_NNODES PET_NODE_RANK PET_MASTER_ADDR PET_MASTER_PORT"
+#define GPU_NAMES   "CUDA_VISIBLE_DEVICES ROCR_VISIBLE_DEVICES"
+#define SHELL_NAMES "IFS OPTIND PPID PWD"
+
+enum fate { PASSED, RESERVED, REPLACED, LOST_IN_SHELL };
+
+static struct bytes name_of(struct bytes entry)
+{
+	struct bytes value;
+
+	return bytes_split(entry, '=', &value);
+}
+
+static bool is_listed(struct bytes name, const char *names)
+{
+	for (struct bytes rest = bytes_str(names); rest.len > 0;)
+		if (bytes_equal(name, bytes_split(rest, ' ', &rest)))
+			return true;
+	return false;
+}
+
+static bool has_gpus(const struct job_spec *spec)
+{
+	struct resource_set set;
+
+	if (resource_set_parse_request(spec->resources, &set) != NULL)
+		return false; /* job_spec_validate() reports it */
+	return resource_set_find(&set, RESOURCE_GPU) != NULL;
+}
+
+static bool is_replaced(const struct job_spec *spec, struct bytes name)
+{
+	if (is_listed(name, ARRAY_NAMES))
+		return spec->array.step > 0;
+	if (is_listed(name, "WITAN_LINE"))
+		return spec->lines.count > 0;
+	if (is_listed(name, TASK_NAMES))
+		return spec->nodes > 0 || spec->tasks_per_node > 0;
+	if (is_listed(name, GPU_NAMES))
+		return has_gpus(spec);
+	return is_listed(name, "WITAN_NUMBER");
+}
+
+static bool survives_shell(struct bytes name)
+{
+	for (size_t i = 0; i < name.len; i++) {
+		const uint8_t c = name.data[i];
+
+		if (c != '_' && !isalpha(c) && (i == 0 || !isdigit(c)))
+			return false;
+	}
+	return !is_listed(name, SHELL_NAMES);
+}
+
+static enum fate fate_of(const struct job_spec *spec, struct bytes entry)
+{
+	if (variable_is_reserved(entry))
+		return RESERVED;
+	if (is_replaced(spec, name_of(entry)))
+		return REPLACED;
+	if (launch_needs_shell(spec) && !survives_shell(name_of(entry)))
+		return LOST_IN_SHELL;
+	return PASSED;
+}
+
+/* Returns whether any variable has that fate. */
+static bool describe(const struct job_spec *spec, enum fate fate, const char *reason,
+		     struct buffer *text)
+{
+	char more[32];
+	uint32_t count = 0;
+	struct unpack u;
+
+	unpack_init(&u, spec->env);
+	for (uint32_t left = unpack_array(&u, 0); left > 0; left--) {
+		const struct bytes entry = unpack_text(&u, JOB_TEXT_MAX), name = name_of(entry);
+
+		if (fate_of(spec, entry) != fate)
+			continue;
+		count++;
+		if (count > NAMES_LISTED_MAX)
+			continue;
+		buffer_must_append(text, count == 1 ? BYTES("cannot pass ") : BYTES(", "));
+		buffer_must_append(text, bytes_of(name.data, min_u64(name.len, NAME_LISTED_LEN)));
+	}
+	if (count > NAMES_LISTED_MAX) {
+		snprintf(more, sizeof(more), " and %u more", count - NAMES_LISTED_MAX);
+		buffer_must_append(text, bytes_str(more));
+	}
+	if (count > 0)
+		buffer_must_append(text, bytes_str(reason));
+	return count > 0;
+}
+
+/* A script that passes on its whole environment, or its job's, cannot help including ours. */
+static bool is_copied_environment(struct bytes env)
+{
+	struct unpack u;
+
+	unpack_init(&u, env);
+	for (uint32_t left = unpack_array(&u, 0); left > 0; left--)
+		if (is_listed(name_of(unpack_text(&u, JOB_TEXT_MAX)), "PATH WITAN_JOB"))
+			return true;
+	return false;
+}
+
+bool job_variables_check(const struct job_spec *spec, struct buffer *text)
+{
+	buffer_init(text, TEXT_MAX);
+	if (spec->env.len == 0)
+		return true;
+	const bool has_reserved =
+		describe(spec, RESERVED,
+			 " to the job: names that start with WITAN_ are reserved; "
+			 "start the command with `env NAME=VALUE`, or use a secret\n",
+			 text);
+
+	if (has_reserved && !is_copied_environment(spec->env)) {
+		text->len--; /* the newline */
+		return false;
+	}
+	describe(spec, REPLACED, " to the job, which gets its own values from witan\n", text);
+	describe(spec, LOST_IN_SHELL,
+		 " to the job: with output files or `warn_before`, it starts through /bin/sh\n",
+		 text);
+	return true;
+}
