@@ -121,7 +121,7 @@ static int read_job(struct command_context *ctx, struct buffer *text, struct buf
 	else
 		code = source_read_text(&source, text);
 	if (source.file && code == EXIT_OK)
-		code = file_options_store_uploads(ctx->client, source.file, text);
+		code = file_options_store_uploads(ctx->line, ctx->client, source.file, text);
 	entry->text = buffer_bytes(text);
 	entry->settings = buffer_bytes(parameters);
 	return code;
@@ -268,6 +268,7 @@ static const struct command_option put_options[] = {
 	 .value = "NAME=VALUE",
 	 .help = "Set a parameter of the job file or service",
 	 .max_count = SOURCE_PARAMETERS_MAX},
+	REREAD_OPTION,
 	{0},
 };
 

@@ -433,6 +433,7 @@ static const struct command_option options[] = {
 	 .max_len = NAME_MAX_LEN},
 	ENV_OPTION,
 	UPLOAD_OPTION,
+	REREAD_OPTION,
 	STDIN_OPTION,
 	{.name = "--timeout",
 	 .value = "DURATION",

@@ -26,7 +26,7 @@ static int call_service(struct command_context *ctx, enum rpc_method method, con
 	if (file)
 		code = source_read_text(&(struct job_source){.file = file}, &text);
 	if (file && code == EXIT_OK)
-		code = file_options_store_uploads(ctx->client, file, &text);
+		code = file_options_store_uploads(ctx->line, ctx->client, file, &text);
 	request.text = buffer_bytes(&text);
 	if (code == EXIT_OK && service_request_encode(&request, &arguments) != OK)
 		code = fail(EXIT_USAGE, "the job file is not valid text, or is too long");
@@ -90,6 +90,8 @@ static int run_list(struct command_context *ctx)
 	return command_show_listing(ctx, RPC_SERVICES, RPC_NO_ARGUMENTS);
 }
 
+static const struct command_option put_options[] = {REREAD_OPTION, {0}};
+
 static const struct command subcommands[] = {
 	{
 		.name = "put",
@@ -102,6 +104,7 @@ static const struct command subcommands[] = {
 			       .help = "Job file, or - for stdin",
 			       .kind = VALUE_FILE,
 			       .verbatim = true}},
+		.options = {put_options},
 		.examples = {"printf '[job]\\nrun = hostname\\n' | witan service put hello -",
 			     "witan run service:hello"},
 		.run = run_put,

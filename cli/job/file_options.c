@@ -12,8 +12,8 @@
 #include "sched/job/stored_upload.h"
 #include "sched/proto/job_inputs.h"
 
-static int send_listed(const struct job_file_uploads *listed, struct client *c, bool no_wait,
-		       struct blob_id *out)
+static int send_listed(const struct job_file_uploads *listed, struct client *c,
+		       struct upload_options options, struct blob_id *out)
 {
 	char path[PATH_MAX];
 
@@ -23,11 +23,11 @@ static int send_listed(const struct job_file_uploads *listed, struct client *c, 
 			    strncmp(path, "/dev/fd/", 8) != 0 && strcmp(path, "/dev/stdin") != 0
 				    ? dirname(path)
 				    : ".",
-			    buffer_bytes(&listed->paths), no_wait, out);
+			    buffer_bytes(&listed->paths), options, out);
 }
 
-static int send_paths(const struct command_line *line, struct client *c, bool no_wait,
-		      struct blob_id *out)
+static int send_paths(const struct command_line *line, struct client *c,
+		      struct upload_options options, struct blob_id *out)
 {
 	struct buffer paths;
 	int code = EXIT_OK;
@@ -43,7 +43,7 @@ static int send_paths(const struct command_line *line, struct client *c, bool no
 				    FRAME_MAX >> 10);
 	}
 	if (code == EXIT_OK && paths.len > 0)
-		code = upload_paths(c, ".", buffer_bytes(&paths), no_wait, out);
+		code = upload_paths(c, ".", buffer_bytes(&paths), options, out);
 	buffer_fini(&paths);
 	return code;
 }
@@ -51,18 +51,23 @@ static int send_paths(const struct command_line *line, struct client *c, bool no
 int file_options_send_input(const struct command_line *line, const struct job_file_uploads *listed,
 			    struct client *c, struct job_files *files)
 {
-	const bool no_wait = option_is_set(line, "--no-wait");
+	const struct upload_options options = {.no_wait = option_is_set(line, "--no-wait"),
+					       .rereads = option_is_set(line, "--reread")};
+	struct blob_id input = {0};
 	int fd = -1;
-	int code = option_is_set(line, "--stdin") ? standard_input_save(line, c, &fd) : EXIT_OK;
+	int code = option_is_set(line, "--stdin") ? standard_input_save(line, c, &fd, &input)
+						  : EXIT_OK;
 
 	if (code != EXIT_OK)
 		return code;
-	code = listed && listed->paths.len > 0 ? send_listed(listed, c, no_wait, &files->upload)
-					       : send_paths(line, c, no_wait, &files->upload);
+	code = listed && listed->paths.len > 0 ? send_listed(listed, c, options, &files->upload)
+					       : send_paths(line, c, options, &files->upload);
 	if (fd < 0)
 		return code;
-	if (code == EXIT_OK)
-		code = upload_file(c, fd, no_wait, &files->input);
+	if (code == EXIT_OK && input.size > 0) {
+		code = upload_input(c, fd, options, &input);
+		files->input = input;
+	}
 	close(fd);
 	return code;
 }
@@ -127,6 +132,10 @@ static int refuse_for_service(const struct command_line *line)
 	    option_is_set(line, "--stdin"))
 		return fail(EXIT_USAGE, "--upload, --download and --stdin cannot be used with a "
 					"service; use `upload` and `download` in its job file");
+	if (option_is_set(line, "--reread"))
+		return fail(EXIT_USAGE,
+			    "a service's files are read when it is stored; use --reread "
+			    "with `witan service put`");
 	return EXIT_OK;
 }
 
@@ -188,10 +197,12 @@ static int add_upload_id(struct buffer *text, const struct blob_id *id)
 		       : fail(EXIT_USAGE, "the job file is longer than %zu KiB", text->limit >> 10);
 }
 
-int file_options_store_uploads(struct client *c, const char *job_file, struct buffer *text)
+int file_options_store_uploads(const struct command_line *line, struct client *c,
+			       const char *job_file, struct buffer *text)
 {
 	const struct job_file_options options = {
 		.path = job_file, .validate_only = true, .stores_uploads = true};
+	const struct upload_options upload = {.rereads = option_is_set(line, "--reread")};
 	char error[JOB_FILE_ERROR_MAX];
 	struct blob_id id = {0};
 	struct job_file file;
@@ -200,7 +211,7 @@ int file_options_store_uploads(struct client *c, const char *job_file, struct bu
 	if (job_file_parse(buffer_bytes(text), &options, &file, error) != OK)
 		return fail(EXIT_USAGE, "%s", error);
 	if (file.uploads.len > 0)
-		code = send_listed(&(struct job_file_uploads){job_file, file.uploads}, c, false,
+		code = send_listed(&(struct job_file_uploads){job_file, file.uploads}, c, upload,
 				   &id);
 	job_file_fini(&file);
 	return code == EXIT_OK && id.size > 0 ? add_upload_id(text, &id) : code;

@@ -14,6 +14,12 @@
 			".witanignore lists",                                                      \
 		.max_count = UNLIMITED, .kind = VALUE_FILE                                         \
 	}
+#define REREAD_OPTION                                                                              \
+	{                                                                                          \
+		.name = "--reread",                                                                \
+		.help = "Read all the files to upload, even those whose size and times are "       \
+			"unchanged"                                                                \
+	}
 #define DOWNLOAD_OPTION                                                                            \
 	{                                                                                          \
 		.name = "--download", .value = "PATH",                                             \
@@ -50,6 +56,7 @@ int file_options_apply(const struct command_line *line, const struct job_file_up
 		       bool *has_results);
 /* For a service or calendar entry: send the files that the valid `text` lists, and add its
  * `upload_id`. */
-int file_options_store_uploads(struct client *c, const char *job_file, struct buffer *text);
+int file_options_store_uploads(const struct command_line *line, struct client *c,
+			       const char *job_file, struct buffer *text);
 
 #endif

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -51,33 +52,45 @@ static uint64_t remaining_file_size(void)
 		       : 0;
 }
 
-static int copy_input(struct client *c, int to, const char *directory)
+static int copy_input(struct client *c, int to, const char *directory, struct blob_id *id)
 {
-	static char data[1 << 16];
+	static uint8_t data[1 << 16];
 	const uint64_t file_size = remaining_file_size();
-	uint64_t copied = 0, limit = 0;
+	crypto_generichash_state hash;
+	uint64_t limit = 0;
 
-	for (ssize_t n = -1; n != 0; copied += n > 0 ? (uint64_t)n : 0) {
-		const uint64_t size = copied > file_size ? copied : file_size;
+	*id = (struct blob_id){0};
+	crypto_generichash_init(&hash, NULL, 0, sizeof(id->hash));
+	for (;;) {
+		const uint64_t size = id->size > file_size ? id->size : file_size;
 
 		if (limit == 0 && size > UNCHECKED_BYTES_MAX)
 			limit = upload_size_max(c);
 		if (limit > 0 && size > limit)
 			return upload_refuse_input(limit);
-		n = read(STDIN_FILENO, data, sizeof(data));
-		if (n < 0 && errno == EAGAIN)
+		const ssize_t n = read(STDIN_FILENO, data, sizeof(data));
+
+		if (n == 0)
+			break;
+		if (n < 0 && errno == EAGAIN) {
 			poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, -1);
-		else if (n < 0)
+			continue;
+		}
+		if (n < 0)
 			return fail(EXIT_ERROR, "cannot read standard input: %s", strerror(errno));
 		errno = ENOSPC; /* for a short write */
-		if (n > 0 && write(to, data, (size_t)n) != n)
+		if (write(to, data, (size_t)n) != n)
 			return fail(EXIT_ERROR, "cannot save standard input in %s: %s; set TMPDIR",
 				    directory, strerror(errno));
+		crypto_generichash_update(&hash, data, (size_t)n);
+		id->size += (uint64_t)n;
 	}
+	crypto_generichash_final(&hash, id->hash, sizeof(id->hash));
 	return EXIT_OK;
 }
 
-int standard_input_save(const struct command_line *line, struct client *c, int *fd)
+int standard_input_save(const struct command_line *line, struct client *c, int *fd,
+			struct blob_id *id)
 {
 	const char *directory = getenv("TMPDIR"), *other = other_reader(line);
 	char path[PATH_MAX];
@@ -94,7 +107,7 @@ int standard_input_save(const struct command_line *line, struct client *c, int *
 	unlink(path);
 	if (isatty(STDIN_FILENO))
 		fprintf(stderr, "witan: type the job's input, and end it with Ctrl-D\n");
-	const int code = copy_input(c, *fd, directory);
+	const int code = copy_input(c, *fd, directory, id);
 
 	if (code != EXIT_OK)
 		close(*fd);

@@ -178,6 +178,7 @@ static const struct command_option own_options[] = {
 
 const struct command_option submit_options[] = {
 	UPLOAD_OPTION,
+	REREAD_OPTION,
 	DOWNLOAD_OPTION,
 	INPUT_OPTION,
 	STDIN_OPTION,

@@ -30,14 +30,19 @@
 #define RETRY_MAX_MS       3200
 /* Outlasts a failover, and the grace period of the uploads that fill a quota. */
 #define RETRY_TOTAL_MS 90000
+#define MISMATCHES_MAX 3u
 
 struct uploader {
+	crypto_generichash_state hash; /* of the blob that is being sent, unless `is_hashed` */
 	struct client *c;
+	struct upload_options options;
 	const char *directory; /* NULL to read `fd` */
 	struct bytes paths;
 	int fd;
-	bool is_whole; /* sent as one blob, instead of only what has changed */
-	uint32_t tries, preparations;
+	bool is_whole;           /* sent as one blob, instead of only what has changed */
+	bool is_hashed;          /* `expected` was known before sending */
+	struct blob_id expected; /* the size and hash of the blob */
+	uint32_t tries, preparations, mismatches;
 	uint64_t parts_size; /* while a root is being sent */
 	int64_t begun_ms;
 	struct files_child packer;
@@ -60,6 +65,20 @@ static int set_error(struct uploader *u, int code, const char *text)
 static int bad_response(struct uploader *u)
 {
 	return set_error(u, fail_bad_response(), "");
+}
+
+/* The director must name the content that the client has hashed. */
+static int check_id(struct uploader *u)
+{
+	const struct blob_id *id = &u->status.id;
+
+	if (id->size == u->expected.size && memcmp(id->hash, u->expected.hash, BLOB_HASH_SIZE) == 0)
+		return EXIT_OK;
+	u->mismatches++;
+	return set_error(u, u->mismatches < MISMATCHES_MAX ? EXIT_UNAVAILABLE : EXIT_ERROR,
+			 u->directory ? "the files were damaged on the way to the scheduler"
+				      : "standard input was damaged in its temporary file, or on "
+					"the way to the scheduler");
 }
 
 static int rewind_content(struct uploader *u, const char *activity)
@@ -108,9 +127,11 @@ static int compute_id(struct uploader *u)
 		code = read_chunk(u);
 		crypto_generichash_update(&hash, u->chunk.data, u->chunk.len);
 	}
-	crypto_generichash_final(&hash, u->status.id.hash, BLOB_HASH_SIZE);
-	u->status.id.size = u->meter.total = u->meter.bytes;
-	return code;
+	if (code != EXIT_OK)
+		return code;
+	crypto_generichash_final(&hash, u->expected.hash, BLOB_HASH_SIZE);
+	u->expected.size = u->meter.total = u->meter.bytes;
+	return EXIT_OK;
 }
 
 static int confirm(struct uploader *u)
@@ -130,8 +151,10 @@ static int confirm(struct uploader *u)
 			code = bad_response(u);
 	} while (code == EXIT_OK && u->status.state == BLOB_PENDING);
 	transfer_meter_end(&meter, NULL);
-	if (code != EXIT_OK || u->status.state == BLOB_READY)
+	if (code != EXIT_OK)
 		return code;
+	if (u->status.state == BLOB_READY)
+		return check_id(u);
 	return set_error(u,
 			 u->status.state == BLOB_MISSING || u->status.state == BLOB_DAMAGED
 				 ? EXIT_UNAVAILABLE
@@ -214,18 +237,33 @@ static int await_write(struct uploader *u)
 	return EXIT_OK;
 }
 
-/* After the last chunk, this waits until the blob is stored. */
+static void hash_chunk(struct uploader *u, uint64_t offset, struct bytes data)
+{
+	if (offset == 0)
+		crypto_generichash_init(&u->hash, NULL, 0, BLOB_HASH_SIZE);
+	crypto_generichash_update(&u->hash, data.data, data.len);
+	if (data.len == FILE_CHUNK_MAX)
+		return;
+	crypto_generichash_final(&u->hash, u->expected.hash, BLOB_HASH_SIZE);
+	u->expected.size = offset + data.len;
+}
+
+/* After the last chunk, this waits until the blob is stored, and checks its id. */
 static int send_chunk(struct uploader *u, uint64_t offset, struct bytes data)
 {
-	const uint32_t max_in_flight = data.len == FILE_CHUNK_MAX ? u->window - 1 : 0;
+	const bool is_last = data.len < FILE_CHUNK_MAX;
+	const uint32_t max_in_flight = is_last ? 0 : u->window - 1;
 	int code = EXIT_OK;
 
 	if (!client_send(u->c, RPC_UPLOAD_WRITE, u->session.node, encode_write(u, offset, data)))
 		return u->c->error_code;
 	u->in_flight++;
+	/* Hashing after sending overlaps with the scheduler's work. */
+	if (!u->is_hashed)
+		hash_chunk(u, offset, data);
 	while (code == EXIT_OK && u->in_flight > max_in_flight)
 		code = await_write(u);
-	return code;
+	return code == EXIT_OK && is_last ? check_id(u) : code;
 }
 
 /* From `fd`, which is at its start. */
@@ -244,7 +282,7 @@ static int send_content(struct uploader *u)
 	return code;
 }
 
-static int send_part(void *context, struct bytes content, uint64_t parts_size, struct blob_id *out)
+static int send_part(void *context, struct bytes content, uint64_t parts_size, struct blob_id *id)
 {
 	struct uploader *u = context;
 	int code = u->session.serial != 0 && monotonic_ms() - u->begun_ms < SESSION_FRESH_MS
@@ -259,6 +297,8 @@ static int send_part(void *context, struct bytes content, uint64_t parts_size, s
 		u->begun_ms = monotonic_ms();
 	}
 	u->parts_size = parts_size;
+	u->expected = *id;
+	u->is_hashed = id->size > 0;
 	for (size_t offset = 0; code == EXIT_OK && offset <= content.len;
 	     offset += FILE_CHUNK_MAX) {
 		const size_t len = (size_t)min_u64(content.len - offset, FILE_CHUNK_MAX);
@@ -275,7 +315,8 @@ static int send_part(void *context, struct bytes content, uint64_t parts_size, s
 	}
 	u->next_session_request = 0;
 	u->parts_size = 0;
-	*out = u->status.id;
+	u->is_hashed = false;
+	*id = u->status.id;
 	return code;
 }
 
@@ -284,8 +325,8 @@ static uint64_t size_max(const struct uploader *u)
 	return u->session.size_max > 0 ? u->session.size_max : BLOB_SIZE_MAX;
 }
 
-/* Hashing costs about as much as sending over the local socket, so only content that would cross
- * the network is hashed first, to ask whether it is there already. */
+/* Sending over the local socket is cheap, so only content that would cross the network is hashed
+ * first, to ask whether it is there already. */
 static bool asks_first(const struct uploader *u)
 {
 	return u->tries > 0 || u->c->remote || u->session.forwarded;
@@ -293,6 +334,7 @@ static bool asks_first(const struct uploader *u)
 
 static bool start_preparing(struct uploader *u)
 {
+	const char *verb = u->options.rereads ? "reread" : "prepare";
 	char numbers[48];
 	struct buffer arguments;
 	const int len = snprintf(numbers, sizeof(numbers), "%" PRIu64 "%c%" PRIu32, size_max(u),
@@ -303,7 +345,7 @@ static bool start_preparing(struct uploader *u)
 			   buffer_append(&arguments, u->paths) == OK;
 
 	must(built);
-	const bool started = files_child_start(&u->packer, "prepare", u->directory,
+	const bool started = files_child_start(&u->packer, verb, u->directory,
 					       buffer_bytes(&arguments), FILES_CHILD_SOCKET);
 
 	buffer_fini(&arguments);
@@ -327,7 +369,7 @@ static int send_changes(struct uploader *u)
 		return code != EXIT_OK ? code : EXIT_INTERRUPTED;
 	if (last == PREPARE_ARCHIVE) {
 		files_child_kill(&u->packer);
-		u->status = (struct blob_status){0};
+		u->expected = (struct blob_id){0};
 		u->is_whole = true;
 		return EXIT_OK;
 	}
@@ -347,8 +389,8 @@ static int send_whole(struct uploader *u)
 
 	if (asks_first(u)) {
 		discard_session(u);
-		code = u->status.id.size == 0 ? compute_id(u) : EXIT_OK;
-		u->status.state = BLOB_PENDING;
+		code = u->expected.size == 0 ? compute_id(u) : EXIT_OK;
+		u->status = (struct blob_status){.id = u->expected, .state = BLOB_PENDING};
 		if (code == EXIT_OK)
 			code = confirm(u);
 		if (u->status.state != BLOB_MISSING && u->status.state != BLOB_UNREACHABLE &&
@@ -376,7 +418,7 @@ static int try_upload(struct uploader *u)
 	return code == EXIT_OK && u->is_whole ? send_whole(u) : code;
 }
 
-static int upload_with_retries(struct uploader *u, bool no_wait)
+static int upload_with_retries(struct uploader *u)
 {
 	for (uint32_t waited_ms = 0, pause_ms = RETRY_MIN_MS;; waited_ms += pause_ms) {
 		const int code = try_upload(u);
@@ -390,7 +432,7 @@ static int upload_with_retries(struct uploader *u, bool no_wait)
 		discard_session(u);
 		if (*u->c->interrupted)
 			return set_error(u, EXIT_INTERRUPTED, "interrupted");
-		if (!client_is_retryable(code) || no_wait || waited_ms >= RETRY_TOTAL_MS)
+		if (!client_is_retryable(code) || u->options.no_wait || waited_ms >= RETRY_TOTAL_MS)
 			return code;
 		if (waited_ms == 0)
 			fail(code, "%s; waiting", u->c->error);
@@ -401,14 +443,14 @@ static int upload_with_retries(struct uploader *u, bool no_wait)
 	}
 }
 
-static int upload(struct uploader *u, bool no_wait, struct blob_id *out)
+static int upload(struct uploader *u, struct blob_id *out)
 {
 	u->window = UPLOAD_WINDOW;
 	buffer_init(&u->chunk, FILE_CHUNK_MAX);
 	if (u->c->lazy_config && client_connect(u->c, u->c->lazy_config) != EXIT_OK)
 		return fail(u->c->error_code, "%s", u->c->error);
 	u->c->interrupted = prompt_catch_interrupts();
-	const int code = upload_with_retries(u, no_wait);
+	const int code = upload_with_retries(u);
 
 	u->c->interrupted = NULL;
 	buffer_fini(&u->chunk);
@@ -437,22 +479,23 @@ int upload_refuse_input(uint64_t limit)
 		    text_size(limit).s);
 }
 
-int upload_paths(struct client *c, const char *directory, struct bytes paths, bool no_wait,
-		 struct blob_id *out)
+int upload_paths(struct client *c, const char *directory, struct bytes paths,
+		 struct upload_options options, struct blob_id *out)
 {
-	return upload(&(struct uploader){.c = c, .directory = directory, .paths = paths}, no_wait,
-		      out);
+	struct uploader u = {.c = c, .options = options, .directory = directory, .paths = paths};
+
+	return upload(&u, out);
 }
 
-int upload_file(struct client *c, int fd, bool no_wait, struct blob_id *out)
+int upload_input(struct client *c, int fd, struct upload_options options, struct blob_id *id)
 {
-	const off_t size = lseek(fd, 0, SEEK_END);
+	struct uploader u = {.c = c,
+			     .options = options,
+			     .fd = fd,
+			     .is_whole = true,
+			     .is_hashed = true,
+			     .expected = *id,
+			     .meter.total = id->size};
 
-	*out = (struct blob_id){0};
-	return size == 0 ? EXIT_OK
-			 : upload(&(struct uploader){.c = c,
-						     .fd = fd,
-						     .is_whole = true,
-						     .meter.total = (uint64_t)size},
-				  no_wait, out);
+	return upload(&u, id);
 }

@@ -1,19 +1,26 @@
-/* Sends content to the director, and waits for its second copy. After a failover it starts over.
- * Functions print their errors and return the exit code. */
+/* Sends content to the director, and waits for its second copy. The id that the director returns
+ * must have the hash of what was sent. After a failover it starts over. Functions
+ * print their errors and return the exit code. */
 #ifndef CLI_JOB_UPLOAD_H
 #define CLI_JOB_UPLOAD_H
 
 #include "cli/client/local.h"
 #include "sched/proto/job_files.h"
 
+struct upload_options {
+	bool no_wait; /* fail instead of starting over */
+	bool rereads; /* read even the files that the cache shows as unchanged */
+};
+
 /* The director's files_max, or BLOB_SIZE_MAX if it does not tell. Prints nothing. */
 uint64_t upload_size_max(struct client *c);
 /* Report that standard input exceeds that limit. */
 int upload_refuse_input(uint64_t limit);
 /* `paths` holds NUL-terminated strings, relative to `directory`. */
-int upload_paths(struct client *c, const char *directory, struct bytes paths, bool no_wait,
-		 struct blob_id *out);
-/* Upload a whole regular file. An empty one gives an id of size 0. */
-int upload_file(struct client *c, int fd, bool no_wait, struct blob_id *out);
+int upload_paths(struct client *c, const char *directory, struct bytes paths,
+		 struct upload_options options, struct blob_id *out);
+/* Upload the copy of standard input in `fd`. `id` has the size and hash of the original, and becomes
+ * the upload's id. */
+int upload_input(struct client *c, int fd, struct upload_options options, struct blob_id *id);
 
 #endif

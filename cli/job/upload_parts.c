@@ -90,6 +90,7 @@ static int ask_for_part(struct server *s, struct blob_id *id, bool *is_stored)
 	struct bytes stored;
 	struct buffer list;
 
+	id->size = s->body.len;
 	crypto_generichash(id->hash, sizeof(id->hash), s->body.data, s->body.len, NULL, 0);
 	buffer_init(&list, BLOB_ROOT_SIZE_MAX);
 	enum err err = blob_parts_encode(id, 1, &list);
@@ -103,7 +104,7 @@ static int ask_for_part(struct server *s, struct blob_id *id, bool *is_stored)
 
 static int store_part(struct server *s)
 {
-	struct blob_id id = {.size = s->body.len};
+	struct blob_id id = {0};
 	bool is_stored = false;
 	const bool asks = s->x->asks_first &&
 			  (s->new_parts < NEW_PARTS_RUN || s->new_parts % NEW_PARTS_RUN == 0);
@@ -120,7 +121,7 @@ static int store_part(struct server *s)
 static int handle_message(struct server *s, enum prepare_message kind)
 {
 	struct blob_parts parts;
-	struct blob_id root;
+	struct blob_id root = {0};
 	struct bytes stored;
 	int code = EXIT_OK;
 

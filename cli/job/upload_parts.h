@@ -7,9 +7,10 @@
 #include "cli/client/local.h"
 #include "sched/proto/prepare_protocol.h"
 
-/* Store a part, or with a `parts_size` the root, and set its id. */
+/* Store a part, or with a `parts_size` the root, and set its id. Unless its size is 0, `id`
+ * already has the content's hash. */
 typedef int part_sender(void *context, struct bytes content, uint64_t parts_size,
-			struct blob_id *out);
+			struct blob_id *id);
 
 struct parts_exchange {
 	struct client *c;

@@ -18,10 +18,7 @@
 #define KEYS_MAX (1u << 26)
 /* Each edit adds small packs. Beyond this many, the smaller half is packed anew. */
 #define SMALL_PACKS_MAX 128u
-/* Timestamps advance in ticks of the kernel's clock, or in up to 2 s on some file systems. */
-#define TICK_NS       20000000
-#define COARSE_TICK_S 2
-#define READ_BYTES    (4 * CHUNK_MAX)
+#define READ_BYTES      (4 * CHUNK_MAX)
 
 struct file_version file_version_of(const struct stat *st)
 {
@@ -114,12 +111,12 @@ static void drop_wasteful_packs(const struct upload_index *index, uint32_t avera
 }
 
 void chunk_store_init(struct chunk_store *s, struct upload_index *previous, uint64_t upload_size,
-		      struct timespec scan_started)
+		      struct change_detection changes)
 {
 	const struct upload_index *index = &s->index;
 	bool is_reusable[BLOB_PARTS_MAX];
 
-	*s = (struct chunk_store){.index = *previous, .scan_started = scan_started};
+	*s = (struct chunk_store){.index = *previous, .changes = changes};
 	*previous = (struct upload_index){0};
 	id_map_init(&s->files_by_inode, KEYS_MAX);
 	id_map_init(&s->chunks_by_digest, KEYS_MAX);
@@ -270,16 +267,30 @@ static bool add_content(struct chunk_store *s, struct file_reader *r, bool has_h
 	return true;
 }
 
-/* As in git: a file that changes again within the same tick keeps its timestamps, so only those that
- * predate the scan prove anything. */
-static bool predates_scan(const struct chunk_store *s, int64_t seconds, uint32_t nanoseconds)
+/* Sets the digest, and the version if the next upload may rely on it. */
+static bool read_file(struct chunk_store *s, struct file_reader *r,
+		      const struct file_version *listed, struct indexed_file *file)
 {
-	if (seconds < s->scan_started.tv_sec - COARSE_TICK_S)
-		return true;
-	return nanoseconds != 0 && seconds <= s->scan_started.tv_sec &&
-	       (s->scan_started.tv_sec - seconds) * 1000000000 + s->scan_started.tv_nsec -
-			       nanoseconds >
-		       TICK_NS;
+	struct stat st;
+
+	if (fstat(r->fd, &st) != 0)
+		return report("cannot read %s: %s", r->path, strerror(errno));
+	const bool shows_changes = change_detection_covers(&s->changes, r->fd, &st);
+	const bool has_holes = r->size > PACK_ALIGNMENT && st.st_blocks < st.st_size / S_BLKSIZE;
+
+	if (!add_content(s, r, has_holes, &file->digest))
+		return false;
+	if (fstat(r->fd, &st) != 0)
+		return report("cannot read %s: %s", r->path, strerror(errno));
+	const struct file_version now = file_version_of(&st);
+
+	if (now.size != listed->size || now.mtime_s != listed->mtime_s ||
+	    now.mtime_ns != listed->mtime_ns)
+		report("warning: %s changed while it was read; its copy may be inconsistent",
+		       r->path);
+	if (shows_changes && memcmp(&now, listed, sizeof(now)) == 0)
+		file->version = now;
+	return true;
 }
 
 bool chunk_store_add_file(struct chunk_store *s, const char *path,
@@ -287,7 +298,6 @@ bool chunk_store_add_file(struct chunk_store *s, const char *path,
 {
 	static uint8_t block[READ_BYTES];
 	struct indexed_file file = {.first_chunk = s->index.chunk_count};
-	struct stat st;
 
 	*number = id_map_find(&s->files_by_inode, inode_key(version));
 	if (*number != ID_MAP_NONE &&
@@ -300,24 +310,11 @@ bool chunk_store_add_file(struct chunk_store *s, const char *path,
 
 	if (r.fd < 0)
 		return report("cannot read %s: %s", path, strerror(errno));
-	const bool has_holes = r.size > PACK_ALIGNMENT && fstat(r.fd, &st) == 0 &&
-			       st.st_blocks < st.st_size / S_BLKSIZE;
-	const bool ok =
-		add_content(s, &r, has_holes, &file.digest) &&
-		(fstat(r.fd, &st) == 0 || report("cannot read %s: %s", path, strerror(errno)));
+	const bool ok = read_file(s, &r, version, &file);
 
 	close(r.fd);
 	if (!ok)
 		return false;
-	const struct file_version now = file_version_of(&st);
-
-	if (now.size != version->size || now.mtime_s != version->mtime_s ||
-	    now.mtime_ns != version->mtime_ns)
-		report("warning: %s changed while it was read; its copy may be inconsistent", path);
-	if (memcmp(&now, version, sizeof(now)) == 0 &&
-	    predates_scan(s, now.mtime_s, now.mtime_ns) &&
-	    predates_scan(s, now.ctime_s, now.ctime_ns))
-		file.version = now;
 	file.chunk_count = s->index.chunk_count - file.first_chunk;
 	*number = upload_index_add_file(&s->index, &file);
 	return true;

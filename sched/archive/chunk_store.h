@@ -5,19 +5,19 @@
 #include <sys/stat.h>
 
 #include "core/base/id_map.h"
+#include "sched/archive/change_detection.h"
 #include "sched/archive/pack_writer.h"
 
 struct chunk_store {
 	struct upload_index index; /* the previous upload, and then this one */
 	struct pack_writer writer;
 	struct id_map files_by_inode, chunks_by_digest; /* those in reusable packs */
-	struct timespec scan_started;
+	struct change_detection changes;
 };
 
-/* Takes `previous`, and asks the CLI which of its packs are still stored. `scan_started` is a time
- * before the first file's status was read. */
+/* Takes `previous`, and asks the CLI which of its packs are still stored. */
 void chunk_store_init(struct chunk_store *s, struct upload_index *previous, uint64_t upload_size,
-		      struct timespec scan_started);
+		      struct change_detection changes);
 struct file_version file_version_of(const struct stat *st);
 /* Sets the file's number in the index. It is read only if the cache does not vouch for it. Errors
  * are printed. */

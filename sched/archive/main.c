@@ -3,6 +3,8 @@
  *
  *     witan-files prepare DIRECTORY SIZE TRY PATH...
  *                                              store an upload of up to SIZE bytes (prepare.h)
+ *     witan-files reread DIRECTORY SIZE TRY PATH...
+ *                                              the same, but read the unchanged files too
  *     witan-files pack DIRECTORY PATH...       write an archive to stdout
  *     witan-files unpack DIRECTORY PATTERNS [START END SUBMITTED]
  *                                              read one from stdin
@@ -26,6 +28,15 @@
 static bool enter(const char *directory)
 {
 	return chdir(directory) == 0 || report("cannot enter %s: %s", directory, strerror(errno));
+}
+
+static bool prepare(char **argv)
+{
+	const struct prepare_options options = {.size_max = strtoull(argv[3], NULL, 10),
+						.is_retry = strcmp(argv[4], "0") != 0,
+						.rereads = strcmp(argv[1], "reread") == 0};
+
+	return enter(argv[2]) && prepare_upload(argv + 5, &options);
 }
 
 static bool unpack(int argc, char **argv)
@@ -56,11 +67,8 @@ int main(int argc, char **argv)
 	(void)!sodium_init(); /* selects the fastest BLAKE2b */
 	if (plan && argc > 0)
 		return wrapper_run(plan, argv);
-	if (argc >= 6 && strcmp(argv[1], "prepare") == 0)
-		return enter(argv[2]) && prepare_upload(argv + 5, strtoull(argv[3], NULL, 10),
-							strcmp(argv[4], "0") != 0)
-			       ? EXIT_OK
-			       : EXIT_ERROR;
+	if (argc >= 6 && (strcmp(argv[1], "prepare") == 0 || strcmp(argv[1], "reread") == 0))
+		return prepare(argv) ? EXIT_OK : EXIT_ERROR;
 	if (argc >= 4 && strcmp(argv[1], "pack") == 0)
 		return enter(argv[2]) && create_upload(STDOUT_FILENO, argv + 3) ? EXIT_OK
 										: EXIT_ERROR;

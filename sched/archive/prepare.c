@@ -31,7 +31,7 @@ struct listing {
 	uint32_t count, capacity;
 	uint64_t size; /* of the files */
 	bool needs_archive;
-	struct timespec started;
+	struct change_detection changes;
 };
 
 enum outcome { STORED, FAILED, TOO_LARGE };
@@ -183,7 +183,7 @@ static enum outcome store_upload(const struct listing *listing, uint64_t size_ma
 	struct buffer extents;
 
 	buffer_init(&extents, MANIFEST_SIZE_MAX);
-	chunk_store_init(&store, index, listing->size, listing->started);
+	chunk_store_init(&store, index, listing->size, listing->changes);
 	enum outcome outcome = store_entries(listing, &store, numbers, &count, &extents);
 
 	if (outcome == STORED) {
@@ -198,14 +198,17 @@ static enum outcome store_upload(const struct listing *listing, uint64_t size_ma
 	return outcome;
 }
 
-static bool send_listed(const struct listing *listing, char *const *paths, uint64_t size_max,
-			bool is_retry)
+static bool send_listed(const struct listing *listing, char *const *paths,
+			const struct prepare_options *options)
 {
+	const uint64_t size_max = options->size_max;
 	struct upload_index index;
 	char cache[PATH_MAX];
 
 	upload_index_path(paths, cache);
 	upload_index_load(&index, cache);
+	if (options->rereads)
+		upload_index_forget_versions(&index);
 	const bool had_cache = index.pack_count > 0;
 	enum outcome outcome = store_upload(listing, size_max, &index);
 
@@ -216,21 +219,21 @@ static bool send_listed(const struct listing *listing, char *const *paths, uint6
 		cli_send(PREPARE_ARCHIVE, BYTES(""));
 	if (outcome == STORED)
 		upload_index_save(&index, cache);
-	for (uint32_t i = 0; outcome == STORED && !is_retry && i < listing->count; i++)
+	for (uint32_t i = 0; outcome == STORED && !options->is_retry && i < listing->count; i++)
 		if (is_special(listing->entries[i].mode))
 			report(LEFT_OUT_FORMAT, listing->entries[i].path);
 	upload_index_fini(&index);
 	return outcome != FAILED;
 }
 
-bool prepare_upload(char *const *paths, uint64_t size_max, bool is_retry)
+bool prepare_upload(char *const *paths, const struct prepare_options *options)
 {
 	struct listing listing = {0};
 	struct upload_check check;
 
-	clock_gettime(CLOCK_REALTIME, &listing.started);
-	upload_check_init(&check, size_max);
-	check.is_quiet = is_retry;
+	change_detection_init(&listing.changes);
+	upload_check_init(&check, options->size_max);
+	check.is_quiet = options->is_retry;
 	bool ok = check_upload(paths, &check, list_entry, &listing);
 	/* In an archive, the last entry with a name replaces the others. */
 	const bool needs_archive = listing.needs_archive || check.has_repeated_name ||
@@ -244,7 +247,7 @@ bool prepare_upload(char *const *paths, uint64_t size_max, bool is_retry)
 		cli_send(PREPARE_SMALL, BYTES(""));
 		ok = create_upload(STDIN_FILENO, paths);
 	} else if (ok) {
-		ok = send_listed(&listing, paths, size_max, is_retry);
+		ok = send_listed(&listing, paths, options);
 	}
 	for (uint32_t i = 0; i < listing.count; i++) {
 		free(listing.entries[i].path);

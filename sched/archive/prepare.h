@@ -6,7 +6,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* `paths` is NULL-terminated. `is_retry` leaves out the warnings of the first try. */
-bool prepare_upload(char *const *paths, uint64_t size_max, bool is_retry);
+struct prepare_options {
+	uint64_t size_max;
+	bool is_retry; /* leave out the warnings of the first try */
+	bool rereads;  /* read even the files that the cache shows as unchanged */
+};
+
+/* `paths` is NULL-terminated. */
+bool prepare_upload(char *const *paths, const struct prepare_options *options);
 
 #endif

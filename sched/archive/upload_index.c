@@ -17,7 +17,8 @@
 #include "sched/archive/chunker.h"
 #include "sched/proto/blob_parts.h"
 
-#define CACHE_VERSION  0x77750001u
+/* Version 1 vouched for files that were mapped for writing, and had unchecked pack hashes. */
+#define CACHE_VERSION  0x77750002u
 #define CACHE_SIZE_MAX (1u << 30)
 #define CHECKSUM_SIZE  16u
 /* Schedulers keep unused packs for a day, unless a service needs them. */
@@ -46,6 +47,12 @@ uint32_t upload_index_add_file(struct upload_index *index, const struct indexed_
 	GROW(index->files, index->file_capacity, index->file_count + 1, 1024);
 	index->files[index->file_count] = *file;
 	return index->file_count++;
+}
+
+void upload_index_forget_versions(struct upload_index *index)
+{
+	for (uint32_t i = 0; i < index->file_count; i++)
+		index->files[i].version = (struct file_version){0};
 }
 
 void upload_index_fini(struct upload_index *index)

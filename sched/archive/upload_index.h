@@ -48,6 +48,8 @@ struct upload_index {
 uint32_t upload_index_add_pack(struct upload_index *index, const struct indexed_pack *pack);
 uint32_t upload_index_add_chunk(struct upload_index *index, const struct indexed_chunk *chunk);
 uint32_t upload_index_add_file(struct upload_index *index, const struct indexed_file *file);
+/* Keeps the chunks and their places, but vouches for no file. */
+void upload_index_forget_versions(struct upload_index *index);
 void upload_index_fini(struct upload_index *index);
 
 /* The cache file for these paths in the current directory; "" if the user has no cache directory. */
