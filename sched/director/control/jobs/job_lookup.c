@@ -16,6 +16,8 @@
 #include "sched/director/control/txn.h"
 #include "sched/job/state_key.h"
 
+#define ERROR_INVALID_REFERENCE "not a valid job id or id prefix"
+
 /* Parse the leading hex digits of a UUID, ignoring dashes after the first digit. The rest of
  * `prefix` is zero, so it is the lowest matching id. */
 static bool parse_prefix(const char *text, struct id *prefix, uint32_t *digits)
@@ -171,12 +173,17 @@ struct job_entry *job_lookup(struct director *d, const char *prefix,
 	struct id lowest, match;
 	uint32_t digits, count, number;
 
+	/* A listing's filter can be longer than any job reference. */
+	if (strlen(prefix) > JOB_REF_LEN) {
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_INVALID_REFERENCE, outbox);
+		return NULL;
+	}
 	if (dot)
 		return find_element(d, prefix, dot, reply, outbox);
 	if (job_number_parse(prefix, &number))
 		return find_by_number(d, prefix, number, reply, outbox);
 	if (!parse_prefix(prefix, &lowest, &digits)) {
-		reply_refuse(d, reply, EXIT_USAGE, "not a valid job id or id prefix", outbox);
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_INVALID_REFERENCE, outbox);
 		return NULL;
 	}
 	count = count_matches(d, lowest, digits, &match);
