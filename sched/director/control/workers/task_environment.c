@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "sched/job/parallel_steps.h"
+#include "sched/proto/node_name.h"
 
 /* Below Linux's ephemeral ports. Each job has two, and its number keeps them apart from others'. */
 #define FIRST_PORT 20000u
@@ -19,6 +20,14 @@ static void append(struct node_list *list, const char *item)
 {
 	list->len += (size_t)snprintf(list->s + list->len, sizeof(list->s) - list->len, "%s%s",
 				      list->len ? "," : "", item);
+}
+
+/* The name reaches the job's other nodes, under the director's signature. */
+static const char *safe_name(const struct worker_entry *worker, char out[NAME_MAX_LEN + 1])
+{
+	worker_entry_name(worker, out);
+	node_name_sanitize(out);
+	return out;
 }
 
 void task_environment_add(const struct worker_table *workers, const struct job *job,
@@ -38,7 +47,7 @@ void task_environment_add(const struct worker_table *workers, const struct job *
 	for (uint32_t rank = 0; rank < count; rank += per_node) {
 		const struct worker_entry *worker = worker_table_find(workers, tasks[rank].worker);
 
-		append(&names, worker ? worker_entry_name(worker, name) : "-");
+		append(&names, worker ? safe_name(worker, name) : "-");
 		append(&addresses, worker ? addr_ip_text(worker->addr).s : "-");
 	}
 	const int first_len = (int)strcspn(addresses.s, ",");
