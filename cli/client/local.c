@@ -171,6 +171,7 @@ static void copy_error(struct client *c, const struct rpc_response *response)
 {
 	snprintf(c->error, sizeof(c->error), "%.*s", (int)response->error.len,
 		 (const char *)response->error.data);
+	c->outcome_unknown = response->kind == RPC_ERROR_OUTCOME_UNKNOWN;
 }
 
 /* Returns false if the connection is lost. */

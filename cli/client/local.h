@@ -30,6 +30,7 @@ struct client {
 	char path[CONFIG_SOCKET_MAX + 1];
 	char error[RPC_ERROR_MAX + 1]; /* message for the last failure */
 	int error_code;                /* exit code for a failure to connect or send */
+	bool outcome_unknown;          /* the last error response says so */
 	/* Optional. Once the flag is set, client_call() returns EXIT_INTERRUPTED. */
 	volatile sig_atomic_t *interrupted;
 };

@@ -8,6 +8,7 @@
 #include "sched/auth/records.h"
 #include "sched/director/director.h"
 #include "sched/store/store.h"
+#include "sched/transfer/owner_quota.h"
 #include "sched/transfer/results.h"
 #include "sched/worker/worker.h"
 
@@ -34,6 +35,14 @@ static uint64_t stored_files_limit(const void *context, const struct rpc_request
 	const struct owner owner = owner_of_caller(store_map(n->store), &caller);
 
 	return owner_limits_stored_files(store_map(n->store), &owner);
+}
+
+uint8_t node_files_admit(void *context, uint32_t uid, uint64_t limit, const struct job_files *files,
+			 char error[RPC_ERROR_MAX])
+{
+	struct node *n = context;
+
+	return owner_quota_admit(n->transfer, uid, limit, files, n->now_us, error);
 }
 
 static bool locate_member(const void *context, struct id id, struct peer *out)

@@ -8,6 +8,9 @@
 /* Call once the store and the director are open. */
 struct transfer *node_files_open(const struct node *n, const struct node_options *options,
 				 uint64_t seed);
+/* For director_config.admit_files, with the node as `context`. */
+uint8_t node_files_admit(void *context, uint32_t uid, uint64_t limit, const struct job_files *files,
+			 char error[RPC_ERROR_MAX]);
 /* Fetch the input that the worker waits for, and run the core's turn. */
 void node_files_turn(struct node *n);
 /* See transfer_take_download(). */

@@ -306,6 +306,8 @@ static void open_director(struct node *n, const struct node_options *options)
 		.new_ca_secret = n->credential_manager.new_ca_secret,
 		.salt_seed = n->credential_manager.salt_seed,
 		.store_key = n->keyring->store_key,
+		.admit_files = node_files_admit,
+		.context = n,
 	};
 
 	config_fingerprint(settings, config.fingerprint);

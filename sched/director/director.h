@@ -33,6 +33,7 @@
 #include "core/base/limits.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
+#include "core/proto/rpc.h"
 #include "sched/api/workers.h"
 #include "sched/job/result_copy.h"
 #include "sched/state/kv.h"
@@ -67,6 +68,12 @@ struct director_config {
 	bool schedulers_only; /* distributed_execution = no */
 	uint32_t jobs_max;    /* active jobs; default JOBS_MAX */
 	uint64_t state_max;   /* bytes in the map; default 90% of STATE_MAX */
+
+	/* Optional: called before an ended job starts again, if its owner has a limit on stored
+	 * files. Returns EXIT_OK, or an exit code with the reason in `error`. */
+	uint8_t (*admit_files)(void *context, uint32_t uid, uint64_t limit,
+			       const struct job_files *files, char error[RPC_ERROR_MAX]);
+	void *context;
 
 	/* Retention of ended jobs. */
 	uint32_t history_max;    /* default HISTORY_MAX */

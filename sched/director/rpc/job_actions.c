@@ -245,6 +245,17 @@ static const char *apply_action(struct director *d, struct job *job,
 	return NULL;
 }
 
+static bool refuse_over_limit(struct director *d, const struct job_entry *entry, struct job *job,
+			      const struct reply_target *reply, struct outbox *outbox)
+{
+	char text[RPC_ERROR_MAX];
+	const uint8_t code = limit_checks_retry(d, entry, job, text);
+
+	if (code != EXIT_OK)
+		reply_refuse(d, reply, code, text, outbox);
+	return code != EXIT_OK;
+}
+
 static void run_action(struct director *d, struct job_entry *entry,
 		       const struct job_action_request *args, const struct reply_target *reply,
 		       struct outbox *outbox)
@@ -271,10 +282,8 @@ static void run_action(struct director *d, struct job_entry *entry,
 	}
 	reason = reason ? reason : check_element_action(d, entry, args->action);
 	if (!reason && args->action == JOB_ACTION_RETRY &&
-	    limit_checks_retry(d, entry, &job, text)) {
-		reply_refuse(d, reply, EXIT_DENIED, text, outbox);
+	    refuse_over_limit(d, entry, &job, reply, outbox))
 		return;
-	}
 	if (!reason)
 		reason = apply_action(d, &job, args);
 	if (reason) {

@@ -86,13 +86,23 @@ const char *limit_checks_admit(const struct director *d, struct owner owner, str
 	return text;
 }
 
-const char *limit_checks_retry(const struct director *d, const struct job_entry *entry,
-			       struct job *job, char text[REASON_TEXT_MAX])
+uint8_t limit_checks_retry(const struct director *d, const struct job_entry *entry, struct job *job,
+			   char text[RPC_ERROR_MAX])
 {
 	const struct owner owner = OWNER_OF(d->map, job);
+	const char *refusal = entry->ended && !job_is_element(job)
+				      ? limit_checks_admit(d, owner, &job->spec, text)
+				      : limit_checks_spec(d, owner, &job->spec, text);
 
-	return entry->ended && !job_is_element(job) ? limit_checks_admit(d, owner, &job->spec, text)
-						    : limit_checks_spec(d, owner, &job->spec, text);
+	if (refusal)
+		return EXIT_DENIED;
+	const uint64_t limit = owner_limits_stored_files(d->map, &owner);
+	struct job_files files = job->spec.exec_options.files;
+
+	if (limit == UINT64_MAX || !d->config.admit_files)
+		return EXIT_OK;
+	files.checkpoint.blob = job->checkpoint.blob;
+	return d->config.admit_files(d->config.context, job->uid, limit, &files, text);
 }
 
 const char *limit_checks_wait_reason(const struct director *d, const struct job_flow *flow,

@@ -1,7 +1,7 @@
 /* Checks new and retried jobs against their owner's limits, and explains a wait for one. The limits
  * on running jobs are applied by the fair queue and to the pinned jobs.
  *
- * Each function returns NULL, or `text` with the reason. */
+ * Each function that returns a string returns NULL, or `text` with the reason. */
 #ifndef SCHED_DIRECTOR_CONTROL_LIMITS_LIMIT_CHECKS_H
 #define SCHED_DIRECTOR_CONTROL_LIMITS_LIMIT_CHECKS_H
 
@@ -14,8 +14,10 @@ const char *limit_checks_spec(const struct director *d, struct owner owner, stru
 /* The same, and that the owner may queue one more job. */
 const char *limit_checks_admit(const struct director *d, struct owner owner, struct job_spec *spec,
 			       char text[REASON_TEXT_MAX]);
-const char *limit_checks_retry(const struct director *d, const struct job_entry *entry,
-			       struct job *job, char text[REASON_TEXT_MAX]);
+/* For a job that is about to start again. Returns EXIT_OK, after which its files count as needed, or
+ * an exit code with the reason in `text`. */
+uint8_t limit_checks_retry(const struct director *d, const struct job_entry *entry, struct job *job,
+			   char text[RPC_ERROR_MAX]);
 
 /* The limit that keeps the flow's jobs from starting, and the usage. */
 const char *limit_checks_wait_reason(const struct director *d, const struct job_flow *flow,
