@@ -54,7 +54,7 @@ struct bytes slurm_payload_encode(const struct slurm_payload *payload)
 	struct buffer buffer;
 	struct pack p;
 
-	begin(&p, &buffer, 8);
+	begin(&p, &buffer, 12);
 	pack_bin(&p, bytes_of(payload->key, sizeof(payload->key)));
 	pack_u64(&p, payload->umask);
 	pack_words(&p, &payload->environment);
@@ -63,6 +63,10 @@ struct bytes slurm_payload_encode(const struct slurm_payload *payload)
 	pack_bin(&p, payload->input);
 	pack_u64(&p, payload->fewest_cpus);
 	pack_u64(&p, payload->most_cpus);
+	pack_u64(&p, payload->key_file.use);
+	pack_str(&p, payload->key_file.path);
+	pack_str(&p, payload->key_file.host);
+	pack_bin(&p, bytes_of(payload->key_file.fingerprint, SLURM_KEY_SIZE));
 	return finish(&p);
 }
 
@@ -81,7 +85,14 @@ bool slurm_payload_decode(struct bytes encoded, struct slurm_payload *out)
 	out->input = unpack_bin(&u, JOB_SIZE_MAX);
 	out->fewest_cpus = unpack_u32(&u);
 	out->most_cpus = unpack_u32(&u);
-	return unpack_end(&u, count - 8) == OK;
+	out->key_file = (struct slurm_key_file){.path = "", .host = ""};
+	if (count < 12)
+		return unpack_end(&u, count - 8) == OK;
+	out->key_file.use = unpack_u32(&u);
+	out->key_file.path = slurm_copy(unpack_text(&u, SIZE_MAX));
+	out->key_file.host = slurm_copy(unpack_text(&u, SIZE_MAX));
+	unpack_key(&u, out->key_file.fingerprint);
+	return unpack_end(&u, count - 12) == OK && out->key_file.use <= SLURM_KEY_DECLINED;
 }
 
 struct bytes slurm_allocation_encode(const struct slurm_allocation *allocation)
@@ -89,7 +100,7 @@ struct bytes slurm_allocation_encode(const struct slurm_allocation *allocation)
 	struct buffer buffer;
 	struct pack p;
 
-	begin(&p, &buffer, 3);
+	begin(&p, &buffer, 4);
 	pack_bin(&p, bytes_of(allocation->key, sizeof(allocation->key)));
 	pack_u64(&p, allocation->node_gpus);
 	pack_array(&p, allocation->node_count);
@@ -99,6 +110,7 @@ struct bytes slurm_allocation_encode(const struct slurm_allocation *allocation)
 		pack_addr(&p, allocation->nodes[i].address);
 		pack_u64(&p, allocation->nodes[i].cpus);
 	}
+	pack_bin(&p, bytes_of(allocation->proof, sizeof(allocation->proof)));
 	return finish(&p);
 }
 
@@ -125,7 +137,11 @@ bool slurm_allocation_decode(struct bytes encoded, struct slurm_allocation *out)
 			return false;
 		unpack_skip(&u, field_count - 3);
 	}
-	return unpack_end(&u, count - 3) == OK;
+	memset(out->proof, 0, sizeof(out->proof));
+	if (count < 4)
+		return unpack_end(&u, 0) == OK;
+	unpack_key(&u, out->proof);
+	return unpack_end(&u, count - 4) == OK;
 }
 
 struct bytes slurm_step_encode(const struct slurm_step *step)

@@ -33,15 +33,29 @@ enum slurm_message_type {
 	SLURM_EXIT,        /* the same, and a wait status (put_u32) */
 };
 
-/* The private part of a job. */
+enum slurm_key_use {
+	SLURM_KEY_IF_SHARED, /* also from a client that knows no key files */
+	SLURM_KEY_REQUIRED,
+	SLURM_KEY_DECLINED,
+};
+
+/* Which file holds the account's key; see account_key.h. */
+struct slurm_key_file {
+	uint32_t use;            /* enum slurm_key_use */
+	const char *path, *host; /* of the client; empty if it has no key */
+	uint8_t fingerprint[SLURM_KEY_SIZE];
+};
+
+/* The part of a job that other users cannot read. The agents of its nodes can. */
 struct slurm_payload {
-	uint8_t key[SLURM_KEY_SIZE];
+	uint8_t key[SLURM_KEY_SIZE]; /* for joining the first node */
 	uint32_t umask;
 	uint32_t fewest_cpus, most_cpus; /* that a worker of the partition offers; 0 if unknown */
 	struct words environment;
 	struct bytes script;
 	struct words srun; /* instead of a script: the arguments of srun, and its input */
 	struct bytes input;
+	struct slurm_key_file key_file;
 };
 
 struct slurm_node {
@@ -51,7 +65,8 @@ struct slurm_node {
 };
 
 struct slurm_allocation {
-	uint8_t key[SLURM_KEY_SIZE];
+	uint8_t key[SLURM_KEY_SIZE];   /* for starting steps */
+	uint8_t proof[SLURM_KEY_SIZE]; /* that the sender has the account's key; otherwise zero */
 	uint32_t node_gpus, node_count;
 	struct slurm_node nodes[STEPS_MAX];
 };

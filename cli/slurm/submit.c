@@ -9,13 +9,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
 #include "cli/job/idempotency_key.h"
+#include "cli/slurm/account_key.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/process.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/pack.h"
 #include "sched/api/groups.h"
 #include "sched/api/job_columns.h"
@@ -26,6 +29,7 @@
 
 /* The job exists by then, so its number is worth a longer wait. */
 #define NUMBER_TIMEOUT_MS 60000
+#define TOKEN_VARIABLE    "WITAN_TOKEN"
 #define USUAL_PATH        "/usr/local/bin:/usr/bin:/bin"
 
 enum { COMMAND, ENVIRONMENT, SECRETS, CONSTRAINTS, DEPENDENCIES, INDEXES, REQUEST, BUFFER_COUNT };
@@ -239,11 +243,36 @@ static const char *set_array(struct builder *b)
 }
 
 /* The variables of a job that submits another describe the wrong job. */
+static bool describes_outer_job(const char *entry)
+{
+	return getenv("SLURM_JOB_ID") && bytes_has_prefix(bytes_str(entry), BYTES("SLURM_")) &&
+	       !bytes_has_prefix(bytes_str(entry), BYTES(SLURM_KEY_VARIABLE "="));
+}
+
+/* The agents of the job's nodes read its variables, and could submit jobs with a token. */
+static void export_variables(struct builder *b)
+{
+	const char *export = slurm_option(b->options, "export");
+	const struct words exported = slurm_exported_environment(export);
+	const bool names_token = export && strstr(export, TOKEN_VARIABLE);
+
+	for (uint32_t i = 0; i < exported.count; i++) {
+		const char *entry = exported.items[i];
+
+		if (describes_outer_job(entry))
+			continue;
+		if (names_token || !bytes_has_prefix(bytes_str(entry), BYTES(TOKEN_VARIABLE "=")))
+			words_add(&b->payload->environment, entry);
+		else if (!slurm_option(b->options, "quiet"))
+			fail(0,
+			     "warning: the job does not get " TOKEN_VARIABLE ", which its workers "
+			     "could read; --export=ALL," TOKEN_VARIABLE " passes it");
+	}
+}
+
 static const char *fill_payload(struct builder *b)
 {
 	struct slurm_payload *payload = b->payload;
-	const struct words exported =
-		slurm_exported_environment(slurm_option(b->options, "export"));
 	const char *directory = slurm_option(b->options, "chdir");
 	char current[PATH_MAX], host[HOST_NAME_MAX + 1] = "";
 
@@ -253,18 +282,31 @@ static const char *fill_payload(struct builder *b)
 		slurm_option_set(b->options, "chdir",
 				 slurm_printf("%s%s%s", current, directory ? "/" : "",
 					      directory ? directory : ""));
-	for (uint32_t i = 0; i < exported.count; i++)
-		if (!getenv("SLURM_JOB_ID") || strncmp(exported.items[i], "SLURM_", 6) != 0)
-			words_add(&payload->environment, exported.items[i]);
+	export_variables(b);
 	(void)gethostname(host, sizeof(host));
 	words_add(&payload->environment, slurm_printf("SLURM_SUBMIT_DIR=%s", current));
 	words_add(&payload->environment, slurm_printf("SLURM_SUBMIT_HOST=%s", host));
 	payload->umask = slurm_umask();
 	randombytes_buf(payload->key, sizeof(payload->key));
-	return NULL;
+	payload->key_file = (struct slurm_key_file){.path = "", .host = ""};
+	return b->spec->nodes ? slurm_account_key_describe(&payload->key_file) : NULL;
 }
 
-/* The worker looks for the supervisor where this program is, and then in the usual places. */
+static bool is_below_public_directory(const char *path)
+{
+	char *prefix = slurm_printf("%s/", path);
+	struct stat info;
+
+	for (char *slash; (slash = strrchr(prefix, '/')) && slash != prefix;) {
+		*slash = '\0';
+		if (stat(prefix, &info) == 0 && (info.st_mode & S_IWOTH))
+			return true;
+	}
+	return false;
+}
+
+/* The worker looks for the supervisor where this program is, and then in the usual places. A place
+ * such as /tmp comes last, because any user of the worker could put a program there. */
 static const char *search_path(void)
 {
 	char self[PATH_MAX] = "";
@@ -275,19 +317,25 @@ static const char *search_path(void)
 		return "PATH=" USUAL_PATH;
 	*slash = '\0';
 	/* With --export=NONE, this is also where the script finds srun. */
-	return slurm_printf("PATH=%s:%s/../lib/witan/slurm:" USUAL_PATH, self, self);
+	const char *own = slurm_printf("%s:%s/../lib/witan/slurm", self, self);
+
+	return is_below_public_directory(self) ? slurm_printf("PATH=" USUAL_PATH ":%s", own)
+					       : slurm_printf("PATH=%s:" USUAL_PATH, own);
 }
 
 static const char *set_command(struct builder *b)
 {
 	struct slurm_payload *payload = b->payload;
 	const char *error = fill_payload(b);
+
+	if (error)
+		return error;
 	const struct bytes encoded = slurm_payload_encode(payload);
 	const struct words command = slurm_command_encode(b->options);
 	struct words variables = {0};
 	struct pack p;
 
-	if (!error && encoded.len > SLURM_PAYLOAD_MAX)
+	if (encoded.len > SLURM_PAYLOAD_MAX)
 		error = "the script or input and the environment are larger than 512 KiB together";
 	if (!error)
 		error = job_command_encode(command.items, command.count, &b->buffers[COMMAND]);

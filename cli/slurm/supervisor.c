@@ -1,8 +1,8 @@
 /* The command of a Slurm job on each of its nodes.
  *
- * The others join the supervisor on the first node, which tells them everyone's address, runs the
- * script and says when that has ended. Meanwhile each of them forks a child (tasks.h) for every
- * connection from srun. The director takes no part in this. */
+ * The others join the supervisor on the first node (join.h), which runs the script and says when that
+ * has ended. Meanwhile each of them forks a child (tasks.h) for every connection that proves the step
+ * key. The director takes no part in this. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -15,15 +15,15 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/resource.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "cli/base/clock.h"
+#include "cli/base/fail.h"
 #include "cli/base/files.h"
-#include "cli/base/retry.h"
 #include "cli/slurm/commands.h"
+#include "cli/slurm/join.h"
 #include "cli/slurm/process.h"
 #include "cli/slurm/request.h"
 #include "cli/slurm/tasks.h"
@@ -32,8 +32,6 @@
 #include "sched/job/array.h"
 #include "sched/proto/exec_options.h"
 
-#define JOIN_TIMEOUT_MS 300000
-#define JOIN_RETRY_MS   20
 /* Without the first supervisor, the director ends the job long before this. */
 #define ORPHAN_TIMEOUT_MS 120000
 /* Tasks need time to install their handlers before a warning that is due at once. */
@@ -49,11 +47,13 @@ struct supervisor {
 	const char *directory; /* the job's own */
 	uint32_t rank;
 	struct addr first_address;
-	int listener, signal_fd;
+	struct slurm_listener listener;
+	int signal_fd;
 	struct slurm_connection peers[STEPS_MAX]; /* by rank */
 	pid_t script, steps[STEPS_AT_ONCE_MAX];
 	uint32_t step_count;
 	int64_t started_ms, warning_ms; /* the latter is 0 if none is due */
+	const char *exposure;           /* see struct slurm_join */
 	bool is_terminating;
 };
 
@@ -101,11 +101,11 @@ static int listen_on_node(struct supervisor *s)
 {
 	const struct words addresses = words_split(getenv("WITAN_IPS"), ",");
 	const uint16_t port = (uint16_t)(slurm_variable_number("MASTER_PORT") + 1);
-	const char *job = getenv("WITAN_JOB"), *name = getenv("WITAN_NODE_NAME");
+	const char *name = getenv("WITAN_NODE_NAME");
 	struct addr address = addr_v4(127, 0, 0, 1, 0);
 
 	s->rank = slurm_variable_number("NODE_RANK");
-	if (!job || !name || s->rank >= s->shape.nodes)
+	if (!getenv("WITAN_JOB") || !name || s->rank >= s->shape.nodes)
 		return slurm_fail("the worker has not described the job");
 	if (s->shape.nodes > 1) {
 		if (addresses.count != s->shape.nodes ||
@@ -114,12 +114,8 @@ static int listen_on_node(struct supervisor *s)
 			return slurm_fail("WITAN_IPS does not list the job's nodes");
 		address.port = s->rank == 0 ? port : 0;
 	}
-	s->listener = slurm_listen(&address);
-	if (s->listener < 0)
+	if (!slurm_listener_open(&s->listener, &address))
 		return slurm_fail("cannot listen on %s: %s", addr_text(address).s, strerror(errno));
-	/* The elements of an array share the payload. */
-	crypto_generichash(s->allocation.key, SLURM_KEY_SIZE, (const uint8_t *)job, strlen(job),
-			   s->payload.key, SLURM_KEY_SIZE);
 	s->allocation.node_gpus = s->shape.node_gpus;
 	s->allocation.node_count = 1;
 	s->allocation.nodes[0] = (struct slurm_node){name, address, count_cpus(s)};
@@ -130,64 +126,33 @@ static int listen_on_node(struct supervisor *s)
 	return 0;
 }
 
-static bool accept_peer(struct supervisor *s)
+static void warn_if_exposed(const struct supervisor *s)
 {
-	static struct slurm_allocation joining;
-	const int fd = accept4(s->listener, NULL, NULL, SOCK_CLOEXEC);
-	struct slurm_connection peer;
-	struct slurm_message message;
-
-	if (fd < 0 || !slurm_accept(&peer, fd, s->allocation.key) ||
-	    !slurm_receive(&peer, &message))
-		return false;
-	if (message.type != SLURM_JOIN || message.number == 0 || message.number >= s->shape.nodes ||
-	    s->peers[message.number].fd >= 0 || !slurm_allocation_decode(message.body, &joining)) {
-		slurm_close(&peer);
-		return false;
-	}
-	s->peers[message.number] = peer;
-	s->allocation.nodes[message.number] = joining.nodes[0];
-	return true;
+	if (s->exposure)
+		fail(0,
+		     "warning: a compromised agent on a node of this job could run commands as "
+		     "you, "
+		     "because %s; see SLURM_WITAN_KEY_FILE in witan-slurm(1)",
+		     s->exposure);
 }
 
-static int await_peers(struct supervisor *s)
+static int join_nodes(struct supervisor *s)
 {
-	const struct retry retry = retry_begin(JOIN_TIMEOUT_MS, 0);
+	const char *directory = slurm_option(&s->options, "chdir");
+	struct slurm_join join = {.payload = &s->payload,
+				  .rank = s->rank,
+				  .node_count = s->shape.nodes,
+				  .first_address = s->first_address,
+				  .directory = directory ? directory : s->directory,
+				  .listener = &s->listener,
+				  .peers = s->peers,
+				  .allocation = &s->allocation};
+	const int code = slurm_join(&join);
 
-	while (s->allocation.node_count < s->shape.nodes) {
-		if (!retry_wait(&retry))
-			return slurm_fail(
-				"only %u of %u nodes have connected to %s; check the firewall",
-				s->allocation.node_count, s->shape.nodes,
-				addr_text(s->first_address).s);
-		poll(&(struct pollfd){.fd = s->listener, .events = POLLIN}, 1, 1000);
-		s->allocation.node_count += accept_peer(s);
-	}
-	const struct bytes allocation = slurm_allocation_encode(&s->allocation);
-
-	for (uint32_t rank = 1; rank < s->shape.nodes; rank++)
-		if (!slurm_send(&s->peers[rank], SLURM_ALLOCATION, 0, allocation))
-			return slurm_fail("lost %s: %s", s->allocation.nodes[rank].name,
-					  strerror(errno));
-	return 0;
-}
-
-static int join_first_node(struct supervisor *s)
-{
-	const struct retry retry = retry_begin(JOIN_TIMEOUT_MS, JOIN_RETRY_MS);
-	struct slurm_connection *first = &s->peers[0];
-	struct slurm_message message;
-
-	while (!slurm_connect(first, s->first_address, s->allocation.key) ||
-	       !slurm_send(first, SLURM_JOIN, s->rank, slurm_allocation_encode(&s->allocation)) ||
-	       !slurm_receive(first, &message))
-		if (!retry_wait(&retry))
-			return slurm_fail("cannot connect to the job's first node at %s: %s",
-					  addr_text(s->first_address).s, strerror(errno));
-	if (message.type != SLURM_ALLOCATION ||
-	    !slurm_allocation_decode(message.body, &s->allocation))
-		return slurm_fail("the job's first node runs an incompatible version");
-	return 0;
+	s->exposure = join.exposure;
+	if (s->rank > 0) /* the first node waits for the script's error file */
+		warn_if_exposed(s);
+	return code;
 }
 
 /* Returns the path, or NULL after printing the error. */
@@ -347,6 +312,7 @@ static int start_script(struct supervisor *s)
 	set_job_variables(s);
 	if ((is_batch ? open_script_files(s) : redirect_input(path)) != 0)
 		return 1;
+	warn_if_exposed(s);
 	words_add(&command, is_batch ? path : "/proc/self/exe");
 	for (uint32_t i = is_batch; i < arguments->count; i++)
 		words_add(&command, arguments->items[i]);
@@ -360,24 +326,25 @@ static int start_script(struct supervisor *s)
 
 /* --- Running --- */
 
-static void accept_step(struct supervisor *s)
+static void accept_steps(struct supervisor *s, const struct pollfd *listener_fds)
 {
-	const int fd = accept4(s->listener, NULL, NULL, SOCK_CLOEXEC);
-	const pid_t pid = fd >= 0 && s->step_count < STEPS_AT_ONCE_MAX ? fork() : -1;
 	struct slurm_connection srun;
 
-	if (pid == 0) {
-		close(s->listener);
-		for (uint32_t rank = 0; rank < s->shape.nodes; rank++)
-			slurm_close(&s->peers[rank]);
-		if (slurm_accept(&srun, fd, s->allocation.key))
+	slurm_listener_handle(&s->listener, listener_fds, s->allocation.key);
+	while (slurm_listener_take(&s->listener, &srun)) {
+		const pid_t pid = s->step_count < STEPS_AT_ONCE_MAX ? fork() : -1;
+
+		if (pid == 0) {
+			slurm_listener_close(&s->listener);
+			for (uint32_t rank = 0; rank < s->shape.nodes; rank++)
+				slurm_close(&s->peers[rank]);
 			slurm_tasks_serve(&srun, s->signal_fd);
-		_exit(0);
+			_exit(0);
+		}
+		if (pid > 0)
+			s->steps[s->step_count++] = pid;
+		slurm_close(&srun);
 	}
-	if (pid > 0)
-		s->steps[s->step_count++] = pid;
-	if (fd >= 0)
-		close(fd);
 }
 
 static void deliver(const struct supervisor *s, struct slurm_signal signal)
@@ -439,22 +406,23 @@ static int serve(struct supervisor *s)
 	int status = 0;
 
 	for (;;) {
-		struct pollfd fds[] = {{s->signal_fd, POLLIN, 0},
-				       {s->listener, POLLIN, 0},
-				       {s->peers[0].fd, POLLIN, 0}};
+		struct pollfd fds[2 + SLURM_LISTENER_FDS] = {{s->signal_fd, POLLIN, 0},
+							     {s->peers[0].fd, POLLIN, 0}};
 		const int64_t due_ms =
 			orphaned_ms ? orphaned_ms + ORPHAN_TIMEOUT_MS : s->warning_ms;
+		int timeout_ms =
+			due_ms ? (int)MIN(MAX(due_ms - monotonic_ms(), 0), INT_MAX) : INT_MAX;
+		const nfds_t count = slurm_listener_prepare(&s->listener, fds + 2, &timeout_ms);
 
-		poll(fds, 3, due_ms ? (int)MIN(MAX(due_ms - monotonic_ms(), 0), INT_MAX) : -1);
+		poll(fds, 2 + count, timeout_ms);
 		if (handle_signals(s, &status))
 			return status;
 		if (s->is_terminating && s->rank > 0)
 			return SIGTERM;
-		if (fds[1].revents)
-			accept_step(s);
-		if (fds[2].revents && !slurm_receive(&s->peers[0], &message))
+		accept_steps(s, fds + 2);
+		if (fds[1].revents && !slurm_receive(&s->peers[0], &message))
 			orphaned_ms = monotonic_ms();
-		else if (fds[2].revents && message.type == SLURM_SCRIPT_ENDED)
+		else if (fds[1].revents && message.type == SLURM_SCRIPT_ENDED)
 			return 0;
 		if (!due_ms || monotonic_ms() < due_ms)
 			continue;
@@ -494,7 +462,7 @@ static int prepare(struct supervisor *s, const struct words *command)
 	s->directory = slurm_printf("%s", directory);
 	for (uint32_t rank = 0; rank < STEPS_MAX; rank++)
 		s->peers[rank].fd = -1;
-	if (listen_on_node(s) != 0 || (s->rank == 0 ? await_peers(s) : join_first_node(s)) != 0)
+	if (listen_on_node(s) != 0 || join_nodes(s) != 0)
 		return 1;
 	const char *path = write_job_file(s, SLURM_ALLOCATION_FILE, BYTES("\0\0\0\0"),
 					  slurm_allocation_encode(&s->allocation));

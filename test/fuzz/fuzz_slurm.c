@@ -42,16 +42,35 @@ static void check_value(const char *text)
 	(void)slurm_format_parse_report(fields, text, &(struct slurm_format){0});
 }
 
+static void check_payload(struct bytes input)
+{
+	struct slurm_payload payload, again;
+
+	if (!slurm_payload_decode(input, &payload))
+		return;
+	must(slurm_payload_decode(slurm_payload_encode(&payload), &again));
+	must(payload.key_file.use == again.key_file.use);
+	must(strcmp(payload.key_file.path, again.key_file.path) == 0);
+	must(strcmp(payload.key_file.host, again.key_file.host) == 0);
+	must(memcmp(payload.key_file.fingerprint, again.key_file.fingerprint, SLURM_KEY_SIZE) == 0);
+}
+
+static void check_allocation(struct bytes input)
+{
+	static struct slurm_allocation allocation, again;
+
+	if (!slurm_allocation_decode(input, &allocation))
+		return;
+	must(slurm_allocation_decode(slurm_allocation_encode(&allocation), &again));
+	must(memcmp(allocation.proof, again.proof, SLURM_KEY_SIZE) == 0);
+}
+
 static void check_messages(struct bytes input)
 {
-	static struct slurm_allocation allocation;
-	struct slurm_payload payload;
 	struct slurm_step step;
 
-	if (slurm_payload_decode(input, &payload))
-		must(slurm_payload_decode(slurm_payload_encode(&payload), &payload));
-	if (slurm_allocation_decode(input, &allocation))
-		must(slurm_allocation_decode(slurm_allocation_encode(&allocation), &allocation));
+	check_payload(input);
+	check_allocation(input);
 	if (slurm_step_decode(input, &step))
 		must(slurm_step_decode(slurm_step_encode(&step), &step));
 }

@@ -1,0 +1,175 @@
+/* Creates and reads the key file. */
+#include "cli/slurm/account_key.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <linux/magic.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "cli/base/files.h"
+#include "core/os/fd.h"
+
+#define ZFS_MAGIC 0x2fc12fc1
+
+static const char *default_path(void)
+{
+	const char *home = getenv("HOME");
+
+	return home && home[0] == '/' ? slurm_printf("%s/.config/witan/slurm.key", home) : "";
+}
+
+static const char *host_name(void)
+{
+	char host[HOST_NAME_MAX + 1] = "";
+
+	(void)gethostname(host, sizeof(host) - 1);
+	return slurm_printf("%s", host);
+}
+
+/* `path` is absolute. */
+static const char *directory_of(const char *path)
+{
+	return slurm_copy(bytes_of(path, (size_t)(strrchr(path, '/') - path) + 1));
+}
+
+static void take_fingerprint(const uint8_t *key, uint8_t out[SLURM_KEY_SIZE])
+{
+	const struct bytes context = BYTES("witan-slurm-fingerprint");
+
+	crypto_generichash(out, SLURM_KEY_SIZE, context.data, context.len, key, SLURM_KEY_SIZE);
+}
+
+/* Returns 0 or an errno, which is EINVAL if the file has the wrong size. */
+static int read_key(const char *path, uint8_t key[SLURM_KEY_SIZE], struct stat *info)
+{
+	/* This makes an NFS client forget that the file did not exist a moment ago. */
+	const int directory_fd = open(directory_of(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (directory_fd >= 0)
+		close(directory_fd);
+	const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return errno;
+	const ssize_t len = fstat(fd, info) == 0 ? read(fd, key, SLURM_KEY_SIZE) : -1;
+
+	fd_close(fd);
+	if (len < 0)
+		return errno;
+	return len == SLURM_KEY_SIZE && info->st_size == SLURM_KEY_SIZE ? 0 : EINVAL;
+}
+
+/* Returns 0 or an errno. link() lets the first of several clients win, with a complete file. */
+static int create_key(const char *path)
+{
+	uint8_t key[SLURM_KEY_SIZE];
+	const char *temporary = slurm_printf("%s.%08x", path, randombytes_random());
+
+	if (directory_create(directory_of(path), 0700) != OK)
+		return errno;
+	randombytes_buf(key, sizeof(key));
+	if (file_write(temporary, bytes_of(key, sizeof(key)), 0600, (gid_t)-1) != OK)
+		return errno;
+	const int error = link(temporary, path) == 0 || errno == EEXIST ? 0 : errno;
+
+	(void)unlink(temporary);
+	return error;
+}
+
+static const char *cannot_use(const char *path, int error)
+{
+	return slurm_printf("cannot use the key file %s: %s", path,
+			    error == EINVAL ? "it does not have 32 bytes" : strerror(error));
+}
+
+const char *slurm_account_key_describe(struct slurm_key_file *out)
+{
+	const char *named = getenv(SLURM_KEY_VARIABLE);
+	const bool is_named = named && named[0];
+	const char *path = is_named ? named : default_path();
+	uint8_t key[SLURM_KEY_SIZE];
+	struct stat info = {0};
+
+	if (strcmp(path, "none") == 0) {
+		out->use = SLURM_KEY_DECLINED;
+		return NULL;
+	}
+	if (path[0] != '/')
+		return is_named ? SLURM_KEY_VARIABLE " must be an absolute path, or `none`" : NULL;
+	int error = read_key(path, key, &info);
+
+	if (error == ENOENT) {
+		error = create_key(path);
+		if (error == 0)
+			error = read_key(path, key, &info);
+	}
+	/* A client need not have a usable home. The job then warns if that matters. */
+	if (error != 0)
+		return is_named || error == EINVAL ? cannot_use(path, error) : NULL;
+	if (info.st_uid != geteuid() && !is_named)
+		return NULL; /* as under sudo, which can keep HOME */
+	if (info.st_uid != geteuid() || (info.st_mode & 077) != 0)
+		return slurm_printf(
+			"the key file %s must belong to you and have mode 600; remove it "
+			"to get a new key",
+			path);
+	out->use = is_named ? SLURM_KEY_REQUIRED : SLURM_KEY_IF_SHARED;
+	out->path = path;
+	out->host = host_name();
+	take_fingerprint(key, out->fingerprint);
+	return NULL;
+}
+
+static bool is_on_local_disk(const char *path)
+{
+	static const uint32_t types[] = {EXT4_SUPER_MAGIC,     XFS_SUPER_MAGIC, BTRFS_SUPER_MAGIC,
+					 F2FS_SUPER_MAGIC,     ZFS_MAGIC,       TMPFS_MAGIC,
+					 OVERLAYFS_SUPER_MAGIC};
+	struct statfs fs;
+
+	if (statfs(path, &fs) != 0)
+		return false;
+	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++)
+		if ((uint32_t)fs.f_type == types[i])
+			return true;
+	return false;
+}
+
+const char *slurm_account_key_find(const struct slurm_key_file *file, struct slurm_account_key *out)
+{
+	/* The client's home may have another path here. */
+	const char *const paths[] = {file->path, default_path()};
+	const bool is_required = file->use == SLURM_KEY_REQUIRED;
+	uint8_t fingerprint[SLURM_KEY_SIZE];
+	struct stat info = {0};
+
+	*out = (struct slurm_account_key){0};
+	for (size_t i = 0; file->path[0] && i < sizeof(paths) / sizeof(*paths); i++) {
+		const int error =
+			paths[i][0] == '/' ? read_key(paths[i], out->bytes, &info) : ENOENT;
+
+		if (error == ENOENT || error == ENOTDIR || error == EACCES || error == EINVAL)
+			continue;
+		/* Not as if it were absent: the agent can cause such errors, through limits. */
+		if (error != 0)
+			return cannot_use(paths[i], error);
+		take_fingerprint(out->bytes, fingerprint);
+		if (memcmp(fingerprint, file->fingerprint, sizeof(fingerprint)) != 0)
+			continue;
+		out->path = paths[i];
+		out->is_shared = is_required || strcmp(host_name(), file->host) != 0 ||
+				 !is_on_local_disk(paths[i]);
+		return NULL;
+	}
+	if (!is_required)
+		return NULL;
+	return slurm_printf("this node does not have the key file %s, which " SLURM_KEY_VARIABLE
+			    " names; put it in a shared directory",
+			    file->path);
+}
