@@ -10,10 +10,7 @@ from .transport import Transport, with_query
 
 
 def events(transport: Transport, job_path: str, **selection: Any) -> Iterator[tuple[str, dict[str, Any]]]:
-    for name, event in transport.events(with_query(f"{job_path}/output/stream", selection)):
-        if name == "end":
-            return
-        yield name, event
+    return transport.events(with_query(f"{job_path}/output/stream", selection))
 
 
 def data_of(event: dict[str, Any]) -> bytes:

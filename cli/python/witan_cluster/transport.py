@@ -192,7 +192,7 @@ class Transport:
                 return
 
     def events(self, path: str) -> Iterator[tuple[str, dict[str, Any]]]:
-        """The names and data of server-sent events. A broken stream resumes after the last one."""
+        """The names and data of server-sent events, up to `end`. A broken stream resumes after the last one."""
         headers: dict[str, str] = {}
 
         def read() -> Iterator[tuple[str, dict[str, Any]] | None]:
@@ -203,6 +203,9 @@ class Transport:
                         name, _, value = line.decode(errors="replace").rstrip("\n").partition(": ")
                         fields[name] = value
                         continue
+                    if fields.get("event") == "end":
+                        response.read()  # so that the connection can be used again
+                        return
                     if "id" in fields:
                         headers["Last-Event-ID"] = fields["id"]
                     yield (fields["event"], json.loads(fields["data"])) if "data" in fields else None
@@ -220,7 +223,10 @@ class Transport:
                 raise
 
         while True:
-            event = self.retry(read_next)
+            try:
+                event = self.retry(read_next)
+            except StopIteration:
+                return
             if event and event[0] == "failure":
                 raise ApiError(event[1]["error"]["message"], code=event[1]["error"]["code"])
             if event:
