@@ -20,7 +20,7 @@ import cloudpickle
 from . import calls, files, runner
 from .batch import Batch
 from .client import Client
-from .errors import ApiError
+from .errors import ApiError, RemoteTraceback
 from .job import Job
 
 T = TypeVar("T")
@@ -143,7 +143,8 @@ class Executor(concurrent.futures.Executor):
                 return
             result = batch if is_map else batch.load(list(batch.outcomes())[0])
         except BaseException as error:
-            failure = error
+            # A traceback through this frame would keep the job's input and the Executor in memory.
+            failure = error.with_traceback(None) if isinstance(error.__cause__, RemoteTraceback) else error
         with suppress(concurrent.futures.InvalidStateError):  # it was cancelled
             if failure is None:
                 future.set_result(result)
