@@ -145,7 +145,7 @@ static bool apply_document(yaml_document_t *document, const char *file, struct b
 	return !*found || apply_edits(document, root, file, binds);
 }
 
-static bool apply_file(const char *file, struct binds *binds, bool *found)
+bool cdi_apply_file(const char *file, struct binds *binds, bool *found)
 {
 	FILE *input = fopen(file, "re");
 	yaml_document_t document;
@@ -190,7 +190,7 @@ bool cdi_add_gpus(struct binds *binds)
 		return true;
 	if (glob(CDI_FILES, GLOB_BRACE, NULL, &files) == 0) {
 		for (size_t i = 0; ok && !found && i < files.gl_pathc; i++)
-			ok = apply_file(files.gl_pathv[i], binds, &found);
+			ok = cdi_apply_file(files.gl_pathv[i], binds, &found);
 		globfree(&files);
 	}
 	if (found)

@@ -11,5 +11,7 @@
 
 /* Does nothing unless the job has GPUs. Reports a failure. */
 bool cdi_add_gpus(struct binds *binds);
+/* The same for one file. Sets `found` if it lists one of the job's GPUs. */
+bool cdi_apply_file(const char *file, struct binds *binds, bool *found);
 
 #endif
