@@ -9,6 +9,8 @@
 /* A job may put the name in a command or a path. */
 static void sanitize_node_name(char *name)
 {
+	if (name[0] == '\0')
+		strcpy(name, "_");
 	for (char *c = name; *c != '\0'; c++)
 		if (!isalnum((unsigned char)*c) && (c == name || strchr("._-", *c) == NULL))
 			*c = '_';

@@ -84,15 +84,27 @@ void launcher_close(struct launcher *launcher)
 	free(launcher);
 }
 
+static void map_status(struct launch_plan *plan)
+{
+	plan->status = mmap(NULL, sizeof(*plan->status), PROT_READ | PROT_WRITE,
+			    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	must(plan->status != MAP_FAILED);
+}
+
 struct launch_plan *launch_plan_open(void)
 {
 	struct launch_plan *plan = calloc(1, sizeof(*plan));
 
 	must(plan != NULL);
-	plan->status = mmap(NULL, sizeof(*plan->status), PROT_READ | PROT_WRITE,
-			    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	must(plan->status != MAP_FAILED);
+	map_status(plan);
 	return plan;
+}
+
+void launch_plan_detach(struct launch_plan *plan)
+{
+	munmap(plan->status, sizeof(*plan->status));
+	map_status(plan);
+	plan->keeper_pid = getpid();
 }
 
 int32_t launch_plan_pid(const struct launch_plan *plan)

@@ -70,5 +70,7 @@ struct launch_result launch_run(struct launch_plan *plan);
 void launch_plan_reset(struct launch_plan *plan);
 struct launch_result launch_run_prepared(struct launch_plan *plan);
 void launch_plan_close_fds(const struct launch_plan *plan);
+/* After fork(), lets the child run its copy of a plan while the parent reuses the original. */
+void launch_plan_detach(struct launch_plan *plan);
 
 #endif

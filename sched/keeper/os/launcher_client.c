@@ -293,10 +293,12 @@ struct launch_result launcher_client_start(const struct launcher_client *c, int 
 		return (struct launch_result){.err = ERR_AUTH,
 					      .reason = "cannot connect to " LAUNCHER_SOCKET};
 	if ((!plan->spawn->joins_attempt && !send_start(fd, plan, -1)) ||
-	    !launcher_receive_reply(fd, &reply))
-		reply = (struct launcher_reply){
-			.type = LAUNCHER_REFUSED,
-			.reason = "the launcher failed, or the account's lookup timed out"};
+	    !launcher_receive_reply(fd, &reply)) {
+		reply = (struct launcher_reply){.type = LAUNCHER_REFUSED};
+		snprintf(reply.reason, sizeof(reply.reason), "the launcher failed%s",
+			 plan->spawn->joins_attempt ? " to start the session"
+						    : ", or the account's lookup timed out");
+	}
 	struct launch_result result = result_of(&reply);
 
 	result.launcher_fd = fd;

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <sodium.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "core/base/must.h"
 
@@ -122,8 +123,14 @@ bool launcher_receive_request(int fd, struct buffer *storage, struct launcher_re
 
 	if (header != NULL && header->cmsg_level == SOL_SOCKET && header->cmsg_type == SCM_RIGHTS)
 		count = (header->cmsg_len - CMSG_LEN(0)) / sizeof(int);
-	if ((message.msg_flags & MSG_CTRUNC) ||
-	    launcher_request_decode(buffer_bytes(storage), out) != OK)
+	if (message.msg_flags & MSG_CTRUNC) {
+		memcpy(fds, CMSG_DATA((struct cmsghdr *)&control), count * sizeof(int));
+		for (size_t i = 0; i < count; i++)
+			close(fds[i]);
+		sodium_memzero(storage->data, storage->len);
+		return fail_with(EMFILE);
+	}
+	if (launcher_request_decode(buffer_bytes(storage), out) != OK)
 		return fail_with(EBADMSG);
 	for (uint32_t i = 0; i < LAUNCHER_FD_COUNT; i++) {
 		fds[i] = -1;

@@ -65,15 +65,43 @@ static bool adopt_cgroup(struct launch_plan *plan, int fd, uid_t keeper_uid, uin
 }
 
 /* In the kernel's own file systems, what a write does can depend on who writes. */
-static bool adopt_helper_file(struct launch_plan *plan, int fd, uid_t keeper_uid, int *out)
+static bool is_plain_file(struct descriptor d)
 {
-	const struct descriptor d = describe(fd, keeper_uid);
+	return d.type == S_IFREG && d.file_system != PROC_SUPER_MAGIC &&
+	       d.file_system != SYSFS_MAGIC && d.file_system != CGROUP_SUPER_MAGIC &&
+	       d.file_system != CGROUP2_SUPER_MAGIC;
+}
 
-	if ((d.type != S_IFREG && d.type != S_IFSOCK) || d.file_system == PROC_SUPER_MAGIC ||
-	    d.file_system == SYSFS_MAGIC || d.file_system == CGROUP_SUPER_MAGIC ||
-	    d.file_system == CGROUP2_SUPER_MAGIC)
-		return reject(plan, "a file of the job is not the keeper's");
-	return copy(plan, fd, HIGH_FD, out);
+/* The signed options decide which descriptors the job gets. Its helpers act on those that are open,
+ * so the keeper may neither add one nor leave one out. */
+static bool adopt_helper_files(struct launch_plan *plan, const int fds[HELPER_FD_COUNT],
+			       uid_t keeper_uid, const struct exec_options *options)
+{
+	const struct job_files *files = &options->files;
+	const struct {
+		bool is_needed, is_socket;
+	} expected[HELPER_FD_COUNT] = {
+		[HELPER_UPLOAD] = {files->upload.size > 0, files->upload.parts_size > 0},
+		[HELPER_INPUT] = {files->input.size > 0, false},
+		[HELPER_RESULTS] = {files->download.len > 0, false},
+		[HELPER_SESSION_LISTENER] = {options->session.kind != SESSION_NONE, true},
+		[HELPER_BUNDLE] = {files->inputs.bundle.size > 0, false},
+		[HELPER_RESTORE] = {files->checkpoint.blob.size > 0, false},
+		[HELPER_SAVE] = {files->checkpoint.path.len > 0, false},
+	};
+
+	for (uint32_t i = 0; i < HELPER_FD_COUNT; i++) {
+		if (!expected[i].is_needed)
+			continue;
+		if (fds[i] < 0)
+			return reject(plan, "the keeper did not send a file of the job");
+		if (expected[i].is_socket ? !descriptor_leads_to_keeper(fds[i], keeper_uid)
+					  : !is_plain_file(describe(fds[i], keeper_uid)))
+			return reject(plan, "a file of the job is not the keeper's");
+		if (!copy(plan, fds[i], HIGH_FD, &plan->helper_fds[i]))
+			return false;
+	}
+	return true;
 }
 
 static bool open_program(struct launch_plan *plan, const char *name, int *out)
@@ -101,12 +129,8 @@ bool descriptors_adopt(struct launch_plan *plan, const int fds[LAUNCHER_FD_COUNT
 
 	if (options->image.reference[0] && !open_program(plan, IMAGE_HELPER, &plan->image_fd))
 		return false;
-	if (!has_files && !has_session)
-		return true;
-	for (uint32_t i = 0; i < HELPER_FD_COUNT; i++)
-		if (i != HELPER_PROGRAM && i != HELPER_SESSION_PROGRAM && helpers[i] >= 0 &&
-		    !adopt_helper_file(plan, helpers[i], keeper_uid, &plan->helper_fds[i]))
-			return false;
+	if (!adopt_helper_files(plan, helpers, keeper_uid, options))
+		return false;
 	return (!has_files ||
 		open_program(plan, FILES_HELPER, &plan->helper_fds[HELPER_PROGRAM])) &&
 	       (!has_session ||

@@ -3,11 +3,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "core/base/bytes_ops.h"
@@ -15,6 +18,7 @@
 #include "core/base/text.h"
 #include "core/os/clock.h"
 #include "core/os/gpu_detect.h"
+#include "sched/keeper/os/launcher_socket.h"
 #include "sched/keeper/session_argv.h"
 #include "sched/launcher/os/descriptors.h"
 #include "sched/proto/exec_strings.h"
@@ -106,7 +110,7 @@ static const char *use_ticket(const struct job_starter *s, const struct launch_t
 	return reason;
 }
 
-/* Sets plan->user. If a directory server hangs, SIGALRM ends this process. */
+/* Sets plan->user. If a directory server hangs, SIGALRM ends this process, so no job may be running. */
 static bool resolve_account(struct job_starter *s, const struct launch_ticket *ticket,
 			    struct launcher_reply *out)
 {
@@ -120,22 +124,18 @@ static bool resolve_account(struct job_starter *s, const struct launch_ticket *t
 		memcpy(s->cached_account, ticket->account, sizeof(s->cached_account));
 		s->cached_until_us = problem == NULL ? now_us + ACCOUNT_CACHE_US : 0;
 	}
-	if (problem != NULL)
-		return set_reply(
-			out, problem == job_user_unavailable ? LAUNCHER_REFUSED : LAUNCHER_FAILED,
-			"cannot run as %s: %s", ticket->account, problem);
-	problem = launch_check_uid(&s->settings.policy, ticket, s->plan->user.uid);
 	return problem == NULL ||
-	       set_reply(out, LAUNCHER_FAILED, "%s %s", ticket->account, problem);
+	       set_reply(out, problem == job_user_unavailable ? LAUNCHER_REFUSED : LAUNCHER_FAILED,
+			 "cannot run as %s: %s", ticket->account, problem);
 }
 
-static const char *check_session(const struct job_starter *s, const struct assignment *assignment,
+static const char *check_session(const struct job_starter *s, const struct checked_launch *launch,
 				 bool joins)
 {
-	if (joins != session_joins_attempt(&assignment->options.session))
+	if (joins != session_joins_attempt(&launch->assignment.options.session))
 		return "the launch ticket is for another kind of process";
-	if (joins && (s->leader == 0 || !attempt_equal(assignment->attempt, s->attempt) ||
-		      s->plan->user.uid != s->uid))
+	if (joins && (s->leader == 0 || !attempt_equal(launch->assignment.attempt, s->attempt) ||
+		      strcmp(launch->ticket.account, s->cached_account) != 0))
 		return "the job is not running as that account";
 	return NULL;
 }
@@ -145,8 +145,6 @@ static bool prepare_directory(struct job_starter *s, const struct assignment *as
 {
 	struct launch_plan *plan = s->plan;
 
-	if (session_joins_attempt(&assignment->options.session))
-		return true; /* it is still the job's */
 	if (!workdirs_set_account(&s->workdirs, &plan->user, &plan->error) ||
 	    (plan->image_fd >= 0 &&
 	     !workdirs_create_image_cache(&s->workdirs, &plan->user, &plan->error)))
@@ -273,40 +271,110 @@ static void execute(struct job_starter *s, const struct checked_launch *launch,
 		fprintf(stderr, "started a job for an admin: account=%s job=%s attempt=%u pid=%d\n",
 			launch->ticket.account, id_text(launch->assignment.attempt.job).s,
 			launch->assignment.attempt.number, (int)result.pid);
-	if (result.err == OK && !session_joins_attempt(session)) {
-		s->leader = result.pid;
-		s->attempt = launch->assignment.attempt;
-		s->uid = s->plan->user.uid;
-	}
 	free(helper_argv);
 	free(argv);
 	free(env);
+}
+
+/* Check the order, give the plan its user and descriptors, and use the ticket. A session keeps the
+ * user and the directory that the plan has from the running job. */
+static bool admit(struct job_starter *s, struct bytes order, const int fds[LAUNCHER_FD_COUNT],
+		  struct checked_launch *launch, struct launcher_reply *out)
+{
+	const struct launch_policy *policy = &s->settings.policy;
+	const struct launch_ticket *ticket = &launch->ticket;
+	const bool joins = fds[LAUNCHER_FD_REPLY] >= 0;
+
+	launch_plan_reset(s->plan);
+	if (!job_starter_prepare(s, out))
+		return false;
+	if (!passes(launch_check_order(policy, order, clock_wall_us() / 1000000, launch),
+		    LAUNCHER_REFUSED, out))
+		return false;
+	if (!passes(launch_check_account(policy, ticket), LAUNCHER_FAILED, out))
+		return false;
+	if (!passes(check_session(s, launch, joins), LAUNCHER_REFUSED, out))
+		return false;
+	if (!joins && !resolve_account(s, ticket, out))
+		return false;
+	const char *problem = launch_check_uid(policy, ticket, s->plan->user.uid);
+
+	if (problem != NULL)
+		return set_reply(out, LAUNCHER_FAILED, "%s %s", ticket->account, problem);
+	if (!descriptors_adopt(s->plan, fds, policy->node_uid, &launch->assignment.options))
+		return set_reply(out, LAUNCHER_REFUSED, "%s", s->plan->error.text);
+	return passes(use_ticket(s, ticket), LAUNCHER_REFUSED, out);
+}
+
+static void log_refusal(const struct launcher_reply *reply)
+{
+	if (reply->type == LAUNCHER_REFUSED)
+		fprintf(stderr, "refused a launch: why=\"%s\"\n", reply->reason);
 }
 
 /* The ticket is used before the workdir is touched: a replay must not disturb the running job. */
 struct launcher_reply job_start(struct job_starter *s, const struct launcher_request *request,
 				const int fds[LAUNCHER_FD_COUNT])
 {
-	const struct launch_policy *policy = &s->settings.policy;
 	struct launcher_reply reply = {0};
-	struct launch_plan *plan = s->plan;
-	const bool joins = fds[LAUNCHER_FD_REPLY] >= 0;
 	struct checked_launch launch;
 
-	launch_plan_reset(plan);
-	if (job_starter_prepare(s, &reply) &&
-	    passes(launch_check_order(policy, request->order, clock_wall_us() / 1000000, &launch),
-		   LAUNCHER_REFUSED, &reply) &&
-	    passes(launch_check_account(policy, &launch.ticket), LAUNCHER_FAILED, &reply) &&
-	    resolve_account(s, &launch.ticket, &reply) &&
-	    passes(check_session(s, &launch.assignment, joins), LAUNCHER_REFUSED, &reply) &&
-	    (descriptors_adopt(plan, fds, policy->node_uid, &launch.assignment.options) ||
-	     set_reply(&reply, LAUNCHER_REFUSED, "%s", plan->error.text)) &&
-	    passes(use_ticket(s, &launch.ticket), LAUNCHER_REFUSED, &reply) &&
+	if (admit(s, request->order, fds, &launch, &reply) &&
 	    prepare_directory(s, &launch.assignment, &reply))
 		execute(s, &launch, request->deadline_us, &reply);
-	launch_plan_close_fds(plan);
-	if (reply.type == LAUNCHER_REFUSED)
-		fprintf(stderr, "refused a launch: why=\"%s\"\n", reply.reason);
+	launch_plan_close_fds(s->plan);
+	if (reply.type == LAUNCHER_STARTED) {
+		s->leader = reply.pid;
+		s->attempt = launch.assignment.attempt;
+	}
+	log_refusal(&reply);
 	return reply;
+}
+
+static void answer_join(int fd, const struct launcher_reply *reply)
+{
+	log_refusal(reply);
+	(void)fcntl(fd, F_SETFL, O_NONBLOCK);
+	(void)launcher_send_reply(fd, reply);
+}
+
+/* A start can wait for a file server, or crash. It runs in a child, so the job keeps its supervisor
+ * either way. Returns false if there is no child. */
+static bool join_in_child(struct job_starter *s, const struct checked_launch *launch,
+			  uint64_t deadline_us, int reply_fd)
+{
+	struct launcher_reply reply = {0};
+	const pid_t supervisor = getpid();
+	const pid_t child = fork();
+
+	if (child != 0)
+		return child > 0;
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != supervisor)
+		_exit(1);
+	launch_plan_detach(s->plan);
+	execute(s, launch, deadline_us, &reply);
+	answer_join(reply_fd, &reply);
+	/* Our exit would kill the helper's first process, which only forks. */
+	if (reply.type == LAUNCHER_STARTED)
+		(void)waitpid(reply.pid, NULL, 0);
+	_exit(0);
+}
+
+void job_join(struct job_starter *s, const struct launcher_request *request,
+	      const int fds[LAUNCHER_FD_COUNT])
+{
+	const int reply_fd = fds[LAUNCHER_FD_REPLY];
+	struct launcher_reply refusal = {0};
+	struct checked_launch launch;
+
+	if (!descriptor_leads_to_keeper(reply_fd, s->settings.policy.node_uid))
+		return;
+	if (!admit(s, request->order, fds, &launch, &refusal)) {
+		answer_join(reply_fd, &refusal);
+	} else if (!join_in_child(s, &launch, request->deadline_us, reply_fd)) {
+		set_reply(&refusal, LAUNCHER_REFUSED, "cannot start a process on the worker: %s",
+			  strerror(errno));
+		answer_join(reply_fd, &refusal);
+	}
+	launch_plan_close_fds(s->plan);
 }

@@ -18,15 +18,18 @@ struct job_starter {
 	/* The job that is running. The caller zeroes `leader` when that process is reaped. */
 	pid_t leader;
 	struct attempt attempt;
-	uid_t uid;
 };
 
 void job_starter_init(struct job_starter *s, const char *config_path, uid_t keeper_uid);
 /* Bring the settings and files up to date. On failure, fills `refusal`. */
 bool job_starter_prepare(struct job_starter *s, struct launcher_reply *refusal);
-/* Returns LAUNCHER_STARTED, LAUNCHER_REFUSED or LAUNCHER_FAILED. Borrows `fds`. With a
- * LAUNCHER_FD_REPLY, the order must be for a session in the running job. */
+/* Returns LAUNCHER_STARTED, LAUNCHER_REFUSED or LAUNCHER_FAILED. Borrows `fds`, which have no
+ * LAUNCHER_FD_REPLY. No job may be running. */
 struct launcher_reply job_start(struct job_starter *s, const struct launcher_request *request,
 				const int fds[LAUNCHER_FD_COUNT]);
+/* Add a session's helper to the running job, without waiting for it. The reply goes to
+ * LAUNCHER_FD_REPLY, since the keeper expects only the job's exit on the connection. */
+void job_join(struct job_starter *s, const struct launcher_request *request,
+	      const int fds[LAUNCHER_FD_COUNT]);
 
 #endif

@@ -1,7 +1,7 @@
 /* The request loop of a connection, and the supervision of its job. */
 #include "sched/launcher/os/supervisor.h"
 
-#include <fcntl.h>
+#include <errno.h>
 #include <poll.h>
 #include <signal.h>
 #include <sodium.h>
@@ -18,7 +18,6 @@
 #include "core/os/clock.h"
 #include "sched/keeper/os/launcher_socket.h"
 #include "sched/keeper/os/procfs.h"
-#include "sched/launcher/os/descriptors.h"
 #include "sched/launcher/os/job_start.h"
 
 /* A killed process that waits for a file server may not exit. The job ends after this long anyway. */
@@ -63,13 +62,6 @@ static bool wait_for_event(struct supervisor *s, bool watch_keeper, int timeout_
 	for (ssize_t i = 0; i < len / (ssize_t)sizeof(info[0]); i++)
 		s->closing |= info[i].ssi_signo == SIGTERM;
 	return fds[1].revents != 0;
-}
-
-static bool receive(struct supervisor *s, struct launcher_request *request,
-		    int fds[LAUNCHER_FD_COUNT])
-{
-	s->closing |= !launcher_receive_request(s->fd, &s->request_body, request, fds);
-	return !s->closing;
 }
 
 static void send_reply(struct supervisor *s, const struct launcher_reply *reply)
@@ -140,28 +132,17 @@ static bool is_join(const struct launcher_request *request, const int fds[LAUNCH
 	return request->type == LAUNCHER_START && fds[LAUNCHER_FD_REPLY] >= 0;
 }
 
-/* The reply has its own socket, since the keeper expects only the job's exit on the connection. */
-static void handle_join(struct supervisor *s, const struct launcher_request *request,
-			const int fds[LAUNCHER_FD_COUNT])
-{
-	if (!descriptor_leads_to_keeper(fds[LAUNCHER_FD_REPLY],
-					s->starter.settings.policy.node_uid))
-		return;
-	const struct launcher_reply reply = job_start(&s->starter, request, fds);
-
-	(void)fcntl(fds[LAUNCHER_FD_REPLY], F_SETFL, O_NONBLOCK);
-	(void)launcher_send_reply(fds[LAUNCHER_FD_REPLY], &reply);
-}
-
 static void handle_job_request(struct supervisor *s, struct job *job)
 {
 	struct launcher_request request;
 	int fds[LAUNCHER_FD_COUNT];
 
-	if (!receive(s, &request, fds))
+	if (!launcher_receive_request(s->fd, &s->request_body, &request, fds)) {
+		s->closing |= errno != EMFILE; /* that only loses a session */
 		return;
+	}
 	if (is_join(&request, fds))
-		handle_join(s, &request, fds);
+		job_join(&s->starter, &request, fds);
 	else if (request.type != LAUNCHER_SIGNAL)
 		s->closing = true;
 	else if (request.force)
@@ -218,7 +199,7 @@ static struct launcher_reply answer_probe(struct supervisor *s, struct id node, 
 			.type = LAUNCHER_REFUSED,
 			.reason = LAUNCHER_TRUST_FILE
 			" is for another node: run `sudo witan join` again, with an invite"};
-	workdirs_discard_released(&s->starter.workdirs, spool_fd);
+	workdirs_discard_unused(&s->starter.workdirs, spool_fd);
 	reply.capabilities = (policy->allows_accounts ? EXEC_CAP_ACCOUNTS : 0u) |
 			     (policy->allows_root ? EXEC_CAP_ROOT : 0u);
 	return reply;
@@ -230,7 +211,8 @@ static void handle_request(struct supervisor *s)
 	struct launcher_reply reply;
 	int fds[LAUNCHER_FD_COUNT];
 
-	if (!receive(s, &request, fds))
+	s->closing |= !launcher_receive_request(s->fd, &s->request_body, &request, fds);
+	if (s->closing)
 		return;
 	if (request.type == LAUNCHER_SIGNAL ||
 	    is_join(&request, fds)) { /* it crossed the job's exit */

@@ -7,6 +7,7 @@
 #include <fnmatch.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "core/os/clock.h"
@@ -16,6 +17,8 @@
 #define PRIVATE_MODE    0700
 #define WORKDIR_PATTERN "*-*-*-*-*.[0-9]*"
 #define PRIVATE_PATTERN WORKDIR_PATTERN ".*"
+/* Supervisors of earlier releases outlive an upgrade. They neither add their pid nor lock. */
+#define OWNED_PATTERN PRIVATE_PATTERN ".*"
 
 static int open_or_create(int parent_fd, const char *name, mode_t mode)
 {
@@ -24,6 +27,13 @@ static int open_or_create(int parent_fd, const char *name, mode_t mode)
 	if (fd >= 0 || errno != ENOENT || (mkdirat(parent_fd, name, mode) != 0 && errno != EEXIST))
 		return fd;
 	return openat(parent_fd, name, OPEN_DIRECTORY);
+}
+
+/* Each process that has work/ open locks the byte at its pid. The workdirs themselves cannot be used
+ * for that, because jobs lock them. */
+static struct flock owner_lock(pid_t pid, short type)
+{
+	return (struct flock){.l_type = type, .l_whence = SEEK_SET, .l_start = pid, .l_len = 1};
 }
 
 bool workdirs_open(struct workdirs *w, const char *root, struct os_error *error)
@@ -50,6 +60,9 @@ bool workdirs_open(struct workdirs *w, const char *root, struct os_error *error)
 		fd_close(w->work_fd);
 		return os_error_set(error, "mkdir", trash);
 	}
+	struct flock lock = owner_lock(getpid(), F_RDLCK);
+
+	w->is_locked = fcntl(w->work_fd, F_OFD_SETLK, &lock) == 0;
 	w->account_fd = -1;
 	snprintf(w->root, sizeof(w->root), "%s", root);
 	return true;
@@ -63,7 +76,7 @@ static void discard(const struct workdirs *w, int account_fd, const char *name)
 		return;
 	snprintf(unique, sizeof(unique), "%d.%llu", (int)getpid(),
 		 (unsigned long long)clock_wall_us());
-	/* On a full disk this can fail. The launcher's next start tries again. */
+	/* On a full disk this can fail. The next probe tries again. */
 	if (renameat(account_fd, name, w->trash_fd, unique) == 0)
 		kill(w->main_pid, TRASH_SIGNAL);
 }
@@ -167,8 +180,11 @@ bool workdirs_prepare(struct workdirs *w, const struct assignment *assignment,
 	bool ready;
 
 	if (assignment->run == 0) {
-		snprintf(name, sizeof(name), "%s.%u.%u", id_text(attempt.job).s, attempt.step,
-			 attempt.number);
+		const int len = snprintf(name, sizeof(name), "%s.%u.%u", id_text(attempt.job).s,
+					 attempt.step, attempt.number);
+
+		if (w->is_locked)
+			snprintf(name + len, sizeof(name) - (size_t)len, ".%d", (int)getpid());
 		ready = prepare_private(w, name, user);
 	} else {
 		snprintf(name, sizeof(name), "%s.%u", id_text(attempt.job).s, assignment->run);
@@ -213,15 +229,24 @@ void workdirs_end_job(struct workdirs *w)
 		discard_private_name(w);
 }
 
-/* With `spool_fd` -1, the private workdirs are unused. */
-static bool is_unused(const char *name, int spool_fd)
+/* A lock does not conflict with its own holder, so our own workdir seems to have lost its owner. */
+static bool has_lost_owner(const struct workdirs *w, const char *name)
 {
-	const bool is_private = fnmatch(PRIVATE_PATTERN, name, 0) == 0;
+	if (fnmatch(OWNED_PATTERN, name, 0) != 0 || strcmp(name, w->private_name) == 0)
+		return false;
+	struct flock lock = owner_lock((pid_t)strtol(strrchr(name, '.') + 1, NULL, 10), F_WRLCK);
+
+	return fcntl(w->work_fd, F_OFD_GETLK, &lock) == 0 && lock.l_type == F_UNLCK;
+}
+
+/* With `spool_fd` -1, all private workdirs are unused. */
+static bool is_unused(const struct workdirs *w, const char *name, int spool_fd)
+{
 	struct stat st;
 
-	if (spool_fd < 0)
-		return is_private;
-	return !is_private && fnmatch(WORKDIR_PATTERN, name, 0) == 0 &&
+	if (fnmatch(PRIVATE_PATTERN, name, 0) == 0)
+		return spool_fd < 0 || has_lost_owner(w, name);
+	return spool_fd >= 0 && fnmatch(WORKDIR_PATTERN, name, 0) == 0 &&
 	       fstatat(spool_fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT;
 }
 
@@ -237,7 +262,7 @@ static void discard_unused(const struct workdirs *w, int spool_fd)
 		if (account == NULL)
 			continue;
 		while ((entry = readdir(account)) != NULL)
-			if (is_unused(entry->d_name, spool_fd))
+			if (is_unused(w, entry->d_name, spool_fd))
 				discard(w, dirfd(account), entry->d_name);
 		closedir(account);
 	}
@@ -245,7 +270,7 @@ static void discard_unused(const struct workdirs *w, int spool_fd)
 		closedir(accounts);
 }
 
-void workdirs_discard_released(const struct workdirs *w, int spool_fd)
+void workdirs_discard_unused(const struct workdirs *w, int spool_fd)
 {
 	if (spool_fd >= 0)
 		discard_unused(w, spool_fd);

@@ -1,9 +1,9 @@
 /* The working directories of the launcher's jobs.
  *
- *     LAUNCHER_DIR/work/UID/JOB.STEP.ATTEMPT    private to one attempt
- *     LAUNCHER_DIR/work/UID/JOB.RUN             shared by a job's steps
- *     LAUNCHER_DIR/work/UID/images              the account's cache of container images
- *     LAUNCHER_DIR/trash/                       waiting to be deleted
+ *     LAUNCHER_DIR/work/UID/JOB.STEP.ATTEMPT.PID    private to one attempt; PID is its supervisor
+ *     LAUNCHER_DIR/work/UID/JOB.RUN                 shared by a job's steps
+ *     LAUNCHER_DIR/work/UID/images                  the account's cache of container images
+ *     LAUNCHER_DIR/trash/                           waiting to be deleted
  *
  * They are outside the node's data directory, where the agent could fill or swap them. UID belongs
  * to the account, with mode 0700. Root follows no symbolic link in it. */
@@ -21,11 +21,12 @@ struct workdirs {
 	pid_t main_pid;                 /* gets TRASH_SIGNAL when there is something to delete */
 	char root[CONFIG_PATH_MAX + 1]; /* "": not open */
 	int work_fd, trash_fd;
+	bool is_locked; /* others can tell from work/ that this process is alive */
 	int account_fd; /* -1: none */
 	uid_t uid;
 	char account_path[CONFIG_PATH_MAX + 24];
-	char private_name
-		[64]; /* in account_fd: the running job's, or an empty one to reuse; or "" */
+	/* In account_fd: the running job's, or an empty one to reuse; or "". */
+	char private_name[80];
 };
 
 /* `w` starts as zero, except for main_pid. Does nothing if it is already open at `root`. */
@@ -43,8 +44,9 @@ bool workdirs_prepare(struct workdirs *w, const struct assignment *assignment,
 /* Call when the job has ended. */
 void workdirs_end_job(struct workdirs *w);
 
-/* Discard the shared workdirs that have no namesake in the worker's spool. */
-void workdirs_discard_released(const struct workdirs *w, int spool_fd);
+/* Discard the shared workdirs that have no namesake in the worker's spool, and the private ones whose
+ * supervisor has died. */
+void workdirs_discard_unused(const struct workdirs *w, int spool_fd);
 /* Discard all private ones. No job may be running. */
 void workdirs_discard_private(const struct workdirs *w);
 
