@@ -152,6 +152,16 @@ uint64_t cgroup_memory_in_use(const char *path)
 	return find_value(text, "anon", 0) + (shared > mapped ? shared : mapped);
 }
 
+uint64_t cgroup_memory_unreclaimable(const char *path)
+{
+	char text[1024];
+
+	cgroup_read(path, "memory.stat", text, sizeof(text));
+	const uint64_t v1_anonymous = find_value(text, "rss", 0);
+
+	return find_value(text, "anon", v1_anonymous) + find_value(text, "shmem", 0);
+}
+
 /* Without cgroup.kill: kill members until none is left. The next pass catches concurrent forks. */
 static void kill_members(const char *cgroup)
 {

@@ -197,11 +197,26 @@ static struct child *create_child(const struct spawn_request *spawn)
 	return child;
 }
 
+/* Why the job has no room for this session, or NULL. */
+static const char *refuse_session(const struct children *c, const struct spawn_request *spawn)
+{
+	const struct child *job = LIST_FIRST(&c->running);
+
+	while (job != NULL && job->token != spawn->token)
+		job = LIST_NEXT(job, link);
+	return resource_limits_refuse_session(&c->controllers, spawn, job ? job->memory_used : 0);
+}
+
 void children_spawn(struct children *c, const struct spawn_request *spawn, uint64_t now_us)
 {
+	const char *refusal = spawn->joins_attempt ? refuse_session(c, spawn) : NULL;
 	struct child *child = create_child(spawn);
 	struct spawn_request request = *spawn;
 
+	if (refusal != NULL) {
+		spawn_pool_refuse(c->spawn_pool, child, refusal);
+		return;
+	}
 	request.stdout_path = child->output.paths[STREAM_OUT];
 	request.stderr_path = child->output.paths[STREAM_ERR];
 	spawn_pool_submit(c->spawn_pool, &request, child, now_us);

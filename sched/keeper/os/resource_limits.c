@@ -15,6 +15,9 @@
 #include "sched/proto/exec_options.h"
 
 #define CPU_PERIOD_US 100000u /* CPU quota period; the kernel's default */
+/* What a session takes before its command does any work. */
+#define SESSION_PROCESSES 2u
+#define SESSION_MEMORY    (4u << 20)
 
 static const struct {
 	const char *name;
@@ -221,7 +224,7 @@ bool resource_limits_apply(const struct cgroup_controllers *c, const struct spaw
 		if (!has_limit(spawn, i))
 			continue;
 		if (c->v2_capabilities & controller_info[i].capability) {
-			if (!set_v2_limit(spawn, i, cgroup_fd))
+			if (!spawn->joins_attempt && !set_v2_limit(spawn, i, cgroup_fd))
 				return os_error_set(error, controller_info[i].call, spawn->cgroup);
 			continue;
 		}
@@ -231,7 +234,7 @@ bool resource_limits_apply(const struct cgroup_controllers *c, const struct spaw
 		int fd = cgroup_open(path);
 		if (fd < 0)
 			return os_error_set(error, "mkdir", path);
-		bool applied = set_v1_limit(spawn, i, fd);
+		bool applied = spawn->joins_attempt || set_v1_limit(spawn, i, fd);
 		if (applied && spawn->launch_order.len > 0) {
 			join_fds[i] = fd;
 			continue;
@@ -245,17 +248,53 @@ bool resource_limits_apply(const struct cgroup_controllers *c, const struct spaw
 	return true;
 }
 
+/* Find the cgroup in which the controller limits the slot. False if there is none. */
+static bool find_limited_cgroup(const struct cgroup_controllers *c,
+				enum cgroup_controller controller, const char *cgroup,
+				char out[KEEPER_TEXT_MAX])
+{
+	if (cgroup[0] == '\0')
+		return false;
+	if (c->v2_capabilities & controller_info[controller].capability)
+		snprintf(out, KEEPER_TEXT_MAX, "%s", cgroup);
+	else if (c->v1_paths[controller][0] != '\0')
+		v1_slot_path(c, controller, cgroup, out);
+	else
+		return false;
+	return true;
+}
+
+const char *resource_limits_refuse_session(const struct cgroup_controllers *c,
+					   const struct spawn_request *spawn,
+					   uint64_t polled_memory)
+{
+	char path[KEEPER_TEXT_MAX], processes[32] = "";
+	uint64_t memory = polled_memory;
+
+	if (spawn->processes != 0 &&
+	    find_limited_cgroup(c, CONTROLLER_PROCESSES, spawn->cgroup, path)) {
+		cgroup_read(path, "pids.current", processes, sizeof(processes));
+		if (strtoull(processes, NULL, 10) + SESSION_PROCESSES > spawn->processes)
+			return "the job is too close to its --processes limit: a session needs two "
+			       "more";
+	}
+	if (spawn->memory == 0)
+		return NULL;
+	if (find_limited_cgroup(c, CONTROLLER_MEMORY, spawn->cgroup, path))
+		memory = cgroup_memory_unreclaimable(path);
+	if (memory + SESSION_MEMORY > spawn->memory)
+		return "the job is too close to its --memory limit: a session needs 4MiB more";
+	return NULL;
+}
+
 bool resource_limits_oom_killed(const struct cgroup_controllers *c, const char *cgroup)
 {
 	const bool is_v2 = c->v2_capabilities & EXEC_CAP_MEMORY;
 	char path[KEEPER_TEXT_MAX], text[512];
 
-	if (cgroup[0] == '\0' || (!is_v2 && c->v1_paths[CONTROLLER_MEMORY][0] == '\0'))
+	if (!find_limited_cgroup(c, CONTROLLER_MEMORY, cgroup, path))
 		return false;
-	if (!is_v2)
-		v1_slot_path(c, CONTROLLER_MEMORY, cgroup, path);
-	cgroup_read(is_v2 ? cgroup : path, is_v2 ? "memory.events" : "memory.oom_control", text,
-		    sizeof(text));
+	cgroup_read(path, is_v2 ? "memory.events" : "memory.oom_control", text, sizeof(text));
 	const char *kills = strstr(text, "oom_kill ");
 	return kills != NULL && strtoul(kills + strlen("oom_kill "), NULL, 10) > 0;
 }

@@ -47,9 +47,15 @@ bool resource_limits_requested(const struct spawn_request *spawn);
 void resource_limits_reset(const struct cgroup_controllers *c, const char *cgroup);
 /* Set the limits on the slot's cgroup, which is open as `cgroup_fd`, and on its v1 cgroups. The
  * child joins the latter by writing "0" to each of `join_fds`, which the caller initializes to -1
- * and closes. On failure, returns false and sets `error` and errno. */
+ * and closes. On failure, returns false and sets `error` and errno. A session only joins
+ * the cgroups, since the slot may be another job's by now. */
 bool resource_limits_apply(const struct cgroup_controllers *c, const struct spawn_request *spawn,
 			   int cgroup_fd, int join_fds[CONTROLLER_COUNT], struct os_error *error);
+/* Why a session's helper would take its job over a limit, as a static string; or NULL.
+ * `polled_memory` is the job's use where no controller counts it. */
+const char *resource_limits_refuse_session(const struct cgroup_controllers *c,
+					   const struct spawn_request *spawn,
+					   uint64_t polled_memory);
 /* Whether the OOM killer has killed a process in the slot's cgroup. */
 bool resource_limits_oom_killed(const struct cgroup_controllers *c, const char *cgroup);
 

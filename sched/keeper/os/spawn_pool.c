@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>
@@ -274,6 +275,18 @@ void spawn_pool_submit(struct spawn_pool *pool, const struct spawn_request *spaw
 	STAILQ_INSERT_TAIL(&pool->waiting, task, link);
 	pool->task_count++;
 	dispatch_waiting(pool, now_us);
+}
+
+void spawn_pool_refuse(struct spawn_pool *pool, void *context, const char *reason)
+{
+	struct spawn_task *task = malloc(sizeof(*task));
+
+	must(task != NULL);
+	task->context = context;
+	task->result = (struct launch_result){.err = ERR_DENIED, .errnum = EPERM};
+	snprintf(task->result.reason, sizeof(task->result.reason), "%s", reason);
+	STAILQ_INSERT_TAIL(&pool->failed, task, link);
+	pool->task_count++;
 }
 
 /* Fail a task whose user lookup timed out, so that the job can run elsewhere. The thread is
