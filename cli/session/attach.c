@@ -70,12 +70,18 @@ static int open_output(int fd)
 	return own >= 0 ? own : fcntl(fd, F_DUPFD_CLOEXEC, 0);
 }
 
-/* A closed standard input is empty. main() has occupied it with a descriptor for writing. */
 static int open_input(void)
 {
-	return (fcntl(STDIN_FILENO, F_GETFL) & O_ACCMODE) == O_WRONLY
-		       ? open("/dev/null", O_RDONLY | O_CLOEXEC)
-		       : fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0);
+	int own = -1;
+
+	/* A closed standard input is empty. main() has occupied it with a descriptor for writing. */
+	if ((fcntl(STDIN_FILENO, F_GETFL) & O_ACCMODE) == O_WRONLY)
+		return open("/dev/null", O_RDONLY | O_CLOEXEC);
+	/* Another program, such as a pager or the shell while we are stopped, may take what poll()
+	 * has announced. A blocking read would then stall the session until the next key. */
+	if (isatty(STDIN_FILENO) && ptsname(STDIN_FILENO) == NULL)
+		own = open("/proc/self/fd/0", O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+	return own >= 0 ? own : fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0);
 }
 
 static bool start_command(struct attachment *a)
@@ -140,6 +146,8 @@ static void relay(struct attachment *a, int signal_fd)
 		session_connection_turn(s, fds, 2);
 		handle_signals(a, &fds[1]);
 	}
+	if (a->with_terminal && s->channels.read_errno == EIO && !a->leave_signal)
+		a->leave_signal = SIGHUP; /* the window was closed, and the signal is on its way */
 	session_connection_close(s);
 	while (!a->leave_signal && !channels_have_written_all(&s->channels)) {
 		channels_wait(&s->channels, &fds[1], 1, -1);

@@ -40,6 +40,9 @@ static uint64_t send_request(struct client *c, const struct session_address *add
 	if (address->key.agreed && request.segment.data.len > 0) {
 		input_key_tag(&address->key, &request.segment, tag);
 		request.segment.auth = bytes_of(tag, sizeof(tag));
+	} else if (address->key.agreed && request.close) {
+		input_key_tag_close(&address->key, tag);
+		request.segment.auth = bytes_of(tag, sizeof(tag));
 	}
 	request.job = address->attempt.job;
 	memcpy(request.key, address->key.public_key, sizeof(request.key));
@@ -100,6 +103,8 @@ void session_connection_init(struct session_connection *s, struct client *c,
 					 .wanted = 1,
 					 .last_progress_ms = monotonic_ms()};
 	channels_init(&s->channels, owner);
+	if (address->key.agreed)
+		channels_send(&s->channels, &(struct record){.type = RECORD_CLOSE_IS_TAGGED});
 	/* Keep the buffers of large frames, instead of mapping and faulting them for each one. */
 	(void)mallopt(M_MMAP_THRESHOLD, 2 * FRAME_MAX);
 	(void)mallopt(M_TRIM_THRESHOLD, 8 * FRAME_MAX);

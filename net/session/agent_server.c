@@ -142,6 +142,9 @@ static void handle_frame(struct agent_server *s, const struct frame *frame)
 
 	if (session_request_decode(frame->body, &request) != OK)
 		refuse(s, frame->request_id, EXIT_USAGE, "the request could not be read");
+	else if (request.close && s->channels->close_is_tagged &&
+		 !input_key_verify_close(&s->key, request.segment.auth))
+		refuse(s, frame->request_id, EXIT_DENIED, "only its client can close a session");
 	else
 		serve(s, frame->request_id, &request);
 }

@@ -33,15 +33,21 @@ static bool is_connection(const struct channel *channel)
 	return channel->kind == CHANNEL_SOCKET || channel->kind == CHANNEL_CONNECTING;
 }
 
+/* An orderly close would pass truncated data off as complete. So a connection is set to reset until
+ * all its data has been written, which also holds if this process is killed. */
+static void set_reset_on_close(int fd, bool resets)
+{
+	const struct linger linger = {.l_onoff = resets};
+
+	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &linger, sizeof(linger));
+}
+
 static void close_fd(const struct channel *channel, int *fd)
 {
-	const struct linger abort = {.l_onoff = 1};
-
 	if (*fd < 0)
 		return;
-	/* An orderly close would pass truncated data off as complete. */
 	if (channel->reset)
-		(void)setsockopt(*fd, SOL_SOCKET, SO_LINGER, &abort, sizeof(abort));
+		set_reset_on_close(*fd, true);
 	close(*fd);
 	*fd = -1;
 }
@@ -61,7 +67,6 @@ void channels_fini(struct channels *c)
 {
 	for (struct channel *channel = TAILQ_FIRST(&c->list), *next; channel; channel = next) {
 		next = TAILQ_NEXT(channel, link);
-		channel->reset |= is_connection(channel) && channel->write_fd >= 0;
 		remove_channel(c, channel);
 	}
 	session_stream_fini(&c->stream);
@@ -89,6 +94,8 @@ struct channel *channels_add(struct channels *c, uint32_t id, enum channel_kind 
 				    .credit = WINDOW_FIRST,
 				    .window = WINDOW_FIRST,
 				    .granted = WINDOW_FIRST};
+	if (is_connection(channel))
+		set_reset_on_close(write_fd, true);
 	buffer_init(&channel->unwritten, 2 * (size_t)WINDOW_MAX);
 	TAILQ_INSERT_HEAD(&c->list, channel, link);
 	c->count++;
@@ -225,8 +232,10 @@ static void after_write(struct channels *c, struct channel *channel)
 		grant_credit(c, channel);
 	if (!channel->end_received || unwritten_len(channel) > 0)
 		return;
-	if (channel->kind == CHANNEL_SOCKET && !channel->reset)
+	if (channel->kind == CHANNEL_SOCKET && !channel->reset) {
+		set_reset_on_close(channel->write_fd, false);
 		(void)shutdown(channel->write_fd, SHUT_WR);
+	}
 	if (channel->kind == CHANNEL_PTY)
 		(void)!write(channel->write_fd, "\4\4", 2); /* the first may only end a line */
 	close_fd(channel, &channel->write_fd);
@@ -274,6 +283,7 @@ static bool receive_record(struct channels *c, const struct record *record)
 	struct channel *channel =
 		record->type <= RECORD_RESET ? channels_find(c, record->channel) : NULL;
 
+	c->close_is_tagged |= record->type == RECORD_CLOSE_IS_TAGGED;
 	if (record->type >= RECORD_RESET)
 		c->owner.handle(c->owner.context, record);
 	if (channel == NULL)
@@ -337,16 +347,28 @@ static bool flush_control(struct channels *c)
 	return rest.len == 0;
 }
 
+/* Reading such a terminal returns 0, as if Ctrl-D had been typed. */
+static bool is_hung_up(int fd)
+{
+	return !isatty(fd) && errno == EIO;
+}
+
 static void end_input(struct channels *c, struct channel *channel, int errnum)
 {
+	const bool is_local = channel->kind == CHANNEL_FILES || channel->kind == CHANNEL_TERMINAL;
+
 	if (is_connection(channel) && (errnum != 0 || channel->reset)) {
 		channels_reset(c, channel, "");
 		return;
 	}
-	if (channel->kind == CHANNEL_FILES && c->read_errno == 0)
-		c->read_errno = errnum;
+	if (is_local && errnum == 0 && is_hung_up(channel->read_fd))
+		errnum = EIO;
 	close_fd(channel, &channel->read_fd);
-	send_for(c, channel, RECORD_END, 0);
+	/* After a failure the data is incomplete, so the peer must not see its end. */
+	if (!is_local || errnum == 0)
+		send_for(c, channel, RECORD_END, 0);
+	else if (c->read_errno == 0)
+		c->read_errno = errnum;
 }
 
 static bool may_read(const struct channel *channel)

@@ -59,7 +59,8 @@ struct channels {
 	size_t window_sum;
 	struct buffer control; /* records that wait for room in the stream */
 	bool stopped;
-	bool overflowed; /* the peer provokes more of those than it reads */
+	bool close_is_tagged; /* the peer has sent RECORD_CLOSE_IS_TAGGED */
+	bool overflowed;      /* the peer provokes more of those than it reads */
 	/* The first failure of a descriptor that is not a connection. For a pipe, EPIPE is none. */
 	int read_errno, write_errno;
 };

@@ -12,6 +12,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "core/os/fd.h"
 #include "core/proto/rpc.h"
 #include "net/session/job_signal.h"
 #include "sched/keeper/os/interpreter.h"
@@ -19,6 +20,33 @@
 
 #define HANG_UP_GRACE_MS 5000
 #define HANG_UP_POLL_MS  10
+#define GUARD_HIGH_FD    64 /* above the command's pipes or terminal */
+
+/* The guard is a pipe that only the helper has open. When one end closes, the other sends SIGKILL to
+ * its owner. The kernel closes a dead process's descriptors in ascending or descending order, so one
+ * end has to be below the command's input, and one above it. */
+static bool open_guard(int fds[2])
+{
+	int ends[2];
+
+	if (pipe2(ends, O_CLOEXEC) != 0)
+		return false;
+	fds[0] = ends[0];
+	fds[1] = fcntl(ends[1], F_DUPFD_CLOEXEC, GUARD_HIGH_FD);
+	fd_close(ends[1]);
+	for (int i = 0; i < 2; i++)
+		if (fds[i] < 0 || fcntl(fds[i], F_SETSIG, SIGKILL) != 0 ||
+		    fcntl(fds[i], F_SETFL, O_ASYNC) != 0)
+			return false;
+	return true;
+}
+
+/* With `group` 0, the guard kills nothing. */
+static void set_guarded_group(const struct session_command *command, pid_t group)
+{
+	for (int i = 0; i < 2; i++)
+		(void)fcntl(command->guard_fds[i], F_SETOWN, -group);
+}
 
 static _Noreturn void exec_command(const struct session_command *command, const int fds[3],
 				   pid_t parent)
@@ -31,6 +59,7 @@ static _Noreturn void exec_command(const struct session_command *command, const 
 	    dup2(fds[0], 0) < 0 || dup2(fds[1], 1) < 0 || dup2(fds[2], 2) < 0 ||
 	    (command->has_terminal && ioctl(0, TIOCSCTTY, 0) != 0))
 		_exit(EXIT_RUN_FAILED);
+	set_guarded_group(command, getpid());
 	signal(SIGPIPE, SIG_DFL);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
@@ -98,8 +127,9 @@ static void start(struct session_command *command, const struct record *record)
 
 	command->started = true;
 	command->has_terminal = record->value != 0;
-	const bool opened = command->has_terminal ? open_terminal(command->channels, record, fds)
-						  : open_pipes(command->channels, fds);
+	const bool opened = open_guard(command->guard_fds) &&
+			    (command->has_terminal ? open_terminal(command->channels, record, fds)
+						   : open_pipes(command->channels, fds));
 	const pid_t pid = opened ? fork() : -1;
 
 	if (pid == 0)
@@ -174,7 +204,7 @@ static uint32_t signal_session(pid_t leader, int signal_number)
 	return count;
 }
 
-void session_command_hang_up(struct session_command *command)
+static void hang_up(struct session_command *command)
 {
 	int status = 0;
 
@@ -191,4 +221,26 @@ void session_command_hang_up(struct session_command *command)
 	(void)signal_session(command->pid, SIGKILL);
 	(void)waitpid(command->pid, &status, 0);
 	command->pid = 0;
+}
+
+/* A terminal needs no more than open_terminal() does: it stays open until we exit. */
+void session_command_hold_input(struct session_command *command)
+{
+	struct channel *channel = channels_find(command->channels, CHANNEL_STDIO);
+
+	if (!command->started || command->has_terminal || channel == NULL)
+		return;
+	command->held_input_fd = channel->write_fd;
+	channel->write_fd = -1;
+}
+
+void session_command_end(struct session_command *command)
+{
+	struct pollfd input = {.fd = command->held_input_fd};
+
+	hang_up(command);
+	/* A pipe reports POLLERR once it has no reader. */
+	while (input.fd >= 0 && poll(&input, 1, -1) < 0)
+		continue;
+	set_guarded_group(command, 0); /* what the command left in the background stays */
 }

@@ -171,7 +171,9 @@ int session_helper_main(int argc, char **argv)
 	h.command = (struct session_command){.argv = argv + ARGUMENT_COUNT + 1,
 					     .signalled_leader =
 						     h.spec.kind == SESSION_SIGNAL ? leader : 0,
-					     .channels = &h.channels};
+					     .channels = &h.channels,
+					     .guard_fds = {-1, -1},
+					     .held_input_fd = -1};
 	if (h.spec.kind == SESSION_FORWARD)
 		prepare_forward(&h, leader);
 	serve(&h);
@@ -179,7 +181,8 @@ int session_helper_main(int argc, char **argv)
 	const bool was_running = h.command.pid != 0;
 
 	agent_server_fini(&h.server);
+	session_command_hold_input(&h.command);
 	channels_fini(&h.channels);
-	session_command_hang_up(&h.command);
+	session_command_end(&h.command);
 	return job_exit_code(&h, was_running);
 }

@@ -25,6 +25,22 @@ void input_key_tag(const struct input_key *key, const struct session_segment *se
 	crypto_onetimeauth(tag, segment->data.data, segment->data.len, one_time_key);
 }
 
+/* A session closes once, so the tag can be a constant. */
+void input_key_tag_close(const struct input_key *key, uint8_t tag[INPUT_TAG_SIZE])
+{
+	crypto_kdf_derive_from_key(tag, INPUT_TAG_SIZE, 0, "closing.", key->shared);
+}
+
+bool input_key_verify_close(const struct input_key *key, struct bytes tag)
+{
+	uint8_t expected[INPUT_TAG_SIZE];
+
+	if (!key->agreed || tag.len != sizeof(expected))
+		return false;
+	input_key_tag_close(key, expected);
+	return crypto_verify_16(expected, tag.data) == 0;
+}
+
 bool input_key_verify(struct input_key *key, struct id id, const struct session_request *request)
 {
 	const struct session_segment *segment = &request->segment;

@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/base/signal_name.h"
@@ -25,6 +26,18 @@ static bool is_helper(pid_t pid)
 	return strcmp(name, "witan-session\n") == 0 ||
 	       (program && (strncmp(program, "/witan-files", 12) == 0 ||
 			    strncmp(program, "/witan-image", 12) == 0));
+}
+
+/* Until witan-image has entered the container, its children are the tools that pull the image. */
+static bool is_pulling_image(pid_t pid)
+{
+	char path[32], name[32];
+	struct stat own, other;
+
+	procfs_read_text(pid, "comm", name, sizeof(name));
+	snprintf(path, sizeof(path), "/proc/%d/ns/mnt", (int)pid);
+	return strcmp(name, "witan-image\n") == 0 && stat("/proc/self/ns/mnt", &own) == 0 &&
+	       stat(path, &other) == 0 && own.st_ino == other.st_ino;
 }
 
 /* A helper may also have adopted orphans, which are younger. Returns 0 if there is no child. */
@@ -62,7 +75,7 @@ int job_signal_send(pid_t leader, char **argv)
 
 	procfs_snapshot_init(&processes);
 	while (command > 0 && is_helper(command))
-		command = oldest_child(&processes, command);
+		command = is_pulling_image(command) ? 0 : oldest_child(&processes, command);
 	if (position < 0)
 		error = "the worker does not know it";
 	else if (command <= 0)

@@ -27,6 +27,7 @@ enum record_type {
 	RECORD_CONNECT, /* open `channel` to the session's port */
 	/* From the helper, after all output. `value` is the exit code; `data` is as for RESET. */
 	RECORD_EXIT,
+	RECORD_CLOSE_IS_TAGGED, /* from the client, before RECORD_START; see input_key.h */
 };
 
 /* The channels of a command. With a terminal, there is only the first. */
