@@ -1,20 +1,10 @@
 /* Checks of a launch order. */
 #include "sched/launcher/check.h"
 
-#include <ctype.h>
+#include "sched/proto/node_name.h"
 
 #define NOBODY_UID 65534u
 #define NO_UID_16  65535u
-
-/* A job may put the name in a command or a path. */
-static void sanitize_node_name(char *name)
-{
-	if (name[0] == '\0')
-		strcpy(name, "_");
-	for (char *c = name; *c != '\0'; c++)
-		if (!isalnum((unsigned char)*c) && (c == name || strchr("._-", *c) == NULL))
-			*c = '_';
-}
 
 static bool is_from_this_boot(const struct launch_policy *policy,
 			      const struct launch_ticket *ticket)
@@ -49,7 +39,9 @@ const char *launch_check_order(const struct launch_policy *policy, struct bytes 
 		return "the job differs from the one in its launch ticket";
 	if (launch_description_decode(out->order.description, &out->assignment) != OK)
 		return "this version of " LAUNCHER_PROGRAM " cannot read the job";
-	sanitize_node_name(out->order.node_name);
+	if (out->order.node_name[0] == '\0') /* it would change the meaning of a path */
+		strcpy(out->order.node_name, "_");
+	node_name_sanitize(out->order.node_name);
 	return NULL;
 }
 
