@@ -91,7 +91,9 @@ static void read_command(struct row row, struct slurm_job *job)
 
 	while (listing_list_next(&list, &item))
 		words_add(&command, slurm_copy(item.text));
-	job->is_supervised = slurm_command_decode(&command, options);
+	*options = (struct slurm_options){.table = slurm_job_options, .command = "sbatch"};
+	job->is_supervised = command.count > 0 && strcmp(command.items[0], SLURM_PROGRAM) == 0 &&
+			     slurm_command_decode(&command, options);
 	if (!job->is_supervised)
 		options->arguments = command;
 	job->options = options;

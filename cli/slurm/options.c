@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "core/base/must.h"
 
@@ -148,12 +149,17 @@ const char *slurm_options_parse(struct slurm_options *options, const char *const
 	return error;
 }
 
+static bool means_off(const char *value)
+{
+	return !strcmp(value, "0") || !strcasecmp(value, "no") || !strcasecmp(value, "false");
+}
+
 void slurm_options_read_variables(struct slurm_options *options)
 {
 	for (const struct slurm_option *option = options->table; option->name; option++) {
 		const char *value = option->variable ? getenv(option->variable) : NULL;
 
-		if (value && value[0])
+		if (value && value[0] && !(option->type == SLURM_FLAG && means_off(value)))
 			store(options, option, value);
 	}
 }

@@ -149,9 +149,12 @@ static uint64_t read_memory(struct reader *r, const char *name)
 	uint64_t bytes = 0;
 	uint32_t mib;
 
-	if (text && slurm_parse_number(text, &mib))
+	if (!text)
+		return 0;
+	/* Without a unit such as M, text_to_size() would count bytes. */
+	if (slurm_parse_number(text, &mib))
 		bytes = (uint64_t)mib << 20;
-	else if (text && (text_to_size(text, &bytes) != OK || bytes >> 50))
+	else if (!strpbrk(text, "BKMGTPbkmgtp") || text_to_size(text, &bytes) != OK || bytes >> 50)
 		reject(r, name, "a size such as 500M or 4G");
 	return bytes ? MAX(bytes, JOB_MEMORY_MIN) : 0;
 }
@@ -163,9 +166,10 @@ static void read_warning(struct reader *r, struct slurm_request *out)
 	if (!text)
 		return;
 	out->warning.is_for_script = strncmp(text, "B:", 2) == 0;
-	const struct words parts = words_split(out->warning.is_for_script ? text + 2 : text, "@");
+	const char *rest = out->warning.is_for_script ? text + 2 : text;
+	const struct words parts = words_split(rest, "@");
 
-	out->warning.number = parts.count ? slurm_parse_signal(parts.items[0]) : 0;
+	out->warning.number = words_have_empty(rest, "@") ? 0 : slurm_parse_signal(parts.items[0]);
 	out->warning_s = 60;
 	if (!out->warning.number || parts.count > 2 ||
 	    (parts.count == 2 && !slurm_parse_number(parts.items[1], &out->warning_s)))

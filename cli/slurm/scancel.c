@@ -169,9 +169,12 @@ static int cancel_all(const struct slurm_jobs *jobs, const struct words *ids)
 /* `12_[1-3]` names three elements. */
 static bool read_ids(const struct words *arguments, struct words *out)
 {
-	for (uint32_t i = 0; i < arguments->count; i++)
-		if (!arguments->items[i][0] || !slurm_parse_hosts(arguments->items[i], out))
+	for (uint32_t i = 0; i < arguments->count; i++) {
+		const uint32_t before = out->count;
+
+		if (!slurm_parse_hosts(arguments->items[i], out) || out->count == before)
 			return !slurm_fail("Invalid job id %s", arguments->items[i]);
+	}
 	return true;
 }
 
@@ -186,6 +189,11 @@ int scancel_run(struct slurm_options *options)
 
 	if (!number)
 		return slurm_fail("cannot send the signal `%s`", name);
+	/* An unset variable must not select the jobs of all users, or in all states. */
+	if (jobs.users && words_split(jobs.users, ",").count == 0)
+		return slurm_fail("--user needs a name");
+	if (states && jobs.states == 0)
+		return slurm_fail("--state needs a state");
 	if (!read_ids(&options->arguments, &ids))
 		return 1;
 	jobs.ids = ids.count ? words_join(&ids, ",") : NULL;

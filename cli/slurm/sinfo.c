@@ -77,7 +77,7 @@ struct report {
 	const struct slurm_options *options;
 	struct slurm_format format;
 	struct table workers;
-	struct words wanted_nodes;
+	struct words wanted_nodes, wanted_states;
 	struct node_row *rows;
 };
 
@@ -173,13 +173,41 @@ static int compare_names(const void *left, const void *right, void *report)
 			  text(report, *(const uint32_t *)right, WORKER_NAME));
 }
 
+/* As in Slurm, `allocated` includes mixed nodes, and `drain` those that still run jobs. */
+static bool has_state(const struct words *wanted, const char *state)
+{
+	const bool is_draining = !strcmp(state, "draining") || !strcmp(state, "drained");
+
+	return wanted->count == 0 || words_contain(wanted, "all") || words_contain(wanted, state) ||
+	       (!strcmp(state, "mixed") && words_contain(wanted, "allocated")) ||
+	       (is_draining && words_contain(wanted, "drain"));
+}
+
+/* The state that `name` abbreviates, or NULL. No node has most of Slurm's states here. */
+static const char *find_state(const char *name)
+{
+	const struct words known = words_split(
+		"all allocated cloud completing down drain drained draining failing future idle "
+		"mixed maintenance no_respond npc perfctrs planned power_down powered_down "
+		"power_up "
+		"powering_down powering_up reboot^ reboot_issued reboot_requested reserved resv "
+		"unknown",
+		" ");
+
+	if (strcasecmp(name, "drng") == 0)
+		return "draining";
+	for (uint32_t i = 0; i < known.count; i++)
+		if (strncasecmp(known.items[i], name, strlen(name)) == 0)
+			return known.items[i];
+	return NULL;
+}
+
 static void add_partition(struct report *r, const char *name)
 {
 	const bool is_default = strcmp(name, SLURM_DEFAULT_PARTITION) == 0;
 	const struct node_row empty = {.cells = {slurm_printf("%s%s", name, is_default ? "*" : ""),
 						 name, "up", "infinite", "n/a", "n/a", "", "0", "0",
 						 "none"}};
-	const struct words states = words_split(slurm_option(r->options, "states"), ",");
 	uint32_t *order = slurm_allocate(r->workers.row_count, sizeof(*order)), count = 0;
 	struct words members = {0};
 
@@ -191,14 +219,11 @@ static void add_partition(struct report *r, const char *name)
 	qsort_r(order, count, sizeof(*order), compare_names, r);
 	for (uint32_t i = 0; i < count; i++) {
 		struct node_row row = empty;
-		bool is_wanted = states.count == 0;
 
 		describe_node(r, order[i], &row);
-		for (uint32_t j = 0; j < states.count; j++)
-			is_wanted = is_wanted || !strcasecmp(states.items[j], row.cells[STATE]) ||
-				    !strcasecmp(states.items[j], row.cells[STATE_LONG]);
-		if (is_wanted && (r->wanted_nodes.count == 0 ||
-				  words_contain(&r->wanted_nodes, row.cells[HOST])))
+		if (has_state(&r->wanted_states, row.cells[STATE_LONG]) &&
+		    (r->wanted_nodes.count == 0 ||
+		     words_contain(&r->wanted_nodes, row.cells[HOST])))
 			add_row(r, &row);
 	}
 	if (count == 0 && !slurm_option(r->options, "Node"))
@@ -243,6 +268,7 @@ static const char *default_format(const struct report *r, const struct words *pa
 int sinfo_run(struct slurm_options *options)
 {
 	const struct words wanted = words_split(slurm_option(options, "partition"), ",");
+	const struct words states = words_split(slurm_option(options, "states"), ",");
 	const char *letters = slurm_option(options, "format"),
 		   *names = slurm_option(options, "Format");
 	struct words partitions = words_split(SLURM_DEFAULT_PARTITION, ",");
@@ -253,6 +279,13 @@ int sinfo_run(struct slurm_options *options)
 	if (options->arguments.count > 0 ||
 	    !slurm_parse_hosts(slurm_option(options, "nodes"), &r.wanted_nodes))
 		return slurm_fail("it takes no arguments, and --nodes takes a list of nodes");
+	for (uint32_t i = 0; i < states.count; i++) {
+		const char *state = find_state(states.items[i]);
+
+		if (!state)
+			return slurm_fail("`%s` is not a state of a node", states.items[i]);
+		words_add(&r.wanted_states, state);
+	}
 	slurm_read_pages(&(struct pages){.method = RPC_WORKERS}, &r.workers);
 	slurm_read_pages(&(struct pages){.method = RPC_GROUPS}, &groups);
 	for (uint32_t row = 0; row < groups.row_count; row++)

@@ -101,8 +101,13 @@ static int open_input(struct step *s)
 	const char *input = slurm_option(s->options, "input");
 
 	s->input_task = SLURM_ALL_TASKS;
-	if (!input || strcmp(input, "all") == 0 || slurm_parse_number(input, &s->input_task))
+	if (!input || strcmp(input, "all") == 0)
 		return 0;
+	if (slurm_parse_number(input, &s->input_task))
+		return s->input_task < s->layout.task_count
+			       ? 0
+			       : slurm_fail("--input names task %s, which the step does not have",
+					    input);
 	if (strstr(input, "%t") || strstr(input, "%n") || strstr(input, "%N"))
 		return slurm_fail("--input cannot name a file for each task or node");
 	input = slurm_file_name(
@@ -227,9 +232,15 @@ static void send_input(struct step *s)
 {
 	uint8_t data[SLURM_CHUNK_SIZE];
 	const ssize_t len = read(s->input_fd, data, sizeof(data));
+	const int error = errno;
 
-	if (len < 0 && (errno == EAGAIN || errno == EINTR))
+	if (len < 0 && (error == EAGAIN || error == EINTR))
 		return;
+	/* nohup leaves a descriptor that is open only for writing. */
+	if (len < 0 && error != EBADF) {
+		slurm_fail("cannot read the input: %s", strerror(error));
+		s->code = MAX(s->code, 1);
+	}
 	send_to_all(s, SLURM_INPUT, 0, bytes_of(data, (size_t)MAX(len, 0)));
 	if (len <= 0)
 		s->input_fd = -1;

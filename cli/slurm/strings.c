@@ -87,6 +87,13 @@ struct words words_split(const char *text, const char *separators)
 	return words;
 }
 
+bool words_have_empty(const char *text, const char *separator)
+{
+	const struct words words = words_split(text, separator);
+
+	return words.count == 0 || strcmp(words_join(&words, separator), text) != 0;
+}
+
 const char *words_join(const struct words *words, const char *separator)
 {
 	size_t size = 1;

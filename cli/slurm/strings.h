@@ -23,6 +23,8 @@ void slurm_strings_free(void);
 void words_add(struct words *words, const char *word);
 /* Empty items are skipped. `text` may be NULL. */
 struct words words_split(const char *text, const char *separators);
+/* Whether words_split() would skip an item, or find none. */
+bool words_have_empty(const char *text, const char *separator);
 const char *words_join(const struct words *words, const char *separator);
 bool words_contain(const struct words *words, const char *word);
 

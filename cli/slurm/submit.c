@@ -81,7 +81,8 @@ static const char *set_partition(struct builder *b)
 	if (strchr(name, ','))
 		return "--partition takes only one partition";
 	snprintf(group.name, sizeof(group.name), "%s", name);
-	if (!slurm_read_table(RPC_GROUP, ARGUMENTS(group_request_encode, &group), &members))
+	if (strlen(name) >= sizeof(group.name) ||
+	    !slurm_read_table(RPC_GROUP, ARGUMENTS(group_request_encode, &group), &members))
 		return slurm_printf("Invalid partition name specified: there is no worker group "
 				    "`%s`; see sinfo",
 				    name);
@@ -198,6 +199,8 @@ static const char *add_dependencies(const char *clause, struct dependency_list *
 	const bool is_bare = parts.count == 1 && slurm_job_reference(parts.items[0]);
 	const bool must_succeed = parts.count > 1 && strcmp(parts.items[0], "afterok") == 0;
 
+	if (words_have_empty(clause, ":")) /* as from an unset variable */
+		return slurm_printf("--dependency: `%.100s` lacks a job id", clause);
 	if (!is_bare && !must_succeed &&
 	    (parts.count < 2 || strcmp(parts.items[0], "afterany") != 0))
 		return slurm_printf("--dependency takes afterok:ID and afterany:ID, not `%.100s`",
@@ -216,10 +219,13 @@ static const char *add_dependencies(const char *clause, struct dependency_list *
 
 static const char *set_start(struct builder *b)
 {
-	const struct words clauses = words_split(slurm_option(b->options, "dependency"), ",");
+	const char *text = slurm_option(b->options, "dependency");
+	const struct words clauses = words_split(text, ",");
 	const char *error = NULL;
 	struct dependency_list list = {0};
 
+	if (text && text[0] && words_have_empty(text, ","))
+		return slurm_printf("--dependency: `%.100s` has an empty item", text);
 	b->spec->not_before_us = b->request.begin_us;
 	for (uint32_t i = 0; !error && i < clauses.count; i++)
 		error = add_dependencies(clauses.items[i], &list);

@@ -2,6 +2,7 @@
 #include "cli/slurm/values.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,8 +27,7 @@ bool slurm_parse_time_limit(const char *text, uint32_t *minutes)
 	*minutes = 0;
 	if (!strcasecmp(text, "unlimited") || !strcasecmp(text, "infinite") || !strcmp(text, "-1"))
 		return true;
-	if (parts.count == 0 || parts.count > 3 ||
-	    strcmp(words_join(&parts, ":"), dash ? dash + 1 : text) != 0 ||
+	if (words_have_empty(dash ? dash + 1 : text, ":") || parts.count > 3 ||
 	    (dash && !slurm_parse_number(slurm_copy(bytes_of(text, (size_t)(dash - text))), &days)))
 		return false;
 	uint64_t seconds = (uint64_t)days * DAY_S;
@@ -139,7 +139,8 @@ static bool expand_ranges(const struct words *names, const char *ranges, struct 
 			const struct words ends = words_split(items.items[i], "-");
 			uint32_t first, last;
 
-			if (ends.count == 0 || ends.count > 2 || strlen(ends.items[0]) > 10 ||
+			if (items.items[i][0] == '-' || ends.count > 2 ||
+			    strlen(ends.items[0]) > 10 ||
 			    !slurm_parse_number(ends.items[0], &first) ||
 			    !slurm_parse_number(ends.items[ends.count - 1], &last) ||
 			    last < first || last - first >= WORKERS_MAX - out->count)
@@ -294,7 +295,8 @@ const char *slurm_file_name(const char *pattern, const struct slurm_file_owner *
 		parts = words_split(pattern, "\\");
 		return words_join(&parts, "");
 	}
-	while (*pattern) {
+	/* Another user's pattern could expand to gigabytes. A path that is cut here is too long anyway. */
+	for (size_t total = 0; *pattern && total <= PATH_MAX;) {
 		const size_t digits = *pattern == '%' ? strspn(pattern + 1, DIGITS) : 0;
 		const char *value =
 			*pattern == '%' ? replacement(pattern[1 + digits], owner) : NULL;
@@ -303,11 +305,13 @@ const char *slurm_file_name(const char *pattern, const struct slurm_file_owner *
 			words_add(&parts, slurm_copy(bytes_of(pattern++, 1)));
 			continue;
 		}
-		const size_t width = digits ? strtoul(pattern + 1, NULL, 10) : 0;
+		const bool is_padded = digits > 0 && !strchr("Nux", pattern[1 + digits]);
+		const size_t width = is_padded ? strtoul(pattern + 1, NULL, 10) : 0;
 
 		for (size_t len = strspn(value, DIGITS); len > 0 && len < MIN(width, 10); len++)
 			words_add(&parts, "0");
 		words_add(&parts, value);
+		total += strlen(value);
 		pattern += digits + 2;
 	}
 	return words_join(&parts, "");
