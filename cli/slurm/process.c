@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/base/fail.h"
 #include "cli/slurm/protocol.h"
 #include "core/base/must.h"
 
@@ -58,15 +59,21 @@ static void put_entry(const char *entry)
 		slurm_set_variable(name_of(entry), value + 1);
 }
 
-void slurm_replace_environment(const struct words *environment)
+/* The variables that a job gets from its worker, whatever its submitter exports. */
+static struct words local_names(void)
 {
-	const struct words local = words_split(
+	return words_split(
 		"WITAN_JOB WITAN_NUMBER WITAN_STEP WITAN_ATTEMPT WITAN_EPOCH WITAN_NODE "
 		"WITAN_NODE_NAME "
 		"WITAN_NODES WITAN_IPS WITAN_ARRAY WITAN_INDEX CUDA_VISIBLE_DEVICES "
 		"ROCR_VISIBLE_DEVICES "
 		"SLURMD_NODENAME SLURM_CPUS_ON_NODE SLURM_GPUS_ON_NODE " SLURM_ALLOCATION_VARIABLE,
 		" ");
+}
+
+void slurm_replace_environment(const struct words *environment)
+{
+	const struct words local = local_names();
 	const struct words defaults = words_split("PATH HOME USER LANG", " ");
 	const struct words before = slurm_environment();
 
@@ -83,7 +90,7 @@ void slurm_replace_environment(const struct words *environment)
 struct words slurm_exported_environment(const char *export)
 {
 	const struct words items = words_split(export && export[0] ? export : "ALL", ",");
-	const struct words all = slurm_environment();
+	const struct words all = slurm_environment(), local = local_names();
 	struct words exported = {0};
 	bool wants_all = false;
 
@@ -93,9 +100,13 @@ struct words slurm_exported_environment(const char *export)
 		if (wants_all || !strncmp(all.items[i], "SLURM_", 6) ||
 		    words_contain(&items, name_of(all.items[i])))
 			words_add(&exported, all.items[i]);
-	for (uint32_t i = 0; i < items.count; i++)
+	for (uint32_t i = 0; i < items.count; i++) {
+		if (words_contain(&local, name_of(items.items[i])))
+			fail(0, "warning: cannot export %s: the job gets its own value",
+			     name_of(items.items[i]));
 		if (strchr(items.items[i], '='))
 			words_add(&exported, items.items[i]);
+	}
 	return exported;
 }
 
