@@ -1,6 +1,7 @@
 /* Joins the archives of a job's attempts into one stream, which witan-files unpacks. */
 #include "cli/job/download.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
@@ -12,6 +13,8 @@
 #include "cli/job/files_child.h"
 #include "cli/job/transfer_meter.h"
 #include "core/base/id_map.h"
+#include "core/base/minmax.h"
+#include "core/base/text.h"
 #include "core/os/clock.h"
 #include "sched/api/results_reader.h"
 
@@ -20,6 +23,9 @@
 #define RANGE_TEXT_MAX  64u
 #define RETRY_MS        200
 #define REPORTS_MAX     10u /* of missing archives; the rest are counted */
+#define NAMES_MAX       (1u << 26)
+/* For a request that is not part of the window, such as that for checksums. */
+#define SINGLE_SLOT WINDOW
 
 struct downloader {
 	struct client *c;
@@ -32,12 +38,14 @@ struct downloader {
 	uint64_t submitted_us;     /* on this machine's clock; 0 if it is unknown */
 	uint32_t missing;
 	bool is_single; /* there is one archive, so its size is the total */
+	struct result_losses *losses;
+	bool is_unmatched; /* a pattern is */
 	struct buffer arguments;
 	/* Outstanding reads, by chunk number. A response waits here for those before it. */
 	struct {
 		uint64_t request_id;
 		struct buffer response;
-	} reads[WINDOW];
+	} reads[WINDOW + 1];
 };
 
 /* An empty text means that the error has been printed. */
@@ -58,15 +66,13 @@ static bool should_retry(struct downloader *d, int code)
 	       (d->c->fd >= 0 || client_reconnect(d->c, AGENT_RESTART_TIMEOUT_MS));
 }
 
-/* Only the first archive contributes unchanged files. `entries` are its first, which follow its header in the same chunk. */
-static bool start_unpacker(struct downloader *d, const struct results_reader *reader,
-			   struct bytes entries)
+/* Only the first archive contributes unchanged files. */
+static bool start_unpacker(struct downloader *d, const struct results_reader *reader)
 {
-	const uint8_t *header = entries.data - RESULTS_HEADER_SIZE;
 	char range[RANGE_TEXT_MAX];
 	const int len = snprintf(range, sizeof(range), "%" PRIu64 "%c%" PRIu64 "%c%" PRIu64,
-				 get_u64(header + RESULTS_CHANGED_OFFSET), '\0',
-				 reader->end - RESULTS_HEADER_SIZE, '\0', d->submitted_us);
+				 reader->changed_size, '\0', reader->end - RESULTS_HEADER_SIZE,
+				 '\0', d->submitted_us);
 
 	return buffer_append(&d->patterns, bytes_of(range, (size_t)len + 1)) == OK &&
 	       files_child_start(&d->unpacker, "unpack", d->directory, buffer_bytes(&d->patterns),
@@ -90,14 +96,13 @@ static size_t slot_of(uint64_t offset)
 	return offset / OUTPUT_CHUNK_MAX % WINDOW;
 }
 
-static bool request_chunk(struct downloader *d, const struct result_source *source, uint64_t offset)
+/* Sends `arguments`. */
+static bool send_read(struct downloader *d, const struct results_reader *reader, size_t slot)
 {
-	buffer_clear(&d->arguments);
-	buffer_clear(&d->reads[slot_of(offset)].response);
-	results_reader_encode(source, offset, &d->arguments);
-	d->reads[slot_of(offset)].request_id =
-		client_send(d->c, RPC_OUTPUT, source->worker, buffer_bytes(&d->arguments));
-	return d->reads[slot_of(offset)].request_id != 0;
+	buffer_clear(&d->reads[slot].response);
+	d->reads[slot].request_id =
+		client_send(d->c, RPC_OUTPUT, reader->source.worker, buffer_bytes(&d->arguments));
+	return d->reads[slot].request_id != 0;
 }
 
 static int await_chunk(struct downloader *d, size_t slot, struct bytes *body)
@@ -113,9 +118,9 @@ static int await_chunk(struct downloader *d, size_t slot, struct bytes *body)
 			return d->c->fd < 0 ? EXIT_UNAVAILABLE
 					    : set_error(d, EXIT_TIMEOUT,
 							BYTES("the worker does not answer"));
-		while (i < WINDOW && d->reads[i].request_id != id)
+		while (i <= SINGLE_SLOT && d->reads[i].request_id != id)
 			i++;
-		if (i == WINDOW)
+		if (i > SINGLE_SLOT)
 			continue;
 		d->reads[i].request_id = 0;
 		if (response.code != EXIT_OK)
@@ -128,32 +133,72 @@ static int await_chunk(struct downloader *d, size_t slot, struct bytes *body)
 	return EXIT_OK;
 }
 
-/* Continues at the reader's offset. */
-static int read_archive(struct downloader *d, const struct result_source *source,
-			struct results_reader *reader)
+/* Returns the response that the reader expects. `requested` is the end of the window. */
+static int read_next(struct downloader *d, const struct results_reader *reader, uint64_t *requested,
+		     struct bytes *body)
 {
-	for (size_t i = 0; i < WINDOW; i++)
-		d->reads[i].request_id = 0;
-	for (uint64_t requested = reader->offset; reader->offset < reader->end;) {
-		struct bytes body, entries;
+	if (!results_reader_wants_block(reader)) {
+		buffer_clear(&d->arguments);
+		results_reader_encode(reader, &d->arguments);
+		if (!send_read(d, reader, SINGLE_SLOT))
+			return d->c->error_code;
+		return await_chunk(d, SINGLE_SLOT, body);
+	}
+	const uint64_t limit =
+		min_u64(reader->end, reader->offset + (uint64_t)WINDOW * OUTPUT_CHUNK_MAX);
 
-		for (; requested < reader->end &&
-		       requested - reader->offset < (uint64_t)WINDOW * OUTPUT_CHUNK_MAX;
-		     requested += OUTPUT_CHUNK_MAX)
-			if (!request_chunk(d, source, requested))
-				return d->c->error_code;
-		const int code = await_chunk(d, slot_of(reader->offset), &body);
+	*requested = max_u64(*requested, reader->offset);
+	for (; *requested < limit; *requested += OUTPUT_CHUNK_MAX) {
+		buffer_clear(&d->arguments);
+		results_reader_encode_block(reader, *requested, &d->arguments);
+		if (!send_read(d, reader, slot_of(*requested)))
+			return d->c->error_code;
+	}
+	return await_chunk(d, slot_of(reader->offset), body);
+}
+
+static int deliver(struct downloader *d, const struct results_reader *reader, struct bytes entries)
+{
+	if (!d->unpacker.pid && !start_unpacker(d, reader))
+		return set_error(d, EXIT_ERROR, BYTES(""));
+	if (!write_stream(d, entries))
+		return set_error(d, EXIT_ERROR, BYTES(""));
+	results_reader_scan(reader, entries, d->losses);
+	d->failing_since_ms = 0;
+	d->meter.total = d->is_single ? reader->end : 0;
+	transfer_meter_add(&d->meter, entries.len);
+	return EXIT_OK;
+}
+
+static void forget_reads(struct downloader *d)
+{
+	for (size_t i = 0; i <= SINGLE_SLOT; i++)
+		d->reads[i].request_id = 0;
+}
+
+/* Continues at the reader's offset. */
+static int read_archive(struct downloader *d, struct results_reader *reader)
+{
+	uint64_t requested = 0;
+
+	forget_reads(d);
+	while (!results_reader_is_done(reader)) {
+		const uint64_t offset = reader->offset;
+		struct bytes body = {0}, entries;
+		int code = read_next(d, reader, &requested, &body);
 
 		if (code != EXIT_OK)
 			return code;
 		if (results_reader_take(reader, body, &entries) != OK)
 			return set_error(d, EXIT_ERROR, BYTES(RESULTS_NOT_SAVED));
-		if ((!d->unpacker.pid && !start_unpacker(d, reader, entries)) ||
-		    !write_stream(d, entries))
-			return set_error(d, EXIT_ERROR, BYTES(""));
-		d->failing_since_ms = 0;
-		d->meter.total = d->is_single ? reader->end : 0;
-		transfer_meter_add(&d->meter, entries.len);
+		if (reader->damaged_count > 0) { /* the window came from the same copy */
+			forget_reads(d);
+			requested = 0;
+		}
+		if (reader->offset > offset)
+			code = deliver(d, reader, entries);
+		if (code != EXIT_OK)
+			return code;
 	}
 	return EXIT_OK;
 }
@@ -175,15 +220,14 @@ static void locate_again(struct downloader *d, struct result_source *source)
 	    results_page_decode(body, &page) == OK)
 		for (uint32_t i = 0; i < page.count; i++)
 			if (attempt_equal(page.sources[i].attempt, source->attempt))
-				source->worker = page.sources[i].worker;
+				*source = page.sources[i];
 	memcpy(d->c->error, error, sizeof(error));
 }
 
 /* An archive that is missing as a whole is counted, and the download continues. */
-static int copy_archive(struct downloader *d, const struct result_source *listed)
+static int copy_archive(struct downloader *d, struct results_reader *reader)
 {
-	struct result_source located = *listed, *source = &located;
-	struct results_reader reader = RESULTS_READER_START;
+	struct result_source *source = &reader->source;
 	int code;
 
 	if (id_map_find(&d->unreachable, source->worker) != ID_MAP_NONE)
@@ -192,9 +236,8 @@ static int copy_archive(struct downloader *d, const struct result_source *listed
 		d->missing++;
 		return EXIT_OK;
 	}
-	reader.changed_only = d->unpacker.pid != 0;
 	d->failing_since_ms = 0;
-	while (should_retry(d, code = read_archive(d, source, &reader)))
+	while (should_retry(d, code = read_archive(d, reader)))
 		locate_again(d, source);
 	if (*d->c->interrupted)
 		return EXIT_INTERRUPTED;
@@ -202,13 +245,37 @@ static int copy_archive(struct downloader *d, const struct result_source *listed
 		return code;
 	if (client_is_retryable(code))
 		(void)!id_map_add(&d->unreachable, source->worker, 0);
-	const bool fatal = reader.offset > 0 || code == EXIT_DENIED || d->c->fd < 0;
+	const bool fatal = reader->offset > 0 || code == EXIT_DENIED || d->c->fd < 0;
 
 	transfer_meter_end(&d->meter, NULL);
 	if (d->missing++ < REPORTS_MAX || fatal)
-		fail(code, "cannot download the files of job %.8s from worker %.8s: %s",
-		     id_text(source->attempt.job).s, id_text(source->worker).s, d->c->error);
+		fail(code, "%s", results_reader_failure(reader, bytes_str(d->c->error)).s);
 	return fatal ? code : EXIT_OK;
+}
+
+static bool exists_locally(const struct downloader *d, const char *name)
+{
+	char path[2 * PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/%s", d->directory, name);
+	return access(path, F_OK) == 0 || errno == EACCES;
+}
+
+static void report_loss(void *context, const struct result_loss *loss)
+{
+	struct downloader *d = context;
+	char message[2 * PATH_MAX];
+
+	if (loss->kind == LOSS_LINK && exists_locally(d, loss->path))
+		return;
+	snprintf(message, sizeof(message), "%s%s%s",
+		 loss->kind == LOSS_UNMATCHED ? "" : "warning: ", loss->message,
+		 loss->kind == LOSS_REPLACED
+			 ? "; `witan job fetch ID.INDEX --to DIRECTORY` gets one element's files"
+			 : "");
+	text_sanitize(message, false);
+	fprintf(stderr, "witan: %s\n", message);
+	d->is_unmatched = d->is_unmatched || loss->kind == LOSS_UNMATCHED;
 }
 
 static int read_page(struct downloader *d, const struct results_request *request,
@@ -236,45 +303,40 @@ static int read_page(struct downloader *d, const struct results_request *request
 		return fail(EXIT_ERROR, "the job kept no files; submit it with --download PATH");
 	if (page->age_us > 0 && d->submitted_us == 0)
 		d->submitted_us = clock_wall_us() - page->age_us;
+	d->is_single = results_page_is_single(page, request->cursor);
+	if (!d->losses)
+		d->losses = result_losses_open(&(struct result_losses_config){
+			page->download, NAMES_MAX, d->is_single, report_loss, d});
 	return EXIT_OK;
-}
-
-/* Writes the tar header of ELEMENT_END_PREFIX. An older director sends no index. */
-static void end_element(struct downloader *d, struct id array, const struct result_source *source)
-{
-	struct {
-		char name[100], numbers[48], checksum[8], type, rest[355];
-	} header = {.type = '0'};
-	const struct bytes block = bytes_of(&header, sizeof(header));
-	unsigned sum = 0;
-
-	if (id_equal(job_array_element_id(array, source->index), source->attempt.job))
-		snprintf(header.name, sizeof(header.name), ELEMENT_END_PREFIX "%.8s.%" PRIu32,
-			 id_text(array).s, source->index);
-	else
-		snprintf(header.name, sizeof(header.name), ELEMENT_END_PREFIX "%.8s",
-			 id_text(source->attempt.job).s);
-	memset(header.checksum, ' ', sizeof(header.checksum));
-	for (size_t i = 0; i < block.len; i++)
-		sum += block.data[i];
-	snprintf(header.checksum, sizeof(header.checksum), "%06o", sum & 0777777);
-	(void)write_stream(d, block);
 }
 
 static int copy_page(struct downloader *d, const struct results_page *page)
 {
 	for (uint32_t i = 0; i < page->count; i++) {
-		const struct result_source *source = &page->sources[i];
-		const uint32_t missing = d->missing;
-		const int code = copy_archive(d, source);
+		struct results_reader reader;
 
+		results_reader_init(&reader, &page->sources[i], d->unpacker.pid != 0);
+		const int code = copy_archive(d, &reader);
+
+		if (results_reader_is_done(&reader))
+			results_page_end_source(page, i, d->losses);
+		results_reader_fini(&reader);
 		if (code != EXIT_OK)
 			return code;
-		if (d->missing == missing && !id_equal(source->attempt.job, page->job) &&
-		    (i + 1 == page->count || !id_equal(source->attempt.job, source[1].attempt.job)))
-			end_element(d, page->job, source);
 	}
 	return EXIT_OK;
+}
+
+/* Returns false if it has reported an error. */
+static bool finish_unpacking(struct downloader *d)
+{
+	if (!d->unpacker.pid)
+		return true;
+	(void)write_stream(d, results_trailer());
+	if (!files_child_finish(&d->unpacker))
+		return false;
+	result_losses_finish(d->losses);
+	return !d->is_unmatched;
 }
 
 static int copy_all(struct downloader *d, const char *job)
@@ -286,7 +348,6 @@ static int copy_all(struct downloader *d, const char *job)
 	do {
 		int code = read_page(d, &request, &page);
 
-		d->is_single = page.count == 1 && !page.cursor && !request.cursor;
 		if (code == EXIT_OK)
 			code = copy_page(d, &page);
 		if (code != EXIT_OK)
@@ -295,8 +356,9 @@ static int copy_all(struct downloader *d, const char *job)
 		request.cursor = page.cursor;
 	} while (request.cursor != 0);
 	transfer_meter_end(&d->meter, NULL);
-	if (d->unpacker.pid)
-		(void)write_stream(d, results_trailer());
+	const bool has_archives = d->unpacker.pid != 0;
+	const bool is_unpacked = finish_unpacking(d);
+
 	if (page.forgotten > 0)
 		return fail(EXIT_ERROR,
 			    "the files of %u elements are missing: they have left the job history",
@@ -304,9 +366,9 @@ static int copy_all(struct downloader *d, const char *job)
 	if (d->missing > 1)
 		return fail(EXIT_ERROR, "the files of %u elements or steps are missing",
 			    d->missing);
-	if (d->missing == 0 && !d->unpacker.pid)
+	if (d->missing == 0 && !has_archives)
 		return fail(EXIT_ERROR, "there are no files to download: the job did not run");
-	return d->missing ? EXIT_ERROR : EXIT_OK;
+	return d->missing == 0 && is_unpacked ? EXIT_OK : EXIT_ERROR;
 }
 
 int download_results(struct client *c, const char *job, const char *directory)
@@ -317,7 +379,7 @@ int download_results(struct client *c, const char *job, const char *directory)
 	buffer_init(&d.patterns, DOWNLOAD_TEXT_MAX + 1 + RANGE_TEXT_MAX);
 	buffer_init(&d.arguments, FILE_MESSAGE_MAX);
 	id_map_init(&d.unreachable, WORKER_TABLE_MAX);
-	for (size_t i = 0; i < WINDOW; i++)
+	for (size_t i = 0; i <= SINGLE_SLOT; i++)
 		buffer_init(&d.reads[i].response, FRAME_MAX);
 	c->interrupted = prompt_catch_interrupts();
 	int code = copy_all(&d, job);
@@ -326,8 +388,9 @@ int download_results(struct client *c, const char *job, const char *directory)
 	if (!files_child_finish(&d.unpacker) && code == EXIT_OK)
 		code = EXIT_ERROR;
 	transfer_meter_end(&d.meter, code == EXIT_OK ? "downloaded" : NULL);
-	for (size_t i = 0; i < WINDOW; i++)
+	for (size_t i = 0; i <= SINGLE_SLOT; i++)
 		buffer_fini(&d.reads[i].response);
+	result_losses_close(d.losses);
 	id_map_fini(&d.unreachable);
 	buffer_fini(&d.arguments);
 	buffer_fini(&d.patterns);

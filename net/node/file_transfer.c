@@ -84,12 +84,15 @@ static struct input_status look_up_input(void *context, struct id job,
 	node_dispatch_effects(n, COMPONENT_WORKER);
 	const enum blob_state state =
 		transfer_want_input(n->transfer, job, files, n->now_us, n->effects);
+	const char *lost = transfer_lost_input(n->transfer);
 	struct bundle_status bundle = {.ready = true};
 
 	if (files->inputs.bundle.size > 0)
 		bundle = transfer_want_bundle(n->transfer, job, &files->inputs.bundle, n->now_us,
 					      n->effects);
 	node_dispatch_effects(n, COMPONENT_TRANSFER);
+	if (state == BLOB_MISSING && lost)
+		return (struct input_status){.error = lost, .permanent = true};
 	if (!bundle.ready && state <= BLOB_PENDING)
 		return (struct input_status){.error = bundle.error, .permanent = bundle.permanent};
 	return (struct input_status){.ready = state == BLOB_READY,

@@ -1,6 +1,7 @@
 /* Queueing, batching and completion of disk operations. */
 #include "net/uv/disk.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>
@@ -131,6 +132,12 @@ static struct lane *select_lane(struct disk_driver *d, const struct effect *effe
 	return &d->lanes[is_upload(file) ? LANE_FILES : LANE_OTHER];
 }
 
+/* Whether a read has failed because of its file, and not for lack of a resource. */
+static bool is_file_fault(int errnum)
+{
+	return errnum == EIO || errnum == EISDIR || errnum == EUCLEAN || errnum == EBADMSG;
+}
+
 /* Runs on a pool thread. */
 static void op_run(struct data_dir *data_dir, struct file_cache *file_cache, struct disk_op *op)
 {
@@ -167,6 +174,8 @@ static void op_run(struct data_dir *data_dir, struct file_cache *file_cache, str
 		if (op->len > 0)
 			op->err = data_dir_read(data_dir, op->file, op->offset, op->data, op->len,
 						&op->len);
+		if (op->err == ERR_IO && is_file_fault(errno))
+			op->err = ERR_CORRUPT;
 		return;
 	default:
 		must(op->kind == EFFECT_READ);

@@ -90,7 +90,8 @@ CODEC_TABLE(result_source, result_source,
 	    FIELD_U32(attempt.number),
 	    FIELD_ID(worker),
 	    FIELD_BOOL(succeeded),
-	    FIELDS_OPTIONAL(FIELD_U32(index)));
+	    FIELDS_OPTIONAL(FIELD_U32(index)),
+	    FIELDS_IF_SET(FIELD_ID(copy_node)));
 
 CODEC(results_page,
       FIELD_ID(job),

@@ -1,53 +1,245 @@
 /* The client's side of reading result archives. */
 #include "sched/api/results_reader.h"
 
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/machine/respond.h"
-#include "sched/proto/output_protocol.h"
+#include "sched/proto/spool_path.h"
 
-static const uint8_t trailer[1024] = {0};
+/* Reads of one block: as listed, after its node has checked its copy, and from the director. */
+#define DAMAGED_READS_MAX 3u
 
-void results_reader_encode(const struct result_source *source, uint64_t offset, struct buffer *out)
+static_assert(RESULTS_BLOCK_SIZE == OUTPUT_CHUNK_MAX, "a response holds one block");
+
+static const uint8_t trailer[2 * TAR_BLOCK_SIZE] = {0};
+
+void results_reader_init(struct results_reader *reader, const struct result_source *source,
+			 bool changed_only)
 {
-	const struct output_request request = {
-		.attempt = source->attempt, .offset[STREAM_OUT] = offset, .results = true};
+	*reader = (struct results_reader){.source = *source, .changed_only = changed_only};
+	buffer_init(&reader->held, RESULTS_BLOCK_SIZE);
+}
+
+void results_reader_fini(struct results_reader *reader)
+{
+	buffer_fini(&reader->held);
+}
+
+/* --- Requests --- */
+
+static void encode_request(const struct results_reader *reader, uint64_t offset, bool was_damaged,
+			   struct buffer *out)
+{
+	const struct output_request request = {.attempt = reader->source.attempt,
+					       .offset[STREAM_OUT] = offset,
+					       .results = true,
+					       .was_damaged = was_damaged};
 	enum err err = output_request_encode(&request, out);
 
 	must(err == OK);
+}
+
+/* Checksums are read from the one before the next block's. Before the first are the archive's last
+ * bytes, which show whether there is a footer. */
+static uint64_t checksums_offset(const struct results_reader *reader)
+{
+	return reader->archive_end - CHECKSUM_SIZE +
+	       reader->offset / RESULTS_BLOCK_SIZE * CHECKSUM_SIZE;
+}
+
+void results_reader_encode(const struct results_reader *reader, struct buffer *out)
+{
+	if (reader->held.len > 0)
+		encode_request(reader, checksums_offset(reader), false, out);
+	else
+		encode_request(reader, reader->offset, reader->damaged_count > 0, out);
+}
+
+bool results_reader_wants_block(const struct results_reader *reader)
+{
+	return reader->offset > 0 && reader->held.len == 0 && reader->damaged_count == 0;
+}
+
+void results_reader_encode_block(const struct results_reader *reader, uint64_t offset,
+				 struct buffer *out)
+{
+	encode_request(reader, offset, false, out);
+}
+
+/* --- Responses --- */
+
+static enum err handle_damage(struct results_reader *reader)
+{
+	buffer_clear(&reader->held);
+	reader->damaged_count++;
+	if (reader->damaged_count == DAMAGED_READS_MAX)
+		return ERR_CORRUPT;
+	if (reader->damaged_count > 1 && !id_is_none(reader->source.copy_node))
+		reader->source.worker = reader->source.copy_node;
+	return OK;
+}
+
+/* Returns false if the header is invalid. */
+static bool take_header(struct results_reader *reader, struct bytes block)
+{
+	const uint64_t size = results_archive_size(block);
+
+	if (size < sizeof(trailer))
+		return false;
+	const uint64_t entries_size = size - sizeof(trailer);
+
+	reader->archive_end = results_archive_end(block);
+	reader->changed_size = get_u64(block.data + RESULTS_CHANGED_OFFSET);
+	reader->end =
+		RESULTS_HEADER_SIZE + (reader->changed_only ? reader->changed_size : entries_size);
+	reader->checksum_count = 0;
+	return reader->changed_size <= entries_size;
+}
+
+/* `data` is what the file has at checksums_offset(). */
+static void take_checksums(struct results_reader *reader, struct bytes data)
+{
+	reader->lacks_footer = reader->offset == 0 && results_footer_is_absent(data);
+	reader->first_block = reader->offset / RESULTS_BLOCK_SIZE;
+	reader->checksum_count = 0;
+	if (data.len <= CHECKSUM_SIZE)
+		return;
+	reader->checksum_count =
+		(uint32_t)min_u64(data.len / CHECKSUM_SIZE - 1, READER_CHECKSUMS_MAX);
+	memcpy(reader->checksums, data.data + CHECKSUM_SIZE,
+	       (size_t)reader->checksum_count * CHECKSUM_SIZE);
+}
+
+static bool is_intact(const struct results_reader *reader, struct bytes block)
+{
+	const uint64_t index = reader->offset / RESULTS_BLOCK_SIZE - reader->first_block;
+
+	return reader->lacks_footer ||
+	       (index < reader->checksum_count &&
+		checksum_matches(checksum_of(block), reader->checksums[index]));
+}
+
+static enum err accept_block(struct results_reader *reader, struct bytes block,
+			     struct bytes *entries)
+{
+	const size_t skipped = reader->offset == 0 ? RESULTS_HEADER_SIZE : 0;
+	const size_t len = (size_t)min_u64(block.len, reader->end - reader->offset);
+
+	*entries = bytes_of(block.data + skipped, len - skipped);
+	reader->offset += len;
+	reader->damaged_count = 0;
+	buffer_clear(&reader->held);
+	return OK;
+}
+
+static enum err check_block(struct results_reader *reader, struct bytes block,
+			    struct bytes *entries)
+{
+	return is_intact(reader, block) ? accept_block(reader, block, entries)
+					: handle_damage(reader);
+}
+
+static enum err take_block(struct results_reader *reader, const struct output_chunk *chunk,
+			   struct bytes *entries)
+{
+	const struct bytes data = chunk->body[STREAM_OUT];
+	const bool is_first = reader->offset == 0;
+
+	if (is_first && (reader->source.succeeded ? data.len == 0 : results_are_incomplete(data)))
+		return ERR_NOT_FOUND;
+	if (is_first && !take_header(reader, data))
+		return handle_damage(reader);
+	const struct bytes block = bytes_of(
+		data.data, min_u64(RESULTS_BLOCK_SIZE, reader->archive_end - reader->offset));
+
+	if (data.len < block.len)
+		return handle_damage(reader);
+	if (is_first && data.len < RESULTS_BLOCK_SIZE) { /* the whole file */
+		const size_t offset = (size_t)checksums_offset(reader);
+
+		take_checksums(reader, bytes_of(data.data + offset, data.len - offset));
+		return check_block(reader, block, entries);
+	}
+	if (is_first)
+		reader->lacks_footer = !chunk->serves_footer;
+	if (is_intact(reader, block))
+		return accept_block(reader, block, entries);
+	/* Its checksum is not here, or is the one that is damaged. */
+	buffer_must_append(&reader->held, block);
+	return OK;
 }
 
 enum err results_reader_take(struct results_reader *reader, struct bytes response,
 			     struct bytes *entries)
 {
 	const struct output_request request = {.offset[STREAM_OUT] = reader->offset};
-	const size_t skipped = reader->offset == 0 ? RESULTS_HEADER_SIZE : 0;
 	struct output_chunk chunk;
-	uint64_t end = reader->end;
 	enum err err = output_chunk_decode(response, &request, &chunk);
 
+	*entries = (struct bytes){0};
 	if (err != OK)
 		return err;
-	const struct bytes data = chunk.body[STREAM_OUT];
+	if (reader->held.len == 0)
+		return take_block(reader, &chunk, entries);
+	take_checksums(reader, chunk.body[STREAM_OUT]);
+	return check_block(reader, buffer_bytes(&reader->held), entries);
+}
 
-	if (reader->offset == 0) {
-		if (results_archive_size(data) < sizeof(trailer))
-			return ERR_NOT_FOUND;
-		const uint64_t all = results_archive_size(data) - sizeof(trailer);
-		const uint64_t changed = get_u64(data.data + RESULTS_CHANGED_OFFSET);
+/* --- Reports --- */
 
-		if (changed > all)
-			return ERR_MALFORMED;
-		end = RESULTS_HEADER_SIZE + (reader->changed_only ? changed : all);
-	}
-	const size_t len = end - reader->offset < OUTPUT_CHUNK_MAX ? (size_t)(end - reader->offset)
-								   : OUTPUT_CHUNK_MAX;
+struct results_text results_reader_failure(const struct results_reader *reader, struct bytes why)
+{
+	const struct result_source *source = &reader->source;
+	struct results_text text;
 
-	if (data.len < len)
-		return ERR_TRUNCATED;
-	*entries = bytes_of(data.data + skipped, len - skipped);
-	reader->offset += len;
-	reader->end = end;
-	return OK;
+	if (reader->damaged_count > 0)
+		snprintf(text.s, sizeof(text.s),
+			 "cannot download the files of job %.8s: %s is damaged after byte %" PRIu64
+			 ", and no intact copy was found; run the job again",
+			 id_text(source->attempt.job).s,
+			 spool_path(source->attempt, RESULTS_FILE).s, reader->offset);
+	else
+		snprintf(text.s, sizeof(text.s),
+			 "cannot download the files of job %.8s from worker %.8s: %.*s",
+			 id_text(source->attempt.job).s, id_text(source->worker).s, (int)why.len,
+			 why.len > 0 ? (const char *)why.data : "");
+	return text;
+}
+
+void results_reader_scan(const struct results_reader *reader, struct bytes entries,
+			 struct result_losses *losses)
+{
+	if (reader->offset == RESULTS_HEADER_SIZE + entries.len)
+		result_losses_begin_archive(losses, reader->changed_size);
+	result_losses_scan(losses, entries);
+}
+
+void results_page_end_source(const struct results_page *page, uint32_t source,
+			     struct result_losses *losses)
+{
+	const struct result_source *ended = &page->sources[source];
+	const struct id job = ended->attempt.job;
+	char element[32];
+
+	if (id_equal(job, page->job) ||
+	    (source + 1 < page->count && id_equal(job, ended[1].attempt.job)))
+		return;
+	if (id_equal(job_array_element_id(page->job, ended->index), job))
+		snprintf(element, sizeof(element), "%.8s.%" PRIu32, id_text(page->job).s,
+			 ended->index);
+	else /* an older director sends no index */
+		snprintf(element, sizeof(element), "%.8s", id_text(job).s);
+	result_losses_end_element(losses, element);
+}
+
+bool results_page_is_single(const struct results_page *page, uint32_t cursor)
+{
+	return page->count == 1 && page->cursor == 0 && cursor == 0;
 }
 
 struct bytes results_trailer(void)

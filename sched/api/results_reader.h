@@ -1,30 +1,78 @@
-/* Reads one attempt's result archive with RPC_OUTPUT. It leaves out the end-of-archive marker, so
- * that the entries of several archives and one results_trailer() form a valid archive. */
+/* Reads one attempt's result archive with RPC_OUTPUT, and hands out only blocks that match their
+ * checksums (sched/proto/results_footer.h). It leaves out the end-of-archive marker, so that the
+ * entries of several archives and one results_trailer() form a valid archive.
+ *
+ * A damaged block is requested again: first from the same node, which then checks its copy, and
+ * then from the director, which knows the other copies. */
 #ifndef SCHED_API_RESULTS_READER_H
 #define SCHED_API_RESULTS_READER_H
 
 #include "core/machine/outbox.h"
 #include "sched/api/files.h"
 #include "sched/proto/output_protocol.h"
+#include "sched/proto/result_losses.h"
+
+/* Checksums in memory, which cover 256 MiB. */
+#define READER_CHECKSUMS_MAX 1024u
 
 struct results_reader {
-	uint64_t offset; /* of the next chunk in RESULTS_FILE */
-	uint64_t end;    /* of the entries; known after the first chunk */
+	struct result_source source; /* its `worker` is the node to ask */
 	/* Leave out files that are as they were uploaded. They would replace the results in an
 	 * earlier archive. */
 	bool changed_only;
+	uint64_t offset; /* of the next block in RESULTS_FILE */
+	/* Known once the first block is taken. */
+	uint64_t end; /* of the entries */
+	uint64_t changed_size;
+	uint64_t archive_end;
+
+	struct buffer held; /* the next block, while its checksum is being read */
+	bool lacks_footer;
+	uint64_t first_block; /* of `checksums` */
+	uint32_t checksum_count;
+	uint8_t checksums[READER_CHECKSUMS_MAX][CHECKSUM_SIZE];
+	uint32_t damaged_count; /* of reads of the next block */
 };
 
-#define RESULTS_READER_START ((struct results_reader){.end = RESULTS_HEADER_SIZE})
 #define RESULTS_NOT_SAVED                                                                          \
 	"the job was ended before it could save its files, or they have been removed"
 
-/* Encode the request for the OUTPUT_CHUNK_MAX bytes at `offset`, in FILE_MESSAGE_MAX bytes. */
-void results_reader_encode(const struct result_source *source, uint64_t offset, struct buffer *out);
-/* Take the response for the reader's offset, which must be below its end. `entries` borrows from
- * it. On failure the reader is unchanged. */
+void results_reader_init(struct results_reader *reader, const struct result_source *source,
+			 bool changed_only);
+void results_reader_fini(struct results_reader *reader);
+static inline bool results_reader_is_done(const struct results_reader *reader)
+{
+	return reader->offset > 0 && reader->offset >= reader->end;
+}
+
+/* Encode the request that results_reader_take() expects, in FILE_MESSAGE_MAX bytes. */
+void results_reader_encode(const struct results_reader *reader, struct buffer *out);
+/* Whether that request is a plain one for the block at `offset`, which is not the first. The caller
+ * may then ask for this and later blocks ahead of time, with results_reader_encode_block(). */
+bool results_reader_wants_block(const struct results_reader *reader);
+void results_reader_encode_block(const struct results_reader *reader, uint64_t offset,
+				 struct buffer *out);
+
+/* Take a response. `entries` is valid until the next call and as long as the response. It is empty
+ * if another request is needed first. Returns ERR_NOT_FOUND if the job saved nothing, and
+ * ERR_CORRUPT if no node has an intact copy. */
 MUST_USE enum err results_reader_take(struct results_reader *reader, struct bytes response,
 				      struct bytes *entries);
+
+struct results_text {
+	char s[2 * RPC_ERROR_MAX];
+};
+
+/* For users: that the archive cannot be read, and `why`. After damage, `why` is replaced by that. */
+struct results_text results_reader_failure(const struct results_reader *reader, struct bytes why);
+/* Pass the entries that were just taken to `losses`. */
+void results_reader_scan(const struct results_reader *reader, struct bytes entries,
+			 struct result_losses *losses);
+/* Call after a source was read whole. Tells `losses` if it is the last of an array's element. */
+void results_page_end_source(const struct results_page *page, uint32_t source,
+			     struct result_losses *losses);
+/* Whether the job has one archive. `cursor` is that of the request. */
+bool results_page_is_single(const struct results_page *page, uint32_t cursor);
 struct bytes results_trailer(void);
 
 struct results_chunk {

@@ -2,99 +2,116 @@
 #include "sched/archive/checkpoint.h"
 
 #include <errno.h>
-#include <sodium.h>
+#include <fts.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #include "sched/archive/create.h"
 #include "sched/archive/extract.h"
 #include "sched/archive/report.h"
+#include "sched/archive/verified_file.h"
 #include "sched/proto/job_files.h"
+#include "sched/proto/path_pattern.h"
 
-#define READ_BYTES (256u << 10)
-
-struct restorer {
-	crypto_generichash_state hash;
-	int fd;
-	uint8_t data[READ_BYTES];
+/* The value of CHECKPOINT_VARIABLE. */
+struct checkpoint_plan {
+	struct blob_id blob;
+	const char *path;
+	struct buffer patterns;
 };
 
-static ssize_t read_hashed(struct restorer *r, size_t len)
+/* The caller frees the patterns, also after a failure. */
+static bool parse_plan(const char *text, struct checkpoint_plan *out)
 {
-	const ssize_t n = read(r->fd, r->data, len);
+	const char *newline = strchr(text, '\n');
 
-	if (n > 0)
-		crypto_generichash_update(&r->hash, r->data, (size_t)n);
-	return n;
+	*out = (struct checkpoint_plan){0};
+	buffer_init(&out->patterns, DOWNLOAD_TEXT_MAX);
+	if (!newline)
+		return report(CHECKPOINT_VARIABLE " is malformed");
+	if (newline > text &&
+	    blob_id_parse(bytes_of(text, (size_t)(newline - text)), &out->blob) != OK)
+		return report(CHECKPOINT_VARIABLE " is malformed");
+	out->path = newline + 1;
+	const char *problem = job_files_add_download(&out->patterns, out->path);
+
+	return !problem || report("checkpoint %s: %s", out->path, problem);
 }
 
-static la_ssize_t read_archive(struct archive *archive, void *context, const void **data)
+/* What the upload or an input has put there, the job may have deleted since. Follows no link. */
+static bool remove_matches(struct bytes patterns)
 {
-	struct restorer *r = context;
+	FTS *walk = fts_open((char *[]){".", NULL}, FTS_PHYSICAL | FTS_NOCHDIR | FTS_NOSTAT, NULL);
+	bool ok = true;
 
-	(void)archive;
-	*data = r->data;
-	return read_hashed(r, READ_BYTES);
+	if (!walk)
+		return report("cannot read the job's directory: %s", strerror(errno));
+	for (const FTSENT *file; ok && (file = fts_read(walk));) {
+		if (file->fts_level == 0 || file->fts_info == FTS_D)
+			continue;
+		const char *name = file->fts_path + strlen("./");
+
+		if (download_patterns_match(patterns, name) && remove(name) != 0)
+			ok = report("cannot remove %s: %s", name, strerror(errno));
+	}
+	fts_close(walk);
+	return ok;
 }
 
-static bool selects_all(void *context, const char *name, uint64_t position)
+static bool restore(int fd, const struct checkpoint_plan *plan)
 {
-	(void)context, (void)name, (void)position;
-	return true;
+	struct verified_file *file = verified_file_open(fd, &plan->blob, "checkpoint");
+	const struct extract_source source = {.read = verified_file_read_archive,
+					      .context = file,
+					      .patterns = buffer_bytes(&plan->patterns)};
+
+	if (!file)
+		return false;
+	verified_file_seek(file, RESULTS_HEADER_SIZE);
+	const bool ok = remove_matches(source.patterns) && extract_stream(&source);
+
+	verified_file_close(file);
+	return ok || report("cannot restore the job's checkpoint %s", plan->path);
 }
 
-bool checkpoint_restore(int fd, const char *plan)
+bool checkpoint_restore(int fd, const char *text)
 {
-	static struct restorer r;
-	struct bytes path;
-	const struct bytes name = bytes_split(bytes_str(plan), '\n', &path);
-	uint8_t hash[BLOB_HASH_SIZE];
-	struct blob_id id;
+	struct checkpoint_plan plan;
+	const bool ok = parse_plan(text, &plan) && (plan.blob.size == 0 || restore(fd, &plan));
 
-	if (name.len == 0)
-		return true;
-	r.fd = fd;
-	crypto_generichash_init(&r.hash, NULL, 0, sizeof(hash));
-	const bool ok = read_hashed(&r, RESULTS_HEADER_SIZE) == RESULTS_HEADER_SIZE &&
-			extract_selected(&(struct extract_source){read_archive, selects_all, &r});
-
-	while (read_hashed(&r, READ_BYTES) > 0)
-		continue;
-	crypto_generichash_final(&r.hash, hash, sizeof(hash));
-	if (blob_id_parse(name, &id) != OK || memcmp(hash, id.hash, sizeof(hash)) != 0)
-		return report("the job's checkpoint is damaged in the worker's cache; a retry "
-			      "fetches it again");
-	return ok || report("cannot restore the job's checkpoint");
+	buffer_fini(&plan.patterns);
+	return ok;
 }
 
-static bool write_archive(int fd, const char *path, struct buffer *patterns)
+static bool write_archive(struct results_writer *writer, const struct checkpoint_plan *plan)
 {
-	const char *problem = job_files_add_download(patterns, path);
+	const struct bytes patterns = buffer_bytes(&plan->patterns);
 	struct uploaded_files none;
 	uint64_t size = 0;
 	bool complete = true;
 
-	if (problem)
-		return report("checkpoint %s: %s", path, problem);
 	uploaded_files_init(&none);
-	(void)lseek(fd, RESULTS_HEADER_SIZE, SEEK_SET);
-	const bool ok = create_results(fd, buffer_bytes(patterns), &none, &size, &complete);
+	const bool ok = create_results(writer, patterns, &none, &size, &complete);
 
 	uploaded_files_fini(&none);
-	return ok && complete && (size > 0 || report("the job left no file for %s", path)) &&
-	       (create_results_header(fd, size) ||
-		report("cannot write the checkpoint: %s", strerror(errno)));
+	if (!ok || !complete)
+		return false;
+	if (size == 0)
+		return report("the job left no file for %s", plan->path);
+	return results_writer_finish(writer, size, patterns) ||
+	       report("cannot write the checkpoint: %s", strerror(errno));
 }
 
-void checkpoint_save(int fd, const char *plan)
+void checkpoint_save(int fd, const char *text)
 {
-	const char *newline = strchr(plan, '\n');
-	struct buffer patterns;
+	struct results_writer *writer = results_writer_open(fd);
+	struct checkpoint_plan plan;
 
-	buffer_init(&patterns, DOWNLOAD_TEXT_MAX);
-	if (!newline || !write_archive(fd, newline + 1, &patterns)) {
+	if (!parse_plan(text, &plan) || !write_archive(writer, &plan)) {
 		(void)!ftruncate(fd, 0);
 		report("no checkpoint was saved%s",
-		       plan[0] == '\n' ? "" : "; the previous one is kept");
+		       plan.blob.size == 0 ? "" : "; the previous one is kept");
 	}
-	buffer_fini(&patterns);
+	buffer_fini(&plan.patterns);
+	results_writer_close(writer);
 }

@@ -5,7 +5,8 @@
 
 #include <stdbool.h>
 
-/* Fails unless the bytes that it has unpacked match the hash. */
+/* Replaces whatever matches the checkpoint's path. The last worker chose the content, so an entry
+ * outside that path is an error. */
 bool checkpoint_restore(int fd, const char *plan);
 /* Leaves the file empty unless all of the checkpoint could be read and written. */
 void checkpoint_save(int fd, const char *plan);

@@ -3,6 +3,7 @@
 
 #include <archive.h>
 #include <archive_entry.h>
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
@@ -13,10 +14,12 @@
 #include "core/base/must.h"
 #include "sched/archive/digest.h"
 #include "sched/archive/ignore.h"
-#include "sched/archive/pattern.h"
 #include "sched/archive/report.h"
+#include "sched/archive/results_writer.h"
 #include "sched/archive/upload_check.h"
-#include "sched/proto/job_files.h"
+#include "sched/proto/job_inputs.h"
+#include "sched/proto/path_pattern.h"
+#include "sched/proto/tar_scanner.h"
 
 #define BLOCK_BYTES (64 << 10)
 /* Per file; later holes are sent as zeros. libarchive takes quadratic time to read the list. */
@@ -33,6 +36,7 @@ struct creator {
 	const struct uploaded_files *uploaded; /* NULL for an upload */
 	bool adds_unchanged;                   /* only those files; otherwise only the rest */
 	const char *filter;         /* a download pattern that names must match, or NULL */
+	bool names_inputs;          /* the current pattern asks for them */
 	struct upload_check *check; /* if set, it gets the entries instead of the archive */
 	upload_visitor *visitor;
 	void *context;
@@ -76,7 +80,7 @@ static void describe(struct creator *c, const char *name, const struct stat *st)
 	archive_entry_set_mode(c->entry, st->st_mode & (S_IFMT | 0777));
 	archive_entry_set_size(c->entry, S_ISREG(st->st_mode) ? st->st_size : 0);
 	archive_entry_set_mtime(c->entry, st->st_mtime > 0 ? st->st_mtime : 0, st->st_mtim.tv_nsec);
-	if (uploaded && !uploaded->unchanged)
+	if (uploaded && !uploaded->unchanged && !uploaded->is_input)
 		archive_entry_xattr_add_entry(c->entry, UPLOADED_ATTRIBUTE,
 					      id_text(uploaded->digest).s, ID_TEXT_LEN);
 }
@@ -134,12 +138,31 @@ static bool write_content(struct creator *c, int fd, const char *path, off_t siz
 	return true;
 }
 
+/* Files in /proc and /sys state a size that is not that of their content. They use no blocks. */
+static bool has_false_size(int fd, const struct stat *listed)
+{
+	const off_t last = listed->st_size > 0 ? listed->st_size - 1 : 0;
+	struct stat now;
+	char end[2];
+
+	if (listed->st_blocks > 0 || pread(fd, end, sizeof(end), last) == listed->st_size - last)
+		return false;
+	return fstat(fd, &now) == 0 && now.st_size == listed->st_size;
+}
+
 static bool add_regular(struct creator *c, const FTSENT *file, const char *name)
 {
 	const int fd = open(file->fts_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
 	if (fd < 0)
 		return read_failed(c, file->fts_path, errno);
+	if (has_false_size(fd, file->fts_statp)) {
+		close(fd);
+		report("cannot read %s: its size is not that of its content; use a copy of it",
+		       file->fts_path);
+		c->incomplete = true;
+		return c->tolerate_changes;
+	}
 	describe(c, name, file->fts_statp);
 	describe_holes(c, fd, file->fts_statp);
 	const bool ok =
@@ -224,8 +247,10 @@ static bool is_wanted_result(const struct creator *c, const FTSENT *file, const 
 {
 	const struct uploaded_file *uploaded = uploaded_files_find(c->uploaded, name);
 
+	if (!c->names_inputs && uploaded_files_is_input(c->uploaded, name, file->fts_info == FTS_D))
+		return false;
 	/* An unreadable directory may contain matches. */
-	return (uploaded && uploaded->unchanged) == c->adds_unchanged &&
+	return (uploaded && uploaded->unchanged && !uploaded->is_input) == c->adds_unchanged &&
 	       (!c->filter || file->fts_info == FTS_DNR ||
 		(name[0] && download_pattern_matches(c->filter, name)));
 }
@@ -281,16 +306,14 @@ static bool add_tree(struct creator *c, char *path)
 	return ok;
 }
 
-static bool creator_init(struct creator *c, int fd)
+static void creator_init(struct creator *c)
 {
 	*c = (struct creator){.archive = archive_write_new(), .entry = archive_entry_new()};
 	must(c->archive && c->entry);
 	archive_write_set_format_pax(c->archive);
 	/* GNU tar warns about the other format. */
 	archive_write_set_format_option(c->archive, "pax", "xattrheader", "SCHILY");
-	archive_write_set_bytes_per_block(c->archive, BLOCK_BYTES);
 	archive_write_set_bytes_in_last_block(c->archive, 1);
-	return archive_write_open_fd(c->archive, fd) == ARCHIVE_OK || write_failed(c);
 }
 
 static bool creator_finish(struct creator *c, bool ok)
@@ -335,9 +358,12 @@ static bool add_upload(struct creator *c, char *const *paths)
 bool create_upload(int fd, char *const *paths)
 {
 	struct creator c;
-	const bool ok = creator_init(&c, fd) && add_upload(&c, paths);
 
-	return creator_finish(&c, ok);
+	creator_init(&c);
+	archive_write_set_bytes_per_block(c.archive, BLOCK_BYTES);
+	if (archive_write_open_fd(c.archive, fd) != ARCHIVE_OK)
+		return creator_finish(&c, write_failed(&c));
+	return creator_finish(&c, add_upload(&c, paths));
 }
 
 bool check_upload(char *const *paths, struct upload_check *check, upload_visitor *visitor,
@@ -351,11 +377,46 @@ bool check_upload(char *const *paths, struct upload_check *check, upload_visitor
 	return ok;
 }
 
+/* glob() passes no context to these, and would skip what it may not search. */
+static struct creator *globbing;
+
+static void *glob_opendir(const char *path)
+{
+	DIR *directory = opendir(path);
+
+	if (!directory && errno == EACCES)
+		(void)read_failed(globbing, path, EACCES);
+	return directory;
+}
+
+static int glob_lstat(const char *path, struct stat *st)
+{
+	const int result = lstat(path, st);
+
+	if (result != 0 && errno == EACCES)
+		(void)read_failed(globbing, path, EACCES);
+	return result;
+}
+
+static struct dirent *glob_readdir(void *directory)
+{
+	return readdir(directory);
+}
+
+static void glob_closedir(void *directory)
+{
+	closedir(directory);
+}
+
 /* glob() expands a pattern up to its first `**`, and the walk filters what is below. */
 static bool add_matches(struct creator *c, struct bytes pattern)
 {
 	char whole[PATH_MAX], text[PATH_MAX] = ".";
-	glob_t found = {0};
+	glob_t found = {.gl_opendir = glob_opendir,
+			.gl_readdir = glob_readdir,
+			.gl_closedir = glob_closedir,
+			.gl_lstat = glob_lstat,
+			.gl_stat = stat};
 
 	snprintf(whole, sizeof(whole), "%.*s", (int)pattern.len, (const char *)pattern.data);
 	const char *recursive = pattern_find_recursive(whole);
@@ -364,7 +425,10 @@ static bool add_matches(struct creator *c, struct bytes pattern)
 		snprintf(text, sizeof(text), "%.*s",
 			 (int)(recursive ? (size_t)(recursive - whole - 1) : pattern.len), whole);
 	c->filter = recursive ? whole : NULL;
-	bool ok = glob(text, GLOB_NOCHECK, NULL, &found) == 0 || read_failed(c, text, ENOMEM);
+	c->names_inputs = job_inputs_named_by(pattern);
+	globbing = c;
+	bool ok = glob(text, GLOB_NOCHECK | GLOB_ALTDIRFUNC, NULL, &found) == 0 ||
+		  read_failed(c, text, ENOMEM);
 
 	for (size_t i = 0; ok && i < found.gl_pathc; i++) {
 		char *path = found.gl_pathv[i];
@@ -375,6 +439,7 @@ static bool add_matches(struct creator *c, struct bytes pattern)
 			ok = add_tree(c, path);
 	}
 	c->filter = NULL;
+	globbing = NULL;
 	globfree(&found);
 	return ok;
 }
@@ -387,28 +452,29 @@ static bool add_results(struct creator *c, struct bytes patterns)
 	return archive_write_finish_entry(c->archive) >= ARCHIVE_WARN || write_failed(c);
 }
 
-bool create_results(int fd, struct bytes patterns, const struct uploaded_files *uploaded,
-		    uint64_t *changed_size, bool *complete)
+static bool add_all_results(struct creator *c, struct bytes patterns, uint64_t *changed_size)
 {
-	struct creator c;
-	bool ok = creator_init(&c, fd);
-
-	c.tolerate_changes = true;
-	c.uploaded = uploaded;
-	ok = ok && add_results(&c, patterns);
-	*changed_size = (uint64_t)archive_filter_bytes(c.archive, 0);
-	c.adds_unchanged = true;
-	ok = ok && (uploaded->count == 0 || add_results(&c, patterns));
-	*complete = !c.incomplete;
-	return creator_finish(&c, ok);
+	if (!add_results(c, patterns))
+		return false;
+	*changed_size = (uint64_t)archive_filter_bytes(c->archive, 0);
+	c->adds_unchanged = true;
+	return c->uploaded->count == 0 || add_results(c, patterns);
 }
 
-bool create_results_header(int fd, uint64_t changed_size)
+bool create_results(struct results_writer *writer, struct bytes patterns,
+		    const struct uploaded_files *uploaded, uint64_t *changed_size, bool *complete)
 {
-	uint8_t header[RESULTS_HEADER_SIZE];
+	struct creator c;
 
-	put_u64(header, (uint64_t)lseek(fd, 0, SEEK_CUR) - sizeof(header));
-	put_u64(header + RESULTS_CHANGED_OFFSET, changed_size);
-	/* After a power failure, a size must not vouch for content that was lost. */
-	return fdatasync(fd) == 0 && pwrite(fd, header, sizeof(header), 0) == sizeof(header);
+	creator_init(&c);
+	c.tolerate_changes = true;
+	c.uploaded = uploaded;
+	archive_write_set_bytes_per_block(c.archive, 0); /* the writer has its own buffer */
+	bool ok = archive_write_open(c.archive, writer, NULL, results_writer_append, NULL) ==
+			  ARCHIVE_OK ||
+		  write_failed(&c);
+
+	ok = ok && add_all_results(&c, patterns, changed_size);
+	*complete = !c.incomplete;
+	return creator_finish(&c, ok);
 }

@@ -6,6 +6,7 @@
 #include <stdbool.h>
 
 #include "core/base/bytes.h"
+#include "sched/archive/results_writer.h"
 #include "sched/archive/upload_check.h"
 #include "sched/archive/uploaded.h"
 
@@ -23,9 +24,7 @@ bool check_upload(char *const *paths, struct upload_check *check, upload_visitor
 		  void *context);
 /* Archive whatever matches the patterns (see struct job_files). The unchanged files come last,
  * after `changed_size` bytes. Unreadable files are reported and left out, and clear `complete`. */
-bool create_results(int fd, struct bytes patterns, const struct uploaded_files *uploaded,
-		    uint64_t *changed_size, bool *complete);
-/* Complete a RESULTS_FILE whose archive ends at the current offset. Sets errno and prints nothing. */
-bool create_results_header(int fd, uint64_t changed_size);
+bool create_results(struct results_writer *writer, struct bytes patterns,
+		    const struct uploaded_files *uploaded, uint64_t *changed_size, bool *complete);
 
 #endif

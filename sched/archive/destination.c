@@ -18,6 +18,7 @@
 #include "core/base/must.h"
 #include "sched/archive/digest.h"
 #include "sched/archive/report.h"
+#include "sched/proto/tar_scanner.h"
 
 #define NAMES_MAX       (1u << 26)
 #define KEPT_SUFFIX_MAX 20
@@ -139,14 +140,13 @@ static void set_mtime(const char *path, struct timespec mtime)
 			AT_SYMLINK_NOFOLLOW);
 }
 
-static void defer(struct destination *d, const struct target *t, bool is_link)
+static void defer(struct destination *d, const struct target *t)
 {
 	char *name = strdup(t->name);
 
 	must(name);
 	GROW(d->deferred, d->deferred_capacity, d->deferred_count + 1, 16);
-	d->deferred[d->deferred_count++] =
-		(struct deferred_entry){name, is_link, mtime_of(t->entry)};
+	d->deferred[d->deferred_count++] = (struct deferred_entry){name, mtime_of(t->entry)};
 }
 
 /* Holes are not written. */
@@ -247,21 +247,15 @@ static bool keep_local(const struct target *t)
 }
 
 /* Looks at the local file only now, because writing the temporary one can take long. */
-static bool replace(struct destination *d, const struct target *t, bool unchanged)
+static bool replace(struct destination *d, const struct target *t)
 {
 	const struct id key = digest_name(t->name, strlen(t->name));
-	const uint32_t earlier = id_map_remove(&d->written, key);
+	const bool is_first = id_map_add(&d->written, key, 0) != ERR_EXISTS;
 	struct stat local;
 
-	if (lstat(t->base, &local) == 0 && !S_ISDIR(local.st_mode)) {
-		if (earlier == ID_MAP_NONE && is_edited(d, t, &local) && !keep_local(t))
-			return false;
-		if (earlier == 1 && !id_equal(digest_path(t->base), digest_path(t->temporary)))
-			report("warning: %s is replaced by that of a later element or step; `witan "
-			       "job fetch ID.INDEX --to DIRECTORY` gets one element's files",
-			       t->name);
-	}
-	(void)!id_map_add(&d->written, key, !unchanged);
+	if (is_first && lstat(t->base, &local) == 0 && !S_ISDIR(local.st_mode) &&
+	    is_edited(d, t, &local) && !keep_local(t))
+		return false;
 	set_mtime(t->temporary, mtime_of(t->entry));
 	return rename(t->temporary, t->base) == 0 || failed(t, strerror(errno));
 }
@@ -280,12 +274,10 @@ static bool write_file(struct destination *d, struct target *t, bool unchanged)
 	}
 	(void)!getrandom(&suffix, sizeof(suffix), 0);
 	snprintf(t->temporary, sizeof(t->temporary), ".witan-%016" PRIx64, suffix);
-	if (!write_temporary(t, exists) || !replace(d, t, unchanged)) {
+	if (!write_temporary(t, exists) || !replace(d, t)) {
 		unlink(t->temporary);
 		return false;
 	}
-	if (archive_entry_filetype(t->entry) == AE_IFLNK)
-		defer(d, t, true);
 	return true;
 }
 
@@ -302,7 +294,7 @@ bool destination_write(struct destination *d, struct archive *in, struct archive
 	const char *why = enter(t.base, archive_entry_perm(entry), &created);
 
 	if (created)
-		defer(d, &t, false);
+		defer(d, &t);
 	return !why || failed(&t, why);
 }
 
@@ -311,12 +303,8 @@ void destination_close(struct destination *d)
 	for (size_t i = 0; i < d->deferred_count; i++) {
 		const struct deferred_entry *entry = &d->deferred[i];
 		struct target t;
-		struct stat st;
 
-		if (entry->is_link && fstatat(d->fd, entry->name, &st, 0) != 0 && errno != EACCES)
-			report("warning: the target of the link %s does not exist here",
-			       entry->name);
-		else if (!entry->is_link && enter_parent(d, &t, entry->name))
+		if (enter_parent(d, &t, entry->name))
 			set_mtime(t.base, entry->mtime);
 		free(entry->name);
 	}

@@ -13,11 +13,10 @@
 struct destination {
 	int fd;
 	uint64_t submitted_us; /* on this machine's clock; 0 if it is unknown */
-	struct id_map written; /* digest_name() to whether the job changed the file */
-	/* New directories and links, which later entries affect. */
+	struct id_map written; /* a set of digest_name() */
+	/* New directories, whose times later entries change. */
 	struct deferred_entry {
 		char *name;
-		bool is_link;
 		struct timespec mtime;
 	} * deferred;
 	size_t deferred_count, deferred_capacity;

@@ -6,10 +6,6 @@
 
 #include "core/base/id.h"
 
-/* In a result archive, this extended attribute marks a file that the job changed. It holds the
- * digest of the uploaded version, as text. */
-#define UPLOADED_ATTRIBUTE "user.witan.uploaded"
-
 struct id digest_name(const char *name, size_t len);
 /* Of a file's content or a link's target. id_none if it is something else, or unreadable. */
 struct id digest_path(const char *path);

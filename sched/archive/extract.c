@@ -5,34 +5,22 @@
 #include <archive_entry.h>
 #include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 
-#include "core/base/grow.h"
 #include "core/base/must.h"
-#include "sched/archive/pattern.h"
 #include "sched/archive/report.h"
-#include "sched/archive/tree_extract.h"
-#include "sched/proto/job_files.h"
+#include "sched/proto/path_pattern.h"
 
 #define READ_BYTES (256 << 10)
 #define EXTRACT_FLAGS                                                                              \
 	(ARCHIVE_EXTRACT_TIME | ARCHIVE_EXTRACT_SECURE_SYMLINKS |                                  \
 	 ARCHIVE_EXTRACT_SECURE_NODOTDOT | ARCHIVE_EXTRACT_SECURE_NOABSOLUTEPATHS)
 
-struct pattern {
-	char *text;
-	bool matched;
-	bool matched_in_element; /* since the last ELEMENT_END_PREFIX */
-	bool matched_upload;     /* later elements leave out the files that they did not change */
-};
-
 struct extractor {
 	struct archive *in, *out;
-	struct destination *download; /* NULL for an upload */
+	struct destination *download; /* NULL unless it is one */
 	struct stream_range unchanged;
 	const struct extract_source *source; /* if there is no descriptor */
-	struct pattern *patterns;
-	size_t count, capacity;
+	struct bytes patterns;               /* if not empty, other entries are refused */
 };
 
 static bool failed(const char *name, struct archive *archive)
@@ -51,35 +39,12 @@ static bool is_unchanged(const struct extractor *e)
 	return position >= e->unchanged.start && position < e->unchanged.end;
 }
 
-static bool is_requested(struct extractor *e, struct archive_entry *entry, const char *name)
+static bool is_requested(const struct extractor *e, const char *name)
 {
-	bool requested = false;
-
 	/* With such a component, a wildcard could match a file in another directory. */
 	if (strncmp(name, "./", 2) == 0 || strstr(name, "/./") || strstr(name, "//"))
 		return false;
-	for (size_t i = 0; i < e->count; i++) {
-		struct pattern *pattern = &e->patterns[i];
-
-		if (!download_pattern_matches(pattern->text, name))
-			continue;
-		requested = pattern->matched = pattern->matched_in_element = true;
-		if (is_unchanged(e) || archive_entry_xattr_count(entry) > 0)
-			pattern->matched_upload = true;
-	}
-	return requested;
-}
-
-static void end_element(struct extractor *e, const char *element)
-{
-	for (size_t i = 0; i < e->count; i++) {
-		struct pattern *pattern = &e->patterns[i];
-
-		if (!pattern->matched_in_element && !pattern->matched_upload &&
-		    strcmp(pattern->text, ".") != 0)
-			report("warning: element %s left no file for %s", element, pattern->text);
-		pattern->matched_in_element = false;
-	}
+	return download_patterns_match(e->patterns, name);
 }
 
 static bool is_symlink(const char *name)
@@ -94,16 +59,19 @@ static bool is_symlink(const char *name)
 }
 
 /* The checks that libarchive does not make. Returns NULL if the entry is acceptable. */
-static const char *refusal(struct extractor *e, struct archive_entry *entry, const char *name)
+static const char *refusal(const struct extractor *e, struct archive_entry *entry, const char *name)
 {
 	const mode_t type = archive_entry_filetype(entry);
 
 	if (strlen(name) >= PATH_MAX)
 		return "its name is too long";
-	if (e->download && !is_requested(e, entry, name))
+	if (e->download && !is_requested(e, name))
 		return "it is not among the paths to download";
+	if (e->patterns.len > 0 && !e->download && !is_requested(e, name))
+		return "it is outside the path that was saved";
 	if (archive_entry_hardlink(entry))
-		return e->download || archive_entry_size(entry) > 0 ? "it is a hard link" : NULL;
+		return e->patterns.len > 0 || archive_entry_size(entry) > 0 ? "it is a hard link"
+									    : NULL;
 	if (type != AE_IFREG && type != AE_IFDIR && type != AE_IFLNK)
 		return "it is not a file, directory or symbolic link";
 	/* libarchive would replace the link. */
@@ -137,11 +105,7 @@ static bool extract_entry(struct extractor *e, struct archive_entry *entry)
 {
 	const char *name = archive_entry_pathname(entry);
 
-	if (e->download && name && !strncmp(name, ELEMENT_END_PREFIX, strlen(ELEMENT_END_PREFIX))) {
-		end_element(e, name + strlen(ELEMENT_END_PREFIX));
-		return true;
-	}
-	if (e->source && name &&
+	if (e->source && e->source->selects && name &&
 	    !e->source->selects(e->source->context, name,
 				(uint64_t)archive_read_header_position(e->in)))
 		return true;
@@ -182,45 +146,16 @@ static bool extract(struct extractor *e, int fd)
 	return ok;
 }
 
-bool extract_upload(int fd)
+bool extract_stream(const struct extract_source *source)
 {
-	if (!tree_is_offered(fd))
-		return extract(&(struct extractor){0}, fd);
-	const struct tree *tree = tree_receive(fd);
-	const bool ok = tree && tree_extract(tree);
-
-	tree_close_packs();
-	return ok;
-}
-
-bool extract_selected(const struct extract_source *source)
-{
-	return extract(&(struct extractor){.source = source}, -1);
+	return extract(&(struct extractor){.source = source, .patterns = source->patterns}, -1);
 }
 
 bool extract_results(int fd, struct destination *destination, struct bytes patterns,
 		     struct stream_range unchanged)
 {
-	struct extractor e = {.download = destination, .unchanged = unchanged};
-
-	while (patterns.len > 0) {
-		const struct bytes line = bytes_split(patterns, '\n', &patterns);
-		char *text = strndup((const char *)line.data, line.len);
-
-		must(text);
-		GROW(e.patterns, e.capacity, e.count + 1, 16);
-		e.patterns[e.count++] =
-			(struct pattern){.text = text, .matched = strcmp(text, ".") == 0};
-	}
-	const bool extracted = extract(&e, fd);
-	bool ok = extracted;
-
-	for (size_t i = 0; i < e.count; i++) {
-		if (extracted && !e.patterns[i].matched)
-			ok = report("cannot download %s: the job left no such file",
-				    e.patterns[i].text);
-		free(e.patterns[i].text);
-	}
-	free(e.patterns);
-	return ok;
+	return extract(&(struct extractor){.download = destination,
+					   .unchanged = unchanged,
+					   .patterns = patterns},
+		       fd);
 }

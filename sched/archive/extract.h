@@ -13,21 +13,21 @@ struct stream_range {
 	uint64_t start, end;
 };
 
-/* Into the current directory. The archive may be compressed with gzip, or be a tree (tree.h). */
-bool extract_upload(int fd);
 /* Also refuses hard links and entries that match none of the patterns (see struct job_files), so a
- * job can replace only what its user asked for. Fails if a pattern matches nothing. Entries in the `unchanged` range never replace a local file. */
+ * job can replace only what its user asked for. Entries in the `unchanged` range never replace a
+ * local file. */
 bool extract_results(int fd, struct destination *destination, struct bytes patterns,
 		     struct stream_range unchanged);
 
 struct extract_source {
 	archive_read_callback *read;
-	/* Whether to unpack the entry whose header is at `position`. */
+	/* Optional: whether to unpack the entry whose header is at `position`. */
 	bool (*selects)(void *context, const char *name, uint64_t position);
 	void *context;
+	struct bytes patterns; /* optional: as for extract_results() */
 };
 
-/* Like extract_upload(), for some entries of a stream. */
-bool extract_selected(const struct extract_source *source);
+/* Into the current directory. The archive may be compressed with gzip. */
+bool extract_stream(const struct extract_source *source);
 
 #endif

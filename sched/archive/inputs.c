@@ -1,39 +1,52 @@
 /* Verifies and unpacks the result archives of other jobs. */
 #include "sched/archive/inputs.h"
 
+#include <archive_entry.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
+#include <fts.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/archive/extract.h"
-#include "sched/archive/pattern.h"
 #include "sched/archive/report.h"
 #include "sched/proto/job_inputs.h"
+#include "sched/proto/path_pattern.h"
+#include "sched/proto/result_losses.h"
 
 #define STAGING_DIRECTORY ".witan-inputs"
 #define READ_BYTES        (256u << 10)
-/* A pattern takes at least two bytes. */
-#define PATTERNS_MAX (DOWNLOAD_TEXT_MAX / 2)
+#define NAMES_MAX         (1u << 26)
 
+/* Reads the archives of a bundle in order, and either unpacks or compares them. */
 struct unpacker {
 	crypto_generichash_state list_hash, archive_hash;
-	uint64_t offset,
-		end;       /* in the bundle: of the next read, and of the current archive's end */
-	struct bytes text; /* the inputs after the current one */
+	int fd;
+	struct blob_id bundle;
+	uint64_t offset;     /* in the bundle, of the next read */
+	uint64_t start, end; /* of the current archive's entries, and of its file */
+	struct bytes text;   /* the inputs after the current one */
 	struct job_input input;
 	struct input_entry entry;
 	uint64_t selected_end;  /* entries from here on are left out */
-	struct buffer patterns; /* of the input's path; NUL-terminated */
-	int fd, staging_fd;
-	uint32_t input_count;       /* including the current one */
-	bool matched[PATTERNS_MAX]; /* in the current job or element */
-	bool has_files;             /* in the current input */
+	struct buffer patterns; /* of the input's path */
+	uint32_t input_count;   /* including the current one */
+	bool has_files;         /* in the current input */
+
+	/* For unpacking. */
+	int staging_fd;
+	struct result_losses *losses; /* of the current job or element */
+	bool is_unmatched;            /* a pattern of the input's path is */
+
+	/* For comparing. */
+	struct uploaded_files *compared;
+	struct bytes download;
+
 	uint8_t data[READ_BYTES];
 };
 
@@ -52,9 +65,9 @@ static struct source_name source_name(const struct unpacker *u)
 	return name;
 }
 
-static bool report_damage(void)
+static bool report_damaged_bundle(const struct unpacker *u)
 {
-	return report("the job's inputs are damaged in the worker's cache");
+	return report_damage("inputs", u->bundle.hash);
 }
 
 /* Reads up to `len` bytes of the current archive into `data`. */
@@ -73,25 +86,82 @@ static ssize_t read_hashed(struct unpacker *u, size_t len)
 static la_ssize_t read_archive(struct archive *archive, void *context, const void **data)
 {
 	struct unpacker *u = context;
+	const uint64_t position = u->offset - u->start;
+	const ssize_t len = read_hashed(u, READ_BYTES);
 
 	(void)archive;
 	*data = u->data;
-	return read_hashed(u, READ_BYTES);
+	if (u->losses && len > 0 && position < u->selected_end)
+		result_losses_scan(
+			u->losses,
+			bytes_of(u->data, min_u64((uint64_t)len, u->selected_end - position)));
+	return len;
 }
 
 static bool selects(void *context, const char *name, uint64_t position)
 {
 	struct unpacker *u = context;
-	const char *pattern = (const char *)u->patterns.data;
-	bool selected = u->patterns.len == 0;
+	const struct bytes patterns = buffer_bytes(&u->patterns);
 
-	if (position >= u->selected_end)
+	if (position >= u->selected_end ||
+	    (patterns.len > 0 && !download_patterns_match(patterns, name)))
 		return false;
-	for (size_t i = 0, at = 0; at < u->patterns.len; i++, at += strlen(pattern + at) + 1)
-		if (download_pattern_matches(pattern + at, name))
-			selected = u->matched[i] = true;
-	u->has_files = u->has_files || selected;
-	return selected;
+	u->has_files = true;
+	return true;
+}
+
+/* The current directory is that of the job or element. */
+static void report_loss(void *context, const struct result_loss *loss)
+{
+	struct unpacker *u = context;
+	const struct source_name source = source_name(u);
+
+	if (loss->kind == LOSS_LINK && (access(loss->path, F_OK) == 0 || errno == EACCES))
+		return;
+	if (loss->kind != LOSS_UNMATCHED) {
+		report("warning: input job %s: %s", source.s, loss->message);
+	} else if (u->patterns.len > 0) {
+		report("input job %s left no file for %s", source.s, loss->path);
+		u->is_unmatched = true;
+	} else {
+		report("warning: input %s %s left no file for %s",
+		       u->entry.index == INPUT_NO_INDEX ? "job" : "element", source.s,
+		       loss->path[0] ? loss->path : "its download paths");
+	}
+}
+
+/* The download patterns of the job that saved the current archive, if it has a footer. */
+static struct bytes read_saved_patterns(struct unpacker *u, uint64_t archive_end)
+{
+	const uint64_t offset =
+		u->start - RESULTS_HEADER_SIZE + results_patterns_offset(archive_end);
+
+	if (offset >= u->end)
+		return (struct bytes){0};
+	const size_t len = (size_t)min_u64(u->end - offset, CHECKSUM_SIZE + DOWNLOAD_TEXT_MAX);
+
+	if (pread(u->fd, u->data, len, (off_t)offset) != (ssize_t)len)
+		return (struct bytes){0};
+	return results_footer_patterns(bytes_of(u->data, len));
+}
+
+static void begin_source(struct unpacker *u, uint64_t archive_end)
+{
+	const struct bytes patterns = u->patterns.len > 0 ? buffer_bytes(&u->patterns)
+							  : read_saved_patterns(u, archive_end);
+
+	u->losses = result_losses_open(&(struct result_losses_config){
+		.patterns = patterns, .names_max = NAMES_MAX, .report = report_loss, .context = u});
+}
+
+/* After the last archive of a job or element. */
+static bool end_source(struct unpacker *u)
+{
+	if (u->losses)
+		result_losses_finish(u->losses);
+	result_losses_close(u->losses);
+	u->losses = NULL;
+	return !u->is_unmatched;
 }
 
 /* Nothing but this function creates the two levels of directories, so they are never links. */
@@ -109,37 +179,71 @@ static bool enter_directory(const struct unpacker *u)
 			    strerror(errno));
 }
 
+static bool unpack_entries(struct unpacker *u, struct bytes header)
+{
+	const uint64_t changed_size = get_u64(header.data + RESULTS_CHANGED_OFFSET);
+
+	if (!u->losses)
+		begin_source(u, results_archive_end(header));
+	result_losses_begin_archive(u->losses, changed_size);
+	return enter_directory(u) &&
+	       extract_stream(&(struct extract_source){
+		       .read = read_archive, .selects = selects, .context = u});
+}
+
+static void compare_entry(struct unpacker *u, struct archive *archive, struct archive_entry *entry)
+{
+	const char *name = archive_entry_pathname(entry);
+	char path[PATH_MAX + 64];
+
+	if (!name || !selects(u, name, (uint64_t)archive_read_header_position(archive)))
+		return;
+	if (u->entry.index == INPUT_NO_INDEX)
+		snprintf(path, sizeof(path), INPUTS_DIRECTORY "/%u/%s", u->entry.input + 1, name);
+	else
+		snprintf(path, sizeof(path), INPUTS_DIRECTORY "/%u/%u/%s", u->entry.input + 1,
+			 u->entry.index, name);
+	if (download_patterns_match(u->download, path))
+		uploaded_files_compare_input(u->compared, path, archive, entry);
+}
+
+static bool compare_entries(struct unpacker *u)
+{
+	struct archive *archive = archive_read_new();
+	struct archive_entry *entry;
+
+	must(archive);
+	archive_read_support_format_tar(archive);
+	int status = archive_read_open(archive, u, NULL, read_archive, NULL);
+
+	while (status == ARCHIVE_OK || status == ARCHIVE_WARN) {
+		status = archive_read_next_header(archive, &entry);
+		if (status == ARCHIVE_OK || status == ARCHIVE_WARN)
+			compare_entry(u, archive, entry);
+	}
+	archive_read_free(archive);
+	return status == ARCHIVE_EOF || report("cannot read the inputs to compare the results");
+}
+
 /* Only a job's first archive contributes the files that it left as they were uploaded. */
-static bool unpack_archive(struct unpacker *u, bool is_first)
+static bool read_next_archive(struct unpacker *u, bool is_first)
 {
 	uint8_t hash[BLOB_HASH_SIZE];
 
+	u->start = u->offset + RESULTS_HEADER_SIZE;
 	u->end = u->offset + u->entry.archive.size;
 	crypto_generichash_init(&u->archive_hash, NULL, 0, BLOB_HASH_SIZE);
 	if (read_hashed(u, RESULTS_HEADER_SIZE) != RESULTS_HEADER_SIZE)
-		return report_damage();
+		return report_damaged_bundle(u);
 	u->selected_end = is_first ? UINT64_MAX : get_u64(u->data + RESULTS_CHANGED_OFFSET);
-	const bool ok = enter_directory(u) &&
-			extract_selected(&(struct extract_source){read_archive, selects, u});
+	const bool ok = u->compared ? compare_entries(u)
+				    : unpack_entries(u, bytes_of(u->data, RESULTS_HEADER_SIZE));
 
 	while (read_hashed(u, READ_BYTES) > 0)
 		continue;
 	crypto_generichash_final(&u->archive_hash, hash, sizeof(hash));
-	return memcmp(hash, u->entry.archive.hash, sizeof(hash)) == 0 ? ok : report_damage();
-}
-
-/* After the last archive of a job or element. */
-static bool check_matches(struct unpacker *u)
-{
-	const char *pattern = (const char *)u->patterns.data;
-
-	for (size_t i = 0, at = 0; at < u->patterns.len; i++, at += strlen(pattern + at) + 1) {
-		if (!u->matched[i])
-			return report("input job %s left no file for %s", source_name(u).s,
-				      pattern + at);
-		u->matched[i] = false;
-	}
-	return true;
+	return memcmp(hash, u->entry.archive.hash, sizeof(hash)) == 0 ? ok
+								      : report_damaged_bundle(u);
 }
 
 static bool check_input(const struct unpacker *u)
@@ -157,28 +261,25 @@ static bool begin_input(struct unpacker *u)
 	u->has_files = false;
 	buffer_clear(&u->patterns);
 	if (!job_inputs_next(&u->text, &u->input))
-		return report_damage();
+		return report_damaged_bundle(u);
 	if (u->input.path.len == 0)
 		return true;
 	snprintf(path, sizeof(path), "%.*s", (int)u->input.path.len,
 		 (const char *)u->input.path.data);
 	const char *problem = job_files_add_download(&u->patterns, path);
 
-	for (size_t i = 0; i < u->patterns.len; i++)
-		if (u->patterns.data[i] == '\n')
-			u->patterns.data[i] = '\0';
 	return !problem || report("input %s: %s", path, problem);
 }
 
-static bool unpack_next(struct unpacker *u, uint64_t size)
+static bool read_next(struct unpacker *u)
 {
 	uint8_t encoded[INPUT_ENTRY_SIZE];
 	struct input_entry entry;
 
 	if (pread(u->fd, encoded, sizeof(encoded), (off_t)u->offset) != sizeof(encoded) ||
 	    input_entry_decode(encoded, &entry) != OK ||
-	    u->offset + sizeof(encoded) + entry.archive.size > size)
-		return report_damage();
+	    u->offset + sizeof(encoded) + entry.archive.size > u->bundle.size)
+		return report_damaged_bundle(u);
 	crypto_generichash_update(&u->list_hash, encoded, sizeof(encoded));
 	u->offset += sizeof(encoded);
 	const bool is_new_input = entry.input == u->input_count;
@@ -188,26 +289,27 @@ static bool unpack_next(struct unpacker *u, uint64_t size)
 	if (!is_new_input &&
 	    (u->input_count == 0 || entry.input != u->input_count - 1 ||
 	     (entry.index == INPUT_NO_INDEX) != (u->entry.index == INPUT_NO_INDEX)))
-		return report_damage();
-	if ((is_first && !check_matches(u)) ||
-	    (is_new_input && !(check_input(u) && begin_input(u))))
+		return report_damaged_bundle(u);
+	if ((is_first && !end_source(u)) || (is_new_input && !(check_input(u) && begin_input(u))))
 		return false;
 	u->entry = entry;
-	return unpack_archive(u, is_first);
+	return read_next_archive(u, is_first);
 }
 
-static bool unpack_all(struct unpacker *u, const struct blob_id *bundle)
+static bool read_all(struct unpacker *u, const char *plan)
 {
 	uint8_t hash[BLOB_HASH_SIZE];
 
+	if (blob_id_parse(bytes_split(bytes_str(plan), '\n', &u->text), &u->bundle) != OK)
+		return report("the job was started before its inputs were ready");
 	crypto_generichash_init(&u->list_hash, NULL, 0, BLOB_HASH_SIZE);
-	while (u->offset < bundle->size)
-		if (!unpack_next(u, bundle->size))
+	while (u->offset < u->bundle.size)
+		if (!read_next(u))
 			return false;
 	crypto_generichash_final(&u->list_hash, hash, sizeof(hash));
-	if (memcmp(hash, bundle->hash, sizeof(hash)) != 0)
-		return report_damage();
-	return check_matches(u) && check_input(u);
+	if (memcmp(hash, u->bundle.hash, sizeof(hash)) != 0)
+		return report_damaged_bundle(u);
+	return end_source(u) && check_input(u);
 }
 
 /* The upload may have a directory of that name, whose other files stay. */
@@ -230,27 +332,55 @@ static bool move_into_place(const struct unpacker *u)
 	return ok;
 }
 
-static int remove_path(const char *path, const struct stat *st, int type, struct FTW *walk)
-{
-	(void)st, (void)type, (void)walk;
-	return remove(path);
-}
-
+/* The walk enters each directory, because a whole path may exceed PATH_MAX. */
 static void remove_staging(void)
 {
-	(void)nftw(STAGING_DIRECTORY, remove_path, 16, FTW_DEPTH | FTW_PHYS);
+	FTS *walk = fts_open((char *[]){STAGING_DIRECTORY, NULL}, FTS_PHYSICAL | FTS_NOSTAT, NULL);
+
+	if (!walk)
+		return;
+	for (const FTSENT *file; (file = fts_read(walk));)
+		if (file->fts_info != FTS_D)
+			(void)remove(file->fts_accpath);
+	fts_close(walk);
+}
+
+static struct unpacker *unpacker_open(int fd)
+{
+	struct unpacker *u = aligned_alloc(_Alignof(struct unpacker), sizeof(*u));
+
+	must(u);
+	memset(u, 0, offsetof(struct unpacker, data));
+	u->fd = fd;
+	buffer_init(&u->patterns, DOWNLOAD_TEXT_MAX);
+	return u;
+}
+
+static void unpacker_close(struct unpacker *u)
+{
+	result_losses_close(u->losses);
+	buffer_fini(&u->patterns);
+	free(u);
+}
+
+bool inputs_compare(int fd, const char *plan, struct bytes patterns, struct uploaded_files *files)
+{
+	struct unpacker *u = unpacker_open(fd);
+
+	u->compared = files;
+	u->download = patterns;
+	files->has_inputs = true;
+	const bool ok = read_all(u, plan);
+
+	unpacker_close(u);
+	return ok;
 }
 
 bool inputs_unpack(int fd, const char *plan)
 {
-	struct unpacker *u = aligned_alloc(_Alignof(struct unpacker), sizeof(*u));
+	struct unpacker *u = unpacker_open(fd);
 	const int workdir = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	struct blob_id bundle;
 
-	must(u);
-	memset(u, 0, sizeof(*u));
-	u->fd = fd;
-	buffer_init(&u->patterns, DOWNLOAD_TEXT_MAX);
 	remove_staging(); /* of an attempt that was interrupted */
 	u->staging_fd = workdir >= 0 && mkdir(STAGING_DIRECTORY, 0700) == 0
 				? open(STAGING_DIRECTORY, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
@@ -258,9 +388,7 @@ bool inputs_unpack(int fd, const char *plan)
 	bool ok = u->staging_fd >= 0 ||
 		  report("cannot create " STAGING_DIRECTORY ": %s", strerror(errno));
 
-	if (ok && blob_id_parse(bytes_split(bytes_str(plan), '\n', &u->text), &bundle) != OK)
-		ok = report("the job was started before its inputs were ready");
-	ok = ok && unpack_all(u, &bundle);
+	ok = ok && read_all(u, plan);
 	if (fchdir(workdir) == 0) {
 		ok = ok && move_into_place(u);
 		remove_staging();
@@ -271,7 +399,6 @@ bool inputs_unpack(int fd, const char *plan)
 		close(u->staging_fd);
 	if (workdir >= 0)
 		close(workdir);
-	buffer_fini(&u->patterns);
-	free(u);
+	unpacker_close(u);
 	return ok;
 }

@@ -7,7 +7,11 @@
 
 #include <stdbool.h>
 
+#include "sched/archive/uploaded.h"
+
 /* `plan` is the value of INPUTS_VARIABLE. */
 bool inputs_unpack(int fd, const char *plan);
+/* After the command: record which of the inputs that match `patterns` it has left as they were. */
+bool inputs_compare(int fd, const char *plan, struct bytes patterns, struct uploaded_files *files);
 
 #endif

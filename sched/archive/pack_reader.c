@@ -26,12 +26,6 @@ struct pack_reader {
 	const struct pack_range *next, *end; /* the ranges before `next` have been delivered */
 };
 
-bool report_damaged_upload(void)
-{
-	return report("cannot unpack the files: the worker's copy does not match its hash; the "
-		      "worker now fetches it again, so retry the job");
-}
-
 bool report_invalid_upload(void)
 {
 	return report("cannot unpack the files: the upload is invalid; send it again with witan");
@@ -111,10 +105,10 @@ static bool read_pack(struct pack_reader *r, const struct blob_id *id)
 			pread(r->fd, block, (size_t)min_u64(sizeof(block), id->size - offset),
 			      (off_t)offset);
 
-		if (n < 0)
+		if (n < 0 && errno != EIO)
 			return report("cannot read the upload: %s", strerror(errno));
-		if (n == 0)
-			return report_damaged_upload();
+		if (n <= 0)
+			return report_damage("upload", id->hash);
 		const struct bytes data = bytes_of(block, (size_t)n);
 
 		if (offset == 0)
@@ -127,7 +121,7 @@ static bool read_pack(struct pack_reader *r, const struct blob_id *id)
 	}
 	crypto_generichash_final(&r->hash, hash, sizeof(hash));
 	if (memcmp(hash, id->hash, sizeof(hash)) != 0)
-		return report_damaged_upload();
+		return report_damage("upload", id->hash);
 	return (r->next == r->end && !r->is_invalid) || report_invalid_upload();
 }
 

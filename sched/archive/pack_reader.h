@@ -40,7 +40,6 @@ bool pack_ranges_add(struct pack_ranges *ranges, const struct pack_set *set, str
 bool pack_set_read(const struct pack_set *set, struct pack_ranges *ranges, pack_piece_fn *deliver,
 		   void *context);
 /* These print why an upload cannot be unpacked, and return false. */
-bool report_damaged_upload(void);
 bool report_invalid_upload(void);
 
 #endif

@@ -2,10 +2,14 @@
 #include "sched/archive/report.h"
 
 #include <limits.h>
+#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 
 #include "core/base/text.h"
+#include "sched/proto/job_files.h"
+
+static bool has_seen_damage;
 
 bool report(const char *format, ...)
 {
@@ -18,4 +22,19 @@ bool report(const char *format, ...)
 	text_sanitize(text, false);
 	fprintf(stderr, "witan: %s\n", text);
 	return false;
+}
+
+bool report_damage(const char *what, const uint8_t *hash)
+{
+	char hex[2 * BLOB_HASH_SIZE + 1];
+
+	has_seen_damage = true;
+	return report("the worker's copy of the job's %s is damaged: " BLOB_DIRECTORY
+		      "/%s-* does not match its hash",
+		      what, sodium_bin2hex(hex, sizeof(hex), hash, BLOB_HASH_SIZE));
+}
+
+bool report_has_seen_damage(void)
+{
+	return has_seen_damage;
 }

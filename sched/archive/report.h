@@ -3,9 +3,13 @@
 #define SCHED_ARCHIVE_REPORT_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 /* Print a line on stderr, without the control characters that a file name may contain. Returns
  * false. */
 __attribute__((format(printf, 1, 2))) bool report(const char *format, ...);
+/* Report that a blob in the worker's cache does not match its `hash`. Returns false. */
+bool report_damage(const char *what, const uint8_t *hash);
+bool report_has_seen_damage(void);
 
 #endif

@@ -117,7 +117,7 @@ static bool load_root(void)
 	if (received.expected.size > 0)
 		received.root = received.expected;
 	if (memcmp(hash, received.root.hash, sizeof(hash)) != 0)
-		return report_damaged_upload();
+		return report_damage("upload", received.root.hash);
 	packs->fds = received.fds + 1;
 	return (blob_parts_decode(bytes_of(content, (size_t)len), &packs->parts) == OK &&
 		packs->parts.count + 1 == received.fd_count) ||

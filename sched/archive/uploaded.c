@@ -3,31 +3,19 @@
 
 #include <archive.h>
 #include <archive_entry.h>
+#include <ctype.h>
 #include <limits.h>
 #include <stdlib.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "sched/archive/digest.h"
-#include "sched/archive/pattern.h"
 #include "sched/archive/report.h"
-#include "sched/archive/tree.h"
+#include "sched/proto/job_inputs.h"
+#include "sched/proto/path_pattern.h"
 
-#define BLOCK_BYTES (64 << 10)
-#define NAMES_MAX   (1u << 26)
-
-static bool is_result(struct bytes patterns, const char *name)
-{
-	while (patterns.len > 0) {
-		const struct bytes line = bytes_split(patterns, '\n', &patterns);
-		char pattern[PATH_MAX];
-
-		snprintf(pattern, sizeof(pattern), "%.*s", (int)line.len, (const char *)line.data);
-		if (download_pattern_matches(pattern, name))
-			return true;
-	}
-	return false;
-}
+#define NAMES_MAX (1u << 26)
 
 /* Size and time are not enough: a fast job can rewrite a file within the same second. */
 static bool is_unchanged(const struct stat *uploaded, const char *name, struct id digest)
@@ -43,7 +31,7 @@ static bool is_unchanged(const struct stat *uploaded, const char *name, struct i
 
 /* Of entries with the same name, the last one counts. */
 static void add_file(struct uploaded_files *files, const char *name, const struct stat *uploaded,
-		     struct id digest)
+		     struct id digest, bool is_input)
 {
 	const struct id key = digest_name(name, strlen(name));
 
@@ -52,7 +40,7 @@ static void add_file(struct uploaded_files *files, const char *name, const struc
 		return;
 	GROW(files->items, files->capacity, files->count + 1, 16);
 	files->items[files->count++] =
-		(struct uploaded_file){digest, is_unchanged(uploaded, name, digest)};
+		(struct uploaded_file){digest, is_unchanged(uploaded, name, digest), is_input};
 }
 
 void uploaded_files_init(struct uploaded_files *files)
@@ -61,15 +49,13 @@ void uploaded_files_init(struct uploaded_files *files)
 	id_map_init(&files->by_name, NAMES_MAX);
 }
 
-static bool compare_tree(struct uploaded_files *files, const struct tree *tree,
-			 struct bytes patterns)
+void uploaded_files_compare_tree(struct uploaded_files *files, const struct tree *tree,
+				 struct bytes patterns)
 {
 	struct manifest_entry entry;
 	char name[PATH_MAX];
 	struct unpack u;
 
-	if (!tree)
-		return false;
 	for (unpack_init(&u, tree->manifest);
 	     !unpack_done(&u) && manifest_entry_decode(&u, &entry);) {
 		const struct stat uploaded = {.st_mode = entry.mode,
@@ -81,24 +67,22 @@ static bool compare_tree(struct uploaded_files *files, const struct tree *tree,
 				digest_name((const char *)entry.target.data, entry.target.len);
 		snprintf(name, sizeof(name), "%.*s", (int)entry.name.len,
 			 (const char *)entry.name.data);
-		if (is_result(patterns, name))
-			add_file(files, name, &uploaded, entry.digest);
+		if (download_patterns_match(patterns, name))
+			add_file(files, name, &uploaded, entry.digest, false);
 	}
-	return true;
 }
 
-bool uploaded_files_compare(struct uploaded_files *files, int upload_fd, struct bytes patterns)
+bool uploaded_files_compare(struct uploaded_files *files, struct verified_file *archive,
+			    struct bytes patterns)
 {
-	if (tree_is_offered(upload_fd))
-		return compare_tree(files, tree_receive(upload_fd), patterns);
 	struct archive *upload = archive_read_new();
 	struct archive_entry *entry;
 
 	must(upload);
 	archive_read_support_format_tar(upload);
 	archive_read_support_filter_gzip(upload);
-	(void)lseek(upload_fd, 0, SEEK_SET);
-	int status = archive_read_open_fd(upload, upload_fd, BLOCK_BYTES);
+	verified_file_seek(archive, 0);
+	int status = archive_read_open(upload, archive, NULL, verified_file_read_archive, NULL);
 
 	while (status != ARCHIVE_FATAL &&
 	       ((status = archive_read_next_header(upload, &entry)) == ARCHIVE_OK ||
@@ -107,12 +91,32 @@ bool uploaded_files_compare(struct uploaded_files *files, int upload_fd, struct 
 
 		while (name && !strncmp(name, "./", 2))
 			name += 2;
-		if (name && is_result(patterns, name))
+		if (name && download_patterns_match(patterns, name))
 			add_file(files, name, archive_entry_stat(entry),
-				 digest_entry(upload, entry));
+				 digest_entry(upload, entry), false);
 	}
 	archive_read_free(upload);
 	return status == ARCHIVE_EOF || report("cannot read the upload to compare the results");
+}
+
+void uploaded_files_compare_input(struct uploaded_files *files, const char *name,
+				  struct archive *archive, struct archive_entry *entry)
+{
+	add_file(files, name, archive_entry_stat(entry), digest_entry(archive, entry), true);
+}
+
+bool uploaded_files_is_input(const struct uploaded_files *files, const char *name,
+			     bool is_directory)
+{
+	struct bytes rest = bytes_str(name);
+
+	if (!files->has_inputs || !bytes_strip_prefix(&rest, BYTES(INPUTS_DIRECTORY)))
+		return false;
+	if (is_directory)
+		return rest.len == 0 || (rest.data[0] == '/' && isdigit(rest.data[1]));
+	const struct uploaded_file *file = uploaded_files_find(files, name);
+
+	return file && file->is_input && file->unchanged;
 }
 
 const struct uploaded_file *uploaded_files_find(const struct uploaded_files *files,

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/prctl.h>
-#include <sys/sendfile.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -17,15 +16,62 @@
 #include "core/proto/rpc.h"
 #include "sched/archive/checkpoint.h"
 #include "sched/archive/create.h"
-#include "sched/archive/expected.h"
 #include "sched/archive/extract.h"
 #include "sched/archive/inputs.h"
 #include "sched/archive/report.h"
+#include "sched/archive/tree_extract.h"
+#include "sched/archive/verified_file.h"
 #include "sched/keeper/os/interpreter.h"
 #include "sched/proto/job_files.h"
 #include "sched/proto/job_inputs.h"
 
-#define FEED_BYTES (1u << 20)
+/* What the job was submitted with. */
+struct submitted_files {
+	bool is_known; /* the agent or launcher has passed their ids, and understands FILES_DAMAGE_SIGNAL */
+	struct blob_id upload_id, input_id;
+	bool has_upload;
+	bool is_tree;
+	struct verified_file *archive; /* the upload, unless it is a tree; opened on first use */
+	struct verified_file *input;
+	const char *inputs; /* the value of INPUTS_VARIABLE, or NULL without any */
+};
+
+static bool parse_id(struct bytes text, struct blob_id *out)
+{
+	return bytes_equal(text, BYTES("-")) || blob_id_parse(text, out) == OK ||
+	       report(FILES_EXPECTED_VARIABLE " is malformed");
+}
+
+/* Under the launcher the ids are signed, but the node's user has supplied the descriptors. */
+static bool find_submitted_files(struct submitted_files *files, bool has_input)
+{
+	const char *expected = getenv(FILES_EXPECTED_VARIABLE), *inputs = getenv(INPUTS_VARIABLE);
+	struct bytes rest;
+
+	*files = (struct submitted_files){.is_known = expected != NULL,
+					  .has_upload = fcntl(FILES_UPLOAD_FD, F_GETFD) >= 0,
+					  .is_tree = tree_is_offered(FILES_UPLOAD_FD),
+					  .inputs = inputs && inputs[0] ? inputs : NULL};
+	if (expected) {
+		if (!parse_id(bytes_split(bytes_str(expected), ' ', &rest), &files->upload_id) ||
+		    !parse_id(bytes_split(rest, ' ', &rest), &files->input_id))
+			return false;
+		files->has_upload = files->upload_id.size > 0;
+		files->is_tree = files->upload_id.parts_size > 0;
+		tree_expect(&files->upload_id);
+	}
+	if (has_input)
+		files->input =
+			verified_file_open(FILES_INPUT_FD, &files->input_id, "standard input");
+	return !has_input || files->input;
+}
+
+static bool open_archive(struct submitted_files *files)
+{
+	if (!files->archive)
+		files->archive = verified_file_open(FILES_UPLOAD_FD, &files->upload_id, "upload");
+	return files->archive != NULL;
+}
 
 /* Parallel steps take turns to unpack and to pack. Returns the descriptor that holds the lock. */
 static int lock_workdir(void)
@@ -37,42 +83,49 @@ static int lock_workdir(void)
 	return fd;
 }
 
-static bool job_has_upload(void)
+static bool unpack_upload(struct submitted_files *files)
 {
-	return fcntl(FILES_UPLOAD_FD, F_GETFD) >= 0;
+	if (files->is_tree) {
+		const struct tree *tree = tree_receive(FILES_UPLOAD_FD);
+		const bool ok = tree && tree_extract(tree);
+
+		tree_close_packs();
+		return ok;
+	}
+	return open_archive(files) &&
+	       extract_stream(&(struct extract_source){.read = verified_file_read_archive,
+						       .context = files->archive});
 }
 
-static bool unpack_files(void)
+static bool unpack_files(struct submitted_files *files)
 {
-	const char *inputs = getenv(INPUTS_VARIABLE);
-
-	return (!job_has_upload() || extract_upload(FILES_UPLOAD_FD)) &&
-	       (!inputs || !inputs[0] || inputs_unpack(FILES_BUNDLE_FD, inputs));
+	return (!files->has_upload || unpack_upload(files)) &&
+	       (!files->inputs || inputs_unpack(FILES_BUNDLE_FD, files->inputs));
 }
 
-static bool unpack_with_marker(void)
+static bool unpack_with_marker(struct submitted_files *files)
 {
 	const int fd = open(UNPACK_MARKER, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 
 	if (fd < 0)
 		return report("cannot create " UNPACK_MARKER ": %s", strerror(errno));
-	const bool ok =
-		unpack_files() && (ftruncate(fd, 1) == 0 ||
-				   report("cannot write " UNPACK_MARKER ": %s", strerror(errno)));
+	const bool ok = unpack_files(files) &&
+			(ftruncate(fd, 1) == 0 ||
+			 report("cannot write " UNPACK_MARKER ": %s", strerror(errno)));
 	close(fd);
 	return ok;
 }
 
-static bool unpack(enum unpack_mode mode)
+static bool unpack(struct submitted_files *files, enum unpack_mode mode)
 {
 	struct stat marker;
 
 	if (mode == UNPACK_NOTHING || mode == UNPACK_PRIVATE)
-		return mode == UNPACK_NOTHING || unpack_files();
+		return mode == UNPACK_NOTHING || unpack_files(files);
 	const int lock = lock_workdir();
 	const bool due =
 		lstat(UNPACK_MARKER, &marker) == 0 ? marker.st_size == 0 : mode == UNPACK_SHARED;
-	const bool ok = !due || unpack_with_marker();
+	const bool ok = !due || unpack_with_marker(files);
 
 	if (lock >= 0)
 		close(lock);
@@ -93,6 +146,7 @@ static _Noreturn void exec_command(char **argv)
 	close(FILES_SAVE_FD);
 	unsetenv(CHECKPOINT_VARIABLE);
 	unsetenv(INPUTS_VARIABLE);
+	unsetenv(FILES_EXPECTED_VARIABLE);
 	unsetenv(FILES_VARIABLE);
 	execvp(argv[0], argv);
 	const int errnum = errno;
@@ -156,11 +210,12 @@ static bool has_children(void)
 
 /* Copy until the input ends, or the command closes it or exits. The command gets a pipe because its
  * user could not reopen the cached file as /dev/stdin. */
-static bool feed_input(int pipe_fd, pid_t command)
+static bool feed_input(struct verified_file *input, int pipe_fd, pid_t command)
 {
 	struct signalfd_siginfo info;
+	const void *data = NULL;
 	sigset_t exited;
-	ssize_t n = 1;
+	ssize_t len = 0;
 
 	sigemptyset(&exited);
 	sigaddset(&exited, SIGCHLD);
@@ -168,23 +223,37 @@ static bool feed_input(int pipe_fd, pid_t command)
 			       {.fd = signalfd(-1, &exited, SFD_CLOEXEC), .events = POLLIN}};
 
 	(void)fcntl(pipe_fd, F_SETFL, O_NONBLOCK);
-	while (n != 0) {
+	while (len > 0 || (len = verified_file_read(input, &data)) > 0) {
 		if (poll(fds, 2, -1) > 0 && fds[1].revents &&
 		    read(fds[1].fd, &info, sizeof(info)) > 0 &&
 		    command_has_exited(command, WNOHANG))
-			break;
-		n = sendfile(pipe_fd, FILES_INPUT_FD, NULL, FEED_BYTES);
-		if (n < 0 && errno != EAGAIN)
+			return true;
+		const ssize_t written = write(pipe_fd, data, (size_t)len);
+
+		if (written < 0 && errno != EAGAIN)
 			return errno == EPIPE ||
-			       report("cannot read the job's input: %s", strerror(errno));
+			       report("cannot pass on the job's input: %s", strerror(errno));
+		if (written > 0) {
+			data = (const uint8_t *)data + written;
+			len -= written;
+		}
 	}
-	return true;
+	return len == 0;
+}
+
+/* The command must not see the end of an input that is incomplete. The pipe stays open until this
+ * process exits, and the keeper then kills what is left. */
+static _Noreturn void abandon_command(pid_t command)
+{
+	kill(command, SIGKILL);
+	waitpid(command, NULL, 0);
+	exit(EXIT_RUN_FAILED);
 }
 
 /* Stores the wait status. */
-static bool run_command(char **argv, bool has_input, int *status)
+static bool run_command(char **argv, struct verified_file *input, int *status)
 {
-	int input[2] = {-1, -1};
+	int fds[2] = {-1, -1};
 	sigset_t all;
 
 	/* The keeper signals every process of a job. This one has to outlast the command. */
@@ -192,33 +261,48 @@ static bool run_command(char **argv, bool has_input, int *status)
 	sigprocmask(SIG_SETMASK, &all, NULL);
 	sigaction(SIGCHLD, &(struct sigaction){.sa_flags = SA_NOCLDSTOP}, NULL);
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
-	const pid_t child =
-		has_input && pipe2(input, O_CLOEXEC) != 0 ? -1 : start_command(argv, input[0]);
-	bool ok = child > 0 || report("cannot start %s: %s", argv[0], strerror(errno));
+	const pid_t child = input && pipe2(fds, O_CLOEXEC) != 0 ? -1 : start_command(argv, fds[0]);
 
-	if (input[0] >= 0) {
-		close(input[0]);
-		ok = ok && feed_input(input[1], child);
-		close(input[1]);
+	if (child < 0)
+		return report("cannot start %s: %s", argv[0], strerror(errno));
+	if (input) {
+		close(fds[0]);
+		if (!feed_input(input, fds[1], child))
+			abandon_command(child);
+		close(fds[1]);
 	}
-	return child > 0 && command_has_exited(child, 0) && waitpid(child, status, 0) == child &&
-	       ok;
+	return command_has_exited(child, 0) && waitpid(child, status, 0) == child;
 }
 
-static bool save_results(struct bytes patterns, bool has_upload, bool *complete)
+static bool compare_upload(struct submitted_files *files, struct bytes patterns,
+			   struct uploaded_files *out)
 {
+	if (!files->is_tree)
+		return open_archive(files) && uploaded_files_compare(out, files->archive, patterns);
+	const struct tree *tree = tree_receive(FILES_UPLOAD_FD);
+
+	if (tree)
+		uploaded_files_compare_tree(out, tree, patterns);
+	return tree != NULL;
+}
+
+static bool save_results(struct submitted_files *files, struct bytes patterns, bool *complete)
+{
+	struct results_writer *writer = results_writer_open(FILES_RESULTS_FD);
 	struct uploaded_files uploaded;
 	uint64_t changed_size = 0;
 
 	uploaded_files_init(&uploaded);
-	(void)lseek(FILES_RESULTS_FD, RESULTS_HEADER_SIZE, SEEK_SET);
-	const bool ok =
-		(!has_upload || uploaded_files_compare(&uploaded, FILES_UPLOAD_FD, patterns)) &&
-		create_results(FILES_RESULTS_FD, patterns, &uploaded, &changed_size, complete);
+	bool ok = !files->has_upload || compare_upload(files, patterns, &uploaded);
 
+	if (ok && files->inputs && job_inputs_may_match(patterns))
+		ok = inputs_compare(FILES_BUNDLE_FD, files->inputs, patterns, &uploaded);
+	ok = ok && create_results(writer, patterns, &uploaded, &changed_size, complete);
+	if (ok && !results_writer_finish(writer, changed_size, patterns))
+		ok = report("cannot save the result files: %s", strerror(errno));
 	uploaded_files_fini(&uploaded);
-	return ok && (create_results_header(FILES_RESULTS_FD, changed_size) ||
-		      report("cannot save the result files: %s", strerror(errno)));
+	results_writer_close(writer);
+	return ok;
 }
 
 static void die_by(int signal_number)
@@ -233,29 +317,39 @@ static void die_by(int signal_number)
 	sigprocmask(SIG_UNBLOCK, &only, NULL);
 }
 
+static int fail_before_command(const struct submitted_files *files)
+{
+	if (files->is_known && report_has_seen_damage())
+		die_by(FILES_DAMAGE_SIGNAL);
+	return EXIT_RUN_FAILED;
+}
+
 int wrapper_run(const char *plan, char **argv)
 {
 	const char *checkpoint =
 		fcntl(FILES_SAVE_FD, F_GETFD) >= 0 ? getenv(CHECKPOINT_VARIABLE) : NULL;
+	static struct submitted_files files; /* lasts until the process ends */
 
-	if (strlen(plan) < 2 || !expected_files_verify() || !unpack((enum unpack_mode)plan[0]) ||
-	    (checkpoint && !checkpoint_restore(FILES_RESTORE_FD, checkpoint)))
+	if (strlen(plan) < 2)
 		return EXIT_RUN_FAILED;
-	const bool has_input = plan[1] == 'i';
+	if (!find_submitted_files(&files, plan[1] == 'i') ||
+	    !unpack(&files, (enum unpack_mode)plan[0]) ||
+	    (checkpoint && !checkpoint_restore(FILES_RESTORE_FD, checkpoint)))
+		return fail_before_command(&files);
 	const char *patterns = plan + 2;
 	bool complete = true;
 	int status = 0;
 
-	if (!has_input && !patterns[0] && !checkpoint)
+	if (!files.input && !patterns[0] && !checkpoint)
 		exec_command(argv);
-	bool ok = run_command(argv, has_input, &status);
+	bool ok = run_command(argv, files.input, &status);
 	const bool is_stopping = was_terminated();
 
 	if (patterns[0] && is_stopping && has_children()) {
 		/* Save now too, in case one of them stays until SIGKILL. */
 		const int lock = lock_workdir();
 
-		(void)save_results(bytes_str(patterns), job_has_upload(), &(bool){true});
+		(void)save_results(&files, bytes_str(patterns), &(bool){true});
 		close(lock);
 		while (wait(NULL) > 0)
 			;
@@ -270,13 +364,14 @@ int wrapper_run(const char *plan, char **argv)
 	if (patterns[0]) {
 		/* Held until exit, so the step that ends last has the latest results. */
 		(void)lock_workdir();
-		if (!save_results(bytes_str(patterns), job_has_upload(), &complete)) {
+		if (!save_results(&files, bytes_str(patterns), &complete)) {
 			(void)!ftruncate(FILES_RESULTS_FD, 0);
 			ok = false;
 		}
 	}
 	if (WIFSIGNALED(status)) {
-		die_by(WTERMSIG(status));
+		if (WTERMSIG(status) != FILES_DAMAGE_SIGNAL)
+			die_by(WTERMSIG(status));
 		return 128 + WTERMSIG(status);
 	}
 	return (ok && complete) || status != 0 ? WEXITSTATUS(status) : EXIT_RUN_FAILED;

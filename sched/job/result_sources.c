@@ -30,7 +30,8 @@ uint32_t result_sources_list(const struct job *job, struct result_source out[STE
 			out[found++] = (struct result_source){{job->id, 0, job->attempt},
 							      job->worker,
 							      job_succeeded(job),
-							      job->array_index};
+							      job->array_index,
+							      id_none};
 		return found;
 	}
 	for (uint32_t i = 0, shared = last_shared_step(job, count); i < count; i++) {
@@ -41,7 +42,8 @@ uint32_t result_sources_list(const struct job *job, struct result_source out[STE
 			out[found++] = (struct result_source){{job->id, i, result.attempt},
 							      result.worker,
 							      result.state == STEP_SUCCEEDED,
-							      job->array_index};
+							      job->array_index,
+							      id_none};
 	}
 	return found;
 }

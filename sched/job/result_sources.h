@@ -8,8 +8,9 @@
 struct result_source {
 	struct attempt attempt;
 	struct id worker;
-	bool succeeded; /* otherwise it may have been killed before it saved any */
-	uint32_t index; /* of an array element; 0 from older directors */
+	bool succeeded;      /* otherwise it may have been killed before it saved any */
+	uint32_t index;      /* of an array element; 0 from older directors */
+	struct id copy_node; /* serves a copy, if the director knows of one */
 };
 
 /* Returns their number. Later ones override earlier ones. An array itself has none. */

@@ -438,7 +438,7 @@ uint32_t job_spec_required_capabilities(const struct job_spec *spec)
 
 	return exec_options_required_capabilities(&spec->exec_options) |
 	       (spec->terminal[0] ? EXEC_CAP_SESSIONS : 0u) |
-	       (spec->checkpoint[0] ? EXEC_CAP_FILES | EXEC_CAP_CHECKPOINTS : 0u) |
+	       exec_options_path_capabilities(&spec->exec_options.files, spec->checkpoint[0]) |
 	       (has_line || is_large(spec) ? EXEC_CAP_LARGE_JOBS : 0u);
 }
 

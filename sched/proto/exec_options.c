@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "sched/proto/job_inputs.h"
 
 enum { TAG_COMMAND = 1 };
 
@@ -143,6 +144,21 @@ bool exec_options_any(const struct exec_options *options)
 	return count_set(options) > 0;
 }
 
+uint32_t exec_options_path_capabilities(const struct job_files *files, bool has_checkpoint)
+{
+	const struct bytes download = files->download;
+	const bool has_inputs = files->inputs.text.len > 0;
+	uint32_t required = has_checkpoint ? EXEC_CAP_FILES | EXEC_CAP_CHECKPOINTS : 0u;
+
+	if (has_inputs || (download.len > 0 && memmem(download.data, download.len, "**", 2)))
+		required |= EXEC_CAP_INPUTS;
+	if (has_checkpoint && (has_inputs || files->upload.size > 0))
+		required |= EXEC_CAP_EXACT_PATHS;
+	if (has_inputs && job_inputs_may_match(download))
+		required |= EXEC_CAP_EXACT_PATHS;
+	return required;
+}
+
 uint32_t exec_options_required_capabilities(const struct exec_options *options)
 {
 	return (options->limits.memory ? EXEC_CAP_MEMORY : 0u) |
@@ -152,8 +168,8 @@ uint32_t exec_options_required_capabilities(const struct exec_options *options)
 	       (options->session.kind != SESSION_NONE ? EXEC_CAP_SESSIONS : 0u) |
 	       (options->files.upload.parts_size > 0 ? EXEC_CAP_UPLOAD_PARTS : 0u) |
 	       (options->image.reference[0] ? EXEC_CAPS_IMAGE : 0u) |
-	       (options->files.inputs.text.len > 0 ? EXEC_CAP_INPUTS : 0u) |
-	       (options->files.checkpoint.path.len > 0 ? EXEC_CAP_CHECKPOINTS : 0u) |
+	       exec_options_path_capabilities(&options->files,
+					      options->files.checkpoint.path.len > 0) |
 	       (options->secrets.len > 0 || options->secrets_omitted ? EXEC_CAP_SECRETS : 0u);
 }
 
@@ -170,9 +186,11 @@ const char *exec_options_reject_reason(const struct exec_options *options, uint3
 		return missing & EXEC_CAP_IMAGE_TOOLS ? "the worker " LACKS_IMAGE_TOOLS
 						      : "the worker " LACKS_IMAGE_KERNEL;
 	if (missing & EXEC_CAP_INPUTS)
-		return "the worker's version does not support --input; upgrade it";
+		return "the worker's version does not support --input or `**`; upgrade it";
 	if (missing & EXEC_CAP_CHECKPOINTS)
 		return "the worker's version does not support --checkpoint; upgrade it";
+	if (missing & EXEC_CAP_EXACT_PATHS)
+		return "the worker's version would mix the job's files with its input; upgrade it";
 	if (missing && capabilities == 0)
 		return "the worker's version does not support limits or secrets; upgrade it";
 	if (missing & EXEC_CAP_MEMORY)

@@ -56,8 +56,10 @@ enum {
 	EXEC_CAP_UPLOAD_PARTS = 1 << 13,
 	EXEC_CAP_IMAGE_TOOLS = 1 << 18,  /* witan-image, skopeo and umoci */
 	EXEC_CAP_IMAGE_KERNEL = 1 << 19, /* user namespaces and overlays without privileges */
-	EXEC_CAP_INPUTS = 1 << 14,
+	EXEC_CAP_INPUTS = 1 << 14,       /* and `**` in download patterns */
 	EXEC_CAP_CHECKPOINTS = 1 << 20,
+	/* A checkpoint replaces its path, and wildcards leave out untouched inputs. */
+	EXEC_CAP_EXACT_PATHS = 1 << 21,
 	/* Not options: the launcher starts jobs as their submitters, or as root. */
 	EXEC_CAP_ACCOUNTS = 1 << 11,
 	EXEC_CAP_ROOT = 1 << 12,
@@ -76,6 +78,8 @@ const char *exec_capabilities_accounts(uint32_t capabilities);
 bool exec_options_any(const struct exec_options *options);
 /* The EXEC_CAP_* bits that a worker needs for these options. */
 uint32_t exec_options_required_capabilities(const struct exec_options *options);
+/* The part of those that depends on which paths are saved and restored. */
+uint32_t exec_options_path_capabilities(const struct job_files *files, bool has_checkpoint);
 /* Why a worker with these capabilities cannot run the job (a static string), or NULL if it can. */
 const char *exec_options_reject_reason(const struct exec_options *options, uint32_t capabilities);
 

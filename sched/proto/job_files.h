@@ -84,8 +84,12 @@ const char *job_files_add_download(struct buffer *list, const char *pattern);
 #define FILES_SAVE_FD    28
 /* Only with a checkpoint: the id of the blob to restore, if any, a newline, and the path. */
 #define CHECKPOINT_VARIABLE "WITAN_FILES_CHECKPOINT"
-/* Set by the launcher: the ids of the upload and the input (or `-`), and a private directory. */
+/* The ids of the upload and the input (or `-`), each followed by a space. Up to version 0.3.0 only
+ * the launcher sets it, and adds a path. */
 #define FILES_EXPECTED_VARIABLE "WITAN_FILES_EXPECTED"
+/* The helper ends by this real-time signal if it finds a file damaged before the command starts.
+ * The worker then refuses the attempt. Any exit code could be the command's own. */
+#define FILES_DAMAGE_SIGNAL 57
 
 enum unpack_mode {
 	UNPACK_NOTHING = '-',
@@ -94,18 +98,15 @@ enum unpack_mode {
 	UNPACK_RESUME = 'r', /* only if an earlier step was interrupted while unpacking */
 };
 
-/* In the attempt's directory: two little-endian sizes, then a tar archive. The first is the
- * archive's, and is written last, so 0 means incomplete. The second is that of its leading entries;
- * the others are files that the job left as they were uploaded. */
+/* In the attempt's directory: two little-endian sizes, a tar archive, and a footer
+ * (results_footer.h). The first size is the archive's, and is written last, so 0 means incomplete.
+ * The second is that of its leading entries; the others are files that the job left as they were
+ * uploaded. */
 #define RESULTS_FILE           "out.files"
 #define RESULTS_HEADER_SIZE    16u
 #define RESULTS_CHANGED_OFFSET 8u
 /* Has the same format. */
 #define CHECKPOINT_FILE "out.checkpoint"
-
-/* In the CLI's stream to the helper, an empty entry follows the files of each array element. Its
- * name is this prefix and the element's. */
-#define ELEMENT_END_PREFIX "/end-of-element/"
 
 /* The size of the archive, given the start of RESULTS_FILE; 0 if it is incomplete. */
 uint64_t results_archive_size(struct bytes header);

@@ -1,7 +1,11 @@
 /* The text of a job's inputs, and the entries of its bundle. */
 #include "sched/proto/job_inputs.h"
 
+#include <limits.h>
 #include <stdio.h>
+
+#include "core/base/bytes_ops.h"
+#include "sched/proto/path_pattern.h"
 #include <string.h>
 
 #define PATH_TEXT_MAX 1000u
@@ -75,6 +79,26 @@ struct id job_input_id(const struct job_input *input)
 bool job_inputs_are_pending(const struct job_inputs *inputs)
 {
 	return inputs->text.len > 0 && inputs->bundle.size == 0;
+}
+
+bool job_inputs_named_by(struct bytes pattern)
+{
+	return bytes_equal(bytes_split(pattern, '/', &pattern), BYTES(INPUTS_DIRECTORY));
+}
+
+bool job_inputs_may_match(struct bytes patterns)
+{
+	while (patterns.len > 0) {
+		struct bytes pattern = bytes_split(patterns, '\n', &patterns);
+		char first[NAME_MAX + 1];
+
+		if (job_inputs_named_by(pattern))
+			continue;
+		(void)bytes_to_string(bytes_split(pattern, '/', &pattern), first, sizeof(first));
+		if (download_pattern_matches(first, INPUTS_DIRECTORY))
+			return true;
+	}
+	return false;
 }
 
 void job_inputs_variable(const struct job_inputs *inputs, char out[INPUTS_VARIABLE_MAX])

@@ -36,6 +36,11 @@ bool job_inputs_next(struct bytes *text, struct job_input *out);
 struct id job_input_id(const struct job_input *input);
 /* Whether the director has yet to list the archives. */
 bool job_inputs_are_pending(const struct job_inputs *inputs);
+/* Whether a download pattern begins with INPUTS_DIRECTORY. Others save only those inputs that the
+ * job has changed. */
+bool job_inputs_named_by(struct bytes pattern);
+/* Whether any of the others, in a list as in struct job_files, could match an input. */
+bool job_inputs_may_match(struct bytes patterns);
 /* Write NAME=VALUE. The value is empty for a job without inputs. */
 #define INPUTS_VARIABLE_MAX                                                                        \
 	(sizeof(INPUTS_VARIABLE "=\n") + sizeof(struct blob_text) + INPUTS_TEXT_MAX)

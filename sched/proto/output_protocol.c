@@ -17,6 +17,7 @@ CODEC_TABLE(request, output_request,
 			    FIELD_U32_DEFAULT(len[STREAM_ERR], OUTPUT_CHUNK_DEFAULT)),
 	    FIELDS_IF_SET(FIELD_BOOL(results)),
 	    FIELDS_IF_SET(FIELD_ENUM(use, RESULTS_USE_COUNT)),
+	    FIELDS_IF_SET(FIELD_BOOL(was_damaged)),
 	    ALLOW_TRAILING_BYTES);
 
 CODEC_TABLE(chunk, output_chunk,
@@ -28,6 +29,7 @@ CODEC_TABLE(chunk, output_chunk,
 	    FIELDS_OPTIONAL(FIELD_BIN(index, OUTPUT_INDEX_CHUNK_MAX),
 			    FIELD_U64(offset[STREAM_OUT]),
 			    FIELD_U64(offset[STREAM_ERR])),
+	    FIELDS_IF_SET(FIELD_BOOL(serves_footer)),
 	    ALLOW_TRAILING_BYTES);
 
 /* A message with fewer fields is from a version that has no output index. */

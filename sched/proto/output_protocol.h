@@ -39,7 +39,8 @@ struct output_request {
 	/* Read RESULTS_FILE in place of stdout, without waiting. A trailing field, if true. */
 	bool results;
 	enum results_use use;
-	bool legacy; /* set by the decoder */
+	bool was_damaged; /* the last read of these results did not match its checksum */
+	bool legacy;      /* set by the decoder */
 };
 
 struct output_chunk {
@@ -49,6 +50,9 @@ struct output_chunk {
 	/* of `body`; beyond the requested offset after a gap */
 	uint64_t offset[STREAM_COUNT];
 	struct bytes index; /* whole entries */
+	/* For results: their footer may be read first. An older worker would take that for the end
+	 * of the download. */
+	bool serves_footer;
 };
 
 MUST_USE enum err output_request_encode(const struct output_request *request, struct buffer *out);

@@ -139,6 +139,9 @@ enum report_kind {
 /* `code` of REPORT_REFUSED: the worker is short of slots, disk space, memory or processes. This
  * does not count against the job. */
 #define REFUSAL_WORKER_FAULT 2
+/* `code` of REPORT_REFUSED: the worker's copy of the job's files was damaged, so the command has not
+ * started. No process can exit with it. */
+#define REFUSAL_DAMAGED_FILES 256
 /* `code` of the report that answers a repeated assignment whose attempt was lost, as if SIGKILL had
  * ended it. With on_lost = restart that report is a REPORT_REFUSED. */
 #define CODE_LOST 137

@@ -30,7 +30,8 @@
  *              manual runs of calendar entries;
  *              the accounts of owners, links of logins, and the users of login nodes; usage totals, and
  *              the attempt history of jobs;
- *              inputs of jobs, copies of results, and `max_failures` */
+ *              inputs of jobs, copies of results, and `max_failures`
+ *        7     copies of results and checkpoints include their footer; damaged checkpoints */
 #ifndef SCHED_STATE_SCHEMA_VERSION_H
 #define SCHED_STATE_SCHEMA_VERSION_H
 
@@ -40,7 +41,7 @@
 #include "core/base/err.h"
 #include "sched/state/kv.h"
 
-#define SCHEMA_LATEST         6u /* the highest version that this build supports */
+#define SCHEMA_LATEST         7u /* the highest version that this build supports */
 #define SCHEMA_INITIAL        1u
 #define SCHEMA_STEPS          2u
 #define SCHEMA_GROUPS         2u
@@ -63,6 +64,7 @@
 #define SCHEMA_PIPELINES      6u
 #define SCHEMA_CHECKPOINTS    6u
 #define SCHEMA_ACCOUNTS       6u
+#define SCHEMA_CHECKSUMS      7u
 
 /* The version that a worker needs to run the jobs of a cluster at `version`. */
 uint32_t schema_version_for_workers(uint32_t version);

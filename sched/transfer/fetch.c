@@ -10,7 +10,8 @@ struct blob_fetch {
 	struct blob_writer *writer;         /* NULL once the round has failed */
 	uint64_t request_ids[FETCH_WINDOW]; /* unanswered, oldest first */
 	uint32_t in_flight;
-	bool accepted; /* the peer has sent a chunk, so the window may open */
+	bool accepted;  /* the peer has sent a chunk, so the window may open */
+	bool may_exist; /* a scheduler has not said that it lacks the blob */
 	uint64_t wanted_us;
 };
 
@@ -87,6 +88,9 @@ enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *
 	if (f->wanted_us != t->now_us)
 		f->next.job = job;
 	f->wanted_us = t->now_us;
+	if (f->round.failed && f->round.failure == BLOB_MISSING && !f->may_exist &&
+	    schedulers_all_live(t))
+		t->lost_blob = *id;
 	return f->round.failed ? f->round.failure : BLOB_PENDING;
 }
 
@@ -133,6 +137,8 @@ static void handle_response(struct transfer *t, struct blob_fetch *f, const stru
 	}
 	if (response.code == EXIT_NO_DIRECTOR) /* it has the blob, but is busy */
 		f->round.failure = BLOB_PENDING;
+	if (response.code != blob_state_error(BLOB_MISSING).code)
+		f->may_exist = true;
 	try_next_peer(t, f, outbox);
 }
 

@@ -415,25 +415,20 @@ static struct input_bundle *find_or_start(struct transfer *t, const struct blob_
 	return b;
 }
 
-/* A bundle's name is not the hash of its content, so it is built again instead of verified. One that
- * another attempt is about to open has to stay. */
-static void remove_if_suspect(struct transfer *t, const struct blob_id *id, struct outbox *outbox)
-{
-	struct blob *blob = blob_table_find(&t->table, id);
-
-	if (!blob || !blob->is_suspect)
-		return;
-	blob->is_suspect = false;
-	if (blob->used_us + RETRY_US < t->now_us)
-		blob_table_remove(&t->table, id, outbox);
-}
-
 struct bundle_status transfer_want_bundle(struct transfer *t, struct id job,
 					  const struct blob_id *bundle, uint64_t now_us,
 					  struct outbox *outbox)
 {
+	const struct blob *stored = blob_table_find(&t->table, bundle);
+
 	t->now_us = now_us;
-	remove_if_suspect(t, bundle, outbox);
+	/* A bundle's name is not the hash of its content, so it is built again instead of verified. */
+	if (stored && stored->is_suspect) {
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "stored inputs are damaged, and are deleted: file=%s",
+			   blob_id_path(bundle).s);
+		blob_table_remove(&t->table, bundle, outbox);
+	}
 	if (blob_table_find(&t->table, bundle))
 		return (struct bundle_status){.ready = blob_fetches_want(t, bundle, job, outbox) ==
 						       BLOB_READY};

@@ -50,6 +50,9 @@ struct transfer {
 	bool turn_again;  /* a task has ended, which its callers have yet to see */
 	uint64_t version; /* changes with every step and turn */
 	struct scan scan;
+	/* For transfer_want_input(): a blob that no scheduler has, and the message about it. */
+	struct blob_id lost_blob;
+	char lost_error[80];
 
 	struct scheduler_peer *schedulers; /* except this node */
 	uint32_t scheduler_count, scheduler_capacity;
@@ -95,6 +98,8 @@ static inline uint32_t chunk_len(const struct blob_id *id, uint64_t offset)
 void schedulers_handle_member(struct transfer *t, const struct notification *notification);
 bool schedulers_sent(const struct transfer *t, const struct event *frame);
 bool schedulers_any_live(const struct transfer *t);
+/* Whether this node knows a scheduler, and of none that is down. */
+bool schedulers_all_live(const struct transfer *t);
 /* Whether this node's disk has failed recently, and two others are alive to hold the copies. */
 bool schedulers_store_instead(const struct transfer *t);
 /* The name of this node or another scheduler. */
@@ -165,6 +170,8 @@ void blob_fetches_fini(struct transfer *t);
 /* --- verify.c: hashing stored blobs again --- */
 /* Call until the blob is no longer suspect, or gone. Returns BLOB_PENDING or a failure. */
 enum blob_state verify_start(struct transfer *t, const struct blob_id *id, struct outbox *outbox);
+/* The same for a blob that could not be read, if it is still here. */
+void verify_suspect(struct transfer *t, const struct blob_id *id, struct outbox *outbox);
 void verify_complete_read(struct transfer *t, const struct event *event, struct outbox *outbox);
 void verify_turn(struct transfer *t);
 uint64_t verify_deadline_us(const struct transfer *t);
@@ -220,6 +227,8 @@ bool references_allow_read(const struct kv *map, struct id worker, const struct 
 struct blob_id references_upload_of(const struct kv *map, struct id worker, struct id job);
 
 /* --- scan.c: marks the blobs in use, and fetches the missing ones --- */
+/* Count a blob as needed until the next scan, for its owner's limit. */
+void scan_mark_admitted(struct blob *blob, void *transfer);
 void scan_turn(struct transfer *t, struct outbox *outbox);
 uint64_t scan_deadline_us(const struct transfer *t);
 

@@ -27,17 +27,6 @@ static uint64_t added_bytes(struct transfer *t, const struct blob_id *id)
 	return bytes;
 }
 
-/* The next submission may come before the next scan. */
-static void mark_admitted(struct blob *blob, void *transfer)
-{
-	struct transfer *t = transfer;
-
-	blob->need = NEED_ACTIVE;
-	if (t->scan.running)
-		blob->next_need = NEED_ACTIVE;
-	t->scan.stale = true;
-}
-
 static bool has_uploader(const struct job_files *files, uint32_t uid)
 {
 	return (files->upload.size > 0 && files->upload.uid == uid) ||
@@ -89,7 +78,7 @@ uint8_t owner_quota_admit(struct transfer *t, uint32_t uid, uint64_t limit,
 	if (added == 0 || used + added <= limit) {
 		t->over_limit_since_us[uid % OVER_LIMIT_OWNERS_MAX] = 0;
 		for (size_t i = 0; i < count; i++)
-			parts_for_each(t, ids[i], mark_admitted, t);
+			parts_for_each(t, ids[i], scan_mark_admitted, t);
 		return EXIT_OK;
 	}
 	snprintf(error, RPC_ERROR_MAX,

@@ -16,7 +16,7 @@ static enum blob_state want_members(struct transfer *t, const struct part_list *
 
 		if (blob) {
 			blob->used_us = t->now_us;
-			/* witan-files would notice damage too, but the attempt would fail. */
+			/* witan-files would notice damage too, but that costs an attempt. */
 			if (!id_is_none(job) && blob->verified_until_us <= list->pass_started_us)
 				blob->is_suspect = true;
 			if (!blob->is_suspect && blob->checked_until_us > list->pass_started_us)
@@ -109,9 +109,11 @@ bool parts_visit(struct transfer *t, const struct blob_id *root, enum blob_need 
 	struct part_list *list = part_list_find(t, root);
 	enum blob_state state = BLOB_READY;
 
-	if (!list) {
-		(void)verify_start(t, root, outbox);
+	if (!list && verify_start(t, root, outbox) == BLOB_PENDING)
 		return false;
+	if (!list) { /* an unreadable root must not stop the scan */
+		t->scan.stale = true;
+		return true;
 	}
 	if (list->scan_started_us == t->scan.started_us && list->scanned_need >= need)
 		return true;

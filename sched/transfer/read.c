@@ -88,7 +88,7 @@ void blob_reads_serve(struct transfer *t, const struct event *frame,
 		caller_respond(&caller, blob_state_error(allowed), outbox);
 	else if (!blob)
 		caller_respond(&caller, blob_state_error(BLOB_MISSING), outbox);
-	else if (blob->is_suspect && args->offset == 0)
+	else if (blob->is_suspect)
 		caller_respond(&caller, blob_state_error(verify_start(t, &args->id, outbox)),
 			       outbox);
 	else if (t->read_count >= reads_max ||
@@ -133,6 +133,8 @@ static void finish_read(struct transfer *t, const struct blob_read *read, const 
 			   blob_id_path(&read->id).s);
 		blob_table_remove(&t->table, &read->id, outbox);
 		t->scan.stale = true;
+	} else if (blob && err == ERR_CORRUPT) {
+		verify_suspect(t, &read->id, outbox);
 	} else if (blob && read->is_check) {
 		blob->checked_until_us = t->now_us + BLOB_CHECK_US;
 	}
@@ -141,6 +143,8 @@ static void finish_read(struct transfer *t, const struct blob_read *read, const 
 	if (complete)
 		caller_respond(&read->caller, (struct rpc_response){.body = event->read.body},
 			       outbox);
+	else if (blob_table_find(&t->table, &read->id))
+		caller_respond(&read->caller, blob_state_error(BLOB_DISK_FAILED), outbox);
 	else
 		caller_respond(&read->caller, blob_state_error(BLOB_MISSING), outbox);
 }

@@ -149,8 +149,11 @@ void replicas_poll(struct transfer *t, const struct caller *caller, const struct
 		blob->confirmed_until_us = 0;
 	if (copy && copy->holders == 2 && copy->round.deadline_us < t->now_us + CONFIRMED_US / 2)
 		*copy = t->copies[--t->copy_count];
-	if (blob && blob->checked_until_us < t->now_us + BLOB_CHECK_US / 2)
+	if (blob && blob->checked_until_us < t->now_us + BLOB_CHECK_US / 2) {
 		blob->checked_until_us = 0;
+		/* Hashing a small one takes a single read too, and the client can still resend it. */
+		blob->is_suspect = blob->is_suspect || id->size <= FILE_CHUNK_MAX;
+	}
 	GROW(t->polls, t->poll_capacity, t->poll_count + 1, 4);
 	t->polls[t->poll_count++] =
 		(struct blob_poll){*caller, *id, replicated, t->now_us + POLL_US};

@@ -1,6 +1,7 @@
 /* The director's copy of a result archive. It reads the archive from its worker into a blob, and has
  * a second scheduler confirm that. An archive that does not fit is only hashed, so that dependents
- * can still verify it.
+ * can still verify it. Either way it must match its own footer, or damage on the worker would get a
+ * valid hash.
  *
  *     READING -> STORING -> CONFIRMING -> ENDED        a known blob begins at CONFIRMING, and goes
  *        |                                  ^          to READING if no scheduler has it
@@ -8,17 +9,23 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
+#include "sched/proto/results_footer.h"
+#include "sched/proto/spool_path.h"
+#include "sched/state/schema_version.h"
 #include "sched/transfer/results_internal.h"
 
 /* Copies may take this part of the quota. Nothing evicts them, and uploads need the rest. */
 #define QUOTA_DIVISOR 2u
 /* A new director may not have heard of every scheduler yet. */
 #define MEMBERS_KNOWN_US (30 * SECOND_US)
+/* A checkpoint waits this long for recent uploads to become evictable. */
+#define ROOM_WAIT_US (90 * SECOND_US)
 
-enum pull_phase { PULL_READING, PULL_STORING, PULL_CONFIRMING, PULL_ENDED };
+enum pull_phase { PULL_WAITING, PULL_READING, PULL_STORING, PULL_CONFIRMING, PULL_ENDED };
 
 struct result_pull {
 	crypto_generichash_state hash; /* while there is no writer */
+	struct results_checker checker;
 	struct result_pull *next;
 	struct copy_task task;
 	struct copy_outcome outcome;
@@ -29,11 +36,13 @@ struct result_pull {
 	bool is_probe;            /* only the last byte is read, because the hash is known */
 	struct peer_round worker; /* of one peer */
 	struct blob_writer *writer;
-	uint64_t size; /* 0 until the first chunk */
+	/* Both are 0 until the first chunk, and may shrink with the last. */
+	uint64_t file_size;
+	uint64_t size; /* of the blob, which older directors end with the archive */
 	uint64_t received, requested;
 	uint64_t request_ids[FETCH_WINDOW]; /* unanswered, oldest first */
 	uint32_t in_flight;
-	uint64_t wanted_us;
+	uint64_t started_us, wanted_us;
 };
 
 static void close_writer(struct result_pull *pull, struct outbox *outbox)
@@ -97,7 +106,7 @@ static bool has_room(const struct transfer *t, const struct result_pull *pull, u
 static void send_reads(struct transfer *t, struct result_pull *pull, struct outbox *outbox)
 {
 	while (pull->phase == PULL_READING &&
-	       (pull->size == 0 ? pull->in_flight == 0 : pull->requested < pull->size) &&
+	       (pull->size == 0 ? pull->in_flight == 0 : pull->requested < pull->file_size) &&
 	       pull->in_flight + (pull->writer ? pull->writer->unwritten : 0) < FETCH_WINDOW) {
 		pull->request_ids[pull->in_flight++] = ++t->last_serial;
 		result_call_worker(&pull->worker.peer, pull->task.copy.attempt, pull->requested,
@@ -117,7 +126,7 @@ static void begin_reading(struct transfer *t, struct result_pull *pull, struct o
 	pull->phase = PULL_READING;
 	pull->was_read = true;
 	pull->is_probe = known_size > 0 && pull->unstored != COPY_PENDING;
-	pull->size = pull->is_probe ? known_size : 0;
+	pull->file_size = pull->size = pull->is_probe ? known_size : 0;
 	pull->received = pull->requested = pull->is_probe ? known_size - 1 : 0;
 	pull->in_flight = 0;
 	crypto_generichash_init(&pull->hash, NULL, 0, BLOB_HASH_SIZE);
@@ -127,22 +136,52 @@ static void begin_reading(struct transfer *t, struct result_pull *pull, struct o
 		fail_pull(t, pull, COPY_UNREACHABLE, outbox);
 }
 
-/* The first chunk tells the size. Returns false if the archive is incomplete. */
-static bool take_header(struct transfer *t, struct result_pull *pull, struct bytes data,
-			struct outbox *outbox)
+/* The first chunk tells the size. Returns COPY_PENDING if the header is valid. */
+static enum copy_state take_header(struct transfer *t, struct result_pull *pull, struct bytes data,
+				   struct outbox *outbox)
 {
-	const uint64_t archive_size = results_archive_size(data);
+	const uint64_t archive_end = results_archive_end(data);
+	const uint64_t known_size = pull->outcome.blob.size;
 
-	if (archive_size == 0 || archive_size > BLOB_SIZE_MAX - RESULTS_HEADER_SIZE)
-		return false;
-	pull->size = RESULTS_HEADER_SIZE + archive_size;
+	if (results_are_incomplete(data))
+		return COPY_LOST;
+	if (archive_end == 0 || results_file_size_max(archive_end) > BLOB_SIZE_MAX)
+		return COPY_DAMAGED;
+	results_checker_init(&pull->checker, archive_end);
+	pull->file_size = results_file_size_max(archive_end);
+	if (data.len < FILE_CHUNK_MAX)
+		pull->file_size = min_u64(pull->file_size, data.len);
+	const bool keeps_footer = known_size > 0
+					  ? known_size > archive_end
+					  : schema_version_read(t->config.map) >= SCHEMA_CHECKSUMS;
+
+	pull->size = keeps_footer ? pull->file_size : min_u64(pull->file_size, archive_end);
 	if (pull->unstored == COPY_PENDING && !has_room(t, pull, pull->size))
 		pull->unstored = COPY_NO_QUOTA;
 	if (pull->unstored == COPY_PENDING) {
 		pull->writer = blob_writer_open(&t->table, ++t->last_serial, pull->task.uid);
 		blob_writer_reserve(pull->writer, pull->size, outbox);
 	}
-	return true;
+	return COPY_PENDING;
+}
+
+static bool is_checkpoint(const struct result_pull *pull)
+{
+	return pull->task.copy.attempt.step & ATTEMPT_CHECKPOINT;
+}
+
+static void fail_damaged(struct transfer *t, struct result_pull *pull, struct outbox *outbox)
+{
+	struct attempt attempt = pull->task.copy.attempt;
+
+	attempt.step &= ~ATTEMPT_CHECKPOINT;
+	if (pull->task.copy.state != COPY_DAMAGED) /* each audit tries again */
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "a worker's file is damaged, and is not copied: worker=%s file=%s",
+			   id_text(pull->task.copy.worker).s,
+			   spool_path(attempt, is_checkpoint(pull) ? CHECKPOINT_FILE : RESULTS_FILE)
+				   .s);
+	fail_pull(t, pull, COPY_DAMAGED, outbox);
 }
 
 static void finish_reading(struct transfer *t, struct result_pull *pull, struct outbox *outbox)
@@ -150,6 +189,10 @@ static void finish_reading(struct transfer *t, struct result_pull *pull, struct 
 	struct blob_id *known = &pull->outcome.blob,
 		       id = {.size = pull->size, .uid = pull->task.uid};
 
+	if (!pull->is_probe && !results_checker_finish(&pull->checker)) {
+		fail_damaged(t, pull, outbox);
+		return;
+	}
 	if (pull->writer) {
 		pull->phase = PULL_STORING;
 		blob_writer_finish(pull->writer, known->size > 0 ? known : NULL, outbox);
@@ -161,21 +204,46 @@ static void finish_reading(struct transfer *t, struct result_pull *pull, struct 
 	if (pull->is_probe || blob_id_equal(known, &id))
 		end_pull(t, pull, pull->unstored, outbox);
 	else
-		fail_pull(t, pull, COPY_DAMAGED, outbox);
+		fail_damaged(t, pull, outbox);
+}
+
+/* A chunk that is not full is the last. */
+static void store_chunk(struct result_pull *pull, struct bytes data, struct outbox *outbox)
+{
+	data.len = (size_t)min_u64(data.len, pull->file_size - pull->received);
+	if (data.len < FILE_CHUNK_MAX)
+		pull->file_size = pull->received + data.len;
+	pull->size = min_u64(pull->size, pull->file_size);
+	const struct bytes stored = bytes_of(
+		data.data,
+		(size_t)min_u64(data.len, pull->size - min_u64(pull->size, pull->received)));
+
+	pull->received += data.len;
+	if (pull->is_probe)
+		return;
+	results_checker_add(&pull->checker, data);
+	if (pull->writer)
+		blob_writer_append(pull->writer, stored, outbox);
+	else
+		crypto_generichash_update(&pull->hash, stored.data, stored.len);
 }
 
 static void take_chunk(struct transfer *t, struct result_pull *pull,
 		       const struct rpc_response *response, struct outbox *outbox)
 {
-	struct bytes data;
+	struct bytes data = {0};
 	enum copy_state failure = result_call_content(response, &data);
 
-	if (failure == COPY_PENDING && pull->size == 0 && !take_header(t, pull, data, outbox))
-		failure = COPY_LOST;
-	const uint32_t len = chunk_len(&(struct blob_id){.size = pull->size}, pull->received);
-
-	if (failure == COPY_PENDING && data.len < len)
-		failure = COPY_DAMAGED;
+	/* Only the end of the file tells its size, and the last chunk may have been full. */
+	if (failure == COPY_LOST && response->code == EXIT_OK && !pull->is_probe &&
+	    pull->received > 0 && pull->received >= pull->checker.archive_end)
+		failure = COPY_PENDING;
+	if (failure == COPY_PENDING && pull->size == 0)
+		failure = take_header(t, pull, data, outbox);
+	if (failure == COPY_DAMAGED) {
+		fail_damaged(t, pull, outbox);
+		return;
+	}
 	if (failure != COPY_PENDING) {
 		fail_pull(t, pull, failure, outbox);
 		return;
@@ -183,13 +251,11 @@ static void take_chunk(struct transfer *t, struct result_pull *pull,
 	memmove(pull->request_ids, pull->request_ids + 1,
 		--pull->in_flight * sizeof(pull->request_ids[0]));
 	pull->worker.deadline_us = t->now_us + PEER_TIMEOUT_US;
-	pull->received += len;
-	if (pull->writer)
-		blob_writer_append(pull->writer, bytes_of(data.data, len), outbox);
-	else
-		crypto_generichash_update(&pull->hash, data.data, len);
-	if (pull->received == pull->size)
+	store_chunk(pull, data, outbox);
+	if (pull->received == pull->file_size) {
+		pull->in_flight = 0;
 		finish_reading(t, pull, outbox);
+	}
 }
 
 void result_pulls_step(struct transfer *t, const struct event *event, struct outbox *outbox)
@@ -226,8 +292,8 @@ static void confirm(struct transfer *t, struct result_pull *pull, struct outbox 
 		const bool is_elsewhere = replica.state == BLOB_READY && schedulers_any_live(t) &&
 					  (!blob || t->now_us < blob->confirmed_until_us);
 
-		if (blob) /* for the owner's limit, until the scan has seen the record */
-			blob_mark_needed(blob, NEED_ACTIVE);
+		if (blob && blob->need != NEED_ACTIVE)
+			scan_mark_admitted(blob, t);
 		pull->outcome.may_improve = replica.state == BLOB_UNREACHABLE;
 		end_pull(t, pull, is_elsewhere ? COPY_REPLICATED : COPY_SINGLE, outbox);
 	} else if (is_storage_failure(replica.state) && copy_state_is_stored(recorded) &&
@@ -252,7 +318,15 @@ static void advance(struct transfer *t, struct result_pull *pull, struct outbox 
 		close_writer(pull, outbox);
 		pull->phase = PULL_CONFIRMING;
 	} else if (written == BLOB_DAMAGED) {
-		fail_pull(t, pull, COPY_DAMAGED, outbox);
+		fail_damaged(t, pull, outbox);
+	} else if (written == BLOB_QUOTA_FULL && is_checkpoint(pull) &&
+		   t->now_us < pull->started_us + ROOM_WAIT_US) {
+		close_writer(pull, outbox);
+		pull->phase = PULL_WAITING;
+		pull->in_flight = 0;
+		pull->worker.deadline_us = t->now_us + RETRY_US;
+	} else if (pull->phase == PULL_WAITING && t->now_us >= pull->worker.deadline_us) {
+		begin_reading(t, pull, outbox);
 	} else if (written != BLOB_PENDING) {
 		pull->unstored = written == BLOB_DISK_FAILED ? COPY_DISK_FAILED : COPY_NO_QUOTA;
 		begin_reading(t, pull, outbox);
@@ -271,8 +345,10 @@ static struct result_pull *start_pull(struct transfer *t, struct result_pull **l
 	struct blob *blob = blob_table_find(&t->table, &task->copy.blob);
 
 	must(pull);
-	*pull = (struct result_pull){
-		.task = *task, .outcome.blob = task->copy.blob, .phase = PULL_CONFIRMING};
+	*pull = (struct result_pull){.task = *task,
+				     .outcome.blob = task->copy.blob,
+				     .phase = PULL_CONFIRMING,
+				     .started_us = t->now_us};
 	*link = pull;
 	if (blob)
 		blob->confirmed_until_us = 0; /* that scheduler may have failed since */
@@ -330,7 +406,7 @@ uint64_t result_pulls_deadline_us(const struct transfer *t)
 	uint64_t due_us = UINT64_MAX;
 
 	for (const struct result_pull *pull = t->result_pulls; pull; pull = pull->next)
-		if (pull->in_flight > 0)
+		if (pull->in_flight > 0 || pull->phase == PULL_WAITING)
 			due_us = min_u64(due_us, pull->worker.deadline_us);
 	return due_us;
 }

@@ -1,24 +1,34 @@
 /* Serves result archives on a scheduler: to clients whose worker is gone, and to the workers of
  * dependents. A chunk comes from this node's copy, else from another scheduler's, else from the
- * archive's worker. Workers therefore never connect to each other. */
+ * archive's worker. Workers therefore never connect to each other.
+ *
+ * Readers check what they get. After one reports damage, the schedulers hash their copies again and
+ * the read waits for that, because the worker's archive may be the damaged one. */
 #include <stdio.h>
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "sched/proto/output_protocol.h"
+#include "sched/proto/results_footer.h"
 #include "sched/transfer/results_internal.h"
 
 /* Chunks in progress. Further requests are refused as retryable. */
 #define RESULT_READS_MAX 64u
+/* How long a read waits for copies to be hashed, before it takes any source. */
+#define VERIFY_WAIT_US (PEER_TIMEOUT_US / 2)
 
-enum read_source { SOURCE_DISK, SOURCE_SCHEDULER, SOURCE_WORKER };
+/* With SOURCE_NONE, the read waits until `round.deadline_us` or until this node's copy is hashed. */
+enum read_source { SOURCE_NONE, SOURCE_DISK, SOURCE_SCHEDULER, SOURCE_WORKER };
 
 struct result_read {
 	struct caller caller;
 	struct result_copy copy;
 	uint64_t offset;
-	bool is_download; /* answer as RPC_OUTPUT does */
-	bool was_damaged;
+	bool is_download;  /* answer as RPC_OUTPUT does */
+	bool was_damaged;  /* and the other schedulers have yet to be told */
+	bool awaits_own;   /* copy */
+	bool is_peer_busy; /* in this round; it may be hashing its copy */
+	uint64_t started_us;
 	enum read_source source;
 	struct peer_round round;
 	uint64_t token;
@@ -46,6 +56,11 @@ static void fail_read(struct transfer *t, struct result_read *read, enum copy_st
 	*read = t->result_reads[--t->result_read_count];
 }
 
+static bool may_wait(const struct transfer *t, const struct result_read *read)
+{
+	return t->now_us < read->started_us + VERIFY_WAIT_US;
+}
+
 static void try_next_source(struct transfer *t, struct result_read *read, struct outbox *outbox)
 {
 	read->token = ++t->last_serial;
@@ -53,10 +68,15 @@ static void try_next_source(struct transfer *t, struct result_read *read, struct
 		fail_read(t, read, COPY_UNREACHABLE, outbox);
 	} else if (peer_round_next(t, &read->round)) {
 		read->source = SOURCE_SCHEDULER;
-		peer_round_send(
-			&read->round, RPC_BLOB_READ, read->token,
-			&(struct blob_request){.id = read->copy.blob, .offset = read->offset},
-			outbox);
+		peer_round_send(&read->round, RPC_BLOB_READ, read->token,
+				&(struct blob_request){.id = read->copy.blob,
+						       .offset = read->offset,
+						       .was_damaged = read->was_damaged},
+				outbox);
+	} else if (read->is_peer_busy && may_wait(t, read)) {
+		read->source = SOURCE_NONE;
+		read->was_damaged = false;
+		read->round.deadline_us = t->now_us + RETRY_US;
 	} else if (t->config.locate(t->config.context, read->copy.worker, &read->round.peer)) {
 		read->source = SOURCE_WORKER;
 		read->round.failed = false;
@@ -68,12 +88,54 @@ static void try_next_source(struct transfer *t, struct result_read *read, struct
 	}
 }
 
+static void choose_source(struct transfer *t, struct result_read *read, struct outbox *outbox)
+{
+	struct blob *blob = blob_table_find(&t->table, &read->copy.blob);
+
+	read->source = SOURCE_NONE;
+	read->is_peer_busy = false;
+	read->round = peer_round_begin(t, BLOB_MISSING);
+	if (read->copy.state == COPY_NO_QUOTA || read->copy.state == COPY_DISK_FAILED)
+		read->round.left = 0;
+	read->awaits_own = blob && blob->is_suspect &&
+			   verify_start(t, &blob->id, outbox) == BLOB_PENDING && may_wait(t, read);
+	if (read->awaits_own) {
+		read->round.deadline_us = t->now_us + RETRY_US;
+	} else if (!blob || blob->is_suspect) {
+		try_next_source(t, read, outbox);
+	} else {
+		blob->used_us = t->now_us;
+		read->source = SOURCE_DISK;
+		read->token = ++t->last_serial;
+		outbox_read(outbox, blob_id_path(&blob->id).s, read->offset,
+			    chunk_len(&blob->id, read->offset), read->token);
+	}
+}
+
+static void respond(const struct result_read *read, struct bytes data, struct outbox *outbox)
+{
+	struct buffer body;
+
+	buffer_init(&body, FRAME_MAX);
+	if (read->is_download) {
+		const struct output_chunk chunk = {.body[STREAM_OUT] = data,
+						   .offset[STREAM_OUT] = read->offset,
+						   .serves_footer = true};
+		enum err err = output_chunk_encode(&chunk, &body);
+
+		must(err == OK);
+		data = buffer_bytes(&body);
+	}
+	caller_respond(&read->caller, (struct rpc_response){.body = data}, outbox);
+	buffer_fini(&body);
+}
+
 static void start_read(struct transfer *t, struct result_read wanted, struct outbox *outbox)
 {
 	struct blob *blob = blob_table_find(&t->table, &wanted.copy.blob);
 
-	if (wanted.offset >= wanted.copy.blob.size) {
-		caller_refuse(&wanted.caller, EXIT_USAGE, "the offset is beyond the files", outbox);
+	if (wanted.offset >= wanted.copy.blob.size) { /* as after a damaged header */
+		respond(&wanted, (struct bytes){0}, outbox);
 		return;
 	}
 	if (t->result_read_count == RESULT_READS_MAX) {
@@ -85,39 +147,33 @@ static void start_read(struct transfer *t, struct result_read wanted, struct out
 	struct result_read *read = &t->result_reads[t->result_read_count++];
 
 	*read = wanted;
-	read->round = peer_round_begin(t, BLOB_MISSING);
-	if (read->copy.state == COPY_NO_QUOTA || read->copy.state == COPY_DISK_FAILED)
-		read->round.left = 0;
+	read->started_us = t->now_us;
 	if (blob && read->was_damaged)
 		blob->is_suspect = true;
-	if (blob && blob->is_suspect)
-		(void)verify_start(t, &blob->id, outbox);
-	if (!blob || blob->is_suspect) {
-		try_next_source(t, read, outbox);
-		return;
-	}
-	blob->used_us = t->now_us;
-	read->token = ++t->last_serial;
-	outbox_read(outbox, blob_id_path(&blob->id).s, read->offset,
-		    chunk_len(&blob->id, read->offset), read->token);
+	choose_source(t, read, outbox);
+}
+
+/* A client cannot check a copy without a footer, so this node hashes it first. Returns whether the
+ * read has to wait for that. */
+static bool verify_for_client(struct transfer *t, struct result_read *read, struct bytes data,
+			      struct outbox *outbox)
+{
+	struct blob *blob = blob_table_find(&t->table, &read->copy.blob);
+	const uint64_t archive_end = results_archive_end(data);
+
+	if (!blob || !read->is_download || read->offset > 0 ||
+	    (archive_end > 0 && archive_end < blob->id.size) ||
+	    blob->verified_until_us >= read->started_us + VERIFIED_US)
+		return false;
+	blob->is_suspect = true;
+	choose_source(t, read, outbox);
+	return true;
 }
 
 static void send_chunk(struct transfer *t, struct result_read *read, struct bytes data,
 		       struct outbox *outbox)
 {
-	struct buffer body;
-
-	buffer_init(&body, FRAME_MAX);
-	if (read->is_download) {
-		const struct output_chunk chunk = {.body[STREAM_OUT] = data,
-						   .offset[STREAM_OUT] = read->offset};
-		enum err err = output_chunk_encode(&chunk, &body);
-
-		must(err == OK);
-		data = buffer_bytes(&body);
-	}
-	caller_respond(&read->caller, (struct rpc_response){.body = data}, outbox);
-	buffer_fini(&body);
+	respond(read, data, outbox);
 	*read = t->result_reads[--t->result_read_count];
 }
 
@@ -129,13 +185,19 @@ static void handle_event(struct transfer *t, struct result_read *read, const str
 	struct rpc_response response;
 	struct bytes data = {0};
 
+	if (read->source == SOURCE_NONE)
+		return;
 	if (read->source == SOURCE_DISK) {
 		if (event->kind != EVENT_READ || event->read.token != read->token)
 			return;
 		if (event->read.err == OK)
 			data = event->read.body;
-		if (data.len < len)
+		if (event->read.err == ERR_CORRUPT)
+			verify_suspect(t, &read->copy.blob, outbox);
+		else if (data.len < len)
 			blob_reads_check(t, &read->copy.blob, outbox);
+		else if (verify_for_client(t, read, data, outbox))
+			return;
 	} else if (!result_call_matches(event, &read->round.peer, read->token, &response)) {
 		peer_round_check_loss(&read->round, event);
 		return;
@@ -143,6 +205,8 @@ static void handle_event(struct transfer *t, struct result_read *read, const str
 		failure = result_call_content(&response, &data);
 	} else if (response.code == EXIT_OK) {
 		data = response.body;
+	} else if (response.code == EXIT_NO_DIRECTOR) {
+		read->is_peer_busy = true;
 	}
 	if (data.len >= len)
 		send_chunk(t, read, bytes_of(data.data, len), outbox);
@@ -158,12 +222,24 @@ void result_reads_step(struct transfer *t, const struct event *event, struct out
 		handle_event(t, &t->result_reads[i], event, outbox);
 }
 
+static bool is_own_copy_hashed(const struct transfer *t, const struct result_read *read)
+{
+	const struct blob *blob = blob_table_find(&t->table, &read->copy.blob);
+
+	return read->awaits_own && (!blob || !blob->is_suspect);
+}
+
 void result_reads_turn(struct transfer *t, struct outbox *outbox)
 {
-	for (uint32_t i = t->result_read_count; i-- > 0;)
-		if (t->result_reads[i].source != SOURCE_DISK &&
-		    t->now_us >= t->result_reads[i].round.deadline_us)
-			try_next_source(t, &t->result_reads[i], outbox);
+	for (uint32_t i = t->result_read_count; i-- > 0;) {
+		struct result_read *read = &t->result_reads[i];
+		const bool is_due = t->now_us >= read->round.deadline_us;
+
+		if (read->source == SOURCE_NONE && (is_due || is_own_copy_hashed(t, read)))
+			choose_source(t, read, outbox);
+		else if (read->source > SOURCE_DISK && is_due)
+			try_next_source(t, read, outbox);
+	}
 }
 
 uint64_t result_reads_deadline_us(const struct transfer *t)
@@ -195,6 +271,7 @@ bool transfer_take_download(struct transfer *t, const struct event *event,
 		return false;
 	t->now_us = event->now_us;
 	read.offset = args.offset[STREAM_OUT];
+	read.was_damaged = args.was_damaged;
 	start_read(t, read, outbox);
 	return true;
 }

@@ -65,6 +65,16 @@ static bool visit_next(struct transfer *t, struct outbox *outbox)
 	return true;
 }
 
+void scan_mark_admitted(struct blob *blob, void *transfer)
+{
+	struct transfer *t = transfer;
+
+	blob->need = NEED_ACTIVE;
+	if (t->scan.running)
+		blob->next_need = NEED_ACTIVE;
+	t->scan.stale = true;
+}
+
 void scan_turn(struct transfer *t, struct outbox *outbox)
 {
 	struct scan *scan = &t->scan;

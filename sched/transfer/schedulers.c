@@ -64,6 +64,11 @@ bool schedulers_any_live(const struct transfer *t)
 	return count_live(t) > 0;
 }
 
+bool schedulers_all_live(const struct transfer *t)
+{
+	return count_live(t) == t->scheduler_count && (t->scheduler_count > 0 || t->config.map);
+}
+
 bool schedulers_store_instead(const struct transfer *t)
 {
 	return t->now_us < t->disk_failed_until_us && count_live(t) >= 2;

@@ -1,6 +1,7 @@
 /* Event and request dispatch of the transfer core. */
 #include "sched/transfer/transfer.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "core/base/must.h"
@@ -139,6 +140,7 @@ enum blob_state transfer_want_input(struct transfer *t, struct id job,
 	enum blob_state state = BLOB_READY;
 
 	t->now_us = now_us;
+	t->lost_blob = (struct blob_id){0};
 	if (files->upload.size > 0)
 		state = blob_fetches_want(t, &files->upload, job, outbox);
 	if (files->input.size > 0)
@@ -146,6 +148,16 @@ enum blob_state transfer_want_input(struct transfer *t, struct id job,
 	if (files->checkpoint.blob.size > 0)
 		state = worse(state, blob_fetches_want(t, &files->checkpoint.blob, job, outbox));
 	return state;
+}
+
+const char *transfer_lost_input(struct transfer *t)
+{
+	if (t->lost_blob.size == 0)
+		return NULL;
+	snprintf(t->lost_error, sizeof(t->lost_error),
+		 "%.18s* is damaged or lost on all schedulers; submit it again",
+		 blob_id_path(&t->lost_blob).s);
+	return t->lost_error;
 }
 
 static void mark_suspect(struct blob *blob, void *context)

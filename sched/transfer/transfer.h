@@ -53,6 +53,9 @@ enum blob_state transfer_want_input(struct transfer *t, struct id job,
 				    const struct job_files *files, uint64_t now_us,
 				    struct outbox *outbox);
 
+/* Right after that: a message if a file is certainly not coming, otherwise NULL. */
+const char *transfer_lost_input(struct transfer *t);
+
 /* An attempt may have failed on damaged input: hash it again before its next use. */
 void transfer_suspect_input(struct transfer *t, const struct job_files *files);
 

@@ -43,12 +43,29 @@ enum blob_state verify_start(struct transfer *t, const struct blob_id *id, struc
 	return BLOB_PENDING;
 }
 
+void verify_suspect(struct transfer *t, const struct blob_id *id, struct outbox *outbox)
+{
+	struct blob *blob = blob_table_find(&t->table, id);
+
+	if (!blob)
+		return;
+	blob->is_suspect = true;
+	(void)verify_start(t, id, outbox);
+}
+
 static bool matches(struct verification *v)
 {
 	uint8_t hash[BLOB_HASH_SIZE];
 
 	crypto_generichash_final(&v->hash, hash, sizeof(hash));
 	return v->offset == v->id.size && memcmp(hash, v->id.hash, sizeof(hash)) == 0;
+}
+
+/* An error such as a lack of descriptors is no reason to delete a copy. Nor is one of the disk, which
+ * may pass, unless there is a scheduler to fetch another from. */
+static bool is_conclusive(const struct transfer *t, enum err err)
+{
+	return err == OK || err == ERR_NOT_FOUND || (err == ERR_CORRUPT && schedulers_any_live(t));
 }
 
 /* Returns false once the verification has ended. */
@@ -61,8 +78,7 @@ static bool take_chunk(struct transfer *t, struct verification *v, const struct 
 
 	if (!blob)
 		return false;
-	/* Other errors, such as a lack of descriptors, are no reason to delete a copy. */
-	if (event->read.err != OK && event->read.err != ERR_NOT_FOUND) {
+	if (!is_conclusive(t, event->read.err)) {
 		v->retry_us = t->now_us + RETRY_US;
 		return true;
 	}

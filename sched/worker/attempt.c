@@ -29,7 +29,7 @@ static enum report_kind report_kind_of(const struct spool_entry *entry)
 		return REPORT_STARTED;
 	case SPOOL_ENDED:
 	case SPOOL_ACKED:
-		return REPORT_ENDED;
+		return entry->code == REFUSAL_DAMAGED_FILES ? REPORT_REFUSED : REPORT_ENDED;
 	case SPOOL_LOST:
 		return entry->restart_on_lost ? REPORT_REFUSED : REPORT_ENDED;
 	case SPOOL_REFUSED:

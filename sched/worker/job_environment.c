@@ -80,6 +80,11 @@ static enum unpack_mode unpack_mode_of(const struct assignment *assignment)
 	return assignment->creates_workdir ? UNPACK_SHARED : UNPACK_RESUME;
 }
 
+static struct blob_text blob_or_dash(const struct blob_id *blob)
+{
+	return blob->size > 0 ? blob_id_text(blob) : (struct blob_text){"-"};
+}
+
 static void encode_files_variable(struct pack *p, const struct assignment *assignment)
 {
 	const struct job_files *files = &assignment->options.files;
@@ -89,6 +94,9 @@ static void encode_files_variable(struct pack *p, const struct assignment *assig
 	snprintf(text, sizeof(text), FILES_VARIABLE "=%c%c%.*s", unpack_mode_of(assignment),
 		 files->input.size > 0 ? 'i' : '-', (int)files->download.len,
 		 (const char *)files->download.data);
+	pack_str(p, text);
+	snprintf(text, sizeof(text), FILES_EXPECTED_VARIABLE "=%s %s ",
+		 blob_or_dash(&files->upload).s, blob_or_dash(&files->input).s);
 	pack_str(p, text);
 	job_inputs_variable(&files->inputs, inputs);
 	pack_str(p, inputs);
@@ -136,7 +144,7 @@ void job_environment_build(const struct job_host *host, const struct assignment 
 	for (uint32_t i = 0; i < secret_count; i++)
 		env_add(&added, "WITAN_SECRET_%s=/dev/fd/%u", secrets[i].name, SECRET_FIRST_FD + i);
 	pack_init(&p, out);
-	pack_array(&p, added.count + 2 * has_files +
+	pack_array(&p, added.count + 3 * has_files +
 			       (assignment->options.files.checkpoint.path.len > 0) +
 			       device_env_encode(NULL, &assignment->resources, host->gpus) +
 			       encode_job_env(NULL, assignment, NULL, NULL));

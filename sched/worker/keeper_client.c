@@ -384,8 +384,6 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 		return;
 	}
 	entry->code = message->exited.code;
-	if (entry->code == EXIT_RUN_FAILED && job_files_any(&entry->input))
-		w->suspect_input = entry->input;
 	entry->signal = message->exited.signal;
 	entry->started_wall_us = message->exited.started_wall_us;
 	entry->ended_wall_us = message->exited.ended_wall_us;
@@ -397,6 +395,7 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 		 end_reason_display_text(message->exited.end_reason, message->exited.reason));
 	entry->lost = end_reason_is_lost(message->exited.end_reason);
 	entry->was_shut_down = message->exited.end_reason == END_REASON_WORKER_STOPPED;
+	inputs_handle_exit(w, entry);
 	attempt_ended(w, entry, outbox);
 }
 

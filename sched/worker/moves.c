@@ -136,7 +136,7 @@ void moves_handle_states(struct worker *w, const struct event *event, struct out
 		if (update.has_changed)
 			w->moves.changed_us = w->now_us;
 		if (update.move->state == MOVE_DONE)
-			unfetched_mark_sent(&w->spool, update.move->attempt, UINT64_MAX, outbox);
+			unfetched_mark_sent(&w->spool, update.move->attempt, 0, UINT64_MAX, outbox);
 	}
 }
 

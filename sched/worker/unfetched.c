@@ -149,13 +149,18 @@ void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes he
 		entry->results.end = RESULTS_HEADER_SIZE + changed_size;
 }
 
-void unfetched_mark_sent(struct spool *s, struct attempt attempt, uint64_t offset,
+static bool includes_end(struct unfetched_results results, uint64_t from, uint64_t to)
+{
+	return results.end > 0 && from <= results.end && to >= results.end;
+}
+
+void unfetched_mark_sent(struct spool *s, struct attempt attempt, uint64_t from, uint64_t to,
 			 struct outbox *outbox)
 {
 	struct spool_entry *entry = spool_find(s, attempt);
 
 	if (entry != NULL) {
-		if (entry->results.end > 0 && offset >= entry->results.end)
+		if (includes_end(entry->results, from, to))
 			release_entry(entry, outbox);
 		return;
 	}
@@ -164,7 +169,7 @@ void unfetched_mark_sent(struct spool *s, struct attempt attempt, uint64_t offse
 
 		if (!attempt_equal(output->attempt, attempt))
 			continue;
-		if (offset >= output->results.end)
+		if (includes_end(output->results, from, to))
 			release_queued(s, i, outbox);
 		return;
 	}

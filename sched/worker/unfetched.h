@@ -14,8 +14,9 @@ uint32_t unfetched_hash_owner(const char *name);
  * the attempt with a reason that names `worker_name`. `header` is the start of RESULTS_FILE. */
 void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
 		     uint64_t spool_max, const char *worker_name, struct outbox *outbox);
-/* Record that a client was sent RESULTS_FILE up to `offset`. */
-void unfetched_mark_sent(struct spool *s, struct attempt attempt, uint64_t offset,
+/* Record that a client was sent this range of RESULTS_FILE. The footer, which it reads early, does
+ * not count. */
+void unfetched_mark_sent(struct spool *s, struct attempt attempt, uint64_t from, uint64_t to,
 			 struct outbox *outbox);
 /* Protect the results again until a client reads `end`, and count their age from `wall_us`. */
 void unfetched_keep(struct spool *s, struct attempt attempt, uint64_t end, uint64_t wall_us,

@@ -19,7 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void check_messages(struct bytes input, struct buffer *out)
 {
-	struct results_reader reader = RESULTS_READER_START;
+	struct results_reader reader;
 	struct bytes entries;
 
 	ROUND_TRIP(upload_session);
@@ -28,8 +28,11 @@ static void check_messages(struct bytes input, struct buffer *out)
 	ROUND_TRIP(blob_status);
 	ROUND_TRIP(results_request);
 	ROUND_TRIP(results_page);
-	if (results_reader_take(&reader, input, &entries) == OK)
+	results_reader_init(&reader, &(struct result_source){0}, false);
+	while (!results_reader_is_done(&reader) &&
+	       results_reader_take(&reader, input, &entries) == OK)
 		must(reader.offset <= reader.end && entries.len < input.len);
+	results_reader_fini(&reader);
 }
 
 /* Admission checks the owner of the id that it finds, so the parser must not find another. */

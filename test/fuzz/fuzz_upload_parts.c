@@ -12,6 +12,12 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+bool report_damage(const char *what, const uint8_t *hash)
+{
+	(void)what, (void)hash;
+	return false;
+}
+
 bool report(const char *format, ...)
 {
 	(void)format;

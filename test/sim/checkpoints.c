@@ -13,6 +13,7 @@
 #include "sched/proto/spool_path.h"
 #include "sched/worker/spool.h"
 #include "test/sim/database.h"
+#include "test/sim/result_files.h"
 #include "test/sim/uploads.h"
 
 #define HOSTS      6u /* the last is the client, and never fails */
@@ -38,7 +39,6 @@ static struct blob_id id_of(struct bytes content, uint32_t uid)
 void checkpoints_spawn(struct sim *s, struct host *h, struct attempt attempt,
 		       struct bytes encoded_files)
 {
-	static uint8_t content[2 * FILE_CHUNK_MAX];
 	struct job_files files = {0};
 	struct unpack u;
 
@@ -48,7 +48,7 @@ void checkpoints_spawn(struct sim *s, struct host *h, struct attempt attempt,
 	if (files.checkpoint.path.len == 0)
 		return;
 	const struct blob_id *given = &files.checkpoint.blob;
-	const size_t len = rng_between(&s->rng, RESULTS_HEADER_SIZE + 1, sizeof(content));
+	const struct bytes content = result_file_generate(&s->rng);
 
 	latest.checkpoint.uid = given->uid;
 	if (!blob_id_equal(given, &latest.checkpoint) ||
@@ -56,10 +56,8 @@ void checkpoints_spawn(struct sim *s, struct host *h, struct attempt attempt,
 		sim_break(s, "an attempt starts from the checkpoint of the one before",
 			  "attempt %u", attempt.number);
 	latest.restored_count += given->size > 0;
-	rng_fill(&s->rng, content, len);
-	put_u64(content, len - RESULTS_HEADER_SIZE);
-	files_put(h->files, spool_path(attempt, CHECKPOINT_FILE).s, bytes_of(content, len));
-	latest.checkpoint = id_of(bytes_of(content, len), 0);
+	files_put(h->files, spool_path(attempt, CHECKPOINT_FILE).s, content);
+	latest.checkpoint = id_of(content, 0);
 }
 
 /* Repeats the request until a director accepts it, and frees `arguments`. */

@@ -15,31 +15,24 @@
 #include "sched/api/results_reader.h"
 #include "sched/proto/spool_path.h"
 #include "test/sim/database.h"
+#include "test/sim/result_files.h"
 #include "test/sim/uploads.h"
 
-#define SECOND_US   UINT64_C(1000000)
-#define HOSTS       6u /* the last is the client, and never fails */
-#define SCHEDULERS  3u
-#define ROUNDS      8u
-#define CONTENT_MAX (3u * FILE_CHUNK_MAX)
-#define TRAILER     1024u
-#define TRIES_MAX   400u
+#define SECOND_US  UINT64_C(1000000)
+#define HOSTS      6u /* the last is the client, and never fails */
+#define SCHEDULERS 3u
+#define ROUNDS     8u
+#define TRIES_MAX  400u
 
 static struct buffer arguments;
 
 /* The RESULTS_FILE of every attempt of `job`. Valid until the next call. */
 static struct bytes archive_of(struct id job)
 {
-	static uint8_t content[RESULTS_HEADER_SIZE + CONTENT_MAX + TRAILER];
 	struct rng rng;
 
 	rng_init(&rng, id_hash(job));
-	const size_t len = rng_between(&rng, 1, CONTENT_MAX);
-
-	put_u64(content, len + TRAILER);
-	put_u64(content + RESULTS_CHANGED_OFFSET, len);
-	rng_fill(&rng, content + RESULTS_HEADER_SIZE, len + TRAILER);
-	return bytes_of(content, RESULTS_HEADER_SIZE + len + TRAILER);
+	return result_file_generate(&rng);
 }
 
 static void check_bundle(struct sim *s, struct host *h, struct job_inputs inputs)
@@ -139,7 +132,7 @@ static struct host *host_of(struct sim *s, struct id node)
 /* As a client does. Fills `source` if the director answers. */
 static bool download(struct sim *s, struct id job, struct result_source *source)
 {
-	struct results_reader reader = RESULTS_READER_START;
+	struct results_reader reader;
 	struct results_request request = {0};
 	struct results_page page;
 	struct bytes body, entries;
@@ -150,17 +143,20 @@ static bool download(struct sim *s, struct id job, struct result_source *source)
 	    results_page_decode(body, &page) != OK || page.count != 1)
 		return false;
 	*source = page.sources[0];
-	while (reader.offset < reader.end) {
-		results_reader_encode(source, reader.offset, &arguments);
-		if (call(s, host_of(s, source->worker), RPC_OUTPUT, OK, &body) != EXIT_OK ||
+	results_reader_init(&reader, source, false);
+	while (!results_reader_is_done(&reader)) {
+		results_reader_encode(&reader, &arguments);
+		if (call(s, host_of(s, reader.source.worker), RPC_OUTPUT, OK, &body) != EXIT_OK ||
 		    results_reader_take(&reader, body, &entries) != OK)
-			return false;
-		if (memcmp(entries.data, archive_of(job).data + reader.offset - entries.len,
-			   entries.len) != 0)
+			break;
+		if (!bytes_equal(entries,
+				 bytes_of(archive_of(job).data + reader.offset - entries.len,
+					  entries.len)))
 			sim_break(s, "downloaded results are those that were saved", "%s",
 				  id_text(job).s);
 	}
-	return true;
+	results_reader_fini(&reader);
+	return results_reader_is_done(&reader);
 }
 
 static struct blob_id blob_of(const struct job *job)

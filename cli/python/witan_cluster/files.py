@@ -3,21 +3,22 @@ from __future__ import annotations
 
 import hashlib
 import http.client
+import json
 import os
 import shutil
 import subprocess
 import tarfile
 import tempfile
-import warnings
 from pathlib import Path, PurePosixPath
 from typing import IO, Any, Iterable, Union
 
-from .errors import WitanError
-from .transport import Transport, with_query
+from .errors import ApiError, WitanError
+from .transport import Interrupted, Transport, with_query
 
 PathName = Union[str, "os.PathLike[str]"]
 PART_SIZE = 1 << 20
 UPLOAD_TIMEOUT_S = 120.0  # the last part waits until two schedulers have synced the content
+REPORT_OWNER = "witan"  # of the entry with the warnings; the entries of jobs have none
 
 
 class HasIgnoreFile(Exception):
@@ -70,32 +71,61 @@ def upload(transport: Transport, content: IO[bytes]) -> str:
 
     def send() -> str:
         response: dict[str, Any] = {}
+        sent = hashlib.blake2b(digest_size=32)
         content.seek(0)
         for offset in range(0, size, PART_SIZE):
             query = {"more": offset + PART_SIZE < size, "session": response.get("session"), "offset": offset or None}
-            response = transport.try_call("POST", with_query("/v1/uploads", query), content.read(PART_SIZE),
-                                          timeout_s=UPLOAD_TIMEOUT_S)
+            part = content.read(PART_SIZE)
+            sent.update(part)
+            response = transport.try_call("POST", with_query("/v1/uploads", query), part, timeout_s=UPLOAD_TIMEOUT_S)
+        if not response["id"].startswith(f"{sent.hexdigest()}-{size}-"):
+            raise WitanError(f"the upload was damaged on its way: {response['id']} is not its hash")
         return str(response["id"])
 
     return transport.retry(send)
 
 
-def download(transport: Transport, path: str, out: IO[bytes]) -> None:
-    def receive() -> None:
-        out.seek(0)
-        out.truncate()
-        with transport.open("GET", path) as response:
-            while part := response.read(PART_SIZE):
-                try:
-                    out.write(part)
-                    out.flush()
-                except OSError as error:
-                    raise WitanError(f"cannot store the results in {tempfile.gettempdir()}: {error}") from None
-            if response.length:
-                raise http.client.IncompleteRead(b"")
-        out.seek(0)
+def receive(transport: Transport, path: str, out: IO[bytes]) -> None:
+    out.seek(0)
+    out.truncate()
+    with transport.open("GET", path) as response:
+        while part := response.read(PART_SIZE):
+            try:
+                out.write(part)
+                out.flush()
+            except OSError as error:
+                raise WitanError(f"cannot store the results in {tempfile.gettempdir()}: {error}") from None
+        if response.length:
+            raise http.client.IncompleteRead(b"")
+    out.seek(0)
 
-    transport.retry(receive)
+
+def download(transport: Transport, path: str, out: IO[bytes]) -> bool:
+    """Store the archive in `out`. Returns whether the server looked for losses, as it does after version 0.3.0."""
+    def receive_with_warnings() -> bool:
+        try:
+            receive(transport, f"{path}?warnings=true", out)
+            return True
+        except ApiError as error:
+            if error.code != "invalid_request":
+                raise
+        except Interrupted:
+            explain_interruption(transport, path)
+            raise
+        receive(transport, path, out)
+        return False
+
+    return transport.retry(receive_with_warnings)
+
+
+def explain_interruption(transport: Transport, path: str) -> None:
+    """A transfer that breaks off cannot say why. Raises ApiError if the cause will last, as damage does."""
+    try:
+        with transport.open("GET", f"{path}?dry_run=true") as response:
+            response.read()
+    except ApiError as error:
+        if error.code != "invalid_request":
+            raise
 
 
 def content_of(archive: tarfile.TarFile, entry: tarfile.TarInfo) -> IO[bytes]:
@@ -119,12 +149,23 @@ def list_entries(archive: tarfile.TarFile) -> dict[PurePosixPath, tarfile.TarInf
         name = PurePosixPath(entry.name)
         if name.is_absolute() or ".." in name.parts or not (entry.isfile() or entry.isdir() or entry.issym()):
             raise WitanError(f"the results contain the unsafe entry {entry.name!r}")
-        old = entries.get(name)
-        if old and old.isfile() and entry.isfile():
-            if digest(content_of(archive, old)) != digest(content_of(archive, entry)):
-                warnings.warn(f"several versions of {entry.name!r} were saved; the last is used", stacklevel=3)
-        entries[name] = entry
+        if entry.uname != REPORT_OWNER:
+            entries[name] = entry
     return entries
+
+
+def list_losses(archive: tarfile.TarFile, has_report: bool) -> list[dict[str, str]]:
+    """What the results lack, each with `kind`, `path` and `message`."""
+    entries = archive.getmembers()
+    if has_report:
+        is_report = entries and entries[-1].uname == REPORT_OWNER and entries[-1].isfile()
+        return list(json.load(content_of(archive, entries[-1]))) if is_report else []
+    versions: dict[str, list[tarfile.TarInfo]] = {}
+    for entry in filter(tarfile.TarInfo.isfile, entries):
+        versions.setdefault(entry.name, []).append(entry)
+    return [{"kind": "replaced", "path": name, "message": f"several versions of {name} were saved; the last is used"}
+            for name, saved in versions.items()
+            if len(saved) > 1 and len({digest(content_of(archive, entry)) for entry in saved}) > 1]
 
 
 def is_unchanged(archive: tarfile.TarFile, entry: tarfile.TarInfo, path: Path) -> bool:

@@ -1,9 +1,11 @@
 """A submitted job: its state, output and result files."""
 from __future__ import annotations
 
+import os
 import tarfile
 import tempfile
 import time
+import warnings
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
@@ -77,23 +79,34 @@ class Job:
         return output.follow(self._transport, self._path, self.id)
 
     @contextmanager
-    def _results(self) -> Iterator[tarfile.TarFile]:
+    def _results(self) -> Iterator[tuple[tarfile.TarFile, list[dict[str, str]]]]:
         with tempfile.SpooledTemporaryFile(files.PART_SIZE) as content:
-            files.download(self._transport, f"{self._path}/files", content)
+            has_report = files.download(self._transport, f"{self._path}/files", content)
             try:
                 with tarfile.open(fileobj=content, mode="r:") as archive:
-                    yield archive
+                    yield archive, files.list_losses(archive, has_report)
             except tarfile.TarError as error:
                 raise WitanError(f"the results of job {self.id} are damaged: {error}") from None
 
+    def _warn(self, loss: dict[str, str]) -> None:
+        printable = "".join(character if character.isprintable() else "?" for character in loss["message"])
+        warnings.warn(f"job {self.id}: {printable}", stacklevel=3)
+
     def fetch(self, to: files.PathName = ".", *, overwrite: bool = False) -> list[Path]:
-        """Copy the results of an ended job into a directory, and return their paths."""
-        with self._results() as archive:
-            return files.unpack(archive, Path(to), overwrite)
+        """Copy the results of an ended job into a directory, and return their paths. Warns of what they lack."""
+        with self._results() as (archive, losses):
+            paths = files.unpack(archive, Path(to), overwrite)
+        for loss in losses:
+            if loss["kind"] != "dangling_link" or not os.path.exists(Path(to, loss["path"])):
+                self._warn(loss)
+        return paths
 
     def read(self, name: str) -> bytes:
         """The content of one result file."""
-        with self._results() as archive:
+        with self._results() as (archive, losses):
+            for loss in losses:
+                if not loss["path"] or (loss["kind"] != "unmatched" and Path(loss["path"]) == Path(name)):
+                    self._warn(loss)
             entry = files.list_entries(archive).get(PurePosixPath(name))
             if not entry or not entry.isfile():
                 raise FileNotFoundError(f"job {self.id} saved no file {name!r}")

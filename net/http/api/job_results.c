@@ -1,15 +1,98 @@
 /* The operation that streams the result files of a job or array. */
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "core/base/must.h"
 #include "net/http/api/jobs.h"
+#include "net/http/api/value.h"
 #include "sched/api/results_reader.h"
+
+/* The last entry, if there are losses. The entries of jobs have no owner. */
+#define REPORT_NAME  "witan-warnings.json"
+#define REPORT_OWNER "witan"
+/* Names that a download compares. Few downloads at a time get the large limit, at about 20 MiB. */
+#define NAMES_LARGE         200000u
+#define NAMES_SMALL         4000u
+#define LARGE_DOWNLOADS_MAX 16u
+#define NAMES_PER_WARNING   200u
+
+static uint32_t large_download_count;
 
 struct results_call {
 	struct results_request request;
 	struct results_page page;
 	uint32_t source; /* in the page */
 	struct results_reader reader;
+	bool has_archives; /* one has been read */
+	bool is_dry_run;
+	struct result_losses *losses; /* NULL unless the client wants the warnings */
+	uint32_t names_max;
+	json_t *warnings;
+	uint64_t omitted_count; /* of warnings */
 };
+
+static void results_call_fini(void *state)
+{
+	struct results_call *r = state;
+
+	results_reader_fini(&r->reader);
+	result_losses_close(r->losses);
+	json_decref(r->warnings);
+	large_download_count -= r->names_max == NAMES_LARGE;
+}
+
+static void append_warning(struct results_call *r, const struct result_loss *loss)
+{
+	json_array_append_new(r->warnings,
+			      json_pack("{s:s,s:o,s:o}", "kind", loss_kind_name(loss->kind), "path",
+					value_from_string(loss->path), "message",
+					value_from_string(loss->message)));
+}
+
+static void add_warning(void *context, const struct result_loss *loss)
+{
+	struct results_call *r = context;
+
+	if (json_array_size(r->warnings) < r->names_max / NAMES_PER_WARNING)
+		append_warning(r, loss);
+	else
+		r->omitted_count++;
+}
+
+static void begin_warnings(struct results_call *r)
+{
+	r->names_max = large_download_count < LARGE_DOWNLOADS_MAX ? NAMES_LARGE : NAMES_SMALL;
+	large_download_count += r->names_max == NAMES_LARGE;
+	r->warnings = json_array();
+	r->losses = result_losses_open(&(struct result_losses_config){
+		r->page.download, r->names_max, results_page_is_single(&r->page, r->request.cursor),
+		add_warning, r});
+}
+
+static void write_report(struct exchange *x, struct results_call *r)
+{
+	uint8_t header[TAR_BLOCK_SIZE];
+	char message[64];
+
+	result_losses_finish(r->losses);
+	if (json_array_size(r->warnings) == 0)
+		return;
+	snprintf(message, sizeof(message), "%" PRIu64 " more warnings are left out",
+		 r->omitted_count);
+	if (r->omitted_count > 0)
+		append_warning(r, &(struct result_loss){LOSS_UNCHECKED, "", message});
+	char *text = json_dumps(r->warnings, JSON_INDENT(1));
+
+	must(text);
+	const size_t len = strlen(text);
+
+	tar_header_encode(REPORT_NAME, REPORT_OWNER, (uint32_t)len, header);
+	exchange_stream_write(x, bytes_of(header, sizeof(header)), NULL);
+	exchange_stream_write(x, bytes_of(text, len), NULL);
+	exchange_stream_write(x, bytes_of(results_trailer().data, -len % TAR_BLOCK_SIZE), NULL);
+	free(text);
+}
 
 static void continue_stream(struct exchange *x);
 
@@ -18,49 +101,68 @@ static bool begin_stream(struct api_call *call)
 	const struct results_call *r = call->state;
 	char disposition[64];
 
+	if (call->streaming)
+		return true;
 	snprintf(disposition, sizeof(disposition), "attachment; filename=\"%.8s.tar\"",
 		 id_text(r->page.job).s);
 	exchange_add_header(call->x, "Content-Disposition", disposition);
 	return api_stream_begin(call);
 }
 
-static void next_source(struct results_call *r)
-{
-	r->source++;
-	r->reader = RESULTS_READER_START;
-}
-
-/* An attempt that was killed may have saved nothing. That must not withhold the others' files. */
-static bool skip_if_unsuccessful(struct api_call *call)
+static void begin_source(struct api_call *call, uint32_t source)
 {
 	struct results_call *r = call->state;
 
-	if (r->reader.offset > 0 || r->page.sources[r->source].succeeded)
-		return false;
-	next_source(r);
-	continue_stream(call->x);
-	return true;
+	r->source = source;
+	results_reader_fini(&r->reader);
+	if (source < r->page.count)
+		results_reader_init(&r->reader, &r->page.sources[source], r->has_archives);
+}
+
+/* An attempt that was killed may have saved nothing. That must not withhold the others' files. */
+static void fail_source(struct api_call *call, struct bytes why)
+{
+	struct results_call *r = call->state;
+	const struct results_text text = results_reader_failure(&r->reader, why);
+
+	if (r->reader.damaged_count > 0) {
+		api_fail(call, 409, NULL, "%s", text.s);
+	} else if (r->reader.offset > 0 || r->reader.source.succeeded) {
+		api_fail(call, 404, NULL, "%s", text.s);
+	} else {
+		if (r->losses)
+			add_warning(r, &(struct result_loss){LOSS_MISSING, "", text.s});
+		begin_source(call, r->source + 1);
+		continue_stream(call->x);
+	}
 }
 
 static bool on_read_failure(struct api_call *call, const struct rpc_response *response)
 {
-	return response->kind == RPC_ERROR_NOT_FOUND && skip_if_unsuccessful(call);
+	if (response->kind != RPC_ERROR_NOT_FOUND)
+		return false;
+	fail_source(call, response->error);
+	return true;
 }
 
 static void on_chunk(struct api_call *call, struct bytes body)
 {
 	struct results_call *r = call->state;
+	const uint64_t offset = r->reader.offset;
 	struct bytes entries;
 
-	r->reader.changed_only = call->streaming;
 	if (results_reader_take(&r->reader, body, &entries) != OK) {
-		if (!skip_if_unsuccessful(call))
-			api_fail(call, 404, NULL, RESULTS_NOT_SAVED);
+		fail_source(call, BYTES(RESULTS_NOT_SAVED));
 		return;
 	}
-	if (r->reader.offset == r->reader.end)
-		next_source(r);
-	if (call->streaming || begin_stream(call))
+	const bool has_entries = r->reader.offset > offset;
+
+	r->has_archives = r->has_archives || has_entries;
+	if (has_entries && r->losses)
+		results_reader_scan(&r->reader, entries, r->losses);
+	if (!has_entries || r->is_dry_run)
+		continue_stream(call->x);
+	else if (begin_stream(call))
 		exchange_stream_write(call->x, entries, continue_stream);
 }
 
@@ -68,18 +170,20 @@ static void on_page(struct api_call *call, struct bytes body)
 {
 	struct results_call *r = call->state;
 
-	r->source = 0;
-	r->reader = RESULTS_READER_START;
-	if (results_page_decode(body, &r->page) != OK)
+	if (results_page_decode(body, &r->page) != OK) {
 		api_fail_bad_response(call);
-	else if (r->page.download.len == 0)
+	} else if (r->page.download.len == 0) {
 		api_fail(call, 404, NULL, "the job kept no files; submit it with `download`");
-	else if (r->page.forgotten > 0)
+	} else if (r->page.forgotten > 0) {
 		api_fail(call, 409, NULL,
 			 "%u elements have left the job history; request the others as ID.INDEX",
 			 r->page.forgotten);
-	else
+	} else {
+		if (!r->losses && value_bool(call->input, "warnings"))
+			begin_warnings(r);
+		begin_source(call, 0);
 		continue_stream(call->x);
+	}
 }
 
 static void request_page(struct api_call *call)
@@ -92,24 +196,39 @@ static void request_page(struct api_call *call)
 		on_page);
 }
 
+static void end_stream(struct api_call *call)
+{
+	struct results_call *r = call->state;
+
+	if (!begin_stream(call))
+		return;
+	if (r->losses)
+		write_report(call->x, r);
+	exchange_stream_write(call->x, results_trailer(), NULL);
+	exchange_stream_end(call->x, true);
+}
+
 static void continue_stream(struct exchange *x)
 {
 	struct api_call *call = x->state;
 	struct results_call *r = call->state;
 
+	if (r->source < r->page.count && results_reader_is_done(&r->reader)) {
+		if (r->losses)
+			results_page_end_source(&r->page, r->source, r->losses);
+		begin_source(call, r->source + 1);
+	}
 	if (r->source < r->page.count) {
-		call->node = r->page.sources[r->source].worker;
+		call->node = r->reader.source.worker;
 		call->failed = on_read_failure;
-		results_reader_encode(&r->page.sources[r->source], r->reader.offset,
-				      api_arguments(call));
+		results_reader_encode(&r->reader, api_arguments(call));
 		api_rpc(call, RPC_OUTPUT, OK, on_chunk);
 	} else if (r->page.cursor > r->request.cursor) {
 		id_format(r->page.job, r->request.prefix);
 		r->request.cursor = r->page.cursor;
 		request_page(call);
-	} else if (call->streaming) {
-		exchange_stream_write(x, results_trailer(), NULL);
-		exchange_stream_end(x, true);
+	} else if (r->has_archives) {
+		end_stream(call);
 	} else {
 		api_fail(call, 404, NULL, RESULTS_NOT_SAVED);
 	}
@@ -117,19 +236,31 @@ static void continue_stream(struct exchange *x)
 
 static void get_files(struct api_call *call)
 {
-	struct results_call *r = api_state_new(call, sizeof(*r), NULL);
+	struct results_call *r = api_state_new(call, sizeof(*r), results_call_fini);
 
+	r->is_dry_run = value_bool(call->input, "dry_run");
 	if (jobs_read_reference(call, r->request.prefix))
 		request_page(call);
 }
+
+static const struct api_field query_fields[] = {
+	FIELD("warnings", BOOL,
+	      "If the results lack something, end the archive with " REPORT_NAME
+	      ", whose owner is `" REPORT_OWNER "`: a list of {kind, path, message}"),
+	FIELD("dry_run", BOOL,
+	      "Read and check the results, but leave them out. Tells why a transfer broke off"),
+	{0},
+};
+static const struct api_schema query_schema = {NULL, query_fields, NULL};
 
 const struct api_operation api_job_files = {
 	.id = "getJobFiles",
 	.summary = "Download the result files of an ended job or array",
 	.description = "One tar archive, in which a later entry replaces an earlier one of the "
-		       "same name. Its content comes from the job and is not checked. If a worker "
-		       "fails, the transfer breaks off.",
+		       "same name. Its names come from the job, and may be unsafe. If a worker "
+		       "fails, or the stored files are damaged, the transfer breaks off.",
 	.handler = get_files,
 	.rpc = RPC_JOB_RESULTS,
+	.query = &query_schema,
 	.response_type = "application/x-tar",
 };

@@ -17,7 +17,7 @@ static void add_job(const struct director *d, struct results_page *page, const s
 
 	for (page->count += result_sources_list(job, source); source < &page->sources[page->count];
 	     source++)
-		source->worker = result_copies_locate(d, job, source->attempt, source->worker);
+		result_copies_locate(d, job, source);
 }
 
 static void add_elements(struct director *d, struct results_page *page, const struct job *array,

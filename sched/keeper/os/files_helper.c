@@ -64,10 +64,11 @@ static bool open_blob(const char *out_path, const struct blob_id *blob, int *fd,
 		return true;
 	snprintf(path, sizeof(path), "%.*s/%s", (int)job_dirs_data_length(out_path), out_path,
 		 blob_id_path(blob).s);
-	return open_staged(path, O_RDONLY | O_NOFOLLOW, fd, error) &&
-	       (blob->parts_size == 0 ||
-		upload_parts_open(bytes_of(out_path, job_dirs_data_length(out_path)), blob, fd,
-				  error));
+	if (!open_staged(path, O_RDONLY | O_NOFOLLOW, fd, error))
+		return blob_open_failed(error, path);
+	return blob->parts_size == 0 ||
+	       upload_parts_open(bytes_of(out_path, job_dirs_data_length(out_path)), blob, fd,
+				 error);
 }
 
 static bool create_archive(const char *out_path, const char *name, int *fd, struct os_error *error)

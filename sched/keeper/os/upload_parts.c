@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -45,6 +46,14 @@ static bool flush(struct sender *s)
 	return sent;
 }
 
+bool blob_open_failed(struct os_error *error, const char *path)
+{
+	os_error_set(error, "open", path);
+	if (errno == ENOENT)
+		errno = EAGAIN;
+	return false;
+}
+
 static bool send_parts(struct sender *s, struct bytes data_dir, const struct blob_id *root,
 		       const struct blob_parts *parts, struct os_error *error)
 {
@@ -58,7 +67,7 @@ static bool send_parts(struct sender *s, struct bytes data_dir, const struct blo
 		const int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 
 		if (fd < 0) {
-			os_error_set(error, "open", path);
+			blob_open_failed(error, path);
 			(void)flush(s);
 			return false;
 		}
@@ -75,6 +84,7 @@ bool upload_parts_open(struct bytes data_dir, const struct blob_id *root, int *f
 	uint8_t *content = malloc(root->size);
 	const ssize_t len = content ? pread(*fd, content, root->size, 0) : -1;
 	struct blob_parts parts = {0};
+	uint8_t hash[BLOB_HASH_SIZE];
 	int pair[2];
 	bool ok = (len >= 0 && socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) == 0);
 
@@ -84,7 +94,9 @@ bool upload_parts_open(struct bytes data_dir, const struct blob_id *root, int *f
 		return false;
 	}
 	/* A damaged root goes on without parts, and witan-files reports it. */
-	(void)!blob_parts_decode(bytes_of(content, (size_t)len), &parts);
+	crypto_generichash(hash, sizeof(hash), content, (size_t)len, NULL, 0);
+	if (memcmp(hash, root->hash, sizeof(hash)) == 0)
+		(void)!blob_parts_decode(bytes_of(content, (size_t)len), &parts);
 	ok = send_parts(&(struct sender){.socket = pair[0], .root = blob_id_text(root)}, data_dir,
 			root, &parts, error) &&
 	     (dup3(pair[1], *fd, O_CLOEXEC) >= 0 || os_error_set(error, "dup3", ""));

@@ -9,5 +9,8 @@
  * closes it, also after a failure. Nothing is verified here: witan-files does that. */
 bool upload_parts_open(struct bytes data_dir, const struct blob_id *root, int *fd,
 		       struct os_error *error);
+/* Describe the failure to open a blob, and return false. A missing one was deleted as damaged since
+ * the worker looked, so errno becomes one for which the attempt is refused, and does not fail. */
+bool blob_open_failed(struct os_error *error, const char *path);
 
 #endif

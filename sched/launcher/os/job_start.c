@@ -29,7 +29,7 @@
 #define ACCOUNT_CACHE_US  UINT64_C(1000000)
 #define LOOKUP_TIMEOUT_S  5u
 #define NOFILE_SOFT_MAX   1024u
-#define ACCOUNT_VARIABLES 3u
+#define ACCOUNT_VARIABLES 2u
 
 #define USER_PATH         "/usr/local/bin:/usr/bin:/bin"
 #define ROOT_PATH         "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -173,20 +173,13 @@ static void add_default(const char **env, const char *entry)
 struct account_variables {
 	char logname[NAME_MAX_LEN + 16];
 	char shell[KEEPER_TEXT_MAX + 16];
-	char expected[2 * sizeof(struct blob_text) + CONFIG_PATH_MAX + 64];
 };
-
-static struct blob_text blob_or_dash(const struct blob_id *id)
-{
-	return id->size > 0 ? blob_id_text(id) : (struct blob_text){"-"};
-}
 
 /* The result borrows from `added`, and the caller frees it. */
 static const char **build_environment(const struct job_starter *s,
 				      const struct checked_launch *launch,
 				      struct account_variables *added)
 {
-	const struct job_files *files = &launch->assignment.options.files;
 	const struct job_user *user = &s->plan->user;
 	struct gpu_list *gpus = resource_set_find(&launch->assignment.resources, RESOURCE_GPU)
 					? gpu_detect()
@@ -215,11 +208,6 @@ static const char **build_environment(const struct job_starter *s,
 		add_default(env, added->logname);
 		add_default(env, added->shell);
 	}
-	snprintf(added->expected, sizeof(added->expected), FILES_EXPECTED_VARIABLE "=%s %s %s",
-		 blob_or_dash(&files->upload).s, blob_or_dash(&files->input).s,
-		 s->workdirs.account_path);
-	if (job_files_any(files))
-		add_default(env, added->expected);
 	return env;
 }
 

@@ -109,10 +109,11 @@ export function sendBytes(segments, query, body) {
 /**
  * Have the browser save a response. It is tried first, because a failed download hides its reason.
  * @param {string[]} segments
+ * @param {Record<string, string>} [query]
  */
-export async function download(segments) {
-  await (await open(apiUrl(segments), {})).body?.cancel();
-  Object.assign(document.createElement('a'), { href: apiUrl(segments), download: '' }).click();
+export async function download(segments, query = {}) {
+  await (await open(apiUrl(segments, query), {})).body?.cancel();
+  Object.assign(document.createElement('a'), { href: apiUrl(segments, query), download: '' }).click();
 }
 
 let unconfirmed = { content: '', key: '' };

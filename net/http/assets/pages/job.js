@@ -147,7 +147,7 @@ export function jobPage({ id }) {
       status: job && badge(displayState(job)),
       actions: job && [
         job.download && ENDED.includes(job.state) && hasRun(job) && mayManage(job) &&
-          button('Download files', () => download(['jobs', job.id, 'files'])),
+          button('Download files', () => download(['jobs', job.id, 'files'], { warnings: 'true' })),
         jobActions(job),
       ],
     }),

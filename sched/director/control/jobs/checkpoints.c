@@ -3,6 +3,7 @@
 
 #include "sched/auth/owner_limits.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 
 static bool read_unchecked(const struct director *d, const struct job_entry *entry, struct job *job)
@@ -44,18 +45,29 @@ bool checkpoints_prepare_task(const struct director *d, const struct job_entry *
 
 static bool is_unstored(enum checkpoint_outcome outcome)
 {
-	return outcome == CHECKPOINT_NO_QUOTA || outcome == CHECKPOINT_DISK_FAILED;
+	return outcome != CHECKPOINT_STORED && outcome != CHECKPOINT_NOT_SAVED;
 }
 
-static void record_outcome(struct job *job, const struct copy_outcome *outcome)
+static enum checkpoint_outcome outcome_of(const struct director *d, enum copy_state state)
+{
+	if (copy_state_is_stored(state))
+		return CHECKPOINT_STORED;
+	if (state == COPY_NO_QUOTA)
+		return CHECKPOINT_NO_QUOTA;
+	if (state == COPY_DISK_FAILED)
+		return CHECKPOINT_DISK_FAILED;
+	if (state == COPY_DAMAGED && schema_upgrade_reached(d, SCHEMA_CHECKSUMS))
+		return CHECKPOINT_DAMAGED;
+	return CHECKPOINT_NOT_SAVED;
+}
+
+static void record_outcome(const struct director *d, struct job *job,
+			   const struct copy_outcome *outcome)
 {
 	struct job_checkpoint *checkpoint = &job->checkpoint;
 
 	checkpoint->checked_attempt = job->attempt;
-	checkpoint->outcome = copy_state_is_stored(outcome->state) ? CHECKPOINT_STORED
-			      : outcome->state == COPY_NO_QUOTA    ? CHECKPOINT_NO_QUOTA
-			      : outcome->state == COPY_DISK_FAILED ? CHECKPOINT_DISK_FAILED
-								   : CHECKPOINT_NOT_SAVED;
+	checkpoint->outcome = outcome_of(d, outcome->state);
 	if (checkpoint->outcome == CHECKPOINT_STORED) {
 		checkpoint->blob = outcome->blob;
 		checkpoint->attempt = job->attempt;
@@ -78,7 +90,7 @@ void checkpoints_finish_task(struct director *d, const struct copy_task *task,
 	if (outcome->state == COPY_UNREACHABLE || !read_unchecked(d, entry, &job) ||
 	    job.attempt != task->copy.attempt.number)
 		return;
-	record_outcome(&job, outcome);
+	record_outcome(d, &job, outcome);
 	/* Either command makes the worker repeat its report at once. */
 	pending_batch_on_commit(txn_stage_job(d, entry, &job),
 				&(struct commit_action){.kind = job.state == JOB_ABORTING

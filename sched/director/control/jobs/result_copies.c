@@ -158,16 +158,16 @@ static void tell_worker(const struct director *d, const struct result_copy *copy
 			(struct results_chunk){copy->attempt, copy->blob.size - 1, use}, outbox);
 }
 
-struct id result_copies_locate(const struct director *d, const struct job *job,
-			       struct attempt attempt, struct id worker)
+void result_copies_locate(const struct director *d, const struct job *job,
+			  struct result_source *source)
 {
 	struct result_copy copy;
 
-	if (!result_copy_find(d->map, attempt, &copy) || !copy_state_is_stored(copy.state))
-		return worker;
-	return attached_worker(d, worker) && !replaces_original(d, &copy, job->spec.replicate)
-		       ? worker
-		       : d->config.self;
+	if (!result_copy_find(d->map, source->attempt, &copy) || !copy_state_is_stored(copy.state))
+		return;
+	source->copy_node = d->config.self;
+	if (!attached_worker(d, source->worker) || replaces_original(d, &copy, job->spec.replicate))
+		source->worker = d->config.self;
 }
 
 /* --- Records --- */

@@ -11,6 +11,7 @@
 #include "sched/director/director.h"
 #include "sched/director/model/job_index.h"
 #include "sched/job/result_copy.h"
+#include "sched/job/result_sources.h"
 
 #define COPY_TASKS_MAX 16u
 
@@ -53,9 +54,9 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 			     struct outbox *outbox);
 uint64_t result_copies_deadline_us(const struct director *d);
 
-/* The node from which a client should read the archive of `attempt`, which ran on `worker`. */
-struct id result_copies_locate(const struct director *d, const struct job *job,
-			       struct attempt attempt, struct id worker);
+/* Set the nodes from which a client should read the archive, which is listed with its worker. */
+void result_copies_locate(const struct director *d, const struct job *job,
+			  struct result_source *source);
 
 /* The state of all copies of a job or array. */
 struct replication {

@@ -1,10 +1,12 @@
 /* Matches paths component by component. */
-#include "sched/archive/pattern.h"
+#include "sched/proto/path_pattern.h"
 
 #include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "core/base/bytes_ops.h"
 
 static const char *next_component(const char *path)
 {
@@ -64,6 +66,19 @@ bool download_pattern_matches(const char *pattern, const char *name)
 	return strcmp(pattern, ".") == 0 ||
 	       (strncmp(pattern, name, len) == 0 && (name[len] == '\0' || name[len] == '/')) ||
 	       (len > 0 && path_matches(pattern, name, true));
+}
+
+bool download_patterns_match(struct bytes patterns, const char *name)
+{
+	while (patterns.len > 0) {
+		char pattern[PATH_MAX];
+
+		(void)bytes_to_string(bytes_split(patterns, '\n', &patterns), pattern,
+				      sizeof(pattern));
+		if (download_pattern_matches(pattern, name))
+			return true;
+	}
+	return false;
 }
 
 const char *pattern_find_recursive(const char *pattern)

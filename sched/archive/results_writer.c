@@ -1,0 +1,105 @@
+/* Collects the archive in blocks. The first stays in memory, because its header is known last. */
+#include "sched/archive/results_writer.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "core/base/grow.h"
+#include "core/base/minmax.h"
+#include "core/base/must.h"
+#include "core/os/fd.h"
+#include "sched/proto/results_footer.h"
+
+/* The disk writes this much while the next is packed, which shortens the final sync. */
+#define WRITEBACK_BYTES (8u << 20)
+
+struct results_writer {
+	int fd;
+	uint64_t written;
+	size_t len; /* of the current block */
+	struct checksum *checksums;
+	size_t checksum_count, checksum_capacity;
+	uint8_t first[RESULTS_BLOCK_SIZE], later[RESULTS_BLOCK_SIZE];
+};
+
+struct results_writer *results_writer_open(int fd)
+{
+	struct results_writer *w = calloc(1, sizeof(*w));
+
+	must(w);
+	w->fd = fd;
+	w->len = RESULTS_HEADER_SIZE;
+	(void)lseek(fd, 0, SEEK_SET);
+	return w;
+}
+
+void results_writer_close(struct results_writer *w)
+{
+	free(w->checksums);
+	free(w);
+}
+
+static uint8_t *current_block(struct results_writer *w)
+{
+	return w->written == 0 ? w->first : w->later;
+}
+
+static void add_checksum(struct results_writer *w, struct bytes data)
+{
+	GROW(w->checksums, w->checksum_capacity, w->checksum_count + 1, 16);
+	w->checksums[w->checksum_count++] = checksum_of(data);
+}
+
+static bool write_block(struct results_writer *w)
+{
+	const struct bytes block = bytes_of(current_block(w), w->len);
+
+	add_checksum(w, block);
+	if (!fd_write_all(w->fd, block))
+		return false;
+	w->written += block.len;
+	w->len = 0;
+	if (w->written % WRITEBACK_BYTES == 0)
+		(void)sync_file_range(w->fd, (off_t)(w->written - WRITEBACK_BYTES), WRITEBACK_BYTES,
+				      SYNC_FILE_RANGE_WRITE);
+	return true;
+}
+
+la_ssize_t results_writer_append(struct archive *archive, void *writer, const void *data,
+				 size_t len)
+{
+	struct results_writer *w = writer;
+
+	for (size_t done = 0; done < len;) {
+		if (w->len == RESULTS_BLOCK_SIZE && !write_block(w)) {
+			archive_set_error(archive, errno, "write error");
+			return -1;
+		}
+		const size_t n = (size_t)min_u64(len - done, RESULTS_BLOCK_SIZE - w->len);
+
+		memcpy(current_block(w) + w->len, (const uint8_t *)data + done, n);
+		w->len += n;
+		done += n;
+	}
+	return (la_ssize_t)len;
+}
+
+bool results_writer_finish(struct results_writer *w, uint64_t changed_size, struct bytes patterns)
+{
+	if (!write_block(w))
+		return false;
+	put_u64(w->first, w->written - RESULTS_HEADER_SIZE);
+	put_u64(w->first + RESULTS_CHANGED_OFFSET, changed_size);
+	w->checksums[0] = checksum_of(bytes_of(w->first, min_u64(w->written, RESULTS_BLOCK_SIZE)));
+	add_checksum(w, patterns);
+	if (!fd_write_all(w->fd, bytes_of(w->checksums, w->checksum_count * CHECKSUM_SIZE)))
+		return false;
+	if (!fd_write_all(w->fd, patterns))
+		return false;
+	/* After a power failure, a size must not vouch for content that was lost. */
+	if (fdatasync(w->fd) != 0)
+		return false;
+	return pwrite(w->fd, w->first, RESULTS_HEADER_SIZE, 0) == RESULTS_HEADER_SIZE;
+}

@@ -1,0 +1,22 @@
+/* Writes a RESULTS_FILE or CHECKPOINT_FILE. Its checksums come from the bytes in memory, so they also
+ * cover what the disk does to them. */
+#ifndef SCHED_ARCHIVE_RESULTS_WRITER_H
+#define SCHED_ARCHIVE_RESULTS_WRITER_H
+
+#include <archive.h>
+
+#include "core/base/bytes.h"
+
+struct results_writer;
+
+/* `fd` is an empty file. */
+struct results_writer *results_writer_open(int fd);
+void results_writer_close(struct results_writer *writer);
+/* An archive_write_callback. */
+la_ssize_t results_writer_append(struct archive *archive, void *writer, const void *data,
+				 size_t len);
+/* After the archive's end. Returns false, with errno set, if the file stays incomplete. */
+bool results_writer_finish(struct results_writer *writer, uint64_t changed_size,
+			   struct bytes patterns);
+
+#endif

@@ -1,0 +1,53 @@
+/* The footer of a result archive, and the search for losses in its entries. */
+#include <stdlib.h>
+
+#include "core/base/minmax.h"
+#include "core/base/must.h"
+#include "sched/proto/result_losses.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void add_to_total(void *total, const struct result_loss *loss)
+{
+	must(loss->kind < LOSS_KIND_COUNT && strlen(loss->path) < PATH_MAX);
+	*(uint64_t *)total = *(uint64_t *)total * 31 + strlen(loss->message);
+}
+
+/* A summary of the losses, if the archive is given twice, in pieces of `step` bytes. */
+static uint64_t scan(struct bytes archive, uint64_t changed_size, size_t step)
+{
+	uint64_t total = 0;
+	struct result_losses *losses = result_losses_open(&(struct result_losses_config){
+		BYTES("out\n**/*.txt\n*\n"), 64, false, add_to_total, &total});
+
+	for (int element = 0; element < 2; element++) {
+		result_losses_begin_archive(losses, changed_size);
+		for (size_t at = 0; at < archive.len; at += step)
+			result_losses_scan(losses, bytes_of(archive.data + at,
+							    min_u64(step, archive.len - at)));
+		result_losses_end_element(losses, "element");
+	}
+	result_losses_finish(losses);
+	result_losses_close(losses);
+	return total;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	const struct bytes file = bytes_of(data, size);
+	struct results_checker checker;
+
+	must(results_footer_patterns(file).len <= size);
+	if (results_archive_end(file) == 0)
+		return 0;
+	results_checker_init(&checker, results_archive_end(file));
+	results_checker_add(&checker, file);
+	must(!results_checker_finish(&checker) || size >= results_archive_end(file));
+
+	const struct bytes archive =
+		bytes_of(data + RESULTS_HEADER_SIZE, size - RESULTS_HEADER_SIZE);
+	const uint64_t changed_size = get_u64(data + RESULTS_CHANGED_OFFSET);
+
+	must(scan(archive, changed_size, size) == scan(archive, changed_size, 97));
+	return 0;
+}

@@ -1,0 +1,32 @@
+/* Sizes are often near the end of a block, where the footer moves to the next. */
+#include "test/sim/result_files.h"
+
+#include "core/base/minmax.h"
+
+#define BLOCKS_MAX 3u
+#define TRAILER    1024u
+#define PATTERNS   "f\n"
+
+struct bytes result_file_generate(struct rng *rng)
+{
+	static uint8_t content[(BLOCKS_MAX + 1) * RESULTS_BLOCK_SIZE];
+	const size_t block_end = rng_between(rng, 1, BLOCKS_MAX) * RESULTS_BLOCK_SIZE;
+	const size_t end =
+		block_end - (rng_below(rng, 2) ? rng_below(rng, 6) * CHECKSUM_SIZE
+					       : rng_below(rng, RESULTS_BLOCK_SIZE - 2048));
+	size_t len = end;
+
+	rng_fill(rng, content, end - TRAILER);
+	memset(content + end - TRAILER, 0, TRAILER);
+	put_u64(content, end - RESULTS_HEADER_SIZE);
+	put_u64(content + RESULTS_CHANGED_OFFSET, end - RESULTS_HEADER_SIZE - TRAILER);
+	if (rng_below(rng, 4) == 0)
+		return bytes_of(content, end);
+	for (size_t at = 0; at < end; at += RESULTS_BLOCK_SIZE, len += CHECKSUM_SIZE)
+		memcpy(content + len,
+		       checksum_of(bytes_of(content + at, min_u64(end - at, RESULTS_BLOCK_SIZE))).b,
+		       CHECKSUM_SIZE);
+	memcpy(content + len, checksum_of(BYTES(PATTERNS)).b, CHECKSUM_SIZE);
+	memcpy(content + len + CHECKSUM_SIZE, PATTERNS, sizeof(PATTERNS));
+	return bytes_of(content, len + CHECKSUM_SIZE + strlen(PATTERNS));
+}

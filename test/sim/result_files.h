@@ -1,0 +1,12 @@
+/* The files that witan-files leaves in the spool, for simulated jobs. */
+#ifndef TEST_SIM_RESULT_FILES_H
+#define TEST_SIM_RESULT_FILES_H
+
+#include "core/base/rng.h"
+#include "sched/proto/results_footer.h"
+
+/* A RESULTS_FILE or CHECKPOINT_FILE with random entries, up to three blocks long. One in four has no
+ * footer, like those of older workers. Valid until the next call. */
+struct bytes result_file_generate(struct rng *rng);
+
+#endif
