@@ -44,11 +44,11 @@ static void encode_request(const struct results_reader *reader, uint64_t offset,
 	must(err == OK);
 }
 
-/* Checksums are read from the one before the next block's. Before the first are the archive's last
- * bytes, which show whether there is a footer. */
+/* The read begins RESULTS_TAIL_SIZE bytes before the next block's checksum. For the first block these
+ * are the archive's last bytes, which show whether there is a footer. */
 static uint64_t checksums_offset(const struct results_reader *reader)
 {
-	return reader->archive_end - CHECKSUM_SIZE +
+	return reader->archive_end - RESULTS_TAIL_SIZE +
 	       reader->offset / RESULTS_BLOCK_SIZE * CHECKSUM_SIZE;
 }
 
@@ -107,11 +107,11 @@ static void take_checksums(struct results_reader *reader, struct bytes data)
 	reader->lacks_footer = reader->offset == 0 && results_footer_is_absent(data);
 	reader->first_block = reader->offset / RESULTS_BLOCK_SIZE;
 	reader->checksum_count = 0;
-	if (data.len <= CHECKSUM_SIZE)
+	if (data.len <= RESULTS_TAIL_SIZE)
 		return;
-	reader->checksum_count =
-		(uint32_t)min_u64(data.len / CHECKSUM_SIZE - 1, READER_CHECKSUMS_MAX);
-	memcpy(reader->checksums, data.data + CHECKSUM_SIZE,
+	reader->checksum_count = (uint32_t)min_u64((data.len - RESULTS_TAIL_SIZE) / CHECKSUM_SIZE,
+						   READER_CHECKSUMS_MAX);
+	memcpy(reader->checksums, data.data + RESULTS_TAIL_SIZE,
 	       (size_t)reader->checksum_count * CHECKSUM_SIZE);
 }
 
@@ -121,7 +121,7 @@ static bool is_intact(const struct results_reader *reader, struct bytes block)
 
 	return reader->lacks_footer ||
 	       (index < reader->checksum_count &&
-		checksum_matches(checksum_of(block), reader->checksums[index]));
+		crc32c(0, block) == get_u32(reader->checksums + index * CHECKSUM_SIZE));
 }
 
 static enum err accept_block(struct results_reader *reader, struct bytes block,

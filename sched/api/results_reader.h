@@ -30,7 +30,7 @@ struct results_reader {
 	bool lacks_footer;
 	uint64_t first_block; /* of `checksums` */
 	uint32_t checksum_count;
-	uint8_t checksums[READER_CHECKSUMS_MAX][CHECKSUM_SIZE];
+	uint8_t checksums[READER_CHECKSUMS_MAX * CHECKSUM_SIZE];
 	uint32_t damaged_count; /* of reads of the next block */
 };
 

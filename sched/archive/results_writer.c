@@ -18,8 +18,8 @@
 struct results_writer {
 	int fd;
 	uint64_t written;
-	size_t len; /* of the current block */
-	struct checksum *checksums;
+	size_t len;          /* of the current block */
+	uint32_t *checksums; /* little-endian */
 	size_t checksum_count, checksum_capacity;
 	uint8_t first[RESULTS_BLOCK_SIZE], later[RESULTS_BLOCK_SIZE];
 };
@@ -49,7 +49,7 @@ static uint8_t *current_block(struct results_writer *w)
 static void add_checksum(struct results_writer *w, struct bytes data)
 {
 	GROW(w->checksums, w->checksum_capacity, w->checksum_count + 1, 16);
-	w->checksums[w->checksum_count++] = checksum_of(data);
+	w->checksums[w->checksum_count++] = htole32(crc32c(0, data));
 }
 
 static bool write_block(struct results_writer *w)
@@ -92,7 +92,8 @@ bool results_writer_finish(struct results_writer *w, uint64_t changed_size, stru
 		return false;
 	put_u64(w->first, w->written - RESULTS_HEADER_SIZE);
 	put_u64(w->first + RESULTS_CHANGED_OFFSET, changed_size);
-	w->checksums[0] = checksum_of(bytes_of(w->first, min_u64(w->written, RESULTS_BLOCK_SIZE)));
+	w->checksums[0] =
+		htole32(crc32c(0, bytes_of(w->first, min_u64(w->written, RESULTS_BLOCK_SIZE))));
 	add_checksum(w, patterns);
 	if (!fd_write_all(w->fd, bytes_of(w->checksums, w->checksum_count * CHECKSUM_SIZE)))
 		return false;

@@ -1,6 +1,7 @@
 /* Matches the entries of result archives against the patterns, and against each other. */
 #include "sched/proto/result_losses.h"
 
+#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,7 +21,7 @@ struct pattern {
 };
 
 struct version {
-	struct checksum content;
+	uint32_t checksum;
 	bool is_result; /* a file or link that the job wrote */
 };
 
@@ -227,12 +228,12 @@ static void take_entry(struct result_losses *l, const struct tar_entry *entry)
 
 	if (!version || entry->kind == TAR_DIRECTORY)
 		return;
-	if (version->is_result && checksum_matches(entry->content, version->content.b))
+	if (version->is_result && entry->checksum == version->checksum)
 		return;
 	if (version->is_result)
 		report(l, LOSS_REPLACED, entry->name,
 		       "%s is replaced by that of a later element or step", entry->name);
-	*version = (struct version){entry->content, !is_unchanged};
+	*version = (struct version){entry->checksum, !is_unchanged};
 	if (entry->kind == TAR_LINK)
 		add_link(l, entry);
 }

@@ -2,6 +2,7 @@
 #include "sched/proto/tar_scanner.h"
 
 #include <assert.h>
+#include <sodium.h>
 #include <stdio.h>
 
 #include "core/base/bytes_ops.h"
@@ -130,8 +131,7 @@ static void take_header(struct tar_scanner *s, const struct ustar_header *header
 	if (s->phase != TAR_CONTENT)
 		return;
 	take_names(entry, header);
-	if (s->hashes)
-		checksum_begin(&s->content);
+	entry->checksum = s->hashes ? crc32c(0, bytes_str(entry->target)) : 0;
 }
 
 static struct bytes consume(struct tar_scanner *s, struct bytes *data, uint64_t len_max)
@@ -166,20 +166,7 @@ static void read_part(struct tar_scanner *s, struct bytes *data)
 	if (s->phase == TAR_ATTRIBUTES)
 		buffer_must_append(&s->pending, taken);
 	else if (s->hashes)
-		crypto_onetimeauth_update(&s->content, taken.data, taken.len);
-}
-
-static const struct tar_entry *finish_entry(struct tar_scanner *s)
-{
-	struct tar_entry *entry = &s->entry;
-
-	s->phase = TAR_HEADER;
-	if (s->hashes) {
-		crypto_onetimeauth_update(&s->content, (const uint8_t *)entry->target,
-					  strlen(entry->target));
-		crypto_onetimeauth_final(&s->content, entry->content.b);
-	}
-	return entry;
+		s->entry.checksum = crc32c(s->entry.checksum, taken);
 }
 
 const struct tar_entry *tar_scanner_next(struct tar_scanner *s, struct bytes *data)
@@ -189,8 +176,10 @@ const struct tar_entry *tar_scanner_next(struct tar_scanner *s, struct bytes *da
 			read_header(s, data);
 		else
 			read_part(s, data);
-		if (s->phase == TAR_CONTENT && s->left == 0)
-			return finish_entry(s);
+		if (s->phase == TAR_CONTENT && s->left == 0) {
+			s->phase = TAR_HEADER;
+			return &s->entry;
+		}
 		if (s->phase == TAR_ATTRIBUTES && s->left == 0) {
 			s->phase = take_attributes(s, buffer_bytes(&s->pending)) ? TAR_HEADER
 										 : TAR_INVALID;

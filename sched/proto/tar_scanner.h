@@ -17,17 +17,16 @@ enum tar_kind { TAR_FILE, TAR_DIRECTORY, TAR_LINK };
 
 struct tar_entry {
 	enum tar_kind kind;
-	char name[PATH_MAX];     /* without a trailing slash */
-	char target[PATH_MAX];   /* of a link */
-	bool was_uploaded;       /* it has UPLOADED_ATTRIBUTE */
-	uint64_t position;       /* of its first header, in the archive */
-	struct checksum content; /* or of the target; zero unless the scanner `hashes` */
+	char name[PATH_MAX];   /* without a trailing slash */
+	char target[PATH_MAX]; /* of a link */
+	bool was_uploaded;     /* it has UPLOADED_ATTRIBUTE */
+	uint64_t position;     /* of its first header, in the archive */
+	uint32_t checksum;     /* of the content or target; zero unless the scanner `hashes` */
 };
 
 enum tar_phase { TAR_HEADER, TAR_ATTRIBUTES, TAR_CONTENT, TAR_ENDED, TAR_INVALID };
 
 struct tar_scanner {
-	crypto_onetimeauth_state content;
 	bool hashes;
 	enum tar_phase phase;
 	uint64_t position;

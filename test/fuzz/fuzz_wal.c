@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/crc.h"
 #include "core/base/must.h"
 #include "sched/store/embedded/snapshot.h"
-#include "sched/store/raft/crc.h"
 #include "sched/store/raft/wal.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

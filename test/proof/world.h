@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/crc.h"
 #include "core/base/must.h"
 #include "core/base/pack.h"
 #include "core/base/rng.h"
@@ -21,7 +22,6 @@
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
 #include "sched/store/embedded/internal.h"
-#include "sched/store/raft/crc.h"
 #include "sched/store/store.h"
 #include "test/proof/shelf.h"
 

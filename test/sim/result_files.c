@@ -12,7 +12,7 @@ struct bytes result_file_generate(struct rng *rng)
 	static uint8_t content[(BLOCKS_MAX + 1) * RESULTS_BLOCK_SIZE];
 	const size_t block_end = rng_between(rng, 1, BLOCKS_MAX) * RESULTS_BLOCK_SIZE;
 	const size_t end =
-		block_end - (rng_below(rng, 2) ? rng_below(rng, 6) * CHECKSUM_SIZE
+		block_end - (rng_below(rng, 2) ? rng_below(rng, 8) * CHECKSUM_SIZE
 					       : rng_below(rng, RESULTS_BLOCK_SIZE - 2048));
 	size_t len = end;
 
@@ -23,10 +23,9 @@ struct bytes result_file_generate(struct rng *rng)
 	if (rng_below(rng, 4) == 0)
 		return bytes_of(content, end);
 	for (size_t at = 0; at < end; at += RESULTS_BLOCK_SIZE, len += CHECKSUM_SIZE)
-		memcpy(content + len,
-		       checksum_of(bytes_of(content + at, min_u64(end - at, RESULTS_BLOCK_SIZE))).b,
-		       CHECKSUM_SIZE);
-	memcpy(content + len, checksum_of(BYTES(PATTERNS)).b, CHECKSUM_SIZE);
+		put_u32(content + len,
+			crc32c(0, bytes_of(content + at, min_u64(end - at, RESULTS_BLOCK_SIZE))));
+	put_u32(content + len, crc32c(0, BYTES(PATTERNS)));
 	memcpy(content + len + CHECKSUM_SIZE, PATTERNS, sizeof(PATTERNS));
 	return bytes_of(content, len + CHECKSUM_SIZE + strlen(PATTERNS));
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/crc.h"
 #include "core/base/grow.h"
 #include "core/base/id_map.h"
 #include "core/base/must.h"
@@ -16,7 +17,6 @@
 #include "sched/state/batch.h"
 #include "sched/store/embedded/internal.h"
 #include "sched/store/external/internal.h"
-#include "sched/store/raft/crc.h"
 #include "test/sim/clocks.h"
 #include "test/sim/gangs.h"
 #include "test/sim/owners.h"

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "core/base/bytes_ops.h"
+#include "core/base/crc.h"
 #include "core/base/must.h"
 #include "sched/store/encryption.h"
-#include "sched/store/raft/crc.h"
 
 enum {
 	RECORD_HEADER = 1,

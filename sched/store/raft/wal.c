@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "core/base/bytes_ops.h"
+#include "core/base/crc.h"
 #include "core/base/must.h"
-#include "sched/store/raft/crc.h"
 #include "sched/store/raft/voters.h"
 
 static const uint8_t magic[8] = {'w', 'i', 't', 'a', 'n', 'w', 'a', 'l'};

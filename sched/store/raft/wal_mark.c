@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "sched/store/raft/crc.h"
+#include "core/base/crc.h"
 
 #define CRC_OFFSET (WAL_MARK_LEN - 4)
 

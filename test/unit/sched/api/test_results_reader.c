@@ -31,8 +31,8 @@ static struct copy make_file(size_t archive_end, bool has_footer)
 	for (size_t at = 0; has_footer && at < archive_end; at += RESULTS_BLOCK_SIZE) {
 		const size_t block_len = min_u64(RESULTS_BLOCK_SIZE, archive_end - at);
 
-		memcpy(file.data + archive_end + at / RESULTS_BLOCK_SIZE * CHECKSUM_SIZE,
-		       checksum_of(bytes_of(file.data + at, block_len)).b, CHECKSUM_SIZE);
+		put_u32(file.data + archive_end + at / RESULTS_BLOCK_SIZE * CHECKSUM_SIZE,
+			crc32c(0, bytes_of(file.data + at, block_len)));
 	}
 	return file;
 }
@@ -113,7 +113,7 @@ static void every_changed_byte_of_a_small_file_is_found(void **state)
 static void footer_may_be_anywhere_in_a_block(void **state)
 {
 	(void)state;
-	for (size_t end = 2 * RESULTS_BLOCK_SIZE - 48; end <= 2 * RESULTS_BLOCK_SIZE; end += 16) {
+	for (size_t end = 2 * RESULTS_BLOCK_SIZE - 20; end <= 2 * RESULTS_BLOCK_SIZE; end += 4) {
 		const struct copy file = make_file(end, true), old = make_file(end, false);
 		const size_t places[] = {0,       1,   2,           8, RESULTS_BLOCK_SIZE,
 					 end - 1, end, file.len - 1};
@@ -141,24 +141,13 @@ static void checksums_are_read_in_pages(void **state)
 	free(file.data);
 }
 
-/* RFC 8439 defines the function; this pins the key, which is a stored format. */
-static void checksum_is_stable(void **state)
-{
-	char hex[2 * CHECKSUM_SIZE + 1];
-
-	(void)state;
-	sodium_bin2hex(hex, sizeof(hex), checksum_of(BYTES("witan")).b, CHECKSUM_SIZE);
-	assert_string_equal(hex, "f2033cd68d2031eb5bd234c2e023fe82");
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_changed_byte_of_a_small_file_is_found),
 		cmocka_unit_test(footer_may_be_anywhere_in_a_block),
 		cmocka_unit_test(checksums_are_read_in_pages),
-		cmocka_unit_test(checksum_is_stable),
 	};
 
-	return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
+#include "core/base/crc.h"
 #include "core/machine/outbox.h"
-#include "sched/store/raft/crc.h"
 #include "sched/store/raft/wal.h"
 
 enum { FILES = 64 };

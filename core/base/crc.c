@@ -1,5 +1,5 @@
 /* CRC-32C, in hardware where available and by table elsewhere. */
-#include "sched/store/raft/crc.h"
+#include "core/base/crc.h"
 
 /* A CRC is linear, so the entry for a byte is the XOR of the entries for its set bits. SPANn(x,
  * ...) expands to x XORed with each of the n combinations of its other arguments. */

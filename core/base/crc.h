@@ -1,6 +1,6 @@
-/* CRC-32C (Castagnoli, RFC 3720), the checksum of WAL and snapshot records. */
-#ifndef SCHED_STORE_RAFT_CRC_H
-#define SCHED_STORE_RAFT_CRC_H
+/* CRC-32C (Castagnoli, RFC 3720), the checksum of WAL and snapshot records and of result files. */
+#ifndef CORE_BASE_CRC_H
+#define CORE_BASE_CRC_H
 
 #include "core/base/bytes.h"
 
