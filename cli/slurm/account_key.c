@@ -45,9 +45,15 @@ static void take_fingerprint(const uint8_t *key, uint8_t out[SLURM_KEY_SIZE])
 	crypto_generichash(out, SLURM_KEY_SIZE, context.data, context.len, key, SLURM_KEY_SIZE);
 }
 
-/* Returns 0 or an errno, which is EINVAL if the file has the wrong size. */
-static int read_key(const char *path, uint8_t key[SLURM_KEY_SIZE], struct stat *info)
+bool slurm_file_is_private(const struct stat *info)
 {
+	return info->st_uid == geteuid() && (info->st_mode & 077) == 0;
+}
+
+/* Returns 0 or an errno, which is EINVAL if the file has the wrong size or is not private. */
+static int read_key(const char *path, uint8_t key[SLURM_KEY_SIZE])
+{
+	struct stat info = {0};
 	/* This makes an NFS client forget that the file did not exist a moment ago. */
 	const int directory_fd = open(directory_of(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
@@ -57,12 +63,14 @@ static int read_key(const char *path, uint8_t key[SLURM_KEY_SIZE], struct stat *
 
 	if (fd < 0)
 		return errno;
-	const ssize_t len = fstat(fd, info) == 0 ? read(fd, key, SLURM_KEY_SIZE) : -1;
+	const ssize_t len = fstat(fd, &info) == 0 ? read(fd, key, SLURM_KEY_SIZE) : -1;
 
 	fd_close(fd);
 	if (len < 0)
 		return errno;
-	return len == SLURM_KEY_SIZE && info->st_size == SLURM_KEY_SIZE ? 0 : EINVAL;
+	if (len != SLURM_KEY_SIZE || info.st_size != SLURM_KEY_SIZE)
+		return EINVAL;
+	return slurm_file_is_private(&info) ? 0 : EINVAL;
 }
 
 /* Returns 0 or an errno. link() lets the first of several clients win, with a complete file. */
@@ -85,7 +93,8 @@ static int create_key(const char *path)
 static const char *cannot_use(const char *path, int error)
 {
 	return slurm_printf("cannot use the key file %s: %s", path,
-			    error == EINVAL ? "it does not have 32 bytes" : strerror(error));
+			    error == EINVAL ? "it must be yours, with 32 bytes and mode 600"
+					    : strerror(error));
 }
 
 const char *slurm_account_key_describe(struct slurm_key_file *out)
@@ -94,7 +103,6 @@ const char *slurm_account_key_describe(struct slurm_key_file *out)
 	const bool is_named = named && named[0];
 	const char *path = is_named ? named : default_path();
 	uint8_t key[SLURM_KEY_SIZE];
-	struct stat info = {0};
 
 	if (strcmp(path, "none") == 0) {
 		out->use = SLURM_KEY_DECLINED;
@@ -102,23 +110,17 @@ const char *slurm_account_key_describe(struct slurm_key_file *out)
 	}
 	if (path[0] != '/')
 		return is_named ? SLURM_KEY_VARIABLE " must be an absolute path, or `none`" : NULL;
-	int error = read_key(path, key, &info);
+	int error = read_key(path, key);
 
 	if (error == ENOENT) {
 		error = create_key(path);
 		if (error == 0)
-			error = read_key(path, key, &info);
+			error = read_key(path, key);
 	}
-	/* A client need not have a usable home. The job then warns if that matters. */
+	/* A home may be missing, be another's as under sudo, or ignore modes. The job then warns if
+	 * that matters. */
 	if (error != 0)
-		return is_named || error == EINVAL ? cannot_use(path, error) : NULL;
-	if (info.st_uid != geteuid() && !is_named)
-		return NULL; /* as under sudo, which can keep HOME */
-	if (info.st_uid != geteuid() || (info.st_mode & 077) != 0)
-		return slurm_printf(
-			"the key file %s must belong to you and have mode 600; remove it "
-			"to get a new key",
-			path);
+		return is_named ? cannot_use(path, error) : NULL;
 	out->use = is_named ? SLURM_KEY_REQUIRED : SLURM_KEY_IF_SHARED;
 	out->path = path;
 	out->host = host_name();
@@ -147,12 +149,10 @@ const char *slurm_account_key_find(const struct slurm_key_file *file, struct slu
 	const char *const paths[] = {file->path, default_path()};
 	const bool is_required = file->use == SLURM_KEY_REQUIRED;
 	uint8_t fingerprint[SLURM_KEY_SIZE];
-	struct stat info = {0};
 
 	*out = (struct slurm_account_key){0};
 	for (size_t i = 0; file->path[0] && i < sizeof(paths) / sizeof(*paths); i++) {
-		const int error =
-			paths[i][0] == '/' ? read_key(paths[i], out->bytes, &info) : ENOENT;
+		const int error = paths[i][0] == '/' ? read_key(paths[i], out->bytes) : ENOENT;
 
 		if (error == ENOENT || error == ENOTDIR || error == EACCES || error == EINVAL)
 			continue;
@@ -170,6 +170,6 @@ const char *slurm_account_key_find(const struct slurm_key_file *file, struct slu
 	if (!is_required)
 		return NULL;
 	return slurm_printf("this node does not have the key file %s, which " SLURM_KEY_VARIABLE
-			    " names; put it in a shared directory",
+			    " names; put it in a shared directory, with mode 600",
 			    file->path);
 }

@@ -5,6 +5,8 @@
 #ifndef CLI_SLURM_ACCOUNT_KEY_H
 #define CLI_SLURM_ACCOUNT_KEY_H
 
+#include <sys/stat.h>
+
 #include "cli/slurm/protocol.h"
 
 #define SLURM_KEY_VARIABLE "SLURM_WITAN_KEY_FILE"
@@ -14,6 +16,9 @@ struct slurm_account_key {
 	uint8_t bytes[SLURM_KEY_SIZE];
 	bool is_shared; /* false if it may be only on this machine */
 };
+
+/* Whether only this account can open the file. */
+bool slurm_file_is_private(const struct stat *info);
 
 /* These return NULL or an error message. */
 

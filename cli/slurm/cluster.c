@@ -172,10 +172,23 @@ const char *slurm_user_name(uint32_t uid)
 	return name;
 }
 
+void slurm_read_caller(struct principal *out)
+{
+	const struct rpc_response response =
+		slurm_try(RPC_WHOAMI, RPC_NO_ARGUMENTS, SLURM_RETRY_MS);
+	struct whoami_response self;
+
+	if (response.code != EXIT_OK)
+		slurm_exit_after(&response);
+	if (whoami_response_decode(response.body, &self) != OK)
+		exit(slurm_fail(BAD_RESPONSE_MESSAGE));
+	*out = self.principal;
+}
+
 /* Programs pass $USER to mean the caller, whose login may have another name. */
 void slurm_select_user(const char *name, struct listing_query *query)
 {
-	struct whoami_response self;
+	struct principal caller;
 
 	if (name && strcmp(name, slurm_user_name(getuid())) != 0) {
 		const struct passwd *user = getpwnam(name);
@@ -185,18 +198,11 @@ void slurm_select_user(const char *name, struct listing_query *query)
 		query->uid = query->has_uid ? user->pw_uid : 0;
 		return;
 	}
-	const struct rpc_response response =
-		slurm_try(RPC_WHOAMI, RPC_NO_ARGUMENTS, SLURM_RETRY_MS);
-
-	if (response.code != EXIT_OK)
-		slurm_exit_after(&response);
-	if (whoami_response_decode(response.body, &self) != OK)
-		exit(slurm_fail(BAD_RESPONSE_MESSAGE));
-	const struct principal *principal = &self.principal;
-	const char *known_as = principal->account[0] ? principal->account : principal->name;
+	slurm_read_caller(&caller);
+	const char *known_as = caller.account[0] ? caller.account : caller.name;
 
 	snprintf(query->user, sizeof(query->user), "%s",
-		 known_as[0] ? known_as : slurm_decimal(principal->uid));
-	query->has_uid = !principal->name[0];
-	query->uid = query->has_uid ? principal->uid : 0;
+		 known_as[0] ? known_as : slurm_decimal(caller.uid));
+	query->has_uid = !caller.name[0];
+	query->uid = query->has_uid ? caller.uid : 0;
 }

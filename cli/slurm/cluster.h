@@ -6,6 +6,7 @@
 #include "cli/client/pages.h"
 #include "cli/slurm/strings.h"
 #include "core/proto/column.h"
+#include "sched/api/access.h"
 
 /* Below the 10 s after which Parsl kills a command. */
 #define SLURM_RETRY_MS 8000
@@ -22,6 +23,7 @@ void slurm_read_pages(const struct pages *request, struct table *out);
 const char *slurm_cell_text(const struct table *table, uint32_t row, const struct column *column);
 uint64_t slurm_cell_number(const struct table *table, uint32_t row, const struct column *column);
 
+void slurm_read_caller(struct principal *out);
 /* Select the jobs of a user; NULL is the caller. */
 void slurm_select_user(const char *name, struct listing_query *query);
 const char *slurm_user_name(uint32_t uid);

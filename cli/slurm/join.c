@@ -120,8 +120,7 @@ static bool step_reads_new_file(const struct joiner *j, uint32_t rank)
 		return false;
 	randombytes_buf(content, sizeof(content));
 	/* Some file systems ignore owners and modes. */
-	const bool is_private =
-		fstat(fd, &info) == 0 && info.st_uid == geteuid() && (info.st_mode & 077) == 0;
+	const bool is_private = fstat(fd, &info) == 0 && slurm_file_is_private(&info);
 	const bool is_written = is_private && fd_write_all(fd, bytes_of(content, sizeof(content)));
 
 	close(fd);
@@ -141,8 +140,8 @@ static int refuse(const struct joiner *j, uint32_t rank)
 {
 	return slurm_fail(
 		"%s has not shown that it can read %s, so it may not take part in the job; "
-		"share that file with all workers, or set " SLURM_KEY_VARIABLE
-		" to a shared path or to `none`",
+		"use workers that share that file and run jobs as their submitters, or "
+		"set " SLURM_KEY_VARIABLE " to a shared path or to `none`",
 		j->join->allocation->nodes[rank].name, j->account.path);
 }
 
@@ -262,36 +261,36 @@ static int follow(struct joiner *j)
 	    !slurm_allocation_decode(message.body, join->allocation) ||
 	    join->allocation->node_count != join->node_count)
 		return slurm_fail("the job's first node runs an incompatible version");
-	if (!j->is_strict || has_proof(j, first, join->allocation) || runs_steps_as_account(j, 0))
+	j->is_proven[0] = has_proof(j, first, join->allocation);
+	if (!j->is_strict || j->is_proven[0] || runs_steps_as_account(j, 0))
 		return 0;
 	if (script_has_ended(first))
 		exit(0);
 	return refuse(j, 0);
 }
 
-/* Why an agent could have joined instead of a node, or NULL. The first node speaks for all of them,
- * unless it is too old for that. */
+/* Why an agent could have joined instead of a node, or NULL. A first node without a proof may be an
+ * agent, or older, and cannot be relied on to warn for the others. */
 static const char *find_exposure(const struct joiner *j)
 {
 	const struct slurm_join *join = j->join;
 	const struct slurm_node *nodes = join->allocation->nodes;
 	const char *path = join->payload->key_file.path;
+	const uint32_t peer = join->rank == 0 ? find_unproven_peer(j) : 0;
 
-	if (join->rank > 0 && join->peers[0].has_ephemeral_keys)
+	if (peer == join->rank || j->is_proven[peer])
 		return NULL;
-	if (join->rank > 0)
-		return slurm_printf("%s has an older " SLURM_PROGRAM, nodes[0].name);
-	const uint32_t unproven = find_unproven_peer(j);
-
-	if (!unproven)
-		return NULL;
-	if (!join->peers[unproven].has_ephemeral_keys)
-		return slurm_printf("%s has an older " SLURM_PROGRAM, nodes[unproven].name);
+	if (!join->peers[peer].has_ephemeral_keys)
+		return slurm_printf("%s has an older " SLURM_PROGRAM, nodes[peer].name);
 	if (!path[0])
 		return "it was submitted by an older " SLURM_PROGRAM
-		       ", or without a usable home directory";
-	return slurm_printf("%s does not have the key file %s",
-			    nodes[j->account.path ? unproven : 0].name, path);
+		       ", or without a usable key file in the home directory";
+	if (!j->account.path)
+		return slurm_printf("%s does not have the key file %s", nodes[join->rank].name,
+				    path);
+	return slurm_printf(
+		"%s does not have the key file %s, or does not run jobs as their submitters",
+		nodes[peer].name, path);
 }
 
 int slurm_join(struct slurm_join *join)
@@ -299,13 +298,14 @@ int slurm_join(struct slurm_join *join)
 	/* Only the launcher sets this. Without the launcher, the agent controls the job anyway. */
 	const bool is_launched = getenv("LOGNAME") != NULL;
 	const struct slurm_key_file *file = &join->payload->key_file;
+	const bool uses_key = is_launched || file->use == SLURM_KEY_REQUIRED;
 	const char *job = getenv("WITAN_JOB");
 	struct joiner j = {.join = join};
-	const char *error = slurm_account_key_find(file, &j.account);
+	const char *error = uses_key ? slurm_account_key_find(file, &j.account) : NULL;
 
 	if (error)
 		return slurm_fail("%s", error);
-	j.is_strict = j.account.is_shared && (is_launched || file->use == SLURM_KEY_REQUIRED);
+	j.is_strict = j.account.is_shared;
 	crypto_generichash(j.key, sizeof(j.key), (const uint8_t *)job, strlen(job),
 			   join->payload->key, SLURM_KEY_SIZE);
 	const int code = join->rank == 0 ? lead(&j) : follow(&j);

@@ -11,16 +11,18 @@
  * 2. With several nodes, each side of a join proves the account's key (account_key.h), by a hash
  *    of its sending key under it. That includes an X25519 secret, so the proof is worthless on
  *    another connection, and an agent in the middle can only pass on what it cannot read.
- * 3. A node is strict if the launcher started it and it finds the key in a shared directory. That
- *    depends only on the payload and on the account's files, never on what a peer says. A strict
- *    node gives a usable step key only to proven peers, and takes one only from a proven peer.
+ * 3. A node looks for the key only if the launcher started it, or the job names the file. It is strict
+ *    if it finds the key in a shared directory. That depends only on the payload and on the account's
+ *    files, never on what a peer says. A strict node gives a usable step key only to proven peers, and
+ *    takes one only from a proven peer.
  * 4. A supervisor that is older or lacks the key has no proof, and an agent can claim to be one. A strict
  *    node therefore asks such a peer to run a step that hashes a nonce with a private file: the key,
  *    or a new one in the submit directory. If the answer is right, the account is open already to a
  *    supervisor that any agent of the job can use, so the job goes on, with a warning. Strict nodes
  *    run nothing until they are satisfied, so an agent cannot get the answer from them.
  *
- * A node that is not strict accepts any peer that has the payload's key. */
+ * A node that is not strict accepts any peer that has the payload's key. If it has the account's key,
+ * as the submitting machine may on its own disk, the strict nodes that trust it are open too. */
 #ifndef CLI_SLURM_JOIN_H
 #define CLI_SLURM_JOIN_H
 
@@ -34,8 +36,8 @@ struct slurm_join {
 	struct slurm_listener *listener;
 	struct slurm_connection *peers;      /* by rank; all closed at first */
 	struct slurm_allocation *allocation; /* has only this node at first, and no key */
-	const char
-		*exposure; /* a result: why an agent could have joined instead of a node, or NULL */
+	/* A result: why an agent could have joined instead of a node, or NULL. */
+	const char *exposure;
 };
 
 /* Returns 0 once the allocation is complete, or 1 after printing an error. Exits with 0 if the job has

@@ -255,19 +255,53 @@ static bool describes_outer_job(const char *entry)
 	       !bytes_has_prefix(bytes_str(entry), BYTES(SLURM_KEY_VARIABLE "="));
 }
 
-/* The agents of the job's nodes read its variables, and could submit jobs with a token. */
+/* A cluster that has no workers now may get such ones, which only a login with an account can use. */
+static bool cluster_runs_jobs_as_submitters(void)
+{
+	struct principal caller;
+	struct table workers;
+	bool found = false;
+
+	slurm_read_pages(&(struct pages){.method = RPC_WORKERS}, &workers);
+	for (uint32_t row = 0; !found && row < workers.row_count; row++)
+		found = strstr(slurm_cell_text(&workers, row, &worker_columns[WORKER_RUNS_AS]),
+			       "submitter") != NULL;
+	if (workers.row_count == 0) {
+		slurm_read_caller(&caller);
+		found = caller.account[0] != '\0';
+	}
+	table_fini(&workers);
+	return found;
+}
+
+static bool is_token(const char *entry)
+{
+	return bytes_has_prefix(bytes_str(entry), BYTES(TOKEN_VARIABLE "="));
+}
+
+/* The agents of the job's nodes read its variables. With a token, they could start commands under
+ * the submitter's account. */
+static bool withholds_token(const char *export)
+{
+	const struct words items = words_split(export, ",");
+
+	for (uint32_t i = 0; i < items.count; i++)
+		if (strcmp(items.items[i], TOKEN_VARIABLE) == 0 || is_token(items.items[i]))
+			return false;
+	return cluster_runs_jobs_as_submitters();
+}
+
 static void export_variables(struct builder *b)
 {
 	const char *export = slurm_option(b->options, "export");
 	const struct words exported = slurm_exported_environment(export);
-	const bool names_token = export && strstr(export, TOKEN_VARIABLE);
 
 	for (uint32_t i = 0; i < exported.count; i++) {
 		const char *entry = exported.items[i];
 
 		if (describes_outer_job(entry))
 			continue;
-		if (names_token || !bytes_has_prefix(bytes_str(entry), BYTES(TOKEN_VARIABLE "=")))
+		if (!is_token(entry) || !withholds_token(export))
 			words_add(&b->payload->environment, entry);
 		else if (!slurm_option(b->options, "quiet"))
 			fail(0,

@@ -131,8 +131,7 @@ static void warn_if_exposed(const struct supervisor *s)
 	if (s->exposure)
 		fail(0,
 		     "warning: a compromised agent on a node of this job could run commands as "
-		     "you, "
-		     "because %s; see SLURM_WITAN_KEY_FILE in witan-slurm(1)",
+		     "you, because %s; see SLURM_WITAN_KEY_FILE in witan-slurm(1)",
 		     s->exposure);
 }
 
