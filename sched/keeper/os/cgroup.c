@@ -158,8 +158,11 @@ uint64_t cgroup_memory_unreclaimable(const char *path)
 
 	cgroup_read(path, "memory.stat", text, sizeof(text));
 	const uint64_t v1_anonymous = find_value(text, "rss", 0);
+	const uint64_t pages =
+		find_value(text, "anon", v1_anonymous) + find_value(text, "shmem", 0);
 
-	return find_value(text, "anon", v1_anonymous) + find_value(text, "shmem", 0);
+	/* Page tables count too, and v1 does not list them. They take 8 bytes for each 4 KiB. */
+	return pages + pages / 512;
 }
 
 /* Without cgroup.kill: kill members until none is left. The next pass catches concurrent forks. */

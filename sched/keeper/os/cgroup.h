@@ -35,7 +35,7 @@ void cgroup_kill(const char *path);
 uint64_t cgroup_cpu_us(const char *path);
 /* What the v2 memory controller charges now, in bytes, without page cache that is not mapped. */
 uint64_t cgroup_memory_in_use(const char *path);
-/* The same without mapped files, which the kernel can evict. Also works on v1. */
+/* The same without mapped files, which the kernel can evict, and with page tables. Also for v1. */
 uint64_t cgroup_memory_unreclaimable(const char *path);
 
 /* Read an interface file, truncated to `size`. False, with "" in `out`, if it cannot be opened. */

@@ -17,7 +17,7 @@
 #define CPU_PERIOD_US 100000u /* CPU quota period; the kernel's default */
 /* What a session takes before its command does any work. */
 #define SESSION_PROCESSES 2u
-#define SESSION_MEMORY    (4u << 20)
+#define SESSION_MEMORY    (2u << 20)
 
 static const struct {
 	const char *name;
@@ -283,7 +283,7 @@ const char *resource_limits_refuse_session(const struct cgroup_controllers *c,
 	if (find_limited_cgroup(c, CONTROLLER_MEMORY, spawn->cgroup, path))
 		memory = cgroup_memory_unreclaimable(path);
 	if (memory + SESSION_MEMORY > spawn->memory)
-		return "the job is too close to its --memory limit: a session needs 4MiB more";
+		return "the job is too close to its --memory limit: a session needs 2MiB more";
 	return NULL;
 }
 
