@@ -370,6 +370,7 @@ $(B)/fuzz_image: $(B)/sched/image/config.o
 $(B)/fuzz_cdi: $(B)/sched/image/cdi.o $(B)/sched/archive/report.o
 $(B)/fuzz_cdi: READER_LIBS += -lyaml
 $(B)/fuzz_slurm: $(patsubst %,$(B)/cli/slurm/%.o,format options protocol request script strings values)
+$(B)/fuzz_slurm_handshake: $(patsubst %,$(B)/cli/%.o,slurm/connection base/clock base/retry)
 fuzz-build: $(addprefix $(B)/,$(fuzzers))
 fuzz:
 	@$(MAKE) --no-print-directory MODE=fuzz CC=clang fuzz-build
