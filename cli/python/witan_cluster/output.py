@@ -1,12 +1,15 @@
-"""Reads a job's output from the API's event stream, which names every missing part. The raw route does not."""
+"""Reads a job's output. The API's raw route is several times faster, but only its event stream names a missing part."""
 from __future__ import annotations
 
 import base64
 import warnings
+from contextlib import suppress
 from typing import Any, Iterator
 
 from .errors import ApiError, IncompleteOutputError
-from .transport import Transport, with_query
+from .transport import Interrupted, Transport, with_query
+
+RAW_TIMEOUT_S = 3.0  # so that the scheduler's 10 s of waiting for a lost worker do not pass twice
 
 
 def events(transport: Transport, job_path: str, **selection: Any) -> Iterator[tuple[str, dict[str, Any]]]:
@@ -35,6 +38,9 @@ def collect(job_id: str, source: Iterator[tuple[str, dict[str, Any]]]) -> bytes:
 
 
 def read(transport: Transport, job_path: str, job_id: str, stream: str | None, tail_bytes: int | None) -> bytes:
+    with suppress(ApiError, Interrupted):
+        path = with_query(f"{job_path}/output", {"stream": stream, "tail_bytes": tail_bytes, "whole": True})
+        return bytes(transport.try_call("GET", path, timeout_s=RAW_TIMEOUT_S))
     try:
         return collect(job_id, events(transport, job_path, stream=stream, tail_bytes=tail_bytes, follow=False))
     except ApiError as error:

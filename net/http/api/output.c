@@ -405,6 +405,10 @@ static void advance(struct exchange *x)
 	struct reader *r = call->state;
 	const bool expects_changes = r->follow && !job_state_is_ended(r->status.state);
 
+	if (r->writer.has_gap && value_bool(call->input, "whole")) {
+		exchange_stream_end(x, false);
+		return;
+	}
 	if (call->operation->events && r->status.cursor != r->reported_cursor)
 		api_stream_event(call, "status", NULL, jobs_status_source(&r->status));
 	r->reported_cursor = r->status.cursor;
@@ -537,6 +541,7 @@ static const struct api_schema selection_schema = {NULL, selection_fields, NULL}
 
 static const struct api_field raw_fields[] = {
 	FIELD("follow", BOOL, "Continue until the job ends"),
+	FIELD("whole", BOOL, "Fail the transfer as soon as a part turns out to be cut or lost"),
 	{0},
 };
 static const struct api_schema raw_schema = {NULL, raw_fields, &selection_schema};

@@ -179,6 +179,7 @@ void output_writer_attempt(struct output_writer *writer, const char *step_name)
 void output_writer_gap(struct output_writer *writer, uint32_t stream, uint64_t bytes,
 		       struct bytes reason)
 {
+	writer->has_gap = true;
 	if (!writer->call->operation->events)
 		return;
 	output_writer_flush(writer);

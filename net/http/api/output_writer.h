@@ -18,6 +18,7 @@ struct output_writer {
 	/* The start of a UTF-8 character whose other bytes have not been read yet. */
 	uint8_t partial[STREAM_COUNT][3];
 	size_t partial_len[STREAM_COUNT];
+	bool has_gap; /* a part was cut or lost */
 };
 
 extern const struct api_event output_events[];
