@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from itertools import islice
 from typing import Any, Callable, Iterator, Sequence
 
 from . import calls, runner
@@ -45,7 +44,7 @@ class Batch:
         self._sent_count = 0
         self._usable_count = 0  # the calls before the first that could not be pickled, or did not end
         self._failure: BaseException | None = None  # raised after the usable calls
-        self._outcomes = b""
+        self._outcomes: list[calls.Outcome] = []
         self._origin = ""
 
     def pack(self, function: Callable[..., Any], arguments: Sequence[tuple[Any, ...]], keywords: dict[str, Any],
@@ -73,37 +72,38 @@ class Batch:
         check_version(job, status)
         self._origin = f"in job {job.id} on {status['worker']}"
         try:
-            self._outcomes = job.read(runner.RESULT_FILE)
+            self._outcomes = calls.read_outcomes(job.read(runner.RESULT_FILE))
         except FileNotFoundError:
             pass
         except WitanError:
             if status["succeeded"]:
                 raise
-        count = sum(1 for _ in calls.read_outcomes(self._outcomes))
-        if not status["succeeded"]:
-            count = min(count, self._sent_count - 1)  # so that the failure is reported even if every call returned
+        count = len(self._outcomes)
+        # A crash after the last call harms no call. A failure with a reason, such as a timeout, is always reported.
+        if not status["succeeded"] and status["reason"]:
+            count = min(count, self._sent_count - 1)
         if count < self._usable_count:
             self._usable_count, self._failure = count, process_error(job, status)
 
-    def _load_exception(self, pickled: bytes, text: str) -> BaseException:
-        remote = RemoteTraceback(f"{self._origin}:\n{text}")
+    def _load_exception(self, pickled: bytes, text: bytes) -> BaseException:
+        remote = RemoteTraceback(f"{self._origin}:\n{text.decode(errors='replace')}")
         # Not every exception can be loaded again.
         with suppress(Exception, SystemExit):
-            error = self._definitions.unpickler(pickled).load()
+            error = self._definitions.loads(pickled)
             if isinstance(error, BaseException):
                 BaseException.__setattr__(error, "__cause__", remote)  # its own class may be frozen
                 return error
         return remote
 
-    def outcomes(self) -> Iterator[tuple[bytes, str]]:
+    def outcomes(self) -> Iterator[calls.Outcome]:
         """The argument of load() for each call. Raises at the first call that has none."""
-        yield from islice(calls.read_outcomes(self._outcomes), self._usable_count)
+        yield from self._outcomes[:self._usable_count]
         if self._failure is not None:
             raise self._failure
 
-    def load(self, outcome: tuple[bytes, str]) -> Any:
+    def load(self, outcome: calls.Outcome) -> Any:
         """Return a call's value, or raise its exception."""
         pickled, text = outcome
         if text:
             raise self._load_exception(pickled, text)
-        return self._definitions.unpickler(pickled).load()
+        return self._definitions.loads(pickled)

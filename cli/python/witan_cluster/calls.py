@@ -4,6 +4,9 @@ Each call and each outcome is a pickle of its own, so that calls share what they
 more. A process pool sends classes and top-level functions by name: they exist once in a process, with their global
 variables, and a result refers to the caller's own class. Here these are the *definitions*. They are sent once for each
 job, and the other pickles refer to them by number.
+
+A process pool cannot send a closure. Here its code, global variables and immutable values are a definition, the
+*template*. Each call gets a copy of the template, with its own copy of the closure's other values.
 """
 from __future__ import annotations
 
@@ -12,16 +15,21 @@ import pickle
 import struct
 import sys
 import traceback
-from types import FunctionType
+from contextlib import suppress
+from functools import WRAPPER_ASSIGNMENTS
+from types import BuiltinFunctionType, CellType, FunctionType, ModuleType
 from typing import IO, Any, Callable, Iterator, Union
 
 import cloudpickle
 
 # An outcome is the sizes of a pickle and a traceback, then both. With a traceback, the pickle is an exception.
 OUTCOME_HEADER = struct.Struct("<QQ")
+Outcome = tuple[bytes, bytes]
 # These are immutable and refer to no other object, so they need no Pickler of their own.
 SCALARS = frozenset({type(None), bool, int, float, str, bytes})
 Arguments = Union[bytes, tuple[Any, ...]]  # a pickle, or scalars
+Function = Union[bytes, int]  # a pickle of it and the keywords, or without keywords, the number of a definition
+State = dict[Union[int, str], Any]  # of a function, by the index of a cell or the name of an attribute
 
 
 def witan_definition(number: int) -> Any:
@@ -29,7 +37,47 @@ def witan_definition(number: int) -> Any:
     raise pickle.UnpicklingError(f"definition {number} is known only to the Executor that submitted the job")
 
 
+def read_state(function: FunctionType) -> State:
+    state: State = {name: value for name in ("__defaults__", "__kwdefaults__", "__dict__")
+                    if (value := getattr(function, name))}
+    for index, cell in enumerate(function.__closure__ or ()):
+        with suppress(ValueError):  # the cell is empty
+            state[index] = cell.cell_contents
+    return state
+
+
+def witan_set_state(function: Any, state: State) -> None:
+    for key, value in state.items():
+        if isinstance(key, int):
+            function.__closure__[key].cell_contents = value
+        else:
+            setattr(function, key, value)
+
+
+def witan_copy_function(original: FunctionType, state: State | None = None) -> FunctionType:
+    """The copy has the original's global variables, and cells of its own."""
+    cells = tuple(CellType() for _ in original.__code__.co_freevars)
+    function = FunctionType(original.__code__, original.__globals__, closure=cells)
+    for name in WRAPPER_ASSIGNMENTS:
+        setattr(function, name, getattr(original, name))
+    witan_set_state(function, read_state(original) if state is None else state)
+    return function
+
+
+# Pickles name these functions, whose module has another name on the worker.
+HELPERS: tuple[Any, ...] = witan_definition, witan_set_state, witan_copy_function
+
+
+def is_shareable(value: Any) -> bool:
+    """Whether no call could tell a copy from the original."""
+    if type(value) in (tuple, frozenset):
+        return SCALARS.issuperset(map(type, value))
+    return type(value) in SCALARS or type(value) is ModuleType
+
+
 def is_definition(value: Any) -> bool:
+    if type(value) is BuiltinFunctionType:
+        return type(value.__self__) is ModuleType
     if type(value) is not FunctionType:
         return issubclass(type(value), type)
     if not (value.__closure__ or value.__defaults__ or value.__kwdefaults__ or value.__dict__):
@@ -48,7 +96,7 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         self.find_number = find_number
 
     def reducer_override(self, value: Any) -> Any:
-        if value is witan_definition:
+        if type(value) is FunctionType and value in HELPERS:
             return NotImplemented
         number = self.find_number(value) if is_definition(value) else None
         if number is not None:
@@ -61,7 +109,12 @@ class Unpickler(pickle.Unpickler):
     find_definition: Callable[[int], Any]
 
     def find_class(self, module: str, name: str) -> Any:
-        return self.find_definition if name == witan_definition.__name__ else super().find_class(module, name)
+        if name == witan_definition.__name__:
+            return self.find_definition
+        for helper in HELPERS:
+            if name == helper.__name__:
+                return helper
+        return super().find_class(module, name)
 
 
 class Definitions:
@@ -88,6 +141,9 @@ class Definitions:
         unpickler = Unpickler(io.BytesIO(data))
         unpickler.find_definition = self.find_value
         return unpickler
+
+    def loads(self, data: bytes) -> Any:
+        return self.unpickler(data).load() if b"witan_" in data else pickle.loads(data)
 
     def dumps(self, value: Any) -> bytes:
         if type(value) in SCALARS:
@@ -118,6 +174,8 @@ class DefinitionWriter:
             raise self.definitions.failure.with_traceback(None)
         try:
             self._pickler.dump(value)
+            if not is_definition(value):
+                self._contained.append(value)  # a template
             self._pickler.dump(self._contained.copy())
         except BaseException as error:
             self.definitions.failure = error  # the memo now has objects that were not written
@@ -129,6 +187,27 @@ class DefinitionWriter:
         return self.definitions.find_number(value)
 
 
+class CallPickler(Pickler):
+    """Writes a closure as its template and the values that each call needs a copy of."""
+
+    def reducer_override(self, value: Any) -> Any:
+        if type(value) is not FunctionType or value in HELPERS or is_definition(value):
+            return super().reducer_override(value)
+        state = read_state(value)
+        shared = {key: item for key, item in state.items() if is_shareable(item)}
+        copied = {key: item for key, item in state.items() if key not in shared}
+        template = Reference(self.find_number(witan_copy_function(value, shared)))
+        return witan_copy_function, (template,), copied, None, None, witan_set_state
+
+
+class Reference:
+    def __init__(self, number: int | None) -> None:
+        self.number = number
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return witan_definition, (self.number,)
+
+
 class CallWriter:
     """Pickles calls of one function. The constructor and add() raise whatever pickling raises."""
 
@@ -137,11 +216,15 @@ class CallWriter:
         self.definitions = self._writer.definitions
         self.calls: list[Arguments] = []
         self._initializer, _ = self._dump(initializer)
+        self._function: Function
         self._function, self._function_memo = self._dump((function, keywords))
+        number = self.definitions.find_number(function)
+        if number is not None and not keywords:
+            self._function, self._function_memo = number, None
 
     def _dump(self, value: Any, memo: Any = None) -> tuple[bytes, Any]:
         out = io.BytesIO()
-        pickler = Pickler(out, self._writer.define)
+        pickler = CallPickler(out, self._writer.define)
         if memo is not None:
             pickler.memo = memo.copy() if isinstance(memo, dict) else memo  # the C pickler makes its own copy
         pickler.dump(value)
@@ -159,15 +242,18 @@ class CallWriter:
                              self.calls))
 
 
-def read_outcomes(data: bytes) -> Iterator[tuple[bytes, str]]:
-    """The pickle and traceback of each outcome that was written completely."""
-    end = 0
-    while end + OUTCOME_HEADER.size <= len(data):
-        pickle_size, text_size = OUTCOME_HEADER.unpack_from(data, end)
+def read_outcomes(data: bytes) -> list[Outcome]:
+    """The outcomes that were written completely."""
+    outcomes = []
+    start, size = OUTCOME_HEADER.size, len(data)
+    while start <= size:
+        pickle_size, text_size = OUTCOME_HEADER.unpack_from(data, start - OUTCOME_HEADER.size)
+        middle = start + pickle_size
+        end = middle + text_size
+        if end <= size:
+            outcomes.append((data[start:middle], data[middle:end]))
         start = end + OUTCOME_HEADER.size
-        middle, end = start + pickle_size, start + pickle_size + text_size
-        if end <= len(data):
-            yield data[start:middle], data[middle:end].decode(errors="replace")
+    return outcomes
 
 
 # --- the worker ---
@@ -187,14 +273,15 @@ def load_definitions(stream: bytes, pairs: int) -> Definitions:
     return definitions
 
 
-def describe(error: BaseException) -> str:
+def describe(error: BaseException) -> bytes:
     try:
-        return "".join(traceback.format_exception(type(error), error, error.__traceback__))
+        text = "".join(traceback.format_exception(type(error), error, error.__traceback__))
     except BaseException:
-        return f"{type(error).__name__}, whose traceback cannot be formatted\n"
+        text = f"{type(error).__name__}, whose traceback cannot be formatted\n"
+    return text.encode(errors="backslashreplace")
 
 
-def dump_failure(definitions: Definitions, error: BaseException) -> tuple[bytes, str]:
+def dump_failure(definitions: Definitions, error: BaseException) -> Outcome:
     """An exception that cannot be pickled is replaced by the one that pickling raised."""
     try:
         return definitions.dumps(error), describe(error)
@@ -205,24 +292,26 @@ def dump_failure(definitions: Definitions, error: BaseException) -> tuple[bytes,
             return b"", describe(pickling_error)
 
 
-def run_call(definitions: Definitions, pickled_function: bytes, call: Arguments) -> tuple[bytes, str]:
-    try:
-        unpickler = definitions.unpickler(pickled_function + call if isinstance(call, bytes) else pickled_function)
-        function, keywords = unpickler.load()
-        arguments = unpickler.load() if isinstance(call, bytes) else call
-        return definitions.dumps(function(*arguments, **keywords)), ""
-    except BaseException as error:
-        return dump_failure(definitions, error)
+def make_call(definitions: Definitions, sent_function: Function, call: Arguments) -> Any:
+    if isinstance(sent_function, int):
+        arguments = definitions.loads(call) if isinstance(call, bytes) else call
+        return definitions.find_value(sent_function)(*arguments)
+    unpickler = definitions.unpickler(sent_function + call if isinstance(call, bytes) else sent_function)
+    function, keywords = unpickler.load()
+    arguments = unpickler.load() if isinstance(call, bytes) else call
+    return function(*arguments, **keywords)
 
 
 def run_calls(source: IO[bytes]) -> Iterator[bytes]:
     """Make each call of a CallWriter's payload, and yield its encoded outcome."""
     stream, pairs, pickled_initializer, function, calls = pickle.load(source)
     definitions = load_definitions(stream, pairs)
-    initializer = definitions.unpickler(pickled_initializer).load()
+    initializer = definitions.loads(pickled_initializer)
     if initializer is not None:
         initializer()
     for call in calls:
-        pickled, text = run_call(definitions, function, call)
-        encoded_text = text.encode(errors="backslashreplace")
-        yield OUTCOME_HEADER.pack(len(pickled), len(encoded_text)) + pickled + encoded_text
+        try:
+            pickled, text = definitions.dumps(make_call(definitions, function, call)), b""
+        except BaseException as error:
+            pickled, text = dump_failure(definitions, error)
+        yield OUTCOME_HEADER.pack(len(pickled), len(text)) + pickled + text

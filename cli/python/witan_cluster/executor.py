@@ -28,6 +28,7 @@ T = TypeVar("T")
 DEFAULT_WORKERS_MAX = 256
 REFUSED_KEYWORDS = {"array", "each_line", "key", "stdin", "directory", "steps", "file", "mp_context",
                     "max_tasks_per_child"}
+CACHE_NAME = f"__pycache__/{{}}.{sys.implementation.cache_tag}.pyc"
 # Runs the first of its arguments that exists.
 FIND_PYTHON = ('for python; do command -v "$python" >/dev/null && '
                f'exec "$python" -B {runner.DIRECTORY}/runner.py "$0"; done; '
@@ -51,6 +52,14 @@ class MappedFile(mmap.mmap):
         return self.tell()
 
 
+def add_module(archive: tarfile.TarFile, source: Path, name: Path) -> None:
+    """Cached byte code shortens the start of each job. Python ignores it unless it matches the source."""
+    archive.add(source, str(name), filter=files.normalize_entry)
+    cached = source.parent / CACHE_NAME.format(source.stem)
+    if os.access(cached, os.R_OK):
+        archive.add(cached, str(name.parent / CACHE_NAME.format(name.stem)), filter=files.normalize_entry)
+
+
 def pack(paths: list[str]) -> IO[bytes]:
     """The upload of every job. cloudpickle travels with it, so that a worker needs only Python."""
     sources = {"runner.py": runner.__file__, f"{runner.CALLS_MODULE}.py": calls.__file__}
@@ -62,7 +71,7 @@ def pack(paths: list[str]) -> IO[bytes]:
         with tarfile.open(fileobj=content, mode="a") as archive:
             archive.dereference = True
             for name, source in sources.items():
-                archive.add(source, f"{runner.DIRECTORY}/{name}", filter=files.normalize_entry)
+                add_module(archive, Path(source), Path(runner.DIRECTORY, name))
         content.flush()
         return cast(IO[bytes], MappedFile(content.fileno(), 0, access=mmap.ACCESS_READ))
 
@@ -101,7 +110,8 @@ class Executor(concurrent.futures.Executor):
 
     def _reset_threads(self) -> None:
         self._threads = concurrent.futures.ThreadPoolExecutor(self._max_workers, "witan")
-        self._lock = threading.Lock()
+        # The garbage collector can end a map() in a thread that holds this lock, which cancels futures.
+        self._lock = threading.RLock()
         self._archive_lock = threading.Lock()
         self._unfinished: set[JobFuture] = set()
 
@@ -214,7 +224,7 @@ class Executor(concurrent.futures.Executor):
 
     def _cancel(self, selects: Callable[[JobFuture], bool]) -> None:
         with self._lock:
-            futures = list(filter(selects, self._unfinished))
+            futures = list(filter(selects, self._unfinished.copy()))
         for future in futures:
             future.cancel()
 

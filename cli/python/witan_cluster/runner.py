@@ -3,7 +3,9 @@
 It must start under any Python 3, in order to report a wrong version.
 """
 import os
+import signal
 import sys
+import threading
 from contextlib import suppress
 from importlib import import_module
 
@@ -12,6 +14,30 @@ CALLS_MODULE = "witan_calls"  # calls.py, under a name that hides none of the us
 RESULT_FILE = ".witan-outcomes"
 VERSION = "%s %d.%d" % (sys.implementation.name, *sys.version_info[:2])
 EXIT_WRONG_VERSION = 86
+EXIT_GRACE_S = 5  # for the threads, child processes and exit handlers that the functions left behind
+EXIT_LIMIT_S = 60  # for destructors, which run after all threads have stopped
+
+
+def flush_streams() -> None:
+    for stream in sys.stdout, sys.stderr, sys.__stdout__, sys.__stderr__:
+        with suppress(Exception):  # a function may have closed or replaced it
+            stream.flush()
+
+
+def stop_waiting(status: int) -> None:
+    flush_streams()
+    with suppress(OSError):
+        os.write(2, b"a thread, child process or exit handler did not end within %d s\n" % EXIT_GRACE_S)
+    os._exit(status)
+
+
+def exit_within_limits(status: int) -> None:
+    """A normal exit closes the files that the functions left open, but it may never finish."""
+    timer = threading.Timer(EXIT_GRACE_S, stop_waiting, [status])
+    timer.daemon = True
+    timer.start()
+    signal.alarm(EXIT_LIMIT_S)
+    sys.exit(status)
 
 
 def main() -> None:
@@ -21,23 +47,22 @@ def main() -> None:
         sys.exit(EXIT_WRONG_VERSION)
     calls = import_module(CALLS_MODULE)
     sys.path.insert(0, os.getcwd())
-    pid = os.getpid()
     status = 0
     try:
-        with open(RESULT_FILE, "wb") as out:
+        # Not buffered, because the next call may end the process.
+        with open(RESULT_FILE, "wb", buffering=0) as out:
+            os.register_at_fork(after_in_child=out.close)
             for outcome in calls.run_calls(sys.stdin.buffer):
-                if os.getpid() != pid:
-                    break  # the function forked, and returned in the child too
-                out.write(outcome)
-                out.flush()  # the next call may end the process
+                if out.closed:
+                    flush_streams()
+                    os._exit(0)  # the function forked, and returned in the child too
+                while outcome:
+                    written = out.write(outcome)
+                    outcome = outcome[written:]
     except BaseException as error:
         status = 1
-        os.write(2, calls.describe(error).encode(errors="backslashreplace"))
-    for stream in sys.stdout, sys.stderr, sys.__stdout__, sys.__stderr__:
-        with suppress(Exception):  # a function may have closed or replaced it
-            stream.flush()
-    # A normal exit would wait for the threads and child processes that the functions left behind.
-    os._exit(status)
+        os.write(2, calls.describe(error))
+    exit_within_limits(status)
 
 
 if __name__ == "__main__":
