@@ -39,7 +39,7 @@ struct downloader {
 	uint32_t missing;
 	bool is_single; /* there is one archive, so its size is the total */
 	struct result_losses *losses;
-	bool is_unmatched; /* a pattern is */
+	bool has_unmatched_pattern;
 	struct buffer arguments;
 	/* Outstanding reads, by chunk number. A response waits here for those before it. */
 	struct {
@@ -275,7 +275,7 @@ static void report_loss(void *context, const struct result_loss *loss)
 			 : "");
 	text_sanitize(message, false);
 	fprintf(stderr, "witan: %s\n", message);
-	d->is_unmatched = d->is_unmatched || loss->kind == LOSS_UNMATCHED;
+	d->has_unmatched_pattern = d->has_unmatched_pattern || loss->kind == LOSS_UNMATCHED;
 }
 
 static int read_page(struct downloader *d, const struct results_request *request,
@@ -305,8 +305,12 @@ static int read_page(struct downloader *d, const struct results_request *request
 		d->submitted_us = clock_wall_us() - page->age_us;
 	d->is_single = results_page_is_single(page, request->cursor);
 	if (!d->losses)
-		d->losses = result_losses_open(&(struct result_losses_config){
-			page->download, NAMES_MAX, d->is_single, report_loss, d});
+		d->losses = result_losses_open(
+			&(struct result_losses_config){.patterns = page->download,
+						       .names_max = NAMES_MAX,
+						       .is_single = d->is_single,
+						       .report = report_loss,
+						       .context = d});
 	return EXIT_OK;
 }
 
@@ -336,7 +340,7 @@ static bool finish_unpacking(struct downloader *d)
 	if (!files_child_finish(&d->unpacker))
 		return false;
 	result_losses_finish(d->losses);
-	return !d->is_unmatched;
+	return !d->has_unmatched_pattern;
 }
 
 static int copy_all(struct downloader *d, const char *job)

@@ -197,12 +197,15 @@ struct results_text results_reader_failure(const struct results_reader *reader, 
 	const struct result_source *source = &reader->source;
 	struct results_text text;
 
+	if (reader->damaged_count == DAMAGED_READS_MAX)
+		why = BYTES("no intact copy was found; run the job again");
 	if (reader->damaged_count > 0)
 		snprintf(text.s, sizeof(text.s),
 			 "cannot download the files of job %.8s: %s is damaged after byte %" PRIu64
-			 ", and no intact copy was found; run the job again",
+			 ": %.*s",
 			 id_text(source->attempt.job).s,
-			 spool_path(source->attempt, RESULTS_FILE).s, reader->offset);
+			 spool_path(source->attempt, RESULTS_FILE).s, reader->offset, (int)why.len,
+			 why.len > 0 ? (const char *)why.data : "");
 	else
 		snprintf(text.s, sizeof(text.s),
 			 "cannot download the files of job %.8s from worker %.8s: %.*s",

@@ -63,7 +63,7 @@ struct results_text {
 	char s[2 * RPC_ERROR_MAX];
 };
 
-/* For users: that the archive cannot be read, and `why`. After damage, `why` is replaced by that. */
+/* For users: that the archive cannot be read, and `why`. Names a damaged file. */
 struct results_text results_reader_failure(const struct results_reader *reader, struct bytes why);
 /* Pass the entries that were just taken to `losses`. */
 void results_reader_scan(const struct results_reader *reader, struct bytes entries,

@@ -243,6 +243,17 @@ static int compare_names(const FTSENT **a, const FTSENT **b)
 	return strcmp((*a)->fts_name, (*b)->fts_name);
 }
 
+static bool has_hidden_component(const char *path)
+{
+	return path[0] == '.' || strstr(path, "/.");
+}
+
+/* Wildcards match no leading dot. */
+static bool may_enter(const char *pattern, const char *directory)
+{
+	return !has_hidden_component(directory) || has_hidden_component(pattern);
+}
+
 static bool is_wanted_result(const struct creator *c, const FTSENT *file, const char *name)
 {
 	const struct uploaded_file *uploaded = uploaded_files_find(c->uploaded, name);
@@ -251,7 +262,7 @@ static bool is_wanted_result(const struct creator *c, const FTSENT *file, const 
 		return false;
 	/* An unreadable directory may contain matches. */
 	return (uploaded && uploaded->unchanged && !uploaded->is_input) == c->adds_unchanged &&
-	       (!c->filter || file->fts_info == FTS_DNR ||
+	       (!c->filter || (file->fts_info == FTS_DNR && may_enter(c->filter, name)) ||
 		(name[0] && download_pattern_matches(c->filter, name)));
 }
 

@@ -41,7 +41,7 @@ struct unpacker {
 	/* For unpacking. */
 	int staging_fd;
 	struct result_losses *losses; /* of the current job or element */
-	bool is_unmatched;            /* a pattern of the input's path is */
+	bool has_unmatched_path;
 
 	/* For comparing. */
 	struct uploaded_files *compared;
@@ -122,7 +122,7 @@ static void report_loss(void *context, const struct result_loss *loss)
 		report("warning: input job %s: %s", source.s, loss->message);
 	} else if (u->patterns.len > 0) {
 		report("input job %s left no file for %s", source.s, loss->path);
-		u->is_unmatched = true;
+		u->has_unmatched_path = true;
 	} else {
 		report("warning: input %s %s left no file for %s",
 		       u->entry.index == INPUT_NO_INDEX ? "job" : "element", source.s,
@@ -140,9 +140,15 @@ static struct bytes read_saved_patterns(struct unpacker *u, uint64_t archive_end
 		return (struct bytes){0};
 	const size_t len = (size_t)min_u64(u->end - offset, CHECKSUM_SIZE + DOWNLOAD_TEXT_MAX);
 
-	if (pread(u->fd, u->data, len, (off_t)offset) != (ssize_t)len)
-		return (struct bytes){0};
-	return results_footer_patterns(bytes_of(u->data, len));
+	const ssize_t read_len = pread(u->fd, u->data, len, (off_t)offset);
+	const struct bytes patterns =
+		results_footer_patterns(bytes_of(u->data, read_len > 0 ? (size_t)read_len : 0));
+
+	if (patterns.len == 0)
+		report("warning: input job %s: its list of download paths is damaged, so some "
+		       "losses may not be reported",
+		       source_name(u).s);
+	return patterns;
 }
 
 static void begin_source(struct unpacker *u, uint64_t archive_end)
@@ -161,7 +167,7 @@ static bool end_source(struct unpacker *u)
 		result_losses_finish(u->losses);
 	result_losses_close(u->losses);
 	u->losses = NULL;
-	return !u->is_unmatched;
+	return !u->has_unmatched_path;
 }
 
 /* Nothing but this function creates the two levels of directories, so they are never links. */
@@ -290,7 +296,11 @@ static bool read_next(struct unpacker *u)
 	    (u->input_count == 0 || entry.input != u->input_count - 1 ||
 	     (entry.index == INPUT_NO_INDEX) != (u->entry.index == INPUT_NO_INDEX)))
 		return report_damaged_bundle(u);
-	if ((is_first && !end_source(u)) || (is_new_input && !(check_input(u) && begin_input(u))))
+	if (is_first && !end_source(u))
+		return false;
+	if (is_new_input && !check_input(u))
+		return false;
+	if (is_new_input && !begin_input(u))
 		return false;
 	u->entry = entry;
 	return read_next_archive(u, is_first);

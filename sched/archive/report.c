@@ -30,7 +30,7 @@ bool report_damage(const char *what, const uint8_t *hash)
 
 	has_seen_damage = true;
 	return report("the worker's copy of the job's %s is damaged: " BLOB_DIRECTORY
-		      "/%s-* does not match its hash",
+		      "/%s" FILES_DAMAGE_TEXT,
 		      what, sodium_bin2hex(hex, sizeof(hex), hash, BLOB_HASH_SIZE));
 }
 

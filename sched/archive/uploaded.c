@@ -4,6 +4,7 @@
 #include <archive.h>
 #include <archive_entry.h>
 #include <ctype.h>
+#include <dirent.h>
 #include <limits.h>
 #include <stdlib.h>
 
@@ -105,6 +106,20 @@ void uploaded_files_compare_input(struct uploaded_files *files, const char *name
 	add_file(files, name, archive_entry_stat(entry), digest_entry(archive, entry), true);
 }
 
+/* If so, those that are saved create the directory again. */
+static bool has_entries(const char *path)
+{
+	DIR *directory = opendir(path);
+	uint32_t count = 0;
+
+	if (!directory)
+		return false;
+	while (count <= 2 && readdir(directory)) /* two are `.` and `..` */
+		count++;
+	closedir(directory);
+	return count > 2;
+}
+
 bool uploaded_files_is_input(const struct uploaded_files *files, const char *name,
 			     bool is_directory)
 {
@@ -113,7 +128,8 @@ bool uploaded_files_is_input(const struct uploaded_files *files, const char *nam
 	if (!files->has_inputs || !bytes_strip_prefix(&rest, BYTES(INPUTS_DIRECTORY)))
 		return false;
 	if (is_directory)
-		return rest.len == 0 || (rest.data[0] == '/' && isdigit(rest.data[1]));
+		return (rest.len == 0 || (rest.data[0] == '/' && isdigit(rest.data[1]))) &&
+		       has_entries(name);
 	const struct uploaded_file *file = uploaded_files_find(files, name);
 
 	return file && file->is_input && file->unchanged;

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/prctl.h>
@@ -13,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "core/os/fd.h"
 #include "core/proto/rpc.h"
 #include "sched/archive/checkpoint.h"
 #include "sched/archive/create.h"
@@ -27,7 +29,6 @@
 
 /* What the job was submitted with. */
 struct submitted_files {
-	bool is_known; /* the agent or launcher has passed their ids, and understands FILES_DAMAGE_SIGNAL */
 	struct blob_id upload_id, input_id;
 	bool has_upload;
 	bool is_tree;
@@ -39,17 +40,18 @@ struct submitted_files {
 static bool parse_id(struct bytes text, struct blob_id *out)
 {
 	return bytes_equal(text, BYTES("-")) || blob_id_parse(text, out) == OK ||
-	       report(FILES_EXPECTED_VARIABLE " is malformed");
+	       report(FILES_HASHES_VARIABLE " is malformed");
 }
 
 /* Under the launcher the ids are signed, but the node's user has supplied the descriptors. */
 static bool find_submitted_files(struct submitted_files *files, bool has_input)
 {
-	const char *expected = getenv(FILES_EXPECTED_VARIABLE), *inputs = getenv(INPUTS_VARIABLE);
+	const char *hashes = getenv(FILES_HASHES_VARIABLE);
+	const char *expected = hashes ? hashes : getenv(FILES_EXPECTED_VARIABLE);
+	const char *inputs = getenv(INPUTS_VARIABLE);
 	struct bytes rest;
 
-	*files = (struct submitted_files){.is_known = expected != NULL,
-					  .has_upload = fcntl(FILES_UPLOAD_FD, F_GETFD) >= 0,
+	*files = (struct submitted_files){.has_upload = fcntl(FILES_UPLOAD_FD, F_GETFD) >= 0,
 					  .is_tree = tree_is_offered(FILES_UPLOAD_FD),
 					  .inputs = inputs && inputs[0] ? inputs : NULL};
 	if (expected) {
@@ -147,6 +149,7 @@ static _Noreturn void exec_command(char **argv)
 	unsetenv(CHECKPOINT_VARIABLE);
 	unsetenv(INPUTS_VARIABLE);
 	unsetenv(FILES_EXPECTED_VARIABLE);
+	unsetenv(FILES_HASHES_VARIABLE);
 	unsetenv(FILES_VARIABLE);
 	execvp(argv[0], argv);
 	const int errnum = errno;
@@ -241,12 +244,32 @@ static bool feed_input(struct verified_file *input, int pipe_fd, pid_t command)
 	return len == 0;
 }
 
-/* The command must not see the end of an input that is incomplete. The pipe stays open until this
- * process exits, and the keeper then kills what is left. */
+/* Returns whether there was any. */
+static bool kill_children(void)
+{
+	char path[64], pids[4096];
+	bool found = false;
+
+	snprintf(path, sizeof(path), "/proc/self/task/%d/children", (int)getpid());
+	(void)read_file_string(path, pids, sizeof(pids));
+	/* A space follows each, unless the list was cut. */
+	for (char *text = pids, *end; (end = strchr(text, ' ')); text = end + 1) {
+		const long pid = strtol(text, NULL, 10);
+
+		if (pid > 0 && kill((pid_t)pid, SIGKILL) == 0)
+			found = true;
+	}
+	return found;
+}
+
+/* No process may see the end of an input that is incomplete, so the pipe stays open until all are
+ * gone. This process adopts the children of those that it kills. */
 static _Noreturn void abandon_command(pid_t command)
 {
 	kill(command, SIGKILL);
-	waitpid(command, NULL, 0);
+	do
+		wait(NULL);
+	while (kill_children());
 	exit(EXIT_RUN_FAILED);
 }
 
@@ -286,6 +309,16 @@ static bool compare_upload(struct submitted_files *files, struct bytes patterns,
 	return tree != NULL;
 }
 
+static bool compare_files(struct submitted_files *files, struct bytes patterns,
+			  struct uploaded_files *out)
+{
+	if (files->has_upload && !compare_upload(files, patterns, out))
+		return false;
+	if (!files->inputs || !job_inputs_may_match(patterns))
+		return true;
+	return inputs_compare(FILES_BUNDLE_FD, files->inputs, patterns, out);
+}
+
 static bool save_results(struct submitted_files *files, struct bytes patterns, bool *complete)
 {
 	struct results_writer *writer = results_writer_open(FILES_RESULTS_FD);
@@ -293,11 +326,12 @@ static bool save_results(struct submitted_files *files, struct bytes patterns, b
 	uint64_t changed_size = 0;
 
 	uploaded_files_init(&uploaded);
-	bool ok = !files->has_upload || compare_upload(files, patterns, &uploaded);
+	const bool is_compared = compare_files(files, patterns, &uploaded);
+	bool ok = create_results(writer, patterns, &uploaded, &changed_size, complete);
 
-	if (ok && files->inputs && job_inputs_may_match(patterns))
-		ok = inputs_compare(FILES_BUNDLE_FD, files->inputs, patterns, &uploaded);
-	ok = ok && create_results(writer, patterns, &uploaded, &changed_size, complete);
+	if (!is_compared) /* no reason to discard the job's work */
+		*complete = report(
+			"the results are saved, but may include files that the job did not change");
 	if (ok && !results_writer_finish(writer, changed_size, patterns))
 		ok = report("cannot save the result files: %s", strerror(errno));
 	uploaded_files_fini(&uploaded);
@@ -317,9 +351,9 @@ static void die_by(int signal_number)
 	sigprocmask(SIG_UNBLOCK, &only, NULL);
 }
 
-static int fail_before_command(const struct submitted_files *files)
+static int fail_before_command(void)
 {
-	if (files->is_known && report_has_seen_damage())
+	if (getenv(FILES_HASHES_VARIABLE) && report_has_seen_damage())
 		die_by(FILES_DAMAGE_SIGNAL);
 	return EXIT_RUN_FAILED;
 }
@@ -335,7 +369,7 @@ int wrapper_run(const char *plan, char **argv)
 	if (!find_submitted_files(&files, plan[1] == 'i') ||
 	    !unpack(&files, (enum unpack_mode)plan[0]) ||
 	    (checkpoint && !checkpoint_restore(FILES_RESTORE_FD, checkpoint)))
-		return fail_before_command(&files);
+		return fail_before_command();
 	const char *patterns = plan + 2;
 	bool complete = true;
 	int status = 0;

@@ -84,11 +84,14 @@ const char *job_files_add_download(struct buffer *list, const char *pattern);
 #define FILES_SAVE_FD    28
 /* Only with a checkpoint: the id of the blob to restore, if any, a newline, and the path. */
 #define CHECKPOINT_VARIABLE "WITAN_FILES_CHECKPOINT"
-/* The ids of the upload and the input (or `-`), each followed by a space. Up to version 0.3.0 only
- * the launcher sets it, and adds a path. */
+/* The ids of the upload and the input (or `-`), with a space between them. */
+#define FILES_HASHES_VARIABLE "WITAN_FILES_HASHES"
+/* The same from a launcher of version 0.3.0, which may outlast an upgrade. A path follows. */
 #define FILES_EXPECTED_VARIABLE "WITAN_FILES_EXPECTED"
-/* The helper ends by this real-time signal if it finds a file damaged before the command starts.
- * The worker then refuses the attempt. Any exit code could be the command's own. */
+/* If the helper has FILES_HASHES_VARIABLE and finds damage before the command starts, it prints this
+ * text and ends by this real-time signal. The worker then refuses the attempt. It requires both,
+ * because the helper may have become the command, which must not do the same by accident. */
+#define FILES_DAMAGE_TEXT   "-* does not match its hash"
 #define FILES_DAMAGE_SIGNAL 57
 
 enum unpack_mode {

@@ -3,10 +3,10 @@
 
 #include <limits.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "core/base/bytes_ops.h"
 #include "sched/proto/path_pattern.h"
-#include <string.h>
 
 #define PATH_TEXT_MAX 1000u
 

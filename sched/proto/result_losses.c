@@ -12,6 +12,8 @@
 
 /* For each name that may be remembered: room for the links whose targets have not been seen. */
 #define LINK_BYTES_PER_NAME 16u
+/* Of trying one pattern, in the units of `match_cost_max`. */
+#define MATCH_COST_MIN UINT64_C(50)
 
 struct pattern {
 	char *text;
@@ -29,7 +31,8 @@ struct result_losses {
 	struct tar_scanner scanner;
 	struct result_losses_config config;
 	uint64_t changed_size;
-	bool is_unchecked; /* that has been reported */
+	bool is_unchecked;     /* that has been reported */
+	uint64_t wildcard_len; /* of all patterns that have one */
 	struct pattern *patterns;
 	uint32_t pattern_count, pattern_capacity;
 	struct id_map by_name; /* to an index in `versions` */
@@ -74,6 +77,8 @@ static void add_pattern(struct result_losses *l, struct bytes line)
 	char *text = strndup((const char *)line.data, line.len);
 
 	must(text);
+	if (strpbrk(text, "*?["))
+		l->wildcard_len += line.len;
 	GROW(l->patterns, l->pattern_capacity, l->pattern_count + 1, 4);
 	/* The job's directory exists even if it is empty. */
 	l->patterns[l->pattern_count++] = (struct pattern){
@@ -120,12 +125,17 @@ void result_losses_begin_archive(struct result_losses *l, uint64_t changed_size)
 /* Returns whether any pattern matches. */
 static bool match_patterns(struct result_losses *l, const char *name, bool is_from_upload)
 {
+	const uint64_t cost = l->wildcard_len * strlen(name) + l->pattern_count * MATCH_COST_MIN;
+	const bool is_too_slow = l->config.match_cost_max > 0 && cost > l->config.match_cost_max;
 	bool any = false;
 
+	if (is_too_slow)
+		report_unchecked(l, "the download paths and the names are too long to compare");
 	for (uint32_t i = 0; i < l->pattern_count; i++) {
 		struct pattern *pattern = &l->patterns[i];
 
-		if (pattern->text[0] != '\0' && !download_pattern_matches(pattern->text, name))
+		if (!is_too_slow && pattern->text[0] != '\0' &&
+		    !download_pattern_matches(pattern->text, name))
 			continue;
 		any = pattern->matched = pattern->matched_in_element = true;
 		pattern->matched_upload = pattern->matched_upload || is_from_upload;

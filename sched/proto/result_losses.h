@@ -31,6 +31,8 @@ struct result_losses_config {
 	struct bytes patterns;
 	uint32_t names_max; /* at about 80 bytes of memory each */
 	bool is_single;     /* there is one archive, so nothing is replaced */
+	/* Bounds the time for each entry, in characters compared; 0 for no bound. */
+	uint64_t match_cost_max;
 	void (*report)(void *context, const struct result_loss *loss);
 	void *context;
 };

@@ -173,7 +173,7 @@ enum blob_state verify_start(struct transfer *t, const struct blob_id *id, struc
 /* The same for a blob that could not be read, if it is still here. */
 void verify_suspect(struct transfer *t, const struct blob_id *id, struct outbox *outbox);
 void verify_complete_read(struct transfer *t, const struct event *event, struct outbox *outbox);
-void verify_turn(struct transfer *t);
+void verify_turn(struct transfer *t, struct outbox *outbox);
 uint64_t verify_deadline_us(const struct transfer *t);
 void verify_fini(struct transfer *t);
 

@@ -3,19 +3,21 @@
  * archive's worker. Workers therefore never connect to each other.
  *
  * Readers check what they get. After one reports damage, the schedulers hash their copies again and
- * the read waits for that, because the worker's archive may be the damaged one. */
+ * the read waits for that, because the worker's archive may be the damaged one. A client cannot
+ * check a copy without a footer, so it gets only one that a scheduler has hashed for this download. */
 #include <stdio.h>
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "sched/proto/output_protocol.h"
-#include "sched/proto/results_footer.h"
+#include "sched/proto/tar_scanner.h"
 #include "sched/transfer/results_internal.h"
 
 /* Chunks in progress. Further requests are refused as retryable. */
 #define RESULT_READS_MAX 64u
 /* How long a read waits for copies to be hashed, before it takes any source. */
-#define VERIFY_WAIT_US (PEER_TIMEOUT_US / 2)
+#define VERIFY_WAIT_US   (PEER_TIMEOUT_US / 2)
+#define LARGE_COPY_BYTES (64u << 20)
 
 /* With SOURCE_NONE, the read waits until `round.deadline_us` or until this node's copy is hashed. */
 enum read_source { SOURCE_NONE, SOURCE_DISK, SOURCE_SCHEDULER, SOURCE_WORKER };
@@ -56,6 +58,21 @@ static void fail_read(struct transfer *t, struct result_read *read, enum copy_st
 	*read = t->result_reads[--t->result_read_count];
 }
 
+/* By its size, which damage cannot change. A few copies with a footer pass for one without. */
+static bool is_unchecked(const struct result_read *read)
+{
+	return read->is_download && copy_state_is_stored(read->copy.state) &&
+	       read->copy.blob.size % TAR_BLOCK_SIZE == RESULTS_HEADER_SIZE;
+}
+
+/* Hashing a large copy outlasts a request, so the client's next one has to accept its result. */
+static bool was_just_verified(const struct transfer *t, const struct blob *blob)
+{
+	const uint64_t age_max_us = blob->id.size < LARGE_COPY_BYTES ? 0 : PEER_TIMEOUT_US;
+
+	return blob->verified_until_us + age_max_us > t->now_us + VERIFIED_US;
+}
+
 static bool may_wait(const struct transfer *t, const struct result_read *read)
 {
 	return t->now_us < read->started_us + VERIFY_WAIT_US;
@@ -77,7 +94,8 @@ static void try_next_source(struct transfer *t, struct result_read *read, struct
 		read->source = SOURCE_NONE;
 		read->was_damaged = false;
 		read->round.deadline_us = t->now_us + RETRY_US;
-	} else if (t->config.locate(t->config.context, read->copy.worker, &read->round.peer)) {
+	} else if (!is_unchecked(read) &&
+		   t->config.locate(t->config.context, read->copy.worker, &read->round.peer)) {
 		read->source = SOURCE_WORKER;
 		read->round.failed = false;
 		read->round.deadline_us = t->now_us + PEER_TIMEOUT_US;
@@ -97,10 +115,14 @@ static void choose_source(struct transfer *t, struct result_read *read, struct o
 	read->round = peer_round_begin(t, BLOB_MISSING);
 	if (read->copy.state == COPY_NO_QUOTA || read->copy.state == COPY_DISK_FAILED)
 		read->round.left = 0;
-	read->awaits_own = blob && blob->is_suspect &&
-			   verify_start(t, &blob->id, outbox) == BLOB_PENDING && may_wait(t, read);
+	const bool is_hashing =
+		blob && blob->is_suspect && verify_start(t, &blob->id, outbox) == BLOB_PENDING;
+
+	read->awaits_own = is_hashing && may_wait(t, read);
 	if (read->awaits_own) {
 		read->round.deadline_us = t->now_us + RETRY_US;
+	} else if (is_hashing && is_unchecked(read)) {
+		fail_read(t, read, COPY_UNREACHABLE, outbox);
 	} else if (!blob || blob->is_suspect) {
 		try_next_source(t, read, outbox);
 	} else {
@@ -148,26 +170,11 @@ static void start_read(struct transfer *t, struct result_read wanted, struct out
 
 	*read = wanted;
 	read->started_us = t->now_us;
+	if (is_unchecked(read) && read->offset == 0 && !(blob && was_just_verified(t, blob)))
+		read->was_damaged = true;
 	if (blob && read->was_damaged)
 		blob->is_suspect = true;
 	choose_source(t, read, outbox);
-}
-
-/* A client cannot check a copy without a footer, so this node hashes it first. Returns whether the
- * read has to wait for that. */
-static bool verify_for_client(struct transfer *t, struct result_read *read, struct bytes data,
-			      struct outbox *outbox)
-{
-	struct blob *blob = blob_table_find(&t->table, &read->copy.blob);
-	const uint64_t archive_end = results_archive_end(data);
-
-	if (!blob || !read->is_download || read->offset > 0 ||
-	    (archive_end > 0 && archive_end < blob->id.size) ||
-	    blob->verified_until_us >= read->started_us + VERIFIED_US)
-		return false;
-	blob->is_suspect = true;
-	choose_source(t, read, outbox);
-	return true;
 }
 
 static void send_chunk(struct transfer *t, struct result_read *read, struct bytes data,
@@ -196,8 +203,6 @@ static void handle_event(struct transfer *t, struct result_read *read, const str
 			verify_suspect(t, &read->copy.blob, outbox);
 		else if (data.len < len)
 			blob_reads_check(t, &read->copy.blob, outbox);
-		else if (verify_for_client(t, read, data, outbox))
-			return;
 	} else if (!result_call_matches(event, &read->round.peer, read->token, &response)) {
 		peer_round_check_loss(&read->round, event);
 		return;

@@ -95,7 +95,7 @@ void transfer_turn(struct transfer *t, uint64_t now_us, struct outbox *outbox)
 {
 	t->now_us = now_us;
 	t->turn_again = false;
-	verify_turn(t);
+	verify_turn(t, outbox);
 	uploads_turn(t, outbox);
 	redirects_turn(t, outbox);
 	replicas_turn(t, outbox);

@@ -5,10 +5,13 @@
 #include "core/base/must.h"
 #include "sched/transfer/part_list.h"
 
+#define DISK_ERRORS_MAX 4u
+
 struct verification {
 	crypto_generichash_state hash;
 	struct blob_id id;
 	uint64_t offset, token;
+	uint32_t disk_error_count;
 	uint64_t retry_us; /* not 0 after a read has failed */
 };
 
@@ -61,11 +64,12 @@ static bool matches(struct verification *v)
 	return v->offset == v->id.size && memcmp(hash, v->id.hash, sizeof(hash)) == 0;
 }
 
-/* An error such as a lack of descriptors is no reason to delete a copy. Nor is one of the disk, which
- * may pass, unless there is a scheduler to fetch another from. */
-static bool is_conclusive(const struct transfer *t, enum err err)
+/* An error such as a lack of descriptors is no reason to delete a copy. One of the disk may pass, so it
+ * has to repeat, and there must be a scheduler to fetch another copy from. */
+static bool is_conclusive(const struct transfer *t, const struct verification *v, enum err err)
 {
-	return err == OK || err == ERR_NOT_FOUND || (err == ERR_CORRUPT && schedulers_any_live(t));
+	return err == OK || err == ERR_NOT_FOUND ||
+	       (v->disk_error_count == DISK_ERRORS_MAX && schedulers_any_live(t));
 }
 
 /* Returns false once the verification has ended. */
@@ -78,7 +82,8 @@ static bool take_chunk(struct transfer *t, struct verification *v, const struct 
 
 	if (!blob)
 		return false;
-	if (!is_conclusive(t, event->read.err)) {
+	v->disk_error_count = event->read.err == ERR_CORRUPT ? v->disk_error_count + 1 : 0;
+	if (!is_conclusive(t, v, event->read.err)) {
 		v->retry_us = t->now_us + RETRY_US;
 		return true;
 	}
@@ -123,11 +128,20 @@ static uint64_t retry_time_us(const struct verification *v)
 	return v && v->retry_us ? v->retry_us : UINT64_MAX;
 }
 
-void verify_turn(struct transfer *t)
+void verify_turn(struct transfer *t, struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < VERIFICATIONS_MAX; i++)
-		if (t->now_us >= retry_time_us(t->verifications[i]))
+	for (uint32_t i = 0; i < VERIFICATIONS_MAX; i++) {
+		struct verification *v = t->verifications[i];
+
+		if (t->now_us < retry_time_us(v))
+			continue;
+		if (v->disk_error_count == 0 || v->disk_error_count >= DISK_ERRORS_MAX) {
 			end_verification(t, i);
+			continue;
+		}
+		v->retry_us = 0;
+		read_next(t, v, outbox);
+	}
 }
 
 uint64_t verify_deadline_us(const struct transfer *t)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/proto/rpc.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/unfetched.h"
 
@@ -357,6 +358,33 @@ void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox)
 	entry->owns_workdir = false;
 }
 
+static bool has_found_damage(const struct spool_entry *entry)
+{
+	return entry->signal == FILES_DAMAGE_SIGNAL && !entry->lost && !entry->kill_requested &&
+	       entry->out_size == 0 && entry->err_tail.len > 0 &&
+	       memmem(entry->err_tail.data, entry->err_tail.len, FILES_DAMAGE_TEXT,
+		      strlen(FILES_DAMAGE_TEXT));
+}
+
+/* Turns an end for damaged files into a refusal. */
+static void check_for_damage(struct worker *w, struct spool_entry *entry)
+{
+	if (!job_files_any(&entry->input))
+		return;
+	if (has_found_damage(entry)) {
+		w->suspect_input = entry->input;
+		entry->code = REFUSAL_DAMAGED_FILES;
+		entry->signal = 0;
+		snprintf(entry->reason, sizeof(entry->reason),
+			 "its copy of the job's files is damaged");
+	} else if (entry->code == EXIT_RUN_FAILED) {
+		/* Damage may also show while the command runs. A suspect bundle is deleted
+		 * unchecked, so it is left out. */
+		w->suspect_input = entry->input;
+		w->suspect_input.inputs.bundle = (struct blob_id){0};
+	}
+}
+
 /* Report the result as soon as both output tails are read. The status file is written later: on the
  * acknowledgement, or after SYNC_AFTER_US without one. */
 static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
@@ -369,6 +397,7 @@ static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, st
 	if (entry->out_token != 0 || entry->err_token != 0 || entry->results_token != 0 ||
 	    entry->checkpoint_token != 0)
 		return;
+	check_for_damage(w, entry);
 	entry->state = entry->lost ? SPOOL_LOST : SPOOL_ENDED;
 	workdirs_step_ended(w, entry->attempt.job);
 	entry->next_report_us = entry->lost ? UINT64_MAX : w->now_us + REPORT_RETRY_US;

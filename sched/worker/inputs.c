@@ -1,8 +1,6 @@
-/* Holds an attempt back until its uploaded input is in this node's cache, and notices when
- * the cache is damaged. */
+/* Holds an attempt back until its uploaded input is in this node's cache. */
 #include <stdio.h>
 
-#include "core/proto/rpc.h"
 #include "sched/worker/internal.h"
 
 /* Outlasts the restart of a scheduler. Then the attempt is refused, and another worker may try. */
@@ -20,25 +18,6 @@ static void handle_failure(struct worker *w, struct spool_entry *entry,
 	snprintf(reason, sizeof(reason), "cannot get the job's input: %s", status->error);
 	outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
 	attempt_refuse(w, entry, reason, outbox);
-}
-
-void inputs_handle_exit(struct worker *w, struct spool_entry *entry)
-{
-	if (!job_files_any(&entry->input))
-		return;
-	if (entry->signal == FILES_DAMAGE_SIGNAL && entry->out_size == 0 && entry->err_size > 0 &&
-	    !entry->lost && !entry->kill_requested) {
-		w->suspect_input = entry->input;
-		entry->code = REFUSAL_DAMAGED_FILES;
-		entry->signal = 0;
-		snprintf(entry->reason, sizeof(entry->reason),
-			 "its copy of the job's files is damaged");
-	} else if (entry->code == EXIT_RUN_FAILED) {
-		/* Damage may also show while the command runs. A suspect bundle is deleted
-		 * unchecked, so it is left out. */
-		w->suspect_input = entry->input;
-		w->suspect_input.inputs.bundle = (struct blob_id){0};
-	}
 }
 
 bool worker_take_suspect_input(struct worker *w, struct job_files *out)

@@ -160,11 +160,6 @@ void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *o
 /* Empty the private workdir of an attempt that is no longer running. */
 void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox);
 
-/* --- inputs.c --- */
-
-/* Call once the entry has its exit status. Turns an end for damaged files into a refusal. */
-void inputs_handle_exit(struct worker *w, struct spool_entry *entry);
-
 /* --- workdirs.c --- */
 /* Find the shared workdirs that earlier agents left in the spool. */
 MUST_USE enum err workdirs_load(struct worker *w, const struct disk_reader *disk);

@@ -95,8 +95,8 @@ static void encode_files_variable(struct pack *p, const struct assignment *assig
 		 files->input.size > 0 ? 'i' : '-', (int)files->download.len,
 		 (const char *)files->download.data);
 	pack_str(p, text);
-	snprintf(text, sizeof(text), FILES_EXPECTED_VARIABLE "=%s %s ",
-		 blob_or_dash(&files->upload).s, blob_or_dash(&files->input).s);
+	snprintf(text, sizeof(text), FILES_HASHES_VARIABLE "=%s %s", blob_or_dash(&files->upload).s,
+		 blob_or_dash(&files->input).s);
 	pack_str(p, text);
 	job_inputs_variable(&files->inputs, inputs);
 	pack_str(p, inputs);

@@ -395,7 +395,6 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 		 end_reason_display_text(message->exited.end_reason, message->exited.reason));
 	entry->lost = end_reason_is_lost(message->exited.end_reason);
 	entry->was_shut_down = message->exited.end_reason == END_REASON_WORKER_STOPPED;
-	inputs_handle_exit(w, entry);
 	attempt_ended(w, entry, outbox);
 }
 

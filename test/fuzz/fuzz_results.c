@@ -18,7 +18,7 @@ static uint64_t scan(struct bytes archive, uint64_t changed_size, size_t step)
 {
 	uint64_t total = 0;
 	struct result_losses *losses = result_losses_open(&(struct result_losses_config){
-		BYTES("out\n**/*.txt\n*\n"), 64, false, add_to_total, &total});
+		BYTES("out\n**/*.txt\n*\n"), 64, false, 20000, add_to_total, &total});
 
 	for (int element = 0; element < 2; element++) {
 		result_losses_begin_archive(losses, changed_size);

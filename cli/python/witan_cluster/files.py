@@ -43,6 +43,8 @@ class Packer(tarfile.TarFile):
     def addfile(self, tarinfo: tarfile.TarInfo, fileobj: IO[bytes] | None = None) -> None:
         getattr(self, "inodes").clear()  # so that hard links become copies
         super().addfile(tarinfo, fileobj)
+        if fileobj and tarinfo.size == 0 and fileobj.read(1):  # as in /proc
+            raise WitanError(f"cannot read {tarinfo.name}: its size is not that of its content; use a copy of it")
 
 
 def pack(paths: list[str], out: IO[bytes]) -> None:

@@ -16,6 +16,8 @@
 #define NAMES_SMALL         4000u
 #define LARGE_DOWNLOADS_MAX 16u
 #define NAMES_PER_WARNING   200u
+/* The job chooses its names and patterns, and matching them holds up all other requests. */
+#define MATCH_COST_MAX 60000u
 
 static uint32_t large_download_count;
 
@@ -66,8 +68,12 @@ static void begin_warnings(struct results_call *r)
 	large_download_count += r->names_max == NAMES_LARGE;
 	r->warnings = json_array();
 	r->losses = result_losses_open(&(struct result_losses_config){
-		r->page.download, r->names_max, results_page_is_single(&r->page, r->request.cursor),
-		add_warning, r});
+		.patterns = r->page.download,
+		.names_max = r->names_max,
+		.is_single = results_page_is_single(&r->page, r->request.cursor),
+		.match_cost_max = MATCH_COST_MAX,
+		.report = add_warning,
+		.context = r});
 }
 
 static void write_report(struct exchange *x, struct results_call *r)

@@ -73,7 +73,7 @@ static bool has_started(const struct job_entry *entry, const struct attempt_repo
 	if (!report)
 		return !entry->preassigned;
 	if (report->kind == REPORT_REFUSED)
-		return report->code == CODE_LOST;
+		return report->code == CODE_LOST || report->code == REFUSAL_DAMAGED_FILES;
 	if ((entry->state == JOB_CANCELLING || entry->state == JOB_ABORTING) && report->code != 0 &&
 	    report->ended_wall_us == report->started_wall_us && report->usage.cpu_us == 0)
 		return false; /* the worker ended it before starting a process */

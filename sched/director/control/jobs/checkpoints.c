@@ -73,7 +73,8 @@ static void record_outcome(const struct director *d, struct job *job,
 		checkpoint->attempt = job->attempt;
 	}
 	/* Its user decides whether the job starts from nothing. */
-	if (is_unstored(checkpoint->outcome) && checkpoint->blob.size == 0) {
+	if ((is_unstored(checkpoint->outcome) || outcome->state == COPY_DAMAGED) &&
+	    checkpoint->blob.size == 0) {
 		job->requeue = false;
 		if (job->state == JOB_EXECUTING)
 			job_stop(job);

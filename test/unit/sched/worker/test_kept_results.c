@@ -30,7 +30,9 @@ static void kept_results_survive_pressure_and_their_first_expiry(void **state)
 	assert_true(spool_evict_next(&s, 0, 1, &evicted) && attempt_equal(evicted, other));
 	assert_false(spool_evict_next(&s, 0, 1, &evicted));
 	assert_false(spool_expire_unfetched(&s, 500, &evicted));
-	unfetched_mark_sent(&s, kept, END, outbox);
+	unfetched_mark_sent(&s, kept, END + 1024, END + 1040, outbox); /* the footer */
+	assert_false(spool_evict_next(&s, 0, 1, &evicted));
+	unfetched_mark_sent(&s, kept, 0, END, outbox);
 	assert_true(spool_evict_next(&s, 0, 1, &evicted) && attempt_equal(evicted, kept));
 	spool_fini(&s);
 	outbox_close(outbox);
