@@ -38,6 +38,7 @@ struct downloader {
 	uint64_t submitted_us;     /* on this machine's clock; 0 if it is unknown */
 	uint32_t missing;
 	bool is_single; /* there is one archive, so its size is the total */
+	bool is_array;
 	struct result_losses *losses;
 	bool has_unmatched_pattern;
 	struct buffer arguments;
@@ -270,7 +271,7 @@ static void report_loss(void *context, const struct result_loss *loss)
 		return;
 	snprintf(message, sizeof(message), "%s%s%s",
 		 loss->kind == LOSS_UNMATCHED ? "" : "warning: ", loss->message,
-		 loss->kind == LOSS_REPLACED
+		 loss->kind == LOSS_REPLACED && d->is_array
 			 ? "; `witan job fetch ID.INDEX --to DIRECTORY` gets one element's files"
 			 : "");
 	text_sanitize(message, false);
@@ -311,6 +312,9 @@ static int read_page(struct downloader *d, const struct results_request *request
 						       .is_single = d->is_single,
 						       .report = report_loss,
 						       .context = d});
+	result_losses_add_not_run(d->losses, page->not_run);
+	if (page->count > 0)
+		d->is_array = !id_equal(page->sources[0].attempt.job, page->job);
 	return EXIT_OK;
 }
 

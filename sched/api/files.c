@@ -99,4 +99,5 @@ CODEC(results_page,
       FIELD_U32(cursor),
       FIELD_U32(forgotten),
       FIELD_LIST(sources, count, result_source),
-      FIELDS_OPTIONAL(FIELD_U64(age_us)));
+      FIELDS_OPTIONAL(FIELD_U64(age_us)),
+      FIELDS_IF_SET(FIELD_U32(not_run)));

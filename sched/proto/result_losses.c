@@ -1,6 +1,7 @@
 /* Matches the entries of result archives against the patterns, and against each other. */
 #include "sched/proto/result_losses.h"
 
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -31,6 +32,7 @@ struct result_losses {
 	struct tar_scanner scanner;
 	struct result_losses_config config;
 	uint64_t changed_size;
+	uint64_t not_run_count;
 	bool is_unchecked;     /* that has been reported */
 	uint64_t wildcard_len; /* of all patterns that have one */
 	struct pattern *patterns;
@@ -45,7 +47,8 @@ const char *loss_kind_name(enum loss_kind kind)
 {
 	static const char *const names[LOSS_KIND_COUNT] = {
 		[LOSS_MISSING] = "missing",       [LOSS_UNMATCHED] = "unmatched",
-		[LOSS_INCOMPLETE] = "incomplete", [LOSS_REPLACED] = "replaced",
+		[LOSS_INCOMPLETE] = "incomplete", [LOSS_NOT_RUN] = "not_run",
+[LOSS_REPLACED] = "replaced",
 		[LOSS_LINK] = "dangling_link",    [LOSS_UNCHECKED] = "unchecked",
 	};
 
@@ -273,8 +276,16 @@ void result_losses_end_element(struct result_losses *l, const char *element)
 	}
 }
 
+void result_losses_add_not_run(struct result_losses *l, uint32_t element_count)
+{
+	l->not_run_count += element_count;
+}
+
 void result_losses_finish(struct result_losses *l)
 {
+	if (l->not_run_count > 0)
+		report(l, LOSS_NOT_RUN, "", "%" PRIu64 " of the array's elements did not run",
+		       l->not_run_count);
 	for (size_t at = 0; at < l->links.len;) {
 		const char *name = (const char *)l->links.data + at + sizeof(struct id);
 		struct id target;

@@ -11,6 +11,7 @@ enum loss_kind {
 	LOSS_MISSING,    /* a whole archive; found by the caller */
 	LOSS_UNMATCHED,  /* no archive has a file for the pattern `path` */
 	LOSS_INCOMPLETE, /* one element has none */
+	LOSS_NOT_RUN, /* some elements never started */
 	LOSS_REPLACED,   /* a later archive has other content for `path` */
 	LOSS_LINK,       /* the link's target is not in the results; it may exist where they go */
 	LOSS_UNCHECKED,  /* further losses may go unreported */
@@ -48,6 +49,7 @@ void result_losses_begin_archive(struct result_losses *losses, uint64_t changed_
 void result_losses_scan(struct result_losses *losses, struct bytes data);
 /* After the archives of each element of an array. */
 void result_losses_end_element(struct result_losses *losses, const char *element);
+void result_losses_add_not_run(struct result_losses *losses, uint32_t element_count);
 /* After the last archive. */
 void result_losses_finish(struct result_losses *losses);
 

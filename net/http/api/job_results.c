@@ -187,6 +187,8 @@ static void on_page(struct api_call *call, struct bytes body)
 	} else {
 		if (!r->losses && value_bool(call->input, "warnings"))
 			begin_warnings(r);
+		if (r->losses)
+			result_losses_add_not_run(r->losses, r->page.not_run);
 		begin_source(call, 0);
 		continue_stream(call->x);
 	}

@@ -32,17 +32,23 @@ static void add_elements(struct director *d, struct results_page *page, const st
 	     n++) {
 		struct job_entry *entry =
 			job_index_find(&d->jobs, job_array_element_id(array->id, index));
+		const uint32_t earlier_count = page->count;
 
 		if (entry && txn_read_job(d, entry, &element) == OK) {
 			add_job(d, page, &element);
 			found++;
 		}
+		page->not_run += page->count == earlier_count;
 		index = job_array_next(range, index);
 	}
 	/* The rest of a cancelled array never started. */
 	if (index <= range->last && (found > 0 || index <= array->progress.next_index))
 		page->cursor = index;
+	else if (index <= range->last)
+		page->not_run += job_array_count(range) - job_array_position(range, index);
 	page->forgotten = array->progress.succeeded + array->progress.failed;
+	if (page->forgotten > 0) /* they cannot be told apart, and the download fails anyway */
+		page->not_run = 0;
 }
 
 static void send_page(struct director *d, const struct job *job, uint32_t cursor,
