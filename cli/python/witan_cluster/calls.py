@@ -98,6 +98,11 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
     def reducer_override(self, value: Any) -> Any:
         if type(value) is FunctionType and value in HELPERS:
             return NotImplemented
+        if type(value).__module__ == "dataclasses":
+            # It compares its markers by identity. With a copy, as from cloudpickle 2.2.0, a class has no fields.
+            for name, marker in vars(sys.modules["dataclasses"]).items():
+                if marker is value:
+                    return getattr, (sys.modules["dataclasses"], name)
         number = self.find_number(value) if is_definition(value) else None
         if number is not None:
             return witan_definition, (number,)
