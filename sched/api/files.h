@@ -114,7 +114,7 @@ struct results_page {
 	uint32_t cursor;       /* 0 on the last page */
 	uint32_t forgotten;    /* elements of the whole array that have left the history */
 	uint64_t age_us;       /* since the job was submitted; 0 from older directors */
-	uint32_t not_run; /* elements from this page to the next; 0 from older directors */
+	uint32_t not_run;      /* elements from this page to the next; 0 from older directors */
 	uint32_t count;
 	struct result_source sources[RESULT_SOURCES_MAX]; /* later ones override earlier ones */
 };

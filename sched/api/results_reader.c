@@ -35,10 +35,13 @@ void results_reader_fini(struct results_reader *reader)
 static void encode_request(const struct results_reader *reader, uint64_t offset, bool was_damaged,
 			   struct buffer *out)
 {
-	const struct output_request request = {.attempt = reader->source.attempt,
-					       .offset[STREAM_OUT] = offset,
-					       .results = true,
-					       .was_damaged = was_damaged};
+	const bool asks_worker = !id_equal(reader->source.worker, reader->source.copy_node);
+	const struct output_request request = {
+		.attempt = reader->source.attempt,
+		.use = reader->is_dry_run && asks_worker ? RESULTS_COPY : RESULTS_FETCH,
+		.offset[STREAM_OUT] = offset,
+		.results = true,
+		.was_damaged = was_damaged};
 	enum err err = output_request_encode(&request, out);
 
 	must(err == OK);

@@ -20,6 +20,7 @@ struct results_reader {
 	/* Leave out files that are as they were uploaded. They would replace the results in an
 	 * earlier archive. */
 	bool changed_only;
+	bool is_dry_run; /* the worker keeps its results protected */
 	uint64_t offset; /* of the next block in RESULTS_FILE */
 	/* Known once the first block is taken. */
 	uint64_t end; /* of the entries */

@@ -48,8 +48,8 @@ const char *loss_kind_name(enum loss_kind kind)
 	static const char *const names[LOSS_KIND_COUNT] = {
 		[LOSS_MISSING] = "missing",       [LOSS_UNMATCHED] = "unmatched",
 		[LOSS_INCOMPLETE] = "incomplete", [LOSS_NOT_RUN] = "not_run",
-[LOSS_REPLACED] = "replaced",
-		[LOSS_LINK] = "dangling_link",    [LOSS_UNCHECKED] = "unchecked",
+		[LOSS_REPLACED] = "replaced",     [LOSS_LINK] = "dangling_link",
+		[LOSS_UNCHECKED] = "unchecked",
 	};
 
 	return names[kind];

@@ -11,7 +11,7 @@ enum loss_kind {
 	LOSS_MISSING,    /* a whole archive; found by the caller */
 	LOSS_UNMATCHED,  /* no archive has a file for the pattern `path` */
 	LOSS_INCOMPLETE, /* one element has none */
-	LOSS_NOT_RUN, /* some elements never started */
+	LOSS_NOT_RUN,    /* some elements never started */
 	LOSS_REPLACED,   /* a later archive has other content for `path` */
 	LOSS_LINK,       /* the link's target is not in the results; it may exist where they go */
 	LOSS_UNCHECKED,  /* further losses may go unreported */

@@ -155,8 +155,7 @@ const char *transfer_lost_input(struct transfer *t)
 	if (t->lost_blob.size == 0)
 		return NULL;
 	snprintf(t->lost_error, sizeof(t->lost_error),
-		 "%.18s* is damaged or lost on all schedulers; submit it again",
-		 blob_id_path(&t->lost_blob).s);
+		 "%.18s* is damaged or lost; submit the job again", blob_id_path(&t->lost_blob).s);
 	return t->lost_error;
 }
 

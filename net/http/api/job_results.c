@@ -123,6 +123,7 @@ static void begin_source(struct api_call *call, uint32_t source)
 	results_reader_fini(&r->reader);
 	if (source < r->page.count)
 		results_reader_init(&r->reader, &r->page.sources[source], r->has_archives);
+	r->reader.is_dry_run = r->is_dry_run;
 }
 
 /* An attempt that was killed may have saved nothing. That must not withhold the others' files. */

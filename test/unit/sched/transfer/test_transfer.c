@@ -29,9 +29,10 @@ static struct fixture {
 	uint32_t responses, removals;
 } f;
 
+static uint8_t content[QUOTA]; /* of every file */
+
 static void execute(const struct effect *effect)
 {
-	static const uint8_t content[QUOTA];
 	struct event event = {.kind = EVENT_DISK, .now_us = f.now_us};
 	struct rpc_response response;
 
@@ -133,6 +134,7 @@ static bool is_stored(const char *text)
 {
 	struct blob_status status;
 
+	memcpy(content, text, strlen(text));
 	assert_int_equal(ask(RPC_UPLOAD_CONFIRM, text), EXIT_OK);
 	assert_int_equal(blob_status_decode(buffer_bytes(&f.body), &status), OK);
 	return status.state == BLOB_READY;
