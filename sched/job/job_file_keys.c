@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/suggest.h"
 #include "core/base/text.h"
 #include "core/base/text_value.h"
@@ -271,7 +272,10 @@ static enum err parse_mount(struct job_file_parser *parser, const char *value)
 static enum err parse_input(struct job_file_parser *parser, const char *value)
 {
 	struct job_file *file = parser->out;
-	const char *problem = job_inputs_add(&file->inputs, bytes_str(value));
+	/* The placeholder for a text parameter is `/1`, of which `1` passes as a job. */
+	const bool is_placeholder = parser->options->validate_only && value[0] == '/' &&
+				    bytes_has_prefix(parser->ini.value, BYTES("$"));
+	const char *problem = job_inputs_add(&file->inputs, bytes_str(value + is_placeholder));
 
 	file->submit.spec.exec_options.files.inputs.text = buffer_bytes(&file->inputs);
 	return report(parser, problem);
