@@ -1,7 +1,6 @@
 /* The client's side of reading result archives. */
 #include "sched/api/results_reader.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -14,7 +13,9 @@
 /* Reads of one block: as listed, after its node has checked its copy, and from the director. */
 #define DAMAGED_READS_MAX 3u
 
-static_assert(RESULTS_BLOCK_SIZE == OUTPUT_CHUNK_MAX, "a response holds one block");
+#if RESULTS_BLOCK_SIZE != OUTPUT_CHUNK_MAX
+#error "a response must hold one block"
+#endif
 
 static const uint8_t trailer[2 * TAR_BLOCK_SIZE] = {0};
 

@@ -10,8 +10,7 @@ struct checkpoint_text checkpoint_reason(const struct job_checkpoint *checkpoint
 		[CHECKPOINT_NO_QUOTA] =
 			"saved one, but there was no room in files_max or the owner's limit",
 		[CHECKPOINT_DISK_FAILED] = "saved one, but the director's disk was full",
-		[CHECKPOINT_DAMAGED] =
-			"saved one, but " CHECKPOINT_FILE " is damaged on its worker",
+		[CHECKPOINT_DAMAGED] = "saved one, but out.checkpoint is damaged on its worker",
 	};
 	struct checkpoint_text text = {""};
 

@@ -26,6 +26,7 @@ struct pattern {
 struct version {
 	uint32_t checksum;
 	bool is_result; /* a file or link that the job wrote */
+	bool was_replaced;
 };
 
 struct result_losses {
@@ -46,10 +47,10 @@ struct result_losses {
 const char *loss_kind_name(enum loss_kind kind)
 {
 	static const char *const names[LOSS_KIND_COUNT] = {
-		[LOSS_MISSING] = "missing",       [LOSS_UNMATCHED] = "unmatched",
-		[LOSS_INCOMPLETE] = "incomplete", [LOSS_NOT_RUN] = "not_run",
-		[LOSS_REPLACED] = "replaced",     [LOSS_LINK] = "dangling_link",
-		[LOSS_UNCHECKED] = "unchecked",
+		[LOSS_MISSING] = "missing",     [LOSS_LOST] = "lost",
+		[LOSS_UNMATCHED] = "unmatched", [LOSS_INCOMPLETE] = "incomplete",
+		[LOSS_NOT_RUN] = "not_run",     [LOSS_REPLACED] = "replaced",
+		[LOSS_LINK] = "dangling_link",  [LOSS_UNCHECKED] = "unchecked",
 	};
 
 	return names[kind];
@@ -243,10 +244,10 @@ static void take_entry(struct result_losses *l, const struct tar_entry *entry)
 		return;
 	if (version->is_result && entry->checksum == version->checksum)
 		return;
-	if (version->is_result)
+	if (version->is_result && !version->was_replaced)
 		report(l, LOSS_REPLACED, entry->name,
 		       "%s is replaced by that of a later element or step", entry->name);
-	*version = (struct version){entry->checksum, !is_unchanged};
+	*version = (struct version){entry->checksum, !is_unchanged, version->is_result};
 	if (entry->kind == TAR_LINK)
 		add_link(l, entry);
 }

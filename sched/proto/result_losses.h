@@ -8,7 +8,8 @@
 #include "sched/proto/tar_scanner.h"
 
 enum loss_kind {
-	LOSS_MISSING,    /* a whole archive; found by the caller */
+	LOSS_MISSING,    /* an attempt saved no archive; found by the caller */
+	LOSS_LOST,       /* it saved one, which is gone or damaged; likewise */
 	LOSS_UNMATCHED,  /* no archive has a file for the pattern `path` */
 	LOSS_INCOMPLETE, /* one element has none */
 	LOSS_NOT_RUN,    /* some elements never started */

@@ -25,6 +25,12 @@ def describe_failure(status: dict[str, Any]) -> str:
     return f"job {status['id']} did not succeed: {cause}"
 
 
+def raise_if_lost(losses: list[dict[str, str]]) -> None:
+    for loss in losses:
+        if loss["kind"] == "lost":
+            raise ApiError(loss["message"], 404, "not_found")
+
+
 class Job:
     """Get one from Client.submit() or Client.job(). The job continues when this object or the program is gone."""
 
@@ -99,11 +105,13 @@ class Job:
         for loss in losses:
             if loss["kind"] != "dangling_link" or not os.path.exists(Path(to, loss["path"])):
                 self._warn(loss)
+        raise_if_lost(losses)
         return paths
 
     def read(self, name: str) -> bytes:
         """The content of one result file."""
         with self._results() as (archive, losses):
+            raise_if_lost(losses)  # that element may have had the last version
             for loss in losses:
                 if not loss["path"] or (loss["kind"] != "unmatched" and Path(loss["path"]) == Path(name)):
                     self._warn(loss)

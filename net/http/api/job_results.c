@@ -27,6 +27,7 @@ struct results_call {
 	uint32_t source; /* in the page */
 	struct results_reader reader;
 	bool has_archives; /* one has been read */
+	bool has_lost;     /* one has been skipped, although it was saved */
 	bool is_dry_run;
 	struct result_losses *losses; /* NULL unless the client wants the warnings */
 	uint32_t names_max;
@@ -56,7 +57,9 @@ static void add_warning(void *context, const struct result_loss *loss)
 {
 	struct results_call *r = context;
 
-	if (json_array_size(r->warnings) < r->names_max / NAMES_PER_WARNING)
+	/* Clients fail for a lost archive, so the first is never left out. */
+	if (json_array_size(r->warnings) < r->names_max / NAMES_PER_WARNING ||
+	    (loss->kind == LOSS_LOST && !r->has_lost))
 		append_warning(r, loss);
 	else
 		r->omitted_count++;
@@ -126,22 +129,26 @@ static void begin_source(struct api_call *call, uint32_t source)
 	r->reader.is_dry_run = r->is_dry_run;
 }
 
-/* An attempt that was killed may have saved nothing. That must not withhold the others' files. */
+/* An attempt that was killed may have saved nothing. That must not withhold the others' files. Nor
+ * does an archive that is lost as a whole, if the client can be told. */
 static void fail_source(struct api_call *call, struct bytes why)
 {
 	struct results_call *r = call->state;
 	const struct results_text text = results_reader_failure(&r->reader, why);
+	const bool is_damaged = r->reader.damaged_count > 0;
+	const bool is_lost = is_damaged || r->reader.source.succeeded;
+	const bool can_warn = r->losses && !results_page_is_single(&r->page, r->request.cursor);
 
-	if (r->reader.damaged_count > 0) {
-		api_fail(call, 409, NULL, "%s", text.s);
-	} else if (r->reader.offset > 0 || r->reader.source.succeeded) {
-		api_fail(call, 404, NULL, "%s", text.s);
-	} else {
-		if (r->losses)
-			add_warning(r, &(struct result_loss){LOSS_MISSING, "", text.s});
-		begin_source(call, r->source + 1);
-		continue_stream(call->x);
+	if (r->reader.offset > 0 || (is_lost && !can_warn)) {
+		api_fail(call, is_damaged ? 409 : 404, NULL, "%s", text.s);
+		return;
 	}
+	if (r->losses)
+		add_warning(r,
+			    &(struct result_loss){is_lost ? LOSS_LOST : LOSS_MISSING, "", text.s});
+	r->has_lost = r->has_lost || is_lost;
+	begin_source(call, r->source + 1);
+	continue_stream(call->x);
 }
 
 static bool on_read_failure(struct api_call *call, const struct rpc_response *response)
@@ -236,7 +243,7 @@ static void continue_stream(struct exchange *x)
 		id_format(r->page.job, r->request.prefix);
 		r->request.cursor = r->page.cursor;
 		request_page(call);
-	} else if (r->has_archives) {
+	} else if (r->has_archives || r->has_lost) {
 		end_stream(call);
 	} else {
 		api_fail(call, 404, NULL, RESULTS_NOT_SAVED);

@@ -134,7 +134,8 @@ static bool is_stored(const char *text)
 {
 	struct blob_status status;
 
-	memcpy(content, text, strlen(text));
+	for (size_t i = 0; text[i]; i++)
+		content[i] = (uint8_t)text[i];
 	assert_int_equal(ask(RPC_UPLOAD_CONFIRM, text), EXIT_OK);
 	assert_int_equal(blob_status_decode(buffer_bytes(&f.body), &status), OK);
 	return status.state == BLOB_READY;
