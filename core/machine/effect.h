@@ -104,6 +104,7 @@ struct spawn_request {
 	/* For the helper of a session (sched/proto/session_protocol.h); otherwise zero. */
 	struct id job, session;
 	bool joins_attempt; /* whose cgroups and workdir exist already; it has no output files */
+	bool only_signals;  /* so the job's directory may be gone */
 	/* If not empty, witan-launcher starts the job, and ignores argv, env and secrets. */
 	struct bytes launch_order;
 };

@@ -12,6 +12,7 @@
 #include "core/base/signal_name.h"
 #include "core/proto/rpc.h"
 #include "sched/keeper/os/procfs.h"
+#include "sched/proto/session_spec.h"
 
 /* The programs that wrap a job's command. An upgrade may have appended " (deleted)". */
 static bool is_helper(pid_t pid)
@@ -26,6 +27,17 @@ static bool is_helper(pid_t pid)
 	return strcmp(name, "witan-session\n") == 0 ||
 	       (program && (strncmp(program, "/witan-files", 12) == 0 ||
 			    strncmp(program, "/witan-image", 12) == 0));
+}
+
+/* The shell that sends the signal of `warn_before`. It cannot ignore SIGTERM instead, because a
+ * cancelled job would then wait for it. */
+static bool is_timer(pid_t pid)
+{
+	static const char expected[] = "/bin/sh\0-c\0" WARNING_TIMER_PREFIX;
+	char arguments[sizeof(expected)] = "";
+
+	procfs_read_text(pid, "cmdline", arguments, sizeof(arguments));
+	return memcmp(arguments, expected, sizeof(expected)) == 0;
 }
 
 /* Until witan-image has entered the container, its children are the tools that pull the image. */
@@ -60,9 +72,14 @@ static void signal_others(struct procfs_snapshot *processes, pid_t leader, pid_t
 	if (first)
 		first->mark = processes;
 	procfs_spread_marks(processes);
+	/* Choose first, because that is slow, and the command may react to its children's end. */
+	for (struct procfs_process *p = processes->items; p < processes->items + processes->count;
+	     p++)
+		if (p->mark && (is_helper(p->pid) || is_timer(p->pid) || is_timer(p->parent)))
+			p->mark = NULL;
 	for (const struct procfs_process *p = processes->items;
 	     p < processes->items + processes->count; p++)
-		if (p->mark && p->pid != command && !is_helper(p->pid))
+		if (p->mark && p->pid != command)
 			(void)kill(p->pid, number);
 }
 

@@ -11,6 +11,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/signal_name.h"
+#include "sched/proto/session_spec.h"
 
 #define SHELL_ARGUMENTS 6u
 
@@ -162,7 +163,8 @@ struct bytes launch_command(const struct job *job, uint32_t number, struct bytes
 	/* The timer is an orphan, so that the command has no child that it does not know of. */
 	if (spec->warn_before_ms > 0)
 		snprintf(timer, sizeof(timer),
-			 "( (sleep %" PRIu64 ".%03u && kill -s %s $$) >/dev/null 2>&1 & ); ",
+			 WARNING_TIMER_PREFIX "%" PRIu64
+					      ".%03u && kill -s %s $$) >/dev/null 2>&1 & ); ",
 			 delay_ms / 1000, (unsigned)(delay_ms % 1000),
 			 signal_names[spec->warn_signal]);
 	/* Appending loses nothing when attempts, steps or both streams share a file. */

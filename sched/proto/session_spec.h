@@ -4,6 +4,9 @@
 
 #include "core/base/pack.h"
 
+/* How the script of a job with `warn_before` begins. SESSION_SIGNAL spares the timer by this. */
+#define WARNING_TIMER_PREFIX "( (sleep "
+
 /* Wire format. */
 enum session_kind {
 	SESSION_NONE,

@@ -199,6 +199,15 @@ static void child_arm_timeout(const struct launch_plan *plan)
 		(void)syscall(SYS_timer_settime, timer, TIMER_ABSTIME, &expiry, NULL);
 }
 
+static void child_enter_directory(const struct launch_plan *plan)
+{
+	if (chdir(plan->directory) == 0)
+		return;
+	if (!plan->spawn->only_signals)
+		child_fail(plan, STAGE_CHDIR, "chdir", plan->directory);
+	child_check(plan, "chdir", chdir("/"));
+}
+
 static _Noreturn void child_main(const struct launch_plan *plan)
 {
 	sigset_t none;
@@ -215,13 +224,13 @@ static _Noreturn void child_main(const struct launch_plan *plan)
 	child_set_rlimits(plan);
 	/* Our own workdir may be below a directory that only the keeper can enter. A directory that
 	 * the job names must be accessible to the job's user. */
-	if (plan->spawn->create_workdir && chdir(plan->directory) < 0)
-		child_fail(plan, STAGE_CHDIR, "chdir", plan->directory);
+	if (plan->spawn->create_workdir)
+		child_enter_directory(plan);
 	if (plan->isolated)
 		child_take_ownership(plan);
 	child_drop_privileges(plan);
-	if (!plan->spawn->create_workdir && chdir(plan->directory) < 0)
-		child_fail(plan, STAGE_CHDIR, "chdir", plan->directory);
+	if (!plan->spawn->create_workdir)
+		child_enter_directory(plan);
 	umask(022);
 	/* Changing user clears PDEATHSIG, so set it afterwards. The keeper may be dead by then. */
 	if (!plan->allows_setuid)
