@@ -46,7 +46,7 @@ struct step {
 	int input_fd; /* -1 after its end */
 	uint32_t input_task;
 	int label_width; /* 0 without labels */
-	bool buffers_lines, is_stopping, has_lost_output;
+	bool buffers_lines, is_stopping, has_lost_output, has_lost_input;
 	int64_t deadline_ms; /* for SIGTERM, or for SIGKILL once it is stopping; 0 for none */
 	int code;
 };
@@ -197,6 +197,8 @@ static void handle_exit(struct step *s, struct step_node *node, uint32_t task, i
 	node->ended_count++;
 	finish_stream(s, 2 * task);
 	finish_stream(s, 2 * task + 1);
+	if (s->has_lost_input && code == 128 + SIGKILL) /* by send_input() */
+		return;
 	s->code = MAX(s->code, code);
 	if (code == 0)
 		return;
@@ -240,6 +242,11 @@ static void send_input(struct step *s)
 	if (len < 0 && error != EBADF) {
 		slurm_fail("cannot read the input: %s", strerror(error));
 		s->code = MAX(s->code, 1);
+		s->has_lost_input = true;
+		s->input_fd = -1;
+		/* The tasks would take an end of file for the end of complete input. */
+		send_to_all(s, SLURM_SIGNAL, SIGKILL, BYTES(""));
+		return;
 	}
 	send_to_all(s, SLURM_INPUT, 0, bytes_of(data, (size_t)MAX(len, 0)));
 	if (len <= 0)

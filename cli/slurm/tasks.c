@@ -255,6 +255,21 @@ static void relay_until_ended(struct tasks *t, struct pollfd *fds, int signal_fd
 	}
 }
 
+/* Exiting would end their input as if it were complete. A pipe reports POLLERR without a reader. */
+static void outlive_readers(struct tasks *t)
+{
+	for (uint32_t i = 0; i < t->step.task_count; i++) {
+		close_stream(&t->items[i].fds[STDOUT_FILENO]);
+		close_stream(&t->items[i].fds[STDERR_FILENO]);
+	}
+	for (uint32_t i = 0; i < t->step.task_count; i++) {
+		struct pollfd input = {.fd = t->items[i].fds[STDIN_FILENO].fd};
+
+		while (input.fd >= 0 && poll(&input, 1, -1) < 0)
+			continue;
+	}
+}
+
 void slurm_tasks_serve(struct slurm_connection *srun, int signal_fd)
 {
 	struct tasks t = {.srun = srun};
@@ -276,8 +291,10 @@ void slurm_tasks_serve(struct slurm_connection *srun, int signal_fd)
 		start_task(&t, i);
 	}
 	relay_until_ended(&t, fds, signal_fd);
-	if (t.is_terminating && srun->fd < 0) /* leave them their grace period */
+	if (t.is_terminating && srun->fd < 0) { /* leave them their grace period */
+		outlive_readers(&t);
 		return;
+	}
 	signal_tasks(&t, SIGKILL);
 	for (uint32_t i = 0; i < t.step.task_count; i++)
 		drain_output(&t, i);
