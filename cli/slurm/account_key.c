@@ -90,11 +90,42 @@ static int create_key(const char *path)
 	return error;
 }
 
+/* As under `sudo -E`. A private directory of ours there would lock its owner out. */
+static bool is_in_foreign_home(const char *path)
+{
+	const char *home = getenv("HOME");
+	struct stat info;
+
+	if (!home || !home[0] || strncmp(path, home, strlen(home)) != 0)
+		return false;
+	if (path[strlen(home)] != '/' && (strlen(home) == 1 || home[strlen(home) - 1] != '/'))
+		return false;
+	return stat(home, &info) != 0 || info.st_uid != geteuid();
+}
+
 static const char *cannot_use(const char *path, int error)
 {
 	return slurm_printf("cannot use the key file %s: %s", path,
-			    error == EINVAL ? "it must be yours, with 32 bytes and mode 600"
-					    : strerror(error));
+			    error == EINVAL
+				    ? "it must be yours, with 32 bytes and mode 600; remove it to "
+				      "get a new one"
+				    : strerror(error));
+}
+
+/* Returns NULL or an error message. */
+static const char *read_or_create_key(const char *path, uint8_t key[SLURM_KEY_SIZE])
+{
+	int error = read_key(path, key);
+
+	if (error != 0 && is_in_foreign_home(path))
+		return slurm_printf("cannot use the key file %s: HOME is missing or is not yours",
+				    path);
+	if (error == ENOENT) {
+		error = create_key(path);
+		if (error == 0)
+			error = read_key(path, key);
+	}
+	return error == 0 ? NULL : cannot_use(path, error);
 }
 
 const char *slurm_account_key_describe(struct slurm_key_file *out)
@@ -108,19 +139,19 @@ const char *slurm_account_key_describe(struct slurm_key_file *out)
 		out->use = SLURM_KEY_DECLINED;
 		return NULL;
 	}
-	if (path[0] != '/')
-		return is_named ? SLURM_KEY_VARIABLE " must be an absolute path, or `none`" : NULL;
-	int error = read_key(path, key);
+	if (is_named && path[0] != '/')
+		return SLURM_KEY_VARIABLE " must be an absolute path, or `none`";
+	const char *problem =
+		path[0] ? read_or_create_key(path, key) : "HOME is not an absolute path";
 
-	if (error == ENOENT) {
-		error = create_key(path);
-		if (error == 0)
-			error = read_key(path, key);
-	}
+	if (problem && is_named)
+		return problem;
 	/* A home may be missing, be another's as under sudo, or ignore modes. The job then warns if
 	 * that matters. */
-	if (error != 0)
-		return is_named ? cannot_use(path, error) : NULL;
+	if (problem) {
+		out->problem = problem;
+		return NULL;
+	}
 	out->use = is_named ? SLURM_KEY_REQUIRED : SLURM_KEY_IF_SHARED;
 	out->path = path;
 	out->host = host_name();
@@ -150,18 +181,22 @@ const char *slurm_account_key_find(const struct slurm_key_file *file, struct slu
 	const bool is_required = file->use == SLURM_KEY_REQUIRED;
 	uint8_t fingerprint[SLURM_KEY_SIZE];
 
-	*out = (struct slurm_account_key){0};
+	*out = (struct slurm_account_key){.lack = "does not have the key file"};
 	for (size_t i = 0; file->path[0] && i < sizeof(paths) / sizeof(*paths); i++) {
 		const int error = paths[i][0] == '/' ? read_key(paths[i], out->bytes) : ENOENT;
 
+		if (error == EINVAL)
+			out->lack = "has a damaged key file, or one that is not private, at";
 		if (error == ENOENT || error == ENOTDIR || error == EACCES || error == EINVAL)
 			continue;
 		/* Not as if it were absent: the agent can cause such errors, through limits. */
 		if (error != 0)
 			return cannot_use(paths[i], error);
 		take_fingerprint(out->bytes, fingerprint);
-		if (memcmp(fingerprint, file->fingerprint, sizeof(fingerprint)) != 0)
+		if (memcmp(fingerprint, file->fingerprint, sizeof(fingerprint)) != 0) {
+			out->lack = "has another key than the submitter in";
 			continue;
+		}
 		out->path = paths[i];
 		out->is_shared = is_required || strcmp(host_name(), file->host) != 0 ||
 				 !is_on_local_disk(paths[i]);
@@ -169,7 +204,7 @@ const char *slurm_account_key_find(const struct slurm_key_file *file, struct slu
 	}
 	if (!is_required)
 		return NULL;
-	return slurm_printf("this node does not have the key file %s, which " SLURM_KEY_VARIABLE
+	return slurm_printf("this node %s %s, which " SLURM_KEY_VARIABLE
 			    " names; put it in a shared directory, with mode 600",
-			    file->path);
+			    out->lack, file->path);
 }

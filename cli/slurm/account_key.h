@@ -13,6 +13,7 @@
 
 struct slurm_account_key {
 	const char *path; /* NULL if this node does not have the key */
+	const char *lack; /* then why, as the words between a node's name and the path */
 	uint8_t bytes[SLURM_KEY_SIZE];
 	bool is_shared; /* false if it may be only on this machine */
 };

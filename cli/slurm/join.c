@@ -18,6 +18,7 @@
 #define JOIN_TIMEOUT_MS 300000
 #define JOIN_RETRY_MS   20
 #define REPLY_TIMEOUT_S 60
+#define REPORT_WAIT_MS  10000
 #define HEX_SIZE        (2 * crypto_hash_sha256_BYTES + 1)
 
 struct joiner {
@@ -136,13 +137,14 @@ static bool runs_steps_as_account(const struct joiner *j, uint32_t rank)
 	       step_reads_new_file(j, rank);
 }
 
-static int refuse(const struct joiner *j, uint32_t rank)
+static int refuse(struct slurm_join *join, uint32_t rank)
 {
-	return slurm_fail(
+	join->refusal = slurm_printf(
 		"%s has not shown that it can read %s, so it may not take part in the job; "
 		"use workers that share that file and run jobs as their submitters, or "
 		"set " SLURM_KEY_VARIABLE " to a shared path or to `none`",
-		j->join->allocation->nodes[rank].name, j->account.path);
+		join->allocation->nodes[rank].name, join->payload->key_file.path);
+	return slurm_fail("%s", join->refusal);
 }
 
 /* --- The first node --- */
@@ -168,6 +170,7 @@ static void admit(struct joiner *j, struct slurm_connection *peer)
 	join->allocation->nodes[rank] = joining.nodes[0];
 	join->allocation->node_count++;
 	j->is_proven[rank] = has_proof(j, peer, &joining);
+	join->owes_verdict[rank] = !j->is_proven[rank] && peer->has_ephemeral_keys;
 }
 
 static int await_peers(struct joiner *j)
@@ -229,8 +232,19 @@ static int lead(struct joiner *j)
 	if (answer_peers(j, false) != 0)
 		return 1;
 	if (unproven && j->is_strict && !runs_steps_as_account(j, unproven))
-		return refuse(j, unproven);
+		return refuse(j->join, unproven);
 	return answer_peers(j, true);
+}
+
+int slurm_join_receive_verdict(struct slurm_join *join, uint32_t rank)
+{
+	struct slurm_message message;
+
+	slurm_set_timeout(&join->peers[rank], REPLY_TIMEOUT_S);
+	if (!slurm_receive(&join->peers[rank], &message) || message.type != SLURM_VERDICT)
+		return slurm_fail("lost %s", join->allocation->nodes[rank].name);
+	join->owes_verdict[rank] = false;
+	return message.number ? 0 : refuse(join, 0);
 }
 
 /* --- The other nodes --- */
@@ -243,6 +257,24 @@ static bool script_has_ended(struct slurm_connection *first)
 	if (poll(&(struct pollfd){.fd = first->fd, .events = POLLIN}, 1, 1000) <= 0)
 		return false;
 	return slurm_receive(first, &message) && message.type == SLURM_SCRIPT_ENDED;
+}
+
+static int judge_unproven_first_node(const struct joiner *j)
+{
+	struct slurm_connection *first = &j->join->peers[0];
+	const bool is_accepted = !j->is_strict || runs_steps_as_account(j, 0);
+
+	if (first->has_ephemeral_keys)
+		(void)slurm_send(first, SLURM_VERDICT, is_accepted, BYTES(""));
+	if (is_accepted)
+		return 0;
+	if (!first->has_ephemeral_keys && script_has_ended(first))
+		exit(0);
+	(void)refuse(j->join, 0);
+	/* Our exit ends the job, so let the first node write the script's error file and exit. */
+	if (first->has_ephemeral_keys && first->fd >= 0)
+		poll(&(struct pollfd){.fd = first->fd, .events = POLLIN}, 1, REPORT_WAIT_MS);
+	return 1;
 }
 
 static int follow(struct joiner *j)
@@ -262,11 +294,7 @@ static int follow(struct joiner *j)
 	    join->allocation->node_count != join->node_count)
 		return slurm_fail("the job's first node runs an incompatible version");
 	j->is_proven[0] = has_proof(j, first, join->allocation);
-	if (!j->is_strict || j->is_proven[0] || runs_steps_as_account(j, 0))
-		return 0;
-	if (script_has_ended(first))
-		exit(0);
-	return refuse(j, 0);
+	return j->is_proven[0] ? 0 : judge_unproven_first_node(j);
 }
 
 /* Why an agent could have joined instead of a node, or NULL. A first node without a proof may be an
@@ -282,14 +310,16 @@ static const char *find_exposure(const struct joiner *j)
 		return NULL;
 	if (!join->peers[peer].has_ephemeral_keys)
 		return slurm_printf("%s has an older " SLURM_PROGRAM, nodes[peer].name);
+	if (join->payload->key_file.problem[0])
+		return slurm_printf("it was submitted without a usable key file (%s)",
+				    join->payload->key_file.problem);
 	if (!path[0])
-		return "it was submitted by an older " SLURM_PROGRAM
-		       ", or without a usable key file in the home directory";
+		return "it was submitted by an older " SLURM_PROGRAM;
 	if (!j->account.path)
-		return slurm_printf("%s does not have the key file %s", nodes[join->rank].name,
-				    path);
+		return slurm_printf("%s %s %s", nodes[join->rank].name, j->account.lack, path);
 	return slurm_printf(
-		"%s does not have the key file %s, or does not run jobs as their submitters",
+		"%s does not have the key file %s, has a different one, or does not run jobs as "
+		"their submitters",
 		nodes[peer].name, path);
 }
 

@@ -20,6 +20,8 @@
  *    or a new one in the submit directory. If the answer is right, the account is open already to a
  *    supervisor that any agent of the job can use, so the job goes on, with a warning. Strict nodes
  *    run nothing until they are satisfied, so an agent cannot get the answer from them.
+ * 5. A first node starts the script only after the verdict of each peer without a proof, so that a
+ *    refusal does not interrupt it. Older supervisors neither send nor await a verdict.
  *
  * A node that is not strict accepts any peer that has the payload's key. If it has the account's key,
  * as the submitting machine may on its own disk, the strict nodes that trust it are open too. */
@@ -38,10 +40,15 @@ struct slurm_join {
 	struct slurm_allocation *allocation; /* has only this node at first, and no key */
 	/* A result: why an agent could have joined instead of a node, or NULL. */
 	const char *exposure;
+	/* Results on the first node. It must serve steps while it awaits the verdicts. */
+	bool owes_verdict[STEPS_MAX]; /* by rank */
+	const char *refusal;          /* the error, if a node was refused; otherwise NULL */
 };
 
 /* Returns 0 once the allocation is complete, or 1 after printing an error. Exits with 0 if the job has
  * ended meanwhile. Call it while the environment is still the worker's. */
 int slurm_join(struct slurm_join *join);
+/* Call it once that peer's connection is readable. Returns 0, or 1 after printing an error. */
+int slurm_join_receive_verdict(struct slurm_join *join, uint32_t rank);
 
 #endif

@@ -54,7 +54,7 @@ struct bytes slurm_payload_encode(const struct slurm_payload *payload)
 	struct buffer buffer;
 	struct pack p;
 
-	begin(&p, &buffer, 12);
+	begin(&p, &buffer, 13);
 	pack_bin(&p, bytes_of(payload->key, sizeof(payload->key)));
 	pack_u64(&p, payload->umask);
 	pack_words(&p, &payload->environment);
@@ -67,6 +67,7 @@ struct bytes slurm_payload_encode(const struct slurm_payload *payload)
 	pack_str(&p, payload->key_file.path);
 	pack_str(&p, payload->key_file.host);
 	pack_bin(&p, bytes_of(payload->key_file.fingerprint, SLURM_KEY_SIZE));
+	pack_str(&p, payload->key_file.problem);
 	return finish(&p);
 }
 
@@ -85,14 +86,15 @@ bool slurm_payload_decode(struct bytes encoded, struct slurm_payload *out)
 	out->input = unpack_bin(&u, JOB_SIZE_MAX);
 	out->fewest_cpus = unpack_u32(&u);
 	out->most_cpus = unpack_u32(&u);
-	out->key_file = (struct slurm_key_file){.path = "", .host = ""};
-	if (count < 12)
+	out->key_file = (struct slurm_key_file){.path = "", .host = "", .problem = ""};
+	if (count < 13)
 		return unpack_end(&u, count - 8) == OK;
 	out->key_file.use = unpack_u32(&u);
 	out->key_file.path = slurm_copy(unpack_text(&u, SIZE_MAX));
 	out->key_file.host = slurm_copy(unpack_text(&u, SIZE_MAX));
 	unpack_key(&u, out->key_file.fingerprint);
-	return unpack_end(&u, count - 12) == OK && out->key_file.use <= SLURM_KEY_DECLINED;
+	out->key_file.problem = slurm_copy(unpack_text(&u, SIZE_MAX));
+	return unpack_end(&u, count - 13) == OK && out->key_file.use <= SLURM_KEY_DECLINED;
 }
 
 struct bytes slurm_allocation_encode(const struct slurm_allocation *allocation)

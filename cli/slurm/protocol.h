@@ -31,6 +31,7 @@ enum slurm_message_type {
 	SLURM_STDOUT,      /* the task's rank */
 	SLURM_STDERR,      /* the same */
 	SLURM_EXIT,        /* the same, and a wait status (put_u32) */
+	SLURM_VERDICT, /* to a first supervisor without a proof: 1 if it is accepted, otherwise 0 */
 };
 
 enum slurm_key_use {
@@ -44,6 +45,7 @@ struct slurm_key_file {
 	uint32_t use;            /* enum slurm_key_use */
 	const char *path, *host; /* of the client; empty if it has no key */
 	uint8_t fingerprint[SLURM_KEY_SIZE];
+	const char *problem; /* why the client has no key, or empty */
 };
 
 /* The part of a job that other users cannot read. The agents of its nodes can. */

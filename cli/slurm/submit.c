@@ -328,7 +328,7 @@ static const char *fill_payload(struct builder *b)
 	words_add(&payload->environment, slurm_printf("SLURM_SUBMIT_HOST=%s", host));
 	payload->umask = slurm_umask();
 	randombytes_buf(payload->key, sizeof(payload->key));
-	payload->key_file = (struct slurm_key_file){.path = "", .host = ""};
+	payload->key_file = (struct slurm_key_file){.path = "", .host = "", .problem = ""};
 	return b->spec->nodes ? slurm_account_key_describe(&payload->key_file) : NULL;
 }
 

@@ -33,7 +33,8 @@
 #include "sched/proto/exec_options.h"
 
 /* Without the first supervisor, the director ends the job long before this. */
-#define ORPHAN_TIMEOUT_MS 120000
+#define ORPHAN_TIMEOUT_MS  120000
+#define VERDICT_TIMEOUT_MS 300000
 /* Tasks need time to install their handlers before a warning that is due at once. */
 #define EARLIEST_WARNING_S 30
 #define STEPS_AT_ONCE_MAX  SLURM_CPUS_MAX
@@ -53,7 +54,7 @@ struct supervisor {
 	pid_t script, steps[STEPS_AT_ONCE_MAX];
 	uint32_t step_count;
 	int64_t started_ms, warning_ms; /* the latter is 0 if none is due */
-	const char *exposure;           /* see struct slurm_join */
+	struct slurm_join join;
 	bool is_terminating;
 };
 
@@ -128,27 +129,27 @@ static int listen_on_node(struct supervisor *s)
 
 static void warn_if_exposed(const struct supervisor *s)
 {
-	if (s->exposure)
+	if (s->join.exposure)
 		fail(0,
 		     "warning: a compromised agent on a node of this job could run commands as "
 		     "you, because %s; see SLURM_WITAN_KEY_FILE in witan-slurm(1)",
-		     s->exposure);
+		     s->join.exposure);
 }
 
 static int join_nodes(struct supervisor *s)
 {
 	const char *directory = slurm_option(&s->options, "chdir");
-	struct slurm_join join = {.payload = &s->payload,
-				  .rank = s->rank,
-				  .node_count = s->shape.nodes,
-				  .first_address = s->first_address,
-				  .directory = directory ? directory : s->directory,
-				  .listener = &s->listener,
-				  .peers = s->peers,
-				  .allocation = &s->allocation};
-	const int code = slurm_join(&join);
 
-	s->exposure = join.exposure;
+	s->join = (struct slurm_join){.payload = &s->payload,
+				      .rank = s->rank,
+				      .node_count = s->shape.nodes,
+				      .first_address = s->first_address,
+				      .directory = directory ? directory : s->directory,
+				      .listener = &s->listener,
+				      .peers = s->peers,
+				      .allocation = &s->allocation};
+	const int code = slurm_join(&s->join);
+
 	if (s->rank > 0) /* the first node waits for the script's error file */
 		warn_if_exposed(s);
 	return code;
@@ -323,6 +324,21 @@ static int start_script(struct supervisor *s)
 	return s->script > 0 ? 0 : slurm_fail("cannot start the script: %s", strerror(errno));
 }
 
+/* A refusal is in the job's log already, but users look in the script's error file. Returns 1. */
+static int report_failed_start(struct supervisor *s)
+{
+	const char *directory = slurm_option(&s->options, "chdir");
+
+	if (!s->join.refusal || s->rank > 0 || s->payload.script.len == 0)
+		return 1;
+	if (!directory || chdir(directory) != 0)
+		return 1;
+	umask(s->payload.umask);
+	set_job_variables(s);
+	(void)open_script_files(s);
+	return slurm_fail("%s", s->join.refusal);
+}
+
 /* --- Running --- */
 
 static void accept_steps(struct supervisor *s, const struct pollfd *listener_fds)
@@ -395,6 +411,32 @@ static bool handle_signals(struct supervisor *s, int *status)
 			deliver(s, (struct slurm_signal){number, true});
 	}
 	return false;
+}
+
+/* The peer may run a step here to check this node. Returns 0 if the script may start. */
+static int await_verdict(struct supervisor *s, uint32_t rank)
+{
+	const int64_t deadline_ms = monotonic_ms() + VERDICT_TIMEOUT_MS;
+	int status;
+
+	while (s->join.owes_verdict[rank]) {
+		struct pollfd fds[2 + SLURM_LISTENER_FDS] = {{s->signal_fd, POLLIN, 0},
+							     {s->peers[rank].fd, POLLIN, 0}};
+		int timeout_ms = (int)(deadline_ms - monotonic_ms());
+
+		if (timeout_ms <= 0)
+			return slurm_fail("%s does not answer", s->allocation.nodes[rank].name);
+		const nfds_t count = slurm_listener_prepare(&s->listener, fds + 2, &timeout_ms);
+
+		poll(fds, 2 + count, timeout_ms);
+		(void)handle_signals(s, &status);
+		if (s->is_terminating)
+			return 1;
+		accept_steps(s, fds + 2);
+		if (fds[1].revents)
+			return slurm_join_receive_verdict(&s->join, rank);
+	}
+	return 0;
 }
 
 /* Returns the wait status to end with. */
@@ -478,8 +520,11 @@ int supervisor_run(const struct words *command)
 
 	s.started_ms = monotonic_ms();
 	if (prepare(&s, command) != 0)
-		return 1;
+		return report_failed_start(&s);
 	s.signal_fd = slurm_catch_signals();
+	for (uint32_t rank = 1; rank < s.shape.nodes; rank++)
+		if (await_verdict(&s, rank) != 0)
+			return report_failed_start(&s);
 	if (s.request.warning.number && s.request.minutes)
 		s.warning_ms = s.started_ms +
 			       1000 * MAX((int64_t)s.request.minutes * 60 - s.request.warning_s,
