@@ -63,7 +63,7 @@ int job_exec_run(struct command_context *ctx)
 	buffer_fini(&command);
 	if (code == EXIT_OK && session_attach(ctx->client, &address, option_is_set(line, "--pty"),
 					      &code) == ATTACH_JOB_ENDED)
-		fail(code, "the job has ended, and the command with it");
+		fail(code, "%s, which ends the command", ctx->client->error);
 	return code;
 }
 

@@ -7,7 +7,7 @@
 enum attach_end {
 	ATTACH_EXITED,    /* the command has exited, and all its output is written */
 	ATTACH_LEFT,      /* because of a signal or the escape sequence */
-	ATTACH_JOB_ENDED, /* before the command did; this is not reported */
+	ATTACH_JOB_ENDED, /* before the command did; the client's `error` is not reported */
 	ATTACH_FAILED,    /* this is reported */
 };
 

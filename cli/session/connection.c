@@ -161,17 +161,21 @@ static void schedule_retry(struct session_connection *s)
 static void check_job(struct session_connection *s)
 {
 	s->next_job_check_ms = monotonic_ms() + JOB_CHECK_INTERVAL_MS;
-	s->job_ended = session_attempt_has_ended(s->client, s->address.attempt, false);
+	const char *end = session_find_attempt_end(s->client, s->address.attempt, false);
+
+	s->job_ended = end != NULL;
 	if (s->job_ended)
-		end_session(s, "the job has ended");
+		end_session(s, end);
 }
 
 static void handle_error(struct session_connection *s, const struct rpc_response *response)
 {
 	if (response->kind == RPC_ERROR_NOT_FOUND) {
-		s->job_ended = session_attempt_has_ended(s->client, s->address.attempt, true);
+		const char *end = session_find_attempt_end(s->client, s->address.attempt, true);
+
+		s->job_ended = end != NULL;
 		end_session(s, s->job_ended
-				       ? "the job has ended"
+				       ? end
 				       : "the session has ended on the worker: it was killed, or "
 					 "this client was away for more than --disconnect-timeout");
 		return;

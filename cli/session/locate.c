@@ -45,20 +45,32 @@ bool session_locate_step(const struct job_status *status, uint32_t step,
 	       !id_is_none(found.worker);
 }
 
-bool session_attempt_has_ended(struct client *c, struct attempt attempt, bool wait)
+static const char *describe_end(const struct job_status *status, struct attempt attempt)
 {
 	struct session_address current;
+
+	if (job_state_is_ended(status->state) || status->state == JOB_CANCELLING)
+		return "the job has ended";
+	if (status->state == JOB_ABORTING)
+		return "the job was aborted or requeued";
+	if (session_locate_step(status, attempt.step, &current))
+		return attempt_equal(current.attempt, attempt) ? NULL : "the job was requeued";
+	if (status->parallel_steps.len > 0 || status->step > attempt.step)
+		return "the job's step has ended";
+	return "the job was requeued";
+}
+
+const char *session_find_attempt_end(struct client *c, struct attempt attempt, bool wait)
+{
 	struct job_status status = {0};
 	char error[sizeof(c->error)];
-	bool ended = false;
+	const char *end = NULL;
 
 	memcpy(error, c->error, sizeof(error));
-	for (int tries = wait ? 2 : 1; tries > 0 && !ended; tries--)
-		ended = session_read_status(c, id_text(attempt.job).s, status.cursor, &status) ==
-				EXIT_OK &&
-			!(session_locate_step(&status, attempt.step, &current) &&
-			  attempt_equal(current.attempt, attempt) &&
-			  status.state != JOB_CANCELLING && status.state != JOB_ABORTING);
+	for (int tries = wait ? 2 : 1; tries > 0 && !end; tries--)
+		if (session_read_status(c, id_text(attempt.job).s, status.cursor, &status) ==
+		    EXIT_OK)
+			end = describe_end(&status, attempt);
 	memcpy(c->error, error, sizeof(error));
-	return ended;
+	return end;
 }

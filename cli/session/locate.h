@@ -20,8 +20,8 @@ int session_read_status(struct client *c, const char *job, uint64_t cursor, stru
 /* Set the attempt and worker. Returns false unless that step has a worker. */
 bool session_locate_step(const struct job_status *status, uint32_t step,
 			 struct session_address *out);
-/* Whether the director says that the attempt is over. With `wait`, give its report a moment to
- * arrive. Keeps the client's `error`. */
-bool session_attempt_has_ended(struct client *c, struct attempt attempt, bool wait);
+/* Why the attempt is over, as a message, or NULL unless the director says that it is. With `wait`,
+ * give its report a moment to arrive. Keeps the client's `error`. */
+const char *session_find_attempt_end(struct client *c, struct attempt attempt, bool wait);
 
 #endif
