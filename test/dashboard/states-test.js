@@ -41,7 +41,7 @@ function seeActions(expected) {
 /** @type {(name: string) => Promise<void>} Press a button, confirm if asked, and expect success. */
 async function perform(name) {
   const isRequest = (/** @type {any} */ response) =>
-    response.request().method() !== 'GET' || response.url().endsWith('/files');
+    response.request().method() !== 'GET' || response.url().includes('/files?');
   const responded = page.waitForResponse(isRequest);
   await ui.click(name);
   await Promise.race([responded, ui.role('dialog').waitFor().catch(() => {})]);
