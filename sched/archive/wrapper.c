@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/prctl.h>
@@ -14,10 +13,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "core/os/fd.h"
 #include "core/proto/rpc.h"
 #include "sched/archive/checkpoint.h"
 #include "sched/archive/create.h"
+#include "sched/archive/descendants.h"
 #include "sched/archive/extract.h"
 #include "sched/archive/inputs.h"
 #include "sched/archive/report.h"
@@ -244,32 +243,10 @@ static bool feed_input(struct verified_file *input, int pipe_fd, pid_t command)
 	return len == 0;
 }
 
-/* Returns whether there was any. */
-static bool kill_children(void)
-{
-	char path[64], pids[4096];
-	bool found = false;
-
-	snprintf(path, sizeof(path), "/proc/self/task/%d/children", (int)getpid());
-	(void)read_file_string(path, pids, sizeof(pids));
-	/* A space follows each, unless the list was cut. */
-	for (char *text = pids, *end; (end = strchr(text, ' ')); text = end + 1) {
-		const long pid = strtol(text, NULL, 10);
-
-		if (pid > 0 && kill((pid_t)pid, SIGKILL) == 0)
-			found = true;
-	}
-	return found;
-}
-
-/* No process may see the end of an input that is incomplete, so the pipe stays open until all are
- * gone. This process adopts the children of those that it kills. */
+/* No process may see the end of an input that is incomplete, so the pipe stays open until all are gone. */
 static _Noreturn void abandon_command(pid_t command)
 {
-	kill(command, SIGKILL);
-	do
-		wait(NULL);
-	while (kill_children());
+	descendants_kill(command);
 	exit(EXIT_RUN_FAILED);
 }
 

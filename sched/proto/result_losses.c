@@ -24,7 +24,7 @@ struct pattern {
 };
 
 struct version {
-	uint32_t checksum;
+	struct id digest;
 	bool is_result; /* a file or link that the job wrote */
 	bool was_replaced;
 };
@@ -242,12 +242,12 @@ static void take_entry(struct result_losses *l, const struct tar_entry *entry)
 
 	if (!version || entry->kind == TAR_DIRECTORY)
 		return;
-	if (version->is_result && entry->checksum == version->checksum)
+	if (version->is_result && id_equal(entry->digest, version->digest))
 		return;
 	if (version->is_result && !version->was_replaced)
 		report(l, LOSS_REPLACED, entry->name,
 		       "%s is replaced by that of a later element or step", entry->name);
-	*version = (struct version){entry->checksum, !is_unchanged, version->is_result};
+	*version = (struct version){entry->digest, !is_unchanged, version->is_result};
 	if (entry->kind == TAR_LINK)
 		add_link(l, entry);
 }

@@ -2,7 +2,6 @@
 #include "sched/proto/tar_scanner.h"
 
 #include <assert.h>
-#include <sodium.h>
 #include <stdio.h>
 
 #include "core/base/bytes_ops.h"
@@ -103,6 +102,16 @@ static void take_names(struct tar_entry *entry, const struct ustar_header *heade
 			 header->target);
 }
 
+/* Poly1305 is fast. With a fixed key it tells apart only files that were not made to collide. */
+static void begin_digest(struct tar_scanner *s)
+{
+	static const uint8_t key[crypto_onetimeauth_KEYBYTES] = "witan compares result files";
+
+	crypto_onetimeauth_init(&s->content, key);
+	crypto_onetimeauth_update(&s->content, (const uint8_t *)s->entry.target,
+				  strlen(s->entry.target));
+}
+
 static void take_header(struct tar_scanner *s, const struct ustar_header *header)
 {
 	const uint64_t size = parse_octal(header->size, sizeof(header->size));
@@ -131,7 +140,8 @@ static void take_header(struct tar_scanner *s, const struct ustar_header *header
 	if (s->phase != TAR_CONTENT)
 		return;
 	take_names(entry, header);
-	entry->checksum = s->hashes ? crc32c(0, bytes_str(entry->target)) : 0;
+	if (s->hashes)
+		begin_digest(s);
 }
 
 static struct bytes consume(struct tar_scanner *s, struct bytes *data, uint64_t len_max)
@@ -166,7 +176,7 @@ static void read_part(struct tar_scanner *s, struct bytes *data)
 	if (s->phase == TAR_ATTRIBUTES)
 		buffer_must_append(&s->pending, taken);
 	else if (s->hashes)
-		s->entry.checksum = crc32c(s->entry.checksum, taken);
+		crypto_onetimeauth_update(&s->content, taken.data, taken.len);
 }
 
 const struct tar_entry *tar_scanner_next(struct tar_scanner *s, struct bytes *data)
@@ -178,6 +188,8 @@ const struct tar_entry *tar_scanner_next(struct tar_scanner *s, struct bytes *da
 			read_part(s, data);
 		if (s->phase == TAR_CONTENT && s->left == 0) {
 			s->phase = TAR_HEADER;
+			if (s->hashes)
+				crypto_onetimeauth_final(&s->content, s->entry.digest.b);
 			return &s->entry;
 		}
 		if (s->phase == TAR_ATTRIBUTES && s->left == 0) {

@@ -4,7 +4,9 @@
 #define SCHED_PROTO_TAR_SCANNER_H
 
 #include <limits.h>
+#include <sodium.h>
 
+#include "core/base/id.h"
 #include "sched/proto/results_footer.h"
 
 #define TAR_BLOCK_SIZE 512u
@@ -21,12 +23,15 @@ struct tar_entry {
 	char target[PATH_MAX]; /* of a link */
 	bool was_uploaded;     /* it has UPLOADED_ATTRIBUTE */
 	uint64_t position;     /* of its first header, in the archive */
-	uint32_t checksum;     /* of the content or target; zero unless the scanner `hashes` */
+	/* Of the content or target; zero unless the scanner `hashes`. A CRC would not do: it is the
+	 * same for all files that end with their own. */
+	struct id digest;
 };
 
 enum tar_phase { TAR_HEADER, TAR_ATTRIBUTES, TAR_CONTENT, TAR_ENDED, TAR_INVALID };
 
 struct tar_scanner {
+	crypto_onetimeauth_state content;
 	bool hashes;
 	enum tar_phase phase;
 	uint64_t position;

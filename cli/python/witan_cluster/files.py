@@ -121,12 +121,12 @@ def download(transport: Transport, path: str, out: IO[bytes]) -> bool:
 
 
 def explain_interruption(transport: Transport, path: str) -> None:
-    """A transfer that breaks off cannot say why. Raises ApiError if the cause will last, as damage does."""
+    """A transfer that breaks off cannot say why. Raises ApiError if the cause is damage."""
     try:
         with transport.open("GET", f"{path}?dry_run=true") as response:
             response.read()
     except ApiError as error:
-        if error.code != "invalid_request":
+        if error.code == "conflict":
             raise
 
 

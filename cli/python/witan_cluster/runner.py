@@ -33,6 +33,8 @@ def stop_waiting(status: int) -> None:
 
 def exit_within_limits(status: int) -> None:
     """A normal exit closes the files that the functions left open, but it may never finish."""
+    flush_streams()
+    sys.stdout, sys.stderr = sys.__stdout__, sys.__stderr__  # one that cannot be flushed would fail the job
     timer = threading.Timer(EXIT_GRACE_S, stop_waiting, [status])
     timer.daemon = True
     timer.start()

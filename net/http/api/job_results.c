@@ -26,8 +26,8 @@ struct results_call {
 	struct results_page page;
 	uint32_t source; /* in the page */
 	struct results_reader reader;
-	bool has_archives; /* one has been read */
-	bool has_lost;     /* one has been skipped, although it was saved */
+	bool has_archives;              /* one has been read */
+	struct results_text first_lost; /* why an archive that was saved has been skipped */
 	bool is_dry_run;
 	struct result_losses *losses; /* NULL unless the client wants the warnings */
 	uint32_t names_max;
@@ -59,7 +59,7 @@ static void add_warning(void *context, const struct result_loss *loss)
 
 	/* Clients fail for a lost archive, so the first is never left out. */
 	if (json_array_size(r->warnings) < r->names_max / NAMES_PER_WARNING ||
-	    (loss->kind == LOSS_LOST && !r->has_lost))
+	    (loss->kind == LOSS_LOST && !r->first_lost.s[0]))
 		append_warning(r, loss);
 	else
 		r->omitted_count++;
@@ -146,7 +146,8 @@ static void fail_source(struct api_call *call, struct bytes why)
 	if (r->losses)
 		add_warning(r,
 			    &(struct result_loss){is_lost ? LOSS_LOST : LOSS_MISSING, "", text.s});
-	r->has_lost = r->has_lost || is_lost;
+	if (is_lost && !r->first_lost.s[0])
+		r->first_lost = text;
 	begin_source(call, r->source + 1);
 	continue_stream(call->x);
 }
@@ -243,10 +244,11 @@ static void continue_stream(struct exchange *x)
 		id_format(r->page.job, r->request.prefix);
 		r->request.cursor = r->page.cursor;
 		request_page(call);
-	} else if (r->has_archives || r->has_lost) {
+	} else if (r->has_archives) {
 		end_stream(call);
 	} else {
-		api_fail(call, 404, NULL, RESULTS_NOT_SAVED);
+		api_fail(call, 404, NULL, "%s",
+			 r->first_lost.s[0] ? r->first_lost.s : RESULTS_NOT_SAVED);
 	}
 }
 
