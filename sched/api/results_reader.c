@@ -88,6 +88,17 @@ static enum err handle_damage(struct results_reader *reader)
 	return OK;
 }
 
+/* The worker may have evicted its archive while the copy counted as replicated. */
+static enum err handle_absence(struct results_reader *reader)
+{
+	struct result_source *source = &reader->source;
+
+	if (id_is_none(source->copy_node) || id_equal(source->worker, source->copy_node))
+		return ERR_NOT_FOUND;
+	source->worker = source->copy_node;
+	return OK;
+}
+
 /* Returns false if the header is invalid. */
 static bool take_header(struct results_reader *reader, struct bytes block)
 {
@@ -155,7 +166,7 @@ static enum err take_block(struct results_reader *reader, const struct output_ch
 	const bool is_first = reader->offset == 0;
 
 	if (is_first && (reader->source.succeeded ? data.len == 0 : results_are_incomplete(data)))
-		return ERR_NOT_FOUND;
+		return handle_absence(reader);
 	if (is_first && !take_header(reader, data))
 		return handle_damage(reader);
 	const struct bytes block = bytes_of(
