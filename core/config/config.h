@@ -249,6 +249,18 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	X(jobs, NUMBER, restart_grace_s, "90", 0, 3600, PLAIN,                                     \
 	  "Time for which jobs keep running while their node restarts; the director's value "      \
 	  "applies")                                                                               \
+	X(jobs, NUMBER, outage_grace_s, "900", 0, 86400, PLAIN,                                    \
+	  "Longest time for which a job survives a crash of the schedulers, and waits for a "      \
+	  "lost worker; 0: lease_s")                                                               \
+	X(jobs, NUMBER, planned_outage_grace_s, "3600", 0, 86400, PLAIN,                           \
+	  "Time for which jobs survive an orderly stop that loses the quorum; 0: as after a "      \
+	  "crash")                                                                                 \
+	X(jobs, TEXT, health_check, "", 0, CONFIG_PATH_MAX, PLAIN,                                 \
+	  "Shell command that checks this worker; while it fails, the worker gets no new jobs")    \
+	X(jobs, NUMBER, health_check_interval_s, "60", 1, 86400, PLAIN,                            \
+	  "Time between two runs of health_check")                                                 \
+	X(jobs, NUMBER, health_check_timeout_s, "30", 1, 3600, PLAIN,                              \
+	  "Time after which health_check is killed and counts as failed")                          \
 	X(jobs, NUMBER, max_lost_attempts, "5", 0, 1000000, PLAIN,                                 \
 	  "Attempts lost with their worker or keeper before a job fails; 0: no limit")                                                                           \
 	X(jobs, NUMBER, worker_expiry_s, "86400", 0, 31536000, PLAIN,                              \
