@@ -2,6 +2,7 @@
 
 It must start under any Python 3, in order to report a wrong version.
 """
+import atexit
 import os
 import signal
 import sys
@@ -19,9 +20,11 @@ EXIT_LIMIT_S = 60  # for destructors, which run after all threads have stopped
 
 
 def flush_streams() -> None:
-    for stream in sys.stdout, sys.stderr, sys.__stdout__, sys.__stderr__:
-        with suppress(Exception):  # a function may have closed or replaced it
-            stream.flush()
+    for name in "stdout", "stderr", "__stdout__", "__stderr__":
+        try:
+            getattr(sys, name).flush()
+        except Exception:  # a function has closed or replaced it
+            setattr(sys, name, None)  # or the interpreter would try again at its exit, and fail the job
 
 
 def stop_waiting(status: int) -> None:
@@ -33,8 +36,6 @@ def stop_waiting(status: int) -> None:
 
 def exit_within_limits(status: int) -> None:
     """A normal exit closes the files that the functions left open, but it may never finish."""
-    flush_streams()
-    sys.stdout, sys.stderr = sys.__stdout__, sys.__stderr__  # one that cannot be flushed would fail the job
     timer = threading.Timer(EXIT_GRACE_S, stop_waiting, [status])
     timer.daemon = True
     timer.start()
@@ -47,6 +48,7 @@ def main() -> None:
     if sys.argv[1] != VERSION:
         print("%s is %s, but the client runs %s" % (sys.executable, VERSION, sys.argv[1]), file=sys.stderr)
         sys.exit(EXIT_WRONG_VERSION)
+    atexit.register(flush_streams)  # first, so that it runs after the functions' threads and exit handlers
     calls = import_module(CALLS_MODULE)
     sys.path.insert(0, os.getcwd())
     status = 0
