@@ -106,8 +106,10 @@ static void take_names(struct tar_entry *entry, const struct ustar_header *heade
 static void begin_digest(struct tar_scanner *s)
 {
 	static const uint8_t key[crypto_onetimeauth_KEYBYTES] = "witan compares result files";
+	const uint8_t kind = (uint8_t)s->entry.kind;
 
 	crypto_onetimeauth_init(&s->content, key);
+	crypto_onetimeauth_update(&s->content, &kind, sizeof(kind));
 	crypto_onetimeauth_update(&s->content, (const uint8_t *)s->entry.target,
 				  strlen(s->entry.target));
 }

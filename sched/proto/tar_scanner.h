@@ -23,8 +23,8 @@ struct tar_entry {
 	char target[PATH_MAX]; /* of a link */
 	bool was_uploaded;     /* it has UPLOADED_ATTRIBUTE */
 	uint64_t position;     /* of its first header, in the archive */
-	/* Of the content or target; zero unless the scanner `hashes`. A CRC would not do: it is the
-	 * same for all files that end with their own. */
+	/* Of the kind, and the content or target; zero unless the scanner `hashes`. A CRC would not
+	 * do: it is the same for all files that end with their own. */
 	struct id digest;
 };
 
