@@ -123,7 +123,7 @@ def download(transport: Transport, path: str, out: IO[bytes]) -> bool:
 def explain_interruption(transport: Transport, path: str) -> None:
     """A transfer that breaks off cannot say why. Raises ApiError if the cause is damage."""
     try:
-        with transport.open("GET", f"{path}?dry_run=true") as response:
+        with transport.open("GET", f"{path}?warnings=true&dry_run=true") as response:
             response.read()
     except ApiError as error:
         if error.code == "conflict":
