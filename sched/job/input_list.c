@@ -23,13 +23,26 @@ struct input_list input_list_open(const struct kv *map, struct bytes text, struc
 	return (struct input_list){.map = map, .rest = text, .cursor = from};
 }
 
-static void add_source(const struct input_list *list, const struct result_source *source,
-		       struct input_group *group)
+/* Whether the step's archive also stands for the results of other steps in its directory. */
+static bool holds_other_results(const struct job *job, uint32_t step)
+{
+	if (job_step_has_own_placement(job, step))
+		return false;
+	for (uint32_t i = 0; i < job_spec_step_count(&job->spec); i++)
+		if (i != step && !job_step_has_own_placement(job, i) &&
+		    step_results_at(job->step_results, i).state == STEP_SUCCEEDED)
+			return true;
+	return false;
+}
+
+static void add_source(const struct input_list *list, const struct job *job,
+		       const struct result_source *source, struct input_group *group)
 {
 	struct result_copy copy = {.state = COPY_PENDING};
 
 	(void)result_copy_find(list->map, source->attempt, &copy);
-	if (copy.state == COPY_LOST && copy.blob.size == 0 && !source->succeeded)
+	if (copy.state == COPY_LOST && copy.blob.size == 0 && !source->succeeded &&
+	    !holds_other_results(job, source->attempt.step))
 		return; /* a skipped step that saved nothing */
 	const enum copy_state state = copy.needed ? copy.state : COPY_PENDING;
 
@@ -52,7 +65,7 @@ static void fill_group(const struct input_list *list, struct id id, struct input
 	group->state = COPY_REPLICATED;
 	group->worker = id_none;
 	for (uint32_t i = 0; i < count; i++)
-		add_source(list, &sources[i], group);
+		add_source(list, &job, &sources[i], group);
 	if (group->count == 0)
 		group->state = COPY_LOST;
 }
