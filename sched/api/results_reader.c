@@ -88,15 +88,16 @@ static enum err handle_damage(struct results_reader *reader)
 	return OK;
 }
 
-/* The worker may have evicted its archive while the copy counted as replicated. */
-static enum err handle_absence(struct results_reader *reader)
+/* The worker's archive may have expired, or been evicted while the copy counted as replicated. */
+bool results_reader_switch_to_copy(struct results_reader *reader)
 {
 	struct result_source *source = &reader->source;
 
 	if (id_is_none(source->copy_node) || id_equal(source->worker, source->copy_node))
-		return ERR_NOT_FOUND;
+		return false;
 	source->worker = source->copy_node;
-	return OK;
+	buffer_clear(&reader->held);
+	return true;
 }
 
 /* Returns false if the header is invalid. */
@@ -166,7 +167,7 @@ static enum err take_block(struct results_reader *reader, const struct output_ch
 	const bool is_first = reader->offset == 0;
 
 	if (is_first && (reader->source.succeeded ? data.len == 0 : results_are_incomplete(data)))
-		return handle_absence(reader);
+		return results_reader_switch_to_copy(reader) ? OK : ERR_NOT_FOUND;
 	if (is_first && !take_header(reader, data))
 		return handle_damage(reader);
 	const struct bytes block = bytes_of(

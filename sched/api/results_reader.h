@@ -59,6 +59,8 @@ void results_reader_encode_block(const struct results_reader *reader, uint64_t o
  * ERR_CORRUPT if no node has an intact copy. */
 MUST_USE enum err results_reader_take(struct results_reader *reader, struct bytes response,
 				      struct bytes *entries);
+/* Call after RPC_ERROR_NOT_FOUND. Returns whether the next request goes to another node. */
+bool results_reader_switch_to_copy(struct results_reader *reader);
 
 struct results_text {
 	char s[2 * RPC_ERROR_MAX];

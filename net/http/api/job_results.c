@@ -28,6 +28,7 @@ struct results_call {
 	struct results_reader reader;
 	bool has_archives;              /* one has been read */
 	struct results_text first_lost; /* why an archive that was saved has been skipped */
+	unsigned first_lost_status;
 	bool is_dry_run;
 	struct result_losses *losses; /* NULL unless the client wants the warnings */
 	uint32_t names_max;
@@ -137,26 +138,34 @@ static void fail_source(struct api_call *call, struct bytes why)
 	const struct results_text text = results_reader_failure(&r->reader, why);
 	const bool is_damaged = r->reader.damaged_count > 0;
 	const bool is_lost = is_damaged || r->reader.source.succeeded;
+	const unsigned status = is_damaged ? 409 : 404;
 	const bool can_warn = r->losses && !results_page_is_single(&r->page, r->request.cursor);
 
 	if (r->reader.offset > 0 || (is_lost && !can_warn)) {
-		api_fail(call, is_damaged ? 409 : 404, NULL, "%s", text.s);
+		api_fail(call, status, NULL, "%s", text.s);
 		return;
 	}
 	if (r->losses)
 		add_warning(r,
 			    &(struct result_loss){is_lost ? LOSS_LOST : LOSS_MISSING, "", text.s});
-	if (is_lost && !r->first_lost.s[0])
+	if (is_lost && !r->first_lost.s[0]) {
 		r->first_lost = text;
+		r->first_lost_status = status;
+	}
 	begin_source(call, r->source + 1);
 	continue_stream(call->x);
 }
 
 static bool on_read_failure(struct api_call *call, const struct rpc_response *response)
 {
+	struct results_call *r = call->state;
+
 	if (response->kind != RPC_ERROR_NOT_FOUND)
 		return false;
-	fail_source(call, response->error);
+	if (results_reader_switch_to_copy(&r->reader))
+		continue_stream(call->x);
+	else
+		fail_source(call, response->error);
 	return true;
 }
 
@@ -246,9 +255,10 @@ static void continue_stream(struct exchange *x)
 		request_page(call);
 	} else if (r->has_archives) {
 		end_stream(call);
+	} else if (r->first_lost.s[0]) {
+		api_fail(call, r->first_lost_status, NULL, "%s", r->first_lost.s);
 	} else {
-		api_fail(call, 404, NULL, "%s",
-			 r->first_lost.s[0] ? r->first_lost.s : RESULTS_NOT_SAVED);
+		api_fail(call, 404, NULL, RESULTS_NOT_SAVED);
 	}
 }
 
