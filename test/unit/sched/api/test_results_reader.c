@@ -110,6 +110,22 @@ static void every_changed_byte_of_a_small_file_is_found(void **state)
 	free(file.data);
 }
 
+/* Without exactly its footer, a file is one of version 0.3.0, and its archive is whole. */
+static void every_other_truncation_is_found(void **state)
+{
+	const size_t end = RESULTS_HEADER_SIZE + 2048;
+	const struct copy file = make_file(end, true);
+
+	(void)state;
+	for (size_t len = 1; len < file.len; len++) {
+		const struct copy cut = {file.data, len};
+
+		assert_int_equal(download(cut, 0, 0, id_none), len == end ? OK : ERR_CORRUPT);
+		assert_int_equal(passes_checker(cut, 0, 0), len == end);
+	}
+	free(file.data);
+}
+
 static void footer_may_be_anywhere_in_a_block(void **state)
 {
 	(void)state;
@@ -145,6 +161,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_changed_byte_of_a_small_file_is_found),
+		cmocka_unit_test(every_other_truncation_is_found),
 		cmocka_unit_test(footer_may_be_anywhere_in_a_block),
 		cmocka_unit_test(checksums_are_read_in_pages),
 	};
