@@ -87,6 +87,12 @@ static int remove_node(struct client *c, const struct worker_admin_request *requ
 			    c->error);
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
+	if (request->powered_off && !response.removal_is_pending)
+		fail(EXIT_OK,
+		     "warning: the jobs of %s count as lost now, and may restart elsewhere. If it "
+		     "is "
+		     "not powered off, two attempts of them run at once.",
+		     request->node);
 	if (response.removal_is_pending)
 		fail(EXIT_OK,
 		     "warning: the removal of %s is pending, because there is no quorum. The last "
@@ -113,6 +119,7 @@ static int run_worker_action(struct command_context *ctx)
 	snprintf(request.node, sizeof(request.node), "%s", line->arguments[0]);
 	if (!request.node[0])
 		return fail(EXIT_USAGE, "NODE is empty; `witan workers` lists the workers");
+	request.powered_off = option_is_set(line, "--powered-off");
 	if (action == WORKER_ACTION_REMOVE)
 		return remove_node(ctx->client, &request);
 	const uint64_t deadline_us =
@@ -220,6 +227,12 @@ static const struct command_option drain_options[] = {
 	{0},
 };
 
+static const struct command_option remove_options[] = {
+	{.name = "--powered-off",
+	 .help = "Give up its jobs at once. If it still runs them, they run twice"},
+	{0},
+};
+
 static const struct command_option shutdown_options[] = {
 	{.name = "--wait", .help = "Wait until the node has exited"},
 	{0},
@@ -288,7 +301,8 @@ static const struct command subcommands[] = {
 			       "not expired. If it does return with jobs still running, decide "
 			       "about them with `witan node restore` or `witan node discard`.",
 		.arguments = {WORKER_ARGUMENT},
-		.examples = {"witan node remove w1"},
+		.options = {remove_options},
+		.examples = {"witan node remove w1", "witan node remove w1 --powered-off"},
 		.run = run_worker_action,
 		.action = WORKER_ACTION_REMOVE,
 	},

@@ -12,6 +12,7 @@
 #include "net/node/live_labels.h"
 #include "net/node/member_wait.h"
 #include "net/node/node.h"
+#include "net/node/planned_stop.h"
 #include "net/node/session_relay.h"
 #include "net/node/user_events.h"
 #include "net/rpc/router.h"
@@ -57,6 +58,8 @@ static inline enum component swim_component(enum view view)
  *    | NOTIFY_STOPPED, or 5 s
  *   RELEASING_VOTE   give up the Raft vote if necessary
  *    | NOTIFY_VOTE_RELEASED, or 6 s
+ *   EXTENDING_LEASES have the director prepare running jobs, if this stop loses the quorum
+ *    | FRAME_STOP_READY, or 5 s; with an external store, it comes before RELEASING_VOTE
  *   LEAVING          gossip the leave message in both views
  *    | sent, or 2 s
  *   STOPPED
@@ -70,6 +73,7 @@ enum lifecycle_state {
 	LIFECYCLE_STOPPING_WORKER,
 	LIFECYCLE_HANDING_OVER,
 	LIFECYCLE_RELEASING_VOTE,
+	LIFECYCLE_EXTENDING_LEASES,
 	LIFECYCLE_LEAVING,
 	LIFECYCLE_STOPPED,
 };
@@ -92,6 +96,7 @@ struct lifecycle {
 	 * than the old one. */
 	size_t boot_file_len;
 	bool can_overwrite_boot, overwrite_boot;
+	uint64_t next_stop_request_us;
 	uint64_t phase_deadline_us; /* timeout of the current shutdown state */
 	struct shutdown_options shutdown;
 	bool joined;
@@ -105,6 +110,7 @@ struct lifecycle {
 	struct id lost_leader;   /* the previous leader, while there is none */
 	uint64_t leaderless_since_us;
 	bool is_director;           /* this node is the leader and is serving */
+	uint64_t director_since_us;
 	uint32_t dedicated_workers; /* live workers that are not schedulers */
 	/* When this preferred scheduler next requests the role; UINT64_MAX if it will not. */
 	uint64_t next_role_request_us;
@@ -161,6 +167,7 @@ struct node {
 	struct reject_log reject_log;
 	struct router *router;
 	struct director_relay director_relay;
+	struct planned_stop planned_stop;
 	struct udp_checks udp_checks;
 	struct node_info_cache *info_cache; /* shared by both views */
 	bool owns_info_cache;

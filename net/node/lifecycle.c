@@ -23,6 +23,9 @@
 #define ROLE_REQUEST_INTERVAL_US UINT64_C(10000000)
 /* A backstop: the store responds within VOTE_RELEASE_TIMEOUT_MS. */
 #define RELEASE_VOTE_TIMEOUT_US (VOTE_RELEASE_TIMEOUT_MS * UINT64_C(1000) + 1000000)
+/* Time allowed for the workers to attach to a new director, and to confirm their extensions. */
+#define EXTENSION_TIMEOUT_US     UINT64_C(5000000)
+#define STOP_REQUEST_INTERVAL_US UINT64_C(50000)
 /* Time allowed for gossiping the leave messages. */
 #define LEAVE_TIMEOUT_US UINT64_C(2000000)
 #define SHUTDOWN_POLL_US UINT64_C(20000)
@@ -181,6 +184,8 @@ static void handle_leader_change(struct node *n, const struct event *event, stru
 	lifecycle->leader = event->notification.leader.node_id;
 	lifecycle->is_director =
 		event->notification.leader.is_self && event->notification.leader.serving;
+	if (!was_director)
+		lifecycle->director_since_us = n->now_us;
 	if (lifecycle->is_director && !was_director)
 		outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_DIRECTOR,
 				 log_subject_of(&n->info), "director is %s: epoch=%llu self=yes",
@@ -286,6 +291,53 @@ static void enter_releasing_vote(struct node *n, struct outbox *outbox)
 	outbox_notify(outbox, &notification);
 }
 
+static void leave_extending_leases(struct node *n, struct outbox *outbox)
+{
+	if (n->external)
+		enter_releasing_vote(n, outbox);
+	else
+		enter_leaving(n, outbox);
+}
+
+static void enter_extending_leases(struct node *n, struct outbox *outbox)
+{
+	n->lifecycle.state = LIFECYCLE_EXTENDING_LEASES;
+	n->lifecycle.phase_deadline_us = n->now_us + EXTENSION_TIMEOUT_US;
+	if (!planned_stop_is_needed(n))
+		leave_extending_leases(n, outbox);
+}
+
+static void poll_extension(struct node *n, struct outbox *outbox)
+{
+	if (n->now_us >= n->lifecycle.phase_deadline_us) {
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "timed out waiting for the director to extend the leases; if this stop "
+			   "loses the quorum, some running jobs survive only as after a crash");
+		leave_extending_leases(n, outbox);
+	} else if (n->now_us >= n->lifecycle.next_stop_request_us) {
+		n->lifecycle.next_stop_request_us = n->now_us + STOP_REQUEST_INTERVAL_US;
+		planned_stop_send_request(n, outbox);
+	}
+}
+
+/* Releasing the vote can save the embedded store's quorum, but ends an external store's term. So
+ * the leases are extended after that in the first case, and before it in the second. */
+static void leave_handing_over(struct node *n, struct outbox *outbox)
+{
+	if (n->external)
+		enter_extending_leases(n, outbox);
+	else
+		enter_releasing_vote(n, outbox);
+}
+
+static void leave_releasing_vote(struct node *n, struct outbox *outbox)
+{
+	if (n->external)
+		enter_leaving(n, outbox);
+	else
+		enter_extending_leases(n, outbox);
+}
+
 /* Ask the director to remove this leaving worker. Best effort: if the request is lost, an operator
  * has to remove it. */
 static void deregister_worker(struct node *n, struct outbox *outbox)
@@ -321,7 +373,7 @@ static void enter_handing_over(struct node *n, struct outbox *outbox)
 	if (n->director)
 		outbox_notify(outbox, &notification);
 	else
-		enter_releasing_vote(n, outbox);
+		leave_handing_over(n, outbox);
 }
 
 /* The worker stops first, so that there is still a director to receive its reports. It gets no new
@@ -435,9 +487,11 @@ static void advance_shutdown(struct node *n, struct outbox *outbox)
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "timed out holding or transferring the director role; a new director "
 			   "will be elected");
-		enter_releasing_vote(n, outbox);
+		leave_handing_over(n, outbox);
 	} else if (n->lifecycle.state == LIFECYCLE_RELEASING_VOTE && timed_out) {
-		enter_leaving(n, outbox);
+		leave_releasing_vote(n, outbox);
+	} else if (n->lifecycle.state == LIFECYCLE_EXTENDING_LEASES) {
+		poll_extension(n, outbox);
 	} else if (n->lifecycle.state == LIFECYCLE_LEAVING &&
 		   (timed_out || has_left_all_views(n))) {
 		enter_stopped(n, outbox);
@@ -463,7 +517,7 @@ static void handle_vote_released(struct node *n, const struct event *event, stru
 			   "leaving while still a voter: timed out transferring the vote; keep the "
 			   "data directory until `witan director` shows that the other nodes have "
 			   "a quorum");
-	enter_leaving(n, outbox);
+	leave_releasing_vote(n, outbox);
 }
 
 /* Mute the store long enough for its peers to notice and to hold more than one election. */
@@ -516,6 +570,9 @@ void lifecycle_step(struct node *n, const struct event *event, struct outbox *ou
 		handle_disk_result(n, event, outbox);
 	} else if (event->kind == EVENT_SIGNAL) {
 		handle_signal(n, event, outbox);
+	} else if (event->kind == EVENT_FRAME) { /* FRAME_STOP_READY */
+		if (n->lifecycle.state == LIFECYCLE_EXTENDING_LEASES)
+			leave_extending_leases(n, outbox);
 	} else if (event->kind == EVENT_NOTIFICATION) {
 		if (event->notification.kind == NOTIFY_JOINED &&
 		    event->notification.candidate.view == VIEW_ALL)
@@ -527,7 +584,7 @@ void lifecycle_step(struct node *n, const struct event *event, struct outbox *ou
 			handle_member_change(n, event, outbox);
 		else if (event->notification.kind == NOTIFY_STOPPED &&
 			 n->lifecycle.state == LIFECYCLE_HANDING_OVER)
-			enter_releasing_vote(n, outbox);
+			leave_handing_over(n, outbox);
 		else if (event->notification.kind == NOTIFY_VOTE_RELEASED)
 			handle_vote_released(n, event, outbox);
 		else if (event->notification.kind == NOTIFY_MUTE)

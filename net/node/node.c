@@ -181,6 +181,12 @@ static void route_frame(struct node *n, const struct event *event)
 	case FRAME_MOVE_STATES:
 		step_component(n, COMPONENT_WORKER, event);
 		break;
+	case FRAME_STOP_REQUEST:
+		planned_stop_handle_request(n, event);
+		break;
+	case FRAME_STOP_READY:
+		step_component(n, COMPONENT_LIFECYCLE, event);
+		break;
 	case FRAME_REQUEST:
 		route_request(n, event, NULL);
 		break;

@@ -293,6 +293,8 @@ static void open_director(struct node *n, const struct node_options *options)
 		.kill_after_ms = settings->kill_after_s * 1000,
 		.max_output = settings->max_output,
 		.restart_grace_ms = settings->restart_grace_s * 1000,
+		.outage_grace_ms = settings->outage_grace_s * 1000,
+		.planned_outage_grace_ms = settings->planned_outage_grace_s * 1000,
 		.schedulers_only = !settings->distributed_execution,
 		.max_lost_attempts = settings->max_lost_attempts,
 		.worker_expiry_s = settings->worker_expiry_s,

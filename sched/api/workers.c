@@ -61,6 +61,8 @@ CODEC_TYPE(worker_action, enum worker_action, pack_action, unpack_action);
 
 static enum err check_admin_request(const struct worker_admin_request *request)
 {
+	if (request->powered_off && request->action != WORKER_ACTION_REMOVE)
+		return ERR_MALFORMED;
 	return request->node[0] != '\0' && request->deadline_ms <= DRAIN_MAX_MS ? OK
 										: ERR_MALFORMED;
 }
@@ -69,7 +71,8 @@ CODEC_CHECKED(worker_admin_request, check_admin_request,
 	      FIELD_CUSTOM(action, worker_action),
 	      FIELD_STR(node),
 	      FIELD_BOOL(has_deadline),
-	      FIELD_U64(deadline_ms));
+	      FIELD_U64(deadline_ms),
+	      FIELDS_IF_SET(FIELD_BOOL(powered_off)));
 
 CODEC(worker_admin_response,
       FIELD_STR(name),

@@ -49,6 +49,7 @@ struct worker_admin_request {
 	char node[NAME_MAX_LEN + 1]; /* name or id prefix; not empty */
 	bool has_deadline;
 	uint64_t deadline_ms; /* drain deadline from now, at most DRAIN_MAX_MS */
+	bool powered_off;     /* for a removal: the admin knows that its attempts have ended */
 };
 
 /* The response body is empty if the worker is no longer known. */

@@ -212,6 +212,7 @@ void apply_batch(struct director *d, const struct notification *notification, st
 		case STATE_SHARE:
 		case STATE_LINES:
 		case STATE_NUMBERS:
+		case STATE_GRACE:
 		case STATE_TRUST:
 		case STATE_KIND_COUNT:
 			break;

@@ -71,6 +71,10 @@ static void run_commit_action(struct director *d, const struct commit_action *ac
 		finish_worker_write(d, action, true);
 		leases_grant_restart_grace(d, action, outbox);
 		break;
+	case ON_COMMIT_EXTEND_LEASE:
+		finish_worker_write(d, action, true);
+		lease_extension_write_done(d, action->subject, true, outbox);
+		break;
 	case ON_COMMIT_START_DRILL:
 		rpc_drill_committed(d, action, outbox);
 		break;
@@ -87,6 +91,7 @@ static void complete_batch(struct director *d, struct pending_batch *batch, uint
 {
 	/* The store sends NOTIFY_APPLIED before NOTIFY_COMMITTED. */
 	must(position <= d->txn.applied_position);
+	outage_grace_batch_done(d, batch->token, true);
 	for (uint32_t i = 0; i < batch->job_count; i++) {
 		struct job_entry *entry = job_index_find(&d->jobs, batch->jobs[i]);
 
@@ -132,6 +137,10 @@ static void abort_commit_action(struct director *d, const struct commit_action *
 	case ON_COMMIT_GRANT_GRACE:
 		finish_worker_write(d, action, false);
 		break;
+	case ON_COMMIT_EXTEND_LEASE:
+		finish_worker_write(d, action, false);
+		lease_extension_write_done(d, action->subject, false, outbox);
+		break;
 	case ON_COMMIT_ROLE_RECORDED:
 	case ON_COMMIT_HAND_OVER:
 		failover_rolled_back(d, action);
@@ -156,6 +165,7 @@ static void roll_back(struct director *d, struct pending_batch *batch, struct ou
 		admission_drop_pending(d, entry->id);
 		txn_reload_job(d, entry->id);
 	}
+	outage_grace_batch_done(d, batch->token, false);
 	d->stats.rolled_back++;
 }
 

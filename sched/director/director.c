@@ -280,6 +280,13 @@ void director_copy_results(struct director *d, uint64_t now_us, uint64_t wall_us
 	result_copies_run_tasks(d, lookup, context, outbox);
 }
 
+bool director_prepare_outage(struct director *d, uint64_t now_us, uint64_t wall_us,
+			     struct outbox *outbox)
+{
+	update_clock(d, now_us, wall_us, outbox);
+	return d->serving && lease_extension_announce_outage(d, outbox);
+}
+
 void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
 {
 	update_clock(d, now_us, wall_us, outbox);
@@ -289,6 +296,7 @@ void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct
 		return;
 	}
 	liveness_turn(d, outbox);
+	lease_extension_turn(d);
 	worker_admin_turn(d, outbox);
 	job_watch_turn(d, outbox);
 	job_attempts_expire_backoff(d);
@@ -328,6 +336,7 @@ uint64_t director_deadline_us(const struct director *d)
 	deadline_us = min_u64(deadline_us, result_copies_deadline_us(d));
 	deadline_us = min_u64(deadline_us, key_rotation_deadline_us(d));
 	deadline_us = min_u64(deadline_us, leases_deadline_us(d));
+	deadline_us = min_u64(deadline_us, lease_extension_deadline_us(d));
 	deadline_us = min_u64(deadline_us, worker_admin_deadline_us(d));
 	deadline_us = min_u64(deadline_us, job_watch_deadline_us(d));
 	deadline_us = min_u64(deadline_us, job_attempts_deadline_us(d));

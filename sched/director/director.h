@@ -14,9 +14,11 @@
  *  2. An assignment is sent only after it has committed, and under the epoch being served.
  *  3. Only the current attempt's result is recorded, and only once. The worker may forget a result
  *     only after that.
- *  4. The next attempt starts only after the previous one has certainly ended: 1.1 x lease + 200 ms
- *     have passed, its worker's machine has rebooted, or a complete inventory does not list it.
- *  5. A lease is granted only after a fence that started after the request arrived.
+ *  4. The next attempt starts only after the previous one has certainly ended: 1.1 x its lease,
+ *     grace or extension + 200 ms have passed, its worker's machine has rebooted, a complete
+ *     inventory does not list it, or an admin says that the machine is powered off.
+ *  5. A lease is granted only after a fence that started after the request arrived. A grace or an
+ *     extension is committed first.
  *  6. A worker never runs more attempts than it has slots. One that offers none still finishes the
  *     jobs whose workdir it has.
  *  7. State with an unsupported schema version is not acted upon: the node exits.
@@ -57,6 +59,8 @@ struct director_config {
 
 	uint32_t lease_ms;          /* default 60 s */
 	uint32_t restart_grace_ms;  /* lease during an agent restart; default 90 s */
+	uint32_t outage_grace_ms;   /* longest grace of an attempt; 0 for none */
+	uint32_t planned_outage_grace_ms; /* length of a lease extension; 0 for none */
 	uint32_t worker_expiry_s;   /* absence after which a worker is removed; 0 for never */
 	uint32_t max_lost_attempts; /* a job that has lost this many fails; 0 for no limit */
 
@@ -108,6 +112,11 @@ void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct
 typedef struct copy_outcome copy_lookup(void *context, const struct copy_task *task);
 void director_copy_results(struct director *d, uint64_t now_us, uint64_t wall_us,
 			   copy_lookup *lookup, void *context, struct outbox *outbox);
+
+/* The quorum is about to be lost: extend the leases of running attempts. Repeat the call until it
+ * returns true, which means that the keepers have confirmed. A turn must follow. */
+bool director_prepare_outage(struct director *d, uint64_t now_us, uint64_t wall_us,
+			     struct outbox *outbox);
 
 /* Monotonic time at which the next turn is needed, or UINT64_MAX. */
 uint64_t director_deadline_us(const struct director *d);

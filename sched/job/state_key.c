@@ -24,6 +24,7 @@ static const char *const prefixes[] = {
 	[STATE_GROUP_ROUND_ROBIN] = "turn/",
 	[STATE_TRUST] = "trust",
 	[STATE_NUMBERS] = "numbers",
+	[STATE_GRACE] = "grace",
 	[STATE_USER] = "user/",
 	[STATE_TOKEN] = "token/",
 	[STATE_USAGE] = "usage/",

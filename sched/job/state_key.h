@@ -20,6 +20,7 @@
  *     identity/...    sched/auth/account_records.h
  *     usage/...       sched/director/model/usage_record.h
  *     trust           core/proto/trust_bundle.h
+ *     grace           sched/job/grace_record.h
  *     level           sched/state/schema_version.h
  *
  * An ID is 16 raw bytes. */
@@ -65,6 +66,7 @@ enum state_kind {
 	STATE_RESULT_COPY,
 	STATE_IDENTITY,
 	STATE_NUMBERS,
+	STATE_GRACE,
 	STATE_KIND_COUNT,
 };
 

@@ -35,6 +35,8 @@ struct worker_record {
 	struct worker_absence absence;
 	/* Tells a new director that a job fits a worker that has not attached yet. */
 	struct resources capacity;
+	/* Length of the lease extension that its keeper may have, or 0. */
+	uint32_t extension_ms;
 };
 
 MUST_USE enum err worker_record_encode(const struct worker_record *worker, struct buffer *out);

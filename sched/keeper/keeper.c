@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 
 #include "core/base/grow.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/keeper/os_error.h"
@@ -50,6 +51,8 @@ struct slot {
 	uint32_t kill_after_ms;
 	uint64_t run_deadline_us;  /* from the job's timeout; UINT64_MAX: none */
 	uint64_t kill_deadline_us; /* TERMINATING: when to send SIGKILL */
+	uint64_t grace_until_us;   /* from the lease's terms, or 0 */
+	uint64_t extended_until_us; /* likewise */
 	bool kill_requested;       /* STARTING: kill it as soon as it has a pid */
 	bool kill_force;
 	bool followed; /* notify the agent when the output grows */
@@ -295,6 +298,11 @@ static bool needs_lease(const struct slot *slot)
 	return slot->on_lost != ON_LOST_HOLD;
 }
 
+static uint64_t lease_expiry_us(const struct keeper *k, const struct slot *slot)
+{
+	return max_u64(k->lease_expires_us, max_u64(slot->grace_until_us, slot->extended_until_us));
+}
+
 /* When to send SIGTERM so that the grace period ends as the lease expires. It is never sent more
  * than half a lease early. */
 static uint64_t lease_sigterm_us(const struct keeper *k, const struct slot *slot)
@@ -303,7 +311,7 @@ static uint64_t lease_sigterm_us(const struct keeper *k, const struct slot *slot
 	uint64_t lead_us =
 		grace_period_us(slot) < half_lease_us ? grace_period_us(slot) : half_lease_us;
 
-	return k->lease_expires_us > lead_us ? k->lease_expires_us - lead_us : 0;
+	return lease_expiry_us(k, slot) > lead_us ? lease_expiry_us(k, slot) - lead_us : 0;
 }
 
 /* When the slot's next signal is due, or UINT64_MAX. */
@@ -317,8 +325,8 @@ static uint64_t slot_deadline_us(const struct keeper *k, const struct slot *slot
 			due_us = lease_sigterm_us(k, slot);
 	} else if (slot->state == SLOT_TERMINATING) {
 		due_us = slot->kill_deadline_us;
-		if (needs_lease(slot) && k->lease_expires_us < due_us)
-			due_us = k->lease_expires_us;
+		if (needs_lease(slot) && lease_expiry_us(k, slot) < due_us)
+			due_us = lease_expiry_us(k, slot);
 	}
 	return due_us;
 }
@@ -347,7 +355,7 @@ static void enforce_deadlines(struct keeper *k, uint64_t now_us, struct outbox *
 				  outbox);
 		else if (slot->state == SLOT_RUNNING)
 			terminate(k, slot, end_reason_wire_text(END_REASON_LEASE_EXPIRED),
-				  k->lease_expires_us, outbox);
+				  lease_expiry_us(k, slot), outbox);
 		if (slot->state == SLOT_TERMINATING && now_us >= slot_deadline_us(k, slot))
 			kill_now(k, slot, outbox);
 	}
@@ -658,13 +666,41 @@ static void send_inventory(struct keeper *k, struct outbox *outbox)
 		      outbox);
 }
 
-static void handle_lease(struct keeper *k, const struct keeper_message *message)
+static void apply_terms(struct keeper *k, const struct lease_terms *terms, uint64_t from_us)
 {
-	if (message->lease.expires_us <= k->lease_expires_us) /* invariant 4 */
-		return;
-	k->lease_expires_us = message->lease.expires_us;
-	k->lease_ms = message->lease.lease_ms;
+	struct bytes graces = terms->graces;
+	struct attempt_grace grace;
+
+	if (terms->extension_serial != 0 && terms->extension_ms == 0)
+		for (uint32_t i = 0; i < k->slot_capacity; i++)
+			k->slots[i].extended_until_us = 0;
+	while (attempt_graces_next(&graces, &grace)) {
+		struct slot *slot = find_slot(k, grace.attempt);
+
+		if (slot == NULL)
+			continue;
+		slot->grace_until_us =
+			max_u64(slot->grace_until_us, from_us + grace.grace_ms * UINT64_C(1000));
+		if (terms->extension_ms > 0)
+			slot->extended_until_us = from_us + terms->extension_ms * UINT64_C(1000);
+	}
+}
+
+static void handle_lease(struct keeper *k, const struct keeper_message *message,
+			 struct outbox *outbox)
+{
+	if (message->lease.expires_us > k->lease_expires_us) { /* invariant 4 */
+		k->lease_expires_us = message->lease.expires_us;
+		k->lease_ms = message->lease.lease_ms;
+	}
 	k->next_enforce_us = 0;
+	apply_terms(k, &message->lease.terms, message->lease.terms_from_us);
+	if (message->lease.terms.extension_serial != 0)
+		send_to_agent(k,
+			      &(struct keeper_message){.type = KEEPER_TERMS_APPLIED,
+						       .lease.terms_from_us =
+							       message->lease.terms_from_us},
+			      outbox);
 }
 
 static void handle_message(struct keeper *k, const struct event *event, struct outbox *outbox)
@@ -683,7 +719,7 @@ static void handle_message(struct keeper *k, const struct event *event, struct o
 		k->list_requested = true;
 		break;
 	case KEEPER_LEASE:
-		handle_lease(k, &message);
+		handle_lease(k, &message, outbox);
 		break;
 	case KEEPER_SPAWN:
 		handle_spawn(k, &message, event, outbox);
@@ -711,6 +747,7 @@ static void handle_message(struct keeper *k, const struct event *event, struct o
 	case KEEPER_SESSION_REFUSED:
 	case KEEPER_EXITED:
 	case KEEPER_OUTPUT:
+	case KEEPER_TERMS_APPLIED:
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "unexpected message type from the agent: ignoring it");
 		break;
@@ -744,6 +781,21 @@ static void begin_shutdown(struct keeper *k, uint64_t now_us, struct outbox *out
 				     outbox);
 }
 
+/* The agent of a scheduler's own worker is away for the whole outage. */
+static uint64_t linger_start_us(const struct keeper *k)
+{
+	uint64_t start_us = k->idle_since_us;
+
+	for (uint32_t i = 0; i < k->slot_capacity; i++) {
+		const struct slot *slot = &k->slots[i];
+
+		if (slot->state == SLOT_ENDED)
+			start_us = max_u64(start_us,
+					   max_u64(slot->grace_until_us, slot->extended_until_us));
+	}
+	return start_us;
+}
+
 static uint64_t exit_deadline_us(const struct keeper *k)
 {
 	if ((k->agent_connected && !k->stopping) || k->exited || keeper_running_count(k) > 0)
@@ -752,7 +804,7 @@ static uint64_t exit_deadline_us(const struct keeper *k)
 		return keeper_attempt_count(k) == 0 || !k->agent_connected ? 0 : UINT64_MAX;
 	if (keeper_attempt_count(k) == 0 && k->idle_timeout_ms == KEEPER_LINGER_MS)
 		return 0;
-	return k->idle_since_us + (uint64_t)k->idle_timeout_ms * 1000;
+	return linger_start_us(k) + (uint64_t)k->idle_timeout_ms * 1000;
 }
 
 void keeper_step(struct keeper *k, const struct event *event, struct outbox *outbox)

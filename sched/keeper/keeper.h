@@ -11,8 +11,9 @@
  *  2. An attempt with on_lost restart or fail starts only under a valid lease; the driver aborts
  *     a spawn that is still pending at expiry. It gets SIGTERM kill_after (at most half a lease)
  *     before expiry, and its process tree gets SIGKILL at expiry, with or without an agent.
+ *     The lease's terms can postpone the expiry for single attempts.
  *  3. A result is repeated to every agent that asks, until one acknowledges it.
- *  4. The lease expiry never moves backwards. */
+ *  4. No expiry moves backwards, except that an extension can be ended. */
 #ifndef SCHED_KEEPER_KEEPER_H
 #define SCHED_KEEPER_KEEPER_H
 

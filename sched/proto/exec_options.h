@@ -63,6 +63,8 @@ enum {
 	/* Not options: the launcher starts jobs as their submitters, or as root. */
 	EXEC_CAP_ACCOUNTS = 1 << 11,
 	EXEC_CAP_ROOT = 1 << 12,
+	/* Not an option: the keeper honours sched/proto/lease_terms.h. */
+	EXEC_CAP_LEASE_TERMS = 1 << 26,
 };
 
 /* An agent below SCHEMA_WORKLOADS passes on all bits of a newer keeper, but supports only these. */

@@ -67,7 +67,10 @@ CODEC_TABLE(attempt_only, keeper_message, FIELD_TYPE, FIELDS_ATTEMPT(attempt));
 CODEC_TABLE(lease, keeper_message,
 	    FIELD_TYPE,
 	    FIELD_U64(lease.expires_us),
-	    FIELD_U32(lease.lease_ms));
+	    FIELD_U32(lease.lease_ms),
+	    FIELDS_IF_SET(FIELD_U64(lease.terms_from_us), FIELDS_LEASE_TERMS(lease.terms)));
+
+CODEC_TABLE(terms_applied, keeper_message, FIELD_TYPE, FIELD_U64(lease.terms_from_us));
 
 CODEC_TABLE(spawn, keeper_message,
 	    FIELD_TYPE,
@@ -157,6 +160,8 @@ static const struct codec_field *find_table(enum keeper_message_type type)
 		return list_table();
 	case KEEPER_LEASE:
 		return lease_table();
+	case KEEPER_TERMS_APPLIED:
+		return terms_applied_table();
 	case KEEPER_SPAWN:
 		return spawn_table();
 	case KEEPER_KILL:

@@ -3,7 +3,8 @@
  *   agent                          keeper
  *   LIST                      ->
  *                             <-   RUNNING or EXITED for each attempt, then LIST_END
- *   LEASE {expiry}            ->
+ *   LEASE {expiry, terms}     ->
+ *                             <-   TERMS_APPLIED, if they changed the extension
  *   SPAWN {attempt, command}  ->
  *                             <-   SPAWNED; or REFUSED: not started and not recorded;
  *                                  or EXITED with 126 or 127: it cannot be executed
@@ -43,16 +44,19 @@ enum keeper_message_type {
 	KEEPER_REFUSED = 13,
 	KEEPER_EXITED = 14,
 	KEEPER_OUTPUT = 15,
+	KEEPER_TERMS_APPLIED = 16,
 	KEEPER_SESSION_REFUSED = 20, /* answers a SPAWN that was to join a running attempt */
 };
 
 struct keeper_message {
 	enum keeper_message_type type;
-	struct attempt attempt; /* unused in LIST, LEASE and LIST_END */
+	struct attempt attempt; /* unused in LIST, LEASE, TERMS_APPLIED and LIST_END */
 	union {
 		struct {
 			uint64_t expires_us; /* CLOCK_BOOTTIME */
 			uint32_t lease_ms;
+			uint64_t terms_from_us; /* CLOCK_BOOTTIME; all that TERMS_APPLIED has */
+			struct lease_terms terms;
 		} lease;
 		struct {
 			enum on_lost on_lost;

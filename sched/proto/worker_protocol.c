@@ -162,13 +162,15 @@ CODEC(lease_request,
       FIELD_U64(sent_us),
       FIELDS_OPTIONAL(FIELD_U32(load)),
       FIELDS_OPTIONAL(FIELD_BOOL(restarting)),
-      FIELDS_IF_SET(FIELD_U32(cpu_sample), FIELD_U32(memory_sample)));
+      FIELDS_IF_SET(FIELD_U32(cpu_sample), FIELD_U32(memory_sample)),
+      FIELDS_IF_SET(FIELD_U64(extension_serial)));
 
 CODEC(lease_grant,
       FIELDS_FENCE(fence),
       FIELD_U64(sent_us),
       FIELD_U32(lease_ms),
-      FIELDS_OPTIONAL(FIELD_BOOL(wants_load)));
+      FIELDS_OPTIONAL(FIELD_BOOL(wants_load)),
+      FIELDS_IF_SET(FIELDS_LEASE_TERMS(terms)));
 
 CODEC(kill_request,
       FIELDS_FENCE(fence),

@@ -25,22 +25,13 @@
 #include "core/base/id.h"
 #include "core/base/limits.h"
 #include "core/base/pack.h"
+#include "sched/proto/attempt.h"
 #include "sched/proto/config_compat.h"
 #include "sched/proto/end_reason.h"
 #include "sched/proto/exec_options.h"
+#include "sched/proto/lease_terms.h"
 #include "sched/proto/resources.h"
 #include "sched/proto/self_test.h"
-
-/* In `step`: the attempt only resolves the image's tag (director/control/jobs/image_pin.h). */
-#define ATTEMPT_RESOLVES_IMAGE (1u << 16)
-/* In `step` of a request for result files: read CHECKPOINT_FILE instead. */
-#define ATTEMPT_CHECKPOINT (1u << 17)
-
-struct attempt {
-	struct id job;
-	uint32_t step;
-	uint32_t number; /* from 1 */
-};
 
 struct fence {
 	struct id store;
@@ -176,6 +167,7 @@ struct lease_request {
 	uint32_t load;    /* host_load_permille(); 0 unless requested */
 	bool restarting;  /* the agent is about to restart and needs a longer lease */
 	uint32_t cpu_sample, memory_sample; /* the parts of `load`, plus 1; 0 if not measured */
+	uint64_t extension_serial; /* of the latest change that the keeper has confirmed, or 0 */
 };
 
 struct lease_grant {
@@ -183,6 +175,7 @@ struct lease_grant {
 	uint64_t sent_us;
 	uint32_t lease_ms;
 	bool wants_load; /* include the load in the next request */
+	struct lease_terms terms;
 };
 
 struct kill_request {
@@ -195,11 +188,6 @@ struct kill_request {
 struct director_announce {
 	struct fence fence;
 };
-
-static inline bool attempt_equal(struct attempt a, struct attempt b)
-{
-	return id_equal(a.job, b.job) && a.step == b.step && a.number == b.number;
-}
 
 /* Encoders append to `out`. A decoder that fails may leave `out` partly written. */
 MUST_USE enum err attach_request_encode(const struct attach_request *request, struct buffer *out);

@@ -31,7 +31,8 @@
  *              the accounts of owners, links of logins, and the users of login nodes; usage totals, and
  *              the attempt history of jobs;
  *              inputs of jobs, copies of results, and `max_failures`
- *        7     copies of results and checkpoints include their footer; damaged checkpoints */
+ *        7     copies of results and checkpoints include their footer; damaged checkpoints;
+ *              the grace record, and lease extensions in worker records */
 #ifndef SCHED_STATE_SCHEMA_VERSION_H
 #define SCHED_STATE_SCHEMA_VERSION_H
 

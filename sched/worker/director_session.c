@@ -220,11 +220,17 @@ bool session_is_current(const struct director_session *s, const struct peer *fro
 	       epoch_cmp(s->highest_fence.epoch, fence.epoch) == 0;
 }
 
+bool session_made_request(const struct director_session *s, const struct lease_grant *grant,
+			  uint64_t now_us)
+{
+	return grant->sent_us >= s->started_us && grant->sent_us <= now_us;
+}
+
 bool session_handle_lease_grant(struct director_session *s, const struct lease_grant *grant,
 				uint64_t now_us)
 {
-	if (grant->sent_us < s->started_us || grant->sent_us > now_us)
-		return false; /* not a request from this agent process */
+	if (!session_made_request(s, grant, now_us))
+		return false;
 	s->last_contact_us = now_us;
 	s->lease_granted = true;
 	uint64_t expires_us = grant->sent_us + (uint64_t)grant->lease_ms * 1000;

@@ -96,6 +96,9 @@ enum session_attach_result session_handle_attach_response(struct director_sessio
 /* Whether a message comes from the attached director and carries its fence. */
 bool session_is_current(const struct director_session *s, const struct peer *from,
 			struct fence fence);
+/* Whether the grant answers a request from this agent process. */
+bool session_made_request(const struct director_session *s, const struct lease_grant *grant,
+			  uint64_t now_us);
 /* Returns whether the lease was extended. */
 bool session_handle_lease_grant(struct director_session *s, const struct lease_grant *grant,
 				uint64_t now_us);

@@ -13,6 +13,7 @@
 #include "core/base/clock_step.h"
 #include "sched/proto/keeper_protocol.h"
 #include "sched/worker/director_session.h"
+#include "sched/worker/held_terms.h"
 #include "sched/worker/host_load.h"
 #include "sched/worker/moves.h"
 #include "sched/worker/output_server.h"
@@ -70,6 +71,7 @@ struct worker {
 	struct isolation isolation;
 
 	struct director_session session;
+	struct held_terms held_terms;
 	struct spool spool;
 	struct output_server output_server;
 	struct worker_moves moves;

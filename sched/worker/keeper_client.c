@@ -120,13 +120,14 @@ uint64_t keeper_client_deadline_us(const struct worker *w)
 
 void keeper_client_send_lease(struct worker *w, struct outbox *outbox)
 {
+	const struct keeper_message message = {.type = KEEPER_LEASE,
+					       .lease = {.expires_us = w->session.lease_expires_us,
+							 .lease_ms = w->session.lease_ms,
+							 .terms_from_us = w->held_terms.sent_us,
+							 .terms = w->held_terms.terms}};
+
 	if (w->keeper_state == KEEPER_READY)
-		send_to_keeper(w,
-			       &(struct keeper_message){
-				       .type = KEEPER_LEASE,
-				       .lease = {.expires_us = w->session.lease_expires_us,
-						 .lease_ms = w->session.lease_ms}},
-			       outbox);
+		send_to_keeper(w, &message, outbox);
 }
 
 void keeper_client_ack(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
@@ -274,6 +275,9 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 	entry->in_keeper = true;
 	entry->state = SPOOL_STARTING;
 	send_spawn(w, entry, &assignment, outbox);
+	/* The keeper ignored the extension of an attempt that still waited for its input. */
+	if (w->held_terms.terms.extension_ms > 0)
+		keeper_client_send_lease(w, outbox);
 }
 
 static void record_session_refusal(struct worker *w, struct id session, const char *reason)
@@ -464,7 +468,8 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 		if (entry->state == SPOOL_LOST)
 			attempt_clear_workdir(entry, outbox);
 	}
-	if (w->session.lease_expires_us > message->list_end.lease_expires_us)
+	if (w->session.lease_expires_us > message->list_end.lease_expires_us ||
+	    w->held_terms.terms.extension_serial != 0)
 		keeper_client_send_lease(w, outbox);
 	/* The next ATTACH informs the director, which applies on_lost to lost attempts. */
 	if (lost || capabilities_changed)
@@ -515,7 +520,8 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 	if (w->keeper_state == KEEPER_READY &&
 	    (message.type == KEEPER_RUNNING || message.type == KEEPER_LIST_END))
 		return; /* response to a duplicate LIST; it may predate later spawns */
-	entry = message.type == KEEPER_LIST_END || message.type == KEEPER_SESSION_REFUSED
+	entry = message.type == KEEPER_LIST_END || message.type == KEEPER_SESSION_REFUSED ||
+				message.type == KEEPER_TERMS_APPLIED
 			? NULL
 			: spool_find(&w->spool, message.attempt);
 	switch (message.type) {
@@ -541,6 +547,11 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 		break;
 	case KEEPER_OUTPUT:
 		output_server_notify(&w->output_server, message.attempt);
+		break;
+	case KEEPER_TERMS_APPLIED:
+		if (held_terms_confirm(&w->held_terms, message.lease.terms_from_us) &&
+		    w->session.attached)
+			w->session.next_lease_request_us = w->now_us;
 		break;
 	case KEEPER_LIST:
 	case KEEPER_LEASE:

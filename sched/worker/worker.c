@@ -60,6 +60,7 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 	w->any_user = config->any_user;
 	w->isolation.config = config->isolation;
 	buffer_init(&w->scratch, FRAME_MAX);
+	held_terms_init(&w->held_terms);
 	spool_init(&w->spool);
 	output_server_init(&w->output_server, &w->last_token);
 	if (spool_load(&w->spool, disk, w->machine_boot, error) != OK) {
@@ -83,6 +84,7 @@ void worker_close(struct worker *w)
 	output_server_fini(&w->output_server);
 	workdir_table_fini(&w->workdirs);
 	spool_fini(&w->spool);
+	held_terms_fini(&w->held_terms);
 	buffer_fini(&w->scratch);
 	free(w);
 }
@@ -186,6 +188,8 @@ void worker_turn(struct worker *w, struct outbox *outbox)
 						.load = host_load_permille(&w->load),
 						.restarting = w->restarting};
 
+		request.extension_serial =
+			held_terms_confirmed_serial(&w->held_terms, w->session.highest_fence);
 		request.cpu_sample = w->load.has_cpu ? w->load.cpu_permille + 1 : 0;
 		request.memory_sample = w->load.has_memory ? w->load.memory_permille + 1 : 0;
 		buffer_clear(&w->scratch);
@@ -367,7 +371,10 @@ static void handle_lease_grant(struct worker *w, const struct event *event, stru
 		return;
 	w->restart_granted =
 		w->restart_granted || (w->restarting && grant.sent_us >= w->restart_requested_us);
-	if (session_handle_lease_grant(&w->session, &grant, w->now_us))
+	const bool has_new_terms = session_made_request(&w->session, &grant, w->now_us) &&
+				   held_terms_update(&w->held_terms, &grant);
+
+	if (session_handle_lease_grant(&w->session, &grant, w->now_us) || has_new_terms)
 		keeper_client_send_lease(w, outbox);
 	if (grant.wants_load)
 		sample_load(w, outbox);
@@ -480,6 +487,8 @@ static void handle_frame(struct worker *w, const struct event *event, struct out
 	case FRAME_REPORT:
 	case FRAME_LEASE_REQUEST:
 	case FRAME_MOVE_REQUEST:
+	case FRAME_STOP_REQUEST:
+	case FRAME_STOP_READY:
 	case FRAME_RESPONSE:
 		break; /* not for a worker */
 	}

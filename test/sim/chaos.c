@@ -43,6 +43,8 @@ void chaos_vary(struct sim *s)
 		host_set_clock(s, &s->host[i]);
 		s->host[i].config.lease_s = lease_s;
 		s->host[i].config.kill_after_s = lease_s > 20 ? 10 : lease_s / 4;
+		s->host[i].config.outage_grace_s = s->seed % 5 == 0 ? 0 : 4 * lease_s;
+		s->host[i].config.planned_outage_grace_s = 6 * lease_s;
 		s->host[i].config.hold_timeout_s = 120; /* of one that never comes back */
 	}
 }
@@ -202,6 +204,20 @@ static void add_delay(struct sim *s, struct host *h)
 	}
 }
 
+/* A planned outage. One host is cut off once it has its extension. */
+static void stop_schedulers(struct sim *s)
+{
+	for (uint32_t i = 0; i < s->hosts; i++) {
+		struct host *h = &s->host[i];
+
+		if (!h->node || !(h->config.role & ROLE_SCHEDULER))
+			continue;
+		host_signal(s, h, SIGNAL_STOP);
+		restart_later(s, h);
+	}
+	sim_later(s, 2000000, (struct happening){.kind = HAPPEN_CHAOS, .a = CHAOS_ISOLATE});
+}
+
 static void a_fault(struct sim *s)
 {
 	struct host *h = anybody(s);
@@ -255,6 +271,8 @@ static void a_fault(struct sim *s)
 				drill(s, h);
 			else
 				switch_over(s, h, "");
+		} else if (s->seed % 3 == 1) {
+			stop_schedulers(s);
 		} else if (h->node) {
 			host_signal(s, h, SIGNAL_STOP);
 			restart_later(s, h);
@@ -289,6 +307,8 @@ void chaos_happens(struct sim *s, const struct happening *what)
 		join_again(s, &s->host[what->b - 1]);
 	else if (what->a == CHAOS_SPACE)
 		disk_full(&s->host[what->b - 1], false);
+	else if (what->a == CHAOS_ISOLATE && s->now_us < s->chaos_until_us)
+		isolate(s, any(s));
 	else if (what->a == CHAOS_STRIKE)
 		strike(s);
 	else if (what->a == CHAOS_CHANGE)

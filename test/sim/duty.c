@@ -1,12 +1,14 @@
 /* A person who decides about workers in a bad week: drains, disables, enables and removes them, and stops an agent that is to
  * end with its last job. With dice of its own, in one life of three. Once the week is over everybody may work again, and what
  * came back after a removal counts. */
+#include <stdio.h>
 #include <string.h>
 
 #include "core/base/must.h"
 #include "core/base/pack.h"
 #include "core/proto/rpc.h"
 #include "net/node/internal.h"
+#include "sched/api/workers.h"
 #include "sched/job/codec.h"
 #include "test/sim/sim.h"
 
@@ -29,17 +31,19 @@ void duty_begin(struct sim *s)
 
 void duty_ask(struct sim *s, struct host *at, const char *act, const char *node, uint64_t limit_ms)
 {
+	struct worker_admin_request request = {.action = WORKER_ACTION_REMOVE,
+					       .has_deadline = limit_ms > 0,
+					       .deadline_ms = limit_ms,
+					       .powered_off = strcmp(act, "powered-off") == 0};
 	struct buffer arguments;
-	struct pack p;
 
+	const bool is_known = request.powered_off || worker_action_parse(act, &request.action);
+
+	must(is_known);
+	snprintf(request.node, sizeof(request.node), "%s", node);
 	buffer_init(&arguments, 256);
-	pack_init(&p, &arguments);
-	pack_array(&p, 4);
-	pack_str(&p, act);
-	pack_str(&p, node);
-	pack_bool(&p, limit_ms > 0);
-	pack_u64(&p, limit_ms);
-	must(pack_err(&p) == OK);
+	enum err err = worker_admin_request_encode(&request, &arguments);
+	must(err == OK);
 	person_asks(s, at, RPC_WORKER_ADMIN, &arguments);
 	buffer_fini(&arguments);
 }

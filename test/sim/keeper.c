@@ -312,7 +312,8 @@ void keeper_effect(struct sim *s, struct host *h, const struct effect *e)
 					  .capabilities = EXEC_CAP_FILES | EXEC_CAP_UPLOAD_PARTS |
 							  EXEC_CAP_INPUTS | EXEC_CAP_CHECKPOINTS |
 							  EXEC_CAP_EXACT_PATHS | EXEC_CAP_MEMORY |
-							  EXEC_CAP_CPU | EXEC_CAP_SECRETS};
+							  EXEC_CAP_CPU | EXEC_CAP_SECRETS |
+							  EXEC_CAP_LEASE_TERMS};
 		w->keeper = keeper_open(&c);
 		w->life++;
 		w->wake_at = UINT64_MAX;

@@ -16,7 +16,7 @@
  *     level N L (its program knows the state's level L from its next start on),
  *     start N, stop N, kill N, power N, keeper-kill N, freeze N SECONDS, pause N SECONDS (its agent alone), full N, space N, slow N MS (its disk; 0: no
  *     more), hang N SECONDS (its disk), one N MS (a job, handed in there), hold N MS (one that waits for its worker),
- *     drain|disable|enable|remove|restore|discard N WORKER[:SECONDS] (asked there: a worker; by which deadline),
+ *     drain|disable|enable|remove|restore|discard|powered-off N WORKER[:SECONDS] (asked there: a worker; by which deadline),
  *     stop-by N SECONDS (its agent ends with its last job, or then), leave N (asked there: it ends for good),
  *     switch N [TO] (asked there: the director is to change), drill N (asked there: its loss is rehearsed),
  *     cut A B, cut A all, deaf A all (nobody reaches it), mute A all (it reaches nobody), power-all, start-all,
@@ -97,8 +97,8 @@ static void relabel(struct sim *s, struct host *h, const char *labels)
 /* `WORKER[:SECONDS]` */
 static bool decide(struct sim *s, struct host *h, const char *verb, const char *second)
 {
-	static const char *const acts[] = {"drain",  "disable", "enable",
-					   "remove", "restore", "discard"};
+	static const char *const acts[] = {"drain",   "disable", "enable",     "remove",
+					   "restore", "discard", "powered-off"};
 	const char *limit = strchr(second, ':');
 	char node[32];
 

@@ -484,6 +484,7 @@ enum chaos {
 	CHAOS_SPACE,      /* on host b */
 	CHAOS_CHANGE,     /* change.c */
 	CHAOS_STRIKE,     /* at a commit: the power goes everywhere, or workers sleep */
+	CHAOS_ISOLATE,    /* some host is cut off */
 	CHAOS_AMBUSH,     /* worker b has just asked for its lease: it sleeps */
 	CHAOS_ALONE,      /* host b, a moment later: nobody hears it any more */
 	CHAOS_DUTY,       /* duty.c */

@@ -38,7 +38,9 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/launch_tickets.h"
+#include "sched/director/control/workers/lease_extension.h"
 #include "sched/director/control/workers/leases.h"
+#include "sched/director/control/workers/outage_grace.h"
 #include "sched/director/control/workers/reports.h"
 #include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/director.h"
@@ -92,9 +94,11 @@ struct director {
 	struct job_watch_state job_watch;
 	struct key_rotation_state key_rotation;
 	struct launch_tickets_state launch_tickets;
+	struct lease_extension_state lease_extension;
 	struct leases_state leases;
 	struct limit_records_state limit_records;
 	struct line_records_state line_records;
+	struct outage_grace_state outage_grace;
 	struct read_fence_state read_fence;
 	struct reports_state reports;
 	struct result_copies_state result_copies;

@@ -453,6 +453,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 		entry->due_us = job->due_us;
 	else
 		entry->started_us = 0;
+	entry->assigned_us = job->assigned_us;
 	entry->ended_us = job->ended_us;
 	entry->stale = worker && job->assigned_us < worker->registered_us;
 	link_to_array(index, entry, job);

@@ -44,6 +44,7 @@ struct job_entry {
 		uint64_t
 			started_us; /* while it is assigned; 0 until its worker reports the start */
 	};
+	uint64_t assigned_us; /* the stamp of the current attempt's assignment */
 	uint64_t ended_us;
 	uint64_t pending_token;
 	struct pending_submit *pending_submit;

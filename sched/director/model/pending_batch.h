@@ -37,11 +37,12 @@ enum commit_action_kind {
 	ON_COMMIT_START_DRILL,     /* respond, then go silent */
 	ON_COMMIT_WORKER_UPDATED,  /* respond to a worker admin request */
 	ON_COMMIT_GRANT_GRACE,     /* grant the extended lease for an agent restart */
+	ON_COMMIT_EXTEND_LEASE,    /* grant the extension for a planned outage */
 };
 
 struct commit_action {
 	enum commit_action_kind kind;
-	struct id subject; /* a job, or a worker for ACK_ATTACH, WORKER_UPDATED and GRANT_GRACE */
+	struct id subject; /* a job, or a worker for the kinds that write its record */
 	struct attempt attempt;
 	struct reply_target reply;
 };

@@ -366,6 +366,7 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 	must(id_equal(worker->id, attach->node));
 	must(attach->slots <= SLOTS_MAX);
 	worker->attached = true;
+	worker->powered_off = false;
 	worker->accepted = false;
 	worker->linked = peer->link != 0;
 	worker->peer = *peer;
@@ -622,18 +623,24 @@ uint64_t worker_entry_contact_deadline_us(const struct worker_entry *worker, uin
 	return worker->last_contact_us + (uint64_t)lease_ms * 1000 / 2;
 }
 
+uint64_t lease_end_us(uint64_t start_us, uint32_t lease_ms)
+{
+	return start_us + (uint64_t)lease_ms * 1100 + LEASE_MARGIN_US;
+}
+
 uint64_t worker_entry_lease_expiry_us(const struct worker_entry *worker, uint32_t lease_ms)
 {
-	uint64_t expiry_us = worker->lease_start_us + (uint64_t)lease_ms * 1100 + LEASE_MARGIN_US;
+	uint64_t expiry_us = lease_end_us(worker->lease_start_us, lease_ms);
 
 	must(lease_ms > 0);
+	if (worker->powered_off)
+		return 0;
 	return expiry_us > worker->grace_until_us ? expiry_us : worker->grace_until_us;
 }
 
 void worker_entry_renew_grace(struct worker_entry *worker, uint64_t now_us)
 {
-	uint64_t expiry_us =
-		now_us + (uint64_t)worker->admin.restart_grace_ms * 1100 + LEASE_MARGIN_US;
+	uint64_t expiry_us = lease_end_us(now_us, worker->admin.restart_grace_ms);
 
 	if (worker->admin.restart_grace_ms > 0 && expiry_us > worker->grace_until_us)
 		worker->grace_until_us = expiry_us;

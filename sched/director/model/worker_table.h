@@ -6,7 +6,8 @@
  *  2. An attached worker is registered, or about to be, and has a peer to send to.
  *  3. A lease counts as expired only 1.1 * lease + 200 ms after the last event that could have
  *     started one: this director's start, an attach, a lease grant or an assignment. Clock rates
- *     are assumed to differ by at most 5%. The same margin applies to a restart grace lease.
+ *     are assumed to differ by at most 5%. The same margin applies to a restart grace lease,
+ *     to an attempt's grace and to an extension.
  *  4. Every worker that wants a lease is in the lease queue. Fence tokens never decrease along the
  *     queue, and requests without a fence come last. */
 #ifndef SCHED_DIRECTOR_MODEL_WORKER_TABLE_H
@@ -41,6 +42,21 @@ enum stale_job_decision {
 	STALE_JOBS_DISCARD,
 };
 
+/* See sched/director/control/workers/lease_extension.h. */
+enum extension_phase {
+	EXTENSION_NONE,
+	EXTENSION_STAGED,
+	EXTENSION_GRANTING,
+	EXTENSION_GRANTED,
+	EXTENSION_ENDING,
+};
+
+struct worker_extension {
+	enum extension_phase phase;
+	uint64_t serial;   /* of the change that the keeper is to confirm */
+	uint64_t until_us; /* latest expiry of an extension that the keeper may have, or 0 */
+};
+
 struct worker_entry {
 	struct id id;
 
@@ -63,6 +79,7 @@ struct worker_entry {
 	uint64_t registered_us;
 	struct worker_admin_state admin;
 	struct worker_absence absence;
+	uint32_t extension_ms;
 	struct resources capacity; /* see worker_table_set_capacity */
 	char *certified_labels;    /* `k=v,k=v`, or NULL; independent of `registered` */
 	/* Uncommitted changes to its record. It gets no new jobs until they commit. */
@@ -105,6 +122,9 @@ struct worker_entry {
 	uint64_t lease_start_us; /* latest time at which a lease could have started */
 	/* Latest expiry of a restart grace lease, or 0. */
 	uint64_t grace_until_us;
+	uint64_t grace_horizon_us; /* see sched/director/control/workers/outage_grace.h */
+	struct worker_extension extension;
+	bool powered_off; /* an admin has said so, and it has not attached since */
 	uint64_t lease_requested_us;        /* by the worker's clock */
 	uint32_t load;                      /* in thousandths, from the last lease request */
 	uint32_t cpu_sample, memory_sample; /* as in that request */
@@ -256,7 +276,10 @@ const char *worker_entry_name(const struct worker_entry *worker, char out[NAME_M
 /* When the worker will have missed two lease renewals, and counts as partitioned or hung. By then
  * it has also given up on this director. */
 uint64_t worker_entry_contact_deadline_us(const struct worker_entry *worker, uint32_t lease_ms);
-/* When its attempts will certainly have ended unless the lease is renewed (invariant 3). */
+/* When a lease that started by `start_us` has certainly expired (invariant 3). */
+uint64_t lease_end_us(uint64_t start_us, uint32_t lease_ms);
+/* When its lease expires unless it is renewed. Attempts may outlast that: see
+ * leases_attempt_expiry_us(). */
 uint64_t worker_entry_lease_expiry_us(const struct worker_entry *worker, uint32_t lease_ms);
 /* Queue a lease request, replacing any earlier one from this worker. */
 void worker_table_request_lease(struct worker_table *table, struct worker_entry *worker,

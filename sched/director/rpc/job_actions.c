@@ -63,7 +63,7 @@ static bool is_running_gang(const struct job *job)
 static bool may_abandon(const struct director *d, const struct job_entry *entry)
 {
 	return entry->state == JOB_CANCELLING && job_entry_is_unknown(entry) && entry->worker &&
-	       d->now_us >= worker_entry_lease_expiry_us(entry->worker, d->config.lease_ms);
+	       d->now_us >= leases_attempt_expiry_us(d, entry);
 }
 
 /* Cancel a job that is already cancelling: resend the command for each attempt, or abandon it.

@@ -128,7 +128,7 @@ static struct listing_cell worker_cell(struct buffer *scratch, const void *data,
 	const enum worker_status status = worker_entry_status(&d->workers, worker);
 	const bool drained = status == WORKER_STATUS_DRAINING && worker_entry_is_drained(worker);
 	const uint32_t slots_used = worker->used_slots - worker->preassigned;
-	const uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
+	const uint64_t expiry_us = leases_last_expiry_us(d, worker);
 	const uint64_t lease_us =
 		worker->used_slots && expiry_us > d->now_us ? expiry_us - d->now_us : 0;
 	const char *certified = worker->certified_labels ? worker->certified_labels : "";

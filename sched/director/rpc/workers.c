@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "core/base/must.h"
 #include "core/base/text.h"
@@ -69,9 +70,9 @@ static bool is_connected(const struct director *d, const struct worker_entry *wo
 /* A worker can be removed once it is disconnected and has no jobs under a lease. Jobs with
  * on_lost = hold may remain; they wait for the worker or an operator. */
 static const char *check_removal(const struct director *d, const struct worker_entry *worker,
-				 char reason[REASON_TEXT_MAX])
+				 bool powered_off, char reason[REASON_TEXT_MAX])
 {
-	uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
+	uint64_t expiry_us = leases_last_expiry_us(d, worker);
 	char name[NAME_MAX_LEN + 1];
 
 	worker_entry_name(worker, name);
@@ -80,10 +81,15 @@ static const char *check_removal(const struct director *d, const struct worker_e
 			 "cannot remove %.64s while it is connected; run `witan node leave` on "
 			 "that node",
 			 name);
-	else if (worker->used_slots > 0 && d->now_us < expiry_us)
+	else if (powered_off && worker_entry_is_live(worker))
 		snprintf(reason, REASON_TEXT_MAX,
-			 "cannot remove the worker yet: %u job(s) may still run on %.64s; its "
-			 "lease expires in %" PRIu64 " s",
+			 "%.64s is not powered off: other nodes still hear from it; if it has just "
+			 "lost power, try again in a few seconds",
+			 name);
+	else if (!powered_off && d->now_us < expiry_us)
+		snprintf(reason, REASON_TEXT_MAX,
+			 "cannot remove the worker yet: %u job(s) may still run on %.48s; its "
+			 "lease expires in %" PRIu64 " s; see --powered-off",
 			 worker->used_slots, name, (expiry_us - d->now_us) / 1000000 + 1);
 	else
 		return NULL;
@@ -121,7 +127,7 @@ static const char *apply_action(struct director *d, struct worker_entry *worker,
 								    worker->admin.restart_grace_ms};
 		break;
 	case WORKER_ACTION_REMOVE:
-		return check_removal(d, worker, text);
+		return check_removal(d, worker, args->powered_off, text);
 	case WORKER_ACTION_RESTORE:
 		return decide_stale_jobs(d, worker, STALE_JOBS_RESTORE);
 	case WORKER_ACTION_DISCARD:
@@ -177,6 +183,8 @@ static void audit_action(struct director *d, const struct worker_entry *worker,
 	snprintf(text, sizeof(text), "%s %s%s%s", worker_entry_name(worker, name),
 		 id_text(worker->id).s, args->has_deadline ? " deadline=" : "",
 		 args->has_deadline ? text_duration(args->deadline_ms * 1000).s : "");
+	if (args->powered_off)
+		snprintf(text + strlen(text), sizeof(text) - strlen(text), " powered-off");
 	txn_audit(d, batch, reply, worker_action_name(args->action), text);
 }
 
@@ -190,6 +198,10 @@ static void stage_action(struct director *d, struct worker_entry *worker,
 	else
 		worker_registry_stage(d, worker, batch);
 	audit_action(d, worker, args, reply, batch);
+	if (args->powered_off) {
+		worker->powered_off = true;
+		leases_schedule_check(d, d->now_us);
+	}
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_WORKER_UPDATED,
 							       .subject = worker->id,
 							       .reply = *reply});

@@ -151,7 +151,7 @@ const char *wait_reason_unreachable(const struct director *d, const struct job_e
 		return reason;
 	}
 	worker_entry_name(entry->worker, name);
-	expiry_us = worker_entry_lease_expiry_us(entry->worker, d->config.lease_ms);
+	expiry_us = leases_attempt_expiry_us(d, entry);
 	if (job_entry_is_stale(entry))
 		snprintf(reason, REASON_TEXT_MAX,
 			 "worker %.64s was removed and came back with this job; run `witan node "

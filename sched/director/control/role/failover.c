@@ -37,7 +37,7 @@ bool failover_may_assign(const struct director *d)
 	const struct failover_state *f = &d->failover;
 
 	return !f->holding && !f->split_brain && !f->shutting_down &&
-	       f->handover.phase < HANDOVER_MARKING;
+	       f->handover.phase < HANDOVER_MARKING && !lease_extension_outage_is_announced(d);
 }
 
 bool failover_may_commit(const struct director *d)

@@ -278,6 +278,8 @@ void attach_handle_request(struct director *d, const struct event *event, struct
 		attach.capabilities &= ~(uint32_t)EXEC_CAP_UPLOAD_PARTS;
 	if (attach.schema_version < SCHEMA_CHECKPOINTS)
 		attach.capabilities &= ~(uint32_t)EXEC_CAP_CHECKPOINTS;
+	if (attach.schema_version < SCHEMA_OUTAGE_GRACE)
+		attach.capabilities &= ~(uint32_t)EXEC_CAP_LEASE_TERMS;
 	resized = !resources_equal(&worker->capacity, &attach.capacity);
 	worker_table_set_capacity(&d->workers, worker, &attach.capacity);
 	if (!worker->attached || worker->capabilities != attach.capabilities)

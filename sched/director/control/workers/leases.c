@@ -1,6 +1,7 @@
 /* Granting leases to workers. */
 #include "sched/director/control/workers/leases.h"
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/read_fence.h"
@@ -19,6 +20,8 @@ void leases_start(struct director *d)
 		worker_entry_renew_lease(d->workers.entries[i], d->now_us);
 		worker_entry_renew_grace(d->workers.entries[i], d->now_us);
 	}
+	outage_grace_start(d);
+	lease_extension_start(d);
 	d->leases.check_us = d->now_us;
 }
 
@@ -47,16 +50,73 @@ void leases_extend(struct director *d, struct worker_entry *worker)
 	leases_schedule_check(d, worker_entry_lease_expiry_us(worker, d->config.lease_ms));
 }
 
-static void send_grant(struct director *d, const struct worker_entry *worker,
-		       const struct lease_grant *lease, struct outbox *outbox)
+uint64_t leases_attempt_expiry_us(const struct director *d, const struct job_entry *entry)
 {
+	const struct worker_entry *worker = entry->worker;
+	const uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
+
+	if (worker->powered_off || entry->on_lost == ON_LOST_HOLD)
+		return expiry_us;
+	const uint64_t grace_end_us =
+		lease_end_us(worker->lease_start_us, outage_grace_granted_ms(d, entry));
+
+	return max_u64(expiry_us, max_u64(grace_end_us, worker->extension.until_us));
+}
+
+uint64_t leases_last_expiry_us(const struct director *d, const struct worker_entry *worker)
+{
+	uint64_t expiry_us = 0;
+
+	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
+	     entry = worker_jobs_next(entry))
+		expiry_us = max_u64(expiry_us, leases_attempt_expiry_us(d, entry));
+	return expiry_us;
+}
+
+/* The number of an attempt that the worker may not have yet can be used again. */
+static bool may_have_terms(const struct job_entry *entry)
+{
+	return !entry->preassigned && (entry->acknowledged || job_entry_is_committed(entry));
+}
+
+static struct lease_terms build_terms(struct director *d, struct worker_entry *worker,
+				      struct buffer *graces)
+{
+	const struct grace_terms grace_terms = outage_grace_grant(d, worker);
+	struct lease_terms terms = {0};
+
+	lease_extension_grant(d, worker, &terms);
+	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
+	     entry = worker_jobs_next(entry)) {
+		const struct attempt_grace grace = {
+			.attempt = job_entry_attempt(entry),
+			.grace_ms = outage_grace_under_ms(d, grace_terms, entry)};
+
+		if (!may_have_terms(entry) || (grace.grace_ms == 0 && terms.extension_ms == 0))
+			continue;
+		if (attempt_graces_append(graces, &grace) != OK)
+			break; /* no worker holds more */
+	}
+	terms.graces = buffer_bytes(graces);
+	return terms;
+}
+
+static void send_grant(struct director *d, struct worker_entry *worker, struct lease_grant *lease,
+		       struct outbox *outbox)
+{
+	struct buffer graces;
 	enum err err;
 
+	buffer_init(&graces, ATTEMPT_GRACES_BYTES);
+	if (worker->capabilities & EXEC_CAP_LEASE_TERMS)
+		lease->terms = build_terms(d, worker, &graces);
 	buffer_clear(&d->scratch.body);
 	err = lease_grant_encode(lease, &d->scratch.body);
 	must(err == OK);
+	buffer_fini(&graces);
 	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE_GRANT, 0,
 		     buffer_bytes(&d->scratch.body));
+	leases_extend(d, worker);
 }
 
 /* An agent that is about to restart gets a longer lease. It is committed first, so that later
@@ -109,6 +169,8 @@ void leases_handle_request(struct director *d, const struct event *event, struct
 		announce_reattach(d, worker, outbox);
 		return;
 	}
+	lease_extension_confirm(d, worker, request.extension_serial);
+	outage_grace_update(d, worker);
 	if (worker->must_reattach ||
 	    (request.restarting && stage_restart_grace(d, worker, request.sent_us)))
 		return;
@@ -144,7 +206,6 @@ void leases_fence_done(struct director *d, uint64_t token, enum err err, struct 
 			continue; /* the worker retries */
 		must(worker->attached);
 		send_grant(d, worker, &lease, outbox);
-		leases_extend(d, worker);
 	}
 }
 

@@ -2,7 +2,9 @@
  *
  * A worker may run attempts only under a lease, unless they have on_lost = hold. A grant waits
  * for a fence that started after the request arrived, so a deposed director cannot extend a
- * lease that its successor considers expired. liveness.h acts on expiry. */
+ * lease that its successor considers expired. liveness.h acts on expiry.
+ *
+ * outage_grace.h and lease_extension.h let running attempts outlast the lease. */
 #ifndef SCHED_DIRECTOR_CONTROL_WORKERS_LEASES_H
 #define SCHED_DIRECTOR_CONTROL_WORKERS_LEASES_H
 
@@ -38,6 +40,11 @@ uint64_t leases_deadline_us(const struct director *d);
 
 /* Count the worker's lease from now. Call for anything that could start a lease on the worker. */
 void leases_extend(struct director *d, struct worker_entry *worker);
+
+/* When an assigned attempt has certainly ended, unless it has on_lost = hold or gets a renewal. */
+uint64_t leases_attempt_expiry_us(const struct director *d, const struct job_entry *entry);
+/* The latest of those times for the worker; 0 if it has no attempts. */
+uint64_t leases_last_expiry_us(const struct director *d, const struct worker_entry *worker);
 
 /* Handle a worker's lease request. It may go unanswered; the worker retries. */
 void leases_handle_request(struct director *d, const struct event *event, struct outbox *outbox);

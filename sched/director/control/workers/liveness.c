@@ -23,12 +23,17 @@ static void expire_lease(struct director *d, struct worker_entry *worker, struct
 	uint64_t lost_before = d->stats.lost;
 	uint64_t recheck_in_us = 0;
 
-	snprintf(reason, sizeof(reason), "worker %.64s was lost: its lease expired",
-		 worker_entry_name(worker, name));
+	snprintf(reason, sizeof(reason), "worker %.64s was lost: %s",
+		 worker_entry_name(worker, name),
+		 worker->powered_off ? "an admin reported it as powered off" : "its lease expired");
 	for (struct job_entry *entry = worker_jobs_first(worker), *next; entry; entry = next) {
+		const uint64_t expiry_us = leases_attempt_expiry_us(d, entry);
+
 		next = worker_jobs_next(entry);
-		if (job_entry_is_committed(entry))
-			(void)job_attempts_lose(d, entry, JOB_LOSS_WORKER, reason, false);
+		if (d->now_us < expiry_us)
+			leases_schedule_check(d, expiry_us);
+		else if (job_entry_is_committed(entry))
+			job_attempts_lose(d, entry, JOB_LOSS_WORKER, reason, worker->powered_off);
 		else
 			recheck_in_us = entry->parent ? STEP_RECHECK_US : JOB_RECHECK_US;
 	}

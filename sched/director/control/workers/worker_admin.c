@@ -89,6 +89,9 @@ void worker_admin_turn(struct director *d, struct outbox *outbox)
 		if (worker->admin.restart_grace_ms > 0 && worker->registered &&
 		    worker->pending_writes == 0)
 			expire_restart_grace(d, worker);
+		const uint64_t extension_check_us = lease_extension_expire(d, worker);
+		if (extension_check_us != UINT64_MAX)
+			schedule_check(d, extension_check_us - d->now_us);
 		const uint64_t delay_us = worker_expiry_check(d, worker, outbox);
 		if (delay_us != UINT64_MAX)
 			schedule_check(d, delay_us);

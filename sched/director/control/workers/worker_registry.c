@@ -16,6 +16,7 @@ void worker_registry_stage(struct director *d, struct worker_entry *worker,
 	struct worker_record record = {.registered_us = worker->registered_us,
 				       .admin = worker->admin,
 				       .absence = worker->absence,
+				       .extension_ms = worker->extension_ms,
 				       .capacity = worker->capacity};
 	enum err err;
 
@@ -44,6 +45,8 @@ static void unregister(struct director *d, struct worker_entry *worker)
 	worker->registered_us = 0;
 	worker->admin = (struct worker_admin_state){0};
 	worker->absence = (struct worker_absence){0};
+	worker->extension_ms = 0;
+	worker->extension = (struct worker_extension){0};
 	/* A worker that attached while its removal was pending has to register again. */
 	if (worker->attached)
 		announce_require_reattach(d, worker);
@@ -80,6 +83,7 @@ void worker_registry_apply(struct director *d, struct bytes name, struct bytes v
 	worker->registered_us = record.registered_us;
 	worker->admin = record.admin;
 	worker->absence = record.absence;
+	worker->extension_ms = record.extension_ms;
 	if (!d->serving || !worker->attached)
 		worker_table_set_capacity(&d->workers, worker, &record.capacity);
 	memcpy(worker->machine_boot, record.machine_boot, sizeof(worker->machine_boot));
@@ -93,6 +97,7 @@ void worker_registry_load(struct director *d)
 		d->workers.entries[i]->registered = false;
 		d->workers.entries[i]->admin = (struct worker_admin_state){0};
 		d->workers.entries[i]->absence = (struct worker_absence){0};
+		d->workers.entries[i]->extension_ms = 0;
 		worker_table_load_certified(&d->workers, d->workers.entries[i]);
 	}
 	while (kv_next(d->map, key, &key, &value) == OK &&
@@ -108,6 +113,8 @@ void worker_registry_batch_done(struct director *d, struct worker_entry *worker,
 
 	must(worker->pending_writes > 0);
 	worker->pending_writes--;
+	if (!committed)
+		worker->powered_off = false;
 	if (!worker->registered)
 		worker_table_remove_if_unused(&d->workers, worker);
 	else if (!committed && worker->pending_writes == 0 &&

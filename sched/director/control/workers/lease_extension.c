@@ -1,0 +1,170 @@
+/* Lease extensions for a planned outage of the schedulers. */
+#include "sched/director/control/workers/lease_extension.h"
+
+#include "sched/director/control/context.h"
+#include "sched/director/control/workers/worker_registry.h"
+
+/* From the last announcement until the stopping node has certainly exited. */
+#define ANNOUNCEMENT_US UINT64_C(5000000)
+
+void lease_extension_start(struct director *d)
+{
+	d->lease_extension.announced_until_us = 0;
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
+
+		worker->extension = (struct worker_extension){0};
+		if (worker->extension_ms > 0)
+			worker->extension.until_us = lease_end_us(d->now_us, worker->extension_ms);
+	}
+}
+
+bool lease_extension_outage_is_announced(const struct director *d)
+{
+	return d->now_us < d->lease_extension.announced_until_us;
+}
+
+static void stage_record(struct director *d, struct worker_entry *worker,
+			 enum commit_action_kind kind)
+{
+	struct pending_batch *batch = pending_batches_current(&d->batches);
+
+	worker_registry_stage(d, worker, batch);
+	pending_batch_on_commit(batch,
+				&(struct commit_action){.kind = kind, .subject = worker->id});
+}
+
+/* Returns whether the worker needs nothing more. */
+static bool extend(struct director *d, struct worker_entry *worker)
+{
+	if (worker->used_slots == 0 || !worker->registered ||
+	    worker->extension.phase == EXTENSION_GRANTED)
+		return true;
+	if (!worker->attached)
+		return !worker_entry_is_live(worker);
+	if (!(worker->capabilities & EXEC_CAP_LEASE_TERMS))
+		return true;
+	if (worker->extension.phase == EXTENSION_NONE && worker->pending_writes == 0) {
+		if (worker->extension_ms < d->config.planned_outage_grace_ms)
+			worker->extension_ms = d->config.planned_outage_grace_ms;
+		worker->extension.phase = EXTENSION_STAGED;
+		stage_record(d, worker, ON_COMMIT_EXTEND_LEASE);
+	}
+	return false;
+}
+
+bool lease_extension_announce_outage(struct director *d, struct outbox *outbox)
+{
+	const bool is_new = !lease_extension_outage_is_announced(d);
+	uint32_t waiting = 0;
+
+	if (d->config.planned_outage_grace_ms <= d->config.lease_ms ||
+	    !schema_upgrade_reached(d, SCHEMA_OUTAGE_GRACE))
+		return true;
+	d->lease_extension.announced_until_us = d->now_us + ANNOUNCEMENT_US;
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
+
+		/* An earlier extension does not cover the attempts that started since. */
+		if (is_new && worker->extension.phase != EXTENSION_STAGED)
+			worker->extension.phase = EXTENSION_NONE;
+		waiting += !extend(d, worker);
+	}
+	if (is_new && waiting > 0)
+		outbox_log(outbox, LOG_LEVEL_INFO,
+			   "extending leases for a planned outage: workers=%u for_s=%u", waiting,
+			   d->config.planned_outage_grace_ms / 1000);
+	return waiting == 0;
+}
+
+static void begin_change(struct director *d, struct worker_entry *worker,
+			 enum extension_phase phase)
+{
+	worker->extension.phase = phase;
+	worker->extension.serial = ++d->lease_extension.last_serial;
+}
+
+void lease_extension_write_done(struct director *d, struct id worker_id, bool committed,
+				struct outbox *outbox)
+{
+	struct worker_entry *worker = worker_table_find(&d->workers, worker_id);
+
+	if (!worker)
+		return;
+	if (!committed || !worker->registered) {
+		worker->extension.phase = EXTENSION_NONE;
+		return;
+	}
+	begin_change(d, worker, EXTENSION_GRANTING);
+	if (worker->attached)
+		announce_reattach(d, worker, outbox);
+}
+
+/* A new director does not know whether its predecessor heard an announcement a moment ago. */
+static bool outage_may_follow(const struct director *d)
+{
+	return lease_extension_outage_is_announced(d) ||
+	       d->now_us < d->serving_since_us + ANNOUNCEMENT_US;
+}
+
+void lease_extension_grant(struct director *d, struct worker_entry *worker,
+			   struct lease_terms *terms)
+{
+	struct worker_extension *extension = &worker->extension;
+	const bool is_extended =
+		extension->phase == EXTENSION_GRANTING || extension->phase == EXTENSION_GRANTED;
+
+	if (lease_extension_outage_is_announced(d) && is_extended) {
+		terms->extension_serial = extension->serial;
+		terms->extension_ms = worker->extension_ms;
+		extension->until_us = lease_end_us(d->now_us, worker->extension_ms);
+		return;
+	}
+	if (outage_may_follow(d) || extension->phase == EXTENSION_STAGED ||
+	    d->now_us >= extension->until_us)
+		return;
+	if (extension->phase != EXTENSION_ENDING)
+		begin_change(d, worker, EXTENSION_ENDING);
+	terms->extension_serial = extension->serial;
+}
+
+void lease_extension_confirm(struct director *d, struct worker_entry *worker, uint64_t serial)
+{
+	struct worker_extension *extension = &worker->extension;
+
+	if (serial != extension->serial)
+		return;
+	if (extension->phase == EXTENSION_GRANTING) {
+		extension->phase = EXTENSION_GRANTED;
+	} else if (extension->phase == EXTENSION_ENDING) {
+		*extension = (struct worker_extension){0};
+		worker_admin_check_now(d);
+	}
+}
+
+uint64_t lease_extension_expire(struct director *d, struct worker_entry *worker)
+{
+	if (worker->extension_ms == 0 || !worker->registered || worker->pending_writes > 0)
+		return UINT64_MAX;
+	if (lease_extension_outage_is_announced(d))
+		return d->lease_extension.announced_until_us;
+	if (worker->used_slots > 0 && d->now_us < worker->extension.until_us)
+		return worker->extension.until_us;
+	worker->extension = (struct worker_extension){0};
+	worker->extension_ms = 0;
+	stage_record(d, worker, ON_COMMIT_WORKER_UPDATED);
+	return UINT64_MAX;
+}
+
+void lease_extension_turn(struct director *d)
+{
+	if (!lease_extension_outage_is_announced(d))
+		d->lease_extension.announced_until_us = 0;
+}
+
+uint64_t lease_extension_deadline_us(const struct director *d)
+{
+	const uint64_t until_us = d->lease_extension.announced_until_us;
+
+	return until_us > 0 ? until_us : UINT64_MAX;
+}

@@ -1,0 +1,51 @@
+/* Extends the leases of running attempts before an orderly stop loses the quorum, and ends the
+ * extensions once the schedulers are back. net/node/planned_stop.h says when.
+ *
+ *     NONE -> STAGED -> GRANTING -> GRANTED           an outage is announced
+ *       its record    the keeper
+ *       commits       confirms
+ *     any -> ENDING -> NONE                           no outage is announced
+ *              the keeper confirms, and the record is cleared
+ *
+ * The worker's record holds the length, so a new director counts it from its own start. The worker
+ * gets the change with its next lease, which it requests at once when told to attach again. */
+#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_LEASE_EXTENSION_H
+#define SCHED_DIRECTOR_CONTROL_WORKERS_LEASE_EXTENSION_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/machine/outbox.h"
+#include "sched/director/model/worker_table.h"
+#include "sched/proto/lease_terms.h"
+
+struct director;
+
+struct lease_extension_state {
+	uint64_t announced_until_us; /* an outage is expected before then; 0 if none is */
+	uint64_t last_serial;
+};
+
+/* Call when this node starts serving. */
+void lease_extension_start(struct director *d);
+
+/* Announce an outage, or repeat that. Returns true once every reachable keeper has confirmed. */
+bool lease_extension_announce_outage(struct director *d, struct outbox *outbox);
+/* Nothing is assigned meanwhile, because its extension might come too late. */
+bool lease_extension_outage_is_announced(const struct director *d);
+void lease_extension_write_done(struct director *d, struct id worker_id, bool committed,
+				struct outbox *outbox);
+
+/* Add the extension or its end, if either is due, to a grant. */
+void lease_extension_grant(struct director *d, struct worker_entry *worker,
+			   struct lease_terms *terms);
+/* `serial` is from the worker's lease request. */
+void lease_extension_confirm(struct director *d, struct worker_entry *worker, uint64_t serial);
+
+/* Clear the worker's record if its extension is over. Returns when to check again, or UINT64_MAX. */
+uint64_t lease_extension_expire(struct director *d, struct worker_entry *worker);
+
+void lease_extension_turn(struct director *d);
+uint64_t lease_extension_deadline_us(const struct director *d);
+
+#endif

@@ -1,0 +1,26 @@
+/* The identity of an attempt. */
+#ifndef SCHED_PROTO_ATTEMPT_H
+#define SCHED_PROTO_ATTEMPT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/base/id.h"
+
+/* In `step`: the attempt only resolves the image's tag (director/control/jobs/image_pin.h). */
+#define ATTEMPT_RESOLVES_IMAGE (1u << 16)
+/* In `step` of a request for result files: read CHECKPOINT_FILE instead. */
+#define ATTEMPT_CHECKPOINT (1u << 17)
+
+struct attempt {
+	struct id job;
+	uint32_t step;
+	uint32_t number; /* from 1 */
+};
+
+static inline bool attempt_equal(struct attempt a, struct attempt b)
+{
+	return id_equal(a.job, b.job) && a.step == b.step && a.number == b.number;
+}
+
+#endif
