@@ -141,10 +141,13 @@ static int read_source(struct migration *m)
 /* Release the director's role, since the next schedulers may be others, and add an audit record. */
 static void adjust_state(struct migration *m)
 {
-	const struct state_key held = state_key_held(), key = audit_key(clock_wall_us());
+	const struct state_key held = state_key_held();
 	struct audit_record record = {.uid = geteuid(), .action = "store migrate"};
 	struct buffer encoded;
 	struct bytes oldest, stamp;
+	const struct state_key key =
+		audit_key(audit_place(&record, clock_wall_us(), audit_last_position(m->map, 0),
+				      schema_version_read(m->map)));
 
 	kv_delete(m->map, state_key_bytes(&held));
 	if (audit_find_evictable(m->map, &oldest) &&

@@ -65,6 +65,7 @@
 #define SCHEMA_PIPELINES      6u
 #define SCHEMA_CHECKPOINTS    6u
 #define SCHEMA_ACCOUNTS       6u
+#define SCHEMA_AUDIT_TIME     7u
 #define SCHEMA_CHECKSUMS      7u
 #define SCHEMA_OUTAGE_GRACE   7u
 #define SCHEMA_WORKER_REASONS 7u

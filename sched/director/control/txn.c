@@ -17,6 +17,8 @@ void txn_start(struct director *d)
 {
 	d->txn.audit_counted_us = 0;
 	d->txn.audit_count = 0;
+	d->txn.audit_last_position = 0;
+	d->txn.audit_once_us = 0;
 	d->txn.retry_us = 0;
 	d->txn.audit_evicted_us = 0;
 }
@@ -25,6 +27,21 @@ uint64_t txn_stamp(struct director *d)
 {
 	txn_observe_stamp(d, MAX(d->wall_us, d->txn.stamp_us + 1));
 	return d->txn.stamp_us;
+}
+
+bool txn_stamps_are_ahead(const struct director *d)
+{
+	return d->wall_us != 0 && d->txn.stamp_us > d->wall_us + CLOCK_STEP_MIN_US;
+}
+
+uint64_t txn_time(struct director *d)
+{
+	if (!txn_stamps_are_ahead(d))
+		return txn_stamp(d);
+	/* Requests of one turn share a clock reading. */
+	if (d->txn.time_us < d->wall_us || d->txn.time_us > d->wall_us + CLOCK_STEP_MIN_US)
+		d->txn.time_us = d->wall_us;
+	return ++d->txn.time_us;
 }
 
 void txn_observe_stamp(struct director *d, uint64_t stamp_us)
@@ -36,6 +53,8 @@ void txn_observe_stamp(struct director *d, uint64_t stamp_us)
 void txn_rewind_stamp(struct director *d, uint64_t wall_us)
 {
 	d->txn.stamp_us = job_index_rewind(&d->jobs, wall_us);
+	if (d->txn.time_us <= wall_us + CLOCK_STEP_MIN_US)
+		txn_observe_stamp(d, d->txn.time_us);
 }
 
 void txn_set_applied_position(struct director *d, uint64_t position)
@@ -195,24 +214,42 @@ static void evict_audit_record(struct director *d, struct pending_batch *batch)
 	pending_batch_delete(&d->batches, batch, key);
 }
 
-void txn_audit(struct director *d, struct pending_batch *batch, const struct reply_target *request,
-	       const char *action, const char *text)
+static void stage_audit_record(struct director *d, struct pending_batch *batch,
+			       struct audit_record *record, uint64_t time_us)
 {
-	struct state_key key = audit_key(txn_stamp(d));
-	struct audit_record record = {.uid = request->caller.uid,
-				      .node = id_is_none(request->peer.id) ? d->config.self
-									   : request->peer.id};
-	enum err err;
+	const uint64_t last = audit_last_position(d->map, d->txn.audit_last_position);
+	const uint64_t position =
+		audit_place(record, time_us, last, d->schema_upgrade.version.committed);
+	const struct state_key key = audit_key(position);
 
-	memcpy(record.owner, request->caller.name, sizeof(record.owner));
-	snprintf(record.action, sizeof(record.action), "%s", action);
-	snprintf(record.text, sizeof(record.text), "%s", text);
+	d->txn.audit_last_position = MAX(last, position);
 	buffer_clear(&d->scratch.record);
-	err = audit_record_encode(&record, &d->scratch.record);
+	const enum err err = audit_record_encode(record, &d->scratch.record);
 	must(err == OK);
 	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
 			  buffer_bytes(&d->scratch.record));
 	evict_audit_record(d, batch);
+}
+
+void txn_audit(struct director *d, struct pending_batch *batch, const struct reply_target *request,
+	       const char *action, const char *text)
+{
+	struct audit_record record = {.uid = request->caller.uid,
+				      .node = id_is_none(request->peer.id) ? d->config.self
+									   : request->peer.id};
+
+	memcpy(record.owner, request->caller.name, sizeof(record.owner));
+	snprintf(record.action, sizeof(record.action), "%s", action);
+	snprintf(record.text, sizeof(record.text), "%s", text);
+	stage_audit_record(d, batch, &record, txn_time(d));
+}
+
+void txn_audit_once(struct director *d, struct audit_record *record, uint64_t time_us)
+{
+	if (d->txn.audit_once_us == time_us || audit_may_have_recorded(d->map, time_us))
+		return;
+	d->txn.audit_once_us = time_us;
+	stage_audit_record(d, pending_batches_current(&d->batches), record, time_us);
 }
 
 bool txn_has_capacity(const struct director *d)
@@ -262,6 +299,7 @@ void txn_flush(struct director *d, struct outbox *outbox)
 void txn_back_off(struct director *d)
 {
 	d->txn.retry_us = d->now_us + DIRECTOR_RETRY_MS * 1000u;
+	d->txn.audit_once_us = 0;
 	d->txn.audit_evicted_us = 0;
 }
 

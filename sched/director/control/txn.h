@@ -16,17 +16,21 @@
 #include "sched/job/job.h"
 #include "sched/job/parallel_block.h"
 
+struct audit_record;
 struct director;
 
 struct txn_state {
-	uint64_t applied_position; /* log position of the last applied batch */
-	uint64_t stamp_us;         /* highest timestamp issued or observed since a rewind */
-	uint64_t highest_stamp_us; /* the same, regardless of rewinds */
-	uint64_t last_sent_us;     /* when the last batch was proposed */
-	uint64_t retry_us;         /* end of the back-off after a failed commit; 0 if none */
-	uint64_t audit_evicted_us; /* stamp of the last audit record staged for deletion */
-	uint64_t audit_counted_us; /* stamp of the last audit record in audit_count */
-	uint32_t audit_count;      /* up to AUDIT_MAX */
+	uint64_t applied_position;    /* log position of the last applied batch */
+	uint64_t stamp_us;            /* highest timestamp issued or observed since a rewind */
+	uint64_t highest_stamp_us;    /* the same, regardless of rewinds */
+	uint64_t time_us;             /* the last result of txn_time() that was not a timestamp */
+	uint64_t last_sent_us;        /* when the last batch was proposed */
+	uint64_t retry_us;            /* end of the back-off after a failed commit; 0 if none */
+	uint64_t audit_evicted_us;    /* stamp of the last audit record staged for deletion */
+	uint64_t audit_counted_us;    /* stamp of the last audit record in audit_count */
+	uint64_t audit_last_position; /* highest that is staged or known to be in the map */
+	uint64_t audit_once_us;       /* time of the record that txn_audit_once() has staged */
+	uint32_t audit_count;         /* up to AUDIT_MAX */
 };
 
 /* Reset the back-off when this node starts serving. */
@@ -35,6 +39,13 @@ void txn_start(struct director *d);
 /* Issue a wall-clock timestamp for a decision. Timestamps strictly increase, except across
  * txn_rewind_stamp(). */
 uint64_t txn_stamp(struct director *d);
+
+/* Whether timestamps need a rewind, because the latest is well ahead of the clock. */
+bool txn_stamps_are_ahead(const struct director *d);
+
+/* The time for a record that is not ordered against jobs or workers. Like txn_stamp(), but it also
+ * follows a corrected clock while the rewind has to wait. */
+uint64_t txn_time(struct director *d);
 
 /* Make future timestamps exceed one found in the replicated state. */
 void txn_observe_stamp(struct director *d, uint64_t stamp_us);
@@ -67,6 +78,10 @@ void txn_reload_job(struct director *d, struct id id);
 /* Add an audit record for the caller of `request`, evicting the oldest if the log is full. */
 void txn_audit(struct director *d, struct pending_batch *batch, const struct reply_target *request,
 	       const char *action, const char *text);
+
+/* Add the audit record of an action that happened outside the director at `time_us`, unless the log
+ * has it already. */
+void txn_audit_once(struct director *d, struct audit_record *record, uint64_t time_us);
 
 /* Whether the unsent batches can take more. Loops that stage many changes stop when they cannot. */
 bool txn_has_capacity(const struct director *d);

@@ -1,7 +1,10 @@
-/* The audit log of operator actions. Records are keyed by big-endian stamp, so key order is time
- * order. At AUDIT_MAX, the batch that adds a record also deletes the oldest.
+/* The audit log of operator actions. Records are keyed by big-endian position, in the order of
+ * their commits. At AUDIT_MAX, the batch that adds a record also deletes the oldest.
  *
- *     audit/STAMP   [uid, node that received the request, action, text, optional owner] */
+ * A position is the record's time, unless the log has a later position from a clock that was ahead.
+ * The record then takes the next position, and holds its time (from SCHEMA_AUDIT_TIME).
+ *
+ *     audit/POSITION   [uid, node that received the request, action, text, optional owner and time] */
 #ifndef SCHED_DIRECTOR_MODEL_AUDIT_H
 #define SCHED_DIRECTOR_MODEL_AUDIT_H
 
@@ -20,14 +23,23 @@ struct audit_record {
 	char action[AUDIT_ACTION_MAX];
 	char text[AUDIT_TEXT_MAX];
 	char owner[NAME_MAX_LEN + 1]; /* the user or token that acted; empty for a local user */
+	uint64_t time_us;             /* 0 if the position is the time */
 };
 
 MUST_USE enum err audit_record_encode(const struct audit_record *record, struct buffer *out);
 MUST_USE enum err audit_record_decode(struct bytes encoded, struct audit_record *out);
 
-struct state_key audit_key(uint64_t stamp_us);
+struct state_key audit_key(uint64_t position);
 /* Decode the part of a key after its prefix. */
 uint64_t audit_stamp(struct bytes name);
+uint64_t audit_record_time_us(const struct audit_record *record, uint64_t position);
+/* The highest position in the map, or `known` if none is higher. */
+uint64_t audit_last_position(const struct kv *map, uint64_t known);
+/* The position for a record of `time_us` that follows `last`. Sets the record's time if needed. */
+uint64_t audit_place(struct audit_record *record, uint64_t time_us, uint64_t last,
+		     uint32_t schema_version);
+/* Whether the log has a record of exactly this time, or may have evicted it. */
+bool audit_may_have_recorded(const struct kv *map, uint64_t time_us);
 /* Returns true, with the oldest record's key, if the log is full. */
 bool audit_find_evictable(const struct kv *map, struct bytes *key);
 

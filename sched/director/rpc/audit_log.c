@@ -10,13 +10,13 @@
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
 
-struct stamped_record {
-	uint64_t stamp_us;
+struct stored_record {
+	uint64_t position;
 	struct bytes value;
 };
 
 struct audit_row {
-	uint64_t stamp_us;
+	uint64_t time_us;
 	struct audit_record record;
 };
 
@@ -26,7 +26,7 @@ static struct listing_cell audit_cell(struct buffer *scratch, const void *data, 
 
 	switch ((enum audit_column)column) {
 	case AUDIT_TIME:
-		return cell_time(row->stamp_us);
+		return cell_time(row->time_us);
 	case AUDIT_PRINCIPAL:
 		return cell_optional_text(scratch, row->record.owner);
 	case AUDIT_UID:
@@ -41,13 +41,15 @@ static struct listing_cell audit_cell(struct buffer *scratch, const void *data, 
 	return cell_nil();
 }
 
-static void offer_record(struct listing_page *page, const struct stamped_record *stamped)
+static void offer_record(struct listing_page *page, const struct stored_record *stored)
 {
-	const uint64_t key = htobe64(~stamped->stamp_us); /* newest first */
-	struct audit_row row = {.stamp_us = stamped->stamp_us};
+	const uint64_t key = htobe64(~stored->position); /* newest first */
+	struct audit_row row;
 
-	if (listing_query_matches_time(&page->query, row.stamp_us) &&
-	    audit_record_decode(stamped->value, &row.record) == OK &&
+	if (audit_record_decode(stored->value, &row.record) != OK)
+		return;
+	row.time_us = audit_record_time_us(&row.record, stored->position);
+	if (listing_query_matches_time(&page->query, row.time_us) &&
 	    listing_query_matches_user(&page->query, row.record.owner, row.record.uid) &&
 	    listing_page_offer(page, bytes_of(&key, sizeof(key))))
 		listing_add_row(&page->listing, audit_cell, &row);
@@ -57,12 +59,12 @@ static void offer_record(struct listing_page *page, const struct stamped_record 
 static void add_rows(const struct kv *map, struct listing_page *page)
 {
 	struct bytes key = state_key_prefix(STATE_AUDIT), value, name;
-	struct stamped_record *records = NULL;
+	struct stored_record *records = NULL;
 	uint32_t count = 0, capacity = 0;
 
 	while (kv_next(map, key, &key, &value) == OK && state_key_kind(key, &name) == STATE_AUDIT) {
 		GROW(records, capacity, count + 1, AUDIT_MAX);
-		records[count++] = (struct stamped_record){audit_stamp(name), value};
+		records[count++] = (struct stored_record){audit_stamp(name), value};
 	}
 	while (count > 0 && !listing_page_has_ended(page))
 		offer_record(page, &records[--count]);

@@ -123,7 +123,7 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 	record.uid = request->uid;
 	memcpy(record.owner, reply->caller.name, sizeof(record.owner));
 	memcpy(record.account, reply->caller.account, sizeof(record.account));
-	record.updated_us = txn_stamp(d);
+	record.updated_us = txn_time(d);
 	record.paused = exists && old.paused;
 	reason = check_change(d, exists ? &old : NULL, &reply->caller, &code);
 	if (!reason)

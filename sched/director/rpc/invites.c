@@ -66,7 +66,7 @@ static void create_invite(struct director *d, const struct invite_request *args,
 		.hash = args->hash,
 		.roles = (uint8_t)(args->roles & ~INVITE_HAS_LABELS),
 		.uses = args->uses,
-		.created_us = txn_stamp(d),
+		.created_us = txn_time(d),
 		.expires_us = args->ttl_s ? d->wall_us + args->ttl_s * SECOND_US : 0,
 		.login_users = args->login_users,
 	};

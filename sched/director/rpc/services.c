@@ -104,7 +104,7 @@ static void put_service(struct director *d, const struct rpc_request *request,
 			struct outbox *outbox)
 {
 	struct service_record service = {
-		.uid = request->uid, .updated_us = txn_stamp(d), .text = args->text};
+		.uid = request->uid, .updated_us = txn_time(d), .text = args->text};
 	struct job_file_options options = {.path = args->name, .validate_only = true};
 	struct state_key key = state_key_named(STATE_SERVICE, args->name);
 	char reason[SERVICE_ERROR_MAX];

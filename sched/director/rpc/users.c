@@ -107,7 +107,7 @@ static bool has_same_password(const struct change *c)
 static void store_password(struct change *c)
 {
 	memcpy(c->user.password_hash, c->args.password_hash, PASSWORD_HASH_SIZE);
-	c->user.password_us = txn_stamp(c->d);
+	c->user.password_us = txn_time(c->d);
 	access_records_put_user(c->d, c->args.name, &c->user);
 	access_records_delete_tokens(c->d, c->args.name);
 }
@@ -124,7 +124,7 @@ static void add_user(struct change *c)
 		reply_conflict(c->d, c->reply, "there are too many users: remove one first",
 			       c->outbox);
 	} else {
-		c->user = (struct user_record){.role = c->args.role, .created_us = txn_stamp(c->d)};
+		c->user = (struct user_record){.role = c->args.role, .created_us = txn_time(c->d)};
 		store_password(c);
 		accounts_unlink(c->d, c->args.name); /* an expired token's link */
 		finish_audited(c, "user add");
@@ -208,7 +208,7 @@ static void store_token(const struct change *c, uint64_t ttl_s)
 {
 	const struct principal *caller = &c->reply->caller;
 	struct token_record token = {.role = c->args.role,
-				     .created_us = txn_stamp(c->d),
+				     .created_us = txn_time(c->d),
 				     .expires_us = ttl_s ? c->d->wall_us + ttl_s * SECOND_US : 0};
 
 	memcpy(token.name, c->args.name, sizeof(token.name));

@@ -80,7 +80,7 @@ bool certified_labels_grant(struct director *d, struct id node, const char *labe
 	}
 	if (!exists) {
 		make_room(d, outbox);
-		record.certified_us = txn_stamp(d);
+		record.certified_us = txn_time(d);
 		snprintf(record.labels, sizeof(record.labels), "%s", labels);
 	}
 	/* A retry writes the record again, because the first write may still fail. */

@@ -42,7 +42,7 @@ void invites_create_first(struct director *d, const struct identity *ca)
 {
 	struct invite_record invite = {
 		.roles = INVITE_ANY_ROLE,
-		.created_us = txn_stamp(d),
+		.created_us = txn_time(d),
 		.expires_us = d->wall_us + INVITE_FIRST_TTL_S * UINT64_C(1000000),
 		.creator = "init",
 	};

@@ -33,7 +33,7 @@ void accounting_set_report(struct director *d, const struct attempt_report *repo
 
 static uint64_t now_us(const struct director *d)
 {
-	return MAX(d->wall_us, d->txn.stamp_us);
+	return txn_stamps_are_ahead(d) ? d->wall_us : MAX(d->wall_us, d->txn.stamp_us);
 }
 
 /* --- Finding the attempts that end --- */

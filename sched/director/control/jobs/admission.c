@@ -98,7 +98,7 @@ const char *admission_check_job(const struct director *d, const struct job_spec 
 	return admission_check_group(d, spec, text);
 }
 
-const char *admission_check_capacity(const struct director *d, char out[REASON_TEXT_MAX])
+static const char *check_capacity(const struct director *d, char out[REASON_TEXT_MAX])
 {
 	const char *reason = failover_check_writable(d);
 
@@ -118,6 +118,14 @@ const char *admission_check_capacity(const struct director *d, char out[REASON_T
 	else
 		return NULL;
 	return out;
+}
+
+const char *admission_check_capacity(const struct director *d, char out[REASON_TEXT_MAX])
+{
+	/* The job would get a time from before the correction. */
+	if (wall_clock_is_rewinding(d))
+		return "the director is adjusting to its corrected clock: try again in 1 s";
+	return check_capacity(d, out);
 }
 
 static void send_job_id(struct director *d, struct id job, const struct reply_target *reply,
@@ -239,7 +247,7 @@ bool admission_add_calendar_job(struct director *d, const struct submit_request 
 	char text[REASON_TEXT_MAX];
 
 	must(submit->spec.dependencies.len == 0);
-	const char *refusal = admission_check_capacity(d, text);
+	const char *refusal = check_capacity(d, text);
 
 	if (refusal && d->now_us >= d->admission.calendar_warning_us) {
 		outbox_log(outbox, LOG_LEVEL_WARN, "calendar run delayed: name=%s why=\"%s\"",

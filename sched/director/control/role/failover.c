@@ -108,20 +108,15 @@ void failover_load(struct director *d)
 
 void failover_handle_generation(struct director *d, const struct notification *notification)
 {
-	struct state_key key = audit_key(notification->generation.wall_us);
 	struct audit_record record = {.uid = notification->generation.uid,
 				      .node = notification->generation.node};
-	struct pending_batch *batch;
-	struct bytes value;
-	enum err err;
 
 	d->failover.retired_store = notification->generation.retired;
 	d->failover.generation_id = notification->generation.id;
 	d->failover.restored_us =
 		notification->generation.is_restore ? notification->generation.wall_us : 0;
 	/* A migration has no time here, because it writes its own audit record. */
-	if (!d->serving || notification->generation.wall_us == 0 ||
-	    kv_get(d->map, state_key_bytes(&key), &value) == OK)
+	if (!d->serving || notification->generation.wall_us == 0)
 		return;
 	memcpy(record.owner, admin_find_by_uid(d->map, record.uid).name, sizeof(record.owner));
 	snprintf(record.action, sizeof(record.action), "%s",
@@ -130,12 +125,7 @@ void failover_handle_generation(struct director *d, const struct notification *n
 							  : "confirm-loss");
 	snprintf(record.text, sizeof(record.text), "%.*s", (int)notification->generation.text.len,
 		 (const char *)notification->generation.text.data);
-	batch = pending_batches_current(&d->batches);
-	buffer_clear(&d->scratch.record);
-	err = audit_record_encode(&record, &d->scratch.record);
-	must(err == OK);
-	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-			  buffer_bytes(&d->scratch.record));
+	txn_audit_once(d, &record, notification->generation.wall_us);
 }
 
 void failover_set_split_brain(struct director *d, bool split_brain)
@@ -172,7 +162,7 @@ static void assume_role(struct director *d, enum role_cause cause, struct id fro
 	f->next_role = (struct role_record){
 		.node = d->config.self,
 		.epoch = d->fence.epoch,
-		.since_us = txn_stamp(d),
+		.since_us = txn_time(d),
 		.cause = cause,
 		.previous = from,
 		.outage_ms = loss_known ? (d->now_us - f->leader_lost_us) / 1000 : 0,
@@ -333,7 +323,7 @@ static void list_schedulers(const struct director *d, struct held_record *marker
 static void start_marking(struct director *d, struct id target, uint64_t ttl_us)
 {
 	struct handover *handover = &d->failover.handover;
-	uint64_t stamp = txn_stamp(d);
+	uint64_t stamp = txn_time(d);
 
 	handover->phase = HANDOVER_MARKING;
 	handover->deadline_us = d->now_us + HANDOVER_TIMEOUT_US;

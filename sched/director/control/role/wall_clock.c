@@ -1,6 +1,7 @@
 /* Follows steps of the director's wall clock, and brings timestamps back after it was ahead. */
 #include "sched/director/control/role/wall_clock.h"
 
+#include "core/base/minmax.h"
 #include "core/base/text.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/txn.h"
@@ -10,19 +11,29 @@
 /* Earlier than every assignment; 0 means that the worker is not registered. */
 #define REGISTERED_FIRST_US 1u
 
-static bool has_stale_job(const struct worker_entry *worker)
+/* The earliest registration that keeps the worker's stale attempts stale. */
+static uint64_t earliest_registration_us(const struct director *d,
+					 const struct worker_entry *worker)
 {
+	uint64_t earliest_us = REGISTERED_FIRST_US;
+	struct job job;
+
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
-	     entry = worker_jobs_next(entry))
-		if (entry->stale)
-			return true;
-	return false;
+	     entry = worker_jobs_next(entry)) {
+		if (!entry->stale)
+			continue;
+		if (txn_read_job(d, entry, &job) != OK)
+			return UINT64_MAX;
+		earliest_us = max_u64(earliest_us, job.assigned_us + 1);
+	}
+	return earliest_us;
 }
 
 static bool waits_for_commit(const struct director *d, const struct worker_entry *worker)
 {
 	return worker->pending_writes > 0 &&
-	       (worker->registered_us > d->wall_us || worker->registered_us == REGISTERED_FIRST_US);
+	       (worker->registered_us > d->wall_us ||
+		worker->registered_us == earliest_registration_us(d, worker));
 }
 
 /* An attempt that was assigned before its worker registered is stale, so a registration in the
@@ -39,7 +50,9 @@ static bool rewind_registration(struct director *d, struct worker_entry *worker)
 		worker->registered_us = 0;
 		return true;
 	}
-	if (has_stale_job(worker)) {
+	const uint64_t registered_us = earliest_registration_us(d, worker);
+
+	if (registered_us > d->wall_us) {
 		d->wall_clock.retry_us = d->now_us + RETRY_US;
 		return false;
 	}
@@ -47,14 +60,19 @@ static bool rewind_registration(struct director *d, struct worker_entry *worker)
 
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_WORKER_UPDATED,
 							       .subject = worker->id});
-	worker->registered_us = REGISTERED_FIRST_US;
+	worker->registered_us = registered_us;
 	worker_registry_stage(d, worker, batch);
 	return false;
 }
 
 static bool stamps_are_ahead(const struct director *d)
 {
-	return d->serving && d->wall_us != 0 && d->txn.stamp_us > d->wall_us + CLOCK_STEP_MIN_US;
+	return d->serving && txn_stamps_are_ahead(d);
+}
+
+bool wall_clock_is_rewinding(const struct director *d)
+{
+	return stamps_are_ahead(d) && d->now_us >= d->wall_clock.retry_us;
 }
 
 static void rewind_stamps(struct director *d, struct outbox *outbox)
@@ -121,7 +139,7 @@ void wall_clock_update(struct director *d, struct outbox *outbox)
 	if (state->returned_us > state->step.ahead_us ||
 	    (step_us > 0 && undoes_step_back(d, &previous)))
 		state->returned_us = state->step.ahead_us;
-	if (stamps_are_ahead(d) && d->now_us >= state->retry_us)
+	if (wall_clock_is_rewinding(d))
 		rewind_stamps(d, outbox);
 }
 

@@ -28,6 +28,9 @@ uint64_t wall_clock_without_step_back_us(const struct director *d);
 /* The time that the clock last went back from, if it has recently returned; otherwise 0. */
 uint64_t wall_clock_undone_step_back_us(const struct director *d);
 
+/* Whether timestamps are ahead of the clock, and their rewind waits only for a commit. */
+bool wall_clock_is_rewinding(const struct director *d);
+
 /* Call before every step and turn, once d->now_us and d->wall_us are set. */
 void wall_clock_update(struct director *d, struct outbox *outbox);
 uint64_t wall_clock_deadline_us(const struct director *d);

@@ -1,7 +1,6 @@
 /* The director with a wall clock that steps ahead and is corrected. */
 #include "core/base/clock_step.h"
 #include "sched/director/control/context.h"
-#include "sched/director/model/audit.h"
 #include "sched/job/idempotency.h"
 #include "sched/job/worker_record.h"
 #include "test/unit/sched/director_plan.h"
@@ -149,22 +148,6 @@ static void new_times_follow_corrected_clock(void **state)
 	assert_false(has_key(w, state_key_job(job)));
 }
 
-static void audit_log_follows_corrected_clock(void **state)
-{
-	struct world *w = *state;
-	const struct state_key prefix = audit_key(0);
-	struct bytes key, value, name;
-
-	world_connect(w, 0);
-	step_ahead(w);
-	assert_int_equal(decide(w, "disable", id_text(w->worker[0].id).s)->code, EXIT_OK);
-	correct(w);
-	assert_int_equal(decide(w, "enable", id_text(w->worker[0].id).s)->code, EXIT_OK);
-	assert_int_equal(kv_next(w->kv, state_key_bytes(&prefix), &key, &value), OK);
-	assert_int_equal(state_key_kind(key, &name), STATE_AUDIT);
-	assert_now(w, audit_stamp(name));
-}
-
 static void queue_order_survives_correction_and_failover(void **state)
 {
 	struct world *w = *state;
@@ -244,7 +227,6 @@ int main(void)
 		WORLD_TEST(step_suspends_deletion_across_failover),
 		WORLD_TEST(corrected_step_deletes_nothing),
 		WORLD_TEST(new_times_follow_corrected_clock),
-		WORLD_TEST(audit_log_follows_corrected_clock),
 		WORLD_TEST(queue_order_survives_correction_and_failover),
 		WORLD_TEST(array_retry_runs_each_failed_element_once),
 		cmocka_unit_test(drift_is_not_a_step),
