@@ -200,6 +200,7 @@ static int parse_and_run(const struct command *root, struct target *target, int 
 		code = options_parse_global(root, argc, argv, &line);
 
 	ctx.format = selected_format(&line);
+	client.wait = option_is_set(&line, "--no-wait") ? WAIT_DECLINED : WAIT_ALWAYS;
 	if (code == EXIT_OK && line.wants_help)
 		help_print_command(line.root, line.command, stdout);
 	else if (code == EXIT_OK && client.remote && line.command->scope == SCOPE_LOCAL)

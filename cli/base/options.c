@@ -36,6 +36,7 @@ const struct command_option connection_options[] = {
 	 .value = "FILE",
 	 .kind = VALUE_FILE,
 	 .help = "Trust these CAs instead of the system's (default: $WITAN_CA_FILE)"},
+	NO_WAIT_OPTION,
 	{0},
 };
 
@@ -86,7 +87,7 @@ bool option_matches(const struct command_option *option, const char *word, const
 const struct command_option *connection_option_find(const char *word, const char **value)
 {
 	for (const struct command_option *option = connection_options; option->name; option++)
-		if (option_matches(option, word, value))
+		if (option->value && option_matches(option, word, value))
 			return option;
 	return NULL;
 }
@@ -101,14 +102,28 @@ bool option_is_pair(const char *value)
 	return value[0] != '=' && strchr(value, '=');
 }
 
-static const struct command_option *match_option(const struct command *command, const char *word,
+static bool has_verbatim_argument(const struct command *command)
+{
+	for (const struct command_argument *argument = command->arguments; argument->name;
+	     argument++)
+		if (argument->verbatim)
+			return true;
+	return false;
+}
+
+static const struct command_option *match_option(const struct command_line *line, const char *word,
 						 const char **value)
 {
+	static const struct command_option no_wait = NO_WAIT_OPTION;
+	static const struct command_option no_wait_in_place = {.name = "--no-wait"};
 	const struct command_option *option;
 
-	for (size_t i = 0; (option = command_option_at(command, i)); i++)
+	for (size_t i = 0; (option = command_option_at(line->command, i)); i++)
 		if (option_matches(option, word, value))
 			return option;
+	/* As a global option, it would be taken out of a verbatim argument's place. */
+	if (line->root->settings == SETTINGS_CLIENT && option_matches(&no_wait, word, value))
+		return has_verbatim_argument(line->command) ? &no_wait_in_place : &no_wait;
 	return NULL;
 }
 
@@ -229,8 +244,7 @@ static int take_global_options(struct parser *p)
 
 	for (int i = 0; code == EXIT_OK && i < p->word_count; i++) {
 		const char *value = NULL;
-		const struct command_option *option =
-			match_option(p->line->command, p->words[i], &value);
+		const struct command_option *option = match_option(p->line, p->words[i], &value);
 
 		options_ended = options_ended || !strcmp(p->words[i], "--");
 		if (option && option->global && !options_ended)
@@ -304,7 +318,7 @@ static int take_remaining_words(struct parser *p, char *const *argv_end)
 
 	for (int i = 0; code == EXIT_OK && i < p->word_count; i++) {
 		const char *word = p->words[i], *value = NULL;
-		const struct command_option *option = match_option(line->command, word, &value);
+		const struct command_option *option = match_option(line, word, &value);
 
 		if (options_ended || is_argument(line, word)) {
 			code = add_argument(line, word);

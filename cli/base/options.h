@@ -28,10 +28,17 @@ struct command_line {
 	bool wants_help; /* if set, the rest is incomplete and unchecked */
 };
 
-/* The options of every SETTINGS_CLIENT command. target_take_flags() and settings_load() remove them
- * before parsing. */
+#define NO_WAIT_OPTION                                                                             \
+	{                                                                                          \
+		.name = "--no-wait",                                                               \
+		.help = "Fail at once if there is no director, instead of waiting for one",        \
+		.global = true                                                                     \
+	}
+
+/* The options of every SETTINGS_CLIENT command. target_take_flags() and settings_load() remove those
+ * that take a value before parsing. */
 extern const struct command_option connection_options[];
-/* The connection option that `word` is, or NULL. Sets *value like option_matches(). */
+/* The connection option with a value that `word` is, or NULL. Sets *value like option_matches(). */
 const struct command_option *connection_option_find(const char *word, const char **value);
 
 /* Parse the words that follow the command's name and check them against the table. Prints any

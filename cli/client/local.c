@@ -21,7 +21,6 @@
 #define READ_CHUNK                   65536u
 #define SEND_BATCH_MAX               65536u /* flush once this many bytes are queued */
 #define RECONNECT_INTERVAL_MS        50
-#define RESPONSE_TIMEOUT_MS          10000 /* long enough for a newly elected director */
 #define REMOTE_RECONNECT_INTERVAL_MS 250
 #define REMOTE_START_TIMEOUT_MS      60000 /* longer than trying every address takes */
 
@@ -75,6 +74,7 @@ int client_open(struct client *c, const struct config *config)
 		     i++)
 			c->fd = connect_to(tried = installed[i]);
 	snprintf(c->path, sizeof(c->path), "%s", tried);
+	c->was_connected = c->fd >= 0;
 	if (c->fd >= 0)
 		return EXIT_OK;
 	if (errno == EACCES || errno == EPERM) {
@@ -87,7 +87,7 @@ int client_open(struct client *c, const struct config *config)
 	return c->error_code = EXIT_UNAVAILABLE;
 }
 
-static bool is_interrupted(const struct client *c)
+bool client_is_interrupted(const struct client *c)
 {
 	return c->interrupted && *c->interrupted;
 }
@@ -105,7 +105,7 @@ static int reconnect_once(struct client *c)
 	return c->fd >= 0 ? EXIT_OK : EXIT_UNAVAILABLE;
 }
 
-static void append_error(struct client *c, const char *text)
+void client_append_error(struct client *c, const char *text)
 {
 	const size_t len = strlen(c->error);
 
@@ -114,8 +114,13 @@ static void append_error(struct client *c, const char *text)
 
 int client_connect(struct client *c, const struct config *config)
 {
-	if (!c->remote)
-		return client_open(c, config);
+	if (!c->remote) {
+		const enum client_wait wait = c->wait;
+		const int code = client_open(c, config);
+
+		c->wait = wait;
+		return code;
+	}
 	if (!c->remote->token[0]) {
 		snprintf(c->error, sizeof(c->error),
 			 "not logged in at this address; run `witan login` or set WITAN_TOKEN");
@@ -123,7 +128,7 @@ int client_connect(struct client *c, const struct config *config)
 	}
 	int code = reconnect_once(c);
 	if (code == EXIT_CONFIG)
-		append_error(
+		client_append_error(
 			c,
 			"run `witan login` for this address, or set --ca-fingerprint or --ca-file");
 	return code;
@@ -138,7 +143,7 @@ bool client_reconnect(struct client *c, int timeout_ms)
 	if (c->remote)
 		poll(NULL, 0, RECONNECT_INTERVAL_MS);
 	while (reconnect_once(c) != EXIT_OK) {
-		if (is_interrupted(c) || !retry_wait(&retry)) {
+		if (client_is_interrupted(c) || !retry_wait(&retry)) {
 			c->error_code = EXIT_UNAVAILABLE;
 			return false;
 		}
@@ -171,7 +176,7 @@ static void copy_error(struct client *c, const struct rpc_response *response)
 {
 	snprintf(c->error, sizeof(c->error), "%.*s", (int)response->error.len,
 		 (const char *)response->error.data);
-	c->outcome_unknown = response->kind == RPC_ERROR_OUTCOME_UNKNOWN;
+	c->error_kind = response->kind;
 }
 
 /* Returns false if the connection is lost. */
@@ -311,7 +316,7 @@ static int await_response(struct client *c, uint64_t sent_id, int timeout_ms, st
 	int64_t deadline_ms = monotonic_ms() + timeout_ms;
 
 	while (c->fd >= 0 && monotonic_ms() <= deadline_ms) {
-		if (is_interrupted(c)) {
+		if (client_is_interrupted(c)) {
 			snprintf(c->error, sizeof(c->error), "interrupted");
 			return EXIT_INTERRUPTED;
 		}
@@ -356,6 +361,7 @@ int client_start_https(struct client *c, const struct remote_config *config,
 	if (code == EXIT_OK) {
 		snprintf(result, REMOTE_TOKEN_SIZE, "%.*s", (int)response.len,
 			 (const char *)response.data);
+		c->was_connected = true;
 		return EXIT_OK;
 	}
 	if (c->fd >= 0)
@@ -365,29 +371,26 @@ int client_start_https(struct client *c, const struct remote_config *config,
 	return c->error_code;
 }
 
-int client_call(struct client *c, enum rpc_method method, struct id node, struct bytes arguments,
-		int timeout_ms, struct bytes *body)
+int client_try(struct client *c, enum rpc_method method, struct id node, struct bytes arguments,
+	       int timeout_ms, struct bytes *body)
 {
+	c->error_kind = RPC_ERROR_OTHER;
+	c->outcome_unknown = false;
 	for (uint32_t retries = 0;; retries++) {
 		const uint64_t sent_id = client_send(c, method, node, arguments);
 		if (!sent_id)
 			return c->error_code;
 		const int code = await_response(c, sent_id, timeout_ms, body);
+
+		c->outcome_unknown = code == EXIT_UNAVAILABLE || code == EXIT_TIMEOUT ||
+				     c->error_kind == RPC_ERROR_OUTCOME_UNKNOWN;
 		if (!c->remote || c->fd >= 0)
 			return code;
 		if (!rpc_method_info((uint8_t)method)->repeatable) {
-			append_error(c, "the outcome of the request is unknown");
+			client_append_error(c, CLIENT_OUTCOME_UNKNOWN);
 			return code;
 		}
 		if (retries == c->remote->addresses.count || !client_reconnect(c, 0))
 			return code;
 	}
-}
-
-int client_call_or_fail(struct client *c, enum rpc_method method, struct bytes arguments,
-			struct bytes *body)
-{
-	int code = client_call(c, method, id_none, arguments, RESPONSE_TIMEOUT_MS, body);
-
-	return code == EXIT_OK ? code : fail(code, "%s", c->error);
 }

@@ -16,6 +16,21 @@
 /* How long to wait for an agent that may be restarting. */
 #define AGENT_RESTART_TIMEOUT_MS 15000
 
+#define CLIENT_OUTCOME_UNKNOWN   "the outcome of the request is unknown"
+
+/* What a command does when there is no director. */
+enum client_wait {
+	WAIT_IN_CALLER, /* client_call() fails; a caller's own loop may try again */
+	WAIT_ALWAYS,
+	WAIT_DECLINED, /* --no-wait */
+};
+
+/* See cli/client/failover.h. */
+struct client_outage {
+	int64_t deadline_ms; /* monotonic; 0 until a request has waited */
+	bool is_reported;
+};
+
 struct client {
 	/* If set, the client is not connected yet; the first request connects with this. */
 	const struct config *lazy_config;
@@ -28,15 +43,21 @@ struct client {
 	size_t in_consumed; /* bytes of `in` passed to the frame reader */
 	struct frame_reader frames;
 	char path[CONFIG_SOCKET_MAX + 1];
-	char error[RPC_ERROR_MAX + 1]; /* message for the last failure */
-	int error_code;                /* exit code for a failure to connect or send */
-	bool outcome_unknown;          /* the last error response says so */
+	char error[RPC_ERROR_MAX + 1];  /* message for the last failure */
+	int error_code;                 /* exit code for a failure to connect or send */
+	enum rpc_error_kind error_kind; /* of the last client_try() */
+	bool outcome_unknown; /* the last client_try() failed, but may have taken effect */
+	bool was_connected;
+	enum client_wait wait;
+	struct client_outage outage;
 	/* Optional. Once the flag is set, client_call() returns EXIT_INTERRUPTED. */
 	volatile sig_atomic_t *interrupted;
 };
 
 /* Whether a request that failed with this exit code may succeed when repeated. */
 bool client_is_retryable(int code);
+bool client_is_interrupted(const struct client *c);
+void client_append_error(struct client *c, const char *text);
 
 /* Connect to the configured socket. If neither `socket` nor `data_dir` is set, also try the
  * installed scheduler's and worker's. Returns the exit code, with `error` set on failure. */
@@ -60,7 +81,12 @@ uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 bool client_receive(struct client *c, int timeout_ms, uint64_t *request_id,
 		    struct rpc_response *response);
 /* Send a request and wait for its response, discarding all others. Returns the exit code, with
- * `error` set on failure. `body` borrows from the client until the next receive. If a remote scheduler fails, a request that only reads is repeated on another. */
+ * `error` set on failure. `body` borrows from the client until the next receive. If a remote
+ * scheduler fails, a repeatable request is sent to the others. */
+MUST_USE int client_try(struct client *c, enum rpc_method method, struct id node,
+			struct bytes arguments, int timeout_ms, struct bytes *body);
+/* Like client_try(), but with WAIT_ALWAYS a request for the director waits for one
+ * (cli/client/failover.c). */
 MUST_USE int client_call(struct client *c, enum rpc_method method, struct id node,
 			 struct bytes arguments, int timeout_ms, struct bytes *body);
 /* Like client_call() with the default timeout, but prints the error. */

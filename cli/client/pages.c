@@ -1,15 +1,13 @@
 /* Requests pages and joins them. */
 #include "cli/client/pages.h"
 
-#include <poll.h>
 #include <stdio.h>
 
 #include "cli/base/clock.h"
+#include "cli/client/failover.h"
 #include "core/base/must.h"
 
-#define DEFAULT_TIMEOUT_MS  10000
-#define FAILOVER_TIMEOUT_MS 30000
-#define RETRY_INTERVAL_MS   100
+#define DEFAULT_TIMEOUT_MS 10000
 /* A row repeats parts of its record, and all records together fit in STATE_MAX. */
 #define JOINED_MAX ((size_t)STATE_MAX * 4)
 
@@ -21,7 +19,8 @@ static int set_error(struct client *c, const char *message)
 
 static int request_page(struct pages *pages, struct client *c, struct bytes *body)
 {
-	const int64_t deadline_ms = monotonic_ms() + FAILOVER_TIMEOUT_MS;
+	const bool has_begun = pages->query.cursor[0] != '\0';
+	int64_t started_ms;
 	struct buffer arguments;
 	int code;
 
@@ -30,17 +29,15 @@ static int request_page(struct pages *pages, struct client *c, struct bytes *bod
 	enum err err = listing_query_encode((uint8_t)pages->method, pages->arguments, &pages->query,
 					    &arguments);
 	must(err == OK);
-	for (;;) {
+	/* Rows may have been printed, so a listing that has begun waits in any case. */
+	do {
+		started_ms = monotonic_ms();
 		code = client_call(c, pages->method, id_none, buffer_bytes(&arguments),
 				   pages->timeout_ms ? pages->timeout_ms : DEFAULT_TIMEOUT_MS,
 				   body);
-		if (!pages->query.cursor[0] || !client_is_retryable(code) ||
-		    monotonic_ms() >= deadline_ms)
-			break;
-		poll(NULL, 0, RETRY_INTERVAL_MS);
-		if (c->fd < 0)
-			(void)client_reconnect(c, RETRY_INTERVAL_MS);
-	}
+	} while (has_begun && client_is_retryable(code) && failover_wait(c, started_ms));
+	if (has_begun && code == EXIT_OK)
+		failover_end(c);
 	buffer_fini(&arguments);
 	return code;
 }

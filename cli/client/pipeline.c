@@ -5,6 +5,7 @@
 
 #include "cli/base/clock.h"
 #include "cli/client/arguments.h"
+#include "cli/client/failover.h"
 
 /* Enough to share commits, and no more than the HTTPS client sends at once. */
 #define WINDOW  32u
@@ -23,7 +24,7 @@ struct window {
 	struct slot slots[WINDOW];
 	uint32_t started, finished;
 	int64_t answered_ms;
-	bool warned;
+	int code; /* why it has given up; EXIT_OK until then */
 };
 
 static void send_requests(struct window *w)
@@ -45,11 +46,14 @@ static void handle_response(struct window *w, struct slot *slot,
 			    const struct rpc_response *response)
 {
 	slot->request_id = 0;
+	if (client_is_retryable(response->code) && w->client->wait == WAIT_DECLINED) {
+		snprintf(w->client->error, sizeof(w->client->error), "%.*s",
+			 (int)response->error.len, (const char *)response->error.data);
+		w->code = response->code;
+		return;
+	}
 	if (client_is_retryable(response->code)) {
-		if (!w->warned)
-			fprintf(stderr, "witan: %.*s; waiting\n", (int)response->error.len,
-				(const char *)response->error.data);
-		w->warned = true;
+		failover_report(w->client, response->error);
 		slot->retry_ms = monotonic_ms() + TICK_MS;
 		return;
 	}
@@ -95,6 +99,8 @@ int pipeline_run(const struct pipeline *pipeline, struct client *c)
 		send_requests(&w);
 		if (!receive(&w))
 			return EXIT_UNAVAILABLE;
+		if (w.code != EXIT_OK)
+			return w.code;
 	}
 	return EXIT_OK;
 }

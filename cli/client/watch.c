@@ -8,6 +8,7 @@
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
+#include "cli/client/failover.h"
 #include "cli/format/terminal.h"
 #include "core/base/limits.h"
 #include "core/base/text.h"
@@ -95,7 +96,7 @@ static int on_listing(void *context, struct bytes body)
 int watch_poll(struct client *c, const struct watcher *w)
 {
 	struct pollfd reader = {.fd = STDOUT_FILENO}; /* detects a closed pipe while idle */
-	bool had_response = false, warned = false, reconnected = false;
+	bool had_response = false, reconnected = false;
 
 	for (;;) {
 		struct bytes body;
@@ -106,16 +107,16 @@ int watch_poll(struct client *c, const struct watcher *w)
 
 		if (code == EXIT_OK) {
 			had_response = true;
-			warned = reconnected = false;
+			reconnected = false;
+			failover_end(c);
 			code = w->on_response(w->context, body);
 			if (code != EXIT_OK)
 				return code;
 			(void)fflush(stdout);
 		} else if (!had_response || !client_is_retryable(code)) {
 			return fail(code, "%s", c->error);
-		} else if (!warned) {
-			(void)fail(code, "%s; waiting", c->error);
-			warned = true;
+		} else {
+			failover_report(c, bytes_str(c->error));
 		}
 		if (poll(&reader, 1, POLL_INTERVAL_MS + took_ms) > 0)
 			return EXIT_OK;

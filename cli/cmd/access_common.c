@@ -1,11 +1,7 @@
 /* Building and sending the requests of `witan user` and `witan token`. */
 #include "cli/cmd/access_common.h"
 
-#include "cli/base/retry.h"
 #include "cli/client/arguments.h"
-
-#define RETRY_FOR_MS   10000
-#define RETRY_PAUSE_MS 100
 
 const struct command_option access_role_options[] = {
 	{.name = "--role",
@@ -38,13 +34,9 @@ int access_call(struct command_context *ctx, enum rpc_method method,
 
 int access_call_encoded(struct command_context *ctx, enum rpc_method method, struct bytes arguments)
 {
-	const struct retry retry = retry_begin(RETRY_FOR_MS, RETRY_PAUSE_MS);
 	struct bytes body;
-	int code;
+	const int code =
+		client_call(ctx->client, method, id_none, arguments, FORWARD_TIMEOUT_MS, &body);
 
-	do
-		code = client_call(ctx->client, method, id_none, arguments, FORWARD_TIMEOUT_MS,
-				   &body);
-	while (code == EXIT_NO_DIRECTOR && retry_wait(&retry));
 	return code == EXIT_OK ? code : fail(code, "%s", ctx->client->error);
 }

@@ -145,6 +145,7 @@ static int run_drill(struct command_context *ctx)
 		fail(code, "%s", c->error);
 	if (code == EXIT_OK)
 		code = start_drill(c, &epoch);
+	c->wait = WAIT_IN_CALLER; /* this failover is expected */
 	if (code == EXIT_OK)
 		code = wait_for_failover(c, epoch);
 	if (code == EXIT_OK)

@@ -277,18 +277,20 @@ static const struct command_option create_options[] = {
 	{0},
 };
 
+static const struct command_option wait_options[] = {NO_WAIT_OPTION, {0}};
+
 static const struct command subcommands[] = {
 	{
 		.name = "create",
 		.summary = "Create an invite and print it (the default)",
-		.options = {create_options},
+		.options = {create_options, wait_options},
 		.examples = {"sudo witan invite create --role scheduler"},
 		.run = run_create,
 	},
 	{
 		.name = "list",
 		.summary = "List the invites that have not expired or been revoked",
-		.options = {output_options},
+		.options = {output_options, wait_options},
 		.examples = {"sudo witan invite list"},
 		.run = run_list,
 	},
@@ -297,6 +299,7 @@ static const struct command subcommands[] = {
 		.summary = "Revoke an invite",
 		.description = "Nodes that have used it stay members; see `witan node revoke`.",
 		.arguments = {{.name = "ID", .help = "Id from the list, or the invite itself"}},
+		.options = {wait_options},
 		.examples = {"sudo witan invite revoke 3f9a1c07b2e4"},
 		.run = run_revoke,
 	},
@@ -310,7 +313,7 @@ const struct command invite_command = {
 		"Keep the invite secret: anyone who has it can join. In a secure cluster, run this "
 		"on a scheduler; the invite is limited to a role, a number of uses and a lifetime. "
 		"In shared-key mode it contains the cluster key, and has no limits.",
-	.options = {create_options},
+	.options = {create_options, wait_options},
 	.examples = {"sudo witan invite",
 		     "sudo witan invite --role worker --uses unlimited --ttl 90d",
 		     "sudo witan invite --certify-label tier=payments"},

@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "cli/client/pages.h"
 #include "cli/cmd/commands.h"
@@ -18,7 +17,6 @@
 #include "sched/api/usage.h"
 
 #define ACTION_TIMEOUT_MS 10000
-#define ACTION_PAUSE_MS   250
 
 /* --- show, steps --- */
 
@@ -147,19 +145,6 @@ static const struct command_option selection_options[] = {
 		       .optional = true}},                                                         \
 	.options = {selection_options, JOB_FILTER_OPTIONS, history_filter_options}
 
-/* Starts a job again. The director answers "try again" while it counts the owner's stored files. */
-static int call_restart(struct client *c, enum rpc_method method, struct bytes arguments)
-{
-	const struct retry retry = retry_begin(ACTION_TIMEOUT_MS, ACTION_PAUSE_MS);
-	struct bytes body;
-	int code;
-
-	do
-		code = client_call(c, method, id_none, arguments, ACTION_TIMEOUT_MS, &body);
-	while (code == EXIT_NO_DIRECTOR && c->fd >= 0 && !c->outcome_unknown && retry_wait(&retry));
-	return code;
-}
-
 /* With `one_of_several`, an error is prefixed with the job that it concerns. */
 static int apply_action(struct client *c, enum job_action action, const char *job, const char *step,
 			bool one_of_several)
@@ -174,10 +159,8 @@ static int apply_action(struct client *c, enum job_action action, const char *jo
 	snprintf(request.step, sizeof(request.step), "%s", step);
 	const struct bytes arguments = cancels ? ARGUMENTS(job_request_encode, job)
 					       : ARGUMENTS(job_action_request_encode, &request);
-	const enum rpc_method method = job_action_method(action);
-	const int code = action == JOB_ACTION_RETRY ? call_restart(c, method, arguments)
-						    : client_call(c, method, id_none, arguments,
-								  ACTION_TIMEOUT_MS, &body);
+	const int code = client_call(c, job_action_method(action), id_none, arguments,
+				     ACTION_TIMEOUT_MS, &body);
 
 	if (code == EXIT_OK)
 		return code;
@@ -238,13 +221,12 @@ static int run_skip(struct command_context *ctx)
 static int run_requeue(struct command_context *ctx)
 {
 	const char *job = ctx->line->arguments[0];
+	struct bytes body;
 
 	if (strlen(job) > JOB_REF_LEN)
 		return fail(EXIT_USAGE, "`%s` is not a job id", job);
-	const int code =
-		call_restart(ctx->client, RPC_JOB_REQUEUE, ARGUMENTS(job_request_encode, job));
-
-	return code == EXIT_OK ? code : fail(code, "%s", ctx->client->error);
+	return client_call_or_fail(ctx->client, RPC_JOB_REQUEUE, ARGUMENTS(job_request_encode, job),
+				   &body);
 }
 
 static const struct command subcommands[] = {

@@ -11,7 +11,6 @@
 #include "sched/api/record_columns.h"
 
 #define REQUEST_TIMEOUT_MS 10000
-#define RETRY_FOR_MS       30000
 #define POLL_MS            200
 #define DEFAULT_TIMEOUT_MS 120000
 /* After this long without progress, the command names a node that it is waiting for. */
@@ -40,18 +39,10 @@ const struct command_option keys_wait_options[] = {
 static int call(struct command_context *ctx, enum rpc_method method, struct bytes arguments,
 		struct bytes *body)
 {
-	const struct retry retry = retry_begin(RETRY_FOR_MS, POLL_MS);
-	struct client *c = ctx->client;
-	int code = c->lazy_config ? command_connect(ctx) : EXIT_OK;
+	const int code =
+		client_call(ctx->client, method, id_none, arguments, REQUEST_TIMEOUT_MS, body);
 
-	if (code != EXIT_OK)
-		return code;
-	while ((code = client_call(c, method, id_none, arguments, REQUEST_TIMEOUT_MS, body))) {
-		if ((c->fd >= 0 && !client_is_retryable(code)) || !retry_wait(&retry) ||
-		    (c->fd < 0 && !client_reconnect(c, AGENT_RESTART_TIMEOUT_MS)))
-			return fail(code, "%s", c->error);
-	}
-	return EXIT_OK;
+	return code == EXIT_OK ? code : fail(code, "%s", ctx->client->error);
 }
 
 int keys_fetch(struct command_context *ctx, struct bytes *encoded, struct table *nodes)

@@ -84,9 +84,16 @@ static void print_warning(const struct held_results *results, bool from_node)
 
 void node_results_warn(struct client *c, const char *node, bool ask_node)
 {
+	const enum client_wait wait = c->wait;
 	struct held_results results;
 
-	if (call_director(c, node, &results) != EXIT_OK)
+	/* The warning must not delay a removal, which can be recorded without a quorum. */
+	if (!ask_node)
+		c->wait = WAIT_IN_CALLER;
+	const int code = call_director(c, node, &results);
+
+	c->wait = wait;
+	if (code != EXIT_OK)
 		return;
 	if (!ask_node)
 		print_warning(&results, false);

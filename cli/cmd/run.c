@@ -20,11 +20,8 @@ static bool cancel_job(struct client *c, struct id job)
 	const struct bytes arguments = ARGUMENTS(job_request_encode, id_text(job).s);
 	struct bytes body;
 
-	int code = client_call(c, RPC_JOB_CANCEL, id_none, arguments, SUBMIT_TIMEOUT_MS, &body);
-	/* The node may have gone while the user was asked. Cancelling twice is harmless. */
-	if (c->fd < 0 && client_reconnect(c, 0))
-		code = client_call(c, RPC_JOB_CANCEL, id_none, arguments, SUBMIT_TIMEOUT_MS, &body);
-	return code == EXIT_OK;
+	return client_call(c, RPC_JOB_CANCEL, id_none, arguments, SUBMIT_TIMEOUT_MS, &body) ==
+	       EXIT_OK;
 }
 
 static int handle_interrupt(struct client *c, struct id job, int signal_number)
@@ -48,6 +45,8 @@ static int follow_to_end(struct client *c, struct id job, bool has_results, bool
 					       .step = "",
 					       .interrupted = prompt_catch_interrupts()};
 	struct follow_result result;
+
+	c->interrupted = options.interrupted;
 	int code = follow_job(c, &options, &result);
 
 	if (code == EXIT_OK && result.is_array)

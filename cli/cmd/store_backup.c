@@ -18,7 +18,7 @@
 #include "core/base/must.h"
 #include "sched/api/backup.h"
 
-#define TRIES_MAX      10u /* enough to outlast an election */
+#define TRIES_MAX      10u
 #define RETRY_DELAY_MS 500
 
 struct download {
@@ -36,6 +36,16 @@ static int fail_write(const char *path)
 		    strerror(errno));
 }
 
+/* A session ends with its director, so only the first request waits for one. */
+static int request_chunk(struct download *d, struct bytes *body)
+{
+	const struct bytes arguments = ARGUMENTS(backup_request_encode, &d->next);
+
+	if (d->next.session == 0)
+		return client_call(d->client, RPC_BACKUP, id_none, arguments, BACKUP_IDLE_MS, body);
+	return client_try(d->client, RPC_BACKUP, id_none, arguments, BACKUP_IDLE_MS, body);
+}
+
 static int download(struct download *d)
 {
 	struct backup_response chunk = {0};
@@ -43,13 +53,15 @@ static int download(struct download *d)
 
 	while (!chunk.is_last) {
 		struct bytes body;
-		int code = client_call(d->client, RPC_BACKUP, id_none,
-				       ARGUMENTS(backup_request_encode, &d->next), BACKUP_IDLE_MS,
-				       &body);
+		const int code = request_chunk(d, &body);
+		const bool may_start_over =
+			code == EXIT_NO_DIRECTOR ||
+			(code == EXIT_UNAVAILABLE && d->client->wait == WAIT_ALWAYS &&
+			 d->client->was_connected);
 
 		if (*d->client->interrupted)
 			return fail(EXIT_INTERRUPTED, "interrupted; %s was not written", d->path);
-		if (code == EXIT_NO_DIRECTOR && ++tries < TRIES_MAX) {
+		if (may_start_over && ++tries < TRIES_MAX) {
 			if (fseek(d->file, 0, SEEK_SET) != 0 || ftruncate(fileno(d->file), 0) != 0)
 				return fail_write(d->path);
 			d->next = (struct backup_request){.with_files = d->next.with_files};

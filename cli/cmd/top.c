@@ -240,6 +240,7 @@ static int run_top(struct command_context *ctx)
 
 	if (code != EXIT_OK)
 		return code;
+	ctx->client->wait = WAIT_IN_CALLER; /* it shows the outage instead */
 	for (int i = 0; i < PART_COUNT; i++)
 		buffer_init(&top.listings[i], SIZE_MAX);
 	if (isatty(STDOUT_FILENO))

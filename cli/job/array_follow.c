@@ -1,6 +1,7 @@
 /* Follows the elements of an array job in index order. */
 #include "cli/job/array_follow.h"
 
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -14,6 +15,7 @@
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 
+#define OUTAGE_PAUSE_MS    100
 #define REQUEST_TIMEOUT_MS 10000
 #define POLL_INTERVAL_MS   200u /* while waiting for an element to start */
 
@@ -54,6 +56,8 @@ static int wait_for_element(struct client *c, const struct follow_options *optio
 			return EXIT_UNAVAILABLE;
 		if (code == EXIT_ERROR || code == EXIT_DENIED)
 			return code;
+		if (client_is_retryable(code))
+			(void)poll(NULL, 0, OUTAGE_PAUSE_MS);
 	}
 }
 

@@ -5,12 +5,11 @@
 #include <stdlib.h>
 
 #include "cli/base/fail.h"
+#include "cli/client/failover.h"
 #include "cli/client/pipeline.h"
 #include "core/base/grow.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
-
-#define OUTAGE_MS 30000
 
 struct selection {
 	enum job_action action;
@@ -79,7 +78,7 @@ int bulk_action_apply(struct client *c, struct pages *pages, enum job_action act
 	int code = select_jobs(c, pages, &selection);
 	const struct pipeline pipeline = {.method = job_action_method(action),
 					  .item_count = selection.count,
-					  .outage_ms = OUTAGE_MS,
+					  .outage_ms = FAILOVER_WAIT_MS,
 					  .context = &selection,
 					  .encode = encode_request,
 					  .handle = handle_response};

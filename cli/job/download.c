@@ -216,8 +216,8 @@ static void locate_again(struct downloader *d, struct result_source *source)
 	memcpy(error, d->c->error, sizeof(error));
 	buffer_clear(&d->arguments);
 	if (results_request_encode(&request, &d->arguments) == OK &&
-	    client_call(d->c, RPC_JOB_RESULTS, id_none, buffer_bytes(&d->arguments),
-			READ_TIMEOUT_MS, &body) == EXIT_OK &&
+	    client_try(d->c, RPC_JOB_RESULTS, id_none, buffer_bytes(&d->arguments), READ_TIMEOUT_MS,
+		       &body) == EXIT_OK &&
 	    results_page_decode(body, &page) == OK)
 		for (uint32_t i = 0; i < page.count; i++)
 			if (attempt_equal(page.sources[i].attempt, source->attempt))
@@ -283,16 +283,13 @@ static int read_page(struct downloader *d, const struct results_request *request
 		     struct results_page *page)
 {
 	struct bytes body;
-	int code;
 
 	buffer_clear(&d->arguments);
 	if (results_request_encode(request, &d->arguments) != OK)
 		return fail(EXIT_USAGE, "`%s` is not a job id", request->prefix);
-	d->failing_since_ms = 0;
-	do
-		code = client_call(d->c, RPC_JOB_RESULTS, id_none, buffer_bytes(&d->arguments),
-				   READ_TIMEOUT_MS, &body);
-	while (should_retry(d, code));
+	const int code = client_call(d->c, RPC_JOB_RESULTS, id_none, buffer_bytes(&d->arguments),
+				     READ_TIMEOUT_MS, &body);
+
 	if (code != EXIT_OK)
 		return fail(code, "%s", d->c->error);
 	buffer_clear(&d->patterns);

@@ -51,8 +51,7 @@ static int send_paths(const struct command_line *line, struct client *c,
 int file_options_send_input(const struct command_line *line, const struct job_file_uploads *listed,
 			    struct client *c, struct job_files *files)
 {
-	const struct upload_options options = {.no_wait = option_is_set(line, "--no-wait"),
-					       .rereads = option_is_set(line, "--reread")};
+	const struct upload_options options = {.rereads = option_is_set(line, "--reread")};
 	struct blob_id input = {0};
 	int fd = -1;
 	int code = option_is_set(line, "--stdin") ? standard_input_save(line, c, &fd, &input)

@@ -493,7 +493,8 @@ static bool reconnect(struct follower *all, uint32_t count)
 		memset(f->reads, 0, sizeof(f->reads));
 		merge_reset_requests(&f->merge);
 	}
-	return (all->options->until_end || all->client->remote) &&
+	return (all->options->until_end || all->client->remote ||
+		all->client->wait == WAIT_ALWAYS) &&
 	       client_reconnect(all->client, AGENT_RESTART_TIMEOUT_MS);
 }
 

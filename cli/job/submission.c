@@ -7,6 +7,7 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/base/prompt.h"
+#include "cli/client/failover.h"
 #include "cli/format/director_row.h"
 #include "cli/job/idempotency_key.h"
 #include "core/base/must.h"
@@ -46,8 +47,8 @@ static bool database_stays_down(struct client *c, int64_t *since_ms)
 	struct bytes status;
 
 	memcpy(error, c->error, sizeof(error));
-	int code = client_call(c, RPC_DIRECTOR_STATUS, id_none, RPC_NO_ARGUMENTS, STATUS_TIMEOUT_MS,
-			       &status);
+	int code = client_try(c, RPC_DIRECTOR_STATUS, id_none, RPC_NO_ARGUMENTS, STATUS_TIMEOUT_MS,
+			      &status);
 	memcpy(c->error, error, sizeof(error));
 	if (code != EXIT_OK || director_row_condition(status, 0) != CONDITION_DATABASE_FAULT) {
 		*since_ms = 0;
@@ -62,11 +63,10 @@ static int call_until_answered(struct submission *submission, struct client *c, 
 {
 	int64_t down_since_ms = 0;
 	const int64_t start_ms = monotonic_ms();
-	bool warned = false;
 
 	for (bool first = true;; first = false) {
-		int code = client_call(c, submission->method, id_none,
-				       buffer_bytes(&submission->request), SUBMIT_TIMEOUT_MS, body);
+		int code = client_try(c, submission->method, id_none,
+				      buffer_bytes(&submission->request), SUBMIT_TIMEOUT_MS, body);
 		const bool disconnected = c->fd < 0;
 
 		if (code == EXIT_OK)
@@ -84,15 +84,13 @@ static int call_until_answered(struct submission *submission, struct client *c, 
 				    c->error);
 		if (!disconnected && code != EXIT_NO_DIRECTOR && code != EXIT_TIMEOUT)
 			return fail(code, "%s", c->error);
-		if (submission->no_wait)
+		if (c->wait == WAIT_DECLINED)
 			return fail_outcome_unknown(submission, code, c->error);
 		if (code == EXIT_NO_DIRECTOR && !disconnected &&
 		    monotonic_ms() - start_ms >= FAILOVER_MS &&
 		    database_stays_down(c, &down_since_ms))
 			return fail_outcome_unknown(submission, code, c->error);
-		if (!warned)
-			fprintf(stderr, "witan: %s; waiting\n", c->error);
-		warned = true;
+		failover_report(c, bytes_str(c->error));
 		if (disconnected && !client_reconnect(c, AGENT_RESTART_TIMEOUT_MS))
 			return fail_outcome_unknown(submission, code, c->error);
 		poll(NULL, 0, RETRY_MS);
@@ -103,8 +101,7 @@ static int store_lines(const struct submission *submission, struct client *c)
 {
 	const struct line_file *file = &submission->line_file;
 	struct lines_part rest = {file->lines.hash, 1, buffer_bytes(&file->text)};
-	struct submission upload = {
-		.method = RPC_LINES_PUT, .has_explicit_key = true, .no_wait = submission->no_wait};
+	struct submission upload = {.method = RPC_LINES_PUT, .has_explicit_key = true};
 	struct bytes body;
 	int code = EXIT_OK;
 
@@ -133,6 +130,8 @@ int submission_send(struct submission *submission, struct client *c, struct id *
 	c->interrupted = NULL;
 	if (code != EXIT_OK)
 		return code;
+	failover_end(c);
+	c->wait = WAIT_ALWAYS; /* --no-wait concerns only the submission */
 	if (submit_response_decode(body, &response) != OK)
 		return fail_bad_response();
 	text_sanitize(response.warning, false);

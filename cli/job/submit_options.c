@@ -213,8 +213,6 @@ const struct command_option submit_options[] = {
 	 .help = "Idempotency key: repeating the submission with this key within a day returns the "
 		 "same job",
 	 .max_len = JOB_KEY_MAX},
-	{.name = "--no-wait",
-	 .help = "Fail at once if there is no director, instead of waiting for one"},
 	{0},
 };
 
@@ -450,8 +448,7 @@ int submit_options_encode(const struct command_line *line, struct submission *ou
 	int code = read_options(line, &job);
 
 	*out = (struct submission){.method = job.source.service ? RPC_SERVICE_SUBMIT : RPC_SUBMIT,
-				   .has_explicit_key = job.request.key[0] != '\0',
-				   .no_wait = option_is_set(line, "--no-wait")};
+				   .has_explicit_key = job.request.key[0] != '\0'};
 	buffer_init(&out->request, JOB_SIZE_MAX);
 	if (code == EXIT_OK &&
 	    dependencies_encode(job.dependencies.items, job.dependencies.count, dependencies) != OK)

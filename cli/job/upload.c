@@ -13,6 +13,7 @@
 #include "cli/base/fail.h"
 #include "cli/base/prompt.h"
 #include "cli/client/arguments.h"
+#include "cli/client/failover.h"
 #include "cli/job/files_child.h"
 #include "cli/job/transfer_meter.h"
 #include "cli/job/upload_parts.h"
@@ -145,8 +146,8 @@ static int confirm(struct uploader *u)
 		ARGUMENTS(blob_request_encode, &(struct blob_request){.id = u->status.id});
 	do {
 		transfer_meter_add(&meter, 0);
-		code = client_call(u->c, RPC_UPLOAD_CONFIRM, id_none, arguments, CALL_TIMEOUT_MS,
-				   &body);
+		code = client_try(u->c, RPC_UPLOAD_CONFIRM, id_none, arguments, CALL_TIMEOUT_MS,
+				  &body);
 		if (code == EXIT_OK && blob_status_decode(body, &u->status) != OK)
 			code = bad_response(u);
 	} while (code == EXIT_OK && u->status.state == BLOB_PENDING);
@@ -165,8 +166,8 @@ static int confirm(struct uploader *u)
 static int begin_session(struct uploader *u)
 {
 	struct bytes body;
-	const int code = client_call(u->c, RPC_UPLOAD_BEGIN, id_none, RPC_NO_ARGUMENTS,
-				     CALL_TIMEOUT_MS, &body);
+	const int code = client_try(u->c, RPC_UPLOAD_BEGIN, id_none, RPC_NO_ARGUMENTS,
+				    CALL_TIMEOUT_MS, &body);
 
 	if (code != EXIT_OK)
 		return code == EXIT_USAGE
@@ -198,8 +199,8 @@ static void discard_session(struct uploader *u)
 		return;
 	memcpy(error, u->c->error, sizeof(error));
 	u->c->interrupted = NULL;
-	(void)!client_call(u->c, RPC_UPLOAD_WRITE, u->session.node, encode_write(u, 0, BYTES("")),
-			   DISCARD_TIMEOUT_MS, &body);
+	(void)!client_try(u->c, RPC_UPLOAD_WRITE, u->session.node, encode_write(u, 0, BYTES("")),
+			  DISCARD_TIMEOUT_MS, &body);
 	u->c->interrupted = interrupted;
 	memcpy(u->c->error, error, sizeof(error));
 	u->session.serial = 0;
@@ -432,10 +433,10 @@ static int upload_with_retries(struct uploader *u)
 		discard_session(u);
 		if (*u->c->interrupted)
 			return set_error(u, EXIT_INTERRUPTED, "interrupted");
-		if (!client_is_retryable(code) || u->options.no_wait || waited_ms >= RETRY_TOTAL_MS)
+		if (!client_is_retryable(code) || u->c->wait == WAIT_DECLINED ||
+		    waited_ms >= RETRY_TOTAL_MS)
 			return code;
-		if (waited_ms == 0)
-			fail(code, "%s; waiting", u->c->error);
+		failover_report(u->c, bytes_str(u->c->error));
 		if (u->c->fd < 0 && !client_reconnect(u->c, AGENT_RESTART_TIMEOUT_MS))
 			return code;
 		pause_ms = backoff_next(pause_ms, RETRY_MIN_MS, RETRY_MAX_MS);

@@ -8,7 +8,6 @@
 #include "sched/proto/job_files.h"
 
 struct upload_options {
-	bool no_wait; /* fail instead of starting over */
 	bool rereads; /* read even the files that the cache shows as unchanged */
 };
 

@@ -73,9 +73,9 @@ static int bad_response(const struct server *s)
 static int query(struct server *s, struct bytes list, struct bytes *stored)
 {
 	struct blob_parts parts;
-	const int code = client_call(s->x->c, RPC_UPLOAD_QUERY, id_none,
-				     ARGUMENTS(upload_query_encode, &(struct upload_query){list}),
-				     QUERY_TIMEOUT_MS, stored);
+	const int code = client_try(s->x->c, RPC_UPLOAD_QUERY, id_none,
+				    ARGUMENTS(upload_query_encode, &(struct upload_query){list}),
+				    QUERY_TIMEOUT_MS, stored);
 
 	s->is_refused = code == EXIT_USAGE || code == EXIT_DENIED;
 	if (code != EXIT_OK)

@@ -19,8 +19,8 @@ int session_read_status(struct client *c, const char *job, uint64_t cursor, stru
 		return EXIT_UNAVAILABLE;
 	snprintf(request.prefix, sizeof(request.prefix), "%s", job);
 	const int code =
-		client_call(c, RPC_JOB_WAIT, id_none, ARGUMENTS(job_wait_request_encode, &request),
-			    CALL_TIMEOUT_MS, &body);
+		client_try(c, RPC_JOB_WAIT, id_none, ARGUMENTS(job_wait_request_encode, &request),
+			   CALL_TIMEOUT_MS, &body);
 
 	if (code != EXIT_OK || job_status_decode(body, out) == OK)
 		return code;

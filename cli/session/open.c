@@ -7,6 +7,7 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
+#include "cli/client/failover.h"
 #include "cli/job/progress.h"
 #include "core/base/text.h"
 #include "sched/api/job_steps.h"
@@ -41,9 +42,10 @@ static int locate(struct client *c, const char *job, const char *step_name,
 
 	do
 		code = session_read_status(c, job, 0, &status);
-	while (may_retry(code, start_ms));
+	while (client_is_retryable(code) && c->wait != WAIT_DECLINED && failover_wait(c, start_ms));
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
+	failover_end(c);
 	uint32_t step = status.step;
 
 	if (status.is_array)
@@ -66,8 +68,8 @@ static int request_helper(struct client *c, const struct session_open_request *r
 
 	if (c->fd < 0 && !client_reconnect(c, 0))
 		return EXIT_UNAVAILABLE;
-	return client_call(c, RPC_SESSION_OPEN, id_none,
-			   ARGUMENTS(session_open_request_encode, request), CALL_TIMEOUT_MS, &body);
+	return client_try(c, RPC_SESSION_OPEN, id_none,
+			  ARGUMENTS(session_open_request_encode, request), CALL_TIMEOUT_MS, &body);
 }
 
 int session_open(struct client *c, const char *job, const char *step,

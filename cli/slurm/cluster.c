@@ -12,6 +12,7 @@
 #include "cli/base/fail.h"
 #include "cli/base/retry.h"
 #include "cli/base/settings.h"
+#include "cli/client/failover.h"
 #include "cli/client/target.h"
 #include "sched/api/access.h"
 #include "sched/api/column_reader.h"
@@ -88,17 +89,43 @@ static struct rpc_response try_once(enum rpc_method method, struct bytes argumen
 	return response;
 }
 
+/* Every submission has an idempotency key, and the only job action is an abort, which ends a job
+ * of one step for good. */
+static bool may_repeat(enum rpc_method method)
+{
+	return rpc_method_info((uint8_t)method)->repeatable || method == RPC_SUBMIT ||
+	       method == RPC_JOB_ACTION;
+}
+
+static struct rpc_response repeat(enum rpc_method method, struct bytes arguments,
+				  const struct retry *retry, int timeout_ms)
+{
+	for (;;) {
+		const int64_t left_ms = retry->deadline_ms - monotonic_ms();
+		const struct rpc_response response =
+			try_once(method, arguments, (int)MAX(MIN(left_ms, timeout_ms / 2), 1000));
+		const bool is_refused = response.code == EXIT_NO_DIRECTOR &&
+					response.kind != RPC_ERROR_OUTCOME_UNKNOWN;
+
+		if (!client_is_retryable(response.code) || (!may_repeat(method) && !is_refused))
+			return response;
+		if (!retry_wait(retry))
+			return response;
+	}
+}
+
 struct rpc_response slurm_try(enum rpc_method method, struct bytes arguments, int timeout_ms)
 {
 	const struct retry retry = retry_begin(timeout_ms, PAUSE_MS);
-	struct rpc_response response;
 
-	do
-		response = try_once(
-			method, arguments,
-			(int)MAX(MIN(retry.deadline_ms - monotonic_ms(), timeout_ms / 2), 1000));
-	while (client_is_retryable(response.code) && retry_wait(&retry));
-	return response;
+	if (!may_repeat(method)) {
+		const struct rpc_response probe =
+			repeat(FAILOVER_PROBE, RPC_NO_ARGUMENTS, &retry, timeout_ms);
+
+		if (client_is_retryable(probe.code))
+			return probe;
+	}
+	return repeat(method, arguments, &retry, timeout_ms);
 }
 
 void slurm_exit_after(const struct rpc_response *response)

@@ -72,8 +72,8 @@ static int read_chunk(const struct appender *a, struct blob_request *request, st
 
 	for (bool may_be_missing = true;; poll(NULL, 0, RETRY_MS)) {
 		const int code =
-			client_call(c, RPC_BACKUP_READ, id_none,
-				    ARGUMENTS(blob_request_encode, request), BACKUP_IDLE_MS, out);
+			client_try(c, RPC_BACKUP_READ, id_none,
+				   ARGUMENTS(blob_request_encode, request), BACKUP_IDLE_MS, out);
 		const bool may_pass = code == EXIT_NO_DIRECTOR || code == EXIT_TIMEOUT;
 
 		request->was_damaged = false;

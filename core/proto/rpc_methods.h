@@ -37,6 +37,13 @@ enum rpc_cost {
 	COST_LONG_POLL, /* waits for a change */
 };
 
+/* What becomes of a request that is not repeatable, if it is sent again after it has taken effect. */
+enum rpc_second_try {
+	SECOND_TRY_UNSAFE,    /* it may take effect twice */
+	SECOND_TRY_NOT_FOUND, /* it removes an object, which is then missing */
+	SECOND_TRY_MAY_FAIL,  /* it does no harm, but may be refused */
+};
+
 struct rpc_method_info {
 	bool known;
 	enum rpc_route route;
@@ -48,6 +55,7 @@ struct rpc_method_info {
 	bool privileged;
 	bool node_only;  /* nodes call it for themselves, and no user may */
 	bool repeatable; /* a client may send it again, to any scheduler, if the response is lost */
+	enum rpc_second_try second_try;
 	enum rpc_cost cost;
 	bool may_name_node; /* ROUTE_LOCAL: goes to the node named in the request, if any */
 	bool for_worker;    /* ROUTE_NODE: the node's worker serves it */
@@ -139,7 +147,8 @@ struct rpc_method_info {
 	X(RPC_JOB_WAIT, 25, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true,                     \
 	  .cost = COST_LONG_POLL)                                                                  \
 	/* job_request -> nothing */                                                               \
-	X(RPC_JOB_CANCEL, 26, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)                 \
+	X(RPC_JOB_CANCEL, 26, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,                 \
+	  .repeatable = true)                                                                      \
 	/* job_request -> nothing */                                                               \
 	X(RPC_JOB_REQUEUE, 230, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)               \
 	/* job_action_request -> nothing */                                                        \
@@ -158,21 +167,23 @@ struct rpc_method_info {
 	/* -> listing */                                                                           \
 	X(RPC_WORKERS, 21, ROUTE_DIRECTOR, ACCESS_VIEWER, .peer = PEER_WORKER, .repeatable = true) \
 	/* worker_admin_request -> worker_admin_response; a worker may act only on itself */       \
-	X(RPC_WORKER_ADMIN, 75, ROUTE_DIRECTOR, ACCESS_ADMIN, .peer = PEER_WORKER)                 \
+	X(RPC_WORKER_ADMIN, 75, ROUTE_DIRECTOR, ACCESS_ADMIN, .peer = PEER_WORKER,                 \
+	  .second_try = SECOND_TRY_MAY_FAIL)                                                       \
 	/* -> listing */                                                                           \
 	X(RPC_GROUPS, 82, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                       \
 	/* group_request -> listing of its workers */                                              \
 	X(RPC_GROUP, 83, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                        \
 	/* group_set_request -> nothing */                                                         \
-	X(RPC_GROUP_SET, 84, ROUTE_DIRECTOR, ACCESS_ADMIN)                                         \
+	X(RPC_GROUP_SET, 84, ROUTE_DIRECTOR, ACCESS_ADMIN, .repeatable = true)                     \
 	/* group_request -> nothing */                                                             \
-	X(RPC_GROUP_REMOVE, 85, ROUTE_DIRECTOR, ACCESS_ADMIN)                                      \
+	X(RPC_GROUP_REMOVE, 85, ROUTE_DIRECTOR, ACCESS_ADMIN, .second_try = SECOND_TRY_NOT_FOUND)  \
                                                                                                    \
 	/* --- owners' limits --- */                                                               \
 	/* limits_request -> listing */                                                            \
 	X(RPC_LIMITS, 170, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                      \
 	/* limit_set_request -> nothing */                                                         \
-	X(RPC_LIMIT_SET, 171, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                    \
+	X(RPC_LIMIT_SET, 171, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                    \
+	  .second_try = SECOND_TRY_MAY_FAIL)                                                       \
                                                                                                    \
 	/* --- services and the calendar --- */                                                    \
 	/* -> listing */                                                                           \
@@ -180,9 +191,10 @@ struct rpc_method_info {
 	/* service_request -> service_record */                                                    \
 	X(RPC_SERVICE, 62, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                      \
 	/* service_request -> nothing */                                                           \
-	X(RPC_SERVICE_PUT, 60, ROUTE_DIRECTOR, ACCESS_OPERATOR)                                    \
+	X(RPC_SERVICE_PUT, 60, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)                \
 	/* service_request -> nothing */                                                           \
-	X(RPC_SERVICE_REMOVE, 63, ROUTE_DIRECTOR, ACCESS_OPERATOR)                                 \
+	X(RPC_SERVICE_REMOVE, 63, ROUTE_DIRECTOR, ACCESS_OPERATOR,                                 \
+	  .second_try = SECOND_TRY_NOT_FOUND)                                                      \
 	/* service_submit_request -> submit_response */                                            \
 	X(RPC_SERVICE_SUBMIT, 64, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)             \
 	/* -> listing */                                                                           \
@@ -190,11 +202,12 @@ struct rpc_method_info {
 	/* calendar_request -> listing of one row */                                               \
 	X(RPC_CALENDAR, 67, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                     \
 	/* calendar_put_request -> nothing */                                                      \
-	X(RPC_CALENDAR_PUT, 65, ROUTE_DIRECTOR, ACCESS_OPERATOR)                                   \
+	X(RPC_CALENDAR_PUT, 65, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)               \
 	/* calendar_request -> nothing */                                                          \
-	X(RPC_CALENDAR_REMOVE, 68, ROUTE_DIRECTOR, ACCESS_OPERATOR)                                \
+	X(RPC_CALENDAR_REMOVE, 68, ROUTE_DIRECTOR, ACCESS_OPERATOR,                                \
+	  .second_try = SECOND_TRY_NOT_FOUND)                                                      \
 	/* calendar_request -> nothing */                                                          \
-	X(RPC_CALENDAR_PAUSE, 69, ROUTE_DIRECTOR, ACCESS_OPERATOR)                                 \
+	X(RPC_CALENDAR_PAUSE, 69, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)             \
                                                                                                    \
 	/* --- files --- */                                                                        \
 	/* -> upload_session */                                                                    \
@@ -223,7 +236,7 @@ struct rpc_method_info {
 	/* -> held_results (sched/proto/held_results.h): those that the node knows as unfetched */ \
 	X(RPC_NODE_RESULTS, 146, ROUTE_NODE, ACCESS_ADMIN)                                         \
 	/* worker_admin_request -> held_results, according to the job history */                   \
-	X(RPC_WORKER_RESULTS, 147, ROUTE_DIRECTOR, ACCESS_ADMIN)                                   \
+	X(RPC_WORKER_RESULTS, 147, ROUTE_DIRECTOR, ACCESS_ADMIN, .repeatable = true)               \
                                                                                                    \
 	/* --- users and tokens --- */                                                             \
 	/* -> whoami_response */                                                                   \
@@ -235,30 +248,37 @@ struct rpc_method_info {
 	/* access_request -> nothing */                                                            \
 	X(RPC_LOGIN_FINISH, 103, ROUTE_DIRECTOR, ACCESS_NONE, .privileged = true)                  \
 	/* -> nothing; ends the caller's session, but leaves a named token valid */                \
-	X(RPC_LOGOUT, 104, ROUTE_DIRECTOR, ACCESS_VIEWER)                                          \
+	X(RPC_LOGOUT, 104, ROUTE_DIRECTOR, ACCESS_VIEWER, .second_try = SECOND_TRY_MAY_FAIL)       \
 	/* -> listing */                                                                           \
 	X(RPC_USERS, 105, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true)    \
 	/* access_request -> nothing */                                                            \
-	X(RPC_USER_ADD, 106, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                     \
+	X(RPC_USER_ADD, 106, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true) \
 	/* access_request -> nothing; below admin, only the caller's own */                        \
-	X(RPC_USER_PASSWORD, 107, ROUTE_DIRECTOR, ACCESS_VIEWER, .privileged = true)               \
+	X(RPC_USER_PASSWORD, 107, ROUTE_DIRECTOR, ACCESS_VIEWER, .privileged = true,               \
+	  .second_try = SECOND_TRY_MAY_FAIL)                                                       \
 	/* access_request -> nothing */                                                            \
-	X(RPC_USER_ROLE, 108, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                    \
+	X(RPC_USER_ROLE, 108, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                    \
+	  .second_try = SECOND_TRY_MAY_FAIL)                                                       \
 	/* access_request -> nothing */                                                            \
-	X(RPC_USER_REMOVE, 109, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                  \
+	X(RPC_USER_REMOVE, 109, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                  \
+	  .second_try = SECOND_TRY_NOT_FOUND)                                                      \
 	/* -> listing */                                                                           \
 	X(RPC_TOKENS, 110, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true)   \
 	/* access_request -> nothing */                                                            \
-	X(RPC_TOKEN_CREATE, 111, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                 \
+	X(RPC_TOKEN_CREATE, 111, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                 \
+	  .repeatable = true)                                                                      \
 	/* access_request -> nothing */                                                            \
-	X(RPC_TOKEN_REVOKE, 112, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                 \
+	X(RPC_TOKEN_REVOKE, 112, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                 \
+	  .second_try = SECOND_TRY_NOT_FOUND)                                                      \
 	/* link_request -> nothing */                                                              \
-	X(RPC_USER_LINK, 165, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                    \
+	X(RPC_USER_LINK, 165, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                    \
+	  .second_try = SECOND_TRY_MAY_FAIL)                                                       \
 	/* -> listing */                                                                           \
 	X(RPC_LOGIN_NODES, 167, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                  \
 	  .repeatable = true)                                                                      \
 	/* login_node_request -> nothing */                                                        \
-	X(RPC_LOGIN_NODE_CHANGE, 168, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)            \
+	X(RPC_LOGIN_NODE_CHANGE, 168, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,            \
+	  .second_try = SECOND_TRY_MAY_FAIL)                                                       \
                                                                                                    \
 	/* --- keys and enrolment --- */                                                           \
 	/* credentials_request -> a grant, or nothing; checked by net/node/credential_server.c */  \
@@ -268,7 +288,8 @@ struct rpc_method_info {
 	/* -> listing: the cluster's keys, and each node's state */                                \
 	X(RPC_KEYS, 122, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                        \
 	/* keys_request -> nothing */                                                              \
-	X(RPC_KEYS_CHANGE, 123, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                  \
+	X(RPC_KEYS_CHANGE, 123, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                  \
+	  .second_try = SECOND_TRY_MAY_FAIL)                                                       \
 	/* -> enrol_info */                                                                        \
 	X(RPC_ENROL_INFO, 130, ROUTE_LOCAL, ACCESS_NONE, .peer = PEER_ENROLLING)                   \
 	/* -> listing */                                                                           \
@@ -277,9 +298,11 @@ struct rpc_method_info {
 	X(RPC_INVITE_TEMPLATE, 166, ROUTE_LOCAL, ACCESS_ADMIN, .privileged = true,                 \
 	  .repeatable = true)                                                                      \
 	/* invite_request -> nothing */                                                            \
-	X(RPC_INVITE_CREATE, 131, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                \
+	X(RPC_INVITE_CREATE, 131, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                \
+	  .repeatable = true)                                                                      \
 	/* invite_request -> nothing */                                                            \
-	X(RPC_INVITE_REVOKE, 133, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true)                \
+	X(RPC_INVITE_REVOKE, 133, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                \
+	  .repeatable = true)                                                                      \
 	/* invite_request -> nothing; a scheduler asks before it enrols a node */                  \
 	X(RPC_INVITE_REDEEM, 134, ROUTE_DIRECTOR, ACCESS_NONE, .node_only = true)
 

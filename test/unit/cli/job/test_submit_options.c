@@ -61,7 +61,7 @@ static void options_reach_the_job_spec(void **state)
 	assert_int_equal(spec.timeout_ms, 2000);
 	assert_int_equal(spec.exec_options.limits.memory, 1u << 30);
 	assert_string_equal(submission.key, "k");
-	assert_true(submission.has_explicit_key && submission.no_wait);
+	assert_true(submission.has_explicit_key);
 }
 
 static void max_parallel_may_precede_array(void **state)

@@ -1,0 +1,27 @@
+/* Waiting through a change of director. client_call() does it for one request, as the row in
+ * core/proto/rpc_methods.h allows. These functions are for callers that repeat requests themselves.
+ *
+ * An outage lasts from the first failure until a director answers. All of a client's requests share
+ * its time limit and its one message. */
+#ifndef CLI_CLIENT_FAILOVER_H
+#define CLI_CLIENT_FAILOVER_H
+
+#include "cli/client/local.h"
+
+/* Longer than a failover takes with any store. */
+#define FAILOVER_WAIT_MS 30000
+
+/* A cheap request that only a director answers, and that every role may send. A request that cannot
+ * be repeated follows it, because a node reports an unknown outcome even for a request that it
+ * forwards to a director that is already dead. */
+#define FAILOVER_PROBE RPC_JOB_STATS
+
+/* Print `reason` as what the command waits for, unless this outage has been reported. */
+void failover_report(struct client *c, struct bytes reason);
+/* After a try that began at `started_ms` has failed: report, pause and reconnect. Returns false if
+ * the time is up or the user has interrupted. Keeps the client's error. */
+bool failover_wait(struct client *c, int64_t started_ms);
+/* A director has answered. */
+void failover_end(struct client *c);
+
+#endif
