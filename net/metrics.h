@@ -7,6 +7,7 @@
 #ifndef NET_METRICS_H
 #define NET_METRICS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"
@@ -84,6 +85,8 @@
 	X(METRIC_JOBS_ACTIVE, GAUGE, "jobs", "state=\"active\"", "")                               \
 	X(METRIC_JOBS_ENDED, GAUGE, "jobs", "state=\"ended\"", "")                                 \
 	X(METRIC_SUBMITTED, COUNTER, "jobs_submitted_total", "", "Jobs accepted by this director") \
+	X(METRIC_JOBS_FAILED, COUNTER, "jobs_failed_total", "",                                    \
+	  "Jobs that failed or were aborted under this director; an array counts once")            \
 	X(METRIC_ASSIGNED, COUNTER, "attempts_ordered_total", "",                                  \
 	  "Attempts assigned by this director")                                                    \
 	X(METRIC_FINISHED, COUNTER, "attempts_finished_total", "",                                 \
@@ -156,5 +159,8 @@ void metrics_set_total(struct metrics *m, enum metric metric, uint64_t total);
 void metrics_observe(struct metrics *m, enum metric metric, uint64_t duration_us);
 /* Append all metrics to `out` in the Prometheus text format. Returns ERR_FULL if `out` is full. */
 MUST_USE enum err metrics_print(const struct metrics *m, struct buffer *out);
+/* Append the gauge of one calendar entry, whose name needs no escapes. The first gets the header. */
+MUST_USE enum err metrics_print_calendar_entry(const char *name, bool has_failed, bool is_first,
+					       struct buffer *out);
 
 #endif

@@ -143,6 +143,8 @@ struct rpc_method_info {
 	X(RPC_JOB_EXPLAIN, 81, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                  \
 	/* -> listing: recent queue depth and throughput */                                        \
 	X(RPC_JOB_STATS, 86, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                    \
+	/* job_event_cursor -> job_events_page */                                                  \
+	X(RPC_JOB_EVENTS, 87, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                   \
 	/* job_wait_request -> job_status, once it changes */                                      \
 	X(RPC_JOB_WAIT, 25, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true,                     \
 	  .cost = COST_LONG_POLL)                                                                  \

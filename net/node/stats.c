@@ -63,6 +63,7 @@ static void collect_director(struct node *n, struct metrics *metrics)
 	metrics_set(metrics, METRIC_JOBS_ACTIVE, stats.active);
 	metrics_set(metrics, METRIC_JOBS_ENDED, stats.ended);
 	metrics_set_total(metrics, METRIC_SUBMITTED, stats.submitted);
+	metrics_set_total(metrics, METRIC_JOBS_FAILED, stats.failed);
 	metrics_set_total(metrics, METRIC_ASSIGNED, stats.assigned);
 	metrics_set_total(metrics, METRIC_FINISHED, stats.finished);
 	metrics_set_total(metrics, METRIC_LOST, stats.lost);
@@ -82,6 +83,16 @@ static void collect_workers(const struct node *n, struct metrics *metrics)
 	metrics_set(metrics, METRIC_WORKERS_UNHEALTHY, counts.by_status[WORKER_STATUS_UNHEALTHY]);
 	metrics_set(metrics, METRIC_WORKERS_LEFT, counts.left);
 	metrics_set(metrics, METRIC_CLUSTER_SLOTS, counts.slots);
+}
+
+static enum err print_calendar(const struct director *director, struct buffer *out)
+{
+	struct director_calendar_entry entry = {0};
+	enum err err = OK;
+
+	for (uint32_t i = 0; err == OK && director_next_calendar_entry(director, &entry); i++)
+		err = metrics_print_calendar_entry(entry.name, entry.has_failed, i == 0, out);
+	return err;
 }
 
 enum err node_stats_print(struct node *n, struct buffer *out)
@@ -106,5 +117,7 @@ enum err node_stats_print(struct node *n, struct buffer *out)
 		metrics_set(metrics, METRIC_RUNNING, worker_running_count(n->worker));
 		metrics_set(metrics, METRIC_SLOTS, worker_slots(n->worker));
 	}
-	return metrics_print(metrics, out);
+	const enum err err = metrics_print(metrics, out);
+
+	return err == OK && n->director ? print_calendar(n->director, out) : err;
 }

@@ -213,6 +213,9 @@ void apply_batch(struct director *d, const struct notification *notification, st
 		case STATE_LINES:
 		case STATE_NUMBERS:
 		case STATE_GRACE:
+		case STATE_EVENT:
+		case STATE_EVENT_HEAD:
+		case STATE_CALENDAR_FAILED:
 		case STATE_TRUST:
 		case STATE_KIND_COUNT:
 			break;

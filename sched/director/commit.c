@@ -92,6 +92,7 @@ static void complete_batch(struct director *d, struct pending_batch *batch, uint
 	/* The store sends NOTIFY_APPLIED before NOTIFY_COMMITTED. */
 	must(position <= d->txn.applied_position);
 	outage_grace_batch_done(d, batch->token, true);
+	d->stats.failed += batch->failed_jobs;
 	for (uint32_t i = 0; i < batch->job_count; i++) {
 		struct job_entry *entry = job_index_find(&d->jobs, batch->jobs[i]);
 
@@ -173,6 +174,7 @@ static void release_batch(struct director *d, struct pending_batch *batch)
 {
 	schema_upgrade_batch_done(d, batch->token);
 	retention_batch_done(d, batch->token);
+	event_log_batch_done(d, batch->token);
 	access_records_batch_done(d, batch->token);
 	usage_ledger_batch_done(&d->accounting.ledger, batch->token);
 	limit_records_batch_done(d);

@@ -1,6 +1,7 @@
 /* The director's entry points: event dispatch, and the order of work in a turn. */
 #include "sched/director/director.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "core/base/minmax.h"
@@ -27,6 +28,7 @@
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/role/wall_clock.h"
+#include "sched/director/control/services/calendar_failures.h"
 #include "sched/director/control/services/calendar_runner.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
@@ -38,6 +40,7 @@
 #include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/leadership.h"
 #include "sched/director/rpc/dispatch.h"
+#include "sched/job/state_key.h"
 
 #define LEASE_MS_DEFAULT         60000u
 #define KILL_AFTER_MS_DEFAULT    10000u
@@ -58,6 +61,7 @@ static struct director_config with_defaults(struct director_config config)
 	config.history_max = config.history_max ? config.history_max : HISTORY_MAX;
 	config.keys_max = config.keys_max ? config.keys_max : IDEMPOTENCY_KEYS_MAX;
 	config.elements_max = config.elements_max ? config.elements_max : config.history_max;
+	config.events_max = config.events_max ? config.events_max : JOB_EVENTS_MAX;
 	config.history_keep_s = config.history_keep_s ? config.history_keep_s : HISTORY_RETENTION_S;
 	return config;
 }
@@ -246,6 +250,7 @@ static bool may_schedule(const struct director *d)
 static void schedule(struct director *d, struct outbox *outbox)
 {
 	retention_turn(d, outbox);
+	event_log_turn(d);
 	usage_ledger_turn(&d->accounting.ledger, d->map, &d->batches);
 	access_records_turn(d);
 	schema_upgrade_turn(d);
@@ -376,6 +381,19 @@ struct director_worker_counts director_count_workers(const struct director *d)
 			counts.slots += worker->slots;
 	}
 	return counts;
+}
+
+bool director_next_calendar_entry(const struct director *d, struct director_calendar_entry *entry)
+{
+	const struct state_key after = state_key_named(STATE_CALENDAR, entry->name);
+	struct bytes key, value, name;
+
+	if (kv_next(d->map, state_key_bytes(&after), &key, &value) != OK ||
+	    state_key_kind(key, &name) != STATE_CALENDAR || name.len >= sizeof(entry->name))
+		return false;
+	snprintf(entry->name, sizeof(entry->name), "%.*s", (int)name.len, (const char *)name.data);
+	entry->has_failed = calendar_failures_has(d, entry->name);
+	return true;
 }
 
 bool director_workers_support(const struct director *d, uint32_t base, uint32_t wanted)

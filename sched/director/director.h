@@ -84,6 +84,7 @@ struct director_config {
 	uint32_t failed_max;     /* failed jobs, and failed elements; default as for others */
 	uint32_t keys_max;       /* default IDEMPOTENCY_KEYS_MAX */
 	uint32_t elements_max;   /* array elements per outcome; default history_max */
+	uint32_t events_max;     /* default JOB_EVENTS_MAX */
 	uint64_t history_keep_s; /* default HISTORY_RETENTION_S */
 
 	uint64_t hold_timeout_s; /* how long the role is held after a stop; 0 for no limit */
@@ -127,6 +128,7 @@ struct director_stats {
 	uint64_t assigned;    /* assignments sent */
 	uint64_t finished;    /* results recorded */
 	uint64_t lost;        /* attempts that ended without a result */
+	uint64_t failed;      /* jobs that failed or were aborted; an array counts once */
 	uint64_t duplicates;  /* repeated reports and submissions */
 	uint64_t late;        /* reports of attempts that had been given up */
 	uint64_t refused;     /* requests refused */
@@ -153,6 +155,15 @@ struct director_worker_counts {
 
 /* All zero on a standby, which has no worker sessions. Visits every worker. */
 struct director_worker_counts director_count_workers(const struct director *d);
+
+struct director_calendar_entry {
+	char name[NAME_MAX_LEN + 1];
+	bool has_failed; /* its latest result is a failure */
+};
+
+/* Advance to the entry after `name`; start with an empty one. Returns false after the last. Also works
+ * on a standby. */
+bool director_next_calendar_entry(const struct director *d, struct director_calendar_entry *entry);
 
 /* Whether every attached worker that has the capability `base` also has `wanted`. */
 bool director_workers_support(const struct director *d, uint32_t base, uint32_t wanted);

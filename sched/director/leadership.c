@@ -37,6 +37,7 @@ static void start_serving(struct director *d, const struct notification *notific
 	job_attempts_reset(d);
 	admission_start(d);
 	job_numbers_start(d);
+	event_log_start(d);
 	result_copies_start(d);
 	attach_reset_sessions(d);
 	leases_start(d);

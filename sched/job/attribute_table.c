@@ -181,6 +181,10 @@ const struct job_attribute job_attributes[] = {
 	{.name = "checkpoint", TEXT(checkpoint), EXTENSION(34, SCHEMA_CHECKPOINTS), .value = "PATH",
 	 .help = "File or directory that is saved when an attempt is stopped, and restored for "
 		 "the next"},
+	{.name = "mail_type", TEXT(mail_type), EXTENSION(49, SCHEMA_NOTIFICATIONS), .value = "TYPES",
+	 .help = "When a mail watcher sends mail: " MAIL_TYPE_NAMES ", separated by commas"},
+	{.name = "mail_user", TEXT(mail_user), EXTENSION(50, SCHEMA_NOTIFICATIONS),
+	 .value = "ADDRESSES", .help = "Who gets that mail (default: the owner's account)"},
 	{.name = "keep", JOB(keep), BOOL, EXTENSION(7, SCHEMA_STEPS),
 	 .help = "Do not archive the job automatically when it succeeds",
 	 .api_help = "Do not archive the job when it succeeds"},
@@ -192,6 +196,8 @@ const struct job_attribute job_attributes[] = {
 	{.name = "terminal", TEXT(terminal), EXTENSION(28, SCHEMA_SESSIONS),
 	 .flag = "", .key = "", .api = ""},
 	{.name = "service", TEXT(service), EXTENSION(13, SCHEMA_STEPS),
+	 .flag = "", .key = "", .api = ""},
+	{.name = "calendar", TEXT(calendar), EXTENSION(48, SCHEMA_NOTIFICATIONS),
 	 .flag = "", .key = "", .api = ""},
 	{0},
 };

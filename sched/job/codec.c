@@ -152,7 +152,8 @@ CODEC_TABLE(job, job,
 		      FIELD_CUSTOM(checkpoint.blob, blob_id),
 		      FIELD_U32(checkpoint.attempt),
 		      FIELD_U32(checkpoint.checked_attempt),
-		      FIELD_ENUM(checkpoint.outcome, CHECKPOINT_OUTCOME_COUNT)));
+		      FIELD_ENUM(checkpoint.outcome, CHECKPOINT_OUTCOME_COUNT)),
+	    FIELDS_IF_SET(FIELD_BOOL(start_announced)));
 CODEC_DECODER(job, job, check_job);
 
 enum err job_encode(const struct job *job, struct buffer *out)

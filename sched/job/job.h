@@ -64,6 +64,7 @@ struct job {
 	struct bytes history; /* see sched/job/attempt_history.h */
 	uint64_t ready_us;    /* when it could first start, if that was not at its submission */
 	bool requeue;         /* JOB_ABORTING: queue it again once the attempt has ended */
+	bool start_announced; /* it has had a start event, and no end or requeue since */
 	/* A drain has moved its results: the schedulers keep them until this wall-clock time. */
 	uint64_t results_kept_until_us;
 	struct job_checkpoint checkpoint;

@@ -678,6 +678,10 @@ const char *job_spec_validate(const struct job_spec *spec)
 	if (spec->exec_options.files.inputs.text.len > 0 && spec->directory[0])
 		return "input cannot be combined with a directory: files are unpacked into a new "
 		       "one";
+	if (!mail_types_parse(bytes_str(spec->mail_type), &(uint32_t){0}))
+		return "mail_type takes " MAIL_TYPE_NAMES ", separated by commas";
+	if (spec->mail_user[0] && !spec->mail_type[0])
+		return "mail_user requires mail_type, such as END or FAIL";
 	if (spec->max_failures > 0 && spec->array.step == 0 && spec->lines.count == 0)
 		return "max_failures requires an array";
 	problem = job_inputs_validate(spec->exec_options.files.inputs.text);

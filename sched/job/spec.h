@@ -16,6 +16,7 @@
 #include "core/base/pack.h"
 #include "sched/job/array.h"
 #include "sched/job/lines.h"
+#include "sched/job/mail.h"
 #include "sched/proto/exec_options.h"
 #include "sched/proto/worker_protocol.h"
 
@@ -74,6 +75,9 @@ struct job_spec {
 	uint32_t max_failures;                   /* of an array; 0 for no limit */
 	/* See sched/job/checkpoint.h. */
 	char checkpoint[CHECKPOINT_PATH_MAX + 1];
+	char calendar[NAME_MAX_LEN + 1]; /* the entry that this job is a run of */
+	char mail_type[MAIL_TYPE_MAX + 1];
+	char mail_user[MAIL_USER_MAX + 1]; /* shown only to the owner and admins */
 };
 
 /* Append job_spec_field_count() elements to an array that the caller has started. */

@@ -33,6 +33,9 @@ static const char *const prefixes[] = {
 	[STATE_CERTIFIED] = "certified/",
 	[STATE_RESULT_COPY] = "copy/",
 	[STATE_IDENTITY] = "identity/",
+	[STATE_EVENT] = "event/",
+	[STATE_EVENT_HEAD] = "events",
+	[STATE_CALENDAR_FAILED] = "failed/",
 };
 
 static struct state_key make_key(enum state_kind kind, struct bytes name)
@@ -93,6 +96,11 @@ struct state_key state_key_audit(const uint8_t stamp[8])
 	return make_key(STATE_AUDIT, bytes_of(stamp, 8));
 }
 
+struct state_key state_key_event(const uint8_t position[8])
+{
+	return make_key(STATE_EVENT, bytes_of(position, 8));
+}
+
 struct state_key state_key_token(const uint8_t hash[32])
 {
 	return make_key(STATE_TOKEN, bytes_of(hash, 32));
@@ -126,7 +134,7 @@ enum state_kind state_key_kind(struct bytes key, struct bytes *name)
 		if ((kind == STATE_JOB || kind == STATE_WORKER || kind == STATE_CERTIFIED) &&
 		    name->len != sizeof(struct id))
 			break;
-		if (kind == STATE_AUDIT && name->len != 8)
+		if ((kind == STATE_AUDIT || kind == STATE_EVENT) && name->len != 8)
 			break;
 		if (named == (name->len > 0))
 			return kind;

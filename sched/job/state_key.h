@@ -8,6 +8,8 @@
  *     service/NAME    sched/job/service.h
  *     calendar/NAME   sched/calendar/calendar.h, as is fired/NAME
  *     manual/NAME     sched/director/control/services/calendar_overlap.h
+ *     failed/NAME     sched/director/control/services/calendar_failures.h
+ *     event/N, events sched/director/control/jobs/event_log.h
  *     group/NAME      sched/api/groups.h
  *     limit/OWNER     sched/auth/owner_limits.h
  *     share/OWNER     sched/api/limits.h
@@ -67,6 +69,9 @@ enum state_kind {
 	STATE_IDENTITY,
 	STATE_NUMBERS,
 	STATE_GRACE,
+	STATE_EVENT,
+	STATE_EVENT_HEAD,
+	STATE_CALENDAR_FAILED,
 	STATE_KIND_COUNT,
 };
 
@@ -80,6 +85,7 @@ struct state_key state_key_group(const char *group);
 struct state_key state_key_role(void);
 struct state_key state_key_held(void);
 struct state_key state_key_audit(const uint8_t stamp[8]);
+struct state_key state_key_event(const uint8_t position[8]);
 struct state_key state_key_token(const uint8_t hash[32]);
 /* For kinds whose prefix is followed by a name. */
 struct state_key state_key_named(enum state_kind kind, const char *name);

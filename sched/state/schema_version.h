@@ -32,7 +32,8 @@
  *              the attempt history of jobs;
  *              inputs of jobs, copies of results, and `max_failures`
  *        7     copies of results and checkpoints include their footer; damaged checkpoints;
- *              the grace record, and lease extensions in worker records */
+ *              the grace record, and lease extensions in worker records;
+ *              the log of job events, a job's mail settings, and failures of calendar entries */
 #ifndef SCHED_STATE_SCHEMA_VERSION_H
 #define SCHED_STATE_SCHEMA_VERSION_H
 

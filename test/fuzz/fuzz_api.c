@@ -10,12 +10,14 @@
 #include "sched/api/column_reader.h"
 #include "sched/api/groups.h"
 #include "sched/api/job_columns.h"
+#include "sched/api/job_events.h"
 #include "sched/api/limits.h"
 #include "sched/api/role.h"
 #include "sched/api/services.h"
 #include "sched/api/worker_columns.h"
 #include "sched/api/workers.h"
 #include "sched/auth/redact.h"
+#include "sched/director/control/jobs/event_log.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -84,6 +86,19 @@ static void fuzz_cells(const char *text)
 		fuzz_derived_columns(views[i], (uint8_t)text[0] % views[i]->count, text + 1);
 }
 
+static void fuzz_job_events(struct bytes body)
+{
+	char text[MAIL_TYPE_MAX + 1];
+	struct job_event event;
+	uint32_t types, again;
+
+	(void)mail_types_parse(body, &types);
+	mail_types_format(types, text);
+	must(mail_types_parse(bytes_str(text), &again) && again == types);
+	while (job_event_take(&body, &event) == OK)
+		must(job_event_names[event.type] && job_state_name(event.state));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct bytes body = bytes_of(data, size);
@@ -97,6 +112,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	ROUND_TRIP(epoch, drill_start_response, body);
 	ROUND_TRIP(role_change, drill_result_response, body);
 	ROUND_TRIP(audit_request, audit_request, body);
+	ROUND_TRIP(job_event, job_event, body);
+	ROUND_TRIP(job_event_cursor, job_event_cursor, body);
+	ROUND_TRIP(job_events_page, job_events_page, body);
+	ROUND_TRIP(event_log_head, event_log_head, body);
+	fuzz_job_events(body);
 	ROUND_TRIP(group_request, group_request, body);
 	ROUND_TRIP(group_set_request, group_set_request, body);
 	ROUND_TRIP(limits_request, limits_request, body);

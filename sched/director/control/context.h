@@ -15,9 +15,11 @@
 #include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/jobs/assign.h"
 #include "sched/director/control/jobs/deferred_actions.h"
+#include "sched/director/control/jobs/event_log.h"
 #include "sched/director/control/jobs/gangs.h"
 #include "sched/director/control/jobs/inputs.h"
 #include "sched/director/control/jobs/job_attempts.h"
+#include "sched/director/control/jobs/job_events.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/job_numbers.h"
 #include "sched/director/control/jobs/job_timers.h"
@@ -85,9 +87,11 @@ struct director {
 	struct job_attempts_state job_attempts;
 	struct calendar_runner_state calendar_runner;
 	struct deferred_actions deferred_actions;
+	struct event_log_state event_log;
 	struct failover_state failover;
 	struct gangs_state gangs;
 	struct inputs_state inputs;
+	struct job_events_state job_events;
 	struct job_lookup_state job_lookup;
 	struct job_numbers_state job_numbers;
 	struct job_timers_state job_timers;

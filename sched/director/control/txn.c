@@ -116,7 +116,7 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 	struct state_key key = state_key_job(job->id);
 	struct pending_batch *batch;
 	bool aborts_tasks = false;
-	struct job parent, adjusted, accounted;
+	struct job parent, adjusted, accounted, announced;
 	enum err err;
 
 	must(d->serving);
@@ -134,6 +134,7 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 	}
 	job = keep_retry_order(d, entry, job, &adjusted);
 	job = accounting_observe(d, entry, job, &accounted);
+	job = job_events_observe(d, entry, job, &announced);
 	buffer_clear(&d->scratch.record);
 	err = job_encode(job, &d->scratch.record);
 	must(err == OK);
@@ -142,6 +143,7 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 			  buffer_bytes(&d->scratch.record));
 	pending_batch_add_job(batch, job->id);
 	accounting_stage(d, batch);
+	job_events_stage(d, batch, job);
 	job_index_set_pending(&d->jobs, entry, batch->token);
 	job_index_update(&d->jobs, job);
 	if (aborts_tasks)

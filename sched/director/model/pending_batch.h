@@ -54,7 +54,8 @@ struct pending_batch {
 	uint32_t job_count, job_capacity;
 	struct commit_action *actions;
 	uint32_t action_count, action_capacity;
-	struct kv *usage; /* not yet written into `batch`; see usage_ledger.h */
+	struct kv *usage;     /* not yet written into `batch`; see usage_ledger.h */
+	uint32_t failed_jobs; /* for the statistics */
 	bool sent;
 	TAILQ_ENTRY(pending_batch) link;
 };

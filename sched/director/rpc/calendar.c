@@ -13,6 +13,7 @@
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/wall_clock.h"
+#include "sched/director/control/services/calendar_failures.h"
 #include "sched/director/control/services/calendar_overlap.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/services/calendar_runner.h"
@@ -182,6 +183,7 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 		pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
 		pending_batch_delete(&d->batches, batch, state_key_bytes(&fired_key));
 		calendar_overlap_stage_removal(d, batch, name);
+		calendar_failures_clear(d, batch, name);
 	} else if (paused != record.paused) {
 		record.paused = paused;
 		calendar_records_stage(d, batch, name, &record);

@@ -27,6 +27,8 @@ rpc_handler rpc_handle_job_show;
 rpc_handler rpc_handle_usage;
 /* RPC_JOB_WAIT: a long poll on the job's status. */
 rpc_handler rpc_handle_job_wait;
+/* RPC_JOB_EVENTS: a page of the starts and ends of jobs. */
+rpc_handler rpc_handle_job_events;
 /* RPC_JOB_RESULTS: where the result files of an ended job or array are. */
 rpc_handler rpc_handle_job_results;
 /* RPC_SESSION_OPEN: start a command or a port forward in a running job. */

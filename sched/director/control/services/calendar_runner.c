@@ -13,6 +13,7 @@
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/wall_clock.h"
+#include "sched/director/control/services/calendar_failures.h"
 #include "sched/director/control/services/calendar_overlap.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/services/service_records.h"
@@ -79,7 +80,7 @@ const char *calendar_runner_check_job(const struct director *d, const struct job
 
 /* Record a run without a new job. A repeated reason is logged only once. */
 static void skip_run(struct director *d, struct next_run *item, struct id job, const char *reason,
-		     struct outbox *outbox)
+		     bool is_failure, struct outbox *outbox)
 {
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 	struct fired_record record = {.time_s = item->next_s, .job = job, .history = item->history},
@@ -91,6 +92,8 @@ static void skip_run(struct director *d, struct next_run *item, struct id job, c
 		outbox_log(outbox, LOG_LEVEL_WARN, "calendar run skipped: name=%s why=\"%s\"",
 			   item->name, record.reason);
 	calendar_records_stage_fired(d, batch, item->name, &record);
+	if (is_failure)
+		calendar_failures_set(d, batch, item->name);
 	item->batch_token = batch->token;
 }
 
@@ -117,6 +120,8 @@ enum err calendar_runner_build_job(struct director *d, const struct next_run *it
 				: job_file_parse(record.text, &options, out, reason);
 	if (err == OK && !out->submit.spec.name[0])
 		memcpy(out->submit.spec.name, item->name, sizeof(item->name));
+	if (err == OK && schema_upgrade_reached(d, SCHEMA_NOTIFICATIONS))
+		memcpy(out->submit.spec.calendar, item->name, sizeof(item->name));
 	return err;
 }
 
@@ -131,11 +136,11 @@ static bool start_run(struct director *d, struct next_run *item, struct outbox *
 	bool started;
 
 	if (!id_is_none(calendar_overlap_blocking_job(d, item))) {
-		skip_run(d, item, item->last_job, "the previous job had not ended", outbox);
+		skip_run(d, item, item->last_job, "the previous job had not ended", false, outbox);
 		return true;
 	}
 	if (calendar_runner_build_job(d, item, &file, &owner, reason) != OK) {
-		skip_run(d, item, id_none, reason, outbox);
+		skip_run(d, item, id_none, reason, true, outbox);
 		return true;
 	}
 	refusal = calendar_runner_check_job(d, &file.submit.spec, reason, &code);
@@ -143,7 +148,7 @@ static bool start_run(struct director *d, struct next_run *item, struct outbox *
 		refusal = limit_checks_admit(d, owner_of_caller(d->map, &owner), &file.submit.spec,
 					     reason);
 	if (refusal) {
-		skip_run(d, item, id_none, refusal, outbox);
+		skip_run(d, item, id_none, refusal, true, outbox);
 		job_file_fini(&file);
 		return true;
 	}

@@ -197,6 +197,11 @@ static void describe(struct job_forms *job, const struct job_attribute *a, bool 
 		add_key(job, "warn_before", "1s");
 		json_object_set_new(job->request, "warn_before_ms", json_integer(1000));
 	}
+	if (!strcmp(a->name, "mail_user")) {
+		add_flag(job, "--mail-type", "END");
+		add_key(job, "mail_type", "END");
+		json_object_set_new(job->request, "mail_type", json_string("END"));
+	}
 	add_key(job, job_attribute_key(a), text);
 	json_object_set_new(object, job_attribute_api_name(a), json);
 	if (flag.s[0] && !in_step)
@@ -292,12 +297,39 @@ static bool accepts_length(const struct job_attribute *a, size_t len)
 	return accepted;
 }
 
+static bool accepts_text(const struct job_attribute *a, const char *text)
+{
+	struct job_forms job;
+
+	describe(&job, a, false, text, json_string(text));
+	return submit(&job, a->name, text);
+}
+
+/* Unlike the other texts, it is a list of known words. */
+static void check_mail_type(const struct job_attribute *a)
+{
+	char text[TEXT_SIZE] = "ALL";
+
+	assert_true(accepts_text(a, "begin,FAIL"));
+	assert_false(accepts_text(a, "FAILED"));
+	assert_false(accepts_text(a, "END,,FAIL"));
+	for (size_t len = strlen(text); len <= a->max; len = strlen(text)) {
+		assert_true(accepts_text(a, text));
+		snprintf(text + len, sizeof(text) - len, ",ALL");
+	}
+	assert_false(accepts_text(a, text));
+}
+
 static void inputs_agree_on_every_scalar_boundary(void **state)
 {
 	(void)state;
 	for (const struct job_attribute *a = job_attributes; a->name; a++) {
 		if (!job_attribute_is_scalar(a) || !job_attribute_key(a)[0])
 			continue;
+		if (!strcmp(a->name, "mail_type")) {
+			check_mail_type(a);
+			continue;
+		}
 		if (a->type == ATTRIBUTE_TEXT) {
 			assert_true(accepts_length(a, 1));
 			assert_true(accepts_length(a, a->max));

@@ -59,6 +59,7 @@ static const char *const released[] = {
 	"84 RPC_GROUP_SET director admin scheduler repeatable",
 	"85 RPC_GROUP_REMOVE director admin scheduler",
 	"86 RPC_JOB_STATS director viewer scheduler repeatable",
+	"87 RPC_JOB_EVENTS director viewer scheduler repeatable",
 	"90 RPC_USER_EVENT local admin scheduler slow",
 	"95 RPC_BACKUP director admin scheduler",
 	"100 RPC_WHOAMI local viewer scheduler repeatable",

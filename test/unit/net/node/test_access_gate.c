@@ -23,7 +23,7 @@ static const uint8_t for_viewers[] = {
 	RPC_JOB_STATS,     RPC_PLAN,         RPC_SERVICES,        RPC_SERVICE,
 	RPC_CALENDARS,     RPC_CALENDAR,     RPC_WHOAMI,          RPC_LOGOUT,
 	RPC_USER_PASSWORD, RPC_KEYS,         RPC_MEMBERS_WAIT,    RPC_LABELS,
-	RPC_LIMITS};
+	RPC_LIMITS,        RPC_JOB_EVENTS};
 static const uint8_t for_operators[] = {
 	RPC_SESSION_OPEN,   RPC_SESSION_IO,      RPC_CALENDAR_RUN,   RPC_SUBMIT,
 	RPC_JOB_CANCEL,     RPC_JOB_REQUEUE,     RPC_JOB_ACTION,     RPC_OUTPUT,

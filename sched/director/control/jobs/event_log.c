@@ -1,0 +1,238 @@
+/* Appends to the log of job events, bounds it, and finds a reader's place in it. */
+#include "sched/director/control/jobs/event_log.h"
+
+#include <endian.h>
+#include <sys/param.h>
+
+#include "core/base/codec.h"
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+#include "sched/job/state_key.h"
+
+#define SECOND_US         UINT64_C(1000000)
+#define SWEEP_INTERVAL_US (60 * SECOND_US)
+/* More than a full window of batches can append. */
+#define DELETIONS_PER_BATCH 4096u
+/* How often within the retention time a reader's request is recorded. */
+#define READS_PER_RETENTION 100u
+/* While space is short, the log keeps only this fraction of its events. */
+#define NEARLY_FULL_DIVISOR 25u
+
+CODEC(event_log_head,
+      FIELD_U64(id),
+      FIELD_U64(previous_id),
+      FIELD_U64(began_after),
+      FIELD_U64(generation),
+      FIELD_U64(last),
+      FIELD_U64(dropped),
+      FIELD_U64(read_us));
+
+static struct state_key event_key(uint64_t position)
+{
+	const uint64_t ordered = htobe64(position);
+
+	return state_key_event((const uint8_t *)&ordered);
+}
+
+static struct event_log_head committed_head(const struct director *d)
+{
+	struct event_log_head head;
+	struct bytes record;
+
+	if (kv_get(d->map, state_key_prefix(STATE_EVENT_HEAD), &record) != OK ||
+	    event_log_head_decode(record, &head) != OK)
+		return (struct event_log_head){0};
+	return head;
+}
+
+static uint64_t retention_us(const struct director *d)
+{
+	return d->config.history_keep_s * SECOND_US;
+}
+
+static bool has_expired(const struct director *d, uint64_t wall_us)
+{
+	return wall_us + retention_us(d) < clock_step_expiry_us(&d->wall_clock.step);
+}
+
+/* --- Writing --- */
+
+static void begin_log(struct director *d, uint64_t previous_id)
+{
+	struct event_log_head *head = &d->event_log.head;
+
+	head->id = MAX(d->wall_us, head->id + 1);
+	head->previous_id = previous_id;
+	head->began_after = head->last;
+	head->generation = d->fence.epoch.generation;
+	d->event_log.head_is_due = true;
+}
+
+void event_log_start(struct director *d)
+{
+	struct event_log_head *head = &d->event_log.head;
+
+	d->event_log = (struct event_log_state){.head = committed_head(d)};
+	if (!event_log_is_recording(d))
+		return;
+	/* No watcher could read while there was no director. */
+	if (has_expired(d, head->read_us))
+		head->read_us = d->wall_us;
+	if (head->generation != d->fence.epoch.generation)
+		begin_log(d, head->id);
+}
+
+bool event_log_is_recording(const struct director *d)
+{
+	return d->event_log.head.read_us != 0;
+}
+
+static void stage_head(struct director *d, struct pending_batch *batch)
+{
+	buffer_clear(&d->scratch.record);
+	const enum err err = event_log_head_encode(&d->event_log.head, &d->scratch.record);
+
+	must(err == OK);
+	pending_batch_put(&d->batches, batch, state_key_prefix(STATE_EVENT_HEAD),
+			  buffer_bytes(&d->scratch.record));
+}
+
+void event_log_append(struct director *d, struct pending_batch *batch,
+		      const struct job_event *event)
+{
+	const struct state_key key = event_key(++d->event_log.head.last);
+
+	must(event_log_is_recording(d));
+	buffer_clear(&d->scratch.record);
+	const enum err err = job_event_encode(event, &d->scratch.record);
+
+	must(err == OK);
+	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
+			  buffer_bytes(&d->scratch.record));
+	stage_head(d, batch);
+}
+
+/* --- Deleting --- */
+
+static uint32_t events_max(const struct director *d)
+{
+	const bool is_nearly_full = kv_size(d->map) > d->config.state_max / 4 * 3;
+
+	return d->config.events_max / (is_nearly_full ? NEARLY_FULL_DIVISOR : 1);
+}
+
+static bool is_obsolete(const struct director *d, uint64_t position, struct bytes record)
+{
+	const struct event_log_head *head = &d->event_log.head;
+	struct job_event event;
+
+	if (position <= head->dropped || position + events_max(d) <= head->last)
+		return true;
+	return job_event_decode(record, &event) == OK && has_expired(d, event.time_us);
+}
+
+/* Returns NULL if no event is obsolete. */
+static struct pending_batch *stage_deletions(struct director *d)
+{
+	struct event_log_head *head = &d->event_log.head;
+	struct pending_batch *batch = NULL;
+	uint64_t position = 0;
+	struct bytes record;
+
+	for (uint32_t left = DELETIONS_PER_BATCH; left > 0; left--) {
+		if (!event_log_next(d, &position, &record) || !is_obsolete(d, position, record)) {
+			d->event_log.sweep_us = d->now_us + SWEEP_INTERVAL_US;
+			break;
+		}
+		const struct state_key key = event_key(position);
+
+		if (!batch)
+			batch = pending_batches_current(&d->batches);
+		pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+		head->dropped = MAX(head->dropped, position);
+	}
+	return batch;
+}
+
+void event_log_turn(struct director *d)
+{
+	struct event_log_state *log = &d->event_log;
+	struct pending_batch *batch = NULL;
+
+	if (log->head.id == 0 || log->token)
+		return;
+	if (event_log_is_recording(d) && has_expired(d, log->head.read_us)) {
+		log->head.read_us = 0;
+		log->head.dropped = log->head.last;
+		log->head_is_due = true;
+		log->sweep_us = 0;
+	}
+	if (d->now_us >= log->sweep_us || log->head.last - log->head.dropped > events_max(d))
+		batch = stage_deletions(d);
+	if (!batch && log->head_is_due)
+		batch = pending_batches_current(&d->batches);
+	if (!batch)
+		return;
+	stage_head(d, batch);
+	log->head_is_due = false;
+	log->token = batch->token;
+}
+
+void event_log_batch_done(struct director *d, uint64_t token)
+{
+	if (d->event_log.token == token)
+		d->event_log.token = 0;
+}
+
+/* --- Reading --- */
+
+bool event_log_request(struct director *d, struct event_log_head *out)
+{
+	struct event_log_state *log = &d->event_log;
+
+	if (!event_log_is_recording(d))
+		begin_log(d, 0);
+	log->head.read_us = d->wall_us;
+	*out = committed_head(d);
+
+	const bool is_committed = out->id == log->head.id;
+	const uint64_t distance_us = MAX(out->read_us, d->wall_us) - MIN(out->read_us, d->wall_us);
+
+	if (!log->token && (!is_committed || distance_us > retention_us(d) / READS_PER_RETENTION))
+		log->head_is_due = true;
+	return is_committed;
+}
+
+bool event_log_seek(const struct event_log_head *head, struct job_event_cursor *cursor)
+{
+	bool is_complete = true;
+
+	if (cursor->log == 0) {
+		cursor->position = head->last;
+	} else if (cursor->log == head->previous_id) {
+		cursor->position = MIN(cursor->position, head->began_after);
+	} else if (cursor->log != head->id) {
+		/* A log that is older than the reader's is another cluster's. Skip its history. */
+		cursor->position = cursor->log < head->id ? head->began_after : head->last;
+		is_complete = false;
+	}
+	cursor->log = head->id;
+	if (cursor->position >= head->dropped)
+		return is_complete;
+	cursor->position = head->dropped;
+	return false;
+}
+
+bool event_log_next(const struct director *d, uint64_t *position, struct bytes *record)
+{
+	const struct state_key after = event_key(*position);
+	struct bytes key, name;
+	uint64_t ordered;
+
+	if (kv_next(d->map, state_key_bytes(&after), &key, record) != OK ||
+	    state_key_kind(key, &name) != STATE_EVENT)
+		return false;
+	memcpy(&ordered, name.data, sizeof(ordered));
+	*position = be64toh(ordered);
+	return true;
+}

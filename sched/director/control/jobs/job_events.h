@@ -1,0 +1,31 @@
+/* Finds the starts, ends and requeues in the changes of jobs, for the log of events (event_log.h),
+ * the count of failed jobs and the calendar's failures.
+ *
+ * A job starts once, with the first assignment after its submission or a requeue. Later steps and
+ * tries are no events. An array starts with its first element; otherwise elements have no events. */
+#ifndef SCHED_DIRECTOR_CONTROL_JOBS_JOB_EVENTS_H
+#define SCHED_DIRECTOR_CONTROL_JOBS_JOB_EVENTS_H
+
+#include "sched/api/job_events.h"
+#include "sched/director/model/job_index.h"
+#include "sched/director/model/pending_batch.h"
+
+struct director;
+
+/* The event of the change that is being staged. */
+struct job_events_state {
+	bool has_event;
+	enum job_event_type type;
+};
+
+/* Call after accounting_observe(), while `entry` still shows the job before the change. Returns the
+ * job to store: `job`, or `copy`. */
+const struct job *job_events_observe(struct director *d, const struct job_entry *entry,
+				     const struct job *job, struct job *copy);
+/* Call with the batch that has the job's record. Overwrites d->scratch.record. */
+void job_events_stage(struct director *d, struct pending_batch *batch, const struct job *job);
+
+/* A pre-assigned job may go back to the queue, after its start has been announced. */
+bool job_events_allow_preassign(const struct director *d, const struct job_spec *spec);
+
+#endif

@@ -1,0 +1,49 @@
+/* Writes and reads the `failed/NAME` rows. */
+#include "sched/director/control/services/calendar_failures.h"
+
+#include <string.h>
+
+#include "sched/auth/owner.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/services/calendar_records.h"
+
+void calendar_failures_set(struct director *d, struct pending_batch *batch, const char *name)
+{
+	const struct state_key key = state_key_named(STATE_CALENDAR_FAILED, name);
+
+	if (schema_upgrade_reached(d, SCHEMA_NOTIFICATIONS))
+		pending_batch_put(&d->batches, batch, state_key_bytes(&key), RPC_NO_ARGUMENTS);
+}
+
+void calendar_failures_clear(struct director *d, struct pending_batch *batch, const char *name)
+{
+	const struct state_key key = state_key_named(STATE_CALENDAR_FAILED, name);
+
+	if (schema_upgrade_reached(d, SCHEMA_NOTIFICATIONS))
+		pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+}
+
+void calendar_failures_record_job(struct director *d, struct pending_batch *batch,
+				  const struct job *job)
+{
+	const char *name = job->spec.calendar;
+	struct calendar_record record;
+
+	if (!name[0] || !calendar_records_read(d, name, &record))
+		return;
+	/* A client can send any spec, but only its owner's runs count for an entry. */
+	if (strcmp(OWNER_OF(d->map, job).key, OWNER_OF(d->map, &record).key) != 0)
+		return;
+	if (job_succeeded(job))
+		calendar_failures_clear(d, batch, name);
+	else
+		calendar_failures_set(d, batch, name);
+}
+
+bool calendar_failures_has(const struct director *d, const char *name)
+{
+	const struct state_key key = state_key_named(STATE_CALENDAR_FAILED, name);
+	struct bytes value;
+
+	return kv_get(d->map, state_key_bytes(&key), &value) == OK;
+}

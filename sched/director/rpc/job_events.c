@@ -1,0 +1,100 @@
+/* Request handler that reads the log of job events. */
+#include <stdio.h>
+
+#include "core/base/must.h"
+#include "sched/auth/owner.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/rpc/handlers.h"
+
+static void add_event(const struct job_event *event, struct buffer *events)
+{
+	const enum err err = job_event_encode(event, events);
+
+	must(err == OK);
+}
+
+static void add_gap(const struct director *d, struct job_event_cursor cursor, const char *reason,
+		    struct buffer *events)
+{
+	struct job_event gap = {.cursor = cursor, .type = JOB_EVENT_GAP, .time_us = d->wall_us};
+
+	snprintf(gap.reason, sizeof(gap.reason), "%s", reason);
+	add_event(&gap, events);
+}
+
+static void seek(const struct director *d, const struct event_log_head *head,
+		 struct job_event_cursor *cursor, struct buffer *events)
+{
+	const struct job_event_cursor asked = *cursor;
+	char reason[JOB_REASON_MAX] = "the watcher was away for too long, or followed another "
+				      "cluster or state: events in between are unknown";
+
+	if (event_log_seek(head, cursor))
+		return;
+	if (asked.log == head->id)
+		snprintf(reason, sizeof(reason),
+			 "up to %llu events were deleted before the watcher read them",
+			 (unsigned long long)(cursor->position - asked.position));
+	add_gap(d, *cursor, reason, events);
+}
+
+static void add_record(const struct director *d, const struct principal *caller,
+		       struct job_event_cursor cursor, struct bytes record, struct buffer *events)
+{
+	struct job_event event;
+
+	if (job_event_decode(record, &event) != OK) {
+		add_gap(d, cursor, "the director cannot decode an event", events);
+		return;
+	}
+	event.cursor = cursor;
+	if (event.mail_user[0] && !owner_allows(OWNER_OF(d->map, &event), caller)) {
+		event.mail_user[0] = '\0';
+		event.is_redacted = true;
+	}
+	add_event(&event, events);
+}
+
+/* The page borrows from `events`. */
+static struct job_events_page read_page(const struct director *d, const struct principal *caller,
+					const struct event_log_head *head,
+					struct job_event_cursor cursor, struct buffer *events)
+{
+	uint32_t left = JOB_EVENTS_PAGE_MAX - 1; /* one may be a gap */
+	struct bytes record;
+
+	seek(d, head, &cursor, events);
+	for (; left > 0 && event_log_next(d, &cursor.position, &record); left--)
+		add_record(d, caller, cursor, record, events);
+	return (struct job_events_page){
+		.next = cursor, .has_more = left == 0, .events = buffer_bytes(events)};
+}
+
+void rpc_handle_job_events(struct director *d, const struct rpc_request *request,
+			   const struct reply_target *reply, struct outbox *outbox)
+{
+	struct job_events_page page = {0};
+	struct job_event_cursor cursor;
+	struct event_log_head head;
+	struct buffer events;
+
+	if (job_event_cursor_decode(request->arguments, &cursor) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		return;
+	}
+	if (!schema_upgrade_reached(d, SCHEMA_NOTIFICATIONS)) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "jobs can be watched once the cluster's upgrade is complete", outbox);
+		return;
+	}
+	buffer_init(&events, (size_t)JOB_EVENTS_PAGE_MAX * JOB_EVENT_SIZE_MAX);
+	if (event_log_request(d, &head))
+		page = read_page(d, &reply->caller, &head, cursor, &events);
+	buffer_clear(&d->scratch.body);
+	const enum err err = job_events_page_encode(&page, &d->scratch.body);
+
+	must(err == OK);
+	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+	buffer_fini(&events);
+}

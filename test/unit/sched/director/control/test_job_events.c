@@ -1,0 +1,338 @@
+/* The log of job events, as a watcher reads it. */
+#include "test/unit/sched/director_trace.h"
+
+#define DAY_US (86400 * UINT64_C(1000000))
+
+static const struct wanted restartable = {.on_lost = ON_LOST_RESTART};
+static struct job_event_cursor cursor;
+
+static struct heard_answer *request_events(struct world *w)
+{
+	struct buffer arguments;
+
+	buffer_init(&arguments, 64);
+	const enum err err = job_event_cursor_encode(&cursor, &arguments);
+
+	return answer_of(w, ask(w, RPC_JOB_EVENTS, 0, err, &arguments));
+}
+
+/* The names of the events since the last call, separated by spaces. */
+static const char *read_events(struct world *w)
+{
+	static char names[1024];
+	struct job_events_page page = {0};
+	struct job_event event;
+
+	names[0] = '\0';
+	for (int i = 0; i < 2 && page.next.log == 0; i++) {
+		const struct heard_answer *answer = request_events(w);
+
+		assert_int_equal(answer->code, EXIT_OK);
+		assert_int_equal(job_events_page_decode(bytes_of(answer->body, answer->len), &page),
+				 OK);
+	}
+	assert_int_not_equal(page.next.log, 0);
+	cursor = page.next;
+	while (page.events.len > 0) {
+		const size_t len = strlen(names);
+
+		assert_int_equal(job_event_take(&page.events, &event), OK);
+		snprintf(names + len, sizeof(names) - len, "%s%s", len ? " " : "",
+			 job_event_names[event.type]);
+	}
+	return names;
+}
+
+#define expect_events(w, names) assert_string_equal(read_events(w), names)
+
+static struct world *unwatched_world(void **state)
+{
+	struct world *w = empty_world(state);
+
+	w->observe = NULL;
+	cursor = (struct job_event_cursor){0};
+	connect_worker(w, "w1");
+	return w;
+}
+
+static struct world *watched_world(void **state)
+{
+	struct world *w = unwatched_world(state);
+
+	expect_events(w, "");
+	return w;
+}
+
+static struct id run_job(struct world *w, int32_t code)
+{
+	const struct id job = submit_good(w, ON_LOST_RESTART);
+
+	end_job(w, 0, job, code);
+	return job;
+}
+
+static uint32_t count_rows(const struct world *w, enum state_kind kind)
+{
+	struct bytes key = {0}, value, name;
+	uint32_t count = 0;
+
+	while (kv_next(w->kv, key, &key, &value) == OK)
+		count += state_key_kind(key, &name) == kind;
+	return count;
+}
+
+/* Both clocks advance, so that it is not a step of the wall clock. */
+static void skip_days(struct world *w, uint32_t days)
+{
+	w->now_us += days * DAY_US;
+	w->wall_us += days * DAY_US;
+	world_pump(w);
+}
+
+static void nothing_is_recorded_without_a_watcher(void **state)
+{
+	struct world *w = unwatched_world(state);
+
+	run_job(w, 1);
+	assert_int_equal(count_rows(w, STATE_EVENT) + count_rows(w, STATE_EVENT_HEAD), 0);
+	assert_int_equal(director_stats(w->director[0]).failed, 1);
+}
+
+static void nothing_is_recorded_before_the_upgrade(void **state)
+{
+	struct world *w = *state = world_open(100);
+
+	w->level = SCHEMA_NOTIFICATIONS - 1;
+	world_lead(w, 0);
+	connect_worker(w, "w1");
+	assert_int_equal(request_events(w)->code, EXIT_NO_DIRECTOR);
+	run_job(w, 1);
+	assert_int_equal(count_rows(w, STATE_EVENT) + count_rows(w, STATE_EVENT_HEAD), 0);
+}
+
+static void new_watcher_starts_at_the_end(void **state)
+{
+	struct world *w = watched_world(state);
+
+	run_job(w, 0);
+	cursor = (struct job_event_cursor){0};
+	expect_events(w, "");
+	run_job(w, 1);
+	expect_events(w, "start fail");
+}
+
+static void retried_job_fails_again(void **state)
+{
+	struct world *w = watched_world(state);
+	const struct id job = run_job(w, 1);
+
+	act_good(w, job, JOB_ACTION_RETRY, "");
+	end_job(w, 0, job, 1);
+	act_good(w, job, JOB_ACTION_ARCHIVE, "");
+	expect_events(w, "start fail requeue start fail");
+	assert_int_equal(director_stats(w->director[0]).failed, 2);
+}
+
+static void steps_and_their_retries_are_no_events(void **state)
+{
+	static const struct job_step steps[] = {{.name = "a", .retries = 1, .backoff_ms = 100},
+						{.name = "b", .pause_before = true}};
+	struct world *w = watched_world(state);
+	const struct id job = submitted_id(w, hand_in(w, (struct plan){.step = steps, .steps = 2}));
+
+	end_job(w, 0, job, 1);
+	advance(w, SECOND);
+	end_job(w, 0, job, 0);
+	act_good(w, job, JOB_ACTION_RESUME, "");
+	expect_events(w, "start");
+	end_job(w, 0, job, 1);
+	act_good(w, job, JOB_ACTION_SKIP, "b");
+	expect_events(w, "fail succeed");
+}
+
+static void lost_job_is_requeued_and_starts_again(void **state)
+{
+	struct world *w = watched_world(state);
+
+	submit_job(w, restartable);
+	connect_worker(w, "w2");
+	disconnect(w, "w1");
+	advance(w, LEASE_US * 3);
+	expect_events(w, "start requeue start");
+}
+
+static void job_that_waits_for_a_slot_has_not_started(void **state)
+{
+	struct world *w = watched_world(state);
+
+	w->brief = true;
+	run_job(w, 0);
+	run_job(w, 0);
+	(void)read_events(w);
+	submit_good(w, ON_LOST_RESTART);
+	submit_good(w, ON_LOST_RESTART);
+	const struct id third = submit_good(w, ON_LOST_RESTART);
+
+	advance(w, SECOND);
+	(void)cancel(w, third);
+	expect_events(w, "start start cancel");
+}
+
+static void events_survive_a_failover_and_the_deletion_of_their_jobs(void **state)
+{
+	struct world *w = watched_world(state);
+
+	w->director[0]->config.history_max = 1;
+	run_job(w, 0);
+	run_job(w, 0);
+	advance(w, SECOND);
+	assert_int_equal(count_rows(w, STATE_JOB), 1);
+	world_fail_over(w);
+	advance(w, SECOND);
+	run_job(w, 1);
+	expect_events(w, "start succeed start succeed start fail");
+}
+
+static void only_committed_changes_are_events(void **state)
+{
+	struct world *w = watched_world(state);
+	const struct id job = submit_good(w, ON_LOST_RESTART);
+
+	w->store = STORE_SLOW;
+	end_job(w, 0, job, 1);
+	expect_events(w, "start");
+	world_release(w, STORE_FORGETS);
+	advance(w, SECOND);
+	(void)cancel(w,
+		     submitted_id(w, hand_in(w, (struct plan){three, 3,
+							      .not_before_us = UINT64_MAX / 2})));
+	const char *names = read_events(w);
+
+	assert_non_null(strstr(names, "cancel"));
+	assert_int_equal(strstr(names, "fail") != NULL, look(w, job).state == JOB_FAILED);
+	assert_int_equal(director_stats(w->director[0]).failed, look(w, job).state == JOB_FAILED);
+}
+
+static void change_that_commits_after_its_rollback_is_an_event(void **state)
+{
+	struct world *w = watched_world(state);
+	const struct id job = submit_good(w, ON_LOST_RESTART);
+
+	w->store = STORE_SLOW;
+	end_job(w, 0, job, 1);
+	world_release(w, STORE_UNSURE);
+	advance(w, SECOND);
+	run_job(w, 0);
+	expect_events(w, "start fail start succeed");
+}
+
+static void clock_that_steps_back_hides_no_event(void **state)
+{
+	struct world *w = watched_world(state);
+
+	run_job(w, 0);
+	expect_events(w, "start succeed");
+	w->wall_us -= 30 * DAY_US;
+	run_job(w, 1);
+	expect_events(w, "start fail");
+}
+
+static void clock_that_steps_forward_deletes_no_event(void **state)
+{
+	struct world *w = watched_world(state);
+
+	run_job(w, 0);
+	w->wall_us += 30 * DAY_US;
+	advance(w, 120 * SECOND);
+	expect_events(w, "start succeed");
+}
+
+static void watcher_that_falls_behind_is_told(void **state)
+{
+	struct world *w = watched_world(state);
+
+	w->director[0]->config.events_max = 3;
+	run_job(w, 0);
+	run_job(w, 1);
+	run_job(w, 0);
+	advance(w, SECOND);
+	assert_int_equal(count_rows(w, STATE_EVENT), 3);
+	expect_events(w, "gap fail start succeed");
+	expect_events(w, "");
+}
+
+static void old_events_expire_without_a_gap_for_their_reader(void **state)
+{
+	struct world *w = watched_world(state);
+
+	run_job(w, 0);
+	skip_days(w, 4);
+	expect_events(w, "start succeed");
+	skip_days(w, 4);
+	assert_int_equal(count_rows(w, STATE_EVENT), 0);
+	expect_events(w, "");
+}
+
+static void recording_ends_without_a_watcher_and_the_next_is_told(void **state)
+{
+	struct world *w = watched_world(state);
+
+	run_job(w, 0);
+	expect_events(w, "start succeed");
+	skip_days(w, 8);
+	(void)cancel(w,
+		     submitted_id(w, hand_in(w, (struct plan){three, 3,
+							      .not_before_us = UINT64_MAX / 2})));
+	assert_int_equal(count_rows(w, STATE_EVENT), 0);
+	expect_events(w, "gap");
+}
+
+static void reader_finds_its_place_in_a_restored_log(void **state)
+{
+	const struct event_log_head head = {
+		.id = 30, .previous_id = 10, .began_after = 50, .last = 70, .dropped = 5};
+	static const struct {
+		struct job_event_cursor from;
+		uint64_t position;
+		bool is_complete;
+	} cases[] = {
+		{{10, 40}, 40, true},  /* it was behind the backup */
+		{{10, 60}, 50, true},  /* it has seen positions that are now used again */
+		{{10, 2}, 5, false},   /* its events are deleted */
+		{{20, 60}, 50, false}, /* it followed an earlier restore of the same backup */
+		{{40, 1}, 70, false},  /* it followed another cluster */
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		struct job_event_cursor moved = cases[i].from;
+
+		assert_int_equal(event_log_seek(&head, &moved), cases[i].is_complete);
+		assert_int_equal(moved.log, head.id);
+		assert_int_equal(moved.position, cases[i].position);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		trace_test(nothing_is_recorded_without_a_watcher),
+		trace_test(nothing_is_recorded_before_the_upgrade),
+		trace_test(new_watcher_starts_at_the_end),
+		trace_test(retried_job_fails_again),
+		trace_test(steps_and_their_retries_are_no_events),
+		trace_test(lost_job_is_requeued_and_starts_again),
+		trace_test(job_that_waits_for_a_slot_has_not_started),
+		trace_test(events_survive_a_failover_and_the_deletion_of_their_jobs),
+		trace_test(only_committed_changes_are_events),
+		trace_test(change_that_commits_after_its_rollback_is_an_event),
+		trace_test(clock_that_steps_back_hides_no_event),
+		trace_test(clock_that_steps_forward_deletes_no_event),
+		trace_test(watcher_that_falls_behind_is_told),
+		trace_test(old_events_expire_without_a_gap_for_their_reader),
+		trace_test(recording_ends_without_a_watcher_and_the_next_is_told),
+		cmocka_unit_test(reader_finds_its_place_in_a_restored_log),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
