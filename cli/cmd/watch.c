@@ -1,17 +1,22 @@
-/* `witan watch`: run a command whenever the members change. */
+/* `witan watch`: run a command whenever the members change, or for the events of jobs. */
 #include <errno.h>
 
 #include "cli/base/clock.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/cmd/listing.h"
 #include "cli/cmd/member_options.h"
 #include "cli/watcher/handler.h"
+#include "cli/watcher/job_watcher.h"
 #include "cli/watcher/json_input.h"
 #include "cli/watcher/member_feed.h"
 #include "cli/watcher/serf_events.h"
 #include "cli/watcher/wakeup.h"
 #include "core/base/backoff.h"
+#include "core/base/bytes_ops.h"
 
+#define EVENT_NAMES        "start, succeed, fail, cancel, requeue and end"
+#define EVENT_OPTIONS_MAX  8u
 #define DEFAULT_TIMEOUT_MS 60000
 #define DEFAULT_SETTLE_MS  30000
 #define RETRY_MIN_MS       1000u
@@ -157,7 +162,7 @@ static int parse_duration(const struct command_line *line, const char *option, i
 	return EXIT_OK;
 }
 
-static int run_watch(struct command_context *ctx)
+static int watch_members(struct command_context *ctx)
 {
 	const struct command_line *line = ctx->line;
 	const bool is_serf = option_is_set(line, "--serf");
@@ -169,8 +174,11 @@ static int run_watch(struct command_context *ctx)
 			  .handler = {.argv = line->job_argv, .timeout_ms = DEFAULT_TIMEOUT_MS},
 			  .json.with_director = option_is_set(line, "--director")};
 
-	if (line->job_argc == 0)
-		return fail(EXIT_USAGE, "missing command; use `witan watch -- COMMAND`");
+	if (ctx->client->remote)
+		return fail(EXIT_USAGE,
+			    "without --jobs, `witan watch` acts only on the machine where it runs, "
+			    "but a remote cluster is selected; run it on the node itself, or use "
+			    "`--address local` for this machine");
 	if (is_serf && (w.json.with_director || option_is_set(line, "--state")))
 		return fail(EXIT_USAGE, "--serf cannot be combined with --director or --state");
 	int code = member_options_parse(line, &filter);
@@ -182,31 +190,168 @@ static int run_watch(struct command_context *ctx)
 	return code == EXIT_OK ? follow_members(&w, is_serf ? deliver_serf : deliver_json) : code;
 }
 
-static const struct command_option options[] = {
+static const struct command_option member_watch_options[] = {
 	{.name = "--director", .help = "Also report the director, and run when it changes"},
 	{.name = "--serf", .help = "Give the command Serf's variables and input instead of JSON"},
-	{.name = "--timeout",
-	 .value = "DURATION",
-	 .help = "End a run that takes longer; 0 for never (default: 60s)"},
 	{.name = "--settle",
 	 .value = "DURATION",
 	 .help = "How long a starting agent may take to find the members (default: 30s)"},
 	{0},
 };
 
+static const struct command_option job_filter_options[] = {
+	{.name = "--event",
+	 .value = "EVENTS",
+	 .help = "With --jobs: select among " EVENT_NAMES ", separated by commas",
+	 .max_count = EVENT_OPTIONS_MAX},
+	{.name = "--user",
+	 .value = "USER",
+	 .help = "With --jobs: select the jobs of this user, token or uid",
+	 .max_len = NAME_MAX_LEN},
+	{.name = "--name",
+	 .value = "NAME",
+	 .help = "With --jobs: select jobs with exactly this name",
+	 .max_len = NAME_MAX_LEN},
+	{.name = "--kind",
+	 .value = "KIND",
+	 .help = "With --jobs: select jobs of this kind",
+	 .max_len = JOB_KIND_MAX},
+	{.name = "--calendar",
+	 .value = "NAME",
+	 .help = "With --jobs: select the runs of this calendar entry",
+	 .max_len = NAME_MAX_LEN,
+	 .kind = VALUE_CALENDAR},
+	{.name = "--mail", .help = "With --jobs: select the events for which a job asked for mail"},
+	{0},
+};
+
+static const struct command_option options[] = {
+	{.name = "--jobs", .help = "Watch jobs instead of members"},
+	{.name = "--state-file",
+	 .value = "FILE",
+	 .help = "With --jobs: where to record the progress (default: in ~/.local/state/witan)",
+	 .max_len = PATH_MAX - 16,
+	 .kind = VALUE_FILE},
+	{.name = "--timeout",
+	 .value = "DURATION",
+	 .help = "End a run that takes longer; 0 for never (default: 60s)"},
+	{0},
+};
+
+static int parse_job_filter(struct command_context *ctx, struct job_event_filter *filter)
+{
+	const struct command_line *line = ctx->line;
+	const char *lists[EVENT_OPTIONS_MAX];
+	const uint32_t count = option_values(line, "--event", lists);
+	struct pages pages = {0};
+
+	for (uint32_t i = 0; i < count; i++)
+		if (!job_input_select_types(filter, lists[i]))
+			return fail(EXIT_USAGE, "--event takes " EVENT_NAMES ", not `%s`",
+				    lists[i]);
+	const int code = command_parse_query(ctx, &pages);
+
+	filter->query = pages.query;
+	option_copy(line, "--name", filter->query.name, sizeof(filter->query.name));
+	option_copy(line, "--kind", filter->query.kind, sizeof(filter->query.kind));
+	option_copy(line, "--calendar", filter->calendar, sizeof(filter->calendar));
+	filter->mail_only = option_is_set(line, "--mail");
+	return code;
+}
+
+static void append_word(struct buffer *words, const char *word)
+{
+	buffer_must_append(words, bytes_of(word, strlen(word) + 1));
+}
+
+/* The same cluster, filters and command are the same watcher. */
+static int choose_state_file(const struct command_context *ctx, struct job_watcher *w)
+{
+	const struct remote_config *remote = ctx->client->remote;
+	char socket[CONFIG_SOCKET_MAX + 1], types[16];
+	struct buffer identity;
+
+	buffer_init(&identity, SIZE_MAX);
+	config_socket(ctx->config, socket);
+	append_word(&identity, remote ? remote->addresses.items[0] : socket);
+	snprintf(types, sizeof(types), "%u%s", w->filter.types, w->filter.mail_only ? "m" : "");
+	append_word(&identity, types);
+	append_word(&identity, w->filter.query.user);
+	append_word(&identity, w->filter.query.name);
+	append_word(&identity, w->filter.query.kind);
+	append_word(&identity, w->filter.calendar);
+	for (uint32_t i = 0; i < ctx->line->job_argc; i++)
+		append_word(&identity, ctx->line->job_argv[i]);
+	const int code = state_file_choose_path(&w->file, buffer_bytes(&identity));
+
+	buffer_fini(&identity);
+	return code;
+}
+
+static int watch_jobs(struct command_context *ctx)
+{
+	const struct command_line *line = ctx->line;
+	struct job_watcher w = {
+		.client = ctx->client,
+		.config = ctx->config,
+		.handler = {.argv = line->job_argv, .timeout_ms = DEFAULT_TIMEOUT_MS}};
+	int code = parse_job_filter(ctx, &w.filter);
+
+	option_copy(line, "--state-file", w.file.path, sizeof(w.file.path));
+	if (code == EXIT_OK)
+		code = parse_duration(line, "--timeout", &w.handler.timeout_ms);
+	if (code == EXIT_OK && !w.file.path[0])
+		code = choose_state_file(ctx, &w);
+	return code == EXIT_OK ? job_watcher_run(&w) : code;
+}
+
+/* The name of the first option of `table` that is set, or NULL. */
+static const char *first_set(const struct command_line *line, const struct command_option *table)
+{
+	while (table->name && !option_is_set(line, table->name))
+		table++;
+	return table->name;
+}
+
+static int run_watch(struct command_context *ctx)
+{
+	const struct command_line *line = ctx->line;
+	const char *for_members = first_set(line, member_filter_options);
+	const char *for_jobs = first_set(line, job_filter_options);
+
+	if (line->job_argc == 0)
+		return fail(EXIT_USAGE, "missing command; use `witan watch -- COMMAND`");
+	if (!for_members)
+		for_members = first_set(line, member_watch_options);
+	if (option_is_set(line, "--state-file"))
+		for_jobs = "--state-file";
+	if (!option_is_set(line, "--jobs"))
+		return for_jobs ? fail(EXIT_USAGE, "%s needs --jobs", for_jobs)
+				: watch_members(ctx);
+	if (for_members)
+		return fail(EXIT_USAGE, "%s is for members, and cannot be combined with --jobs",
+			    for_members);
+	return watch_jobs(ctx);
+}
+
 const struct command watch_command = {
 	.name = "watch",
-	.summary = "Run a command whenever the members change",
+	.summary = "Run a command when members change, or jobs start or end",
 	.description =
 		"Runs the command at the start and after each change of the matching members, with "
 		"the list and the changes as JSON on standard input. Runs never overlap, and a "
 		"failed run is retried. It works without a director.\n"
 		"Without --state, the members that are alive match. A suspect counts as alive "
-		"unless --state names `suspect`.",
-	.options = {member_filter_options, options},
+		"unless --state names `suspect`.\n"
+		"With --jobs, it runs the command at least once for each job that starts, ends or "
+		"is "
+		"requeued, with the event as JSON on standard input. An array counts once. After a "
+		"restart, the watcher continues where it stopped. Only --jobs works with a remote "
+		"cluster.",
+	.options = {member_filter_options, member_watch_options, options, job_filter_options},
 	.examples = {"witan watch -- cat", "witan watch --on app=web -- ./update-backends",
-		     "witan watch --serf -- ./serf-handler.sh"},
+		     "witan watch --serf -- ./serf-handler.sh",
+		     "witan watch --jobs --event fail -- ./send-mail ops@example.com"},
 	.takes_job_command = true,
-	.scope = SCOPE_LOCAL,
 	.run = run_watch,
 };

@@ -2,18 +2,48 @@
 #include "cli/watcher/handler.h"
 
 #include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
+#include <sysexits.h>
 #include <unistd.h>
 
 #include "cli/base/clock.h"
 #include "cli/watcher/wakeup.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 #include "core/os/fd.h"
 #include "core/os/process.h"
 
 #define KILL_DELAY_MS 2000 /* from SIGTERM to SIGKILL */
+
+static bool is_executable(const char *path)
+{
+	struct stat info;
+
+	return stat(path, &info) == 0 && S_ISREG(info.st_mode) && access(path, X_OK) == 0;
+}
+
+bool handler_exists(const struct handler *handler)
+{
+	const char *name = handler->argv[0], *search = getenv("PATH");
+	char path[PATH_MAX];
+
+	if (strchr(name, '/'))
+		return is_executable(name);
+	for (struct bytes rest = bytes_str(search ? search : "/bin:/usr/bin"); rest.len > 0;) {
+		const struct bytes directory = bytes_split(rest, ':', &rest);
+
+		snprintf(path, sizeof(path), "%.*s%s%s", (int)directory.len,
+			 (const char *)directory.data, directory.len ? "/" : "", name);
+		if (is_executable(path))
+			return true;
+	}
+	return false;
+}
 
 static void set_input_error(struct handler *handler)
 {
@@ -75,6 +105,8 @@ static enum handler_result await_exit(struct handler *handler, pid_t pid)
 	else
 		snprintf(handler->error, sizeof(handler->error), "exited with code %d",
 			 WEXITSTATUS(status));
+	if (WIFEXITED(status) && WEXITSTATUS(status) == EX_DATAERR)
+		return HANDLER_REJECTED;
 	return status == 0 ? HANDLER_SUCCEEDED : HANDLER_FAILED;
 }
 

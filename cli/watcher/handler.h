@@ -2,6 +2,7 @@
 #ifndef CLI_WATCHER_HANDLER_H
 #define CLI_WATCHER_HANDLER_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 
@@ -14,9 +15,12 @@ struct handler {
 enum handler_result {
 	HANDLER_SUCCEEDED,
 	HANDLER_FAILED,
+	HANDLER_REJECTED, /* it exited with 65, EX_DATAERR: this input will never succeed */
 	HANDLER_NOT_EXECUTABLE,
 };
 
+/* Whether the command names an executable file, directly or in PATH. */
+bool handler_exists(const struct handler *handler);
 /* Open a file in memory for the input, so that nothing depends on the command reading it or on disk
  * space. Returns NULL, with `error` set, on failure. */
 FILE *handler_open_input(struct handler *handler);

@@ -99,7 +99,7 @@ bool json_input_has_changes(const struct json_input *input, const struct member_
 	return changed;
 }
 
-static void write_string(const char *prefix, struct bytes text, FILE *out)
+void json_input_write_string(const char *prefix, struct bytes text, FILE *out)
 {
 	struct json_escaper escaper = {.rest = text};
 
@@ -124,21 +124,21 @@ static void write_member(const struct watched_member *member, bool is_known, FIL
 		return;
 	}
 	fprintf(out, "{\"id\":\"%s\"", id_text(member->id).s);
-	write_string(",\"name\":", bytes_str(member->name), out);
-	write_string(",\"address\":", bytes_str(member->address), out);
-	write_string(",\"ip\":", bytes_str(watched_member_ip(member).s), out);
+	json_input_write_string(",\"name\":", bytes_str(member->name), out);
+	json_input_write_string(",\"address\":", bytes_str(member->address), out);
+	json_input_write_string(",\"ip\":", bytes_str(watched_member_ip(member).s), out);
 	fprintf(out, ",\"state\":\"%s\",\"roles\":[", is_known ? states[member->state] : "unknown");
 	for (struct bytes rest = bytes_str(member->roles); rest.len > 0; separator = ",")
-		write_string(separator, bytes_split(rest, ',', &rest), out);
-	write_string("],\"zone\":", bytes_str(member->zone), out);
+		json_input_write_string(separator, bytes_split(rest, ',', &rest), out);
+	json_input_write_string("],\"zone\":", bytes_str(member->zone), out);
 	fputs(",\"labels\":{", out);
 	separator = "";
 	for (struct bytes rest = bytes_str(member->labels); rest.len > 0; separator = ",") {
 		struct bytes value;
 
-		write_string(separator, bytes_split(bytes_split(rest, ',', &rest), '=', &value),
-			     out);
-		write_string(":", value, out);
+		json_input_write_string(
+			separator, bytes_split(bytes_split(rest, ',', &rest), '=', &value), out);
+		json_input_write_string(":", value, out);
 	}
 	fputs("}}", out);
 }

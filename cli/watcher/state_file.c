@@ -1,0 +1,183 @@
+/* Finds, locks, reads and writes a job watcher's state. */
+#include "cli/watcher/state_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/base/fail.h"
+#include "cli/base/files.h"
+#include "core/base/bytes_ops.h"
+#include "core/os/fd.h"
+
+#define FIRST_LINE    BYTES("witan job watcher 1\n")
+#define FILE_SIZE_MAX ((size_t)(EVENT_QUEUE_MAX + 1) * JOB_EVENT_SIZE_MAX)
+#define NAME_BYTES    8u
+
+static const char *absolute_variable(const char *name)
+{
+	const char *value = getenv(name);
+
+	return value && value[0] == '/' ? value : NULL;
+}
+
+int state_file_choose_path(struct state_file *file, struct bytes identity)
+{
+	const char *of_unit = absolute_variable("STATE_DIRECTORY");
+	const char *of_user = absolute_variable("XDG_STATE_HOME");
+	const char *home = absolute_variable("HOME");
+	uint8_t hash[crypto_generichash_BYTES];
+	char directory[PATH_MAX - 32], name[2 * NAME_BYTES + 1];
+
+	/* A service keeps its place when its arguments change. systemd may list several directories. */
+	if (of_unit) {
+		snprintf(file->path, sizeof(file->path), "%.*s/jobs", (int)strcspn(of_unit, ":"),
+			 of_unit);
+		return EXIT_OK;
+	}
+	if (!of_user && !home)
+		return fail(EXIT_USAGE, "HOME is not set, so the watcher needs --state-file");
+	snprintf(directory, sizeof(directory), "%s%s/witan", of_user ? of_user : home,
+		 of_user ? "" : "/.local/state");
+	if (directory_create(directory, 0700) != OK)
+		return fail(EXIT_ERROR, "cannot create %s: %s; choose a place with --state-file",
+			    directory, strerror(errno));
+	crypto_generichash(hash, sizeof(hash), identity.data, identity.len, NULL, 0);
+	snprintf(file->path, sizeof(file->path), "%s/watch-%s", directory,
+		 sodium_bin2hex(name, sizeof(name), hash, NAME_BYTES));
+	return EXIT_OK;
+}
+
+static int lock(struct state_file *file)
+{
+	char path[PATH_MAX + 8];
+
+	snprintf(path, sizeof(path), "%s.lock", file->path);
+	file->lock_fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (file->lock_fd < 0)
+		return fail(EXIT_ERROR, "cannot open %s: %s", path, strerror(errno));
+	if (flock(file->lock_fd, LOCK_EX | LOCK_NB) == 0)
+		return EXIT_OK;
+	if (errno != EWOULDBLOCK)
+		return fail(EXIT_ERROR, "cannot lock %s: %s", path, strerror(errno));
+	return fail(EXIT_ERROR,
+		    "another watcher is using %s; stop it, or give this one its own --state-file",
+		    file->path);
+}
+
+static bool decode(struct bytes content, struct event_queue *queue)
+{
+	struct job_events_page page;
+	struct job_event event;
+
+	if (!bytes_has_prefix(content, FIRST_LINE))
+		return false;
+	content = bytes_of(content.data + FIRST_LINE.len, content.len - FIRST_LINE.len);
+	if (job_events_page_decode(content, &page) != OK)
+		return false;
+	queue->cursor = page.next;
+	while (page.events.len > 0) {
+		if (queue->count == EVENT_QUEUE_MAX || job_event_take(&page.events, &event) != OK)
+			return false;
+		event_queue_add(queue, &event);
+	}
+	return true;
+}
+
+static int load(struct state_file *file, struct event_queue *queue)
+{
+	struct buffer content;
+	int code = EXIT_OK;
+
+	buffer_init(&content, FILE_SIZE_MAX);
+	const enum err err = file_read(file->path, &content);
+
+	file->exists = err != ERR_NOT_FOUND;
+	if (file->exists && err != OK && err != ERR_TOO_BIG)
+		code = fail(EXIT_ERROR, "cannot read %s: %s", file->path, err_text(err));
+	else if (file->exists && (err != OK || !decode(buffer_bytes(&content), queue)))
+		code = fail(EXIT_CONFIG,
+			    "%s is damaged, or is not the state of a job watcher; without that "
+			    "file, the watcher reports only what happens from then on",
+			    file->path);
+	buffer_fini(&content);
+	return code;
+}
+
+int state_file_open(struct state_file *file, struct event_queue *queue)
+{
+	struct stat info;
+
+	file->lock_fd = -1;
+	/* Saving would replace it, even if it is a device or a link. */
+	if (lstat(file->path, &info) == 0 && !S_ISREG(info.st_mode))
+		return fail(EXIT_USAGE, "the state file %s is not a regular file", file->path);
+	const int code = lock(file);
+
+	return code == EXIT_OK ? load(file, queue) : code;
+}
+
+void state_file_close(struct state_file *file)
+{
+	if (file->lock_fd >= 0)
+		fd_close(file->lock_fd);
+	file->lock_fd = -1;
+}
+
+static enum err encode(const struct event_queue *queue, struct buffer *out)
+{
+	const struct queued_event *item = TAILQ_FIRST(&queue->events);
+	struct buffer events;
+	enum err err = buffer_append(out, FIRST_LINE);
+
+	buffer_init(&events, FILE_SIZE_MAX);
+	for (; item && err == OK; item = TAILQ_NEXT(item, link))
+		err = job_event_encode(&item->event, &events);
+	const struct job_events_page page = {.next = queue->cursor,
+					     .events = buffer_bytes(&events)};
+
+	if (err == OK)
+		err = job_events_page_encode(&page, out);
+	buffer_fini(&events);
+	return err;
+}
+
+static enum err sync_directory(const struct state_file *file)
+{
+	char path[PATH_MAX];
+
+	memcpy(path, file->path, sizeof(path));
+	const int fd = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0)
+		return ERR_IO;
+	const enum err err = fsync(fd) == 0 ? OK : ERR_IO;
+
+	fd_close(fd);
+	return err;
+}
+
+enum err state_file_save(struct state_file *file, const struct event_queue *queue)
+{
+	struct buffer content;
+
+	buffer_init(&content, FILE_SIZE_MAX);
+	enum err err = encode(queue, &content);
+
+	if (err == OK)
+		err = file_write(file->path, buffer_bytes(&content), 0600, (gid_t)-1);
+	buffer_fini(&content);
+	/* A power cut may undo a later version, but must not leave none. */
+	if (err == OK && !file->exists)
+		err = sync_directory(file);
+	if (err == OK)
+		file->exists = true;
+	return err;
+}
