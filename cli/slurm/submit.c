@@ -66,6 +66,12 @@ const char *slurm_job_reference(const char *text)
 							  : NULL;
 }
 
+static void warn(const struct slurm_options *options, const char *text)
+{
+	if (!slurm_option(options, "quiet"))
+		fail(0, "warning: %s", text);
+}
+
 /* Each of these returns NULL or an error message. */
 
 static const char *set_partition(struct builder *b)
@@ -248,6 +254,25 @@ static const char *set_array(struct builder *b)
 	return expected ? slurm_printf("--array takes %s, not `%.100s`", expected, indexes) : NULL;
 }
 
+/* Mail is never a reason to refuse a job. */
+static void set_mail(struct builder *b)
+{
+	const char *type = slurm_option(b->options, "mail-type");
+	const char *user = slurm_option(b->options, "mail-user");
+	uint32_t types = 0;
+
+	if (type && !mail_types_parse(bytes_str(type), &types))
+		warn(b->options, "--mail-type: only " MAIL_TYPE_NAMES " has an effect");
+	if (types == 0)
+		return;
+	if (user && strlen(user) > MAIL_USER_MAX) {
+		warn(b->options, "no mail will be sent: --mail-user is longer than 255 bytes");
+		return;
+	}
+	mail_types_format(types, b->spec->mail_type);
+	snprintf(b->spec->mail_user, sizeof(b->spec->mail_user), "%s", user ? user : "");
+}
+
 /* The variables of a job that submits another describe the wrong job. */
 static bool describes_outer_job(const char *entry)
 {
@@ -415,6 +440,7 @@ static const char *build(struct builder *b)
 
 	for (size_t i = 0; !error && i < sizeof(parts) / sizeof(*parts); i++)
 		error = parts[i](b);
+	set_mail(b);
 	snprintf(b->spec->name, sizeof(b->spec->name), "%s",
 		 slurm_stored_name(slurm_option(b->options, "job-name")));
 	b->spec->on_lost =
@@ -436,18 +462,35 @@ static int read_number(struct id job, uint32_t *number)
 	return 0;
 }
 
-static int send_request(struct submit_request *request, struct buffer *encoded, struct id *job)
+static struct rpc_response try_submit(struct submit_request *request, struct buffer *encoded)
 {
-	struct submit_response accepted;
-
 	idempotency_key_random(request->key);
+	buffer_clear(encoded);
 	if (submit_request_encode(request, encoded) != OK)
-		return slurm_fail(ERROR_JOB_TOO_LARGE);
+		exit(slurm_fail(ERROR_JOB_TOO_LARGE));
 	struct rpc_response response = slurm_try(RPC_SUBMIT, buffer_bytes(encoded), SLURM_RETRY_MS);
 
 	if (response.code == EXIT_CONFIG) {
 		idempotency_key_drop_time(request->key, encoded);
 		response = slurm_try(RPC_SUBMIT, buffer_bytes(encoded), SLURM_RETRY_MS);
+	}
+	return response;
+}
+
+static int send_request(const struct slurm_options *options, struct submit_request *request,
+			struct buffer *encoded, struct id *job)
+{
+	struct rpc_response response = try_submit(request, encoded);
+	struct submit_response accepted;
+
+	/* During an upgrade, the director refuses mail settings. Any other refusal will recur. */
+	if (response.code == EXIT_USAGE && request->spec.mail_type[0]) {
+		request->spec.mail_type[0] = '\0';
+		request->spec.mail_user[0] = '\0';
+		response = try_submit(request, encoded);
+		if (response.code == EXIT_OK)
+			warn(options,
+			     "no mail will be sent: the cluster's upgrade is not complete");
 	}
 	if (response.code != EXIT_OK)
 		return slurm_fail("job submission failed: %s%s", slurm_copy(response.error),
@@ -472,8 +515,8 @@ int slurm_submit(struct slurm_options *options, struct slurm_payload *payload, s
 	for (int i = 0; i < BUFFER_COUNT; i++)
 		buffer_init(&b.buffers[i], JOB_SIZE_MAX);
 	const char *error = build(&b);
-	const int code =
-		error ? slurm_fail("%s", error) : send_request(&request, &b.buffers[REQUEST], job);
+	const int code = error ? slurm_fail("%s", error)
+			       : send_request(options, &request, &b.buffers[REQUEST], job);
 
 	for (int i = 0; i < BUFFER_COUNT; i++)
 		buffer_fini(&b.buffers[i]);

@@ -69,6 +69,14 @@ groups:
           summary: "Jobs are queued, but no worker accepts jobs"
           description: "Start or enable a worker."
 
+      - alert: WitanCalendarFailed
+        expr: max by (job, entry) (witan_calendar_failed) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "The latest run of the calendar entry {{ $labels.entry }} failed"
+          description: "See `witan calendar show {{ $labels.entry }}` and `witan jobs --failed`. A run that succeeds clears this."
+
       - alert: WitanFrequentElections
         expr: max by (job) (changes(witan_epoch_term{role="scheduler"}[15m])) > 5
         for: 5m
