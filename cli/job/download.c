@@ -41,6 +41,7 @@ struct downloader {
 	bool is_array;
 	struct result_losses *losses;
 	bool has_unmatched_pattern;
+	bool was_not_found; /* why the last read has failed */
 	struct buffer arguments;
 	/* Outstanding reads, by chunk number. A response waits here for those before it. */
 	struct {
@@ -124,6 +125,7 @@ static int await_chunk(struct downloader *d, size_t slot, struct bytes *body)
 		if (i > SINGLE_SLOT)
 			continue;
 		d->reads[i].request_id = 0;
+		d->was_not_found = response.kind == RPC_ERROR_NOT_FOUND;
 		if (response.code != EXIT_OK)
 			return set_error(d, response.code, response.error);
 		if (i == slot)
@@ -186,8 +188,15 @@ static int read_archive(struct downloader *d, struct results_reader *reader)
 	while (!results_reader_is_done(reader)) {
 		const uint64_t offset = reader->offset;
 		struct bytes body = {0}, entries;
+
+		d->was_not_found = false;
 		int code = read_next(d, reader, &requested, &body);
 
+		if (d->was_not_found && results_reader_switch_to_copy(reader)) {
+			forget_reads(d);
+			requested = 0;
+			continue;
+		}
 		if (code != EXIT_OK)
 			return code;
 		if (results_reader_take(reader, body, &entries) != OK)
