@@ -33,7 +33,10 @@ void accounting_set_report(struct director *d, const struct attempt_report *repo
 
 static uint64_t now_us(const struct director *d)
 {
-	return txn_stamps_are_ahead(d) ? d->wall_us : MAX(d->wall_us, d->txn.stamp_us);
+	/* Such a timestamp comes from a wrong clock, and is about to be rewound. */
+	if (d->wall_us != 0 && d->txn.stamp_us > d->wall_us + CLOCK_STEP_MIN_US)
+		return d->wall_us;
+	return MAX(d->wall_us, d->txn.stamp_us);
 }
 
 /* --- Finding the attempts that end --- */
