@@ -74,7 +74,8 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 		reply_refuse(d, reply, EXIT_DENIED, reason, outbox);
 		return;
 	}
-	const uint64_t digest = copy.key[0] ? key_scope_apply(d, origin, copy.key) : 0;
+	const uint64_t digest =
+		copy.key[0] ? key_scope_apply(d, origin, submit->spec.not_before_us, copy.key) : 0;
 
 	if (submit->key[0] &&
 	    admission_deduplicate(d, &copy, digest, &key_expiry_us, reply, outbox))
