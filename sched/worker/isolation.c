@@ -98,8 +98,11 @@ const char *isolation_refusal(const struct isolation *isolation,
 		return "--user is not allowed: it needs an admin's own job";
 	if (restricts_user && assignment->user[0] != '\0')
 		return "--user is not allowed on a worker that isolates jobs (see job_isolation)";
-	if (isolation->config.as_submitter && strcmp(assignment->owner, ROOT_OWNER) != 0)
-		return "job_account = submitter needs secure mode, and schedulers of this version";
+	if (isolation->config.as_submitter && !isolation_is_required(isolation) &&
+	    strcmp(assignment->owner, ROOT_OWNER) != 0)
+		return "the job has no Unix account, and this worker cannot isolate it; "
+		       "job_account "
+		       "needs secure mode";
 	return NULL;
 }
 

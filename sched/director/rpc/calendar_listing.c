@@ -31,6 +31,7 @@ struct calendar_row {
 	const struct time_zone *zone;
 	struct calendar_record record;
 	struct fired_record fired;
+	const char *account_problem;
 	bool with_file;
 };
 
@@ -84,6 +85,8 @@ static struct listing_cell calendar_cell(struct buffer *scratch, const void *dat
 		return cell_number(record->uid);
 	case CALENDAR_OWNER:
 		return cell_optional_text(scratch, record->owner);
+	case CALENDAR_ACCOUNT_PROBLEM:
+		return cell_optional_text(scratch, row->account_problem);
 	case CALENDAR_FILE:
 		if (row->with_file && record->text.len)
 			return cell_format(scratch, "%.*s", (int)record->text.len,
@@ -103,6 +106,29 @@ static void redact_entry(struct director *d, struct calendar_record *record, boo
 	record->settings = RPC_NO_ARGUMENTS;
 }
 
+/* What happens to the entry's jobs on a worker with job_account = submitter, or "". */
+static const char *account_problem(const struct director *d, const struct calendar_record *record)
+{
+	const struct principal author =
+		record_author(d->map, record->uid, record->owner, record->account);
+
+	if (author.uid == 0)
+		return "";
+	if (!author.account[0] && !record->owner[0])
+		return "has no Unix account, so it runs as an isolated user; to run it as its "
+		       "owner, "
+		       "the owner must repeat `witan calendar put`";
+	if (!author.account[0])
+		return "fails, because its owner has no Unix account; an admin can link one with "
+		       "`witan user link`";
+	if (record->service[0] &&
+	    !launch_tickets_trust_service(d, record->service, OWNER_OF(d->map, record).key))
+		return "fails, because its service is neither its owner's nor an admin's; one of "
+		       "them "
+		       "must put the service";
+	return "";
+}
+
 static void add_entry_row(struct director *d, const struct principal *caller,
 			  struct listing_builder *listing, const struct next_run *item,
 			  bool with_file)
@@ -113,6 +139,7 @@ static void add_entry_row(struct director *d, const struct principal *caller,
 
 	if (!calendar_records_read(d, item->name, &row.record))
 		return;
+	row.account_problem = account_problem(d, &row.record);
 	if (!owner_allows(OWNER_OF(d->map, &row.record), caller))
 		redact_entry(d, &row.record, with_file);
 	(void)calendar_records_read_fired(d, item->name, &row.fired);

@@ -34,16 +34,29 @@ static bool is_admin(const struct director *d, uint32_t uid, const char *login)
 }
 
 /* Its author could change it at any time, and so use the account of anyone who runs it. */
-const char *launch_tickets_refusal(const struct director *d, const struct worker_entry *worker,
-				   const struct job *job)
+bool launch_tickets_trust_service(const struct director *d, const char *name, const char *owner_key)
 {
 	struct service_record service;
 
-	if (!job->spec.service[0] || job->uid == 0 || !(worker->capabilities & EXEC_CAP_ACCOUNTS))
+	return service_records_read(d, name, &service) &&
+	       (is_admin(d, service.uid, service.owner) ||
+		strcmp(OWNER_OF(d->map, &service).key, owner_key) == 0);
+}
+
+/* Root's jobs, and those of a local user who is known only by a uid, as before level 6. That uid may
+ * be another person's on the worker, so they run as on a worker without job_account. */
+static bool stays_isolated(const struct job *job)
+{
+	return job->uid == 0 || (!job->owner[0] && !job->account[0]);
+}
+
+const char *launch_tickets_refusal(const struct director *d, const struct worker_entry *worker,
+				   const struct job *job)
+{
+	if (!job->spec.service[0] || stays_isolated(job) ||
+	    !(worker->capabilities & EXEC_CAP_ACCOUNTS))
 		return NULL;
-	if (service_records_read(d, job->spec.service, &service) &&
-	    (is_admin(d, service.uid, service.owner) ||
-	     strcmp(OWNER_OF(d->map, &service).key, OWNER_OF(d->map, job).key) == 0))
+	if (launch_tickets_trust_service(d, job->spec.service, OWNER_OF(d->map, job).key))
 		return NULL;
 	return "only your own and admins' services run under your account, and only while they "
 	       "exist";
@@ -64,7 +77,7 @@ static bool choose_account(const struct director *d, uint32_t capabilities, cons
 		return is_admin(d, job->uid, job->owner);
 	}
 	snprintf(ticket->account, sizeof(ticket->account), "%s", job_account(d->map, job).s);
-	return strcmp(ticket->account, ROOT_ACCOUNT) != 0;
+	return !stays_isolated(job) && strcmp(ticket->account, ROOT_ACCOUNT) != 0;
 }
 
 void launch_tickets_attach(struct director *d, const struct worker_entry *worker,

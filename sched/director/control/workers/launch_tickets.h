@@ -23,6 +23,9 @@ bool launch_tickets_are_possible(const struct director *d);
 void launch_tickets_audit(struct director *d, const struct job_spec *spec,
 			  const struct reply_target *request);
 
+/* Whether the service may run under the account of the owner with this key. */
+bool launch_tickets_trust_service(const struct director *d, const char *name,
+				  const char *owner_key);
 /* Returns NULL, or why the job must not run on this worker. */
 const char *launch_tickets_refusal(const struct director *d, const struct worker_entry *worker,
 				   const struct job *job);
