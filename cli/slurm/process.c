@@ -13,8 +13,9 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
-#include "cli/slurm/protocol.h"
+#include "cli/slurm/rlimits.h"
 #include "core/base/must.h"
+#include "core/config/job_rlimits.h"
 
 static struct rlimit original_file_limit;
 
@@ -66,7 +67,7 @@ static struct words local_names(void)
 		"WITAN_JOB WITAN_NUMBER WITAN_STEP WITAN_ATTEMPT WITAN_EPOCH WITAN_NODE "
 		"WITAN_NODE_NAME "
 		"WITAN_NODES WITAN_IPS WITAN_ARRAY WITAN_INDEX CUDA_VISIBLE_DEVICES "
-		"ROCR_VISIBLE_DEVICES "
+		"ROCR_VISIBLE_DEVICES " JOB_RLIMITS_VARIABLE " "
 		"SLURMD_NODENAME SLURM_CPUS_ON_NODE SLURM_GPUS_ON_NODE " SLURM_ALLOCATION_VARIABLE,
 		" ");
 }
@@ -112,8 +113,9 @@ struct words slurm_exported_environment(const char *export)
 
 int slurm_catch_signals(void)
 {
-	static const int caught[] = {SIGCHLD, SIGHUP,  SIGINT,  SIGQUIT,
-				     SIGTERM, SIGUSR1, SIGUSR2, SIGALRM};
+	static const int caught[] = {SIGCHLD, SIGHUP,  SIGINT,
+				     SIGQUIT, SIGTERM, SIGUSR1,
+				     SIGUSR2, SIGALRM, SLURM_OUT_OF_MEMORY_SIGNAL};
 	sigset_t set;
 
 	sigemptyset(&set);
@@ -135,12 +137,13 @@ int slurm_next_signal(int fd)
 	return read(fd, &info, sizeof(info)) == sizeof(info) ? (int)info.ssi_signo : 0;
 }
 
-void slurm_exec(const struct words *command)
+void slurm_exec(const struct words *command, const struct slurm_rlimits *limits)
 {
 	sigset_t none;
 
 	if (original_file_limit.rlim_cur > 0)
 		(void)setrlimit(RLIMIT_NOFILE, &original_file_limit);
+	slurm_rlimits_apply(limits);
 	signal(SIGPIPE, SIG_DFL);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);

@@ -4,7 +4,7 @@
 
 #include <sys/types.h>
 
-#include "cli/slurm/strings.h"
+#include "cli/slurm/protocol.h"
 
 void slurm_set_variable(const char *name, const char *value); /* NULL removes it */
 void slurm_set_number(const char *name, uint64_t value);
@@ -18,8 +18,8 @@ struct words slurm_exported_environment(const char *export);
 /* Block the signals that a job may get, and return a signalfd for them and SIGCHLD. */
 int slurm_catch_signals(void);
 int slurm_next_signal(int fd); /* 0 if there is none */
-/* In a child: restore the signals, and run the command or exit with errno. */
-_Noreturn void slurm_exec(const struct words *command);
+/* In a child: restore the signals, set the limits, and run the command or exit with errno. */
+_Noreturn void slurm_exec(const struct words *command, const struct slurm_rlimits *limits);
 /* Prints any error and returns -1. `none` is /dev/null. */
 int slurm_open_output(const char *path, bool append);
 void slurm_raise_file_limit(void);

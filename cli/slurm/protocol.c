@@ -49,12 +49,39 @@ static void unpack_key(struct unpack *u, uint8_t key[SLURM_KEY_SIZE])
 		unpack_fail(u, ERR_MALFORMED);
 }
 
+static void pack_rlimits(struct pack *p, const struct slurm_rlimits *limits)
+{
+	pack_array(p, 2 + SLURM_RLIMIT_COUNT);
+	pack_u64(p, limits->mask);
+	pack_bool(p, limits->is_requested);
+	for (uint32_t i = 0; i < SLURM_RLIMIT_COUNT; i++)
+		pack_u64(p, limits->soft[i]);
+}
+
+/* Reads the last `count` fields of a record, the first of which has the limits. */
+static bool unpack_rlimits_and_end(struct unpack *u, uint32_t count, struct slurm_rlimits *out)
+{
+	*out = (struct slurm_rlimits){0};
+	if (count == 0)
+		return unpack_end(u, 0) == OK;
+	const uint32_t field_count = unpack_array(u, 2 + SLURM_RLIMIT_COUNT);
+
+	out->mask = unpack_u32(u);
+	out->is_requested = unpack_bool(u);
+	for (uint32_t i = 0; i < SLURM_RLIMIT_COUNT; i++)
+		out->soft[i] = unpack_u64(u);
+	if (unpack_err(u) != OK)
+		return false;
+	unpack_skip(u, field_count - 2 - SLURM_RLIMIT_COUNT);
+	return unpack_end(u, count - 1) == OK;
+}
+
 struct bytes slurm_payload_encode(const struct slurm_payload *payload)
 {
 	struct buffer buffer;
 	struct pack p;
 
-	begin(&p, &buffer, 13);
+	begin(&p, &buffer, 14);
 	pack_bin(&p, bytes_of(payload->key, sizeof(payload->key)));
 	pack_u64(&p, payload->umask);
 	pack_words(&p, &payload->environment);
@@ -68,6 +95,7 @@ struct bytes slurm_payload_encode(const struct slurm_payload *payload)
 	pack_str(&p, payload->key_file.host);
 	pack_bin(&p, bytes_of(payload->key_file.fingerprint, SLURM_KEY_SIZE));
 	pack_str(&p, payload->key_file.problem);
+	pack_rlimits(&p, &payload->rlimits);
 	return finish(&p);
 }
 
@@ -87,6 +115,7 @@ bool slurm_payload_decode(struct bytes encoded, struct slurm_payload *out)
 	out->fewest_cpus = unpack_u32(&u);
 	out->most_cpus = unpack_u32(&u);
 	out->key_file = (struct slurm_key_file){.path = "", .host = "", .problem = ""};
+	out->rlimits = (struct slurm_rlimits){0};
 	if (count < 13)
 		return unpack_end(&u, count - 8) == OK;
 	out->key_file.use = unpack_u32(&u);
@@ -94,7 +123,8 @@ bool slurm_payload_decode(struct bytes encoded, struct slurm_payload *out)
 	out->key_file.host = slurm_copy(unpack_text(&u, SIZE_MAX));
 	unpack_key(&u, out->key_file.fingerprint);
 	out->key_file.problem = slurm_copy(unpack_text(&u, SIZE_MAX));
-	return unpack_end(&u, count - 13) == OK && out->key_file.use <= SLURM_KEY_DECLINED;
+	return unpack_rlimits_and_end(&u, count - 13, &out->rlimits) &&
+	       out->key_file.use <= SLURM_KEY_DECLINED;
 }
 
 struct bytes slurm_allocation_encode(const struct slurm_allocation *allocation)
@@ -151,7 +181,7 @@ struct bytes slurm_step_encode(const struct slurm_step *step)
 	struct buffer buffer;
 	struct pack p;
 
-	begin(&p, &buffer, 9);
+	begin(&p, &buffer, 10);
 	pack_u64(&p, step->node);
 	pack_u64(&p, step->first_task);
 	pack_u64(&p, step->task_count);
@@ -161,6 +191,7 @@ struct bytes slurm_step_encode(const struct slurm_step *step)
 	pack_str(&p, step->directory);
 	pack_words(&p, &step->command);
 	pack_words(&p, &step->environment);
+	pack_rlimits(&p, &step->rlimits);
 	return finish(&p);
 }
 
@@ -180,7 +211,7 @@ bool slurm_step_decode(struct bytes encoded, struct slurm_step *out)
 	out->directory = slurm_copy(unpack_text(&u, SIZE_MAX));
 	out->command = unpack_words(&u, 1);
 	out->environment = unpack_words(&u, 0);
-	return unpack_end(&u, count - 9) == OK && out->task_count > 0 &&
+	return unpack_rlimits_and_end(&u, count - 9, &out->rlimits) && out->task_count > 0 &&
 	       out->task_count <= SLURM_CPUS_MAX && out->first_task < SLURM_TASKS_MAX &&
 	       out->gpus_per_task <= SLURM_CPUS_MAX;
 }

@@ -6,11 +6,11 @@
 #include "cli/slurm/strings.h"
 #include "core/base/addr.h"
 #include "core/base/limits.h"
+#include "sched/proto/slurm_job.h"
 
 #define SLURM_KEY_SIZE 32u
 /* The payload is cut into parts. The first is a secret of the job, and the others, which only a
  * large job has, are numbered variables in base64. */
-#define SLURM_SECRET        "SLURM"
 #define SLURM_PART_VARIABLE "SLURM_PAYLOAD_%u"
 #define SLURM_PART_SIZE     48000u
 #define SLURM_PAYLOAD_MAX   (512u << 10)
@@ -48,6 +48,15 @@ struct slurm_key_file {
 	const char *problem; /* why the client has no key, or empty */
 };
 
+#define SLURM_RLIMIT_COUNT 10u
+
+/* The soft limits of a client; see rlimits.h. An older one sends none. */
+struct slurm_rlimits {
+	uint32_t mask;     /* of those to set */
+	bool is_requested; /* by --propagate */
+	uint64_t soft[SLURM_RLIMIT_COUNT];
+};
+
 /* The part of a job that other users cannot read. The agents of its nodes can. */
 struct slurm_payload {
 	uint8_t key[SLURM_KEY_SIZE]; /* for joining the first node */
@@ -58,6 +67,7 @@ struct slurm_payload {
 	struct words srun; /* instead of a script: the arguments of srun, and its input */
 	struct bytes input;
 	struct slurm_key_file key_file;
+	struct slurm_rlimits rlimits;
 };
 
 struct slurm_node {
@@ -82,6 +92,7 @@ struct slurm_step {
 	uint32_t gpus_per_task, umask;
 	const char *directory;
 	struct words command, environment;
+	struct slurm_rlimits rlimits;
 };
 
 struct bytes slurm_payload_encode(const struct slurm_payload *payload);

@@ -54,6 +54,7 @@ const struct slurm_option slurm_job_options[] = {
 	{"overlap", SRUN},
 	{"parsable", SBATCH},
 	{"partition", 'p', VALUE, .variable = "SBATCH_PARTITION"},
+	{"propagate", OPTIONAL},
 	{"quiet", .letter = 'Q'},
 	{"requeue", SBATCH, .variable = "SBATCH_REQUEUE"},
 	{"signal", VALUE, .variable = "SBATCH_SIGNAL"},
@@ -289,7 +290,7 @@ struct words slurm_command_encode(const struct slurm_options *options)
 {
 	/* Other users can list the command, and the first two may hold passwords. */
 	const struct words omitted =
-		words_split("export wrap dependency mail-user parsable quiet wait", " ");
+		words_split("export wrap dependency mail-user parsable propagate quiet wait", " ");
 	struct words command = {0};
 
 	words_add(&command, SLURM_PROGRAM);

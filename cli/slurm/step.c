@@ -17,6 +17,7 @@
 #include "cli/slurm/connection.h"
 #include "cli/slurm/layout.h"
 #include "cli/slurm/process.h"
+#include "cli/slurm/rlimits.h"
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
 
@@ -39,6 +40,7 @@ struct step_node {
 struct step {
 	const struct slurm_options *options;
 	struct slurm_layout layout;
+	struct slurm_rlimits rlimits;
 	struct step_node nodes[STEPS_MAX];
 	struct stream *streams; /* two for each task */
 	struct words paths;     /* of the output files */
@@ -347,6 +349,7 @@ static int start_tasks(struct step *s)
 		.input_task = s->input_task,
 		.gpus_per_task = s->layout.gpus_per_task,
 		.umask = slurm_umask(),
+		.rlimits = s->rlimits,
 		.directory = directory && directory[0] == '/'
 				     ? directory
 				     : slurm_printf("%s/%s", current, directory ? directory : ""),
@@ -370,7 +373,10 @@ static int start_tasks(struct step *s)
 int slurm_step_run(const struct slurm_options *options, const struct slurm_request *request)
 {
 	static struct step s;
+	const char *error = slurm_rlimits_read(slurm_option(options, "propagate"), &s.rlimits);
 
+	if (error)
+		return slurm_fail("%s", error);
 	s.options = options;
 	if (slurm_layout_take(options, request, &s.layout) != 0)
 		return 1;

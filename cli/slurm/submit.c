@@ -18,6 +18,7 @@
 #include "cli/slurm/account_key.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/process.h"
+#include "cli/slurm/rlimits.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/pack.h"
 #include "sched/api/groups.h"
@@ -391,8 +392,11 @@ static const char *search_path(void)
 static const char *set_command(struct builder *b)
 {
 	struct slurm_payload *payload = b->payload;
-	const char *error = fill_payload(b);
+	const char *error =
+		slurm_rlimits_read(slurm_option(b->options, "propagate"), &payload->rlimits);
 
+	if (!error)
+		error = fill_payload(b);
 	if (error)
 		return error;
 	const struct bytes encoded = slurm_payload_encode(payload);

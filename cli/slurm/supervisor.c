@@ -11,6 +11,7 @@
 #include <sched.h>
 #include <signal.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -24,9 +25,12 @@
 #include "cli/base/files.h"
 #include "cli/slurm/commands.h"
 #include "cli/slurm/join.h"
+#include "cli/slurm/memory.h"
 #include "cli/slurm/process.h"
 #include "cli/slurm/request.h"
 #include "cli/slurm/tasks.h"
+#include "core/base/bytes_ops.h"
+#include "core/base/text.h"
 #include "core/os/clock.h"
 #include "core/os/fd.h"
 #include "sched/job/array.h"
@@ -55,7 +59,7 @@ struct supervisor {
 	uint32_t step_count;
 	int64_t started_ms, warning_ms; /* the latter is 0 if none is due */
 	struct slurm_join join;
-	bool is_terminating;
+	bool is_terminating, is_out_of_memory;
 };
 
 /* --- Setting up --- */
@@ -247,10 +251,10 @@ static void set_job_variables(const struct supervisor *s)
 		{"SLURM_RESTART_COUNT", restarts ? slurm_decimal(restarts) : NULL},
 		{"SLURM_PROCID", "0"},
 		{"SLURM_LOCALID", "0"},
-		{"SLURM_NODEID", "0"},
+		{"SLURM_NODEID", slurm_decimal(s->rank)},
 		{"SLURM_GTIDS", "0"},
 		{"ENVIRONMENT", s->payload.script.len ? "BATCH" : getenv("ENVIRONMENT")},
-		{"HOSTNAME", s->allocation.nodes[0].name}};
+		{"HOSTNAME", getenv("SLURMD_NODENAME")}};
 
 	for (size_t i = 0; i < sizeof(variables) / sizeof(*variables); i++)
 		slurm_set_variable(variables[i][0], variables[i][1]);
@@ -292,6 +296,47 @@ static int open_script_files(const struct supervisor *s)
 						   : 0;
 }
 
+/* For `witan job exec`. The file is renamed, so that a session never reads a part of it. */
+static int write_session_file(const struct supervisor *s)
+{
+	const char *directory = slurm_option(&s->options, "chdir");
+	const struct words variables = slurm_environment();
+	struct buffer text;
+
+	if (!directory)
+		return 0;
+	buffer_init(&text, SLURM_SESSION_FILE_MAX);
+	for (uint32_t i = 0; i < variables.count; i++)
+		buffer_must_append(&text,
+				   bytes_of(variables.items[i], strlen(variables.items[i]) + 1));
+	const char *path =
+		write_job_file(s, SLURM_SESSION_FILE ".new",
+			       bytes_of(directory, strlen(directory) + 1), buffer_bytes(&text));
+
+	buffer_fini(&text);
+	if (!path)
+		return 1;
+	if (rename(path, slurm_printf("%s/" SLURM_SESSION_FILE, s->directory)) != 0)
+		return slurm_fail("cannot rename %s: %s", path, strerror(errno));
+	return 0;
+}
+
+/* Returns 1. */
+static int report_bad_directory(const struct supervisor *s, const char *directory, int error)
+{
+	const struct passwd *user = getpwuid(getuid());
+	const char *advice = "";
+
+	if (error == ENOENT)
+		advice = "; the workers need a shared directory";
+	else if (error == EACCES)
+		advice = slurm_printf("; the job runs as %s. If that is not your account, ask an "
+				      "admin to set job_account = submitter on the worker",
+				      user ? user->pw_name : slurm_decimal(getuid()));
+	return slurm_fail("cannot change to %s on %s: %s%s", directory, s->allocation.nodes[0].name,
+			  strerror(error), advice);
+}
+
 static int start_script(struct supervisor *s)
 {
 	const char *directory = slurm_option(&s->options, "chdir");
@@ -303,13 +348,11 @@ static int start_script(struct supervisor *s)
 
 	if (!path)
 		return 1;
-	if (!directory || chdir(directory) != 0)
-		return slurm_fail(
-			"cannot change to %s on %s: %s; the workers need a shared directory",
-			directory ? directory : "the directory", s->allocation.nodes[0].name,
-			strerror(errno));
+	if (!directory)
+		return slurm_fail("the job names no directory");
+	if (chdir(directory) != 0)
+		return report_bad_directory(s, directory, errno);
 	slurm_set_variable("PWD", directory);
-	set_job_variables(s);
 	if ((is_batch ? open_script_files(s) : redirect_input(path)) != 0)
 		return 1;
 	warn_if_exposed(s);
@@ -319,7 +362,7 @@ static int start_script(struct supervisor *s)
 	s->script = fork();
 	if (s->script == 0) {
 		slurm_set_number("SLURM_TASK_PID", (uint64_t)getpid());
-		slurm_exec(&command);
+		slurm_exec(&command, &s->payload.rlimits);
 	}
 	return s->script > 0 ? 0 : slurm_fail("cannot start the script: %s", strerror(errno));
 }
@@ -396,6 +439,24 @@ static void note_termination(struct supervisor *s)
 	s->is_terminating = true;
 }
 
+/* Only the first node has the script's error file open. Returns the wait status to end with. */
+static int report_out_of_memory(const struct supervisor *s)
+{
+	const struct slurm_file_owner owner = {.node_name = s->allocation.nodes[0].name};
+	const char *directory = slurm_option(&s->options, "chdir");
+	const char *pattern = slurm_option(&s->options, "error");
+
+	if (!pattern)
+		pattern = slurm_output_pattern(&s->options);
+	if (s->rank > 0 && s->payload.script.len > 0 && directory && chdir(directory) == 0)
+		(void)redirect(slurm_open_output(slurm_file_name(pattern, &owner), true),
+			       STDERR_FILENO);
+	slurm_fail("job %s ran out of memory on %s and was killed: its limit is %s; see --mem",
+		   getenv("SLURM_JOB_ID"), getenv("SLURMD_NODENAME"),
+		   text_size(s->shape.node_memory).s);
+	return SIGKILL;
+}
+
 static bool handle_signals(struct supervisor *s, int *status)
 {
 	struct slurm_signal decoded;
@@ -403,6 +464,10 @@ static bool handle_signals(struct supervisor *s, int *status)
 	for (int number; (number = slurm_next_signal(s->signal_fd));) {
 		if (number == SIGCHLD && reap_children(s, status))
 			return true;
+		if (number == SLURM_OUT_OF_MEMORY_SIGNAL) {
+			s->is_out_of_memory = true;
+			return true;
+		}
 		if (number == SIGTERM)
 			note_termination(s);
 		else if (slurm_signal_decode(number, &decoded))
@@ -511,7 +576,10 @@ static int prepare(struct supervisor *s, const struct words *command)
 	slurm_set_variable(SLURM_ALLOCATION_VARIABLE, path);
 	slurm_replace_environment(&s->payload.environment);
 	umask(s->payload.umask);
-	return path ? 0 : 1;
+	if (!path)
+		return 1;
+	set_job_variables(s);
+	return write_session_file(s);
 }
 
 int supervisor_run(const struct words *command)
@@ -531,6 +599,9 @@ int supervisor_run(const struct words *command)
 					  EARLIEST_WARNING_S);
 	const int status = s.rank == 0 && start_script(&s) != 0 ? W_EXITCODE(1, 0) : serve(&s);
 
+	/* The script may end before the keeper has noticed a kill. */
+	if (s.is_out_of_memory || slurm_memory_was_exceeded(s.shape.node_memory))
+		return end_with(report_out_of_memory(&s));
 	for (uint32_t rank = 1; s.rank == 0 && !s.is_terminating && rank < s.shape.nodes; rank++)
 		(void)slurm_send(&s.peers[rank], SLURM_SCRIPT_ENDED, 0, BYTES(""));
 	return end_with(status);

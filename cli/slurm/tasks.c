@@ -64,7 +64,7 @@ static _Noreturn void become_task(const struct slurm_step *step, uint32_t index,
 	if (chdir(step->directory) != 0)
 		_exit(slurm_fail("cannot change to %s on %s: %s", step->directory,
 				 getenv("SLURMD_NODENAME"), strerror(errno)));
-	slurm_exec(&step->command);
+	slurm_exec(&step->command, &step->rlimits);
 }
 
 static void report_exit(struct tasks *t, uint32_t index, int status)

@@ -293,6 +293,12 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Let admins run jobs as root on this node, with --user root, in secure mode") \
 	X(jobs, TEXT, launcher_dir, "/var/lib/witan-launcher", 1, CONFIG_PATH_MAX, PLAIN, \
 	  "Directory for the working directories of jobs that run as their submitter or as root") \
+	X(jobs, TEXT, job_open_files, "", 0, 32, PLAIN, \
+	  "Limit on open files for each process of a job; empty: 1024, or the unit's LimitNOFILE") \
+	X(jobs, TEXT, job_locked_memory, "", 0, 32, PLAIN, \
+	  "Memory that each process of a job can lock: a size or unlimited; empty: inherited") \
+	X(jobs, TEXT, job_stack_size, "", 0, 32, PLAIN, \
+	  "Stack limit for each process of a job: a size or unlimited; empty: inherited") \
 	X(jobs, FLAG, distributed_execution, "yes", 0, 1, PLAIN,                                   \
 	  "Run jobs on all workers; no: only on schedulers. Set it on every scheduler")            \
 	X(jobs, CHOICE, in_process_worker, "auto", 0, 0, PLAIN,                                    \
@@ -406,6 +412,9 @@ void config_init(struct config *c);
  * before the bad one are already applied, so the caller must discard `c`. */
 MUST_USE enum err config_parse_file(struct config *c, const char *path, struct bytes text,
 				    char error[CONFIG_ERROR_MAX]);
+/* The same, but skips the settings that this version lacks. */
+MUST_USE enum err config_parse_later_file(struct config *c, const char *path, struct bytes text,
+					  char error[CONFIG_ERROR_MAX]);
 /* Apply the WITAN_* variables of the NULL-terminated `environ`. */
 MUST_USE enum err config_parse_env(struct config *c, const char *const *environ,
 				   char error[CONFIG_ERROR_MAX]);

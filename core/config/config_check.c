@@ -6,6 +6,7 @@
 #include "core/base/suggest.h"
 #include "core/config/config_internal.h"
 #include "core/config/database_config.h"
+#include "core/config/job_rlimits.h"
 #include "core/proto/node_info.h"
 #include "core/proto/resource_set.h"
 
@@ -472,6 +473,20 @@ static enum err check_role(const struct config *c, char error[CONFIG_ERROR_MAX])
 	return OK;
 }
 
+static enum err check_rlimits(const struct config *c, char error[CONFIG_ERROR_MAX])
+{
+	for (enum job_rlimit limit = 0; limit < JOB_RLIMIT_COUNT; limit++) {
+		const struct setting *setting = job_rlimit_setting(limit);
+		uint64_t value;
+		const char *expected = job_rlimit_parse(c, limit, &value);
+
+		if (expected)
+			return refuse(c, setting->id, error, "%s: \"%s\" is not %s", setting->name,
+				      (const char *)c + setting->offset, expected);
+	}
+	return OK;
+}
+
 enum err config_check(const struct config *c, char error[CONFIG_ERROR_MAX])
 {
 	enum err err = check_role(c, error);
@@ -502,6 +517,8 @@ enum err config_check(const struct config *c, char error[CONFIG_ERROR_MAX])
 		err = check_store(c, error);
 	if (err == OK)
 		err = check_paths(c, error);
+	if (err == OK)
+		err = check_rlimits(c, error);
 	if (err == OK && c->voters % 2 == 0)
 		err = refuse(c, SETTING_voters, error,
 			     "voters = %u: an even number adds no fault tolerance; use 1, 3 or 5",

@@ -87,13 +87,14 @@ struct file_reader {
 	struct config *config;
 	const char *path;
 	char section[32];
+	bool skips_unknown;
 	char *error;
 };
 
 static enum err visit_entry(void *context, const struct ini_entry *entry)
 {
 	struct file_reader *r = context;
-	char location[CONFIG_LOCATION_MAX];
+	char location[CONFIG_LOCATION_MAX], name[64];
 
 	(void)snprintf(location, sizeof(location), "%.*s:%u", (int)CONFIG_PATH_MAX, r->path,
 		       entry->line);
@@ -102,13 +103,17 @@ static enum err visit_entry(void *context, const struct ini_entry *entry)
 	if (entry->kind == INI_SECTION)
 		return check_section(copy_string(entry->name, r->section, sizeof(r->section)),
 				     location, r->error);
+	if (r->skips_unknown &&
+	    !config_find(copy_string(text_trim(entry->name), name, sizeof(name))))
+		return OK;
 	return apply_entry(r->config, r->section, entry, location, r->error);
 }
 
-enum err config_parse_file(struct config *c, const char *path, struct bytes text,
-			   char error[CONFIG_ERROR_MAX])
+static enum err parse_file(struct config *c, const char *path, struct bytes text,
+			   bool skips_unknown, char error[CONFIG_ERROR_MAX])
 {
-	struct file_reader reader = {.config = c, .path = path, .error = error};
+	struct file_reader reader = {
+		.config = c, .path = path, .skips_unknown = skips_unknown, .error = error};
 	struct buffer normalized;
 	const char *problem = text_file_copy(text, &normalized);
 	enum err err = problem ? config_error(error, path, "%s", problem)
@@ -117,6 +122,18 @@ enum err config_parse_file(struct config *c, const char *path, struct bytes text
 	buffer_fini(&normalized);
 	(void)snprintf(c->path, sizeof(c->path), "%.*s", (int)CONFIG_PATH_MAX, path);
 	return err;
+}
+
+enum err config_parse_file(struct config *c, const char *path, struct bytes text,
+			   char error[CONFIG_ERROR_MAX])
+{
+	return parse_file(c, path, text, false, error);
+}
+
+enum err config_parse_later_file(struct config *c, const char *path, struct bytes text,
+				 char error[CONFIG_ERROR_MAX])
+{
+	return parse_file(c, path, text, true, error);
 }
 
 enum err config_write_default(struct buffer *out)

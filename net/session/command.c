@@ -15,6 +15,7 @@
 #include "core/os/fd.h"
 #include "core/proto/rpc.h"
 #include "net/session/job_signal.h"
+#include "net/session/slurm_context.h"
 #include "sched/keeper/os/interpreter.h"
 #include "sched/keeper/os/procfs.h"
 
@@ -65,6 +66,7 @@ static _Noreturn void exec_command(const struct session_command *command, const 
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	if (command->signalled_leader)
 		_exit(job_signal_send(command->signalled_leader, argv));
+	slurm_context_enter(argv[0]);
 	execvp(argv[0], argv);
 	const int errnum = errno;
 

@@ -3,17 +3,20 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "sched/keeper/os/client.h"
 #include "sched/proto/keeper_protocol.h"
+#include "sched/proto/keeper_rlimits.h"
 
 struct keeper_link {
 	uv_loop_t *loop;
 	struct keeper_start_options options;
 	struct id_text node;
+	struct job_rlimits rlimits;
 	struct event_sink sink;
 	struct connection *conn; /* NULL in state DOWN */
 };
@@ -45,6 +48,7 @@ struct keeper_link *keeper_link_open(uv_loop_t *loop, const char *root, struct i
 						      .user = config->job_user,
 						      .cgroup = config->job_cgroup,
 						      .service = config->keeper_socket};
+	link->rlimits = job_rlimits_of(config);
 	link->sink = sink;
 	return link;
 }
@@ -130,6 +134,22 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 	emit_down(link, false);
 }
 
+static void queue_rlimits(struct connection *conn)
+{
+	const struct keeper_rlimits message = {KEEPER_RLIMITS, conn->link->rlimits};
+	struct buffer body;
+
+	if (memcmp(&message.limits, &(struct job_rlimits){0}, sizeof(message.limits)) == 0)
+		return;
+	buffer_init(&body, KEEPER_FRAME_MAX);
+	enum err err = keeper_rlimits_encode(&message, &body);
+
+	must(err == OK);
+	err = keeper_frame_encode(buffer_bytes(&body), &conn->out);
+	must(err == OK);
+	buffer_fini(&body);
+}
+
 static int connect_keeper(struct keeper_link *link)
 {
 	struct event event = {.kind = EVENT_KEEPER};
@@ -152,6 +172,7 @@ static int connect_keeper(struct keeper_link *link)
 		disconnect(conn);
 		return -rc;
 	}
+	queue_rlimits(conn);
 	event.keeper.up = true;
 	sink_defer(&link->sink, &event);
 	return 0;

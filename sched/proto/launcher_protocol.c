@@ -23,7 +23,8 @@ CODEC(launcher_request,
       FIELD_ID(node),
       FIELD_BIN(order, KEEPER_FRAME_MAX),
       FIELD_U64(deadline_us),
-      FIELD_BOOL(force));
+      FIELD_BOOL(force),
+      FIELDS_IF_SET(FIELD_BOOL(warns_of_oom)));
 
 CODEC(launcher_reply,
       FIELD_ENUM(type, LAUNCHER_EXITED + 1),
@@ -35,7 +36,8 @@ CODEC(launcher_reply,
       FIELD_I32(supervisor),
       FIELD_I32(status),
       FIELD_U64(cpu_us),
-      FIELD_U64(max_rss));
+      FIELD_U64(max_rss),
+      FIELDS_IF_SET(FIELD_BOOL(reports_oom)));
 
 struct launcher_trust_text launcher_trust_text(const struct launcher_trust *trust)
 {

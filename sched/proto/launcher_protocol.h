@@ -66,6 +66,7 @@ struct launcher_request {
 	struct bytes order;   /* START: an encoded struct launch_order */
 	uint64_t deadline_us; /* START: CLOCK_BOOTTIME after which the job must not start */
 	bool force;           /* SIGNAL: SIGKILL instead of SIGTERM */
+	bool warns_of_oom;    /* SIGNAL: SLURM_OUT_OF_MEMORY_SIGNAL instead, to the first process */
 };
 
 struct launcher_reply {
@@ -79,6 +80,7 @@ struct launcher_reply {
 	int32_t status;        /* EXITED: as from waitpid */
 	uint64_t cpu_us;       /* EXITED: of all its processes */
 	uint64_t max_rss;      /* EXITED: of the largest, in bytes */
+	bool reports_oom;      /* STARTED: the job and the launcher both know `warns_of_oom` */
 };
 
 /* Decoded messages borrow from `body`. */

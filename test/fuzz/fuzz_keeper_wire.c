@@ -4,6 +4,7 @@
 
 #include "core/base/must.h"
 #include "sched/proto/keeper_protocol.h"
+#include "sched/proto/keeper_rlimits.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -12,12 +13,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct bytes body;
 	size_t used;
 	struct keeper_message said, again;
+	struct keeper_rlimits rlimits;
 	struct buffer out;
 
 	if (keeper_frame_decode(bytes_of(data, size), &body, &used) == OK) {
 		must(used <= size);
 		must(body.len == used - 4);
 	}
+	if (keeper_rlimits_decode(bytes_of(data, size), &rlimits) == OK)
+		must(keeper_message_decode(bytes_of(data, size), &said) != OK);
 	if (keeper_message_decode(bytes_of(data, size), &said) != OK)
 		return 0;
 	buffer_init(&out, KEEPER_FRAME_MAX);

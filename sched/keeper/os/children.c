@@ -32,6 +32,7 @@
 #include "sched/keeper/os/spawn_pool.h"
 #include "sched/keeper/os/usage_sampler.h"
 #include "sched/proto/exec_options.h"
+#include "sched/proto/slurm_job.h"
 
 /* Between scans for orphans of ended attempts. */
 #define SWEEP_INTERVAL_US UINT64_C(200000)
@@ -39,6 +40,8 @@
 #define SIGNAL_SCAN_INTERVAL_US UINT64_C(100000)
 /* Between memory checks, where cgroup v2 does not enforce the limit. */
 #define MEMORY_CHECK_INTERVAL_US UINT64_C(100000)
+/* For a job that reports its own lack of memory, before it is killed. */
+#define OOM_REPORT_US UINT64_C(500000)
 /* A child gets a pump thread at this age even if it has written nothing. */
 #define PUMP_THREAD_DELAY_US UINT64_C(20000)
 #define WORKDIR_RELEASE_US   UINT64_C(1000000) /* usually, after a job's last step */
@@ -69,6 +72,8 @@ struct child {
 	bool isolated;
 	bool has_limits;
 	bool oom_killed;
+	bool reports_oom;      /* see struct launch_result */
+	uint64_t oom_kill_us;  /* when to kill it for its memory; 0: not due */
 	uint64_t memory_limit; /* bytes; 0: unlimited */
 	uint64_t memory_used;  /* at the last measure_memory() */
 	int pending_signal;    /* for descendants outside its process group; 0: none */
@@ -143,6 +148,11 @@ void children_set_launcher(struct children *c, struct launcher_client *client)
 	launcher_set_client(c->launcher, client);
 }
 
+void children_set_rlimits(struct children *c, const struct job_rlimits *configured)
+{
+	launcher_set_rlimits(c->launcher, configured);
+}
+
 uint32_t children_capabilities(const struct children *c)
 {
 	return controllers_capabilities(&c->controllers) | EXEC_CAP_MEMORY | EXEC_CAP_SECRETS |
@@ -179,7 +189,8 @@ void children_close(struct children *c)
 /* Whether the keeper has to poll to enforce this child's memory limit. */
 static bool needs_memory_check(const struct children *c, const struct child *child)
 {
-	return child->memory_limit != 0 && !(c->controllers.v2_capabilities & EXEC_CAP_MEMORY);
+	return child->memory_limit != 0 &&
+	       (child->reports_oom || !(c->controllers.v2_capabilities & EXEC_CAP_MEMORY));
 }
 
 static struct child *create_child(const struct spawn_request *spawn)
@@ -253,6 +264,9 @@ static void add_running_child(struct children *c, struct child *child,
 	c->reap_due |= c->draining_count > 0; /* next_zombie() may have missed its exit */
 	child->started_us = now_us;
 	child->output.next_check_us = now_us + OUTPUT_INDEX_INTERVAL_US;
+	child->reports_oom = result->reports_oom && child->memory_limit != 0;
+	if (child->reports_oom)
+		resource_limits_kill_singly(&c->controllers, child->tree.cgroup);
 	if (needs_memory_check(c, child) && c->next_memory_check_us == UINT64_MAX)
 		c->next_memory_check_us = 0;
 	LIST_INSERT_HEAD(&c->running, child, link);
@@ -715,6 +729,20 @@ static void measure_memory(struct children *c)
 	procfs_snapshot_fini(&processes);
 }
 
+/* A Slurm job's output is in files that only its supervisor can open. That ends the job once it has
+ * written the cause there. */
+static void begin_oom_kill(struct child *child, uint64_t now_us)
+{
+	child->oom_killed = true;
+	child->oom_kill_us = child->reports_oom ? now_us + OOM_REPORT_US : now_us;
+	if (!child->reports_oom)
+		return;
+	if (child->tree.supervisor != 0)
+		launcher_client_warn_of_oom(child->launcher_fd);
+	else
+		kill(child->tree.leader, SLURM_OUT_OF_MEMORY_SIGNAL);
+}
+
 /* Kill the whole process tree of each job that exceeded its memory limit. cgroup v1 kills only one
  * process, and without a memory controller the kernel kills none. */
 static void check_memory(struct children *c, uint64_t now_us)
@@ -726,14 +754,20 @@ static void check_memory(struct children *c, uint64_t now_us)
 	if (!kernel_enforces)
 		measure_memory(c);
 	LIST_FOREACH (child, &c->running, link) {
-		if (!needs_memory_check(c, child) || child->oom_killed)
+		if (!needs_memory_check(c, child))
 			continue;
 		any = true;
-		child->oom_killed = kernel_enforces ? resource_limits_oom_killed(&c->controllers,
-										 child->tree.cgroup)
-						    : child->memory_used > child->memory_limit;
-		if (child->oom_killed)
+		const bool exceeds =
+			kernel_enforces
+				? resource_limits_oom_killed(&c->controllers, child->tree.cgroup)
+				: child->memory_used > child->memory_limit;
+
+		if (exceeds && !child->oom_killed)
+			begin_oom_kill(child, now_us);
+		if (child->oom_kill_us != 0 && now_us >= child->oom_kill_us) {
+			child->oom_kill_us = 0;
 			children_kill(c, child->tree.leader, SIGKILL);
+		}
 	}
 	c->next_memory_check_us = any ? now_us + MEMORY_CHECK_INTERVAL_US : UINT64_MAX;
 }

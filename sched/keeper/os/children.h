@@ -14,6 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "core/config/job_rlimits.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
 #include "sched/keeper/os/job_namespace.h"
@@ -35,6 +36,7 @@ struct self_test children_init_isolation(struct children *c, const struct job_na
 					 const char *data_dir);
 /* Have witan-launcher start the jobs that have a launch order. Borrows `client`. */
 void children_set_launcher(struct children *c, struct launcher_client *client);
+void children_set_rlimits(struct children *c, const struct job_rlimits *configured);
 /* The options that can be enforced here, as EXEC_CAP_* bits. */
 uint32_t children_capabilities(const struct children *c);
 /* Spawn a child asynchronously. An exec failure is also written to the job's stderr file. */

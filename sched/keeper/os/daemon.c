@@ -33,16 +33,20 @@
 #include "sched/keeper/os/children.h"
 #include "sched/keeper/os/delegation.h"
 #include "sched/keeper/os/file_owner.h"
+#include "sched/keeper/os/rlimits.h"
 #include "sched/keeper/os/self_test_run.h"
 #include "sched/keeper/os/service.h"
 #include "sched/keeper/os/socket.h"
 #include "sched/proto/keeper_protocol.h"
+#include "sched/proto/keeper_rlimits.h"
 
 /* An agent with this many unread bytes is disconnected. It then reconnects. */
 #define SEND_BUFFER_MAX (4u << 20)
 #define READ_MAX        (64u << 10) /* bytes per read */
 /* SPAWNED is delayed this long, so that a short job's EXITED can share the write. */
 #define COALESCE_MS 2
+/* For the jobs of a keeper without a unit. It is safe for select(), and a job may raise it. */
+#define DEFAULT_OPEN_FILES 1024u
 
 struct options {
 	const char *socket;
@@ -198,10 +202,22 @@ static void accept_agent(struct keeper_daemon *d)
 		buffer_clear(&d->out);
 	}
 	d->agent_fd = fd;
+	children_set_rlimits(d->children, &(struct job_rlimits){0});
 	launcher_client_schedule_probe(d->launcher, 0); /* it may have been set up meanwhile */
 	struct event event = make_event(EVENT_AGENT);
 	event.agent.up = true;
 	dispatch(d, &event);
+}
+
+/* Returns false for any other message. */
+static bool apply_rlimits(struct keeper_daemon *d, struct bytes body)
+{
+	struct keeper_rlimits message;
+
+	if (keeper_rlimits_decode(body, &message) != OK)
+		return false;
+	children_set_rlimits(d->children, &message.limits);
+	return true;
 }
 
 /* Dispatch the complete messages in d->in. False on a framing error. */
@@ -219,7 +235,8 @@ static bool dispatch_messages(struct keeper_daemon *d)
 		struct event event = make_event(EVENT_AGENT);
 		event.agent.up = true;
 		event.agent.body = body;
-		dispatch(d, &event);
+		if (!apply_rlimits(d, body))
+			dispatch(d, &event);
 		offset += consumed;
 	}
 	buffer_consume(&d->in, offset);
@@ -396,7 +413,6 @@ static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 	struct rlimit files;
 	const char *error;
 
-	/* Must come first: it records RLIMIT_NOFILE for the jobs before we raise it. */
 	d->children = children_open(options->user, cgroup->path, &error);
 	if (d->children == NULL) {
 		fprintf(stderr, "witan keeper: cannot run jobs as user `%s`: %s\n", options->user,
@@ -603,6 +619,7 @@ static int service_main(void)
 	struct os_error error;
 	struct options options;
 
+	rlimits_init(); /* while it is root */
 	device_filter_load();
 	if (!keeper_service_accept(&service, &error)) {
 		fprintf(stderr, "witan keeper: cannot accept a node's start request: %s\n",
@@ -621,6 +638,17 @@ static int service_main(void)
 		     service.activation_fd);
 }
 
+/* The agent has raised the soft limit for itself. */
+static void lower_file_limit(void)
+{
+	struct rlimit files;
+
+	if (getrlimit(RLIMIT_NOFILE, &files) != 0)
+		return;
+	files.rlim_cur = min_u64(files.rlim_cur, DEFAULT_OPEN_FILES);
+	(void)setrlimit(RLIMIT_NOFILE, &files);
+}
+
 int keeper_main(int argc, char **argv)
 {
 	struct options options;
@@ -630,6 +658,8 @@ int keeper_main(int argc, char **argv)
 	if (!parse_options(argc, argv, &options))
 		return usage();
 	close_inherited_fds(options.listen_fd);
+	lower_file_limit();
+	rlimits_init();
 	device_filter_load();
 	job_namespace_init(&options.job_namespace);
 	file_owner_adopt(options.data_dir);

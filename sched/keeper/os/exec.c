@@ -23,10 +23,10 @@
 #include "sched/keeper/os/job_dirs.h"
 #include "sched/keeper/os/launcher_client.h"
 #include "sched/keeper/os/owner_table.h"
+#include "sched/proto/slurm_job.h"
 
 #define EXEC_TIMEOUT_US UINT64_C(5000000) /* from vfork to exec */
 #define EXIT_WAIT_MS    50                /* a killed child usually exits within 1 ms */
-#define NOFILE_SOFT_MAX 1024u             /* safe for select(); the job may raise it */
 
 static_assert(SECRET_FIRST_FD + SECRETS_MAX < HIGH_FD,
 	      "staged secrets must not overlap their target descriptors");
@@ -39,7 +39,7 @@ struct launcher {
 	int user_namespace_fd;
 	int null_fd;
 	pid_t keeper_pid;
-	struct rlimit nofile; /* for jobs: the inherited limit, soft-capped */
+	struct launch_rlimits rlimits;
 };
 
 struct launcher *launcher_open(const char *user, const struct cgroup_controllers *controllers,
@@ -57,10 +57,15 @@ struct launcher *launcher_open(const char *user, const struct cgroup_controllers
 	launcher->keeper_pid = getpid();
 	launcher->null_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 	must(launcher->null_fd >= 0);
-	must(getrlimit(RLIMIT_NOFILE, &launcher->nofile) == 0);
-	if (launcher->nofile.rlim_cur > NOFILE_SOFT_MAX)
-		launcher->nofile.rlim_cur = NOFILE_SOFT_MAX;
+	rlimits_init();
+	launcher_set_rlimits(launcher, &(struct job_rlimits){0});
 	return launcher;
+}
+
+void launcher_set_rlimits(struct launcher *launcher, const struct job_rlimits *configured)
+{
+	launcher->rlimits = rlimits_choose(configured);
+	rlimits_log_capped(&launcher->rlimits, "witan keeper: warn: ");
 }
 
 void launcher_set_isolation(struct launcher *launcher, const struct job_namespace *ns,
@@ -190,6 +195,8 @@ static bool fill_environment(struct launch_plan *plan)
 		snprintf(plan->user_env[i], sizeof(plan->user_env[i]), "%s%s", names[i], values[i]);
 		plan->env[count++] = plan->user_env[i];
 	}
+	if (plan->rlimits.variable[0] != '\0')
+		plan->env[count++] = plan->rlimits.variable;
 	plan->env[count] = NULL;
 	return true;
 }
@@ -397,6 +404,11 @@ static bool was_killed_by_timeout(pid_t pid, uint64_t deadline_us)
 	return false;
 }
 
+static bool is_slurm_job(const struct spawn_request *spawn)
+{
+	return strcmp(spawn->argv[0], SLURM_JOB_PROGRAM) == 0;
+}
+
 static struct launch_result start_child(struct launch_plan *plan)
 {
 	const uint64_t latest_us = clock_now_us() + EXEC_TIMEOUT_US;
@@ -413,7 +425,7 @@ static struct launch_result start_child(struct launch_plan *plan)
 			       ? call_failure(ERR_IO, errno, "clone3", plan->spawn->cgroup)
 			       : call_failure(ERR_IO, errno, "vfork", "");
 	if (errnum == 0 && !was_killed_by_timeout(pid, plan->deadline_us))
-		return (struct launch_result){.pid = pid};
+		return (struct launch_result){.pid = pid, .reports_oom = is_slurm_job(plan->spawn)};
 	if (waitpid(pid, &status, 0) != pid)
 		return call_failure(ERR_IO, errno, "waitpid", "");
 	if (errnum == 0)
@@ -545,7 +557,7 @@ bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn
 		plan->user.uid = geteuid(); /* the launcher hands the pipes over */
 	plan->switches_user = plan->user.uid != geteuid();
 	plan->keeper_pid = launcher->keeper_pid;
-	plan->nofile = launcher->nofile;
+	plan->rlimits = launcher->rlimits;
 	if (prepare_isolation(launcher, plan) && prepare_resources(plan)) {
 		plan->launcher_client = launcher->client;
 		if (spawn->launch_order.len > 0)

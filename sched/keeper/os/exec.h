@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "core/base/err.h"
+#include "core/config/job_rlimits.h"
 #include "core/machine/effect.h"
 #include "sched/keeper/os/job_namespace.h"
 #include "sched/keeper/os/output_pump.h"
@@ -24,6 +25,8 @@ void launcher_set_isolation(struct launcher *launcher, const struct job_namespac
 			    const char *data_dir);
 /* Required before a spawn with a launch order. Borrows `client`. */
 void launcher_set_client(struct launcher *launcher, struct launcher_client *client);
+/* Applies to the launches that are prepared from now on. */
+void launcher_set_rlimits(struct launcher *launcher, const struct job_rlimits *configured);
 void launcher_close(struct launcher *launcher);
 
 struct launch_result {
@@ -34,6 +37,7 @@ struct launch_result {
 	 * refused */
 	enum err err;
 	int32_t errnum;
+	bool reports_oom;       /* the process takes SLURM_OUT_OF_MEMORY_SIGNAL */
 	bool workdir_missing;   /* the workdir of earlier steps is gone */
 	char reason[128];       /* an explanation, or "" */
 	struct os_error error;  /* the failing call, if there was one */

@@ -181,7 +181,9 @@ static void child_set_rlimits(const struct launch_plan *plan)
 	child_check(plan, "getrlimit", getrlimit(RLIMIT_CORE, &core));
 	core.rlim_cur = 0; /* a job that wants core dumps can raise it */
 	child_check(plan, "setrlimit", setrlimit(RLIMIT_CORE, &core));
-	child_check(plan, "setrlimit", setrlimit(RLIMIT_NOFILE, &plan->nofile));
+	for (uint32_t i = 0; i < JOB_RLIMIT_COUNT; i++)
+		child_check(plan, "setrlimit",
+			    setrlimit(rlimits_resources[i], &plan->rlimits.values[i]));
 }
 
 /* Have the kernel kill the child at the deadline; exec cancels the timer. An unresponsive file

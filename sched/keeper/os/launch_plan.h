@@ -2,12 +2,11 @@
 #ifndef SCHED_KEEPER_OS_LAUNCH_PLAN_H
 #define SCHED_KEEPER_OS_LAUNCH_PLAN_H
 
-#include <sys/resource.h>
-
 #include "sched/keeper/os/exec.h"
 #include "sched/keeper/os/files_helper.h"
 #include "sched/keeper/os/interpreter.h"
 #include "sched/keeper/os/job_user.h"
+#include "sched/keeper/os/rlimits.h"
 #include "sched/proto/exec_options.h"
 
 #define PATH_CANDIDATES_MAX 64u
@@ -62,10 +61,10 @@ struct launch_plan {
 	int launcher_fd;
 	pid_t keeper_pid;
 	uint64_t deadline_us; /* the child is killed unless it has called exec by then */
-	struct rlimit nofile;
+	struct launch_rlimits rlimits;
 	const char *search_path;
 	const char *candidates[PATH_CANDIDATES_MAX + 1];
-	const char *env[ENV_MAX + 3];
+	const char *env[ENV_MAX + 4];
 	char user_env[2][KEEPER_TEXT_MAX + 16];
 	char candidate_text[CANDIDATE_TEXT_MAX];
 };

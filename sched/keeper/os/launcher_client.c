@@ -129,9 +129,10 @@ static void send_probe(struct launcher_client *c, uint64_t now_us)
 	if (c->probe_fd < 0) {
 		os_error_set(&error, "connect", LAUNCHER_SOCKET);
 		set_status(c, 0,
-			   errno == ENOENT ? "the launcher is not set up; run `sudo witan config "
-					     "set --job_account=submitter`"
-					   : error.text);
+			   errno == ENOENT
+				   ? "the launcher is not set up; run `sudo witan config set` with "
+				     "--job_account=submitter or --job_root=yes"
+				   : error.text);
 		return;
 	}
 	memset(fds, -1, sizeof(fds));
@@ -277,7 +278,9 @@ static struct launch_result result_of(const struct launcher_reply *reply)
 	struct launch_result result = {.err = ERR_AUTH, .workdir_missing = reply->workdir_missing};
 
 	if (reply->type == LAUNCHER_STARTED && reply->pid > 1)
-		return (struct launch_result){.pid = reply->pid, .supervisor = reply->supervisor};
+		return (struct launch_result){.pid = reply->pid,
+					      .supervisor = reply->supervisor,
+					      .reports_oom = reply->reports_oom};
 	if (reply->type == LAUNCHER_FAILED)
 		result.err = reply->not_found ? ERR_NOT_FOUND : ERR_DENIED;
 	snprintf(result.reason, sizeof(result.reason), "%s", reply->reason);
@@ -321,6 +324,13 @@ void launcher_client_signal(int fd, bool force)
 	/* If this fails, the launcher is gone, which launcher_client_finish() reports. */
 	(void)launcher_send_request(
 		fd, &(struct launcher_request){.type = LAUNCHER_SIGNAL, .force = force}, NULL);
+}
+
+void launcher_client_warn_of_oom(int fd)
+{
+	(void)launcher_send_request(
+		fd, &(struct launcher_request){.type = LAUNCHER_SIGNAL, .warns_of_oom = true},
+		NULL);
 }
 
 int launcher_client_next_exit(struct launcher_client *c)

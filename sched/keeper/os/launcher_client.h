@@ -38,6 +38,8 @@ struct launch_result launcher_client_start(const struct launcher_client *c, int 
  * has done so before. */
 void launcher_client_add_job(struct launcher_client *c, uint64_t token, int fd);
 void launcher_client_signal(int fd, bool force);
+/* Only for a job whose launch_result has `reports_oom`. */
+void launcher_client_warn_of_oom(int fd);
 /* The connection of a job that has ended, or -1. */
 int launcher_client_next_exit(struct launcher_client *c);
 /* Read how it ended, and take the connection back. False if the launcher was lost instead. */

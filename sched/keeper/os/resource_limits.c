@@ -287,6 +287,18 @@ const char *resource_limits_refuse_session(const struct cgroup_controllers *c,
 	return NULL;
 }
 
+void resource_limits_kill_singly(const struct cgroup_controllers *c, const char *cgroup)
+{
+	if (!(c->v2_capabilities & EXEC_CAP_MEMORY))
+		return;
+	const int fd = open(cgroup, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	(void)cgroup_write(fd, "memory.oom.group", "0");
+	close(fd);
+}
+
 bool resource_limits_oom_killed(const struct cgroup_controllers *c, const char *cgroup)
 {
 	const bool is_v2 = c->v2_capabilities & EXEC_CAP_MEMORY;

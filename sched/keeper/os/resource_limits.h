@@ -56,6 +56,8 @@ bool resource_limits_apply(const struct cgroup_controllers *c, const struct spaw
 const char *resource_limits_refuse_session(const struct cgroup_controllers *c,
 					   const struct spawn_request *spawn,
 					   uint64_t polled_memory);
+/* Have the OOM killer take one process, and not the whole cgroup, as it does under cgroup v1. */
+void resource_limits_kill_singly(const struct cgroup_controllers *c, const char *cgroup);
 /* Whether the OOM killer has killed a process in the slot's cgroup. */
 bool resource_limits_oom_killed(const struct cgroup_controllers *c, const char *cgroup);
 

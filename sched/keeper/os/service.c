@@ -81,8 +81,9 @@ static bool become_peer(int fd, struct keeper_service *service, struct os_error 
 		return os_error_set(error, "getsockopt SO_PEERCRED", "");
 	service->cgroup = delegation_claim(peer.uid, peer.gid);
 	job_namespace_create(&service->job_namespace, peer.uid, peer.gid);
-	/* Only that needed it. A job that runs as root must not get it. */
+	/* Only the keeper's start needed these. A job that runs as root must not get them. */
 	(void)prctl(PR_CAPBSET_DROP, CAP_SYS_ADMIN, 0, 0, 0);
+	(void)prctl(PR_CAPBSET_DROP, CAP_SYS_RESOURCE, 0, 0, 0);
 	if (geteuid() != 0 && geteuid() == peer.uid)
 		return true; /* the unit was given a User= */
 	if (!adopt_peer_groups(fd))

@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "core/base/bytes_ops.h"
-#include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
 #include "core/os/gpu_detect.h"
@@ -28,7 +27,6 @@
 #define USED_TICKETS_FILE "/run/witan-launcher.used"
 #define ACCOUNT_CACHE_US  UINT64_C(1000000)
 #define LOOKUP_TIMEOUT_S  5u
-#define NOFILE_SOFT_MAX   1024u
 #define ACCOUNT_VARIABLES 2u
 
 #define USER_PATH         "/usr/local/bin:/usr/bin:/bin"
@@ -63,11 +61,7 @@ void job_starter_init(struct job_starter *s, const char *config_path, uid_t keep
 	s->plan->null_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 	s->plan->user_namespace_fd = s->plan->mount_namespace_fd = -1;
 	s->plan->switches_user = true;
-	const int err = getrlimit(RLIMIT_NOFILE, &s->plan->nofile);
-
-	must(err == 0);
-	if (s->plan->nofile.rlim_cur > NOFILE_SOFT_MAX)
-		s->plan->nofile.rlim_cur = NOFILE_SOFT_MAX;
+	rlimits_init();
 }
 
 /* The space is reserved first, since a write to a mapping cannot report a full file system. */
@@ -217,8 +211,10 @@ static void describe_result(const struct launch_result *result, struct launcher_
 
 	out->not_found = result->err == ERR_NOT_FOUND;
 	if (result->err == OK)
-		*out = (struct launcher_reply){
-			.type = LAUNCHER_STARTED, .pid = result->pid, .supervisor = getpid()};
+		*out = (struct launcher_reply){.type = LAUNCHER_STARTED,
+					       .pid = result->pid,
+					       .supervisor = getpid(),
+					       .reports_oom = result->reports_oom};
 	else if (result->reason[0] != '\0')
 		set_reply(out, LAUNCHER_FAILED, "%s", result->reason);
 	else if (result->err != ERR_IO)
@@ -228,6 +224,15 @@ static void describe_result(const struct launch_result *result, struct launcher_
 		set_reply(out, LAUNCHER_REFUSED, "%s", cause);
 	else
 		set_reply(out, LAUNCHER_FAILED, "job setup failed: %s", cause);
+}
+
+static void choose_rlimits(struct job_starter *s)
+{
+	const uint32_t logged_mask = s->plan->rlimits.capped_mask;
+
+	s->plan->rlimits = rlimits_choose(&s->settings.rlimits);
+	if (s->plan->rlimits.capped_mask != logged_mask)
+		rlimits_log_capped(&s->plan->rlimits, "");
 }
 
 static void execute(struct job_starter *s, const struct checked_launch *launch,
@@ -252,6 +257,7 @@ static void execute(struct job_starter *s, const struct checked_launch *launch,
 	s->plan->spawn = &spawn;
 	s->plan->controllers = &controllers;
 	s->plan->allows_setuid = s->settings.allows_setuid || s->plan->user.uid == 0;
+	choose_rlimits(s);
 	const struct launch_result result = launch_run_prepared(s->plan);
 
 	s->plan->spawn = NULL;

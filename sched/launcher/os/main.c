@@ -51,16 +51,13 @@ static bool open_workdirs(struct server *s)
 	       workdirs_open(&s->workdirs, s->settings.directory, &error);
 }
 
-/* find copes with any depth, and with a tree that its owner changes meanwhile. */
 static void start_cleaner(struct server *s)
 {
 	s->next_cleaner_us = clock_now_us() + TRASH_INTERVAL_MS * 1000;
 	const pid_t pid = open_workdirs(s) ? fork() : -1;
 
 	if (pid == 0) {
-		if (fchdir(s->workdirs.trash_fd) == 0)
-			execle("/usr/bin/find", "find", ".", "-xdev", "-mindepth", "1", "-delete",
-			       (char *)NULL, environment);
+		workdirs_exec_cleaner(&s->workdirs);
 		_exit(127);
 	}
 	s->cleaner = pid > 0 ? pid : 0;

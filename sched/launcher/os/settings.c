@@ -43,6 +43,17 @@ bool path_is_protected(const char *path)
 	       prefixes_are_protected(given);
 }
 
+bool program_was_replaced(pid_t pid)
+{
+	static const char suffix[] = " (deleted)";
+	char link[32], path[PATH_MAX] = "";
+
+	snprintf(link, sizeof(link), "/proc/%d/exe", (int)pid);
+	const ssize_t len = readlink(link, path, sizeof(path) - 1);
+
+	return len >= (ssize_t)strlen(suffix) && strcmp(path + len - strlen(suffix), suffix) == 0;
+}
+
 static bool fail(struct launcher_settings *s, const char *path, const char *problem)
 {
 	snprintf(s->error, sizeof(s->error), "%.48s: %.76s", path, problem);
@@ -67,21 +78,26 @@ static bool read_protected(struct launcher_settings *s, const char *path, struct
 
 static bool parse_config(struct launcher_settings *s, struct bytes text)
 {
+	const char *path = s->paths[CONFIG_FILE];
 	struct config *config = malloc(sizeof(*config));
 	char error[CONFIG_ERROR_MAX];
 
 	must(config != NULL);
 	config_init(config);
-	const bool valid = config_parse_file(config, s->paths[CONFIG_FILE], text, error) == OK;
+	/* The supervisor of a long job must still open sessions once the file has later settings. */
+	const bool valid = (program_was_replaced(getpid())
+				    ? config_parse_later_file(config, path, text, error)
+				    : config_parse_file(config, path, text, error)) == OK;
 
 	s->policy.allows_accounts = config->job_account == JOB_ACCOUNT_SUBMITTER;
 	s->policy.allows_root = config->job_root;
 	s->policy.min_uid = config->job_min_uid;
 	s->allows_setuid = config->job_setuid;
+	s->rlimits = job_rlimits_of(config);
 	memcpy(s->directory, config->launcher_dir, sizeof(s->directory));
 	sodium_memzero(config, sizeof(*config));
 	free(config);
-	return valid || fail(s, s->paths[CONFIG_FILE], "it is invalid; see `witan config check`");
+	return valid || fail(s, path, "it is invalid; see `witan config check`");
 }
 
 static bool read_boot_id(struct launcher_settings *s)

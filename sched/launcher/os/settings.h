@@ -4,13 +4,15 @@
 
 #include <limits.h>
 #include <sys/stat.h>
+#include <sys/types.h>
 
-#include "core/config/config.h"
+#include "core/config/job_rlimits.h"
 #include "sched/launcher/check.h"
 
 struct launcher_settings {
 	struct launch_policy policy;
 	bool allows_setuid;
+	struct job_rlimits rlimits;
 	char directory[CONFIG_PATH_MAX + 1];
 	char error[128]; /* "" if the rest is valid */
 
@@ -23,6 +25,8 @@ void launcher_settings_init(struct launcher_settings *s, const char *config_path
 /* Read the files again if they have changed. False if s->error is set. */
 bool launcher_settings_refresh(struct launcher_settings *s);
 
+/* Whether the program that a process runs has been replaced since it started, as by an upgrade. */
+bool program_was_replaced(pid_t pid);
 /* Whether `path` and all directories above it are root's, and writable by nobody else. */
 bool path_is_protected(const char *path);
 

@@ -19,6 +19,7 @@
 #include "sched/keeper/os/launcher_socket.h"
 #include "sched/keeper/os/procfs.h"
 #include "sched/launcher/os/job_start.h"
+#include "sched/proto/slurm_job.h"
 
 /* A killed process that waits for a file server may not exit. The job ends after this long anyway. */
 #define KILL_WAIT_US    UINT64_C(2000000)
@@ -28,6 +29,7 @@
 struct supervisor {
 	int fd, signal_fd;
 	bool closing; /* the keeper is gone, or this process must stop */
+	bool was_probed;
 	struct buffer request_body;
 	struct job_starter starter;
 };
@@ -112,6 +114,12 @@ static void terminate(struct job *job)
 	procfs_snapshot_fini(&processes);
 }
 
+static void warn_of_oom(const struct job *job)
+{
+	if (!job->leader_reaped)
+		kill(job->leader, SLURM_OUT_OF_MEMORY_SIGNAL);
+}
+
 /* Their children are adopted in turn. A child's pid is not reused before it is reaped. */
 static void kill_children(void)
 {
@@ -145,6 +153,8 @@ static void handle_job_request(struct supervisor *s, struct job *job)
 		job_join(&s->starter, &request, fds);
 	else if (request.type != LAUNCHER_SIGNAL)
 		s->closing = true;
+	else if (request.warns_of_oom)
+		warn_of_oom(job);
 	else if (request.force)
 		job->killed = true;
 	else if (!job->terminating)
@@ -199,6 +209,7 @@ static struct launcher_reply answer_probe(struct supervisor *s, struct id node, 
 			.type = LAUNCHER_REFUSED,
 			.reason = LAUNCHER_TRUST_FILE
 			" is for another node: run `sudo witan join` again, with an invite"};
+	s->was_probed = true;
 	workdirs_discard_unused(&s->starter.workdirs, spool_fd);
 	reply.capabilities = (policy->allows_accounts ? EXEC_CAP_ACCOUNTS : 0u) |
 			     (policy->allows_root ? EXEC_CAP_ROOT : 0u);
@@ -255,6 +266,9 @@ int supervisor_main(int fd, const char *config_path)
 	while (!s.closing)
 		if (wait_for_event(&s, true, -1))
 			handle_request(&s);
+	/* The main process of 0.3.0 stops emptying the trash once the file has a later setting. */
+	if (s.was_probed && program_was_replaced(getppid()))
+		workdirs_exec_cleaner(&s.starter.workdirs);
 	workdirs_close(&s.starter.workdirs);
 	return 0;
 }

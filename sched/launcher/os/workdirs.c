@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "core/os/clock.h"
@@ -279,4 +280,21 @@ void workdirs_discard_unused(const struct workdirs *w, int spool_fd)
 void workdirs_discard_private(const struct workdirs *w)
 {
 	discard_unused(w, -1);
+}
+
+/* find copes with any depth, and with a tree that its owner changes meanwhile. It holds the lock. */
+void workdirs_exec_cleaner(const struct workdirs *w)
+{
+	static char *const environment[] = {"PATH=/usr/bin:/bin", NULL};
+	const int fd = openat(w->trash_fd, ".", O_RDONLY | O_DIRECTORY);
+	sigset_t none;
+
+	if (fd < 0)
+		return;
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	if (flock(fd, LOCK_EX | LOCK_NB) == 0 && fchdir(fd) == 0)
+		execle("/usr/bin/find", "find", ".", "-xdev", "-mindepth", "1", "-delete",
+		       (char *)NULL, environment);
+	close(fd);
 }

@@ -49,5 +49,7 @@ void workdirs_end_job(struct workdirs *w);
 void workdirs_discard_unused(const struct workdirs *w, int spool_fd);
 /* Discard all private ones. No job may be running. */
 void workdirs_discard_private(const struct workdirs *w);
+/* Become a process that empties the trash. Returns on failure, or if another one is doing that. */
+void workdirs_exec_cleaner(const struct workdirs *w);
 
 #endif

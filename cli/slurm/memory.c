@@ -1,0 +1,47 @@
+/* Reads the kill counter of this process's memory cgroup. */
+#include "cli/slurm/memory.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/slurm/strings.h"
+#include "core/os/fd.h"
+#include "sched/keeper/os/cgroup.h"
+
+#define KILL_COUNTER "oom_kill "
+
+static bool has_kills(const char *cgroup, const char *limit_file, const char *events_file,
+		      uint64_t limit)
+{
+	char text[512];
+
+	(void)cgroup_read(cgroup, limit_file, text, sizeof(text));
+	if (strtoull(text, NULL, 10) != limit)
+		return false;
+	(void)cgroup_read(cgroup, events_file, text, sizeof(text));
+	const char *kills = strstr(text, KILL_COUNTER);
+
+	return kills && strtoull(kills + strlen(KILL_COUNTER), NULL, 10) > 0;
+}
+
+bool slurm_memory_was_exceeded(uint64_t limit)
+{
+	char text[4096];
+
+	if (limit == 0 || !read_file_string("/proc/self/cgroup", text, sizeof(text)))
+		return false;
+	const struct words lines = words_split(text, "\n");
+
+	for (uint32_t i = 0; i < lines.count; i++) {
+		const char *line = lines.items[i], *v1 = strstr(line, ":memory:");
+
+		if (v1)
+			return has_kills(
+				slurm_printf("/sys/fs/cgroup/memory%s", v1 + strlen(":memory:")),
+				"memory.limit_in_bytes", "memory.oom_control", limit);
+		if (strncmp(line, "0::", 3) == 0) /* the last line */
+			return has_kills(slurm_printf("/sys/fs/cgroup%s", line + 3), "memory.max",
+					 "memory.events", limit);
+	}
+	return false;
+}

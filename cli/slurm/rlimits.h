@@ -1,0 +1,14 @@
+/* Passes the soft resource limits of sbatch and srun on to the script and the tasks. */
+#ifndef CLI_SLURM_RLIMITS_H
+#define CLI_SLURM_RLIMITS_H
+
+#include "cli/slurm/protocol.h"
+
+/* Read this process's limits that --propagate names. `propagate` is NULL without that option.
+ * Returns NULL or an error message. */
+const char *slurm_rlimits_read(const char *propagate, struct slurm_rlimits *out);
+/* Set them, within this process's hard limits. Without --propagate, a limit that the worker's
+ * settings give is only raised. */
+void slurm_rlimits_apply(const struct slurm_rlimits *limits);
+
+#endif

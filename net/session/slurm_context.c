@@ -1,0 +1,50 @@
+/* Reads the file that the supervisor of a Slurm job leaves for sessions. */
+#include "net/session/slurm_context.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "core/os/fd.h"
+#include "sched/proto/slurm_job.h"
+
+static bool read_session_file(struct buffer *out)
+{
+	const int fd = open(SLURM_SESSION_FILE, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return false;
+	const bool was_read = fd_read_all(fd, out);
+
+	close(fd);
+	return was_read && out->len > 0 && out->data[out->len - 1] == '\0';
+}
+
+void slurm_context_enter(const char *program)
+{
+	static struct buffer text; /* the environment borrows it */
+	const char *terminal = getenv("TERM");
+
+	/* scancel runs witan-slurm, and needs the job's own directory and PATH. */
+	if (!getenv("WITAN_SECRET_" SLURM_SECRET) || strcmp(program, SLURM_JOB_PROGRAM) == 0)
+		return;
+	buffer_init(&text, SLURM_SESSION_FILE_MAX);
+	if (!read_session_file(&text))
+		return;
+	char *directory = (char *)text.data;
+	const char *end = directory + text.len;
+
+	environ = NULL; /* the strings stay valid */
+	for (char *entry = strchr(directory, '\0') + 1; entry < end; entry += strlen(entry) + 1)
+		putenv(entry);
+	if (terminal)
+		setenv("TERM", terminal, 1);
+	if (chdir(directory) == 0)
+		setenv("PWD", directory, 1);
+	else
+		fprintf(stderr, "witan: warning: cannot change to %s: %s\n", directory,
+			strerror(errno));
+}

@@ -1,0 +1,16 @@
+/* What the keeper, the launcher and sessions know of a job whose command is the supervisor of
+ * cli/slurm. That program changes the job's directory and variables, and opens its output files. */
+#ifndef SCHED_PROTO_SLURM_JOB_H
+#define SCHED_PROTO_SLURM_JOB_H
+
+#define SLURM_JOB_PROGRAM "witan-slurm"
+#define SLURM_SECRET      "SLURM" /* every such job has a secret of this name */
+
+/* In the job's own directory: the script's directory and then its variables, each ended by a NUL. */
+#define SLURM_SESSION_FILE     "slurm_session"
+#define SLURM_SESSION_FILE_MAX (2u << 20)
+
+/* Tells the supervisor that the job is about to be killed for its memory. */
+#define SLURM_OUT_OF_MEMORY_SIGNAL SIGPWR
+
+#endif
