@@ -7,6 +7,7 @@
 #include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/doctor/account_warnings.h"
 #include "cli/job/file_options.h"
 #include "cli/job/idempotency_key.h"
 #include "cli/job/source.h"
@@ -245,7 +246,15 @@ static int run_remove(struct command_context *ctx)
 
 static int run_list(struct command_context *ctx)
 {
-	return command_show_listing(ctx, RPC_CALENDARS, RPC_NO_ARGUMENTS);
+	const int code = command_show_listing(ctx, RPC_CALENDARS, RPC_NO_ARGUMENTS);
+
+	if (code != EXIT_OK || !output_format_is_table(ctx->format))
+		return code;
+	(void)fflush(stdout);
+	if (account_warnings_apply(ctx->client))
+		(void)account_warnings_for_calendar(
+			&(struct account_warnings){.client = ctx->client});
+	return code;
 }
 
 static const struct command_option put_options[] = {

@@ -8,6 +8,8 @@
 #include "cli/base/settings.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/doctor/account_warnings.h"
+#include "cli/doctor/logind.h"
 #include "cli/setup/install.h"
 #include "cli/setup/launcher_trust.h"
 
@@ -63,6 +65,20 @@ static int run_reload(struct command_context *ctx)
 	return EXIT_OK;
 }
 
+/* The setting is saved whatever this finds. A worker may not be allowed to read the listings. */
+static void warn_about_accounts(struct command_context *ctx)
+{
+	const struct account_warnings warnings = {.client = ctx->client};
+	const char *logind = logind_ipc_warning();
+
+	if (logind)
+		fail(0, "warning: %s", logind);
+	if (client_connect(ctx->client, ctx->config) != EXIT_OK ||
+	    !account_warnings_for_calendar(&warnings) || !account_warnings_for_queue(&warnings))
+		fail(0, "to find calendar entries and waiting jobs without a Unix account, run "
+			"`sudo witan doctor` on a scheduler");
+}
+
 static int run_set(struct command_context *ctx)
 {
 	const struct config *config = ctx->config;
@@ -90,6 +106,9 @@ static int run_set(struct command_context *ctx)
 		return code;
 	printf("saved in %s\n", install.config_path);
 	(void)fflush(stdout);
+	if (config->origin[SETTING_job_account] == ORIGIN_FLAG &&
+	    config->job_account == JOB_ACCOUNT_SUBMITTER)
+		warn_about_accounts(ctx);
 	return needs_restart ? install_restart(&install) : run_reload(ctx);
 }
 

@@ -67,8 +67,10 @@ static void run_checks(struct doctor *d)
 				"needs a cluster key and a private address");
 	}
 	if (d->node_responds && d->has_director &&
-	    doctor_request(d, RPC_WORKERS, &workers) == EXIT_OK)
+	    doctor_request(d, RPC_WORKERS, &workers) == EXIT_OK) {
 		doctor_check_workers(d, workers);
+		doctor_check_accounts(d);
+	}
 	check_cluster(d);
 	if (d->node_responds)
 		client_close(&d->client);

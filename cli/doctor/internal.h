@@ -9,6 +9,10 @@
 
 #define DOCTOR_TIMEOUT_MS     4000 /* per request or connection; above HANDSHAKE_TIMEOUT_MS */
 #define DOCTOR_CANDIDATES_MAX 16u
+/* A restart of the keeper's own unit would kill its jobs. */
+#define DOCTOR_REPLACE_KEEPER                                                                      \
+	"replace the keeper: `witan node drain NAME --wait`, restart the node, `witan node "       \
+	"enable NAME`"
 
 struct doctor {
 	struct config *config;
@@ -62,12 +66,16 @@ void doctor_check_discovery(struct doctor *d);
 /* Check connectivity and clock skew against a few candidates and known members. If the local node
  * does not respond, also fetch d->director_status from one of them. */
 void doctor_check_peers(struct doctor *d);
-/* Report the result of the local node's self-test, from its RPC_STATUS listing. */
 /* Returns whether jobs are to run as their submitters, so that isolation is not the question. */
 bool doctor_check_launcher(struct doctor *d, struct bytes status);
+/* Report the result of the local node's self-test, from its RPC_STATUS listing. */
 void doctor_check_self_test(struct doctor *d, struct bytes status);
-/* Report other workers whose self-test failed, from the RPC_WORKERS listing. */
+/* Check the limits and the shared memory of jobs, on a node that runs them. */
+void doctor_check_host(struct doctor *d, bool has_old_keeper, bool is_isolated);
+/* Report the calendar entries and waiting jobs that lack a Unix account. */
+void doctor_check_accounts(struct doctor *d);
 void doctor_check_gpus(struct doctor *d);
+/* Report other workers whose self-test failed, from the RPC_WORKERS listing. */
 void doctor_check_workers(struct doctor *d, struct bytes listing);
 
 /* Send a request without arguments to the local node. Returns an exit code. `body` is valid until

@@ -16,12 +16,8 @@
 
 #define FIX_DOCTOR_THERE "run `witan doctor` on that machine"
 
-static void check_isolation(struct doctor *d, struct bytes status)
+static void check_isolation(struct doctor *d, const char *isolation)
 {
-	char isolation[16] = "";
-
-	(void)row_text(status, 0, status_columns[STATUS_ISOLATION].name, isolation,
-		       sizeof(isolation));
 	if (strcmp(isolation, ISOLATION_ON) == 0)
 		finding_ok(&d->findings, "isolation", "each owner's jobs have their own uid");
 	else if (strcmp(isolation, ISOLATION_OFF) == 0)
@@ -48,12 +44,13 @@ static void check_images(struct doctor *d, struct bytes status)
 	else
 		finding_skipped(&d->findings, "images",
 				"this node " LACKS_IMAGE_TOOLS
-				"; restart it after installing them");
+				"; after installing them, " DOCTOR_REPLACE_KEEPER);
 }
 
 void doctor_check_self_test(struct doctor *d, struct bytes status)
 {
 	char result[16], detail[SELF_TEST_DETAIL_MAX], limits[64], fix[PATH_MAX + 96];
+	char isolation[16];
 	struct findings *f = &d->findings;
 
 	if (!row_text(status, 0, status_columns[STATUS_SELF_TEST].name, result, sizeof(result)) ||
@@ -69,7 +66,7 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 			       "%s", detail);
 	} else if (strcmp(result, self_test_result_name(SELF_TEST_DEGRADED)) == 0) {
 		snprintf(fix, sizeof(fix),
-			 "check job_cgroup and witan-keeper@%s.socket, then restart the node",
+			 "check job_cgroup and witan-keeper@%s.socket, then " DOCTOR_REPLACE_KEEPER,
 			 d->unit);
 		finding_failed(f, "jobs", fix, "%s", detail);
 	} else if (strcmp(result, SELF_TEST_PENDING) != 0) {
@@ -84,10 +81,14 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 			 d->install.data_dir);
 		finding_failed(f, "jobs", fix, "the keeper does not answer");
 	}
+	(void)row_text(status, 0, status_columns[STATUS_ISOLATION].name, isolation,
+		       sizeof(isolation));
 	if (!doctor_check_launcher(d, status))
-		check_isolation(d, status);
-	if (strcmp(result, SELF_TEST_PENDING) != 0)
-		check_images(d, status);
+		check_isolation(d, isolation);
+	if (strcmp(result, SELF_TEST_PENDING) == 0)
+		return;
+	check_images(d, status);
+	doctor_check_host(d, false, strcmp(isolation, ISOLATION_ON) == 0);
 }
 
 /* A worker that was shut down or disabled may be absent. */

@@ -1,6 +1,7 @@
 /* Doctor's check of the accounts that jobs run as. */
 #include <string.h>
 
+#include "cli/doctor/account_warnings.h"
 #include "cli/doctor/internal.h"
 #include "cli/format/listing_reader.h"
 #include "core/proto/node_columns.h"
@@ -35,4 +36,19 @@ bool doctor_check_launcher(struct doctor *d, struct bytes status)
 	check_setting(d, "root jobs", d->config->job_root, strstr(runs_as, "root") != NULL, problem,
 		      "admins may run jobs as root here");
 	return wants_accounts || has_accounts;
+}
+
+static void report_warning(void *findings, const char *text)
+{
+	finding_warning(findings, "owners", text);
+}
+
+void doctor_check_accounts(struct doctor *d)
+{
+	const struct account_warnings warnings = {&d->client, report_warning, &d->findings};
+
+	if (!d->is_secure || !account_warnings_apply(&d->client))
+		return;
+	if (!account_warnings_for_calendar(&warnings) || !account_warnings_for_queue(&warnings))
+		finding_skipped(&d->findings, "owners", "%s", d->client.error);
 }

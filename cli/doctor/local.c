@@ -44,11 +44,11 @@ static void check_address(struct doctor *d)
 
 /* Find a file of the node's state that `owner` does not own. Job directories may belong to anyone
  * and are left out. */
-static bool find_foreign_file(const char *data_dir, uid_t owner, char path[PATH_MAX])
+static bool find_foreign_file(const char *data_dir, uid_t owner, char path[PATH_MAX],
+			      struct stat *st)
 {
 	char pattern[PATH_MAX + 64];
 	bool found = false;
-	struct stat st;
 	glob_t files;
 
 	snprintf(pattern, sizeof(pattern),
@@ -57,7 +57,7 @@ static bool find_foreign_file(const char *data_dir, uid_t owner, char path[PATH_
 		return false;
 	for (size_t i = 0; i < files.gl_pathc && !found; i++) {
 		snprintf(path, PATH_MAX, "%s", files.gl_pathv[i]);
-		found = lstat(path, &st) == 0 && st.st_uid != owner;
+		found = lstat(path, st) == 0 && st->st_uid != owner;
 	}
 	globfree(&files);
 	return found;
@@ -67,6 +67,7 @@ static bool find_foreign_file(const char *data_dir, uid_t owner, char path[PATH_
 static bool check_writable(struct doctor *d, const char *data_dir, const struct stat *st)
 {
 	char fix[PATH_MAX + 64], file[PATH_MAX];
+	struct stat foreign = *st;
 
 	if (access(data_dir, R_OK | W_OK | X_OK) != 0) {
 		if (errno == EACCES && st->st_uid != geteuid())
@@ -79,9 +80,12 @@ static bool check_writable(struct doctor *d, const char *data_dir, const struct 
 		return false;
 	}
 	if (d->install.has_systemd &&
-	    (st->st_uid != d->install.user || find_foreign_file(data_dir, d->install.user, file)) &&
+	    (st->st_uid != d->install.user ||
+	     find_foreign_file(data_dir, d->install.user, file, &foreign)) &&
 	    install_unit_runs_as_witan(d->unit)) {
-		snprintf(fix, sizeof(fix), "sudo chown -R witan: %s", data_dir);
+		/* Running jobs must keep the directories that belong to their own uids. */
+		snprintf(fix, sizeof(fix), "sudo chown -R --from=%u witan: %s",
+			 (unsigned)foreign.st_uid, data_dir);
 		finding_failed(&d->findings, "data directory", fix,
 			       "%s does not belong to user witan",
 			       st->st_uid != d->install.user ? data_dir : file);

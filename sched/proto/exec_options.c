@@ -173,6 +173,9 @@ uint32_t exec_options_required_capabilities(const struct exec_options *options)
 	       (options->secrets.len > 0 || options->secrets_omitted ? EXEC_CAP_SECRETS : 0u);
 }
 
+/* A busy worker keeps its old keeper after an upgrade. */
+#define UPGRADE_ADVICE "; upgrade it, then drain it if it is never idle"
+
 const char *exec_options_reject_reason(const struct exec_options *options, uint32_t capabilities)
 {
 	uint32_t missing = exec_options_required_capabilities(options) & ~capabilities;
@@ -181,16 +184,17 @@ const char *exec_options_reject_reason(const struct exec_options *options, uint3
 		return "cannot transfer files: witan-files is not installed on the worker, or its "
 		       "version is too old";
 	if (missing & EXEC_CAP_SESSIONS)
-		return "the worker's version does not support terminals; upgrade it";
+		return "the worker's version does not support terminals" UPGRADE_ADVICE;
 	if (missing & EXEC_CAPS_IMAGE)
 		return missing & EXEC_CAP_IMAGE_TOOLS ? "the worker " LACKS_IMAGE_TOOLS
 						      : "the worker " LACKS_IMAGE_KERNEL;
 	if (missing & EXEC_CAP_INPUTS)
-		return "the worker's version does not support --input or `**`; upgrade it";
+		return "the worker's version does not support --input or `**`" UPGRADE_ADVICE;
 	if (missing & EXEC_CAP_CHECKPOINTS)
-		return "the worker's version does not support --checkpoint; upgrade it";
+		return "the worker's version does not support --checkpoint" UPGRADE_ADVICE;
 	if (missing & EXEC_CAP_EXACT_PATHS)
-		return "the worker's version would mix the job's files with its input; upgrade it";
+		return "the worker's version would mix the job's files with its "
+		       "input" UPGRADE_ADVICE;
 	if (missing && capabilities == 0)
 		return "the worker's version does not support limits or secrets; upgrade it";
 	if (missing & EXEC_CAP_MEMORY)

@@ -21,8 +21,9 @@ static bool check_worker(struct director *d, const struct job_entry *entry,
 	else if (!(entry->worker->capabilities & EXEC_CAP_SESSIONS))
 		reply_conflict(
 			d, reply,
-			"the job's worker, or the keeper that started the job, is too old for "
-			"sessions; upgrade the worker",
+			"this job cannot be entered, because a release without sessions started "
+			"it; "
+			"later jobs can, once the worker is upgraded and has been idle or drained",
 			outbox);
 	else if (!txn_has_capacity(d) || !outbox_has_space(outbox))
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the director is busy; try again", outbox);

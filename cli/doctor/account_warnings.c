@@ -1,0 +1,129 @@
+/* Reads the listings of workers, calendar entries and owners. */
+#include "cli/doctor/account_warnings.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/base/fail.h"
+#include "cli/client/arguments.h"
+#include "cli/client/pages.h"
+#include "cli/doctor/findings.h"
+#include "sched/api/limits.h"
+#include "sched/api/record_columns.h"
+#include "sched/api/worker_columns.h"
+
+#define TIMEOUT_MS   4000
+#define WARNINGS_MAX 20u /* for each listing */
+
+/* Returns whether the row needs a warning, which is then in `out`. */
+typedef bool row_check(const struct table *table, uint32_t row, char out[FINDING_MAX]);
+
+static bool read_table(struct client *client, enum rpc_method method, struct bytes arguments,
+		       struct table *out)
+{
+	struct pages pages = {.method = method, .arguments = arguments, .timeout_ms = TIMEOUT_MS};
+	struct bytes listing;
+
+	return pages_read_all(&pages, client, &listing) == EXIT_OK &&
+	       table_decode(listing, out) == OK;
+}
+
+/* "" if the cell is nil. */
+static const char *cell_string(const struct table *table, uint32_t row, const struct column *column,
+			       char *out, size_t size)
+{
+	const struct listing_cell cell = column_read(table, row, column);
+
+	out[0] = '\0';
+	if (cell.text.len > 0)
+		(void)table_cell_text(&cell, out, size);
+	return out;
+}
+
+bool account_warnings_apply(struct client *client)
+{
+	struct table workers;
+	bool found = false;
+	char text[32];
+
+	if (!read_table(client, RPC_WORKERS, RPC_NO_ARGUMENTS, &workers))
+		return false;
+	for (uint32_t row = 0; !found && row < workers.row_count; row++) {
+		cell_string(&workers, row, &worker_columns[WORKER_RUNS_AS], text, sizeof(text));
+		found = strstr(text, "submitter") != NULL;
+	}
+	table_fini(&workers);
+	return found;
+}
+
+static void report(const struct account_warnings *warnings, const char *text)
+{
+	if (warnings->report)
+		warnings->report(warnings->context, text);
+	else
+		fail(0, "warning: %s", text);
+}
+
+static bool check_rows(const struct account_warnings *warnings, enum rpc_method method,
+		       struct bytes arguments, row_check *check)
+{
+	char text[FINDING_MAX];
+	struct table table;
+	uint32_t count = 0;
+
+	if (!read_table(warnings->client, method, arguments, &table))
+		return false;
+	for (uint32_t row = 0; row < table.row_count; row++)
+		if (check(&table, row, text) && ++count <= WARNINGS_MAX)
+			report(warnings, text);
+	table_fini(&table);
+	if (count > WARNINGS_MAX) {
+		snprintf(text, sizeof(text), "%u more have such a problem", count - WARNINGS_MAX);
+		report(warnings, text);
+	}
+	return true;
+}
+
+static bool check_entry(const struct table *table, uint32_t row, char out[FINDING_MAX])
+{
+	char name[NAME_MAX_LEN + 1], problem[256];
+
+	cell_string(table, row, &calendar_columns[CALENDAR_NAME], name, sizeof(name));
+	cell_string(table, row, &calendar_columns[CALENDAR_ACCOUNT_PROBLEM], problem,
+		    sizeof(problem));
+	snprintf(out, FINDING_MAX, "with job_account = submitter, calendar entry %s %s", name,
+		 problem);
+	return problem[0] != '\0';
+}
+
+static bool check_owner(const struct table *table, uint32_t row, char out[FINDING_MAX])
+{
+	static const char prefix[] = "login:";
+	const uint64_t waiting = column_read(table, row, &quota_columns[QUOTA_QUEUED_USED]).number;
+	char key[OWNER_KEY_MAX + 1];
+
+	cell_string(table, row, &quota_columns[QUOTA_KEY], key, sizeof(key));
+	if (waiting == 0 || strncmp(key, prefix, strlen(prefix)) != 0)
+		return false;
+	const char *login = key + strlen(prefix);
+
+	snprintf(
+		out, FINDING_MAX,
+		"with job_account = submitter, the waiting jobs of %s fail, because that login has "
+		"no Unix account; an admin can run `witan user link %s ACCOUNT`",
+		login, login);
+	return true;
+}
+
+bool account_warnings_for_calendar(const struct account_warnings *warnings)
+{
+	return check_rows(warnings, RPC_CALENDARS, RPC_NO_ARGUMENTS, check_entry);
+}
+
+bool account_warnings_for_queue(const struct account_warnings *warnings)
+{
+	const struct limits_request all = {0};
+
+	return check_rows(warnings, RPC_LIMITS, ARGUMENTS(limits_request_encode, &all),
+			  check_owner);
+}
