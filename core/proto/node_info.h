@@ -35,6 +35,8 @@ enum node_role {
 const char *node_role_name(uint32_t roles);
 /* Whether a node of this version tells a member-only node from a worker. */
 bool node_version_knows_members(const char *version);
+/* Whether a director of this version answers FRAME_STOP_REQUEST. */
+bool node_version_extends_leases(const char *version);
 
 struct node_info {
 	struct id id;

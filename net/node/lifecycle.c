@@ -316,7 +316,8 @@ static void poll_extension(struct node *n, struct outbox *outbox)
 		leave_extending_leases(n, outbox);
 	} else if (n->now_us >= n->lifecycle.next_stop_request_us) {
 		n->lifecycle.next_stop_request_us = n->now_us + STOP_REQUEST_INTERVAL_US;
-		planned_stop_send_request(n, outbox);
+		if (!planned_stop_send_request(n, outbox))
+			leave_extending_leases(n, outbox);
 	}
 }
 

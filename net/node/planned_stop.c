@@ -7,7 +7,6 @@
 #include "net/node/dispatch.h"
 #include "net/node/internal.h"
 #include "sched/director/director.h"
-#include "sched/state/schema_version.h"
 #include "sched/store/store.h"
 
 /* By then the store reports a node that has asked as failed, or as restarted. */
@@ -27,27 +26,28 @@ bool planned_stop_is_needed(const struct node *n)
 {
 	struct store_description store;
 
-	if (schema_version_read(store_map(n->store)) < SCHEMA_OUTAGE_GRACE)
-		return false;
 	if (n->director && director_stats(n->director).running == 0)
 		return false;
 	store_describe(n->store, n->now_us, &store);
 	return !store.quorum.lost && find_voter(&store, n->identity->id);
 }
 
-void planned_stop_send_request(struct node *n, struct outbox *outbox)
+bool planned_stop_send_request(struct node *n, struct outbox *outbox)
 {
 	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], n->lifecycle.leader);
 	struct id others[STORE_REPLICAS_MAX];
 	uint32_t count = 0;
 
 	if (!info)
-		return;
+		return true;
+	if (!node_version_extends_leases(info->version))
+		return false;
 	for (uint32_t i = 0; i < STORE_REPLICAS_MAX; i++)
 		if (n->now_us < n->planned_stop.stopping[i].until_us)
 			others[count++] = n->planned_stop.stopping[i].node;
 	outbox_frame(outbox, &(struct peer){.id = info->id, .addr = info->addr}, PURPOSE_RPC,
 		     FRAME_STOP_REQUEST, 0, bytes_of(others, count * sizeof(*others)));
+	return true;
 }
 
 static void mark_stopping(struct node *n, struct id node)

@@ -56,6 +56,10 @@ struct fake {
 	uint32_t count;
 	uint64_t lease_us; /* its own end */
 	uint32_t leases, attaches, directs;
+	/* From the last grant: the longest grace, and the change of the extension. */
+	uint32_t grace_ms, extension_ms;
+	uint64_t extension_serial;
+	uint64_t confirmed_serial; /* sent with lease requests */
 	char refused[128];
 	struct attempt ordered; /* last */
 	uint32_t run;           /* of that order */
@@ -250,7 +254,7 @@ static void fake_report(struct world *w, struct fake *f, struct attempt attempt,
 
 static inline void fake_ask(struct world *w, struct fake *f)
 {
-	struct lease_request ask = {.node = f->id, .sent_us = w->now_us};
+	struct lease_request ask = {.node = f->id, .sent_us = w->now_us, .extension_serial = f->confirmed_serial};
 	struct buffer b;
 	enum err err;
 
@@ -277,6 +281,18 @@ static void world_check_order(struct world *w, const struct fake *f, const struc
 	for (uint32_t i = 0; i < f->count; i++)
 		running += f->held[i].state != HELD_ENDED;
 	assert_true(running <= f->slots);
+}
+
+static void fake_take_terms(struct fake *f, struct lease_terms terms)
+{
+	struct attempt_grace grace;
+
+	f->grace_ms = 0;
+	while (attempt_graces_next(&terms.graces, &grace))
+		if (grace.grace_ms > f->grace_ms)
+			f->grace_ms = grace.grace_ms;
+	f->extension_ms = terms.extension_ms;
+	f->extension_serial = terms.extension_serial;
 }
 
 static void fake_hear(struct world *w, struct fake *f, const struct effect *e)
@@ -332,6 +348,7 @@ static void fake_hear(struct world *w, struct fake *f, const struct effect *e)
 	case FRAME_LEASE_GRANT:
 		assert_int_equal(lease_grant_decode(e->frame.body, &lease), OK);
 		f->leases++;
+		fake_take_terms(f, lease.terms);
 		f->lease_us = lease.sent_us + lease.lease_ms * 1000u;
 		for (uint32_t i = 0; i < f->count && f->lease_us > w->now_us; i++)
 			if (f->held[i].state == HELD_ACCEPTED)
