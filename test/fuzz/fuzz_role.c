@@ -1,4 +1,4 @@
-/* The rows `role`, `held` and `audit/`: refused, or read and written again to the same meaning. */
+/* The rows `role`, `held`, `grace` and `audit/`: refused, or read and written again to the same meaning. */
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
@@ -6,6 +6,7 @@
 #include "core/base/must.h"
 #include "sched/director/model/audit.h"
 #include "sched/director/model/role_codec.h"
+#include "sched/job/grace_record.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -38,6 +39,21 @@ static void held(struct bytes packed)
 	buffer_fini(&b);
 }
 
+static void grace(struct bytes packed)
+{
+	struct grace_record row, again;
+	struct buffer b;
+
+	if (grace_record_decode(packed, &row) != OK)
+		return;
+	buffer_init(&b, 4096);
+	must(grace_record_encode(&row, &b) == OK);
+	must(grace_record_decode(buffer_bytes(&b), &again) == OK);
+	must(row.terms.horizon_us == again.terms.horizon_us);
+	must(row.terms.max_ms == again.terms.max_ms);
+	buffer_fini(&b);
+}
+
 static void audit(struct bytes packed)
 {
 	struct audit_record row, again;
@@ -56,6 +72,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	role(bytes_of(data, size));
 	held(bytes_of(data, size));
+	grace(bytes_of(data, size));
 	audit(bytes_of(data, size));
 	return 0;
 }
