@@ -44,6 +44,7 @@ struct uploader {
 	bool is_hashed;          /* `expected` was known before sending */
 	struct blob_id expected; /* the size and hash of the blob */
 	uint32_t tries, preparations, mismatches;
+	struct bytes part;   /* while one is being sent */
 	uint64_t parts_size; /* while a root is being sent */
 	int64_t begun_ms;
 	struct files_child packer;
@@ -238,12 +239,21 @@ static int await_write(struct uploader *u)
 	return EXIT_OK;
 }
 
+/* A part is in memory, so it is hashed after its last chunk, while the scheduler syncs it. */
 static void hash_chunk(struct uploader *u, uint64_t offset, struct bytes data)
 {
+	const bool is_last = data.len < FILE_CHUNK_MAX;
+
+	if (u->part.len > 0) {
+		if (!is_last)
+			return;
+		offset = 0;
+		data = u->part;
+	}
 	if (offset == 0)
 		crypto_generichash_init(&u->hash, NULL, 0, BLOB_HASH_SIZE);
 	crypto_generichash_update(&u->hash, data.data, data.len);
-	if (data.len == FILE_CHUNK_MAX)
+	if (!is_last)
 		return;
 	crypto_generichash_final(&u->hash, u->expected.hash, BLOB_HASH_SIZE);
 	u->expected.size = offset + data.len;
@@ -297,6 +307,7 @@ static int send_part(void *context, struct bytes content, uint64_t parts_size, s
 		u->in_flight += u->next_session_request != 0;
 		u->begun_ms = monotonic_ms();
 	}
+	u->part = content;
 	u->parts_size = parts_size;
 	u->expected = *id;
 	u->is_hashed = id->size > 0;
@@ -315,6 +326,7 @@ static int send_part(void *context, struct bytes content, uint64_t parts_size, s
 		u->next_session.serial = 0;
 	}
 	u->next_session_request = 0;
+	u->part = (struct bytes){0};
 	u->parts_size = 0;
 	u->is_hashed = false;
 	*id = u->status.id;
