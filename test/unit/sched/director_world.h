@@ -254,7 +254,8 @@ static void fake_report(struct world *w, struct fake *f, struct attempt attempt,
 
 static inline void fake_ask(struct world *w, struct fake *f)
 {
-	struct lease_request ask = {.node = f->id, .sent_us = w->now_us, .extension_serial = f->confirmed_serial};
+	struct lease_request ask = {
+		.node = f->id, .sent_us = w->now_us, .extension_serial = f->confirmed_serial};
 	struct buffer b;
 	enum err err;
 

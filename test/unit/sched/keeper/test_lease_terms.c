@@ -29,7 +29,8 @@ static void step(struct event event)
 		const struct effect *effect = outbox_at(world.outbox, i);
 
 		if (effect->kind == EFFECT_AGENT)
-			assert_int_equal(keeper_message_decode(effect->send.body, &world.reply), OK);
+			assert_int_equal(keeper_message_decode(effect->send.body, &world.reply),
+					 OK);
 	}
 	outbox_clear(world.outbox);
 }
@@ -59,14 +60,14 @@ static void grant(uint32_t grace_s, uint64_t extension_serial, uint32_t extensio
 	assert_int_equal(
 		attempt_graces_append(&graces, &(struct attempt_grace){attempt(1), grace_s * 1000}),
 		OK);
-	send_message(&(struct keeper_message){
-		.type = KEEPER_LEASE,
-		.lease = {.expires_us = world.now_us + LEASE_S * SECOND_US,
-			  .lease_ms = LEASE_S * 1000,
-			  .terms_from_us = world.now_us,
-			  .terms = {.graces = buffer_bytes(&graces),
-				    .extension_serial = extension_serial,
-				    .extension_ms = extension_s * 1000}}});
+	send_message(
+		&(struct keeper_message){.type = KEEPER_LEASE,
+					 .lease = {.expires_us = world.now_us + LEASE_S * SECOND_US,
+						   .lease_ms = LEASE_S * 1000,
+						   .terms_from_us = world.now_us,
+						   .terms = {.graces = buffer_bytes(&graces),
+							     .extension_serial = extension_serial,
+							     .extension_ms = extension_s * 1000}}});
 	buffer_fini(&graces);
 }
 
