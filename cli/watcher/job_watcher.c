@@ -67,9 +67,9 @@ static int request_page(struct job_watcher *w, struct bytes *body)
 	}
 	if (code != EXIT_OK)
 		return code;
-	return client_call(c, RPC_JOB_EVENTS, id_none,
-			   ARGUMENTS(job_event_cursor_encode, &w->queue.cursor),
-			   RESPONSE_TIMEOUT_MS, body);
+	return client_try(c, RPC_JOB_EVENTS, id_none,
+			  ARGUMENTS(job_event_cursor_encode, &w->queue.cursor), RESPONSE_TIMEOUT_MS,
+			  body);
 }
 
 /* An older node refuses the request as unknown, until it is upgraded. A starting agent creates its
