@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cli/base/clock.h"
 #include "cli/base/prompt.h"
+#include "cli/client/failover.h"
 #include "cli/client/saved_login.h"
 #include "cli/client/target.h"
 #include "cli/cmd/commands.h"
@@ -92,6 +94,19 @@ static int read_token(struct remote_config *login)
 	return code;
 }
 
+/* The scheduler has responded before, so it now lacks a director or has failed. */
+static int send_password(struct client *c, const struct remote_config *request,
+			 char token[REMOTE_TOKEN_SIZE])
+{
+	const int64_t started_ms = monotonic_ms();
+	int code;
+
+	do
+		code = client_start_https(c, request, token);
+	while (code == EXIT_UNAVAILABLE && c->wait == WAIT_ALWAYS && failover_wait(c, started_ms));
+	return code == EXIT_OK ? code : fail(code, "cannot log in: %s", c->error);
+}
+
 static int exchange_password(struct client *c, const char *user, struct remote_config *login)
 {
 	struct remote_config request = *login;
@@ -105,8 +120,8 @@ static int exchange_password(struct client *c, const char *user, struct remote_c
 		code = fail(EXIT_USAGE, "invalid user: " PRINCIPAL_NAME_RULE);
 	if (code == EXIT_OK)
 		code = prompt_secret("Password", request.password, sizeof(request.password));
-	if (code == EXIT_OK && (code = client_start_https(c, &request, login->token)) != EXIT_OK)
-		fail(code, "cannot log in: %s", c->error);
+	if (code == EXIT_OK)
+		code = send_password(c, &request, login->token);
 	sodium_memzero(request.password, sizeof(request.password));
 	return code;
 }
