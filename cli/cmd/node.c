@@ -90,8 +90,7 @@ static int remove_node(struct client *c, const struct worker_admin_request *requ
 	if (request->powered_off && !response.removal_is_pending)
 		fail(EXIT_OK,
 		     "warning: the jobs of %s count as lost now, and may restart elsewhere. If it "
-		     "is "
-		     "not powered off, two attempts of them run at once.",
+		     "is not powered off, two attempts of them run at once.",
 		     request->node);
 	if (response.removal_is_pending)
 		fail(EXIT_OK,

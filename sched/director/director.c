@@ -289,7 +289,10 @@ bool director_prepare_outage(struct director *d, uint64_t now_us, uint64_t wall_
 			     struct outbox *outbox)
 {
 	update_clock(d, now_us, wall_us, outbox);
-	return d->serving && lease_extension_announce_outage(d, outbox);
+	if (!d->serving)
+		return false;
+	failover_cancel_final_transfer(d, outbox);
+	return lease_extension_announce_outage(d, outbox);
 }
 
 void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_attempts.h"
@@ -14,11 +15,17 @@
 /* Jobs examined behind one that does not fit, in every turn. */
 #define PINNED_LOOKAHEAD 128u
 
+/* A step that may still run there keeps the workdir for its queued siblings. */
+static uint64_t workdir_expiry_us(const struct director *d, const struct worker_entry *worker)
+{
+	return max_u64(worker_entry_lease_expiry_us(worker, d->config.lease_ms),
+		       leases_last_expiry_us(d, worker));
+}
+
 bool pinned_jobs_worker_is_lost(const struct director *d, const struct worker_entry *worker)
 {
 	return worker_admin_drain_expired(d, worker) ||
-	       (!worker->attached &&
-		d->now_us >= worker_entry_lease_expiry_us(worker, d->config.lease_ms));
+	       (!worker->attached && d->now_us >= workdir_expiry_us(d, worker));
 }
 
 /* Apply on_lost to the jobs that wait for a lost worker. */
@@ -151,10 +158,11 @@ uint64_t pinned_jobs_deadline_us(const struct director *d)
 
 	for (const struct worker_entry *worker = worker_table_first_pinned(&d->workers); worker;
 	     worker = worker_table_next_pinned(worker)) {
-		uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
+		if (worker->attached || !worker_entry_first_pinned(worker))
+			continue;
+		const uint64_t expiry_us = workdir_expiry_us(d, worker);
 
-		if (worker_entry_first_pinned(worker) && !worker->attached &&
-		    expiry_us > d->now_us && expiry_us < deadline_us)
+		if (expiry_us > d->now_us && expiry_us < deadline_us)
 			deadline_us = expiry_us;
 	}
 	return deadline_us;

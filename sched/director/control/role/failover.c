@@ -529,6 +529,14 @@ void failover_handle_shutdown(struct director *d, const struct notification *not
 	}
 }
 
+void failover_cancel_final_transfer(struct director *d, struct outbox *outbox)
+{
+	const struct handover *handover = &d->failover.handover;
+
+	if (handover->phase == HANDOVER_TRANSFERRING && handover->for_shutdown)
+		fail_handover(d, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
+}
+
 /* --- Holding it for another node --- */
 
 /* A node that reserved the role at shutdown must have restarted since, or the role would go back

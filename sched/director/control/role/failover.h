@@ -144,6 +144,9 @@ void failover_handle_leader(struct director *d, const struct notification *notif
 void failover_handle_shutdown(struct director *d, const struct notification *notification,
 			      struct outbox *outbox);
 
+/* Give up a shutdown's transfer of leadership, during which nothing is committed. */
+void failover_cancel_final_transfer(struct director *d, struct outbox *outbox);
+
 /* End a hold at an operator's request and take the role. Responds when the role record commits. */
 void failover_override_hold(struct director *d, const struct reply_target *reply,
 			    struct outbox *outbox);

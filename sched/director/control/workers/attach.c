@@ -24,6 +24,7 @@ void attach_reset_sessions(struct director *d)
 
 		worker_entry_detach(worker);
 		worker->machine_rebooted = false;
+		worker->powered_off = false; /* it may have returned to another director */
 		worker->confirmed_boot = 0;
 		worker->stale_decision = STALE_JOBS_UNDECIDED;
 		preassign_reset(worker);

@@ -138,7 +138,7 @@ void lease_extension_confirm(struct director *d, struct worker_entry *worker, ui
 		extension->phase = EXTENSION_GRANTED;
 	} else if (extension->phase == EXTENSION_ENDING) {
 		*extension = (struct worker_extension){0};
-		worker_admin_check_now(d);
+		worker_admin_check_soon(d);
 	}
 }
 

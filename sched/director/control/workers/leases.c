@@ -73,10 +73,12 @@ uint64_t leases_last_expiry_us(const struct director *d, const struct worker_ent
 	return expiry_us;
 }
 
-/* The number of an attempt that the worker may not have yet can be used again. */
+/* The number of an attempt that the worker may not have yet can be used again, and `node restore`
+ * changes the stamp that a stale attempt's grace depends on. */
 static bool may_have_terms(const struct job_entry *entry)
 {
-	return !entry->preassigned && (entry->acknowledged || job_entry_is_committed(entry));
+	return !entry->preassigned && !job_entry_is_stale(entry) &&
+	       (entry->acknowledged || job_entry_is_committed(entry));
 }
 
 static struct lease_terms build_terms(struct director *d, struct worker_entry *worker,

@@ -13,6 +13,7 @@
 
 /* Drain deadlines are wall-clock times, and that clock can jump: check at least this often. */
 #define CLOCK_POLL_US UINT64_C(10000000)
+#define SOON_US       UINT64_C(1000000)
 /* Delay before revisiting a job that had an uncommitted change. */
 #define UNCOMMITTED_RECHECK_US 100000u
 
@@ -33,6 +34,11 @@ static void schedule_check(struct director *d, uint64_t delay_us)
 
 	if (at_us < d->worker_admin.check_us)
 		d->worker_admin.check_us = at_us;
+}
+
+void worker_admin_check_soon(struct director *d)
+{
+	schedule_check(d, SOON_US);
 }
 
 void worker_admin_check_after_lease(struct director *d, const struct worker_entry *worker)

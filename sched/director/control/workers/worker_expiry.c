@@ -72,9 +72,9 @@ uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker, st
 		return since_us ? mark_present(d, worker) : UINT64_MAX;
 
 	/* This also gives every worker one lease to find a new director. */
-	const uint64_t lease_end_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
-	if (d->now_us < lease_end_us)
-		return lease_end_us - d->now_us;
+	const uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
+	if (d->now_us < expiry_us)
+		return expiry_us - d->now_us;
 	if (!schema_upgrade_reached(d, SCHEMA_ADMIN_STATE))
 		return RECHECK_US;
 	if (since_us == 0)

@@ -84,6 +84,7 @@ static void confirmed_end_restores_the_lease_for_later_directors(void **state)
 
 	advance(w, LEASE_US);
 	keeper_confirms(w);
+	advance(w, SECOND);
 	disconnect(w, "w1");
 	world_fail_over(w);
 	expect_loss_after(w, LEASE_US);
@@ -119,6 +120,35 @@ static void jobs_start_again_if_the_outage_does_not_come(void **state)
 	assert_non_null(strstr(trace.text, "job 2 executing"));
 }
 
+static void queued_step_waits_as_long_as_its_running_sibling(void **state)
+{
+	const struct job_step steps[] = {{.name = "a"}, {.name = "b", .with_previous = true}};
+	struct world *w = world_before_outage(state);
+	const struct id job = submitted_id(w, hand_in(w, (struct plan){.step = steps, .steps = 2}));
+
+	assert_false(announce_outage(w));
+	world_cut(w, 0);
+	world_pass(w, 3 * LEASE_US);
+	connect_worker(w, "w1");
+	end_job(w, 0, job, 0);
+	assert_int_equal(w->worker[0].ordered.step, 1);
+	end_job(w, 0, job, 0);
+	state_is(w, job, JOB_DONE, "");
+}
+
+/* The flag is set as `node remove --powered-off` leaves it on an entry that is still in use. */
+static void power_off_is_forgotten_with_the_role(void **state)
+{
+	struct world *w = world_before_outage(state);
+
+	world_lead(w, 1);
+	worker_table_find(&w->director[0]->workers, w->worker[0].id)->powered_off = true;
+	w->worker[0].mute = true;
+	world_lead(w, 0);
+	disconnect(w, "w1");
+	expect_loss_after(w, LEASE_US);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -129,6 +159,8 @@ int main(void)
 		trace_test(confirmed_end_restores_the_lease_for_later_directors),
 		trace_test(worker_that_was_already_lost_gets_no_extension),
 		trace_test(older_keeper_does_not_delay_the_stop),
+		trace_test(queued_step_waits_as_long_as_its_running_sibling),
+		trace_test(power_off_is_forgotten_with_the_role),
 		trace_test(jobs_start_again_if_the_outage_does_not_come),
 	};
 
