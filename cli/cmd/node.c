@@ -118,7 +118,9 @@ static int run_worker_action(struct command_context *ctx)
 	snprintf(request.node, sizeof(request.node), "%s", line->arguments[0]);
 	if (!request.node[0])
 		return fail(EXIT_USAGE, "NODE is empty; `witan workers` lists the workers");
-	request.powered_off = option_is_set(line, "--powered-off");
+	if (option_is_set(line, "--reason"))
+		snprintf(request.reason, sizeof(request.reason), "%s",
+			 option_value(line, "--reason"));
 	if (action == WORKER_ACTION_REMOVE)
 		return remove_node(ctx->client, &request);
 	const uint64_t deadline_us =
@@ -127,6 +129,11 @@ static int run_worker_action(struct command_context *ctx)
 	code = call_worker_admin(ctx->client, &request, &worker);
 	if (code != EXIT_OK)
 		return fail(code, "%s", ctx->client->error);
+	if (request.reason[0] != '\0' && !worker.has_reason)
+		fail(EXIT_OK,
+		     "warning: %s is out of service, but the reason was not stored: that needs a "
+		     "newer version on every node",
+		     request.node);
 	if (option_is_set(line, "--wait"))
 		code = wait_until_drained(ctx->client, &request, &worker);
 	if (code == EXIT_OK && action == WORKER_ACTION_DRAIN) {
@@ -220,6 +227,14 @@ static const struct command_option deadline_options[] = {
 	{0},
 };
 
+static const struct command_option reason_options[] = {
+	{.name = "--reason",
+	 .value = "TEXT",
+	 .help = "Show this in `witan workers` until the worker is enabled again",
+	 .max_len = WORKER_ADMIN_REASON_MAX},
+	{0},
+};
+
 static const struct command_option drain_options[] = {
 	{.name = "--wait",
 	 .help = "Wait until the worker has no jobs left, and has moved its results"},
@@ -269,7 +284,7 @@ static const struct command subcommands[] = {
 			"`witan node enable` ends the drain. Unfetched result files move to the "
 			"schedulers; a warning names those that have not.",
 		.arguments = {WORKER_ARGUMENT},
-		.options = {deadline_options, drain_options},
+		.options = {deadline_options, reason_options, drain_options},
 		.examples = {"witan node drain w1 --deadline 10m --wait"},
 		.run = run_worker_action,
 		.action = WORKER_ACTION_DRAIN,
@@ -280,13 +295,15 @@ static const struct command subcommands[] = {
 		.description = "Running jobs continue. The worker stays disabled until `witan node "
 			       "enable`.",
 		.arguments = {WORKER_ARGUMENT},
-		.examples = {"witan node disable w1"},
+		.options = {reason_options},
+		.examples = {"witan node disable w1 --reason 'fan is broken'"},
 		.run = run_worker_action,
 		.action = WORKER_ACTION_DISABLE,
 	},
 	{
 		.name = "enable",
 		.summary = "Assign jobs to a disabled or drained worker again",
+		.description = "Also ends the pauses that follow when an owner's jobs fail there.",
 		.arguments = {WORKER_ARGUMENT},
 		.examples = {"witan node enable w1"},
 		.run = run_worker_action,

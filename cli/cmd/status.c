@@ -79,6 +79,7 @@ static int check_ready(const struct table *status)
 	const struct listing_cell ready = read_cell(status, STATUS_READY);
 	const struct bytes result = read_cell(status, STATUS_SELF_TEST).text;
 	const struct bytes detail = read_cell(status, STATUS_SELF_TEST_DETAIL).text;
+	const struct bytes problem = read_cell(status, STATUS_HEALTH_PROBLEM).text;
 
 	if (ready.kind != CELL_BOOL)
 		return fail(EXIT_ERROR, "the running node is too old for --ready; restart it");
@@ -89,6 +90,9 @@ static int check_ready(const struct table *status)
 	if (bytes_equal(result, bytes_str(self_test_result_name(SELF_TEST_FAILED))))
 		return fail(EXIT_ERROR, "not ready: %.*s", (int)detail.len,
 			    (const char *)detail.data);
+	if (problem.len > 0)
+		return fail(EXIT_ERROR, "not ready: %.*s", (int)problem.len,
+			    (const char *)problem.data);
 	if (bytes_equal(result, BYTES(SELF_TEST_PENDING)))
 		return fail(EXIT_ERROR, "not ready: the keeper has not answered");
 	if (bytes_equal(read_cell(status, STATUS_ROLE).text, BYTES(ROLE_TEXT_MEMBER)))

@@ -76,6 +76,8 @@ static void read_state(struct row row, struct slurm_job *job)
 			job->state = by_state[i].state;
 			job->reason = by_state[i].reason;
 		}
+	if (number(row, JOB_COLUMN_PAUSED))
+		job->reason = "PartitionDown";
 	if (!job->reason || job->number == 0)
 		exit(slurm_fail(
 			"the director's listing lacks job numbers or states; upgrade all nodes"));

@@ -16,6 +16,7 @@
 const struct slurm_option sinfo_options[] = {
 	{"format", 'o', .type = SLURM_VALUE, .variable = "SINFO_FORMAT"},
 	{"Format", 'O', .type = SLURM_VALUE},
+	{"list-reasons", .letter = 'R'},
 	{"Node", .letter = 'N'},
 	{"nodes", 'n', .type = SLURM_LIST},
 	{"noheader", .letter = 'h'},
@@ -39,6 +40,8 @@ enum {
 	CPUS,
 	MEMORY,
 	REASON,
+	REASON_USER,
+	REASON_TIME,
 	NODE_COUNT,
 	NODE_LIST,
 	NODE_STATES,
@@ -61,6 +64,8 @@ static const struct slurm_field fields[] = {
 	{STATE, 't', "StateCompact", "STATE", 0},
 	{STATE_LONG, 'T', "StateLong", "STATE", 0},
 	{TIME_LIMIT, 'l', "Time", "TIMELIMIT", 0},
+	{REASON_TIME, 'H', "TimeStamp", "TIMESTAMP", 0},
+	{REASON_USER, 'u', "User", "USER", 0},
 	{0},
 };
 
@@ -100,7 +105,9 @@ static void describe_node(const struct report *r, uint32_t row, struct node_row 
 	const uint64_t cpus = number(r, row, WORKER_CPU_TOTAL) / 100,
 		       used = number(r, row, WORKER_SLOTS_USED);
 	const uint64_t reserved = MIN(howmany(number(r, row, WORKER_CPU_RESERVED), 100), cpus);
-	const bool is_draining = strcmp(status, "draining") == 0;
+	/* An unhealthy worker finishes its jobs. */
+	const bool is_draining =
+		strcmp(status, "draining") == 0 || (strcmp(status, "unhealthy") == 0 && used > 0);
 	size_t state = used >= number(r, row, WORKER_SLOTS_TOTAL) || reserved == cpus ? 4 : 5;
 
 	if (!is_draining && strcmp(status, "connected") != 0)
@@ -114,7 +121,10 @@ static void describe_node(const struct report *r, uint32_t row, struct node_row 
 	out->cells[HOST] = text(r, row, WORKER_NAME);
 	out->cells[CPUS] = slurm_decimal(cpus);
 	out->cells[MEMORY] = slurm_decimal(number(r, row, WORKER_MEMORY_TOTAL) >> 20);
-	out->cells[REASON] = reason[0] ? reason : "none";
+	if (reason[0])
+		out->cells[REASON] = reason;
+	else if (state < 3)
+		out->cells[REASON] = strcmp(status, "connected") == 0 ? "disabled" : status;
 	words_add(&out->nodes, out->cells[HOST]);
 	out->node_usage[state < 3 ? OTHER : state == 3 ? IDLE : ALLOCATED] = 1;
 	out->cpu_usage[ALLOCATED] = reserved;
@@ -207,7 +217,7 @@ static void add_partition(struct report *r, const char *name)
 	const bool is_default = strcmp(name, SLURM_DEFAULT_PARTITION) == 0;
 	const struct node_row empty = {.cells = {slurm_printf("%s%s", name, is_default ? "*" : ""),
 						 name, "up", "infinite", "n/a", "n/a", "", "0", "0",
-						 "none"}};
+						 "none", "Unknown", "Unknown"}};
 	uint32_t *order = slurm_allocate(r->workers.row_count, sizeof(*order)), count = 0;
 	struct words members = {0};
 
@@ -226,7 +236,8 @@ static void add_partition(struct report *r, const char *name)
 		     words_contain(&r->wanted_nodes, row.cells[HOST])))
 			add_row(r, &row);
 	}
-	if (count == 0 && !slurm_option(r->options, "Node"))
+	if (count == 0 && !slurm_option(r->options, "Node") &&
+	    !slurm_option(r->options, "list-reasons"))
 		add_row(r, &empty);
 }
 
@@ -253,12 +264,16 @@ static void print_row(const struct slurm_format *format, struct node_row *row)
 /* The default formats are as wide as the longest names. */
 static const char *default_format(const struct report *r, const struct words *partitions)
 {
-	size_t partition_width = 9, node_width = 8;
+	size_t partition_width = 9, node_width = 8, reason_width = 20;
 
 	for (uint32_t i = 0; i < partitions->count; i++)
 		partition_width = MAX(partition_width, strlen(partitions->items[i]));
-	for (uint32_t i = 0; i < r->workers.row_count; i++)
+	for (uint32_t i = 0; i < r->workers.row_count; i++) {
 		node_width = MAX(node_width, strlen(text(r, i, WORKER_NAME)));
+		reason_width = MAX(reason_width, strlen(text(r, i, WORKER_REASON)));
+	}
+	if (slurm_option(r->options, "list-reasons"))
+		return slurm_printf("%%%zuE %%9u %%19H %%N", reason_width);
 	if (slurm_option(r->options, "Node"))
 		return slurm_printf("%%%zuN  %%.6D %%.%zuP %%6t", node_width, partition_width);
 	return slurm_printf("%%%zuP %%.5a %%.10l %s %%N", partition_width,
@@ -286,6 +301,8 @@ int sinfo_run(struct slurm_options *options)
 			return slurm_fail("`%s` is not a state of a node", states.items[i]);
 		words_add(&r.wanted_states, state);
 	}
+	if (states.count == 0 && slurm_option(options, "list-reasons"))
+		r.wanted_states = words_split("down,drain", ",");
 	slurm_read_pages(&(struct pages){.method = RPC_WORKERS}, &r.workers);
 	slurm_read_pages(&(struct pages){.method = RPC_GROUPS}, &groups);
 	for (uint32_t row = 0; row < groups.row_count; row++)

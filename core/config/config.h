@@ -255,11 +255,11 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	X(jobs, NUMBER, planned_outage_grace_s, "3600", 0, 86400, PLAIN,                           \
 	  "Time for which jobs survive an orderly stop that loses the quorum; 0: as after a "      \
 	  "crash")                                                                                 \
-	X(jobs, TEXT, health_check, "", 0, CONFIG_PATH_MAX, PLAIN,                                 \
+	X(jobs, TEXT, health_check, "", 0, CONFIG_PATH_MAX, RELOAD,                                \
 	  "Shell command that checks this worker; while it fails, the worker gets no new jobs")    \
-	X(jobs, NUMBER, health_check_interval_s, "60", 1, 86400, PLAIN,                            \
+	X(jobs, NUMBER, health_check_interval_s, "60", 1, 86400, RELOAD,                           \
 	  "Time between two runs of health_check")                                                 \
-	X(jobs, NUMBER, health_check_timeout_s, "30", 1, 3600, PLAIN,                              \
+	X(jobs, NUMBER, health_check_timeout_s, "30", 1, 3600, RELOAD,                             \
 	  "Time after which health_check is killed and counts as failed")                          \
 	X(jobs, NUMBER, max_lost_attempts, "5", 0, 1000000, PLAIN,                                 \
 	  "Attempts lost with their worker or keeper before a job fails; 0: no limit")                                                                           \

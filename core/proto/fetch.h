@@ -48,6 +48,9 @@ struct fetch_request {
 	 *   HANDLE  Like RUN, with `headers` as NAME=value lines of environment and `body` as
 	 *           stdin. Any exit code becomes `status` (128 + signal if it was killed). If
 	 *           it printed nothing, the end of its stderr is the output.
+	 *   CHECK   Like HANDLE, but /bin/sh runs `url`. The only value is the first line of its
+	 *           output, or else of its stderr, cut to 256 bytes. Its processes
+	 *           hold a lock on `file`, so it fails while those of a run that timed out remain.
 	 *   READ    The values are the lines of `file`; `url` is its name. */
 	const char *method;
 	const char *url;

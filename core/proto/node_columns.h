@@ -31,6 +31,8 @@
 	X(STATUS_IMAGES, NUMBER, "image_capabilities", IN_CLIENT, NO_API) \
 	X(STATUS_RUNS_AS, TEXT, "runs_as", IN_WIDE | TYPED_ONLY, NO_API) \
 	X(STATUS_LAUNCHER_PROBLEM, TEXT, "launcher_problem", IN_CLIENT, NO_API) \
+	X(STATUS_OLD_KEEPER, BOOL, "old_keeper", IN_CLIENT, NO_API) \
+	X(STATUS_HEALTH_PROBLEM, TEXT, "health_problem", IN_CLIENT, NO_API) \
 	X(STATUS_CLUSTER, TEXT, "cluster", IN_TABLE, \
 	  API("cluster", "The cluster's name", .required = true)) \
 	X(STATUS_MEMBERS, NUMBER, "members", IN_TABLE, \

@@ -1,12 +1,15 @@
 /* Spawns, reads and reaps the child process of a command request. */
 #include "net/fetch/command.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -16,16 +19,33 @@
 
 #define COMMAND_ARGS_MAX 64u
 #define CHUNK            4096u
-#define REAP_POLL_MS     5u  /* poll interval between EOF on stdout and the child's exit */
-#define EXTRA_ENV_MAX    32u /* variables added to the inherited environment */
+#define REAP_POLL_MS     5u   /* poll interval between EOF on stdout and the child's exit */
+#define EXTRA_ENV_MAX    32u  /* variables added to the inherited environment */
+#define CHECK_POLL_MS    100u /* a check is over when it exits, even if its pipes stay open */
+#define KILL_WAIT_MS     100u
+#define UNREAPED_MAX     64u
+#define READS_PER_TURN   64u /* so that a command that floods a pipe still times out */
 
 enum { PIPE_STDOUT, PIPE_STDERR };
+
+/* The start of the first line that is not blank. */
+struct first_line {
+	uint8_t text[256];
+	size_t len;
+	bool is_complete;
+};
 
 struct fetch_command {
 	pid_t pid;            /* not positive if there is no child to reap */
 	int fds[COMMAND_FDS]; /* -1 once closed */
 	struct buffer stderr_tail;
+	bool is_check;
+	int lock;                                   /* of a check, or -1 */
+	struct first_line first_lines[COMMAND_FDS]; /* of a check */
 };
+
+/* Children that SIGKILL has not ended yet, for example on a dead mount. 0 marks a free place. */
+static pid_t unreaped[UNREAPED_MAX];
 
 /* ---- spawning ---- */
 
@@ -78,7 +98,7 @@ static int open_stdin(const struct fetch_task *task)
 /* Runs in the child. Resets the signal handling and memory limit that apply only to witan-fetch,
  * and arranges to be killed if witan-fetch exits. */
 static _Noreturn void exec_child(char *const argv[], char *const envp[], int input,
-				 const int pipes[COMMAND_FDS])
+				 const int pipes[COMMAND_FDS], int lock)
 {
 	struct rlimit memory;
 
@@ -92,6 +112,9 @@ static _Noreturn void exec_child(char *const argv[], char *const envp[], int inp
 	dup2(input, STDIN_FILENO);
 	dup2(pipes[PIPE_STDOUT], STDOUT_FILENO);
 	dup2(pipes[PIPE_STDERR], STDERR_FILENO);
+	if (lock >= 0)
+		(void)fcntl(lock, F_DUPFD,
+			    10); /* inherited, and beyond what a shell can redirect */
 	execvpe(argv[0], argv, envp);
 	dprintf(STDERR_FILENO, "%s\n", strerror(errno));
 	_exit(127);
@@ -121,12 +144,23 @@ static void close_fds(int fds[COMMAND_FDS])
 			close(fds[i]);
 }
 
+/* Returns false if an earlier check still holds the lock. Without the file, as on a full disk, the
+ * check runs all the same. */
+static bool take_lock(struct fetch_command *command, const char *path)
+{
+	command->lock = open(path, O_RDONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	if (command->lock < 0)
+		return true;
+	return flock(command->lock, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK;
+}
+
 void fetch_command_start(struct fetch_task *task)
 {
 	struct fetch_command *command = calloc(1, sizeof(*command));
 	int child_fds[COMMAND_FDS] = {-1, -1};
 	char *text = strdup(task->request.url), *extra_env = strdup(task->request.headers);
-	char *argv[COMMAND_ARGS_MAX + 1];
+	char shell[] = "/bin/sh", flag[] = "-c";
+	char *argv[COMMAND_ARGS_MAX + 1] = {shell, flag, text};
 
 	must(command != NULL);
 	must(text != NULL && extra_env != NULL);
@@ -135,12 +169,17 @@ void fetch_command_start(struct fetch_task *task)
 	task->command = command;
 	command->fds[PIPE_STDOUT] = command->fds[PIPE_STDERR] = -1;
 	buffer_init(&command->stderr_tail, CHUNK);
-	if (split_args(text, argv) == 0)
+	command->is_check = strcmp(task->request.method, "CHECK") == 0;
+	command->lock = -1;
+	if (!command->is_check && split_args(text, argv) == 0)
 		fetch_task_fail(task, ERR_USAGE, "the command is empty");
+	else if (command->is_check && !take_lock(command, task->request.file))
+		fetch_task_fail(task, ERR_TIMEOUT,
+				"a run that timed out has still not ended; a mount may hang");
 	else if (input < 0 || !open_pipes(command, child_fds) || (command->pid = fork()) < 0)
 		fetch_task_fail(task, ERR_FULL, "cannot start the command: %s", strerror(errno));
 	else if (command->pid == 0)
-		exec_child(argv, envp, input, child_fds);
+		exec_child(argv, envp, input, child_fds, command->lock);
 	else
 		(void)setpgid(command->pid, command->pid); /* the child does too, to avoid a race */
 	close_fds(child_fds);
@@ -151,14 +190,38 @@ void fetch_command_start(struct fetch_task *task)
 	free(text);
 }
 
+/* Waiting for a child that cannot be killed would stall all other requests. */
+static void kill_and_reap(pid_t pid)
+{
+	kill(-pid, SIGKILL);
+	for (uint32_t i = 0; i < KILL_WAIT_MS; i++) {
+		if (waitpid(pid, NULL, WNOHANG) != 0)
+			return;
+		(void)poll(NULL, 0, 1);
+	}
+	for (uint32_t i = 0; i < UNREAPED_MAX; i++)
+		if (unreaped[i] == 0) {
+			unreaped[i] = pid;
+			return;
+		}
+}
+
+static void reap_late_children(void)
+{
+	for (uint32_t i = 0; i < UNREAPED_MAX; i++)
+		if (unreaped[i] != 0 && waitpid(unreaped[i], NULL, WNOHANG) != 0)
+			unreaped[i] = 0;
+}
+
 void fetch_command_close(struct fetch_task *task)
 {
 	struct fetch_command *command = task->command;
 
-	if (command->pid > 0) {
-		kill(-command->pid, SIGKILL);
-		waitpid(command->pid, NULL, 0);
-	}
+	reap_late_children();
+	if (command->pid > 0)
+		kill_and_reap(command->pid);
+	if (command->lock >= 0)
+		close(command->lock);
 	close_fds(command->fds);
 	buffer_fini(&command->stderr_tail);
 	free(command);
@@ -176,34 +239,65 @@ uint32_t fetch_command_poll_fds(const struct fetch_task *task, struct curl_waitf
 	*timeout_ms = fetch_task_remaining_ms(task);
 	if (command->fds[PIPE_STDOUT] < 0 && *timeout_ms > REAP_POLL_MS)
 		*timeout_ms = REAP_POLL_MS;
+	if (command->is_check && *timeout_ms > CHECK_POLL_MS)
+		*timeout_ms = CHECK_POLL_MS;
 	for (uint32_t i = 0; i < COMMAND_FDS; i++)
 		if (command->fds[i] >= 0)
 			fds[count++] = (struct curl_waitfd){command->fds[i], CURL_WAIT_POLLIN, 0};
 	return count;
 }
 
-/* Read all available data and close `*fd` at EOF. If `to` fills up, discard its older contents if
- * `keep_tail`; otherwise return false. */
-static bool drain(int *fd, struct buffer *to, bool keep_tail)
+/* Other control characters are left to the reader; a NUL would fail the response. */
+static void first_line_add(struct first_line *line, struct bytes data)
 {
-	uint8_t chunk[CHUNK];
-	ssize_t n = 1;
+	for (size_t i = 0; i < data.len && !line->is_complete; i++) {
+		const uint8_t byte = data.data[i];
 
-	while (*fd >= 0 && n > 0) {
-		n = read(*fd, chunk, sizeof(chunk));
-		if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR)) {
+		if (line->len == 0 && isspace(byte))
+			continue;
+		if (byte == '\n' || line->len == sizeof(line->text))
+			line->is_complete = true;
+		else
+			line->text[line->len++] = byte == '\0' ? '?' : byte == '\t' ? ' ' : byte;
+	}
+}
+
+static void store_output(struct fetch_task *task, uint32_t pipe, struct bytes data)
+{
+	struct fetch_command *command = task->command;
+
+	if (command->is_check) {
+		first_line_add(&command->first_lines[pipe], data);
+	} else if (pipe == PIPE_STDOUT) {
+		if (buffer_append(&task->body, data) != OK)
+			fetch_task_fail(task, ERR_TOO_BIG, "printed more than %u MiB",
+					FETCH_BODY_MAX >> 20);
+	} else if (buffer_append(&command->stderr_tail, data) != OK) {
+		buffer_clear(&command->stderr_tail);
+		enum err err = buffer_append(&command->stderr_tail, data);
+		must(err == OK);
+	}
+}
+
+/* Read the available data, and close the pipe at EOF. */
+static void drain(struct fetch_task *task, uint32_t pipe)
+{
+	int *fd = &task->command->fds[pipe];
+	uint8_t chunk[CHUNK];
+
+	for (uint32_t i = 0; *fd >= 0 && i < READS_PER_TURN; i++) {
+		const ssize_t n = read(*fd, chunk, sizeof(chunk));
+
+		if (n > 0) {
+			store_output(task, pipe, bytes_of(chunk, (size_t)n));
+			continue;
+		}
+		if (n == 0 || (errno != EAGAIN && errno != EINTR)) {
 			close(*fd);
 			*fd = -1;
 		}
-		if (n <= 0 || buffer_append(to, bytes_of(chunk, (size_t)n)) == OK)
-			continue;
-		if (!keep_tail)
-			return false;
-		buffer_clear(to);
-		enum err err = buffer_append(to, bytes_of(chunk, (size_t)n));
-		must(err == OK);
+		return;
 	}
-	return true;
 }
 
 /* Ignores trailing blank lines. */
@@ -219,6 +313,26 @@ static struct bytes last_stderr_line(const struct fetch_command *command)
 	return text.len > 0 ? bytes_of(text.data + from, text.len - from) : text;
 }
 
+static uint32_t exit_code(int status)
+{
+	return WIFEXITED(status) ? (uint32_t)WEXITSTATUS(status)
+				 : 128u + (uint32_t)WTERMSIG(status);
+}
+
+static void finish_check(struct fetch_task *task, int status)
+{
+	const struct fetch_command *command = task->command;
+	const struct first_line *line = &command->first_lines[PIPE_STDOUT];
+
+	if (line->len == 0)
+		line = &command->first_lines[PIPE_STDERR];
+	enum err err = buffer_append(&task->body, bytes_of(line->text, line->len));
+	must(err == OK);
+	if (command->lock >= 0) /* a daemon that the check has started would keep it */
+		(void)flock(command->lock, LOCK_UN);
+	fetch_task_complete(task, exit_code(status));
+}
+
 static void handle_exit(struct fetch_task *task, int status)
 {
 	struct bytes last_line = last_stderr_line(task->command);
@@ -231,8 +345,7 @@ static void handle_exit(struct fetch_task *task, int status)
 	if (strcmp(task->request.method, "HANDLE") == 0) {
 		if (task->body.len == 0 && buffer_append(&task->body, last_line) != OK)
 			buffer_clear(&task->body);
-		fetch_task_complete(task, WIFEXITED(status) ? (uint32_t)WEXITSTATUS(status)
-							    : 128u + (uint32_t)WTERMSIG(status));
+		fetch_task_complete(task, exit_code(status));
 		return;
 	}
 	if (WIFEXITED(status))
@@ -258,17 +371,21 @@ void fetch_command_turn(struct fetch_task *task)
 	struct fetch_command *command = task->command;
 	int status;
 
-	if (!drain(&command->fds[PIPE_STDOUT], &task->body, false))
-		fetch_task_fail(task, ERR_TOO_BIG, "printed more than %u MiB",
-				FETCH_BODY_MAX >> 20);
-	(void)drain(&command->fds[PIPE_STDERR], &command->stderr_tail, true);
-	if (!task->done && command->fds[PIPE_STDOUT] < 0 && has_exited(command->pid)) {
+	drain(task, PIPE_STDOUT);
+	drain(task, PIPE_STDERR);
+	const bool may_end = command->is_check || command->fds[PIPE_STDOUT] < 0;
+
+	if (!task->done && may_end && has_exited(command->pid)) {
 		/* Kill leftover processes before reaping, while the group id cannot be reused. */
 		kill(-command->pid, SIGKILL);
 		waitpid(command->pid, &status, 0);
 		command->pid = 0;
-		(void)drain(&command->fds[PIPE_STDERR], &command->stderr_tail, true);
-		handle_exit(task, status);
+		drain(task, PIPE_STDOUT);
+		drain(task, PIPE_STDERR);
+		if (command->is_check)
+			finish_check(task, status);
+		else
+			handle_exit(task, status);
 	}
 	if (fetch_task_remaining_ms(task) == 0)
 		fetch_task_fail(task, ERR_TIMEOUT, "did not end within %u ms",

@@ -116,7 +116,9 @@ static bool start_task(struct program *p, const struct frame *frame)
 				  "invalid request; check that witan and witan-fetch have the same "
 				  "version");
 	p->tasks[p->task_count++] = task;
-	if (strcmp(task->request.method, "RUN") == 0 || strcmp(task->request.method, "HANDLE") == 0)
+	if (strcmp(task->request.method, "RUN") == 0 ||
+	    strcmp(task->request.method, "HANDLE") == 0 ||
+	    strcmp(task->request.method, "CHECK") == 0)
 		fetch_command_start(task);
 	else if (strcmp(task->request.method, "READ") != 0)
 		fetch_http_start(task, p->multi);

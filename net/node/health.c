@@ -86,6 +86,8 @@ static enum health_condition assess_node(const struct node *n, enum health_condi
 {
 	if (cluster == CONDITION_OK && has_failed_self_test(n))
 		return CONDITION_SELF_TEST_FAILED;
+	if (cluster == CONDITION_OK && n->worker && worker_health(n->worker).problem[0] != '\0')
+		return CONDITION_UNHEALTHY;
 	if (cluster != CONDITION_OK && cluster != CONDITION_NO_REDUNDANCY)
 		return cluster;
 	if (is_relayed(n))

@@ -38,7 +38,7 @@ static bool is_ready(const struct node *n, const struct worker_health *worker)
 	if (n->views[VIEW_SCHEDULERS])
 		return !id_is_none(routing_director_id(n));
 	return worker->registered && worker->has_keeper &&
-	       worker->self_test.result != SELF_TEST_FAILED;
+	       worker->self_test.result != SELF_TEST_FAILED && worker->problem[0] == '\0';
 }
 
 static struct listing_cell limits_cell(struct buffer *scratch, uint32_t capabilities)
@@ -103,6 +103,10 @@ static struct listing_cell status_cell(struct buffer *scratch, const void *data,
 	case STATUS_LAUNCHER_PROBLEM:
 		return worker->has_keeper ? cell_text(scratch, worker->launcher_problem)
 					  : cell_nil();
+	case STATUS_OLD_KEEPER:
+		return cell_if(worker->has_keeper, cell_bool(worker->has_old_keeper));
+	case STATUS_HEALTH_PROBLEM:
+		return n->worker ? cell_text(scratch, worker->problem) : cell_nil();
 	case STATUS_CLUSTER:
 		return cell_text(scratch, n->keyring->cluster);
 	case STATUS_MEMBERS:

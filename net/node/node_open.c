@@ -346,6 +346,8 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 						settings->keeper_socket[0] != '\0',
 			      .as_submitter = settings->job_account == JOB_ACCOUNT_SUBMITTER,
 			      .trust = n->trust},
+		.health_check = node_health_check(settings),
+		.checks_disk_space = options->disk_size > 0,
 	};
 
 	memcpy(config.machine_boot, options->kernel_boot_id, sizeof(config.machine_boot));

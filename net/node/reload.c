@@ -29,6 +29,13 @@ uint32_t node_slots(const struct node *n)
 	return cpus < SLOTS_MAX ? cpus : SLOTS_MAX;
 }
 
+struct health_check_config node_health_check(const struct config *config)
+{
+	return (struct health_check_config){.command = config->health_check,
+					    .interval_s = config->health_check_interval_s,
+					    .timeout_s = config->health_check_timeout_s};
+}
+
 static bool info_matches_config(const struct node *n)
 {
 	char labels[LABELS_MAX_LEN + 1];
@@ -82,6 +89,9 @@ void reload_apply(struct node *n, struct outbox *outbox)
 			swim_set_log_members_max(n->views[view], n->config->log_members_max);
 	discovery_reload(n->discovery, &lists, n->now_us);
 	if (n->worker) {
+		const struct health_check_config check = node_health_check(n->config);
+
+		worker_set_health_check(n->worker, &check);
 		update_capacity(n, outbox);
 		worker_set_slots(n->worker, n->now_us, node_slots(n), outbox);
 	}

@@ -3,6 +3,9 @@
 #define NET_NODE_RELOAD_H
 
 #include "net/node/internal.h"
+#include "sched/worker/health_check.h"
+
+struct config;
 
 /* Pass the reloadable settings to the components. */
 void reload_apply(struct node *n, struct outbox *outbox);
@@ -16,6 +19,8 @@ void reload_trust(struct node *n, struct outbox *outbox);
 
 /* The number of job slots: the `slots` setting, or else the CPU count. */
 uint32_t node_slots(const struct node *n);
+/* The result borrows from `config`. */
+struct health_check_config node_health_check(const struct config *config);
 /* Detect the capacity again once the keeper runs, because its unit has no cgroup before that. */
 void reload_detect_keeper_limits(struct node *n, struct outbox *outbox);
 

@@ -153,6 +153,7 @@
 	  API("image", "Its container image, with the digest once that is resolved"))              \
 	X(JOB_COLUMN_MOUNTS, TEXTS, "MOUNTS", IN_DETAIL(IN_JSON) | TYPED_ONLY,                     \
 	  API("mounts", "The worker's paths that appear in the image"))                            \
+	X(JOB_COLUMN_PAUSED, BOOL, "SCHEDULING PAUSED", IN_BOTH(IN_CLIENT), NO_API)                \
 	X(JOB_COLUMN_NAME_TEXT, TEXT, "NAME", IN_BOTH(IN_TABLE), NO_API)                           \
 	X(JOB_COLUMN_STATE_TEXT, TEXT, "STATE", IN_BOTH(IN_TABLE), NO_API)                         \
 	X(JOB_COLUMN_AGE, DURATION, "AGE", IN_TABLE, NO_API)                                       \

@@ -72,11 +72,13 @@ CODEC_CHECKED(worker_admin_request, check_admin_request,
 	      FIELD_STR(node),
 	      FIELD_BOOL(has_deadline),
 	      FIELD_U64(deadline_ms),
-	      FIELDS_IF_SET(FIELD_BOOL(powered_off)));
+	      FIELDS_IF_SET(FIELD_BOOL(powered_off)),
+	      FIELDS_IF_SET(FIELD_STR(reason)));
 
 CODEC(worker_admin_response,
       FIELD_STR(name),
       FIELD_U64(job_count),
       FIELD_BOOL(draining),
       FIELDS_IF_SET(FIELD_BOOL(removal_is_pending)),
+      FIELDS_IF_SET(FIELD_BOOL(has_reason)),
       ALLOW_TRAILING_BYTES);

@@ -8,6 +8,7 @@
 #include "core/base/bytes.h"
 #include "core/base/err.h"
 #include "core/base/limits.h"
+#include "sched/job/worker_record.h"
 
 /* A worker's status as the director reports it. "Disabled" is a separate flag; new attempts start
  * only on a worker that is connected and not disabled.
@@ -20,7 +21,7 @@ enum worker_status {
 	WORKER_STATUS_DISCONNECTED,
 	WORKER_STATUS_CONNECTED,
 	WORKER_STATUS_INCOMPATIBLE, /* cluster-wide settings differ, or its version is too old */
-	WORKER_STATUS_UNHEALTHY,    /* its self-test failed */
+	WORKER_STATUS_UNHEALTHY,    /* its self-test or health check failed, or its disk is full */
 	WORKER_STATUS_DRAINING,     /* an operator is draining it, or it offers no slots */
 };
 
@@ -50,6 +51,7 @@ struct worker_admin_request {
 	bool has_deadline;
 	uint64_t deadline_ms; /* drain deadline from now, at most DRAIN_MAX_MS */
 	bool powered_off;     /* for a removal: the admin knows that its attempts have ended */
+	char reason[WORKER_ADMIN_REASON_MAX + 1]; /* for a drain or disable; may be empty */
 };
 
 /* The response body is empty if the worker is no longer known. */
@@ -58,6 +60,7 @@ struct worker_admin_response {
 	uint64_t job_count;
 	bool draining;
 	bool removal_is_pending; /* there is no quorum to commit it; omitted if false */
+	bool has_reason; /* false although one was given: the cluster is too old to store it */
 };
 
 MUST_USE enum err worker_admin_request_encode(const struct worker_admin_request *request,

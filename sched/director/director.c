@@ -21,6 +21,7 @@
 #include "sched/director/control/jobs/job_watch.h"
 #include "sched/director/control/jobs/pinned_jobs.h"
 #include "sched/director/control/jobs/retention.h"
+#include "sched/director/control/jobs/retry_waits.h"
 #include "sched/director/control/jobs/wait_reason.h"
 #include "sched/director/control/role/backup.h"
 #include "sched/director/control/role/failover.h"
@@ -308,6 +309,8 @@ void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct
 	worker_admin_turn(d, outbox);
 	job_watch_turn(d, outbox);
 	job_attempts_expire_backoff(d);
+	failing_workers_turn(d, outbox);
+	retry_waits_turn(d);
 	announce_turn(d, outbox);
 	key_rotation_turn(d, outbox);
 	failover_turn(d, outbox);
@@ -348,6 +351,8 @@ uint64_t director_deadline_us(const struct director *d)
 	deadline_us = min_u64(deadline_us, worker_admin_deadline_us(d));
 	deadline_us = min_u64(deadline_us, job_watch_deadline_us(d));
 	deadline_us = min_u64(deadline_us, job_attempts_deadline_us(d));
+	deadline_us = min_u64(deadline_us, failing_workers_deadline_us(d));
+	deadline_us = min_u64(deadline_us, retry_waits_deadline_us(d));
 	deadline_us = min_u64(deadline_us, announce_deadline_us(d));
 	deadline_us = min_u64(deadline_us, calendar_runner_deadline_us(d));
 	deadline_us = min_u64(deadline_us, wall_clock_deadline_us(d));

@@ -43,6 +43,7 @@ static void start_serving(struct director *d, const struct notification *notific
 	leases_start(d);
 	worker_admin_check_now(d);
 	limit_records_start(d);
+	failing_workers_start(d);
 	fair_queue_unblock_all(&d->jobs.fair_queue);
 	failover_start(d, outbox);
 	calendar_runner_start(d, outbox);
@@ -62,6 +63,7 @@ void leadership_stop(struct director *d, const char *reason, struct outbox *outb
 	backup_stop(d, outbox);
 	deferred_actions_stop(d, outbox);
 	gangs_stop(d);
+	failing_workers_stop(d);
 	job_lookup_stop(d, outbox);
 	job_watch_stop(d, outbox);
 	failover_stop(d, outbox);

@@ -7,6 +7,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
+#include "sched/job/attempt_history.h"
 #include "sched/job/parallel_steps.h"
 #include "sched/proto/job_inputs.h"
 
@@ -370,6 +371,37 @@ uint64_t job_retry_backoff_us(const struct job *job)
 	return backoff_nth(first_ms, job->failed_tries - 1, STEP_BACKOFF_MAX_MS) * UINT64_C(1000);
 }
 
+bool job_retry_may_move(const struct job *job)
+{
+	if (job->spec.affinity[0])
+		return false;
+	return !job_has_shared_workdir(job) || job_step_has_own_placement(job, job->step);
+}
+
+static bool is_failure(enum attempt_cause cause)
+{
+	return cause == ATTEMPT_EXIT_CODE || cause == ATTEMPT_SIGNAL || cause == ATTEMPT_TIMEOUT ||
+	       cause == ATTEMPT_OUT_OF_MEMORY;
+}
+
+struct id job_failed_worker(const struct job *job)
+{
+	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
+	struct id worker = id_none;
+	uint32_t number = 0;
+
+	for (uint32_t i = attempt_history_list(job->history, attempts); i-- > 0;) {
+		if (attempts[i].step != job->step && !job_spec_is_gang(&job->spec))
+			continue;
+		if (attempts[i].number < number)
+			break;
+		number = attempts[i].number;
+		if (is_failure(attempts[i].cause))
+			worker = attempts[i].worker;
+	}
+	return worker;
+}
+
 /* Handle a failed step. Returns true if the retry starts at once on the same worker. */
 static bool retry_or_fail_step(struct job *job, const char *reason, uint64_t stamp_us)
 {
@@ -392,6 +424,8 @@ static bool retry_or_fail_step(struct job *job, const char *reason, uint64_t sta
 		unassign(job, JOB_STOPPED);
 	} else if (job_retry_backoff_us(job) > 0) {
 		unassign(job, JOB_SCHEDULED);
+	} else if (job_retry_may_move(job)) {
+		unassign(job, JOB_QUEUED);
 	} else {
 		job->attempt = next_attempt_number(job);
 		job->assigned_us = stamp_us;

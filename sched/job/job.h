@@ -199,6 +199,11 @@ const char *job_step_group(const struct job *job, uint32_t step);
 struct bytes job_step_constraints(const struct job *job, uint32_t step);
 /* Delay before the next try of the current step. Requires failed_tries > 0. */
 uint64_t job_retry_backoff_us(const struct job *job);
+/* True unless a shared workdir or affinity ties a retry of the current step to its worker. */
+bool job_retry_may_move(const struct job *job);
+/* Where the last recorded attempt of the current step failed, or id_none if it did not. For a
+ * multi-node job, that is the worker of the first task that failed. */
+struct id job_failed_worker(const struct job *job);
 /* True if a step has already ended in the shared workdir. */
 bool job_workdir_exists(const struct job *job);
 

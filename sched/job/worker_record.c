@@ -29,4 +29,5 @@ CODEC_CHECKED(worker_record, normalize_absence,
 			      FIELD_U32(admin.restart_grace_ms)),
 	      FIELDS_IF(is_absent, FIELD_U64(absence.since_us), FIELD_BOOL(absence.left)),
 	      FIELDS_IF(has_capacity, FIELD_CUSTOM(capacity, resources)),
-	      FIELDS_IF_SET(FIELD_U32(extension_ms)));
+	      FIELDS_IF_SET(FIELD_U32(extension_ms)),
+	      FIELDS_IF_SET(FIELD_STR(admin.reason), FIELD_BOOL(is_working_scheduler)));

@@ -10,6 +10,8 @@
 #include "core/base/limits.h"
 #include "sched/proto/resources.h"
 
+#define WORKER_ADMIN_REASON_MAX 120u
+
 /* Decisions about a worker that must survive a change of director. All zero before schema version
  * 2. */
 struct worker_admin_state {
@@ -18,6 +20,8 @@ struct worker_admin_state {
 	uint64_t drain_deadline_us; /* wall clock; 0 for none */
 	/* Length of the extended lease granted for an agent restart; 0 if none is outstanding. */
 	uint32_t restart_grace_ms;
+	/* Why it was disabled or drained; from SCHEMA_WORKER_REASONS. */
+	char reason[WORKER_ADMIN_REASON_MAX + 1];
 };
 
 /* All zero unless the worker is absent (sched/director/control/workers/worker_expiry.h). Older directors
@@ -37,6 +41,8 @@ struct worker_record {
 	struct resources capacity;
 	/* Length of the lease extension that its keeper may have, or 0. */
 	uint32_t extension_ms;
+	/* A scheduler that runs jobs, and so is listed while it is away; from SCHEMA_WORKER_REASONS. */
+	bool is_working_scheduler;
 };
 
 MUST_USE enum err worker_record_encode(const struct worker_record *worker, struct buffer *out);

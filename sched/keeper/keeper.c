@@ -49,11 +49,11 @@ struct slot {
 	enum on_lost on_lost;
 	int32_t pid;
 	uint32_t kill_after_ms;
-	uint64_t run_deadline_us;  /* from the job's timeout; UINT64_MAX: none */
-	uint64_t kill_deadline_us; /* TERMINATING: when to send SIGKILL */
-	uint64_t grace_until_us;   /* from the lease's terms, or 0 */
+	uint64_t run_deadline_us;   /* from the job's timeout; UINT64_MAX: none */
+	uint64_t kill_deadline_us;  /* TERMINATING: when to send SIGKILL */
+	uint64_t grace_until_us;    /* from the lease's terms, or 0 */
 	uint64_t extended_until_us; /* likewise */
-	bool kill_requested;       /* STARTING: kill it as soon as it has a pid */
+	bool kill_requested;        /* STARTING: kill it as soon as it has a pid */
 	bool kill_force;
 	bool followed; /* notify the agent when the output grows */
 	int32_t code;
@@ -655,6 +655,7 @@ static void send_inventory(struct keeper *k, struct outbox *outbox)
 	send_to_agent(k,
 		      &(struct keeper_message){.type = KEEPER_LIST_END,
 					       .list_end = {.version = KEEPER_VERSION,
+							    .release = WITAN_VERSION,
 							    .started_us = k->started_us,
 							    .lease_expires_us = k->lease_expires_us,
 							    .count = keeper_attempt_count(k),

@@ -126,7 +126,8 @@ CODEC_TABLE(list_end, keeper_message,
 	    FIELDS_OPTIONAL(FIELD_U32(list_end.capabilities)),
 	    FIELDS_OPTIONAL(FIELD_CUSTOM(list_end.self_test, self_test)),
 	    FIELDS_OPTIONAL(FIELD_CUSTOM(list_end.isolation_test, self_test)),
-	    FIELDS_IF(has_launcher_test, FIELD_CUSTOM(list_end.launcher_test, self_test)));
+	    FIELDS_IF(has_launcher_test, FIELD_CUSTOM(list_end.launcher_test, self_test)),
+	    FIELDS_IF_SET(FIELD_STR(list_end.release)));
 
 CODEC_TABLE(refused, keeper_message,
 	    FIELD_TYPE,

@@ -100,6 +100,7 @@ struct keeper_message {
 			/* Whether it can isolate jobs; SELF_TEST_NONE from an older keeper. */
 			struct self_test isolation_test;
 			struct self_test launcher_test; /* likewise, whether the launcher works */
+			char release[VERSION_MAX_LEN + 1]; /* "" from an older keeper */
 		} list_end;
 		struct {
 			uint64_t out_size;

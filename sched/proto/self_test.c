@@ -32,9 +32,11 @@ const char *self_test_result_name(enum self_test_result result)
 
 void self_test_encode(struct pack *p, const struct self_test *test)
 {
-	pack_array(p, FIELDS);
+	pack_array(p, FIELDS + test->finishes_jobs);
 	pack_u64(p, test->result);
 	pack_str(p, test->detail);
+	if (test->finishes_jobs)
+		pack_bool(p, true);
 }
 
 void self_test_decode(struct unpack *u, struct self_test *out)
@@ -45,6 +47,7 @@ void self_test_decode(struct unpack *u, struct self_test *out)
 	out->result = result <= SELF_TEST_FAILED ? (enum self_test_result)result : SELF_TEST_NONE;
 	unpack_str(u, out->detail, sizeof(out->detail));
 	text_sanitize(out->detail, false);
-	if (unpack_err(u) == OK)
-		unpack_skip(u, count - FIELDS);
+	out->finishes_jobs = count > FIELDS && unpack_bool(u);
+	if (unpack_err(u) == OK && count > FIELDS)
+		unpack_skip(u, count - FIELDS - 1);
 }

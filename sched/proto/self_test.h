@@ -31,6 +31,9 @@ struct self_test {
 	enum self_test_result result;
 	char detail
 		[SELF_TEST_DETAIL_MAX]; /* the consequence, the failing call and its path; or "" */
+	/* The failure is a full disk or a health check. Jobs that have started run their further
+	 * steps. Omitted if false. */
+	bool finishes_jobs;
 };
 
 struct self_test self_test_of(enum self_test_result result, const char *consequence,

@@ -23,7 +23,8 @@ CODEC_TABLE(attach_request, attach_request,
 	    FIELDS_OPTIONAL(FIELD_STR(shared_settings)),
 	    FIELDS_OPTIONAL(FIELD_STR(lost_reason)),
 	    FIELDS_OPTIONAL(FIELD_CUSTOM(self_test, self_test)),
-	    FIELDS_OPTIONAL(FIELD_CUSTOM(capacity, resources)));
+	    FIELDS_OPTIONAL(FIELD_CUSTOM(capacity, resources)),
+	    FIELDS_IF_SET(FIELD_BOOL(runs_jobs)));
 
 enum err attach_request_encode(const struct attach_request *request, struct buffer *out)
 {

@@ -79,6 +79,7 @@ struct attach_request {
 	/* If it failed, `slots` is 0, because an older director reads only that. */
 	struct self_test self_test;
 	struct resources capacity; /* including overcommit; zero from older versions */
+	bool runs_jobs;            /* normally; false on a scheduler that leaves them to workers */
 };
 
 struct attach_response {

@@ -167,6 +167,7 @@ static void accept_assignment(struct worker *w, struct spool_entry *entry,
 	entry->unstarted = true;
 	entry->assigned_this_boot = true;
 	entry->noop = assignment->noop;
+	entry->continues_job = assignment->run != 0 && !assignment->creates_workdir;
 	entry->accepted_us = w->now_us;
 	session_inventory_changed(&w->session);
 	store_assignment(entry, assignment, packed);
@@ -398,6 +399,8 @@ static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, st
 	    entry->checkpoint_token != 0)
 		return;
 	check_for_damage(w, entry);
+	if (entry->code != 0 && !entry->kill_requested)
+		w->health_check.job_failed = true;
 	entry->state = entry->lost ? SPOOL_LOST : SPOOL_ENDED;
 	workdirs_step_ended(w, entry->attempt.job);
 	entry->next_report_us = entry->lost ? UINT64_MAX : w->now_us + REPORT_RETRY_US;
@@ -585,6 +588,10 @@ static void start_attempt(struct worker *w, struct spool_entry *entry, uint64_t 
 {
 	if (job_files_any(&entry->input) && !entry->has_input)
 		return;
+	if (!entry->noop && w->space.is_full && !entry->continues_job) {
+		attempt_give_back(w, entry, DISK_FULL_REASON, outbox);
+		return;
+	}
 	if (!entry->noop) {
 		keeper_client_spawn(w, entry, outbox);
 		return;
@@ -594,10 +601,21 @@ static void start_attempt(struct worker *w, struct spool_entry *entry, uint64_t 
 	attempt_ended(w, entry, outbox);
 }
 
+/* A job that is under way goes on: its next step may be the one that frees the space. */
+static bool needs_disk_space(const struct worker *w, const struct spool_entry *entry)
+{
+	if (entry->noop || entry->continues_job || entry->kill_requested || w->stopping)
+		return false;
+	return entry->unstarted && session_has_lease(&w->session, w->now_us) &&
+	       keeper_client_is_ready(w) && !w->restarting;
+}
+
 static void advance_attempt(struct worker *w, struct spool_entry *entry, uint64_t wall_us,
 			    struct outbox *outbox)
 {
 	if (entry->state == SPOOL_ACCEPTED && worker_epoch_is_synced(w)) {
+		if (needs_disk_space(w, entry) && !disk_space_is_known(w, outbox))
+			return;
 		if (w->stopping && entry->unstarted)
 			attempt_give_back(w, entry, "the worker is shutting down", outbox);
 		else if (entry->kill_requested && entry->unstarted)

@@ -6,6 +6,7 @@
  *   workdirs.c       workdirs shared by a job's steps
  *   keeper_client.c  keeper connection and inventory reconciliation
  *   shutdown.c       agent restart and shutdown
+ *   disk_space.c     measuring free space
  *   retention.c      eviction of old output */
 #ifndef SCHED_WORKER_INTERNAL_H
 #define SCHED_WORKER_INTERNAL_H
@@ -13,6 +14,7 @@
 #include "core/base/clock_step.h"
 #include "sched/proto/keeper_protocol.h"
 #include "sched/worker/director_session.h"
+#include "sched/worker/health_check.h"
 #include "sched/worker/held_terms.h"
 #include "sched/worker/host_load.h"
 #include "sched/worker/moves.h"
@@ -42,6 +44,16 @@ enum keeper_state {
 	KEEPER_READY,
 };
 
+#define DISK_FULL_REASON "the disk of its data directory is full"
+
+struct disk_space {
+	uint64_t token; /* of the measurement in flight; 0: none */
+	uint64_t requested_us, sampled_us;
+	bool guards_starts;
+	bool has_waiter; /* an attempt waits for the measurement */
+	bool is_full;
+};
+
 struct worker {
 	struct id self;
 	uint64_t boot;
@@ -60,8 +72,6 @@ struct worker {
 	uint64_t output_keep_us;
 	uint64_t spool_max;
 	uint64_t next_retention_us;
-	uint64_t next_space_check_us; /* only while jobs are active */
-	uint64_t space_check_token;   /* of the read in flight; 0: none */
 	char data_dir[WORKER_DATA_DIR_MAX];
 	char path[KEEPER_TEXT_MAX];
 	char home[KEEPER_TEXT_MAX];
@@ -77,6 +87,9 @@ struct worker {
 	struct worker_moves moves;
 	struct session_refusals session_refusals;
 	struct workdir_table workdirs;
+	struct disk_space space;
+	struct health_check health_check;
+	char advertised_problem[SELF_TEST_DETAIL_MAX];
 	struct host_load load;
 	uint64_t cpu_token, memory_token; /* of the latest load sample; 0: none */
 
@@ -104,6 +117,7 @@ struct worker {
 	 * replacement. */
 	bool has_keeper;
 	bool keeper_inherited;         /* it predates this agent and may be another version */
+	bool keeper_is_old;            /* it is of another release */
 	uint64_t keeper_idle_since_us; /* 0: busy, or not due for replacement */
 	/* Jobs that the keeper runs without a live spool entry. They are killed before
 	 * attaching. */
@@ -204,11 +218,18 @@ static inline bool keeper_client_is_ready(const struct worker *w)
 uint64_t output_retention_estimate_bytes(const struct worker *w, const struct spool_entry *entry);
 /* Evict the oldest output early. */
 void output_retention_handle_disk_full(struct worker *w, struct outbox *outbox);
-/* Check free space and apply the age and size limits when due. */
+void output_retention_handle_free_space(struct worker *w, uint64_t free_bytes,
+					struct outbox *outbox);
+/* Apply the age and size limits when due. */
 void output_retention_turn(struct worker *w, struct outbox *outbox);
 uint64_t output_retention_deadline_us(const struct worker *w);
-/* Returns false if the read is not the free-space check. */
-bool output_retention_handle_read(struct worker *w, const struct event *event,
-				  struct outbox *outbox);
+
+/* --- disk_space.c --- */
+/* Whether `space.is_full` is recent enough to start a job. If not, a measurement is under way. */
+bool disk_space_is_known(struct worker *w, struct outbox *outbox);
+void disk_space_turn(struct worker *w, struct outbox *outbox);
+uint64_t disk_space_deadline_us(const struct worker *w);
+/* Returns false if the read is not the measurement. */
+bool disk_space_handle_read(struct worker *w, const struct event *event, struct outbox *outbox);
 
 #endif

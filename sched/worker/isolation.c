@@ -52,8 +52,9 @@ const char *isolation_status(const struct isolation *isolation)
 const struct self_test *isolation_self_test(const struct isolation *isolation)
 {
 	static const struct self_test old_keeper = {
-		SELF_TEST_FAILED,
-		SELF_TEST_NO_ISOLATION ": the previous version's keeper runs until its jobs end"};
+		.result = SELF_TEST_FAILED,
+		.detail = SELF_TEST_NO_ISOLATION
+		": the previous version's keeper runs until its jobs end"};
 
 	if (!isolation_has_failed(isolation) || isolation->launch_test.result == SELF_TEST_FAILED)
 		return &isolation->launch_test;

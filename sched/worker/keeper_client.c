@@ -441,8 +441,11 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 	const uint32_t capabilities = isolation_set_launcher(
 		&w->isolation, &message->list_end.launcher_test, message->list_end.capabilities);
 	const bool retested = update_self_test(w, outbox);
+	const bool is_old = strcmp(message->list_end.release, WITAN_VERSION) != 0 &&
+			    message->list_end.started_us < w->session.started_us;
 	bool lost = false, capabilities_changed = w->session.attached &&
-						  (retested || w->capabilities != capabilities);
+						  (retested || w->capabilities != capabilities ||
+						   w->keeper_is_old != is_old);
 
 	if (w->spool.torn_files > 0)
 		outbox_log(outbox, LOG_LEVEL_WARN,
@@ -457,6 +460,7 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 	w->keeper_state = KEEPER_READY;
 	w->keeper_failures = 0;
 	w->has_keeper = true;
+	w->keeper_is_old = is_old;
 	w->capabilities = capabilities;
 	w->keeper_inherited = message->list_end.started_us < w->session.started_us;
 	for (uint32_t i = 0; i < w->spool.count; i++) {

@@ -5,10 +5,9 @@
 #include "sched/worker/unfetched.h"
 
 /* ten minutes; retention is measured in days */
-#define RETENTION_INTERVAL_US   UINT64_C(600000000)
-#define EVICT_DIVISOR           8u  /* on a full disk, evict at least an eighth */
-#define EVICTIONS_MAX           64u /* per turn */
-#define SPACE_CHECK_INTERVAL_US UINT64_C(2000000)
+#define RETENTION_INTERVAL_US UINT64_C(600000000)
+#define EVICT_DIVISOR         8u  /* on a full disk, evict at least an eighth */
+#define EVICTIONS_MAX         64u /* per turn */
 /* Headroom for what running jobs write between two checks. */
 #define FREE_SPACE_MIN (UINT64_C(256) << 20)
 
@@ -86,46 +85,19 @@ void output_retention_handle_disk_full(struct worker *w, struct outbox *outbox)
 		drop_output_blocking_status(w, outbox);
 }
 
-/* Job output bypasses the agent, and jobs fail on a full disk. So free space is monitored while any
- * job is active. */
-static bool any_job_active(const struct worker *w)
+void output_retention_handle_free_space(struct worker *w, uint64_t free_bytes,
+					struct outbox *outbox)
 {
-	uint32_t i = w->spool.idle_count;
-
-	while (i < w->spool.count && !spool_entry_uses_slot(w->spool.entries[i]))
-		i++;
-	return i < w->spool.count;
-}
-
-static void check_free_space(struct worker *w, struct outbox *outbox)
-{
-	if (w->space_check_token != 0 || w->now_us < w->next_space_check_us || !any_job_active(w))
-		return;
-	w->next_space_check_us = w->now_us + SPACE_CHECK_INTERVAL_US;
-	w->space_check_token = ++w->last_token;
-	outbox_read(outbox, "spool", 0, 0, w->space_check_token);
-}
-
-bool output_retention_handle_read(struct worker *w, const struct event *event,
-				  struct outbox *outbox)
-{
-	if (w->space_check_token == 0 || event->read.token != w->space_check_token)
-		return false;
-	w->space_check_token = 0;
 	/* On a small disk, do not demand more headroom than spool_max. */
 	uint64_t min =
 		w->spool_max > 0 && w->spool_max < FREE_SPACE_MIN ? w->spool_max : FREE_SPACE_MIN;
-	if (event->read.free_bytes > 0 && event->read.free_bytes < min)
-		(void)free_space(w, min - event->read.free_bytes, "nearly full", outbox);
-	return true;
+	if (free_bytes < min)
+		(void)free_space(w, min - free_bytes, "nearly full", outbox);
 }
 
 uint64_t output_retention_deadline_us(const struct worker *w)
 {
-	bool space_check_first = w->space_check_token == 0 &&
-				 w->next_space_check_us < w->next_retention_us && any_job_active(w);
-
-	return space_check_first ? w->next_space_check_us : w->next_retention_us;
+	return w->next_retention_us;
 }
 
 /* A lost attempt has no end time. Age its output from when the loss was noticed. */
@@ -144,7 +116,6 @@ void output_retention_turn(struct worker *w, struct outbox *outbox)
 					  ? wall_us - w->output_keep_us
 					  : 0;
 
-	check_free_space(w, outbox);
 	if (w->now_us < w->next_retention_us)
 		return;
 	timestamp_lost_attempts(w);

@@ -108,6 +108,7 @@ struct spool_entry {
 	bool in_keeper;            /* the keeper holds it, or was sent SPAWN */
 	bool assignment_written;   /* or the write is in flight */
 	bool noop;                 /* needs no process */
+	bool continues_job;        /* an earlier step has created its workdir */
 	bool listed;               /* seen in the keeper's latest inventory */
 	bool owns_workdir;         /* has a private `work` directory */
 	bool clean;                /* ended and left no files */

@@ -59,6 +59,8 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 	copy_or_default(w->user, sizeof(w->user), config->user, "");
 	w->any_user = config->any_user;
 	w->isolation.config = config->isolation;
+	w->space.guards_starts = config->checks_disk_space;
+	health_check_init(&w->health_check, &config->health_check);
 	buffer_init(&w->scratch, FRAME_MAX);
 	held_terms_init(&w->held_terms);
 	spool_init(&w->spool);
@@ -82,6 +84,7 @@ void worker_close(struct worker *w)
 	if (w == NULL)
 		return;
 	output_server_fini(&w->output_server);
+	health_check_fini(&w->health_check);
 	workdir_table_fini(&w->workdirs);
 	spool_fini(&w->spool);
 	held_terms_fini(&w->held_terms);
@@ -99,10 +102,20 @@ uint32_t worker_slots(const struct worker *w)
 	return w->slots;
 }
 
+/* A scheduler that runs no jobs has none. */
+static const char *health_problem(const struct worker *w)
+{
+	if (w->slots_withdrawn)
+		return "";
+	return w->space.is_full ? DISK_FULL_REASON : w->health_check.problem;
+}
+
 struct worker_health worker_health(const struct worker *w)
 {
 	return (struct worker_health){.registered = w->registered,
+				      .problem = health_problem(w),
 				      .has_keeper = w->has_keeper,
+				      .has_old_keeper = w->keeper_is_old,
 				      .capabilities = w->capabilities,
 				      .isolation = isolation_status(&w->isolation),
 				      .launcher_problem = w->isolation.launcher_test.detail,
@@ -124,6 +137,22 @@ static enum held_state held_state(const struct spool_entry *entry)
 									      : HELD_ACCEPTED;
 }
 
+/* Other problems travel as the self-test's result, which directors of earlier releases show too. */
+static struct self_test advertised_test(const struct worker *w)
+{
+	struct self_test test = {.result = SELF_TEST_FAILED, .finishes_jobs = true};
+
+	if (w->self_test.result == SELF_TEST_FAILED)
+		return w->self_test;
+	snprintf(test.detail, sizeof(test.detail), "%s", health_problem(w));
+	if (test.detail[0] != '\0')
+		return test;
+	if (w->keeper_is_old && w->self_test.result != SELF_TEST_DEGRADED)
+		return self_test_of(SELF_TEST_DEGRADED, "its keeper is of an earlier release",
+				    "it is replaced once the worker is idle or drained");
+	return w->self_test;
+}
+
 static void send_attach(struct worker *w, const struct peer *to, struct outbox *outbox)
 {
 	static const struct attach_request none;
@@ -137,9 +166,10 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 	memcpy(request->machine_boot, w->machine_boot, sizeof(request->machine_boot));
 	request->highest_fence = w->session.highest_fence;
 	if (w->accepting && !w->slots_withdrawn && !w->restarting) {
-		request->slots = w->self_test.result == SELF_TEST_FAILED ? 0 : w->slots;
-		request->self_test = w->self_test;
+		request->self_test = advertised_test(w);
+		request->slots = request->self_test.result == SELF_TEST_FAILED ? 0 : w->slots;
 	}
+	request->runs_jobs = !w->slots_withdrawn;
 	request->capacity = w->capacity;
 	request->complete = true;
 	request->schema_version = w->schema_version;
@@ -445,6 +475,26 @@ void worker_set_slots(struct worker *w, uint64_t now_us, uint32_t slots, struct 
 		advertise_slots(w, now_us, outbox);
 }
 
+void worker_set_health_check(struct worker *w, const struct health_check_config *config)
+{
+	health_check_configure(&w->health_check, config);
+}
+
+static bool health_has_changed(const struct worker *w)
+{
+	return strcmp(w->advertised_problem, health_problem(w)) != 0;
+}
+
+static void health_turn(struct worker *w, struct outbox *outbox)
+{
+	if (!w->slots_withdrawn)
+		health_check_turn(&w->health_check, w->name, w->data_dir, w->now_us, outbox);
+	if (!health_has_changed(w))
+		return;
+	snprintf(w->advertised_problem, sizeof(w->advertised_problem), "%s", health_problem(w));
+	advertise_slots(w, w->now_us, outbox);
+}
+
 /* --- Event dispatch --- */
 
 static void handle_frame(struct worker *w, const struct event *event, struct outbox *outbox)
@@ -518,6 +568,8 @@ void worker_step(struct worker *w, const struct event *event, struct outbox *out
 	else if (event->kind == EVENT_CONGESTED)
 		output_server_set_congested(&w->output_server, event->stream.conn,
 					    event->stream.congested);
+	else if (event->kind == EVENT_FETCHED)
+		health_check_handle_result(&w->health_check, event, outbox);
 	else if (event->kind == EVENT_KEEPER)
 		keeper_client_handle_event(w, event, outbox);
 	else if (event->kind == EVENT_DISK && event->disk.token != 0 &&
@@ -526,12 +578,14 @@ void worker_step(struct worker *w, const struct event *event, struct outbox *out
 	else if (event->kind == EVENT_DISK)
 		attempt_handle_write(w, event, outbox);
 	else if (event->kind == EVENT_READ && !handle_load_sample(w, event) &&
-		 !output_retention_handle_read(w, event, outbox) &&
+		 !disk_space_handle_read(w, event, outbox) &&
 		 !output_server_handle_read(&w->output_server, event, outbox))
 		attempt_handle_read(w, event, outbox);
 	keeper_client_turn(w, outbox);
 	worker_turn(w, outbox);
 	attempts_turn(w, outbox);
+	disk_space_turn(w, outbox);
+	health_turn(w, outbox);
 	workdirs_turn(w, outbox);
 	moves_turn(w, outbox);
 	output_retention_turn(w, outbox);
@@ -542,8 +596,11 @@ uint64_t worker_deadline_us(const struct worker *w)
 {
 	uint64_t due_us = session_deadline_us(&w->session, keeper_client_is_ready(w));
 
-	if (w->input_check_due)
+	if (w->input_check_due || health_has_changed(w))
 		return w->now_us;
+	if (!w->slots_withdrawn)
+		due_us = min_u64(due_us, health_check_deadline_us(&w->health_check));
+	due_us = min_u64(due_us, disk_space_deadline_us(w));
 	due_us = min_u64(due_us, keeper_client_deadline_us(w));
 	due_us = min_u64(due_us, attempts_deadline_us(w));
 	due_us = min_u64(due_us, moves_deadline_us(w));

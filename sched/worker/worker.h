@@ -36,6 +36,7 @@
 #include "sched/proto/job_files.h"
 #include "sched/proto/resources.h"
 #include "sched/proto/self_test.h"
+#include "sched/worker/health_check.h"
 #include "sched/worker/isolation.h"
 
 struct worker_config {
@@ -66,6 +67,8 @@ struct worker_config {
 	const char *user; /* default job user; NULL or "": the keeper chooses */
 	bool any_user;    /* the agent is root, so a job may name any user */
 	struct isolation_config isolation;
+	struct health_check_config health_check; /* copied */
+	bool checks_disk_space; /* measure it before jobs start, and refuse them if it is full */
 };
 
 struct worker;
@@ -75,7 +78,7 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 			   uint64_t now_us, char error[200]);
 void worker_close(struct worker *w);
 /* Process one event: NOTIFY_MEMBER, LINK, FRAME (director messages and RPC_OUTPUT), CONGESTED,
- * KEEPER, DISK, READ or WAKE. */
+ * KEEPER, DISK, READ, FETCHED or WAKE. */
 void worker_step(struct worker *w, const struct event *event, struct outbox *outbox);
 /* When the worker next needs EVENT_WAKE, or UINT64_MAX. */
 uint64_t worker_deadline_us(const struct worker *w);
@@ -106,6 +109,7 @@ void worker_set_slots(struct worker *w, uint64_t now_us, uint32_t slots, struct 
 /* Set what jobs may reserve. Running attempts beyond it continue. */
 void worker_set_capacity(struct worker *w, uint64_t now_us, const struct resources *capacity,
 			 struct outbox *outbox);
+void worker_set_health_check(struct worker *w, const struct health_check_config *config);
 
 struct input_status {
 	bool ready;
@@ -140,8 +144,10 @@ uint32_t worker_running_count(const struct worker *w);
 uint32_t worker_slots(const struct worker *w);
 
 struct worker_health {
-	bool registered; /* with a director, at any time since the agent started */
-	bool has_keeper; /* the following are known */
+	bool registered;     /* with a director, at any time since the agent started */
+	const char *problem; /* a full disk or a failed health check; else "" */
+	bool has_keeper;     /* the following are known */
+	bool has_old_keeper;
 	uint32_t capabilities;
 	struct self_test self_test;
 	const char *isolation; /* see isolation_status() */

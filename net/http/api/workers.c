@@ -73,17 +73,26 @@ void jobs_explain_placement(struct api_call *call, enum err encoded)
 
 /* --- actions --- */
 
+#define REASON_FIELD                                                                               \
+	FIELD("reason", STRING, "Shown until the worker is enabled again",                         \
+	      .max = WORKER_ADMIN_REASON_MAX)
+
 static const struct api_field drain_fields[] = {
 	FIELD("deadline_ms", INTEGER, "Terminate the jobs that still run after this time",
 	      .max = DRAIN_MAX_MS),
+	REASON_FIELD,
 	{0},
 };
 static const struct api_schema drain_schema = {"DrainRequest", drain_fields, NULL};
+
+static const struct api_field disable_fields[] = {REASON_FIELD, {0}};
+static const struct api_schema disable_schema = {"DisableRequest", disable_fields, NULL};
 
 static const struct api_field result_fields[] = {
 	FIELD("name", STRING, "The worker's name", .required = true),
 	FIELD("jobs", INTEGER, "Jobs assigned to it", .required = true),
 	FIELD("draining", BOOL, "It is being drained", .required = true),
+	FIELD("reason_stored", BOOL, "If a reason was given: false until all nodes are upgraded"),
 	FIELD("unfetched_results", INTEGER,
 	      "After a drain: job results that have yet to move from this worker. If it is "
 	      "unreachable, all that were saved there"),
@@ -136,6 +145,9 @@ static void respond_with_worker(struct api_call *call, const struct worker_admin
 {
 	call->result = json_pack("{s:o,s:o,s:b}", "name", value_from_string(worker->name), "jobs",
 				 value_from_u64(worker->job_count), "draining", worker->draining);
+	if (value_bytes(call->input, "reason").len > 0)
+		json_object_set_new(call->result, "reason_stored",
+				    json_boolean(worker->has_reason));
 	if (call->operation->action == WORKER_ACTION_DRAIN)
 		count_unfetched_results(call);
 	else
@@ -164,6 +176,7 @@ static void apply_action(struct api_call *call)
 		.deadline_ms = value_u64(call->input, "deadline_ms", 0)};
 
 	memcpy(request.node, call->name, sizeof(request.node));
+	value_copy(call->input, "reason", request.reason, sizeof(request.reason));
 	api_rpc(call, RPC_WORKER_ADMIN, worker_admin_request_encode(&request, api_arguments(call)),
 		on_action);
 }
@@ -177,11 +190,8 @@ const struct api_operation api_worker_drain = {
 };
 
 const struct api_operation api_worker_disable = {
-	ACTION(DISABLE),
-	.id = "disableWorker",
-	.summary = "Stop assigning jobs to a worker",
-	.repeatable = true,
-	.response = &result_schema,
+	ACTION(DISABLE),    .id = "disableWorker",   .summary = "Stop assigning jobs to a worker",
+	.repeatable = true, .body = &disable_schema, .response = &result_schema,
 };
 
 const struct api_operation api_worker_enable = {

@@ -39,6 +39,7 @@
 #include "sched/director/control/services/calendar_runner.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
+#include "sched/director/control/workers/failing_workers.h"
 #include "sched/director/control/workers/launch_tickets.h"
 #include "sched/director/control/workers/lease_extension.h"
 #include "sched/director/control/workers/leases.h"
@@ -88,6 +89,7 @@ struct director {
 	struct calendar_runner_state calendar_runner;
 	struct deferred_actions deferred_actions;
 	struct event_log_state event_log;
+	struct failing_workers_state failing_workers;
 	struct failover_state failover;
 	struct gangs_state gangs;
 	struct inputs_state inputs;

@@ -324,6 +324,8 @@ static int compare_classes(const void *a, const void *b)
 		order = bytes_cmp(x->constraints, y->constraints);
 	if (order == 0)
 		order = job_size_compare(&x->size, &y->size);
+	if (order == 0)
+		order = id_cmp(x->failed_worker, y->failed_worker);
 	return order ? order
 		     : (x->required_capabilities > y->required_capabilities) -
 			       (x->required_capabilities < y->required_capabilities);
@@ -331,13 +333,14 @@ static int compare_classes(const void *a, const void *b)
 
 static struct job_class *find_or_add_class(struct fair_queue *queue, const char *group,
 					   struct bytes constraints, uint32_t required_capabilities,
-					   const struct job_size *size)
+					   const struct job_size *size, struct id failed_worker)
 {
 	const size_t named_len = size->named ? sizeof(*size->named) : 0;
 	struct job_class key = {.group = worker_group_ref(queue->workers, group),
 				.constraints = constraints,
 				.required_capabilities = required_capabilities,
-				.size = *size};
+				.size = *size,
+				.failed_worker = failed_worker};
 	struct job_class *job_class;
 	struct job_class **found = tfind(&key, &queue->classes, compare_classes);
 
@@ -400,8 +403,8 @@ static int compare_flows(const void *a, const void *b)
 {
 	const struct job_flow *x = a, *y = b;
 
-	if (x->job_class != y->job_class)
-		return x->job_class->serial < y->job_class->serial ? -1 : 1;
+	if (x->shared_class != y->shared_class)
+		return x->shared_class->serial < y->shared_class->serial ? -1 : 1;
 	if (x->submitter->owner != y->submitter->owner)
 		return strcmp(x->submitter->owner->key, y->submitter->owner->key);
 	return (int)x->submitter->priority - (int)y->submitter->priority;
@@ -414,21 +417,19 @@ static void free_flow(struct fair_queue *queue, struct job_flow *flow)
 	LIST_REMOVE(flow, submitter_link);
 	if (LIST_EMPTY(&flow->submitter->all_flows))
 		free_submitter(queue, flow->submitter);
-	if (--flow->job_class->ref_count == 0)
-		free_class(queue, flow->job_class);
+	queue->avoiding_flows -= !id_is_none(flow->shared_class->failed_worker);
+	queue->avoiding_flows -= flow->private_class != NULL;
+	if (--flow->shared_class->ref_count == 0)
+		free_class(queue, flow->shared_class);
+	free(flow->private_class);
 	free(flow);
 }
 
-struct job_flow *fair_queue_ref_flow(struct fair_queue *queue, const char *group,
-				     struct bytes constraints, uint32_t required_capabilities,
-				     const struct job_size *size, const char *owner_key,
-				     uint32_t priority)
+static struct job_flow *ref_flow(struct fair_queue *queue, struct job_class *job_class,
+				 struct submitter *submitter)
 {
-	must(priority <= JOB_PRIORITY_MAX);
 	const struct job_flow key = {
-		.job_class =
-			find_or_add_class(queue, group, constraints, required_capabilities, size),
-		.submitter = find_or_add_submitter(queue, owner_key, priority)};
+		.job_class = job_class, .shared_class = job_class, .submitter = submitter};
 	struct job_flow **found = tfind(&key, &queue->flows, compare_flows);
 
 	if (found) {
@@ -441,10 +442,34 @@ struct job_flow *fair_queue_ref_flow(struct fair_queue *queue, const char *group
 	flow->ref_count = 1;
 	TAILQ_INIT(&flow->jobs);
 	LIST_INSERT_HEAD(&flow->submitter->all_flows, flow, submitter_link);
-	flow->job_class->ref_count++;
+	job_class->ref_count++;
+	queue->avoiding_flows += !id_is_none(job_class->failed_worker);
 	found = tsearch(flow, &queue->flows, compare_flows);
 	must(found && *found == flow);
 	return flow;
+}
+
+struct job_flow *fair_queue_ref_flow(struct fair_queue *queue, const char *group,
+				     struct bytes constraints, uint32_t required_capabilities,
+				     const struct job_size *size, const char *owner_key,
+				     uint32_t priority)
+{
+	must(priority <= JOB_PRIORITY_MAX);
+	struct job_class *job_class =
+		find_or_add_class(queue, group, constraints, required_capabilities, size, id_none);
+
+	return ref_flow(queue, job_class, find_or_add_submitter(queue, owner_key, priority));
+}
+
+struct job_flow *fair_queue_ref_retry_flow(struct fair_queue *queue, const struct job_flow *flow,
+					   struct id failed_worker)
+{
+	const struct job_class *like = flow->shared_class;
+	struct job_class *job_class =
+		find_or_add_class(queue, like->group->name, like->constraints,
+				  like->required_capabilities, &like->size, failed_worker);
+
+	return ref_flow(queue, job_class, flow->submitter);
 }
 
 void fair_queue_unref_flow(struct fair_queue *queue, struct job_flow *flow)
@@ -559,6 +584,55 @@ void fair_queue_reorder(struct fair_queue *queue, struct owner_entry *owner)
 			relink_flow(queue, flow);
 			sync_class(queue, flow->job_class);
 		}
+}
+
+/* It borrows from the shared class, to which the flow keeps its reference. */
+static void add_private_class(struct fair_queue *queue, struct job_flow *flow)
+{
+	const struct job_class *shared = flow->shared_class;
+
+	flow->private_class = malloc(sizeof(*flow->private_class));
+	must(flow->private_class);
+	*flow->private_class =
+		(struct job_class){.group = shared->group,
+				   .constraints = shared->constraints,
+				   .required_capabilities = shared->required_capabilities,
+				   .size = shared->size,
+				   .failed_worker = shared->failed_worker,
+				   .serial = ++queue->last_class_serial};
+	queue->avoiding_flows++;
+}
+
+bool fair_queue_update_class(struct fair_queue *queue, struct job_flow *flow)
+{
+	const bool is_private = flow->submitter->owner->streaks.suspected_count > 0;
+	struct job_class *old = flow->job_class;
+
+	if (is_private == (old != flow->shared_class))
+		return false;
+	if (!flow->private_class)
+		add_private_class(queue, flow);
+	release_holds(queue, flow);
+	fair_queue_unblock(queue, old); /* it may be blocked on behalf of this flow */
+	unlink_flow(flow);
+	sync_class(queue, old);
+	flow->job_class = is_private ? flow->private_class : flow->shared_class;
+	fair_queue_unblock(queue, flow->job_class); /* no worker has searched for this flow */
+	relink_flow(queue, flow);
+	sync_class(queue, flow->job_class);
+	return true;
+}
+
+void fair_queue_reconsider(struct fair_queue *queue, const struct owner_entry *owner)
+{
+	const struct submitter *submitter;
+	const struct job_flow *flow;
+
+	LIST_FOREACH (submitter, &owner->submitters, owner_link)
+		LIST_FOREACH (flow, &submitter->all_flows, submitter_link)
+			if (flow->job_class->block.avoidance != AVOID_NONE ||
+			    flow->job_class == flow->private_class)
+				fair_queue_unblock(queue, flow->job_class);
 }
 
 /* --- blocked classes --- */

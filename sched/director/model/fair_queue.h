@@ -16,6 +16,9 @@
  * A class can have a flow for each of thousands of owners. Only its first few are blocked and
  * unblocked with it. The others are in its overflow, and come out one by one as their turn comes.
  *
+ * While a worker is paused for an owner, its flows can be placed differently from the others of their
+ * class. Each then gets a private copy of the class when its turn comes.
+ *
  * The lists are intrusive: adding a job to a flow allocates nothing, and any job can be removed.
  *
  * Invariants:
@@ -48,12 +51,20 @@ struct job_need {
 #define WAIT_BITS_WORKERS 63u
 #define WAIT_BIT_GROUP    (UINT64_C(1) << WAIT_BITS_WORKERS)
 
+/* The workers that a job stays away from (sched/director/placement/avoidance.h). */
+enum avoidance {
+	AVOID_NONE,
+	AVOID_PAUSED,
+	AVOID_FOR_RETRY, /* those, and the class's failed_worker */
+};
+
 /* What a blocked class waits for. */
 struct class_block {
 	/* The wait bits of the workers that could run it, or WAIT_BIT_GROUP if its group is full. */
 	uint64_t wait_mask;
 	struct job_need need;
 	enum bottleneck bottleneck;
+	enum avoidance avoidance;
 	bool needs_slot; /* its first job cannot be pre-assigned */
 };
 
@@ -65,8 +76,9 @@ struct job_class {
 	/* EXEC_CAP_* bits. */
 	uint32_t required_capabilities;
 	struct job_size size;
-	uint64_t serial;    /* unique within the queue, from 1 */
-	uint32_t ref_count; /* flows */
+	struct id failed_worker; /* for retries, where their last attempt failed; else id_none */
+	uint64_t serial;         /* unique within the queue, from 1 */
+	uint32_t ref_count;      /* flows */
 	LIST_HEAD(, job_flow) active;
 	uint32_t active_count;
 	struct flow_tree overflow;
@@ -86,7 +98,9 @@ struct job_flow {
 	struct flow_tree *tree; /* the one that it is in, or NULL */
 	struct stamp_list jobs;
 	struct submitter *submitter;
-	struct job_class *job_class;
+	struct job_class *job_class; /* one of the next two */
+	struct job_class *shared_class;
+	struct job_class *private_class; /* owned; NULL until it is first needed */
 	enum flow_state state;
 	LIST_ENTRY(job_flow) class_link; /* while it is active */
 	LIST_ENTRY(job_flow) submitter_link;
@@ -123,10 +137,11 @@ struct fair_queue {
 	/* Submitters with blocked flows. Those that have none left are removed lazily. */
 	LIST_HEAD(, submitter) blocked;
 	uint64_t last_flow_serial, last_blocked_serial;
-	uint32_t hold_count;    /* held workers */
-	uint64_t round_stamp;   /* logical clock that orders the submitters */
-	uint64_t table_version; /* workers->version at the last placement_unblock */
-	uint32_t count;         /* queued jobs, including blocked ones */
+	uint32_t avoiding_flows; /* those of retries, or with a private class */
+	uint32_t hold_count;     /* held workers */
+	uint64_t round_stamp;    /* logical clock that orders the submitters */
+	uint64_t table_version;  /* workers->version at the last placement_unblock */
+	uint32_t count;          /* queued jobs, including blocked ones */
 };
 
 void fair_queue_init(struct fair_queue *queue, struct worker_table *workers);
@@ -137,6 +152,9 @@ struct job_flow *fair_queue_ref_flow(struct fair_queue *queue, const char *group
 				     struct bytes constraints, uint32_t required_capabilities,
 				     const struct job_size *size, const char *owner_key,
 				     uint32_t priority);
+/* The same for the flow that differs from `flow` only in its class's failed_worker. */
+struct job_flow *fair_queue_ref_retry_flow(struct fair_queue *queue, const struct job_flow *flow,
+					   struct id failed_worker);
 void fair_queue_unref_flow(struct fair_queue *queue, struct job_flow *flow);
 /* Insert in stamp order, so that a requeued job regains its position. */
 void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node,
@@ -163,6 +181,11 @@ void fair_queue_remove_running(struct fair_queue *queue, const struct job_flow *
 void fair_queue_charge(struct fair_queue *queue, struct owner_entry *owner);
 /* Call when the owner's limits have changed, or the rank may have fallen. Visits each flow. */
 void fair_queue_reorder(struct fair_queue *queue, struct owner_entry *owner);
+/* Give the flow its private class if a worker is suspected for its owner, and otherwise the shared
+ * one. Returns true if that is a change. */
+bool fair_queue_update_class(struct fair_queue *queue, struct job_flow *flow);
+/* Call when the workers that the owner's jobs avoid change. Visits each flow. */
+void fair_queue_reconsider(struct fair_queue *queue, const struct owner_entry *owner);
 /* The limit that keeps the flow's next job from starting, or BOUND_NONE. */
 struct limit_excess fair_queue_find_excess(const struct fair_queue *queue,
 					   const struct job_flow *flow);

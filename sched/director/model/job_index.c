@@ -51,6 +51,7 @@ void job_index_fini(struct job_index *index)
 	free(index->table);
 	job_order_fini(&index->order);
 	timer_heap_fini(&index->timers);
+	timer_heap_fini(&index->retry_timers);
 	dependency_index_fini(&index->dependencies);
 	dependency_index_fini(&index->inputs);
 	array_index_fini(&index->arrays);
@@ -260,11 +261,14 @@ static void enqueue(struct job_index *index, struct job_entry *entry)
 	else
 		fair_queue_add(&index->fair_queue, entry->flow, &entry->queue_node,
 			       queue_stamp(index, entry));
+	if (!worker && !id_is_none(entry->flow->job_class->failed_worker))
+		timer_heap_add(&index->retry_timers, &entry->timer, RETRY_TIMER_UNSET);
 }
 
 static void stop_waiting(struct job_index *index, struct job_entry *entry)
 {
-	timer_heap_remove(&index->timers, &entry->timer);
+	timer_heap_remove(entry->queue_node.linked ? &index->retry_timers : &index->timers,
+			  &entry->timer);
 	if (!entry->queue_node.linked)
 		return;
 	if (entry->pinned)
@@ -413,6 +417,38 @@ static void update_allocation(struct job_entry *entry, const struct job *job)
 		entry->allocation->assigned_us = job->assigned_us;
 }
 
+/* The entry must not be waiting. */
+static void set_failed_worker(struct job_index *index, struct job_entry *entry, struct id worker)
+{
+	struct job_flow *old = entry->flow;
+
+	if (id_equal(old->job_class->failed_worker, worker))
+		return;
+	release_worker_slot(index, entry);
+	entry->flow = fair_queue_ref_retry_flow(&index->fair_queue, old, worker);
+	fair_queue_unref_flow(&index->fair_queue, old);
+}
+
+/* The worker that a queued job should not return to, or id_none. */
+static struct id worker_to_avoid(const struct job_entry *entry, const struct job *job)
+{
+	const bool has_group_affinity =
+		entry->flow->job_class->group->record.policy == POLICY_AFFINITY &&
+		job->spec.name[0];
+
+	if (entry->retry_wait_ended || has_group_affinity || !job_retry_may_move(job))
+		return id_none;
+	return job_failed_worker(job);
+}
+
+void job_index_end_retry_wait(struct job_index *index, struct job_entry *entry)
+{
+	entry->retry_wait_ended = true;
+	stop_waiting(index, entry);
+	set_failed_worker(index, entry, id_none);
+	enqueue(index, entry);
+}
+
 static void copy_from_record(struct job_index *index, struct job_entry *entry,
 			     const struct job *job)
 {
@@ -424,6 +460,10 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 		entry->own_placement = job_step_has_own_placement(job, job->step);
 		entry->flow = job_index_ref_flow(index, job);
 	}
+	if (entry->attempt != job->attempt)
+		entry->retry_wait_ended = false;
+	if (job->state == JOB_QUEUED)
+		set_failed_worker(index, entry, worker_to_avoid(entry, job));
 	update_allocation(entry, job);
 	entry->unsent = entry->unsent && job->state == JOB_EXECUTING;
 	if (!attempt_equal(job_entry_attempt(entry), job_attempt(job)))

@@ -12,7 +12,9 @@
  *  4. A job is in a worker's list, using one slot and its allocation, exactly while it is assigned.
  *  5. In a parallel block each step has its own entry, chained to the job's. Then 3 and 4 apply to
  *     the step entries instead of the job's, and they share its pending_token.
- *  6. An array is in the fair queue while it can start an element (array_index.h). */
+ *  6. An array is in the fair queue while it can start an element (array_index.h).
+ *  7. A retry that waits for another worker is in a flow whose class has a failed_worker. It is in
+ *     retry_timers exactly while it is in the fair queue. */
 #ifndef SCHED_DIRECTOR_MODEL_JOB_INDEX_H
 #define SCHED_DIRECTOR_MODEL_JOB_INDEX_H
 
@@ -72,10 +74,14 @@ struct job_entry {
 	bool resolves_image;        /* see ATTEMPT_RESOLVES_IMAGE */
 	bool owner_session_audited; /* by this director */
 	bool replicate : 1, has_inputs : 1, has_moved_results : 1, has_checkpoint : 1;
-	bool copy_queued : 1;  /* for result_copies.c */
-	bool counts_as_queued; /* in its owner's `queued` */
-	uint32_t array_slot;   /* in the array index, for arrays and elements; otherwise 0 */
+	bool copy_queued : 1;      /* for result_copies.c */
+	bool retry_wait_ended : 1; /* for this attempt number */
+	bool counts_as_queued;     /* in its owner's `queued` */
+	uint32_t array_slot;       /* in the array index, for arrays and elements; otherwise 0 */
 };
+
+/* The time of a new entry in retry_timers. The index has no clock, so the director sets it. */
+#define RETRY_TIMER_UNSET 1u
 
 struct job_slab;
 
@@ -88,6 +94,7 @@ struct job_index {
 	struct fair_queue fair_queue;
 	uint32_t queued_count; /* jobs in JOB_QUEUED */
 	struct timer_heap timers;
+	struct timer_heap retry_timers; /* on the monotonic clock */
 	struct dependency_index dependencies;
 	struct dependency_index inputs; /* of jobs and arrays that may still run or be retried */
 	/* In order of submission, except that a retried job goes to the end. Array elements are in
@@ -114,6 +121,8 @@ struct job_entry *job_index_update(struct job_index *index, const struct job *jo
 void job_index_remove(struct job_index *index, struct job_entry *entry);
 /* Set pending_token, or clear it with 0. This may dequeue or enqueue the job. */
 void job_index_set_pending(struct job_index *index, struct job_entry *entry, uint64_t token);
+/* Let a retry in retry_timers return to the worker on which it failed. */
+void job_index_end_retry_wait(struct job_index *index, struct job_entry *entry);
 /* Give one owner's active jobs to another. Visits every job. The keys must not be an entry's own. */
 void job_index_change_owner(struct job_index *index, const char *from_key, const char *to_key);
 /* Rebuild the index from the state. Records that do not decode are skipped and counted. */

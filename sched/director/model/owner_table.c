@@ -11,6 +11,7 @@
 static void free_owner(struct owner_entry *owner)
 {
 	resource_total_fini(&owner->running);
+	failure_streaks_fini(&owner->streaks);
 	free(owner->limits);
 	free(owner);
 }
@@ -76,7 +77,8 @@ struct owner_entry *owner_table_add(struct owner_table *table, const char *key)
 
 void owner_table_remove_if_unused(struct owner_table *table, struct owner_entry *owner)
 {
-	if (!LIST_EMPTY(&owner->submitters) || owner->limits || owner->share.use > 0)
+	if (!LIST_EMPTY(&owner->submitters) || owner->limits || owner->share.use > 0 ||
+	    owner->streaks.count > 0)
 		return;
 	const uint32_t i = lower_bound(table, owner->key);
 

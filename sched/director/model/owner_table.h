@@ -7,6 +7,7 @@
 
 #include "sched/auth/owner_limits.h"
 #include "sched/director/model/allocation.h"
+#include "sched/director/model/failure_streak.h"
 #include "sched/director/model/fair_share.h"
 
 struct submitter; /* sched/director/model/fair_queue.h */
@@ -17,6 +18,7 @@ struct owner_entry {
 	struct resource_total running; /* the assigned attempts */
 	uint32_t queued;               /* the other active jobs; an array is one */
 	struct share_account share;
+	struct failure_streaks streaks;
 	LIST_HEAD(, submitter) submitters;
 };
 
@@ -55,7 +57,7 @@ struct owner_entry *owner_table_find(const struct owner_table *table, const char
 const struct owner_entry *owner_table_get(const struct owner_table *table, const char *key);
 /* Find or create the entry. */
 struct owner_entry *owner_table_add(struct owner_table *table, const char *key);
-/* Free the entry if it has no jobs, limits or recorded use. */
+/* Free the entry if it has no jobs, limits, recorded use or failure streaks. */
 void owner_table_remove_if_unused(struct owner_table *table, struct owner_entry *owner);
 /* Copy the limits of an owner, or with NULL the defaults. Returns true if they changed; the
  * caller must then use fair_queue_reorder(). */

@@ -377,6 +377,8 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 	worker->reports_config = attach->shared_settings[0] != '\0';
 	worker->capabilities = attach->capabilities;
 	worker->unhealthy = attach->self_test.result == SELF_TEST_FAILED;
+	worker->finishes_jobs = attach->self_test.finishes_jobs;
+	worker->runs_jobs = attach->runs_jobs;
 	free(worker->self_test_detail);
 	worker->self_test_detail =
 		worker->unhealthy || attach->self_test.result == SELF_TEST_DEGRADED
@@ -451,9 +453,8 @@ bool worker_entry_is_drained(const struct worker_entry *worker)
 	       !worker_entry_first_pinned(worker);
 }
 
-const char *worker_entry_status_reason(const struct worker_table *table,
-				       const struct worker_entry *worker,
-				       char out[WORKER_ENTRY_REASON_MAX])
+static void describe_status(const struct worker_table *table, const struct worker_entry *worker,
+			    char out[WORKER_ENTRY_REASON_MAX])
 {
 	enum worker_status status = worker_entry_status(table, worker);
 
@@ -484,17 +485,40 @@ const char *worker_entry_status_reason(const struct worker_table *table,
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->shortage);
 	else if (status != WORKER_STATUS_DISCONNECTED && worker->self_test_detail)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->self_test_detail);
+}
+
+const char *worker_entry_status_reason(const struct worker_table *table,
+				       const struct worker_entry *worker,
+				       char out[WORKER_ENTRY_REASON_MAX])
+{
+	const char *given = worker->admin.reason;
+	char status[WORKER_ENTRY_REASON_MAX];
+
+	describe_status(table, worker, status);
+	const int len = snprintf(out, WORKER_ENTRY_REASON_MAX, "%s%s", given,
+				 given[0] && status[0] ? "; " : "");
+
+	snprintf(out + len, WORKER_ENTRY_REASON_MAX - (size_t)len, "%s", status);
+	text_sanitize(out, false); /* it may have been cut within a character */
 	return out;
+}
+
+const char *worker_entry_reject_detail(const struct worker_entry *worker)
+{
+	if (worker->admin.reason[0] != '\0')
+		return worker->admin.reason;
+	return worker->attached && worker->unhealthy ? worker->self_test_detail : NULL;
 }
 
 bool worker_entry_is_listed(const struct worker_entry *worker)
 {
 	/* An operator has to see the admin state in order to undo it. */
 	bool has_admin_state = worker->admin.disabled || worker->admin.draining;
+	const bool is_away = worker->is_working_scheduler && !worker->attached;
 
 	return (worker->registered || worker->attached) &&
 	       (!worker->is_scheduler || worker->slots > 0 || worker->used_slots > 0 ||
-		worker->unhealthy || has_admin_state);
+		worker->unhealthy || has_admin_state || is_away);
 }
 
 static bool is_ready(const struct worker_entry *worker)
@@ -544,6 +568,8 @@ bool worker_entry_can_run_pinned(const struct worker_table *table,
 	if (status == WORKER_STATUS_INCOMPATIBLE)
 		return worker->config_mismatch && worker->schema_version >= table->schema_version &&
 		       worker->used_slots < worker->slots;
+	if (status == WORKER_STATUS_UNHEALTHY)
+		return worker->finishes_jobs && worker->used_slots == 0;
 	return (status == WORKER_STATUS_DRAINING && worker->used_slots == 0) ||
 	       (status == WORKER_STATUS_CONNECTED && worker->admin.disabled &&
 		worker->used_slots < worker->slots);

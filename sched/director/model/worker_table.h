@@ -80,6 +80,7 @@ struct worker_entry {
 	struct worker_admin_state admin;
 	struct worker_absence absence;
 	uint32_t extension_ms;
+	bool is_working_scheduler;
 	struct resources capacity; /* see worker_table_set_capacity */
 	char *certified_labels;    /* `k=v,k=v`, or NULL; independent of `registered` */
 	/* Uncommitted changes to its record. It gets no new jobs until they commit. */
@@ -117,6 +118,8 @@ struct worker_entry {
 	bool attached_with_attempts;
 	uint32_t capabilities; /* EXEC_CAP_* bits */
 	bool unhealthy;
+	bool finishes_jobs;     /* although it is unhealthy */
+	bool runs_jobs;         /* as in its attach request */
 	char *self_test_detail; /* NULL unless the self-test found a problem */
 	uint64_t last_contact_us;
 	uint64_t lease_start_us; /* latest time at which a lease could have started */
@@ -153,7 +156,7 @@ struct worker_entry {
 	/* No flow that was blocked up to this serial fits: by pre-assignment, and in a free slot. */
 	uint64_t searched_serial[2];
 	uint64_t pinned_serial; /* of the first pinned job's class, at the last pass */
-	bool had_capacity;
+	bool had_capacity, was_alternative;
 };
 
 struct worker_table {
@@ -257,13 +260,15 @@ bool worker_entry_is_full(const struct worker_table *table, const struct worker_
  * allowed only while its jobs are short, so that the wait is too. */
 bool worker_entry_can_preassign(const struct worker_table *table,
 				const struct worker_entry *worker);
-/* True if the worker can run the next step of a job whose workdir it has. Disabled and draining
- * workers still finish such jobs; a draining one runs them one at a time. */
+/* True if the worker can run the next step of a job whose workdir it has. Disabled, draining and
+ * unhealthy workers still finish such jobs; the last two run them one at a time. */
 bool worker_entry_can_run_pinned(const struct worker_table *table,
 				 const struct worker_entry *worker);
 /* A short phrase for why the worker cannot take a job now, or NULL if it can. */
 const char *worker_entry_reject_reason(const struct worker_table *table,
 				       const struct worker_entry *worker);
+/* The operator's reason or the worker's own, if it is out of service for one. Otherwise NULL. */
+const char *worker_entry_reject_detail(const struct worker_entry *worker);
 /* Utilization of its scarcest resource, in thousandths. */
 uint32_t worker_entry_load(const struct worker_entry *worker);
 /* Pause assignments after the worker rejected one. `shortage` describes a resource that the machine

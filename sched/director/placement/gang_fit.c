@@ -17,6 +17,13 @@ static struct placement_requirements node_requirements(const struct job_flow *fl
 	return req;
 }
 
+enum avoidance gang_avoidance(const struct worker_table *table, const struct job_flow *flow)
+{
+	struct resource_set named;
+
+	return placement_avoidance(table, node_requirements(flow, &named));
+}
+
 enum gang_fit gang_fit(const struct worker_table *table, const struct worker_entry *worker,
 		       const struct job_flow *flow)
 {
@@ -83,7 +90,8 @@ const char *gang_pending_reason(const struct worker_table *table, const struct j
 	const struct job_size *size = &flow->job_class->size;
 	struct resource_set named;
 	const struct placement_requirements req = node_requirements(flow, &named);
-	uint32_t counts[GANG_NOW + 1] = {0}, matching = 0;
+	uint32_t counts[GANG_NOW + 1] = {0}, matching = 0, avoided = 0;
+	char note[40] = "";
 
 	for (uint32_t i = 0; i < table->count; i++) {
 		const enum placement_reject reject =
@@ -91,14 +99,17 @@ const char *gang_pending_reason(const struct worker_table *table, const struct j
 
 		counts[gang_fit(table, table->entries[i], flow)]++;
 		matching += placement_is_eligible(reject) || reject == PLACEMENT_TOO_SMALL;
+		avoided += reject == PLACEMENT_AVOIDED;
 	}
+	if (avoided > 0)
+		snprintf(note, sizeof(note), "; avoids %u after failures", avoided);
 	if (matching == 0 || counts[GANG_NOW] >= size->nodes || worker_group_is_full(req.group))
 		return placement_pending_reason(table, &req, out);
 	snprintf(out, PLACEMENT_REASON_MAX,
 		 "needs %u worker%s with room for %u task%s each; connected and large enough: %u, "
-		 "with room now: %u",
+		 "with room now: %u%s",
 		 size->nodes, size->nodes == 1 ? "" : "s", size->tasks_per_node,
 		 size->tasks_per_node == 1 ? "" : "s", counts[GANG_LATER] + counts[GANG_NOW],
-		 counts[GANG_NOW]);
+		 counts[GANG_NOW], note);
 	return out;
 }

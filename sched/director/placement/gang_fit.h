@@ -20,5 +20,7 @@ uint32_t gang_select(const struct worker_table *table, const struct job_flow *fl
 /* Explain why it waits. Returns `out`. */
 const char *gang_pending_reason(const struct worker_table *table, const struct job_flow *flow,
 				char out[PLACEMENT_REASON_MAX]);
+/* What the gang can avoid now. The other functions use the value in its class's `block`. */
+enum avoidance gang_avoidance(const struct worker_table *table, const struct job_flow *flow);
 
 #endif

@@ -7,7 +7,9 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "sched/director/model/constraint.h"
+#include "sched/director/placement/avoidance.h"
 
 /* --- filtering --- */
 
@@ -40,7 +42,10 @@ static enum placement_reject check_attributes(const struct worker_table *table,
 		return PLACEMENT_NOT_SCHEDULER;
 	if (!has_capabilities(worker, req))
 		return PLACEMENT_MISSING_CAPABILITY;
-	return fit_is_possible(worker, &req->need.size) ? PLACEMENT_OK : PLACEMENT_TOO_SMALL;
+	if (!fit_is_possible(worker, &req->need.size))
+		return PLACEMENT_TOO_SMALL;
+	return avoidance_reason(req->flow, req->avoidance, worker) ? PLACEMENT_AVOIDED
+								   : PLACEMENT_OK;
 }
 
 enum placement_reject placement_check(const struct worker_table *table,
@@ -93,6 +98,33 @@ static struct job_need find_need(const struct worker_table *table,
 	return best;
 }
 
+static bool has_enough_alternatives(const struct worker_table *table,
+				    const struct placement_requirements *req)
+{
+	const struct job_size *size = &req->flow->job_class->size;
+	uint32_t missing = size->nodes > 0 ? size->nodes : 1;
+
+	worker_group_refresh(table, req->group);
+	for (uint32_t i = 0; missing > 0 && i < req->group->member_count; i++) {
+		const struct worker_entry *worker = req->group->members[i].worker;
+
+		if (worker->attached && worker->slots < size->tasks_per_node)
+			continue;
+		missing -= avoidance_is_alternative(table, worker) &&
+			   check_attributes(table, worker, req) == PLACEMENT_OK;
+	}
+	return missing == 0;
+}
+
+enum avoidance placement_avoidance(const struct worker_table *table,
+				   struct placement_requirements req)
+{
+	req.avoidance = avoidance_wanted(req.flow);
+	while (req.avoidance != AVOID_NONE && !has_enough_alternatives(table, &req))
+		req.avoidance--;
+	return req.avoidance;
+}
+
 struct placement_requirements placement_blocked_requirements(const struct job_flow *flow)
 {
 	const struct job_class *job_class = flow->job_class;
@@ -104,6 +136,7 @@ struct placement_requirements placement_blocked_requirements(const struct job_fl
 		.allow_preassign = !job_class->block.needs_slot,
 		.need = job_class->block.need,
 		.flow = flow,
+		.avoidance = job_class->block.avoidance,
 	};
 }
 
@@ -113,16 +146,20 @@ struct placement_requirements placement_flow_requirements(const struct worker_ta
 	struct placement_requirements req = placement_blocked_requirements(flow);
 
 	req.allow_preassign = true;
+	req.avoidance = AVOID_NONE;
 	req.need = (struct job_need){.size = flow->job_class->size};
 	if (job_size_any(&req.need.size))
 		req.need = find_need(table, req);
+	req.avoidance = placement_avoidance(table, req);
 	return req;
 }
 
 struct class_block placement_block(const struct worker_table *table,
 				   const struct placement_requirements *req)
 {
-	struct class_block block = {.need = req->need, .needs_slot = !req->allow_preassign};
+	struct class_block block = {.need = req->need,
+				    .avoidance = req->avoidance,
+				    .needs_slot = !req->allow_preassign};
 
 	worker_group_refresh(table, req->group);
 	for (uint32_t i = 0; i < req->group->member_count; i++) {
@@ -260,6 +297,8 @@ __attribute__((format(printf, 2, 3))) static void append(struct reason_buffer *t
 	va_end(args);
 	must(len >= 0);
 	text->len += (size_t)len;
+	if (text->len >= PLACEMENT_REASON_MAX)
+		text_sanitize(text->out, false); /* it may have been cut within a character */
 }
 
 static void append_constraint(struct reason_buffer *text, const struct selector *constraint)
@@ -289,7 +328,7 @@ static const char *missing_feature(const struct worker_entry *worker,
 	if (missing & EXEC_CAPS_IMAGE)
 		return missing & EXEC_CAP_IMAGE_TOOLS ? LACKS_IMAGE_TOOLS : LACKS_IMAGE_KERNEL;
 	if (missing & ~(uint32_t)EXEC_CAPS_BASIC)
-		return "runs an older version; upgrade and restart its agent and keeper";
+		return "has an older agent or keeper; upgrade it, then drain and enable it";
 	return NULL;
 }
 
@@ -313,6 +352,14 @@ const char *placement_warning(const struct placement_requirements *req,
 		       resources_cpu_text((uint64_t)largest->cpu_percent).s);
 	append(&text, "; it runs there alone");
 	return out;
+}
+
+static const char *out_of_service_name(const struct worker_table *table,
+				       const struct worker_entry *worker)
+{
+	const enum worker_status status = worker_entry_status(table, worker);
+
+	return status == WORKER_STATUS_CONNECTED ? "disabled" : worker_status_name(status);
 }
 
 const char *placement_reject_reason(const struct worker_table *table,
@@ -355,6 +402,9 @@ const char *placement_reject_reason(const struct worker_table *table,
 	case PLACEMENT_TOO_SMALL:
 		append(&text, "%s", fit_too_small_reason(worker, requested_size(req)).s);
 		break;
+	case PLACEMENT_AVOIDED:
+		append(&text, "%s", avoidance_reason(req->flow, req->avoidance, worker));
+		break;
 	case PLACEMENT_NO_ROOM:
 		append(&text, "%s",
 		       fit_reason(worker, requested_size(req),
@@ -362,7 +412,11 @@ const char *placement_reject_reason(const struct worker_table *table,
 			       .s);
 		break;
 	case PLACEMENT_WORKER_UNAVAILABLE:
-		append(&text, "%s", worker_entry_reject_reason(table, worker));
+		if (worker_entry_reject_detail(worker))
+			append(&text, "%s: %s", out_of_service_name(table, worker),
+			       worker_entry_reject_detail(worker));
+		else
+			append(&text, "%s", worker_entry_reject_reason(table, worker));
 		break;
 	}
 	return out;
@@ -376,6 +430,7 @@ struct worker_counts {
 	uint32_t incapable; /* lacking a capability */
 	/* The last worker that was rejected for each reason, or NULL. */
 	const struct worker_entry *example[PLACEMENT_WORKER_UNAVAILABLE];
+	const struct worker_entry *explained; /* one that is out of service for a known reason */
 	uint32_t free, full;
 	uint32_t used, slots;
 	const char *reasons[8];
@@ -395,6 +450,8 @@ static void count_capable_worker(const struct worker_table *table,
 		reason = "without room";
 		counts->example[PLACEMENT_NO_ROOM] = worker;
 	}
+	if (worker_entry_reject_detail(worker))
+		counts->explained = worker;
 	counts->capable++;
 	counts->used += worker->used_slots;
 	counts->slots += worker->slots;
@@ -503,6 +560,7 @@ static void append_availability(const struct worker_counts *counts, bool unconst
 				struct reason_buffer *text)
 {
 	const char *qualifier = unconstrained ? "" : " eligible";
+	char name[NAME_MAX_LEN + 1];
 
 	if (counts->free > 0) {
 		append(text, "a worker is free; waiting for its turn in the queue");
@@ -516,6 +574,9 @@ static void append_availability(const struct worker_counts *counts, bool unconst
 		if (counts->incapable > 0)
 			append(text, ", %u unable to enforce its limits", counts->incapable);
 		append(text, "; no%s worker is free", qualifier);
+		if (counts->explained)
+			append(text, " (%s: %s)", worker_entry_name(counts->explained, name),
+			       worker_entry_reject_detail(counts->explained));
 	}
 }
 
@@ -552,6 +613,15 @@ static void append_no_room(const struct worker_table *table, const struct worker
 	       placement_reject_reason(table, worker, req, reason));
 }
 
+static void append_avoided(const struct worker_entry *worker,
+			   const struct placement_requirements *req, struct reason_buffer *text)
+{
+	char name[NAME_MAX_LEN + 1];
+
+	append(text, "it avoids %.24s, because %s; ", worker_entry_name(worker, name),
+	       avoidance_reason(req->flow, req->avoidance, worker));
+}
+
 const char *placement_pending_reason(const struct worker_table *table,
 				     const struct placement_requirements *req,
 				     char out[PLACEMENT_REASON_MAX])
@@ -561,6 +631,8 @@ const char *placement_pending_reason(const struct worker_table *table,
 	struct worker_counts counts = count_workers(table, req);
 
 	out[0] = '\0';
+	if (counts.example[PLACEMENT_AVOIDED] && counts.free == 0)
+		append_avoided(counts.example[PLACEMENT_AVOIDED], req, &text);
 	if (group != all && !group->has_record)
 		append(&text, "there is no group %s", group->name);
 	else if (worker_group_is_full(all))
@@ -575,6 +647,8 @@ const char *placement_pending_reason(const struct worker_table *table,
 		append(&text, "no worker is in group %s", group->name);
 	else if (counts.matching == 0)
 		append_unmet_constraint(table, req, &text);
+	else if (counts.capable == 0 && counts.example[PLACEMENT_AVOIDED])
+		append(&text, "waiting for another worker to reconnect");
 	else if (counts.capable == 0)
 		append_unsuitable(req, &counts, &text);
 	else if (counts.free == 0 && counts.example[PLACEMENT_NO_ROOM])
@@ -582,7 +656,8 @@ const char *placement_pending_reason(const struct worker_table *table,
 	else
 		append_availability(&counts,
 				    group == all && req->constraints.len == 0 &&
-					    !counts.example[PLACEMENT_TOO_SMALL],
+					    !counts.example[PLACEMENT_TOO_SMALL] &&
+					    !counts.example[PLACEMENT_AVOIDED],
 				    &text);
 	return out;
 }

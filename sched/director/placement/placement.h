@@ -1,6 +1,6 @@
 /* Placement: chooses the worker for a job, or explains why there is none, from the same filters.
  *
- * Workers are filtered by group, constraints, capabilities, size and availability. Of the rest,
+ * Workers are filtered by group, constraints, capabilities, size, failures and availability. Of the rest,
  * the highest member priority wins, then the group's policy decides, and ties go round-robin.
  *
  * Flow control is credit-based: a worker is never sent more attempts than the slots it offered. */
@@ -33,6 +33,7 @@ struct placement_requirements {
 	bool allow_preassign;
 	struct job_need need;
 	const struct job_flow *flow; /* NULL for no job in particular */
+	enum avoidance avoidance;
 };
 
 enum placement_reject {
@@ -42,6 +43,7 @@ enum placement_reject {
 	PLACEMENT_MISSING_CAPABILITY, /* for example, it cannot enforce a limit */
 	PLACEMENT_NOT_SCHEDULER,
 	PLACEMENT_TOO_SMALL,
+	PLACEMENT_AVOIDED,            /* see avoidance.h */
 	PLACEMENT_NO_ROOM,            /* at the moment; see fit_check */
 	PLACEMENT_WORKER_UNAVAILABLE, /* for any job; see worker_entry_reject_reason */
 };
@@ -57,6 +59,9 @@ struct placement_requirements placement_flow_requirements(const struct worker_ta
 							  const struct job_flow *flow);
 /* The same as of when its class was blocked, in constant time. */
 struct placement_requirements placement_blocked_requirements(const struct job_flow *flow);
+/* As much avoidance as leaves enough eligible workers. `req` must have a flow. */
+enum avoidance placement_avoidance(const struct worker_table *table,
+				   struct placement_requirements req);
 /* What to wait for after a job could not be placed. */
 struct class_block placement_block(const struct worker_table *table,
 				   const struct placement_requirements *req);

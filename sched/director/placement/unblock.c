@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "sched/director/placement/avoidance.h"
 #include "sched/director/placement/placement.h"
 
 /* Classes unblocked per submitter and search. Usually only the first few can start. */
@@ -116,9 +117,13 @@ static void observe_worker(struct fair_queue *queue, struct worker_entry *worker
 	const struct job_class *pinned = fit_pinned_class(worker);
 	const uint64_t pinned_serial = pinned ? pinned->serial : 0;
 	const bool has_capacity = worker_entry_has_capacity(worker);
+	const bool is_alternative = avoidance_is_alternative(queue->workers, worker);
 
 	queue->workers->version += has_capacity != worker->had_capacity;
 	worker->had_capacity = has_capacity;
+	if (queue->avoiding_flows > 0 && is_alternative != worker->was_alternative)
+		queue->workers->version++;
+	worker->was_alternative = is_alternative;
 	if (pinned_serial != worker->pinned_serial)
 		worker_entry_room_changed(worker);
 	worker->pinned_serial = pinned_serial;

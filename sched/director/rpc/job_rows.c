@@ -12,6 +12,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
 #include "sched/director/control/jobs/wait_reason.h"
+#include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/attribute.h"
 #include "sched/job/end_cause.h"
@@ -354,6 +355,8 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 		return reason_text(scratch, row);
 	case JOB_COLUMN_WORKER:
 		return worker_name(scratch, row->d, job->worker);
+	case JOB_COLUMN_PAUSED:
+		return cell_if(job->state == JOB_QUEUED, cell_bool(!failover_may_assign(row->d)));
 	case JOB_COLUMN_UNREACHABLE:
 		return cell_bool(job_entry_is_unknown(row->entry));
 	case JOB_COLUMN_ATTEMPT:

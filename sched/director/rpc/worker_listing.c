@@ -23,8 +23,12 @@ static const char *worker_note(const struct director *d, const struct worker_ent
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
 	     entry = worker_jobs_next(entry))
 		stale_count += job_entry_is_stale(entry);
-	if (stale_count == 0)
-		return worker_entry_status_reason(&d->workers, worker, reason);
+	if (stale_count == 0) {
+		if (!worker_entry_is_schedulable(&d->workers, worker) ||
+		    !failing_workers_describe(d, worker, reason))
+			worker_entry_status_reason(&d->workers, worker, reason);
+		return reason;
+	}
 	snprintf(reason, WORKER_ENTRY_REASON_MAX,
 		 "came back after removal with %u stale job(s); run `witan node restore %.64s` or "
 		 "`witan node discard`",

@@ -105,6 +105,14 @@ static const char *decide_stale_jobs(struct director *d, struct worker_entry *wo
 	return NULL;
 }
 
+/* Without a new reason, the previous one stays. A drain must work during an upgrade too, so the
+ * response tells the client if its reason could not be stored. */
+static void set_reason(const struct director *d, struct worker_entry *worker, const char *reason)
+{
+	if (reason[0] != '\0' && schema_upgrade_reached(d, SCHEMA_WORKER_REASONS))
+		snprintf(worker->admin.reason, sizeof(worker->admin.reason), "%s", reason);
+}
+
 /* Check the action and apply it to the worker's entry. Returns NULL or an error message, which
  * may be in `text`. */
 static const char *apply_action(struct director *d, struct worker_entry *worker,
@@ -116,13 +124,16 @@ static const char *apply_action(struct director *d, struct worker_entry *worker,
 		break;
 	case WORKER_ACTION_DRAIN:
 		worker->admin.draining = true;
+		set_reason(d, worker, args->reason);
 		if (args->has_deadline) /* otherwise an existing deadline stays */
 			worker->admin.drain_deadline_us = d->wall_us + args->deadline_ms * 1000;
 		break;
 	case WORKER_ACTION_DISABLE:
 		worker->admin.disabled = true;
+		set_reason(d, worker, args->reason);
 		break;
 	case WORKER_ACTION_ENABLE:
+		failing_workers_forget(d, worker);
 		worker->admin = (struct worker_admin_state){.restart_grace_ms =
 								    worker->admin.restart_grace_ms};
 		break;
@@ -157,14 +168,15 @@ static bool admin_state_equal(const struct worker_admin_state *a,
 			      const struct worker_admin_state *b)
 {
 	return a->disabled == b->disabled && a->draining == b->draining &&
-	       a->drain_deadline_us == b->drain_deadline_us;
+	       a->drain_deadline_us == b->drain_deadline_us && strcmp(a->reason, b->reason) == 0;
 }
 
 static void send_status(struct director *d, const struct worker_entry *worker,
 			const struct reply_target *reply, struct outbox *outbox)
 {
 	struct worker_admin_response response = {.job_count = worker->used_slots,
-						 .draining = worker->admin.draining};
+						 .draining = worker->admin.draining,
+						 .has_reason = worker->admin.reason[0] != '\0'};
 	enum err err;
 
 	worker_entry_name(worker, response.name);
@@ -180,9 +192,11 @@ static void audit_action(struct director *d, const struct worker_entry *worker,
 {
 	char text[AUDIT_TEXT_MAX], name[NAME_MAX_LEN + 1];
 
-	snprintf(text, sizeof(text), "%s %s%s%s", worker_entry_name(worker, name),
+	snprintf(text, sizeof(text), "%s %s%s%s%s%s", worker_entry_name(worker, name),
 		 id_text(worker->id).s, args->has_deadline ? " deadline=" : "",
-		 args->has_deadline ? text_duration(args->deadline_ms * 1000).s : "");
+		 args->has_deadline ? text_duration(args->deadline_ms * 1000).s : "",
+		 args->reason[0] ? " reason=" : "", args->reason);
+	text_sanitize(text, false); /* it may have been cut within a character */
 	if (args->powered_off)
 		snprintf(text + strlen(text), sizeof(text) - strlen(text), " powered-off");
 	txn_audit(d, batch, reply, worker_action_name(args->action), text);
@@ -230,6 +244,7 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}
+	text_sanitize(args.reason, false);
 	worker = find_worker(d, &args, reply, outbox);
 	if (!worker)
 		return;

@@ -28,7 +28,11 @@
 #include "sched/state/batch.h"
 #include "sched/state/schema_version.h"
 
-enum { WORKERS = 3, DIRECTORS = 2, HELD_MAX = 16, ANSWERS = 64, NOTES = 4096 };
+#ifndef WORLD_WORKERS
+#define WORLD_WORKERS 3
+#endif
+
+enum { WORKERS = WORLD_WORKERS, DIRECTORS = 2, HELD_MAX = 16, ANSWERS = 64, NOTES = 4096 };
 
 #define LEASE_MS      10000u
 #define LEASE_OVER_US (LEASE_MS * 1100u + 200000u)

@@ -17,8 +17,9 @@ export function workerState({ state, drained, enabled, gossip_state: gossip }) {
 
 /** @type {(worker: Worker, action: string, result: string, body?: object) => Promise<void>} */
 async function perform(worker, action, result, body) {
-  const { unfetched_results: count } = await send('POST', ['workers', worker.id, action], body);
+  const { unfetched_results: count, reason_stored: stored } = await send('POST', ['workers', worker.id, action], body);
   const text = `Worker ${worker.name} is ${result}`;
+  if (stored === false) toast('warn', 'The reason was not stored: that needs a newer version on every node');
   if (!count) toast('ok', text);
   else {
     toast('warn', `${text}. It may hold the only copy of ${plural(count, 'job result')}: `
@@ -31,12 +32,17 @@ function drain(worker) {
   confirmAction({
     title: `Drain ${worker.name}?`,
     text: `It has ${plural(worker.jobs, 'job')}, and gets no new ones until you enable it.`,
-    fields: field('Deadline in minutes', input('minutes', { type: 'number', min: 0 }),
-      'Jobs that still run at the deadline are terminated. Leave it empty to let them finish.'),
+    fields: [
+      field('Deadline in minutes', input('minutes', { type: 'number', min: 0 }),
+        'Jobs that still run at the deadline are terminated. Leave it empty to let them finish.'),
+      field('Reason', input('reason', { maxlength: 120 }), 'It is shown until you enable the worker.'),
+    ],
     label: 'Drain worker',
     danger: true,
-    submit: ({ minutes }) =>
-      perform(worker, 'drain', 'draining', minutes ? { deadline_ms: Number(minutes) * 60_000 } : {}),
+    submit: ({ minutes, reason }) => perform(worker, 'drain', 'draining', {
+      ...(minutes ? { deadline_ms: Number(minutes) * 60_000 } : {}),
+      ...(reason ? { reason } : {}),
+    }),
   });
 }
 

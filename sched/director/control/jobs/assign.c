@@ -42,6 +42,9 @@ static struct pending_batch *assign_next(struct director *d, struct job_entry *e
 	struct placement_requirements requirements;
 	struct worker_entry *worker;
 	struct job job;
+
+	if (fair_queue_update_class(&d->jobs.fair_queue, entry->flow))
+		return NULL; /* it is still the first */
 	enum err err = txn_read_job(d, entry, &job);
 
 	must(err == OK); /* the entry was built from this record */

@@ -107,7 +107,8 @@ static void start_waiting(struct director *d, struct job_flow *flow)
 {
 	struct gangs_state *state = &d->gangs;
 
-	fair_queue_block(&d->jobs.fair_queue, flow->job_class, &(struct class_block){0});
+	fair_queue_block(&d->jobs.fair_queue, flow->job_class,
+			 &(struct class_block){.avoidance = gang_avoidance(&d->workers, flow)});
 	if (find_waiting(d, flow))
 		return;
 	GROW(state->waiting, state->capacity, state->count + 1, 4);
@@ -137,6 +138,7 @@ void gangs_stop(struct director *d)
 static bool select_workers(const struct director *d, const struct job_flow *flow,
 			   struct worker_entry *workers[STEPS_MAX])
 {
+	flow->job_class->block.avoidance = gang_avoidance(&d->workers, flow);
 	return !worker_group_is_full(flow->job_class->group) &&
 	       gang_select(&d->workers, flow, false, workers) == flow->job_class->size.nodes;
 }
@@ -160,6 +162,7 @@ void gangs_turn(struct director *d)
 		struct waiting_gang *gang = &d->gangs.waiting[i];
 
 		gang->may_reserve = true;
+		(void)fair_queue_update_class(queue, gang->flow);
 		if (TAILQ_EMPTY(&gang->flow->jobs) ||
 		    !fair_queue_is_within_limits(queue, gang->flow))
 			stop_waiting(d, gang);

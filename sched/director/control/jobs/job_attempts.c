@@ -57,6 +57,7 @@ struct pending_batch *job_attempts_assign(struct director *d, struct job_entry *
 			 fit_too_small_reason(worker, &size).s);
 	batch = txn_stage_job(d, entry, job);
 	preassign_mark_if_full(d, entry);
+	failing_workers_assigned(d, entry);
 	if (job_entry_root(entry)->pending_submit)
 		admission_accept(d, job_entry_root(entry)->pending_submit, batch);
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,
@@ -82,6 +83,7 @@ struct pending_batch *job_attempts_assign_gang(struct director *d, struct job_en
 						       .subject = job->id,
 						       .attempt = job_entry_attempt(task)});
 		leases_extend(d, task->worker);
+		failing_workers_assigned(d, task);
 	}
 	return batch;
 }

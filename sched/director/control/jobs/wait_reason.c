@@ -77,9 +77,11 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 		snprintf(out, REASON_TEXT_MAX, "scheduling is paused while the director changes");
 	} else {
 		struct wait_reason_cache *cache = d->wait_reason_cache;
+		const struct owner_entry *owner = entry->flow->submitter->owner;
+		const struct owner_entry *avoiding = owner->streaks.suspected_count ? owner : NULL;
 
 		if (cache->class_serial != entry->flow->job_class->serial ||
-		    cache->computed_us != d->now_us) {
+		    cache->avoiding_owner != avoiding || cache->computed_us != d->now_us) {
 			requirements = placement_flow_requirements(&d->workers, entry->flow);
 			if (entry->flow->job_class->size.nodes > 0)
 				gang_pending_reason(&d->workers, entry->flow, cache->reason);
@@ -87,6 +89,7 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 				placement_pending_reason(&d->workers, &requirements, cache->reason);
 		}
 		cache->class_serial = entry->flow->job_class->serial;
+		cache->avoiding_owner = avoiding;
 		cache->computed_us = d->now_us;
 		memcpy(out, cache->reason, sizeof(cache->reason));
 	}

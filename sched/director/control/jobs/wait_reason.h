@@ -16,7 +16,8 @@ struct director;
 /* The last placement explanation. Computing one scans all workers, and a listing needs the same
  * one for every job of a class. */
 struct wait_reason_cache {
-	uint64_t class_serial; /* 0 if empty */
+	uint64_t class_serial;                    /* 0 if empty */
+	const struct owner_entry *avoiding_owner; /* if the reason is only that owner's */
 	uint64_t computed_us;
 	char reason[REASON_TEXT_MAX];
 };

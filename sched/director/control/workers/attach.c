@@ -285,6 +285,8 @@ void attach_handle_request(struct director *d, const struct event *event, struct
 	worker_table_set_capacity(&d->workers, worker, &attach.capacity);
 	if (!worker->attached || worker->capabilities != attach.capabilities)
 		d->workers.version++;
+	if (worker->attach_serial > 0 && (worker->boot != attach.boot || worker->unhealthy))
+		failing_workers_try_again(d, worker);
 	worker_entry_attach(worker, &attach, peer, d->now_us);
 	if (worker->absence.since_us || worker->admin.draining)
 		worker_admin_check_now(d);
@@ -302,6 +304,7 @@ void attach_handle_request(struct director *d, const struct event *event, struct
 			   "worker connected: id=%s name=%s slots=%u holds=%u",
 			   id_text(worker->id).s, worker_entry_name(worker, name), worker->slots,
 			   attach.held_count);
+	worker_registry_update_role(d, worker);
 	worker->machine_rebooted |= rebooted;
 	reconcile_inventory(d, worker, &attach, worker->machine_rebooted, outbox);
 	/* Remember the reboot until an inventory has been fully reconciled. */

@@ -11,6 +11,7 @@
 #include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/director/control/workers/worker_admin.h"
+#include "sched/director/control/workers/worker_registry.h"
 
 /* When to revisit a lost worker's job that had an uncommitted change. Parallel steps are lost one
  * commit at a time, so for them that is the normal case. */
@@ -80,6 +81,7 @@ void liveness_turn(struct director *d, struct outbox *outbox)
 		if (worker->attached)
 			leases_schedule_check(d, timeout_us);
 		preassign_expire(d, worker);
+		worker_registry_update_role(d, worker);
 		if (worker->used_slots > 0 && d->now_us >= expiry_us)
 			expire_lease(d, worker, outbox);
 		else if (worker->used_slots > 0)

@@ -106,7 +106,8 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 	reason = exec_options_reject_reason(&assignment.options, worker->capabilities);
 	if ((assignment.resources.count > 0 && !resources_any(&worker->capacity)) ||
 	    (large && !(worker->capabilities & EXEC_CAP_LARGE_JOBS)))
-		reason = "the worker's version does not support this job; upgrade it";
+		reason = "the worker's version does not support this job; upgrade it, and drain it "
+			 "to replace its keeper";
 	reason = reason ? reason : launch_tickets_refusal(d, worker, &job);
 	/* An older worker would ignore the options, so refuse on its behalf. */
 	if (reason) {

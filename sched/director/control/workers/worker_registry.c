@@ -17,7 +17,8 @@ void worker_registry_stage(struct director *d, struct worker_entry *worker,
 				       .admin = worker->admin,
 				       .absence = worker->absence,
 				       .extension_ms = worker->extension_ms,
-				       .capacity = worker->capacity};
+				       .capacity = worker->capacity,
+				       .is_working_scheduler = worker->is_working_scheduler};
 	enum err err;
 
 	memcpy(record.name, worker->name, sizeof(record.name));
@@ -39,10 +40,27 @@ void worker_registry_stage_removal(struct director *d, struct worker_entry *work
 	worker->pending_writes++;
 }
 
+void worker_registry_update_role(struct director *d, struct worker_entry *worker)
+{
+	const bool is_working = worker->is_scheduler && worker->runs_jobs;
+
+	if (!worker->accepted || !worker->registered || worker->is_working_scheduler == is_working)
+		return;
+	if (!schema_upgrade_reached(d, SCHEMA_WORKER_REASONS))
+		return;
+	struct pending_batch *batch = pending_batches_current(&d->batches);
+
+	worker->is_working_scheduler = is_working;
+	worker_registry_stage(d, worker, batch);
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_WORKER_UPDATED,
+							       .subject = worker->id});
+}
+
 static void unregister(struct director *d, struct worker_entry *worker)
 {
 	worker->registered = false;
 	worker->registered_us = 0;
+	worker->is_working_scheduler = false;
 	worker->admin = (struct worker_admin_state){0};
 	worker->absence = (struct worker_absence){0};
 	worker->extension_ms = 0;
@@ -84,6 +102,7 @@ void worker_registry_apply(struct director *d, struct bytes name, struct bytes v
 	worker->admin = record.admin;
 	worker->absence = record.absence;
 	worker->extension_ms = record.extension_ms;
+	worker->is_working_scheduler = record.is_working_scheduler;
 	if (!d->serving || !worker->attached)
 		worker_table_set_capacity(&d->workers, worker, &record.capacity);
 	memcpy(worker->machine_boot, record.machine_boot, sizeof(worker->machine_boot));

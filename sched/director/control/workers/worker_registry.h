@@ -33,5 +33,7 @@ void worker_registry_load(struct director *d);
 /* Complete one staged write. After a failure the entry reverts to the stored record. May free
  * `worker`. */
 void worker_registry_batch_done(struct director *d, struct worker_entry *worker, bool committed);
+/* Record whether an attached scheduler runs jobs, if that has changed. */
+void worker_registry_update_role(struct director *d, struct worker_entry *worker);
 
 #endif

@@ -44,14 +44,19 @@ static void expect_and_clear(struct buffer *actual, struct bytes expected)
 
 static void worker_admin_bytes(void **state)
 {
-	struct worker_admin_request request = {WORKER_ACTION_DRAIN, "w", true, 5};
-	struct worker_admin_response response = {"w", 2, true, false};
+	struct worker_admin_request request = {
+		.action = WORKER_ACTION_DRAIN, .node = "w", .has_deadline = true, .deadline_ms = 5};
+	struct worker_admin_response response = {"w", 2, true, false, false};
 
 	(void)state;
 	EXPECT_WIRE(worker_admin_request, request, "\224\245drain\241w\303\005");
 	EXPECT_WIRE(worker_admin_response, response, "\223\241w\002\303");
 	response.removal_is_pending = true;
 	EXPECT_WIRE(worker_admin_response, response, "\224\241w\002\303\303");
+	request.reason[0] = 'r';
+	response.has_reason = true;
+	EXPECT_WIRE(worker_admin_request, request, "\226\245drain\241w\303\005\302\241r");
+	EXPECT_WIRE(worker_admin_response, response, "\225\241w\002\303\303\303");
 }
 
 static void worker_action_names_are_stable(void **state)
@@ -201,7 +206,8 @@ static void fields_from_newer_versions_are_skipped(void **state)
 
 	(void)state;
 	assert_int_equal(
-		worker_admin_request_decode(BYTES("\225\244look\241w\302\000\220"), &admin), OK);
+		worker_admin_request_decode(BYTES("\227\244look\241w\302\000\302\240\220"), &admin),
+		OK);
 	assert_int_equal(switchover_request_decode(BYTES("\225\240\302\302\302\220"), &switchover),
 			 OK);
 	assert_int_equal(group_set_request_decode(BYTES("\224\241g\304\000\001\220"), &set), OK);

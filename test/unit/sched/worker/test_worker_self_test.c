@@ -7,7 +7,7 @@ static struct world *joined_with(enum self_test_result result)
 {
 	struct world *w = world_make();
 
-	w->self_test = (struct self_test){result, DETAIL};
+	w->self_test = (struct self_test){.result = result, .detail = DETAIL};
 	keeper_dies(w);
 	assert_false(worker_health(w->worker).registered);
 	join(w, 4);

@@ -1,0 +1,16 @@
+/* Limits how long a retry waits for another worker than the one on which it failed.
+ *
+ * Such a job is queued in a class that excludes that worker (job_index.h). After a minute it moves
+ * to its ordinary class, unless the worker is suspected (control/workers/failing_workers.h). A new
+ * director starts the minute again. */
+#ifndef SCHED_DIRECTOR_CONTROL_JOBS_RETRY_WAITS_H
+#define SCHED_DIRECTOR_CONTROL_JOBS_RETRY_WAITS_H
+
+#include <stdint.h>
+
+struct director;
+
+void retry_waits_turn(struct director *d);
+uint64_t retry_waits_deadline_us(const struct director *d);
+
+#endif

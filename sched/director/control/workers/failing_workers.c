@@ -1,0 +1,521 @@
+/* Counts quick failures, and starts and ends the pauses that follow from them. */
+#include "sched/director/control/workers/failing_workers.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "core/base/bytes_ops.h"
+#include "core/base/text.h"
+#include "sched/auth/owner.h"
+#include "sched/director/control/context.h"
+#include "sched/job/attempt_history.h"
+
+#define SECOND_US        INT64_C(1000000)
+#define QUICK_FAILURE_US (60 * SECOND_US)
+#define STREAK_MIN       3u
+/* A trial may cost a job, so each pause lasts twice as long as the worker has been suspected. */
+#define PAUSE_MIN_US (10 * SECOND_US)
+#define PAUSE_MAX_US (12 * 3600 * SECOND_US)
+/* A streak is forgotten if nothing happens for this long. */
+#define IDLE_MAX_US     (3600 * SECOND_US)
+#define REPLAY_JOBS_MAX 4096u
+
+/* How an attempt ended. */
+struct outcome {
+	struct id worker, job, array;
+	int64_t started_us, ended_us; /* by the worker's clock */
+	int64_t seen_us;              /* the end, by the director's */
+};
+
+static int64_t now_us(const struct director *d)
+{
+	return (int64_t)d->now_us;
+}
+
+static void schedule_check(struct director *d, int64_t at_us)
+{
+	d->failing_workers.check_us = MIN(d->failing_workers.check_us, (uint64_t)MAX(at_us, 0));
+}
+
+static void request_review(struct director *d, struct owner_entry *owner)
+{
+	owner->streaks.needs_review = true;
+	schedule_check(d, now_us(d));
+}
+
+static void set_state(struct director *d, struct owner_entry *owner, struct failure_streak *streak,
+		      enum streak_state state, int64_t due_us)
+{
+	if (state != streak->state)
+		fair_queue_reconsider(&d->jobs.fair_queue, owner);
+	failure_streaks_set_state(&owner->streaks, streak, state);
+	streak->due_us = due_us;
+	schedule_check(d, due_us);
+}
+
+static void end_streak(struct director *d, struct owner_entry *owner, struct failure_streak *streak)
+{
+	if (streak->state != STREAK_COUNTING)
+		fair_queue_reconsider(&d->jobs.fair_queue, owner);
+	failure_streaks_remove(&owner->streaks, streak);
+	request_review(d, owner); /* which frees an owner that is no longer needed */
+}
+
+static struct owner_text name_of(const struct director *d, const struct owner_entry *owner)
+{
+	struct owner parsed;
+
+	if (!owner_parse(d->map, owner->key, &parsed))
+		memcpy(parsed.key, owner->key, sizeof(parsed.key));
+	return owner_text(d->map, &parsed);
+}
+
+/* --- Evidence --- */
+
+static bool belongs_to(const struct job_entry *entry, const struct owner_entry *owner)
+{
+	return entry->flow->submitter->owner == owner && !entry->preassigned;
+}
+
+/* An attempt that lasts this long has not met whatever made the others fail. */
+static int64_t survival_us(const struct failure_streak *streak)
+{
+	return SECOND_US + 4 * streak->longest_us;
+}
+
+/* Whether an attempt that started during the streak keeps running on its worker. */
+static bool has_survivor(const struct director *d, const struct owner_entry *owner,
+			 const struct failure_streak *streak)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, streak->worker);
+	const int64_t last_start_us = now_us(d) - streak->clock_offset_us - survival_us(streak);
+
+	if (!worker || !worker->attached)
+		return false;
+	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
+	     entry = worker_jobs_next(entry))
+		if (belongs_to(entry, owner) &&
+		    entry->started_us > (uint64_t)streak->first_start_us &&
+		    entry->started_us <= (uint64_t)MAX(last_start_us, 0))
+			return true;
+	return false;
+}
+
+static bool is_failing(const struct owner_entry *owner, struct id worker)
+{
+	const struct failure_streak *streak = failure_streaks_find(&owner->streaks, worker);
+
+	return streak && streak->count >= STREAK_MIN;
+}
+
+static struct id array_of(const struct director *d, const struct job_entry *entry)
+{
+	const struct array_state *array =
+		job_index_parent_array(&d->jobs, entry->parent ? entry->parent : entry);
+
+	return array ? array->job : id_none;
+}
+
+/* With an `array`, only its elements count. */
+static bool runs_on_sound_worker(const struct director *d, const struct owner_entry *owner,
+				 struct id array)
+{
+	for (uint32_t i = 0; owner->running.slots > 0 && i < d->workers.count; i++) {
+		const struct worker_entry *worker = d->workers.entries[i];
+
+		if (is_failing(owner, worker->id))
+			continue;
+		for (const struct job_entry *entry = worker_jobs_first(worker); entry;
+		     entry = worker_jobs_next(entry))
+			if (belongs_to(entry, owner) &&
+			    (id_is_none(array) || id_equal(array, array_of(d, entry))))
+				return true;
+	}
+	return false;
+}
+
+/* The part of the evidence that is the same for all streaks of one array. */
+struct evidence {
+	bool is_known;
+	struct id streak_array;
+	struct id required_array; /* of the jobs that count, or id_none for all */
+	bool runs_elsewhere;
+};
+
+static struct evidence gather_evidence(const struct director *d, const struct owner_entry *owner,
+				       struct id array)
+{
+	struct evidence evidence = {.is_known = true, .streak_array = array};
+	uint32_t workers = 0;
+
+	for (uint32_t i = 0; i < owner->streaks.count; i++)
+		workers += id_equal(owner->streaks.items[i].array, array);
+	evidence.required_array = workers > 1 ? array : id_none;
+	evidence.runs_elsewhere = runs_on_sound_worker(d, owner, evidence.required_array);
+	return evidence;
+}
+
+static bool has_witness(const struct director *d, const struct owner_entry *owner,
+			const struct failure_streak *streak, struct evidence *cached)
+{
+	const struct failure_streaks *streaks = &owner->streaks;
+
+	if (!cached->is_known || !id_equal(cached->streak_array, streak->array))
+		*cached = gather_evidence(d, owner, streak->array);
+	if (cached->runs_elsewhere)
+		return true;
+	if (id_is_none(streaks->success_worker) || is_failing(owner, streaks->success_worker))
+		return false;
+	return streaks->success_us >= streak->evidence_from_us &&
+	       (id_is_none(cached->required_array) ||
+		id_equal(cached->required_array, streaks->success_array));
+}
+
+/* --- Outcomes --- */
+
+static void record_success(struct director *d, struct owner_entry *owner,
+			   const struct outcome *outcome)
+{
+	struct failure_streak *streak = failure_streaks_find(&owner->streaks, outcome->worker);
+
+	owner->streaks.success_worker = outcome->worker;
+	owner->streaks.success_array = outcome->array;
+	owner->streaks.success_us = outcome->seen_us;
+	/* A job that started before the streak says nothing about the worker since. */
+	if (streak &&
+	    (streak->state == STREAK_COUNTING || outcome->started_us >= streak->first_start_us))
+		end_streak(d, owner, streak);
+}
+
+static int64_t pause_end_us(const struct failure_streak *streak)
+{
+	const int64_t length_us = 2 * (streak->paused_us - streak->suspected_us);
+
+	return streak->paused_us + MIN(MAX(length_us, PAUSE_MIN_US), PAUSE_MAX_US);
+}
+
+/* Returns NULL if the failure does not count. */
+static struct failure_streak *record_failure(struct director *d, struct owner_entry *owner,
+					     const struct outcome *outcome)
+{
+	struct failure_streak *streak = failure_streaks_find(&owner->streaks, outcome->worker);
+	const int64_t duration_us = outcome->ended_us - outcome->started_us;
+
+	if (duration_us >= QUICK_FAILURE_US)
+		return NULL;
+	if (!streak) {
+		streak = failure_streaks_add(&owner->streaks, outcome->worker);
+		streak->array = outcome->array;
+		streak->first_start_us = outcome->started_us;
+		streak->evidence_from_us = outcome->seen_us - QUICK_FAILURE_US;
+	}
+	streak->count += !id_equal(streak->last_job, outcome->job);
+	streak->last_job = outcome->job;
+	if (!id_equal(streak->array, outcome->array))
+		streak->array = id_none;
+	streak->longest_us = MAX(streak->longest_us, duration_us);
+	streak->clock_offset_us = outcome->seen_us - outcome->ended_us;
+	streak->is_unjudged = streak->state != STREAK_PAUSED;
+	if (streak->state == STREAK_COUNTING)
+		streak->due_us = outcome->seen_us + IDLE_MAX_US;
+	request_review(d, owner);
+	return streak;
+}
+
+/* A worker's clock may hold any value. This keeps sums and differences from overflowing. */
+static int64_t bounded_us(uint64_t wall_us)
+{
+	return (int64_t)MIN(wall_us, UINT64_C(1) << 60);
+}
+
+/* The job's own limits are the same on every worker. */
+static bool exceeded_limit(const struct attempt_report *report)
+{
+	return strcmp(report->reason, END_TEXT_TIMEOUT) == 0 ||
+	       bytes_has_prefix(bytes_str(report->reason), BYTES(END_TEXT_OUT_OF_MEMORY));
+}
+
+/* A worker on which only a later step fails is failing too. */
+static bool is_last_step(const struct job_entry *entry, const struct job *job)
+{
+	if (entry->resolves_image)
+		return false;
+	return job_spec_is_gang(&job->spec) ||
+	       job_next_step(job, job->step + 1) == job_spec_step_count(&job->spec);
+}
+
+void failing_workers_observe(struct director *d, const struct job_entry *entry,
+			     const struct job *job, const struct attempt_report *report)
+{
+	struct owner_entry *owner = entry->flow->submitter->owner;
+	const struct outcome outcome = {.worker = entry->worker_id,
+					.job = job->id,
+					.array = job->array_id,
+					.started_us = bounded_us(report->started_wall_us),
+					.ended_us = bounded_us(report->ended_wall_us),
+					.seen_us = now_us(d)};
+
+	if (report->code == 0 && report->signal == 0) {
+		if (is_last_step(entry, job))
+			record_success(d, owner, &outcome);
+	} else if (entry->state == JOB_EXECUTING && !exceeded_limit(report)) {
+		(void)record_failure(d, owner, &outcome);
+	}
+}
+
+void failing_workers_assigned(struct director *d, const struct job_entry *entry)
+{
+	struct owner_entry *owner = entry->flow->submitter->owner;
+
+	if (failure_streaks_state(&owner->streaks, entry->worker_id) != STREAK_AWAITING_TRIAL)
+		return;
+	struct failure_streak *streak = failure_streaks_find(&owner->streaks, entry->worker_id);
+
+	/* One more second lets the job start. */
+	set_state(d, owner, streak, STREAK_ON_TRIAL, now_us(d) + survival_us(streak) + SECOND_US);
+}
+
+/* --- Reviews --- */
+
+static void start_pause(struct director *d, struct owner_entry *owner,
+			struct failure_streak *streak, struct outbox *outbox)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, streak->worker);
+	char name[NAME_MAX_LEN + 1];
+
+	if (streak->state == STREAK_COUNTING)
+		streak->suspected_us = now_us(d);
+	streak->paused_us = now_us(d);
+	set_state(d, owner, streak, STREAK_PAUSED, pause_end_us(streak));
+	if (worker && outbox_has_space(outbox))
+		outbox_log(
+			outbox, LOG_LEVEL_WARN,
+			"jobs fail quickly on a worker, pausing it for their owner: id=%s name=%s "
+			"owner=%s failures=%u seconds=%lld",
+			id_text(worker->id).s, worker_entry_name(worker, name), owner->key,
+			streak->count, (long long)((streak->due_us - now_us(d)) / SECOND_US));
+}
+
+/* Compare the worker with the others. */
+static void judge(struct director *d, struct owner_entry *owner, struct failure_streak *streak,
+		  struct evidence *evidence, struct outbox *outbox)
+{
+	const bool has_grown = streak->is_unjudged;
+
+	streak->is_unjudged = false;
+	if (streak->count < STREAK_MIN || (streak->state == STREAK_COUNTING && !has_grown))
+		return;
+	if (has_grown && streak->state != STREAK_COUNTING)
+		streak->evidence_from_us = streak->paused_us; /* each pause needs new evidence */
+	if (!has_witness(d, owner, streak, evidence))
+		set_state(d, owner, streak, STREAK_COUNTING, now_us(d) + IDLE_MAX_US);
+	else if (has_grown)
+		start_pause(d, owner, streak, outbox);
+}
+
+static void expire_state(struct director *d, struct owner_entry *owner,
+			 struct failure_streak *streak)
+{
+	if (streak->state == STREAK_AWAITING_TRIAL)
+		streak->evidence_from_us = now_us(d) - IDLE_MAX_US;
+	set_state(d, owner, streak, STREAK_AWAITING_TRIAL, now_us(d) + IDLE_MAX_US);
+}
+
+static void review(struct director *d, struct owner_entry *owner, struct outbox *outbox)
+{
+	struct failure_streaks *streaks = &owner->streaks;
+	struct evidence evidence = {0};
+
+	for (uint32_t i = streaks->count; i-- > 0;) {
+		struct failure_streak *streak = &streaks->items[i];
+		const bool is_due = streak->due_us <= now_us(d);
+
+		if ((is_due && streak->state == STREAK_COUNTING) || has_survivor(d, owner, streak))
+			end_streak(d, owner, streak);
+		else if (is_due)
+			expire_state(d, owner, streak);
+	}
+	for (uint32_t i = 0; i < streaks->count; i++)
+		judge(d, owner, &streaks->items[i], &evidence, outbox);
+	streaks->needs_review = false;
+}
+
+static int64_t first_due_us(const struct failure_streaks *streaks)
+{
+	int64_t due_us = INT64_MAX;
+
+	for (uint32_t i = 0; i < streaks->count; i++)
+		due_us = MIN(due_us, streaks->items[i].due_us);
+	return due_us;
+}
+
+void failing_workers_turn(struct director *d, struct outbox *outbox)
+{
+	struct owner_table *owners = &d->jobs.fair_queue.owners;
+	int64_t next_us = INT64_MAX;
+
+	if (d->now_us < d->failing_workers.check_us)
+		return;
+	for (uint32_t i = owners->count; i-- > 0;) {
+		struct owner_entry *owner = owners->entries[i];
+		const bool is_due =
+			owner->streaks.needs_review || first_due_us(&owner->streaks) <= now_us(d);
+
+		if (is_due)
+			review(d, owner, outbox);
+		next_us = MIN(next_us, first_due_us(&owner->streaks));
+		if (is_due)
+			owner_table_remove_if_unused(owners, owner);
+	}
+	d->failing_workers.check_us = next_us == INT64_MAX ? UINT64_MAX : (uint64_t)next_us;
+}
+
+uint64_t failing_workers_deadline_us(const struct director *d)
+{
+	return d->failing_workers.check_us;
+}
+
+/* --- Operators --- */
+
+void failing_workers_try_again(struct director *d, const struct worker_entry *worker)
+{
+	const struct owner_table *owners = &d->jobs.fair_queue.owners;
+
+	for (uint32_t i = 0; i < owners->count; i++) {
+		struct owner_entry *owner = owners->entries[i];
+
+		if (failure_streaks_state(&owner->streaks, worker->id) == STREAK_PAUSED)
+			expire_state(d, owner, failure_streaks_find(&owner->streaks, worker->id));
+	}
+}
+
+void failing_workers_forget(struct director *d, const struct worker_entry *worker)
+{
+	const struct owner_table *owners = &d->jobs.fair_queue.owners;
+
+	for (uint32_t i = 0; i < owners->count; i++) {
+		struct owner_entry *owner = owners->entries[i];
+		struct failure_streak *streak = failure_streaks_find(&owner->streaks, worker->id);
+
+		if (streak)
+			end_streak(d, owner, streak);
+	}
+}
+
+bool failing_workers_describe(const struct director *d, const struct worker_entry *worker,
+			      char out[WORKER_ENTRY_REASON_MAX])
+{
+	const struct owner_table *owners = &d->jobs.fair_queue.owners;
+	const struct owner_entry *first = NULL;
+	uint32_t count = 0;
+	char others[32] = "", next[64] = "one more is being tried";
+
+	for (uint32_t i = 0; i < owners->count; i++) {
+		if (failure_streaks_state(&owners->entries[i]->streaks, worker->id) ==
+		    STREAK_COUNTING)
+			continue;
+		first = first ? first : owners->entries[i];
+		count++;
+	}
+	if (!first)
+		return false;
+	const struct failure_streak *streak = failure_streaks_find(&first->streaks, worker->id);
+
+	if (count > 1)
+		snprintf(others, sizeof(others), " and %u more", count - 1);
+	if (streak->state == STREAK_PAUSED)
+		snprintf(next, sizeof(next), "next try in %s",
+			 text_duration(
+				 (uint64_t)roundup(MAX(streak->due_us - now_us(d), 1), SECOND_US))
+				 .s);
+	else if (streak->state == STREAK_AWAITING_TRIAL)
+		snprintf(next, sizeof(next), "it will be tried with the next one");
+	snprintf(out, WORKER_ENTRY_REASON_MAX, "jobs of %s%s fail quickly here; %s",
+		 name_of(d, first).s, others, next);
+	return true;
+}
+
+/* --- A new director --- */
+
+/* The previous director paused the worker at each failure from the third on. */
+static void replay_failure(struct director *d, struct owner_entry *owner,
+			   const struct outcome *outcome)
+{
+	struct failure_streak *streak = record_failure(d, owner, outcome);
+
+	if (!streak || streak->count < STREAK_MIN)
+		return;
+	if (streak->state == STREAK_COUNTING)
+		streak->suspected_us = streak->paused_us = outcome->seen_us;
+	streak->paused_us = MAX(streak->paused_us, outcome->seen_us);
+	streak->is_unjudged = false;
+	set_state(d, owner, streak, STREAK_PAUSED, pause_end_us(streak));
+}
+
+static struct outcome past_outcome(const struct director *d, const struct job *job,
+				   const struct past_attempt *attempt)
+{
+	const int64_t ended_us = bounded_us(attempt->ended_us);
+
+	return (struct outcome){.worker = attempt->worker,
+				.job = job->id,
+				.array = job->array_id,
+				.started_us = bounded_us(attempt->started_us),
+				.ended_us = ended_us,
+				.seen_us = now_us(d) - MAX(bounded_us(d->wall_us) - ended_us, 0)};
+}
+
+static void replay_job(struct director *d, const struct job *job)
+{
+	struct owner_table *owners = &d->jobs.fair_queue.owners;
+	struct owner_entry *owner = owner_table_add(owners, OWNER_OF(d->map, job).key);
+	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
+	const uint32_t count = attempt_history_list(job->history, attempts);
+
+	request_review(d, owner);
+	for (uint32_t i = 0; i < count; i++) {
+		const struct outcome outcome = past_outcome(d, job, &attempts[i]);
+
+		if (attempts[i].cause == ATTEMPT_EXIT_CODE || attempts[i].cause == ATTEMPT_SIGNAL)
+			replay_failure(d, owner, &outcome);
+	}
+	if (!job_succeeded(job) || id_is_none(job->worker))
+		return;
+	const struct past_attempt last = {
+		.worker = job->worker, .started_us = job->assigned_us, .ended_us = job->ended_us};
+	const struct outcome outcome = past_outcome(d, job, &last);
+
+	record_success(d, owner, &outcome);
+}
+
+static bool has_run(const struct job_entry *entry)
+{
+	return entry && entry->attempt > 0;
+}
+
+/* Jobs start in about the order of their submission. */
+void failing_workers_start(struct director *d)
+{
+	const struct job_order *order = &d->jobs.order;
+	uint32_t first = order->count;
+	struct job job;
+
+	d->failing_workers.check_us = UINT64_MAX;
+	for (uint32_t left = REPLAY_JOBS_MAX; first > 0 && left > 0; first--)
+		left -= has_run(order->slots[first - 1].entry);
+	for (uint32_t i = first; i < order->count; i++)
+		if (has_run(order->slots[i].entry) &&
+		    txn_read_job(d, order->slots[i].entry, &job) == OK)
+			replay_job(d, &job);
+}
+
+void failing_workers_stop(struct director *d)
+{
+	struct owner_table *owners = &d->jobs.fair_queue.owners;
+
+	for (uint32_t i = owners->count; i-- > 0;) {
+		failure_streaks_fini(&owners->entries[i]->streaks);
+		owner_table_remove_if_unused(owners, owners->entries[i]);
+	}
+}

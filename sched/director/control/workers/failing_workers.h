@@ -1,0 +1,47 @@
+/* Keeps an owner's jobs away from a worker on which they fail quickly while they do well elsewhere.
+ *
+ *     counting --- three quick failures, and a witness ---> paused <-------------+
+ *        ^                                                    | its time is up   | the job fails
+ *        |                                                    v                  | quickly
+ *        +--- a job succeeds or keeps running there,    awaiting trial ---> on trial
+ *             or no witness is left                                 one job
+ *
+ * A witness is another worker that runs a job of the owner, or has lately finished one, and has no
+ * such streak itself. A broken worker fails hundreds of jobs before the others have finished any, so
+ * a job that has only just started is enough. If it fails too, its worker soon stops being a witness
+ * and the pause ends. Once two workers have failed elements of one array, only its own elements
+ * count.
+ *
+ * Nothing is stored. A new director replays the outcomes in the latest job records. */
+#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_FAILING_WORKERS_H
+#define SCHED_DIRECTOR_CONTROL_WORKERS_FAILING_WORKERS_H
+
+#include "core/machine/outbox.h"
+#include "sched/director/model/job_index.h"
+
+struct director;
+
+struct failing_workers_state {
+	uint64_t check_us; /* when an owner's streaks next need a review */
+};
+
+void failing_workers_start(struct director *d);
+void failing_workers_stop(struct director *d);
+/* Call before the result of the entry's attempt is applied to `job`. */
+void failing_workers_observe(struct director *d, const struct job_entry *entry,
+			     const struct job *job, const struct attempt_report *report);
+/* Call for each new attempt, which may be the worker's trial. */
+void failing_workers_assigned(struct director *d, const struct job_entry *entry);
+/* The worker may have been repaired: end its pauses now, with a trial. */
+void failing_workers_try_again(struct director *d, const struct worker_entry *worker);
+/* An operator says that it has been repaired. */
+void failing_workers_forget(struct director *d, const struct worker_entry *worker);
+/* Describe the worker's pauses for operators. Returns false if it has none. */
+bool failing_workers_describe(const struct director *d, const struct worker_entry *worker,
+			      char out[WORKER_ENTRY_REASON_MAX]);
+
+/* Call before jobs are assigned. */
+void failing_workers_turn(struct director *d, struct outbox *outbox);
+uint64_t failing_workers_deadline_us(const struct director *d);
+
+#endif

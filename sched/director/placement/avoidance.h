@@ -1,0 +1,16 @@
+/* The workers that a job stays away from because of failures: the one on which its last attempt
+ * failed, and those that are paused for its owner (sched/director/model/failure_streak.h). */
+#ifndef SCHED_DIRECTOR_PLACEMENT_AVOIDANCE_H
+#define SCHED_DIRECTOR_PLACEMENT_AVOIDANCE_H
+
+#include "sched/director/model/fair_queue.h"
+
+/* The most that the flow's jobs would avoid if there were enough other workers. */
+enum avoidance avoidance_wanted(const struct job_flow *flow);
+/* Why the flow's jobs avoid the worker, as a phrase, or NULL if they do not. */
+const char *avoidance_reason(const struct job_flow *flow, enum avoidance avoidance,
+			     const struct worker_entry *worker);
+/* Whether a job may wait for this worker in order to avoid another. */
+bool avoidance_is_alternative(const struct worker_table *table, const struct worker_entry *worker);
+
+#endif

@@ -1,0 +1,84 @@
+/* Watches the free space of the spool's disk. Job output bypasses the agent, and jobs fail on a full
+ * disk, so it is measured before a job starts and while any runs. */
+#include "sched/worker/internal.h"
+
+#define INTERVAL_US UINT64_C(2000000)
+/* A job starts only on a measurement that is this recent. While jobs keep arriving it is renewed at
+ * half that age, so that they do not wait. */
+#define SAMPLE_AGE_MAX_US UINT64_C(200000)
+#define SAMPLE_WAIT_US    UINT64_C(1000000) /* a slow disk delays a job no longer */
+#define DISK_FULL_BYTES   (UINT64_C(1) << 20)
+
+static void measure(struct worker *w, struct outbox *outbox)
+{
+	w->space.requested_us = w->now_us;
+	w->space.token = ++w->last_token;
+	outbox_read(outbox, "spool", 0, 0, w->space.token);
+}
+
+bool disk_space_is_known(struct worker *w, struct outbox *outbox)
+{
+	const uint64_t age_us = w->space.sampled_us ? w->now_us - w->space.sampled_us : UINT64_MAX;
+
+	if (!w->space.guards_starts)
+		return true;
+	if (w->space.token == 0 && age_us >= SAMPLE_AGE_MAX_US / 2)
+		measure(w, outbox);
+	if (age_us < SAMPLE_AGE_MAX_US || w->now_us >= w->space.requested_us + SAMPLE_WAIT_US)
+		return true;
+	w->space.has_waiter = true;
+	return false;
+}
+
+static bool any_job_active(const struct worker *w)
+{
+	uint32_t i = w->spool.idle_count;
+
+	while (i < w->spool.count && !spool_entry_uses_slot(w->spool.entries[i]))
+		i++;
+	return i < w->spool.count;
+}
+
+static uint64_t next_measurement_us(const struct worker *w)
+{
+	if (w->space.token != 0 || (!w->space.is_full && !any_job_active(w)))
+		return UINT64_MAX;
+	return w->space.requested_us ? w->space.requested_us + INTERVAL_US : 0;
+}
+
+void disk_space_turn(struct worker *w, struct outbox *outbox)
+{
+	if (w->now_us >= w->space.requested_us + SAMPLE_WAIT_US)
+		w->space.has_waiter = false;
+	if (w->now_us >= next_measurement_us(w))
+		measure(w, outbox);
+}
+
+uint64_t disk_space_deadline_us(const struct worker *w)
+{
+	return w->space.has_waiter ? w->space.requested_us + SAMPLE_WAIT_US
+				   : next_measurement_us(w);
+}
+
+bool disk_space_handle_read(struct worker *w, const struct event *event, struct outbox *outbox)
+{
+	const uint64_t free_bytes = event->read.free_bytes; /* 0 if unknown */
+
+	if (w->space.token == 0 || event->read.token != w->space.token)
+		return false;
+	w->space.token = 0;
+	w->space.sampled_us = w->now_us;
+	w->space.has_waiter = false;
+	if (free_bytes > 0)
+		output_retention_handle_free_space(w, free_bytes, outbox);
+	const bool is_full =
+		w->space.guards_starts && free_bytes > 0 && free_bytes < DISK_FULL_BYTES;
+
+	if (is_full && !w->space.is_full)
+		outbox_log(outbox, LOG_LEVEL_WARN, "worker is unhealthy: why=\"%s\"",
+			   DISK_FULL_REASON);
+	else if (!is_full && w->space.is_full)
+		outbox_log(outbox, LOG_LEVEL_INFO, "disk has free space again");
+	w->space.is_full = is_full;
+	return true;
+}

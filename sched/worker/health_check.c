@@ -1,0 +1,130 @@
+/* The timing, request and result of health checks. */
+#include "sched/worker/health_check.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/minmax.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "core/proto/fetch.h"
+
+#define SECOND_US UINT64_C(1000000)
+/* The least time between runs while jobs keep failing. */
+#define AFTER_FAILURE_US (2 * SECOND_US)
+#define LOCK_FILE        "health_check.lock"
+
+void health_check_init(struct health_check *check, const struct health_check_config *config)
+{
+	*check = (struct health_check){0};
+	health_check_configure(check, config);
+	if (check->command)
+		snprintf(check->problem, sizeof(check->problem),
+			 "waiting for its first health check");
+}
+
+void health_check_fini(struct health_check *check)
+{
+	free(check->command);
+	check->command = NULL;
+}
+
+void health_check_configure(struct health_check *check, const struct health_check_config *config)
+{
+	check->interval_s = config->interval_s;
+	check->timeout_s = config->timeout_s;
+	if (!config->command || config->command[0] == '\0') {
+		health_check_fini(check);
+		check->problem[0] = '\0';
+		return;
+	}
+	if (check->command && strcmp(check->command, config->command) == 0)
+		return;
+	free(check->command);
+	check->command = strdup(config->command);
+	must(check->command);
+	check->is_stale = true;
+}
+
+uint64_t health_check_deadline_us(const struct health_check *check)
+{
+	const uint64_t interval_us = check->interval_s * SECOND_US;
+
+	if (!check->command || check->token != 0)
+		return UINT64_MAX;
+	if (check->is_stale)
+		return 0;
+	return check->ended_us +
+	       (check->job_failed ? min_u64(AFTER_FAILURE_US, interval_us) : interval_us);
+}
+
+void health_check_turn(struct health_check *check, const char *node_name, const char *data_dir,
+		       uint64_t now_us, struct outbox *outbox)
+{
+	char environment[1024], lock[1024];
+	struct buffer encoded;
+
+	if (now_us < health_check_deadline_us(check))
+		return;
+	snprintf(environment, sizeof(environment), "WITAN_NODE_NAME=%s\nWITAN_DATA_DIR=%s\n",
+		 node_name, data_dir);
+	snprintf(lock, sizeof(lock), "%s/" LOCK_FILE, data_dir);
+	struct fetch_request request =
+		fetch_request_make("CHECK", check->command, check->timeout_s * 1000);
+
+	request.headers = environment;
+	request.file = lock;
+	fetch_request_add_path(&request, "line");
+	buffer_init(&encoded, FETCH_REQUEST_MAX);
+	enum err err = fetch_request_encode(&request, &encoded);
+	must(err == OK);
+	check->token = ++check->last_token;
+	check->is_stale = false;
+	check->job_failed = false;
+	outbox_fetch(outbox, check->token, buffer_bytes(&encoded));
+	buffer_fini(&encoded);
+}
+
+static void describe_result(struct bytes body, char out[SELF_TEST_DETAIL_MAX])
+{
+	struct fetch_response response;
+	struct fetch_value line;
+
+	if (fetch_response_decode(body, &response) != OK)
+		snprintf(out, SELF_TEST_DETAIL_MAX,
+			 "health check: cannot decode the response of witan-fetch");
+	else if (response.err != OK)
+		snprintf(out, SELF_TEST_DETAIL_MAX, "health check: %.*s", (int)response.error.len,
+			 (const char *)response.error.data);
+	else if (response.status == 0)
+		out[0] = '\0';
+	else if (fetch_response_next(&response, &line) && line.text.len > 0)
+		snprintf(out, SELF_TEST_DETAIL_MAX, "health check: %.*s", (int)line.text.len,
+			 (const char *)line.text.data);
+	else
+		snprintf(out, SELF_TEST_DETAIL_MAX, "health check: ended with code %u",
+			 response.status);
+	text_sanitize(out, false);
+}
+
+void health_check_handle_result(struct health_check *check, const struct event *event,
+				struct outbox *outbox)
+{
+	char problem[SELF_TEST_DETAIL_MAX];
+
+	if (check->token == 0 || event->fetched.token != check->token)
+		return;
+	check->token = 0;
+	check->ended_us = event->now_us;
+	if (!check->command || check->is_stale)
+		return;
+	describe_result(event->fetched.body, problem);
+	if (strcmp(problem, check->problem) == 0)
+		return;
+	snprintf(check->problem, sizeof(check->problem), "%s", problem);
+	if (problem[0] != '\0')
+		outbox_log(outbox, LOG_LEVEL_WARN, "worker is unhealthy: why=\"%s\"", problem);
+	else
+		outbox_log(outbox, LOG_LEVEL_INFO, "health check passed");
+}

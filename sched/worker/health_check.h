@@ -1,0 +1,42 @@
+/* Schedules the operator's `health_check` command, and keeps its latest result.
+ *
+ * witan-fetch runs it (CHECK in core/proto/fetch.h), so a check that hangs or floods its output
+ * cannot affect the agent. */
+#ifndef SCHED_WORKER_HEALTH_CHECK_H
+#define SCHED_WORKER_HEALTH_CHECK_H
+
+#include "core/machine/event.h"
+#include "core/machine/outbox.h"
+#include "sched/proto/self_test.h"
+
+struct health_check_config {
+	const char *command; /* NULL or "": none */
+	uint32_t interval_s, timeout_s;
+};
+
+/* Zeroed, it has no command. */
+struct health_check {
+	char *command; /* owned; NULL if there is none */
+	uint32_t interval_s, timeout_s;
+	uint64_t token; /* of the run in progress; 0: none */
+	uint64_t last_token;
+	uint64_t ended_us;                  /* of the last run */
+	bool is_stale;                      /* the command has changed since the last run started */
+	bool job_failed;                    /* since the last run started */
+	char problem[SELF_TEST_DETAIL_MAX]; /* "" while the worker is healthy */
+};
+
+/* The worker counts as unhealthy until the first run has passed. */
+void health_check_init(struct health_check *check, const struct health_check_config *config);
+void health_check_fini(struct health_check *check);
+/* A new command runs at once. The previous result stands until then. */
+void health_check_configure(struct health_check *check, const struct health_check_config *config);
+/* Start a run if one is due. */
+void health_check_turn(struct health_check *check, const char *node_name, const char *data_dir,
+		       uint64_t now_us, struct outbox *outbox);
+uint64_t health_check_deadline_us(const struct health_check *check);
+/* Handle EVENT_FETCHED. */
+void health_check_handle_result(struct health_check *check, const struct event *event,
+				struct outbox *outbox);
+
+#endif
