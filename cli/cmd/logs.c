@@ -128,7 +128,7 @@ static int run_logs(struct command_context *ctx)
 	if (option_is_set(ctx->line, "--indexes"))
 		return fail(EXIT_USAGE, "--indexes requires an array");
 	code = follow_job(ctx->client, &follow, &result);
-	if (code == EXIT_UNAVAILABLE || code == EXIT_ERROR || code == EXIT_DENIED)
+	if (client_is_retryable(code) || code == EXIT_ERROR || code == EXIT_DENIED)
 		return fail(code, "%s", ctx->client->error);
 	return code == EXIT_OK && result.output_lost ? EXIT_ERROR : code;
 }

@@ -10,6 +10,7 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
+#include "cli/client/failover.h"
 #include "cli/job/output_locate.h"
 #include "cli/job/printer.h"
 #include "cli/job/progress.h"
@@ -409,6 +410,15 @@ static void give_up(struct follower *f, int code, const struct rpc_response *res
 		 (const char *)response->error.data);
 }
 
+/* Without --follow, the wait has the same limit as any other command's. */
+static void wait_for_director(struct follower *f, const struct rpc_response *response)
+{
+	snprintf(f->client->error, sizeof(f->client->error), "%.*s", (int)response->error.len,
+		 (const char *)response->error.data);
+	if (!failover_wait(f->client, monotonic_ms()))
+		f->failure_code = response->code;
+}
+
 static void handle_response(struct follower *f, uint64_t request_id,
 			    const struct rpc_response *response, bool *back_off)
 {
@@ -420,12 +430,17 @@ static void handle_response(struct follower *f, uint64_t request_id,
 	if (request_id == f->status_request_id) {
 		f->status_request_id = 0;
 		if (response->code == EXIT_OK) {
+			failover_end(f->client);
 			handle_status(f, response);
 			return;
 		}
 		/* The job has been evicted from the history. */
 		if (!client_is_retryable(response->code)) {
 			give_up(f, EXIT_ERROR, response);
+			return;
+		}
+		if (!f->options->until_end) {
+			wait_for_director(f, response);
 			return;
 		}
 		if (!f->director_lost && response->code != EXIT_TIMEOUT && !f->options->quiet)

@@ -52,7 +52,8 @@ int follow_exit_code(const struct follow_result *result);
 
 /* Returns the status of following, not of the job: EXIT_OK with `out` filled in, EXIT_UNAVAILABLE
  * if the local node is gone, EXIT_ERROR if the job is no longer known (both with c->error set),
- * EXIT_USAGE after reporting an unknown step, or EXIT_INTERRUPTED. */
+ * EXIT_USAGE after reporting an unknown step, or EXIT_INTERRUPTED. Without `until_end`, it also fails
+ * like client_call() if no director returns. */
 MUST_USE int follow_job(struct client *c, const struct follow_options *options,
 			struct follow_result *out);
 
