@@ -250,8 +250,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Time for which jobs keep running while their node restarts; the director's value "      \
 	  "applies")                                                                               \
 	X(jobs, NUMBER, outage_grace_s, "900", 0, 86400, PLAIN,                                    \
-	  "Longest time for which a job survives a crash of the schedulers, and waits for a "      \
-	  "lost worker; 0: lease_s")                                                               \
+	  "Longest time that a job survives a scheduler crash or awaits a lost worker; 0: lease_s") \
 	X(jobs, NUMBER, planned_outage_grace_s, "3600", 0, 86400, PLAIN,                           \
 	  "Time for which jobs survive an orderly stop that loses the quorum; 0: as after a "      \
 	  "crash")                                                                                 \
