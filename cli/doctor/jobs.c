@@ -47,6 +47,37 @@ static void check_images(struct doctor *d, struct bytes status)
 				"; after installing them, " DOCTOR_REPLACE_KEEPER);
 }
 
+static void check_health(struct doctor *d, struct bytes status)
+{
+	char problem[SELF_TEST_DETAIL_MAX];
+
+	(void)row_text(status, 0, status_columns[STATUS_HEALTH_PROBLEM].name, problem,
+		       sizeof(problem));
+	if (problem[0] != '\0')
+		finding_failed(&d->findings, "worker's health",
+			       "fix the cause; the worker then takes jobs again by itself", "%s",
+			       problem);
+}
+
+/* Returns whether the keeper is old. That is not a failure, because it follows every upgrade. */
+static bool check_keeper(struct doctor *d, struct bytes status)
+{
+	struct table table;
+
+	if (table_decode(status, &table) != OK)
+		return false;
+	const bool is_old = column_read(&table, 0, &status_columns[STATUS_OLD_KEEPER]).number != 0;
+
+	table_fini(&table);
+	if (is_old)
+		finding_warning(
+			&d->findings, "keeper",
+			"the keeper of an earlier release still runs, so jobs here lack newer "
+			"features. It is replaced once the worker is idle; to get there, run "
+			"`witan node drain NAME --wait`, then `witan node enable NAME`");
+	return is_old;
+}
+
 void doctor_check_self_test(struct doctor *d, struct bytes status)
 {
 	char result[16], detail[SELF_TEST_DETAIL_MAX], limits[64], fix[PATH_MAX + 96];
@@ -87,8 +118,11 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 		check_isolation(d, isolation);
 	if (strcmp(result, SELF_TEST_PENDING) == 0)
 		return;
+	check_health(d, status);
 	check_images(d, status);
-	doctor_check_host(d, false, strcmp(isolation, ISOLATION_ON) == 0);
+	const bool has_old_keeper = check_keeper(d, status);
+
+	doctor_check_host(d, has_old_keeper, strcmp(isolation, ISOLATION_ON) == 0);
 }
 
 /* A worker that was shut down or disabled may be absent. */
