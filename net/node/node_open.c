@@ -347,7 +347,7 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 			      .as_submitter = settings->job_account == JOB_ACCOUNT_SUBMITTER,
 			      .trust = n->trust},
 		.health_check = node_health_check(settings),
-		.checks_disk_space = options->disk_size > 0,
+		.disk_size = options->disk_size,
 	};
 
 	memcpy(config.machine_boot, options->kernel_boot_id, sizeof(config.machine_boot));

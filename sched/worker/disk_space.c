@@ -1,5 +1,6 @@
 /* Watches the free space of the spool's disk. Job output bypasses the agent, and jobs fail on a full
  * disk, so it is measured before a job starts and while any runs. */
+#include "core/base/minmax.h"
 #include "sched/worker/internal.h"
 
 #define INTERVAL_US UINT64_C(2000000)
@@ -8,6 +9,7 @@
 #define SAMPLE_AGE_MAX_US UINT64_C(200000)
 #define SAMPLE_WAIT_US    UINT64_C(1000000) /* a slow disk delays a job no longer */
 #define DISK_FULL_BYTES   (UINT64_C(1) << 20)
+#define DISK_FULL_DIVISOR 16u /* for a disk so small that it would always be full */
 
 static void measure(struct worker *w, struct outbox *outbox)
 {
@@ -20,7 +22,7 @@ bool disk_space_is_known(struct worker *w, struct outbox *outbox)
 {
 	const uint64_t age_us = w->space.sampled_us ? w->now_us - w->space.sampled_us : UINT64_MAX;
 
-	if (!w->space.guards_starts)
+	if (w->space.disk_size == 0)
 		return true;
 	if (w->space.token == 0 && age_us >= SAMPLE_AGE_MAX_US / 2)
 		measure(w, outbox);
@@ -71,8 +73,8 @@ bool disk_space_handle_read(struct worker *w, const struct event *event, struct 
 	w->space.has_waiter = false;
 	if (free_bytes > 0)
 		output_retention_handle_free_space(w, free_bytes, outbox);
-	const bool is_full =
-		w->space.guards_starts && free_bytes > 0 && free_bytes < DISK_FULL_BYTES;
+	const uint64_t min_bytes = min_u64(DISK_FULL_BYTES, w->space.disk_size / DISK_FULL_DIVISOR);
+	const bool is_full = free_bytes > 0 && free_bytes < min_bytes;
 
 	if (is_full && !w->space.is_full)
 		outbox_log(outbox, LOG_LEVEL_WARN, "worker is unhealthy: why=\"%s\"",

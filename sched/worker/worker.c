@@ -59,7 +59,7 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 	copy_or_default(w->user, sizeof(w->user), config->user, "");
 	w->any_user = config->any_user;
 	w->isolation.config = config->isolation;
-	w->space.guards_starts = config->checks_disk_space;
+	w->space.disk_size = config->disk_size;
 	health_check_init(&w->health_check, &config->health_check);
 	buffer_init(&w->scratch, FRAME_MAX);
 	held_terms_init(&w->held_terms);

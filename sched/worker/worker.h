@@ -68,7 +68,7 @@ struct worker_config {
 	bool any_user;    /* the agent is root, so a job may name any user */
 	struct isolation_config isolation;
 	struct health_check_config health_check; /* copied */
-	bool checks_disk_space; /* measure it before jobs start, and refuse them if it is full */
+	uint64_t disk_size; /* in bytes; 0: unknown, so jobs start whatever the free space */
 };
 
 struct worker;

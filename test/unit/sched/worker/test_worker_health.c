@@ -7,7 +7,7 @@ static struct world *worker_with_free_bytes(uint64_t bytes)
 {
 	struct world *w = world_make();
 
-	w->worker->space.guards_starts = true;
+	w->worker->space.disk_size = UINT64_C(1) << 40;
 	w->room = bytes;
 	join(w, 4);
 	return w;
