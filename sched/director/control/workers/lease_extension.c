@@ -1,15 +1,25 @@
 /* Lease extensions for a planned outage of the schedulers. */
 #include "sched/director/control/workers/lease_extension.h"
 
+#include "core/base/minmax.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/worker_registry.h"
 
 /* From the last announcement until the stopping node has certainly exited. */
 #define ANNOUNCEMENT_US UINT64_C(5000000)
 
+/* A check visits every worker, so it waits for the confirmations of others. */
+#define RECHECK_US UINT64_C(1000000)
+
+static void schedule_check(struct director *d, uint64_t at_us)
+{
+	d->lease_extension.check_us = min_u64(d->lease_extension.check_us, at_us);
+}
+
 void lease_extension_start(struct director *d)
 {
 	d->lease_extension.announced_until_us = 0;
+	d->lease_extension.check_us = d->now_us;
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		struct worker_entry *worker = d->workers.entries[i];
 
@@ -62,6 +72,7 @@ bool lease_extension_announce_outage(struct director *d, struct outbox *outbox)
 	    !schema_upgrade_reached(d, SCHEMA_OUTAGE_GRACE))
 		return true;
 	d->lease_extension.announced_until_us = d->now_us + ANNOUNCEMENT_US;
+	schedule_check(d, d->lease_extension.announced_until_us);
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		struct worker_entry *worker = d->workers.entries[i];
 
@@ -138,33 +149,42 @@ void lease_extension_confirm(struct director *d, struct worker_entry *worker, ui
 		extension->phase = EXTENSION_GRANTED;
 	} else if (extension->phase == EXTENSION_ENDING) {
 		*extension = (struct worker_extension){0};
-		worker_admin_check_soon(d);
+		schedule_check(d, d->now_us + RECHECK_US);
 	}
 }
 
-uint64_t lease_extension_expire(struct director *d, struct worker_entry *worker)
+static void clear_if_over(struct director *d, struct worker_entry *worker)
 {
-	if (worker->extension_ms == 0 || !worker->registered || worker->pending_writes > 0)
-		return UINT64_MAX;
-	if (lease_extension_outage_is_announced(d))
-		return d->lease_extension.announced_until_us;
-	if (worker->used_slots > 0 && d->now_us < worker->extension.until_us)
-		return worker->extension.until_us;
+	if (worker->used_slots > 0 && d->now_us < worker->extension.until_us) {
+		schedule_check(d, worker->extension.until_us);
+		return;
+	}
+	schedule_check(d, d->now_us + RECHECK_US); /* a write may be rolled back */
+	if (worker->pending_writes > 0)
+		return;
 	worker->extension = (struct worker_extension){0};
 	worker->extension_ms = 0;
 	stage_record(d, worker, ON_COMMIT_WORKER_UPDATED);
-	return UINT64_MAX;
 }
 
 void lease_extension_turn(struct director *d)
 {
-	if (!lease_extension_outage_is_announced(d))
-		d->lease_extension.announced_until_us = 0;
+	if (d->now_us < d->lease_extension.check_us)
+		return;
+	d->lease_extension.check_us = UINT64_MAX;
+	if (lease_extension_outage_is_announced(d)) {
+		schedule_check(d, d->lease_extension.announced_until_us);
+		return;
+	}
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
+
+		if (worker->registered && worker->extension_ms > 0)
+			clear_if_over(d, worker);
+	}
 }
 
 uint64_t lease_extension_deadline_us(const struct director *d)
 {
-	const uint64_t until_us = d->lease_extension.announced_until_us;
-
-	return until_us > 0 ? until_us : UINT64_MAX;
+	return d->lease_extension.check_us;
 }

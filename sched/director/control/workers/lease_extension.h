@@ -22,8 +22,9 @@
 struct director;
 
 struct lease_extension_state {
-	uint64_t announced_until_us; /* an outage is expected before then; 0 if none is */
+	uint64_t announced_until_us; /* an outage is expected before then */
 	uint64_t last_serial;
+	uint64_t check_us; /* when an extension or the announcement may be over */
 };
 
 /* Call when this node starts serving. */
@@ -42,9 +43,7 @@ void lease_extension_grant(struct director *d, struct worker_entry *worker,
 /* `serial` is from the worker's lease request. */
 void lease_extension_confirm(struct director *d, struct worker_entry *worker, uint64_t serial);
 
-/* Clear the worker's record if its extension is over. Returns when to check again, or UINT64_MAX. */
-uint64_t lease_extension_expire(struct director *d, struct worker_entry *worker);
-
+/* Clear the records of the workers whose extensions are over. */
 void lease_extension_turn(struct director *d);
 uint64_t lease_extension_deadline_us(const struct director *d);
 

@@ -13,7 +13,6 @@
 
 /* Drain deadlines are wall-clock times, and that clock can jump: check at least this often. */
 #define CLOCK_POLL_US UINT64_C(10000000)
-#define SOON_US       UINT64_C(1000000)
 /* Delay before revisiting a job that had an uncommitted change. */
 #define UNCOMMITTED_RECHECK_US 100000u
 
@@ -34,11 +33,6 @@ static void schedule_check(struct director *d, uint64_t delay_us)
 
 	if (at_us < d->worker_admin.check_us)
 		d->worker_admin.check_us = at_us;
-}
-
-void worker_admin_check_soon(struct director *d)
-{
-	schedule_check(d, SOON_US);
 }
 
 void worker_admin_check_after_lease(struct director *d, const struct worker_entry *worker)
@@ -95,9 +89,6 @@ void worker_admin_turn(struct director *d, struct outbox *outbox)
 		if (worker->admin.restart_grace_ms > 0 && worker->registered &&
 		    worker->pending_writes == 0)
 			expire_restart_grace(d, worker);
-		const uint64_t extension_check_us = lease_extension_expire(d, worker);
-		if (extension_check_us != UINT64_MAX)
-			schedule_check(d, extension_check_us - d->now_us);
 		const uint64_t delay_us = worker_expiry_check(d, worker, outbox);
 		if (delay_us != UINT64_MAX)
 			schedule_check(d, delay_us);

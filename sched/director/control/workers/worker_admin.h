@@ -23,9 +23,6 @@ struct worker_admin_timer {
  * completes, and when an absent worker returns. */
 void worker_admin_check_now(struct director *d);
 
-/* The same within a second, for a change that many workers make at once. */
-void worker_admin_check_soon(struct director *d);
-
 /* Check all workers by the end of this one's lease. Call when it may have departed. */
 void worker_admin_check_after_lease(struct director *d, const struct worker_entry *worker);
 
