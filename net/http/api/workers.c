@@ -88,6 +88,13 @@ static const struct api_schema drain_schema = {"DrainRequest", drain_fields, NUL
 static const struct api_field disable_fields[] = {REASON_FIELD, {0}};
 static const struct api_schema disable_schema = {"DisableRequest", disable_fields, NULL};
 
+static const struct api_field remove_fields[] = {
+	FIELD("powered_off", BOOL,
+	      "Give up its jobs at once. If it still runs them, they run twice"),
+	{0},
+};
+static const struct api_schema remove_schema = {"RemoveWorkerQuery", remove_fields, NULL};
+
 static const struct api_field result_fields[] = {
 	FIELD("name", STRING, "The worker's name", .required = true),
 	FIELD("jobs", INTEGER, "Jobs assigned to it", .required = true),
@@ -172,6 +179,7 @@ static void apply_action(struct api_call *call)
 {
 	struct worker_admin_request request = {
 		.action = (enum worker_action)call->operation->action,
+		.powered_off = value_bool(call->input, "powered_off"),
 		.has_deadline = value_has(call->input, "deadline_ms"),
 		.deadline_ms = value_u64(call->input, "deadline_ms", 0)};
 
@@ -220,4 +228,5 @@ const struct api_operation api_worker_remove = {
 	ACTION(REMOVE),
 	.id = "removeWorker",
 	.summary = "Forget a node that will not return",
+	.query = &remove_schema,
 };
