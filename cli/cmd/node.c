@@ -121,6 +121,7 @@ static int run_worker_action(struct command_context *ctx)
 	if (option_is_set(line, "--reason"))
 		snprintf(request.reason, sizeof(request.reason), "%s",
 			 option_value(line, "--reason"));
+	request.powered_off = option_is_set(line, "--powered-off");
 	if (action == WORKER_ACTION_REMOVE)
 		return remove_node(ctx->client, &request);
 	const uint64_t deadline_us =
