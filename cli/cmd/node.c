@@ -73,13 +73,16 @@ static int remove_node(struct client *c, const struct worker_admin_request *requ
 {
 	struct worker_admin_response response = {0};
 
-	node_results_warn(c, request->node, false); /* afterwards, the director does not know it */
+	/* Afterwards, the director does not know the node. */
+	const bool was_known = node_results_warn(c, request->node, false);
 	int code = call_worker_admin(c, request, &response);
 
 	for (int i = 0; i < REMOVE_RETRIES && code == EXIT_NO_DIRECTOR && c->fd >= 0; i++) {
 		(void)poll(NULL, 0, REMOVE_RETRY_MS);
 		code = call_worker_admin(c, request, &response);
 	}
+	if (code == EXIT_USAGE && c->error_kind == RPC_ERROR_NOT_FOUND && was_known)
+		code = EXIT_OK; /* a try whose answer was lost has removed it */
 	if (code == EXIT_NO_DIRECTOR)
 		return fail(code,
 			    "%s\nA removal needs a director: start the stopped schedulers, and try "
@@ -140,7 +143,7 @@ static int run_worker_action(struct command_context *ctx)
 	if (code == EXIT_OK && action == WORKER_ACTION_DRAIN) {
 		if (option_is_set(line, "--wait"))
 			node_results_wait(ctx->client, request.node, deadline_us);
-		node_results_warn(ctx->client, request.node, true);
+		(void)node_results_warn(ctx->client, request.node, true);
 	}
 	return code;
 }

@@ -82,7 +82,7 @@ static void print_warning(const struct held_results *results, bool from_node)
 		     results->running, name);
 }
 
-void node_results_warn(struct client *c, const char *node, bool ask_node)
+bool node_results_warn(struct client *c, const char *node, bool ask_node)
 {
 	const enum client_wait wait = c->wait;
 	struct held_results results;
@@ -94,13 +94,14 @@ void node_results_warn(struct client *c, const char *node, bool ask_node)
 
 	c->wait = wait;
 	if (code != EXIT_OK)
-		return;
+		return false;
 	if (!ask_node)
 		print_warning(&results, false);
 	else if (call_node(c, results.worker, false, &results) == EXIT_OK)
 		print_warning(&results, true);
 	else if (c->fd >= 0 && call_director(c, node, &results) == EXIT_OK)
 		print_warning(&results, false);
+	return true;
 }
 
 void node_results_wait(struct client *c, const char *node, uint64_t deadline_us)
