@@ -86,13 +86,14 @@ static int follow_terminal(struct client *c, struct id job, struct session_addre
 	int code = session_await_job(c, job, address, &ended);
 	const int signal_number = *c->interrupted;
 
-	c->interrupted = NULL;
 	if (code != EXIT_OK) {
+		*c->interrupted = 0; /* another signal ends the wait for a director */
 		code = signal_number ? 128 + signal_number : fail(EXIT_RUN_FAILED, "%s", c->error);
 		if (!cancel_job(c, job))
 			fprintf(stderr, "witan: cannot cancel the job: %s\n", c->error);
 		return code;
 	}
+	c->interrupted = NULL;
 	const enum attach_end end =
 		ended ? ATTACH_JOB_ENDED : session_attach(c, address, true, &code);
 

@@ -462,10 +462,10 @@ static int upload(struct uploader *u, struct blob_id *out)
 	buffer_init(&u->chunk, FILE_CHUNK_MAX);
 	if (u->c->lazy_config && client_connect(u->c, u->c->lazy_config) != EXIT_OK)
 		return fail(u->c->error_code, "%s", u->c->error);
+	/* The handler stays, so the requests that follow the upload must heed it too. */
 	u->c->interrupted = prompt_catch_interrupts();
 	const int code = upload_with_retries(u);
 
-	u->c->interrupted = NULL;
 	buffer_fini(&u->chunk);
 	if (code != EXIT_OK)
 		return u->c->error[0] ? fail(code, "cannot upload: %s", u->c->error) : code;
