@@ -8,8 +8,9 @@
 #include "cli/client/failover.h"
 
 /* Enough to share commits, and no more than the HTTPS client sends at once. */
-#define WINDOW  32u
-#define TICK_MS 100
+#define WINDOW           32u
+#define TICK_MS          100
+#define PROBE_TIMEOUT_MS 10000
 
 struct slot {
 	bool used;
@@ -24,7 +25,8 @@ struct window {
 	struct slot slots[WINDOW];
 	uint32_t started, finished;
 	int64_t answered_ms;
-	int code; /* why it has given up; EXIT_OK until then */
+	bool needs_probe; /* see FAILOVER_PROBE */
+	int code;         /* why it has given up; EXIT_OK until then */
 };
 
 static void send_requests(struct window *w)
@@ -42,10 +44,33 @@ static void send_requests(struct window *w)
 	}
 }
 
+static bool has_unknown_outcome(const struct rpc_response *response)
+{
+	return response->code == EXIT_UNAVAILABLE || response->code == EXIT_TIMEOUT ||
+	       response->kind == RPC_ERROR_OUTCOME_UNKNOWN;
+}
+
+static void give_up_item(struct window *w, struct slot *slot, struct rpc_response response)
+{
+	char error[RPC_ERROR_MAX + sizeof("; " CLIENT_OUTCOME_UNKNOWN)];
+
+	snprintf(error, sizeof(error), "%.*s; " CLIENT_OUTCOME_UNKNOWN, (int)response.error.len,
+		 (const char *)response.error.data);
+	response.error = bytes_str(error);
+	(void)w->pipeline->handle(w->pipeline->context, slot->item, &response);
+	*slot = (struct slot){0};
+	w->finished++;
+	w->needs_probe = true;
+}
+
 static void handle_response(struct window *w, struct slot *slot,
 			    const struct rpc_response *response)
 {
 	slot->request_id = 0;
+	if (w->pipeline->is_unsafe_to_repeat && has_unknown_outcome(response)) {
+		give_up_item(w, slot, *response);
+		return;
+	}
 	if (client_is_retryable(response->code) && w->client->wait == WAIT_DECLINED) {
 		snprintf(w->client->error, sizeof(w->client->error), "%.*s",
 			 (int)response->error.len, (const char *)response->error.data);
@@ -62,6 +87,16 @@ static void handle_response(struct window *w, struct slot *slot,
 	w->finished += !slot->used;
 }
 
+static void handle_lost_connection(struct window *w, struct slot *slot)
+{
+	const struct rpc_response lost = {.code = EXIT_UNAVAILABLE,
+					  .error = bytes_str(w->client->error)};
+
+	if (w->pipeline->is_unsafe_to_repeat && slot->request_id)
+		give_up_item(w, slot, lost);
+	slot->request_id = 0;
+}
+
 /* Returns false if the node will not return. */
 static bool receive(struct window *w)
 {
@@ -73,8 +108,26 @@ static bool receive(struct window *w)
 		if (received && slot->used && slot->request_id == request_id)
 			handle_response(w, slot, &response);
 		else if (w->client->fd < 0)
-			slot->request_id = 0;
+			handle_lost_connection(w, slot);
 	return w->client->fd >= 0 || client_reconnect(w->client, AGENT_RESTART_TIMEOUT_MS);
+}
+
+/* A call discards other responses, so it waits for those. */
+static int probe_when_idle(struct window *w)
+{
+	struct bytes body;
+
+	for (const struct slot *slot = w->slots; slot < w->slots + WINDOW; slot++)
+		if (slot->request_id)
+			return EXIT_OK;
+	const int code = client_call(w->client, FAILOVER_PROBE, id_none, RPC_NO_ARGUMENTS,
+				     PROBE_TIMEOUT_MS, &body);
+
+	if (client_is_retryable(code))
+		return code;
+	w->needs_probe = false;
+	w->answered_ms = monotonic_ms();
+	return EXIT_OK;
 }
 
 static bool is_late(const struct window *w)
@@ -96,7 +149,12 @@ int pipeline_run(const struct pipeline *pipeline, struct client *c)
 				 pipeline->item_count - w.finished, pipeline->item_count);
 			return EXIT_TIMEOUT;
 		}
-		send_requests(&w);
+		const int code = w.needs_probe ? probe_when_idle(&w) : EXIT_OK;
+
+		if (code != EXIT_OK)
+			return code;
+		if (!w.needs_probe)
+			send_requests(&w);
 		if (!receive(&w))
 			return EXIT_UNAVAILABLE;
 		if (w.code != EXIT_OK)

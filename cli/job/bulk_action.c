@@ -76,9 +76,12 @@ int bulk_action_apply(struct client *c, struct pages *pages, enum job_action act
 {
 	struct selection selection = {.action = action, .format = format};
 	int code = select_jobs(c, pages, &selection);
+	/* The job may have failed again by the second try. The other actions change nothing then. */
+	const bool is_unsafe_to_repeat = action == JOB_ACTION_RETRY;
 	const struct pipeline pipeline = {.method = job_action_method(action),
 					  .item_count = selection.count,
 					  .outage_ms = FAILOVER_WAIT_MS,
+					  .is_unsafe_to_repeat = is_unsafe_to_repeat,
 					  .context = &selection,
 					  .encode = encode_request,
 					  .handle = handle_response};
