@@ -32,7 +32,7 @@ static void seek(const struct director *d, const struct event_log_head *head,
 
 	if (event_log_seek(head, cursor))
 		return;
-	if (asked.log == head->id)
+	if (asked.log == head->id && asked.position < cursor->position)
 		snprintf(reason, sizeof(reason),
 			 "up to %llu events were deleted before the watcher read them",
 			 (unsigned long long)(cursor->position - asked.position));

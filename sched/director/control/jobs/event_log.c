@@ -11,6 +11,8 @@
 
 #define SECOND_US         UINT64_C(1000000)
 #define SWEEP_INTERVAL_US (60 * SECOND_US)
+/* Not history_keep_s, which may be shorter than a watcher's restart. */
+#define RETENTION_US (7 * 86400 * SECOND_US)
 /* More than a full window of batches can append. */
 #define DELETIONS_PER_BATCH 4096u
 /* How often within the retention time a reader's request is recorded. */
@@ -45,14 +47,9 @@ static struct event_log_head committed_head(const struct director *d)
 	return head;
 }
 
-static uint64_t retention_us(const struct director *d)
-{
-	return d->config.history_keep_s * SECOND_US;
-}
-
 static bool has_expired(const struct director *d, uint64_t wall_us)
 {
-	return wall_us + retention_us(d) < clock_step_expiry_us(&d->wall_clock.step);
+	return wall_us + RETENTION_US < clock_step_expiry_us(&d->wall_clock.step);
 }
 
 /* --- Writing --- */
@@ -198,7 +195,7 @@ bool event_log_request(struct director *d, struct event_log_head *out)
 	const bool is_committed = out->id == log->head.id;
 	const uint64_t distance_us = MAX(out->read_us, d->wall_us) - MIN(out->read_us, d->wall_us);
 
-	if (!log->token && (!is_committed || distance_us > retention_us(d) / READS_PER_RETENTION))
+	if (!log->token && (!is_committed || distance_us > RETENTION_US / READS_PER_RETENTION))
 		log->head_is_due = true;
 	return is_committed;
 }
@@ -214,6 +211,10 @@ bool event_log_seek(const struct event_log_head *head, struct job_event_cursor *
 	} else if (cursor->log != head->id) {
 		/* A log that is older than the reader's is another cluster's. Skip its history. */
 		cursor->position = cursor->log < head->id ? head->began_after : head->last;
+		is_complete = false;
+	} else if (cursor->position > head->last) {
+		/* The scheduler has returned to a snapshot of its disk, and will use these positions again. */
+		cursor->position = head->last;
 		is_complete = false;
 	}
 	cursor->log = head->id;

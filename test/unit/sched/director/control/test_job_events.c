@@ -5,6 +5,7 @@
 
 static const struct wanted restartable = {.on_lost = ON_LOST_RESTART};
 static struct job_event_cursor cursor;
+static struct job_event last_event;
 
 static struct heard_answer *request_events(struct world *w)
 {
@@ -21,7 +22,6 @@ static const char *read_events(struct world *w)
 {
 	static char names[1024];
 	struct job_events_page page = {0};
-	struct job_event event;
 
 	names[0] = '\0';
 	for (int i = 0; i < 2 && page.next.log == 0; i++) {
@@ -36,9 +36,9 @@ static const char *read_events(struct world *w)
 	while (page.events.len > 0) {
 		const size_t len = strlen(names);
 
-		assert_int_equal(job_event_take(&page.events, &event), OK);
+		assert_int_equal(job_event_take(&page.events, &last_event), OK);
 		snprintf(names + len, sizeof(names) - len, "%s%s", len ? " " : "",
-			 job_event_names[event.type]);
+			 job_event_names[last_event.type]);
 	}
 	return names;
 }
@@ -193,6 +193,16 @@ static void events_survive_a_failover_and_the_deletion_of_their_jobs(void **stat
 	expect_events(w, "start succeed start succeed start fail");
 }
 
+static void events_outlast_a_short_history(void **state)
+{
+	struct world *w = watched_world(state);
+
+	w->director[0]->config.history_keep_s = 60;
+	run_job(w, 1);
+	skip_days(w, 6);
+	expect_events(w, "start fail");
+}
+
 static void only_committed_changes_are_events(void **state)
 {
 	struct world *w = watched_world(state);
@@ -233,6 +243,7 @@ static void clock_that_steps_back_hides_no_event(void **state)
 	run_job(w, 0);
 	expect_events(w, "start succeed");
 	w->wall_us -= 30 * DAY_US;
+	advance(w, SECOND); /* the director accepts no job while it adjusts */
 	run_job(w, 1);
 	expect_events(w, "start fail");
 }
@@ -287,6 +298,18 @@ static void recording_ends_without_a_watcher_and_the_next_is_told(void **state)
 	expect_events(w, "gap");
 }
 
+/* A scheduler that returns to a snapshot of its disk has the same log, but a shorter one. */
+static void watcher_that_is_ahead_of_the_log_is_told(void **state)
+{
+	struct world *w = watched_world(state);
+
+	cursor.position += 100;
+	expect_events(w, "gap");
+	assert_non_null(strstr(last_event.reason, "another cluster or state"));
+	run_job(w, 1);
+	expect_events(w, "start fail");
+}
+
 static void reader_finds_its_place_in_a_restored_log(void **state)
 {
 	const struct event_log_head head = {
@@ -324,6 +347,7 @@ int main(void)
 		trace_test(lost_job_is_requeued_and_starts_again),
 		trace_test(job_that_waits_for_a_slot_has_not_started),
 		trace_test(events_survive_a_failover_and_the_deletion_of_their_jobs),
+		trace_test(events_outlast_a_short_history),
 		trace_test(only_committed_changes_are_events),
 		trace_test(change_that_commits_after_its_rollback_is_an_event),
 		trace_test(clock_that_steps_back_hides_no_event),
@@ -331,6 +355,7 @@ int main(void)
 		trace_test(watcher_that_falls_behind_is_told),
 		trace_test(old_events_expire_without_a_gap_for_their_reader),
 		trace_test(recording_ends_without_a_watcher_and_the_next_is_told),
+		trace_test(watcher_that_is_ahead_of_the_log_is_told),
 		cmocka_unit_test(reader_finds_its_place_in_a_restored_log),
 	};
 
