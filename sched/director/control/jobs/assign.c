@@ -23,7 +23,7 @@ struct placement_requirements assign_requirements(const struct director *d,
 		placement_flow_requirements(&d->workers, entry->flow);
 
 	requirements.allow_preassign = spec->on_lost == ON_LOST_RESTART && !entry->parent &&
-				       job_events_allow_preassign(d, spec);
+				       job_events_allow_preassign(d, entry);
 	requirements.affinity_key = bytes_str(spec->affinity);
 	if (!spec->affinity[0])
 		requirements.preferred = spec->exec_options.files.inputs.holder;

@@ -94,9 +94,13 @@ const struct job *job_events_observe(struct director *d, const struct job_entry 
 	return copy;
 }
 
-bool job_events_allow_preassign(const struct director *d, const struct job_spec *spec)
+bool job_events_allow_preassign(const struct director *d, const struct job_entry *entry)
 {
-	return !event_log_is_recording(d) || spec->array.step > 0;
+	if (!event_log_is_recording(d))
+		return true;
+	const struct array_state *array = job_index_as_array(&d->jobs, entry);
+
+	return array && array->next_index > array->range.first;
 }
 
 /* --- Describing --- */

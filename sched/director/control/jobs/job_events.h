@@ -25,7 +25,8 @@ const struct job *job_events_observe(struct director *d, const struct job_entry 
 /* Call with the batch that has the job's record. Overwrites d->scratch.record. */
 void job_events_stage(struct director *d, struct pending_batch *batch, const struct job *job);
 
-/* A pre-assigned job may go back to the queue, after its start has been announced. */
-bool job_events_allow_preassign(const struct director *d, const struct job_spec *spec);
+/* A pre-assigned job may go back to the queue, after its start has been announced. That cannot happen
+ * to the elements of an array after the first. */
+bool job_events_allow_preassign(const struct director *d, const struct job_entry *entry);
 
 #endif

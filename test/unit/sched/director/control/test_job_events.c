@@ -71,6 +71,18 @@ static struct id run_job(struct world *w, int32_t code)
 	return job;
 }
 
+static struct id submit_spec(struct world *w, struct job_spec spec)
+{
+	struct submit_request request = {.spec = spec};
+	struct buffer arguments;
+
+	request.spec.command = BYTES("\x91\xa4true");
+	buffer_init(&arguments, JOB_TEXT_MAX);
+	const enum err err = submit_request_encode(&request, &arguments);
+
+	return submitted_id(w, ask(w, RPC_SUBMIT, 1000, err, &arguments));
+}
+
 static uint32_t count_rows(const struct world *w, enum state_kind kind)
 {
 	struct bytes key = {0}, value, name;
@@ -176,6 +188,27 @@ static void job_that_waits_for_a_slot_has_not_started(void **state)
 	advance(w, SECOND);
 	(void)cancel(w, third);
 	expect_events(w, "start start cancel");
+}
+
+static void array_that_waits_for_a_slot_has_not_started(void **state)
+{
+	const struct job_spec array = {.on_lost = ON_LOST_RESTART,
+				       .array = {.first = 1, .last = 3, .step = 1}};
+	struct world *w = watched_world(state);
+
+	w->brief = true;
+	run_job(w, 0);
+	run_job(w, 0);
+	const struct id running = submit_good(w, ON_LOST_RESTART);
+
+	submit_good(w, ON_LOST_RESTART);
+	(void)read_events(w);
+	submit_spec(w, array);
+	advance(w, SECOND);
+	expect_events(w, "");
+	end_job(w, 0, running, 0);
+	expect_events(w, "succeed start");
+	assert_int_equal(last_event.array_total, 3);
 }
 
 static void events_survive_a_failover_and_the_deletion_of_their_jobs(void **state)
@@ -346,6 +379,7 @@ int main(void)
 		trace_test(steps_and_their_retries_are_no_events),
 		trace_test(lost_job_is_requeued_and_starts_again),
 		trace_test(job_that_waits_for_a_slot_has_not_started),
+		trace_test(array_that_waits_for_a_slot_has_not_started),
 		trace_test(events_survive_a_failover_and_the_deletion_of_their_jobs),
 		trace_test(events_outlast_a_short_history),
 		trace_test(only_committed_changes_are_events),
