@@ -125,6 +125,7 @@ void rpc_handle_submit(struct director *d, const struct rpc_request *request,
 			     outbox);
 		return;
 	}
+	submit.spec.calendar[0] = '\0'; /* watchers rely on it to name the runs of an entry */
 	origin.request = request->arguments;
 	origin.digest = idempotency_digest(request->arguments, request->uid);
 	rpc_submit_job(d, &submit, &origin, outbox);

@@ -31,7 +31,7 @@ void calendar_failures_record_job(struct director *d, struct pending_batch *batc
 
 	if (!name[0] || !calendar_records_read(d, name, &record))
 		return;
-	/* A client can send any spec, but only its owner's runs count for an entry. */
+	/* The name may belong to another owner's entry by now. */
 	if (strcmp(OWNER_OF(d->map, job).key, OWNER_OF(d->map, &record).key) != 0)
 		return;
 	if (job_succeeded(job))

@@ -211,6 +211,15 @@ static void array_that_waits_for_a_slot_has_not_started(void **state)
 	assert_int_equal(last_event.array_total, 3);
 }
 
+static void submitted_job_is_no_run_of_a_calendar_entry(void **state)
+{
+	struct world *w = watched_world(state);
+
+	submit_spec(w, (struct job_spec){.calendar = "nightly"});
+	expect_events(w, "start");
+	assert_string_equal(last_event.calendar, "");
+}
+
 static void events_survive_a_failover_and_the_deletion_of_their_jobs(void **state)
 {
 	struct world *w = watched_world(state);
@@ -380,6 +389,7 @@ int main(void)
 		trace_test(lost_job_is_requeued_and_starts_again),
 		trace_test(job_that_waits_for_a_slot_has_not_started),
 		trace_test(array_that_waits_for_a_slot_has_not_started),
+		trace_test(submitted_job_is_no_run_of_a_calendar_entry),
 		trace_test(events_survive_a_failover_and_the_deletion_of_their_jobs),
 		trace_test(events_outlast_a_short_history),
 		trace_test(only_committed_changes_are_events),
