@@ -36,7 +36,7 @@ const struct slurm_option slurm_job_options[] = {
 	{"job-name", 'J', VALUE, .variable = "SBATCH_JOB_NAME"},
 	{"kill-on-bad-exit", 'K', OPTIONAL, SRUN},
 	{"label", 'l', SRUN},
-	{"mail-type", VALUE},
+	{"mail-type", .type = SLURM_LIST},
 	{"mail-user", VALUE},
 	{"mem", VALUE, .variable = "SBATCH_MEM_PER_NODE"},
 	{"mem-per-cpu", VALUE, .variable = "SBATCH_MEM_PER_CPU"},
