@@ -343,11 +343,10 @@ const struct command watch_command = {
 		"failed run is retried. It works without a director.\n"
 		"Without --state, the members that are alive match. A suspect counts as alive "
 		"unless --state names `suspect`.\n"
-		"With --jobs, it runs the command at least once for each job that starts, ends or "
-		"is "
-		"requeued, with the event as JSON on standard input. An array counts once. After a "
-		"restart, the watcher continues where it stopped. Only --jobs works with a remote "
-		"cluster.",
+		"With --jobs, it runs the command at least once for each job that starts, ends "
+		"or is requeued, with the event as JSON on standard input. An array counts once. "
+		"After a restart, the watcher continues where it stopped. Only --jobs works with "
+		"a remote cluster.",
 	.options = {member_filter_options, member_watch_options, options, job_filter_options},
 	.examples = {"witan watch -- cat", "witan watch --on app=web -- ./update-backends",
 		     "witan watch --serf -- ./serf-handler.sh",
