@@ -35,13 +35,16 @@ static bool read_job_of_key(const struct director *d, const char *key, struct jo
 
 /* Whether the caller stored this plain key before its account was known. */
 static bool owns_plain_key(const struct director *d, const struct submit_origin *origin,
-			   const char *key)
+			   const char *key, const char *scoped_key)
 {
 	struct idempotency_record record;
 	struct job job;
 
 	if (read_key(d, key, &record) && record.digest == origin->digest)
 		return true;
+	/* 0.3.0 stored the scoped key too, if the request differed from that of the plain one. */
+	if (read_key(d, scoped_key, &record))
+		return false;
 	if (!read_job_of_key(d, key, &job))
 		return false;
 	const struct owner owner = OWNER_OF(d->map, &job);
@@ -74,6 +77,7 @@ static uint32_t choose_key(const struct director *d, const struct submit_origin 
 	const struct principal *caller = &origin->reply.caller;
 	const struct owner owner = owner_of_caller(d->map, caller);
 	struct account_record account;
+	char scoped[JOB_KEY_MAX + 1];
 	uint64_t created_us;
 
 	if (owner.login[0])
@@ -86,13 +90,15 @@ static uint32_t choose_key(const struct director *d, const struct submit_origin 
 
 	if (former)
 		return former->uid;
+	memcpy(scoped, key, sizeof(scoped));
+	idempotency_key_scope(scoped, owner.key);
 	/* Local users without a known account share the plain keys. Generated ones are unique. */
 	const bool is_plain = idempotency_key_time(key, &created_us) ||
 			      pending_submits_has_key(&d->pending_submits, key) ||
-			      owns_plain_key(d, origin, key);
+			      owns_plain_key(d, origin, key, scoped);
 
 	if (!is_plain)
-		idempotency_key_scope(key, owner.key);
+		memcpy(key, scoped, sizeof(scoped));
 	return caller->uid;
 }
 
