@@ -15,7 +15,6 @@
 #include "cli/base/fail.h"
 #include "cli/slurm/rlimits.h"
 #include "core/base/must.h"
-#include "core/config/job_rlimits.h"
 
 static struct rlimit original_file_limit;
 
@@ -67,7 +66,7 @@ static struct words local_names(void)
 		"WITAN_JOB WITAN_NUMBER WITAN_STEP WITAN_ATTEMPT WITAN_EPOCH WITAN_NODE "
 		"WITAN_NODE_NAME "
 		"WITAN_NODES WITAN_IPS WITAN_ARRAY WITAN_INDEX CUDA_VISIBLE_DEVICES "
-		"ROCR_VISIBLE_DEVICES " JOB_RLIMITS_VARIABLE " "
+		"ROCR_VISIBLE_DEVICES "
 		"SLURMD_NODENAME SLURM_CPUS_ON_NODE SLURM_GPUS_ON_NODE " SLURM_ALLOCATION_VARIABLE,
 		" ");
 }

@@ -7,7 +7,6 @@
 #include <sys/resource.h>
 
 #include "cli/base/fail.h"
-#include "core/config/job_rlimits.h"
 
 #define ALL_RLIMITS ((1u << SLURM_RLIMIT_COUNT) - 1)
 
@@ -59,15 +58,13 @@ const char *slurm_rlimits_read(const char *propagate, struct slurm_rlimits *out)
 
 void slurm_rlimits_apply(const struct slurm_rlimits *limits)
 {
-	const struct words configured = words_split(getenv(JOB_RLIMITS_VARIABLE), ",");
-
 	for (uint32_t i = 0; i < SLURM_RLIMIT_COUNT; i++) {
 		uint64_t wanted = limits->soft[i];
 		struct rlimit own;
 
 		if (!(limits->mask & (1u << i)) || getrlimit(known[i].resource, &own) != 0)
 			continue;
-		if (!limits->is_requested && words_contain(&configured, known[i].name))
+		if (!limits->is_requested)
 			wanted = MAX(wanted, own.rlim_cur);
 		if (limits->is_requested && wanted > own.rlim_max)
 			fail(0, "warning: cannot propagate %s: the hard limit on %s is %llu",

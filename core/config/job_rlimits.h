@@ -6,8 +6,6 @@
 
 #define JOB_RLIMIT_UNLIMITED UINT64_MAX
 #define JOB_OPEN_FILES_MAX   1048576u /* the kernel's default for fs.nr_open */
-/* In a job's environment: the names of the limits that are set, such as `NOFILE,STACK`. */
-#define JOB_RLIMITS_VARIABLE "WITAN_CONFIGURED_RLIMITS"
 
 enum job_rlimit { JOB_RLIMIT_NOFILE, JOB_RLIMIT_MEMLOCK, JOB_RLIMIT_STACK, JOB_RLIMIT_COUNT };
 

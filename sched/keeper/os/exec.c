@@ -195,8 +195,6 @@ static bool fill_environment(struct launch_plan *plan)
 		snprintf(plan->user_env[i], sizeof(plan->user_env[i]), "%s%s", names[i], values[i]);
 		plan->env[count++] = plan->user_env[i];
 	}
-	if (plan->rlimits.variable[0] != '\0')
-		plan->env[count++] = plan->rlimits.variable;
 	plan->env[count] = NULL;
 	return true;
 }

@@ -64,7 +64,7 @@ struct launch_plan {
 	struct launch_rlimits rlimits;
 	const char *search_path;
 	const char *candidates[PATH_CANDIDATES_MAX + 1];
-	const char *env[ENV_MAX + 4];
+	const char *env[ENV_MAX + 3];
 	char user_env[2][KEEPER_TEXT_MAX + 16];
 	char candidate_text[CANDIDATE_TEXT_MAX];
 };

@@ -2,13 +2,11 @@
 #include "sched/keeper/os/rlimits.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 
 const int rlimits_resources[JOB_RLIMIT_COUNT] = {RLIMIT_NOFILE, RLIMIT_MEMLOCK, RLIMIT_STACK};
-static const char *const names[JOB_RLIMIT_COUNT] = {"NOFILE", "MEMLOCK", "STACK"};
 
 static struct rlimit inherited[JOB_RLIMIT_COUNT];
 static bool has_inherited;
@@ -37,14 +35,6 @@ void rlimits_init(void)
 	}
 }
 
-static void add_name(struct launch_rlimits *limits, const char *name)
-{
-	const size_t len = strlen(limits->variable);
-
-	snprintf(limits->variable + len, sizeof(limits->variable) - len, "%s%s",
-		 len == 0 ? JOB_RLIMITS_VARIABLE "=" : ",", name);
-}
-
 struct launch_rlimits rlimits_choose(const struct job_rlimits *configured)
 {
 	struct launch_rlimits limits = {0};
@@ -61,7 +51,6 @@ struct launch_rlimits rlimits_choose(const struct job_rlimits *configured)
 		value->rlim_max = max_u64(value->rlim_max, value->rlim_cur);
 		if (value->rlim_cur < wanted)
 			limits.capped_mask |= 1u << limit;
-		add_name(&limits, names[limit]);
 	}
 	return limits;
 }

@@ -12,7 +12,6 @@
 struct launch_rlimits {
 	struct rlimit values[JOB_RLIMIT_COUNT];
 	uint32_t capped_mask; /* the configured limits that this process's hard limit lowers */
-	char variable[64];    /* the entry for JOB_RLIMITS_VARIABLE; "" if none is configured */
 };
 
 /* The RLIMIT_ constant of each enum job_rlimit. */
