@@ -223,6 +223,19 @@ static void set_option_variables(const struct supervisor *s)
 	set_array_variables(slurm_option(&s->options, "array"));
 }
 
+/* A relative TMPDIR is in the script's directory, which this process has not entered yet. */
+static bool has_writable_tmpdir(const struct supervisor *s)
+{
+	const char *directory = slurm_option(&s->options, "chdir");
+	const char *path = getenv("TMPDIR");
+
+	if (!path || path[0] == '\0')
+		return false;
+	if (path[0] != '/' && directory)
+		path = slurm_printf("%s/%s", directory, path);
+	return access(path, W_OK) == 0;
+}
+
 static void set_job_variables(const struct supervisor *s)
 {
 	const uint32_t restarts = MAX(slurm_variable_number("WITAN_ATTEMPT"), 1) - 1;
@@ -258,7 +271,7 @@ static void set_job_variables(const struct supervisor *s)
 
 	for (size_t i = 0; i < sizeof(variables) / sizeof(*variables); i++)
 		slurm_set_variable(variables[i][0], variables[i][1]);
-	if (!getenv("TMPDIR") || access(getenv("TMPDIR"), W_OK) != 0)
+	if (!has_writable_tmpdir(s))
 		slurm_set_variable("TMPDIR", "/tmp");
 	set_option_variables(s);
 }
