@@ -89,8 +89,7 @@ static void check_limit(struct doctor *d, enum job_rlimit limit, uint64_t wanted
 	} else if (hard < wanted) {
 		snprintf(fix, sizeof(fix),
 			 "lower the setting, or raise the hard limit (%s= of "
-			 "witan-keeper@%s.service, "
-			 "or the container's) and " DOCTOR_REPLACE_KEEPER,
+			 "witan-keeper@%s.service, or the container's) and " DOCTOR_REPLACE_KEEPER,
 			 limit_names[limit].directive, d->unit);
 		finding_failed(&d->findings, "process limits", fix,
 			       "%s is %s, but the keeper's hard limit is %s", name,

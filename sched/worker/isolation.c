@@ -101,9 +101,8 @@ const char *isolation_refusal(const struct isolation *isolation,
 		return "--user is not allowed on a worker that isolates jobs (see job_isolation)";
 	if (isolation->config.as_submitter && !isolation_is_required(isolation) &&
 	    strcmp(assignment->owner, ROOT_OWNER) != 0)
-		return "the job has no Unix account, and this worker cannot isolate it; "
-		       "job_account "
-		       "needs secure mode";
+		return "the job has no Unix account, and this worker cannot isolate it; see "
+		       "job_isolation, and job_account, which needs secure mode";
 	return NULL;
 }
 

@@ -116,16 +116,14 @@ static const char *account_problem(const struct director *d, const struct calend
 		return "";
 	if (!author.account[0] && !record->owner[0])
 		return "has no Unix account, so it runs as an isolated user; to run it as its "
-		       "owner, "
-		       "the owner must repeat `witan calendar put`";
+		       "owner, the owner must repeat `witan calendar put`";
 	if (!author.account[0])
 		return "fails, because its owner has no Unix account; an admin can link one with "
 		       "`witan user link`";
 	if (record->service[0] &&
 	    !launch_tickets_trust_service(d, record->service, OWNER_OF(d->map, record).key))
 		return "fails, because its service is neither its owner's nor an admin's; one of "
-		       "them "
-		       "must put the service";
+		       "them must put the service";
 	return "";
 }
 

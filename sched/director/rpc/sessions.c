@@ -22,8 +22,8 @@ static bool check_worker(struct director *d, const struct job_entry *entry,
 		reply_conflict(
 			d, reply,
 			"this job cannot be entered, because a release without sessions started "
-			"it; "
-			"later jobs can, once the worker is upgraded and has been idle or drained",
+			"it; later jobs can, once the worker is upgraded and has been idle or "
+			"drained",
 			outbox);
 	else if (!txn_has_capacity(d) || !outbox_has_space(outbox))
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the director is busy; try again", outbox);
