@@ -206,6 +206,19 @@ static void kill_and_reap(pid_t pid)
 		}
 }
 
+/* A process that has left the group, such as `timeout`, has inherited the lock too. Only those that
+ * cannot be killed are to hold back the next check. */
+static void unlock_if_group_ends(int lock, pid_t group)
+{
+	for (uint32_t i = 0; i < KILL_WAIT_MS; i++) {
+		if (kill(-group, 0) != 0) {
+			(void)flock(lock, LOCK_UN);
+			return;
+		}
+		(void)poll(NULL, 0, 1);
+	}
+}
+
 static void reap_late_children(void)
 {
 	for (uint32_t i = 0; i < UNREAPED_MAX; i++)
@@ -220,6 +233,8 @@ void fetch_command_close(struct fetch_task *task)
 	reap_late_children();
 	if (command->pid > 0)
 		kill_and_reap(command->pid);
+	if (command->pid > 0 && command->lock >= 0)
+		unlock_if_group_ends(command->lock, command->pid);
 	if (command->lock >= 0)
 		close(command->lock);
 	close_fds(command->fds);

@@ -602,5 +602,9 @@ uint64_t data_dir_free_bytes(const struct data_dir *dir)
 {
 	struct statvfs fs;
 
-	return fstatvfs(dir->root_fd, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize + 1 : 0;
+	if (fstatvfs(dir->root_fd, &fs) != 0)
+		return 0;
+	if (fs.f_files > 0 && fs.f_favail == 0)
+		return 1; /* no inode is left */
+	return (uint64_t)fs.f_bavail * fs.f_frsize + 1;
 }

@@ -71,8 +71,10 @@ bool disk_space_handle_read(struct worker *w, const struct event *event, struct 
 	w->space.token = 0;
 	w->space.sampled_us = w->now_us;
 	w->space.has_waiter = false;
-	if (free_bytes > 0)
+	if (free_bytes > 0 && w->now_us >= w->space.next_eviction_us) {
+		w->space.next_eviction_us = w->now_us + INTERVAL_US / 2;
 		output_retention_handle_free_space(w, free_bytes, outbox);
+	}
 	const uint64_t min_bytes = min_u64(DISK_FULL_BYTES, w->space.disk_size / DISK_FULL_DIVISOR);
 	const bool is_full = free_bytes > 0 && free_bytes < min_bytes;
 

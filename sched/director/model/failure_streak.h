@@ -12,7 +12,7 @@
 enum streak_state {
 	STREAK_COUNTING, /* the worker is not suspected */
 	STREAK_PAUSED,
-	STREAK_AWAITING_TRIAL, /* it may take one job that is not a retry */
+	STREAK_AWAITING_TRIAL, /* it may take one job */
 	STREAK_ON_TRIAL,       /* it has that job */
 };
 
@@ -28,7 +28,8 @@ struct failure_streak {
 	int64_t longest_us;       /* run time of the slowest failure */
 	int64_t first_start_us;   /* by the worker's clock */
 	int64_t clock_offset_us;  /* the director's clock minus the worker's */
-	int64_t suspected_us;     /* start of the first pause */
+	uint64_t submitted_us;    /* the stamp of the first job that failed */
+	int64_t pause_us;         /* length of the latest pause */
 	int64_t paused_us;        /* start of the latest pause */
 	int64_t evidence_from_us; /* earlier successes elsewhere do not count against the worker */
 	int64_t due_us;           /* end of the current state */

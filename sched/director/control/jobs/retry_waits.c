@@ -11,6 +11,15 @@ static bool worker_is_suspected(const struct job_flow *flow)
 				     flow->job_class->failed_worker) != STREAK_COUNTING;
 }
 
+static bool is_last_try(const struct director *d, const struct job_entry *entry)
+{
+	struct job job;
+
+	if (txn_read_job(d, entry, &job) != OK)
+		return true;
+	return job.failed_tries >= job_spec_step(&job.spec, job.step).retries;
+}
+
 void retry_waits_turn(struct director *d)
 {
 	struct timer_heap *timers = &d->jobs.retry_timers;
@@ -20,7 +29,7 @@ void retry_waits_turn(struct director *d)
 		struct job_entry *entry = job_entry_from_timer(timer);
 		const bool is_new = timer->due_us == RETRY_TIMER_UNSET;
 
-		if (is_new || worker_is_suspected(entry->flow)) {
+		if (is_new || (worker_is_suspected(entry->flow) && is_last_try(d, entry))) {
 			timer_heap_remove(timers, timer);
 			timer_heap_add(timers, timer, d->now_us + RETRY_WAIT_US);
 		} else {

@@ -1,8 +1,8 @@
 /* Limits how long a retry waits for another worker than the one on which it failed.
  *
  * Such a job is queued in a class that excludes that worker (job_index.h). After a minute it moves
- * to its ordinary class, unless the worker is suspected (control/workers/failing_workers.h). A new
- * director starts the minute again. */
+ * to its ordinary class, unless it is the job's last try and the worker is suspected
+ * (control/workers/failing_workers.h). A new director starts the minute again. */
 #ifndef SCHED_DIRECTOR_CONTROL_JOBS_RETRY_WAITS_H
 #define SCHED_DIRECTOR_CONTROL_JOBS_RETRY_WAITS_H
 

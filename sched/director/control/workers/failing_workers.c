@@ -14,16 +14,21 @@
 #define SECOND_US        INT64_C(1000000)
 #define QUICK_FAILURE_US (60 * SECOND_US)
 #define STREAK_MIN       3u
-/* A trial may cost a job, so each pause lasts twice as long as the worker has been suspected. */
+/* A trial may cost a job, so each one that fails triples the pause. */
+#define PAUSE_FACTOR           3
 #define PAUSE_MIN_US (10 * SECOND_US)
+#define UNRELATED_PAUSE_MAX_US (60 * SECOND_US)
 #define PAUSE_MAX_US (12 * 3600 * SECOND_US)
 /* A streak is forgotten if nothing happens for this long. */
 #define IDLE_MAX_US     (3600 * SECOND_US)
+/* The longest gap between the submissions of one loop. */
+#define SUBMISSION_GAP_US UINT64_C(1000000)
 #define REPLAY_JOBS_MAX 4096u
 
 /* How an attempt ended. */
 struct outcome {
 	struct id worker, job, array;
+	uint64_t submitted_us;
 	int64_t started_us, ended_us; /* by the worker's clock */
 	int64_t seen_us;              /* the end, by the director's */
 };
@@ -117,59 +122,89 @@ static struct id array_of(const struct director *d, const struct job_entry *entr
 	return array ? array->job : id_none;
 }
 
-/* With an `array`, only its elements count. */
-static bool runs_on_sound_worker(const struct director *d, const struct owner_entry *owner,
-				 struct id array)
+enum witness { WITNESS_NONE, WITNESS_UNRELATED, WITNESS_RELATED };
+
+static bool is_related(const struct director *d, const struct job_entry *entry,
+		       const struct failure_streak *streak)
 {
+	if (!id_is_none(streak->array))
+		return id_equal(streak->array, array_of(d, entry));
+	return entry->submitted_us + SUBMISSION_GAP_US >= streak->submitted_us;
+}
+
+static enum witness running_witness(const struct director *d, const struct owner_entry *owner,
+				    const struct failure_streak *streak)
+{
+	enum witness best = WITNESS_NONE;
+
 	for (uint32_t i = 0; owner->running.slots > 0 && i < d->workers.count; i++) {
 		const struct worker_entry *worker = d->workers.entries[i];
 
-		if (is_failing(owner, worker->id))
+		if (is_failing(owner, worker->id) || worker->member_state > MEMBER_SUSPECT)
 			continue;
 		for (const struct job_entry *entry = worker_jobs_first(worker); entry;
-		     entry = worker_jobs_next(entry))
-			if (belongs_to(entry, owner) &&
-			    (id_is_none(array) || id_equal(array, array_of(d, entry))))
-				return true;
+		     entry = worker_jobs_next(entry)) {
+			if (!belongs_to(entry, owner))
+				continue;
+			if (is_related(d, entry, streak))
+				return WITNESS_RELATED;
+			best = WITNESS_UNRELATED;
+		}
 	}
-	return false;
+	return best;
 }
 
-/* The part of the evidence that is the same for all streaks of one array. */
-struct evidence {
-	bool is_known;
-	struct id streak_array;
-	struct id required_array; /* of the jobs that count, or id_none for all */
-	bool runs_elsewhere;
-};
-
-static struct evidence gather_evidence(const struct director *d, const struct owner_entry *owner,
-				       struct id array)
-{
-	struct evidence evidence = {.is_known = true, .streak_array = array};
-	uint32_t workers = 0;
-
-	for (uint32_t i = 0; i < owner->streaks.count; i++)
-		workers += id_equal(owner->streaks.items[i].array, array);
-	evidence.required_array = workers > 1 ? array : id_none;
-	evidence.runs_elsewhere = runs_on_sound_worker(d, owner, evidence.required_array);
-	return evidence;
-}
-
-static bool has_witness(const struct director *d, const struct owner_entry *owner,
-			const struct failure_streak *streak, struct evidence *cached)
+static enum witness success_witness(const struct owner_entry *owner,
+				    const struct failure_streak *streak)
 {
 	const struct failure_streaks *streaks = &owner->streaks;
 
-	if (!cached->is_known || !id_equal(cached->streak_array, streak->array))
-		*cached = gather_evidence(d, owner, streak->array);
-	if (cached->runs_elsewhere)
-		return true;
-	if (id_is_none(streaks->success_worker) || is_failing(owner, streaks->success_worker))
-		return false;
-	return streaks->success_us >= streak->evidence_from_us &&
-	       (id_is_none(cached->required_array) ||
-		id_equal(cached->required_array, streaks->success_array));
+	if (id_is_none(streaks->success_worker) || is_failing(owner, streaks->success_worker) ||
+	    streaks->success_us < streak->evidence_from_us)
+		return WITNESS_NONE;
+	if (id_is_none(streak->array) || id_equal(streak->array, streaks->success_array))
+		return WITNESS_RELATED;
+	return WITNESS_UNRELATED;
+}
+
+/* The part of the evidence that the streaks of one array, or of no array, share. */
+struct evidence {
+	bool is_known;
+	struct id array;
+	enum witness running;
+	uint32_t failing_workers;
+};
+
+static struct evidence gather_evidence(const struct director *d, const struct owner_entry *owner,
+				       const struct failure_streak *streak)
+{
+	struct evidence evidence = {.is_known = true, .array = streak->array};
+	const struct failure_streak *earliest = streak;
+
+	for (uint32_t i = 0; i < owner->streaks.count; i++) {
+		const struct failure_streak *other = &owner->streaks.items[i];
+
+		if (!id_equal(other->array, streak->array))
+			continue;
+		/* Single jobs fail now and then on any worker. */
+		if (id_is_none(other->array) && other->count < STREAK_MIN)
+			continue;
+		evidence.failing_workers++;
+		if (other->submitted_us < earliest->submitted_us)
+			earliest = other;
+	}
+	evidence.running = running_witness(d, owner, earliest);
+	return evidence;
+}
+
+static enum witness find_witness(const struct director *d, const struct owner_entry *owner,
+				 const struct failure_streak *streak, struct evidence *cached)
+{
+	if (!cached->is_known || !id_equal(cached->array, streak->array))
+		*cached = gather_evidence(d, owner, streak);
+	const enum witness best = MAX(cached->running, success_witness(owner, streak));
+
+	return best == WITNESS_UNRELATED && cached->failing_workers > 1 ? WITNESS_NONE : best;
 }
 
 /* --- Outcomes --- */
@@ -188,11 +223,15 @@ static void record_success(struct director *d, struct owner_entry *owner,
 		end_streak(d, owner, streak);
 }
 
-static int64_t pause_end_us(const struct failure_streak *streak)
+static void pause_from(struct director *d, struct owner_entry *owner, struct failure_streak *streak,
+		       int64_t from_us, int64_t max_us)
 {
-	const int64_t length_us = 2 * (streak->paused_us - streak->suspected_us);
-
-	return streak->paused_us + MIN(MAX(length_us, PAUSE_MIN_US), PAUSE_MAX_US);
+	if (streak->state == STREAK_COUNTING)
+		streak->pause_us = PAUSE_MIN_US;
+	else
+		streak->pause_us = MIN(PAUSE_FACTOR * streak->pause_us, max_us);
+	streak->paused_us = from_us;
+	set_state(d, owner, streak, STREAK_PAUSED, from_us + streak->pause_us);
 }
 
 /* Returns NULL if the failure does not count. */
@@ -207,6 +246,7 @@ static struct failure_streak *record_failure(struct director *d, struct owner_en
 	if (!streak) {
 		streak = failure_streaks_add(&owner->streaks, outcome->worker);
 		streak->array = outcome->array;
+		streak->submitted_us = outcome->submitted_us;
 		streak->first_start_us = outcome->started_us;
 		streak->evidence_from_us = outcome->seen_us - QUICK_FAILURE_US;
 	}
@@ -252,6 +292,7 @@ void failing_workers_observe(struct director *d, const struct job_entry *entry,
 	const struct outcome outcome = {.worker = entry->worker_id,
 					.job = job->id,
 					.array = job->array_id,
+					.submitted_us = job->submitted_us,
 					.started_us = bounded_us(report->started_wall_us),
 					.ended_us = bounded_us(report->ended_wall_us),
 					.seen_us = now_us(d)};
@@ -279,15 +320,13 @@ void failing_workers_assigned(struct director *d, const struct job_entry *entry)
 /* --- Reviews --- */
 
 static void start_pause(struct director *d, struct owner_entry *owner,
-			struct failure_streak *streak, struct outbox *outbox)
+			struct failure_streak *streak, enum witness witness, struct outbox *outbox)
 {
 	const struct worker_entry *worker = worker_table_find(&d->workers, streak->worker);
 	char name[NAME_MAX_LEN + 1];
 
-	if (streak->state == STREAK_COUNTING)
-		streak->suspected_us = now_us(d);
-	streak->paused_us = now_us(d);
-	set_state(d, owner, streak, STREAK_PAUSED, pause_end_us(streak));
+	pause_from(d, owner, streak, now_us(d),
+		   witness == WITNESS_RELATED ? PAUSE_MAX_US : UNRELATED_PAUSE_MAX_US);
 	if (worker && outbox_has_space(outbox))
 		outbox_log(
 			outbox, LOG_LEVEL_WARN,
@@ -308,10 +347,12 @@ static void judge(struct director *d, struct owner_entry *owner, struct failure_
 		return;
 	if (has_grown && streak->state != STREAK_COUNTING)
 		streak->evidence_from_us = streak->paused_us; /* each pause needs new evidence */
-	if (!has_witness(d, owner, streak, evidence))
+	const enum witness witness = find_witness(d, owner, streak, evidence);
+
+	if (witness == WITNESS_NONE)
 		set_state(d, owner, streak, STREAK_COUNTING, now_us(d) + IDLE_MAX_US);
 	else if (has_grown)
-		start_pause(d, owner, streak, outbox);
+		start_pause(d, owner, streak, witness, outbox);
 }
 
 static void expire_state(struct director *d, struct owner_entry *owner,
@@ -320,6 +361,12 @@ static void expire_state(struct director *d, struct owner_entry *owner,
 	if (streak->state == STREAK_AWAITING_TRIAL)
 		streak->evidence_from_us = now_us(d) - IDLE_MAX_US;
 	set_state(d, owner, streak, STREAK_AWAITING_TRIAL, now_us(d) + IDLE_MAX_US);
+}
+
+static bool is_idle(const struct owner_entry *owner, const struct failure_streak *streak)
+{
+	return streak->state == STREAK_COUNTING ||
+	       (streak->state == STREAK_AWAITING_TRIAL && owner->queued == 0);
 }
 
 static void review(struct director *d, struct owner_entry *owner, struct outbox *outbox)
@@ -331,7 +378,7 @@ static void review(struct director *d, struct owner_entry *owner, struct outbox 
 		struct failure_streak *streak = &streaks->items[i];
 		const bool is_due = streak->due_us <= now_us(d);
 
-		if ((is_due && streak->state == STREAK_COUNTING) || has_survivor(d, owner, streak))
+		if ((is_due && is_idle(owner, streak)) || has_survivor(d, owner, streak))
 			end_streak(d, owner, streak);
 		else if (is_due)
 			expire_state(d, owner, streak);
@@ -438,19 +485,20 @@ bool failing_workers_describe(const struct director *d, const struct worker_entr
 
 /* --- A new director --- */
 
-/* The previous director paused the worker at each failure from the third on. */
+/* Assumes that the previous director had a witness, and that a failure after a pause was a trial. */
 static void replay_failure(struct director *d, struct owner_entry *owner,
 			   const struct outcome *outcome)
 {
-	struct failure_streak *streak = record_failure(d, owner, outcome);
+	struct failure_streak *streak = failure_streaks_find(&owner->streaks, outcome->worker);
 
+	if (streak && streak->due_us + IDLE_MAX_US <= outcome->seen_us)
+		end_streak(d, owner, streak);
+	streak = record_failure(d, owner, outcome);
 	if (!streak || streak->count < STREAK_MIN)
 		return;
-	if (streak->state == STREAK_COUNTING)
-		streak->suspected_us = streak->paused_us = outcome->seen_us;
-	streak->paused_us = MAX(streak->paused_us, outcome->seen_us);
 	streak->is_unjudged = false;
-	set_state(d, owner, streak, STREAK_PAUSED, pause_end_us(streak));
+	if (streak->state == STREAK_COUNTING || outcome->seen_us >= streak->due_us)
+		pause_from(d, owner, streak, outcome->seen_us, PAUSE_MAX_US);
 }
 
 static struct outcome past_outcome(const struct director *d, const struct job *job,
@@ -461,6 +509,7 @@ static struct outcome past_outcome(const struct director *d, const struct job *j
 	return (struct outcome){.worker = attempt->worker,
 				.job = job->id,
 				.array = job->array_id,
+				.submitted_us = job->submitted_us,
 				.started_us = bounded_us(attempt->started_us),
 				.ended_us = ended_us,
 				.seen_us = now_us(d) - MAX(bounded_us(d->wall_us) - ended_us, 0)};

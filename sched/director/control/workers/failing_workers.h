@@ -9,8 +9,11 @@
  * A witness is another worker that runs a job of the owner, or has lately finished one, and has no
  * such streak itself. A broken worker fails hundreds of jobs before the others have finished any, so
  * a job that has only just started is enough. If it fails too, its worker soon stops being a witness
- * and the pause ends. Once two workers have failed elements of one array, only its own elements
- * count.
+ * and the pause ends.
+ *
+ * A related witness has the same array, or a job that was submitted with or after those that fail.
+ * Any other may just be busy with older work while the new jobs are faulty. It counts only as long as
+ * one worker fails them, and keeps the pauses short.
  *
  * Nothing is stored. A new director replays the outcomes in the latest job records. */
 #ifndef SCHED_DIRECTOR_CONTROL_WORKERS_FAILING_WORKERS_H

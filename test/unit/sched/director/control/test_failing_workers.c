@@ -396,7 +396,7 @@ static void enable_or_restart_ends_a_long_pause(void **state)
 	start_workers(WORKERS);
 	t.broken_for[2] = t.broken_for[BROKEN] = ALICE;
 	start((struct workload){.count = 100, .run_us = 10 * HOUR});
-	run_for(HOUR);
+	run_for(2 * HOUR);
 	t.broken_for[2] = t.broken_for[BROKEN] = 0;
 	run_for(MINUTE);
 	assert_int_equal(t.w->worker[2].count + t.w->worker[BROKEN].count, 0);
@@ -441,6 +441,60 @@ static void failing_array_leaves_its_owner_the_workers(void **state)
 	assert_true(run_until_ended(1, 500) < SECOND);
 	start((struct workload){.count = 2 * SLOTS, .run_us = SECOND});
 	assert_true(run_until_ended(2, 2 * SLOTS) < 2 * SECOND);
+}
+
+static void fill_first_worker_with_older_jobs(void)
+{
+	start_workers(1);
+	start((struct workload){.count = SLOTS, .separate = true, .run_us = 100 * HOUR});
+	run_for(5 * SECOND);
+}
+
+static void faulty_jobs_beside_older_ones_fail_promptly(void **state)
+{
+	(void)state;
+	fill_first_worker_with_older_jobs();
+	start_workers(WORKERS);
+	start((struct workload){
+		.count = 100, .separate = true, .run_us = 5 * MS, .fails_everywhere = true});
+	assert_true(run_until_ended(1, 100) < SECOND);
+}
+
+static void older_jobs_justify_only_short_pauses(void **state)
+{
+	(void)state;
+	fill_first_worker_with_older_jobs();
+	start_workers(2);
+	start((struct workload){
+		.count = 30, .separate = true, .run_us = 5 * MS, .fails_everywhere = true});
+	assert_in_range(run_until_ended(1, 30), 10 * MINUTE, 30 * MINUTE);
+}
+
+static void pause_grows_with_failures_and_not_with_time(void **state)
+{
+	const struct workload faulty = {
+		.count = 3, .separate = true, .run_us = 5 * MS, .fails_everywhere = true};
+
+	(void)state;
+	start_workers(1);
+	start((struct workload){.count = SLOTS, .separate = true, .run_us = 100 * HOUR});
+	start_workers(2);
+	start(faulty);
+	run_for(50 * MINUTE);
+	start(faulty);
+	assert_in_range(run_until_ended(2, 2), 29 * SECOND, 31 * SECOND);
+}
+
+static void retry_with_tries_left_tests_a_repaired_worker(void **state)
+{
+	(void)state;
+	fill_first_worker_with_older_jobs();
+	start_workers(2);
+	t.broken_for[1] = ALICE;
+	start((struct workload){.count = 3, .separate = true, .retries = 3, .run_us = MS});
+	run_for(4 * SECOND);
+	t.broken_for[1] = 0;
+	assert_true(run_until_ended(1, 3) < MINUTE);
 }
 
 static void only_worker_is_not_avoided(void **state)
@@ -533,6 +587,10 @@ int main(void)
 		cluster_test(other_owners_keep_the_worker),
 		cluster_test(array_that_fails_everywhere_uses_every_slot),
 		cluster_test(failing_array_leaves_its_owner_the_workers),
+		cluster_test(faulty_jobs_beside_older_ones_fail_promptly),
+		cluster_test(older_jobs_justify_only_short_pauses),
+		cluster_test(pause_grows_with_failures_and_not_with_time),
+		cluster_test(retry_with_tries_left_tests_a_repaired_worker),
 		cluster_test(only_worker_is_not_avoided),
 		cluster_test(waiting_ends_when_the_other_workers_are_disabled),
 		cluster_test(retry_waits_for_a_busy_worker),
