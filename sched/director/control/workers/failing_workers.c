@@ -17,7 +17,7 @@
 /* A trial may cost a job, so each one that fails triples the pause. */
 #define PAUSE_FACTOR           3
 #define PAUSE_MIN_US (10 * SECOND_US)
-#define UNRELATED_PAUSE_MAX_US (60 * SECOND_US)
+#define SHORT_PAUSE_MAX_US     (60 * SECOND_US)
 #define PAUSE_MAX_US (12 * 3600 * SECOND_US)
 /* A streak is forgotten if nothing happens for this long. */
 #define IDLE_MAX_US     (3600 * SECOND_US)
@@ -122,7 +122,13 @@ static struct id array_of(const struct director *d, const struct job_entry *entr
 	return array ? array->job : id_none;
 }
 
-enum witness { WITNESS_NONE, WITNESS_UNRELATED, WITNESS_RELATED };
+/* From the weakest to the strongest. */
+enum witness {
+	WITNESS_NONE,
+	WITNESS_UNRELATED,
+	WITNESS_OUTNUMBERED, /* related, but more workers fail the jobs than run them */
+	WITNESS_RELATED,
+};
 
 static bool is_related(const struct director *d, const struct job_entry *entry,
 		       const struct failure_streak *streak)
@@ -132,26 +138,39 @@ static bool is_related(const struct director *d, const struct job_entry *entry,
 	return entry->submitted_us + SUBMISSION_GAP_US >= streak->submitted_us;
 }
 
+static enum witness witness_on(const struct director *d, const struct owner_entry *owner,
+			       const struct failure_streak *streak,
+			       const struct worker_entry *worker)
+{
+	enum witness witness = WITNESS_NONE;
+
+	if (is_failing(owner, worker->id) || worker->member_state > MEMBER_SUSPECT)
+		return WITNESS_NONE;
+	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
+	     entry = worker_jobs_next(entry)) {
+		if (!belongs_to(entry, owner))
+			continue;
+		if (is_related(d, entry, streak))
+			return WITNESS_RELATED;
+		witness = WITNESS_UNRELATED;
+	}
+	return witness;
+}
+
 static enum witness running_witness(const struct director *d, const struct owner_entry *owner,
-				    const struct failure_streak *streak)
+				    const struct failure_streak *streak, uint32_t failing_workers)
 {
 	enum witness best = WITNESS_NONE;
+	uint32_t related = 0;
 
 	for (uint32_t i = 0; owner->running.slots > 0 && i < d->workers.count; i++) {
-		const struct worker_entry *worker = d->workers.entries[i];
+		const enum witness witness = witness_on(d, owner, streak, d->workers.entries[i]);
 
-		if (is_failing(owner, worker->id) || worker->member_state > MEMBER_SUSPECT)
-			continue;
-		for (const struct job_entry *entry = worker_jobs_first(worker); entry;
-		     entry = worker_jobs_next(entry)) {
-			if (!belongs_to(entry, owner))
-				continue;
-			if (is_related(d, entry, streak))
-				return WITNESS_RELATED;
-			best = WITNESS_UNRELATED;
-		}
+		if (witness == WITNESS_RELATED && ++related >= failing_workers)
+			return WITNESS_RELATED;
+		best = MAX(best, witness);
 	}
-	return best;
+	return MIN(best, WITNESS_OUTNUMBERED);
 }
 
 static enum witness success_witness(const struct owner_entry *owner,
@@ -193,7 +212,7 @@ static struct evidence gather_evidence(const struct director *d, const struct ow
 		if (other->submitted_us < earliest->submitted_us)
 			earliest = other;
 	}
-	evidence.running = running_witness(d, owner, earliest);
+	evidence.running = running_witness(d, owner, earliest, evidence.failing_workers);
 	return evidence;
 }
 
@@ -326,7 +345,7 @@ static void start_pause(struct director *d, struct owner_entry *owner,
 	char name[NAME_MAX_LEN + 1];
 
 	pause_from(d, owner, streak, now_us(d),
-		   witness == WITNESS_RELATED ? PAUSE_MAX_US : UNRELATED_PAUSE_MAX_US);
+		   witness == WITNESS_RELATED ? PAUSE_MAX_US : SHORT_PAUSE_MAX_US);
 	if (worker && outbox_has_space(outbox))
 		outbox_log(
 			outbox, LOG_LEVEL_WARN,

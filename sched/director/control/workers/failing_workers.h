@@ -13,7 +13,8 @@
  *
  * A related witness has the same array, or a job that was submitted with or after those that fail.
  * Any other may just be busy with older work while the new jobs are faulty. It counts only as long as
- * one worker fails them, and keeps the pauses short.
+ * one worker fails them, and keeps the pauses short. So do related witnesses that the failing workers
+ * outnumber.
  *
  * Nothing is stored. A new director replays the outcomes in the latest job records. */
 #ifndef SCHED_DIRECTOR_CONTROL_WORKERS_FAILING_WORKERS_H

@@ -470,6 +470,17 @@ static void older_jobs_justify_only_short_pauses(void **state)
 	assert_in_range(run_until_ended(1, 30), 10 * MINUTE, 30 * MINUTE);
 }
 
+static void pauses_stay_short_while_most_workers_fail(void **state)
+{
+	(void)state;
+	start_workers(1);
+	start((struct workload){.count = SLOTS, .separate = true, .run_us = 100 * HOUR});
+	start_workers(WORKERS);
+	start((struct workload){
+		.count = 60, .separate = true, .run_us = 5 * MS, .fails_everywhere = true});
+	assert_true(run_until_ended(1, 60) < 20 * MINUTE);
+}
+
 static void pause_grows_with_failures_and_not_with_time(void **state)
 {
 	const struct workload faulty = {
@@ -589,6 +600,7 @@ int main(void)
 		cluster_test(failing_array_leaves_its_owner_the_workers),
 		cluster_test(faulty_jobs_beside_older_ones_fail_promptly),
 		cluster_test(older_jobs_justify_only_short_pauses),
+		cluster_test(pauses_stay_short_while_most_workers_fail),
 		cluster_test(pause_grows_with_failures_and_not_with_time),
 		cluster_test(retry_with_tries_left_tests_a_repaired_worker),
 		cluster_test(only_worker_is_not_avoided),
