@@ -32,7 +32,7 @@ def test_settings_raise_hard_limits_while_jobs_run(a: Machine) -> None:
     assert "unlimited" not in before and a.root(f"witan run -- {SHOW}") == before
     assert a.root("witan run -- sh -c 'ulimit -Hl'") == before.split()[1]
     a.run("witan submit -- sleep 3000", user="alice")
-    a.until("witan jobs", "running")
+    a.until("witan jobs", "executing")
     pids = a.root(UNITS)
     a.root("witan config set --job_open_files=600000 --job_locked_memory=unlimited --job_stack_size=unlimited")
     for user, flags in (("alice", ""), ("root", ""), ("root", "--user root")):
