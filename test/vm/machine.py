@@ -1,4 +1,4 @@
-"""QEMU machines that boot a root file system with its own kernel. Their only network is a link between two of them."""
+"""QEMU machines that boot a root file system with its own kernel. Their only network connects them to each other."""
 import base64
 import contextlib
 import json
@@ -10,6 +10,7 @@ import subprocess
 import time
 import uuid
 
+from network import links
 from rootfs import host
 from support import Shell
 
@@ -25,7 +26,7 @@ def accelerators():
 
 class Machine(Shell):
     def __init__(self, release, rootfs, label, index, link):
-        self.name = "ab"[index]
+        self.name = "abc"[index]
         self.index = index
         self.address = f"10.0.0.{index + 1}"
         self.release = release
@@ -70,8 +71,9 @@ class Machine(Shell):
             self.qemu.kill()
             self.qemu.wait()
 
-    def shut_down(self):
-        self.send("systemctl poweroff", "root")
+    def shut_down(self, action="poweroff"):
+        """After "reboot" too, the machine stays off until boot()."""
+        self.send(f"systemctl {action}", "root")
         self.qemu.wait(RESPONSE_TIMEOUT_S)
 
     def send(self, command, user):
@@ -110,11 +112,10 @@ class Machine(Shell):
 
 @contextlib.contextmanager
 def machines(release, rootfs, label, count):
-    links = socket.socketpair(type=socket.SOCK_DGRAM)
     with contextlib.ExitStack() as stack:
         started = []
-        for index in range(count):
-            started.append(Machine(release, rootfs, label, index, links[index]))
+        for index, link in enumerate(stack.enter_context(links(count))):
+            started.append(Machine(release, rootfs, label, index, link))
             stack.callback(started[-1].close)
             started[-1].power_on()
         for machine in started:
