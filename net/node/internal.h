@@ -109,7 +109,7 @@ struct lifecycle {
 	struct id last_director; /* the most recent director known to this node */
 	struct id lost_leader;   /* the previous leader, while there is none */
 	uint64_t leaderless_since_us;
-	bool is_director;           /* this node is the leader and is serving */
+	bool is_director; /* this node is the leader and is serving */
 	uint64_t director_since_us;
 	uint32_t dedicated_workers; /* live workers that are not schedulers */
 	/* When this preferred scheduler next requests the role; UINT64_MAX if it will not. */

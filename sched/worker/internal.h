@@ -50,8 +50,8 @@ struct disk_space {
 	uint64_t token; /* of the measurement in flight; 0: none */
 	uint64_t requested_us, sampled_us;
 	uint64_t next_eviction_us; /* deletions take a while to show as free space */
-	uint64_t disk_size; /* as in worker_config */
-	bool has_waiter;    /* an attempt waits for the measurement */
+	uint64_t disk_size;        /* as in worker_config */
+	bool has_waiter;           /* an attempt waits for the measurement */
 	bool is_full;
 };
 

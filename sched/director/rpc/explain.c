@@ -121,8 +121,8 @@ static void describe_parallel_steps(const struct job_entry *entry, const struct 
 		snprintf(out + len, size - len, " and %u more: see `witan job steps`", more);
 }
 
-/* Add the limit that one of the job's parallel steps waits for. */
-static void describe_step_limit(const struct director *d, const struct job_entry *entry, char *out,
+/* Add the limit or the unreachable worker that one of the job's parallel steps waits for. */
+static void describe_step_wait(const struct director *d, const struct job_entry *entry, char *out,
 				size_t size)
 {
 	const struct job_entry *step = job_entry_queued_step(entry);
@@ -130,6 +130,8 @@ static void describe_step_limit(const struct director *d, const struct job_entry
 	char reason[REASON_TEXT_MAX];
 
 	if (step != entry && step->flow && limit_checks_wait_reason(d, step->flow, reason))
+		snprintf(out + len, size - len, "; %s", reason);
+	else if (entry->next_step && wait_reason_unreachable(d, entry, reason))
 		snprintf(out + len, size - len, "; %s", reason);
 }
 
@@ -192,7 +194,7 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 	}
 	describe_job(d, entry, &job, summary, sizeof(summary));
 	if (job.state != JOB_QUEUED)
-		describe_step_limit(d, entry, summary, sizeof(summary));
+		describe_step_wait(d, entry, summary, sizeof(summary));
 	waiting = job_entry_queued_step(entry);
 	if (waiting->state == JOB_QUEUED && waiting->flow && !waiting->pinned) {
 		requirements = assign_requirements(d, waiting, &job.spec);

@@ -15,15 +15,15 @@
 #define QUICK_FAILURE_US (60 * SECOND_US)
 #define STREAK_MIN       3u
 /* A trial may cost a job, so each one that fails triples the pause. */
-#define PAUSE_FACTOR           3
-#define PAUSE_MIN_US (10 * SECOND_US)
-#define SHORT_PAUSE_MAX_US     (60 * SECOND_US)
-#define PAUSE_MAX_US (12 * 3600 * SECOND_US)
+#define PAUSE_FACTOR       3
+#define PAUSE_MIN_US       (10 * SECOND_US)
+#define SHORT_PAUSE_MAX_US (60 * SECOND_US)
+#define PAUSE_MAX_US       (12 * 3600 * SECOND_US)
 /* A streak is forgotten if nothing happens for this long. */
-#define IDLE_MAX_US     (3600 * SECOND_US)
+#define IDLE_MAX_US (3600 * SECOND_US)
 /* The longest gap between the submissions of one loop. */
 #define SUBMISSION_GAP_US UINT64_C(1000000)
-#define REPLAY_JOBS_MAX 4096u
+#define REPLAY_JOBS_MAX   4096u
 
 /* How an attempt ended. */
 struct outcome {

@@ -264,9 +264,9 @@ static void what_a_newer_version_adds_is_skipped(void **state)
 	struct lease_request ask;
 
 	(void)state;
-	assert_int_equal(lease_request_decode(BYTES("\x98\xc4\x10"
+	assert_int_equal(lease_request_decode(BYTES("\x99\xc4\x10"
 						    "0123456789abcdef"
-						    "\x05\x06\xc3\x01\x01\xa1x\x91\xc0"),
+						    "\x05\x06\xc3\x01\x01\x07\xa1x\x91\xc0"),
 					      &ask),
 			 OK);
 	assert_int_equal(ask.sent_us, 5);

@@ -328,7 +328,7 @@ static struct world *world_of_ghost(struct id *job)
 	world_cut(w, 0);
 	refuses(decide(w, "remove", "w0"), EXIT_ERROR,
 		"cannot remove the worker yet: 1 job(s) may still run on w0; its lease expires in "
-		"12 s");
+		"12 s; see --powered-off");
 	world_pass(w, LEASE_OVER_US);
 	decide_good(w, "remove", "w0");
 	assert_int_equal(look(w, *job).state, JOB_EXECUTING);
