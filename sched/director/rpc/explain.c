@@ -123,7 +123,7 @@ static void describe_parallel_steps(const struct job_entry *entry, const struct 
 
 /* Add the limit or the unreachable worker that one of the job's parallel steps waits for. */
 static void describe_step_wait(const struct director *d, const struct job_entry *entry, char *out,
-				size_t size)
+			       size_t size)
 {
 	const struct job_entry *step = job_entry_queued_step(entry);
 	const size_t len = strlen(out);
