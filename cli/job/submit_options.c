@@ -47,6 +47,18 @@ static struct job_spec *spec_of(struct job_builder *job)
 	return &job->request.spec;
 }
 
+static int add_mail_type(void *target, const char *value)
+{
+	char *text = spec_of(target)->mail_type;
+	const size_t len = strlen(text);
+	const char *separator = len > 0 ? "," : "";
+
+	if (len + strlen(separator) + strlen(value) > MAIL_TYPE_MAX)
+		return fail(EXIT_USAGE, "--mail-type is longer than %u bytes", MAIL_TYPE_MAX);
+	snprintf(text + len, MAIL_TYPE_MAX + 1 - len, "%s%s", separator, value);
+	return EXIT_OK;
+}
+
 static int set_gpus(void *target, const char *value)
 {
 	uint32_t count;
@@ -136,7 +148,7 @@ static int add_after_ok(void *target, const char *value)
 
 /* --- option tables --- */
 
-/* The flags of attributes that are not scalars. */
+/* The flags of attributes that are not scalars, or whose values add up. */
 static const struct command_option own_options[] = {
 	ENV_OPTION,
 	{.name = "--secret",
@@ -154,6 +166,11 @@ static const struct command_option own_options[] = {
 	 .help = "Run only on workers with this label",
 	 .max_count = ARGV_MAX,
 	 .set = add_constraint},
+	{.name = "--mail-type",
+	 .value = "TYPES",
+	 .help = "When a mail watcher sends mail: " MAIL_TYPE_NAMES ", separated by commas",
+	 .max_count = UNLIMITED,
+	 .set = add_mail_type},
 	{.name = "--gpus",
 	 .value = "N",
 	 .help = "Reserve N GPUs; the job finds them in $CUDA_VISIBLE_DEVICES",

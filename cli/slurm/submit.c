@@ -262,8 +262,17 @@ static void set_mail(struct builder *b)
 	const char *user = slurm_option(b->options, "mail-user");
 	uint32_t types = 0;
 
-	if (type && !mail_types_parse(bytes_str(type), &types))
-		warn(b->options, "--mail-type: only " MAIL_TYPE_NAMES " has an effect");
+	for (struct bytes rest = bytes_str(type ? type : ""); rest.len > 0;) {
+		const struct bytes word = bytes_split(rest, ',', &rest);
+		uint32_t selected;
+
+		if (!mail_types_parse(word, &selected))
+			warn(b->options,
+			     slurm_printf("--mail-type: ignoring `%.*s`; only " MAIL_TYPE_NAMES
+					  " has an effect",
+					  (int)word.len, (const char *)word.data));
+		types |= selected;
+	}
 	if (types == 0)
 		return;
 	if (user && strlen(user) > MAIL_USER_MAX) {

@@ -113,10 +113,13 @@ static bool wants_mail(const struct job *job, const struct job_event *event)
 		[JOB_EVENT_FAIL] = MAIL_END | MAIL_FAIL,
 		[JOB_EVENT_CANCEL] = MAIL_END,
 		[JOB_EVENT_REQUEUE] = MAIL_REQUEUE};
+	/* An array does not record why its elements failed. */
+	const bool may_have_timed_out =
+		event->end_cause == END_CAUSE_TIMEOUT || event->end_cause == END_CAUSE_ELEMENTS;
 	uint32_t types;
 
 	(void)mail_types_parse(bytes_str(job->spec.mail_type), &types);
-	if (event->end_cause == END_CAUSE_TIMEOUT && (types & MAIL_TIME_LIMIT))
+	if (may_have_timed_out && (types & MAIL_TIME_LIMIT))
 		return true;
 	return (types & selected_by[event->type]) != 0;
 }
