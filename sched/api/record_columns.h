@@ -52,6 +52,7 @@ extern const struct column_view service_view;
 	X(CALENDAR_UPDATED, TIME, "PUT", IN_WIDE, API_SOURCE("updated_at")) \
 	X(CALENDAR_UID, NUMBER, "UID", IN_WIDE, API_SOURCE("uid")) \
 	X(CALENDAR_OWNER, TEXT, "OWNER", IN_WIDE, API_SOURCE("user")) \
+	X(CALENDAR_FAILED, BOOL, "FAILED", IN_WIDE | TYPED_ONLY, NO_API) \
 	X(CALENDAR_ACCOUNT_PROBLEM, TEXT, "ACCOUNT PROBLEM", IN_CLIENT, NO_API) \
 	X(CALENDAR_FILE, TEXT, "FILE", IN_WIDE, \
 	  API("file", "Null if the entry runs a service", .parts = PART_JOB_FILE))

@@ -9,6 +9,7 @@
 #include "sched/calendar/civil.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/services/calendar_failures.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/rpc/paging.h"
 
@@ -32,6 +33,7 @@ struct calendar_row {
 	struct calendar_record record;
 	struct fired_record fired;
 	const char *account_problem;
+	bool has_failed;
 	bool with_file;
 };
 
@@ -85,6 +87,8 @@ static struct listing_cell calendar_cell(struct buffer *scratch, const void *dat
 		return cell_number(record->uid);
 	case CALENDAR_OWNER:
 		return cell_optional_text(scratch, record->owner);
+	case CALENDAR_FAILED:
+		return cell_bool(row->has_failed);
 	case CALENDAR_ACCOUNT_PROBLEM:
 		return cell_optional_text(scratch, row->account_problem);
 	case CALENDAR_FILE:
@@ -137,6 +141,7 @@ static void add_entry_row(struct director *d, const struct principal *caller,
 
 	if (!calendar_records_read(d, item->name, &row.record))
 		return;
+	row.has_failed = calendar_failures_has(d, item->name);
 	row.account_problem = account_problem(d, &row.record);
 	if (!owner_allows(OWNER_OF(d->map, &row.record), caller))
 		redact_entry(d, &row.record, with_file);
