@@ -8,6 +8,7 @@
 
 #include "cli/doctor/internal.h"
 #include "cli/doctor/logind.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 #include "core/config/job_rlimits.h"
 #include "core/os/fd.h"
@@ -109,11 +110,37 @@ static bool has_rdma_device(void)
 	return found;
 }
 
-static void check_limits(struct doctor *d, bool has_old_keeper)
+/* The node reads the settings when it starts. Returns false, having reported them, if any differ. */
+static bool check_limits_applied(struct doctor *d, const struct job_rlimits *wanted,
+				 const char *running)
+{
+	struct bytes rest = bytes_str(running);
+	char fix[FINDING_MAX], value[24];
+	bool are_applied = true;
+
+	snprintf(fix, sizeof(fix),
+		 "restart the node, as with `sudo systemctl restart %s`; running jobs continue",
+		 d->unit);
+	for (enum job_rlimit limit = 0; limit < JOB_RLIMIT_COUNT; limit++) {
+		bytes_to_string(bytes_split(rest, ' ', &rest), value, sizeof(value));
+		if (parse_limit(value) == wanted->values[limit])
+			continue;
+		finding_failed(
+			&d->findings, "process limits", fix,
+			"the node was started with another value of %s, which jobs still get",
+			job_rlimit_setting(limit)->name);
+		are_applied = false;
+	}
+	return are_applied;
+}
+
+static void check_limits(struct doctor *d, const char *running, bool has_old_keeper)
 {
 	const struct job_rlimits wanted = job_rlimits_of(d->config);
 	struct keeper_limits keeper;
 
+	if (running[0] && !check_limits_applied(d, &wanted, running))
+		return;
 	if (!read_limits(find_keeper(d), &keeper)) {
 		if (memcmp(&wanted, &(struct job_rlimits){0}, sizeof(wanted)) != 0)
 			finding_skipped(&d->findings, "process limits",
@@ -157,8 +184,9 @@ static void check_shared_memory(struct doctor *d, bool is_isolated)
 		finding_ok(&d->findings, "shared memory", "a logout does not remove it");
 }
 
-void doctor_check_host(struct doctor *d, bool has_old_keeper, bool is_isolated)
+void doctor_check_host(struct doctor *d, const char *job_rlimits, bool has_old_keeper,
+		       bool is_isolated)
 {
-	check_limits(d, has_old_keeper);
+	check_limits(d, job_rlimits, has_old_keeper);
 	check_shared_memory(d, is_isolated);
 }

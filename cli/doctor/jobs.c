@@ -121,8 +121,11 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 	check_health(d, status);
 	check_images(d, status);
 	const bool has_old_keeper = check_keeper(d, status);
+	char job_rlimits[64] = "";
 
-	doctor_check_host(d, has_old_keeper, strcmp(isolation, ISOLATION_ON) == 0);
+	(void)row_text(status, 0, status_columns[STATUS_JOB_RLIMITS].name, job_rlimits,
+		       sizeof(job_rlimits));
+	doctor_check_host(d, job_rlimits, has_old_keeper, strcmp(isolation, ISOLATION_ON) == 0);
 }
 
 /* A worker that was shut down or disabled may be absent. */

@@ -1,6 +1,7 @@
 /* Reads RemoveIPC from the running logind, and from the files that its next start will read. */
 #include "cli/doctor/logind.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -10,6 +11,7 @@
 #include "core/base/text_value.h"
 
 #define LOGIND_DIRECTORY "/run/systemd/seats"
+#define DROP_IN          "zz-witan.conf"
 /* systemd's own tools know which directories its version reads, and in which order. */
 #define PRINT_FILES "SYSTEMD_COLORS=0 systemd-analyze --no-pager cat-config systemd/logind.conf"
 #define PRINT_RUNNING                                                                              \
@@ -37,7 +39,7 @@ static enum removal read_running(void)
 }
 
 /* logind ignores a value that is not one of these. */
-static enum removal parse_value(struct bytes value, enum removal previous)
+static enum removal parse_value(struct bytes value)
 {
 	static const char *const words[][2] = {{"1", "0"}, {"yes", "no"},     {"y", "n"},
 					       {"t", "f"}, {"true", "false"}, {"on", "off"}};
@@ -50,17 +52,19 @@ static enum removal parse_value(struct bytes value, enum removal previous)
 		if (strcasecmp(text, words[i][1]) == 0)
 			return REMOVAL_OFF;
 	}
-	return previous;
+	return REMOVAL_UNKNOWN;
 }
 
-/* Each file begins with its path as a comment, and starts outside any section. */
-static enum removal read_files(void)
+/* Each file begins with its path as a comment, and starts outside any section. Sets `source`
+ * to the drop-in that decides, or to "". */
+static enum removal read_files(char source[PATH_MAX])
 {
 	FILE *output = popen(PRINT_FILES " 2>/dev/null", "re");
 	enum removal removal = REMOVAL_UNKNOWN;
 	bool in_section = false;
-	char text[4096];
+	char text[4096], drop_in[PATH_MAX] = "";
 
+	source[0] = '\0';
 	if (!output)
 		return REMOVAL_UNKNOWN;
 	while (fgets(text, sizeof(text), output)) {
@@ -68,12 +72,17 @@ static enum removal read_files(void)
 		struct bytes value;
 		const struct bytes name = text_trim(bytes_split(line, '=', &value));
 
-		if (bytes_has_prefix(line, BYTES("# /")) && strstr(text, "/logind.conf.d/"))
+		if (bytes_has_prefix(line, BYTES("# /")) && strstr(text, "/logind.conf.d/")) {
 			in_section = false;
-		else if (bytes_has_prefix(line, BYTES("[")))
+			bytes_to_string(bytes_of(line.data + 2, line.len - 2), drop_in,
+					sizeof(drop_in));
+		} else if (bytes_has_prefix(line, BYTES("["))) {
 			in_section = bytes_equal(line, BYTES("[Login]"));
-		else if (in_section && bytes_equal(name, BYTES("RemoveIPC")))
-			removal = parse_value(value, removal);
+		} else if (in_section && bytes_equal(name, BYTES("RemoveIPC")) &&
+			   parse_value(value) != REMOVAL_UNKNOWN) {
+			removal = parse_value(value);
+			memcpy(source, drop_in, sizeof(drop_in));
+		}
 	}
 	pclose(output);
 	return removal;
@@ -81,15 +90,24 @@ static enum removal read_files(void)
 
 const char *logind_ipc_warning(void)
 {
+	static char warning[PATH_MAX + 256];
+	char source[PATH_MAX];
+
 	if (access(LOGIND_DIRECTORY, F_OK) != 0)
 		return NULL;
-	const enum removal running = read_running(), configured = read_files();
+	const enum removal running = read_running(), configured = read_files(source);
 
 	if (configured == REMOVAL_OFF)
 		return running == REMOVAL_ON ? PROBLEM "to apply RemoveIPC=no, " RELOAD : NULL;
 	if (configured == REMOVAL_UNKNOWN && running == REMOVAL_OFF)
 		return NULL; /* the distribution's default */
-	return PROBLEM
-		"put RemoveIPC=no under [Login] in /etc/systemd/logind.conf.d/zz-witan.conf, "
-		"and " RELOAD;
+	/* Drop-ins apply in the order of their names, whatever their directories. */
+	if (!source[0] || strcmp(strrchr(source, '/') + 1, DROP_IN) <= 0)
+		return PROBLEM
+			"put RemoveIPC=no under [Login] in /etc/systemd/logind.conf.d/" DROP_IN
+			", and " RELOAD;
+	snprintf(warning, sizeof(warning),
+		 PROBLEM "set RemoveIPC=no in %s, which overrides other files, and " RELOAD,
+		 source);
+	return warning;
 }

@@ -3,7 +3,8 @@
 #ifndef CLI_DOCTOR_LOGIND_H
 #define CLI_DOCTOR_LOGIND_H
 
-/* Returns a warning with its remedy, or NULL if logind keeps them or is absent. */
+/* Returns a warning with its remedy, or NULL if logind keeps them or is absent. The next call
+ * overwrites it. */
 const char *logind_ipc_warning(void);
 
 #endif

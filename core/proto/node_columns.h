@@ -32,6 +32,7 @@
 	X(STATUS_RUNS_AS, TEXT, "runs_as", IN_WIDE | TYPED_ONLY, NO_API) \
 	X(STATUS_LAUNCHER_PROBLEM, TEXT, "launcher_problem", IN_CLIENT, NO_API) \
 	X(STATUS_OLD_KEEPER, BOOL, "old_keeper", IN_CLIENT, NO_API) \
+	X(STATUS_JOB_RLIMITS, TEXT, "job_rlimits", IN_CLIENT, NO_API) \
 	X(STATUS_HEALTH_PROBLEM, TEXT, "health_problem", IN_CLIENT, NO_API) \
 	X(STATUS_CLUSTER, TEXT, "cluster", IN_TABLE, \
 	  API("cluster", "The cluster's name", .required = true)) \

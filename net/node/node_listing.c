@@ -1,6 +1,9 @@
 /* The getters of the status and replica listings. */
 #include "net/node/node_listing.h"
 
+#include <inttypes.h>
+
+#include "core/config/job_rlimits.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
 #include "gossip/swim.h"
@@ -46,6 +49,16 @@ static struct listing_cell limits_cell(struct buffer *scratch, uint32_t capabili
 	return cell_format(scratch, "%s%s%s", capabilities & EXEC_CAP_MEMORY ? "memory" : "",
 			   capabilities & EXEC_CAP_CPU ? ",cpu" : "",
 			   capabilities & EXEC_CAP_PROCESSES ? ",processes" : "");
+}
+
+/* In the order of enum job_rlimit. */
+static struct listing_cell job_rlimits_cell(struct buffer *scratch, const struct config *config)
+{
+	const struct job_rlimits limits = job_rlimits_of(config);
+
+	return cell_format(scratch, "%" PRIu64 " %" PRIu64 " %" PRIu64,
+			   limits.values[JOB_RLIMIT_NOFILE], limits.values[JOB_RLIMIT_MEMLOCK],
+			   limits.values[JOB_RLIMIT_STACK]);
 }
 
 static struct listing_cell status_cell(struct buffer *scratch, const void *data, uint32_t column)
@@ -105,6 +118,8 @@ static struct listing_cell status_cell(struct buffer *scratch, const void *data,
 					  : cell_nil();
 	case STATUS_OLD_KEEPER:
 		return cell_if(worker->has_keeper, cell_bool(worker->has_old_keeper));
+	case STATUS_JOB_RLIMITS:
+		return job_rlimits_cell(scratch, n->config);
 	case STATUS_HEALTH_PROBLEM:
 		return n->worker ? cell_text(scratch, worker->problem) : cell_nil();
 	case STATUS_CLUSTER:
