@@ -21,6 +21,12 @@ struct call {
 
 void failover_report(struct client *c, struct bytes reason)
 {
+	static const char advice[] = "; try again"; /* which the command does by itself */
+	const uint8_t *found =
+		reason.len ? memmem(reason.data, reason.len, advice, strlen(advice)) : NULL;
+
+	if (found)
+		reason.len = (size_t)(found - reason.data);
 	if (!c->outage.is_reported)
 		fail(EXIT_OK, "%.*s; waiting", (int)reason.len, (const char *)reason.data);
 	c->outage.is_reported = true;

@@ -273,7 +273,9 @@ static const struct command subcommands[] = {
 		.description =
 			"The command gets the job's account, environment, directory and limits, "
 			"and ends with the job. Standard input, output, error and signals are "
-			"passed on. Exits with its exit code, or with 125 if there is none.",
+			"passed on. Exits with its exit code, or with 125 if there is none. "
+			"Its `ulimit` values are the worker's, not those that sbatch or srun "
+			"passed on.",
 		.arguments = {{.name = "ID",
 			       .help = JOB_ID_HELP,
 			       .kind = VALUE_ACTIVE_JOB,

@@ -43,13 +43,17 @@ static int locate(struct client *c, const char *job, const char *step_name,
 	do
 		code = session_read_status(c, job, 0, &status);
 	while (client_is_retryable(code) && c->wait != WAIT_DECLINED && failover_wait(c, start_ms));
+	if (code != EXIT_OK && c->error_kind == RPC_ERROR_NOT_FOUND &&
+	    text_to_u32(job, &(uint32_t){0}) == OK)
+		return fail(code, "%s; for the job with this number, write n%s", c->error, job);
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
 	failover_end(c);
 	uint32_t step = status.step;
 
 	if (status.is_array)
-		return fail(EXIT_USAGE, "the job is an array; name an element, as in %.8s.1",
+		return fail(EXIT_USAGE,
+			    "the job is an array; name an element by its index, as in %.8s.INDEX",
 			    id_text(status.job).s);
 	if (step_name && !job_status_find_step(&status, step_name, &step))
 		return fail(EXIT_USAGE, "the job has no step `%s`", step_name);
