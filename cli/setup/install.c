@@ -19,8 +19,11 @@
 #include "cli/setup/key_files.h"
 #include "core/base/limits.h"
 #include "core/base/text_file.h"
+#include "core/base/text_value.h"
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
+
+#define VALUE_SIZE        4096u
 
 #define CONFIG_FILE       "/etc/witan/witan.conf"
 #define CONFIG_TEXT_MAX   (1u << 20)
@@ -198,16 +201,39 @@ int install_prepare_restore(const struct install *install)
 	return make_directory(install->data_dir, 0750, install->user, install->group);
 }
 
+static bool starts_comment(const char *value)
+{
+	return text_strip_comment(bytes_str(value), ";#").len < strlen(value);
+}
+
+/* Quote a value of which a part would be read as a comment. */
+static enum err set_value(struct buffer *text, const struct setting *setting, const char *value)
+{
+	const char quote = strchr(value, '"') ? '\'' : '"';
+	char quoted[VALUE_SIZE + 2];
+
+	if (!starts_comment(value))
+		return config_edit_set(text, setting->section, setting->name, value);
+	if (strchr(value, quote)) {
+		fail(EXIT_CONFIG,
+		     "%s: a value with both kinds of quotes cannot have ; or # after a space",
+		     setting->name);
+		return ERR_USAGE;
+	}
+	snprintf(quoted, sizeof(quoted), "%c%s%c", quote, value, quote);
+	return config_edit_set(text, setting->section, setting->name, quoted);
+}
+
 static enum err write_flag_settings(struct buffer *text, const struct config *c)
 {
 	for (enum setting_id id = 0; id < SETTING_COUNT; id++) {
 		const struct setting *setting = config_setting(id);
-		char value[4096];
+		char value[VALUE_SIZE];
 		if (c->origin[id] != ORIGIN_FLAG || id == SETTING_role || id == SETTING_config)
 			continue;
 		enum err err = config_get(c, setting->name, value, sizeof(value));
 		if (!err)
-			err = config_edit_set(text, setting->section, setting->name, value);
+			err = set_value(text, setting, value);
 		if (err)
 			return err;
 	}

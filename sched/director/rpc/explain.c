@@ -139,9 +139,17 @@ static void describe_job(const struct director *d, const struct job_entry *entry
 			 const struct job *job, char *out, size_t size)
 {
 	char reason[REASON_TEXT_MAX], name[NAME_MAX_LEN + 1];
+	const struct array_state *array = job_index_as_array(&d->jobs, entry);
 	const char *unreachable;
 
-	if (job->state == JOB_QUEUED)
+	if (job->state == JOB_QUEUED && array && array->active.count > 0 &&
+	    !array_state_can_start(array))
+		snprintf(out, size,
+			 "%u of its elements are active, and no more can start now; ask about one "
+			 "as "
+			 "ID.INDEX",
+			 array->active.count);
+	else if (job->state == JOB_QUEUED)
 		snprintf(out, size, "it is queued: %s", wait_reason_queued(d, entry, reason));
 	else if (entry->next_step && !job_state_is_ended(job->state))
 		describe_parallel_steps(entry, job, out, size);

@@ -18,9 +18,10 @@
 #include "sched/job/worker_record.h"
 #include "sched/proto/held_results.h"
 
+/* A worker that was removed can still have jobs with on_lost = hold. */
 static bool is_removable(const struct worker_entry *worker)
 {
-	return worker->registered || worker->is_scheduler;
+	return worker->registered || worker->is_scheduler || worker->used_slots > 0;
 }
 
 /* Resolve a name or id prefix. Refuses the request and returns NULL unless exactly one worker

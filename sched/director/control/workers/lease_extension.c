@@ -66,7 +66,7 @@ static bool extend(struct director *d, struct worker_entry *worker)
 bool lease_extension_announce_outage(struct director *d, struct outbox *outbox)
 {
 	const bool is_new = !lease_extension_outage_is_announced(d);
-	uint32_t waiting = 0;
+	uint32_t waiting = 0, too_old = 0;
 
 	if (d->config.planned_outage_grace_ms <= d->config.lease_ms ||
 	    !schema_upgrade_reached(d, SCHEMA_OUTAGE_GRACE))
@@ -80,7 +80,15 @@ bool lease_extension_announce_outage(struct director *d, struct outbox *outbox)
 		if (is_new && worker->extension.phase != EXTENSION_STAGED)
 			worker->extension.phase = EXTENSION_NONE;
 		waiting += !extend(d, worker);
+		too_old += worker->attached && worker->used_slots > 0 &&
+			   !(worker->capabilities & EXEC_CAP_LEASE_TERMS);
 	}
+	if (is_new && too_old > 0)
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "jobs under a keeper of an earlier release will survive this outage "
+			   "only for "
+			   "lease_s: workers=%u",
+			   too_old);
 	if (is_new && waiting > 0)
 		outbox_log(outbox, LOG_LEVEL_INFO,
 			   "extending leases for a planned outage: workers=%u for_s=%u", waiting,
