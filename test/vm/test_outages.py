@@ -222,7 +222,7 @@ def test_admin_ends_the_wait_for_a_dead_worker(a: Machine, b: Machine, c: Machin
     job, = long_jobs
     c.cut_power()
     deadline = r"worker c is unreachable; the job will be marked lost in (\d+) s"
-    wait_s = int(expect(a.until(f"witan job show {job.id}", deadline), deadline)[1])
+    wait_s = int(expect(a.until(f"witan why {job.id}", deadline), deadline)[1])
     assert 3 * LEASE_S < wait_s < 1.2 * OUTAGE_GRACE_S, wait_s
     expect(a.root("witan node remove c", code=1), "may still run on c.*--powered-off")
     expect(a.until("witan node remove c --powered-off"), "two attempts")
