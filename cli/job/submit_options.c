@@ -1,6 +1,7 @@
 /* Turns the options of `run`, `submit` and `plan` into a submit request. */
 #include "cli/job/submit_options.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "cli/base/fail.h"
