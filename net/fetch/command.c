@@ -2,6 +2,7 @@
 #include "net/fetch/command.h"
 
 #include <ctype.h>
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -98,11 +99,14 @@ static int open_stdin(const struct fetch_task *task)
 /* Runs in the child. Resets the signal handling and memory limit that apply only to witan-fetch,
  * and arranges to be killed if witan-fetch exits. */
 static _Noreturn void exec_child(char *const argv[], char *const envp[], int input,
-				 const int pipes[COMMAND_FDS], int lock)
+				 const int pipes[COMMAND_FDS], const struct fetch_command *command)
 {
 	struct rlimit memory;
 
-	setpgid(0, 0);
+	if (command->is_check)
+		setsid();
+	else
+		setpgid(0, 0);
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	for (int signo = 1; signo < NSIG; signo++)
 		signal(signo, SIG_DFL);
@@ -112,9 +116,8 @@ static _Noreturn void exec_child(char *const argv[], char *const envp[], int inp
 	dup2(input, STDIN_FILENO);
 	dup2(pipes[PIPE_STDOUT], STDOUT_FILENO);
 	dup2(pipes[PIPE_STDERR], STDERR_FILENO);
-	if (lock >= 0)
-		(void)fcntl(lock, F_DUPFD,
-			    10); /* inherited, and beyond what a shell can redirect */
+	if (command->lock >= 0) /* inherited, and beyond what a shell can redirect */
+		(void)fcntl(command->lock, F_DUPFD, 10);
 	execvpe(argv[0], argv, envp);
 	dprintf(STDERR_FILENO, "%s\n", strerror(errno));
 	_exit(127);
@@ -179,8 +182,8 @@ void fetch_command_start(struct fetch_task *task)
 	else if (input < 0 || !open_pipes(command, child_fds) || (command->pid = fork()) < 0)
 		fetch_task_fail(task, ERR_FULL, "cannot start the command: %s", strerror(errno));
 	else if (command->pid == 0)
-		exec_child(argv, envp, input, child_fds, command->lock);
-	else
+		exec_child(argv, envp, input, child_fds, command);
+	else if (!command->is_check)
 		(void)setpgid(command->pid, command->pid); /* the child does too, to avoid a race */
 	close_fds(child_fds);
 	if (input >= 0)
@@ -206,17 +209,22 @@ static void kill_and_reap(pid_t pid)
 		}
 }
 
-/* A process that has left the group, such as `timeout`, has inherited the lock too. Only those that
- * cannot be killed are to hold back the next check. */
-static void unlock_if_group_ends(int lock, pid_t group)
+/* Programs such as `timeout` leave a check's process group, and would keep its lock. */
+static void kill_session(pid_t leader)
 {
-	for (uint32_t i = 0; i < KILL_WAIT_MS; i++) {
-		if (kill(-group, 0) != 0) {
-			(void)flock(lock, LOCK_UN);
-			return;
-		}
-		(void)poll(NULL, 0, 1);
+	DIR *processes = opendir("/proc");
+	const struct dirent *entry;
+
+	kill(leader, SIGKILL); /* it may not have created the session yet */
+	if (!processes)
+		return;
+	while ((entry = readdir(processes))) {
+		const pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+
+		if (pid > 0 && getsid(pid) == leader)
+			kill(pid, SIGKILL);
 	}
+	closedir(processes);
 }
 
 static void reap_late_children(void)
@@ -231,10 +239,10 @@ void fetch_command_close(struct fetch_task *task)
 	struct fetch_command *command = task->command;
 
 	reap_late_children();
+	if (command->pid > 0 && command->is_check)
+		kill_session(command->pid);
 	if (command->pid > 0)
 		kill_and_reap(command->pid);
-	if (command->pid > 0 && command->lock >= 0)
-		unlock_if_group_ends(command->lock, command->pid);
 	if (command->lock >= 0)
 		close(command->lock);
 	close_fds(command->fds);

@@ -598,13 +598,16 @@ uint64_t data_dir_total_bytes(const struct data_dir *dir)
 	return fstatvfs(dir->root_fd, &fs) == 0 ? (uint64_t)fs.f_blocks * fs.f_frsize : 0;
 }
 
+/* With fewer, a job's files do not fit, and the disk counts as full. */
+#define FREE_INODES_MIN 16u
+
 uint64_t data_dir_free_bytes(const struct data_dir *dir)
 {
 	struct statvfs fs;
 
 	if (fstatvfs(dir->root_fd, &fs) != 0)
 		return 0;
-	if (fs.f_files > 0 && fs.f_favail == 0)
-		return 1; /* no inode is left */
+	if (fs.f_files > 0 && fs.f_favail < FREE_INODES_MIN)
+		return 1;
 	return (uint64_t)fs.f_bavail * fs.f_frsize + 1;
 }

@@ -135,7 +135,7 @@ void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
 		job->restart_pending = true;
 		describe_failure(job, view);
 		job->exit_code = EXIT_RUN_FAILED;
-	} else if (job->state == JOB_FAILING && !job->restart_pending && ran_out_of_memory(view)) {
+	} else if (job->state == JOB_FAILING && job->reason[0] == '\0' && ran_out_of_memory(view)) {
 		describe_failure(job, view); /* a task that noticed this may have reported first */
 	}
 	/* Other tasks may have run, so even a refusal must not start the job again. */

@@ -328,7 +328,7 @@ static const char *missing_feature(const struct worker_entry *worker,
 	if (missing & EXEC_CAPS_IMAGE)
 		return missing & EXEC_CAP_IMAGE_TOOLS ? LACKS_IMAGE_TOOLS : LACKS_IMAGE_KERNEL;
 	if (missing & ~(uint32_t)EXEC_CAPS_BASIC)
-		return "has an older agent or keeper; upgrade it, then drain and enable it";
+		return "runs an older version; upgrade it, then drain and enable it";
 	return NULL;
 }
 

@@ -355,6 +355,16 @@ static void start_pause(struct director *d, struct owner_entry *owner,
 			streak->count, (long long)((streak->due_us - now_us(d)) / SECOND_US));
 }
 
+/* A new director has assumed a related witness, or that witness is gone. */
+static void shorten_pause(struct director *d, struct owner_entry *owner,
+			  struct failure_streak *streak)
+{
+	if (streak->state != STREAK_PAUSED || streak->pause_us <= SHORT_PAUSE_MAX_US)
+		return;
+	streak->pause_us = SHORT_PAUSE_MAX_US;
+	set_state(d, owner, streak, STREAK_PAUSED, streak->paused_us + streak->pause_us);
+}
+
 /* Compare the worker with the others. */
 static void judge(struct director *d, struct owner_entry *owner, struct failure_streak *streak,
 		  struct evidence *evidence, struct outbox *outbox)
@@ -372,6 +382,8 @@ static void judge(struct director *d, struct owner_entry *owner, struct failure_
 		set_state(d, owner, streak, STREAK_COUNTING, now_us(d) + IDLE_MAX_US);
 	else if (has_grown)
 		start_pause(d, owner, streak, witness, outbox);
+	else if (witness != WITNESS_RELATED)
+		shorten_pause(d, owner, streak);
 }
 
 static void expire_state(struct director *d, struct owner_entry *owner,

@@ -189,6 +189,8 @@ void lease_extension_turn(struct director *d)
 
 		if (worker->registered && worker->extension_ms > 0)
 			clear_if_over(d, worker);
+		else if (worker->pending_writes > 0) /* a rollback may restore the extension */
+			schedule_check(d, d->now_us + RECHECK_US);
 	}
 }
 

@@ -467,7 +467,9 @@ static void older_jobs_justify_only_short_pauses(void **state)
 	start_workers(2);
 	start((struct workload){
 		.count = 30, .separate = true, .run_us = 5 * MS, .fails_everywhere = true});
-	assert_in_range(run_until_ended(1, 30), 10 * MINUTE, 30 * MINUTE);
+	assert_true(run_until_ended(1, 20) > 10 * MINUTE);
+	fail_over();
+	assert_true(run_until_ended(1, 30) < 11 * MINUTE);
 }
 
 static void pauses_stay_short_while_most_workers_fail(void **state)
