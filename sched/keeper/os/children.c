@@ -210,11 +210,20 @@ static struct child *create_child(const struct spawn_request *spawn)
 	return child;
 }
 
+static bool kernel_enforces_memory(const struct children *c)
+{
+	return controllers_capabilities(&c->controllers) & EXEC_CAP_MEMORY;
+}
+
+static void measure_memory(struct children *c);
+
 /* Why the job has no room for this session, or NULL. */
-static const char *refuse_session(const struct children *c, const struct spawn_request *spawn)
+static const char *refuse_session(struct children *c, const struct spawn_request *spawn)
 {
 	const struct child *job = LIST_FIRST(&c->running);
 
+	if (spawn->memory != 0 && !kernel_enforces_memory(c))
+		measure_memory(c); /* the job may have grown since the last check */
 	while (job != NULL && job->token != spawn->token)
 		job = LIST_NEXT(job, link);
 	return resource_limits_refuse_session(&c->controllers, spawn, job ? job->memory_used : 0);
@@ -353,8 +362,10 @@ void children_kill(struct children *c, int32_t pid, int signal)
 		launcher_client_signal(child->launcher_fd, signal == SIGKILL);
 		return;
 	}
-	kill(-pid, signal);
-	child->pending_signal = signal;
+	/* The group is killed last: see process_signal_outside_group(). */
+	kill(-pid, signal == SIGKILL ? SIGSTOP : signal);
+	if (child->pending_signal != SIGKILL)
+		child->pending_signal = signal;
 	c->signals_pending = true;
 }
 
@@ -394,12 +405,14 @@ void children_flush_signals(struct children *c, uint64_t now_us)
 	snapshot_trees(c, &processes);
 	for (uint32_t i = 0; i < processes.count; i++) {
 		child = processes.items[i].mark;
-		if (child != NULL && child->pending_signal != 0 &&
-		    getpgid(processes.items[i].pid) != child->tree.leader)
-			kill(processes.items[i].pid, child->pending_signal);
+		if (child != NULL && child->pending_signal != 0)
+			process_signal_outside_group(processes.items[i].pid, child->tree.leader,
+						     child->pending_signal);
 	}
 	procfs_snapshot_fini(&processes);
 	LIST_FOREACH (child, &c->running, link) {
+		if (child->pending_signal == SIGKILL)
+			kill(-child->tree.leader, SIGKILL);
 		child->pending_signal = 0;
 	}
 	c->signals_pending = false;
@@ -559,8 +572,9 @@ static void reap_orphan(struct children *c, pid_t pid)
 	(void)reap_process(pid, owner);
 }
 
-/* The CPU time of the processes that outlive the child's leader. */
-static uint64_t survivors_cpu_us(struct children *c, const struct child *child)
+/* Of the processes that outlive the child's leader, kill those outside its group. Returns the CPU
+ * time of all of them. */
+static uint64_t end_survivors(struct children *c, const struct child *child)
 {
 	struct procfs_snapshot processes;
 	uint64_t cpu_us = 0;
@@ -568,10 +582,14 @@ static uint64_t survivors_cpu_us(struct children *c, const struct child *child)
 	if (!has_children(__WNOTHREAD) || (find_orphans(c) && !child->has_orphans))
 		return 0;
 	snapshot_trees(c, &processes);
-	for (uint32_t i = 0; i < processes.count; i++)
-		if (processes.items[i].mark == child &&
-		    processes.items[i].pid != child->tree.leader)
-			cpu_us += processes.items[i].cpu_us;
+	for (uint32_t i = 0; i < processes.count; i++) {
+		const struct procfs_process *process = &processes.items[i];
+
+		if (process->mark != child || process->pid == child->tree.leader)
+			continue;
+		cpu_us += process->cpu_us;
+		process_signal_outside_group(process->pid, child->tree.leader, SIGKILL);
+	}
 	procfs_snapshot_fini(&processes);
 	return cpu_us;
 }
@@ -605,10 +623,10 @@ static void end_child(struct children *c, struct child *child, uint64_t now_us, 
 	const bool is_ours = child->tree.supervisor == 0;
 
 	if (is_ours && !cgroup_counts)
-		child->cpu_us += survivors_cpu_us(c, child);
+		child->cpu_us += end_survivors(c, child);
+	cgroup_kill(child->tree.cgroup);
 	if (is_ours)
 		kill(-child->tree.leader, SIGKILL);
-	cgroup_kill(child->tree.cgroup);
 	out->kind = EVENT_EXITED;
 	out->exited.pid = child->tree.leader;
 	out->exited.status = is_ours ? reap_process(child->tree.leader, child)
@@ -747,7 +765,7 @@ static void begin_oom_kill(struct child *child, uint64_t now_us)
  * process, and without a memory controller the kernel kills none. */
 static void check_memory(struct children *c, uint64_t now_us)
 {
-	const bool kernel_enforces = controllers_capabilities(&c->controllers) & EXEC_CAP_MEMORY;
+	const bool kernel_enforces = kernel_enforces_memory(c);
 	struct child *child;
 	bool any = false;
 

@@ -1,6 +1,7 @@
 /* Matches processes to jobs. */
 #include "sched/keeper/os/process_tree.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -140,4 +141,13 @@ void process_trees_mark(struct process_tree *const *trees, uint32_t count,
 			process->mark = process_trees_match(trees, count, process, &has_markers);
 	}
 	procfs_spread_marks(processes);
+}
+
+void process_signal_outside_group(int32_t pid, int32_t leader, int signal)
+{
+	const pid_t group = getpgid(pid);
+
+	if (group == leader)
+		return;
+	kill(signal == SIGKILL && group == pid ? -pid : pid, signal);
 }

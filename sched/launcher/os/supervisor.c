@@ -17,6 +17,7 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "sched/keeper/os/launcher_socket.h"
+#include "sched/keeper/os/process_tree.h"
 #include "sched/keeper/os/procfs.h"
 #include "sched/launcher/os/job_start.h"
 #include "sched/proto/slurm_job.h"
@@ -96,22 +97,26 @@ static bool reap(struct job *job)
 	return pid == 0;
 }
 
-static void terminate(struct job *job)
+static void signal_other_groups(struct job *job, int signal)
 {
 	struct procfs_snapshot processes;
 
-	job->terminating = true;
-	kill(-job->leader, SIGTERM);
 	procfs_snapshot_init(&processes);
 	for (uint32_t i = 0; i < processes.count; i++)
 		if (processes.items[i].parent == getpid())
 			processes.items[i].mark = job;
 	procfs_spread_marks(&processes);
 	for (uint32_t i = 0; i < processes.count; i++)
-		if (processes.items[i].mark == job &&
-		    getpgid(processes.items[i].pid) != job->leader)
-			kill(processes.items[i].pid, SIGTERM);
+		if (processes.items[i].mark == job)
+			process_signal_outside_group(processes.items[i].pid, job->leader, signal);
 	procfs_snapshot_fini(&processes);
+}
+
+static void terminate(struct job *job)
+{
+	job->terminating = true;
+	kill(-job->leader, SIGTERM);
+	signal_other_groups(job, SIGTERM);
 }
 
 static void warn_of_oom(const struct job *job)
@@ -181,6 +186,8 @@ static void supervise(struct supervisor *s, pid_t leader)
 	const bool interrupted = s->closing && !job.leader_reaped;
 	const uint64_t until_us = clock_now_us() + KILL_WAIT_US;
 
+	if (has_processes)
+		signal_other_groups(&job, SIGKILL);
 	while (has_processes && (!job.leader_reaped || clock_now_us() < until_us)) {
 		kill_children();
 		(void)wait_for_event(s, false, KILL_RETRY_MS);
