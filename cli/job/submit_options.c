@@ -1,7 +1,6 @@
 /* Turns the options of `run`, `submit` and `plan` into a submit request. */
 #include "cli/job/submit_options.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "cli/base/fail.h"
@@ -51,12 +50,13 @@ static struct job_spec *spec_of(struct job_builder *job)
 static int add_mail_type(void *target, const char *value)
 {
 	char *text = spec_of(target)->mail_type;
-	const size_t len = strlen(text);
-	const char *separator = len > 0 ? "," : "";
+	size_t len = strlen(text);
 
-	if (len + strlen(separator) + strlen(value) > MAIL_TYPE_MAX)
+	if (len + (len > 0) + strlen(value) > MAIL_TYPE_MAX)
 		return fail(EXIT_USAGE, "--mail-type is longer than %u bytes", MAIL_TYPE_MAX);
-	snprintf(text + len, MAIL_TYPE_MAX + 1 - len, "%s%s", separator, value);
+	if (len > 0)
+		text[len++] = ',';
+	memcpy(text + len, value, strlen(value) + 1);
 	return EXIT_OK;
 }
 
