@@ -13,7 +13,7 @@
 /* The order is wire format. */
 static const struct {
 	const char *name;
-	int resource;
+	unsigned resource;
 } known[SLURM_RLIMIT_COUNT] = {
 	{"AS", RLIMIT_AS},         {"CORE", RLIMIT_CORE},   {"CPU", RLIMIT_CPU},
 	{"DATA", RLIMIT_DATA},     {"FSIZE", RLIMIT_FSIZE}, {"MEMLOCK", RLIMIT_MEMLOCK},

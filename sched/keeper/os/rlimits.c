@@ -6,7 +6,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 
-const int rlimits_resources[JOB_RLIMIT_COUNT] = {RLIMIT_NOFILE, RLIMIT_MEMLOCK, RLIMIT_STACK};
+const unsigned rlimits_resources[JOB_RLIMIT_COUNT] = {RLIMIT_NOFILE, RLIMIT_MEMLOCK, RLIMIT_STACK};
 
 static struct rlimit inherited[JOB_RLIMIT_COUNT];
 static bool has_inherited;

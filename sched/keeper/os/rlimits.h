@@ -15,7 +15,7 @@ struct launch_rlimits {
 };
 
 /* The RLIMIT_ constant of each enum job_rlimit. */
-extern const int rlimits_resources[JOB_RLIMIT_COUNT];
+extern const unsigned rlimits_resources[JOB_RLIMIT_COUNT];
 
 /* Record the limits that jobs inherit, then raise this process's hard limits as far as it may. Only
  * the first call has an effect. */
