@@ -514,7 +514,8 @@ bool worker_entry_is_listed(const struct worker_entry *worker)
 {
 	/* An operator has to see the admin state in order to undo it. */
 	bool has_admin_state = worker->admin.disabled || worker->admin.draining;
-	const bool is_away = worker->is_working_scheduler && !worker->attached;
+	const bool is_away =
+		worker->is_working_scheduler && worker->role_is_held && !worker->attached;
 
 	return (worker->registered || worker->attached) &&
 	       (!worker->is_scheduler || worker->slots > 0 || worker->used_slots > 0 ||

@@ -181,6 +181,11 @@ void failover_start(struct director *d, struct outbox *outbox)
 
 	must(d->serving);
 	f->holding = f->has_held && !is_self(d, f->held.node);
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
+
+		worker->role_is_held = f->holding && id_equal(worker->id, f->held.node);
+	}
 	f->hand_back_us = d->now_us;
 	f->role_dirty = false;
 	if (f->shutting_down)
