@@ -186,6 +186,9 @@ static void supervise(struct supervisor *s, pid_t leader)
 	const bool interrupted = s->closing && !job.leader_reaped;
 	const uint64_t until_us = clock_now_us() + KILL_WAIT_US;
 
+	/* A script would otherwise see its child end, and run its next command. */
+	if (!job.leader_reaped)
+		kill(-job.leader, SIGSTOP);
 	if (has_processes)
 		signal_other_groups(&job, SIGKILL);
 	while (has_processes && (!job.leader_reaped || clock_now_us() < until_us)) {
