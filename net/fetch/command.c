@@ -2,7 +2,6 @@
 #include "net/fetch/command.h"
 
 #include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -17,6 +16,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "sched/keeper/os/procfs.h"
 
 #define COMMAND_ARGS_MAX 64u
 #define CHUNK            4096u
@@ -209,22 +209,35 @@ static void kill_and_reap(pid_t pid)
 		}
 }
 
-/* Programs such as `timeout` leave a check's process group, and would keep its lock. */
-static void kill_session(pid_t leader)
+/* Returns whether any of its processes had yet to end. */
+static bool kill_session(pid_t leader)
 {
-	DIR *processes = opendir("/proc");
-	const struct dirent *entry;
+	struct procfs_snapshot processes;
+	bool has_live = false;
 
-	kill(leader, SIGKILL); /* it may not have created the session yet */
-	if (!processes)
-		return;
-	while ((entry = readdir(processes))) {
-		const pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
-
-		if (pid > 0 && getsid(pid) == leader)
-			kill(pid, SIGKILL);
+	procfs_snapshot_init(&processes);
+	for (uint32_t i = 0; i < processes.count; i++) {
+		if (processes.items[i].session != leader)
+			continue;
+		kill(processes.items[i].pid, SIGKILL);
+		has_live |= !processes.items[i].is_zombie;
 	}
-	closedir(processes);
+	procfs_snapshot_fini(&processes);
+	return has_live;
+}
+
+/* Programs such as `timeout` leave a check's process group, but not its session. A process that
+ * cannot be killed keeps the lock, and so prevents the next run. A daemon must not. */
+static void kill_check(const struct fetch_command *command)
+{
+	kill(command->pid, SIGKILL); /* it may not have created the session yet */
+	for (uint32_t waited_ms = 0; kill_session(command->pid); waited_ms += REAP_POLL_MS) {
+		if (waited_ms >= KILL_WAIT_MS)
+			return;
+		(void)poll(NULL, 0, REAP_POLL_MS);
+	}
+	if (command->lock >= 0)
+		(void)flock(command->lock, LOCK_UN);
 }
 
 static void reap_late_children(void)
@@ -240,7 +253,7 @@ void fetch_command_close(struct fetch_task *task)
 
 	reap_late_children();
 	if (command->pid > 0 && command->is_check)
-		kill_session(command->pid);
+		kill_check(command);
 	if (command->pid > 0)
 		kill_and_reap(command->pid);
 	if (command->lock >= 0)
