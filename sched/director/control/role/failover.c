@@ -153,6 +153,16 @@ static void stage_role(struct director *d)
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_ROLE_RECORDED});
 }
 
+static void set_holding(struct director *d, bool holding)
+{
+	d->failover.holding = holding;
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
+
+		worker->role_is_held = holding && id_equal(worker->id, d->failover.held.node);
+	}
+}
+
 /* Prepare the role record that failover_turn() will stage. */
 static void assume_role(struct director *d, enum role_cause cause, struct id from, bool by_operator)
 {
@@ -170,7 +180,7 @@ static void assume_role(struct director *d, enum role_cause cause, struct id fro
 	failover_node_name(d, d->config.self, f->next_role.name);
 	failover_node_name(d, from, f->next_role.previous_name);
 	f->role_dirty = true;
-	f->holding = false;
+	set_holding(d, false);
 }
 
 void failover_start(struct director *d, struct outbox *outbox)
@@ -180,12 +190,7 @@ void failover_start(struct director *d, struct outbox *outbox)
 	char text[ROLE_HELD_TEXT_MAX];
 
 	must(d->serving);
-	f->holding = f->has_held && !is_self(d, f->held.node);
-	for (uint32_t i = 0; i < d->workers.count; i++) {
-		struct worker_entry *worker = d->workers.entries[i];
-
-		worker->role_is_held = f->holding && id_equal(worker->id, f->held.node);
-	}
+	set_holding(d, f->has_held && !is_self(d, f->held.node));
 	f->hand_back_us = d->now_us;
 	f->role_dirty = false;
 	if (f->shutting_down)
