@@ -46,7 +46,7 @@ enum end_cause job_end_cause(const struct job *job)
 		return END_CAUSE_ELEMENTS;
 	if (strcmp(job->reason, END_TEXT_TIMEOUT) == 0)
 		return END_CAUSE_TIMEOUT;
-	if (reason_starts_with(job, END_TEXT_OUT_OF_MEMORY))
+	if (end_text_is_out_of_memory(job->reason))
 		return END_CAUSE_OUT_OF_MEMORY;
 	/* The director's code and the worker's. A command that exits with one leaves no reason. */
 	if ((job->exit_code == EXIT_RUN_FAILED || job->exit_code == CODE_LOST) && job->reason[0])

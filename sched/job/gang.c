@@ -56,16 +56,11 @@ void gang_terminate(struct job *job, enum job_state state, struct parallel_buffe
 	store_tasks(job, tasks, buffers);
 }
 
-static bool ran_out_of_memory(const struct job *view)
-{
-	return bytes_has_prefix(bytes_str(view->reason), BYTES(END_TEXT_OUT_OF_MEMORY));
-}
-
 static void describe_failure(struct job *job, const struct job *view)
 {
 	/* job_end_cause() recognizes these reasons. A client names the task from the step results. */
 	if (view->reason[0] == '\0' || strcmp(view->reason, END_TEXT_TIMEOUT) == 0 ||
-	    ran_out_of_memory(view))
+	    end_text_is_out_of_memory(view->reason))
 		memcpy(job->reason, view->reason, sizeof(job->reason));
 	else
 		snprintf(job->reason, sizeof(job->reason), "task %u: %.110s", view->step,
@@ -135,7 +130,8 @@ void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
 		job->restart_pending = true;
 		describe_failure(job, view);
 		job->exit_code = EXIT_RUN_FAILED;
-	} else if (job->state == JOB_FAILING && job->reason[0] == '\0' && ran_out_of_memory(view)) {
+	} else if (job->state == JOB_FAILING && job->reason[0] == '\0' &&
+		   end_text_is_out_of_memory(view->reason)) {
 		describe_failure(job, view); /* a task that noticed this may have reported first */
 	}
 	/* Other tasks may have run, so even a refusal must not start the job again. */

@@ -20,6 +20,11 @@ static const char *const wire_texts[] = {
 
 #define REASON_COUNT (sizeof(wire_texts) / sizeof(wire_texts[0]))
 
+bool end_text_is_out_of_memory(const char *text)
+{
+	return strncmp(text, END_TEXT_OUT_OF_MEMORY, strlen(END_TEXT_OUT_OF_MEMORY)) == 0;
+}
+
 enum end_reason end_reason_decode(const char *text)
 {
 	if (text[0] == '\0') /* the common case */

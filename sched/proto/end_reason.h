@@ -14,6 +14,8 @@
 #define END_TEXT_TIMEOUT       "timeout"
 #define END_TEXT_OUT_OF_MEMORY "killed: it needed more than " /* the limit follows */
 
+bool end_text_is_out_of_memory(const char *text);
+
 /* The numeric values are never stored or sent. */
 enum end_reason {
 	/* No reason, or free text such as "timeout" or a system error. */

@@ -98,7 +98,7 @@ static enum attempt_cause cause_of(const struct job_entry *entry,
 		return ATTEMPT_ABORTED;
 	if (strcmp(report->reason, END_TEXT_TIMEOUT) == 0)
 		return ATTEMPT_TIMEOUT;
-	if (bytes_has_prefix(bytes_str(report->reason), BYTES(END_TEXT_OUT_OF_MEMORY)))
+	if (end_text_is_out_of_memory(report->reason))
 		return ATTEMPT_OUT_OF_MEMORY;
 	if (report->code == CODE_LOST && report->signal == 0 && report->reason[0])
 		return ATTEMPT_LOST;

@@ -5,7 +5,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
@@ -38,6 +37,7 @@ static int64_t now_us(const struct director *d)
 	return (int64_t)d->now_us;
 }
 
+/* A replayed time is negative if it lies before this machine booted. */
 static void schedule_check(struct director *d, int64_t at_us)
 {
 	d->failing_workers.check_us = MIN(d->failing_workers.check_us, (uint64_t)MAX(at_us, 0));
@@ -123,11 +123,11 @@ static struct id array_of(const struct director *d, const struct job_entry *entr
 }
 
 /* From the weakest to the strongest. */
-enum witness {
-	WITNESS_NONE,
-	WITNESS_UNRELATED,
-	WITNESS_OUTNUMBERED, /* related, but more workers fail the jobs than run them */
-	WITNESS_RELATED,
+enum reference {
+	REFERENCE_NONE,
+	REFERENCE_UNRELATED,
+	REFERENCE_OUTNUMBERED, /* related, but more workers fail the jobs than run them */
+	REFERENCE_RELATED,
 };
 
 static bool is_related(const struct director *d, const struct job_entry *entry,
@@ -138,59 +138,61 @@ static bool is_related(const struct director *d, const struct job_entry *entry,
 	return entry->submitted_us + SUBMISSION_GAP_US >= streak->submitted_us;
 }
 
-static enum witness witness_on(const struct director *d, const struct owner_entry *owner,
-			       const struct failure_streak *streak,
-			       const struct worker_entry *worker)
+static enum reference reference_on(const struct director *d, const struct owner_entry *owner,
+				   const struct failure_streak *streak,
+				   const struct worker_entry *worker)
 {
-	enum witness witness = WITNESS_NONE;
+	enum reference reference = REFERENCE_NONE;
 
 	if (is_failing(owner, worker->id) || worker->member_state > MEMBER_SUSPECT)
-		return WITNESS_NONE;
+		return REFERENCE_NONE;
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
 	     entry = worker_jobs_next(entry)) {
 		if (!belongs_to(entry, owner))
 			continue;
 		if (is_related(d, entry, streak))
-			return WITNESS_RELATED;
-		witness = WITNESS_UNRELATED;
+			return REFERENCE_RELATED;
+		reference = REFERENCE_UNRELATED;
 	}
-	return witness;
+	return reference;
 }
 
-static enum witness running_witness(const struct director *d, const struct owner_entry *owner,
-				    const struct failure_streak *streak, uint32_t failing_workers)
+static enum reference running_reference(const struct director *d, const struct owner_entry *owner,
+					const struct failure_streak *streak,
+					uint32_t failing_workers)
 {
-	enum witness best = WITNESS_NONE;
+	enum reference best = REFERENCE_NONE;
 	uint32_t related = 0;
 
 	for (uint32_t i = 0; owner->running.slots > 0 && i < d->workers.count; i++) {
-		const enum witness witness = witness_on(d, owner, streak, d->workers.entries[i]);
+		const enum reference reference =
+			reference_on(d, owner, streak, d->workers.entries[i]);
 
-		if (witness == WITNESS_RELATED && ++related >= failing_workers)
-			return WITNESS_RELATED;
-		best = MAX(best, witness);
+		if (reference == REFERENCE_RELATED && ++related >= failing_workers)
+			return REFERENCE_RELATED;
+		best = MAX(best, reference);
 	}
-	return MIN(best, WITNESS_OUTNUMBERED);
+	return MIN(best, REFERENCE_OUTNUMBERED);
 }
 
-static enum witness success_witness(const struct owner_entry *owner,
-				    const struct failure_streak *streak)
+static enum reference success_reference(const struct owner_entry *owner,
+					const struct failure_streak *streak)
 {
 	const struct failure_streaks *streaks = &owner->streaks;
 
 	if (id_is_none(streaks->success_worker) || is_failing(owner, streaks->success_worker) ||
 	    streaks->success_us < streak->evidence_from_us)
-		return WITNESS_NONE;
+		return REFERENCE_NONE;
 	if (id_is_none(streak->array) || id_equal(streak->array, streaks->success_array))
-		return WITNESS_RELATED;
-	return WITNESS_UNRELATED;
+		return REFERENCE_RELATED;
+	return REFERENCE_UNRELATED;
 }
 
 /* The part of the evidence that the streaks of one array, or of no array, share. */
 struct evidence {
 	bool is_known;
 	struct id array;
-	enum witness running;
+	enum reference running;
 	uint32_t failing_workers;
 };
 
@@ -212,18 +214,18 @@ static struct evidence gather_evidence(const struct director *d, const struct ow
 		if (other->submitted_us < earliest->submitted_us)
 			earliest = other;
 	}
-	evidence.running = running_witness(d, owner, earliest, evidence.failing_workers);
+	evidence.running = running_reference(d, owner, earliest, evidence.failing_workers);
 	return evidence;
 }
 
-static enum witness find_witness(const struct director *d, const struct owner_entry *owner,
-				 const struct failure_streak *streak, struct evidence *cached)
+static enum reference find_reference(const struct director *d, const struct owner_entry *owner,
+				     const struct failure_streak *streak, struct evidence *cached)
 {
 	if (!cached->is_known || !id_equal(cached->array, streak->array))
 		*cached = gather_evidence(d, owner, streak);
-	const enum witness best = MAX(cached->running, success_witness(owner, streak));
+	const enum reference best = MAX(cached->running, success_reference(owner, streak));
 
-	return best == WITNESS_UNRELATED && cached->failing_workers > 1 ? WITNESS_NONE : best;
+	return best == REFERENCE_UNRELATED && cached->failing_workers > 1 ? REFERENCE_NONE : best;
 }
 
 /* --- Outcomes --- */
@@ -292,7 +294,7 @@ static int64_t bounded_us(uint64_t wall_us)
 static bool exceeded_limit(const struct attempt_report *report)
 {
 	return strcmp(report->reason, END_TEXT_TIMEOUT) == 0 ||
-	       bytes_has_prefix(bytes_str(report->reason), BYTES(END_TEXT_OUT_OF_MEMORY));
+	       end_text_is_out_of_memory(report->reason);
 }
 
 /* A worker on which only a later step fails is failing too. */
@@ -339,13 +341,14 @@ void failing_workers_assigned(struct director *d, const struct job_entry *entry)
 /* --- Reviews --- */
 
 static void start_pause(struct director *d, struct owner_entry *owner,
-			struct failure_streak *streak, enum witness witness, struct outbox *outbox)
+			struct failure_streak *streak, enum reference reference,
+			struct outbox *outbox)
 {
 	const struct worker_entry *worker = worker_table_find(&d->workers, streak->worker);
 	char name[NAME_MAX_LEN + 1];
 
 	pause_from(d, owner, streak, now_us(d),
-		   witness == WITNESS_RELATED ? PAUSE_MAX_US : SHORT_PAUSE_MAX_US);
+		   reference == REFERENCE_RELATED ? PAUSE_MAX_US : SHORT_PAUSE_MAX_US);
 	if (worker && outbox_has_space(outbox))
 		outbox_log(
 			outbox, LOG_LEVEL_WARN,
@@ -355,7 +358,7 @@ static void start_pause(struct director *d, struct owner_entry *owner,
 			streak->count, (long long)((streak->due_us - now_us(d)) / SECOND_US));
 }
 
-/* A new director has assumed a related witness, or that witness is gone. */
+/* A new director has assumed a related reference worker, or that worker is gone. */
 static void shorten_pause(struct director *d, struct owner_entry *owner,
 			  struct failure_streak *streak)
 {
@@ -376,13 +379,13 @@ static void judge(struct director *d, struct owner_entry *owner, struct failure_
 		return;
 	if (has_grown && streak->state != STREAK_COUNTING)
 		streak->evidence_from_us = streak->paused_us; /* each pause needs new evidence */
-	const enum witness witness = find_witness(d, owner, streak, evidence);
+	const enum reference reference = find_reference(d, owner, streak, evidence);
 
-	if (witness == WITNESS_NONE)
+	if (reference == REFERENCE_NONE)
 		set_state(d, owner, streak, STREAK_COUNTING, now_us(d) + IDLE_MAX_US);
 	else if (has_grown)
-		start_pause(d, owner, streak, witness, outbox);
-	else if (witness != WITNESS_RELATED)
+		start_pause(d, owner, streak, reference, outbox);
+	else if (reference != REFERENCE_RELATED)
 		shorten_pause(d, owner, streak);
 }
 
@@ -446,7 +449,9 @@ void failing_workers_turn(struct director *d, struct outbox *outbox)
 		if (is_due)
 			owner_table_remove_if_unused(owners, owner);
 	}
-	d->failing_workers.check_us = next_us == INT64_MAX ? UINT64_MAX : (uint64_t)next_us;
+	d->failing_workers.check_us = UINT64_MAX;
+	if (next_us != INT64_MAX)
+		schedule_check(d, next_us);
 }
 
 uint64_t failing_workers_deadline_us(const struct director *d)
@@ -516,7 +521,7 @@ bool failing_workers_describe(const struct director *d, const struct worker_entr
 
 /* --- A new director --- */
 
-/* Assumes that the previous director had a witness, and that a failure after a pause was a trial. */
+/* Assumes that the previous director had a reference worker, and that a failure after a pause was a trial. */
 static void replay_failure(struct director *d, struct owner_entry *owner,
 			   const struct outcome *outcome)
 {

@@ -1,20 +1,20 @@
 /* Keeps an owner's jobs away from a worker on which they fail quickly while they do well elsewhere.
  *
- *     counting --- three quick failures, and a witness ---> paused <-------------+
+ *     counting -- three quick failures, and a reference --> paused <-------------+
  *        ^                                                    | its time is up   | the job fails
  *        |                                                    v                  | quickly
  *        +--- a job succeeds or keeps running there,    awaiting trial ---> on trial
- *             or no witness is left                                 one job
+ *             or no reference is left                               one job
  *
- * A witness is another worker that runs a job of the owner, or has lately finished one, and has no
+ * A reference is another worker that runs a job of the owner, or has lately finished one, and has no
  * such streak itself. A broken worker fails hundreds of jobs before the others have finished any, so
- * a job that has only just started is enough. If it fails too, its worker soon stops being a witness
- * and the pause ends.
+ * a job that has only just started is enough. If it fails too, its worker soon stops being a
+ * reference and the pause ends.
  *
- * A related witness has the same array, or a job that was submitted with or after those that fail.
+ * A related reference has the same array, or a job that was submitted with or after those that fail.
  * Any other may just be busy with older work while the new jobs are faulty. It counts only as long as
- * one worker fails them, and keeps the pauses short. So do related witnesses that the failing workers
- * outnumber.
+ * one worker fails them, and keeps the pauses short. So do related references that the failing
+ * workers outnumber.
  *
  * Nothing is stored. A new director replays the outcomes in the latest job records. */
 #ifndef SCHED_DIRECTOR_CONTROL_WORKERS_FAILING_WORKERS_H

@@ -472,6 +472,25 @@ static void older_jobs_justify_only_short_pauses(void **state)
 	assert_true(run_until_ended(1, 30) < 11 * MINUTE);
 }
 
+/* The pause began before the new director's monotonic clock did. */
+static void short_pause_ends_after_a_reboot(void **state)
+{
+	(void)state;
+	fill_first_worker_with_older_jobs();
+	start_workers(2);
+	start((struct workload){
+		.count = 30, .separate = true, .run_us = 5 * MS, .fails_everywhere = true});
+	(void)run_until_ended(1, 20);
+	t.w->now_us = SECOND;
+	t.w->wall_us += 2 * MINUTE;
+	t.renew_us = 0;
+	restart_director(1);
+	world_fail_over(t.w);
+	start_workers(2);
+	run_for(2 * MINUTE);
+	assert_true(t.failed[1] > 20);
+}
+
 static void pauses_stay_short_while_most_workers_fail(void **state)
 {
 	(void)state;
@@ -602,6 +621,7 @@ int main(void)
 		cluster_test(failing_array_leaves_its_owner_the_workers),
 		cluster_test(faulty_jobs_beside_older_ones_fail_promptly),
 		cluster_test(older_jobs_justify_only_short_pauses),
+		cluster_test(short_pause_ends_after_a_reboot),
 		cluster_test(pauses_stay_short_while_most_workers_fail),
 		cluster_test(pause_grows_with_failures_and_not_with_time),
 		cluster_test(retry_with_tries_left_tests_a_repaired_worker),
