@@ -68,7 +68,7 @@ static int check_existing(const struct install *install, const struct credential
 	if (!file_exists(install->founder_path))
 		return fail(EXIT_CONFIG,
 			    "this machine already belongs to cluster \"%s\", which was created on "
-			    "another machine",
+			    "another machine or with another data_dir",
 			    name);
 	if (cluster && strcmp(cluster, name) != 0)
 		return fail(EXIT_CONFIG, "this machine has already created cluster \"%s\"", name);

@@ -52,7 +52,8 @@ static void report_no_beacons(struct doctor *d, const struct discovery_check_res
 		return;
 	}
 	if (result->rejected_err != OK) {
-		finding_failed(&d->findings, "multicast", "There: sudo witan join INVITE",
+		finding_failed(&d->findings, "multicast",
+			       "On the node with the wrong key: sudo witan join INVITE",
 			       "no beacons from this cluster, only from %s, which %s",
 			       addr_ip_text(result->rejected_addr).s,
 			       result->rejected_err == ERR_WRONG_KEY

@@ -183,7 +183,8 @@ static void check_peer(struct doctor *d, struct peer_list *peers, struct addr ad
 			"the node rejected our cluster key: this node has missed a key rotation or "
 			"has been revoked, or that one belongs to another cluster");
 	} else if (result == CONNECT_HANDSHAKE_REJECTED) {
-		finding_failed(&d->findings, check, "There: sudo witan join INVITE",
+		finding_failed(&d->findings, check,
+			       "On the node with the wrong key: sudo witan join INVITE",
 			       "the node rejected our cluster key: it belongs to another cluster, "
 			       "or the cluster was recreated");
 	} else if (result != CONNECT_OK) {

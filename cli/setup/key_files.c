@@ -40,14 +40,16 @@ void key_files_forbid_core_dumps(void)
 static void keyring_paths(const struct config *c, const char *data_dir,
 			  struct path out[KEYRING_PATHS])
 {
-	const char *slash = strrchr(c->path, '/');
+	const char *config =
+		c->path[0] ? c->path : c->config; /* `init` may have yet to create it */
+	const char *slash = strrchr(config, '/');
 
 	out[0] = path_in(data_dir, "keyring");
 	out[1] = (struct path){""};
 	out[2] = (struct path){KEYRING_FILE};
-	if (c->path[0])
+	if (config[0])
 		snprintf(out[1].s, sizeof(out[1].s), "%.*skeyring",
-			 slash ? (int)(slash - c->path + 1) : 0, c->path);
+			 slash ? (int)(slash - config + 1) : 0, config);
 }
 
 static int read_keyring(const char *path, struct keyring *ring, bool *found,
