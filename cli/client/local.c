@@ -371,6 +371,12 @@ int client_start_https(struct client *c, const struct remote_config *config,
 	return c->error_code;
 }
 
+bool client_outcome_is_unknown(int code, enum rpc_error_kind kind)
+{
+	return code == EXIT_UNAVAILABLE || code == EXIT_TIMEOUT ||
+	       kind == RPC_ERROR_OUTCOME_UNKNOWN;
+}
+
 int client_try(struct client *c, enum rpc_method method, struct id node, struct bytes arguments,
 	       int timeout_ms, struct bytes *body)
 {
@@ -382,8 +388,7 @@ int client_try(struct client *c, enum rpc_method method, struct id node, struct 
 			return c->error_code;
 		const int code = await_response(c, sent_id, timeout_ms, body);
 
-		c->outcome_unknown = code == EXIT_UNAVAILABLE || code == EXIT_TIMEOUT ||
-				     c->error_kind == RPC_ERROR_OUTCOME_UNKNOWN;
+		c->outcome_unknown = client_outcome_is_unknown(code, c->error_kind);
 		if (!c->remote || c->fd >= 0)
 			return code;
 		if (!rpc_method_info((uint8_t)method)->repeatable) {

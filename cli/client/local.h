@@ -18,6 +18,9 @@
 
 #define CLIENT_OUTCOME_UNKNOWN   "the outcome of the request is unknown"
 
+/* Whether a request that failed in this way may have taken effect. */
+bool client_outcome_is_unknown(int code, enum rpc_error_kind kind);
+
 /* What a command does when there is no director. */
 enum client_wait {
 	WAIT_IN_CALLER, /* client_call() fails; a caller's own loop may try again */

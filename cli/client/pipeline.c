@@ -44,12 +44,6 @@ static void send_requests(struct window *w)
 	}
 }
 
-static bool has_unknown_outcome(const struct rpc_response *response)
-{
-	return response->code == EXIT_UNAVAILABLE || response->code == EXIT_TIMEOUT ||
-	       response->kind == RPC_ERROR_OUTCOME_UNKNOWN;
-}
-
 static void give_up_item(struct window *w, struct slot *slot, struct rpc_response response)
 {
 	char error[RPC_ERROR_MAX + sizeof("; " CLIENT_OUTCOME_UNKNOWN)];
@@ -67,7 +61,8 @@ static void handle_response(struct window *w, struct slot *slot,
 			    const struct rpc_response *response)
 {
 	slot->request_id = 0;
-	if (w->pipeline->is_unsafe_to_repeat && has_unknown_outcome(response)) {
+	if (w->pipeline->is_unsafe_to_repeat &&
+	    client_outcome_is_unknown(response->code, response->kind)) {
 		give_up_item(w, slot, *response);
 		return;
 	}

@@ -10,7 +10,6 @@
 #include "core/base/text.h"
 #include "sched/api/record_columns.h"
 
-#define REQUEST_TIMEOUT_MS 10000
 #define POLL_MS            200
 #define DEFAULT_TIMEOUT_MS 120000
 /* After this long without progress, the command names a node that it is waiting for. */
@@ -36,18 +35,9 @@ const struct command_option keys_wait_options[] = {
 	{0},
 };
 
-static int call(struct command_context *ctx, enum rpc_method method, struct bytes arguments,
-		struct bytes *body)
-{
-	const int code =
-		client_call(ctx->client, method, id_none, arguments, REQUEST_TIMEOUT_MS, body);
-
-	return code == EXIT_OK ? code : fail(code, "%s", ctx->client->error);
-}
-
 int keys_fetch(struct command_context *ctx, struct bytes *encoded, struct table *nodes)
 {
-	int code = call(ctx, RPC_KEYS, RPC_NO_ARGUMENTS, encoded);
+	int code = client_call_or_fail(ctx->client, RPC_KEYS, RPC_NO_ARGUMENTS, encoded);
 
 	if (code == EXIT_OK && table_decode(*encoded, nodes) != OK)
 		return fail(EXIT_ERROR, BAD_RESPONSE_MESSAGE);
@@ -63,7 +53,7 @@ bool keys_cell_is(const struct table *nodes, uint32_t row, enum keys_column colu
 int keys_report(struct command_context *ctx)
 {
 	struct bytes encoded;
-	int code = call(ctx, RPC_KEYS, RPC_NO_ARGUMENTS, &encoded);
+	int code = client_call_or_fail(ctx->client, RPC_KEYS, RPC_NO_ARGUMENTS, &encoded);
 
 	return code == EXIT_OK ? render_with_header(encoded, ctx->format, KEYS_HEADER_COLUMNS)
 			       : code;
@@ -149,7 +139,7 @@ int keys_change(struct command_context *ctx, enum keys_action action, struct id 
 	if (code != EXIT_OK)
 		return code;
 	const struct bytes arguments = ARGUMENTS(keys_request_encode, &request);
-	code = call(ctx, RPC_KEYS_CHANGE, arguments, &body);
+	code = client_call_or_fail(ctx->client, RPC_KEYS_CHANGE, arguments, &body);
 	return code == EXIT_OK ? wait_for_nodes(ctx, &request, timeout_ms) : code;
 }
 

@@ -294,7 +294,6 @@ static int watch_jobs(struct command_context *ctx)
 	struct job_watcher w = {
 		.client = ctx->client,
 		.config = ctx->config,
-		.no_wait = ctx->client->wait == WAIT_DECLINED,
 		.handler = {.argv = line->job_argv, .timeout_ms = DEFAULT_TIMEOUT_MS}};
 	int code = parse_job_filter(ctx, &w.filter);
 

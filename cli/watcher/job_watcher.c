@@ -87,7 +87,7 @@ static int handle_error(struct job_watcher *w, int code)
 
 	if (wakeup_stop_requested)
 		return EXIT_OK;
-	if (!is_temporary(w, code) || (w->no_wait && !w->was_connected))
+	if (!is_temporary(w, code) || (w->client->wait == WAIT_DECLINED && !w->was_connected))
 		return fail(code, "%s", error);
 	if (strcmp(error, w->outage) != 0)
 		wakeup_log("waiting for the cluster: %s", error);

@@ -16,7 +16,6 @@
 struct job_watcher {
 	struct client *client;
 	const struct config *config;
-	bool no_wait; /* fail if the first request does */
 	struct handler handler;
 	struct job_event_filter filter;
 	struct state_file file;

@@ -120,6 +120,13 @@ struct worker_row {
 	bool is_next, fits;
 };
 
+static uint64_t lease_left_us(const struct director *d, const struct worker_entry *worker)
+{
+	const uint64_t expiry_us = leases_last_expiry_us(d, worker);
+
+	return expiry_us > d->now_us ? expiry_us - d->now_us : 0;
+}
+
 static struct listing_cell worker_cell(struct buffer *scratch, const void *data, uint32_t column)
 {
 	const struct worker_row *row = data;
@@ -132,9 +139,6 @@ static struct listing_cell worker_cell(struct buffer *scratch, const void *data,
 	const enum worker_status status = worker_entry_status(&d->workers, worker);
 	const bool drained = status == WORKER_STATUS_DRAINING && worker_entry_is_drained(worker);
 	const uint32_t slots_used = worker->used_slots - worker->preassigned;
-	const uint64_t expiry_us = leases_last_expiry_us(d, worker);
-	const uint64_t lease_us =
-		worker->used_slots && expiry_us > d->now_us ? expiry_us - d->now_us : 0;
 	const char *certified = worker->certified_labels ? worker->certified_labels : "";
 	char name[NAME_MAX_LEN + 1], reason[WORKER_ENTRY_REASON_MAX];
 
@@ -198,9 +202,10 @@ static struct listing_cell worker_cell(struct buffer *scratch, const void *data,
 		return cell_if(worker->last_contact_us != 0,
 			       cell_number((d->now_us - worker->last_contact_us) / 1000));
 	case WORKER_LEASE:
-		return cell_if(lease_us != 0, cell_duration(0, lease_us));
+		return cell_if(lease_left_us(d, worker) != 0,
+			       cell_duration(0, lease_left_us(d, worker)));
 	case WORKER_LEASE_MS:
-		return cell_optional_number(lease_us / 1000);
+		return cell_optional_number(lease_left_us(d, worker) / 1000);
 	case WORKER_VERSION:
 		return cell_text(scratch, worker->version);
 	case WORKER_REASON:
