@@ -180,7 +180,7 @@ static void copy_error(struct client *c, const struct rpc_response *response)
 }
 
 /* Returns false if the connection is lost. */
-static bool flush_requests(struct client *c)
+bool client_flush(struct client *c)
 {
 	size_t sent = 0;
 
@@ -211,7 +211,7 @@ uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 
 	if (c->lazy_config && client_connect(c, c->lazy_config) != EXIT_OK)
 		return 0;
-	if (c->fd < 0 || (c->out.len >= SEND_BATCH_MAX && !flush_requests(c)))
+	if (c->fd < 0 || (c->out.len >= SEND_BATCH_MAX && !client_flush(c)))
 		return 0;
 	buffer_init(&body, FRAME_MAX);
 	bool ok = rpc_request_encode(&request, &body) == OK;
@@ -286,7 +286,7 @@ bool client_receive(struct client *c, int timeout_ms, uint64_t *request_id,
 	for (;;) {
 		if (next_buffered_response(c, request_id, response))
 			return true;
-		if (c->fd < 0 || !flush_requests(c))
+		if (c->fd < 0 || !client_flush(c))
 			return false;
 		buffer_clear(&c->in); /* the frame reader has copied any partial frame */
 		c->in_consumed = 0;

@@ -79,6 +79,8 @@ bool client_reconnect(struct client *c, int timeout_ms);
  * client_receive() has to wait. */
 uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 		     struct bytes arguments);
+/* Write the queued requests now. Returns false with `error` and `error_code` set. */
+bool client_flush(struct client *c);
 /* Wait for the next response to any request. It borrows from the client until the next receive.
  * Returns false on timeout, on a signal, or if the connection is lost (`fd` is then -1). */
 bool client_receive(struct client *c, int timeout_ms, uint64_t *request_id,

@@ -270,6 +270,8 @@ static int send_chunk(struct uploader *u, uint64_t offset, struct bytes data)
 		return u->c->error_code;
 	u->in_flight++;
 	/* Hashing after sending overlaps with the scheduler's work. */
+	if (!client_flush(u->c))
+		return u->c->error_code;
 	if (!u->is_hashed)
 		hash_chunk(u, offset, data);
 	while (code == EXIT_OK && u->in_flight > max_in_flight)
