@@ -146,8 +146,7 @@ static void describe_job(const struct director *d, const struct job_entry *entry
 	    !array_state_can_start(array))
 		snprintf(out, size,
 			 "%u of its elements are active, and no more can start now; ask about one "
-			 "as "
-			 "ID.INDEX",
+			 "as ID.INDEX",
 			 array->active.count);
 	else if (job->state == JOB_QUEUED)
 		snprintf(out, size, "it is queued: %s", wait_reason_queued(d, entry, reason));

@@ -56,12 +56,8 @@ static bool rewind_registration(struct director *d, struct worker_entry *worker)
 		d->wall_clock.retry_us = d->now_us + RETRY_US;
 		return false;
 	}
-	struct pending_batch *batch = pending_batches_current(&d->batches);
-
-	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_WORKER_UPDATED,
-							       .subject = worker->id});
 	worker->registered_us = registered_us;
-	worker_registry_stage(d, worker, batch);
+	worker_registry_update(d, worker, ON_COMMIT_WORKER_UPDATED);
 	return false;
 }
 

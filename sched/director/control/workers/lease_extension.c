@@ -34,16 +34,6 @@ bool lease_extension_outage_is_announced(const struct director *d)
 	return d->now_us < d->lease_extension.announced_until_us;
 }
 
-static void stage_record(struct director *d, struct worker_entry *worker,
-			 enum commit_action_kind kind)
-{
-	struct pending_batch *batch = pending_batches_current(&d->batches);
-
-	worker_registry_stage(d, worker, batch);
-	pending_batch_on_commit(batch,
-				&(struct commit_action){.kind = kind, .subject = worker->id});
-}
-
 /* Returns whether the worker needs nothing more. */
 static bool extend(struct director *d, struct worker_entry *worker)
 {
@@ -58,7 +48,7 @@ static bool extend(struct director *d, struct worker_entry *worker)
 		if (worker->extension_ms < d->config.planned_outage_grace_ms)
 			worker->extension_ms = d->config.planned_outage_grace_ms;
 		worker->extension.phase = EXTENSION_STAGED;
-		stage_record(d, worker, ON_COMMIT_EXTEND_LEASE);
+		worker_registry_update(d, worker, ON_COMMIT_EXTEND_LEASE);
 	}
 	return false;
 }
@@ -86,8 +76,7 @@ bool lease_extension_announce_outage(struct director *d, struct outbox *outbox)
 	if (is_new && too_old > 0)
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "jobs under a keeper of an earlier release will survive this outage "
-			   "only for "
-			   "lease_s: workers=%u",
+			   "only for lease_s: workers=%u",
 			   too_old);
 	if (is_new && waiting > 0)
 		outbox_log(outbox, LOG_LEVEL_INFO,
@@ -172,7 +161,7 @@ static void clear_if_over(struct director *d, struct worker_entry *worker)
 		return;
 	worker->extension = (struct worker_extension){0};
 	worker->extension_ms = 0;
-	stage_record(d, worker, ON_COMMIT_WORKER_UPDATED);
+	worker_registry_update(d, worker, ON_COMMIT_WORKER_UPDATED);
 }
 
 void lease_extension_turn(struct director *d)

@@ -57,17 +57,12 @@ static void end_drained_attempts(struct director *d, const struct worker_entry *
  * normal lease. */
 static void expire_restart_grace(struct director *d, struct worker_entry *worker)
 {
-	struct pending_batch *batch;
-
 	if (d->now_us < worker->grace_until_us) {
 		schedule_check(d, worker->grace_until_us - d->now_us);
 		return;
 	}
-	batch = pending_batches_current(&d->batches);
 	worker->admin.restart_grace_ms = 0;
-	worker_registry_stage(d, worker, batch);
-	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_WORKER_UPDATED,
-							       .subject = worker->id});
+	worker_registry_update(d, worker, ON_COMMIT_WORKER_UPDATED);
 }
 
 void worker_admin_turn(struct director *d, struct outbox *outbox)

@@ -13,21 +13,12 @@
 /* Delay before revisiting a worker whose change is due but cannot be made yet. */
 #define RECHECK_US UINT64_C(10000000)
 
-static struct pending_batch *begin_write(struct director *d, const struct worker_entry *worker)
-{
-	struct pending_batch *batch = pending_batches_current(&d->batches);
-
-	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_WORKER_UPDATED,
-							       .subject = worker->id});
-	return batch;
-}
-
 static uint64_t mark_present(struct director *d, struct worker_entry *worker)
 {
 	if (!txn_has_capacity(d))
 		return RECHECK_US;
 	worker->absence = (struct worker_absence){0};
-	worker_registry_stage(d, worker, begin_write(d, worker));
+	worker_registry_update(d, worker, ON_COMMIT_WORKER_UPDATED);
 	return UINT64_MAX;
 }
 
@@ -39,7 +30,7 @@ static uint64_t mark_absent(struct director *d, struct worker_entry *worker, str
 	if (!txn_has_capacity(d))
 		return RECHECK_US;
 	worker->absence = (struct worker_absence){.since_us = d->wall_us, .left = left};
-	worker_registry_stage(d, worker, begin_write(d, worker));
+	worker_registry_update(d, worker, ON_COMMIT_WORKER_UPDATED);
 	outbox_log(outbox, LOG_LEVEL_INFO, "worker is absent: id=%s name=%s why=\"%s\"",
 		   id_text(worker->id).s, worker_entry_name(worker, name),
 		   left ? "shut down" : "unreachable");
@@ -52,7 +43,10 @@ static uint64_t expire(struct director *d, struct worker_entry *worker, struct o
 
 	if (worker->used_slots > 0 || worker_entry_first_pinned(worker) || !txn_has_capacity(d))
 		return RECHECK_US;
-	struct pending_batch *batch = begin_write(d, worker);
+	struct pending_batch *batch = pending_batches_current(&d->batches);
+
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_WORKER_UPDATED,
+							       .subject = worker->id});
 	worker_registry_stage_removal(d, worker, batch);
 	snprintf(text, sizeof(text), "%s %s", worker_entry_name(worker, name),
 		 id_text(worker->id).s);

@@ -31,6 +31,16 @@ void worker_registry_stage(struct director *d, struct worker_entry *worker,
 	worker->pending_writes++;
 }
 
+void worker_registry_update(struct director *d, struct worker_entry *worker,
+			    enum commit_action_kind kind)
+{
+	struct pending_batch *batch = pending_batches_current(&d->batches);
+
+	worker_registry_stage(d, worker, batch);
+	pending_batch_on_commit(batch,
+				&(struct commit_action){.kind = kind, .subject = worker->id});
+}
+
 void worker_registry_stage_removal(struct director *d, struct worker_entry *worker,
 				   struct pending_batch *batch)
 {
@@ -48,12 +58,8 @@ void worker_registry_update_role(struct director *d, struct worker_entry *worker
 		return;
 	if (!schema_upgrade_reached(d, SCHEMA_WORKER_REASONS))
 		return;
-	struct pending_batch *batch = pending_batches_current(&d->batches);
-
 	worker->is_working_scheduler = is_working;
-	worker_registry_stage(d, worker, batch);
-	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_WORKER_UPDATED,
-							       .subject = worker->id});
+	worker_registry_update(d, worker, ON_COMMIT_WORKER_UPDATED);
 }
 
 static void unregister(struct director *d, struct worker_entry *worker)

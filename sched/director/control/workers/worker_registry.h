@@ -19,6 +19,10 @@ struct director;
 void worker_registry_stage(struct director *d, struct worker_entry *worker,
 			   struct pending_batch *batch);
 
+/* Write the record into the current batch, with an action of this kind. */
+void worker_registry_update(struct director *d, struct worker_entry *worker,
+			    enum commit_action_kind kind);
+
 /* Like worker_registry_stage(), but delete the record. */
 void worker_registry_stage_removal(struct director *d, struct worker_entry *worker,
 				   struct pending_batch *batch);
