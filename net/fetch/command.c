@@ -147,14 +147,44 @@ static void close_fds(int fds[COMMAND_FDS])
 			close(fds[i]);
 }
 
-/* Returns false if an earlier check still holds the lock. Without the file, as on a full disk, the
- * check runs all the same. */
-static bool take_lock(struct fetch_command *command, const char *path)
+/* A check's lock file holds the id of its session, unless the disk was full. */
+static bool session_has_ended(int lock)
 {
-	command->lock = open(path, O_RDONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	struct procfs_snapshot processes;
+	pid_t session;
+	bool has_ended = true;
+
+	if (pread(lock, &session, sizeof(session), 0) != (ssize_t)sizeof(session))
+		return false;
+	procfs_snapshot_init(&processes);
+	for (uint32_t i = 0; i < processes.count; i++)
+		if (processes.items[i].session == session && !processes.items[i].is_zombie)
+			has_ended = false;
+	procfs_snapshot_fini(&processes);
+	return has_ended;
+}
+
+/* Returns false if another process holds the lock. Without the file, as on a full disk, the check
+ * runs all the same. */
+static bool try_lock(struct fetch_command *command, const char *path)
+{
+	command->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (command->lock < 0)
 		return true;
 	return flock(command->lock, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK;
+}
+
+/* Returns false while processes of an earlier check have not ended. */
+static bool take_lock(struct fetch_command *command, const char *path)
+{
+	if (try_lock(command, path))
+		return true;
+	if (!session_has_ended(command->lock))
+		return false;
+	/* Only a daemon that the check started holds the lock, so a new file replaces it. */
+	close(command->lock);
+	(void)unlink(path);
+	return try_lock(command, path);
 }
 
 void fetch_command_start(struct fetch_task *task)
@@ -185,6 +215,8 @@ void fetch_command_start(struct fetch_task *task)
 		exec_child(argv, envp, input, child_fds, command);
 	else if (!command->is_check)
 		(void)setpgid(command->pid, command->pid); /* the child does too, to avoid a race */
+	else if (command->lock >= 0)
+		(void)!pwrite(command->lock, &command->pid, sizeof(command->pid), 0);
 	close_fds(child_fds);
 	if (input >= 0)
 		close(input);
@@ -209,35 +241,17 @@ static void kill_and_reap(pid_t pid)
 		}
 }
 
-/* Returns whether any of its processes had yet to end. */
-static bool kill_session(pid_t leader)
+/* Programs such as `timeout` leave a check's process group, but not its session. */
+static void kill_session(pid_t leader)
 {
 	struct procfs_snapshot processes;
-	bool has_live = false;
 
+	kill(leader, SIGKILL); /* it may not have created the session yet */
 	procfs_snapshot_init(&processes);
-	for (uint32_t i = 0; i < processes.count; i++) {
-		if (processes.items[i].session != leader)
-			continue;
-		kill(processes.items[i].pid, SIGKILL);
-		has_live |= !processes.items[i].is_zombie;
-	}
+	for (uint32_t i = 0; i < processes.count; i++)
+		if (processes.items[i].session == leader)
+			kill(processes.items[i].pid, SIGKILL);
 	procfs_snapshot_fini(&processes);
-	return has_live;
-}
-
-/* Programs such as `timeout` leave a check's process group, but not its session. A process that
- * cannot be killed keeps the lock, and so prevents the next run. A daemon must not. */
-static void kill_check(const struct fetch_command *command)
-{
-	kill(command->pid, SIGKILL); /* it may not have created the session yet */
-	for (uint32_t waited_ms = 0; kill_session(command->pid); waited_ms += REAP_POLL_MS) {
-		if (waited_ms >= KILL_WAIT_MS)
-			return;
-		(void)poll(NULL, 0, REAP_POLL_MS);
-	}
-	if (command->lock >= 0)
-		(void)flock(command->lock, LOCK_UN);
 }
 
 static void reap_late_children(void)
@@ -253,7 +267,7 @@ void fetch_command_close(struct fetch_task *task)
 
 	reap_late_children();
 	if (command->pid > 0 && command->is_check)
-		kill_check(command);
+		kill_session(command->pid);
 	if (command->pid > 0)
 		kill_and_reap(command->pid);
 	if (command->lock >= 0)
