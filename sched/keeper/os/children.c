@@ -581,6 +581,7 @@ static uint64_t end_survivors(struct children *c, const struct child *child)
 
 	if (!has_children(__WNOTHREAD) || (find_orphans(c) && !child->has_orphans))
 		return 0;
+	kill(-child->tree.leader, SIGSTOP); /* or a script could see its child end, and go on */
 	snapshot_trees(c, &processes);
 	for (uint32_t i = 0; i < processes.count; i++) {
 		const struct procfs_process *process = &processes.items[i];

@@ -106,6 +106,15 @@ static void signal_other_groups(struct job *job, int signal)
 		if (processes.items[i].parent == getpid())
 			processes.items[i].mark = job;
 	procfs_spread_marks(&processes);
+	/* A script would otherwise see its child end, and run its next command. Once the leader is
+	 * reaped, only a member proves that the group's id is still the job's. */
+	for (uint32_t i = 0; signal == SIGKILL && i < processes.count; i++) {
+		if (processes.items[i].mark == job &&
+		    getpgid(processes.items[i].pid) == job->leader) {
+			kill(-job->leader, SIGSTOP);
+			break;
+		}
+	}
 	for (uint32_t i = 0; i < processes.count; i++)
 		if (processes.items[i].mark == job)
 			process_signal_outside_group(processes.items[i].pid, job->leader, signal);
@@ -186,9 +195,6 @@ static void supervise(struct supervisor *s, pid_t leader)
 	const bool interrupted = s->closing && !job.leader_reaped;
 	const uint64_t until_us = clock_now_us() + KILL_WAIT_US;
 
-	/* A script would otherwise see its child end, and run its next command. */
-	if (!job.leader_reaped)
-		kill(-job.leader, SIGSTOP);
 	if (has_processes)
 		signal_other_groups(&job, SIGKILL);
 	while (has_processes && (!job.leader_reaped || clock_now_us() < until_us)) {
