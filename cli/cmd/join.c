@@ -105,8 +105,9 @@ static int check_same_cluster(const struct join *join, const struct credentials 
 		return fail(EXIT_CONFIG,
 			    "this machine belongs to a cluster \"%s\", but the invite has a "
 			    "different key: it is for another cluster of that name, or predates "
-			    "the last key change",
-			    cluster);
+			    "the last key change. If the cluster was recreated, stop the node and "
+			    "remove %s and %s first",
+			    cluster, join->install.keyring_path, data_dir);
 	return EXIT_OK;
 }
 
