@@ -28,6 +28,7 @@
 struct outcome {
 	struct id worker, job, array;
 	uint64_t submitted_us;
+	bool is_retry;
 	int64_t started_us, ended_us; /* by the worker's clock */
 	int64_t seen_us;              /* the end, by the director's */
 };
@@ -249,6 +250,8 @@ static void pause_from(struct director *d, struct owner_entry *owner, struct fai
 {
 	if (streak->state == STREAK_COUNTING)
 		streak->pause_us = PAUSE_MIN_US;
+	else if (streak->ends_with_retry) /* the job may be the cause */
+		streak->pause_us = MIN(streak->pause_us, max_us);
 	else
 		streak->pause_us = MIN(PAUSE_FACTOR * streak->pause_us, max_us);
 	streak->paused_us = from_us;
@@ -273,6 +276,7 @@ static struct failure_streak *record_failure(struct director *d, struct owner_en
 	}
 	streak->count += !id_equal(streak->last_job, outcome->job);
 	streak->last_job = outcome->job;
+	streak->ends_with_retry = outcome->is_retry;
 	if (!id_equal(streak->array, outcome->array))
 		streak->array = id_none;
 	streak->longest_us = MAX(streak->longest_us, duration_us);
@@ -314,6 +318,7 @@ void failing_workers_observe(struct director *d, const struct job_entry *entry,
 					.job = job->id,
 					.array = job->array_id,
 					.submitted_us = job->submitted_us,
+					.is_retry = job->failed_tries > 0,
 					.started_us = bounded_us(report->started_wall_us),
 					.ended_us = bounded_us(report->ended_wall_us),
 					.seen_us = now_us(d)};
@@ -349,9 +354,13 @@ static void start_pause(struct director *d, struct owner_entry *owner,
 
 	pause_from(d, owner, streak, now_us(d),
 		   reference == REFERENCE_RELATED ? PAUSE_MAX_US : SHORT_PAUSE_MAX_US);
+	/* A few faulty jobs cause short pauses on healthy workers too. */
+	const enum log_level level =
+		streak->pause_us > SHORT_PAUSE_MAX_US ? LOG_LEVEL_WARN : LOG_LEVEL_INFO;
+
 	if (worker && outbox_has_space(outbox))
 		outbox_log(
-			outbox, LOG_LEVEL_WARN,
+			outbox, level,
 			"jobs fail quickly on a worker, pausing it for their owner: id=%s name=%s "
 			"owner=%s failures=%u seconds=%lld",
 			id_text(worker->id).s, worker_entry_name(worker, name), owner->key,
@@ -551,6 +560,11 @@ static struct outcome past_outcome(const struct director *d, const struct job *j
 				.seen_us = now_us(d) - MAX(bounded_us(d->wall_us) - ended_us, 0)};
 }
 
+static bool has_failed(const struct past_attempt *attempt)
+{
+	return attempt->cause == ATTEMPT_EXIT_CODE || attempt->cause == ATTEMPT_SIGNAL;
+}
+
 static void replay_job(struct director *d, const struct job *job)
 {
 	struct owner_table *owners = &d->jobs.fair_queue.owners;
@@ -560,9 +574,11 @@ static void replay_job(struct director *d, const struct job *job)
 
 	request_review(d, owner);
 	for (uint32_t i = 0; i < count; i++) {
-		const struct outcome outcome = past_outcome(d, job, &attempts[i]);
+		struct outcome outcome = past_outcome(d, job, &attempts[i]);
 
-		if (attempts[i].cause == ATTEMPT_EXIT_CODE || attempts[i].cause == ATTEMPT_SIGNAL)
+		outcome.is_retry = i > 0 && has_failed(&attempts[i - 1]) &&
+				   attempts[i - 1].step == attempts[i].step;
+		if (has_failed(&attempts[i]))
 			replay_failure(d, owner, &outcome);
 	}
 	if (!job_succeeded(job) || id_is_none(job->worker))

@@ -517,6 +517,23 @@ static void pause_grows_with_failures_and_not_with_time(void **state)
 	assert_in_range(run_until_ended(2, 2), 29 * SECOND, 31 * SECOND);
 }
 
+/* Three faulty jobs keep returning to w1, where their last attempt failed. */
+static void failed_retries_do_not_lengthen_the_pause(void **state)
+{
+	(void)state;
+	start_workers(1);
+	start((struct workload){.count = SLOTS, .separate = true, .run_us = 100 * HOUR});
+	start_workers(2);
+	start((struct workload){.count = 3,
+				.separate = true,
+				.retries = 5,
+				.run_us = 5 * MS,
+				.fails_everywhere = true});
+	run_for(20 * MINUTE);
+	start((struct workload){.count = 1, .separate = true, .run_us = MS});
+	assert_true(run_until_ended(2, 1) < 15 * SECOND);
+}
+
 static void retry_with_tries_left_tests_a_repaired_worker(void **state)
 {
 	(void)state;
@@ -622,6 +639,7 @@ int main(void)
 		cluster_test(faulty_jobs_beside_older_ones_fail_promptly),
 		cluster_test(older_jobs_justify_only_short_pauses),
 		cluster_test(short_pause_ends_after_a_reboot),
+		cluster_test(failed_retries_do_not_lengthen_the_pause),
 		cluster_test(pauses_stay_short_while_most_workers_fail),
 		cluster_test(pause_grows_with_failures_and_not_with_time),
 		cluster_test(retry_with_tries_left_tests_a_repaired_worker),
