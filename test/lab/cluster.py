@@ -210,6 +210,8 @@ class Lab:
             wait_for(f"{node.name} to register",
                      lambda: node.name in (row["name"] for row in client.rows("workers")))
         director = self.director()
+        for node in nodes[:schedulers]:  # a witness can give the standby its quorum before the third has a store
+            wait_for(f"{node.name}'s store", lambda: node.status()["state"] not in ("empty", "no-director"))
         if schedulers >= 3:
             wait_for("a standby", lambda: "witan_failure_tolerance 0" not in director.witan("metrics").stdout)
         return nodes
