@@ -28,7 +28,7 @@
 struct outcome {
 	struct id worker, job, array;
 	uint64_t submitted_us;
-	bool is_retry;
+	bool is_retry;                /* after a failure on the same worker */
 	int64_t started_us, ended_us; /* by the worker's clock */
 	int64_t seen_us;              /* the end, by the director's */
 };
@@ -318,7 +318,8 @@ void failing_workers_observe(struct director *d, const struct job_entry *entry,
 					.job = job->id,
 					.array = job->array_id,
 					.submitted_us = job->submitted_us,
-					.is_retry = job->failed_tries > 0,
+					.is_retry =
+						id_equal(job_failed_worker(job), entry->worker_id),
 					.started_us = bounded_us(report->started_wall_us),
 					.ended_us = bounded_us(report->ended_wall_us),
 					.seen_us = now_us(d)};
@@ -577,7 +578,8 @@ static void replay_job(struct director *d, const struct job *job)
 		struct outcome outcome = past_outcome(d, job, &attempts[i]);
 
 		outcome.is_retry = i > 0 && has_failed(&attempts[i - 1]) &&
-				   attempts[i - 1].step == attempts[i].step;
+				   attempts[i - 1].step == attempts[i].step &&
+				   id_equal(attempts[i - 1].worker, attempts[i].worker);
 		if (has_failed(&attempts[i]))
 			replay_failure(d, owner, &outcome);
 	}

@@ -534,6 +534,22 @@ static void failed_retries_do_not_lengthen_the_pause(void **state)
 	assert_true(run_until_ended(2, 1) < 15 * SECOND);
 }
 
+/* The jobs have failed once on w0, which is then repaired and full. */
+static void retries_from_elsewhere_lengthen_the_pause(void **state)
+{
+	(void)state;
+	start_workers(1);
+	t.broken_for[0] = t.broken_for[1] = ALICE;
+	start((struct workload){
+		.count = 100, .separate = true, .retries = 1, .backoff_ms = 30000, .run_us = MS});
+	run_for(5 * SECOND);
+	t.broken_for[0] = 0;
+	start((struct workload){.count = SLOTS, .separate = true, .run_us = 100 * HOUR});
+	start_workers(2);
+	run_for(HOUR);
+	assert_in_range(t.failed[0], 3, 15);
+}
+
 static void retry_with_tries_left_tests_a_repaired_worker(void **state)
 {
 	(void)state;
@@ -639,6 +655,7 @@ int main(void)
 		cluster_test(faulty_jobs_beside_older_ones_fail_promptly),
 		cluster_test(older_jobs_justify_only_short_pauses),
 		cluster_test(short_pause_ends_after_a_reboot),
+		cluster_test(retries_from_elsewhere_lengthen_the_pause),
 		cluster_test(failed_retries_do_not_lengthen_the_pause),
 		cluster_test(pauses_stay_short_while_most_workers_fail),
 		cluster_test(pause_grows_with_failures_and_not_with_time),
