@@ -147,21 +147,31 @@ static void close_fds(int fds[COMMAND_FDS])
 			close(fds[i]);
 }
 
+/* Returns whether any of its processes had yet to end. A `signal` of 0 only asks. */
+static bool signal_session(pid_t session, int signal)
+{
+	struct procfs_snapshot processes;
+	bool has_live = false;
+
+	procfs_snapshot_init(&processes);
+	for (uint32_t i = 0; i < processes.count; i++) {
+		if (processes.items[i].session != session)
+			continue;
+		kill(processes.items[i].pid, signal);
+		has_live |= !processes.items[i].is_zombie;
+	}
+	procfs_snapshot_fini(&processes);
+	return has_live;
+}
+
 /* A check's lock file holds the id of its session, unless the disk was full. */
 static bool session_has_ended(int lock)
 {
-	struct procfs_snapshot processes;
 	pid_t session;
-	bool has_ended = true;
 
 	if (pread(lock, &session, sizeof(session), 0) != (ssize_t)sizeof(session))
 		return false;
-	procfs_snapshot_init(&processes);
-	for (uint32_t i = 0; i < processes.count; i++)
-		if (processes.items[i].session == session && !processes.items[i].is_zombie)
-			has_ended = false;
-	procfs_snapshot_fini(&processes);
-	return has_ended;
+	return !signal_session(session, 0);
 }
 
 /* Returns false if another process holds the lock. Without the file, as on a full disk, the check
@@ -241,17 +251,16 @@ static void kill_and_reap(pid_t pid)
 		}
 }
 
-/* Programs such as `timeout` leave a check's process group, but not its session. */
+/* Programs such as `timeout` leave a check's process group, but not its session. A scan misses a
+ * process that is created meanwhile, so it is repeated. */
 static void kill_session(pid_t leader)
 {
-	struct procfs_snapshot processes;
-
 	kill(leader, SIGKILL); /* it may not have created the session yet */
-	procfs_snapshot_init(&processes);
-	for (uint32_t i = 0; i < processes.count; i++)
-		if (processes.items[i].session == leader)
-			kill(processes.items[i].pid, SIGKILL);
-	procfs_snapshot_fini(&processes);
+	for (uint32_t waited_ms = 0; waited_ms < KILL_WAIT_MS; waited_ms += REAP_POLL_MS) {
+		if (!signal_session(leader, SIGKILL))
+			return;
+		(void)poll(NULL, 0, REAP_POLL_MS);
+	}
 }
 
 static void reap_late_children(void)

@@ -101,14 +101,16 @@ static void signal_other_groups(struct job *job, int signal)
 {
 	struct procfs_snapshot processes;
 
+	/* A script would otherwise see its child end, and run its next command. */
+	if (signal == SIGKILL && !job->leader_reaped)
+		kill(-job->leader, SIGSTOP);
 	procfs_snapshot_init(&processes);
 	for (uint32_t i = 0; i < processes.count; i++)
 		if (processes.items[i].parent == getpid())
 			processes.items[i].mark = job;
 	procfs_spread_marks(&processes);
-	/* A script would otherwise see its child end, and run its next command. Once the leader is
-	 * reaped, only a member proves that the group's id is still the job's. */
-	for (uint32_t i = 0; signal == SIGKILL && i < processes.count; i++) {
+	/* Once the leader is reaped, only a member proves that the group's id is still the job's. */
+	for (uint32_t i = 0; signal == SIGKILL && job->leader_reaped && i < processes.count; i++) {
 		if (processes.items[i].mark == job &&
 		    getpgid(processes.items[i].pid) == job->leader) {
 			kill(-job->leader, SIGSTOP);
