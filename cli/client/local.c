@@ -179,7 +179,6 @@ static void copy_error(struct client *c, const struct rpc_response *response)
 	c->error_kind = response->kind;
 }
 
-/* Returns false if the connection is lost. */
 bool client_flush(struct client *c)
 {
 	size_t sent = 0;

@@ -97,6 +97,16 @@ static bool reap(struct job *job)
 	return pid == 0;
 }
 
+/* Once the leader is reaped, only a member proves that the group's id is still the job's. */
+static bool group_has_member(const struct job *job, const struct procfs_snapshot *processes)
+{
+	for (uint32_t i = 0; i < processes->count; i++)
+		if (processes->items[i].mark == job &&
+		    getpgid(processes->items[i].pid) == job->leader)
+			return true;
+	return false;
+}
+
 static void signal_other_groups(struct job *job, int signal)
 {
 	struct procfs_snapshot processes;
@@ -109,14 +119,8 @@ static void signal_other_groups(struct job *job, int signal)
 		if (processes.items[i].parent == getpid())
 			processes.items[i].mark = job;
 	procfs_spread_marks(&processes);
-	/* Once the leader is reaped, only a member proves that the group's id is still the job's. */
-	for (uint32_t i = 0; signal == SIGKILL && job->leader_reaped && i < processes.count; i++) {
-		if (processes.items[i].mark == job &&
-		    getpgid(processes.items[i].pid) == job->leader) {
-			kill(-job->leader, SIGSTOP);
-			break;
-		}
-	}
+	if (signal == SIGKILL && job->leader_reaped && group_has_member(job, &processes))
+		kill(-job->leader, SIGSTOP);
 	for (uint32_t i = 0; i < processes.count; i++)
 		if (processes.items[i].mark == job)
 			process_signal_outside_group(processes.items[i].pid, job->leader, signal);

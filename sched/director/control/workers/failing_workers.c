@@ -314,20 +314,19 @@ void failing_workers_observe(struct director *d, const struct job_entry *entry,
 			     const struct job *job, const struct attempt_report *report)
 {
 	struct owner_entry *owner = entry->flow->submitter->owner;
-	const struct outcome outcome = {.worker = entry->worker_id,
-					.job = job->id,
-					.array = job->array_id,
-					.submitted_us = job->submitted_us,
-					.is_retry =
-						id_equal(job_failed_worker(job), entry->worker_id),
-					.started_us = bounded_us(report->started_wall_us),
-					.ended_us = bounded_us(report->ended_wall_us),
-					.seen_us = now_us(d)};
+	struct outcome outcome = {.worker = entry->worker_id,
+				  .job = job->id,
+				  .array = job->array_id,
+				  .submitted_us = job->submitted_us,
+				  .started_us = bounded_us(report->started_wall_us),
+				  .ended_us = bounded_us(report->ended_wall_us),
+				  .seen_us = now_us(d)};
 
 	if (report->code == 0 && report->signal == 0) {
 		if (is_last_step(entry, job))
 			record_success(d, owner, &outcome);
 	} else if (entry->state == JOB_EXECUTING && !exceeded_limit(report)) {
+		outcome.is_retry = id_equal(job_failed_worker(job), entry->worker_id);
 		(void)record_failure(d, owner, &outcome);
 	}
 }
