@@ -19,6 +19,7 @@
 
 /* The keeper may send SIGTERM to the job's first process this long before it signals us. */
 #define SIGTERM_DELAY_MS 300
+#define REAP_WAIT_MS     2000
 
 enum { ARGUMENT_KIND, ARGUMENT_PORT, ARGUMENT_LEADER, ARGUMENT_ID, ARGUMENT_COUNT };
 
@@ -90,17 +91,29 @@ static void serve(struct helper *h)
 	}
 }
 
+/* Until it is reaped, our parent takes the command's place in the job's process limit. */
+static void wait_until_reaped(pid_t parent)
+{
+	for (int ms = 0; ms < REAP_WAIT_MS && kill(parent, 0) == 0; ms++)
+		(void)poll(NULL, 0, 1);
+}
+
 /* Become an orphan, which the keeper counts, signals and kills with the job. The job must still be
  * running afterwards, or this cgroup may be another job's by now. */
 static bool join_job(struct helper *h, pid_t leader)
 {
+	const pid_t parent = getpid();
 	const pid_t pid = fork();
 
+	if (pid < 0)
+		return false;
 	if (pid > 0)
 		_exit(0);
 	h->leader_fd = (int)syscall(SYS_pidfd_open, leader, 0u);
-	return pid == 0 && h->leader_fd >= 0 &&
-	       poll(&(struct pollfd){.fd = h->leader_fd, .events = POLLIN}, 1, 0) == 0;
+	if (h->leader_fd < 0)
+		return false;
+	wait_until_reaped(parent);
+	return poll(&(struct pollfd){.fd = h->leader_fd, .events = POLLIN}, 1, 0) == 0;
 }
 
 static void prepare_forward(struct helper *h, pid_t leader)
