@@ -69,6 +69,11 @@ class Runners(unittest.TestCase):
         self.assertIn("failed labs: second\nlab: 1 passed, 1 failed", result.stdout)
         self.assertEqual([path.read_text() for path in self.root.glob("test/lab/*.ran")], ["\n", "\n"])
 
+    def test_output_ends_with_the_cause_of_a_failed_lab(self):
+        self.script("lab/early", "echo the cause; exit 1")
+        self.script("lab/late", "seq 100; echo ok late")
+        self.assertIn("early: the cause", self.run_script("lab/all", "witan").stdout.splitlines()[-4:])
+
     def test_failure_reaches_the_exit_code(self):
         self.assertEqual(self.lab_code("at_exit false"), 0)
         for body in ("at_exit true; exit 1", "end() { exit 0; }; at_exit end; exit 1", "(record_failure); true",
