@@ -67,8 +67,7 @@ def test_saved_credentials_start_a_replacement(_, b):
     b.root(f"cp {DATA}/credentials /root/ && systemctl stop scheduler witan-keeper@scheduler && rm -r {DATA}/*")
     b.root(f"install -o witan -m 600 /root/credentials {DATA}/ && systemctl start scheduler")
     b.until("witan jobs --name kept", "queued")
-    b.until("witan director", "^STATE +held")  # for the scheduler that was stopped
-    b.root("witan director switch-over")
+    b.until("journalctl -u scheduler", "a new scheduler replaced it")  # ends the pause for the one that was stopped
     job(b, "true")
 
 
