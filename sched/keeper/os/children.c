@@ -87,6 +87,7 @@ struct child {
 struct children {
 	LIST_HEAD(, child) running;  /* children that have called exec */
 	LIST_HEAD(, child) polled;   /* those with an output check scheduled */
+	LIST_HEAD(, child) joining;  /* first processes of session helpers, until they are reaped */
 	struct process_tree **trees; /* scratch for list_trees() */
 	uint32_t tree_capacity;
 	uint32_t draining_count;
@@ -114,6 +115,7 @@ struct children *children_open(const char *user, const char *cgroup, const char 
 	must(c != NULL);
 	LIST_INIT(&c->running);
 	LIST_INIT(&c->polled);
+	LIST_INIT(&c->joining);
 	read_file_string("/proc/self/cgroup", proc_cgroup, sizeof(proc_cgroup));
 	controllers_init(&c->controllers, cgroup, "/sys/fs/cgroup", proc_cgroup);
 	c->sampler = usage_sampler_open();
@@ -173,6 +175,10 @@ void children_close(struct children *c)
 		next = LIST_NEXT(child, link);
 		output_pump_close(&child->pump);
 		usage_sampler_remove(c->sampler, child->probe);
+		free(child);
+	}
+	for (struct child *child = LIST_FIRST(&c->joining), *next; child != NULL; child = next) {
+		next = LIST_NEXT(child, link);
 		free(child);
 	}
 	usage_sampler_close(c->sampler);
@@ -270,7 +276,6 @@ static void add_running_child(struct children *c, struct child *child,
 	child->cgroup_cpu_us = result->cgroup_cpu_us;
 	child->probe = usage_sampler_add(c->sampler, &child->tree,
 					 c->controllers.v2_capabilities & EXEC_CAP_MEMORY);
-	c->reap_due |= c->draining_count > 0; /* next_zombie() may have missed its exit */
 	child->started_us = now_us;
 	child->output.next_check_us = now_us + OUTPUT_INDEX_INTERVAL_US;
 	child->reports_oom = result->reports_oom && child->memory_limit != 0;
@@ -300,10 +305,15 @@ bool children_next_spawned(struct children *c, struct event *out)
 	out->spawned.workdir_missing = result->workdir_missing;
 	out->spawned.failed_call = result->error.text[0] ? result->error.text : NULL;
 	out->spawned.session = child->joining;
-	if (result->err == OK && id_is_none(child->joining))
+	c->reap_due |= c->draining_count > 0; /* next_zombie() may have missed its exit */
+	if (result->err == OK && id_is_none(child->joining)) {
 		add_running_child(c, child, result, out->now_us);
-	else
+	} else if (result->err == OK && result->supervisor == 0) {
+		child->tree.leader = result->pid;
+		LIST_INSERT_HEAD(&c->joining, child, link);
+	} else {
 		free(child);
+	}
 	return true;
 }
 
@@ -559,6 +569,18 @@ static int reap_process(pid_t pid, struct child *owner)
 	return status;
 }
 
+static void forget_joining(struct children *c, pid_t pid)
+{
+	struct child *child = LIST_FIRST(&c->joining);
+
+	while (child != NULL && child->tree.leader != pid)
+		child = LIST_NEXT(child, link);
+	if (child == NULL)
+		return;
+	LIST_REMOVE(child, link);
+	free(child);
+}
+
 static void reap_orphan(struct children *c, pid_t pid)
 {
 	struct procfs_process process;
@@ -570,6 +592,7 @@ static void reap_orphan(struct children *c, pid_t pid)
 	else if (procfs_read_process(pid, &process))
 		owner = orphan_owner(c, list_trees(c), &process, &has_markers);
 	(void)reap_process(pid, owner);
+	forget_joining(c, pid);
 }
 
 /* Of the processes that outlive the child's leader, kill those outside its group. Returns the CPU
@@ -676,6 +699,10 @@ static pid_t next_zombie(struct children *c)
 	LIST_FOREACH (child, &c->running, link) {
 		if (child->phase != PHASE_DRAINING &&
 		    peek_zombie(P_PID, child->tree.leader, 0) != 0)
+			return child->tree.leader;
+	}
+	LIST_FOREACH (child, &c->joining, link) {
+		if (peek_zombie(P_PID, child->tree.leader, 0) != 0)
 			return child->tree.leader;
 	}
 	return 0;
