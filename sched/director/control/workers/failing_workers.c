@@ -310,6 +310,19 @@ static bool is_last_step(const struct job_entry *entry, const struct job *job)
 	       job_next_step(job, job->step + 1) == job_spec_step_count(&job->spec);
 }
 
+static bool has_failed(const struct past_attempt *attempt)
+{
+	return attempt->cause == ATTEMPT_EXIT_CODE || attempt->cause == ATTEMPT_SIGNAL;
+}
+
+static bool any_failed_on(const struct past_attempt *attempts, uint32_t count, struct id worker)
+{
+	for (uint32_t i = 0; i < count; i++)
+		if (has_failed(&attempts[i]) && id_equal(attempts[i].worker, worker))
+			return true;
+	return false;
+}
+
 void failing_workers_observe(struct director *d, const struct job_entry *entry,
 			     const struct job *job, const struct attempt_report *report)
 {
@@ -326,7 +339,10 @@ void failing_workers_observe(struct director *d, const struct job_entry *entry,
 		if (is_last_step(entry, job))
 			record_success(d, owner, &outcome);
 	} else if (entry->state == JOB_EXECUTING && !exceeded_limit(report)) {
-		outcome.is_retry = id_equal(job_failed_worker(job), entry->worker_id);
+		struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
+		const uint32_t count = attempt_history_list(job->history, attempts);
+
+		outcome.is_retry = any_failed_on(attempts, count, entry->worker_id);
 		(void)record_failure(d, owner, &outcome);
 	}
 }
@@ -560,11 +576,6 @@ static struct outcome past_outcome(const struct director *d, const struct job *j
 				.seen_us = now_us(d) - MAX(bounded_us(d->wall_us) - ended_us, 0)};
 }
 
-static bool has_failed(const struct past_attempt *attempt)
-{
-	return attempt->cause == ATTEMPT_EXIT_CODE || attempt->cause == ATTEMPT_SIGNAL;
-}
-
 static void replay_job(struct director *d, const struct job *job)
 {
 	struct owner_table *owners = &d->jobs.fair_queue.owners;
@@ -576,9 +587,7 @@ static void replay_job(struct director *d, const struct job *job)
 	for (uint32_t i = 0; i < count; i++) {
 		struct outcome outcome = past_outcome(d, job, &attempts[i]);
 
-		outcome.is_retry = i > 0 && has_failed(&attempts[i - 1]) &&
-				   attempts[i - 1].step == attempts[i].step &&
-				   id_equal(attempts[i - 1].worker, attempts[i].worker);
+		outcome.is_retry = any_failed_on(attempts, i, attempts[i].worker);
 		if (has_failed(&attempts[i]))
 			replay_failure(d, owner, &outcome);
 	}

@@ -534,6 +534,22 @@ static void failed_retries_do_not_lengthen_the_pause(void **state)
 	assert_true(run_until_ended(2, 1) < 15 * SECOND);
 }
 
+static void retries_that_alternate_do_not_lengthen_the_pause(void **state)
+{
+	(void)state;
+	start_workers(1);
+	start((struct workload){.count = SLOTS, .separate = true, .run_us = 100 * HOUR});
+	start_workers(3);
+	start((struct workload){.count = 3,
+				.separate = true,
+				.retries = 20,
+				.run_us = 5 * MS,
+				.fails_everywhere = true});
+	run_for(20 * MINUTE);
+	/* Only their last retries are left. */
+	assert_int_equal(t.starts[1][1] + t.starts[1][2], 3 * 20);
+}
+
 /* The jobs have failed once on w0, which is then repaired and full. */
 static void retries_from_elsewhere_lengthen_the_pause(void **state)
 {
@@ -657,6 +673,7 @@ int main(void)
 		cluster_test(short_pause_ends_after_a_reboot),
 		cluster_test(retries_from_elsewhere_lengthen_the_pause),
 		cluster_test(failed_retries_do_not_lengthen_the_pause),
+		cluster_test(retries_that_alternate_do_not_lengthen_the_pause),
 		cluster_test(pauses_stay_short_while_most_workers_fail),
 		cluster_test(pause_grows_with_failures_and_not_with_time),
 		cluster_test(retry_with_tries_left_tests_a_repaired_worker),
