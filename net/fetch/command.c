@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/os/clock.h"
 #include "sched/keeper/os/procfs.h"
 
 #define COMMAND_ARGS_MAX 64u
@@ -255,9 +256,11 @@ static void kill_and_reap(pid_t pid)
  * process that is created meanwhile, so it is repeated. */
 static void kill_session(pid_t leader)
 {
+	const uint64_t deadline_us = clock_now_us() + KILL_WAIT_MS * UINT64_C(1000);
+
 	kill(leader, SIGKILL); /* it may not have created the session yet */
-	for (uint32_t waited_ms = 0; waited_ms < KILL_WAIT_MS; waited_ms += REAP_POLL_MS) {
-		if (!signal_session(leader, SIGKILL))
+	for (uint32_t scans = 1; signal_session(leader, SIGKILL); scans++) {
+		if (scans >= 2 && clock_now_us() >= deadline_us)
 			return;
 		(void)poll(NULL, 0, REAP_POLL_MS);
 	}
