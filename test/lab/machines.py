@@ -49,6 +49,8 @@ class Machine(Host):
         run("mount", "-t", "overlay", "overlay", "-o", f"lowerdir={STAGE}:/,upperdir={upper},workdir={work}", self.root)
         units = self.root / "etc/systemd/system"
         run("rm", "-rf", units, self.root / "etc/fstab")
+        # This machine may be a node itself.
+        run("rm", "-rf", *self.root.glob("var/lib/witan/*/*"), self.root / "etc/witan/keyring")
         units.mkdir()
         for unit in ("ldconfig", *(f"systemd-{name}" for name in MASKED)):
             (units / f"{unit}.service").symlink_to("/dev/null")
