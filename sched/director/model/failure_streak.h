@@ -25,7 +25,7 @@ struct failure_streak {
 	struct id last_job;
 	struct id array;          /* of all the jobs that failed, or id_none */
 	bool is_unjudged;         /* it has grown since it was last compared with other workers */
-	bool ends_with_retry;     /* the latest job had already failed there */
+	bool ends_with_retry;     /* the latest job had failed there before, and has tries left */
 	int64_t longest_us;       /* run time of the slowest failure */
 	int64_t first_start_us;   /* by the worker's clock */
 	int64_t clock_offset_us;  /* the director's clock minus the worker's */

@@ -28,7 +28,7 @@
 struct outcome {
 	struct id worker, job, array;
 	uint64_t submitted_us;
-	bool is_retry;                /* after a failure on the same worker */
+	bool is_retry;                /* it had failed there before, and has tries left */
 	int64_t started_us, ended_us; /* by the worker's clock */
 	int64_t seen_us;              /* the end, by the director's */
 };
@@ -341,8 +341,10 @@ void failing_workers_observe(struct director *d, const struct job_entry *entry,
 	} else if (entry->state == JOB_EXECUTING && !exceeded_limit(report)) {
 		struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
 		const uint32_t count = attempt_history_list(job->history, attempts);
+		const bool ends_job =
+			job->failed_tries >= job_spec_step(&job->spec, job->step).retries;
 
-		outcome.is_retry = any_failed_on(attempts, count, entry->worker_id);
+		outcome.is_retry = !ends_job && any_failed_on(attempts, count, entry->worker_id);
 		(void)record_failure(d, owner, &outcome);
 	}
 }
@@ -586,8 +588,9 @@ static void replay_job(struct director *d, const struct job *job)
 	request_review(d, owner);
 	for (uint32_t i = 0; i < count; i++) {
 		struct outcome outcome = past_outcome(d, job, &attempts[i]);
+		const bool ends_job = i + 1 == count && job->state == JOB_FAILED;
 
-		outcome.is_retry = any_failed_on(attempts, i, attempts[i].worker);
+		outcome.is_retry = !ends_job && any_failed_on(attempts, i, attempts[i].worker);
 		if (has_failed(&attempts[i]))
 			replay_failure(d, owner, &outcome);
 	}

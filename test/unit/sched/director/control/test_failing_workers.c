@@ -566,6 +566,21 @@ static void retries_from_elsewhere_lengthen_the_pause(void **state)
 	assert_in_range(t.failed[0], 3, 15);
 }
 
+/* The jobs have failed on both workers. Then w0 is repaired and full. */
+static void lost_jobs_lengthen_the_pause(void **state)
+{
+	(void)state;
+	start_workers(2);
+	t.broken_for[0] = t.broken_for[1] = ALICE;
+	start((struct workload){
+		.count = 100, .separate = true, .retries = 2, .backoff_ms = 30000, .run_us = MS});
+	run_for(45 * SECOND);
+	t.broken_for[0] = 0;
+	start((struct workload){.count = 2 * SLOTS, .separate = true, .run_us = 100 * HOUR});
+	run_for(HOUR);
+	assert_in_range(t.failed[0], 3, 15);
+}
+
 static void retry_with_tries_left_tests_a_repaired_worker(void **state)
 {
 	(void)state;
@@ -672,6 +687,7 @@ int main(void)
 		cluster_test(older_jobs_justify_only_short_pauses),
 		cluster_test(short_pause_ends_after_a_reboot),
 		cluster_test(retries_from_elsewhere_lengthen_the_pause),
+		cluster_test(lost_jobs_lengthen_the_pause),
 		cluster_test(failed_retries_do_not_lengthen_the_pause),
 		cluster_test(retries_that_alternate_do_not_lengthen_the_pause),
 		cluster_test(pauses_stay_short_while_most_workers_fail),
