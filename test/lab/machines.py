@@ -49,8 +49,9 @@ class Machine(Host):
         run("mount", "-t", "overlay", "overlay", "-o", f"lowerdir={STAGE}:/,upperdir={upper},workdir={work}", self.root)
         units = self.root / "etc/systemd/system"
         run("rm", "-rf", units, self.root / "etc/fstab")
-        # This machine may be a node itself.
-        run("rm", "-rf", *self.root.glob("var/lib/witan/*/*"), self.root / "etc/witan/keyring")
+        # This machine may be a node itself. A wildcard would follow links out of the overlay.
+        run("find", self.root / "var/lib/witan", "-mindepth", "2", "-delete")
+        (self.root / "etc/witan/keyring").unlink(missing_ok=True)
         units.mkdir()
         for unit in ("ldconfig", *(f"systemd-{name}" for name in MASKED)):
             (units / f"{unit}.service").symlink_to("/dev/null")
