@@ -65,6 +65,10 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 		refusal = limit_checks_spec(d, owner_of_caller(d->map, &reply->caller),
 					    &submit.spec, reason);
 	}
+	if (!refusal && announce_awaits_any_worker(d)) { /* `witan exec` would leave them out */
+		code = EXIT_NO_DIRECTOR;
+		refusal = ERROR_WORKERS_AWAITED;
+	}
 	if (refusal) {
 		reply_refuse(d, reply, code, refusal, outbox);
 		return;

@@ -256,6 +256,17 @@ static bool refuse_over_limit(struct director *d, const struct job_entry *entry,
 	return code != EXIT_OK;
 }
 
+static bool refuse_while_awaited(struct director *d, const struct job_entry *entry,
+				 const struct reply_target *reply, struct outbox *outbox)
+{
+	const struct job_entry *step = job_entry_unreachable_step(entry);
+
+	if (!step || !step->worker || !announce_awaits_worker(d, step->worker))
+		return false;
+	reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_WORKERS_AWAITED, outbox);
+	return true;
+}
+
 static void run_action(struct director *d, struct job_entry *entry,
 		       const struct job_action_request *args, const struct reply_target *reply,
 		       struct outbox *outbox)
@@ -266,6 +277,8 @@ static void run_action(struct director *d, struct job_entry *entry,
 
 	must(job_entry_is_committed(entry));
 	if (!authorize_read_own_job(d, entry, &job, reply, outbox))
+		return;
+	if (refuse_while_awaited(d, entry, reply, outbox))
 		return;
 	/* An empty reason means that the action is already in effect. That cannot be confirmed
 	 * while the worker is unreachable. */
@@ -301,6 +314,8 @@ static void run_requeue(struct director *d, struct job_entry *entry,
 	struct job job;
 
 	if (!authorize_read_own_job(d, entry, &job, reply, outbox))
+		return;
+	if (refuse_while_awaited(d, entry, reply, outbox))
 		return;
 	const char *reason = wait_reason_unreachable(d, entry, text);
 

@@ -226,6 +226,11 @@ static bool admit_nodes(struct change *c)
 		if (!key_rotation_is_member(c->d, node))
 			continue;
 		const char *obstacle = conversion_obstacle(c, node);
+		if (obstacle && announce_awaits_worker(c->d, node)) {
+			reply_refuse(c->d, c->reply, EXIT_NO_DIRECTOR, ERROR_WORKERS_AWAITED,
+				     c->outbox);
+			return false;
+		}
 		if (obstacle) {
 			snprintf(reason, sizeof(reason), "cannot convert the cluster: %.64s %s",
 				 worker_entry_name(node, name), obstacle);

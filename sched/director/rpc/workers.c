@@ -25,9 +25,10 @@ static bool is_removable(const struct worker_entry *worker)
 }
 
 /* Resolve a name or id prefix. Refuses the request and returns NULL unless exactly one worker
- * matches. */
+ * matches. `with_unlisted` also finds a scheduler that takes no jobs. */
 static struct worker_entry *find_worker(struct director *d, const struct worker_admin_request *args,
-					const struct reply_target *reply, struct outbox *outbox)
+					bool with_unlisted, const struct reply_target *reply,
+					struct outbox *outbox)
 {
 	const char *node = args->node;
 	struct worker_entry *worker = NULL;
@@ -38,8 +39,7 @@ static struct worker_entry *find_worker(struct director *d, const struct worker_
 
 	if (replaced && args->action == WORKER_ACTION_REMOVE)
 		return replaced;
-	/* A scheduler that takes no jobs is not listed, but can be removed. */
-	if (count == 0 && args->action == WORKER_ACTION_REMOVE) {
+	if (count == 0 && with_unlisted) {
 		standbys_add_entries(d);
 		count = worker_table_find_by_name(&d->workers, node, is_removable, &worker);
 	}
@@ -47,7 +47,7 @@ static struct worker_entry *find_worker(struct director *d, const struct worker_
 		return worker;
 	if (count == 0)
 		snprintf(reason, sizeof(reason), "no worker is called %.64s: see `witan workers`%s",
-			 node, args->action == WORKER_ACTION_REMOVE ? " or `witan director`" : "");
+			 node, with_unlisted ? " or `witan director`" : "");
 	else
 		snprintf(reason, sizeof(reason),
 			 "more than one worker is called %.64s: give its id", node);
@@ -246,7 +246,7 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 		return;
 	}
 	text_sanitize(args.reason, false);
-	worker = find_worker(d, &args, reply, outbox);
+	worker = find_worker(d, &args, args.action == WORKER_ACTION_REMOVE, reply, outbox);
 	if (!worker)
 		return;
 	reason = authorize_worker_action(reply, args.action, worker->id);
@@ -259,6 +259,10 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 			     "this action needs a newer version on every scheduler: see `witan "
 			     "director -o wide`",
 			     outbox);
+		return;
+	}
+	if (args.action == WORKER_ACTION_REMOVE && announce_awaits_worker(d, worker)) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_WORKERS_AWAITED, outbox);
 		return;
 	}
 	before = worker->admin;
@@ -296,8 +300,7 @@ void rpc_handle_worker_results(struct director *d, const struct rpc_request *req
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}
-	args.action = WORKER_ACTION_REMOVE; /* also finds a scheduler that no longer takes jobs */
-	const struct worker_entry *worker = find_worker(d, &args, reply, outbox);
+	const struct worker_entry *worker = find_worker(d, &args, true, reply, outbox);
 
 	if (!worker)
 		return;

@@ -5,12 +5,33 @@
 #include "sched/director/control/context.h"
 
 #define ANNOUNCE_RETRY_US UINT64_C(1000000)
+/* Clients of release 0.3.0 repeat a removal for only 4 s. */
+#define ATTACH_WAIT_US (3 * ANNOUNCE_RETRY_US)
 
 bool announce_is_needed(const struct worker_entry *worker)
 {
 	bool alive = worker->has_node_info ? worker->member_state == MEMBER_ALIVE : worker->linked;
 
 	return !worker->attached && alive && (worker->is_worker || worker->registered);
+}
+
+bool announce_awaits_worker(const struct director *d, const struct worker_entry *worker)
+{
+	if (d->now_us >= d->serving_since_us + ATTACH_WAIT_US)
+		return false;
+	if (!worker->registered || worker->attached ||
+	    worker->last_contact_us >= d->serving_since_us)
+		return false;
+	/* A scheduler that has restarted may not have heard of the worker by gossip yet. */
+	return worker->has_node_info ? worker_entry_is_live(worker) : worker->absence.since_us == 0;
+}
+
+bool announce_awaits_any_worker(const struct director *d)
+{
+	for (uint32_t i = 0; i < d->workers.count; i++)
+		if (announce_awaits_worker(d, d->workers.entries[i]))
+			return true;
+	return false;
 }
 
 void announce_to_worker(struct director *d, struct worker_entry *worker, struct outbox *outbox)

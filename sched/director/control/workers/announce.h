@@ -23,6 +23,12 @@ struct announce_state {
 /* Whether the node is a live worker that has not attached. */
 bool announce_is_needed(const struct worker_entry *worker);
 
+/* Whether this director has only just started, and the worker may still be about to attach. A
+ * request that would fail without the worker then gets ERROR_WORKERS_AWAITED, and is repeated. */
+bool announce_awaits_worker(const struct director *d, const struct worker_entry *worker);
+bool announce_awaits_any_worker(const struct director *d);
+#define ERROR_WORKERS_AWAITED "workers are still connecting to the new director; try again"
+
 /* Send one announcement, dialling the worker if there is no link. */
 void announce_to_worker(struct director *d, struct worker_entry *worker, struct outbox *outbox);
 
