@@ -2,9 +2,12 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
+#include <string.h>
 
+#include "cli/base/clock.h"
 #include "cli/base/prompt.h"
 #include "cli/client/arguments.h"
+#include "cli/client/failover.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/keys_common.h"
@@ -67,22 +70,53 @@ static int wait_until_drained(struct client *c, struct worker_admin_request *req
 	return EXIT_OK;
 }
 
-/* Retries, because a director that loses its quorum first steps down, and then has to sync the
- * pending removal. */
+/* Even with --no-wait a removal is repeated briefly, because a director that loses its quorum first
+ * steps down, and then has to sync the pending removal. */
+static bool wait_briefly(const struct client *c, int code, int tries)
+{
+	if (code != EXIT_NO_DIRECTOR || c->fd < 0 || tries > REMOVE_RETRIES)
+		return false;
+	(void)poll(NULL, 0, REMOVE_RETRY_MS);
+	return true;
+}
+
+/* The node is named by its id once a director has resolved it: after a lost answer, the name could
+ * mean the node's replacement. A removal does not wait for that, as it may be recorded without a
+ * quorum. */
+static int request_removal(struct client *c, struct worker_admin_request request,
+			   struct worker_admin_response *response)
+{
+	const bool waits = c->wait == WAIT_ALWAYS;
+	bool repeats = true, may_be_applied = false;
+	struct id node = id_none;
+	int code = EXIT_OK;
+
+	c->wait = WAIT_IN_CALLER;
+	for (int tries = 1; repeats; tries++) {
+		const int64_t started_ms = monotonic_ms();
+
+		if (id_is_none(node))
+			node = node_results_warn_removal(c, &request);
+		if (!id_is_none(node))
+			snprintf(request.node, sizeof(request.node), "%s", id_text(node).s);
+		code = call_worker_admin(c, &request, response);
+		if (!client_is_retryable(code) || !c->was_connected)
+			break;
+		may_be_applied = may_be_applied || c->outcome_unknown;
+		repeats = waits ? failover_wait(c, started_ms) : wait_briefly(c, code, tries);
+	}
+	if (code == EXIT_USAGE && c->error_kind == RPC_ERROR_NOT_FOUND && !id_is_none(node))
+		return EXIT_OK; /* a try whose answer was lost has removed it */
+	if (code != EXIT_OK && may_be_applied && !strstr(c->error, CLIENT_OUTCOME_UNKNOWN))
+		client_append_error(c, CLIENT_OUTCOME_UNKNOWN);
+	return code;
+}
+
 static int remove_node(struct client *c, const struct worker_admin_request *request)
 {
 	struct worker_admin_response response = {0};
+	const int code = request_removal(c, *request, &response);
 
-	/* Afterwards, the director does not know the node. */
-	const bool was_known = node_results_warn(c, request->node, false);
-	int code = call_worker_admin(c, request, &response);
-
-	for (int i = 0; i < REMOVE_RETRIES && code == EXIT_NO_DIRECTOR && c->fd >= 0; i++) {
-		(void)poll(NULL, 0, REMOVE_RETRY_MS);
-		code = call_worker_admin(c, request, &response);
-	}
-	if (code == EXIT_USAGE && c->error_kind == RPC_ERROR_NOT_FOUND && was_known)
-		code = EXIT_OK; /* a try whose answer was lost has removed it */
 	if (code == EXIT_NO_DIRECTOR)
 		return fail(code,
 			    "%s\nA removal needs a director: start the stopped schedulers, and try "
@@ -143,7 +177,7 @@ static int run_worker_action(struct command_context *ctx)
 	if (code == EXIT_OK && action == WORKER_ACTION_DRAIN) {
 		if (option_is_set(line, "--wait"))
 			node_results_wait(ctx->client, request.node, deadline_us);
-		(void)node_results_warn(ctx->client, request.node, true);
+		node_results_warn(ctx->client, request.node);
 	}
 	return code;
 }

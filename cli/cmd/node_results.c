@@ -82,26 +82,27 @@ static void print_warning(const struct held_results *results, bool from_node)
 		     results->running, name);
 }
 
-bool node_results_warn(struct client *c, const char *node, bool ask_node)
+void node_results_warn(struct client *c, const char *node)
 {
-	const enum client_wait wait = c->wait;
 	struct held_results results;
 
-	/* The warning must not delay a removal, which can be recorded without a quorum. */
-	if (!ask_node)
-		c->wait = WAIT_IN_CALLER;
-	const int code = call_director(c, node, &results);
-
-	c->wait = wait;
-	if (code != EXIT_OK)
-		return false;
-	if (!ask_node)
-		print_warning(&results, false);
-	else if (call_node(c, results.worker, false, &results) == EXIT_OK)
+	if (call_director(c, node, &results) != EXIT_OK)
+		return;
+	if (call_node(c, results.worker, false, &results) == EXIT_OK)
 		print_warning(&results, true);
 	else if (c->fd >= 0 && call_director(c, node, &results) == EXIT_OK)
 		print_warning(&results, false);
-	return true;
+}
+
+struct id node_results_warn_removal(struct client *c, const struct worker_admin_request *removal)
+{
+	const struct bytes arguments = ARGUMENTS(worker_admin_request_encode, removal);
+	struct held_results results;
+
+	if (call(c, RPC_WORKER_RESULTS, id_none, arguments, &results) != EXIT_OK)
+		return id_none;
+	print_warning(&results, false);
+	return results.worker;
 }
 
 void node_results_wait(struct client *c, const char *node, uint64_t deadline_us)

@@ -3,11 +3,13 @@
 #define CLI_CMD_NODE_RESULTS_H
 
 #include "cli/cmd/common.h"
+#include "sched/api/workers.h"
 
 /* Print a warning if the node holds such files. A failure is left for the caller's own request to
- * report. `node` is a name or id prefix. Unless `ask_node` is set, only the director is asked.
- * Returns whether the director has confirmed that it knows the node. */
-bool node_results_warn(struct client *c, const char *node, bool ask_node);
+ * report. `node` is a name or id prefix. */
+void node_results_warn(struct client *c, const char *node);
+/* The same from the director alone. Returns the node that it would remove, or id_none on failure. */
+struct id node_results_warn_removal(struct client *c, const struct worker_admin_request *removal);
 void node_results_warn_local(struct client *c);
 /* Wait until the draining node has moved what it can, until about `deadline_us` on the monotonic
  * clock. */
