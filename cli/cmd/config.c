@@ -73,6 +73,7 @@ static void warn_about_accounts(struct command_context *ctx)
 
 	if (logind)
 		fail(0, "warning: %s", logind);
+	ctx->client->wait = WAIT_IN_CALLER;
 	if (client_connect(ctx->client, ctx->config) != EXIT_OK ||
 	    !account_warnings_for_calendar(&warnings) || !account_warnings_for_queue(&warnings))
 		fail(0, "to find calendar entries and waiting jobs without a Unix account, run "
