@@ -50,7 +50,7 @@ void leases_extend(struct director *d, struct worker_entry *worker)
 	leases_schedule_check(d, worker_entry_lease_expiry_us(worker, d->config.lease_ms));
 }
 
-uint64_t leases_attempt_expiry_us(const struct director *d, const struct job_entry *entry)
+static uint64_t own_expiry_us(const struct director *d, const struct job_entry *entry)
 {
 	const struct worker_entry *worker = entry->worker;
 	const uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
@@ -63,13 +63,27 @@ uint64_t leases_attempt_expiry_us(const struct director *d, const struct job_ent
 	return max_u64(expiry_us, max_u64(grace_end_us, worker->extension.until_us));
 }
 
+/* Losing a parallel step with its worker also discards the work of the steps that share its
+ * directory, so it is awaited for as long as they are. */
+uint64_t leases_attempt_expiry_us(const struct director *d, const struct job_entry *entry)
+{
+	uint64_t expiry_us = own_expiry_us(d, entry);
+
+	if (!entry->parent || !entry->parent->has_workdir)
+		return expiry_us;
+	for (const struct job_entry *step = entry->parent->next_step; step; step = step->next_step)
+		if (step->worker == entry->worker)
+			expiry_us = max_u64(expiry_us, own_expiry_us(d, step));
+	return expiry_us;
+}
+
 uint64_t leases_last_expiry_us(const struct director *d, const struct worker_entry *worker)
 {
 	uint64_t expiry_us = 0;
 
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
 	     entry = worker_jobs_next(entry))
-		expiry_us = max_u64(expiry_us, leases_attempt_expiry_us(d, entry));
+		expiry_us = max_u64(expiry_us, own_expiry_us(d, entry));
 	return expiry_us;
 }
 

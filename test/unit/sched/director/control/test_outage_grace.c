@@ -54,6 +54,26 @@ static void young_job_moves_before_an_old_one_on_the_same_worker(void **state)
 		     "job 2 requeued");
 }
 
+static void young_step_does_not_discard_the_work_of_an_old_sibling(void **state)
+{
+	const struct job_step steps[] = {{.name = "a"}, {.name = "b", .with_previous = true}};
+	struct world *w = world_with_outage_settings(state);
+	const struct id job = submitted_id(w, hand_in(w, (struct plan){.step = steps, .steps = 2}));
+	struct fake *worker = &w->worker[0];
+
+	advance(w, GRACE_US);
+	exit_job(w, 1, "w1", 0); /* b gets its slot */
+	assert_int_equal(worker->held[1].attempt.step, 1);
+	world_cut(w, 0);
+	world_pass(w, 3 * LEASE_US);
+	worker->count = 1; /* the keeper has killed b */
+	connect_worker(w, "w1");
+	advance(w, SECOND);
+	end_job(w, 0, job, 0);
+	end_job(w, 0, job, 0);
+	state_is(w, job, JOB_DONE, "");
+}
+
 static void wait_does_not_grow_with_the_grace_of_other_workers(void **state)
 {
 	struct world *w = world_with_outage_settings(state);
@@ -168,6 +188,7 @@ int main(void)
 		trace_test(grace_follows_the_age_and_the_director_waits_as_long),
 		trace_test(grace_and_writes_stop_at_the_setting),
 		trace_test(young_job_moves_before_an_old_one_on_the_same_worker),
+		trace_test(young_step_does_not_discard_the_work_of_an_old_sibling),
 		trace_test(wait_does_not_grow_with_the_grace_of_other_workers),
 		trace_test(grace_is_granted_only_once_it_is_committed),
 		trace_test(new_director_counts_the_grace_from_its_own_start),
