@@ -56,7 +56,7 @@ static bool extend(struct director *d, struct worker_entry *worker)
 bool lease_extension_announce_outage(struct director *d, struct outbox *outbox)
 {
 	const bool is_new = !lease_extension_outage_is_announced(d);
-	uint32_t waiting = 0, too_old = 0;
+	uint32_t waiting = 0, too_old = 0, away = 0;
 
 	if (d->config.planned_outage_grace_ms <= d->config.lease_ms ||
 	    !schema_upgrade_reached(d, SCHEMA_OUTAGE_GRACE))
@@ -72,7 +72,15 @@ bool lease_extension_announce_outage(struct director *d, struct outbox *outbox)
 		waiting += !extend(d, worker);
 		too_old += worker->attached && worker->used_slots > 0 &&
 			   !(worker->capabilities & EXEC_CAP_LEASE_TERMS);
+		away += !worker->attached && worker->used_slots > 0 &&
+			!worker_entry_is_live(worker) && worker->extension.until_us <= d->now_us;
 	}
+	if (is_new && away > 0)
+		outbox_log(
+			outbox, LOG_LEVEL_WARN,
+			"jobs on stopped or unreachable nodes get no longer lease for this outage: "
+			"workers=%u",
+			away);
 	if (is_new && too_old > 0)
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "jobs under a keeper of an earlier release will survive this outage "
