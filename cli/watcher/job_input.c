@@ -130,10 +130,14 @@ void job_input_write(const struct job_event *event, FILE *out)
 {
 	const bool is_gap = event->type == JOB_EVENT_GAP;
 
-	/* A gap has the position of the last event that it stands for. */
-	fprintf(out, "{\"event\":\"%s\",\"id\":\"%" PRIx64 "-%" PRIu64 "%s\"",
-		job_event_names[event->type], event->cursor.log, event->cursor.position,
-		is_gap ? "-gap" : "");
+	/* A gap has the position of the last event that it stands for. Other ids include the time,
+	 * because a scheduler that returns to a snapshot of its disk uses positions again. */
+	fprintf(out, "{\"event\":\"%s\",\"id\":\"%" PRIx64 "-%" PRIu64,
+		job_event_names[event->type], event->cursor.log, event->cursor.position);
+	if (is_gap)
+		fputs("-gap\"", out);
+	else
+		fprintf(out, "-%" PRIx64 "\"", event->time_us);
 	write_time("time", event->time_us, out);
 	write_text("reason", event->reason, out);
 	if (is_gap)

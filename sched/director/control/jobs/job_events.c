@@ -24,13 +24,31 @@ static bool ends(const struct job_entry *entry, const struct job *job)
 	return job_state_is_ended(job->state);
 }
 
-static bool last_attempt_was_interrupted(const struct job *job)
+/* A job without a history has had no failure. */
+static struct past_attempt last_attempt(const struct job *job)
 {
 	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
 	const uint32_t count = attempt_history_list(job->history, attempts);
 
-	return count > 0 && (attempts[count - 1].cause == ATTEMPT_LOST ||
-			     attempts[count - 1].cause == ATTEMPT_DRAINED);
+	return count > 0 ? attempts[count - 1] : (struct past_attempt){.cause = ATTEMPT_SUCCEEDED};
+}
+
+static bool last_attempt_was_interrupted(const struct job *job)
+{
+	const enum attempt_cause cause = last_attempt(job).cause;
+
+	return cause == ATTEMPT_LOST || cause == ATTEMPT_DRAINED;
+}
+
+/* Whether a task of a multi-node job fails or is lost with this change. If a worker only refuses
+ * its task, the others are aborted, and the job has yet to make the run that was announced. */
+static bool task_fails(const struct director *d, const struct job *job)
+{
+	if (!job_spec_is_gang(&job->spec) || d->accounting.charge_count == 0)
+		return false;
+	const enum attempt_cause cause = last_attempt(job).cause;
+
+	return cause != ATTEMPT_SUCCEEDED && cause != ATTEMPT_ABORTED;
 }
 
 /* An assignment that never ran, the next step and the next try of a step are not requeues. */
@@ -41,10 +59,13 @@ static bool is_requeued(const struct director *d, const struct job_entry *entry,
 		return false;
 	if (job_state_is_ended(entry->state))
 		return true;
-	if (job_state_is_assigned(job->state) || d->accounting.charge_count == 0)
+	if (job_state_is_assigned(job->state) || !job_state_is_assigned(entry->state))
 		return false;
-	return entry->state == JOB_ABORTING || job_spec_is_gang(&job->spec) ||
-	       last_attempt_was_interrupted(job);
+	if (job_spec_is_gang(&job->spec))
+		return entry->state == JOB_ABORTING || !job->start_announced;
+	if (d->accounting.charge_count == 0)
+		return false;
+	return entry->state == JOB_ABORTING || last_attempt_was_interrupted(job);
 }
 
 static bool starts_array(const struct director *d, const struct job_entry *entry,
@@ -79,19 +100,28 @@ static bool classify(const struct director *d, const struct job_entry *entry, co
 	return true;
 }
 
+static const struct job *set_start_announced(const struct job *job, bool value, struct job *copy)
+{
+	if (job->start_announced == value)
+		return job;
+	*copy = *job;
+	copy->start_announced = value;
+	return copy;
+}
+
 const struct job *job_events_observe(struct director *d, const struct job_entry *entry,
 				     const struct job *job, struct job *copy)
 {
 	struct job_events_state *change = &d->job_events;
 
+	if (task_fails(d, job)) /* its event follows once the other tasks have ended */
+		job = set_start_announced(job, false, copy);
 	change->has_event = classify(d, entry, job, &change->type);
 	const bool announces_start = change->type == JOB_EVENT_START && event_log_is_recording(d);
 
-	if (!change->has_event || job_is_element(job) || job->start_announced == announces_start)
+	if (!change->has_event || job_is_element(job))
 		return job;
-	*copy = *job;
-	copy->start_announced = announces_start;
-	return copy;
+	return set_start_announced(job, announces_start, copy);
 }
 
 bool job_events_allow_preassign(const struct director *d, const struct job_entry *entry)
@@ -126,9 +156,17 @@ static bool wants_mail(const struct job *job, const struct job_event *event)
 
 static void describe_command(const struct job *job, struct job_event *event)
 {
+	const struct bytes command = job_spec_step(&job->spec, 0).command;
 	struct unpack u;
 
-	unpack_init(&u, job_spec_step(&job->spec, 0).command);
+	if (bytes_equal(command, IMAGE_COMMAND)) {
+		const char *image = job->spec.exec_options.image.reference;
+
+		snprintf(event->command, sizeof(event->command), "%.*s", (int)strcspn(image, "@"),
+			 image);
+		return;
+	}
+	unpack_init(&u, command);
 	for (uint32_t left = unpack_array(&u, 0); left > 0; left--) {
 		const struct bytes word = unpack_text(&u, JOB_SIZE_MAX);
 		const size_t len = strlen(event->command);
@@ -171,7 +209,8 @@ static void describe_result(const struct job *job, struct job_event *event)
 {
 	const bool was_interrupted = job->state == JOB_CANCELLED || job->state == JOB_ABORTED;
 
-	event->started_us = job->started_us;
+	event->started_us =
+		last_attempt_was_interrupted(job) ? last_attempt(job).started_us : job->started_us;
 	if (!was_interrupted || job->started_us > 0)
 		event->exit_code = job->exit_code;
 }

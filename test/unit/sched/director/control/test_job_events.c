@@ -76,7 +76,8 @@ static struct id submit_spec(struct world *w, struct job_spec spec)
 	struct submit_request request = {.spec = spec};
 	struct buffer arguments;
 
-	request.spec.command = BYTES("\x91\xa4true");
+	if (spec.command.len == 0)
+		request.spec.command = BYTES("\x91\xa4true");
 	buffer_init(&arguments, JOB_TEXT_MAX);
 	const enum err err = submit_request_encode(&request, &arguments);
 
@@ -171,6 +172,66 @@ static void lost_job_is_requeued_and_starts_again(void **state)
 	disconnect(w, "w1");
 	advance(w, LEASE_US * 3);
 	expect_events(w, "start requeue start");
+}
+
+static void lost_job_that_fails_has_a_start_time(void **state)
+{
+	struct world *w = watched_world(state);
+	const uint64_t started_us = w->wall_us;
+
+	submit_job(w, (struct wanted){.on_lost = ON_LOST_FAIL});
+	disconnect(w, "w1");
+	advance(w, LEASE_US * 3);
+	expect_events(w, "start fail");
+	assert_in_range(last_event.started_us, started_us, started_us + SECOND);
+}
+
+static void refuse_task(struct world *w, int worker)
+{
+	struct fake *f = &w->worker[worker];
+
+	assert_int_equal(f->count, 1);
+	f->count = 0;
+	fake_report(w, f, f->ordered, REPORT_REFUSED, REFUSAL_WORKER_FAULT);
+	world_pump(w);
+}
+
+static void refused_task_is_no_requeue(void **state)
+{
+	struct world *w = watched_world(state);
+
+	connect_worker(w, "w2");
+	const struct id job = submit_spec(w, (struct job_spec){.nodes = 2});
+
+	refuse_task(w, 1);
+	advance(w, 2 * (uint64_t)SECOND);
+	end_job(w, 0, job, 0);
+	end_job(w, 1, job, 0);
+	expect_events(w, "start succeed");
+}
+
+static void lost_task_is_a_requeue_even_if_the_other_never_started(void **state)
+{
+	struct world *w = watched_world(state);
+
+	connect_worker(w, "w2");
+	submit_spec(w, (struct job_spec){.nodes = 2});
+	w->worker[0].count = 0;
+	w->worker[1].count = 0; /* its assignment never arrived, so it refuses the abort */
+	fake_report(w, &w->worker[0], w->worker[0].ordered, REPORT_REFUSED, CODE_LOST);
+	advance(w, 2 * (uint64_t)SECOND);
+	expect_events(w, "start requeue start");
+}
+
+static void job_without_a_command_is_named_by_its_image(void **state)
+{
+	const struct job_spec spec = {.command = IMAGE_COMMAND,
+				      .exec_options.image.reference = "registry.test/app:1"};
+	struct world *w = watched_world(state);
+
+	(void)cancel(w, submit_spec(w, spec));
+	expect_events(w, "cancel");
+	assert_string_equal(last_event.command, "registry.test/app:1");
 }
 
 static void job_that_waits_for_a_slot_has_not_started(void **state)
@@ -387,6 +448,10 @@ int main(void)
 		trace_test(retried_job_fails_again),
 		trace_test(steps_and_their_retries_are_no_events),
 		trace_test(lost_job_is_requeued_and_starts_again),
+		trace_test(lost_job_that_fails_has_a_start_time),
+		trace_test(refused_task_is_no_requeue),
+		trace_test(lost_task_is_a_requeue_even_if_the_other_never_started),
+		trace_test(job_without_a_command_is_named_by_its_image),
 		trace_test(job_that_waits_for_a_slot_has_not_started),
 		trace_test(array_that_waits_for_a_slot_has_not_started),
 		trace_test(submitted_job_is_no_run_of_a_calendar_entry),
