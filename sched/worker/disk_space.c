@@ -1,9 +1,10 @@
 /* Watches the free space of the spool's disk. Job output bypasses the agent, and jobs fail on a full
- * disk, so it is measured before a job starts and while any runs. */
+ * disk, so it is measured before a job starts and while any runs, and rarely otherwise. */
 #include "core/base/minmax.h"
 #include "sched/worker/internal.h"
 
-#define INTERVAL_US UINT64_C(2000000)
+#define INTERVAL_US      UINT64_C(2000000)
+#define IDLE_INTERVAL_US UINT64_C(30000000)
 /* A job starts only on a measurement that is this recent. While jobs keep arriving it is renewed at
  * half that age, so that they do not wait. */
 #define SAMPLE_AGE_MAX_US UINT64_C(200000)
@@ -43,9 +44,13 @@ static bool any_job_active(const struct worker *w)
 
 static uint64_t next_measurement_us(const struct worker *w)
 {
-	if (w->space.token != 0 || (!w->space.is_full && !any_job_active(w)))
+	const bool is_idle = !w->space.is_full && !any_job_active(w);
+
+	if (w->space.token != 0 || (is_idle && w->space.disk_size == 0))
 		return UINT64_MAX;
-	return w->space.requested_us ? w->space.requested_us + INTERVAL_US : 0;
+	if (w->space.requested_us == 0)
+		return 0;
+	return w->space.requested_us + (is_idle ? IDLE_INTERVAL_US : INTERVAL_US);
 }
 
 void disk_space_turn(struct worker *w, struct outbox *outbox)

@@ -40,6 +40,21 @@ static void disk_that_filled_while_idle_starts_no_job(void **state)
 	world_end(w);
 }
 
+static void idle_worker_reports_its_full_disk(void **state)
+{
+	struct world *w = worker_with_free_bytes(1u << 30);
+
+	(void)state;
+	pass(w, SECOND);
+	w->room = 4096;
+	for (int i = 0; i < 30 && last_attach(w).slots > 0; i++) {
+		say_lease(w, anna, 4);
+		pass(w, SECOND);
+	}
+	assert_string_equal(last_attach(w).self_test.detail, DISK_FULL_REASON);
+	world_end(w);
+}
+
 static void unknown_free_space_is_not_full(void **state)
 {
 	struct world *w = worker_with_free_bytes(0);
@@ -119,6 +134,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(disk_that_filled_while_idle_starts_no_job),
+		cmocka_unit_test(idle_worker_reports_its_full_disk),
 		cmocka_unit_test(unknown_free_space_is_not_full),
 		cmocka_unit_test(failure_during_a_check_causes_another),
 		cmocka_unit_test(result_of_a_replaced_command_is_ignored),
