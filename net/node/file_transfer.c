@@ -94,10 +94,13 @@ static struct input_status look_up_input(void *context, struct id job,
 	if (state == BLOB_MISSING && lost)
 		return (struct input_status){.error = lost, .permanent = true};
 	if (!bundle.ready && state <= BLOB_PENDING)
-		return (struct input_status){.error = bundle.error, .permanent = bundle.permanent};
+		return (struct input_status){.error = bundle.error,
+					     .permanent = bundle.permanent,
+					     .lacks_room = bundle.lacks_room};
 	return (struct input_status){.ready = state == BLOB_READY,
 				     .error = state > BLOB_PENDING ? blob_state_text(state) : NULL,
-				     .permanent = state == BLOB_TOO_LARGE};
+				     .permanent = state == BLOB_TOO_LARGE,
+				     .lacks_room = blob_state_is_storage_failure(state)};
 }
 
 static struct copy_outcome look_up_copy(void *context, const struct copy_task *task)

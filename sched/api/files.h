@@ -82,6 +82,11 @@ enum blob_state {
 	BLOB_STATE_COUNT,
 };
 
+static inline bool blob_state_is_storage_failure(enum blob_state state)
+{
+	return state == BLOB_QUOTA_FULL || state == BLOB_TOO_LARGE || state == BLOB_DISK_FAILED;
+}
+
 const char *blob_state_text(enum blob_state state);
 /* The failure that reports a state other than BLOB_READY; retryable if it may pass by itself. */
 struct rpc_response blob_state_error(enum blob_state state);

@@ -34,7 +34,7 @@ void caller_send_failure(const struct caller *caller, enum blob_state state, con
 	struct rpc_response response = blob_state_error(state);
 	char error[RPC_ERROR_MAX];
 
-	if (is_storage_failure(state)) {
+	if (blob_state_is_storage_failure(state)) {
 		snprintf(error, sizeof(error), "%s (node %s)", blob_state_text(state), node);
 		response.error = bytes_str(error);
 	}

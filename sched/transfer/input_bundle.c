@@ -29,7 +29,7 @@ struct input_bundle {
 	struct peer_round round;
 	uint64_t wanted_us;
 	uint32_t damaged_tries;
-	bool permanent;
+	bool permanent, lacks_room;
 	char error[128]; /* of the last failure; reported while the round has failed */
 
 	struct buffer page; /* encoded entries */
@@ -64,6 +64,7 @@ static void begin_round(struct transfer *t, struct input_bundle *b)
 	b->round = peer_round_begin(t, BLOB_UNREACHABLE);
 	b->round.peer.id = t->config.self;
 	b->permanent = false;
+	b->lacks_room = false;
 	if ((!t->config.map || b->damaged_tries > 0) && !peer_round_next(t, &b->round) &&
 	    t->config.map)
 		b->round.failed = false;
@@ -343,6 +344,7 @@ static void advance(struct transfer *t, struct input_bundle *b, struct outbox *o
 		write_chunks(t, b, outbox);
 	if (!b->writer)
 		return;
+	b->lacks_room = blob_state_is_storage_failure(b->writer->state);
 	if (b->writer->state == BLOB_DISK_FAILED)
 		fail_bundle(t, b, "the worker's disk is full or failing", false, outbox);
 	else if (b->writer->state != BLOB_PENDING)
@@ -435,6 +437,7 @@ struct bundle_status transfer_want_bundle(struct transfer *t, struct id job,
 	if (bundle->size > t->table.quota)
 		return (struct bundle_status){
 			.permanent = true,
+			.lacks_room = true,
 			.error = "its inputs are larger than the worker's files_max setting"};
 	struct input_bundle *b = find_or_start(t, bundle);
 
@@ -446,5 +449,6 @@ struct bundle_status transfer_want_bundle(struct transfer *t, struct id job,
 	b->wanted_us = now_us;
 	if (!b->round.failed || b->round.failure == BLOB_PENDING)
 		return (struct bundle_status){0};
-	return (struct bundle_status){.permanent = b->permanent, .error = b->error};
+	return (struct bundle_status){
+		.permanent = b->permanent, .lacks_room = b->lacks_room, .error = b->error};
 }

@@ -83,11 +83,6 @@ struct transfer {
 	} readers[READERS_MAX];
 };
 
-static inline bool is_storage_failure(enum blob_state state)
-{
-	return state == BLOB_QUOTA_FULL || state == BLOB_TOO_LARGE || state == BLOB_DISK_FAILED;
-}
-
 /* The length of the chunk at `offset`. */
 static inline uint32_t chunk_len(const struct blob_id *id, uint64_t offset)
 {

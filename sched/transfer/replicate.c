@@ -172,7 +172,7 @@ static bool answer_poll(struct transfer *t, const struct blob_poll *poll, struct
 
 	if (status.state == BLOB_PENDING && t->now_us < poll->deadline_us)
 		return false;
-	if (poll->replicated && is_storage_failure(status.state))
+	if (poll->replicated && blob_state_is_storage_failure(status.state))
 		caller_send_failure(&poll->caller, status.state, schedulers_name(t, replica.node),
 				    outbox);
 	else

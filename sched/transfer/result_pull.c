@@ -296,7 +296,7 @@ static void confirm(struct transfer *t, struct result_pull *pull, struct outbox 
 			scan_mark_admitted(blob, t);
 		pull->outcome.may_improve = replica.state == BLOB_UNREACHABLE;
 		end_pull(t, pull, is_elsewhere ? COPY_REPLICATED : COPY_SINGLE, outbox);
-	} else if (is_storage_failure(replica.state) && copy_state_is_stored(recorded) &&
+	} else if (blob_state_is_storage_failure(replica.state) && copy_state_is_stored(recorded) &&
 		   pull->task.copy.needed) {
 		/* Others may have it, but this node cannot tell how many. */
 		end_pull(t, pull, COPY_SINGLE, outbox);

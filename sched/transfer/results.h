@@ -13,6 +13,7 @@ struct copy_outcome transfer_want_copy(struct transfer *t, const struct copy_tas
 struct bundle_status {
 	bool ready;
 	bool permanent;    /* the error will not pass */
+	bool lacks_room;   /* the error is this node's disk or files_max */
 	const char *error; /* NULL unless the last try failed; valid until the next turn */
 };
 

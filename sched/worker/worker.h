@@ -115,6 +115,7 @@ struct input_status {
 	bool ready;
 	const char *error; /* NULL unless the last try to get it failed */
 	bool permanent;
+	bool lacks_room; /* the error is this node's disk or files_max */
 };
 
 typedef struct input_status input_lookup(void *context, struct id job,

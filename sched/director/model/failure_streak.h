@@ -23,10 +23,10 @@ struct failure_streak {
 	enum streak_state state;
 	uint32_t count;
 	struct id last_job;
-	struct id array;          /* of all the jobs that failed, or id_none */
-	bool is_unjudged;         /* it has grown since it was last compared with other workers */
-	bool ends_with_retry;     /* the latest job had failed there before, and has tries left */
-	int64_t longest_us;       /* run time of the slowest failure */
+	struct id array;      /* of all the jobs that failed, or id_none */
+	bool is_unjudged;     /* it has grown since it was last compared with other workers */
+	bool ends_with_retry; /* the latest job was refused, or failed there again with tries left */
+	int64_t longest_us;   /* run time of the slowest failure */
 	int64_t first_start_us;   /* by the worker's clock */
 	int64_t clock_offset_us;  /* the director's clock minus the worker's */
 	uint64_t submitted_us;    /* the stamp of the first job that failed */

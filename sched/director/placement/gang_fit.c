@@ -53,7 +53,12 @@ static uint64_t score(const struct worker_table *table, const struct group_membe
 	if (fit < (to_reserve ? GANG_LATER : GANG_NOW) ||
 	    (to_reserve && holder && holder->submitter->priority >= flow->submitter->priority))
 		return 0;
-	return (uint64_t)fit << 60 | (uint64_t)member->priority << 20 |
+	/* A failed job may not show which of its workers is broken. Other combinations do. */
+	const struct failure_streak *streak =
+		failure_streaks_find(&flow->submitter->owner->streaks, worker->id);
+	const uint64_t failures = streak ? MIN(streak->count, 0xff) : 0;
+
+	return (uint64_t)fit << 60 | (uint64_t)member->priority << 28 | (0xff - failures) << 20 |
 	       (0xfffff - MIN(worker->used_slots, 0xfffff));
 }
 

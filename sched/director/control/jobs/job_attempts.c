@@ -142,6 +142,8 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 		 report->reason[0] ? report->reason : "no reason");
 	if (was_lost)
 		job_count_loss(&job, d->config.max_lost_attempts);
+	else if (report->code == REFUSAL_NO_ROOM)
+		job.rejections += !failing_workers_observe_no_room(d, entry, &job);
 	else
 		job.rejections += report->code != REFUSAL_WORKER_FAULT;
 	if (was_lost || job.state == JOB_CANCELLING || job.state == JOB_ABORTING)

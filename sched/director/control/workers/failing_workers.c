@@ -9,6 +9,7 @@
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/job/attempt_history.h"
+#include "sched/job/parallel_steps.h"
 
 #define SECOND_US        INT64_C(1000000)
 #define QUICK_FAILURE_US (60 * SECOND_US)
@@ -28,7 +29,8 @@
 struct outcome {
 	struct id worker, job, array;
 	uint64_t submitted_us;
-	bool is_retry;                /* it had failed there before, and has tries left */
+	bool is_retry; /* it had failed there before, and has tries left */
+	bool is_refusal;
 	int64_t started_us, ended_us; /* by the worker's clock */
 	int64_t seen_us;              /* the end, by the director's */
 };
@@ -274,9 +276,9 @@ static struct failure_streak *record_failure(struct director *d, struct owner_en
 		streak->first_start_us = outcome->started_us;
 		streak->evidence_from_us = outcome->seen_us - QUICK_FAILURE_US;
 	}
-	streak->count += !id_equal(streak->last_job, outcome->job);
+	streak->count += outcome->is_refusal || !id_equal(streak->last_job, outcome->job);
 	streak->last_job = outcome->job;
-	streak->ends_with_retry = outcome->is_retry;
+	streak->ends_with_retry = outcome->is_retry || outcome->is_refusal;
 	if (!id_equal(streak->array, outcome->array))
 		streak->array = id_none;
 	streak->longest_us = MAX(streak->longest_us, duration_us);
@@ -304,10 +306,38 @@ static bool exceeded_limit(const struct attempt_report *report)
 /* A worker on which only a later step fails is failing too. */
 static bool is_last_step(const struct job_entry *entry, const struct job *job)
 {
-	if (entry->resolves_image)
-		return false;
-	return job_spec_is_gang(&job->spec) ||
+	return !entry->resolves_image &&
 	       job_next_step(job, job->step + 1) == job_spec_step_count(&job->spec);
+}
+
+static bool is_last_task(const struct job_entry *entry)
+{
+	for (const struct job_entry *task = entry->parent->next_step; task; task = task->next_step)
+		if (task != entry && job_state_is_assigned(task->state))
+			return false;
+	return entry->state == JOB_EXECUTING;
+}
+
+/* The first task of a multi-node job often starts the work on all nodes, as with srun or mpirun. It
+ * then fails whichever node is broken, and the other tasks succeed. */
+static void record_on_all_nodes(struct director *d, const struct job_entry *entry,
+				struct outcome outcome, bool succeeded)
+{
+	struct owner_entry *owner = entry->flow->submitter->owner;
+	struct parallel_step tasks[STEPS_MAX];
+	struct job gang;
+
+	if (txn_read_job(d, entry->parent, &gang) != OK)
+		return;
+	const uint32_t count = parallel_steps_list(&gang, tasks);
+
+	for (uint32_t rank = 0; rank < count; rank++) {
+		outcome.worker = tasks[rank].worker;
+		if (succeeded)
+			record_success(d, owner, &outcome);
+		else
+			(void)record_failure(d, owner, &outcome);
+	}
 }
 
 static bool has_failed(const struct past_attempt *attempt)
@@ -334,9 +364,12 @@ void failing_workers_observe(struct director *d, const struct job_entry *entry,
 				  .started_us = bounded_us(report->started_wall_us),
 				  .ended_us = bounded_us(report->ended_wall_us),
 				  .seen_us = now_us(d)};
+	const bool is_task = entry->parent && job_spec_is_gang(&job->spec);
 
 	if (report->code == 0 && report->signal == 0) {
-		if (is_last_step(entry, job))
+		if (is_task && is_last_task(entry))
+			record_on_all_nodes(d, entry, outcome, true);
+		else if (!is_task && is_last_step(entry, job))
 			record_success(d, owner, &outcome);
 	} else if (entry->state == JOB_EXECUTING && !exceeded_limit(report)) {
 		struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
@@ -345,8 +378,31 @@ void failing_workers_observe(struct director *d, const struct job_entry *entry,
 			job->failed_tries >= job_spec_step(&job->spec, job->step).retries;
 
 		outcome.is_retry = !ends_job && any_failed_on(attempts, count, entry->worker_id);
-		(void)record_failure(d, owner, &outcome);
+		if (is_task && entry->step == 0)
+			record_on_all_nodes(d, entry, outcome, false);
+		else
+			(void)record_failure(d, owner, &outcome);
 	}
+}
+
+bool failing_workers_observe_no_room(struct director *d, const struct job_entry *entry,
+				     const struct job *job)
+{
+	struct owner_entry *owner = entry->flow->submitter->owner;
+	const int64_t ended_us = bounded_us(d->wall_us);
+	const int64_t waited_us = MAX(ended_us - bounded_us(job->assigned_us), 0);
+	const struct outcome outcome = {.worker = entry->worker_id,
+					.job = job->id,
+					.array = job->array_id,
+					.submitted_us = job->submitted_us,
+					.is_refusal = true,
+					.started_us =
+						ended_us - MIN(waited_us, QUICK_FAILURE_US / 2),
+					.ended_us = ended_us,
+					.seen_us = now_us(d)};
+	const struct failure_streak *streak = record_failure(d, owner, &outcome);
+
+	return streak && find_reference(d, owner, streak, &(struct evidence){0}) != REFERENCE_NONE;
 }
 
 void failing_workers_assigned(struct director *d, const struct job_entry *entry)
@@ -578,12 +634,21 @@ static struct outcome past_outcome(const struct director *d, const struct job *j
 				.seen_us = now_us(d) - MAX(bounded_us(d->wall_us) - ended_us, 0)};
 }
 
+static bool first_task_failed(const struct past_attempt *attempts, uint32_t count, uint32_t number)
+{
+	for (uint32_t i = 0; i < count; i++)
+		if (attempts[i].number == number && attempts[i].step == 0)
+			return has_failed(&attempts[i]);
+	return false;
+}
+
 static void replay_job(struct director *d, const struct job *job)
 {
 	struct owner_table *owners = &d->jobs.fair_queue.owners;
 	struct owner_entry *owner = owner_table_add(owners, OWNER_OF(d->map, job).key);
 	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
 	const uint32_t count = attempt_history_list(job->history, attempts);
+	const bool is_gang = job_spec_is_gang(&job->spec);
 
 	request_review(d, owner);
 	for (uint32_t i = 0; i < count; i++) {
@@ -591,8 +656,11 @@ static void replay_job(struct director *d, const struct job *job)
 		const bool ends_job = i + 1 == count && job->state == JOB_FAILED;
 
 		outcome.is_retry = !ends_job && any_failed_on(attempts, i, attempts[i].worker);
-		if (has_failed(&attempts[i]))
+		if (has_failed(&attempts[i]) ||
+		    (is_gang && first_task_failed(attempts, count, attempts[i].number)))
 			replay_failure(d, owner, &outcome);
+		else if (is_gang && job_succeeded(job) && attempts[i].number == job->attempt)
+			record_success(d, owner, &outcome);
 	}
 	if (!job_succeeded(job) || id_is_none(job->worker))
 		return;

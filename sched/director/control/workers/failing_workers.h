@@ -34,6 +34,10 @@ void failing_workers_stop(struct director *d);
 /* Call before the result of the entry's attempt is applied to `job`. */
 void failing_workers_observe(struct director *d, const struct job_entry *entry,
 			     const struct job *job, const struct attempt_report *report);
+/* The worker has no room for the job's input, which counts like a quick failure. Returns whether
+ * there is a reference, so that the fault is the worker's and not the job's. */
+bool failing_workers_observe_no_room(struct director *d, const struct job_entry *entry,
+				     const struct job *job);
 /* Call for each new attempt, which may be the worker's trial. */
 void failing_workers_assigned(struct director *d, const struct job_entry *entry);
 /* The worker may have been repaired: end its pauses now, with a trial. */

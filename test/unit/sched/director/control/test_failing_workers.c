@@ -16,8 +16,10 @@ enum { SLOTS = 4, ALICE = 1000, BOB = 1001, BROKEN = 3, RUNS_MAX = WORKERS * HEL
 struct workload {
 	uint32_t uid, count, retries, backoff_ms, nodes;
 	uint64_t run_us;
-	bool separate;         /* jobs instead of an array */
-	bool fails_everywhere; /* after run_us */
+	bool separate;            /* jobs instead of an array */
+	bool fails_everywhere;    /* after run_us */
+	bool first_task_launches; /* it fails for a fault on any node, as with srun */
+	bool lacks_room;          /* a broken worker refuses it instead */
 	const char *affinity;
 	uint32_t steps;
 };
@@ -29,7 +31,7 @@ struct run {
 	struct attempt attempt;
 	uint64_t started_wall_us, ends_us;
 	int32_t code;
-	bool has_ended, is_last_try;
+	bool has_ended, is_last_try, is_refused;
 	uint32_t workload;
 };
 
@@ -136,10 +138,11 @@ static struct id start(struct workload load)
 static void report(const struct run *run)
 {
 	struct fake *f = &t.w->worker[run->worker];
+	const enum report_kind first = run->is_refused ? REPORT_ACCEPTED : REPORT_STARTED;
+	const enum report_kind last = run->is_refused ? REPORT_REFUSED : REPORT_ENDED;
 	const struct attempt_report message = {.node = f->id,
 					       .attempt = run->attempt,
-					       .kind = run->has_ended ? REPORT_ENDED
-								      : REPORT_STARTED,
+					       .kind = run->has_ended ? last : first,
 					       .code = run->has_ended ? run->code : 0,
 					       .started_wall_us = run->started_wall_us,
 					       .ended_wall_us = run->has_ended ? t.w->wall_us : 0};
@@ -147,6 +150,16 @@ static void report(const struct run *run)
 
 	buffer_init(&body, FRAME_MAX);
 	fake_say(t.w, f, FRAME_REPORT, attempt_report_encode(&message, &body), &body);
+}
+
+static bool has_broken_node(struct id job, uint32_t uid)
+{
+	for (int i = 0; i < WORKERS; i++)
+		for (uint32_t k = 0; k < t.w->worker[i].count; k++)
+			if (t.broken_for[i] == uid &&
+			    id_equal(t.w->worker[i].held[k].attempt.job, job))
+				return true;
+	return false;
 }
 
 static void begin_run(int worker, struct attempt attempt)
@@ -165,7 +178,8 @@ static void begin_run(int worker, struct attempt attempt)
 	assert_int_equal(job_decode(record, &job), OK);
 	const uint32_t number = (uint32_t)(job.spec.name[0] - '0');
 	const struct workload *load = &t.workloads[number];
-	const bool is_broken = t.broken_for[worker] == load->uid;
+	const bool is_broken = load->first_task_launches ? has_broken_node(attempt.job, load->uid)
+							 : t.broken_for[worker] == load->uid;
 
 	*run = (struct run){.is_used = true,
 			    .worker = worker,
@@ -175,6 +189,15 @@ static void begin_run(int worker, struct attempt attempt)
 			    .code = is_broken || load->fails_everywhere,
 			    .is_last_try = job.failed_tries == load->retries,
 			    .workload = number};
+	if (load->first_task_launches && attempt.step > 0) {
+		run->code = 0;
+		run->ends_us -= MS;
+	}
+	if (load->lacks_room && is_broken) {
+		run->is_refused = true;
+		run->code = REFUSAL_NO_ROOM;
+		run->is_last_try = false;
+	}
 	t.starts[number][worker]++;
 	report(run);
 }
@@ -373,6 +396,94 @@ static void multi_node_jobs_avoid_it(void **state)
 	assert_int_equal(t.failed[0], 0);
 	assert_int_equal(director()->jobs.active.count, 0);
 	assert_in_range(t.starts[0][BROKEN], 3, 15);
+}
+
+static void first_task_does_not_hide_the_broken_node(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 2 * WORKERS; i++) {
+		close_cluster(NULL);
+		open_cluster(NULL);
+		start_workers(WORKERS);
+		t.broken_for[i / 2] = ALICE;
+		start((struct workload){.count = 200,
+					.separate = true,
+					.nodes = 2,
+					.run_us = 5 * SECOND,
+					.first_task_launches = true});
+		run_for(MINUTE);
+		if (i % 2)
+			fail_over();
+		run_for(4 * MINUTE);
+		assert_int_equal(director()->jobs.active.count, 0);
+		assert_in_range(t.failed[0], 3, 15);
+	}
+}
+
+static void successive_multi_node_jobs_find_the_healthy_workers(void **state)
+{
+	const struct workload job = {.count = 1,
+				     .separate = true,
+				     .nodes = 2,
+				     .run_us = SECOND,
+				     .first_task_launches = true};
+
+	(void)state;
+	start_workers(3);
+	t.broken_for[1] = ALICE;
+	for (int i = 0; i < 4; i++) {
+		start(job);
+		run_for(2 * SECOND);
+	}
+	assert_int_equal(t.failed[0], 1);
+	assert_int_equal(t.failed[2] + t.failed[3], 0);
+}
+
+static void faulty_multi_node_jobs_pause_no_worker(void **state)
+{
+	char text[WORKER_ENTRY_REASON_MAX];
+
+	(void)state;
+	start_workers(2);
+	start((struct workload){.count = 3,
+				.separate = true,
+				.nodes = 2,
+				.run_us = 5 * MS,
+				.first_task_launches = true,
+				.fails_everywhere = true});
+	for (int round = 0; round < 2; round++) {
+		run_for(SECOND);
+		assert_int_equal(t.failed[0], 3);
+		for (uint32_t i = 0; i < director()->workers.count; i++)
+			assert_false(failing_workers_describe(
+				director(), director()->workers.entries[i], text));
+		fail_over();
+	}
+}
+
+static void worker_without_room_for_the_input_costs_no_job(void **state)
+{
+	(void)state;
+	start_workers(WORKERS);
+	t.broken_for[BROKEN] = ALICE;
+	t.failure_us = 30 * SECOND;
+	start((struct workload){.count = 24, .run_us = HOUR, .lacks_room = true});
+	run_for(30 * MINUTE);
+	assert_in_range(t.w->worker[BROKEN].count, 0, 1); /* its slots are free for others */
+	run_for(2 * HOUR);
+	assert_int_equal(t.succeeded[0], 24);
+}
+
+static void input_that_fits_nowhere_fails_its_jobs(void **state)
+{
+	(void)state;
+	start_workers(WORKERS);
+	for (int i = 0; i < WORKERS; i++)
+		t.broken_for[i] = ALICE;
+	t.failure_us = 30 * SECOND;
+	start((struct workload){.count = 6, .separate = true, .lacks_room = true});
+	run_for(10 * MINUTE);
+	assert_int_equal(director_stats(director()).failed, 6);
 }
 
 static void repaired_worker_is_used_again(void **state)
@@ -678,6 +789,11 @@ int main(void)
 		cluster_test(two_broken_workers_lose_no_retry),
 		cluster_test(last_retries_stay_away_after_a_failover),
 		cluster_test(multi_node_jobs_avoid_it),
+		cluster_test(first_task_does_not_hide_the_broken_node),
+		cluster_test(successive_multi_node_jobs_find_the_healthy_workers),
+		cluster_test(faulty_multi_node_jobs_pause_no_worker),
+		cluster_test(worker_without_room_for_the_input_costs_no_job),
+		cluster_test(input_that_fits_nowhere_fails_its_jobs),
 		cluster_test(repaired_worker_is_used_again),
 		cluster_test(enable_or_restart_ends_a_long_pause),
 		cluster_test(other_owners_keep_the_worker),
