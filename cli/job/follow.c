@@ -105,7 +105,7 @@ static void request_output(struct follower *f)
 
 static void notify_user(const struct follower *f, const char *text)
 {
-	if (!f->options->quiet)
+	if (!f->options->quiet && text[0])
 		fprintf(stderr, "witan: %s\n", text);
 }
 
@@ -291,7 +291,8 @@ static void report_requeue(struct follower *f, const struct job_status *status)
 	    status->attempt == 0 || status->held)
 		return;
 	f->requeue_reported = true;
-	notify_user(f, status->reason);
+	if (!f->has_status || f->status.state != JOB_SCHEDULED) /* else report_pause() gave it */
+		notify_user(f, status->reason);
 }
 
 /* A response is only valid until the next receive. */

@@ -300,7 +300,8 @@ void rpc_list_candidates(struct director *d, const struct rpc_request *request,
 		const struct worker_entry *worker = d->workers.entries[i % d->workers.count];
 		enum placement_reject rejection =
 			placement_check(&d->workers, worker, requirements);
-		bool fits = placement_is_eligible(rejection);
+		/* An avoided worker meets the requirements, and `witan exec` must reach it. */
+		bool fits = placement_is_eligible(rejection) || rejection == PLACEMENT_AVOIDED;
 		uint8_t key[1 + sizeof(worker->id)] = {!fits};
 
 		memcpy(key + 1, &worker->id, sizeof(worker->id));
