@@ -58,16 +58,6 @@ int table_cell_text(const struct listing_cell *cell, char *out, size_t size)
 	return (int)strlen(out);
 }
 
-/* The first `max` bytes or fewer, ending between characters. */
-static struct bytes text_prefix(struct bytes text, size_t max)
-{
-	if (text.len <= max)
-		return text;
-	while (max > 0 && (text.data[max] & 0xc0) == 0x80)
-		max--;
-	return bytes_of(text.data, max);
-}
-
 void table_display_text(const struct table *table, uint32_t row, uint32_t column, char *out,
 			size_t size)
 {

@@ -21,6 +21,7 @@
 #include "cli/slurm/rlimits.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/pack.h"
+#include "core/base/text.h"
 #include "sched/api/groups.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
@@ -47,11 +48,7 @@ struct builder {
 
 const char *slurm_stored_name(const char *name)
 {
-	size_t len = strnlen(name, NAME_MAX_LEN);
-
-	while (len > 0 && (name[len] & 0xc0) == 0x80) /* not within a character */
-		len--;
-	return slurm_copy(bytes_of(name, len));
+	return slurm_copy(text_prefix(bytes_str(name), NAME_MAX_LEN));
 }
 
 const char *slurm_job_reference(const char *text)

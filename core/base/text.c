@@ -341,6 +341,15 @@ static bool is_control(uint32_t code_point)
 	       (code_point >= 0x2066 && code_point <= 0x2069);
 }
 
+struct bytes text_prefix(struct bytes text, size_t max)
+{
+	if (text.len <= max)
+		return text;
+	while (max > 0 && (text.data[max] & 0xc0) == 0x80)
+		max--;
+	return bytes_of(text.data, max);
+}
+
 void text_sanitize(char *text, bool keep_newlines)
 {
 	must(text != NULL);

@@ -43,6 +43,8 @@ struct text_short text_time(uint64_t wall_us);
 /* Decode the first character of the non-empty `text`. Returns its length in bytes, or 0 if it is
  * not well-formed UTF-8 (Unicode, table 3-7). */
 size_t text_decode_utf8(struct bytes text, uint32_t *code_point);
+/* The first `max` bytes or fewer, ending between characters. */
+struct bytes text_prefix(struct bytes text, size_t max);
 
 /* Replace control characters, bidirectional overrides and invalid UTF-8 with '?', in place, so that
  * untrusted text cannot control a terminal. */

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "core/base/text.h"
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/services/calendar_failures.h"
@@ -173,8 +174,12 @@ static void describe_command(const struct job *job, struct job_event *event)
 
 		if (len == JOB_EVENT_COMMAND_MAX)
 			return;
+		const size_t kept = text_prefix(word, JOB_EVENT_COMMAND_MAX - len - (len > 0)).len;
+
 		snprintf(event->command + len, sizeof(event->command) - len, "%s%.*s",
-			 len ? " " : "", (int)word.len, (const char *)word.data);
+			 len ? " " : "", (int)kept, (const char *)word.data);
+		if (kept < word.len)
+			return;
 	}
 }
 
