@@ -72,3 +72,10 @@ enum streak_state failure_streaks_state(const struct failure_streaks *streaks, s
 
 	return streak ? streak->state : STREAK_COUNTING;
 }
+
+bool failure_streaks_is_failing(const struct failure_streaks *streaks, struct id worker)
+{
+	const struct failure_streak *streak = failure_streaks_find(streaks, worker);
+
+	return streak && streak->count >= STREAK_MIN;
+}

@@ -9,6 +9,8 @@
 
 #include "core/base/id.h"
 
+#define STREAK_MIN 3u /* failures, after which a worker counts as failing */
+
 enum streak_state {
 	STREAK_COUNTING, /* the worker is not suspected */
 	STREAK_PAUSED,
@@ -58,5 +60,6 @@ void failure_streaks_set_state(struct failure_streaks *streaks, struct failure_s
 			       enum streak_state state);
 /* STREAK_COUNTING if the worker has no streak. */
 enum streak_state failure_streaks_state(const struct failure_streaks *streaks, struct id worker);
+bool failure_streaks_is_failing(const struct failure_streaks *streaks, struct id worker);
 
 #endif

@@ -99,8 +99,9 @@ static struct job_need find_need(const struct worker_table *table,
 }
 
 static bool has_enough_alternatives(const struct worker_table *table,
-				    const struct placement_requirements *req)
+				    const struct placement_requirements *req, bool without_failing)
 {
+	const struct failure_streaks *streaks = &req->flow->submitter->owner->streaks;
 	const struct job_size *size = &req->flow->job_class->size;
 	uint32_t missing = size->nodes > 0 ? size->nodes : 1;
 
@@ -109,6 +110,8 @@ static bool has_enough_alternatives(const struct worker_table *table,
 		const struct worker_entry *worker = req->group->members[i].worker;
 
 		if (worker->attached && worker->slots < size->tasks_per_node)
+			continue;
+		if (without_failing && failure_streaks_is_failing(streaks, worker->id))
 			continue;
 		missing -= avoidance_is_alternative(table, worker) &&
 			   check_attributes(table, worker, req) == PLACEMENT_OK;
@@ -120,7 +123,7 @@ enum avoidance placement_avoidance(const struct worker_table *table,
 				   struct placement_requirements req)
 {
 	req.avoidance = avoidance_wanted(req.flow);
-	while (req.avoidance != AVOID_NONE && !has_enough_alternatives(table, &req))
+	while (req.avoidance != AVOID_NONE && !has_enough_alternatives(table, &req, false))
 		req.avoidance--;
 	return req.avoidance;
 }
@@ -152,6 +155,18 @@ struct placement_requirements placement_flow_requirements(const struct worker_ta
 		req.need = find_need(table, req);
 	req.avoidance = placement_avoidance(table, req);
 	return req;
+}
+
+bool placement_can_avoid_failing(const struct worker_table *table, const struct job_flow *flow)
+{
+	struct placement_requirements req = placement_flow_requirements(table, flow);
+	const struct job_size *size = &flow->job_class->size;
+	struct resource_set named;
+
+	req.avoidance = AVOID_NONE;
+	if (size->nodes > 0)
+		req.need.size = job_size_times(size, size->tasks_per_node, &named);
+	return has_enough_alternatives(table, &req, true);
 }
 
 struct class_block placement_block(const struct worker_table *table,

@@ -8,12 +8,12 @@
 #include "core/base/text.h"
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
+#include "sched/director/placement/placement.h"
 #include "sched/job/attempt_history.h"
 #include "sched/job/parallel_steps.h"
 
 #define SECOND_US        INT64_C(1000000)
 #define QUICK_FAILURE_US (60 * SECOND_US)
-#define STREAK_MIN       3u
 /* A trial may cost a job, so each one that fails triples the pause. */
 #define PAUSE_FACTOR       3
 #define PAUSE_MIN_US       (10 * SECOND_US)
@@ -110,13 +110,6 @@ static bool has_survivor(const struct director *d, const struct owner_entry *own
 	return false;
 }
 
-static bool is_failing(const struct owner_entry *owner, struct id worker)
-{
-	const struct failure_streak *streak = failure_streaks_find(&owner->streaks, worker);
-
-	return streak && streak->count >= STREAK_MIN;
-}
-
 static struct id array_of(const struct director *d, const struct job_entry *entry)
 {
 	const struct array_state *array =
@@ -147,7 +140,8 @@ static enum reference reference_on(const struct director *d, const struct owner_
 {
 	enum reference reference = REFERENCE_NONE;
 
-	if (is_failing(owner, worker->id) || worker->member_state > MEMBER_SUSPECT)
+	if (failure_streaks_is_failing(&owner->streaks, worker->id) ||
+	    worker->member_state > MEMBER_SUSPECT)
 		return REFERENCE_NONE;
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
 	     entry = worker_jobs_next(entry)) {
@@ -183,7 +177,8 @@ static enum reference success_reference(const struct owner_entry *owner,
 {
 	const struct failure_streaks *streaks = &owner->streaks;
 
-	if (id_is_none(streaks->success_worker) || is_failing(owner, streaks->success_worker) ||
+	if (id_is_none(streaks->success_worker) ||
+	    failure_streaks_is_failing(&owner->streaks, streaks->success_worker) ||
 	    streaks->success_us < streak->evidence_from_us)
 		return REFERENCE_NONE;
 	if (id_is_none(streak->array) || id_equal(streak->array, streaks->success_array))
@@ -397,6 +392,16 @@ void failing_workers_observe(struct director *d, const struct job_entry *entry,
 	}
 }
 
+static bool may_run_elsewhere(const struct director *d, const struct job_entry *entry,
+			      const struct job *job)
+{
+	if (job_spec_is_gang(&job->spec))
+		entry = entry->parent ? entry->parent : entry;
+	else if (job_workdir_exists(job) || parallel_sibling_uses_workdir(job))
+		return false;
+	return placement_can_avoid_failing(&d->workers, entry->flow);
+}
+
 bool failing_workers_observe_no_room(struct director *d, const struct job_entry *entry,
 				     const struct job *job)
 {
@@ -414,7 +419,9 @@ bool failing_workers_observe_no_room(struct director *d, const struct job_entry 
 					.seen_us = now_us(d)};
 	const struct failure_streak *streak = record_failure(d, owner, &outcome);
 
-	return streak && find_reference(d, owner, streak, &(struct evidence){0}) != REFERENCE_NONE;
+	if (!streak || streak->count < STREAK_MIN || !may_run_elsewhere(d, entry, job))
+		return false;
+	return find_reference(d, owner, streak, &(struct evidence){0}) != REFERENCE_NONE;
 }
 
 void failing_workers_assigned(struct director *d, const struct job_entry *entry)

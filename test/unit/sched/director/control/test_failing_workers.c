@@ -474,6 +474,18 @@ static void worker_without_room_for_the_input_costs_no_job(void **state)
 	assert_int_equal(t.succeeded[0], 24);
 }
 
+static void job_that_needs_the_worker_fails_at_its_fifth_refusal(void **state)
+{
+	(void)state;
+	start_workers(2);
+	t.broken_for[1] = ALICE;
+	start((struct workload){
+		.count = 1, .separate = true, .nodes = 2, .run_us = HOUR, .lacks_room = true});
+	run_for(MINUTE);
+	assert_int_equal(director_stats(director()).failed, 1);
+	assert_int_equal(t.starts[0][1], 5);
+}
+
 static void input_that_fits_nowhere_fails_its_jobs(void **state)
 {
 	(void)state;
@@ -793,6 +805,7 @@ int main(void)
 		cluster_test(successive_multi_node_jobs_find_the_healthy_workers),
 		cluster_test(faulty_multi_node_jobs_pause_no_worker),
 		cluster_test(worker_without_room_for_the_input_costs_no_job),
+		cluster_test(job_that_needs_the_worker_fails_at_its_fifth_refusal),
 		cluster_test(input_that_fits_nowhere_fails_its_jobs),
 		cluster_test(repaired_worker_is_used_again),
 		cluster_test(enable_or_restart_ends_a_long_pause),
