@@ -25,6 +25,7 @@ struct failure_streak {
 	enum streak_state state;
 	uint32_t count;
 	struct id last_job;
+	int64_t last_failure_us;
 	struct id array;      /* of all the jobs that failed, or id_none */
 	bool is_unjudged;     /* it has grown since it was last compared with other workers */
 	bool ends_with_retry; /* the latest job was refused, or failed there again with tries left */

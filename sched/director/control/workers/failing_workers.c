@@ -21,6 +21,8 @@
 #define PAUSE_MAX_US       (12 * 3600 * SECOND_US)
 /* A streak is forgotten if nothing happens for this long. */
 #define IDLE_MAX_US (3600 * SECOND_US)
+/* From the end of one job until the next has started, on a busy worker. */
+#define START_DELAY_US INT64_C(50000)
 /* The longest gap between the submissions of one loop. */
 #define SUBMISSION_GAP_US UINT64_C(1000000)
 #define REPLAY_JOBS_MAX   4096u
@@ -134,18 +136,32 @@ static bool is_related(const struct director *d, const struct job_entry *entry,
 	return entry->submitted_us + SUBMISSION_GAP_US >= streak->submitted_us;
 }
 
+/* After faulty jobs every worker has a streak, also the healthy ones. Those show by failing no more,
+ * or they have gone on to another array. */
+static bool has_left_streak(const struct director *d, const struct failure_streak *streak,
+			    const struct job_entry *entry)
+{
+	if (streak->state != STREAK_COUNTING || entry->submitted_us < streak->submitted_us)
+		return false;
+	if (!id_is_none(streak->array) && !id_equal(streak->array, array_of(d, entry)))
+		return true;
+	return now_us(d) > streak->last_failure_us + 2 * streak->longest_us + START_DELAY_US;
+}
+
 static enum reference reference_on(const struct director *d, const struct owner_entry *owner,
 				   const struct failure_streak *streak,
 				   const struct worker_entry *worker)
 {
+	const struct failure_streak *own = failure_streaks_find(&owner->streaks, worker->id);
 	enum reference reference = REFERENCE_NONE;
 
-	if (failure_streaks_is_failing(&owner->streaks, worker->id) ||
-	    worker->member_state > MEMBER_SUSPECT)
+	if (worker->member_state > MEMBER_SUSPECT)
 		return REFERENCE_NONE;
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
 	     entry = worker_jobs_next(entry)) {
 		if (!belongs_to(entry, owner))
+			continue;
+		if (own && own->count >= STREAK_MIN && !has_left_streak(d, own, entry))
 			continue;
 		if (is_related(d, entry, streak))
 			return REFERENCE_RELATED;
@@ -273,6 +289,7 @@ static struct failure_streak *record_failure(struct director *d, struct owner_en
 	}
 	streak->count += outcome->is_refusal || !id_equal(streak->last_job, outcome->job);
 	streak->last_job = outcome->job;
+	streak->last_failure_us = outcome->seen_us;
 	streak->ends_with_retry = outcome->is_retry || outcome->is_refusal;
 	if (!id_equal(streak->array, outcome->array))
 		streak->array = id_none;

@@ -7,9 +7,9 @@
  *             or no reference is left                               one job
  *
  * A reference is another worker that runs a job of the owner, or has lately finished one, and has no
- * such streak itself. A broken worker fails hundreds of jobs before the others have finished any, so
- * a job that has only just started is enough. If it fails too, its worker soon stops being a
- * reference and the pause ends.
+ * such streak that is still growing. A broken worker fails hundreds of jobs before the others have
+ * finished any, so a job that has only just started is enough. If it fails too, its worker soon stops
+ * being a reference and the pause ends.
  *
  * A related reference has the same array, or a job that was submitted with or after those that fail.
  * Any other may just be busy with older work while the new jobs are faulty. It counts only as long as

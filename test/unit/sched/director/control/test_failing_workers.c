@@ -328,6 +328,27 @@ static void retries_lose_nothing_and_others_little(void **state)
 	}
 }
 
+static void earlier_faulty_jobs_do_not_hide_it(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 8; i++) {
+		close_cluster(NULL);
+		open_cluster(NULL);
+		start_workers(WORKERS);
+		t.broken_for[BROKEN] = ALICE;
+		t.failure_us = 15 * MS;
+		start((struct workload){.count = 60,
+					.separate = i & 1,
+					.run_us = 5 * MS,
+					.fails_everywhere = true});
+		if (i & 2)
+			run_for(90 * SECOND);
+		start((struct workload){.count = 1000, .separate = i & 4, .run_us = 20 * SECOND});
+		run_until_ended(1, 1000);
+		assert_in_range(t.failed[1], 1, 30);
+	}
+}
+
 static void array_of_three_days_loses_little(void **state)
 {
 	(void)state;
@@ -795,6 +816,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cluster_test(retries_lose_nothing_and_others_little),
+		cluster_test(earlier_faulty_jobs_do_not_hide_it),
 		cluster_test(array_of_three_days_loses_little),
 		cluster_test(worker_breaks_while_jobs_are_preassigned),
 		cluster_test(worker_breaks_long_after_the_others_started),
