@@ -370,6 +370,8 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 	worker->accepted = false;
 	worker->linked = peer->link != 0;
 	worker->peer = *peer;
+	if (!worker->has_node_info) /* a worker can attach before gossip has told of it */
+		worker->addr = peer->addr;
 	worker->boot = attach->boot;
 	worker->attach_serial = attach->serial;
 	worker->slots = attach->slots;

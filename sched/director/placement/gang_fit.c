@@ -32,6 +32,8 @@ enum gang_fit gang_fit(const struct worker_table *table, const struct worker_ent
 	const enum placement_reject reject = placement_check(table, worker, &req);
 	const uint32_t slots = req.need.size.tasks_per_node;
 
+	if (!worker->has_node_info) /* the tasks need its name and address */
+		return GANG_NEVER;
 	if (!placement_is_eligible(reject) || !worker_entry_is_schedulable(table, worker) ||
 	    worker->slots < slots)
 		return GANG_NEVER;

@@ -77,7 +77,12 @@ static const char *check_removal(const struct director *d, const struct worker_e
 	char name[NAME_MAX_LEN + 1];
 
 	worker_entry_name(worker, name);
-	if (is_connected(d, worker))
+	if (powered_off && worker->attached)
+		snprintf(reason, REASON_TEXT_MAX,
+			 "%.64s still counts as connected; if it has just lost power, try again in "
+			 "%u s",
+			 name, (d->config.lease_ms + 1999) / 2000);
+	else if (is_connected(d, worker))
 		snprintf(reason, REASON_TEXT_MAX,
 			 "cannot remove %.64s while it is connected; run `witan node leave` on "
 			 "that node",

@@ -186,6 +186,13 @@ static void lost_job_that_fails_has_a_start_time(void **state)
 	assert_in_range(last_event.started_us, started_us, started_us + SECOND);
 }
 
+static void add_second_node(struct world *w)
+{
+	connect_worker(w, "w2");
+	world_member(w, 0, MEMBER_ALIVE);
+	world_member(w, 1, MEMBER_ALIVE);
+}
+
 static void refuse_task(struct world *w, int worker)
 {
 	struct fake *f = &w->worker[worker];
@@ -200,7 +207,7 @@ static void refused_task_is_no_requeue(void **state)
 {
 	struct world *w = watched_world(state);
 
-	connect_worker(w, "w2");
+	add_second_node(w);
 	const struct id job = submit_spec(w, (struct job_spec){.nodes = 2});
 
 	refuse_task(w, 1);
@@ -214,7 +221,7 @@ static void lost_task_is_a_requeue_even_if_the_other_never_started(void **state)
 {
 	struct world *w = watched_world(state);
 
-	connect_worker(w, "w2");
+	add_second_node(w);
 	submit_spec(w, (struct job_spec){.nodes = 2});
 	w->worker[0].count = 0;
 	w->worker[1].count = 0; /* its assignment never arrived, so it refuses the abort */

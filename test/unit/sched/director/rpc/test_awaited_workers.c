@@ -68,6 +68,25 @@ static void dead_worker_is_not_awaited(void **state)
 	assert_int_equal(plan_job(w), EXIT_OK);
 }
 
+static void multi_node_job_waits_for_the_addresses_of_its_workers(void **state)
+{
+	const struct submit_request request = {
+		.spec = {.command = BYTES("\x91\xa4true"), .nodes = 2}};
+	struct world *w = empty_world(state);
+	struct buffer arguments;
+
+	connect_worker(w, "w1");
+	connect_worker(w, "w2");
+	world_member(w, 0, MEMBER_ALIVE);
+	buffer_init(&arguments, JOB_TEXT_MAX);
+	const enum err err = submit_request_encode(&request, &arguments);
+	const struct id job = submitted_id(w, ask(w, RPC_SUBMIT, 1000, err, &arguments));
+
+	assert_int_equal(look(w, job).state, JOB_QUEUED);
+	world_member(w, 1, MEMBER_ALIVE);
+	assert_int_equal(look(w, job).state, JOB_EXECUTING);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -75,6 +94,7 @@ int main(void)
 		trace_test(idle_worker_is_not_removed_before_it_attaches),
 		trace_test(wait_ends_after_three_seconds),
 		trace_test(dead_worker_is_not_awaited),
+		trace_test(multi_node_job_waits_for_the_addresses_of_its_workers),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
