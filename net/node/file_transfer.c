@@ -118,7 +118,11 @@ static struct copy_outcome look_up_copy(void *context, const struct copy_task *t
 void node_files_turn(struct node *n)
 {
 	struct job_files suspect;
+	uint64_t room;
 
+	/* A scheduler's files are no cache, so it stores them for as long as it can. */
+	if (n->worker && !n->director && worker_take_input_room(n->worker, &room))
+		transfer_set_disk_room(n->transfer, room);
 	if (n->worker && worker_take_suspect_input(n->worker, &suspect))
 		transfer_suspect_input(n->transfer, &suspect);
 	if (n->director)

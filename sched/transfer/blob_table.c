@@ -84,7 +84,7 @@ static void load_name(void *context, const char *name)
 void blob_table_init(struct blob_table *table, uint64_t quota, const struct disk_reader *disk,
 		     uint64_t now_us)
 {
-	*table = (struct blob_table){.quota = quota};
+	*table = (struct blob_table){.quota = quota, .disk_limit = UINT64_MAX};
 	id_map_init(&table->by_key, BLOBS_MAX + UPLOADS_MAX + TASKS_MAX);
 	buffer_init(&table->leftovers, INPUT_MAX);
 	/* Whatever cannot be listed is fetched again. */
@@ -137,6 +137,12 @@ static void evict(struct blob_table *table, uint64_t bytes, struct outbox *outbo
 		blob_table_remove(table, &victims[i].id, outbox);
 	}
 	free(victims);
+}
+
+bool blob_table_fits_disk(const struct blob_table *table, uint64_t bytes)
+{
+	return bytes == 0 || table->quota < table->disk_limit ||
+	       table->bytes + bytes <= table->disk_limit;
 }
 
 bool blob_table_reserve(struct blob_table *table, uint64_t bytes, struct outbox *outbox)

@@ -27,6 +27,7 @@ struct blob_table {
 	uint32_t count, capacity;
 	struct id_map by_key;
 	uint64_t quota;
+	uint64_t disk_limit;       /* the most that the disk has room for; UINT64_MAX if unknown */
 	uint64_t bytes;            /* stored and reserved */
 	uint64_t protect_since_us; /* blobs used at or after this time are not evicted */
 	struct buffer leftovers;   /* NUL-terminated names of unfinished files from before */
@@ -43,6 +44,8 @@ struct blob *blob_table_find(const struct blob_table *table, const struct blob_i
 void blob_table_add(struct blob_table *table, const struct blob_id *id, uint64_t now_us);
 /* Forget the blob, if it is known, and delete its file. */
 void blob_table_remove(struct blob_table *table, const struct blob_id *id, struct outbox *outbox);
+/* Whether `bytes` more fit on the disk, after any eviction for the quota. */
+bool blob_table_fits_disk(const struct blob_table *table, uint64_t bytes);
 /* Count `bytes` against the quota, evicting if necessary. The caller subtracts them again. */
 bool blob_table_reserve(struct blob_table *table, uint64_t bytes, struct outbox *outbox);
 /* Delete leftovers, expired blobs, and what exceeds a quota that was lowered. */

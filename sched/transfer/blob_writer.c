@@ -42,6 +42,8 @@ void blob_writer_reserve(struct blob_writer *w, uint64_t size, struct outbox *ou
 		return;
 	if (size > w->table->quota)
 		w->state = BLOB_TOO_LARGE;
+	else if (!blob_table_fits_disk(w->table, size - w->reserved))
+		w->state = BLOB_DISK_FAILED;
 	else if (blob_table_reserve(w->table, size - w->reserved, outbox))
 		w->reserved = size;
 	else

@@ -33,6 +33,27 @@ static enum blob_state want_members(struct transfer *t, const struct part_list *
 	return checks > 0 ? BLOB_PENDING : worst;
 }
 
+static uint64_t missing_bytes(const struct transfer *t, const struct part_list *list)
+{
+	uint64_t bytes = 0;
+
+	for (uint32_t i = 0; i < list->parts.count; i++) {
+		const struct blob_id id = part_list_member(list, i);
+
+		if (!blob_table_find(&t->table, &id))
+			bytes += id.size;
+	}
+	return bytes;
+}
+
+/* Half an upload would only take the space that running jobs need. */
+static bool fits_disk(const struct transfer *t, const struct blob_id *root,
+		      const struct part_list *list)
+{
+	return blob_table_fits_disk(&t->table, root->parts_size) ||
+	       blob_table_fits_disk(&t->table, missing_bytes(t, list));
+}
+
 static enum blob_state want_root(struct transfer *t, const struct blob_id *root, struct id job,
 				 struct outbox *outbox)
 {
@@ -52,6 +73,8 @@ static enum blob_state want_root(struct transfer *t, const struct blob_id *root,
 		return list->state;
 	if (list->pass_ended ? !blob || t->now_us >= blob->checked_until_us
 			     : list->wanted_us == 0 || t->now_us > list->wanted_us + ABANDON_US) {
+		if (!fits_disk(t, root, list))
+			return BLOB_DISK_FAILED;
 		list->pass_started_us = t->now_us;
 		list->pass_ended = false;
 	}

@@ -159,6 +159,11 @@ const char *transfer_lost_input(struct transfer *t)
 	return t->lost_error;
 }
 
+void transfer_set_disk_room(struct transfer *t, uint64_t bytes)
+{
+	t->table.disk_limit = t->table.bytes + bytes;
+}
+
 static void mark_suspect(struct blob *blob, void *context)
 {
 	(void)context;

@@ -56,6 +56,9 @@ enum blob_state transfer_want_input(struct transfer *t, struct id job,
 /* Right after that: a message if a file is certainly not coming, otherwise NULL. */
 const char *transfer_lost_input(struct transfer *t);
 
+/* Stored files may grow by this much from now on. */
+void transfer_set_disk_room(struct transfer *t, uint64_t bytes);
+
 /* An attempt may have failed on damaged input: hash it again before its next use. */
 void transfer_suspect_input(struct transfer *t, const struct job_files *files);
 

@@ -11,6 +11,8 @@
 #define SAMPLE_WAIT_US    UINT64_C(1000000) /* a slow disk delays a job no longer */
 #define DISK_FULL_BYTES   (UINT64_C(1) << 20)
 #define DISK_FULL_DIVISOR 16u /* for a disk so small that it would always be full */
+/* What the input of new jobs leaves free for the output of running ones. */
+#define OUTPUT_RESERVE_BYTES (UINT64_C(16) << 20)
 
 static void measure(struct worker *w, struct outbox *outbox)
 {
@@ -89,5 +91,17 @@ bool disk_space_handle_read(struct worker *w, const struct event *event, struct 
 	else if (!is_full && w->space.is_full)
 		outbox_log(outbox, LOG_LEVEL_INFO, "disk has free space again");
 	w->space.is_full = is_full;
+	w->space.new_free_bytes = free_bytes;
 	return true;
+}
+
+bool worker_take_input_room(struct worker *w, uint64_t *bytes)
+{
+	const uint64_t free_bytes = w->space.new_free_bytes;
+	const uint64_t reserve =
+		min_u64(OUTPUT_RESERVE_BYTES, w->space.disk_size / DISK_FULL_DIVISOR);
+
+	w->space.new_free_bytes = 0;
+	*bytes = free_bytes - min_u64(free_bytes, reserve);
+	return free_bytes > 0 && w->space.disk_size > 0;
 }

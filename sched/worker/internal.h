@@ -53,6 +53,8 @@ struct disk_space {
 	uint64_t disk_size;        /* as in worker_config */
 	bool has_waiter;           /* an attempt waits for the measurement */
 	bool is_full;
+	uint64_t
+		new_free_bytes; /* for worker_take_input_room(); 0 if there is no new measurement */
 };
 
 struct worker {

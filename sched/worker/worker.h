@@ -123,6 +123,8 @@ typedef struct input_status input_lookup(void *context, struct id job,
 /* Ask about the uploaded input of each attempt that has yet to start. Call in every turn. */
 void worker_check_inputs(struct worker *w, uint64_t now_us, uint64_t wall_us, input_lookup *lookup,
 			 void *context, struct outbox *outbox);
+/* How much more input fits on the disk, once after each measurement. */
+bool worker_take_input_room(struct worker *w, uint64_t *bytes);
 /* The input of the latest attempt that ended as if witan-files had failed, once. */
 bool worker_take_suspect_input(struct worker *w, struct job_files *out);
 
