@@ -111,7 +111,8 @@ static bool has_enough_alternatives(const struct worker_table *table,
 
 		if (worker->attached && worker->slots < size->tasks_per_node)
 			continue;
-		if (without_failing && failure_streaks_is_failing(streaks, worker->id))
+		if (without_failing &&
+		    (worker->backing_off || failure_streaks_is_failing(streaks, worker->id)))
 			continue;
 		missing -= avoidance_is_alternative(table, worker) &&
 			   check_attributes(table, worker, req) == PLACEMENT_OK;

@@ -62,7 +62,8 @@ struct placement_requirements placement_blocked_requirements(const struct job_fl
 /* As much avoidance as leaves enough eligible workers. `req` must have a flow. */
 enum avoidance placement_avoidance(const struct worker_table *table,
 				   struct placement_requirements req);
-/* Whether enough eligible workers remain without those on which the owner's jobs are failing. */
+/* Whether enough eligible workers remain without those on which the owner's jobs are failing, and
+ * those that have just refused a job. */
 bool placement_can_avoid_failing(const struct worker_table *table, const struct job_flow *flow);
 /* What to wait for after a job could not be placed. */
 struct class_block placement_block(const struct worker_table *table,

@@ -139,11 +139,12 @@ static bool is_related(const struct director *d, const struct job_entry *entry,
 /* After faulty jobs every worker has a streak, also the healthy ones. Those show by failing no more,
  * or they have gone on to another array. */
 static bool has_left_streak(const struct director *d, const struct failure_streak *streak,
-			    const struct job_entry *entry)
+			    const struct job_entry *entry, struct id judged_array)
 {
 	if (streak->state != STREAK_COUNTING || entry->submitted_us < streak->submitted_us)
 		return false;
-	if (!id_is_none(streak->array) && !id_equal(streak->array, array_of(d, entry)))
+	if (!id_is_none(streak->array) && !id_equal(streak->array, judged_array) &&
+	    !id_equal(streak->array, array_of(d, entry)))
 		return true;
 	return now_us(d) > streak->last_failure_us + 2 * streak->longest_us + START_DELAY_US;
 }
@@ -161,7 +162,8 @@ static enum reference reference_on(const struct director *d, const struct owner_
 	     entry = worker_jobs_next(entry)) {
 		if (!belongs_to(entry, owner))
 			continue;
-		if (own && own->count >= STREAK_MIN && !has_left_streak(d, own, entry))
+		if (own && own->count >= STREAK_MIN &&
+		    !has_left_streak(d, own, entry, streak->array))
 			continue;
 		if (is_related(d, entry, streak))
 			return REFERENCE_RELATED;
@@ -436,7 +438,7 @@ bool failing_workers_observe_no_room(struct director *d, const struct job_entry 
 					.seen_us = now_us(d)};
 	const struct failure_streak *streak = record_failure(d, owner, &outcome);
 
-	if (!streak || streak->count < STREAK_MIN || !may_run_elsewhere(d, entry, job))
+	if (!streak || !may_run_elsewhere(d, entry, job))
 		return false;
 	return find_reference(d, owner, streak, &(struct evidence){0}) != REFERENCE_NONE;
 }

@@ -35,7 +35,8 @@ void failing_workers_stop(struct director *d);
 void failing_workers_observe(struct director *d, const struct job_entry *entry,
 			     const struct job *job, const struct attempt_report *report);
 /* The worker has no room for the job's input, which counts like a quick failure. Returns whether
- * the fault is the worker's: it is to be paused, and the job can wait for another. */
+ * the fault is the worker's: there is a reference, and the job can wait for another worker. Call
+ * once the worker is backing off. */
 bool failing_workers_observe_no_room(struct director *d, const struct job_entry *entry,
 				     const struct job *job);
 /* Call for each new attempt, which may be the worker's trial. */

@@ -507,6 +507,33 @@ static void job_that_needs_the_worker_fails_at_its_fifth_refusal(void **state)
 	assert_int_equal(t.starts[0][1], 5);
 }
 
+static void job_waits_for_the_only_worker_with_room(void **state)
+{
+	const struct workload large = {
+		.count = SLOTS + 1, .separate = true, .run_us = 5 * MINUTE, .lacks_room = true};
+
+	(void)state;
+	start_workers(1);
+	start(large);
+	t.broken_for[1] = t.broken_for[2] = t.broken_for[3] = ALICE;
+	start_workers(WORKERS);
+	run_for(11 * MINUTE);
+	assert_int_equal(t.succeeded[0], large.count);
+}
+
+static void worker_is_not_its_own_reference(void **state)
+{
+	char text[WORKER_ENTRY_REASON_MAX];
+
+	(void)state;
+	start_workers(1);
+	start((struct workload){.count = 3, .run_us = 5 * MS, .fails_everywhere = true});
+	start((struct workload){.count = 1, .separate = true, .run_us = HOUR});
+	run_for(100 * MS);
+	assert_int_equal(t.failed[0], 3);
+	assert_false(failing_workers_describe(director(), director()->workers.entries[0], text));
+}
+
 static void input_that_fits_nowhere_fails_its_jobs(void **state)
 {
 	(void)state;
@@ -828,6 +855,8 @@ int main(void)
 		cluster_test(faulty_multi_node_jobs_pause_no_worker),
 		cluster_test(worker_without_room_for_the_input_costs_no_job),
 		cluster_test(job_that_needs_the_worker_fails_at_its_fifth_refusal),
+		cluster_test(job_waits_for_the_only_worker_with_room),
+		cluster_test(worker_is_not_its_own_reference),
 		cluster_test(input_that_fits_nowhere_fails_its_jobs),
 		cluster_test(repaired_worker_is_used_again),
 		cluster_test(enable_or_restart_ends_a_long_pause),
