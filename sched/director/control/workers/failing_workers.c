@@ -26,6 +26,8 @@
 /* The longest gap between the submissions of one loop. */
 #define SUBMISSION_GAP_US UINT64_C(1000000)
 #define REPLAY_JOBS_MAX   4096u
+/* Until a pause keeps the job away, each refusal takes the worker from all owners for a second. */
+#define FREE_REFUSALS_MAX 10u
 
 /* How an attempt ended. */
 struct outcome {
@@ -439,6 +441,8 @@ bool failing_workers_observe_no_room(struct director *d, const struct job_entry 
 	const struct failure_streak *streak = record_failure(d, owner, &outcome);
 
 	if (!streak || !may_run_elsewhere(d, entry, job))
+		return false;
+	if (streak->count < STREAK_MIN && job->attempt > FREE_REFUSALS_MAX)
 		return false;
 	return find_reference(d, owner, streak, &(struct evidence){0}) != REFERENCE_NONE;
 }

@@ -282,6 +282,13 @@ static uint64_t run_until_ended(uint32_t workload, uint32_t count)
 	return t.w->now_us - from_us;
 }
 
+static void fill_first_worker_with_older_jobs(void)
+{
+	start_workers(1);
+	start((struct workload){.count = SLOTS, .separate = true, .run_us = 100 * HOUR});
+	run_for(5 * SECOND);
+}
+
 static const char *why(struct id job)
 {
 	static char reason[REASON_TEXT_MAX];
@@ -521,6 +528,22 @@ static void job_waits_for_the_only_worker_with_room(void **state)
 	assert_int_equal(t.succeeded[0], large.count);
 }
 
+/* Each `enable` ends the streak, as the success of a smaller job would. */
+static void refusals_that_start_no_pause_are_limited(void **state)
+{
+	(void)state;
+	fill_first_worker_with_older_jobs();
+	start_workers(2);
+	t.broken_for[1] = ALICE;
+	start((struct workload){.count = 1, .separate = true, .lacks_room = true});
+	for (int i = 0; i < 30; i++) {
+		run_for(SECOND);
+		assert_int_equal(decide(t.w, "enable", "w1")->code, EXIT_OK);
+	}
+	assert_int_equal(director_stats(director()).failed, 1);
+	assert_int_equal(t.starts[1][1], 15);
+}
+
 static void worker_is_not_its_own_reference(void **state)
 {
 	char text[WORKER_ENTRY_REASON_MAX];
@@ -612,13 +635,6 @@ static void failing_array_leaves_its_owner_the_workers(void **state)
 	assert_true(run_until_ended(1, 500) < SECOND);
 	start((struct workload){.count = 2 * SLOTS, .run_us = SECOND});
 	assert_true(run_until_ended(2, 2 * SLOTS) < 2 * SECOND);
-}
-
-static void fill_first_worker_with_older_jobs(void)
-{
-	start_workers(1);
-	start((struct workload){.count = SLOTS, .separate = true, .run_us = 100 * HOUR});
-	run_for(5 * SECOND);
 }
 
 static void faulty_jobs_beside_older_ones_fail_promptly(void **state)
@@ -856,6 +872,7 @@ int main(void)
 		cluster_test(worker_without_room_for_the_input_costs_no_job),
 		cluster_test(job_that_needs_the_worker_fails_at_its_fifth_refusal),
 		cluster_test(job_waits_for_the_only_worker_with_room),
+		cluster_test(refusals_that_start_no_pause_are_limited),
 		cluster_test(worker_is_not_its_own_reference),
 		cluster_test(input_that_fits_nowhere_fails_its_jobs),
 		cluster_test(repaired_worker_is_used_again),
