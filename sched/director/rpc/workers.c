@@ -36,7 +36,14 @@ static struct worker_entry *find_worker(struct director *d, const struct worker_
 	uint32_t count =
 		worker_table_find_by_name(&d->workers, node, worker_entry_is_listed, &worker);
 	struct worker_entry *replaced = worker_table_find_replaced(&d->workers, node);
+	struct worker_entry *by_id = NULL;
 
+	/* A whole id comes first, because another node can take it as its name. */
+	if (strlen(node) == ID_TEXT_LEN &&
+	    worker_table_match_id_prefix(&d->workers, node,
+					 with_unlisted ? is_removable : worker_entry_is_listed,
+					 &by_id) == 1)
+		return by_id;
 	if (replaced && args->action == WORKER_ACTION_REMOVE)
 		return replaced;
 	if (count == 0 && with_unlisted) {
