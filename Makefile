@@ -60,7 +60,7 @@ with_net       := $(MODELS) $(WORLD) $(HTTP) $(READER)
 with_discovery := $(READER)
 # $(call find,FOLDERS,PATTERN): the matching files, at any depth.
 find     = $(sort $(foreach d,$(1),$(wildcard $(d)/$(2)) $(call find,$(patsubst %/.,%,$(wildcard $(d)/*/.)),$(2))))
-sources  = $(filter-out cli/main.c cli/docgen.c cli/slurm/% net/fetch/% sched/archive/% sched/image/% sched/launcher/os/% net/http/% net/https_client/%,$(call find,$(1),*.c))
+sources  = $(filter-out cli/main.c cli/docgen.c cli/slurm/% net/fetch/% sched/archive/% sched/image/% sched/supervisor/% sched/launcher/os/% net/http/% net/https_client/%,$(call find,$(1),*.c))
 archive  = $(B)/lib$(1).a
 
 deps_core      := core
@@ -140,11 +140,13 @@ $(B)/witan-fetch: $(B)/net/fetch/main.o $(READER) $(foreach f,$(deps_net),$(call
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) -lcurl
 
-$(B)/witan-files: $(patsubst %.c,$(B)/%.o,$(wildcard sched/archive/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
+# Both programs contain the supervisor of a job. Only witan-files loads libarchive.
+SUPERVISOR := $(filter-out %/main.c,$(wildcard sched/supervisor/*.c sched/image/*.c))
+$(B)/witan-files: $(patsubst %.c,$(B)/%.o,$(SUPERVISOR) $(wildcard sched/archive/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) -larchive -lzstd
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) -larchive -lzstd -ljansson -lyaml
 
-$(B)/witan-image: $(patsubst %.c,$(B)/%.o,$(wildcard sched/image/*.c) sched/archive/report.c) $(foreach f,$(deps_sched),$(call archive,$(f)))
+$(B)/witan-image: $(patsubst %.c,$(B)/%.o,$(SUPERVISOR) sched/supervisor/main.c sched/archive/report.c) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) -ljansson -lyaml
 
@@ -282,8 +284,9 @@ swim:
 	build/release/swim interval --jobs $$(nproc) swim lifeguard ours
 	build/release/swim stable
 
-lab: $(B)/witan
-	test/lab/all $(B)/witan
+lab: all
+	@DEPS=$(DEPS) test/need lab
+	test/lab/all $(B)/witan $(LAB)
 
 # --- benchmarks ---
 
@@ -366,7 +369,7 @@ $(B)/fuzz_upload_parts: $(patsubst %,$(B)/sched/archive/%.o,manifest pack_reader
 $(B)/fuzz_upload_parts: READER_LIBS += -lzstd
 $(B)/fuzz_input_bundle: $(patsubst %.c,$(B)/%.o,$(filter-out %/main.c,$(wildcard sched/archive/*.c)))
 $(B)/fuzz_input_bundle: READER_LIBS += -larchive -lzstd
-$(B)/fuzz_image: $(B)/sched/image/config.o
+$(B)/fuzz_image: $(patsubst %,$(B)/sched/%.o,image/config supervisor/plan archive/report)
 $(B)/fuzz_cdi: $(B)/sched/image/cdi.o $(B)/sched/archive/report.o
 $(B)/fuzz_cdi: READER_LIBS += -lyaml
 $(B)/fuzz_slurm: $(patsubst %,$(B)/cli/slurm/%.o,format options protocol request script strings values)
@@ -426,7 +429,7 @@ help:
 	@echo 'make bench-sessions compare keystroke echo and port forwarding with OpenSSH (root): ROUNDS= MIB='
 	@echo 'make bench-images compare the start of a cached image with runc (root): ROUNDS='
 	@echo 'make bench-gossip benchmark membership against serf, if installed (root)'
-	@echo 'make lab          test real processes in network namespaces (root)'
+	@echo 'make lab          test real processes in network namespaces (root): LAB=name; see test/lab/INDEX.md'
 	@echo 'make fuzz T=60    fuzz every decoder for T seconds each'
 	@echo 'make vm           install and use witan on Debian 12 and 13 in QEMU (root): VM="--short 12"'
 	@echo 'make deb          build the Debian packages, build/witan_*.deb and build/witan-slurm_*.deb'

@@ -76,12 +76,18 @@ static int request_helper(struct client *c, const struct session_open_request *r
 			  ARGUMENTS(session_open_request_encode, request), CALL_TIMEOUT_MS, &body);
 }
 
+/* The lookup has its own timeout. A signal is not held back, because it would find no handler. */
+static bool awaits_image(const struct client *c, int code, const struct session_spec *spec)
+{
+	return code != EXIT_OK && spec->kind != SESSION_SIGNAL &&
+	       strcmp(c->error, SESSION_AWAITS_IMAGE) == 0;
+}
+
 int session_open(struct client *c, const char *job, const char *step,
 		 struct session_open_request request, struct session_address *address)
 {
 	int code = locate(c, job, step, address);
-	const int64_t start_ms = monotonic_ms();
-	int64_t reopen_ms = 0;
+	int64_t start_ms = monotonic_ms(), reopen_ms = 0;
 	bool may_appear = true;
 
 	if (code != EXIT_OK)
@@ -92,6 +98,11 @@ int session_open(struct client *c, const char *job, const char *step,
 	for (; may_appear && monotonic_ms() - start_ms < OPEN_TIMEOUT_MS; pause_since(start_ms)) {
 		if (monotonic_ms() - start_ms >= reopen_ms) {
 			code = request_helper(c, &request);
+			if (awaits_image(c, code, &request.spec)) {
+				poll(NULL, 0, PAUSE_MAX_MS);
+				start_ms = monotonic_ms();
+				continue;
+			}
 			may_appear = code == EXIT_OK || client_is_retryable(code);
 			if (code != EXIT_OK)
 				continue;

@@ -58,6 +58,7 @@ struct supervisor {
 	pid_t script, steps[STEPS_AT_ONCE_MAX];
 	uint32_t step_count;
 	int64_t started_ms, warning_ms; /* the latter is 0 if none is due */
+	int64_t limit_s;                /* 0: none */
 	struct slurm_join join;
 	bool is_terminating, is_out_of_memory;
 };
@@ -442,7 +443,7 @@ static bool reap_children(struct supervisor *s, int *status)
 /* The keeper has sent SIGTERM to every process of the job. */
 static void note_termination(struct supervisor *s)
 {
-	const int64_t limit_ms = (int64_t)s->request.minutes * 60000;
+	const int64_t limit_ms = s->limit_s * 1000;
 	const bool is_late = limit_ms > 0 && monotonic_ms() - s->started_ms > limit_ms - 5000;
 
 	if (s->script > 0 && !s->is_terminating)
@@ -576,6 +577,8 @@ static int prepare(struct supervisor *s, const struct words *command)
 	    slurm_request_shape(&s->request, &s->shape) || !read_payload(&s->payload))
 		return slurm_fail("cannot decode the job; sbatch may be newer than this "
 				  "worker's " SLURM_PROGRAM);
+	s->limit_s = s->request.minutes ? (int64_t)s->request.minutes * 60
+					: slurm_variable_number(SLURM_TIMEOUT_VARIABLE);
 	if (!getcwd(directory, sizeof(directory)))
 		return slurm_fail("cannot find the job's directory: %s", strerror(errno));
 	s->directory = slurm_printf("%s", directory);
@@ -606,10 +609,9 @@ int supervisor_run(const struct words *command)
 	for (uint32_t rank = 1; rank < s.shape.nodes; rank++)
 		if (await_verdict(&s, rank) != 0)
 			return report_failed_start(&s);
-	if (s.request.warning.number && s.request.minutes)
+	if (s.request.warning.number && s.limit_s > 0)
 		s.warning_ms = s.started_ms +
-			       1000 * MAX((int64_t)s.request.minutes * 60 - s.request.warning_s,
-					  EARLIEST_WARNING_S);
+			       1000 * MAX(s.limit_s - s.request.warning_s, EARLIEST_WARNING_S);
 	const int status = s.rank == 0 && start_script(&s) != 0 ? W_EXITCODE(1, 0) : serve(&s);
 
 	/* The script may end before the keeper has noticed a kill. */

@@ -99,7 +99,8 @@ struct spawn_request {
 	/* A msgpack array [name, value, ...]. The values become open files, from fd 3. */
 	struct bytes secrets;
 	struct bytes files; /* an encoded struct job_files; empty if the job has none */
-	bool has_image;     /* `argv` starts with IMAGE_HELPER_PATH */
+	bool is_wrapped;    /* `argv` executes IMAGE_HELPER_PATH */
+	bool has_image;
 
 	/* For the helper of a session (sched/proto/session_protocol.h); otherwise zero. */
 	struct id job, session;

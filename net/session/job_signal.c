@@ -29,8 +29,8 @@ static bool is_helper(pid_t pid)
 			    strncmp(program, "/witan-image", 12) == 0));
 }
 
-/* The shell that sends the signal of `warn_before`. It cannot ignore SIGTERM instead, because a
- * cancelled job would then wait for it. */
+/* The shell that sends the signal of `warn_before` in mixed versions. It cannot ignore SIGTERM,
+ * because a cancelled job would then wait for it. */
 static bool is_timer(pid_t pid)
 {
 	static const char expected[] = "/bin/sh\0-c\0" WARNING_TIMER_PREFIX;
@@ -40,7 +40,8 @@ static bool is_timer(pid_t pid)
 	return memcmp(arguments, expected, sizeof(expected)) == 0;
 }
 
-/* Until witan-image has entered the container, its children are the tools that pull the image. */
+/* While a supervisor has this name, its children are the tools that pull the image. That of 0.3.0
+ * keeps the name, and enters the container instead. */
 static bool is_pulling_image(pid_t pid)
 {
 	char path[32], name[32];

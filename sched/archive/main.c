@@ -1,5 +1,5 @@
-/* witan-files: everything that needs libarchive. The keeper starts it as a wrapper (wrapper.h), and
- * the CLI as:
+/* witan-files: everything that needs libarchive. The keeper starts it as the supervisor of a job
+ * with files (sched/supervisor), and the CLI as:
  *
  *     witan-files prepare DIRECTORY SIZE TRY PATH...
  *                                              store an upload of up to SIZE bytes (prepare.h)
@@ -12,17 +12,18 @@
  * START and END are the offsets of the entries that the job left as they were uploaded. SUBMITTED
  * is the job's submission time, in microseconds. */
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "core/proto/rpc.h"
+#include "sched/archive/attempt_files.h"
 #include "sched/archive/create.h"
 #include "sched/archive/extract.h"
 #include "sched/archive/prepare.h"
 #include "sched/archive/report.h"
-#include "sched/archive/wrapper.h"
 #include "sched/proto/job_files.h"
 
 static bool enter(const char *directory)
@@ -60,13 +61,29 @@ static bool unpack(int argc, char **argv)
 	return ok;
 }
 
+/* Where the arguments would start witan-image as a second supervisor, this one takes over its plan. */
+static int supervise_job(char **argv)
+{
+	static struct job_plan plan;
+
+	plan.command = argv;
+	if (strcmp(argv[0], IMAGE_HELPER_PATH) == 0 && argv[1] && strcmp(argv[1], "run") == 0) {
+		close(IMAGE_HELPER_FD);
+		if (!plan_read_arguments(&plan, argv + 2))
+			return EXIT_RUN_FAILED;
+	}
+	if (!plan_take_variables(&plan.files))
+		return EXIT_RUN_FAILED;
+	if (fcntl(FILES_SAVE_FD, F_GETFD) < 0) /* an older keeper */
+		plan.files.checkpoint = NULL;
+	supervise(&plan, &attempt_file_steps);
+}
+
 int main(int argc, char **argv)
 {
-	const char *plan = getenv(FILES_VARIABLE);
-
 	(void)!sodium_init(); /* selects the fastest BLAKE2b */
-	if (plan && argc > 0)
-		return wrapper_run(plan, argv);
+	if (getenv(FILES_VARIABLE) && argc > 0)
+		return supervise_job(argv);
 	if (argc >= 6 && (strcmp(argv[1], "prepare") == 0 || strcmp(argv[1], "reread") == 0))
 		return prepare(argv) ? EXIT_OK : EXIT_ERROR;
 	if (argc >= 4 && strcmp(argv[1], "pack") == 0)

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -60,24 +61,6 @@ bool cache_open(struct cache *cache, const char *directory, const char *owner, u
 	       report("cannot create the image cache in %s: %s", directory, strerror(errno));
 }
 
-/* Fails with ENOENT also if the directory was removed or renamed before the lock was granted. */
-static int lock_directory(int parent, const char *name, int operation)
-{
-	const int fd = directory_open(parent, name);
-	struct stat locked, named;
-
-	if (fd < 0)
-		return -1;
-	if (flock(fd, operation) == 0 && fstat(fd, &locked) == 0 &&
-	    fstatat(parent, name, &named, AT_SYMLINK_NOFOLLOW) == 0) {
-		if (locked.st_ino == named.st_ino)
-			return fd;
-		errno = ENOENT;
-	}
-	fd_close(fd);
-	return -1;
-}
-
 /* --- Scratch space --- */
 
 bool scratch_open(const struct cache *cache, const char *name, bool wait, struct scratch *out)
@@ -86,7 +69,7 @@ bool scratch_open(const struct cache *cache, const char *name, bool wait, struct
 	do {
 		if (mkdirat(cache->fd, out->name, 0700) != 0 && errno != EEXIST)
 			return false;
-		out->fd = lock_directory(cache->fd, out->name, LOCK_EX | (wait ? 0 : LOCK_NB));
+		out->fd = directory_lock(cache->fd, out->name, LOCK_EX | (wait ? 0 : LOCK_NB));
 	} while (out->fd < 0 && errno == ENOENT);
 	if (out->fd < 0 || tree_empty(out->fd))
 		return out->fd >= 0;
@@ -94,10 +77,16 @@ bool scratch_open(const struct cache *cache, const char *name, bool wait, struct
 	return false;
 }
 
+static void remove_directory(const void *context, int parent, const char *name, int fd)
+{
+	(void)context;
+	if (tree_empty(fd))
+		(void)unlinkat(parent, name, AT_REMOVEDIR);
+}
+
 static void remove_locked(const struct cache *cache, int fd, const char *name)
 {
-	if (tree_empty(fd))
-		(void)unlinkat(cache->fd, name, AT_REMOVEDIR);
+	remove_directory(NULL, cache->fd, name, fd);
 	close(fd);
 }
 
@@ -108,25 +97,45 @@ void scratch_remove(const struct cache *cache, const struct scratch *scratch)
 
 void cache_sweep(const struct cache *cache)
 {
-	DIR *directory = opendir(fd_path(cache->fd, "").s);
+	image_scratch_sweep(cache->fd, ".", remove_directory, NULL);
+}
 
-	for (const struct dirent *entry; directory && (entry = readdir(directory));) {
-		if (strncmp(entry->d_name, SCRATCH_PREFIX, strlen(SCRATCH_PREFIX)) != 0)
-			continue;
-		const int fd = lock_directory(cache->fd, entry->d_name, LOCK_EX | LOCK_NB);
+/* With the account's rights, because its other jobs can change the tree meanwhile. */
+static void sweep_account(int parent, const char *name)
+{
+	const int fd = openat(parent, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	struct stat st;
 
-		if (fd >= 0)
-			remove_locked(cache, fd, entry->d_name);
+	if (fd < 0)
+		return;
+	if (fstat(fd, &st) == 0) {
+		(void)setfsuid(st.st_uid);
+		if ((uid_t)setfsuid((uid_t)-1) == st.st_uid) /* that only returns the current one */
+			image_scratch_sweep_account(fd, ".", remove_directory, NULL);
+		(void)setfsuid(geteuid());
 	}
-	if (directory)
-		closedir(directory);
+	close(fd);
+}
+
+bool cache_sweep_accounts(const char *path)
+{
+	DIR *accounts = directory_list(AT_FDCWD, path);
+
+	if (!accounts)
+		return report("cannot open %s: %s", path, strerror(errno));
+	(void)!chdir("/"); /* tree_empty() returns to this directory, as each account */
+	for (const struct dirent *entry; (entry = readdir(accounts));)
+		if (entry->d_name[0] != '.')
+			sweep_account(dirfd(accounts), entry->d_name);
+	closedir(accounts);
+	return true;
 }
 
 /* --- Images --- */
 
 int cache_use(const struct cache *cache, const char *key)
 {
-	const int fd = lock_directory(cache->fd, key, LOCK_SH);
+	const int fd = directory_lock(cache->fd, key, LOCK_SH);
 
 	if (fd >= 0)
 		(void)futimens(fd, NULL);
@@ -136,7 +145,7 @@ int cache_use(const struct cache *cache, const char *key)
 int cache_add(const struct cache *cache, const struct scratch *scratch, const char *name,
 	      const char *key, uint64_t size)
 {
-	const int fd = lock_directory(scratch->fd, name, LOCK_SH);
+	const int fd = directory_lock(scratch->fd, name, LOCK_SH);
 	char text[24];
 
 	snprintf(text, sizeof(text), "%" PRIu64, size);
@@ -150,7 +159,7 @@ int cache_add(const struct cache *cache, const struct scratch *scratch, const ch
 
 static bool evict(const struct cache *cache, const char *key)
 {
-	const int fd = lock_directory(cache->fd, key, LOCK_EX | LOCK_NB);
+	const int fd = directory_lock(cache->fd, key, LOCK_EX | LOCK_NB);
 	char name[128];
 
 	if (fd < 0)

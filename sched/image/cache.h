@@ -11,10 +11,10 @@
 #include <stdint.h>
 
 #include "core/base/bytes.h"
+#include "sched/keeper/os/image_scratch.h"
 
-#define IMAGE_ROOT     "rootfs"
-#define IMAGE_CONFIG   "config.json"
-#define SCRATCH_PREFIX "tmp."
+#define IMAGE_ROOT   "rootfs"
+#define IMAGE_CONFIG "config.json"
 
 struct cache {
 	int fd;
@@ -48,6 +48,9 @@ uint32_t cache_trim(const struct cache *cache, uint64_t limit);
 void cache_trim_if_due(const struct cache *cache);
 /* Remove the scratch space of processes that were killed. */
 void cache_sweep(const struct cache *cache);
+/* The same for all caches in the accounts' directories in `path`. Needs CAP_SETUID for other
+ * accounts. Reports a failure. */
+bool cache_sweep_accounts(const char *path);
 
 /* Lock an empty directory. Without `wait`, fails with EWOULDBLOCK if another process has it. */
 bool scratch_open(const struct cache *cache, const char *name, bool wait, struct scratch *out);

@@ -6,7 +6,7 @@
 
 #include "core/base/must.h"
 #include "sched/image/cdi.h"
-#include "sched/image/source.h"
+#include "sched/proto/job_image.h"
 
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
@@ -34,7 +34,6 @@ bool contents_prepare(const struct image_config *config, const struct image_user
 	binds_add(binds, BYTES("/sys"), BYTES("/sys"), false);
 	binds_add(binds, BYTES("."), BYTES(CONTAINER_JOB_DIRECTORY), false);
 
-	source_drop_login();
 	unsetenv(IMAGE_CACHE_VARIABLE);
 	unsetenv(IMAGE_QUOTA_VARIABLE);
 	add_image_variables(config);

@@ -18,11 +18,6 @@ struct fd_path fd_path(int fd, const char *name)
 	return path;
 }
 
-int directory_open(int parent, const char *name)
-{
-	return openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-}
-
 bool file_read_at(int directory, const char *name, struct buffer *out)
 {
 	const int fd = openat(directory, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);

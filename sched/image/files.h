@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include "core/base/bytes.h"
+#include "core/os/directory.h"
 
 struct fd_path {
 	char s[320];
@@ -12,7 +13,6 @@ struct fd_path {
 
 /* A path to the descriptor, and then to `name` in it unless that is "". */
 struct fd_path fd_path(int fd, const char *name);
-int directory_open(int parent, const char *name);
 /* Append the file to `out`. */
 bool file_read_at(int directory, const char *name, struct buffer *out);
 /* Replace whatever has that name by a file. */

@@ -1,19 +1,17 @@
-/* Adds variables to the job's environment, and output files and a timer to its command. */
+/* Adds variables to the job's environment, and works out its output files and warning. */
 #include "sched/job/launch.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/signal_name.h"
 #include "sched/proto/session_spec.h"
-
-#define SHELL_ARGUMENTS 6u
 
 void launch_add(struct launch_variables *variables, const char *format, ...)
 {
@@ -75,9 +73,8 @@ struct bytes launch_environment(const struct job *job, struct launch_variables *
 	return count > ARGV_MAX ? job->spec.env : buffer_bytes(scratch);
 }
 
-struct output_path {
-	char s[sizeof(((struct job_spec *)0)->stdout_path) / 2 * ID_TEXT_LEN];
-};
+static_assert(sizeof(((struct job_spec *)0)->stdout_path) / 2 * ID_TEXT_LEN <= OUTPUT_PATH_MAX,
+	      "an expanded path must fit");
 
 /* Replace %j, %n, %i and %%. Returns false for any other %. */
 static bool expand(const char *pattern, const struct job *job, uint32_t number,
@@ -105,11 +102,6 @@ static bool expand(const char *pattern, const struct job *job, uint32_t number,
 	return true;
 }
 
-bool launch_needs_shell(const struct job_spec *spec)
-{
-	return spec->stdout_path[0] || spec->stderr_path[0] || spec->warn_before_ms > 0;
-}
-
 static uint64_t timeout_ms(const struct job_spec *spec, uint32_t step)
 {
 	const uint64_t own_ms = job_spec_step(spec, step).timeout_ms;
@@ -124,10 +116,8 @@ const char *launch_check_spec(const struct job_spec *spec)
 
 	if (spec->warn_signal && !spec->warn_before_ms)
 		return "`warn_signal` needs `warn_before`";
-	if (!launch_needs_shell(spec))
+	if (!spec->stdout_path[0] && !spec->stderr_path[0] && spec->warn_before_ms == 0)
 		return NULL;
-	if (spec->exec_options.image.reference[0] && spec->warn_before_ms > 0)
-		return "a job with an image cannot have `warn_before`";
 	if (!expand(spec->stdout_path, &example, 0, &path) ||
 	    !expand(spec->stderr_path, &example, 0, &path))
 		return "an output file's name may contain only %j (id), %n (number), %i (index) "
@@ -136,7 +126,7 @@ const char *launch_check_spec(const struct job_spec *spec)
 		struct unpack u;
 
 		unpack_init(&u, job_spec_step(spec, i).command);
-		if (unpack_array(&u, 0) + SHELL_ARGUMENTS > JOB_ARGUMENTS_MAX)
+		if (unpack_array(&u, 0) + LAUNCH_SHELL_WORDS > JOB_ARGUMENTS_MAX)
 			return "a job with output files or `warn_before` has at most 65,530 "
 			       "arguments";
 		if (spec->warn_before_ms > 0 && timeout_ms(spec, i) <= spec->warn_before_ms)
@@ -145,40 +135,50 @@ const char *launch_check_spec(const struct job_spec *spec)
 	return NULL;
 }
 
-struct bytes launch_command(const struct job *job, uint32_t number, struct bytes command,
-			    struct buffer *scratch)
+struct supervision launch_supervision(const struct job *job, uint32_t number,
+				      struct output_path paths[2])
 {
 	const struct job_spec *spec = &job->spec;
-	struct output_path out, err;
+	struct supervision supervision = {.warn_signal = spec->warn_signal};
+
+	if (expand(spec->stdout_path, job, number, &paths[0]))
+		supervision.stdout_path = bytes_str(paths[0].s);
+	if (expand(spec->stderr_path, job, number, &paths[1]))
+		supervision.stderr_path = bytes_str(paths[1].s);
+	if (spec->warn_before_ms > 0 && timeout_ms(spec, job->step) > spec->warn_before_ms)
+		supervision.warn_after_ms = timeout_ms(spec, job->step) - spec->warn_before_ms;
+	return supervision;
+}
+
+struct bytes launch_through_shell(const struct supervision *supervision, struct bytes command,
+				  struct buffer *scratch)
+{
+	const uint64_t delay_ms = supervision->warn_after_ms;
 	char script[192], timer[112] = "";
 	struct unpack u;
 	struct pack p;
 
-	if (!launch_needs_shell(spec) || !expand(spec->stdout_path, job, number, &out) ||
-	    !expand(spec->stderr_path, job, number, &err))
-		return command;
-	const uint64_t limit_ms = timeout_ms(spec, job->step);
-	const uint64_t delay_ms = limit_ms - MIN(limit_ms, spec->warn_before_ms);
-
 	/* The timer is an orphan, so that the command has no child that it does not know of. */
-	if (spec->warn_before_ms > 0)
+	if (delay_ms > 0)
 		snprintf(timer, sizeof(timer),
 			 WARNING_TIMER_PREFIX "%" PRIu64
 					      ".%03u && kill -s %s $$) >/dev/null 2>&1 & ); ",
 			 delay_ms / 1000, (unsigned)(delay_ms % 1000),
-			 signal_names[spec->warn_signal]);
-	/* Appending loses nothing when attempts, steps or both streams share a file. */
+			 signal_names[supervision->warn_signal]);
 	snprintf(script, sizeof(script), "%sexec%s%s; shift 2; exec \"$@\"", timer,
-		 out.s[0] ? " >>\"$1\"" : "", err.s[0] ? " 2>>\"$2\"" : "");
-	const char *const arguments[SHELL_ARGUMENTS] = {"/bin/sh", "-c",  script,
-							"witan",   out.s, err.s};
+		 supervision->stdout_path.len > 0 ? " >>\"$1\"" : "",
+		 supervision->stderr_path.len > 0 ? " 2>>\"$2\"" : "");
+	const struct bytes arguments[LAUNCH_SHELL_WORDS] = {
+		BYTES("/bin/sh"),         BYTES("-c"),
+		bytes_str(script),        BYTES("witan"),
+		supervision->stdout_path, supervision->stderr_path};
 
 	buffer_clear(scratch);
 	pack_init(&p, scratch);
 	unpack_init(&u, command);
-	pack_array(&p, SHELL_ARGUMENTS + unpack_array(&u, 1));
-	for (uint32_t i = 0; i < SHELL_ARGUMENTS; i++)
-		pack_str(&p, arguments[i]);
+	pack_array(&p, LAUNCH_SHELL_WORDS + unpack_array(&u, 1));
+	for (uint32_t i = 0; i < LAUNCH_SHELL_WORDS; i++)
+		pack_text(&p, arguments[i]);
 	pack_raw(&p, u.remaining);
 	must(pack_err(&p) == OK);
 	return buffer_bytes(scratch);

@@ -4,6 +4,12 @@
 
 #include "sched/job/job.h"
 
+#define LAUNCH_SHELL_WORDS 6u
+
+struct output_path {
+	char s[OUTPUT_PATH_MAX];
+};
+
 struct launch_variables {
 	char *entries[LAUNCH_VARIABLES_MAX]; /* owned; NAME=value */
 	uint32_t count;
@@ -17,11 +23,14 @@ void launch_add(struct launch_variables *variables, const char *format, ...)
 /* The job's environment with `added`, which replace its own, and are freed. */
 struct bytes launch_environment(const struct job *job, struct launch_variables *added,
 				struct buffer *scratch);
-/* If the job has output files or `warn_before`, a shell that sets them up and executes `command`.
- * Both thus have the job's rights, and no more. */
-struct bytes launch_command(const struct job *job, uint32_t number, struct bytes command,
-			    struct buffer *scratch);
-bool launch_needs_shell(const struct job_spec *spec);
+/* For a worker without EXEC_CAP_SUPERVISION: a shell that opens the output files, starts a timer
+ * and executes `command`. It takes LAUNCH_SHELL_WORDS arguments. */
+struct bytes launch_through_shell(const struct supervision *supervision, struct bytes command,
+				  struct buffer *scratch);
+
+/* The result borrows from `paths`. */
+struct supervision launch_supervision(const struct job *job, uint32_t number,
+				      struct output_path paths[2]);
 /* Returns NULL, or why the spec's output files or warning are invalid. */
 const char *launch_check_spec(const struct job_spec *spec);
 

@@ -417,7 +417,9 @@ uint32_t job_spec_schema_version(const struct job_spec *spec)
 {
 	uint32_t version = spec->steps.len > 0 ? SCHEMA_STEPS : SCHEMA_INITIAL;
 
-	if (job_spec_has_certified_constraint(spec))
+	if (spec->warn_before_ms > 0 && spec->exec_options.image.reference[0])
+		version = SCHEMA_SUPERVISION;
+	else if (job_spec_has_certified_constraint(spec))
 		version = SCHEMA_CERTIFIED;
 	else if (spec->exec_options.files.inputs.text.len > 0)
 		version = SCHEMA_PIPELINES;
@@ -435,8 +437,13 @@ uint32_t job_spec_schema_version(const struct job_spec *spec)
 uint32_t job_spec_required_capabilities(const struct job_spec *spec)
 {
 	const bool has_line = spec->lines.count > 0 || job_spec_line(spec).len > 0;
+	/* The shell of launch.h cannot reach into a container, and would lose the checkpoint. */
+	const bool needs_supervision =
+		spec->warn_before_ms > 0 &&
+		(spec->exec_options.image.reference[0] || spec->checkpoint[0]);
 
 	return exec_options_required_capabilities(&spec->exec_options) |
+	       (needs_supervision ? EXEC_CAP_SUPERVISION : 0u) |
 	       (spec->terminal[0] ? EXEC_CAP_SESSIONS : 0u) |
 	       exec_options_path_capabilities(&spec->exec_options.files, spec->checkpoint[0]) |
 	       (has_line || is_large(spec) ? EXEC_CAP_LARGE_JOBS : 0u);

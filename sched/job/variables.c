@@ -1,12 +1,10 @@
-/* Lists what the director, the worker and the shell of launch.c do to a job's variables. */
+/* Lists what the director and the worker do to a job's variables. */
 #include "sched/job/variables.h"
 
-#include <ctype.h>
 #include <stdio.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
-#include "sched/job/launch.h"
 #include "sched/proto/reserved_variables.h"
 
 #define NAMES_LISTED_MAX 32u
@@ -18,10 +16,9 @@
 #define TASK_NAMES                                                                                 \
 	"WITAN_NODES WITAN_IPS RANK WORLD_SIZE LOCAL_RANK LOCAL_WORLD_SIZE NODE_RANK MASTER_ADDR " \
 	"MASTER_PORT PET_NNODES PET_NODE_RANK PET_MASTER_ADDR PET_MASTER_PORT"
-#define GPU_NAMES   "CUDA_VISIBLE_DEVICES ROCR_VISIBLE_DEVICES"
-#define SHELL_NAMES "IFS OPTIND PPID PWD"
+#define GPU_NAMES "CUDA_VISIBLE_DEVICES ROCR_VISIBLE_DEVICES"
 
-enum fate { PASSED, RESERVED, REPLACED, LOST_IN_SHELL };
+enum fate { PASSED, RESERVED, REPLACED };
 
 static struct bytes name_of(struct bytes entry)
 {
@@ -60,25 +57,12 @@ static bool is_replaced(const struct job_spec *spec, struct bytes name)
 	return is_listed(name, "WITAN_NUMBER");
 }
 
-static bool survives_shell(struct bytes name)
-{
-	for (size_t i = 0; i < name.len; i++) {
-		const uint8_t c = name.data[i];
-
-		if (c != '_' && !isalpha(c) && (i == 0 || !isdigit(c)))
-			return false;
-	}
-	return !is_listed(name, SHELL_NAMES);
-}
-
 static enum fate fate_of(const struct job_spec *spec, struct bytes entry)
 {
 	if (variable_is_reserved(entry))
 		return RESERVED;
 	if (is_replaced(spec, name_of(entry)))
 		return REPLACED;
-	if (launch_needs_shell(spec) && !survives_shell(name_of(entry)))
-		return LOST_IN_SHELL;
 	return PASSED;
 }
 
@@ -139,8 +123,5 @@ bool job_variables_check(const struct job_spec *spec, struct buffer *text)
 		return false;
 	}
 	describe(spec, REPLACED, " to the job, which gets its own values from witan\n", text);
-	describe(spec, LOST_IN_SHELL,
-		 " to the job: with output files or `warn_before`, it starts through /bin/sh\n",
-		 text);
 	return true;
 }

@@ -377,39 +377,41 @@ static struct bytes encode_files(struct keeper *k, const struct job_files *files
 }
 
 static void emit_spawn(struct keeper *k, const struct slot *slot,
-		       const struct keeper_message *message, struct outbox *outbox)
+		       const struct keeper_message *message, uint64_t now_us, struct outbox *outbox)
 {
 	char cgroup[KEEPER_TEXT_MAX];
-	const char **argv = exec_command_decode(message->spawn.argv, &message->spawn.options);
+	const char **argv =
+		exec_command_decode(message->spawn.argv, &message->spawn.options, now_us);
 	const char **env = exec_strings_decode(message->spawn.env, 0);
 	const struct session_spec *session = &message->spawn.options.session;
 	const char **helper_argv = session->kind ? session_argv(session, slot->pid, argv) : NULL;
 
 	slot_cgroup_path(k, slot, cgroup);
-	struct spawn_request request = {.token = (uint64_t)(slot - k->slots),
-					.argv = helper_argv ? helper_argv : argv,
-					.job = slot->attempt.job,
-					.session = session->id,
-					.joins_attempt = session_joins_attempt(session),
-					.only_signals = session->kind == SESSION_SIGNAL,
-					.env = env,
-					.directory = message->spawn.directory,
-					.user = message->spawn.user,
-					.stdout_path = message->spawn.out_path,
-					.stderr_path = message->spawn.err_path,
-					.cgroup = cgroup,
-					.max_output = message->spawn.max_output,
-					.start_deadline_us = needs_lease(slot) ? k->lease_expires_us
-									       : UINT64_MAX,
-					.create_workdir = message->spawn.create_workdir,
-					.require_workdir = message->spawn.require_workdir,
-					.memory = message->spawn.options.limits.memory,
-					.cpu_percent = message->spawn.options.limits.cpu_percent,
-					.processes = message->spawn.options.limits.processes,
-					.has_image = message->spawn.options.image.reference[0],
-					.launch_order = message->spawn.launch_order,
-					.secrets = message->spawn.options.secrets,
-					.files = encode_files(k, &message->spawn.options.files)};
+	struct spawn_request request = {
+		.token = (uint64_t)(slot - k->slots),
+		.argv = helper_argv ? helper_argv : argv,
+		.job = slot->attempt.job,
+		.session = session->id,
+		.joins_attempt = session_joins_attempt(session),
+		.only_signals = session->kind == SESSION_SIGNAL,
+		.env = env,
+		.directory = message->spawn.directory,
+		.user = message->spawn.user,
+		.stdout_path = message->spawn.out_path,
+		.stderr_path = message->spawn.err_path,
+		.cgroup = cgroup,
+		.max_output = message->spawn.max_output,
+		.start_deadline_us = needs_lease(slot) ? k->lease_expires_us : UINT64_MAX,
+		.create_workdir = message->spawn.create_workdir,
+		.require_workdir = message->spawn.require_workdir,
+		.memory = message->spawn.options.limits.memory,
+		.cpu_percent = message->spawn.options.limits.cpu_percent,
+		.processes = message->spawn.options.limits.processes,
+		.is_wrapped = exec_command_is_wrapped(&message->spawn.options),
+		.has_image = message->spawn.options.image.reference[0],
+		.launch_order = message->spawn.launch_order,
+		.secrets = message->spawn.options.secrets,
+		.files = encode_files(k, &message->spawn.options.files)};
 	memcpy(request.isolated_owner, message->spawn.isolated_owner,
 	       sizeof(request.isolated_owner));
 	request.denied_gpus = message->spawn.denied_gpus;
@@ -426,7 +428,7 @@ static void handle_spawn(struct keeper *k, const struct keeper_message *message,
 
 	if (session_joins_attempt(&message->spawn.options.session)) {
 		if (slot != NULL && slot->state == SLOT_RUNNING)
-			emit_spawn(k, slot, message, outbox);
+			emit_spawn(k, slot, message, event->now_us, outbox);
 		return;
 	}
 	if (slot != NULL) { /* duplicate: repeat the outcome (invariant 1) */
@@ -467,7 +469,7 @@ static void handle_spawn(struct keeper *k, const struct keeper_message *message,
 	slot->memory_limit = message->spawn.options.limits.memory;
 	if (message->spawn.timeout_ms > 0 && message->spawn.timeout_ms < TIMEOUT_MAX_MS)
 		slot->run_deadline_us = event->now_us + message->spawn.timeout_ms * 1000;
-	emit_spawn(k, slot, message, outbox);
+	emit_spawn(k, slot, message, event->now_us, outbox);
 }
 
 /* If the spawn failed through no fault of the job, return the reason to refuse it with, so that it

@@ -20,6 +20,7 @@ enum exec_option {
 	EXEC_OPTION_FILES,
 	EXEC_OPTION_SESSION,
 	EXEC_OPTION_IMAGE,
+	EXEC_OPTION_SUPERVISION,
 	EXEC_OPTION_COUNT,
 };
 
@@ -27,7 +28,7 @@ enum exec_option {
 static const uint8_t option_tags[EXEC_OPTION_COUNT] = {
 	[EXEC_OPTION_MEMORY] = 2,   [EXEC_OPTION_CPU] = 3,      [EXEC_OPTION_PROCESSES] = 4,
 	[EXEC_OPTION_SECRETS] = 5,  [EXEC_OPTION_WITHHELD] = 6, [EXEC_OPTION_FILES] = 7,
-	[EXEC_OPTION_SESSION] = 15, [EXEC_OPTION_IMAGE] = 17,
+	[EXEC_OPTION_SESSION] = 15, [EXEC_OPTION_IMAGE] = 17,   [EXEC_OPTION_SUPERVISION] = 18,
 };
 
 struct resource_limits_text resource_limits_text(const struct resource_limits *limits)
@@ -76,6 +77,8 @@ static bool exec_option_is_set(const struct exec_options *options, enum exec_opt
 		return options->session.kind != SESSION_NONE;
 	case EXEC_OPTION_IMAGE:
 		return options->image.reference[0] != '\0';
+	case EXEC_OPTION_SUPERVISION:
+		return supervision_any(&options->supervision);
 	case EXEC_OPTION_COUNT:
 		break;
 	}
@@ -100,6 +103,8 @@ static void exec_option_encode(struct pack *p, const struct exec_options *option
 		session_spec_encode(p, &options->session);
 	else if (option == EXEC_OPTION_IMAGE)
 		job_image_encode(p, &options->image);
+	else if (option == EXEC_OPTION_SUPERVISION)
+		supervision_encode(p, &options->supervision);
 	else
 		pack_bool(p, true);
 }
@@ -122,6 +127,8 @@ static void exec_option_decode(struct unpack *u, enum exec_option option,
 		session_spec_decode(u, &options->session);
 	else if (option == EXEC_OPTION_IMAGE)
 		job_image_decode(u, &options->image);
+	else if (option == EXEC_OPTION_SUPERVISION)
+		supervision_decode(u, &options->supervision);
 	else
 		options->secrets_omitted = unpack_bool(u);
 	if (unpack_err(u) == OK && !exec_option_is_set(options, option))
@@ -168,6 +175,7 @@ uint32_t exec_options_required_capabilities(const struct exec_options *options)
 	       (options->session.kind != SESSION_NONE ? EXEC_CAP_SESSIONS : 0u) |
 	       (options->files.upload.parts_size > 0 ? EXEC_CAP_UPLOAD_PARTS : 0u) |
 	       (options->image.reference[0] ? EXEC_CAPS_IMAGE : 0u) |
+	       (supervision_any(&options->supervision) ? EXEC_CAP_SUPERVISION : 0u) |
 	       exec_options_path_capabilities(&options->files,
 					      options->files.checkpoint.path.len > 0) |
 	       (options->secrets.len > 0 || options->secrets_omitted ? EXEC_CAP_SECRETS : 0u);
@@ -195,6 +203,8 @@ const char *exec_options_reject_reason(const struct exec_options *options, uint3
 	if (missing & EXEC_CAP_EXACT_PATHS)
 		return "the worker's version would mix the job's files with its "
 		       "input" UPGRADE_ADVICE;
+	if (missing & EXEC_CAP_SUPERVISION)
+		return "the worker lacks witan-image, or runs an older version" UPGRADE_ADVICE;
 	if (missing && capabilities == 0)
 		return "the worker's version does not support limits or secrets; upgrade it";
 	if (missing & EXEC_CAP_MEMORY)

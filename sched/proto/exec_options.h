@@ -19,6 +19,7 @@
 #include "sched/proto/job_files.h"
 #include "sched/proto/job_image.h"
 #include "sched/proto/session_spec.h"
+#include "sched/proto/supervision.h"
 
 /* Zero means unlimited. */
 struct resource_limits {
@@ -41,6 +42,7 @@ struct exec_options {
 	struct job_files files;
 	struct session_spec session;
 	struct job_image image;
+	struct supervision supervision;
 };
 
 /* Capability bits: the options that a worker can enforce. */
@@ -60,6 +62,7 @@ enum {
 	EXEC_CAP_CHECKPOINTS = 1 << 20,
 	/* A checkpoint replaces its path, and wildcards leave out untouched inputs. */
 	EXEC_CAP_EXACT_PATHS = 1 << 21,
+	EXEC_CAP_SUPERVISION = 1 << 22,
 	/* Not options: the launcher starts jobs as their submitters, or as root. */
 	EXEC_CAP_ACCOUNTS = 1 << 11,
 	EXEC_CAP_ROOT = 1 << 12,

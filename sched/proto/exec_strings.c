@@ -1,18 +1,26 @@
 /* Decodes argument and environment lists. */
 #include "sched/proto/exec_strings.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/pack.h"
+#include "core/base/signal_name.h"
 
-const char **exec_strings_decode(struct bytes packed, uint32_t spare)
+/* The items of an array, without its header. */
+struct words {
+	struct pack pack;
+	uint32_t count;
+};
+
+static const char **decode_items(struct bytes packed, uint32_t count, uint32_t spare)
 {
 	struct unpack u;
 
 	unpack_init(&u, packed);
-	uint32_t count = unpack_array(&u, 0);
 	const char **list = malloc((count + spare + 1) * sizeof(*list) + packed.len + count);
 	must(list != NULL);
 	char *text = (char *)(list + count + spare + 1);
@@ -30,16 +38,107 @@ const char **exec_strings_decode(struct bytes packed, uint32_t spare)
 	return list;
 }
 
-const char **exec_command_decode(struct bytes command, const struct exec_options *options)
+const char **exec_strings_decode(struct bytes packed, uint32_t spare)
 {
-	struct buffer wrapped;
+	struct unpack u;
 
-	if (!options->image.reference[0])
+	unpack_init(&u, packed);
+	const uint32_t count = unpack_array(&u, 0);
+
+	must(unpack_err(&u) == OK);
+	return decode_items(u.remaining, count, spare);
+}
+
+/* --- The supervisor's arguments, which sched/supervisor/plan.c reads --- */
+
+static void add_word(struct words *words, struct bytes word)
+{
+	pack_text(&words->pack, word);
+	words->count++;
+}
+
+/* An empty value is the default. */
+static void add_option(struct words *words, const char *name, struct bytes value)
+{
+	if (value.len == 0)
+		return;
+	add_word(words, bytes_str(name));
+	add_word(words, value);
+}
+
+static void add_number(struct words *words, const char *name, uint64_t value)
+{
+	char text[24];
+
+	snprintf(text, sizeof(text), "%" PRIu64, value);
+	add_option(words, name, bytes_str(text));
+}
+
+static void add_image(struct words *words, const struct job_image *image)
+{
+	struct unpack mounts;
+
+	add_word(words, bytes_str(image->reference));
+	add_option(words, "--entrypoint", bytes_str(image->entrypoint));
+	add_option(words, "--workdir", bytes_str(image->workdir));
+	add_option(words, "--owner", bytes_str(image->owner));
+	if (image->uses_job_directory)
+		add_word(words, BYTES("--job-directory"));
+	if (image->mounts.len == 0)
+		return;
+	unpack_init(&mounts, image->mounts);
+	for (uint32_t left = unpack_array(&mounts, 0); left > 0; left--)
+		add_option(words, "--mount", unpack_text(&mounts, IMAGE_MOUNTS_SIZE));
+}
+
+static void add_supervision(struct words *words, const struct supervision *supervision,
+			    uint64_t now_us)
+{
+	add_option(words, "--stdout-file", supervision->stdout_path);
+	add_option(words, "--stderr-file", supervision->stderr_path);
+	if (supervision->warn_after_ms == 0)
+		return;
+	add_number(words, "--started", now_us / 1000);
+	add_number(words, "--warn-after", supervision->warn_after_ms);
+	add_option(words, "--warn-signal", bytes_str(signal_names[supervision->warn_signal]));
+}
+
+static const char *mode_of(const struct exec_options *options)
+{
+	if (options->image.resolve_only)
+		return "resolve";
+	return session_joins_attempt(&options->session) ? "join" : "run";
+}
+
+bool exec_command_is_wrapped(const struct exec_options *options)
+{
+	return options->image.reference[0] || supervision_any(&options->supervision);
+}
+
+const char **exec_command_decode(struct bytes command, const struct exec_options *options,
+				 uint64_t now_us)
+{
+	struct words words = {0};
+	struct buffer wrapped;
+	struct unpack u;
+
+	if (!exec_command_is_wrapped(options))
 		return exec_strings_decode(command, 0);
 	buffer_init(&wrapped, 2 * (size_t)KEEPER_FRAME_MAX);
-	job_image_wrap_command(&options->image, command, session_joins_attempt(&options->session),
-			       &wrapped);
-	const char **argv = exec_strings_decode(buffer_bytes(&wrapped), 0);
+	pack_init(&words.pack, &wrapped);
+	unpack_init(&u, command);
+	uint32_t left = unpack_array(&u, 1);
+
+	for (; left > 1 && words.count < options->image.outer_words; left--)
+		add_word(&words, unpack_text(&u, JOB_TEXT_MAX));
+	add_word(&words, BYTES(IMAGE_HELPER_PATH));
+	add_word(&words, bytes_str(mode_of(options)));
+	add_image(&words, &options->image);
+	add_supervision(&words, &options->supervision, now_us);
+	add_word(&words, BYTES("--"));
+	pack_raw(&words.pack, u.remaining);
+	must(pack_err(&words.pack) == OK);
+	const char **argv = decode_items(buffer_bytes(&wrapped), words.count + left, 0);
 
 	buffer_fini(&wrapped);
 	return argv;

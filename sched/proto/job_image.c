@@ -187,38 +187,3 @@ void job_image_decode(struct unpack *u, struct job_image *out)
 	if (unpack_err(u) == OK && job_image_validate(out))
 		unpack_fail(u, ERR_MALFORMED);
 }
-
-void job_image_wrap_command(const struct job_image *image, struct bytes command, bool joins,
-			    struct buffer *out)
-{
-	const char *const words[] = {
-		IMAGE_HELPER_PATH, image->resolve_only ? "resolve" : joins ? "join" : "run",
-		image->reference,  "--entrypoint",
-		image->entrypoint, "--workdir",
-		image->workdir,    "--owner",
-		image->owner};
-	const uint32_t word_count = sizeof(words) / sizeof(*words);
-	struct unpack mounts, argv;
-	struct pack p;
-
-	unpack_init(&mounts, image->mounts);
-	unpack_init(&argv, command);
-	const uint32_t mount_count = image->mounts.len > 0 ? unpack_array(&mounts, 0) : 0;
-	const uint32_t argc = unpack_array(&argv, 1);
-
-	pack_init(&p, out);
-	pack_array(&p, word_count + 1 + image->uses_job_directory + 2 * mount_count + argc);
-	for (uint32_t i = 0; i < image->outer_words && i + 1 < argc; i++)
-		pack_text(&p, unpack_text(&argv, JOB_TEXT_MAX));
-	for (uint32_t i = 0; i < word_count; i++)
-		pack_str(&p, words[i]);
-	if (image->uses_job_directory)
-		pack_str(&p, "--job-directory");
-	for (uint32_t i = 0; i < mount_count; i++) {
-		pack_str(&p, "--mount");
-		pack_text(&p, unpack_text(&mounts, IMAGE_MOUNTS_SIZE));
-	}
-	pack_str(&p, "--");
-	pack_raw(&p, argv.remaining);
-	must(pack_err(&p) == OK);
-}

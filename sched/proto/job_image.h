@@ -1,5 +1,4 @@
-/* The container image of a job, and the command line of the helper that runs it. See
- * sched/image/README.md. */
+/* The container image of a job. See sched/image/README.md. */
 #ifndef SCHED_PROTO_JOB_IMAGE_H
 #define SCHED_PROTO_JOB_IMAGE_H
 
@@ -25,7 +24,7 @@ struct job_image {
 
 	/* Only in assignments. */
 	char owner[80]; /* names the cache */
-	/* The command's first words run outside the image, and execute the rest. */
+	/* The command's first words are the shell of sched/job/launch.h, which runs outside the image. */
 	uint32_t outer_words;
 	bool resolve_only;       /* print the digest, and run nothing */
 	bool uses_job_directory; /* the job has files there, or has named it */
@@ -74,10 +73,5 @@ void job_image_decode(struct unpack *u, struct job_image *out);
 #define IMAGE_CACHE_VARIABLE "WITAN_IMAGE_CACHE"
 /* From the worker: image_cache_max, in bytes. */
 #define IMAGE_QUOTA_VARIABLE "WITAN_IMAGE_CACHE_MAX"
-
-/* Encode the argv that runs `command`, an encoded argv, in the image. With `joins`, it runs in the
- * container that the attempt already has. */
-void job_image_wrap_command(const struct job_image *image, struct bytes command, bool joins,
-			    struct buffer *out);
 
 #endif

@@ -4,7 +4,7 @@
 
 #include "core/base/pack.h"
 
-/* How the script of a job with `warn_before` begins. SESSION_SIGNAL spares the timer by this. */
+/* How the script of sched/job/launch.h begins. SESSION_SIGNAL spares the timer by this. */
 #define WARNING_TIMER_PREFIX "( (sleep "
 
 /* Wire format. */

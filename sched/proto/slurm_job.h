@@ -6,6 +6,9 @@
 #define SLURM_JOB_PROGRAM "witan-slurm"
 #define SLURM_SECRET      "SLURM" /* every such job has a secret of this name */
 
+/* From the director: the timeout in seconds, which may come from the owner's limits. */
+#define SLURM_TIMEOUT_VARIABLE "SLURM_WITAN_TIMEOUT"
+
 /* In the job's own directory: the script's directory and then its variables, each ended by a NUL. */
 #define SLURM_SESSION_FILE     "slurm_session"
 #define SLURM_SESSION_FILE_MAX (2u << 20)

@@ -71,6 +71,7 @@
 #define SCHEMA_OUTAGE_GRACE   7u
 #define SCHEMA_WORKER_REASONS 7u
 #define SCHEMA_NOTIFICATIONS  7u
+#define SCHEMA_SUPERVISION    7u
 
 /* The version that a worker needs to run the jobs of a cluster at `version`. */
 uint32_t schema_version_for_workers(uint32_t version);

@@ -1,11 +1,12 @@
-/* Image references, mounts and configurations. Whatever is accepted must yield a command line. */
+/* Image references, mounts and configurations. Whatever is accepted must reach the supervisor's plan. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/base/must.h"
 #include "sched/image/config.h"
-#include "sched/proto/job_image.h"
+#include "sched/proto/exec_strings.h"
+#include "sched/supervisor/plan.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -25,23 +26,37 @@ static void check_pinning(struct job_image *image)
 	     bytes_equal(before.tag, after.tag));
 }
 
-static void check_wrapping(const struct job_image *image)
+static void check_plan(const struct exec_options *options)
 {
-	struct buffer argv;
-	struct unpack u;
+	const char **argv = exec_command_decode(IMAGE_COMMAND, options, 0);
+	struct job_plan plan = {0};
+	const bool is_read = plan_read_arguments(&plan, (char **)argv + 2);
 
-	buffer_init(&argv, 1u << 20);
-	job_image_wrap_command(image, IMAGE_COMMAND, false, &argv);
-	unpack_init(&u, buffer_bytes(&argv));
-	for (uint32_t left = unpack_array(&u, 1); left > 0; left--)
-		(void)unpack_text(&u, IMAGE_MOUNTS_SIZE);
-	must(unpack_done(&u));
-	buffer_fini(&argv);
+	must(is_read && !plan.command[0]);
+	must(strcmp(plan.image.reference, options->image.reference) == 0);
+	must(strcmp(plan.image.entrypoint, options->image.entrypoint) == 0);
+	must(bytes_equal(bytes_str(plan.stdout_path ? plan.stdout_path : ""),
+			 options->supervision.stdout_path));
+	must(plan.warn_after_ms == options->supervision.warn_after_ms);
+	free(argv);
+}
+
+/* The words are separated by spaces. */
+static void read_any_plan(struct bytes input)
+{
+	char *text = strndup((const char *)input.data, input.len), *rest = text;
+	char *words[4 * IMAGE_MOUNTS_MAX] = {0};
+
+	for (size_t i = 0; i + 1 < sizeof(words) / sizeof(*words); i++)
+		words[i] = strsep(&rest, " ");
+	(void)plan_read_arguments(&(struct job_plan){0}, words);
+	free(text);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct job_image image = {0};
+	struct supervision supervision = {0};
 	struct image_config config;
 	struct unpack u;
 
@@ -50,8 +65,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	(void)image_mount_parse(bytes_of(data, size), &(struct image_mount){0});
 	unpack_init(&u, bytes_of(data, size));
 	job_image_decode(&u, &image);
+	if (unpack_err(&u) == OK && u.remaining.len > 0)
+		supervision_decode(&u, &supervision);
 	if (unpack_err(&u) == OK && image.reference[0])
-		check_wrapping(&image);
+		check_plan(&(struct exec_options){.image = image, .supervision = supervision});
+	read_any_plan(bytes_of(data, size));
 	if (image_config_parse(bytes_of(data, size), &config)) {
 		free(image_config_argv(&config, "", (char *[]){NULL}));
 		image_config_fini(&config);

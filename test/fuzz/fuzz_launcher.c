@@ -30,7 +30,7 @@ static void check_signed(struct bytes description)
 							.description = description},
 				 &order) == OK);
 	if (launch_check_order(&policy, buffer_bytes(&order), 1, &launch) == NULL) {
-		free(exec_command_decode(launch.assignment.command, &launch.assignment.options));
+		free(exec_command_decode(launch.assignment.command, &launch.assignment.options, 0));
 		job_environment_build(&host, &launch.assignment, launch.order.epoch, "/", &env);
 		free(exec_strings_decode(buffer_bytes(&env), 0));
 	}

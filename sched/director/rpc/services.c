@@ -10,6 +10,7 @@
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/admission.h"
+#include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/schema_upgrade.h"
@@ -123,6 +124,7 @@ static void put_service(struct director *d, const struct rpc_request *request,
 		reply_conflict(d, reply, reason, outbox);
 		return;
 	}
+	limit_checks_default_timeout(d, owner_of_caller(d->map, &reply->caller), &file.submit.spec);
 	refusal = admission_check_spec(d, &file.submit.spec, &code);
 	if (!refusal) {
 		refusal = authorize_job_spec(&file.submit.spec, request->uid);

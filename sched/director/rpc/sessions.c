@@ -85,7 +85,7 @@ void rpc_handle_session_open(struct director *d, const struct rpc_request *reque
 			"the job belongs to another user; only its owner and admins may enter it",
 			outbox);
 	} else if (job_state_is_assigned(entry->state) && entry->resolves_image) {
-		reply_conflict(d, reply, "the job is still looking up its image", outbox);
+		reply_conflict(d, reply, SESSION_AWAITS_IMAGE, outbox);
 	} else if (!job_state_is_assigned(entry->state) ||
 		   !attempt_equal(job_entry_attempt(entry), args.attempt)) {
 		reply_conflict(d, reply, "the job is no longer running", outbox);

@@ -84,12 +84,15 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 		reply_conflict(d, reply, origin->conflict, outbox);
 		return;
 	}
-	reason = admission_check_job(d, &submit->spec, text, &code);
+	const struct owner owner = owner_of_caller(d->map, &reply->caller);
+
+	limit_checks_default_timeout(d, owner, &copy.spec);
+	reason = admission_check_job(d, &copy.spec, text, &code);
 	if (reason) {
 		reply_refuse(d, reply, code, reason, outbox);
 		return;
 	}
-	reason = limit_checks_admit(d, owner_of_caller(d->map, &reply->caller), &copy.spec, text);
+	reason = limit_checks_admit(d, owner, &copy.spec, text);
 	if (reason) {
 		reply_refuse(d, reply, EXIT_DENIED, reason, outbox);
 		return;

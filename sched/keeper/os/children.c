@@ -70,6 +70,7 @@ struct child {
 	int launcher_fd; /* if tree.supervisor is set */
 	bool shares_workdir;
 	bool isolated;
+	bool has_image;
 	bool has_limits;
 	bool oom_killed;
 	bool reports_oom;      /* see struct launch_result */
@@ -210,6 +211,7 @@ static struct child *create_child(const struct spawn_request *spawn)
 			  spawn->max_output);
 	child->isolated = spawn->isolated_owner[0] != '\0';
 	child->shares_workdir = job_dirs_workdir_is_shared(spawn);
+	child->has_image = spawn->has_image;
 	child->has_limits = resource_limits_requested(spawn);
 	child->memory_limit = spawn->memory;
 	process_tree_init(&child->tree, spawn);
@@ -431,7 +433,7 @@ void children_flush_signals(struct children *c, uint64_t now_us)
 
 static bool is_orphan(struct children *c, const struct procfs_process *process)
 {
-	return process->parent == getpid() && process->pid != c->janitor.pid &&
+	return process->parent == getpid() && !janitor_has_child(&c->janitor, process->pid) &&
 	       find_child(c, process->pid) == NULL;
 }
 
@@ -587,8 +589,8 @@ static void reap_orphan(struct children *c, pid_t pid)
 	struct child *owner = NULL;
 	bool has_markers;
 
-	if (pid == c->janitor.pid)
-		c->janitor.pid = 0;
+	if (janitor_has_child(&c->janitor, pid))
+		janitor_forget_child(&c->janitor, pid);
 	else if (procfs_read_process(pid, &process))
 		owner = orphan_owner(c, list_trees(c), &process, &has_markers);
 	(void)reap_process(pid, owner);
@@ -669,6 +671,8 @@ static void end_child(struct children *c, struct child *child, uint64_t now_us, 
 			out->exited.oom_killed ? child->memory_limit : 0);
 	out->exited.clean = recycle_directory(c, child, size, now_us);
 	out->exited.output_lost = child->pump.output_lost;
+	if (is_ours && child->has_image)
+		janitor_schedule_sweep(&c->janitor, now_us);
 	if (child->has_limits)
 		resource_limits_reset(&c->controllers, child->tree.cgroup);
 	remove_child(c, child);
@@ -906,7 +910,7 @@ uint64_t children_deadline_us(const struct children *c)
 	}
 	if (c->signals_pending && c->next_signal_scan_us < deadline_us)
 		deadline_us = c->next_signal_scan_us;
-	return c->janitor.due_us < deadline_us ? c->janitor.due_us : deadline_us;
+	return min_u64(janitor_deadline_us(&c->janitor), deadline_us);
 }
 
 static void clear_cgroups(const char *cgroup)

@@ -40,14 +40,16 @@ uint32_t image_helper_capabilities(void)
 	pid_t pid;
 
 	helper_find(IMAGE_HELPER, path);
-	if (access(path, X_OK) != 0 || !has_tool("skopeo") || !has_tool("umoci"))
+	if (access(path, X_OK) != 0)
 		return 0;
+	if (!has_tool("skopeo") || !has_tool("umoci"))
+		return EXEC_CAP_SUPERVISION;
 	/* It explains a failure in the keeper's log. */
 	const bool works =
 		posix_spawn(&pid, path, NULL, NULL, (char *[]){path, mode, NULL}, environ) == 0 &&
 		waitpid(pid, &status, 0) == pid && status == 0;
 
-	return EXEC_CAP_IMAGE_TOOLS | (works ? EXEC_CAP_IMAGE_KERNEL : 0u);
+	return EXEC_CAP_SUPERVISION | EXEC_CAP_IMAGE_TOOLS | (works ? EXEC_CAP_IMAGE_KERNEL : 0u);
 }
 
 const char *image_helper_cache(const struct launch_plan *plan)
@@ -79,8 +81,10 @@ bool image_helper_prepare(struct launch_plan *plan)
 {
 	char path[PATH_MAX];
 
-	if (!plan->spawn->has_image)
+	if (!plan->spawn->is_wrapped)
 		return true;
 	helper_find(IMAGE_HELPER, path);
-	return open_staged(path, O_PATH, &plan->image_fd, &plan->error) && create_cache(plan);
+	if (!open_staged(path, O_PATH, &plan->image_fd, &plan->error))
+		return false;
+	return !plan->spawn->has_image || create_cache(plan);
 }

@@ -12,6 +12,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "core/base/minmax.h"
+#include "core/os/clock.h"
+#include "sched/keeper/os/image_helper.h"
 #include "sched/keeper/os/job_dirs.h"
 #include "sched/keeper/os/owner_table.h"
 
@@ -20,6 +23,8 @@
 #define IDLE_INTERVAL_US    UINT64_C(60000000)
 #define ATTEMPT_PATTERN     "*.*.*"
 #define AGENT_TRASH_PATTERN ".[!s]*.old" /* not the pool's .stock.N.old */
+
+static const char *const environment[] = {"PATH=/usr/bin:/bin", NULL};
 
 /* The next entry that matches, or NULL. */
 static const char *next_match(DIR *directory, const char *pattern)
@@ -38,6 +43,9 @@ void janitor_init(struct janitor *janitor, int namespace_fd, const char *data_di
 
 	*janitor = (struct janitor){.namespace_fd = namespace_fd, .due_us = UINT64_MAX};
 	snprintf(janitor->spool, sizeof(janitor->spool), "%s/spool", data_dir);
+	snprintf(janitor->images, sizeof(janitor->images), "%s/" IMAGE_CACHE_DIRECTORY, data_dir);
+	if (access(janitor->images, F_OK) == 0)
+		janitor_schedule_sweep(janitor, clock_now_us());
 	snprintf(path, sizeof(path), "%s/" OWNER_DIRECTORY, data_dir);
 	DIR *spool = namespace_fd >= 0 && access(path, F_OK) == 0 ? opendir(janitor->spool) : NULL;
 	if (spool == NULL)
@@ -57,6 +65,30 @@ void janitor_schedule(struct janitor *janitor, bool discarded, uint64_t now_us)
 		janitor->due_us = now_us + DELAY_US;
 }
 
+void janitor_schedule_sweep(struct janitor *janitor, uint64_t now_us)
+{
+	if (janitor->sweep_due_us == 0)
+		janitor->sweep_due_us = now_us + DELAY_US;
+}
+
+uint64_t janitor_deadline_us(const struct janitor *janitor)
+{
+	return min_u64(janitor->due_us, janitor->sweep_due_us ? janitor->sweep_due_us : UINT64_MAX);
+}
+
+bool janitor_has_child(const struct janitor *janitor, pid_t pid)
+{
+	return pid == janitor->pid || pid == janitor->sweep_pid;
+}
+
+void janitor_forget_child(struct janitor *janitor, pid_t pid)
+{
+	if (pid == janitor->pid)
+		janitor->pid = 0;
+	else
+		janitor->sweep_pid = 0;
+}
+
 static bool agent_left_trash(const struct janitor *janitor)
 {
 	DIR *spool = opendir(janitor->spool);
@@ -68,26 +100,60 @@ static bool agent_left_trash(const struct janitor *janitor)
 	return found;
 }
 
-/* rm copes with any depth, and with a job that changes the tree meanwhile. */
-static _Noreturn void exec_rm(const struct janitor *janitor)
+/* Keeps the capabilities in the mask `needed` across exec. */
+static bool enter_namespace(const struct janitor *janitor, uint32_t needed)
 {
-	static const char *const env[] = {"PATH=/usr/bin:/bin", NULL};
-	const uint32_t needed = 1u << CAP_DAC_OVERRIDE | 1u << CAP_FOWNER;
 	const struct __user_cap_data_struct capabilities[2] = {{needed, needed, needed}};
 	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
 
-	if (chdir(janitor->spool) == 0 && setns(janitor->namespace_fd, CLONE_NEWUSER) == 0 &&
-	    syscall(SYS_capset, &header, capabilities) == 0 &&
-	    prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, CAP_DAC_OVERRIDE, 0, 0) == 0 &&
-	    prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, CAP_FOWNER, 0, 0) == 0)
+	if (setns(janitor->namespace_fd, CLONE_NEWUSER) != 0)
+		return false;
+	if (syscall(SYS_capset, &header, capabilities) != 0)
+		return false;
+	for (unsigned capability = 0; capability < 32; capability++)
+		if ((needed >> capability & 1) &&
+		    prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, capability, 0, 0) != 0)
+			return false;
+	return true;
+}
+
+/* rm copes with any depth, and with a job that changes the tree meanwhile. */
+static _Noreturn void exec_rm(const struct janitor *janitor)
+{
+	if (chdir(janitor->spool) == 0 &&
+	    enter_namespace(janitor, 1u << CAP_DAC_OVERRIDE | 1u << CAP_FOWNER))
 		execle("/bin/sh", "sh", "-c",
 		       "exec rm -rf -- " ATTEMPT_PATTERN "/" WORKDIR_TRASH " " AGENT_TRASH_PATTERN,
-		       (char *)NULL, env);
+		       (char *)NULL, environment);
 	_exit(127);
+}
+
+static void start_sweep(struct janitor *janitor, uint64_t now_us)
+{
+	char program[PATH_MAX];
+
+	janitor->sweep_due_us = now_us + DELAY_US;
+	if (janitor->sweep_pid != 0)
+		return;
+	helper_find(IMAGE_HELPER, program);
+	const pid_t pid = fork();
+
+	if (pid == 0) {
+		if (geteuid() != 0 && janitor->namespace_fd >= 0)
+			(void)enter_namespace(janitor, 1u << CAP_SETUID);
+		execle(program, program, "sweep", janitor->images, (char *)NULL, environment);
+		_exit(127);
+	}
+	if (pid > 0) {
+		janitor->sweep_pid = pid;
+		janitor->sweep_due_us = 0;
+	}
 }
 
 void janitor_run(struct janitor *janitor, uint64_t now_us)
 {
+	if (janitor->sweep_due_us != 0 && now_us >= janitor->sweep_due_us)
+		start_sweep(janitor, now_us);
 	if (now_us < janitor->due_us)
 		return;
 	janitor->due_us = now_us + (janitor->pid != 0 ? DELAY_US : IDLE_INTERVAL_US);

@@ -3,7 +3,9 @@
  *
  * Two kinds of trash collect in the spool: `ATTEMPT/.work.old` from job_dirs_discard_workdir(), and
  * `.NAME.old`, which the agent has renamed and failed to empty. A child process runs rm on them, so
- * that a large tree does not hold up the keeper. */
+ * that a large tree does not hold up the keeper.
+ *
+ * Another child removes the roots of killed containers, whether or not their jobs were isolated. */
 #ifndef SCHED_KEEPER_OS_JANITOR_H
 #define SCHED_KEEPER_OS_JANITOR_H
 
@@ -14,17 +16,28 @@
 #include "core/base/limits.h"
 
 struct janitor {
-	int namespace_fd; /* borrowed; -1: the janitor does nothing */
-	pid_t pid;        /* its child; 0: none. The caller reaps it and resets this. */
-	uint64_t due_us;  /* for janitor_run(); UINT64_MAX until a job has been isolated here */
+	int namespace_fd; /* borrowed; -1: no job is isolated */
+	pid_t pid;        /* of rm; 0: none */
+	uint64_t due_us;  /* UINT64_MAX until a job has been isolated here */
 	bool has_trash;
 	char spool[KEEPER_TEXT_MAX + 8];
+
+	pid_t sweep_pid;       /* of `witan-image sweep`; 0: none */
+	uint64_t sweep_due_us; /* 0: not due */
+	char images[KEEPER_TEXT_MAX + 8];
 };
 
 /* Also discards the private workdirs of an earlier keeper's jobs. */
 void janitor_init(struct janitor *janitor, int namespace_fd, const char *data_dir);
 /* Call when an isolated job ends. `discarded`: it left a `.work.old`. */
 void janitor_schedule(struct janitor *janitor, bool discarded, uint64_t now_us);
+/* Call when a job with an image ends. */
+void janitor_schedule_sweep(struct janitor *janitor, uint64_t now_us);
+uint64_t janitor_deadline_us(const struct janitor *janitor);
 void janitor_run(struct janitor *janitor, uint64_t now_us);
+
+bool janitor_has_child(const struct janitor *janitor, pid_t pid);
+/* The caller reaps the janitor's children. */
+void janitor_forget_child(struct janitor *janitor, pid_t pid);
 
 #endif

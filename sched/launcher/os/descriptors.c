@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "sched/keeper/os/exec_child.h"
+#include "sched/proto/exec_strings.h"
 
 struct descriptor {
 	mode_t type; /* 0: it is not the keeper's */
@@ -127,7 +128,7 @@ bool descriptors_adopt(struct launch_plan *plan, const int fds[LAUNCHER_FD_COUNT
 	const bool has_files = job_files_any(&options->files);
 	const bool has_session = options->session.kind != SESSION_NONE;
 
-	if (options->image.reference[0] && !open_program(plan, IMAGE_HELPER, &plan->image_fd))
+	if (exec_command_is_wrapped(options) && !open_program(plan, IMAGE_HELPER, &plan->image_fd))
 		return false;
 	if (!adopt_helper_files(plan, helpers, keeper_uid, options))
 		return false;

@@ -140,7 +140,7 @@ static bool prepare_directory(struct job_starter *s, const struct assignment *as
 	struct launch_plan *plan = s->plan;
 
 	if (!workdirs_set_account(&s->workdirs, &plan->user, &plan->error) ||
-	    (plan->image_fd >= 0 &&
+	    (assignment->options.image.reference[0] &&
 	     !workdirs_create_image_cache(&s->workdirs, &plan->user, &plan->error)))
 		return set_reply(out, LAUNCHER_REFUSED, "%s", plan->error.text);
 	snprintf(plan->image_cache, sizeof(plan->image_cache),
@@ -239,8 +239,8 @@ static void execute(struct job_starter *s, const struct checked_launch *launch,
 		    uint64_t deadline_us, struct launcher_reply *out)
 {
 	struct account_variables added = {0};
-	const char **argv =
-		exec_command_decode(launch->assignment.command, &launch->assignment.options);
+	const char **argv = exec_command_decode(launch->assignment.command,
+						&launch->assignment.options, clock_now_us());
 	const char **env = build_environment(s, launch, &added);
 	const struct session_spec *session = &launch->assignment.options.session;
 	const char **helper_argv = session->kind ? session_argv(session, s->leader, argv) : NULL;
@@ -248,7 +248,8 @@ static void execute(struct job_starter *s, const struct checked_launch *launch,
 					    .env = env,
 					    .directory = s->plan->directory,
 					    .only_signals = session->kind == SESSION_SIGNAL,
-					    .has_image = s->plan->image_fd >= 0,
+					    .has_image =
+						    launch->assignment.options.image.reference[0],
 					    .cgroup = "the job's cgroup",
 					    .start_deadline_us = deadline_us,
 					    .secrets = launch->assignment.options.secrets};

@@ -12,7 +12,9 @@
 #include <unistd.h>
 
 #include "core/os/clock.h"
+#include "core/os/directory.h"
 #include "core/os/fd.h"
+#include "sched/keeper/os/image_scratch.h"
 
 #define OPEN_DIRECTORY  (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 #define PRIVATE_MODE    0700
@@ -152,9 +154,10 @@ static bool create_workdir(const struct workdirs *w, const char *name, const str
 	return created;
 }
 
-bool workdirs_create_image_cache(const struct workdirs *w, const struct job_user *user,
+bool workdirs_create_image_cache(struct workdirs *w, const struct job_user *user,
 				 struct os_error *error)
 {
+	w->has_image = true;
 	return create_workdir(w, IMAGE_CACHE_NAME, user) ||
 	       os_error_set(error, "mkdir " IMAGE_CACHE_NAME " in", w->account_path);
 }
@@ -197,19 +200,9 @@ bool workdirs_prepare(struct workdirs *w, const struct assignment *assignment,
 	return ready || os_error_set(error, "mkdir", path);
 }
 
-static DIR *open_listing(int parent_fd, const char *name)
-{
-	const int fd = openat(parent_fd, name, OPEN_DIRECTORY);
-	DIR *directory = fd < 0 ? NULL : fdopendir(fd);
-
-	if (directory == NULL && fd >= 0)
-		close(fd);
-	return directory;
-}
-
 static bool is_reusable(const struct workdirs *w)
 {
-	DIR *directory = open_listing(w->account_fd, w->private_name);
+	DIR *directory = directory_list(w->account_fd, w->private_name);
 	uint32_t count = 0;
 	struct stat st;
 
@@ -224,8 +217,17 @@ static bool is_reusable(const struct workdirs *w)
 	return reusable;
 }
 
+static void discard_scratch(const void *context, int parent, const char *name, int fd)
+{
+	(void)fd;
+	discard(context, parent, name);
+}
+
 void workdirs_end_job(struct workdirs *w)
 {
+	if (w->has_image)
+		image_scratch_sweep_account(w->account_fd, IMAGE_CACHE_NAME, discard_scratch, w);
+	w->has_image = false;
 	if (w->private_name[0] != '\0' && !is_reusable(w))
 		discard_private_name(w);
 }
@@ -253,18 +255,19 @@ static bool is_unused(const struct workdirs *w, const char *name, int spool_fd)
 
 static void discard_unused(const struct workdirs *w, int spool_fd)
 {
-	DIR *accounts = open_listing(w->work_fd, ".");
+	DIR *accounts = directory_list(w->work_fd, ".");
 	const struct dirent *entry;
 
 	while (accounts != NULL && (entry = readdir(accounts)) != NULL) {
 		DIR *account =
-			entry->d_name[0] == '.' ? NULL : open_listing(w->work_fd, entry->d_name);
+			entry->d_name[0] == '.' ? NULL : directory_list(w->work_fd, entry->d_name);
 
 		if (account == NULL)
 			continue;
 		while ((entry = readdir(account)) != NULL)
 			if (is_unused(w, entry->d_name, spool_fd))
 				discard(w, dirfd(account), entry->d_name);
+		image_scratch_sweep_account(dirfd(account), IMAGE_CACHE_NAME, discard_scratch, w);
 		closedir(account);
 	}
 	if (accounts != NULL)

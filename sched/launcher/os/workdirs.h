@@ -27,6 +27,7 @@ struct workdirs {
 	char account_path[CONFIG_PATH_MAX + 24];
 	/* In account_fd: the running job's, or an empty one to reuse; or "". */
 	char private_name[80];
+	bool has_image; /* the running job may leave its container's root behind */
 };
 
 /* `w` starts as zero, except for main_pid. Does nothing if it is already open at `root`. */
@@ -35,7 +36,7 @@ void workdirs_close(struct workdirs *w);
 
 /* Create the account's directory, and set w->account_path. */
 bool workdirs_set_account(struct workdirs *w, const struct job_user *user, struct os_error *error);
-bool workdirs_create_image_cache(const struct workdirs *w, const struct job_user *user,
+bool workdirs_create_image_cache(struct workdirs *w, const struct job_user *user,
 				 struct os_error *error);
 /* Find or create the job's workdir. Fails with ENOENT if that of earlier steps is gone. */
 bool workdirs_prepare(struct workdirs *w, const struct assignment *assignment,
@@ -44,8 +45,8 @@ bool workdirs_prepare(struct workdirs *w, const struct assignment *assignment,
 /* Call when the job has ended. */
 void workdirs_end_job(struct workdirs *w);
 
-/* Discard the shared workdirs that have no namesake in the worker's spool, and the private ones whose
- * supervisor has died. */
+/* Discard the shared workdirs that have no namesake in the worker's spool, and the private ones and
+ * the containers' roots whose supervisor has died. */
 void workdirs_discard_unused(const struct workdirs *w, int spool_fd);
 /* Discard all private ones. No job may be running. */
 void workdirs_discard_private(const struct workdirs *w);

@@ -42,6 +42,18 @@ static uint64_t longest_timeout_ms(const struct job_spec *spec)
 	return longest_ms;
 }
 
+void limit_checks_default_timeout(const struct director *d, struct owner owner,
+				  struct job_spec *spec)
+{
+	const struct owner_table *table = &d->jobs.fair_queue.owners;
+	const struct owner_entry *entry = owner_table_get(table, owner.key);
+	const uint64_t default_ms = min_u64(owner_limit(table, entry, LIMIT_MAX_TIMEOUT),
+					    owner_limit(table, entry, LIMIT_DEFAULT_TIMEOUT));
+
+	if (spec->timeout_ms == 0 && limit_is_number(default_ms))
+		spec->timeout_ms = default_ms;
+}
+
 const char *limit_checks_spec(const struct director *d, struct owner owner, struct job_spec *spec,
 			      char text[REASON_TEXT_MAX])
 {
@@ -58,10 +70,7 @@ const char *limit_checks_spec(const struct director *d, struct owner owner, stru
 	excess = compare(table, entry, LIMIT_MAX_TIMEOUT, longest_timeout_ms(spec));
 	if (is_exceeded(&excess))
 		return refuse(d, &owner, &excess, "timeout", text);
-	const uint64_t default_ms =
-		min_u64(excess.limit, owner_limit(table, entry, LIMIT_DEFAULT_TIMEOUT));
-	if (spec->timeout_ms == 0 && limit_is_number(default_ms))
-		spec->timeout_ms = default_ms;
+	limit_checks_default_timeout(d, owner, spec);
 
 	const struct job_size size = job_size_of_whole(spec, &named);
 	excess = owner_find_excess(table, entry, NULL, &size);

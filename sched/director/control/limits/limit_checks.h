@@ -8,6 +8,9 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/model/job_index.h"
 
+/* Give a job without a timeout its owner's default. The check of `warn_before` depends on that. */
+void limit_checks_default_timeout(const struct director *d, struct owner owner,
+				  struct job_spec *spec);
 /* Check what does not depend on the owner's other jobs, and fill in the default timeout. */
 const char *limit_checks_spec(const struct director *d, struct owner owner, struct job_spec *spec,
 			      char text[REASON_TEXT_MAX]);

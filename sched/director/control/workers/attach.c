@@ -281,6 +281,8 @@ void attach_handle_request(struct director *d, const struct event *event, struct
 		attach.capabilities &= ~(uint32_t)EXEC_CAP_CHECKPOINTS;
 	if (attach.schema_version < SCHEMA_OUTAGE_GRACE)
 		attach.capabilities &= ~(uint32_t)EXEC_CAP_LEASE_TERMS;
+	if (attach.schema_version < SCHEMA_SUPERVISION)
+		attach.capabilities &= ~(uint32_t)EXEC_CAP_SUPERVISION;
 	resized = !resources_equal(&worker->capacity, &attach.capacity);
 	worker_table_set_capacity(&d->workers, worker, &attach.capacity);
 	if (!worker->attached || worker->capabilities != attach.capabilities)

@@ -1,6 +1,7 @@
 /* Commands that start and end attempts on a worker. */
 #include "sched/director/control/workers/worker_command.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -16,6 +17,16 @@
 #include "sched/director/control/workers/task_environment.h"
 #include "sched/job/launch.h"
 #include "sched/proto/end_reason.h"
+#include "sched/proto/slurm_job.h"
+
+static bool is_slurm_job(struct bytes command)
+{
+	struct unpack u;
+
+	unpack_init(&u, command);
+	(void)unpack_array(&u, 1);
+	return bytes_equal(unpack_text(&u, JOB_TEXT_MAX), BYTES(SLURM_JOB_PROGRAM));
+}
 
 static void build_assignment(struct director *d, const struct worker_entry *worker,
 			     const struct job *job, struct assignment *assignment)
@@ -26,6 +37,9 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 
 	if (number > 0)
 		launch_add(&variables, JOB_NUMBER_VARIABLE "%u", number);
+	if (job->spec.timeout_ms > 0 && is_slurm_job(step.command))
+		launch_add(&variables, SLURM_TIMEOUT_VARIABLE "=%" PRIu64,
+			   job->spec.timeout_ms / 1000);
 	task_environment_add(&d->workers, job, number, &variables);
 	*assignment = (struct assignment){
 		.fence = d->fence,
@@ -58,18 +72,31 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 	memcpy(assignment->directory, job->spec.directory, sizeof(assignment->directory));
 	if (id_parse(job->spec.terminal, &assignment->options.session.id) == OK)
 		assignment->options.session.kind = SESSION_JOB;
+	assignment->options.image.outer_words = 0;
 	if (assignment->options.image.reference[0])
 		image_assignment_complete(d, job, assignment);
 	if (assignment->options.image.reference[0] && job->spec.checkpoint[0])
 		assignment->options.image.uses_job_directory = true;
 }
 
-static uint32_t count_words(struct bytes command)
+/* The assignment borrows from `paths`. */
+static void add_supervision(struct director *d, const struct worker_entry *worker,
+			    const struct job *job, struct output_path paths[2],
+			    struct assignment *assignment)
 {
-	struct unpack u;
+	const struct supervision supervision =
+		launch_supervision(job, job_numbers_of(d, job), paths);
 
-	unpack_init(&u, command);
-	return unpack_array(&u, 0);
+	if (!supervision_any(&supervision))
+		return;
+	if ((worker->capabilities | job_spec_required_capabilities(&job->spec)) &
+	    EXEC_CAP_SUPERVISION) {
+		assignment->options.supervision = supervision;
+		return;
+	}
+	assignment->command =
+		launch_through_shell(&supervision, assignment->command, &d->scratch.command);
+	assignment->options.image.outer_words = LAUNCH_SHELL_WORDS;
 }
 
 void worker_command_start(struct director *d, struct job_entry *entry, struct outbox *outbox)
@@ -77,6 +104,7 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 	struct worker_entry *worker = entry->worker;
 	struct assignment assignment;
 	uint8_t ticket[LAUNCH_TICKET_MAX];
+	struct output_path paths[2];
 	struct job job;
 	const char *reason;
 	enum err err;
@@ -96,13 +124,8 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 		return;
 	}
 	build_assignment(d, worker, &job, &assignment);
-	const struct bytes command = assignment.command;
-
 	if (!entry->resolves_image)
-		assignment.command =
-			launch_command(&job, job_numbers_of(d, &job), command, &d->scratch.command);
-	assignment.options.image.outer_words =
-		count_words(assignment.command) - count_words(command);
+		add_supervision(d, worker, &job, paths, &assignment);
 	reason = exec_options_reject_reason(&assignment.options, worker->capabilities);
 	if ((assignment.resources.count > 0 && !resources_any(&worker->capacity)) ||
 	    (large && !(worker->capabilities & EXEC_CAP_LARGE_JOBS)))

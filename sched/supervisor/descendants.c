@@ -1,10 +1,9 @@
 /* All are stopped before any is killed, or the reader of a pipe could act on its end. */
-#include "sched/archive/descendants.h"
+#include "sched/supervisor/descendants.h"
 
 #include <glob.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +12,7 @@
 
 #include "core/base/grow.h"
 #include "core/os/fd.h"
+#include "sched/keeper/os/procfs.h"
 
 /* A millisecond apart. Afterwards the processes are killed even if some still run. */
 #define WALKS_MAX 1000u
@@ -35,6 +35,26 @@ static bool is_running(const char *thread)
 	return name_end && strncmp(name_end, ") R", strlen(") R")) == 0;
 }
 
+static void stop(pid_t pid, struct walk *walk)
+{
+	if (pid <= 0 || kill(pid, SIGSTOP) != 0)
+		return;
+	GROW(walk->items, walk->capacity, walk->count + 1, 16);
+	walk->items[walk->count++] = pid;
+}
+
+/* This works even if /proc lists no children. */
+static void stop_own_children(struct walk *walk)
+{
+	struct procfs_snapshot processes;
+
+	procfs_snapshot_init_adopted(&processes);
+	for (uint32_t i = 0; i < processes.count; i++)
+		if (processes.items[i].parent == getpid())
+			stop(processes.items[i].pid, walk);
+	procfs_snapshot_fini(&processes);
+}
+
 static void stop_children(const char *thread, struct walk *walk)
 {
 	char path[64], word[16];
@@ -44,14 +64,8 @@ static void stop_children(const char *thread, struct walk *walk)
 
 	if (!file)
 		return;
-	while (fscanf(file, "%15s", word) == 1) {
-		const pid_t pid = (pid_t)strtol(word, NULL, 10);
-
-		if (pid <= 0 || kill(pid, SIGSTOP) != 0)
-			continue;
-		GROW(walk->items, walk->capacity, walk->count + 1, 16);
-		walk->items[walk->count++] = pid;
-	}
+	while (fscanf(file, "%15s", word) == 1)
+		stop((pid_t)strtol(word, NULL, 10), walk);
 	fclose(file);
 }
 
@@ -64,7 +78,7 @@ static void visit(pid_t pid, struct walk *walk)
 	if (glob(pattern, GLOB_NOSORT, NULL, &threads) != 0)
 		return;
 	for (size_t i = 0; i < threads.gl_pathc; i++) {
-		if (pid != getpid() && is_running(threads.gl_pathv[i]))
+		if (is_running(threads.gl_pathv[i]))
 			walk->has_running = true;
 		stop_children(threads.gl_pathv[i], walk);
 	}
@@ -79,7 +93,7 @@ static void stop_all(struct walk *walk)
 	for (unsigned n = 0; n < WALKS_MAX; n++) {
 		walk->count = 0;
 		walk->has_running = false;
-		visit(getpid(), walk);
+		stop_own_children(walk);
 		for (size_t i = 0; i < walk->count; i++)
 			visit(walk->items[i], walk);
 		if (!walk->has_running && walk->count == settled_count)
@@ -90,26 +104,38 @@ static void stop_all(struct walk *walk)
 }
 
 /* Returns whether it has found any. */
-static bool kill_all(void)
+static bool signal_all(int number)
 {
 	struct walk walk = {0};
 
 	stop_all(&walk);
 	/* Children first: a process group that loses its parent would be continued. */
-	for (size_t i = walk.count; i-- > 0;)
-		kill(walk.items[i], SIGKILL);
+	for (size_t i = walk.count; i-- > 0;) {
+		kill(walk.items[i], number);
+		if (number != SIGKILL)
+			kill(walk.items[i], SIGCONT);
+	}
 	free(walk.items);
 	return walk.count > 0;
 }
 
-void descendants_kill(pid_t child)
+bool descendants_remain(void)
 {
-	(void)kill_all();
-	kill(child, SIGKILL);
+	pid_t pid;
+
+	while ((pid = waitpid(-1, NULL, WNOHANG)) > 0)
+		continue;
+	return pid == 0;
+}
+
+void descendants_terminate(void)
+{
+	(void)signal_all(SIGTERM);
+}
+
+void descendants_kill(void)
+{
 	/* Those that were missed are adopted by this process. */
-	do {
+	while (descendants_remain() && signal_all(SIGKILL))
 		wait(NULL);
-		while (waitpid(-1, NULL, WNOHANG) > 0)
-			continue;
-	} while (kill_all());
 }

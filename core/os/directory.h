@@ -1,0 +1,10 @@
+/* Opens a directory without following a symbolic link at `name`. Failures set errno. */
+#ifndef CORE_OS_DIRECTORY_H
+#define CORE_OS_DIRECTORY_H
+
+#include <dirent.h>
+
+int directory_open(int parent, const char *name);
+DIR *directory_list(int parent, const char *name);
+
+#endif

@@ -1,0 +1,204 @@
+/* Unpacks a job's files before its command, and packs its results afterwards. */
+#include "sched/archive/attempt_files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "sched/archive/checkpoint.h"
+#include "sched/archive/create.h"
+#include "sched/archive/extract.h"
+#include "sched/archive/inputs.h"
+#include "sched/archive/report.h"
+#include "sched/archive/tree_extract.h"
+#include "sched/archive/verified_file.h"
+#include "sched/proto/job_inputs.h"
+
+/* What the job was submitted with. */
+struct submitted_files {
+	const struct files_plan *plan;
+	bool has_upload;
+	bool is_tree;
+	struct verified_file *archive; /* the upload, unless it is a tree; opened on first use */
+	struct verified_file *input;
+};
+
+static struct submitted_files submitted; /* a process has one attempt */
+
+/* Under the launcher the ids are signed, but the node's user has supplied the descriptors. */
+static bool find_submitted_files(struct submitted_files *files, const struct files_plan *plan)
+{
+	files->plan = plan;
+	if (plan->has_ids) {
+		files->has_upload = plan->upload_id.size > 0;
+		files->is_tree = plan->upload_id.parts_size > 0;
+		tree_expect(&plan->upload_id);
+	} else {
+		files->has_upload = fcntl(FILES_UPLOAD_FD, F_GETFD) >= 0;
+		files->is_tree = tree_is_offered(FILES_UPLOAD_FD);
+	}
+	if (!plan->has_stdin)
+		return true;
+	files->input = verified_file_open(FILES_INPUT_FD, &plan->stdin_id, "standard input");
+	return files->input != NULL;
+}
+
+static bool open_archive(struct submitted_files *files)
+{
+	if (!files->archive)
+		files->archive =
+			verified_file_open(FILES_UPLOAD_FD, &files->plan->upload_id, "upload");
+	return files->archive != NULL;
+}
+
+/* Parallel steps take turns to unpack and to pack. Returns the descriptor that holds the lock. */
+static int lock_workdir(void)
+{
+	const int fd = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd >= 0)
+		(void)flock(fd, LOCK_EX);
+	return fd;
+}
+
+static bool unpack_upload(struct submitted_files *files)
+{
+	if (files->is_tree) {
+		const struct tree *tree = tree_receive(FILES_UPLOAD_FD);
+		const bool ok = tree && tree_extract(tree);
+
+		tree_close_packs();
+		return ok;
+	}
+	return open_archive(files) &&
+	       extract_stream(&(struct extract_source){.read = verified_file_read_archive,
+						       .context = files->archive});
+}
+
+static bool unpack_files(struct submitted_files *files)
+{
+	return (!files->has_upload || unpack_upload(files)) &&
+	       (!files->plan->inputs || inputs_unpack(FILES_BUNDLE_FD, files->plan->inputs));
+}
+
+static bool unpack_with_marker(struct submitted_files *files)
+{
+	const int fd = open(UNPACK_MARKER, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		return report("cannot create " UNPACK_MARKER ": %s", strerror(errno));
+	const bool ok = unpack_files(files) &&
+			(ftruncate(fd, 1) == 0 ||
+			 report("cannot write " UNPACK_MARKER ": %s", strerror(errno)));
+	close(fd);
+	return ok;
+}
+
+static bool unpack(struct submitted_files *files, enum unpack_mode mode)
+{
+	struct stat marker;
+
+	if (mode == UNPACK_NOTHING || mode == UNPACK_PRIVATE)
+		return mode == UNPACK_NOTHING || unpack_files(files);
+	const int lock = lock_workdir();
+	const bool due =
+		lstat(UNPACK_MARKER, &marker) == 0 ? marker.st_size == 0 : mode == UNPACK_SHARED;
+	const bool ok = !due || unpack_with_marker(files);
+
+	if (lock >= 0)
+		close(lock);
+	return ok;
+}
+
+static bool compare_upload(struct submitted_files *files, struct bytes patterns,
+			   struct uploaded_files *out)
+{
+	if (!files->is_tree)
+		return open_archive(files) && uploaded_files_compare(out, files->archive, patterns);
+	const struct tree *tree = tree_receive(FILES_UPLOAD_FD);
+
+	if (tree)
+		uploaded_files_compare_tree(out, tree, patterns);
+	return tree != NULL;
+}
+
+static bool compare_files(struct submitted_files *files, struct bytes patterns,
+			  struct uploaded_files *out)
+{
+	if (files->has_upload && !compare_upload(files, patterns, out))
+		return false;
+	if (!files->plan->inputs || !job_inputs_may_match(patterns))
+		return true;
+	return inputs_compare(FILES_BUNDLE_FD, files->plan->inputs, patterns, out);
+}
+
+static bool write_results(struct submitted_files *files, struct bytes patterns, bool *complete)
+{
+	struct results_writer *writer = results_writer_open(FILES_RESULTS_FD);
+	struct uploaded_files uploaded;
+	uint64_t changed_size = 0;
+
+	uploaded_files_init(&uploaded);
+	const bool is_compared = compare_files(files, patterns, &uploaded);
+	bool ok = create_results(writer, patterns, &uploaded, &changed_size, complete);
+
+	if (!is_compared) /* no reason to discard the job's work */
+		*complete = report(
+			"the results are saved, but may include files that the job did not change");
+	if (ok && !results_writer_finish(writer, changed_size, patterns))
+		ok = report("cannot save the result files: %s", strerror(errno));
+	uploaded_files_fini(&uploaded);
+	results_writer_close(writer);
+	return ok;
+}
+
+/* --- The steps --- */
+
+static bool prepare(const struct files_plan *plan)
+{
+	static const int own_fds[] = {FILES_UPLOAD_FD, FILES_INPUT_FD,   FILES_RESULTS_FD,
+				      FILES_BUNDLE_FD, FILES_RESTORE_FD, FILES_SAVE_FD};
+
+	for (size_t i = 0; i < sizeof(own_fds) / sizeof(*own_fds); i++)
+		(void)fcntl(own_fds[i], F_SETFD, FD_CLOEXEC);
+	if (!find_submitted_files(&submitted, plan))
+		return false;
+	if (!unpack(&submitted, plan->unpack))
+		return false;
+	return !plan->checkpoint || checkpoint_restore(FILES_RESTORE_FD, plan->checkpoint);
+}
+
+static ssize_t read_stdin(const void **data)
+{
+	return verified_file_read(submitted.input, data);
+}
+
+static void save_checkpoint(void)
+{
+	checkpoint_save(FILES_SAVE_FD, submitted.plan->checkpoint);
+}
+
+static bool save_results(bool is_final)
+{
+	const int lock = lock_workdir();
+	bool complete = true;
+
+	/* Not an empty file: after a truncation, ext4 starts to write it out when it is closed. */
+	if (lseek(FILES_RESULTS_FD, 0, SEEK_END) > 0)
+		(void)!ftruncate(FILES_RESULTS_FD, 0);
+	const bool is_saved = write_results(&submitted, submitted.plan->download, &complete);
+
+	if (!is_saved)
+		(void)!ftruncate(FILES_RESULTS_FD, 0);
+	/* The final lock is held until exit, so the step that ends last has the latest results. */
+	if (!is_final && lock >= 0)
+		close(lock);
+	return is_saved && complete;
+}
+
+const struct file_steps attempt_file_steps = {.prepare = prepare,
+					      .read_stdin = read_stdin,
+					      .save_checkpoint = save_checkpoint,
+					      .save_results = save_results};

@@ -1,0 +1,267 @@
+/* The supervisor holds the cache's locks and stays outside the container, which its child creates. */
+#include "sched/image/attempt_image.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "core/os/fd.h"
+#include "sched/archive/report.h"
+#include "sched/image/contents.h"
+#include "sched/image/files.h"
+#include "sched/image/pull.h"
+
+/* Symbolic links in a container's scratch directory once it is ready: the process that others can
+ * join, and the directory in which its command started. */
+#define PID_LINK       "pid"
+#define DIRECTORY_LINK "directory"
+
+#define JOIN_POLL_MS   50
+#define JOIN_NOTICE_MS 2000
+
+struct attempt_image {
+	const struct image_plan *plan;
+	struct cache cache;
+	struct source source;
+	int image_fd;
+	struct image_config config;
+	struct image_user user;
+	struct binds binds;
+	struct scratch root;
+};
+
+static const char *variable(const char *name)
+{
+	const char *value = getenv(name);
+
+	return value ? value : "";
+}
+
+/* Without the digest, which is long and which `job show` has. */
+static bool report_image(const struct attempt_image *job, const char *cause)
+{
+	const size_t digest_len = job->source.reference.digest.len;
+
+	return report("image %.*s: %s",
+		      (int)(strlen(job->plan->reference) - (digest_len ? digest_len + 1 : 0)),
+		      job->plan->reference, cause);
+}
+
+static bool find_digest(struct attempt_image *job)
+{
+	struct pull_error error = {0};
+
+	if (!source_init(&job->source, job->plan->reference, &error))
+		return report_image(job, error.text);
+	if (job->source.digest[0])
+		return true;
+	if (!source_open(&job->source, &job->cache, &error))
+		return report_image(job, error.text);
+	source_close(&job->source);
+	return true;
+}
+
+/* Returns NULL on failure. */
+static struct attempt_image *open_image(const struct image_plan *plan)
+{
+	static struct attempt_image job;
+	const uint64_t quota = strtoull(variable(IMAGE_QUOTA_VARIABLE), NULL, 10);
+
+	job.plan = plan;
+	if (!cache_open(&job.cache, variable(IMAGE_CACHE_VARIABLE), plan->owner, quota))
+		return NULL;
+	return find_digest(&job) ? &job : NULL;
+}
+
+bool attempt_image_print_digest(const struct image_plan *plan)
+{
+	const struct attempt_image *job = open_image(plan);
+
+	return job && fd_write_all(STDOUT_FILENO, bytes_str(job->source.digest));
+}
+
+static bool load_image(struct attempt_image *job)
+{
+	struct buffer text;
+
+	buffer_init(&text, IMAGE_CONFIG_MAX);
+	const bool ok = file_read_at(job->image_fd, IMAGE_CONFIG, &text) &&
+			image_config_parse(buffer_bytes(&text), &job->config);
+
+	buffer_fini(&text);
+	if (!ok)
+		return report("the cached image is damaged; remove %s/%s", job->cache.path,
+			      source_key(&job->source).s);
+	return image_user_find(job->image_fd, job->config.user, &job->user) &&
+	       contents_prepare(&job->config, &job->user, &job->binds);
+}
+
+struct container_name {
+	char s[96];
+};
+
+/* Of the attempt, so that `job exec` can find it. */
+static struct container_name container_name(void)
+{
+	struct container_name name;
+
+	if (getenv("WITAN_JOB"))
+		snprintf(name.s, sizeof(name.s), "%.40s.%.12s.%.12s", variable("WITAN_JOB"),
+			 variable("WITAN_STEP"), variable("WITAN_ATTEMPT"));
+	else
+		snprintf(name.s, sizeof(name.s), "%d", (int)getpid());
+	return name;
+}
+
+/* An image's own command expects the image's directory, and a job's command the job's files. */
+static const char *start_directory(const struct attempt_image *job, char *const *command)
+{
+	const char *own = job->config.directory;
+
+	if (job->plan->workdir[0])
+		return job->plan->workdir;
+	if (!command[0])
+		return own[0] ? own : job->plan->uses_job_directory ? CONTAINER_JOB_DIRECTORY : "/";
+	return own[0] && !job->plan->uses_job_directory ? own : CONTAINER_JOB_DIRECTORY;
+}
+
+struct attempt_image *attempt_image_prepare(const struct image_plan *plan)
+{
+	struct attempt_image *job = open_image(plan);
+	struct pull_error error = {0};
+
+	if (!job)
+		return NULL;
+	cache_sweep(&job->cache); /* keepers before 0.4.0 do not */
+	job->image_fd = pull_if_missing(&job->source, &job->cache, &error);
+	source_drop_login();
+	if (job->image_fd < 0) {
+		report_image(job, error.text);
+		return NULL;
+	}
+	if (!scratch_open(&job->cache, container_name().s, true, &job->root)) {
+		pull_fail_errno(&error, "create the container's root");
+		report_image(job, error.text);
+		return NULL;
+	}
+	return job;
+}
+
+static bool accept_joins(const struct attempt_image *job, const char *directory)
+{
+	char pid[16];
+
+	snprintf(pid, sizeof(pid), "%d", (int)getpid());
+	if (symlinkat(directory, job->root.fd, DIRECTORY_LINK) != 0 ||
+	    symlinkat(pid, job->root.fd, PID_LINK) != 0)
+		return report("cannot register the container: %s", strerror(errno));
+	return true;
+}
+
+static bool create_container(struct attempt_image *job, const char *directory)
+{
+	for (uint32_t i = 0; i < job->plan->mount_count; i++) {
+		const struct image_mount *mount = &job->plan->mounts[i];
+
+		binds_add(&job->binds, mount->host, mount->path, mount->read_only);
+	}
+	if (!container_create(&job->cache, source_key(&job->source).s, &job->root, &job->user,
+			      &job->binds))
+		return false;
+	if (!container_enter_directory(directory))
+		return false;
+	return accept_joins(job, directory) && image_user_restrict();
+}
+
+char **attempt_image_enter(struct attempt_image *job, char **command)
+{
+	if (!load_image(job))
+		return NULL;
+	const char **argv = image_config_argv(&job->config, job->plan->entrypoint, command);
+
+	if (!argv[0])
+		report_image(job, "it has no command of its own; give one after --");
+	else if (create_container(job, start_directory(job, command)))
+		return (char **)argv;
+	free(argv);
+	return NULL;
+}
+
+void attempt_image_refuse_joins(const struct attempt_image *job)
+{
+	(void)unlinkat(job->root.fd, PID_LINK, 0);
+}
+
+void attempt_image_remove(const struct attempt_image *job)
+{
+	scratch_remove(&job->cache, &job->root);
+	close(job->image_fd);
+	cache_trim_if_due(&job->cache);
+}
+
+/* A pidfd of the container's process, or -1. */
+static int open_container_process(int root_fd, char directory[PATH_MAX])
+{
+	char pid[16] = "", cwd[48];
+
+	if (readlinkat(root_fd, PID_LINK, pid, sizeof(pid) - 1) <= 0)
+		return -1;
+	snprintf(cwd, sizeof(cwd), "/proc/%s/cwd", pid);
+	/* A container of 0.3.0 has no such link, and its process stays in that directory. */
+	if (readlinkat(root_fd, DIRECTORY_LINK, directory, PATH_MAX - 1) <= 0 &&
+	    readlink(cwd, directory, PATH_MAX - 1) <= 0)
+		return -1;
+	const int pid_fd = (int)syscall(SYS_pidfd_open, strtol(pid, NULL, 10), 0);
+
+	/* Without the supervisor's lock, the pid may be another process's by now. */
+	if (pid_fd >= 0 && flock(root_fd, LOCK_SH | LOCK_NB) == 0) {
+		close(pid_fd);
+		return -1;
+	}
+	return pid_fd;
+}
+
+/* The session's helper ends this process when the job ends or the client leaves. */
+static int await_container(const struct cache *cache, char directory[PATH_MAX])
+{
+	char name[128];
+
+	snprintf(name, sizeof(name), SCRATCH_PREFIX "%s", container_name().s);
+	for (uint64_t waited_ms = 0;; waited_ms += JOIN_POLL_MS) {
+		const int root_fd = directory_open(cache->fd, name);
+
+		if (root_fd >= 0) {
+			const int pid_fd = open_container_process(root_fd, directory);
+
+			close(root_fd);
+			if (pid_fd >= 0)
+				return pid_fd;
+		}
+		if (waited_ms == JOIN_NOTICE_MS)
+			report("waiting for the job's container");
+		(void)poll(NULL, 0, JOIN_POLL_MS);
+	}
+}
+
+bool attempt_image_join(const struct image_plan *plan)
+{
+	struct attempt_image *job = open_image(plan);
+	char directory[PATH_MAX] = "";
+
+	if (!job)
+		return false;
+	const int pid_fd = await_container(&job->cache, directory);
+
+	source_drop_login();
+	job->image_fd = cache_use(&job->cache, source_key(&job->source).s);
+	if (job->image_fd < 0)
+		return report("the job's container has ended");
+	if (!load_image(job) || !container_join(pid_fd))
+		return false;
+	return container_enter_directory(directory) && image_user_restrict();
+}

@@ -1,0 +1,33 @@
+/* The steps of an attempt that has an image. A process has one attempt. Failures are reported. */
+#ifndef SCHED_IMAGE_ATTEMPT_IMAGE_H
+#define SCHED_IMAGE_ATTEMPT_IMAGE_H
+
+#include "sched/proto/job_image.h"
+
+/* As in struct job_image. */
+struct image_plan {
+	const char *reference; /* NULL: the job has no image */
+	const char *entrypoint, *workdir, *owner;
+	bool uses_job_directory;
+	struct image_mount mounts[IMAGE_MOUNTS_MAX];
+	uint32_t mount_count;
+};
+
+struct attempt_image;
+
+/* Pull the image if necessary, and lock it and a directory for the container's root. Borrows `plan`.
+ * Returns NULL on failure. */
+struct attempt_image *attempt_image_prepare(const struct image_plan *plan);
+/* In the command's process: create the container and enter it. Returns the arguments to execute,
+ * with the image's entry point, or NULL. */
+char **attempt_image_enter(struct attempt_image *job, char **command);
+/* Call when that process has ended. */
+void attempt_image_refuse_joins(const struct attempt_image *job);
+/* Remove the container's root, and release the image. */
+void attempt_image_remove(const struct attempt_image *job);
+
+/* For `job exec`: wait until the attempt has a container, and enter it. */
+bool attempt_image_join(const struct image_plan *plan);
+bool attempt_image_print_digest(const struct image_plan *plan);
+
+#endif

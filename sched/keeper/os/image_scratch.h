@@ -1,0 +1,21 @@
+/* Finds the scratch directories that killed processes have left in an image cache
+ * (sched/image/cache.h). Follows no symbolic link, so the launcher can use it as root. */
+#ifndef SCHED_KEEPER_OS_IMAGE_SCRATCH_H
+#define SCHED_KEEPER_OS_IMAGE_SCRATCH_H
+
+#define SCRATCH_PREFIX "tmp."
+
+/* Open a directory and flock() it. Fails with ENOENT also if it was removed or renamed before the
+ * lock was granted. */
+int directory_lock(int parent, const char *name, int operation);
+
+/* Gets the directory `name` in `parent`, which is open and locked as `fd`. */
+typedef void scratch_remover(const void *context, int parent, const char *name, int fd);
+
+/* These two are for one owner's cache, and for an account's directory of them. */
+void image_scratch_sweep(int parent, const char *cache, scratch_remover *remove,
+			 const void *context);
+void image_scratch_sweep_account(int parent, const char *account, scratch_remover *remove,
+				 const void *context);
+
+#endif

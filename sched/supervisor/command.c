@@ -1,0 +1,258 @@
+/* The keeper signals every process of a job, so the supervisor blocks all signals and forwards none. */
+#include "sched/supervisor/command.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "core/base/minmax.h"
+#include "core/os/clock.h"
+#include "core/proto/rpc.h"
+#include "sched/archive/report.h"
+#include "sched/keeper/os/interpreter.h"
+#include "sched/keeper/os/procfs.h"
+#include "sched/supervisor/descendants.h"
+
+/* If the preparation took long, the command still gets this time to install its handler. */
+#define EARLIEST_WARNING_MS 1000u
+
+struct command {
+	const struct job_plan *plan;
+	pid_t pid;
+	int status;
+	int signal_fd;
+	uint64_t warning_ms;
+	bool has_exited, was_warned, was_terminated;
+
+	/* The command gets a pipe, because its user could not reopen the cached file as /dev/stdin. */
+	stdin_reader *read_stdin;
+	int stdin_fd; /* -1: nothing more to write */
+	struct bytes unwritten;
+};
+
+/* --- The command's process --- */
+
+void command_exec_program(char *const *argv, bool is_in_image)
+{
+	struct interpreter_fault fault;
+
+	execvp(argv[0], argv);
+	const int errnum = errno;
+	const bool is_local = !is_in_image && argv[0][0] != '/' && strchr(argv[0], '/');
+
+	report("%s%s: %s%s", argv[0], is_in_image ? " in the image" : "",
+	       interpreter_find_fault(argv[0], getenv("PATH"), &fault)
+		       ? interpreter_describe(&fault).s
+		       : strerror(errnum),
+	       is_local && access(argv[0], F_OK) != 0 ? "; to send it with the job, use --upload"
+						      : "");
+	_exit(errnum == ENOENT ? 127 : 126);
+}
+
+/* Appending loses nothing when attempts, steps or both streams share a file. */
+static void redirect(int stream, const char *path)
+{
+	if (!path)
+		return;
+	const int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOCTTY, 0666);
+
+	if (fd < 0 || dup2(fd, stream) < 0) {
+		report("cannot open the output file %s: %s", path, strerror(errno));
+		_exit(EXIT_RUN_FAILED);
+	}
+	close(fd);
+}
+
+void command_exec(const struct job_plan *plan, struct attempt_image *image)
+{
+	redirect(STDOUT_FILENO, plan->stdout_path);
+	redirect(STDERR_FILENO, plan->stderr_path);
+	char **argv = image ? attempt_image_enter(image, plan->command) : plan->command;
+
+	if (!argv)
+		_exit(EXIT_RUN_FAILED);
+	command_exec_program(argv, image != NULL);
+}
+
+/* Returns when the parent has closed its end of the pipe `start`. */
+static void set_up_child(pid_t parent, const int start[2], int stdin_fd)
+{
+	sigset_t none;
+	char byte;
+
+	close(start[1]);
+	(void)!read(start[0], &byte, 1);
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
+		_exit(EXIT_RUN_FAILED);
+	if (stdin_fd >= 0 && dup2(stdin_fd, STDIN_FILENO) < 0)
+		_exit(EXIT_RUN_FAILED);
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+}
+
+/* --- Its parent --- */
+
+/* Sets errno on failure. */
+static bool start_child(struct command *c, struct attempt_image *image)
+{
+	const pid_t parent = getpid();
+	int start[2], input[2] = {-1, -1};
+	sigset_t signals;
+
+	sigfillset(&signals);
+	sigprocmask(SIG_SETMASK, &signals, NULL);
+	sigaction(SIGCHLD, &(struct sigaction){.sa_flags = SA_NOCLDSTOP}, NULL);
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
+	c->signal_fd = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
+	if (c->signal_fd < 0 || pipe2(start, O_CLOEXEC) != 0)
+		return false;
+	if (c->read_stdin && pipe2(input, O_CLOEXEC) != 0)
+		return false;
+	c->pid = fork();
+	if (c->pid < 0)
+		return false;
+	if (c->pid == 0) {
+		set_up_child(parent, start, input[0]);
+		command_exec(c->plan, image);
+	}
+	/* It may have come before the fork. The child still blocks it, so it cannot get two. */
+	if (sigpending(&signals) == 0 && sigismember(&signals, SIGTERM))
+		kill(c->pid, SIGTERM);
+	close(start[0]);
+	close(start[1]);
+	close(STDIN_FILENO); /* its writer must notice when the command closes it */
+	c->stdin_fd = input[1];
+	if (c->read_stdin) {
+		close(input[0]);
+		(void)fcntl(c->stdin_fd, F_SETFL, O_NONBLOCK);
+	}
+	return true;
+}
+
+/* The keeper and the launcher are ancestors, unlike a script that runs `kill 0`. */
+static bool is_ancestor(pid_t sender)
+{
+	struct procfs_process process = {.parent = getppid()};
+
+	while (process.parent != sender)
+		if (!procfs_read_process(process.parent, &process))
+			return false;
+	return true;
+}
+
+static void read_signals(struct command *c)
+{
+	struct signalfd_siginfo info;
+
+	while (read(c->signal_fd, &info, sizeof(info)) > 0)
+		if (info.ssi_signo == SIGTERM && is_ancestor((pid_t)info.ssi_pid))
+			c->was_terminated = true;
+}
+
+static void reap(struct command *c)
+{
+	int status;
+
+	for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;)
+		if (pid == c->pid) {
+			c->has_exited = true;
+			c->status = status;
+		}
+}
+
+static void close_stdin(struct command *c)
+{
+	if (c->stdin_fd >= 0)
+		close(c->stdin_fd);
+	c->stdin_fd = -1;
+}
+
+/* Returns false if the command cannot get all of its input. */
+static bool feed_stdin(struct command *c)
+{
+	if (c->unwritten.len == 0) {
+		const void *data = NULL;
+		const ssize_t len = c->read_stdin(&data);
+
+		if (len == 0)
+			close_stdin(c);
+		if (len <= 0)
+			return len == 0;
+		c->unwritten = bytes_of(data, (size_t)len);
+	}
+	const ssize_t written = write(c->stdin_fd, c->unwritten.data, c->unwritten.len);
+
+	if (written >= 0)
+		c->unwritten =
+			bytes_of(c->unwritten.data + written, c->unwritten.len - (size_t)written);
+	else if (errno == EPIPE)
+		close_stdin(c);
+	else if (errno != EAGAIN)
+		return report("cannot pass on the job's input: %s", strerror(errno));
+	return true;
+}
+
+/* Returns the timeout for poll(). A job that is being stopped already is left to save its work. */
+static int warn_if_due(struct command *c)
+{
+	const uint64_t now_ms = clock_now_us() / 1000;
+
+	if (!c->plan->warn_signal || c->was_warned || c->was_terminated)
+		return -1;
+	if (now_ms < c->warning_ms)
+		return (int)min_u64(c->warning_ms - now_ms, INT_MAX);
+	c->was_warned = true;
+	if (kill(c->pid, c->plan->warn_signal) != 0)
+		report("cannot send the job's warning: %s", strerror(errno));
+	return -1;
+}
+
+static enum stop_cause find_cause(const struct command *c)
+{
+	if (c->was_terminated)
+		return STOP_TERMINATED;
+	/* A crash, or a kill for its memory, may have left half a checkpoint. */
+	if (WIFSIGNALED(c->status) && WTERMSIG(c->status) != c->plan->warn_signal)
+		return STOP_EXITED;
+	return c->was_warned && c->status != 0 ? STOP_WARNED : STOP_EXITED;
+}
+
+struct command_end command_run(const struct job_plan *plan, struct attempt_image *image,
+			       stdin_reader *read_stdin)
+{
+	struct command c = {.plan = plan, .read_stdin = read_stdin};
+
+	if (!start_child(&c, image)) {
+		report("cannot start the job's command: %s", strerror(errno));
+		return (struct command_end){W_EXITCODE(EXIT_RUN_FAILED, 0), STOP_EXITED};
+	}
+	c.warning_ms =
+		max_u64(plan->started_ms + plan->warn_after_ms,
+			clock_now_us() / 1000 + min_u64(plan->warn_after_ms, EARLIEST_WARNING_MS));
+	while (!c.has_exited) {
+		struct pollfd fds[] = {{.fd = c.stdin_fd, .events = POLLOUT},
+				       {.fd = c.signal_fd, .events = POLLIN}};
+
+		(void)poll(fds, 2, warn_if_due(&c));
+		if (fds[0].revents && !feed_stdin(&c)) {
+			/* No process may see the end of that input, so the pipe stays open. */
+			descendants_kill();
+			return (struct command_end){.cause = STOP_INPUT_FAILED};
+		}
+		if (fds[1].revents) {
+			read_signals(&c);
+			reap(&c);
+		}
+	}
+	read_signals(&c); /* the SIGTERM that has just ended the command */
+	close_stdin(&c);
+	return (struct command_end){c.status, find_cause(&c)};
+}

@@ -1,0 +1,33 @@
+/* Starts a job's command, feeds its input, sends its warning, and finds out why it stopped. */
+#ifndef SCHED_SUPERVISOR_COMMAND_H
+#define SCHED_SUPERVISOR_COMMAND_H
+
+#include <sys/types.h>
+
+#include "sched/supervisor/plan.h"
+
+enum stop_cause {
+	STOP_EXITED,       /* it succeeded, failed or crashed by itself */
+	STOP_WARNED,       /* it failed after its warning, or by that signal */
+	STOP_TERMINATED,   /* all of the job got SIGTERM, and is in its grace period */
+	STOP_INPUT_FAILED, /* all of the job was killed, because its input is incomplete */
+};
+
+struct command_end {
+	int status; /* as from wait() */
+	enum stop_cause cause;
+};
+
+/* Returns the size of the next piece of standard input, 0 at its end, or -1 after reporting. */
+typedef ssize_t stdin_reader(const void **data);
+
+/* Execute `argv`, or explain why that failed and exit as a shell would. */
+_Noreturn void command_exec_program(char *const *argv, bool is_in_image);
+/* Open the output files, create the container unless `image` is NULL, and become the command. */
+_Noreturn void command_exec(const struct job_plan *plan, struct attempt_image *image);
+/* The same in a child, until it exits. `read_stdin` may be NULL. From then on, this process is a
+ * subreaper and all signals are blocked. */
+struct command_end command_run(const struct job_plan *plan, struct attempt_image *image,
+			       stdin_reader *read_stdin);
+
+#endif

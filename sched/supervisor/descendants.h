@@ -1,0 +1,14 @@
+/* The processes below this one, which must be a subreaper. */
+#ifndef SCHED_SUPERVISOR_DESCENDANTS_H
+#define SCHED_SUPERVISOR_DESCENDANTS_H
+
+#include <stdbool.h>
+
+/* Reap those that have exited, and return whether any is left. */
+bool descendants_remain(void);
+/* Send SIGTERM to each. */
+void descendants_terminate(void);
+/* Kill and reap them, so that none of them sees another end first. */
+void descendants_kill(void);
+
+#endif

@@ -1,0 +1,61 @@
+/* witan-image: the supervisor of a job without files, and the other commands for images. witan-files
+ * has its own main(), in sched/archive.
+ *
+ *     witan-image run REFERENCE [OPTION]... -- [COMMAND]...    REFERENCE may be empty
+ *     witan-image join REFERENCE [OPTION]... -- COMMAND...     in the attempt's container
+ *     witan-image resolve REFERENCE [OPTION]...     print the digest
+ *     witan-image sweep DIRECTORY                   remove what killed jobs left in its caches
+ *     witan-image check                             test the kernel */
+#include <grp.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "core/proto/rpc.h"
+#include "sched/archive/report.h"
+#include "sched/image/container.h"
+#include "sched/supervisor/supervisor.h"
+
+#define NOBODY          65534
+#define CHECK_TIMEOUT_S 5
+
+static int check(void)
+{
+	alarm(CHECK_TIMEOUT_S);
+	/* A system can allow root what it denies the accounts of jobs. */
+	if (geteuid() == 0 && setgroups(0, NULL) == 0 && setgid(NOBODY) == 0 && setuid(NOBODY) == 0)
+		prctl(PR_SET_DUMPABLE, 1); /* or its files in /proc would stay root's */
+	_exit(container_check() ? EXIT_OK : EXIT_ERROR);
+}
+
+static int join(const struct job_plan *plan)
+{
+	if (!plan->command[0])
+		report("missing command");
+	else if (attempt_image_join(&plan->image))
+		command_exec_program(plan->command, true);
+	return EXIT_RUN_FAILED;
+}
+
+int main(int argc, char **argv)
+{
+	static struct job_plan plan;
+	const char *mode = argc > 1 ? argv[1] : "";
+
+	close(IMAGE_HELPER_FD);
+	prctl(PR_SET_NAME, IMAGE_HELPER);
+	if (strcmp(mode, "check") == 0)
+		return check();
+	if (strcmp(mode, "sweep") == 0 && argc == 3)
+		return cache_sweep_accounts(argv[2]) ? EXIT_OK : EXIT_ERROR;
+	if (argc >= 3 && !plan_read_arguments(&plan, argv + 2))
+		return EXIT_RUN_FAILED;
+	if (strcmp(mode, "run") == 0 && plan.command)
+		supervise(&plan, NULL);
+	if (strcmp(mode, "join") == 0 && plan.image.reference)
+		return join(&plan);
+	if (strcmp(mode, "resolve") == 0 && plan.image.reference)
+		return attempt_image_print_digest(&plan.image) ? EXIT_OK : EXIT_RUN_FAILED;
+	report(IMAGE_HELPER " is started by witan; see " IMAGE_HELPER "(1)");
+	return EXIT_USAGE;
+}

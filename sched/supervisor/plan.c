@@ -1,0 +1,123 @@
+/* Reads a plan. A keeper outlasts an upgrade, so every form that a release has written stays valid. */
+#include "sched/supervisor/plan.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/signal_name.h"
+#include "core/base/text.h"
+#include "sched/archive/report.h"
+#include "sched/proto/job_inputs.h"
+
+static bool read_number(const char *text, uint64_t *out)
+{
+	return text_to_u64(text, out) == OK || report("%s is not a number", text);
+}
+
+static bool read_signal(const char *name, int *out)
+{
+	const int position = signal_name_find(name);
+
+	if (position < 0)
+		return report("unknown signal %s", name);
+	*out = signal_name_number(position);
+	return true;
+}
+
+static bool read_mount(const char *text, struct image_plan *image)
+{
+	if (image->mount_count == IMAGE_MOUNTS_MAX)
+		return report("a job has at most %u mounts", IMAGE_MOUNTS_MAX);
+	const char *problem =
+		image_mount_parse(bytes_str(text), &image->mounts[image->mount_count++]);
+
+	return !problem || report("%s", problem);
+}
+
+static bool read_option(struct job_plan *plan, const char *option, const char *value)
+{
+	if (strcmp(option, "--entrypoint") == 0)
+		plan->image.entrypoint = value;
+	else if (strcmp(option, "--workdir") == 0)
+		plan->image.workdir = value;
+	else if (strcmp(option, "--owner") == 0)
+		plan->image.owner = value;
+	else if (strcmp(option, "--stdout-file") == 0)
+		plan->stdout_path = value;
+	else if (strcmp(option, "--stderr-file") == 0)
+		plan->stderr_path = value;
+	else if (strcmp(option, "--mount") == 0)
+		return read_mount(value, &plan->image);
+	else if (strcmp(option, "--started") == 0)
+		return read_number(value, &plan->started_ms);
+	else if (strcmp(option, "--warn-after") == 0)
+		return read_number(value, &plan->warn_after_ms);
+	else if (strcmp(option, "--warn-signal") == 0)
+		return read_signal(value, &plan->warn_signal);
+	else
+		return report("unknown option %s; see " IMAGE_HELPER "(1)", option);
+	return true;
+}
+
+bool plan_read_arguments(struct job_plan *plan, char **words)
+{
+	if (!words[0])
+		return report("missing image");
+	plan->image = (struct image_plan){.reference = words[0][0] ? words[0] : NULL,
+					  .entrypoint = "",
+					  .workdir = "",
+					  .owner = ""};
+	for (words++; *words && strcmp(*words, "--") != 0; words++) {
+		if (strcmp(*words, "--job-directory") == 0) {
+			plan->image.uses_job_directory = true;
+			continue;
+		}
+		if (!words[1])
+			return report("%s needs a value", words[0]);
+		if (!read_option(plan, words[0], words[1]))
+			return false;
+		words++;
+	}
+	plan->command = *words ? words + 1 : words;
+	if (plan->command[0] && !plan->command[0][0] && !plan->command[1])
+		plan->command++; /* how a job says that it has no command */
+	return plan->command[0] || plan->image.reference || report("missing command");
+}
+
+/* The value stays valid, because the C library never frees an entry of the environment. */
+static const char *take_variable(const char *name)
+{
+	const char *value = getenv(name);
+
+	unsetenv(name);
+	return value && value[0] ? value : NULL;
+}
+
+static bool read_id(struct bytes text, struct blob_id *out)
+{
+	return bytes_equal(text, BYTES("-")) || blob_id_parse(text, out) == OK ||
+	       report(FILES_HASHES_VARIABLE " is malformed");
+}
+
+bool plan_take_variables(struct files_plan *files)
+{
+	const char *text = take_variable(FILES_VARIABLE);
+	const char *hashes = take_variable(FILES_HASHES_VARIABLE);
+	const char *expected = take_variable(FILES_EXPECTED_VARIABLE);
+	const char *ids = hashes ? hashes : expected;
+	struct bytes rest;
+
+	if (!text || strlen(text) < 2)
+		return report(FILES_VARIABLE " is malformed");
+	*files = (struct files_plan){.unpack = (enum unpack_mode)text[0],
+				     .has_stdin = text[1] == 'i',
+				     .download = bytes_str(text + 2),
+				     .has_ids = ids != NULL,
+				     .signals_damage = hashes != NULL,
+				     .inputs = take_variable(INPUTS_VARIABLE),
+				     .checkpoint = take_variable(CHECKPOINT_VARIABLE)};
+	if (!ids)
+		return true;
+	return read_id(bytes_split(bytes_str(ids), ' ', &rest), &files->upload_id) &&
+	       read_id(bytes_split(rest, ' ', &rest), &files->stdin_id);
+}

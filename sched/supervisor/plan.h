@@ -1,0 +1,36 @@
+/* Everything that the supervisor does for one attempt. The strings borrow from the process's
+ * arguments and environment. */
+#ifndef SCHED_SUPERVISOR_PLAN_H
+#define SCHED_SUPERVISOR_PLAN_H
+
+#include "sched/image/attempt_image.h"
+#include "sched/proto/job_files.h"
+
+struct files_plan {
+	enum unpack_mode unpack;
+	bool has_stdin;
+	struct bytes download; /* patterns */
+	bool has_ids;          /* workers before 0.4.0 send none */
+	struct blob_id upload_id, stdin_id;
+	bool signals_damage;    /* the worker understands FILES_DAMAGE_SIGNAL */
+	const char *inputs;     /* the value of INPUTS_VARIABLE, or NULL */
+	const char *checkpoint; /* the value of CHECKPOINT_VARIABLE, or NULL */
+};
+
+struct job_plan {
+	char **command; /* empty: the image's own */
+	struct files_plan files;
+	struct image_plan image;
+	const char *stdout_path, *stderr_path; /* NULL: inherited */
+	int warn_signal;                       /* 0: no warning */
+	uint64_t started_ms, warn_after_ms;    /* the former on CLOCK_BOOTTIME */
+};
+
+/* These report their failures. */
+
+/* Read what follows the mode in exec_command_decode()'s arguments, into a plan that starts as zero. */
+bool plan_read_arguments(struct job_plan *plan, char **words);
+/* Take FILES_VARIABLE and those that go with it out of the environment. */
+bool plan_take_variables(struct files_plan *files);
+
+#endif

@@ -1,0 +1,128 @@
+/* The order of an attempt's steps: prepare, run, save, clean up. */
+#include "sched/supervisor/supervisor.h"
+
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/time.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "core/proto/rpc.h"
+#include "sched/archive/report.h"
+#include "sched/supervisor/descendants.h"
+
+/* In the grace period, for the removal of the container's root. */
+#define CLEANUP_LIMIT_US 200000
+#define STATUS_FAILED    W_EXITCODE(EXIT_RUN_FAILED, 0)
+
+static volatile sig_atomic_t final_status;
+
+/* End as a process with this wait status did. */
+static _Noreturn void exit_like(int status)
+{
+	sigset_t others;
+
+	if (WIFEXITED(status))
+		_exit(WEXITSTATUS(status));
+	sigfillset(&others);
+	sigdelset(&others, WTERMSIG(status));
+	prctl(PR_SET_DUMPABLE, 0);
+	signal(WTERMSIG(status), SIG_DFL);
+	sigprocmask(SIG_SETMASK, &others, NULL);
+	raise(WTERMSIG(status));
+	_exit(128 + WTERMSIG(status));
+}
+
+static void handle_cleanup_timeout(int number)
+{
+	(void)number;
+	exit_like(final_status);
+}
+
+/* SIGKILL would replace the command's status. The keeper or the launcher removes what is left. */
+static void limit_cleanup(int status)
+{
+	sigset_t timer;
+
+	final_status = status;
+	sigaction(SIGALRM, &(struct sigaction){.sa_handler = handle_cleanup_timeout}, NULL);
+	sigemptyset(&timer);
+	sigaddset(&timer, SIGALRM);
+	sigprocmask(SIG_UNBLOCK, &timer, NULL);
+	setitimer(ITIMER_REAL, &(struct itimerval){.it_value.tv_usec = CLEANUP_LIMIT_US}, NULL);
+}
+
+/* A process that writes the checkpoint or the results may outlast the command, such as a shell. */
+static void await_descendants(const struct job_plan *plan, const struct file_steps *files,
+			      enum stop_cause cause)
+{
+	if (!descendants_remain())
+		return;
+	if (cause == STOP_WARNED) /* only the command got the warning */
+		descendants_terminate();
+	if (files && plan->files.download.len > 0) /* in case one of them stays until SIGKILL */
+		(void)files->save_results(false);
+	while (wait(NULL) > 0)
+		continue;
+}
+
+/* Returns the wait status to end with. */
+static int finish(const struct job_plan *plan, const struct file_steps *files,
+		  struct command_end end)
+{
+	const bool saves_checkpoint = plan->files.checkpoint && end.cause != STOP_EXITED;
+
+	if (saves_checkpoint || end.cause == STOP_TERMINATED)
+		await_descendants(plan, files, end.cause);
+	/* The keeper would kill them next, but they must not see their root disappear. */
+	if (plan->image.reference)
+		descendants_kill();
+	if (!files)
+		return end.status;
+	if (saves_checkpoint)
+		files->save_checkpoint();
+	const bool has_all_results = plan->files.download.len == 0 || files->save_results(true);
+
+	if (WIFSIGNALED(end.status) && WTERMSIG(end.status) == FILES_DAMAGE_SIGNAL)
+		return W_EXITCODE(128 + FILES_DAMAGE_SIGNAL, 0);
+	return end.status == 0 && !has_all_results ? STATUS_FAILED : end.status;
+}
+
+static bool needs_parent(const struct job_plan *plan)
+{
+	return plan->image.reference || plan->warn_signal || plan->files.has_stdin ||
+	       plan->files.download.len > 0 || plan->files.checkpoint;
+}
+
+void supervise(const struct job_plan *plan, const struct file_steps *files)
+{
+	struct command_end end = {.status = STATUS_FAILED, .cause = STOP_EXITED};
+	struct attempt_image *image = NULL;
+
+	if (files && !files->prepare(&plan->files)) {
+		const bool is_damaged = plan->files.signals_damage && report_has_seen_damage();
+
+		exit_like(is_damaged ? W_EXITCODE(0, FILES_DAMAGE_SIGNAL) : STATUS_FAILED);
+	}
+	if (!needs_parent(plan))
+		command_exec(plan, NULL);
+	if (plan->image.reference) {
+		/* This name tells `job signal` that the children are the tools of a pull. */
+		prctl(PR_SET_NAME, IMAGE_HELPER);
+		image = attempt_image_prepare(&plan->image);
+	}
+	prctl(PR_SET_NAME, "witan-job");
+	if (image || !plan->image.reference)
+		end = command_run(plan, image,
+				  files && plan->files.has_stdin ? files->read_stdin : NULL);
+	if (image)
+		attempt_image_refuse_joins(image);
+	const int status =
+		end.cause == STOP_INPUT_FAILED ? STATUS_FAILED : finish(plan, files, end);
+
+	if (image && end.cause != STOP_EXITED)
+		limit_cleanup(status);
+	if (image)
+		attempt_image_remove(image);
+	exit_like(status);
+}

@@ -1,0 +1,22 @@
+/* The parent of a job's command, with the job's user and limits. See README.md. */
+#ifndef SCHED_SUPERVISOR_SUPERVISOR_H
+#define SCHED_SUPERVISOR_SUPERVISOR_H
+
+#include "sched/supervisor/command.h"
+
+/* The steps that need libarchive, which is slow to load: only witan-files has them. They work in the
+ * current directory, and report their failures. */
+struct file_steps {
+	/* Unpack the upload and the inputs, and restore the checkpoint. */
+	bool (*prepare)(const struct files_plan *plan);
+	stdin_reader *read_stdin;
+	void (*save_checkpoint)(void);
+	/* Replaces what an earlier call saved. Returns whether nothing is missing. */
+	bool (*save_results)(bool is_final);
+};
+
+/* Ends like the command, or with 125 if only one of its own steps failed. `files` is NULL for a plan
+ * without files. */
+_Noreturn void supervise(const struct job_plan *plan, const struct file_steps *files);
+
+#endif
