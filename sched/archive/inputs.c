@@ -138,7 +138,7 @@ static struct bytes read_saved_patterns(struct unpacker *u, uint64_t archive_end
 
 	if (offset >= u->end)
 		return (struct bytes){0};
-	const size_t len = (size_t)min_u64(u->end - offset, CHECKSUM_SIZE + DOWNLOAD_TEXT_MAX);
+	const size_t len = (size_t)min_u64(u->end - offset, RESULTS_TRAILER_MAX);
 
 	const ssize_t read_len = pread(u->fd, u->data, len, (off_t)offset);
 	const struct bytes patterns =

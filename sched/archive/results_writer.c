@@ -9,6 +9,7 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "core/os/clock.h"
 #include "core/os/fd.h"
 #include "sched/proto/results_footer.h"
 
@@ -86,6 +87,16 @@ la_ssize_t results_writer_append(struct archive *archive, void *writer, const vo
 	return (la_ssize_t)len;
 }
 
+static bool write_trailer(int fd, struct bytes patterns)
+{
+	uint8_t head[CHECKSUM_SIZE + RESULTS_TIME_SIZE];
+
+	put_u64(head + CHECKSUM_SIZE, clock_wall_us());
+	put_u32(head,
+		crc32c(crc32c(0, bytes_of(head + CHECKSUM_SIZE, RESULTS_TIME_SIZE)), patterns));
+	return fd_write_all(fd, bytes_of(head, sizeof(head))) && fd_write_all(fd, patterns);
+}
+
 bool results_writer_finish(struct results_writer *w, uint64_t changed_size, struct bytes patterns)
 {
 	if (!write_block(w))
@@ -94,10 +105,9 @@ bool results_writer_finish(struct results_writer *w, uint64_t changed_size, stru
 	put_u64(w->first + RESULTS_CHANGED_OFFSET, changed_size);
 	w->checksums[0] =
 		htole32(crc32c(0, bytes_of(w->first, min_u64(w->written, RESULTS_BLOCK_SIZE))));
-	add_checksum(w, patterns);
 	if (!fd_write_all(w->fd, bytes_of(w->checksums, w->checksum_count * CHECKSUM_SIZE)))
 		return false;
-	if (!fd_write_all(w->fd, patterns))
+	if (!write_trailer(w->fd, patterns))
 		return false;
 	/* After a power failure, a size must not vouch for content that was lost. */
 	if (fdatasync(w->fd) != 0)

@@ -141,7 +141,7 @@ void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
 	}
 	/* Other tasks may have run, so even a refusal must not start the job again. */
 	if (!job_restarts_when_lost(job) &&
-	    step_results_at(job->step_results, view->step).attempt == 0) {
+	    (view->was_drained || step_results_at(job->step_results, view->step).attempt == 0)) {
 		job->exit_code = job->restart_pending ? EXIT_RUN_FAILED : job->exit_code;
 		job->restart_pending = false;
 		job->losses.count = MAX(job->losses.count, 1);

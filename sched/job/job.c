@@ -146,15 +146,17 @@ bool job_workdir_exists(const struct job *job)
 static void record_step_result(struct job *job, const struct attempt_report *report,
 			       struct buffer *scratch)
 {
-	struct step_result result = {
-		.state = report->code == 0 && report->signal == 0 ? STEP_SUCCEEDED : STEP_FAILED,
-		.worker = job->worker,
-		.attempt = job->attempt,
-		.exit_code = report->code,
-		.started_us = report->started_wall_us,
-		.ended_us = report->ended_wall_us,
-		.out_size = report->out_size,
-		.err_size = report->err_size};
+	struct step_result result = {.state = report->code == 0 && report->signal == 0 &&
+							      !job->was_drained
+						      ? STEP_SUCCEEDED
+						      : STEP_FAILED,
+				     .worker = job->worker,
+				     .attempt = job->attempt,
+				     .exit_code = report->code,
+				     .started_us = report->started_wall_us,
+				     .ended_us = report->ended_wall_us,
+				     .out_size = report->out_size,
+				     .err_size = report->err_size};
 
 	if (job_has_shared_workdir(job))
 		job->step_results =
@@ -360,6 +362,15 @@ void job_mark_lost(struct job *job, enum job_loss loss, const char *reason, uint
 		job->workdir_worker = id_none;
 		job->workdir_attempt = 0;
 	}
+}
+
+void job_mark_drained(struct job *job, const struct attempt_report *report, const char *reason,
+		      uint64_t stamp_us, struct buffer *scratch)
+{
+	job->was_drained = true;
+	if (!job_restarts_when_lost(job))
+		record_step_result(job, report, scratch);
+	job_mark_lost(job, JOB_LOSS_WORKER, reason, stamp_us, scratch);
 }
 
 /* Exponential backoff, capped at STEP_BACKOFF_MAX_MS. */

@@ -95,6 +95,7 @@ struct job {
 	 * parallel_steps. */
 	bool restart_pending;
 	bool is_step_view;     /* set by parallel_view_step; never stored */
+	bool was_drained;      /* not stored: job_mark_drained() has just ended its attempt */
 	uint32_t last_attempt; /* in a step view: the whole job's latest attempt */
 
 	bool archived_unsuccessful;     /* JOB_DONE, but did not succeed */
@@ -144,6 +145,9 @@ bool job_restarts_when_lost(const struct job *job);
  * at the first. */
 void job_mark_lost(struct job *job, enum job_loss loss, const char *reason, uint64_t stamp_us,
 		   struct buffer *scratch);
+/* The same after a drain's deadline. If the job ends by that, it keeps the step's output and files. */
+void job_mark_drained(struct job *job, const struct attempt_report *report, const char *reason,
+		      uint64_t stamp_us, struct buffer *scratch);
 /* True if steps succeeded in a workdir that no longer exists, so the job must start over. */
 bool job_workdir_is_lost(const struct job *job);
 /* Apply the result of the current attempt; the job borrows from `report`. Returns true if the same

@@ -170,6 +170,17 @@ static enum err build_environment(struct job_file_parser *parser)
 	return err;
 }
 
+static const char *validate(const struct job_file *file)
+{
+	struct job_spec spec = file->submit.spec;
+
+	if (file->each_line[0]) /* it becomes an array when the client reads the lines */
+		spec.max_failures = 0;
+	else if (spec.array.max_parallel && !spec.array.step)
+		return "max_parallel requires `array`";
+	return job_spec_validate(&spec);
+}
+
 enum err job_file_build(struct job_file_parser *parser)
 {
 	struct job_spec *spec = &parser->out->submit.spec;
@@ -191,9 +202,7 @@ enum err job_file_build(struct job_file_parser *parser)
 		return err;
 	spec->dependencies = buffer_bytes(&parser->out->dependencies);
 	spec->constraints = buffer_bytes(&parser->out->constraints);
-	problem = spec->array.max_parallel && !spec->array.step && !parser->out->each_line[0]
-			  ? "max_parallel requires `array`"
-			  : job_spec_validate(spec);
+	problem = validate(parser->out);
 	if (parser->out->uploads.len > 0 && spec->exec_options.files.upload.size == 0 &&
 	    !parser->options->allow_secrets && !parser->options->stores_uploads)
 		problem = "upload: the files are not stored; use the witan command, or add "

@@ -26,7 +26,7 @@ uint64_t results_patterns_offset(uint64_t archive_end)
 
 uint64_t results_file_size_max(uint64_t archive_end)
 {
-	return results_patterns_offset(archive_end) + CHECKSUM_SIZE + DOWNLOAD_TEXT_MAX;
+	return results_patterns_offset(archive_end) + RESULTS_TRAILER_MAX;
 }
 
 bool results_footer_is_absent(struct bytes tail)
@@ -36,11 +36,18 @@ bool results_footer_is_absent(struct bytes tail)
 
 struct bytes results_footer_patterns(struct bytes tail)
 {
-	if (tail.len <= CHECKSUM_SIZE)
+	if (tail.len <= CHECKSUM_SIZE + RESULTS_TIME_SIZE)
 		return (struct bytes){0};
-	const struct bytes patterns = bytes_of(tail.data + CHECKSUM_SIZE, tail.len - CHECKSUM_SIZE);
+	const struct bytes checked = bytes_of(tail.data + CHECKSUM_SIZE, tail.len - CHECKSUM_SIZE);
 
-	return crc32c(0, patterns) == get_u32(tail.data) ? patterns : (struct bytes){0};
+	if (crc32c(0, checked) != get_u32(tail.data))
+		return (struct bytes){0};
+	return bytes_of(checked.data + RESULTS_TIME_SIZE, checked.len - RESULTS_TIME_SIZE);
+}
+
+uint64_t results_footer_time_us(struct bytes tail)
+{
+	return results_footer_patterns(tail).len > 0 ? get_u64(tail.data + CHECKSUM_SIZE) : 0;
 }
 
 void results_checker_init(struct results_checker *checker, uint64_t archive_end)

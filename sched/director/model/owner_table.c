@@ -191,7 +191,9 @@ struct limit_excess owner_find_excess(const struct owner_table *table,
 		return (struct limit_excess){0};
 	/* The tasks of a multi-node job start together. */
 	const uint64_t tasks = size->nodes ? (uint64_t)size->nodes * size->tasks_per_node : 1;
-	const uint64_t amounts[BOUND_NAMED] = {[BOUND_RUNNING] = running || tasks > 1,
+	/* A limit of 0 pauses the owner, so no job is too large for it. */
+	const bool counts_tasks = running || owner_limit(table, owner, LIMIT_RUNNING) > 0;
+	const uint64_t amounts[BOUND_NAMED] = {[BOUND_RUNNING] = counts_tasks,
 					       [BOUND_CPU] = (uint64_t)size->cpu_percent,
 					       [BOUND_MEMORY] = (uint64_t)size->memory};
 	const uint32_t count = BOUND_NAMED + (size->named ? size->named->count : 0);

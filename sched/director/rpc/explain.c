@@ -165,8 +165,10 @@ static void describe_job(const struct director *d, const struct job_entry *entry
 	else if (entry->worker)
 		snprintf(out, size, "it is %s on %s, attempt %" PRIu32, job_state_name(job->state),
 			 worker_entry_name(entry->worker, name), job->attempt);
-	else if (job->state == JOB_DONE || job->state == JOB_EXECUTED)
+	else if (job_succeeded(job))
 		snprintf(out, size, "it has succeeded");
+	else if (job->state == JOB_DONE)
+		snprintf(out, size, "it did not succeed, and was archived: see `witan job show`");
 	else if (job->state == JOB_FAILED || job->state == JOB_ABORTED)
 		snprintf(out, size,
 			 "it has %s%s%s: see `witan logs` and `witan job show`; `witan job retry` "

@@ -669,6 +669,9 @@ static void end_child(struct children *c, struct child *child, uint64_t now_us, 
 	out->exited.peak_memory =
 		max_u64(max_u64(child->max_rss, usage_sampler_remove(c->sampler, child->probe)),
 			out->exited.oom_killed ? child->memory_limit : 0);
+	if (child->shares_workdir)
+		out->wall_us =
+			files_helper_end_time_us(child->output.paths[STREAM_OUT], out->wall_us);
 	out->exited.clean = recycle_directory(c, child, size, now_us);
 	out->exited.output_lost = child->pump.output_lost;
 	if (is_ours && child->has_image)

@@ -9,12 +9,17 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/keeper/os/job_dirs.h"
 #include "sched/keeper/os/session_socket.h"
 #include "sched/keeper/os/upload_parts.h"
+#include "sched/proto/results_footer.h"
 #include "sched/proto/session_protocol.h"
+
+/* A job can write its own archive, and must not shorten its usage by more than this. */
+#define SAVE_AGE_MAX_US UINT64_C(10000000)
 
 static_assert(FILES_INPUT_FD == FILES_UPLOAD_FD + HELPER_INPUT &&
 		      FILES_RESULTS_FD == FILES_UPLOAD_FD + HELPER_RESULTS &&
@@ -71,13 +76,45 @@ static bool open_blob(const char *out_path, const struct blob_id *blob, int *fd,
 				 error);
 }
 
+static void find_archive(const char *out_path, const char *name, char path[PATH_MAX])
+{
+	snprintf(path, PATH_MAX, "%.*s/%s", (int)(strrchr(out_path, '/') - out_path), out_path,
+		 name);
+}
+
 static bool create_archive(const char *out_path, const char *name, int *fd, struct os_error *error)
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%.*s/%s", (int)(strrchr(out_path, '/') - out_path), out_path,
-		 name);
+	find_archive(out_path, name, path);
 	return open_staged(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW, fd, error);
+}
+
+static struct bytes read_at(int fd, uint8_t *data, size_t size, uint64_t offset)
+{
+	const ssize_t len = pread(fd, data, size, (off_t)offset);
+
+	return bytes_of(data, len > 0 ? (size_t)len : 0);
+}
+
+uint64_t files_helper_end_time_us(const char *out_path, uint64_t wall_us)
+{
+	uint8_t data[RESULTS_TRAILER_MAX];
+	char path[PATH_MAX];
+
+	find_archive(out_path, RESULTS_FILE, path);
+	const int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return wall_us;
+	const uint64_t end = results_archive_end(read_at(fd, data, RESULTS_HEADER_SIZE, 0));
+	const uint64_t saved_us = results_footer_time_us(
+		read_at(fd, data, sizeof(data), results_patterns_offset(end)));
+
+	close(fd);
+	if (saved_us == 0 || saved_us > wall_us)
+		return wall_us;
+	return wall_us - min_u64(wall_us - saved_us, SAVE_AGE_MAX_US);
 }
 
 static bool open_session(const struct spawn_request *spawn, int fds[HELPER_FD_COUNT],

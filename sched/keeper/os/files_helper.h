@@ -32,5 +32,8 @@ bool files_helper_is_installed(void);
 /* Set the entries of `fds` that the job needs. The caller closes them, also after a failure. */
 bool files_helper_open(const struct spawn_request *spawn, int fds[HELPER_FD_COUNT],
 		       struct os_error *error);
+/* When a step that has just been reaped saved its results, or else `wall_us`. Of the steps in one
+ * directory the last to end has the job's results, but they may be reaped in any order. */
+uint64_t files_helper_end_time_us(const char *out_path, uint64_t wall_us);
 
 #endif

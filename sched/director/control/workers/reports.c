@@ -79,8 +79,7 @@ static void record_drained(struct director *d, struct job_entry *entry,
 	if (txn_read_job(d, entry, &job) != OK)
 		return;
 	if (started)
-		job_mark_lost(&job, JOB_LOSS_WORKER, reason, txn_stamp(d),
-			      &d->scratch.step_results);
+		job_mark_drained(&job, report, reason, txn_stamp(d), &d->scratch.step_results);
 	else
 		job_requeue(&job, reason);
 	d->stats.lost += started;
