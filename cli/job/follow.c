@@ -654,9 +654,11 @@ static int run_followers(struct follower *all, uint32_t count, struct follow_res
 {
 	const int code = follow_loop(all, count);
 
-	*out = (struct follow_result){.state = all->status.state,
-				      .code = all->status.exit_code,
-				      .is_array = all->status.is_array};
+	/* `run --key` can find a job that has been archived since. */
+	*out = (struct follow_result){
+		.state = all->status.archived_unsuccessful ? JOB_FAILED : all->status.state,
+		.code = all->status.exit_code,
+		.is_array = all->status.is_array};
 	memcpy(out->reason, all->status.reason, sizeof(out->reason));
 	describe_failed_step(all, out->reason);
 	for (struct follower *f = all; f < all + count; f++) {

@@ -2,6 +2,7 @@
 #include "sched/image/attempt_image.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,6 +34,7 @@ struct attempt_image {
 	struct image_user user;
 	struct binds binds;
 	struct scratch root;
+	int mount_namespace_fd; /* -1: none */
 };
 
 static const char *variable(const char *name)
@@ -73,6 +75,7 @@ static struct attempt_image *open_image(const struct image_plan *plan)
 	const uint64_t quota = strtoull(variable(IMAGE_QUOTA_VARIABLE), NULL, 10);
 
 	job.plan = plan;
+	job.mount_namespace_fd = -1;
 	if (!cache_open(&job.cache, variable(IMAGE_CACHE_VARIABLE), plan->owner, quota))
 		return NULL;
 	return find_digest(&job) ? &job : NULL;
@@ -137,7 +140,8 @@ struct attempt_image *attempt_image_prepare(const struct image_plan *plan)
 
 	if (!job)
 		return NULL;
-	cache_sweep(&job->cache); /* keepers before 0.4.0 do not */
+	if (!plan->skips_sweep)
+		cache_sweep(&job->cache);
 	job->image_fd = pull_if_missing(&job->source, &job->cache, &error);
 	source_drop_login();
 	if (job->image_fd < 0) {
@@ -192,6 +196,14 @@ char **attempt_image_enter(struct attempt_image *job, char **command)
 	return NULL;
 }
 
+void attempt_image_keep_mounted(struct attempt_image *job, int pid)
+{
+	char path[32];
+
+	snprintf(path, sizeof(path), "/proc/%d/ns/mnt", pid);
+	job->mount_namespace_fd = open(path, O_RDONLY | O_CLOEXEC);
+}
+
 void attempt_image_refuse_joins(const struct attempt_image *job)
 {
 	(void)unlinkat(job->root.fd, PID_LINK, 0);
@@ -199,6 +211,8 @@ void attempt_image_refuse_joins(const struct attempt_image *job)
 
 void attempt_image_remove(const struct attempt_image *job)
 {
+	if (job->mount_namespace_fd >= 0)
+		close(job->mount_namespace_fd);
 	scratch_remove(&job->cache, &job->root);
 	close(job->image_fd);
 	cache_trim_if_due(&job->cache);

@@ -9,6 +9,7 @@ struct image_plan {
 	const char *reference; /* NULL: the job has no image */
 	const char *entrypoint, *workdir, *owner;
 	bool uses_job_directory;
+	bool skips_sweep; /* from 0.4.0 on, the keeper or the launcher removes abandoned roots */
 	struct image_mount mounts[IMAGE_MOUNTS_MAX];
 	uint32_t mount_count;
 };
@@ -21,6 +22,9 @@ struct attempt_image *attempt_image_prepare(const struct image_plan *plan);
 /* In the command's process: create the container and enter it. Returns the arguments to execute,
  * with the image's entry point, or NULL. */
 char **attempt_image_enter(struct attempt_image *job, char **command);
+/* Call when that process has executed its program. Its exit would otherwise wait until the kernel has
+ * unmounted the root, which is slow with many files. */
+void attempt_image_keep_mounted(struct attempt_image *job, int pid);
 /* Call when that process has ended. */
 void attempt_image_refuse_joins(const struct attempt_image *job);
 /* Remove the container's root, and release the image. */

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -82,7 +83,7 @@ void command_exec(const struct job_plan *plan, struct attempt_image *image)
 	command_exec_program(argv, image != NULL);
 }
 
-/* Returns when the parent has closed its end of the pipe `start`. */
+/* Returns when the parent has shut down its end of the socket pair `start`. */
 static void set_up_child(pid_t parent, const int start[2], int stdin_fd)
 {
 	sigset_t none;
@@ -112,7 +113,7 @@ static bool start_child(struct command *c, struct attempt_image *image)
 	sigaction(SIGCHLD, &(struct sigaction){.sa_flags = SA_NOCLDSTOP}, NULL);
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	c->signal_fd = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
-	if (c->signal_fd < 0 || pipe2(start, O_CLOEXEC) != 0)
+	if (c->signal_fd < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, start) != 0)
 		return false;
 	if (c->read_stdin && pipe2(input, O_CLOEXEC) != 0)
 		return false;
@@ -127,7 +128,11 @@ static bool start_child(struct command *c, struct attempt_image *image)
 	if (sigpending(&signals) == 0 && sigismember(&signals, SIGTERM))
 		kill(c->pid, SIGTERM);
 	close(start[0]);
+	shutdown(start[1], SHUT_WR);
+	(void)!read(start[1], &(char){0}, 1); /* until its exec or exit */
 	close(start[1]);
+	if (image)
+		attempt_image_keep_mounted(image, c->pid);
 	close(STDIN_FILENO); /* its writer must notice when the command closes it */
 	c->stdin_fd = input[1];
 	if (c->read_stdin) {

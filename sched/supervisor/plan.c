@@ -34,6 +34,18 @@ static bool read_mount(const char *text, struct image_plan *image)
 	return !problem || report("%s", problem);
 }
 
+/* Returns whether `word` is an option without a value. */
+static bool read_flag(struct image_plan *image, const char *word)
+{
+	if (strcmp(word, "--job-directory") == 0)
+		image->uses_job_directory = true;
+	else if (strcmp(word, "--no-sweep") == 0)
+		image->skips_sweep = true;
+	else
+		return false;
+	return true;
+}
+
 static bool read_option(struct job_plan *plan, const char *option, const char *value)
 {
 	if (strcmp(option, "--entrypoint") == 0)
@@ -68,10 +80,8 @@ bool plan_read_arguments(struct job_plan *plan, char **words)
 					  .workdir = "",
 					  .owner = ""};
 	for (words++; *words && strcmp(*words, "--") != 0; words++) {
-		if (strcmp(*words, "--job-directory") == 0) {
-			plan->image.uses_job_directory = true;
+		if (read_flag(&plan->image, *words))
 			continue;
-		}
 		if (!words[1])
 			return report("%s needs a value", words[0]);
 		if (!read_option(plan, words[0], words[1]))
