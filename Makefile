@@ -187,7 +187,8 @@ selected  := $(shell find test/unit -name 'test_*.c' \( -name 'test_$(TEST).c' -
 unit_here := $(filter $(selected:%.c=$(B)/%),$(unit_here))
 endif
 export TSAN_OPTIONS ?= suppressions=$(CURDIR)/test/unit/tsan
-.PHONY: unit
+.PHONY: unit unit-build
+unit-build: $(unit_here)
 unit: $(unit_here)
 	$(if $^,,$(error no unit test matches TEST=$(TEST)))
 	$(Q)test/unit/run $(B)/unit-log $^
@@ -245,12 +246,12 @@ check: writable
 	@test/check $(CHECK)
 
 check-ci: writable
-	@DEPS=$(DEPS) test/need build check lint lab vm
+	@DEPS=$(DEPS) test/need build check lint lab vm cross
 	@test/check ci $(CHECK)
 
 check-all: writable
 	@DEPS=$(DEPS) test/need build check lint lab vm cross
-	@test/check all $(CHECK)
+	@$(if $(CHECK),test/check all $(CHECK),test/shard $(SHARD))
 
 vm: writable
 	@DEPS=$(DEPS) test/need vm
@@ -410,7 +411,8 @@ clean:
 help:
 	@echo 'make              build build/debug/witan and its helpers (MODE=release, asan or tsan)'
 	@echo 'make demo         run a small cluster on this machine'
-	@echo 'make check        run the tests that need no root; check-ci adds sanitizers, more simulations, linters and labs, check-all the long runs (root)'
+	@echo 'make check        run the quick tests, without root; check-ci adds sanitizers, more simulations, linters and labs, check-all the long runs (root)'
+	@echo 'make check-all SHARD=name  run one shard of at most 40 minutes; test/shard list names them'
 	@echo 'make unit         run the unit tests; TEST="lease*" or TEST="gossip/*" for some'
 	@echo 'make coverage     report the lines that the unit tests run: TEST='
 	@echo 'make compile_commands.json  write the compilation database for clangd'
@@ -429,7 +431,7 @@ help:
 	@echo 'make bench-sessions compare keystroke echo and port forwarding with OpenSSH (root): ROUNDS= MIB='
 	@echo 'make bench-images compare the start of a cached image with runc (root): ROUNDS='
 	@echo 'make bench-gossip benchmark membership against serf, if installed (root)'
-	@echo 'make lab          test real processes in network namespaces (root): LAB=name; see test/lab/INDEX.md'
+	@echo 'make lab          test real processes in network namespaces (root): LAB=name; see test/INDEX.md'
 	@echo 'make fuzz T=60    fuzz every decoder for T seconds each'
 	@echo 'make vm           install and use witan on Debian 12 and 13 in QEMU (root): VM="--short 12"'
 	@echo 'make deb          build the Debian packages, build/witan_*.deb and build/witan-slurm_*.deb'

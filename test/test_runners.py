@@ -15,7 +15,7 @@ class Runners(unittest.TestCase):
     def setUp(self):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (self.root / "test/lab").mkdir(parents=True)
-        for name in ("check", "allowed-skips", "lab/all", "lab/result", "lab/cluster.py"):
+        for name in ("check", "shard", "slice", "allowed-skips", "lab/all", "lab/result", "lab/cluster.py"):
             shutil.copy(TESTS / name, self.root / "test" / name)
 
     def script(self, name, body):
@@ -73,6 +73,27 @@ class Runners(unittest.TestCase):
         self.script("lab/early", "echo the cause; exit 1")
         self.script("lab/late", "seq 100; echo ok late")
         self.assertIn("early: the cause", self.run_script("lab/all", "witan").stdout.splitlines()[-4:])
+
+    def test_shards_cover_every_part_but_the_shortened_ones_of_ci(self):
+        parts = set(re.findall(r"(?m)^\t+part (\S+)", (TESTS / "check").read_text()))
+        rows = [line.split() for line in (TESTS / "shards").read_text().splitlines() if not line.startswith("#")]
+        self.assertEqual({word for row in rows for word in row[2:] if "=" not in word},
+                         parts - {"other-builds", "fuzz-inputs"})
+
+    def test_failed_shard_fails_the_run_and_the_others_still_run(self):
+        (self.root / "test/shards").write_text("vm 2 VM=12 vm\n")
+        self.script("vm/run", '[ "$SLICE $1" = "2/2 12" ]')
+        result = self.run_script("shard")
+        self.assertRegex(result.stdout, r"FAILED +shard vm-1 .*\nok +shard vm-2")
+        self.assertEqual(result.returncode, 1)
+        self.assertEqual(self.run_script("shard", "vm-2").returncode, 0)
+        self.assertEqual(self.run_script("shard", "vm-3").returncode, 64)
+
+    def test_slices_run_each_lab_once(self):
+        for name in "abcde":
+            self.script(f"lab/{name}", f"echo ok {name}")
+        output = "".join(self.run_script("lab/all", "witan", SLICE=f"{i}/3").stdout for i in (1, 2, 3))
+        self.assertEqual(sorted(re.findall(r"ok (\w)", output)), list("abcde"))
 
     def test_failure_reaches_the_exit_code(self):
         self.assertEqual(self.lab_code("at_exit false"), 0)
