@@ -59,7 +59,8 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 		.options = job->spec.exec_options};
 	assignment->options.files.checkpoint =
 		(struct attempt_checkpoint){bytes_str(job->spec.checkpoint), job->checkpoint.blob};
-	if (job_step_has_own_placement(job, job->step))
+	/* A no-op step creates no directory, so the next would find it missing. */
+	if (job_step_has_own_placement(job, job->step) || job->spec.noop)
 		assignment->run = 0; /* use a private workdir */
 	device_masks_apply(&job->devices, job->spec.resources, &assignment->resources);
 	/* This selects the isolated uid. A login that is or was linked goes by its uid. */
