@@ -37,16 +37,20 @@ static struct worker_entry *find_worker(struct director *d, const struct worker_
 		worker_table_find_by_name(&d->workers, node, worker_entry_is_listed, &worker);
 	struct worker_entry *replaced = worker_table_find_replaced(&d->workers, node);
 	struct worker_entry *by_id = NULL;
+	const bool is_id = strlen(node) == ID_TEXT_LEN && id_parse(node, &(struct id){0}) == OK;
 
+	if (is_id && with_unlisted)
+		standbys_add_entries(d);
 	/* A whole id comes first, because another node can take it as its name. */
-	if (strlen(node) == ID_TEXT_LEN &&
-	    worker_table_match_id_prefix(&d->workers, node,
-					 with_unlisted ? is_removable : worker_entry_is_listed,
-					 &by_id) == 1)
+	if (is_id && worker_table_match_id_prefix(
+			     &d->workers, node,
+			     with_unlisted ? is_removable : worker_entry_is_listed, &by_id) == 1)
 		return by_id;
-	if (replaced && args->action == WORKER_ACTION_REMOVE)
+	if (is_id && args->action == WORKER_ACTION_REMOVE) {
+		count = 0; /* a repeated removal must not find that other node */
+	} else if (replaced && args->action == WORKER_ACTION_REMOVE) {
 		return replaced;
-	if (count == 0 && with_unlisted) {
+	} else if (count == 0 && with_unlisted) {
 		standbys_add_entries(d);
 		count = worker_table_find_by_name(&d->workers, node, is_removable, &worker);
 	}
