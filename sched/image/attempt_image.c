@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -19,11 +20,12 @@
 
 /* Symbolic links in a container's scratch directory once it is ready: the process that others can
  * join, and the directory in which its command started. */
-#define PID_LINK       "pid"
-#define DIRECTORY_LINK "directory"
+#define PID_LINK        "pid"
+#define DIRECTORY_LINK  "directory"
 
-#define JOIN_POLL_MS   50
-#define JOIN_NOTICE_MS 2000
+#define DISK_FULL_BYTES (16u << 20)
+#define JOIN_POLL_MS    50
+#define JOIN_NOTICE_MS  2000
 
 struct attempt_image {
 	const struct image_plan *plan;
@@ -140,7 +142,7 @@ struct attempt_image *attempt_image_prepare(const struct image_plan *plan)
 
 	if (!job)
 		return NULL;
-	if (!plan->skips_sweep)
+	if (!plan->is_swept)
 		cache_sweep(&job->cache);
 	job->image_fd = pull_if_missing(&job->source, &job->cache, &error);
 	source_drop_login();
@@ -209,10 +211,26 @@ void attempt_image_refuse_joins(const struct attempt_image *job)
 	(void)unlinkat(job->root.fd, PID_LINK, 0);
 }
 
-void attempt_image_remove(const struct attempt_image *job)
+static void unmount_root(struct attempt_image *job)
 {
 	if (job->mount_namespace_fd >= 0)
 		close(job->mount_namespace_fd);
+	job->mount_namespace_fd = -1;
+}
+
+void attempt_image_make_room(struct attempt_image *job)
+{
+	struct statvfs disk;
+
+	if (fstatvfs(job->root.fd, &disk) != 0 || disk.f_bavail * disk.f_frsize > DISK_FULL_BYTES)
+		return;
+	unmount_root(job);
+	(void)tree_empty(job->root.fd);
+}
+
+void attempt_image_remove(struct attempt_image *job)
+{
+	unmount_root(job);
 	scratch_remove(&job->cache, &job->root);
 	close(job->image_fd);
 	cache_trim_if_due(&job->cache);

@@ -9,7 +9,7 @@ struct image_plan {
 	const char *reference; /* NULL: the job has no image */
 	const char *entrypoint, *workdir, *owner;
 	bool uses_job_directory;
-	bool skips_sweep; /* from 0.4.0 on, the keeper or the launcher removes abandoned roots */
+	bool is_swept; /* from 0.4.0 on, the keeper or the launcher removes abandoned roots */
 	struct image_mount mounts[IMAGE_MOUNTS_MAX];
 	uint32_t mount_count;
 };
@@ -27,8 +27,10 @@ char **attempt_image_enter(struct attempt_image *job, char **command);
 void attempt_image_keep_mounted(struct attempt_image *job, int pid);
 /* Call when that process has ended. */
 void attempt_image_refuse_joins(const struct attempt_image *job);
+/* If the disk is full, empty the container's root already, so that the results can be saved. */
+void attempt_image_make_room(struct attempt_image *job);
 /* Remove the container's root, and release the image. */
-void attempt_image_remove(const struct attempt_image *job);
+void attempt_image_remove(struct attempt_image *job);
 
 /* For `job exec`: wait until the attempt has a container, and enter it. */
 bool attempt_image_join(const struct image_plan *plan);

@@ -100,7 +100,7 @@ void cache_sweep(const struct cache *cache)
 	image_scratch_sweep(cache->fd, ".", remove_directory, NULL);
 }
 
-/* With the account's rights, because its other jobs can change the tree meanwhile. */
+/* With the account's uid, because its other jobs can change the tree meanwhile. */
 static void sweep_account(int parent, const char *name)
 {
 	const int fd = openat(parent, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -119,7 +119,8 @@ static void sweep_account(int parent, const char *name)
 
 bool cache_sweep_accounts(const char *path)
 {
-	DIR *accounts = directory_list(AT_FDCWD, path);
+	/* It may be a link to another disk, but the node's user must not redirect root. */
+	DIR *accounts = geteuid() == 0 ? directory_list(AT_FDCWD, path) : opendir(path);
 
 	if (!accounts)
 		return report("cannot open %s: %s", path, strerror(errno));

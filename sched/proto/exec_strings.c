@@ -82,8 +82,6 @@ static void add_image(struct words *words, const struct job_image *image)
 	add_option(words, "--entrypoint", bytes_str(image->entrypoint));
 	add_option(words, "--workdir", bytes_str(image->workdir));
 	add_option(words, "--owner", bytes_str(image->owner));
-	if (image->reference[0])
-		add_word(words, BYTES("--no-sweep"));
 	if (image->uses_job_directory)
 		add_word(words, BYTES("--job-directory"));
 	if (image->mounts.len == 0)

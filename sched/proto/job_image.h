@@ -71,6 +71,8 @@ void job_image_decode(struct unpack *u, struct job_image *out);
 #define IMAGE_TOOL_PATH   "/usr/local/bin:/usr/bin:/bin" /* of skopeo and umoci */
 /* From the keeper: a directory of the job's account. */
 #define IMAGE_CACHE_VARIABLE "WITAN_IMAGE_CACHE"
+/* From a keeper or launcher that removes abandoned roots. 0.3.0 would refuse an argument. */
+#define IMAGE_SWEPT_VARIABLE "WITAN_IMAGE_SWEPT"
 /* From the worker: image_cache_max, in bytes. */
 #define IMAGE_QUOTA_VARIABLE "WITAN_IMAGE_CACHE_MAX"
 

@@ -122,6 +122,9 @@ static bool start_child(struct command *c, struct attempt_image *image)
 		return false;
 	if (c->pid == 0) {
 		set_up_child(parent, start, input[0]);
+		/* As in a job without a supervisor, so that `kill -USR1 -$$` passes the warning on. */
+		if (!plan_has_later_steps(c->plan) && !isatty(STDIN_FILENO))
+			(void)setpgid(0, 0);
 		command_exec(c->plan, image);
 	}
 	/* It may have come before the fork. The child still blocks it, so it cannot get two. */
@@ -220,12 +223,23 @@ static int warn_if_due(struct command *c)
 	return -1;
 }
 
+/* A shell reports its child's fatal signal as an exit code. */
+static bool has_crashed(const struct command *c)
+{
+	if (WIFSIGNALED(c->status))
+		return WTERMSIG(c->status) != c->plan->warn_signal;
+	const int number = WEXITSTATUS(c->status) - 128;
+
+	return number == SIGSEGV || number == SIGBUS || number == SIGABRT || number == SIGILL ||
+	       number == SIGFPE || number == SIGKILL;
+}
+
 static enum stop_cause find_cause(const struct command *c)
 {
 	if (c->was_terminated)
 		return STOP_TERMINATED;
 	/* A crash, or a kill for its memory, may have left half a checkpoint. */
-	if (WIFSIGNALED(c->status) && WTERMSIG(c->status) != c->plan->warn_signal)
+	if (has_crashed(c))
 		return STOP_EXITED;
 	return c->was_warned && c->status != 0 ? STOP_WARNED : STOP_EXITED;
 }

@@ -128,9 +128,9 @@ bool descendants_remain(void)
 	return pid == 0;
 }
 
-void descendants_terminate(void)
+void descendants_signal(int number)
 {
-	(void)signal_all(SIGTERM);
+	(void)signal_all(number);
 }
 
 void descendants_kill(void)

@@ -6,8 +6,7 @@
 
 /* Reap those that have exited, and return whether any is left. */
 bool descendants_remain(void);
-/* Send SIGTERM to each. */
-void descendants_terminate(void);
+void descendants_signal(int number);
 /* Kill and reap them, so that none of them sees another end first. */
 void descendants_kill(void);
 

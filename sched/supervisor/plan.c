@@ -9,6 +9,21 @@
 #include "sched/archive/report.h"
 #include "sched/proto/job_inputs.h"
 
+bool plan_has_later_steps(const struct job_plan *plan)
+{
+	return plan->image.reference || plan->files.has_stdin || plan->files.download.len > 0 ||
+	       plan->files.checkpoint;
+}
+
+/* The value stays valid, because the C library never frees an entry of the environment. */
+static const char *take_variable(const char *name)
+{
+	const char *value = getenv(name);
+
+	unsetenv(name);
+	return value && value[0] ? value : NULL;
+}
+
 static bool read_number(const char *text, uint64_t *out)
 {
 	return text_to_u64(text, out) == OK || report("%s is not a number", text);
@@ -32,18 +47,6 @@ static bool read_mount(const char *text, struct image_plan *image)
 		image_mount_parse(bytes_str(text), &image->mounts[image->mount_count++]);
 
 	return !problem || report("%s", problem);
-}
-
-/* Returns whether `word` is an option without a value. */
-static bool read_flag(struct image_plan *image, const char *word)
-{
-	if (strcmp(word, "--job-directory") == 0)
-		image->uses_job_directory = true;
-	else if (strcmp(word, "--no-sweep") == 0)
-		image->skips_sweep = true;
-	else
-		return false;
-	return true;
 }
 
 static bool read_option(struct job_plan *plan, const char *option, const char *value)
@@ -78,10 +81,13 @@ bool plan_read_arguments(struct job_plan *plan, char **words)
 	plan->image = (struct image_plan){.reference = words[0][0] ? words[0] : NULL,
 					  .entrypoint = "",
 					  .workdir = "",
-					  .owner = ""};
+					  .owner = "",
+					  .is_swept = take_variable(IMAGE_SWEPT_VARIABLE) != NULL};
 	for (words++; *words && strcmp(*words, "--") != 0; words++) {
-		if (read_flag(&plan->image, *words))
+		if (strcmp(*words, "--job-directory") == 0) {
+			plan->image.uses_job_directory = true;
 			continue;
+		}
 		if (!words[1])
 			return report("%s needs a value", words[0]);
 		if (!read_option(plan, words[0], words[1]))
@@ -91,16 +97,9 @@ bool plan_read_arguments(struct job_plan *plan, char **words)
 	plan->command = *words ? words + 1 : words;
 	if (plan->command[0] && !plan->command[0][0] && !plan->command[1])
 		plan->command++; /* how a job says that it has no command */
-	return plan->command[0] || plan->image.reference || report("missing command");
-}
-
-/* The value stays valid, because the C library never frees an entry of the environment. */
-static const char *take_variable(const char *name)
-{
-	const char *value = getenv(name);
-
-	unsetenv(name);
-	return value && value[0] ? value : NULL;
+	if (!plan->command[0] && !plan->image.reference)
+		return report("missing command");
+	return true;
 }
 
 static bool read_id(struct bytes text, struct blob_id *out)

@@ -26,6 +26,9 @@ struct job_plan {
 	uint64_t started_ms, warn_after_ms;    /* the former on CLOCK_BOOTTIME */
 };
 
+/* Whether the files or the image need the supervisor once the command runs. */
+bool plan_has_later_steps(const struct job_plan *plan);
+
 /* These report their failures. */
 
 /* Read what follows the mode in exec_command_decode()'s arguments, into a plan that starts as zero. */

@@ -11,9 +11,10 @@
 #include "sched/archive/report.h"
 #include "sched/supervisor/descendants.h"
 
-/* In the grace period, for the removal of the container's root. */
-#define CLEANUP_LIMIT_US 200000
-#define STATUS_FAILED    W_EXITCODE(EXIT_RUN_FAILED, 0)
+/* For the removal of the container's root, which holds up the job's end and its parallel steps. */
+#define CLEANUP_LIMIT         ((struct timeval){.tv_sec = 2})
+#define STOPPED_CLEANUP_LIMIT ((struct timeval){.tv_usec = 200000})
+#define STATUS_FAILED         W_EXITCODE(EXIT_RUN_FAILED, 0)
 
 static volatile sig_atomic_t final_status;
 
@@ -40,7 +41,7 @@ static void handle_cleanup_timeout(int number)
 }
 
 /* SIGKILL would replace the command's status. The keeper or the launcher removes what is left. */
-static void limit_cleanup(int status)
+static void limit_cleanup(int status, struct timeval limit)
 {
 	sigset_t timer;
 
@@ -49,17 +50,18 @@ static void limit_cleanup(int status)
 	sigemptyset(&timer);
 	sigaddset(&timer, SIGALRM);
 	sigprocmask(SIG_UNBLOCK, &timer, NULL);
-	setitimer(ITIMER_REAL, &(struct itimerval){.it_value.tv_usec = CLEANUP_LIMIT_US}, NULL);
+	setitimer(ITIMER_REAL, &(struct itimerval){.it_value = limit}, NULL);
 }
 
 /* A process that writes the checkpoint or the results may outlast the command, such as a shell. */
 static void await_descendants(const struct job_plan *plan, const struct file_steps *files,
-			      enum stop_cause cause)
+			      struct command_end end)
 {
 	if (!descendants_remain())
 		return;
-	if (cause == STOP_WARNED) /* only the command got the warning */
-		descendants_terminate();
+	/* A command without a handler has not passed its warning on. */
+	if (end.cause == STOP_WARNED && WIFSIGNALED(end.status))
+		descendants_signal(plan->warn_signal);
 	if (files && plan->files.download.len > 0) /* in case one of them stays until SIGKILL */
 		(void)files->save_results(false);
 	while (wait(NULL) > 0)
@@ -68,17 +70,19 @@ static void await_descendants(const struct job_plan *plan, const struct file_ste
 
 /* Returns the wait status to end with. */
 static int finish(const struct job_plan *plan, const struct file_steps *files,
-		  struct command_end end)
+		  struct attempt_image *image, struct command_end end)
 {
 	const bool saves_checkpoint = plan->files.checkpoint && end.cause != STOP_EXITED;
 
 	if (saves_checkpoint || end.cause == STOP_TERMINATED)
-		await_descendants(plan, files, end.cause);
+		await_descendants(plan, files, end);
 	/* The keeper would kill them next, but they must not see their root disappear. */
 	if (plan->image.reference)
 		descendants_kill();
 	if (!files)
 		return end.status;
+	if (image)
+		attempt_image_make_room(image);
 	if (saves_checkpoint)
 		files->save_checkpoint();
 	const bool has_all_results = plan->files.download.len == 0 || files->save_results(true);
@@ -86,12 +90,6 @@ static int finish(const struct job_plan *plan, const struct file_steps *files,
 	if (WIFSIGNALED(end.status) && WTERMSIG(end.status) == FILES_DAMAGE_SIGNAL)
 		return W_EXITCODE(128 + FILES_DAMAGE_SIGNAL, 0);
 	return end.status == 0 && !has_all_results ? STATUS_FAILED : end.status;
-}
-
-static bool needs_parent(const struct job_plan *plan)
-{
-	return plan->image.reference || plan->warn_signal || plan->files.has_stdin ||
-	       plan->files.download.len > 0 || plan->files.checkpoint;
 }
 
 void supervise(const struct job_plan *plan, const struct file_steps *files)
@@ -104,7 +102,7 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 
 		exit_like(is_damaged ? W_EXITCODE(0, FILES_DAMAGE_SIGNAL) : STATUS_FAILED);
 	}
-	if (!needs_parent(plan))
+	if (!plan_has_later_steps(plan) && !plan->warn_signal)
 		command_exec(plan, NULL);
 	if (plan->image.reference) {
 		/* This name tells `job signal` that the children are the tools of a pull. */
@@ -118,10 +116,11 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 	if (image)
 		attempt_image_refuse_joins(image);
 	const int status =
-		end.cause == STOP_INPUT_FAILED ? STATUS_FAILED : finish(plan, files, end);
+		end.cause == STOP_INPUT_FAILED ? STATUS_FAILED : finish(plan, files, image, end);
 
-	if (image && end.cause != STOP_EXITED)
-		limit_cleanup(status);
+	if (image && plan->image.is_swept)
+		limit_cleanup(status,
+			      end.cause == STOP_EXITED ? CLEANUP_LIMIT : STOPPED_CLEANUP_LIMIT);
 	if (image)
 		attempt_image_remove(image);
 	exit_like(status);

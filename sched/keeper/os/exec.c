@@ -175,6 +175,7 @@ static bool fill_environment(struct launch_plan *plan)
 
 	if (plan->spawn->has_image) { /* the image has its own user */
 		plan->env[count++] = plan->image_cache;
+		plan->env[count++] = IMAGE_SWEPT_VARIABLE "=1";
 		found[0] = found[1] = true;
 	}
 	for (const char *const *entry = plan->spawn->env; *entry != NULL; entry++) {

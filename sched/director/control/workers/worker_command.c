@@ -8,6 +8,7 @@
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_attempts.h"
+#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/image_assignment.h"
@@ -90,8 +91,12 @@ static void add_supervision(struct director *d, const struct worker_entry *worke
 
 	if (!supervision_any(&supervision))
 		return;
-	if ((worker->capabilities | job_spec_required_capabilities(&job->spec)) &
-	    EXEC_CAP_SUPERVISION) {
+	/* Until the level has risen, a worker may go back to a version that cannot read the option. */
+	const bool is_offered = (worker->capabilities & EXEC_CAP_SUPERVISION) &&
+				schema_upgrade_reached(d, SCHEMA_SUPERVISION);
+
+	/* A job that needs it is refused rather than run through the shell. */
+	if (is_offered || (job_spec_required_capabilities(&job->spec) & EXEC_CAP_SUPERVISION)) {
 		assignment->options.supervision = supervision;
 		return;
 	}
