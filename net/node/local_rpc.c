@@ -109,7 +109,7 @@ static void handle_director_status(struct node *n, const struct event *event,
 	if (role->has_record) {
 		columns.has_change = true;
 		columns.since_us = role->record.since_us;
-		columns.cause = role_cause_name(role->record.cause);
+		columns.cause = role_record_cause(&role->record);
 		columns.previous_name = role->record.previous_name;
 		columns.outage_ms = role->record.outage_ms;
 	}

@@ -17,6 +17,11 @@ const char *role_cause_name(enum role_cause cause)
 	return names[cause];
 }
 
+const char *role_record_cause(const struct role_record *role)
+{
+	return role->recovery[0] ? role->recovery : role_cause_name(role->cause);
+}
+
 static enum err check_role(const struct role_record *role)
 {
 	return id_is_none(role->node) ? ERR_MALFORMED : OK;
@@ -32,7 +37,8 @@ CODEC_TABLE(role_record, role_record,
 	    FIELD_U64(outage_ms),
 	    FIELD_BOOL(by_operator),
 	    FIELD_STR(name),
-	    FIELD_STR(previous_name));
+	    FIELD_STR(previous_name),
+	    FIELDS_IF_SET(FIELD_STR(recovery)));
 CODEC_DECODER(role_record, role_record, check_role);
 
 enum err role_record_encode(const struct role_record *role, struct buffer *out)

@@ -3,7 +3,7 @@
  * of a hand-over. While any other node leads, no new jobs are assigned.
  *
  *     role  [node, generation, term, since_us, cause, previous, outage_ms, by_operator, name,
- *            previous_name]
+ *            previous_name, recovery]
  *     held  [node, since_us, expires_us, is_voter, name, by_operator, boot, [scheduler, ...]]
  *
  * Times are wall-clock batch stamps. Decoders skip trailing fields added by later versions. */
@@ -39,6 +39,8 @@ struct role_record {
 	bool by_operator; /* if so, a preferred scheduler does not take the role back */
 	char name[NAME_MAX_LEN + 1];
 	char previous_name[NAME_MAX_LEN + 1];
+	/* The recovery command that gave it the role, such as confirm-loss, or "". */
+	char recovery[NAME_MAX_LEN + 1];
 };
 
 struct held_record {
@@ -53,6 +55,9 @@ struct held_record {
 	uint32_t scheduler_count;
 	struct id schedulers[STORE_REPLICAS_MAX];
 };
+
+/* The cause that users see. */
+const char *role_record_cause(const struct role_record *role);
 
 MUST_USE enum err role_record_encode(const struct role_record *role, struct buffer *out);
 MUST_USE enum err role_record_decode(struct bytes record, struct role_record *out);

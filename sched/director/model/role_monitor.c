@@ -219,7 +219,7 @@ static const char *transition_reason(const struct role_monitor *monitor, enum ro
 			return "a standby is up to date";
 		if (!monitor->has_record)
 			return "a director is active";
-		snprintf(out, 200, "%s%s%s", role_cause_name(monitor->record.cause),
+		snprintf(out, 200, "%s%s%s", role_record_cause(&monitor->record),
 			 monitor->record.previous_name[0] ? " from " : "",
 			 monitor->record.previous_name);
 		return out;
@@ -227,7 +227,7 @@ static const char *transition_reason(const struct role_monitor *monitor, enum ro
 		if (has_director(monitor) || !record_is_current(monitor))
 			return "no standby is up to date";
 		snprintf(out, 200, "%s%s%s; no standby is up to date",
-			 role_cause_name(monitor->record.cause),
+			 role_record_cause(&monitor->record),
 			 monitor->record.previous_name[0] ? " from " : "",
 			 monitor->record.previous_name);
 		return out;

@@ -106,10 +106,21 @@ void failover_load(struct director *d)
 		failover_apply_record(d, STATE_HELD, value);
 }
 
+/* True until a director has recorded its role in the store's current generation. */
+static bool is_new_generation(const struct director *d)
+{
+	return !d->failover.has_role ||
+	       d->failover.role.epoch.generation != d->fence.epoch.generation;
+}
+
 void failover_handle_generation(struct director *d, const struct notification *notification)
 {
 	struct audit_record record = {.uid = notification->generation.uid,
 				      .node = notification->generation.node};
+	struct role_record *role = &d->failover.next_role;
+	const char *command = notification->generation.is_restore      ? "restore"
+			      : notification->generation.is_retirement ? "retire"
+								       : "confirm-loss";
 
 	d->failover.retired_store = notification->generation.retired;
 	d->failover.generation_id = notification->generation.id;
@@ -126,6 +137,10 @@ void failover_handle_generation(struct director *d, const struct notification *n
 	snprintf(record.text, sizeof(record.text), "%.*s", (int)notification->generation.text.len,
 		 (const char *)notification->generation.text.data);
 	txn_audit_once(d, &record, notification->generation.wall_us);
+	if (is_new_generation(d) && epoch_cmp(role->epoch, d->fence.epoch) == 0) {
+		snprintf(role->recovery, sizeof(role->recovery), "%s", command);
+		d->failover.role_dirty = true;
+	}
 }
 
 void failover_set_split_brain(struct director *d, bool split_brain)
@@ -202,6 +217,8 @@ void failover_start(struct director *d, struct outbox *outbox)
 		assume_role(d, ROLE_CAUSE_SWITCHED_OVER, f->role.node, f->held.by_operator);
 	} else if (f->has_held) {
 		assume_role(d, ROLE_CAUSE_RETURNED, f->previous_leader, f->held.by_operator);
+	} else if (ours && is_new_generation(d)) {
+		assume_role(d, ROLE_CAUSE_RETURNED, f->role.node, f->role.by_operator);
 	} else if (ours) {
 		/* Re-elected: only the epoch changes. */
 		f->next_role = f->role;
@@ -441,7 +458,7 @@ void failover_committed(struct director *d, const struct commit_action *action,
 	}
 	outbox_log(outbox, LOG_LEVEL_INFO,
 		   "role assumed: how=%s from=%s epoch=%" PRIu64 ".%" PRIu64 " took_ms=%" PRIu64,
-		   role_cause_name(f->role.cause),
+		   role_record_cause(&f->role),
 		   f->role.previous_name[0] ? f->role.previous_name : "nobody",
 		   f->role.epoch.generation, f->role.epoch.term, f->role.outage_ms);
 	if (!f->override_pending)
