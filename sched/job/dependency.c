@@ -25,11 +25,11 @@ uint32_t dependencies_count(struct bytes encoded)
 static bool decode_dependency(struct unpack *u, struct job_dependency *out)
 {
 	size_t prefix_len = strlen(SUCCESS_PREFIX);
-	struct bytes text = unpack_text(u, prefix_len + ID_TEXT_LEN);
+	struct bytes text = unpack_text(u, prefix_len + JOB_REF_LEN);
 
 	*out = (struct job_dependency){.must_succeed =
 					       bytes_strip_prefix(&text, BYTES(SUCCESS_PREFIX))};
-	if (text.len == 0 || text.len > ID_TEXT_LEN)
+	if (text.len == 0 || text.len > JOB_REF_LEN)
 		return false;
 	memcpy(out->job, text.data, text.len);
 	return true;
@@ -37,7 +37,7 @@ static bool decode_dependency(struct unpack *u, struct job_dependency *out)
 
 enum err dependency_list_add(struct dependency_list *list, struct bytes job, bool must_succeed)
 {
-	if (job.len == 0 || job.len > ID_TEXT_LEN)
+	if (job.len == 0 || job.len > JOB_REF_LEN)
 		return ERR_USAGE;
 	if (list->count == DEPENDENCIES_MAX)
 		return ERR_TOO_BIG;
@@ -112,7 +112,7 @@ enum err dependencies_encode(const struct job_dependency *dependencies, uint32_t
 	pack_init(&p, out);
 	pack_array(&p, count);
 	for (uint32_t i = 0; i < count; i++) {
-		char text[sizeof(SUCCESS_PREFIX) + ID_TEXT_LEN] = "";
+		char text[sizeof(SUCCESS_PREFIX) + JOB_REF_LEN] = "";
 
 		strcat(text, dependencies[i].must_succeed ? SUCCESS_PREFIX : "");
 		strcat(text, dependencies[i].job);

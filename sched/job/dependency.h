@@ -1,8 +1,8 @@
 /* Job dependencies (`--after`, `--after-ok`): jobs that must end before another starts.
  *
  * A spec holds them as an array of strings: a job id, preceded by `ok:` if that job must succeed.
- * Clients may send id prefixes. The director expands them and removes each dependency once it is
- * met, though from a long list only in bulk.
+ * Clients may send any job reference. The director expands it and removes each dependency once it
+ * is met, though from a long list only in bulk.
  *
  * There is no cycle detection. Cycles are impossible as long as a job can name only existing jobs
  * and never gains a dependency. */
@@ -17,9 +17,10 @@
 #include "core/base/id.h"
 #include "core/base/limits.h"
 #include "core/base/pack.h"
+#include "sched/job/array.h"
 
 struct job_dependency {
-	char job[ID_TEXT_LEN + 1];
+	char job[JOB_REF_LEN + 1];
 	bool must_succeed;
 };
 

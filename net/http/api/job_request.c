@@ -13,7 +13,7 @@
 #include "sched/job/variables.h"
 #include "sched/proto/job_inputs.h"
 
-#define JOB_ID_PATTERN "^[0-9A-Fa-f][0-9A-Fa-f.-]*$"
+#define JOB_ID_PATTERN "^[0-9A-Fa-fn][0-9A-Fa-f.-]*$"
 
 /* --- the schema --- */
 
@@ -35,7 +35,7 @@ static struct api_field array_fields[JOB_ATTRIBUTES_MAX] = {
 	FIELD("first", INTEGER, "The first index", .max = ARRAY_INDEX_MAX),
 	FIELD("last", INTEGER, "The last index", .max = ARRAY_INDEX_MAX),
 	FIELD("step", INTEGER, "The increment (default: 1)", .min = 1, .max = ARRAY_INDEX_MAX),
-	FIELD("indexes", STRING, "Instead of those: a list such as 1,3,7-9", .min = 1),
+	FIELD("indexes", STRING, "All values of $WITAN_INDEX, such as 1-100 or 1,3,7-9", .min = 1),
 };
 
 static const struct api_schema step_schema = {"StepRequest", step_fields, NULL};
@@ -70,10 +70,10 @@ static const struct api_field own_fields[] = {
 	FIELD("each_line", STRING,
 	      "Run once for each line that is not blank, passed in $WITAN_LINE"),
 	FIELD("after", STRING, "Start after these jobs have ended", .list = true, .min = 1,
-	      .max = ID_TEXT_LEN, .pattern = JOB_ID_PATTERN, .max_items = DEPENDENCIES_MAX),
+	      .max = JOB_REF_LEN, .pattern = JOB_ID_PATTERN, .max_items = DEPENDENCIES_MAX),
 	FIELD("after_ok", STRING,
 	      "Start after these jobs have succeeded; otherwise cancel this one", .list = true,
-	      .min = 1, .max = ID_TEXT_LEN, .pattern = JOB_ID_PATTERN,
+	      .min = 1, .max = JOB_REF_LEN, .pattern = JOB_ID_PATTERN,
 	      .max_items = DEPENDENCIES_MAX),
 	{0},
 };
@@ -413,7 +413,7 @@ static bool add_dependencies(const struct builder *b, const json_t *input, const
 	for (size_t i = 0; i < json_array_size(jobs); i++) {
 		const char *job = json_string_value(json_array_get(jobs, i));
 
-		if (job[strspn(job, "0123456789abcdefABCDEF-.")])
+		if (job[strspn(job, "0123456789abcdefABCDEF-.n")])
 			return api_fail(b->call, 400, field, "`%s` is not a job id", job);
 		if (dependency_list_add(list, bytes_str(job), strcmp(field, "after_ok") == 0) != OK)
 			return api_fail(b->call, 400, "after",
