@@ -466,7 +466,11 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 		set_failed_worker(index, entry, worker_to_avoid(entry, job));
 	update_allocation(entry, job);
 	entry->unsent = entry->unsent && job->state == JOB_EXECUTING;
-	if (!attempt_equal(job_entry_attempt(entry), job_attempt(job)))
+	const bool is_same_attempt = attempt_equal(job_entry_attempt(entry), job_attempt(job));
+	const bool keeps_running = is_same_attempt && job_state_is_assigned(entry->state) &&
+				   job_state_is_assigned(job->state);
+
+	if (!is_same_attempt)
 		entry->acknowledged = false;
 	entry->resolves_image = job_attempt(job).step & ATTEMPT_RESOLVES_IMAGE;
 	update_queued_count(index, entry, job->state);
@@ -491,7 +495,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	entry->submitted_us = job->submitted_us;
 	if (job->state == JOB_SCHEDULED)
 		entry->due_us = job->due_us;
-	else
+	else if (!keeps_running)
 		entry->started_us = 0;
 	entry->assigned_us = job->assigned_us;
 	entry->ended_us = job->ended_us;

@@ -86,6 +86,16 @@ static void record_drained(struct director *d, struct job_entry *entry,
 	job_attempts_ack_on_commit(txn_stage_job(d, entry, &job), report->attempt, peer);
 }
 
+/* A restarted agent reports no time. Unless this director has heard it before, the assignment's
+ * time stands in until the attempt ends. */
+static void record_start(struct job_entry *entry, const struct attempt_report *report)
+{
+	if (report->started_wall_us != 0)
+		entry->started_us = report->started_wall_us;
+	else if (entry->started_us == 0)
+		entry->started_us = entry->assigned_us;
+}
+
 /* Send pre-assigned jobs into the slots that are now free. */
 static void start_preassigned(struct director *d, struct worker_entry *worker,
 			      struct outbox *outbox)
@@ -116,8 +126,6 @@ static void handle_current_attempt(struct director *d, struct job_entry *entry,
 	}
 	if (is_drained(report) && (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING))
 		record_drained(d, entry, report, peer);
-	else if (report->kind == REPORT_STARTED)
-		entry->started_us = report->started_wall_us;
 	else if (report->kind == REPORT_ENDED)
 		record_result(d, entry, report, peer);
 	else if (report->kind == REPORT_REFUSED)
@@ -168,6 +176,12 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 		return;
 	}
 	entry = job_index_find_step(&d->jobs, report.attempt);
+	const bool is_current = entry && entry->worker && entry->worker == worker &&
+				attempt_equal(job_entry_attempt(entry), report.attempt);
+
+	/* A start is not resent, so it counts even while a change to the job is being committed. */
+	if (is_current && report.kind == REPORT_STARTED && job_state_is_assigned(entry->state))
+		record_start(entry, &report);
 	if (entry && entry->parent && !job_entry_is_committed(entry) && report.kind >= REPORT_ENDED)
 		defer_report(d, peer, body);
 	if (entry &&
@@ -175,8 +189,7 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 		return; /* the worker resends it */
 	if (worker && report.kind == REPORT_STARTED)
 		worker->backoff_ms = 0;
-	if (entry && entry->worker && entry->worker == worker &&
-	    attempt_equal(job_entry_attempt(entry), report.attempt)) {
+	if (is_current) {
 		accounting_set_report(d, &report);
 		handle_current_attempt(d, entry, &report, peer, outbox);
 		accounting_set_report(d, NULL);
