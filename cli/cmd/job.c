@@ -1,4 +1,5 @@
 /* `witan job`: inspect and control individual jobs. */
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -16,7 +17,8 @@
 #include "sched/api/jobs.h"
 #include "sched/api/usage.h"
 
-#define ACTION_TIMEOUT_MS 10000
+#define ACTION_TIMEOUT_MS  10000
+#define ATTRIBUTE_TEXT_MAX 2048
 
 /* --- show, steps --- */
 
@@ -55,6 +57,32 @@ static int print_array_usage(struct command_context *ctx, struct id array)
 	return render_listing(listing, ctx->format, false);
 }
 
+/* Continue the job's `NAME value` lines with the attributes that have no line yet. */
+static int print_attributes(struct bytes body)
+{
+	struct listing_cell pair;
+	struct table table;
+
+	if (table_decode(body, &table) != OK)
+		return fail_bad_response();
+	struct listing_cell pairs = table_get(&table, 0, job_columns[JOB_COLUMN_ATTRIBUTES].name);
+
+	while (listing_list_next(&pairs, &pair)) {
+		char text[ATTRIBUTE_TEXT_MAX], *value = text;
+
+		table_cell_text(&pair, text, sizeof(text));
+		char *name = strsep(&value, "=");
+
+		for (char *c = name; *c; c++)
+			*c = (char)(*c == '_' ? ' ' : toupper((unsigned char)*c));
+		if (value &&
+		    table_find_column(&table, name) >= table.column_count - table.data_column_count)
+			printf("%-18s %s\n", name, value);
+	}
+	table_fini(&table);
+	return EXIT_OK;
+}
+
 static int run_show(struct command_context *ctx)
 {
 	const char *job = ctx->line->arguments[0];
@@ -68,7 +96,9 @@ static int run_show(struct command_context *ctx)
 	const struct id id = row_id(body, 0, job_columns[JOB_COLUMN_ID].name);
 	const bool is_array = row_number(body, 0, job_columns[JOB_COLUMN_ARRAY_TOTAL].name) > 0;
 
-	code = print_steps_if_several(ctx, job);
+	code = print_attributes(body);
+	if (code == EXIT_OK)
+		code = print_steps_if_several(ctx, job);
 	return code == EXIT_OK && is_array ? print_array_usage(ctx, id) : code;
 }
 

@@ -35,7 +35,7 @@ static uint64_t elapsed_s(const struct slurm_job *job)
 
 static const char *limit_text(const struct slurm_job *job, uint64_t used_s, enum field_style style)
 {
-	const uint64_t limit_s = (uint64_t)job->request.minutes * 60;
+	const uint64_t limit_s = job->limit_s;
 
 	return limit_s ? slurm_duration_text(limit_s - MIN(used_s, limit_s), style != STYLE_SQUEUE)
 		       : "UNLIMITED";
@@ -156,10 +156,8 @@ const char *job_field_text(const struct slurm_job *job, enum job_field field,
 	case FIELD_STARTED:
 		return date_text(job->started_us, style);
 	case FIELD_ENDED:
-		if (!job->ended_us && job->started_us && job->request.minutes &&
-		    style != STYLE_SACCT)
-			return slurm_date_text(job->started_us +
-					       (uint64_t)job->request.minutes * 60000000);
+		if (!job->ended_us && job->started_us && job->limit_s && style != STYLE_SACCT)
+			return slurm_date_text(job->started_us + job->limit_s * 1000000);
 		return date_text(job->ended_us, style);
 	case FIELD_ELAPSED:
 		return slurm_duration_text(elapsed_s(job), style != STYLE_SQUEUE);

@@ -10,6 +10,7 @@
 #include "cli/client/arguments.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/submit.h"
+#include "core/base/bytes_ops.h"
 #include "sched/api/column_reader.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
@@ -83,6 +84,30 @@ static void read_state(struct row row, struct slurm_job *job)
 			"the director's listing lacks job numbers or states; upgrade all nodes"));
 }
 
+/* A native job has no Slurm options. Its resources are those of each task. */
+static struct slurm_shape read_native_shape(struct row row)
+{
+	const uint32_t nodes = (uint32_t)number(row, JOB_COLUMN_GANG_NODES);
+	const uint32_t node_tasks =
+		nodes ? (uint32_t)number(row, JOB_COLUMN_STEP_COUNT) / nodes : 1;
+	const uint32_t cpus = (uint32_t)MAX(howmany(number(row, JOB_COLUMN_TASK_CPU), 100), 1);
+	struct listing_cell resources =
+		column_read(row.table, row.index, &job_columns[JOB_COLUMN_RESOURCES]);
+	struct listing_cell item;
+	uint32_t gpus = 0;
+
+	while (listing_list_next(&resources, &item))
+		if (bytes_strip_prefix(&item.text, BYTES(RESOURCE_GPU "=")))
+			(void)slurm_parse_number(slurm_copy(item.text), &gpus);
+	return (struct slurm_shape){.nodes = MAX(nodes, 1),
+				    .tasks = MAX(nodes, 1) * node_tasks,
+				    .cpus_per_task = cpus,
+				    .node_cpus = cpus * node_tasks,
+				    .node_gpus = gpus * node_tasks,
+				    .node_memory =
+					    number(row, JOB_COLUMN_MEMORY_LIMIT) * node_tasks};
+}
+
 static void read_command(struct row row, struct slurm_job *job)
 {
 	struct listing_cell list = column_read(row.table, row.index,
@@ -99,15 +124,20 @@ static void read_command(struct row row, struct slurm_job *job)
 	if (!job->is_supervised)
 		options->arguments = command;
 	job->options = options;
-	if (slurm_request_read(options, &job->request) ||
+	if (!job->is_supervised || slurm_request_read(options, &job->request) ||
 	    slurm_request_shape(&job->request, &job->shape))
-		job->shape = (struct slurm_shape){1, 1, 1, 1, 0, 0};
+		job->shape = read_native_shape(row);
+	job->limit_s = howmany(number(row, JOB_COLUMN_TIMEOUT_MS), 1000);
+	if (job->limit_s == 0) /* an older director lists no timeouts */
+		job->limit_s = (uint64_t)job->request.minutes * 60;
 	job->name = slurm_option(options, "job-name") ? slurm_option(options, "job-name")
 						      : text(row, JOB_COLUMN_NAME);
 	if (!job->name[0] && options->arguments.count > 0)
 		job->name = basename(options->arguments.items[0]);
 	job->partition = slurm_option(options, "partition") ? slurm_option(options, "partition")
-							    : SLURM_DEFAULT_PARTITION;
+							    : text(row, JOB_COLUMN_GROUP);
+	if (!job->partition[0])
+		job->partition = SLURM_DEFAULT_PARTITION;
 }
 
 static struct slurm_job read_job(struct row row)

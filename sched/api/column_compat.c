@@ -10,6 +10,7 @@
 #include "sched/api/job_columns.h"
 #include "sched/api/worker_columns.h"
 #include "sched/api/workers.h"
+#include "sched/job/job.h"
 
 /* Longer than any text that is parsed here. */
 #define PARSED_TEXT_MAX 256u
@@ -150,12 +151,31 @@ static struct listing_cell split_at_commas(struct listing_cell cell)
 	return list;
 }
 
+/* What the job's state allows. The director may still refuse. */
+static struct listing_cell actions_in_state(struct listing_cell name)
+{
+	char names[PARSED_TEXT_MAX] = "";
+	enum job_state state = JOB_STATE_COUNT - 1;
+	size_t len = 0;
+
+	while (state > JOB_NONE && strcmp(text_of(name).s, job_state_name(state)) != 0)
+		state--;
+	for (enum job_action action = 0; action < JOB_ACTION_COUNT; action++)
+		if (action != JOB_ACTION_SKIP && !job_action_check(action, state))
+			len += (size_t)snprintf(names + len, sizeof(names) - len, "%s,",
+						job_action_name(action));
+	return split_at_commas((struct listing_cell){.kind = CELL_TEXT, .text = bytes_str(names)});
+}
+
 struct listing_cell column_compat_derive(const struct table *table, uint32_t row,
 					 const struct column *column)
 {
 	/* `executing (unknown)`. The overview, which has no JSON columns, needs this too. */
 	if (column == &job_columns[JOB_COLUMN_STATE])
 		return text_before(table, row, &job_columns[JOB_COLUMN_STATE_TEXT], " (", false);
+	if (column == &job_columns[JOB_COLUMN_ACTIONS])
+		return actions_in_state(
+			table_get(table, row, job_columns[JOB_COLUMN_STATE_TEXT].name));
 	/* `0-30:10: 2 waiting, ...` */
 	if (column == &job_columns[JOB_COLUMN_ARRAY_INDEXES])
 		return text_before(table, row, &job_columns[JOB_COLUMN_ARRAY], ": ", true);

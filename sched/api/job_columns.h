@@ -118,12 +118,13 @@
 	  API("checkpoint_reason", "Why the latest attempt left no new checkpoint"))               \
 	X(JOB_COLUMN_RUN_AS, TEXT, "USER", IN_DETAIL(IN_TABLE),                                    \
 	  API("run_as", "The account on the worker, if not the default"))                          \
-	X(JOB_COLUMN_GROUP, TEXT, "GROUP", IN_DETAIL(IN_JSON), API("group", "Its worker group"))   \
+	X(JOB_COLUMN_GROUP, TEXT, "GROUP", IN_CLIENT | IN_DETAIL(IN_JSON),                         \
+	  API("group", "Its worker group"))                                                        \
 	X(JOB_COLUMN_SERVICE, TEXT, "SERVICE", IN_DETAIL(IN_JSON),                                 \
 	  API("service", "The service that it is a run of"))                                       \
 	X(JOB_COLUMN_CONSTRAINTS, TEXTS, "CONSTRAINTS", IN_DETAIL(IN_JSON),                        \
 	  API("constraints", "Conditions on the worker's labels"))                                 \
-	X(JOB_COLUMN_TIMEOUT_MS, NUMBER, "TIMEOUT MS", IN_DETAIL(IN_JSON),                         \
+	X(JOB_COLUMN_TIMEOUT_MS, NUMBER, "TIMEOUT MS", IN_CLIENT | IN_DETAIL(IN_JSON),             \
 	  API("timeout_ms", "For each attempt"))                                                   \
 	X(JOB_COLUMN_ASSIGNED, TIME, "ASSIGNED", IN_DETAIL(IN_TABLE),                              \
 	  API("assigned_at", "When it got its worker"))                                            \
@@ -133,7 +134,7 @@
 	  API("stderr_bytes", "Known at the end", .required = true))                               \
 	X(JOB_COLUMN_LIMITS, SUMMARY, "LIMITS", IN_DETAIL(IN_TABLE),                               \
 	  API("limits", "Its resource limits", .required = true, .schema = &limit_schema))         \
-	X(JOB_COLUMN_MEMORY_LIMIT, NUMBER, "MEMORY BYTES", IN_DETAIL(IN_JSON),                     \
+	X(JOB_COLUMN_MEMORY_LIMIT, NUMBER, "MEMORY BYTES", IN_CLIENT | IN_DETAIL(IN_JSON),         \
 	  API("memory_bytes", "For all its processes", .parent = "limits"))                        \
 	X(JOB_COLUMN_CPU_LIMIT, NUMBER, "CPU PERCENT", IN_DETAIL(IN_JSON),                         \
 	  API("cpu_percent", "100 per core", .parent = "limits"))                                  \
@@ -141,7 +142,7 @@
 	  API("processes", "Processes and threads", .parent = "limits"))                           \
 	X(JOB_COLUMN_ARRAY_INDEXES, TEXT, "ARRAY INDEXES", IN_DETAIL(IN_JSON),                     \
 	  API("array_indexes", "All indexes of an array, such as 1-100 or 1,3,7-9"))               \
-	X(JOB_COLUMN_RESOURCES, COUNTS, "RESOURCES", IN_DETAIL(IN_JSON),                           \
+	X(JOB_COLUMN_RESOURCES, COUNTS, "RESOURCES", IN_CLIENT | IN_DETAIL(IN_JSON),               \
 	  API("resources", "Units that it reserves of each named resource"))                       \
 	X(JOB_COLUMN_CPU_TIME_MS, NUMBER, "CPU TIME MS", IN_DETAIL(IN_JSON),                       \
 	  API("cpu_time_ms", "Used by its attempts that have ended"))                              \
@@ -153,6 +154,12 @@
 	  API("image", "Its container image, with the digest once that is resolved"))              \
 	X(JOB_COLUMN_MOUNTS, TEXTS, "MOUNTS", IN_DETAIL(IN_JSON) | TYPED_ONLY,                     \
 	  API("mounts", "The worker's paths that appear in the image"))                            \
+	X(JOB_COLUMN_ATTRIBUTES, MAP, "ATTRIBUTES", IN_DETAIL(IN_JSON) | TYPED_ONLY,               \
+	  API("attributes", "Those that are set, for display, as a job file names them"))          \
+	X(JOB_COLUMN_ACTIONS, TEXTS, "ACTIONS", IN_DETAIL(IN_JSON) | TYPED_ONLY,                   \
+	  API("actions", "What the caller can do to it now, such as cancel or retry"))             \
+	X(JOB_COLUMN_GANG_NODES, NUMBER, "GANG NODES", IN_BOTH(IN_CLIENT), NO_API)                 \
+	X(JOB_COLUMN_TASK_CPU, NUMBER, "TASK CPU PERCENT", IN_BOTH(IN_CLIENT), NO_API)             \
 	X(JOB_COLUMN_PAUSED, BOOL, "SCHEDULING PAUSED", IN_BOTH(IN_CLIENT), NO_API)                \
 	X(JOB_COLUMN_NAME_TEXT, TEXT, "NAME", IN_BOTH(IN_TABLE), NO_API)                           \
 	X(JOB_COLUMN_STATE_TEXT, TEXT, "STATE", IN_BOTH(IN_TABLE), NO_API)                         \
@@ -187,7 +194,11 @@
 	X(STEP_COLUMN_STDOUT_BYTES, NUMBER, "OUT BYTES", IN_WIDE,                                  \
 	  API("stdout_bytes", "Known at the end", .required = true))                               \
 	X(STEP_COLUMN_STDERR_BYTES, NUMBER, "ERR BYTES", IN_WIDE,                                  \
-	  API("stderr_bytes", "Known at the end", .required = true))
+	  API("stderr_bytes", "Known at the end", .required = true))                               \
+	X(STEP_COLUMN_OPTIONS, TEXT, "OPTIONS", IN_WIDE | TYPED_ONLY,                              \
+	  API("options", "Its own attributes, for display"))                                       \
+	X(STEP_COLUMN_SKIPPABLE, BOOL, "SKIPPABLE", IN_JSON | TYPED_ONLY,                          \
+	  API("skippable", "The caller can skip it now; null if the director is too old to say"))
 
 enum job_column { JOB_COLUMNS(COLUMN_ENUM) };
 enum step_column { STEP_COLUMNS(COLUMN_ENUM) };

@@ -131,3 +131,24 @@ bool job_attribute_parse(const struct job_attribute *attribute, const char *text
 	}
 	never("each input matches choices in its own way");
 }
+
+struct attribute_text job_attribute_format(const struct job_attribute *attribute, uint64_t value)
+{
+	struct attribute_text text;
+
+	if (attribute->type == ATTRIBUTE_BOOL)
+		snprintf(text.s, sizeof(text.s), "%s", value ? "yes" : "no");
+	else if (attribute->unit == UNIT_CHOICE)
+		snprintf(text.s, sizeof(text.s), "%s", attribute->choices[value]);
+	else if (attribute->unit == UNIT_MS)
+		snprintf(text.s, sizeof(text.s), "%s", text_duration(value * 1000).s);
+	else if (attribute->unit == UNIT_BYTES)
+		snprintf(text.s, sizeof(text.s), "%s", text_size(value).s);
+	else if (attribute->unit == UNIT_CPU_PERCENT)
+		snprintf(text.s, sizeof(text.s), "%.10g", (double)value / 100);
+	else if (attribute->unit == UNIT_WALL_US)
+		snprintf(text.s, sizeof(text.s), "%s", text_time(value).s);
+	else
+		snprintf(text.s, sizeof(text.s), "%" PRIu64, value);
+	return text;
+}

@@ -1,6 +1,7 @@
 /* Job attributes. One row of the table in attribute_table.c declares an attribute to the spec's
  * codec and schema gate (spec.c), job files (job_file_keys.c), flags (cli/job/submit_options.c),
- * API requests (net/http/api/job_request.c) and the manual (`make cli-docs`). */
+ * API requests (net/http/api/job_request.c), the views of a job
+ * (sched/director/rpc/job_attributes.c) and the manual (`make cli-docs`). */
 #ifndef SCHED_JOB_ATTRIBUTE_H
 #define SCHED_JOB_ATTRIBUTE_H
 
@@ -49,6 +50,9 @@ enum attribute_quoting {
 	QUOTING_KEEP,
 };
 
+/* Each is narrower than the one before. Admins count as the owner. */
+enum attribute_audience { SHOWN_TO_ALL, SHOWN_TO_OWNER, SHOWN_TO_NOBODY };
+
 struct job_attribute {
 	const char *name;
 	/* Set these only for a name that was released differently, or to "" if that input does not
@@ -73,6 +77,7 @@ struct job_attribute {
 	enum attribute_unit unit;
 	enum attribute_scope scope;
 	enum attribute_quoting quoting;
+	enum attribute_audience audience;
 	uint16_t offset, size; /* of the member */
 	uint8_t tag;        /* of its extension; 0 if it is encoded otherwise. Never reuse one. */
 	uint8_t since;      /* the schema version that introduced the tag */
@@ -107,5 +112,7 @@ void job_attribute_set(const struct job_attribute *attribute, void *owner, uint6
  * failure, `expected` says what would be valid, as in "a number from 0 to 100". */
 MUST_USE bool job_attribute_parse(const struct job_attribute *attribute, const char *text,
 				  uint64_t *out, struct attribute_text *expected);
+/* A number, a choice or a bool, as job files write it. */
+struct attribute_text job_attribute_format(const struct job_attribute *attribute, uint64_t value);
 
 #endif

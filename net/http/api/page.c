@@ -21,7 +21,7 @@ static const struct api_field page_fields[] = {
 const struct api_schema page_schema = {NULL, page_fields, &page_cursor_schema};
 
 static const struct api_field history_fields[] = {
-	FIELD("user", STRING, "Only of this user or token, or local uid", .max = NAME_MAX_LEN),
+	FIELD("user", STRING, "Only of this user, token, account or uid", .max = NAME_MAX_LEN),
 	FIELD("since", TIME, "Only from this time on"),
 	FIELD("until", TIME, "Only before this time"),
 	{0},

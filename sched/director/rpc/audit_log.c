@@ -41,7 +41,8 @@ static struct listing_cell audit_cell(struct buffer *scratch, const void *data, 
 	return cell_nil();
 }
 
-static void offer_record(struct listing_page *page, const struct stored_record *stored)
+static void offer_record(const struct kv *map, struct listing_page *page,
+			 const struct stored_record *stored)
 {
 	const uint64_t key = htobe64(~stored->position); /* newest first */
 	struct audit_row row;
@@ -50,7 +51,7 @@ static void offer_record(struct listing_page *page, const struct stored_record *
 		return;
 	row.time_us = audit_record_time_us(&row.record, stored->position);
 	if (listing_query_matches_time(&page->query, row.time_us) &&
-	    listing_query_matches_user(&page->query, row.record.owner, row.record.uid) &&
+	    rpc_page_matches_owner(map, &page->query, row.record.uid, row.record.owner, "") &&
 	    listing_page_offer(page, bytes_of(&key, sizeof(key))))
 		listing_add_row(&page->listing, audit_cell, &row);
 }
@@ -67,7 +68,7 @@ static void add_rows(const struct kv *map, struct listing_page *page)
 		records[count++] = (struct stored_record){audit_stamp(name), value};
 	}
 	while (count > 0 && !listing_page_has_ended(page))
-		offer_record(page, &records[--count]);
+		offer_record(map, page, &records[--count]);
 	free(records);
 }
 

@@ -201,15 +201,53 @@ static const char *check_element_action(const struct director *d, const struct j
 	return NULL;
 }
 
+static const char *check_gang_action(const struct job *job, enum job_action action)
+{
+	if (action == JOB_ACTION_SKIP && job_spec_is_gang(&job->spec))
+		return "the tasks of a multi-node job cannot be skipped";
+	if (action != JOB_ACTION_ABORT && is_running_gang(job))
+		return "a running multi-node job can only be aborted, requeued or cancelled";
+	return NULL;
+}
+
+/* An empty message means that the action is already in effect. That cannot be confirmed while the
+ * worker is unreachable. */
+static const char *check_action(const struct director *d, const struct job_entry *entry,
+				const struct job *job, enum job_action action,
+				char text[REASON_TEXT_MAX])
+{
+	const char *reason = check_array_action(d, entry, job, action);
+
+	if (reason)
+		return reason;
+	if (action == JOB_ACTION_ABORT && job->state == JOB_ABORTING && job->requeue)
+		return "the job is being requeued; use `witan job cancel` instead";
+	reason = job_action_check(action, job->state);
+	if ((!reason || !reason[0]) && wait_reason_unreachable(d, entry, text))
+		return text;
+	if (!reason)
+		reason = check_element_action(d, entry, action);
+	return reason ? reason : check_gang_action(job, action);
+}
+
+/* A requeue aborts a running job, which then queues itself again. It retries any other, and for
+ * those the message is empty. */
+static const char *check_requeue(const struct director *d, const struct job_entry *entry,
+				 const struct job *job, char text[REASON_TEXT_MAX])
+{
+	if (job_is_array(job) || (job->parallel_steps.len > 0 && !is_running_gang(job)))
+		return "cannot requeue a whole array or parallel steps; use `witan job retry`";
+	if (!job_state_is_assigned(job->state))
+		return "";
+	if (wait_reason_unreachable(d, entry, text))
+		return text;
+	return job->state == JOB_ABORTING ? NULL : job_action_check(JOB_ACTION_ABORT, job->state);
+}
+
 static const char *apply_action(struct director *d, struct job *job,
 				const struct job_action_request *args)
 {
-	if (args->action == JOB_ACTION_SKIP && job_spec_is_gang(&job->spec))
-		return "the tasks of a multi-node job cannot be skipped";
 	if (is_running_gang(job)) {
-		if (args->action != JOB_ACTION_ABORT)
-			return "a running multi-node job can only be aborted, requeued or "
-			       "cancelled";
 		gang_terminate(job, JOB_ABORTING, txn_step_buffers(d));
 		return NULL;
 	}
@@ -272,7 +310,6 @@ static void run_action(struct director *d, struct job_entry *entry,
 		       struct outbox *outbox)
 {
 	char text[REASON_TEXT_MAX];
-	const char *reason, *unreachable, *array_refusal;
 	struct job job;
 
 	must(job_entry_is_committed(entry));
@@ -280,20 +317,12 @@ static void run_action(struct director *d, struct job_entry *entry,
 		return;
 	if (refuse_while_awaited(d, entry, reply, outbox))
 		return;
-	/* An empty reason means that the action is already in effect. That cannot be confirmed
-	 * while the worker is unreachable. */
-	reason = job_action_check(args->action, job.state);
-	if (args->action == JOB_ACTION_ABORT && job.state == JOB_ABORTING && job.requeue)
-		reason = "the job is being requeued; use `witan job cancel` instead";
-	unreachable = reason && reason[0] ? NULL : wait_reason_unreachable(d, entry, text);
-	reason = unreachable ? unreachable : reason;
-	array_refusal = check_array_action(d, entry, &job, args->action);
-	reason = array_refusal ? array_refusal : reason;
+	const char *reason = check_action(d, entry, &job, args->action, text);
+
 	if (reason && !reason[0]) {
 		reply_ok(reply, outbox);
 		return;
 	}
-	reason = reason ? reason : check_element_action(d, entry, args->action);
 	if (!reason && args->action == JOB_ACTION_RETRY &&
 	    refuse_over_limit(d, entry, &job, reply, outbox))
 		return;
@@ -306,7 +335,6 @@ static void run_action(struct director *d, struct job_entry *entry,
 	commit_action(d, entry, &job, job_action_name(args->action), reply);
 }
 
-/* A requeue aborts a running job, which then queues itself again, and retries any other. */
 static void run_requeue(struct director *d, struct job_entry *entry,
 			const struct reply_target *reply, struct outbox *outbox)
 {
@@ -317,16 +345,12 @@ static void run_requeue(struct director *d, struct job_entry *entry,
 		return;
 	if (refuse_while_awaited(d, entry, reply, outbox))
 		return;
-	const char *reason = wait_reason_unreachable(d, entry, text);
+	const char *reason = check_requeue(d, entry, &job, text);
 
-	if (job_is_array(&job) || (job.parallel_steps.len > 0 && !is_running_gang(&job))) {
-		reason = "cannot requeue a whole array or parallel steps; use `witan job retry`";
-	} else if (!job_state_is_assigned(job.state)) {
+	if (reason && !reason[0]) {
 		run_action(d, entry, &(struct job_action_request){.action = JOB_ACTION_RETRY},
 			   reply, outbox);
 		return;
-	} else if (!reason && job.state != JOB_ABORTING) {
-		reason = job_action_check(JOB_ACTION_ABORT, job.state);
 	}
 	if (reason) {
 		reply_conflict(d, reply, reason, outbox);
@@ -338,6 +362,46 @@ static void run_requeue(struct director *d, struct job_entry *entry,
 		job_abort(&job);
 	job.requeue = true;
 	commit_action(d, entry, &job, "requeue", reply);
+}
+
+/* --- What a caller can do --- */
+
+static bool is_possible(const struct director *d, const struct job_entry *entry,
+			const struct job *job, enum job_action action)
+{
+	char text[REASON_TEXT_MAX];
+
+	if (action != JOB_ACTION_CANCEL)
+		return schema_upgrade_reached(d, SCHEMA_STEPS) &&
+		       !check_action(d, entry, job, action, text);
+	if (job->state == JOB_CANCELLING)
+		return job_entry_is_unknown(entry); /* see may_abandon() */
+	return !job->progress.cancelled && !job_action_check(action, job->state);
+}
+
+struct listing_cell job_actions_cell(struct buffer *scratch, const struct director *d,
+				     const struct job_entry *entry, const struct job *job,
+				     const struct principal *caller)
+{
+	struct listing_cell list = cell_list();
+	char text[REASON_TEXT_MAX];
+
+	if (!owner_allows(OWNER_OF(d->map, job), caller))
+		return list;
+	for (enum job_action action = 0; action < JOB_ACTION_COUNT; action++)
+		if (action != JOB_ACTION_SKIP && is_possible(d, entry, job, action))
+			cell_list_add_text(scratch, &list, bytes_str(job_action_name(action)));
+	if (schema_upgrade_reached(d, SCHEMA_BATCH_OPTIONS) && !job->requeue &&
+	    !check_requeue(d, entry, job, text))
+		cell_list_add_text(scratch, &list, BYTES("requeue"));
+	return list;
+}
+
+bool job_actions_allow_skip(const struct director *d, const struct job_entry *entry,
+			    const struct job *job, const struct principal *caller)
+{
+	return owner_allows(OWNER_OF(d->map, job), caller) &&
+	       is_possible(d, entry, job, JOB_ACTION_SKIP);
 }
 
 /* --- Requests --- */

@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/rpc/job_rows.h"
+#include "sched/director/rpc/paging.h"
 
 /* The work for one page, in index entries examined. It takes a few milliseconds, and covers a full
  * history. Reading a record costs more, and more again if it is large. */
@@ -87,10 +87,13 @@ static bool matches_worker(const struct scan *scan, const struct job_entry *entr
 	return is_wanted_worker(scan, job->worker);
 }
 
-static bool matches_search(const struct job *job, const char *search)
+static bool matches_search(const struct director *d, const struct job *job, const char *search)
 {
 	struct buffer name;
+	uint32_t number;
 
+	if (job_number_parse(search, &number) && number != 0 && number == job_numbers_of(d, job))
+		return true;
 	buffer_init(&name, FRAME_MAX);
 	job_rows_name(&name, job);
 	cell_bytes(&name, BYTES("\0"));
@@ -98,14 +101,6 @@ static bool matches_search(const struct job *job, const char *search)
 		     strcasestr(id_text(job->id).s, search);
 	buffer_fini(&name);
 	return found;
-}
-
-static bool matches_owner(const struct scan *scan, const struct job *job)
-{
-	const struct listing_query *query = &scan->page->query;
-
-	return listing_query_matches_user(query, job->owner, job->uid) ||
-	       strcmp(OWNER_OF(scan->d->map, job).account, query->user) == 0;
 }
 
 /* Returns true, with the record in `job`, if it passes the filters. */
@@ -119,9 +114,9 @@ static bool read_if_matching(struct scan *scan, const struct job_entry *entry, s
 	return (scan->states & 1u << job_rows_state(scan->d, entry, job)) &&
 	       (!query->name[0] || strcmp(query->name, job->spec.name) == 0) &&
 	       (!query->kind[0] || strcmp(query->kind, job->spec.kind) == 0) &&
-	       matches_owner(scan, job) &&
+	       rpc_page_matches_owner(scan->d->map, query, job->uid, job->owner, job->account) &&
 	       (!query->worker[0] || matches_worker(scan, entry, job)) &&
-	       (!query->search[0] || matches_search(job, query->search));
+	       (!query->search[0] || matches_search(scan->d, job, query->search));
 }
 
 static void examine(struct scan *scan, const struct job_entry *entry)
@@ -135,7 +130,7 @@ static void examine(struct scan *scan, const struct job_entry *entry)
 	else if (!read_if_matching(scan, entry, &job))
 		listing_page_skip(scan->page, bytes_of(&key, sizeof(key)));
 	else if (listing_page_offer(scan->page, bytes_of(&key, sizeof(key))))
-		job_rows_add(scan->d, &scan->page->listing, entry, &job);
+		job_rows_add(scan->d, &scan->page->listing, entry, &job, NULL);
 }
 
 bool job_listing_fill_page(struct director *d, struct listing_page *page,
@@ -175,7 +170,7 @@ static void add_job_row(struct director *d, struct listing_builder *listing,
 	if (entry->pending_submit || job_index_parent_array(&d->jobs, entry) ||
 	    txn_read_job(d, entry, &job) != OK)
 		return;
-	job_rows_add(d, listing, entry, &job);
+	job_rows_add(d, listing, entry, &job, NULL);
 }
 
 /* Find running jobs through their workers, because the active list may hold a million queued

@@ -6,7 +6,7 @@
 #include "sched/director/control/jobs/job_watch.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/txn.h"
-#include "sched/director/rpc/handlers.h"
+#include "sched/director/rpc/job_actions.h"
 #include "sched/director/rpc/job_attempts.h"
 #include "sched/director/rpc/job_listing.h"
 #include "sched/director/rpc/job_rows.h"
@@ -72,12 +72,14 @@ static void show_job(struct director *d, const struct rpc_request *request,
 	if (request->method == RPC_JOB_ATTEMPTS) {
 		job_attempts_listing(d, request, entry, &job, &listing);
 	} else if (request->method == RPC_JOB_STEPS) {
+		const bool may_skip = job_actions_allow_skip(d, entry, &job, &reply->caller);
+
 		listing_init_view(&listing, &step_list_view, request, FRAME_MAX / 2);
 		for (uint32_t i = 0; i < job_spec_step_count(&job.spec); i++)
-			job_rows_add_step(d, &listing, &job, i);
+			job_rows_add_step(d, &listing, &job, i, may_skip);
 	} else {
 		listing_init_view(&listing, &job_detail_view, request, FRAME_MAX / 16 * 15);
-		job_rows_add(d, &listing, entry, &job);
+		job_rows_add(d, &listing, entry, &job, &reply->caller);
 	}
 	reply_listing(d, reply, &listing, outbox);
 }

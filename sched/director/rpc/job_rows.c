@@ -14,6 +14,8 @@
 #include "sched/director/control/jobs/wait_reason.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
+#include "sched/director/rpc/job_actions.h"
+#include "sched/director/rpc/job_attributes.h"
 #include "sched/job/attribute.h"
 #include "sched/job/end_cause.h"
 #include "sched/job/parallel_steps.h"
@@ -35,8 +37,9 @@ struct job_row {
 	const struct job_entry *entry;
 	const struct job *job;
 	const struct listing_builder *listing;
-	struct array_counts counts;   /* of an array */
-	struct failed_indexes failed; /* in the detail only */
+	struct array_counts counts;     /* of an array */
+	struct failed_indexes failed;   /* in the detail only */
+	const struct principal *caller; /* the same */
 };
 
 /* --- Commands and names --- */
@@ -193,10 +196,34 @@ static struct listing_cell step_text(struct buffer *scratch, const struct job *j
 			   job_spec_step(&job->spec, job->step).name);
 }
 
-/* The record has the start time only once the attempt has ended. */
+/* A new director knows only the assignment's time until the worker reconnects. */
+static uint64_t attempt_start_us(const struct job_entry *entry)
+{
+	if (!entry || !job_state_is_assigned(entry->state))
+		return 0;
+	if (entry->started_us == 0 && !entry->acknowledged && job_entry_is_unknown(entry))
+		return entry->assigned_us;
+	return entry->started_us;
+}
+
+/* The record has the start time only once the attempt has ended. Tasks and parallel steps start
+ * their job with the first of them. */
 static uint64_t start_time_us(const struct job_entry *entry, const struct job *job)
 {
-	return job_state_is_assigned(job->state) ? entry->started_us : job->started_us;
+	uint64_t first_us = 0;
+
+	if (!entry->next_step || job->parallel_steps.len == 0)
+		return job_state_is_assigned(job->state) ? attempt_start_us(entry)
+							 : job->started_us;
+	for (const struct job_entry *step = entry->next_step; step; step = step->next_step) {
+		const uint64_t start_us =
+			step->ended ? step_results_at(job->step_results, step->step).started_us
+				    : attempt_start_us(step);
+
+		if (start_us != 0 && (first_us == 0 || start_us < first_us))
+			first_us = start_us;
+	}
+	return first_us;
 }
 
 /* --- Arrays --- */
@@ -324,15 +351,6 @@ static struct listing_cell limits_text(struct buffer *scratch, const struct job 
 	return text;
 }
 
-static struct listing_cell download_text(struct buffer *scratch, struct bytes lines)
-{
-	struct listing_cell text = cell_nil();
-
-	while (lines.len > 0)
-		text = cell_append(scratch, " ", bytes_split(lines, '\n', &lines));
-	return text;
-}
-
 /* --- Jobs --- */
 
 static struct listing_cell job_cell(struct buffer *scratch, const void *context, uint32_t id)
@@ -432,9 +450,9 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 	case JOB_COLUMN_STDIN_BYTES:
 		return cell_optional_number(spec->exec_options.files.input.size);
 	case JOB_COLUMN_DOWNLOAD:
-		return download_text(scratch, spec->exec_options.files.download);
+		return job_attributes_lines_cell(scratch, spec->exec_options.files.download);
 	case JOB_COLUMN_INPUTS:
-		return download_text(scratch, spec->exec_options.files.inputs.text);
+		return job_attributes_lines_cell(scratch, spec->exec_options.files.inputs.text);
 	case JOB_COLUMN_REPLICATION:
 		return cell_optional_text(scratch,
 					  result_copies_describe(row->d, row->entry).state);
@@ -487,6 +505,15 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 		return cell_optional_text(scratch, spec->exec_options.image.reference);
 	case JOB_COLUMN_MOUNTS:
 		return cell_strings(scratch, spec->exec_options.image.mounts);
+	case JOB_COLUMN_ATTRIBUTES:
+		return job_attributes_cell(scratch, job,
+					   owner_allows(OWNER_OF(row->d->map, job), row->caller));
+	case JOB_COLUMN_ACTIONS:
+		return job_actions_cell(scratch, row->d, row->entry, job, row->caller);
+	case JOB_COLUMN_GANG_NODES:
+		return cell_if(job_spec_is_gang(spec), cell_number(spec->nodes ? spec->nodes : 1));
+	case JOB_COLUMN_TASK_CPU:
+		return cell_optional_number(job_spec_cpu_percent(spec));
 	case JOB_COLUMN_NAME_TEXT:
 		return name_text(scratch, row);
 	case JOB_COLUMN_STATE_TEXT:
@@ -513,9 +540,11 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 }
 
 void job_rows_add(const struct director *d, struct listing_builder *listing,
-		  const struct job_entry *entry, const struct job *job)
+		  const struct job_entry *entry, const struct job *job,
+		  const struct principal *caller)
 {
-	struct job_row row = {.d = d, .entry = entry, .job = job, .listing = listing};
+	struct job_row row = {
+		.d = d, .entry = entry, .job = job, .listing = listing, .caller = caller};
 
 	if (job_is_array(job))
 		row.counts = arrays_count_elements(d, entry, job);
@@ -531,7 +560,7 @@ struct step_row {
 	const struct director *d;
 	const struct job *job;
 	uint32_t index;
-	bool is_current;
+	bool is_current, may_skip;
 	struct step_result result;
 };
 
@@ -573,6 +602,10 @@ static struct listing_cell step_cell(struct buffer *scratch, const void *context
 		return cell_number(result->out_size);
 	case STEP_COLUMN_STDERR_BYTES:
 		return cell_number(result->err_size);
+	case STEP_COLUMN_OPTIONS:
+		return job_attributes_step_cell(scratch, &row->job->spec, row->index);
+	case STEP_COLUMN_SKIPPABLE:
+		return cell_bool(row->may_skip);
 	}
 	return cell_nil();
 }
@@ -580,7 +613,7 @@ static struct listing_cell step_cell(struct buffer *scratch, const void *context
 /* A current step shows the job's state, any other its stored result. A job with one step stores
  * that result in the job's own fields. */
 void job_rows_add_step(const struct director *d, struct listing_builder *listing,
-		       const struct job *parent, uint32_t i)
+		       const struct job *parent, uint32_t i, bool may_skip)
 {
 	struct job step_view = *parent;
 	const struct job *job = parent->parallel_steps.len && parallel_select_step(&step_view, i)
@@ -590,6 +623,8 @@ void job_rows_add_step(const struct director *d, struct listing_builder *listing
 	bool is_current = i == job->step && !job_state_is_ended(job->state) &&
 			  (job != parent || !parent->parallel_steps.len);
 
+	if (job_skip_check(result.state, is_current && job_state_is_assigned(job->state)))
+		may_skip = false;
 	if (job_spec_step_count(&job->spec) == 1 && job_state_is_ended(job->state))
 		result = (struct step_result){.state = job->exit_code == 0 ? STEP_SUCCEEDED
 									   : STEP_FAILED,
@@ -604,8 +639,9 @@ void job_rows_add_step(const struct director *d, struct listing_builder *listing
 	}
 	if (is_current && job_state_is_assigned(job->state)) {
 		result.started_us =
-			start_time_us(job_index_find_step(&d->jobs, job_attempt(job)), job);
+			attempt_start_us(job_index_find_step(&d->jobs, job_attempt(job)));
 		result.ended_us = 0;
 	}
-	listing_add_row(listing, step_cell, &(struct step_row){d, job, i, is_current, result});
+	listing_add_row(listing, step_cell,
+			&(struct step_row){d, job, i, is_current, may_skip, result});
 }

@@ -1,4 +1,4 @@
-/* The first step of every handler that returns a paged listing. */
+/* What the handlers of paged listings share. */
 #ifndef SCHED_DIRECTOR_RPC_PAGING_H
 #define SCHED_DIRECTOR_RPC_PAGING_H
 
@@ -7,10 +7,14 @@
 #include "sched/director/model/pending_batch.h"
 
 struct director;
+struct kv;
 
 /* Initialize `page`, or refuse the request and return false. reply_listing() frees the page. */
 bool rpc_page_begin(struct director *d, struct listing_page *page,
 		    const struct rpc_request *request, const struct column_view *view,
 		    const struct reply_target *reply, struct outbox *outbox);
+/* Whether the `user` filter names a record's author or its owner, in any form of owner_parse(). */
+bool rpc_page_matches_owner(const struct kv *map, const struct listing_query *query, uint32_t uid,
+			    const char *login, const char *account);
 
 #endif
