@@ -397,7 +397,7 @@ await test('a link or a token signs in, and roles limit the actions', async () =
   await ui.see('operator', '.account');
   await ui.visit(`/jobs/${jobs.waiting}`);
   await ui.see('The output is private');
-  assert.ok(await ui.role('button', 'Cancel').isDisabled());
+  assert.equal(await ui.role('button', 'Cancel').count(), 0);
   await ui.visit('/run');
   await ui.field('Command').fill('echo mine; sleep 600');
   await ui.click('Run job');

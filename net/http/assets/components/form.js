@@ -64,7 +64,8 @@ export function field(label, { tag, props, children }, help) {
  * @type {(element: HTMLFormElement, error: Error & {field?: string}) => boolean}
  */
 function showAtField(element, error) {
-  const control = document.getElementById(`field-${error.field?.replace(/[[.].*/, '')}`);
+  const control = document.getElementById(`field-${error.field}`) ??
+    document.getElementById(`field-${error.field?.replace(/[[.].*/, '')}`);
   if (!control || !element.contains(control)) return false;
   fieldError(control.id).message = error.message;
   control.closest('details')?.setAttribute('open', '');

@@ -49,7 +49,7 @@ export function jobTable(jobs, { empty, compact }) {
     columns: [
       ['Job', nameCell],
       ['State', (job) => badge(displayState(job))],
-      !compact && ['User', owner, 'minor'],
+      !compact && ['Owner', owner, 'minor'],
       ['Submitted', (job) => relativeTime(job.submitted_at)],
       ['Worker', (job) => workerLink(job.worker, job.worker_id)],
       ['Duration', runTime],

@@ -35,17 +35,16 @@ import { live } from './live.js';
  *   waiting: number, running: number, succeeded: number, failed: number}} JobArray
  * @typedef {{state: string, command: string[]?, worker: string?, attempt: number?,
  *   exit_code: number?, started_at: string?, ended_at: string?, name: string?}} Execution
- * @typedef {Execution & {step: number}} Step
+ * @typedef {Execution & {step: number, options: string?, skippable: boolean?}} Step
  * @typedef {{state: string, succeeded: boolean?, unreachable: boolean}} Outcome
  * @typedef {Execution & Outcome & {id: string, worker_id: string?, reason: string?,
  *   user: string?, uid: number, priority: number, step: number?, step_count: number,
  *   submitted_at: string, array: JobArray?, array_id: string?, array_index: number?,
  *   kind: string?, line: string?, number: number?, account: string?}} Job
- * @typedef {Job & {signal: number?, on_lost: string, run_as: string?, group: string?, array_indexes: string?,
- *   resources: Record<string, number>, cpu_time_ms: number?, peak_memory_bytes: number?,
- *   upload_bytes: number?, stdin_bytes: number?, download: string?,
- *   service: string?, constraints: string[], timeout_ms: number?, limits: {memory_bytes: number?,
- *   cpu_percent: number?, processes: number?}}} JobDetail
+ * @typedef {Job & {signal: number?, cpu_time_ms: number?, peak_memory_bytes: number?, download: string?,
+ *   service: string?, attributes: Record<string, string>, actions: string[]}} JobDetail
+ * @typedef {{type?: string, format?: string, description: string, enum?: string[], $ref?: string,
+ *   properties: Record<string, Schema>}} Schema
  * @typedef {{summary: string, workers: {id: string, name: string, reason: string?,
  *   slots_used: number, slots_total: number}[]}} Explanation
  * @typedef {{name: string, parameters: string[], step_count: number, updated_at: string,
@@ -97,6 +96,8 @@ function setClock(current) {
 
 /** @type {() => Resource<Status>} */
 export const status = () => live(['status'], { lane: 'status', onData: setClock });
+/** @type {() => Resource<{components: {schemas: Record<string, Schema>}}>} */
+export const openapi = () => live(['..', 'openapi.json'], { intervalMs: 600_000 });
 /** @type {() => Resource<Health>} */
 export const health = () => live(['health'], { lane: 'status' });
 /** @type {() => Resource<Stats>} */

@@ -41,7 +41,7 @@ export function size(bytes) {
   return `${number(bytes / 1024 ** power)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`;
 }
 
-/** @param {{user: string | null, uid: number}} record */
-export const owner = (record) => record.user ?? `uid ${record.uid}`;
+/** @param {{user: string | null, account?: string | null, uid: number}} record */
+export const owner = ({ user, account, uid }) => user ?? account ?? (uid === 0 ? 'root' : `uid ${uid}`);
 /** @param {Record<string, string | number>} values */
 export const pairs = (values) => Object.entries(values).map((pair) => pair.join('=')).join(', ');

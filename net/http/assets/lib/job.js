@@ -1,6 +1,6 @@
 // What a job's fields mean for display.
 import { now } from './cluster.js';
-import { duration, shortId } from './format.js';
+import { capitalize, duration, shortId } from './format.js';
 /** @import { Execution, Job, Outcome } from './cluster.js' */
 
 export const WAITING = ['pending', 'scheduled', 'queued'];
@@ -14,6 +14,15 @@ const CATEGORIES = new Map([
 
 /** Expand a category into the API's list of states. */
 export const stateFilter = (name = '') => CATEGORIES.get(name)?.join() ?? name;
+
+/** @type {Record<string, string>} For the attributes and API fields whose name says too little. */
+const LABELS = {
+  on: 'Worker labels', user: 'Runs as', run_as: 'Runs as', env: 'Environment', download: 'Result files',
+  stdin: 'Standard input', on_lost: 'If worker is lost', not_before: 'Start at', indexes: 'Array',
+};
+
+/** @param {string} name */
+export const attributeLabel = (name) => LABELS[name] ?? capitalize(name.replaceAll('_', ' ').replace('cpu', 'CPU'));
 
 const SHELLS = ['sh -c', '/bin/sh -euc']; // from the run form, and from job files
 

@@ -12,8 +12,10 @@ import { PAGE_SIZE, cursorPager, paged, table } from '../components/table.js';
 import { download } from '../lib/api.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
-import { capitalize, duration, number, owner, pairs, shortId, size } from '../lib/format.js';
-import { ENDED, FAILED, WAITING, commandText, displayState, jobTitle, runTime, stateFilter } from '../lib/job.js';
+import { capitalize, duration, number, owner, shortId, size } from '../lib/format.js';
+import {
+  ENDED, FAILED, WAITING, attributeLabel, commandText, displayState, jobTitle, runTime, stateFilter,
+} from '../lib/job.js';
 import { currentRoute, href, hrefWith } from '../lib/router.js';
 import { mayManage } from '../lib/session.js';
 /** @import { JobArray, JobDetail, Step } from '../lib/cluster.js' */
@@ -48,10 +50,11 @@ function stepTable(job, steps) {
     label: 'List of steps',
     key: (step) => step.step,
     columns: [
-      ['Step', ({ step, name, command, attempt }) => [
+      ['Step', ({ step, name, command, options, attempt }) => [
         h(hasOutput(attempt) ? 'a' : 'strong', { href: hasOutput(attempt) && hrefWith({ step, attempt: null }) },
           `${step}. `, name),
         h('small', { class: 'mono' }, commandText(command)),
+        options && h('small', {}, options),
       ]],
       !job.array && ['State', (step) => badge(step.state === 'good' ? 'succeeded' : step.state)],
       ['Worker', (step) => workerLink(step.worker)],
@@ -82,18 +85,15 @@ function elements(job, { total, succeeded, failed, running, waiting }) {
 
 /** @param {JobDetail} job */
 function details(job) {
-  const { memory_bytes: memory, cpu_percent: cpu, processes } = job.limits;
+  const attributes = Object.entries(job.attributes).map(([name, value]) => [attributeLabel(name), value]);
   return facts({
     Number: job.number ? `n${job.number}` : null,
-    User: owner(job),
-    Account: job.account,
-    Kind: job.kind,
+    Owner: owner(job),
+    Account: job.user && job.account,
     Worker: workerLink(job.worker, job.worker_id),
-    Service: job.service && h('a', { href: href('services', job.service) }, job.service),
-    Array: job.array_id && h('a', { href: href('jobs', job.array_id) }, shortId(job.array_id)),
+    'Element of': job.array_id && h('a', { href: href('jobs', job.array_id) }, shortId(job.array_id)),
     Index: job.array_index,
     Line: job.line,
-    Indexes: job.array_indexes?.replace(/^(.{80}[^,]*,).+/, '$1…'),
     Submitted: relativeTime(job.submitted_at),
     Started: relativeTime(job.started_at),
     Ended: relativeTime(job.ended_at),
@@ -103,20 +103,8 @@ function details(job) {
     'Exit code': job.exit_code,
     Signal: job.signal || null,
     Attempt: job.attempt || null,
-    Priority: job.priority,
-    Group: job.group,
-    Labels: job.constraints.join(', '),
-    'Parallel limit': job.array?.max_parallel || null,
-    Timeout: job.timeout_ms ? duration(job.timeout_ms) : null,
-    'Memory limit': memory ? size(memory) : null,
-    'CPU limit': cpu ? `${cpu}%` : null,
-    'Process limit': processes || null,
-    Resources: pairs(job.resources),
-    Upload: job.upload_bytes && size(job.upload_bytes),
-    'Standard input': job.stdin_bytes && size(job.stdin_bytes),
-    'Result files': job.download,
-    'Runs as': job.run_as,
-    'If worker is lost': job.on_lost,
+    ...Object.fromEntries(attributes),
+    Service: job.service && h('a', { href: href('services', job.service) }, job.service),
   });
 }
 

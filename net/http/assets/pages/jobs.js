@@ -29,7 +29,7 @@ export function jobsPage({ query }) {
     tabs('State', 'state',
       { All: '', Running: 'running', Waiting: 'waiting', Failed: 'failed', Ended: 'ended' }),
     card({},
-      filterBar(textFilter('q', 'Search by name or ID'), textFilter('user', 'User'),
+      filterBar(textFilter('q', 'Search by name or ID'), textFilter('user', 'Owner'),
         textFilter('worker', 'Worker'), textFilter('kind', 'Kind'), periodFilter()),
       loaded(jobs, ({ items, next_cursor: next }) =>
         [jobTable(items, { empty }), cursorPager(next)])),

@@ -1,0 +1,58 @@
+// Checks the run form against the API's description of a job, and the job's page against its record.
+import assert from 'node:assert/strict';
+import { Driver } from './driver.js';
+import { createToken, finish, lab } from './lab.js';
+
+const ui = await Driver.open();
+const { page, test } = ui;
+const MARKUP = '<img src=x>';
+
+/** @type {(path: string) => Promise<any>} */
+const get = async (path) => (await page.request.get(`${lab.url}/${path}`)).json();
+
+await page.goto(`${lab.url}/#token=${await createToken('ann', 'operator')}`);
+await ui.see('ann', '.account');
+
+await test('the form has a control for each field of a request', async () => {
+  await ui.visit('/run');
+  await page.getByText('More options').click();
+  const { schemas } = (await get('openapi.json')).components;
+  const fields = Object.entries(schemas.JobRequest.properties).flatMap(([name, { $ref }]) =>
+    ($ref ? Object.keys(schemas[$ref.split('/').pop()].properties).map((inner) => `${name}.${inner}`) : name));
+  const controls = await page.locator('main form [name]').evaluateAll((all) => all.map(({ name }) => name));
+  // The job file's tab, the uploads and `array.indexes` stand for these.
+  assert.deepEqual(fields.filter((name) => !controls.includes(name)).sort(),
+    ['array.first', 'array.last', 'array.step', 'file', 'parameters', 'stdin_id', 'steps', 'upload_id']);
+  await ui.checkAccessibility();
+});
+
+await test('each kind of control reaches the job and its page', async () => {
+  const entered = {
+    Command: 'true', Nodes: '2', 'Reserve CPU cores': '1.5', 'Memory in GiB': '0.5', 'Timeout in minutes': '2',
+    'Kill after in seconds': '3', 'Stdout file': `/${MARKUP}`, Secrets: 'KEY=hidden', 'Start at': '2099-06-15T12:00',
+    After: 'no job',
+  };
+  for (const [label, text] of Object.entries(entered)) await ui.field(label).fill(text);
+  await ui.field('If worker is lost').selectOption('fail');
+  await page.locator('[name=exclusive]').check();
+  await ui.click('Run job');
+  await ui.see('not a job id', '.field:has([name=after])');
+  await ui.field('After').fill('');
+  await ui.click('Run job');
+  await ui.seeState('Scheduled');
+  const { attributes } = await get(`v1/jobs/${page.url().split('/').pop()}`);
+  assert.deepEqual(attributes, {
+    nodes: '2', reserve_cpu: '1.5', memory: '512MiB', timeout: '2m', kill_after: '3s', stdout_file: `/${MARKUP}`,
+    secret: 'KEY', on_lost: 'fail', exclusive: 'yes', max_output: '64MiB',
+    not_before: new Date(entered['Start at']).toISOString().replace('.000', ''),
+  });
+  const shown = await page.locator('.facts dd').allTextContents();
+  assert.deepEqual(Object.values(attributes).filter((value) => !shown.includes(value)), []);
+}, /400/);
+
+await test('the tasks of a multi-node job have no buttons', async () => {
+  await ui.role('columnheader', 'Exit code').waitFor();
+  assert.deepEqual(await page.locator('main button:not(.quiet)').allTextContents(), ['Stop', 'Cancel']);
+});
+
+await finish();
