@@ -156,7 +156,8 @@ void owners_relax(struct sim *s)
 	defaults.values[LIMIT_RUNNING] = 8;
 	defaults.values[LIMIT_CPU] = 600;
 	defaults.values[LIMIT_MEMORY] = 12 * GIB;
-	owner_limits_set_resource(&defaults, RESOURCE_GPU, 3);
+	/* The largest job must fit: a multi-node one has two GPUs on each of two nodes. */
+	owner_limits_set_resource(&defaults, RESOURCE_GPU, s->wish.gangs ? 4 : 3);
 	if (!owner_limits_equal(&s->owners->limits[OWNER_DEFAULT], &defaults))
 		owners_set_limits(s, OWNER_DEFAULT, &defaults);
 	for (uint32_t i = 0; i < s->owners->count; i++)
