@@ -12,6 +12,7 @@
 #include "sched/job/parallel_steps.h"
 #include "sched/job/state_key.h"
 #include "sched/store/embedded/internal.h"
+#include "test/sim/mix.h"
 #include "test/sim/sim.h"
 
 #define TRY_US   UINT64_C(3000000)
@@ -39,7 +40,7 @@ static uint32_t schedulers(const struct sim *s)
 void change_begin(struct sim *s, uint64_t until_us)
 {
 	rng_init(&s->change_rng, s->seed ^ SALT);
-	uint64_t what = rng_below(&s->change_rng, LIVES);
+	uint64_t what = rng_below(&s->change_rng, s->mix ? CHANGES : LIVES);
 	if (what >= CHANGES || schedulers(s) < 3 || until_us < s->now_us + 3 * SPARE_US)
 		return;
 	s->change = (uint32_t)what;
@@ -100,6 +101,7 @@ static void go(struct sim *s, struct host *h)
 	static const char *const name[] = {"joins late", "leaves", "dies", "is renewed"};
 	uint8_t seed[32];
 
+	mix_count(s, MIX_SCHEDULER_CHANGES);
 	if (s->loud)
 		printf("[%llu.%03llu] -- host %u %s\n", (unsigned long long)(s->now_us / 1000000),
 		       (unsigned long long)(s->now_us / 1000 % 1000), h->index, name[s->change]);

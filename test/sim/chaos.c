@@ -3,6 +3,7 @@
 #include "core/proto/node_info.h"
 #include "net/node/internal.h"
 #include "test/sim/database.h"
+#include "test/sim/mix.h"
 #include "test/sim/sim.h"
 
 static struct host *any(struct sim *s)
@@ -218,11 +219,31 @@ static void stop_schedulers(struct sim *s)
 	sim_later(s, 2000000, (struct happening){.kind = HAPPEN_CHAOS, .a = CHAOS_ISOLATE});
 }
 
+/* A case of a_fault() whose kind the seed has not left out. The last two repair the network. */
+static uint64_t draw_fault(struct sim *s)
+{
+	static const enum mix_option kinds[] = {
+		[0] = MIX_KILLS,  [1] = MIX_KILLS,       [2] = MIX_KILLS,        [3] = MIX_POWER,
+		[4] = MIX_POWER,  [5] = MIX_KILLS,       [6] = MIX_KILLS,        [7] = MIX_PAUSES,
+		[8] = MIX_PAUSES, [9] = MIX_CUTS,        [10] = MIX_CUTS,        [11] = MIX_CUTS,
+		[12] = MIX_CUTS,  [13] = MIX_CUTS,       [14] = MIX_DELAYS,      [15] = MIX_DELAYS,
+		[16] = MIX_STOPS, [17] = MIX_FULL_DISKS, [18] = MIX_CLOCK_STEPS, [19] = MIX_RACES,
+		[20] = MIX_RACES, [21] = MIX_RACES,      [22] = MIX_RACES};
+	const size_t count = sizeof(kinds) / sizeof(*kinds);
+	uint64_t fault = rng_below(&s->rng, count + 2);
+
+	while (fault < count && mix_omits(s, kinds[fault]))
+		fault = rng_below(&s->rng, count + 2);
+	if (fault < count)
+		mix_count(s, kinds[fault]);
+	return fault;
+}
+
 static void a_fault(struct sim *s)
 {
 	struct host *h = anybody(s);
 
-	switch (rng_below(&s->rng, 25)) {
+	switch (draw_fault(s)) {
 	case 0:
 	case 1:
 	case 2:
@@ -328,8 +349,10 @@ void chaos_happens(struct sim *s, const struct happening *what)
 		return;
 	}
 	a_fault(s);
-	if (s->database && rng_below(&s->rng, 3) == 0)
+	if (s->database && !mix_omits(s, MIX_DATABASE_FAULTS) && rng_below(&s->rng, 3) == 0) {
+		mix_count(s, MIX_DATABASE_FAULTS);
 		sim_database_random_fault(s, anybody(s));
+	}
 	sim_later(s, rng_between(&s->rng, 200000, s->chaos_gap_us),
 		  (struct happening){.kind = HAPPEN_CHAOS});
 }

@@ -12,6 +12,7 @@
 #include "sched/job/parallel_steps.h"
 #include "sched/job/state_key.h"
 #include "sched/store/embedded/internal.h"
+#include "test/sim/mix.h"
 #include "test/sim/sim.h"
 
 #define STEPS_SECOND 40000u /* of one host, and for each other host: more is a node that spins */
@@ -191,7 +192,8 @@ void check_forged(struct sim *s, struct host *h)
 void check_step(struct sim *s, struct host *h)
 {
 	check_order(s, h);
-	if (!s->database) {
+	mix_observe_step(s, h);
+	if (!s->database && h->config.role != ROLE_MEMBER) {
 		check_voter(s, h);
 		check_counting(s, h);
 	}

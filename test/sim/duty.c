@@ -10,6 +10,7 @@
 #include "net/node/internal.h"
 #include "sched/api/workers.h"
 #include "sched/job/codec.h"
+#include "test/sim/mix.h"
 #include "test/sim/sim.h"
 
 #define SALT      UINT64_C(0x64757479)
@@ -21,7 +22,7 @@
 void duty_begin(struct sim *s)
 {
 	rng_init(&s->duty_rng, s->seed ^ SALT);
-	if (rng_below(&s->duty_rng, LIVES) != 0)
+	if (s->mix ? mix_omits(s, MIX_WORKER_ADMIN) : rng_below(&s->duty_rng, LIVES) != 0)
 		return;
 	/* Short enough that workers expire during ordinary faults. */
 	for (uint32_t i = 0; i < s->hosts; i++)
@@ -77,6 +78,7 @@ static void decide(struct sim *s)
 	uint64_t what = rng_below(&s->duty_rng, 6);
 	uint64_t limit_ms = rng_below(&s->duty_rng, LIMIT_MAX);
 
+	mix_count(s, MIX_WORKER_ADMIN);
 	if (what < 4)
 		duty_ask(s, any(s), acts[what], id_text(whom->identity.id).s,
 			 what == 0 && limit_ms % 2 ? limit_ms : 0);

@@ -10,6 +10,7 @@
 #include "sched/proto/keeper_protocol.h"
 #include "sched/worker/spool.h"
 #include "test/sim/checkpoints.h"
+#include "test/sim/file_checks.h"
 #include "test/sim/results.h"
 #include "test/sim/sim.h"
 #include "test/sim/uploads.h"
@@ -145,8 +146,12 @@ static void spawn(struct sim *s, struct host *h, const struct spawn_request *how
 			    .attempt = attempt_of(how->env),
 			    .epoch = epoch_of(how->env)};
 	uploads_check_spawn(s, h, how->files);
-	results_spawn(s, h, c->attempt, how->files);
-	checkpoints_spawn(s, h, c->attempt, how->files);
+	if (s->file_checks) {
+		file_checks_spawn(s, h, c->attempt, how->files);
+	} else {
+		results_spawn(s, h, c->attempt, how->files);
+		checkpoints_spawn(s, h, c->attempt, how->files);
+	}
 	truth_starts(s, h, &c->attempt, c->epoch);
 	c->ms = how->argv[1] ? strtoull(how->argv[1], NULL, 10) : 1;
 	c->code = how->argv[1] && how->argv[2] ? strtoull(how->argv[2], NULL, 10) : 0;
@@ -368,8 +373,11 @@ static void child_ends(struct sim *s, struct host *h, const struct happening *wh
 	e.exited.status = (int32_t)what->b;
 	e.exited.cpu_us = c->runs ? usage_cpu_us(&c->attempt) : 0; /* 0 if killed before exec */
 	e.exited.peak_memory = USAGE_PEAK_MIB << 20;
-	e.exited.clean =
-		c->pid % 2 == 0 && !files_have(h->files, spool_path(c->attempt, RESULTS_FILE).s);
+	if (s->file_checks && what->b != SIGKILL)
+		file_checks_save(h, c->attempt);
+	e.exited.clean = c->pid % 2 == 0 &&
+			 !files_have(h->files, spool_path(c->attempt, RESULTS_FILE).s) &&
+			 !files_have(h->files, spool_path(c->attempt, CHECKPOINT_FILE).s);
 	if (e.exited.clean)
 		files_drop(h->files, spool_path(c->attempt, "").s);
 	truth_ended(s, &c->attempt, c->told && what->b == 0 ? SIGTERM : (int32_t)what->b);

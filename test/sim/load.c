@@ -11,6 +11,7 @@
 #include "sched/job/codec.h"
 #include "sched/job/dependency.h"
 #include "sched/job/idempotency.h"
+#include "test/sim/file_clients.h"
 #include "test/sim/gangs.h"
 #include "test/sim/owners.h"
 #include "test/sim/reservations.h"
@@ -281,6 +282,7 @@ static void next(struct sim *s)
 		u->retries = 1;
 		u->waits = true;
 	}
+	file_clients_draw(s, &u->submit.spec, &u->steps);
 	try_later(s, l->users - 1, 0);
 	sim_later(s, l->wish.every_us, (struct happening){.kind = HAPPEN_LOAD, .a = LOAD_NEXT});
 }
@@ -343,7 +345,9 @@ static void ask(struct sim *s, uint32_t i)
 	buffer_init(&arguments, FRAME_MAX);
 	buffer_init(&body, FRAME_MAX);
 	buffer_init(&out, FRAME_MAX + FRAME_HEADER_LEN);
-	struct rpc_request call = {.method = arguments_put(u, &arguments)};
+	struct rpc_request call = {0};
+	if (!file_clients_next_request(s, i, &call, &arguments))
+		call.method = arguments_put(u, &arguments);
 	call.arguments = buffer_bytes(&arguments);
 	enum err err = rpc_request_encode(&call, &body);
 	must(err == OK);
@@ -567,7 +571,10 @@ void load_read(struct sim *s, uint64_t stream, struct bytes bytes)
 	}
 	wire_local_close(s, stream);
 	u->stream = 0;
-	if (a.code != EXIT_OK) {
+	const uint32_t client = (uint32_t)(u - s->load->user);
+	if (u->want <= WANT_AGAIN && file_clients_take_response(s, client, &a, &u->submit.spec)) {
+		try_later(s, client, a.code == EXIT_OK ? 0 : RETRY_US);
+	} else if (a.code != EXIT_OK) {
 		if (told_to_try(s, u, &a))
 			try_later(s, (uint32_t)(u - s->load->user), RETRY_US);
 	} else if (u->want <= WANT_AGAIN) {

@@ -1,5 +1,6 @@
 /* sim --seed N [--seeds COUNT] [--hosts N] [--schedulers N] [--seconds T] [--faults] [--picky] [--loud]
  *     [--store embedded|etcd|dynamodb] [--secure]
+ * sim --mix             each seed draws its own features and kinds of faults
  * sim --rights          each rule of secure mode, with a control
  * sim --kept FILE       seeds that failed once, one a line: `SEED HOSTS SCHEDULERS SECONDS # why`
  * sim --script FILE…
@@ -27,6 +28,7 @@
 #include "test/sim/database.h"
 #include "test/sim/health.h"
 #include "test/sim/keys.h"
+#include "test/sim/mix.h"
 #include "test/sim/owners.h"
 #include "test/sim/replace.h"
 #include "test/sim/reservations.h"
@@ -37,6 +39,7 @@
 #include "test/sim/uploads.h"
 
 struct wish {
+	bool mix;
 	bool keys;
 	bool uploads;
 	bool results;
@@ -300,6 +303,22 @@ static int calendars(const struct wish *w, uint32_t entries)
 	return bad;
 }
 
+static int mixed_seeds(const struct wish *w)
+{
+	if (w->store || w->secure || w->gangs || w->picky || w->owners || w->uploads ||
+	    w->results || w->checkpoints || w->clocks) {
+		fprintf(stderr, "sim: with --mix, the seed chooses the features and the store\n");
+		return 64;
+	}
+	return !mix_run(&(struct mix_arguments){.first_seed = w->seed,
+						.seed_count = w->seeds,
+						.seconds = w->seconds,
+						.hosts = (uint32_t)w->hosts,
+						.schedulers = (uint32_t)w->schedulers,
+						.loud = w->loud,
+						.twice = w->twice});
+}
+
 static uint64_t number(const char *text)
 {
 	return text ? strtoull(text, NULL, 10) : 0;
@@ -331,6 +350,8 @@ int main(int argc, char **argv)
 			w.store = next, i++;
 		else if (!strcmp(word, "--faults"))
 			w.faults = true;
+		else if (!strcmp(word, "--mix"))
+			w.mix = true;
 		else if (!strcmp(word, "--keys"))
 			w.keys = true;
 		else if (!strcmp(word, "--uploads"))
@@ -387,6 +408,8 @@ int main(int argc, char **argv)
 			return 64;
 		}
 	}
+	if (w.mix)
+		return mixed_seeds(&w);
 	if (w.store && (hours || rounds || outages || entries || crowded || twins || growing ||
 			saturated || shared)) {
 		fprintf(stderr, "sim: --store applies only to seeded runs and --kept\n");

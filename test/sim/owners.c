@@ -10,10 +10,12 @@
 #include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
 #include "sched/job/state_key.h"
+#include "test/sim/mix.h"
 
-#define GIB       (UINT64_C(1) << 30)
-#define HOUR_MS   UINT64_C(3600000)
-#define INVARIANT "12: no admission or start exceeds its owner's limits"
+#define GIB         (UINT64_C(1) << 30)
+#define HOUR_MS     UINT64_C(3600000)
+#define DEFAULT_UID 1000u /* of wire_local() */
+#define INVARIANT   "12: no admission or start exceeds its owner's limits"
 
 struct tracked_job {
 	struct id id, worker;
@@ -44,7 +46,7 @@ void owners_open(struct sim *s, uint32_t count, start_observer *observer)
 	for (uint32_t i = 0; i <= OWNERS_MAX; i++)
 		s->owners->limits[i] = owner_limits_empty();
 	if (!s->secure)
-		s->local_uid = 1000;
+		s->local_uid = DEFAULT_UID;
 }
 
 void owners_close(struct sim *s)
@@ -67,14 +69,21 @@ void owners_choose(struct sim *s, uint32_t owner)
 	all->chosen[all->chosen_count++] = owner;
 }
 
-uint64_t owners_connect(struct sim *s, struct host *h, uint32_t client)
+uint32_t owners_uid(const struct sim *s, uint32_t client)
 {
 	const struct owners *all = s->owners;
+
+	if (!all)
+		return s->secure ? s->local_uid : DEFAULT_UID;
+	return OWNER_FIRST_UID +
+	       (client < all->chosen_count ? all->chosen[client] : client % all->count);
+}
+
+uint64_t owners_connect(struct sim *s, struct host *h, uint32_t client)
+{
 	const uint32_t uid = s->local_uid;
 
-	if (all)
-		s->local_uid = OWNER_FIRST_UID + (client < all->chosen_count ? all->chosen[client]
-									     : client % all->count);
+	s->local_uid = owners_uid(s, client);
 	const uint64_t stream = wire_local(s, h);
 	s->local_uid = uid;
 	return stream;
@@ -123,8 +132,12 @@ static void change_limits(struct sim *s)
 		limits.values[LIMIT_MAX_TIMEOUT] = HOUR_MS * rng_between(rng, 1, 3);
 	if (rng_below(rng, 2))
 		owner_limits_set_resource(&limits, RESOURCE_GPU, rng_below(rng, 4));
+	if (s->mix)
+		limits.values[LIMIT_STORED_FILES] = draw_value(rng, 16384, 8);
+	if (mix_omits(s, MIX_LIMITS))
+		limits = owner_limits_empty();
 	limits.values[LIMIT_WEIGHT] = rng_between(rng, 1, 3);
-	if (owner == OWNER_DEFAULT) {
+	if (owner == OWNER_DEFAULT && !mix_omits(s, MIX_FAIR_SHARE)) {
 		limits.values[LIMIT_FAIR_SHARE] = rng_below(rng, 4) != 0;
 		limits.values[LIMIT_HALF_LIFE] = 1000 * rng_between(rng, 1, 100);
 	}
@@ -158,6 +171,10 @@ void owners_relax(struct sim *s)
 	defaults.values[LIMIT_MEMORY] = 12 * GIB;
 	/* The largest job must fit: a multi-node one has two GPUs on each of two nodes. */
 	owner_limits_set_resource(&defaults, RESOURCE_GPU, s->wish.gangs ? 4 : 3);
+	if (mix_omits(s, MIX_LIMITS))
+		defaults = none;
+	if (mix_has(s, MIX_FAIR_SHARE))
+		defaults.values[LIMIT_FAIR_SHARE] = 1;
 	if (!owner_limits_equal(&s->owners->limits[OWNER_DEFAULT], &defaults))
 		owners_set_limits(s, OWNER_DEFAULT, &defaults);
 	for (uint32_t i = 0; i < s->owners->count; i++)
@@ -208,6 +225,8 @@ static void check(struct sim *s, const struct tracked_job *job, enum limit_kind 
 {
 	const uint64_t limit = limit_of(s->owners, job->owner, kind);
 
+	if (amount == limit && amount > 0 && kind != LIMIT_MAX_TIMEOUT)
+		mix_count(s, MIX_LIMITS);
 	if (amount > limit)
 		sim_break(s, INVARIANT, "job %s takes owner %u to %s=%llu, over %llu",
 			  id_text(job->id).s, job->owner,
@@ -224,11 +243,23 @@ static void check_admission(struct sim *s, const struct tracked_job *tracked, co
 	check(s, tracked, LIMIT_CPU, job->spec.exec_options.limits.cpu_percent);
 }
 
+static bool competes_for_share(const struct owners *all, uint32_t owner)
+{
+	if (all->limits[OWNER_DEFAULT].values[LIMIT_FAIR_SHARE] != 1)
+		return false;
+	for (uint32_t other = 0; other < all->count; other++)
+		if (other != owner && all->held[other].waiting > 0)
+			return true;
+	return false;
+}
+
 /* After a limit is lowered, a job may still start if it needs none of that. */
 static void check_start(struct sim *s, const struct tracked_job *job)
 {
 	const struct holdings *held = &s->owners->held[job->owner];
 
+	if (competes_for_share(s->owners, job->owner))
+		mix_count(s, MIX_FAIR_SHARE);
 	check(s, job, LIMIT_RUNNING, held->running);
 	check(s, job, LIMIT_CPU, job->held.cpu_percent ? held->cpu_percent : 0);
 	check(s, job, LIMIT_MEMORY, job->held.memory ? held->memory : 0);

@@ -27,7 +27,9 @@ void owners_close(struct sim *s);
 void owners_choose(struct sim *s, uint32_t owner);
 
 /* These have no effect of their own unless the check is enabled. */
-/* Open the local socket as the owner of the load's user `client`. */
+/* The uid of the load's user `client`. */
+uint32_t owners_uid(const struct sim *s, uint32_t client);
+/* Open the local socket with that uid. */
 uint64_t owners_connect(struct sim *s, struct host *h, uint32_t client);
 void owners_record(struct sim *s, struct bytes key, struct bytes value, bool deleted);
 /* sim_run(), while an admin changes limits at random. */

@@ -9,11 +9,17 @@
 
 struct bytes result_file_generate(struct rng *rng)
 {
-	static uint8_t content[(BLOCKS_MAX + 1) * RESULTS_BLOCK_SIZE];
 	const size_t block_end = rng_between(rng, 1, BLOCKS_MAX) * RESULTS_BLOCK_SIZE;
 	const size_t end =
 		block_end - (rng_below(rng, 2) ? rng_below(rng, 8) * CHECKSUM_SIZE
 					       : rng_below(rng, RESULTS_BLOCK_SIZE - 2048));
+
+	return result_file_of_size(rng, end);
+}
+
+struct bytes result_file_of_size(struct rng *rng, size_t end)
+{
+	static uint8_t content[(BLOCKS_MAX + 1) * RESULTS_BLOCK_SIZE];
 	size_t len = end;
 
 	rng_fill(rng, content, end - TRAILER);

@@ -196,6 +196,9 @@ struct sim {
 	struct truth *truth;
 	struct reservations *reservations; /* NULL if no job has a size */
 	struct owners *owners;             /* NULL if all jobs have one owner and no limits */
+	struct mix *mix;                   /* NULL without --mix */
+	struct file_clients *file_clients; /* likewise */
+	struct file_checks *file_checks;   /* likewise */
 	struct sim_database *database;     /* NULL with the embedded store */
 	struct reign *reign;               /* [REIGNS], by term */
 

@@ -18,7 +18,9 @@
 #include "sched/store/embedded/internal.h"
 #include "sched/store/external/internal.h"
 #include "test/sim/clocks.h"
+#include "test/sim/file_checks.h"
 #include "test/sim/gangs.h"
+#include "test/sim/mix.h"
 #include "test/sim/owners.h"
 #include "test/sim/reservations.h"
 #include "test/sim/sim.h"
@@ -139,6 +141,7 @@ void truth_born(struct sim *s, struct host *h, const struct attempt *a, struct e
 	}
 	calendar_born(s, h, &job);
 	array_born(s, &job);
+	mix_observe_start(s, h, &all);
 	gangs_check_start(s, &all, *a);
 	if (job.spec.dependencies.len > 0)
 		sim_break(s, "a job begins after those that it waits for",
@@ -553,6 +556,8 @@ static void check_and_apply(struct sim *s, struct host *h, struct bytes batch)
 	while (batch_reader_next(&r, &key, &value, &drop) == OK) {
 		check_record(s, key, value, drop);
 		owners_record(s, key, value, drop);
+		if (s->file_checks && !drop)
+			file_checks_record(s, s->truth->map, key, value);
 		clocks_observe(s->truth->map, key, value, drop);
 		if (state_key_kind(key, &name) == STATE_FIRED)
 			calendar_committed(s, h, name, value);
@@ -628,6 +633,8 @@ void truth_look(struct sim *s, struct host *h)
 	const struct embedded_store *store = h->node->embedded;
 	struct truth *t = s->truth;
 
+	if (h->config.role == ROLE_MEMBER)
+		return;
 	if (h->node->director)
 		learn_store_key(&s->ring, h->node->keyring);
 	if (s->database) {

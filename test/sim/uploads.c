@@ -251,7 +251,7 @@ static uint32_t list_members(struct host *h, const struct blob_id *id,
 	return parts.count + 1;
 }
 
-static bool has_copy(struct host *h, const struct blob_id *id)
+bool uploads_has_copy(struct host *h, const struct blob_id *id)
 {
 	struct blob_id members[1 + PARTS_MAX];
 
@@ -278,7 +278,7 @@ static uint32_t count_copies(struct sim *s, const struct blob_id *id)
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < SCHEDULERS; i++)
-		count += has_copy(&s->host[i], id);
+		count += uploads_has_copy(&s->host[i], id);
 	return count;
 }
 
@@ -339,8 +339,8 @@ void uploads_check_spawn(struct sim *s, struct host *h, struct bytes encoded_fil
 
 	unpack_init(&u, encoded_files);
 	job_files_decode(&u, &files);
-	if ((files.input.size > 0 && !has_copy(h, &files.input)) ||
-	    (files.upload.size > 0 && !has_copy(h, &files.upload)))
+	if ((files.input.size > 0 && !uploads_has_copy(h, &files.input)) ||
+	    (files.upload.size > 0 && !uploads_has_copy(h, &files.upload)))
 		sim_break(s, "a process starts with its input", "host %u", h->index);
 }
 

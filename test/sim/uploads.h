@@ -6,6 +6,8 @@
 #include "test/sim/sim.h"
 
 bool uploads_run(uint64_t seed, const char *store, bool loud);
+/* Whether the host has the file, and all parts of a root. */
+bool uploads_has_copy(struct host *h, const struct blob_id *id);
 /* A process starts only while its input is on its host. */
 void uploads_check_spawn(struct sim *s, struct host *h, struct bytes encoded_files);
 
