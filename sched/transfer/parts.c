@@ -84,7 +84,7 @@ static enum blob_state want_root(struct transfer *t, const struct blob_id *root,
 	if (blob && list->state == BLOB_READY && !list->pass_ended)
 		blob->checked_until_us = t->now_us + BLOB_CHECK_US;
 	/* After a failure the client sends the parts again, which needs new checks. */
-	if (list->state == BLOB_MISSING)
+	if (list->state == BLOB_MISSING && id_is_none(job))
 		list->wanted_us = 0;
 	list->pass_ended = list->state == BLOB_READY;
 	return list->state;

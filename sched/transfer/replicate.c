@@ -185,6 +185,7 @@ void replicas_turn(struct transfer *t, struct outbox *outbox)
 	for (uint32_t i = t->copy_count; i-- > 0;) {
 		if (t->now_us < t->copies[i].round.deadline_us)
 			continue;
+		t->turn_again = true; /* the director has already asked in this turn */
 		if (has_ended(&t->copies[i]))
 			t->copies[i] = t->copies[--t->copy_count];
 		else

@@ -70,6 +70,8 @@ void transfer_step(struct transfer *t, const struct event *event, struct outbox 
 	} else if (event->kind == EVENT_READ) {
 		blob_reads_complete(t, event, outbox);
 		verify_complete_read(t, event, outbox);
+	} else if (event->kind == EVENT_FRAME && id_equal(event->frame.peer.id, t->config.self)) {
+		t->turn_again = true; /* this node may respond right after the turn that asked */
 	}
 	uploads_step(t, event, outbox);
 	redirects_step(t, event, outbox);
