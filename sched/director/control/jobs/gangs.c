@@ -147,6 +147,7 @@ static bool reservation_suffices(const struct director *d, const struct job_flow
 {
 	uint32_t count = 0;
 
+	flow->job_class->block.avoidance = gang_avoidance(&d->workers, flow);
 	for (uint32_t i = 0; i < d->workers.count; i++)
 		count += d->workers.entries[i]->allocations.gang == flow &&
 			 gang_fit(&d->workers, d->workers.entries[i], flow) != GANG_NEVER;
