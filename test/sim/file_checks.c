@@ -364,14 +364,31 @@ static const char *find_missing_copy(struct sim *s, const struct result_source *
 	return NULL;
 }
 
-/* No user downloads anything, so only a copy allows a worker to release its results. */
+/* Whether a step has saved results here in an attempt whose end the director never recorded. */
+static bool has_unrecorded_results(const struct host *h, const struct job *job)
+{
+	const uint32_t step_count = job_spec_step_count(&job->spec);
+	struct attempt later = {.job = job->id};
+
+	if (step_count == 1) /* its results are always those of the last attempt */
+		return false;
+	for (; later.step < step_count; later.step++) {
+		later.number = step_results_at(job->step_results, later.step).attempt + 1;
+		for (; later.number <= job->attempt; later.number++)
+			if (files_have(h->files, spool_path(later, RESULTS_FILE).s))
+				return true;
+	}
+	return false;
+}
+
+/* No user downloads anything, so only a copy or newer results allow a worker to release these. */
 static void check_release(struct sim *s, const struct job *job, const struct result_source *source)
 {
 	const struct host *h = file_checks_find_host(s, source->worker);
 
 	if (!h || !files_have(h->files, spool_path(source->attempt, SPOOL_RELEASED_FILE).s))
 		return;
-	if (!has_original(s, source->worker, source->attempt))
+	if (!has_original(s, source->worker, source->attempt) || has_unrecorded_results(h, job))
 		return;
 	const struct blob_id blob = file_checks_blob_id(archive_of(source->attempt), job->uid);
 
