@@ -214,7 +214,7 @@ static void check_inputs(struct sim *s, struct host *h, const struct job *job,
 	struct job producer;
 
 	while (job_inputs_next(&text, &input))
-		if (!truth_job(s, job_input_id(&input), &producer) || !job_succeeded(&producer) ||
+		if (!truth_job(s, job_input_id(&input), &producer) ||
 		    !bundle_has_results(read_file(s, h, blob_id_path(bundle).s), &producer))
 			sim_break(s, "14: a dependent starts with the results of its inputs",
 				  "job %s lacks those of %s on host %u", id_text(job->id).s,
@@ -278,6 +278,19 @@ static void check_new_job(struct sim *s, const struct job *job)
 	expect_copies(s, invariant, job->id, &files->input, copies);
 }
 
+/* Success counts when the bundle is recorded: a kept job can still be cancelled afterwards. */
+static void check_new_bundle(struct sim *s, const struct job *job)
+{
+	struct bytes text = job->spec.exec_options.files.inputs.text;
+	struct job_input input;
+	struct job producer;
+
+	while (job_inputs_next(&text, &input))
+		if (!truth_job(s, job_input_id(&input), &producer) || !job_succeeded(&producer))
+			sim_break(s, "14: a dependent waits until its inputs have succeeded",
+				  "job %s does not wait for %s", id_text(job->id).s, input.job);
+}
+
 static void check_checkpoint(struct sim *s, const struct job *before, const struct job *after)
 {
 	static const char invariant[] = "15: a saved checkpoint is stored before the next attempt";
@@ -333,9 +346,14 @@ void file_checks_record(struct sim *s, const struct kv *state, struct bytes key,
 		return;
 	if (!job_files_any(&after.spec.exec_options.files) && !after.spec.checkpoint[0])
 		return;
-	if (!truth_job(s, after.id, &before))
+	if (!truth_job(s, after.id, &before)) {
 		check_new_job(s, &after);
-	else if (after.spec.checkpoint[0])
+		return;
+	}
+	if (job_inputs_are_pending(&before.spec.exec_options.files.inputs) &&
+	    after.spec.exec_options.files.inputs.bundle.size > 0)
+		check_new_bundle(s, &after);
+	if (after.spec.checkpoint[0])
 		check_checkpoint(s, &before, &after);
 }
 
