@@ -1,0 +1,88 @@
+"""How the lab ends the attempt that waits for it."""
+import contextlib
+import os
+import signal
+import threading
+
+from . import model
+from .site import until
+
+
+@contextlib.contextmanager
+def emptying(site, workers):
+    """Keep the workers disabled until their attempts have ended, so that no job is hit twice."""
+    for worker in workers:
+        site.api.post(f"/v1/workers/{worker.name}/disable")
+    yield
+    for worker in workers:
+        until(f"{worker.name} to empty", lambda: site.api.get(f"/v1/workers/{worker.name}")["slots_used"] == 0)
+    for worker in workers:
+        site.api.post(f"/v1/workers/{worker.name}/enable")
+
+
+def drain(site, workers):
+    with emptying(site, workers):
+        for worker in workers:
+            site.api.post(f"/v1/workers/{worker.name}/drain", {"deadline_ms": 1})
+
+
+def kill_keepers(site, workers):
+    with emptying(site, workers), site.stable:
+        for worker in workers:  # or the second could abort its tasks of a job that the first has lost
+            os.kill(worker.keeper.pid(), signal.SIGSTOP)
+        for worker in workers:
+            worker.keeper.kill()
+
+
+def kill_agents(site, workers):
+    with site.stable:
+        for worker in workers:
+            worker.kill()
+            worker.start()
+        site.wait_for_workers(workers)
+
+
+def kill_director(site, workers):
+    with site.stable:
+        site.wait_for_standby()
+        director = site.lab.director()
+        director.kill()
+        site.lab.director()
+        director.start()
+        site.wait_for_standby()
+        site.wait_for_workers(workers)
+
+
+DISRUPTIONS = {"drain": drain, "agent": kill_agents, "keeper": kill_keepers, "director": kill_director}
+
+
+class Meeting:
+    """A job's side of a disruption, which comes once every job of the batch is ready or has failed."""
+
+    def __init__(self):
+        self.ready = threading.Event()
+        self.disrupted = threading.Event()
+
+    def attend(self):
+        self.ready.set()
+        self.disrupted.wait()
+
+
+def finish(case):
+    """Do what the job's ending needs besides a disruption."""
+    match case.job["ending"]:
+        case "failure":
+            case.release(0, model.FAILED)
+        case "warning":
+            case.wait("its warning", lambda: case.has_markers("warned"))
+            case.release(0, model.FAILED)
+        case "cancel" | "kill":
+            case.act("cancel")
+        case "requeue" if model.refuses_requeue(case.job):
+            case.act("requeue", case.held_index, status=409)
+            case.release(0, 0)
+        case "requeue":
+            case.act("requeue", case.held_index)
+        case "success" | "agent" | "director":
+            for rank in model.script_ranks(case.job):
+                case.release(rank, 0)

@@ -1,0 +1,74 @@
+#!/bin/sh
+# job.sh FOLDER STEP ARGUMENT: the command of every generated job. It prints what it finds. The first attempt of the
+# first element's main step then waits for the lab to end it; all other attempts succeed at once.
+# FOLDER is under /dev, which containers share with their worker.
+folder=$1 step=$2
+index=${WITAN_INDEX:-0} rank=${RANK:-0}
+key=$index.$step.$rank.$WITAN_ATTEMPT
+read -r ending warning has_filler has_checkpoint <"$folder/orders"
+umask 0
+
+say() {
+	echo "@$key $*"
+}
+
+show() {
+	text=
+	[ ! -e "$2" ] || read -r text <"$2"
+	say "$1=$text"
+}
+
+# Only builtins, because a new process could get the signal that stops the job.
+finish() {
+	trap '' TERM
+	echo "saved by $index" >state
+	echo "$key" >"results/$key"
+	say "$1"
+	exit "$2"
+}
+
+warned() {
+	trap 'finish stopped 9' TERM
+	say warned
+	: >"$folder/warned.$rank"
+}
+
+: >"$folder/began.$key"
+say error >&2
+if [ -e /in-image ]; then
+	say "start=$PWD entry=$ENTRY"
+	: >"/litter.${folder##*/}"
+	cd /job || exit 99
+fi
+say "argument=$3 env=$GREETING line=$WITAN_LINE"
+say "gpus=${CUDA_VISIBLE_DEVICES:+yes} licences=$WITAN_RESOURCE_LICENCE tasks=${SLURM_NTASKS:-${WORLD_SIZE:-1}}"
+read -r text
+say "stdin=$text"
+show secret "$WITAN_SECRET_WORD"
+show mount /mnt/file
+show directory sign
+show upload payload
+show input inputs/1/product
+[ "$has_checkpoint" = no ] || show checkpoint state
+[ "$has_filler" = no ] || head -c 1000000 /dev/zero | tr '\0' '~'
+: >"litter.${folder##*/}"
+mkdir -p results
+setsid sleep 100000 </dev/null >/dev/null 2>&1 &
+
+if [ "$step" = first ]; then
+	echo "$key" >"results/$key"
+	say finished
+	exit 0
+fi
+if [ "$index" -gt 1 ] || [ -e "$folder/ready.$rank" ]; then
+	finish finished 0
+fi
+
+echo unfinished >state
+trap 'finish stopped 9' TERM
+[ "$ending" != kill ] || trap '' TERM
+[ "$warning" = none ] || trap warned "$warning"
+exec 8<>"$folder/release.$rank"
+: >"$folder/ready.$rank"
+until read -r code <&8; do :; done
+finish finished "$code"
