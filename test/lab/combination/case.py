@@ -2,6 +2,7 @@
 import os
 import secrets
 import shutil
+import time
 from pathlib import Path
 
 from . import model
@@ -48,6 +49,7 @@ class Case:
             self.pipes[rank] = os.open(path, os.O_RDWR)
 
     def close(self):
+        self.closed_at = time.monotonic()
         for pipe in self.pipes.values():
             os.close(pipe)
         shutil.rmtree(self.markers)

@@ -27,7 +27,7 @@ def drain(site, workers):
 
 
 def kill_keepers(site, workers):
-    with emptying(site, workers), site.stable:
+    with emptying(site, workers):
         for worker in workers:  # or the second could abort its tasks of a job that the first has lost
             os.kill(worker.keeper.pid(), signal.SIGSTOP)
         for worker in workers:
@@ -35,17 +35,22 @@ def kill_keepers(site, workers):
 
 
 def kill_agents(site, workers):
-    with site.stable:
-        for worker in workers:
-            worker.kill()
-            worker.start()
-        site.wait_for_workers(workers)
+    for worker in workers:
+        assert worker.process.poll() is None, f"{worker.name} has exited with {worker.process.returncode}"
+        worker.kill()
+        worker.start()
+    site.wait_for_workers(workers)
 
 
 def kill_director(site, workers):
     with site.stable:
         site.wait_for_standby()
         director = site.lab.director()
+        if director in site.spared:
+            director.witan("director", "switch-over")
+            until("the switch-over", lambda: site.lab.director() not in site.spared)
+            site.wait_for_standby()
+            director = site.lab.director()
         director.kill()
         site.lab.director()
         director.start()

@@ -8,7 +8,7 @@ import functools
 import itertools
 import random
 
-from .dimensions import DIMENSIONS
+from .dimensions import ATTRIBUTES, DIMENSIONS
 from .rules import IMPOSSIBLE, INERT, REFUSED, reasons
 
 FORBIDDEN = {"running": IMPOSSIBLE + REFUSED + INERT, "inert": IMPOSSIBLE + REFUSED, "refused": IMPOSSIBLE}
@@ -62,7 +62,8 @@ def uncovered(jobs):
 def extend(fixed, rules, rng, partners):
     """Choose the other values. `partners` maps each (name, value) to those that it has yet to meet."""
     fixed = dict(fixed)
-    for name in rng.sample(list(DIMENSIONS), len(DIMENSIONS)):
+    # Chosen late, the route would nearly always be the one that has the most attributes.
+    for name in ["route", "ending", *rng.sample(list(DIMENSIONS), len(DIMENSIONS))]:
         if name in fixed:
             continue
         values = rng.sample(DIMENSIONS[name], len(DIMENSIONS[name]))
@@ -104,12 +105,25 @@ def refusals_by_route():
             yield job
 
 
+def simple_jobs(rng):
+    """Pairwise jobs have half of all attributes, so nearly all of them need a helper process. These have few."""
+    features = [{}, {"image": True}, {"nodes": 2}, {"checkpoint": "state", "retries": 1}]
+    for ending, fixed in itertools.product(DIMENSIONS["ending"], features):
+        yield complete({**fixed, "ending": ending, "account": rng.choice(DIMENSIONS["account"])}, FORBIDDEN["running"])
+
+
 def pairwise(seed):
     rng = random.Random(seed)
     jobs = [job for kind in FORBIDDEN for job in cover(kind, rng)]
+    jobs += simple_jobs(rng)
     return jobs + [job for job in refusals_by_route() if job not in jobs]
 
 
 def random_job(rng, **fixed):
-    """A job that runs its command."""
+    """A job that runs its command, with anything from no attributes to half of them."""
+    sparseness = rng.random()
+    for name in ATTRIBUTES:
+        unset = {name: DEFAULTS[name], **fixed}
+        if rng.random() < sparseness and complete(unset, FORBIDDEN["running"]):
+            fixed = unset
     return extend(fixed, FORBIDDEN["running"], rng, {})

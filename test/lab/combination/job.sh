@@ -24,6 +24,7 @@ finish() {
 	echo "saved by $index" >state
 	echo "$key" >"results/$key"
 	say "$1"
+	: >"$folder/ended.$key"
 	exit "$2"
 }
 
@@ -37,7 +38,7 @@ warned() {
 say error >&2
 if [ -e /in-image ]; then
 	say "start=$PWD entry=$ENTRY"
-	: >"/litter.${folder##*/}"
+	: >"/root.${folder##*/}"
 	cd /job || exit 99
 fi
 say "argument=$3 env=$GREETING line=$WITAN_LINE"
@@ -51,7 +52,7 @@ show upload payload
 show input inputs/1/product
 [ "$has_checkpoint" = no ] || show checkpoint state
 [ "$has_filler" = no ] || head -c 1000000 /dev/zero | tr '\0' '~'
-: >"litter.${folder##*/}"
+: >"directory.${folder##*/}"
 mkdir -p results
 setsid sleep 100000 </dev/null >/dev/null 2>&1 &
 

@@ -126,6 +126,12 @@ def stdout(job, index, attempt):
     return lines + attempt.last_lines
 
 
+def keeps_directory(job, times):
+    """Whether the steps' shared directory outlasts them, until the job is archived and the worker has asked."""
+    ends_unarchived = ended_by_lab(job, times).state in ("failed", "executed") or reasons(INERT, job)
+    return bool(job["steps"] and (ends_unarchived or job["ending"] in ("drain", "keeper")))
+
+
 def refuses_requeue(job):
     return bool(job["beside"])
 
@@ -169,7 +175,7 @@ def first_attempt(job, times, rank):
         case "drain":
             return Attempt({"drained"} | raced, STOPPED, ["stopped"])
         case "keeper":
-            return Attempt({"lost"}, None, [], saves_results=False)
+            return Attempt({"lost"} | raced, None, [], saves_results=False)
     return success()
 
 

@@ -15,9 +15,10 @@ from . import model, routes
 from .site import ACCOUNTS, PATIENCE_S, until
 
 ISOLATED_UIDS = range(2013265920, 2080374784)
-CLEAN_UP_S = min(90, PATIENCE_S)  # a worker asks about idle working directories once a minute
+SOON_S = PATIENCE_S / 8  # for what should follow at once
 FILLER_BYTES = 1000000
-NOTICES = re.compile(r"witan: (pulling |waiting for another job)|.*\*\*\* JOB \d+ ON .* CANCELLED")
+NOTICES = re.compile(r"witan: (pulling |waiting for another job|warning: no CDI file)|"
+                     r"witan-slurm: error: job \d+ was (cancelled or requeued|stopped by its time limit)")
 
 
 def seconds(text):
@@ -44,7 +45,7 @@ def check_running(case):
         return record if record["started_at"] and record["state"] == "executing" else None
 
     try:
-        record = until("a start time", started, CLEAN_UP_S / 3)
+        record = until("a start time", started, SOON_S)
     except AssertionError:
         case.problems.append("the running job has no start time")
         return None
@@ -156,7 +157,8 @@ def check_output(case, index, places, attempts):
         if case.job["stdout_file"]:
             case.expect("bytes of filler in the output file", kept, written)
         elif case.job["ending"] != "keeper":
-            case.require(0 < kept <= case.job["max_output"] * len(attempts), f"max_output kept {kept} bytes")
+            limit = case.job["max_output"] * len(attempts)  # the cut is rounded to blocks
+            case.require(0.75 * limit <= kept <= 1.25 * limit, f"max_output kept {kept} bytes, not about {limit}")
 
 
 def check_results(case, index, attempts):
@@ -217,8 +219,17 @@ def check_missing_program(case, text):
     case.require(re.search(f"{routes.MISSING_PROGRAM}.*{cause}", text), f"message for a missing program: {text!r}")
 
 
+def command_time_ms(case):
+    """How long job.sh has certainly run, by its markers, whose times can be off by a tick each."""
+    total = 0
+    for ended in case.markers.glob("ended.*"):
+        began = ended.with_name(ended.name.replace("ended", "began"))
+        total += 1000 * (ended.stat().st_mtime - began.stat().st_mtime) - 20
+    return total
+
+
 def check_usage(case, before):
-    """The owner's totals have grown by exactly the attempts of this job and its prerequisites."""
+    """The owner's totals have grown by the attempts of this job and its prerequisites."""
     elements = [case.attempts(index) for index in case.indexes]
     others = [case.api.items(f"/v1/jobs/{job}/attempts") for job in case.prerequisites.values()]
     rows = [row for attempts in elements + others for row in attempts]
@@ -228,32 +239,51 @@ def check_usage(case, before):
                                  if isinstance(value, int)})
     case.expect("usage: jobs", grown["jobs"], sum(map(bool, elements + others)))
     case.expect("usage: attempts", grown["attempts"], len(rows))
-    totals = {"run_ms": sum(row["duration_ms"] for row in rows), "reserved_cpu_ms": cores * own_ms,
-              "reserved_memory_mib_s": memory * own_ms / 1000, "reserved_gpu_ms": gpus * own_ms}
-    rounding = 5 * len(rows)
-    for name, total in totals.items():
-        case.require(abs(grown[name] - total) <= rounding, f"usage: {name} is {grown[name]}, not {total}")
+    least_ms, rounding = command_time_ms(case), 5 * len(rows)
+    rates = {"run_ms": 1, "reserved_cpu_ms": cores, "reserved_memory_mib_s": memory / 1000, "reserved_gpu_ms": gpus}
+    for name, rate in rates.items():
+        most_ms = sum(row["duration_ms"] for row in rows) if name == "run_ms" else own_ms
+        least, most = rate * least_ms - rounding, rate * most_ms + rounding
+        case.require(least <= grown[name] <= most, f"usage: {name} is {grown[name]}, not {least:.0f} to {most:.0f}")
 
 
-def leftovers(case):
-    """The job's processes, and the files that job.sh has dropped in its directory and its container's root."""
+def processes(case):
     found = []
     for process in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):
             if case.id.encode() in (process / "environ").read_bytes():
                 found.append((process / "cmdline").read_text().replace("\0", " "))
+    return found
+
+
+def litter(case, place):
+    """job.sh drops a file in its "directory" and one in its container's "root"."""
     folders = [worker.data for worker in case.site.pools[case.job["account"]]]
-    files = run("find", *folders, "-name", "bin", "-prune", "-o", "-name", f"litter.{case.name}", "-print", code=None)
-    return found + files.stdout.split()
+    return run("find", *folders, "-name", "bin", "-prune", "-o", "-name", f"{place}.{case.name}", "-print",
+               code=None).stdout.split()
+
+
+def check_gone(case, find, deadline):
+    while (left := find()) and time.monotonic() < deadline:
+        time.sleep(2)
+    case.expect("left on the worker", left, [])
 
 
 def check_nothing_left(case):
-    if case.job["steps"] and case.record()["state"] == "failed":
-        case.act("archive")  # until then, a retry needs the steps' directory
-    deadline = time.monotonic() + CLEAN_UP_S
-    while (left := leftovers(case)) and time.monotonic() < deadline:
-        time.sleep(3)
-    case.expect("left on the worker", left, [])
+    """No other job of its owner runs meanwhile, which could clean up after it."""
+    deadline = time.monotonic() + SOON_S
+    check_gone(case, lambda: processes(case), deadline)
+    if case.job["image"]:
+        check_gone(case, lambda: litter(case, "root"), deadline)
+    if not model.keeps_directory(case.job, case.times):
+        check_gone(case, lambda: litter(case, "directory"), deadline)
+    elif case.record()["state"] in ("failed", "executed"):
+        case.act("archive")
+
+
+def check_kept_directory(case):
+    """A worker asks about idle directories once a minute."""
+    check_gone(case, lambda: litter(case, "directory"), case.closed_at + 120 + SOON_S)
 
 
 def check_ended(case, usage_before):

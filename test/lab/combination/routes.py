@@ -2,6 +2,7 @@
 import shlex
 import sys
 import time
+import warnings
 
 import oci_images
 from cluster import ROOT, run
@@ -13,6 +14,8 @@ from .site import IMAGE, PATIENCE_S, SHARED, until
 
 sys.path.insert(0, str(ROOT / "cli/python"))
 import witan_cluster  # noqa: E402
+
+warnings.filterwarnings("ignore", "your limit is running=0")
 
 MISSING_PROGRAM = "/no/such/program"
 DURATIONS = ("timeout", "step_timeout", "warn_before", "kill_after", "backoff")

@@ -33,6 +33,7 @@ IMPOSSIBLE = [
     Rule("both are one option", route="sbatch", max_parallel=SET, array=None),
     Rule("no timeout", ending=["timeout", "warning"], timeout=None, step_timeout=None, limits=NO_OWNER_TIMEOUT),
     Rule("no warning", ending="warning", warn_before=None),
+    Rule("the manual does not say which applies", noop=SET, user="bob", account=["node", "isolated"]),
     Rule("it succeeds at once", noop=SET, ending=other_than("ending", "success")),
     Rule("it fails at once", noop=None, run="missing", ending=other_than("ending", "failure")),
     Rule("it fails at once", noop=None, user="bob", account=["node", "isolated"],

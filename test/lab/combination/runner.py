@@ -1,4 +1,5 @@
 """Takes batches of jobs from submission to their verdict."""
+import contextlib
 import json
 import re
 import threading
@@ -114,6 +115,7 @@ class Runner:
     def __init__(self, site, origin):
         self.site, self.origin = site, origin
         self.passed, self.failed = [], []
+        self.with_directories = []
         self.repeats = 0
         self.lock = threading.Lock()
 
@@ -142,7 +144,17 @@ class Runner:
                 self.report(label, case)
             else:
                 self.passed.append(job)
+                if case.id and model.keeps_directory(job, case.times):
+                    self.with_directories.append((label, case))
         return not is_void
+
+    def check_kept_directories(self):
+        """This comes last, because it can take minutes after each job's end."""
+        for label, case in self.with_directories:
+            observation.check_kept_directory(case)
+            if case.problems:
+                self.passed.remove(case.job)
+                self.report(label, case)
 
     def report(self, label, case):
         self.failed.append(label)
@@ -159,6 +171,12 @@ class Runner:
         finally:
             meeting.ready.set()
 
+    def disrupt_pools(self, disrupt, pools):
+        with contextlib.ExitStack() as locks:
+            for pool in pools:
+                locks.enter_context(self.site.reachable[pool])
+            disrupt(self.site, [worker for pool in pools for worker in self.site.pools[pool]])
+
     def run_batch(self, batch):
         """All jobs have the same disruptive ending, or none has one. No other batch may use their pools."""
         disrupt = endings.DISRUPTIONS.get(batch[0][1]["ending"])
@@ -169,8 +187,7 @@ class Runner:
                 if disrupt:
                     for meeting in meetings:
                         meeting.ready.wait()
-                    pools = sorted({job["account"] for _, job in batch})
-                    disrupt(self.site, [worker for pool in pools for worker in self.site.pools[pool]])
+                    self.disrupt_pools(disrupt, sorted({job["account"] for _, job in batch}))
             finally:
                 for meeting in meetings:
                     meeting.disrupted.set()
@@ -179,9 +196,6 @@ class Runner:
 
 
 def in_parallel(*functions):
-    """An exception in one of them ends the lab."""
-    threads = [threading.Thread(target=function) for function in functions]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
+    with ThreadPoolExecutor(len(functions)) as threads:
+        for future in [threads.submit(function) for function in functions]:
+            future.result()

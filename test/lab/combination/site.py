@@ -112,11 +112,12 @@ class Site:
         self.pools = {pool: self.start_pool(pool, settings) for pool in POOLS}
         self.workers = [worker for pool in self.pools.values() for worker in pool]
         self.wait_for_workers(self.workers)
+        self.spared = []  # nodes that are never restarted, so that a leak has time to show
         self.unused_accounts = iter(ACCOUNTS)
         self.idle_owners = {pool: [] for pool in POOLS}
         # Held during a fault of a scheduler, and during a request that is not safe to repeat.
         self.stable = threading.RLock()
-        # Held during a random fault of one of the pool's workers, and while output is read from them.
+        # Held during a fault of one of the pool's workers, and while output is read from them.
         self.reachable = {pool: threading.Lock() for pool in POOLS}
 
     def start_pool(self, pool, settings):
@@ -133,6 +134,7 @@ class Site:
         def is_connected(worker):
             return self.api.request("GET", f"/v1/workers/{worker.name}").data.get("state") == "connected"
         for worker in workers:
+            until(f"{worker.name} to answer", worker.answers)
             until(f"{worker.name} to connect", lambda: is_connected(worker))
 
     def wait_for_standby(self):

@@ -85,6 +85,10 @@ class Worker(cluster.Host):
         self.process = self.lab.spawn(self.name, *self.enter, *as_user("witan"), BIN / "witan", "start",
                                       "--keeper_socket=/run/keeper.sock")
 
+    def answers(self):
+        """Whether a request through its agent reaches the director."""
+        return run(*self.enter, BIN / "witan", "workers", code=None).returncode == 0
+
     def kill(self):
         self.process.kill()
         self.process.wait()

@@ -1,0 +1,41 @@
+"""Measures what each idle node holds, and finds what keeps growing."""
+import collections
+import contextlib
+import re
+import statistics
+from pathlib import Path
+
+from cluster import run
+
+# What a node may gain between the middle and the last third of a run. The store's log grows in segments of 8 MiB.
+SLACK = {"processes": 1, "descriptors": 16, "memory_kib": 2 << 10, "disk_kib": 20 << 10}
+
+
+def measure(site):
+    """Returns {quantity: {node: value}}. A node's processes are those in its network namespace."""
+    nodes = site.schedulers + site.workers
+    names = {Path(f"/proc/{node.process.pid}/ns/net").readlink(): node.name for node in nodes}
+    sample = {quantity: collections.Counter() for quantity in SLACK}
+    for process in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            name = names.get((process / "ns/net").readlink())
+            memory = re.search(r"RssAnon:\s*(\d+)", (process / "status").read_text())
+            if name and memory:
+                sample["processes"][name] += 1
+                sample["memory_kib"][name] += int(memory[1])
+                sample["descriptors"][name] += len(list((process / "fd").iterdir()))
+    for node in nodes:
+        # Cached images have a limit of their own, for each owner. Containers' roots are outside `rootfs`.
+        usage = run("du", "-sk", "--exclude=rootfs", node.data, code=None)
+        sample["disk_kib"][node.name] = int(usage.stdout.split()[0])
+    return sample
+
+
+def growing(samples, quantities):
+    """The first third of the samples is the warm-up."""
+    third = len(samples) // 3
+    for quantity in quantities:
+        for node in samples[0][quantity]:
+            values = [sample[quantity][node] for sample in samples]
+            if statistics.median(values[-third:]) > statistics.median(values[third:-third]) + SLACK[quantity]:
+                yield f"{quantity} of {node}: {values}"
