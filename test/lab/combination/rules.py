@@ -50,7 +50,6 @@ REFUSED = [
       for name in ("array", "each_line", "steps", "checkpoint")),
     Rule("steps", checkpoint=SET, steps=SET),
     Rule("pause_before", beside=SET, pause_before=SET),
-    Rule("upload", upload=SET, upload_id=SET),
     Rule("download", replicate=SET, download=None),
     Rule("mail.type", mail_user=SET, mail_type=None, route=NOT_SBATCH),
     Rule("warn.before", warn_signal=SET, warn_before=None),
