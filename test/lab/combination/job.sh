@@ -42,7 +42,8 @@ if [ -e /in-image ]; then
 	cd /job || exit 99
 fi
 say "argument=$3 env=$GREETING line=$WITAN_LINE"
-say "gpus=${CUDA_VISIBLE_DEVICES:+yes} licences=$WITAN_RESOURCE_LICENCE tasks=${SLURM_NTASKS:-${WORLD_SIZE:-1}}"
+say "gpus=${CUDA_VISIBLE_DEVICES:+yes} licences=$WITAN_RESOURCE_LICENCE"
+say "tasks=${SLURM_NTASKS:-${SLURM_JOB_NUM_NODES:-${WORLD_SIZE:-1}}}"
 read -r text
 say "stdin=$text"
 show secret "$WITAN_SECRET_WORD"

@@ -7,12 +7,17 @@ from pathlib import Path
 
 from cluster import run
 
+from .site import until
+
 # What a node may gain between the middle and the last third of a run. The store's log grows in segments of 8 MiB.
 SLACK = {"processes": 1, "descriptors": 16, "memory_kib": 2 << 10, "disk_kib": 20 << 10}
 
 
 def measure(site):
     """Returns {quantity: {node: value}}. A node's processes are those in its network namespace."""
+    for worker in site.workers:  # the launcher keeps idle supervisors for up to 30 s
+        until(f"the supervisors of {worker.name} to exit",
+              lambda: not run("pgrep", "-P", worker.launcher.pid(), code=None).stdout)
     nodes = site.schedulers + site.workers
     names = {Path(f"/proc/{node.process.pid}/ns/net").readlink(): node.name for node in nodes}
     sample = {quantity: collections.Counter() for quantity in SLACK}

@@ -114,7 +114,8 @@ def stdout(job, index, attempt):
     tasks = (job["nodes"] or 1) * (job["tasks_per_node"] or 1)
     directory = "chosen" if job["directory"] else "submitted" if job["route"] == "sbatch" else ""
     lines += [f"argument=a 'b' * env={text('env')} line={LINES[index - 1] if job['each_line'] else ''}",
-              f"gpus={'yes' if job['gpus'] else ''} licences={text('resources')} tasks={tasks}",
+              f"gpus={'yes' if job['gpus'] else ''} licences={text('resources')}",
+              f"tasks={tasks}",
               f"stdin={text('stdin_id')}",
               f"secret={text('secret')}",
               f"mount={'mounted' if job['mount'] else ''}",

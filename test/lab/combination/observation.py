@@ -282,8 +282,8 @@ def check_nothing_left(case):
 
 
 def check_kept_directory(case):
-    """A worker asks about idle directories once a minute."""
-    check_gone(case, lambda: litter(case, "directory"), case.closed_at + 120 + SOON_S)
+    """A worker asks about idle directories once a minute, and the launcher follows within 30 s."""
+    check_gone(case, lambda: litter(case, "directory"), case.closed_at + 150 + SOON_S)
 
 
 def check_ended(case, usage_before):
