@@ -23,6 +23,8 @@ class Case:
         self.folder = SHARED / self.name  # where it is submitted
         self.id = None
         self.not_before = 0
+        self.cancelled_at = 0
+        self.closed_at = None
         self.prerequisites = {}
         self.pipes = {}
         self.problems = []

@@ -41,7 +41,7 @@ ATTRIBUTES = {
     "step_timeout": [None, True],
     "warn_before": [None, True],
     "warn_signal": [None, "USR1"],
-    "kill_after": [None, KILL_AFTER_S + 3],
+    "kill_after": [None, KILL_AFTER_S + 4],
     "retries": [None, 1],
     "backoff": [None, 3],
     "on_lost": [None, "fail", "hold"],

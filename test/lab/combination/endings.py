@@ -3,6 +3,7 @@ import contextlib
 import os
 import signal
 import threading
+import time
 
 from . import model
 from .site import until
@@ -82,7 +83,9 @@ def finish(case):
             case.wait("its warning", lambda: case.has_markers("warned"))
             case.release(0, model.FAILED)
         case "cancel" | "kill":
-            case.act("cancel")
+            with case.site.stable:
+                case.cancelled_at = time.time()
+                case.act("cancel")
         case "requeue" if model.refuses_requeue(case.job):
             case.act("requeue", case.held_index, status=409)
             case.release(0, 0)

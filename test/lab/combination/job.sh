@@ -28,6 +28,7 @@ finish() {
 	exit "$2"
 }
 
+# shellcheck disable=SC2317 # a trap calls it
 warned() {
 	trap 'finish stopped 9' TERM
 	say warned

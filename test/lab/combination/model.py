@@ -16,6 +16,7 @@ class Attempt:
     saves_results: bool = True
     restores_checkpoint: bool = False
     least_duration_s: float = 0
+    grace_s: float = 0  # from the cancellation to SIGKILL
 
 
 @dataclasses.dataclass
@@ -169,8 +170,7 @@ def first_attempt(job, times, rank):
         case "cancel":
             return Attempt({"cancelled"}, STOPPED, ["stopped"])
         case "kill":
-            return Attempt({"cancelled"}, KILLED, [], saves_results=False,
-                           least_duration_s=job["kill_after"] or KILL_AFTER_S)
+            return Attempt({"cancelled"}, KILLED, [], saves_results=False, grace_s=job["kill_after"] or KILL_AFTER_S)
         case "requeue" if not refuses_requeue(job):
             return Attempt({"aborted"}, STOPPED, ["stopped"])
         case "drain":
@@ -222,6 +222,12 @@ def predict(job, times):
         for outcome in outcomes.values():
             outcome.attempts["first", 0] = [success()]
     return outcomes
+
+
+def may_skip_second_element(job):
+    """The first element fails without waiting for the lab, so max_failures races with the start of the second."""
+    fails_alone = job["ending"] == "timeout" or (reasons(INERT, job) and not job["noop"])
+    return bool(job["max_failures"] and fails_alone)
 
 
 def record(job, times):

@@ -99,6 +99,8 @@ def check_attempt(case, key, row, attempt):
     # The API's times are whole seconds, and those of files lag by a tick.
     case.require(max(start, case.not_before) - 1 <= began <= end + 2, f"{key} began at {began}, but has {row}")
     case.require(abs(end - start - row["duration_ms"] / 1000) < 2, f"the duration of {key} does not fit: {row}")
+    if attempt.grace_s:
+        case.require(end + 1 >= case.cancelled_at + attempt.grace_s, f"{key} got less than {attempt.grace_s} s to exit")
     if account := model.account(case.job, case.owner.name):
         case.expect(f"uid of {key}", uid, {"root": 0, **UIDS, **ACCOUNTS}[account])
     else:
@@ -288,6 +290,8 @@ def check_kept_directory(case):
 
 def check_ended(case, usage_before):
     outcomes = model.predict(case.job, case.times)
+    if model.may_skip_second_element(case.job) and not case.record(2):
+        outcomes.pop(2, None)
     record = case.record()
     for name, value in model.record(case.job, case.times).items():
         case.expect(f"{name} in the record", record[name], value)
