@@ -45,6 +45,29 @@ static bool resolve_dependencies(struct director *d, struct job_spec *spec, stru
 	return false;
 }
 
+/* Returns false after refusing a job whose uploads exceed its owner's limit on stored files. */
+static bool admit_uploads(struct director *d, const struct job_files *files,
+			  const struct submit_origin *origin, struct outbox *outbox)
+{
+	const struct principal *caller = &origin->reply.caller;
+	const struct job_files uploads = {.upload = files->upload, .input = files->input};
+	char error[RPC_ERROR_MAX];
+
+	if (!origin->has_own_uploads || !job_files_any(&uploads) || !d->config.admit_files)
+		return true;
+	const struct owner owner = owner_of_caller(d->map, caller);
+	const uint64_t limit = owner_limits_stored_files(d->map, &owner);
+
+	if (limit == UINT64_MAX)
+		return true;
+	const uint8_t code =
+		d->config.admit_files(d->config.context, caller->uid, limit, &uploads, error);
+
+	if (code != EXIT_OK)
+		reply_refuse(d, &origin->reply, code, error, outbox);
+	return code == EXIT_OK;
+}
+
 void rpc_submit_job(struct director *d, const struct submit_request *submit,
 		    const struct submit_origin *origin, struct outbox *outbox)
 {
@@ -97,6 +120,8 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 		reply_refuse(d, reply, EXIT_DENIED, reason, outbox);
 		return;
 	}
+	if (!admit_uploads(d, &copy.spec.exec_options.files, origin, outbox))
+		return;
 	reason = admission_check_capacity(d, text);
 	buffer_init(&dependencies, JOB_SIZE_MAX);
 	buffer_init(&inputs, INPUTS_TEXT_MAX);
@@ -129,6 +154,7 @@ void rpc_handle_submit(struct director *d, const struct rpc_request *request,
 		return;
 	}
 	submit.spec.calendar[0] = '\0'; /* watchers rely on it to name the runs of an entry */
+	origin.has_own_uploads = true;
 	origin.request = request->arguments;
 	origin.digest = idempotency_digest(request->arguments, request->uid);
 	rpc_submit_job(d, &submit, &origin, outbox);

@@ -15,6 +15,7 @@ struct submit_origin {
 	struct reply_target reply; /* its caller will own the job */
 	/* If set, why a new job is refused. A repeated request still gets its earlier job. */
 	const char *conflict;
+	bool has_own_uploads; /* a service's were counted when it was stored */
 };
 
 /* Validate, authorize, deduplicate and admit a decoded job. The response for a new job follows
