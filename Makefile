@@ -246,7 +246,7 @@ check: writable
 	@test/check $(CHECK)
 
 check-ci: writable
-	@DEPS=$(DEPS) test/need build check lint lab vm cross
+	@DEPS=$(DEPS) test/need build check lint lab vm
 	@test/check ci $(CHECK)
 
 check-all: writable

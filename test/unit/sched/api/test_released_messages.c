@@ -54,7 +54,8 @@ static void access_messages_keep_their_bytes(void **state)
 	EXPECT_WIRE(access_request, "\225\241n\003\241p" HASH("t") "\005", .name = "n",
 		    .role = ACCESS_ADMIN, .password_hash = "p", .token.b = "t", .ttl_s = 5);
 	EXPECT_WIRE(whoami_response, "\225\007\241n\002\303\005",
-		    .principal = {7, "n", ACCESS_OPERATOR}, .is_session = true, .expires_us = 5);
+		    .principal = {7, "n", ACCESS_OPERATOR, ""}, .is_session = true,
+		    .expires_us = 5);
 	EXPECT_WIRE(authorize_request, "\223\050" ID("j") "\241e", .method = RPC_OUTPUT,
 		    .job.b = "j", .event_name = "e");
 }
@@ -89,7 +90,7 @@ static void file_messages_keep_their_bytes(void **state)
 		results_page,
 		"\226" ID("j") "\241d\001\002\221\226" ID("e") "\003\004" ID("w") "\303\005\006",
 		.job.b = "j", .download = BYTES("d"), .cursor = 1, .forgotten = 2, .count = 1,
-		.sources = {{{{"e"}, 3, 4}, {"w"}, true, 5}}, .age_us = 6);
+		.sources = {{{{"e"}, 3, 4}, {"w"}, true, 5, {""}}}, .age_us = 6);
 }
 
 static void missing_fields_take_their_defaults(void **state)

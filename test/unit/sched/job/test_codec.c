@@ -314,7 +314,7 @@ static void the_small_records_come_back(void **state)
 	struct worker_record worker = {.name = "w",
 				       .machine_boot = {5},
 				       .registered_us = 6,
-				       .admin = {true, true, 7, 8}},
+				       .admin = {true, true, 7, 8, ""}},
 			     worker2;
 	struct idempotency_record key = {{{1}}, 2, 3}, key2;
 	struct buffer b;

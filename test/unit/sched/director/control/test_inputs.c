@@ -70,9 +70,10 @@ static struct id submit_spec(struct world *w, struct job_spec spec)
 
 static struct id submit_producer(struct world *w, uint32_t elements)
 {
-	return submit_spec(w, (struct job_spec){.exec_options.files.download = BYTES("f\n"),
-						.array = {elements > 0, elements, elements > 0,
-							  elements > 0}});
+	return submit_spec(
+		w, (struct job_spec){
+			   .exec_options.files.download = BYTES("f\n"),
+			   .array = {elements > 0, elements, elements > 0, elements > 0, {0}}});
 }
 
 /* It waits for a worker with a label that none has. */
