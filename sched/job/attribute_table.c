@@ -40,6 +40,7 @@ const struct job_attribute job_attributes[] = {
 	 .decode = secrets_decode, EXTENSION(12, SCHEMA_STEPS),
 	 .api = "secrets", .api_with_file = true, .audience = SHOWN_TO_OWNER},
 	{.name = "directory", TEXT(directory), .value = "PATH", .quoting = QUOTING_IF_QUOTED,
+	 .audience = SHOWN_TO_OWNER,
 	 .help = "Working directory on the worker (default: a new, empty one)",
 	 .api_help = "The working directory (default: a new, empty one)"},
 	/* In the API's responses, `user` is the job's owner. */
@@ -53,11 +54,13 @@ const struct job_attribute job_attributes[] = {
 	 .help = "Run in this container image: a registry's name for it, oci-archive:FILE or "
 		 "docker-archive:FILE"},
 	{.name = "entrypoint", TEXT(exec_options.image.entrypoint), EXTENSION(31, SCHEMA_IMAGES),
+	 .audience = SHOWN_TO_OWNER,
 	 .min = 1, .value = "PROGRAM",
 	 .help = "Replace the image's entry point; `none` removes it"},
 	{.name = "mount", JOB(exec_options.image.mounts), .type = ATTRIBUTE_LIST,
 	 EXTENSION(32, SCHEMA_IMAGES), .api = "mounts"},
 	{.name = "workdir", TEXT(exec_options.image.workdir), EXTENSION(33, SCHEMA_IMAGES),
+	 .audience = SHOWN_TO_OWNER,
 	 .value = "PATH",
 	 .help = "Directory in the image to start in; the job's own is /job"},
 
@@ -67,6 +70,7 @@ const struct job_attribute job_attributes[] = {
 	{.name = "group", TEXT(group), EXTENSION(3, SCHEMA_STEPS), .value = "NAME",
 	 .help = "Run only on workers of this group"},
 	{.name = "affinity", TEXT(affinity), EXTENSION(5, SCHEMA_STEPS), .value = "KEY",
+	 .audience = SHOWN_TO_OWNER,
 	 .quoting = QUOTING_WARN,
 	 .help = "Prefer the same worker for all jobs with this key",
 	 .api_help = "Jobs with this key prefer the same worker"},
@@ -109,10 +113,12 @@ const struct job_attribute job_attributes[] = {
 	 .help = "Output limit per stream; head and tail are kept",
 	 .api_help = "Per stream; head and tail are kept"},
 	{.name = "stdout_file", TEXT(stdout_path), EXTENSION(42, SCHEMA_BATCH_OPTIONS),
+	 .audience = SHOWN_TO_OWNER,
 	 .value = "PATH",
 	 .help = "Append standard output to this file on the worker, not to the log; %j is the "
 		 "job's id, %n its number and %i its index or rank"},
 	{.name = "stderr_file", TEXT(stderr_path), EXTENSION(43, SCHEMA_BATCH_OPTIONS),
+	 .audience = SHOWN_TO_OWNER,
 	 .value = "PATH", .help = "The same for standard error"},
 
 	/* Timing and failures. */

@@ -230,6 +230,8 @@ static bool has_crashed(const struct command *c)
 		return WTERMSIG(c->status) != c->plan->warn_signal;
 	const int number = WEXITSTATUS(c->status) - 128;
 
+	if (number == c->plan->warn_signal)
+		return false;
 	return number == SIGSEGV || number == SIGBUS || number == SIGABRT || number == SIGILL ||
 	       number == SIGFPE || number == SIGKILL;
 }

@@ -56,7 +56,11 @@ static struct bytes shown_command(const struct job *job, uint32_t step, struct b
 	uint32_t kept = 0;
 
 	buffer_init(storage, FRAME_MAX);
-	if (job->spec.command.len + job->spec.steps.len <= JOB_TEXT_MAX || command.len <= budget)
+	/* Each task of a multi-node job repeats the command. */
+	const bool all_fit = !job_spec_is_gang(&job->spec) &&
+			     job->spec.command.len + job->spec.steps.len <= JOB_TEXT_MAX;
+
+	if (all_fit || command.len <= budget)
 		return command;
 	unpack_init(&u, command);
 	const uint32_t count = unpack_array(&u, 1);
