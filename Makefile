@@ -60,7 +60,7 @@ with_net       := $(MODELS) $(WORLD) $(HTTP) $(READER)
 with_discovery := $(READER)
 # $(call find,FOLDERS,PATTERN): the matching files, at any depth.
 find     = $(sort $(foreach d,$(1),$(wildcard $(d)/$(2)) $(call find,$(patsubst %/.,%,$(wildcard $(d)/*/.)),$(2))))
-sources  = $(filter-out cli/main.c cli/docgen.c cli/slurm/% net/fetch/% sched/archive/% sched/image/% sched/supervisor/% sched/launcher/os/% net/http/% net/https_client/%,$(call find,$(1),*.c))
+sources  = $(filter-out cli/main.c cli/docgen.c cli/slurm/% net/fetch/% sched/archive/% sched/image/% sched/report/% sched/supervisor/% sched/launcher/os/% net/http/% net/https_client/%,$(call find,$(1),*.c))
 archive  = $(B)/lib$(1).a
 
 deps_core      := core
@@ -141,12 +141,12 @@ $(B)/witan-fetch: $(B)/net/fetch/main.o $(READER) $(foreach f,$(deps_net),$(call
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) -lcurl
 
 # Both programs contain the supervisor of a job. Only witan-files loads libarchive.
-SUPERVISOR := $(filter-out %/main.c,$(wildcard sched/supervisor/*.c sched/image/*.c))
+SUPERVISOR := $(filter-out %/main.c,$(wildcard sched/supervisor/*.c sched/image/*.c sched/report/*.c))
 $(B)/witan-files: $(patsubst %.c,$(B)/%.o,$(SUPERVISOR) $(wildcard sched/archive/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) -larchive -lzstd -ljansson -lyaml
 
-$(B)/witan-image: $(patsubst %.c,$(B)/%.o,$(SUPERVISOR) sched/supervisor/main.c sched/archive/report.c) $(foreach f,$(deps_sched),$(call archive,$(f)))
+$(B)/witan-image: $(patsubst %.c,$(B)/%.o,$(SUPERVISOR) sched/supervisor/main.c) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) -ljansson -lyaml
 
@@ -368,10 +368,10 @@ $(addprefix $(B)/,$(fuzzers)): $(B)/%: $(B)/test/fuzz/%.o $(HTTP) $(READER) $(fo
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(HTTP) $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) $(HTTP_LIBS)
 $(B)/fuzz_upload_parts: $(patsubst %,$(B)/sched/archive/%.o,manifest pack_reader tree upload_index)
 $(B)/fuzz_upload_parts: READER_LIBS += -lzstd
-$(B)/fuzz_input_bundle: $(patsubst %.c,$(B)/%.o,$(filter-out %/main.c,$(wildcard sched/archive/*.c)))
+$(B)/fuzz_input_bundle: $(patsubst %.c,$(B)/%.o,$(filter-out %/main.c,$(wildcard sched/archive/*.c sched/report/*.c)))
 $(B)/fuzz_input_bundle: READER_LIBS += -larchive -lzstd
-$(B)/fuzz_image: $(patsubst %,$(B)/sched/%.o,image/config supervisor/plan archive/report)
-$(B)/fuzz_cdi: $(B)/sched/image/cdi.o $(B)/sched/archive/report.o
+$(B)/fuzz_image: $(patsubst %,$(B)/sched/%.o,image/config supervisor/plan report/report)
+$(B)/fuzz_cdi: $(B)/sched/image/cdi.o $(B)/sched/report/report.o
 $(B)/fuzz_cdi: READER_LIBS += -lyaml
 $(B)/fuzz_slurm: $(patsubst %,$(B)/cli/slurm/%.o,format options protocol request script strings values)
 $(B)/fuzz_slurm_handshake: $(patsubst %,$(B)/cli/%.o,slurm/connection base/clock base/retry)

@@ -11,10 +11,10 @@
 #include "sched/archive/create.h"
 #include "sched/archive/extract.h"
 #include "sched/archive/inputs.h"
-#include "sched/archive/report.h"
 #include "sched/archive/tree_extract.h"
 #include "sched/archive/verified_file.h"
 #include "sched/proto/job_inputs.h"
+#include "sched/report/report.h"
 
 /* What the job was submitted with. */
 struct submitted_files {

@@ -8,10 +8,10 @@
 
 #include "sched/archive/create.h"
 #include "sched/archive/extract.h"
-#include "sched/archive/report.h"
 #include "sched/archive/verified_file.h"
 #include "sched/proto/job_files.h"
 #include "sched/proto/path_pattern.h"
+#include "sched/report/report.h"
 
 /* The value of CHECKPOINT_VARIABLE. */
 struct checkpoint_plan {

@@ -12,8 +12,8 @@
 #include "core/base/must.h"
 #include "sched/archive/chunker.h"
 #include "sched/archive/manifest.h"
-#include "sched/archive/report.h"
 #include "sched/proto/blob_parts.h"
+#include "sched/report/report.h"
 
 #define KEYS_MAX (1u << 26)
 /* Each edit adds small packs. Beyond this many, the smaller half is packed anew. */

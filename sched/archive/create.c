@@ -14,12 +14,12 @@
 #include "core/base/must.h"
 #include "sched/archive/digest.h"
 #include "sched/archive/ignore.h"
-#include "sched/archive/report.h"
 #include "sched/archive/results_writer.h"
 #include "sched/archive/upload_check.h"
 #include "sched/proto/job_inputs.h"
 #include "sched/proto/path_pattern.h"
 #include "sched/proto/tar_scanner.h"
+#include "sched/report/report.h"
 
 #define BLOCK_BYTES (64 << 10)
 /* Per file; later holes are sent as zeros. libarchive takes quadratic time to read the list. */

@@ -17,8 +17,8 @@
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "sched/archive/digest.h"
-#include "sched/archive/report.h"
 #include "sched/proto/tar_scanner.h"
+#include "sched/report/report.h"
 
 #define NAMES_MAX       (1u << 26)
 #define KEPT_SUFFIX_MAX 20

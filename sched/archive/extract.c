@@ -7,8 +7,8 @@
 #include <stdio.h>
 
 #include "core/base/must.h"
-#include "sched/archive/report.h"
 #include "sched/proto/path_pattern.h"
+#include "sched/report/report.h"
 
 #define READ_BYTES (256 << 10)
 #define EXTRACT_FLAGS                                                                              \

@@ -11,8 +11,8 @@
 #include "core/base/text.h"
 #include "core/base/text_file.h"
 #include "core/base/text_value.h"
-#include "sched/archive/report.h"
 #include "sched/proto/path_pattern.h"
+#include "sched/report/report.h"
 
 #define IGNORE_FILE      ".witanignore"
 #define IGNORE_BYTES_MAX (1u << 20)

@@ -14,10 +14,10 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/archive/extract.h"
-#include "sched/archive/report.h"
 #include "sched/proto/job_inputs.h"
 #include "sched/proto/path_pattern.h"
 #include "sched/proto/result_losses.h"
+#include "sched/report/report.h"
 
 #define STAGING_DIRECTORY ".witan-inputs"
 #define READ_BYTES        (256u << 10)

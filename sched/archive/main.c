@@ -23,8 +23,8 @@
 #include "sched/archive/create.h"
 #include "sched/archive/extract.h"
 #include "sched/archive/prepare.h"
-#include "sched/archive/report.h"
 #include "sched/proto/job_files.h"
+#include "sched/report/report.h"
 
 static bool enter(const char *directory)
 {

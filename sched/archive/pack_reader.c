@@ -10,7 +10,7 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/archive/report.h"
+#include "sched/report/report.h"
 
 #define WINDOW_BYTES (256u << 10)
 

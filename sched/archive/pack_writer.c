@@ -11,7 +11,7 @@
 #include "core/os/fd.h"
 #include "core/proto/rpc.h"
 #include "sched/archive/manifest.h"
-#include "sched/archive/report.h"
+#include "sched/report/report.h"
 
 /* Each pack costs two syncs on every node. A client without a cache sends whole packs. */
 #define PACK_AVERAGE_MIN (4u << 20)

@@ -10,8 +10,8 @@
 #include "sched/archive/chunk_store.h"
 #include "sched/archive/create.h"
 #include "sched/archive/manifest.h"
-#include "sched/archive/report.h"
 #include "sched/proto/blob_parts.h"
+#include "sched/report/report.h"
 
 /* Up to this size, with a header for each entry, one archive is cheaper than several parts. */
 #define SMALL_UPLOAD_MAX (128u << 10)

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "sched/archive/report.h"
+#include "sched/report/report.h"
 
 /* A process has one upload. */
 static struct {

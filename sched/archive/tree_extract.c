@@ -13,7 +13,7 @@
 
 #include "core/base/grow.h"
 #include "core/os/fd.h"
-#include "sched/archive/report.h"
+#include "sched/report/report.h"
 
 /* Sharing fewer blocks costs more than writing them. */
 #define CLONE_MIN       (64u << 10)

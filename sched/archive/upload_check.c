@@ -8,7 +8,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/archive/digest.h"
-#include "sched/archive/report.h"
+#include "sched/report/report.h"
 
 #define NAMES_MAX (1u << 26)
 

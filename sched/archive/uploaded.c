@@ -12,9 +12,9 @@
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "sched/archive/digest.h"
-#include "sched/archive/report.h"
 #include "sched/proto/job_inputs.h"
 #include "sched/proto/path_pattern.h"
+#include "sched/report/report.h"
 
 #define NAMES_MAX (1u << 26)
 

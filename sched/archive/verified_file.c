@@ -11,7 +11,7 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/archive/report.h"
+#include "sched/report/report.h"
 
 #define BLOCK_BYTES (256u << 10)
 

@@ -13,10 +13,10 @@
 #include <unistd.h>
 
 #include "core/os/fd.h"
-#include "sched/archive/report.h"
 #include "sched/image/contents.h"
 #include "sched/image/files.h"
 #include "sched/image/pull.h"
+#include "sched/report/report.h"
 
 /* Symbolic links in a container's scratch directory once it is ready: the process that others can
  * join, and the directory in which its command started. */

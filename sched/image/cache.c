@@ -17,8 +17,8 @@
 
 #include "core/base/grow.h"
 #include "core/os/fd.h"
-#include "sched/archive/report.h"
 #include "sched/image/files.h"
+#include "sched/report/report.h"
 
 #define IMAGE_SIZE "size"
 #define TRIM_DUE   "over-quota"

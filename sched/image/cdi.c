@@ -13,7 +13,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text_value.h"
-#include "sched/archive/report.h"
+#include "sched/report/report.h"
 
 #define CDI_FILES         "{/var/run/cdi,/etc/cdi}/*.{json,yaml}"
 #define LIBRARY_DIRECTORY "/run/witan-gpu"

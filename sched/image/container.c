@@ -15,8 +15,8 @@
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
-#include "sched/archive/report.h"
 #include "sched/image/files.h"
+#include "sched/report/report.h"
 
 #define NETWORK_FILE_MAX (64u << 20)
 

@@ -8,9 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "sched/archive/report.h"
 #include "sched/image/config.h"
 #include "sched/image/files.h"
+#include "sched/report/report.h"
 
 #if defined(__x86_64__)
 #define ARCHITECTURE "amd64"

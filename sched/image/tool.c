@@ -17,10 +17,10 @@
 #include <unistd.h>
 
 #include "core/os/fd.h"
-#include "sched/archive/report.h"
 #include "sched/image/files.h"
 #include "sched/image/user.h"
 #include "sched/proto/job_image.h"
+#include "sched/report/report.h"
 
 #define TICK_MS        200
 #define PROGRESS_TICKS 15u   /* 3 s */

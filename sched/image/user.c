@@ -18,9 +18,9 @@
 #include <unistd.h>
 
 #include "core/base/text.h"
-#include "sched/archive/report.h"
 #include "sched/image/cache.h"
 #include "sched/image/files.h"
+#include "sched/report/report.h"
 
 static FILE *open_in_image(int image_fd, const char *path)
 {

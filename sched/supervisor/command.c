@@ -17,9 +17,9 @@
 #include "core/base/minmax.h"
 #include "core/os/clock.h"
 #include "core/proto/rpc.h"
-#include "sched/archive/report.h"
 #include "sched/keeper/os/interpreter.h"
 #include "sched/keeper/os/procfs.h"
+#include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
 
 /* If the preparation took long, the command still gets this time to install its handler. */

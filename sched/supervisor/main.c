@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "core/proto/rpc.h"
-#include "sched/archive/report.h"
 #include "sched/image/container.h"
+#include "sched/report/report.h"
 #include "sched/supervisor/supervisor.h"
 
 #define NOBODY          65534

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "core/proto/rpc.h"
-#include "sched/archive/report.h"
+#include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
 
 /* For the removal of the container's root, which holds up the job's end and its parallel steps. */

@@ -6,9 +6,9 @@
 
 #include "core/base/must.h"
 #include "sched/api/files.h"
-#include "sched/archive/report.h"
 #include "sched/archive/tree.h"
 #include "sched/archive/upload_index.h"
+#include "sched/report/report.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

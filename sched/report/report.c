@@ -1,5 +1,5 @@
-/* Error messages of witan-files. */
-#include "sched/archive/report.h"
+/* Error messages of witan-files and witan-image. */
+#include "sched/report/report.h"
 
 #include <limits.h>
 #include <sodium.h>

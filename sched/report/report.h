@@ -1,6 +1,6 @@
 /* Error messages of witan-files, which users read as those of witan. */
-#ifndef SCHED_ARCHIVE_REPORT_H
-#define SCHED_ARCHIVE_REPORT_H
+#ifndef SCHED_REPORT_REPORT_H
+#define SCHED_REPORT_REPORT_H
 
 #include <stdbool.h>
 #include <stdint.h>
