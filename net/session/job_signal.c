@@ -65,23 +65,35 @@ static pid_t oldest_child(const struct procfs_snapshot *processes, pid_t parent)
 	return oldest ? oldest->pid : 0;
 }
 
-static void signal_others(struct procfs_snapshot *processes, pid_t leader, pid_t command,
-			  int number)
+/* Leaves a mark on each of the job's own processes. */
+static void mark_job(struct procfs_snapshot *processes, pid_t leader)
 {
 	struct procfs_process *first = procfs_find(processes, leader);
 
 	if (first)
 		first->mark = processes;
 	procfs_spread_marks(processes);
-	/* Choose first, because that is slow, and the command may react to its children's end. */
 	for (struct procfs_process *p = processes->items; p < processes->items + processes->count;
 	     p++)
 		if (p->mark && (is_helper(p->pid) || is_timer(p->pid) || is_timer(p->parent)))
 			p->mark = NULL;
-	for (const struct procfs_process *p = processes->items;
-	     p < processes->items + processes->count; p++)
-		if (p->mark && p->pid != command)
+}
+
+/* Parents first: a script that saw its child end would go on, or exit without its signal. Process
+ * ids have that order from the leader's on, also after they have wrapped around. */
+static void signal_all(struct procfs_snapshot *processes, pid_t leader, int number)
+{
+	uint32_t first = 0;
+
+	mark_job(processes, leader);
+	while (first < processes->count && processes->items[first].pid < leader)
+		first++;
+	for (uint32_t i = 0; i < processes->count; i++) {
+		const struct procfs_process *p = &processes->items[(first + i) % processes->count];
+
+		if (p->mark)
 			(void)kill(p->pid, number);
+	}
 }
 
 int job_signal_send(pid_t leader, char **argv)
@@ -98,10 +110,9 @@ int job_signal_send(pid_t leader, char **argv)
 		error = "the worker does not know it";
 	else if (command <= 0)
 		error = "the job's command is not running yet";
-	if (!error && argv[1])
-		signal_others(&processes, leader, command, signal_name_number(position));
-	if (!error && kill(command, signal_name_number(position)) != 0 &&
-	    !(argv[1] && errno == ESRCH))
+	else if (argv[1])
+		signal_all(&processes, leader, signal_name_number(position));
+	else if (kill(command, signal_name_number(position)) != 0)
 		error = strerror(errno);
 	procfs_snapshot_fini(&processes);
 	if (error)
