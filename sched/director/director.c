@@ -258,12 +258,18 @@ static void schedule(struct director *d, struct outbox *outbox)
 	limit_records_turn(d);
 	share_records_turn(d);
 	job_timers_turn(d);
+	const bool has_reservations = d->jobs.fair_queue.hold_count > 0 || d->gangs.count > 0;
+
 	pinned_jobs_turn(d);
 	dependencies_turn(d);
 	inputs_turn(d);
 	arrays_turn(d);
 	calendar_runner_turn(d, outbox);
 	assign_turn(d);
+	/* A reservation that kept a pinned job waiting can end without a commit, and so without a
+	 * further turn. */
+	if (has_reservations)
+		pinned_jobs_turn(d);
 	admission_accept_remaining(d);
 	txn_flush(d, outbox);
 }
