@@ -413,6 +413,19 @@ struct id job_failed_worker(const struct job *job)
 	return worker;
 }
 
+uint64_t job_started_us(const struct job *job)
+{
+	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
+	const uint32_t count = attempt_history_list(job->history, attempts);
+
+	/* The tasks of a multi-node job share a number. */
+	for (uint32_t i = count; i > 0 && attempts[i - 1].number == attempts[count - 1].number; i--)
+		if (attempts[i - 1].cause == ATTEMPT_LOST ||
+		    attempts[i - 1].cause == ATTEMPT_DRAINED)
+			return attempts[i - 1].started_us;
+	return job->started_us;
+}
+
 /* Handle a failed step. Returns true if the retry starts at once on the same worker. */
 static bool retry_or_fail_step(struct job *job, const char *reason, uint64_t stamp_us)
 {

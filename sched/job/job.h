@@ -111,6 +111,8 @@ bool job_succeeded(const struct job *job);
 /* Whether it has dependencies that are not met, or inputs that are not ready. */
 bool job_must_wait(const struct job *job);
 struct attempt job_attempt(const struct job *job);
+/* When the last attempt that has ended began, also if it was lost and so left no result. */
+uint64_t job_started_us(const struct job *job);
 
 /* The transition must be legal. */
 void job_transition(struct job *job, enum job_state to);

@@ -1,6 +1,8 @@
 /* Lists the attempts that hold a job's result files. */
 #include "sched/job/result_sources.h"
 
+#include "sched/job/attempt_history.h"
+
 /* Every step saves the results, so of those that share a directory only the last to end counts. */
 static uint32_t last_shared_step(const struct job *job, uint32_t count)
 {
@@ -18,6 +20,30 @@ static uint32_t last_shared_step(const struct job *job, uint32_t count)
 		block_end = job_spec_block_end(&job->spec, i);
 	}
 	return last;
+}
+
+/* A lost attempt leaves no step result. Without it, the files of the earlier steps or of the other
+ * tasks would pass for complete. */
+static uint32_t add_lost_attempts(const struct job *job, struct result_source *out, uint32_t found)
+{
+	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
+	const uint32_t block_end = job_spec_block_end(&job->spec, job->step);
+	bool is_seen[STEPS_MAX] = {false};
+
+	for (uint32_t i = attempt_history_list(job->history, attempts); i-- > 0;) {
+		const struct past_attempt *past = &attempts[i];
+
+		if (past->step < job->step || past->step >= block_end || is_seen[past->step])
+			continue;
+		is_seen[past->step] = true;
+		if (past->cause == ATTEMPT_LOST && found < STEPS_MAX &&
+		    step_results_at(job->step_results, past->step).attempt < past->number)
+			out[found++] = (struct result_source){
+				.attempt = {job->id, past->step, past->number},
+				.worker = past->worker,
+				.index = job->array_index};
+	}
+	return found;
 }
 
 uint32_t result_sources_list(const struct job *job, struct result_source out[STEPS_MAX])
@@ -45,5 +71,5 @@ uint32_t result_sources_list(const struct job *job, struct result_source out[STE
 							      job->array_index,
 							      id_none};
 	}
-	return found;
+	return job_succeeded(job) ? found : add_lost_attempts(job, out, found);
 }

@@ -216,6 +216,8 @@ static uint64_t start_time_us(const struct job_entry *entry, const struct job *j
 {
 	uint64_t first_us = 0;
 
+	if (job_state_is_ended(job->state))
+		return job_started_us(job);
 	if (!entry->next_step || job->parallel_steps.len == 0)
 		return job_state_is_assigned(job->state) ? attempt_start_us(entry)
 							 : job->started_us;
