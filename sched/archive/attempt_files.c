@@ -200,5 +200,6 @@ static bool save_results(bool is_final)
 
 const struct file_steps attempt_file_steps = {.prepare = prepare,
 					      .read_stdin = read_stdin,
+					      .on_full_disk = results_writer_on_full_disk,
 					      .save_checkpoint = save_checkpoint,
 					      .save_results = save_results};

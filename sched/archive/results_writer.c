@@ -25,6 +25,32 @@ struct results_writer {
 	uint8_t first[RESULTS_BLOCK_SIZE], later[RESULTS_BLOCK_SIZE];
 };
 
+static struct {
+	void (*make_room)(void *context);
+	void *context;
+} on_full_disk;
+
+void results_writer_on_full_disk(void (*make_room)(void *context), void *context)
+{
+	on_full_disk.make_room = make_room;
+	on_full_disk.context = context;
+}
+
+static bool write_data(int fd, struct bytes data)
+{
+	if (!on_full_disk.make_room)
+		return fd_write_all(fd, data);
+	const off_t offset = lseek(fd, 0, SEEK_CUR);
+
+	if (fd_write_all(fd, data))
+		return true;
+	if (errno != ENOSPC && errno != EDQUOT)
+		return false;
+	on_full_disk.make_room(on_full_disk.context);
+	on_full_disk.make_room = NULL;
+	return lseek(fd, offset, SEEK_SET) >= 0 && fd_write_all(fd, data);
+}
+
 struct results_writer *results_writer_open(int fd)
 {
 	struct results_writer *w = calloc(1, sizeof(*w));
@@ -58,7 +84,7 @@ static bool write_block(struct results_writer *w)
 	const struct bytes block = bytes_of(current_block(w), w->len);
 
 	add_checksum(w, block);
-	if (!fd_write_all(w->fd, block))
+	if (!write_data(w->fd, block))
 		return false;
 	w->written += block.len;
 	w->len = 0;
@@ -94,7 +120,7 @@ static bool write_trailer(int fd, struct bytes patterns)
 	put_u64(head + CHECKSUM_SIZE, clock_wall_us());
 	put_u32(head,
 		crc32c(crc32c(0, bytes_of(head + CHECKSUM_SIZE, RESULTS_TIME_SIZE)), patterns));
-	return fd_write_all(fd, bytes_of(head, sizeof(head))) && fd_write_all(fd, patterns);
+	return write_data(fd, bytes_of(head, sizeof(head))) && write_data(fd, patterns);
 }
 
 bool results_writer_finish(struct results_writer *w, uint64_t changed_size, struct bytes patterns)
@@ -105,7 +131,7 @@ bool results_writer_finish(struct results_writer *w, uint64_t changed_size, stru
 	put_u64(w->first + RESULTS_CHANGED_OFFSET, changed_size);
 	w->checksums[0] =
 		htole32(crc32c(0, bytes_of(w->first, min_u64(w->written, RESULTS_BLOCK_SIZE))));
-	if (!fd_write_all(w->fd, bytes_of(w->checksums, w->checksum_count * CHECKSUM_SIZE)))
+	if (!write_data(w->fd, bytes_of(w->checksums, w->checksum_count * CHECKSUM_SIZE)))
 		return false;
 	if (!write_trailer(w->fd, patterns))
 		return false;

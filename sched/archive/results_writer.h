@@ -9,6 +9,8 @@
 
 struct results_writer;
 
+/* The first writer of this process that finds the disk full calls `make_room`, and tries again. */
+void results_writer_on_full_disk(void (*make_room)(void *context), void *context);
 /* `fd` is an empty file. */
 struct results_writer *results_writer_open(int fd);
 void results_writer_close(struct results_writer *writer);

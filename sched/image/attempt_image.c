@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -20,12 +19,11 @@
 
 /* Symbolic links in a container's scratch directory once it is ready: the process that others can
  * join, and the directory in which its command started. */
-#define PID_LINK        "pid"
-#define DIRECTORY_LINK  "directory"
+#define PID_LINK       "pid"
+#define DIRECTORY_LINK "directory"
 
-#define DISK_FULL_BYTES (16u << 20)
-#define JOIN_POLL_MS    50
-#define JOIN_NOTICE_MS  2000
+#define JOIN_POLL_MS   50
+#define JOIN_NOTICE_MS 2000
 
 struct attempt_image {
 	const struct image_plan *plan;
@@ -218,12 +216,8 @@ static void unmount_root(struct attempt_image *job)
 	job->mount_namespace_fd = -1;
 }
 
-void attempt_image_make_room(struct attempt_image *job)
+void attempt_image_empty_root(struct attempt_image *job)
 {
-	struct statvfs disk;
-
-	if (fstatvfs(job->root.fd, &disk) != 0 || disk.f_bavail * disk.f_frsize > DISK_FULL_BYTES)
-		return;
 	unmount_root(job);
 	(void)tree_empty(job->root.fd);
 }

@@ -27,8 +27,8 @@ char **attempt_image_enter(struct attempt_image *job, char **command);
 void attempt_image_keep_mounted(struct attempt_image *job, int pid);
 /* Call when that process has ended. */
 void attempt_image_refuse_joins(const struct attempt_image *job);
-/* If the disk is full, empty the container's root already, so that the results can be saved. */
-void attempt_image_make_room(struct attempt_image *job);
+/* Free the root's space early, for results that do not fit beside it. */
+void attempt_image_empty_root(struct attempt_image *job);
 /* Remove the container's root, and release the image. */
 void attempt_image_remove(struct attempt_image *job);
 

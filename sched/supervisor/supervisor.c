@@ -68,6 +68,11 @@ static void await_descendants(const struct job_plan *plan, const struct file_ste
 		continue;
 }
 
+static void empty_root(void *image)
+{
+	attempt_image_empty_root(image);
+}
+
 /* Returns the wait status to end with. */
 static int finish(const struct job_plan *plan, const struct file_steps *files,
 		  struct attempt_image *image, struct command_end end)
@@ -82,7 +87,7 @@ static int finish(const struct job_plan *plan, const struct file_steps *files,
 	if (!files)
 		return end.status;
 	if (image)
-		attempt_image_make_room(image);
+		files->on_full_disk(empty_root, image);
 	if (saves_checkpoint)
 		files->save_checkpoint();
 	const bool has_all_results = plan->files.download.len == 0 || files->save_results(true);

@@ -10,6 +10,8 @@ struct file_steps {
 	/* Unpack the upload and the inputs, and restore the checkpoint. */
 	bool (*prepare)(const struct files_plan *plan);
 	stdin_reader *read_stdin;
+	/* Set what later saves do, once, before they give up for lack of space. */
+	void (*on_full_disk)(void (*make_room)(void *context), void *context);
 	void (*save_checkpoint)(void);
 	/* Replaces what an earlier call saved. Returns whether nothing is missing. */
 	bool (*save_results)(bool is_final);
