@@ -194,8 +194,7 @@ static bool is_stdout_closed(const struct exec_task *task)
 
 static void handle_job_end(struct exec_task *task, const struct job_status *status)
 {
-	bool ok = status->state == JOB_EXECUTED ||
-		  (status->state == JOB_DONE && !status->archived_unsuccessful);
+	bool ok = job_status_succeeded(status);
 
 	task->job_ended = true;
 	task->result->code = ok || status->exit_code > 0 ? status->exit_code : EXIT_RUN_FAILED;

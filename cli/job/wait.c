@@ -39,8 +39,7 @@ static int report_result(const struct job_status *status)
 {
 	const int code = status->exit_code > 0 ? status->exit_code : EXIT_RUN_FAILED;
 
-	if (status->state == JOB_EXECUTED ||
-	    (status->state == JOB_DONE && !status->archived_unsuccessful))
+	if (job_status_succeeded(status))
 		return EXIT_OK;
 	return fail(code, "job %.8s %s with code %d%s%s", id_text(status->job).s,
 		    job_state_name(status->state), code, status->reason[0] ? ": " : "",

@@ -63,8 +63,7 @@ static int wait_for_job(struct id id, uint32_t number)
 		if (job_status_decode(response.body, &status) != OK)
 			return slurm_fail(BAD_RESPONSE_MESSAGE);
 	}
-	if (status.state == JOB_EXECUTED ||
-	    (status.state == JOB_DONE && !status.archived_unsuccessful))
+	if (job_status_succeeded(&status))
 		return 0;
 	(void)slurm_jobs_add(&jobs, slurm_decimal(number));
 	for (uint32_t i = 0; i < jobs.count; i++)

@@ -101,6 +101,12 @@ struct job_status {
 	bool is_gang; /* its steps are tasks. Encoded only if true. */
 };
 
+static inline bool job_status_succeeded(const struct job_status *status)
+{
+	return status->state == JOB_EXECUTED ||
+	       (status->state == JOB_DONE && !status->archived_unsuccessful);
+}
+
 MUST_USE enum err job_wait_request_encode(const struct job_wait_request *request,
 					  struct buffer *out);
 MUST_USE enum err job_wait_request_decode(struct bytes body, struct job_wait_request *out);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 
@@ -141,7 +142,8 @@ struct attribute_text job_attribute_format(const struct job_attribute *attribute
 	else if (attribute->unit == UNIT_CHOICE)
 		snprintf(text.s, sizeof(text.s), "%s", attribute->choices[value]);
 	else if (attribute->unit == UNIT_MS)
-		snprintf(text.s, sizeof(text.s), "%s", text_duration(value * 1000).s);
+		snprintf(text.s, sizeof(text.s), "%s",
+			 text_duration(min_u64(value, UINT64_MAX / 1000) * 1000).s);
 	else if (attribute->unit == UNIT_BYTES)
 		snprintf(text.s, sizeof(text.s), "%s", text_size(value).s);
 	else if (attribute->unit == UNIT_CPU_PERCENT)

@@ -166,8 +166,7 @@ const struct api_schema job_status_schema = {"JobStatus", status_fields, &outcom
 json_t *jobs_status_source(const struct job_status *status)
 {
 	const bool ended = job_state_is_ended(status->state);
-	const bool succeeded = status->state == JOB_EXECUTED ||
-			       (status->state == JOB_DONE && !status->archived_unsuccessful);
+	const bool succeeded = job_status_succeeded(status);
 	const bool has_code = ended && (succeeded || status->exit_code != 0);
 
 	return json_pack(
