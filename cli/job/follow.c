@@ -676,7 +676,7 @@ static int follow_tasks(struct client *c, const struct follow_options *options, 
 {
 	struct task {
 		struct follow_options options;
-		char step[12], label[16];
+		char step[12], label[32];
 	} *tasks = calloc(count, sizeof(*tasks));
 	struct follower *all = calloc(count, sizeof(*all));
 
@@ -685,13 +685,14 @@ static int follow_tasks(struct client *c, const struct follow_options *options, 
 		struct task *task = &tasks[rank];
 
 		snprintf(task->step, sizeof(task->step), "%u", rank + 1);
-		snprintf(task->label, sizeof(task->label), "%u: ", rank);
+		snprintf(task->label, sizeof(task->label),
+			 "%s%u: ", options->label ? options->label : "", rank);
 		task->options = *options;
 		task->options.step = task->step;
-		task->options.label = options->label_ranks ? task->label : NULL;
+		task->options.label = options->label_ranks ? task->label : options->label;
 		task->options.quiet |= rank > 0;
 		follower_init(&all[rank], c, &task->options);
-		all[rank].printer.whole_lines = options->label_ranks;
+		all[rank].printer.whole_lines = task->options.label != NULL;
 	}
 	const int code = run_followers(all, count, out);
 

@@ -247,8 +247,6 @@ static const char *set_array(struct builder *b)
 							      &b->buffers[INDEXES], &b->spec->array)
 				       : NULL;
 
-	if (indexes && b->spec->nodes)
-		return "--array cannot be combined with more than one node";
 	return expected ? slurm_printf("--array takes %s, not `%.100s`", expected, indexes) : NULL;
 }
 

@@ -80,6 +80,8 @@ static_assert(sizeof(((struct job_spec *)0)->stdout_path) / 2 * ID_TEXT_LEN <= O
 static bool expand(const char *pattern, const struct job *job, uint32_t number,
 		   struct output_path *out)
 {
+	const bool is_rank = job_spec_is_gang(&job->spec) && !job_is_element(job);
+	const uint32_t index = is_rank ? job->step : job->array_index;
 	size_t len = 0;
 
 	for (; *pattern; pattern++) {
@@ -91,22 +93,12 @@ static bool expand(const char *pattern, const struct job *job, uint32_t number,
 		else if (*pattern == 'j')
 			len += (size_t)snprintf(end, room, "%s", id_text(job->id).s);
 		else if (*pattern == 'n' || *pattern == 'i')
-			len += (size_t)snprintf(end, room, "%u",
-						*pattern == 'n'                ? number
-						: job_spec_is_gang(&job->spec) ? job->step
-									       : job->array_index);
+			len += (size_t)snprintf(end, room, "%u", *pattern == 'n' ? number : index);
 		else
 			return false;
 	}
 	out->s[len] = '\0';
 	return true;
-}
-
-static uint64_t timeout_ms(const struct job_spec *spec, uint32_t step)
-{
-	const uint64_t own_ms = job_spec_step(spec, step).timeout_ms;
-
-	return own_ms ? own_ms : spec->timeout_ms;
 }
 
 const char *launch_check_spec(const struct job_spec *spec)
@@ -129,9 +121,9 @@ const char *launch_check_spec(const struct job_spec *spec)
 		if (unpack_array(&u, 0) + LAUNCH_SHELL_WORDS > JOB_ARGUMENTS_MAX)
 			return "a job with output files or `warn_before` has at most 65,530 "
 			       "arguments";
-		if (spec->warn_before_ms > 0 && timeout_ms(spec, i) <= spec->warn_before_ms)
-			return "`warn_before` needs a longer timeout";
 	}
+	if (spec->warn_before_ms > 0 && job_spec_warned_step_count(spec) == 0)
+		return "`warn_before` needs a longer timeout";
 	return NULL;
 }
 
@@ -145,8 +137,7 @@ struct supervision launch_supervision(const struct job *job, uint32_t number,
 		supervision.stdout_path = bytes_str(paths[0].s);
 	if (expand(spec->stderr_path, job, number, &paths[1]))
 		supervision.stderr_path = bytes_str(paths[1].s);
-	if (spec->warn_before_ms > 0 && timeout_ms(spec, job->step) > spec->warn_before_ms)
-		supervision.warn_after_ms = timeout_ms(spec, job->step) - spec->warn_before_ms;
+	supervision.warn_after_ms = job_spec_warn_after_ms(spec, job->step);
 	return supervision;
 }
 

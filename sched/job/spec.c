@@ -199,6 +199,25 @@ uint32_t job_spec_block_end(const struct job_spec *spec, uint32_t i)
 	return end;
 }
 
+uint64_t job_spec_warn_after_ms(const struct job_spec *spec, uint32_t i)
+{
+	if (spec->warn_before_ms == 0)
+		return 0;
+	const uint64_t own_ms = job_spec_step(spec, i).timeout_ms;
+	const uint64_t timeout_ms = own_ms ? own_ms : spec->timeout_ms;
+
+	return timeout_ms > spec->warn_before_ms ? timeout_ms - spec->warn_before_ms : 0;
+}
+
+uint32_t job_spec_warned_step_count(const struct job_spec *spec)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = job_spec_step_count(spec); i-- > 0;)
+		count += job_spec_warn_after_ms(spec, i) > 0;
+	return count;
+}
+
 static bool has_parallel_steps(const struct job_spec *spec)
 {
 	uint32_t count = job_spec_step_count(spec), i = 0;
@@ -413,12 +432,25 @@ bool job_spec_has_certified_constraint(const struct job_spec *spec)
 	return false;
 }
 
+/* Directors before SCHEMA_COMBINATIONS refuse these jobs, and would mishandle a stored one. */
+static bool is_new_combination(const struct job_spec *spec)
+{
+	if (job_spec_is_gang(spec) && spec->array.step > 0)
+		return true;
+	if (spec->warn_before_ms == 0)
+		return false;
+	const uint32_t warned = job_spec_warned_step_count(spec);
+
+	return spec->exec_options.image.reference[0] ||
+	       (warned > 0 && warned < job_spec_step_count(spec));
+}
+
 uint32_t job_spec_schema_version(const struct job_spec *spec)
 {
 	uint32_t version = spec->steps.len > 0 ? SCHEMA_STEPS : SCHEMA_INITIAL;
 
-	if (spec->warn_before_ms > 0 && spec->exec_options.image.reference[0])
-		version = SCHEMA_SUPERVISION;
+	if (is_new_combination(spec))
+		version = SCHEMA_COMBINATIONS;
 	else if (job_spec_has_certified_constraint(spec))
 		version = SCHEMA_CERTIFIED;
 	else if (spec->exec_options.files.inputs.text.len > 0)
@@ -577,8 +609,6 @@ static const char *check_tasks(const struct job_spec *spec)
 	if (spec->steps.len > 0 &&
 	    (unpack_array(&u, 1) > 1 || job_spec_step(spec, 0).constraints.len > 1))
 		return "a job with `nodes` or `tasks_per_node` has one command, not steps";
-	if (job_spec_is_gang(spec) && spec->array.step > 0)
-		return "an array's elements cannot have several nodes or tasks";
 	if (job_spec_is_gang(spec) && spec->terminal[0])
 		return "a job with several nodes or tasks has no terminal; use `witan job exec "
 		       "--pty`";

@@ -107,6 +107,9 @@ const char *job_spec_validate(const struct job_spec *spec);
 uint32_t job_spec_task_count(const struct job_spec *spec); /* at least 1 */
 /* True if it has several tasks. Each of them then counts as a step. */
 bool job_spec_is_gang(const struct job_spec *spec);
+/* When step `i` gets the signal of `warn_before`, or 0 if its timeout is not longer than that. */
+uint64_t job_spec_warn_after_ms(const struct job_spec *spec, uint32_t i);
+uint32_t job_spec_warned_step_count(const struct job_spec *spec);
 uint32_t job_spec_step_count(const struct job_spec *spec); /* at least 1 */
 /* Requires i < job_spec_step_count(). The result borrows from the spec. */
 struct job_step job_spec_step(const struct job_spec *spec, uint32_t i);

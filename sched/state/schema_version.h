@@ -33,7 +33,8 @@
  *              inputs of jobs, copies of results, and `max_failures`
  *        7     copies of results and checkpoints include their footer; damaged checkpoints;
  *              the grace record, and lease extensions in worker records;
- *              the log of job events, a job's mail settings, and failures of calendar entries */
+ *              the log of job events, a job's mail settings, and failures of calendar entries;
+ *              arrays of multi-node jobs, and `warn_before` with an image or for only some steps */
 #ifndef SCHED_STATE_SCHEMA_VERSION_H
 #define SCHED_STATE_SCHEMA_VERSION_H
 
@@ -72,6 +73,7 @@
 #define SCHEMA_WORKER_REASONS 7u
 #define SCHEMA_NOTIFICATIONS  7u
 #define SCHEMA_SUPERVISION    7u
+#define SCHEMA_COMBINATIONS   7u
 
 /* The version that a worker needs to run the jobs of a cluster at `version`. */
 uint32_t schema_version_for_workers(uint32_t version);

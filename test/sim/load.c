@@ -273,7 +273,7 @@ static void next(struct sim *s)
 		u->waits = true;
 	}
 	reservations_draw_size(s, &u->submit.spec);
-	if (l->wish.gangs && !array && rng_below(&l->dice, 2))
+	if (l->wish.gangs && rng_below(&l->dice, 2))
 		gangs_draw(&l->dice, &u->submit.spec, &u->steps);
 	write_after(s, u);
 	if (array) { /* somebody looks after it, too */

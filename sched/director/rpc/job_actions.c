@@ -130,13 +130,8 @@ static void run_cancel(struct director *d, struct job_entry *entry,
 	}
 	snprintf(reason, sizeof(reason), "cancelled by %s",
 		 principal_text(reply->caller.uid, reply->caller.name).s);
-	if (!already_cancelling && is_running_gang(&job)) {
-		gang_terminate(&job, JOB_CANCELLING, txn_step_buffers(d));
-		memcpy(job.reason, reason, sizeof(job.reason));
-	} else if (!already_cancelling && job.parallel_steps.len > 0)
-		parallel_apply_action(&job, JOB_ACTION_CANCEL, txn_stamp(d), txn_step_buffers(d));
-	else if (!already_cancelling)
-		job_cancel(&job, reason, txn_stamp(d));
+	if (!already_cancelling)
+		steps_cancel_job(d, &job, reason);
 	commit_action(d, entry, &job, "cancel", reply);
 }
 

@@ -24,6 +24,8 @@ finish() {
 	echo "saved by $index" >state
 	echo "$key" >"results/$key"
 	say "$1"
+	# As the manual asks of a job that saves its checkpoint after a warning.
+	[ "$ending.$has_checkpoint" != warning.yes ] || kill $!
 	: >"$folder/ended.$key"
 	exit "$2"
 }

@@ -217,7 +217,8 @@ def predict(job, times):
     outcomes = {1 if is_array(job) else 0: first}
     stops_array = first.state == "cancelled" or (first.state == "failed" and job["max_failures"])
     if is_array(job) and not (job["max_parallel"] and stops_array):
-        outcomes[2] = first if is_inert else dataclasses.replace(succeeded(job), attempts={("main", 0): [success()]})
+        attempts = {("main", rank): [success()] for rank in script_ranks(job)}
+        outcomes[2] = first if is_inert else dataclasses.replace(succeeded(job), attempts=attempts)
     if job["steps"] and not is_inert:
         for outcome in outcomes.values():
             outcome.attempts["first", 0] = [success()]

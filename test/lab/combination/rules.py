@@ -45,15 +45,14 @@ REFUSED = [
     *(Rule("directory", directory=SET, **{name: SET}) for name in ("upload", "upload_id", "input", "checkpoint")),
     *(Rule("image", image=None, **{name: SET}) for name in ("entrypoint", "mount", "workdir")),
     *(Rule("array", array=None, each_line=None, **{name: SET}) for name in ("max_parallel", "max_failures")),
-    *(Rule("node", nodes=SET, **{name: SET}) for name in ("array", "each_line", "steps", "checkpoint")),
-    *(Rule("node", tasks_per_node=SET, route=NOT_SBATCH, **{name: SET})
-      for name in ("array", "each_line", "steps", "checkpoint")),
+    *(Rule("node", nodes=SET, **{name: SET}) for name in ("steps", "checkpoint")),
+    *(Rule("node", tasks_per_node=SET, route=NOT_SBATCH, **{name: SET}) for name in ("steps", "checkpoint")),
     Rule("steps", checkpoint=SET, steps=SET),
     Rule("pause_before", beside=SET, pause_before=SET),
     Rule("download", replicate=SET, download=None),
     Rule("mail.type", mail_user=SET, mail_type=None, route=NOT_SBATCH),
     Rule("warn.before", warn_signal=SET, warn_before=None),
-    Rule("timeout", warn_before=SET, timeout=None, limits=NO_OWNER_TIMEOUT, route=NOT_SBATCH),
+    Rule("timeout", warn_before=SET, timeout=None, step_timeout=None, limits=NO_OWNER_TIMEOUT, route=NOT_SBATCH),
     *(Rule("limit", limits="strict", **{name: SET}) for name in ("priority", "memory", "gpus", "resources")),
 ]
 

@@ -40,19 +40,21 @@ static struct bytes element_environment(const struct job *array, uint32_t index,
 }
 
 /* An element that starts with parallel steps or returns to its workdir cannot simply take
- * `worker`. It is queued itself, and the array pauses until that commits. */
+ * the worker. It is queued itself, and the array pauses until that commits. */
 static struct pending_batch *start_or_queue(struct director *d, struct array_state *elements,
-					    struct job_entry *entry, struct worker_entry *worker,
+					    struct job_entry *entry, struct element_place place,
 					    struct job *job)
 {
+	if (place.tasks)
+		return job_attempts_assign_gang(d, entry, job, place.tasks);
 	if (!job_in_parallel_block(job) && (job->attempt == 0 || !job_has_shared_workdir(job)))
-		return job_attempts_assign(d, entry, worker, job);
+		return job_attempts_assign(d, entry, place.worker, job);
 	elements->paused = true;
 	return txn_stage_job(d, entry, job);
 }
 
 static struct pending_batch *retry_element(struct director *d, struct array_state *elements,
-					   struct worker_entry *worker)
+					   struct element_place place)
 {
 	struct job_entry *entry = job_list_first(&elements->to_retry);
 	struct job job;
@@ -68,12 +70,12 @@ static struct pending_batch *retry_element(struct director *d, struct array_stat
 	err = txn_read_job(d, entry, &job);
 	must(err == OK);
 	steps_retry_job(d, &job);
-	return start_or_queue(d, elements, entry, worker, &job);
+	return start_or_queue(d, elements, entry, place, &job);
 }
 
 static struct pending_batch *create_element(struct director *d, struct array_state *elements,
 					    const struct job *array, uint32_t index,
-					    struct worker_entry *worker)
+					    struct element_place place)
 {
 	struct job job = {.id = job_array_element_id(array->id, index),
 			  .uid = array->uid,
@@ -105,14 +107,14 @@ static struct pending_batch *create_element(struct director *d, struct array_sta
 		job_cancel(&job, "its line is missing from the cluster state", txn_stamp(d));
 		batch = txn_stage_job(d, entry, &job);
 	} else {
-		batch = start_or_queue(d, elements, entry, worker, &job);
+		batch = start_or_queue(d, elements, entry, place, &job);
 	}
 	buffer_fini(&env);
 	return batch;
 }
 
 struct pending_batch *arrays_start_element(struct director *d, struct job_entry *entry,
-					   struct worker_entry *worker, const struct job *array)
+					   struct element_place place, const struct job *array)
 {
 	struct array_state *elements = job_index_as_array(&d->jobs, entry);
 	struct pending_batch *batch = NULL;
@@ -120,9 +122,9 @@ struct pending_batch *arrays_start_element(struct director *d, struct job_entry 
 
 	must(elements);
 	if (elements->to_retry.count > 0)
-		batch = retry_element(d, elements, worker);
+		batch = retry_element(d, elements, place);
 	else if (job_index_next_element(&d->jobs, elements, &index))
-		batch = create_element(d, elements, array, index, worker);
+		batch = create_element(d, elements, array, index, place);
 	job_index_requeue_array(&d->jobs, elements, txn_stamp(d));
 	if (!batch)
 		array_index_mark_dirty(&d->jobs.arrays, elements);
@@ -142,11 +144,7 @@ static void cancel_elements(struct director *d, const struct array_state *elemen
 		if (entry->state == JOB_CANCELLING || !job_entry_is_committed(entry) ||
 		    txn_read_job(d, entry, &job) != OK)
 			continue;
-		if (job.parallel_steps.len > 0)
-			parallel_apply_action(&job, JOB_ACTION_CANCEL, txn_stamp(d),
-					      txn_step_buffers(d));
-		else
-			job_cancel(&job, "its array was cancelled", txn_stamp(d));
+		steps_cancel_job(d, &job, "its array was cancelled");
 		txn_end_attempts_on_commit(txn_stage_job(d, entry, &job), entry);
 	}
 }

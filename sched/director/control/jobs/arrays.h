@@ -33,10 +33,15 @@ struct array_counts {
 	uint32_t failed;
 };
 
-/* Start the array's next element on `worker`, retries first. Returns the batch, or NULL if no
- * element can start. */
+/* One of the two is set. */
+struct element_place {
+	struct worker_entry *worker;
+	struct parallel_step *tasks; /* of a multi-node job */
+};
+
+/* Start the array's next element, retries first. Returns the batch, or NULL if none can start. */
 struct pending_batch *arrays_start_element(struct director *d, struct job_entry *entry,
-					   struct worker_entry *worker, const struct job *array);
+					   struct element_place place, const struct job *array);
 
 /* Count elements by state, including pruned ones. `entry` must be an array. */
 struct array_counts arrays_count_elements(const struct director *d, const struct job_entry *entry,

@@ -79,8 +79,11 @@ static struct pending_batch *assign_next(struct director *d, struct job_entry *e
 	if (worker->allocations.hold.flow == entry->flow)
 		fair_queue_set_hold(&d->jobs.fair_queue, worker, &(struct worker_hold){0});
 	fair_queue_mark_served(&d->jobs.fair_queue, entry->flow);
-	batch = job_is_array(&job) ? arrays_start_element(d, entry, worker, &job)
-				   : job_attempts_assign(d, entry, worker, &job);
+	if (job_is_array(&job))
+		batch = arrays_start_element(d, entry, (struct element_place){.worker = worker},
+					     &job);
+	else
+		batch = job_attempts_assign(d, entry, worker, &job);
 	if (!batch)
 		return NULL;
 	placement_record_choice(job_class->group, worker);

@@ -6,6 +6,7 @@
 
 #include "core/base/grow.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/arrays.h"
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/placement/backfill.h"
 #include "sched/director/placement/gang_fit.h"
@@ -219,5 +220,7 @@ struct pending_batch *gangs_assign(struct director *d, struct job_entry *entry, 
 	if (find_waiting(d, flow))
 		stop_waiting(d, find_waiting(d, flow));
 	fair_queue_mark_served(queue, flow);
+	if (job_is_array(job))
+		return arrays_start_element(d, entry, (struct element_place){.tasks = tasks}, job);
 	return job_attempts_assign_gang(d, entry, job, tasks);
 }

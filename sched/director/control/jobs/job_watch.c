@@ -93,7 +93,7 @@ static void send_status(struct director *d, const struct job_entry *entry,
 	status.parallel_steps = job.parallel_steps;
 	status.step_names = encode_step_names(d, &job.spec);
 	status.archived_unsuccessful = job.archived_unsuccessful;
-	status.is_gang = job_spec_is_gang(&job.spec);
+	status.is_gang = job_spec_is_gang(&job.spec) && !job_is_array(&job);
 	status.is_array = job_is_array(&job);
 	if (!id_is_none(job.worker))
 		failover_node_name(d, job.worker, status.worker_name);

@@ -1,11 +1,14 @@
 /* A job's progress from one attempt to the next: further steps, retries and the shared workdir. */
 #include "sched/director/control/jobs/steps.h"
 
+#include <stdio.h>
+
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/pinned_jobs.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/worker_admin.h"
+#include "sched/job/gang.h"
 
 /* A worker may run the next step of its job even while it accepts no other jobs. */
 static bool may_continue(const struct director *d, const struct worker_entry *worker)
@@ -39,6 +42,22 @@ struct pending_batch *steps_finish_attempt(struct director *d, struct job_entry 
 	return batch;
 }
 
+static bool is_final(const struct job_entry *entry)
+{
+	return job_entry_is_committed(entry) &&
+	       (entry->state == JOB_DONE || entry->state == JOB_CANCELLED);
+}
+
+/* A failed element stays so when its array is archived, but can no longer be retried. */
+static bool may_run_again(const struct director *d, const struct job_entry *entry)
+{
+	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
+
+	if (array && array->entry && is_final(array->entry))
+		return false;
+	return !is_final(entry);
+}
+
 bool steps_workdir_is_obsolete(const struct director *d, struct attempt run, struct id node,
 			       bool *known)
 {
@@ -48,8 +67,8 @@ bool steps_workdir_is_obsolete(const struct director *d, struct attempt run, str
 	*known = !entry || job_entry_is_committed(entry);
 	if (!entry || !*known || txn_read_job(d, entry, &job) != OK)
 		return *known;
-	return job.state == JOB_DONE || job.state == JOB_CANCELLED ||
-	       !id_equal(job.workdir_worker, node) || job.workdir_attempt != run.number;
+	return !may_run_again(d, entry) || !id_equal(job.workdir_worker, node) ||
+	       job.workdir_attempt != run.number;
 }
 
 /* Whether the job would wait in vain for the worker with its shared workdir. */
@@ -73,4 +92,16 @@ void steps_retry_job(struct director *d, struct job *job)
 		job_retry(job);
 	if (job_is_array(job))
 		job->progress.retried_us = txn_stamp(d);
+}
+
+void steps_cancel_job(struct director *d, struct job *job, const char *reason)
+{
+	if (job->parallel_steps.len == 0) {
+		job_cancel(job, reason, txn_stamp(d));
+	} else if (job_spec_is_gang(&job->spec)) {
+		gang_terminate(job, JOB_CANCELLING, txn_step_buffers(d));
+		snprintf(job->reason, sizeof(job->reason), "%s", reason);
+	} else {
+		parallel_apply_action(job, JOB_ACTION_CANCEL, txn_stamp(d), txn_step_buffers(d));
+	}
 }

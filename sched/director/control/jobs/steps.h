@@ -25,4 +25,7 @@ bool steps_workdir_is_obsolete(const struct director *d, struct attempt run, str
  * step, or at the first if its workdir is lost. An array retries its failed elements. */
 void steps_retry_job(struct director *d, struct job *job);
 
+/* Cancel a job with all of its parallel steps or tasks. The caller stages it. */
+void steps_cancel_job(struct director *d, struct job *job, const char *reason);
+
 #endif
