@@ -22,6 +22,16 @@ static uint32_t last_shared_step(const struct job *job, uint32_t count)
 	return last;
 }
 
+/* Returns `count` if the step has no source. */
+static uint32_t find_step(const struct result_source *sources, uint32_t count, uint32_t step)
+{
+	uint32_t i = 0;
+
+	while (i < count && sources[i].attempt.step != step)
+		i++;
+	return i;
+}
+
 /* A lost attempt leaves no step result. Without it, the files of the earlier steps or of the other
  * tasks would pass for complete. */
 static uint32_t add_lost_attempts(const struct job *job, struct result_source *out, uint32_t found)
@@ -36,12 +46,17 @@ static uint32_t add_lost_attempts(const struct job *job, struct result_source *o
 		if (past->step < job->step || past->step >= block_end || is_seen[past->step])
 			continue;
 		is_seen[past->step] = true;
-		if (past->cause == ATTEMPT_LOST && found < STEPS_MAX &&
-		    step_results_at(job->step_results, past->step).attempt < past->number)
-			out[found++] = (struct result_source){
-				.attempt = {job->id, past->step, past->number},
-				.worker = past->worker,
-				.index = job->array_index};
+		if (past->cause != ATTEMPT_LOST ||
+		    step_results_at(job->step_results, past->step).attempt >= past->number)
+			continue;
+		const uint32_t position = find_step(out, found, past->step);
+
+		out[position] =
+			(struct result_source){.attempt = {job->id, past->step, past->number},
+					       .worker = past->worker,
+					       .index = job->array_index};
+		if (position == found)
+			found++;
 	}
 	return found;
 }

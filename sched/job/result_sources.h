@@ -13,7 +13,8 @@ struct result_source {
 	struct id copy_node; /* serves a copy, if the director knows of one */
 };
 
-/* Returns their number. Later ones override earlier ones. An array itself has none. */
+/* Returns their number, which is at most one for each step: copies are recorded by step.
+ * Later ones override earlier ones. An array itself has none. */
 uint32_t result_sources_list(const struct job *job, struct result_source out[STEPS_MAX]);
 
 #endif
