@@ -209,11 +209,13 @@ static void send_exited(struct keeper *k, const struct slot *slot, struct outbox
 static void send_pid(struct keeper *k, enum keeper_message_type type, const struct slot *slot,
 		     struct outbox *outbox)
 {
-	send_to_agent(k,
-		      &(struct keeper_message){.type = type,
-					       .attempt = slot->attempt,
-					       .running = {.pid = slot->pid}},
-		      outbox);
+	send_to_agent(
+		k,
+		&(struct keeper_message){
+			.type = type,
+			.attempt = slot->attempt,
+			.running = {.pid = slot->pid, .started_wall_us = slot->started_wall_us}},
+		outbox);
 }
 
 static void send_refused(struct keeper *k, struct attempt attempt, const char *reason,

@@ -107,7 +107,8 @@ CODEC_TABLE(follow, keeper_message,
 CODEC_TABLE(running, keeper_message,
 	    FIELD_TYPE,
 	    FIELDS_ATTEMPT(attempt),
-	    FIELD_I32(running.pid));
+	    FIELD_I32(running.pid),
+	    FIELDS_IF_SET(FIELD_U64(running.started_wall_us)));
 
 static bool has_launcher_test(const void *message)
 {

@@ -87,7 +87,8 @@ struct keeper_message {
 		} kill;
 		struct {
 			int32_t pid;
-		} running; /* also for SPAWNED */
+			uint64_t started_wall_us; /* 0 from an older keeper */
+		} running;                        /* also for SPAWNED */
 		struct {
 			uint32_t version;
 			uint64_t started_us; /* CLOCK_BOOTTIME at the keeper's start */

@@ -319,15 +319,17 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 /* --- Start and exit --- */
 
 void attempt_started(struct worker *w, struct spool_entry *entry, int32_t pid,
-		     struct outbox *outbox)
+		     uint64_t started_wall_us, struct outbox *outbox)
 {
 	must(entry->state == SPOOL_ACCEPTED || entry->state == SPOOL_STARTING);
 	bool recovered = entry->state == SPOOL_ACCEPTED;
 
 	entry->state = SPOOL_RUNNING;
 	entry->unstarted = false;
-	/* The keeper reports the start time of a recovered attempt when it exits. */
-	entry->started_wall_us = recovered ? 0 : w->wall_us;
+	entry->started_wall_us = started_wall_us;
+	/* An older keeper reports it only when the attempt exits. */
+	if (started_wall_us == 0 && !recovered)
+		entry->started_wall_us = w->wall_us;
 	/* An assignment file without a status would suggest that the attempt never started. */
 	if (entry->assignment_written && entry->write_token == 0) {
 		outbox_remove_lazy(outbox, spool_path(entry->attempt, "order").s);

@@ -173,7 +173,7 @@ void attempt_refuse(struct worker *w, struct spool_entry *entry, const char *rea
 		    struct outbox *outbox);
 /* Record that the keeper is running the attempt, and report that. */
 void attempt_started(struct worker *w, struct spool_entry *entry, int32_t pid,
-		     struct outbox *outbox);
+		     uint64_t started_wall_us, struct outbox *outbox);
 /* Read the output tails, then report the result. The caller has set the result fields. */
 void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
 /* Empty the private workdir of an attempt that is no longer running. */

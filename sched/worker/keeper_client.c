@@ -344,7 +344,8 @@ static void handle_running(struct worker *w, const struct keeper_message *messag
 		entry->listed = true;
 		entry->in_keeper = true;
 		if (entry->state != SPOOL_RUNNING)
-			attempt_started(w, entry, message->running.pid, outbox);
+			attempt_started(w, entry, message->running.pid,
+					message->running.started_wall_us, outbox);
 		return;
 	}
 	w->stray_count++;
@@ -540,7 +541,8 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 		break;
 	case KEEPER_SPAWNED:
 		if (entry != NULL && entry->state == SPOOL_STARTING)
-			attempt_started(w, entry, message.running.pid, outbox);
+			attempt_started(w, entry, message.running.pid,
+					message.running.started_wall_us, outbox);
 		break;
 	case KEEPER_REFUSED:
 		if (entry != NULL && entry->state == SPOOL_STARTING)

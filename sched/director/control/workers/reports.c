@@ -86,8 +86,8 @@ static void record_drained(struct director *d, struct job_entry *entry,
 	job_attempts_ack_on_commit(txn_stage_job(d, entry, &job), report->attempt, peer);
 }
 
-/* A restarted agent reports no time. Unless this director has heard it before, the assignment's
- * time stands in until the attempt ends. */
+/* A restarted agent with a keeper before 0.4.0 reports no time. Unless this director has heard it
+ * before, the assignment's time stands in until the attempt ends. */
 static void record_start(struct job_entry *entry, const struct attempt_report *report)
 {
 	if (report->started_wall_us != 0)
