@@ -45,11 +45,13 @@ struct job_row {
 /* --- Commands and names --- */
 
 /* A row repeats a command and must fit a frame, so a large job shows only the first arguments, and
- * then one that counts the others. The result may borrow from `storage`, which the caller frees. */
-static struct bytes shown_command(const struct job *job, uint32_t step, struct buffer *storage)
+ * then one that counts the others. The job has `rows` rows in this listing. The result may borrow
+ * from `storage`, which the caller frees. */
+static struct bytes shown_command(const struct job *job, uint32_t step, uint32_t rows,
+				  struct buffer *storage)
 {
 	const struct bytes command = job_spec_step(&job->spec, step).command;
-	const size_t budget = JOB_TEXT_MAX / job_spec_step_count(&job->spec);
+	const size_t budget = JOB_TEXT_MAX / rows;
 	char note[48];
 	struct unpack u;
 	struct pack p;
@@ -81,10 +83,10 @@ static struct bytes shown_command(const struct job *job, uint32_t step, struct b
 }
 
 static struct listing_cell command_cell(struct buffer *scratch, const struct job *job,
-					uint32_t step, bool as_list)
+					uint32_t step, uint32_t rows, bool as_list)
 {
 	struct buffer storage;
-	const struct bytes command = shown_command(job, step, &storage);
+	const struct bytes command = shown_command(job, step, rows, &storage);
 	const struct listing_cell cell = as_list ? cell_strings(scratch, command)
 						 : cell_append_strings(scratch, " ", command);
 
@@ -99,7 +101,7 @@ struct listing_cell job_rows_name(struct buffer *scratch, const struct job *job)
 				  bytes_split(bytes_str(job->spec.exec_options.image.reference),
 					      '@', &(struct bytes){0}));
 	return job->spec.name[0] ? cell_text(scratch, job->spec.name)
-				 : command_cell(scratch, job, 0, false);
+				 : command_cell(scratch, job, 0, 1, false);
 }
 
 /* A client that gets the JSON columns shortens the command itself, and only in tables. */
@@ -392,7 +394,7 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 	case JOB_COLUMN_NAME:
 		return cell_optional_text(scratch, spec->name);
 	case JOB_COLUMN_COMMAND:
-		return command_cell(scratch, job, job->step, true);
+		return command_cell(scratch, job, job->step, 1, true);
 	case JOB_COLUMN_OWNER:
 		return cell_optional_text(scratch, job->owner);
 	case JOB_COLUMN_UID:
@@ -529,7 +531,7 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 	case JOB_COLUMN_STEP_TEXT:
 		return step_text(scratch, job);
 	case JOB_COLUMN_COMMAND_TEXT:
-		return command_cell(scratch, job, job->step, false);
+		return command_cell(scratch, job, job->step, 1, false);
 	case JOB_COLUMN_TIMEOUT:
 		return cell_if(spec->timeout_ms != 0, cell_duration(0, spec->timeout_ms * 1000));
 	case JOB_COLUMN_FAILED_TEXT:
@@ -585,7 +587,8 @@ static struct listing_cell step_cell(struct buffer *scratch, const void *context
 		return cell_text(scratch, row->is_current ? job_state_name(row->job->state)
 							  : step_state_name(result->state));
 	case STEP_COLUMN_COMMAND:
-		return command_cell(scratch, row->job, row->index, true);
+		return command_cell(scratch, row->job, row->index,
+				    job_spec_step_count(&row->job->spec), true);
 	case STEP_COLUMN_WORKER:
 		return worker_name(scratch, row->d, result->worker);
 	case STEP_COLUMN_WORKER_ID:
@@ -599,7 +602,8 @@ static struct listing_cell step_cell(struct buffer *scratch, const void *context
 		return cell_if(has_ended && result->started_us,
 			       cell_duration(result->started_us, result->ended_us));
 	case STEP_COLUMN_COMMAND_TEXT:
-		return command_cell(scratch, row->job, row->index, false);
+		return command_cell(scratch, row->job, row->index,
+				    job_spec_step_count(&row->job->spec), false);
 	case STEP_COLUMN_STARTED:
 		return cell_time(result->started_us);
 	case STEP_COLUMN_ENDED:
