@@ -13,10 +13,12 @@ void image_assignment_complete(const struct director *d, const struct job *job,
 
 	snprintf(options->image.owner, sizeof(options->image.owner), "%s",
 		 OWNER_OF(d->map, job).key);
-	options->image.uses_job_directory = job->spec.directory[0] || job_has_shared_workdir(job) ||
-					    options->files.upload.size > 0 ||
-					    options->files.inputs.text.len > 0 ||
-					    options->files.download.len > 0;
+	const bool has_steps = job_has_shared_workdir(job) && !job_spec_is_gang(&job->spec);
+
+	options->image.uses_job_directory =
+		job->spec.directory[0] || has_steps || job->spec.checkpoint[0] ||
+		options->files.upload.size > 0 || options->files.inputs.text.len > 0 ||
+		options->files.download.len > 0;
 	if (!job_image_is_unpinned(&options->image))
 		return;
 	/* Whatever creates a shared workdir has to unpack the files. */

@@ -77,8 +77,6 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 	assignment->options.image.outer_words = 0;
 	if (assignment->options.image.reference[0])
 		image_assignment_complete(d, job, assignment);
-	if (assignment->options.image.reference[0] && job->spec.checkpoint[0])
-		assignment->options.image.uses_job_directory = true;
 }
 
 /* The assignment borrows from `paths`. */
