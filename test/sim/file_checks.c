@@ -22,12 +22,14 @@
 #define FILE_MAX (UINT64_C(1) << 30)
 /* Longer than any fault delays a commit. */
 #define COMMIT_MAX_US UINT64_C(180000000)
+#define RECENT_TERMS  256u
 
 struct file_checks {
 	struct id *jobs;
 	uint32_t job_count, job_capacity;
-	struct id *first_ids;       /* of the hosts; one that differs has lost its disk */
-	uint64_t degraded_until_us; /* a director that saw no other scheduler may still commit */
+	struct id *first_ids; /* of the hosts; one that differs has lost its disk */
+	/* By term: its director saw no other scheduler, and may still commit what it accepted then. */
+	uint64_t degraded_until_us[RECENT_TERMS];
 	struct buffer file;
 };
 
@@ -260,15 +262,16 @@ void file_checks_observe_step(struct sim *s, const struct host *h)
 
 	if (n->lifecycle.is_director && load_offered(s) > 0 &&
 	    swim_count(n->views[VIEW_ALL], ROLE_SCHEDULER, 0) < 2)
-		s->file_checks->degraded_until_us = s->now_us + COMMIT_MAX_US;
+		s->file_checks->degraded_until_us[n->lifecycle.epoch.term % RECENT_TERMS] =
+			s->now_us + COMMIT_MAX_US;
 }
 
-static void check_new_job(struct sim *s, const struct job *job)
+static void check_new_job(struct sim *s, uint64_t term, const struct job *job)
 {
 	static const char invariant[] = "13: accepted input is on two schedulers";
 	struct file_checks *checks = s->file_checks;
 	const struct job_files *files = &job->spec.exec_options.files;
-	const uint32_t copies = s->now_us < checks->degraded_until_us ? 1 : 2;
+	const uint32_t copies = s->now_us < checks->degraded_until_us[term % RECENT_TERMS] ? 1 : 2;
 
 	GROW(checks->jobs, checks->job_capacity, checks->job_count + 1, 64);
 	checks->jobs[checks->job_count++] = job->id;
@@ -333,7 +336,8 @@ static void check_copy(struct sim *s, const struct kv *state, const struct resul
 			  id_text(copy->attempt.job).s, copy_state_reason(copy->state));
 }
 
-void file_checks_record(struct sim *s, const struct kv *state, struct bytes key, struct bytes value)
+void file_checks_record(struct sim *s, uint64_t term, const struct kv *state, struct bytes key,
+			struct bytes value)
 {
 	struct bytes name;
 	struct result_copy copy;
@@ -347,7 +351,7 @@ void file_checks_record(struct sim *s, const struct kv *state, struct bytes key,
 	if (!job_files_any(&after.spec.exec_options.files) && !after.spec.checkpoint[0])
 		return;
 	if (!truth_job(s, after.id, &before)) {
-		check_new_job(s, &after);
+		check_new_job(s, term, &after);
 		return;
 	}
 	if (job_inputs_are_pending(&before.spec.exec_options.files.inputs) &&

@@ -13,7 +13,7 @@ void file_checks_close(struct sim *s);
 /* Call after a host's step, before the batches that it applied are checked. */
 void file_checks_observe_step(struct sim *s, const struct host *h);
 /* A committed batch is about to put `key` into `state`. */
-void file_checks_record(struct sim *s, const struct kv *state, struct bytes key,
+void file_checks_record(struct sim *s, uint64_t term, const struct kv *state, struct bytes key,
 			struct bytes value);
 /* Check what a new process gets, and create its empty archives. */
 void file_checks_spawn(struct sim *s, struct host *h, struct attempt attempt,

@@ -557,7 +557,8 @@ static void check_and_apply(struct sim *s, struct host *h, struct bytes batch)
 		check_record(s, key, value, drop);
 		owners_record(s, key, value, drop);
 		if (s->file_checks && !drop)
-			file_checks_record(s, s->truth->map, key, value);
+			file_checks_record(s, s->truth->at[s->truth->count - 1].term, s->truth->map,
+					   key, value);
 		clocks_observe(s->truth->map, key, value, drop);
 		if (state_key_kind(key, &name) == STATE_FIRED)
 			calendar_committed(s, h, name, value);

@@ -74,6 +74,14 @@ class Meeting:
         self.disrupted.wait()
 
 
+def requeue(case):
+    """It is refused while the director cannot reach the job's worker."""
+    pool = case.job["account"]
+    with case.site.reachable[pool], case.site.stable:
+        case.site.wait_for_workers(case.site.pools[pool])
+        case.act("requeue", case.held_index)
+
+
 def finish(case):
     """Do what the job's ending needs besides a disruption."""
     match case.job["ending"]:
@@ -90,7 +98,7 @@ def finish(case):
             case.act("requeue", case.held_index, status=409)
             case.release(0, 0)
         case "requeue":
-            case.act("requeue", case.held_index)
+            requeue(case)
         case "success" | "agent" | "director":
             for rank in model.script_ranks(case.job):
                 case.release(rank, 0)

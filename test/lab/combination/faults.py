@@ -28,6 +28,7 @@ class Faults:
 
     def __init__(self, site, rng):
         self.site, self.rng = site, rng
+        self.schedulers = site.schedulers  # those that faults may strike
         self.counts = collections.Counter()
         self.thread = ThreadPoolExecutor(1)
 
@@ -44,7 +45,7 @@ class Faults:
         while not self.stopping.wait(self.rng.uniform(1, 8)):
             if self.rng.random() < 0.5:
                 with site.stable:
-                    self.strike(self.rng.choice(site.schedulers))
+                    self.strike(self.rng.choice(self.schedulers))
                     site.wait_for_standby()
             else:
                 pool = self.rng.choice(list(site.pools))

@@ -42,7 +42,8 @@ def check_running(case):
     """Returns the job's start time."""
     def started():
         record = case.record(case.held_index)
-        return record if record["started_at"] and record["state"] == "executing" else None
+        is_running = record["state"] == "executing" and not record["unreachable"]
+        return record if is_running and record["started_at"] else None
 
     try:
         record = until("a start time", started, SOON_S)
@@ -172,7 +173,8 @@ def check_results(case, index, attempts):
             files = {entry.name: archive.extractfile(entry).read().decode() for entry in archive if entry.isfile()}
     warnings = files.pop("witan-warnings.json", "")
     if not all(attempts[key].saves_results for key in latest):
-        case.require(response.status != 200 or "missing" in warnings, "the download does not report missing results")
+        case.require(response.status in (404, 410) or "missing" in warnings,
+                     f"the download does not report missing results: {response.status} {response.data!r:.200}")
         return
     if not case.require(response.status == 200, f"no results: {response.data}"):
         return
