@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -13,6 +14,8 @@
 #include "core/proto/rpc.h"
 #include "sched/keeper/os/procfs.h"
 #include "sched/proto/session_spec.h"
+
+#define PIDS_PER_TICK_MAX 16384
 
 /* The programs that wrap a job's command. An upgrade may have appended " (deleted)". */
 static bool is_helper(pid_t pid)
@@ -79,21 +82,36 @@ static void mark_job(struct procfs_snapshot *processes, pid_t leader)
 			p->mark = NULL;
 }
 
-/* Parents first: a script that saw its child end would go on, or exit without its signal. Process
- * ids have that order from the leader's on, also after they have wrapped around. */
-static void signal_all(struct procfs_snapshot *processes, pid_t leader, int number)
+/* Oldest first. Within one tick, ids that lie far apart have wrapped around. */
+static int compare_ages(const void *a, const void *b)
 {
-	uint32_t first = 0;
+	const struct procfs_process *left = a, *right = b;
+	const int difference = left->pid - right->pid;
+
+	if (left->start_ticks != right->start_ticks)
+		return left->start_ticks < right->start_ticks ? -1 : 1;
+	return abs(difference) > PIDS_PER_TICK_MAX ? -difference : difference;
+}
+
+/* Parents first: a script that saw its child end would go on, or exit without its signal. Returns
+ * why the command did not get it, or NULL. */
+static const char *signal_all(struct procfs_snapshot *processes, pid_t leader, pid_t command,
+			      int number)
+{
+	const char *error = NULL;
 
 	mark_job(processes, leader);
-	while (first < processes->count && processes->items[first].pid < leader)
-		first++;
+	if (processes->count > 1)
+		qsort(processes->items, processes->count, sizeof(*processes->items), compare_ages);
 	for (uint32_t i = 0; i < processes->count; i++) {
-		const struct procfs_process *p = &processes->items[(first + i) % processes->count];
+		const struct procfs_process *p = &processes->items[i];
 
-		if (p->mark)
-			(void)kill(p->pid, number);
+		if (!p->mark || kill(p->pid, number) == 0)
+			continue;
+		if (p->pid == command && errno != ESRCH)
+			error = strerror(errno);
 	}
+	return error;
 }
 
 int job_signal_send(pid_t leader, char **argv)
@@ -111,7 +129,7 @@ int job_signal_send(pid_t leader, char **argv)
 	else if (command <= 0)
 		error = "the job's command is not running yet";
 	else if (argv[1])
-		signal_all(&processes, leader, signal_name_number(position));
+		error = signal_all(&processes, leader, command, signal_name_number(position));
 	else if (kill(command, signal_name_number(position)) != 0)
 		error = strerror(errno);
 	procfs_snapshot_fini(&processes);
