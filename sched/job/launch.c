@@ -80,8 +80,7 @@ static_assert(sizeof(((struct job_spec *)0)->stdout_path) / 2 * ID_TEXT_LEN <= O
 static bool expand(const char *pattern, const struct job *job, uint32_t number,
 		   struct output_path *out)
 {
-	const bool is_rank = job_spec_is_gang(&job->spec) && !job_is_element(job);
-	const uint32_t index = is_rank ? job->step : job->array_index;
+	const uint32_t index = job_spec_is_gang(&job->spec) ? job->step : job->array_index;
 	size_t len = 0;
 
 	for (; *pattern; pattern++) {

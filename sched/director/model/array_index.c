@@ -178,6 +178,9 @@ void array_index_list_changed(struct array_index *index, struct array_state *arr
 
 /* --- array state --- */
 
+/* About what a task's result and its entry in the attempt history add to an element's record. */
+#define BYTES_PER_TASK 100u
+
 /* A new director may have loaded ended elements before their array. */
 static void update_retention(struct array_index *index, struct array_state *array,
 			     const struct job_spec *spec)
@@ -187,6 +190,8 @@ static void update_retention(struct array_index *index, struct array_state *arra
 	for (enum element_outcome outcome = 0; outcome < ELEMENT_OUTCOME_COUNT; outcome++)
 		sync_history(index, array, outcome, array->ended[outcome].count, 0);
 	array->spec_size = job_spec_size(spec) - spec->array.runs.len - spec->dependencies.len;
+	if (job_spec_is_gang(spec))
+		array->spec_size += (size_t)job_spec_task_count(spec) * BYTES_PER_TASK;
 	array->keeps_elements = spec->keep || spec->exec_options.files.download.len > 0;
 	for (enum element_outcome outcome = 0; outcome < ELEMENT_OUTCOME_COUNT; outcome++)
 		sync_history(index, array, outcome, 0, array->ended[outcome].count);
