@@ -91,7 +91,8 @@ CODEC_TABLE(result_source, result_source,
 	    FIELD_ID(worker),
 	    FIELD_BOOL(succeeded),
 	    FIELDS_OPTIONAL(FIELD_U32(index)),
-	    FIELDS_IF_SET(FIELD_ID(copy_node)));
+	    FIELDS_IF_SET(FIELD_ID(copy_node)),
+	    FIELDS_IF_SET(FIELD_BOOL(was_lost)));
 
 CODEC(results_page,
       FIELD_ID(job),

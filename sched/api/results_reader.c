@@ -222,6 +222,10 @@ struct results_text results_reader_failure(const struct results_reader *reader, 
 			 id_text(source->attempt.job).s,
 			 spool_path(source->attempt, RESULTS_FILE).s, reader->offset, (int)why.len,
 			 why.len > 0 ? (const char *)why.data : "");
+	else if (source->was_lost && reader->offset == 0)
+		snprintf(text.s, sizeof(text.s),
+			 "cannot download the files of job %.8s, step %u: its attempt was lost",
+			 id_text(source->attempt.job).s, source->attempt.step + 1);
 	else
 		snprintf(text.s, sizeof(text.s),
 			 "cannot download the files of job %.8s from worker %.8s: %.*s",

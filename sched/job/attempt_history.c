@@ -57,19 +57,30 @@ uint32_t attempt_history_list(struct bytes history, struct past_attempt out[ATTE
 	return unpack_attempts(&u, out);
 }
 
+/* The oldest, but the other tasks of a multi-node job must not push out those that were lost. */
+static uint32_t find_expendable(const struct past_attempt *attempts, uint32_t latest_number)
+{
+	for (uint32_t i = 0; i < ATTEMPT_HISTORY_MAX; i++)
+		if (attempts[i].number != latest_number || !attempt_was_interrupted(&attempts[i]))
+			return i;
+	return 0;
+}
+
 struct bytes attempt_history_append(struct bytes history, const struct past_attempt *attempt,
 				    struct buffer *scratch)
 {
 	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
 	const uint32_t count = attempt_history_list(history, attempts);
-	const uint32_t first = count == ATTEMPT_HISTORY_MAX ? 1 : 0;
+	const bool is_full = count == ATTEMPT_HISTORY_MAX;
+	const uint32_t dropped = is_full ? find_expendable(attempts, attempt->number) : count;
 	struct pack p;
 
 	buffer_clear(scratch);
 	pack_init(&p, scratch);
-	pack_array(&p, count - first + 1);
-	for (uint32_t i = first; i < count; i++)
-		codec_pack(&p, past_attempt_table(), &attempts[i]);
+	pack_array(&p, is_full ? count : count + 1);
+	for (uint32_t i = 0; i < count; i++)
+		if (i != dropped)
+			codec_pack(&p, past_attempt_table(), &attempts[i]);
 	codec_pack(&p, past_attempt_table(), attempt);
 	must(pack_err(&p) == OK);
 	return buffer_bytes(scratch);

@@ -420,8 +420,7 @@ uint64_t job_started_us(const struct job *job)
 
 	/* The tasks of a multi-node job share a number. */
 	for (uint32_t i = count; i > 0 && attempts[i - 1].number == attempts[count - 1].number; i--)
-		if (attempts[i - 1].cause == ATTEMPT_LOST ||
-		    attempts[i - 1].cause == ATTEMPT_DRAINED)
+		if (attempt_was_interrupted(&attempts[i - 1]))
 			return attempts[i - 1].started_us;
 	return job->started_us;
 }

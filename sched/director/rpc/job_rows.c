@@ -639,7 +639,7 @@ void job_rows_add_step(const struct director *d, struct listing_builder *listing
 		result = (struct step_result){.state = job->exit_code == 0 ? STEP_SUCCEEDED
 									   : STEP_FAILED,
 					      .exit_code = job->exit_code,
-					      .started_us = job->started_us,
+					      .started_us = job_started_us(job),
 					      .ended_us = job->ended_us,
 					      .out_size = job->out_size,
 					      .err_size = job->err_size};

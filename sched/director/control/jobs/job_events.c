@@ -36,9 +36,9 @@ static struct past_attempt last_attempt(const struct job *job)
 
 static bool last_attempt_was_interrupted(const struct job *job)
 {
-	const enum attempt_cause cause = last_attempt(job).cause;
+	const struct past_attempt last = last_attempt(job);
 
-	return cause == ATTEMPT_LOST || cause == ATTEMPT_DRAINED;
+	return attempt_was_interrupted(&last);
 }
 
 /* Whether a task of a multi-node job fails or is lost with this change. If a worker only refuses
