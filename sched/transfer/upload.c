@@ -172,8 +172,10 @@ static void fail_upload(struct transfer *t, struct upload *upload, struct outbox
 	const enum blob_state state = upload->writer->state;
 	char error[RPC_ERROR_MAX];
 
-	if (state == BLOB_DISK_FAILED)
+	if (state == BLOB_DISK_FAILED) {
 		t->disk_failed_until_us = t->now_us + DISK_FAILED_US;
+		t->turn_again = true; /* waiting copies may now go to the other schedulers */
+	}
 	const bool can_move =
 		state == BLOB_DISK_FAILED && !upload->is_last_resort && schedulers_store_instead(t);
 
