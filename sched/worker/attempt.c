@@ -546,6 +546,7 @@ void attempt_handle_read(struct worker *w, const struct event *event, struct out
 		}
 		if (entry->state == SPOOL_CLOSING && entry->results_token == event->read.token) {
 			entry->results_token = 0;
+			unfetched_keep_order(&w->spool, entry, w->wall_us);
 			unfetched_admit(&w->spool, entry, event->read.body, w->spool_max, w->name,
 					outbox);
 			finish_if_tails_read(w, entry, outbox);

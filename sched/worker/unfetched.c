@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 #include "sched/proto/held_results.h"
@@ -64,6 +65,36 @@ static void release_superseded(struct spool *s, const struct spool_entry *entry,
 		if (supersedes(entry, other->attempt, other->results, other->ended_wall_us))
 			release_queued(s, i, outbox);
 	}
+}
+
+struct ended_step {
+	struct spool_entry *entry;
+	uint64_t wall_us;
+};
+
+static bool move_behind(void *context, struct attempt other, uint64_t ended_wall_us,
+			struct unfetched_results *results)
+{
+	const struct ended_step *step = context;
+	struct spool_entry *entry = step->entry;
+
+	if (ended_wall_us <= step->wall_us || ended_wall_us < entry->ended_wall_us)
+		return true;
+	/* Steps in sequence share a number, and their order needs no clock. */
+	if (results->shared && id_equal(other.job, entry->attempt.job) &&
+	    other.number != entry->attempt.number) {
+		entry->started_wall_us +=
+			ended_wall_us + 1 - max_u64(entry->started_wall_us, entry->ended_wall_us);
+		entry->ended_wall_us = ended_wall_us + 1;
+	}
+	return true;
+}
+
+void unfetched_keep_order(const struct spool *s, struct spool_entry *entry, uint64_t wall_us)
+{
+	/* If this one also lies ahead, both ended before the clock was set back. */
+	if (entry->results.shared && entry->ended_wall_us <= wall_us)
+		unfetched_for_each(s, move_behind, &(struct ended_step){entry, wall_us});
 }
 
 uint32_t unfetched_hash_owner(const char *name)

@@ -30,4 +30,8 @@ void unfetched_for_each(const struct spool *s, unfetched_visitor *visit, void *c
 /* Returns the disk usage of the unfetched attempts. Appends their job ids to `jobs`. */
 uint64_t unfetched_list(const struct spool *s, struct buffer *jobs);
 
+/* Of the parallel steps in one directory, the one with the latest end time has the job's results. If
+ * the clock was set back since another ended, move the times of `entry` behind that one's. */
+void unfetched_keep_order(const struct spool *s, struct spool_entry *entry, uint64_t wall_us);
+
 #endif

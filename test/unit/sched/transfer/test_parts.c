@@ -8,6 +8,7 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#include "core/base/must.h"
 #include "sched/job/codec.h"
 #include "sched/job/state_key.h"
 #include "sched/job/submit_request.h"
@@ -53,6 +54,7 @@ static void execute_on_disk(const struct effect *effect)
 
 	if (effect->kind == EFFECT_APPEND) {
 		file = find_file("");
+		must(file);
 		snprintf(file->name, sizeof(file->name), "%s", effect->disk.file);
 		file->len = effect->disk.body.len;
 		memcpy(file->data, effect->disk.body.data, file->len);

@@ -38,10 +38,38 @@ static void kept_results_survive_pressure_and_their_first_expiry(void **state)
 	outbox_close(outbox);
 }
 
+/* A parallel step of 10 µs has ended at 500, and its sibling is known to have ended at 900. */
+static uint64_t end_time_at(uint64_t wall_us)
+{
+	struct spool_entry entry = {.attempt = {.job = {{1}}, .step = 1, .number = 2},
+				    .results.shared = true,
+				    .started_wall_us = 490,
+				    .ended_wall_us = 500};
+	struct spool s;
+
+	spool_init(&s);
+	retained_outputs_add(&s.unfetched,
+			     &(struct retained_output){.attempt = {.job = {{1}}, .number = 1},
+						       .ended_wall_us = 900,
+						       .results = {.end = END, .shared = true}});
+	unfetched_keep_order(&s, &entry, wall_us);
+	spool_fini(&s);
+	assert_int_equal(entry.ended_wall_us - entry.started_wall_us, 10);
+	return entry.ended_wall_us;
+}
+
+static void step_that_ends_after_the_clock_was_set_back_is_the_last(void **state)
+{
+	(void)state;
+	assert_int_equal(end_time_at(501), 901);
+	assert_int_equal(end_time_at(1000), 500); /* it was only reaped late */
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(kept_results_survive_pressure_and_their_first_expiry)};
+		cmocka_unit_test(kept_results_survive_pressure_and_their_first_expiry),
+		cmocka_unit_test(step_that_ends_after_the_clock_was_set_back_is_the_last)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
