@@ -246,11 +246,11 @@ check: writable
 	@test/check $(CHECK)
 
 check-ci: writable
-	@DEPS=$(DEPS) test/need build check lint lab vm
+	@DEPS=$(DEPS) test/need build check lint lab vm deb cross
 	@test/check ci $(CHECK)
 
 check-all: writable
-	@DEPS=$(DEPS) test/need build check lint lab vm cross
+	@DEPS=$(DEPS) test/need build check lint lab vm deb cross
 	@$(if $(CHECK),test/check all $(CHECK),test/shard $(SHARD))
 
 vm: writable

@@ -74,11 +74,11 @@ class Runners(unittest.TestCase):
         self.script("lab/late", "seq 100; echo ok late")
         self.assertIn("early: the cause", self.run_script("lab/all", "witan").stdout.splitlines()[-4:])
 
-    def test_shards_cover_every_part_but_the_shortened_one_of_ci(self):
+    def test_shards_cover_every_part_but_the_shortened_ones_of_ci(self):
         parts = set(re.findall(r"(?m)^\t+part (\S+)", (TESTS / "check").read_text()))
         rows = [line.split() for line in (TESTS / "shards").read_text().splitlines() if not line.startswith("#")]
         self.assertEqual({word for row in rows for word in row[2:] if "=" not in word},
-                         parts - {"tsan-build"})
+                         parts - {"tsan-build", "arm64-build", "swim-build", "deb-build"})
 
     def test_failed_shard_fails_the_run_and_the_others_still_run(self):
         (self.root / "test/shards").write_text("vm 2 VM=12 vm\n")
