@@ -122,7 +122,7 @@ const char *launch_check_spec(const struct job_spec *spec)
 			       "arguments";
 	}
 	if (spec->warn_before_ms > 0 && job_spec_warned_step_count(spec) == 0)
-		return "`warn_before` needs a longer timeout";
+		return "`warn_before` needs a longer timeout, from the job or its owner's limits";
 	return NULL;
 }
 

@@ -53,6 +53,11 @@ static void limit_cleanup(int status, struct timeval limit)
 	setitimer(ITIMER_REAL, &(struct itimerval){.it_value = limit}, NULL);
 }
 
+static bool was_ended_by_warning(struct command_end end)
+{
+	return end.cause == STOP_WARNED && WIFSIGNALED(end.status);
+}
+
 /* A process that writes the checkpoint or the results may outlast the command, such as a shell. */
 static void await_descendants(const struct job_plan *plan, const struct file_steps *files,
 			      struct command_end end)
@@ -60,7 +65,7 @@ static void await_descendants(const struct job_plan *plan, const struct file_ste
 	if (!descendants_remain())
 		return;
 	/* A command without a handler has not passed its warning on. */
-	if (end.cause == STOP_WARNED && WIFSIGNALED(end.status))
+	if (was_ended_by_warning(end))
 		descendants_signal(plan->warn_signal);
 	if (files && plan->files.download.len > 0) /* in case one of them stays until SIGKILL */
 		(void)files->save_results(false);
@@ -79,7 +84,9 @@ static int finish(const struct job_plan *plan, const struct file_steps *files,
 {
 	const bool saves_checkpoint = plan->files.checkpoint && end.cause != STOP_EXITED;
 
-	if (saves_checkpoint || end.cause == STOP_TERMINATED)
+	if (was_ended_by_warning(end))
+		report("the warning before the timeout has ended the command");
+	if (saves_checkpoint || end.cause == STOP_TERMINATED || was_ended_by_warning(end))
 		await_descendants(plan, files, end);
 	/* The keeper would kill them next, but they must not see their root disappear. */
 	if (plan->image.reference)

@@ -18,7 +18,9 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/placement/gang_fit.h"
 #include "sched/director/rpc/handlers.h"
+#include "sched/director/rpc/submit_inputs.h"
 #include "sched/director/rpc/worker_listing.h"
+#include "sched/job/launch.h"
 
 /* Room to name one parallel step with its worker, and to count the rest. */
 #define STEP_TEXT_MAX (STEP_LABEL_MAX + NAME_MAX_LEN + 64u)
@@ -65,6 +67,12 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 		refusal = limit_checks_spec(d, owner_of_caller(d->map, &reply->caller),
 					    &submit.spec, reason);
 	}
+	if (!refusal) { /* the job now has its owner's default timeout */
+		code = EXIT_USAGE;
+		refusal = launch_check_spec(&submit.spec);
+	}
+	if (!refusal)
+		refusal = submit_inputs_check_replicate(&submit.spec);
 	if (!refusal && announce_awaits_any_worker(d)) { /* `witan exec` would leave them out */
 		code = EXIT_NO_DIRECTOR;
 		refusal = ERROR_WORKERS_AWAITED;

@@ -28,6 +28,13 @@ static bool append_input(struct buffer *text, struct id job, struct bytes path)
 	       buffer_append(text, path) == OK && buffer_append(text, BYTES("\n")) == OK;
 }
 
+const char *submit_inputs_check_replicate(const struct job_spec *spec)
+{
+	if (spec->replicate && spec->exec_options.files.download.len == 0)
+		return "there is nothing to replicate; add --download PATH";
+	return NULL;
+}
+
 bool submit_inputs_resolve(struct director *d, struct job_spec *spec, struct buffer *text,
 			   const struct reply_target *reply, struct outbox *outbox)
 {
@@ -37,9 +44,8 @@ bool submit_inputs_resolve(struct director *d, struct job_spec *spec, struct buf
 	uint64_t count = 0;
 	struct job job;
 
-	if (spec->replicate && files->download.len == 0)
-		snprintf(error, sizeof(error),
-			 "there is nothing to replicate; add --download PATH");
+	if (submit_inputs_check_replicate(spec))
+		snprintf(error, sizeof(error), "%s", submit_inputs_check_replicate(spec));
 	for (struct job_input input; !error[0] && job_inputs_next(&rest, &input);) {
 		const struct job_entry *entry = job_lookup(d, input.job, reply, outbox);
 

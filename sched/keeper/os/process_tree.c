@@ -143,11 +143,17 @@ void process_trees_mark(struct process_tree *const *trees, uint32_t count,
 	procfs_spread_marks(processes);
 }
 
+void process_signal(int32_t target, int signal)
+{
+	if (kill(target, signal) == 0 && signal == SIGTERM)
+		kill(target, SIGCONT);
+}
+
 void process_signal_outside_group(int32_t pid, int32_t leader, int signal)
 {
 	const pid_t group = getpgid(pid);
 
 	if (group == leader)
 		return;
-	kill(signal == SIGKILL && group == pid ? -pid : pid, signal);
+	process_signal(signal == SIGKILL && group == pid ? -pid : pid, signal);
 }

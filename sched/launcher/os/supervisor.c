@@ -130,7 +130,7 @@ static void signal_other_groups(struct job *job, int signal)
 static void terminate(struct job *job)
 {
 	job->terminating = true;
-	kill(-job->leader, SIGTERM);
+	process_signal(-job->leader, SIGTERM);
 	signal_other_groups(job, SIGTERM);
 }
 
