@@ -149,13 +149,19 @@ static void switch_to_attempt(struct follower *f, uint32_t step, const struct st
 	restart_merge(f);
 }
 
+static bool wants_earlier_attempt(const struct follower *f)
+{
+	return f->options->attempt > 0 &&
+	       f->options->attempt != job_status_last_attempt(&f->status, f->step).attempt;
+}
+
 /* Handle --attempt for a superseded attempt, which may have run on another worker. Returns false if
  * no such attempt was requested. */
 static bool select_earlier_attempt(struct follower *f)
 {
 	struct step_result result = job_status_last_attempt(&f->status, f->step);
 
-	if (f->options->attempt == 0 || f->options->attempt == result.attempt)
+	if (!wants_earlier_attempt(f))
 		return false;
 	result.attempt = f->options->attempt;
 	if (f->attempt == 0) {
@@ -334,6 +340,9 @@ static void handle_status(struct follower *f, const struct rpc_response *respons
 		f->step_not_found = !job_status_find_step(&f->status, f->options->step, &f->step);
 	else if (first && (f->options->tail || f->options->attempt > 0))
 		f->step = job_status_last_started_step(&f->status);
+	/* advance() searches for it. Here that would overwrite the other followers' response. */
+	if (wants_earlier_attempt(f))
+		return;
 	select_attempt(f);
 	if (!f->idle && tails_suffice(f)) {
 		print_tail(f, STREAM_OUT);

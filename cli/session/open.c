@@ -58,7 +58,8 @@ static int locate(struct client *c, const char *job, const char *step_name,
 	if (step_name && !job_status_find_step(&status, step_name, &step))
 		return fail(EXIT_USAGE, "the job has no step `%s`", step_name);
 	if (!step_name && status.parallel_steps.len > 0)
-		return fail(EXIT_USAGE, "the job has parallel steps; choose one with --step");
+		return fail(EXIT_USAGE,
+			    "the job has several tasks or parallel steps; choose one with --step");
 	if (session_locate_step(&status, step, address))
 		return EXIT_OK;
 	return step_name ? fail(EXIT_ERROR, "step `%s` is not running", step_name)

@@ -133,8 +133,14 @@ static void open_next_attempt(struct reader *r)
 	uint32_t step = r->at.step;
 	struct parallel_step parallel;
 
-	if (value_has(r->call->input, "attempt"))
+	if (value_has(r->call->input, "attempt")) {
+		if (r->status.is_gang && !one_step && step + 1 < r->status.step_count)
+			open_attempt(r,
+				     (struct output_position){.step = step + 1,
+							      .attempt = r->at.attempt},
+				     false);
 		return;
+	}
 	if (!one_step && r->status.step < step && !job_state_is_ended(r->status.state) &&
 	    !parallel_steps_find(r->status.parallel_steps, step, &parallel))
 		step = r->status.step; /* the job restarted at an earlier step */
@@ -430,6 +436,8 @@ static bool find_attempt_step(const struct job_status *status, uint32_t attempt,
 	uint32_t nearest = UINT32_MAX;
 
 	*step = status->step;
+	if (status->is_gang) /* all tasks share the number */
+		return attempt <= status->attempt;
 	for (uint32_t i = 0; i < status->step_count; i++) {
 		const uint32_t last = job_status_last_attempt(status, i).attempt;
 
