@@ -81,7 +81,7 @@ MUST_USE enum err generation_decode(struct bytes packed, struct generation *out)
 
 /* A description for operators: number, id, and when and where it was confirmed. */
 struct generation_text {
-	char s[192];
+	char s[224];
 };
 struct generation_text generation_text(const struct generation *gen);
 
