@@ -107,6 +107,8 @@ void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
 	struct parallel_step tasks[STEPS_MAX];
 	const bool was_lost = view->losses.count > job->losses.count;
 	const bool is_interrupted = job->state == JOB_CANCELLING || job->state == JOB_ABORTING;
+	const bool has_timed_out =
+		job->state == JOB_FAILING && strcmp(job->reason, END_TEXT_TIMEOUT) == 0;
 
 	must(view->is_step_view && !job_state_is_assigned(view->state));
 	parallel_steps_list(job, tasks);
@@ -134,7 +136,7 @@ void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
 	} else if (job->state == JOB_FAILING && job->reason[0] == '\0' &&
 		   end_text_is_out_of_memory(view->reason)) {
 		describe_failure(job, view); /* a task that noticed this may have reported first */
-	} else if (is_interrupted && view->exit_code != 0 &&
+	} else if ((is_interrupted || has_timed_out) && view->exit_code != 0 &&
 		   (view->step == 0 || job->exit_code == 0)) {
 		job->exit_code = view->exit_code;
 		job->signal = view->signal;

@@ -56,6 +56,11 @@ def is_array(job):
     return bool(job["array"] or job["each_line"])
 
 
+def runs_one_element(job):
+    """At a time. An exclusive element on two nodes takes its whole pool."""
+    return bool(job["max_parallel"] or (is_array(job) and job["exclusive"] and job["nodes"]))
+
+
 def task_count(job):
     """A Slurm job has one task of witan's on each node."""
     per_node = 1 if job["route"] == "sbatch" else job["tasks_per_node"] or 1
@@ -216,7 +221,7 @@ def predict(job, times):
     first = inert_outcome(job) if is_inert else ended_by_lab(job, times)
     outcomes = {1 if is_array(job) else 0: first}
     stops_array = first.state == "cancelled" or (first.state == "failed" and job["max_failures"])
-    if is_array(job) and not (job["max_parallel"] and stops_array):
+    if is_array(job) and not (runs_one_element(job) and stops_array):
         attempts = {("main", rank): [success()] for rank in script_ranks(job)}
         outcomes[2] = first if is_inert else dataclasses.replace(succeeded(job), attempts=attempts)
     if job["steps"] and not is_inert:

@@ -39,8 +39,8 @@ def wait_until_held(case):
     if job["beside"]:
         case.wait("its first step ended",
                   lambda: any(row["step"] == 1 and row["ended_at"] for row in case.attempts(case.held_index)))
-    if job["max_parallel"]:
-        case.expect("attempts beyond max_parallel", case.attempts(2), [])
+    if model.runs_one_element(job):
+        case.expect("attempts of the element that must wait", case.attempts(2), [])
     elif model.is_array(job):
         case.wait("its second element ended", lambda: case.has_ended(2))
 
