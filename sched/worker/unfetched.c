@@ -67,34 +67,39 @@ static void release_superseded(struct spool *s, const struct spool_entry *entry,
 	}
 }
 
-struct ended_step {
-	struct spool_entry *entry;
-	uint64_t wall_us;
-};
-
-static bool move_behind(void *context, struct attempt other, uint64_t ended_wall_us,
-			struct unfetched_results *results)
+static void move_behind(struct spool_entry *entry, struct attempt other, uint64_t ended_wall_us)
 {
-	const struct ended_step *step = context;
-	struct spool_entry *entry = step->entry;
-
-	if (ended_wall_us <= step->wall_us || ended_wall_us < entry->ended_wall_us)
-		return true;
 	/* Steps in sequence share a number, and their order needs no clock. */
-	if (results->shared && id_equal(other.job, entry->attempt.job) &&
-	    other.number != entry->attempt.number) {
-		entry->started_wall_us +=
-			ended_wall_us + 1 - max_u64(entry->started_wall_us, entry->ended_wall_us);
-		entry->ended_wall_us = ended_wall_us + 1;
-	}
-	return true;
+	const bool is_parallel =
+		other.step != entry->attempt.step && other.number != entry->attempt.number;
+
+	if (!is_parallel || !id_equal(other.job, entry->attempt.job) ||
+	    ended_wall_us < entry->ended_wall_us)
+		return;
+	const uint64_t duration_us =
+		entry->ended_wall_us - min_u64(entry->started_wall_us, entry->ended_wall_us);
+
+	entry->ended_wall_us = ended_wall_us + 1;
+	entry->started_wall_us = entry->ended_wall_us - duration_us;
 }
 
 void unfetched_keep_order(const struct spool *s, struct spool_entry *entry, uint64_t wall_us)
 {
-	/* If this one also lies ahead, both ended before the clock was set back. */
-	if (entry->results.shared && entry->ended_wall_us <= wall_us)
-		unfetched_for_each(s, move_behind, &(struct ended_step){entry, wall_us});
+	const struct retained_outputs *const lists[] = {&s->retained, &s->preferred, &s->unfetched};
+
+	if (entry->ended_wall_us > wall_us)
+		return; /* it ended before the clock was set back */
+	for (uint32_t i = 0; i < s->count; i++)
+		if (s->entries[i]->ended_wall_us > wall_us)
+			move_behind(entry, s->entries[i]->attempt, s->entries[i]->ended_wall_us);
+	for (size_t k = 0; k < sizeof(lists) / sizeof(*lists); k++)
+		for (uint32_t i = retained_outputs_count(lists[k]); i-- > 0;) {
+			const struct retained_output *other = retained_outputs_at(lists[k], i);
+
+			if (other->ended_wall_us <= wall_us)
+				break; /* they are sorted by it */
+			move_behind(entry, other->attempt, other->ended_wall_us);
+		}
 }
 
 uint32_t unfetched_hash_owner(const char *name)

@@ -42,16 +42,15 @@ static void kept_results_survive_pressure_and_their_first_expiry(void **state)
 static uint64_t end_time_at(uint64_t wall_us)
 {
 	struct spool_entry entry = {.attempt = {.job = {{1}}, .step = 1, .number = 2},
-				    .results.shared = true,
+
 				    .started_wall_us = 490,
 				    .ended_wall_us = 500};
 	struct spool s;
 
 	spool_init(&s);
-	retained_outputs_add(&s.unfetched,
+	retained_outputs_add(&s.retained,
 			     &(struct retained_output){.attempt = {.job = {{1}}, .number = 1},
-						       .ended_wall_us = 900,
-						       .results = {.end = END, .shared = true}});
+						       .ended_wall_us = 900});
 	unfetched_keep_order(&s, &entry, wall_us);
 	spool_fini(&s);
 	assert_int_equal(entry.ended_wall_us - entry.started_wall_us, 10);
