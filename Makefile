@@ -179,8 +179,8 @@ $(B)/test/unit/cli/job/test_attribute_inputs: test_libs = $(HTTP) $(call link,ne
 
 $(B)/test/unit/net/uv/test_fetch $(B)/test/unit/net/uv/test_fetch_tls: | $(B)/witan-fetch
 
-# ThreadSanitizer turns vfork into fork, so the keeper no longer waits for the exec. Skip the test that depends on it.
-unit_here := $(if $(filter tsan,$(MODE)),$(filter-out %/test_keeper_process,$(unit)),$(unit))
+# ThreadSanitizer turns vfork into fork, so the keeper no longer waits for the exec. Skip the tests that depend on it.
+unit_here := $(if $(filter tsan,$(MODE)),$(filter-out %/test_keeper_process %/keeper/os/test_exec,$(unit)),$(unit))
 # TEST is a shell pattern for the program's name, with or without `test_`, or for the end of its path.
 ifdef TEST
 selected  := $(shell find test/unit -name 'test_*.c' \( -name 'test_$(TEST).c' -o -path '*/$(TEST).c' \))
