@@ -1,5 +1,5 @@
-/* The attempts of a job that ran and ended, as its record stores them: oldest first, and at most the
- * latest ATTEMPT_HISTORY_MAX. A job that succeeds at its only attempt stores none, because its
+/* The attempts of a job that ran and ended, as its record stores them: oldest first, and at most
+ * ATTEMPT_HISTORY_MAX. A job that succeeds at its only attempt stores none, because its
  * record already describes that attempt. */
 #ifndef SCHED_JOB_ATTEMPT_HISTORY_H
 #define SCHED_JOB_ATTEMPT_HISTORY_H

@@ -58,22 +58,25 @@ static uint32_t list_steps(const struct job *job, uint32_t count, struct result_
 
 	for (uint32_t i = 0; i < count; i++) {
 		const struct step_result result = step_results_at(job->step_results, i);
-		const struct past_attempt *past = lost.of_step[i];
 
-		/* Without it, the files of the other steps or tasks would pass for complete. */
-		if (past)
-			out[found++] = (struct result_source){.attempt = {job->id, i, past->number},
-							      .worker = past->worker,
-							      .index = job->array_index,
-							      .was_lost = true};
-		else if (i == shared ||
-			 (!id_is_none(result.worker) && job_step_has_own_placement(job, i)))
+		if (lost.of_step[i])
+			continue;
+		if (i == shared ||
+		    (!id_is_none(result.worker) && job_step_has_own_placement(job, i)))
 			out[found++] =
 				(struct result_source){.attempt = {job->id, i, result.attempt},
 						       .worker = result.worker,
 						       .succeeded = result.state == STEP_SUCCEEDED,
 						       .index = job->array_index};
 	}
+	/* Without these, the other files would pass for complete. If they saved any, that was last. */
+	for (uint32_t i = 0; i < count; i++)
+		if (lost.of_step[i])
+			out[found++] = (struct result_source){
+				.attempt = {job->id, i, lost.of_step[i]->number},
+				.worker = lost.of_step[i]->worker,
+				.index = job->array_index,
+				.was_lost = true};
 	return found;
 }
 

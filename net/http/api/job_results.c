@@ -160,7 +160,10 @@ static bool on_read_failure(struct api_call *call, const struct rpc_response *re
 {
 	struct results_call *r = call->state;
 
-	if (response->kind != RPC_ERROR_NOT_FOUND)
+	/* The worker of a lost attempt may never answer again. */
+	const bool is_gone = r->reader.source.was_lost && r->reader.offset == 0;
+
+	if (response->kind != RPC_ERROR_NOT_FOUND && !is_gone)
 		return false;
 	if (results_reader_switch_to_copy(&r->reader))
 		continue_stream(call->x);

@@ -126,6 +126,12 @@ static void close_attempt(struct reader *r)
 	r->reading = false;
 }
 
+static bool has_further_task(const struct reader *r)
+{
+	return r->status.is_gang && !value_has(r->call->input, "step") &&
+	       r->at.step + 1 < r->status.step_count;
+}
+
 /* Open the next attempt that has started, if any. Parallel steps are read one after another. */
 static void open_next_attempt(struct reader *r)
 {
@@ -134,7 +140,7 @@ static void open_next_attempt(struct reader *r)
 	struct parallel_step parallel;
 
 	if (value_has(r->call->input, "attempt")) {
-		if (r->status.is_gang && !one_step && step + 1 < r->status.step_count)
+		if (has_further_task(r))
 			open_attempt(r,
 				     (struct output_position){.step = step + 1,
 							      .attempt = r->at.attempt},
@@ -287,7 +293,9 @@ static void give_up_attempt(struct reader *r, const struct rpc_response *respons
 			return;
 		write_recorded_tail(r, STREAM_OUT, response->error);
 		write_recorded_tail(r, STREAM_ERR, response->error);
-	} else if (r->call->streaming) {
+	} else if (r->call->streaming || has_further_task(r)) {
+		if (!api_stream_begin(r->call))
+			return;
 		r->incomplete = true;
 		output_writer_gap(&r->writer, STREAM_COUNT, 0, response->error);
 	} else {

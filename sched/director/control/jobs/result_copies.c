@@ -163,13 +163,8 @@ void result_copies_locate(const struct director *d, const struct job *job,
 {
 	struct result_copy copy;
 
-	if (!result_copy_find(d->map, source->attempt, &copy) ||
-	    !copy_state_is_stored(copy.state)) {
-		/* This node answers "not found", so that a dead worker withholds no other files. */
-		if (source->was_lost && !attached_worker(d, source->worker))
-			source->worker = d->config.self;
+	if (!result_copy_find(d->map, source->attempt, &copy) || !copy_state_is_stored(copy.state))
 		return;
-	}
 	source->copy_node = d->config.self;
 	if (!attached_worker(d, source->worker) || replaces_original(d, &copy, job->spec.replicate))
 		source->worker = d->config.self;
