@@ -145,8 +145,10 @@ void process_trees_mark(struct process_tree *const *trees, uint32_t count,
 
 void process_signal(int32_t target, int signal)
 {
-	if (kill(target, signal) == 0 && signal == SIGTERM)
+	/* Not afterwards: it would cancel the SIGSTOP of a leak check that the job runs at its exit. */
+	if (signal == SIGTERM)
 		kill(target, SIGCONT);
+	kill(target, signal);
 }
 
 void process_signal_outside_group(int32_t pid, int32_t leader, int signal)
