@@ -247,13 +247,18 @@ static int copy_archive(struct downloader *d, struct results_reader *reader)
 		return EXIT_OK;
 	}
 	d->failing_since_ms = 0;
-	while (should_retry(d, code = read_archive(d, reader)))
+	code = read_archive(d, reader);
+	const bool gives_up = d->c->fd >= 0 && results_reader_gives_up(reader);
+
+	while (!gives_up && should_retry(d, code)) {
 		locate_again(d, source);
+		code = read_archive(d, reader);
+	}
 	if (*d->c->interrupted)
 		return EXIT_INTERRUPTED;
 	if (code == EXIT_OK || !d->c->error[0])
 		return code;
-	if (client_is_retryable(code))
+	if (client_is_retryable(code) && (!gives_up || code == EXIT_TIMEOUT))
 		(void)!id_map_add(&d->unreachable, source->worker, 0);
 	const bool fatal = reader->offset > 0 || code == EXIT_DENIED || d->c->fd < 0;
 

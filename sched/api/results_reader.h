@@ -88,4 +88,11 @@ struct results_chunk {
 void results_request_chunk(const struct peer *worker, enum link_purpose purpose,
 			   uint64_t request_id, struct results_chunk chunk, struct outbox *outbox);
 
+/* Whether an unreachable worker is not worth waiting for: that of a lost attempt may never return. */
+static inline bool results_reader_gives_up(const struct results_reader *reader)
+{
+	return reader->source.was_lost && reader->offset == 0 &&
+	       id_is_none(reader->source.copy_node);
+}
+
 #endif

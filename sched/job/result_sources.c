@@ -18,6 +18,9 @@ static void find_lost(const struct job *job, struct lost_attempts *lost)
 	     past++) {
 		if (past->step < job->step || past->step >= block_end)
 			continue;
+		if (past->number < job->workdir_attempt &&
+		    !job_step_has_own_placement(job, past->step))
+			continue; /* the job has since started over in a new directory */
 		const bool has_result =
 			step_results_at(job->step_results, past->step).attempt >= past->number;
 

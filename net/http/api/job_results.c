@@ -159,9 +159,7 @@ static void fail_source(struct api_call *call, struct bytes why)
 static bool on_read_failure(struct api_call *call, const struct rpc_response *response)
 {
 	struct results_call *r = call->state;
-
-	/* The worker of a lost attempt may never answer again. */
-	const bool is_gone = r->reader.source.was_lost && r->reader.offset == 0;
+	const bool is_gone = api_is_transient(response) && results_reader_gives_up(&r->reader);
 
 	if (response->kind != RPC_ERROR_NOT_FOUND && !is_gone)
 		return false;

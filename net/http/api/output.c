@@ -293,11 +293,11 @@ static void give_up_attempt(struct reader *r, const struct rpc_response *respons
 			return;
 		write_recorded_tail(r, STREAM_OUT, response->error);
 		write_recorded_tail(r, STREAM_ERR, response->error);
-	} else if (r->call->streaming || has_further_task(r)) {
-		if (!api_stream_begin(r->call))
-			return;
+	} else if (r->call->streaming) {
 		r->incomplete = true;
 		output_writer_gap(&r->writer, STREAM_COUNT, 0, response->error);
+	} else if (has_further_task(r) && !value_bool(r->call->input, "whole")) {
+		r->incomplete = true;
 	} else {
 		api_fail(r->call, api_is_transient(response) ? 503 : 404, NULL,
 			 "cannot read attempt %u: %.*s", r->at.attempt, (int)response->error.len,

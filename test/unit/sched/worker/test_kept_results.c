@@ -42,7 +42,6 @@ static void kept_results_survive_pressure_and_their_first_expiry(void **state)
 static uint64_t end_time_at(uint64_t wall_us)
 {
 	struct spool_entry entry = {.attempt = {.job = {{1}}, .step = 1, .number = 2},
-
 				    .started_wall_us = 490,
 				    .ended_wall_us = 500};
 	struct spool s;
