@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "core/base/text.h"
+#include "core/os/clock.h"
 #include "core/proto/rpc.h"
 #include "net/session/agent_server.h"
 #include "net/session/command.h"
@@ -60,6 +61,22 @@ static void handle_signals(struct helper *h)
 	session_command_reap(&h->command);
 }
 
+/* Other signals must not end the wait: the keeper sends SIGCONT first. */
+static void await_sigterm(struct helper *h)
+{
+	const uint64_t deadline_ms = clock_now_us() / 1000 + SIGTERM_DELAY_MS;
+
+	while (!h->terminating) {
+		const uint64_t now_ms = clock_now_us() / 1000;
+
+		if (now_ms >= deadline_ms)
+			return;
+		(void)poll(&(struct pollfd){.fd = h->signal_fd, .events = POLLIN}, 1,
+			   (int)(deadline_ms - now_ms));
+		handle_signals(h);
+	}
+}
+
 static bool is_finished(const struct helper *h)
 {
 	if (h->server.client != CLIENT_PRESENT)
@@ -85,7 +102,7 @@ static void serve(struct helper *h)
 			agent_server_accept(&h->server);
 		h->job_ended |= fds[3].revents != 0;
 		if (fds[3].revents && !h->terminating && h->command.pid != 0)
-			(void)poll(&fds[2], 1, SIGTERM_DELAY_MS);
+			await_sigterm(h);
 		if (fds[2].revents || fds[3].revents)
 			handle_signals(h);
 	}
