@@ -1,4 +1,5 @@
 """The five ways to submit a job. Each returns the job's id, or raises Refused."""
+import contextlib
 import shlex
 import sys
 import time
@@ -207,4 +208,6 @@ ROUTES = {"cli": by_flags, "file": by_job_file, "api": by_api, "python": by_pyth
 
 
 def submit(case):
-    return ROUTES[case.job["route"]](case, attribute_values(case))
+    # A scheduler's fault could delay the submission beyond the job's start time.
+    with case.site.stable if case.job["not_before"] else contextlib.nullcontext():
+        return ROUTES[case.job["route"]](case, attribute_values(case))
