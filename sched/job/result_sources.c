@@ -13,12 +13,18 @@ static void find_lost(const struct job *job, struct lost_attempts *lost)
 {
 	const uint32_t count = attempt_history_list(job->history, lost->history);
 	const uint32_t block_end = job_spec_block_end(&job->spec, job->step);
+	struct id shared_worker = id_none; /* the job itself forgets it when the worker is lost */
 
+	for (uint32_t i = 0; i < count; i++)
+		if (lost->history[i].step < block_end &&
+		    !job_step_has_own_placement(job, lost->history[i].step))
+			shared_worker = lost->history[i].worker;
 	for (const struct past_attempt *past = lost->history; past < lost->history + count;
 	     past++) {
 		if (past->step < job->step || past->step >= block_end)
 			continue;
-		if (past->number < job->workdir_attempt &&
+		if ((past->number < job->workdir_attempt ||
+		     !id_equal(past->worker, shared_worker)) &&
 		    !job_step_has_own_placement(job, past->step))
 			continue; /* the job has since started over in a new directory */
 		const bool has_result =
