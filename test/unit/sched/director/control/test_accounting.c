@@ -137,6 +137,22 @@ static void attempts_that_never_start_do_not_count(void **state)
 	assert_int_equal(totals(w).attempts, 0);
 }
 
+static void attempt_that_a_restarted_worker_has_forgotten_counts(void **state)
+{
+	struct world *w = world_with_running_job(state, "w1", restartable);
+	struct fake *worker = &w->worker[0];
+
+	advance(w, 5 * SECOND);
+	worker->boot++;
+	worker->count = 0;
+	worker->whole = false; /* so only its answer to the kill request reveals the loss */
+	fake_attach(w, worker);
+	world_pump(w);
+	(void)cancel(w, trace.job[0]);
+	assert_string_equal(trace.job_line[0], "cancelled");
+	assert_int_equal(totals(w).attempts, 1);
+}
+
 static void history_keeps_the_latest_attempts(void **state)
 {
 	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
@@ -286,6 +302,7 @@ int main(void)
 		trace_test(result_counts_once_whatever_the_store_does),
 		trace_test(lost_attempt_counts_until_it_is_given_up),
 		trace_test(attempts_that_never_start_do_not_count),
+		trace_test(attempt_that_a_restarted_worker_has_forgotten_counts),
 		trace_test(history_keeps_the_latest_attempts),
 		trace_test(pages_list_each_group_once),
 		trace_test(old_rows_are_combined_without_changing_the_total),
