@@ -159,14 +159,17 @@ static void fail_source(struct api_call *call, struct bytes why)
 static bool on_read_failure(struct api_call *call, const struct rpc_response *response)
 {
 	struct results_call *r = call->state;
-	const bool is_gone = api_is_transient(response) && results_reader_gives_up(&r->reader);
+	const bool is_not_found = response->kind == RPC_ERROR_NOT_FOUND;
+	const bool is_worker_lost = api_is_transient(response) && r->reader.source.was_lost;
 
-	if (response->kind != RPC_ERROR_NOT_FOUND && !is_gone)
+	if (!is_not_found && !is_worker_lost)
 		return false;
 	if (results_reader_switch_to_copy(&r->reader))
 		continue_stream(call->x);
-	else
+	else if (is_not_found || results_reader_gives_up(&r->reader))
 		fail_source(call, response->error);
+	else
+		return false;
 	return true;
 }
 
