@@ -156,10 +156,14 @@ static void describe_job(const struct director *d, const struct job_entry *entry
 
 	if (job->state == JOB_QUEUED && array && array->active.count > 0 &&
 	    !array_state_can_start(array))
-		snprintf(out, size,
-			 "%u of its elements are active, and no more can start now; ask about one "
-			 "as ID.INDEX",
-			 array->active.count);
+		snprintf(
+			out, size,
+			"%u of its elements are active, and no more can start now%s; ask about one "
+			"as ID.INDEX",
+			array->active.count,
+			array->active.count == job->spec.array.max_parallel
+				? " because of --max-parallel"
+				: "");
 	else if (job->state == JOB_QUEUED)
 		snprintf(out, size, "it is queued: %s", wait_reason_queued(d, entry, reason));
 	else if (entry->next_step && !job_state_is_ended(job->state))
