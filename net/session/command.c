@@ -198,10 +198,15 @@ static uint32_t signal_session(pid_t leader, int signal_number)
 	uint32_t count = 0;
 
 	procfs_snapshot_init(&processes);
-	for (uint32_t i = 0; i < processes.count; i++)
-		if ((processes.items[i].session == leader || processes.items[i].pid == leader) &&
-		    !processes.items[i].is_zombie)
-			count += kill(processes.items[i].pid, signal_number) == 0;
+	for (uint32_t i = 0; i < processes.count; i++) {
+		const struct procfs_process *process = &processes.items[i];
+
+		if ((process->session != leader && process->pid != leader) || process->is_zombie)
+			continue;
+		count += kill(process->pid, signal_number) == 0;
+		if (signal_number == SIGHUP && process->is_stopped)
+			kill(process->pid, SIGCONT);
+	}
 	procfs_snapshot_fini(&processes);
 	return count;
 }
@@ -214,7 +219,6 @@ static void hang_up(struct session_command *command)
 		return;
 	/* It is reaped last, so that its pid keeps naming the session. */
 	(void)signal_session(command->pid, SIGHUP);
-	(void)signal_session(command->pid, SIGCONT);
 	for (int waited_ms = 0, pause_ms = HANG_UP_POLL_MS;
 	     waited_ms < HANG_UP_GRACE_MS && signal_session(command->pid, 0) > 0; pause_ms *= 2) {
 		poll(NULL, 0, pause_ms);

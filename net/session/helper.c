@@ -61,7 +61,7 @@ static void handle_signals(struct helper *h)
 	session_command_reap(&h->command);
 }
 
-/* Other signals must not end the wait: the keeper sends SIGCONT first. */
+/* Other signals must not end the wait. */
 static void await_sigterm(struct helper *h)
 {
 	const uint64_t deadline_ms = clock_now_us() / 1000 + SIGTERM_DELAY_MS;

@@ -143,19 +143,13 @@ void process_trees_mark(struct process_tree *const *trees, uint32_t count,
 	procfs_spread_marks(processes);
 }
 
-void process_signal(int32_t target, int signal)
+void process_signal_outside_group(const struct procfs_process *process, int32_t leader, int signal)
 {
-	/* Not afterwards: it would cancel the SIGSTOP of a leak check that the job runs at its exit. */
-	if (signal == SIGTERM)
-		kill(target, SIGCONT);
-	kill(target, signal);
-}
+	const pid_t pid = process->pid, group = getpgid(pid);
 
-void process_signal_outside_group(int32_t pid, int32_t leader, int signal)
-{
-	const pid_t group = getpgid(pid);
-
-	if (group == leader)
-		return;
-	process_signal(signal == SIGKILL && group == pid ? -pid : pid, signal);
+	if (group != leader)
+		kill(signal == SIGKILL && group == pid ? -pid : pid, signal);
+	/* In a running process, this could cancel the SIGSTOP of a leak check at its exit. */
+	if (signal == SIGTERM && process->is_stopped)
+		kill(pid, SIGCONT);
 }

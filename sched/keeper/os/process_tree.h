@@ -37,9 +37,8 @@ void process_trees_mark(struct process_tree *const *trees, uint32_t count,
 			struct procfs_snapshot *processes);
 /* Signal a job's process, unless it is in the group of the job's leader. SIGKILL also takes a group
  * that it leads. Kill these processes before the leader's group: that may write their input, as it
- * does for the tasks of srun, and they would take its exit for the end of complete input. */
-void process_signal_outside_group(int32_t pid, int32_t leader, int signal);
-/* Like kill(), but SIGTERM also continues a stopped process, so that it can save its work. */
-void process_signal(int32_t target, int signal);
+ * does for the tasks of srun, and they would take its exit for the end of complete input.
+ * SIGTERM also continues a stopped process in any group, so that it can save its work. */
+void process_signal_outside_group(const struct procfs_process *process, int32_t leader, int signal);
 
 #endif
