@@ -79,13 +79,16 @@ static uint32_t list_steps(const struct job *job, uint32_t count, struct result_
 						       .index = job->array_index};
 	}
 	/* Without these, the other files would pass for complete. If they saved any, that was last. */
-	for (uint32_t i = 0; i < count; i++)
-		if (lost.of_step[i])
+	for (uint32_t i = 0; i < ATTEMPT_HISTORY_MAX; i++) {
+		const struct past_attempt *past = &lost.history[i];
+
+		if (past->step < count && lost.of_step[past->step] == past)
 			out[found++] = (struct result_source){
-				.attempt = {job->id, i, lost.of_step[i]->number},
-				.worker = lost.of_step[i]->worker,
+				.attempt = {job->id, past->step, past->number},
+				.worker = past->worker,
 				.index = job->array_index,
 				.was_lost = true};
+	}
 	return found;
 }
 

@@ -39,14 +39,14 @@ static uint32_t list_after_losses(uint8_t last_worker, uint32_t workdir_attempt,
 	return count;
 }
 
-static void each_step_has_its_last_loss(void **state)
+static void newest_loss_comes_last(void **state)
 {
 	struct result_source sources[STEPS_MAX];
 
 	(void)state;
 	assert_int_equal(list_after_losses(1, 1, sources), 2);
-	assert_int_equal(sources[0].attempt.number, 3);
-	assert_int_equal(sources[1].attempt.number, 2);
+	assert_int_equal(sources[0].attempt.number, 2);
+	assert_int_equal(sources[1].attempt.number, 3);
 }
 
 static void loss_in_an_earlier_directory_is_left_out(void **state)
@@ -70,7 +70,7 @@ static void loss_on_an_earlier_worker_is_left_out(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(each_step_has_its_last_loss),
+		cmocka_unit_test(newest_loss_comes_last),
 		cmocka_unit_test(loss_in_an_earlier_directory_is_left_out),
 		cmocka_unit_test(loss_on_an_earlier_worker_is_left_out),
 	};
