@@ -17,7 +17,7 @@
 #include "net/session/job_signal.h"
 #include "net/session/slurm_context.h"
 #include "sched/keeper/os/interpreter.h"
-#include "sched/keeper/os/procfs.h"
+#include "sched/keeper/os/process_tree.h"
 
 #define HANG_UP_GRACE_MS 5000
 #define HANG_UP_POLL_MS  10
@@ -204,8 +204,8 @@ static uint32_t signal_session(pid_t leader, int signal_number)
 		if ((process->session != leader && process->pid != leader) || process->is_zombie)
 			continue;
 		count += kill(process->pid, signal_number) == 0;
-		if (signal_number == SIGHUP && process->is_stopped)
-			kill(process->pid, SIGCONT);
+		if (signal_number == SIGHUP)
+			process_continue_if_stopped(process->pid);
 	}
 	procfs_snapshot_fini(&processes);
 	return count;

@@ -421,7 +421,7 @@ void children_flush_signals(struct children *c, uint64_t now_us)
 	for (uint32_t i = 0; i < processes.count; i++) {
 		child = processes.items[i].mark;
 		if (child != NULL && child->pending_signal != 0)
-			process_signal_outside_group(&processes.items[i], child->tree.leader,
+			process_signal_outside_group(processes.items[i].pid, child->tree.leader,
 						     child->pending_signal);
 	}
 	procfs_snapshot_fini(&processes);
@@ -617,7 +617,7 @@ static uint64_t end_survivors(struct children *c, const struct child *child)
 		if (process->mark != child || process->pid == child->tree.leader)
 			continue;
 		cpu_us += process->cpu_us;
-		process_signal_outside_group(process, child->tree.leader, SIGKILL);
+		process_signal_outside_group(process->pid, child->tree.leader, SIGKILL);
 	}
 	procfs_snapshot_fini(&processes);
 	return cpu_us;

@@ -143,13 +143,21 @@ void process_trees_mark(struct process_tree *const *trees, uint32_t count,
 	procfs_spread_marks(processes);
 }
 
-void process_signal_outside_group(const struct procfs_process *process, int32_t leader, int signal)
+/* In a running process, SIGCONT could cancel the SIGSTOP of a leak check at its exit. */
+void process_continue_if_stopped(int32_t pid)
 {
-	const pid_t pid = process->pid, group = getpgid(pid);
+	struct procfs_process process;
+
+	if (procfs_read_process(pid, &process) && process.may_be_stopped)
+		kill(pid, SIGCONT);
+}
+
+void process_signal_outside_group(int32_t pid, int32_t leader, int signal)
+{
+	const pid_t group = getpgid(pid);
 
 	if (group != leader)
 		kill(signal == SIGKILL && group == pid ? -pid : pid, signal);
-	/* In a running process, this could cancel the SIGSTOP of a leak check at its exit. */
-	if (signal == SIGTERM && process->is_stopped)
-		kill(pid, SIGCONT);
+	if (signal == SIGTERM)
+		process_continue_if_stopped(pid);
 }

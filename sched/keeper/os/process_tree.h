@@ -39,6 +39,8 @@ void process_trees_mark(struct process_tree *const *trees, uint32_t count,
  * that it leads. Kill these processes before the leader's group: that may write their input, as it
  * does for the tasks of srun, and they would take its exit for the end of complete input.
  * SIGTERM also continues a stopped process in any group, so that it can save its work. */
-void process_signal_outside_group(const struct procfs_process *process, int32_t leader, int signal);
+void process_signal_outside_group(int32_t pid, int32_t leader, int signal);
+/* Call after sending the signal that it is to handle, or it could stop again first. */
+void process_continue_if_stopped(int32_t pid);
 
 #endif

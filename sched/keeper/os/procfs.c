@@ -49,7 +49,7 @@ bool procfs_read_process(int32_t pid, struct procfs_process *out)
 				       .parent = (int32_t)fields[STAT_PARENT],
 				       .session = (int32_t)fields[STAT_SESSION],
 				       .is_zombie = state == 'Z' && fields[STAT_THREADS] <= 1,
-				       .is_stopped = state == 'T',
+				       .may_be_stopped = state == 'T' || state == 'Z',
 				       .cpu_us = (ticks[0] + ticks[1] + ticks[2] + ticks[3]) *
 						 1000000 / (uint64_t)sysconf(_SC_CLK_TCK),
 				       .resident =

@@ -14,7 +14,7 @@ struct procfs_process {
 	int32_t parent;
 	int32_t session;
 	bool is_zombie;
-	bool is_stopped;      /* by a signal, not by a debugger */
+	bool may_be_stopped;  /* a signal stopped it, or its main thread has exited */
 	uint64_t cpu_us;      /* including the children that it has waited for */
 	uint64_t resident;    /* bytes */
 	void *mark;           /* the caller's; NULL at first */

@@ -123,7 +123,7 @@ static void signal_other_groups(struct job *job, int signal)
 		kill(-job->leader, SIGSTOP);
 	for (uint32_t i = 0; i < processes.count; i++)
 		if (processes.items[i].mark == job)
-			process_signal_outside_group(&processes.items[i], job->leader, signal);
+			process_signal_outside_group(processes.items[i].pid, job->leader, signal);
 	procfs_snapshot_fini(&processes);
 }
 
