@@ -549,16 +549,22 @@ static void handle_spawned(struct keeper *k, const struct event *event, struct o
 		request_kill(k, slot, slot->kill_force, slot->reason, event->now_us, outbox);
 }
 
-/* An OOM kill overrides any earlier reason. */
+/* An OOM kill overrides any earlier reason. Under cgroup v1 a script can outlive it, and exit with 0. */
 static void record_oom_kill(struct slot *slot)
 {
 	snprintf(slot->reason, sizeof(slot->reason), END_TEXT_OUT_OF_MEMORY "%s of memory",
 		 text_size(slot->memory_limit).s);
+	if (slot->code == 0) {
+		slot->signal = SIGKILL;
+		slot->code = CODE_SIGNALLED + SIGKILL;
+	}
 }
 
 /* A job whose output could not be stored has failed, even if it exited with 0. */
 static void record_output_loss(struct slot *slot)
 {
+	if (end_reason_decode(slot->reason) != END_REASON_OTHER)
+		return; /* it was drained or lost, and only that reason lets it run again */
 	snprintf(slot->reason, sizeof(slot->reason),
 		 "job output is incomplete: the worker's disk is full");
 	slot->code = slot->code != 0 ? slot->code : CODE_OUTPUT_LOST;
