@@ -21,7 +21,8 @@ FEATURES = {
     "etcd, DynamoDB and migration": ("migration", "database-* dynamodb etcd migrate* move-workloads", "database", ""),
     "Workers, leases and outages": ("maintenance", "agent broken-worker departed hands health-check* lease outages "
                                     "reattach rerun spool", "outages self_test", "sched/worker"),
-    "Running jobs": ("jobs", "batch-options combinations end-causes followers job-* output refused-user safe soak "
+    "Running jobs": ("jobs", "batch-options combinations end-causes followers job-* output overlapping-endings "
+                             "refused-user safe soak "
                      "step* supervisor* variables", "jobs", "sched/job sched/keeper"),
     "Arrays, the queue and listings": ("queue", "array listing* queue", "", "sched/api"),
     "Calendar": ("jobs", "calendar* timetable", "", "sched/calendar"),

@@ -217,12 +217,6 @@ static bool is_final_attempt(const struct follower *f)
 	       f->attempt == f->status.attempt;
 }
 
-/* A lost attempt never reported the size of its output. */
-static bool is_output_size_unknown(const struct follower *f)
-{
-	return f->status.state == JOB_FAILED && f->status.exit_code == EXIT_RUN_FAILED;
-}
-
 static uint64_t unprinted_bytes(const struct follower *f, uint32_t stream)
 {
 	uint64_t size = stream == STREAM_OUT ? f->status.out_size : f->status.err_size;
@@ -249,16 +243,17 @@ static bool tails_suffice(const struct follower *f)
 {
 	uint64_t out = unprinted_bytes(f, STREAM_OUT), err = unprinted_bytes(f, STREAM_ERR);
 
-	return is_final_attempt(f) && !is_output_size_unknown(f) && !f->options->timestamps &&
-	       f->options->since_us == 0 && out <= f->tails[STREAM_OUT].len &&
-	       err <= f->tails[STREAM_ERR].len && (out == 0 || err == 0);
+	return is_final_attempt(f) && !job_status_lacks_output(&f->status) &&
+	       !f->options->timestamps && f->options->since_us == 0 &&
+	       out <= f->tails[STREAM_OUT].len && err <= f->tails[STREAM_ERR].len &&
+	       (out == 0 || err == 0);
 }
 
 /* The worker or its spool is gone: print the tails and report what is missing. */
 static void fall_back_to_tails(struct follower *f, struct bytes reason)
 {
 	static const char *const name[STREAM_COUNT] = {"stdout", "stderr"};
-	const bool sizes_known = is_final_attempt(f) && !is_output_size_unknown(f);
+	const bool sizes_known = is_final_attempt(f) && !job_status_lacks_output(&f->status);
 
 	f->output_lost = f->output_lost || !sizes_known;
 	if (!sizes_known)

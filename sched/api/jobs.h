@@ -101,6 +101,13 @@ struct job_status {
 	bool is_gang; /* its steps are tasks. Encoded only if true. */
 };
 
+/* A lost attempt never reported its output. Without a reason, the exit code is the attempt's own. */
+static inline bool job_status_lacks_output(const struct job_status *status)
+{
+	return status->state == JOB_FAILED && status->exit_code == EXIT_RUN_FAILED &&
+	       status->reason[0] != '\0';
+}
+
 static inline bool job_status_succeeded(const struct job_status *status)
 {
 	return status->state == JOB_EXECUTED ||

@@ -259,7 +259,7 @@ static bool has_recorded_tails(const struct reader *r)
 
 	return job_state_is_ended(status->state) && status->parallel_steps.len == 0 &&
 	       r->at.step == status->step && r->at.attempt == status->attempt &&
-	       !(status->state == JOB_FAILED && status->exit_code == EXIT_RUN_FAILED);
+	       !job_status_lacks_output(status);
 }
 
 static void write_recorded_tail(struct reader *r, uint32_t stream, struct bytes reason)
