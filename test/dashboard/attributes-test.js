@@ -55,4 +55,17 @@ await test('the tasks of a multi-node job have no buttons', async () => {
   assert.deepEqual(await page.locator('main button:not(.quiet)').allTextContents(), ['Stop', 'Cancel']);
 });
 
+await test('the page says what became of the checkpoint', async () => {
+  await ui.visit('/run');
+  await page.getByText('More options').click();
+  const entered = {
+    Command: '[ -e state ] && exit 1; touch state; sleep 60', Checkpoint: 'state', 'Timeout in minutes': '0.05',
+    Retries: '1',
+  };
+  for (const [label, text] of Object.entries(entered)) await ui.field(label).fill(text);
+  await ui.click('Run job');
+  await ui.see(', attempt 1', '.facts');
+  await ui.see('attempt 2 saved none', '.facts');
+});
+
 await finish();

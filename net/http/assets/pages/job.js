@@ -104,6 +104,10 @@ function details(job) {
     Signal: job.signal || null,
     Attempt: job.attempt || null,
     ...Object.fromEntries(attributes),
+    'Last checkpoint': job.checkpoint_bytes ? `${size(job.checkpoint_bytes)}, attempt ${job.checkpoint_attempt}` : null,
+    'Checkpoint problem': job.checkpoint_reason,
+    Replication: job.replication,
+    'Replication problem': job.replication_reason,
     Service: job.service && h('a', { href: href('services', job.service) }, job.service),
   });
 }

@@ -92,7 +92,7 @@ function runForm({ components }) {
     h('div', { class: 'fields' },
       field('Name', input('name'), 'Optional'),
       field('Upload', input('files', { type: 'file', multiple: true }), 'Optional'),
-      field('Result files', input('download'), 'Optional, such as out/ *.log'),
+      field('Result files', input('download'), 'Optional, such as out/ *.log. Use ? for a space in a name'),
       field('Worker labels', input('constraints'), 'Optional, such as disk=ssd')),
     h('details', {}, h('summary', {}, 'More options'), h('div', { class: 'stack' },
       h('div', { class: 'fields' },
