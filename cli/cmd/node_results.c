@@ -13,6 +13,7 @@
 #include "core/proto/node_columns.h"
 #include "sched/api/workers.h"
 #include "sched/proto/held_results.h"
+#include "sched/proto/resources.h"
 #include "sched/proto/result_moves.h"
 
 #define REQUEST_TIMEOUT_MS 5000
@@ -60,7 +61,7 @@ static void print_warning(const struct held_results *results, bool from_node)
 		if (from_node)
 			fail(EXIT_OK,
 			     "warning: %s holds the only copy of %zu unfetched job result(s), %s",
-			     name, count, text_size(results->bytes).s);
+			     name, count, resources_memory_text(results->bytes).s);
 		else
 			fail(EXIT_OK,
 			     "warning: %zu job result(s) were saved on %s; any that were not "
