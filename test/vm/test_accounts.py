@@ -72,6 +72,7 @@ def test_neither_reaches_the_others_files_jobs_or_secrets(a: Machine, b: Machine
 
 def test_job_does_what_a_shell_can(a: Machine, b: Machine) -> None:
     expect(job(a, "alice", "systemctl is-active cron && ssh -G a"), "(?s)^active$.*^user alice$")
+    b.root("setcap cap_net_raw=ep /usr/bin/ping")  # Debian 13 no longer does
     expect(job(a, "alice", "ping -c 1 127.0.0.1 2>&1 || echo failed"), "(?s)not permitted.*failed")
     b.root("witan config set --job_setuid=yes")
     expect(job(a, "alice", "ping -c 1 127.0.0.1"), "1 received")
