@@ -504,11 +504,6 @@ bool job_finish_attempt(struct job *job, const struct attempt_report *report, ui
 	job->started_us = report->started_wall_us;
 	job->out_size = report->out_size;
 	job->err_size = report->err_size;
-	if (job->spec.checkpoint[0] != '\0' && end_text_is_out_of_memory(report->reason) &&
-	    job->checkpoint.checked_attempt != job->attempt) {
-		job->checkpoint.checked_attempt = job->attempt;
-		job->checkpoint.outcome = CHECKPOINT_NOT_SAVED;
-	}
 	job->out_tail = report->out_tail;
 	job->err_tail = report->err_tail;
 	job->usage.cpu_us += report->usage.cpu_us;

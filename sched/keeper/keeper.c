@@ -549,7 +549,7 @@ static void handle_spawned(struct keeper *k, const struct event *event, struct o
 		request_kill(k, slot, slot->kill_force, slot->reason, event->now_us, outbox);
 }
 
-/* An OOM kill overrides any earlier reason. Under cgroup v1 a script can outlive it, and exit with 0. */
+/* Under cgroup v1 a script can outlive the kill of its program, and exit with 0. */
 static void record_oom_kill(struct slot *slot)
 {
 	snprintf(slot->reason, sizeof(slot->reason), END_TEXT_OUT_OF_MEMORY "%s of memory",
@@ -563,8 +563,6 @@ static void record_oom_kill(struct slot *slot)
 /* A job whose output could not be stored has failed, even if it exited with 0. */
 static void record_output_loss(struct slot *slot)
 {
-	if (end_reason_decode(slot->reason) != END_REASON_OTHER)
-		return; /* it was drained or lost, and only that reason lets it run again */
 	snprintf(slot->reason, sizeof(slot->reason),
 		 "job output is incomplete: the worker's disk is full");
 	slot->code = slot->code != 0 ? slot->code : CODE_OUTPUT_LOST;
@@ -597,9 +595,12 @@ static void handle_exited(struct keeper *k, const struct event *event, struct ou
 		slot->clean = event->exited.clean;
 		slot->cpu_us = event->exited.cpu_us;
 		slot->peak_memory = event->exited.peak_memory;
-		if (event->exited.output_lost)
+		/* These replace an earlier reason, but not one that lets the job run again. */
+		const bool is_drained_or_lost = end_reason_decode(slot->reason) != END_REASON_OTHER;
+
+		if (event->exited.output_lost && !is_drained_or_lost)
 			record_output_loss(slot);
-		if (event->exited.oom_killed)
+		if (event->exited.oom_killed && !is_drained_or_lost)
 			record_oom_kill(slot);
 		send_exited(k, slot, outbox);
 		return;

@@ -69,6 +69,7 @@ struct child {
 	struct output_watch output;
 	int launcher_fd; /* if tree.supervisor is set */
 	bool shares_workdir;
+	bool has_files;
 	bool may_share_results; /* with parallel steps, also in a directory of the user's */
 	bool isolated;
 	bool has_image;
@@ -212,8 +213,9 @@ static struct child *create_child(const struct spawn_request *spawn)
 			  spawn->max_output);
 	child->isolated = spawn->isolated_owner[0] != '\0';
 	child->shares_workdir = job_dirs_workdir_is_shared(spawn);
+	child->has_files = spawn->files.len > 0;
 	child->may_share_results =
-		spawn->files.len > 0 && (child->shares_workdir || !spawn->create_workdir);
+		child->has_files && (child->shares_workdir || !spawn->create_workdir);
 	child->has_image = spawn->has_image;
 	child->has_limits = resource_limits_requested(spawn);
 	child->memory_limit = spawn->memory;
@@ -672,6 +674,8 @@ static void end_child(struct children *c, struct child *child, uint64_t now_us, 
 	out->exited.peak_memory =
 		max_u64(max_u64(child->max_rss, usage_sampler_remove(c->sampler, child->probe)),
 			out->exited.oom_killed ? child->memory_limit : 0);
+	if (child->has_files && out->exited.oom_killed)
+		files_helper_discard_checkpoint(child->output.paths[STREAM_OUT]);
 	if (child->may_share_results)
 		out->wall_us =
 			files_helper_end_time_us(child->output.paths[STREAM_OUT], out->wall_us);

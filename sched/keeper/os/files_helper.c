@@ -117,6 +117,14 @@ uint64_t files_helper_end_time_us(const char *out_path, uint64_t wall_us)
 	return wall_us - min_u64(wall_us - saved_us, SAVE_AGE_MAX_US);
 }
 
+void files_helper_discard_checkpoint(const char *out_path)
+{
+	char path[PATH_MAX];
+
+	find_archive(out_path, CHECKPOINT_FILE, path);
+	(void)unlink(path);
+}
+
 static bool open_session(const struct spawn_request *spawn, int fds[HELPER_FD_COUNT],
 			 struct os_error *error)
 {

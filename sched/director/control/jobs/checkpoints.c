@@ -23,8 +23,6 @@ bool checkpoints_delay_report(const struct director *d, const struct job_entry *
 			      entry->state != JOB_ABORTING;
 	struct job job;
 
-	if (end_text_is_out_of_memory(report->reason))
-		return false; /* the killed process may have been writing the checkpoint */
 	return report->kind == REPORT_ENDED && !succeeds &&
 	       report->end_reason != END_REASON_DRAINED_UNSTARTED && read_unchecked(d, entry, &job);
 }
