@@ -88,8 +88,8 @@ static uint32_t count_matches(const struct director *d, struct id prefix, uint32
 		       : 1;
 }
 
-static void defer_not_found(struct director *d, const char *name, const struct reply_target *reply,
-			    struct outbox *outbox)
+static void defer_not_found(struct director *d, const char *reason,
+			    const struct reply_target *reply, struct outbox *outbox)
 {
 	if (d->job_lookup.deferred_count == DEFERRED_REQUESTS_MAX) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
@@ -102,8 +102,17 @@ static void defer_not_found(struct director *d, const char *name, const struct r
 	struct deferred_not_found *deferred =
 		&d->job_lookup.deferred[d->job_lookup.deferred_count++];
 	*deferred = (struct deferred_not_found){.reply = *reply};
-	snprintf(deferred->name, sizeof(deferred->name), "%s", name);
+	snprintf(deferred->reason, sizeof(deferred->reason), "%s", reason);
 	read_fence_request(d);
+}
+
+static void defer_no_job(struct director *d, const char *name, const struct reply_target *reply,
+			 struct outbox *outbox)
+{
+	char reason[REASON_TEXT_MAX];
+
+	snprintf(reason, sizeof(reason), "no job %.36s", name);
+	defer_not_found(d, reason, reply, outbox);
 }
 
 /* Resolve ID.INDEX. An element can be found only while it has a record. */
@@ -134,7 +143,7 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 				 : "has not started yet");
 	if (!reason[0])
 		return entry;
-	reply_not_found(d, reply, reason, outbox);
+	defer_not_found(d, reason, reply, outbox);
 	return NULL;
 }
 
@@ -160,7 +169,7 @@ static struct job_entry *find_by_number(struct director *d, const char *name, ui
 		return find_element(d, element, element + ID_TEXT_LEN, reply, outbox);
 	}
 	if (!entry)
-		defer_not_found(d, name, reply, outbox);
+		defer_no_job(d, name, reply, outbox);
 	return entry;
 }
 
@@ -196,7 +205,7 @@ struct job_entry *job_lookup(struct director *d, const char *prefix,
 	if (count == 1)
 		entry = job_index_find(&d->jobs, match);
 	if (!entry)
-		defer_not_found(d, prefix, reply, outbox);
+		defer_no_job(d, prefix, reply, outbox);
 	return entry;
 }
 
@@ -210,18 +219,16 @@ void job_lookup_fence_started(struct director *d, uint64_t token)
 
 void job_lookup_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox)
 {
-	char reason[REASON_TEXT_MAX];
 	uint32_t kept = 0;
 
 	must(token != 0);
 	for (uint32_t i = 0; i < d->job_lookup.deferred_count; i++) {
 		struct deferred_not_found deferred = d->job_lookup.deferred[i];
 
-		snprintf(reason, sizeof(reason), "no job %.36s", deferred.name);
 		if (deferred.fence_token != token)
 			d->job_lookup.deferred[kept++] = deferred;
 		else if (err == OK)
-			reply_not_found(d, &deferred.reply, reason, outbox);
+			reply_not_found(d, &deferred.reply, deferred.reason, outbox);
 		else
 			reply_refuse(d, &deferred.reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR,
 				     outbox);

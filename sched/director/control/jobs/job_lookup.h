@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "core/machine/outbox.h"
+#include "sched/director/control/reply.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/job/array.h"
@@ -13,9 +14,9 @@
 struct director;
 
 /* A "no such job" response, held until a fence confirms that this node still leads. A deposed
- * director would not know of jobs that its successor has accepted. */
+ * director would not know of jobs that its successor has accepted, or elements that it has started. */
 struct deferred_not_found {
-	char name[JOB_REF_LEN + 1];
+	char reason[REASON_TEXT_MAX];
 	struct reply_target reply;
 	uint64_t fence_token; /* 0 until the fence starts */
 };

@@ -1,0 +1,49 @@
+/* Only a director that still leads may say that an array element does not exist. */
+#include "test/unit/sched/director_trace.h"
+
+/* There are no workers, so the element does not start. */
+static struct heard_answer *ask_about_new_element(struct world *w)
+{
+	const struct submit_request request = {
+		.spec = {.command = BYTES("\x91\xa4true"),
+			 .array = {.first = 1, .last = 2, .step = 1}}};
+	char name[JOB_REF_LEN + 1];
+	struct buffer body;
+
+	buffer_init(&body, FRAME_MAX);
+	const uint64_t submission =
+		ask(w, RPC_SUBMIT, 0, submit_request_encode(&request, &body), &body);
+
+	snprintf(name, sizeof(name), "%s.1", id_text(submitted_id(w, submission)).s);
+	return answer_of(w, by_prefix(w, RPC_JOB_EXPLAIN, name));
+}
+
+static void leader_says_that_an_element_has_not_started(void **state)
+{
+	const struct heard_answer *answer = ask_about_new_element(empty_world(state));
+
+	assert_int_equal(answer->code, EXIT_ERROR);
+	assert_non_null(strstr(answer->why, "has not started yet"));
+}
+
+static void deposed_director_has_the_client_ask_again(void **state)
+{
+	struct world *w = empty_world(state);
+
+	w->fences_rest = true;
+	const struct heard_answer *answer = ask_about_new_element(w);
+
+	assert_false(answer->came);
+	world_lead(w, 1 - w->leader);
+	assert_int_equal(answer->code, EXIT_NO_DIRECTOR);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		trace_test(leader_says_that_an_element_has_not_started),
+		trace_test(deposed_director_has_the_client_ask_again),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
