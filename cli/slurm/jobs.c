@@ -382,6 +382,8 @@ static void add_array(struct slurm_jobs *jobs, struct row row, struct slurm_job 
 	}
 	table_fini(&elements);
 	array.array_number = array.number;
+	jobs->last_array = array.number;
+	jobs->first_unstarted = first;
 	if (first <= range.last)
 		add_unstarted(jobs, array, &range, first, only);
 	buffer_fini(&storage);
@@ -432,8 +434,13 @@ bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id)
 
 	if (!reference)
 		exit(slurm_fail("Invalid job id %s", id));
-	bool found = slurm_read_table(RPC_JOB, ARGUMENTS(job_request_encode, reference), &detail);
-	const bool asks_array = !found && dot && slurm_parse_number(dot + 1, &index);
+	const bool is_element = dot && slurm_parse_number(dot + 1, &index);
+	/* Asking for such an element would cost the director a leadership check each time. */
+	const bool was_unstarted = is_element && strtoul(id, NULL, 10) == jobs->last_array &&
+				   index >= jobs->first_unstarted;
+	bool found = !was_unstarted &&
+		     slurm_read_table(RPC_JOB, ARGUMENTS(job_request_encode, reference), &detail);
+	const bool asks_array = !found && is_element;
 
 	if (asks_array)
 		found = slurm_read_table(

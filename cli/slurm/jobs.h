@@ -54,6 +54,7 @@ struct slurm_jobs {
 
 	struct slurm_job **items;
 	uint32_t count, capacity;
+	uint32_t last_array, first_unstarted; /* the array that was read last, and an index in it */
 };
 
 /* The filters that squeue and scancel share. With `states` NULL, the active jobs pass. */

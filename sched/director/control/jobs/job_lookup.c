@@ -124,26 +124,32 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 	struct job_entry *entry;
 	struct job job;
 	uint32_t index;
+	bool may_start = false;
 
 	memcpy(array, name, (size_t)(dot - name));
 	entry = job_lookup(d, array, reply, outbox);
 	if (!entry)
 		return NULL;
 	elements = job_index_as_array(&d->jobs, entry);
-	if (!elements)
+	if (!elements) {
 		snprintf(reason, sizeof(reason), "job %.8s is not an array", array);
-	else if (text_to_u32(dot + 1, &index) != OK || !job_array_contains(&elements->range, index))
+	} else if (text_to_u32(dot + 1, &index) != OK ||
+		   !job_array_contains(&elements->range, index)) {
 		snprintf(reason, sizeof(reason), "array %.8s has no element %.9s; its range is %s",
 			 array, dot + 1, job_array_text(&elements->range).s);
-	else if (!(entry = job_index_find(&d->jobs, job_array_element_id(elements->job, index))) ||
-		 txn_read_job(d, entry, &job) != OK)
+	} else {
+		entry = job_index_find(&d->jobs, job_array_element_id(elements->job, index));
+		if (entry && txn_read_job(d, entry, &job) == OK)
+			return entry;
+		may_start = index >= elements->progress.next_index;
 		snprintf(reason, sizeof(reason), "element %s of array %.8s %s", dot + 1, array,
-			 index < elements->progress.next_index
-				 ? "has ended and is no longer in the job history"
-				 : "has not started yet");
-	if (!reason[0])
-		return entry;
-	defer_not_found(d, reason, reply, outbox);
+			 may_start ? "has not started yet"
+				   : "has ended and is no longer in the job history");
+	}
+	if (may_start) /* a successor cannot change the other answers */
+		defer_not_found(d, reason, reply, outbox);
+	else
+		reply_not_found(d, reply, reason, outbox);
 	return NULL;
 }
 
