@@ -70,10 +70,17 @@ def test_keeper_that_exits_after_the_request_causes_a_fallback(a, b):
     job(b, "true")
 
 
-def test_broken_keeper_unit_falls_back_to_the_agents(a, b):
-    b.drop_in(KEEPER, "ExecStart=", "ExecStart=/bin/false")
-    restart_all(b)
+def test_missing_keeper_socket_causes_a_fallback(a, b):
+    b.root(f"systemctl stop worker {KEEPER}.socket {KEEPER} && systemctl mask {KEEPER}.socket")
+    b.root("systemctl start worker")
     reported_everywhere(b, "connected", "jobs run in the agent's unit: connect /run/witan-keeper/worker.sock")
+    b.root(f"systemctl unmask {KEEPER}.socket")
+
+
+def test_broken_keeper_unit_falls_back_to_the_agents(a, b):
+    b.drop_in(KEEPER, "ExecStart=", "ExecStart=/bin/sh -c 'sleep 1; false'")  # too slow to reach the start limit
+    restart_all(b)
+    reported_everywhere(b, "connected", "jobs run in the agent's unit: the keeper's unit does not answer")
     running = RunningJob(b)
     assert b.root("cat /sys/fs/cgroup/system.slice/worker.service/cgroup.type") == "domain"
     checks.reload_works(b, "worker")

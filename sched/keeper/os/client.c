@@ -14,8 +14,9 @@
 #include "sched/keeper/os/socket.h"
 
 #define INHERITED_LISTEN_FD 3 /* must match --listen below */
-/* After this many unanswered requests, assume that the unit is broken or serves another node. */
-#define UNANSWERED_MAX 3u
+/* After this many unanswered requests, assume that the unit is broken or serves another node.
+ * systemd also rejects the requests that arrive while the previous keeper ends. */
+#define UNANSWERED_MAX 5u
 
 extern char **environ;
 
