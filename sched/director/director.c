@@ -16,7 +16,6 @@
 #include "sched/director/control/jobs/deferred_actions.h"
 #include "sched/director/control/jobs/dependencies.h"
 #include "sched/director/control/jobs/job_attempts.h"
-#include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/job_timers.h"
 #include "sched/director/control/jobs/job_watch.h"
 #include "sched/director/control/jobs/pinned_jobs.h"
@@ -108,7 +107,7 @@ void director_close(struct director *d)
 	admission_fini(d);
 	backup_fini(d);
 	deferred_actions_fini(d);
-	job_lookup_fini(d);
+	read_fence_fini(d);
 	job_watch_fini(d);
 	gangs_stop(d);
 	result_copies_fini(d);
@@ -150,8 +149,7 @@ static void handle_notification(struct director *d, const struct event *event,
 	case NOTIFY_FENCED:
 		backup_fence_done(d, notification->batch.token, notification->batch.err, outbox);
 		leases_fence_done(d, notification->batch.token, notification->batch.err, outbox);
-		job_lookup_fence_done(d, notification->batch.token, notification->batch.err,
-				      outbox);
+		read_fence_done(d, notification->batch.token, notification->batch.err, outbox);
 		break;
 	case NOTIFY_MEMBER:
 		liveness_handle_member(d, event, outbox);
@@ -281,7 +279,6 @@ static void start_requested_fence(struct director *d, struct outbox *outbox)
 	if (token == 0)
 		return;
 	leases_fence_started(d, token);
-	job_lookup_fence_started(d, token);
 	backup_fence_started(d, token);
 }
 

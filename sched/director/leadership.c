@@ -7,7 +7,6 @@
 #include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/jobs/deferred_actions.h"
 #include "sched/director/control/jobs/job_attempts.h"
-#include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/job_timers.h"
 #include "sched/director/control/jobs/job_watch.h"
 #include "sched/director/control/role/backup.h"
@@ -64,7 +63,6 @@ void leadership_stop(struct director *d, const char *reason, struct outbox *outb
 	deferred_actions_stop(d, outbox);
 	gangs_stop(d);
 	failing_workers_stop(d);
-	job_lookup_stop(d, outbox);
 	job_watch_stop(d, outbox);
 	failover_stop(d, outbox);
 	calendar_runner_stop(d);
@@ -73,7 +71,7 @@ void leadership_stop(struct director *d, const char *reason, struct outbox *outb
 	d->serving = false;
 	share_records_configure(d);
 	announce_stop(d);
-	read_fence_cancel(d);
+	read_fence_stop(d, outbox);
 	outbox_log(outbox, LOG_LEVEL_INFO, "director stopped acting: epoch=%llu why=\"%s\"",
 		   (unsigned long long)d->fence.epoch.term, reason);
 }

@@ -20,7 +20,6 @@
 #include "sched/director/control/jobs/inputs.h"
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/jobs/job_events.h"
-#include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/job_numbers.h"
 #include "sched/director/control/jobs/job_timers.h"
 #include "sched/director/control/jobs/job_watch.h"
@@ -94,7 +93,6 @@ struct director {
 	struct gangs_state gangs;
 	struct inputs_state inputs;
 	struct job_events_state job_events;
-	struct job_lookup_state job_lookup;
 	struct job_numbers_state job_numbers;
 	struct job_timers_state job_timers;
 	struct job_watch_state job_watch;

@@ -20,7 +20,6 @@ struct director;
 
 #define ERROR_NO_DIRECTOR       "no director is active; try again"
 #define ERROR_MALFORMED_REQUEST "cannot decode the request's arguments"
-#define ERROR_JOB_GONE          "the job no longer exists"
 
 /* Report success with an empty body. */
 void reply_ok(const struct reply_target *reply, struct outbox *outbox);
@@ -47,9 +46,14 @@ void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t 
 void reply_refuse_as(struct director *d, const struct reply_target *reply, uint8_t code,
 		     enum rpc_error_kind kind, const char *reason, struct outbox *outbox);
 
-/* Refuse with EXIT_ERROR, as RPC_ERROR_NOT_FOUND or RPC_ERROR_CONFLICT. */
+/* Refuse with EXIT_ERROR, as RPC_ERROR_NOT_FOUND, once a fence has confirmed the leadership. */
 void reply_not_found(struct director *d, const struct reply_target *reply, const char *reason,
 		     struct outbox *outbox);
+
+/* The same at once, for a job that has been deleted. */
+void reply_job_gone(struct director *d, const struct reply_target *reply, struct outbox *outbox);
+
+/* Refuse with EXIT_ERROR, as RPC_ERROR_CONFLICT. */
 void reply_conflict(struct director *d, const struct reply_target *reply, const char *reason,
 		    struct outbox *outbox);
 

@@ -10,6 +10,7 @@
 #include "sched/auth/login_users.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/rpc/handlers.h"
 
 struct token_list {

@@ -11,6 +11,7 @@
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
+#include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/services/calendar_failures.h"
@@ -131,9 +132,9 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 	if (!reason)
 		reason = validate_entry(d, name, &record, &code, text);
 	if (reason) {
-		reply_refuse_as(d, reply, code,
-				code == EXIT_ERROR ? RPC_ERROR_CONFLICT : RPC_ERROR_OTHER, reason,
-				outbox);
+		read_fence_refuse(d, reply, code,
+				  code == EXIT_ERROR ? RPC_ERROR_CONFLICT : RPC_ERROR_OTHER, reason,
+				  outbox);
 		return;
 	}
 	batch = pending_batches_current(&d->batches);

@@ -15,6 +15,7 @@
 #include "sched/director/control/jobs/wait_reason.h"
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/placement/gang_fit.h"
 #include "sched/director/rpc/handlers.h"
@@ -78,7 +79,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 		refusal = ERROR_WORKERS_AWAITED;
 	}
 	if (refusal) {
-		reply_refuse(d, reply, code, refusal, outbox);
+		read_fence_refuse(d, reply, code, RPC_ERROR_OTHER, refusal, outbox);
 		return;
 	}
 	/* Build a temporary entry for the job's first step. */
@@ -214,7 +215,7 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 	if (!entry)
 		return;
 	if (txn_read_job(d, entry, &job) != OK) {
-		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
+		reply_job_gone(d, reply, outbox);
 		return;
 	}
 	describe_job(d, entry, &job, summary, sizeof(summary));

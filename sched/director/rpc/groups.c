@@ -6,6 +6,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
+#include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/group_records.h"
@@ -115,8 +116,8 @@ void rpc_handle_group(struct director *d, const struct rpc_request *request,
 	if (group_request_decode(request->arguments, &args) != OK)
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 	else if (!group_records_exists(d, args.name))
-		reply_refuse_as(d, reply, EXIT_USAGE, RPC_ERROR_NOT_FOUND,
-				"there is no such group: see `witan group list`", outbox);
+		read_fence_refuse(d, reply, EXIT_USAGE, RPC_ERROR_NOT_FOUND,
+				  "there is no such group: see `witan group list`", outbox);
 	else if (request->method == RPC_GROUP)
 		rpc_list_group_workers(d, request, args.name, reply, outbox);
 	else

@@ -66,7 +66,7 @@ static void show_job(struct director *d, const struct rpc_request *request,
 	struct job job;
 
 	if (txn_read_job(d, entry, &job) != OK) {
-		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
+		reply_job_gone(d, reply, outbox);
 		return;
 	}
 	if (request->method == RPC_JOB_ATTEMPTS) {

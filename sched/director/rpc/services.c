@@ -13,6 +13,7 @@
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
+#include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/services/service_records.h"
@@ -252,9 +253,9 @@ void rpc_handle_service_submit(struct director *d, const struct rpc_request *req
 	options.settings = args.settings;
 	err = service_records_build_job(d, args.name, &options, &file, &origin.author_uid, reason);
 	if (err != OK) {
-		reply_refuse_as(d, reply, EXIT_USAGE,
-				err == ERR_NOT_FOUND ? RPC_ERROR_NOT_FOUND : RPC_ERROR_OTHER,
-				reason, outbox);
+		read_fence_refuse(d, reply, EXIT_USAGE,
+				  err == ERR_NOT_FOUND ? RPC_ERROR_NOT_FOUND : RPC_ERROR_OTHER,
+				  reason, outbox);
 		return;
 	}
 	/* Key precedence: the user's, then the job file's, then the one that the client

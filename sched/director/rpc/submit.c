@@ -10,6 +10,7 @@
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/role/read_fence.h"
 #include "sched/director/rpc/key_scope.h"
 #include "sched/director/rpc/submit_inputs.h"
 #include "sched/job/dependency.h"
@@ -112,7 +113,7 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 	limit_checks_default_timeout(d, owner, &copy.spec);
 	reason = admission_check_job(d, &copy.spec, text, &code);
 	if (reason) {
-		reply_refuse(d, reply, code, reason, outbox);
+		read_fence_refuse(d, reply, code, RPC_ERROR_OTHER, reason, outbox);
 		return;
 	}
 	reason = limit_checks_admit(d, owner, &copy.spec, text);

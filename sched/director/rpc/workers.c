@@ -11,6 +11,7 @@
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/worker_admin.h"
@@ -62,8 +63,8 @@ static struct worker_entry *find_worker(struct director *d, const struct worker_
 	else
 		snprintf(reason, sizeof(reason),
 			 "more than one worker is called %.64s: give its id", node);
-	reply_refuse_as(d, reply, EXIT_USAGE, count ? RPC_ERROR_OTHER : RPC_ERROR_NOT_FOUND, reason,
-			outbox);
+	read_fence_refuse(d, reply, EXIT_USAGE, count ? RPC_ERROR_OTHER : RPC_ERROR_NOT_FOUND,
+			  reason, outbox);
 	return NULL;
 }
 

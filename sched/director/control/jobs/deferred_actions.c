@@ -34,7 +34,7 @@ void deferred_actions_run(struct director *d, job_action_fn *run, struct outbox 
 		struct job_entry *entry = job_index_find(&d->jobs, deferred.job);
 
 		if (!entry)
-			reply_not_found(d, &deferred.reply, ERROR_JOB_GONE, outbox);
+			reply_job_gone(d, &deferred.reply, outbox);
 		else if (job_entry_is_committed(entry))
 			run(d, entry, &deferred.args, &deferred.reply, outbox);
 		else

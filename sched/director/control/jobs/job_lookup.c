@@ -3,16 +3,12 @@
 #include "sched/director/control/jobs/job_lookup.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "core/base/grow.h"
-#include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/state_key.h"
 
@@ -88,31 +84,13 @@ static uint32_t count_matches(const struct director *d, struct id prefix, uint32
 		       : 1;
 }
 
-static void defer_not_found(struct director *d, const char *reason,
-			    const struct reply_target *reply, struct outbox *outbox)
-{
-	if (d->job_lookup.deferred_count == DEFERRED_REQUESTS_MAX) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "too many job lookups are pending; try again", outbox);
-		return;
-	}
-	GROW(d->job_lookup.deferred, d->job_lookup.deferred_capacity,
-	     d->job_lookup.deferred_count + 1, 16);
-
-	struct deferred_not_found *deferred =
-		&d->job_lookup.deferred[d->job_lookup.deferred_count++];
-	*deferred = (struct deferred_not_found){.reply = *reply};
-	snprintf(deferred->reason, sizeof(deferred->reason), "%s", reason);
-	read_fence_request(d);
-}
-
-static void defer_no_job(struct director *d, const char *name, const struct reply_target *reply,
-			 struct outbox *outbox)
+static void refuse_no_job(struct director *d, const char *name, const struct reply_target *reply,
+			  struct outbox *outbox)
 {
 	char reason[REASON_TEXT_MAX];
 
 	snprintf(reason, sizeof(reason), "no job %.36s", name);
-	defer_not_found(d, reason, reply, outbox);
+	reply_not_found(d, reply, reason, outbox);
 }
 
 /* Resolve ID.INDEX. An element can be found only while it has a record. */
@@ -147,9 +125,9 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 				   : "has ended and is no longer in the job history");
 	}
 	if (may_start) /* a successor cannot change the other answers */
-		defer_not_found(d, reason, reply, outbox);
-	else
 		reply_not_found(d, reply, reason, outbox);
+	else
+		reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason, outbox);
 	return NULL;
 }
 
@@ -175,7 +153,7 @@ static struct job_entry *find_by_number(struct director *d, const char *name, ui
 		return find_element(d, element, element + ID_TEXT_LEN, reply, outbox);
 	}
 	if (!entry)
-		defer_no_job(d, name, reply, outbox);
+		refuse_no_job(d, name, reply, outbox);
 	return entry;
 }
 
@@ -211,46 +189,6 @@ struct job_entry *job_lookup(struct director *d, const char *prefix,
 	if (count == 1)
 		entry = job_index_find(&d->jobs, match);
 	if (!entry)
-		defer_no_job(d, prefix, reply, outbox);
+		refuse_no_job(d, prefix, reply, outbox);
 	return entry;
-}
-
-void job_lookup_fence_started(struct director *d, uint64_t token)
-{
-	must(token != 0);
-	for (uint32_t i = 0; i < d->job_lookup.deferred_count; i++)
-		if (d->job_lookup.deferred[i].fence_token == 0)
-			d->job_lookup.deferred[i].fence_token = token;
-}
-
-void job_lookup_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox)
-{
-	uint32_t kept = 0;
-
-	must(token != 0);
-	for (uint32_t i = 0; i < d->job_lookup.deferred_count; i++) {
-		struct deferred_not_found deferred = d->job_lookup.deferred[i];
-
-		if (deferred.fence_token != token)
-			d->job_lookup.deferred[kept++] = deferred;
-		else if (err == OK)
-			reply_not_found(d, &deferred.reply, deferred.reason, outbox);
-		else
-			reply_refuse(d, &deferred.reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR,
-				     outbox);
-	}
-	d->job_lookup.deferred_count = kept;
-}
-
-void job_lookup_stop(struct director *d, struct outbox *outbox)
-{
-	for (uint32_t i = 0; i < d->job_lookup.deferred_count; i++)
-		reply_error(&d->job_lookup.deferred[i].reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR,
-			    outbox);
-	d->job_lookup.deferred_count = 0;
-}
-
-void job_lookup_fini(struct director *d)
-{
-	free(d->job_lookup.deferred);
 }

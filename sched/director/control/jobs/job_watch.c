@@ -72,7 +72,7 @@ static void send_status(struct director *d, const struct job_entry *entry,
 	enum err err;
 
 	if (read_visible_job(d, entry, &job) != OK) {
-		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
+		reply_job_gone(d, reply, outbox);
 		return;
 	}
 	status.state = job.state;
@@ -138,7 +138,7 @@ void job_watch_add(struct director *d, const struct job_entry *entry,
 	struct job job;
 
 	if (read_visible_job(d, entry, &job) != OK)
-		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
+		reply_job_gone(d, reply, outbox);
 	else if (wait_ms == 0 || job_cursor_changed(current_cursor(d, entry, &job), args->cursor))
 		send_status(d, entry, reply, outbox);
 	else if (waiters_add(&d->job_watch.waiters, &waiter) != OK)
@@ -176,7 +176,7 @@ void job_watch_turn(struct director *d, struct outbox *outbox)
 		if (entry)
 			send_status(d, entry, &waiter->reply, outbox);
 		else
-			reply_not_found(d, &waiter->reply, ERROR_JOB_GONE, outbox);
+			reply_job_gone(d, &waiter->reply, outbox);
 		free(waiter);
 	}
 }

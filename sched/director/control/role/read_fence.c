@@ -1,6 +1,11 @@
 /* Leadership checks for responses that write nothing. */
 #include "sched/director/control/role/read_fence.h"
 
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/grow.h"
+#include "core/base/must.h"
 #include "sched/director/control/context.h"
 
 void read_fence_request(struct director *d)
@@ -22,7 +27,70 @@ uint64_t read_fence_start(struct director *d, struct outbox *outbox)
 	return notification.batch.token;
 }
 
-void read_fence_cancel(struct director *d)
+void read_fence_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
+		       enum rpc_error_kind kind, const char *reason, struct outbox *outbox)
 {
-	d->read_fence.requested = false;
+	struct read_fence_state *fence = &d->read_fence;
+
+	if (code == EXIT_NO_DIRECTOR) { /* the client asks again in any case */
+		reply_refuse_as(d, reply, code, kind, reason, outbox);
+		return;
+	}
+	if (fence->refusal_count == DEFERRED_REQUESTS_MAX) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "too many lookups are pending; try again",
+			     outbox);
+		return;
+	}
+	const struct deferred_refusal refusal = {.reply = *reply,
+						 .code = code,
+						 .kind = kind,
+						 .reason = strdup(reason),
+						 .fence_token = fence->last_token + 1};
+
+	must(refusal.reason != NULL);
+	GROW(fence->refusals, fence->refusal_capacity, fence->refusal_count + 1, 16);
+	fence->refusals[fence->refusal_count++] = refusal;
+	read_fence_request(d);
+}
+
+void read_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox)
+{
+	struct read_fence_state *fence = &d->read_fence;
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < fence->refusal_count; i++) {
+		const struct deferred_refusal refusal = fence->refusals[i];
+
+		if (refusal.fence_token != token) {
+			fence->refusals[kept++] = refusal;
+			continue;
+		}
+		if (err == OK)
+			reply_refuse_as(d, &refusal.reply, refusal.code, refusal.kind,
+					refusal.reason, outbox);
+		else
+			reply_refuse(d, &refusal.reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR,
+				     outbox);
+		free(refusal.reason);
+	}
+	fence->refusal_count = kept;
+}
+
+void read_fence_stop(struct director *d, struct outbox *outbox)
+{
+	struct read_fence_state *fence = &d->read_fence;
+
+	for (uint32_t i = 0; i < fence->refusal_count; i++) {
+		reply_error(&fence->refusals[i].reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
+		free(fence->refusals[i].reason);
+	}
+	fence->refusal_count = 0;
+	fence->requested = false;
+}
+
+void read_fence_fini(struct director *d)
+{
+	for (uint32_t i = 0; i < d->read_fence.refusal_count; i++)
+		free(d->read_fence.refusals[i].reason);
+	free(d->read_fence.refusals);
 }

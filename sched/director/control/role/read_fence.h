@@ -1,7 +1,7 @@
 /* Leadership checks for responses that write nothing.
  *
  * A fence asks the store to confirm that this node still leads, like Raft's ReadIndex. Lease
- * grants and "no such job" responses wait for a fence that started after their request arrived.
+ * grants and "not found" responses wait for a fence that started after their request arrived.
  * All requests of one turn share a fence. */
 #ifndef SCHED_DIRECTOR_CONTROL_ROLE_READ_FENCE_H
 #define SCHED_DIRECTOR_CONTROL_ROLE_READ_FENCE_H
@@ -10,12 +10,23 @@
 #include <stdint.h>
 
 #include "core/machine/outbox.h"
+#include "sched/director/control/reply.h"
 
 struct director;
+
+struct deferred_refusal {
+	struct reply_target reply;
+	uint8_t code;
+	enum rpc_error_kind kind;
+	char *reason;
+	uint64_t fence_token;
+};
 
 struct read_fence_state {
 	bool requested;
 	uint64_t last_token;
+	struct deferred_refusal *refusals;
+	uint32_t refusal_count, refusal_capacity;
 };
 
 /* Ask for a fence at the end of this turn. */
@@ -25,6 +36,17 @@ void read_fence_request(struct director *d);
  * none was requested. */
 uint64_t read_fence_start(struct director *d, struct outbox *outbox);
 
-void read_fence_cancel(struct director *d);
+/* Like reply_refuse_as(), once a fence has succeeded. For refusals that a deposed director would
+ * get wrong, because it does not know what its successor has created. */
+void read_fence_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
+		       enum rpc_error_kind kind, const char *reason, struct outbox *outbox);
+
+/* Send the refusals that waited for this fence, or a retryable error if it failed. */
+void read_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox);
+
+/* Tell the clients of all deferred refusals to retry with the next director. */
+void read_fence_stop(struct director *d, struct outbox *outbox);
+
+void read_fence_fini(struct director *d);
 
 #endif

@@ -1,0 +1,90 @@
+/* Only a director that still leads may say that something does not exist. */
+#include "sched/api/calendar.h"
+#include "sched/api/groups.h"
+#include "sched/api/services.h"
+#include "test/unit/sched/director_trace.h"
+
+static const struct question {
+	uint8_t method;
+	uint8_t code;
+	const char *reason;
+} questions[] = {
+	{RPC_SERVICE, EXIT_ERROR, "no service new"},
+	{RPC_SERVICE_SUBMIT, EXIT_USAGE, "no service new"},
+	{RPC_CALENDAR_REMOVE, EXIT_ERROR, "no calendar entry new"},
+	{RPC_CALENDAR_RUN, EXIT_ERROR, "no calendar entry new"},
+	{RPC_GROUP_REMOVE, EXIT_USAGE, "no such group"},
+	{RPC_WORKER_ADMIN, EXIT_USAGE, "no worker is called new"},
+	{RPC_SUBMIT, EXIT_USAGE, "no group new"},
+	{RPC_PLAN, EXIT_USAGE, "no group new"},
+};
+
+#define QUESTION_COUNT (sizeof(questions) / sizeof(*questions))
+
+static enum err encode_question(uint8_t method, struct buffer *body)
+{
+	const struct submit_request job = {
+		.spec = {.command = BYTES("\x91\xa4true"), .group = "new"}};
+	const struct service_submit_request run = {.name = "new"};
+	const struct worker_admin_request drain = {.action = WORKER_ACTION_DRAIN, .node = "new"};
+
+	switch (method) {
+	case RPC_SERVICE:
+		return service_request_encode(&(struct service_request){.name = "new"}, body);
+	case RPC_SERVICE_SUBMIT:
+	case RPC_CALENDAR_RUN:
+		return service_submit_request_encode(&run, body);
+	case RPC_CALENDAR_REMOVE:
+		return calendar_request_encode("new", false, body);
+	case RPC_GROUP_REMOVE:
+		return group_request_encode(&(struct group_request){.name = "new"}, body);
+	case RPC_WORKER_ADMIN:
+		return worker_admin_request_encode(&drain, body);
+	default:
+		return submit_request_encode(&job, body);
+	}
+}
+
+static uint64_t ask_question(struct world *w, uint8_t method)
+{
+	struct buffer body;
+
+	buffer_init(&body, FRAME_MAX);
+	return ask(w, method, 0, encode_question(method, &body), &body);
+}
+
+static void leader_names_what_is_missing(void **state)
+{
+	struct world *w = empty_world(state);
+
+	for (size_t i = 0; i < QUESTION_COUNT; i++) {
+		const struct heard_answer *answer =
+			answer_of(w, ask_question(w, questions[i].method));
+
+		if (answer->code != questions[i].code || !strstr(answer->why, questions[i].reason))
+			fail_msg("question %zu: code %d, %s", i, answer->code, answer->why);
+	}
+}
+
+static void deposed_director_has_the_clients_ask_again(void **state)
+{
+	struct world *w = empty_world(state);
+	uint64_t requests[QUESTION_COUNT];
+
+	w->fences_rest = true;
+	for (size_t i = 0; i < QUESTION_COUNT; i++)
+		requests[i] = ask_question(w, questions[i].method);
+	world_lead(w, 1 - w->leader);
+	for (size_t i = 0; i < QUESTION_COUNT; i++)
+		assert_int_equal(answer_of(w, requests[i])->code, EXIT_NO_DIRECTOR);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		trace_test(leader_names_what_is_missing),
+		trace_test(deposed_director_has_the_clients_ask_again),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
