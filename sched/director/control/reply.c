@@ -68,8 +68,7 @@ void reply_not_found(struct director *d, const struct reply_target *reply, const
 
 void reply_job_gone(struct director *d, const struct reply_target *reply, struct outbox *outbox)
 {
-	reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, "the job no longer exists",
-			outbox);
+	reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, ERROR_JOB_GONE, outbox);
 }
 
 void reply_conflict(struct director *d, const struct reply_target *reply, const char *reason,

@@ -20,6 +20,7 @@ struct director;
 
 #define ERROR_NO_DIRECTOR       "no director is active; try again"
 #define ERROR_MALFORMED_REQUEST "cannot decode the request's arguments"
+#define ERROR_JOB_GONE          "the job no longer exists"
 
 /* Report success with an empty body. */
 void reply_ok(const struct reply_target *reply, struct outbox *outbox);

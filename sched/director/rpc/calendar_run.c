@@ -5,6 +5,7 @@
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/services/calendar_overlap.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/rpc/submit.h"
@@ -24,7 +25,7 @@ static void submit_run(struct director *d, struct next_run *item,
 
 	now.next_s = (int64_t)(d->wall_us / CALENDAR_SECOND_US);
 	if (calendar_runner_build_job(d, &now, &file, &origin.reply.caller, reason) != OK) {
-		reply_conflict(d, reply, reason, outbox);
+		read_fence_refuse(d, reply, EXIT_ERROR, RPC_ERROR_CONFLICT, reason, outbox);
 		return;
 	}
 	if (!id_is_none(blocking_job)) {

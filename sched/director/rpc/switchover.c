@@ -7,6 +7,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
+#include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/rpc/handlers.h"
 
@@ -110,7 +111,7 @@ void rpc_handle_switchover(struct director *d, const struct rpc_request *request
 		return;
 	}
 	if (args.to[0] && !find_node(d, args.to, &worker, text)) {
-		reply_refuse(d, reply, EXIT_USAGE, text, outbox);
+		read_fence_refuse(d, reply, EXIT_USAGE, RPC_ERROR_OTHER, text, outbox);
 		return;
 	}
 	if (d->failover.holding && (!worker || id_equal(worker->id, d->config.self))) {

@@ -11,6 +11,7 @@
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/access/login_nodes.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/role/read_fence.h"
 #include "sched/job/state_key.h"
 
 /* An unlimited invite remembers only its latest nodes; forgetting one costs a miscount. */
@@ -108,7 +109,7 @@ bool invites_redeem(struct director *d, struct invite_hash hash, struct id node,
 	    sodium_memcmp(invite.hash.b, hash.b, sizeof(hash.b)) == 0)
 		refusal = check_use(d, &invite, node, roles, text);
 	if (refusal) {
-		reply_refuse(d, reply, EXIT_DENIED, refusal, outbox);
+		read_fence_refuse(d, reply, EXIT_DENIED, RPC_ERROR_OTHER, refusal, outbox);
 		return false;
 	}
 	if (!certified_labels_grant(d, node, invite.labels, reply, outbox) ||

@@ -1,7 +1,9 @@
 /* Only a director that still leads may say that something does not exist. */
 #include "sched/api/calendar.h"
 #include "sched/api/groups.h"
+#include "sched/api/role.h"
 #include "sched/api/services.h"
+#include "sched/proto/session_protocol.h"
 #include "test/unit/sched/director_trace.h"
 
 static const struct question {
@@ -13,6 +15,9 @@ static const struct question {
 	{RPC_SERVICE_SUBMIT, EXIT_USAGE, "no service new"},
 	{RPC_CALENDAR_REMOVE, EXIT_ERROR, "no calendar entry new"},
 	{RPC_CALENDAR_RUN, EXIT_ERROR, "no calendar entry new"},
+	{RPC_CALENDAR_PUT, EXIT_USAGE, "no service new"},
+	{RPC_SWITCH_OVER, EXIT_USAGE, "no node is called new"},
+	{RPC_SESSION_OPEN, EXIT_ERROR, "no longer exists"},
 	{RPC_GROUP_REMOVE, EXIT_USAGE, "no such group"},
 	{RPC_WORKER_ADMIN, EXIT_USAGE, "no worker is called new"},
 	{RPC_SUBMIT, EXIT_USAGE, "no group new"},
@@ -27,8 +32,22 @@ static enum err encode_question(uint8_t method, struct buffer *body)
 		.spec = {.command = BYTES("\x91\xa4true"), .group = "new"}};
 	const struct service_submit_request run = {.name = "new"};
 	const struct worker_admin_request drain = {.action = WORKER_ACTION_DRAIN, .node = "new"};
+	const struct calendar_record entry = {.cron = "* * * * *",
+					      .zone_name = "UTC",
+					      .service = "new",
+					      .settings = BYTES("\x90")};
+	const struct session_open_request session = {
+		.attempt = {.job = world_id(0x77), .number = 1},
+		.spec = {.kind = SESSION_EXEC, .id = world_id(0x78)},
+		.command = job.spec.command};
 
 	switch (method) {
+	case RPC_CALENDAR_PUT:
+		return calendar_put_request_encode("nightly", &entry, body);
+	case RPC_SWITCH_OVER:
+		return switchover_request_encode(&(struct switchover_request){.to = "new"}, body);
+	case RPC_SESSION_OPEN:
+		return session_open_request_encode(&session, body);
 	case RPC_SERVICE:
 		return service_request_encode(&(struct service_request){.name = "new"}, body);
 	case RPC_SERVICE_SUBMIT:

@@ -165,6 +165,22 @@ static void only_ended_invites_make_room(void **state)
 	world_close(w);
 }
 
+static void deposed_director_does_not_deny_an_invite(void **state)
+{
+	struct world *w = open_world();
+	const struct invite_request unknown = {.roles = ROLE_WORKER, .hash = {{1}}};
+
+	(void)state;
+	w->fences_rest = true;
+	const struct heard_answer *redeemed = redeem(w, unknown, 1);
+	const struct heard_answer *revoked = call(w, RPC_INVITE_REVOKE, unknown);
+
+	world_lead(w, 1 - w->leader);
+	assert_int_equal(redeemed->code, EXIT_NO_DIRECTOR);
+	assert_int_equal(revoked->code, EXIT_NO_DIRECTOR);
+	world_close(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -174,6 +190,7 @@ int main(void)
 		cmocka_unit_test(role_hash_expiry_and_revocation_are_enforced),
 		cmocka_unit_test(largest_invite_remembers_every_node),
 		cmocka_unit_test(only_ended_invites_make_room),
+		cmocka_unit_test(deposed_director_does_not_deny_an_invite),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
