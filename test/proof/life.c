@@ -500,10 +500,18 @@ static void check_alive(struct world *w)
 		world_breach(w, "nobody serves after the faults stopped");
 		return;
 	}
+	const struct raft *raft = &w->node[leader].store->raft;
+	uint64_t commit_index = raft->commit_index;
+
 	token = world_commit(w, leader);
 	world_run(w, 1000 * MS);
 	if (!world_is_acked(w, token))
 		world_breach(w, "no commit after the faults stopped");
+	/* The leader may be replacing an absent voter. Those entries also get a second to arrive. */
+	for (int i = 0; i < 3 && raft->voters_index > commit_index; i++) {
+		commit_index = raft->commit_index;
+		world_run(w, 1000 * MS);
+	}
 	for (uint32_t i = 0; i < w->count; i++) {
 		const struct embedded_store *s = w->node[i].store;
 
