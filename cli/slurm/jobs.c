@@ -14,6 +14,7 @@
 #include "sched/api/column_reader.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
+#include "sched/auth/owner.h"
 #include "sched/job/end_cause.h"
 
 #define UNFOLDED_MAX       JOBS_MAX
@@ -412,14 +413,15 @@ static void add_row(struct slurm_jobs *jobs, struct row row, const uint32_t *onl
 static bool is_owned(const struct slurm_jobs *jobs, struct row row)
 {
 	const struct words users = words_split(jobs->users, ",");
+	const char *login = text(row, JOB_COLUMN_OWNER);
+	const uint32_t uid = (uint32_t)number(row, JOB_COLUMN_UID);
 
 	for (uint32_t i = 0; i < users.count + jobs->only_own; i++) {
 		struct listing_query query = {0};
 
 		slurm_select_user(i < users.count ? users.items[i] : NULL, &query);
-		if (listing_query_matches_user(&query, text(row, JOB_COLUMN_OWNER),
-					       (uint32_t)number(row, JOB_COLUMN_UID)) ||
-		    strcmp(query.user, text(row, JOB_COLUMN_ACCOUNT)) == 0)
+		if (listing_query_matches_user(&query, login, uid) ||
+		    owner_filter_matches(query.user, uid, login, text(row, JOB_COLUMN_ACCOUNT)))
 			return true;
 	}
 	return users.count == 0 && !jobs->only_own;

@@ -7,6 +7,7 @@
 #include "cli/watcher/json_input.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/text.h"
+#include "sched/auth/owner.h"
 
 /* 0 if the name is unknown. */
 static uint32_t types_named(struct bytes name)
@@ -49,7 +50,7 @@ bool job_input_matches(const struct job_event_filter *filter, const struct job_e
 	if (filter->mail_only && !event->wants_mail)
 		return false;
 	if (!listing_query_matches_user(query, event->owner, event->uid) &&
-	    strcmp(query->user, event->account) != 0)
+	    !owner_filter_matches(query->user, event->uid, event->owner, event->account))
 		return false;
 	return is_selected(query->name, event->name) && is_selected(query->kind, event->kind) &&
 	       is_selected(filter->calendar, event->calendar);

@@ -87,6 +87,18 @@ bool owner_parse(const struct kv *map, const char *text, struct owner *out)
 	return parse_uid(map, text, out) || parse_account(map, text, out);
 }
 
+bool owner_filter_matches(const char *filter, uint32_t uid, const char *login, const char *account)
+{
+	uint32_t wanted;
+
+	if (skip_prefix(&filter, "login:"))
+		return login[0] && strcmp(filter, login) == 0;
+	if (skip_prefix(&filter, "uid:") || skip_prefix(&filter, "uid "))
+		return !login[0] && text_to_u32(filter, &wanted) == OK && uid == wanted;
+	(void)skip_prefix(&filter, "account:");
+	return account[0] && strcmp(filter, account) == 0;
+}
+
 struct owner_text owner_text(const struct kv *map, const struct owner *owner)
 {
 	struct owner_text text;

@@ -34,6 +34,10 @@ struct owner owner_of_caller(const struct kv *map, const struct principal *calle
  * which the cluster need not have seen yet. Returns false if `text` is none of these. */
 bool owner_parse(const struct kv *map, const char *text, struct owner *out);
 
+/* Whether an account's name, or a prefixed form of owner_parse(), names a job's author. For clients,
+ * which have no map: `login:` and `uid:` do not follow links. */
+bool owner_filter_matches(const char *filter, uint32_t uid, const char *login, const char *account);
+
 struct owner_text {
 	char s[OWNER_KEY_MAX + 1];
 };
