@@ -5,7 +5,6 @@
 #include "core/machine/respond.h"
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/read_fence.h"
 
 static void send_response(const struct reply_target *reply, uint8_t code, enum rpc_error_kind kind,
 			  struct bytes body, const char *reason, struct outbox *outbox)
@@ -58,12 +57,6 @@ void reply_refuse_as(struct director *d, const struct reply_target *reply, uint8
 {
 	d->stats.refused++;
 	send_response(reply, code, kind, (struct bytes){0}, reason, outbox);
-}
-
-void reply_not_found(struct director *d, const struct reply_target *reply, const char *reason,
-		     struct outbox *outbox)
-{
-	read_fence_refuse(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason, outbox);
 }
 
 void reply_job_gone(struct director *d, const struct reply_target *reply, struct outbox *outbox)

@@ -47,11 +47,8 @@ void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t 
 void reply_refuse_as(struct director *d, const struct reply_target *reply, uint8_t code,
 		     enum rpc_error_kind kind, const char *reason, struct outbox *outbox);
 
-/* Refuse with EXIT_ERROR, as RPC_ERROR_NOT_FOUND, once a fence has confirmed the leadership. */
-void reply_not_found(struct director *d, const struct reply_target *reply, const char *reason,
-		     struct outbox *outbox);
-
-/* The same at once, for a job that has been deleted. */
+/* Refuse as RPC_ERROR_NOT_FOUND, for a job that has been deleted. For anything that this director
+ * has never seen, use read_fence_not_found(). */
 void reply_job_gone(struct director *d, const struct reply_target *reply, struct outbox *outbox);
 
 /* Refuse with EXIT_ERROR, as RPC_ERROR_CONFLICT. */

@@ -8,6 +8,7 @@
 #include "sched/director/control/access/accounts.h"
 #include "sched/director/control/access/login_nodes.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/role/read_fence.h"
 #include "sched/director/rpc/handlers.h"
 
 /* --- Links --- */
@@ -74,7 +75,7 @@ void rpc_handle_user_link(struct director *d, const struct rpc_request *request,
 		snprintf(reason, sizeof(reason),
 			 "no user or token %s: see `witan user list` and `witan token list`",
 			 args.name);
-		reply_not_found(d, reply, reason, outbox);
+		read_fence_not_found(d, reply, reason, outbox);
 	} else {
 		change_link(d, args.name, &user, reply, outbox);
 	}
@@ -156,12 +157,12 @@ static void change_login_node(struct director *d, const struct login_node_reques
 	buffer_init(&users, LOGIN_USERS_MAX_LEN);
 	access_records_begin(d);
 	if ((!node && !has_list) || trust_is_revoked(&d->config.credentials->trust, args->node)) {
-		reply_not_found(d, reply, "the node is unknown or revoked: see `witan keys`",
-				outbox);
+		read_fence_not_found(d, reply, "the node is unknown or revoked: see `witan keys`",
+				     outbox);
 	} else if (node && node->is_scheduler && !has_list) {
 		reply_conflict(d, reply, "a scheduler already acts for all its users", outbox);
 	} else if (args->action == LOGIN_NODE_REMOVE && find_missing(args->users, old, text)) {
-		reply_not_found(d, reply, text, outbox);
+		read_fence_not_found(d, reply, text, outbox);
 	} else if (build_list(args, old, &users) != OK ||
 		   login_users_count(buffer_bytes(&users)) > LOGIN_USERS_MAX) {
 		reply_conflict(d, reply, LOGIN_USERS_TOO_MANY, outbox);

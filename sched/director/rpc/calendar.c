@@ -30,7 +30,7 @@ static void refuse_not_found(struct director *d, const char *name, const struct 
 	char reason[REASON_TEXT_MAX];
 
 	snprintf(reason, sizeof(reason), "no calendar entry %s: see `witan calendar list`", name);
-	reply_not_found(d, reply, reason, outbox);
+	read_fence_not_found(d, reply, reason, outbox);
 }
 
 /* Returns NULL if `caller` may change the entry now, otherwise an error message with its exit code.

@@ -64,7 +64,7 @@ void rpc_handle_calendar_run(struct director *d, const struct rpc_request *reque
 	if (!item || !calendar_records_read(d, args.name, &record)) {
 		snprintf(reason, sizeof(reason), "no calendar entry %s: see `witan calendar list`",
 			 args.name);
-		reply_not_found(d, reply, reason, outbox);
+		read_fence_not_found(d, reply, reason, outbox);
 		return;
 	}
 	if (authorize_change(&reply->caller, OWNER_OF(d->map, &record))) {

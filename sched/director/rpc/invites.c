@@ -10,6 +10,7 @@
 #include "sched/director/control/access/login_nodes.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/role/read_fence.h"
 #include "sched/director/rpc/handlers.h"
 
 #define SECOND_US UINT64_C(1000000)
@@ -105,7 +106,7 @@ static void revoke_invite(struct director *d, struct invite_id id, const struct 
 	if (!invite_record_read(access_records_view(d), id, &invite)) {
 		text_sanitize(id.s, false);
 		snprintf(reason, sizeof(reason), "no invite %s: see `witan invite list`", id.s);
-		reply_not_found(d, reply, reason, outbox);
+		read_fence_not_found(d, reply, reason, outbox);
 		return;
 	}
 	const char *action = invite.revoked ? NULL : "invite revoke";

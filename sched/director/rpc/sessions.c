@@ -4,6 +4,7 @@
 #include "core/base/text.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/proto/session_protocol.h"
@@ -73,7 +74,7 @@ void rpc_handle_session_open(struct director *d, const struct rpc_request *reque
 	struct job_entry *entry = job_index_find_step(&d->jobs, args.attempt);
 
 	if (!entry || txn_read_job(d, entry, &job) != OK) {
-		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
+		read_fence_not_found(d, reply, ERROR_JOB_GONE, outbox);
 		return;
 	}
 	const struct owner owner = OWNER_OF(d->map, &job);

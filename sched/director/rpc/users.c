@@ -6,6 +6,7 @@
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/accounts.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/role/read_fence.h"
 #include "sched/director/rpc/handlers.h"
 
 #define SECOND_US UINT64_C(1000000)
@@ -67,7 +68,7 @@ static void refuse_missing(const struct change *c, const char *noun)
 	char reason[REASON_TEXT_MAX];
 
 	snprintf(reason, sizeof(reason), "no %s %s: see `witan %s list`", noun, c->args.name, noun);
-	reply_not_found(c->d, c->reply, reason, c->outbox);
+	read_fence_not_found(c->d, c->reply, reason, c->outbox);
 }
 
 static void refuse_name_in_use(const struct change *c)

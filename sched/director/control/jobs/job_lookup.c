@@ -9,6 +9,7 @@
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/state_key.h"
 
@@ -90,7 +91,7 @@ static void refuse_no_job(struct director *d, const char *name, const struct rep
 	char reason[REASON_TEXT_MAX];
 
 	snprintf(reason, sizeof(reason), "no job %.36s", name);
-	reply_not_found(d, reply, reason, outbox);
+	read_fence_not_found(d, reply, reason, outbox);
 }
 
 /* Resolve ID.INDEX. An element can be found only while it has a record. */
@@ -125,7 +126,7 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 				   : "has ended and is no longer in the job history");
 	}
 	if (may_start) /* a successor cannot change the other answers */
-		reply_not_found(d, reply, reason, outbox);
+		read_fence_not_found(d, reply, reason, outbox);
 	else
 		reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason, outbox);
 	return NULL;

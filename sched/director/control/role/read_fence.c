@@ -53,6 +53,12 @@ void read_fence_refuse(struct director *d, const struct reply_target *reply, uin
 	read_fence_request(d);
 }
 
+void read_fence_not_found(struct director *d, const struct reply_target *reply, const char *reason,
+			  struct outbox *outbox)
+{
+	read_fence_refuse(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason, outbox);
+}
+
 void read_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox)
 {
 	struct read_fence_state *fence = &d->read_fence;
