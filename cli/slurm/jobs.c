@@ -415,13 +415,14 @@ static bool is_owned(const struct slurm_jobs *jobs, struct row row)
 	const struct words users = words_split(jobs->users, ",");
 	const char *login = text(row, JOB_COLUMN_OWNER);
 	const uint32_t uid = (uint32_t)number(row, JOB_COLUMN_UID);
+	const char *account = uid == 0 ? "root" : text(row, JOB_COLUMN_ACCOUNT);
 
 	for (uint32_t i = 0; i < users.count + jobs->only_own; i++) {
 		struct listing_query query = {0};
 
 		slurm_select_user(i < users.count ? users.items[i] : NULL, &query);
 		if (listing_query_matches_user(&query, login, uid) ||
-		    owner_filter_matches(query.user, uid, login, text(row, JOB_COLUMN_ACCOUNT)))
+		    owner_filter_matches(query.user, uid, login, account))
 			return true;
 	}
 	return users.count == 0 && !jobs->only_own;
