@@ -89,7 +89,8 @@ void rpc_handle_session_open(struct director *d, const struct rpc_request *reque
 		reply_conflict(d, reply, SESSION_AWAITS_IMAGE, outbox);
 	} else if (!job_state_is_assigned(entry->state) ||
 		   !attempt_equal(job_entry_attempt(entry), args.attempt)) {
-		reply_conflict(d, reply, "the job is no longer running", outbox);
+		read_fence_refuse(d, reply, EXIT_ERROR, RPC_ERROR_CONFLICT,
+				  "the job is no longer running", outbox);
 	} else if (!check_worker(d, entry, reply, outbox)) {
 		return;
 	} else if (!worker_command_session(d, entry, &job, &args, outbox)) {
