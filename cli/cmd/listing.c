@@ -148,7 +148,7 @@ int command_show_pages(struct command_context *ctx, struct pages *pages, uint32_
 	int code = output_format_is_table(ctx->format) ? print_table(ctx, pages, header_columns)
 						       : print_stream(ctx, pages);
 	if (code == EXIT_OK && pages->row_count == 0 && query->user[0] && !query->has_uid &&
-	    !ctx->client->remote)
+	    !strchr(query->user, ':') && !ctx->client->remote)
 		fprintf(stderr,
 			"witan: this machine has no user `%s`, and nothing matches a login or "
 			"token of that name\n",

@@ -213,17 +213,19 @@ void slurm_read_caller(struct principal *out)
 }
 
 /* Programs pass $USER to mean the caller, whose login may have another name. */
-void slurm_select_user(const char *name, struct listing_query *query)
+const struct principal *slurm_select_user(const char *name, struct listing_query *query)
 {
-	struct principal caller;
+	static struct principal caller;
 
 	if (name && strcmp(name, slurm_user_name(getuid())) != 0) {
 		const struct passwd *user = getpwnam(name);
 
+		if (strlen(name) >= sizeof(query->user))
+			exit(slurm_fail("Invalid user %s: the name is too long", name));
 		snprintf(query->user, sizeof(query->user), "%s", name);
 		query->has_uid = user && !slurm_client()->remote;
 		query->uid = query->has_uid ? user->pw_uid : 0;
-		return;
+		return NULL;
 	}
 	slurm_read_caller(&caller);
 	const char *known_as = caller.account[0] ? caller.account : caller.name;
@@ -232,4 +234,5 @@ void slurm_select_user(const char *name, struct listing_query *query)
 		 known_as[0] ? known_as : slurm_decimal(caller.uid));
 	query->has_uid = !caller.name[0];
 	query->uid = query->has_uid ? caller.uid : 0;
+	return &caller;
 }

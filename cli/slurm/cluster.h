@@ -24,8 +24,8 @@ const char *slurm_cell_text(const struct table *table, uint32_t row, const struc
 uint64_t slurm_cell_number(const struct table *table, uint32_t row, const struct column *column);
 
 void slurm_read_caller(struct principal *out);
-/* Select the jobs of a user; NULL is the caller. */
-void slurm_select_user(const char *name, struct listing_query *query);
+/* Select the jobs of a user; NULL is the caller. Returns the caller if it is the one selected, or NULL. */
+const struct principal *slurm_select_user(const char *name, struct listing_query *query);
 const char *slurm_user_name(uint32_t uid);
 
 #endif

@@ -410,6 +410,19 @@ static void add_row(struct slurm_jobs *jobs, struct row row, const uint32_t *onl
 	}
 }
 
+/* A query for the caller's name matches both the login and the account of that name. Unless they are
+ * linked, one of them is another owner. `caller` may be NULL. */
+static bool has_other_owner(const struct principal *caller, struct row row)
+{
+	const char *login = text(row, JOB_COLUMN_OWNER);
+
+	if (!caller || strcmp(login, caller->name) == 0)
+		return false;
+	if (!caller->account[0])
+		return true;
+	return login[0] && strcmp(text(row, JOB_COLUMN_ACCOUNT), caller->account) != 0;
+}
+
 static bool is_owned(const struct slurm_jobs *jobs, struct row row)
 {
 	const struct words users = words_split(jobs->users, ",");
@@ -419,8 +432,11 @@ static bool is_owned(const struct slurm_jobs *jobs, struct row row)
 
 	for (uint32_t i = 0; i < users.count + jobs->only_own; i++) {
 		struct listing_query query = {0};
+		const struct principal *caller =
+			slurm_select_user(i < users.count ? users.items[i] : NULL, &query);
 
-		slurm_select_user(i < users.count ? users.items[i] : NULL, &query);
+		if (has_other_owner(caller, row))
+			continue;
 		if (listing_query_matches_user(&query, login, uid) ||
 		    owner_filter_matches(query.user, uid, login, account))
 			return true;
@@ -459,7 +475,8 @@ bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id)
 	return true;
 }
 
-static void read_listing(struct slurm_jobs *jobs, struct pages pages)
+static void read_listing(struct slurm_jobs *jobs, struct pages pages,
+			 const struct principal *caller)
 {
 	const struct job_list_request request = {.all = !jobs->states ||
 							(jobs->states & ~SLURM_ACTIVE_STATES)};
@@ -471,7 +488,8 @@ static void read_listing(struct slurm_jobs *jobs, struct pages pages)
 	pages.arguments = ARGUMENTS(job_list_request_encode, &request);
 	slurm_read_pages(&pages, &table);
 	for (struct row row = {&table, 0}; row.index < table.row_count; row.index++)
-		add_row(jobs, row, NULL);
+		if (!has_other_owner(caller, row))
+			add_row(jobs, row, NULL);
 	table_fini(&table);
 }
 
@@ -495,10 +513,12 @@ bool slurm_jobs_read(struct slurm_jobs *jobs)
 		found = slurm_jobs_add(jobs, ids.items[i]) || found;
 	for (uint32_t i = 0; !jobs->ids && i < MAX(user_count, 1); i++) {
 		struct pages pages = {.method = RPC_JOBS};
+		const struct principal *caller = NULL;
 
 		if (user_count > 0)
-			slurm_select_user(i < users.count ? users.items[i] : NULL, &pages.query);
-		read_listing(jobs, pages);
+			caller = slurm_select_user(i < users.count ? users.items[i] : NULL,
+						   &pages.query);
+		read_listing(jobs, pages, caller);
 	}
 	if (jobs->count > 1)
 		qsort(jobs->items, jobs->count, sizeof(struct slurm_job *), compare_jobs);
