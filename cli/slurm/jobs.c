@@ -410,17 +410,20 @@ static void add_row(struct slurm_jobs *jobs, struct row row, const uint32_t *onl
 	}
 }
 
-/* A query for the caller's name matches both the login and the account of that name. Unless they are
- * linked, one of them is another owner. `caller` may be NULL. */
+/* A query for the caller also matches a login or an account that only shares its name, and an account
+ * that has its uid on another machine. `caller` may be NULL. */
 static bool has_other_owner(const struct principal *caller, struct row row)
 {
 	const char *login = text(row, JOB_COLUMN_OWNER);
+	const char *account = text(row, JOB_COLUMN_ACCOUNT);
 
-	if (!caller || strcmp(login, caller->name) == 0)
+	if (!caller)
 		return false;
-	if (!caller->account[0])
-		return true;
-	return login[0] && strcmp(text(row, JOB_COLUMN_ACCOUNT), caller->account) != 0;
+	if (account[0] && (caller->account[0] || caller->name[0]))
+		return strcmp(account, caller->account) != 0;
+	if (!login[0] && caller->account[0]) /* only the job's uid is known */
+		return false;
+	return strcmp(login, caller->name) != 0;
 }
 
 static bool is_owned(const struct slurm_jobs *jobs, struct row row)
