@@ -423,6 +423,8 @@ static bool has_other_owner(const struct principal *caller, struct row row)
 		return strcmp(account, caller->account) != 0;
 	if (!login[0] && caller->account[0]) /* only the job's uid is known */
 		return false;
+	if (login[0] && number(row, JOB_COLUMN_UID) != caller->uid) /* a reused name */
+		return true;
 	return strcmp(login, caller->name) != 0;
 }
 
