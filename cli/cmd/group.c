@@ -198,7 +198,7 @@ static int run_set(struct command_context *ctx)
 }
 
 static const char *const policy_names[] = {"round-robin", "fixed-priority", "least-loaded",
-					   "affinity", NULL};
+					   "affinity",    "pack-gpus",      NULL};
 
 static const struct command_option set_options[] = {
 	{.name = "--members",
@@ -237,7 +237,8 @@ static const struct command subcommands[] = {
 			       "all workers and uses round-robin.\n"
 			       "fixed-priority prefers the members in the order listed. "
 			       "least-loaded compares slots, CPU and memory. affinity sends jobs "
-			       "of the same name to the same worker.",
+			       "of the same name to the same worker. pack-gpus keeps GPUs free for "
+			       "large jobs, as for jobs without a group.",
 		.arguments = {GROUP_ARGUMENT},
 		.options = {set_options},
 		.examples = {"witan group set build --members w1,w2",

@@ -13,10 +13,9 @@
 #include "sched/job/spec.h"
 
 static const char *const policy_names[POLICY_COUNT] = {
-	[POLICY_ROUND_ROBIN] = "round-robin",
-	[POLICY_FIXED_PRIORITY] = "fixed-priority",
-	[POLICY_LEAST_LOADED] = "least-loaded",
-	[POLICY_AFFINITY] = "affinity",
+	[POLICY_ROUND_ROBIN] = "round-robin",   [POLICY_FIXED_PRIORITY] = "fixed-priority",
+	[POLICY_LEAST_LOADED] = "least-loaded", [POLICY_AFFINITY] = "affinity",
+	[POLICY_PACK_GPUS] = "pack-gpus",
 };
 
 const char *group_policy_name(enum group_policy policy)

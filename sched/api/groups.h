@@ -24,6 +24,8 @@ enum group_policy {
 	POLICY_LEAST_LOADED,
 	/* Jobs with the same affinity key, or else name, go to one worker while it is available. */
 	POLICY_AFFINITY,
+	/* As without a record: the fewest free GPUs, and otherwise round-robin. */
+	POLICY_PACK_GPUS,
 	POLICY_COUNT,
 };
 

@@ -109,7 +109,6 @@ void director_close(struct director *d)
 	deferred_actions_fini(d);
 	read_fence_fini(d);
 	job_watch_fini(d);
-	gangs_stop(d);
 	result_copies_fini(d);
 	retention_fini(d);
 	wait_reason_fini(d);
@@ -256,7 +255,7 @@ static void schedule(struct director *d, struct outbox *outbox)
 	limit_records_turn(d);
 	share_records_turn(d);
 	job_timers_turn(d);
-	const bool has_reservations = d->jobs.fair_queue.hold_count > 0 || d->gangs.count > 0;
+	const bool has_reservations = d->assign.planner.has_plan || d->gangs.wait_end_us;
 
 	pinned_jobs_turn(d);
 	dependencies_turn(d);
@@ -346,6 +345,7 @@ uint64_t director_deadline_us(const struct director *d)
 		deadline_us = min_u64(deadline_us, job_timers_deadline_us(d));
 		deadline_us = min_u64(deadline_us, pinned_jobs_deadline_us(d));
 		deadline_us = min_u64(deadline_us, inputs_deadline_us(d));
+		deadline_us = min_u64(deadline_us, assign_deadline_us(d));
 	}
 	deadline_us = min_u64(deadline_us, result_copies_deadline_us(d));
 	deadline_us = min_u64(deadline_us, key_rotation_deadline_us(d));

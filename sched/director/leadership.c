@@ -61,7 +61,7 @@ void leadership_stop(struct director *d, const char *reason, struct outbox *outb
 	admission_stop(d, outbox);
 	backup_stop(d, outbox);
 	deferred_actions_stop(d, outbox);
-	gangs_stop(d);
+	assign_stop(d);
 	failing_workers_stop(d);
 	job_watch_stop(d, outbox);
 	failover_stop(d, outbox);

@@ -14,6 +14,7 @@ const char *const attempt_cause_names[] = {
 	[ATTEMPT_ABORTED] = "aborted",
 	[ATTEMPT_DRAINED] = "drained",
 	[ATTEMPT_LOST] = "lost",
+	[ATTEMPT_PREEMPTED] = "preempted",
 	[ATTEMPT_CAUSE_COUNT] = NULL,
 };
 

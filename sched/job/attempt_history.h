@@ -21,6 +21,7 @@ enum attempt_cause {
 	ATTEMPT_ABORTED,
 	ATTEMPT_DRAINED,
 	ATTEMPT_LOST,
+	ATTEMPT_PREEMPTED,
 	ATTEMPT_CAUSE_COUNT,
 };
 
@@ -38,7 +39,8 @@ struct past_attempt {
 
 static inline bool attempt_was_interrupted(const struct past_attempt *attempt)
 {
-	return attempt->cause == ATTEMPT_LOST || attempt->cause == ATTEMPT_DRAINED;
+	return attempt->cause == ATTEMPT_LOST || attempt->cause == ATTEMPT_DRAINED ||
+	       attempt->cause == ATTEMPT_PREEMPTED;
 }
 
 /* Validate a history. The result borrows from the input, and is empty if there are no attempts. */

@@ -153,7 +153,8 @@ CODEC_TABLE(job, job,
 		      FIELD_U32(checkpoint.attempt),
 		      FIELD_U32(checkpoint.checked_attempt),
 		      FIELD_ENUM(checkpoint.outcome, CHECKPOINT_OUTCOME_COUNT)),
-	    FIELDS_IF_SET(FIELD_BOOL(start_announced)));
+	    FIELDS_IF_SET(FIELD_BOOL(start_announced)),
+	    FIELDS_IF_SET(FIELD_BOOL(preempted)));
 CODEC_DECODER(job, job, check_job);
 
 enum err job_encode(const struct job *job, struct buffer *out)

@@ -255,6 +255,7 @@ void job_skip_attempts(struct job *job, uint32_t number)
 
 void job_assign(struct job *job, struct id worker, uint64_t worker_boot, uint64_t stamp_us)
 {
+	job->preempted = false;
 	must(!id_is_none(worker));
 	job_transition(job, JOB_EXECUTING);
 	job->attempt = next_attempt_number(job);
@@ -322,10 +323,14 @@ static void fail_lost_job(struct job *job, const char *reason, uint64_t stamp_us
 
 void job_finish_requeue(struct job *job)
 {
+	const uint32_t failed_tries = job->preempted ? job->failed_tries : 0;
+	const char *reason = job->preempted ? JOB_REASON_PREEMPTED : "requeued";
+
 	job->requeue = false;
 	job_transition(job, JOB_ABORTED);
 	job_retry(job);
-	set_reason(job, "requeued");
+	job->failed_tries = failed_tries;
+	set_reason(job, reason);
 }
 
 void job_mark_lost(struct job *job, enum job_loss loss, const char *reason, uint64_t stamp_us,

@@ -29,7 +29,8 @@
 #include "sched/job/step_results.h"
 #include "sched/proto/worker_protocol.h"
 
-#define JOB_REASON_MAX 128u
+#define JOB_REASON_MAX       128u
+#define JOB_REASON_PREEMPTED "preempted"
 
 /* Attempts that ended without a result because their worker or keeper failed. They are counted for
  * the whole job, because a loss can send it back to its first step. */
@@ -64,6 +65,7 @@ struct job {
 	struct bytes history; /* see sched/job/attempt_history.h */
 	uint64_t ready_us;    /* when it could first start, if that was not at its submission */
 	bool requeue;         /* JOB_ABORTING: queue it again once the attempt has ended */
+	bool preempted;       /* the director has aborted the latest attempt to make room */
 	bool start_announced; /* it has had a start event, and no end or requeue since */
 	/* A drain has moved its results: the schedulers keep them until this wall-clock time. */
 	uint64_t results_kept_until_us;

@@ -615,6 +615,18 @@ static const char *check_tasks(const struct job_spec *spec)
 	return NULL;
 }
 
+static const char *check_preemptible(const struct job_spec *spec)
+{
+	if (spec->terminal[0])
+		return "a job on a terminal runs once, so it cannot be preemptible";
+	if (spec->on_lost == ON_LOST_FAIL)
+		return "a job with on_lost = fail runs at most once, so it cannot be preemptible";
+	for (uint32_t i = 1; !job_spec_is_gang(spec) && i < job_spec_step_count(spec); i++)
+		if (job_spec_step(spec, i).with_previous)
+			return "a job with parallel steps cannot be preemptible";
+	return NULL;
+}
+
 static bool has_program(struct bytes command)
 {
 	struct unpack u;
@@ -717,6 +729,8 @@ const char *job_spec_validate(const struct job_spec *spec)
 		       "one";
 	if (!mail_types_parse(bytes_str(spec->mail_type), &(uint32_t){0}))
 		return "mail_type takes " MAIL_TYPE_NAMES ", separated by commas";
+	if (spec->preemptible && check_preemptible(spec))
+		return check_preemptible(spec);
 	if (spec->mail_user[0] && !spec->mail_type[0])
 		return "mail_user requires mail_type, such as END or FAIL";
 	if (spec->max_failures > 0 && spec->array.step == 0 && spec->lines.count == 0)

@@ -66,9 +66,10 @@ struct job_spec {
 	struct job_lines lines;                /* for the elements of an array */
 	uint32_t nodes, tasks_per_node;        /* see sched/job/gang.h; 0 means 1 */
 	uint32_t warn_signal;                  /* a position in signal_names */
-	uint32_t warn_before_ms;       /* when to send it, before the timeout; 0 for never */
-	bool exclusive;                /* no other job runs on its worker */
-	uint32_t reserved_cpu_percent; /* reserved, but not enforced */
+	uint32_t warn_before_ms; /* when to send it, before the timeout; 0 for never */
+	bool exclusive;          /* no other job runs on its worker */
+	bool preemptible;
+	uint32_t reserved_cpu_percent;           /* reserved, but not enforced */
 	char stdout_path[256], stderr_path[256]; /* see sched/job/launch.h; empty to keep logs */
 	char kind[JOB_KIND_MAX + 1];             /* such as `deployment`; may be empty */
 	bool replicate;                          /* see sched/job/result_copy.h */

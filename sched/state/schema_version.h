@@ -34,7 +34,8 @@
  *        7     copies of results and checkpoints include their footer; damaged checkpoints;
  *              the grace record, and lease extensions in worker records;
  *              the log of job events, a job's mail settings, and failures of calendar entries;
- *              arrays of multi-node jobs, and `warn_before` with an image or for only some steps */
+ *              arrays of multi-node jobs, and `warn_before` with an image or for only some steps;
+ *              preemptible jobs, and the group policy pack-gpus */
 #ifndef SCHED_STATE_SCHEMA_VERSION_H
 #define SCHED_STATE_SCHEMA_VERSION_H
 
@@ -74,6 +75,7 @@
 #define SCHEMA_NOTIFICATIONS  7u
 #define SCHEMA_SUPERVISION    7u
 #define SCHEMA_COMBINATIONS   7u
+#define SCHEMA_PLANNING       7u
 
 /* The version that a worker needs to run the jobs of a cluster at `version`. */
 uint32_t schema_version_for_workers(uint32_t version);

@@ -9,7 +9,7 @@
 #include "sched/api/worker_columns.h"
 
 static const char *const policies[POLICY_COUNT + 1] = {"round-robin", "fixed-priority",
-						       "least-loaded", "affinity"};
+						       "least-loaded", "affinity", "pack-gpus"};
 
 static json_t *zip_members(json_t *row)
 {

@@ -9,12 +9,14 @@ static int64_t amount_of(uint64_t value)
 	return (int64_t)(value < AMOUNT_MAX ? value : AMOUNT_MAX);
 }
 
-/* Further steps and retries keep the allocation, so one timeout does not limit it. */
-static uint64_t duration_us(const struct job_spec *spec)
+/* Further steps, and immediate retries with affinity, keep the allocation, so one timeout does not limit it. */
+uint64_t job_size_duration_us(const struct job_spec *spec)
 {
 	const struct job_step step = job_spec_step(spec, 0);
 
-	if (job_spec_step_count(spec) > 1 || step.retries > 0)
+	if (!job_spec_is_gang(spec) &&
+	    (job_spec_step_count(spec) > 1 ||
+	     (step.retries > 0 && step.backoff_ms == 0 && spec->affinity[0])))
 		return 0;
 	return 1000 * (uint64_t)amount_of(step.timeout_ms ? step.timeout_ms : spec->timeout_ms);
 }
@@ -23,12 +25,12 @@ struct job_size job_size_of(const struct job_spec *spec, struct resource_set *na
 {
 	struct job_size size = {.cpu_percent = job_spec_cpu_percent(spec),
 				.exclusive = spec->exclusive,
+				.preemptible = spec->preemptible,
+				.duration_us = job_size_duration_us(spec),
 				.memory = amount_of(spec->exec_options.limits.memory)};
 
 	if (spec->resources[0] && !resource_set_parse_request(spec->resources, named))
 		size.named = named;
-	if (job_size_any(&size))
-		size.duration_us = duration_us(spec);
 	return size;
 }
 
@@ -43,14 +45,15 @@ struct job_size job_size_of_whole(const struct job_spec *spec, struct resource_s
 	return size;
 }
 
-struct job_size job_size_times(const struct job_size *size, uint32_t count,
-			       struct resource_set *named)
+struct job_size job_size_per_node(const struct job_size *size, struct resource_set *named)
 {
+	const uint32_t count = size->nodes ? size->tasks_per_node : 1;
 	struct job_size total = *size;
 
+	total.is_per_node = true;
 	total.cpu_percent *= count;
 	total.memory *= count;
-	if (!size->named)
+	if (!size->named || count == 1)
 		return total;
 	*named = *size->named;
 	for (uint32_t i = 0; i < named->count; i++) {
@@ -70,6 +73,8 @@ int job_size_compare(const struct job_size *a, const struct job_size *b)
 		return a->tasks_per_node < b->tasks_per_node ? -1 : 1;
 	if (a->exclusive != b->exclusive)
 		return a->exclusive - b->exclusive;
+	if (a->preemptible != b->preemptible)
+		return a->preemptible - b->preemptible;
 	if (a->cpu_percent != b->cpu_percent)
 		return a->cpu_percent < b->cpu_percent ? -1 : 1;
 	if (a->memory != b->memory)
@@ -83,14 +88,26 @@ int job_size_compare(const struct job_size *a, const struct job_size *b)
 
 bool job_size_exceeds(const struct job_size *size, const struct resources *capacity)
 {
-	const struct room all = room_of(capacity);
-
-	return size->cpu_percent > all.cpu_percent || size->memory > all.memory;
+	return (capacity->cpu_percent && size->cpu_percent > amount_of(capacity->cpu_percent)) ||
+	       (capacity->memory && size->memory > amount_of(capacity->memory));
 }
 
 bool job_size_runs_alone(const struct job_size *size, const struct resources *capacity)
 {
 	return size->exclusive || job_size_exceeds(size, capacity);
+}
+
+struct job_size job_size_of_worker(const struct job_size *size, const struct resources *capacity)
+{
+	struct job_size whole = *size;
+
+	if (!resources_any(capacity)) /* an older worker reports nothing */
+		return whole;
+	whole.is_per_node = true;
+	whole.cpu_percent = amount_of(capacity->cpu_percent);
+	whole.memory = amount_of(capacity->memory);
+	whole.named = &capacity->named;
+	return whole;
 }
 
 /* --- Room --- */
@@ -145,19 +162,13 @@ bool room_fits(const struct room *room, const struct resources *capacity,
 
 void allocations_refresh(struct worker_allocations *all, const struct resources *capacity)
 {
-	struct worker_hold *hold = &all->hold;
 	const struct allocation *allocation;
 
-	all->free = hold->spare = room_of(capacity);
+	all->free = room_of(capacity);
 	all->exclusive = false;
-	if (hold->flow)
-		room_subtract(&hold->spare, capacity, hold->size);
 	LIST_FOREACH (allocation, &all->list, link) {
 		room_subtract(&all->free, capacity, allocation->size);
 		all->exclusive = all->exclusive || job_size_runs_alone(allocation->size, capacity);
-		if (hold->flow && (allocation->assigned_us <= hold->from_us ||
-				   allocation->assigned_us > hold->to_us))
-			room_subtract(&hold->spare, capacity, allocation->size);
 	}
 }
 

@@ -10,24 +10,26 @@
 
 struct job_flow; /* sched/director/model/fair_queue.h */
 
-/* What one attempt reserves besides its slot. All zero for a job that reserves nothing. */
+/* What one attempt reserves besides its slot, and for how long. */
 struct job_size {
 	int64_t cpu_percent;
 	int64_t memory;
 	const struct resource_set *named; /* NULL if there are none */
 	uint64_t duration_us;             /* limit from its timeout; 0 if there is none */
 	bool exclusive;                   /* it takes the whole worker */
+	bool preemptible;
+	bool is_per_node; /* the amounts are for all tasks on one worker */
 	/* Only in the class of a queued gang, which needs the above for each of its tasks. */
 	uint32_t nodes, tasks_per_node;
 };
 
+uint64_t job_size_duration_us(const struct job_spec *spec);
 /* The result borrows `named`. */
 struct job_size job_size_of(const struct job_spec *spec, struct resource_set *named);
 /* The same with `nodes` and `tasks_per_node`, for a job that has not started. */
 struct job_size job_size_of_whole(const struct job_spec *spec, struct resource_set *named);
-/* The sum of `count` attempts. It borrows `named`. */
-struct job_size job_size_times(const struct job_size *size, uint32_t count,
-			       struct resource_set *named);
+/* The sum of a gang's tasks on one worker. It borrows `named`. */
+struct job_size job_size_per_node(const struct job_size *size, struct resource_set *named);
 int job_size_compare(const struct job_size *a, const struct job_size *b);
 
 static inline bool job_size_any(const struct job_size *size)
@@ -35,8 +37,19 @@ static inline bool job_size_any(const struct job_size *size)
 	return size->cpu_percent || size->memory || size->named || size->exclusive;
 }
 
+static inline uint32_t job_size_tasks(const struct job_size *size)
+{
+	return size->nodes ? size->nodes * size->tasks_per_node : 1;
+}
+
+static inline bool job_size_preempts(const struct job_size *waiting, const struct job_size *running)
+{
+	return running->preemptible && !waiting->preemptible;
+}
+
 /* A part of one worker's capacity. Amounts are negative where it is over-reserved. */
 struct room {
+	int64_t slots; /* only with the functions of worker_room.h */
 	int64_t cpu_percent;
 	int64_t memory;
 	int64_t units[WORKER_RESOURCES_MAX]; /* in the order of the worker's named resources */
@@ -56,29 +69,47 @@ struct allocation {
 	LIST_ENTRY(allocation) link;
 	const struct job_size *size; /* owned by the job's class */
 	struct device_masks devices;
-	uint64_t assigned_us;
+	/* For one attempt of a job that runs alone, the worker as it was at the assignment. The job's
+	 * other tasks there then count as nothing. */
+	bool runs_alone;
+	struct job_size held;
+	struct resource_set held_named;
 };
 
-/* A worker that is kept for a waiting job (sched/director/placement/backfill.h). */
+/* One worker's part of a reservation (sched/director/placement/planner.h). */
 struct worker_hold {
-	struct job_flow *flow;       /* NULL if the worker is not held */
-	const struct job_size *size; /* of the flow's jobs */
-	/* The job waits for the allocations that were assigned in this interval. */
-	uint64_t from_us, to_us;
-	uint64_t ready_us; /* when timeouts will have made room for it; 0 if they will not */
-	struct room spare; /* what other jobs can take without delaying it */
+	struct job_flow *flow; /* NULL if the worker is not held */
+	uint64_t position;     /* in the plan; higher is earlier */
+	uint64_t ready_us;     /* jobs that end by then do not delay it */
+	struct room spare;     /* what the others can take */
+	/* It binds only lower priorities, and owners whose fair-share rank is above `rank`. */
+	bool is_weak;
+	double rank;
+	bool is_preemptible; /* it binds only jobs that are the same in this */
+};
+
+static inline bool worker_hold_admits(const struct worker_hold *hold, uint64_t now_us,
+				      const struct job_size *size)
+{
+	return size->preemptible != hold->is_preemptible ||
+	       (size->duration_us && now_us + size->duration_us <= hold->ready_us);
+}
+
+/* Room that is kept for a waiting job within an owner's or a group's limit. */
+struct limit_hold {
+	const struct job_flow *flow; /* may be NULL */
+	bool binds_equals;           /* also later jobs of the same priority */
 };
 
 struct worker_allocations {
 	LIST_HEAD(, allocation) list;
 	struct room free;
-	bool exclusive; /* one of them runs alone */
+	bool exclusive;  /* one of them runs alone */
+	bool is_claimed; /* see sched/director/placement/preemption.h */
 	struct worker_hold hold;
-	const struct job_flow
-		*gang; /* that has reserved the worker (control/jobs/gangs.h), or NULL */
 };
 
-/* Recompute the derived fields after a change to the worker's capacity, allocations or hold. */
+/* Recompute the derived fields after a change to the worker's capacity or allocations. */
 void allocations_refresh(struct worker_allocations *all, const struct resources *capacity);
 /* The lowest `count` devices of a mask. */
 uint64_t device_mask_lowest(uint64_t devices, uint32_t count);
@@ -90,5 +121,8 @@ struct device_masks allocations_pick_devices(const struct worker_allocations *al
 bool job_size_exceeds(const struct job_size *size, const struct resources *capacity);
 /* Whether it asked for that, or exceeds the worker. */
 bool job_size_runs_alone(const struct job_size *size, const struct resources *capacity);
+/* What limits and usage count for a job that has such workers to itself: `nodes` times the result,
+ * which borrows from `capacity`. */
+struct job_size job_size_of_worker(const struct job_size *size, const struct resources *capacity);
 
 #endif

@@ -15,66 +15,30 @@ _Static_assert(offsetof(struct job_flow, node) == 0, "nodes are cast to flows");
 _Static_assert(offsetof(struct submitter, node) == 0, "nodes are cast to submitters");
 _Static_assert(offsetof(struct job_class, node) == 0, "nodes are cast to classes");
 
-/* The flows of a blocked class that stay active, for unblocking and backfill to find. */
+/* The flows of a blocked class that stay active, for unblocking and the planner to find. */
 #define ACTIVE_FLOWS 8u
-/* A position in `ready` is the priority, then the rank if fair share is on, then the round. */
-#define PRIORITY_SHIFT 57
-#define RANK_SHIFT     26
-/* Ranks differ a little all the time. A hold that gave way to each would never be met. */
-#define OUTRANK_FACTOR 1.1
-
-/* --- holds --- */
-
-void fair_queue_set_hold(struct fair_queue *queue, struct worker_entry *worker,
-			 const struct worker_hold *hold)
-{
-	struct job_flow *previous = worker->allocations.hold.flow;
-
-	if (!previous && !hold->flow)
-		return;
-	if (previous) {
-		previous->hold_count--;
-		queue->hold_count--;
-	}
-	if (hold->flow) {
-		hold->flow->hold_count++;
-		queue->hold_count++;
-	}
-	worker->allocations.hold = *hold;
-	worker->allocations.hold.size = hold->flow ? &hold->flow->job_class->size : NULL;
-	worker_entry_refresh_room(worker);
-}
-
-static void release_holds(struct fair_queue *queue, const struct job_flow *flow)
-{
-	for (uint32_t i = 0; flow->hold_count > 0 && i < queue->workers->count; i++)
-		if (queue->workers->entries[i]->allocations.hold.flow == flow)
-			fair_queue_set_hold(queue, queue->workers->entries[i],
-					    &(struct worker_hold){0});
-}
+/* A position in `ready` is the level, then the rank if fair share is on, then the round. */
+#define LEVEL_SHIFT 56
+#define RANK_SHIFT  25
+#define LEVEL_MAX   (2 * JOB_PRIORITY_MAX + 1)
+/* Wide jobs that run back to back need the workers emptied only once. */
+#define GANGS_PER_TURN          16u
+#define SMALLEST_SUBMITTERS_MAX 16u
 
 /* --- the order of submitters --- */
 
 static uint64_t position_of(const struct fair_queue *queue, const struct submitter *submitter)
 {
-	const uint64_t priority = (uint64_t)(JOB_PRIORITY_MAX - submitter->priority)
-				  << PRIORITY_SHIFT;
+	const uint64_t level = (uint64_t)(LEVEL_MAX - submitter->level) << LEVEL_SHIFT;
 
 	if (!fair_share_is_on(&queue->owners.share))
-		return priority | submitter->round;
+		return level | submitter->round;
 	/* Floats that are not negative have the same order as their bits. */
 	const float rank = (float)submitter->owner->share.rank;
 	uint32_t bits;
 
 	memcpy(&bits, &rank, sizeof(bits));
-	return priority | (uint64_t)bits << RANK_SHIFT | submitter->round % (1u << RANK_SHIFT);
-}
-
-bool submitter_outranks(const struct submitter *a, const struct submitter *b)
-{
-	if (a->priority != b->priority)
-		return a->priority > b->priority;
-	return a->owner->share.rank * OUTRANK_FACTOR < b->owner->share.rank;
+	return level | (uint64_t)bits << RANK_SHIFT | submitter->round % (1u << RANK_SHIFT);
 }
 
 static void insert_node(struct fair_queue *queue, struct flow_tree *tree, struct flow_node *node,
@@ -106,23 +70,62 @@ static void sync_submitter(struct fair_queue *queue, struct submitter *submitter
 
 /* --- owners' limits --- */
 
-struct limit_excess fair_queue_find_excess(const struct fair_queue *queue,
-					   const struct job_flow *flow)
+/* Some of the owner's jobs may now be within its limits. */
+static void wake_owner(struct fair_queue *queue, const struct owner_entry *owner)
 {
-	const struct owner_entry *owner = flow->submitter->owner;
+	struct submitter *submitter;
 
-	return owner_find_excess(&queue->owners, owner, &owner->running, &flow->job_class->size);
+	queue->owners.version += owner_has_limits(&queue->owners, owner);
+	LIST_FOREACH (submitter, &owner->submitters, owner_link) {
+		submitter->at_limit = false;
+		sync_submitter(queue, submitter);
+	}
 }
 
-bool fair_queue_is_within_limits(const struct fair_queue *queue, const struct job_flow *flow)
+/* Call when the flow's first job no longer waits. */
+static void release_limits(struct fair_queue *queue, struct job_flow *flow)
 {
-	return fair_queue_find_excess(queue, flow).bound == BOUND_NONE;
+	struct owner_entry *owner = flow->submitter->owner;
+
+	flow->plan_position = flow->passed_count = 0;
+	if (queue->workers->groups[0]->hold.flow == flow)
+		queue->workers->groups[0]->hold = (struct limit_hold){0};
+	if (flow->job_class->group->hold.flow == flow)
+		flow->job_class->group->hold = (struct limit_hold){0};
+	if (owner->hold.flow != flow)
+		return;
+	owner->hold = (struct limit_hold){0};
+	wake_owner(queue, owner);
+}
+
+void fair_queue_clear_plan(struct fair_queue *queue)
+{
+	for (uint32_t i = 0; i < queue->workers->count; i++) {
+		struct worker_entry *worker = queue->workers->entries[i];
+
+		if (worker->allocations.hold.flow)
+			fair_queue_set_hold(queue, worker, &(struct worker_hold){0});
+		if (worker->allocations.is_claimed)
+			worker_entry_room_changed(worker);
+		worker->allocations.is_claimed = false;
+	}
+	for (uint32_t i = 0; i < queue->workers->group_count; i++)
+		queue->workers->groups[i]->hold = (struct limit_hold){0};
+	for (uint32_t i = 0; i < queue->owners.count; i++) {
+		if (queue->owners.entries[i]->hold.flow)
+			wake_owner(queue, queue->owners.entries[i]);
+		queue->owners.entries[i]->hold = (struct limit_hold){0};
+	}
+	queue->due_flow = NULL;
+	queue->has_lost_hold = false;
 }
 
 /* In a submitter's `flows`, the mask has a bit for each enum owner_bound. */
-static struct flow_summary summarize_excess(const struct limit_excess *excess)
+static struct flow_summary summarize_excess(const struct limit_excess *excess,
+					    const struct job_size *size)
 {
 	struct flow_summary summary = {.wait_mask = UINT64_C(1) << excess->bound,
+				       .duration_us = INT64_MAX,
 				       .least = {{INT64_MAX, INT32_MAX, INT32_MAX}}};
 
 	if (excess->bound == BOUND_MEMORY)
@@ -131,12 +134,15 @@ static struct flow_summary summarize_excess(const struct limit_excess *excess)
 		summary.least[0].cpu_percent = (int32_t)MIN(excess->needed, INT32_MAX);
 	else if (excess->bound != BOUND_NONE)
 		summary.least[0].units = (int32_t)MIN(excess->needed, INT32_MAX);
+	else if (size->duration_us > 0 && size->duration_us < INT64_MAX / STEPS_MAX)
+		summary.duration_us = (int64_t)size->duration_us * job_size_tasks(size);
 	return summary;
 }
 
 struct limit_search {
 	const struct owner_table *table;
 	const struct owner_entry *owner;
+	const struct job_size *kept;
 };
 
 static bool may_be_within_limits(const struct flow_summary *summary, const void *context)
@@ -151,7 +157,8 @@ static bool may_be_within_limits(const struct flow_summary *summary, const void 
 							     : least->units;
 
 		if (bound == BOUND_NONE ||
-		    (uint64_t)needed <= owner_remaining(search->table, search->owner, bound))
+		    (uint64_t)needed <=
+			    owner_remaining(search->table, search->owner, bound, search->kept))
 			return true;
 	}
 	return false;
@@ -161,12 +168,18 @@ static bool may_be_within_limits(const struct flow_summary *summary, const void 
 static struct job_flow *first_candidate(const struct fair_queue *queue,
 					const struct submitter *submitter)
 {
-	const struct limit_search search = {&queue->owners, submitter->owner};
+	struct limit_search search = {.table = &queue->owners, .owner = submitter->owner};
+	struct job_size kept;
 
 	if (!owner_has_limits(search.table, search.owner))
 		return (struct job_flow *)flow_tree_first(&submitter->flows);
-	if (owner_remaining(search.table, search.owner, BOUND_RUNNING) == 0)
+	if (owner_remaining(search.table, search.owner, BOUND_RUNNING, NULL) == 0)
 		return NULL;
+	/* This hides the holder too, and the flows ahead of it. The planner checks those. */
+	if (limit_hold_binds(&search.owner->hold, submitter)) {
+		kept = job_flow_counted_size(search.owner->hold.flow);
+		search.kept = &kept;
+	}
 	return (struct job_flow *)flow_tree_next(&submitter->flows, NULL, may_be_within_limits,
 						 &search);
 }
@@ -181,13 +194,11 @@ static struct flow_summary summarize_block(const struct class_block *block)
 									: INT64_MAX};
 	int64_t units = 0;
 
-	if (job_size_any(size) || block->needs_slot)
-		summary.hold_mask = block->wait_mask;
 	for (uint32_t i = 0; size->named && i < size->named->count; i++)
 		units += size->named->items[i].count;
 	for (int i = 0; i < BOTTLENECK_COUNT; i++)
 		summary.least[i] = (struct least_need){INT64_MAX, INT32_MAX, INT32_MAX};
-	if (block->wait_mask != 0)
+	if (block->wait_mask & ~WAIT_BIT_GANG)
 		summary.least[block->bottleneck] = (struct least_need){
 			size->memory, (int32_t)MIN(size->cpu_percent, INT32_MAX),
 			(int32_t)MIN(units, INT32_MAX)};
@@ -221,7 +232,8 @@ static void link_flow(struct fair_queue *queue, struct job_flow *flow)
 
 	flow->state = excess.bound == BOUND_NONE ? FLOW_ACTIVE : FLOW_LIMITED;
 	flow->tree = blocked ? &submitter->blocked : &submitter->flows;
-	flow->node.own = blocked ? summarize_block(&job_class->block) : summarize_excess(&excess);
+	flow->node.own = blocked ? summarize_block(&job_class->block)
+				 : summarize_excess(&excess, &job_class->size);
 	insert_node(queue, flow->tree, &flow->node, TAILQ_FIRST(&flow->jobs)->stamp);
 	if (flow->state == FLOW_LIMITED)
 		return;
@@ -241,11 +253,20 @@ static void link_flow(struct fair_queue *queue, struct job_flow *flow)
 /* The caller then calls sync_class(), as after the next three. */
 static void relink_flow(struct fair_queue *queue, struct job_flow *flow)
 {
+	const struct job_class *job_class = flow->job_class;
+	const bool is_large =
+		flow->job_count > 0 && (job_size_any(&job_class->size) ||
+					job_class->size.nodes > 0 || job_class->block.needs_slot);
+
+	queue->large_flows += (uint32_t)is_large - flow->is_large;
+	flow->is_large = is_large;
 	unlink_flow(flow);
-	if (!TAILQ_EMPTY(&flow->jobs))
+	if (TAILQ_EMPTY(&flow->jobs))
+		release_limits(queue, flow);
+	else
 		link_flow(queue, flow);
 	if (flow->state != FLOW_ACTIVE)
-		release_holds(queue, flow);
+		fair_queue_release_workers(queue, flow);
 	sync_submitter(queue, flow->submitter);
 }
 
@@ -288,6 +309,18 @@ static void overflow_active_flows(struct fair_queue *queue, const struct job_cla
 	}
 }
 
+static void set_blocked(struct fair_queue *queue, struct job_class *job_class, bool blocked)
+{
+	if (job_class->size.nodes > 0 && blocked && !job_class->blocked) {
+		TAILQ_INSERT_TAIL(&queue->blocked_gangs, job_class, gang_link);
+		queue->blocked_gang_count++;
+	} else if (job_class->size.nodes > 0 && !blocked && job_class->blocked) {
+		TAILQ_REMOVE(&queue->blocked_gangs, job_class, gang_link);
+		queue->blocked_gang_count--;
+	}
+	job_class->blocked = blocked;
+}
+
 static void sync_class(struct fair_queue *queue, struct job_class *job_class)
 {
 	if (job_class->blocked && job_class->active_count > 2 * ACTIVE_FLOWS)
@@ -295,7 +328,8 @@ static void sync_class(struct fair_queue *queue, struct job_class *job_class)
 	while (job_class->blocked && job_class->active_count < ACTIVE_FLOWS &&
 	       job_class->overflow.root)
 		advance_overflow(queue, job_class);
-	job_class->blocked = job_class->blocked && job_class->active_count > 0;
+	if (job_class->active_count == 0)
+		set_blocked(queue, job_class, false);
 	const struct flow_node *first = flow_tree_first(&job_class->overflow);
 	sync_node(queue, &queue->open_classes, &job_class->node, &job_class->is_open,
 		  first && !job_class->blocked, first ? first->stamp : 0);
@@ -309,6 +343,7 @@ static void sync_flow(struct fair_queue *queue, struct job_flow *flow)
 	if (first && flow->state != FLOW_EMPTY &&
 	    (flow->state == FLOW_OVERFLOW || flow->node.stamp == first->stamp))
 		return;
+	queue->version++;
 	relink_flow(queue, flow);
 	sync_class(queue, flow->job_class);
 }
@@ -335,7 +370,7 @@ static struct job_class *find_or_add_class(struct fair_queue *queue, const char 
 					   struct bytes constraints, uint32_t required_capabilities,
 					   const struct job_size *size, struct id failed_worker)
 {
-	const size_t named_len = size->named ? sizeof(*size->named) : 0;
+	const size_t named_len = size->named ? (size->nodes ? 2 : 1) * sizeof(*size->named) : 0;
 	struct job_class key = {.group = worker_group_ref(queue->workers, group),
 				.constraints = constraints,
 				.required_capabilities = required_capabilities,
@@ -354,7 +389,8 @@ static struct job_class *find_or_add_class(struct fair_queue *queue, const char 
 	job_class->serial = ++queue->last_class_serial;
 	uint8_t *tail = (uint8_t *)(job_class + 1);
 	if (size->named)
-		job_class->size.named = memcpy(tail, size->named, named_len);
+		job_class->size.named = memcpy(tail, size->named, sizeof(*size->named));
+	job_class->node_size = job_size_per_node(&job_class->size, (void *)(tail + named_len / 2));
 	job_class->constraints = bytes_of(tail + named_len, constraints.len);
 	if (constraints.len)
 		memcpy(tail + named_len, constraints.data, constraints.len);
@@ -373,18 +409,18 @@ static void free_class(struct fair_queue *queue, struct job_class *job_class)
 
 /* A new submitter joins the end of the rotation. */
 static struct submitter *find_or_add_submitter(struct fair_queue *queue, const char *owner_key,
-					       uint32_t priority)
+					       uint32_t level)
 {
 	struct owner_entry *owner = owner_table_add(&queue->owners, owner_key);
 	struct submitter *submitter;
 
 	LIST_FOREACH (submitter, &owner->submitters, owner_link)
-		if (submitter->priority == priority)
+		if (submitter->level == level)
 			return submitter;
 	submitter = malloc(sizeof(*submitter));
 	must(submitter);
-	*submitter = (struct submitter){
-		.round = ++queue->round_stamp, .owner = owner, .priority = priority};
+	*submitter =
+		(struct submitter){.round = ++queue->round_stamp, .owner = owner, .level = level};
 	LIST_INSERT_HEAD(&owner->submitters, submitter, owner_link);
 	return submitter;
 }
@@ -407,7 +443,7 @@ static int compare_flows(const void *a, const void *b)
 		return x->shared_class->serial < y->shared_class->serial ? -1 : 1;
 	if (x->submitter->owner != y->submitter->owner)
 		return strcmp(x->submitter->owner->key, y->submitter->owner->key);
-	return (int)x->submitter->priority - (int)y->submitter->priority;
+	return (int)x->submitter->level - (int)y->submitter->level;
 }
 
 static void free_flow(struct fair_queue *queue, struct job_flow *flow)
@@ -422,6 +458,7 @@ static void free_flow(struct fair_queue *queue, struct job_flow *flow)
 	if (--flow->shared_class->ref_count == 0)
 		free_class(queue, flow->shared_class);
 	free(flow->private_class);
+	free(flow->whole_worker);
 	free(flow);
 }
 
@@ -440,6 +477,7 @@ static struct job_flow *ref_flow(struct fair_queue *queue, struct job_class *job
 	must(flow);
 	*flow = key;
 	flow->ref_count = 1;
+	flow->owners = &queue->owners;
 	TAILQ_INIT(&flow->jobs);
 	LIST_INSERT_HEAD(&flow->submitter->all_flows, flow, submitter_link);
 	job_class->ref_count++;
@@ -457,8 +495,9 @@ struct job_flow *fair_queue_ref_flow(struct fair_queue *queue, const char *group
 	must(priority <= JOB_PRIORITY_MAX);
 	struct job_class *job_class =
 		find_or_add_class(queue, group, constraints, required_capabilities, size, id_none);
+	const uint32_t level = size->preemptible ? priority : JOB_PRIORITY_MAX + 1 + priority;
 
-	return ref_flow(queue, job_class, find_or_add_submitter(queue, owner_key, priority));
+	return ref_flow(queue, job_class, find_or_add_submitter(queue, owner_key, level));
 }
 
 struct job_flow *fair_queue_ref_retry_flow(struct fair_queue *queue, const struct job_flow *flow,
@@ -485,6 +524,9 @@ void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queu
 		    uint64_t stamp)
 {
 	stamp_list_insert(&flow->jobs, node, stamp);
+	queue->waiting_flows += flow->job_count == 0;
+	queue->preemptible_count += flow->job_class->size.preemptible;
+	queue->version += queue->preemptible_running > 0;
 	flow->job_count++;
 	sync_flow(queue, flow);
 	queue->count++;
@@ -495,6 +537,8 @@ void fair_queue_remove(struct fair_queue *queue, struct job_flow *flow, struct q
 	must(queue->count > 0);
 	stamp_list_remove(&flow->jobs, node);
 	flow->job_count--;
+	queue->waiting_flows -= flow->job_count == 0;
+	queue->preemptible_count -= flow->job_class->size.preemptible;
 	sync_flow(queue, flow);
 	queue->count--;
 }
@@ -518,22 +562,87 @@ struct queue_node *fair_queue_first(struct fair_queue *queue)
 			sync_submitter(queue, submitter);
 			continue;
 		}
-		const bool is_within_limits = fair_queue_is_within_limits(queue, flow);
-		if (is_within_limits && flow->state == FLOW_ACTIVE)
+		if (fair_queue_is_ready(queue, flow))
 			return TAILQ_FIRST(&flow->jobs);
-		if (is_within_limits) /* no worker has searched on behalf of this flow */
-			fair_queue_unblock(queue, flow->job_class);
-		relink_flow(queue, flow);
-		sync_class(queue, flow->job_class);
+		fair_queue_recheck_limits(queue, flow);
 	}
+}
+
+bool fair_queue_is_ready(const struct fair_queue *queue, const struct job_flow *flow)
+{
+	return flow->state == FLOW_ACTIVE && !flow->job_class->blocked &&
+	       fair_queue_is_within_limits(queue, flow);
+}
+
+void fair_queue_recheck_limits(struct fair_queue *queue, struct job_flow *flow)
+{
+	if (fair_queue_is_within_limits(queue, flow)) /* no worker has searched for this flow */
+		fair_queue_unblock(queue, flow->job_class);
+	relink_flow(queue, flow);
+	sync_class(queue, flow->job_class);
+}
+
+bool flow_may_start(const struct flow_summary *summary, const void *context)
+{
+	(void)context;
+	return summary->wait_mask != 0;
+}
+
+static bool is_as_small(const struct flow_summary *summary, const void *least)
+{
+	return summary->duration_us <= ((const struct flow_summary *)least)->duration_us;
+}
+
+struct job_flow *fair_queue_smallest(const struct fair_queue *queue, struct job_flow *first)
+{
+	struct submitter *submitter = first->submitter;
+	struct job_flow *best = first;
+
+	for (uint32_t i = 0; i < SMALLEST_SUBMITTERS_MAX; i++) {
+		struct job_flow *flow = (void *)flow_tree_next(&submitter->flows, NULL, is_as_small,
+							       &submitter->flows.root->subtree);
+
+		if (flow->node.own.duration_us < best->node.own.duration_us &&
+		    fair_queue_is_ready(queue, flow))
+			best = flow;
+		/* Submitters have no summaries, so each passes this filter. */
+		submitter = (void *)flow_tree_next(&queue->ready, &submitter->node, is_as_small,
+						   &submitter->node.own);
+		if (!submitter || submitter_outranks(first->submitter, submitter))
+			break;
+	}
+	return best;
+}
+
+/* A job that is backfilled ahead of the submitter's own does not use up its turn. */
+static void count_turn(const struct fair_queue *queue, const struct job_flow *flow)
+{
+	struct submitter *submitter = flow->submitter;
+	const struct flow_node *blocked =
+		flow_tree_next(&submitter->blocked, NULL, flow_may_start, NULL);
+
+	if (blocked && blocked->stamp < flow->node.stamp &&
+	    (flow->hold_count == 0 || ((const struct job_flow *)blocked)->hold_count > 0))
+		return;
+	if (flow_tree_first(&submitter->flows) != &flow->node && flow->hold_count == 0)
+		return;
+	if ((flow->job_class->size.nodes > 1) && ++submitter->turn_gangs < GANGS_PER_TURN)
+		return;
+	submitter->turn_gangs = 0;
+	submitter->turn_us = queue->workers->stamp_us;
 }
 
 void fair_queue_mark_served(struct fair_queue *queue, struct job_flow *flow)
 {
-	flow->served_us = queue->workers->stamp_us;
+	count_turn(queue, flow);
+	flow->job_class->has_waited = false;
+	flow->job_class->plan_position = 0;
+	release_limits(queue, flow);
 	/* Fair share holds workers for several jobs of a flow. Those are partly empty by now. */
-	if (!fair_share_is_on(&queue->owners.share) || flow->hold_count >= flow->job_count)
-		release_holds(queue, flow);
+	if (flow->hold_count <= MAX(flow->job_class->size.nodes, 1))
+		fair_queue_release_workers(queue, flow);
+	if (queue->due_flow == flow)
+		queue->due_flow = NULL;
 	flow->submitter->round = ++queue->round_stamp;
 	sync_submitter(queue, flow->submitter);
 }
@@ -552,23 +661,28 @@ void fair_queue_charge(struct fair_queue *queue, struct owner_entry *owner)
 		sync_submitter(queue, submitter);
 }
 
-void fair_queue_add_running(struct fair_queue *queue, const struct job_flow *flow)
+void fair_queue_add_running(struct fair_queue *queue, const struct job_flow *flow,
+			    const struct job_size *held)
 {
 	struct owner_entry *owner = flow->submitter->owner;
 
-	resource_total_add(&owner->running, 1, &flow->job_class->size);
+	resource_total_add(&owner->running, 1, held);
+	queue->preemptible_running += flow->job_class->size.preemptible;
+	queue->version++;
 	fair_queue_charge(queue, owner);
 }
 
-void fair_queue_remove_running(struct fair_queue *queue, const struct job_flow *flow)
+void fair_queue_remove_running(struct fair_queue *queue, const struct job_flow *flow,
+			       const struct job_size *held)
 {
 	struct owner_entry *owner = flow->submitter->owner;
-	struct submitter *submitter;
 
-	resource_total_remove(&owner->running, &flow->job_class->size);
-	queue->owners.version += owner_has_limits(&queue->owners, owner);
-	LIST_FOREACH (submitter, &owner->submitters, owner_link)
-		submitter->at_limit = false;
+	resource_total_remove(&owner->running, held);
+	queue->preemptible_running -= flow->job_class->size.preemptible;
+	queue->version++;
+	queue->limits_eased |= owner->waits_for_whole_worker;
+	owner->waits_for_whole_worker &= owner->queued > 0;
+	wake_owner(queue, owner);
 	fair_queue_charge(queue, owner);
 }
 
@@ -577,9 +691,12 @@ void fair_queue_reorder(struct fair_queue *queue, struct owner_entry *owner)
 	const struct submitter *submitter;
 	struct job_flow *flow;
 
+	queue->version++;
 	fair_queue_charge(queue, owner);
 	LIST_FOREACH (submitter, &owner->submitters, owner_link)
 		LIST_FOREACH (flow, &submitter->all_flows, submitter_link) {
+			free(flow->whole_worker);
+			flow->whole_worker = NULL;
 			fair_queue_unblock(queue, flow->job_class);
 			relink_flow(queue, flow);
 			sync_class(queue, flow->job_class);
@@ -598,6 +715,7 @@ static void add_private_class(struct fair_queue *queue, struct job_flow *flow)
 				   .constraints = shared->constraints,
 				   .required_capabilities = shared->required_capabilities,
 				   .size = shared->size,
+				   .node_size = shared->node_size,
 				   .failed_worker = shared->failed_worker,
 				   .serial = ++queue->last_class_serial};
 	queue->avoiding_flows++;
@@ -605,14 +723,15 @@ static void add_private_class(struct fair_queue *queue, struct job_flow *flow)
 
 bool fair_queue_update_class(struct fair_queue *queue, struct job_flow *flow)
 {
-	const bool is_private = flow->submitter->owner->streaks.suspected_count > 0;
+	const bool is_private =
+		flow->submitter->owner->streaks.suspected_count > 0 || flow->whole_worker;
 	struct job_class *old = flow->job_class;
 
 	if (is_private == (old != flow->shared_class))
 		return false;
 	if (!flow->private_class)
 		add_private_class(queue, flow);
-	release_holds(queue, flow);
+	fair_queue_release_workers(queue, flow);
 	fair_queue_unblock(queue, old); /* it may be blocked on behalf of this flow */
 	unlink_flow(flow);
 	sync_class(queue, old);
@@ -628,6 +747,7 @@ void fair_queue_reconsider(struct fair_queue *queue, const struct owner_entry *o
 	const struct submitter *submitter;
 	const struct job_flow *flow;
 
+	queue->version++;
 	LIST_FOREACH (submitter, &owner->submitters, owner_link)
 		LIST_FOREACH (flow, &submitter->all_flows, submitter_link)
 			if (flow->job_class->block.avoidance != AVOID_NONE ||
@@ -641,7 +761,8 @@ void fair_queue_block(struct fair_queue *queue, struct job_class *job_class,
 		      const struct class_block *block)
 {
 	must(!job_class->blocked);
-	job_class->blocked = true;
+	set_blocked(queue, job_class, true);
+	job_class->has_waited = true;
 	job_class->block = *block;
 	if (job_class->overflow.root || job_class->active_count > ACTIVE_FLOWS)
 		overflow_active_flows(queue, job_class);
@@ -653,7 +774,7 @@ void fair_queue_unblock(struct fair_queue *queue, struct job_class *job_class)
 {
 	if (!job_class->blocked)
 		return;
-	job_class->blocked = false;
+	set_blocked(queue, job_class, false);
 	relink_active_flows(queue, job_class);
 	sync_class(queue, job_class);
 }
@@ -684,6 +805,7 @@ void fair_queue_prune_blocked(struct fair_queue *queue)
 void fair_queue_init(struct fair_queue *queue, struct worker_table *workers)
 {
 	*queue = (struct fair_queue){.workers = workers};
+	TAILQ_INIT(&queue->blocked_gangs);
 }
 
 void fair_queue_fini(struct fair_queue *queue)
@@ -691,7 +813,7 @@ void fair_queue_fini(struct fair_queue *queue)
 	while (queue->flows) {
 		struct job_flow *flow = *(struct job_flow **)queue->flows;
 
-		flow->job_class->blocked = false; /* so that no other flow is relinked */
+		set_blocked(queue, flow->job_class, false); /* so that no other flow is relinked */
 		TAILQ_INIT(&flow->jobs);
 		sync_flow(queue, flow);
 		free_flow(queue, flow);

@@ -1,6 +1,7 @@
 /* The queue of jobs awaiting placement.
  *
- * Higher priorities go first. Within a priority, submitters are served round-robin, so a user with
+ * Higher priorities go first, and preemptible jobs last.
+ * Within a priority, submitters are served round-robin, so a user with
  * ten thousand jobs cannot starve a user with one; with fair share, by their owner's rank. Each
  * submitter's jobs go oldest first.
  *
@@ -17,7 +18,8 @@
  * unblocked with it. The others are in its overflow, and come out one by one as their turn comes.
  *
  * While a worker is paused for an owner, its flows can be placed differently from the others of their
- * class. Each then gets a private copy of the class when its turn comes.
+ * class. Each then gets a private copy of the class when its turn comes. So does a flow whose jobs
+ * run alone, if its owner has limits.
  *
  * The lists are intrusive: adding a job to a flow allocates nothing, and any job can be removed.
  *
@@ -39,7 +41,7 @@
 #include "sched/director/model/flow_tree.h"
 #include "sched/director/model/owner_table.h"
 #include "sched/director/model/queue.h"
-#include "sched/director/model/worker_table.h"
+#include "sched/director/model/worker_room.h"
 
 /* What a job needs from the workers that exist. That is its size, unless it is larger than all of
  * them: then it needs what the largest has, and runs there alone. */
@@ -48,8 +50,12 @@ struct job_need {
 	bool alone;
 };
 
-#define WAIT_BITS_WORKERS 63u
+#define WAIT_BITS_WORKERS 62u
 #define WAIT_BIT_GROUP    (UINT64_C(1) << WAIT_BITS_WORKERS)
+#define WAIT_BIT_GANG     (UINT64_C(2) << WAIT_BITS_WORKERS)
+
+/* Ranks differ a little all the time. A hold that gave way to each would never be met. */
+#define OUTRANK_FACTOR 1.1
 
 /* The workers that a job stays away from (sched/director/placement/avoidance.h). */
 enum avoidance {
@@ -60,7 +66,8 @@ enum avoidance {
 
 /* What a blocked class waits for. */
 struct class_block {
-	/* The wait bits of the workers that could run it, or WAIT_BIT_GROUP if its group is full. */
+	/* The wait bits of the workers that could run it, or WAIT_BIT_GROUP if its group is full.
+	 * A gang has WAIT_BIT_GANG instead. 0 if too few workers could. */
 	uint64_t wait_mask;
 	struct job_need need;
 	enum bottleneck bottleneck;
@@ -76,14 +83,19 @@ struct job_class {
 	/* EXEC_CAP_* bits. */
 	uint32_t required_capabilities;
 	struct job_size size;
-	struct id failed_worker; /* for retries, where their last attempt failed; else id_none */
-	uint64_t serial;         /* unique within the queue, from 1 */
-	uint32_t ref_count;      /* flows */
+	struct job_size node_size; /* of all its tasks on one worker */
+	struct id failed_worker;   /* for retries, where their last attempt failed; else id_none */
+	uint64_t serial;           /* unique within the queue, from 1 */
+	uint32_t ref_count;        /* flows */
 	LIST_HEAD(, job_flow) active;
 	uint32_t active_count;
 	struct flow_tree overflow;
 	bool blocked;
-	struct class_block block; /* the latest */
+	struct class_block block;         /* the latest */
+	TAILQ_ENTRY(job_class) gang_link; /* while it is a blocked gang */
+	/* Since one of its jobs last started. */
+	bool has_waited;
+	uint64_t plan_position; /* the highest of its flows' */
 };
 
 enum flow_state {
@@ -107,8 +119,13 @@ struct job_flow {
 	uint32_t ref_count;  /* jobs that are queued or may be requeued */
 	uint32_t job_count;  /* in `jobs` */
 	uint32_t hold_count; /* workers held for it */
-	uint64_t next_hold_us;
-	uint64_t served_us;
+	/* Since one of its jobs last started. */
+	uint64_t plan_position;
+	uint32_t passed_count; /* by smaller jobs */
+	bool is_large;         /* it waits, and a job that fits more easily could keep it waiting */
+	/* If its jobs run alone under limits, the worker that those count. Owned; otherwise NULL. */
+	struct resources *whole_worker;
+	const struct owner_table *owners;
 };
 
 /* One owner's jobs of one priority. */
@@ -121,7 +138,9 @@ struct submitter {
 	LIST_ENTRY(submitter) blocked_link;
 	bool in_blocked_list;
 	struct owner_entry *owner;
-	uint32_t priority;
+	uint32_t level;   /* the priority, and above all of those unless the jobs are preemptible */
+	uint64_t turn_us; /* when its last turn for reservations ended */
+	uint32_t turn_gangs; /* started in the current one */
 	LIST_HEAD(, job_flow) all_flows;
 	LIST_ENTRY(submitter) owner_link;
 };
@@ -142,6 +161,17 @@ struct fair_queue {
 	uint64_t round_stamp;    /* logical clock that orders the submitters */
 	uint64_t table_version;  /* workers->version at the last placement_unblock */
 	uint32_t count;          /* queued jobs, including blocked ones */
+	bool limits_eased;       /* for an owner that waits_for_whole_worker */
+
+	/* For sched/director/placement/planner.h. */
+	uint64_t version;          /* incremented by each change that could affect the plan */
+	uint64_t plan_position;    /* the latest */
+	struct job_flow *due_flow; /* the first holder that can start now, or NULL */
+	bool has_lost_hold;        /* since the last plan */
+	uint32_t waiting_flows, large_flows;
+	uint32_t preemptible_count, preemptible_running;
+	TAILQ_HEAD(, job_class) blocked_gangs;
+	uint32_t blocked_gang_count;
 };
 
 void fair_queue_init(struct fair_queue *queue, struct worker_table *workers);
@@ -162,6 +192,17 @@ void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queu
 void fair_queue_remove(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node);
 /* The next job to place, or NULL if every job is blocked or would exceed its owner's limits. */
 struct queue_node *fair_queue_first(struct fair_queue *queue);
+/* Whether the flow has a job that is neither blocked nor over its owner's limits. */
+bool fair_queue_is_ready(const struct fair_queue *queue, const struct job_flow *flow);
+/* Of the ready flows that are equal to the first in priority and fair share, the one whose job asks
+ * for the least time over all its tasks. Only the next few submitters are searched. */
+struct job_flow *fair_queue_smallest(const struct fair_queue *queue, struct job_flow *first);
+/* Accepts the flows that some worker could run. */
+flow_filter flow_may_start;
+/* Make the flow active or limited, according to its owner's usage now. */
+void fair_queue_recheck_limits(struct fair_queue *queue, struct job_flow *flow);
+/* Release all that is held or claimed. */
+void fair_queue_clear_plan(struct fair_queue *queue);
 /* Move the flow's submitter to the end of the rotation, and release its holds. */
 void fair_queue_mark_served(struct fair_queue *queue, struct job_flow *flow);
 void fair_queue_block(struct fair_queue *queue, struct job_class *job_class,
@@ -170,27 +211,45 @@ void fair_queue_block(struct fair_queue *queue, struct job_class *job_class,
 void fair_queue_unblock(struct fair_queue *queue, struct job_class *job_class);
 void fair_queue_unblock_all(struct fair_queue *queue);
 void fair_queue_prune_blocked(struct fair_queue *queue);
-/* Replace the worker's hold. One without a flow releases the worker. */
-void fair_queue_set_hold(struct fair_queue *queue, struct worker_entry *worker,
-			 const struct worker_hold *hold);
 
 /* Count an attempt of the flow as assigned, or no longer. */
-void fair_queue_add_running(struct fair_queue *queue, const struct job_flow *flow);
-void fair_queue_remove_running(struct fair_queue *queue, const struct job_flow *flow);
+void fair_queue_add_running(struct fair_queue *queue, const struct job_flow *flow,
+			    const struct job_size *held);
+void fair_queue_remove_running(struct fair_queue *queue, const struct job_flow *flow,
+			       const struct job_size *held);
 /* Bring the owner's fair-share rank up to date. */
 void fair_queue_charge(struct fair_queue *queue, struct owner_entry *owner);
 /* Call when the owner's limits have changed, or the rank may have fallen. Visits each flow. */
 void fair_queue_reorder(struct fair_queue *queue, struct owner_entry *owner);
-/* Give the flow its private class if a worker is suspected for its owner, and otherwise the shared
- * one. Returns true if that is a change. */
+/* Give the flow its private class if it needs that, and otherwise the shared one.
+ * Returns true if that is a change. */
 bool fair_queue_update_class(struct fair_queue *queue, struct job_flow *flow);
 /* Call when the workers that the owner's jobs avoid change. Visits each flow. */
 void fair_queue_reconsider(struct fair_queue *queue, const struct owner_entry *owner);
-/* The limit that keeps the flow's next job from starting, or BOUND_NONE. */
+
+/* --- Holds and limits (queue_holds.c) --- */
+
+/* Whether the jobs of `a` must not wait for those of `b`, by priority or by fair share. */
+bool submitter_outranks(const struct submitter *a, const struct submitter *b);
+/* Whether the hold restricts the submitter's jobs, unless they are earlier in the plan. */
+bool worker_hold_binds(const struct worker_hold *hold, const struct submitter *submitter);
+bool limit_hold_binds(const struct limit_hold *hold, const struct submitter *submitter);
+/* Replace the worker's hold. One without a flow releases the worker. */
+void fair_queue_set_hold(struct fair_queue *queue, struct worker_entry *worker,
+			 const struct worker_hold *hold);
+void fair_queue_release_workers(struct fair_queue *queue, const struct job_flow *flow);
+/* What the owner's limits count for the flow's next job. It borrows from the flow. */
+struct job_size job_flow_counted_size(const struct job_flow *flow);
+/* The owner's limit that keeps that job from starting, or BOUND_NONE. */
 struct limit_excess fair_queue_find_excess(const struct fair_queue *queue,
 					   const struct job_flow *flow);
 bool fair_queue_is_within_limits(const struct fair_queue *queue, const struct job_flow *flow);
-/* Whether the jobs of `a` must not wait for those of `b`, by priority or by fair share. */
-bool submitter_outranks(const struct submitter *a, const struct submitter *b);
+/* The group whose max_active does so, or NULL. */
+const struct worker_group *job_flow_full_group(const struct worker_table *table,
+					       const struct job_flow *flow);
+/* Whether both kinds of limit allow the next job, or the next `count` together. */
+bool fair_queue_allows(const struct fair_queue *queue, const struct job_flow *flow);
+bool fair_queue_allows_several(const struct fair_queue *queue, const struct job_flow *flow,
+			       uint32_t count);
 
 #endif

@@ -22,7 +22,6 @@ static void summarize(struct flow_node *node)
 			continue;
 		const struct flow_summary *part = &node->child[side]->subtree;
 		sum->wait_mask |= part->wait_mask;
-		sum->hold_mask |= part->hold_mask;
 		sum->serial = MAX(sum->serial, part->serial);
 		for (int i = 0; i < BOTTLENECK_COUNT; i++) {
 			struct least_need *least = &sum->least[i];

@@ -17,12 +17,11 @@ struct least_need {
 };
 
 struct flow_summary {
-	/* Unions of worker_entry.wait_bit: where the jobs could run, and what they could hold. */
-	uint64_t wait_mask, hold_mask;
-	uint64_t serial; /* the latest insertion */
+	uint64_t wait_mask; /* the union of worker_entry.wait_bit where the jobs could run */
+	uint64_t serial;    /* the latest insertion */
 	/* The least that any of the jobs needs. */
 	struct least_need least[BOTTLENECK_COUNT];
-	int64_t duration_us;
+	int64_t duration_us; /* for flows that are not blocked, times their tasks */
 };
 
 struct flow_node {

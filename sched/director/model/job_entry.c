@@ -76,3 +76,11 @@ bool job_entry_is_stale(const struct job_entry *entry)
 {
 	return job_entry_find_step(entry, is_stale) != NULL;
 }
+
+const struct job_size *job_entry_held_size(const struct job_entry *entry)
+{
+	const struct allocation *allocation = entry->allocation;
+
+	return allocation && allocation->runs_alone ? &allocation->held
+						    : &entry->flow->job_class->size;
+}

@@ -198,6 +198,38 @@ static void list_remove(struct job_index *index, struct job_entry *entry)
 		array_index_list_changed(&index->arrays, array, list, -1);
 }
 
+/* Count the whole worker for the entry if its job runs alone, unless a sibling task does that. */
+static void update_held_size(struct job_entry *entry, bool is_first)
+{
+	const struct resources *capacity = &entry->worker->capacity;
+	struct allocation *allocation = entry->allocation;
+
+	allocation->runs_alone =
+		resources_any(capacity) && job_size_runs_alone(allocation->size, capacity);
+	allocation->held = (struct job_size){0};
+	if (!allocation->runs_alone || !is_first)
+		return;
+	allocation->held = job_size_of_worker(allocation->size, capacity);
+	allocation->held_named = capacity->named;
+	allocation->held.named = &allocation->held_named;
+}
+
+/* The task that counted for the worker has ended before the others there. */
+static void pass_on_worker(struct job_index *index, struct job_entry *sibling)
+{
+	fair_queue_remove_running(&index->fair_queue, sibling->flow, job_entry_held_size(sibling));
+	update_held_size(sibling, true);
+	fair_queue_add_running(&index->fair_queue, sibling->flow, job_entry_held_size(sibling));
+}
+
+static struct job_entry *find_sibling(const struct worker_entry *worker,
+				      const struct job_entry *entry)
+{
+	struct job_entry *other = worker_jobs_first(worker);
+
+	return other && entry->parent && other->parent == entry->parent ? other : NULL;
+}
+
 static void release_worker_slot(struct job_index *index, struct job_entry *entry)
 {
 	struct worker_entry *worker = entry->worker;
@@ -206,7 +238,7 @@ static void release_worker_slot(struct job_index *index, struct job_entry *entry
 		return;
 	must(worker->used_slots > 0);
 	worker_group_remove_active(index->workers, entry->flow->job_class->group);
-	fair_queue_remove_running(&index->fair_queue, entry->flow);
+	fair_queue_remove_running(&index->fair_queue, entry->flow, job_entry_held_size(entry));
 	LIST_REMOVE(entry, worker_link);
 	LIST_NEXT(entry, worker_link) = NULL; /* ends any iteration that still points here */
 	entry->worker = NULL;
@@ -214,6 +246,8 @@ static void release_worker_slot(struct job_index *index, struct job_entry *entry
 	worker->preassigned -= entry->preassigned;
 	entry->preassigned = entry->unsent = false;
 	if (entry->allocation) {
+		if (entry->allocation->held.is_per_node && find_sibling(worker, entry))
+			pass_on_worker(index, find_sibling(worker, entry));
 		LIST_REMOVE(entry->allocation, link);
 		worker_entry_refresh_room(worker);
 	}
@@ -227,7 +261,14 @@ static void occupy_worker_slot(struct job_index *index, struct job_entry *entry)
 
 	if (!worker)
 		return;
+	struct worker_hold *hold = &worker->allocations.hold;
+	const struct job_size *size = &entry->flow->job_class->size;
+
+	if (hold->flow && !worker_hold_admits(hold, entry->assigned_us, size))
+		worker_room_take(worker, &hold->spare, size);
 	entry->worker = worker;
+	if (entry->allocation)
+		update_held_size(entry, !find_sibling(worker, entry));
 	LIST_INSERT_HEAD(&worker->jobs, entry, worker_link);
 	worker->used_slots++;
 	if (entry->allocation) {
@@ -235,7 +276,7 @@ static void occupy_worker_slot(struct job_index *index, struct job_entry *entry)
 		worker_entry_refresh_room(worker);
 	}
 	worker_group_add_active(index->workers, entry->flow->job_class->group);
-	fair_queue_add_running(&index->fair_queue, entry->flow);
+	fair_queue_add_running(&index->fair_queue, entry->flow, job_entry_held_size(entry));
 }
 
 /* After each element an array goes behind its submitter's other jobs. */
@@ -403,7 +444,7 @@ struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *j
 				   job->spec.priority);
 }
 
-/* reindex() adds it to the worker. A job that continues there keeps its first assignment time. */
+/* reindex() adds it to the worker. */
 static void update_allocation(struct job_entry *entry, const struct job *job)
 {
 	if (!job_state_is_assigned(job->state) || !job_size_any(&entry->flow->job_class->size))
@@ -413,8 +454,6 @@ static void update_allocation(struct job_entry *entry, const struct job *job)
 	must(entry->allocation);
 	entry->allocation->size = &entry->flow->job_class->size;
 	entry->allocation->devices = job->devices;
-	if (!entry->worker)
-		entry->allocation->assigned_us = job->assigned_us;
 }
 
 /* The entry must not be waiting. */
@@ -449,6 +488,23 @@ void job_index_end_retry_wait(struct job_index *index, struct job_entry *entry)
 	enqueue(index, entry);
 }
 
+/* Move the entry to a flow of the same group, and take over the caller's reference to that. */
+static void change_flow(struct job_index *index, struct job_entry *entry, struct job_flow *flow)
+{
+	struct job_flow *old = entry->flow;
+
+	stop_waiting(index, entry);
+	count_as_queued(entry, false);
+	entry->flow = flow;
+	if (entry->allocation)
+		entry->allocation->size = &flow->job_class->size;
+	if (entry->worker) {
+		fair_queue_remove_running(&index->fair_queue, old, job_entry_held_size(entry));
+		fair_queue_add_running(&index->fair_queue, flow, job_entry_held_size(entry));
+	}
+	fair_queue_unref_flow(&index->fair_queue, old);
+}
+
 static void copy_from_record(struct job_index *index, struct job_entry *entry,
 			     const struct job *job)
 {
@@ -459,6 +515,10 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	if (!entry->flow && !job_state_is_ended(job->state)) {
 		entry->own_placement = job_step_has_own_placement(job, job->step);
 		entry->flow = job_index_ref_flow(index, job);
+	} else if (entry->flow &&
+		   (entry->priority != job->spec.priority ||
+		    entry->flow->job_class->size.duration_us != job_size_duration_us(&job->spec))) {
+		change_flow(index, entry, job_index_ref_flow(index, job)); /* `witan job set` */
 	}
 	if (entry->attempt != job->attempt)
 		entry->retry_wait_ended = false;
@@ -484,6 +544,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 			   : entry->own_placement   ? id_none
 						    : job->workdir_worker;
 	entry->has_workdir = job->workdir_attempt > 0;
+	entry->is_preempted = job->preempted;
 	entry->is_retry = job->failed_tries > 0;
 	entry->replicate = job->spec.replicate;
 	entry->has_checkpoint = job->spec.checkpoint[0] != '\0';
@@ -639,6 +700,8 @@ void job_index_set_pending(struct job_index *index, struct job_entry *entry, uin
 	}
 	for (struct job_entry *step = entry; step; step = step->next_step)
 		step->pending_token = token;
+	if (token == 0 && entry->flow && entry->flow->job_class->size.preemptible)
+		index->fair_queue.version++; /* it can now be preempted */
 	reindex_with_steps(index, entry);
 	if (token == 0)
 		reindex_parent_array(index, entry); /* it may have been paused until now */
@@ -684,19 +747,12 @@ void job_index_remove(struct job_index *index, struct job_entry *entry)
 
 static void change_owner(struct job_index *index, struct job_entry *entry, const char *key)
 {
-	struct job_flow *old = entry->flow;
-	const struct job_class *job_class = old->job_class;
+	const struct job_class *job_class = entry->flow->job_class;
 
-	stop_waiting(index, entry);
-	count_as_queued(entry, false);
-	entry->flow = fair_queue_ref_flow(&index->fair_queue, job_class->group->name,
-					  job_class->constraints, job_class->required_capabilities,
-					  &job_class->size, key, old->submitter->priority);
-	if (entry->worker) {
-		fair_queue_remove_running(&index->fair_queue, old);
-		fair_queue_add_running(&index->fair_queue, entry->flow);
-	}
-	fair_queue_unref_flow(&index->fair_queue, old);
+	change_flow(index, entry,
+		    fair_queue_ref_flow(&index->fair_queue, job_class->group->name,
+					job_class->constraints, job_class->required_capabilities,
+					&job_class->size, key, entry->priority));
 	reindex(index, entry);
 }
 
@@ -717,10 +773,8 @@ void job_index_change_owner(struct job_index *index, const char *from_key, const
 static void requeue_rewound(struct job_index *index, struct job_entry *entry, uint64_t wall_us)
 {
 	for (; entry; entry = entry->next_step) {
-		if (entry->flow && entry->flow->served_us > wall_us)
-			entry->flow->served_us = wall_us;
-		if (entry->flow)
-			entry->flow->next_hold_us = 0;
+		if (entry->flow && entry->flow->submitter->turn_us > wall_us)
+			entry->flow->submitter->turn_us = wall_us;
 		if (entry->queue_node.linked && entry->queue_node.stamp > wall_us) {
 			stop_waiting(index, entry);
 			enqueue(index, entry);
@@ -751,6 +805,7 @@ uint64_t job_index_rewind(struct job_index *index, uint64_t wall_us)
 			array->served_us = ++last_us;
 		requeue_rewound(index, entry, wall_us);
 	}
+	index->fair_queue.version++;
 	return last_us > wall_us ? last_us : wall_us;
 }
 

@@ -76,8 +76,10 @@ struct job_entry {
 	bool replicate : 1, has_inputs : 1, has_moved_results : 1, has_checkpoint : 1;
 	bool copy_queued : 1;      /* for result_copies.c */
 	bool retry_wait_ended : 1; /* for this attempt number */
-	bool counts_as_queued;     /* in its owner's `queued` */
-	uint32_t array_slot;       /* in the array index, for arrays and elements; otherwise 0 */
+	bool is_victim : 1;        /* see sched/director/placement/preemption.h */
+	bool is_preempted : 1;
+	bool counts_as_queued; /* in its owner's `queued` */
+	uint32_t array_slot;   /* in the array index, for arrays and elements; otherwise 0 */
 };
 
 /* The time of a new entry in retry_timers. The index has no clock, so the director sets it. */
@@ -146,6 +148,8 @@ bool job_index_next_element(const struct job_index *index, struct array_state *a
 void job_index_clear_acknowledged(struct job_index *index);
 struct job_entry *job_entry_from_timer(struct timer_node *timer);
 struct attempt job_entry_attempt(const struct job_entry *entry);
+/* What limits and usage count for an assigned entry. */
+const struct job_size *job_entry_held_size(const struct job_entry *entry);
 /* The job's entry, given that entry or one of its steps. */
 struct job_entry *job_entry_root(struct job_entry *entry);
 /* The first parallel step that satisfies `predicate`, or NULL. An entry without parallel steps is
@@ -163,6 +167,11 @@ bool job_entry_is_unknown(const struct job_entry *entry);
 /* True if the job's worker was removed and has returned. An operator must decide whether the result
  * counts. */
 bool job_entry_is_stale(const struct job_entry *entry);
+
+static inline struct job_entry *job_flow_first(const struct job_flow *flow)
+{
+	return (struct job_entry *)TAILQ_FIRST(&flow->jobs);
+}
 
 /* Iteration over a job_list, oldest first. Each returns NULL at the end. */
 static inline struct job_entry *job_list_first(const struct job_list *list)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/grow.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 
 static void free_owner(struct owner_entry *owner)
@@ -115,6 +116,15 @@ uint64_t owner_limit(const struct owner_table *table, const struct owner_entry *
 	return owner_limits_value(owner->limits, table->defaults, kind);
 }
 
+bool owner_has_size_limits(const struct owner_table *table, const struct owner_entry *owner)
+{
+	return limit_is_number(owner_limit(table, owner, LIMIT_RUNNING)) ||
+	       limit_is_number(owner_limit(table, owner, LIMIT_CPU)) ||
+	       limit_is_number(owner_limit(table, owner, LIMIT_MEMORY)) ||
+	       (owner->limits && owner->limits->resource_count > 0) ||
+	       (table->defaults && table->defaults->resource_count > 0);
+}
+
 uint64_t owner_weight(const struct owner_table *table, const struct owner_entry *owner)
 {
 	const uint64_t weight = owner_limit(table, owner, LIMIT_WEIGHT);
@@ -125,7 +135,7 @@ uint64_t owner_weight(const struct owner_table *table, const struct owner_entry 
 static struct limit_excess describe_bound(const struct owner_table *table,
 					  const struct owner_entry *owner,
 					  const struct resource_total *running,
-					  enum owner_bound bound, uint64_t needed)
+					  enum owner_bound bound)
 {
 	if (bound >= BOUND_NAMED) {
 		const uint32_t i = bound - BOUND_NAMED;
@@ -136,8 +146,7 @@ static struct limit_excess describe_bound(const struct owner_table *table,
 		return (struct limit_excess){.bound = bound,
 					     .name = item->name,
 					     .limit = item->value,
-					     .used = resource_total_units(running, item->name),
-					     .needed = needed};
+					     .used = resource_total_units(running, item->name)};
 	}
 	const enum limit_kind kind = bound == BOUND_RUNNING ? LIMIT_RUNNING
 				     : bound == BOUND_CPU   ? LIMIT_CPU
@@ -149,21 +158,41 @@ static struct limit_excess describe_bound(const struct owner_table *table,
 				     .limit = owner_limit(table, owner, kind),
 				     .used = bound == BOUND_RUNNING ? running->slots
 					     : bound == BOUND_CPU   ? running->cpu_percent
-								    : running->memory,
-				     .needed = needed};
+								    : running->memory};
 }
 
-static uint64_t remaining(const struct limit_excess *excess)
+/* The tasks of a multi-node job start together. */
+static uint64_t amount_needed(const struct limit_excess *excess, const struct job_size *size)
 {
-	return excess->limit > excess->used ? excess->limit - excess->used : 0;
+	const uint64_t count =
+		size->is_per_node && size->nodes ? size->nodes : job_size_tasks(size);
+
+	if (excess->bound == BOUND_RUNNING)
+		return job_size_tasks(size);
+	if (excess->bound < BOUND_NAMED)
+		return count *
+		       (uint64_t)(excess->bound == BOUND_CPU ? size->cpu_percent : size->memory);
+	const struct resource *item =
+		size->named ? resource_set_find(size->named, excess->name) : NULL;
+
+	return item ? count * item->count : 0;
+}
+
+/* Sets `kept`. A single unit need not be kept, because no smaller job can take it first. */
+static uint64_t remaining(struct limit_excess *excess, const struct job_size *kept)
+{
+	const uint64_t amount = kept ? amount_needed(excess, kept) : 0;
+
+	excess->kept = amount > 1 ? amount : 0;
+	return excess->limit - min_u64(excess->limit, excess->used + excess->kept);
 }
 
 uint64_t owner_remaining(const struct owner_table *table, const struct owner_entry *owner,
-			 enum owner_bound bound)
+			 enum owner_bound bound, const struct job_size *kept)
 {
-	const struct limit_excess excess = describe_bound(table, owner, &owner->running, bound, 0);
+	struct limit_excess excess = describe_bound(table, owner, &owner->running, bound);
 
-	return remaining(&excess);
+	return remaining(&excess, kept);
 }
 
 static enum owner_bound find_named_bound(const struct owner_table *table,
@@ -183,22 +212,17 @@ static enum owner_bound find_named_bound(const struct owner_table *table,
 struct limit_excess owner_find_excess(const struct owner_table *table,
 				      const struct owner_entry *owner,
 				      const struct resource_total *running,
-				      const struct job_size *size)
+				      const struct job_size *size, const struct job_size *kept)
 {
 	static const struct resource_total nothing;
 
 	if (!owner_has_limits(table, owner))
 		return (struct limit_excess){0};
-	/* The tasks of a multi-node job start together. */
-	const uint64_t tasks = size->nodes ? (uint64_t)size->nodes * size->tasks_per_node : 1;
 	/* A limit of 0 pauses the owner, so no job is too large for it. */
 	const bool counts_tasks = running || owner_limit(table, owner, LIMIT_RUNNING) > 0;
-	const uint64_t amounts[BOUND_NAMED] = {[BOUND_RUNNING] = counts_tasks,
-					       [BOUND_CPU] = (uint64_t)size->cpu_percent,
-					       [BOUND_MEMORY] = (uint64_t)size->memory};
 	const uint32_t count = BOUND_NAMED + (size->named ? size->named->count : 0);
 
-	for (uint32_t i = BOUND_RUNNING; i < count; i++) {
+	for (uint32_t i = counts_tasks ? BOUND_RUNNING : BOUND_CPU; i < count; i++) {
 		const struct resource *item =
 			i < BOUND_NAMED ? NULL : &size->named->items[i - BOUND_NAMED];
 		const enum owner_bound bound =
@@ -206,10 +230,11 @@ struct limit_excess owner_find_excess(const struct owner_table *table,
 
 		if (bound == BOUND_NONE)
 			continue;
-		const struct limit_excess excess =
-			describe_bound(table, owner, running ? running : &nothing, bound,
-				       tasks * (item ? item->count : amounts[i]));
-		if (excess.needed > remaining(&excess))
+		struct limit_excess excess =
+			describe_bound(table, owner, running ? running : &nothing, bound);
+
+		excess.needed = amount_needed(&excess, size);
+		if (excess.needed > remaining(&excess, kept))
 			return excess;
 	}
 	return (struct limit_excess){0};

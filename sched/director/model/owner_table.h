@@ -17,6 +17,8 @@ struct owner_entry {
 	struct owner_limits *limits;   /* owned; NULL if only the defaults apply */
 	struct resource_total running; /* the assigned attempts */
 	uint32_t queued;               /* the other active jobs; an array is one */
+	struct limit_hold hold;
+	bool waits_for_whole_worker; /* a job is blocked, and its limits rule out some workers */
 	struct share_account share;
 	struct failure_streaks streaks;
 	LIST_HEAD(, submitter) submitters;
@@ -48,6 +50,7 @@ struct limit_excess {
 	const char *name; /* borrowed */
 	enum limit_unit unit;
 	uint64_t limit, used, needed;
+	uint64_t kept; /* for another job */
 };
 
 void owner_table_fini(struct owner_table *table);
@@ -70,18 +73,21 @@ static inline bool owner_has_limits(const struct owner_table *table,
 	return owner->limits || table->defaults;
 }
 
+/* Whether any limit applies to what the running jobs hold. */
+bool owner_has_size_limits(const struct owner_table *table, const struct owner_entry *owner);
 /* A number or LIMIT_UNLIMITED. */
 uint64_t owner_limit(const struct owner_table *table, const struct owner_entry *owner,
 		     enum limit_kind kind);
 uint64_t owner_weight(const struct owner_table *table, const struct owner_entry *owner);
-/* How much more of a limited amount the owner may take. */
+/* How much more of a limited amount the owner may take. Here and below, `kept` is a waiting job to
+ * leave room for, or NULL. */
 uint64_t owner_remaining(const struct owner_table *table, const struct owner_entry *owner,
-			 enum owner_bound bound);
+			 enum owner_bound bound, const struct job_size *kept);
 /* The first limit that such a job would exceed beside `running`, or BOUND_NONE. With NULL, only
  * the job's size is compared. */
 struct limit_excess owner_find_excess(const struct owner_table *table,
 				      const struct owner_entry *owner,
 				      const struct resource_total *running,
-				      const struct job_size *size);
+				      const struct job_size *size, const struct job_size *kept);
 
 #endif

@@ -158,9 +158,14 @@ bool worker_groups_need_load(const struct worker_table *table)
 	return false;
 }
 
+bool worker_group_allows(const struct worker_group *group, uint32_t active)
+{
+	return group->record.max_active == 0 || active <= group->record.max_active;
+}
+
 bool worker_group_is_full(const struct worker_group *group)
 {
-	return group->record.max_active > 0 && group->active_jobs >= group->record.max_active;
+	return !worker_group_allows(group, group->active_jobs + 1);
 }
 
 /* --- membership --- */

@@ -32,7 +32,8 @@ struct worker_group {
 	bool last_selected_dirty;     /* not yet written to a batch */
 	uint32_t active_jobs;         /* jobs using a slot; for `all`, those of every group */
 	uint32_t blocked_flows;       /* in the fair queue, blocked by max_active */
-	uint32_t ref_count;           /* job classes in the fair queue */
+	struct limit_hold hold;
+	uint32_t ref_count; /* job classes in the fair queue */
 
 	/* Cached by worker_group_refresh; valid for `table_version`. */
 	struct group_member *members; /* in rotation order: as listed, or by id */
@@ -55,6 +56,8 @@ void worker_group_add_active(struct worker_table *table, struct worker_group *gr
 void worker_group_remove_active(struct worker_table *table, struct worker_group *group);
 /* True if any group uses the least-loaded policy. */
 bool worker_groups_need_load(const struct worker_table *table);
+/* True if max_active allows this many in all. */
+bool worker_group_allows(const struct worker_group *group, uint32_t active);
 /* True if the group has reached max_active. */
 bool worker_group_is_full(const struct worker_group *group);
 /* Rebuild the member list if the worker table has changed. */

@@ -158,6 +158,11 @@ struct worker_entry {
 	uint64_t searched_serial[2];
 	uint64_t pinned_serial; /* of the first pinned job's class, at the last pass */
 	bool had_capacity, was_alternative;
+	uint32_t planned_state; /* what the plan depends on, at the last pass */
+
+	uint32_t table_index;  /* while there is a timeline */
+	bool is_awaited;       /* announce_awaits_worker(), at the last pass */
+	uint64_t gang_wait_us; /* see gangs_task_ended(); 0 if it does not wait */
 };
 
 struct worker_table {
@@ -221,7 +226,7 @@ static inline void worker_entry_room_changed(struct worker_entry *worker)
 	worker->searched_serial[0] = worker->searched_serial[1] = 0;
 }
 
-/* Call after a change to the worker's capacity, allocations or hold. */
+/* Call after a change to the worker's capacity or allocations. */
 static inline void worker_entry_refresh_room(struct worker_entry *worker)
 {
 	allocations_refresh(&worker->allocations, &worker->capacity);

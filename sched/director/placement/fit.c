@@ -44,23 +44,39 @@ static enum fit check_free(const struct worker_entry *worker, const struct job_n
 		return FIT_EXCLUSIVE;
 	if (need->alone && worker->used_slots > 0)
 		return FIT_NOT_IDLE;
+	if (need->size.nodes && worker->used_slots + need->size.tasks_per_node > worker->slots)
+		return FIT_NO_ROOM;
+	if (need->size.preemptible && worker->allocations.is_claimed)
+		return FIT_CLAIMED;
 	return room_fits(&worker->allocations.free, &worker->capacity, &need->size) ? FIT_OK
 										    : FIT_NO_ROOM;
+}
+
+bool fit_exceeds_limit(const struct worker_entry *worker, const struct job_flow *flow, bool now)
+{
+	if (!flow || !job_size_runs_alone(&flow->job_class->size, &worker->capacity))
+		return false;
+	const struct owner_entry *owner = flow->submitter->owner;
+	const struct job_size whole = job_size_of_worker(&flow->job_class->size, &worker->capacity);
+
+	return owner_find_excess(flow->owners, owner, now ? &owner->running : NULL, &whole, NULL)
+		       .bound > BOUND_RUNNING;
 }
 
 enum fit fit_check_pinned(const struct worker_entry *worker, const struct job_entry *entry)
 {
 	const struct job_need need = fit_need_on(worker, &entry->flow->job_class->size);
 
-	return check_free(worker, &need);
+	return fit_exceeds_limit(worker, entry->flow, true) ? FIT_LIMIT : check_free(worker, &need);
 }
 
 const struct job_class *fit_pinned_class(const struct worker_entry *worker)
 {
 	const struct job_entry *first = (const void *)worker_entry_first_pinned(worker);
 
-	return first && first->queue_node.priority != PRIORITY_DEFERRED ? first->flow->job_class
-									: NULL;
+	if (!first || first->queue_node.priority == PRIORITY_DEFERRED)
+		return NULL;
+	return first->flow->job_class->size.preemptible ? NULL : first->flow->job_class;
 }
 
 static bool delays_pinned(const struct worker_entry *worker, const struct job_need *need)
@@ -78,10 +94,15 @@ static bool delays_pinned(const struct worker_entry *worker, const struct job_ne
 
 bool fit_hold_applies(const struct worker_entry *worker, const struct job_flow *flow)
 {
-	const struct job_flow *holder = worker->allocations.hold.flow;
+	const struct worker_hold *hold = &worker->allocations.hold;
 
-	return holder && (!flow || (flow->job_class != holder->job_class &&
-				    !submitter_outranks(flow->submitter, holder->submitter)));
+	if (!hold->flow || !flow)
+		return hold->flow != NULL;
+	/* A class is blocked as a whole, so its flows must get the same answer. */
+	if (flow->job_class == hold->flow->job_class ||
+	    flow->job_class->plan_position > hold->position)
+		return false;
+	return worker_hold_binds(hold, flow->submitter);
 }
 
 static bool delays_holder(const struct worker_table *table, const struct worker_entry *worker,
@@ -89,20 +110,10 @@ static bool delays_holder(const struct worker_table *table, const struct worker_
 {
 	const struct worker_hold *hold = &worker->allocations.hold;
 
-	if (need->alone || worker->used_slots >= worker->slots)
-		return true;
-	if (need->size.duration_us && table->stamp_us + need->size.duration_us <= hold->ready_us)
+	if (worker->used_slots < worker->slots &&
+	    worker_hold_admits(hold, table->stamp_us, &need->size))
 		return false;
-	return job_size_runs_alone(&hold->flow->job_class->size, &worker->capacity) ||
-	       !room_fits(&hold->spare, &worker->capacity, &need->size);
-}
-
-static bool is_reserved_against(const struct worker_entry *worker, const struct job_flow *flow)
-{
-	const struct job_flow *gang = worker->allocations.gang;
-
-	return gang && (!flow || (flow->job_class != gang->job_class &&
-				  flow->submitter->priority <= gang->submitter->priority));
+	return need->alone || !worker_room_fits(worker, &hold->spare, &need->size);
 }
 
 enum fit fit_check(const struct worker_table *table, const struct worker_entry *worker,
@@ -112,7 +123,9 @@ enum fit fit_check(const struct worker_table *table, const struct worker_entry *
 
 	if (fit != FIT_OK)
 		return fit;
-	if (is_reserved_against(worker, flow))
+	if (need->alone && fit_exceeds_limit(worker, flow, true))
+		return FIT_LIMIT;
+	if (worker->gang_wait_us)
 		return FIT_GANG;
 	if (delays_pinned(worker, need))
 		return FIT_PINNED;
@@ -179,7 +192,11 @@ struct fit_text fit_reason(const struct worker_entry *worker, const struct job_s
 {
 	struct fit_text out = {""};
 
-	if (fit == FIT_NO_ROOM) {
+	if (fit == FIT_NO_ROOM && worker->used_slots + size->tasks_per_node > worker->slots &&
+	    size->nodes) {
+		snprintf(out.s, sizeof(out.s), "needs %u slots, %u of %u used",
+			 size->tasks_per_node, worker->used_slots, worker->slots);
+	} else if (fit == FIT_NO_ROOM) {
 		const struct shortage lack = find_shortage(worker, &worker->allocations.free, size);
 
 		snprintf(out.s, sizeof(out.s), "needs %s %s, %s of %s free", lack.needed.s,
@@ -194,7 +211,13 @@ struct fit_text fit_reason(const struct worker_entry *worker, const struct job_s
 		snprintf(out.s, sizeof(out.s), "%.80s; waits to run there alone",
 			 fit_too_small_reason(worker, size).s);
 	} else if (fit == FIT_GANG) {
-		snprintf(out.s, sizeof(out.s), "keeping room for a multi-node job");
+		snprintf(out.s, sizeof(out.s), "a multi-node job is ending there");
+	} else if (fit == FIT_CLAIMED) {
+		snprintf(out.s, sizeof(out.s), "making room for a job that is not preemptible");
+	} else if (fit == FIT_LIMIT) {
+		snprintf(
+			out.s, sizeof(out.s),
+			"the job would count as the whole worker, which is over its owner's limit");
 	} else if (fit != FIT_OK) {
 		const struct job_entry *entry =
 			(const void *)(fit == FIT_HELD

@@ -43,6 +43,7 @@ enum placement_reject {
 	PLACEMENT_MISSING_CAPABILITY, /* for example, it cannot enforce a limit */
 	PLACEMENT_NOT_SCHEDULER,
 	PLACEMENT_TOO_SMALL,
+	PLACEMENT_OVER_LIMIT,         /* see fit_exceeds_limit */
 	PLACEMENT_AVOIDED,            /* see avoidance.h */
 	PLACEMENT_NO_ROOM,            /* at the moment; see fit_check */
 	PLACEMENT_WORKER_UNAVAILABLE, /* for any job; see worker_entry_reject_reason */
@@ -54,14 +55,22 @@ static inline bool placement_is_eligible(enum placement_reject reject)
 	return reject == PLACEMENT_OK || reject >= PLACEMENT_NO_ROOM;
 }
 
+/* What a job whose size is req.need.size needs from the workers that exist. */
+struct job_need placement_find_need(const struct worker_table *table,
+				    struct placement_requirements req);
+/* For a job that runs alone, the eligible worker that best suits the owner's limits, or NULL. */
+const struct worker_entry *placement_find_within_limits(const struct worker_table *table,
+							struct placement_requirements req,
+							const struct owner_table *owners,
+							const struct owner_entry *owner);
+/* Higher for a worker on which the job leaves more room for jobs that need GPUs. */
+uint32_t placement_gpu_score(const struct placement_requirements *req,
+			     const struct worker_entry *worker);
 /* The requirements common to a flow, without an affinity key. */
 struct placement_requirements placement_flow_requirements(const struct worker_table *table,
 							  const struct job_flow *flow);
 /* The same as of when its class was blocked, in constant time. */
 struct placement_requirements placement_blocked_requirements(const struct job_flow *flow);
-/* As much avoidance as leaves enough eligible workers. `req` must have a flow. */
-enum avoidance placement_avoidance(const struct worker_table *table,
-				   struct placement_requirements req);
 /* Whether enough eligible workers remain without those on which the owner's jobs are failing, and
  * those that have just refused a job. */
 bool placement_can_avoid_failing(const struct worker_table *table, const struct job_flow *flow);
@@ -71,6 +80,10 @@ struct class_block placement_block(const struct worker_table *table,
 
 enum worker_availability placement_availability(const struct worker_table *table,
 						const struct worker_entry *worker);
+/* The filters that depend neither on the group nor on the worker's current jobs. */
+enum placement_reject placement_check_attributes(const struct worker_table *table,
+						 const struct worker_entry *worker,
+						 const struct placement_requirements *req);
 /* The first filter that rejects the worker, or PLACEMENT_OK. */
 enum placement_reject placement_check(const struct worker_table *table,
 				      const struct worker_entry *worker,

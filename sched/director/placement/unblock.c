@@ -4,7 +4,7 @@
 #include <sys/param.h>
 
 #include "sched/director/placement/avoidance.h"
-#include "sched/director/placement/placement.h"
+#include "sched/director/placement/timeline.h"
 
 /* Classes unblocked per submitter and search. Usually only the first few can start. */
 #define UNBLOCK_MAX 8u
@@ -43,9 +43,9 @@ static bool may_match(const struct flow_summary *summary, const void *context)
 	    !may_fit(summary, &worker->allocations.free))
 		return false;
 	const struct worker_hold *hold = &worker->allocations.hold;
-	return !hold->flow || submitter_outranks(search->submitter, hold->flow->submitter) ||
+	return !worker_hold_binds(hold, search->submitter) ||
 	       search->table->stamp_us + (uint64_t)summary->duration_us <= hold->ready_us ||
-	       may_fit(summary, &hold->spare);
+	       (hold->spare.slots > 0 && may_fit(summary, &hold->spare));
 }
 
 static bool matches(const struct job_flow *flow, const struct search *search)
@@ -53,7 +53,7 @@ static bool matches(const struct job_flow *flow, const struct search *search)
 	const struct placement_requirements req = placement_blocked_requirements(flow);
 
 	return search->worker ? placement_check(search->table, search->worker, &req) == PLACEMENT_OK
-			      : !worker_group_is_full(req.group);
+			      : !job_flow_full_group(search->table, flow);
 }
 
 /* Returns true if every match was found. */
@@ -90,9 +90,10 @@ static bool unblock_for_worker(struct fair_queue *queue, struct worker_entry *wo
 	struct search search = {
 		.table = queue->workers, .worker = worker, .after_serial = *searched};
 
-	if (*searched == queue->last_blocked_serial || worker->allocations.exclusive)
+	if (*searched == queue->last_blocked_serial || worker->allocations.exclusive ||
+	    worker->gang_wait_us)
 		return true;
-	if (holder && matches(holder, &search))
+	if (holder && holder->job_class->size.nodes == 0 && matches(holder, &search))
 		fair_queue_unblock(queue, holder->job_class);
 	if (!unblock_matches(queue, &search))
 		return false;
@@ -110,27 +111,34 @@ static bool unblock_for_groups(struct fair_queue *queue)
 	return true;
 }
 
+static uint32_t planned_state(const struct worker_table *table, const struct worker_entry *worker)
+{
+	if (!timeline_includes(table, worker))
+		return worker->is_awaited;
+	return 2 * worker->slots + worker_entry_is_schedulable(table, worker);
+}
+
 /* Notice the changes that nothing reports to the queue. */
 static void observe_worker(struct fair_queue *queue, struct worker_entry *worker)
 {
-	const struct job_flow *holder = worker->allocations.hold.flow;
 	const struct job_class *pinned = fit_pinned_class(worker);
 	const uint64_t pinned_serial = pinned ? pinned->serial : 0;
 	const bool has_capacity = worker_entry_has_capacity(worker);
 	const bool is_alternative = avoidance_is_alternative(queue->workers, worker);
+	const uint32_t state = queue->large_flows || queue->preemptible_running
+				       ? planned_state(queue->workers, worker)
+				       : 0;
 
+	queue->version += state != worker->planned_state || pinned_serial != worker->pinned_serial;
+	worker->planned_state = state;
 	queue->workers->version += has_capacity != worker->had_capacity;
 	worker->had_capacity = has_capacity;
 	if (queue->avoiding_flows > 0 && is_alternative != worker->was_alternative)
 		queue->workers->version++;
 	worker->was_alternative = is_alternative;
-	if (pinned_serial != worker->pinned_serial)
+	if (pinned_serial != worker->pinned_serial || queue->limits_eased)
 		worker_entry_room_changed(worker);
 	worker->pinned_serial = pinned_serial;
-	if (holder && (!worker_entry_is_schedulable(queue->workers, worker) ||
-		       worker_group_is_full(holder->job_class->group) ||
-		       !fair_queue_is_within_limits(queue, holder)))
-		fair_queue_set_hold(queue, worker, &(struct worker_hold){0});
 }
 
 /* The table has changed, so what the blocked classes recorded is out of date. */
@@ -139,10 +147,9 @@ static void start_over(struct fair_queue *queue)
 	const struct worker_table *table = queue->workers;
 
 	fair_queue_unblock_all(queue);
-	for (uint32_t i = 0; i < table->count; i++) {
+	for (uint32_t i = 0; i < table->count; i++)
 		table->entries[i]->wait_bit = UINT64_C(1) << (i % WAIT_BITS_WORKERS);
-		fair_queue_set_hold(queue, table->entries[i], &(struct worker_hold){0});
-	}
+	queue->version++;
 	queue->table_version = table->version;
 }
 
@@ -163,6 +170,7 @@ struct unblock_result placement_unblock(struct fair_queue *queue)
 		if (!unblock_for_worker(queue, worker, availability == AVAILABLE_SLOT))
 			result.has_more = true;
 	}
+	queue->limits_eased = false;
 	if (result.available_workers > 0 && !unblock_for_groups(queue))
 		result.has_more = true;
 	if (queue->table_version != table->version)

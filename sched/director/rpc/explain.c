@@ -29,13 +29,11 @@
 #define SUMMARY_TEXT_MAX 512u
 
 static const struct worker_entry *first_gang_worker(const struct director *d,
-						    const struct job_flow *flow)
+						    const struct placement_requirements *req)
 {
 	struct worker_entry *workers[STEPS_MAX];
 
-	return gang_select(&d->workers, flow, false, workers) == flow->job_class->size.nodes
-		       ? workers[0]
-		       : NULL;
+	return placement_select_all(&d->workers, req, workers) > 0 ? workers[0] : NULL;
 }
 
 void rpc_handle_plan(struct director *d, const struct rpc_request *request,
@@ -88,9 +86,9 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	memcpy(job.account, reply->caller.account, sizeof(job.account));
 	entry.flow = job_index_ref_flow(&d->jobs, &job);
 	requirements = assign_requirements(d, &entry, &submit.spec);
-	worker = job_spec_is_gang(&submit.spec) ? first_gang_worker(d, entry.flow)
+	worker = job_spec_is_gang(&submit.spec) ? first_gang_worker(d, &requirements)
 						: rpc_next_worker(d, &requirements);
-	if (!fair_queue_is_within_limits(&d->jobs.fair_queue, entry.flow))
+	if (!fair_queue_allows(&d->jobs.fair_queue, entry.flow))
 		worker = NULL;
 	if (limit_checks_admit(d, owner_of_caller(d->map, &reply->caller), &submit.spec, reason))
 		snprintf(summary, sizeof(summary), "it would be refused: %s", reason);
@@ -148,6 +146,19 @@ static void describe_step_wait(const struct director *d, const struct job_entry 
 		snprintf(out + len, size - len, "; %s", reason);
 }
 
+static void describe_queued(const struct director *d, const struct job_entry *entry, char *out,
+			    size_t size)
+{
+	const uint64_t start_us = wait_reason_expected_start_us(d, entry);
+	const bool is_holder =
+		entry->flow && entry->flow->hold_count > 0 && job_flow_first(entry->flow) == entry;
+	char reason[REASON_TEXT_MAX];
+
+	snprintf(out, size, "it is queued: %s%s%s%s", wait_reason_queued(d, entry, reason),
+		 is_holder ? "; it holds a reservation" : "",
+		 start_us ? "; expected to start by " : "", start_us ? text_time(start_us).s : "");
+}
+
 static void describe_job(const struct director *d, const struct job_entry *entry,
 			 const struct job *job, char *out, size_t size)
 {
@@ -166,7 +177,7 @@ static void describe_job(const struct director *d, const struct job_entry *entry
 				? " because of --max-parallel"
 				: "");
 	else if (job->state == JOB_QUEUED)
-		snprintf(out, size, "it is queued: %s", wait_reason_queued(d, entry, reason));
+		describe_queued(d, entry, out, size);
 	else if (entry->next_step && !job_state_is_ended(job->state))
 		describe_parallel_steps(entry, job, out, size);
 	else if (job->state == JOB_PENDING)

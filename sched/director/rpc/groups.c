@@ -104,6 +104,10 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 			"groups need a newer version on every scheduler: see `witan director -o "
 			"wide`",
 			outbox);
+	else if (record.policy == POLICY_PACK_GPUS && !schema_upgrade_reached(d, SCHEMA_PLANNING))
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "pack-gpus is available once the cluster's upgrade is complete",
+			     outbox);
 	else
 		stage_change(d, args.name, args.record, reply, outbox);
 }

@@ -276,8 +276,7 @@ const struct worker_entry *rpc_next_worker(struct director *d,
 {
 	if (!failover_may_assign(d) || worker_group_is_full(requirements->group) ||
 	    worker_group_is_full(d->workers.groups[0]) ||
-	    (requirements->flow &&
-	     !fair_queue_is_within_limits(&d->jobs.fair_queue, requirements->flow)))
+	    (requirements->flow && !fair_queue_allows(&d->jobs.fair_queue, requirements->flow)))
 		return NULL;
 	return placement_select(&d->workers, requirements);
 }

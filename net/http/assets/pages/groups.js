@@ -16,7 +16,7 @@ import { isAdmin } from '../lib/session.js';
 /** @import { Group } from '../lib/cluster.js' */
 /** @import { View } from '../lib/dom.js' */
 
-const POLICIES = ['round-robin', 'least-loaded', 'fixed-priority', 'affinity'];
+const POLICIES = ['round-robin', 'least-loaded', 'fixed-priority', 'affinity', 'pack-gpus'];
 
 /** @type {(group?: Group) => View} */
 function groupFields(group) {

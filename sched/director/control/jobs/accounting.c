@@ -98,6 +98,8 @@ static enum attempt_cause cause_of(const struct job_entry *entry,
 		return ATTEMPT_LOST;
 	if (entry->state == JOB_CANCELLING)
 		return ATTEMPT_CANCELLED;
+	if (entry->is_preempted)
+		return ATTEMPT_PREEMPTED;
 	if (report->end_reason == END_REASON_DRAINED)
 		return ATTEMPT_DRAINED;
 	if (report->code == 0 && report->signal == 0)
@@ -147,13 +149,28 @@ static uint64_t to_mib(uint64_t bytes)
 	return (bytes >> 20) + (bytes % (1u << 20) > 0);
 }
 
+/* A job that runs alone holds its whole worker. Of several tasks there, the last to end is charged. */
+static struct job_size charged_size(const struct job_entry *entry, const struct job *job,
+				    struct resource_set *named)
+{
+	if (!entry->worker || !entry->allocation || !entry->allocation->runs_alone)
+		return job_size_of(&job->spec, named);
+	for (const struct job_entry *other = worker_jobs_first(entry->worker); other;
+	     other = worker_jobs_next(other))
+		if (entry->parent && other->parent == entry->parent &&
+		    is_still_assigned(other, job))
+			return (struct job_size){0};
+	return *job_entry_held_size(entry);
+}
+
 static void add_charge(struct director *d, const struct job_entry *entry, const struct job *job,
 		       const struct past_attempt *attempt, const struct attempt_report *report)
 {
 	struct accounting_state *state = &d->accounting;
 	struct resource_set named;
-	const struct job_size size = job_size_of(&job->spec, &named);
-	const struct resource *gpu = size.named ? resource_set_find(&named, RESOURCE_GPU) : NULL;
+	const struct job_size size = charged_size(entry, job, &named);
+	const struct resource *gpu =
+		size.named ? resource_set_find(size.named, RESOURCE_GPU) : NULL;
 	const uint64_t ready_ms = (job->ready_us ? job->ready_us : job->submitted_us) / 1000;
 	struct charge charge = {.row.totals.attempts = 1,
 				.array = job->array_id,

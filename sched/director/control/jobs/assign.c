@@ -2,6 +2,10 @@
  * placement selects. */
 #include "sched/director/control/jobs/assign.h"
 
+#include <stdio.h>
+
+#include "core/base/grow.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/api/groups.h"
 #include "sched/director/control/context.h"
@@ -11,8 +15,11 @@
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/group_records.h"
-#include "sched/director/placement/backfill.h"
+#include "sched/director/placement/gang_fit.h"
 #include "sched/director/placement/unblock.h"
+#include "sched/job/gang.h"
+
+#define AWAITED_CHECK_US UINT64_C(100000)
 
 struct placement_requirements assign_requirements(const struct director *d,
 						  const struct job_entry *entry,
@@ -22,8 +29,8 @@ struct placement_requirements assign_requirements(const struct director *d,
 	struct placement_requirements requirements =
 		placement_flow_requirements(&d->workers, entry->flow);
 
-	requirements.allow_preassign = spec->on_lost == ON_LOST_RESTART && !entry->parent &&
-				       job_events_allow_preassign(d, entry);
+	requirements.allow_preassign &= spec->on_lost == ON_LOST_RESTART && !spec->preemptible &&
+					!entry->parent && job_events_allow_preassign(d, entry);
 	requirements.affinity_key = bytes_str(spec->affinity);
 	if (!spec->affinity[0])
 		requirements.preferred = spec->exec_options.files.inputs.holder;
@@ -32,19 +39,61 @@ struct placement_requirements assign_requirements(const struct director *d,
 	return requirements;
 }
 
+/* Returns NULL if nothing was staged. */
+static struct pending_batch *start_job(struct director *d, struct job_entry *entry, struct job *job,
+				       struct worker_entry *const *workers)
+{
+	struct worker_group *group = entry->flow->job_class->group;
+	struct pending_batch *batch;
+
+	fair_queue_mark_served(&d->jobs.fair_queue, entry->flow);
+	if (job_spec_is_gang(&job->spec))
+		return gangs_assign(d, entry, job, workers);
+	if (job_is_array(job))
+		batch = arrays_start_element(d, entry, (struct element_place){.worker = workers[0]},
+					     job);
+	else
+		batch = job_attempts_assign(d, entry, workers[0], job);
+	if (batch)
+		placement_record_choice(group, workers[0]);
+	return batch;
+}
+
+/* Make the owner's limits count a whole worker for a job that runs alone. If none is within them,
+ * the job is blocked instead, so that a new worker wakes it. */
+static void count_whole_worker(struct director *d, struct job_flow *flow,
+			       const struct placement_requirements *req)
+{
+	struct owner_entry *owner = flow->submitter->owner;
+
+	if (!flow->whole_worker &&
+	    (!req->need.alone || !owner_has_size_limits(flow->owners, owner)))
+		return;
+	const struct worker_entry *worker =
+		req->need.alone
+			? placement_find_within_limits(&d->workers, *req, flow->owners, owner)
+			: NULL;
+	const struct resources counted = worker && !fit_exceeds_limit(worker, flow, false)
+						 ? worker->capacity
+						 : (struct resources){0};
+
+	d->jobs.fair_queue.version +=
+		!flow->whole_worker || !resources_equal(flow->whole_worker, &counted);
+	flow->whole_worker = grow_resize(flow->whole_worker, 1, sizeof(counted));
+	*flow->whole_worker = counted;
+	owner->waits_for_whole_worker = true;
+}
+
 /* Place one job, or block its class until a worker can take it. Returns NULL if nothing was
  * staged. */
 static struct pending_batch *assign_next(struct director *d, struct job_entry *entry,
 					 uint32_t *free_workers)
 {
-	struct job_class *job_class = entry->flow->job_class;
+	struct fair_queue *queue = &d->jobs.fair_queue;
+	struct worker_entry *workers[STEPS_MAX];
+	struct job_flow *flow = entry->flow;
 	struct pending_batch *batch;
-	struct placement_requirements requirements;
-	struct worker_entry *worker;
 	struct job job;
-
-	if (fair_queue_update_class(&d->jobs.fair_queue, entry->flow))
-		return NULL; /* it is still the first */
 	enum err err = txn_read_job(d, entry, &job);
 
 	must(err == OK); /* the entry was built from this record */
@@ -54,67 +103,135 @@ static struct pending_batch *assign_next(struct director *d, struct job_entry *e
 		admission_accept(d, entry->pending_submit, batch);
 		return batch;
 	}
-	if (job_spec_is_gang(&job.spec)) {
-		batch = gangs_assign(d, entry, &job);
-		/* Reservations may have changed, unless it only began to wait. */
-		d->assign.has_backlog |= batch || !job_class->blocked;
-		d->workers.stamp_us = batch ? d->txn.stamp_us : d->workers.stamp_us;
-		return batch;
-	}
-	requirements = assign_requirements(d, entry, &job.spec);
-	worker = worker_group_is_full(job_class->group)
-			 ? NULL
-			 : placement_select(&d->workers, &requirements);
-	if (!worker) {
+	const struct placement_requirements requirements = assign_requirements(d, entry, &job.spec);
+
+	count_whole_worker(d, flow, &requirements);
+	if (fair_queue_update_class(queue, flow) || !fair_queue_is_within_limits(queue, flow))
+		return NULL; /* the queue decides again */
+	const uint32_t count = job_flow_full_group(&d->workers, flow)
+				       ? 0
+				       : placement_select_all(&d->workers, &requirements, workers);
+
+	if (count == 0) {
 		const struct class_block block = placement_block(&d->workers, &requirements);
 
-		fair_queue_block(&d->jobs.fair_queue, job_class, &block);
+		fair_queue_block(queue, flow->job_class, &block);
 		return NULL;
 	}
-	if (gangs_reserve_before(d, worker, entry->flow) ||
-	    backfill_hold_worker(&d->jobs.fair_queue, worker, entry->flow)) {
-		d->assign.has_backlog = true; /* the holder may already fit */
-		return NULL;
-	}
-	if (worker->allocations.hold.flow == entry->flow)
-		fair_queue_set_hold(&d->jobs.fair_queue, worker, &(struct worker_hold){0});
-	fair_queue_mark_served(&d->jobs.fair_queue, entry->flow);
-	if (job_is_array(&job))
-		batch = arrays_start_element(d, entry, (struct element_place){.worker = worker},
-					     &job);
-	else
-		batch = job_attempts_assign(d, entry, worker, &job);
+	batch = start_job(d, entry, &job, workers);
 	if (!batch)
 		return NULL;
-	placement_record_choice(job_class->group, worker);
 	d->workers.stamp_us = d->txn.stamp_us;
-	*free_workers -= placement_availability(&d->workers, worker) == AVAILABLE_NONE;
+	for (uint32_t i = 0; i < count; i++)
+		*free_workers -= placement_availability(&d->workers, workers[i]) == AVAILABLE_NONE;
 	return batch;
+}
+
+/* Like `job requeue`. A job that cannot be changed now is chosen again after the next commit. */
+static void preempt(struct director *d, struct job_entry *entry)
+{
+	struct job job;
+
+	entry->is_victim = false;
+	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
+		return;
+	job.preempted = true;
+	job.requeue = job.state == JOB_EXECUTING; /* not if its user has asked it to stop */
+	if (job.parallel_steps.len > 0)
+		gang_terminate(&job, JOB_ABORTING, txn_step_buffers(d));
+	else
+		job_abort(&job);
+	snprintf(job.reason, sizeof(job.reason), JOB_REASON_PREEMPTED);
+	txn_end_attempts_on_commit(txn_stage_job(d, entry, &job), entry);
+}
+
+static bool update_plan(struct director *d)
+{
+	struct victims victims;
+
+	if (!planner_update(&d->assign.planner, &d->jobs, d->now_us, &victims))
+		return false;
+	for (uint32_t i = 0; i < victims.count; i++)
+		preempt(d, victims.jobs[i]);
+	return true;
+}
+
+static void mark_awaited_workers(struct director *d)
+{
+	d->assign.awaited_check_us = 0;
+	for (uint32_t i = 0; d->jobs.fair_queue.large_flows > 0 && i < d->workers.count; i++) {
+		d->workers.entries[i]->is_awaited =
+			announce_awaits_worker(d, d->workers.entries[i]);
+		if (d->workers.entries[i]->is_awaited)
+			d->assign.awaited_check_us = d->now_us + AWAITED_CHECK_US;
+	}
+}
+
+static void assign_jobs(struct director *d)
+{
+	struct fair_queue *queue = &d->jobs.fair_queue;
+	struct unblock_result unblocked = placement_unblock(queue);
+	uint32_t misses_left = FAILED_PLACEMENTS_PER_TURN;
+	struct pending_batch *last = NULL;
+
+	while (!d->assign.has_backlog && txn_has_capacity(d)) {
+		if (update_plan(d))
+			unblocked = placement_unblock(queue);
+		if (unblocked.available_workers == 0 || worker_group_is_full(d->workers.groups[0]))
+			break;
+		const struct job_entry *first = (const struct job_entry *)fair_queue_first(queue);
+
+		if (!first) {
+			d->assign.has_backlog = unblocked.has_more;
+			break;
+		}
+		struct job_flow *flow = planner_choose(queue, first->flow);
+		const bool passes = flow != first->flow && flow != queue->due_flow;
+		struct pending_batch *batch =
+			assign_next(d, job_flow_first(flow), &unblocked.available_workers);
+
+		if (batch && passes)
+			first->flow->passed_count++;
+		last = batch ? batch : last;
+		misses_left -= !batch;
+		d->assign.has_backlog =
+			misses_left == 0 || d->assign.planner.turn_work > PASS_WORK_MAX;
+	}
+	if (last)
+		group_records_stage_cursors(d, last);
 }
 
 void assign_turn(struct director *d)
 {
-	struct fair_queue *queue = &d->jobs.fair_queue;
-	struct pending_batch *batch = NULL, *last = NULL;
-	struct queue_node *first;
-	uint32_t free_workers, misses_left = FAILED_PLACEMENTS_PER_TURN;
+	const struct fair_queue *queue = &d->jobs.fair_queue;
+	struct planner *planner = &d->assign.planner;
 
 	d->assign.has_backlog = false;
+	planner->deadline_us = planner->turn_work = 0;
 	gangs_turn(d);
-	if (queue->count == 0 || !failover_may_assign(d))
+	mark_awaited_workers(d);
+	if (!failover_may_assign(d) ||
+	    (queue->count == 0 && queue->preemptible_running == 0 && !planner->has_plan))
 		return;
 	/* Below the next stamp, and not below any earlier one. */
 	d->workers.stamp_us = d->wall_us > d->txn.stamp_us ? d->wall_us - 1 : d->txn.stamp_us;
-	const struct unblock_result unblocked = placement_unblock(queue);
-	free_workers = unblocked.available_workers;
-	while (free_workers > 0 && misses_left > 0 && !worker_group_is_full(d->workers.groups[0]) &&
-	       (first = fair_queue_first(queue)) && txn_has_capacity(d)) {
-		batch = assign_next(d, (struct job_entry *)first, &free_workers);
-		last = batch ? batch : last;
-		misses_left -= !batch;
-	}
-	if (misses_left == 0 || (unblocked.has_more && !fair_queue_first(queue)))
-		d->assign.has_backlog = true;
-	if (last)
-		group_records_stage_cursors(d, last);
+	assign_jobs(d);
+}
+
+uint64_t assign_deadline_us(const struct director *d)
+{
+	const uint64_t times_us[] = {d->assign.planner.deadline_us, d->assign.awaited_check_us,
+				     d->gangs.wait_end_us};
+	uint64_t deadline_us = UINT64_MAX;
+
+	for (size_t i = 0; i < sizeof(times_us) / sizeof(*times_us); i++)
+		if (times_us[i] != 0)
+			deadline_us = min_u64(deadline_us, times_us[i]);
+	return deadline_us;
+}
+
+void assign_stop(struct director *d)
+{
+	fair_queue_clear_plan(&d->jobs.fair_queue);
+	d->assign = (struct assign_state){0};
 }

@@ -6,13 +6,15 @@
 #include <stdbool.h>
 
 #include "sched/director/model/job_index.h"
-#include "sched/director/placement/placement.h"
+#include "sched/director/placement/planner.h"
 #include "sched/job/spec.h"
 
 struct director;
 
 struct assign_state {
 	bool has_backlog; /* the last turn stopped at a limit */
+	struct planner planner;
+	uint64_t awaited_check_us; /* when to look again for workers that have not attached, or 0 */
 };
 
 /* What a queued job needs from its worker. The result borrows from the arguments. */
@@ -22,5 +24,8 @@ struct placement_requirements assign_requirements(const struct director *d,
 
 /* Assign queued jobs until jobs, free workers or batch capacity run out. */
 void assign_turn(struct director *d);
+uint64_t assign_deadline_us(const struct director *d);
+/* Forget the plan. */
+void assign_stop(struct director *d);
 
 #endif

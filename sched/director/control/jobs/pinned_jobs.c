@@ -68,8 +68,11 @@ static void move_job(const struct worker_entry *worker, struct queue_node *node,
 
 static bool is_within_limits(const struct director *d, const struct queue_node *node)
 {
-	return fair_queue_is_within_limits(&d->jobs.fair_queue,
-					   ((const struct job_entry *)node)->flow);
+	const struct job_entry *entry = (const struct job_entry *)node;
+
+	return fair_queue_is_within_limits(&d->jobs.fair_queue, entry->flow) &&
+	       !fit_exceeds_limit(worker_table_find(&d->workers, entry->worker_id), entry->flow,
+				  true);
 }
 
 static void resume_deferred(const struct director *d, const struct worker_entry *worker)

@@ -15,6 +15,8 @@
 #include "sched/director/placement/gang_fit.h"
 #include "sched/job/dependency.h"
 
+#define FORECAST_KEEP_US UINT64_C(1000000)
+
 void wait_reason_init(struct director *d)
 {
 	d->wait_reason_cache = calloc(1, sizeof(*d->wait_reason_cache));
@@ -84,7 +86,7 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 		    cache->avoiding_owner != avoiding || cache->computed_us != d->now_us) {
 			requirements = placement_flow_requirements(&d->workers, entry->flow);
 			if (entry->flow->job_class->size.nodes > 0)
-				gang_pending_reason(&d->workers, entry->flow, cache->reason);
+				gang_pending_reason(&d->workers, &requirements, cache->reason);
 			else
 				placement_pending_reason(&d->workers, &requirements, cache->reason);
 		}
@@ -170,4 +172,19 @@ const char *wait_reason_unreachable(const struct director *d, const struct job_e
 			 " s",
 			 name, (expiry_us - d->now_us) / 1000000 + 1);
 	return reason;
+}
+
+uint64_t wait_reason_expected_start_us(const struct director *d, const struct job_entry *entry)
+{
+	struct wait_reason_cache *cache = d->wait_reason_cache;
+	const uint64_t version = d->jobs.fair_queue.version + d->jobs.fair_queue.count;
+
+	if (entry->state != JOB_QUEUED || !failover_may_assign(d))
+		return 0;
+	if (cache->forecast_version != version || d->now_us >= cache->forecast_until_us) {
+		forecast_make(&cache->forecast, &d->jobs, d->wall_us);
+		cache->forecast_version = version;
+		cache->forecast_until_us = d->now_us + FORECAST_KEEP_US;
+	}
+	return forecast_start_us(&cache->forecast, entry->id);
 }

@@ -8,7 +8,7 @@
 
 #include "sched/director/control/reply.h"
 #include "sched/director/model/job_index.h"
-#include "sched/director/placement/placement.h"
+#include "sched/director/placement/forecast.h"
 #include "sched/job/job.h"
 
 struct director;
@@ -20,6 +20,9 @@ struct wait_reason_cache {
 	const struct owner_entry *avoiding_owner; /* if the reason is only that owner's */
 	uint64_t computed_us;
 	char reason[REASON_TEXT_MAX];
+
+	struct forecast forecast;
+	uint64_t forecast_version, forecast_until_us;
 };
 
 void wait_reason_init(struct director *d);
@@ -44,5 +47,8 @@ const char *wait_reason_unreachable(const struct director *d, const struct job_e
 
 /* The warning for the submitter of a job that is larger than every worker, or "". */
 void wait_reason_warning(const struct director *d, struct id job, char out[PLACEMENT_REASON_MAX]);
+
+/* When a queued job should start by the wall clock, or 0 if that is unknown. */
+uint64_t wait_reason_expected_start_us(const struct director *d, const struct job_entry *entry);
 
 #endif

@@ -54,6 +54,38 @@ void limit_checks_default_timeout(const struct director *d, struct owner owner,
 		spec->timeout_ms = default_ms;
 }
 
+/* A job that runs alone is refused if every worker that could run it is over a limit. */
+static const char *check_whole_worker(const struct director *d, const struct owner *owner,
+				      const struct job_spec *spec, const struct job_size *size,
+				      char text[REASON_TEXT_MAX])
+{
+	const struct owner_table *table = &d->jobs.fair_queue.owners;
+	const struct owner_entry *entry = owner_table_get(table, owner->key);
+	struct resource_set named;
+	struct placement_requirements req = {.group = worker_group_find(&d->workers, spec->group),
+					     .constraints = spec->constraints,
+					     .need.size = job_size_per_node(size, &named)};
+
+	if (!req.group)
+		return NULL;
+	req.need = placement_find_need(&d->workers, req);
+	const struct worker_entry *worker =
+		req.need.alone ? placement_find_within_limits(&d->workers, req, table, entry)
+			       : NULL;
+
+	if (!worker || announce_awaits_any_worker(d))
+		return NULL;
+	const struct job_size whole = job_size_of_worker(size, &worker->capacity);
+	const struct limit_excess excess = owner_find_excess(table, entry, NULL, &whole, NULL);
+	char what[48];
+
+	if (excess.bound == BOUND_NONE)
+		return NULL;
+	snprintf(what, sizeof(what), "%s with %s",
+		 size->nodes > 1 ? "whole workers" : "a whole worker", excess.name);
+	return refuse(d, owner, &excess, what, text);
+}
+
 const char *limit_checks_spec(const struct director *d, struct owner owner, struct job_spec *spec,
 			      char text[REASON_TEXT_MAX])
 {
@@ -73,8 +105,10 @@ const char *limit_checks_spec(const struct director *d, struct owner owner, stru
 	limit_checks_default_timeout(d, owner, spec);
 
 	const struct job_size size = job_size_of_whole(spec, &named);
-	excess = owner_find_excess(table, entry, NULL, &size);
-	return excess.bound == BOUND_NONE ? NULL : refuse(d, &owner, &excess, excess.name, text);
+	excess = owner_find_excess(table, entry, NULL, &size, NULL);
+	if (excess.bound != BOUND_NONE)
+		return refuse(d, &owner, &excess, excess.name, text);
+	return check_whole_worker(d, &owner, spec, &size, text);
 }
 
 const char *limit_checks_admit(const struct director *d, struct owner owner, struct job_spec *spec,
@@ -120,7 +154,7 @@ const char *limit_checks_wait_reason(const struct director *d, const struct job_
 	const struct fair_queue *queue = &d->jobs.fair_queue;
 	const struct owner_entry *entry = flow->submitter->owner;
 	struct limit_excess excess =
-		owner_find_excess(&queue->owners, entry, NULL, &flow->job_class->size);
+		owner_find_excess(&queue->owners, entry, NULL, &flow->job_class->size, NULL);
 	const bool is_too_large = excess.bound != BOUND_NONE;
 	struct owner owner;
 
@@ -139,6 +173,12 @@ const char *limit_checks_wait_reason(const struct director *d, const struct job_
 			"%.40s has the limit %.27s=%.16s, and the job needs %.16s; it cannot start "
 			"until an admin raises the limit",
 			name.s, excess.name, limit.s, needed.s);
+	else if (excess.used + excess.needed <= excess.limit)
+		snprintf(text, REASON_TEXT_MAX,
+			 "%.40s has the limit %.27s=%.16s, with %.16s in use; keeping room for job "
+			 "%.8s",
+			 name.s, excess.name, limit.s, used.s,
+			 id_text(job_flow_first(entry->hold.flow)->id).s);
 	else if (excess.bound == BOUND_RUNNING && excess.needed == 1)
 		snprintf(text, REASON_TEXT_MAX, "%.40s is at the limit running=%s, with %s running",
 			 name.s, limit.s, used.s);

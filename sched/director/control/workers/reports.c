@@ -52,6 +52,8 @@ static void record_result(struct director *d, struct job_entry *entry,
 	if (txn_read_job(d, entry, &job) != OK)
 		return;
 	failing_workers_observe(d, entry, &job, report);
+	if (entry->parent && job_spec_is_gang(&job.spec))
+		gangs_task_ended(d, entry);
 	batch = entry->resolves_image ? image_pin_record(d, entry, &job, report)
 				      : steps_finish_attempt(d, entry, &job, report);
 	if (!batch)

@@ -91,7 +91,7 @@ static void submit_or_end(struct model *m, struct test_job *job, uint64_t stamp)
 		return;
 	}
 	if (job->running)
-		fair_queue_remove_running(&m->queue, job->flow);
+		fair_queue_remove_running(&m->queue, job->flow, &job->flow->job_class->size);
 	else
 		fair_queue_remove(&m->queue, job->flow, &job->node);
 	fair_queue_unref_flow(&m->queue, job->flow);
@@ -109,7 +109,7 @@ static void start_or_block(struct model *m, struct test_job *job)
 	}
 	fair_queue_mark_served(&m->queue, job->flow);
 	fair_queue_remove(&m->queue, job->flow, &job->node);
-	fair_queue_add_running(&m->queue, job->flow);
+	fair_queue_add_running(&m->queue, job->flow, &job->flow->job_class->size);
 	job->running = true;
 }
 

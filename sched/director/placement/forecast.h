@@ -1,0 +1,19 @@
+/* The expected starts of the first queued jobs, for display. The forecast starts them in the order
+ * of the plan, and assumes that every job runs until its time limit. */
+#ifndef SCHED_DIRECTOR_PLACEMENT_FORECAST_H
+#define SCHED_DIRECTOR_PLACEMENT_FORECAST_H
+
+#include "sched/director/placement/candidates.h"
+#include "sched/director/placement/timeline.h"
+
+struct forecast {
+	struct id jobs[PLAN_DEPTH];
+	uint64_t starts_us[PLAN_DEPTH];
+	uint32_t count;
+};
+
+void forecast_make(struct forecast *forecast, const struct job_index *index, uint64_t now_us);
+/* 0 if it is unknown. */
+uint64_t forecast_start_us(const struct forecast *forecast, struct id job);
+
+#endif

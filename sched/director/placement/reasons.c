@@ -1,0 +1,419 @@
+/* Explains why a worker cannot take a job, and why a job waits. */
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "sched/director/model/constraint.h"
+#include "sched/director/placement/avoidance.h"
+#include "sched/director/placement/placement.h"
+
+struct reason_buffer {
+	char *out; /* PLACEMENT_REASON_MAX bytes; longer text is truncated */
+	size_t len;
+};
+
+__attribute__((format(printf, 2, 3))) static void append(struct reason_buffer *text,
+							 const char *format, ...)
+{
+	va_list args;
+	int len;
+
+	if (text->len >= PLACEMENT_REASON_MAX - 1)
+		return;
+	va_start(args, format);
+	len = vsnprintf(text->out + text->len, PLACEMENT_REASON_MAX - text->len, format, args);
+	va_end(args);
+	must(len >= 0);
+	text->len += (size_t)len;
+	if (text->len >= PLACEMENT_REASON_MAX)
+		text_sanitize(text->out, false); /* it may have been cut within a character */
+}
+
+static void append_constraint(struct reason_buffer *text, const struct selector *constraint)
+{
+	const char *relation = constraint->negated ? "!=" : "=";
+
+	append(text, "%s%.*s%s%.*s", constraint->certified && constraint->negated ? "not-" : "",
+	       (int)constraint->name.len, (const char *)constraint->name.data,
+	       constraint->certified ? ":" : relation, (int)constraint->value.len,
+	       (const char *)constraint->value.data);
+}
+
+/* The size that the user gave, even for a job that is larger than every worker. */
+static const struct job_size *requested_size(const struct placement_requirements *req)
+{
+	return req->flow ? &req->flow->job_class->node_size : &req->need.size;
+}
+
+/* NULL if the worker only fails to enforce a limit. */
+static const char *missing_feature(const struct worker_entry *worker,
+				   const struct placement_requirements *req)
+{
+	const uint32_t missing = req->required_capabilities & ~worker->capabilities;
+
+	if (missing & EXEC_CAP_FILES)
+		return "lacks witan-files, or runs an older version";
+	if (missing & EXEC_CAPS_IMAGE)
+		return missing & EXEC_CAP_IMAGE_TOOLS ? LACKS_IMAGE_TOOLS : LACKS_IMAGE_KERNEL;
+	if (missing & ~(uint32_t)EXEC_CAPS_BASIC)
+		return "runs an older version; upgrade it, then drain and enable it";
+	return NULL;
+}
+
+const char *placement_warning(const struct placement_requirements *req,
+			      char out[PLACEMENT_REASON_MAX])
+{
+	const struct job_size *asked = requested_size(req), *largest = &req->need.size;
+	struct reason_buffer text = {.out = out};
+
+	out[0] = '\0';
+	if (asked->memory <= largest->memory && asked->cpu_percent <= largest->cpu_percent)
+		return out;
+	if (asked->memory > largest->memory)
+		append(&text,
+		       "the job asks for %s of memory, but the largest eligible worker has %s",
+		       resources_memory_text((uint64_t)asked->memory).s,
+		       resources_memory_text((uint64_t)largest->memory).s);
+	else
+		append(&text, "the job asks for %s CPU, but the largest eligible worker has %s",
+		       resources_cpu_text((uint64_t)asked->cpu_percent).s,
+		       resources_cpu_text((uint64_t)largest->cpu_percent).s);
+	append(&text, "; it runs there alone");
+	return out;
+}
+
+static const char *out_of_service_name(const struct worker_table *table,
+				       const struct worker_entry *worker)
+{
+	const enum worker_status status = worker_entry_status(table, worker);
+
+	return status == WORKER_STATUS_CONNECTED ? "disabled" : worker_status_name(status);
+}
+
+const char *placement_reject_reason(const struct worker_table *table,
+				    const struct worker_entry *worker,
+				    const struct placement_requirements *req,
+				    char out[PLACEMENT_REASON_MAX])
+{
+	struct reason_buffer text = {.out = out};
+	struct bytes value;
+	struct selector constraint;
+
+	out[0] = '\0';
+	switch (placement_check(table, worker, req)) {
+	case PLACEMENT_OK:
+		break;
+	case PLACEMENT_NOT_IN_GROUP:
+		append(&text, "not in group %s", req->group->name);
+		break;
+	case PLACEMENT_CONSTRAINT_FAILED:
+		if (!constraint_find_unmet(worker, req->constraints, &constraint))
+			break;
+		if (!worker->has_node_info)
+			append(&text, "its labels are not known yet");
+		else if (constraint_attribute(worker, &constraint, &value))
+			append(&text, "%.*s is %.*s", (int)constraint.name.len,
+			       (const char *)constraint.name.data, (int)value.len,
+			       (const char *)value.data);
+		else
+			append(&text, "has no %.*s", (int)constraint.name.len,
+			       (const char *)constraint.name.data);
+		break;
+	case PLACEMENT_MISSING_CAPABILITY:
+		append(&text, "%s",
+		       missing_feature(worker, req) ? missing_feature(worker, req)
+						    : "cannot enforce the job's limits");
+		break;
+	case PLACEMENT_NOT_SCHEDULER:
+		append(&text, SCHEDULERS_ONLY_REASON);
+		break;
+	case PLACEMENT_TOO_SMALL:
+		append(&text, "%s", fit_too_small_reason(worker, requested_size(req)).s);
+		break;
+	case PLACEMENT_OVER_LIMIT:
+		append(&text, "%s", fit_reason(worker, requested_size(req), FIT_LIMIT).s);
+		break;
+	case PLACEMENT_AVOIDED:
+		append(&text, "%s", avoidance_reason(req->flow, req->avoidance, worker));
+		break;
+	case PLACEMENT_NO_ROOM:
+		append(&text, "%s",
+		       fit_reason(worker, requested_size(req),
+				  fit_check(table, worker, &req->need, req->flow))
+			       .s);
+		break;
+	case PLACEMENT_WORKER_UNAVAILABLE:
+		if (worker_entry_reject_detail(worker))
+			append(&text, "%s: %s", out_of_service_name(table, worker),
+			       worker_entry_reject_detail(worker));
+		else
+			append(&text, "%s", worker_entry_reject_reason(table, worker));
+		break;
+	}
+	return out;
+}
+
+/* How many workers pass each filter, and why the capable ones are unavailable. */
+struct worker_counts {
+	uint32_t in_group;
+	uint32_t matching;  /* of those, meeting the constraints */
+	uint32_t capable;   /* of those, able to run the job when idle */
+	uint32_t incapable; /* lacking a capability */
+	/* The last worker that was rejected for each reason, or NULL. */
+	const struct worker_entry *example[PLACEMENT_WORKER_UNAVAILABLE];
+	const struct worker_entry *explained; /* one that is out of service for a known reason */
+	uint32_t free, full;
+	uint32_t used, slots;
+	const char *reasons[8];
+	uint32_t reason_workers[8];
+	uint32_t reason_count;
+};
+
+static void count_capable_worker(const struct worker_table *table,
+				 const struct worker_entry *worker,
+				 const struct placement_requirements *req,
+				 struct worker_counts *counts)
+{
+	const char *reason = worker_entry_reject_reason(table, worker);
+	uint32_t i = 0;
+
+	if (!reason && fit_check(table, worker, &req->need, req->flow) != FIT_OK) {
+		reason = "without room";
+		if (!counts->example[PLACEMENT_NO_ROOM] ||
+		    fit_check(table, worker, &req->need, req->flow) == FIT_HELD)
+			counts->example[PLACEMENT_NO_ROOM] = worker;
+	}
+	if (worker_entry_reject_detail(worker))
+		counts->explained = worker;
+	counts->capable++;
+	counts->used += worker->used_slots;
+	counts->slots += worker->slots;
+	counts->free += reason == NULL;
+	counts->full += worker_entry_is_full(table, worker);
+	while (reason && i < counts->reason_count && strcmp(counts->reasons[i], reason) != 0)
+		i++;
+	if (!reason || i == sizeof(counts->reasons) / sizeof(*counts->reasons))
+		return;
+	counts->reasons[i] = reason;
+	counts->reason_workers[i]++;
+	counts->reason_count += i == counts->reason_count;
+}
+
+static struct worker_counts count_workers(const struct worker_table *table,
+					  const struct placement_requirements *req)
+{
+	struct worker_counts counts = {0};
+
+	worker_group_refresh(table, req->group);
+	for (uint32_t i = 0; i < req->group->member_count; i++) {
+		const struct worker_entry *worker = req->group->members[i].worker;
+
+		if (!worker_entry_is_listed(worker))
+			continue;
+		counts.in_group++;
+		const enum placement_reject reject = placement_check_attributes(table, worker, req);
+		counts.example[reject] = worker;
+		counts.matching += reject != PLACEMENT_CONSTRAINT_FAILED;
+		counts.incapable += reject == PLACEMENT_MISSING_CAPABILITY;
+		if (reject == PLACEMENT_OK)
+			count_capable_worker(table, worker, req, &counts);
+	}
+	return counts;
+}
+
+/* List the distinct values that the members have for an attribute, to help spot a typo. */
+static void append_seen_values(const struct placement_requirements *req,
+			       const struct selector *constraint, struct reason_buffer *text)
+{
+	struct bytes seen[8], value;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < req->group->member_count; i++) {
+		const struct worker_entry *worker = req->group->members[i].worker;
+		bool skip = !worker_entry_is_listed(worker) ||
+			    !constraint_attribute(worker, constraint, &value);
+
+		for (uint32_t k = 0; k < count && !skip; k++)
+			skip = bytes_equal(seen[k], value);
+		if (skip)
+			continue;
+		if (count == sizeof(seen) / sizeof(*seen)) {
+			append(text, ", …");
+			return;
+		}
+		seen[count] = value;
+		append(text, "%s%.*s", count ? ", " : "; seen: ", (int)value.len,
+		       (const char *)value.data);
+		count++;
+	}
+	if (count == 0 && constraint->certified)
+		append(text, "; see `witan invite --certify-label`");
+	else if (count == 0)
+		append(text, "; no worker sets %.*s", (int)constraint->name.len,
+		       (const char *)constraint->name.data);
+}
+
+static bool any_member_matches(const struct placement_requirements *req,
+			       const struct selector *constraint)
+{
+	for (uint32_t i = 0; i < req->group->member_count; i++)
+		if (worker_entry_is_listed(req->group->members[i].worker) &&
+		    constraint_matches(req->group->members[i].worker, constraint))
+			return true;
+	return false;
+}
+
+static void append_unmet_constraint(const struct worker_table *table,
+				    const struct placement_requirements *req,
+				    struct reason_buffer *text)
+{
+	struct constraint_reader reader;
+	const char *separator = "";
+	struct selector constraint;
+
+	append(text, "no worker ");
+	if (req->group != table->groups[0])
+		append(text, "in group %s ", req->group->name);
+	append(text, "has ");
+	for (constraint_reader_init(&reader, req->constraints);
+	     constraint_reader_next(&reader, &constraint);)
+		if (!any_member_matches(req, &constraint)) {
+			append_constraint(text, &constraint);
+			append_seen_values(req, &constraint, text);
+			return;
+		}
+	for (constraint_reader_init(&reader, req->constraints);
+	     constraint_reader_next(&reader, &constraint); separator = " and ") {
+		append(text, "%s", separator);
+		append_constraint(text, &constraint);
+	}
+}
+
+static void append_availability(const struct worker_counts *counts, bool unconstrained,
+				struct reason_buffer *text)
+{
+	const char *qualifier = unconstrained ? "" : " eligible";
+	char name[NAME_MAX_LEN + 1];
+
+	if (counts->free > 0) {
+		append(text, "a worker is free; waiting for its turn in the queue");
+	} else if (counts->full == counts->capable) {
+		append(text, "every%s worker is full: %u of %u slots used", qualifier, counts->used,
+		       counts->slots);
+	} else {
+		for (uint32_t i = 0; i < counts->reason_count; i++)
+			append(text, "%s%u %s", i ? ", " : "", counts->reason_workers[i],
+			       counts->reasons[i]);
+		if (counts->incapable > 0)
+			append(text, ", %u unable to enforce its limits", counts->incapable);
+		append(text, "; no%s worker is free", qualifier);
+		if (counts->explained)
+			append(text, " (%s: %s)", worker_entry_name(counts->explained, name),
+			       worker_entry_reject_detail(counts->explained));
+	}
+}
+
+static void append_unsuitable(const struct placement_requirements *req,
+			      const struct worker_counts *counts, struct reason_buffer *text)
+{
+	const struct worker_entry *incapable = counts->example[PLACEMENT_MISSING_CAPABILITY];
+	const struct resource_set *named = req->need.size.named;
+
+	if (counts->example[PLACEMENT_OVER_LIMIT]) {
+		append(text, "it counts as a whole worker, and every eligible one is over its "
+			     "owner's limits: see `witan limit show`");
+	} else if (counts->example[PLACEMENT_TOO_SMALL] && named) {
+		append(text, "no eligible worker offers ");
+		for (uint32_t i = 0; i < named->count; i++)
+			append(text, "%s%s=%u", i ? " and " : "", named->items[i].name,
+			       named->items[i].count);
+		append(text, " (see the `resources` setting)");
+	} else if (counts->example[PLACEMENT_TOO_SMALL]) {
+		append(text, "waiting for a worker that is large enough to reconnect");
+	} else if (!incapable) {
+		append(text, SCHEDULERS_ONLY_REASON ", and none is eligible");
+	} else if (missing_feature(incapable, req)) {
+		append(text, "every eligible worker %s", missing_feature(incapable, req));
+	} else {
+		append(text, "no eligible worker can enforce the job's limits (needs cgroup "
+			     "delegation; see job_cgroup)");
+	}
+}
+
+static void append_no_room(const struct worker_table *table, const struct worker_entry *worker,
+			   const struct placement_requirements *req, struct reason_buffer *text)
+{
+	char name[NAME_MAX_LEN + 1], reason[PLACEMENT_REASON_MAX];
+
+	append(text, "no worker has room; on %s: %s", worker_entry_name(worker, name),
+	       placement_reject_reason(table, worker, req, reason));
+}
+
+static void append_avoided(const struct worker_entry *worker,
+			   const struct placement_requirements *req, struct reason_buffer *text)
+{
+	char name[NAME_MAX_LEN + 1];
+
+	append(text, "it avoids %.24s, because %s; ", worker_entry_name(worker, name),
+	       avoidance_reason(req->flow, req->avoidance, worker));
+}
+
+/* For a group that is not full. */
+static void append_group_limit(const struct worker_group *group, const struct job_flow *flow,
+			       struct reason_buffer *text)
+{
+	const uint32_t tasks = job_size_tasks(&flow->job_class->size);
+
+	append(text, "group %s allows %u active jobs or tasks, and has %u; ", group->name,
+	       group->record.max_active, group->active_jobs);
+	if (worker_group_allows(group, group->active_jobs + tasks))
+		append(text, "keeping room for job %.8s",
+		       id_text(job_flow_first(group->hold.flow)->id).s);
+	else
+		append(text, "the job has %u tasks", tasks);
+}
+
+const char *placement_pending_reason(const struct worker_table *table,
+				     const struct placement_requirements *req,
+				     char out[PLACEMENT_REASON_MAX])
+{
+	const struct worker_group *group = req->group, *all = table->groups[0];
+	struct reason_buffer text = {.out = out};
+	struct worker_counts counts = count_workers(table, req);
+
+	out[0] = '\0';
+	if (counts.example[PLACEMENT_AVOIDED] && counts.free == 0)
+		append_avoided(counts.example[PLACEMENT_AVOIDED], req, &text);
+	if (group != all && !group->has_record)
+		append(&text, "there is no group %s", group->name);
+	else if (worker_group_is_full(all))
+		append(&text, "the cluster is at its limit of active jobs: %" PRIu32,
+		       all->record.max_active);
+	else if (worker_group_is_full(group))
+		append(&text, "group %s is at its limit of active jobs: %" PRIu32, group->name,
+		       group->record.max_active);
+	else if (req->flow && job_flow_full_group(table, req->flow))
+		append_group_limit(job_flow_full_group(table, req->flow), req->flow, &text);
+	else if (counts.in_group == 0 && group == all)
+		append(&text, "no worker has registered yet");
+	else if (counts.in_group == 0)
+		append(&text, "no worker is in group %s", group->name);
+	else if (counts.matching == 0)
+		append_unmet_constraint(table, req, &text);
+	else if (counts.capable == 0 && counts.example[PLACEMENT_AVOIDED])
+		append(&text, "waiting for another worker to reconnect");
+	else if (counts.capable == 0)
+		append_unsuitable(req, &counts, &text);
+	else if (counts.free == 0 && counts.example[PLACEMENT_NO_ROOM])
+		append_no_room(table, counts.example[PLACEMENT_NO_ROOM], req, &text);
+	else
+		append_availability(&counts,
+				    group == all && req->constraints.len == 0 &&
+					    !counts.example[PLACEMENT_TOO_SMALL] &&
+					    !counts.example[PLACEMENT_AVOIDED],
+				    &text);
+	return out;
+}

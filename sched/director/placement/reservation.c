@@ -1,0 +1,277 @@
+/* Reservations of workers, and of room within an owner's or a group's limit. */
+#include "sched/director/placement/reservation.h"
+
+#include <float.h>
+#include <sys/param.h>
+
+/* A job gets no reservation if earlier ones have one in this many of its workers. More reservations
+ * leave fewer gaps to backfill, and lengthen the mean wait. */
+#define WORKERS_PER_HOLD 8u
+/* A job is young if the wait is this many times its age: for one worker, and more for all. */
+#define WAIT_PER_AGE_MIN   1.1
+#define WAIT_PER_AGE_EXTRA 4.0
+/* Before an estimated start, jobs are backfilled if their limit is this fraction of the wait. */
+#define WAITS_PER_GAP 32u
+#define REVIEW_MIN_US UINT64_C(1000000)
+
+struct search {
+	struct timeline *timeline;
+	struct job_flow *flow;
+	const struct job_size *size; /* on each worker */
+	uint32_t nodes;
+	uint64_t young_from_us; /* jobs without a limit that started since then... */
+	uint64_t soon_us;       /* ...are expected to end by this time */
+};
+
+static uint64_t expected_end_us(const struct search *search, struct span span)
+{
+	const bool is_estimated =
+		span.end_us == TIME_UNKNOWN && span.start_us >= search->young_from_us;
+
+	return is_estimated ? search->soon_us : span.end_us;
+}
+
+/* Sort the choices, and return when enough of them have room, or TIME_UNKNOWN. */
+static uint64_t find_start_us(const struct search *search)
+{
+	struct timeline *timeline = search->timeline;
+
+	if (timeline->choice_count < search->nodes)
+		return TIME_UNKNOWN;
+	for (uint32_t i = 0; i < timeline->choice_count; i++) {
+		struct choice *choice = &timeline->choices[i];
+		struct worker_timeline *line = choice->line;
+
+		choice->start_us = timeline_room_us(timeline, line, search->size, TIME_UNKNOWN);
+		if (choice->start_us > search->soon_us && line->spans[0].end_us == TIME_UNKNOWN) {
+			const uint64_t room_us = timeline_room_us(timeline, line, search->size,
+								  search->young_from_us);
+
+			choice->start_us = MAX(room_us, search->soon_us);
+		}
+		/* A worker that has begun to make room comes first. */
+		if (line->claimant == search->flow)
+			choice->cost = 0;
+		else
+			choice->cost = line->previous_holder == search->flow
+					       ? 1
+					       : 2 + line->worker->used_slots;
+	}
+	timeline_sort_choices(timeline);
+	return timeline->choices[search->nodes - 1].start_us;
+}
+
+/* --- Limits --- */
+
+/* Whether the job is within its owner's and its groups' limits once the jobs that should end soon
+ * have ended. */
+static bool is_within_limits_soon(const struct fair_queue *queue, const struct search *search)
+{
+	const struct job_flow *flow = search->flow;
+	const struct worker_table *table = queue->workers;
+	const struct job_size counted = job_flow_counted_size(flow);
+	uint32_t in_group = job_size_tasks(search->size), in_cluster = in_group;
+	struct resource_total owned = {0};
+
+	search->timeline->work += 4 * (uint64_t)table->groups[0]->active_jobs;
+	for (uint32_t i = 0; i < table->count; i++)
+		for (const struct job_entry *entry = worker_jobs_first(table->entries[i]); entry;
+		     entry = worker_jobs_next(entry)) {
+			if (expected_end_us(search, timeline_span(search->timeline, entry)) >
+			    search->soon_us) {
+				in_cluster++;
+				in_group += entry->flow->job_class->group == flow->job_class->group;
+				if (entry->flow->submitter->owner == flow->submitter->owner)
+					resource_total_add(&owned, 1, job_entry_held_size(entry));
+			}
+		}
+	const struct limit_excess excess =
+		owner_find_excess(&queue->owners, flow->submitter->owner, &owned, &counted, NULL);
+
+	resource_total_fini(&owned);
+	return excess.bound == BOUND_NONE && worker_group_allows(table->groups[0], in_cluster) &&
+	       worker_group_allows(flow->job_class->group, in_group);
+}
+
+/* Only the first job of an owner or a group keeps room within its limit. Until its start is near,
+ * it does so only against lower priorities. Returns true if it keeps any. */
+static bool reserve_limits(struct fair_queue *queue, const struct search *search, bool is_allowed)
+{
+	struct job_flow *flow = search->flow;
+	struct owner_entry *owner = flow->submitter->owner;
+	struct worker_group *groups[] = {flow->job_class->group, queue->workers->groups[0]};
+	const uint32_t tasks = job_size_tasks(search->size);
+	struct limit_hold *holds[3];
+	uint32_t count = 0;
+
+	if (!flow->is_large ||
+	    owner_find_excess(&queue->owners, owner, NULL, &flow->job_class->size, NULL).bound !=
+		    BOUND_NONE)
+		return false;
+	if (owner_has_size_limits(&queue->owners, owner) && !owner->hold.binds_equals)
+		holds[count++] = &owner->hold;
+	for (int i = 0; i < 2; i++) {
+		if (!worker_group_allows(groups[i], tasks))
+			return false;
+		if (tasks > 1 && groups[i]->record.max_active > 0 &&
+		    !groups[i]->hold.binds_equals && fair_queue_is_within_limits(queue, flow))
+			holds[count++] = &groups[i]->hold;
+	}
+	if (count == 0)
+		return false;
+	const bool is_near = find_start_us(search) <= search->soon_us &&
+			     (is_allowed || is_within_limits_soon(queue, search));
+
+	for (uint32_t i = 0; i < count; i++)
+		if (!holds[i]->flow || (is_near && !limit_hold_binds(holds[i], flow->submitter)))
+			*holds[i] = (struct limit_hold){.flow = flow, .binds_equals = is_near};
+	return true;
+}
+
+/* --- Workers --- */
+
+/* Drop the workers that earlier jobs hold, and return how many of those have to wait. */
+static uint32_t drop_held(const struct search *search, bool keep_weak)
+{
+	struct timeline *timeline = search->timeline;
+	uint32_t kept = 0, waiting = 0;
+
+	for (uint32_t i = 0; i < timeline->choice_count; i++) {
+		const struct worker_hold *hold =
+			&timeline->choices[i].line->worker->allocations.hold;
+
+		if (!hold->flow || (keep_weak && hold->is_weak && !search->size->preemptible &&
+				    !worker_hold_binds(hold, search->flow->submitter)))
+			timeline->choices[kept++] = timeline->choices[i];
+		else
+			waiting += hold->ready_us > timeline->now_us;
+	}
+	timeline->choice_count = kept;
+	return waiting;
+}
+
+/* What is left beside the waiting job. Of the jobs that are only expected to end, it waits for as
+ * few as it can, and for the oldest: otherwise each pass would give the same room away again. */
+static struct room find_spare(const struct search *search, const struct worker_entry *worker,
+			      uint64_t start_us, uint64_t ready_us)
+{
+	struct room spare = worker_room_idle(worker);
+	const struct job_entry *entry;
+
+	worker_room_take(worker, &spare, search->size);
+	LIST_FOREACH (entry, &worker->jobs, worker_link) {
+		const struct span span = timeline_span(search->timeline, entry);
+
+		if (expected_end_us(search, span) > start_us &&
+		    !job_size_preempts(search->size, span.size))
+			worker_room_take(worker, &spare, span.size);
+	}
+	LIST_FOREACH (entry, &worker->jobs, worker_link) {
+		const struct span span = timeline_span(search->timeline, entry);
+		const bool may_stay =
+			span.end_us > ready_us && expected_end_us(search, span) <= start_us;
+
+		if (may_stay && !job_size_preempts(search->size, span.size) &&
+		    worker_room_fits(worker, &spare, span.size))
+			worker_room_take(worker, &spare, span.size);
+	}
+	return spare;
+}
+
+/* The latest timeline_room_us() of the chosen workers. */
+static uint64_t all_have_room_us(const struct search *search, const struct choice *chosen,
+				 uint64_t ignored_from_us)
+{
+	uint64_t latest_us = 0;
+
+	for (uint32_t i = 0; i < search->nodes; i++) {
+		const uint64_t room_us = timeline_room_us(search->timeline, chosen[i].line,
+							  search->size, ignored_from_us);
+
+		latest_us = MAX(latest_us, room_us);
+	}
+	return latest_us;
+}
+
+/* Returns true if time limits guarantee the start. */
+static bool hold_workers(struct fair_queue *queue, const struct search *search, uint64_t start_us,
+			 struct worker_hold hold)
+{
+	const struct timeline *timeline = search->timeline;
+	const struct choice *chosen = timeline->choices;
+	const struct choice *end = timeline->choices + timeline->choice_count;
+
+	/* Of more workers than it needs, it takes those that are busy until then anyway. */
+	while (start_us != search->soon_us && chosen->start_us < start_us &&
+	       chosen + search->nodes < end && chosen[search->nodes].start_us == start_us)
+		chosen++;
+	const bool is_certain = all_have_room_us(search, chosen, TIME_UNKNOWN) <= start_us;
+
+	hold.ready_us =
+		all_have_room_us(search, chosen, is_certain ? TIME_UNKNOWN : search->young_from_us);
+	if (!is_certain)
+		hold.ready_us = MAX(hold.ready_us,
+				    timeline->now_us + 1 +
+					    (search->soon_us - timeline->now_us) / WAITS_PER_GAP);
+	for (uint32_t i = 0; i < search->nodes; i++) {
+		hold.spare = find_spare(search, chosen[i].line->worker, start_us, hold.ready_us);
+		fair_queue_set_hold(queue, chosen[i].line->worker, &hold);
+	}
+	return is_certain;
+}
+
+/* After a failover the plan is unknown until the workers have attached. Nothing passes meanwhile. */
+static void hold_all(struct fair_queue *queue, const struct search *search, struct worker_hold hold)
+{
+	drop_held(search, true);
+	for (uint32_t i = 0; i < search->timeline->choice_count; i++)
+		fair_queue_set_hold(queue, search->timeline->choices[i].line->worker, &hold);
+}
+
+uint64_t reservation_make(struct fair_queue *queue, struct timeline *timeline,
+			  const struct candidate *candidate, uint64_t position)
+{
+	struct job_flow *flow = candidate->flow;
+	const uint32_t nodes = MAX(flow->job_class->size.nodes, 1),
+		       eligible = timeline->choice_count;
+	const uint64_t now_us = timeline->now_us;
+	const uint64_t wait_us = now_us + 2 - MIN(candidate->job->stamp, now_us);
+	const uint64_t review_us = now_us + MAX(wait_us / WAITS_PER_GAP, REVIEW_MIN_US);
+	const double wait_per_age =
+		WAIT_PER_AGE_MIN + WAIT_PER_AGE_EXTRA * (nodes - 1) / MAX(eligible, 1);
+	const uint64_t young_from_us =
+		now_us - MIN(now_us, (uint64_t)((double)wait_us / wait_per_age));
+	struct search search = {.timeline = timeline,
+				.flow = flow,
+				.size = &flow->job_class->node_size,
+				.nodes = nodes,
+				.young_from_us = MAX(young_from_us, candidate->job->stamp),
+				.soon_us = now_us + wait_us};
+	struct worker_hold hold = {.flow = flow,
+				   .position = position,
+				   .is_preemptible = search.size->preemptible,
+				   .rank = nodes > 1 ? DBL_MAX : candidate->rank * 1.1};
+	const bool is_allowed = fair_queue_allows(queue, flow);
+	const bool holds_limit = eligible >= nodes && reserve_limits(queue, &search, is_allowed);
+
+	if (is_allowed && timeline->lacks_awaited && flow->is_large)
+		hold_all(queue, &search, hold);
+	if (!is_allowed || eligible < nodes)
+		return holds_limit ? review_us : TIME_UNKNOWN;
+	uint32_t held = drop_held(&search, true);
+	uint64_t start_us =
+		held * WORKERS_PER_HOLD < eligible ? find_start_us(&search) : TIME_UNKNOWN;
+
+	if (start_us == TIME_UNKNOWN) {
+		held += drop_held(&search, false);
+		if (held * WORKERS_PER_HOLD >= eligible && hold.rank >= timeline->highest_rank)
+			return holds_limit ? review_us : TIME_UNKNOWN;
+		hold.is_weak = true;
+		search.young_from_us = 0;
+		start_us = find_start_us(&search);
+	}
+	if (start_us != TIME_UNKNOWN && hold_workers(queue, &search, start_us, hold) &&
+	    !holds_limit)
+		return start_us + OVERDUE_US;
+	return review_us;
+}
