@@ -228,6 +228,10 @@ $(B)/sim: $(patsubst %.c,$(B)/%.o,$(SIM_SOURCES)) $(READER) $(foreach f,$(deps_n
 	$(Q)$(CC) $(ALL_LDFLAGS) $(SIM_WRAPS:%=-Wl,--wrap=crypto_%) -o $@ \
 		$(patsubst %.c,$(B)/%.o,$(SIM_SOURCES)) $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS)
 
+$(B)/sim-schedule: $(patsubst %.c,$(B)/%.o,$(wildcard test/sim/schedule/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
+	@[ "$(V)" = 1 ] || echo "  LINK  $@"
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS)
+
 SWIM_SOURCES := $(wildcard test/swim/*.c)
 $(B)/swim: $(patsubst %.c,$(B)/%.o,$(SWIM_SOURCES)) $(foreach f,$(deps_gossip),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
@@ -330,6 +334,10 @@ $(B)/bench-submits: PKG_LIBS += -lgnutls
 bench-api:
 	@$(MAKE) --no-print-directory MODE=release all build/release/bench-submits
 	test/bench/api build/release/witan
+.PHONY: bench-schedule
+bench-schedule:
+	@$(MAKE) --no-print-directory MODE=release build/release/sim-schedule
+	build/release/sim-schedule $(OPTIONS) $(TRACE)
 .PHONY: bench-growth
 bench-growth:
 	@$(MAKE) --no-print-directory MODE=release all
@@ -424,6 +432,7 @@ help:
 	@echo 'make swim         compare the failure detector with SWIM and Lifeguard; test 1,000 members under lasting faults'
 	@echo 'make bench-store  benchmark the store against the raw disk and etcd, if installed: ROUNDS='
 	@echo 'make bench-jobs   benchmark job throughput and latency: ROUNDS='
+	@echo 'make bench-schedule compare waits with EASY backfilling, in virtual time: TRACE=file.swf OPTIONS='
 	@echo 'make bench-output benchmark live job output, direct and relayed, against a bare socket'
 	@echo 'make bench-secure compare secure mode with shared-key mode (root): ROUNDS= NODES= JOBS= IDLE='
 	@echo 'make bench-accounts compare jobs that run as their submitter with isolated ones (root): ROUNDS= JOBS='

@@ -1,0 +1,162 @@
+/* Compares the director's waits with those of textbook policies. See test/sim/README.md. */
+#include <err.h>
+#include <getopt.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "core/base/text.h"
+#include "test/sim/schedule/checks.h"
+#include "test/sim/schedule/cluster.h"
+#include "test/sim/schedule/reference.h"
+
+/* Shorter jobs count as this long in the slowdown. */
+#define SLOWDOWN_BOUND_US (600 * SECOND_US)
+
+struct options {
+	const char *trace;
+	uint32_t speed, seed, seeds;
+	bool owners, no_limits, large;
+};
+
+struct waits {
+	double mean_h, longest_h, slowdown;
+};
+
+static struct waits report(const char *name, const struct workload *workload, uint32_t speed)
+{
+	struct waits waits = {0};
+
+	for (uint32_t i = 0; i < workload->count; i++) {
+		const struct workload_job *job = &workload->jobs[i];
+		const uint64_t wait_us = (job->start_us - job->submit_us) * speed;
+		const uint64_t run_us = job->run_us * speed;
+		const double slowdown =
+			(double)(wait_us + run_us) / (double)MAX(run_us, SLOWDOWN_BOUND_US);
+
+		waits.mean_h += (double)wait_us / HOUR_US / workload->count;
+		waits.longest_h = MAX(waits.longest_h, (double)wait_us / HOUR_US);
+		waits.slowdown += MAX(slowdown, 1) / workload->count;
+	}
+	printf("figure schedule.%s.mean_wait %.2f h\n", name, waits.mean_h);
+	printf("figure schedule.%s.longest_wait %.1f h\n", name, waits.longest_h);
+	printf("figure schedule.%s.bounded_slowdown %.2f times\n", name, waits.slowdown);
+	return waits;
+}
+
+/* Returns the mean wait as a multiple of EASY's. */
+static double compare(struct workload workload, const struct options *options)
+{
+	for (struct workload_job *job = workload.jobs; job < workload.jobs + workload.count;
+	     job++) {
+		job->submit_us /= options->speed;
+		job->run_us /= options->speed;
+		job->limit_us /= options->speed;
+		job->owner = options->owners ? job->owner : 0;
+	}
+	reference_run(&workload, REFERENCE_FCFS);
+	report("fcfs", &workload, options->speed);
+	reference_run(&workload, REFERENCE_EASY);
+	const struct waits easy = report("easy", &workload, options->speed);
+
+	for (uint32_t i = 0; options->no_limits && i < workload.count; i++)
+		workload.jobs[i].limit_us = 0;
+	cluster_run(&(struct cluster){.workload = &workload});
+	const struct waits witan = report("witan", &workload, options->speed);
+
+	printf("against EASY: mean wait %.2f, longest wait %.2f, bounded slowdown %.2f\n",
+	       witan.mean_h / easy.mean_h, witan.longest_h / easy.longest_h,
+	       witan.slowdown / easy.slowdown);
+	free(workload.jobs);
+	return witan.mean_h / easy.mean_h;
+}
+
+static void ignore_submission_turns(struct cluster *c)
+{
+	if (c->now_us == 0)
+		c->longest_turn_us = c->total_turn_us = c->turns = 0;
+}
+
+/* Nearly every job has a class of its own, and one in ten needs several workers. */
+static void measure_large_queue(void)
+{
+	struct workload workload = workload_generate(1, 110000, 1000, 16);
+	struct cluster c = {
+		.workload = &workload, .until_us = HOUR_US / 4, .observe = ignore_submission_turns};
+
+	for (uint32_t i = 0; i < workload.count; i++) {
+		struct workload_job *job = &workload.jobs[i];
+
+		job->submit_us = 0;
+		job->run_us -= i * UINT64_C(7919) % (50 * SECOND_US);
+		job->limit_us += i * UINT64_C(1000);
+		job->nodes = i % 6 ? 1 : job->nodes;
+	}
+	cluster_run(&c);
+	printf("figure schedule.large.mean_turn %.2f ms\n",
+	       (double)c.total_turn_us / 1000 / (double)c.turns);
+	printf("figure schedule.large.longest_turn %.1f ms\n", (double)c.longest_turn_us / 1000);
+	free(workload.jobs);
+}
+
+static uint32_t parse_number(const char *text)
+{
+	uint32_t number;
+
+	if (text_to_u32(text, &number) != OK || number == 0)
+		errx(2, "not a positive number: %s", text);
+	return number;
+}
+
+static struct options parse_options(int argc, char **argv)
+{
+	static const struct option names[] = {{"speed", required_argument, NULL, 'x'},
+					      {"seed", required_argument, NULL, 's'},
+					      {"check", required_argument, NULL, 'c'},
+					      {"owners", no_argument, NULL, 'o'},
+					      {"no-limits", no_argument, NULL, 'n'},
+					      {"large", no_argument, NULL, 'l'},
+					      {0}};
+	struct options options = {.speed = 1, .seed = 1};
+	int option;
+
+	while ((option = getopt_long(argc, argv, "", names, NULL)) != -1) {
+		if (option == 'x')
+			options.speed = parse_number(optarg);
+		else if (option == 's')
+			options.seed = parse_number(optarg);
+		else if (option == 'c')
+			options.seeds = parse_number(optarg);
+		else if (option == 'o')
+			options.owners = true;
+		else if (option == 'n')
+			options.no_limits = true;
+		else if (option == 'l')
+			options.large = true;
+		else
+			errx(2, "see test/sim/README.md for the options");
+	}
+	options.trace = argv[optind];
+	return options;
+}
+
+int main(int argc, char **argv)
+{
+	const struct options options = parse_options(argc, argv);
+
+	if (options.seeds > 0) {
+		for (uint32_t i = 0; i < options.seeds; i++)
+			checks_run((uint64_t)options.seed + i);
+		printf("%u seeds passed\n", options.seeds);
+	} else if (options.large) {
+		measure_large_queue();
+	} else if (options.trace) {
+		compare(workload_read(options.trace), &options);
+	} else {
+		const double allowed = options.no_limits ? 3 : 1;
+
+		if (compare(workload_generate(options.seed, 4000, 48, 1), &options) > allowed)
+			errx(1, "the mean wait is over %.0f times EASY's", allowed);
+	}
+	return 0;
+}
