@@ -11,6 +11,7 @@
 #include "sched/job/parallel_steps.h"
 #include "sched/job/state_key.h"
 #include "test/sim/mix.h"
+#include "test/sim/reservations.h"
 
 #define GIB         (UINT64_C(1) << 30)
 #define HOUR_MS     UINT64_C(3600000)
@@ -167,10 +168,11 @@ void owners_relax(struct sim *s)
 	if (!s->owners)
 		return;
 	defaults.values[LIMIT_RUNNING] = 8;
-	defaults.values[LIMIT_CPU] = 600;
-	defaults.values[LIMIT_MEMORY] = 12 * GIB;
-	/* The largest job must fit: a multi-node one has two GPUs on each of two nodes. */
-	owner_limits_set_resource(&defaults, RESOURCE_GPU, s->wish.gangs ? 4 : 3);
+	/* The largest job must fit: a multi-node one has two whole workers. */
+	defaults.values[LIMIT_CPU] = s->wish.gangs ? 1200 : 600;
+	defaults.values[LIMIT_MEMORY] = (s->wish.gangs ? 16 : 12) * GIB;
+	owner_limits_set_resource(&defaults, RESOURCE_GPU,
+				  s->wish.gangs ? 2 * HOST_GPU_COUNT : HOST_GPU_COUNT);
 	if (mix_omits(s, MIX_LIMITS))
 		defaults = none;
 	if (mix_has(s, MIX_FAIR_SHARE))
@@ -266,21 +268,34 @@ static void check_start(struct sim *s, const struct tracked_job *job)
 	check(s, job, LIMIT_KIND_COUNT, job->held.gpus ? held->gpus : 0);
 }
 
-static struct holdings holdings_of(const struct job *job, bool has_started)
+static struct holdings holdings_of(struct sim *s, const struct job *job, bool has_started)
 {
-	struct parallel_step steps[STEPS_MAX] = {{.state = job->state}};
+	struct parallel_step steps[STEPS_MAX] = {{.state = job->state, .worker = job->worker}};
 	const uint32_t step_count = job->parallel_steps.len ? parallel_steps_list(job, steps) : 1;
 	const char *gpus = strchr(job->spec.resources, '=');
-	uint64_t running = 0;
+	const struct config *counted = NULL; /* a worker's tasks are adjacent */
+	struct holdings held = {0};
 
-	for (uint32_t i = 0; i < step_count; i++)
-		running += job_state_is_assigned(steps[i].state);
-	return (struct holdings){.running = running,
-				 .cpu_percent = running * job->spec.exec_options.limits.cpu_percent,
-				 .memory = running * job->spec.exec_options.limits.memory,
-				 .gpus = gpus ? running * strtoul(gpus + 1, NULL, 10) : 0,
-				 .waiting = !running && !has_started && !job_is_element(job) &&
-					    !job_state_is_ended(job->state)};
+	for (uint32_t i = 0; i < step_count; i++) {
+		if (!job_state_is_assigned(steps[i].state))
+			continue;
+		const struct config *whole = reservations_whole_worker(s, job, steps[i].worker);
+
+		held.running++;
+		if (!whole) {
+			held.cpu_percent += job->spec.exec_options.limits.cpu_percent;
+			held.memory += job->spec.exec_options.limits.memory;
+			held.gpus += gpus ? strtoul(gpus + 1, NULL, 10) : 0;
+		} else if (whole != counted) {
+			held.cpu_percent += UINT64_C(100) * whole->cpus;
+			held.memory += whole->memory;
+			held.gpus += whole->resources[0] ? HOST_GPU_COUNT : 0;
+			counted = whole;
+		}
+	}
+	held.waiting = !held.running && !has_started && !job_is_element(job) &&
+		       !job_state_is_ended(job->state);
+	return held;
 }
 
 static void record_job(struct sim *s, const struct job *job)
@@ -299,7 +314,7 @@ static void record_job(struct sim *s, const struct job *job)
 			check_admission(s, &all->jobs[i - 1], job);
 	}
 	struct tracked_job *tracked = &all->jobs[i - 1];
-	const struct holdings held = holdings_of(job, tracked->has_started);
+	const struct holdings held = holdings_of(s, job, tracked->has_started);
 	const bool starts = held.running > tracked->held.running;
 
 	if (starts && all->observer)

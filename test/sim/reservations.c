@@ -130,3 +130,15 @@ uint64_t reservations_cpu_percent(const struct sim *s)
 		sum += s->reservations->items[i].limits.cpu_percent;
 	return sum;
 }
+
+const struct config *reservations_whole_worker(struct sim *s, const struct job *job,
+					       struct id worker)
+{
+	const struct host *host = s->reservations ? host_of_id(s, worker) : NULL;
+
+	if (!host)
+		return NULL;
+	const bool is_oversize = job->spec.exec_options.limits.memory > host->config.memory;
+
+	return job->spec.exclusive || is_oversize ? &host->config : NULL;
+}

@@ -11,6 +11,7 @@
 #include "sched/job/state_key.h"
 #include "sched/state/batch.h"
 #include "sched/state/schema_version.h"
+#include "test/sim/reservations.h"
 
 #define INVARIANT "10: usage is the sum over attempts"
 
@@ -54,6 +55,27 @@ static uint32_t list_assigned(const struct job *job, struct attempt out[STEPS_MA
 	return count;
 }
 
+/* A whole worker counts once, for the last of the job's tasks there. */
+static uint64_t held_cpu_percent(struct sim *s, const struct job *before, const struct job *after,
+				 uint32_t step)
+{
+	struct parallel_step ended = {.worker = before->worker}, others[STEPS_MAX];
+	const uint32_t count =
+		after->parallel_steps.len > 0 ? parallel_steps_list(after, others) : 0;
+
+	if (before->parallel_steps.len > 0)
+		(void)parallel_steps_find(before->parallel_steps, step, &ended);
+	const struct config *whole = reservations_whole_worker(s, before, ended.worker);
+
+	if (!whole)
+		return before->spec.exec_options.limits.cpu_percent;
+	for (uint32_t i = 0; i < count; i++)
+		if (others[i].step != step && job_state_is_assigned(others[i].state) &&
+		    id_equal(others[i].worker, ended.worker))
+			return 0;
+	return UINT64_C(100) * whole->cpus;
+}
+
 static void expect_job(struct sim *s, struct expected *expected, const struct job *before,
 		       const struct job *after,
 		       bool (*has_started)(struct sim *s, const struct attempt *attempt))
@@ -61,7 +83,6 @@ static void expect_job(struct sim *s, struct expected *expected, const struct jo
 	struct attempt old[STEPS_MAX], current[STEPS_MAX];
 	const uint32_t old_count = list_assigned(before, old);
 	const uint32_t count = list_assigned(after, current);
-	const uint64_t cpu_percent = before->spec.exec_options.limits.cpu_percent;
 	const bool has_result = after->usage.cpu_us != before->usage.cpu_us;
 
 	for (uint32_t i = 0; i < old_count; i++) {
@@ -71,6 +92,7 @@ static void expect_job(struct sim *s, struct expected *expected, const struct jo
 			j++;
 		if (j < count || after->attempt < before->attempt)
 			continue; /* it goes on, or was withdrawn */
+		const uint64_t cpu_percent = held_cpu_percent(s, before, after, old[i].step);
 		const bool started = has_started(s, &old[i]);
 		const uint64_t cpu_us = started ? usage_cpu_us(&old[i]) : 0;
 

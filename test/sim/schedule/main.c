@@ -81,8 +81,9 @@ static void ignore_submission_turns(struct cluster *c)
 static void measure_large_queue(void)
 {
 	struct workload workload = workload_generate(1, 110000, 1000, 16);
-	struct cluster c = {
-		.workload = &workload, .until_us = HOUR_US / 4, .observe = ignore_submission_turns};
+	struct cluster c = {.workload = &workload,
+			    .until_us = 120 * SECOND_US,
+			    .observe = ignore_submission_turns};
 
 	for (uint32_t i = 0; i < workload.count; i++) {
 		struct workload_job *job = &workload.jobs[i];

@@ -41,8 +41,8 @@ static void retry_releases_a_worker_as_soon_as_it_avoids_it(void **state)
 	/* Set directly, because a commit would bring a second turn. */
 	busy->admin.disabled = true;
 	add_worker(w, "w1");
-	const struct id gang =
-		submit_steps(w, 1, &(struct job_spec){.nodes = 1, .tasks_per_node = 2});
+	const struct id gang = submit_steps(
+		w, 1, &(struct job_spec){.priority = 1, .nodes = 1, .tasks_per_node = 2});
 
 	for (uint32_t task = 0; task < 2; task++) {
 		fake_report(w, &w->worker[0], (struct attempt){gang, task, 1}, REPORT_ENDED, 1);
@@ -83,8 +83,8 @@ static void pinned_job_starts_as_soon_as_its_worker_is_released(void **state)
 	const struct job_entry *small = job_index_find(&d->jobs, fail_first_step(w, 0));
 
 	submit_steps(w, 1, &(struct job_spec){.reserved_cpu_percent = 200});
-	submit_steps(w, 1, &(struct job_spec){.nodes = 1, .tasks_per_node = 4});
-	/* This job fits, so the gang reserves w1. */
+	submit_steps(w, 1, &(struct job_spec){.priority = 1, .nodes = 1, .tasks_per_node = 4});
+	/* This job fits, but the gang has reserved w1. */
 	submit_steps(w, 1, &(struct job_spec){.reserved_cpu_percent = 100});
 	advance(w, 3 * SECOND);
 	assert_int_equal(small->state, JOB_QUEUED);

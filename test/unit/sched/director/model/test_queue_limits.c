@@ -61,8 +61,8 @@ static bool goes_before(const struct test_job *a, const struct test_job *b)
 	const struct submitter *x = a->flow->submitter, *y = b->flow->submitter;
 	const float x_rank = (float)x->owner->share.rank, y_rank = (float)y->owner->share.rank;
 
-	if (x->priority != y->priority)
-		return x->priority > y->priority;
+	if (x->level != y->level)
+		return x->level > y->level;
 	if (x_rank < y_rank || x_rank > y_rank)
 		return x_rank < y_rank;
 	return x != y ? x->round < y->round : a->node.stamp < b->node.stamp;

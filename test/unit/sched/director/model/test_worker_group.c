@@ -83,7 +83,7 @@ static void a_row_that_can_not_be_read_sets_nothing(void **state)
 		size_t len;
 	} wrong[] = {
 		{"\x93\x00\x00\x90", 4},                 /* a field short */
-		{"\x94\x04\x00\x90\x90", 5},             /* no such policy */
+		{"\x94\x7f\x00\x90\x90", 5},             /* no such policy */
 		{"\x94\x00\x00\x90\x91\xa1x", 7},        /* no priority */
 		{"\x94\x00\x00\x90\x92\xa0\x00", 7},     /* a member without a name */
 		{"\x94\x00\x00\x90\x92\xa1x\x00\x00", 9} /* something behind it */
