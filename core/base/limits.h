@@ -406,7 +406,7 @@
 /* An encoded job record: its spec, its output tails and the remaining fields. */
 #define JOB_RECORD_MAX (JOB_SIZE_MAX + JOB_TEXT_MAX + 4u * OUTPUT_TAIL_MAX)
 /* Worker reports that wait for their job's pending batch. More are dropped; workers resend them. */
-#define DEFERRED_REPORTS_MAX 64u
+#define DEFERRED_REPORTS_MAX STEPS_MAX
 /* Refused attempts after which a job fails, so that it is not requeued forever. */
 #define JOB_REFUSALS_MAX 5u
 /* Finished jobs are deleted after this (7 days), even below HISTORY_MAX. */

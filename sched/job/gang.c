@@ -81,7 +81,8 @@ static void end_attempt(struct job *job, uint64_t stamp_us)
 		job->exit_code = job->signal = 0;
 		(void)job_advance(job, job_spec_task_count(&job->spec), "", stamp_us);
 	} else if (job->state == JOB_ABORTING && job->requeue) {
-		job->losses = (struct job_losses){0};
+		if (!job->preempted)
+			job->losses = (struct job_losses){0};
 		job_finish_requeue(job);
 	} else if (job->state != JOB_FAILING ||
 		   (!restarts && (!retries || job->losses.limit_reached))) {

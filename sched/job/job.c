@@ -325,11 +325,14 @@ void job_finish_requeue(struct job *job)
 {
 	const uint32_t failed_tries = job->preempted ? job->failed_tries : 0;
 	const char *reason = job->preempted ? JOB_REASON_PREEMPTED : "requeued";
+	const bool stops = !job->requeue; /* it was preempted, and must wait for its user */
 
 	job->requeue = false;
 	job_transition(job, JOB_ABORTED);
 	job_retry(job);
 	job->failed_tries = failed_tries;
+	if (stops)
+		job_stop(job);
 	set_reason(job, reason);
 }
 
@@ -343,7 +346,7 @@ void job_mark_lost(struct job *job, enum job_loss loss, const char *reason, uint
 	must(reason[0] != '\0');
 	if (job->state == JOB_CANCELLING) {
 		job_force_cancel(job, reason, stamp_us);
-	} else if (job->state == JOB_ABORTING && job->requeue) {
+	} else if (job->state == JOB_ABORTING && (job->requeue || job->preempted)) {
 		if (workdir_lost)
 			job_reset_steps(job, scratch);
 		release_unused_workdir(job);
@@ -521,7 +524,11 @@ bool job_finish_attempt(struct job *job, const struct attempt_report *report, ui
 		job->ended_us = stamp_us;
 		return false;
 	}
-	if (job->state == JOB_ABORTING && job->requeue) {
+	if (job->state == JOB_ABORTING && (job->requeue || job->preempted)) {
+		/* Without any progress, the job need not return to this worker. */
+		if (job->preempted && job_has_shared_workdir(job) &&
+		    job->step + job->failed_tries == 0)
+			job_reset_steps(job, scratch);
 		job_finish_requeue(job);
 		return false;
 	}

@@ -199,9 +199,10 @@ static struct flow_summary summarize_block(const struct class_block *block)
 	for (int i = 0; i < BOTTLENECK_COUNT; i++)
 		summary.least[i] = (struct least_need){INT64_MAX, INT32_MAX, INT32_MAX};
 	if (block->wait_mask & ~WAIT_BIT_GANG)
-		summary.least[block->bottleneck] = (struct least_need){
-			size->memory, (int32_t)MIN(size->cpu_percent, INT32_MAX),
-			(int32_t)MIN(units, INT32_MAX)};
+		summary.least[block->need.alone ? BOTTLENECK_ALONE : block->bottleneck] =
+			(struct least_need){size->memory,
+					    (int32_t)MIN(size->cpu_percent, INT32_MAX),
+					    (int32_t)MIN(units, INT32_MAX)};
 	return summary;
 }
 

@@ -9,7 +9,13 @@
 
 /* What a job lacked when it was blocked. Minimums are kept for each separately: taken together,
  * jobs that need much CPU and jobs that need much memory would seem to need little of either. */
-enum bottleneck { BOTTLENECK_NAMED, BOTTLENECK_CPU, BOTTLENECK_MEMORY, BOTTLENECK_COUNT };
+enum bottleneck {
+	BOTTLENECK_NAMED,
+	BOTTLENECK_CPU,
+	BOTTLENECK_MEMORY,
+	BOTTLENECK_ALONE, /* it needs an idle worker */
+	BOTTLENECK_COUNT
+};
 
 struct least_need {
 	int64_t memory;

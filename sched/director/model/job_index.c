@@ -296,7 +296,10 @@ static void enqueue(struct job_index *index, struct job_entry *entry)
 					      : worker_table_add(index->workers, entry->worker_id);
 
 	entry->pinned = worker != NULL;
-	if (worker)
+	if (worker && entry->flow->job_class->size.preemptible) /* behind all others */
+		job_queue_add(worker_table_pinned_queue(index->workers, worker), &entry->queue_node,
+			      0, UINT64_MAX);
+	else if (worker)
 		job_queue_add(worker_table_pinned_queue(index->workers, worker), &entry->queue_node,
 			      entry->priority, job_entry_root(entry)->queue_us);
 	else

@@ -178,13 +178,12 @@ static uint64_t amount_needed(const struct limit_excess *excess, const struct jo
 	return item ? count * item->count : 0;
 }
 
-/* Sets `kept`. A single unit need not be kept, because no smaller job can take it first. */
-static uint64_t remaining(struct limit_excess *excess, const struct job_size *kept)
+/* A single unit need not be kept, because no smaller job can take it first. */
+static uint64_t remaining(const struct limit_excess *excess, const struct job_size *kept)
 {
 	const uint64_t amount = kept ? amount_needed(excess, kept) : 0;
 
-	excess->kept = amount > 1 ? amount : 0;
-	return excess->limit - min_u64(excess->limit, excess->used + excess->kept);
+	return excess->limit - min_u64(excess->limit, excess->used + (amount > 1 ? amount : 0));
 }
 
 uint64_t owner_remaining(const struct owner_table *table, const struct owner_entry *owner,

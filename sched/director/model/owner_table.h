@@ -50,7 +50,6 @@ struct limit_excess {
 	const char *name; /* borrowed */
 	enum limit_unit unit;
 	uint64_t limit, used, needed;
-	uint64_t kept; /* for another job */
 };
 
 void owner_table_fini(struct owner_table *table);

@@ -3,9 +3,12 @@
 
 #include <sys/param.h>
 
+#include "sched/director/model/worker_group.h"
+
 /* With fair share, an owner gets one more reservation for each such lead of the others. A smaller
  * value gives more exact shares, and leaves more idle. */
-#define RANK_GAP 0.025
+#define RANK_GAP    0.025
+#define LIMITED_MAX 2u
 
 struct list {
 	struct candidate *items;
@@ -36,31 +39,50 @@ static bool insert(struct list *list, struct candidate candidate)
 	return true;
 }
 
-static void add_flows(struct list *list, const struct flow_tree *tree, bool every_job)
+/* Holds on limits do not count here, because they belong to the last plan. */
+static bool is_at_limit(const struct job_flow *flow)
+{
+	const struct owner_entry *owner = flow->submitter->owner;
+	const struct job_size size = job_flow_counted_size(flow);
+
+	return worker_group_is_full(flow->job_class->group) ||
+	       owner_find_excess(flow->owners, owner, &owner->running, &size, NULL).bound !=
+		       BOUND_NONE;
+}
+
+static void add_flows(struct list *list, const struct flow_tree *tree, uint32_t per_flow)
 {
 	struct flow_node *node = NULL;
+	uint32_t limited = 0, limited_large = 0;
 
-	while ((node = flow_tree_next(tree, node, flow_may_start, NULL))) {
-		struct candidate candidate = {.flow = (struct job_flow *)node};
+	while (limited < list->max && (node = flow_tree_next(tree, node, flow_may_start, NULL))) {
+		struct job_flow *flow = (struct job_flow *)node;
+		struct candidate candidate = {.flow = flow, .job = TAILQ_FIRST(&flow->jobs)};
+		const bool is_limited = is_at_limit(flow);
 
-		candidate.job = TAILQ_FIRST(&candidate.flow->jobs);
+		limited += is_limited;
+		limited_large += is_limited && flow->is_large;
+		if (is_limited && (!flow->is_large || limited_large > LIMITED_MAX))
+			continue;
 		if (!insert(list, candidate))
 			return;
-		while (every_job && (candidate.job = TAILQ_NEXT(candidate.job, link)))
+		for (uint32_t i = 1; i < MIN(per_flow, flow->job_count) && !is_limited; i++) {
+			candidate.job = TAILQ_NEXT(candidate.job, link);
 			if (!insert(list, candidate))
 				break;
+		}
 	}
 }
 
 static void add_submitter(struct list *all, const struct submitter *submitter, uint32_t max,
-			  bool every_job)
+			  uint32_t per_flow)
 {
 	struct candidate items[PLAN_DEPTH];
 	struct list own = {.items = items, .max = max};
 	double earlier_rank = 0;
 
-	add_flows(&own, &submitter->blocked, every_job);
-	add_flows(&own, &submitter->flows, every_job);
+	add_flows(&own, &submitter->blocked, per_flow);
+	add_flows(&own, &submitter->flows, per_flow);
 	for (uint32_t i = 0; i < own.count; i++) {
 		struct candidate next = items[i];
 		const bool is_holder =
@@ -76,7 +98,7 @@ static void add_submitter(struct list *all, const struct submitter *submitter, u
 	}
 }
 
-uint32_t candidates_list(const struct fair_queue *queue, uint32_t per_submitter, bool every_job,
+uint32_t candidates_list(const struct fair_queue *queue, uint32_t per_submitter, uint32_t per_flow,
 			 struct candidate out[PLAN_DEPTH])
 {
 	struct list all = {.items = out, .max = PLAN_DEPTH};
@@ -88,7 +110,7 @@ uint32_t candidates_list(const struct fair_queue *queue, uint32_t per_submitter,
 		if (owner_limit(&queue->owners, owner, LIMIT_RUNNING) == 0)
 			continue;
 		LIST_FOREACH (submitter, &owner->submitters, owner_link)
-			add_submitter(&all, submitter, per_submitter, every_job);
+			add_submitter(&all, submitter, per_submitter, per_flow);
 	}
 	return all.count;
 }

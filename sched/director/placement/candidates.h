@@ -17,9 +17,8 @@ struct candidate {
 	uint64_t since_us;
 };
 
-/* List up to `per_submitter` candidates of each, and return their number. Unless `every_job` is
- * set, those are only the first jobs of flows. */
-uint32_t candidates_list(const struct fair_queue *queue, uint32_t per_submitter, bool every_job,
+/* Returns their number. Of a submitter's flows that are at a limit, only a few large ones count. */
+uint32_t candidates_list(const struct fair_queue *queue, uint32_t per_submitter, uint32_t per_flow,
 			 struct candidate out[PLAN_DEPTH]);
 
 #endif

@@ -70,22 +70,22 @@ enum fit fit_check_pinned(const struct worker_entry *worker, const struct job_en
 	return fit_exceeds_limit(worker, entry->flow, true) ? FIT_LIMIT : check_free(worker, &need);
 }
 
-const struct job_class *fit_pinned_class(const struct worker_entry *worker)
+const struct job_entry *fit_first_pinned(const struct worker_entry *worker)
 {
 	const struct job_entry *first = (const void *)worker_entry_first_pinned(worker);
 
 	if (!first || first->queue_node.priority == PRIORITY_DEFERRED)
 		return NULL;
-	return first->flow->job_class->size.preemptible ? NULL : first->flow->job_class;
+	return first->flow->job_class->size.preemptible ? NULL : first;
 }
 
 static bool delays_pinned(const struct worker_entry *worker, const struct job_need *need)
 {
-	const struct job_class *job_class = fit_pinned_class(worker);
+	const struct job_entry *first = fit_first_pinned(worker);
 
-	if (!job_class)
+	if (!first)
 		return false;
-	const struct job_need pinned = fit_need_on(worker, &job_class->size);
+	const struct job_need pinned = fit_need_on(worker, &first->flow->job_class->size);
 	struct room rest = worker->allocations.free;
 	room_subtract(&rest, &worker->capacity, &pinned.size);
 	return fit_is_possible(worker, &pinned.size) &&

@@ -32,8 +32,8 @@ enum bottleneck fit_bottleneck(const struct worker_entry *worker, const struct j
 struct job_need fit_need_on(const struct worker_entry *worker, const struct job_size *size);
 /* For a job that can run on no other worker, and therefore ignores holds. */
 enum fit fit_check_pinned(const struct worker_entry *worker, const struct job_entry *entry);
-/* The class of the worker's first pinned job if room is kept for that, or NULL. */
-const struct job_class *fit_pinned_class(const struct worker_entry *worker);
+/* The worker's first pinned job if room is kept for that, or NULL. */
+const struct job_entry *fit_first_pinned(const struct worker_entry *worker);
 
 struct fit_text {
 	char s[128];

@@ -34,7 +34,8 @@ static uint64_t add_job(struct timeline *timeline, const struct job_flow *flow)
 void forecast_make(struct forecast *forecast, const struct job_index *index, uint64_t now_us)
 {
 	struct candidate candidates[PLAN_DEPTH];
-	const uint32_t count = candidates_list(&index->fair_queue, PLAN_DEPTH, true, candidates);
+	const uint32_t count =
+		candidates_list(&index->fair_queue, PLAN_DEPTH, PLAN_DEPTH, candidates);
 	struct timeline timeline;
 
 	forecast->count = 0;

@@ -102,8 +102,9 @@ const struct worker_entry *placement_find_within_limits(const struct worker_tabl
 							const struct owner_table *owners,
 							const struct owner_entry *owner)
 {
-	const struct worker_entry *best = NULL;
-	bool best_is_allowed = false;
+	const struct worker_entry *best = NULL, *over_limit = NULL;
+	uint32_t allowed = 0;
+	int best_rank = 0;
 
 	req.flow = NULL;
 	req.avoidance = AVOID_NONE;
@@ -115,20 +116,24 @@ const struct worker_entry *placement_find_within_limits(const struct worker_tabl
 		if (!worker_entry_has_capacity(worker) ||
 		    placement_check_attributes(table, worker, &req) != PLACEMENT_OK)
 			continue;
+		int rank = 0;
+
 		if (owner_find_excess(owners, owner, &owner->running, &whole, NULL).bound ==
 		    BOUND_NONE)
-			return worker;
-		const bool is_allowed =
-			owner_find_excess(owners, owner, NULL, &whole, NULL).bound == BOUND_NONE;
-
-		if (!best || is_allowed > best_is_allowed ||
-		    (is_allowed == best_is_allowed &&
+			rank = 2;
+		else if (owner_find_excess(owners, owner, NULL, &whole, NULL).bound == BOUND_NONE)
+			rank = 1;
+		else
+			over_limit = worker;
+		allowed += rank > 0;
+		if (!best || rank > best_rank ||
+		    (rank == best_rank &&
 		     worker->capacity.cpu_percent < best->capacity.cpu_percent)) {
 			best = worker;
-			best_is_allowed = is_allowed;
+			best_rank = rank;
 		}
 	}
-	return best;
+	return best_rank > 0 && allowed < req.need.size.nodes && over_limit ? over_limit : best;
 }
 
 static bool has_enough_alternatives(const struct worker_table *table,
@@ -317,6 +322,9 @@ static struct worker_entry *select_worker(const struct worker_table *table,
 		uint64_t score;
 
 		if (best && member->priority < best->priority)
+			continue;
+		if (member->worker->allocations.free.cpu_percent < req->need.size.cpu_percent &&
+		    req->need.size.cpu_percent > 0)
 			continue;
 		if (placement_availability(table, member->worker) < min_availability ||
 		    fit_check(table, member->worker, &req->need, req->flow) != FIT_OK ||

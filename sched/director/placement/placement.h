@@ -58,7 +58,8 @@ static inline bool placement_is_eligible(enum placement_reject reject)
 /* What a job whose size is req.need.size needs from the workers that exist. */
 struct job_need placement_find_need(const struct worker_table *table,
 				    struct placement_requirements req);
-/* For a job that runs alone, the eligible worker that best suits the owner's limits, or NULL. */
+/* For a job that runs alone, the smallest eligible worker that is within the owner's limits, now if
+ * possible. If too few are, one that is not. NULL if none is eligible. */
 const struct worker_entry *placement_find_within_limits(const struct worker_table *table,
 							struct placement_requirements req,
 							const struct owner_table *owners,

@@ -7,19 +7,21 @@
 #include "sched/director/placement/reservation.h"
 
 #define CANDIDATES_PER_SUBMITTER 16u
+#define CANDIDATES_PER_FLOW      6u /* with fair share; otherwise one */
 /* This gives passes about a tenth of the time. */
 #define WORK_PER_US 5u
 /* How far passes may exceed their share. After a reserved job has started, twice as far. */
 #define BURST_US UINT64_C(500000)
 /* How often a job lets a smaller one be backfilled first. */
-#define PASSES_MAX 8u
+#define PASSES_MAX 32u
 
 struct pass {
 	struct job_index *index;
 	struct fair_queue *queue;
 	struct timeline timeline;
 	struct victims *victims;
-	bool has_limited_claim;
+	const struct job_flow *limited[PLAN_DEPTH]; /* claimants that are near a limit */
+	uint32_t limited_count;
 	uint64_t review_us;
 };
 
@@ -59,20 +61,33 @@ static uint32_t count_startable(const struct pass *pass, const struct job_flow *
 	return count;
 }
 
-/* Claims are not added up against limits, so only one flow that is near a limit claims in a pass. */
-static void preempt_for(struct pass *pass, const struct job_flow *flow)
+static bool shares_limit(const struct pass *pass, const struct job_flow *a,
+			 const struct job_flow *b)
 {
-	if (pass->queue->preemptible_running == 0 || flow->job_class->size.preemptible ||
-	    !fair_queue_allows(pass->queue, flow))
-		return;
-	const bool is_limited = !fair_queue_allows_several(pass->queue, flow, VICTIMS_MAX);
+	const struct worker_group *group = a->job_class->group;
 
-	if (is_limited && pass->has_limited_claim)
-		return;
-	const bool claimed =
-		preemption_claim(&pass->timeline, flow, count_startable(pass, flow), pass->victims);
+	return a->submitter->owner == b->submitter->owner ||
+	       pass->queue->workers->groups[0]->record.max_active > 0 ||
+	       (group == b->job_class->group && group->record.max_active > 0);
+}
 
-	pass->has_limited_claim |= is_limited && claimed;
+/* Claims are not added up against a limit, so only one flow that is near it claims in a pass. */
+static void preempt_for(struct pass *pass, const struct placement_requirements *req)
+{
+	const struct job_flow *flow = req->flow;
+	const bool counts_worker =
+		req->need.alone && owner_has_size_limits(flow->owners, flow->submitter->owner);
+
+	if (!fair_queue_allows(pass->queue, flow))
+		return;
+	for (uint32_t i = 0; i < pass->limited_count; i++)
+		if (shares_limit(pass, pass->limited[i], flow))
+			return;
+	if (!preemption_claim(&pass->timeline, flow,
+			      counts_worker ? 1 : count_startable(pass, flow), pass->victims))
+		return;
+	if (counts_worker || !fair_queue_allows_several(pass->queue, flow, VICTIMS_MAX))
+		pass->limited[pass->limited_count++] = flow;
 }
 
 static void plan_candidate(struct pass *pass, const struct candidate *candidate)
@@ -85,16 +100,21 @@ static void plan_candidate(struct pass *pass, const struct candidate *candidate)
 
 	/* Positions fall, so that a class which this plan has not reached is behind all its holds. */
 	queue->plan_position--;
-	job_class->plan_position = MAX(job_class->plan_position, queue->plan_position);
+
 	flow->plan_position = MAX(flow->plan_position, queue->plan_position);
 	if (flow->state != FLOW_ACTIVE && fair_queue_is_within_limits(queue, flow))
 		fair_queue_recheck_limits(queue, flow);
+	const bool is_allowed = fair_queue_allows(queue, flow);
+
+	if (is_allowed)
+		job_class->plan_position = MAX(job_class->plan_position, queue->plan_position);
 	const bool starts = can_start(pass, &req);
 
 	job_class->has_waited |= !starts || job_class->blocked;
 	timeline_list_choices(&pass->timeline, &req);
-	if (is_first)
-		preempt_for(pass, flow);
+	if (is_first && queue->preemptible_running > 0 && !job_class->size.preemptible &&
+	    !pass->timeline.lacks_awaited)
+		preempt_for(pass, &req);
 	if (starts && (!is_first || !job_class->has_waited))
 		return;
 	pass->timeline.lacks_awaited &= !starts;
@@ -148,8 +168,9 @@ static void run_pass(struct planner *planner, struct pass *pass)
 	struct fair_queue *queue = pass->queue;
 	struct timeline *timeline = &pass->timeline;
 	struct candidate candidates[PLAN_DEPTH];
-	const uint32_t count = candidates_list(queue, CANDIDATES_PER_SUBMITTER,
-					       fair_share_is_on(&queue->owners.share), candidates);
+	const uint32_t per_flow = fair_share_is_on(&queue->owners.share) ? CANDIDATES_PER_FLOW : 1;
+	const uint32_t count =
+		candidates_list(queue, CANDIDATES_PER_SUBMITTER, per_flow, candidates);
 
 	timeline_init(timeline, queue->workers, queue->workers->stamp_us);
 	fair_queue_clear_plan(queue);
@@ -160,7 +181,10 @@ static void run_pass(struct planner *planner, struct pass *pass)
 				MAX(timeline->highest_rank, queue->owners.entries[i]->share.rank);
 	if (queue->preemptible_running > 0)
 		preemption_begin(timeline, pass->victims);
-	const uint64_t work_max = timeline->work + PASS_WORK_MAX;
+	/* However many jobs run, there is time for a few reservations. */
+	const uint64_t work_max =
+		timeline->work +
+		MAX(PASS_WORK_MAX, UINT64_C(4) * queue->workers->groups[0]->active_jobs);
 
 	for (uint32_t i = 0; i < count && timeline->work < work_max; i++)
 		plan_candidate(pass, &candidates[i]);

@@ -24,7 +24,7 @@ struct planner {
 	uint64_t review_us;       /* when the plan is out of date even without a change */
 	uint64_t charged_us;      /* passes have used their share of the time until then */
 	uint64_t deadline_us;     /* when to call planner_update(), or 0 */
-	uint64_t turn_work;       /* of the passes since the caller reset it */
+	uint64_t turn_work;       /* of passes and failed placements in this turn */
 	uint32_t unchecked_gangs; /* blocked classes that have not been tried since a change */
 };
 

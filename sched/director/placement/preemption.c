@@ -11,7 +11,7 @@ static const struct job_size *size_of(const struct job_entry *entry)
 /* Whether the entry is preemptible, and has not been told to end. */
 static bool is_stoppable(struct job_entry *entry)
 {
-	return size_of(entry)->preemptible && !job_entry_root(entry)->is_victim &&
+	return size_of(entry)->preemptible && !entry->stale && !job_entry_root(entry)->is_victim &&
 	       (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING);
 }
 
@@ -38,7 +38,7 @@ static uint64_t claim_cost(struct timeline *timeline, const struct worker_timeli
 static bool needs_spare(const struct timeline *timeline, const struct worker_timeline *line,
 			const struct job_flow *flow)
 {
-	return fit_hold_applies(line->worker, flow) &&
+	return !line->holder_has_claimed && fit_hold_applies(line->worker, flow) &&
 	       !worker_hold_admits(&line->worker->allocations.hold, timeline->now_us,
 				   &flow->job_class->size);
 }
@@ -97,19 +97,21 @@ void preemption_begin(struct timeline *timeline, struct victims *victims)
 {
 	for (uint32_t i = 0; i < timeline->table->count; i++) {
 		struct worker_timeline *line = &timeline->lines[i];
-		const struct job_class *pinned = fit_pinned_class(line->worker);
+		const struct job_entry *pinned = fit_first_pinned(line->worker);
 		const struct job_entry *entry;
 
 		line->unclaimed = worker_room_idle(line->worker);
 		timeline->work += line->worker->used_slots;
 		LIST_FOREACH (entry, &line->worker->jobs, worker_link)
-			if (!size_of(entry)->preemptible)
+			if (!size_of(entry)->preemptible || entry->stale)
 				worker_room_take(line->worker, &line->unclaimed, size_of(entry));
-		if (!pinned || worker_group_is_full(pinned->group))
+		if (!pinned)
 			continue;
-		entry = (const struct job_entry *)worker_entry_first_pinned(line->worker);
-		if (can_claim(timeline, line, entry->flow))
-			claim(timeline, line, entry->flow, victims);
+		if (!job_flow_full_group(timeline->table, pinned->flow) &&
+		    can_claim(timeline, line, pinned->flow))
+			claim(timeline, line, pinned->flow, victims);
+		else /* other jobs must leave it room all the same */
+			worker_room_take(line->worker, &line->unclaimed, size_of(pinned));
 	}
 }
 

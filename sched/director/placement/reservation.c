@@ -2,14 +2,16 @@
 #include "sched/director/placement/reservation.h"
 
 #include <float.h>
+#include <string.h>
 #include <sys/param.h>
 
-/* A job gets no reservation if earlier ones have one in this many of its workers. More reservations
- * leave fewer gaps to backfill, and lengthen the mean wait. */
-#define WORKERS_PER_HOLD 8u
-/* A job is young if the wait is this many times its age: for one worker, and more for all. */
-#define WAIT_PER_AGE_MIN   1.1
-#define WAIT_PER_AGE_EXTRA 4.0
+/* A job gets no reservation once earlier ones have this much of its workers. More reservations
+ * shorten the longest wait, but leave more idle, most of all if they are wide. */
+#define HELD_PERCENT_MAX      75u
+#define HELD_PERCENT_MAX_WIDE 12u
+/* A running job is young if the wait is this many times its age. */
+#define WAIT_PER_AGE      1.1
+#define WAIT_PER_AGE_WIDE 4.0
 /* Before an estimated start, jobs are backfilled if their limit is this fraction of the wait. */
 #define WAITS_PER_GAP 32u
 #define REVIEW_MIN_US UINT64_C(1000000)
@@ -31,6 +33,21 @@ static uint64_t expected_end_us(const struct search *search, struct span span)
 	return is_estimated ? search->soon_us : span.end_us;
 }
 
+/* Workers that have begun to make room come first, then those with the fewest and youngest jobs.
+ * The workers of one multi-node job have the same cost. */
+static uint64_t cost_of(const struct search *search, const struct worker_timeline *line)
+{
+	const struct job_entry *newest = worker_jobs_first(line->worker);
+
+	if (!newest || line->claimant == search->flow)
+		return 0;
+	const uint64_t age_us =
+		search->timeline->now_us - timeline_span(search->timeline, newest).start_us;
+
+	return (uint64_t)(line->previous_hold.flow != search->flow) << 63 |
+	       (uint64_t)line->worker->used_slots << 51 | age_us;
+}
+
 /* Sort the choices, and return when enough of them have room, or TIME_UNKNOWN. */
 static uint64_t find_start_us(const struct search *search)
 {
@@ -49,13 +66,7 @@ static uint64_t find_start_us(const struct search *search)
 
 			choice->start_us = MAX(room_us, search->soon_us);
 		}
-		/* A worker that has begun to make room comes first. */
-		if (line->claimant == search->flow)
-			choice->cost = 0;
-		else
-			choice->cost = line->previous_holder == search->flow
-					       ? 1
-					       : 2 + line->worker->used_slots;
+		choice->cost = cost_of(search, line);
 	}
 	timeline_sort_choices(timeline);
 	return timeline->choices[search->nodes - 1].start_us;
@@ -130,7 +141,8 @@ static bool reserve_limits(struct fair_queue *queue, const struct search *search
 
 /* --- Workers --- */
 
-/* Drop the workers that earlier jobs hold, and return how many of those have to wait. */
+/* Drop the workers that the owner's limits rule out for now, and those that earlier jobs hold.
+ * Returns how many are held for a later time. */
 static uint32_t drop_held(const struct search *search, bool keep_weak)
 {
 	struct timeline *timeline = search->timeline;
@@ -140,6 +152,8 @@ static uint32_t drop_held(const struct search *search, bool keep_weak)
 		const struct worker_hold *hold =
 			&timeline->choices[i].line->worker->allocations.hold;
 
+		if (fit_exceeds_limit(timeline->choices[i].line->worker, search->flow, true))
+			continue;
 		if (!hold->flow || (keep_weak && hold->is_weak && !search->size->preemptible &&
 				    !worker_hold_binds(hold, search->flow->submitter)))
 			timeline->choices[kept++] = timeline->choices[i];
@@ -193,6 +207,20 @@ static uint64_t all_have_room_us(const struct search *search, const struct choic
 	return latest_us;
 }
 
+/* A worker whose hold admits no more than before need not search the blocked jobs again. */
+static void set_hold(struct fair_queue *queue, struct worker_timeline *line,
+		     const struct worker_hold *hold)
+{
+	const struct worker_hold *old = &line->previous_hold;
+
+	line->holder_has_claimed = line->claimant == hold->flow;
+	fair_queue_set_hold(queue, line->worker, hold);
+	if (old->flow == hold->flow && old->is_weak == hold->is_weak &&
+	    old->ready_us >= hold->ready_us && !fair_share_is_on(&queue->owners.share) &&
+	    memcmp(&old->spare, &hold->spare, sizeof(hold->spare)) == 0)
+		line->worker->searched_serial[1] = line->searched_serial;
+}
+
 /* Returns true if time limits guarantee the start. */
 static bool hold_workers(struct fair_queue *queue, const struct search *search, uint64_t start_us,
 			 struct worker_hold hold)
@@ -202,9 +230,12 @@ static bool hold_workers(struct fair_queue *queue, const struct search *search, 
 	const struct choice *end = timeline->choices + timeline->choice_count;
 
 	/* Of more workers than it needs, it takes those that are busy until then anyway. */
-	while (start_us != search->soon_us && chosen->start_us < start_us &&
-	       chosen + search->nodes < end && chosen[search->nodes].start_us == start_us)
-		chosen++;
+	for (const struct choice *next = chosen + search->nodes; next < end; next++, chosen++) {
+		if (chosen->start_us == start_us || next->start_us != start_us)
+			break;
+		if (start_us == search->soon_us && next->cost != next[-1].cost)
+			break; /* it would have to wait for a further job */
+	}
 	const bool is_certain = all_have_room_us(search, chosen, TIME_UNKNOWN) <= start_us;
 
 	hold.ready_us =
@@ -215,7 +246,7 @@ static bool hold_workers(struct fair_queue *queue, const struct search *search, 
 					    (search->soon_us - timeline->now_us) / WAITS_PER_GAP);
 	for (uint32_t i = 0; i < search->nodes; i++) {
 		hold.spare = find_spare(search, chosen[i].line->worker, start_us, hold.ready_us);
-		fair_queue_set_hold(queue, chosen[i].line->worker, &hold);
+		set_hold(queue, chosen[i].line, &hold);
 	}
 	return is_certain;
 }
@@ -237,8 +268,7 @@ uint64_t reservation_make(struct fair_queue *queue, struct timeline *timeline,
 	const uint64_t now_us = timeline->now_us;
 	const uint64_t wait_us = now_us + 2 - MIN(candidate->job->stamp, now_us);
 	const uint64_t review_us = now_us + MAX(wait_us / WAITS_PER_GAP, REVIEW_MIN_US);
-	const double wait_per_age =
-		WAIT_PER_AGE_MIN + WAIT_PER_AGE_EXTRA * (nodes - 1) / MAX(eligible, 1);
+	const double wait_per_age = nodes > 1 ? WAIT_PER_AGE_WIDE : WAIT_PER_AGE;
 	const uint64_t young_from_us =
 		now_us - MIN(now_us, (uint64_t)((double)wait_us / wait_per_age));
 	struct search search = {.timeline = timeline,
@@ -250,7 +280,7 @@ uint64_t reservation_make(struct fair_queue *queue, struct timeline *timeline,
 	struct worker_hold hold = {.flow = flow,
 				   .position = position,
 				   .is_preemptible = search.size->preemptible,
-				   .rank = nodes > 1 ? DBL_MAX : candidate->rank * 1.1};
+				   .rank = nodes > 1 ? DBL_MAX : candidate->rank};
 	const bool is_allowed = fair_queue_allows(queue, flow);
 	const bool holds_limit = eligible >= nodes && reserve_limits(queue, &search, is_allowed);
 
@@ -258,13 +288,14 @@ uint64_t reservation_make(struct fair_queue *queue, struct timeline *timeline,
 		hold_all(queue, &search, hold);
 	if (!is_allowed || eligible < nodes)
 		return holds_limit ? review_us : TIME_UNKNOWN;
+	const uint32_t held_max =
+		eligible * (nodes > 1 ? HELD_PERCENT_MAX_WIDE : HELD_PERCENT_MAX) / 100;
 	uint32_t held = drop_held(&search, true);
-	uint64_t start_us =
-		held * WORKERS_PER_HOLD < eligible ? find_start_us(&search) : TIME_UNKNOWN;
+	uint64_t start_us = held <= held_max ? find_start_us(&search) : TIME_UNKNOWN;
 
 	if (start_us == TIME_UNKNOWN) {
 		held += drop_held(&search, false);
-		if (held * WORKERS_PER_HOLD >= eligible && hold.rank >= timeline->highest_rank)
+		if (held > held_max && hold.rank >= timeline->highest_rank)
 			return holds_limit ? review_us : TIME_UNKNOWN;
 		hold.is_weak = true;
 		search.young_from_us = 0;

@@ -1,7 +1,7 @@
 /* Finds when and where one waiting job can start, and keeps that room for it.
  *
  * Time limits give the start. A running job without one is expected to end only if it is young
- * compared with the wait so far, and the wider the waiting job, the younger it must be, because
+ * compared with the wait so far, and younger still for a job with several workers, because
  * more stays idle meanwhile. Every job that ends is young enough in the long run, so nothing
  * starves. One that never ends becomes too old, and the reservation moves or lapses. The rule has
  * no unit of time, and needs only the job records. */

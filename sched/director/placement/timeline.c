@@ -16,7 +16,9 @@ void timeline_init(struct timeline *timeline, const struct worker_table *table, 
 	for (uint32_t i = 0; i < table->count; i++) {
 		table->entries[i]->table_index = i;
 		timeline->lines[i].worker = table->entries[i];
-		timeline->lines[i].previous_holder = table->entries[i]->allocations.hold.flow;
+		timeline->lines[i].previous_hold = table->entries[i]->allocations.hold;
+		if (!table->entries[i]->allocations.is_claimed)
+			timeline->lines[i].searched_serial = table->entries[i]->searched_serial[1];
 	}
 }
 
@@ -85,7 +87,7 @@ void timeline_sort_choices(struct timeline *timeline)
 
 void timeline_add(struct worker_timeline *line, struct span span)
 {
-	GROW(line->spans, line->capacity, line->count + 1, line->worker->used_slots + 1);
+	GROW(line->spans, line->capacity, line->count + 1, 1);
 	uint32_t at = line->count++;
 
 	for (; at > 0 && line->spans[at - 1].end_us < span.end_us; at--)
@@ -93,11 +95,26 @@ void timeline_add(struct worker_timeline *line, struct span span)
 	line->spans[at] = span;
 }
 
+static int compare_spans(const void *a, const void *b)
+{
+	const struct span *x = a, *y = b;
+
+	return (x->end_us < y->end_us) - (x->end_us > y->end_us);
+}
+
+/* A job that is pinned to the worker goes first, so it counts as if it had just started. */
 static void read_spans(struct timeline *timeline, struct worker_timeline *line)
 {
-	for (const struct job_entry *entry = worker_jobs_first(line->worker); entry;
-	     entry = worker_jobs_next(entry))
-		timeline_add(line, timeline_span(timeline, entry));
+	const struct job_entry *pinned = fit_first_pinned(line->worker), *entry;
+
+	timeline->work += 2 * (uint64_t)line->worker->used_slots;
+	GROW(line->spans, line->capacity, 1, line->worker->used_slots + 1);
+	LIST_FOREACH (entry, &line->worker->jobs, worker_link)
+		line->spans[line->count++] = timeline_span(timeline, entry);
+	if (pinned)
+		line->spans[line->count++] = (struct span){timeline->now_us, TIME_UNKNOWN,
+							   &pinned->flow->job_class->size};
+	qsort(line->spans, line->count, sizeof(struct span), compare_spans);
 }
 
 /* Goes back in time from the idle worker, until a job is in the way. */
@@ -106,7 +123,7 @@ uint64_t timeline_room_us(struct timeline *timeline, struct worker_timeline *lin
 {
 	struct room room = worker_room_idle(line->worker);
 
-	if (line->count == 0)
+	if (!line->spans)
 		read_spans(timeline, line);
 	timeline->work += 1 + line->count;
 	for (uint32_t i = 0; i < line->count; i++) {

@@ -19,9 +19,12 @@ struct worker_timeline {
 	struct worker_entry *worker;
 	struct span *spans; /* latest end first; read on first use */
 	uint32_t count, capacity;
-	const struct job_flow *previous_holder;
+	/* Before this pass. */
+	struct worker_hold previous_hold;
+	uint64_t searched_serial;
 	/* See preemption.h. */
 	const struct job_flow *claimant;
+	bool holder_has_claimed;
 	struct room unclaimed;
 };
 

@@ -17,7 +17,6 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/txn.h"
-#include "sched/director/placement/gang_fit.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/submit_inputs.h"
 #include "sched/director/rpc/worker_listing.h"
@@ -27,14 +26,6 @@
 #define STEP_TEXT_MAX (STEP_LABEL_MAX + NAME_MAX_LEN + 64u)
 /* Every row repeats the summary, and a full page must fit in a frame. */
 #define SUMMARY_TEXT_MAX 512u
-
-static const struct worker_entry *first_gang_worker(const struct director *d,
-						    const struct placement_requirements *req)
-{
-	struct worker_entry *workers[STEPS_MAX];
-
-	return placement_select_all(&d->workers, req, workers) > 0 ? workers[0] : NULL;
-}
 
 void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 		     const struct reply_target *reply, struct outbox *outbox)
@@ -86,10 +77,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	memcpy(job.account, reply->caller.account, sizeof(job.account));
 	entry.flow = job_index_ref_flow(&d->jobs, &job);
 	requirements = assign_requirements(d, &entry, &submit.spec);
-	worker = job_spec_is_gang(&submit.spec) ? first_gang_worker(d, &requirements)
-						: rpc_next_worker(d, &requirements);
-	if (!fair_queue_allows(&d->jobs.fair_queue, entry.flow))
-		worker = NULL;
+	worker = rpc_next_worker(d, &requirements);
 	if (limit_checks_admit(d, owner_of_caller(d->map, &reply->caller), &submit.spec, reason))
 		snprintf(summary, sizeof(summary), "it would be refused: %s", reason);
 	else if (worker)

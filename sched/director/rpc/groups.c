@@ -82,8 +82,14 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 		return;
 	}
 	current = worker_group_find(&d->workers, args.name);
-	if (current && current->has_record && args.fields != GROUP_FIELDS_ALL) {
-		error = merge_update(&current->record, args.fields, &record);
+	const struct group_record *base = current && current->has_record ? &current->record : NULL;
+	/* A limit on the whole cluster leaves its placement as it is. */
+	static const struct group_record implicit_all = {.policy = POLICY_PACK_GPUS};
+
+	if (!base && current == d->workers.groups[0] && schema_upgrade_reached(d, SCHEMA_PLANNING))
+		base = &implicit_all;
+	if (base && args.fields != GROUP_FIELDS_ALL) {
+		error = merge_update(base, args.fields, &record);
 		buffer_clear(&d->scratch.record);
 		/* The merged record can outgrow the limit that worker_group_set() relies on. */
 		if (!error && (group_record_encode(&record, &d->scratch.record) != OK ||

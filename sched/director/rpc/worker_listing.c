@@ -10,6 +10,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
+#include "sched/director/placement/gang_fit.h"
 #include "sched/director/rpc/job_kinds.h"
 #include "sched/director/rpc/paging.h"
 
@@ -278,7 +279,9 @@ const struct worker_entry *rpc_next_worker(struct director *d,
 	    worker_group_is_full(d->workers.groups[0]) ||
 	    (requirements->flow && !fair_queue_allows(&d->jobs.fair_queue, requirements->flow)))
 		return NULL;
-	return placement_select(&d->workers, requirements);
+	struct worker_entry *workers[STEPS_MAX];
+
+	return placement_select_all(&d->workers, requirements, workers) > 0 ? workers[0] : NULL;
 }
 
 void rpc_list_candidates(struct director *d, const struct rpc_request *request,

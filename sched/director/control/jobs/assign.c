@@ -194,6 +194,7 @@ static void assign_jobs(struct director *d)
 			first->flow->passed_count++;
 		last = batch ? batch : last;
 		misses_left -= !batch;
+		d->assign.planner.turn_work += batch ? 0 : UINT64_C(4) * d->workers.count;
 		d->assign.has_backlog =
 			misses_left == 0 || d->assign.planner.turn_work > PASS_WORK_MAX;
 	}

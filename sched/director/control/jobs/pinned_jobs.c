@@ -85,8 +85,11 @@ static void resume_deferred(const struct director *d, const struct worker_entry 
 	for (struct queue_node *node = TAILQ_FIRST(&queue->by_priority[PRIORITY_DEFERRED]), *next;
 	     node; node = next) {
 		next = TAILQ_NEXT(node, link);
+		const struct job_entry *entry = (const struct job_entry *)node;
+
 		if (is_within_limits(d, node))
-			move_job(worker, node, ((struct job_entry *)node)->priority);
+			move_job(worker, node,
+				 entry->flow->job_class->size.preemptible ? 0 : entry->priority);
 	}
 }
 

@@ -103,11 +103,17 @@ void wait_reason_warning(const struct director *d, struct id job, char out[PLACE
 	const struct job_entry *entry = job_index_find(&d->jobs, job);
 
 	out[0] = '\0';
-	if (!entry || !entry->flow || entry->flow->job_class->size.nodes > 0)
+	if (!entry || !entry->flow)
 		return;
+	const struct worker_group *group = job_flow_full_group(&d->workers, entry->flow);
 	const struct placement_requirements requirements =
 		placement_flow_requirements(&d->workers, entry->flow);
 	placement_warning(&requirements, out);
+	if (group && !worker_group_allows(group, job_size_tasks(&requirements.need.size)))
+		snprintf(out, PLACEMENT_REASON_MAX,
+			 "the job has more tasks than the max-active of group %s, and waits until "
+			 "an admin raises that",
+			 group->name);
 	if (owner_limit(&d->jobs.fair_queue.owners, entry->flow->submitter->owner, LIMIT_RUNNING) ==
 	    0)
 		snprintf(out, PLACEMENT_REASON_MAX,
@@ -177,7 +183,7 @@ const char *wait_reason_unreachable(const struct director *d, const struct job_e
 uint64_t wait_reason_expected_start_us(const struct director *d, const struct job_entry *entry)
 {
 	struct wait_reason_cache *cache = d->wait_reason_cache;
-	const uint64_t version = d->jobs.fair_queue.version + d->jobs.fair_queue.count;
+	const uint64_t version = (d->jobs.fair_queue.version << 32) + d->jobs.fair_queue.count;
 
 	if (entry->state != JOB_QUEUED || !failover_may_assign(d))
 		return 0;

@@ -210,14 +210,12 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 
 void reports_process_deferred(struct director *d, struct outbox *outbox)
 {
-	uint32_t count = d->reports.deferred_count;
+	const uint32_t count = d->reports.deferred_count;
 
+	d->reports.deferred_count = 0; /* one that is deferred again takes a place already read */
 	for (uint32_t i = 0; i < count; i++) {
-		struct deferred_report deferred = d->reports.deferred[0];
+		struct deferred_report deferred = d->reports.deferred[i];
 
-		d->reports.deferred_count--;
-		memmove(d->reports.deferred, d->reports.deferred + 1,
-			d->reports.deferred_count * sizeof(*d->reports.deferred));
 		reports_handle(d, &deferred.peer, buffer_bytes(&deferred.body), outbox);
 		buffer_fini(&deferred.body);
 	}
