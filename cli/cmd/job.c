@@ -259,6 +259,33 @@ static int run_requeue(struct command_context *ctx)
 				   &body);
 }
 
+static const struct command_option set_options[] = {
+	{.name = "--priority", .value = "N", .help = "From 0 to 100; higher runs first"},
+	{.name = "--timeout", .value = "DURATION", .help = "For each attempt, from its start"},
+	{0},
+};
+
+static int run_set(struct command_context *ctx)
+{
+	const char *priority = option_value(ctx->line, "--priority");
+	const char *timeout = option_value(ctx->line, "--timeout");
+	struct job_set_request request = {.has_priority = priority != NULL};
+	uint64_t number = 0;
+	struct bytes body;
+
+	if (priority &&
+	    limit_flag_parse(job_attribute_named("priority"), priority, &number) != EXIT_OK)
+		return EXIT_USAGE;
+	if (timeout && limit_flag_timeout(&request.timeout_ms, timeout) != EXIT_OK)
+		return EXIT_USAGE;
+	if (timeout && request.timeout_ms == 0)
+		return fail(EXIT_USAGE, "a timeout cannot be removed; set a longer one instead");
+	request.priority = (uint32_t)number;
+	snprintf(request.prefix, sizeof(request.prefix), "%s", ctx->line->arguments[0]);
+	return client_call_or_fail(ctx->client, RPC_JOB_SET,
+				   ARGUMENTS(job_set_request_encode, &request), &body);
+}
+
 static const struct command subcommands[] = {
 	{
 		.name = "show",
@@ -374,6 +401,20 @@ static const struct command subcommands[] = {
 		.options = {wait_options, output_options},
 		.examples = {"witan job wait 7f3a 21bc"},
 		.run = run_wait,
+	},
+	{
+		.name = "set",
+		.summary = "Change the priority or timeout of a waiting or running job",
+		.description =
+			"Only admins may extend a running job. A step with its own timeout keeps "
+			"it. For an array, changes the elements that have not started.",
+		.arguments = {{.name = "ID",
+			       .help = JOB_ID_HELP,
+			       .kind = VALUE_ACTIVE_JOB,
+			       .max_len = JOB_REF_LEN}},
+		.options = {set_options},
+		.examples = {"witan job set 3ce67dc0 --priority 10 --timeout 2h"},
+		.run = run_set,
 	},
 	{
 		.name = "cancel",

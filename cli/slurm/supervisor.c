@@ -577,8 +577,9 @@ static int prepare(struct supervisor *s, const struct words *command)
 	    slurm_request_shape(&s->request, &s->shape) || !read_payload(&s->payload))
 		return slurm_fail("cannot decode the job; sbatch may be newer than this "
 				  "worker's " SLURM_PROGRAM);
-	s->limit_s = s->request.minutes ? (int64_t)s->request.minutes * 60
-					: slurm_variable_number(SLURM_TIMEOUT_VARIABLE);
+	s->limit_s = slurm_variable_number(SLURM_TIMEOUT_VARIABLE);
+	if (s->limit_s == 0) /* from an older director */
+		s->limit_s = (int64_t)s->request.minutes * 60;
 	if (!getcwd(directory, sizeof(directory)))
 		return slurm_fail("cannot find the job's directory: %s", strerror(errno));
 	s->directory = slurm_printf("%s", directory);

@@ -22,7 +22,7 @@ enum frame_sender {
 #define FRAME_TYPES(X)                                                                             \
 	X(FRAME_GOSSIP, 1, FROM_PEER)  /* a view, then messages (gossip/message.h) */              \
 	X(FRAME_STORE, 2, FROM_NODE)   /* one store message (sched/store/) */                      \
-	X(FRAME_ATTACH, 10, FROM_NODE) /* 10 to 18: sched/proto/worker_protocol.h */               \
+	X(FRAME_ATTACH, 10, FROM_NODE) /* 10 to 19: sched/proto/worker_protocol.h */               \
 	X(FRAME_ATTACH_RESPONSE, 11, FROM_SCHEDULER)                                               \
 	X(FRAME_ASSIGNMENT, 12, FROM_SCHEDULER)                                                    \
 	X(FRAME_REPORT, 13, FROM_NODE)                                                             \
@@ -31,6 +31,7 @@ enum frame_sender {
 	X(FRAME_LEASE_GRANT, 16, FROM_SCHEDULER)                                                   \
 	X(FRAME_KILL, 17, FROM_SCHEDULER)     /* cancel or abort an attempt */                     \
 	X(FRAME_ANNOUNCE, 18, FROM_SCHEDULER) /* a new director asks workers to attach */          \
+	X(FRAME_TIMEOUT, 19, FROM_SCHEDULER)  /* change the timeout of an attempt */               \
 	X(FRAME_SESSION, 25, FROM_SCHEDULER)  /* an assignment that joins a running attempt */     \
 	X(FRAME_MOVE_REQUEST, 28, FROM_NODE)  /* sched/proto/result_moves.h, as is the next */     \
 	X(FRAME_MOVE_STATES, 29, FROM_SCHEDULER)                                                   \

@@ -177,6 +177,7 @@ static void route_frame(struct node *n, const struct event *event)
 	case FRAME_REPORT_ACK:
 	case FRAME_LEASE_GRANT:
 	case FRAME_KILL:
+	case FRAME_TIMEOUT:
 	case FRAME_SESSION:
 	case FRAME_MOVE_STATES:
 		step_component(n, COMPONENT_WORKER, event);

@@ -38,6 +38,12 @@ enum err job_request_decode(struct bytes body, char prefix[JOB_REF_LEN + 1])
 	return OK;
 }
 
+CODEC(job_set_request,
+      FIELD_STR(prefix),
+      FIELD_BOOL(has_priority),
+      FIELD_U32_IN(priority, 0, JOB_PRIORITY_MAX),
+      FIELD_U64(timeout_ms));
+
 CODEC(job_action_request,
       FIELD_STR(prefix),
       FIELD_ENUM(action, JOB_ACTION_COUNT),

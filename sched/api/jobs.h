@@ -28,6 +28,18 @@ MUST_USE enum err submit_response_decode(struct bytes body, struct submit_respon
 MUST_USE enum err job_request_encode(const char *prefix, struct buffer *out);
 MUST_USE enum err job_request_decode(struct bytes body, char prefix[JOB_REF_LEN + 1]);
 
+/* --- RPC_JOB_SET: [prefix, has_priority, priority, timeout_ms] -> empty --- */
+
+struct job_set_request {
+	char prefix[JOB_REF_LEN + 1];
+	bool has_priority;
+	uint32_t priority;
+	uint64_t timeout_ms; /* 0: unchanged */
+};
+
+MUST_USE enum err job_set_request_encode(const struct job_set_request *request, struct buffer *out);
+MUST_USE enum err job_set_request_decode(struct bytes body, struct job_set_request *out);
+
 /* --- RPC_JOB_ACTION: [prefix, action, step] -> empty --- */
 
 struct job_action_request {
@@ -36,6 +48,7 @@ struct job_action_request {
 	/* For JOB_ACTION_SKIP: the step's name or number, or empty for the current step. */
 	char step[NAME_MAX_LEN + 1];
 	bool requeue; /* not encoded: the director holds an RPC_JOB_REQUEUE in this form */
+	struct job_set_request set; /* likewise an RPC_JOB_SET, if it has a prefix */
 };
 
 MUST_USE enum err job_action_request_encode(const struct job_action_request *request,

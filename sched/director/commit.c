@@ -56,6 +56,11 @@ static void run_commit_action(struct director *d, const struct commit_action *ac
 		if (entry && attempt_equal(job_entry_attempt(entry), action->attempt))
 			worker_command_cancel(d, entry, outbox);
 		break;
+	case ON_COMMIT_SET_TIMEOUT:
+		for (entry = job_index_find(&d->jobs, action->subject); entry;
+		     entry = entry->next_step)
+			worker_command_set_timeout(d, entry, outbox);
+		break;
 	case ON_COMMIT_ACK_REPORT:
 		reports_committed(d, action, outbox);
 		break;
@@ -148,6 +153,7 @@ static void abort_commit_action(struct director *d, const struct commit_action *
 		break;
 	case ON_COMMIT_START_ATTEMPT:
 	case ON_COMMIT_END_ATTEMPT:
+	case ON_COMMIT_SET_TIMEOUT:
 	case ON_COMMIT_ACK_REPORT:
 		break; /* workers resend their reports, and jobs are scheduled again */
 	}

@@ -49,6 +49,7 @@ struct slot {
 	enum on_lost on_lost;
 	int32_t pid;
 	uint32_t kill_after_ms;
+	uint64_t started_us;
 	uint64_t run_deadline_us;   /* from the job's timeout; UINT64_MAX: none */
 	uint64_t kill_deadline_us;  /* TERMINATING: when to send SIGKILL */
 	uint64_t grace_until_us;    /* from the lease's terms, or 0 */
@@ -341,6 +342,14 @@ static void watch_deadline(struct keeper *k, const struct slot *slot)
 		k->next_enforce_us = due_us;
 }
 
+static void set_timeout(struct keeper *k, struct slot *slot, uint64_t timeout_ms)
+{
+	const bool is_limited = timeout_ms > 0 && timeout_ms < TIMEOUT_MAX_MS;
+
+	slot->run_deadline_us = is_limited ? slot->started_us + timeout_ms * 1000 : UINT64_MAX;
+	watch_deadline(k, slot);
+}
+
 static void enforce_deadlines(struct keeper *k, uint64_t now_us, struct outbox *outbox)
 {
 	if (now_us < k->next_enforce_us)
@@ -469,8 +478,8 @@ static void handle_spawn(struct keeper *k, const struct keeper_message *message,
 	slot->kill_after_ms = message->spawn.kill_after_ms;
 	slot->started_wall_us = event->wall_us;
 	slot->memory_limit = message->spawn.options.limits.memory;
-	if (message->spawn.timeout_ms > 0 && message->spawn.timeout_ms < TIMEOUT_MAX_MS)
-		slot->run_deadline_us = event->now_us + message->spawn.timeout_ms * 1000;
+	slot->started_us = event->now_us;
+	set_timeout(k, slot, message->spawn.timeout_ms);
 	emit_spawn(k, slot, message, event->now_us, outbox);
 }
 
@@ -741,6 +750,12 @@ static void handle_message(struct keeper *k, const struct event *event, struct o
 		if (slot != NULL)
 			request_kill(k, slot, message.kill.force, message.kill.reason,
 				     event->now_us, outbox);
+		break;
+	}
+	case KEEPER_TIMEOUT: {
+		struct slot *slot = find_slot(k, message.attempt);
+		if (slot != NULL)
+			set_timeout(k, slot, message.timeout_ms);
 		break;
 	}
 	case KEEPER_ACK: {

@@ -68,6 +68,7 @@ enum {
 	EXEC_CAP_ROOT = 1 << 12,
 	/* Not an option: the keeper honours sched/proto/lease_terms.h. */
 	EXEC_CAP_LEASE_TERMS = 1 << 26,
+	EXEC_CAP_SET_TIMEOUT = 1 << 27, /* likewise KEEPER_TIMEOUT */
 };
 
 /* An agent below SCHEMA_WORKLOADS passes on all bits of a newer keeper, but supports only these. */

@@ -63,6 +63,7 @@ CODEC_ADAPTERS(strings, struct bytes, pack_raw(p, *value), *value = decode_strin
 
 CODEC_TABLE(list, keeper_message, FIELD_TYPE, FIELD_IGNORED(KEEPER_VERSION));
 CODEC_TABLE(attempt_only, keeper_message, FIELD_TYPE, FIELDS_ATTEMPT(attempt));
+CODEC_TABLE(timeout, keeper_message, FIELD_TYPE, FIELDS_ATTEMPT(attempt), FIELD_U64(timeout_ms));
 
 CODEC_TABLE(lease, keeper_message,
 	    FIELD_TYPE,
@@ -168,6 +169,8 @@ static const struct codec_field *find_table(enum keeper_message_type type)
 		return spawn_table();
 	case KEEPER_KILL:
 		return kill_table();
+	case KEEPER_TIMEOUT:
+		return timeout_table();
 	case KEEPER_ACK:
 	case KEEPER_OUTPUT:
 		return attempt_only_table();

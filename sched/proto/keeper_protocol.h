@@ -11,6 +11,7 @@
  *                             <-   EXITED {code}: repeated in every LIST until acknowledged
  *   ACK                       ->
  *   KILL {attempt, force}     ->
+ *   TIMEOUT {attempt, ms}     ->
  *   FOLLOW {attempt, sizes}   ->
  *                             <-   OUTPUT: it grew beyond those sizes; sent once per FOLLOW
  *
@@ -38,6 +39,7 @@ enum keeper_message_type {
 	KEEPER_KILL = 4,
 	KEEPER_ACK = 5,
 	KEEPER_FOLLOW = 6,
+	KEEPER_TIMEOUT = 7,
 	KEEPER_RUNNING = 10,
 	KEEPER_LIST_END = 11,
 	KEEPER_SPAWNED = 12,
@@ -85,6 +87,7 @@ struct keeper_message {
 			bool force; /* SIGKILL at once */
 			const char *reason;
 		} kill;
+		uint64_t timeout_ms; /* TIMEOUT: replaces that of the SPAWN */
 		struct {
 			int32_t pid;
 			uint64_t started_wall_us; /* 0 from an older keeper */

@@ -179,4 +179,5 @@ CODEC(kill_request,
       FIELD_BOOL(force),
       FIELD_STR(reason));
 
+CODEC(timeout_change, FIELDS_FENCE(fence), FIELDS_ATTEMPT(attempt), FIELD_U64(timeout_ms));
 CODEC(director_announce, FIELDS_FENCE(fence));

@@ -11,6 +11,7 @@
  *   LEASE_REQUEST {sent at}    ->
  *                              <-   LEASE_GRANT {sent at}         only after a later store fence
  *                              <-   KILL {attempt, force}         cancel, abort or drain
+ *                              <-   TIMEOUT {attempt, timeout}    after a change, and each ATTACH
  *
  * Every message from a director carries a fencing token, `struct fence`. A worker rejects an older
  * epoch or another store's id. An attempt is identified by (job, step, number); the epoch is not
@@ -189,6 +190,12 @@ struct kill_request {
 	char reason[64];
 };
 
+struct timeout_change {
+	struct fence fence;
+	struct attempt attempt;
+	uint64_t timeout_ms; /* from the attempt's start, so a repetition changes nothing */
+};
+
 struct director_announce {
 	struct fence fence;
 };
@@ -217,6 +224,8 @@ MUST_USE enum err lease_grant_encode(const struct lease_grant *grant, struct buf
 MUST_USE enum err lease_grant_decode(struct bytes body, struct lease_grant *out);
 MUST_USE enum err kill_request_encode(const struct kill_request *request, struct buffer *out);
 MUST_USE enum err kill_request_decode(struct bytes body, struct kill_request *out);
+MUST_USE enum err timeout_change_encode(const struct timeout_change *change, struct buffer *out);
+MUST_USE enum err timeout_change_decode(struct bytes body, struct timeout_change *out);
 MUST_USE enum err director_announce_encode(const struct director_announce *announce,
 					   struct buffer *out);
 MUST_USE enum err director_announce_decode(struct bytes body, struct director_announce *out);

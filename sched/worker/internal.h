@@ -206,6 +206,8 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 /* Send SPAWN for a session's helper, which joins that RUNNING attempt. */
 void keeper_client_spawn_session(struct worker *w, const struct spool_entry *entry,
 				 const struct assignment *assignment, struct outbox *outbox);
+void keeper_client_change_timeout(struct worker *w, const struct event *event,
+				  struct outbox *outbox);
 void keeper_client_kill(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
 /* Let the keeper forget the attempt. */
 void keeper_client_ack(struct worker *w, struct spool_entry *entry, struct outbox *outbox);

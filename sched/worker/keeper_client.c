@@ -148,6 +148,31 @@ void keeper_client_kill(struct worker *w, struct spool_entry *entry, struct outb
 		       outbox);
 }
 
+static void send_timeout(struct worker *w, const struct spool_entry *entry, struct outbox *outbox)
+{
+	const struct keeper_message message = {
+		.type = KEEPER_TIMEOUT, .attempt = entry->attempt, .timeout_ms = entry->timeout_ms};
+
+	if (entry->timeout_ms > 0 && entry->in_keeper && w->keeper_state != KEEPER_DISCONNECTED)
+		send_to_keeper(w, &message, outbox);
+}
+
+void keeper_client_change_timeout(struct worker *w, const struct event *event,
+				  struct outbox *outbox)
+{
+	struct timeout_change change;
+
+	if (timeout_change_decode(event->frame.body, &change) != OK ||
+	    !session_is_current(&w->session, &event->frame.peer, change.fence))
+		return;
+	struct spool_entry *entry = spool_find(&w->spool, change.attempt);
+
+	if (entry == NULL)
+		return;
+	entry->timeout_ms = change.timeout_ms;
+	send_timeout(w, entry, outbox);
+}
+
 /* --- Spawning --- */
 
 static struct job_host host_of(const struct worker *w)
@@ -221,7 +246,8 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 		.spawn = {.on_lost = assignment->on_lost,
 			  .kill_after_ms = assignment->kill_after_ms > 0 ? assignment->kill_after_ms
 									 : w->kill_after_ms,
-			  .timeout_ms = assignment->timeout_ms,
+			  .timeout_ms =
+				  entry->timeout_ms ? entry->timeout_ms : assignment->timeout_ms,
 			  .max_output = assignment->max_output > 0 ? assignment->max_output
 								   : w->max_output,
 			  .argv = assignment->command,
@@ -343,6 +369,7 @@ static void handle_running(struct worker *w, const struct keeper_message *messag
 	if (entry != NULL && may_be_running(entry)) {
 		entry->listed = true;
 		entry->in_keeper = true;
+		send_timeout(w, entry, outbox); /* it may have been lost with the connection */
 		if (entry->state != SPOOL_RUNNING)
 			attempt_started(w, entry, message->running.pid,
 					message->running.started_wall_us, outbox);
@@ -563,6 +590,7 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 	case KEEPER_LEASE:
 	case KEEPER_SPAWN:
 	case KEEPER_KILL:
+	case KEEPER_TIMEOUT:
 	case KEEPER_ACK:
 	case KEEPER_FOLLOW:
 		outbox_log(outbox, LOG_LEVEL_WARN,

@@ -115,6 +115,7 @@ struct spool_entry {
 	bool kill_force;
 	bool kill_sent; /* KILL was sent to the keeper */
 	char kill_reason[64];
+	uint64_t timeout_ms;  /* replaces the assignment's, unless it is 0 */
 	uint64_t write_token; /* of the write in flight; 0: none */
 	uint64_t out_token;   /* of the tail reads in flight */
 	uint64_t err_token;

@@ -520,6 +520,9 @@ static void handle_frame(struct worker *w, const struct event *event, struct out
 	case FRAME_KILL:
 		attempt_handle_kill(w, event, outbox);
 		break;
+	case FRAME_TIMEOUT:
+		keeper_client_change_timeout(w, event, outbox);
+		break;
 	case FRAME_SESSION:
 		worker_start_session(w, event, outbox);
 		break;

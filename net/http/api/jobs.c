@@ -281,6 +281,32 @@ const struct api_operation api_job_requeue = {
 	.rpc = RPC_JOB_REQUEUE,
 };
 
+static void set_job(struct api_call *call)
+{
+	struct job_set_request request = {.has_priority = value_has(call->input, "priority"),
+					  .priority = value_u32(call->input, "priority", 0),
+					  .timeout_ms = value_u64(call->input, "timeout_ms", 0)};
+
+	if (jobs_read_reference(call, request.prefix))
+		api_forward(call, job_set_request_encode(&request, api_arguments(call)));
+}
+
+static const struct api_field set_fields[] = {
+	FIELD("priority", INTEGER, "Higher runs first", .max = JOB_PRIORITY_MAX),
+	FIELD("timeout_ms", INTEGER, "For each attempt, from its start", .min = 1),
+	{0},
+};
+static const struct api_schema set_schema = {"JobChange", set_fields, NULL};
+
+const struct api_operation api_job_set = {
+	.id = "changeJob",
+	.summary = "Change a job's priority or timeout; only admins may extend a running job",
+	.handler = set_job,
+	.rpc = RPC_JOB_SET,
+	.body = &set_schema,
+	.repeatable = true,
+};
+
 const struct api_operation api_job_stop = {
 	ACTION(STOP),
 	.id = "stopJob",

@@ -27,7 +27,7 @@ extern const struct api_operation api_group_list, api_group_get, api_group_worke
 /* jobs.c */
 extern const struct api_operation api_job_list, api_job_get, api_job_steps, api_job_why,
 	api_job_wait, api_job_cancel, api_job_stop, api_job_resume, api_job_abort, api_job_requeue,
-	api_job_retry, api_job_skip, api_job_archive, api_job_attempts;
+	api_job_retry, api_job_skip, api_job_archive, api_job_attempts, api_job_set;
 
 /* job_bulk.c */
 extern const struct api_operation api_jobs_cancel, api_jobs_retry;

@@ -103,6 +103,7 @@ const struct api_route api_routes[] = {
 	{"POST", "/v1/jobs/cancel", "jobs", &api_jobs_cancel},
 	{"POST", "/v1/jobs/retry", "jobs", &api_jobs_retry},
 	{"GET", "/v1/jobs/{id}", "jobs", &api_job_get},
+	{"PATCH", "/v1/jobs/{id}", "jobs", &api_job_set},
 	{"GET", "/v1/jobs/{id}/steps", "jobs", &api_job_steps},
 	{"GET", "/v1/jobs/{id}/attempts", "jobs", &api_job_attempts},
 	{"GET", "/v1/jobs/{id}/why", "jobs", &api_job_why},

@@ -33,8 +33,8 @@ rpc_handler rpc_handle_job_events;
 rpc_handler rpc_handle_job_results;
 /* RPC_SESSION_OPEN: start a command or a port forward in a running job. */
 rpc_handler rpc_handle_session_open;
-/* RPC_JOB_CANCEL and RPC_JOB_REQUEUE. */
-rpc_handler rpc_handle_job_cancel, rpc_handle_job_requeue;
+/* RPC_JOB_CANCEL, RPC_JOB_REQUEUE and RPC_JOB_SET. */
+rpc_handler rpc_handle_job_cancel, rpc_handle_job_requeue, rpc_handle_job_set;
 /* RPC_JOB_ACTION: every action except cancel. */
 rpc_handler rpc_handle_job_action;
 /* RPC_PLAN: where a job would run if it were next in the queue. */

@@ -1,5 +1,5 @@
 /* Request handlers for operator actions on a job: cancel, stop, abort, resume, retry, skip,
- * archive and requeue. */
+ * archive, requeue and set. */
 #include "sched/director/rpc/job_actions.h"
 
 #include <stdio.h>
@@ -22,6 +22,7 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/job/gang.h"
+#include "sched/job/launch.h"
 
 #define ERROR_ACTION_NEEDS_UPGRADE                                                                 \
 	"some nodes run a version that does not support this action; upgrade them, then try again"
@@ -359,6 +360,99 @@ static void run_requeue(struct director *d, struct job_entry *entry,
 	commit_action(d, entry, &job, "requeue", reply);
 }
 
+/* --- Changing the priority or timeout --- */
+
+/* Why a new timeout would not take effect, or NULL. `job` has the old one. */
+static const char *check_timeout(const struct director *d, const struct job_entry *entry,
+				 const struct job *job, char text[REASON_TEXT_MAX])
+{
+	const struct job_spec *spec = &job->spec;
+
+	for (const struct job_entry *step = entry; step; step = step->next_step) {
+		if (!step->worker || job_spec_step(spec, step->step).timeout_ms > 0)
+			continue;
+		if (wait_reason_unreachable(d, entry, text))
+			return text;
+		if (!(step->worker->capabilities & EXEC_CAP_SET_TIMEOUT))
+			return "the job runs under an older agent or keeper, which cannot change "
+			       "its timeout";
+		if (worker_command_has_warning(spec))
+			return "cannot change the timeout of a running job that has --warn-before "
+			       "or sbatch's --signal, because the warning cannot be moved";
+		if (spec->timeout_ms > 0 && step->started_us > 0 && d->wall_us > step->started_us &&
+		    (d->wall_us - step->started_us) / 1000 >= spec->timeout_ms)
+			return "the job has reached its timeout, and is being stopped";
+	}
+	for (uint32_t i = job->step; i < job_spec_step_count(spec); i++)
+		if (job_spec_step(spec, i).timeout_ms == 0)
+			return NULL;
+	return "each remaining step of the job has its own timeout, which cannot be changed";
+}
+
+static const char *check_set(const struct director *d, const struct job_entry *entry,
+			     const struct job *job, const struct job_spec *changed,
+			     char text[REASON_TEXT_MAX])
+{
+	const struct array_state *elements = job_index_as_array(&d->jobs, entry);
+	const char *reason = job_action_check(JOB_ACTION_STOP, job->state);
+
+	if (reason && reason[0])
+		return reason; /* it has ended, or is ending */
+	if (elements && (job->progress.cancelled ||
+			 arrays_count_elements(d, entry, job).waiting == elements->to_retry.count))
+		return "the array has no new elements left to start; name one element as ID.INDEX";
+	if (changed->timeout_ms == job->spec.timeout_ms)
+		return NULL;
+	reason = check_timeout(d, entry, job, text);
+	return reason ? reason : launch_check_spec(changed);
+}
+
+static void run_set(struct director *d, struct job_entry *entry, const struct job_set_request *args,
+		    const struct reply_target *reply, struct outbox *outbox)
+{
+	char text[REASON_TEXT_MAX];
+	struct job job;
+
+	if (!authorize_read_own_job(d, entry, &job, reply, outbox))
+		return;
+	if (refuse_while_awaited(d, entry, reply, outbox))
+		return;
+	const uint64_t old_ms = job.spec.timeout_ms;
+	const bool extends =
+		job_state_is_assigned(job.state) && old_ms > 0 && args->timeout_ms > old_ms;
+	struct job changed = job;
+
+	changed.spec.priority = args->has_priority ? args->priority : job.spec.priority;
+	changed.spec.timeout_ms = args->timeout_ms ? args->timeout_ms : old_ms;
+	const char *reason = check_set(d, entry, &job, &changed.spec, text);
+
+	if (reason) {
+		reply_conflict(d, reply, reason, outbox);
+		return;
+	}
+	struct job_spec copy = changed.spec; /* the check may add a default timeout */
+
+	reason = limit_checks_spec(d, OWNER_OF(d->map, &job), &copy, text);
+	if (!reason && extends)
+		reason = authorize_job_extension(&reply->caller);
+	if (reason) {
+		reply_refuse(d, reply, EXIT_DENIED, reason, outbox);
+		return;
+	}
+	struct pending_batch *batch = txn_stage_job(d, entry, &changed);
+
+	pending_batch_on_commit(
+		batch, &(struct commit_action){.kind = ON_COMMIT_SET_TIMEOUT, .subject = job.id});
+	reply_ok_on_commit(batch, reply);
+	audit_if_not_owner(d, batch, &job, "set", reply);
+	if (extends) {
+		snprintf(text, sizeof(text), "%s from %s to %s", id_text(job.id).s,
+			 limit_text(LIMIT_UNIT_MS, old_ms).s,
+			 limit_text(LIMIT_UNIT_MS, args->timeout_ms).s);
+		txn_audit(d, batch, reply, "job extend", text);
+	}
+}
+
 /* --- What a caller can do --- */
 
 static bool is_possible(const struct director *d, const struct job_entry *entry,
@@ -407,10 +501,23 @@ static void run_deferred(struct director *d, struct job_entry *entry,
 {
 	if (args->requeue)
 		run_requeue(d, entry, reply, outbox);
+	else if (args->set.prefix[0])
+		run_set(d, entry, &args->set, reply, outbox);
 	else if (args->action == JOB_ACTION_CANCEL)
 		run_cancel(d, entry, reply, outbox);
 	else
 		run_action(d, entry, args, reply, outbox);
+}
+
+/* `entry` is NULL if the lookup has failed and responded. */
+static void run_or_defer(struct director *d, struct job_entry *entry,
+			 const struct job_action_request *args, const struct reply_target *reply,
+			 struct outbox *outbox)
+{
+	if (entry && job_entry_is_committed(entry))
+		run_deferred(d, entry, args, reply, outbox);
+	else if (entry)
+		deferred_actions_add(d, entry, args, reply, outbox);
 }
 
 /* For the methods whose only argument is the job. */
@@ -426,10 +533,7 @@ static void handle_job_request(struct director *d, const struct rpc_request *req
 		return;
 	}
 	entry = job_lookup(d, prefix, reply, outbox);
-	if (entry && job_entry_is_committed(entry))
-		run_deferred(d, entry, args, reply, outbox);
-	else if (entry)
-		deferred_actions_add(d, entry, args, reply, outbox);
+	run_or_defer(d, entry, args, reply, outbox);
 }
 
 void rpc_handle_job_cancel(struct director *d, const struct rpc_request *request,
@@ -452,8 +556,7 @@ void rpc_handle_job_requeue(struct director *d, const struct rpc_request *reques
 void rpc_handle_job_action(struct director *d, const struct rpc_request *request,
 			   const struct reply_target *reply, struct outbox *outbox)
 {
-	struct job_action_request args;
-	struct job_entry *entry;
+	struct job_action_request args = {0};
 
 	if (job_action_request_decode(request->arguments, &args) != OK ||
 	    args.action == JOB_ACTION_CANCEL) {
@@ -464,11 +567,23 @@ void rpc_handle_job_action(struct director *d, const struct rpc_request *request
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE, outbox);
 		return;
 	}
-	entry = job_lookup(d, args.prefix, reply, outbox);
-	if (entry && job_entry_is_committed(entry))
-		run_action(d, entry, &args, reply, outbox);
-	else if (entry)
-		deferred_actions_add(d, entry, &args, reply, outbox);
+	run_or_defer(d, job_lookup(d, args.prefix, reply, outbox), &args, reply, outbox);
+}
+
+void rpc_handle_job_set(struct director *d, const struct rpc_request *request,
+			const struct reply_target *reply, struct outbox *outbox)
+{
+	struct job_action_request args = {0};
+
+	if (job_set_request_decode(request->arguments, &args.set) != OK)
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	else if (!args.set.has_priority && args.set.timeout_ms == 0)
+		reply_refuse(d, reply, EXIT_USAGE, "specify a priority or a timeout", outbox);
+	else if (!schema_upgrade_reached(d, SCHEMA_PLANNING))
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE, outbox);
+	else
+		run_or_defer(d, job_lookup(d, args.set.prefix, reply, outbox), &args, reply,
+			     outbox);
 }
 
 void rpc_job_actions_run_deferred(struct director *d, struct outbox *outbox)

@@ -25,6 +25,11 @@ const char *authorize_change(const struct principal *caller, struct owner owner)
 	return NULL;
 }
 
+const char *authorize_job_extension(const struct principal *caller)
+{
+	return is_root_or_admin(caller) ? NULL : "only root and admins may extend a running job";
+}
+
 const char *authorize_backup(const struct principal *caller, uint32_t own_uid)
 {
 	if (!is_root_or_admin(caller) && !(principal_is_local(caller) && caller->uid == own_uid))

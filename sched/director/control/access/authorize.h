@@ -13,6 +13,7 @@
  *   - submit jobs, to any group, and with any priority that the owner's limits allow;
  *   - list, inspect and wait for any job, which reveals its command and the end of its output;
  *   - cancel, stop, abort, resume, retry, skip or archive any job, including root's;
+ *   - change any job's priority or timeout, short of extending a running one;
  *   - create services and calendar entries under unused names, and read those of other users;
  *   - run or schedule any service, including one in which root has set `user`;
  *   - set or remove worker groups;
@@ -38,6 +39,9 @@ const char *authorize_job_spec(const struct job_spec *spec, uint32_t author_uid)
 
 /* Only its owner, root and admins may change or remove an existing service or calendar entry. */
 const char *authorize_change(const struct principal *caller, struct owner owner);
+
+/* Other jobs are planned around a running job's timeout, so only root and admins may extend it. */
+const char *authorize_job_extension(const struct principal *caller);
 
 /* A backup holds every job's secrets. Only admins, root and the user that the director runs as may
  * take one; the last two can read the store's files anyway. */

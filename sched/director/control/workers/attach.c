@@ -89,6 +89,8 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 			worker_command_cancel(d, entry, outbox);
 		else if (worker_admin_drain_expired(d, worker) && item->state != HELD_ENDED)
 			worker_command_drain(d, entry, outbox);
+		else if (item->state != HELD_ENDED)
+			worker_command_set_timeout(d, entry, outbox);
 	} else if (!attach->complete && (!rebooted || same_agent)) {
 		return; /* absence from an incomplete inventory proves nothing */
 	} else if (from_earlier_boot) {
@@ -98,6 +100,7 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 		 * director's assignment arrived. Repeat the command that fits the job's state,
 		 * with the same attempt number; the worker answers correctly in both cases. */
 		worker_command_start(d, entry, outbox);
+		worker_command_set_timeout(d, entry, outbox);
 		worker_command_cancel(d, entry, outbox);
 	} else {
 		snprintf(reason, sizeof(reason), "the attempt was lost on its worker%s%.80s",
@@ -283,6 +286,8 @@ void attach_handle_request(struct director *d, const struct event *event, struct
 		attach.capabilities &= ~(uint32_t)EXEC_CAP_LEASE_TERMS;
 	if (attach.schema_version < SCHEMA_SUPERVISION)
 		attach.capabilities &= ~(uint32_t)EXEC_CAP_SUPERVISION;
+	if (attach.schema_version < SCHEMA_PLANNING)
+		attach.capabilities &= ~(uint32_t)EXEC_CAP_SET_TIMEOUT;
 	resized = !resources_equal(&worker->capacity, &attach.capacity);
 	worker_table_set_capacity(&d->workers, worker, &attach.capacity);
 	if (!worker->attached || worker->capabilities != attach.capabilities)

@@ -180,6 +180,36 @@ bool worker_command_session(struct director *d, const struct job_entry *entry,
 	return true;
 }
 
+void worker_command_set_timeout(struct director *d, const struct job_entry *entry,
+				struct outbox *outbox)
+{
+	const struct worker_entry *worker = entry->worker;
+	struct job job;
+
+	if (!worker || !worker->accepted || !(worker->capabilities & EXEC_CAP_SET_TIMEOUT))
+		return;
+	if (!schema_upgrade_reached(d, SCHEMA_PLANNING) || txn_read_job(d, entry, &job) != OK)
+		return;
+	if (job.spec.timeout_ms == 0 || job_spec_step(&job.spec, job.step).timeout_ms > 0)
+		return;
+	const struct timeout_change change = {d->fence, job_attempt(&job), job.spec.timeout_ms};
+
+	buffer_clear(&d->scratch.body);
+	enum err err = timeout_change_encode(&change, &d->scratch.body);
+	must(err == OK);
+	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_TIMEOUT, 0,
+		     buffer_bytes(&d->scratch.body));
+}
+
+bool worker_command_has_warning(const struct job_spec *spec)
+{
+	const struct bytes command = job_spec_step(spec, 0).command, option = BYTES("--signal=");
+
+	return spec->warn_before_ms > 0 ||
+	       (is_slurm_job(command) &&
+		memmem(command.data, command.len, option.data, option.len));
+}
+
 void worker_command_kill(struct director *d, const struct worker_entry *worker,
 			 struct attempt attempt, bool force, const char *reason,
 			 struct outbox *outbox)

@@ -24,6 +24,12 @@ bool worker_command_session(struct director *d, const struct job_entry *entry,
 			    const struct job *job, const struct session_open_request *request,
 			    struct outbox *outbox);
 
+/* Send the job's committed timeout, if it applies to the entry's attempt. */
+void worker_command_set_timeout(struct director *d, const struct job_entry *entry,
+				struct outbox *outbox);
+/* Whether an attempt has a timer of its own for a warning, which a new timeout would not move. */
+bool worker_command_has_warning(const struct job_spec *spec);
+
 /* End an attempt. With `force` the worker sends SIGKILL at once. */
 void worker_command_kill(struct director *d, const struct worker_entry *worker,
 			 struct attempt attempt, bool force, const char *reason,
