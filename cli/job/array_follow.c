@@ -76,12 +76,18 @@ static int fetch_range(struct client *c, struct id array, struct buffer *storage
 		return EXIT_ERROR;
 	const struct bytes indexes =
 		column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_INDEXES]).text;
+	const struct listing_cell next =
+		column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_NEXT]);
 
 	*unstarted =
 		(uint32_t)column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_WAITING]).number;
 	table_fini(&table);
-	return indexes.len == 0 || job_array_parse_list(indexes, storage, out) ? EXIT_ERROR
-									       : EXIT_OK;
+	if (indexes.len == 0 || job_array_parse_list(indexes, storage, out))
+		return EXIT_ERROR;
+	/* Include the cancelled elements among the waiting ones. */
+	if (*unstarted > 0 && next.kind != CELL_NIL && next.number <= out->last)
+		*unstarted = job_array_count(out) - job_array_position(out, (uint32_t)next.number);
+	return EXIT_OK;
 }
 
 static int follow_element(struct client *c, const struct follow_options *options,

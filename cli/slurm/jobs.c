@@ -293,33 +293,50 @@ static struct job_array read_indexes(struct row row, const struct slurm_job *arr
 	return range;
 }
 
-/* The indexes from `first` on. */
-static const char *folded_text(const struct job_array *range, uint32_t first)
+static void fold_indexes(struct words *parts, const struct job_array *range, uint32_t first,
+			 uint32_t last)
+{
+	if (first == last ||
+	    (range->step > 1 && (last - first) / range->step < LISTED_INDEXES_MAX)) {
+		for (uint32_t index = first; index <= last; index += range->step)
+			words_add(parts, slurm_decimal(index));
+		return;
+	}
+	if (range->runs.len == 0)
+		words_add(parts, slurm_printf(range->step > 1 ? "%u-%u:%u" : "%u-%u", first, last,
+					      range->step));
+	for (size_t offset = 0; offset < range->runs.len; offset += ARRAY_RUN_SIZE) {
+		const uint32_t low = MAX(first, get_u32(range->runs.data + offset)),
+			       high = MIN(last, get_u32(range->runs.data + offset + 4));
+
+		if (low <= high)
+			words_add(parts, low < high ? slurm_printf("%u-%u", low, high)
+						    : slurm_decimal(low));
+	}
+}
+
+/* The indexes from `first` on that are not cancelled. */
+static const char *folded_text(const struct job_array *range, const struct job_array *cancelled,
+			       uint32_t first)
 {
 	struct words parts = {0};
 
-	if (range->step > 1 && (range->last - first) / range->step < LISTED_INDEXES_MAX)
-		for (uint32_t index = first; index <= range->last; index += range->step)
-			words_add(&parts, slurm_decimal(index));
-	else if (range->runs.len == 0)
-		words_add(&parts, slurm_printf(range->step > 1 ? "%u-%u:%u" : "%u-%u", first,
-					       range->last, range->step));
-	for (size_t offset = 0; offset < range->runs.len; offset += ARRAY_RUN_SIZE) {
-		const uint32_t low = MAX(first, get_u32(range->runs.data + offset)),
-			       high = get_u32(range->runs.data + offset + 4);
-
-		if (low <= high)
-			words_add(&parts, low < high ? slurm_printf("%u-%u", low, high)
-						     : slurm_decimal(low));
+	for (uint32_t gap = cancelled->first; gap <= cancelled->last;
+	     gap = job_array_next(cancelled, gap)) {
+		if (gap > first)
+			fold_indexes(&parts, range, first, gap - range->step);
+		first = MAX(first, job_array_next(range, gap));
 	}
-	return slurm_printf("%s%s",
-			    first == range->last ? slurm_decimal(first) : words_join(&parts, ","),
+	if (first <= range->last)
+		fold_indexes(&parts, range, first, range->last);
+	return slurm_printf("%s%s", words_join(&parts, ","),
 			    range->max_parallel ? slurm_printf("%%%u", range->max_parallel) : "");
 }
 
-/* Elements start in order, so these are the last ones. */
+/* Elements start in order, so these are the last ones, without those that were cancelled early. */
 static void add_unstarted(struct slurm_jobs *jobs, struct slurm_job rest,
-			  const struct job_array *range, uint32_t first, const uint32_t *only)
+			  const struct job_array *range, const struct job_array *cancelled,
+			  uint32_t first, const uint32_t *only)
 {
 	rest.is_unstarted = true;
 	rest.state = rest.state >= SLURM_COMPLETING ? SLURM_CANCELLED : SLURM_PENDING;
@@ -330,7 +347,7 @@ static void add_unstarted(struct slurm_jobs *jobs, struct slurm_job rest,
 		return;
 	if (!only && !jobs->unfolds) {
 		rest.is_folded = true;
-		rest.indexes = folded_text(range, first);
+		rest.indexes = folded_text(range, cancelled, first);
 		add_if_wanted(jobs, &rest);
 		return;
 	}
@@ -341,7 +358,8 @@ static void add_unstarted(struct slurm_jobs *jobs, struct slurm_job rest,
 	     index = job_array_next(range, index)) {
 		rest.number = rest.array_number + 1 + job_array_position(range, index);
 		rest.indexes = slurm_decimal(index);
-		add_if_wanted(jobs, &rest);
+		if (!job_array_contains(cancelled, index))
+			add_if_wanted(jobs, &rest);
 	}
 }
 
@@ -362,12 +380,16 @@ static void add_array(struct slurm_jobs *jobs, struct row row, struct slurm_job 
 				 number(row, JOB_COLUMN_ARRAY_SUCCEEDED) +
 				 number(row, JOB_COLUMN_ARRAY_FAILED);
 	struct pages pages = {.method = RPC_JOBS, .query.since_us = array.submitted_us};
-	struct buffer storage = {0};
+	struct buffer storage = {0}, cancelled_storage = {0};
+	struct job_array cancelled = {.first = 1, .last = 0, .step = 1}; /* none */
+	struct words never_ran = {0};
 	const struct job_array range = read_indexes(row, &array, &storage);
 	struct table elements;
 	uint32_t first;
 
-	if (!job_array_at(&range, (uint32_t)started, &first))
+	if (column_read(row.table, row.index, &job_columns[JOB_COLUMN_ARRAY_NEXT]).kind != CELL_NIL)
+		first = (uint32_t)number(row, JOB_COLUMN_ARRAY_NEXT);
+	else if (!job_array_at(&range, (uint32_t)started, &first))
 		first = UINT32_MAX;
 	id_format(array.id, pages.query.array);
 	pages.arguments =
@@ -377,16 +399,24 @@ static void add_array(struct slurm_jobs *jobs, struct row row, struct slurm_job 
 	     element.index++) {
 		const uint32_t index = (uint32_t)number(element, JOB_COLUMN_ARRAY_INDEX);
 
-		first = MAX(first, job_array_next(&range, index));
+		if (number(element, JOB_COLUMN_ATTEMPT) == 0)
+			words_add(&never_ran, slurm_decimal(index));
+		else
+			first = MAX(first, job_array_next(&range, index));
 		if (!only || index == *only)
 			add_element(jobs, element, array.number);
 	}
 	table_fini(&elements);
+	(void)job_array_parse_list(bytes_str(words_join(&never_ran, ",")), &cancelled_storage,
+				   &cancelled);
+	while (job_array_contains(&cancelled, first))
+		first = job_array_next(&range, first);
 	array.array_number = array.number;
 	jobs->last_array = array.number;
 	jobs->first_unstarted = first;
 	if (first <= range.last)
-		add_unstarted(jobs, array, &range, first, only);
+		add_unstarted(jobs, array, &range, &cancelled, first, only);
+	buffer_fini(&cancelled_storage);
 	buffer_fini(&storage);
 }
 

@@ -96,32 +96,47 @@ static int send_signal(const struct slurm_options *options, const struct slurm_j
 	return code != EXIT_OK;
 }
 
-static int cancel(const char *reference, bool is_element)
+static int cancel(const char *reference, enum job_action action)
 {
-	const enum job_action action = is_element ? JOB_ACTION_ABORT : JOB_ACTION_CANCEL;
 	const struct rpc_response response =
 		slurm_try(job_action_method(action),
 			  ARGUMENTS(job_action_encode, action, reference), SLURM_RETRY_MS);
+	/* An older director does not find an element that has not started, and would run it. */
+	const bool is_missed = strchr(reference, '.') && response.kind == RPC_ERROR_NOT_FOUND;
 
-	if (response.code == EXIT_OK || job_action_was_needless(action, &response))
+	if (response.code == EXIT_OK || (job_action_was_needless(action, &response) && !is_missed))
 		return 0;
 	if (client_is_retryable(response.code))
 		slurm_exit_after(&response);
 	return slurm_fail("cannot cancel job %s: %s", reference + 1, slurm_copy(response.error));
 }
 
-/* Elements that have not started can only be cancelled with their array, so all of its active rows
- * must be selected. They are `count` rows from `rows`. */
+static int cancel_elements(const struct slurm_job *row)
+{
+	struct job_array indexes = {0};
+	struct buffer storage = {0};
+	int code = 0;
+
+	if (!row->is_unstarted)
+		return cancel(slurm_printf("n%u", row->number), JOB_ACTION_ABORT);
+	if (job_array_parse_list(bytes_str(row->indexes), &storage, &indexes))
+		code = slurm_fail("job %u has too many elements to cancel them one by one",
+				  row->array_number);
+	for (uint32_t i = indexes.first; code == 0 && i <= indexes.last;
+	     i = job_array_next(&indexes, i))
+		code = cancel(slurm_printf("n%u.%u", row->array_number, i), JOB_ACTION_CANCEL);
+	buffer_fini(&storage);
+	return code;
+}
+
+/* Cancel `count` rows from `rows`, or their array if it has no other active ones. */
 static int cancel_array(struct slurm_job *const *rows, uint32_t count)
 {
 	struct slurm_jobs active = {.states = SLURM_ACTIVE_STATES, .unfolds = true};
-	uint32_t selected = 0;
 	int code = 0;
 
-	for (uint32_t i = 0; i < count; i++) {
-		selected += rows[i]->is_unstarted;
+	for (uint32_t i = 0; i < count; i++)
 		active.unfolds = active.unfolds && !rows[i]->is_folded;
-	}
 	(void)slurm_jobs_add(&active, slurm_decimal(rows[0]->array_number));
 	bool is_whole = true;
 
@@ -134,14 +149,11 @@ static int cancel_array(struct slurm_job *const *rows, uint32_t count)
 		is_whole = j < count && rows[j]->number == number;
 	}
 	if (is_whole)
-		return cancel(slurm_printf("n%u", rows[0]->array_number), false);
-	for (uint32_t i = 0; i < count; i++)
-		if (!rows[i]->is_unstarted)
-			code |= cancel(slurm_printf("n%u", rows[i]->number), true);
-	return selected == 0 ? code
-			     : slurm_fail("elements of job %u that have not started can only be "
-					  "cancelled with the whole array",
-					  rows[0]->array_number);
+		return cancel(slurm_printf("n%u", rows[0]->array_number), JOB_ACTION_CANCEL);
+	/* The waiting ones come first, or they would start in the place of the others. */
+	for (uint32_t i = count; i-- > 0;)
+		code |= cancel_elements(rows[i]);
+	return code;
 }
 
 static int cancel_all(const struct slurm_jobs *jobs, const struct words *ids)
@@ -161,7 +173,7 @@ static int cancel_all(const struct slurm_jobs *jobs, const struct words *ids)
 			code |= cancel_array(jobs->items + i, count);
 		else
 			code |= cancel(slurm_printf("n%u", array ? array : jobs->items[i]->number),
-				       false);
+				       JOB_ACTION_CANCEL);
 	}
 	return code;
 }

@@ -169,6 +169,10 @@ static void roll_back(struct director *d, struct pending_batch *batch, struct ou
 
 		if (!entry || entry->pending_token != batch->token)
 			continue;
+		struct array_state *array = job_index_parent_array(&d->jobs, entry);
+
+		if (array) /* it may have passed over an element whose cancellation has now failed */
+			array->next_index = array->progress.next_index;
 		admission_drop_pending(d, entry->id);
 		txn_reload_job(d, entry->id);
 	}

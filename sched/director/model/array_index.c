@@ -6,6 +6,7 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
+#include "sched/director/model/job_index.h"
 
 /* The specs of one large array's running elements, which admission does not count. */
 #define ACTIVE_SPEC_BYTES_MAX (STATE_MAX / 4)
@@ -218,13 +219,25 @@ void array_state_update(struct array_index *index, struct array_state *array, co
 		array->next_index = array->progress.next_index;
 }
 
+uint32_t array_state_count_cancelled_early(const struct array_state *array)
+{
+	const struct job_entry *entry;
+	uint32_t count = 0;
+
+	TAILQ_FOREACH (entry, &array->ended[ELEMENT_FAILED].entries, link)
+		count += entry->state == JOB_CANCELLED && entry->attempt == 0;
+	return count;
+}
+
 /* Elements that have left the history are never retried, so they count only before a retry. */
 bool array_state_has_failed(const struct array_state *array)
 {
 	const uint32_t pruned = array->progress.retried_us == 0 ? array->progress.failed : 0;
+	const uint32_t failed = array->ended[ELEMENT_FAILED].count + pruned;
 
-	return array->max_failures > 0 &&
-	       array->ended[ELEMENT_FAILED].count + pruned >= array->max_failures;
+	if (array->max_failures == 0 || failed < array->max_failures)
+		return false;
+	return failed - array_state_count_cancelled_early(array) >= array->max_failures;
 }
 
 bool array_state_can_start(const struct array_state *array)

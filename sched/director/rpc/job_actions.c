@@ -26,6 +26,8 @@
 
 #define ERROR_ACTION_NEEDS_UPGRADE                                                                 \
 	"some nodes run a version that does not support this action; upgrade them, then try again"
+/* For each array. The history cannot drop their records until the array has ended. */
+#define EARLY_CANCELS_MAX 1000u
 
 static void audit_if_not_owner(struct director *d, struct pending_batch *batch,
 			       const struct job *job, const char *action,
@@ -134,6 +136,37 @@ static void run_cancel(struct director *d, struct job_entry *entry,
 	if (!already_cancelling)
 		steps_cancel_job(d, &job, reason);
 	commit_action(d, entry, &job, "cancel", reply);
+}
+
+static void cancel_unstarted(struct director *d, struct job_entry *entry, uint32_t index,
+			     const struct reply_target *reply, struct outbox *outbox)
+{
+	struct array_state *elements = job_index_as_array(&d->jobs, entry);
+	char reason[JOB_REASON_MAX];
+	struct job array;
+
+	if (!authorize_read_own_job(d, entry, &array, reply, outbox))
+		return;
+	if (entry->ended) {
+		reply_conflict(d, reply, "the array has already ended", outbox);
+	} else if (!schema_upgrade_reached(d, SCHEMA_PLANNING)) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE, outbox);
+	} else if (array_state_count_cancelled_early(elements) >= EARLY_CANCELS_MAX ||
+		   d->jobs.arrays.history[ELEMENT_FAILED].spec_bytes > d->config.state_max / 4) {
+		reply_refuse(d, reply, EXIT_ERROR,
+			     "too many elements are cancelled in advance; stop or cancel the whole "
+			     "array",
+			     outbox);
+	} else {
+		snprintf(reason, sizeof(reason), "cancelled by %s",
+			 principal_text(reply->caller.uid, reply->caller.name).s);
+		struct pending_batch *batch =
+			arrays_cancel_element(d, elements, &array, index, reason);
+
+		reply_ok_on_commit(batch, reply);
+		array.id = job_array_element_id(array.id, index); /* the log names the element */
+		audit_if_not_owner(d, batch, &array, "cancel", reply);
+	}
 }
 
 /* --- Other actions. Functions that return a string return NULL or an error message. --- */
@@ -526,14 +559,18 @@ static void handle_job_request(struct director *d, const struct rpc_request *req
 			       const struct reply_target *reply, struct outbox *outbox)
 {
 	char prefix[JOB_REF_LEN + 1];
+	uint32_t unstarted = NO_ELEMENT;
 	struct job_entry *entry;
 
 	if (job_request_decode(request->arguments, prefix) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}
-	entry = job_lookup(d, prefix, reply, outbox);
-	run_or_defer(d, entry, args, reply, outbox);
+	entry = job_lookup_or_array(d, prefix, args->requeue ? NULL : &unstarted, reply, outbox);
+	if (unstarted != NO_ELEMENT)
+		cancel_unstarted(d, entry, unstarted, reply, outbox);
+	else
+		run_or_defer(d, entry, args, reply, outbox);
 }
 
 void rpc_handle_job_cancel(struct director *d, const struct rpc_request *request,

@@ -138,6 +138,7 @@ enum job_state job_rows_state(const struct director *d, const struct job_entry *
 	if (!job_state_is_ended(job->state) && job->progress.cancelled)
 		return JOB_CANCELLING;
 	counts = arrays_count_elements(d, entry, job);
+	counts.total -= array_state_count_cancelled_early(job_index_as_array(&d->jobs, entry));
 	return job->state == JOB_QUEUED && counts.waiting < counts.total ? JOB_EXECUTING
 									 : job->state;
 }
@@ -518,6 +519,10 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 					   owner_allows(OWNER_OF(row->d->map, job), row->caller));
 	case JOB_COLUMN_ACTIONS:
 		return job_actions_cell(scratch, row->d, row->entry, job, row->caller);
+	case JOB_COLUMN_ARRAY_NEXT: /* from there on, an element without a record has not started */
+		if (!job_is_array(job))
+			return cell_nil();
+		return cell_number(job_index_as_array(&row->d->jobs, row->entry)->next_index);
 	case JOB_COLUMN_GANG_NODES:
 		return cell_if(job_spec_is_gang(spec), cell_number(spec->nodes ? spec->nodes : 1));
 	case JOB_COLUMN_TASK_CPU:

@@ -73,9 +73,10 @@ static struct pending_batch *retry_element(struct director *d, struct array_stat
 	return start_or_queue(d, elements, entry, place, &job);
 }
 
+/* With a `cancel_reason`, the element needs no place. */
 static struct pending_batch *create_element(struct director *d, struct array_state *elements,
 					    const struct job *array, uint32_t index,
-					    struct element_place place)
+					    struct element_place place, const char *cancel_reason)
 {
 	struct job job = {.id = job_array_element_id(array->id, index),
 			  .uid = array->uid,
@@ -98,13 +99,16 @@ static struct pending_batch *create_element(struct director *d, struct array_sta
 	job.spec.array = (struct job_array){0};
 	job.spec.lines = (struct job_lines){0};
 	job.spec.not_before_us = 0;
+	job.spec.dependencies = (struct bytes){0};
 	job.spec.keep = false;
 	job.spec.max_failures = 0;
 	job.state = JOB_QUEUED;
 	struct job_entry *entry = job_index_update(&d->jobs, &job);
 
-	if (lacks_line) {
-		job_cancel(&job, "its line is missing from the cluster state", txn_stamp(d));
+	if (lacks_line)
+		cancel_reason = "its line is missing from the cluster state";
+	if (cancel_reason) {
+		job_cancel(&job, cancel_reason, txn_stamp(d));
 		batch = txn_stage_job(d, entry, &job);
 	} else {
 		batch = start_or_queue(d, elements, entry, place, &job);
@@ -124,11 +128,18 @@ struct pending_batch *arrays_start_element(struct director *d, struct job_entry 
 	if (elements->to_retry.count > 0)
 		batch = retry_element(d, elements, place);
 	else if (job_index_next_element(&d->jobs, elements, &index))
-		batch = create_element(d, elements, array, index, place);
+		batch = create_element(d, elements, array, index, place, NULL);
 	job_index_requeue_array(&d->jobs, elements, txn_stamp(d));
 	if (!batch)
 		array_index_mark_dirty(&d->jobs.arrays, elements);
 	return batch;
+}
+
+struct pending_batch *arrays_cancel_element(struct director *d, struct array_state *elements,
+					    const struct job *array, uint32_t index,
+					    const char *reason)
+{
+	return create_element(d, elements, array, index, (struct element_place){0}, reason);
 }
 
 /* --- The array as a whole --- */
@@ -248,10 +259,18 @@ static uint32_t first_uncommitted_index(const struct director *d,
 	return next;
 }
 
-/* Prune up to `max` of the oldest elements with this outcome. Only indexes below next_index
- * qualify; any other would start again once its record was gone. Returns NULL if none do. */
+/* Without its record, an element from next_index on would start again, and one that was cancelled
+ * early would count as started and failed. */
+static bool needs_record(const struct job *array, const struct job *element)
+{
+	if (element->array_index >= array->progress.next_index)
+		return true;
+	return element->attempt == 0 && !job_state_is_ended(array->state);
+}
+
+/* Prune up to `max` of the oldest elements with this outcome. Returns NULL if none can go. */
 static struct pending_batch *prune_elements(struct director *d, struct array_state *elements,
-					    enum element_outcome kind, uint32_t max)
+					    enum element_outcome kind, uint32_t max, bool is_purge)
 {
 	struct job_entry *pruned[PRUNE_BATCH_MAX];
 	struct pending_batch *batch;
@@ -265,10 +284,12 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 	for (struct job_entry *entry = job_list_first(&elements->ended[kind]); entry && count < max;
 	     entry = job_list_next(entry))
 		if (job_entry_is_committed(entry) && txn_read_job(d, entry, &job) == OK &&
-		    job.array_index < array.progress.next_index && !inputs_retain_job(d, entry))
+		    (is_purge || !needs_record(&array, &job)) && !inputs_retain_job(d, entry))
 			pruned[count++] = entry;
 	if (count == 0)
 		return NULL;
+	if (is_purge && array_state_count_cancelled_early(elements) > 0)
+		array.progress.cancelled = true; /* or a last-minute retry would run them */
 	*(kind == ELEMENT_SUCCEEDED ? &array.progress.succeeded : &array.progress.failed) += count;
 	batch = txn_stage_job(d, elements->entry, &array);
 	elements->prune_token = batch->token;
@@ -321,7 +342,7 @@ static struct pending_batch *sweep_elements(struct director *d, const struct arr
 
 		if (count > 0 && (kind == ELEMENT_FAILED ||
 				  !dependency_index_has_dependents(&d->jobs.inputs, elements->job)))
-			batch = prune_elements(d, elements, kind, count);
+			batch = prune_elements(d, elements, kind, count, false);
 	}
 	return batch;
 }
@@ -351,7 +372,7 @@ bool arrays_purge_elements(struct director *d, struct job_entry *entry, uint64_t
 	for (enum element_outcome kind = ELEMENT_SUCCEEDED; kind < ELEMENT_OUTCOME_COUNT && !batch;
 	     kind++)
 		if (elements->ended[kind].count > 0)
-			batch = prune_elements(d, elements, kind, PRUNE_BATCH_MAX);
+			batch = prune_elements(d, elements, kind, PRUNE_BATCH_MAX, true);
 	*token = batch ? batch->token : *token;
 	return false;
 }

@@ -4,7 +4,9 @@
  * assigns its next element; the array's own record does not change. An element has started
  * exactly if its record exists or its index is below the array's next_index, so it starts once
  * even across failovers. Pruning deletes the records of ended elements and adds them to the
- * array's counters in the same batch. */
+ * array's counters in the same batch.
+ *
+ * An element that is cancelled before its turn gets its record then, and so is passed over. */
 #ifndef SCHED_DIRECTOR_CONTROL_JOBS_ARRAYS_H
 #define SCHED_DIRECTOR_CONTROL_JOBS_ARRAYS_H
 
@@ -42,6 +44,11 @@ struct element_place {
 /* Start the array's next element, retries first. Returns the batch, or NULL if none can start. */
 struct pending_batch *arrays_start_element(struct director *d, struct job_entry *entry,
 					   struct element_place place, const struct job *array);
+
+/* Create the element as cancelled. It must not have started. */
+struct pending_batch *arrays_cancel_element(struct director *d, struct array_state *elements,
+					    const struct job *array, uint32_t index,
+					    const char *reason);
 
 /* Count elements by state, including pruned ones. `entry` must be an array. */
 struct array_counts arrays_count_elements(const struct director *d, const struct job_entry *entry,

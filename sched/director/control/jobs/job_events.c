@@ -69,13 +69,25 @@ static bool is_requeued(const struct director *d, const struct job_entry *entry,
 	return entry->state == JOB_ABORTING || last_attempt_was_interrupted(job);
 }
 
+/* The array's first index that was not cancelled before its start. */
+static uint32_t first_to_run(const struct director *d, const struct array_state *array)
+{
+	for (uint32_t index = array->range.first;; index = job_array_next(&array->range, index)) {
+		const struct job_entry *entry =
+			job_index_find(&d->jobs, job_array_element_id(array->job, index));
+
+		if (!entry || !entry->ended || entry->attempt > 0)
+			return index;
+	}
+}
+
 static bool starts_array(const struct director *d, const struct job_entry *entry,
 			 const struct job *element)
 {
 	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
 
-	return array && array->entry && element->array_index == array->range.first &&
-	       entry->attempt == 0 && element->attempt > 0;
+	return array && array->entry && entry->attempt == 0 && element->attempt > 0 &&
+	       element->array_index == first_to_run(d, array);
 }
 
 static bool starts(const struct job_entry *entry, const struct job *job)
@@ -131,7 +143,7 @@ bool job_events_allow_preassign(const struct director *d, const struct job_entry
 		return true;
 	const struct array_state *array = job_index_as_array(&d->jobs, entry);
 
-	return array && array->next_index > array->range.first;
+	return array && array->next_index > first_to_run(d, array);
 }
 
 /* --- Describing --- */

@@ -96,7 +96,8 @@ static void refuse_no_job(struct director *d, const char *name, const struct rep
 
 /* Resolve ID.INDEX. An element can be found only while it has a record. */
 static struct job_entry *find_element(struct director *d, const char *name, const char *dot,
-				      const struct reply_target *reply, struct outbox *outbox)
+				      uint32_t *unstarted, const struct reply_target *reply,
+				      struct outbox *outbox)
 {
 	char array[JOB_REF_LEN + 1] = "", reason[REASON_TEXT_MAX] = "";
 	const struct array_state *elements;
@@ -118,9 +119,13 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 			 array, dot + 1, job_array_text(&elements->range).s);
 	} else {
 		entry = job_index_find(&d->jobs, job_array_element_id(elements->job, index));
-		if (entry && txn_read_job(d, entry, &job) == OK)
+		if (entry && (unstarted || txn_read_job(d, entry, &job) == OK))
 			return entry;
 		may_start = index >= elements->progress.next_index;
+		if (may_start && unstarted) {
+			*unstarted = index;
+			return elements->entry;
+		}
 		snprintf(reason, sizeof(reason), "element %s of array %.8s %s", dot + 1, array,
 			 may_start ? "has not started yet"
 				   : "has ended and is no longer in the job history");
@@ -133,7 +138,8 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 }
 
 static struct job_entry *find_by_number(struct director *d, const char *name, uint32_t number,
-					const struct reply_target *reply, struct outbox *outbox)
+					uint32_t *unstarted, const struct reply_target *reply,
+					struct outbox *outbox)
 {
 	const struct array_state *array = NULL;
 	char element[JOB_REF_LEN + 2];
@@ -151,7 +157,7 @@ static struct job_entry *find_by_number(struct director *d, const char *name, ui
 	}
 	if (array) {
 		snprintf(element, sizeof(element), "%s.%u", id_text(array->job).s, index);
-		return find_element(d, element, element + ID_TEXT_LEN, reply, outbox);
+		return find_element(d, element, element + ID_TEXT_LEN, unstarted, reply, outbox);
 	}
 	if (!entry)
 		refuse_no_job(d, name, reply, outbox);
@@ -160,6 +166,12 @@ static struct job_entry *find_by_number(struct director *d, const char *name, ui
 
 struct job_entry *job_lookup(struct director *d, const char *prefix,
 			     const struct reply_target *reply, struct outbox *outbox)
+{
+	return job_lookup_or_array(d, prefix, NULL, reply, outbox);
+}
+
+struct job_entry *job_lookup_or_array(struct director *d, const char *prefix, uint32_t *unstarted,
+				      const struct reply_target *reply, struct outbox *outbox)
 {
 	const char *dot = strchr(prefix, '.');
 	char reason[REASON_TEXT_MAX];
@@ -173,9 +185,9 @@ struct job_entry *job_lookup(struct director *d, const char *prefix,
 		return NULL;
 	}
 	if (dot)
-		return find_element(d, prefix, dot, reply, outbox);
+		return find_element(d, prefix, dot, unstarted, reply, outbox);
 	if (job_number_parse(prefix, &number))
-		return find_by_number(d, prefix, number, reply, outbox);
+		return find_by_number(d, prefix, number, unstarted, reply, outbox);
 	if (!parse_prefix(prefix, &lowest, &digits)) {
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_INVALID_REFERENCE, outbox);
 		return NULL;

@@ -18,4 +18,11 @@ struct director;
 struct job_entry *job_lookup(struct director *d, const char *prefix,
 			     const struct reply_target *reply, struct outbox *outbox);
 
+#define NO_ELEMENT UINT32_MAX
+
+/* The same, but for an element that has not started, return its array and set `unstarted` to its
+ * index. Otherwise that is left unchanged. With NULL, this is job_lookup(). */
+struct job_entry *job_lookup_or_array(struct director *d, const char *prefix, uint32_t *unstarted,
+				      const struct reply_target *reply, struct outbox *outbox);
+
 #endif
