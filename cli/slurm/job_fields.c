@@ -131,6 +131,8 @@ const char *job_field_text(const struct slurm_job *job, enum job_field field,
 			       : slurm_job_nodes(job);
 	case FIELD_NODES:
 		return nodes_text(job, style);
+	case FIELD_PLANNED_NODES:
+		return "(null)";
 	case FIELD_FIRST_NODE:
 		return first_node(job);
 	case FIELD_NODE_COUNT:
@@ -154,6 +156,8 @@ const char *job_field_text(const struct slurm_job *job, enum job_field field,
 	case FIELD_SUBMITTED:
 		return date_text(job->submitted_us, style);
 	case FIELD_STARTED:
+		if (job->state == SLURM_PENDING && style != STYLE_SACCT)
+			return date_text(job->expected_start_us, style);
 		return date_text(job->started_us, style);
 	case FIELD_ENDED:
 		if (!job->ended_us && job->started_us && job->limit_s && style != STYLE_SACCT)

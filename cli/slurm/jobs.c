@@ -155,6 +155,7 @@ static struct slurm_job read_job(struct row row)
 		.exit_code = (uint32_t)number(row, JOB_COLUMN_EXIT_CODE),
 		.submitted_us = number(row, JOB_COLUMN_SUBMITTED),
 		.started_us = number(row, JOB_COLUMN_STARTED),
+		.expected_start_us = number(row, JOB_COLUMN_EXPECTED_START),
 		.ended_us = number(row, JOB_COLUMN_ENDED)};
 	const char *cause = text(row, JOB_COLUMN_END_CAUSE);
 
@@ -358,6 +359,8 @@ static void add_unstarted(struct slurm_jobs *jobs, struct slurm_job rest,
 	     index = job_array_next(range, index)) {
 		rest.number = rest.array_number + 1 + job_array_position(range, index);
 		rest.indexes = slurm_decimal(index);
+		if (index != first)
+			rest.expected_start_us = 0; /* only the next element is planned */
 		if (!job_array_contains(cancelled, index))
 			add_if_wanted(jobs, &rest);
 	}

@@ -38,8 +38,9 @@ struct slurm_job {
 	uint32_t uid, step_count, attempt, priority;
 	uint32_t exit_code, signal;
 	uint64_t submitted_us, started_us, ended_us;
-	uint64_t limit_s;   /* its own timeout or its owner's default; 0 for none */
-	bool is_supervised; /* by witan-slurm; a native job has no options */
+	uint64_t expected_start_us; /* 0 unless it is pending and the director knows */
+	uint64_t limit_s;           /* its own timeout or its owner's default; 0 for none */
+	bool is_supervised;         /* by witan-slurm; a native job has no options */
 	const struct slurm_options *options; /* `arguments` is the command */
 	struct slurm_request request;
 	struct slurm_shape shape;

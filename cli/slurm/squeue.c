@@ -9,6 +9,7 @@
 
 #define DEFAULT_FORMAT "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R"
 #define LONG_FORMAT    "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R"
+#define START_FORMAT   "%.18i %.9P %.8j %.8u %.2t %.19S %.6D %20Y %R"
 
 const struct slurm_option squeue_options[] = {
 	{"account", 'A', .type = SLURM_LIST},
@@ -23,6 +24,7 @@ const struct slurm_option squeue_options[] = {
 	{"noheader", .letter = 'h'},
 	{"partition", 'p', .type = SLURM_LIST},
 	{"sort", 'S', .type = SLURM_VALUE},
+	{"start", .type = SLURM_FLAG},
 	{"states", 't', .type = SLURM_LIST},
 	{"user", 'u', .type = SLURM_LIST},
 	{"users", .type = SLURM_LIST, .same_as = "user"},
@@ -53,6 +55,7 @@ static const struct slurm_field fields[] = {
 	{FIELD_QOS, 'q', "QOS", "QOS", 0},
 	{FIELD_REASON, 'r', "Reason", "REASON", 0},
 	{FIELD_NODES_OR_REASON, 'R', "ReasonList", "NODELIST(REASON)", 0},
+	{FIELD_PLANNED_NODES, 'Y', "SchedNodes", "SCHEDNODES", 0},
 	{FIELD_STARTED, 'S', "StartTime", "START_TIME", 0},
 	{FIELD_STATE, 'T', "State", "STATE", 0},
 	{FIELD_STATE_SHORT, 't', "StateCompact", "ST", 0},
@@ -82,6 +85,17 @@ static int compare_by_state(const void *left, const void *right)
 	return (a->number > b->number) - (a->number < b->number);
 }
 
+/* Jobs without an expected start come last. */
+static int compare_by_start(const void *left, const void *right)
+{
+	const uint64_t a_us = (*(struct slurm_job *const *)left)->expected_start_us,
+		       b_us = (*(struct slurm_job *const *)right)->expected_start_us;
+
+	if (a_us == b_us)
+		return compare_by_state(left, right);
+	return b_us == 0 || (a_us != 0 && a_us < b_us) ? -1 : 1;
+}
+
 static const char *parse_format(const struct slurm_options *options, struct slurm_format *out)
 {
 	const char *letters = slurm_option(options, "format"),
@@ -91,6 +105,8 @@ static const char *parse_format(const struct slurm_options *options, struct slur
 		return "--sort takes only i or -i";
 	if (slurm_option(options, "Format"))
 		return slurm_format_parse_names(fields, slurm_option(options, "Format"), out);
+	if (!letters && slurm_option(options, "start"))
+		letters = START_FORMAT;
 	if (!letters)
 		letters = slurm_option(options, "long") ? LONG_FORMAT : DEFAULT_FORMAT;
 	return slurm_format_parse_letters(fields, letters, out);
@@ -99,7 +115,9 @@ static const char *parse_format(const struct slurm_options *options, struct slur
 int squeue_run(struct slurm_options *options)
 {
 	const char *states = slurm_option(options, "states"), *sort = slurm_option(options, "sort");
-	struct slurm_jobs jobs = slurm_jobs_filter(options, states);
+	const bool by_start = slurm_option(options, "start");
+	struct slurm_jobs jobs =
+		slurm_jobs_filter(options, by_start && !states ? "PENDING" : states);
 	struct slurm_format format = {0};
 	const char *error = parse_format(options, &format);
 	const time_t now = time(NULL);
@@ -112,7 +130,8 @@ int squeue_run(struct slurm_options *options)
 	if (!slurm_jobs_read(&jobs) && !strchr(jobs.ids, ','))
 		return slurm_fail("Invalid job id specified");
 	if (!sort && jobs.count > 1)
-		qsort(jobs.items, jobs.count, sizeof(struct slurm_job *), compare_by_state);
+		qsort(jobs.items, jobs.count, sizeof(struct slurm_job *),
+		      by_start ? compare_by_start : compare_by_state);
 	if (!slurm_option(options, "noheader")) {
 		if (slurm_option(options, "long"))
 			fputs(ctime_r(&now, (char[32]){0}), stdout);

@@ -87,6 +87,9 @@
 	      .choices = end_cause_names))                                                         \
 	X(JOB_COLUMN_NUMBER, NUMBER, "NUMBER", IN_WIDE | IN_DETAIL(IN_TABLE) | TYPED_ONLY,         \
 	  API("number", "Names the job as nNUMBER; null until all nodes support numbers"))         \
+	X(JOB_COLUMN_EXPECTED_START, TIME, "EXPECTED START",                                       \
+	  IN_JSON | IN_DETAIL(IN_TABLE) | TYPED_ONLY,                                              \
+	  API("expected_start_at", "When a waiting job should start; null if that is unknown"))    \
 	X(JOB_COLUMN_SIGNAL, NUMBER, "SIGNAL", IN_DETAIL(IN_TABLE),                                \
 	  API("signal", "The signal that ended it"))                                               \
 	X(JOB_COLUMN_ON_LOST, TEXT, "ON LOST", IN_DETAIL(IN_TABLE),                                \

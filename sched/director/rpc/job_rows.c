@@ -486,6 +486,10 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 		return cell_strings(scratch, spec->constraints);
 	case JOB_COLUMN_TIMEOUT_MS:
 		return cell_optional_number(spec->timeout_ms);
+	case JOB_COLUMN_EXPECTED_START:
+		if (job->state == JOB_SCHEDULED)
+			return cell_time(job->due_us);
+		return cell_time(wait_reason_expected_start_us(row->d, row->entry));
 	case JOB_COLUMN_ASSIGNED:
 		return cell_time(job->assigned_us);
 	case JOB_COLUMN_STDOUT_BYTES:
