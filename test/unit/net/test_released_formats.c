@@ -151,6 +151,8 @@ static void keeper_protocol(void **state)
 	       .attempt = attempt);
 	EXPECT(keeper_message, "9606c410ee00000000000000000000000000000067680102",
 	       .type = KEEPER_FOLLOW, .attempt = attempt, .follow = {.out_size = 1, .err_size = 2});
+	EXPECT(keeper_message, "9507c410ee000000000000000000000000000000676801",
+	       .type = KEEPER_TIMEOUT, .attempt = attempt, .timeout_ms = 1);
 	EXPECT(keeper_message, "950ac410ee000000000000000000000000000000676801",
 	       .type = KEEPER_RUNNING, .attempt = attempt, .running.pid = 1);
 	EXPECT(keeper_message, "990b0102030405069201a1739203a169", .type = KEEPER_LIST_END,
