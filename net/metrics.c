@@ -79,10 +79,8 @@ void metrics_observe(struct metrics *m, enum metric metric, uint64_t duration_us
 	m->values[metric]++;
 }
 
-static enum err print_line(struct buffer *out, const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
-
-static enum err print_line(struct buffer *out, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static enum err print_line(struct buffer *out,
+								 const char *format, ...)
 {
 	char text[256];
 	va_list args;

@@ -2,14 +2,6 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/keys_common.h"
 
-static int run_list(struct command_context *ctx)
-{
-	struct bytes body;
-	int code = client_call_or_fail(ctx->client, RPC_KEYS, RPC_NO_ARGUMENTS, &body);
-
-	return code == EXIT_OK ? render_with_header(body, ctx->format, KEYS_HEADER_COLUMNS) : code;
-}
-
 static int run_rotate(struct command_context *ctx)
 {
 	int code = keys_change(ctx, KEYS_ROTATE, id_none);
@@ -30,7 +22,7 @@ static const struct command subcommands[] = {
 			   "default)",
 		.options = {output_options},
 		.examples = {"witan keys list"},
-		.run = run_list,
+		.run = keys_report,
 	},
 	{
 		.name = "rotate",
@@ -54,5 +46,5 @@ const struct command keys_command = {
 	.options = {output_options},
 	.examples = {"witan keys", "witan keys rotate"},
 	.subcommands = subcommands,
-	.run = run_list,
+	.run = keys_report,
 };

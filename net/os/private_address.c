@@ -9,10 +9,8 @@
 #include "core/base/must.h"
 
 /* Append to the message, truncating it at the end of the buffer. */
-static void append_text(char text[PRIVATE_ADDRESS_TEXT_MAX], const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
-
-static void append_text(char text[PRIVATE_ADDRESS_TEXT_MAX], const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void append_text(char text[PRIVATE_ADDRESS_TEXT_MAX],
+							      const char *format, ...)
 {
 	size_t len = strlen(text);
 	va_list args;

@@ -35,7 +35,7 @@ static struct stream_list *bucket_for(const struct streams *s, uint64_t conn)
 	return &s->buckets[(conn ^ (conn >> 32)) & (s->bucket_count - 1)];
 }
 
-static struct stream *table_find(const struct streams *s, uint64_t conn)
+struct stream *stream_find(const struct streams *s, uint64_t conn)
 {
 	struct stream *stream;
 
@@ -68,7 +68,7 @@ static void table_grow(struct streams *s)
 
 static void table_add(struct streams *s, struct stream *stream)
 {
-	must(table_find(s, stream->conn) == NULL);
+	must(stream_find(s, stream->conn) == NULL);
 	if (s->count >= s->bucket_count)
 		table_grow(s);
 	struct stream_list *bucket = bucket_for(s, stream->conn);
@@ -80,11 +80,6 @@ void stream_register(struct stream *stream, uint64_t conn)
 {
 	stream->conn = conn;
 	table_add(stream->owner, stream);
-}
-
-struct stream *stream_find(const struct streams *s, uint64_t conn)
-{
-	return table_find(s, conn);
 }
 
 static void table_remove(struct streams *s, struct stream *stream)
@@ -413,7 +408,7 @@ static void write_pending(struct stream *stream)
 
 void stream_write(struct streams *s, uint64_t conn, struct bytes body)
 {
-	struct stream *stream = table_find(s, conn);
+	struct stream *stream = stream_find(s, conn);
 
 	if (stream == NULL || body.len == 0 || stream->state != STREAM_OPEN)
 		return;
@@ -446,7 +441,7 @@ static void flush_and_close(struct stream *stream)
 
 void stream_hangup(struct streams *s, uint64_t conn)
 {
-	struct stream *stream = table_find(s, conn);
+	struct stream *stream = stream_find(s, conn);
 
 	if (stream == NULL)
 		return;
