@@ -35,7 +35,6 @@ void hello_send(struct embedded_store *s, struct known_node *known, struct outbo
 	struct peer to = raft_peer(&s->raft, known->node);
 
 	msg.hello.is_leader = msg.hello.is_leader && hello_may_offer(s, known);
-	known->hello_sent_us = s->now_us;
 	embedded_send(s, &to, &msg, outbox);
 }
 

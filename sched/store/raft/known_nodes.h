@@ -26,9 +26,8 @@ struct known_node {
 	uint64_t nonce;         /* its boot nonce in that report */
 	/* The highest schema version it supports; 0 until it reports one in this boot. */
 	uint32_t schema_version;
-	uint64_t boot;              /* gossip boot count */
-	uint64_t hello_response_us; /* 0 if there was no response */
-	uint64_t hello_sent_us;
+	uint64_t boot;                    /* gossip boot count */
+	uint64_t hello_response_us;       /* 0 if there was no response */
 	uint64_t next_generation_sync_us; /* rate limit for generation records */
 };
 
