@@ -20,6 +20,18 @@ void outbox_respond(struct outbox *outbox, const struct peer *to, enum link_purp
 	buffer_fini(&encoded);
 }
 
+void outbox_send_request(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,
+			 uint64_t request_id, const struct rpc_request *request)
+{
+	struct buffer encoded;
+
+	buffer_init(&encoded, FRAME_MAX);
+	enum err err = rpc_request_encode(request, &encoded);
+	must(err == OK);
+	outbox_frame(outbox, to, purpose, FRAME_REQUEST, request_id, buffer_bytes(&encoded));
+	buffer_fini(&encoded);
+}
+
 void outbox_request(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,
 		    uint64_t request_id, enum rpc_method method, struct bytes arguments)
 {
@@ -27,11 +39,6 @@ void outbox_request(struct outbox *outbox, const struct peer *to, enum link_purp
 					    .node = to->id,
 					    .uid = UINT32_MAX,
 					    .arguments = arguments};
-	struct buffer encoded;
 
-	buffer_init(&encoded, FRAME_MAX);
-	enum err err = rpc_request_encode(&request, &encoded);
-	must(err == OK);
-	outbox_frame(outbox, to, purpose, FRAME_REQUEST, request_id, buffer_bytes(&encoded));
-	buffer_fini(&encoded);
+	outbox_send_request(outbox, to, purpose, request_id, &request);
 }

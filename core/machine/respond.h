@@ -8,6 +8,9 @@
 /* A response that does not fit in a frame is replaced with an error. */
 void outbox_respond(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,
 		    uint64_t request_id, struct rpc_response response);
+/* The request must fit in a frame. */
+void outbox_send_request(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,
+			 uint64_t request_id, const struct rpc_request *request);
 /* The request is addressed to `to`, and names no user. */
 void outbox_request(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,
 		    uint64_t request_id, enum rpc_method method, struct bytes arguments);

@@ -5,6 +5,7 @@
 #include <sodium.h>
 
 #include "core/base/must.h"
+#include "core/machine/respond.h"
 #include "gossip/swim.h"
 #include "net/node/internal.h"
 #include "net/node/routing.h"
@@ -80,19 +81,15 @@ static void send_request(const struct node *n, const struct peer *to, enum link_
 					   .saved_digest = n->credential_manager.saved_digest,
 					   .bundle = offered_bundle};
 	struct rpc_request request = {.method = RPC_CREDENTIALS};
-	struct buffer arguments, body;
+	struct buffer arguments;
 
 	memcpy(args.key, n->identity->public_key, sizeof(args.key));
 	buffer_init(&arguments, CREDENTIALS_MAX);
-	buffer_init(&body, CREDENTIALS_MAX);
 	enum err err = credentials_request_encode(&args, &arguments);
-	request.arguments = buffer_bytes(&arguments);
-	if (err == OK)
-		err = rpc_request_encode(&request, &body);
 	must(err == OK);
-	outbox_frame(outbox, to, purpose, FRAME_REQUEST, request_id(n), buffer_bytes(&body));
+	request.arguments = buffer_bytes(&arguments);
+	outbox_send_request(outbox, to, purpose, request_id(n), &request);
 	buffer_fini(&arguments);
-	buffer_fini(&body);
 }
 
 /* Send our bundle to a scheduler whose response shows that it is behind. */

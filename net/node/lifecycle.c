@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/machine/log_event.h"
+#include "core/machine/respond.h"
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
 #include "net/node/internal.h"
@@ -256,13 +257,8 @@ static void send_request(const struct peer *director, uint8_t method, struct byt
 			 struct outbox *outbox)
 {
 	const struct rpc_request request = {.method = method, .hops = 1, .arguments = arguments};
-	struct buffer body;
 
-	buffer_init(&body, FRAME_MAX);
-	enum err err = rpc_request_encode(&request, &body);
-	must(err == OK);
-	outbox_frame(outbox, director, PURPOSE_RPC, FRAME_REQUEST, 0, buffer_bytes(&body));
-	buffer_fini(&body);
+	outbox_send_request(outbox, director, PURPOSE_RPC, 0, &request);
 }
 
 /* --- shutdown --- */

@@ -218,14 +218,8 @@ void router_probe(struct router *r, const struct peer *to, enum link_purpose pur
 {
 	const struct rpc_request probe = {
 		.method = RPC_COORDINATE, .node = to->id, .hops = 1, .arguments = RPC_NO_ARGUMENTS};
-	struct buffer encoded;
 
-	buffer_init(&encoded, RESEND_BYTES_MAX);
-	enum err err = rpc_request_encode(&probe, &encoded);
-	must(err == OK);
-	outbox_frame(outbox, to, purpose, FRAME_REQUEST, r->next_request_id++,
-		     buffer_bytes(&encoded));
-	buffer_fini(&encoded);
+	outbox_send_request(outbox, to, purpose, r->next_request_id++, &probe);
 }
 
 /* Dial an unreachable node, once per mark. The link event clears or renews the mark, so that no

@@ -3,6 +3,7 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
+#include "core/machine/respond.h"
 #include "sched/transfer/internal.h"
 
 static struct scheduler_peer *find_scheduler(const struct transfer *t, struct id id)
@@ -125,20 +126,15 @@ void peer_round_check_loss(struct peer_round *round, const struct event *event)
 void peer_round_send(const struct peer_round *round, enum rpc_method method, uint64_t request_id,
 		     const struct blob_request *args, struct outbox *outbox)
 {
-	struct buffer arguments, frame;
+	struct buffer arguments;
 
 	buffer_init(&arguments, FILE_MESSAGE_MAX);
-	buffer_init(&frame, FILE_MESSAGE_MAX);
 	enum err err = blob_request_encode(args, &arguments);
+	must(err == OK);
 	const struct rpc_request request = {.method = (uint8_t)method,
 					    .uid = UINT32_MAX,
 					    .arguments = buffer_bytes(&arguments)};
 
-	if (err == OK)
-		err = rpc_request_encode(&request, &frame);
-	must(err == OK);
-	outbox_frame(outbox, &round->peer, PURPOSE_BULK, FRAME_REQUEST, request_id,
-		     buffer_bytes(&frame));
+	outbox_send_request(outbox, &round->peer, PURPOSE_BULK, request_id, &request);
 	buffer_fini(&arguments);
-	buffer_fini(&frame);
 }
