@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
@@ -359,9 +360,7 @@ static struct row *collect_change_rows(const struct member_log *log, uint32_t *c
 
 static void append(struct buffer *out, const char *text, size_t len)
 {
-	enum err err = buffer_append(out, bytes_of(text, len));
-
-	must(err == OK);
+	buffer_must_append(out, bytes_of(text, len));
 }
 
 static void append_row(struct buffer *out, const struct row *row, struct id self)

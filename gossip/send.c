@@ -1,4 +1,5 @@
 /* Builds outgoing datagrams and frames. Broadcasts are piggybacked in a datagram's spare space. */
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
@@ -187,8 +188,7 @@ void swim_frame_begin(const struct swim *s, struct buffer *body)
 	uint8_t view = (uint8_t)s->view;
 
 	buffer_init(body, SYNC_BYTES_MAX);
-	enum err err = buffer_append(body, bytes_of(&view, 1));
-	must(err == OK);
+	buffer_must_append(body, bytes_of(&view, 1));
 }
 
 void swim_frame_send(struct swim *s, const struct peer *to, uint64_t request_id,
@@ -241,8 +241,7 @@ static void reply_flush(struct swim *s)
 		return;
 	}
 	packet_begin(s);
-	enum err err = buffer_append(&s->packet, buffer_bytes(&reply->body));
-	must(err == OK);
+	buffer_must_append(&s->packet, buffer_bytes(&reply->body));
 	s->tunnel.is_replying = reply->sender.tunnelled;
 	packet_send(s, reply->sender.addr);
 	s->tunnel.is_replying = false;

@@ -6,6 +6,7 @@
  * first ack that arrives that way ends the tunnelling. */
 #include <stdlib.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
@@ -68,10 +69,8 @@ void tunnel_send(struct swim *s, struct addr to, struct bytes body)
 	struct buffer frame;
 
 	buffer_init(&frame, 1 + body.len);
-	enum err err = buffer_append(&frame, bytes_of(&header, 1));
-	must(err == OK);
-	err = buffer_append(&frame, body);
-	must(err == OK);
+	buffer_must_append(&frame, bytes_of(&header, 1));
+	buffer_must_append(&frame, body);
 	outbox_frame(s->outbox, &(struct peer){.addr = to}, PURPOSE_GOSSIP, FRAME_GOSSIP, 0,
 		     buffer_bytes(&frame));
 	buffer_fini(&frame);

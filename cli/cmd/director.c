@@ -6,6 +6,7 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/recovery.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/proto/node_columns.h"
 #include "sched/api/role.h"
@@ -24,8 +25,7 @@ static int run_director(struct command_context *ctx)
 	if (code != EXIT_OK)
 		return code;
 	buffer_init(&first, FRAME_MAX);
-	enum err err = buffer_append(&first, body);
-	must(err == OK);
+	buffer_must_append(&first, body);
 	const struct id director = row_id(body, 0, director_columns[DIRECTOR_ID].name);
 	if (id_is_none(director) ||
 	    client_call(ctx->client, RPC_DIRECTOR_STATUS, director, RPC_NO_ARGUMENTS,

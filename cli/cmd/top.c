@@ -12,6 +12,7 @@
 #include "cli/cmd/common.h"
 #include "cli/cmd/top_view.h"
 #include "cli/format/terminal.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/proto/node_columns.h"
@@ -87,8 +88,7 @@ static int refresh(struct top *top)
 		if (code != EXIT_OK)
 			break;
 		buffer_clear(&top->listings[i]);
-		enum err err = buffer_append(&top->listings[i], body);
-		must(err == OK);
+		buffer_must_append(&top->listings[i], body);
 	}
 	if (code != EXIT_OK)
 		snprintf(top->error, sizeof(top->error), "%s", top->client->error);

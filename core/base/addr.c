@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 
 /* Compares all 16 bytes even for IPv4: the constructors in this file zero the unused ones. */
@@ -150,10 +151,8 @@ enum err addr_parse(const char *text, uint16_t default_port, struct addr *out)
 	uint32_t number = default_port;
 
 	must(text != NULL);
-	size_t len = strnlen(text, sizeof(copy));
-	if (len == sizeof(copy))
+	if (!bytes_to_string(bytes_str(text), copy, sizeof(copy)))
 		return ERR_MALFORMED;
-	memcpy(copy, text, len + 1);
 
 	char *port_text = split_port(copy, &ip);
 	if (ip == NULL || parse_ip(ip, &a) != OK)
@@ -219,10 +218,8 @@ enum err cidr_parse(const char *text, struct cidr *out)
 	struct addr base;
 
 	must(text != NULL);
-	size_t len = strnlen(text, sizeof(copy));
-	if (len == sizeof(copy))
+	if (!bytes_to_string(bytes_str(text), copy, sizeof(copy)))
 		return ERR_MALFORMED;
-	memcpy(copy, text, len + 1);
 
 	char *slash = strchr(copy, '/');
 	if (slash != NULL)

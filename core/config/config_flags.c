@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/suggest.h"
 #include "core/config/config_internal.h"
@@ -101,10 +102,8 @@ enum err config_parse_env(struct config *c, const char *const *environ,
 		if (!equals || strncmp(*environ, "WITAN_", 6) != 0)
 			continue;
 		len = (size_t)(equals - *environ);
-		if (len >= sizeof(variable))
+		if (!bytes_to_string(bytes_of(*environ, len), variable, sizeof(variable)))
 			continue;
-		memcpy(variable, *environ, len);
-		variable[len] = '\0';
 		config_normalize_name(variable + 6, name, sizeof(name));
 		setting = config_find(name);
 		if (setting)

@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 
@@ -95,9 +96,7 @@ void listing_add_row(struct listing_builder *listing, column_getter *get, const 
 /* A cell is made from one record, which is far smaller than the buffer's limit. */
 struct listing_cell cell_bytes(struct buffer *scratch, struct bytes text)
 {
-	const enum err err = buffer_append(scratch, text);
-
-	must(err == OK);
+	buffer_must_append(scratch, text);
 	return (struct listing_cell){.kind = CELL_TEXT, .text = buffer_bytes(scratch)};
 }
 

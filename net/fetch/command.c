@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "sched/keeper/os/procfs.h"
@@ -336,8 +337,7 @@ static void store_output(struct fetch_task *task, uint32_t pipe, struct bytes da
 					FETCH_BODY_MAX >> 20);
 	} else if (buffer_append(&command->stderr_tail, data) != OK) {
 		buffer_clear(&command->stderr_tail);
-		enum err err = buffer_append(&command->stderr_tail, data);
-		must(err == OK);
+		buffer_must_append(&command->stderr_tail, data);
 	}
 }
 
@@ -388,8 +388,7 @@ static void finish_check(struct fetch_task *task, int status)
 
 	if (line->len == 0)
 		line = &command->first_lines[PIPE_STDERR];
-	enum err err = buffer_append(&task->body, bytes_of(line->text, line->len));
-	must(err == OK);
+	buffer_must_append(&task->body, bytes_of(line->text, line->len));
 	if (command->lock >= 0) /* a daemon that the check has started would keep it */
 		(void)flock(command->lock, LOCK_UN);
 	fetch_task_complete(task, exit_code(status));

@@ -30,14 +30,8 @@ static void extract_header(struct extractor *extractor, const struct fetch_reque
 static void extract_headers(struct extractor *extractor, const struct fetch_request *request,
 			    struct bytes headers)
 {
-	while (headers.len > 0) {
-		const uint8_t *end = memchr(headers.data, '\n', headers.len);
-		size_t len = end ? (size_t)(end - headers.data) : headers.len;
-
-		extract_header(extractor, request, bytes_of(headers.data, len));
-		len += end != NULL;
-		headers = bytes_of(headers.data + len, headers.len - len);
-	}
+	while (headers.len > 0)
+		extract_header(extractor, request, bytes_split(headers, '\n', &headers));
 }
 
 static void encode_response(const struct fetch_response *response, uint32_t count,

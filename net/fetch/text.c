@@ -4,14 +4,11 @@
 void extract_text(struct extractor *extractor, struct bytes document)
 {
 	while (document.len > 0 && extractor->path_count > 0) {
-		const uint8_t *end = memchr(document.data, '\n', document.len);
-		size_t consumed = end ? (size_t)(end - document.data) + 1 : document.len;
-		size_t len = end ? consumed - 1 : consumed;
+		struct bytes line = bytes_split(document, '\n', &document);
 
-		if (len > 0 && document.data[len - 1] == '\r')
-			len--;
-		if (len > 0)
-			extract_emit(extractor, 0, bytes_of(document.data, len));
-		document = bytes_of(document.data + consumed, document.len - consumed);
+		if (line.len > 0 && line.data[line.len - 1] == '\r')
+			line.len--;
+		if (line.len > 0)
+			extract_emit(extractor, 0, line);
 	}
 }

@@ -12,6 +12,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "core/os/fd.h"
 
 #define DIR_OPEN_FLAGS (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 
@@ -48,10 +49,8 @@ static int walk_to_parent(int root_fd, const char *name, const char **leaf,
 		int next_fd = openat(dir_fd, part, DIR_OPEN_FLAGS);
 		if (next_fd < 0 && errno == ENOENT && new_dirs != NULL)
 			next_fd = make_subdir(dir_fd, part, new_dirs);
-		int saved_errno = errno;
 		if (dir_fd != root_fd)
-			close(dir_fd);
-		errno = saved_errno;
+			fd_close(dir_fd);
 		dir_fd = next_fd;
 		name = slash + 1;
 	}

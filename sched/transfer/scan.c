@@ -1,5 +1,6 @@
 /* Scans a scheduler's copy of the replicated state. Blobs in use are marked, and missing ones are
  * fetched, one at a time. A job that appears behind the cursor is covered by the grace period. */
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/transfer/internal.h"
 
@@ -60,8 +61,7 @@ static bool visit_next(struct transfer *t, struct outbox *outbox)
 	if (t->scan.waiting)
 		return false;
 	buffer_clear(&t->scan.cursor);
-	enum err err = buffer_append(&t->scan.cursor, key);
-	must(err == OK);
+	buffer_must_append(&t->scan.cursor, key);
 	return true;
 }
 

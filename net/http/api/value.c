@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/pack.h"
 #include "core/base/text.h"
@@ -22,10 +23,8 @@ json_t *value_from_bytes(struct bytes text)
 	for (size_t i = 0; i < text.len;) {
 		uint32_t code_point;
 		size_t len = text_decode_utf8(bytes_of(text.data + i, text.len - i), &code_point);
-		enum err err = buffer_append(&valid, len ? bytes_of(text.data + i, len)
-							 : BYTES("\xef\xbf\xbd"));
-
-		must(err == OK);
+		buffer_must_append(&valid,
+				   len ? bytes_of(text.data + i, len) : BYTES("\xef\xbf\xbd"));
 		i += len ? len : 1;
 	}
 	value = json_stringn((const char *)valid.data, valid.len);

@@ -3,6 +3,7 @@
 
 #include <sodium.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/proto/credentials.h"
 #include "sched/store/embedded/internal.h"
@@ -40,9 +41,7 @@ void authenticity_append_tag(void *context, const struct raft_entry *entry, uint
 	if (authenticity_key(s) == NULL)
 		return;
 	const struct store_tag tag = entry_tag(s, entry, prev_term);
-	const enum err err = buffer_append(out, bytes_of(tag.b, sizeof(tag.b)));
-
-	must(err == OK);
+	buffer_must_append(out, bytes_of(tag.b, sizeof(tag.b)));
 }
 
 static bool is_authentic_batch(struct embedded_store *s, const struct raft_entry *entry)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 
 /* ---- configuration ---- */
@@ -115,9 +116,7 @@ static uint64_t append_own_entry(struct raft *r, enum raft_entry_kind kind, stru
 	must(raft_entry_is_valid((uint8_t)kind, body));
 	buffer_init(&tagged, FRAME_MAX);
 	if (kind != ENTRY_BATCH && r->cfg.append_tag != NULL) {
-		enum err err = buffer_append(&tagged, body);
-
-		must(err == OK);
+		buffer_must_append(&tagged, body);
 		r->cfg.append_tag(r->cfg.context, &entry, log_last_term(&r->log), &tagged);
 		entry.body = buffer_bytes(&tagged);
 	}
