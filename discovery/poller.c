@@ -7,6 +7,7 @@
 
 #include "core/base/backoff.h"
 #include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/node_info.h"
@@ -312,8 +313,7 @@ void poller_finish_and_watch(struct poller *poller, struct fetch_request *watch)
 	uint64_t start_us = poller->last_request_us + REQUEST_SPACING_US;
 
 	poller_finish(poller);
-	if (start_us < poller->now_us)
-		start_us = poller->now_us;
+	start_us = max_u64(start_us, poller->now_us);
 	if (poller->joined || poller->watch_forbidden || start_us + WATCH_MIN_US > poller->due_us)
 		return;
 	watch->timeout_ms = (uint32_t)((poller->due_us - start_us) / 1000);
@@ -443,11 +443,9 @@ void poller_joined(struct poller *poller, uint64_t now_us)
 
 uint64_t poller_deadline_us(const struct poller *poller)
 {
-	uint64_t earliest_us = poller->due_us;
+	uint64_t earliest_us = min_u64(poller->due_us, poller->next_emit_us);
 
-	if (poller->next_emit_us < earliest_us)
-		earliest_us = poller->next_emit_us;
-	return poller->send_due_us < earliest_us ? poller->send_due_us : earliest_us;
+	return min_u64(earliest_us, poller->send_due_us);
 }
 
 void poller_list_status(const struct poller *poller, uint64_t now_us,

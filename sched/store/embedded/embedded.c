@@ -355,8 +355,7 @@ static void handle_notification(struct embedded_store *s, const struct event *ev
 
 static void set_now(struct embedded_store *s, uint64_t now_us)
 {
-	if (now_us > s->now_us)
-		s->now_us = now_us;
+	s->now_us = max_u64(s->now_us, now_us);
 	s->raft.now_us = s->now_us;
 }
 

@@ -14,6 +14,7 @@
 
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
 #include "sched/store/embedded/last_leader.h"
@@ -282,8 +283,7 @@ static void handle_leave(struct embedded_store *s, const struct peer *from,
 	struct vote_release *release;
 
 	record_departure(s, from->id, msg->leave.permanent);
-	if (msg->term > s->leave.announced_term)
-		s->leave.announced_term = msg->term;
+	s->leave.announced_term = max_u64(s->leave.announced_term, msg->term);
 	if (!raft_is_leader(&s->raft) || (release = find_or_add(s, from->id)) == NULL ||
 	    release->local)
 		return;
@@ -329,10 +329,8 @@ uint64_t leave_deadline_us(const struct embedded_store *s)
 
 		if (is_hopeless_stop(s, release))
 			return s->now_us;
-		if (release->deadline_us < next_us)
-			next_us = release->deadline_us;
-		if (next_us < deadline_us)
-			deadline_us = next_us;
+		next_us = min_u64(next_us, release->deadline_us);
+		deadline_us = min_u64(deadline_us, next_us);
 	}
 	return deadline_us;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 
 void log_init(struct raft_log *log)
@@ -119,8 +120,7 @@ void log_evict(struct raft_log *log, size_t headroom)
 void log_restore_body(struct raft_log *log, uint64_t index, struct bytes body)
 {
 	copy_body(log, slot_at(log, index), body);
-	if (index < log->evict_next)
-		log->evict_next = index;
+	log->evict_next = min_u64(log->evict_next, index);
 }
 
 static void grow(struct raft_log *log)
@@ -167,8 +167,7 @@ void log_truncate(struct raft_log *log, uint64_t from)
 		free_body(log, slot);
 		log->count--;
 	}
-	if (log->evict_next > from)
-		log->evict_next = from;
+	log->evict_next = min_u64(log->evict_next, from);
 }
 
 void log_compact(struct raft_log *log, uint64_t base)

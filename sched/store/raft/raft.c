@@ -729,8 +729,7 @@ void raft_turn(struct raft *r, bool boot_synced, uint64_t token, struct outbox *
 	}
 	send_durable_responses(r, outbox);
 	r->timing.due_us = raft_deadline_us(r);
-	if (r->timing.due_us < r->now_us)
-		r->timing.due_us = r->now_us;
+	r->timing.due_us = max_u64(r->timing.due_us, r->now_us);
 }
 
 void raft_handle_sync(struct raft *r)
@@ -742,8 +741,7 @@ void raft_handle_sync(struct raft *r)
 	    (r->role == RAFT_CANDIDATE || r->vote_due))
 		raft_reset_election_timer(r);
 	r->writing = false;
-	if (r->synced_index < r->writing_index)
-		r->synced_index = r->writing_index;
+	r->synced_index = max_u64(r->synced_index, r->writing_index);
 	r->state_synced_seq = r->state_writing_seq;
 	must(r->synced_index <= log_last_index(&r->log));
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 
 /* ---- configuration ---- */
@@ -614,16 +615,14 @@ void replicate_handle_append(struct raft *r, const struct peer *from,
 	}
 	if (end > prev)
 		append_new_entries(r, msg);
-	if (r->verified_index < end)
-		r->verified_index = end;
+	r->verified_index = max_u64(r->verified_index, end);
 	/* Commit only what this message verified. Later entries may be another leader's. */
 	if (msg->append.commit_index > r->commit_index && end > r->commit_index)
 		r->commit_index = msg->append.commit_index < end ? msg->append.commit_index : end;
 	r->ack_after_sync = end > prev && !(r->ack_due && !r->ack_after_sync);
 	r->ack_due = true;
 	r->ack_to = *from;
-	if (msg->append.round > r->ack_round)
-		r->ack_round = msg->append.round;
+	r->ack_round = max_u64(r->ack_round, msg->append.round);
 }
 
 void replicate_send_ack(struct raft *r, struct outbox *outbox)
@@ -676,11 +675,8 @@ void raft_install_snapshot(struct raft *r, uint64_t index, uint64_t term,
 	}
 	r->base_voters = *voters;
 	r->base_voters_index = voters_index;
-	if (r->synced_index < index)
-		r->synced_index = index;
-	if (r->commit_index < index)
-		r->commit_index = index;
-	if (r->verified_index < index)
-		r->verified_index = index;
+	r->synced_index = max_u64(r->synced_index, index);
+	r->commit_index = max_u64(r->commit_index, index);
+	r->verified_index = max_u64(r->verified_index, index);
 	replicate_reload_voters(r);
 }
