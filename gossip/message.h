@@ -30,10 +30,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/base/addr.h"
 #include "core/base/bytes.h"
 #include "core/base/id.h"
-#include "core/base/limits.h"
 #include "core/base/pack.h"
 #include "core/proto/user_event.h"
 #include "gossip/vivaldi.h"

@@ -6,7 +6,6 @@
 #include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
-#include "core/proto/node_info.h"
 
 void pending_members_init(struct pending_members *table)
 {

@@ -16,7 +16,6 @@
 #include "core/os/clock.h"
 #include "core/proto/listing_query.h"
 #include "core/proto/node_columns.h"
-#include "core/proto/node_info.h"
 #include "core/proto/node_rpc.h"
 #include "gossip/persist_codec.h"
 

@@ -2,7 +2,6 @@
 #include "cli/client/failover.h"
 
 #include <poll.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "cli/base/clock.h"

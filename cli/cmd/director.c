@@ -7,7 +7,6 @@
 #include "cli/cmd/common.h"
 #include "cli/cmd/recovery.h"
 #include "core/base/bytes_ops.h"
-#include "core/base/must.h"
 #include "core/proto/node_columns.h"
 #include "sched/api/role.h"
 

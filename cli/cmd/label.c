@@ -1,6 +1,5 @@
 /* `witan label`: list and change the labels of the local node. */
 #include <stdio.h>
-#include <string.h>
 
 #include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"

@@ -8,7 +8,6 @@
 #include "cli/client/arguments.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/minmax.h"
-#include "core/base/text.h"
 #include "core/os/clock.h"
 #include "core/proto/node_columns.h"
 #include "sched/api/workers.h"

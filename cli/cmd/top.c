@@ -14,7 +14,6 @@
 #include "cli/format/terminal.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/limits.h"
-#include "core/base/must.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
 #include "sched/api/job_columns.h"

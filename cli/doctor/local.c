@@ -14,7 +14,6 @@
 #include "cli/setup/address.h"
 #include "cli/setup/ports.h"
 #include "core/proto/node_columns.h"
-#include "core/proto/node_info.h"
 #include "core/proto/status_values.h"
 #include "net/os/interfaces.h"
 #include "sched/api/health.h"

@@ -14,7 +14,6 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "core/proto/node_columns.h"
-#include "core/proto/node_info.h"
 #include "core/proto/node_rpc.h"
 #include "core/proto/status_values.h"
 

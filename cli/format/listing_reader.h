@@ -7,9 +7,7 @@
 #include <stdint.h>
 
 #include "core/base/bytes.h"
-#include "core/base/err.h"
 #include "core/base/id.h"
-#include "core/base/limits.h"
 #include "sched/api/column_reader.h"
 
 /* Whether the table formats show the column. */

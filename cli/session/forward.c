@@ -1,7 +1,6 @@
 /* The client's loop for a session with a port. */
 #include "cli/session/forward.h"
 
-#include <errno.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
 #include <sys/resource.h>

@@ -13,7 +13,6 @@
 
 #include "cli/base/clock.h"
 #include "cli/watcher/wakeup.h"
-#include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 #include "core/os/fd.h"
 #include "core/os/process.h"

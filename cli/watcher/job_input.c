@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "cli/watcher/json_input.h"
-#include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 #include "sched/auth/owner.h"
 

@@ -7,7 +7,6 @@
 #ifndef NET_NODE_DIRECTOR_RELAY_H
 #define NET_NODE_DIRECTOR_RELAY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/machine/event.h"

@@ -10,7 +10,6 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
-#include "core/base/text.h"
 #include "core/proto/node_columns.h"
 
 static const char kind_failed[] = "failed";

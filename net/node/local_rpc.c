@@ -2,10 +2,7 @@
  * status and shutdown. */
 #include "net/node/local_rpc.h"
 
-#include <stdio.h>
-
 #include "core/base/must.h"
-#include "core/base/text.h"
 #include "core/proto/https_status.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
@@ -13,14 +10,11 @@
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
 #include "net/node/enrolment.h"
-#include "net/node/generation_check.h"
 #include "net/node/health.h"
 #include "net/node/internal.h"
 #include "net/node/lifecycle.h"
 #include "net/node/node_listing.h"
-#include "net/node/routing.h"
 #include "net/node/stats.h"
-#include "sched/director/director.h"
 #include "sched/proto/held_results.h"
 #include "sched/store/external/external.h"
 #include "sched/store/status_listing.h"

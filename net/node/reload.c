@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/base/must.h"
 #include "core/config/label_overrides.h"
 #include "core/machine/log_event.h"
 #include "discovery/configure.h"

@@ -1,7 +1,6 @@
 /* The main loop of `witan session`. */
 #include "net/session/helper.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>

@@ -32,8 +32,6 @@
 
 #include "core/base/bytes.h"
 #include "core/base/err.h"
-#include "core/base/id.h"
-#include "core/base/limits.h"
 #include "core/proto/frame_types.h"
 #include "core/proto/identity.h"
 #include "core/proto/trust.h"

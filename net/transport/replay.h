@@ -12,7 +12,6 @@
 #ifndef NET_TRANSPORT_REPLAY_H
 #define NET_TRANSPORT_REPLAY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/err.h"

@@ -20,7 +20,6 @@
 #define NET_TRANSPORT_SEAL_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

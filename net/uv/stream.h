@@ -22,7 +22,6 @@
 
 #include <uv.h>
 
-#include "core/base/limits.h"
 #include "net/uv/sink.h"
 
 struct streams; /* opaque */

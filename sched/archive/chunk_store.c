@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/archive/chunker.h"

@@ -12,7 +12,6 @@
 #include <stdio.h>
 
 #include "core/base/must.h"
-#include "sched/archive/digest.h"
 #include "sched/archive/ignore.h"
 #include "sched/archive/results_writer.h"
 #include "sched/archive/upload_check.h"

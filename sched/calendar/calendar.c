@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "core/base/codec.h"
-#include "core/base/must.h"
 #include "sched/job/service.h"
 #include "sched/job/spec.h"
 

@@ -6,7 +6,6 @@
 #ifndef SCHED_CALENDAR_TIMEZONE_H
 #define SCHED_CALENDAR_TIMEZONE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -10,7 +10,6 @@
 #include <sys/stat.h>
 #include <yaml.h>
 
-#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text_value.h"
 #include "sched/report/report.h"

@@ -10,7 +10,6 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/fd.h"

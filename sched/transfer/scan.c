@@ -1,7 +1,6 @@
 /* Scans a scheduler's copy of the replicated state. Blobs in use are marked, and missing ones are
  * fetched, one at a time. A job that appears behind the cursor is covered by the grace period. */
 #include "core/base/bytes_ops.h"
-#include "core/base/must.h"
 #include "sched/transfer/internal.h"
 
 /* Returns false while the blob is being fetched. */

@@ -2,7 +2,6 @@
 #include "net/http/api/value.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 

@@ -4,7 +4,6 @@
 #include <sodium.h>
 
 #include "core/base/bytes_ops.h"
-#include "core/base/must.h"
 #include "core/proto/credentials.h"
 #include "sched/store/embedded/internal.h"
 

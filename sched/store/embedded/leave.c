@@ -12,10 +12,7 @@
  * The director can also release another node, for `witan node remove`. That node may rejoin. */
 #include "sched/store/embedded/leave.h"
 
-#include <string.h>
-
 #include "core/base/minmax.h"
-#include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
 #include "sched/store/embedded/last_leader.h"
 

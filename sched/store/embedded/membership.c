@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/base/must.h"
 #include "sched/state/schema_version.h"
 #include "sched/store/embedded/internal.h"
 

@@ -1,8 +1,6 @@
 /* Raft roles, elections and timers, and the end-of-turn flush. Replication is in replicate.c. */
 #include "sched/store/raft/raft.h"
 
-#include <string.h>
-
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/store/raft/replicate.h"

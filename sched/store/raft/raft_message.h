@@ -14,7 +14,6 @@
 #include "core/base/bytes.h"
 #include "core/base/id.h"
 #include "core/base/limits.h"
-#include "core/base/pack.h"
 #include "core/machine/notification.h"
 #include "sched/store/raft/log.h"
 

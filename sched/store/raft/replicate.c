@@ -1,7 +1,6 @@
 /* Raft log replication, commitment, membership changes and leadership transfer. */
 #include "sched/store/raft/replicate.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "core/base/bytes_ops.h"
