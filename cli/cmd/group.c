@@ -218,7 +218,7 @@ static const struct command_option set_options[] = {
 	 .set = set_policy},
 	{.name = "--max-active",
 	 .value = "N",
-	 .help = "Run at most N jobs at a time in this group; 0 for no limit",
+	 .help = "Run at most N jobs or tasks at a time in this group; 0 for no limit",
 	 .set = set_max_active},
 	{0},
 };

@@ -119,7 +119,8 @@ static int cancel_elements(const struct slurm_job *row)
 
 	if (!row->is_unstarted)
 		return cancel(slurm_printf("n%u", row->number), JOB_ACTION_ABORT);
-	if (job_array_parse_list(bytes_str(row->indexes), &storage, &indexes))
+	if (job_array_parse_list(bytes_str(row->indexes), &storage, &indexes) ||
+	    job_array_count(&indexes) > EARLY_CANCELS_MAX)
 		code = slurm_fail("job %u has too many elements to cancel them one by one",
 				  row->array_number);
 	for (uint32_t i = indexes.first; code == 0 && i <= indexes.last;

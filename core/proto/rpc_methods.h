@@ -153,9 +153,10 @@ struct rpc_method_info {
 	  .repeatable = true)                                                                      \
 	/* job_request -> nothing */                                                               \
 	X(RPC_JOB_REQUEUE, 230, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)               \
-	/* job_action_request -> nothing */                                                        \
+	/* job_set_request -> nothing */                                                           \
 	X(RPC_JOB_SET, 231, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,                   \
 	  .repeatable = true)                                                                      \
+	/* job_action_request -> nothing */                                                        \
 	X(RPC_JOB_ACTION, 50, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)                 \
 	/* session_open_request -> nothing (sched/proto/session_protocol.h) */                     \
 	X(RPC_SESSION_OPEN, 200, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true,              \

@@ -64,6 +64,9 @@ struct id job_array_element_id(struct id array, uint32_t index);
 void job_array_encode(struct pack *p, const struct job_array *array);
 struct job_array job_array_decode(struct unpack *u);
 
+/* For each array. The history cannot drop their records until the array has ended. */
+#define EARLY_CANCELS_MAX 1000u
+
 /* Variables added to an element's environment: WITAN_INDEX and WITAN_ARRAY, the array's id. */
 #define ARRAY_ENV_COUNT 2u
 

@@ -70,14 +70,18 @@ static void describe_failure(struct job *job, const struct job *view)
 }
 
 /* Every task has certainly ended. */
-static void end_attempt(struct job *job, uint64_t stamp_us)
+static void end_attempt(struct job *job, const struct parallel_step *tasks, uint64_t stamp_us)
 {
+	bool finished_first = job->preempted && job->state == JOB_ABORTING;
 	const bool restarts = job->restart_pending;
 	const bool retries = job->failed_tries < job_spec_step(&job->spec, 0).retries;
 
 	job->parallel_steps = (struct bytes){0};
 	job->restart_pending = false;
-	if (job->state == JOB_EXECUTING) {
+	for (uint32_t rank = 0; rank < job_spec_task_count(&job->spec); rank++)
+		finished_first &= tasks[rank].state == JOB_EXECUTED;
+	if (job->state == JOB_EXECUTING || finished_first) {
+		job->preempted = job->requeue = false;
 		job->exit_code = job->signal = 0;
 		(void)job_advance(job, job_spec_task_count(&job->spec), "", stamp_us);
 	} else if (job->state == JOB_ABORTING && job->requeue) {
@@ -153,7 +157,7 @@ void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
 	if (follow_job_state(job, tasks) > 0)
 		store_tasks(job, tasks, buffers);
 	else
-		end_attempt(job, stamp_us);
+		end_attempt(job, tasks, stamp_us);
 }
 
 void gang_force_cancel_task(struct job *job, uint32_t rank, uint64_t stamp_us,

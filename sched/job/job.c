@@ -321,6 +321,12 @@ static void fail_lost_job(struct job *job, const char *reason, uint64_t stamp_us
 			 job->losses.count == 1 ? "" : "s", reason);
 }
 
+/* A task only ends; gang.c then requeues its job. */
+static bool is_being_requeued(const struct job *job)
+{
+	return job->state == JOB_ABORTING && !job->is_step_view && (job->requeue || job->preempted);
+}
+
 void job_finish_requeue(struct job *job)
 {
 	const uint32_t failed_tries = job->preempted ? job->failed_tries : 0;
@@ -331,9 +337,9 @@ void job_finish_requeue(struct job *job)
 	job_transition(job, JOB_ABORTED);
 	job_retry(job);
 	job->failed_tries = failed_tries;
+	set_reason(job, reason);
 	if (stops)
 		job_stop(job);
-	set_reason(job, reason);
 }
 
 void job_mark_lost(struct job *job, enum job_loss loss, const char *reason, uint64_t stamp_us,
@@ -346,7 +352,7 @@ void job_mark_lost(struct job *job, enum job_loss loss, const char *reason, uint
 	must(reason[0] != '\0');
 	if (job->state == JOB_CANCELLING) {
 		job_force_cancel(job, reason, stamp_us);
-	} else if (job->state == JOB_ABORTING && (job->requeue || job->preempted)) {
+	} else if (is_being_requeued(job)) {
 		if (workdir_lost)
 			job_reset_steps(job, scratch);
 		release_unused_workdir(job);
@@ -524,7 +530,11 @@ bool job_finish_attempt(struct job *job, const struct attempt_report *report, ui
 		job->ended_us = stamp_us;
 		return false;
 	}
-	if (job->state == JOB_ABORTING && (job->requeue || job->preempted)) {
+	/* The keeper reports 0 only if the command exited before it was told to. */
+	if (job->preempted && !job->is_step_view && report->code == 0 &&
+	    job_next_step(job, job->step + 1) == job_spec_step_count(&job->spec))
+		job->preempted = job->requeue = false;
+	if (is_being_requeued(job)) {
 		/* Without any progress, the job need not return to this worker. */
 		if (job->preempted && job_has_shared_workdir(job) &&
 		    job->step + job->failed_tries == 0)

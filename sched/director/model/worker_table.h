@@ -160,6 +160,9 @@ struct worker_entry {
 	bool had_capacity, was_alternative;
 	uint32_t planned_state; /* what the plan depends on, at the last pass */
 
+	struct {
+		uint64_t start_us, run_us;
+	} long_job;            /* the longest recent one without a time limit */
 	uint32_t table_index;  /* while there is a timeline */
 	bool is_awaited;       /* announce_awaits_worker(), at the last pass */
 	uint64_t gang_wait_us; /* see gangs_task_ended(); 0 if it does not wait */

@@ -7,7 +7,7 @@
 
 /* With fair share, an owner gets one more reservation for each such lead of the others. A smaller
  * value gives more exact shares, and leaves more idle. */
-#define RANK_GAP    0.025
+#define RANK_GAP    0.015
 #define LIMITED_MAX 2u
 
 struct list {
@@ -50,6 +50,13 @@ static bool is_at_limit(const struct job_flow *flow)
 		       BOUND_NONE;
 }
 
+static bool could_hold_limit(const struct job_flow *flow)
+{
+	return flow->is_large && owner_find_excess(flow->owners, flow->submitter->owner, NULL,
+						   &flow->job_class->size, NULL)
+						 .bound == BOUND_NONE;
+}
+
 static void add_flows(struct list *list, const struct flow_tree *tree, uint32_t per_flow)
 {
 	struct flow_node *node = NULL;
@@ -61,8 +68,7 @@ static void add_flows(struct list *list, const struct flow_tree *tree, uint32_t 
 		const bool is_limited = is_at_limit(flow);
 
 		limited += is_limited;
-		limited_large += is_limited && flow->is_large;
-		if (is_limited && (!flow->is_large || limited_large > LIMITED_MAX))
+		if (is_limited && (!could_hold_limit(flow) || limited_large++ >= LIMITED_MAX))
 			continue;
 		if (!insert(list, candidate))
 			return;

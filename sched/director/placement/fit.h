@@ -9,11 +9,12 @@ enum fit {
 	FIT_NO_ROOM,
 	FIT_EXCLUSIVE, /* the worker runs a job alone */
 	FIT_NOT_IDLE,  /* this job has to run alone */
-	FIT_HELD,      /* it would delay the job that the worker is held for */
-	FIT_GANG,      /* a multi-node job is ending there; see gangs_task_ended() */
-	FIT_CLAIMED,   /* this job is preemptible, and one that is not needs the room */
-	FIT_LIMIT,     /* the whole worker would take its owner over a limit */
-	FIT_PINNED,    /* it would delay a job whose workdir is on the worker */
+	/* With the following, the worker has the room. */
+	FIT_HELD,    /* it would delay the job that the worker is held for */
+	FIT_GANG,    /* a multi-node job is ending there; see gangs_task_ended() */
+	FIT_CLAIMED, /* this job is preemptible, and one that is not needs the room */
+	FIT_LIMIT,   /* the whole worker would take its owner over a limit */
+	FIT_PINNED,  /* it would delay a job whose workdir is on the worker */
 };
 
 /* Whether the worker would have room if it were idle. */

@@ -40,10 +40,11 @@ static bool can_start(struct pass *pass, const struct placement_requirements *re
 static uint32_t count_startable_elements(const struct array_state *array)
 {
 	const struct job_array *range = &array->range;
-	uint32_t count = array->to_retry.count;
+	const uint32_t ended = array->progress.succeeded + array->ended[ELEMENT_SUCCEEDED].count +
+			       array->progress.failed + array->ended[ELEMENT_FAILED].count;
+	const uint32_t total = job_array_count(range);
+	const uint32_t count = total - MIN(total, ended + array->active.count);
 
-	if (array->next_index <= range->last)
-		count += job_array_count(range) - job_array_position(range, array->next_index);
 	return range->max_parallel ? MIN(count, range->max_parallel - array->active.count) : count;
 }
 
@@ -100,13 +101,10 @@ static void plan_candidate(struct pass *pass, const struct candidate *candidate)
 
 	/* Positions fall, so that a class which this plan has not reached is behind all its holds. */
 	queue->plan_position--;
-
 	flow->plan_position = MAX(flow->plan_position, queue->plan_position);
 	if (flow->state != FLOW_ACTIVE && fair_queue_is_within_limits(queue, flow))
 		fair_queue_recheck_limits(queue, flow);
-	const bool is_allowed = fair_queue_allows(queue, flow);
-
-	if (is_allowed)
+	if (fair_queue_allows(queue, flow))
 		job_class->plan_position = MAX(job_class->plan_position, queue->plan_position);
 	const bool starts = can_start(pass, &req);
 

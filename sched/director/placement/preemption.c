@@ -15,24 +15,40 @@ static bool is_stoppable(struct job_entry *entry)
 	       (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING);
 }
 
-/* 0 if the job fits without a further victim. Otherwise it grows with the work at risk. */
-static uint64_t claim_cost(struct timeline *timeline, const struct worker_timeline *line,
-			   const struct job_size *size)
+/* The work that a claim for `size` would lose, or 0 if no further job has to stop. With `victims`,
+ * those jobs are added there. */
+static uint64_t find_victims(struct timeline *timeline, const struct worker_timeline *line,
+			     const struct job_size *size, struct victims *victims)
 {
+	struct job_entry *newest_first[SLOTS_MAX], *entry;
 	struct room room = line->unclaimed;
-	uint64_t cost = UINT64_MAX;
-	struct job_entry *entry;
+	uint64_t lost_us = 0;
+	uint32_t count = 0;
 
 	timeline->work += 1 + line->worker->used_slots;
-	LIST_FOREACH (entry, &line->worker->jobs, worker_link) {
-		if (!is_stoppable(entry))
-			continue;
-		const uint64_t age_us = timeline->now_us - timeline_span(timeline, entry).start_us;
+	LIST_FOREACH (entry, &line->worker->jobs, worker_link)
+		if (is_stoppable(entry) && count < SLOTS_MAX)
+			newest_first[count++] = entry;
+	while (count > 0) {
+		struct room rest = room;
 
-		worker_room_take(line->worker, &room, size_of(entry));
-		cost = MIN(cost, 1 + age_us * job_size_tasks(size_of(job_entry_root(entry))));
+		entry = newest_first[--count];
+		if (!is_stoppable(entry))
+			continue; /* a task of the last victim */
+		worker_room_take(line->worker, &rest, size_of(entry));
+		if (worker_room_fits(line->worker, &rest, size)) {
+			room = rest;
+			continue;
+		}
+		entry = job_entry_root(entry);
+		lost_us += 1 + job_size_tasks(size_of(entry)) *
+				       (timeline->now_us - timeline_span(timeline, entry).start_us);
+		if (victims && victims->count < VICTIMS_MAX) {
+			entry->is_victim = true;
+			victims->jobs[victims->count++] = entry;
+		}
 	}
-	return worker_room_fits(line->worker, &room, size) ? 0 : cost;
+	return lost_us;
 }
 
 static bool needs_spare(const struct timeline *timeline, const struct worker_timeline *line,
@@ -59,38 +75,13 @@ static bool can_claim(const struct timeline *timeline, const struct worker_timel
 	return worker_room_fits(worker, &line->unclaimed, size);
 }
 
-static void choose_victims(const struct worker_timeline *line, struct victims *victims)
-{
-	struct job_entry *newest_first[SLOTS_MAX + PREASSIGNED_MAX], *entry;
-	struct room room = line->unclaimed;
-	uint32_t count = 0;
-
-	LIST_FOREACH (entry, &line->worker->jobs, worker_link)
-		if (is_stoppable(entry) && count < SLOTS_MAX + PREASSIGNED_MAX)
-			newest_first[count++] = entry;
-	while (count > 0 && victims->count < VICTIMS_MAX) {
-		entry = newest_first[--count];
-		if (!is_stoppable(entry))
-			continue; /* a task of the last victim */
-		if (worker_room_fits(line->worker, &room, size_of(entry))) {
-			worker_room_take(line->worker, &room, size_of(entry));
-			continue;
-		}
-		job_entry_root(entry)->is_victim = true;
-		victims->jobs[victims->count++] = job_entry_root(entry);
-	}
-}
-
 static void claim(struct timeline *timeline, struct worker_timeline *line,
 		  const struct job_flow *flow, struct victims *victims)
 {
-	const bool needs_victims = claim_cost(timeline, line, &flow->job_class->node_size) > 0;
-
+	(void)find_victims(timeline, line, &flow->job_class->node_size, victims);
 	worker_room_take(line->worker, &line->unclaimed, &flow->job_class->node_size);
 	line->claimant = flow;
 	line->worker->allocations.is_claimed = true;
-	if (needs_victims)
-		choose_victims(line, victims);
 }
 
 void preemption_begin(struct timeline *timeline, struct victims *victims)
@@ -126,7 +117,7 @@ bool preemption_claim(struct timeline *timeline, const struct job_flow *flow, ui
 		const bool is_usable = can_claim(timeline, choice->line, flow);
 
 		choice->start_us = is_usable ? timeline->now_us : TIME_UNKNOWN;
-		choice->cost = is_usable ? claim_cost(timeline, choice->line, size) : 0;
+		choice->cost = is_usable ? find_victims(timeline, choice->line, size, NULL) : 0;
 		usable += is_usable;
 	}
 	if (usable < MAX(size->nodes, 1))
@@ -142,7 +133,7 @@ bool preemption_claim(struct timeline *timeline, const struct job_flow *flow, ui
 			struct worker_timeline *line = timeline->choices[i].line;
 
 			while (count > 0 && can_claim(timeline, line, flow) &&
-			       (may_stop || claim_cost(timeline, line, size) == 0)) {
+			       (may_stop || find_victims(timeline, line, size, NULL) == 0)) {
 				claim(timeline, line, flow, victims);
 				count--;
 			}

@@ -183,7 +183,7 @@ static void count_capable_worker(const struct worker_table *table,
 	if (!reason && fit_check(table, worker, &req->need, req->flow) != FIT_OK) {
 		reason = "without room";
 		if (!counts->example[PLACEMENT_NO_ROOM] ||
-		    fit_check(table, worker, &req->need, req->flow) == FIT_HELD)
+		    fit_check(table, worker, &req->need, req->flow) >= FIT_HELD)
 			counts->example[PLACEMENT_NO_ROOM] = worker;
 	}
 	if (worker_entry_reject_detail(worker))

@@ -7,11 +7,13 @@
 
 /* A job gets no reservation once earlier ones have this much of its workers. More reservations
  * shorten the longest wait, but leave more idle, most of all if they are wide. */
-#define HELD_PERCENT_MAX      75u
+#define HELD_PERCENT_MAX      66u
 #define HELD_PERCENT_MAX_WIDE 12u
 /* A running job is young if the wait is this many times its age. */
 #define WAIT_PER_AGE      1.1
-#define WAIT_PER_AGE_WIDE 4.0
+#define WAIT_PER_AGE_WIDE 2.0
+/* A wide job expects a long one if the chance is at least one in this many. */
+#define LONG_JOB_ODDS 16u
 /* Before an estimated start, jobs are backfilled if their limit is this fraction of the wait. */
 #define WAITS_PER_GAP 32u
 #define REVIEW_MIN_US UINT64_C(1000000)
@@ -72,6 +74,36 @@ static uint64_t find_start_us(const struct search *search)
 	return timeline->choices[search->nodes - 1].start_us;
 }
 
+void reservation_record_end(const struct job_entry *entry, uint64_t now_us)
+{
+	struct worker_entry *worker = entry->worker;
+	const uint64_t run_us = now_us - MIN(entry->assigned_us, now_us);
+	const bool is_obsolete = (double)(now_us - worker->long_job.start_us) >
+				 WAIT_PER_AGE_WIDE * (double)worker->long_job.run_us;
+
+	if (entry->flow->job_class->size.duration_us == 0 &&
+	    (is_obsolete || run_us > worker->long_job.run_us)) {
+		worker->long_job.start_us = entry->assigned_us;
+		worker->long_job.run_us = run_us;
+	}
+}
+
+/* Whether so many jobs have grown old during the wait that one of the young ones probably will.
+ * Just after a wide job all are young, and the next wide job would keep the cluster idle in vain. */
+static bool expects_long_job(const struct search *search, uint64_t submitted_us)
+{
+	const struct timeline *timeline = search->timeline;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < timeline->choice_count; i++) {
+		const struct worker_entry *worker = timeline->choices[i].line->worker;
+
+		count += worker->long_job.start_us >= submitted_us &&
+			 worker->long_job.run_us > timeline->now_us - search->young_from_us;
+	}
+	return LONG_JOB_ODDS * count * search->nodes >= timeline->choice_count;
+}
+
 /* --- Limits --- */
 
 /* Whether the job is within its owner's and its groups' limits once the jobs that should end soon
@@ -115,9 +147,7 @@ static bool reserve_limits(struct fair_queue *queue, const struct search *search
 	struct limit_hold *holds[3];
 	uint32_t count = 0;
 
-	if (!flow->is_large ||
-	    owner_find_excess(&queue->owners, owner, NULL, &flow->job_class->size, NULL).bound !=
-		    BOUND_NONE)
+	if (!flow->is_large)
 		return false;
 	if (owner_has_size_limits(&queue->owners, owner) && !owner->hold.binds_equals)
 		holds[count++] = &owner->hold;
@@ -290,6 +320,9 @@ uint64_t reservation_make(struct fair_queue *queue, struct timeline *timeline,
 		return holds_limit ? review_us : TIME_UNKNOWN;
 	const uint32_t held_max =
 		eligible * (nodes > 1 ? HELD_PERCENT_MAX_WIDE : HELD_PERCENT_MAX) / 100;
+
+	if (nodes > 1 && expects_long_job(&search, candidate->job->stamp))
+		search.young_from_us = TIME_UNKNOWN;
 	uint32_t held = drop_held(&search, true);
 	uint64_t start_us = held <= held_max ? find_start_us(&search) : TIME_UNKNOWN;
 

@@ -4,7 +4,7 @@
  * compared with the wait so far, and younger still for a job with several workers, because
  * more stays idle meanwhile. Every job that ends is young enough in the long run, so nothing
  * starves. One that never ends becomes too old, and the reservation moves or lapses. The rule has
- * no unit of time, and needs only the job records. */
+ * no unit of time. */
 #ifndef SCHED_DIRECTOR_PLACEMENT_RESERVATION_H
 #define SCHED_DIRECTOR_PLACEMENT_RESERVATION_H
 
@@ -15,5 +15,7 @@
  * even if nothing changes, or TIME_UNKNOWN. */
 uint64_t reservation_make(struct fair_queue *queue, struct timeline *timeline,
 			  const struct candidate *candidate, uint64_t position);
+/* Call when an attempt ends. This history only delays estimates, and a failover discards it. */
+void reservation_record_end(const struct job_entry *entry, uint64_t now_us);
 
 #endif

@@ -176,13 +176,14 @@ static void start_over(struct fair_queue *queue)
 struct unblock_result placement_unblock(struct fair_queue *queue)
 {
 	const struct worker_table *table = queue->workers;
+	const uint64_t first =
+		queue->version; /* varies, so that no worker always misses its search */
 	uint32_t steps = 0;
 	struct unblock_result result = {0};
 
 	fair_queue_prune_blocked(queue);
 	for (uint32_t i = 0; i < table->count; i++) {
-		/* The start varies, so that the same workers do not always miss their search. */
-		struct worker_entry *worker = table->entries[(queue->version + i) % table->count];
+		struct worker_entry *worker = table->entries[(first + i) % table->count];
 		const enum worker_availability availability = placement_availability(table, worker);
 
 		observe_worker(queue, worker);

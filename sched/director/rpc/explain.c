@@ -85,8 +85,11 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 			 worker_entry_name(worker, name),
 			 placement_warning(&requirements, reason)[0] ? "; warning: " : "", reason);
 	else
-		snprintf(summary, sizeof(summary), "it would wait: %s",
-			 wait_reason_queued(d, &entry, reason));
+		snprintf(summary, sizeof(summary), "it would wait: %s%s",
+			 wait_reason_queued(d, &entry, reason),
+			 d->jobs.fair_queue.preemptible_running && !submit.spec.preemptible
+				 ? "; preemptible jobs in its way would be stopped"
+				 : "");
 	rpc_list_candidates(d, request, &requirements, summary, reply, outbox);
 	fair_queue_unref_flow(&d->jobs.fair_queue, entry.flow);
 }
@@ -138,9 +141,14 @@ static void describe_queued(const struct director *d, const struct job_entry *en
 			    size_t size)
 {
 	const uint64_t start_us = wait_reason_expected_start_us(d, entry);
-	const bool is_holder =
-		entry->flow && entry->flow->hold_count > 0 && job_flow_first(entry->flow) == entry;
 	char reason[REASON_TEXT_MAX];
+	bool is_holder = false;
+
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		const struct worker_hold *hold = &d->workers.entries[i]->allocations.hold;
+
+		is_holder |= hold->flow && !hold->is_weak && job_flow_first(hold->flow) == entry;
+	}
 
 	snprintf(out, size, "it is queued: %s%s%s%s", wait_reason_queued(d, entry, reason),
 		 is_holder ? "; it holds a reservation" : "",
@@ -175,7 +183,8 @@ static void describe_job(const struct director *d, const struct job_entry *entry
 			 job_state_name(job->state), worker_entry_name(entry->worker, name),
 			 job->attempt, unreachable);
 	else if (entry->worker)
-		snprintf(out, size, "it is %s on %s, attempt %" PRIu32, job_state_name(job->state),
+		snprintf(out, size, "it is %s on %s, attempt %" PRIu32,
+			 job->preempted ? "being preempted" : job_state_name(job->state),
 			 worker_entry_name(entry->worker, name), job->attempt);
 	else if (job_succeeded(job))
 		snprintf(out, size, "it has succeeded");

@@ -26,8 +26,6 @@
 
 #define ERROR_ACTION_NEEDS_UPGRADE                                                                 \
 	"some nodes run a version that does not support this action; upgrade them, then try again"
-/* For each array. The history cannot drop their records until the array has ended. */
-#define EARLY_CANCELS_MAX 1000u
 
 static void audit_if_not_owner(struct director *d, struct pending_batch *batch,
 			       const struct job *job, const char *action,
@@ -249,7 +247,8 @@ static const char *check_action(const struct director *d, const struct job_entry
 
 	if (reason)
 		return reason;
-	if (action == JOB_ACTION_ABORT && job->state == JOB_ABORTING && job->requeue)
+	if (action == JOB_ACTION_ABORT && job->state == JOB_ABORTING &&
+	    (job->requeue || job->preempted))
 		return "the job is being requeued; use `witan job cancel` instead";
 	reason = job_action_check(action, job->state);
 	if ((!reason || !reason[0]) && wait_reason_unreachable(d, entry, text))
@@ -426,13 +425,13 @@ static const char *check_set(const struct director *d, const struct job_entry *e
 			     const struct job *job, const struct job_spec *changed,
 			     char text[REASON_TEXT_MAX])
 {
-	const struct array_state *elements = job_index_as_array(&d->jobs, entry);
+	const bool may_retry = job->state == JOB_FAILED || job->state == JOB_ABORTED;
 	const char *reason = job_action_check(JOB_ACTION_STOP, job->state);
 
-	if (reason && reason[0])
+	if (reason && reason[0] && (!may_retry || job_is_element(job)))
 		return reason; /* it has ended, or is ending */
-	if (elements && (job->progress.cancelled ||
-			 arrays_count_elements(d, entry, job).waiting == elements->to_retry.count))
+	if (job_is_array(job) && !may_retry &&
+	    (job->progress.cancelled || arrays_count_elements(d, entry, job).waiting == 0))
 		return "the array has no new elements left to start; name one element as ID.INDEX";
 	if (changed->timeout_ms == job->spec.timeout_ms)
 		return NULL;
@@ -465,7 +464,8 @@ static void run_set(struct director *d, struct job_entry *entry, const struct jo
 	}
 	struct job_spec copy = changed.spec; /* the check may add a default timeout */
 
-	reason = limit_checks_spec(d, OWNER_OF(d->map, &job), &copy, text);
+	if (changed.spec.priority > job.spec.priority || changed.spec.timeout_ms > old_ms)
+		reason = limit_checks_spec(d, OWNER_OF(d->map, &job), &copy, text);
 	if (!reason && extends)
 		reason = authorize_job_extension(&reply->caller);
 	if (reason) {

@@ -98,7 +98,7 @@ static enum attempt_cause cause_of(const struct job_entry *entry,
 		return ATTEMPT_LOST;
 	if (entry->state == JOB_CANCELLING)
 		return ATTEMPT_CANCELLED;
-	if (entry->is_preempted)
+	if (entry->is_preempted && report->code != 0)
 		return ATTEMPT_PREEMPTED;
 	if (report->end_reason == END_REASON_DRAINED)
 		return ATTEMPT_DRAINED;

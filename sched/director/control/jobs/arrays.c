@@ -54,7 +54,7 @@ static struct pending_batch *start_or_queue(struct director *d, struct array_sta
 }
 
 static struct pending_batch *retry_element(struct director *d, struct array_state *elements,
-					   struct element_place place)
+					   const struct job *array, struct element_place place)
 {
 	struct job_entry *entry = job_list_first(&elements->to_retry);
 	struct job job;
@@ -70,6 +70,9 @@ static struct pending_batch *retry_element(struct director *d, struct array_stat
 	err = txn_read_job(d, entry, &job);
 	must(err == OK);
 	steps_retry_job(d, &job);
+	/* It was placed with these, which `job set` may have changed. */
+	job.spec.timeout_ms = array->spec.timeout_ms;
+	job.spec.priority = array->spec.priority;
 	return start_or_queue(d, elements, entry, place, &job);
 }
 
@@ -126,9 +129,11 @@ struct pending_batch *arrays_start_element(struct director *d, struct job_entry 
 
 	must(elements);
 	if (elements->to_retry.count > 0)
-		batch = retry_element(d, elements, place);
+		batch = retry_element(d, elements, array, place);
 	else if (job_index_next_element(&d->jobs, elements, &index))
 		batch = create_element(d, elements, array, index, place, NULL);
+	/* After its last element, an array must not reserve or preempt for a further one. */
+	(void)job_index_next_element(&d->jobs, elements, &index);
 	job_index_requeue_array(&d->jobs, elements, txn_stamp(d));
 	if (!batch)
 		array_index_mark_dirty(&d->jobs.arrays, elements);
@@ -139,7 +144,11 @@ struct pending_batch *arrays_cancel_element(struct director *d, struct array_sta
 					    const struct job *array, uint32_t index,
 					    const char *reason)
 {
-	return create_element(d, elements, array, index, (struct element_place){0}, reason);
+	struct pending_batch *batch =
+		create_element(d, elements, array, index, (struct element_place){0}, reason);
+
+	(void)job_index_next_element(&d->jobs, elements, &index); /* it may have been the last */
+	return batch;
 }
 
 /* --- The array as a whole --- */
@@ -333,9 +342,12 @@ static struct pending_batch *sweep_elements(struct director *d, const struct arr
 	for (struct array_state *elements = array_history_first(history);
 	     elements && !batch && left > 0;
 	     elements = array_history_next(elements, kind), left--) {
+		const struct job_entry *oldest = job_list_first(&elements->ended[kind]);
+
+		while (oldest->attempt == 0 && job_list_next(oldest)) /* see needs_record() */
+			oldest = job_list_next(oldest);
 		const bool expired =
-			job_list_first(&elements->ended[kind])->ended_us + rule.keep_us <
-			clock_step_expiry_us(&d->wall_clock.step);
+			oldest->ended_us + rule.keep_us < clock_step_expiry_us(&d->wall_clock.step);
 		const uint32_t count =
 			expired ? PRUNE_BATCH_MAX
 				: excess_elements(d, history, elements, rule.max_count);

@@ -158,8 +158,11 @@ static bool update_plan(struct director *d)
 
 static void mark_awaited_workers(struct director *d)
 {
+	const bool may_plan =
+		d->jobs.fair_queue.large_flows > 0 || d->jobs.fair_queue.preemptible_running > 0;
+
 	d->assign.awaited_check_us = 0;
-	for (uint32_t i = 0; d->jobs.fair_queue.large_flows > 0 && i < d->workers.count; i++) {
+	for (uint32_t i = 0; may_plan && i < d->workers.count; i++) {
 		d->workers.entries[i]->is_awaited =
 			announce_awaits_worker(d, d->workers.entries[i]);
 		if (d->workers.entries[i]->is_awaited)
@@ -173,9 +176,13 @@ static void assign_jobs(struct director *d)
 	struct unblock_result unblocked = placement_unblock(queue);
 	uint32_t misses_left = FAILED_PLACEMENTS_PER_TURN;
 	struct pending_batch *last = NULL;
+	uint64_t planned_version = queue->version;
 
 	while (!d->assign.has_backlog && txn_has_capacity(d)) {
-		if (update_plan(d))
+		const bool has_planned = update_plan(d);
+
+		planned_version = queue->version;
+		if (has_planned)
 			unblocked = placement_unblock(queue);
 		if (unblocked.available_workers == 0 || worker_group_is_full(d->workers.groups[0]))
 			break;
@@ -198,6 +205,7 @@ static void assign_jobs(struct director *d)
 		d->assign.has_backlog =
 			misses_left == 0 || d->assign.planner.turn_work > PASS_WORK_MAX;
 	}
+	d->assign.has_backlog |= d->assign.planner.has_plan && queue->version != planned_version;
 	if (last)
 		group_records_stage_cursors(d, last);
 }

@@ -14,6 +14,7 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/director/control/workers/worker_command.h"
+#include "sched/director/placement/reservation.h"
 #include "sched/proto/end_reason.h"
 
 static void acknowledge(struct director *d, const struct peer *peer, struct attempt attempt,
@@ -52,6 +53,7 @@ static void record_result(struct director *d, struct job_entry *entry,
 	if (txn_read_job(d, entry, &job) != OK)
 		return;
 	failing_workers_observe(d, entry, &job, report);
+	reservation_record_end(entry, d->wall_us);
 	if (entry->parent && job_spec_is_gang(&job.spec))
 		gangs_task_ended(d, entry);
 	batch = entry->resolves_image ? image_pin_record(d, entry, &job, report)
