@@ -19,7 +19,6 @@
 #include "sched/api/invites.h"
 
 #define DEFAULT_TTL_S 3600u
-#define SECOND_US     UINT64_C(1000000)
 /* With this node's, enough addresses for the invite to outlive a scheduler. */
 #define OTHER_ADDRESSES_MAX 2u
 

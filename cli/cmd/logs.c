@@ -9,8 +9,6 @@
 #include "core/base/text.h"
 #include "core/os/clock.h"
 
-#define SECOND_US UINT64_C(1000000)
-
 /* Accepts an absolute time, or a duration before the start of the current second. */
 static int set_since(void *target, const char *value)
 {

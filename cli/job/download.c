@@ -23,7 +23,6 @@
 #define RANGE_TEXT_MAX  64u
 #define RETRY_MS        200
 #define REPORTS_MAX     10u /* of missing archives; the rest are counted */
-#define NAMES_MAX       (1u << 26)
 /* For a request that is not part of the window, such as that for checksums. */
 #define SINGLE_SLOT WINDOW
 
@@ -319,7 +318,7 @@ static int read_page(struct downloader *d, const struct results_request *request
 	if (!d->losses)
 		d->losses = result_losses_open(
 			&(struct result_losses_config){.patterns = page->download,
-						       .names_max = NAMES_MAX,
+						       .names_max = FILE_NAMES_MAX,
 						       .is_single = d->is_single,
 						       .report = report_loss,
 						       .context = d});

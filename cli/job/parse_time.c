@@ -4,9 +4,8 @@
 #include <stdbool.h>
 #include <time.h>
 
+#include "core/base/limits.h"
 #include "core/base/text.h"
-
-#define SECOND_US UINT64_C(1000000)
 
 static bool parse_digits(const char **cursor, int digits, int *out)
 {

@@ -1,7 +1,6 @@
 /* Passes the queries and parts of witan-files on to the director. */
 #include "cli/job/upload_parts.h"
 
-#include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <sys/socket.h>

@@ -10,7 +10,6 @@
 
 #include "cli/base/clock.h"
 #include "cli/base/retry.h"
-#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "net/os/sockaddr.h"

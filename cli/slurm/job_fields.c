@@ -2,7 +2,6 @@
 #include "cli/slurm/job_fields.h"
 
 #include <inttypes.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "cli/slurm/process.h"

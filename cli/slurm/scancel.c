@@ -8,13 +8,11 @@
 #include "cli/client/arguments.h"
 #include "cli/session/attach.h"
 #include "cli/session/open.h"
-#include "cli/session/terminal.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/commands.h"
 #include "cli/slurm/connection.h"
 #include "cli/slurm/jobs.h"
 #include "cli/slurm/layout.h"
-#include "cli/slurm/submit.h"
 #include "sched/api/jobs.h"
 
 const struct slurm_option scancel_options[] = {

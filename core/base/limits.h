@@ -3,6 +3,9 @@
 #ifndef CORE_BASE_LIMITS_H
 #define CORE_BASE_LIMITS_H
 
+#define SECOND_US      UINT64_C(1000000)
+#define FILE_NAMES_MAX (1u << 26) /* in one upload or download */
+
 /* --- Transport --- */
 
 /* One datagram with all overhead. Below every path MTU that we expect. */

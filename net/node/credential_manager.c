@@ -13,7 +13,6 @@
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
 
-#define SECOND_US  UINT64_C(1000000)
 #define SAVE_TOKEN 1u
 /* Polls are a second apart until every address has been tried, and then slow down. */
 #define FAST_POLLS   (2 * CREDENTIALS_CONTACTS_MAX)

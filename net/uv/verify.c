@@ -126,7 +126,7 @@ void verifier_flush(struct verifier *v)
 			batch_start(&v->batches[i]);
 }
 
-bool verifier_is_busy(const struct verifier *v)
+static bool verifier_is_busy(const struct verifier *v)
 {
 	for (uint32_t i = 0; i < VERIFY_IN_FLIGHT_MAX; i++)
 		if (!STAILQ_EMPTY(&v->batches[i].requests))

@@ -16,7 +16,6 @@ struct verifier *verifier_open(uv_loop_t *loop, struct event_sink sink);
 void verifier_submit(struct verifier *v, const struct effect *effect);
 /* Start the queued checks. Call at the end of each turn. */
 void verifier_flush(struct verifier *v);
-bool verifier_is_busy(const struct verifier *v);
 /* The verifier must not be busy. */
 void verifier_close(struct verifier *v);
 

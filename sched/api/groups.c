@@ -10,7 +10,6 @@
 #include "core/config/config.h"
 #include "sched/api/field_types.h"
 #include "sched/job/certified_label.h"
-#include "sched/job/spec.h"
 
 static const char *const policy_names[POLICY_COUNT] = {
 	[POLICY_ROUND_ROBIN] = "round-robin",   [POLICY_FIXED_PRIORITY] = "fixed-priority",
@@ -124,7 +123,7 @@ enum err group_members_encode(const char *text, enum group_policy policy, struct
 	return pack_end(&p);
 }
 
-const char *group_name_validate(const char *name)
+static const char *group_name_validate(const char *name)
 {
 	size_t len = strlen(name);
 

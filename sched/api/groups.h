@@ -49,8 +49,7 @@ MUST_USE enum err group_record_decode(struct bytes encoded, struct group_record 
 MUST_USE enum err group_members_encode(const char *text, enum group_policy policy,
 				       struct buffer *out);
 
-/* These return NULL if the argument is valid, otherwise an error message. */
-const char *group_name_validate(const char *name);
+/* Returns NULL if the group is valid, otherwise an error message. */
 const char *group_record_validate(const char *name, const struct group_record *record);
 
 /* --- RPC_GROUP: [name] -> listing; RPC_GROUP_REMOVE: [name] -> empty --- */

@@ -3,7 +3,6 @@
 
 #include "core/base/codec.h"
 #include "sched/api/field_types.h"
-#include "sched/job/spec.h"
 
 static enum err check_request(const struct service_request *request)
 {

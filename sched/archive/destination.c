@@ -15,12 +15,12 @@
 
 #include "core/base/bytes.h"
 #include "core/base/grow.h"
+#include "core/base/limits.h"
 #include "core/base/must.h"
 #include "sched/archive/digest.h"
 #include "sched/proto/tar_scanner.h"
 #include "sched/report/report.h"
 
-#define NAMES_MAX       (1u << 26)
 #define KEPT_SUFFIX_MAX 20
 #define DIRECTORY_FLAGS (O_PATH | O_DIRECTORY | O_CLOEXEC)
 
@@ -77,7 +77,7 @@ bool destination_open(struct destination *d, const char *directory, uint64_t sub
 	if (d->fd < 0)
 		return report("cannot create %s: %s", directory, strerror(errno));
 	act_as_owner(".");
-	id_map_init(&d->written, NAMES_MAX);
+	id_map_init(&d->written, FILE_NAMES_MAX);
 	return true;
 }
 

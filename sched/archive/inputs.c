@@ -21,7 +21,6 @@
 
 #define STAGING_DIRECTORY ".witan-inputs"
 #define READ_BYTES        (256u << 10)
-#define NAMES_MAX         (1u << 26)
 
 /* Reads the archives of a bundle in order, and either unpacks or compares them. */
 struct unpacker {
@@ -156,8 +155,10 @@ static void begin_source(struct unpacker *u, uint64_t archive_end)
 	const struct bytes patterns = u->patterns.len > 0 ? buffer_bytes(&u->patterns)
 							  : read_saved_patterns(u, archive_end);
 
-	u->losses = result_losses_open(&(struct result_losses_config){
-		.patterns = patterns, .names_max = NAMES_MAX, .report = report_loss, .context = u});
+	u->losses = result_losses_open(&(struct result_losses_config){.patterns = patterns,
+								      .names_max = FILE_NAMES_MAX,
+								      .report = report_loss,
+								      .context = u});
 }
 
 /* After the last archive of a job or element. */

@@ -5,12 +5,11 @@
 #include <stdlib.h>
 
 #include "core/base/grow.h"
+#include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/archive/digest.h"
 #include "sched/report/report.h"
-
-#define NAMES_MAX (1u << 26)
 
 /* A name without empty, `.` or `..` components. */
 struct plain_name {
@@ -21,7 +20,7 @@ struct plain_name {
 void upload_check_init(struct upload_check *check, uint64_t size_max)
 {
 	*check = (struct upload_check){.size_max = size_max};
-	id_map_init(&check->by_name, NAMES_MAX);
+	id_map_init(&check->by_name, FILE_NAMES_MAX);
 }
 
 /* Returns false if the component leads out of the upload. */

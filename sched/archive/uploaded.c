@@ -16,8 +16,6 @@
 #include "sched/proto/path_pattern.h"
 #include "sched/report/report.h"
 
-#define NAMES_MAX (1u << 26)
-
 /* Size and time are not enough: a fast job can rewrite a file within the same second. */
 static bool is_unchanged(const struct stat *uploaded, const char *name, struct id digest)
 {
@@ -47,7 +45,7 @@ static void add_file(struct uploaded_files *files, const char *name, const struc
 void uploaded_files_init(struct uploaded_files *files)
 {
 	*files = (struct uploaded_files){0};
-	id_map_init(&files->by_name, NAMES_MAX);
+	id_map_init(&files->by_name, FILE_NAMES_MAX);
 }
 
 void uploaded_files_compare_tree(struct uploaded_files *files, const struct tree *tree,

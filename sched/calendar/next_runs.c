@@ -8,8 +8,6 @@
 #include "core/base/grow.h"
 #include "core/base/must.h"
 
-#define SECOND_US UINT64_C(1000000)
-
 void next_runs_init(struct next_runs *runs)
 {
 	*runs = (struct next_runs){0};

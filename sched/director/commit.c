@@ -2,7 +2,6 @@
 #include "sched/director/commit.h"
 
 #include "core/base/must.h"
-#include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/jobs/arrays.h"

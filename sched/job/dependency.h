@@ -14,8 +14,6 @@
 
 #include "core/base/bytes.h"
 #include "core/base/err.h"
-#include "core/base/id.h"
-#include "core/base/limits.h"
 #include "core/base/pack.h"
 #include "sched/job/array.h"
 

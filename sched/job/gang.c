@@ -5,7 +5,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 

@@ -5,8 +5,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "core/base/bytes_ops.h"
-
 static const struct mail_type_name {
 	const char *name;
 	uint32_t types;

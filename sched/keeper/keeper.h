@@ -17,7 +17,6 @@
 #ifndef SCHED_KEEPER_KEEPER_H
 #define SCHED_KEEPER_KEEPER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/machine/event.h"

@@ -6,7 +6,6 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/codec.h"
-#include "core/base/limits.h"
 #include "core/base/must.h"
 
 #define DIGITS  "0123456789"

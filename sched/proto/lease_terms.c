@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#include "core/base/bytes_ops.h"
-
 enum { STEP_OFFSET = 16, NUMBER_OFFSET = 20, GRACE_OFFSET = 24 };
 
 enum err attempt_graces_append(struct buffer *graces, const struct attempt_grace *grace)

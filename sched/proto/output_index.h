@@ -14,7 +14,6 @@
 #ifndef SCHED_PROTO_OUTPUT_INDEX_H
 #define SCHED_PROTO_OUTPUT_INDEX_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

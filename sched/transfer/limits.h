@@ -4,8 +4,6 @@
 
 #include <stdint.h>
 
-#define SECOND_US UINT64_C(1000000)
-
 /* Stored blobs, at about 150 bytes of memory each. More count as a full quota. */
 #define BLOBS_MAX 200000u
 /* An unused blob is removed after this long, even below the quota. */

@@ -10,7 +10,6 @@
 #include "core/base/text.h"
 #include "core/proto/fetch.h"
 
-#define SECOND_US UINT64_C(1000000)
 /* The least time between runs while jobs keep failing. */
 #define AFTER_FAILURE_US (2 * SECOND_US)
 #define LOCK_FILE        "health_check.lock"

@@ -9,7 +9,7 @@
 #define ROOT_OWNER "uid 0"
 
 /* A converting cluster counts as secure, because its nodes are already receiving the new keys. */
-bool isolation_is_required(const struct isolation *isolation)
+static bool isolation_is_required(const struct isolation *isolation)
 {
 	return isolation->config.always ||
 	       (isolation->config.in_secure_mode && trust_has_ca(isolation->config.trust));

@@ -21,7 +21,6 @@ struct isolation {
 	bool logged_on, logged_off;
 };
 
-bool isolation_is_required(const struct isolation *isolation);
 /* Record what the keeper says about the launcher. Returns the `capabilities` that apply. */
 uint32_t isolation_set_launcher(struct isolation *isolation, const struct self_test *launcher_test,
 				uint32_t capabilities);

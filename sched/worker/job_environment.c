@@ -6,7 +6,6 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/proto/job_inputs.h"
-#include "sched/proto/keeper_protocol.h"
 #include "sched/proto/reserved_variables.h"
 #include "sched/worker/device_env.h"
 

@@ -18,7 +18,6 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
-#include "core/base/limits.h"
 #include "core/base/request_table.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"

@@ -8,10 +8,8 @@
 #ifndef SCHED_WORKER_WORKDIR_TABLE_H
 #define SCHED_WORKER_WORKDIR_TABLE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
-#include "core/base/limits.h"
 #include "sched/proto/worker_protocol.h"
 #include "sched/worker/spool.h"
 

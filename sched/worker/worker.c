@@ -13,8 +13,6 @@
 #include "sched/state/schema_version.h"
 #include "sched/worker/internal.h"
 
-#define SECOND_US UINT64_C(1000000)
-
 static void copy_or_default(char *to, size_t size, const char *from, const char *fallback)
 {
 	snprintf(to, size, "%s", from == NULL || from[0] == '\0' ? fallback : from);

@@ -8,8 +8,6 @@
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 
-#define SECOND_US UINT64_C(1000000)
-
 static const struct limit {
 	bool by_user, by_address;
 	uint32_t burst;

@@ -70,8 +70,9 @@ void reply_conflict(struct director *d, const struct reply_target *reply, const 
 	reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_CONFLICT, reason, outbox);
 }
 
-bool reply_try_listing(struct director *d, const struct reply_target *reply,
-		       struct listing_builder *listing, struct outbox *outbox)
+/* Send and free a listing. Returns false, having sent nothing, if it is too large. */
+static bool reply_try_listing(struct director *d, const struct reply_target *reply,
+			      struct listing_builder *listing, struct outbox *outbox)
 {
 	enum err err;
 

@@ -55,10 +55,6 @@ void reply_job_gone(struct director *d, const struct reply_target *reply, struct
 void reply_conflict(struct director *d, const struct reply_target *reply, const char *reason,
 		    struct outbox *outbox);
 
-/* Send and free a listing. Returns false, having sent nothing, if it is too large. */
-bool reply_try_listing(struct director *d, const struct reply_target *reply,
-		       struct listing_builder *listing, struct outbox *outbox);
-
 /* Send and free a listing. Sends an error instead if it is too large. */
 void reply_listing(struct director *d, const struct reply_target *reply,
 		   struct listing_builder *listing, struct outbox *outbox);

@@ -226,7 +226,7 @@ static void unlink_flow(struct job_flow *flow)
 /* Add an unlinked flow that has a job to its submitter, as active or limited. */
 static void link_flow(struct fair_queue *queue, struct job_flow *flow)
 {
-	const struct limit_excess excess = fair_queue_find_excess(queue, flow);
+	const struct limit_excess excess = job_flow_find_excess(flow, 1);
 	struct job_class *job_class = flow->job_class;
 	struct submitter *submitter = flow->submitter;
 	const bool blocked = excess.bound == BOUND_NONE && job_class->blocked;

@@ -37,7 +37,6 @@
 #include <sys/queue.h>
 
 #include "core/base/bytes.h"
-#include "core/base/limits.h"
 #include "sched/director/model/flow_tree.h"
 #include "sched/director/model/owner_table.h"
 #include "sched/director/model/queue.h"
@@ -240,11 +239,10 @@ void fair_queue_set_hold(struct fair_queue *queue, struct worker_entry *worker,
 void fair_queue_release_workers(struct fair_queue *queue, const struct job_flow *flow);
 /* What the owner's limits count for the flow's next job. It borrows from the flow. */
 struct job_size job_flow_counted_size(const struct job_flow *flow);
-/* The owner's limit that keeps that job from starting, or BOUND_NONE. */
-struct limit_excess fair_queue_find_excess(const struct fair_queue *queue,
-					   const struct job_flow *flow);
+/* The owner's limit that keeps `count` such jobs from starting, or BOUND_NONE. */
+struct limit_excess job_flow_find_excess(const struct job_flow *flow, uint32_t count);
 bool fair_queue_is_within_limits(const struct fair_queue *queue, const struct job_flow *flow);
-/* The group whose max_active does so, or NULL. */
+/* The group whose max_active keeps the next one waiting, or NULL. */
 const struct worker_group *job_flow_full_group(const struct worker_table *table,
 					       const struct job_flow *flow);
 /* Whether both kinds of limit allow the next job, or the next `count` together. */

@@ -20,8 +20,10 @@ struct job_entry *job_entry_root(struct job_entry *entry)
 	return entry->parent ? entry->parent : entry;
 }
 
-const struct job_entry *job_entry_find_step(const struct job_entry *entry,
-					    bool (*predicate)(const struct job_entry *))
+/* The first parallel step that satisfies `predicate`, or NULL. An entry without parallel steps is
+ * tested itself. */
+static const struct job_entry *job_entry_find_step(const struct job_entry *entry,
+						   bool (*predicate)(const struct job_entry *))
 {
 	const struct job_entry *step = entry->parent ? NULL : entry->next_step;
 

@@ -152,10 +152,6 @@ struct attempt job_entry_attempt(const struct job_entry *entry);
 const struct job_size *job_entry_held_size(const struct job_entry *entry);
 /* The job's entry, given that entry or one of its steps. */
 struct job_entry *job_entry_root(struct job_entry *entry);
-/* The first parallel step that satisfies `predicate`, or NULL. An entry without parallel steps is
- * tested itself. */
-const struct job_entry *job_entry_find_step(const struct job_entry *entry,
-					    bool (*predicate)(const struct job_entry *));
 /* The first queued parallel step, or else the entry itself. */
 const struct job_entry *job_entry_queued_step(const struct job_entry *entry);
 /* True if the job has no pending submit and no uncommitted change. */

@@ -75,7 +75,7 @@ struct job_size job_flow_counted_size(const struct job_flow *flow)
 	return flow->whole_worker ? job_size_of_worker(size, flow->whole_worker) : *size;
 }
 
-static struct limit_excess find_excess(const struct job_flow *flow, uint32_t count)
+struct limit_excess job_flow_find_excess(const struct job_flow *flow, uint32_t count)
 {
 	const struct owner_entry *owner = flow->submitter->owner;
 	struct job_size size = job_flow_counted_size(flow);
@@ -89,17 +89,10 @@ static struct limit_excess find_excess(const struct job_flow *flow, uint32_t cou
 	return owner_find_excess(flow->owners, owner, &owner->running, &size, &kept);
 }
 
-struct limit_excess fair_queue_find_excess(const struct fair_queue *queue,
-					   const struct job_flow *flow)
-{
-	if (!owner_has_limits(&queue->owners, flow->submitter->owner))
-		return (struct limit_excess){0};
-	return find_excess(flow, 1);
-}
-
 bool fair_queue_is_within_limits(const struct fair_queue *queue, const struct job_flow *flow)
 {
-	return fair_queue_find_excess(queue, flow).bound == BOUND_NONE;
+	return !owner_has_limits(&queue->owners, flow->submitter->owner) ||
+	       job_flow_find_excess(flow, 1).bound == BOUND_NONE;
 }
 
 static bool has_room(const struct worker_group *group, const struct job_flow *flow, uint32_t count)
@@ -128,7 +121,7 @@ bool fair_queue_allows(const struct fair_queue *queue, const struct job_flow *fl
 bool fair_queue_allows_several(const struct fair_queue *queue, const struct job_flow *flow,
 			       uint32_t count)
 {
-	return find_excess(flow, count).bound == BOUND_NONE &&
+	return job_flow_find_excess(flow, count).bound == BOUND_NONE &&
 	       has_room(queue->workers->groups[0], flow, count) &&
 	       has_room(flow->job_class->group, flow, count);
 }

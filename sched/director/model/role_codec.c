@@ -4,7 +4,7 @@
 #include "core/base/codec.h"
 #include "core/base/must.h"
 
-const char *role_cause_name(enum role_cause cause)
+static const char *role_cause_name(enum role_cause cause)
 {
 	static const char *const names[ROLE_CAUSE_COUNT] = {
 		[ROLE_CAUSE_FOUNDED] = "founded",

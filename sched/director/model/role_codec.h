@@ -27,8 +27,6 @@ enum role_cause {
 	ROLE_CAUSE_COUNT,
 };
 
-const char *role_cause_name(enum role_cause cause);
-
 struct role_record {
 	struct id node;
 	struct epoch epoch;

@@ -3,7 +3,6 @@
 #ifndef SCHED_DIRECTOR_MODEL_WAITER_H
 #define SCHED_DIRECTOR_MODEL_WAITER_H
 
-#include "core/base/limits.h"
 #include "core/base/request_table.h"
 #include "sched/director/model/pending_batch.h"
 

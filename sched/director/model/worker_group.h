@@ -11,7 +11,6 @@
 #include <stdint.h>
 
 #include "core/base/bytes.h"
-#include "core/base/err.h"
 #include "core/base/id.h"
 #include "core/base/limits.h"
 #include "sched/api/groups.h"

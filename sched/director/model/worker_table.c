@@ -79,16 +79,15 @@ static void evict_if_full(struct worker_table *table)
 
 struct worker_entry *worker_table_add(struct worker_table *table, struct id id)
 {
-	uint32_t index = lower_bound(table, id);
-	struct worker_entry *worker;
+	struct worker_entry *worker = worker_table_find(table, id);
 
 	must(!id_is_none(id));
-	if (index < table->count && id_equal(table->entries[index]->id, id))
-		return table->entries[index];
+	if (worker)
+		return worker;
 	evict_if_full(table);
 	if (table->count == WORKER_TABLE_MAX)
 		return NULL;
-	index = lower_bound(table, id);
+	const uint32_t index = lower_bound(table, id);
 	GROW(table->entries, table->capacity, table->count + 1, 16);
 	worker = calloc(1, sizeof(*worker));
 	must(worker);

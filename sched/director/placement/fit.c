@@ -220,9 +220,8 @@ struct fit_text fit_reason(const struct worker_entry *worker, const struct job_s
 			"the job would count as the whole worker, which is over its owner's limit");
 	} else if (fit != FIT_OK) {
 		const struct job_entry *entry =
-			(const void *)(fit == FIT_HELD
-					       ? TAILQ_FIRST(&worker->allocations.hold.flow->jobs)
-					       : worker_entry_first_pinned(worker));
+			fit == FIT_HELD ? job_flow_first(worker->allocations.hold.flow)
+					: fit_first_pinned(worker);
 
 		snprintf(out.s, sizeof(out.s), "keeping room for job %.8s", id_text(entry->id).s);
 	}

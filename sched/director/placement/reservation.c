@@ -281,14 +281,6 @@ static bool hold_workers(struct fair_queue *queue, const struct search *search, 
 	return is_certain;
 }
 
-/* After a failover the plan is unknown until the workers have attached. Nothing passes meanwhile. */
-static void hold_all(struct fair_queue *queue, const struct search *search, struct worker_hold hold)
-{
-	drop_held(search, true);
-	for (uint32_t i = 0; i < search->timeline->choice_count; i++)
-		fair_queue_set_hold(queue, search->timeline->choices[i].line->worker, &hold);
-}
-
 uint64_t reservation_make(struct fair_queue *queue, struct timeline *timeline,
 			  const struct candidate *candidate, uint64_t position)
 {
@@ -314,8 +306,12 @@ uint64_t reservation_make(struct fair_queue *queue, struct timeline *timeline,
 	const bool is_allowed = fair_queue_allows(queue, flow);
 	const bool holds_limit = eligible >= nodes && reserve_limits(queue, &search, is_allowed);
 
-	if (is_allowed && timeline->lacks_awaited && flow->is_large)
-		hold_all(queue, &search, hold);
+	/* After a failover the plan is unknown until the workers have attached, so nothing passes. */
+	if (is_allowed && timeline->lacks_awaited && flow->is_large) {
+		drop_held(&search, true);
+		for (uint32_t i = 0; i < timeline->choice_count; i++)
+			fair_queue_set_hold(queue, timeline->choices[i].line->worker, &hold);
+	}
 	if (!is_allowed || eligible < nodes)
 		return holds_limit ? review_us : TIME_UNKNOWN;
 	const uint32_t held_max =

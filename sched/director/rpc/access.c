@@ -3,7 +3,6 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
-#include "core/base/text.h"
 #include "sched/api/access.h"
 #include "sched/api/record_columns.h"
 #include "sched/auth/account_records.h"

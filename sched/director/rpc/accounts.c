@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 
-#include "core/base/text.h"
 #include "core/proto/credentials.h"
 #include "sched/director/control/access/accounts.h"
 #include "sched/director/control/access/login_nodes.h"

@@ -1,10 +1,7 @@
 /* Request handlers for calendar entries. */
-#include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "core/base/text.h"
 #include "sched/api/calendar.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"

@@ -13,8 +13,6 @@
 #include "sched/director/control/role/read_fence.h"
 #include "sched/director/rpc/handlers.h"
 
-#define SECOND_US UINT64_C(1000000)
-
 /* At the limit, delete the oldest invite that has ended. Returns false if there is none. */
 static bool make_room(struct director *d)
 {

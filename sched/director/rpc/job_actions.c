@@ -12,7 +12,6 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
 #include "sched/director/control/jobs/deferred_actions.h"
-#include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/steps.h"
 #include "sched/director/control/jobs/wait_reason.h"

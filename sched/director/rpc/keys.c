@@ -1,15 +1,12 @@
 /* Checks and stages operators' changes to the trust bundle, and reports their progress. */
 #include <stdio.h>
 
-#include "core/base/text.h"
 #include "core/proto/credentials.h"
 #include "sched/api/keys.h"
 #include "sched/api/record_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/handlers.h"
-
-#define SECOND_US UINT64_C(1000000)
 
 /* --- The listing --- */
 

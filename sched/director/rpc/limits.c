@@ -6,7 +6,6 @@
 
 #include "sched/api/limits.h"
 #include "sched/director/control/context.h"
-#include "sched/director/model/audit.h"
 #include "sched/director/rpc/paging.h"
 
 #define LIMIT_RECORDS_MAX 100000u

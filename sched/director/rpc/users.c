@@ -9,7 +9,6 @@
 #include "sched/director/control/role/read_fence.h"
 #include "sched/director/rpc/handlers.h"
 
-#define SECOND_US UINT64_C(1000000)
 /* A login this recent proves that a user who sets a new password knows the current one. */
 #define RECENT_LOGIN_US (300 * SECOND_US)
 

@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <getopt.h>
 #include <libgen.h>
-#include <linux/close_range.h>
 #include <malloc.h>
 #include <poll.h>
 #include <pwd.h>

@@ -7,12 +7,10 @@
 #include <limits.h>
 #include <spawn.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "core/base/bytes_ops.h"
 #include "sched/keeper/os/job_dirs.h"
 
 static_assert(FILES_UPLOAD_FD + HELPER_FD_COUNT < IMAGE_HELPER_FD && IMAGE_HELPER_FD < HIGH_FD,

@@ -13,7 +13,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
 #include "core/os/gpu_detect.h"

@@ -22,7 +22,8 @@ static void put_account(struct director *d, const char *account,
 	access_records_put(d, account_record_key(account), buffer_bytes(&d->scratch.record));
 }
 
-void accounts_register(struct director *d, const char *account, uint32_t local_uid)
+/* Fix the uid of an account, unless it has one. For `local_uid`, see account_uid(). */
+static void accounts_register(struct director *d, const char *account, uint32_t local_uid)
 {
 	struct account_record record;
 	char holder[NAME_MAX_LEN + 1];

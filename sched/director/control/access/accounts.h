@@ -9,8 +9,6 @@ struct director;
 
 /* Whether the records of a new account and link fit. Required before they are written. */
 bool accounts_have_space(const struct director *d);
-/* Fix the uid of an account, unless it has one. For `local_uid`, see account_uid(). */
-void accounts_register(struct director *d, const char *account, uint32_t local_uid);
 /* Register the account of a caller, if the state can be written. A change of its own. */
 void accounts_register_caller(struct director *d, const struct principal *caller);
 /* `login` must be unlinked, or linked to this account already. */

@@ -11,7 +11,6 @@
 #include "sched/director/control/context.h"
 #include "sched/job/state_key.h"
 
-#define SECOND_US UINT64_C(1000000)
 /* The shortest phase. Packets under the previous key arrive, and a new director finds its nodes. */
 #define PHASE_MIN_US SECOND_US
 /* Before certificates become mandatory, gossip has this long to spread them. */

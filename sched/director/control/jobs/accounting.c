@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "sched/director/control/context.h"
 #include "sched/job/attempt_history.h"

@@ -9,7 +9,6 @@
 #include "sched/director/control/context.h"
 #include "sched/job/state_key.h"
 
-#define SECOND_US         UINT64_C(1000000)
 #define SWEEP_INTERVAL_US (60 * SECOND_US)
 /* Not history_keep_s, which may be shorter than a watcher's restart. */
 #define RETENTION_US (7 * 86400 * SECOND_US)

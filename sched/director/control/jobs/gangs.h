@@ -2,7 +2,6 @@
 #ifndef SCHED_DIRECTOR_CONTROL_JOBS_GANGS_H
 #define SCHED_DIRECTOR_CONTROL_JOBS_GANGS_H
 
-#include "sched/director/control/reply.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
 

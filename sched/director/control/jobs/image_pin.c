@@ -2,13 +2,11 @@
 #include "sched/director/control/jobs/image_pin.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/jobs/steps.h"
 
 /* The attempt counts as a failed try of its step. Its message is the reason. */

@@ -14,7 +14,6 @@
 
 #define KEY_SCAN_INTERVAL_US 60000000u /* between scans */
 #define KEY_SCAN_PAUSE_US    100000u   /* between the chunks of one scan */
-#define SECOND_US            UINT64_C(1000000)
 #define KEY_PERIOD_US        (GENERATED_KEY_TTL_S * SECOND_US)
 /* Long enough for a waiting client to read the result. */
 #define NEARLY_FULL_KEEP_S 60u

@@ -159,7 +159,7 @@ const char *limit_checks_wait_reason(const struct director *d, const struct job_
 	struct owner owner;
 
 	if (!is_too_large)
-		excess = fair_queue_find_excess(queue, flow);
+		excess = job_flow_find_excess(flow, 1);
 	if (excess.bound == BOUND_NONE || !owner_parse(d->map, entry->key, &owner))
 		return NULL;
 	const struct owner_text name = owner_text(d->map, &owner);

@@ -12,15 +12,14 @@
 #include "sched/job/attempt_history.h"
 #include "sched/job/parallel_steps.h"
 
-#define SECOND_US        INT64_C(1000000)
-#define QUICK_FAILURE_US (60 * SECOND_US)
+#define QUICK_FAILURE_US (60 * (int64_t)SECOND_US)
 /* A trial may cost a job, so each one that fails triples the pause. */
 #define PAUSE_FACTOR       3
-#define PAUSE_MIN_US       (10 * SECOND_US)
-#define SHORT_PAUSE_MAX_US (60 * SECOND_US)
-#define PAUSE_MAX_US       (12 * 3600 * SECOND_US)
+#define PAUSE_MIN_US       (10 * (int64_t)SECOND_US)
+#define SHORT_PAUSE_MAX_US (60 * (int64_t)SECOND_US)
+#define PAUSE_MAX_US       (12 * 3600 * (int64_t)SECOND_US)
 /* A streak is forgotten if nothing happens for this long. */
-#define IDLE_MAX_US (3600 * SECOND_US)
+#define IDLE_MAX_US (3600 * (int64_t)SECOND_US)
 /* From the end of one job until the next has started, on a busy worker. */
 #define START_DELAY_US INT64_C(50000)
 /* The longest gap between the submissions of one loop. */
@@ -93,7 +92,7 @@ static bool belongs_to(const struct job_entry *entry, const struct owner_entry *
 /* An attempt that lasts this long has not met whatever made the others fail. */
 static int64_t survival_us(const struct failure_streak *streak)
 {
-	return SECOND_US + 4 * streak->longest_us;
+	return (int64_t)SECOND_US + 4 * streak->longest_us;
 }
 
 /* Whether an attempt that started during the streak keeps running on its worker. */
@@ -456,7 +455,8 @@ void failing_workers_assigned(struct director *d, const struct job_entry *entry)
 	struct failure_streak *streak = failure_streaks_find(&owner->streaks, entry->worker_id);
 
 	/* One more second lets the job start. */
-	set_state(d, owner, streak, STREAK_ON_TRIAL, now_us(d) + survival_us(streak) + SECOND_US);
+	set_state(d, owner, streak, STREAK_ON_TRIAL,
+		  now_us(d) + survival_us(streak) + (int64_t)SECOND_US);
 }
 
 /* --- Reviews --- */
@@ -480,7 +480,8 @@ static void start_pause(struct director *d, struct owner_entry *owner,
 			"jobs fail quickly on a worker, pausing it for their owner: id=%s name=%s "
 			"owner=%s failures=%u seconds=%lld",
 			id_text(worker->id).s, worker_entry_name(worker, name), owner->key,
-			streak->count, (long long)((streak->due_us - now_us(d)) / SECOND_US));
+			streak->count,
+			(long long)((streak->due_us - now_us(d)) / (int64_t)SECOND_US));
 }
 
 /* A new director has assumed a related reference worker, or that worker is gone. */
@@ -634,8 +635,8 @@ bool failing_workers_describe(const struct director *d, const struct worker_entr
 		snprintf(others, sizeof(others), " and %u more", count - 1);
 	if (streak->state == STREAK_PAUSED)
 		snprintf(next, sizeof(next), "next try in %s",
-			 text_duration(
-				 (uint64_t)roundup(MAX(streak->due_us - now_us(d), 1), SECOND_US))
+			 text_duration((uint64_t)roundup(MAX(streak->due_us - now_us(d), 1),
+							 (int64_t)SECOND_US))
 				 .s);
 	else if (streak->state == STREAK_AWAITING_TRIAL)
 		snprintf(next, sizeof(next), "it will be tried with the next one");
