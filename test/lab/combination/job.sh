@@ -18,11 +18,17 @@ show() {
 	say "$1=$text"
 }
 
-# Only builtins, because a new process could get the signal that stops the job.
+# Tasks that share a directory pack each other's results, and must not find a half-written one.
+write_result() {
+	echo "$key" >"partial.$key"
+	mv "partial.$key" "results/$key"
+}
+
+# SIGTERM is ignored first, because a new process could get the signal that stops the job.
 finish() {
 	trap '' TERM
 	echo "saved by $index" >state
-	echo "$key" >"results/$key"
+	write_result
 	say "$1"
 	# As the manual asks of a job that saves its checkpoint after a warning.
 	[ "$ending.$has_checkpoint" != warning.yes ] || kill $!
@@ -61,7 +67,7 @@ mkdir -p results
 setsid sleep 100000 </dev/null >/dev/null 2>&1 &
 
 if [ "$step" = first ]; then
-	echo "$key" >"results/$key"
+	write_result
 	say finished
 	exit 0
 fi
