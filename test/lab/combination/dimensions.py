@@ -6,6 +6,8 @@ from cluster import ROOT
 
 KILL_AFTER_S = 12  # the workers' setting
 MIB = 1 << 20
+Size = collections.namedtuple("Size", "cores memory_mib gpus licences")
+WORKER = Size(cores=512, memory_mib=512 << 10, gpus=64, licences=1000)
 LINES = ["first line", "it's #2"]
 
 # None leaves the attribute unset. True stands for a value that depends on the run, such as a path or a job's id.
@@ -31,6 +33,7 @@ ATTRIBUTES = {
     "cpu": [None, 1.5],
     "reserve_cpu": [None, 2],
     "exclusive": [None, True],
+    "preemptible": [None, True],
     "gpus": [None, 1],
     "resources": [None, 3],
     "processes": [None, 200],
@@ -72,7 +75,7 @@ DIMENSIONS = {
     "account": ["node", "isolated", "submitter"],
     "limits": [None, "default_timeout", "max_timeout", "exact", "strict", "paused"],
     "ending": ["success", "failure", "timeout", "warning", "cancel", "kill", "requeue",
-               "drain", "agent", "keeper", "director"],
+               "preemption", "drain", "agent", "keeper", "director"],
     **ATTRIBUTES,
 }
 

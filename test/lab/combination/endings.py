@@ -1,6 +1,7 @@
 """How the lab ends the attempt that waits for it."""
 import contextlib
 import os
+import secrets
 import signal
 import threading
 import time
@@ -25,6 +26,14 @@ def drain(site, workers):
     with emptying(site, workers):
         for worker in workers:
             site.api.post(f"/v1/workers/{worker.name}/drain", {"deadline_ms": 1})
+
+
+def preempt(site, workers):
+    """Run a job that needs all of these workers, which are one pool."""
+    pool, = (name for name, members in site.pools.items() if members == workers)
+    request = {"command": ["true"], "group": pool, "nodes": len(workers), "exclusive": True, "run_as": "root"}
+    job = site.api.post("/v1/jobs", request, {"Idempotency-Key": secrets.token_hex(8)})["id"]
+    until("the preempting job to succeed", lambda: site.api.get(f"/v1/jobs/{job}")["succeeded"])
 
 
 def kill_keepers(site, workers):
@@ -59,7 +68,8 @@ def kill_director(site, workers):
         site.wait_for_workers(workers)
 
 
-DISRUPTIONS = {"drain": drain, "agent": kill_agents, "keeper": kill_keepers, "director": kill_director}
+DISRUPTIONS = {"preemption": preempt, "drain": drain, "agent": kill_agents, "keeper": kill_keepers,
+               "director": kill_director}
 
 
 class Meeting:

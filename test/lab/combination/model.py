@@ -1,7 +1,7 @@
 """What the manual says happens to an accepted job that runs job.sh. These functions never ask the cluster."""
 import dataclasses
 
-from .dimensions import KILL_AFTER_S, LINES, MIB
+from .dimensions import KILL_AFTER_S, LINES, MIB, WORKER, Size
 from .rules import INERT, reasons
 
 FAILED, STOPPED, KILLED = 3, 9, 137  # the exit codes of job.sh
@@ -61,22 +61,32 @@ def runs_one_element(job):
     return bool(job["max_parallel"] or (is_array(job) and job["exclusive"] and job["nodes"]))
 
 
-def task_count(job):
+def tasks_per_worker(job):
     """A Slurm job has one task of witan's on each node."""
-    per_node = 1 if job["route"] == "sbatch" else job["tasks_per_node"] or 1
-    return (job["nodes"] or 1) * per_node
+    return 1 if job["route"] == "sbatch" else job["tasks_per_node"] or 1
+
+
+def task_count(job):
+    return (job["nodes"] or 1) * tasks_per_worker(job)
 
 
 def script_ranks(job):
     return range(1 if job["route"] == "sbatch" else task_count(job))
 
 
+def tasks_per_reservation(job):
+    """An exclusive job counts once for each worker, however many tasks it has there."""
+    return tasks_per_worker(job) if job["exclusive"] else 1
+
+
 def reservation(job):
-    """The cores, MiB and GPUs of one attempt."""
+    """What limits and usage count for one task, or for one worker of an exclusive job."""
+    if job["exclusive"]:
+        return WORKER
     cores = job["reserve_cpu"] or job["cpu"] or 0
     if job["route"] == "sbatch":
         cores = (cores or 1) * (job["tasks_per_node"] or 1)
-    return cores, (job["memory"] or 0) // MIB, job["gpus"] or 0
+    return Size(cores, (job["memory"] or 0) // MIB, job["gpus"] or 0, job["resources"] or 0)
 
 
 def owner_limits(job, times):
@@ -89,11 +99,12 @@ def owner_limits(job, times):
         case "paused":
             return {"running": 0}
         case "exact":
-            count = task_count(job) * (2 if is_array(job) else 1) * (2 if job["beside"] else 1)
-            cores, memory, gpus = reservation(job)
-            return {"running": count, "priority": job["priority"] or 0, "cpu_percent": int(100 * cores * count),
+            tasks = task_count(job) * (2 if is_array(job) else 1) * (2 if job["beside"] else 1)
+            count = tasks // tasks_per_reservation(job)
+            cores, memory, gpus, licences = reservation(job)
+            return {"running": tasks, "priority": job["priority"] or 0, "cpu_percent": int(100 * cores * count),
                     "memory_bytes": memory * MIB * count, "stored_files_bytes": MIB,
-                    "resources": {"gpu": gpus * count, "licence": (job["resources"] or 0) * count}}
+                    "resources": {"gpu": gpus * count, "licence": licences * count}}
     return {}
 
 
@@ -144,7 +155,7 @@ def refuses_requeue(job):
 
 
 def saves_checkpoint(job):
-    return bool(job["checkpoint"]) and job["ending"] in ("timeout", "warning", "requeue", "drain")
+    return bool(job["checkpoint"]) and job["ending"] in ("timeout", "warning", "requeue", "preemption", "drain")
 
 
 def runs_again(job):
@@ -152,7 +163,9 @@ def runs_again(job):
         return bool(job["retries"])
     if job["ending"] in ("drain", "keeper"):
         return job["on_lost"] is None
-    return job["ending"] == "requeue" and not refuses_requeue(job)
+    if job["ending"] == "requeue":
+        return not refuses_requeue(job)
+    return job["ending"] == "preemption"
 
 
 def success(**options):
@@ -178,6 +191,8 @@ def first_attempt(job, times, rank):
             return Attempt({"cancelled"}, KILLED, [], saves_results=False, grace_s=job["kill_after"] or KILL_AFTER_S)
         case "requeue" if not refuses_requeue(job):
             return Attempt({"aborted"}, STOPPED, ["stopped"])
+        case "preemption":
+            return Attempt({"preempted"}, STOPPED, ["stopped"])
         case "drain":
             return Attempt({"drained"} | raced, STOPPED, ["stopped"])
         case "keeper":

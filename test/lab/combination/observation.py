@@ -60,6 +60,8 @@ def check_running(case):
 def check_exclusive(case):
     worker = case.attempts(case.held_index)[-1]["worker"]
     request = {"command": ["true"], "constraints": [f"node={worker}"]}
+    if case.job["preemptible"]:  # any other job would preempt it
+        request["preemptible"] = True
     other = "/v1/jobs/" + case.site.api.post("/v1/jobs", request, {"Idempotency-Key": case.name})["id"]
     state = case.site.api.get(f"{other}/wait?timeout_ms=500")["state"]
     case.expect("another job for the exclusive job's worker", state, "queued")
@@ -223,13 +225,23 @@ def check_missing_program(case, text):
     case.require(re.search(f"{routes.MISSING_PROGRAM}.*{cause}", text), f"message for a missing program: {text!r}")
 
 
-def command_time_ms(case):
+def command_time_ms(case, tasks_as_one=1):
     """How long job.sh has certainly run, by its markers, whose times can be off by a tick each."""
-    total = 0
+    times = collections.defaultdict(list)
     for ended in case.markers.glob("ended.*"):
         began = ended.with_name(ended.name.replace("ended", "began"))
-        total += 1000 * (ended.stat().st_mtime - began.stat().st_mtime) - 20
-    return total
+        _, index, step, rank, attempt = ended.name.split(".")
+        time_ms = 1000 * (ended.stat().st_mtime - began.stat().st_mtime) - 20
+        times[index, step, int(rank) // tasks_as_one, attempt].append(time_ms)
+    return sum(map(min, times.values()))
+
+
+def attempt_time_ms(rows, tasks_as_one):
+    """How long the attempts of one job or element have run at most."""
+    times = collections.defaultdict(list)
+    for row in rows:
+        times[row["worker"], (row["step"] - 1) // tasks_as_one, row["attempt"]].append(row["duration_ms"])
+    return sum(map(max, times.values()))
 
 
 def check_usage(case, before):
@@ -237,16 +249,18 @@ def check_usage(case, before):
     elements = [case.attempts(index) for index in case.indexes]
     others = [case.api.items(f"/v1/jobs/{job}/attempts") for job in case.prerequisites.values()]
     rows = [row for attempts in elements + others for row in attempts]
-    own_ms = sum(row["duration_ms"] for attempts in elements for row in attempts)
-    cores, memory, gpus = model.reservation(case.job)
+    tasks = model.tasks_per_reservation(case.job)
+    run_ms = command_time_ms(case), sum(row["duration_ms"] for row in rows)
+    reserved_ms = command_time_ms(case, tasks), sum(attempt_time_ms(attempts, tasks) for attempts in elements)
+    cores, memory, gpus, _ = model.reservation(case.job)
     grown = collections.Counter({name: value - before.get(name, 0) for name, value in case.usage().items()
                                  if isinstance(value, int)})
     case.expect("usage: jobs", grown["jobs"], sum(map(bool, elements + others)))
     case.expect("usage: attempts", grown["attempts"], len(rows))
-    least_ms, rounding = command_time_ms(case), 5 * len(rows)
     rates = {"run_ms": 1, "reserved_cpu_ms": cores, "reserved_memory_mib_s": memory / 1000, "reserved_gpu_ms": gpus}
     for name, rate in rates.items():
-        most_ms = sum(row["duration_ms"] for row in rows) if name == "run_ms" else own_ms
+        least_ms, most_ms = run_ms if name == "run_ms" else reserved_ms
+        rounding = max(5, rate) * len(rows)  # each duration can be off by a millisecond
         least, most = rate * least_ms - rounding, rate * most_ms + rounding
         case.require(least <= grown[name] <= most, f"usage: {name} is {grown[name]}, not {least:.0f} to {most:.0f}")
 

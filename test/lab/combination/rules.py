@@ -33,6 +33,7 @@ IMPOSSIBLE = [
     Rule("both are one option", route="sbatch", max_parallel=SET, array=None),
     Rule("no timeout", ending=["timeout", "warning"], timeout=None, step_timeout=None, limits=NO_OWNER_TIMEOUT),
     Rule("no warning", ending="warning", warn_before=None),
+    Rule("no other job is preempted", ending="preemption", preemptible=None),
     Rule("the manual does not say which applies", noop=SET, user="bob", account=["node", "isolated"]),
     Rule("it succeeds at once", noop=SET, ending=other_than("ending", "success")),
     Rule("it fails at once", noop=None, run="missing", ending=other_than("ending", "failure")),
@@ -49,11 +50,14 @@ REFUSED = [
     *(Rule("node", tasks_per_node=SET, route=NOT_SBATCH, **{name: SET}) for name in ("steps", "checkpoint")),
     Rule("steps", checkpoint=SET, steps=SET),
     Rule("pause_before", beside=SET, pause_before=SET),
+    Rule("preemptible", preemptible=SET, on_lost="fail"),
+    Rule("preemptible", preemptible=SET, beside=SET),
     Rule("download", replicate=SET, download=None),
     Rule("mail.type", mail_user=SET, mail_type=None, route=NOT_SBATCH),
     Rule("warn.before", warn_signal=SET, warn_before=None),
     Rule("timeout", warn_before=SET, timeout=None, step_timeout=None, limits=NO_OWNER_TIMEOUT, route=NOT_SBATCH),
     *(Rule("limit", limits="strict", **{name: SET}) for name in ("priority", "memory", "gpus", "resources")),
+    Rule("limit", limits="strict", exclusive=SET),
 ]
 
 

@@ -16,7 +16,7 @@ import oci_images
 from cluster import run, wait_for
 from launcher_node import BIN, UIDS
 
-from .dimensions import KILL_AFTER_S
+from .dimensions import KILL_AFTER_S, WORKER
 from .workers import UNIFIED, Worker
 
 PATIENCE_S = int(os.environ.get("PATIENCE_S", 240))
@@ -26,7 +26,8 @@ POOLS = {"node": {"job_isolation": "no"},
          "submitter": {"job_account": "submitter"}}
 # Long enough that neither load nor a cut link expires a lease.
 SETTINGS = {"lease_s": 120, "kill_after_s": KILL_AFTER_S, "heartbeat_ms": 200, "election_ms": 2000}
-CAPACITY = {"slots": 128, "cpus": 512, "memory": "512GiB", "resources": "gpu=64,licence=1000"}
+CAPACITY = {"slots": 128, "cpus": WORKER.cores, "memory": f"{WORKER.memory_mib}MiB",
+            "resources": f"gpu={WORKER.gpus},licence={WORKER.licences}"}
 SHARED = Path("/home/shared")  # on all workers, but not in containers
 IMAGE = SHARED / "image.tar"
 
