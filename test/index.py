@@ -24,7 +24,7 @@ FEATURES = {
     "Running jobs": ("jobs", "batch-options combinations end-causes followers job-* output overlapping-endings "
                              "refused-user safe soak "
                      "step* supervisor* variables", "jobs", "sched/job sched/keeper"),
-    "Arrays, the queue and listings": ("queue", "array listing* queue", "", "sched/api"),
+    "Arrays, the queue and listings": ("queue", "array listing* queue scheduling", "", "sched/api"),
     "Calendar": ("jobs", "calendar* timetable", "", "sched/calendar"),
     "Resources and multi-node jobs": ("resources", "gpus host-limits keeper-limits multi-node resources",
                                       "gpus host", ""),

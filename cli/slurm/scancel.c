@@ -104,6 +104,8 @@ static int cancel(const char *reference, enum job_action action)
 
 	if (response.code == EXIT_OK || (job_action_was_needless(action, &response) && !is_missed))
 		return 0;
+	if (action == JOB_ACTION_ABORT && response.kind == RPC_ERROR_CONFLICT) /* it was requeued */
+		return cancel(reference, JOB_ACTION_CANCEL);
 	if (client_is_retryable(response.code))
 		slurm_exit_after(&response);
 	return slurm_fail("cannot cancel job %s: %s", reference + 1, slurm_copy(response.error));

@@ -249,3 +249,13 @@ bool array_state_can_start(const struct array_state *array)
 		(array->next_index <= array->range.last && !array_state_has_failed(array))) &&
 	       (array->range.max_parallel == 0 || array->active.count < array->range.max_parallel);
 }
+
+uint32_t array_state_count_remaining(const struct array_state *array)
+{
+	uint32_t total = job_array_count(&array->range);
+	uint32_t started = array->active.count + array->progress.succeeded +
+			   array->progress.failed + array->ended[ELEMENT_SUCCEEDED].count +
+			   array->ended[ELEMENT_FAILED].count;
+
+	return array->progress.cancelled || started > total ? 0 : total - started;
+}

@@ -95,6 +95,8 @@ void array_state_update(struct array_index *index, struct array_state *array,
 			const struct job *job);
 /* How many of the failed elements in the history were cancelled before they started. */
 uint32_t array_state_count_cancelled_early(const struct array_state *array);
+/* Elements that have yet to start, or to start again. */
+uint32_t array_state_count_remaining(const struct array_state *array);
 /* True once `max_failures` elements have failed since the last retry. */
 bool array_state_has_failed(const struct array_state *array);
 /* True if the array has an element to start and its own limits allow that. */

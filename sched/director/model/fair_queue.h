@@ -245,9 +245,7 @@ bool fair_queue_is_within_limits(const struct fair_queue *queue, const struct jo
 /* The group whose max_active keeps the next one waiting, or NULL. */
 const struct worker_group *job_flow_full_group(const struct worker_table *table,
 					       const struct job_flow *flow);
-/* Whether both kinds of limit allow the next job, or the next `count` together. */
-bool fair_queue_allows(const struct fair_queue *queue, const struct job_flow *flow);
-bool fair_queue_allows_several(const struct fair_queue *queue, const struct job_flow *flow,
-			       uint32_t count);
+/* Whether both kinds of limit allow the next `count` jobs together. */
+bool fair_queue_allows(const struct fair_queue *queue, const struct job_flow *flow, uint32_t count);
 
 #endif

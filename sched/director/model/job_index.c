@@ -808,6 +808,8 @@ uint64_t job_index_rewind(struct job_index *index, uint64_t wall_us)
 			array->served_us = ++last_us;
 		requeue_rewound(index, entry, wall_us);
 	}
+	for (uint32_t i = 0; i < index->workers->count; i++)
+		index->workers->entries[i]->long_job.run_us = 0; /* it may include the clock step */
 	index->fair_queue.version++;
 	return last_us > wall_us ? last_us : wall_us;
 }

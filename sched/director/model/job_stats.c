@@ -7,17 +7,6 @@
 #include "core/base/must.h"
 #include "sched/director/model/worker_group.h"
 
-/* Elements that have yet to start, or to start again. */
-static uint32_t remaining_elements(const struct array_state *array)
-{
-	uint32_t total = job_array_count(&array->range);
-	uint32_t started = array->active.count + array->progress.succeeded +
-			   array->progress.failed + array->ended[ELEMENT_SUCCEEDED].count +
-			   array->ended[ELEMENT_FAILED].count;
-
-	return array->progress.cancelled || started > total ? 0 : total - started;
-}
-
 struct job_gauges job_stats_gauges(const struct job_index *jobs)
 {
 	uint64_t active = (uint64_t)jobs->active.count + jobs->arrays.active_count;
@@ -30,9 +19,9 @@ struct job_gauges job_stats_gauges(const struct job_index *jobs)
 
 		if (!array || !array->entry || array->entry->ended)
 			continue;
-		active = active - 1 + remaining_elements(array);
+		active = active - 1 + array_state_count_remaining(array);
 		if (array->entry->state == JOB_QUEUED)
-			gauges.queued = gauges.queued - 1 + remaining_elements(array);
+			gauges.queued = gauges.queued - 1 + array_state_count_remaining(array);
 	}
 	/* `running` counts each parallel step, so the difference can be too low. */
 	gauges.waiting =

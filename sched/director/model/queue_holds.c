@@ -112,14 +112,7 @@ const struct worker_group *job_flow_full_group(const struct worker_table *table,
 	return has_room(flow->job_class->group, flow, 1) ? NULL : flow->job_class->group;
 }
 
-bool fair_queue_allows(const struct fair_queue *queue, const struct job_flow *flow)
-{
-	return fair_queue_is_within_limits(queue, flow) &&
-	       !job_flow_full_group(queue->workers, flow);
-}
-
-bool fair_queue_allows_several(const struct fair_queue *queue, const struct job_flow *flow,
-			       uint32_t count)
+bool fair_queue_allows(const struct fair_queue *queue, const struct job_flow *flow, uint32_t count)
 {
 	return job_flow_find_excess(flow, count).bound == BOUND_NONE &&
 	       has_room(queue->workers->groups[0], flow, count) &&

@@ -9,7 +9,7 @@ enum fit {
 	FIT_NO_ROOM,
 	FIT_EXCLUSIVE, /* the worker runs a job alone */
 	FIT_NOT_IDLE,  /* this job has to run alone */
-	/* With the following, the worker has the room. */
+	/* The following say more than a lack of room, so explanations prefer them. */
 	FIT_HELD,    /* it would delay the job that the worker is held for */
 	FIT_GANG,    /* a multi-node job is ending there; see gangs_task_ended() */
 	FIT_CLAIMED, /* this job is preemptible, and one that is not needs the room */

@@ -41,7 +41,7 @@ void forecast_make(struct forecast *forecast, const struct job_index *index, uin
 	forecast->count = 0;
 	timeline_init(&timeline, index->workers, now_us);
 	for (uint32_t i = 0; i < count && timeline.work < FORECAST_WORK_MAX; i++) {
-		if (!fair_queue_allows(&index->fair_queue, candidates[i].flow))
+		if (!fair_queue_allows(&index->fair_queue, candidates[i].flow, 1))
 			continue;
 		const uint64_t start_us = add_job(&timeline, candidates[i].flow);
 

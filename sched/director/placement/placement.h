@@ -49,12 +49,6 @@ enum placement_reject {
 	PLACEMENT_WORKER_UNAVAILABLE, /* for any job; see worker_entry_reject_reason */
 };
 
-/* True if the worker can run the job, now or later. */
-static inline bool placement_is_eligible(enum placement_reject reject)
-{
-	return reject == PLACEMENT_OK || reject >= PLACEMENT_NO_ROOM;
-}
-
 /* What a job whose size is req.need.size needs from the workers that exist. */
 struct job_need placement_find_need(const struct worker_table *table,
 				    struct placement_requirements req);

@@ -30,7 +30,7 @@ static bool can_start(struct pass *pass, const struct placement_requirements *re
 	struct worker_entry *workers[STEPS_MAX];
 	struct placement_requirements in_slot = *req;
 
-	if (!fair_queue_allows(pass->queue, req->flow))
+	if (!fair_queue_allows(pass->queue, req->flow, 1))
 		return false;
 	pass->timeline.work += 2 * (uint64_t)req->group->member_count;
 	in_slot.allow_preassign = false;
@@ -40,10 +40,7 @@ static bool can_start(struct pass *pass, const struct placement_requirements *re
 static uint32_t count_startable_elements(const struct array_state *array)
 {
 	const struct job_array *range = &array->range;
-	const uint32_t ended = array->progress.succeeded + array->ended[ELEMENT_SUCCEEDED].count +
-			       array->progress.failed + array->ended[ELEMENT_FAILED].count;
-	const uint32_t total = job_array_count(range);
-	const uint32_t count = total - MIN(total, ended + array->active.count);
+	const uint32_t count = array_state_count_remaining(array);
 
 	return range->max_parallel ? MIN(count, range->max_parallel - array->active.count) : count;
 }
@@ -56,8 +53,7 @@ static uint32_t count_startable(const struct pass *pass, const struct job_flow *
 		flow->job_count - 1 + (array ? count_startable_elements(array) : 1);
 	uint32_t count = 1;
 
-	while (count < MIN(waiting, VICTIMS_MAX) &&
-	       fair_queue_allows_several(pass->queue, flow, count + 1))
+	while (count < MIN(waiting, VICTIMS_MAX) && fair_queue_allows(pass->queue, flow, count + 1))
 		count++;
 	return count;
 }
@@ -79,7 +75,7 @@ static void preempt_for(struct pass *pass, const struct placement_requirements *
 	const bool counts_worker =
 		req->need.alone && owner_has_size_limits(flow->owners, flow->submitter->owner);
 
-	if (!fair_queue_allows(pass->queue, flow))
+	if (!fair_queue_allows(pass->queue, flow, 1))
 		return;
 	for (uint32_t i = 0; i < pass->limited_count; i++)
 		if (shares_limit(pass, pass->limited[i], flow))
@@ -87,7 +83,7 @@ static void preempt_for(struct pass *pass, const struct placement_requirements *
 	if (!preemption_claim(&pass->timeline, flow,
 			      counts_worker ? 1 : count_startable(pass, flow), pass->victims))
 		return;
-	if (counts_worker || !fair_queue_allows_several(pass->queue, flow, VICTIMS_MAX))
+	if (counts_worker || !fair_queue_allows(pass->queue, flow, VICTIMS_MAX))
 		pass->limited[pass->limited_count++] = flow;
 }
 
@@ -104,7 +100,7 @@ static void plan_candidate(struct pass *pass, const struct candidate *candidate)
 	flow->plan_position = MAX(flow->plan_position, queue->plan_position);
 	if (flow->state != FLOW_ACTIVE && fair_queue_is_within_limits(queue, flow))
 		fair_queue_recheck_limits(queue, flow);
-	if (fair_queue_allows(queue, flow))
+	if (fair_queue_allows(queue, flow, 1))
 		job_class->plan_position = MAX(job_class->plan_position, queue->plan_position);
 	const bool starts = can_start(pass, &req);
 

@@ -33,9 +33,11 @@ static uint64_t find_victims(struct timeline *timeline, const struct worker_time
 		struct room rest = room;
 
 		entry = newest_first[--count];
-		if (!is_stoppable(entry))
-			continue; /* a task of the last victim */
 		worker_room_take(line->worker, &rest, size_of(entry));
+		/* The tasks of one job are adjacent, and stay or stop together. */
+		while (entry->parent && count > 0 &&
+		       newest_first[count - 1]->parent == entry->parent)
+			worker_room_take(line->worker, &rest, size_of(newest_first[--count]));
 		if (worker_room_fits(line->worker, &rest, size)) {
 			room = rest;
 			continue;
@@ -43,7 +45,7 @@ static uint64_t find_victims(struct timeline *timeline, const struct worker_time
 		entry = job_entry_root(entry);
 		lost_us += 1 + job_size_tasks(size_of(entry)) *
 				       (timeline->now_us - timeline_span(timeline, entry).start_us);
-		if (victims && victims->count < VICTIMS_MAX) {
+		if (victims && !entry->is_victim && victims->count < VICTIMS_MAX) {
 			entry->is_victim = true;
 			victims->jobs[victims->count++] = entry;
 		}

@@ -77,11 +77,12 @@ static uint64_t find_start_us(const struct search *search)
 void reservation_record_end(const struct job_entry *entry, uint64_t now_us)
 {
 	struct worker_entry *worker = entry->worker;
+	const struct job_size *size = &entry->flow->job_class->size;
 	const uint64_t run_us = now_us - MIN(entry->assigned_us, now_us);
 	const bool is_obsolete = (double)(now_us - worker->long_job.start_us) >
 				 WAIT_PER_AGE_WIDE * (double)worker->long_job.run_us;
 
-	if (entry->flow->job_class->size.duration_us == 0 &&
+	if (size->duration_us == 0 && !size->preemptible &&
 	    (is_obsolete || run_us > worker->long_job.run_us)) {
 		worker->long_job.start_us = entry->assigned_us;
 		worker->long_job.run_us = run_us;
@@ -303,7 +304,10 @@ uint64_t reservation_make(struct fair_queue *queue, struct timeline *timeline,
 				   .position = position,
 				   .is_preemptible = search.size->preemptible,
 				   .rank = nodes > 1 ? DBL_MAX : candidate->rank};
-	const bool is_allowed = fair_queue_allows(queue, flow);
+
+	if (nodes > 1 && expects_long_job(&search, candidate->job->stamp))
+		search.young_from_us = TIME_UNKNOWN;
+	const bool is_allowed = fair_queue_allows(queue, flow, 1);
 	const bool holds_limit = eligible >= nodes && reserve_limits(queue, &search, is_allowed);
 
 	/* After a failover the plan is unknown until the workers have attached, so nothing passes. */
@@ -317,8 +321,6 @@ uint64_t reservation_make(struct fair_queue *queue, struct timeline *timeline,
 	const uint32_t held_max =
 		eligible * (nodes > 1 ? HELD_PERCENT_MAX_WIDE : HELD_PERCENT_MAX) / 100;
 
-	if (nodes > 1 && expects_long_job(&search, candidate->job->stamp))
-		search.young_from_us = TIME_UNKNOWN;
 	uint32_t held = drop_held(&search, true);
 	uint64_t start_us = held <= held_max ? find_start_us(&search) : TIME_UNKNOWN;
 

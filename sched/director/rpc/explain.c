@@ -184,7 +184,8 @@ static void describe_job(const struct director *d, const struct job_entry *entry
 			 job->attempt, unreachable);
 	else if (entry->worker)
 		snprintf(out, size, "it is %s on %s, attempt %" PRIu32,
-			 job->preempted ? "being preempted" : job_state_name(job->state),
+			 job->preempted && job->state == JOB_ABORTING ? "being preempted"
+								      : job_state_name(job->state),
 			 worker_entry_name(entry->worker, name), job->attempt);
 	else if (job_succeeded(job))
 		snprintf(out, size, "it has succeeded");

@@ -388,6 +388,7 @@ static void run_requeue(struct director *d, struct job_entry *entry,
 	else if (job.state != JOB_ABORTING)
 		job_abort(&job);
 	job.requeue = true;
+	job.preempted = false; /* it runs again even if it has just finished */
 	commit_action(d, entry, &job, "requeue", reply);
 }
 
@@ -427,7 +428,7 @@ static const char *check_set(const struct director *d, const struct job_entry *e
 	const bool may_retry = job->state == JOB_FAILED || job->state == JOB_ABORTED;
 	const char *reason = job_action_check(JOB_ACTION_STOP, job->state);
 
-	if (reason && reason[0] && (!may_retry || job_is_element(job)))
+	if (reason && reason[0] && (!may_retry || check_element_action(d, entry, JOB_ACTION_RETRY)))
 		return reason; /* it has ended, or is ending */
 	if (job_is_array(job) && !may_retry &&
 	    (job->progress.cancelled || arrays_count_elements(d, entry, job).waiting == 0))

@@ -360,6 +360,15 @@ static struct listing_cell limits_text(struct buffer *scratch, const struct job 
 	return text;
 }
 
+static struct listing_cell array_next_index(const struct director *d,
+					    const struct array_state *array)
+{
+	if (!array)
+		return cell_nil();
+	return cell_number(array->pending_writes ? arrays_first_uncommitted(d, array)
+						 : array->next_index);
+}
+
 /* --- Jobs --- */
 
 static struct listing_cell job_cell(struct buffer *scratch, const void *context, uint32_t id)
@@ -524,9 +533,7 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 	case JOB_COLUMN_ACTIONS:
 		return job_actions_cell(scratch, row->d, row->entry, job, row->caller);
 	case JOB_COLUMN_ARRAY_NEXT: /* from there on, an element without a record has not started */
-		if (!job_is_array(job))
-			return cell_nil();
-		return cell_number(job_index_as_array(&row->d->jobs, row->entry)->next_index);
+		return array_next_index(row->d, job_index_as_array(&row->d->jobs, row->entry));
 	case JOB_COLUMN_GANG_NODES:
 		return cell_if(job_spec_is_gang(spec), cell_number(spec->nodes ? spec->nodes : 1));
 	case JOB_COLUMN_TASK_CPU:

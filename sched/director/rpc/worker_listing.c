@@ -277,7 +277,7 @@ const struct worker_entry *rpc_next_worker(struct director *d,
 {
 	if (!failover_may_assign(d) || worker_group_is_full(requirements->group) ||
 	    worker_group_is_full(d->workers.groups[0]) ||
-	    (requirements->flow && !fair_queue_allows(&d->jobs.fair_queue, requirements->flow)))
+	    (requirements->flow && !fair_queue_allows(&d->jobs.fair_queue, requirements->flow, 1)))
 		return NULL;
 	struct worker_entry *workers[STEPS_MAX];
 
@@ -303,7 +303,7 @@ void rpc_list_candidates(struct director *d, const struct rpc_request *request,
 		enum placement_reject rejection =
 			placement_check(&d->workers, worker, requirements);
 		/* An avoided worker meets the requirements, and `witan exec` must reach it. */
-		bool fits = placement_is_eligible(rejection) || rejection == PLACEMENT_AVOIDED;
+		bool fits = rejection == PLACEMENT_OK || rejection >= PLACEMENT_AVOIDED;
 		uint8_t key[1 + sizeof(worker->id)] = {!fits};
 
 		memcpy(key + 1, &worker->id, sizeof(worker->id));

@@ -252,9 +252,7 @@ void arrays_turn(struct director *d)
 
 /* --- Pruning --- */
 
-/* Every element below the returned index has started, according to the applied state. */
-static uint32_t first_uncommitted_index(const struct director *d,
-					const struct array_state *elements)
+uint32_t arrays_first_uncommitted(const struct director *d, const struct array_state *elements)
 {
 	uint32_t next = elements->progress.next_index;
 	struct bytes record;
@@ -289,7 +287,7 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 	if (!elements->entry || !job_entry_is_committed(elements->entry) ||
 	    txn_read_job(d, elements->entry, &array) != OK)
 		return NULL;
-	array.progress.next_index = first_uncommitted_index(d, elements);
+	array.progress.next_index = arrays_first_uncommitted(d, elements);
 	for (struct job_entry *entry = job_list_first(&elements->ended[kind]); entry && count < max;
 	     entry = job_list_next(entry))
 		if (job_entry_is_committed(entry) && txn_read_job(d, entry, &job) == OK &&

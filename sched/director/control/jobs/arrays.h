@@ -72,5 +72,7 @@ uint64_t arrays_sweep(struct director *d, const struct retention_rule rules[ELEM
 /* Prepare to delete a job. Returns true if it has no element records. Otherwise prunes some if
  * it can, and then sets `token` to that batch. */
 bool arrays_purge_elements(struct director *d, struct job_entry *entry, uint64_t *token);
+/* Every element below the returned index has started, according to the applied state. */
+uint32_t arrays_first_uncommitted(const struct director *d, const struct array_state *elements);
 
 #endif

@@ -158,11 +158,7 @@ static bool update_plan(struct director *d)
 
 static void mark_awaited_workers(struct director *d)
 {
-	const bool may_plan =
-		d->jobs.fair_queue.large_flows > 0 || d->jobs.fair_queue.preemptible_running > 0;
-
-	d->assign.awaited_check_us = 0;
-	for (uint32_t i = 0; may_plan && i < d->workers.count; i++) {
+	for (uint32_t i = 0; i < d->workers.count; i++) {
 		d->workers.entries[i]->is_awaited =
 			announce_awaits_worker(d, d->workers.entries[i]);
 		if (d->workers.entries[i]->is_awaited)
@@ -217,13 +213,14 @@ void assign_turn(struct director *d)
 
 	d->assign.has_backlog = false;
 	planner->deadline_us = planner->turn_work = 0;
+	d->assign.awaited_check_us = 0;
 	gangs_turn(d);
-	mark_awaited_workers(d);
 	if (!failover_may_assign(d) ||
 	    (queue->count == 0 && queue->preemptible_running == 0 && !planner->has_plan))
 		return;
 	/* Below the next stamp, and not below any earlier one. */
 	d->workers.stamp_us = d->wall_us > d->txn.stamp_us ? d->wall_us - 1 : d->txn.stamp_us;
+	mark_awaited_workers(d);
 	assign_jobs(d);
 }
 

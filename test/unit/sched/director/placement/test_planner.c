@@ -226,6 +226,19 @@ static void failed_job_gets_a_longer_timeout_for_its_retry(void **state)
 	assert_int_equal(job->flow->job_class->size.duration_us, UINT64_C(1000) * HOUR_MS);
 }
 
+static void victim_frees_all_its_tasks_on_the_worker(void **state)
+{
+	struct world *w = empty_world(state);
+
+	add_worker(w, "w1", 4);
+	SUBMIT(BOB, .preemptible = true, .tasks_per_node = 3);
+	const struct job_entry *single = SUBMIT(BOB, .preemptible = true);
+
+	w->worker[0].mute = true;
+	SUBMIT(ALICE, .tasks_per_node = 2);
+	assert_int_equal(single->state, JOB_EXECUTING);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -241,6 +254,7 @@ int main(void)
 		trace_test(multi_node_job_that_finished_succeeds_too),
 		trace_test(worker_with_the_least_lost_work_is_emptied),
 		trace_test(failed_job_gets_a_longer_timeout_for_its_retry),
+		trace_test(victim_frees_all_its_tasks_on_the_worker),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
