@@ -323,7 +323,9 @@ static struct worker_entry *select_worker(const struct worker_table *table,
 
 		if (best && member->priority < best->priority)
 			continue;
-		if (placement_availability(table, member->worker) < min_availability ||
+		if (req->need.size.cpu_percent >
+			    MAX(member->worker->allocations.free.cpu_percent, 0) ||
+		    placement_availability(table, member->worker) < min_availability ||
 		    fit_check(table, member->worker, &req->need, req->flow) != FIT_OK ||
 		    placement_check_attributes(table, member->worker, req) != PLACEMENT_OK)
 			continue; /* the tests of placement_check, cheapest first */
