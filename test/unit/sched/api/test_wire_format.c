@@ -142,7 +142,7 @@ static void group_set_without_mask_replaces_all_fields(void **state)
 
 static void job_bytes(void **state)
 {
-	struct job_action_request action = {"ab", JOB_ACTION_SKIP, "s", false};
+	struct job_action_request action = {.prefix = "ab", .action = JOB_ACTION_SKIP, .step = "s"};
 	struct job_list_request list = {.all = true, .limit = 4};
 	struct job_wait_request wait = {"ab", 3, 6};
 	struct submit_request submit = {.key = "k",
