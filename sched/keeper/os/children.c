@@ -780,7 +780,9 @@ static void measure_memory(struct children *c)
 	LIST_FOREACH (child, &c->running, link) {
 		child->memory_used = 0;
 	}
-	snapshot_trees(c, &processes);
+	const uint32_t tree_count = list_trees(c);
+
+	process_trees_sample(c->trees, tree_count, &processes);
 	for (uint32_t i = 0; i < processes.count; i++) {
 		child = processes.items[i].mark;
 		if (child != NULL && needs_memory_check(c, child))

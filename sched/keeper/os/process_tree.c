@@ -143,6 +143,17 @@ void process_trees_mark(struct process_tree *const *trees, uint32_t count,
 	procfs_spread_marks(processes);
 }
 
+void process_trees_sample(struct process_tree *const *trees, uint32_t count,
+			  struct procfs_snapshot *processes)
+{
+	procfs_snapshot_init_adopted(processes);
+	for (uint32_t i = 0; i < count; i++)
+		procfs_snapshot_add(processes,
+				    trees[i]->supervisor ? trees[i]->supervisor : trees[i]->leader);
+	procfs_snapshot_add_descendants(processes);
+	process_trees_mark(trees, count, processes);
+}
+
 /* In a running process, SIGCONT could cancel the SIGSTOP of a leak check at its exit. */
 void process_continue_if_stopped(int32_t pid)
 {

@@ -35,6 +35,9 @@ struct process_tree *process_trees_match(struct process_tree *const *trees, uint
 /* Set the mark of each process to the tree that it is in, if any. */
 void process_trees_mark(struct process_tree *const *trees, uint32_t count,
 			struct procfs_snapshot *processes);
+/* Take and mark a snapshot for measuring. Its cost does not grow with the host's other processes. */
+void process_trees_sample(struct process_tree *const *trees, uint32_t count,
+			  struct procfs_snapshot *processes);
 /* Signal a job's process, unless it is in the group of the job's leader. SIGKILL also takes a group
  * that it leads. Kill these processes before the leader's group: that may write their input, as it
  * does for the tasks of srun, and they would take its exit for the end of complete input.

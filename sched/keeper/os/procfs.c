@@ -12,6 +12,8 @@
 #include "core/os/fd.h"
 
 #define INITIAL_CAPACITY 256u
+/* With more threads than this to ask for their children, listing all processes is cheaper. */
+#define WALKED_THREADS_MAX 256u
 
 void procfs_read_text(int32_t pid, const char *file, char *out, size_t size)
 {
@@ -48,6 +50,7 @@ bool procfs_read_process(int32_t pid, struct procfs_process *out)
 	*out = (struct procfs_process){.pid = pid,
 				       .parent = (int32_t)fields[STAT_PARENT],
 				       .session = (int32_t)fields[STAT_SESSION],
+				       .thread_count = (uint32_t)fields[STAT_THREADS],
 				       .is_zombie = state == 'Z' && fields[STAT_THREADS] <= 1,
 				       .may_be_stopped = state == 'T' || state == 'Z',
 				       .cpu_us = (ticks[0] + ticks[1] + ticks[2] + ticks[3]) *
@@ -58,7 +61,7 @@ bool procfs_read_process(int32_t pid, struct procfs_process *out)
 	return true;
 }
 
-static void add_process(struct procfs_snapshot *snapshot, int32_t pid)
+void procfs_snapshot_add(struct procfs_snapshot *snapshot, int32_t pid)
 {
 	GROW(snapshot->items, snapshot->capacity, snapshot->count + 1, INITIAL_CAPACITY);
 	snapshot->count += procfs_read_process(pid, &snapshot->items[snapshot->count]);
@@ -71,10 +74,18 @@ static int compare_pids(const void *a, const void *b)
 	return (left->pid > right->pid) - (left->pid < right->pid);
 }
 
+/* Also drops repeats: a process can be reached twice. */
 static void sort_by_pid(struct procfs_snapshot *snapshot)
 {
-	if (snapshot->count > 1)
-		qsort(snapshot->items, snapshot->count, sizeof(*snapshot->items), compare_pids);
+	uint32_t kept = 1;
+
+	if (snapshot->count < 2)
+		return;
+	qsort(snapshot->items, snapshot->count, sizeof(*snapshot->items), compare_pids);
+	for (uint32_t i = 1; i < snapshot->count; i++)
+		if (snapshot->items[i].pid != snapshot->items[kept - 1].pid)
+			snapshot->items[kept++] = snapshot->items[i];
+	snapshot->count = kept;
 }
 
 void procfs_snapshot_init(struct procfs_snapshot *snapshot)
@@ -88,7 +99,7 @@ void procfs_snapshot_init(struct procfs_snapshot *snapshot)
 		int32_t pid = (int32_t)strtol(entry->d_name, NULL, 10);
 
 		if (pid > 0)
-			add_process(snapshot, pid);
+			procfs_snapshot_add(snapshot, pid);
 	}
 	if (directory != NULL)
 		closedir(directory);
@@ -102,21 +113,57 @@ static void add_children(struct procfs_snapshot *snapshot, const char *path)
 	FILE *children = fopen(path, "re");
 	while (children != NULL && snapshot->count < PROCFS_PROCESSES_MAX &&
 	       fscanf(children, "%d", &pid) == 1)
-		add_process(snapshot, pid);
+		procfs_snapshot_add(snapshot, pid);
 	if (children != NULL)
 		fclose(children);
 }
 
 void procfs_snapshot_init_adopted(struct procfs_snapshot *snapshot)
 {
-	static const char path[] = "/proc/thread-self/children";
+	char path[64];
 
+	snprintf(path, sizeof(path), "/proc/self/task/%d/children", (int)getpid());
 	if (access(path, F_OK) != 0) {
 		procfs_snapshot_init(snapshot); /* the kernel lacks CONFIG_PROC_CHILDREN */
 		return;
 	}
 	*snapshot = (struct procfs_snapshot){0};
 	add_children(snapshot, path);
+	sort_by_pid(snapshot);
+}
+
+static void add_children_of_threads(struct procfs_snapshot *snapshot, int32_t pid)
+{
+	const struct dirent *entry;
+	char path[64];
+
+	snprintf(path, sizeof(path), "/proc/%d/task", (int)pid);
+	DIR *threads = opendir(path);
+
+	if (threads == NULL)
+		return;
+	while ((entry = readdir(threads)) != NULL) {
+		snprintf(path, sizeof(path), "/proc/%d/task/%.10s/children", (int)pid,
+			 entry->d_name);
+		if (entry->d_name[0] != '.')
+			add_children(snapshot, path);
+	}
+	closedir(threads);
+}
+
+void procfs_snapshot_add_descendants(struct procfs_snapshot *snapshot)
+{
+	uint32_t thread_count = 0;
+
+	for (uint32_t i = 0; i < snapshot->count; i++) {
+		thread_count += snapshot->items[i].thread_count;
+		if (thread_count > WALKED_THREADS_MAX) {
+			procfs_snapshot_fini(snapshot);
+			procfs_snapshot_init(snapshot);
+			return;
+		}
+		add_children_of_threads(snapshot, snapshot->items[i].pid);
+	}
 	sort_by_pid(snapshot);
 }
 

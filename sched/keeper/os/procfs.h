@@ -13,6 +13,7 @@ struct procfs_process {
 	int32_t pid;
 	int32_t parent;
 	int32_t session;
+	uint32_t thread_count;
 	bool is_zombie;
 	bool may_be_stopped;  /* a signal stopped it, or its main thread has exited */
 	uint64_t cpu_us;      /* including the children that it has waited for */
@@ -29,9 +30,13 @@ struct procfs_snapshot {
 
 /* List all processes. Release the snapshot with procfs_snapshot_fini(). */
 void procfs_snapshot_init(struct procfs_snapshot *snapshot);
-/* List only the calling thread's children, or all processes if the kernel does not support that.
+/* List only the main thread's children, or all processes if the kernel does not support that.
  * A subreaper's main thread adopts its orphans. */
 void procfs_snapshot_init_adopted(struct procfs_snapshot *snapshot);
+/* Add a process, and then the descendants of all that are listed; possibly other processes too.
+ * One whose parent or sibling exits meanwhile can be missed, so do not rely on this for signals. */
+void procfs_snapshot_add(struct procfs_snapshot *snapshot, int32_t pid);
+void procfs_snapshot_add_descendants(struct procfs_snapshot *snapshot);
 void procfs_snapshot_fini(struct procfs_snapshot *snapshot);
 /* False if the process does not exist. */
 bool procfs_read_process(int32_t pid, struct procfs_process *out);

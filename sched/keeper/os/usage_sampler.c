@@ -67,8 +67,7 @@ static void sample_procfs(struct process_tree *const *trees, uint32_t count)
 	const pid_t keeper = getpid();
 	struct procfs_snapshot processes;
 
-	procfs_snapshot_init(&processes);
-	process_trees_mark(trees, count, &processes);
+	process_trees_sample(trees, count, &processes);
 	for (uint32_t i = 0; i < processes.count; i++) {
 		const struct procfs_process *process = &processes.items[i];
 		struct usage_probe *probe = probe_of(process->mark);
