@@ -1,22 +1,15 @@
-/* Keeps the job index's hash table, lists and queues consistent with the job records. */
+/* Keeps the job index's lists and queues consistent with the job records. */
 #include "sched/director/model/job_index.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/base/must.h"
+#include "sched/director/model/job_table.h"
 #include "sched/director/model/worker_group.h"
 #include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
 #include "sched/job/state_key.h"
-
-#define TABLE_CAPACITY_MIN 64u
-#define SLAB_ENTRIES       64u
-
-struct job_slab {
-	SLIST_ENTRY(job_slab) link;
-	struct job_entry entries[SLAB_ENTRIES];
-};
 
 _Static_assert(offsetof(struct job_entry, queue_node) == 0, "nodes are cast to entries");
 
@@ -40,15 +33,7 @@ void job_index_fini(struct job_index *index)
 		worker_entry_refresh_room(index->workers->entries[i]);
 	}
 	fair_queue_fini(&index->fair_queue);
-	while (!SLIST_EMPTY(&index->slabs)) {
-		struct job_slab *slab = SLIST_FIRST(&index->slabs);
-
-		SLIST_REMOVE_HEAD(&index->slabs, link);
-		for (uint32_t i = 0; i < SLAB_ENTRIES; i++)
-			free(slab->entries[i].allocation);
-		free(slab);
-	}
-	free(index->table);
+	job_table_fini(index);
 	job_order_fini(&index->order);
 	timer_heap_fini(&index->timers);
 	timer_heap_fini(&index->retry_timers);
@@ -56,95 +41,6 @@ void job_index_fini(struct job_index *index)
 	dependency_index_fini(&index->inputs);
 	array_index_fini(&index->arrays);
 	job_index_init(index, index->workers);
-}
-
-/* --- hash table: linear probing, at most half full --- */
-
-static size_t find_slot(const struct job_index *index, struct id id)
-{
-	size_t slot = (size_t)id_hash(id) & (index->capacity - 1);
-
-	must(index->capacity > 0);
-	while (index->table[slot] && !id_equal(index->table[slot]->id, id))
-		slot = (slot + 1) & (index->capacity - 1);
-	return slot;
-}
-
-static void grow_table(struct job_index *index)
-{
-	struct job_entry **old = index->table;
-	size_t old_capacity = index->capacity;
-
-	index->capacity = old_capacity ? old_capacity * 2 : TABLE_CAPACITY_MIN;
-	index->table = calloc(index->capacity, sizeof(*index->table));
-	must(index->table);
-	for (size_t i = 0; i < old_capacity; i++)
-		if (old[i])
-			index->table[find_slot(index, old[i]->id)] = old[i];
-	free(old);
-}
-
-/* Backward-shift deletion, which needs no tombstones. */
-static void remove_from_table(struct job_index *index, struct id id)
-{
-	size_t hole = find_slot(index, id), mask = index->capacity - 1;
-
-	must(index->table[hole]);
-	for (size_t slot = (hole + 1) & mask; index->table[slot]; slot = (slot + 1) & mask) {
-		size_t ideal = (size_t)id_hash(index->table[slot]->id) & mask;
-
-		if (((slot - ideal) & mask) >= ((slot - hole) & mask)) {
-			index->table[hole] = index->table[slot];
-			hole = slot;
-		}
-	}
-	index->table[hole] = NULL;
-	index->count--;
-}
-
-struct job_entry *job_index_find(const struct job_index *index, struct id job)
-{
-	return index->capacity ? index->table[find_slot(index, job)] : NULL;
-}
-
-struct job_entry *job_index_find_step(const struct job_index *index, struct attempt attempt)
-{
-	struct job_entry *entry = job_index_find(index, attempt.job),
-			 *step = entry ? entry->next_step : NULL;
-
-	while (step && step->step != (attempt.step & ~ATTEMPT_RESOLVES_IMAGE))
-		step = step->next_step;
-	return step ? step : entry;
-}
-
-static struct job_entry *alloc_entry(struct job_index *index)
-{
-	struct job_entry *entry;
-
-	if (TAILQ_EMPTY(&index->free_entries)) {
-		struct job_slab *slab = calloc(1, sizeof(*slab));
-
-		must(slab);
-		SLIST_INSERT_HEAD(&index->slabs, slab, link);
-		for (uint32_t i = 0; i < SLAB_ENTRIES; i++)
-			TAILQ_INSERT_HEAD(&index->free_entries, &slab->entries[i], link);
-	}
-	entry = TAILQ_FIRST(&index->free_entries);
-	TAILQ_REMOVE(&index->free_entries, entry, link);
-	memset(entry, 0, sizeof(*entry));
-	return entry;
-}
-
-static struct job_entry *create_entry(struct job_index *index, struct id id)
-{
-	struct job_entry *entry = alloc_entry(index);
-
-	if (2 * (index->count + 1) > index->capacity)
-		grow_table(index);
-	entry->id = id;
-	index->table[find_slot(index, id)] = entry;
-	index->count++;
-	return entry;
 }
 
 /* --- lists --- */
@@ -600,7 +496,7 @@ static void update_step_entries(struct job_index *index, struct job_entry *entry
 			free_entry(index, obsolete);
 		}
 		if (!*cursor || (*cursor)->step != view.step) {
-			struct job_entry *step = alloc_entry(index);
+			struct job_entry *step = job_table_allocate(index);
 
 			step->id = entry->id;
 			step->parent = entry;
@@ -665,7 +561,7 @@ struct job_entry *job_index_update(struct job_index *index, const struct job *jo
 	if (entry && !same_order)
 		job_order_remove(&index->order, entry);
 	if (!entry)
-		entry = create_entry(index, job->id);
+		entry = job_table_add(index, job->id);
 	else if (!same_list)
 		list_remove(index, entry);
 	stop_waiting(index, entry);
@@ -742,7 +638,7 @@ void job_index_remove(struct job_index *index, struct job_entry *entry)
 	}
 	list_remove(index, entry);
 	job_order_remove(&index->order, entry);
-	remove_from_table(index, entry->id);
+	job_table_remove(index, entry->id);
 	if (entry->array_slot)
 		unlink_from_array(index, entry);
 	free_entry(index, entry);
@@ -882,7 +778,7 @@ static uint32_t load_entries(struct job_index *index, const struct kv *map)
 			unreadable++;
 			continue;
 		}
-		entry = create_entry(index, job.id);
+		entry = job_table_add(index, job.id);
 		copy_from_record(index, entry, &job);
 		update_step_entries(index, entry, &job);
 		update_dependencies(index, &job);
