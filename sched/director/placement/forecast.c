@@ -4,6 +4,8 @@
 #include <sys/param.h>
 
 #define FORECAST_WORK_MAX 250000u
+/* This gives forecasts at most about a tenth of the time. */
+#define WORK_PER_REUSE_MS 5000u
 /* Sums of time limits end here, long before they overflow. */
 #define HORIZON_US (UINT64_C(3650) * 86400 * 1000000)
 
@@ -50,6 +52,7 @@ void forecast_make(struct forecast *forecast, const struct job_index *index, uin
 		forecast->jobs[forecast->count] = ((const struct job_entry *)candidates[i].job)->id;
 		forecast->starts_us[forecast->count++] = start_us;
 	}
+	forecast->reuse_ms = timeline.work / WORK_PER_REUSE_MS;
 	timeline_fini(&timeline);
 }
 

@@ -10,6 +10,7 @@ struct forecast {
 	struct id jobs[PLAN_DEPTH];
 	uint64_t starts_us[PLAN_DEPTH];
 	uint32_t count;
+	uint64_t reuse_ms; /* how long to keep it, for its cost, even if the queue changes */
 };
 
 void forecast_make(struct forecast *forecast, const struct job_index *index, uint64_t now_us);

@@ -75,8 +75,6 @@ static void preempt_for(struct pass *pass, const struct placement_requirements *
 	const bool counts_worker =
 		req->need.alone && owner_has_size_limits(flow->owners, flow->submitter->owner);
 
-	if (!fair_queue_allows(pass->queue, flow, 1))
-		return;
 	for (uint32_t i = 0; i < pass->limited_count; i++)
 		if (shares_limit(pass, pass->limited[i], flow))
 			return;
@@ -100,14 +98,16 @@ static void plan_candidate(struct pass *pass, const struct candidate *candidate)
 	flow->plan_position = MAX(flow->plan_position, queue->plan_position);
 	if (flow->state != FLOW_ACTIVE && fair_queue_is_within_limits(queue, flow))
 		fair_queue_recheck_limits(queue, flow);
-	if (fair_queue_allows(queue, flow, 1))
+	const bool is_allowed = fair_queue_allows(queue, flow, 1);
+
+	if (is_allowed)
 		job_class->plan_position = MAX(job_class->plan_position, queue->plan_position);
 	const bool starts = can_start(pass, &req);
 
 	job_class->has_waited |= !starts || job_class->blocked;
 	timeline_list_choices(&pass->timeline, &req);
-	if (is_first && queue->preemptible_running > 0 && !job_class->size.preemptible &&
-	    !pass->timeline.lacks_awaited)
+	if (is_first && is_allowed && queue->preemptible_running > 0 &&
+	    !job_class->size.preemptible && !pass->timeline.lacks_awaited)
 		preempt_for(pass, &req);
 	if (starts && (!is_first || !job_class->has_waited))
 		return;
@@ -211,7 +211,8 @@ bool planner_update(struct planner *planner, struct job_index *index, uint64_t n
 
 		if (had_plan)
 			fair_queue_clear_plan(queue);
-		*planner = (struct planner){.charged_us = planner->charged_us};
+		*planner = (struct planner){.charged_us = planner->charged_us,
+					    .turn_work = planner->turn_work};
 		return had_plan;
 	}
 	planner->deadline_us = planner->review_us;

@@ -267,14 +267,15 @@ static bool hold_workers(struct fair_queue *queue, const struct search *search, 
 		if (start_us == search->soon_us && next->cost != next[-1].cost)
 			break; /* it would have to wait for a further job */
 	}
-	const bool is_certain = all_have_room_us(search, chosen, TIME_UNKNOWN) <= start_us;
+	hold.ready_us = all_have_room_us(search, chosen, TIME_UNKNOWN);
+	const bool is_certain = hold.ready_us <= start_us;
 
-	hold.ready_us =
-		all_have_room_us(search, chosen, is_certain ? TIME_UNKNOWN : search->young_from_us);
-	if (!is_certain)
-		hold.ready_us = MAX(hold.ready_us,
-				    timeline->now_us + 1 +
-					    (search->soon_us - timeline->now_us) / WAITS_PER_GAP);
+	if (!is_certain) {
+		const uint64_t gap_us = (search->soon_us - timeline->now_us) / WAITS_PER_GAP;
+
+		hold.ready_us = all_have_room_us(search, chosen, search->young_from_us);
+		hold.ready_us = MAX(hold.ready_us, timeline->now_us + 1 + gap_us);
+	}
 	for (uint32_t i = 0; i < search->nodes; i++) {
 		hold.spare = find_spare(search, chosen[i].line->worker, start_us, hold.ready_us);
 		set_hold(queue, chosen[i].line, &hold);

@@ -158,6 +158,9 @@ static bool update_plan(struct director *d)
 
 static void mark_awaited_workers(struct director *d)
 {
+	if (d->assign.awaits_no_worker)
+		return;
+	d->assign.awaits_no_worker = announce_wait_has_ended(d);
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		d->workers.entries[i]->is_awaited =
 			announce_awaits_worker(d, d->workers.entries[i]);

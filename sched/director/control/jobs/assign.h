@@ -15,6 +15,7 @@ struct assign_state {
 	bool has_backlog; /* the last turn stopped at a limit */
 	struct planner planner;
 	uint64_t awaited_check_us; /* when to look again for workers that have not attached, or 0 */
+	bool awaits_no_worker;     /* for the rest of this term */
 };
 
 /* What a queued job needs from its worker. The result borrows from the arguments. */

@@ -187,10 +187,14 @@ uint64_t wait_reason_expected_start_us(const struct director *d, const struct jo
 
 	if (entry->state != JOB_QUEUED || !failover_may_assign(d))
 		return 0;
-	if (cache->forecast_version != version || d->now_us >= cache->forecast_until_us) {
+	const uint64_t keep_us = cache->forecast_version == version
+					 ? FORECAST_KEEP_US
+					 : 1000 * cache->forecast.reuse_ms;
+
+	if (d->now_us >= cache->forecast_made_us + keep_us) {
 		forecast_make(&cache->forecast, &d->jobs, d->wall_us);
 		cache->forecast_version = version;
-		cache->forecast_until_us = d->now_us + FORECAST_KEEP_US;
+		cache->forecast_made_us = d->now_us;
 	}
 	return forecast_start_us(&cache->forecast, entry->id);
 }

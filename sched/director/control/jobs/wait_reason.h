@@ -22,7 +22,7 @@ struct wait_reason_cache {
 	char reason[REASON_TEXT_MAX];
 
 	struct forecast forecast;
-	uint64_t forecast_version, forecast_until_us;
+	uint64_t forecast_version, forecast_made_us;
 };
 
 void wait_reason_init(struct director *d);

@@ -15,9 +15,14 @@ bool announce_is_needed(const struct worker_entry *worker)
 	return !worker->attached && alive && (worker->is_worker || worker->registered);
 }
 
+bool announce_wait_has_ended(const struct director *d)
+{
+	return d->now_us >= d->serving_since_us + ATTACH_WAIT_US;
+}
+
 bool announce_awaits_worker(const struct director *d, const struct worker_entry *worker)
 {
-	if (d->now_us >= d->serving_since_us + ATTACH_WAIT_US)
+	if (announce_wait_has_ended(d))
 		return false;
 	if (!worker->registered || worker->attached ||
 	    worker->last_contact_us >= d->serving_since_us)

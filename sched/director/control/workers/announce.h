@@ -27,6 +27,7 @@ bool announce_is_needed(const struct worker_entry *worker);
  * request that would fail without the worker then gets ERROR_WORKERS_AWAITED, and is repeated. */
 bool announce_awaits_worker(const struct director *d, const struct worker_entry *worker);
 bool announce_awaits_any_worker(const struct director *d);
+bool announce_wait_has_ended(const struct director *d);
 #define ERROR_WORKERS_AWAITED "workers are still connecting to the new director; try again"
 
 /* Send one announcement, dialling the worker if there is no link. */
