@@ -61,8 +61,13 @@ static int wait_for_element(struct client *c, const struct follow_options *optio
 	}
 }
 
+struct element_counts {
+	uint32_t waiting;
+	uint32_t reached; /* those before the first whose start has not been committed */
+};
+
 static int fetch_range(struct client *c, struct id array, struct buffer *storage,
-		       struct job_array *out, uint32_t *unstarted)
+		       struct job_array *out, struct element_counts *counts)
 {
 	char name[ID_TEXT_LEN + 1];
 	struct table table;
@@ -79,14 +84,14 @@ static int fetch_range(struct client *c, struct id array, struct buffer *storage
 	const struct listing_cell next =
 		column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_NEXT]);
 
-	*unstarted =
+	counts->waiting =
 		(uint32_t)column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_WAITING]).number;
 	table_fini(&table);
 	if (indexes.len == 0 || job_array_parse_list(indexes, storage, out))
 		return EXIT_ERROR;
-	/* Include the cancelled elements among the waiting ones. */
-	if (*unstarted > 0 && next.kind != CELL_NIL && next.number <= out->last)
-		*unstarted = job_array_count(out) - job_array_position(out, (uint32_t)next.number);
+	counts->reached = next.kind != CELL_NIL && next.number <= out->last
+				  ? job_array_position(out, (uint32_t)next.number)
+				  : job_array_count(out) - counts->waiting;
 	return EXIT_OK;
 }
 
@@ -146,8 +151,8 @@ int follow_array(struct client *c, const struct follow_options *options, struct 
 	struct follow_result elements = {0};
 	struct job_array range = {0};
 	struct buffer indexes = {0};
-	uint32_t unstarted = 0;
-	int code = fetch_range(c, options->job, &indexes, &range, &unstarted);
+	struct element_counts counts = {0};
+	int code = fetch_range(c, options->job, &indexes, &range, &counts);
 
 	parent.wait_for_array = true;
 	if (code == EXIT_OK && job_array_count(&range) > HISTORY_MAX && is_stdout_discarded())
@@ -159,7 +164,7 @@ int follow_array(struct client *c, const struct follow_options *options, struct 
 		code = follow_elements(c, options, &range, &elements);
 	/* An array that ended at max_failures has elements that never had any output. */
 	if (code == EXIT_OK && elements.output_lost)
-		(void)fetch_range(c, options->job, &indexes, &range, &unstarted);
+		(void)fetch_range(c, options->job, &indexes, &range, &counts);
 	buffer_fini(&indexes);
 	if (code != EXIT_OK || elements.stdout_closed) {
 		*out = elements;
@@ -167,7 +172,7 @@ int follow_array(struct client *c, const struct follow_options *options, struct 
 	}
 	code = follow_job(c, &parent, out);
 	out->output_cut = elements.output_cut;
-	if (elements.output_lost && out->state != JOB_CANCELLED && unstarted == 0) {
+	if (elements.output_lost && out->state != JOB_CANCELLED && counts.waiting == 0) {
 		out->output_lost = true;
 		fprintf(stderr,
 			"witan: the output of some elements is no longer available; see `witan "
@@ -238,14 +243,14 @@ int follow_array_logs(struct client *c, const struct follow_options *options,
 {
 	struct job_array range = {0};
 	struct buffer indexes = {0};
-	uint32_t unstarted = 0;
+	struct element_counts counts = {0};
 
 	*out = (struct array_logs){0};
-	int code = fetch_range(c, options->job, &indexes, &range, &unstarted);
+	int code = fetch_range(c, options->job, &indexes, &range, &counts);
 
 	if (code == EXIT_OK)
 		code = print_elements(c, options, &range, selected ? selected : &range,
-				      job_array_count(&range) - unstarted, out);
+				      counts.reached, out);
 	buffer_fini(&indexes);
 	return code;
 }
