@@ -404,7 +404,7 @@ static const struct command subcommands[] = {
 	},
 	{
 		.name = "set",
-		.summary = "Change the priority or timeout of a waiting or running job",
+		.summary = "Change the priority or timeout of a waiting, running or failed job",
 		.description =
 			"Only admins may extend a running job. A step with its own timeout keeps "
 			"it. For an array, changes the elements that have not started.",

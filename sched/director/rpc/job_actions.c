@@ -428,8 +428,10 @@ static const char *check_set(const struct director *d, const struct job_entry *e
 	const bool may_retry = job->state == JOB_FAILED || job->state == JOB_ABORTED;
 	const char *reason = job_action_check(JOB_ACTION_STOP, job->state);
 
-	if (reason && reason[0] && (!may_retry || check_element_action(d, entry, JOB_ACTION_RETRY)))
+	if (reason && reason[0] && !may_retry)
 		return reason; /* it has ended, or is ending */
+	if (may_retry && check_element_action(d, entry, JOB_ACTION_RETRY))
+		return "this element cannot be retried on its own; change the whole array instead";
 	if (job_is_array(job) && !may_retry &&
 	    (job->progress.cancelled || arrays_count_elements(d, entry, job).waiting == 0))
 		return "the array has no new elements left to start; name one element as ID.INDEX";
