@@ -1,4 +1,5 @@
 /* Reservations and preemption together with limits, arrays and failovers. */
+#include "sched/api/groups.h"
 #include "sched/api/limits.h"
 #include "test/unit/sched/director_trace.h"
 
@@ -239,6 +240,73 @@ static void victim_frees_all_its_tasks_on_the_worker(void **state)
 	assert_int_equal(single->state, JOB_EXECUTING);
 }
 
+static void requeue_during_preemption_runs_the_job_once_more(void **state)
+{
+	struct world *w = empty_world(state);
+
+	add_worker(w, "w1", 1);
+	const struct job_entry *job = SUBMIT(BOB, .preemptible = true);
+
+	w->worker[0].mute = true;
+	const struct job_entry *other = SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+
+	assert_int_equal(answer_of(w, by_prefix(w, RPC_JOB_REQUEUE, id_text(job->id).s))->code,
+			 EXIT_OK);
+	report_exit(w, job, 0);
+	assert_int_equal(job->state, JOB_QUEUED);
+	report_exit(w, other, 0);
+	report_exit(w, job, 0);
+	assert_int_equal(job->state, JOB_DONE);
+}
+
+static uint8_t set_policy(struct world *w, enum group_policy policy)
+{
+	struct group_set_request request = {.name = "all", .fields = GROUP_FIELDS_ALL};
+	struct buffer record, body;
+
+	buffer_init(&record, FRAME_MAX);
+	buffer_init(&body, FRAME_MAX);
+	assert_int_equal(group_record_encode(&(struct group_record){.policy = policy}, &record),
+			 OK);
+	request.record = buffer_bytes(&record);
+	const uint64_t call =
+		ask(w, RPC_GROUP_SET, 0, group_set_request_encode(&request, &body), &body);
+
+	buffer_fini(&record);
+	return answer_of(w, call)->code;
+}
+
+static void only_pack_gpus_keeps_plain_jobs_off_gpu_workers(void **state)
+{
+	struct world *w = empty_world(state);
+
+	assert_null(resource_set_parse_offer("gpu=2", &w->worker[0].capacity.named));
+	add_worker(w, "w1", 8);
+	add_worker(w, "w2", 8);
+	assert_int_equal(set_policy(w, POLICY_PACK_GPUS), EXIT_OK);
+	for (int i = 0; i < 4; i++)
+		assert_true(id_equal(SUBMIT(ALICE, .priority = 0)->worker_id, w->worker[1].id));
+	assert_int_equal(set_policy(w, POLICY_ROUND_ROBIN), EXIT_OK);
+	assert_true(id_equal(SUBMIT(ALICE, .priority = 0)->worker_id, w->worker[0].id));
+}
+
+static void new_state_waits_for_the_upgrade(void **state)
+{
+	const struct submit_request request = {
+		.spec = {.command = BYTES("\x91\xa4true"), .preemptible = true}};
+	struct world *w = *state = world_open(100);
+	struct buffer body;
+
+	w->level = SCHEMA_PLANNING - 1;
+	world_lead(w, 0);
+	buffer_init(&body, FRAME_MAX);
+	const uint64_t call = ask(w, RPC_SUBMIT, 0, submit_request_encode(&request, &body), &body);
+
+	assert_int_equal(answer_of(w, call)->code, EXIT_NO_DIRECTOR);
+	assert_int_equal(set_policy(w, POLICY_PACK_GPUS), EXIT_NO_DIRECTOR);
+	assert_int_equal(set_policy(w, POLICY_ROUND_ROBIN), EXIT_OK);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -255,6 +323,9 @@ int main(void)
 		trace_test(worker_with_the_least_lost_work_is_emptied),
 		trace_test(failed_job_gets_a_longer_timeout_for_its_retry),
 		trace_test(victim_frees_all_its_tasks_on_the_worker),
+		trace_test(requeue_during_preemption_runs_the_job_once_more),
+		trace_test(only_pack_gpus_keeps_plain_jobs_off_gpu_workers),
+		trace_test(new_state_waits_for_the_upgrade),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,5 @@
 /* `job set`, and cancelling an array element that has not started. */
+#include "sched/api/job_columns.h"
 #include "test/unit/sched/director_trace.h"
 
 static struct id submit_array(struct world *w, uint32_t last)
@@ -76,6 +77,31 @@ static void array_that_never_reached_the_element_leaves_the_history(void **state
 	assert_int_equal(w->director[w->leader]->jobs.count, 0);
 }
 
+static uint64_t next_listed_index(struct world *w, struct id array)
+{
+	const uint64_t call = by_prefix(w, RPC_JOB, id_text(array).s);
+	struct table table;
+
+	assert_int_equal(table_decode(buffer_bytes(&answer_of(w, call)->body), &table), OK);
+	const uint64_t index = column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_NEXT]).number;
+
+	table_fini(&table);
+	return index;
+}
+
+static void element_is_listed_as_waiting_until_its_start_is_committed(void **state)
+{
+	struct world *w = empty_world(state);
+	const struct id array = submit_array(w, 3);
+
+	connect_worker(w, "w1");
+	w->store = STORE_SLOW;
+	finish_element(w, array, 1);
+	assert_non_null(
+		job_index_find(&w->director[w->leader]->jobs, job_array_element_id(array, 2)));
+	assert_int_equal(next_listed_index(w, array), 2);
+}
+
 static void early_cancellations_are_limited(void **state)
 {
 	struct world *w = empty_world(state);
@@ -114,6 +140,7 @@ int main(void)
 		trace_test(cancelled_element_outlasts_history_and_director),
 		trace_test(element_runs_if_its_cancellation_is_rolled_back),
 		trace_test(array_that_never_reached_the_element_leaves_the_history),
+		trace_test(element_is_listed_as_waiting_until_its_start_is_committed),
 		trace_test(early_cancellations_are_limited),
 		trace_test(timeout_is_refused_if_the_worker_would_miss_it),
 	};

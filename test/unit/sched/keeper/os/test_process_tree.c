@@ -1,0 +1,93 @@
+/* The processes that a sample of a job's usage finds in the real /proc. */
+#include <pthread.h>
+#include <setjmp.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "sched/keeper/os/process_tree.h"
+
+static int ready[2];
+
+static void *fork_and_pause(void *unused)
+{
+	if (fork() == 0 && write(ready[1], "", 1) != 1)
+		_exit(1);
+	pause();
+	return unused;
+}
+
+/* Leaves an orphan, a child of a second thread, and `extra` children of the main thread. */
+static _Noreturn void run_job(uint32_t extra)
+{
+	pthread_t thread;
+
+	setsid();
+	if (fork() == 0) {
+		if (fork() == 0)
+			pause();
+		_exit(0);
+	}
+	wait(NULL);
+	for (uint32_t i = 0; i < extra; i++)
+		if (fork() == 0)
+			_exit(pause());
+	pthread_create(&thread, NULL, fork_and_pause, NULL);
+	_exit(pause());
+}
+
+/* Checks that each of the job's processes is found once. Returns whether init was read too. */
+static bool sample_job(uint32_t extra)
+{
+	struct process_tree tree = {0}, *trees = &tree;
+	struct procfs_snapshot processes;
+	uint32_t marked = 0;
+	char byte;
+
+	assert_int_equal(prctl(PR_SET_CHILD_SUBREAPER, 1), 0);
+	assert_int_equal(pipe(ready), 0);
+	tree.leader = fork();
+	if (tree.leader == 0)
+		run_job(extra);
+	assert_true(tree.leader > 0);
+	assert_int_equal(read(ready[0], &byte, 1), 1);
+	process_trees_sample(&trees, 1, &processes);
+	kill(-tree.leader, SIGKILL);
+	while (wait(NULL) > 0)
+		continue;
+	for (uint32_t i = 0; i < processes.count; i++)
+		marked += processes.items[i].mark == &tree;
+	const bool has_init = procfs_find(&processes, 1) != NULL;
+
+	procfs_snapshot_fini(&processes);
+	assert_int_equal(marked, 3 + extra);
+	return has_init;
+}
+
+static void sample_reads_only_the_job(void **state)
+{
+	(void)state;
+	assert_int_equal(sample_job(2), access("/proc/thread-self/children", F_OK) != 0);
+}
+
+static void large_job_is_sampled_whole(void **state)
+{
+	(void)state;
+	(void)sample_job(300);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(sample_reads_only_the_job),
+		cmocka_unit_test(large_job_is_sampled_whole),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
