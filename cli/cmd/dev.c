@@ -28,11 +28,11 @@
 #include "cli/setup/dev_login.h"
 #include "cli/setup/key_files.h"
 #include "cli/setup/ports.h"
-#include "cli/setup/reaper.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
+#include "sched/keeper/os/procfs.h"
 
 #define NODES_MAX         32u
 #define FIRST_PORT        18081u
@@ -508,6 +508,23 @@ static void signal_all(const struct dev_cluster *d, int signal_number)
 			kill(d->nodes[i].pid, signal_number);
 }
 
+/* Send SIGKILL to all current children, and return their number. */
+static uint32_t kill_children(void)
+{
+	struct procfs_snapshot processes;
+	uint32_t count = 0;
+
+	procfs_snapshot_init_adopted(&processes);
+	for (uint32_t i = 0; i < processes.count; i++) {
+		if (processes.items[i].parent != getpid())
+			continue;
+		kill(processes.items[i].pid, SIGKILL);
+		count++;
+	}
+	procfs_snapshot_fini(&processes);
+	return count;
+}
+
 /* Send the agents SIGTERM and then SIGKILL. Then kill orphans repeatedly, because each one's
  * children are reparented to this process. */
 static void stop_cluster(struct dev_cluster *d)
@@ -523,7 +540,7 @@ static void stop_cluster(struct dev_cluster *d)
 			deadline_ms = monotonic_ms(); /* second signal: stop waiting */
 	signal_all(d, SIGKILL);
 	deadline_ms = monotonic_ms() + REAP_TIMEOUT_MS;
-	while (reaper_kill_children() > 0 && monotonic_ms() < deadline_ms)
+	while (kill_children() > 0 && monotonic_ms() < deadline_ms)
 		(void)poll_events(d, 20);
 	reap(d);
 }
