@@ -1,16 +1,94 @@
 /* `witan members`: the local node's gossip membership. */
+#include <poll.h>
+
 #include "cli/base/clock.h"
-#include "cli/client/member_count.h"
+#include "cli/base/fail.h"
+#include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/listing.h"
 #include "cli/cmd/member_options.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/proto/membership_status.h"
 #include "core/proto/node_rpc.h"
 #include "core/proto/status_values.h"
 
+#define RETRY_INTERVAL_MS   250  /* without a node, or without a long poll */
+#define LISTING_INTERVAL_MS 50   /* while the members keep changing */
+#define RESPONSE_MIN_MS     1000 /* for the last listing, at the deadline */
+#define RESPONSE_MAX_MS     10000
+/* A starting agent creates its socket before it sets the permissions. */
+#define DENIED_RETRIES_MAX 4u
+
 static const char *const view_names[] = {"all", "schedulers", NULL};
 static const enum view views[] = {VIEW_ALL, VIEW_SCHEDULERS};
+
+static int time_left_ms(int64_t deadline_ms, int min_ms, int max_ms)
+{
+	const int64_t left_ms = deadline_ms - monotonic_ms();
+
+	if (left_ms < min_ms)
+		return min_ms;
+	return left_ms < max_ms ? (int)left_ms : max_ms;
+}
+
+/* Return once the members may differ from `known`, and update it. */
+static void await_change(struct client *c, struct membership_status *known, int64_t deadline_ms)
+{
+	struct bytes body;
+	const bool changed = c->fd >= 0 && !c->remote &&
+			     client_call(c, RPC_MEMBERS_WAIT, id_none,
+					 ARGUMENTS(membership_status_encode, known),
+					 time_left_ms(deadline_ms, 0, (int)LONG_POLL_MAX_MS),
+					 &body) == EXIT_OK &&
+			     membership_status_decode(body, known) == OK;
+
+	poll(NULL, 0,
+	     time_left_ms(deadline_ms, 0, changed ? LISTING_INTERVAL_MS : RETRY_INTERVAL_MS));
+}
+
+static int read_members(struct client *c, const struct config *config, struct pages *pages,
+			struct bytes *listing)
+{
+	int code = EXIT_OK;
+
+	if (c->fd < 0) {
+		client_close(c);
+		code = client_connect(c, config);
+	}
+	return code == EXIT_OK ? pages_read_all(pages, c, listing) : code;
+}
+
+/* Wait for the node, and then until `request` lists at least `count` rows, and print those. */
+static int await_members(struct command_context *ctx, const struct pages *request, uint32_t count,
+			 int64_t deadline_ms)
+{
+	struct client *c = ctx->client;
+	struct membership_status known = {0};
+	uint32_t denials = 0;
+	struct bytes listing;
+
+	for (;;) {
+		struct pages pages = *request;
+
+		pages.timeout_ms = time_left_ms(deadline_ms, RESPONSE_MIN_MS, RESPONSE_MAX_MS);
+		const int code = read_members(c, ctx->config, &pages, &listing);
+		const bool is_last = monotonic_ms() >= deadline_ms;
+
+		if (code == EXIT_OK && pages.row_count >= count)
+			return render_listing(listing, ctx->format, false);
+		if (code == EXIT_OK && is_last)
+			return fail(EXIT_TIMEOUT, "timed out waiting for members: found %u of %u",
+				    pages.row_count, count);
+		denials = code == EXIT_DENIED ? denials + 1 : 0;
+		if (denials > 0 ? denials > DENIED_RETRIES_MAX || is_last
+				: code != EXIT_OK && !client_is_retryable(code))
+			return fail(code, "%s", c->error);
+		if (is_last)
+			return fail(EXIT_TIMEOUT, "timed out waiting for the node: %s", c->error);
+		await_change(c, &known, deadline_ms);
+	}
+}
 
 static int wait_and_print(struct command_context *ctx, const struct pages *pages)
 {
@@ -18,7 +96,6 @@ static int wait_and_print(struct command_context *ctx, const struct pages *pages
 	const char *timeout = option_value(ctx->line, "--timeout");
 	uint32_t count = 1;
 	uint64_t timeout_us = 0;
-	struct bytes listing;
 
 	if (count_text && (text_to_u32(count_text, &count) != OK || count == 0))
 		return fail(EXIT_USAGE, "--count takes a number from 1, not `%s`", count_text);
@@ -26,10 +103,8 @@ static int wait_and_print(struct command_context *ctx, const struct pages *pages
 		return fail(EXIT_USAGE, "--timeout takes a time like 30s, not `%s`", timeout);
 	const int64_t deadline_ms =
 		timeout ? monotonic_ms() + (int64_t)(timeout_us / 1000) : INT64_MAX;
-	const int code =
-		member_count_wait(ctx->client, ctx->config, pages, count, deadline_ms, &listing);
 
-	return code == EXIT_OK ? render_listing(listing, ctx->format, false) : code;
+	return await_members(ctx, pages, count, deadline_ms);
 }
 
 static int check_combination(const struct command_line *line, const struct member_filter *filter)
