@@ -9,7 +9,6 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/client/failover.h"
-#include "cli/format/terminal.h"
 #include "core/base/limits.h"
 #include "core/base/text.h"
 

@@ -11,7 +11,6 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/top_view.h"
-#include "cli/format/terminal.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/limits.h"
 #include "core/proto/node_columns.h"

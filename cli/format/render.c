@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "cli/base/fail.h"
 #include "cli/format/csv.h"
-#include "cli/format/terminal.h"
 #include "core/base/id.h"
 #include "core/base/json_escape.h"
 #include "core/base/must.h"
@@ -133,6 +133,21 @@ struct layout {
 	uint32_t widths[LISTING_COLUMNS_MAX];     /* in characters */
 	uint32_t id_lengths[LISTING_COLUMNS_MAX]; /* displayed prefix of ids; 0 for all */
 };
+
+uint32_t terminal_rows(void)
+{
+	struct winsize size = {0};
+
+	return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0 ? size.ws_row : 24;
+}
+
+/* 0 if unknown or stdout is not a terminal. */
+static uint32_t terminal_columns(void)
+{
+	struct winsize size = {0};
+
+	return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
+}
 
 static uint32_t utf8_length(const char *text)
 {

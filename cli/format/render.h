@@ -36,5 +36,7 @@ void render_json_row(const struct table *table, uint32_t row);
 void render_json_part(const struct table *table, uint32_t printed, bool is_last);
 /* Print untrusted text: verbatim to a file or pipe, without control characters to a terminal. */
 void render_text(struct bytes text);
+/* The height of the terminal on stdout; 24 if unknown. */
+uint32_t terminal_rows(void);
 
 #endif
