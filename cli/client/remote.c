@@ -305,6 +305,19 @@ int remote_call(struct remote *r, enum rpc_method method, struct id node, struct
 	return remote_receive(r, timeout_ms, body);
 }
 
+bool remote_call_once(const struct keyring *keyring, struct addr addr, enum rpc_method method,
+		      struct bytes arguments, int timeout_ms, struct buffer *body)
+{
+	struct remote remote;
+
+	if (remote_open(&remote, keyring, (struct addr){0}, addr, timeout_ms) != CONNECT_OK)
+		return false;
+	const int code = remote_call(&remote, method, id_none, arguments, timeout_ms, body);
+
+	remote_close(&remote);
+	return code == EXIT_OK;
+}
+
 int remote_receive(struct remote *r, int timeout_ms, struct buffer *body)
 {
 	int64_t deadline_ms = monotonic_ms() + timeout_ms;

@@ -62,5 +62,8 @@ MUST_USE int remote_call(struct remote *r, enum rpc_method method, struct id nod
 /* The two halves of remote_call(). remote_send() returns false if the connection is closed. */
 bool remote_send(struct remote *r, enum rpc_method method, struct id node, struct bytes arguments);
 MUST_USE int remote_receive(struct remote *r, int timeout_ms, struct buffer *body);
+/* Connect, make one call and close. Returns whether it succeeded. */
+bool remote_call_once(const struct keyring *keyring, struct addr addr, enum rpc_method method,
+		      struct bytes arguments, int timeout_ms, struct buffer *body);
 
 #endif

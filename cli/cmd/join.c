@@ -417,37 +417,32 @@ struct join_progress {
 	char tolerance[128]; /* the SURVIVES cell of the director status */
 };
 
-static int call_local(const struct config *config, enum rpc_method method, struct buffer *body)
+static void read_tolerance(struct join_progress *progress)
 {
 	struct client client;
-	struct bytes response = {0};
-	int code = client_open(&client, config);
+	struct bytes status = {0};
+	int code = client_open(&client, progress->join->config);
 
+	progress->tolerance[0] = '\0';
 	if (code == EXIT_OK)
-		code = client_call(&client, method, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
-				   &response);
-	if (code == EXIT_OK && buffer_append(body, response) != OK)
-		code = EXIT_ERROR;
+		code = client_call(&client, RPC_DIRECTOR_STATUS, id_none, RPC_NO_ARGUMENTS,
+				   CONNECT_TIMEOUT_MS, &status);
+	if (code == EXIT_OK)
+		(void)row_text(status, 0, director_columns[DIRECTOR_FAULT_TOLERANCE].name,
+			       progress->tolerance, sizeof(progress->tolerance));
 	client_close(&client);
-	return code;
 }
 
 /* Returns 0 on failure. When both nodes report the same count, the contact has seen this one. */
 static uint64_t contact_member_count(const struct join *join)
 {
-	struct remote remote;
 	struct buffer body;
 	uint64_t members = 0;
 
 	buffer_init(&body, FRAME_MAX);
-	if (remote_open(&remote, &join->invite.ring, (struct addr){0}, join->contact,
-			CONNECT_TIMEOUT_MS) == CONNECT_OK) {
-		if (remote_call(&remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
-				&body) == EXIT_OK)
-			members = row_number(buffer_bytes(&body), 0,
-					     status_columns[STATUS_MEMBERS].name);
-		remote_close(&remote);
-	}
+	if (remote_call_once(&join->invite.ring, join->contact, RPC_STATUS, RPC_NO_ARGUMENTS,
+			     CONNECT_TIMEOUT_MS, &body))
+		members = row_number(buffer_bytes(&body), 0, status_columns[STATUS_MEMBERS].name);
 	buffer_fini(&body);
 	return members;
 }
@@ -456,19 +451,12 @@ static bool is_joined(void *context, struct bytes status)
 {
 	struct join_progress *progress = context;
 	const struct join *join = progress->join;
-	struct buffer body;
 
 	progress->members = row_number(status, 0, status_columns[STATUS_MEMBERS].name);
 	progress->schedulers = row_number(status, 0, status_columns[STATUS_SCHEDULERS].name);
 	if (progress->members < 2 || progress->members != contact_member_count(join))
 		return false;
-	buffer_init(&body, FRAME_MAX);
-	progress->tolerance[0] = '\0';
-	if (call_local(join->config, RPC_DIRECTOR_STATUS, &body) == EXIT_OK)
-		(void)row_text(buffer_bytes(&body), 0,
-			       director_columns[DIRECTOR_FAULT_TOLERANCE].name, progress->tolerance,
-			       sizeof(progress->tolerance));
-	buffer_fini(&body);
+	read_tolerance(progress);
 	/* The third scheduler becomes a voter shortly after it has joined. */
 	return join->config->role == ROLE_MEMBER ||
 	       progress->schedulers < join->failover_schedulers ||

@@ -20,26 +20,13 @@ struct cluster_store cluster_store_from_status(struct bytes status)
 	return store;
 }
 
-static bool call(const struct keyring *keyring, struct addr addr, enum rpc_method method,
-		 struct bytes arguments, struct buffer *body)
-{
-	struct remote remote;
-
-	if (remote_open(&remote, keyring, (struct addr){0}, addr, TIMEOUT_MS) != CONNECT_OK)
-		return false;
-	const int code = remote_call(&remote, method, id_none, arguments, TIMEOUT_MS, body);
-
-	remote_close(&remote);
-	return code == EXIT_OK;
-}
-
 static struct cluster_store ask_node(const struct keyring *keyring, struct addr addr)
 {
 	struct cluster_store store = {""};
 	struct buffer body;
 
 	buffer_init(&body, FRAME_MAX);
-	if (call(keyring, addr, RPC_STATUS, RPC_NO_ARGUMENTS, &body))
+	if (remote_call_once(keyring, addr, RPC_STATUS, RPC_NO_ARGUMENTS, TIMEOUT_MS, &body))
 		store = cluster_store_from_status(buffer_bytes(&body));
 	buffer_fini(&body);
 	return store;
@@ -78,8 +65,8 @@ struct cluster_store cluster_store_query(const struct keyring *keyring, struct a
 	if (store.name[0])
 		return store;
 	buffer_init(&body, FRAME_MAX);
-	if (call(keyring, contact, RPC_MEMBERS, ARGUMENTS(members_request_encode, &request),
-		 &body) &&
+	if (remote_call_once(keyring, contact, RPC_MEMBERS,
+			     ARGUMENTS(members_request_encode, &request), TIMEOUT_MS, &body) &&
 	    table_decode(buffer_bytes(&body), &members) == OK) {
 		store = ask_schedulers(keyring, &members);
 		table_fini(&members);
