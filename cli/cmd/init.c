@@ -100,39 +100,35 @@ static int install_keys(const struct command_context *ctx, const struct install 
 	return existing_dir ? EXIT_OK : install_save_credentials(install, out, true);
 }
 
+/* Stores the director's name in `context`. */
 static bool has_director(void *context, struct bytes status)
 {
-	char name[NAME_MAX_LEN + 1];
+	char *name = context;
 
-	(void)context;
-	return row_text(status, 0, status_columns[STATUS_DIRECTOR].name, name, sizeof(name)) &&
+	return row_text(status, 0, status_columns[STATUS_DIRECTOR].name, name, NAME_MAX_LEN + 1) &&
 	       name[0];
 }
 
 static int print_cluster(const struct config *config, const char *cluster, bool started)
 {
 	char name[NAME_MAX_LEN + 1] = "";
-	struct buffer status;
 	struct addr addr;
 
 	if (!started) {
 		printf("cluster \"%s\" created. ", cluster);
 		return EXIT_OK;
 	}
-	buffer_init(&status, FRAME_MAX);
-	int code = install_wait_for_status(config, has_director, NULL, DIRECTOR_WAIT_MS, &status);
+	int code = install_wait_for_status(config, has_director, name, DIRECTOR_WAIT_MS);
 
 	if (code == EXIT_TIMEOUT)
 		fail(code,
 		     "cluster \"%s\" is up, but has no director yet; see `journalctl -u scheduler`",
 		     cluster);
-	if (code == EXIT_OK &&
-	    row_text(buffer_bytes(&status), 0, status_columns[STATUS_DIRECTOR].name, name,
-		     sizeof(name)) &&
-	    (code = address_select_or_report(config, &addr)) == EXIT_OK)
+	if (code == EXIT_OK)
+		code = address_select_or_report(config, &addr);
+	if (code == EXIT_OK)
 		printf("cluster \"%s\" is up, director %s (%s). ", cluster, name,
 		       addr_ip_text(addr).s);
-	buffer_fini(&status);
 	return code;
 }
 

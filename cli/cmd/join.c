@@ -412,6 +412,7 @@ static int install_node(struct join *join, bool start)
 
 struct join_progress {
 	const struct join *join;
+	struct id id; /* of this node */
 	uint64_t members;
 	uint64_t schedulers;
 	char tolerance[128]; /* the SURVIVES cell of the director status */
@@ -452,6 +453,7 @@ static bool is_joined(void *context, struct bytes status)
 	struct join_progress *progress = context;
 	const struct join *join = progress->join;
 
+	progress->id = row_id(status, 0, status_columns[STATUS_ID].name);
 	progress->members = row_number(status, 0, status_columns[STATUS_MEMBERS].name);
 	progress->schedulers = row_number(status, 0, status_columns[STATUS_SCHEDULERS].name);
 	if (progress->members < 2 || progress->members != contact_member_count(join))
@@ -526,14 +528,8 @@ static int verify_join(const struct join *join)
 	struct join_progress progress = {.join = join};
 	struct port_check_local local = {.ring = &join->invite.ring};
 	struct client client;
-	struct buffer status;
-	int code;
+	int code = install_wait_for_status(join->config, is_joined, &progress, JOIN_TIMEOUT_MS);
 
-	buffer_init(&status, FRAME_MAX);
-	code = install_wait_for_status(join->config, is_joined, &progress, JOIN_TIMEOUT_MS,
-				       &status);
-	local.id = row_id(buffer_bytes(&status), 0, status_columns[STATUS_ID].name);
-	buffer_fini(&status);
 	if (code != EXIT_OK && code != EXIT_TIMEOUT)
 		return code;
 	code = address_select_or_report(join->config, &local.addr);
@@ -542,6 +538,7 @@ static int verify_join(const struct join *join)
 	if (code != EXIT_OK)
 		return code;
 	local.node = &client;
+	local.id = progress.id;
 	code = check_ports(join, &local);
 	client_close(&client);
 	if (code != EXIT_OK)

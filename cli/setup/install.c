@@ -335,32 +335,24 @@ bool install_unit_runs_as_witan(const char *unit)
 	return is_witan;
 }
 
-/* Copy the local node's status into `body`. Returns an exit code and prints nothing. */
-static int request_status(const struct config *c, struct client *client, struct buffer *body)
-{
-	struct bytes response = {0};
-	int code = client_open(client, c);
-
-	if (code == EXIT_OK)
-		code = client_call(client, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, STATUS_TIMEOUT_MS,
-				   &response);
-	buffer_clear(body);
-	if (code == EXIT_OK && buffer_append(body, response) != OK)
-		code = EXIT_ERROR;
-	client_close(client);
-	return code;
-}
-
 int install_wait_for_status(const struct config *c,
 			    bool (*is_ready)(void *context, struct bytes status), void *context,
-			    int wait_ms, struct buffer *body)
+			    int wait_ms)
 {
 	const struct retry retry = retry_begin(wait_ms, POLL_INTERVAL_MS);
 	struct client client;
 
 	for (;;) {
-		int code = request_status(c, &client, body);
-		if (code == EXIT_OK && is_ready(context, buffer_bytes(body)))
+		struct bytes status = {0};
+		int code = client_open(&client, c);
+
+		if (code == EXIT_OK)
+			code = client_call(&client, RPC_STATUS, id_none, RPC_NO_ARGUMENTS,
+					   STATUS_TIMEOUT_MS, &status);
+		const bool is_done = code == EXIT_OK && (!is_ready || is_ready(context, status));
+
+		client_close(&client);
+		if (is_done)
 			return EXIT_OK;
 		if (retry_wait(&retry))
 			continue;
@@ -372,17 +364,9 @@ int install_wait_for_status(const struct config *c,
 	}
 }
 
-static bool accept_any_status(void *context, struct bytes status)
-{
-	(void)context;
-	(void)status;
-	return true;
-}
-
 int install_start(const struct install *install, const struct config *c, const char *role,
 		  bool restart)
 {
-	struct buffer body;
 	char unit[64];
 
 	snprintf(unit, sizeof(unit), "%s.service", role);
@@ -398,10 +382,7 @@ int install_start(const struct install *install, const struct config *c, const c
 	if (systemctl("enable", unit, true) != 0 ||
 	    systemctl(restart ? "restart" : "start", unit, true) != 0)
 		return fail(EXIT_ERROR, "%s did not start; see journalctl -u %s", unit, unit);
-	buffer_init(&body, FRAME_MAX);
-	int code = install_wait_for_status(c, accept_any_status, NULL, STATUS_TIMEOUT_MS, &body);
-	buffer_fini(&body);
-	return code;
+	return install_wait_for_status(c, NULL, NULL, STATUS_TIMEOUT_MS);
 }
 
 int install_add_own_address(const struct config *c, struct invite *invite)

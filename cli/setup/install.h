@@ -53,11 +53,11 @@ int install_start(const struct install *install, const struct config *c, const c
 int install_restart(const struct install *install);
 /* False if a drop-in gave the unit another User=. */
 bool install_unit_runs_as_witan(const char *unit);
-/* Poll the local node's status until `is_ready` accepts it. The last status is left in `body`. If
+/* Poll the local node's status until `is_ready` accepts it. NULL accepts any status. If
  * the node responds but is not ready after `wait_ms`, returns EXIT_TIMEOUT and prints nothing. */
 int install_wait_for_status(const struct config *c,
 			    bool (*is_ready)(void *context, struct bytes status), void *context,
-			    int wait_ms, struct buffer *body);
+			    int wait_ms);
 /* Add this node's advertised address to an invite. */
 int install_add_own_address(const struct config *c, struct invite *invite);
 
