@@ -7,23 +7,6 @@
 #include "core/base/must.h"
 #include "core/base/text_value.h"
 
-struct line {
-	const char *text;
-	size_t len; /* without the newline */
-};
-
-static bool next_line(struct bytes *remaining, struct line *line)
-{
-	if (!remaining->len)
-		return false;
-	const uint8_t *end = memchr(remaining->data, '\n', remaining->len);
-	line->text = (const char *)remaining->data;
-	line->len = end ? (size_t)(end - remaining->data) : remaining->len;
-	size_t skip = line->len + (end != NULL);
-	*remaining = bytes_of(remaining->data + skip, remaining->len - skip);
-	return true;
-}
-
 /* True if the text before the first `end` is `name`, whatever its case and blanks. */
 static bool starts_with_name(struct bytes text, char end, const char *name)
 {
@@ -35,19 +18,19 @@ static bool starts_with_name(struct bytes text, char end, const char *name)
 	return text.len == strlen(name) && !strncasecmp((const char *)text.data, name, text.len);
 }
 
-static bool is_section(struct line line, const char *section)
+static bool is_section(struct bytes line, const char *section)
 {
-	return starts_with_name(bytes_of(line.text + 1, line.len - 1), ']', section);
+	return starts_with_name(bytes_of(line.data + 1, line.len - 1), ']', section);
 }
 
 /* Matches `key = ...`, even if it is commented out. */
-static bool is_key(struct line line, const char *key)
+static bool is_key(struct bytes line, const char *key)
 {
 	size_t i = 0;
 
-	while (i < line.len && (line.text[i] == '#' || line.text[i] == ';' || line.text[i] == ' '))
+	while (i < line.len && (line.data[i] == '#' || line.data[i] == ';' || line.data[i] == ' '))
 		i++;
-	return starts_with_name(bytes_of(line.text + i, line.len - i), '=', key);
+	return starts_with_name(bytes_of(line.data + i, line.len - i), '=', key);
 }
 
 static enum err add_setting(struct buffer *out, const char *key, const char *value)
@@ -60,9 +43,9 @@ static enum err add_setting(struct buffer *out, const char *key, const char *val
 					  : ERR_TOO_BIG;
 }
 
-static enum err add_line(struct buffer *out, struct line line)
+static enum err add_line(struct buffer *out, struct bytes line)
 {
-	enum err err = buffer_append(out, bytes_of(line.text, line.len));
+	enum err err = buffer_append(out, line);
 
 	return err ? err : buffer_append(out, BYTES("\n"));
 }
@@ -82,18 +65,19 @@ enum err config_edit_set(struct buffer *text, const char *section, const char *k
 {
 	struct bytes remaining = buffer_bytes(text);
 	struct buffer out;
-	struct line line;
 	bool in_section = false, done = false;
 	char header[128];
 	enum err err = OK;
 
 	buffer_init(&out, text->limit);
-	while (!err && next_line(&remaining, &line)) {
-		if (in_section && !done && line.len && line.text[0] == '[') {
+	while (!err && remaining.len > 0) {
+		const struct bytes line = bytes_split(remaining, '\n', &remaining);
+
+		if (in_section && !done && line.len && line.data[0] == '[') {
 			err = add_at_section_end(&out, key, value);
 			done = true;
 		}
-		if (line.len && line.text[0] == '[')
+		if (line.len && line.data[0] == '[')
 			in_section = is_section(line, section);
 		if (!err && in_section && is_key(line, key)) {
 			if (!done)
