@@ -2,6 +2,7 @@
 #include "cli/client/pages.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "cli/base/clock.h"
 #include "cli/client/failover.h"
@@ -48,6 +49,21 @@ static bool older_directors_cut(enum rpc_method method)
 	       method == RPC_JOB_EXPLAIN || method == RPC_GROUP;
 }
 
+static void filter_by_uid(struct table *page, uint32_t uid)
+{
+	const size_t width = page->column_count;
+	uint32_t kept = 0;
+
+	for (uint32_t row = 0; row < page->row_count; row++) {
+		const struct listing_cell cell = table_get(page, row, "UID");
+
+		if (cell.kind == CELL_U64 && cell.number == uid)
+			memmove(&page->cells[kept++ * width], &page->cells[row * width],
+				width * sizeof(cell));
+	}
+	page->row_count = kept;
+}
+
 /* The node ignored the query. Only the filter by uid can be applied here instead. */
 static int accept_unpaged(struct pages *pages, struct client *c, struct table *page)
 {
@@ -62,7 +78,7 @@ static int accept_unpaged(struct pages *pages, struct client *c, struct table *p
 				    "version; upgrade it");
 	pages->cut = older_directors_cut(pages->method) && page->row_count >= JOB_LISTING_ROWS_MAX;
 	if (rest.has_uid)
-		table_filter(page, (struct row_filter){"UID", rest.uid});
+		filter_by_uid(page, rest.uid);
 	return EXIT_OK;
 }
 

@@ -191,23 +191,6 @@ static uint32_t find_id_column(const struct table *table)
 	return LISTING_COLUMNS_MAX;
 }
 
-void table_filter(struct table *table, struct row_filter filter)
-{
-	const size_t width = table->column_count;
-	uint32_t kept = 0;
-
-	if (!filter.column)
-		return;
-	for (uint32_t row = 0; row < table->row_count; row++) {
-		const struct listing_cell cell = table_get(table, row, filter.column);
-
-		if (cell.kind == CELL_U64 && cell.number == filter.number)
-			memmove(&table->cells[kept++ * width], &table->cells[row * width],
-				width * sizeof(cell));
-	}
-	table->row_count = kept;
-}
-
 uint32_t table_name_column(const struct table *table)
 {
 	uint32_t id = find_id_column(table);

@@ -28,15 +28,6 @@ const char *table_text(const struct table *table, uint32_t row, const char *colu
 /* The first row that has `text` in `column`, or row_count if there is none. */
 uint32_t table_find_row(const struct table *table, const char *column, const char *text);
 
-/* Selects the rows that have `number` in `column`. */
-struct row_filter {
-	const char *column; /* NULL selects all rows */
-	uint64_t number;
-};
-
-/* Drop the rows that `filter` does not select. */
-void table_filter(struct table *table, struct row_filter filter);
-
 /* The column that `-o name` prints: the id if it is shown by default, otherwise the first. */
 uint32_t table_name_column(const struct table *table);
 
