@@ -12,6 +12,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/config/ini.h"
 
@@ -29,25 +30,20 @@ static bool find_path(char out[PATH_MAX])
 
 /* --- reading --- */
 
-static bool copy_text(struct bytes text, char *out, size_t size)
-{
-	return (size_t)snprintf(out, size, "%.*s", (int)text.len, (const char *)text.data) < size;
-}
-
 /* Unknown names are skipped, so that later releases can add some. */
 static bool set_field(struct remote_config *login, struct bytes name, struct bytes value)
 {
 	char text[REMOTE_LIST_SIZE];
 
-	if (!copy_text(value, text, sizeof(text)))
+	if (!bytes_to_string(value, text, sizeof(text)))
 		return false;
 	if (bytes_equal(name, BYTES("address")))
 		return !remote_addresses_parse(text, &login->addresses);
 	if (bytes_equal(name, BYTES("token")))
 		return remote_token_is_valid(text) &&
-		       copy_text(value, login->token, REMOTE_TOKEN_SIZE);
+		       bytes_to_string(value, login->token, REMOTE_TOKEN_SIZE);
 	if (bytes_equal(name, BYTES("ca_file")))
-		return copy_text(value, login->ca_file, sizeof(login->ca_file));
+		return bytes_to_string(value, login->ca_file, sizeof(login->ca_file));
 	if (bytes_equal(name, BYTES("ca_fingerprint")))
 		return remote_fingerprint_parse(text, login->fingerprint);
 	return true;

@@ -6,7 +6,7 @@
 #include "cli/doctor/hints.h"
 #include "cli/doctor/internal.h"
 #include "cli/format/listing_reader.h"
-#include "core/base/must.h"
+#include "core/base/bytes_ops.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
 #include "net/uv/discovery_check.h"
@@ -70,15 +70,6 @@ static void report_no_beacons(struct doctor *d, const struct discovery_check_res
 		       addr_text(group[0]).s);
 }
 
-static void remember_failed_target(struct doctor *d, const char *check)
-{
-	enum err err = buffer_append(&d->failed_targets, bytes_str(check));
-
-	if (!err)
-		err = buffer_append(&d->failed_targets, BYTES("\n"));
-	must(err == OK);
-}
-
 static void report_target(struct doctor *d, const struct discovery_check_result *result,
 			  enum config_discovery mechanism, const char *check, const char *state)
 {
@@ -126,7 +117,8 @@ static bool report_row(struct doctor *d, const struct discovery_check_result *re
 			       ? "the name does not resolve: "
 			       : "",
 		       error);
-	remember_failed_target(d, check);
+	buffer_must_append(&d->failed_targets, bytes_str(check));
+	buffer_must_append(&d->failed_targets, BYTES("\n"));
 	return true;
 }
 

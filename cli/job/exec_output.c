@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "core/base/must.h"
+#include "core/base/bytes_ops.h"
 
 static void write_bytes(struct bytes data, FILE *out)
 {
@@ -34,8 +34,7 @@ void exec_output_lines(const char *name, struct buffer *partial, struct bytes da
 	}
 	if (data.len && buffer_append(partial, data) != OK) {
 		print_line(name, partial, (struct bytes){0}, out);
-		enum err err = buffer_append(partial, data);
-		must(err == OK);
+		buffer_must_append(partial, data);
 	}
 }
 

@@ -9,6 +9,7 @@
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
 #include "cli/job/idempotency_key.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/job/certified_label.h"
 
@@ -138,10 +139,9 @@ static void emit_output(struct exec_task *task, uint32_t stream, struct bytes da
 	task->offsets[stream] += data.len;
 	if (task->captures_output) {
 		size_t available = EXEC_LINE_MAX - task->output[stream].len;
-		enum err err = buffer_append(
+		buffer_must_append(
 			&task->output[stream],
 			bytes_of(data.data, data.len < available ? data.len : available));
-		must(err == OK);
 		return;
 	}
 	exec_output_lines(task->result->name, &task->output[stream], data, out);

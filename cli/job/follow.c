@@ -14,6 +14,7 @@
 #include "cli/job/output_locate.h"
 #include "cli/job/printer.h"
 #include "cli/job/progress.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/api/job_steps.h"
 #include "sched/api/output_merge.h"
@@ -300,8 +301,7 @@ static void report_requeue(struct follower *f, const struct job_status *status)
 static struct bytes copy_into(struct buffer *buffer, struct bytes from)
 {
 	buffer_clear(buffer);
-	enum err err = buffer_append(buffer, from);
-	must(err == OK);
+	buffer_must_append(buffer, from);
 	return buffer_bytes(buffer);
 }
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 
@@ -92,10 +93,7 @@ static void write_data(struct printer *p, uint32_t stream, uint64_t wall_us, str
 		buffer_clear(unfinished);
 	}
 	write_now(p, stream, wall_us, bytes_of(data.data, whole));
-	const enum err err =
-		buffer_append(unfinished, bytes_of(data.data + whole, data.len - whole));
-
-	must(err == OK);
+	buffer_must_append(unfinished, bytes_of(data.data + whole, data.len - whole));
 }
 
 /* A gap usually starts in the middle of a line. */

@@ -18,6 +18,7 @@
 #include "cli/job/transfer_meter.h"
 #include "cli/job/upload_parts.h"
 #include "core/base/backoff.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
@@ -356,10 +357,8 @@ static bool start_preparing(struct uploader *u)
 				 '\0', u->preparations++);
 
 	buffer_init(&arguments, sizeof(numbers) + u->paths.len);
-	const bool built = buffer_append(&arguments, bytes_of(numbers, (size_t)len + 1)) == OK &&
-			   buffer_append(&arguments, u->paths) == OK;
-
-	must(built);
+	buffer_must_append(&arguments, bytes_of(numbers, (size_t)len + 1));
+	buffer_must_append(&arguments, u->paths);
 	const bool started = files_child_start(&u->packer, verb, u->directory,
 					       buffer_bytes(&arguments), FILES_CHILD_SOCKET);
 

@@ -8,6 +8,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/api/files.h"
 #include "sched/proto/blob_parts.h"
@@ -112,8 +113,7 @@ static int store_part(struct server *s)
 	s->new_parts = is_stored ? 0 : s->new_parts + 1;
 	if (code == EXIT_OK && !is_stored)
 		code = s->x->send(s->x->context, buffer_bytes(&s->body), 0, &id);
-	enum err err = buffer_append(&s->hashes, bytes_of(id.hash, sizeof(id.hash)));
-	must(err == OK);
+	buffer_must_append(&s->hashes, bytes_of(id.hash, sizeof(id.hash)));
 	return code;
 }
 

@@ -11,6 +11,7 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/setup/database_setup.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/config/database_config.h"
 #include "sched/store/external/reader.h"
@@ -85,8 +86,7 @@ static void set_head(struct database_copy *c, const struct store_head *head, str
 	};
 
 	buffer_clear(&c->head_record);
-	const enum err err = buffer_append(&c->head_record, record);
-	must(err == OK);
+	buffer_must_append(&c->head_record, record);
 	c->head = *head;
 	c->base.state = states[head->state];
 	c->base.identity = (struct copy_identity){head->store, head->epoch, head->import};
