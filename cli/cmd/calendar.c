@@ -252,8 +252,7 @@ static int run_list(struct command_context *ctx)
 		return code;
 	(void)fflush(stdout);
 	if (account_warnings_apply(ctx->client))
-		(void)account_warnings_for_calendar(
-			&(struct account_warnings){.client = ctx->client});
+		(void)account_warnings_for_calendar(ctx->client, NULL);
 	return code;
 }
 

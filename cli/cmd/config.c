@@ -68,14 +68,14 @@ static int run_reload(struct command_context *ctx)
 /* The setting is saved whatever this finds. A worker may not be allowed to read the listings. */
 static void warn_about_accounts(struct command_context *ctx)
 {
-	const struct account_warnings warnings = {.client = ctx->client};
 	const char *logind = logind_ipc_warning();
 
 	if (logind)
 		fail(0, "warning: %s", logind);
 	ctx->client->wait = WAIT_IN_CALLER;
 	if (client_connect(ctx->client, ctx->config) != EXIT_OK ||
-	    !account_warnings_for_calendar(&warnings) || !account_warnings_for_queue(&warnings))
+	    !account_warnings_for_calendar(ctx->client, NULL) ||
+	    !account_warnings_for_queue(ctx->client, NULL))
 		fail(0, "to find calendar entries and waiting jobs without a Unix account, run "
 			"`sudo witan doctor` on a scheduler");
 }

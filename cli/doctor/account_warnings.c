@@ -7,7 +7,6 @@
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
 #include "cli/client/pages.h"
-#include "cli/doctor/findings.h"
 #include "sched/api/limits.h"
 #include "sched/api/record_columns.h"
 #include "sched/api/worker_columns.h"
@@ -56,30 +55,30 @@ bool account_warnings_apply(struct client *client)
 	return found;
 }
 
-static void report(const struct account_warnings *warnings, const char *text)
+static void report(struct findings *findings, const char *text)
 {
-	if (warnings->report)
-		warnings->report(warnings->context, text);
+	if (findings)
+		finding_warning(findings, "owners", text);
 	else
 		fail(0, "warning: %s", text);
 }
 
-static bool check_rows(const struct account_warnings *warnings, enum rpc_method method,
+static bool check_rows(struct client *client, struct findings *findings, enum rpc_method method,
 		       struct bytes arguments, row_check *check)
 {
 	char text[FINDING_MAX];
 	struct table table;
 	uint32_t count = 0;
 
-	if (!read_table(warnings->client, method, arguments, &table))
+	if (!read_table(client, method, arguments, &table))
 		return false;
 	for (uint32_t row = 0; row < table.row_count; row++)
 		if (check(&table, row, text) && ++count <= WARNINGS_MAX)
-			report(warnings, text);
+			report(findings, text);
 	table_fini(&table);
 	if (count > WARNINGS_MAX) {
 		snprintf(text, sizeof(text), "%u more have such a problem", count - WARNINGS_MAX);
-		report(warnings, text);
+		report(findings, text);
 	}
 	return true;
 }
@@ -115,15 +114,15 @@ static bool check_owner(const struct table *table, uint32_t row, char out[FINDIN
 	return true;
 }
 
-bool account_warnings_for_calendar(const struct account_warnings *warnings)
+bool account_warnings_for_calendar(struct client *client, struct findings *findings)
 {
-	return check_rows(warnings, RPC_CALENDARS, RPC_NO_ARGUMENTS, check_entry);
+	return check_rows(client, findings, RPC_CALENDARS, RPC_NO_ARGUMENTS, check_entry);
 }
 
-bool account_warnings_for_queue(const struct account_warnings *warnings)
+bool account_warnings_for_queue(struct client *client, struct findings *findings)
 {
 	const struct limits_request all = {0};
 
-	return check_rows(warnings, RPC_LIMITS, ARGUMENTS(limits_request_encode, &all),
+	return check_rows(client, findings, RPC_LIMITS, ARGUMENTS(limits_request_encode, &all),
 			  check_owner);
 }

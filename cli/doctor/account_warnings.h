@@ -4,17 +4,12 @@
 #define CLI_DOCTOR_ACCOUNT_WARNINGS_H
 
 #include "cli/client/local.h"
-
-struct account_warnings {
-	struct client *client;
-	void (*report)(void *context, const char *text); /* NULL: print it on stderr */
-	void *context;
-};
+#include "cli/doctor/findings.h"
 
 /* Whether a worker runs jobs as their submitters. False if the workers cannot be listed. */
 bool account_warnings_apply(struct client *client);
-/* These return false if the listing cannot be read. */
-bool account_warnings_for_calendar(const struct account_warnings *warnings);
-bool account_warnings_for_queue(const struct account_warnings *warnings);
+/* These print on stderr if `findings` is NULL. They return false if the listing cannot be read. */
+bool account_warnings_for_calendar(struct client *client, struct findings *findings);
+bool account_warnings_for_queue(struct client *client, struct findings *findings);
 
 #endif

@@ -38,17 +38,11 @@ bool doctor_check_launcher(struct doctor *d, struct bytes status)
 	return wants_accounts || has_accounts;
 }
 
-static void report_warning(void *findings, const char *text)
-{
-	finding_warning(findings, "owners", text);
-}
-
 void doctor_check_accounts(struct doctor *d)
 {
-	const struct account_warnings warnings = {&d->client, report_warning, &d->findings};
-
 	if (!d->is_secure || !account_warnings_apply(&d->client))
 		return;
-	if (!account_warnings_for_calendar(&warnings) || !account_warnings_for_queue(&warnings))
+	if (!account_warnings_for_calendar(&d->client, &d->findings) ||
+	    !account_warnings_for_queue(&d->client, &d->findings))
 		finding_skipped(&d->findings, "owners", "%s", d->client.error);
 }
