@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/base/argv_rewrite.h"
 #include "cli/base/settings.h"
 #include "cli/client/target.h"
 #include "cli/cmd/commands.h"
@@ -218,7 +217,7 @@ int dispatch_run(int argc, char **argv)
 	static struct target target; /* large, and untouched by local commands */
 	struct target_flags flags;
 
-	argv_attach_values(command_topics, &argc, argv);
+	options_attach_values(command_topics, &argc, argv);
 	int code = target_take_flags(&argc, argv, &flags);
 
 	if (code != EXIT_OK)

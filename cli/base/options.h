@@ -41,6 +41,9 @@ extern const struct command_option connection_options[];
 /* The connection option with a value that `word` is, or NULL. Sets *value like option_matches(). */
 const struct command_option *connection_option_find(const char *word, const char **value);
 
+/* Rewrite `--name -value` as `--name=-value`, as in `run --name --address`, because global options
+ * are removed in passes that do not know the command's own. The new words are never freed. */
+void options_attach_values(const struct command_topic *topics, int *argc, char **argv);
 /* Parse the words that follow the command's name and check them against the table. Prints any
  * error and returns the exit code. Call options_fini() in either case. */
 int options_parse(const struct command *root, int argc, char *const *argv,
