@@ -138,17 +138,6 @@ static void schedule_reconcile(struct multicast *m, uint32_t delay_ms)
 		uv_timer_start(&m->reconcile_timer, on_reconcile_timer, delay_ms, 0);
 }
 
-static void on_datagram(void *context, struct addr from, struct bytes body)
-{
-	struct multicast *m = context;
-	struct event event = {.kind = EVENT_PACKET};
-
-	event.packet.listener = LISTENER_MULTICAST;
-	event.packet.from = from;
-	event.packet.body = body;
-	sink_emit(&m->sink, &event);
-}
-
 static void on_readable(uv_poll_t *poll, int status, int events)
 {
 	struct group_socket *sock = poll->data;
@@ -156,7 +145,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 
 	(void)status;
 	(void)events;
-	int rc = recv_batch_read(sock->fd, m->recv_batch, m->sink.metrics, on_datagram, m);
+	int rc = datagrams_receive(sock->fd, LISTENER_MULTICAST, m->recv_batch, &m->sink);
 	if (rc == 0)
 		return;
 	for (uint32_t i = 0; i < m->membership_count; i++) {

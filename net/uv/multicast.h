@@ -17,8 +17,8 @@
 
 #include "core/config/config.h"
 #include "core/machine/log.h"
-#include "net/os/recv_batch.h"
 #include "net/uv/sink.h"
+#include "net/uv/udp.h"
 
 struct multicast_options {
 	const struct config *config; /* must outlive the driver */

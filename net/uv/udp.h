@@ -1,4 +1,4 @@
-/* The UDP driver for one gossip port.
+/* The UDP driver for one gossip port. The multicast driver shares its reads and writes.
  *
  * Errors never close the socket. A datagram that the kernel refuses is counted and dropped, since
  * gossip tolerates loss. */
@@ -7,8 +7,15 @@
 
 #include <uv.h>
 
-#include "net/os/recv_batch.h"
 #include "net/uv/sink.h"
+
+#define RECV_BATCH_SIZE  32u
+#define RECV_BUFFER_SIZE 2048u /* larger than PACKET_MAX, to detect oversized datagrams */
+
+/* Buffers for recvmmsg(), which all sockets of a loop share. */
+struct recv_batch {
+	uint8_t buffers[RECV_BATCH_SIZE][RECV_BUFFER_SIZE];
+};
 
 struct udp_socket {
 	uv_poll_t poll;
@@ -26,5 +33,14 @@ int udp_open(struct udp_socket *sock, uv_loop_t *loop, enum listener_kind listen
 void udp_send(struct udp_socket *sock, struct addr to, struct bytes body);
 /* `sock` must stay valid until the loop has run again. */
 void udp_close(struct udp_socket *sock);
+
+/* Emit up to PACKETS_PER_TURN waiting datagrams as EVENT_PACKET. Those larger than PACKET_MAX, which
+ * no node sends, are counted and dropped. Returns 0 or an errno. Errors that concern a single peer,
+ * such as ECONNREFUSED, are ignored. */
+int datagrams_receive(int fd, enum listener_kind listener, struct recv_batch *batch,
+		      const struct event_sink *sink);
+/* Send one datagram without blocking or queueing. Returns 0, or an errno after counting it as
+ * unsent. */
+int datagram_send(int fd, struct metrics *metrics, struct addr to, struct bytes body);
 
 #endif
