@@ -73,6 +73,24 @@ static bool is_guest(const struct links *l, const struct hello *hello)
 	       !certificate_is_present(&hello->certificate);
 }
 
+/* Same result as certificate_verify(). A peer opens several links, and gossip links come and go;
+ * only the first pays for the signature check. */
+static bool verify_cached(struct links *l, const struct certificate *certificate,
+			  const uint8_t ca_key[32])
+{
+	uint8_t *slot = l->verified_digests[certificate->key[0]];
+	uint8_t encoded[CERTIFICATE_LEN], digest[sizeof(l->verified_digests[0])];
+
+	certificate_encode(certificate, encoded);
+	must(!crypto_generichash(digest, sizeof(digest), encoded, sizeof(encoded), ca_key, 32));
+	if (memcmp(slot, digest, sizeof(digest)) == 0)
+		return true;
+	if (!certificate_verify(certificate, ca_key))
+		return false;
+	memcpy(slot, digest, sizeof(digest));
+	return true;
+}
+
 static enum trust_verdict judge_peer(struct links *l, struct link *link)
 {
 	const struct trust *trust = l->config.trust;
@@ -86,8 +104,7 @@ static enum trust_verdict judge_peer(struct links *l, struct link *link)
 		return TRUST_ACCEPTED; /* the channel has checked it */
 	/* Also while converting, so that the switch does not verify all links in one step. */
 	if (!link->certificate_verified)
-		link->certificate_verified =
-			certificate_cache_verify(&l->verified, &hello->certificate, trust->ca_key);
+		link->certificate_verified = verify_cached(l, &hello->certificate, trust->ca_key);
 	if (!trust_is_secure(trust))
 		return TRUST_ACCEPTED;
 	/* A member-only node claims ROLE_WORKER too. peer_may_send() limits it. */

@@ -6,7 +6,6 @@
 #include <stdint.h>
 
 #include "core/machine/outbox.h"
-#include "net/transport/certificate_cache.h"
 #include "net/transport/link.h"
 #include "net/transport/link_table.h"
 
@@ -18,7 +17,8 @@ struct links {
 	struct link_table table;
 	struct certificate presented; /* ours, as of the last links_trust_changed() */
 	uint8_t ca_key[32];           /* likewise; a conversion that starts again replaces it */
-	struct certificate_cache verified;
+	/* A direct-mapped cache of verified certificates, by the first byte of the node's key. */
+	uint8_t verified_digests[UINT8_MAX + 1][16];
 	/* Removed during this step, but not yet freed: a caller may still hold a pointer. */
 	struct link_queue removed_links;
 	bool stepping;
