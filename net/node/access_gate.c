@@ -51,9 +51,7 @@ static bool refuse_role(const struct gate *g, const struct principal *caller)
 	char error[RPC_ERROR_MAX];
 
 	if (required == ACCESS_NONE)
-		return refuse(g, EXIT_DENIED,
-			      "this request is accepted only on the local socket; run the command "
-			      "on that node");
+		return refuse(g, EXIT_DENIED, LOCAL_ONLY_ERROR);
 	snprintf(error, sizeof(error), "this needs the %s role, but %s has the %s role",
 		 access_role_name(required), caller->name, access_role_name(caller->role));
 	return refuse(g, EXIT_DENIED, error);

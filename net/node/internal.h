@@ -21,6 +21,9 @@
 #include "net/transport/seal.h"
 #include "sched/director/model/role_monitor.h"
 
+#define LOCAL_ONLY_ERROR                                                                           \
+	"this request is accepted only on the local socket; run the command on that node"
+
 /* A part of the node that handles events and emits effects. The value also tags the top byte of I/O
  * tokens, so that a completion returns to the component that requested it. */
 enum component {

@@ -270,10 +270,7 @@ void live_labels_handle_request(struct node *n, const struct event *event,
 	if (request->method == RPC_LABELS)
 		respond_with_labels(n, event, outbox);
 	else if (event->frame.purpose != PURPOSE_LOCAL)
-		router_respond_error(event, EXIT_DENIED,
-				     "this request is accepted only on the local socket; run the "
-				     "command on that node",
-				     outbox);
+		router_respond_error(event, EXIT_DENIED, LOCAL_ONLY_ERROR, outbox);
 	else if (request->uid != 0 && request->uid != n->uid)
 		router_respond_error(
 			event, EXIT_DENIED,

@@ -214,10 +214,7 @@ static void handle_as_signal(struct node *n, const struct event *event, enum nod
 static void handle_recovery(struct node *n, const struct event *event, struct outbox *outbox)
 {
 	if (event->frame.purpose != PURPOSE_LOCAL) {
-		router_respond_error(event, EXIT_DENIED,
-				     "this request is accepted only on the local socket; run the "
-				     "command on that node",
-				     outbox);
+		router_respond_error(event, EXIT_DENIED, LOCAL_ONLY_ERROR, outbox);
 		return;
 	}
 	store_step(n->store, event, outbox);
@@ -331,10 +328,7 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 	case RPC_ABORT:
 		/* Only a client of the local socket may stop the node. */
 		if (event->frame.purpose != PURPOSE_LOCAL)
-			router_respond_error(event, EXIT_DENIED,
-					     "this request is accepted only on the local socket; "
-					     "run the command on that node",
-					     outbox);
+			router_respond_error(event, EXIT_DENIED, LOCAL_ONLY_ERROR, outbox);
 		else if (request->method == RPC_ABORT)
 			outbox_exit(outbox, EXIT_ABORTED);
 		else

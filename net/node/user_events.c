@@ -307,10 +307,7 @@ void user_events_handle_request(struct node *n, const struct event *event,
 		err ? "the request could not be read" : user_event_validate(&user_event);
 
 	if (event->frame.purpose != PURPOSE_LOCAL)
-		router_respond_error(event, EXIT_DENIED,
-				     "this request is accepted only on the local socket; run the "
-				     "command on that node",
-				     outbox);
+		router_respond_error(event, EXIT_DENIED, LOCAL_ONLY_ERROR, outbox);
 	else if (error)
 		router_respond_error(event, EXIT_USAGE, error, outbox);
 	else if (user_event_is_query(&user_event))
