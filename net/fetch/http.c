@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "core/base/addr.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 
 #define CONNECT_DIRECT_MS 2000u
@@ -159,12 +160,10 @@ static void set_headers(struct fetch_task *task, struct bytes token)
 	struct buffer text;
 
 	buffer_init(&text, 2 * FETCH_REQUEST_MAX);
-	enum err err = buffer_append(&text, bytes_str(task->request.headers));
-	if (err == OK && task->request.file_use == FETCH_FILE_IN_HEADER)
-		err = buffer_append(&text, token);
-	if (err == OK)
-		err = buffer_append(&text, BYTES("\0"));
-	must(err == OK);
+	buffer_must_append(&text, bytes_str(task->request.headers));
+	if (task->request.file_use == FETCH_FILE_IN_HEADER)
+		buffer_must_append(&text, token);
+	buffer_must_append(&text, BYTES("\0"));
 	for (char *rest = (char *)text.data, *line; (line = strsep(&rest, "\n")) != NULL;)
 		if (line[0] != '\0')
 			add_header(http, line);
@@ -178,19 +177,17 @@ static void set_body(struct fetch_task *task, struct bytes token)
 {
 	struct fetch_http *http = task->http;
 	const char *method = task->request.method;
-	enum err err;
 
 	buffer_clear(&http->request_body);
-	err = buffer_append(&http->request_body, task->request.body);
-	if (err == OK && task->request.file_use == FETCH_FILE_IN_BODY) {
+	buffer_must_append(&http->request_body, task->request.body);
+	if (task->request.file_use == FETCH_FILE_IN_BODY) {
 		char *escaped =
 			curl_easy_escape(http->easy, (const char *)token.data, (int)token.len);
 
 		must(escaped != NULL);
-		err = buffer_append(&http->request_body, bytes_str(escaped));
+		buffer_must_append(&http->request_body, bytes_str(escaped));
 		curl_free(escaped);
 	}
-	must(err == OK);
 	if (http->request_body.len > 0 || strcmp(method, "POST") == 0) {
 		curl_easy_setopt(http->easy, CURLOPT_POSTFIELDSIZE, (long)http->request_body.len);
 		curl_easy_setopt(http->easy, CURLOPT_POSTFIELDS,

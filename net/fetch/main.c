@@ -4,10 +4,10 @@
  * by request id. It stores nothing and exits when the socket closes. */
 #include <curl/curl.h>
 #include <errno.h>
-#include <inttypes.h>
 #include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/os/fd.h"
 #include "net/fetch/command.h"
 #include "net/fetch/http.h"
 #include "net/fetch/reader.h"
@@ -41,19 +42,11 @@ struct program {
 static bool send_response(struct program *p, uint64_t token)
 {
 	const struct frame frame = {.request_id = token, .body = buffer_bytes(&p->response)};
-	size_t done = 0;
 
 	buffer_clear(&p->framed);
 	enum err err = frame_encode_large(&frame, &p->framed);
 	must(err == OK);
-	while (done < p->framed.len) {
-		ssize_t n = send(SOCKET, p->framed.data + done, p->framed.len - done, MSG_NOSIGNAL);
-
-		if (n < 0 && errno != EINTR)
-			return false;
-		done += n > 0 ? (size_t)n : 0;
-	}
-	return true;
+	return fd_write_all(SOCKET, buffer_bytes(&p->framed)); /* SIGPIPE is ignored */
 }
 
 static bool send_error(struct program *p, uint64_t token, enum err err, const char *error)
@@ -183,15 +176,10 @@ static void run_tasks(struct program *p)
 /* Size of the address space in pages, including reservations; 0 if unknown. */
 static uint64_t virtual_pages(void)
 {
-	FILE *statm = fopen("/proc/self/statm", "re");
-	uint64_t pages = 0;
+	char statm[32];
 
-	if (statm == NULL)
-		return 0;
-	if (fscanf(statm, "%" SCNu64, &pages) != 1)
-		pages = 0;
-	fclose(statm);
-	return pages;
+	read_file_string("/proc/self/statm", statm, sizeof(statm));
+	return strtoull(statm, NULL, 10);
 }
 
 static void limit_memory(void)
