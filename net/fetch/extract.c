@@ -38,14 +38,6 @@ void extract_fail(struct extractor *extractor, enum err err, const char *format,
 	va_end(args);
 }
 
-bool extract_check_depth(struct extractor *extractor, uint32_t depth)
-{
-	if (depth > FETCH_DEPTH_MAX)
-		extract_fail(extractor, ERR_TOO_BIG,
-			     "the response is nested more than %u levels deep", FETCH_DEPTH_MAX);
-	return extractor->err == OK;
-}
-
 /* If the first segment of `path` matches `name`, return the rest of the path; otherwise NULL. */
 static const char *match_segment(const char *path, struct bytes name)
 {

@@ -24,10 +24,6 @@ void extract_fini(struct extractor *extractor);
 void extract_fail(struct extractor *extractor, enum err err, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
-/* Fail if `depth` exceeds FETCH_DEPTH_MAX. Returns false after any error. Only XML needs this;
- * jansson has its own limit. */
-bool extract_check_depth(struct extractor *extractor, uint32_t depth);
-
 /* extract_enter descends into a named child or, given EXTRACT_ARRAY_ELEMENT, an array element. It
  * returns false without descending if no path leads there; otherwise pair it with extract_leave. */
 #define EXTRACT_ARRAY_ELEMENT ((struct bytes){NULL, 0})

@@ -40,7 +40,9 @@ static void on_start_element(void *data, const XML_Char *name, const XML_Char **
 	(void)attributes;
 	if (walk->leaf)
 		extract_value(walk->extractor, BYTES(""));
-	(void)extract_check_depth(walk->extractor, ++walk->depth);
+	if (++walk->depth > FETCH_DEPTH_MAX) /* unlike jansson, expat has no limit of its own */
+		extract_fail(walk->extractor, ERR_TOO_BIG,
+			     "the response is nested more than %u levels deep", FETCH_DEPTH_MAX);
 	if (stop_if_failed(walk))
 		return;
 	walk->leaf = walk->skipped_depth == 0 && extract_enter(walk->extractor, bytes_str(name));
