@@ -46,8 +46,7 @@ struct multicast {
 	int netlink_fd;         /* -1 if netlink is unavailable */
 	uv_timer_t reconcile_timer;
 	uint32_t retry_ms;
-	uint32_t open_handles; /* the driver is freed when the last one has closed */
-	bool closing;
+	uint32_t open_handles;    /* in this struct, which is freed when the last one has closed */
 	enum err reported_status; /* of the last EVENT_MULTICAST */
 	uint32_t membership_count;
 	struct membership memberships[MULTICAST_SOCKETS_MAX];
@@ -98,25 +97,18 @@ static void report_status(struct multicast *m, bool recovered)
 
 /* --- libuv handles --- */
 
-static void release_handle(struct multicast *m)
-{
-	must(m->open_handles > 0);
-	if (--m->open_handles == 0 && m->closing)
-		free(m);
-}
-
 static void on_socket_closed(uv_handle_t *handle)
 {
-	struct group_socket *sock = handle->data;
-	struct multicast *m = sock->owner;
-
-	free(sock);
-	release_handle(m);
+	free(handle->data);
 }
 
 static void on_handle_closed(uv_handle_t *handle)
 {
-	release_handle(handle->data);
+	struct multicast *m = handle->data;
+
+	must(m->open_handles > 0);
+	if (--m->open_handles == 0)
+		free(m);
 }
 
 static void membership_close(struct membership *membership)
@@ -186,7 +178,6 @@ static void membership_open(struct multicast *m, struct membership *membership)
 	membership->sock->poll.data = membership->sock;
 	rc = uv_poll_start(&membership->sock->poll, UV_READABLE, on_readable);
 	must(rc == 0);
-	m->open_handles++;
 	membership->ifindex = if_nametoindex(membership->group.interface);
 	membership->carrier = has_carrier(fd, membership->group.interface);
 }
@@ -374,7 +365,6 @@ uint32_t multicast_socket_count(const struct multicast *m)
 
 void multicast_close(struct multicast *m)
 {
-	m->closing = true;
 	for (uint32_t i = 0; i < m->membership_count; i++)
 		membership_close(&m->memberships[i]);
 	if (m->netlink_fd >= 0) {
