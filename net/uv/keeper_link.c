@@ -69,16 +69,6 @@ static void disconnect(struct connection *conn)
 	uv_close((uv_handle_t *)&conn->handle, on_connection_closed);
 }
 
-static void emit_down(struct keeper_link *link, bool defer)
-{
-	struct event event = {.kind = EVENT_KEEPER};
-
-	if (defer)
-		sink_defer(&link->sink, &event);
-	else
-		sink_emit(&link->sink, &event);
-}
-
 /* Emit every complete message in the input buffer. Returns false on a framing error. */
 static bool deliver_messages(struct connection *conn)
 {
@@ -131,7 +121,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 	if (link == NULL)
 		return;
 	disconnect(conn);
-	emit_down(link, false);
+	sink_emit(&link->sink, &(struct event){.kind = EVENT_KEEPER, .keeper.up = false});
 }
 
 static void queue_rlimits(struct connection *conn)
@@ -204,7 +194,7 @@ int keeper_link_send(struct keeper_link *link, struct bytes body)
 		rc = ENOBUFS;
 	}
 	if (rc != 0)
-		emit_down(link, true);
+		sink_defer(&link->sink, &(struct event){.kind = EVENT_KEEPER, .keeper.up = false});
 	return rc;
 }
 
@@ -239,7 +229,7 @@ void keeper_link_flush(struct keeper_link *link)
 		buffer_consume(&conn->out, (size_t)written);
 	if (conn->out.len > 0 && queue_unwritten(conn) != 0) {
 		disconnect(conn);
-		emit_down(link, true);
+		sink_defer(&link->sink, &(struct event){.kind = EVENT_KEEPER, .keeper.up = false});
 	}
 }
 

@@ -66,20 +66,17 @@ static void table_grow(struct streams *s)
 	free(old);
 }
 
-static void table_add(struct streams *s, struct stream *stream)
+void stream_register(struct stream *stream, uint64_t conn)
 {
+	struct streams *s = stream->owner;
+
+	stream->conn = conn;
 	must(stream_find(s, stream->conn) == NULL);
 	if (s->count >= s->bucket_count)
 		table_grow(s);
 	struct stream_list *bucket = bucket_for(s, stream->conn);
 	LIST_INSERT_HEAD(bucket, stream, bucket_entry);
 	s->count++;
-}
-
-void stream_register(struct stream *stream, uint64_t conn)
-{
-	stream->conn = conn;
-	table_add(stream->owner, stream);
 }
 
 static void table_remove(struct streams *s, struct stream *stream)

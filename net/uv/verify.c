@@ -126,17 +126,10 @@ void verifier_flush(struct verifier *v)
 			batch_start(&v->batches[i]);
 }
 
-static bool verifier_is_busy(const struct verifier *v)
-{
-	for (uint32_t i = 0; i < VERIFY_IN_FLIGHT_MAX; i++)
-		if (!STAILQ_EMPTY(&v->batches[i].requests))
-			return true;
-	return false;
-}
-
 void verifier_close(struct verifier *v)
 {
-	must(!verifier_is_busy(v));
+	for (uint32_t i = 0; i < VERIFY_IN_FLIGHT_MAX; i++)
+		must(STAILQ_EMPTY(&v->batches[i].requests));
 	must(STAILQ_EMPTY(&v->queue));
 	free(v);
 }
