@@ -115,14 +115,14 @@ static int create_file_at(int dir_fd, const char *leaf, uint32_t reserve)
 	return -1;
 }
 
-static int open_file(struct data_dir *dir, const char *name)
+static int open_file(struct data_dir *dir, const char *name, int flags)
 {
 	const char *leaf;
 	int dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
 
 	if (dir_fd < 0)
 		return -1;
-	int fd = openat(dir_fd, leaf, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
+	int fd = openat(dir_fd, leaf, flags | O_NOFOLLOW | O_CLOEXEC);
 	fd_close(dir_fd);
 	return fd;
 }
@@ -156,7 +156,7 @@ static struct cached_file *file_cache_open(struct data_dir *dir, struct file_cac
 
 	must(data_dir_name_is_valid(name));
 	if (file == NULL) {
-		int fd = open_file(dir, name);
+		int fd = open_file(dir, name, O_RDWR);
 
 		if (fd < 0 && errno == ENOENT && create)
 			fd = create_file(dir, name, reserve);
@@ -404,14 +404,9 @@ enum err data_dir_rename(struct data_dir *dir, struct file_cache *cache, const c
 enum err data_dir_read(struct data_dir *dir, const char *name, uint64_t offset, uint8_t *to,
 		       uint32_t len, uint32_t *bytes_read)
 {
-	const char *leaf;
-	int dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
+	int fd = open_file(dir, name, O_RDONLY | O_NONBLOCK);
 	uint32_t total = 0;
 
-	if (dir_fd < 0)
-		return err_from_file_errno(errno);
-	int fd = openat(dir_fd, leaf, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
-	fd_close(dir_fd);
 	if (fd < 0)
 		return err_from_file_errno(errno);
 	while (total < len) {
@@ -564,14 +559,9 @@ static enum err disk_list(void *self, const char *directory,
 {
 	struct data_dir *dir = self;
 	struct dirent **entries;
-	const char *leaf;
 
 	must(data_dir_name_is_valid(directory));
-	int parent = safe_path_open_parent(dir->root_fd, directory, &leaf);
-	if (parent < 0)
-		return errno == ENOENT ? OK : err_from_file_errno(errno);
-	int fd = openat(parent, leaf, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-	fd_close(parent);
+	int fd = open_file(dir, directory, O_RDONLY | O_DIRECTORY);
 	if (fd < 0)
 		return errno == ENOENT ? OK : err_from_file_errno(errno);
 	int count = scandirat(fd, ".", &entries, is_visible, compare_names);
