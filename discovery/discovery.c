@@ -101,11 +101,8 @@ static void handle_wake(struct discovery *d, const struct event *event, struct o
 
 static void handle_fetched(struct discovery *d, const struct event *event, struct outbox *outbox)
 {
-	uint32_t i = 0;
-
-	while (i < d->config.provider_count &&
-	       !poller_handle_fetched(&d->pollers[i], event, outbox))
-		i++;
+	for (uint32_t i = 0; i < d->config.provider_count; i++)
+		poller_handle_fetched(&d->pollers[i], event, outbox);
 }
 
 /* This node now shares a view with the node `id` at `addr`. */

@@ -40,7 +40,7 @@ void poller_init(struct poller *poller, const struct discovery_config *config,
 		.config = config, .provider = provider, .backoff_ms = BACKOFF_INITIAL_MS};
 	rng_init(&poller->rng, config->rng_seed + index);
 	buffer_init(&poller->queued_request, FETCH_REQUEST_MAX);
-	poller->first_token = poller->token = (uint64_t)(index + 1) << TOKEN_SHIFT;
+	poller->token = (uint64_t)(index + 1) << TOKEN_SHIFT;
 	/* Add jitter for nodes that start together. */
 	poller->due_us = now_us + rng_below(&poller->rng, REQUEST_SPACING_US);
 	poller->next_emit_us = poller->send_due_us = UINT64_MAX;
@@ -402,17 +402,15 @@ void poller_wake(struct poller *poller, const struct event *event, struct outbox
 	poller->provider.ops->begin_poll(poller->provider.context, poller);
 }
 
-bool poller_handle_fetched(struct poller *poller, const struct event *event, struct outbox *outbox)
+void poller_handle_fetched(struct poller *poller, const struct event *event, struct outbox *outbox)
 {
 	struct fetch_response response;
 	enum err err;
 
 	must(event->kind == EVENT_FETCHED);
-	if (event->fetched.token >> TOKEN_SHIFT != poller->first_token >> TOKEN_SHIFT)
-		return false;
 	if (event->fetched.token != poller->token ||
 	    (poller->state == POLLER_WAITING && poller->watch_token == 0))
-		return true; /* the request was abandoned */
+		return; /* another poller's request, or an abandoned one */
 	begin_step(poller, event, outbox);
 	err = fetch_response_decode(event->fetched.body, &response);
 	if (poller->state == POLLER_WAITING)
@@ -422,7 +420,6 @@ bool poller_handle_fetched(struct poller *poller, const struct event *event, str
 		poller_fail(poller, "witan-fetch: %s", err_text(err));
 	else
 		poller->provider.ops->handle_response(poller->provider.context, poller, &response);
-	return true;
 }
 
 void poller_joined(struct poller *poller, uint64_t now_us)

@@ -54,10 +54,7 @@ struct poller {
 	uint64_t last_request_us; /* send time of the latest rate-limited request */
 	uint64_t send_due_us;     /* when to send queued_request; UINT64_MAX if there is none */
 	struct buffer queued_request;
-	uint64_t token,
-		/* `token` identifies the latest request. Its upper 32 bits, as in first_token,
-		 * identify the poller. */
-		first_token;
+	uint64_t token;            /* of the latest request; the upper 32 bits name the poller */
 	uint64_t watch_token;      /* WAITING: the active watch; 0 if there is none */
 	bool watch_forbidden;      /* a watch got HTTP 403 */
 	uint32_t request_count;    /* in this poll */
@@ -76,8 +73,8 @@ void poller_init(struct poller *poller, const struct discovery_config *config,
 		 struct discovery_provider provider, uint32_t index, uint64_t now_us);
 void poller_fini(struct poller *poller);
 void poller_wake(struct poller *poller, const struct event *event, struct outbox *outbox);
-/* Returns false if the response belongs to another poller. */
-bool poller_handle_fetched(struct poller *poller, const struct event *event, struct outbox *outbox);
+/* Ignores a response that belongs to another poller. */
+void poller_handle_fetched(struct poller *poller, const struct event *event, struct outbox *outbox);
 void poller_joined(struct poller *poller, uint64_t now_us);
 uint64_t poller_deadline_us(const struct poller *poller);
 void poller_list_status(const struct poller *poller, uint64_t now_us,
