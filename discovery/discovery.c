@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/node_columns.h"
 #include "discovery/file.h"
@@ -160,23 +161,16 @@ void discovery_step(struct discovery *d, const struct event *event, struct outbo
 
 uint64_t discovery_deadline_us(const struct discovery *d)
 {
-	const uint64_t deadlines[] = {
-		d->config.multicast ? multicast_deadline_us(&d->multicast) : UINT64_MAX,
-		seed_list_deadline_us(&d->seeds),
-		seed_list_deadline_us(&d->dns_names),
-		seed_file_deadline_us(&d->file),
-		d->config.extension ? d->config.extension->deadline_us(d->config.extension)
-				    : UINT64_MAX,
-	};
-	uint64_t earliest_us = UINT64_MAX;
+	const struct discovery_extension *extension = d->config.extension;
+	uint64_t earliest_us = extension ? extension->deadline_us(extension) : UINT64_MAX;
 
-	for (size_t i = 0; i < sizeof(deadlines) / sizeof(deadlines[0]); i++)
-		earliest_us = deadlines[i] < earliest_us ? deadlines[i] : earliest_us;
-	for (uint32_t i = 0; i < d->config.provider_count; i++) {
-		uint64_t deadline_us = poller_deadline_us(&d->pollers[i]);
-
-		earliest_us = deadline_us < earliest_us ? deadline_us : earliest_us;
-	}
+	if (d->config.multicast)
+		earliest_us = min_u64(earliest_us, multicast_deadline_us(&d->multicast));
+	earliest_us = min_u64(earliest_us, seed_list_deadline_us(&d->seeds));
+	earliest_us = min_u64(earliest_us, seed_list_deadline_us(&d->dns_names));
+	earliest_us = min_u64(earliest_us, seed_file_deadline_us(&d->file));
+	for (uint32_t i = 0; i < d->config.provider_count; i++)
+		earliest_us = min_u64(earliest_us, poller_deadline_us(&d->pollers[i]));
 	return earliest_us;
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text_file.h"
 #include "core/base/text_value.h"
@@ -169,9 +170,7 @@ void seed_file_handle_read(struct seed_file *file, const struct event *event, st
 
 uint64_t seed_file_deadline_us(const struct seed_file *file)
 {
-	uint64_t hosts_us = seed_list_deadline_us(&file->hosts);
-
-	return file->due_us < hosts_us ? file->due_us : hosts_us;
+	return min_u64(file->due_us, seed_list_deadline_us(&file->hosts));
 }
 
 void seed_file_list_status(const struct seed_file *file, uint64_t now_us,

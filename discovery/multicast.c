@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/backoff.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/status_values.h"
 #include "discovery/beacon.h"
@@ -236,12 +237,10 @@ void multicast_handle_socket_state(struct multicast *m, const struct event *even
 
 uint64_t multicast_deadline_us(const struct multicast *m)
 {
-	uint64_t earliest_us =
-		m->reply_due_us < m->next_beacon_us ? m->reply_due_us : m->next_beacon_us;
+	uint64_t earliest_us = min_u64(m->reply_due_us, m->next_beacon_us);
 
-	if (hint_due_us(m) < earliest_us)
-		earliest_us = hint_due_us(m);
-	return earliest_us < m->next_rejoin_us ? earliest_us : m->next_rejoin_us;
+	earliest_us = min_u64(earliest_us, hint_due_us(m));
+	return min_u64(earliest_us, m->next_rejoin_us);
 }
 
 void multicast_list_status(const struct multicast *m, uint64_t now_us,

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/machine/log_event.h"
 #include "core/machine/respond.h"
@@ -681,13 +682,10 @@ uint64_t lifecycle_deadline_us(const struct node *n)
 {
 	uint64_t earliest_us = n->lifecycle.wake_us;
 
-	if (n->lifecycle.state == LIFECYCLE_RUNNING &&
-	    n->lifecycle.next_info_update_us < earliest_us)
-		earliest_us = n->lifecycle.next_info_update_us;
+	if (n->lifecycle.state == LIFECYCLE_RUNNING)
+		earliest_us = min_u64(earliest_us, n->lifecycle.next_info_update_us);
 	if (!n->director)
 		return earliest_us;
-	if (role_monitor_deadline_us(&n->lifecycle.role) < earliest_us)
-		earliest_us = role_monitor_deadline_us(&n->lifecycle.role);
-	return n->lifecycle.next_role_request_us < earliest_us ? n->lifecycle.next_role_request_us
-							       : earliest_us;
+	earliest_us = min_u64(earliest_us, role_monitor_deadline_us(&n->lifecycle.role));
+	return min_u64(earliest_us, n->lifecycle.next_role_request_us);
 }

@@ -602,10 +602,7 @@ uint64_t node_deadline_us(const struct node *n)
 	uint64_t earliest_us = min_u64(links_deadline_us(n->links), node_health_deadline_us(n));
 
 	earliest_us = min_u64(earliest_us, director_relay_deadline_us(n));
-	for (enum component component = 0; component < COMPONENT_COUNT; component++) {
-		uint64_t due_us = component_deadline_us(n, component);
-		if (due_us < earliest_us)
-			earliest_us = due_us;
-	}
+	for (enum component component = 0; component < COMPONENT_COUNT; component++)
+		earliest_us = min_u64(earliest_us, component_deadline_us(n, component));
 	return earliest_us;
 }
