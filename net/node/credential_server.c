@@ -2,11 +2,15 @@
 #include "net/node/credential_server.h"
 
 #include "core/base/must.h"
+#include "core/proto/invite.h"
 #include "gossip/swim.h"
 #include "net/node/routing.h"
+#include "sched/api/invites.h"
 #include "sched/api/keys.h"
 #include "sched/director/director.h"
 #include "sched/store/embedded/embedded.h"
+
+#define INVITE_REQUEST_MAX 256u
 
 /* The roles for a member without a certificate, or 0. The shared key earns one only in the first
  * phase of a conversion, and a scheduler's only if it was a scheduler when the operator asked. */
@@ -61,6 +65,48 @@ static void serve_member(struct node *n, const struct event *event,
 				     outbox);
 }
 
+static uint8_t wanted_role(const struct credentials_request *request)
+{
+	if (request->roles == ROLE_MEMBER)
+		return ROLE_MEMBER;
+	return request->roles & ROLE_SCHEDULER ? ROLE_SCHEDULER : ROLE_WORKER;
+}
+
+static void ask_director(struct node *n, const struct event *event,
+			 const struct credentials_request *request, struct outbox *outbox)
+{
+	const struct invite_request args = {.hash = invite_hash_of(request->invite.data),
+					    .roles = wanted_role(request),
+					    .node = event->frame.peer.id};
+	struct rpc_request question = {.method = RPC_INVITE_REDEEM};
+	struct buffer body;
+
+	buffer_init(&body, INVITE_REQUEST_MAX);
+	enum err err = invite_request_encode(&args, &body);
+	must(err == OK);
+	question.arguments = buffer_bytes(&body);
+	routing_hold_request(n, event, &question, outbox);
+	buffer_fini(&body);
+}
+
+/* `approval` is the director's answer, or NULL at first. */
+static void serve_invited(struct node *n, const struct event *event,
+			  const struct credentials_request *request,
+			  const struct rpc_response *approval, struct outbox *outbox)
+{
+	if (request->invite.len != INVITE_SECRET_LEN)
+		router_respond_error(event, EXIT_USAGE, "the invite is malformed", outbox);
+	else if (!trust_is_secure(n->trust) || !credentials_has_ca_secret(n->credentials))
+		router_respond_error(event, EXIT_NO_DIRECTOR,
+				     "the conversion to secure mode has not finished", outbox);
+	else if (!approval)
+		ask_director(n, event, request, outbox);
+	else if (approval->code != EXIT_OK)
+		router_respond_with(event, approval, outbox);
+	else
+		send_grant(n, event, request->key, wanted_role(request), outbox);
+}
+
 /* Discovery may find only workers, so the refusal carries the director's address. */
 static void refer_to_director(const struct node *n, const struct event *event,
 			      struct outbox *outbox)
@@ -112,7 +158,7 @@ static void serve(struct node *n, const struct event *event, struct bytes argume
 	else if (trust_is_revoked(n->trust, event->frame.peer.id))
 		router_respond_with(event, &revoked, outbox);
 	else if (args.invite.len > 0)
-		enrolment_handle_request(n, event, &args, approval, outbox);
+		serve_invited(n, event, &args, approval, outbox);
 	else
 		serve_member(n, event, &args, outbox);
 }

@@ -9,12 +9,11 @@
 #include "core/proto/invite.h"
 #include "discovery/beacon.h"
 #include "gossip/swim.h"
-#include "net/node/routing.h"
-#include "sched/api/invites.h"
+#include "net/node/internal.h"
 
 #define BEACON_INTERVAL_US 200000u /* one reply serves every machine that is listening */
 #define INVITE_ADDRESSES   3u
-#define SMALL_BODY_MAX     256u /* an enrol_info or an invite_request */
+#define SMALL_BODY_MAX     256u /* an enrol_info */
 
 void enrolment_init(struct enrolment *e, const struct node *n, const uint8_t random[32])
 {
@@ -36,8 +35,6 @@ void enrolment_update(struct enrolment *e, const struct node *n)
 	memcpy(e->ca_key, n->trust->ca_key, sizeof(e->ca_key));
 	trust_enrolment_keyring(n->keyring->cluster, e->ca_key, &e->keyring);
 }
-
-/* --- Finding a scheduler --- */
 
 /* Every scheduler replies. So do about four workers, for a network segment that has no scheduler. */
 static bool should_reply(const struct node *n)
@@ -139,60 +136,4 @@ void enrolment_handle_template(struct node *n, const struct event *event, struct
 	enum err err = invite_format(&invite, text);
 	must(err == OK);
 	router_respond(event, EXIT_OK, bytes_str(text), NULL, outbox);
-}
-
-/* --- Redeeming an invite --- */
-
-static uint8_t wanted_role(const struct credentials_request *request)
-{
-	if (request->roles == ROLE_MEMBER)
-		return ROLE_MEMBER;
-	return request->roles & ROLE_SCHEDULER ? ROLE_SCHEDULER : ROLE_WORKER;
-}
-
-static void ask_director(struct node *n, const struct event *event,
-			 const struct credentials_request *request, struct outbox *outbox)
-{
-	const struct invite_request args = {.hash = invite_hash_of(request->invite.data),
-					    .roles = wanted_role(request),
-					    .node = event->frame.peer.id};
-	struct rpc_request question = {.method = RPC_INVITE_REDEEM};
-	struct buffer body;
-
-	buffer_init(&body, SMALL_BODY_MAX);
-	enum err err = invite_request_encode(&args, &body);
-	must(err == OK);
-	question.arguments = buffer_bytes(&body);
-	routing_hold_request(n, event, &question, outbox);
-	buffer_fini(&body);
-}
-
-static void grant(const struct node *n, const struct event *event,
-		  const struct credentials_request *request, struct outbox *outbox)
-{
-	struct buffer body;
-
-	buffer_init(&body, CREDENTIALS_MAX);
-	enum err err =
-		credentials_grant_encode(n->credentials, request->key, wanted_role(request), &body);
-	must(err == OK);
-	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
-	credentials_buffer_fini(&body);
-}
-
-void enrolment_handle_request(struct node *n, const struct event *event,
-			      const struct credentials_request *request,
-			      const struct rpc_response *approval, struct outbox *outbox)
-{
-	if (request->invite.len != INVITE_SECRET_LEN)
-		router_respond_error(event, EXIT_USAGE, "the invite is malformed", outbox);
-	else if (!trust_is_secure(n->trust) || !credentials_has_ca_secret(n->credentials))
-		router_respond_error(event, EXIT_NO_DIRECTOR,
-				     "the conversion to secure mode has not finished", outbox);
-	else if (!approval)
-		ask_director(n, event, request, outbox);
-	else if (approval->code != EXIT_OK)
-		router_respond_with(event, approval, outbox);
-	else
-		grant(n, event, request, outbox);
 }

@@ -1,5 +1,5 @@
-/* A member's side of enrolment: helping a new machine to find a scheduler, and granting it
- * credentials for an invite. cli/setup/enrol.h is the other side.
+/* A member's side of enrolment: helping a new machine to find a scheduler, whose credential
+ * server then redeems its invite. cli/setup/enrol.h is the other side.
  *
  *     new machine               any member              scheduler                director
  *     beacon, enrolment key --> beacon
@@ -41,10 +41,5 @@ bool enrolment_handle_beacon(struct enrolment *e, struct node *n, struct bytes p
 void enrolment_handle_info(struct node *n, const struct event *event, struct outbox *outbox);
 /* RPC_INVITE_TEMPLATE */
 void enrolment_handle_template(struct node *n, const struct event *event, struct outbox *outbox);
-/* Serve a request with an invite, on a scheduler. The caller has checked that its key is the
- * peer's, and is not revoked. `approval` is the director's answer, or NULL at first. */
-void enrolment_handle_request(struct node *n, const struct event *event,
-			      const struct credentials_request *request,
-			      const struct rpc_response *approval, struct outbox *outbox);
 
 #endif
