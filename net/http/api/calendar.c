@@ -173,8 +173,8 @@ static void put_entry(struct api_call *call)
 	buffer_init(&settings, JOB_TEXT_MAX);
 	if (services_check_name(call, "name", call->name) && read_schedule(call, &entry) &&
 	    read_job(call, &text, &settings, &entry))
-		services_put(call,
-			     calendar_put_request_encode(call->name, &entry, api_arguments(call)));
+		api_forward(call,
+			    calendar_put_request_encode(call->name, &entry, api_arguments(call)));
 	buffer_fini(&text);
 	buffer_fini(&settings);
 }
@@ -184,6 +184,7 @@ const struct api_operation api_calendar_put = {
 	.summary = "Create or replace a calendar entry",
 	.description = "Give one of `command`, `file` and `service`.",
 	.handler = put_entry,
+	.respond = services_respond_stored,
 	.rpc = RPC_CALENDAR_PUT,
 	.repeatable = true,
 	.body = &put_schema,

@@ -208,8 +208,10 @@ void api_rpc(struct api_call *call, enum rpc_method method, enum err encoded, ap
 
 void api_forward(struct api_call *call, enum err encoded)
 {
+	api_result_fn *respond = call->operation->respond;
+
 	api_release_input(call);
-	api_rpc(call, call->operation->rpc, encoded, api_respond_result);
+	api_rpc(call, call->operation->rpc, encoded, respond ? respond : api_respond_result);
 }
 
 /* --- responses --- */

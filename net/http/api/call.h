@@ -29,8 +29,9 @@ struct api_operation {
 	 * unvalidated. */
 	api_fn *handler;
 	exchange_fn *builtin;
-	enum rpc_method rpc; /* the main RPC, which decides the documented role */
-	int action;          /* tells apart the operations that share a handler */
+	api_result_fn *respond; /* for api_forward(); NULL for api_respond_result() */
+	enum rpc_method rpc;    /* the main RPC, which decides the documented role */
+	int action;             /* tells apart the operations that share a handler */
 
 	bool is_public;  /* needs no token */
 	bool repeatable; /* doing it twice is the same as doing it once; implied by GET */
@@ -83,7 +84,7 @@ struct buffer *api_arguments(struct api_call *call);
 /* Send the arguments to `call->node`, retrying within the window while there is no director. Any
  * other failure ends the call, as does an `encoded` other than OK. One RPC at a time. */
 void api_rpc(struct api_call *call, enum rpc_method method, enum err encoded, api_result_fn *done);
-/* Send the operation's RPC, and respond with its listing or with no content. Releases the input. */
+/* Send the operation's RPC, and pass the result to its `respond`. Releases the input. */
 void api_forward(struct api_call *call, enum err encoded);
 bool api_is_transient(const struct rpc_response *response);
 
@@ -91,7 +92,7 @@ bool api_is_transient(const struct rpc_response *response);
 void api_respond(struct api_call *call, json_t *source);
 /* Takes both references. The items are rendered already; `next_cursor` may be NULL. */
 void api_respond_list(struct api_call *call, json_t *items, json_t *next_cursor);
-/* The default api_result_fn. */
+/* Respond with the RPC's listing, or with no content. */
 void api_respond_result(struct api_call *call, struct bytes body);
 
 /* These end the call with an error, which is a `failure` event or a broken transfer once the

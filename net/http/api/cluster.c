@@ -49,15 +49,10 @@ static void on_health(struct api_call *call, struct bytes body)
 				    health->fix));
 }
 
-static void get_health(struct api_call *call)
-{
-	api_rpc(call, RPC_DIRECTOR_STATUS, OK, on_health);
-}
-
 const struct api_operation api_health = {
 	.id = "getHealth",
 	.summary = "Show the cluster's health, and how to repair it",
-	.handler = get_health,
+	.respond = on_health,
 	.rpc = RPC_DIRECTOR_STATUS,
 	.response = &health_schema,
 };
@@ -88,15 +83,10 @@ static void on_stats(struct api_call *call, struct bytes body)
 	api_respond(call, current);
 }
 
-static void get_stats(struct api_call *call)
-{
-	api_rpc(call, RPC_JOB_STATS, OK, on_stats);
-}
-
 const struct api_operation api_stats = {
 	.id = "getStats",
 	.summary = "Show queue depth and throughput, with their recent history",
-	.handler = get_stats,
+	.respond = on_stats,
 	.rpc = RPC_JOB_STATS,
 	.response = &stats_schema,
 };

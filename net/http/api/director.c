@@ -63,15 +63,10 @@ static void on_local_view(struct api_call *call, struct bytes body)
 	exchange_after(call->x, DETAILS_TIMEOUT_MS, respond_with_local_view);
 }
 
-static void get_director(struct api_call *call)
-{
-	api_rpc(call, RPC_DIRECTOR_STATUS, OK, on_local_view);
-}
-
 const struct api_operation api_director = {
 	.id = "getDirector",
 	.summary = "Show the director, the standbys and the voters",
-	.handler = get_director,
+	.respond = on_local_view,
 	.rpc = RPC_DIRECTOR_STATUS,
 	.response = &director_schema,
 };

@@ -55,16 +55,10 @@ bool services_read_file(struct api_call *call, struct bytes settings, struct buf
 	return is_accepted;
 }
 
-static void on_stored(struct api_call *call, struct bytes body)
+void services_respond_stored(struct api_call *call, struct bytes body)
 {
 	(void)body;
 	api_respond(call, json_pack("{s:O?}", "warnings", call->result));
-}
-
-void services_put(struct api_call *call, enum err encoded)
-{
-	api_release_input(call);
-	api_rpc(call, call->operation->rpc, encoded, on_stored);
 }
 
 static const struct api_field summary_fields[] = {SERVICE_COLUMNS(COLUMN_FIELD)};
@@ -150,18 +144,17 @@ static void on_service(struct api_call *call, struct bytes body)
 static void call_service(struct api_call *call)
 {
 	struct service_request request = {0};
-	const enum rpc_method method = call->operation->rpc;
 
 	memcpy(request.name, call->name, sizeof(request.name));
 	if (services_check_name(call, "name", call->name))
-		api_rpc(call, method, service_request_encode(&request, api_arguments(call)),
-			method == RPC_SERVICE ? on_service : api_respond_result);
+		api_forward(call, service_request_encode(&request, api_arguments(call)));
 }
 
 const struct api_operation api_service_get = {
 	.id = "getService",
 	.summary = "Show a service with its parameters",
 	.handler = call_service,
+	.respond = on_service,
 	.rpc = RPC_SERVICE,
 	.response = &service_schema,
 };
@@ -182,7 +175,7 @@ static void put_service(struct api_call *call)
 		struct service_request request = {.text = buffer_bytes(&text)};
 
 		memcpy(request.name, call->name, sizeof(request.name));
-		services_put(call, service_request_encode(&request, api_arguments(call)));
+		api_forward(call, service_request_encode(&request, api_arguments(call)));
 	}
 	buffer_fini(&text);
 }
@@ -191,6 +184,7 @@ const struct api_operation api_service_put = {
 	.id = "putService",
 	.summary = "Create or replace a service",
 	.handler = put_service,
+	.respond = services_respond_stored,
 	.rpc = RPC_SERVICE_PUT,
 	.repeatable = true,
 	.body = &put_schema,
