@@ -32,27 +32,19 @@ const char *login_user_parse(struct bytes text, struct login_user *out)
 	return NULL;
 }
 
-static struct bytes before(struct bytes text, char separator)
-{
-	const uint8_t *end = text.len ? memchr(text.data, separator, text.len) : NULL;
-
-	return end ? bytes_of(text.data, (size_t)(end - text.data)) : text;
-}
-
 bool login_users_next(struct bytes *list, struct bytes *entry)
 {
 	if (list->len == 0)
 		return false;
-	*entry = before(*list, ',');
-	const size_t taken = entry->len + (entry->len < list->len);
-
-	*list = bytes_of(list->data + taken, list->len - taken);
+	*entry = bytes_split(*list, ',', list);
 	return true;
 }
 
 struct bytes login_user_name(struct bytes entry)
 {
-	return before(entry, ':');
+	struct bytes uid;
+
+	return bytes_split(entry, ':', &uid);
 }
 
 uint32_t login_users_count(struct bytes list)

@@ -12,15 +12,6 @@
 
 #define DEFAULT_TTL_MS 3600000u
 
-static json_t *split_list(struct bytes list)
-{
-	json_t *items = json_array();
-
-	for (struct bytes item; login_users_next(&list, &item);)
-		json_array_append_new(items, value_from_bytes(item));
-	return items;
-}
-
 static bool append_item(struct buffer *out, struct bytes item)
 {
 	return (out->len == 0 || buffer_append(out, BYTES(",")) == OK) &&
@@ -60,7 +51,7 @@ static const struct api_field invite_fields[] = {INVITE_COLUMNS(COLUMN_FIELD)};
 
 static json_t *invite_labels(json_t *source)
 {
-	return split_list(value_bytes(source, "certified_labels"));
+	return value_from_comma_list(value_bytes(source, "certified_labels"));
 }
 
 static const struct api_field label_fields[] = {
@@ -224,7 +215,7 @@ const struct api_operation api_invite_revoke = {
 
 static json_t *login_node_users(json_t *source)
 {
-	return split_list(value_bytes(source, "users"));
+	return value_from_comma_list(value_bytes(source, "users"));
 }
 
 static const struct api_field users_fields[] = {
