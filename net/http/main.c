@@ -96,13 +96,6 @@ static int fail(int code, const char *text)
 int main(int argc, char **argv)
 {
 	struct https_settings settings;
-	const struct server_options options = {
-		.listener = HTTPS_LISTENER_FD,
-		.agent_socket = settings.socket,
-		.tls = &tls,
-		.assets = http_assets,
-		.handler = api_handle,
-	};
 	static uv_poll_t control;
 	static uv_timer_t renewal;
 
@@ -116,7 +109,7 @@ int main(int argc, char **argv)
 		return fail(EXIT_ERROR, "cannot create the event loop");
 	if (sodium_init() < 0 || !tls_init(&tls, &settings, time(NULL)))
 		return fail(EXIT_ERROR, "GnuTLS cannot create a P-256 certificate");
-	if (!server_start(&server, loop, &options))
+	if (!server_start(&server, loop, &tls, api_handle))
 		return fail(EXIT_ERROR,
 			    "cannot start libmicrohttpd; it needs support for TLS and epoll");
 	send_status();

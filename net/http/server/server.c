@@ -73,12 +73,11 @@ static void info(const char *text)
 	dprintf(STDERR_FILENO, HTTPS_INFO_PREFIX "%s", text);
 }
 
-static void site_init(struct site *site, const struct server_options *options)
+static void site_init(struct site *site, const struct tls *tls)
 {
-	site->assets = options->assets;
-	site->ca_pem = options->tls->status.ca_pem;
-	snprintf(site->cookie_name, sizeof site->cookie_name, "__Host-witan-%s",
-		 options->tls->ca.id);
+	site->assets = http_assets;
+	site->ca_pem = tls->status.ca_pem;
+	snprintf(site->cookie_name, sizeof site->cookie_name, "__Host-witan-%s", tls->ca.id);
 	randombytes_buf(site->limiter.key, sizeof site->limiter.key);
 	site->privileged_rpc = request_privileged_rpc;
 	site->random = randombytes_buf;
@@ -103,7 +102,7 @@ static struct MHD_Daemon *start_daemon(struct server *s)
 	/* clang-format on */
 }
 
-bool server_start(struct server *s, uv_loop_t *loop, const struct server_options *options)
+bool server_start(struct server *s, uv_loop_t *loop, struct tls *tls, exchange_fn *handler)
 {
 	struct MHD_Daemon *daemon = start_daemon(s);
 
@@ -112,11 +111,11 @@ bool server_start(struct server *s, uv_loop_t *loop, const struct server_options
 			 MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd) != 0)
 		return false;
 	s->loop = loop;
-	s->handler = options->handler;
-	s->agent = agent_link_open(loop, options->agent_socket);
-	site_init(&s->site, options);
-	s->connections = (struct connections){
-		.daemon = daemon, .tls = options->tls, .listener = options->listener};
+	s->handler = handler;
+	s->agent = agent_link_open(loop, tls->settings.socket);
+	site_init(&s->site, tls);
+	s->connections =
+		(struct connections){.daemon = daemon, .tls = tls, .listener = HTTPS_LISTENER_FD};
 	connections_start(&s->connections, loop);
 	uv_idle_init(loop, &s->stay_awake);
 	uv_prepare_init(loop, &s->before_sleep);

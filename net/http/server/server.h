@@ -6,14 +6,6 @@
 #include "net/http/server/agent_link.h"
 #include "net/http/server/connection.h"
 
-struct server_options {
-	int listener;
-	const char *agent_socket;
-	struct tls *tls;
-	const struct asset *assets;
-	exchange_fn *handler;
-};
-
 struct server {
 	uv_loop_t *loop;
 	exchange_fn *handler;
@@ -30,7 +22,8 @@ struct server {
 	uint32_t streams, offloads;
 };
 
-/* `s` must be zeroed. Returns false if libmicrohttpd cannot start. */
-MUST_USE bool server_start(struct server *s, uv_loop_t *loop, const struct server_options *options);
+/* Serve HTTPS_LISTENER_FD. `s` must be zeroed. Returns false if libmicrohttpd cannot start. */
+MUST_USE bool server_start(struct server *s, uv_loop_t *loop, struct tls *tls,
+			   exchange_fn *handler);
 
 #endif
