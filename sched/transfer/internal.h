@@ -215,11 +215,6 @@ struct job_files references_in_request(const struct rpc_request *request);
 /* The files of `job`, if it is assigned to `worker`. They borrow from the map. */
 bool references_of_assignment(const struct kv *map, struct id worker, struct id job,
 			      struct job_files *out);
-/* Whether `args` names input of a job that is assigned to `worker`. */
-bool references_allow_read(const struct kv *map, struct id worker, const struct blob_request *args);
-
-/* The upload of `job` if that is assigned to `worker`; otherwise its size is 0. */
-struct blob_id references_upload_of(const struct kv *map, struct id worker, struct id job);
 
 /* --- scan.c: marks the blobs in use, and fetches the missing ones --- */
 /* Count a blob as needed until the next scan, for its owner's limit. */

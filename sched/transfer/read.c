@@ -61,13 +61,18 @@ static enum blob_state parts_contain(struct transfer *t, const struct blob_id *r
 static enum blob_state worker_may_read(struct transfer *t, const struct caller *caller,
 				       const struct blob_request *args, struct outbox *outbox)
 {
+	struct job_files files;
+
 	if (caller->purpose == PURPOSE_LOCAL)
 		return BLOB_INVALID;
-	if (references_allow_read(t->config.map, caller->peer.id, args))
+	if (!references_of_assignment(t->config.map, caller->peer.id, args->job, &files))
+		return BLOB_INVALID;
+	if (blob_id_equal(&files.upload, &args->id) || blob_id_equal(&files.input, &args->id) ||
+	    blob_id_equal(&files.checkpoint.blob, &args->id))
 		return BLOB_READY;
-	const struct blob_id root = references_upload_of(t->config.map, caller->peer.id, args->job);
-
-	return root.parts_size > 0 ? parts_contain(t, &root, &args->id, outbox) : BLOB_INVALID;
+	if (files.upload.parts_size == 0)
+		return BLOB_INVALID;
+	return parts_contain(t, &files.upload, &args->id, outbox);
 }
 
 void blob_reads_serve(struct transfer *t, const struct event *frame,

@@ -50,21 +50,3 @@ bool references_of_assignment(const struct kv *map, struct id worker, struct id 
 	out->checkpoint.blob = decoded.checkpoint.blob;
 	return is_assigned_to(&decoded, worker);
 }
-
-struct blob_id references_upload_of(const struct kv *map, struct id worker, struct id id)
-{
-	struct job_files files = {0};
-
-	if (!references_of_assignment(map, worker, id, &files))
-		return (struct blob_id){0};
-	return files.upload;
-}
-
-bool references_allow_read(const struct kv *map, struct id worker, const struct blob_request *args)
-{
-	struct job_files files;
-
-	return references_of_assignment(map, worker, args->job, &files) &&
-	       (blob_id_equal(&files.upload, &args->id) || blob_id_equal(&files.input, &args->id) ||
-		blob_id_equal(&files.checkpoint.blob, &args->id));
-}
