@@ -4,7 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
+#include "core/machine/respond.h"
 #include "sched/proto/spool_path.h"
 #include "sched/transfer/results_internal.h"
 
@@ -109,7 +111,14 @@ static void fail_damaged(struct transfer *t, struct input_bundle *b, const char 
 static void send_request(struct transfer *t, struct input_bundle *b, enum rpc_method method,
 			 const struct input_request *args, struct outbox *outbox)
 {
-	result_call_send(&b->round.peer, method, ++t->last_serial, args, outbox);
+	struct buffer arguments;
+
+	buffer_init(&arguments, FILE_MESSAGE_MAX);
+	enum err err = input_request_encode(args, &arguments);
+	must(err == OK);
+	outbox_request(outbox, &b->round.peer, PURPOSE_BULK, ++t->last_serial, method,
+		       buffer_bytes(&arguments));
+	buffer_fini(&arguments);
 	b->round.deadline_us = t->now_us + PEER_TIMEOUT_US;
 }
 
@@ -250,11 +259,9 @@ static bool take_chunk(struct bundle_chunk *chunk, struct bytes data)
 	if (data.len != chunk_len(&chunk->entry.archive, chunk->offset))
 		return false;
 	input_entry_encode(&chunk->entry, entry);
-	enum err err = buffer_append(&chunk->data,
-				     bytes_of(entry, chunk->offset == 0 ? sizeof(entry) : 0));
-	if (err == OK)
-		err = buffer_append(&chunk->data, data);
-	must(err == OK);
+	if (chunk->offset == 0)
+		buffer_must_append(&chunk->data, bytes_of(entry, sizeof(entry)));
+	buffer_must_append(&chunk->data, data);
 	return true;
 }
 
@@ -265,8 +272,7 @@ static bool take_page(struct input_bundle *b, struct bytes body)
 	if (input_page_decode(body, &page) != OK || page.entries.len == 0)
 		return false;
 	buffer_clear(&b->page);
-	enum err err = buffer_append(&b->page, page.entries);
-	must(err == OK);
+	buffer_must_append(&b->page, page.entries);
 	b->page_offset = b->page_token = 0;
 	b->next_page = page.next;
 	return true;

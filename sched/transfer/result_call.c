@@ -1,20 +1,6 @@
 /* Requests for the chunks of result archives, and their responses. */
-#include "core/base/must.h"
-#include "core/machine/respond.h"
 #include "sched/api/results_reader.h"
 #include "sched/transfer/results_internal.h"
-
-void result_call_send(const struct peer *to, enum rpc_method method, uint64_t request_id,
-		      const struct input_request *args, struct outbox *outbox)
-{
-	struct buffer arguments;
-
-	buffer_init(&arguments, FILE_MESSAGE_MAX);
-	enum err err = input_request_encode(args, &arguments);
-	must(err == OK);
-	outbox_request(outbox, to, PURPOSE_BULK, request_id, method, buffer_bytes(&arguments));
-	buffer_fini(&arguments);
-}
 
 void result_call_worker(const struct peer *worker, struct attempt attempt, uint64_t offset,
 			uint64_t request_id, struct outbox *outbox)

@@ -6,8 +6,6 @@
 #include "sched/transfer/results.h"
 
 /* --- result_call.c: requests for chunks --- */
-void result_call_send(const struct peer *to, enum rpc_method method, uint64_t request_id,
-		      const struct input_request *args, struct outbox *outbox);
 /* Ask a worker for a chunk, without marking the results as fetched. */
 void result_call_worker(const struct peer *worker, struct attempt attempt, uint64_t offset,
 			uint64_t request_id, struct outbox *outbox);
