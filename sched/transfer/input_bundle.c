@@ -8,7 +8,7 @@
 #include "core/base/must.h"
 #include "core/machine/respond.h"
 #include "sched/proto/spool_path.h"
-#include "sched/transfer/results_internal.h"
+#include "sched/transfer/internal.h"
 
 #define BUNDLE_WINDOW 8u
 /* Bundles in progress. Their windows fill half of a link's queue. Others wait. */

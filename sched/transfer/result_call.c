@@ -1,6 +1,6 @@
 /* Requests for the chunks of result archives, and their responses. */
 #include "sched/api/results_reader.h"
-#include "sched/transfer/results_internal.h"
+#include "sched/transfer/internal.h"
 
 void result_call_worker(const struct peer *worker, struct attempt attempt, uint64_t offset,
 			uint64_t request_id, struct outbox *outbox)

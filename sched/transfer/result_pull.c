@@ -12,7 +12,7 @@
 #include "sched/proto/results_footer.h"
 #include "sched/proto/spool_path.h"
 #include "sched/state/schema_version.h"
-#include "sched/transfer/results_internal.h"
+#include "sched/transfer/internal.h"
 
 /* Copies may take this part of the quota. Nothing evicts them, and uploads need the rest. */
 #define QUOTA_DIVISOR 2u

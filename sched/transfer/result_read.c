@@ -11,7 +11,7 @@
 #include "core/base/must.h"
 #include "sched/proto/output_protocol.h"
 #include "sched/proto/tar_scanner.h"
-#include "sched/transfer/results_internal.h"
+#include "sched/transfer/internal.h"
 
 /* Chunks in progress. Further requests are refused as retryable. */
 #define RESULT_READS_MAX 64u

@@ -7,7 +7,6 @@
 #include "core/base/must.h"
 #include "sched/auth/account_records.h"
 #include "sched/transfer/part_list.h"
-#include "sched/transfer/results_internal.h"
 
 #define COLLECT_INTERVAL_US (600 * SECOND_US)
 
