@@ -34,7 +34,6 @@ static bool find_submitted_files(struct submitted_files *files, const struct fil
 	if (plan->has_ids) {
 		files->has_upload = plan->upload_id.size > 0;
 		files->is_tree = plan->upload_id.parts_size > 0;
-		tree_expect(&plan->upload_id);
 	} else {
 		files->has_upload = fcntl(FILES_UPLOAD_FD, F_GETFD) >= 0;
 		files->is_tree = tree_is_offered(FILES_UPLOAD_FD);
@@ -66,7 +65,7 @@ static int lock_workdir(void)
 static bool unpack_upload(struct submitted_files *files)
 {
 	if (files->is_tree) {
-		const struct tree *tree = tree_receive(FILES_UPLOAD_FD);
+		const struct tree *tree = tree_receive(FILES_UPLOAD_FD, &files->plan->upload_id);
 		const bool ok = tree && tree_extract(tree);
 
 		tree_close_packs();
@@ -117,7 +116,7 @@ static bool compare_upload(struct submitted_files *files, struct bytes patterns,
 {
 	if (!files->is_tree)
 		return open_archive(files) && uploaded_files_compare(out, files->archive, patterns);
-	const struct tree *tree = tree_receive(FILES_UPLOAD_FD);
+	const struct tree *tree = tree_receive(FILES_UPLOAD_FD, &files->plan->upload_id);
 
 	if (tree)
 		uploaded_files_compare_tree(out, tree, patterns);

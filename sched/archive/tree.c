@@ -15,7 +15,7 @@
 static struct {
 	struct tree tree;
 	bool tried, is_valid;
-	struct blob_id root, expected;
+	struct blob_id root;
 	int fds[1 + BLOB_PARTS_MAX + PART_FDS_PER_MESSAGE];
 	uint32_t fd_count;
 	struct rlimit fd_limit; /* the job's, which is raised while the packs are open */
@@ -67,11 +67,6 @@ bool tree_is_offered(int fd)
 	return fstat(fd, &st) == 0 && S_ISSOCK(st.st_mode);
 }
 
-void tree_expect(const struct blob_id *root)
-{
-	received.expected = *root;
-}
-
 /* Returns an errno value. */
 static int receive_fds(int socket)
 {
@@ -103,7 +98,7 @@ static int receive_fds(int socket)
 	return EPROTO;
 }
 
-static bool load_root(void)
+static bool load_root(const struct blob_id *expected)
 {
 	static uint8_t content[BLOB_ROOT_SIZE_MAX];
 	struct pack_set *packs = &received.tree.packs;
@@ -114,8 +109,8 @@ static bool load_root(void)
 	if (len < 0)
 		return report("cannot read the upload: %s", strerror(errno));
 	crypto_generichash(hash, sizeof(hash), content, (size_t)len, NULL, 0);
-	if (received.expected.size > 0)
-		received.root = received.expected;
+	if (expected->size > 0)
+		received.root = *expected;
 	if (memcmp(hash, received.root.hash, sizeof(hash)) != 0)
 		return report_damage("upload", received.root.hash);
 	packs->fds = received.fds + 1;
@@ -124,7 +119,7 @@ static bool load_root(void)
 	       report_invalid_upload();
 }
 
-const struct tree *tree_receive(int fd)
+const struct tree *tree_receive(int fd, const struct blob_id *expected)
 {
 	if (!received.tried) {
 		getrlimit(RLIMIT_NOFILE, &received.fd_limit);
@@ -135,7 +130,7 @@ const struct tree *tree_receive(int fd)
 		received.tried = true;
 		received.is_valid =
 			(errnum == 0 || report("cannot open the upload: %s", strerror(errnum))) &&
-			load_root() && tree_load_manifest(&received.tree);
+			load_root(expected) && tree_load_manifest(&received.tree);
 	}
 	return received.is_valid ? &received.tree : NULL;
 }

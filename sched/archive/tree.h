@@ -15,10 +15,9 @@ bool tree_load_manifest(struct tree *tree);
 
 /* Whether the job's FILES_UPLOAD_FD has a tree instead of an archive. */
 bool tree_is_offered(int fd);
-/* Accept only this root, whichever the socket names. Call before tree_receive(). */
-void tree_expect(const struct blob_id *root);
-/* The first call receives the tree, and later ones return the same. NULL after a failure. */
-const struct tree *tree_receive(int fd);
+/* The first call receives the tree, and later ones return the same. NULL after a failure.
+ * Unless its size is 0, only the `expected` root is accepted, whichever the socket names. */
+const struct tree *tree_receive(int fd, const struct blob_id *expected);
 /* Close the packs, which the job's command must not inherit. The manifest remains. */
 void tree_close_packs(void);
 
