@@ -207,12 +207,8 @@ static void unpack_fixed(struct unpack *u, void *out, size_t size)
 
 static void unpack_list(struct unpack *u, const struct codec_field *field, uint8_t *message)
 {
-	uint32_t count = unpack_array(u, 0);
+	const uint32_t count = unpack_array_in(u, 0, field->size / field->item_size);
 
-	if (count > field->size / field->item_size) {
-		unpack_fail(u, ERR_TOO_BIG);
-		count = 0;
-	}
 	*(uint32_t *)(void *)(message + field->count_offset) = count;
 	for (size_t i = 0; i < count; i++)
 		codec_unpack(u, field->table(), message + field->offset + i * field->item_size);

@@ -38,6 +38,8 @@ bool unpack_done(const struct unpack *u); /* all input was consumed without erro
 /* Read an array header and return the element count. Fails if the count is below `min_count` or
  * above the number of remaining bytes. */
 uint32_t unpack_array(struct unpack *u, uint32_t min_count);
+/* The same, and a count above `max_count` is ERR_TOO_BIG. */
+uint32_t unpack_array_in(struct unpack *u, uint32_t min_count, uint32_t max_count);
 uint64_t unpack_u64(struct unpack *u);
 uint32_t unpack_u32(struct unpack *u);
 uint16_t unpack_u16(struct unpack *u);
@@ -58,6 +60,10 @@ struct addr unpack_addr(struct unpack *u);
 bool unpack_nil(struct unpack *u);
 /* Return the next element, with everything nested in it, still encoded. At most `max` bytes. */
 struct bytes unpack_raw(struct unpack *u, size_t max);
+/* The input that was consumed since u->remaining was `start`; empty after an error. */
+struct bytes unpack_since(const struct unpack *u, struct bytes start);
+/* Validate an array of strings, each at most JOB_TEXT_MAX long, and return it still encoded. */
+struct bytes unpack_strings(struct unpack *u, uint32_t min_count, uint32_t max_count);
 /* Skip `count` elements, each nested at most PACK_DEPTH_MAX deep. */
 void unpack_skip(struct unpack *u, uint32_t count);
 /* Finish a top-level record: skip its `unknown` trailing fields and reject any bytes after it.

@@ -143,6 +143,16 @@ uint32_t unpack_array(struct unpack *u, uint32_t min_count)
 	return u->err == OK ? count : 0;
 }
 
+uint32_t unpack_array_in(struct unpack *u, uint32_t min_count, uint32_t max_count)
+{
+	const uint32_t count = unpack_array(u, min_count);
+
+	if (count <= max_count)
+		return count;
+	unpack_fail(u, ERR_TOO_BIG);
+	return 0;
+}
+
 /* Read an integer of any width. If `negative` is set, the result is in two's complement. */
 static inline uint64_t read_integer(struct unpack *u, bool *negative)
 {
@@ -385,6 +395,23 @@ struct bytes unpack_raw(struct unpack *u, size_t max)
 		return BYTES("");
 	}
 	return bytes_of(start, len);
+}
+
+struct bytes unpack_since(const struct unpack *u, struct bytes start)
+{
+	if (u->err != OK)
+		return (struct bytes){0};
+	return (struct bytes){start.data, start.len - u->remaining.len};
+}
+
+struct bytes unpack_strings(struct unpack *u, uint32_t min_count, uint32_t max_count)
+{
+	const struct bytes start = u->remaining;
+	const uint32_t count = unpack_array_in(u, min_count, max_count);
+
+	for (uint32_t i = 0; i < count && u->err == OK; i++)
+		(void)unpack_text(u, JOB_TEXT_MAX);
+	return unpack_since(u, start);
 }
 
 enum err unpack_end(struct unpack *u, uint32_t unknown)

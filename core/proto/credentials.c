@@ -246,16 +246,6 @@ enum err credentials_encode(const struct credentials *c, struct buffer *out)
 	return pack_end(&p);
 }
 
-static uint32_t unpack_count(struct unpack *u, uint32_t min, uint32_t max)
-{
-	uint32_t count = unpack_array(u, min);
-
-	if (count <= max)
-		return count;
-	unpack_fail(u, ERR_TOO_BIG);
-	return 0;
-}
-
 static enum err decode_fields(struct bytes record, struct credentials *c)
 {
 	struct unpack u;
@@ -266,10 +256,10 @@ static enum err decode_fields(struct bytes record, struct credentials *c)
 	certificate_unpack(&u, &c->trust.certificate);
 	if (trust_bundle_decode(unpack_raw(&u, TRUST_BUNDLE_MAX), &c->bundle) != OK)
 		unpack_fail(&u, ERR_MALFORMED);
-	c->contact_count = unpack_count(&u, 0, CREDENTIALS_CONTACTS_MAX);
+	c->contact_count = unpack_array_in(&u, 0, CREDENTIALS_CONTACTS_MAX);
 	for (uint32_t i = 0; i < c->contact_count; i++)
 		c->contacts[i] = unpack_addr(&u);
-	c->keyring.count = unpack_count(&u, 1, KEYRING_KEYS_MAX);
+	c->keyring.count = unpack_array_in(&u, 1, KEYRING_KEYS_MAX);
 	for (uint32_t i = 0; i < c->keyring.count; i++) {
 		unpack_items(&u, c->keyring.keys[i].secret, SECRET_LEN, 1, 1);
 		c->keyring.keys[i] = cluster_key_from_secret(c->keyring.keys[i].secret);

@@ -79,16 +79,6 @@ static const char *decode_string(struct unpack *u, struct buffer *strings)
 	return copy;
 }
 
-static void decode_paths(struct unpack *u, struct buffer *strings, struct fetch_request *request)
-{
-	uint32_t count = unpack_array(u, 0);
-
-	if (count > FETCH_PATHS_MAX)
-		unpack_fail(u, ERR_TOO_BIG);
-	for (uint32_t i = 0; i < count && unpack_err(u) == OK; i++)
-		request->paths[request->path_count++] = decode_string(u, strings);
-}
-
 static bool is_valid(const struct fetch_request *request)
 {
 	return request->file_use <= FETCH_FILE_IN_BODY && request->format <= FETCH_XML &&
@@ -120,7 +110,9 @@ enum err fetch_request_decode(struct bytes body, struct buffer *strings, struct 
 	request.first_line_only = unpack_bool(&u);
 	request.format = unpack_u8(&u);
 	request.timeout_ms = unpack_u32(&u);
-	decode_paths(&u, strings, &request);
+	request.path_count = unpack_array_in(&u, 0, FETCH_PATHS_MAX);
+	for (uint32_t i = 0; i < request.path_count; i++)
+		request.paths[i] = decode_string(&u, strings);
 	if (n >= REQUEST_FIELDS) {
 		request.database = unpack_bool(&u);
 		request.cert_file = decode_string(&u, strings);

@@ -314,10 +314,8 @@ bool listing_list_next(struct listing_cell *list, struct listing_cell *item)
 static uint32_t check_names(struct unpack *u, uint32_t min_count, uint32_t max_count,
 			    struct unpack *first)
 {
-	uint32_t count = unpack_array(u, min_count);
+	uint32_t count = unpack_array_in(u, min_count, max_count);
 
-	if (count > max_count)
-		unpack_fail(u, ERR_TOO_BIG);
 	*first = *u;
 	for (uint32_t i = 0; i < count && unpack_err(u) == OK; i++)
 		unpack_text(u, NAME_MAX_LEN);

@@ -78,9 +78,7 @@ enum err recovery_request_decode(struct bytes body, struct recovery_request *out
 	uint32_t n = unpack_array(&u, 3);
 	request.execute = unpack_bool(&u);
 	request.digest = unpack_u64(&u);
-	request.name_count = unpack_array(&u, 0);
-	if (request.name_count > STORE_REPLICAS_MAX)
-		return ERR_TOO_BIG;
+	request.name_count = unpack_array_in(&u, 0, STORE_REPLICAS_MAX);
 	for (uint32_t i = 0; i < request.name_count; i++)
 		unpack_str(&u, request.names[i], sizeof(request.names[i]));
 	unpack_skip(&u, n - 3);

@@ -45,10 +45,7 @@ static struct bytes decode_members(struct unpack *u)
 			unpack_fail(u, ERR_MALFORMED);
 		(void)unpack_u32(u);
 	}
-	if (unpack_err(u) != OK)
-		return (struct bytes){0};
-	start.len -= u->remaining.len;
-	return start;
+	return unpack_since(u, start);
 }
 
 CODEC_VALUE_TYPE(group_members, struct bytes, field_encode_array, decode_members);

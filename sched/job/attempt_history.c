@@ -29,10 +29,8 @@ CODEC_TABLE(past_attempt, past_attempt,
 
 static uint32_t unpack_attempts(struct unpack *u, struct past_attempt out[ATTEMPT_HISTORY_MAX])
 {
-	const uint32_t count = unpack_array(u, 0);
+	const uint32_t count = unpack_array_in(u, 0, ATTEMPT_HISTORY_MAX);
 
-	if (count > ATTEMPT_HISTORY_MAX)
-		unpack_fail(u, ERR_TOO_BIG);
 	for (uint32_t i = 0; i < count && unpack_err(u) == OK; i++)
 		codec_unpack(u, past_attempt_table(), &out[i]);
 	return unpack_err(u) == OK ? count : 0;
@@ -45,7 +43,7 @@ struct bytes attempt_history_decode(struct unpack *u)
 
 	if (unpack_attempts(u, attempts) == 0)
 		return (struct bytes){0};
-	return bytes_of(start.data, start.len - u->remaining.len);
+	return unpack_since(u, start);
 }
 
 uint32_t attempt_history_list(struct bytes history, struct past_attempt out[ATTEMPT_HISTORY_MAX])

@@ -87,18 +87,13 @@ struct job_dependency dependencies_at(struct bytes encoded, uint32_t i)
 struct bytes dependencies_decode(struct unpack *u)
 {
 	struct bytes start = u->remaining;
-	uint32_t n = unpack_array(u, 1);
+	uint32_t n = unpack_array_in(u, 1, DEPENDENCIES_MAX);
 	struct job_dependency dependency;
 
-	if (n > DEPENDENCIES_MAX)
-		unpack_fail(u, ERR_TOO_BIG);
 	for (uint32_t i = 0; i < n && unpack_err(u) == OK; i++)
 		if (!decode_dependency(u, &dependency))
 			unpack_fail(u, ERR_MALFORMED);
-	if (unpack_err(u) != OK)
-		return (struct bytes){0};
-	start.len -= u->remaining.len;
-	return start;
+	return unpack_since(u, start);
 }
 
 enum err dependencies_encode(const struct job_dependency *dependencies, uint32_t count,

@@ -43,10 +43,8 @@ static struct parallel_step decode_step(struct unpack *u)
 struct bytes parallel_steps_decode(struct unpack *u, bool *restart_pending)
 {
 	struct bytes start = u->remaining;
-	uint32_t n = unpack_array(u, 0), min_step = 0;
+	uint32_t n = unpack_array_in(u, 0, STEPS_MAX + 1), min_step = 0;
 
-	if (n > STEPS_MAX + 1)
-		unpack_fail(u, ERR_TOO_BIG);
 	*restart_pending = n > 0 && unpack_bool(u);
 	for (uint32_t i = 1; i < n && unpack_err(u) == OK; i++) {
 		struct parallel_step member = decode_step(u);
@@ -57,10 +55,7 @@ struct bytes parallel_steps_decode(struct unpack *u, bool *restart_pending)
 	}
 	if (n == 1)
 		unpack_fail(u, ERR_MALFORMED);
-	if (unpack_err(u) != OK || n == 0)
-		return (struct bytes){0};
-	start.len -= u->remaining.len;
-	return start;
+	return n > 0 ? unpack_since(u, start) : (struct bytes){0};
 }
 
 struct bytes parallel_steps_encode(bool restart_pending, const struct parallel_step *steps,

@@ -56,24 +56,9 @@ const char *job_command_encode(const char *const *argv, uint32_t count, struct b
 	return encode_strings(argv, count, out) == OK ? NULL : ERROR_JOB_TOO_LARGE;
 }
 
-static struct bytes decode_strings(struct unpack *u, uint32_t min_count, uint32_t max_count)
-{
-	struct bytes start = u->remaining;
-	uint32_t n = unpack_array(u, min_count);
-
-	if (n > max_count)
-		unpack_fail(u, ERR_TOO_BIG);
-	for (uint32_t i = 0; i < n && unpack_err(u) == OK; i++)
-		(void)unpack_text(u, JOB_TEXT_MAX);
-	if (unpack_err(u) != OK)
-		return (struct bytes){0};
-	start.len -= u->remaining.len;
-	return start;
-}
-
 struct bytes string_array_decode(struct unpack *u, uint32_t min_count)
 {
-	return decode_strings(u, min_count, ARGV_MAX);
+	return unpack_strings(u, min_count, ARGV_MAX);
 }
 
 static uint32_t count_strings(struct bytes strings)
@@ -119,7 +104,7 @@ static struct job_step decode_step(struct unpack *u)
 	if (unpack_array(u, STEP_FIELDS) != STEP_FIELDS)
 		unpack_fail(u, ERR_VERSION); /* an unknown field could change the meaning */
 	unpack_str(u, step.name, sizeof(step.name));
-	step.command = decode_strings(u, 1, JOB_ARGUMENTS_MAX);
+	step.command = unpack_strings(u, 1, JOB_ARGUMENTS_MAX);
 	step.timeout_ms = unpack_u64(u);
 	step.retries = unpack_u32(u);
 	step.backoff_ms = unpack_u32(u);
@@ -135,16 +120,11 @@ static struct job_step decode_step(struct unpack *u)
 static struct bytes decode_steps(struct unpack *u)
 {
 	struct bytes start = u->remaining;
-	uint32_t n = unpack_array(u, 1);
+	uint32_t n = unpack_array_in(u, 1, STEPS_MAX);
 
-	if (n > STEPS_MAX)
-		unpack_fail(u, ERR_TOO_BIG);
 	for (uint32_t i = 0; i < n && unpack_err(u) == OK; i++)
 		(void)decode_step(u);
-	if (unpack_err(u) != OK)
-		return (struct bytes){0};
-	start.len -= u->remaining.len;
-	return start;
+	return unpack_since(u, start);
 }
 
 uint32_t job_spec_task_count(const struct job_spec *spec)
@@ -350,7 +330,7 @@ static void decode_extensions(struct unpack *u, struct job_spec *spec)
 		if (tag <= previous_tag)
 			unpack_fail(u, ERR_MALFORMED);
 		else if (tag == TAG_COMMAND)
-			spec->command = decode_strings(u, 1, JOB_ARGUMENTS_MAX);
+			spec->command = unpack_strings(u, 1, JOB_ARGUMENTS_MAX);
 		else if (tag == TAG_STEPS)
 			spec->steps = decode_steps(u);
 		else if (attribute)
@@ -515,7 +495,7 @@ void job_spec_decode(struct unpack *u, uint32_t field_count, struct job_spec *sp
 	uint32_t on_lost;
 
 	*spec = (struct job_spec){0};
-	spec->command = decode_strings(u, extended ? 0 : 1, JOB_ARGUMENTS_MAX);
+	spec->command = unpack_strings(u, extended ? 0 : 1, JOB_ARGUMENTS_MAX);
 	spec->env = string_array_decode(u, 0);
 	unpack_str(u, spec->name, sizeof(spec->name));
 	unpack_str(u, spec->user, sizeof(spec->user));
@@ -573,7 +553,7 @@ static bool has_long_string(struct bytes strings)
 	if (strings.len <= JOB_TEXT_MAX)
 		return false;
 	unpack_init(&u, strings);
-	return decode_strings(&u, 0, UINT32_MAX).len == 0;
+	return unpack_strings(&u, 0, UINT32_MAX).len == 0;
 }
 
 static const char *check_sizes(const struct job_spec *spec)

@@ -49,16 +49,11 @@ static void encode_result(struct pack *p, const struct step_result *result)
 struct bytes step_results_decode(struct unpack *u)
 {
 	struct bytes start = u->remaining;
-	uint32_t n = unpack_array(u, 0);
+	uint32_t n = unpack_array_in(u, 0, STEPS_MAX);
 
-	if (n > STEPS_MAX)
-		unpack_fail(u, ERR_TOO_BIG);
 	for (uint32_t i = 0; i < n && unpack_err(u) == OK; i++)
 		(void)decode_result(u);
-	if (unpack_err(u) != OK || n == 0)
-		return (struct bytes){0};
-	start.len -= u->remaining.len;
-	return start;
+	return n > 0 ? unpack_since(u, start) : (struct bytes){0};
 }
 
 static uint32_t decode_all(struct bytes encoded, struct step_result out[STEPS_MAX])

@@ -296,10 +296,7 @@ struct bytes secrets_decode(struct unpack *u)
 			if (!strcmp(secrets[k].name, secrets[i].name))
 				unpack_fail(u, ERR_MALFORMED);
 	}
-	if (unpack_err(u) != OK)
-		return (struct bytes){0};
-	packed.len -= u->remaining.len;
-	return packed;
+	return unpack_since(u, packed);
 }
 
 uint32_t secrets_list(struct bytes packed, struct secret out[SECRETS_MAX])

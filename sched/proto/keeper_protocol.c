@@ -6,21 +6,6 @@
 
 enum { FRAME_HEADER_SIZE = 4 };
 
-/* Validate an array of at least `min_count` strings and return it still encoded. */
-static struct bytes decode_string_array(struct unpack *u, uint32_t min_count)
-{
-	const struct bytes start = u->remaining;
-	uint32_t count = unpack_array(u, min_count);
-
-	if (count > JOB_ARGUMENTS_MAX)
-		unpack_fail(u, ERR_TOO_BIG);
-	for (uint32_t i = 0; i < count && unpack_err(u) == OK; i++)
-		(void)unpack_text(u, JOB_TEXT_MAX);
-	if (unpack_err(u) != OK)
-		return (struct bytes){0};
-	return bytes_of(start.data, start.len - u->remaining.len);
-}
-
 /* With options, the command travels among them, and this field is empty. */
 static void pack_argv(struct pack *p, const struct keeper_message *message)
 {
@@ -30,7 +15,7 @@ static void pack_argv(struct pack *p, const struct keeper_message *message)
 
 static void unpack_argv(struct unpack *u, struct keeper_message *out)
 {
-	out->spawn.argv = decode_string_array(u, 0);
+	out->spawn.argv = unpack_strings(u, 0, JOB_ARGUMENTS_MAX);
 	out->spawn.options = (struct exec_options){0}; /* an older agent omits them */
 }
 
@@ -50,14 +35,15 @@ static void unpack_options(struct unpack *u, struct keeper_message *out)
 	unpack_init(&inner, command);
 	if (out->spawn.argv.len != 1)
 		unpack_fail(u, ERR_MALFORMED);
-	out->spawn.argv = decode_string_array(&inner, 1);
+	out->spawn.argv = unpack_strings(&inner, 1, JOB_ARGUMENTS_MAX);
 	if (!unpack_done(&inner))
 		unpack_fail(u, ERR_MALFORMED);
 }
 
 CODEC_TYPE(argv, struct keeper_message, pack_argv, unpack_argv);
 CODEC_TYPE(options, struct keeper_message, pack_options, unpack_options);
-CODEC_ADAPTERS(strings, struct bytes, pack_raw(p, *value), *value = decode_string_array(u, 0));
+CODEC_ADAPTERS(strings, struct bytes, pack_raw(p, *value),
+	       *value = unpack_strings(u, 0, JOB_ARGUMENTS_MAX));
 
 #define FIELD_TYPE FIELD_ENUM(type, UINT8_MAX + 1)
 

@@ -81,11 +81,9 @@ void device_masks_encode(struct pack *p, const struct device_masks *devices)
 struct device_masks device_masks_decode(struct unpack *u)
 {
 	struct device_masks devices = {{0}};
-	const uint32_t count = unpack_array(u, 0);
+	const uint32_t count = unpack_array_in(u, 0, JOB_RESOURCES_MAX);
 
-	if (count > JOB_RESOURCES_MAX)
-		unpack_fail(u, ERR_TOO_BIG);
-	for (uint32_t i = 0; i < count && i < JOB_RESOURCES_MAX; i++)
+	for (uint32_t i = 0; i < count; i++)
 		devices.masks[i] = unpack_u64(u);
 	return devices;
 }

@@ -28,14 +28,8 @@ static enum err check_open_request(const struct session_open_request *request)
 	if (request->spec.kind == SESSION_FORWARD)
 		return request->spec.port != 0 && request->command.len == 0 ? OK : ERR_MALFORMED;
 	unpack_init(&u, request->command);
-	const uint32_t count = unpack_array(&u, 1);
-
-	for (uint32_t i = 0; i < count && i < JOB_ARGUMENTS_MAX; i++)
-		(void)unpack_text(&u, JOB_TEXT_MAX);
-	return session_joins_attempt(&request->spec) && count <= JOB_ARGUMENTS_MAX &&
-			       unpack_done(&u)
-		       ? OK
-		       : ERR_MALFORMED;
+	(void)unpack_strings(&u, 1, JOB_ARGUMENTS_MAX);
+	return session_joins_attempt(&request->spec) && unpack_done(&u) ? OK : ERR_MALFORMED;
 }
 
 CODEC_CHECKED(session_open_request, check_open_request,

@@ -71,11 +71,8 @@ static bool is_string_array(struct bytes packed, uint32_t min_count, uint32_t ma
 	struct unpack u;
 
 	unpack_init(&u, packed);
-	const uint32_t count = unpack_array(&u, min_count);
-
-	for (uint32_t i = 0; i < count && i < max_count; i++)
-		(void)unpack_text(&u, JOB_TEXT_MAX);
-	return count <= max_count && unpack_done(&u);
+	(void)unpack_strings(&u, min_count, max_count);
+	return unpack_done(&u);
 }
 
 /* The worker builds argv and the environment without checking them again. */
