@@ -40,6 +40,8 @@ bool unpack_done(const struct unpack *u); /* all input was consumed without erro
 uint32_t unpack_array(struct unpack *u, uint32_t min_count);
 /* The same, and a count above `max_count` is ERR_TOO_BIG. */
 uint32_t unpack_array_in(struct unpack *u, uint32_t min_count, uint32_t max_count);
+/* Start reading `array`, and return its element count. No bytes count as an empty array. */
+uint32_t unpack_init_array(struct unpack *u, struct bytes array);
 uint64_t unpack_u64(struct unpack *u);
 uint32_t unpack_u32(struct unpack *u);
 uint16_t unpack_u16(struct unpack *u);

@@ -153,6 +153,12 @@ uint32_t unpack_array_in(struct unpack *u, uint32_t min_count, uint32_t max_coun
 	return 0;
 }
 
+uint32_t unpack_init_array(struct unpack *u, struct bytes array)
+{
+	unpack_init(u, array);
+	return array.len > 0 ? unpack_array(u, 0) : 0;
+}
+
 /* Read an integer of any width. If `negative` is set, the result is in two's complement. */
 static inline uint64_t read_integer(struct unpack *u, bool *negative)
 {

@@ -112,8 +112,7 @@ struct listing_cell cell_append_strings(struct buffer *scratch, const char *sepa
 {
 	struct unpack u;
 
-	unpack_init(&u, strings);
-	for (uint32_t count = strings.len ? unpack_array(&u, 0) : 0; count > 0; count--)
+	for (uint32_t count = unpack_init_array(&u, strings); count > 0; count--)
 		cell_append(scratch, separator, unpack_text(&u, FRAME_MAX));
 	return cell_bytes(scratch, BYTES(""));
 }
@@ -194,8 +193,7 @@ struct listing_cell cell_strings(struct buffer *scratch, struct bytes strings)
 	struct listing_cell list = cell_list();
 	struct unpack u;
 
-	unpack_init(&u, strings);
-	for (uint32_t count = strings.len ? unpack_array(&u, 0) : 0; count > 0; count--)
+	for (uint32_t count = unpack_init_array(&u, strings); count > 0; count--)
 		cell_list_add_text(scratch, &list, unpack_text(&u, FRAME_MAX));
 	return list;
 }

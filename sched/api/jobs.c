@@ -134,8 +134,7 @@ const char *job_status_step_name(const struct job_status *status, uint32_t step,
 	struct unpack u;
 
 	out[0] = '\0';
-	unpack_init(&u, status->step_names);
-	if (status->step_names.len && step < unpack_array(&u, 0)) {
+	if (step < unpack_init_array(&u, status->step_names)) {
 		unpack_skip(&u, step);
 		unpack_str(&u, out, NAME_MAX_LEN + 1);
 	}

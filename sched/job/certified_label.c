@@ -102,8 +102,7 @@ static struct cursor cursor_of(struct bytes constraints)
 {
 	struct cursor c = {0};
 
-	unpack_init(&c.u, constraints);
-	c.remaining = constraints.len ? unpack_array(&c.u, 0) : 0;
+	c.remaining = unpack_init_array(&c.u, constraints);
 	return c;
 }
 

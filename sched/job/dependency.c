@@ -13,12 +13,7 @@ static const char SUCCESS_PREFIX[] = "ok:";
 
 uint32_t dependencies_count(struct bytes encoded)
 {
-	struct unpack u;
-
-	if (encoded.len == 0)
-		return 0;
-	unpack_init(&u, encoded);
-	return unpack_array(&u, 0);
+	return dependencies_read(encoded).left;
 }
 
 /* Returns false if the id is empty or too long. */
@@ -57,8 +52,7 @@ struct dependency_reader dependencies_read(struct bytes encoded)
 {
 	struct dependency_reader reader;
 
-	unpack_init(&reader.u, encoded);
-	reader.left = encoded.len > 0 ? unpack_array(&reader.u, 0) : 0;
+	reader.left = unpack_init_array(&reader.u, encoded);
 	return reader;
 }
 
@@ -75,10 +69,9 @@ struct job_dependency dependencies_at(struct bytes encoded, uint32_t i)
 {
 	struct job_dependency dependency;
 	struct unpack u;
+	const uint32_t count = unpack_init_array(&u, encoded);
 
-	must(i < dependencies_count(encoded));
-	unpack_init(&u, encoded);
-	(void)unpack_array(&u, 0);
+	must(i < count);
 	unpack_skip(&u, i);
 	must(decode_dependency(&u, &dependency)); /* validated by dependencies_decode */
 	return dependency;

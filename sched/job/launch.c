@@ -40,8 +40,7 @@ static uint32_t encode_other_variables(struct pack *p, struct bytes env,
 	uint32_t kept = 0;
 	struct unpack u;
 
-	unpack_init(&u, env);
-	for (uint32_t left = env.len > 0 ? unpack_array(&u, 0) : 0; left > 0; left--) {
+	for (uint32_t left = unpack_init_array(&u, env); left > 0; left--) {
 		const struct bytes entry = unpack_text(&u, JOB_TEXT_MAX);
 
 		if (is_replaced(entry, added))

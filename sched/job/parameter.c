@@ -202,15 +202,11 @@ enum err parameters_bind(struct parameters *params, struct bytes settings, bool 
 			 char error[PARAMETER_ERROR_MAX])
 {
 	struct unpack u;
-	uint32_t count = 0;
+	const uint32_t count = unpack_init_array(&u, settings);
 	enum err err = OK;
 
 	for (uint32_t i = 0; i < params->count; i++)
 		params->items[i].is_set = false;
-	if (settings.len) {
-		unpack_init(&u, settings);
-		count = unpack_array(&u, 0);
-	}
 	for (uint32_t i = 0; i < count && err == OK; i++)
 		err = bind_setting(params, unpack_text(&u, JOB_TEXT_MAX), error);
 	for (uint32_t i = 0; i < params->count && err == OK; i++) {

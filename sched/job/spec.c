@@ -65,8 +65,7 @@ static uint32_t count_strings(struct bytes strings)
 {
 	struct unpack u;
 
-	unpack_init(&u, strings);
-	return strings.len > 0 ? unpack_array(&u, 0) : 0;
+	return unpack_init_array(&u, strings);
 }
 
 /* --- steps --- */
@@ -392,8 +391,7 @@ static bool is_large(const struct job_spec *spec)
 		return true;
 	if (spec->steps.len <= ARGV_MAX) /* an argument takes at least one byte */
 		return count_strings(spec->command) > ARGV_MAX;
-	unpack_init(&u, spec->steps);
-	for (uint32_t left = unpack_array(&u, 1); left > 0; left--)
+	for (uint32_t left = unpack_init_array(&u, spec->steps); left > 0; left--)
 		if (count_strings(decode_step(&u).command) > ARGV_MAX)
 			return true;
 	return false;
@@ -405,8 +403,7 @@ bool job_spec_has_certified_constraint(const struct job_spec *spec)
 
 	if (certified_constraints_exist(spec->constraints))
 		return true;
-	unpack_init(&u, spec->steps);
-	for (uint32_t left = spec->steps.len ? unpack_array(&u, 1) : 0; left > 0; left--)
+	for (uint32_t left = unpack_init_array(&u, spec->steps); left > 0; left--)
 		if (certified_constraints_exist(decode_step(&u).constraints))
 			return true;
 	return false;
@@ -529,12 +526,8 @@ void job_spec_decode(struct unpack *u, uint32_t field_count, struct job_spec *sp
 static bool all_name_value_pairs(struct bytes strings, bool allow_certified)
 {
 	struct unpack u;
-	uint32_t n;
+	const uint32_t n = unpack_init_array(&u, strings);
 
-	if (strings.len == 0)
-		return true;
-	unpack_init(&u, strings);
-	n = unpack_array(&u, 0);
 	for (uint32_t i = 0; i < n; i++) {
 		struct bytes text = unpack_text(&u, JOB_TEXT_MAX);
 		const uint8_t *equals = text.len ? memchr(text.data, '=', text.len) : NULL;

@@ -59,12 +59,8 @@ struct bytes step_results_decode(struct unpack *u)
 static uint32_t decode_all(struct bytes encoded, struct step_result out[STEPS_MAX])
 {
 	struct unpack u;
-	uint32_t n;
+	const uint32_t n = unpack_init_array(&u, encoded);
 
-	if (encoded.len == 0)
-		return 0;
-	unpack_init(&u, encoded);
-	n = unpack_array(&u, 1);
 	must(n <= STEPS_MAX);
 	for (uint32_t i = 0; i < n; i++)
 		out[i] = decode_result(&u);
@@ -75,13 +71,8 @@ static uint32_t decode_all(struct bytes encoded, struct step_result out[STEPS_MA
 struct step_result step_results_at(struct bytes encoded, uint32_t step)
 {
 	struct unpack u;
-	uint32_t n;
 
-	if (encoded.len == 0)
-		return (struct step_result){0};
-	unpack_init(&u, encoded);
-	n = unpack_array(&u, 1);
-	if (step >= n)
+	if (step >= unpack_init_array(&u, encoded))
 		return (struct step_result){0};
 	unpack_skip(&u, step);
 	return decode_result(&u);

@@ -74,8 +74,7 @@ static bool describe(const struct job_spec *spec, enum fate fate, const char *re
 	uint32_t count = 0;
 	struct unpack u;
 
-	unpack_init(&u, spec->env);
-	for (uint32_t left = unpack_array(&u, 0); left > 0; left--) {
+	for (uint32_t left = unpack_init_array(&u, spec->env); left > 0; left--) {
 		const struct bytes entry = unpack_text(&u, JOB_TEXT_MAX), name = name_of(entry);
 
 		if (fate_of(spec, entry) != fate)
@@ -100,8 +99,7 @@ static bool is_copied_environment(struct bytes env)
 {
 	struct unpack u;
 
-	unpack_init(&u, env);
-	for (uint32_t left = unpack_array(&u, 0); left > 0; left--)
+	for (uint32_t left = unpack_init_array(&u, env); left > 0; left--)
 		if (is_listed(name_of(unpack_text(&u, JOB_TEXT_MAX)), "PATH WITAN_JOB"))
 			return true;
 	return false;

@@ -302,12 +302,8 @@ struct bytes secrets_decode(struct unpack *u)
 uint32_t secrets_list(struct bytes packed, struct secret out[SECRETS_MAX])
 {
 	struct unpack u;
-	uint32_t count;
+	const uint32_t count = unpack_init_array(&u, packed) / 2;
 
-	if (packed.len == 0)
-		return 0;
-	unpack_init(&u, packed);
-	count = unpack_array(&u, 2) / 2;
 	must(count <= SECRETS_MAX);
 	for (uint32_t i = 0; i < count; i++)
 		decode_secret(&u, &out[i]);

@@ -84,10 +84,7 @@ static void add_image(struct words *words, const struct job_image *image)
 	add_option(words, "--owner", bytes_str(image->owner));
 	if (image->uses_job_directory)
 		add_word(words, BYTES("--job-directory"));
-	if (image->mounts.len == 0)
-		return;
-	unpack_init(&mounts, image->mounts);
-	for (uint32_t left = unpack_array(&mounts, 0); left > 0; left--)
+	for (uint32_t left = unpack_init_array(&mounts, image->mounts); left > 0; left--)
 		add_option(words, "--mount", unpack_text(&mounts, IMAGE_MOUNTS_SIZE));
 }
 

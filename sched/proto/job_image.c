@@ -109,8 +109,7 @@ static const char *validate_mounts(struct bytes mounts)
 	struct image_mount mount;
 	struct unpack u;
 
-	unpack_init(&u, mounts);
-	const uint32_t count = mounts.len > 0 ? unpack_array(&u, 0) : 0;
+	const uint32_t count = unpack_init_array(&u, mounts);
 
 	if (count > IMAGE_MOUNTS_MAX || mounts.len > IMAGE_MOUNTS_SIZE)
 		return "a job can have at most 64 mounts, of 32 KiB together";
