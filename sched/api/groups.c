@@ -8,8 +8,8 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/config/config.h"
-#include "sched/api/field_types.h"
 #include "sched/job/certified_label.h"
+#include "sched/proto/protocol_fields.h"
 
 static const char *const policy_names[POLICY_COUNT] = {
 	[POLICY_ROUND_ROBIN] = "round-robin",   [POLICY_FIXED_PRIORITY] = "fixed-priority",

@@ -13,7 +13,6 @@ static enum err check_page(const struct input_page *page)
 	return err;
 }
 
-/* clang-format off */
 CODEC(input_request,
       FIELD_ID(job),
       FIELD_U32(cursor.input),
@@ -26,4 +25,3 @@ CODEC_CHECKED(input_page, check_page,
 	      FIELD_BIN(entries, (INPUT_PAGE_ENTRIES + STEPS_MAX) * (size_t)INPUT_ENTRY_SIZE),
 	      FIELD_U32(next.input),
 	      FIELD_U32(next.index));
-/* clang-format on */

@@ -5,8 +5,8 @@
 
 #include "core/base/codec.h"
 #include "core/base/must.h"
-#include "sched/api/field_types.h"
 #include "sched/job/parallel_steps.h"
+#include "sched/proto/protocol_fields.h"
 
 CODEC(submit_response,
       FIELD_ID(job),

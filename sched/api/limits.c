@@ -8,8 +8,6 @@ const struct column_view quota_view = {VIEW_OF(quota_columns)};
 
 CODEC_TYPE(limits, struct owner_limits, owner_limits_pack, owner_limits_unpack);
 
-/* clang-format off */
-
 CODEC(limits_request,
       FIELD_STR(owner),
       FIELD_BOOL(for_caller));
@@ -22,5 +20,3 @@ CODEC(limit_set_request,
 CODEC(share_record,
       FIELD_U64(use_us),
       FIELD_U64(saved_us));
-
-/* clang-format on */

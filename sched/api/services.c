@@ -2,7 +2,7 @@
 #include "sched/api/services.h"
 
 #include "core/base/codec.h"
-#include "sched/api/field_types.h"
+#include "sched/proto/protocol_fields.h"
 
 static enum err check_request(const struct service_request *request)
 {

@@ -6,7 +6,6 @@
 
 #include "core/base/must.h"
 #include "sched/job/attempt_history.h"
-#include "sched/job/fields.h"
 #include "sched/job/parallel_steps.h"
 #include "sched/proto/protocol_fields.h"
 

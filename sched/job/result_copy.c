@@ -12,7 +12,6 @@ static enum err check_copy(const struct result_copy *copy)
 	return was_read && copy->blob.size <= RESULTS_HEADER_SIZE ? ERR_MALFORMED : OK;
 }
 
-/* clang-format off */
 CODEC_CHECKED(result_copy, check_copy,
 	      FIELD_ID(attempt.job),
 	      FIELD_U32(attempt.step),
@@ -21,7 +20,6 @@ CODEC_CHECKED(result_copy, check_copy,
 	      FIELD_CUSTOM(blob, blob_id),
 	      FIELD_ENUM(state, COPY_STATE_COUNT),
 	      FIELD_BOOL(needed));
-/* clang-format on */
 
 struct state_key result_copy_key(struct attempt attempt)
 {

@@ -7,9 +7,9 @@
 #include "sched/job/attribute.h"
 #include "sched/job/certified_label.h"
 #include "sched/job/dependency.h"
-#include "sched/job/fields.h"
 #include "sched/job/service.h"
 #include "sched/proto/job_inputs.h"
+#include "sched/proto/protocol_fields.h"
 #include "sched/state/schema_version.h"
 
 _Static_assert(JOB_SIZE_MAX == 768 << 10 && JOB_TEXT_MAX == 64 << 10 &&

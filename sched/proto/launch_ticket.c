@@ -9,7 +9,6 @@
 #define CONTEXT     "witan-launch-ticket-1"
 #define CONTEXT_LEN (sizeof(CONTEXT) - 1)
 
-/* clang-format off */
 CODEC_TABLE(launch_ticket, launch_ticket,
 	    FIELD_ID(node),
 	    FIELD_FIXED(machine_boot),
@@ -18,7 +17,6 @@ CODEC_TABLE(launch_ticket, launch_ticket,
 	    FIELD_STR(account),
 	    FIELD_BOOL(admin),
 	    FIELD_FIXED(digest));
-/* clang-format on */
 
 struct signed_text {
 	uint8_t data[CONTEXT_LEN + LAUNCH_TICKET_MAX];

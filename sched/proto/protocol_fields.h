@@ -3,6 +3,7 @@
 #define SCHED_PROTO_PROTOCOL_FIELDS_H
 
 #include "core/base/codec.h"
+#include "core/base/limits.h"
 #include "sched/proto/resources.h"
 #include "sched/proto/self_test.h"
 
@@ -12,6 +13,18 @@
 #define FIELDS_FENCE(member)                                                                       \
 	FIELD_ID(member.store), FIELD_U64(member.epoch.generation), FIELD_U64(member.epoch.term)
 
+/* Append an already encoded array, or an empty array if there are no bytes. */
+static inline void field_encode_array(struct pack *p, struct bytes packed)
+{
+	if (packed.len)
+		pack_raw(p, packed);
+	else
+		pack_array(p, 0);
+}
+
+/* An array of strings that stays encoded. */
+CODEC_ADAPTERS(string_array, struct bytes, field_encode_array(p, *value),
+	       *value = unpack_strings(u, 0, ARGV_MAX));
 CODEC_TYPE(resources, struct resources, resources_encode, resources_decode);
 CODEC_TYPE(self_test, struct self_test, self_test_encode, self_test_decode);
 CODEC_ADAPTERS(device_masks, struct device_masks, device_masks_encode(p, value),
