@@ -12,16 +12,22 @@
 
 #define INTERFACE_LEN_MAX 15u /* IFNAMSIZ - 1 */
 
-/* Write a message to `error`, prefixed with the file line, flag or variable that set `id`. A
- * default has no prefix. Always returns ERR_USAGE. */
-__attribute__((format(printf, 4, 5))) static enum err refuse(const struct config *c,
-							     enum setting_id id,
-							     char error[CONFIG_ERROR_MAX],
-							     const char *format, ...)
+/* All checks run, and the first refusal is the one that is reported. */
+struct verdict {
+	enum err err;
+	char *error; /* CONFIG_ERROR_MAX bytes */
+};
+
+/* The message is prefixed with the file line, flag or variable that set `id`. A default has no
+ * prefix. */
+__attribute__((format(printf, 4, 5))) static void refuse(const struct config *c, enum setting_id id,
+							 struct verdict *v, const char *format, ...)
 {
 	char location[CONFIG_LOCATION_MAX] = "", text[CONFIG_ERROR_MAX];
 	va_list args;
 
+	if (v->err != OK)
+		return;
 	if (c->origin[id] == ORIGIN_FILE)
 		config_origin_text(c, id, location);
 	if (c->origin[id] == ORIGIN_FLAG)
@@ -35,7 +41,7 @@ __attribute__((format(printf, 4, 5))) static enum err refuse(const struct config
 	va_start(args, format);
 	(void)vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
-	return config_error(error, location, "%s", text);
+	v->err = config_error(v->error, location, "%s", text);
 }
 
 /* The value of a text or list setting. */
@@ -45,18 +51,16 @@ static const char *text_of(const struct config *c, enum setting_id id)
 }
 
 /* An empty value passes. */
-static enum err check_absolute(const struct config *c, enum setting_id id,
-			       char error[CONFIG_ERROR_MAX])
+static void check_absolute(const struct config *c, enum setting_id id, struct verdict *v)
 {
 	const char *path = text_of(c, id);
 
 	if (!path[0] || path[0] == '/')
-		return OK;
-	return refuse(c, id, error, "%s: \"%.128s\" is not an absolute path",
-		      config_setting(id)->name, path);
+		return;
+	refuse(c, id, v, "%s: \"%.128s\" is not an absolute path", config_setting(id)->name, path);
 }
 
-static enum err check_ports(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_ports(const struct config *c, struct verdict *v)
 {
 	static const char *const names[] = {"private_port", "private_port + 1000",
 					    "private_port + 2000"};
@@ -65,36 +69,32 @@ static enum err check_ports(const struct config *c, char error[CONFIG_ERROR_MAX]
 		uint32_t port = c->private_port + i * VIEW_PORT_STEP;
 
 		if (port > 65535)
-			return refuse(c, SETTING_private_port, error,
-				      "private_port = %u puts %s at %u, above 65535",
-				      c->private_port, names[i], port);
+			refuse(c, SETTING_private_port, v,
+			       "private_port = %u puts %s at %u, above 65535", c->private_port,
+			       names[i], port);
 		if ((config_discovery(c) & DISCOVER_MULTICAST) && port == c->multicast_port)
-			return refuse(c, SETTING_multicast_port, error,
-				      "%s and multicast_port are both %u", names[i], port);
+			refuse(c, SETTING_multicast_port, v, "%s and multicast_port are both %u",
+			       names[i], port);
 	}
-	return OK;
 }
 
 /* An enabled mechanism needs its `required` setting, and `discovery = none` forbids it. */
-static enum err check_mechanism(const struct config *c, uint32_t mechanism, const char *name,
-				enum setting_id required, const char *value, const char *syntax,
-				char error[CONFIG_ERROR_MAX])
+static void check_mechanism(const struct config *c, uint32_t mechanism, const char *name,
+			    enum setting_id required, const char *syntax, struct verdict *v)
 {
+	const char *value = text_of(c, required);
 	char source[CONFIG_LOCATION_MAX];
 
 	if ((c->discovery & mechanism) && !value[0])
-		return refuse(c, SETTING_discovery, error, "discovery = %s needs %s: --%s=%s", name,
-			      config_setting(required)->name, config_setting(required)->name,
-			      syntax);
+		refuse(c, SETTING_discovery, v, "discovery = %s needs %s: --%s=%s", name,
+		       config_setting(required)->name, config_setting(required)->name, syntax);
 	if ((c->discovery & DISCOVER_NONE) && value[0])
-		return refuse(c, SETTING_discovery, error,
-			      "discovery = none conflicts with %s (%s); remove one of them",
-			      config_setting(required)->name,
-			      config_origin_text(c, required, source));
-	return OK;
+		refuse(c, SETTING_discovery, v,
+		       "discovery = none conflicts with %s (%s); remove one of them",
+		       config_setting(required)->name, config_origin_text(c, required, source));
 }
 
-static enum err check_multicast(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_multicast(const struct config *c, struct verdict *v)
 {
 	const char *cursor = c->multicast_group;
 	uint32_t groups = 0, interfaces = 0;
@@ -103,44 +103,34 @@ static enum err check_multicast(const struct config *c, char error[CONFIG_ERROR_
 
 	while (config_next_item(&cursor, &item)) {
 		if (config_parse_group(item, 0, &group) != OK)
-			return refuse(c, SETTING_multicast_group, error,
-				      "multicast_group: \"%.*s\" is not a multicast address "
-				      "(224.0.0.0/4, ff00::/8)",
-				      (int)item.len, (const char *)item.data);
+			refuse(c, SETTING_multicast_group, v,
+			       "multicast_group: \"%.*s\" is not a multicast address "
+			       "(224.0.0.0/4, ff00::/8)",
+			       (int)item.len, (const char *)item.data);
 		groups++;
 	}
 	for (cursor = c->multicast_interfaces; config_next_item(&cursor, &item); interfaces++)
 		if (item.len > INTERFACE_LEN_MAX)
-			return refuse(
-				c, SETTING_multicast_interfaces, error,
-				"multicast_interfaces: \"%.*s\" is too long for an interface name",
-				(int)item.len, (const char *)item.data);
+			refuse(c, SETTING_multicast_interfaces, v,
+			       "multicast_interfaces: \"%.*s\" is too long for an interface name",
+			       (int)item.len, (const char *)item.data);
 	if (groups > MULTICAST_GROUPS_MAX ||
 	    (groups ? groups : 1) * interfaces > MULTICAST_SOCKETS_MAX)
-		return refuse(c, SETTING_multicast_group, error,
-			      "multicast: %u groups on %u interfaces: the limits are %u "
-			      "groups and %u group-interface pairs",
-			      groups, interfaces, MULTICAST_GROUPS_MAX, MULTICAST_SOCKETS_MAX);
-	return OK;
+		refuse(c, SETTING_multicast_group, v,
+		       "multicast: %u groups on %u interfaces: the limits are %u "
+		       "groups and %u group-interface pairs",
+		       groups, interfaces, MULTICAST_GROUPS_MAX, MULTICAST_SOCKETS_MAX);
 }
 
-static enum err check_discovery(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_discovery(const struct config *c, struct verdict *v)
 {
-	enum err err = check_mechanism(c, DISCOVER_STATIC, "static", SETTING_seeds, c->seeds,
-				       "host[:port],...", error);
-
-	if (err == OK)
-		err = check_mechanism(c, DISCOVER_DNS, "dns", SETTING_dns_names, c->dns_names,
-				      "name[:port],...", error);
-	if (err == OK)
-		err = check_mechanism(c, DISCOVER_FILE, "file", SETTING_discovery_file,
-				      c->discovery_file, "/PATH", error);
-	if (err != OK)
-		return err;
+	check_mechanism(c, DISCOVER_STATIC, "static", SETTING_seeds, "host[:port],...", v);
+	check_mechanism(c, DISCOVER_DNS, "dns", SETTING_dns_names, "name[:port],...", v);
+	check_mechanism(c, DISCOVER_FILE, "file", SETTING_discovery_file, "/PATH", v);
 	if ((c->discovery & DISCOVER_NONE) && c->discovery != DISCOVER_NONE)
-		return refuse(c, SETTING_discovery, error,
-			      "discovery: none cannot be combined with other mechanisms");
-	return check_multicast(c, error);
+		refuse(c, SETTING_discovery, v,
+		       "discovery: none cannot be combined with other mechanisms");
+	check_multicast(c, v);
 }
 
 /* An error about two settings points at the one whose source has higher precedence. */
@@ -149,49 +139,46 @@ static enum setting_id overriding(const struct config *c, enum setting_id a, enu
 	return c->origin[a] >= c->origin[b] ? a : b;
 }
 
-static enum err check_timeouts(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_timeouts(const struct config *c, struct verdict *v)
 {
 	if (c->probe_timeout_ms >= c->probe_every_ms)
-		return refuse(c, overriding(c, SETTING_probe_timeout_ms, SETTING_probe_every_ms),
-			      error, "probe_timeout_ms = %u is not below probe_every_ms = %u",
-			      c->probe_timeout_ms, c->probe_every_ms);
+		refuse(c, overriding(c, SETTING_probe_timeout_ms, SETTING_probe_every_ms), v,
+		       "probe_timeout_ms = %u is not below probe_every_ms = %u",
+		       c->probe_timeout_ms, c->probe_every_ms);
 	if (c->heartbeat_ms * 3ull > c->election_ms)
-		return refuse(c, overriding(c, SETTING_heartbeat_ms, SETTING_election_ms), error,
-			      "election_ms = %u is less than three times heartbeat_ms = %u",
-			      c->election_ms, c->heartbeat_ms);
+		refuse(c, overriding(c, SETTING_heartbeat_ms, SETTING_election_ms), v,
+		       "election_ms = %u is less than three times heartbeat_ms = %u",
+		       c->election_ms, c->heartbeat_ms);
 	if (c->kill_after_s * 2ull > c->lease_s)
-		return refuse(c, overriding(c, SETTING_kill_after_s, SETTING_lease_s), error,
-			      "kill_after_s = %u is more than half of lease_s = %u",
-			      c->kill_after_s, c->lease_s);
-	return OK;
+		refuse(c, overriding(c, SETTING_kill_after_s, SETTING_lease_s), v,
+		       "kill_after_s = %u is more than half of lease_s = %u", c->kill_after_s,
+		       c->lease_s);
 }
 
-static enum err check_log(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_log(const struct config *c, struct verdict *v)
 {
 	static const char *const choices[] = {"auto", "journal", "stderr", "file:PATH", NULL};
 	const char *suggestion = suggest_closest(c->log, choices);
 
 	for (size_t i = 0; i < 3; i++)
 		if (strcmp(choices[i], c->log) == 0)
-			return OK;
+			return;
 	if (strncmp(c->log, "file:/", 6) == 0)
-		return OK;
+		return;
 	if (strncmp(c->log, "file:", 5) == 0)
-		return refuse(c, SETTING_log, error, "log: \"%s\" is not an absolute path",
-			      c->log + 5);
-	if (suggestion)
-		return refuse(c, SETTING_log, error,
-			      "log: unknown value \"%.64s\": did you mean \"%s\"?", c->log,
-			      suggestion);
-	return refuse(
-		c, SETTING_log, error,
-		"log: unknown value \"%.64s\": expected one of auto, journal, stderr, file:PATH",
-		c->log);
+		refuse(c, SETTING_log, v, "log: \"%s\" is not an absolute path", c->log + 5);
+	else if (suggestion)
+		refuse(c, SETTING_log, v, "log: unknown value \"%.64s\": did you mean \"%s\"?",
+		       c->log, suggestion);
+	else
+		refuse(c, SETTING_log, v,
+		       "log: unknown value \"%.64s\": expected one of auto, journal, stderr, "
+		       "file:PATH",
+		       c->log);
 }
 
 /* Every item of the list must have the form name=value. */
-static enum err check_pairs(const struct config *c, enum setting_id id,
-			    char error[CONFIG_ERROR_MAX])
+static void check_pairs(const struct config *c, enum setting_id id, struct verdict *v)
 {
 	const char *list = text_of(c, id);
 	struct bytes item;
@@ -199,281 +186,252 @@ static enum err check_pairs(const struct config *c, enum setting_id id,
 	while (config_next_item(&list, &item)) {
 		const uint8_t *equals = memchr(item.data, '=', item.len);
 
-		if (!equals || equals == item.data)
-			return refuse(c, id, error, "%s: \"%.*s\" is not of the form name=value",
-				      config_setting(id)->name, (int)item.len,
-				      (const char *)item.data);
+		if (!equals || equals == item.data) {
+			refuse(c, id, v, "%s: \"%.*s\" is not of the form name=value",
+			       config_setting(id)->name, (int)item.len, (const char *)item.data);
+			return;
+		}
 		const size_t value_len = item.len - (size_t)(equals + 1 - item.data);
 		if (memchr(equals + 1, '=', value_len) && memchr(equals + 1, ' ', value_len))
-			return refuse(c, id, error, "%s: a comma is missing in \"%.*s\"",
-				      config_setting(id)->name, (int)item.len,
-				      (const char *)item.data);
+			refuse(c, id, v, "%s: a comma is missing in \"%.*s\"",
+			       config_setting(id)->name, (int)item.len, (const char *)item.data);
 	}
-	return OK;
 }
 
-static enum err check_resources(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_resources(const struct config *c, struct verdict *v)
 {
 	struct resource_set set;
 	const char *problem = resource_set_parse_offer(c->resources, &set);
 
 	if (problem)
-		return refuse(c, SETTING_resources, error, "resources: %s", problem);
+		refuse(c, SETTING_resources, v, "resources: %s", problem);
 	if (c->memory != 0 && c->memory < JOB_MEMORY_MIN)
-		return refuse(c, SETTING_memory, error,
-			      "memory: expected at least 1MiB; give a unit, like 64G");
-	return OK;
+		refuse(c, SETTING_memory, v,
+		       "memory: expected at least 1MiB; give a unit, like 64G");
 }
 
-static enum err check_endpoint(const struct config *c, enum setting_id id,
-			       char error[CONFIG_ERROR_MAX])
+static void check_endpoint(const struct config *c, enum setting_id id, struct verdict *v)
 {
 	const char *url = text_of(c, id);
 	size_t len = strlen(url);
 
 	if ((strncmp(url, "https://", 8) == 0 || strncmp(url, "http://", 7) == 0) &&
 	    url[len - 1] != '/' && strcspn(url, " \n\r\t?#") == len)
-		return OK;
-	return refuse(c, id, error, "%s: \"%.128s\" is not of the form https://host[:port]",
-		      config_setting(id)->name, url);
+		return;
+	refuse(c, id, v, "%s: \"%.128s\" is not of the form https://host[:port]",
+	       config_setting(id)->name, url);
 }
 
 /* ECS names and ARNs go into API requests unescaped, so restrict their characters. */
-static enum err check_ecs_name(const struct config *c, enum setting_id id,
-			       char error[CONFIG_ERROR_MAX])
+static void check_ecs_name(const struct config *c, enum setting_id id, struct verdict *v)
 {
 	static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 				      "0123456789-_:/";
 	const char *name = text_of(c, id);
 
 	if (name[strspn(name, allowed)] == '\0')
-		return OK;
-	return refuse(c, id, error, "%s: \"%.128s\" is not a valid ECS name",
-		      config_setting(id)->name, name);
+		return;
+	refuse(c, id, v, "%s: \"%.128s\" is not a valid ECS name", config_setting(id)->name, name);
 }
 
-static enum err check_aws(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_aws(const struct config *c, struct verdict *v)
 {
 	bool in_ecs = c->aws_service[0] || c->aws_scheduler_service[0];
-	enum err err;
 
 	if (!(c->discovery & DISCOVER_AWS))
-		return OK;
+		return;
 	if (!in_ecs && !c->aws_tags[0])
-		return refuse(
-			c, SETTING_discovery, error,
-			"discovery = aws needs a tag that identifies the cluster's instances: "
-			"--aws_tags=name=value, or in ECS --aws_service=NAME");
+		refuse(c, SETTING_discovery, v,
+		       "discovery = aws needs a tag that identifies the cluster's instances: "
+		       "--aws_tags=name=value, or in ECS --aws_service=NAME");
 	if (in_ecs && (c->aws_tags[0] || c->aws_scheduler_tag[0]))
-		return refuse(c, SETTING_discovery, error,
-			      "discovery = aws cannot use both EC2 tags and an ECS service; "
-			      "remove one of them");
-	err = check_pairs(c, SETTING_aws_tags, error);
-	if (err == OK)
-		err = check_pairs(c, SETTING_aws_scheduler_tag, error);
-	if (err == OK)
-		err = check_ecs_name(c, SETTING_aws_service, error);
-	if (err == OK)
-		err = check_ecs_name(c, SETTING_aws_scheduler_service, error);
-	if (err == OK)
-		err = check_ecs_name(c, SETTING_aws_cluster, error);
-	if (err == OK && c->aws_endpoint[0])
-		err = check_endpoint(c, SETTING_aws_endpoint, error);
-	if (err == OK)
-		err = check_endpoint(c, SETTING_aws_metadata, error);
-	return err;
+		refuse(c, SETTING_discovery, v,
+		       "discovery = aws cannot use both EC2 tags and an ECS service; "
+		       "remove one of them");
+	check_pairs(c, SETTING_aws_tags, v);
+	check_pairs(c, SETTING_aws_scheduler_tag, v);
+	check_ecs_name(c, SETTING_aws_service, v);
+	check_ecs_name(c, SETTING_aws_scheduler_service, v);
+	check_ecs_name(c, SETTING_aws_cluster, v);
+	if (c->aws_endpoint[0])
+		check_endpoint(c, SETTING_aws_endpoint, v);
+	check_endpoint(c, SETTING_aws_metadata, v);
 }
 
-static enum err check_gcp(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_gcp(const struct config *c, struct verdict *v)
 {
 	const char *zones = c->gcp_zones;
 	struct bytes zone;
-	enum err err;
 
 	if (!(c->discovery & DISCOVER_GCP))
-		return OK;
+		return;
 	if (!c->gcp_labels[0])
-		return refuse(c, SETTING_discovery, error,
-			      "discovery = gcp needs a label that identifies the cluster's "
-			      "machines: --gcp_labels=name=value");
+		refuse(c, SETTING_discovery, v,
+		       "discovery = gcp needs a label that identifies the cluster's "
+		       "machines: --gcp_labels=name=value");
 	while (strchr(c->gcp_zones, ',') && config_next_item(&zones, &zone))
 		if (bytes_equal(zone, BYTES("all")) || bytes_equal(zone, BYTES("own")))
-			return refuse(c, SETTING_gcp_zones, error,
-				      "gcp_zones: %.3s cannot be combined with other zones",
-				      (const char *)zone.data);
-	err = check_pairs(c, SETTING_gcp_labels, error);
-	if (err == OK)
-		err = check_pairs(c, SETTING_gcp_scheduler_label, error);
-	if (err == OK)
-		err = check_endpoint(c, SETTING_gcp_endpoint, error);
-	if (err == OK)
-		err = check_endpoint(c, SETTING_gcp_metadata, error);
-	return err;
+			refuse(c, SETTING_gcp_zones, v,
+			       "gcp_zones: %.3s cannot be combined with other zones",
+			       (const char *)zone.data);
+	check_pairs(c, SETTING_gcp_labels, v);
+	check_pairs(c, SETTING_gcp_scheduler_label, v);
+	check_endpoint(c, SETTING_gcp_endpoint, v);
+	check_endpoint(c, SETTING_gcp_metadata, v);
 }
 
-static enum err check_azure(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_azure(const struct config *c, struct verdict *v)
 {
 	const char *tags = c->azure_tags;
 	struct bytes tag;
 	uint32_t count = 0;
-	enum err err;
 
 	if (!(c->discovery & DISCOVER_AZURE))
-		return OK;
+		return;
 	if (!c->azure_tags[0] && !c->azure_scale_set[0])
-		return refuse(c, SETTING_discovery, error,
-			      "discovery = azure needs a tag that identifies the cluster's network "
-			      "interfaces: --azure_tags=name=value, or --azure_scale_set=NAME");
+		refuse(c, SETTING_discovery, v,
+		       "discovery = azure needs a tag that identifies the cluster's network "
+		       "interfaces: --azure_tags=name=value, or --azure_scale_set=NAME");
 	if ((c->azure_tags[0] || c->azure_scheduler_tag[0]) &&
 	    (c->azure_scale_set[0] || c->azure_scheduler_scale_set[0]))
-		return refuse(c, SETTING_discovery, error,
-			      "discovery = azure cannot use both tags and a scale set; "
-			      "remove one of them");
+		refuse(c, SETTING_discovery, v,
+		       "discovery = azure cannot use both tags and a scale set; "
+		       "remove one of them");
 	while (config_next_item(&tags, &tag))
 		if (++count > AZURE_TAGS_MAX)
-			return refuse(c, SETTING_azure_tags, error,
-				      "azure_tags: more than %u items", AZURE_TAGS_MAX);
-	err = check_pairs(c, SETTING_azure_tags, error);
-	if (err == OK)
-		err = check_pairs(c, SETTING_azure_scheduler_tag, error);
-	if (err == OK)
-		err = check_endpoint(c, SETTING_azure_endpoint, error);
-	if (err == OK)
-		err = check_endpoint(c, SETTING_azure_metadata, error);
-	return err;
+			refuse(c, SETTING_azure_tags, v, "azure_tags: more than %u items",
+			       AZURE_TAGS_MAX);
+	check_pairs(c, SETTING_azure_tags, v);
+	check_pairs(c, SETTING_azure_scheduler_tag, v);
+	check_endpoint(c, SETTING_azure_endpoint, v);
+	check_endpoint(c, SETTING_azure_metadata, v);
 }
 
-static enum err check_exec(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_exec(const struct config *c, struct verdict *v)
 {
 	if (!(c->discovery & DISCOVER_EXEC) || c->discovery_exec[0] == '/')
-		return OK;
-	return refuse(c, SETTING_discovery, error,
-		      "discovery = exec needs discovery_exec = /path/to/program");
+		return;
+	refuse(c, SETTING_discovery, v, "discovery = exec needs discovery_exec = /path/to/program");
 }
 
-static enum err check_kubernetes(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_kubernetes(const struct config *c, struct verdict *v)
 {
 	bool services = c->kubernetes_service[0] || c->kubernetes_scheduler_service[0];
 
 	if (!(c->discovery & DISCOVER_KUBERNETES))
-		return OK;
+		return;
 	if (!services && !c->kubernetes_pods[0])
-		return refuse(c, SETTING_discovery, error,
-			      "discovery = kubernetes needs kubernetes_service, the "
-			      "headless service in front of all nodes");
+		refuse(c, SETTING_discovery, v,
+		       "discovery = kubernetes needs kubernetes_service, the "
+		       "headless service in front of all nodes");
 	if (services && c->kubernetes_pods[0])
-		return refuse(c, SETTING_kubernetes_pods, error,
-			      "kubernetes_pods cannot be combined with a Kubernetes service; "
-			      "remove one of them");
+		refuse(c, SETTING_kubernetes_pods, v,
+		       "kubernetes_pods cannot be combined with a Kubernetes service; "
+		       "remove one of them");
 	if (c->kubernetes_token_file[0] != '/')
-		return refuse(c, SETTING_kubernetes_token_file, error,
-			      "kubernetes_token_file: \"%.128s\" is not an absolute path",
-			      c->kubernetes_token_file);
+		refuse(c, SETTING_kubernetes_token_file, v,
+		       "kubernetes_token_file: \"%.128s\" is not an absolute path",
+		       c->kubernetes_token_file);
 	if (c->kubernetes_api[0])
-		return check_endpoint(c, SETTING_kubernetes_api, error);
-	return OK;
+		check_endpoint(c, SETTING_kubernetes_api, v);
 }
 
-static enum err check_etcd_hosts(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_etcd_hosts(const struct config *c, struct verdict *v)
 {
 	const char *cursor = c->etcd_hosts;
 	struct etcd_url url;
 	struct bytes host;
 
 	if (!*cursor)
-		return refuse(c, SETTING_store, error,
-			      "store = etcd needs etcd_hosts: --etcd_hosts=host:port,...");
+		refuse(c, SETTING_store, v,
+		       "store = etcd needs etcd_hosts: --etcd_hosts=host:port,...");
 	while (config_next_item(&cursor, &host)) {
 		if (memchr(host.data, '@', host.len))
-			return refuse(c, SETTING_etcd_hosts, error,
-				      "etcd_hosts: a URL cannot contain credentials; set "
-				      "etcd_user and etcd_password");
+			refuse(c, SETTING_etcd_hosts, v,
+			       "etcd_hosts: a URL cannot contain credentials; set "
+			       "etcd_user and etcd_password");
 		if (config_etcd_url(c, host, &url) != OK)
-			return refuse(c, SETTING_etcd_hosts, error,
-				      "etcd_hosts: \"%.*s\" is not host:port or "
-				      "http[s]://host:port (IPv6: [fd00::1]:2379)",
-				      (int)host.len, (const char *)host.data);
+			refuse(c, SETTING_etcd_hosts, v,
+			       "etcd_hosts: \"%.*s\" is not host:port or "
+			       "http[s]://host:port (IPv6: [fd00::1]:2379)",
+			       (int)host.len, (const char *)host.data);
 	}
-	return OK;
 }
 
-static enum err check_etcd(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_etcd(const struct config *c, struct verdict *v)
 {
-	enum err err = check_absolute(c, SETTING_etcd_ca_file, error);
-
-	if (err == OK)
-		err = check_absolute(c, SETTING_etcd_cert_file, error);
-	if (err == OK)
-		err = check_absolute(c, SETTING_etcd_key_file, error);
-	if (err != OK)
-		return err;
-	if (!c->etcd_cert_file[0] != !c->etcd_key_file[0])
-		return config_error(error, "", "set both etcd_cert_file and etcd_key_file");
+	check_absolute(c, SETTING_etcd_ca_file, v);
+	check_absolute(c, SETTING_etcd_cert_file, v);
+	check_absolute(c, SETTING_etcd_key_file, v);
+	if (v->err == OK && !c->etcd_cert_file[0] != !c->etcd_key_file[0])
+		v->err = config_error(v->error, "", "set both etcd_cert_file and etcd_key_file");
 	if (c->etcd_password[0] && !c->etcd_user[0])
-		return refuse(c, SETTING_etcd_password, error, "etcd_password needs etcd_user");
-	return check_etcd_hosts(c, error);
+		refuse(c, SETTING_etcd_password, v, "etcd_password needs etcd_user");
+	check_etcd_hosts(c, v);
 }
 
-static enum err check_dynamodb(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_dynamodb(const struct config *c, struct verdict *v)
 {
 	static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 				      "0123456789-_.";
-	enum err err = OK;
 
 	if (c->dynamodb_table[strspn(c->dynamodb_table, allowed)])
-		return refuse(c, SETTING_dynamodb_table, error,
-			      "dynamodb_table: \"%.128s\" is not a table name; use letters, "
-			      "digits, '-', '_' and '.'",
-			      c->dynamodb_table);
+		refuse(c, SETTING_dynamodb_table, v,
+		       "dynamodb_table: \"%.128s\" is not a table name; use letters, "
+		       "digits, '-', '_' and '.'",
+		       c->dynamodb_table);
 	if (c->dynamodb_endpoint[0])
-		err = check_endpoint(c, SETTING_dynamodb_endpoint, error);
-	if (err == OK)
-		err = check_endpoint(c, SETTING_aws_metadata, error);
-	return err;
+		check_endpoint(c, SETTING_dynamodb_endpoint, v);
+	check_endpoint(c, SETTING_aws_metadata, v);
+}
+
+static void check_database(const struct config *c, struct verdict *v)
+{
+	if (c->store == CONFIG_STORE_ETCD)
+		check_etcd(c, v);
+	else
+		check_dynamodb(c, v);
 }
 
 enum err config_check_database(const struct config *c, char error[CONFIG_ERROR_MAX])
 {
-	return c->store == CONFIG_STORE_ETCD ? check_etcd(c, error) : check_dynamodb(c, error);
+	struct verdict v = {.error = error};
+
+	check_database(c, &v);
+	return v.err;
 }
 
-static enum err check_store(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_store(const struct config *c, struct verdict *v)
 {
 	if ((c->discovery & DISCOVER_STORE) && c->store == CONFIG_STORE_EMBEDDED)
-		return refuse(c, SETTING_discovery, error,
-			      "discovery = store needs store = etcd or store = dynamodb");
-	return config_uses_database(c) ? config_check_database(c, error) : OK;
+		refuse(c, SETTING_discovery, v,
+		       "discovery = store needs store = etcd or store = dynamodb");
+	if (config_uses_database(c))
+		check_database(c, v);
 }
 
-static enum err check_paths(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_paths(const struct config *c, struct verdict *v)
 {
 	char dir[CONFIG_PATH_MAX + 1];
-	enum err err = check_absolute(c, SETTING_data_dir, error);
 
-	if (err == OK)
-		err = check_absolute(c, SETTING_launcher_dir, error);
-	if (err == OK)
-		err = check_absolute(c, SETTING_discovery_file, error);
-	if (err != OK)
-		return err;
+	check_absolute(c, SETTING_data_dir, v);
+	check_absolute(c, SETTING_launcher_dir, v);
+	check_absolute(c, SETTING_discovery_file, v);
 	config_data_dir(c, dir);
 	if (!c->socket[0] && strlen(dir) + strlen("/socket") > CONFIG_SOCKET_MAX)
-		return refuse(c, SETTING_data_dir, error,
-			      "data_dir is too long for the local socket's path (at most %u "
-			      "bytes); shorten it or set socket",
-			      CONFIG_SOCKET_MAX);
-	return OK;
+		refuse(c, SETTING_data_dir, v,
+		       "data_dir is too long for the local socket's path (at most %u "
+		       "bytes); shorten it or set socket",
+		       CONFIG_SOCKET_MAX);
 }
 
-static enum err check_role(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_role(const struct config *c, struct verdict *v)
 {
 	if ((c->role & ROLE_MEMBER) && c->role != ROLE_MEMBER)
-		return refuse(c, SETTING_role, error,
-			      "role: member cannot be combined with another role");
-	return OK;
+		refuse(c, SETTING_role, v, "role: member cannot be combined with another role");
 }
 
-static enum err check_rlimits(const struct config *c, char error[CONFIG_ERROR_MAX])
+static void check_rlimits(const struct config *c, struct verdict *v)
 {
 	for (enum job_rlimit limit = 0; limit < JOB_RLIMIT_COUNT; limit++) {
 		const struct setting *setting = job_rlimit_setting(limit);
@@ -481,47 +439,33 @@ static enum err check_rlimits(const struct config *c, char error[CONFIG_ERROR_MA
 		const char *expected = job_rlimit_parse(c, limit, &value);
 
 		if (expected)
-			return refuse(c, setting->id, error, "%s: \"%s\" is not %s", setting->name,
-				      (const char *)c + setting->offset, expected);
+			refuse(c, setting->id, v, "%s: \"%s\" is not %s", setting->name,
+			       (const char *)c + setting->offset, expected);
 	}
-	return OK;
 }
 
 enum err config_check(const struct config *c, char error[CONFIG_ERROR_MAX])
 {
-	enum err err = check_role(c, error);
+	struct verdict v = {.error = error};
 
-	if (err == OK)
-		err = check_discovery(c, error);
-	if (err == OK)
-		err = check_kubernetes(c, error);
-	if (err == OK)
-		err = check_exec(c, error);
-	if (err == OK)
-		err = check_ports(c, error);
-	if (err == OK)
-		err = check_timeouts(c, error);
-	if (err == OK)
-		err = check_log(c, error);
-	if (err == OK)
-		err = check_pairs(c, SETTING_labels, error);
-	if (err == OK)
-		err = check_resources(c, error);
-	if (err == OK)
-		err = check_aws(c, error);
-	if (err == OK)
-		err = check_gcp(c, error);
-	if (err == OK)
-		err = check_azure(c, error);
-	if (err == OK)
-		err = check_store(c, error);
-	if (err == OK)
-		err = check_paths(c, error);
-	if (err == OK)
-		err = check_rlimits(c, error);
-	if (err == OK && c->voters % 2 == 0)
-		err = refuse(c, SETTING_voters, error,
-			     "voters = %u: an even number adds no fault tolerance; use 1, 3 or 5",
-			     c->voters);
-	return err;
+	check_role(c, &v);
+	check_discovery(c, &v);
+	check_kubernetes(c, &v);
+	check_exec(c, &v);
+	check_ports(c, &v);
+	check_timeouts(c, &v);
+	check_log(c, &v);
+	check_pairs(c, SETTING_labels, &v);
+	check_resources(c, &v);
+	check_aws(c, &v);
+	check_gcp(c, &v);
+	check_azure(c, &v);
+	check_store(c, &v);
+	check_paths(c, &v);
+	check_rlimits(c, &v);
+	if (c->voters % 2 == 0)
+		refuse(c, SETTING_voters, &v,
+		       "voters = %u: an even number adds no fault tolerance; use 1, 3 or 5",
+		       c->voters);
+	return v.err;
 }
