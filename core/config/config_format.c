@@ -3,12 +3,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/config/config_internal.h"
 
 #define PROTOCOL "1" /* nodes must agree on this to share work */
+
+/* For a value that is not stored as text. The longest is a set with all its choices. */
+struct value_storage {
+	char s[160];
+};
 
 static const char *const origin_names[] = {"default", "file", "environment", "flag"};
 
@@ -22,47 +26,40 @@ const char *config_origin_text(const struct config *c, enum setting_id id,
 	return out;
 }
 
-static void format_set(const struct setting *setting, uint32_t mask, struct buffer *out,
-		       enum err *err)
+static void format_set(const struct setting *setting, uint32_t mask, struct value_storage *out)
 {
-	const char *comma = "";
-
-	for (uint32_t i = 0; setting->choices[i] && *err == OK; i++) {
+	out->s[0] = '\0';
+	for (size_t i = 0, len = 0; setting->choices[i]; i++) {
 		if (!(mask & (1u << i)))
 			continue;
-		*err = buffer_append(out, bytes_str(comma));
-		if (*err == OK)
-			*err = buffer_append(out, bytes_str(setting->choices[i]));
-		comma = ",";
+		len += (size_t)snprintf(out->s + len, sizeof(out->s) - len, "%s%s", len ? "," : "",
+					setting->choices[i]);
+		must(len < sizeof(out->s));
 	}
 }
 
-enum err config_format_value(const struct config *c, enum setting_id id, struct buffer *out)
+/* The result may borrow from `c` or from `storage`. */
+static const char *value_text(const struct config *c, enum setting_id id,
+			      struct value_storage *storage)
 {
 	const struct setting *setting = config_setting(id);
-	const char *field = (const char *)c + setting->offset;
-	enum err err = OK;
-	char text[32];
-	uint32_t v32 = 0;
-	uint64_t v64;
+	const void *field = (const char *)c + setting->offset;
 
-	if (setting->type == TYPE_NUMBER || setting->type == TYPE_CHOICE ||
-	    setting->type == TYPE_SET)
-		memcpy(&v32, field, sizeof(v32));
 	switch (setting->type) {
 	case TYPE_NUMBER:
-		(void)snprintf(text, sizeof(text), "%u", v32);
-		return buffer_append(out, bytes_str(text));
+		(void)snprintf(storage->s, sizeof(storage->s), "%u", *(const uint32_t *)field);
+		return storage->s;
 	case TYPE_SIZE:
-		memcpy(&v64, field, sizeof(v64));
-		return buffer_append(out, bytes_str(text_size(v64).s));
+		(void)snprintf(storage->s, sizeof(storage->s), "%s",
+			       text_size(*(const uint64_t *)field).s);
+		return storage->s;
 	case TYPE_FLAG:
-		return buffer_append(out, bytes_str(*(const bool *)field ? "yes" : "no"));
+		return *(const bool *)field ? "yes" : "no";
 	case TYPE_CHOICE:
-		return buffer_append(out, bytes_str(setting->choices[v32]));
+		return setting->choices[*(const uint32_t *)field];
 	case TYPE_SET:
-		format_set(setting, v32, out, &err);
-		return err;
+		format_set(setting, *(const uint32_t *)field, storage);
+		return storage->s;
 	case TYPE_TEXT:
 	case TYPE_LIST:
 	case TYPE_CIDRS:
@@ -70,34 +67,28 @@ enum err config_format_value(const struct config *c, enum setting_id id, struct 
 	case TYPE_IP:
 		break;
 	}
-	return buffer_append(out, bytes_str(field));
+	return field;
 }
 
-/* Format a value into `b` and return it as a string. CONFIG_FIELD_MAX fits every value. */
-static const char *value_text(const struct config *c, enum setting_id id, struct buffer *b)
+enum err config_format_value(const struct config *c, enum setting_id id, struct buffer *out)
 {
-	buffer_clear(b);
-	must(config_format_value(c, id, b) == OK);
-	buffer_must_append(b, bytes_of("", 1));
-	return (const char *)b->data;
+	struct value_storage storage;
+
+	return buffer_append(out, bytes_str(value_text(c, id, &storage)));
 }
 
 enum err config_get(const struct config *c, const char *name, char *out, size_t size)
 {
 	const struct setting *setting = config_find(name);
-	struct buffer b;
-	enum err err = OK;
+	struct value_storage storage;
 
 	if (!setting)
 		return ERR_NOT_FOUND;
-	buffer_init(&b, CONFIG_FIELD_MAX);
-	(void)value_text(c, setting->id, &b);
-	if (b.len > size)
-		err = ERR_TOO_BIG;
-	else
-		memcpy(out, b.data, b.len);
-	buffer_fini(&b);
-	return err;
+	const char *value = value_text(c, setting->id, &storage);
+	if (strlen(value) >= size)
+		return ERR_TOO_BIG;
+	memmove(out, value, strlen(value) + 1);
+	return OK;
 }
 
 const char *config_redact(const struct setting *setting, const char *value)
@@ -108,54 +99,51 @@ const char *config_redact(const struct setting *setting, const char *value)
 void config_show(const struct config *c, struct listing_builder *listing)
 {
 	static const char *const columns[] = {"name", "value", "origin", "+reload", NULL};
-	struct buffer b;
+	struct value_storage storage;
 	char location[CONFIG_LOCATION_MAX];
 
 	listing_init(listing, columns, 64u << 10);
-	buffer_init(&b, CONFIG_FIELD_MAX);
 	for (size_t i = 0; i < SETTING_COUNT; i++) {
 		enum setting_id id = (enum setting_id)i;
 
 		listing_text(listing, config_setting(id)->name);
-		listing_text(listing, config_redact(config_setting(id), value_text(c, id, &b)));
+		listing_text(listing,
+			     config_redact(config_setting(id), value_text(c, id, &storage)));
 		listing_text(listing, config_origin_text(c, id, location));
 		listing_bool(listing, (config_setting(id)->flags & RELOAD) != 0);
 	}
-	buffer_fini(&b);
 }
 
 /* Workers do not depend on the store, so they need neither its settings nor a change after a
  * migration. `store` still appears, with its default, because older nodes include it. */
-static const char *shared_value(const struct config *c, enum setting_id id, struct buffer *b)
+static const char *shared_value(const struct config *c, enum setting_id id,
+				struct value_storage *storage)
 {
-	return id == SETTING_store ? config_setting(id)->default_value : value_text(c, id, b);
+	return id == SETTING_store ? config_setting(id)->default_value : value_text(c, id, storage);
 }
 
 void config_format_shared(const struct config *c, char out[SHARED_SETTINGS_MAX])
 {
-	struct buffer b;
+	struct value_storage storage;
 	int len = snprintf(out, SHARED_SETTINGS_MAX, "protocol=" PROTOCOL);
 
-	buffer_init(&b, CONFIG_FIELD_MAX);
 	for (size_t i = 0; i < SETTING_COUNT; i++) {
 		const struct setting *setting = config_setting((enum setting_id)i);
 
 		if (!(setting->flags & SHARED))
 			continue;
 		len += snprintf(out + len, SHARED_SETTINGS_MAX - (size_t)len, " %s=%s",
-				setting->name, shared_value(c, (enum setting_id)i, &b));
+				setting->name, shared_value(c, (enum setting_id)i, &storage));
 		must(len < (int)SHARED_SETTINGS_MAX);
 	}
-	buffer_fini(&b);
 }
 
 void config_fingerprint(const struct config *c, uint8_t out[16])
 {
 	static const char protocol[] = "witan protocol " PROTOCOL;
 	crypto_generichash_state state;
-	struct buffer b;
+	struct value_storage storage;
 
-	buffer_init(&b, CONFIG_FIELD_MAX);
 	must(crypto_generichash_init(&state, NULL, 0, 16) == 0);
 	(void)crypto_generichash_update(&state, (const uint8_t *)protocol, sizeof(protocol));
 	for (size_t i = 0; i < SETTING_COUNT; i++) {
@@ -165,11 +153,10 @@ void config_fingerprint(const struct config *c, uint8_t out[16])
 			continue;
 		(void)crypto_generichash_update(&state, (const uint8_t *)setting->name,
 						strlen(setting->name) + 1);
-		const char *value = shared_value(c, (enum setting_id)i, &b);
+		const char *value = shared_value(c, (enum setting_id)i, &storage);
 		(void)crypto_generichash_update(&state, (const uint8_t *)value, strlen(value) + 1);
 	}
 	must(crypto_generichash_final(&state, out, 16) == 0);
-	buffer_fini(&b);
 }
 
 static void add_name(char list[CONFIG_ERROR_MAX], const char *name)
@@ -183,11 +170,9 @@ static void add_name(char list[CONFIG_ERROR_MAX], const char *name)
 /* Values are compared as text, because a string field may hold stale bytes after its NUL. */
 void config_reload(struct config *c, const struct config *updated, struct config_changes *changes)
 {
-	struct buffer old_value, new_value;
+	struct value_storage old_value, new_value;
 
 	*changes = (struct config_changes){.applied = ""};
-	buffer_init(&old_value, CONFIG_FIELD_MAX);
-	buffer_init(&new_value, CONFIG_FIELD_MAX);
 	for (size_t i = 0; i < SETTING_COUNT; i++) {
 		const struct setting *setting = config_setting((enum setting_id)i);
 
@@ -203,6 +188,4 @@ void config_reload(struct config *c, const struct config *updated, struct config
 		c->origin[i] = updated->origin[i];
 		c->line[i] = updated->line[i];
 	}
-	buffer_fini(&old_value);
-	buffer_fini(&new_value);
 }

@@ -10,13 +10,8 @@
 #include "core/config/config_internal.h"
 #include "core/config/ini.h"
 
-static const char *const *sections(void)
-{
-	static const char *const names[] = {"node", "network", "discovery", "gossip", "store",
-					    "jobs", "log",     "client",    NULL};
-
-	return names;
-}
+static const char *const sections[] = {"node", "network", "discovery", "gossip", "store",
+				       "jobs", "log",     "client",    NULL};
 
 /* Copy `text` into a string, truncating it to fit. */
 static const char *copy_string(struct bytes text, char *out, size_t size)
@@ -29,10 +24,10 @@ static enum err check_section(const char *name, const char *location, char *erro
 {
 	const char *suggestion;
 
-	for (size_t i = 0; sections()[i]; i++)
-		if (strcasecmp(sections()[i], name) == 0)
+	for (size_t i = 0; sections[i]; i++)
+		if (strcasecmp(sections[i], name) == 0)
 			return OK;
-	suggestion = suggest_closest(name, sections());
+	suggestion = suggest_closest(name, sections);
 	if (suggestion)
 		return config_error(error, location, "unknown section [%s]: did you mean [%s]?",
 				    name, suggestion);
