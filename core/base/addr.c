@@ -7,6 +7,7 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
+#include "core/base/text.h"
 
 /* Compares all 16 bytes even for IPv4: the constructors in this file zero the unused ones. */
 bool addr_ip_equal(struct addr a, struct addr b)
@@ -78,19 +79,11 @@ struct addr addr_unmapped(struct addr a)
 /* Parse a decimal number in [min, max], without sign, spaces or leading zeros. */
 static enum err parse_number(const char *text, uint32_t min, uint32_t max, uint32_t *out)
 {
-	uint64_t v = 0;
-	size_t len = strnlen(text, 11);
+	uint32_t v;
 
-	if (len == 0 || len > 10 || (text[0] == '0' && len > 1))
+	if (text_to_u32(text, &v) != OK || v < min || v > max)
 		return ERR_MALFORMED;
-	for (; *text != '\0'; text++) {
-		if (*text < '0' || *text > '9')
-			return ERR_MALFORMED;
-		v = v * 10 + (uint64_t)(*text - '0');
-	}
-	if (v < min || v > max)
-		return ERR_MALFORMED;
-	*out = (uint32_t)v;
+	*out = v;
 	return OK;
 }
 

@@ -48,17 +48,6 @@ struct id id_from_random(const uint8_t random[16])
 	return id;
 }
 
-static int hex_value(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	if (c >= 'a' && c <= 'f')
-		return c - 'a' + 10;
-	if (c >= 'A' && c <= 'F')
-		return c - 'A' + 10;
-	return -1;
-}
-
 static bool has_dash_before(size_t byte)
 {
 	return byte == 4 || byte == 6 || byte == 8 || byte == 10;
@@ -74,11 +63,9 @@ enum err id_parse(const char *text, struct id *out)
 	for (size_t i = 0; i < sizeof(id.b); i++) {
 		if (has_dash_before(i) && *text++ != '-')
 			return ERR_MALFORMED;
-		int high = hex_value(*text++);
-		int low = hex_value(*text++);
-		if (high < 0 || low < 0)
+		if (sodium_hex2bin(&id.b[i], 1, text, 2, NULL, NULL, NULL) != 0)
 			return ERR_MALFORMED;
-		id.b[i] = (uint8_t)(high << 4 | low);
+		text += 2;
 	}
 	must(*text == '\0');
 	*out = id;

@@ -124,16 +124,12 @@ void listing_bytes(struct listing_builder *listing, struct bytes text)
 void listing_format(struct listing_builder *listing, const char *format, ...)
 {
 	va_list args;
+	char *text;
 
 	va_start(args, format);
-	int len = vsnprintf(NULL, 0, format, args);
+	const int len = vasprintf(&text, format, args);
 	va_end(args);
 	must(len >= 0);
-	char *text = malloc((size_t)len + 1);
-	must(text);
-	va_start(args, format);
-	(void)vsnprintf(text, (size_t)len + 1, format, args);
-	va_end(args);
 	listing_text(listing, text);
 	free(text);
 }

@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/base/pack.h"
+#include "core/proto/unpack_items.h"
 
 #define FIELDS           13u /* without a certificate */
 #define SIGNATURE_DOMAIN "witan-facts-1"
@@ -133,17 +134,6 @@ enum err node_info_encode(const struct node_info *info, struct buffer *out)
 	return pack_end(&p);
 }
 
-/* Read a bin of exactly `len` bytes. */
-static void decode_fixed(struct unpack *u, uint8_t *out, size_t len)
-{
-	struct bytes raw = unpack_bin(u, len);
-
-	if (raw.len != len)
-		unpack_fail(u, ERR_MALFORMED);
-	else
-		memcpy(out, raw.data, len);
-}
-
 /* The inverse of what encode_signed_fields() does to the roles and the version. */
 static void decode_member_role(struct unpack *u, struct node_info *info)
 {
@@ -169,24 +159,24 @@ enum err node_info_decode(struct bytes encoded, struct node_info *out)
 	if (field_count != FIELDS && field_count != FIELDS + 1)
 		unpack_fail(&u, ERR_VERSION);
 	info.id = unpack_id(&u);
-	decode_fixed(&u, info.public_key, sizeof(info.public_key));
+	unpack_items(&u, info.public_key, sizeof(info.public_key), 1, 1);
 	info.boot = unpack_u64(&u);
 	info.revision = unpack_u64(&u);
 	info.addr = unpack_addr(&u);
 	info.roles = unpack_u8(&u);
-	decode_fixed(&u, info.machine_hash, sizeof(info.machine_hash));
+	unpack_items(&u, info.machine_hash, sizeof(info.machine_hash), 1, 1);
 	unpack_str(&u, info.name, sizeof(info.name));
 	unpack_str(&u, info.zone, sizeof(info.zone));
 	unpack_str(&u, info.labels, sizeof(info.labels));
 	unpack_str(&u, info.version, sizeof(info.version));
 	decode_member_role(&u, &info);
-	decode_fixed(&u, info.fingerprint, sizeof(info.fingerprint));
+	unpack_items(&u, info.fingerprint, sizeof(info.fingerprint), 1, 1);
 	if (field_count > FIELDS) {
 		certificate_unpack(&u, &info.certificate);
 		if (!certificate_is_present(&info.certificate))
 			unpack_fail(&u, ERR_VERSION);
 	}
-	decode_fixed(&u, info.signature, sizeof(info.signature));
+	unpack_items(&u, info.signature, sizeof(info.signature), 1, 1);
 	if (unpack_end(&u, 0) != OK)
 		return unpack_err(&u);
 
