@@ -46,68 +46,49 @@ static inline int write_packed(void *context, const char *data, size_t len)
 	return p->err == OK ? 0 : -1;
 }
 
-static msgpack_packer packer_for(struct pack *p)
-{
-	msgpack_packer packer;
-
-	msgpack_packer_init(&packer, p, write_packed);
-	return packer;
-}
+/* A packer has no state of its own, so each call gets a new one. */
+#define PACKER(p) (&(msgpack_packer){.data = (p), .callback = write_packed})
 
 void pack_array(struct pack *p, uint32_t count)
 {
-	msgpack_packer packer = packer_for(p);
-
-	msgpack_pack_array(&packer, count);
+	msgpack_pack_array(PACKER(p), count);
 }
 
 void pack_u64(struct pack *p, uint64_t v)
 {
-	msgpack_packer packer = packer_for(p);
-
-	msgpack_pack_uint64(&packer, v);
+	msgpack_pack_uint64(PACKER(p), v);
 }
 
 void pack_i64(struct pack *p, int64_t v)
 {
-	msgpack_packer packer = packer_for(p);
-
-	msgpack_pack_int64(&packer, v);
+	msgpack_pack_int64(PACKER(p), v);
 }
 
 void pack_bool(struct pack *p, bool v)
 {
-	msgpack_packer packer = packer_for(p);
-
 	if (v)
-		msgpack_pack_true(&packer);
+		msgpack_pack_true(PACKER(p));
 	else
-		msgpack_pack_false(&packer);
+		msgpack_pack_false(PACKER(p));
 }
 
 void pack_nil(struct pack *p)
 {
-	msgpack_packer packer = packer_for(p);
-
-	msgpack_pack_nil(&packer);
+	msgpack_pack_nil(PACKER(p));
 }
 
 void pack_bin(struct pack *p, struct bytes v)
 {
-	msgpack_packer packer = packer_for(p);
-
 	must(v.len <= UINT32_MAX);
-	msgpack_pack_bin(&packer, v.len);
-	msgpack_pack_bin_body(&packer, v.data, v.len);
+	msgpack_pack_bin(PACKER(p), v.len);
+	msgpack_pack_bin_body(PACKER(p), v.data, v.len);
 }
 
 void pack_text(struct pack *p, struct bytes v)
 {
-	msgpack_packer packer = packer_for(p);
-
 	must(v.len <= UINT32_MAX);
-	msgpack_pack_str(&packer, v.len);
-	msgpack_pack_str_body(&packer, v.data, v.len);
+	msgpack_pack_str(PACKER(p), v.len);
+	msgpack_pack_str_body(PACKER(p), v.data, v.len);
 }
 
 void pack_str(struct pack *p, const char *v)
