@@ -4,18 +4,11 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/pack.h"
 #include "core/base/text_value.h"
 
 #define WORD_RULE "KEY and VALUE have only letters, digits and . _ - /"
-
-static bool strip_prefix(struct bytes *text, struct bytes prefix)
-{
-	if (text->len < prefix.len || memcmp(text->data, prefix.data, prefix.len) != 0)
-		return false;
-	*text = bytes_of(text->data + prefix.len, text->len - prefix.len);
-	return true;
-}
 
 static bool is_word(struct bytes text)
 {
@@ -30,11 +23,8 @@ static bool is_word(struct bytes text)
 /* Take the first label off `list`, and return its key. */
 static struct bytes take_label(struct bytes *list, struct bytes *value)
 {
-	struct bytes rest = {0};
-	const struct bytes label = bytes_split(*list, ',', &rest);
+	const struct bytes label = bytes_split(*list, ',', list);
 
-	*list = rest;
-	*value = (struct bytes){0};
 	return bytes_split(label, '=', value);
 }
 
@@ -63,7 +53,8 @@ const char *certified_labels_validate(const char *labels)
 
 bool certified_labels_find(const char *labels, struct bytes name, struct bytes *value)
 {
-	return strip_prefix(&name, BYTES("certified:")) && find_key(bytes_str(labels), name, value);
+	return bytes_strip_prefix(&name, BYTES("certified:")) &&
+	       find_key(bytes_str(labels), name, value);
 }
 
 /* --- One constraint --- */
@@ -71,17 +62,17 @@ bool certified_labels_find(const char *labels, struct bytes name, struct bytes *
 bool is_certified_constraint(struct bytes text)
 {
 	text = text_plain(text);
-	(void)strip_prefix(&text, BYTES("not-"));
-	return strip_prefix(&text, BYTES("certified:")) && !memchr(text.data, '=', text.len);
+	(void)bytes_strip_prefix(&text, BYTES("not-"));
+	return bytes_strip_prefix(&text, BYTES("certified:")) && !memchr(text.data, '=', text.len);
 }
 
 bool certified_constraint_parse(struct bytes text, struct selector *out)
 {
-	const bool negated = strip_prefix(&text, BYTES("not-"));
+	const bool negated = bytes_strip_prefix(&text, BYTES("not-"));
 	struct bytes rest = text, value = {0};
 
-	if (!strip_prefix(&rest, BYTES("certified:")) || !is_word(bytes_split(rest, ':', &value)) ||
-	    !is_word(value))
+	if (!bytes_strip_prefix(&rest, BYTES("certified:")) ||
+	    !is_word(bytes_split(rest, ':', &value)) || !is_word(value))
 		return false;
 	*out = (struct selector){.name = bytes_of(text.data, text.len - value.len - 1),
 				 .value = value,

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/job/attribute.h"
 #include "sched/job/certified_label.h"
@@ -369,16 +370,12 @@ void job_spec_set_lines(struct job_spec *spec, struct job_lines lines)
 /* The director puts it first in the environment. */
 struct bytes job_spec_line(const struct job_spec *spec)
 {
-	const size_t name_len = strlen(LINE_VARIABLE);
 	struct unpack u;
 
 	unpack_init(&u, spec->env);
 	(void)unpack_array(&u, 1);
-	const struct bytes first = unpack_text(&u, JOB_TEXT_MAX);
-
-	if (first.len < name_len || memcmp(first.data, LINE_VARIABLE, name_len) != 0)
-		return (struct bytes){0};
-	return bytes_of(first.data + name_len, first.len - name_len);
+	struct bytes first = unpack_text(&u, JOB_TEXT_MAX);
+	return bytes_strip_prefix(&first, BYTES(LINE_VARIABLE)) ? first : (struct bytes){0};
 }
 
 /* Whether workers from before SCHEMA_WORKLOADS cannot decode its assignments. */

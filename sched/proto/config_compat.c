@@ -4,9 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/bytes.h"
+
 struct setting_span {
-	const char *text;
-	int name_len, value_len; /* `text` points at NAME=VALUE */
+	struct bytes name, value;
 };
 
 /* Parse the next setting and advance `text`. False at the end or on malformed input. */
@@ -17,25 +18,17 @@ static bool next_setting(const char **text, struct setting_span *out)
 
 	if (name_len == 0 || name_len >= len)
 		return false;
-	*out = (struct setting_span){
-		.text = start, .name_len = (int)name_len, .value_len = (int)(len - name_len - 1)};
+	out->name = bytes_split(bytes_of(start, len), '=', &out->value);
 	*text = start + len;
 	return true;
 }
 
-static bool find_setting(const char *text, const struct setting_span *wanted,
-			 struct setting_span *out)
+static bool find_setting(const char *text, struct bytes name, struct setting_span *out)
 {
 	while (next_setting(&text, out))
-		if (out->name_len == wanted->name_len &&
-		    memcmp(out->text, wanted->text, (size_t)wanted->name_len) == 0)
+		if (bytes_equal(out->name, name))
 			return true;
 	return false;
-}
-
-static const char *setting_value(const struct setting_span *setting)
-{
-	return setting->text + setting->name_len + 1;
 }
 
 bool config_compat_differs(const char *worker, const char *director, char diff[CONFIG_DIFF_MAX])
@@ -47,17 +40,16 @@ bool config_compat_differs(const char *worker, const char *director, char diff[C
 	if (strcmp(worker, director) == 0)
 		return false;
 	while (next_setting(&worker, &theirs)) {
-		if (!find_setting(director, &theirs, &ours) ||
-		    (ours.value_len == theirs.value_len &&
-		     memcmp(setting_value(&ours), setting_value(&theirs), (size_t)ours.value_len) ==
-			     0))
+		if (!find_setting(director, theirs.name, &ours) ||
+		    bytes_equal(ours.value, theirs.value))
 			continue;
 		if (len < CONFIG_DIFF_MAX)
-			len += (size_t)snprintf(diff + len, CONFIG_DIFF_MAX - len,
-						"%s%.*s is %.*s, the director's %.*s",
-						len ? "; " : "", theirs.name_len, theirs.text,
-						theirs.value_len, setting_value(&theirs),
-						ours.value_len, setting_value(&ours));
+			len += (size_t)snprintf(
+				diff + len, CONFIG_DIFF_MAX - len,
+				"%s%.*s is %.*s, the director's %.*s", len ? "; " : "",
+				(int)theirs.name.len, (const char *)theirs.name.data,
+				(int)theirs.value.len, (const char *)theirs.value.data,
+				(int)ours.value.len, (const char *)ours.value.data);
 	}
 	return len > 0;
 }

@@ -25,19 +25,10 @@ static bool consists_of(struct bytes text, const char *characters)
 	return text.len > 0;
 }
 
-static bool remove_prefix(struct bytes *text, const char *prefix)
-{
-	const size_t len = strlen(prefix);
-
-	if (!bytes_has_prefix(*text, bytes_str(prefix)))
-		return false;
-	*text = bytes_of(text->data + len, text->len - len);
-	return true;
-}
-
 bool image_digest_is_valid(struct bytes text)
 {
-	return text.len == IMAGE_DIGEST_LEN && remove_prefix(&text, IMAGE_DIGEST_PREFIX) &&
+	return text.len == IMAGE_DIGEST_LEN &&
+	       bytes_strip_prefix(&text, BYTES(IMAGE_DIGEST_PREFIX)) &&
 	       consists_of(text, DIGITS "abcdef");
 }
 
@@ -78,12 +69,12 @@ const char *image_reference_parse(const char *text, struct image_reference *out)
 		rest.len -= out->digest.len + 1;
 	if (rest.len > IMAGE_NAME_MAX)
 		return "the image reference is longer than 311 bytes without its digest";
-	if (remove_prefix(&rest, "oci-archive:"))
+	if (bytes_strip_prefix(&rest, BYTES("oci-archive:")))
 		out->source = IMAGE_OCI_ARCHIVE;
-	else if (remove_prefix(&rest, "docker-archive:"))
+	else if (bytes_strip_prefix(&rest, BYTES("docker-archive:")))
 		out->source = IMAGE_DOCKER_ARCHIVE;
 	else
-		(void)remove_prefix(&rest, "docker://");
+		(void)bytes_strip_prefix(&rest, BYTES("docker://"));
 	if (out->source == IMAGE_REGISTRY)
 		return parse_repository(rest, out) ? NULL : ERROR_REFERENCE;
 	out->name = bytes_split(rest, ':', &out->tag);
