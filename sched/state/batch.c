@@ -18,45 +18,39 @@ void batch_fini(struct batch *b)
 }
 
 /* Count the operation, or roll it back if it did not fit, so that a full batch stays valid. */
-static enum err finish_op(struct batch *b, const struct pack *p, size_t start_len)
+static enum err finish_op(struct batch *b, struct pack *p)
 {
-	if (pack_err(p) != OK) {
-		b->ops.len = start_len;
-		return pack_err(p);
-	}
-	b->count++;
-	return OK;
+	const enum err err = pack_end(p);
+
+	if (err == OK)
+		b->count++;
+	return err;
 }
 
 enum err batch_put(struct batch *b, struct bytes key, struct bytes value)
 {
-	size_t start_len = b->ops.len;
 	struct pack p;
 
 	must(key.len > 0);
 	pack_init(&p, &b->ops);
 	pack_bin(&p, key);
 	pack_bin(&p, value);
-	return finish_op(b, &p, start_len);
+	return finish_op(b, &p);
 }
 
 enum err batch_delete(struct batch *b, struct bytes key)
 {
-	static const uint8_t nil = 0xc0;
-	size_t start_len = b->ops.len;
 	struct pack p;
 
 	must(key.len > 0);
 	pack_init(&p, &b->ops);
 	pack_bin(&p, key);
-	if (p.err == OK)
-		p.err = buffer_append(&b->ops, bytes_of(&nil, 1));
-	return finish_op(b, &p, start_len);
+	pack_nil(&p);
+	return finish_op(b, &p);
 }
 
 enum err batch_encode(const struct batch *b, uint64_t timestamp_us, struct buffer *out)
 {
-	size_t start_len = out->len;
 	struct pack p;
 
 	pack_init(&p, out);
@@ -65,11 +59,9 @@ enum err batch_encode(const struct batch *b, uint64_t timestamp_us, struct buffe
 	pack_array(&p, b->count * 2);
 	if (p.err == OK)
 		p.err = buffer_append(out, buffer_bytes(&b->ops));
-	if (p.err == OK && out->len - start_len > BATCH_MAX)
+	if (p.err == OK && out->len - p.start_len > BATCH_MAX)
 		p.err = ERR_TOO_BIG;
-	if (p.err != OK)
-		out->len = start_len;
-	return p.err;
+	return pack_end(&p);
 }
 
 enum err batch_reader_init(struct bytes encoded, struct batch_reader *r)
@@ -94,7 +86,6 @@ enum err batch_reader_next(struct batch_reader *r, struct bytes *key, struct byt
 			   bool *is_delete)
 {
 	struct unpack u;
-	bool is_nil;
 
 	if (r->count == 0)
 		return ERR_NOT_FOUND;
@@ -102,11 +93,8 @@ enum err batch_reader_next(struct batch_reader *r, struct bytes *key, struct byt
 	*key = unpack_bin(&u, BATCH_MAX);
 	if (key->len == 0)
 		unpack_fail(&u, ERR_MALFORMED);
-	is_nil = u.remaining.len > 0 && u.remaining.data[0] == 0xc0;
-	if (is_nil)
-		unpack_skip(&u, 1);
-	*value = is_nil ? (struct bytes){NULL, 0} : unpack_bin(&u, BATCH_MAX);
-	*is_delete = is_nil;
+	*is_delete = unpack_nil(&u);
+	*value = *is_delete ? (struct bytes){NULL, 0} : unpack_bin(&u, BATCH_MAX);
 	r->remaining = u.remaining;
 	r->count--;
 	return unpack_err(&u);
