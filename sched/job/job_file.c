@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/base/suggest.h"
@@ -25,6 +26,7 @@ static struct step_draft *add_draft(struct job_file_parser *parser)
 	buffer_init(&draft->run, JOB_SIZE_MAX);
 	buffer_init(&draft->command, JOB_SIZE_MAX);
 	buffer_init(&draft->constraints, JOB_TEXT_MAX);
+	buffer_init(&draft->encoded_constraints, JOB_TEXT_MAX);
 	return draft;
 }
 
@@ -65,11 +67,8 @@ static enum err parse_section_header(struct job_file_parser *parser, struct byte
 	char text[32] = "";
 	const char *suggestion;
 
-	while (name->len > 0 && name->data[0] == ' ')
-		*name = bytes_of(name->data + 1, name->len - 1);
-	if (keyword.len > 0)
-		memcpy(text, keyword.data,
-		       keyword.len < sizeof(text) ? keyword.len : sizeof(text) - 1);
+	*name = bytes_trim(*name, " ");
+	(void)bytes_to_string(keyword, text, sizeof(text));
 	for (uint32_t i = 0; choices[i]; i++)
 		if (!strcasecmp(choices[i], text)) {
 			*section = (enum section_kind)(SECTION_JOB + i);
@@ -204,6 +203,7 @@ enum err job_file_parse(struct bytes text, const struct job_file_options *option
 		buffer_fini(&parser.drafts[i].run);
 		buffer_fini(&parser.drafts[i].command);
 		buffer_fini(&parser.drafts[i].constraints);
+		buffer_fini(&parser.drafts[i].encoded_constraints);
 	}
 	for (uint32_t i = 0; i < parser.env_count; i++)
 		free((char *)(uintptr_t)parser.env[i]);

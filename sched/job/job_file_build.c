@@ -72,8 +72,7 @@ static enum err build_mounts(struct job_file_parser *parser)
 	return OK;
 }
 
-static enum err build_step(struct job_file_parser *parser, struct step_draft *draft,
-			   struct buffer *constraints)
+static enum err build_step(struct job_file_parser *parser, struct step_draft *draft)
 {
 	enum err err;
 
@@ -85,9 +84,9 @@ static enum err build_step(struct job_file_parser *parser, struct step_draft *dr
 					  job_attribute_get(a, &parser->drafts[0].step));
 	err = build_command(parser, draft);
 	if (err == OK)
-		err = encode_constraints(parser, &draft->constraints, constraints);
+		err = encode_constraints(parser, &draft->constraints, &draft->encoded_constraints);
 	draft->step.command = buffer_bytes(&draft->command);
-	draft->step.constraints = buffer_bytes(constraints);
+	draft->step.constraints = buffer_bytes(&draft->encoded_constraints);
 	return err;
 }
 
@@ -97,23 +96,17 @@ static enum err build_steps(struct job_file_parser *parser)
 {
 	uint32_t first = parser->draft_count > 1 ? 1 : 0, count = parser->draft_count - first;
 	struct job_step *steps = calloc(count, sizeof(*steps));
-	struct buffer *constraints = calloc(count, sizeof(*constraints));
 	enum err err = OK;
 
-	must(steps && constraints);
-	for (uint32_t i = 0; i < count; i++)
-		buffer_init(&constraints[i], JOB_TEXT_MAX);
+	must(steps);
 	for (uint32_t i = 0; i < count && err == OK; i++) {
-		err = build_step(parser, &parser->drafts[first + i], &constraints[i]);
+		err = build_step(parser, &parser->drafts[first + i]);
 		steps[i] = parser->drafts[first + i].step;
 	}
 	parser->error_line = 0;
 	if (err == OK && job_steps_encode(steps, count, &parser->out->steps) != OK)
 		err = job_file_error(parser, "the steps are longer than %u KiB",
 				     JOB_SIZE_MAX >> 10);
-	for (uint32_t i = 0; i < count; i++)
-		buffer_fini(&constraints[i]);
-	free(constraints);
 	free(steps);
 	return err;
 }

@@ -15,7 +15,7 @@ enum section_kind { SECTION_NONE, SECTION_JOB, SECTION_PARAMETER, SECTION_STEP }
 struct step_draft {
 	struct job_step step;
 	struct buffer run; /* the `run` lines, joined by newlines */
-	struct buffer command, constraints;
+	struct buffer command, constraints, encoded_constraints;
 	uint32_t run_line;
 	bool shell, has_shell;
 	bool has_attribute[JOB_ATTRIBUTES_MAX]; /* by row of the attribute table */
