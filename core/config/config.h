@@ -428,9 +428,6 @@ MUST_USE enum err config_set(struct config *c, const char *name, const char *val
 /* Validate the rules that span several settings. Call after all sources are applied. */
 MUST_USE enum err config_check(const struct config *c, char error[CONFIG_ERROR_MAX]);
 
-/* Append the value to `out`, in a form that can be parsed again. */
-MUST_USE enum err config_format_value(const struct config *c, enum setting_id id,
-				      struct buffer *out);
 /* Format a value by name or alias, as a string. Fails with ERR_NOT_FOUND or ERR_TOO_BIG. */
 MUST_USE enum err config_get(const struct config *c, const char *name, char *out, size_t size);
 /* List each setting's name, value and origin, with secrets redacted. Initializes `listing`; the

@@ -70,13 +70,6 @@ static const char *value_text(const struct config *c, enum setting_id id,
 	return field;
 }
 
-enum err config_format_value(const struct config *c, enum setting_id id, struct buffer *out)
-{
-	struct value_storage storage;
-
-	return buffer_append(out, bytes_str(value_text(c, id, &storage)));
-}
-
 enum err config_get(const struct config *c, const char *name, char *out, size_t size)
 {
 	const struct setting *setting = config_find(name);
