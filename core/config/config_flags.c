@@ -114,12 +114,33 @@ enum err config_parse_env(struct config *c, const char *const *environ,
 	return err;
 }
 
-static const char *const placeholders[] = {
-	[TYPE_NUMBER] = "=N",      [TYPE_SIZE] = "=SIZE",      [TYPE_FLAG] = "",
-	[TYPE_TEXT] = "=TEXT",     [TYPE_CHOICE] = "=WORD",    [TYPE_SET] = "=WORD,...",
-	[TYPE_LIST] = "=TEXT,...", [TYPE_CIDRS] = "=CIDR,...", [TYPE_HOSTS] = "=HOST,...",
-	[TYPE_IP] = "=IP",
-};
+static const char *value_placeholder(const struct setting *setting)
+{
+	must(setting->type <= TYPE_IP);
+	switch (setting->type) {
+	case TYPE_NUMBER:
+		return "=N";
+	case TYPE_SIZE:
+		return "=SIZE";
+	case TYPE_FLAG:
+		return "";
+	case TYPE_TEXT:
+		return "=TEXT";
+	case TYPE_CHOICE:
+		return "=WORD";
+	case TYPE_SET:
+		return "=WORD,...";
+	case TYPE_LIST:
+		return "=TEXT,...";
+	case TYPE_CIDRS:
+		return "=CIDR,...";
+	case TYPE_HOSTS:
+		return "=HOST,...";
+	case TYPE_IP:
+		return "=IP";
+	}
+	return "";
+}
 
 enum err config_help(struct buffer *out)
 {
@@ -131,10 +152,9 @@ enum err config_help(struct buffer *out)
 		char flag[NAME_SIZE], text[512];
 		bool starts_section = strcmp(section, setting->section) != 0;
 
-		must(setting->type <= TYPE_IP);
 		section = setting->section;
 		(void)snprintf(flag, sizeof(flag), "--%s%s", setting->name,
-			       placeholders[setting->type]);
+			       value_placeholder(setting));
 		(void)snprintf(text, sizeof(text), "%s%s%s%s  %-32s %s%s%s%s\n",
 			       starts_section && i > 0 ? "\n" : "", starts_section ? "[" : "",
 			       starts_section ? section : "", starts_section ? "]\n" : "", flag,
