@@ -102,7 +102,7 @@ const struct job_attribute job_attributes[] = {
 	{.name = "exclusive", JOB(exclusive), BOOL, EXTENSION(41, SCHEMA_BATCH_OPTIONS),
 	 .help = "Run no other job on the worker at the same time"},
 	{.name = "preemptible", JOB(preemptible), BOOL, EXTENSION(51, SCHEMA_PLANNING),
-	 .help = "Start in any gap, and stop and queue again when another job needs the room"},
+	 .help = "Be preemptible: start in any gap, and queue again if another job needs the room"},
 	{.name = "gpus", .api = ""},
 	{.name = "resources", JOB(resources), .type = ATTRIBUTE_RESOURCES,
 	 EXTENSION(18, SCHEMA_WORKLOADS), .flag = "resource"},

@@ -110,6 +110,14 @@ static const struct job *keep_retry_order(const struct director *d, const struct
 	return copy;
 }
 
+static bool may_have_reservation(const struct job_entry *entry)
+{
+	for (const struct job_entry *step = entry; step; step = step->next_step)
+		if (step->flow && step->flow->is_large && job_flow_first(step->flow) == step)
+			return !entry->pending_submit;
+	return false;
+}
+
 struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 				    const struct job *job)
 {
@@ -144,8 +152,12 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 	pending_batch_add_job(batch, job->id);
 	accounting_stage(d, batch);
 	job_events_stage(d, batch, job);
+	const bool may_hold_room = may_have_reservation(entry);
+
 	job_index_set_pending(&d->jobs, entry, batch->token);
 	job_index_update(&d->jobs, job);
+	if (may_hold_room && job_entry_queued_step(entry)->state == JOB_QUEUED)
+		d->txn.holder_token = batch->token;
 	if (aborts_tasks)
 		txn_end_attempts_on_commit(batch, entry);
 	return batch;

@@ -20,14 +20,15 @@ struct audit_record;
 struct director;
 
 struct txn_state {
-	uint64_t applied_position;    /* log position of the last applied batch */
-	uint64_t stamp_us;            /* highest timestamp issued or observed since a rewind */
-	uint64_t highest_stamp_us;    /* the same, regardless of rewinds */
-	uint64_t time_us;             /* the last result of txn_time() that was not a timestamp */
-	uint64_t last_sent_us;        /* when the last batch was proposed */
-	uint64_t retry_us;            /* end of the back-off after a failed commit; 0 if none */
-	uint64_t audit_evicted_us;    /* stamp of the last audit record staged for deletion */
-	uint64_t audit_counted_us;    /* stamp of the last audit record in audit_count */
+	uint64_t applied_position; /* log position of the last applied batch */
+	uint64_t stamp_us;         /* highest timestamp issued or observed since a rewind */
+	uint64_t highest_stamp_us; /* the same, regardless of rewinds */
+	uint64_t time_us;          /* the last result of txn_time() that was not a timestamp */
+	uint64_t last_sent_us;     /* when the last batch was proposed */
+	uint64_t retry_us;         /* end of the back-off after a failed commit; 0 if none */
+	uint64_t holder_token;     /* the last batch to change a job that may have a reservation */
+	uint64_t audit_evicted_us; /* stamp of the last audit record staged for deletion */
+	uint64_t audit_counted_us; /* stamp of the last audit record in audit_count */
 	uint64_t audit_last_position; /* highest that is staged or known to be in the map */
 	uint64_t audit_once_us;       /* time of the record that txn_audit_once() has staged */
 	uint32_t audit_count;         /* up to AUDIT_MAX */

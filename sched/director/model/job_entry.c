@@ -86,3 +86,14 @@ const struct job_size *job_entry_held_size(const struct job_entry *entry)
 	return allocation && allocation->runs_alone ? &allocation->held
 						    : &entry->flow->job_class->size;
 }
+
+bool job_entry_has_timed_out(const struct job_entry *entry, const struct job_spec *spec,
+			     uint64_t wall_us)
+{
+	if (!entry->worker || entry->started_us == 0 || wall_us <= entry->started_us)
+		return false;
+	const uint64_t step_ms = job_spec_step(spec, entry->step).timeout_ms;
+	const uint64_t timeout_ms = step_ms ? step_ms : spec->timeout_ms;
+
+	return timeout_ms > 0 && (wall_us - entry->started_us) / 1000 >= timeout_ms;
+}

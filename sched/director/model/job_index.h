@@ -160,6 +160,8 @@ bool job_entry_is_committed(const struct job_entry *entry);
  * an entry is shown as "unknown". */
 const struct job_entry *job_entry_unreachable_step(const struct job_entry *entry);
 bool job_entry_is_unknown(const struct job_entry *entry);
+bool job_entry_has_timed_out(const struct job_entry *entry, const struct job_spec *spec,
+			     uint64_t wall_us);
 /* True if the job's worker was removed and has returned. An operator must decide whether the result
  * counts. */
 bool job_entry_is_stale(const struct job_entry *entry);

@@ -103,6 +103,7 @@ const struct worker_entry *placement_find_within_limits(const struct worker_tabl
 							const struct owner_entry *owner)
 {
 	const struct worker_entry *best = NULL, *over_limit = NULL;
+	uint64_t least_needed = UINT64_MAX;
 	uint32_t allowed = 0;
 	int best_rank = 0;
 
@@ -116,16 +117,19 @@ const struct worker_entry *placement_find_within_limits(const struct worker_tabl
 		if (!worker_entry_has_capacity(worker) ||
 		    placement_check_attributes(table, worker, &req) != PLACEMENT_OK)
 			continue;
-		int rank = 0;
+		const struct limit_excess excess =
+			owner_find_excess(owners, owner, NULL, &whole, NULL);
 
-		if (owner_find_excess(owners, owner, &owner->running, &whole, NULL).bound ==
-		    BOUND_NONE)
-			rank = 2;
-		else if (owner_find_excess(owners, owner, NULL, &whole, NULL).bound == BOUND_NONE)
-			rank = 1;
-		else
-			over_limit = worker;
-		allowed += rank > 0;
+		if (excess.bound != BOUND_NONE) {
+			over_limit = excess.needed < least_needed ? worker : over_limit;
+			least_needed = MIN(least_needed, excess.needed);
+			continue;
+		}
+		const int rank =
+			owner_find_excess(owners, owner, &owner->running, &whole, NULL).bound ==
+			BOUND_NONE;
+
+		allowed++;
 		if (!best || rank > best_rank ||
 		    (rank == best_rank &&
 		     worker->capacity.cpu_percent < best->capacity.cpu_percent)) {
@@ -133,7 +137,7 @@ const struct worker_entry *placement_find_within_limits(const struct worker_tabl
 			best_rank = rank;
 		}
 	}
-	return best_rank > 0 && allowed < req.need.size.nodes && over_limit ? over_limit : best;
+	return allowed < MAX(req.need.size.nodes, 1) && over_limit ? over_limit : best;
 }
 
 static bool has_enough_alternatives(const struct worker_table *table,

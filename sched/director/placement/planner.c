@@ -239,6 +239,17 @@ bool planner_update(struct planner *planner, struct job_index *index, uint64_t n
 	return true;
 }
 
+void planner_preview(struct planner *planner, struct job_index *index)
+{
+	struct victims none = {0}; /* preemption needs a plan anyway */
+	struct pass pass = {.index = index, .queue = &index->fair_queue, .victims = &none};
+
+	if (planner->has_plan || pass.queue->large_flows == 0 || needs_plan(pass.queue))
+		return;
+	run_pass(planner, &pass);
+	planner->has_plan = true;
+}
+
 /* --- The order of backfilling --- */
 
 static bool passes_reservation(const struct worker_table *table, const struct job_flow *flow)

@@ -31,6 +31,9 @@ struct planner {
 /* Plan again if that is due. Returns true if it did; the caller then stops the victims. */
 bool planner_update(struct planner *planner, struct job_index *index, uint64_t now_us,
 		    struct victims *victims);
+/* Until the next update, give the only waiting flow the reservation that it would get as soon as
+ * another job arrived. */
+void planner_preview(struct planner *planner, struct job_index *index);
 /* The flow to serve when the fair queue's first job is of `first`: one whose reservation has begun,
  * a smaller one if `first` would be backfilled, or `first`. */
 struct job_flow *planner_choose(const struct fair_queue *queue, struct job_flow *first);

@@ -71,6 +71,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 		read_fence_refuse(d, reply, code, RPC_ERROR_OTHER, refusal, outbox);
 		return;
 	}
+	planner_preview(&d->assign.planner, &d->jobs);
 	/* Build a temporary entry for the job's first step. */
 	job = (struct job){.spec = submit.spec, .uid = request->uid};
 	memcpy(job.owner, reply->caller.name, sizeof(job.owner));
@@ -227,6 +228,7 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 		reply_job_gone(d, reply, outbox);
 		return;
 	}
+	planner_preview(&d->assign.planner, &d->jobs);
 	describe_job(d, entry, &job, summary, sizeof(summary));
 	if (job.state != JOB_QUEUED)
 		describe_step_wait(d, entry, summary, sizeof(summary));

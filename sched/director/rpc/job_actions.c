@@ -411,8 +411,7 @@ static const char *check_timeout(const struct director *d, const struct job_entr
 		if (worker_command_has_warning(spec))
 			return "cannot change the timeout of a running job that has --warn-before "
 			       "or sbatch's --signal, because the warning cannot be moved";
-		if (spec->timeout_ms > 0 && step->started_us > 0 && d->wall_us > step->started_us &&
-		    (d->wall_us - step->started_us) / 1000 >= spec->timeout_ms)
+		if (job_entry_has_timed_out(step, spec, d->wall_us))
 			return "the job has reached its timeout, and is being stopped";
 	}
 	for (uint32_t i = job->step; i < job_spec_step_count(spec); i++)

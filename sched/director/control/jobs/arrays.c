@@ -298,7 +298,10 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 	if (is_purge && array_state_count_cancelled_early(elements) > 0)
 		array.progress.cancelled = true; /* or a last-minute retry would run them */
 	*(kind == ELEMENT_SUCCEEDED ? &array.progress.succeeded : &array.progress.failed) += count;
+	const uint64_t holder_token = d->txn.holder_token;
+
 	batch = txn_stage_job(d, elements->entry, &array);
+	d->txn.holder_token = holder_token; /* the array stays in the queue */
 	elements->prune_token = batch->token;
 	job_index_requeue_array(&d->jobs, elements, elements->served_us);
 	for (uint32_t i = 0; i < count; i++) {

@@ -19,7 +19,8 @@
 #include "sched/director/placement/unblock.h"
 #include "sched/job/gang.h"
 
-#define AWAITED_CHECK_US UINT64_C(100000)
+#define AWAITED_CHECK_US   UINT64_C(100000)
+#define HOLDER_COMMITS_MAX 8u
 
 struct placement_requirements assign_requirements(const struct director *d,
 						  const struct job_entry *entry,
@@ -135,6 +136,9 @@ static void preempt(struct director *d, struct job_entry *entry)
 	entry->is_victim = false;
 	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
 		return;
+	for (const struct job_entry *step = entry; step; step = step->next_step)
+		if (job_entry_has_timed_out(step, &job.spec, d->wall_us))
+			return; /* its worker is stopping it, and it must not run again */
 	job.preempted = true;
 	job.requeue = job.state == JOB_EXECUTING; /* not if its user has asked it to stop */
 	if (job.parallel_steps.len > 0)
@@ -209,6 +213,21 @@ static void assign_jobs(struct director *d)
 		group_records_stage_cursors(d, last);
 }
 
+/* A job is out of the queue while a change to it is committed, and others would take its reserved
+ * room. The number of such commits in a row is bounded, so that no client can stop scheduling. */
+static bool awaits_holder(struct director *d)
+{
+	const struct pending_batch *oldest = TAILQ_FIRST(&d->batches.list);
+	const bool is_pending = oldest && oldest->token <= d->txn.holder_token;
+
+	d->assign.holder_commits += d->assign.holder_token != d->txn.holder_token;
+	d->assign.holder_token = d->txn.holder_token;
+	if (is_pending && d->assign.holder_commits <= HOLDER_COMMITS_MAX)
+		return true;
+	d->assign.holder_commits = 0;
+	return false;
+}
+
 void assign_turn(struct director *d)
 {
 	const struct fair_queue *queue = &d->jobs.fair_queue;
@@ -218,7 +237,7 @@ void assign_turn(struct director *d)
 	planner->deadline_us = planner->turn_work = 0;
 	d->assign.awaited_check_us = 0;
 	gangs_turn(d);
-	if (!failover_may_assign(d) ||
+	if (!failover_may_assign(d) || awaits_holder(d) ||
 	    (queue->count == 0 && queue->preemptible_running == 0 && !planner->has_plan))
 		return;
 	/* Below the next stamp, and not below any earlier one. */

@@ -15,6 +15,8 @@ struct assign_state {
 	bool has_backlog; /* the last turn stopped at a limit */
 	struct planner planner;
 	uint64_t awaited_check_us; /* when to look again for workers that have not attached, or 0 */
+	uint64_t holder_token;     /* the last one of txn_state that has been counted */
+	uint32_t holder_commits;   /* awaited since jobs were last assigned */
 	bool awaits_no_worker;     /* for the rest of this term */
 };
 

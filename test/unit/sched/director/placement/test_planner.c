@@ -307,6 +307,81 @@ static void new_state_waits_for_the_upgrade(void **state)
 	assert_int_equal(set_policy(w, POLICY_ROUND_ROBIN), EXIT_OK);
 }
 
+static void set_priority(struct world *w, const struct job_entry *job, uint32_t priority)
+{
+	struct job_set_request request = {.has_priority = true, .priority = priority};
+	struct buffer body;
+
+	id_format(job->id, request.prefix);
+	buffer_init(&body, FRAME_MAX);
+	ask(w, RPC_JOB_SET, ALICE, job_set_request_encode(&request, &body), &body);
+}
+
+static void reservation_outlasts_changes_to_its_job(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+
+	SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+	const struct job_entry *wide = SUBMIT(ALICE, .nodes = 3);
+	const struct job_entry *later = SUBMIT(ALICE, .priority = 0);
+
+	w->store = STORE_SLOW;
+	set_priority(w, wide, 5);
+	set_priority(w, wide, 6);
+
+	world_release(w, STORE_GOOD);
+	assert_int_equal(wide->priority, 6);
+	assert_int_equal(later->state, JOB_QUEUED);
+	assert_int_equal(SUBMIT(BOB, .timeout_ms = 1000)->state, JOB_EXECUTING);
+}
+
+static void commit_oldest(struct world *w)
+{
+	struct note oldest = w->slow[0];
+
+	assert_true(w->slow_count > 0);
+	w->slow_count--;
+	memmove(w->slow, w->slow + 1, w->slow_count * sizeof(oldest));
+	world_commit(w, &oldest, STORE_GOOD);
+	free(oldest.body);
+	world_pump(w);
+}
+
+static void endless_changes_do_not_stop_scheduling(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	const struct job_entry *running = SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+
+	SUBMIT(ALICE, .nodes = 2);
+	const struct job_entry *wide = SUBMIT(ALICE, .nodes = 4);
+	const struct job_entry *later = SUBMIT(BOB, .priority = 0);
+
+	w->store = STORE_SLOW;
+	for (uint32_t i = 1; i <= 30; i++)
+		set_priority(w, wide, i);
+	report_exit(w, running, 0);
+	for (int i = 0; i < 20; i++)
+		commit_oldest(w);
+	assert_int_equal(later->state, JOB_EXECUTING);
+	assert_true(wide->priority < 30);
+	world_release(w, STORE_GOOD);
+}
+
+static void job_past_its_timeout_is_not_preempted(void **state)
+{
+	struct world *w = empty_world(state);
+
+	add_worker(w, "w1", 1);
+	const struct job_entry *job = SUBMIT(BOB, .preemptible = true, .timeout_ms = 1000);
+
+	fake_report(w, &w->worker[0], job_entry_attempt(job), REPORT_STARTED, 0);
+	advance(w, 2 * (uint64_t)SECOND);
+	w->worker[0].mute = true;
+	SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+	report_exit(w, job, 143);
+	assert_int_equal(job->state, JOB_FAILED);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -326,6 +401,9 @@ int main(void)
 		trace_test(requeue_during_preemption_runs_the_job_once_more),
 		trace_test(only_pack_gpus_keeps_plain_jobs_off_gpu_workers),
 		trace_test(new_state_waits_for_the_upgrade),
+		trace_test(reservation_outlasts_changes_to_its_job),
+		trace_test(endless_changes_do_not_stop_scheduling),
+		trace_test(job_past_its_timeout_is_not_preempted),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,5 @@
 /* `job set`, and cancelling an array element that has not started. */
+#include "sched/api/column_reader.h"
 #include "sched/api/job_columns.h"
 #include "test/unit/sched/director_trace.h"
 
@@ -79,10 +80,23 @@ static void array_that_never_reached_the_element_leaves_the_history(void **state
 
 static uint64_t next_listed_index(struct world *w, struct id array)
 {
-	const uint64_t call = by_prefix(w, RPC_JOB, id_text(array).s);
+	const struct peer peer = {.id = world_id(0xcc), .link = 900};
+	struct rpc_request request = {.method = RPC_JOB, .typed_cells = true};
+	struct buffer arguments, encoded;
 	struct table table;
 
-	assert_int_equal(table_decode(buffer_bytes(&answer_of(w, call)->body), &table), OK);
+	buffer_init(&arguments, FRAME_MAX);
+	buffer_init(&encoded, FRAME_MAX);
+	assert_int_equal(job_request_encode(id_text(array).s, &arguments), OK);
+	request.arguments = buffer_bytes(&arguments);
+	assert_int_equal(rpc_request_encode(&request, &encoded), OK);
+	world_frame(w, w->leader, &peer, FRAME_REQUEST, ++w->request, &encoded);
+	buffer_fini(&arguments);
+	buffer_fini(&encoded);
+	world_pump(w);
+	const struct heard_answer *answer = answer_of(w, w->request);
+
+	assert_int_equal(table_decode(bytes_of(answer->body, answer->len), &table), OK);
 	const uint64_t index = column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_NEXT]).number;
 
 	table_fini(&table);
