@@ -17,6 +17,7 @@ struct caller {
 struct scheduler_peer {
 	struct peer peer;
 	bool live;
+	uint64_t awaited_until_us; /* UINT64_MAX unless it was replaced or removed */
 	char name[NAME_MAX_LEN + 1];
 };
 
@@ -91,9 +92,12 @@ static inline uint32_t chunk_len(const struct blob_id *id, uint64_t offset)
 
 /* --- schedulers.c: other schedulers, and requests to them --- */
 void schedulers_handle_member(struct transfer *t, const struct notification *notification);
+void schedulers_handle_removal(struct transfer *t, struct id id);
 bool schedulers_sent(const struct transfer *t, const struct event *frame);
 bool schedulers_any_live(const struct transfer *t);
-/* Whether this node knows a scheduler, and of none that is down. */
+/* Whether one is down that may return with its blobs. */
+bool schedulers_any_awaited(const struct transfer *t);
+/* Whether this node is or knows a live scheduler, and awaits none. */
 bool schedulers_all_live(const struct transfer *t);
 /* Whether this node's disk has failed recently, and two others are alive to hold the copies. */
 bool schedulers_store_instead(const struct transfer *t);

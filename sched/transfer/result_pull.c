@@ -64,11 +64,9 @@ static void end_pull(struct transfer *t, struct result_pull *pull, enum copy_sta
 
 static bool schedulers_may_have_copy(const struct transfer *t, const struct result_pull *pull)
 {
-	bool unsure = pull->may_be_elsewhere ||
+	bool unsure = pull->may_be_elsewhere || schedulers_any_awaited(t) ||
 		      t->now_us - min_u64(t->leader_since_us, t->now_us) < MEMBERS_KNOWN_US;
 
-	for (uint32_t i = 0; i < t->scheduler_count; i++)
-		unsure = unsure || !t->schedulers[i].live;
 	return unsure && result_copy_is_pinned(&pull->task.copy);
 }
 

@@ -6,6 +6,8 @@
 #include "core/machine/respond.h"
 #include "sched/transfer/internal.h"
 
+#define REPLACED_WAIT_US (86400 * SECOND_US)
+
 static struct scheduler_peer *find_scheduler(const struct transfer *t, struct id id)
 {
 	for (uint32_t i = 0; i < t->scheduler_count; i++)
@@ -14,13 +16,35 @@ static struct scheduler_peer *find_scheduler(const struct transfer *t, struct id
 	return NULL;
 }
 
-/* Reuses the slot of one that is down. Returns NULL if the table is full. */
+/* Whether it is down, and may return with its blobs. */
+static bool is_awaited(const struct transfer *t, const struct scheduler_peer *other)
+{
+	return !other->live && t->now_us < other->awaited_until_us;
+}
+
+/* Gossip does not say whether a new scheduler replaces one that is down, so that gets time to return. */
+static void presume_one_replaced(struct transfer *t)
+{
+	for (uint32_t i = 0; i < t->scheduler_count; i++) {
+		struct scheduler_peer *other = &t->schedulers[i];
+
+		if (!other->live && other->awaited_until_us == UINT64_MAX) {
+			other->awaited_until_us = t->now_us + REPLACED_WAIT_US;
+			return;
+		}
+	}
+}
+
+/* Takes the slot of an awaited scheduler only if the table is full. NULL if all slots are live. */
 static struct scheduler_peer *add_scheduler(struct transfer *t)
 {
+	const bool full = t->scheduler_count == STORE_MEMBERS_MAX;
+
+	presume_one_replaced(t);
 	for (uint32_t i = 0; i < t->scheduler_count; i++)
-		if (!t->schedulers[i].live)
+		if (!t->schedulers[i].live && (full || !is_awaited(t, &t->schedulers[i])))
 			return &t->schedulers[i];
-	if (t->scheduler_count == STORE_MEMBERS_MAX)
+	if (full)
 		return NULL;
 	GROW(t->schedulers, t->scheduler_capacity, t->scheduler_count + 1, 4);
 	return &t->schedulers[t->scheduler_count++];
@@ -40,9 +64,19 @@ void schedulers_handle_member(struct transfer *t, const struct notification *not
 		known = add_scheduler(t);
 	if (!known)
 		return;
-	*known =
-		(struct scheduler_peer){.peer = {.id = info->id, .addr = info->addr}, .live = live};
+	known->peer = (struct peer){.id = info->id, .addr = info->addr};
+	known->live = live;
+	if (live)
+		known->awaited_until_us = UINT64_MAX;
 	memcpy(known->name, info->name, sizeof(known->name));
+}
+
+void schedulers_handle_removal(struct transfer *t, struct id id)
+{
+	struct scheduler_peer *known = find_scheduler(t, id);
+
+	if (known)
+		known->awaited_until_us = 0;
 }
 
 bool schedulers_sent(const struct transfer *t, const struct event *frame)
@@ -65,9 +99,17 @@ bool schedulers_any_live(const struct transfer *t)
 	return count_live(t) > 0;
 }
 
+bool schedulers_any_awaited(const struct transfer *t)
+{
+	for (uint32_t i = 0; i < t->scheduler_count; i++)
+		if (is_awaited(t, &t->schedulers[i]))
+			return true;
+	return false;
+}
+
 bool schedulers_all_live(const struct transfer *t)
 {
-	return count_live(t) == t->scheduler_count && (t->scheduler_count > 0 || t->config.map);
+	return !schedulers_any_awaited(t) && (schedulers_any_live(t) || t->config.map);
 }
 
 bool schedulers_store_instead(const struct transfer *t)
@@ -87,6 +129,10 @@ const char *schedulers_name(const struct transfer *t, struct id id)
 
 struct peer_round peer_round_begin(struct transfer *t, enum blob_state failure)
 {
+	/* Otherwise one scheduler would get the turns of all that are down before it. */
+	if (schedulers_any_live(t))
+		while (!t->schedulers[t->rotation % t->scheduler_count].live)
+			t->rotation++;
 	return (struct peer_round){
 		.next = t->rotation++, .left = t->scheduler_count, .failure = failure};
 }

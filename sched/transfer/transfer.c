@@ -58,6 +58,9 @@ void transfer_step(struct transfer *t, const struct event *event, struct outbox 
 
 		if (kind == NOTIFY_MEMBER) {
 			schedulers_handle_member(t, &event->notification);
+		} else if (kind == NOTIFY_RELEASE_VOTE &&
+			   event->notification.vote_release.leaving) {
+			schedulers_handle_removal(t, event->notification.vote_release.node);
 		} else if (kind == NOTIFY_APPLIED || kind == NOTIFY_RESTORED) {
 			t->scan.stale = true;
 			t->scan.waiting = false; /* the record at the cursor may have changed */

@@ -1,0 +1,104 @@
+/* Which absent schedulers may still hold a blob. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+#include "sched/transfer/internal.h"
+
+#define ONE_DAY_US (86400 * SECOND_US)
+
+static void report(struct transfer *t, uint32_t node, enum member_state state)
+{
+	const struct node_info info = {.id = {{(uint8_t)node, (uint8_t)(node >> 8)}},
+				       .roles = ROLE_SCHEDULER};
+
+	schedulers_handle_member(t, &(struct notification){.member = {VIEW_ALL, state, &info}});
+}
+
+static struct transfer with_first_of_two_down(void)
+{
+	struct transfer t = {0};
+
+	report(&t, 1, MEMBER_ALIVE);
+	report(&t, 2, MEMBER_ALIVE);
+	report(&t, 1, MEMBER_DEAD);
+	return t;
+}
+
+static void replaced_scheduler_is_awaited_for_a_day(void **state)
+{
+	struct transfer t = with_first_of_two_down();
+
+	(void)state;
+	report(&t, 3, MEMBER_ALIVE);
+	assert_false(schedulers_all_live(&t));
+	report(&t, 1, MEMBER_LEFT);
+	t.now_us += ONE_DAY_US;
+	assert_true(schedulers_all_live(&t));
+	free(t.schedulers);
+}
+
+static void scheduler_that_returned_is_no_longer_replaced(void **state)
+{
+	struct transfer t = with_first_of_two_down();
+
+	(void)state;
+	report(&t, 3, MEMBER_ALIVE);
+	report(&t, 1, MEMBER_ALIVE);
+	report(&t, 1, MEMBER_DEAD);
+	t.now_us += 7 * ONE_DAY_US;
+	assert_false(schedulers_all_live(&t));
+	free(t.schedulers);
+}
+
+static void removed_scheduler_is_not_awaited(void **state)
+{
+	struct transfer t = with_first_of_two_down();
+	const struct event removal = {
+		.kind = EVENT_NOTIFICATION,
+		.notification = {.kind = NOTIFY_RELEASE_VOTE,
+				 .vote_release = {.node = {{1}}, .leaving = true}}};
+
+	(void)state;
+	transfer_step(&t, &removal, NULL);
+	assert_true(schedulers_all_live(&t));
+	free(t.schedulers);
+}
+
+static void rounds_alternate_between_the_live_schedulers_of_a_full_table(void **state)
+{
+	struct transfer t = with_first_of_two_down();
+
+	(void)state;
+	for (uint32_t node = 3; node <= STORE_MEMBERS_MAX; node++) {
+		report(&t, node, MEMBER_ALIVE);
+		report(&t, node, MEMBER_DEAD);
+	}
+	report(&t, STORE_MEMBERS_MAX + 1, MEMBER_ALIVE);
+	struct id previous = id_none;
+
+	for (int i = 0; i < 4; i++) {
+		struct peer_round round = peer_round_begin(&t, BLOB_MISSING);
+
+		assert_true(peer_round_next(&t, &round));
+		assert_false(id_equal(round.peer.id, previous));
+		previous = round.peer.id;
+	}
+	free(t.schedulers);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(replaced_scheduler_is_awaited_for_a_day),
+		cmocka_unit_test(scheduler_that_returned_is_no_longer_replaced),
+		cmocka_unit_test(removed_scheduler_is_not_awaited),
+		cmocka_unit_test(rounds_alternate_between_the_live_schedulers_of_a_full_table),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
