@@ -12,7 +12,7 @@ TESTS = Path(__file__).resolve().parent
 FEATURES = {
     "Discovery": ("discovery", "addresses aws azure exec gcp kube* links moto multicast* names own-address seed "
                   "store-discovery", "", "discovery"),
-    "Membership": ("nodes", "clones hundred journal member-* reinstall weather", "", "gossip"),
+    "Membership": ("nodes", "clones hundred journal member-* moved-node reinstall weather", "", "gossip"),
     "Events, labels and watchers": ("watch", "events *labels load-balancer watch*", "", "cli/watcher"),
     "Director and failover": ("failure-behaviour", "birth corrected-clock cut-link cycles drill failover* held isolate "
                               "lost-answers partial-network slow-disk switch twins", "", "sched/director"),

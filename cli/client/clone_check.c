@@ -55,14 +55,16 @@ static bool has_our_id(const struct loop_options *agent, struct addr addr)
 /* The RPC address of `id` in a listing of the view `all`, or the zero address. */
 static struct addr member_addr(struct bytes listing, struct id id)
 {
-	char text[ADDR_TEXT_LEN];
+	char text[ADDR_TEXT_LEN] = "";
 	struct table table;
 	struct addr addr;
 
 	if (table_decode(listing, &table) != OK)
 		return (struct addr){0};
-	table_text(&table, table_find_row(&table, member_columns[MEMBER_ID].name, id_text(id).s),
-		   "address", text, sizeof(text));
+	const uint32_t row = table_find_row(&table, member_columns[MEMBER_ID].name, id_text(id).s);
+
+	if (row < table.row_count)
+		table_text(&table, row, "address", text, sizeof(text));
 	table_fini(&table);
 	if (addr_parse(text, 0, &addr) != OK)
 		return (struct addr){0};
