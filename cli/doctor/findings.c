@@ -7,13 +7,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/base/fail.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 
 #define CHECK_WIDTH        26
 #define STATE_WIDTH        24
-#define FINDINGS_BYTES_MAX (256u << 10)
+#define FINDINGS_BYTES_MAX (256u << 20)
 
 enum verdict { VERDICT_OK, VERDICT_FAILED, VERDICT_SKIPPED };
 
@@ -122,10 +123,14 @@ int findings_finish(struct findings *f)
 	struct buffer encoded;
 
 	buffer_init(&encoded, FINDINGS_BYTES_MAX);
-	enum err err = listing_encode(&f->listing, &encoded);
-	must(err == OK);
 	if (!output_format_is_table(f->output_format)) {
-		int render_code = render_listing(buffer_bytes(&encoded), f->output_format, false);
+		int render_code;
+
+		if (listing_encode(&f->listing, &encoded) == OK)
+			render_code =
+				render_listing(buffer_bytes(&encoded), f->output_format, false);
+		else
+			render_code = fail(EXIT_ERROR, "the report is too large; use `-o table`");
 		code = render_code == EXIT_OK ? code : render_code;
 	}
 	buffer_fini(&encoded);
