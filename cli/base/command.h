@@ -78,7 +78,7 @@ struct command_context; /* cli/cmd/common.h */
 /* The fixed-size arrays end with a zero entry. */
 struct command {
 	const char *name;
-	const char *alias;
+	const char *alias;       /* of top-level commands only; a subcommand uses `same_as` */
 	const char *summary;     /* one line that starts with a verb, without a period */
 	const char *description; /* sentences; '\n' separates paragraphs */
 	struct command_argument arguments[COMMAND_ARGUMENTS_MAX + 1];

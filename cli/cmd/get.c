@@ -4,7 +4,11 @@
 static const struct command subcommands[] = {
 	{
 		.name = "runners",
-		.alias = "workers",
+		.summary = "List workers, like `witan workers`",
+		.same_as = &workers_command,
+	},
+	{
+		.name = "workers",
 		.summary = "List workers, like `witan workers`",
 		.same_as = &workers_command,
 	},

@@ -213,6 +213,18 @@ static void attribute_reference_is_up_to_date(void **state)
 			  "<!-- END GENERATED -->\n", attribute_reference_print);
 }
 
+static void get_lists_workers(void **state)
+{
+	char *argv[] = {"workers"};
+	struct command_line line;
+
+	(void)state;
+	assert_int_equal(options_parse(command_find(command_topics, "get"), 1, argv, &line),
+			 EXIT_OK);
+	assert_ptr_equal(line.command, command_find(command_topics, "workers"));
+	options_fini(&line);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -224,6 +236,7 @@ int main(void)
 		cmocka_unit_test(man_page_is_up_to_date),
 		cmocka_unit_test(completion_is_up_to_date),
 		cmocka_unit_test(attribute_reference_is_up_to_date),
+		cmocka_unit_test(get_lists_workers),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
