@@ -18,6 +18,8 @@
 /* The HTTPS client has few connections, so the polls of many tasks have to take turns. */
 #define REMOTE_LONG_POLL_MS 500u
 
+static const char MAY_STILL_RUN[] = "submission unconfirmed, so it may still run; see `witan jobs`";
+
 static uint32_t long_poll_ms(const struct client *c)
 {
 	return c->remote ? REMOTE_LONG_POLL_MS : LONG_POLL_MS;
@@ -104,7 +106,8 @@ void exec_task_send(struct exec_task *task, struct client *c)
 		return;
 	task->retry_at_ms = 0;
 	if (task->cancel_requested && !task->job_request_id && id_is_none(task->job)) {
-		exec_task_fail(task, "cancelled");
+		/* Submitting again would tell the job's id, but could also start the command. */
+		exec_task_fail(task, task->maybe_accepted ? MAY_STILL_RUN : "cancelled");
 		return;
 	}
 	if (task->cancel_requested && !task->cancel_request_id && !id_is_none(task->job) &&
