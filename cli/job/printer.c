@@ -140,12 +140,12 @@ void printer_write(struct printer *p, uint32_t stream, uint64_t wall_us, struct 
 		write_data(p, stream, wall_us, data);
 		return;
 	}
-	p->newlines += count_newlines(data);
-	p->ends_with_newline = data.data[data.len - 1] == '\n';
 	if (!buffer_record(p, stream, wall_us, data)) { /* full: drop the older output */
 		printer_restart(p);
 		(void)!buffer_record(p, stream, wall_us, data);
 	}
+	p->newlines += count_newlines(data);
+	p->ends_with_newline = data.data[data.len - 1] == '\n';
 }
 
 /* A gap is buffered as a record without data, with its size in the timestamp field. */
