@@ -76,7 +76,7 @@ static enum err parse_choice(struct job_file_parser *parser, const char *value,
 			     const char *const *choices, uint64_t *out)
 {
 	const char *suggestion = suggest_closest(value, choices);
-	char list[64] = "";
+	char list[JOB_FILE_ERROR_MAX] = "";
 
 	for (uint32_t i = 0; choices[i]; i++)
 		if (!strcasecmp(choices[i], value)) {

@@ -115,6 +115,19 @@ static void weekday_ranges_may_end_on_sunday(void **state)
 	assert_int_equal(cron_parse("0 9 * * sunny", &actual, error), ERR_USAGE);
 }
 
+static void unknown_choice_lists_every_choice(void **state)
+{
+	const struct job_file_options options = {.path = "a.job"};
+	char error[JOB_FILE_ERROR_MAX];
+	struct job_file file;
+
+	(void)state;
+	assert_int_not_equal(
+		job_file_parse(BYTES("[job]\nwarn_signal = whichever\n"), &options, &file, error),
+		OK);
+	assert_non_null(strstr(error, "CONT, STOP, KILL"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -123,6 +136,7 @@ int main(void)
 		cmocka_unit_test(ambiguous_env_keeps_its_value_and_warns),
 		cmocka_unit_test(empty_command_is_reported),
 		cmocka_unit_test(weekday_ranges_may_end_on_sunday),
+		cmocka_unit_test(unknown_choice_lists_every_choice),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
