@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
@@ -32,8 +33,8 @@ struct forward {
 	uint64_t deadline_us;
 	bool to_director; /* the method is one that the director serves */
 	bool replaced;    /* `to` is no longer the director */
-	/* Replaces the message of an EXIT_NO_DIRECTOR response. May be NULL. */
-	const char *no_director_reason;
+	/* Replaces the message of an EXIT_NO_DIRECTOR response. Owned; may be NULL. */
+	char *no_director_reason;
 	struct buffer held;   /* the caller's request, if a question was sent in its place */
 	struct buffer resend; /* if not empty, goes to `fallback` when the link to `to` fails */
 	struct peer fallback;
@@ -136,6 +137,7 @@ static void forward_remove(struct router *r, struct forward *forward)
 	buffer_fini(&held);
 	buffer_fini(&forward->resend);
 	request_table_remove(&r->forwards, forward->slot);
+	free(forward->no_director_reason);
 	free(forward);
 }
 
@@ -192,7 +194,7 @@ static void forward_request(struct router *r, const struct event *event,
 		.caller_request_id = event->frame.request_id,
 		.deadline_us = event->now_us + FORWARD_TIMEOUT_MS * UINT64_C(1000),
 		.to_director = to_director,
-		.no_director_reason = no_director_reason,
+		.no_director_reason = no_director_reason ? strdup(no_director_reason) : NULL,
 	};
 	forward->slot = request_table_add(
 		&r->forwards, forward, request_table_key(forward->request_id), forward->from.link);

@@ -34,7 +34,7 @@ struct router_view {
 	/* the member that the request names */
 	struct peer named_node;
 	struct peer named_relay; /* a member that may reach it; none if it is dead */
-	/* a string literal, or NULL if the cause is unknown */
+	/* borrowed for the call; NULL if the cause is unknown */
 	const char *no_director_reason;
 };
 
