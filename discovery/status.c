@@ -36,11 +36,13 @@ static struct listing_cell discovery_cell(struct buffer *scratch, const void *da
 			return cell_text(scratch, "never");
 		return cell_format(scratch, "%s ago", text_duration(round_down_us(since_us)).s);
 	case DISCOVERY_NEXT:
+		if (status->next_us == UINT64_MAX)
+			return cell_nil();
 		return cell_format(scratch, "in %s", text_duration(round_down_us(until_us)).s);
 	case DISCOVERY_LAST_RESPONSE_MS:
 		return cell_if(status->last_response_us != 0, cell_number(since_us / 1000));
 	case DISCOVERY_NEXT_ATTEMPT_MS:
-		return cell_number(until_us / 1000);
+		return cell_if(status->next_us != UINT64_MAX, cell_number(until_us / 1000));
 	case DISCOVERY_ERROR:
 		return cell_text(scratch, status->error);
 	}

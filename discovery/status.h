@@ -9,7 +9,7 @@
 struct discovery_status {
 	const char *mechanism, *target, *state;
 	uint64_t last_response_us; /* 0 if the target has never responded */
-	uint64_t next_us;
+	uint64_t next_us;          /* UINT64_MAX if no attempt is scheduled */
 	const char *error;
 };
 
