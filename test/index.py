@@ -22,7 +22,7 @@ FEATURES = {
     "Workers, leases and outages": ("maintenance", "agent broken-worker departed hands health-check* lease outages "
                                     "reattach rerun spool", "outages self_test", "sched/worker"),
     "Running jobs": ("jobs", "batch-options combinations end-causes followers job-* output overlapping-endings "
-                             "refused-user safe soak "
+                             "logs-requeued refused-user safe soak "
                      "step* supervisor* variables", "jobs", "sched/job sched/keeper"),
     "Arrays, the queue and listings": ("queue", "array listing* queue scheduling", "", "sched/api"),
     "Calendar": ("jobs", "calendar* timetable", "", "sched/calendar"),

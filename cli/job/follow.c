@@ -654,10 +654,33 @@ static void follower_fini(struct follower *f)
 	buffer_fini(&f->tails[STREAM_ERR]);
 }
 
+/* The status of a job that was queued again no longer says where its last attempt ran. */
+static void suggest_earlier_attempt(const struct follower *f)
+{
+	const struct id_text job = id_text(f->options->job);
+
+	if (f->options->until_end || f->options->attempt > 0 || f->status.attempt == 0)
+		return;
+	for (uint32_t step = 0; step < f->status.step_count; step++)
+		if (job_status_last_attempt(&f->status, step).attempt >= f->status.attempt)
+			return;
+	if (f->status.step_count > 1 && !f->status.is_gang)
+		fprintf(stderr,
+			"witan: for the job's earlier output, add a --step and an --attempt from "
+			"`witan job attempts %s`\n",
+			job.s);
+	else
+		fprintf(stderr,
+			"witan: for the job's earlier output, run `witan logs %s --attempt %u`\n",
+			job.s, f->status.attempt);
+}
+
 static int run_followers(struct follower *all, uint32_t count, struct follow_result *out)
 {
 	const int code = follow_loop(all, count);
 
+	if (code == EXIT_OK)
+		suggest_earlier_attempt(all);
 	/* `run --key` can find a job that has been archived since. */
 	*out = (struct follow_result){
 		.state = all->status.archived_unsuccessful ? JOB_FAILED : all->status.state,
