@@ -18,7 +18,7 @@
 #define QUOTA_DIVISOR 2u
 /* A new director may not have heard of every scheduler yet. */
 #define MEMBERS_KNOWN_US (30 * SECOND_US)
-/* A checkpoint waits this long for recent uploads to become evictable. */
+/* A checkpoint waits this long for disk space, or for recent uploads to become evictable. */
 #define ROOM_WAIT_US (90 * SECOND_US)
 
 enum pull_phase { PULL_WAITING, PULL_READING, PULL_STORING, PULL_CONFIRMING, PULL_ENDED };
@@ -310,6 +310,7 @@ static void confirm(struct transfer *t, struct result_pull *pull, struct outbox 
 static void advance(struct transfer *t, struct result_pull *pull, struct outbox *outbox)
 {
 	const enum blob_state written = pull->writer ? pull->writer->state : BLOB_PENDING;
+	const bool lacks_room = written == BLOB_QUOTA_FULL || written == BLOB_DISK_FAILED;
 
 	if (written == BLOB_READY) {
 		pull->outcome.blob = pull->writer->id;
@@ -317,7 +318,7 @@ static void advance(struct transfer *t, struct result_pull *pull, struct outbox 
 		pull->phase = PULL_CONFIRMING;
 	} else if (written == BLOB_DAMAGED) {
 		fail_damaged(t, pull, outbox);
-	} else if (written == BLOB_QUOTA_FULL && is_checkpoint(pull) &&
+	} else if (lacks_room && is_checkpoint(pull) &&
 		   t->now_us < pull->started_us + ROOM_WAIT_US) {
 		close_writer(pull, outbox);
 		pull->phase = PULL_WAITING;
