@@ -64,7 +64,10 @@ bool procfs_read_process(int32_t pid, struct procfs_process *out)
 void procfs_snapshot_add(struct procfs_snapshot *snapshot, int32_t pid)
 {
 	GROW(snapshot->items, snapshot->capacity, snapshot->count + 1, INITIAL_CAPACITY);
-	snapshot->count += procfs_read_process(pid, &snapshot->items[snapshot->count]);
+	if (procfs_read_process(pid, &snapshot->items[snapshot->count]))
+		snapshot->count++;
+	else if (getpgid(pid) >= 0)
+		snapshot->has_hidden = true;
 }
 
 static int compare_pids(const void *a, const void *b)
@@ -157,14 +160,14 @@ void procfs_snapshot_add_descendants(struct procfs_snapshot *snapshot)
 
 	for (uint32_t i = 0; i < snapshot->count; i++) {
 		thread_count += snapshot->items[i].thread_count;
-		if (thread_count > WALKED_THREADS_MAX) {
-			procfs_snapshot_fini(snapshot);
-			procfs_snapshot_init(snapshot);
-			return;
-		}
-		add_children_of_threads(snapshot, snapshot->items[i].pid);
+		if (thread_count <= WALKED_THREADS_MAX)
+			add_children_of_threads(snapshot, snapshot->items[i].pid);
 	}
 	sort_by_pid(snapshot);
+	if (thread_count > WALKED_THREADS_MAX || snapshot->has_hidden) {
+		procfs_snapshot_fini(snapshot);
+		procfs_snapshot_init(snapshot);
+	}
 }
 
 void procfs_snapshot_fini(struct procfs_snapshot *snapshot)

@@ -26,6 +26,7 @@ struct procfs_snapshot {
 	struct procfs_process *items; /* sorted by pid */
 	uint32_t count;
 	uint32_t capacity;
+	bool has_hidden; /* a process exists but cannot be read, as with hidepid */
 };
 
 /* List all processes. Release the snapshot with procfs_snapshot_fini(). */

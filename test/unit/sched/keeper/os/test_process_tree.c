@@ -17,7 +17,9 @@ static int ready[2];
 
 static void *fork_and_pause(void *unused)
 {
-	if (fork() == 0 && write(ready[1], "", 1) != 1)
+	const pid_t leader = getpid();
+
+	if (fork() == 0 && write(ready[1], &leader, sizeof(leader)) < 0)
 		_exit(1);
 	pause();
 	return unused;
@@ -42,23 +44,34 @@ static _Noreturn void run_job(uint32_t extra)
 	_exit(pause());
 }
 
+/* Like the keeper's spawn threads, it stays the job's parent. */
+static void *spawn_job(void *extra)
+{
+	const pid_t pid = fork();
+
+	if (pid == 0)
+		run_job(*(const uint32_t *)extra);
+	waitpid(pid, NULL, 0);
+	return NULL;
+}
+
 /* Checks that each of the job's processes is found once. Returns whether init was read too. */
 static bool sample_job(uint32_t extra)
 {
 	struct process_tree tree = {0}, *trees = &tree;
 	struct procfs_snapshot processes;
 	uint32_t marked = 0;
-	char byte;
+	pthread_t spawner;
+	pid_t first;
 
 	assert_int_equal(prctl(PR_SET_CHILD_SUBREAPER, 1), 0);
 	assert_int_equal(pipe(ready), 0);
-	tree.leader = fork();
-	if (tree.leader == 0)
-		run_job(extra);
-	assert_true(tree.leader > 0);
-	assert_int_equal(read(ready[0], &byte, 1), 1);
+	assert_int_equal(pthread_create(&spawner, NULL, spawn_job, &extra), 0);
+	assert_int_equal(read(ready[0], &first, sizeof(first)), sizeof(first));
+	tree.leader = first;
 	process_trees_sample(&trees, 1, &processes);
-	kill(-tree.leader, SIGKILL);
+	kill(-first, SIGKILL);
+	pthread_join(spawner, NULL);
 	while (wait(NULL) > 0)
 		continue;
 	for (uint32_t i = 0; i < processes.count; i++)
