@@ -255,6 +255,7 @@ static void schedule(struct director *d, struct outbox *outbox)
 	limit_records_turn(d);
 	share_records_turn(d);
 	job_timers_turn(d);
+	assign_begin_turn(d);
 	const bool has_reservations = d->assign.planner.has_plan || d->gangs.wait_end_us;
 
 	pinned_jobs_turn(d);

@@ -1,4 +1,5 @@
 /* Queries on one entry of the job index. */
+#include "core/base/minmax.h"
 #include "sched/director/model/job_index.h"
 
 struct job_entry *job_entry_from_timer(struct timer_node *timer)
@@ -87,13 +88,21 @@ const struct job_size *job_entry_held_size(const struct job_entry *entry)
 						    : &entry->flow->job_class->size;
 }
 
+uint64_t job_entry_run_us(const struct job_entry *entry, uint64_t wall_us)
+{
+	/* The worker's clock may be behind. */
+	const uint64_t start_us = max_u64(entry->started_us, entry->assigned_us);
+
+	return entry->worker && entry->started_us > 0 ? wall_us - min_u64(start_us, wall_us) : 0;
+}
+
 bool job_entry_has_timed_out(const struct job_entry *entry, const struct job_spec *spec,
 			     uint64_t wall_us)
 {
-	if (!entry->worker || entry->started_us == 0 || wall_us <= entry->started_us)
+	if (!entry->worker)
 		return false;
 	const uint64_t step_ms = job_spec_step(spec, entry->step).timeout_ms;
 	const uint64_t timeout_ms = step_ms ? step_ms : spec->timeout_ms;
 
-	return timeout_ms > 0 && (wall_us - entry->started_us) / 1000 >= timeout_ms;
+	return timeout_ms > 0 && job_entry_run_us(entry, wall_us) / 1000 >= timeout_ms;
 }

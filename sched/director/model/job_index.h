@@ -78,8 +78,9 @@ struct job_entry {
 	bool retry_wait_ended : 1; /* for this attempt number */
 	bool is_victim : 1;        /* see sched/director/placement/preemption.h */
 	bool is_preempted : 1;
-	bool counts_as_queued; /* in its owner's `queued` */
-	uint32_t array_slot;   /* in the array index, for arrays and elements; otherwise 0 */
+	bool had_reservation : 1; /* before its latest change */
+	bool counts_as_queued;    /* in its owner's `queued` */
+	uint32_t array_slot;      /* in the array index, for arrays and elements; otherwise 0 */
 };
 
 /* The time of a new entry in retry_timers. The index has no clock, so the director sets it. */
@@ -160,6 +161,8 @@ bool job_entry_is_committed(const struct job_entry *entry);
  * an entry is shown as "unknown". */
 const struct job_entry *job_entry_unreachable_step(const struct job_entry *entry);
 bool job_entry_is_unknown(const struct job_entry *entry);
+/* 0 until its worker has reported the start. */
+uint64_t job_entry_run_us(const struct job_entry *entry, uint64_t wall_us);
 bool job_entry_has_timed_out(const struct job_entry *entry, const struct job_spec *spec,
 			     uint64_t wall_us);
 /* True if the job's worker was removed and has returned. An operator must decide whether the result

@@ -9,8 +9,12 @@ static const struct job_size *size_of(const struct job_entry *entry)
 }
 
 /* Whether the entry is preemptible, and has not been told to end. */
-static bool is_stoppable(struct job_entry *entry)
+static bool is_stoppable(struct job_entry *entry, uint64_t now_us)
 {
+	const uint64_t limit_us = size_of(entry)->duration_us;
+
+	if (limit_us > 0 && job_entry_run_us(entry, now_us) >= limit_us)
+		return false;
 	return size_of(entry)->preemptible && !entry->stale && !job_entry_root(entry)->is_victim &&
 	       (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING);
 }
@@ -27,7 +31,7 @@ static uint64_t find_victims(struct timeline *timeline, const struct worker_time
 
 	timeline->work += 1 + line->worker->used_slots;
 	LIST_FOREACH (entry, &line->worker->jobs, worker_link)
-		if (is_stoppable(entry) && count < SLOTS_MAX)
+		if (is_stoppable(entry, timeline->now_us) && count < SLOTS_MAX)
 			newest_first[count++] = entry;
 	while (count > 0) {
 		struct room rest = room;

@@ -160,8 +160,15 @@ static bool update_plan(struct director *d)
 	return true;
 }
 
-static void mark_awaited_workers(struct director *d)
+bool assign_is_allowed(const struct director *d)
 {
+	return failover_may_assign(d) && d->assign.holder_commits == 0;
+}
+
+static void refresh_workers(struct director *d)
+{
+	/* Below the next stamp, and not below any earlier one. */
+	d->workers.stamp_us = d->wall_us > d->txn.stamp_us ? d->wall_us - 1 : d->txn.stamp_us;
 	if (d->assign.awaits_no_worker)
 		return;
 	d->assign.awaits_no_worker = announce_wait_has_ended(d);
@@ -215,17 +222,21 @@ static void assign_jobs(struct director *d)
 
 /* A job is out of the queue while a change to it is committed, and others would take its reserved
  * room. The number of such commits in a row is bounded, so that no client can stop scheduling. */
-static bool awaits_holder(struct director *d)
+void assign_begin_turn(struct director *d)
 {
 	const struct pending_batch *oldest = TAILQ_FIRST(&d->batches.list);
 	const bool is_pending = oldest && oldest->token <= d->txn.holder_token;
 
 	d->assign.holder_commits += d->assign.holder_token != d->txn.holder_token;
 	d->assign.holder_token = d->txn.holder_token;
-	if (is_pending && d->assign.holder_commits <= HOLDER_COMMITS_MAX)
-		return true;
+	if (d->assign.holder_commits == 0 ||
+	    (is_pending && d->assign.holder_commits <= HOLDER_COMMITS_MAX))
+		return;
 	d->assign.holder_commits = 0;
-	return false;
+	if (!assign_is_allowed(d) || !txn_has_capacity(d))
+		return;
+	refresh_workers(d);
+	(void)update_plan(d);
 }
 
 void assign_turn(struct director *d)
@@ -237,12 +248,10 @@ void assign_turn(struct director *d)
 	planner->deadline_us = planner->turn_work = 0;
 	d->assign.awaited_check_us = 0;
 	gangs_turn(d);
-	if (!failover_may_assign(d) || awaits_holder(d) ||
+	if (!assign_is_allowed(d) ||
 	    (queue->count == 0 && queue->preemptible_running == 0 && !planner->has_plan))
 		return;
-	/* Below the next stamp, and not below any earlier one. */
-	d->workers.stamp_us = d->wall_us > d->txn.stamp_us ? d->wall_us - 1 : d->txn.stamp_us;
-	mark_awaited_workers(d);
+	refresh_workers(d);
 	assign_jobs(d);
 }
 
@@ -261,5 +270,5 @@ uint64_t assign_deadline_us(const struct director *d)
 void assign_stop(struct director *d)
 {
 	fair_queue_clear_plan(&d->jobs.fair_queue);
-	d->assign = (struct assign_state){0};
+	d->assign = (struct assign_state){.holder_token = d->txn.holder_token};
 }

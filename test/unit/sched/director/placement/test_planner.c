@@ -352,9 +352,9 @@ static void endless_changes_do_not_stop_scheduling(void **state)
 	struct world *w = world_with_workers(state, 1, 1);
 	const struct job_entry *running = SUBMIT(ALICE, .timeout_ms = HOUR_MS);
 
-	SUBMIT(ALICE, .nodes = 2);
-	const struct job_entry *wide = SUBMIT(ALICE, .nodes = 4);
-	const struct job_entry *later = SUBMIT(BOB, .priority = 0);
+	SUBMIT(ALICE, .nodes = 2, .timeout_ms = HOUR_MS);
+	const struct job_entry *wide = SUBMIT(ALICE, .nodes = 3);
+	const struct job_entry *later = SUBMIT(BOB, .timeout_ms = 1000);
 
 	w->store = STORE_SLOW;
 	for (uint32_t i = 1; i <= 30; i++)
@@ -382,6 +382,54 @@ static void job_past_its_timeout_is_not_preempted(void **state)
 	assert_int_equal(job->state, JOB_FAILED);
 }
 
+static void change_to_a_job_without_a_reservation_delays_nothing(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	const struct job_entry *running = SUBMIT(ALICE, .priority = 0);
+
+	SUBMIT(ALICE, .nodes = 2);
+	const struct job_entry *too_wide = SUBMIT(ALICE, .nodes = 4);
+	const struct job_entry *later = SUBMIT(BOB, .timeout_ms = 1000);
+
+	w->store = STORE_SLOW;
+	set_priority(w, too_wide, 1);
+	report_exit(w, running, 0);
+	assert_int_equal(later->state, JOB_EXECUTING);
+	world_release(w, STORE_GOOD);
+}
+
+static void job_past_its_timeout_spares_a_younger_one(void **state)
+{
+	struct world *w = empty_world(state);
+
+	add_worker(w, "w1", 2);
+	const struct job_entry *job = SUBMIT(BOB, .preemptible = true, .timeout_ms = 1000);
+
+	fake_report(w, &w->worker[0], job_entry_attempt(job), REPORT_STARTED, 0);
+	advance(w, 2 * (uint64_t)SECOND);
+	SUBMIT(BOB, .preemptible = true);
+	SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+	assert_int_equal(w->ends, 0);
+}
+
+static void refusal_names_the_smallest_worker(void **state)
+{
+	const struct submit_request request = {
+		.spec = {.command = BYTES("\x91\xa4true"), .exclusive = true, .nodes = 2}};
+	struct world *w = empty_world(state);
+	struct buffer body;
+
+	add_worker(w, "w1", 1);
+	add_worker(w, "w2", 3);
+	add_worker(w, "w3", 4);
+	limit_alice(w, LIMIT_CPU, 200);
+	buffer_init(&body, FRAME_MAX);
+	const uint64_t call =
+		ask(w, RPC_SUBMIT, ALICE, submit_request_encode(&request, &body), &body);
+
+	assert_non_null(strstr(answer_of(w, call)->why, "cpu=6"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -404,6 +452,9 @@ int main(void)
 		trace_test(reservation_outlasts_changes_to_its_job),
 		trace_test(endless_changes_do_not_stop_scheduling),
 		trace_test(job_past_its_timeout_is_not_preempted),
+		trace_test(change_to_a_job_without_a_reservation_delays_nothing),
+		trace_test(job_past_its_timeout_spares_a_younger_one),
+		trace_test(refusal_names_the_smallest_worker),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
