@@ -16,19 +16,12 @@
 #define LINGER_US       UINT64_C(500000)
 #define LOGGED_JOBS_MAX 1000u
 
-static bool reset_state(void *context, struct attempt attempt, uint64_t ended_wall_us,
-			struct unfetched_results *results)
-{
-	(void)context, (void)attempt, (void)ended_wall_us;
-	results->move_state = MOVE_PENDING;
-	return true;
-}
-
 static void keep_moving(struct worker *w, uint64_t until_us)
 {
 	/* A failure from an earlier drain may have passed. */
 	if (w->now_us >= w->moves.until_us || until_us == UINT64_MAX) {
-		unfetched_for_each(&w->spool, reset_state, NULL);
+		for (struct unfetched_cursor held = {0}; unfetched_next(&w->spool, &held);)
+			held.results->move_state = MOVE_PENDING;
 		w->moves.answered_us = w->now_us;
 		w->moves.next_request_us =
 			w->now_us + (until_us == UINT64_MAX ? 0 : DRAIN_DELAY_US);
@@ -42,27 +35,23 @@ void worker_move_results(struct worker *w, uint64_t now_us)
 	keep_moving(w, UINT64_MAX);
 }
 
-struct request_builder {
-	const struct worker *w;
-	struct result_moves moves;
-	bool takes_pending; /* otherwise those that have failed */
-};
-
-static bool add_to_request(void *context, struct attempt attempt, uint64_t ended_wall_us,
-			   struct unfetched_results *results)
+/* Add the pending moves, or otherwise those that have failed. */
+static void add_to_request(const struct worker *w, bool takes_pending, struct result_moves *moves)
 {
-	struct request_builder *b = context;
-	const uint64_t keep_us = b->w->output_keep_us;
-	const uint64_t age_us = b->w->wall_us - min_u64(ended_wall_us, b->w->wall_us);
-	const uint64_t keep_s =
-		keep_us == 0 ? UINT32_MAX : (keep_us - min_u64(age_us, keep_us)) / 1000000 + 1;
+	const uint64_t keep_us = w->output_keep_us;
+	struct unfetched_cursor held = {0};
 
-	if (b->moves.count == RESULT_MOVES_MAX)
-		return false;
-	if ((results->move_state == MOVE_PENDING) == b->takes_pending)
-		b->moves.items[b->moves.count++] = (struct result_move){
-			.attempt = attempt, .keep_s = (uint32_t)min_u64(keep_s, UINT32_MAX)};
-	return true;
+	while (moves->count < RESULT_MOVES_MAX && unfetched_next(&w->spool, &held)) {
+		const uint64_t age_us = w->wall_us - min_u64(held.ended_wall_us, w->wall_us);
+		const uint64_t keep_s =
+			keep_us == 0 ? UINT32_MAX
+				     : (keep_us - min_u64(age_us, keep_us)) / 1000000 + 1;
+
+		if ((held.results->move_state == MOVE_PENDING) == takes_pending)
+			moves->items[moves->count++] = (struct result_move){
+				.attempt = held.attempt,
+				.keep_s = (uint32_t)min_u64(keep_s, UINT32_MAX)};
+	}
 }
 
 uint64_t moves_deadline_us(const struct worker *w)
@@ -77,44 +66,35 @@ void moves_turn(struct worker *w, struct outbox *outbox)
 {
 	if (w->now_us < moves_deadline_us(w))
 		return;
-	struct request_builder b = {.w = w,
-				    .moves = {.fence = w->spool.highest_fence,
-					      .is_leaving = w->moves.until_us == UINT64_MAX},
-				    .takes_pending = true};
+	struct result_moves moves = {.fence = w->spool.highest_fence,
+				     .is_leaving = w->moves.until_us == UINT64_MAX};
 
-	unfetched_for_each(&w->spool, add_to_request, &b);
-	const bool is_busy = b.moves.count > 0 || spool_held_count(&w->spool) > 0;
+	add_to_request(w, true, &moves);
+	const bool is_busy = moves.count > 0 || spool_held_count(&w->spool) > 0;
 
 	w->moves.next_request_us = w->now_us + (is_busy ? REQUEST_INTERVAL_US : MOVE_REMINDER_US);
-	b.takes_pending = false;
-	unfetched_for_each(&w->spool, add_to_request, &b);
-	if (b.moves.count == 0) {
+	add_to_request(w, false, &moves);
+	if (moves.count == 0) {
 		w->moves.answered_us = w->now_us; /* no answer is due */
 		return;
 	}
 	buffer_clear(&w->scratch);
-	enum err err = result_moves_encode(&b.moves, &w->scratch);
+	enum err err = result_moves_encode(&moves, &w->scratch);
 	must(err == OK);
 	outbox_frame(outbox, &w->session.director, PURPOSE_RPC, FRAME_MOVE_REQUEST, 0,
 		     buffer_bytes(&w->scratch));
 }
 
-struct state_update {
-	const struct result_move *move;
-	bool has_changed;
-};
-
-static bool update_state(void *context, struct attempt attempt, uint64_t ended_wall_us,
-			 struct unfetched_results *results)
+static void update_state(struct worker *w, const struct result_move *move)
 {
-	struct state_update *update = context;
-
-	(void)ended_wall_us;
-	if (!attempt_equal(attempt, update->move->attempt))
-		return true;
-	update->has_changed = results->move_state != update->move->state;
-	results->move_state = (uint8_t)update->move->state;
-	return false;
+	for (struct unfetched_cursor held = {0}; unfetched_next(&w->spool, &held);) {
+		if (!attempt_equal(held.attempt, move->attempt))
+			continue;
+		if (held.results->move_state != move->state)
+			w->moves.changed_us = w->now_us;
+		held.results->move_state = (uint8_t)move->state;
+		return;
+	}
 }
 
 void moves_handle_states(struct worker *w, const struct event *event, struct outbox *outbox)
@@ -130,69 +110,49 @@ void moves_handle_states(struct worker *w, const struct event *event, struct out
 	}
 	w->moves.answered_us = w->now_us;
 	for (uint32_t i = 0; i < moves.count; i++) {
-		struct state_update update = {.move = &moves.items[i]};
+		const struct result_move *move = &moves.items[i];
 
-		unfetched_for_each(&w->spool, update_state, &update);
-		if (update.has_changed)
-			w->moves.changed_us = w->now_us;
-		if (update.move->state == MOVE_DONE)
-			unfetched_mark_sent(&w->spool, update.move->attempt, 0, UINT64_MAX, outbox);
+		update_state(w, move);
+		if (move->state == MOVE_DONE)
+			unfetched_mark_sent(&w->spool, move->attempt, 0, UINT64_MAX, outbox);
 	}
-}
-
-static bool append_state(void *context, struct attempt attempt, uint64_t ended_wall_us,
-			 struct unfetched_results *results)
-{
-	(void)attempt, (void)ended_wall_us;
-	return buffer_append(context, bytes_of(&results->move_state, 1)) == OK;
 }
 
 bool moves_list_states(const struct worker *w, struct buffer *out)
 {
 	if (w->now_us >= w->moves.until_us || !w->moves.is_supported)
 		return false;
-	unfetched_for_each(&w->spool, append_state, out);
+	for (struct unfetched_cursor held = {0}; unfetched_next(&w->spool, &held);)
+		if (buffer_append(out, bytes_of(&held.results->move_state, 1)) != OK)
+			break;
 	return true;
 }
 
 bool worker_is_moving_results(struct worker *w, uint64_t now_us)
 {
-	struct request_builder b = {.w = w, .takes_pending = true};
+	struct result_moves moves = {0};
 
 	if (!w->moves.is_supported || w->moves.until_us != UINT64_MAX)
 		return false;
-	unfetched_for_each(&w->spool, add_to_request, &b);
-	if (b.moves.count > 0 && now_us < w->moves.answered_us + SILENCE_MAX_US) {
+	add_to_request(w, true, &moves);
+	if (moves.count > 0 && now_us < w->moves.answered_us + SILENCE_MAX_US) {
 		w->moves.changed_us = now_us;
 		return true;
 	}
 	return w->moves.changed_us > 0 && now_us < w->moves.changed_us + LINGER_US;
 }
 
-struct unmoved_log {
-	struct outbox *outbox;
-	uint32_t count;
-};
-
-static bool log_unmoved(void *context, struct attempt attempt, uint64_t ended_wall_us,
-			struct unfetched_results *results)
-{
-	struct unmoved_log *log = context;
-
-	(void)ended_wall_us;
-	if (log->count++ < LOGGED_JOBS_MAX)
-		outbox_log(log->outbox, LOG_LEVEL_WARN,
-			   "result files were not moved: job=%s why=\"%s\"", id_text(attempt.job).s,
-			   move_state_reason(results->move_state));
-	return true;
-}
-
 void worker_log_unmoved_results(const struct worker *w, struct outbox *outbox)
 {
-	struct unmoved_log log = {.outbox = outbox};
+	uint32_t count = 0;
 
-	unfetched_for_each(&w->spool, log_unmoved, &log);
-	if (log.count > LOGGED_JOBS_MAX)
+	for (struct unfetched_cursor held = {0}; unfetched_next(&w->spool, &held);)
+		if (count++ < LOGGED_JOBS_MAX)
+			outbox_log(outbox, LOG_LEVEL_WARN,
+				   "result files were not moved: job=%s why=\"%s\"",
+				   id_text(held.attempt.job).s,
+				   move_state_reason(held.results->move_state));
+	if (count > LOGGED_JOBS_MAX)
 		outbox_log(outbox, LOG_LEVEL_WARN, "further result files were not moved: jobs=%u",
-			   log.count - LOGGED_JOBS_MAX);
+			   count - LOGGED_JOBS_MAX);
 }

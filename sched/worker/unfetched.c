@@ -250,38 +250,41 @@ void unfetched_release_oldest(struct spool *s, uint32_t count_max, struct outbox
 	}
 }
 
-void unfetched_for_each(const struct spool *s, unfetched_visitor *visit, void *context)
+bool unfetched_next(const struct spool *s, struct unfetched_cursor *cursor)
 {
-	for (uint32_t i = s->unfetched.first; i < s->unfetched.end; i++) {
-		struct retained_output *output = &s->unfetched.items[i];
+	const uint32_t index = s->unfetched.first + cursor->queue_index;
 
-		if (!visit(context, output->attempt, output->ended_wall_us, &output->results))
-			return;
-	}
-	for (uint32_t i = 0; i < s->count; i++) {
-		struct spool_entry *entry = s->entries[i];
+	if (index < s->unfetched.end) {
+		struct retained_output *output = &s->unfetched.items[index];
 
-		if (entry->results.end > 0 &&
-		    !visit(context, entry->attempt, entry->ended_wall_us, &entry->results))
-			return;
+		cursor->queue_index++;
+		cursor->attempt = output->attempt;
+		cursor->ended_wall_us = output->ended_wall_us;
+		cursor->disk_bytes = output->bytes;
+		cursor->results = &output->results;
+		return true;
 	}
+	while (cursor->table_index < s->count) {
+		struct spool_entry *entry = s->entries[cursor->table_index++];
+
+		if (entry->results.end == 0)
+			continue;
+		cursor->attempt = entry->attempt;
+		cursor->ended_wall_us = entry->ended_wall_us;
+		cursor->disk_bytes = entry->disk_bytes;
+		cursor->results = &entry->results;
+		return true;
+	}
+	return false;
 }
 
 uint64_t unfetched_list(const struct spool *s, struct buffer *jobs)
 {
-	uint64_t bytes = s->unfetched.bytes;
+	uint64_t bytes = 0;
 
-	for (uint32_t i = 0; i < retained_outputs_count(&s->unfetched); i++)
-		(void)!buffer_append(jobs,
-				     bytes_of(&retained_outputs_at(&s->unfetched, i)->attempt.job,
-					      sizeof(struct id)));
-	for (uint32_t i = 0; i < s->count; i++) {
-		const struct spool_entry *entry = s->entries[i];
-
-		if (entry->results.end == 0)
-			continue;
-		bytes += entry->disk_bytes;
-		(void)!buffer_append(jobs, bytes_of(&entry->attempt.job, sizeof(struct id)));
+	for (struct unfetched_cursor held = {0}; unfetched_next(s, &held);) {
+		bytes += held.disk_bytes;
+		(void)!buffer_append(jobs, bytes_of(&held.attempt.job, sizeof(struct id)));
 	}
 	return bytes;
 }

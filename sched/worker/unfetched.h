@@ -23,10 +23,18 @@ void unfetched_keep(struct spool *s, struct attempt attempt, uint64_t end, uint6
 		    struct outbox *outbox);
 /* Release up to `count_max` attempts, oldest first. */
 void unfetched_release_oldest(struct spool *s, uint32_t count_max, struct outbox *outbox);
-/* Visit the unfetched attempts in the order of unfetched_list(), until `visit` returns false. */
-typedef bool unfetched_visitor(void *context, struct attempt attempt, uint64_t ended_wall_us,
-			       struct unfetched_results *results);
-void unfetched_for_each(const struct spool *s, unfetched_visitor *visit, void *context);
+
+struct unfetched_cursor {
+	uint32_t queue_index, table_index; /* of the next candidates */
+	struct attempt attempt;
+	uint64_t ended_wall_us;
+	uint64_t disk_bytes;
+	struct unfetched_results *results; /* borrowed from the spool */
+};
+
+/* Advance a cursor that starts as zero. Returns false after the last unfetched attempt. None may be
+ * added or released in between. */
+bool unfetched_next(const struct spool *s, struct unfetched_cursor *cursor);
 /* Returns the disk usage of the unfetched attempts. Appends their job ids to `jobs`. */
 uint64_t unfetched_list(const struct spool *s, struct buffer *jobs);
 
