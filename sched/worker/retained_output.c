@@ -7,11 +7,6 @@
 #include "core/base/grow.h"
 #include "core/base/must.h"
 
-void retained_outputs_init(struct retained_outputs *outputs)
-{
-	*outputs = (struct retained_outputs){0};
-}
-
 void retained_outputs_fini(struct retained_outputs *outputs)
 {
 	free(outputs->items);

@@ -24,6 +24,7 @@ struct retained_output {
 	struct unfetched_results results;
 };
 
+/* Starts as zero. */
 struct retained_outputs {
 	struct retained_output *items;
 	uint32_t first; /* the live items are [first, end) */
@@ -32,7 +33,6 @@ struct retained_outputs {
 	uint64_t bytes;
 };
 
-void retained_outputs_init(struct retained_outputs *outputs);
 void retained_outputs_fini(struct retained_outputs *outputs);
 uint32_t retained_outputs_count(const struct retained_outputs *outputs);
 /* Insert a copy in order of end time. Invalidates pointers to items. */

@@ -20,9 +20,6 @@ enum { STATUS_UNACKED, STATUS_ACKED, STATUS_LOST };
 void spool_init(struct spool *s)
 {
 	*s = (struct spool){0};
-	retained_outputs_init(&s->retained);
-	retained_outputs_init(&s->preferred);
-	retained_outputs_init(&s->unfetched);
 	buffer_init(&s->scratch, FILE_MAX);
 }
 
