@@ -167,19 +167,14 @@ void spool_unpark(struct spool *s, struct spool_entry *entry)
 	s->entries[s->idle_count] = entry;
 }
 
-/* Return the oldest idle entry, or NULL. Also totals all finished entries, idle or not. */
-static struct spool_entry *oldest_idle(const struct spool *s, uint32_t *finished_count,
-				       uint64_t *bytes)
+static struct spool_entry *oldest_idle(const struct spool *s)
 {
-	*finished_count = s->idle_count;
-	*bytes = s->idle_bytes;
-	for (uint32_t i = s->idle_count; i < s->count; i++) {
-		if (!is_finished(s->entries[i]))
-			continue;
-		(*finished_count)++;
-		*bytes += s->entries[i]->disk_bytes;
-	}
 	return s->idle_count == 0 ? NULL : s->entries[0];
+}
+
+static bool has_too_many_finished(const struct spool *s)
+{
+	return s->idle_count + count_active(s, is_finished) > SPOOL_FINISHED_MAX;
 }
 
 static void retain_output_only(struct spool *s, struct spool_entry *entry)
@@ -208,13 +203,8 @@ static bool has_no_output(const struct spool_entry *entry)
  * has no output, so that the caller can delete it instead. */
 static void trim_finished(struct spool *s, bool include_empty)
 {
-	uint64_t bytes;
-	uint32_t finished_count;
-
-	for (struct spool_entry *entry;
-	     (entry = oldest_idle(s, &finished_count, &bytes)) != NULL;) {
-		if (finished_count <= SPOOL_FINISHED_MAX ||
-		    (!include_empty && has_no_output(entry)))
+	for (struct spool_entry *entry; (entry = oldest_idle(s)) != NULL;) {
+		if (!has_too_many_finished(s) || (!include_empty && has_no_output(entry)))
 			return;
 		retain_output_only(s, entry);
 	}
@@ -222,10 +212,11 @@ static void trim_finished(struct spool *s, bool include_empty)
 
 uint64_t spool_retained_bytes(const struct spool *s)
 {
-	uint64_t bytes;
-	uint32_t finished_count;
+	uint64_t bytes = s->idle_bytes;
 
-	(void)oldest_idle(s, &finished_count, &bytes);
+	for (uint32_t i = s->idle_count; i < s->count; i++)
+		if (is_finished(s->entries[i]))
+			bytes += s->entries[i]->disk_bytes;
 	return bytes + s->retained.bytes + s->preferred.bytes + s->unfetched.bytes;
 }
 
@@ -270,29 +261,25 @@ static struct retained_outputs *queue_to_evict(struct spool *s, uint64_t cutoff_
 bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_max,
 		      struct attempt *out)
 {
-	uint64_t bytes;
-	uint32_t finished_count;
-
 	spool_park_idle(s);
-	struct spool_entry *entry = oldest_idle(s, &finished_count, &bytes);
+	struct spool_entry *entry = oldest_idle(s);
 	bool over_limit = bytes_max > 0 && spool_retained_bytes(s) > bytes_max;
-	while (entry != NULL && entry->clean &&
-	       (over_limit || finished_count > SPOOL_FINISHED_MAX)) {
+	while (entry != NULL && entry->clean && (over_limit || has_too_many_finished(s))) {
 		spool_remove(s, entry);
-		entry = oldest_idle(s, &finished_count, &bytes);
+		entry = oldest_idle(s);
 	}
-	if (entry != NULL && finished_count > SPOOL_FINISHED_MAX && has_no_output(entry)) {
+	if (entry != NULL && has_too_many_finished(s) && has_no_output(entry)) {
 		*out = entry->attempt;
 		spool_remove(s, entry);
 		return true;
 	}
 	trim_finished(s, false);
-	entry = oldest_idle(s, &finished_count, &bytes);
+	entry = oldest_idle(s);
 
 	while (retained_count(s) == 0 && entry != NULL &&
 	       (over_limit || entry->ended_wall_us < cutoff_wall_us)) {
 		retain_output_only(s, entry);
-		entry = oldest_idle(s, &finished_count, &bytes);
+		entry = oldest_idle(s);
 	}
 	struct retained_outputs *queue = queue_to_evict(s, cutoff_wall_us, over_limit);
 
