@@ -311,8 +311,7 @@ static uint64_t lease_expiry_us(const struct keeper *k, const struct slot *slot)
 static uint64_t lease_sigterm_us(const struct keeper *k, const struct slot *slot)
 {
 	uint64_t half_lease_us = (uint64_t)k->lease_ms * 1000 / 2;
-	uint64_t lead_us =
-		grace_period_us(slot) < half_lease_us ? grace_period_us(slot) : half_lease_us;
+	uint64_t lead_us = min_u64(grace_period_us(slot), half_lease_us);
 
 	return lease_expiry_us(k, slot) > lead_us ? lease_expiry_us(k, slot) - lead_us : 0;
 }
@@ -324,22 +323,19 @@ static uint64_t slot_deadline_us(const struct keeper *k, const struct slot *slot
 
 	if (slot->state == SLOT_RUNNING) {
 		due_us = slot->run_deadline_us;
-		if (needs_lease(slot) && lease_sigterm_us(k, slot) < due_us)
-			due_us = lease_sigterm_us(k, slot);
+		if (needs_lease(slot))
+			due_us = min_u64(due_us, lease_sigterm_us(k, slot));
 	} else if (slot->state == SLOT_TERMINATING) {
 		due_us = slot->kill_deadline_us;
-		if (needs_lease(slot) && lease_expiry_us(k, slot) < due_us)
-			due_us = lease_expiry_us(k, slot);
+		if (needs_lease(slot))
+			due_us = min_u64(due_us, lease_expiry_us(k, slot));
 	}
 	return due_us;
 }
 
 static void watch_deadline(struct keeper *k, const struct slot *slot)
 {
-	const uint64_t due_us = slot_deadline_us(k, slot);
-
-	if (due_us < k->next_enforce_us)
-		k->next_enforce_us = due_us;
+	k->next_enforce_us = min_u64(k->next_enforce_us, slot_deadline_us(k, slot));
 }
 
 static void set_timeout(struct keeper *k, struct slot *slot, uint64_t timeout_ms)
@@ -861,11 +857,7 @@ uint64_t keeper_deadline_us(const struct keeper *k)
 {
 	uint64_t deadline_us = exit_deadline_us(k);
 
-	for (uint32_t i = 0; i < k->slot_capacity; i++) {
-		uint64_t due_us = slot_deadline_us(k, &k->slots[i]);
-
-		if (due_us < deadline_us)
-			deadline_us = due_us;
-	}
+	for (uint32_t i = 0; i < k->slot_capacity; i++)
+		deadline_us = min_u64(deadline_us, slot_deadline_us(k, &k->slots[i]));
 	return deadline_us;
 }

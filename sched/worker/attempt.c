@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 #include "sched/worker/internal.h"
@@ -679,16 +680,13 @@ uint64_t attempts_deadline_us(const struct worker *w)
 
 	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {
 		const struct spool_entry *entry = w->spool.entries[i];
-		uint64_t due_us = UINT64_MAX;
 
 		if (entry->state >= SPOOL_ENDED && w->session.attached && worker_epoch_is_synced(w))
-			due_us = entry->next_report_us;
+			deadline_us = min_u64(deadline_us, entry->next_report_us);
 		else if (entry->state == SPOOL_ACCEPTED && entry->next_spawn_us > w->now_us)
-			due_us = entry->next_spawn_us;
-		if (can_write_status(entry) && entry->status_due_us < due_us)
-			due_us = entry->status_due_us;
-		if (due_us < deadline_us)
-			deadline_us = due_us;
+			deadline_us = min_u64(deadline_us, entry->next_spawn_us);
+		if (can_write_status(entry))
+			deadline_us = min_u64(deadline_us, entry->status_due_us);
 	}
 	return deadline_us;
 }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 
 #define RETRY_MIN_US UINT64_C(100000)
@@ -14,17 +15,11 @@
 /* The timeout doubles this often, because a new connection needs three round trips to attach. */
 #define ATTACH_BACKOFF_MAX 2u
 
-static uint64_t after(uint64_t now_us, uint64_t delay_us)
-{
-	return now_us + delay_us;
-}
-
 static void schedule_attach(struct director_session *s, uint64_t now_us)
 {
 	uint64_t factor = s->attach_rounds < FAST_ROUNDS ? 1 : SLOW_FACTOR;
 
-	s->next_attach_us =
-		after(now_us, rng_between(&s->rng, RETRY_MIN_US, RETRY_MAX_US) * factor);
+	s->next_attach_us = now_us + rng_between(&s->rng, RETRY_MIN_US, RETRY_MAX_US) * factor;
 }
 
 void session_init(struct director_session *s, struct id self, bool is_scheduler, uint32_t lease_ms,
@@ -250,8 +245,7 @@ void session_inventory_changed(struct director_session *s)
 
 static uint64_t contact_deadline_us(const struct director_session *s)
 {
-	return s->attached ? after(s->last_contact_us, (uint64_t)s->lease_ms * 1000 / 2)
-			   : UINT64_MAX;
+	return s->attached ? s->last_contact_us + (uint64_t)s->lease_ms * 1000 / 2 : UINT64_MAX;
 }
 
 bool session_check_timeout(struct director_session *s, uint64_t now_us, struct peer *out)
@@ -309,7 +303,7 @@ bool session_take_lease_request(struct director_session *s, uint64_t now_us)
 	if (now_us < s->next_lease_request_us)
 		return false;
 	must(s->attached);
-	s->next_lease_request_us = after(now_us, (uint64_t)s->lease_ms * 1000 / 5);
+	s->next_lease_request_us = now_us + (uint64_t)s->lease_ms * 1000 / 5;
 	return true;
 }
 
@@ -322,9 +316,8 @@ uint64_t session_deadline_us(const struct director_session *s, bool may_attach)
 		any_alive = any_alive || (!id_is_none(s->peers[i].id) && s->peers[i].alive);
 	if (s->attached || !any_alive || !may_attach)
 		deadline_us = UINT64_MAX;
-	if (s->next_lease_request_us < deadline_us)
-		deadline_us = s->next_lease_request_us;
-	return contact_deadline_us(s) < deadline_us ? contact_deadline_us(s) : deadline_us;
+	deadline_us = min_u64(deadline_us, s->next_lease_request_us);
+	return min_u64(deadline_us, contact_deadline_us(s));
 }
 
 bool session_has_lease(const struct director_session *s, uint64_t now_us)

@@ -910,18 +910,16 @@ bool children_next_output(struct children *c, uint64_t now_us, struct event *out
 
 uint64_t children_deadline_us(const struct children *c)
 {
-	uint64_t deadline_us = c->next_memory_check_us < c->next_sweep_us ? c->next_memory_check_us
-									  : c->next_sweep_us;
+	uint64_t deadline_us = min_u64(c->next_memory_check_us, c->next_sweep_us);
 	const struct child *child;
 
 	if (c->reap_due)
 		return 0;
 	LIST_FOREACH (child, &c->polled, polled_link) {
-		if (child->output.next_check_us < deadline_us)
-			deadline_us = child->output.next_check_us;
+		deadline_us = min_u64(deadline_us, child->output.next_check_us);
 	}
-	if (c->signals_pending && c->next_signal_scan_us < deadline_us)
-		deadline_us = c->next_signal_scan_us;
+	if (c->signals_pending)
+		deadline_us = min_u64(deadline_us, c->next_signal_scan_us);
 	return min_u64(janitor_deadline_us(&c->janitor), deadline_us);
 }
 

@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "sched/keeper/os/cgroup.h"
@@ -412,9 +413,7 @@ static struct launch_result start_child(struct launch_plan *plan)
 {
 	const uint64_t latest_us = clock_now_us() + EXEC_TIMEOUT_US;
 
-	plan->deadline_us = plan->spawn->start_deadline_us < latest_us
-				    ? plan->spawn->start_deadline_us
-				    : latest_us;
+	plan->deadline_us = min_u64(plan->spawn->start_deadline_us, latest_us);
 	pid_t pid = exec_child_start(plan);
 	const int errnum = plan->status->errnum;
 	int status;
