@@ -71,28 +71,21 @@ void output_server_fini(struct output_server *server)
 
 /* --- Responses --- */
 
-static void send_response(const struct peer *to, enum link_purpose purpose, uint64_t request_id,
-			  uint8_t code, struct bytes body, const char *error, struct outbox *outbox)
-{
-	struct rpc_response response = {.code = code, .body = body, .error = bytes_str(error)};
-
-	if (code == EXIT_ERROR) /* a reader fails only because its output is gone */
-		response.kind = RPC_ERROR_NOT_FOUND;
-	outbox_respond(outbox, to, purpose, request_id, response);
-}
-
 static void reject_request(const struct event *event, uint8_t code, const char *error,
 			   struct outbox *outbox)
 {
-	send_response(&event->frame.peer, event->frame.purpose, event->frame.request_id, code,
-		      (struct bytes){0}, error, outbox);
+	outbox_respond(outbox, &event->frame.peer, event->frame.purpose, event->frame.request_id,
+		       (struct rpc_response){.code = code, .error = bytes_str(error)});
 }
 
+/* A reader fails only because its output is gone. */
 static void fail_reader(struct output_server *server, struct output_reader *reader,
 			const char *error, struct outbox *outbox)
 {
-	send_response(&reader->peer, reader->purpose, reader->request_id, EXIT_ERROR,
-		      (struct bytes){0}, error, outbox);
+	const struct rpc_response response = {
+		.code = EXIT_ERROR, .kind = RPC_ERROR_NOT_FOUND, .error = bytes_str(error)};
+
+	outbox_respond(outbox, &reader->peer, reader->purpose, reader->request_id, response);
 	free_reader(server, reader);
 }
 
@@ -359,8 +352,7 @@ static bool is_at_eof(const struct output_reader *reader, uint32_t stream, uint6
 static void finish_reads(struct output_server *server, struct output_reader *reader,
 			 uint64_t now_us, struct outbox *outbox)
 {
-	struct output_chunk chunk = {.eof = reader->ended,
-				     .index = buffer_bytes(&reader->buffers[READ_INDEX])};
+	struct output_chunk chunk = {.eof = reader->ended};
 	struct output_index_header header = {0};
 	const uint64_t *size = reader->final_entry.size;
 	bool progressed = false;
