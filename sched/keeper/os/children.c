@@ -123,7 +123,7 @@ struct children *children_open(const char *user, const char *cgroup, const char 
 	controllers_init(&c->controllers, cgroup, "/sys/fs/cgroup", proc_cgroup);
 	c->sampler = usage_sampler_open();
 	c->launcher = launcher_open(user, &c->controllers, error);
-	c->inotify_fd = output_watch_open_inotify();
+	c->inotify_fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
 	c->next_memory_check_us = UINT64_MAX;
 	c->next_sweep_us = UINT64_MAX;
 	if (c->launcher == NULL) {

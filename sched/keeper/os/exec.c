@@ -308,7 +308,7 @@ static bool prepare_resources(struct launch_plan *plan)
 	       prepare_cgroups(plan);
 }
 
-static void close_child_fds(const struct launch_plan *plan)
+void launch_plan_close_fds(const struct launch_plan *plan)
 {
 	int saved_errno = errno;
 
@@ -440,7 +440,7 @@ struct launch_result launch_run(struct launch_plan *plan)
 			: start_child(plan);
 
 	result.cgroup_cpu_us = cpu_us;
-	close_child_fds(plan);
+	launch_plan_close_fds(plan);
 	result.pump = plan->pump;
 	if (result.err != OK)
 		output_pump_close(&result.pump);
@@ -468,11 +468,6 @@ void launch_plan_reset(struct launch_plan *plan)
 	for (uint32_t i = 0; i < HELPER_FD_COUNT; i++)
 		plan->helper_fds[i] = -1;
 	plan->secret_count = 0;
-}
-
-void launch_plan_close_fds(const struct launch_plan *plan)
-{
-	close_child_fds(plan);
 }
 
 static bool is_default_user(const struct launcher *launcher, const char *user)
@@ -564,7 +559,7 @@ bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn
 	}
 	*out = failure(ERR_IO, errno);
 	out->error = plan->error;
-	close_child_fds(plan);
+	launch_plan_close_fds(plan);
 	output_pump_close(&plan->pump);
 	return false;
 }

@@ -15,11 +15,6 @@
 /* A running job may exceed max_output by an eighth before the next hole is punched. */
 #define SLACK_DIVISOR 8u
 
-int output_watch_open_inotify(void)
-{
-	return inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
-}
-
 void output_watch_init(struct output_watch *w, const char *out_path, const char *err_path,
 		       uint64_t max_output)
 {

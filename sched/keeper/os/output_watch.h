@@ -2,7 +2,8 @@
  *
  * An idle job has one-shot inotify watches and costs nothing. A job that is writing is polled every
  * OUTPUT_INDEX_INTERVAL_US instead, which avoids inotify's cost per write. Growth is recorded in
- * the index (sched/proto/output_index.h), and a stream that exceeds max_output loses its middle. */
+ * the index (sched/proto/output_index.h), and a stream that exceeds max_output loses its middle.
+ * All jobs share one `inotify_fd`. If that is -1, idle jobs are polled too. */
 #ifndef SCHED_KEEPER_OS_OUTPUT_WATCH_H
 #define SCHED_KEEPER_OS_OUTPUT_WATCH_H
 
@@ -21,10 +22,6 @@ struct output_watch {
 	struct output_index_writer index;
 	struct output_index_header header;
 };
-
-/* Open the inotify descriptor that all jobs share. On failure returns -1, with which the other
- * functions fall back to polling. */
-int output_watch_open_inotify(void);
 
 /* The caller schedules the first check by setting `next_check_us`. */
 void output_watch_init(struct output_watch *w, const char *out_path, const char *err_path,
