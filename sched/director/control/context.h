@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "core/base/must.h"
 #include "sched/calendar/next_runs.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/key_rotation.h"
@@ -128,5 +129,11 @@ struct director {
 	struct director_stats stats;
 	struct job_stats job_stats;
 };
+
+/* Encode a message that is known to fit, and yield its bytes. They borrow the scratch buffer. */
+#define ENCODE_BODY(d, encode, message)   ENCODE_INTO(&(d)->scratch.body, encode, message)
+#define ENCODE_RECORD(d, encode, message) ENCODE_INTO(&(d)->scratch.record, encode, message)
+#define ENCODE_INTO(buffer, encode, message)                                                       \
+	(buffer_clear(buffer), must(encode(message, buffer) == OK), buffer_bytes(buffer))
 
 #endif

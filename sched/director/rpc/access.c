@@ -2,7 +2,6 @@
 #include <stdlib.h>
 
 #include "core/base/grow.h"
-#include "core/base/must.h"
 #include "sched/api/access.h"
 #include "sched/api/record_columns.h"
 #include "sched/auth/account_records.h"
@@ -184,8 +183,5 @@ void rpc_handle_authorize(struct director *d, const struct rpc_request *request,
 			txn_audit(d, pending_batches_current(&d->batches), reply, "event",
 				  args.event_name);
 	}
-	buffer_clear(&d->scratch.body);
-	enum err err = whoami_response_encode(&caller, &d->scratch.body);
-	must(err == OK);
-	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+	reply_body(reply, ENCODE_BODY(d, whoami_response_encode, &caller), outbox);
 }

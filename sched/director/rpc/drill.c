@@ -49,7 +49,6 @@ static void send_result(struct director *d, struct epoch before, const struct re
 {
 	const struct role_record *role = &d->failover.role;
 	struct role_change change = {.took_ms = role->outage_ms};
-	enum err err;
 
 	if (epoch_cmp(d->fence.epoch, before) <= 0 || d->failover.role_dirty ||
 	    !d->failover.has_role || !id_equal(role->node, d->config.self)) {
@@ -62,10 +61,7 @@ static void send_result(struct director *d, struct epoch before, const struct re
 	}
 	memcpy(change.from, role->previous_name, sizeof(change.from));
 	failover_node_name(d, d->config.self, change.to);
-	buffer_clear(&d->scratch.body);
-	err = drill_result_response_encode(&change, &d->scratch.body);
-	must(err == OK);
-	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+	reply_body(reply, ENCODE_BODY(d, drill_result_response_encode, &change), outbox);
 }
 
 void rpc_handle_drill(struct director *d, const struct rpc_request *request,
@@ -85,12 +81,9 @@ void rpc_drill_committed(struct director *d, const struct commit_action *action,
 			 struct outbox *outbox)
 {
 	struct notification notification = {.kind = NOTIFY_MUTE};
-	enum err err;
 
 	must(d->serving);
-	buffer_clear(&d->scratch.body);
-	err = drill_start_response_encode(&d->fence.epoch, &d->scratch.body);
-	must(err == OK);
-	reply_body(&action->reply, buffer_bytes(&d->scratch.body), outbox);
+	reply_body(&action->reply, ENCODE_BODY(d, drill_start_response_encode, &d->fence.epoch),
+		   outbox);
 	outbox_notify(outbox, &notification);
 }

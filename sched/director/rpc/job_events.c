@@ -91,10 +91,6 @@ void rpc_handle_job_events(struct director *d, const struct rpc_request *request
 	buffer_init(&events, (size_t)JOB_EVENTS_PAGE_MAX * JOB_EVENT_SIZE_MAX);
 	if (event_log_request(d, &head))
 		page = read_page(d, &reply->caller, &head, cursor, &events);
-	buffer_clear(&d->scratch.body);
-	const enum err err = job_events_page_encode(&page, &d->scratch.body);
-
-	must(err == OK);
-	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+	reply_body(reply, ENCODE_BODY(d, job_events_page_encode, &page), outbox);
 	buffer_fini(&events);
 }

@@ -1,5 +1,4 @@
 /* Tells a client where to read a job's result files. */
-#include "core/base/must.h"
 #include "sched/api/files.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
@@ -63,10 +62,7 @@ static void send_page(struct director *d, const struct job *job, uint32_t cursor
 		add_elements(d, &page, job, cursor);
 	else if (page.download.len > 0)
 		add_job(d, &page, job);
-	buffer_clear(&d->scratch.body);
-	enum err err = results_page_encode(&page, &d->scratch.body);
-	must(err == OK);
-	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+	reply_body(reply, ENCODE_BODY(d, results_page_encode, &page), outbox);
 }
 
 void rpc_handle_job_results(struct director *d, const struct rpc_request *request,

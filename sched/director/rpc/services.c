@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/base/must.h"
 #include "sched/api/services.h"
 #include "sched/auth/redact.h"
 #include "sched/director/control/access/authorize.h"
@@ -114,7 +113,6 @@ static void put_service(struct director *d, const struct rpc_request *request,
 	const char *refusal;
 	struct job_file file;
 	uint8_t code;
-	enum err err;
 
 	if (job_file_parse(args->text, &options, &file, reason) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE, reason, outbox);
@@ -140,11 +138,8 @@ static void put_service(struct director *d, const struct rpc_request *request,
 	reply_ok_on_commit(batch, reply);
 	memcpy(service.owner, reply->caller.name, sizeof(service.owner));
 	memcpy(service.account, reply->caller.account, sizeof(service.account));
-	buffer_clear(&d->scratch.record);
-	err = service_record_encode(&service, &d->scratch.record);
-	must(err == OK);
 	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-			  buffer_bytes(&d->scratch.record));
+			  ENCODE_RECORD(d, service_record_encode, &service));
 	txn_audit(d, batch, reply, "service put", args->name);
 }
 
@@ -201,7 +196,6 @@ void rpc_handle_service_show(struct director *d, const struct rpc_request *reque
 {
 	struct service_request args;
 	struct service_record service;
-	enum err err;
 
 	if (service_request_decode(request->arguments, &args) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
@@ -216,23 +210,15 @@ void rpc_handle_service_show(struct director *d, const struct rpc_request *reque
 		redact_job_file(service.text, &d->scratch.record);
 		service.text = buffer_bytes(&d->scratch.record);
 	}
-	buffer_clear(&d->scratch.body);
-	err = service_record_encode(&service, &d->scratch.body);
-	must(err == OK);
-	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+	reply_body(reply, ENCODE_BODY(d, service_record_encode, &service), outbox);
 }
 
 /* The digest excludes the request's key. Each client generates a different one, yet the key in
  * the job file may make their requests the same job. */
 static struct bytes without_key(struct director *d, struct service_submit_request args)
 {
-	enum err err;
-
 	args.key[0] = '\0';
-	buffer_clear(&d->scratch.body);
-	err = service_submit_request_encode(&args, &d->scratch.body);
-	must(err == OK);
-	return buffer_bytes(&d->scratch.body);
+	return ENCODE_BODY(d, service_submit_request_encode, &args);
 }
 
 void rpc_handle_service_submit(struct director *d, const struct rpc_request *request,

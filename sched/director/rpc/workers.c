@@ -195,13 +195,9 @@ static void send_status(struct director *d, const struct worker_entry *worker,
 	struct worker_admin_response response = {.job_count = worker->used_slots,
 						 .draining = worker->admin.draining,
 						 .has_reason = worker->admin.reason[0] != '\0'};
-	enum err err;
 
 	worker_entry_name(worker, response.name);
-	buffer_clear(&d->scratch.body);
-	err = worker_admin_response_encode(&response, &d->scratch.body);
-	must(err == OK);
-	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+	reply_body(reply, ENCODE_BODY(d, worker_admin_response_encode, &response), outbox);
 }
 
 static void audit_action(struct director *d, const struct worker_entry *worker,
@@ -335,10 +331,7 @@ void rpc_handle_worker_results(struct director *d, const struct rpc_request *req
 			(void)!buffer_append(&jobs, bytes_of(&entry->id, sizeof(entry->id)));
 	}
 	results.jobs = buffer_bytes(&jobs);
-	buffer_clear(&d->scratch.body);
-	enum err err = held_results_encode(&results, &d->scratch.body);
-	must(err == OK);
-	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+	reply_body(reply, ENCODE_BODY(d, held_results_encode, &results), outbox);
 	buffer_fini(&jobs);
 }
 

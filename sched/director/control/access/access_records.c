@@ -54,19 +54,15 @@ void access_records_put(struct director *d, struct state_key key, struct bytes r
 
 void access_records_put_user(struct director *d, const char *name, const struct user_record *user)
 {
-	buffer_clear(&d->scratch.record);
-	enum err err = user_record_encode(user, &d->scratch.record);
-	must(err == OK);
-	access_records_put(d, state_key_named(STATE_USER, name), buffer_bytes(&d->scratch.record));
+	access_records_put(d, state_key_named(STATE_USER, name),
+			   ENCODE_RECORD(d, user_record_encode, user));
 }
 
 void access_records_put_token(struct director *d, const struct token_hash *hash,
 			      const struct token_record *token)
 {
-	buffer_clear(&d->scratch.record);
-	enum err err = token_record_encode(token, &d->scratch.record);
-	must(err == OK);
-	access_records_put(d, state_key_token(hash->b), buffer_bytes(&d->scratch.record));
+	access_records_put(d, state_key_token(hash->b),
+			   ENCODE_RECORD(d, token_record_encode, token));
 }
 
 void access_records_delete(struct director *d, struct state_key key)

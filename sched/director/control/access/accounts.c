@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 
-#include "core/base/must.h"
 #include "sched/director/control/context.h"
 
 #define LINK_ROWS_SIZE_MAX 2048u
@@ -16,10 +15,8 @@ bool accounts_have_space(const struct director *d)
 static void put_account(struct director *d, const char *account,
 			const struct account_record *record)
 {
-	buffer_clear(&d->scratch.record);
-	enum err err = account_record_encode(record, &d->scratch.record);
-	must(err == OK);
-	access_records_put(d, account_record_key(account), buffer_bytes(&d->scratch.record));
+	access_records_put(d, account_record_key(account),
+			   ENCODE_RECORD(d, account_record_encode, record));
 }
 
 /* Fix the uid of an account, unless it has one. For `local_uid`, see account_uid(). */
@@ -47,10 +44,7 @@ void accounts_register_caller(struct director *d, const struct principal *caller
 
 static void put_link(struct director *d, const char *login, const struct link_record *link)
 {
-	buffer_clear(&d->scratch.record);
-	enum err err = link_record_encode(link, &d->scratch.record);
-	must(err == OK);
-	access_records_put(d, link_record_key(login), buffer_bytes(&d->scratch.record));
+	access_records_put(d, link_record_key(login), ENCODE_RECORD(d, link_record_encode, link));
 }
 
 void accounts_link(struct director *d, const char *login, const char *account, uint32_t local_uid)

@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 
-#include "core/base/must.h"
 #include "core/proto/credentials.h"
 #include "sched/auth/certified_record.h"
 #include "sched/director/control/access/access_records.h"
@@ -84,10 +83,8 @@ bool certified_labels_grant(struct director *d, struct id node, const char *labe
 		snprintf(record.labels, sizeof(record.labels), "%s", labels);
 	}
 	/* A retry writes the record again, because the first write may still fail. */
-	buffer_clear(&d->scratch.record);
-	enum err err = certified_record_encode(&record, &d->scratch.record);
-	must(err == OK);
-	access_records_put(d, state_key_certified(node), buffer_bytes(&d->scratch.record));
+	access_records_put(d, state_key_certified(node),
+			   ENCODE_RECORD(d, certified_record_encode, &record));
 	return true;
 }
 

@@ -4,7 +4,6 @@
 #include <sodium.h>
 #include <stdio.h>
 
-#include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/api/invites.h"
 #include "sched/director/control/access/access_records.h"
@@ -20,12 +19,11 @@
 
 static bool stage(struct director *d, const struct invite_record *invite)
 {
-	buffer_clear(&d->scratch.record);
-	enum err err = invite_record_encode(invite, &d->scratch.record);
-	must(err == OK);
-	if (!kv_has_space(access_records_view(d), STATE_KEY_MAX + d->scratch.record.len))
+	const struct bytes record = ENCODE_RECORD(d, invite_record_encode, invite);
+
+	if (!kv_has_space(access_records_view(d), STATE_KEY_MAX + record.len))
 		return false;
-	access_records_put(d, invite_record_key(invite), buffer_bytes(&d->scratch.record));
+	access_records_put(d, invite_record_key(invite), record);
 	return true;
 }
 

@@ -136,13 +136,9 @@ static void send_job_id(struct director *d, struct id job, const struct reply_ta
 			struct outbox *outbox)
 {
 	struct submit_response response = {.job = job, .position = d->txn.applied_position};
-	enum err err;
 
-	buffer_clear(&d->scratch.body);
 	wait_reason_warning(d, job, response.warning);
-	err = submit_response_encode(&response, &d->scratch.body);
-	must(err == OK);
-	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+	reply_body(reply, ENCODE_BODY(d, submit_response_encode, &response), outbox);
 }
 
 bool admission_deduplicate(struct director *d, const struct submit_request *submit, uint64_t digest,
@@ -282,13 +278,9 @@ void admission_accept(struct director *d, struct pending_submit *pending,
 		struct state_key key = state_key_idempotency(pending->key);
 		struct idempotency_record record = {pending->job, pending->digest,
 						    pending->key_expires_us};
-		enum err err;
 
-		buffer_clear(&d->scratch.record);
-		err = idempotency_record_encode(&record, &d->scratch.record);
-		must(err == OK);
 		pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-				  buffer_bytes(&d->scratch.record));
+				  ENCODE_RECORD(d, idempotency_record_encode, &record));
 	}
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_REPLY_SUBMITTED,
 							       .subject = pending->job,

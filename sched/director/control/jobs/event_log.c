@@ -85,12 +85,8 @@ bool event_log_is_recording(const struct director *d)
 
 static void stage_head(struct director *d, struct pending_batch *batch)
 {
-	buffer_clear(&d->scratch.record);
-	const enum err err = event_log_head_encode(&d->event_log.head, &d->scratch.record);
-
-	must(err == OK);
 	pending_batch_put(&d->batches, batch, state_key_prefix(STATE_EVENT_HEAD),
-			  buffer_bytes(&d->scratch.record));
+			  ENCODE_RECORD(d, event_log_head_encode, &d->event_log.head));
 }
 
 void event_log_append(struct director *d, struct pending_batch *batch,
@@ -99,12 +95,8 @@ void event_log_append(struct director *d, struct pending_batch *batch,
 	const struct state_key key = event_key(++d->event_log.head.last);
 
 	must(event_log_is_recording(d));
-	buffer_clear(&d->scratch.record);
-	const enum err err = job_event_encode(event, &d->scratch.record);
-
-	must(err == OK);
 	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-			  buffer_bytes(&d->scratch.record));
+			  ENCODE_RECORD(d, job_event_encode, event));
 	stage_head(d, batch);
 }
 

@@ -2,7 +2,6 @@
 #include "sched/director/control/jobs/job_numbers.h"
 
 #include "core/base/bytes_ops.h"
-#include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/job/state_key.h"
 
@@ -61,12 +60,8 @@ void job_numbers_stage(struct director *d, struct pending_batch *batch)
 
 	if (state->numbering.next == 0 || state->staged_token == batch->token)
 		return;
-	buffer_clear(&d->scratch.record);
-	const enum err err = job_numbering_encode(&state->numbering, &d->scratch.record);
-
-	must(err == OK);
 	pending_batch_put(&d->batches, batch, state_key_prefix(STATE_NUMBERS),
-			  buffer_bytes(&d->scratch.record));
+			  ENCODE_RECORD(d, job_numbering_encode, &state->numbering));
 	state->staged_token = batch->token;
 }
 

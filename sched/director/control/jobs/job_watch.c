@@ -69,7 +69,6 @@ static void send_status(struct director *d, const struct job_entry *entry,
 	struct job_status status = {.job = entry->id, .unknown = job_entry_is_unknown(entry)};
 	char text[REASON_TEXT_MAX];
 	struct job job;
-	enum err err;
 
 	if (read_visible_job(d, entry, &job) != OK) {
 		reply_job_gone(d, reply, outbox);
@@ -109,10 +108,7 @@ static void send_status(struct director *d, const struct job_entry *entry,
 		snprintf(status.reason, sizeof(status.reason), "%.127s",
 			 arrays_progress_text(d, entry, &job, text));
 	status.held = job.state == JOB_QUEUED && !failover_may_assign(d);
-	buffer_clear(&d->scratch.body);
-	err = job_status_encode(&status, &d->scratch.body);
-	must(err == OK);
-	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+	reply_body(reply, ENCODE_BODY(d, job_status_encode, &status), outbox);
 }
 
 static void refuse_at_limit(struct director *d, const struct reply_target *reply,

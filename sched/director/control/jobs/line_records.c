@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/txn.h"
 
@@ -69,11 +68,8 @@ struct pending_batch *line_records_stage(struct director *d, struct lines_part p
 		const struct lines_record record = {piece.first, expires_us, piece.text};
 		const struct state_key key = row_key(list, part.first - 1);
 
-		buffer_clear(&d->scratch.record);
-		enum err err = lines_record_encode(&record, &d->scratch.record);
-		must(err == OK);
 		pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-				  buffer_bytes(&d->scratch.record));
+				  ENCODE_RECORD(d, lines_record_encode, &record));
 	}
 	d->line_records.write_token = batch->token;
 	return batch;

@@ -6,7 +6,6 @@
 
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
-#include "core/base/must.h"
 #include "sched/api/results_reader.h"
 #include "sched/auth/owner_limits.h"
 #include "sched/director/control/context.h"
@@ -176,11 +175,8 @@ static void stage_copy(struct director *d, const struct result_copy *copy)
 {
 	const struct state_key key = result_copy_key(copy->attempt);
 
-	buffer_clear(&d->scratch.record);
-	enum err err = result_copy_encode(copy, &d->scratch.record);
-	must(err == OK);
 	pending_batch_put(&d->batches, pending_batches_current(&d->batches), state_key_bytes(&key),
-			  buffer_bytes(&d->scratch.record));
+			  ENCODE_RECORD(d, result_copy_encode, copy));
 }
 
 void result_copies_apply(struct director *d, struct bytes record, struct outbox *outbox)

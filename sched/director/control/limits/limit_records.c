@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/base/must.h"
 #include "sched/director/control/context.h"
 
 static void reload(struct director *d, const char *key)
@@ -64,11 +63,8 @@ void limit_records_stage(struct director *d, const char *key, const struct owner
 	if (owner_limits_is_empty(limits)) {
 		access_records_delete(d, state_key_named(STATE_LIMIT, key));
 	} else {
-		buffer_clear(&d->scratch.record);
-		enum err err = owner_limits_encode(limits, &d->scratch.record);
-		must(err == OK);
 		access_records_put(d, state_key_named(STATE_LIMIT, key),
-				   buffer_bytes(&d->scratch.record));
+				   ENCODE_RECORD(d, owner_limits_encode, limits));
 	}
 	if (!state->has_staged)
 		state->rolled_back = d->stats.rolled_back;

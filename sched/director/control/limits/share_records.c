@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-#include "core/base/must.h"
 #include "sched/api/limits.h"
 #include "sched/director/control/context.h"
 
@@ -127,11 +126,8 @@ static void save_use(struct director *d, struct owner_entry *owner, double use_s
 					    .saved_us = d->wall_us};
 	const struct state_key key = state_key_named(STATE_SHARE, owner->key);
 
-	buffer_clear(&d->scratch.record);
-	enum err err = share_record_encode(&record, &d->scratch.record);
-	must(err == OK);
 	pending_batch_put(&d->batches, pending_batches_current(&d->batches), state_key_bytes(&key),
-			  buffer_bytes(&d->scratch.record));
+			  ENCODE_RECORD(d, share_record_encode, &record));
 	owner->share.is_dirty = false;
 }
 

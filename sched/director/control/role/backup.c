@@ -133,10 +133,7 @@ static void send_chunk(struct director *d, struct backup_session *session, struc
 		backup_derive_file_key(&session->cipher, file_key);
 		response.file_key = bytes_of(file_key, sizeof(file_key));
 	}
-	buffer_clear(&d->scratch.body);
-	enum err err = backup_response_encode(&response, &d->scratch.body);
-	must(err == OK);
-	reply_body(&session->reply, buffer_bytes(&d->scratch.body), outbox);
+	reply_body(&session->reply, ENCODE_BODY(d, backup_response_encode, &response), outbox);
 	session->phase = response.is_last ? BACKUP_FREEING : BACKUP_SENDING;
 	session->expected.offset += chunk.len;
 	session->expires_us = d->now_us + IDLE_US;

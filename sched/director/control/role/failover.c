@@ -155,15 +155,11 @@ static void stage_role(struct director *d)
 {
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 	struct state_key role = state_key_role(), held = state_key_held();
-	enum err err;
 
 	must(d->failover.role_dirty);
 	d->failover.role_dirty = false;
-	buffer_clear(&d->scratch.record);
-	err = role_record_encode(&d->failover.next_role, &d->scratch.record);
-	must(err == OK);
 	pending_batch_put(&d->batches, batch, state_key_bytes(&role),
-			  buffer_bytes(&d->scratch.record));
+			  ENCODE_RECORD(d, role_record_encode, &d->failover.next_role));
 	pending_batch_delete(&d->batches, batch, state_key_bytes(&held));
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_ROLE_RECORDED});
 }
@@ -238,14 +234,10 @@ static void send_role_change(struct director *d, const struct reply_target *repl
 			     struct id to, uint64_t took_us, struct outbox *outbox)
 {
 	struct role_change change = {.took_ms = took_us / 1000};
-	enum err err;
 
 	snprintf(change.from, sizeof(change.from), "%s", from);
 	failover_node_name(d, to, change.to);
-	buffer_clear(&d->scratch.body);
-	err = switchover_response_encode(&change, &d->scratch.body);
-	must(err == OK);
-	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+	reply_body(reply, ENCODE_BODY(d, switchover_response_encode, &change), outbox);
 }
 
 static void notify_stopped(struct outbox *outbox)
@@ -320,14 +312,10 @@ static void stage_marker(struct director *d)
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 	struct state_key held = state_key_held();
 	char text[AUDIT_TEXT_MAX], own_name[NAME_MAX_LEN + 1];
-	enum err err;
 
 	must(handover->phase == HANDOVER_MARKING);
-	buffer_clear(&d->scratch.record);
-	err = held_record_encode(&handover->marker, &d->scratch.record);
-	must(err == OK);
 	pending_batch_put(&d->batches, batch, state_key_bytes(&held),
-			  buffer_bytes(&d->scratch.record));
+			  ENCODE_RECORD(d, held_record_encode, &handover->marker));
 	if (handover->marker.by_operator) {
 		snprintf(text, sizeof(text), "%s -> %s",
 			 failover_node_name(d, d->config.self, own_name), handover->marker.name);

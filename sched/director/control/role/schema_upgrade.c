@@ -2,7 +2,6 @@
  * one. */
 #include "sched/director/control/role/schema_upgrade.h"
 
-#include "core/base/must.h"
 #include "sched/director/control/context.h"
 
 /* How long a new director waits for live workers to attach and report their version. */
@@ -34,7 +33,6 @@ void schema_upgrade_turn(struct director *d)
 {
 	uint32_t target = schema_version_upgrade_target(&d->schema_upgrade.version);
 	struct pending_batch *batch;
-	enum err err;
 
 	/* An older worker that attaches after the wait may get no jobs until it is upgraded. */
 	while (!schema_upgrade_reached(d, target) &&
@@ -44,11 +42,8 @@ void schema_upgrade_turn(struct director *d)
 	if (schema_upgrade_reached(d, target))
 		return;
 	batch = pending_batches_current(&d->batches);
-	buffer_clear(&d->scratch.record);
-	err = schema_version_encode(target, &d->scratch.record);
-	must(err == OK);
 	pending_batch_put(&d->batches, batch, schema_version_key(),
-			  buffer_bytes(&d->scratch.record));
+			  ENCODE_RECORD(d, schema_version_encode, target));
 	d->schema_upgrade.version.upgrade_token = batch->token;
 }
 

@@ -29,26 +29,18 @@ void calendar_records_stage(struct director *d, struct pending_batch *batch, con
 			    const struct calendar_record *record)
 {
 	struct state_key key = state_key_named(STATE_CALENDAR, name);
-	enum err err;
 
-	buffer_clear(&d->scratch.record);
-	err = calendar_record_encode(record, &d->scratch.record);
-	must(err == OK);
 	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-			  buffer_bytes(&d->scratch.record));
+			  ENCODE_RECORD(d, calendar_record_encode, record));
 }
 
 void calendar_records_stage_fired(struct director *d, struct pending_batch *batch, const char *name,
 				  const struct fired_record *record)
 {
 	struct state_key key = state_key_named(STATE_FIRED, name);
-	enum err err;
 
-	buffer_clear(&d->scratch.record);
-	err = fired_record_encode(record, &d->scratch.record);
-	must(err == OK);
 	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-			  buffer_bytes(&d->scratch.record));
+			  ENCODE_RECORD(d, fired_record_encode, record));
 }
 
 void calendar_records_stage_run(struct director *d, const struct pending_submit *pending,

@@ -42,16 +42,12 @@ bool announce_awaits_any_worker(const struct director *d)
 void announce_to_worker(struct director *d, struct worker_entry *worker, struct outbox *outbox)
 {
 	struct director_announce message = {.fence = d->fence};
-	enum err err;
 
 	must(d->serving);
 	if (!worker->linked)
 		worker->peer = (struct peer){.id = worker->id, .addr = worker->addr};
-	buffer_clear(&d->scratch.body);
-	err = director_announce_encode(&message, &d->scratch.body);
-	must(err == OK);
 	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_ANNOUNCE, 0,
-		     buffer_bytes(&d->scratch.body));
+		     ENCODE_BODY(d, director_announce_encode, &message));
 }
 
 /* Spread over several turns, so that the first workers attach and get jobs while the rest are

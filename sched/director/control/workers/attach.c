@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/jobs/job_watch.h"
@@ -42,18 +41,14 @@ static void send_response(struct director *d, const struct peer *peer, uint64_t 
 					   .registered = reason[0] == '\0',
 					   .lease_ms = d->config.lease_ms,
 					   .serial = serial};
-	enum err err;
 
 	response.moves_results = worker && worker->schema_version >= SCHEMA_CHECKPOINTS;
 	snprintf(response.reason, sizeof(response.reason), "%s", reason);
 	if (response.accepted && worker && worker->config_mismatch)
 		snprintf(response.config_diff, sizeof(response.config_diff), "%s",
 			 worker->config_mismatch);
-	buffer_clear(&d->scratch.body);
-	err = attach_response_encode(&response, &d->scratch.body);
-	must(err == OK);
 	outbox_frame(outbox, peer, PURPOSE_RPC, FRAME_ATTACH_RESPONSE, 0,
-		     buffer_bytes(&d->scratch.body));
+		     ENCODE_BODY(d, attach_response_encode, &response));
 }
 
 /* --- Reconciliation --- */

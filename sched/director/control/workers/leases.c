@@ -121,17 +121,13 @@ static void send_grant(struct director *d, struct worker_entry *worker, struct l
 		       struct outbox *outbox)
 {
 	struct buffer graces;
-	enum err err;
 
 	buffer_init(&graces, ATTEMPT_GRACES_BYTES);
 	if (worker->capabilities & EXEC_CAP_LEASE_TERMS)
 		lease->terms = build_terms(d, worker, &graces);
-	buffer_clear(&d->scratch.body);
-	err = lease_grant_encode(lease, &d->scratch.body);
-	must(err == OK);
-	buffer_fini(&graces);
 	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE_GRANT, 0,
-		     buffer_bytes(&d->scratch.body));
+		     ENCODE_BODY(d, lease_grant_encode, lease));
+	buffer_fini(&graces);
 	leases_extend(d, worker);
 }
 

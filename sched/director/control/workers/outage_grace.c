@@ -3,7 +3,6 @@
 
 #include <sys/param.h>
 
-#include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/job/state_key.h"
 
@@ -84,11 +83,8 @@ static void stage_record(struct director *d, struct grace_terms terms)
 					    .generation = d->fence.epoch.generation};
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 
-	buffer_clear(&d->scratch.record);
-	enum err err = grace_record_encode(&record, &d->scratch.record);
-	must(err == OK);
 	pending_batch_put(&d->batches, batch, state_key_prefix(STATE_GRACE),
-			  buffer_bytes(&d->scratch.record));
+			  ENCODE_RECORD(d, grace_record_encode, &record));
 	state->committed = lower_of(state->committed, terms);
 	state->staged = terms;
 	state->token = batch->token;

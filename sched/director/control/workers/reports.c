@@ -24,13 +24,9 @@ static void acknowledge(struct director *d, const struct peer *peer, struct atte
 				 .attempt = attempt,
 				 .release_workdir = release_workdir,
 				 .keep_checkpoint = checkpoints_is_unstored(d, attempt)};
-	enum err err;
 
-	buffer_clear(&d->scratch.body);
-	err = report_ack_encode(&ack, &d->scratch.body);
-	must(err == OK);
 	outbox_frame(outbox, peer, PURPOSE_RPC, FRAME_REPORT_ACK, 0,
-		     buffer_bytes(&d->scratch.body));
+		     ENCODE_BODY(d, report_ack_encode, &ack));
 }
 
 void reports_committed(struct director *d, const struct commit_action *action,

@@ -1,7 +1,6 @@
 /* Takes over the unfetched results of workers that are drained or leave. */
 #include "sched/director/control/workers/result_moves.h"
 
-#include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/schema_upgrade.h"
@@ -13,10 +12,8 @@ static void send_states(struct director *d, const struct peer *to, struct result
 			struct outbox *outbox)
 {
 	moves->fence = d->fence;
-	buffer_clear(&d->scratch.body);
-	enum err err = result_moves_encode(moves, &d->scratch.body);
-	must(err == OK);
-	outbox_frame(outbox, to, PURPOSE_RPC, FRAME_MOVE_STATES, 0, buffer_bytes(&d->scratch.body));
+	outbox_frame(outbox, to, PURPOSE_RPC, FRAME_MOVE_STATES, 0,
+		     ENCODE_BODY(d, result_moves_encode, moves));
 }
 
 void result_moves_remind(struct director *d, const struct worker_entry *worker,

@@ -111,7 +111,6 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 	struct output_path paths[2];
 	struct job job;
 	const char *reason;
-	enum err err;
 
 	if (!worker || !worker->accepted || worker->must_reattach ||
 	    (entry->state != JOB_EXECUTING && entry->state != JOB_STOPPING) ||
@@ -145,11 +144,8 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 		return;
 	}
 	launch_tickets_attach(d, worker, &job, &assignment, ticket);
-	buffer_clear(&d->scratch.body);
-	err = assignment_encode(&assignment, &d->scratch.body);
-	must(err == OK);
 	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_ASSIGNMENT, 0,
-		     buffer_bytes(&d->scratch.body));
+		     ENCODE_BODY(d, assignment_encode, &assignment));
 	leases_extend(d, worker);
 	d->stats.assigned++;
 }
@@ -172,11 +168,8 @@ bool worker_command_session(struct director *d, const struct job_entry *entry,
 	    JOB_SIZE_MAX)
 		return false;
 	launch_tickets_attach(d, entry->worker, job, &assignment, ticket);
-	buffer_clear(&d->scratch.body);
-	enum err err = assignment_encode(&assignment, &d->scratch.body);
-	must(err == OK);
 	outbox_frame(outbox, &entry->worker->peer, PURPOSE_RPC, FRAME_SESSION, 0,
-		     buffer_bytes(&d->scratch.body));
+		     ENCODE_BODY(d, assignment_encode, &assignment));
 	return true;
 }
 
@@ -194,11 +187,8 @@ void worker_command_set_timeout(struct director *d, const struct job_entry *entr
 		return;
 	const struct timeout_change change = {d->fence, job_attempt(&job), job.spec.timeout_ms};
 
-	buffer_clear(&d->scratch.body);
-	enum err err = timeout_change_encode(&change, &d->scratch.body);
-	must(err == OK);
 	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_TIMEOUT, 0,
-		     buffer_bytes(&d->scratch.body));
+		     ENCODE_BODY(d, timeout_change_encode, &change));
 }
 
 bool worker_command_has_warning(const struct job_spec *spec)
@@ -216,18 +206,14 @@ void worker_command_kill(struct director *d, const struct worker_entry *worker,
 {
 	struct kill_request request = {.fence = d->fence, .attempt = attempt, .force = force};
 	struct job_entry *entry = job_index_find(&d->jobs, attempt.job);
-	enum err err;
 
 	if (!worker->accepted)
 		return;
 	if (entry && entry->attempt == attempt.number)
 		entry->unsent = false;
 	snprintf(request.reason, sizeof(request.reason), "%s", reason);
-	buffer_clear(&d->scratch.body);
-	err = kill_request_encode(&request, &d->scratch.body);
-	must(err == OK);
 	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_KILL, 0,
-		     buffer_bytes(&d->scratch.body));
+		     ENCODE_BODY(d, kill_request_encode, &request));
 }
 
 void worker_command_cancel(struct director *d, const struct job_entry *entry, struct outbox *outbox)

@@ -19,15 +19,11 @@ void worker_registry_stage(struct director *d, struct worker_entry *worker,
 				       .extension_ms = worker->extension_ms,
 				       .capacity = worker->capacity,
 				       .is_working_scheduler = worker->is_working_scheduler};
-	enum err err;
 
 	memcpy(record.name, worker->name, sizeof(record.name));
 	memcpy(record.machine_boot, worker->machine_boot, sizeof(record.machine_boot));
-	buffer_clear(&d->scratch.record);
-	err = worker_record_encode(&record, &d->scratch.record);
-	must(err == OK);
 	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-			  buffer_bytes(&d->scratch.record));
+			  ENCODE_RECORD(d, worker_record_encode, &record));
 	worker->pending_writes++;
 }
 
