@@ -104,35 +104,30 @@ static void cancel_array(struct director *d, struct job_entry *entry, struct job
 	commit_action(d, entry, job, "cancel", reply);
 }
 
-static void run_cancel(struct director *d, struct job_entry *entry,
+static void run_cancel(struct director *d, struct job_entry *entry, struct job *job,
 		       const struct reply_target *reply, struct outbox *outbox)
 {
 	char reason[JOB_REASON_MAX];
-	struct job job;
-	bool already_cancelling;
+	const bool already_cancelling = job->state == JOB_CANCELLING;
 
-	must(job_entry_is_committed(entry));
-	if (!authorize_read_own_job(d, entry, &job, reply, outbox))
-		return;
-	already_cancelling = job.state == JOB_CANCELLING;
-	if (job.state == JOB_CANCELLED ||
-	    (job.state == JOB_CANCELLING && !repeat_cancel(d, entry, &job, outbox))) {
+	if (job->state == JOB_CANCELLED ||
+	    (job->state == JOB_CANCELLING && !repeat_cancel(d, entry, job, outbox))) {
 		reply_ok(reply, outbox);
 		return;
 	}
-	if (!already_cancelling && job_action_check(JOB_ACTION_CANCEL, job.state)) {
-		reply_conflict(d, reply, job_action_check(JOB_ACTION_CANCEL, job.state), outbox);
+	if (!already_cancelling && job_action_check(JOB_ACTION_CANCEL, job->state)) {
+		reply_conflict(d, reply, job_action_check(JOB_ACTION_CANCEL, job->state), outbox);
 		return;
 	}
-	if (job_is_array(&job) && !job_state_is_ended(job.state)) {
-		cancel_array(d, entry, &job, reply, outbox);
+	if (job_is_array(job) && !job_state_is_ended(job->state)) {
+		cancel_array(d, entry, job, reply, outbox);
 		return;
 	}
 	snprintf(reason, sizeof(reason), "cancelled by %s",
 		 principal_text(reply->caller.uid, reply->caller.name).s);
 	if (!already_cancelling)
-		steps_cancel_job(d, &job, reason);
-	commit_action(d, entry, &job, "cancel", reply);
+		steps_cancel_job(d, job, reason);
+	commit_action(d, entry, job, "cancel", reply);
 }
 
 static void cancel_unstarted(struct director *d, struct job_entry *entry, uint32_t index,
@@ -332,50 +327,37 @@ static bool refuse_while_awaited(struct director *d, const struct job_entry *ent
 	return true;
 }
 
-static void run_action(struct director *d, struct job_entry *entry,
+static void run_action(struct director *d, struct job_entry *entry, struct job *job,
 		       const struct job_action_request *args, const struct reply_target *reply,
 		       struct outbox *outbox)
 {
 	char text[REASON_TEXT_MAX];
-	struct job job;
-
-	must(job_entry_is_committed(entry));
-	if (!authorize_read_own_job(d, entry, &job, reply, outbox))
-		return;
-	if (refuse_while_awaited(d, entry, reply, outbox))
-		return;
-	const char *reason = check_action(d, entry, &job, args->action, text);
+	const char *reason = check_action(d, entry, job, args->action, text);
 
 	if (reason && !reason[0]) {
 		reply_ok(reply, outbox);
 		return;
 	}
 	if (!reason && args->action == JOB_ACTION_RETRY &&
-	    refuse_over_limit(d, entry, &job, reply, outbox))
+	    refuse_over_limit(d, entry, job, reply, outbox))
 		return;
 	if (!reason)
-		reason = apply_action(d, &job, args);
+		reason = apply_action(d, job, args);
 	if (reason) {
 		reply_conflict(d, reply, reason, outbox);
 		return;
 	}
-	commit_action(d, entry, &job, job_action_name(args->action), reply);
+	commit_action(d, entry, job, job_action_name(args->action), reply);
 }
 
-static void run_requeue(struct director *d, struct job_entry *entry,
+static void run_requeue(struct director *d, struct job_entry *entry, struct job *job,
 			const struct reply_target *reply, struct outbox *outbox)
 {
 	char text[REASON_TEXT_MAX];
-	struct job job;
-
-	if (!authorize_read_own_job(d, entry, &job, reply, outbox))
-		return;
-	if (refuse_while_awaited(d, entry, reply, outbox))
-		return;
-	const char *reason = check_requeue(d, entry, &job, text);
+	const char *reason = check_requeue(d, entry, job, text);
 
 	if (reason && !reason[0]) {
-		run_action(d, entry, &(struct job_action_request){.action = JOB_ACTION_RETRY},
+		run_action(d, entry, job, &(struct job_action_request){.action = JOB_ACTION_RETRY},
 			   reply, outbox);
 		return;
 	}
@@ -383,13 +365,13 @@ static void run_requeue(struct director *d, struct job_entry *entry,
 		reply_conflict(d, reply, reason, outbox);
 		return;
 	}
-	if (job.state != JOB_ABORTING && is_running_gang(&job))
-		gang_terminate(&job, JOB_ABORTING, txn_step_buffers(d));
-	else if (job.state != JOB_ABORTING)
-		job_abort(&job);
-	job.requeue = true;
-	job.preempted = false; /* it runs again even if it has just finished */
-	commit_action(d, entry, &job, "requeue", reply);
+	if (job->state != JOB_ABORTING && is_running_gang(job))
+		gang_terminate(job, JOB_ABORTING, txn_step_buffers(d));
+	else if (job->state != JOB_ABORTING)
+		job_abort(job);
+	job->requeue = true;
+	job->preempted = false; /* it runs again even if it has just finished */
+	commit_action(d, entry, job, "requeue", reply);
 }
 
 /* --- Changing the priority or timeout --- */
@@ -440,24 +422,19 @@ static const char *check_set(const struct director *d, const struct job_entry *e
 	return reason ? reason : launch_check_spec(changed);
 }
 
-static void run_set(struct director *d, struct job_entry *entry, const struct job_set_request *args,
-		    const struct reply_target *reply, struct outbox *outbox)
+static void run_set(struct director *d, struct job_entry *entry, const struct job *job,
+		    const struct job_set_request *args, const struct reply_target *reply,
+		    struct outbox *outbox)
 {
 	char text[REASON_TEXT_MAX];
-	struct job job;
-
-	if (!authorize_read_own_job(d, entry, &job, reply, outbox))
-		return;
-	if (refuse_while_awaited(d, entry, reply, outbox))
-		return;
-	const uint64_t old_ms = job.spec.timeout_ms;
+	const uint64_t old_ms = job->spec.timeout_ms;
 	const bool extends =
-		job_state_is_assigned(job.state) && old_ms > 0 && args->timeout_ms > old_ms;
-	struct job changed = job;
+		job_state_is_assigned(job->state) && old_ms > 0 && args->timeout_ms > old_ms;
+	struct job changed = *job;
 
-	changed.spec.priority = args->has_priority ? args->priority : job.spec.priority;
+	changed.spec.priority = args->has_priority ? args->priority : job->spec.priority;
 	changed.spec.timeout_ms = args->timeout_ms ? args->timeout_ms : old_ms;
-	const char *reason = check_set(d, entry, &job, &changed.spec, text);
+	const char *reason = check_set(d, entry, job, &changed.spec, text);
 
 	if (reason) {
 		reply_conflict(d, reply, reason, outbox);
@@ -465,8 +442,8 @@ static void run_set(struct director *d, struct job_entry *entry, const struct jo
 	}
 	struct job_spec copy = changed.spec; /* the check may add a default timeout */
 
-	if (changed.spec.priority > job.spec.priority || changed.spec.timeout_ms > old_ms)
-		reason = limit_checks_spec(d, OWNER_OF(d->map, &job), &copy, text);
+	if (changed.spec.priority > job->spec.priority || changed.spec.timeout_ms > old_ms)
+		reason = limit_checks_spec(d, OWNER_OF(d->map, job), &copy, text);
 	if (!reason && extends)
 		reason = authorize_job_extension(&reply->caller);
 	if (reason) {
@@ -476,11 +453,11 @@ static void run_set(struct director *d, struct job_entry *entry, const struct jo
 	struct pending_batch *batch = txn_stage_job(d, entry, &changed);
 
 	pending_batch_on_commit(
-		batch, &(struct commit_action){.kind = ON_COMMIT_SET_TIMEOUT, .subject = job.id});
+		batch, &(struct commit_action){.kind = ON_COMMIT_SET_TIMEOUT, .subject = job->id});
 	reply_ok_on_commit(batch, reply);
-	audit_if_not_owner(d, batch, &job, "set", reply);
+	audit_if_not_owner(d, batch, job, "set", reply);
 	if (extends) {
-		snprintf(text, sizeof(text), "%s from %s to %s", id_text(job.id).s,
+		snprintf(text, sizeof(text), "%s from %s to %s", id_text(job->id).s,
 			 limit_text(LIMIT_UNIT_MS, old_ms).s,
 			 limit_text(LIMIT_UNIT_MS, args->timeout_ms).s);
 		txn_audit(d, batch, reply, "job extend", text);
@@ -533,14 +510,24 @@ static void run_deferred(struct director *d, struct job_entry *entry,
 			 const struct job_action_request *args, const struct reply_target *reply,
 			 struct outbox *outbox)
 {
+	/* Requeue and set leave `action` at zero, which is JOB_ACTION_CANCEL. */
+	const bool is_cancel =
+		args->action == JOB_ACTION_CANCEL && !args->requeue && !args->set.prefix[0];
+	struct job job;
+
+	must(job_entry_is_committed(entry));
+	if (!authorize_read_own_job(d, entry, &job, reply, outbox))
+		return;
+	if (!is_cancel && refuse_while_awaited(d, entry, reply, outbox))
+		return;
 	if (args->requeue)
-		run_requeue(d, entry, reply, outbox);
+		run_requeue(d, entry, &job, reply, outbox);
 	else if (args->set.prefix[0])
-		run_set(d, entry, &args->set, reply, outbox);
-	else if (args->action == JOB_ACTION_CANCEL)
-		run_cancel(d, entry, reply, outbox);
+		run_set(d, entry, &job, &args->set, reply, outbox);
+	else if (is_cancel)
+		run_cancel(d, entry, &job, reply, outbox);
 	else
-		run_action(d, entry, args, reply, outbox);
+		run_action(d, entry, &job, args, reply, outbox);
 }
 
 /* `entry` is NULL if the lookup has failed and responded. */
