@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdlib.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "sched/director/model/job_index.h"
@@ -205,8 +206,7 @@ void array_state_update(struct array_index *index, struct array_state *array, co
 	     array->to_retry.count + array->ended[ELEMENT_FAILED].count == 0);
 	update_retention(index, array, &job->spec);
 	buffer_clear(&array->runs);
-	enum err err = buffer_append(&array->runs, job->spec.array.runs);
-	must(err == OK);
+	buffer_must_append(&array->runs, job->spec.array.runs);
 	array->range = job->spec.array;
 	array->range.runs = buffer_bytes(&array->runs);
 	if (job_image_is_unpinned(&job->spec.exec_options.image))

@@ -6,8 +6,7 @@
 
 void constraint_reader_init(struct constraint_reader *reader, struct bytes constraints)
 {
-	unpack_init(&reader->u, constraints);
-	reader->remaining = constraints.len ? unpack_array(&reader->u, 0) : 0;
+	reader->remaining = unpack_init_array(&reader->u, constraints);
 }
 
 bool constraint_reader_next(struct constraint_reader *reader, struct selector *out)

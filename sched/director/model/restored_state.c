@@ -1,6 +1,7 @@
 /* Adjustments to the map from a backup. */
 #include "sched/director/model/restored_state.h"
 
+#include "sched/auth/records.h"
 #include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
 #include "sched/job/state_key.h"
@@ -35,22 +36,17 @@ static enum err clear_worker_boots(struct bytes record, struct buffer *out)
 
 static enum err prepare_jobs(struct kv *map)
 {
-	struct bytes key = state_key_prefix(STATE_JOB), value, name;
-	struct state_key current;
+	struct state_key key = {0};
+	struct bytes value, name;
 	struct buffer record;
 	enum err err = OK;
 
 	buffer_init(&record, JOB_RECORD_MAX);
-	while (err == OK && kv_next(map, key, &key, &value) == OK &&
-	       state_key_kind(key, &name) == STATE_JOB) {
-		/* The write invalidates the map's copy of the key. */
-		memcpy(current.data, key.data, key.len);
-		current.len = key.len;
-		key = state_key_bytes(&current);
+	while (err == OK && records_next(map, STATE_JOB, &key, &name, &value)) {
 		buffer_clear(&record);
 		/* One unreadable job must not prevent a restore; it is kept as it is. */
 		if (clear_worker_boots(value, &record) == OK)
-			err = kv_put(map, key, buffer_bytes(&record));
+			err = kv_put(map, state_key_bytes(&key), buffer_bytes(&record));
 	}
 	buffer_fini(&record);
 	return err;

@@ -178,12 +178,8 @@ struct listed_member {
 static uint32_t read_members(struct bytes encoded, struct listed_member out[GROUP_MEMBERS_MAX])
 {
 	struct unpack u;
-	uint32_t n;
+	const uint32_t n = unpack_init_array(&u, encoded) / 2;
 
-	if (!encoded.len)
-		return 0;
-	unpack_init(&u, encoded);
-	n = unpack_array(&u, 0) / 2;
 	must(n <= GROUP_MEMBERS_MAX);
 	for (uint32_t i = 0; i < n; i++) {
 		out[i].name = unpack_text(&u, NAME_MAX_LEN);

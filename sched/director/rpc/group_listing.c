@@ -23,8 +23,7 @@ static const char *policy_name(const struct director *d, const struct worker_gro
 /* Returns the number of members. `u` then yields the name and the priority of each. */
 static uint32_t read_members(const struct group_record *record, struct unpack *u)
 {
-	unpack_init(u, record->members);
-	return record->members.len ? unpack_array(u, 0) / 2 : 0;
+	return unpack_init_array(u, record->members) / 2;
 }
 
 /* The group's constraints, then its members as NAME:PRIORITY. */

@@ -25,8 +25,7 @@ static void add_variable_names(struct buffer *text, struct bytes env)
 	struct bytes value;
 	struct unpack u;
 
-	unpack_init(&u, env);
-	for (uint32_t count = env.len ? unpack_array(&u, 0) : 0; count > 0; count--)
+	for (uint32_t count = unpack_init_array(&u, env); count > 0; count--)
 		cell_append(text, " ", bytes_split(unpack_text(&u, FRAME_MAX), '=', &value));
 }
 

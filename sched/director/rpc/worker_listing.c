@@ -83,12 +83,9 @@ static struct listing_cell resources_text_cell(struct buffer *scratch,
 static struct listing_cell counts_cell(struct buffer *scratch, const struct resource_set *set)
 {
 	struct listing_cell list = cell_list();
-	char item[sizeof(set->items[0].name) + 16];
 
-	for (uint32_t i = 0; i < set->count; i++) {
-		snprintf(item, sizeof(item), "%s=%u", set->items[i].name, set->items[i].count);
-		cell_list_add_text(scratch, &list, bytes_str(item));
-	}
+	for (uint32_t i = 0; i < set->count; i++)
+		cell_list_add_count(scratch, &list, set->items[i].name, set->items[i].count);
 	return list;
 }
 

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "core/base/must.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 #include "core/proto/credentials.h"
 #include "sched/director/control/context.h"
@@ -69,8 +69,7 @@ bool login_nodes_put(struct director *d, struct id node, struct bytes users,
 	}
 	/* `users` may borrow from the row that is replaced. */
 	buffer_clear(&d->scratch.record);
-	enum err err = buffer_append(&d->scratch.record, users);
-	must(err == OK);
+	buffer_must_append(&d->scratch.record, users);
 	access_records_put(d, login_users_key(node), buffer_bytes(&d->scratch.record));
 	return true;
 }

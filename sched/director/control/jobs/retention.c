@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
@@ -181,8 +182,6 @@ static void sweep_keys(struct director *d, struct outbox *outbox)
 					  : state_key_prefix(STATE_IDEMPOTENCY);
 	d->retention.key_scan_us = d->now_us + KEY_SCAN_PAUSE_US;
 	for (uint32_t left = SWEEP_PER_TURN; left > 0; left--) {
-		enum err err;
-
 		if (kv_next(d->map, key, &key, &value) != OK ||
 		    state_key_kind(key, &name) != STATE_IDEMPOTENCY) {
 			finish_key_scan(d, outbox);
@@ -198,8 +197,7 @@ static void sweep_keys(struct director *d, struct outbox *outbox)
 			d->retention.keys_token = batch->token;
 		}
 		buffer_clear(&d->retention.key_cursor);
-		err = buffer_append(&d->retention.key_cursor, key);
-		must(err == OK);
+		buffer_must_append(&d->retention.key_cursor, key);
 	}
 }
 

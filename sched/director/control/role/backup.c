@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-#include "core/base/must.h"
+#include "core/base/bytes_ops.h"
 #include "core/proto/credentials.h"
 #include "core/proto/rpc.h"
 #include "sched/api/file_references.h"
@@ -44,8 +44,7 @@ static void list_file(struct backup_session *session, const struct blob_id *id,
 		snprintf(line, sizeof(line), "%s %sjob %.8s\n", blob_id_text(id).s,
 			 kind == STATE_JOB ? "" : "the results of ", id_text(job).s);
 	}
-	enum err err = buffer_append(&session->files, bytes_str(line));
-	must(err == OK);
+	buffer_must_append(&session->files, bytes_str(line));
 }
 
 static void list_files(void *context, struct bytes key, struct bytes record)

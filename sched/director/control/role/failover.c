@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 #include "sched/api/role.h"
@@ -684,11 +685,6 @@ void failover_turn(struct director *d, struct outbox *outbox)
 		stage_role(d);
 }
 
-static void lower_deadline(uint64_t *deadline_us, uint64_t us)
-{
-	*deadline_us = us < *deadline_us ? us : *deadline_us;
-}
-
 uint64_t failover_deadline_us(const struct director *d)
 {
 	const struct failover_state *f = &d->failover;
@@ -700,13 +696,14 @@ uint64_t failover_deadline_us(const struct director *d)
 	if (!d->serving)
 		return deadline_us;
 	if (handover->phase == HANDOVER_TRANSFERRING)
-		lower_deadline(&deadline_us, handover->retry_us);
+		deadline_us = min_u64(deadline_us, handover->retry_us);
 	if (f->holding && handover->phase == HANDOVER_NONE) {
 		if (f->held.expires_us)
-			lower_deadline(&deadline_us, d->serving_since_us + (f->held.expires_us -
-									    f->held.since_us));
+			deadline_us = min_u64(deadline_us,
+					      d->serving_since_us +
+						      (f->held.expires_us - f->held.since_us));
 		if (held_node_is_back(d))
-			lower_deadline(&deadline_us, f->hand_back_us);
+			deadline_us = min_u64(deadline_us, f->hand_back_us);
 	}
 	return deadline_us;
 }

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/base/must.h"
+#include "core/base/bytes_ops.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/checkpoints.h"
 #include "sched/director/control/jobs/image_pin.h"
@@ -142,15 +142,13 @@ static void handle_current_attempt(struct director *d, struct job_entry *entry,
 static void defer_report(struct director *d, const struct peer *peer, struct bytes body)
 {
 	struct deferred_report *deferred = &d->reports.deferred[d->reports.deferred_count];
-	enum err err;
 
 	if (d->reports.deferred_count == DEFERRED_REPORTS_MAX)
 		return;
 	d->reports.deferred_count++;
 	deferred->peer = *peer;
 	buffer_init(&deferred->body, FRAME_MAX);
-	err = buffer_append(&deferred->body, body);
-	must(err == OK); /* it arrived in a frame */
+	buffer_must_append(&deferred->body, body); /* it arrived in a frame */
 }
 
 void reports_handle(struct director *d, const struct peer *peer, struct bytes body,
