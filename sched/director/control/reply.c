@@ -70,24 +70,14 @@ void reply_conflict(struct director *d, const struct reply_target *reply, const 
 	reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_CONFLICT, reason, outbox);
 }
 
-/* Send and free a listing. Returns false, having sent nothing, if it is too large. */
-static bool reply_try_listing(struct director *d, const struct reply_target *reply,
-			      struct listing_builder *listing, struct outbox *outbox)
-{
-	enum err err;
-
-	buffer_clear(&d->scratch.body);
-	err = listing_encode(listing, &d->scratch.body);
-	if (err == OK)
-		reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
-	listing_fini(listing);
-	return err == OK;
-}
-
 void reply_listing(struct director *d, const struct reply_target *reply,
 		   struct listing_builder *listing, struct outbox *outbox)
 {
-	if (!reply_try_listing(d, reply, listing, outbox))
+	buffer_clear(&d->scratch.body);
+	if (listing_encode(listing, &d->scratch.body) == OK)
+		reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+	else
 		reply_error(reply, EXIT_ERROR, "the listing is too large; request fewer rows",
 			    outbox);
+	listing_fini(listing);
 }
