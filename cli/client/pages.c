@@ -27,9 +27,8 @@ static int request_page(struct pages *pages, struct client *c, struct bytes *bod
 
 	pages->query.limit = pages->max_rows ? pages->max_rows - pages->row_count : 0;
 	buffer_init(&arguments, pages->arguments.len + LISTING_QUERY_MAX);
-	enum err err = listing_query_encode((uint8_t)pages->method, pages->arguments, &pages->query,
-					    &arguments);
-	must(err == OK);
+	must_ok(listing_query_encode((uint8_t)pages->method, pages->arguments, &pages->query,
+				     &arguments));
 	/* Rows may have been printed, so a listing that has begun waits in any case. */
 	do {
 		started_ms = monotonic_ms();

@@ -200,8 +200,7 @@ static void init_remote(struct remote *r, const struct keyring *keyring,
 		identity_from_seed(&r->identity, seed);
 		sodium_memzero(seed, sizeof(seed));
 	}
-	enum err err = channel_self_init(&r->self, &r->identity, keyring);
-	must(err == OK);
+	must_ok(channel_self_init(&r->self, &r->identity, keyring));
 }
 
 static bool send_hello(struct remote *r, uint8_t purpose, int64_t deadline_ms)
@@ -213,8 +212,7 @@ static bool send_hello(struct remote *r, uint8_t purpose, int64_t deadline_ms)
 
 	randombytes_buf(ephemeral, sizeof(ephemeral));
 	buffer_init(&out, CHANNEL_HANDSHAKE_MAX);
-	enum err err = channel_dial(&r->channel, &r->self, &hello, ephemeral, &out);
-	must(err == OK);
+	must_ok(channel_dial(&r->channel, &r->self, &hello, ephemeral, &out));
 	sodium_memzero(ephemeral, sizeof(ephemeral));
 	r->has_channel = true;
 	bool written = write_all(r, buffer_bytes(&out), deadline_ms);

@@ -213,9 +213,7 @@ static int run_now(struct command_context *ctx)
 	memcpy(request.key, submission.key, sizeof(request.key));
 	snprintf(request.name, sizeof(request.name), "%s", ctx->line->arguments[0]);
 	buffer_init(&submission.request, FRAME_MAX);
-	const enum err err = service_submit_request_encode(&request, &submission.request);
-
-	must(err == OK);
+	must_ok(service_submit_request_encode(&request, &submission.request));
 	code = submission_send(&submission, ctx->client, &job);
 	submission_fini(&submission);
 	if (code == EXIT_OK)

@@ -204,8 +204,7 @@ static int create_cluster(const struct dev_cluster *d)
 	build_path(d, d->nodes[0].name, FOUNDER_FILE, founder_path);
 	if (!file_exists(keyring_path)) {
 		randombytes_buf(secret, sizeof(secret));
-		enum err err = keyring_init(&keyring, "dev", secret);
-		must(err == OK);
+		must_ok(keyring_init(&keyring, "dev", secret));
 		sodium_memzero(secret, sizeof(secret));
 		code = key_files_write_keyring(keyring_path, &keyring, getegid());
 		keyring_wipe(&keyring);

@@ -146,8 +146,7 @@ static void limit_priority(struct exec *exec)
 	if (limit.kind == CELL_U64 && limit.number < JOB_PRIORITY_MAX) {
 		exec->submission.spec.priority = (uint32_t)limit.number;
 		buffer_clear(&exec->plan_request);
-		enum err err = submit_request_encode(&exec->submission, &exec->plan_request);
-		must(err == OK);
+		must_ok(submit_request_encode(&exec->submission, &exec->plan_request));
 	}
 	table_fini(&table);
 }

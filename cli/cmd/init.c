@@ -149,9 +149,8 @@ static void make_invite(const struct credentials *credentials, struct invite *ou
 static void print_invite(const struct invite *invite)
 {
 	char text[INVITE_TEXT_MAX];
-	enum err err = invite_format(invite, text);
 
-	must(err == OK);
+	must_ok(invite_format(invite, text));
 	if (invite->is_secure)
 		printf("On more machines, within an hour, run `sudo witan join -` and paste:\n%s\n",
 		       text);

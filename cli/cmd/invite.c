@@ -207,8 +207,7 @@ static int run_create(struct command_context *ctx)
 	else if (code == EXIT_OK && request.roles)
 		fputs("warning: in shared-key mode an invite grants every role\n", stderr);
 	if (code == EXIT_OK) {
-		enum err err = invite_format(&invite, text);
-		must(err == OK);
+		must_ok(invite_format(&invite, text));
 		puts(text);
 	}
 	buffer_fini(&users);

@@ -148,8 +148,7 @@ static int run_members(struct command_context *ctx)
 	struct buffer arguments;
 
 	buffer_init(&arguments, NODE_RPC_SMALL_MAX);
-	enum err err = members_request_encode(&request, &arguments);
-	must(err == OK);
+	must_ok(members_request_encode(&request, &arguments));
 	const int code = show_members(ctx, buffer_bytes(&arguments));
 	buffer_fini(&arguments);
 	return code;

@@ -159,8 +159,7 @@ static void adjust_state(struct migration *m)
 	snprintf(record.text, sizeof(record.text), "from %s to %s", store_names[m->from],
 		 store_names[m->to]);
 	buffer_init(&encoded, FRAME_MAX);
-	const enum err err = audit_record_encode(&record, &encoded);
-	must(err == OK);
+	must_ok(audit_record_encode(&record, &encoded));
 	if (kv_put(m->map, state_key_bytes(&key), buffer_bytes(&encoded)) != OK)
 		store_copy_report("the state is full, so the migration gets no audit record");
 	buffer_fini(&encoded);

@@ -80,8 +80,7 @@ static void send_probe(struct prober *prober)
 	struct buffer out;
 
 	buffer_init(&out, PACKET_MAX);
-	enum err err = seal_encrypt(&prober->seal, prober->view, (struct bytes){0}, &out);
-	must(err == OK);
+	must_ok(seal_encrypt(&prober->seal, prober->view, (struct bytes){0}, &out));
 	(void)!sendto(prober->fd, out.data, out.len, MSG_DONTWAIT, &to.any, len);
 	buffer_fini(&out);
 }

@@ -57,9 +57,7 @@ static void send_submit(struct exec_task *task, struct client *c)
 	buffer_init(&encoded, FRAME_MAX);
 	buffer_init(&out, FRAME_MAX);
 	/* Another worker could take the id as its name, so the certified constraints still apply. */
-	enum err err =
-		certified_constraints_copy(constraint, submission.spec.constraints, &encoded);
-	must(err == OK);
+	must_ok(certified_constraints_copy(constraint, submission.spec.constraints, &encoded));
 	submission.spec.constraints = buffer_bytes(&encoded);
 	if (submit_request_encode(&submission, &out) == OK)
 		task->job_request_id = client_send(c, RPC_SUBMIT, id_none, buffer_bytes(&out));

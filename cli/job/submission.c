@@ -109,8 +109,7 @@ static int store_lines(const struct submission *submission, struct client *c)
 		const struct lines_part part = lines_take(&rest, LINES_PART_MAX);
 
 		buffer_init(&upload.request, FRAME_MAX);
-		enum err err = lines_part_encode(&part, &upload.request);
-		must(err == OK);
+		must_ok(lines_part_encode(&part, &upload.request));
 		code = call_until_answered(&upload, c, &body);
 		buffer_fini(&upload.request);
 	}

@@ -93,8 +93,7 @@ static int ask_for_part(struct server *s, struct blob_id *id, bool *is_stored)
 	id->size = s->body.len;
 	crypto_generichash(id->hash, sizeof(id->hash), s->body.data, s->body.len, NULL, 0);
 	buffer_init(&list, BLOB_ROOT_SIZE_MAX);
-	enum err err = blob_parts_encode(id, 1, &list);
-	must(err == OK);
+	must_ok(blob_parts_encode(id, 1, &list));
 	const int code = query(s, buffer_bytes(&list), &stored);
 
 	*is_stored = code == EXIT_OK && stored.data[0];

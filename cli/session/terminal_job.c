@@ -26,9 +26,7 @@ int terminal_job_apply(const struct command_line *line, struct id session,
 			return fail(EXIT_USAGE, "--pty cannot be combined with %s", conflicts[i]);
 	if (line->argument_count > 0 || option_is_set(line, "--file"))
 		return fail(EXIT_USAGE, "--pty needs a command, not a job file or service");
-	const enum err err = submit_request_decode(buffer_bytes(&original), &request);
-
-	must(err == OK);
+	must_ok(submit_request_decode(buffer_bytes(&original), &request));
 	if (request.spec.on_lost == ON_LOST_RESTART && option_is_set(line, "--on-lost"))
 		return fail(EXIT_USAGE, "--pty cannot be combined with --on-lost restart");
 	if (request.spec.on_lost == ON_LOST_RESTART)

@@ -165,8 +165,7 @@ static int exchange(struct enrol *e, struct remote *remote, uint8_t roles, struc
 	memcpy(request.key, remote->identity.public_key, sizeof(request.key));
 	buffer_init(&arguments, CREDENTIALS_MAX);
 	buffer_init(&grant, CREDENTIALS_MAX);
-	enum err err = credentials_request_encode(&request, &arguments);
-	must(err == OK);
+	must_ok(credentials_request_encode(&request, &arguments));
 	int code = remote_call(remote, RPC_CREDENTIALS, id_none, buffer_bytes(&arguments),
 			       REQUEST_TIMEOUT_MS, &grant);
 

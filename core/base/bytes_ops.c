@@ -44,9 +44,7 @@ bool bytes_to_string(struct bytes text, char *out, size_t size)
 
 void buffer_must_append(struct buffer *b, struct bytes data)
 {
-	const enum err err = buffer_append(b, data);
-
-	must(err == OK);
+	must_ok(buffer_append(b, data));
 }
 
 enum err buffer_fill(struct buffer *b, struct bytes *in, size_t len)

@@ -8,6 +8,10 @@
 
 #define must(condition) ((condition) ? (void)0 : must_failed(#condition, __FILE__, __LINE__))
 
+/* Make a call that returns an `enum err`, and that only a bug could make fail. */
+#define must_ok(call)                                                                              \
+	((call) == OK ? (void)0 : must_failed("the call succeeds", __FILE__, __LINE__))
+
 /* Mark unreachable code. */
 #define never(reason) must_failed(reason, __FILE__, __LINE__)
 

@@ -56,9 +56,8 @@ static void set_oldest(struct request_table *t, enum request_index by, uint32_t 
 		       uint32_t length)
 {
 	struct ring_node *node = node_at(t, by, slot);
-	enum err err = id_map_add(&t->oldest[by], node->key, slot);
 
-	must(err == OK);
+	must_ok(id_map_add(&t->oldest[by], node->key, slot));
 	node->length = length;
 }
 
@@ -129,8 +128,7 @@ void request_table_remove(struct request_table *t, uint32_t slot)
 void request_table_set_deadline(struct request_table *t, uint32_t slot, uint64_t deadline_us)
 {
 	must(request_table_at(t, slot) != NULL);
-	enum err err = heap_set(&t->deadlines, slot, deadline_us);
-	must(err == OK);
+	must_ok(heap_set(&t->deadlines, slot, deadline_us));
 }
 
 void *request_table_at(const struct request_table *t, uint32_t slot)

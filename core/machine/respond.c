@@ -13,8 +13,7 @@ void outbox_respond(struct outbox *outbox, const struct peer *to, enum link_purp
 		response = (struct rpc_response){.code = EXIT_ERROR,
 						 .error = BYTES("the response is too large")};
 		buffer_clear(&encoded);
-		enum err err = rpc_response_encode(&response, &encoded);
-		must(err == OK);
+		must_ok(rpc_response_encode(&response, &encoded));
 	}
 	outbox_frame(outbox, to, purpose, FRAME_RESPONSE, request_id, buffer_bytes(&encoded));
 	buffer_fini(&encoded);
@@ -26,8 +25,7 @@ void outbox_send_request(struct outbox *outbox, const struct peer *to, enum link
 	struct buffer encoded;
 
 	buffer_init(&encoded, FRAME_MAX);
-	enum err err = rpc_request_encode(request, &encoded);
-	must(err == OK);
+	must_ok(rpc_request_encode(request, &encoded));
 	outbox_frame(outbox, to, purpose, FRAME_REQUEST, request_id, buffer_bytes(&encoded));
 	buffer_fini(&encoded);
 }

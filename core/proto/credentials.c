@@ -313,8 +313,7 @@ struct buffer credentials_notice(void)
 	struct buffer encoded;
 
 	buffer_init(&encoded, FRAME_MAX);
-	enum err err = rpc_request_encode(&request, &encoded);
-	must(err == OK);
+	must_ok(rpc_request_encode(&request, &encoded));
 	return encoded;
 }
 

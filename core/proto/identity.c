@@ -267,9 +267,8 @@ enum err keyring_init(struct keyring *ring, const char *cluster, const uint8_t s
 		return ERR_MALFORMED;
 
 	struct keyring result = {.keys = {cluster_key_from_secret(secret)}, .count = 1};
-	enum err err = set_cluster_id(&result, bytes_str(cluster));
 
-	must(err == OK);
+	must_ok(set_cluster_id(&result, bytes_str(cluster)));
 	derive_store_key(&result);
 	*ring = result;
 	keyring_wipe(&result);

@@ -192,8 +192,7 @@ uint64_t node_info_digest(const struct node_info *info)
 	struct buffer text;
 
 	init_signed_buffer(&text);
-	enum err err = node_info_signed_bytes(info, BYTES(""), &text);
-	must(err == OK);
+	must_ok(node_info_signed_bytes(info, BYTES(""), &text));
 	int rc = crypto_generichash(sum, sizeof(sum), text.data, text.len, NULL, 0);
 	must(rc == 0);
 	buffer_fini(&text);

@@ -90,8 +90,7 @@ static struct buffer signed_bytes(const struct trust_bundle *bundle)
 	pack_init(&p, &text);
 	pack_str(&p, "witan-trust-bundle-1");
 	pack_signed_fields(&p, bundle);
-	enum err err = pack_end(&p);
-	must(err == OK);
+	must_ok(pack_end(&p));
 	return text;
 }
 

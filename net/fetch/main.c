@@ -44,8 +44,7 @@ static bool send_response(struct program *p, uint64_t token)
 	const struct frame frame = {.request_id = token, .body = buffer_bytes(&p->response)};
 
 	buffer_clear(&p->framed);
-	enum err err = frame_encode_large(&frame, &p->framed);
-	must(err == OK);
+	must_ok(frame_encode_large(&frame, &p->framed));
 	return fd_write_all(SOCKET, buffer_bytes(&p->framed)); /* SIGPIPE is ignored */
 }
 

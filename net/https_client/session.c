@@ -64,8 +64,7 @@ static void respond(struct session *s, uint64_t request_id, int code, const char
 	struct buffer body;
 
 	buffer_init(&body, FRAME_MAX);
-	enum err err = rpc_response_encode(&response, &body);
-	must(err == OK);
+	must_ok(rpc_response_encode(&response, &body));
 	queue_frame(s, request_id, buffer_bytes(&body));
 	buffer_fini(&body);
 }

@@ -62,8 +62,7 @@ static bool answer_whoami(const struct gate *g, const struct whoami_response *ca
 	struct buffer body;
 
 	buffer_init(&body, SMALL_BODY_MAX);
-	enum err err = whoami_response_encode(caller, &body);
-	must(err == OK);
+	must_ok(whoami_response_encode(caller, &body));
 	router_respond(g->event, EXIT_OK, buffer_bytes(&body), NULL, g->outbox);
 	buffer_fini(&body);
 	return false;
@@ -146,8 +145,7 @@ static bool ask_director(const struct gate *g)
 		text_sanitize(args.event_name, false);
 	}
 	buffer_init(&body, SMALL_BODY_MAX);
-	enum err err = authorize_request_encode(&args, &body);
-	must(err == OK);
+	must_ok(authorize_request_encode(&args, &body));
 	question.arguments = buffer_bytes(&body);
 	routing_hold_request(g->n, g->event, &question, g->outbox);
 	buffer_fini(&body);

@@ -84,8 +84,7 @@ static void send_request(const struct node *n, const struct peer *to, enum link_
 
 	memcpy(args.key, n->identity->public_key, sizeof(args.key));
 	buffer_init(&arguments, CREDENTIALS_MAX);
-	enum err err = credentials_request_encode(&args, &arguments);
-	must(err == OK);
+	must_ok(credentials_request_encode(&args, &arguments));
 	request.arguments = buffer_bytes(&arguments);
 	outbox_send_request(outbox, to, purpose, request_id(n), &request);
 	buffer_fini(&arguments);
@@ -101,8 +100,7 @@ static void offer_bundle(struct node *n, const struct event *response, struct ou
 	buffer_init(&encoded, TRUST_BUNDLE_MAX);
 	pack_init(&p, &encoded);
 	trust_bundle_pack(&p, &n->credentials->bundle);
-	enum err err = pack_end(&p);
-	must(err == OK);
+	must_ok(pack_end(&p));
 	send_request(n, &response->frame.peer, response->frame.purpose, buffer_bytes(&encoded),
 		     outbox);
 	buffer_fini(&encoded);
@@ -245,8 +243,7 @@ static void save(struct node *n, struct outbox *outbox)
 	struct buffer file;
 
 	buffer_init(&file, CREDENTIALS_MAX);
-	enum err err = credentials_encode(n->credentials, &file);
-	must(err == OK);
+	must_ok(credentials_encode(n->credentials, &file));
 	outbox_put(outbox, CREDENTIALS_FILE, buffer_bytes(&file), SAVE_TOKEN);
 	credentials_buffer_fini(&file);
 	m->saving = true;

@@ -36,8 +36,7 @@ static void send_grant(const struct node *n, const struct event *event, const ui
 	struct buffer grant;
 
 	buffer_init(&grant, CREDENTIALS_MAX);
-	enum err err = credentials_grant_encode(n->credentials, key, roles, &grant);
-	must(err == OK);
+	must_ok(credentials_grant_encode(n->credentials, key, roles, &grant));
 	router_respond(event, EXIT_OK, buffer_bytes(&grant), NULL, outbox);
 	credentials_buffer_fini(&grant);
 }
@@ -82,8 +81,7 @@ static void ask_director(struct node *n, const struct event *event,
 	struct buffer body;
 
 	buffer_init(&body, INVITE_REQUEST_MAX);
-	enum err err = invite_request_encode(&args, &body);
-	must(err == OK);
+	must_ok(invite_request_encode(&args, &body));
 	question.arguments = buffer_bytes(&body);
 	routing_hold_request(n, event, &question, outbox);
 	buffer_fini(&body);
@@ -117,8 +115,7 @@ static void refer_to_director(const struct node *n, const struct event *event,
 	buffer_init(&body, ADDR_TEXT_LEN);
 	pack_init(&p, &body);
 	pack_addr(&p, routing_director_peer(n).addr);
-	enum err err = pack_end(&p);
-	must(err == OK);
+	must_ok(pack_end(&p));
 	router_respond(event, EXIT_UNAVAILABLE, buffer_bytes(&body),
 		       "that node is not a scheduler of a secure cluster", outbox);
 	buffer_fini(&body);

@@ -100,8 +100,7 @@ void enrolment_handle_info(struct node *n, const struct event *event, struct out
 		info.addrs[info.addr_count++] = member->addr;
 	}
 	buffer_init(&body, SMALL_BODY_MAX);
-	enum err err = enrol_info_encode(&info, &body);
-	must(err == OK);
+	must_ok(enrol_info_encode(&info, &body));
 	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	buffer_fini(&body);
 }
@@ -133,7 +132,6 @@ void enrolment_handle_template(struct node *n, const struct event *event, struct
 		if (member)
 			invite_add_address(&invite, member->addr);
 	}
-	enum err err = invite_format(&invite, text);
-	must(err == OK);
+	must_ok(invite_format(&invite, text));
 	router_respond(event, EXIT_OK, bytes_str(text), NULL, outbox);
 }

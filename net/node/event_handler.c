@@ -99,8 +99,7 @@ static void start_run(struct event_handler_run *run, const char *program, const 
 	request.body = user_event->payload;
 	fetch_request_add_path(&request, "line");
 	buffer_init(&encoded, FETCH_REQUEST_MAX);
-	enum err err = fetch_request_encode(&request, &encoded);
-	must(err == OK);
+	must_ok(fetch_request_encode(&request, &encoded));
 	outbox_fetch(outbox, run->token, buffer_bytes(&encoded));
 	buffer_fini(&encoded);
 }

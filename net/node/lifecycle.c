@@ -349,8 +349,7 @@ static void deregister_worker(struct node *n, struct outbox *outbox)
 	worker_leave(n->worker);
 	snprintf(request.node, sizeof(request.node), "%s", id_text(n->identity->id).s);
 	buffer_init(&arguments, 256);
-	enum err err = worker_admin_request_encode(&request, &arguments);
-	must(err == OK);
+	must_ok(worker_admin_request_encode(&request, &arguments));
 	send_request(&director, RPC_WORKER_ADMIN, buffer_bytes(&arguments), outbox);
 	buffer_fini(&arguments);
 }
@@ -618,8 +617,7 @@ static void request_director_role(struct node *n, struct outbox *outbox)
 	struct peer to = {.id = info->id, .addr = info->addr};
 	snprintf(request.to, sizeof(request.to), "%s", id_text(n->identity->id).s);
 	buffer_init(&arguments, 256);
-	enum err err = switchover_request_encode(&request, &arguments);
-	must(err == OK);
+	must_ok(switchover_request_encode(&request, &arguments));
 	send_request(&to, RPC_SWITCH_OVER, buffer_bytes(&arguments), outbox);
 	outbox_log(outbox, LOG_LEVEL_INFO, "director role requested: from=%s why=\"preferred\"",
 		   info->name);

@@ -123,8 +123,7 @@ static void respond_with_labels(const struct node *n, const struct event *caller
 		if (label_find(n->config->labels, item).len == 0)
 			listing_add_row(&listing, label_cell, &(struct label_row){BYTES(""), item});
 	buffer_init(&body, FRAME_MAX);
-	enum err err = listing_encode(&listing, &body);
-	must(err == OK);
+	must_ok(listing_encode(&listing, &body));
 	router_respond(caller, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	buffer_fini(&body);
 	listing_fini(&listing);

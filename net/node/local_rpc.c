@@ -144,8 +144,7 @@ static void handle_coordinate(struct node *n, const struct event *event, struct 
 	struct buffer body;
 
 	buffer_init(&body, NODE_RPC_SMALL_MAX);
-	enum err err = coordinate_response_encode(swim_coordinate(n->views[VIEW_ALL]), &body);
-	must(err == OK);
+	must_ok(coordinate_response_encode(swim_coordinate(n->views[VIEW_ALL]), &body));
 	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	buffer_fini(&body);
 }
@@ -156,8 +155,7 @@ static void handle_https_status(struct node *n, const struct event *event, struc
 	struct buffer body;
 
 	buffer_init(&body, HTTPS_MESSAGE_MAX);
-	enum err err = https_status_encode(n->https ? n->https : &disabled, &body);
-	must(err == OK);
+	must_ok(https_status_encode(n->https ? n->https : &disabled, &body));
 	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	buffer_fini(&body);
 }
@@ -231,8 +229,7 @@ static void respond_with_job_count(struct node *n, const struct event *event, bo
 	};
 
 	buffer_init(&body, NODE_RPC_SMALL_MAX);
-	enum err err = stop_response_encode(&response, &body);
-	must(err == OK);
+	must_ok(stop_response_encode(&response, &body));
 	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	node_dispatch_effects(n, COMPONENT_RPC);
 	buffer_fini(&body);

@@ -65,8 +65,7 @@ static void complete_waiter(struct node *n, struct member_waiter *waiter, struct
 	struct buffer body;
 
 	buffer_init(&body, MEMBERSHIP_STATUS_MAX);
-	enum err err = membership_status_encode(&status, &body);
-	must(err == OK);
+	must_ok(membership_status_encode(&status, &body));
 	outbox_respond(outbox, &waiter->client, PURPOSE_LOCAL, waiter->request_id,
 		       (struct rpc_response){.body = buffer_bytes(&body)});
 	buffer_fini(&body);

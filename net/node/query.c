@@ -45,8 +45,7 @@ struct query *queries_add(struct queries *queries, const struct event *request)
 void query_add_target(struct query *query, struct id node, const char *name)
 {
 	GROW(query->targets, query->target_capacity, query->target_count + 1, 16);
-	enum err err = id_map_add(&query->pending, node, query->target_count);
-	must(err == OK);
+	must_ok(id_map_add(&query->pending, node, query->target_count));
 	struct query_target *target = &query->targets[query->target_count++];
 	target->id = node;
 	snprintf(target->name, sizeof(target->name), "%s", name);
@@ -74,15 +73,13 @@ static void send_rows(const struct query *query, bool is_last, struct listing_bu
 
 	buffer_init(&encoded_listing, FRAME_MAX / 2);
 	buffer_init(&body, FRAME_MAX);
-	enum err err = listing_encode(listing, &encoded_listing);
-	must(err == OK);
+	must_ok(listing_encode(listing, &encoded_listing));
 	const struct query_progress progress = {
 		.node_count = query->target_count,
 		.is_last = is_last,
 		.listing = buffer_bytes(&encoded_listing),
 	};
-	err = query_progress_encode(&progress, &body);
-	must(err == OK);
+	must_ok(query_progress_encode(&progress, &body));
 	router_respond(&query->request, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	buffer_fini(&encoded_listing);
 	buffer_fini(&body);

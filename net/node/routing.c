@@ -242,8 +242,7 @@ static bool answer_pending_removal(struct node *n, const struct event *event,
 	    !embedded_remove_stopped(n->embedded, args.node, outbox))
 		return false;
 	buffer_init(&body, NODE_RPC_SMALL_MAX);
-	enum err err = worker_admin_response_encode(&response, &body);
-	must(err == OK);
+	must_ok(worker_admin_response_encode(&response, &body));
 	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	buffer_fini(&body);
 	return true;

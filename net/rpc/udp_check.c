@@ -34,8 +34,7 @@ static void respond(struct udp_check *check, bool received, struct outbox *outbo
 	must(!check->responded);
 	check->responded = true;
 	buffer_init(&body, NODE_RPC_SMALL_MAX);
-	enum err err = udp_check_response_encode(&response, &body);
-	must(err == OK);
+	must_ok(udp_check_response_encode(&response, &body));
 	router_respond(&check->request, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	buffer_fini(&body);
 }

@@ -86,10 +86,8 @@ static void respond(struct agent_server *s, uint64_t request_id, struct session_
 
 static void refuse(struct agent_server *s, uint64_t request_id, uint8_t code, const char *error)
 {
-	const enum err err = rpc_response_encode(
-		&(struct rpc_response){.code = code, .error = bytes_str(error)}, &s->response);
-
-	must(err == OK);
+	must_ok(rpc_response_encode(&(struct rpc_response){.code = code, .error = bytes_str(error)},
+				    &s->response));
 	send_response(s, request_id);
 }
 

@@ -340,8 +340,7 @@ static bool flush_control(struct channels *c)
 
 		if (segment == NULL)
 			break;
-		enum err err = buffer_append(segment, bytes_of(rest.data, rest.len - next.len));
-		must(err == OK);
+		must_ok(buffer_append(segment, bytes_of(rest.data, rest.len - next.len)));
 	}
 	buffer_consume(&c->control, c->control.len - rest.len);
 	return rest.len == 0;

@@ -205,9 +205,8 @@ static void flush_pending_frames(struct links *l, struct link *link, struct outb
 
 	while (remaining.len > 0) {
 		size_t len = remaining.len < FRAME_MAX ? remaining.len : FRAME_MAX;
-		enum err err = channel_send_encoded(&link->channel, bytes_of(remaining.data, len),
-						    &l->scratch);
-		must(err == OK);
+		must_ok(channel_send_encoded(&link->channel, bytes_of(remaining.data, len),
+					     &l->scratch));
 		link_flush_scratch(l, link, outbox);
 		remaining = bytes_of(remaining.data + len, remaining.len - len);
 	}

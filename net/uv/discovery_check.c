@@ -54,8 +54,7 @@ static void send_beacon(struct discovery_check *check, struct bytes body)
 	struct buffer packet;
 
 	buffer_init(&packet, PACKET_MAX);
-	enum err err = seal_encrypt_beacon(&check->seal, body, &packet);
-	must(err == OK);
+	must_ok(seal_encrypt_beacon(&check->seal, body, &packet));
 	effect.send.listener = LISTENER_MULTICAST;
 	effect.send.body = buffer_bytes(&packet);
 	(void)drivers_dispatch(&check->drivers, &effect);
@@ -222,8 +221,7 @@ static void close_discovery(struct discovery_check *check)
 	struct listing_builder listing;
 
 	discovery_list_status(check->discovery, clock_now_us(), &listing);
-	enum err err = listing_encode(&listing, &check->result->listing);
-	must(err == OK);
+	must_ok(listing_encode(&listing, &check->result->listing));
 	listing_fini(&listing);
 	discovery_close(check->discovery);
 	outbox_close(check->outbox);

@@ -225,8 +225,7 @@ static void send_request(struct child *child, const struct frame *request)
 
 	must(pending != NULL);
 	buffer_init(&pending->framed, FRAME_HEADER_LEN + FETCH_MESSAGE_MAX);
-	enum err err = frame_encode_large(request, &pending->framed);
-	must(err == OK);
+	must_ok(frame_encode_large(request, &pending->framed));
 	pending->request.data = pending;
 	uv_buf_t out = uv_buf_init((char *)pending->framed.data, (unsigned int)pending->framed.len);
 	int rc = uv_write(&pending->request, (uv_stream_t *)&child->pipe, &out, 1, on_written);

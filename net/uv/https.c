@@ -366,9 +366,7 @@ void https_supervisor_reload(struct https_supervisor *s)
 	snprintf(settings.key_file, sizeof settings.key_file, "%s", config->public_key_file);
 	snprintf(settings.proxies, sizeof settings.proxies, "%s", config->public_proxies);
 	buffer_init(&message, HTTPS_MESSAGE_MAX);
-	enum err err = https_settings_encode(&settings, &message);
-
-	must(err == OK);
+	must_ok(https_settings_encode(&settings, &message));
 	/* A helper that does not read is stuck. Its replacement gets the settings. */
 	if (send(s->child->fds[CHANNEL_CONTROL], message.data, message.len, MSG_NOSIGNAL) < 0)
 		kill(s->child->pid, SIGKILL);

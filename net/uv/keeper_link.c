@@ -132,11 +132,8 @@ static void queue_rlimits(struct connection *conn)
 	if (memcmp(&message.limits, &(struct job_rlimits){0}, sizeof(message.limits)) == 0)
 		return;
 	buffer_init(&body, KEEPER_FRAME_MAX);
-	enum err err = keeper_rlimits_encode(&message, &body);
-
-	must(err == OK);
-	err = keeper_frame_encode(buffer_bytes(&body), &conn->out);
-	must(err == OK);
+	must_ok(keeper_rlimits_encode(&message, &body));
+	must_ok(keeper_frame_encode(buffer_bytes(&body), &conn->out));
 	buffer_fini(&body);
 }
 

@@ -43,9 +43,8 @@ static void encode_request(const struct results_reader *reader, uint64_t offset,
 		.offset[STREAM_OUT] = offset,
 		.results = true,
 		.was_damaged = was_damaged};
-	enum err err = output_request_encode(&request, out);
 
-	must(err == OK);
+	must_ok(output_request_encode(&request, out));
 }
 
 /* The read begins RESULTS_TAIL_SIZE bytes before the next block's checksum. For the first block these
@@ -280,8 +279,7 @@ void results_request_chunk(const struct peer *worker, enum link_purpose purpose,
 	struct buffer arguments;
 
 	buffer_init(&arguments, FILE_MESSAGE_MAX);
-	enum err err = output_request_encode(&request, &arguments);
-	must(err == OK);
+	must_ok(output_request_encode(&request, &arguments));
 	outbox_request(outbox, worker, purpose, request_id, RPC_OUTPUT, buffer_bytes(&arguments));
 	buffer_fini(&arguments);
 }

@@ -63,8 +63,7 @@ static void query_packs(const struct upload_index *index, bool *is_stored)
 	    blob_parts_decode(buffer_bytes(&list), &parts) != OK) {
 		buffer_clear(&list);
 		parts = (struct blob_parts){0};
-		enum err err = blob_parts_encode(ids, 0, &list);
-		must(err == OK);
+		must_ok(blob_parts_encode(ids, 0, &list));
 	}
 	cli_send(PREPARE_QUERY, buffer_bytes(&list));
 	cli_receive(answer, parts.count);
@@ -348,8 +347,7 @@ static uint32_t select_pack(const struct indexed_pack *pack, struct id_map *sele
 
 	if (number != ID_MAP_NONE)
 		return number;
-	enum err err = id_map_add(selected, pack_key(pack), out->pack_count);
-	must(err == OK);
+	must_ok(id_map_add(selected, pack_key(pack), out->pack_count));
 	upload_index_add_pack(out, pack);
 	out->packs[out->pack_count - 1].live_size = 0;
 	return out->pack_count - 1;

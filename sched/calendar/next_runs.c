@@ -133,7 +133,6 @@ static const struct time_zone *zone_of(const struct next_runs *runs, const struc
 static void schedule_next(struct next_runs *runs, struct next_run *run)
 {
 	uint64_t due_us = UINT64_MAX;
-	enum err err;
 
 	if (run->batch_token)
 		return;
@@ -146,8 +145,7 @@ static void schedule_next(struct next_runs *runs, struct next_run *run)
 	}
 	if (!run->paused && run->next_s != CRON_NEVER)
 		due_us = (uint64_t)run->next_s * SECOND_US;
-	err = heap_set(&runs->due, slot_of(runs, run), due_us);
-	must(err == OK);
+	must_ok(heap_set(&runs->due, slot_of(runs, run), due_us));
 }
 
 void next_runs_set_zone(struct next_runs *runs, uint32_t zone_index, const struct time_zone *zone)
@@ -332,9 +330,7 @@ void next_runs_rewind(struct next_runs *runs, struct next_run *run, int64_t now_
 
 void next_runs_postpone(struct next_runs *runs, struct next_run *run, uint64_t wall_us)
 {
-	enum err err = heap_set(&runs->due, slot_of(runs, run), wall_us);
-
-	must(err == OK);
+	must_ok(heap_set(&runs->due, slot_of(runs, run), wall_us));
 }
 
 void next_runs_batch_failed(struct next_runs *runs, uint64_t token)

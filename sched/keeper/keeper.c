@@ -183,8 +183,7 @@ static void send_to_agent(struct keeper *k, const struct keeper_message *message
 	if (!k->agent_connected)
 		return;
 	buffer_clear(&k->scratch);
-	enum err err = keeper_message_encode(message, &k->scratch);
-	must(err == OK);
+	must_ok(keeper_message_encode(message, &k->scratch));
 	outbox_agent(outbox, buffer_bytes(&k->scratch));
 }
 

@@ -66,8 +66,7 @@ void blob_table_remove(struct blob_table *table, const struct blob_id *id, struc
 		return;
 	table->blobs[slot] = table->blobs[table->count];
 	(void)id_map_remove(&table->by_key, key_of(&table->blobs[slot].id));
-	enum err err = id_map_add(&table->by_key, key_of(&table->blobs[slot].id), slot);
-	must(err == OK);
+	must_ok(id_map_add(&table->by_key, key_of(&table->blobs[slot].id), slot));
 }
 
 static void load_name(void *context, const char *name)

@@ -15,8 +15,7 @@ void caller_respond(const struct caller *caller, struct rpc_response response,
 	struct buffer frame;
 
 	buffer_init(&frame, response.body.len + RPC_ERROR_MAX + FILE_MESSAGE_MAX);
-	enum err err = rpc_response_encode(&response, &frame);
-	must(err == OK);
+	must_ok(rpc_response_encode(&response, &frame));
 	outbox_frame(outbox, &caller->peer, caller->purpose, FRAME_RESPONSE, caller->request_id,
 		     outbox_adopt(outbox, &frame));
 }
@@ -47,8 +46,7 @@ void caller_send_status(const struct caller *caller, const struct blob_status *s
 	struct buffer body;
 
 	buffer_init(&body, FILE_MESSAGE_MAX);
-	enum err err = blob_status_encode(status, &body);
-	must(err == OK);
+	must_ok(blob_status_encode(status, &body));
 	caller_respond(caller, (struct rpc_response){.body = buffer_bytes(&body)}, outbox);
 	buffer_fini(&body);
 }

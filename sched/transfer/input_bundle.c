@@ -114,8 +114,7 @@ static void send_request(struct transfer *t, struct input_bundle *b, enum rpc_me
 	struct buffer arguments;
 
 	buffer_init(&arguments, FILE_MESSAGE_MAX);
-	enum err err = input_request_encode(args, &arguments);
-	must(err == OK);
+	must_ok(input_request_encode(args, &arguments));
 	outbox_request(outbox, &b->round.peer, PURPOSE_BULK, ++t->last_serial, method,
 		       buffer_bytes(&arguments));
 	buffer_fini(&arguments);
@@ -146,8 +145,8 @@ static void plan_chunk(const struct transfer *t, struct input_bundle *b)
 
 	*chunk = (struct bundle_chunk){.offset = b->archive_offset};
 	buffer_init(&chunk->data, INPUT_ENTRY_SIZE + FILE_CHUNK_MAX);
-	enum err err = input_entry_decode(b->page.data + b->page_offset, &chunk->entry);
-	must(err == OK); /* validated by input_page_decode() */
+	must_ok(input_entry_decode(b->page.data + b->page_offset,
+				   &chunk->entry)); /* validated by input_page_decode() */
 	const uint32_t len = chunk_len(&chunk->entry.archive, chunk->offset);
 
 	chunk->is_local = b->damaged_tries == 0 && id_equal(chunk->entry.worker, t->config.self);

@@ -143,9 +143,8 @@ static void respond(const struct result_read *read, struct bytes data, struct ou
 		const struct output_chunk chunk = {.body[STREAM_OUT] = data,
 						   .offset[STREAM_OUT] = read->offset,
 						   .serves_footer = true};
-		enum err err = output_chunk_encode(&chunk, &body);
 
-		must(err == OK);
+		must_ok(output_chunk_encode(&chunk, &body));
 		data = buffer_bytes(&body);
 	}
 	caller_respond(&read->caller, (struct rpc_response){.body = data}, outbox);

@@ -175,8 +175,7 @@ void peer_round_send(const struct peer_round *round, enum rpc_method method, uin
 	struct buffer arguments;
 
 	buffer_init(&arguments, FILE_MESSAGE_MAX);
-	enum err err = blob_request_encode(args, &arguments);
-	must(err == OK);
+	must_ok(blob_request_encode(args, &arguments));
 	const struct rpc_request request = {.method = (uint8_t)method,
 					    .uid = UINT32_MAX,
 					    .arguments = buffer_bytes(&arguments)};

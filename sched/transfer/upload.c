@@ -50,8 +50,7 @@ void uploads_begin(struct transfer *t, const struct caller *caller, struct uploa
 				.is_last_resort = options.is_last_resort,
 				.deadline_us = t->now_us + UPLOAD_IDLE_US};
 	buffer_init(&body, FILE_MESSAGE_MAX);
-	enum err err = upload_session_encode(&session, &body);
-	must(err == OK);
+	must_ok(upload_session_encode(&session, &body));
 	caller_respond(caller, (struct rpc_response){.body = buffer_bytes(&body)}, outbox);
 	buffer_fini(&body);
 }
@@ -100,8 +99,7 @@ static void accept_write(struct upload *upload, const struct caller *caller,
 		append_next(upload, args->data, outbox);
 	} else {
 		buffer_init(&upload->writes[i].data, FILE_CHUNK_MAX);
-		enum err err = buffer_append(&upload->writes[i].data, args->data);
-		must(err == OK);
+		must_ok(buffer_append(&upload->writes[i].data, args->data));
 	}
 	while (upload->appended < upload->count &&
 	       is_next(upload, upload->writes[upload->appended].offset))

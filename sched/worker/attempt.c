@@ -62,8 +62,7 @@ void attempt_send_report(struct worker *w, const struct spool_entry *entry, stru
 	}
 	memcpy(report.reason, entry->reason, sizeof(report.reason));
 	buffer_clear(&w->scratch);
-	enum err err = attempt_report_encode(&report, &w->scratch);
-	must(err == OK);
+	must_ok(attempt_report_encode(&report, &w->scratch));
 	outbox_frame(outbox, &w->session.director, PURPOSE_RPC, FRAME_REPORT, 0,
 		     buffer_bytes(&w->scratch));
 }
@@ -130,8 +129,7 @@ static void write_assignment(struct worker *w, struct spool_entry *entry, struct
 	entry->assignment_written = true;
 	entry->write_token = ++w->last_token;
 	buffer_clear(&w->scratch);
-	enum err err = spool_assignment_encode(entry, w->machine_boot, &w->scratch);
-	must(err == OK);
+	must_ok(spool_assignment_encode(entry, w->machine_boot, &w->scratch));
 	outbox_put_lazy(outbox, spool_path(entry->attempt, "order").s, buffer_bytes(&w->scratch),
 			entry->write_token);
 }
@@ -262,8 +260,7 @@ static void write_status(struct worker *w, struct spool_entry *entry, bool lazy,
 	entry->write_token = ++w->last_token;
 	entry->clean = false;
 	buffer_clear(&w->scratch);
-	enum err err = spool_status_encode(entry, &w->scratch);
-	must(err == OK);
+	must_ok(spool_status_encode(entry, &w->scratch));
 	(lazy ? outbox_put_lazy : outbox_put)(outbox, spool_path(entry->attempt, "status").s,
 					      buffer_bytes(&w->scratch), entry->write_token);
 }

@@ -76,8 +76,7 @@ void health_check_turn(struct health_check *check, const char *node_name, const 
 	request.file = lock;
 	fetch_request_add_path(&request, "line");
 	buffer_init(&encoded, FETCH_REQUEST_MAX);
-	enum err err = fetch_request_encode(&request, &encoded);
-	must(err == OK);
+	must_ok(fetch_request_encode(&request, &encoded));
 	check->token = ++check->last_token;
 	check->is_stale = false;
 	check->job_failed = false;

@@ -35,8 +35,8 @@ bool held_terms_update(struct held_terms *held, const struct lease_grant *grant)
 	if (serial != 0 && serial < held->serial)
 		return false;
 	buffer_clear(&held->graces);
-	enum err err = buffer_append(&held->graces, grant->terms.graces);
-	must(err == OK); /* the decoder has the same limit */
+	must_ok(buffer_append(&held->graces,
+			      grant->terms.graces)); /* the decoder has the same limit */
 	held->terms = grant->terms;
 	held->terms.graces = buffer_bytes(&held->graces);
 	held->sent_us = grant->sent_us;

@@ -25,8 +25,7 @@ static void send_to_keeper(struct worker *w, const struct keeper_message *messag
 			   struct outbox *outbox)
 {
 	buffer_clear(&w->scratch);
-	enum err err = keeper_message_encode(message, &w->scratch);
-	must(err == OK);
+	must_ok(keeper_message_encode(message, &w->scratch));
 	outbox_keeper(outbox, buffer_bytes(&w->scratch));
 }
 
@@ -272,8 +271,8 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 
 	must(entry->state == SPOOL_ACCEPTED);
 	must(w->keeper_state == KEEPER_READY);
-	enum err err = assignment_decode(buffer_bytes(&entry->assignment), &assignment);
-	must(err == OK); /* validated on arrival */
+	must_ok(assignment_decode(buffer_bytes(&entry->assignment),
+				  &assignment)); /* validated on arrival */
 	if (isolation_has_failed(&w->isolation)) {
 		entry->unstarted = true;
 		attempt_give_back(w, entry, isolation_self_test(&w->isolation)->detail, outbox);

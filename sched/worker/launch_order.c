@@ -19,13 +19,10 @@ void launch_order_apply(const struct job_host *host, const struct assignment *as
 		return;
 	snprintf(order.node_name, sizeof(order.node_name), "%s", host->name);
 	buffer_init(&description, KEEPER_FRAME_MAX);
-	enum err err = launch_description_encode(assignment, &description);
-
-	must(err == OK);
+	must_ok(launch_description_encode(assignment, &description));
 	order.description = buffer_bytes(&description);
 	buffer_clear(storage);
-	err = launch_order_encode(&order, storage);
-	must(err == OK);
+	must_ok(launch_order_encode(&order, storage));
 	buffer_fini(&description);
 	spawn->spawn.launch_order = buffer_bytes(storage);
 	/* A keeper that ignored the order could not execute this. */

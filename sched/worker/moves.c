@@ -79,8 +79,7 @@ void moves_turn(struct worker *w, struct outbox *outbox)
 		return;
 	}
 	buffer_clear(&w->scratch);
-	enum err err = result_moves_encode(&moves, &w->scratch);
-	must(err == OK);
+	must_ok(result_moves_encode(&moves, &w->scratch));
 	outbox_frame(outbox, &w->session.director, PURPOSE_RPC, FRAME_MOVE_REQUEST, 0,
 		     buffer_bytes(&w->scratch));
 }

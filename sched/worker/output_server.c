@@ -271,8 +271,7 @@ static void append_final_entry(struct buffer *index, const struct output_index_e
 	uint8_t entry[OUTPUT_INDEX_ENTRY_SIZE];
 
 	output_index_entry_encode(final_entry, entry);
-	enum err err = buffer_append(index, bytes_of(entry, sizeof(entry)));
-	must(err == OK);
+	must_ok(buffer_append(index, bytes_of(entry, sizeof(entry))));
 }
 
 /* Hold back data beyond the last index entry until a later response: its order is not known yet. */
@@ -332,8 +331,7 @@ static void wait_for_output(struct output_server *server, struct output_reader *
 	message.follow.err_size =
 		reader->request.len[STREAM_ERR] > 0 ? reader->offset[STREAM_ERR] : UINT64_MAX;
 	buffer_init(&encoded, KEEPER_FRAME_MAX);
-	enum err err = keeper_message_encode(&message, &encoded);
-	must(err == OK);
+	must_ok(keeper_message_encode(&message, &encoded));
 	outbox_keeper(outbox, buffer_bytes(&encoded));
 	buffer_fini(&encoded);
 }

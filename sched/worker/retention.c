@@ -148,8 +148,7 @@ void worker_encode_results(const struct worker *w, struct buffer *out)
 	results.move_states = buffer_bytes(&states);
 	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)
 		results.running += will_save_results(w->spool.entries[i]);
-	enum err err = held_results_encode(&results, out);
-	must(err == OK);
+	must_ok(held_results_encode(&results, out));
 	buffer_fini(&jobs);
 	buffer_fini(&states);
 }

@@ -70,8 +70,7 @@ static void report_idle(struct worker *w, const struct workdir *workdir, struct 
 		.kind = REPORT_IDLE_WORKDIR};
 
 	buffer_clear(&w->scratch);
-	enum err err = attempt_report_encode(&report, &w->scratch);
-	must(err == OK);
+	must_ok(attempt_report_encode(&report, &w->scratch));
 	outbox_frame(outbox, &w->session.director, PURPOSE_RPC, FRAME_REPORT, 0,
 		     buffer_bytes(&w->scratch));
 }

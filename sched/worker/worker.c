@@ -186,8 +186,7 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 	request->capabilities = w->capabilities;
 	request->serial = session_begin_attach(&w->session, to, w->now_us);
 	buffer_clear(&w->scratch);
-	enum err err = attach_request_encode(request, &w->scratch);
-	must(err == OK);
+	must_ok(attach_request_encode(request, &w->scratch));
 	outbox_frame(outbox, to, PURPOSE_RPC, FRAME_ATTACH, 0, buffer_bytes(&w->scratch));
 	free(request);
 }
@@ -221,8 +220,7 @@ void worker_turn(struct worker *w, struct outbox *outbox)
 		request.cpu_sample = w->load.has_cpu ? w->load.cpu_permille + 1 : 0;
 		request.memory_sample = w->load.has_memory ? w->load.memory_permille + 1 : 0;
 		buffer_clear(&w->scratch);
-		enum err err = lease_request_encode(&request, &w->scratch);
-		must(err == OK);
+		must_ok(lease_request_encode(&request, &w->scratch));
 		outbox_frame(outbox, &w->session.director, PURPOSE_RPC, FRAME_LEASE_REQUEST, 0,
 			     buffer_bytes(&w->scratch));
 	}
@@ -234,8 +232,7 @@ static void write_epoch(struct worker *w, bool in_place, struct outbox *outbox)
 	w->epoch_token = ++w->last_token;
 	w->epoch_in_place = in_place;
 	buffer_clear(&w->scratch);
-	enum err err = spool_epoch_encode(&w->pending_fence, &w->scratch);
-	must(err == OK);
+	must_ok(spool_epoch_encode(&w->pending_fence, &w->scratch));
 	if (in_place) {
 		outbox_append(outbox, SPOOL_EPOCH_FILE, 0, buffer_bytes(&w->scratch), 0);
 		outbox_sync(outbox, SPOOL_EPOCH_FILE, w->epoch_token);

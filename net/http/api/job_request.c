@@ -446,9 +446,7 @@ static bool read_lines(struct builder *b, const json_t *input, struct job_spec *
 							 "the job file needs a list of lines; give "
 							 "its contents in `each_line`");
 	buffer_init(text, LINES_SIZE_MAX);
-	enum err err = buffer_append(text, value_bytes(input, "each_line"));
-
-	must(err == OK); /* a body is far smaller */
+	must_ok(buffer_append(text, value_bytes(input, "each_line"))); /* a body is far smaller */
 	if (!lines_prepare(text, &lines, error))
 		return api_fail(b->call, 400, "each_line", "`each_line`: %s", error);
 	job_spec_set_lines(spec, lines);

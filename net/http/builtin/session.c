@@ -99,9 +99,7 @@ static void call_director(struct exchange *x, enum rpc_method method, exchange_r
 	struct buffer arguments;
 
 	buffer_init(&arguments, FRAME_MAX);
-	enum err err = access_request_encode(&login->access, &arguments);
-
-	must(err == OK);
+	must_ok(access_request_encode(&login->access, &arguments));
 	x->site->privileged_rpc(x, method, buffer_bytes(&arguments), done);
 	buffer_fini(&arguments);
 }

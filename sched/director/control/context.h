@@ -134,6 +134,6 @@ struct director {
 #define ENCODE_BODY(d, encode, message)   ENCODE_INTO(&(d)->scratch.body, encode, message)
 #define ENCODE_RECORD(d, encode, message) ENCODE_INTO(&(d)->scratch.record, encode, message)
 #define ENCODE_INTO(buffer, encode, message)                                                       \
-	(buffer_clear(buffer), must(encode(message, buffer) == OK), buffer_bytes(buffer))
+	(buffer_clear(buffer), must_ok(encode(message, buffer)), buffer_bytes(buffer))
 
 #endif

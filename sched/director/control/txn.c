@@ -139,7 +139,6 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 	struct pending_batch *batch;
 	bool aborts_tasks = false;
 	struct job parent, adjusted, accounted, announced;
-	enum err err;
 
 	must(d->serving);
 	must(entry->pending_token == 0);
@@ -147,8 +146,7 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 	/* A parallel step is stored inside its job's record. */
 	if (entry->parent) {
 		entry = entry->parent;
-		err = txn_read_job(d, entry, &parent);
-		must(err == OK);
+		must_ok(txn_read_job(d, entry, &parent));
 		(job_spec_is_gang(&job->spec) ? gang_merge_task : parallel_merge_step)(
 			&parent, job, txn_stamp(d), txn_step_buffers(d));
 		aborts_tasks = job_spec_is_gang(&job->spec) && entry->state == JOB_EXECUTING;
@@ -158,8 +156,7 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 	job = accounting_observe(d, entry, job, &accounted);
 	job = job_events_observe(d, entry, job, &announced);
 	buffer_clear(&d->scratch.record);
-	err = job_encode(job, &d->scratch.record);
-	must(err == OK);
+	must_ok(job_encode(job, &d->scratch.record));
 	batch = pending_batches_with_space(&d->batches, d->scratch.record.len);
 	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
 			  buffer_bytes(&d->scratch.record));
@@ -251,8 +248,7 @@ static void stage_audit_record(struct director *d, struct pending_batch *batch,
 
 	d->txn.audit_last_position = MAX(last, position);
 	buffer_clear(&d->scratch.record);
-	const enum err err = audit_record_encode(record, &d->scratch.record);
-	must(err == OK);
+	must_ok(audit_record_encode(record, &d->scratch.record));
 	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
 			  buffer_bytes(&d->scratch.record));
 	evict_audit_record(d, batch);
@@ -310,12 +306,10 @@ void txn_flush(struct director *d, struct outbox *outbox)
 		struct notification notification = {
 			.kind = NOTIFY_COMMIT,
 			.batch = {.token = batch->token, .epoch = d->fence.epoch}};
-		enum err err;
 
 		usage_ledger_write_journal(&d->accounting.ledger, &d->batches, batch);
 		buffer_clear(&d->scratch.body);
-		err = batch_encode(&batch->batch, d->txn.stamp_us, &d->scratch.body);
-		must(err == OK);
+		must_ok(batch_encode(&batch->batch, d->txn.stamp_us, &d->scratch.body));
 		notification.batch.batch = buffer_bytes(&d->scratch.body);
 		outbox_notify(outbox, &notification);
 		pending_batches_mark_sent(&d->batches, batch);

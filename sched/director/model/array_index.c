@@ -71,15 +71,13 @@ static struct array_state *create_array(struct id job)
 uint32_t array_index_find_or_add(struct array_index *index, struct id job)
 {
 	uint32_t slot = id_map_find(&index->by_id, job);
-	enum err err;
 
 	if (slot != ID_MAP_NONE)
 		return slot;
 	if (index->free_count == 0)
 		grow_slots(index);
 	slot = index->free_slots[--index->free_count];
-	err = id_map_add(&index->by_id, job, slot);
-	must(err == OK);
+	must_ok(id_map_add(&index->by_id, job, slot));
 	index->slots[slot] = create_array(job);
 	return slot;
 }

@@ -114,8 +114,7 @@ void dependency_index_set_inputs(struct dependency_index *index, const struct jo
 	for (struct job_input input; may_run && job_inputs_next(&text, &input);)
 		(void)!dependency_list_add(&list, bytes_str(input.job), false);
 	buffer_init(&encoded, JOB_RECORD_MAX);
-	enum err err = dependencies_encode(list.items, list.count, &encoded);
-	must(err == OK);
+	must_ok(dependencies_encode(list.items, list.count, &encoded));
 	dependency_index_set(index, job->id, buffer_bytes(&encoded));
 	buffer_fini(&encoded);
 	dependency_list_fini(&list);

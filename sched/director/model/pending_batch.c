@@ -112,9 +112,8 @@ void pending_batch_put(struct pending_batches *batches, struct pending_batch *pe
 		       struct bytes key, struct bytes value)
 {
 	size_t old_len = pending->batch.ops.len;
-	enum err err = batch_put(&pending->batch, key, value);
 
-	must(err == OK);
+	must_ok(batch_put(&pending->batch, key, value));
 	must(!pending->sent);
 	batches->unsent_bytes += pending->batch.ops.len - old_len;
 }
@@ -123,9 +122,8 @@ void pending_batch_delete(struct pending_batches *batches, struct pending_batch 
 			  struct bytes key)
 {
 	size_t old_len = pending->batch.ops.len;
-	enum err err = batch_delete(&pending->batch, key);
 
-	must(err == OK);
+	must_ok(batch_delete(&pending->batch, key));
 	must(!pending->sent);
 	batches->unsent_bytes += pending->batch.ops.len - old_len;
 }

@@ -255,9 +255,7 @@ static void write_totals(struct merge *merge)
 		pending_batch_put(merge->batches, merge->batch, key, buffer_bytes(&value));
 		buffer_clear(&value);
 	}
-	const enum err err = codec_encode(usage_counts_table(), &merge->counts, &value);
-
-	must(err == OK);
+	must_ok(codec_encode(usage_counts_table(), &merge->counts, &value));
 	pending_batch_put(merge->batches, merge->batch, usage_key_bytes(&counts_key),
 			  buffer_bytes(&value));
 	buffer_fini(&value);

@@ -59,9 +59,7 @@ struct usage_row usage_array_row(struct id array)
 
 void usage_row_append(const struct usage_row *row, struct buffer *out)
 {
-	const enum err err = codec_encode(usage_row_table(), row, out);
-
-	must(err == OK);
+	must_ok(codec_encode(usage_row_table(), row, out));
 }
 
 bool usage_row_take(struct bytes *value, struct usage_row *out)
@@ -133,9 +131,7 @@ void usage_sums_add(struct kv **sums, struct bytes key, const struct usage_row *
 		memcpy(&sum, value.data, sizeof(sum));
 		usage_totals_add(&sum.totals, &row->totals);
 	}
-	const enum err err = kv_put(*sums, key, bytes_of(&sum, sizeof(sum)));
-
-	must(err == OK);
+	must_ok(kv_put(*sums, key, bytes_of(&sum, sizeof(sum))));
 }
 
 bool usage_sums_next(const struct kv *sums, struct bytes *key, struct usage_row *out)

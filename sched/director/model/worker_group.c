@@ -126,11 +126,9 @@ void worker_group_set(struct worker_table *table, const char *name, struct bytes
 	group->has_record = record.len > 0;
 	group->record = decoded;
 	if (record.len) {
-		enum err err = buffer_append(&group->encoded, record);
-
-		must(err == OK); /* a record is at most JOB_TEXT_MAX bytes */
-		err = group_record_decode(buffer_bytes(&group->encoded), &group->record);
-		must(err == OK);
+		must_ok(buffer_append(&group->encoded,
+				      record)); /* a record is at most JOB_TEXT_MAX bytes */
+		must_ok(group_record_decode(buffer_bytes(&group->encoded), &group->record));
 	}
 	remove_if_unused(table, group);
 }

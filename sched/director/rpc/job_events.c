@@ -9,9 +9,7 @@
 
 static void add_event(const struct job_event *event, struct buffer *events)
 {
-	const enum err err = job_event_encode(event, events);
-
-	must(err == OK);
+	must_ok(job_event_encode(event, events));
 }
 
 static void add_gap(const struct director *d, struct job_event_cursor cursor, const char *reason,

@@ -47,10 +47,7 @@ static struct owner_text current_owner(struct report *report, const char *key)
 		text = owner_text(report->map, &owner);
 	else
 		snprintf(text.s, sizeof(text.s), "%s", key);
-	const enum err err =
-		kv_put(report->owner_texts, bytes_str(key), bytes_of(&text, sizeof(text)));
-
-	must(err == OK);
+	must_ok(kv_put(report->owner_texts, bytes_str(key), bytes_of(&text, sizeof(text))));
 	return text;
 }
 

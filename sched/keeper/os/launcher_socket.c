@@ -27,8 +27,7 @@ static struct buffer begin_frame(void)
 	struct buffer frame;
 
 	buffer_init(&frame, HEADER_SIZE + KEEPER_FRAME_MAX);
-	const enum err err = buffer_append(&frame, BYTES("\0\0\0\0"));
-	must(err == OK);
+	must_ok(buffer_append(&frame, BYTES("\0\0\0\0")));
 	return frame;
 }
 
@@ -146,9 +145,8 @@ bool launcher_receive_request(int fd, struct buffer *storage, struct launcher_re
 bool launcher_send_reply(int fd, const struct launcher_reply *reply)
 {
 	struct buffer frame = begin_frame();
-	const enum err err = launcher_reply_encode(reply, &frame);
 
-	must(err == OK);
+	must_ok(launcher_reply_encode(reply, &frame));
 	return send_frame(fd, &frame, NULL, 0);
 }
 

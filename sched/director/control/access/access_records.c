@@ -48,8 +48,7 @@ struct pending_batch *access_records_batch(struct director *d)
 void access_records_put(struct director *d, struct state_key key, struct bytes record)
 {
 	pending_batch_put(&d->batches, access_records_batch(d), state_key_bytes(&key), record);
-	enum err err = kv_put(d->access_records.staged, state_key_bytes(&key), record);
-	must(err == OK);
+	must_ok(kv_put(d->access_records.staged, state_key_bytes(&key), record));
 }
 
 void access_records_put_user(struct director *d, const char *name, const struct user_record *user)

@@ -134,8 +134,7 @@ static struct pending_batch *write_record(struct director *d, const struct trust
 	buffer_clear(&d->scratch.body);
 	pack_init(&p, &d->scratch.body);
 	trust_bundle_pack(&p, bundle);
-	enum err err = pack_end(&p);
-	must(err == OK);
+	must_ok(pack_end(&p));
 	pending_batch_put(&d->batches, batch, state_key_prefix(STATE_TRUST),
 			  buffer_bytes(&d->scratch.body));
 	d->key_rotation.write_token = batch->token;

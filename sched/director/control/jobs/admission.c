@@ -216,7 +216,6 @@ void admission_add_job(struct director *d, const struct submit_request *submit,
 			  .submitted_us = txn_stamp(d),
 			  .spec = submit->spec};
 	struct job_entry *entry;
-	enum err err;
 
 	must(pending);
 	memcpy(job.owner, owner->name, sizeof(job.owner));
@@ -232,8 +231,7 @@ void admission_add_job(struct director *d, const struct submit_request *submit,
 	pending->digest = digest;
 	pending->reply = *reply;
 	buffer_init(&pending->record, JOB_RECORD_MAX);
-	err = job_encode(&job, &pending->record);
-	must(err == OK);
+	must_ok(job_encode(&job, &pending->record));
 	pending_submits_add(&d->pending_submits, pending);
 	entry = job_index_update(&d->jobs, &job);
 	entry->pending_submit = pending;
@@ -293,13 +291,11 @@ void admission_accept_remaining(struct director *d)
 	     pending = pending_submits_next(pending)) {
 		struct job_entry *entry = job_index_find(&d->jobs, pending->job);
 		struct job job;
-		enum err err;
 
 		if (pending->batch_token)
 			continue;
 		must(entry && entry->pending_submit == pending);
-		err = txn_read_job(d, entry, &job);
-		must(err == OK);
+		must_ok(txn_read_job(d, entry, &job));
 		admission_accept(d, pending, txn_stage_job(d, entry, &job));
 	}
 }

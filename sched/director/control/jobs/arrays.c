@@ -58,7 +58,6 @@ static struct pending_batch *retry_element(struct director *d, struct array_stat
 {
 	struct job_entry *entry = job_list_first(&elements->to_retry);
 	struct job job;
-	enum err err;
 
 	/* Pass over elements that an operator action is changing. */
 	while (entry && !job_entry_is_committed(entry))
@@ -67,8 +66,7 @@ static struct pending_batch *retry_element(struct director *d, struct array_stat
 		elements->paused = true;
 		return NULL;
 	}
-	err = txn_read_job(d, entry, &job);
-	must(err == OK);
+	must_ok(txn_read_job(d, entry, &job));
 	steps_retry_job(d, &job);
 	/* It was placed with these, which `job set` may have changed. */
 	job.spec.timeout_ms = array->spec.timeout_ms;

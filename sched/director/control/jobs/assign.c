@@ -95,9 +95,8 @@ static struct pending_batch *assign_next(struct director *d, struct job_entry *e
 	struct job_flow *flow = entry->flow;
 	struct pending_batch *batch;
 	struct job job;
-	enum err err = txn_read_job(d, entry, &job);
 
-	must(err == OK); /* the entry was built from this record */
+	must_ok(txn_read_job(d, entry, &job)); /* the entry was built from this record */
 	/* An array's own record must be written before any of its elements. */
 	if (job_is_array(&job) && entry->pending_submit) {
 		batch = txn_stage_job(d, entry, &job);

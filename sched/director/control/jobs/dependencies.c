@@ -21,9 +21,8 @@ static enum prerequisite_status check_prerequisite(const struct director *d,
 	struct job_entry *entry;
 	struct job job;
 	struct id id;
-	enum err err = id_parse(dependency->job, &id);
 
-	must(err == OK);
+	must_ok(id_parse(dependency->job, &id));
 	entry = job_index_find(&d->jobs, id);
 	if (entry && (!entry->ended || !job_entry_is_committed(entry)))
 		return PREREQUISITE_PENDING;
@@ -50,8 +49,7 @@ static void stage_remaining(struct director *d, struct job_entry *entry, struct 
 	struct buffer encoded;
 
 	buffer_init(&encoded, JOB_RECORD_MAX);
-	enum err err = dependencies_encode(remaining->items, remaining->count, &encoded);
-	must(err == OK);
+	must_ok(dependencies_encode(remaining->items, remaining->count, &encoded));
 	job->spec.dependencies = buffer_bytes(&encoded);
 	if (job->state == JOB_PENDING && !job_must_wait(job))
 		job_release(job);
@@ -67,9 +65,8 @@ static void evaluate_dependent(struct director *d, struct job_entry *entry)
 	struct job_dependency dependency;
 	char reason[JOB_REASON_MAX] = "";
 	struct job job;
-	enum err err = txn_read_job(d, entry, &job);
 
-	must(err == OK); /* the entry was built from this record */
+	must_ok(txn_read_job(d, entry, &job)); /* the entry was built from this record */
 	struct dependency_reader reader = dependencies_read(job.spec.dependencies);
 	const uint32_t rewrite_at =
 		reader.left > SHORT_LIST_MAX ? reader.left / 2 : reader.left - 1;
@@ -77,9 +74,8 @@ static void evaluate_dependent(struct director *d, struct job_entry *entry)
 	while (!reason[0] && dependencies_next(&reader, &dependency)) {
 		if (check_prerequisite(d, &dependency, reason) != PREREQUISITE_PENDING)
 			continue;
-		err = dependency_list_add(&remaining, bytes_str(dependency.job),
-					  dependency.must_succeed);
-		must(err == OK);
+		must_ok(dependency_list_add(&remaining, bytes_str(dependency.job),
+					    dependency.must_succeed));
 	}
 	if (reason[0]) {
 		job_cancel(&job, reason, txn_stamp(d));

@@ -21,9 +21,8 @@ static void release_scheduled(struct director *d, struct job_entry *entry)
 {
 	struct pending_batch *batch;
 	struct job job;
-	enum err err = txn_read_job(d, entry, &job);
 
-	must(err == OK); /* the entry was built from this record */
+	must_ok(txn_read_job(d, entry, &job)); /* the entry was built from this record */
 	job_mark_due(&job);
 	batch = txn_stage_job(d, entry, &job);
 	if (job_entry_root(entry)->pending_submit)

@@ -138,8 +138,7 @@ static void schedule_worker(struct director *d, struct worker_entry *worker)
 
 		if (!entry)
 			break;
-		enum err err = txn_read_job(d, entry, &job);
-		must(err == OK);
+		must_ok(txn_read_job(d, entry, &job));
 		(void)job_attempts_assign(d, entry, worker, &job);
 	}
 	if (worker_entry_first_pinned(worker) && pinned_jobs_worker_is_lost(d, worker))
