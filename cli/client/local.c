@@ -153,8 +153,7 @@ bool client_reconnect(struct client *c, int timeout_ms)
 
 void client_close(struct client *c)
 {
-	if (c->fd >= 0)
-		close(c->fd);
+	fd_close(c->fd);
 	c->fd = -1;
 	https_process_stop(&c->https_pid);
 	buffer_fini(&c->out);
@@ -164,8 +163,7 @@ void client_close(struct client *c)
 
 static void handle_disconnect(struct client *c)
 {
-	if (c->fd >= 0)
-		close(c->fd);
+	fd_close(c->fd);
 	c->fd = -1;
 	c->error_code = EXIT_UNAVAILABLE;
 	snprintf(c->error, sizeof(c->error), "%s closed the connection",

@@ -13,6 +13,7 @@
 #include "cli/base/clock.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/os/fd.h"
 #include "core/proto/node_info.h"
 #include "net/os/sockaddr.h"
 
@@ -126,8 +127,7 @@ enum connect_result remote_probe(struct addr to, int timeout_ms)
 	enum connect_result result =
 		connect_to((struct addr){0}, to, monotonic_ms() + timeout_ms, &fd);
 
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	return result;
 }
 
@@ -257,8 +257,7 @@ enum connect_result remote_open_enrolment(struct remote *r, const struct invite 
 
 void remote_close(struct remote *r)
 {
-	if (r->fd >= 0)
-		close(r->fd);
+	fd_close(r->fd);
 	r->fd = -1;
 	if (r->has_channel)
 		channel_fini(&r->channel);

@@ -126,8 +126,7 @@ int state_file_open(struct state_file *file, struct event_queue *queue)
 
 void state_file_close(struct state_file *file)
 {
-	if (file->lock_fd >= 0)
-		fd_close(file->lock_fd);
+	fd_close(file->lock_fd);
 	file->lock_fd = -1;
 }
 

@@ -49,7 +49,8 @@ void fd_close(int fd)
 {
 	const int saved_errno = errno;
 
-	close(fd);
+	if (fd >= 0)
+		close(fd);
 	errno = saved_errno;
 }
 

@@ -11,7 +11,7 @@ MUST_USE bool fd_write_all(int fd, struct bytes data);
 /* Append up to the end of the file. Returns false, with errno set, after an error: EFBIG at the
  * buffer's limit. */
 MUST_USE bool fd_read_all(int fd, struct buffer *out);
-/* Like close(), but keeps errno, for use after a call that may have failed. */
+/* Like close(), but ignores -1 and keeps errno, for use after a call that may have failed. */
 void fd_close(int fd);
 
 /* Read the first `size` bytes of a file. Returns their number, or -1 if it cannot be opened. An

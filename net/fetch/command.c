@@ -18,6 +18,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
+#include "core/os/fd.h"
 #include "sched/keeper/os/procfs.h"
 
 #define COMMAND_ARGS_MAX 64u
@@ -145,8 +146,7 @@ static bool open_pipes(struct fetch_command *command, int child_fds[COMMAND_FDS]
 static void close_fds(int fds[COMMAND_FDS])
 {
 	for (uint32_t i = 0; i < COMMAND_FDS; i++)
-		if (fds[i] >= 0)
-			close(fds[i]);
+		fd_close(fds[i]);
 }
 
 /* Returns whether any of its processes had yet to end. A `signal` of 0 only asks. */
@@ -230,8 +230,7 @@ void fetch_command_start(struct fetch_task *task)
 	else if (command->lock >= 0)
 		(void)!pwrite(command->lock, &command->pid, sizeof(command->pid), 0);
 	close_fds(child_fds);
-	if (input >= 0)
-		close(input);
+	fd_close(input);
 	free(envp);
 	free(extra_env);
 	free(text);
@@ -283,8 +282,7 @@ void fetch_command_close(struct fetch_task *task)
 		kill_session(command->pid);
 	if (command->pid > 0)
 		kill_and_reap(command->pid);
-	if (command->lock >= 0)
-		close(command->lock);
+	fd_close(command->lock);
 	close_fds(command->fds);
 	buffer_fini(&command->stderr_tail);
 	free(command);

@@ -283,8 +283,7 @@ static bool write_if_empty(int dir_fd, const char *leaf, struct bytes body)
 	struct stat st;
 	bool done = fd >= 0 && fstat(fd, &st) == 0 && st.st_size == 0 && fd_write_all(fd, body);
 
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	return done;
 }
 

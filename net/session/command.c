@@ -144,8 +144,7 @@ static void start(struct session_command *command, const struct record *record)
 			 opened ? "start a process" : "open a terminal or pipes", strerror(errno));
 	}
 	for (int i = 0; i < 3 && !command->has_terminal; i++)
-		if (fds[i] >= 0)
-			close(fds[i]);
+		fd_close(fds[i]);
 }
 
 void session_command_handle(struct session_command *command, const struct record *record)

@@ -13,6 +13,7 @@
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "core/os/fd.h"
 #include "sched/archive/extract.h"
 #include "sched/proto/job_inputs.h"
 #include "sched/proto/path_pattern.h"
@@ -338,8 +339,7 @@ static bool move_into_place(const struct unpacker *u)
 		     report("cannot create " INPUTS_DIRECTORY "/%s: %s; does the upload have it?",
 			    name, strerror(errno));
 	}
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	return ok;
 }
 
@@ -406,10 +406,8 @@ bool inputs_unpack(int fd, const char *plan)
 	} else if (ok) {
 		ok = report("cannot return to the job's directory: %s", strerror(errno));
 	}
-	if (u->staging_fd >= 0)
-		close(u->staging_fd);
-	if (workdir >= 0)
-		close(workdir);
+	fd_close(u->staging_fd);
+	fd_close(workdir);
 	unpacker_close(u);
 	return ok;
 }

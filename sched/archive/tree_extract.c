@@ -69,8 +69,7 @@ static bool open_parent(struct tree_extractor *e, struct bytes parent)
 
 	if (e->parent_fd >= 0 && bytes_equal(parent, bytes_str(e->parent)))
 		return true;
-	if (e->parent_fd >= 0)
-		close(e->parent_fd);
+	fd_close(e->parent_fd);
 	snprintf(e->parent, sizeof(e->parent), "%.*s", (int)parent.len, (const char *)parent.data);
 	e->parent_fd = open(".", DIRECTORY_FLAGS);
 	while (e->parent_fd >= 0 && parent.len > 0) {
@@ -293,8 +292,7 @@ bool tree_extract(const struct tree *tree)
 			finish_entries(&e, S_IFLNK) && finish_entries(&e, S_IFDIR);
 
 	(void)close_file(&e);
-	if (e.parent_fd >= 0)
-		close(e.parent_fd);
+	fd_close(e.parent_fd);
 	free(ranges.items);
 	free(e.states);
 	return ok;

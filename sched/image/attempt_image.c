@@ -211,8 +211,7 @@ void attempt_image_refuse_joins(const struct attempt_image *job)
 
 static void unmount_root(struct attempt_image *job)
 {
-	if (job->mount_namespace_fd >= 0)
-		close(job->mount_namespace_fd);
+	fd_close(job->mount_namespace_fd);
 	job->mount_namespace_fd = -1;
 }
 

@@ -49,8 +49,7 @@ static bool write_proc(const char *path, const char *text)
 	const int fd = open(path, O_WRONLY | O_CLOEXEC);
 	const bool ok = fd >= 0 && fd_write_all(fd, bytes_str(text));
 
-	if (fd >= 0)
-		fd_close(fd);
+	fd_close(fd);
 	return ok || fail("write ", path);
 }
 

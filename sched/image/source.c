@@ -252,6 +252,5 @@ bool source_open(struct source *source, const struct cache *cache, struct pull_e
 
 void source_close(const struct source *source)
 {
-	if (source->fd >= 0)
-		close(source->fd);
+	fd_close(source->fd);
 }

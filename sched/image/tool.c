@@ -194,8 +194,7 @@ static bool run_with_files(const struct tool_call *call, int out_fd, int err_fd,
 	if (stopped)
 		kill(pid, SIGKILL);
 	waitpid(pid, &status, 0);
-	if (pid_fd >= 0)
-		close(pid_fd);
+	fd_close(pid_fd);
 	if (stopped)
 		return pull_fail(error, "%s", stopped);
 	if (status != 0)
@@ -213,9 +212,7 @@ bool tool_run(const struct tool_call *call, struct pull_error *error)
 	const bool ok = out_fd >= 0 && err_fd >= 0 ? run_with_files(call, out_fd, err_fd, error)
 						   : pull_fail_errno(error, "create a file");
 
-	if (out_fd >= 0)
-		close(out_fd);
-	if (err_fd >= 0)
-		close(err_fd);
+	fd_close(out_fd);
+	fd_close(err_fd);
 	return ok;
 }

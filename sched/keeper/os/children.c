@@ -188,8 +188,7 @@ void children_close(struct children *c)
 	free(c->trees);
 	launcher_close(c->launcher);
 	controllers_fini(&c->controllers);
-	if (c->inotify_fd >= 0)
-		close(c->inotify_fd);
+	fd_close(c->inotify_fd);
 	free(c);
 }
 

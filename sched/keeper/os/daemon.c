@@ -28,6 +28,7 @@
 #include "core/base/must.h"
 #include "core/machine/outbox.h"
 #include "core/os/clock.h"
+#include "core/os/fd.h"
 #include "sched/keeper/keeper.h"
 #include "sched/keeper/os/children.h"
 #include "sched/keeper/os/delegation.h"
@@ -163,8 +164,7 @@ static void handle_activation(struct keeper_daemon *d)
 	}
 	log_line(LOG_LEVEL_WARN, "start request refused: this keeper serves another node");
 	int fd = accept4(d->activation_fd, NULL, NULL, SOCK_CLOEXEC);
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 }
 
 static void disconnect_agent(struct keeper_daemon *d)
@@ -464,8 +464,7 @@ static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 
 static void daemon_fini(struct keeper_daemon *d)
 {
-	if (d->agent_fd >= 0)
-		close(d->agent_fd);
+	fd_close(d->agent_fd);
 	close(d->listen_fd);
 	close(d->signal_fd);
 	close(d->timer_fd);
@@ -504,8 +503,7 @@ static void update_pid_file(const char *socket, bool running)
 	int len = snprintf(text, sizeof(text), "%d\n", (int)getpid());
 	if (fd < 0 || write(fd, text, (size_t)len) != len)
 		log_line(LOG_LEVEL_WARN, "cannot write the pid file: continuing without it");
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 }
 
 /* Detach from the agent, which waits for the intermediate process. Logs go to SOCKET.log: the

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "core/base/limits.h"
+#include "core/os/fd.h"
 #include "sched/keeper/os/file_owner.h"
 
 #define POOL_MAX       64u
@@ -60,8 +61,7 @@ static bool is_empty(int dir_fd, const char *name)
 	int fd = openat(dir_fd, name, OPEN_DIRECTORY);
 	bool empty = fd >= 0 && for_each_entry(fd, reject_entry);
 
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	return empty;
 }
 
@@ -93,8 +93,7 @@ static bool reuse_file(int dir_fd, const char *name, off_t max_size)
 	int fd = openat(dir_fd, name, O_WRONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
 	bool reused = truncate_if_reusable(fd, max_size);
 
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	return reused;
 }
 
@@ -135,8 +134,7 @@ static bool all_entries_pass(int dir_fd, const char *name, bool (*visit)(int, co
 	int fd = openat(dir_fd, name, OPEN_DIRECTORY);
 	bool passed = fd >= 0 && is_private(fd) && for_each_entry(fd, visit);
 
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	return passed;
 }
 
@@ -190,8 +188,7 @@ bool dir_pool_put_unused(const char *path)
 	bool pooled = dir_fd >= 0 && is_attempt_name(name) &&
 		      all_entries_pass(dir_fd, name, is_untouched) &&
 		      add_keeper_entry(dir_fd, name);
-	if (dir_fd >= 0)
-		close(dir_fd);
+	fd_close(dir_fd);
 	return pooled;
 }
 

@@ -17,6 +17,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
+#include "core/os/fd.h"
 #include "sched/keeper/os/cgroup.h"
 #include "sched/keeper/os/device_filter.h"
 #include "sched/keeper/os/exec_child.h"
@@ -209,16 +210,14 @@ static int create_secret_fd(const struct launch_plan *plan, const struct secret 
 	int low_fd = memfd_create(secret->name, MFD_CLOEXEC | MFD_ALLOW_SEALING);
 	int fd = low_fd < 0 ? -1 : fcntl(low_fd, F_DUPFD_CLOEXEC, HIGH_FD);
 
-	if (low_fd >= 0)
-		close(low_fd);
+	fd_close(low_fd);
 	if (fd >= 0 &&
 	    write(fd, secret->value.data, secret->value.len) == (ssize_t)secret->value.len &&
 	    fcntl(fd, F_ADD_SEALS, seals) == 0 && fchmod(fd, 0400) == 0 &&
 	    (!plan->switches_user || plan->isolated ||
 	     fchown(fd, plan->user.uid, plan->user.gid) == 0))
 		return fd;
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	return -1;
 }
 
@@ -313,22 +312,16 @@ void launch_plan_close_fds(const struct launch_plan *plan)
 	int saved_errno = errno;
 
 	for (uint32_t i = 0; i < STREAM_COUNT; i++)
-		if (plan->write_fds[i] >= 0)
-			close(plan->write_fds[i]);
-	if (plan->mount_namespace_fd >= 0)
-		close(plan->mount_namespace_fd);
-	if (plan->cgroup_fd >= 0)
-		close(plan->cgroup_fd);
+		fd_close(plan->write_fds[i]);
+	fd_close(plan->mount_namespace_fd);
+	fd_close(plan->cgroup_fd);
 	for (uint32_t i = 0; i < CONTROLLER_COUNT + 1; i++)
-		if (plan->join_fds[i] >= 0)
-			close(plan->join_fds[i]);
+		fd_close(plan->join_fds[i]);
 	for (uint32_t i = 0; i < plan->secret_count; i++)
 		close(plan->secret_fds[i]);
 	for (uint32_t i = 0; i < HELPER_FD_COUNT; i++)
-		if (plan->helper_fds[i] >= 0)
-			close(plan->helper_fds[i]);
-	if (plan->image_fd >= 0)
-		close(plan->image_fd);
+		fd_close(plan->helper_fds[i]);
+	fd_close(plan->image_fd);
 	errno = saved_errno;
 }
 

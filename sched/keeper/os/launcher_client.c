@@ -138,8 +138,7 @@ static void send_probe(struct launcher_client *c, uint64_t now_us)
 	memset(fds, -1, sizeof(fds));
 	fds[LAUNCHER_FD_SPOOL] = open(c->spool, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	(void)launcher_send_request(c->probe_fd, &request, fds); /* the answer fails too */
-	if (fds[LAUNCHER_FD_SPOOL] >= 0)
-		close(fds[LAUNCHER_FD_SPOOL]);
+	fd_close(fds[LAUNCHER_FD_SPOOL]);
 	watch(c, c->probe_fd);
 }
 
@@ -208,8 +207,7 @@ void launcher_client_close(struct launcher_client *c)
 	if (c == NULL)
 		return;
 	close_idle_connections(c);
-	if (c->probe_fd >= 0)
-		close(c->probe_fd);
+	fd_close(c->probe_fd);
 	close(c->epoll_fd);
 	free(c->idle_fds);
 	free(c);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/os/fd.h"
 
 #define SPLICE_MAX         (1u << 20)  /* bytes per call */
 #define THREAD_STACK_SIZE  (64u << 10) /* the thread only makes system calls */
@@ -27,8 +28,7 @@ static void close_all(int fds[STREAM_COUNT])
 	int saved_errno = errno;
 
 	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
-		if (fds[i] >= 0)
-			close(fds[i]);
+		fd_close(fds[i]);
 		fds[i] = -1;
 	}
 	errno = saved_errno;
@@ -79,8 +79,7 @@ static enum transfer_result discard_stream(struct output_pump *p, uint32_t strea
 
 	if (null_fd < 0)
 		return TRANSFER_DISK_FULL;
-	if (p->file_fds[stream] >= 0)
-		close(p->file_fds[stream]);
+	fd_close(p->file_fds[stream]);
 	p->file_fds[stream] = null_fd;
 	p->output_lost = p->output_lost || !removed;
 	return TRANSFER_PROGRESS;

@@ -71,8 +71,7 @@ static bool read_protected(struct launcher_settings *s, const char *path, struct
 	buffer_clear(out);
 	const bool was_read = (fd >= 0 && fd_read_all(fd, out)) || fail(s, path, strerror(errno));
 
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	return was_read;
 }
 

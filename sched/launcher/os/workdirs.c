@@ -94,8 +94,7 @@ static void discard_private_name(struct workdirs *w)
 static void close_account(struct workdirs *w)
 {
 	discard_private_name(w);
-	if (w->account_fd >= 0)
-		close(w->account_fd);
+	fd_close(w->account_fd);
 	w->account_fd = -1;
 }
 
@@ -149,8 +148,7 @@ static bool create_workdir(const struct workdirs *w, const char *name, const str
 	const int fd = open_or_create(w->account_fd, name, PRIVATE_MODE);
 	const bool created = hand_over(fd, user);
 
-	if (fd >= 0)
-		fd_close(fd);
+	fd_close(fd);
 	return created;
 }
 
