@@ -159,7 +159,7 @@ static bool update_plan(struct director *d)
 	return true;
 }
 
-bool assign_is_allowed(const struct director *d)
+static bool may_assign(const struct director *d)
 {
 	return failover_may_assign(d) && d->assign.holder_commits == 0;
 }
@@ -232,7 +232,7 @@ void assign_begin_turn(struct director *d)
 	    (is_pending && d->assign.holder_commits <= HOLDER_COMMITS_MAX))
 		return;
 	d->assign.holder_commits = 0;
-	if (!assign_is_allowed(d) || !txn_has_capacity(d))
+	if (!may_assign(d) || !txn_has_capacity(d))
 		return;
 	refresh_workers(d);
 	(void)update_plan(d);
@@ -247,7 +247,7 @@ void assign_turn(struct director *d)
 	planner->deadline_us = planner->turn_work = 0;
 	d->assign.awaited_check_us = 0;
 	gangs_turn(d);
-	if (!assign_is_allowed(d) ||
+	if (!may_assign(d) ||
 	    (queue->count == 0 && queue->preemptible_running == 0 && !planner->has_plan))
 		return;
 	refresh_workers(d);

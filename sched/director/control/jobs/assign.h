@@ -27,7 +27,6 @@ struct placement_requirements assign_requirements(const struct director *d,
 
 /* Call before any job is assigned in a turn, including pinned ones. */
 void assign_begin_turn(struct director *d);
-bool assign_is_allowed(const struct director *d);
 /* Assign queued jobs until jobs, free workers or batch capacity run out. */
 void assign_turn(struct director *d);
 uint64_t assign_deadline_us(const struct director *d);

@@ -130,8 +130,9 @@ static void schedule_worker(struct director *d, struct worker_entry *worker)
 	struct queue_node *first;
 
 	resume_deferred(d, worker);
-	while ((first = first_within_limits(d, worker)) && assign_is_allowed(d) &&
-	       groups_have_capacity(d, first) && worker_entry_can_run_pinned(&d->workers, worker) &&
+	while ((first = first_within_limits(d, worker)) && failover_may_assign(d) &&
+	       d->assign.holder_commits == 0 && groups_have_capacity(d, first) &&
+	       worker_entry_can_run_pinned(&d->workers, worker) &&
 	       !worker_admin_drain_expired(d, worker) && txn_has_capacity(d)) {
 		struct job_entry *entry = find_fitting(d, worker);
 		struct job job;
