@@ -394,6 +394,7 @@ static void change_to_a_job_without_a_reservation_delays_nothing(void **state)
 	w->store = STORE_SLOW;
 	set_priority(w, too_wide, 1);
 	report_exit(w, running, 0);
+	world_pass(w, SECOND / 10);
 	assert_int_equal(later->state, JOB_EXECUTING);
 	world_release(w, STORE_GOOD);
 }
