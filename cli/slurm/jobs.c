@@ -251,8 +251,11 @@ static void add_if_wanted(struct slurm_jobs *jobs, const struct slurm_job *job)
 uint32_t slurm_states_parse(const char *list)
 {
 	const struct words names = words_split(list, ",");
-	const struct words never = words_split(
-		"BF BOOT_FAIL CF CONFIGURING DL DEADLINE PR PREEMPTED RQ REQUEUED ST STOPPED", " ");
+	const struct words never =
+		words_split("BF BOOT_FAIL CF CONFIGURING DL DEADLINE PR PREEMPTED RQ REQUEUED ST "
+			    "STOPPED RD RESV_DEL_HOLD RF REQUEUE_FED RH REQUEUE_HOLD RS RESIZING "
+			    "RV REVOKED SI SIGNALING SE SPECIAL_EXIT SO STAGE_OUT",
+			    " ");
 	uint32_t states = 0;
 
 	for (uint32_t i = 0; i < names.count; i++) {

@@ -13,15 +13,21 @@
 #include "core/os/fd.h"
 
 #define WAIT_MS 20
-/* The bytes to lock for counting the steps, and for waiting for CPUs. */
+/* The bytes to lock: for counting the steps, for searching, for each CPU and GPU of each node, and
+ * for queueing behind the waiting steps of the same size. */
 #define COUNTER_OFFSET 0
 #define SEARCH_OFFSET  1
+#define NODES_OFFSET   2
+#define NODE_GPUS_MAX  64u
+#define NODE_BYTES     ((off_t)SLURM_CPUS_MAX + NODE_GPUS_MAX)
+#define QUEUES_OFFSET  (NODES_OFFSET + STEPS_MAX * NODE_BYTES)
 
 struct search {
 	int fd; /* stays open, for the locks */
+	const struct slurm_request *request;
 	struct slurm_layout *layout;
 	struct words required, excluded;
-	bool ignores_size, shares_cpus;
+	bool ignores_size, overlaps;
 };
 
 static bool lock(int fd, int command, short type, off_t start, off_t len)
@@ -30,45 +36,69 @@ static bool lock(int fd, int command, short type, off_t start, off_t len)
 		     &(struct flock){.l_type = type, .l_start = start, .l_len = len}) == 0;
 }
 
-static off_t cpu_offset(uint32_t node, uint32_t cpu)
+static bool take_byte(const struct search *s, off_t offset)
 {
-	return SEARCH_OFFSET + 1 + (off_t)node * SLURM_CPUS_MAX + cpu;
+	return s->overlaps || lock(s->fd, F_OFD_SETLK, F_WRLCK, offset, 1);
 }
 
-static bool take_cpus(const struct search *s, uint32_t node, uint64_t wanted)
+/* What the step asks for on its node at `position`. */
+static uint64_t count_gpus(const struct slurm_request *request, const struct slurm_layout *layout,
+			   uint32_t position)
 {
-	const uint32_t total = s->layout->allocation.nodes[node].cpus;
+	const uint64_t tasks =
+		slurm_tasks_on_node(layout->task_count, layout->node_count, position);
+	const uint32_t share = slurm_tasks_on_node(request->gpus, layout->node_count, position);
 
-	if (s->shares_cpus)
-		return s->ignores_size || wanted <= total;
-	/* A node's GPUs are divided from the first, so such a step must have it to itself. */
-	if (s->layout->gpus_per_task > 0)
-		wanted = total;
-	for (uint32_t cpu = 0; wanted > 0 && cpu < total; cpu++)
-		wanted -= lock(s->fd, F_OFD_SETLK, F_WRLCK, cpu_offset(node, cpu), 1);
-	if (wanted > 0)
-		(void)lock(s->fd, F_OFD_SETLK, F_UNLCK, cpu_offset(node, 0), SLURM_CPUS_MAX);
-	return wanted == 0;
+	return MAX(MAX(request->gpus_per_node, share), tasks * layout->gpus_per_task);
+}
+
+static bool take_node(const struct search *s, uint32_t node, uint32_t position)
+{
+	struct slurm_layout *layout = s->layout;
+	const off_t start = NODES_OFFSET + node * NODE_BYTES;
+	const uint64_t tasks =
+		slurm_tasks_on_node(layout->task_count, layout->node_count, position);
+	uint64_t cpus = s->ignores_size ? 0 : tasks * layout->cpus_per_task;
+	uint64_t gpus = count_gpus(s->request, layout, position);
+
+	if (gpus > 0 && layout->has_older_node) /* it divides all its GPUs, from the first */
+		gpus = layout->allocation.node_gpus;
+	layout->hidden_gpus[position] =
+		count_gpus(s->request, layout, 0) > 0 || s->request->declines_gpus ? UINT64_MAX : 0;
+	for (uint32_t cpu = 0; cpus > 0 && cpu < layout->allocation.nodes[node].cpus; cpu++)
+		cpus -= take_byte(s, start + cpu);
+	for (uint32_t gpu = 0; gpus > 0 && gpu < MIN(layout->allocation.node_gpus, NODE_GPUS_MAX);
+	     gpu++) {
+		if (!take_byte(s, start + SLURM_CPUS_MAX + gpu))
+			continue;
+		layout->hidden_gpus[position] &= ~(UINT64_C(1) << gpu);
+		gpus--;
+	}
+	if (cpus + gpus > 0)
+		(void)lock(s->fd, F_OFD_SETLK, F_UNLCK, start, NODE_BYTES);
+	return cpus + gpus == 0;
 }
 
 static bool choose_nodes(const struct search *s)
 {
 	struct slurm_layout *layout = s->layout;
+	uint32_t others_left = layout->node_count - MIN(s->required.count, layout->node_count);
 	uint32_t count = 0;
 
 	for (uint32_t node = 0; node < layout->allocation.node_count && count < layout->node_count;
 	     node++) {
 		const char *name = layout->allocation.nodes[node].name;
-		const uint64_t tasks =
-			slurm_tasks_on_node(layout->task_count, layout->node_count, count);
+		const bool is_other = !words_contain(&s->required, name);
 
-		if (!words_contain(&s->excluded, name) &&
-		    (s->required.count == 0 || words_contain(&s->required, name)) &&
-		    take_cpus(s, node, tasks * layout->cpus_per_task))
+		if (words_contain(&s->excluded, name) || (is_other && others_left == 0))
+			continue;
+		if (take_node(s, node, count)) {
 			layout->nodes[count++] = node;
+			others_left -= is_other;
+		}
 	}
 	if (count < layout->node_count)
-		(void)lock(s->fd, F_OFD_SETLK, F_UNLCK, cpu_offset(0, 0), 0);
+		(void)lock(s->fd, F_OFD_SETLK, F_UNLCK, NODES_OFFSET, STEPS_MAX * NODE_BYTES);
 	return count == layout->node_count;
 }
 
@@ -93,22 +123,20 @@ static const char *choose_size(const struct slurm_request *request, uint32_t usa
 	out->cpus_per_task = request->cpus_per_task
 				     ? request->cpus_per_task
 				     : MAX(slurm_variable_number("SLURM_CPUS_PER_TASK"), 1);
-	out->gpus_per_task = request->gpus_per_task ? request->gpus_per_task
-						    : slurm_variable_number("SLURM_GPUS_PER_TASK");
+	out->gpus_per_task = request->gpus_per_task || request->declines_gpus
+				     ? request->gpus_per_task
+				     : slurm_variable_number("SLURM_GPUS_PER_TASK");
 	if (out->node_count == 0 || out->node_count > usable_nodes)
 		return slurm_printf("the step needs more nodes than the %u that it can use",
 				    usable_nodes);
 	const uint64_t node_tasks = howmany(out->task_count, out->node_count);
-	const uint32_t node_gpus =
-		MAX(request->gpus_per_node, howmany(request->gpus, out->node_count));
 
 	if (out->task_count > SLURM_TASKS_MAX ||
 	    node_tasks > (request->tasks_per_node ? per_node : SLURM_CPUS_MAX))
 		return "the step has too many tasks for its nodes";
-	if (node_tasks * out->gpus_per_task > out->allocation.node_gpus ||
-	    (node_gpus && node_gpus != out->allocation.node_gpus))
-		return "a step cannot ask for other GPUs than its job; use --gpus-per-task to "
-		       "divide them";
+	if (count_gpus(request, out, 0) > out->allocation.node_gpus)
+		return slurm_printf("the job has only %u GPUs on each node",
+				    out->allocation.node_gpus);
 	return NULL;
 }
 
@@ -144,21 +172,33 @@ static bool take_step_number(int fd, uint32_t *out)
 	return pwrite(fd, counter, 4, 0) == 4 && lock(fd, F_OFD_SETLK, F_UNLCK, COUNTER_OFFSET, 1);
 }
 
-static bool wait_for_cpus(const struct search *s)
+/* Only one step of each size polls, so that thousands can wait. A smaller one may pass it. */
+static bool wait_for_nodes(const struct search *s)
 {
-	if (!lock(s->fd, F_OFD_SETLKW, F_WRLCK, SEARCH_OFFSET, 1))
+	const off_t cpus = (off_t)s->layout->task_count * s->layout->cpus_per_task;
+	const off_t queue = QUEUES_OFFSET + cpus * (NODE_GPUS_MAX + 1) +
+			    (off_t)count_gpus(s->request, s->layout, 0);
+
+	if (!lock(s->fd, F_OFD_SETLKW, F_WRLCK, queue, 1))
 		return false;
-	while (!choose_nodes(s))
+	while (lock(s->fd, F_OFD_SETLKW, F_WRLCK, SEARCH_OFFSET, 1)) {
+		const bool is_placed = choose_nodes(s);
+
+		(void)lock(s->fd, F_OFD_SETLK, F_UNLCK, SEARCH_OFFSET, 1);
+		if (is_placed)
+			return lock(s->fd, F_OFD_SETLK, F_UNLCK, queue, 1);
 		poll(NULL, 0, WAIT_MS);
-	return lock(s->fd, F_OFD_SETLK, F_UNLCK, SEARCH_OFFSET, 1);
+	}
+	return false;
 }
 
 int slurm_layout_take(const struct slurm_options *options, const struct slurm_request *request,
 		      struct slurm_layout *out)
 {
-	struct search s = {.layout = out,
+	struct search s = {.request = request,
+			   .layout = out,
 			   .ignores_size = slurm_option(options, "overcommit"),
-			   .shares_cpus = true};
+			   .overlaps = true};
 	struct words usable = {0};
 
 	if (!slurm_parse_hosts(slurm_option(options, "nodelist"), &s.required) ||
@@ -170,8 +210,9 @@ int slurm_layout_take(const struct slurm_options *options, const struct slurm_re
 	for (uint32_t i = 0; i < out->allocation.node_count; i++) {
 		const char *name = out->allocation.nodes[i].name;
 
+		out->has_older_node |= out->allocation.nodes[i].version < SLURM_NODE_VERSION;
 		if (!words_contain(&s.excluded, name) &&
-		    (s.required.count == 0 || words_contain(&s.required, name)))
+		    (s.required.count < MAX(request->nodes, 1) || words_contain(&s.required, name)))
 			words_add(&usable, name);
 	}
 	for (uint32_t i = 0; i < s.required.count; i++)
@@ -187,9 +228,8 @@ int slurm_layout_take(const struct slurm_options *options, const struct slurm_re
 			"%u tasks of %u CPUs on %u nodes are more than the job has reserved",
 			out->task_count, out->cpus_per_task, out->node_count);
 	/* A task that calls srun holds CPUs already. */
-	s.shares_cpus =
-		s.ignores_size || slurm_option(options, "overlap") || getenv("SLURM_STEP_ID");
-	if ((!s.shares_cpus && !wait_for_cpus(&s)) || !take_step_number(s.fd, &out->step))
+	s.overlaps = s.ignores_size || slurm_option(options, "overlap") || getenv("SLURM_STEP_ID");
+	if ((!s.overlaps && !wait_for_nodes(&s)) || !take_step_number(s.fd, &out->step))
 		return slurm_fail("cannot update the job's allocation: %s", strerror(errno));
 	return 0;
 }

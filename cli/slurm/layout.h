@@ -1,7 +1,7 @@
 /* Places the tasks of a step on the nodes of its job.
  *
- * Steps that run at the same time take different CPUs. Each srun holds a lock on one byte of the
- * allocation's file for each CPU, so the kernel frees them however it ends. */
+ * Steps that run at the same time take different CPUs and GPUs. Each srun holds a lock on one byte
+ * of the allocation's file for each, so the kernel frees them however it ends. */
 #ifndef CLI_SLURM_LAYOUT_H
 #define CLI_SLURM_LAYOUT_H
 
@@ -13,6 +13,8 @@ struct slurm_layout {
 	uint32_t step; /* its number in the job, from 0 */
 	uint32_t task_count, node_count, cpus_per_task, gpus_per_task;
 	uint32_t nodes[STEPS_MAX]; /* positions in the allocation */
+	uint64_t hidden_gpus[STEPS_MAX];
+	bool has_older_node; /* in the job */
 };
 
 /* Returns the open file, or -1 after printing the error. */

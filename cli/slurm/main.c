@@ -47,7 +47,7 @@ static int run_command(const struct slurm_command *command, const struct words *
 		puts("This is " SLURM_PROGRAM " " WITAN_VERSION "; see witan-slurm(1).");
 		return 0;
 	}
-	if (!starts_jobs)
+	if (command->run != sbatch_run) /* that first reads the script */
 		slurm_options_read_variables(&options);
 	const char *error = slurm_options_parse(&options, words->items, words->count);
 

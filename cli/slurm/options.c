@@ -157,7 +157,9 @@ static bool means_off(const char *value)
 void slurm_options_read_variables(struct slurm_options *options)
 {
 	for (const struct slurm_option *option = options->table; option->name; option++) {
-		const char *value = option->variable ? getenv(option->variable) : NULL;
+		const char *name = strcmp(options->command, "srun") == 0 ? option->srun_variable
+									 : option->variable;
+		const char *value = name ? getenv(name) : NULL;
 
 		if (value && value[0] && !(option->type == SLURM_FLAG && means_off(value)))
 			store(options, option, value);

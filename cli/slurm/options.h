@@ -19,7 +19,8 @@ struct slurm_option {
 	enum slurm_option_type type;
 	const char *only;     /* the one command that has it; NULL for all that use the table */
 	const char *variable; /* that sets it */
-	const char *same_as;  /* the option that it sets instead; as a flag, to "no" */
+	const char *srun_variable; /* instead, for srun */
+	const char *same_as;       /* the option that it sets instead; as a flag, to "no" */
 	bool has_no_effect;
 };
 

@@ -74,7 +74,7 @@ static struct words local_names(void)
 void slurm_replace_environment(const struct words *environment)
 {
 	const struct words local = local_names();
-	const struct words defaults = words_split("PATH HOME USER LANG", " ");
+	const struct words defaults = words_split("PATH HOME USER LANG CUDA_DEVICE_ORDER", " ");
 	const struct words before = slurm_environment();
 
 	environ = NULL; /* the strings stay valid */

@@ -7,6 +7,8 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
+#define STEP_FIELDS 12u
+
 static void begin(struct pack *p, struct buffer *buffer, uint32_t field_count)
 {
 	buffer_init(buffer, SIZE_MAX / 2); /* whoever sends the result checks its size */
@@ -58,22 +60,16 @@ static void pack_rlimits(struct pack *p, const struct slurm_rlimits *limits)
 		pack_u64(p, limits->soft[i]);
 }
 
-/* Reads the last `count` fields of a record, the first of which has the limits. */
-static bool unpack_rlimits_and_end(struct unpack *u, uint32_t count, struct slurm_rlimits *out)
+static void unpack_rlimits(struct unpack *u, struct slurm_rlimits *out)
 {
-	*out = (struct slurm_rlimits){0};
-	if (count == 0)
-		return unpack_end(u, 0) == OK;
 	const uint32_t field_count = unpack_array(u, 2 + SLURM_RLIMIT_COUNT);
 
 	out->mask = unpack_u32(u);
 	out->is_requested = unpack_bool(u);
 	for (uint32_t i = 0; i < SLURM_RLIMIT_COUNT; i++)
 		out->soft[i] = unpack_u64(u);
-	if (unpack_err(u) != OK)
-		return false;
-	unpack_skip(u, field_count - 2 - SLURM_RLIMIT_COUNT);
-	return unpack_end(u, count - 1) == OK;
+	if (unpack_err(u) == OK)
+		unpack_skip(u, field_count - 2 - SLURM_RLIMIT_COUNT);
 }
 
 struct bytes slurm_payload_encode(const struct slurm_payload *payload)
@@ -123,7 +119,9 @@ bool slurm_payload_decode(struct bytes encoded, struct slurm_payload *out)
 	out->key_file.host = slurm_copy(unpack_text(&u, SIZE_MAX));
 	unpack_key(&u, out->key_file.fingerprint);
 	out->key_file.problem = slurm_copy(unpack_text(&u, SIZE_MAX));
-	return unpack_rlimits_and_end(&u, count - 13, &out->rlimits) &&
+	if (count > 13)
+		unpack_rlimits(&u, &out->rlimits);
+	return unpack_end(&u, count > 13 ? count - 14 : 0) == OK &&
 	       out->key_file.use <= SLURM_KEY_DECLINED;
 }
 
@@ -137,10 +135,11 @@ struct bytes slurm_allocation_encode(const struct slurm_allocation *allocation)
 	pack_u64(&p, allocation->node_gpus);
 	pack_array(&p, allocation->node_count);
 	for (uint32_t i = 0; i < allocation->node_count; i++) {
-		pack_array(&p, 3);
+		pack_array(&p, 4);
 		pack_str(&p, allocation->nodes[i].name);
 		pack_addr(&p, allocation->nodes[i].address);
 		pack_u64(&p, allocation->nodes[i].cpus);
+		pack_u64(&p, allocation->nodes[i].version);
 	}
 	pack_bin(&p, bytes_of(allocation->proof, sizeof(allocation->proof)));
 	return finish(&p);
@@ -165,9 +164,10 @@ bool slurm_allocation_decode(struct bytes encoded, struct slurm_allocation *out)
 		node->name = slurm_copy(unpack_text(&u, NAME_MAX_LEN));
 		node->address = unpack_addr(&u);
 		node->cpus = unpack_u32(&u);
+		node->version = field_count > 3 ? unpack_u32(&u) : 0;
 		if (unpack_err(&u) != OK || node->cpus > SLURM_CPUS_MAX)
 			return false;
-		unpack_skip(&u, field_count - 3);
+		unpack_skip(&u, field_count > 3 ? field_count - 4 : 0);
 	}
 	memset(out->proof, 0, sizeof(out->proof));
 	if (count < 4)
@@ -181,7 +181,7 @@ struct bytes slurm_step_encode(const struct slurm_step *step)
 	struct buffer buffer;
 	struct pack p;
 
-	begin(&p, &buffer, 10);
+	begin(&p, &buffer, STEP_FIELDS);
 	pack_u64(&p, step->node);
 	pack_u64(&p, step->first_task);
 	pack_u64(&p, step->task_count);
@@ -192,6 +192,8 @@ struct bytes slurm_step_encode(const struct slurm_step *step)
 	pack_words(&p, &step->command);
 	pack_words(&p, &step->environment);
 	pack_rlimits(&p, &step->rlimits);
+	pack_u64(&p, step->hidden_gpus);
+	pack_bool(&p, step->is_unbuffered);
 	return finish(&p);
 }
 
@@ -202,7 +204,7 @@ bool slurm_step_decode(struct bytes encoded, struct slurm_step *out)
 	unpack_init(&u, encoded);
 	const uint32_t count = unpack_array(&u, 9);
 
-	out->node = unpack_u32(&u);
+	*out = (struct slurm_step){.node = unpack_u32(&u)};
 	out->first_task = unpack_u32(&u);
 	out->task_count = unpack_u32(&u);
 	out->input_task = unpack_u32(&u);
@@ -211,7 +213,13 @@ bool slurm_step_decode(struct bytes encoded, struct slurm_step *out)
 	out->directory = slurm_copy(unpack_text(&u, SIZE_MAX));
 	out->command = unpack_words(&u, 1);
 	out->environment = unpack_words(&u, 0);
-	return unpack_rlimits_and_end(&u, count - 9, &out->rlimits) && out->task_count > 0 &&
-	       out->task_count <= SLURM_CPUS_MAX && out->first_task < SLURM_TASKS_MAX &&
-	       out->gpus_per_task <= SLURM_CPUS_MAX;
+	if (count > 9)
+		unpack_rlimits(&u, &out->rlimits);
+	if (count > 10) {
+		out->hidden_gpus = unpack_u64(&u);
+		out->is_unbuffered = unpack_bool(&u);
+	}
+	return unpack_end(&u, count > STEP_FIELDS ? count - STEP_FIELDS : 0) == OK &&
+	       out->task_count > 0 && out->task_count <= SLURM_CPUS_MAX &&
+	       out->first_task < SLURM_TASKS_MAX && out->gpus_per_task <= SLURM_CPUS_MAX;
 }

@@ -70,10 +70,13 @@ struct slurm_payload {
 	struct slurm_rlimits rlimits;
 };
 
+/* Version 0 ignores the fields of a step that follow its limits. */
+#define SLURM_NODE_VERSION 1u
+
 struct slurm_node {
 	const char *name;
 	struct addr address; /* of its supervisor */
-	uint32_t cpus;
+	uint32_t cpus, version;
 };
 
 struct slurm_allocation {
@@ -93,6 +96,8 @@ struct slurm_step {
 	const char *directory;
 	struct words command, environment;
 	struct slurm_rlimits rlimits;
+	uint64_t hidden_gpus; /* a mask of positions among the job's GPUs on this node */
+	bool is_unbuffered;
 };
 
 struct bytes slurm_payload_encode(const struct slurm_payload *payload);

@@ -13,7 +13,6 @@
 #define SRUN      .only = "srun"
 #define NO_EFFECT .has_no_effect = true
 
-/* Only sbatch reads the variables. */
 const struct slurm_option slurm_job_options[] = {
 	{"array", 'a', VALUE, SBATCH, .variable = "SBATCH_ARRAY_INX"},
 	{"begin", 'b', VALUE},
@@ -21,27 +20,28 @@ const struct slurm_option slurm_job_options[] = {
 	{"comment", VALUE},
 	{"constraint", 'C', VALUE, .variable = "SBATCH_CONSTRAINT"},
 	{"cpus-per-gpu", VALUE, .variable = "SBATCH_CPUS_PER_GPU"},
-	{"cpus-per-task", 'c', VALUE},
+	{"cpus-per-task", 'c', VALUE, .srun_variable = "SRUN_CPUS_PER_TASK"},
 	{"dependency", 'd', VALUE},
 	{"distribution", 'm', VALUE, .variable = "SBATCH_DISTRIBUTION"},
 	{"error", 'e', VALUE, .variable = "SBATCH_ERROR"},
 	{"exclude", 'x', VALUE},
 	{"exclusive", OPTIONAL, .variable = "SBATCH_EXCLUSIVE"},
-	{"export", VALUE, .variable = "SBATCH_EXPORT"},
+	{"export", VALUE, .variable = "SBATCH_EXPORT", .srun_variable = "SRUN_EXPORT_ENV"},
 	{"gpus", 'G', VALUE, .variable = "SBATCH_GPUS"},
 	{"gpus-per-node", VALUE, .variable = "SBATCH_GPUS_PER_NODE"},
 	{"gpus-per-task", VALUE, .variable = "SBATCH_GPUS_PER_TASK"},
 	{"gres", VALUE, .variable = "SBATCH_GRES"},
 	{"input", 'i', VALUE, .variable = "SBATCH_INPUT"},
 	{"job-name", 'J', VALUE, .variable = "SBATCH_JOB_NAME"},
-	{"kill-on-bad-exit", 'K', OPTIONAL, SRUN},
-	{"label", 'l', SRUN},
+	{"jobid", VALUE, SRUN},
+	{"kill-on-bad-exit", 'K', OPTIONAL, SRUN, .srun_variable = "SLURM_KILL_BAD_EXIT"},
+	{"label", 'l', SRUN, .srun_variable = "SLURM_LABELIO"},
 	{"mail-type", .type = SLURM_LIST},
 	{"mail-user", VALUE},
 	{"mem", VALUE, .variable = "SBATCH_MEM_PER_NODE"},
 	{"mem-per-cpu", VALUE, .variable = "SBATCH_MEM_PER_CPU"},
 	{"mem-per-gpu", VALUE, .variable = "SBATCH_MEM_PER_GPU"},
-	{"mpi", VALUE, SRUN},
+	{"mpi", VALUE, SRUN, .srun_variable = "SLURM_MPI_TYPE"},
 	{"no-requeue", SBATCH, .same_as = "requeue", .variable = "SBATCH_NO_REQUEUE"},
 	{"nodelist", 'w', VALUE},
 	{"nodes", 'N', VALUE},
@@ -50,8 +50,8 @@ const struct slurm_option slurm_job_options[] = {
 	{"ntasks-per-node", VALUE},
 	{"open-mode", VALUE, .variable = "SBATCH_OPEN_MODE"},
 	{"output", 'o', VALUE, .variable = "SBATCH_OUTPUT"},
-	{"overcommit", 'O', SRUN},
-	{"overlap", SRUN},
+	{"overcommit", 'O', SRUN, .srun_variable = "SLURM_OVERCOMMIT"},
+	{"overlap", SRUN, .srun_variable = "SLURM_OVERLAP"},
 	{"parsable", SBATCH},
 	{"partition", 'p', VALUE, .variable = "SBATCH_PARTITION"},
 	{"propagate", OPTIONAL},
@@ -60,8 +60,9 @@ const struct slurm_option slurm_job_options[] = {
 	{"signal", VALUE, .variable = "SBATCH_SIGNAL"},
 	{"tasks-per-node", VALUE, .same_as = "ntasks-per-node"},
 	{"time", 't', VALUE, .variable = "SBATCH_TIMELIMIT"},
-	{"unbuffered", 'u', SRUN},
+	{"unbuffered", 'u', SRUN, .srun_variable = "SLURM_UNBUFFEREDIO"},
 	{"wait", 'W', SBATCH, .variable = "SBATCH_WAIT"},
+	{"wait", 'W', VALUE, SRUN, .srun_variable = "SLURM_WAIT"},
 	{"wrap", VALUE, SBATCH},
 	{"account", 'A', VALUE, NO_EFFECT, .variable = "SBATCH_ACCOUNT"},
 	{"cpu-bind", VALUE, SRUN, NO_EFFECT},
@@ -78,6 +79,7 @@ const struct slurm_option slurm_job_options[] = {
 	{"threads-per-core", VALUE, NO_EFFECT},
 	{"time-min", VALUE, NO_EFFECT},
 	{"verbose", 'v', NO_EFFECT},
+	{"wait-all-nodes", VALUE, SBATCH, NO_EFFECT},
 	{"wckey", VALUE, NO_EFFECT},
 	{0},
 };
@@ -207,6 +209,7 @@ const char *slurm_request_read(const struct slurm_options *options, struct slurm
 	const uint32_t gres = read_gres(&r);
 
 	out->gpus_per_node = MAX(out->gpus_per_node, gres);
+	out->declines_gpus = slurm_option(options, "gres") && gres == 0;
 	out->memory = read_memory(&r, "mem");
 	out->memory_per_cpu = read_memory(&r, "mem-per-cpu");
 	out->memory_per_gpu = read_memory(&r, "mem-per-gpu");
@@ -215,6 +218,8 @@ const char *slurm_request_read(const struct slurm_options *options, struct slurm
 	if (begin && begin[0] && !slurm_parse_date(begin, true, &out->begin_us))
 		reject(&r, "begin", "a time such as now+1hour, 16:00 or 2030-01-31T18:00");
 	read_warning(&r, out);
+	if (strcmp(options->command, "srun") == 0)
+		out->wait_s = read_number(&r, "wait", 0, UINT32_MAX);
 	check_choice(&r, "open-mode", "append truncate", "append or truncate");
 	check_choice(&r, "exclusive", "exclusive", "no value");
 	check_choice(&r, "kill-on-bad-exit", "0 1", "0 or 1");
@@ -289,8 +294,9 @@ uint32_t slurm_tasks_on_node(uint32_t tasks, uint32_t nodes, uint32_t node)
 struct words slurm_command_encode(const struct slurm_options *options)
 {
 	/* Other users can list the command, and the first two may hold passwords. */
-	const struct words omitted =
-		words_split("export wrap dependency mail-user parsable propagate quiet wait", " ");
+	const struct words omitted = words_split(
+		"export wrap dependency mail-user parsable propagate quiet wait wait-all-nodes",
+		" ");
 	struct words command = {0};
 
 	words_add(&command, SLURM_PROGRAM);

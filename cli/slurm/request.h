@@ -27,6 +27,8 @@ struct slurm_request {
 	uint64_t begin_us;
 	struct slurm_signal warning;
 	uint32_t warning_s; /* before the time limit */
+	uint32_t wait_s;    /* for the other tasks, after the first has ended */
+	bool declines_gpus;
 	bool has_bad_count; /* the error is in a number of nodes, tasks or CPUs */
 };
 

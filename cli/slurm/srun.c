@@ -121,6 +121,11 @@ int srun_run(struct slurm_options *options, const struct words *words)
 		slurm_fail("%s", error ? error : "no command is given");
 		return error && !request.has_bad_count ? SLURM_EXIT_BAD_OPTION : 1;
 	}
+	const char *job = slurm_option(options, "jobid"), *own_job = getenv("SLURM_JOB_ID");
+
+	if (job && (!getenv(SLURM_ALLOCATION_VARIABLE) || !own_job || strcmp(job, own_job) != 0))
+		return slurm_fail("--jobid works only inside that job; use `witan job exec n%s`",
+				  job);
 	if (!getenv(SLURM_ALLOCATION_VARIABLE))
 		return run_as_job(options, words);
 	for (size_t i = 0; i < sizeof(job_only) / sizeof(*job_only); i++)

@@ -22,7 +22,7 @@
 #include "core/os/fd.h"
 
 #define LINE_SIZE_MAX 65536u /* a longer line is written in pieces */
-#define KILL_AFTER_MS 10000
+#define KILL_AFTER_MS 30000
 
 struct stream {
 	int fd;
@@ -46,10 +46,12 @@ struct step {
 	struct words paths;     /* of the output files */
 	int *path_fds;
 	int input_fd; /* -1 after its end */
-	uint32_t input_task;
+	uint32_t input_task, ended_count;
 	int label_width; /* 0 without labels */
 	bool buffers_lines, is_stopping, has_lost_output, has_lost_input;
-	int64_t deadline_ms; /* for SIGTERM, or for SIGKILL once it is stopping; 0 for none */
+	int64_t deadline_ms;   /* for SIGTERM, or for SIGKILL once it is stopping; 0 for none */
+	int64_t wait_ms;       /* of --wait, or 0 */
+	bool waits_for_others; /* the deadline is that of --wait */
 	int code;
 };
 
@@ -169,10 +171,14 @@ static void flush_stream(struct step *s, uint32_t index, bool all)
 	while (done < line->len) {
 		const uint8_t *start = line->data + done;
 		const size_t left = line->len - done;
+		/* Other steps may share the output, and only a short write to a pipe is atomic. */
 		const uint8_t *newline =
-			s->label_width ? memchr(start, '\n', left) : memrchr(start, '\n', left);
+			s->label_width ? NULL : memrchr(start, '\n', MIN(left, PIPE_BUF));
 
-		if (!newline && !all && left < LINE_SIZE_MAX)
+		if (!newline)
+			newline = memchr(start, '\n', left);
+		/* A progress bar has no line end. */
+		if (!newline && !all && left < LINE_SIZE_MAX && !memchr(start, '\r', left - 1))
 			break;
 		const size_t len = newline ? (size_t)(newline - start) + 1 : left;
 
@@ -197,8 +203,17 @@ static void handle_exit(struct step *s, struct step_node *node, uint32_t task, i
 	const int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 
 	node->ended_count++;
-	finish_stream(s, 2 * task);
-	finish_stream(s, 2 * task + 1);
+	if (s->wait_ms > 0 && (!s->deadline_ms || monotonic_ms() + s->wait_ms < s->deadline_ms) &&
+	    !s->is_stopping) {
+		s->deadline_ms = monotonic_ms() + s->wait_ms;
+		s->waits_for_others = true;
+	}
+	if (++s->ended_count == s->layout.task_count)
+		s->deadline_ms = 0;
+	if (code != 0) { /* otherwise a filter may still complete the line */
+		finish_stream(s, 2 * task);
+		finish_stream(s, 2 * task + 1);
+	}
 	if (s->has_lost_input && code == 128 + SIGKILL) /* by send_input() */
 		return;
 	s->code = MAX(s->code, code);
@@ -300,7 +315,10 @@ static void follow(struct step *s, int signal_fd)
 		if (!s->deadline_ms || monotonic_ms() < s->deadline_ms)
 			continue;
 		if (!s->is_stopping)
-			slurm_fail("the step has reached its time limit");
+			slurm_fail("%s", s->waits_for_others
+						 ? "the other tasks have not ended within --wait"
+						 : "the step has reached its time limit");
+		s->is_stopping |= s->waits_for_others; /* they get no grace period */
 		s->code = MAX(s->code, 1);
 		stop_tasks(s);
 	}
@@ -350,6 +368,7 @@ static int start_tasks(struct step *s)
 		.gpus_per_task = s->layout.gpus_per_task,
 		.umask = slurm_umask(),
 		.rlimits = s->rlimits,
+		.is_unbuffered = !s->buffers_lines,
 		.directory = directory && directory[0] == '/'
 				     ? directory
 				     : slurm_printf("%s/%s", current, directory ? directory : ""),
@@ -361,6 +380,7 @@ static int start_tasks(struct step *s)
 
 		start.first_task = node->first_task;
 		start.task_count = node->task_count;
+		start.hidden_gpus = s->layout.hidden_gpus[start.node];
 		if (!slurm_connect(&node->connection, node->node->address,
 				   s->layout.allocation.key) ||
 		    !slurm_send(&node->connection, SLURM_START, 0, slurm_step_encode(&start)))
@@ -388,7 +408,8 @@ int slurm_step_run(const struct slurm_options *options, const struct slurm_reque
 						   s.layout.task_count, s.layout.node_count, i)};
 	if (slurm_option(options, "label"))
 		s.label_width = (int)strlen(slurm_decimal(s.layout.task_count - 1));
-	s.buffers_lines = s.layout.task_count > 1 && !slurm_option(options, "unbuffered");
+	s.buffers_lines = !slurm_option(options, "unbuffered");
+	s.wait_ms = (int64_t)request->wait_s * 1000;
 	if (request->minutes)
 		s.deadline_ms = monotonic_ms() + (int64_t)request->minutes * 60000;
 	slurm_raise_file_limit();

@@ -42,6 +42,7 @@ struct builder {
 	struct slurm_payload *payload;
 	struct words workers; /* of the partition; see survey_workers() */
 	uint64_t most_memory;
+	uint32_t fewest_gpus, most_gpus;
 	struct job_spec *spec;
 	struct buffer buffers[BUFFER_COUNT];
 };
@@ -95,6 +96,18 @@ static const char *set_partition(struct builder *b)
 	return NULL;
 }
 
+static uint32_t count_offered_gpus(const struct table *workers, uint32_t row)
+{
+	const struct words items = words_split(
+		slurm_cell_text(workers, row, &worker_columns[WORKER_RESOURCES_TEXT]), ",=/");
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i + 2 < items.count; i += 3) /* NAME=USED/TOTAL */
+		if (strcmp(items.items[i], RESOURCE_GPU) == 0)
+			(void)slurm_parse_number(items.items[i + 2], &count);
+	return count;
+}
+
 /* Most jobs need nothing from this listing, which is long in a large cluster. */
 static void survey_workers(struct builder *b)
 {
@@ -103,9 +116,9 @@ static void survey_workers(struct builder *b)
 	struct table workers;
 
 	snprintf(group.name, sizeof(group.name), "%s", slurm_option(b->options, "partition"));
-	if ((request->tasks < 2 && !request->memory && !request->memory_per_cpu &&
-	     !request->memory_per_gpu && !slurm_option(b->options, "exclusive") &&
-	     !slurm_option(b->options, "nodelist")) ||
+	if ((request->tasks < 2 && request->gpus < 2 && !request->memory &&
+	     !request->memory_per_cpu && !request->memory_per_gpu &&
+	     !slurm_option(b->options, "exclusive") && !slurm_option(b->options, "nodelist")) ||
 	    !slurm_read_table(RPC_GROUP, ARGUMENTS(group_request_encode, &group), &workers))
 		return;
 	for (uint32_t row = 0; row < workers.row_count; row++) {
@@ -123,20 +136,33 @@ static void survey_workers(struct builder *b)
 			b->payload->fewest_cpus = cpus;
 		b->payload->most_cpus = MAX(b->payload->most_cpus, cpus);
 		b->most_memory = MAX(b->most_memory, memory);
+		const uint32_t gpus = count_offered_gpus(&workers, row);
+
+		b->fewest_gpus = b->workers.count > 1 ? MIN(b->fewest_gpus, gpus) : gpus;
+		b->most_gpus = MAX(b->most_gpus, gpus);
 	}
 	table_fini(&workers);
 }
 
-/* Tasks that do not fit on the largest worker of the partition take several. */
+/* A job that does not fit on the largest worker of the partition takes several, if that helps. */
 static void spread_tasks(struct builder *b)
 {
-	struct slurm_request *request = &b->request;
-	const uint32_t per_node = b->payload->most_cpus / MAX(request->cpus_per_task, 1);
+	struct slurm_request wider = b->request;
+	struct slurm_shape shape;
 
-	if (!request->nodes && !request->tasks_per_node && per_node > 0 &&
-	    request->tasks > per_node) {
-		request->nodes = howmany(request->tasks, per_node);
-		slurm_option_set(b->options, "nodes", slurm_decimal(request->nodes));
+	if (wider.nodes || wider.tasks_per_node)
+		return;
+	for (wider.nodes = 1; wider.nodes <= STEPS_MAX; wider.nodes++) {
+		if (slurm_request_shape(&wider, &shape) || shape.node_cpus > b->payload->most_cpus)
+			continue;
+		if (shape.node_memory > b->most_memory && b->most_memory > 0)
+			continue;
+		if (shape.node_gpus > MAX(b->most_gpus, wider.gpus_per_node) && b->most_gpus > 0)
+			continue;
+		b->request = wider;
+		if (wider.nodes > 1)
+			slurm_option_set(b->options, "nodes", slurm_decimal(wider.nodes));
+		return;
 	}
 }
 
@@ -155,6 +181,11 @@ static const char *set_resources(struct builder *b)
 		return slurm_printf("Requested node configuration is not available: no worker has "
 				    "more than %" PRIu64 " MiB",
 				    b->most_memory >> 20);
+	if (slurm_option(b->options, "exclusive") && !shape.node_gpus && b->fewest_gpus > 0 &&
+	    !b->request.declines_gpus) {
+		shape.node_gpus = b->fewest_gpus;
+		slurm_option_set(b->options, "gres", slurm_printf("gpu:%u", shape.node_gpus));
+	}
 	spec->nodes = shape.nodes > 1 ? shape.nodes : 0;
 	spec->reserved_cpu_percent = 100 * shape.node_cpus;
 	spec->exec_options.limits.memory = shape.node_memory;

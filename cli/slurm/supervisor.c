@@ -124,7 +124,8 @@ static int listen_on_node(struct supervisor *s)
 		return slurm_fail("cannot listen on %s: %s", addr_text(address).s, strerror(errno));
 	s->allocation.node_gpus = s->shape.node_gpus;
 	s->allocation.node_count = 1;
-	s->allocation.nodes[0] = (struct slurm_node){name, address, count_cpus(s)};
+	s->allocation.nodes[0] =
+		(struct slurm_node){name, address, count_cpus(s), SLURM_NODE_VERSION};
 	slurm_set_variable("SLURMD_NODENAME", name);
 	slurm_set_number("SLURM_CPUS_ON_NODE", s->allocation.nodes[0].cpus);
 	if (s->shape.node_gpus > 0)
@@ -196,6 +197,11 @@ static void set_array_variables(const char *indexes)
 	buffer_fini(&storage);
 }
 
+static bool has_task_count(const struct supervisor *s)
+{
+	return s->request.tasks || s->request.tasks_per_node || s->shape.tasks != s->shape.nodes;
+}
+
 static void set_option_variables(const struct supervisor *s)
 {
 	static const char *const copied[][2] = {{"SLURM_JOB_NAME", "job-name"},
@@ -213,7 +219,7 @@ static void set_option_variables(const struct supervisor *s)
 
 	for (size_t i = 0; i < sizeof(copied) / sizeof(*copied); i++)
 		slurm_set_variable(copied[i][0], slurm_option(&s->options, copied[i][1]));
-	if (request->tasks || request->tasks_per_node || s->shape.tasks != s->shape.nodes) {
+	if (has_task_count(s)) {
 		slurm_set_number("SLURM_NTASKS", s->shape.tasks);
 		slurm_set_number("SLURM_NPROCS", s->shape.tasks);
 	}
@@ -248,6 +254,8 @@ static void set_job_variables(const struct supervisor *s)
 		words_add(&names, s->allocation.nodes[i].name);
 		cpus[i] = s->allocation.nodes[i].cpus;
 		tasks[i] = slurm_tasks_on_node(s->shape.tasks, s->shape.nodes, i);
+		if (slurm_option(&s->options, "exclusive") && !has_task_count(s))
+			tasks[i] = cpus[i] / MAX(s->request.cpus_per_task, 1);
 	}
 	const char *const variables[][2] = {
 		{"SLURM_JOB_ID", getenv("WITAN_NUMBER")},

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <pty.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,8 +15,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/base/clock.h"
 #include "cli/slurm/process.h"
 #include "cli/slurm/values.h"
+
+/* A filter, as in `exec > >(tee log)`, ends after its task. A daemon never does. */
+#define OUTPUT_WAIT_MS 5000
 
 struct task {
 	pid_t pid;          /* also its process group; 0 if it could not start */
@@ -29,6 +34,7 @@ struct tasks {
 	struct slurm_step step;
 	struct task *items;
 	uint32_t running;
+	int64_t last_exit_ms;
 	uint8_t input[SLURM_CHUNK_SIZE];
 	size_t input_len; /* 0 once srun has been told that it was taken */
 	bool is_terminating;
@@ -41,14 +47,41 @@ static void close_stream(struct pollfd *stream)
 	stream->fd = -1;
 }
 
-static void select_gpus(const char *variable, uint32_t first, uint32_t count)
+/* HIP applies CUDA's variable to the GPUs that ROCm's leaves. */
+static void select_gpus(const struct slurm_step *step, uint32_t index)
 {
+	const char *variable =
+		getenv("ROCR_VISIBLE_DEVICES") ? "ROCR_VISIBLE_DEVICES" : "CUDA_VISIBLE_DEVICES";
 	const struct words all = words_split(getenv(variable), ",");
+	struct words chosen = {0}, positions = {0};
+	uint32_t visible = 0;
 
-	if (count > 0 && first + count <= all.count)
-		slurm_set_variable(variable, words_join(&(struct words){.items = all.items + first,
-									.count = count},
-							","));
+	if (all.count == 0)
+		return;
+	for (uint32_t i = 0; i < MIN(all.count, 64); i++) {
+		if (step->hidden_gpus >> i & 1)
+			continue;
+		if (step->gpus_per_task == 0 || visible / step->gpus_per_task == index) {
+			words_add(&positions, slurm_decimal(chosen.count));
+			words_add(&chosen, all.items[i]);
+		}
+		visible++;
+	}
+	slurm_set_variable("CUDA_VISIBLE_DEVICES", words_join(&positions, ","));
+	slurm_set_variable(variable, words_join(&chosen, ","));
+	slurm_set_number("SLURM_GPUS_ON_NODE", visible);
+}
+
+/* Programs write each line at once to a terminal. If none is left, `ends` stays as it is. */
+static void open_terminal(int ends[2])
+{
+	struct termios raw = {0};
+
+	cfmakeraw(&raw);
+	if (openpty(&ends[0], &ends[1], NULL, &raw, NULL) != 0)
+		return;
+	for (int i = 0; i < 2; i++)
+		(void)fcntl(ends[i], F_SETFD, FD_CLOEXEC);
 }
 
 static _Noreturn void become_task(const struct slurm_step *step, uint32_t index, int pipes[3][2])
@@ -59,12 +92,16 @@ static _Noreturn void become_task(const struct slurm_step *step, uint32_t index,
 	slurm_set_number("SLURM_PROCID", step->first_task + index);
 	slurm_set_number("SLURM_LOCALID", index);
 	slurm_set_number("SLURM_TASK_PID", (uint64_t)getpid());
-	select_gpus("CUDA_VISIBLE_DEVICES", index * step->gpus_per_task, step->gpus_per_task);
-	select_gpus("ROCR_VISIBLE_DEVICES", index * step->gpus_per_task, step->gpus_per_task);
+	select_gpus(step, index);
 	if (chdir(step->directory) != 0)
 		_exit(slurm_fail("cannot change to %s on %s: %s", step->directory,
 				 getenv("SLURMD_NODENAME"), strerror(errno)));
 	slurm_exec(&step->command, &step->rlimits);
+}
+
+static void report(struct tasks *t, uint32_t index, const char *line)
+{
+	(void)slurm_send(t->srun, SLURM_STDERR, t->step.first_task + index, bytes_str(line));
 }
 
 static void report_exit(struct tasks *t, uint32_t index, int status)
@@ -74,6 +111,7 @@ static void report_exit(struct tasks *t, uint32_t index, int status)
 	put_u32(body, (uint32_t)status);
 	t->items[index].has_ended = true;
 	t->running--;
+	t->last_exit_ms = monotonic_ms();
 	close_stream(&t->items[index].fds[STDIN_FILENO]);
 	(void)slurm_send(t->srun, SLURM_EXIT, t->step.first_task + index,
 			 bytes_of(body, sizeof(body)));
@@ -86,8 +124,10 @@ static void start_task(struct tasks *t, uint32_t index)
 	struct task *task = &t->items[index];
 	bool ok = true;
 
+	if (t->step.is_unbuffered)
+		open_terminal(pipes[STDOUT_FILENO]);
 	for (int fd = 0; ok && fd < 3; fd++)
-		ok = pipe2(pipes[fd], O_CLOEXEC) == 0;
+		ok = pipes[fd][0] >= 0 || pipe2(pipes[fd], O_CLOEXEC) == 0;
 	const pid_t pid = ok ? fork() : -1;
 	const int error = errno;
 
@@ -109,9 +149,7 @@ static void start_task(struct tasks *t, uint32_t index)
 		setpgid(pid, pid);
 		return;
 	}
-	(void)slurm_send(t->srun, SLURM_STDERR, rank,
-			 bytes_str(slurm_printf("srun: error: cannot start the task: %s\n",
-						strerror(error))));
+	report(t, index, slurm_printf("srun: error: cannot start the task: %s\n", strerror(error)));
 	report_exit(t, index, W_EXITCODE(1, 0));
 }
 
@@ -129,7 +167,7 @@ static size_t relay_output(struct tasks *t, uint32_t index, int fd)
 	uint8_t data[SLURM_CHUNK_SIZE];
 	const ssize_t len = stream->fd < 0 ? 0 : read(stream->fd, data, sizeof(data));
 
-	if (len == 0)
+	if (len == 0 || (len < 0 && errno == EIO)) /* the end of a terminal */
 		close_stream(stream);
 	if (len <= 0)
 		return 0;
@@ -234,14 +272,35 @@ static void set_node_variables(const struct slurm_step *step)
 	umask(step->umask);
 }
 
+/* Returns the index of a task whose output a process still has open, or the number of tasks. */
+static uint32_t find_open_output(const struct tasks *t)
+{
+	for (uint32_t i = 0; i < t->step.task_count; i++)
+		for (int fd = STDOUT_FILENO; fd <= STDERR_FILENO; fd++)
+			if (t->items[i].fds[fd].fd >= 0)
+				return i;
+	return t->step.task_count;
+}
+
 static void relay_until_ended(struct tasks *t, struct pollfd *fds, int signal_fd)
 {
 	struct slurm_message message;
 
-	while (t->running > 0 && t->srun->fd >= 0) {
+	while (t->srun->fd >= 0 && (t->running > 0 || find_open_output(t) < t->step.task_count)) {
+		const int timeout_ms =
+			t->running > 0
+				? -1
+				: (int)MAX(t->last_exit_ms + OUTPUT_WAIT_MS - monotonic_ms(), 0);
+
+		if (timeout_ms == 0) {
+			report(t, find_open_output(t),
+			       "srun: warning: killing background processes that still have the "
+			       "step's output open\n");
+			return;
+		}
 		fds[0] = (struct pollfd){.fd = signal_fd, .events = POLLIN};
 		fds[1] = (struct pollfd){.fd = t->srun->fd, .events = POLLIN};
-		if (poll(fds, 2 + 3 * (nfds_t)t->step.task_count, -1) < 0 && errno != EINTR)
+		if (poll(fds, 2 + 3 * (nfds_t)t->step.task_count, timeout_ms) < 0 && errno != EINTR)
 			return;
 		for (uint32_t i = 0; i < t->step.task_count; i++)
 			for (int fd = STDOUT_FILENO; fd <= STDERR_FILENO; fd++)

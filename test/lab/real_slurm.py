@@ -17,6 +17,7 @@ SlurmdPidFile=/run/slurm/%n.pid
 ProctrackType=proctrack/pgid
 TaskPlugin=task/none
 MpiDefault=none
+GresTypes=gpu
 MailProg=/bin/true
 SelectType=select/cons_tres
 SelectTypeParameters=CR_CPU
@@ -24,6 +25,7 @@ SlurmdParameters=config_overrides
 MaxArraySize=100001
 MaxJobCount=200000
 SchedulerParameters={scheduling}
+{nodes}
 PartitionName=all Nodes=ALL Default=YES MaxTime=INFINITE State=UP
 """
 
@@ -47,8 +49,11 @@ def start(lab: cluster.Lab, workers: list[cluster.Node], cpus: int,
               "--seed-file=/run/slurm/munge.seed")
     wait_for("munge", lambda: run("munge", "-n"))
     config = Path("/run/slurm/slurm.conf")
-    nodes = "".join(f"NodeName={w.name} NodeAddr={w.ip} CPUs={cpus} RealMemory=4000\n" for w in workers)
-    config.write_text(nodes + CONFIG.format(hub=cluster.HUB, scheduling=scheduling))
+    nodes = "".join(f"NodeName={w.name} NodeAddr={w.ip} CPUs={cpus} RealMemory=4000 Gres=gpu:2\n" for w in workers)
+    for gpu in 0, 1:
+        run("mknod", f"/run/slurm/gpu{gpu}", "c", "1", "3")
+    config.with_name("gres.conf").write_text("Name=gpu File=/run/slurm/gpu[0-1] Flags=nvidia_gpu_env\n")
+    config.write_text(CONFIG.format(nodes=nodes, hub=cluster.HUB, scheduling=scheduling))
     environment = {"PATH": "/usr/bin:/bin:/usr/sbin:/sbin", "SLURM_CONF": str(config)}
     lab.spawn("slurmctld", "unshare", "--uts", "sh", "-c", "hostname login; exec slurmctld-wlm -D -c", env=environment)
     for worker in workers:
