@@ -20,6 +20,8 @@ VERSION := 0.4.0
 MSGPACK := $(shell pkg-config --exists msgpack-c 2>/dev/null && echo msgpack-c || echo msgpack)
 PKGS := libuv libsodium $(MSGPACK) inih libsystemd
 PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS) 2>/dev/null)
+# witan-slurm needs only the headers of libpmix.
+PKG_CFLAGS += $(patsubst -I%,-isystem%,$(shell pkg-config --cflags-only-I pmix 2>/dev/null))
 PKG_LIBS   := $(shell pkg-config --libs $(PKGS) 2>/dev/null)
 # Only witan-fetch and the tests of its response parsers link these; the agent never does.
 READER_LIBS := -ljansson -lexpat
@@ -381,7 +383,7 @@ $(B)/fuzz_input_bundle: READER_LIBS += -larchive -lzstd
 $(B)/fuzz_image: $(patsubst %,$(B)/sched/%.o,image/config supervisor/plan report/report)
 $(B)/fuzz_cdi: $(B)/sched/image/cdi.o $(B)/sched/report/report.o
 $(B)/fuzz_cdi: READER_LIBS += -lyaml
-$(B)/fuzz_slurm: $(patsubst %,$(B)/cli/slurm/%.o,format options protocol request script strings values)
+$(B)/fuzz_slurm: $(patsubst %,$(B)/cli/slurm/%.o,format options pmi protocol request script strings values)
 $(B)/fuzz_slurm_handshake: $(patsubst %,$(B)/cli/%.o,slurm/connection base/clock base/retry)
 fuzz-build: $(addprefix $(B)/,$(fuzzers))
 fuzz:

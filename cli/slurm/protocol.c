@@ -7,7 +7,7 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
-#define STEP_FIELDS 12u
+#define STEP_FIELDS 16u
 
 static void begin(struct pack *p, struct buffer *buffer, uint32_t field_count)
 {
@@ -194,6 +194,10 @@ struct bytes slurm_step_encode(const struct slurm_step *step)
 	pack_rlimits(&p, &step->rlimits);
 	pack_u64(&p, step->hidden_gpus);
 	pack_bool(&p, step->is_unbuffered);
+	pack_u64(&p, step->mpi);
+	pack_u64(&p, step->total_tasks);
+	pack_words(&p, &step->node_names);
+	pack_bin(&p, bytes_of(step->pmix_key, SLURM_KEY_SIZE));
 	return finish(&p);
 }
 
@@ -218,7 +222,13 @@ bool slurm_step_decode(struct bytes encoded, struct slurm_step *out)
 	if (count > 10) {
 		out->hidden_gpus = unpack_u64(&u);
 		out->is_unbuffered = unpack_bool(&u);
+		out->mpi = unpack_u32(&u);
+		out->total_tasks = unpack_u32(&u);
+		out->node_names = unpack_words(&u, 0);
+		unpack_key(&u, out->pmix_key);
 	}
+	if (out->mpi && (out->node >= out->node_names.count || out->total_tasks > SLURM_TASKS_MAX))
+		return false;
 	return unpack_end(&u, count > STEP_FIELDS ? count - STEP_FIELDS : 0) == OK &&
 	       out->task_count > 0 && out->task_count <= SLURM_CPUS_MAX &&
 	       out->first_task < SLURM_TASKS_MAX && out->gpus_per_task <= SLURM_CPUS_MAX;

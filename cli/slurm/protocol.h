@@ -32,7 +32,23 @@ enum slurm_message_type {
 	SLURM_STDERR,      /* the same */
 	SLURM_EXIT,        /* the same, and a wait status (put_u32) */
 	SLURM_VERDICT, /* to a first supervisor without a proof: 1 if it is accepted, otherwise 0 */
+	SLURM_MPI, /* to srun: the task's rank; an enum slurm_mpi_event and an exit code, a byte each */
+	SLURM_GATHER, /* to srun: the node's first rank. Its data for a barrier; empty at the end */
+	SLURM_GATHERED, /* from srun: the same of all nodes. The next waits for an empty answer */
 };
+
+enum slurm_mpi_event {
+	SLURM_MPI_NONE,
+	SLURM_MPI_INIT,
+	SLURM_MPI_BARRIER,
+	SLURM_MPI_FINALIZE,
+	SLURM_MPI_ABORT,
+	SLURM_MPI_UNSUPPORTED,
+};
+
+enum slurm_mpi_servers { SLURM_MPI_PMI = 1, SLURM_MPI_PMIX = 2, SLURM_MPI_NEEDS_PMIX = 4 };
+
+#define SLURM_GATHER_MAX (256u << 20)
 
 enum slurm_key_use {
 	SLURM_KEY_IF_SHARED, /* also from a client that knows no key files */
@@ -98,6 +114,10 @@ struct slurm_step {
 	struct slurm_rlimits rlimits;
 	uint64_t hidden_gpus; /* a mask of positions among the job's GPUs on this node */
 	bool is_unbuffered;
+	uint32_t mpi; /* enum slurm_mpi_servers. Only they need the following */
+	uint32_t total_tasks;
+	struct words node_names;
+	uint8_t pmix_key[SLURM_KEY_SIZE];
 };
 
 struct bytes slurm_payload_encode(const struct slurm_payload *payload);

@@ -6,6 +6,7 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +19,7 @@
 #include "cli/slurm/layout.h"
 #include "cli/slurm/process.h"
 #include "cli/slurm/rlimits.h"
+#include "cli/slurm/step_mpi.h"
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
 
@@ -42,6 +44,8 @@ struct step {
 	struct slurm_layout layout;
 	struct slurm_rlimits rlimits;
 	struct step_node nodes[STEPS_MAX];
+	struct step_mpi mpi;
+	bool has_mpi_failed;
 	struct stream *streams; /* two for each task */
 	struct words paths;     /* of the output files */
 	int *path_fds;
@@ -216,6 +220,8 @@ static void handle_exit(struct step *s, struct step_node *node, uint32_t task, i
 	}
 	if (s->has_lost_input && code == 128 + SIGKILL) /* by send_input() */
 		return;
+	if (s->has_mpi_failed) /* the step keeps the code of the cause */
+		return;
 	s->code = MAX(s->code, code);
 	if (code == 0)
 		return;
@@ -224,6 +230,21 @@ static void handle_exit(struct step *s, struct step_node *node, uint32_t task, i
 				     : strsignal(WTERMSIG(status)));
 	if (kill_others && kill_others[0] != '0' && !s->is_stopping)
 		stop_tasks(s);
+}
+
+static void follow_mpi(struct step *s, uint32_t node, const struct slurm_message *message)
+{
+	const char *error = step_mpi_receive(&s->mpi, node, message);
+
+	/* A single task, or the last one, keeps nobody waiting. */
+	if (!error || s->ended_count == s->layout.task_count)
+		return;
+	s->has_mpi_failed = true;
+	s->code = MAX(s->code, MAX(s->mpi.exit_code, 1));
+	if (s->is_stopping)
+		return;
+	slurm_fail("%s", error);
+	stop_tasks(s);
 }
 
 static void receive_from(struct step *s, struct step_node *node)
@@ -245,6 +266,8 @@ static void receive_from(struct step *s, struct step_node *node)
 		buffer_must_append(&s->streams[index].line, message.body);
 		flush_stream(s, index, !s->buffers_lines);
 	}
+	if (!s->has_mpi_failed)
+		follow_mpi(s, (uint32_t)(node - s->nodes), &message);
 }
 
 static void send_input(struct step *s)
@@ -355,6 +378,17 @@ static void set_step_variables(const struct step *s)
 		slurm_set_number("SLURM_CPUS_PER_TASK", s->layout.cpus_per_task);
 }
 
+/* One task needs no PMI-1, whose socket does not reach a program that a wrapper starts. */
+static uint32_t choose_mpi_servers(const struct step *s)
+{
+	const char *type = slurm_option(s->options, "mpi");
+	const uint32_t pmi = s->layout.task_count > 1 ? SLURM_MPI_PMI : 0;
+
+	if (s->layout.has_older_node || (type && strcmp(type, "none") == 0))
+		return 0;
+	return pmi | SLURM_MPI_PMIX | (type && strstr(type, "pmix") ? SLURM_MPI_NEEDS_PMIX : 0);
+}
+
 static int start_tasks(struct step *s)
 {
 	const char *directory = slurm_option(s->options, "chdir");
@@ -369,15 +403,21 @@ static int start_tasks(struct step *s)
 		.umask = slurm_umask(),
 		.rlimits = s->rlimits,
 		.is_unbuffered = !s->buffers_lines,
+		.mpi = choose_mpi_servers(s),
+		.total_tasks = s->layout.task_count,
+		.node_names = words_split(getenv("SLURM_STEP_NODELIST"), ","),
 		.directory = directory && directory[0] == '/'
 				     ? directory
 				     : slurm_printf("%s/%s", current, directory ? directory : ""),
 		.command = s->options->arguments,
 		.environment = slurm_exported_environment(slurm_option(s->options, "export"))};
 
+	randombytes_buf(start.pmix_key, sizeof(start.pmix_key));
+	step_mpi_init(&s->mpi, s->layout.task_count, s->layout.node_count);
 	for (; start.node < s->layout.node_count; start.node++) {
 		struct step_node *node = &s->nodes[start.node];
 
+		s->mpi.nodes[start.node].connection = &node->connection;
 		start.first_task = node->first_task;
 		start.task_count = node->task_count;
 		start.hidden_gpus = s->layout.hidden_gpus[start.node];
@@ -400,6 +440,12 @@ int slurm_step_run(const struct slurm_options *options, const struct slurm_reque
 	s.options = options;
 	if (slurm_layout_take(options, request, &s.layout) != 0)
 		return 1;
+	const char *mpi = slurm_option(options, "mpi");
+
+	if (s.layout.has_older_node && mpi && strstr(mpi, "pmi"))
+		return slurm_fail(
+			"--mpi=%s needs a newer witan-slurm on all nodes of the job; use mpirun",
+			mpi);
 	for (uint32_t i = 0, task = 0; i < s.layout.node_count; task += s.nodes[i++].task_count)
 		s.nodes[i] =
 			(struct step_node){.node = &s.layout.allocation.nodes[s.layout.nodes[i]],

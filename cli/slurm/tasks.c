@@ -17,10 +17,13 @@
 
 #include "cli/base/clock.h"
 #include "cli/slurm/process.h"
+#include "cli/slurm/task_mpi.h"
 #include "cli/slurm/values.h"
 
 /* A filter, as in `exec > >(tee log)`, ends after its task. A daemon never does. */
 #define OUTPUT_WAIT_MS 5000
+/* The signals, srun, three streams for each task, and those of task_mpi. */
+#define POLLED_COUNT(tasks) (3 + 4 * (nfds_t)(tasks))
 
 struct task {
 	pid_t pid;          /* also its process group; 0 if it could not start */
@@ -32,6 +35,7 @@ struct task {
 struct tasks {
 	struct slurm_connection *srun;
 	struct slurm_step step;
+	struct task_mpi mpi;
 	struct task *items;
 	uint32_t running;
 	int64_t last_exit_ms;
@@ -128,7 +132,7 @@ static void start_task(struct tasks *t, uint32_t index)
 		open_terminal(pipes[STDOUT_FILENO]);
 	for (int fd = 0; ok && fd < 3; fd++)
 		ok = pipes[fd][0] >= 0 || pipe2(pipes[fd], O_CLOEXEC) == 0;
-	const pid_t pid = ok ? fork() : -1;
+	const pid_t pid = ok ? task_mpi_fork(&t->mpi, index) : -1;
 	const int error = errno;
 
 	if (pid == 0)
@@ -199,6 +203,7 @@ static void report_ended_tasks(struct tasks *t)
 		    info.si_pid == 0)
 			continue;
 		drain_output(t, i);
+		task_mpi_serve(&t->mpi, i);
 		report_exit(t, i,
 			    info.si_code == CLD_EXITED ? W_EXITCODE(info.si_status, 0)
 						       : info.si_status);
@@ -236,6 +241,8 @@ static void handle_message(struct tasks *t, const struct slurm_message *message)
 	/* When the job is terminated, the tasks get their SIGTERM from the keeper. */
 	if (message->type == SLURM_SIGNAL && !(t->is_terminating && message->number == SIGTERM))
 		signal_tasks(t, (int)message->number);
+	if (message->type == SLURM_GATHERED)
+		task_mpi_receive_gathered(&t->mpi, message->body);
 	if (message->type != SLURM_INPUT || message->body.len > sizeof(t->input))
 		return;
 	t->input_len = message->body.len;
@@ -300,12 +307,15 @@ static void relay_until_ended(struct tasks *t, struct pollfd *fds, int signal_fd
 		}
 		fds[0] = (struct pollfd){.fd = signal_fd, .events = POLLIN};
 		fds[1] = (struct pollfd){.fd = t->srun->fd, .events = POLLIN};
-		if (poll(fds, 2 + 3 * (nfds_t)t->step.task_count, timeout_ms) < 0 && errno != EINTR)
+		if (poll(fds, POLLED_COUNT(t->step.task_count), timeout_ms) < 0 && errno != EINTR)
 			return;
 		for (uint32_t i = 0; i < t->step.task_count; i++)
 			for (int fd = STDOUT_FILENO; fd <= STDERR_FILENO; fd++)
 				if (t->items[i].fds[fd].revents)
 					relay_output(t, i, fd);
+		for (uint32_t i = 0; i <= t->step.task_count; i++)
+			if (t->mpi.fds[i].revents)
+				task_mpi_serve(&t->mpi, i);
 		if (fds[0].revents)
 			handle_signals(t, signal_fd);
 		if (fds[1].revents && slurm_receive(t->srun, &message))
@@ -340,10 +350,17 @@ void slurm_tasks_serve(struct slurm_connection *srun, int signal_fd)
 		kill(getppid(), (int)message.number);
 	if (message.type != SLURM_START || !slurm_step_decode(message.body, &t.step))
 		return;
-	struct pollfd *fds = slurm_allocate(2 + 3 * (size_t)t.step.task_count, sizeof(*fds));
+	struct pollfd *fds = slurm_allocate(POLLED_COUNT(t.step.task_count), sizeof(*fds));
 
 	slurm_raise_file_limit();
 	set_node_variables(&t.step);
+	t.mpi = (struct task_mpi){&t.step, srun, .fds = fds + 2 + 3 * (size_t)t.step.task_count};
+	const char *error = task_mpi_start(&t.mpi);
+
+	if (error && (t.step.mpi & SLURM_MPI_NEEDS_PMIX))
+		report(&t, 0,
+		       slurm_printf("srun: warning: no PMIx on %s: %s\n", getenv("SLURMD_NODENAME"),
+				    error));
 	t.items = slurm_allocate(t.step.task_count, sizeof(*t.items));
 	for (uint32_t i = 0; i < t.step.task_count; i++) {
 		t.items[i].fds = fds + 2 + 3 * (size_t)i;

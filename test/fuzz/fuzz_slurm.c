@@ -2,9 +2,11 @@
 #include <string.h>
 
 #include "cli/slurm/format.h"
+#include "cli/slurm/pmi.h"
 #include "cli/slurm/protocol.h"
 #include "cli/slurm/request.h"
 #include "cli/slurm/script.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -75,6 +77,23 @@ static void check_messages(struct bytes input)
 		must(slurm_step_decode(slurm_step_encode(&step), &step));
 }
 
+static void check_pmi(struct bytes input)
+{
+	struct pmi_server server;
+
+	pmi_init(&server, 7, 3);
+	pmi_store(&server, input);
+	while (input.len > 0) {
+		const struct pmi_result result =
+			pmi_handle(&server, bytes_split(input, '\n', &input));
+
+		must(!strchr(result.reply, '\n'));
+		pmi_store(&server, buffer_bytes(&server.puts));
+		buffer_clear(&server.puts);
+	}
+	pmi_fini(&server);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const struct bytes input = bytes_of(data, size);
@@ -82,6 +101,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	check_script(input);
 	check_value(slurm_copy(input));
 	check_messages(input);
+	check_pmi(input);
 	slurm_strings_free();
 	return 0;
 }

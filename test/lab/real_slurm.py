@@ -42,6 +42,8 @@ def start(lab: cluster.Lab, workers: list[cluster.Node], cpus: int,
     run("mount", "-t", "overlay", "-o", f"lowerdir={unpacked}/usr:/usr", "none", "/usr")
     for directory in ("munge", "slurm", "slurm/state"):
         Path("/run", directory).mkdir()
+    for daemon in "slurmctld", "slurmd", "slurmstepd":  # under other names they ignore the GPUs
+        Path("/run/slurm", daemon).symlink_to(f"/usr/sbin/{daemon}-wlm")
     key = Path("/run/slurm/munge.key")
     key.touch(0o600)
     key.write_bytes(os.urandom(128))
@@ -49,16 +51,18 @@ def start(lab: cluster.Lab, workers: list[cluster.Node], cpus: int,
               "--seed-file=/run/slurm/munge.seed")
     wait_for("munge", lambda: run("munge", "-n"))
     config = Path("/run/slurm/slurm.conf")
-    nodes = "".join(f"NodeName={w.name} NodeAddr={w.ip} CPUs={cpus} RealMemory=4000 Gres=gpu:2\n" for w in workers)
+    nodes = "".join(f"NodeName={w.name} NodeAddr={w.ip} CPUs={cpus} RealMemory=4000 Gres=gpu:card:2\n"
+                    for w in workers)
     for gpu in 0, 1:
         run("mknod", f"/run/slurm/gpu{gpu}", "c", "1", "3")
-    config.with_name("gres.conf").write_text("Name=gpu File=/run/slurm/gpu[0-1] Flags=nvidia_gpu_env\n")
+    config.with_name("gres.conf").write_text("Name=gpu Type=card File=/run/slurm/gpu[0-1] Flags=nvidia_gpu_env\n")
     config.write_text(CONFIG.format(nodes=nodes, hub=cluster.HUB, scheduling=scheduling))
     environment = {"PATH": "/usr/bin:/bin:/usr/sbin:/sbin", "SLURM_CONF": str(config)}
-    lab.spawn("slurmctld", "unshare", "--uts", "sh", "-c", "hostname login; exec slurmctld-wlm -D -c", env=environment)
+    lab.spawn("slurmctld", "unshare", "--uts", "sh", "-c", "hostname login; exec /run/slurm/slurmctld -D -c",
+              env=environment)
     for worker in workers:
-        lab.spawn(f"slurmd-{worker.name}", *worker.enter, "slurmd-wlm", "-D", "-N", worker.name,
-                  "-d", "/usr/sbin/slurmstepd-wlm", env=environment)
+        lab.spawn(f"slurmd-{worker.name}", *worker.enter, "/run/slurm/slurmd", "-D", "-N", worker.name,
+                  "-d", "/run/slurm/slurmstepd", env=environment)
     wait_for("Slurm's nodes",
              lambda: run("sinfo", "-h", "-o", "%D %T", env=environment).stdout == f"{len(workers)} idle\n")
     return environment

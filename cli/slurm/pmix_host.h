@@ -1,0 +1,24 @@
+/* A PMIx server for Open MPI, through libpmix if that is installed. A process has at most one.
+ *
+ * The library listens on loopback, and admits only clients that know the step's random name. */
+#ifndef CLI_SLURM_PMIX_HOST_H
+#define CLI_SLURM_PMIX_HOST_H
+
+#include "cli/slurm/protocol.h"
+
+struct pmix_event {
+	enum slurm_mpi_event type;
+	uint32_t rank;
+	int exit_code; /* of an abort */
+	struct bytes
+		data; /* of a barrier, which all local tasks have reached; valid until its end */
+};
+
+/* The library's thread writes events to `event_fd`. Returns NULL or an error message. */
+const char *pmix_host_start(const struct slurm_step *step, int event_fd);
+/* A task's variables, ending with NULL. Returns NULL after an error. */
+char **pmix_host_add_task(uint32_t rank);
+/* Takes over the buffer, which has the data of all nodes. */
+void pmix_host_end_barrier_take(struct buffer *gathered);
+
+#endif

@@ -1,0 +1,32 @@
+/* The MPI servers for a step's tasks on one node. They answer from local data, and involve srun
+ * (step_mpi.h) only for barriers and to report the state of a rank. */
+#ifndef CLI_SLURM_TASK_MPI_H
+#define CLI_SLURM_TASK_MPI_H
+
+#include <poll.h>
+#include <sys/types.h>
+
+#include "cli/slurm/connection.h"
+#include "cli/slurm/pmi.h"
+
+/* The caller sets the first three members, and zeroes the rest. */
+struct task_mpi {
+	const struct slurm_step *step;
+	struct slurm_connection *srun;
+	struct pollfd *fds; /* each task's PMI-1 socket, and then the events of PMIx */
+	struct pmi_server pmi;
+	struct buffer *requests; /* each task's incomplete line */
+	struct buffer gathered;
+	uint32_t waiting_count; /* of tasks in a PMI-1 barrier */
+	bool has_pmix, is_in_pmix_barrier;
+};
+
+/* Returns NULL, or why there is no PMIx server although the step wants one. */
+const char *task_mpi_start(struct task_mpi *mpi);
+/* Like fork(). The child gets the task's socket and variables. */
+pid_t task_mpi_fork(struct task_mpi *mpi, uint32_t index);
+/* Handle what the task has sent, and all events of PMIx. This does not wait. */
+void task_mpi_serve(struct task_mpi *mpi, uint32_t index);
+void task_mpi_receive_gathered(struct task_mpi *mpi, struct bytes chunk);
+
+#endif
