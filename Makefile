@@ -77,7 +77,7 @@ link = -Wl,--start-group $(foreach f,$(deps_$(1)),$(call archive,$(f))) -Wl,--en
 all: $(B)/witan $(B)/witan-fetch $(B)/witan-http $(B)/witan-files $(B)/witan-image $(B)/witan-launcher $(B)/witan-slurm
 
 missing_tools = $(shell for t in $(firstword $(CC)) pkg-config; do command -v $$t >/dev/null || echo $$t; done)
-missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson libmicrohttpd gnutls libarchive libzstd yaml-0.1; do pkg-config --exists $$p || echo $$p; done)
+missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson libmicrohttpd gnutls libarchive libzstd yaml-0.1 pmix; do pkg-config --exists $$p || echo $$p; done)
 require = $(if $(1),$(error missing $(1); run: sudo apt-get install $(shell sed -n 's/^build //p' test/packages)))
 check_tools    = $(call require,$(or $(missing_tools),$(missing_libs)))
 check_writable = $(if $(shell test ! -e build -o -w build || echo no),$(error cannot write to build/; run: sudo rm -rf build))
