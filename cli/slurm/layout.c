@@ -15,12 +15,12 @@
 #define WAIT_MS 20
 /* The bytes to lock: for counting the steps, for searching, for each CPU and GPU of each node, and
  * for queueing behind the waiting steps of the same size. */
-#define COUNTER_OFFSET 0
-#define SEARCH_OFFSET  1
-#define NODES_OFFSET   2
-#define NODE_GPUS_MAX  64u
-#define NODE_BYTES     ((off_t)SLURM_CPUS_MAX + NODE_GPUS_MAX)
-#define QUEUES_OFFSET  (NODES_OFFSET + STEPS_MAX * NODE_BYTES)
+#define COUNTER_OFFSET   0
+#define SEARCH_OFFSET    1
+#define CPU_OFFSET(node) (2 + (off_t)SLURM_CPUS_MAX * (node))
+#define GPU_OFFSET(node) CPU_OFFSET(STEPS_MAX + (node))
+#define QUEUES_OFFSET    GPU_OFFSET(STEPS_MAX)
+#define NODE_GPUS_MAX    64u
 
 struct search {
 	int fd; /* stays open, for the locks */
@@ -55,7 +55,7 @@ static uint64_t count_gpus(const struct slurm_request *request, const struct slu
 static bool take_node(const struct search *s, uint32_t node, uint32_t position)
 {
 	struct slurm_layout *layout = s->layout;
-	const off_t start = NODES_OFFSET + node * NODE_BYTES;
+	const uint32_t node_gpus = MIN(layout->allocation.node_gpus, NODE_GPUS_MAX);
 	const uint64_t tasks =
 		slurm_tasks_on_node(layout->task_count, layout->node_count, position);
 	uint64_t cpus = s->ignores_size ? 0 : tasks * layout->cpus_per_task;
@@ -66,16 +66,20 @@ static bool take_node(const struct search *s, uint32_t node, uint32_t position)
 	layout->hidden_gpus[position] =
 		count_gpus(s->request, layout, 0) > 0 || s->request->declines_gpus ? UINT64_MAX : 0;
 	for (uint32_t cpu = 0; cpus > 0 && cpu < layout->allocation.nodes[node].cpus; cpu++)
-		cpus -= take_byte(s, start + cpu);
-	for (uint32_t gpu = 0; gpus > 0 && gpu < MIN(layout->allocation.node_gpus, NODE_GPUS_MAX);
-	     gpu++) {
-		if (!take_byte(s, start + SLURM_CPUS_MAX + gpu))
+		cpus -= take_byte(s, CPU_OFFSET(node) + cpu);
+	for (uint32_t i = 0; gpus > 0 && i < node_gpus; i++) {
+		const uint32_t gpu =
+			(slurm_variable_number(SLURM_FIRST_GPU_VARIABLE) + i) % node_gpus;
+
+		if (!take_byte(s, GPU_OFFSET(node) + gpu))
 			continue;
 		layout->hidden_gpus[position] &= ~(UINT64_C(1) << gpu);
 		gpus--;
 	}
-	if (cpus + gpus > 0)
-		(void)lock(s->fd, F_OFD_SETLK, F_UNLCK, start, NODE_BYTES);
+	if (cpus + gpus > 0) {
+		(void)lock(s->fd, F_OFD_SETLK, F_UNLCK, CPU_OFFSET(node), SLURM_CPUS_MAX);
+		(void)lock(s->fd, F_OFD_SETLK, F_UNLCK, GPU_OFFSET(node), NODE_GPUS_MAX);
+	}
 	return cpus + gpus == 0;
 }
 
@@ -98,7 +102,8 @@ static bool choose_nodes(const struct search *s)
 		}
 	}
 	if (count < layout->node_count)
-		(void)lock(s->fd, F_OFD_SETLK, F_UNLCK, NODES_OFFSET, STEPS_MAX * NODE_BYTES);
+		(void)lock(s->fd, F_OFD_SETLK, F_UNLCK, CPU_OFFSET(0),
+			   QUEUES_OFFSET - CPU_OFFSET(0));
 	return count == layout->node_count;
 }
 
@@ -123,9 +128,11 @@ static const char *choose_size(const struct slurm_request *request, uint32_t usa
 	out->cpus_per_task = request->cpus_per_task
 				     ? request->cpus_per_task
 				     : MAX(slurm_variable_number("SLURM_CPUS_PER_TASK"), 1);
-	out->gpus_per_task = request->gpus_per_task || request->declines_gpus
-				     ? request->gpus_per_task
-				     : slurm_variable_number("SLURM_GPUS_PER_TASK");
+	const bool has_gpu_option = request->gpus_per_task || request->gpus_per_node ||
+				    request->gpus || request->declines_gpus;
+
+	out->gpus_per_task = has_gpu_option ? request->gpus_per_task
+					    : slurm_variable_number("SLURM_GPUS_PER_TASK");
 	if (out->node_count == 0 || out->node_count > usable_nodes)
 		return slurm_printf("the step needs more nodes than the %u that it can use",
 				    usable_nodes);
@@ -228,7 +235,7 @@ int slurm_layout_take(const struct slurm_options *options, const struct slurm_re
 			"%u tasks of %u CPUs on %u nodes are more than the job has reserved",
 			out->task_count, out->cpus_per_task, out->node_count);
 	/* A task that calls srun holds CPUs already. */
-	s.overlaps = s.ignores_size || slurm_option(options, "overlap") || getenv("SLURM_STEP_ID");
+	s.overlaps = slurm_option(options, "overlap") || getenv("SLURM_STEP_ID");
 	if ((!s.overlaps && !wait_for_nodes(&s)) || !take_step_number(s.fd, &out->step))
 		return slurm_fail("cannot update the job's allocation: %s", strerror(errno));
 	return 0;

@@ -70,6 +70,13 @@ static pmix_status_t on_fence(const pmix_proc_t *tasks, size_t count, const pmix
 	return PMIX_SUCCESS;
 }
 
+/* Without this, libpmix admits tools. It gets no answer, because it mishandles a refusal. */
+static void on_tool(pmix_info_t *info, size_t count, pmix_tool_connection_cbfunc_t done,
+		    void *context)
+{
+	(void)info, (void)count, (void)done, (void)context;
+}
+
 void pmix_host_end_barrier_take(struct buffer *gathered)
 {
 	const pmix_modex_cbfunc_t done = host.end_barrier;
@@ -119,6 +126,7 @@ const char *pmix_host_start(const struct slurm_step *step, int event_fd)
 	static pmix_server_module_t callbacks[2] = {{.client_connected = on_connected,
 						     .client_finalized = on_finalized,
 						     .abort = on_abort,
+						     .tool_connected = on_tool,
 						     .fence_nb = on_fence}};
 	const char *directory = dirname(slurm_printf("%s", getenv(SLURM_ALLOCATION_VARIABLE)));
 	pmix_info_t info[] = {TEXT(PMIX_HOSTNAME, step->node_names.items[step->node]),

@@ -1,6 +1,6 @@
 /* A PMIx server for Open MPI, through libpmix if that is installed. A process has at most one.
  *
- * The library listens on loopback, and admits only clients that know the step's random name. */
+ * It listens on loopback. A client needs the job's uid (local_peer.c) and the step's random name. */
 #ifndef CLI_SLURM_PMIX_HOST_H
 #define CLI_SLURM_PMIX_HOST_H
 

@@ -19,6 +19,9 @@
 #define SLURM_ALLOCATION_VARIABLE "SLURM_WITAN_ALLOCATION"
 #define SLURM_ALLOCATION_FILE     "slurm_allocation" /* in the job's own directory */
 
+/* The position of a task's first GPU, which the steps that it starts prefer. */
+#define SLURM_FIRST_GPU_VARIABLE "SLURM_WITAN_FIRST_GPU"
+
 /* Each message also has a number, which is explained here. */
 enum slurm_message_type {
 	SLURM_JOIN, /* to the first supervisor: the sender's rank, and an allocation of its node */
@@ -28,7 +31,7 @@ enum slurm_message_type {
 	SLURM_INPUT,  /* empty at the end. The next one waits for SLURM_INPUT_TAKEN */
 	SLURM_SIGNAL, /* the signal. Instead of SLURM_START: an encoded one for the supervisor */
 	SLURM_INPUT_TAKEN, /* to srun */
-	SLURM_STDOUT,      /* the task's rank */
+	SLURM_STDOUT,      /* the task's rank. Empty at the end, from version 1 */
 	SLURM_STDERR,      /* the same */
 	SLURM_EXIT,        /* the same, and a wait status (put_u32) */
 	SLURM_VERDICT, /* to a first supervisor without a proof: 1 if it is accepted, otherwise 0 */

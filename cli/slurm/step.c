@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "cli/base/clock.h"
+#include "cli/base/fail.h"
 #include "cli/slurm/connection.h"
 #include "cli/slurm/layout.h"
 #include "cli/slurm/process.h"
@@ -237,7 +238,7 @@ static void follow_mpi(struct step *s, uint32_t node, const struct slurm_message
 	const char *error = step_mpi_receive(&s->mpi, node, message);
 
 	/* A single task, or the last one, keeps nobody waiting. */
-	if (!error || s->ended_count == s->layout.task_count)
+	if (!error || s->layout.task_count == 1 || s->ended_count == s->layout.task_count)
 		return;
 	s->has_mpi_failed = true;
 	s->code = MAX(s->code, MAX(s->mpi.exit_code, 1));
@@ -265,6 +266,8 @@ static void receive_from(struct step *s, struct step_node *node)
 
 		buffer_must_append(&s->streams[index].line, message.body);
 		flush_stream(s, index, !s->buffers_lines);
+		if (message.body.len == 0)
+			finish_stream(s, index);
 	}
 	if (!s->has_mpi_failed)
 		follow_mpi(s, (uint32_t)(node - s->nodes), &message);
@@ -443,9 +446,10 @@ int slurm_step_run(const struct slurm_options *options, const struct slurm_reque
 	const char *mpi = slurm_option(options, "mpi");
 
 	if (s.layout.has_older_node && mpi && strstr(mpi, "pmi"))
-		return slurm_fail(
-			"--mpi=%s needs a newer witan-slurm on all nodes of the job; use mpirun",
-			mpi);
+		fail(0,
+		     "warning: --mpi=%s needs a newer witan-slurm on all nodes of the job; use "
+		     "mpirun",
+		     mpi);
 	for (uint32_t i = 0, task = 0; i < s.layout.node_count; task += s.nodes[i++].task_count)
 		s.nodes[i] =
 			(struct step_node){.node = &s.layout.allocation.nodes[s.layout.nodes[i]],

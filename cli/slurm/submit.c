@@ -147,12 +147,14 @@ static void survey_workers(struct builder *b)
 /* A job that does not fit on the largest worker of the partition takes several, if that helps. */
 static void spread_tasks(struct builder *b)
 {
+	const uint32_t per_node = b->payload->most_cpus / MAX(b->request.cpus_per_task, 1);
+	const uint32_t for_tasks = per_node ? howmany(b->request.tasks, per_node) : 1;
 	struct slurm_request wider = b->request;
 	struct slurm_shape shape;
 
 	if (wider.nodes || wider.tasks_per_node)
 		return;
-	for (wider.nodes = 1; wider.nodes <= STEPS_MAX; wider.nodes++) {
+	for (wider.nodes = 1; wider.nodes <= MAX(b->workers.count, for_tasks); wider.nodes++) {
 		if (slurm_request_shape(&wider, &shape) || shape.node_cpus > b->payload->most_cpus)
 			continue;
 		if (shape.node_memory > b->most_memory && b->most_memory > 0)
@@ -313,7 +315,9 @@ static void set_mail(struct builder *b)
 static bool describes_outer_job(const char *entry)
 {
 	return getenv("SLURM_JOB_ID") && bytes_has_prefix(bytes_str(entry), BYTES("SLURM_")) &&
-	       !bytes_has_prefix(bytes_str(entry), BYTES(SLURM_KEY_VARIABLE "="));
+	       !bytes_has_prefix(bytes_str(entry), BYTES(SLURM_KEY_VARIABLE "=")) &&
+	       !bytes_has_prefix(bytes_str(entry), BYTES("SLURM_MPI_TYPE=")) &&
+	       !bytes_has_prefix(bytes_str(entry), BYTES("SLURM_OVERLAP="));
 }
 
 /* A cluster that has no workers now may get such ones, which only a login with an account can use. */

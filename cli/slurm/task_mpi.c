@@ -43,6 +43,10 @@ pid_t task_mpi_fork(struct task_mpi *mpi, uint32_t index)
 	char **variables = mpi->has_pmix ? pmix_host_add_task(rank) : NULL;
 	int ends[2] = {-1, -1};
 
+	if (mpi->has_pmix && !variables) {
+		errno = EPROTO;
+		return -1;
+	}
 	if ((mpi->step->mpi & SLURM_MPI_PMI) &&
 	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
 		return -1;
@@ -66,7 +70,7 @@ pid_t task_mpi_fork(struct task_mpi *mpi, uint32_t index)
 	return 0;
 }
 
-static void report(struct task_mpi *mpi, uint32_t rank, enum slurm_mpi_event event, int exit_code)
+void task_mpi_report(struct task_mpi *mpi, uint32_t rank, enum slurm_mpi_event event, int exit_code)
 {
 	const uint8_t body[] = {(uint8_t)event, (uint8_t)exit_code};
 
@@ -101,7 +105,7 @@ static void handle_request(struct task_mpi *mpi, uint32_t index, struct bytes li
 		if (++mpi->waiting_count == mpi->step->task_count)
 			gather(mpi, buffer_bytes(&mpi->pmi.puts));
 	} else if (result.event != SLURM_MPI_NONE) {
-		report(mpi, mpi->step->first_task + index, result.event, result.exit_code);
+		task_mpi_report(mpi, mpi->step->first_task + index, result.event, result.exit_code);
 	}
 }
 
@@ -137,7 +141,7 @@ void task_mpi_serve(struct task_mpi *mpi, uint32_t index)
 		if (event.type == SLURM_MPI_BARRIER)
 			gather(mpi, event.data);
 		else
-			report(mpi, event.rank, event.type, event.exit_code);
+			task_mpi_report(mpi, event.rank, event.type, event.exit_code);
 	}
 }
 

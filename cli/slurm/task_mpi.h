@@ -27,6 +27,8 @@ const char *task_mpi_start(struct task_mpi *mpi);
 pid_t task_mpi_fork(struct task_mpi *mpi, uint32_t index);
 /* Handle what the task has sent, and all events of PMIx. This does not wait. */
 void task_mpi_serve(struct task_mpi *mpi, uint32_t index);
+void task_mpi_report(struct task_mpi *mpi, uint32_t rank, enum slurm_mpi_event event,
+		     int exit_code);
 void task_mpi_receive_gathered(struct task_mpi *mpi, struct bytes chunk);
 
 #endif

@@ -19,9 +19,11 @@
 #include "cli/slurm/process.h"
 #include "cli/slurm/task_mpi.h"
 #include "cli/slurm/values.h"
+#include "core/os/fd.h"
 
 /* A filter, as in `exec > >(tee log)`, ends after its task. A daemon never does. */
 #define OUTPUT_WAIT_MS 5000
+#define LATE_BYTES_MAX (16u << 20) /* for which a slow reader extends that time */
 /* The signals, srun, three streams for each task, and those of task_mpi. */
 #define POLLED_COUNT(tasks) (3 + 4 * (nfds_t)(tasks))
 
@@ -38,16 +40,16 @@ struct tasks {
 	struct task_mpi mpi;
 	struct task *items;
 	uint32_t running;
-	int64_t last_exit_ms;
+	int64_t output_deadline_ms; /* once no task runs */
 	uint8_t input[SLURM_CHUNK_SIZE];
-	size_t input_len; /* 0 once srun has been told that it was taken */
-	bool is_terminating;
+	size_t input_len;  /* 0 once srun has been told that it was taken */
+	size_t late_bytes; /* of output, since the last task ended */
+	bool is_terminating, was_signalled;
 };
 
 static void close_stream(struct pollfd *stream)
 {
-	if (stream->fd >= 0)
-		close(stream->fd);
+	fd_close(stream->fd);
 	stream->fd = -1;
 }
 
@@ -66,6 +68,8 @@ static void select_gpus(const struct slurm_step *step, uint32_t index)
 		if (step->hidden_gpus >> i & 1)
 			continue;
 		if (step->gpus_per_task == 0 || visible / step->gpus_per_task == index) {
+			if (chosen.count == 0)
+				slurm_set_number(SLURM_FIRST_GPU_VARIABLE, i);
 			words_add(&positions, slurm_decimal(chosen.count));
 			words_add(&chosen, all.items[i]);
 		}
@@ -115,10 +119,10 @@ static void report_exit(struct tasks *t, uint32_t index, int status)
 	put_u32(body, (uint32_t)status);
 	t->items[index].has_ended = true;
 	t->running--;
-	t->last_exit_ms = monotonic_ms();
 	close_stream(&t->items[index].fds[STDIN_FILENO]);
 	(void)slurm_send(t->srun, SLURM_EXIT, t->step.first_task + index,
 			 bytes_of(body, sizeof(body)));
+	t->output_deadline_ms = monotonic_ms() + OUTPUT_WAIT_MS;
 }
 
 static void start_task(struct tasks *t, uint32_t index)
@@ -157,8 +161,9 @@ static void start_task(struct tasks *t, uint32_t index)
 	report_exit(t, index, W_EXITCODE(1, 0));
 }
 
-static void signal_tasks(const struct tasks *t, int number)
+static void signal_tasks(struct tasks *t, int number)
 {
+	t->was_signalled = true;
 	for (uint32_t i = 0; i < t->step.task_count; i++)
 		if (t->items[i].pid > 0)
 			kill(-t->items[i].pid, number);
@@ -169,15 +174,21 @@ static size_t relay_output(struct tasks *t, uint32_t index, int fd)
 {
 	struct pollfd *stream = &t->items[index].fds[fd];
 	uint8_t data[SLURM_CHUNK_SIZE];
-	const ssize_t len = stream->fd < 0 ? 0 : read(stream->fd, data, sizeof(data));
+	const ssize_t result = read(stream->fd, data, sizeof(data));
+	const size_t len = (size_t)MAX(result, 0);
 
-	if (len == 0 || (len < 0 && errno == EIO)) /* the end of a terminal */
-		close_stream(stream);
-	if (len <= 0)
+	if (result < 0 && errno != EIO) /* that is the end of a terminal */
 		return 0;
+	if (len == 0)
+		close_stream(stream);
+	const int64_t start_ms = monotonic_ms();
+
 	(void)slurm_send(t->srun, fd == STDOUT_FILENO ? SLURM_STDOUT : SLURM_STDERR,
-			 t->step.first_task + index, bytes_of(data, (size_t)len));
-	return (size_t)len;
+			 t->step.first_task + index, bytes_of(data, len));
+	t->late_bytes += t->running == 0 ? len : 0;
+	if (t->late_bytes < LATE_BYTES_MAX)
+		t->output_deadline_ms += monotonic_ms() - start_ms;
+	return len;
 }
 
 /* Only what is in the pipes now: a background process may write for ever. */
@@ -204,6 +215,9 @@ static void report_ended_tasks(struct tasks *t)
 			continue;
 		drain_output(t, i);
 		task_mpi_serve(&t->mpi, i);
+		/* A rank that leaves on request must not cut short another that saves its work. */
+		if (t->is_terminating || (t->was_signalled && info.si_status == 0))
+			task_mpi_report(&t->mpi, t->step.first_task + i, SLURM_MPI_FINALIZE, 0);
 		report_exit(t, i,
 			    info.si_code == CLD_EXITED ? W_EXITCODE(info.si_status, 0)
 						       : info.si_status);
@@ -295,9 +309,9 @@ static void relay_until_ended(struct tasks *t, struct pollfd *fds, int signal_fd
 
 	while (t->srun->fd >= 0 && (t->running > 0 || find_open_output(t) < t->step.task_count)) {
 		const int timeout_ms =
-			t->running > 0
+			t->running > 0 || t->is_terminating
 				? -1
-				: (int)MAX(t->last_exit_ms + OUTPUT_WAIT_MS - monotonic_ms(), 0);
+				: (int)MAX(t->output_deadline_ms - monotonic_ms(), 0);
 
 		if (timeout_ms == 0) {
 			report(t, find_open_output(t),
