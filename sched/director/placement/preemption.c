@@ -102,7 +102,7 @@ void preemption_begin(struct timeline *timeline, struct victims *victims)
 		LIST_FOREACH (entry, &line->worker->jobs, worker_link)
 			if (!size_of(entry)->preemptible || entry->stale)
 				worker_room_take(line->worker, &line->unclaimed, size_of(entry));
-		if (!pinned)
+		if (!pinned || job_flow_find_excess(pinned->flow, 1).bound != BOUND_NONE)
 			continue;
 		if (!job_flow_full_group(timeline->table, pinned->flow) &&
 		    can_claim(timeline, line, pinned->flow))
