@@ -64,8 +64,7 @@ void authenticate_own_leave(struct swim *s, const struct member_leave *leave)
 	if (!trust_is_secure(s->trust) || leave->boot <= s->proven_boot)
 		return;
 	buffer_init(&text, PACKET_MAX);
-	enum err err = message_leave_signed_bytes(leave, s->cluster_id, &text);
-	must(err == OK);
+	must_ok(message_leave_signed_bytes(leave, s->cluster_id, &text));
 	if (is_signed_by(s->identity->public_key, &text, leave->signature))
 		s->proven_boot = leave->boot;
 }
@@ -77,8 +76,7 @@ bool authenticate_own_info(struct swim *s, const struct node_info *info)
 	if (!trust_is_secure(s->trust))
 		return true;
 	buffer_init(&text, 2 * NODE_INFO_MAX);
-	enum err err = node_info_signed_bytes(info, s->cluster_id, &text);
-	must(err == OK);
+	must_ok(node_info_signed_bytes(info, s->cluster_id, &text));
 	if (!is_signed_by(s->identity->public_key, &text, info->signature))
 		return false;
 	if (info->boot > s->proven_boot)

@@ -304,8 +304,7 @@ void member_table_raise_floor(struct member_table *table, struct id id, uint64_t
 		if (!id_is_none(table->floors[index].id))
 			id_map_remove(&table->floor_by_id, table->floors[index].id);
 		table->floors[index] = (struct member_floor){.id = id};
-		enum err err = id_map_add(&table->floor_by_id, id, index);
-		must(err == OK);
+		must_ok(id_map_add(&table->floor_by_id, id, index));
 	}
 	struct member_floor *floor = &table->floors[index];
 	if (boot > floor->boot || (boot == floor->boot && incarnation > floor->incarnation)) {

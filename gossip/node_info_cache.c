@@ -171,8 +171,7 @@ static uint16_t encoded_length(const struct node_info *info)
 	struct buffer encoded;
 
 	buffer_init(&encoded, NODE_INFO_MAX);
-	enum err err = node_info_encode(info, &encoded);
-	must(err == OK);
+	must_ok(node_info_encode(info, &encoded));
 	const uint16_t len = (uint16_t)encoded.len;
 	buffer_fini(&encoded);
 	return len;

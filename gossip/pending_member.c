@@ -50,8 +50,7 @@ static struct pending_member *append_entry(struct pending_members *table, struct
 	if (table->count == PENDING_MEMBERS_MAX)
 		return NULL;
 	GROW(table->entries, table->capacity, table->count + 1, 4);
-	enum err err = id_map_add(&table->by_id, id, table->count);
-	must(err == OK);
+	must_ok(id_map_add(&table->by_id, id, table->count));
 	return &table->entries[table->count++];
 }
 
@@ -95,8 +94,7 @@ void pending_members_remove(struct pending_members *table, struct id id)
 	if (index < table->count) {
 		table->entries[index] = table->entries[table->count];
 		id_map_remove(&table->by_id, table->entries[index].update.id);
-		enum err err = id_map_add(&table->by_id, table->entries[index].update.id, index);
-		must(err == OK);
+		must_ok(id_map_add(&table->by_id, table->entries[index].update.id, index));
 	}
 	if (table->count == 0)
 		release_memory(table);

@@ -52,8 +52,7 @@ void swim_save(struct swim *s)
 				   .peers = peers,
 				   .peer_count = collect_peers(s, peers)};
 	buffer_init(&body, 64 + SAVED_PEERS_MAX * 32);
-	enum err err = saved_view_encode(&saved, &body);
-	must(err == OK);
+	must_ok(saved_view_encode(&saved, &body));
 	snprintf(file, sizeof(file), "gossip/%s", view_name(s->view));
 	outbox_put(s->outbox, file, buffer_bytes(&body), s->save.token);
 	buffer_fini(&body);

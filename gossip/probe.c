@@ -344,8 +344,7 @@ static void advance_relay(struct swim *s, struct probe_relay *relay)
 	if (s->now_us >= relay->nack_us) {
 		relay->nack_us = NEVER;
 		packet_begin(s);
-		enum err err = message_encode_probe(&s->packet, MESSAGE_NACK, &nack);
-		must(err == OK);
+		must_ok(message_encode_probe(&s->packet, MESSAGE_NACK, &nack));
 		packet_send(s, relay->requester);
 	}
 }
@@ -378,8 +377,7 @@ static void forward_ack(struct swim *s, struct probe_relay *relay)
 	struct swim_probe_message ack = {.seq = relay->requester_seq, .target = relay->target};
 
 	packet_begin(s);
-	enum err err = message_encode_probe(&s->packet, MESSAGE_ACK, &ack);
-	must(err == OK);
+	must_ok(message_encode_probe(&s->packet, MESSAGE_ACK, &ack));
 	packet_send(s, relay->requester);
 	relay->seq = 0;
 }

@@ -324,8 +324,7 @@ static void send_member_on_stream(struct swim *s, uint32_t slot)
 	struct buffer body;
 
 	swim_frame_begin(s, &body);
-	enum err err = encode_member(s, slot, true, &body);
-	must(err == OK);
+	must_ok(encode_member(s, slot, true, &body));
 	swim_frame_send(s, &to, 0, &body);
 }
 

@@ -378,8 +378,7 @@ void swim_leave(struct swim *s, uint64_t now_us, struct outbox *outbox)
 	signature = malloc(sizeof(*signature));
 	must(signature != NULL);
 	buffer_init(&signed_bytes, 256);
-	enum err err = message_leave_signed_bytes(&leave, s->cluster_id, &signed_bytes);
-	must(err == OK);
+	must_ok(message_leave_signed_bytes(&leave, s->cluster_id, &signed_bytes));
 	identity_sign(s->identity, buffer_bytes(&signed_bytes), signature->signature);
 	buffer_fini(&signed_bytes);
 	member_table_set_state(&s->members, s->self_slot, MEMBER_LEFT, self->boot,

@@ -63,17 +63,13 @@ static void encode_opening(struct swim *s, struct buffer *body, struct id peer)
 	struct view_digest digest = {s->members.digest, s->log.version, swim_size(s), true};
 	struct member_update update = swim_make_update(s, s->self_slot);
 
-	enum err err = message_encode_update(body, &update);
-	must(err == OK);
-	err = swim_encode_node_info(self->info, body);
-	must(err == OK);
+	must_ok(message_encode_update(body, &update));
+	must_ok(swim_encode_node_info(self->info, body));
 	if (slot != SLOT_NONE && member_table_at(&s->members, slot)->state != MEMBER_ALIVE) {
 		update = swim_make_update(s, slot);
-		err = message_encode_update(body, &update);
-		must(err == OK);
+		must_ok(message_encode_update(body, &update));
 	}
-	err = message_encode_digest(body, &digest);
-	must(err == OK);
+	must_ok(message_encode_digest(body, &digest));
 }
 
 /* Returns false if all sessions are in use, one exists for this address, or the node is leaving. */

@@ -274,8 +274,7 @@ static void verify_node_info(struct swim *s, uint64_t token, const struct node_i
 	struct buffer signed_bytes;
 
 	buffer_init(&signed_bytes, 2 * NODE_INFO_MAX);
-	enum err err = node_info_signed_bytes(info, s->cluster_id, &signed_bytes);
-	must(err == OK);
+	must_ok(node_info_signed_bytes(info, s->cluster_id, &signed_bytes));
 	outbox_verify(s->outbox, token, info->public_key, info->signature,
 		      buffer_bytes(&signed_bytes));
 	buffer_fini(&signed_bytes);
@@ -342,8 +341,7 @@ void update_handle_leave(struct swim *s, const struct member_leave *leave)
 	pending_leave->leave.signature = pending_leave->signature;
 	node_info_cache_expand(member->info, &info);
 	buffer_init(&signed_bytes, 256);
-	enum err err = message_leave_signed_bytes(leave, s->cluster_id, &signed_bytes);
-	must(err == OK);
+	must_ok(message_leave_signed_bytes(leave, s->cluster_id, &signed_bytes));
 	outbox_verify(s->outbox, pending_leave->token, info.public_key, pending_leave->signature,
 		      buffer_bytes(&signed_bytes));
 	buffer_fini(&signed_bytes);

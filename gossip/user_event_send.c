@@ -62,8 +62,7 @@ static void save_seen_events(struct swim *s)
 	struct buffer saved;
 
 	buffer_init(&saved, USER_EVENTS_MAX * 64);
-	enum err err = user_event_queue_save(&s->user_events, &saved);
-	must(err == OK);
+	must_ok(user_event_queue_save(&s->user_events, &saved));
 	outbox_put_lazy(s->outbox, SEEN_EVENTS_FILE, buffer_bytes(&saved), 0);
 	buffer_fini(&saved);
 }
@@ -223,8 +222,7 @@ static void handle_response(struct swim *s, const struct query_response *respons
 		s->rejected_count++;
 		return;
 	}
-	enum err err = message_encode_receipt(&s->packet, &receipt);
-	must(err == OK);
+	must_ok(message_encode_receipt(&s->packet, &receipt));
 	tunnel_send(s, s->reply.sender.addr, buffer_bytes(&s->packet));
 	if (response->boot == swim_self(s)->boot)
 		notify_response(s, response);

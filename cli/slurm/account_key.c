@@ -57,8 +57,7 @@ static int read_key(const char *path, uint8_t key[SLURM_KEY_SIZE])
 	/* This makes an NFS client forget that the file did not exist a moment ago. */
 	const int directory_fd = open(directory_of(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	if (directory_fd >= 0)
-		close(directory_fd);
+	fd_close(directory_fd);
 	const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
 	if (fd < 0)

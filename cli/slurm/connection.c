@@ -24,8 +24,7 @@
 
 void slurm_close(struct slurm_connection *c)
 {
-	if (c->fd >= 0)
-		fd_close(c->fd);
+	fd_close(c->fd);
 	c->fd = -1;
 	buffer_fini(&c->in);
 }

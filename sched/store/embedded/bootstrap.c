@@ -77,12 +77,10 @@ static void write_first_entry(struct embedded_store *s, const struct voters *ini
 {
 	struct raft_entry entry = {.index = 1, .term = 1, .kind = ENTRY_VOTERS};
 	struct buffer body;
-	enum err err;
 
 	must(log_last_index(&s->raft.log) == 0);
 	buffer_init(&body, FRAME_MAX);
-	err = voters_encode(initial, &body);
-	must(err == OK);
+	must_ok(voters_encode(initial, &body));
 	entry.body = buffer_bytes(&body);
 	if (s->wal.state.term == 0)
 		s->wal.state.term = 1;

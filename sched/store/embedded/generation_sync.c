@@ -37,11 +37,9 @@ static void send_generation(struct embedded_store *s, const struct peer *to, str
 {
 	struct raft_message msg = {.kind = RAFT_GENERATION};
 	struct buffer record;
-	enum err err;
 
 	buffer_init(&record, FRAME_MAX);
-	err = generation_encode(embedded_generation(s), &record);
-	must(err == OK);
+	must_ok(generation_encode(embedded_generation(s), &record));
 	msg.record = buffer_bytes(&record);
 	generation_sync_send(s, to, &msg, outbox);
 	buffer_fini(&record);
@@ -127,11 +125,9 @@ void generation_sync_handle_mismatch(struct embedded_store *s, const struct peer
 static void persist_latest(struct embedded_store *s, struct outbox *outbox)
 {
 	struct buffer record;
-	enum err err;
 
 	buffer_init(&record, FRAME_MAX);
-	err = generation_encode(&s->generations.latest, &record);
-	must(err == OK);
+	must_ok(generation_encode(&s->generations.latest, &record));
 	s->generations.write_token = embedded_new_disk_token(s, DISK_OP_GENERATION_WRITE);
 	outbox_put(outbox, GENERATION_FILE, buffer_bytes(&record), s->generations.write_token);
 	buffer_fini(&record);
@@ -234,9 +230,8 @@ static void handle_generation(struct embedded_store *s, const struct peer *from,
 {
 	const struct generation *own = embedded_generation(s);
 	struct generation gen;
-	enum err err = generation_decode(msg->record, &gen);
 
-	must(err == OK);
+	must_ok(generation_decode(msg->record, &gen));
 	if (own->number == 0) {
 		set_latest(s, &gen, outbox);
 		return;

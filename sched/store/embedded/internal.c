@@ -96,8 +96,6 @@ uint64_t embedded_new_disk_token(struct embedded_store *s, enum embedded_disk_op
 void embedded_send(struct embedded_store *s, const struct peer *to, struct raft_message *msg,
 		   struct outbox *outbox)
 {
-	enum err err;
-
 	msg->generation_tag = generation_tag(embedded_generation(s));
 	if (!embedded_is_empty(s)) {
 		msg->from = s->wal.voter;
@@ -108,8 +106,7 @@ void embedded_send(struct embedded_store *s, const struct peer *to, struct raft_
 	}
 	msg->nonce = s->raft.nonce;
 	buffer_clear(&s->scratch);
-	err = raft_message_encode(msg, &s->scratch);
-	must(err == OK);
+	must_ok(raft_message_encode(msg, &s->scratch));
 	outbox_frame(outbox, to, PURPOSE_STORE, FRAME_STORE, 0, buffer_bytes(&s->scratch));
 }
 

@@ -33,8 +33,7 @@ static void decline_invitation(const struct event *event, struct outbox *outbox)
 	if (raft_message_decode(event->frame.body, &request) != OK || request.kind != RAFT_HELLO)
 		return;
 	buffer_init(&body, FRAME_MAX);
-	enum err err = raft_message_encode(&response, &body);
-	must(err == OK);
+	must_ok(raft_message_encode(&response, &body));
 	outbox_frame(outbox, &event->frame.peer, PURPOSE_STORE, FRAME_STORE, 0,
 		     buffer_bytes(&body));
 	buffer_fini(&body);

@@ -84,11 +84,9 @@ static void respond_with_text(struct embedded_store *s, uint64_t digest,
 {
 	struct buffer body;
 	struct recovery_response response = {.digest = digest, .text = bytes_str(text->s)};
-	enum err err;
 
 	buffer_init(&body, FRAME_MAX);
-	err = recovery_response_encode(&response, &body);
-	must(err == OK);
+	must_ok(recovery_response_encode(&response, &body));
 	respond(s, EXIT_OK, buffer_bytes(&body), "", outbox);
 	buffer_fini(&body);
 }

@@ -82,7 +82,6 @@ static void encode_header(struct snapshot_writer *w, struct buffer *out)
 	const struct snapshot_header *header = &w->header;
 	struct buffer body;
 	uint8_t fixed[HEADER_LEN];
-	enum err err;
 
 	buffer_init(&body, FRAME_MAX);
 	put_u32(fixed, VERSION);
@@ -92,8 +91,7 @@ static void encode_header(struct snapshot_writer *w, struct buffer *out)
 	put_u64(fixed + 36, header->epoch.term);
 	put_u64(fixed + 44, header->voters_index);
 	buffer_must_append(&body, bytes_of(fixed, sizeof(fixed)));
-	err = voters_encode(&header->voters, &body);
-	must(err == OK);
+	must_ok(voters_encode(&header->voters, &body));
 	encode_record(w, out, RECORD_HEADER, buffer_bytes(&body));
 	buffer_fini(&body);
 }
@@ -127,7 +125,6 @@ void snapshot_write_chunk(struct snapshot_writer *w, const uint8_t key[32], uint
 	struct buffer plain, sealed, out;
 	struct encryption_context context;
 	bool more;
-	enum err err;
 
 	must(w->frozen != NULL);
 	must(!w->complete);
@@ -142,8 +139,7 @@ void snapshot_write_chunk(struct snapshot_writer *w, const uint8_t key[32], uint
 	more = encode_rows(w, &plain);
 	if (plain.len > 0) {
 		context = chunk_context(&w->header, ++w->chunk_count);
-		err = encryption_seal(key, &context, buffer_bytes(&plain), &sealed);
-		must(err == OK);
+		must_ok(encryption_seal(key, &context, buffer_bytes(&plain), &sealed));
 		encode_record(w, &out, RECORD_CHUNK, buffer_bytes(&sealed));
 	}
 	if (!more) {

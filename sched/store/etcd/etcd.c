@@ -311,10 +311,7 @@ struct database *etcd_open(const struct config *config, const char *cluster_id, 
 	struct etcd *etcd = calloc(1, sizeof(*etcd) + count * sizeof(etcd->endpoints[0]));
 	must(etcd != NULL && count > 0);
 	for (const char *cursor = config->etcd_hosts; config_next_item(&cursor, &host);) {
-		const enum err err =
-			config_etcd_url(config, host, &etcd->endpoints[etcd->endpoint_count++]);
-
-		must(err == OK);
+		must_ok(config_etcd_url(config, host, &etcd->endpoints[etcd->endpoint_count++]));
 	}
 	adapter_init(&etcd->adapter, &protocol, "etcd", seed);
 	etcd->config = config;

@@ -125,13 +125,11 @@ enum err generation_encode(const struct generation *gen, struct buffer *out)
 	struct bytes none = {0};
 	struct buffer voters;
 	struct pack p;
-	enum err err;
 
 	must(gen->number > 0);
 	must(gen->ancestor_count <= GENERATION_ANCESTORS_MAX);
 	buffer_init(&voters, VOTERS_PACKED_MAX);
-	err = voters_encode(&gen->voters, &voters);
-	must(err == OK);
+	must_ok(voters_encode(&gen->voters, &voters));
 	pack_init(&p, out);
 	pack_array(&p, FIELDS);
 	pack_u64(&p, gen->number);

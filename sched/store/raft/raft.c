@@ -62,8 +62,6 @@ struct peer raft_peer(const struct raft *r, struct id node)
 void raft_send(struct raft *r, const struct peer *to, struct id voter, struct raft_message *msg,
 	       struct outbox *outbox)
 {
-	enum err err;
-
 	msg->store = r->wal->store;
 	msg->generation_tag = generation_tag(&r->wal->generation);
 	msg->from = r->wal->voter;
@@ -73,18 +71,15 @@ void raft_send(struct raft *r, const struct peer *to, struct id voter, struct ra
 	msg->term = raft_term(r);
 	raft_timing_stamp(r, raft_find_progress_const(r, voter), msg);
 	buffer_clear(&r->scratch);
-	err = raft_message_encode(msg, &r->scratch);
-	must(err == OK);
+	must_ok(raft_message_encode(msg, &r->scratch));
 	/* AppendEntries takes its entries directly from the log. */
 	for (uint32_t i = 0; msg->kind == RAFT_APPEND_ENTRIES && i < msg->append.count; i++) {
 		struct raft_entry entry = log_entry_at(&r->log, msg->append.prev_index + 1 + i);
 
-		err = raft_message_encode_entry(&entry, &r->scratch);
-		must(err == OK);
+		must_ok(raft_message_encode_entry(&entry, &r->scratch));
 	}
 	if (msg->kind == RAFT_APPEND_ENTRIES) {
-		err = raft_message_end_entries(msg, &r->scratch);
-		must(err == OK);
+		must_ok(raft_message_end_entries(msg, &r->scratch));
 	}
 	outbox_frame(outbox, to, PURPOSE_STORE, FRAME_STORE, 0, buffer_bytes(&r->scratch));
 }

@@ -59,9 +59,7 @@ static struct voters find_last_voters(const struct raft *r, uint64_t from, uint6
 		struct raft_entry entry = log_entry_at(&r->log, i);
 
 		if (entry.kind == ENTRY_VOTERS) {
-			enum err err = voters_decode(entry.body, &set);
-
-			must(err == OK);
+			must_ok(voters_decode(entry.body, &set));
 			*voters_index = i;
 			break;
 		}
@@ -146,11 +144,9 @@ bool raft_can_change_membership(const struct raft *r)
 static void append_voters(struct raft *r, const struct voters *set)
 {
 	struct buffer body;
-	enum err err;
 
 	buffer_init(&body, FRAME_MAX);
-	err = voters_encode(set, &body);
-	must(err == OK);
+	must_ok(voters_encode(set, &body));
 	append_own_entry(r, ENTRY_VOTERS, buffer_bytes(&body));
 	buffer_fini(&body);
 }

@@ -101,9 +101,7 @@ static void encode_generation(struct buffer *to, enum wal_type type, const struc
 
 	buffer_init(&body, FRAME_MAX);
 	if (gen->number > 0) {
-		enum err err = generation_encode(gen, &body);
-
-		must(err == OK);
+		must_ok(generation_encode(gen, &body));
 	}
 	encode_record_header(to, type, body.len);
 	buffer_must_append(to, buffer_bytes(&body));
