@@ -19,7 +19,8 @@
 /* A new director may not have heard of every scheduler yet. */
 #define MEMBERS_KNOWN_US (30 * SECOND_US)
 /* A checkpoint waits this long for disk space, or for recent uploads to become evictable. */
-#define ROOM_WAIT_US (90 * SECOND_US)
+#define ROOM_WAIT_US  (90 * SECOND_US)
+#define DISK_RETRY_US (5 * SECOND_US) /* each try can fill the disk again */
 
 enum pull_phase { PULL_WAITING, PULL_READING, PULL_STORING, PULL_CONFIRMING, PULL_ENDED };
 
@@ -323,7 +324,8 @@ static void advance(struct transfer *t, struct result_pull *pull, struct outbox 
 		close_writer(pull, outbox);
 		pull->phase = PULL_WAITING;
 		pull->in_flight = 0;
-		pull->worker.deadline_us = t->now_us + RETRY_US;
+		pull->worker.deadline_us =
+			t->now_us + (written == BLOB_DISK_FAILED ? DISK_RETRY_US : RETRY_US);
 	} else if (pull->phase == PULL_WAITING && t->now_us >= pull->worker.deadline_us) {
 		begin_reading(t, pull, outbox);
 	} else if (written != BLOB_PENDING) {
