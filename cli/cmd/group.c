@@ -197,9 +197,6 @@ static int run_set(struct command_context *ctx)
 	return code;
 }
 
-static const char *const policy_names[] = {"round-robin", "fixed-priority", "least-loaded",
-					   "affinity",    "pack-gpus",      NULL};
-
 static const struct command_option set_options[] = {
 	{.name = "--members",
 	 .value = "LIST",
@@ -214,7 +211,7 @@ static const struct command_option set_options[] = {
 	{.name = "--policy",
 	 .value = "POLICY",
 	 .help = "How to choose among the members",
-	 .choices = policy_names,
+	 .choices = group_policy_names,
 	 .set = set_policy},
 	{.name = "--max-active",
 	 .value = "N",

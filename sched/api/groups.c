@@ -11,7 +11,7 @@
 #include "sched/job/certified_label.h"
 #include "sched/proto/protocol_fields.h"
 
-static const char *const policy_names[POLICY_COUNT] = {
+const char *const group_policy_names[POLICY_COUNT + 1] = {
 	[POLICY_ROUND_ROBIN] = "round-robin",   [POLICY_FIXED_PRIORITY] = "fixed-priority",
 	[POLICY_LEAST_LOADED] = "least-loaded", [POLICY_AFFINITY] = "affinity",
 	[POLICY_PACK_GPUS] = "pack-gpus",
@@ -20,13 +20,13 @@ static const char *const policy_names[POLICY_COUNT] = {
 const char *group_policy_name(enum group_policy policy)
 {
 	must(policy < POLICY_COUNT);
-	return policy_names[policy];
+	return group_policy_names[policy];
 }
 
 bool group_policy_parse(const char *name, enum group_policy *out)
 {
 	for (enum group_policy policy = 0; policy < POLICY_COUNT; policy++)
-		if (strcmp(policy_names[policy], name) == 0) {
+		if (strcmp(group_policy_names[policy], name) == 0) {
 			*out = policy;
 			return true;
 		}

@@ -8,9 +8,6 @@
 #include "net/http/api/value.h"
 #include "sched/api/worker_columns.h"
 
-static const char *const policies[POLICY_COUNT + 1] = {"round-robin", "fixed-priority",
-						       "least-loaded", "affinity", "pack-gpus"};
-
 static json_t *zip_members(json_t *row)
 {
 	const json_t *names = json_object_get(row, "member_names");
@@ -104,7 +101,7 @@ const struct api_operation api_group_remove = {
 
 static const struct api_field set_fields[] = {
 	FIELD("policy", STRING, "How a worker is chosen (default: round-robin)",
-	      .choices = policies),
+	      .choices = group_policy_names),
 	FIELD_CONSTRAINTS("Select the workers by their labels"),
 	FIELD("members", OBJECT, "List the workers instead", .list = true,
 	      .schema = &member_request_schema, .max_items = GROUP_MEMBERS_MAX),
