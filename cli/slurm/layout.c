@@ -128,11 +128,9 @@ static const char *choose_size(const struct slurm_request *request, uint32_t usa
 	out->cpus_per_task = request->cpus_per_task
 				     ? request->cpus_per_task
 				     : MAX(slurm_variable_number("SLURM_CPUS_PER_TASK"), 1);
-	const bool has_gpu_option = request->gpus_per_task || request->gpus_per_node ||
-				    request->gpus || request->declines_gpus;
-
-	out->gpus_per_task = has_gpu_option ? request->gpus_per_task
-					    : slurm_variable_number("SLURM_GPUS_PER_TASK");
+	out->gpus_per_task = request->gpus_per_task || request->declines_gpus
+				     ? request->gpus_per_task
+				     : slurm_variable_number("SLURM_GPUS_PER_TASK");
 	if (out->node_count == 0 || out->node_count > usable_nodes)
 		return slurm_printf("the step needs more nodes than the %u that it can use",
 				    usable_nodes);
@@ -141,6 +139,8 @@ static const char *choose_size(const struct slurm_request *request, uint32_t usa
 	if (out->task_count > SLURM_TASKS_MAX ||
 	    node_tasks > (request->tasks_per_node ? per_node : SLURM_CPUS_MAX))
 		return "the step has too many tasks for its nodes";
+	if (count_gpus(request, out, 0) > node_tasks * out->gpus_per_task)
+		out->gpus_per_task = request->gpus_per_task;
 	if (count_gpus(request, out, 0) > out->allocation.node_gpus)
 		return slurm_printf("the job has only %u GPUs on each node",
 				    out->allocation.node_gpus);

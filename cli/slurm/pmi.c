@@ -55,12 +55,6 @@ void pmi_init(struct pmi_server *server, uint32_t task_count, uint32_t node_coun
 						 first_block, fuller, node_count - fuller, tasks)));
 }
 
-void pmi_fini(struct pmi_server *server)
-{
-	tdestroy(server->values, free);
-	buffer_fini(&server->puts);
-}
-
 /* Returns `out`, which is empty if no word has that prefix. */
 static const char *read_field(struct bytes line, const char *prefix, char out[PMI_LINE_MAX])
 {

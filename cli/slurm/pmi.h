@@ -19,7 +19,6 @@ struct pmi_result {
 };
 
 void pmi_init(struct pmi_server *server, uint32_t task_count, uint32_t node_count);
-void pmi_fini(struct pmi_server *server);
 struct pmi_result pmi_handle(struct pmi_server *server, struct bytes line);
 /* Add the `puts` of all nodes. */
 void pmi_store(struct pmi_server *server, struct bytes lines);

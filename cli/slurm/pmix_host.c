@@ -70,6 +70,16 @@ static pmix_status_t on_fence(const pmix_proc_t *tasks, size_t count, const pmix
 	return PMIX_SUCCESS;
 }
 
+/* Only with this does libpmix remove the files that ranks register, such as shared memory. */
+static pmix_status_t on_control(const pmix_proc_t *task, const pmix_proc_t *targets, size_t count,
+				const pmix_info_t *info, size_t info_count, pmix_info_cbfunc_t done,
+				void *context)
+{
+	(void)task, (void)targets, (void)count, (void)info, (void)info_count, (void)done,
+		(void)context;
+	return PMIX_ERR_NOT_SUPPORTED;
+}
+
 /* Without this, libpmix admits tools. It gets no answer, because it mishandles a refusal. */
 static void on_tool(pmix_info_t *info, size_t count, pmix_tool_connection_cbfunc_t done,
 		    void *context)
@@ -108,9 +118,9 @@ static pmix_status_t register_step(const struct slurm_step *step, const char *di
 	pmix_info_t info[] = {NUMBER(PMIX_UNIV_SIZE, step->total_tasks),
 			      NUMBER(PMIX_JOB_SIZE, step->total_tasks),
 			      NUMBER(PMIX_MAX_PROCS, step->total_tasks),
-			      NUMBER(PMIX_LOCAL_SIZE, step->task_count),
-			      NUMBER(PMIX_APPNUM, 0),
-			      TEXT(PMIX_TMPDIR, directory),
+			      NUMBER(PMIX_LOCAL_SIZE, step->task_count), NUMBER(PMIX_APPNUM, 0),
+			      /* Open MPI creates this, and deletes all that is in it. */
+			      TEXT(PMIX_TMPDIR, slurm_printf("%s/mpi.%d", directory, getpid())),
 			      TEXT(PMIX_NODE_MAP, words_join(&step->node_names, ",")),
 			      TEXT(PMIX_PROC_MAP, list_ranks(step))};
 
@@ -126,6 +136,7 @@ const char *pmix_host_start(const struct slurm_step *step, int event_fd)
 	static pmix_server_module_t callbacks[2] = {{.client_connected = on_connected,
 						     .client_finalized = on_finalized,
 						     .abort = on_abort,
+						     .job_control = on_control,
 						     .tool_connected = on_tool,
 						     .fence_nb = on_fence}};
 	const char *directory = dirname(slurm_printf("%s", getenv(SLURM_ALLOCATION_VARIABLE)));
@@ -158,4 +169,9 @@ char **pmix_host_add_task(uint32_t rank)
 		return NULL;
 	return FUNCTION(PMIx_server_setup_fork)(&host.task, &variables) == PMIX_SUCCESS ? variables
 											: NULL;
+}
+
+void pmix_host_stop(void)
+{
+	(void)FUNCTION(PMIx_server_finalize)();
 }

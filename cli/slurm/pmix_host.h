@@ -16,6 +16,7 @@ struct pmix_event {
 
 /* The library's thread writes events to `event_fd`. Returns NULL or an error message. */
 const char *pmix_host_start(const struct slurm_step *step, int event_fd);
+void pmix_host_stop(void);
 /* A task's variables, ending with NULL. Returns NULL after an error. */
 char **pmix_host_add_task(uint32_t rank);
 /* Takes over the buffer, which has the data of all nodes. */

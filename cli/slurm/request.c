@@ -224,7 +224,8 @@ const char *slurm_request_read(const struct slurm_options *options, struct slurm
 	check_choice(&r, "exclusive", "exclusive", "no value");
 	check_choice(&r, "kill-on-bad-exit", "0 1", "0 or 1");
 	check_choice(&r, "distribution", "block block:block block:cyclic", "only block");
-	check_choice(&r, "mpi", "none pmi2 pmix pmix_v2 pmix_v3 pmix_v4 pmix_v5",
+	check_choice(&r, "mpi",
+		     "none openmpi cray_shasta pmi2 pmix  pmix_v2 pmix_v3 pmix_v4 pmix_v5",
 		     "none, pmi2 or pmix");
 	return r.error;
 }

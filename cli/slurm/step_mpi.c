@@ -76,8 +76,6 @@ const char *step_mpi_receive(struct step_mpi *mpi, uint32_t node,
 	     mpi->finalized[task] < mpi->finalized[mpi->first_ended]))
 		mpi->first_ended = task;
 	if (mpi->first_ended != UINT32_MAX && mpi->finalized[mpi->first_ended] < mpi->started)
-		return slurm_printf("task %u has ended without MPI_Finalize; if the tasks are "
-				    "separate programs, use --mpi=none",
-				    mpi->first_ended);
+		return slurm_printf("task %u has ended without MPI_Finalize", mpi->first_ended);
 	return NULL;
 }

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "cli/base/clock.h"
+#include "cli/slurm/pmix_host.h"
 #include "cli/slurm/process.h"
 #include "cli/slurm/task_mpi.h"
 #include "cli/slurm/values.h"
@@ -388,6 +389,8 @@ void slurm_tasks_serve(struct slurm_connection *srun, int signal_fd)
 	signal_tasks(&t, SIGKILL);
 	for (uint32_t i = 0; i < t.step.task_count; i++)
 		drain_output(&t, i);
+	if (t.mpi.has_pmix)
+		pmix_host_stop();
 	/* Closing a socket that has unread data would discard what is not yet sent. */
 	shutdown(srun->fd, SHUT_WR);
 	while (slurm_receive(srun, &message))

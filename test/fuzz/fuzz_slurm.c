@@ -1,4 +1,6 @@
 /* Batch scripts, option values, output formats, and the messages of supervisors. */
+#include <search.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cli/slurm/format.h"
@@ -91,7 +93,8 @@ static void check_pmi(struct bytes input)
 		pmi_store(&server, buffer_bytes(&server.puts));
 		buffer_clear(&server.puts);
 	}
-	pmi_fini(&server);
+	tdestroy(server.values, free);
+	buffer_fini(&server.puts);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
