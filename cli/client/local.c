@@ -12,17 +12,19 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/base/retry.h"
-#include "cli/client/https_process.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
+#include "core/os/process.h"
 #include "core/proto/frame_types.h"
+#include "net/rpc/remote_protocol.h"
 
 #define READ_CHUNK                   65536u
 #define SEND_BATCH_MAX               65536u /* flush once this many bytes are queued */
 #define RECONNECT_INTERVAL_MS        50
 #define REMOTE_RECONNECT_INTERVAL_MS 250
 #define REMOTE_START_TIMEOUT_MS      60000 /* longer than trying every address takes */
+#define HTTPS_PROGRAM                "witan-fetch"
 
 bool client_is_retryable(int code)
 {
@@ -155,7 +157,9 @@ void client_close(struct client *c)
 {
 	fd_close(c->fd);
 	c->fd = -1;
-	https_process_stop(&c->https_pid);
+	if (c->https_pid > 0)
+		process_kill(c->https_pid);
+	c->https_pid = 0;
 	buffer_fini(&c->out);
 	buffer_fini(&c->in);
 	frame_reader_fini(&c->frames);
@@ -332,6 +336,36 @@ static int await_response(struct client *c, uint64_t sent_id, int timeout_ms, st
 	return EXIT_TIMEOUT;
 }
 
+/* Start the witan-fetch next to this executable. Returns the socket to it, or -1 with `error` set. */
+static int spawn_https_client(struct client *c)
+{
+	char path[PATH_MAX];
+	char mode[] = HTTPS_CLIENT_ARGUMENT;
+	/* Its own process group keeps Ctrl-C away: the HTTPS client still has to carry the cancellation. */
+	const struct process_options options = {.argv = (char *[]){path, mode, NULL},
+						.fds = {{STDERR_FILENO, STDOUT_FILENO}},
+						.fd_count = 1,
+						.own_process_group = true};
+	ssize_t len = readlink("/proc/self/exe", path, sizeof(path) - sizeof(HTTPS_PROGRAM));
+	char *slash = len > 0 ? memrchr(path, '/', (size_t)len) : NULL;
+
+	if (!slash) {
+		snprintf(c->error, sizeof(c->error), "cannot start " HTTPS_PROGRAM ": %s",
+			 strerror(errno));
+		return -1;
+	}
+	memcpy(slash + 1, HTTPS_PROGRAM, sizeof(HTTPS_PROGRAM));
+	const int fd = process_spawn_connected(options, &c->https_pid);
+
+	if (fd >= 0)
+		return fd;
+	c->https_pid = 0;
+	snprintf(c->error, sizeof(c->error),
+		 "cannot start %.800s: %s; remote commands need it next to witan", path,
+		 strerror(-fd));
+	return -1;
+}
+
 int client_start_https(struct client *c, const struct remote_config *config,
 		       char result[REMOTE_TOKEN_SIZE])
 {
@@ -342,7 +376,7 @@ int client_start_https(struct client *c, const struct remote_config *config,
 	init_buffers(c);
 	c->lazy_config = NULL;
 	c->next_request_id++; /* never REMOTE_SESSION_ID */
-	c->fd = https_process_start(&c->https_pid, c->error);
+	c->fd = spawn_https_client(c);
 	if (c->fd < 0)
 		return c->error_code = EXIT_UNAVAILABLE;
 	buffer_init(&body, FRAME_MAX);
