@@ -99,7 +99,7 @@ extern const struct column_view worker_view, candidate_view;
 #define GROUP_COLUMNS(X) \
 	X(GROUP_NAME, TEXT, "NAME", IN_TABLE, API("name", "Its name", .required = true)) \
 	X(GROUP_POLICY, TEXT, "POLICY", IN_TABLE, \
-	  API("policy", "How a worker is chosen", .required = true, .choices = policies)) \
+	  API("policy", "How a worker is chosen", .required = true, .choices = group_policy_names)) \
 	X(GROUP_CONSTRAINTS, TEXTS, "CONSTRAINTS", IN_JSON, \
 	  API("constraints", "The labels that select its workers")) \
 	X(GROUP_MEMBERS, SUMMARY, "MEMBERS", IN_TABLE, \
