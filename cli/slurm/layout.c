@@ -182,7 +182,8 @@ static bool take_step_number(int fd, uint32_t *out)
 /* Only one step of each size polls, so that thousands can wait. A smaller one may pass it. */
 static bool wait_for_nodes(const struct search *s)
 {
-	const off_t cpus = (off_t)s->layout->task_count * s->layout->cpus_per_task;
+	const off_t cpus =
+		s->ignores_size ? 0 : (off_t)s->layout->task_count * s->layout->cpus_per_task;
 	const off_t queue = QUEUES_OFFSET + cpus * (NODE_GPUS_MAX + 1) +
 			    (off_t)count_gpus(s->request, s->layout, 0);
 

@@ -4,6 +4,7 @@
 #include <dlfcn.h>
 #include <libgen.h>
 #include <pmix_server.h>
+#include <signal.h>
 #include <sodium.h>
 
 #include "cli/slurm/request.h"
@@ -173,5 +174,12 @@ char **pmix_host_add_task(uint32_t rank)
 
 void pmix_host_stop(void)
 {
+	sigset_t timeout = {0};
+
+	/* The library can hang after a rank was killed during its handshake. */
+	sigaddset(&timeout, SIGALRM);
+	sigprocmask(SIG_UNBLOCK, &timeout, NULL);
+	alarm(5);
 	(void)FUNCTION(PMIx_server_finalize)();
+	alarm(0);
 }

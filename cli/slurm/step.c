@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #include "cli/base/clock.h"
-#include "cli/base/fail.h"
 #include "cli/slurm/connection.h"
 #include "cli/slurm/layout.h"
 #include "cli/slurm/process.h"
@@ -445,11 +444,10 @@ int slurm_step_run(const struct slurm_options *options, const struct slurm_reque
 		return 1;
 	const char *mpi = slurm_option(options, "mpi");
 
-	if (s.layout.has_older_node && mpi && strstr(mpi, "pmi"))
-		fail(0,
-		     "warning: --mpi=%s needs a newer witan-slurm on all nodes of the job; use "
-		     "mpirun",
-		     mpi);
+	if (s.layout.has_older_node && mpi && strstr(mpi, "pmi") && !getenv("SLURM_MPI_TYPE"))
+		return slurm_fail("--mpi=%s needs a newer witan-slurm on all nodes of the job; use "
+				  "mpirun",
+				  mpi);
 	for (uint32_t i = 0, task = 0; i < s.layout.node_count; task += s.nodes[i++].task_count)
 		s.nodes[i] =
 			(struct step_node){.node = &s.layout.allocation.nodes[s.layout.nodes[i]],
