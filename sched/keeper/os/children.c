@@ -17,6 +17,7 @@
 #include "core/base/limits.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "core/os/clock.h"
 #include "core/os/fd.h"
 #include "sched/keeper/os/cgroup.h"
 #include "sched/keeper/os/dir_pool.h"
@@ -553,11 +554,6 @@ static void remove_child(struct children *c, struct child *child)
 	free(child);
 	if (LIST_EMPTY(&c->running))
 		c->next_memory_check_us = UINT64_MAX;
-}
-
-static uint64_t timeval_us(struct timeval time)
-{
-	return (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_usec;
 }
 
 /* Reap a zombie and return its wait status. Its usage goes to `owner`, unless that is NULL. */

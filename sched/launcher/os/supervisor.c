@@ -74,11 +74,6 @@ static void send_reply(struct supervisor *s, const struct launcher_reply *reply)
 
 /* --- The job --- */
 
-static uint64_t timeval_us(struct timeval time)
-{
-	return (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_usec;
-}
-
 /* Returns whether any process is left. */
 static bool reap(struct job *job)
 {
