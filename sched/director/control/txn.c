@@ -137,7 +137,7 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 {
 	struct state_key key = state_key_job(job->id);
 	struct pending_batch *batch;
-	const bool assigns = entry->state == JOB_QUEUED && job_state_is_assigned(job->state);
+	const bool starts_pinned = entry->pinned && job_state_is_assigned(job->state);
 	bool aborts_tasks = false;
 	struct job parent, adjusted, accounted, announced;
 
@@ -167,7 +167,8 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 	note_reservation(d, entry);
 	job_index_set_pending(&d->jobs, entry, batch->token);
 	job_index_update(&d->jobs, job);
-	if (entry->had_reservation && !assigns && job_entry_queued_step(entry)->state == JOB_QUEUED)
+	if (entry->had_reservation && !starts_pinned &&
+	    job_entry_queued_step(entry)->state == JOB_QUEUED)
 		d->txn.holder_token = batch->token;
 	if (aborts_tasks)
 		txn_end_attempts_on_commit(batch, entry);

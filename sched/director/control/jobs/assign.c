@@ -187,7 +187,8 @@ static void assign_jobs(struct director *d)
 	struct pending_batch *last = NULL;
 	uint64_t planned_version = queue->version;
 
-	while (!d->assign.has_backlog && txn_has_capacity(d)) {
+	while (!d->assign.has_backlog && txn_has_capacity(d) &&
+	       d->assign.holder_token == d->txn.holder_token) {
 		const bool has_planned = update_plan(d);
 
 		planned_version = queue->version;
