@@ -256,7 +256,7 @@ static void schedule(struct director *d, struct outbox *outbox)
 	share_records_turn(d);
 	job_timers_turn(d);
 	assign_begin_turn(d);
-	const bool has_reservations = d->assign.planner.has_plan || d->gangs.wait_end_us;
+	const bool had_reservations = d->assign.planner.has_plan || d->gangs.wait_end_us;
 
 	pinned_jobs_turn(d);
 	dependencies_turn(d);
@@ -264,9 +264,8 @@ static void schedule(struct director *d, struct outbox *outbox)
 	arrays_turn(d);
 	calendar_runner_turn(d, outbox);
 	assign_turn(d);
-	/* A reservation that kept a pinned job waiting can end without a commit, and so without a
-	 * further turn. */
-	if (has_reservations)
+	/* Reservations affect pinned jobs, and change without a commit or a further turn. */
+	if (had_reservations || d->assign.planner.has_plan)
 		pinned_jobs_turn(d);
 	admission_accept_remaining(d);
 	txn_flush(d, outbox);

@@ -151,7 +151,10 @@ void pinned_jobs_turn(struct director *d)
 	struct worker_entry *worker = worker_table_first_pinned(&d->workers), *next;
 
 	for (; worker; worker = next) {
+		const struct job_entry *first = fit_first_pinned(worker);
+
 		schedule_worker(d, worker);
+		d->assign.has_backlog |= fit_first_pinned(worker) != first; /* it kept room */
 		next = worker_table_next_pinned(worker);
 		if (!worker_entry_first_pinned(worker))
 			worker_table_unlist_pinned(&d->workers, worker);
