@@ -43,7 +43,8 @@ struct result_pull {
 	uint64_t received, requested;
 	uint64_t request_ids[FETCH_WINDOW]; /* unanswered, oldest first */
 	uint32_t in_flight;
-	uint64_t started_us, wanted_us;
+	uint64_t started_us;
+	bool is_wanted; /* since the last turn */
 };
 
 static void close_writer(struct result_pull *pull, struct outbox *outbox)
@@ -382,7 +383,7 @@ struct copy_outcome transfer_want_copy(struct transfer *t, const struct copy_tas
 	struct result_pull *pull = *link ? *link : start_pull(t, link, task, outbox);
 
 	pull->task = *task;
-	pull->wanted_us = now_us;
+	pull->is_wanted = true;
 	advance(t, pull, outbox);
 	const struct copy_outcome outcome = pull->outcome;
 
@@ -395,10 +396,12 @@ struct copy_outcome transfer_want_copy(struct transfer *t, const struct copy_tas
 void result_pulls_turn(struct transfer *t, struct outbox *outbox)
 {
 	for (struct result_pull **link = &t->result_pulls; *link;) {
-		if ((*link)->wanted_us < t->now_us)
-			remove_pull(link, outbox);
-		else
+		if ((*link)->is_wanted) {
+			(*link)->is_wanted = false;
 			link = &(*link)->next;
+		} else {
+			remove_pull(link, outbox);
+		}
 	}
 }
 
