@@ -17,12 +17,6 @@ const char *const group_policy_names[POLICY_COUNT + 1] = {
 	[POLICY_PACK_GPUS] = "pack-gpus",
 };
 
-const char *group_policy_name(enum group_policy policy)
-{
-	must(policy < POLICY_COUNT);
-	return group_policy_names[policy];
-}
-
 bool group_policy_parse(const char *name, enum group_policy *out)
 {
 	for (enum group_policy policy = 0; policy < POLICY_COUNT; policy++)

@@ -30,7 +30,6 @@ enum group_policy {
 };
 
 extern const char *const group_policy_names[POLICY_COUNT + 1]; /* ends with NULL */
-const char *group_policy_name(enum group_policy policy);
 bool group_policy_parse(const char *name, enum group_policy *out);
 
 /* Stored under `group/NAME` as [policy, max_active, [constraint, …], [member, priority, …]]. */

@@ -17,7 +17,7 @@ static const char *policy_name(const struct director *d, const struct worker_gro
 {
 	const bool is_default = !group->has_record && schema_upgrade_reached(d, SCHEMA_PLANNING);
 
-	return group_policy_name(is_default ? POLICY_PACK_GPUS : group->record.policy);
+	return group_policy_names[is_default ? POLICY_PACK_GPUS : group->record.policy];
 }
 
 /* Returns the number of members. `u` then yields the name and the priority of each. */

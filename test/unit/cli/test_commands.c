@@ -166,7 +166,7 @@ static void policy_choices_match_the_api(void **state)
 			 EXIT_OK);
 	const char *const *choices = option_find(&line, "--policy")->option->choices;
 	for (enum group_policy policy = 0; policy < POLICY_COUNT; policy++)
-		assert_string_equal(choices[policy], group_policy_name(policy));
+		assert_string_equal(choices[policy], group_policy_names[policy]);
 	assert_null(choices[POLICY_COUNT]);
 	options_fini(&line);
 }

@@ -135,7 +135,7 @@ static void choices_match_the_enums(void **state)
 	for (enum job_state i = JOB_PENDING; i < JOB_STATE_COUNT; i++)
 		assert_string_equal(states[i - JOB_PENDING], job_state_name(i));
 	for (enum group_policy i = 0; i < POLICY_COUNT; i++)
-		assert_string_equal(policies[i], group_policy_name(i));
+		assert_string_equal(policies[i], group_policy_names[i]);
 }
 
 static struct submit_request submitted(void)
