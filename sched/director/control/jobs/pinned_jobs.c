@@ -131,8 +131,8 @@ static void schedule_worker(struct director *d, struct worker_entry *worker)
 
 	resume_deferred(d, worker);
 	while ((first = first_within_limits(d, worker)) && failover_may_assign(d) &&
-	       d->assign.holder_commits == 0 && groups_have_capacity(d, first) &&
-	       worker_entry_can_run_pinned(&d->workers, worker) &&
+	       d->assign.holder_commits == 0 && d->assign.holder_token == d->txn.holder_token &&
+	       groups_have_capacity(d, first) && worker_entry_can_run_pinned(&d->workers, worker) &&
 	       !worker_admin_drain_expired(d, worker) && txn_has_capacity(d)) {
 		struct job_entry *entry = find_fitting(d, worker);
 		struct job job;
