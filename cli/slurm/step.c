@@ -444,7 +444,7 @@ int slurm_step_run(const struct slurm_options *options, const struct slurm_reque
 		return 1;
 	const char *mpi = slurm_option(options, "mpi");
 
-	if (s.layout.has_older_node && mpi && strstr(mpi, "pmi") && !getenv("SLURM_MPI_TYPE"))
+	if (s.layout.has_older_node && mpi && strstr(mpi, "pmi") && s.layout.task_count > 1)
 		return slurm_fail("--mpi=%s needs a newer witan-slurm on all nodes of the job; use "
 				  "mpirun",
 				  mpi);
