@@ -93,7 +93,7 @@ void pmix_host_end_barrier_take(struct buffer *gathered)
 	const pmix_modex_cbfunc_t done = host.end_barrier;
 	void *context = host.barrier_context;
 
-	host.end_barrier = NULL;
+	host.end_barrier = (pmix_modex_cbfunc_t)NULL;
 	done(PMIX_SUCCESS, (char *)gathered->data, gathered->len, context, free, gathered->data);
 	buffer_init(gathered, SLURM_GATHER_MAX);
 }
@@ -174,12 +174,13 @@ char **pmix_host_add_task(uint32_t rank)
 
 void pmix_host_stop(void)
 {
+	pmix_status_t (*finalize)(void) = FUNCTION(PMIx_server_finalize);
 	sigset_t timeout = {0};
 
 	/* The library can hang after a rank was killed during its handshake. */
 	sigaddset(&timeout, SIGALRM);
 	sigprocmask(SIG_UNBLOCK, &timeout, NULL);
 	alarm(5);
-	(void)FUNCTION(PMIx_server_finalize)();
+	(void)finalize();
 	alarm(0);
 }

@@ -90,7 +90,7 @@ static void add_submitter(struct list *all, const struct submitter *submitter, u
 	add_flows(&own, &submitter->blocked, per_flow);
 	add_flows(&own, &submitter->flows, per_flow);
 	for (uint32_t i = 0; i < own.count; i++) {
-		struct candidate next = items[i];
+		struct candidate next = own.items[i];
 		const bool is_holder =
 			next.flow->hold_count > 0 && next.job == TAILQ_FIRST(&next.flow->jobs);
 
