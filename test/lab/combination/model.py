@@ -130,8 +130,9 @@ def stdout(job, index, attempt):
         lines.append(f"start={start_directory(job)} entry={entry}")
     tasks = (job["nodes"] or 1) * (job["tasks_per_node"] or 1)
     directory = "chosen" if job["directory"] else "submitted" if job["route"] == "sbatch" else ""
+    has_gpus = job["gpus"] or (job["route"] == "sbatch" and job["exclusive"])
     lines += [f"argument=a 'b' * env={text('env')} line={LINES[index - 1] if job['each_line'] else ''}",
-              f"gpus={'yes' if job['gpus'] else ''} licences={text('resources')}",
+              f"gpus={'yes' if has_gpus else ''} licences={text('resources')}",
               f"tasks={tasks}",
               f"stdin={text('stdin_id')}",
               f"secret={text('secret')}",
