@@ -20,8 +20,8 @@ VERSION := 0.4.0
 MSGPACK := $(shell pkg-config --exists msgpack-c 2>/dev/null && echo msgpack-c || echo msgpack)
 PKGS := libuv libsodium $(MSGPACK) inih libsystemd
 PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS) 2>/dev/null)
-# witan-slurm needs only the headers of libpmix.
-PKG_CFLAGS += $(patsubst -I%,-isystem%,$(shell pkg-config --cflags-only-I pmix 2>/dev/null))
+# witan-slurm needs only the headers of libpmix. Its dependencies' paths would reorder a cross compiler's own.
+PKG_CFLAGS += $(patsubst -I%,-isystem%,$(shell pkg-config --cflags-only-I pmix 2>/dev/null | grep -o '[^ ]*/pmix[^ ]*'))
 PKG_LIBS   := $(shell pkg-config --libs $(PKGS) 2>/dev/null)
 # Only witan-fetch and the tests of its response parsers link these; the agent never does.
 READER_LIBS := -ljansson -lexpat
