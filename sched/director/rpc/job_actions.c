@@ -450,6 +450,7 @@ static void run_set(struct director *d, struct job_entry *entry, const struct jo
 		reply_refuse(d, reply, EXIT_DENIED, reason, outbox);
 		return;
 	}
+	planner_preview(&d->assign.planner, &d->jobs); /* jobs may arrive during the commit */
 	struct pending_batch *batch = txn_stage_job(d, entry, &changed);
 
 	pending_batch_on_commit(

@@ -335,6 +335,26 @@ static void reservation_outlasts_changes_to_its_job(void **state)
 	assert_int_equal(SUBMIT(BOB, .timeout_ms = 1000)->state, JOB_EXECUTING);
 }
 
+static void only_waiting_job_keeps_its_place_during_a_change(void **state)
+{
+	const struct submit_request request = {.spec.command = BYTES("\x91\xa4true")};
+	struct world *w = empty_world(state);
+	struct buffer body;
+
+	add_worker(w, "w1", 2);
+	const struct job_entry *running = SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+	const struct job_entry *large = SUBMIT(ALICE, .exclusive = true);
+
+	w->store = STORE_SLOW;
+	set_priority(w, large, 5);
+	buffer_init(&body, FRAME_MAX);
+	ask(w, RPC_SUBMIT, ALICE, submit_request_encode(&request, &body), &body);
+	world_pass(w, SECOND / 10);
+	world_release(w, STORE_GOOD);
+	report_exit(w, running, 0);
+	assert_int_equal(large->state, JOB_EXECUTING);
+}
+
 static void commit_oldest(struct world *w)
 {
 	struct note oldest = w->slow[0];
@@ -451,6 +471,7 @@ int main(void)
 		trace_test(only_pack_gpus_keeps_plain_jobs_off_gpu_workers),
 		trace_test(new_state_waits_for_the_upgrade),
 		trace_test(reservation_outlasts_changes_to_its_job),
+		trace_test(only_waiting_job_keeps_its_place_during_a_change),
 		trace_test(endless_changes_do_not_stop_scheduling),
 		trace_test(job_past_its_timeout_is_not_preempted),
 		trace_test(change_to_a_job_without_a_reservation_delays_nothing),
