@@ -113,7 +113,9 @@ extern const struct column_view worker_view, candidate_view;
 	X(GROUP_ACTIVE_JOBS, NUMBER, "ACTIVE", IN_TABLE, \
 	  API("active_jobs", "Jobs running in it", .required = true)) \
 	X(GROUP_MAX_ACTIVE, NUMBER, "MOST", IN_TABLE, API("max_active", "The limit on those")) \
-	X(GROUP_LAST_SELECTED, TEXT, "LAST TURN", IN_WIDE, NO_API)
+	X(GROUP_LAST_SELECTED, TEXT, "LAST TURN", IN_WIDE, NO_API) \
+	X(GROUP_PACKS_GPUS, BOOL, "PACKS GPUS", IN_WIDE, \
+	  API("packs_gpus", "It keeps GPUs free: with pack-gpus, and in `all` until a policy is set"))
 enum group_column { GROUP_COLUMNS(COLUMN_ENUM) };
 extern const struct column group_columns[];
 extern const struct column_view group_view;

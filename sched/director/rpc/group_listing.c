@@ -12,14 +12,6 @@
 #include "sched/director/rpc/paging.h"
 #include "sched/director/rpc/worker_listing.h"
 
-/* Clients write back what they have read, so the default is named only once it can be stored. */
-static const char *policy_name(const struct director *d, const struct worker_group *group)
-{
-	const bool is_default = !group->has_record && schema_upgrade_reached(d, SCHEMA_PLANNING);
-
-	return group_policy_names[is_default ? POLICY_PACK_GPUS : group->record.policy];
-}
-
 /* Returns the number of members. `u` then yields the name and the priority of each. */
 static uint32_t read_members(const struct group_record *record, struct unpack *u)
 {
@@ -83,7 +75,7 @@ static struct listing_cell group_cell(struct buffer *scratch, const void *data, 
 	case GROUP_NAME:
 		return cell_text(scratch, group->name);
 	case GROUP_POLICY:
-		return cell_text(scratch, policy_name(row->d, group));
+		return cell_text(scratch, group_policy_names[group->record.policy]);
 	case GROUP_CONSTRAINTS:
 		return cell_strings(scratch, group->record.constraints);
 	case GROUP_MEMBERS:
@@ -101,6 +93,8 @@ static struct listing_cell group_cell(struct buffer *scratch, const void *data, 
 		return cell_optional_number(group->record.max_active);
 	case GROUP_LAST_SELECTED:
 		return cell_text(scratch, failover_node_name(row->d, group->last_selected, name));
+	case GROUP_PACKS_GPUS:
+		return cell_bool(!group->has_record || group->record.policy == POLICY_PACK_GPUS);
 	}
 	return cell_nil();
 }
@@ -136,7 +130,7 @@ void rpc_list_group_workers(struct director *d, const struct rpc_request *reques
 	size_t len;
 
 	len = (size_t)snprintf(summary, sizeof(summary), "%s, %" PRIu32 " active jobs",
-			       policy_name(d, group), group->active_jobs);
+			       group_policy_names[group->record.policy], group->active_jobs);
 	if (group->record.max_active)
 		snprintf(summary + len, sizeof(summary) - len, " of %" PRIu32,
 			 group->record.max_active);

@@ -73,7 +73,7 @@ import { live } from './live.js';
  * @typedef {Login & {sessions: number}} User
  * @typedef {Login & {creator: string?, expires_at: string?}} Token
  * @typedef {{name: string, policy: string, constraints: string[]?, members: {name: string, priority: number?}[]?,
- *   workers: number, active_jobs: number, max_active: number?}} Group
+ *   workers: number, active_jobs: number, max_active: number?, packs_gpus: boolean?}} Group
  * @typedef {'running' | 'queued' | 'cpu_percent' | 'memory_bytes' | 'priority' | 'stored_files_bytes' |
  *   'default_timeout_ms' | 'max_timeout_ms' | 'weight'} LimitName
  * @typedef {Record<LimitName, number?> & {owner: string, key: string, own: string[], weight: number,

@@ -18,6 +18,9 @@ import { isAdmin } from '../lib/session.js';
 
 const POLICIES = ['round-robin', 'least-loaded', 'fixed-priority', 'affinity', 'pack-gpus'];
 
+/** @type {(group?: Group) => string | undefined} */
+const policyOf = (group) => (group?.packs_gpus ? 'pack-gpus' : group?.policy);
+
 /** @type {(group?: Group) => View} */
 function groupFields(group) {
   const members = group?.members?.map(({ name, priority }) => `${name}=${priority ?? 0}`);
@@ -27,7 +30,7 @@ function groupFields(group) {
     field('Workers', textarea('members', { rows: 2 }, members?.join('\n')),
       'Instead of labels: one NAME or NAME=PRIORITY per line. A higher priority is preferred.'),
     h('div', { class: 'fields' },
-      field('Policy', select('policy', POLICIES.map((policy) => [policy, policy]), { value: group?.policy })),
+      field('Policy', select('policy', POLICIES.map((policy) => [policy, policy]), { value: policyOf(group) })),
       field('Most running jobs', input('max_active', { type: 'number', min: 1, value: group?.max_active || null }),
         'Empty for no limit')),
   ];
@@ -89,7 +92,7 @@ function groupTable(groups) {
     empty: emptyState('No groups found'),
     columns: [
       ['Group', ({ name }) => h('strong', {}, name)],
-      ['Policy', ({ policy }) => policy],
+      ['Policy', policyOf],
       ['Selects', selection, 'long'],
       ['Workers', ({ workers }) => number(workers)],
       ['Running jobs', ({ active_jobs: active, max_active: most }) =>
