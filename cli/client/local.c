@@ -107,6 +107,19 @@ static int reconnect_once(struct client *c)
 	return c->fd >= 0 ? EXIT_OK : EXIT_UNAVAILABLE;
 }
 
+int client_fail(struct client *c, int code, const char *message)
+{
+	snprintf(c->error, sizeof(c->error), "%s", message);
+	return code;
+}
+
+int client_fail_response(struct client *c, const struct rpc_response *response)
+{
+	snprintf(c->error, sizeof(c->error), "%.*s", (int)response->error.len,
+		 (const char *)response->error.data);
+	return response->code;
+}
+
 void client_append_error(struct client *c, const char *text)
 {
 	const size_t len = strlen(c->error);
@@ -176,8 +189,7 @@ static void handle_disconnect(struct client *c)
 
 static void copy_error(struct client *c, const struct rpc_response *response)
 {
-	snprintf(c->error, sizeof(c->error), "%.*s", (int)response->error.len,
-		 (const char *)response->error.data);
+	client_fail_response(c, response);
 	c->error_kind = response->kind;
 }
 
@@ -317,10 +329,8 @@ static int await_response(struct client *c, uint64_t sent_id, int timeout_ms, st
 	int64_t deadline_ms = monotonic_ms() + timeout_ms;
 
 	while (c->fd >= 0 && monotonic_ms() <= deadline_ms) {
-		if (client_is_interrupted(c)) {
-			snprintf(c->error, sizeof(c->error), "interrupted");
-			return EXIT_INTERRUPTED;
-		}
+		if (client_is_interrupted(c))
+			return client_fail(c, EXIT_INTERRUPTED, "interrupted");
 		if (!client_receive(c, (int)(deadline_ms - monotonic_ms()), &request_id,
 				    &response) ||
 		    request_id != sent_id)

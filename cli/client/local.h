@@ -60,6 +60,10 @@ struct client {
 /* Whether a request that failed with this exit code may succeed when repeated. */
 bool client_is_retryable(int code);
 bool client_is_interrupted(const struct client *c);
+/* Store a message in `error`, and return `code`. */
+int client_fail(struct client *c, int code, const char *message);
+/* The same, with the message and the code of a response. */
+int client_fail_response(struct client *c, const struct rpc_response *response);
 void client_append_error(struct client *c, const char *text);
 
 /* Connect to the configured socket. If neither `socket` nor `data_dir` is set, also try the

@@ -12,12 +12,6 @@
 /* A row repeats parts of its record, and all records together fit in STATE_MAX. */
 #define JOINED_MAX ((size_t)STATE_MAX * 4)
 
-static int set_error(struct client *c, const char *message)
-{
-	snprintf(c->error, sizeof(c->error), "%s", message);
-	return EXIT_ERROR;
-}
-
 static int request_page(struct pages *pages, struct client *c, struct bytes *body)
 {
 	const bool has_begun = pages->query.cursor[0] != '\0';
@@ -71,10 +65,11 @@ static int accept_unpaged(struct pages *pages, struct client *c, struct table *p
 	if (rest.has_uid)
 		rest.user[0] = '\0';
 	if (rest.cursor[0])
-		return set_error(c, PAGES_OLD_DIRECTOR_CUT);
+		return client_fail(c, EXIT_ERROR, PAGES_OLD_DIRECTOR_CUT);
 	if (listing_query_has_filter(&rest))
-		return set_error(c, "cannot filter the listing: the director runs an older "
-				    "version; upgrade it");
+		return client_fail(c, EXIT_ERROR,
+				   "cannot filter the listing: the director runs an older "
+				   "version; upgrade it");
 	pages->cut = older_directors_cut(pages->method) && page->row_count >= JOB_LISTING_ROWS_MAX;
 	if (rest.has_uid)
 		filter_by_uid(page, rest.uid);
@@ -89,7 +84,7 @@ int pages_next(struct pages *pages, struct client *c, struct table *page)
 	if (code != EXIT_OK)
 		return code;
 	if (table_decode(body, page) != OK)
-		return set_error(c, "cannot decode the listing that the node sent");
+		return client_fail(c, EXIT_ERROR, "cannot decode the listing that the node sent");
 	code = page->paged ? EXIT_OK : accept_unpaged(pages, c, page);
 	if (code != EXIT_OK) {
 		table_fini(page);
@@ -148,13 +143,15 @@ int pages_read_all(struct pages *pages, struct client *c, struct bytes *listing)
 		if (code != EXIT_OK)
 			break;
 		if (!join_page(&joined, &page))
-			code = set_error(
-				c, "the columns of the listing changed between pages; try again");
+			code = client_fail(
+				c, EXIT_ERROR,
+				"the columns of the listing changed between pages; try again");
 		table_fini(&page);
 	}
 	buffer_clear(&encoded);
 	if (code == EXIT_OK && listing_encode(&joined, &encoded) != OK)
-		code = set_error(c, "the listing is too large to hold in memory; filter it");
+		code = client_fail(c, EXIT_ERROR,
+				   "the listing is too large to hold in memory; filter it");
 	listing_fini(&joined);
 	*listing = buffer_bytes(&encoded);
 	return code;

@@ -67,9 +67,7 @@ static void handle_response(struct window *w, struct slot *slot,
 		return;
 	}
 	if (client_is_retryable(response->code) && w->client->wait == WAIT_DECLINED) {
-		snprintf(w->client->error, sizeof(w->client->error), "%.*s",
-			 (int)response->error.len, (const char *)response->error.data);
-		w->code = response->code;
+		w->code = client_fail_response(w->client, response);
 		return;
 	}
 	if (client_is_retryable(response->code)) {

@@ -47,8 +47,7 @@ static int call_worker_admin(struct client *c, const struct worker_admin_request
 	int code = client_call(c, RPC_WORKER_ADMIN, id_none, arguments, REQUEST_TIMEOUT_MS, &body);
 	if (code != EXIT_OK || body.len == 0 || worker_admin_response_decode(body, out) == OK)
 		return code;
-	snprintf(c->error, sizeof(c->error), BAD_RESPONSE_MESSAGE);
-	return EXIT_ERROR;
+	return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
 }
 
 /* Keeps polling across a change of director or a restart of the local agent. */

@@ -32,8 +32,7 @@ static int call(struct client *c, enum rpc_method method, struct id node, struct
 
 	if (code != EXIT_OK || held_results_decode(body, out) == OK)
 		return code;
-	snprintf(c->error, sizeof(c->error), BAD_RESPONSE_MESSAGE);
-	return EXIT_ERROR;
+	return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
 }
 
 static int call_director(struct client *c, const char *node, struct held_results *out)

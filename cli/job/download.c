@@ -1,4 +1,5 @@
-/* Joins the archives of a job's attempts into one stream, which witan-files unpacks. */
+/* Joins the archives of a job's attempts into one stream, which witan-files unpacks. Inner
+ * functions leave their message in the client's `error`, which is empty if it has been printed. */
 #include "cli/job/download.h"
 
 #include <errno.h>
@@ -48,13 +49,6 @@ struct downloader {
 		struct buffer response;
 	} reads[WINDOW + 1];
 };
-
-/* An empty text means that the error has been printed. */
-static int set_error(struct downloader *d, int code, struct bytes text)
-{
-	snprintf(d->c->error, sizeof(d->c->error), "%.*s", (int)text.len, (const char *)text.data);
-	return code;
-}
 
 static bool should_retry(struct downloader *d, int code)
 {
@@ -117,8 +111,8 @@ static int await_chunk(struct downloader *d, size_t slot, struct bytes *body)
 
 		if (*d->c->interrupted || !client_receive(d->c, READ_TIMEOUT_MS, &id, &response))
 			return d->c->fd < 0 ? EXIT_UNAVAILABLE
-					    : set_error(d, EXIT_TIMEOUT,
-							BYTES("the worker does not answer"));
+					    : client_fail(d->c, EXIT_TIMEOUT,
+							  "the worker does not answer");
 		while (i <= SINGLE_SLOT && d->reads[i].request_id != id)
 			i++;
 		if (i > SINGLE_SLOT)
@@ -126,11 +120,11 @@ static int await_chunk(struct downloader *d, size_t slot, struct bytes *body)
 		d->reads[i].request_id = 0;
 		d->was_not_found = response.kind == RPC_ERROR_NOT_FOUND;
 		if (response.code != EXIT_OK)
-			return set_error(d, response.code, response.error);
+			return client_fail_response(d->c, &response);
 		if (i == slot)
 			*body = response.body;
 		else if (buffer_append(&d->reads[i].response, response.body) != OK)
-			return set_error(d, EXIT_ERROR, BYTES("out of memory"));
+			return client_fail(d->c, EXIT_ERROR, "out of memory");
 	}
 	return EXIT_OK;
 }
@@ -162,9 +156,9 @@ static int read_next(struct downloader *d, const struct results_reader *reader, 
 static int deliver(struct downloader *d, const struct results_reader *reader, struct bytes entries)
 {
 	if (!d->unpacker.pid && !start_unpacker(d, reader))
-		return set_error(d, EXIT_ERROR, BYTES(""));
+		return client_fail(d->c, EXIT_ERROR, "");
 	if (!write_stream(d, entries))
-		return set_error(d, EXIT_ERROR, BYTES(""));
+		return client_fail(d->c, EXIT_ERROR, "");
 	results_reader_scan(reader, entries, d->losses);
 	d->failing_since_ms = 0;
 	d->meter.total = d->is_single ? reader->end : 0;
@@ -199,7 +193,7 @@ static int read_archive(struct downloader *d, struct results_reader *reader)
 		if (code != EXIT_OK)
 			return code;
 		if (results_reader_take(reader, body, &entries) != OK)
-			return set_error(d, EXIT_ERROR, BYTES(RESULTS_NOT_SAVED));
+			return client_fail(d->c, EXIT_ERROR, RESULTS_NOT_SAVED);
 		if (reader->damaged_count > 0) { /* the window came from the same copy */
 			forget_reads(d);
 			requested = 0;

@@ -411,15 +411,13 @@ static void handle_output(struct follower *f, struct pending_read *pending,
 static void give_up(struct follower *f, int code, const struct rpc_response *response)
 {
 	f->failure_code = code;
-	snprintf(f->client->error, sizeof(f->client->error), "%.*s", (int)response->error.len,
-		 (const char *)response->error.data);
+	client_fail_response(f->client, response);
 }
 
 /* Without --follow, the wait has the same limit as any other command's. */
 static void wait_for_director(struct follower *f, const struct rpc_response *response)
 {
-	snprintf(f->client->error, sizeof(f->client->error), "%.*s", (int)response->error.len,
-		 (const char *)response->error.data);
+	client_fail_response(f->client, response);
 	if (!failover_wait(f->client, monotonic_ms()))
 		f->failure_code = response->code;
 }

@@ -59,15 +59,9 @@ struct uploader {
 	struct buffer chunk;
 };
 
-static int set_error(struct uploader *u, int code, const char *text)
-{
-	snprintf(u->c->error, sizeof(u->c->error), "%s", text);
-	return code;
-}
-
 static int bad_response(struct uploader *u)
 {
-	return set_error(u, fail_bad_response(), "");
+	return client_fail(u->c, fail_bad_response(), "");
 }
 
 /* The director must name the content that the client has hashed. */
@@ -78,10 +72,10 @@ static int check_id(struct uploader *u)
 	if (id->size == u->expected.size && memcmp(id->hash, u->expected.hash, BLOB_HASH_SIZE) == 0)
 		return EXIT_OK;
 	u->mismatches++;
-	return set_error(u, u->mismatches < MISMATCHES_MAX ? EXIT_UNAVAILABLE : EXIT_ERROR,
-			 u->directory ? "the files were damaged on the way to the scheduler"
-				      : "standard input was damaged in its temporary file, or on "
-					"the way to the scheduler");
+	return client_fail(u->c, u->mismatches < MISMATCHES_MAX ? EXIT_UNAVAILABLE : EXIT_ERROR,
+			   u->directory ? "the files were damaged on the way to the scheduler"
+					: "standard input was damaged in its temporary file, or on "
+					  "the way to the scheduler");
 }
 
 static int rewind_content(struct uploader *u, const char *activity)
@@ -89,10 +83,11 @@ static int rewind_content(struct uploader *u, const char *activity)
 	transfer_meter_end(&u->meter, NULL);
 	u->meter = transfer_meter_start(activity, u->meter.total);
 	if (!u->directory)
-		return lseek(u->fd, 0, SEEK_SET) == 0 ? EXIT_OK
-						      : set_error(u, EXIT_ERROR, strerror(errno));
+		return lseek(u->fd, 0, SEEK_SET) == 0
+			       ? EXIT_OK
+			       : client_fail(u->c, EXIT_ERROR, strerror(errno));
 	if (!files_child_start(&u->packer, "pack", u->directory, u->paths, STDOUT_FILENO))
-		return set_error(u, EXIT_ERROR, "");
+		return client_fail(u->c, EXIT_ERROR, "");
 	u->fd = u->packer.fd;
 	return EXIT_OK;
 }
@@ -108,12 +103,12 @@ static int read_chunk(struct uploader *u)
 		const ssize_t n = read(u->fd, data + u->chunk.len, FILE_CHUNK_MAX - u->chunk.len);
 
 		if (*u->c->interrupted)
-			return set_error(u, EXIT_INTERRUPTED, "interrupted");
+			return client_fail(u->c, EXIT_INTERRUPTED, "interrupted");
 		if (n < 0)
-			return set_error(u, EXIT_ERROR, strerror(errno));
+			return client_fail(u->c, EXIT_ERROR, strerror(errno));
 		if (n == 0)
 			return files_child_finish(&u->packer) ? EXIT_OK
-							      : set_error(u, EXIT_USAGE, "");
+							      : client_fail(u->c, EXIT_USAGE, "");
 		u->chunk.len += (size_t)n;
 		transfer_meter_add(&u->meter, (size_t)n);
 	}
@@ -158,11 +153,11 @@ static int confirm(struct uploader *u)
 		return code;
 	if (u->status.state == BLOB_READY)
 		return check_id(u);
-	return set_error(u,
-			 u->status.state == BLOB_MISSING || u->status.state == BLOB_DAMAGED
-				 ? EXIT_UNAVAILABLE
-				 : blob_state_error(u->status.state).code,
-			 blob_state_text(u->status.state));
+	return client_fail(u->c,
+			   u->status.state == BLOB_MISSING || u->status.state == BLOB_DAMAGED
+				   ? EXIT_UNAVAILABLE
+				   : blob_state_error(u->status.state).code,
+			   blob_state_text(u->status.state));
 }
 
 static int begin_session(struct uploader *u)
@@ -173,8 +168,8 @@ static int begin_session(struct uploader *u)
 
 	if (code != EXIT_OK)
 		return code == EXIT_USAGE
-			       ? set_error(u, code,
-					   "a node's version does not support files; upgrade it")
+			       ? client_fail(u->c, code,
+					     "a node's version does not support files; upgrade it")
 			       : code;
 	u->in_flight = 0;
 	u->begun_ms = monotonic_ms();
@@ -217,8 +212,8 @@ static int await_write(struct uploader *u)
 	while (id < u->first_request_id)
 		if (!client_receive(u->c, WRITE_TIMEOUT_MS, &id, &response))
 			return u->c->fd < 0 ? EXIT_UNAVAILABLE
-					    : set_error(u, EXIT_TIMEOUT,
-							"the scheduler does not answer");
+					    : client_fail(u->c, EXIT_TIMEOUT,
+							  "the scheduler does not answer");
 	u->in_flight--;
 	if (id == u->next_session_request) {
 		if (response.code != EXIT_OK ||
@@ -226,11 +221,8 @@ static int await_write(struct uploader *u)
 			u->next_session.serial = 0;
 		return EXIT_OK;
 	}
-	if (response.code != EXIT_OK) {
-		snprintf(u->c->error, sizeof(u->c->error), "%.*s", (int)response.error.len,
-			 (const char *)response.error.data);
-		return response.code;
-	}
+	if (response.code != EXIT_OK)
+		return client_fail_response(u->c, &response);
 	if (blob_status_decode(response.body, &status) != OK)
 		return bad_response(u);
 	if (status.state == BLOB_READY) {
@@ -374,7 +366,7 @@ static int send_changes(struct uploader *u)
 	enum prepare_message last;
 
 	if (!start_preparing(u))
-		return set_error(u, EXIT_ERROR, "");
+		return client_fail(u->c, EXIT_ERROR, "");
 	u->meter = transfer_meter_start("uploading", 0);
 	int code = upload_parts_serve(
 		&(struct parts_exchange){u->c, u->fd, asks_first(u), send_part, u}, &last);
@@ -392,7 +384,7 @@ static int send_changes(struct uploader *u)
 	} else {
 		transfer_meter_end(&u->meter, last == PREPARE_ROOT ? "uploaded" : NULL);
 		if (!files_child_finish(&u->packer) || last != PREPARE_ROOT)
-			code = set_error(u, EXIT_USAGE, "");
+			code = client_fail(u->c, EXIT_USAGE, "");
 	}
 	return code == EXIT_OK ? confirm(u) : code;
 }
@@ -426,7 +418,7 @@ static int try_upload(struct uploader *u)
 	if (code != EXIT_OK)
 		return code;
 	if (!u->directory && u->meter.total > size_max(u))
-		return set_error(u, upload_refuse_input(size_max(u)), "");
+		return client_fail(u->c, upload_refuse_input(size_max(u)), "");
 	if (!u->is_whole)
 		code = send_changes(u);
 	return code == EXIT_OK && u->is_whole ? send_whole(u) : code;
@@ -445,7 +437,7 @@ static int upload_with_retries(struct uploader *u)
 		files_child_kill(&u->packer);
 		discard_session(u);
 		if (*u->c->interrupted)
-			return set_error(u, EXIT_INTERRUPTED, "interrupted");
+			return client_fail(u->c, EXIT_INTERRUPTED, "interrupted");
 		if (!client_is_retryable(code) || u->c->wait == WAIT_DECLINED ||
 		    waited_ms >= RETRY_TOTAL_MS)
 			return code;

@@ -66,8 +66,7 @@ static bool await_response(struct client *c, uint64_t sent_id, struct rpc_respon
 
 static void copy_error(struct client *c, const struct rpc_response *response)
 {
-	snprintf(c->error, sizeof(c->error), "%.*s", (int)response->error.len,
-		 (const char *)response->error.data);
+	client_fail_response(c, response);
 	text_sanitize(c->error, false); /* the job can write it */
 }
 

@@ -24,8 +24,7 @@ int session_read_status(struct client *c, const char *job, uint64_t cursor, stru
 
 	if (code != EXIT_OK || job_status_decode(body, out) == OK)
 		return code;
-	snprintf(c->error, sizeof(c->error), BAD_RESPONSE_MESSAGE);
-	return EXIT_ERROR;
+	return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
 }
 
 bool session_locate_step(const struct job_status *status, uint32_t step,

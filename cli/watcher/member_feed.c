@@ -45,12 +45,6 @@ static void await_change(const struct member_feed *feed, int64_t deadline_ms)
 	}
 }
 
-static int set_error(struct client *c, int code, const char *message)
-{
-	snprintf(c->error, sizeof(c->error), "%s", message);
-	return code;
-}
-
 static int read_status(struct client *c, struct membership_status *status)
 {
 	struct bytes body;
@@ -60,11 +54,12 @@ static int read_status(struct client *c, struct membership_status *status)
 			    RESPONSE_TIMEOUT_MS, &body);
 
 	if (code == EXIT_USAGE)
-		return set_error(c, EXIT_ERROR,
-				 "the agent runs an older version that cannot be watched; upgrade "
-				 "and restart it");
+		return client_fail(
+			c, EXIT_ERROR,
+			"the agent runs an older version that cannot be watched; upgrade "
+			"and restart it");
 	if (code == EXIT_OK && membership_status_decode(body, status) != OK)
-		return set_error(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
+		return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
 	return code;
 }
 
@@ -85,9 +80,9 @@ static int read_listing(struct client *c, struct membership_status *status, stru
 	if (code != EXIT_OK)
 		return code;
 	if (after.boot != status->boot || !id_equal(after.node, status->node))
-		return set_error(c, EXIT_UNAVAILABLE, "the agent restarted");
+		return client_fail(c, EXIT_UNAVAILABLE, "the agent restarted");
 	return table_decode(body, listing) == OK ? EXIT_OK
-						 : set_error(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
+						 : client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
 }
 
 static void update_snapshot(struct member_feed *feed, const struct table *listing)
