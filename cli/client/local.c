@@ -335,7 +335,8 @@ static int await_response(struct client *c, uint64_t sent_id, int timeout_ms, st
 				    &response) ||
 		    request_id != sent_id)
 			continue;
-		*body = response.body;
+		if (body)
+			*body = response.body;
 		if (response.code != EXIT_OK)
 			copy_error(c, &response);
 		return response.code;

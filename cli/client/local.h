@@ -90,8 +90,8 @@ bool client_flush(struct client *c);
 bool client_receive(struct client *c, int timeout_ms, uint64_t *request_id,
 		    struct rpc_response *response);
 /* Send a request and wait for its response, discarding all others. Returns the exit code, with
- * `error` set on failure. `body` borrows from the client until the next receive. If a remote
- * scheduler fails, a repeatable request is sent to the others. */
+ * `error` set on failure. `body` may be NULL; it borrows from the client until the next receive.
+ * If a remote scheduler fails, a repeatable request is sent to the others. */
 MUST_USE int client_try(struct client *c, enum rpc_method method, struct id node,
 			struct bytes arguments, int timeout_ms, struct bytes *body);
 /* Like client_try(), but with WAIT_ALWAYS a request for the director waits for one

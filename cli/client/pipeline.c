@@ -108,13 +108,11 @@ static bool receive(struct window *w)
 /* A call discards other responses, so it waits for those. */
 static int probe_when_idle(struct window *w)
 {
-	struct bytes body;
-
 	for (const struct slot *slot = w->slots; slot < w->slots + WINDOW; slot++)
 		if (slot->request_id)
 			return EXIT_OK;
 	const int code = client_call(w->client, FAILOVER_PROBE, id_none, RPC_NO_ARGUMENTS,
-				     PROBE_TIMEOUT_MS, &body);
+				     PROBE_TIMEOUT_MS, NULL);
 
 	if (client_is_retryable(code))
 		return code;

@@ -34,9 +34,8 @@ int access_call(struct command_context *ctx, enum rpc_method method,
 
 int access_call_encoded(struct command_context *ctx, enum rpc_method method, struct bytes arguments)
 {
-	struct bytes body;
 	const int code =
-		client_call(ctx->client, method, id_none, arguments, FORWARD_TIMEOUT_MS, &body);
+		client_call(ctx->client, method, id_none, arguments, FORWARD_TIMEOUT_MS, NULL);
 
 	return code == EXIT_OK ? code : fail(code, "%s", ctx->client->error);
 }

@@ -133,7 +133,6 @@ static int run_put(struct command_context *ctx)
 	const char *name = ctx->line->arguments[0];
 	struct buffer text, parameters, arguments;
 	struct calendar_record entry = {0};
-	struct bytes body;
 	int code = command_check_name(name);
 
 	buffer_init(&text, JOB_TEXT_MAX);
@@ -147,7 +146,7 @@ static int run_put(struct command_context *ctx)
 		code = fail(EXIT_USAGE, "the job file is not valid text, or is too long");
 	if (code == EXIT_OK)
 		code = client_call_or_fail(ctx->client, RPC_CALENDAR_PUT, buffer_bytes(&arguments),
-					   &body);
+					   NULL);
 	buffer_fini(&text);
 	buffer_fini(&parameters);
 	buffer_fini(&arguments);
@@ -223,23 +222,17 @@ static int run_now(struct command_context *ctx)
 
 static int run_pause(struct command_context *ctx)
 {
-	struct bytes body;
-
-	return call_entry(ctx, RPC_CALENDAR_PAUSE, true, &body);
+	return call_entry(ctx, RPC_CALENDAR_PAUSE, true, NULL);
 }
 
 static int run_resume(struct command_context *ctx)
 {
-	struct bytes body;
-
-	return call_entry(ctx, RPC_CALENDAR_PAUSE, false, &body);
+	return call_entry(ctx, RPC_CALENDAR_PAUSE, false, NULL);
 }
 
 static int run_remove(struct command_context *ctx)
 {
-	struct bytes body;
-
-	return call_entry(ctx, RPC_CALENDAR_REMOVE, false, &body);
+	return call_entry(ctx, RPC_CALENDAR_REMOVE, false, NULL);
 }
 
 static int run_list(struct command_context *ctx)

@@ -6,12 +6,11 @@
 static int run_event(struct command_context *ctx)
 {
 	struct event_args args;
-	struct bytes body;
 	int code = event_args_read(&args, false, ctx->line);
 
 	if (code != EXIT_OK)
 		return code;
-	return client_call_or_fail(ctx->client, RPC_USER_EVENT, event_args_encode(&args), &body);
+	return client_call_or_fail(ctx->client, RPC_USER_EVENT, event_args_encode(&args), NULL);
 }
 
 const struct command event_command = {

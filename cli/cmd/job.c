@@ -181,7 +181,6 @@ static int apply_action(struct client *c, enum job_action action, const char *jo
 {
 	const bool cancels = action == JOB_ACTION_CANCEL; /* has a method of its own */
 	struct job_action_request request = {.action = action};
-	struct bytes body;
 
 	if (strlen(job) >= sizeof(request.prefix))
 		return fail(EXIT_USAGE, "`%s` is not a job id", job);
@@ -190,7 +189,7 @@ static int apply_action(struct client *c, enum job_action action, const char *jo
 	const struct bytes arguments = cancels ? ARGUMENTS(job_request_encode, job)
 					       : ARGUMENTS(job_action_request_encode, &request);
 	const int code = client_call(c, job_action_method(action), id_none, arguments,
-				     ACTION_TIMEOUT_MS, &body);
+				     ACTION_TIMEOUT_MS, NULL);
 
 	if (code == EXIT_OK)
 		return code;
@@ -251,12 +250,11 @@ static int run_skip(struct command_context *ctx)
 static int run_requeue(struct command_context *ctx)
 {
 	const char *job = ctx->line->arguments[0];
-	struct bytes body;
 
 	if (strlen(job) > JOB_REF_LEN)
 		return fail(EXIT_USAGE, "`%s` is not a job id", job);
 	return client_call_or_fail(ctx->client, RPC_JOB_REQUEUE, ARGUMENTS(job_request_encode, job),
-				   &body);
+				   NULL);
 }
 
 static const struct command_option set_options[] = {
@@ -271,7 +269,6 @@ static int run_set(struct command_context *ctx)
 	const char *timeout = option_value(ctx->line, "--timeout");
 	struct job_set_request request = {.has_priority = priority != NULL};
 	uint64_t number = 0;
-	struct bytes body;
 
 	if (priority &&
 	    limit_flag_parse(job_attribute_named("priority"), priority, &number) != EXIT_OK)
@@ -283,7 +280,7 @@ static int run_set(struct command_context *ctx)
 	request.priority = (uint32_t)number;
 	snprintf(request.prefix, sizeof(request.prefix), "%s", ctx->line->arguments[0]);
 	return client_call_or_fail(ctx->client, RPC_JOB_SET,
-				   ARGUMENTS(job_set_request_encode, &request), &body);
+				   ARGUMENTS(job_set_request_encode, &request), NULL);
 }
 
 static const struct command subcommands[] = {

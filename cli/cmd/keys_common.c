@@ -133,13 +133,12 @@ int keys_change(struct command_context *ctx, enum keys_action action, struct id 
 	const struct keys_request request = {
 		.action = action, .force = option_is_set(ctx->line, "--force"), .node = node};
 	int64_t timeout_ms = DEFAULT_TIMEOUT_MS;
-	struct bytes body;
 	int code = options_apply(ctx->line, &timeout_ms);
 
 	if (code != EXIT_OK)
 		return code;
 	const struct bytes arguments = ARGUMENTS(keys_request_encode, &request);
-	code = client_call_or_fail(ctx->client, RPC_KEYS_CHANGE, arguments, &body);
+	code = client_call_or_fail(ctx->client, RPC_KEYS_CHANGE, arguments, NULL);
 	return code == EXIT_OK ? wait_for_nodes(ctx, &request, timeout_ms) : code;
 }
 

@@ -117,11 +117,9 @@ static int apply_option(struct owner_limits *change, const struct option_use *us
 
 static int send_change(struct command_context *ctx, struct limit_set_request *request)
 {
-	struct bytes body;
-
 	snprintf(request->owner, sizeof(request->owner), "%s", ctx->line->arguments[0]);
 	return client_call_or_fail(ctx->client, RPC_LIMIT_SET,
-				   ARGUMENTS(limit_set_request_encode, request), &body);
+				   ARGUMENTS(limit_set_request_encode, request), NULL);
 }
 
 static int run_set(struct command_context *ctx)

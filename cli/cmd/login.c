@@ -206,7 +206,6 @@ static int run_logout(struct command_context *ctx)
 {
 	struct client *c = ctx->client;
 	char addresses[REMOTE_LIST_SIZE];
-	struct bytes body;
 
 	if (!c->remote || !c->remote->token[0]) {
 		puts("not logged in");
@@ -215,7 +214,7 @@ static int run_logout(struct command_context *ctx)
 	int code = saved_logins_remove(c->remote);
 	if (code != EXIT_OK)
 		return code;
-	code = client_call(c, RPC_LOGOUT, id_none, RPC_NO_ARGUMENTS, LOGOUT_TIMEOUT_MS, &body);
+	code = client_call(c, RPC_LOGOUT, id_none, RPC_NO_ARGUMENTS, LOGOUT_TIMEOUT_MS, NULL);
 	if (code != EXIT_OK && code != EXIT_DENIED) /* denied: it has ended already */
 		return fail(code,
 			    "deleted the saved login, but its session may stay valid until it "

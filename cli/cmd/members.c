@@ -125,7 +125,6 @@ static int show_members(struct command_context *ctx, struct bytes arguments)
 	struct member_filter filter;
 	struct pages pages = {
 		.method = RPC_MEMBERS, .arguments = arguments, .member_filter = &filter};
-	struct bytes body;
 	int code = member_options_parse(ctx->line, &filter);
 
 	if (code == EXIT_OK)
@@ -133,7 +132,7 @@ static int show_members(struct command_context *ctx, struct bytes arguments)
 	if (code != EXIT_OK)
 		return code;
 	if (option_is_set(ctx->line, "--log"))
-		return client_call_or_fail(ctx->client, RPC_MEMBERS_LOG, arguments, &body);
+		return client_call_or_fail(ctx->client, RPC_MEMBERS_LOG, arguments, NULL);
 	if (!option_is_set(ctx->line, "--wait"))
 		return command_show_pages(ctx, &pages, 0);
 	if (!filter.states)

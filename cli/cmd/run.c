@@ -18,9 +18,8 @@
 static bool cancel_job(struct client *c, struct id job)
 {
 	const struct bytes arguments = ARGUMENTS(job_request_encode, id_text(job).s);
-	struct bytes body;
 
-	return client_call(c, RPC_JOB_CANCEL, id_none, arguments, SUBMIT_TIMEOUT_MS, &body) ==
+	return client_call(c, RPC_JOB_CANCEL, id_none, arguments, SUBMIT_TIMEOUT_MS, NULL) ==
 	       EXIT_OK;
 }
 

@@ -73,16 +73,12 @@ static int run_show(struct command_context *ctx)
 
 static int run_put(struct command_context *ctx)
 {
-	struct bytes body;
-
-	return call_service(ctx, RPC_SERVICE_PUT, ctx->line->arguments[1], &body);
+	return call_service(ctx, RPC_SERVICE_PUT, ctx->line->arguments[1], NULL);
 }
 
 static int run_remove(struct command_context *ctx)
 {
-	struct bytes body;
-
-	return call_service(ctx, RPC_SERVICE_REMOVE, NULL, &body);
+	return call_service(ctx, RPC_SERVICE_REMOVE, NULL, NULL);
 }
 
 static int run_list(struct command_context *ctx)

@@ -190,14 +190,13 @@ static void discard_session(struct uploader *u)
 {
 	volatile sig_atomic_t *interrupted = u->c->interrupted;
 	char error[sizeof(u->c->error)];
-	struct bytes body;
 
 	if (u->session.serial == 0)
 		return;
 	memcpy(error, u->c->error, sizeof(error));
 	u->c->interrupted = NULL;
 	(void)!client_try(u->c, RPC_UPLOAD_WRITE, u->session.node, encode_write(u, 0, BYTES("")),
-			  DISCARD_TIMEOUT_MS, &body);
+			  DISCARD_TIMEOUT_MS, NULL);
 	u->c->interrupted = interrupted;
 	memcpy(u->c->error, error, sizeof(error));
 	u->session.serial = 0;

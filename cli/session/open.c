@@ -69,12 +69,10 @@ static int locate(struct client *c, const char *job, const char *step_name,
 
 static int request_helper(struct client *c, const struct session_open_request *request)
 {
-	struct bytes body;
-
 	if (c->fd < 0 && !client_reconnect(c, 0))
 		return EXIT_UNAVAILABLE;
 	return client_try(c, RPC_SESSION_OPEN, id_none,
-			  ARGUMENTS(session_open_request_encode, request), CALL_TIMEOUT_MS, &body);
+			  ARGUMENTS(session_open_request_encode, request), CALL_TIMEOUT_MS, NULL);
 }
 
 /* The lookup has its own timeout. A signal is not held back, because it would find no handler. */

@@ -32,9 +32,8 @@ static int fetch_listener(struct client *c, struct https_status *out)
 static int call(struct client *c, enum rpc_method method, const struct access_request *request)
 {
 	const struct bytes arguments = ARGUMENTS(access_request_encode, request);
-	struct bytes body;
 
-	return client_call(c, method, id_none, arguments, REQUEST_TIMEOUT_MS, &body);
+	return client_call(c, method, id_none, arguments, REQUEST_TIMEOUT_MS, NULL);
 }
 
 static int replace_token(struct client *c, char token[TOKEN_TEXT_LEN + 1])
