@@ -42,8 +42,8 @@ struct pending_read {
 struct follower {
 	const struct follow_options *options;
 	struct client *client;
-	struct job_status status; /* the latest; borrows from the buffers below */
-	struct buffer step_results, parallel_steps, step_names, tails[STREAM_COUNT];
+	struct job_status status; /* the latest; borrows from status_body */
+	struct buffer status_body;
 	bool has_status;
 	bool job_ended;
 	bool needs_task_followers;  /* the job is a gang, so this follower prints nothing */
@@ -227,9 +227,14 @@ static uint64_t unprinted_bytes(const struct follower *f, uint32_t stream)
 	return size - f->merge.printed[stream];
 }
 
+static struct bytes tail_of(const struct follower *f, uint32_t stream)
+{
+	return stream == STREAM_OUT ? f->status.out_tail : f->status.err_tail;
+}
+
 static void print_tail(struct follower *f, uint32_t stream)
 {
-	struct bytes tail = buffer_bytes(&f->tails[stream]);
+	struct bytes tail = tail_of(f, stream);
 	uint64_t missing = unprinted_bytes(f, stream);
 
 	if (missing < tail.len)
@@ -246,7 +251,7 @@ static bool tails_suffice(const struct follower *f)
 
 	return is_final_attempt(f) && !job_status_lacks_output(&f->status) &&
 	       !f->options->timestamps && f->options->since_us == 0 &&
-	       out <= f->tails[STREAM_OUT].len && err <= f->tails[STREAM_ERR].len &&
+	       out <= f->status.out_tail.len && err <= f->status.err_tail.len &&
 	       (out == 0 || err == 0);
 }
 
@@ -263,11 +268,11 @@ static void fall_back_to_tails(struct follower *f, struct bytes reason)
 	for (uint32_t stream = 0; stream < STREAM_COUNT && sizes_known; stream++) {
 		uint64_t missing = unprinted_bytes(f, stream);
 
-		f->output_lost = f->output_lost || missing > f->tails[stream].len;
-		if (missing > f->tails[stream].len)
+		f->output_lost = f->output_lost || missing > tail_of(f, stream).len;
+		if (missing > tail_of(f, stream).len)
 			fprintf(stderr, "witan: … %llu bytes of %s unavailable: %.*s …\n",
-				(unsigned long long)(missing - f->tails[stream].len), name[stream],
-				(int)reason.len, (const char *)reason.data);
+				(unsigned long long)(missing - tail_of(f, stream).len),
+				name[stream], (int)reason.len, (const char *)reason.data);
 		print_tail(f, stream);
 	}
 	f->drained = true;
@@ -298,11 +303,11 @@ static void report_requeue(struct follower *f, const struct job_status *status)
 }
 
 /* A response is only valid until the next receive. */
-static struct bytes copy_into(struct buffer *buffer, struct bytes from)
+static void keep_status(struct follower *f, struct bytes body)
 {
-	buffer_clear(buffer);
-	buffer_must_append(buffer, from);
-	return buffer_bytes(buffer);
+	buffer_clear(&f->status_body);
+	buffer_must_append(&f->status_body, body);
+	must_ok(job_status_decode(buffer_bytes(&f->status_body), &f->status));
 }
 
 static void handle_status(struct follower *f, const struct rpc_response *response)
@@ -325,12 +330,7 @@ static void handle_status(struct follower *f, const struct rpc_response *respons
 	report_requeue(f, &status);
 	f->has_status = true;
 	f->job_ended = job_state_is_ended(status.state);
-	f->status = status;
-	f->status.step_results = copy_into(&f->step_results, status.step_results);
-	f->status.parallel_steps = copy_into(&f->parallel_steps, status.parallel_steps);
-	f->status.step_names = copy_into(&f->step_names, status.step_names);
-	f->status.out_tail = copy_into(&f->tails[STREAM_OUT], status.out_tail);
-	f->status.err_tail = copy_into(&f->tails[STREAM_ERR], status.err_tail);
+	keep_status(f, response->body);
 	if (first && f->options->step[0])
 		f->step_not_found = !job_status_find_step(&f->status, f->options->step, &f->step);
 	else if (first && (f->options->tail || f->options->attempt > 0))
@@ -604,11 +604,7 @@ static void follower_init(struct follower *f, struct client *c,
 		f->tail_bytes = estimate > TAIL_BYTES_MIN ? estimate : TAIL_BYTES_MIN;
 	printer_init(&f->printer, options->timestamps, options->tail);
 	f->printer.label = options->label;
-	buffer_init(&f->step_results, STEP_RESULTS_SIZE_MAX);
-	buffer_init(&f->parallel_steps, PARALLEL_STEPS_SIZE_MAX);
-	buffer_init(&f->step_names, JOB_TEXT_MAX);
-	buffer_init(&f->tails[STREAM_OUT], OUTPUT_TAIL_MAX);
-	buffer_init(&f->tails[STREAM_ERR], OUTPUT_TAIL_MAX);
+	buffer_init(&f->status_body, FRAME_MAX);
 }
 
 int follow_exit_code(const struct follow_result *result)
@@ -628,7 +624,7 @@ static void describe_failed_step(const struct follower *f, char reason[JOB_REASO
 
 	for (uint32_t i = 0; i < f->status.step_count && f->status.step_count > 1 && !reason[0];
 	     i++) {
-		struct step_result result = step_results_at(buffer_bytes(&f->step_results), i);
+		struct step_result result = step_results_at(f->status.step_results, i);
 
 		if (f->status.is_gang && result.exit_code == f->status.exit_code &&
 		    result.state == STEP_FAILED)
@@ -645,11 +641,7 @@ static void follower_fini(struct follower *f)
 {
 	merge_fini(&f->merge);
 	printer_fini(&f->printer);
-	buffer_fini(&f->step_results);
-	buffer_fini(&f->parallel_steps);
-	buffer_fini(&f->step_names);
-	buffer_fini(&f->tails[STREAM_OUT]);
-	buffer_fini(&f->tails[STREAM_ERR]);
+	buffer_fini(&f->status_body);
 }
 
 /* The status of a job that was queued again no longer says where its last attempt ran. */
