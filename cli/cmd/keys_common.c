@@ -148,11 +148,9 @@ int keys_change(struct command_context *ctx, enum keys_action action, struct id 
  * itself after the id of another. */
 static int match_quality(const struct table *nodes, uint32_t row, const char *text)
 {
-	char id[ID_TEXT_LEN + 1];
-
 	if (strlen(text) >= ID_PREFIX_MIN &&
-	    strncmp(table_text(nodes, row, keys_columns[KEYS_NODE_ID].name, id, sizeof(id)), text,
-		    strlen(text)) == 0)
+	    strncmp(table_string(nodes, row, &keys_columns[KEYS_NODE_ID]).s, text, strlen(text)) ==
+		    0)
 		return 3;
 	if (!keys_cell_is(nodes, row, KEYS_NODE_NAME, text))
 		return 0;

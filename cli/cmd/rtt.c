@@ -43,26 +43,20 @@ static int fail_unknown_node(const struct table *members, const char *name)
 
 static bool member_matches(const struct table *members, uint32_t row, const char *name)
 {
-	char text[NAME_MAX_LEN + 1];
-
-	return !strcmp(table_text(members, row, member_columns[MEMBER_NAME].name, text,
-				  sizeof(text)),
-		       name) ||
-	       !strcmp(table_text(members, row, member_columns[MEMBER_ID].name, text, sizeof(text)),
-		       name);
+	return !strcmp(table_string(members, row, &member_columns[MEMBER_NAME]).s, name) ||
+	       !strcmp(table_string(members, row, &member_columns[MEMBER_ID]).s, name);
 }
 
 /* Find a member by name or id. A live member takes precedence over dead ones of the same name. */
 static int find_member(const struct table *members, const char *name, struct endpoint *out)
 {
-	char state[16] = "", id[ID_TEXT_LEN + 1];
 	uint32_t live_count = 0, row = members->row_count;
 
 	for (uint32_t i = 0; i < members->row_count; i++) {
 		if (!member_matches(members, i, name))
 			continue;
-		table_text(members, i, member_columns[MEMBER_STATE].name, state, sizeof(state));
-		bool is_live = member_text_is_live(state);
+		bool is_live = member_text_is_live(
+			table_string(members, i, &member_columns[MEMBER_STATE]).s);
 		live_count += is_live;
 		row = is_live || row == members->row_count ? i : row;
 	}
@@ -70,14 +64,12 @@ static int find_member(const struct table *members, const char *name, struct end
 		return fail_unknown_node(members, name);
 	if (live_count == 0)
 		return fail(EXIT_UNAVAILABLE, "node %s is unavailable: its state is %s", name,
-			    table_text(members, row, member_columns[MEMBER_STATE].name, state,
-				       sizeof(state)));
+			    table_string(members, row, &member_columns[MEMBER_STATE]).s);
 	if (live_count > 1)
 		return fail(EXIT_USAGE, "%u nodes are named %s; select one by id", live_count,
 			    name);
 	table_text(members, row, member_columns[MEMBER_NAME].name, out->name, sizeof(out->name));
-	return id_parse(table_text(members, row, member_columns[MEMBER_ID].name, id, sizeof(id)),
-			&out->id) == OK
+	return id_parse(table_string(members, row, &member_columns[MEMBER_ID]).s, &out->id) == OK
 		       ? EXIT_OK
 		       : fail_bad_response();
 }

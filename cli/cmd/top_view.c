@@ -11,45 +11,30 @@
 
 const char *const top_view_columns[] = {"NODE", "ROLE", "STATE", "WORKER", "SLOTS", "HEARD", NULL};
 
-#define CELL_TEXT_MAX 160u
-
-static const char *first_row_text(const struct table *table, const char *column,
-				  char out[CELL_TEXT_MAX])
-{
-	out[0] = '\0';
-	return table->row_count ? table_text(table, 0, column, out, CELL_TEXT_MAX) : out;
-}
-
 static void print_director(const struct table *director, FILE *out)
 {
-	char name[CELL_TEXT_MAX], since[CELL_TEXT_MAX], state[CELL_TEXT_MAX],
-		survives[CELL_TEXT_MAX];
-
 	if (director->row_count == 0)
 		fputs("director unknown", out);
 	else if (table_get(director, 0, director_columns[DIRECTOR_NAME].name).text.len == 0)
 		fprintf(out, "no director: %s",
-			first_row_text(director, director_columns[DIRECTOR_STATE].name, state));
+			table_string(director, 0, &director_columns[DIRECTOR_STATE]).s);
 	else
 		fprintf(out, "director %s since %s: %s, %s",
-			first_row_text(director, director_columns[DIRECTOR_NAME].name, name),
-			first_row_text(director, director_columns[DIRECTOR_SINCE].name, since),
-			first_row_text(director, director_columns[DIRECTOR_STATE].name, state),
-			first_row_text(director, director_columns[DIRECTOR_FAULT_TOLERANCE].name,
-				       survives));
+			table_string(director, 0, &director_columns[DIRECTOR_NAME]).s,
+			table_string(director, 0, &director_columns[DIRECTOR_SINCE]).s,
+			table_string(director, 0, &director_columns[DIRECTOR_STATE]).s,
+			table_string(director, 0, &director_columns[DIRECTOR_FAULT_TOLERANCE]).s);
 	putc('\n', out);
 }
 
 void top_view_print_summary(const struct top_view *view, FILE *out)
 {
-	char text[CELL_TEXT_MAX], running[CELL_TEXT_MAX], ended[CELL_TEXT_MAX];
 	uint64_t used = 0, slots = 0;
 	uint32_t alive = 0;
 
 	print_director(&view->director, out);
 	for (uint32_t i = 0; i < view->members.row_count; i++)
-		alive += !strcmp(table_text(&view->members, i, member_columns[MEMBER_STATE].name,
-					    text, CELL_TEXT_MAX),
+		alive += !strcmp(table_string(&view->members, i, &member_columns[MEMBER_STATE]).s,
 				 MEMBER_TEXT_ALIVE);
 	for (uint32_t i = 0; i < view->workers.row_count; i++) {
 		if (!worker_row_accepts_jobs(&view->workers, i))
@@ -62,46 +47,40 @@ void top_view_print_summary(const struct top_view *view, FILE *out)
 		alive, view->members.row_count, used, slots);
 	if (view->store.row_count)
 		fprintf(out, "; jobs: %s waiting, %s running, %s ended",
-			first_row_text(&view->store, replica_columns[REPLICA_WAITING].name, text),
-			first_row_text(&view->store, replica_columns[REPLICA_RUNNING].name,
-				       running),
-			first_row_text(&view->store, replica_columns[REPLICA_ENDED].name, ended));
+			table_string(&view->store, 0, &replica_columns[REPLICA_WAITING]).s,
+			table_string(&view->store, 0, &replica_columns[REPLICA_RUNNING]).s,
+			table_string(&view->store, 0, &replica_columns[REPLICA_ENDED]).s);
 	putc('\n', out);
 }
 
-static void copy_cell(const struct table *from, uint32_t row, const char *column,
+static void copy_cell(const struct table *from, uint32_t row, const struct column *column,
 		      struct listing_builder *listing)
 {
-	char text[CELL_TEXT_MAX];
-
 	if (row < from->row_count)
-		listing_text(listing, table_text(from, row, column, text, CELL_TEXT_MAX));
+		listing_text(listing, table_string(from, row, column).s);
 	else
 		listing_nil(listing);
 }
 
 void top_view_list_nodes(const struct top_view *view, uint32_t max, struct listing_builder *listing)
 {
-	char id[CELL_TEXT_MAX];
-
 	for (uint32_t i = 0; i < view->members.row_count && i < max; i++) {
-		table_text(&view->members, i, member_columns[MEMBER_ID].name, id, CELL_TEXT_MAX);
+		const struct table_string id =
+			table_string(&view->members, i, &member_columns[MEMBER_ID]);
 		uint32_t replica = table_find_row(&view->director,
-						  director_columns[DIRECTOR_MEMBER_ID].name, id);
+						  director_columns[DIRECTOR_MEMBER_ID].name, id.s);
 		uint32_t worker =
-			table_find_row(&view->workers, worker_columns[WORKER_ID].name, id);
+			table_find_row(&view->workers, worker_columns[WORKER_ID].name, id.s);
 
-		copy_cell(&view->members, i, member_columns[MEMBER_NAME].name, listing);
+		copy_cell(&view->members, i, &member_columns[MEMBER_NAME], listing);
 		if (replica < view->director.row_count)
-			copy_cell(&view->director, replica,
-				  director_columns[DIRECTOR_MEMBER_ROLE].name, listing);
-		else
-			copy_cell(&view->members, i, member_columns[MEMBER_ROLES_TEXT].name,
+			copy_cell(&view->director, replica, &director_columns[DIRECTOR_MEMBER_ROLE],
 				  listing);
-		copy_cell(&view->members, i, member_columns[MEMBER_STATE].name, listing);
-		copy_cell(&view->workers, worker, worker_columns[WORKER_STATE_TEXT].name, listing);
-		copy_cell(&view->workers, worker, worker_columns[WORKER_SLOTS_TEXT].name, listing);
-		copy_cell(&view->workers, worker, worker_columns[WORKER_LAST_CONTACT].name,
-			  listing);
+		else
+			copy_cell(&view->members, i, &member_columns[MEMBER_ROLES_TEXT], listing);
+		copy_cell(&view->members, i, &member_columns[MEMBER_STATE], listing);
+		copy_cell(&view->workers, worker, &worker_columns[WORKER_STATE_TEXT], listing);
+		copy_cell(&view->workers, worker, &worker_columns[WORKER_SLOTS_TEXT], listing);
+		copy_cell(&view->workers, worker, &worker_columns[WORKER_LAST_CONTACT], listing);
 	}
 }

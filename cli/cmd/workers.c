@@ -10,13 +10,8 @@
 
 static bool is_alive_with_roles(const struct table *members, uint32_t row, const char *roles)
 {
-	char text[32];
-
-	return !strcmp(table_text(members, row, member_columns[MEMBER_ROLES_TEXT].name, text,
-				  sizeof(text)),
-		       roles) &&
-	       !strcmp(table_text(members, row, member_columns[MEMBER_STATE].name, text,
-				  sizeof(text)),
+	return !strcmp(table_string(members, row, &member_columns[MEMBER_ROLES_TEXT]).s, roles) &&
+	       !strcmp(table_string(members, row, &member_columns[MEMBER_STATE]).s,
 		       MEMBER_TEXT_ALIVE);
 }
 
@@ -24,16 +19,15 @@ static bool is_alive_with_roles(const struct table *members, uint32_t row, const
 static void report_idle_schedulers(const struct table *members, const struct table *workers)
 {
 	bool has_dedicated_worker = false;
-	char id[ID_TEXT_LEN + 1];
 	uint32_t idle = 0;
 
 	for (uint32_t row = 0; row < members->row_count; row++) {
 		has_dedicated_worker |= is_alive_with_roles(members, row, "worker");
 		if (is_alive_with_roles(members, row, "scheduler,worker"))
-			idle += table_find_row(workers, worker_columns[WORKER_ID].name,
-					       table_text(members, row,
-							  member_columns[MEMBER_ID].name, id,
-							  sizeof(id))) == workers->row_count;
+			idle += table_find_row(
+					workers, worker_columns[WORKER_ID].name,
+					table_string(members, row, &member_columns[MEMBER_ID]).s) ==
+				workers->row_count;
 	}
 	if (has_dedicated_worker && idle > 0)
 		fail(EXIT_OK,

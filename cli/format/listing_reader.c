@@ -108,6 +108,15 @@ const char *table_text(const struct table *table, uint32_t row, const char *colu
 	return out;
 }
 
+struct table_string table_string(const struct table *table, uint32_t row,
+				 const struct column *column)
+{
+	struct table_string text;
+
+	table_text(table, row, column->name, text.s, sizeof(text.s));
+	return text;
+}
+
 uint32_t table_find_row(const struct table *table, const char *column, const char *text)
 {
 	uint32_t index = table_find_column(table, column), row = 0;

@@ -10,6 +10,10 @@
 #include "core/base/id.h"
 #include "sched/api/column_reader.h"
 
+struct table_string {
+	char s[160];
+};
+
 /* Whether the table formats show the column. */
 bool table_shows_column(const struct table *table, uint32_t column, bool wide);
 
@@ -25,6 +29,9 @@ struct bytes *table_sorted_texts(const struct table *table, uint32_t column);
 /* Like table_cell_text(), by column name. Returns `out`, which is "" if there is no such column. */
 const char *table_text(const struct table *table, uint32_t row, const char *column, char *out,
 		       size_t size);
+/* The same by value, for short cells such as names, ids and states. */
+struct table_string table_string(const struct table *table, uint32_t row,
+				 const struct column *column);
 /* The first row that has `text` in `column`, or row_count if there is none. */
 uint32_t table_find_row(const struct table *table, const char *column, const char *text);
 

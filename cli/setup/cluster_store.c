@@ -36,18 +36,15 @@ static struct cluster_store ask_schedulers(const struct keyring *keyring,
 					   const struct table *members)
 {
 	struct cluster_store store = {""};
-	char text[ADDR_TEXT_LEN];
 	uint32_t tried = 0;
 	struct addr addr;
 
 	for (uint32_t row = 0; row < members->row_count && tried < SCHEDULERS_MAX && !store.name[0];
 	     row++) {
-		if (!strstr(table_text(members, row, member_columns[MEMBER_ROLES_TEXT].name, text,
-				       sizeof(text)),
+		if (!strstr(table_string(members, row, &member_columns[MEMBER_ROLES_TEXT]).s,
 			    ROLE_TEXT_SCHEDULER) ||
-		    addr_parse(table_text(members, row, member_columns[MEMBER_ADDRESS].name, text,
-					  sizeof(text)),
-			       0, &addr) != OK)
+		    addr_parse(table_string(members, row, &member_columns[MEMBER_ADDRESS]).s, 0,
+			       &addr) != OK)
 			continue;
 		store = ask_node(keyring, addr);
 		tried++;
