@@ -29,17 +29,18 @@ bool output_format_is_table(enum output_format format)
 
 /* --- JSON --- */
 
-static void print_json_string(struct bytes text)
+void render_json_string(const char *prefix, struct bytes text, FILE *out)
 {
 	struct json_escaper escaper = {.rest = text};
 
-	putchar('"');
+	fputs(prefix, out);
+	fputc('"', out);
 	while (escaper.rest.len > 0) {
 		const struct bytes piece = json_escape_next(&escaper);
 
-		fwrite(piece.data, 1, piece.len, stdout);
+		fwrite(piece.data, 1, piece.len, out);
 	}
-	putchar('"');
+	fputc('"', out);
 }
 
 /* The column `LAST HEARD` becomes the key "last_heard". */
@@ -62,7 +63,7 @@ static void print_json_scalar(const struct listing_cell *c)
 	case CELL_TIME:
 	case CELL_DURATION:
 	case CELL_DATE:
-		print_json_string(listing_cell_format(*c, &storage).text);
+		render_json_string("", listing_cell_format(*c, &storage).text, stdout);
 		break;
 	case CELL_DECIMAL:
 		(void)listing_cell_format(*c, &storage);

@@ -3,6 +3,7 @@
 #define CLI_FORMAT_RENDER_H
 
 #include <stdbool.h>
+#include <stdio.h>
 
 #include "cli/format/listing_reader.h"
 
@@ -32,6 +33,8 @@ int render_builder(struct listing_builder *listing, enum output_format format, b
 /* Print a decoded listing, or one row of it as a JSON object without a newline. */
 void render_table(const struct table *table, enum output_format format, bool vertical);
 void render_json_row(const struct table *table, uint32_t row);
+/* Write `prefix`, then `text` as a JSON string. */
+void render_json_string(const char *prefix, struct bytes text, FILE *out);
 /* Continue a JSON array that has `printed` rows so far, and close it if these are the last. */
 void render_json_part(const struct table *table, uint32_t printed, bool is_last);
 /* Print untrusted text: verbatim to a file or pipe, without control characters to a terminal. */

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "cli/watcher/json_input.h"
+#include "cli/format/render.h"
 #include "core/base/text.h"
 #include "sched/auth/owner.h"
 
@@ -61,7 +61,7 @@ static void write_text(const char *key, const char *text, FILE *out)
 {
 	fprintf(out, ",\"%s\":", key);
 	if (text && text[0])
-		json_input_write_string("", bytes_str(text), out);
+		render_json_string("", bytes_str(text), out);
 	else
 		fputs("null", out);
 }

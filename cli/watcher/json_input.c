@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
+#include "cli/format/render.h"
 #include "core/base/grow.h"
-#include "core/base/json_escape.h"
 #include "core/proto/status_values.h"
 
 /* A member before and after. Either is NULL if the node did not know it. */
@@ -99,19 +99,6 @@ bool json_input_has_changes(const struct json_input *input, const struct member_
 	return changed;
 }
 
-void json_input_write_string(const char *prefix, struct bytes text, FILE *out)
-{
-	struct json_escaper escaper = {.rest = text};
-
-	fprintf(out, "%s\"", prefix);
-	while (escaper.rest.len > 0) {
-		const struct bytes piece = json_escape_next(&escaper);
-
-		fwrite(piece.data, 1, piece.len, out);
-	}
-	fputc('"', out);
-}
-
 /* `is_known` is false for a member that the node has forgotten. */
 static void write_member(const struct watched_member *member, bool is_known, FILE *out)
 {
@@ -124,21 +111,21 @@ static void write_member(const struct watched_member *member, bool is_known, FIL
 		return;
 	}
 	fprintf(out, "{\"id\":\"%s\"", id_text(member->id).s);
-	json_input_write_string(",\"name\":", bytes_str(member->name), out);
-	json_input_write_string(",\"address\":", bytes_str(member->address), out);
-	json_input_write_string(",\"ip\":", bytes_str(watched_member_ip(member).s), out);
+	render_json_string(",\"name\":", bytes_str(member->name), out);
+	render_json_string(",\"address\":", bytes_str(member->address), out);
+	render_json_string(",\"ip\":", bytes_str(watched_member_ip(member).s), out);
 	fprintf(out, ",\"state\":\"%s\",\"roles\":[", is_known ? states[member->state] : "unknown");
 	for (struct bytes rest = bytes_str(member->roles); rest.len > 0; separator = ",")
-		json_input_write_string(separator, bytes_split(rest, ',', &rest), out);
-	json_input_write_string("],\"zone\":", bytes_str(member->zone), out);
+		render_json_string(separator, bytes_split(rest, ',', &rest), out);
+	render_json_string("],\"zone\":", bytes_str(member->zone), out);
 	fputs(",\"labels\":{", out);
 	separator = "";
 	for (struct bytes rest = bytes_str(member->labels); rest.len > 0; separator = ",") {
 		struct bytes value;
 
-		json_input_write_string(
-			separator, bytes_split(bytes_split(rest, ',', &rest), '=', &value), out);
-		json_input_write_string(":", value, out);
+		render_json_string(separator,
+				   bytes_split(bytes_split(rest, ',', &rest), '=', &value), out);
+		render_json_string(":", value, out);
 	}
 	fputs("}}", out);
 }

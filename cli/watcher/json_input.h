@@ -18,7 +18,5 @@ bool json_input_has_changes(const struct json_input *input, const struct member_
 void json_input_write(const struct json_input *input, const struct member_snapshot *now, FILE *out);
 /* Record that the handler has succeeded with `now`. */
 void json_input_delivered(struct json_input *input, const struct member_snapshot *now);
-/* Write `prefix`, and then `text` as a JSON string. */
-void json_input_write_string(const char *prefix, struct bytes text, FILE *out);
 
 #endif
