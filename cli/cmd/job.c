@@ -102,18 +102,12 @@ static int run_show(struct command_context *ctx)
 	return code == EXIT_OK && is_array ? print_array_usage(ctx, id) : code;
 }
 
-static int run_steps(struct command_context *ctx)
+/* The subcommand's action is its RPC method. */
+static int run_job_listing(struct command_context *ctx)
 {
+	const enum rpc_method method = (enum rpc_method)ctx->line->command->action;
 	struct bytes body;
-	int code = command_call_job(ctx, RPC_JOB_STEPS, ctx->line->arguments[0], &body);
-
-	return code == EXIT_OK ? render_listing(body, ctx->format, false) : code;
-}
-
-static int run_attempts(struct command_context *ctx)
-{
-	struct bytes body;
-	int code = command_call_job(ctx, RPC_JOB_ATTEMPTS, ctx->line->arguments[0], &body);
+	int code = command_call_job(ctx, method, ctx->line->arguments[0], &body);
 
 	return code == EXIT_OK ? render_listing(body, ctx->format, false) : code;
 }
@@ -283,6 +277,11 @@ static int run_set(struct command_context *ctx)
 				   ARGUMENTS(job_set_request_encode, &request), NULL);
 }
 
+#define JOB_ARGUMENT(value_kind)                                                                   \
+	{                                                                                          \
+		.name = "ID", .help = JOB_ID_HELP, .kind = (value_kind), .max_len = JOB_REF_LEN    \
+	}
+
 static const struct command subcommands[] = {
 	{
 		.name = "show",
@@ -301,7 +300,8 @@ static const struct command subcommands[] = {
 		.arguments = {{.name = "ID", .help = JOB_ID_HELP, .kind = VALUE_JOB}},
 		.options = {output_options},
 		.examples = {"witan job attempts 3ce67dc0"},
-		.run = run_attempts,
+		.run = run_job_listing,
+		.action = RPC_JOB_ATTEMPTS,
 	},
 	{
 		.name = "steps",
@@ -309,7 +309,8 @@ static const struct command subcommands[] = {
 		.arguments = {{.name = "ID", .help = JOB_ID_HELP, .kind = VALUE_JOB}},
 		.options = {output_options},
 		.examples = {"witan job steps 3ce67dc0 -o json"},
-		.run = run_steps,
+		.run = run_job_listing,
+		.action = RPC_JOB_STEPS,
 	},
 	{
 		.name = "list",
@@ -330,10 +331,7 @@ static const struct command subcommands[] = {
 			"passed on. Exits with its exit code, or with 125 if there is none. "
 			"Its `ulimit` values are the worker's, not those that sbatch or srun "
 			"passed on.",
-		.arguments = {{.name = "ID",
-			       .help = JOB_ID_HELP,
-			       .kind = VALUE_ACTIVE_JOB,
-			       .max_len = JOB_REF_LEN}},
+		.arguments = {JOB_ARGUMENT(VALUE_ACTIVE_JOB)},
 		.options = {job_exec_options},
 		.examples = {"witan job exec 3ce67dc0 -- ls -l",
 			     "witan job exec 3ce67dc0 --pty -- bash"},
@@ -346,10 +344,7 @@ static const struct command subcommands[] = {
 		.description = "Listens on 127.0.0.1, and carries each connection to a port on the "
 			       "loopback of the job's worker, if the job listens there. Runs until "
 			       "Ctrl-C or the end of the job.",
-		.arguments = {{.name = "ID",
-			       .help = JOB_ID_HELP,
-			       .kind = VALUE_ACTIVE_JOB,
-			       .max_len = JOB_REF_LEN},
+		.arguments = {JOB_ARGUMENT(VALUE_ACTIVE_JOB),
 			      {.name = "LOCAL:REMOTE",
 			       .help = "The two ports, or one number for both; a LOCAL of 0 picks "
 				       "a free port"}},
@@ -360,10 +355,7 @@ static const struct command subcommands[] = {
 	{
 		.name = "signal",
 		.summary = "Send a signal to a running job",
-		.arguments = {{.name = "ID",
-			       .help = JOB_ID_HELP,
-			       .kind = VALUE_JOB,
-			       .max_len = JOB_REF_LEN},
+		.arguments = {JOB_ARGUMENT(VALUE_JOB),
 			      {.name = "SIGNAL",
 			       .help = "A name such as USR1, HUP or STOP, or its number"}},
 		.options = {job_signal_options},
@@ -376,10 +368,7 @@ static const struct command subcommands[] = {
 		.description = "Copies the paths that the job was given with --download, and "
 			       "replaces local files of the same names. For an array, the files of "
 			       "all elements are merged.",
-		.arguments = {{.name = "ID",
-			       .help = JOB_ID_HELP,
-			       .kind = VALUE_JOB,
-			       .max_len = JOB_REF_LEN}},
+		.arguments = {JOB_ARGUMENT(VALUE_JOB)},
 		.options = {fetch_options},
 		.examples = {"witan job fetch 3ce67dc0 --to results"},
 		.run = run_fetch,
@@ -405,10 +394,7 @@ static const struct command subcommands[] = {
 		.description =
 			"Only admins may extend a running job. A step with its own timeout keeps "
 			"it. For an array, changes the elements that have not started.",
-		.arguments = {{.name = "ID",
-			       .help = JOB_ID_HELP,
-			       .kind = VALUE_ACTIVE_JOB,
-			       .max_len = JOB_REF_LEN}},
+		.arguments = {JOB_ARGUMENT(VALUE_ACTIVE_JOB)},
 		.options = {set_options},
 		.examples = {"witan job set 3ce67dc0 --priority 10 --timeout 2h"},
 		.run = run_set,
