@@ -2,7 +2,6 @@
 #include "cli/job/upload_parts.h"
 
 #include <sodium.h>
-#include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
 

@@ -1,8 +1,6 @@
 /* Long polls and listings of the members. */
 #include "cli/watcher/member_feed.h"
 
-#include <stdio.h>
-
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
