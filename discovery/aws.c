@@ -419,9 +419,8 @@ static void aws_close(void *context)
 struct discovery_provider aws_open(const struct aws_config *config)
 {
 	static const struct provider_ops ops = {"aws", begin_poll, handle_response, aws_close};
-	struct aws *a = calloc(1, sizeof(*a));
+	struct aws *a = must_calloc(1, sizeof(*a));
 
-	must(a);
 	must(config->tags[0] || config->service[0] || config->scheduler_service[0]);
 	a->config = *config;
 	aws_identity_init(&a->identity, &a->config.environment,

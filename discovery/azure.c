@@ -404,9 +404,8 @@ static void parse_tags(struct azure *a)
 struct discovery_provider azure_open(const struct azure_config *config)
 {
 	static const struct provider_ops ops = {"azure", begin_poll, handle_response, azure_close};
-	struct azure *a = calloc(1, sizeof(*a));
+	struct azure *a = must_calloc(1, sizeof(*a));
 
-	must(a);
 	must(config->tags[0] || config->scale_set[0]);
 	a->config = *config;
 	azure_identity_init(&a->identity, &a->config);

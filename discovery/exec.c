@@ -49,8 +49,7 @@ static const struct provider_ops ops = {"exec", begin_poll, handle_response, fre
 
 struct discovery_provider exec_provider_open(const char *command)
 {
-	char *copy = strdup(command);
+	char *copy = must_strdup(command);
 
-	must(copy);
 	return (struct discovery_provider){&ops, copy, copy};
 }

@@ -381,9 +381,8 @@ static void gcp_close(void *context)
 struct discovery_provider gcp_open(const struct gcp_config *config)
 {
 	static const struct provider_ops ops = {"gcp", begin_poll, handle_response, gcp_close};
-	struct gcp *g = calloc(1, sizeof(*g));
+	struct gcp *g = must_calloc(1, sizeof(*g));
 
-	must(g);
 	must(config->labels[0]);
 	g->config = *config;
 	gcp_identity_init(&g->identity, config->metadata_url, config->project);

@@ -443,10 +443,9 @@ static void copy_setting(char *field, size_t size, const char *text)
 
 struct discovery_provider kubernetes_open(const struct kubernetes_config *config)
 {
-	struct kubernetes *k = calloc(1, sizeof(*k));
+	struct kubernetes *k = must_calloc(1, sizeof(*k));
 	const char *all = config->service, *schedulers = config->scheduler_service;
 
-	must(k);
 	must(config->token_file[0] == '/');
 	must(config->pod_selector[0] || all[0] || schedulers[0]);
 	copy_setting(k->server, sizeof(k->server), config->server);

@@ -17,4 +17,16 @@
 
 _Noreturn void must_failed(const char *condition, const char *file, int line);
 
+/* Allocate like the functions of libc, but abort when out of memory. */
+#define must_malloc(size)        must_allocated(malloc(size), __FILE__, __LINE__)
+#define must_calloc(count, size) must_allocated(calloc(count, size), __FILE__, __LINE__)
+#define must_strdup(text)        ((char *)must_allocated(strdup(text), __FILE__, __LINE__))
+
+static inline void *must_allocated(void *memory, const char *file, int line)
+{
+	if (!memory)
+		must_failed("the allocation succeeds", file, line);
+	return memory;
+}
+
 #endif

@@ -46,9 +46,8 @@ struct outbox {
 
 struct outbox *outbox_open(void)
 {
-	struct outbox *outbox = calloc(1, sizeof(*outbox));
+	struct outbox *outbox = must_calloc(1, sizeof(*outbox));
 
-	must(outbox != NULL);
 	SLIST_INIT(&outbox->large_items);
 	return outbox;
 }
@@ -120,9 +119,8 @@ bool outbox_has_space(const struct outbox *outbox)
 
 static void *arena_alloc_large(struct outbox *outbox, size_t len)
 {
-	struct large_item *item = malloc(sizeof(*item) + len);
+	struct large_item *item = must_malloc(sizeof(*item) + len);
 
-	must(item != NULL);
 	item->adopted = NULL;
 	SLIST_INSERT_HEAD(&outbox->large_items, item, link);
 	return item->bytes;
@@ -143,8 +141,7 @@ static void *arena_alloc(struct outbox *outbox, size_t len)
 	}
 	must(outbox->block < BYTE_BLOCKS);
 	if (outbox->blocks[outbox->block] == NULL)
-		outbox->blocks[outbox->block] = malloc(BLOCK_BYTES);
-	must(outbox->blocks[outbox->block] != NULL);
+		outbox->blocks[outbox->block] = must_malloc(BLOCK_BYTES);
 
 	void *data = outbox->blocks[outbox->block] + outbox->used;
 	outbox->used += len;
@@ -292,8 +289,7 @@ static struct effect *next_effect(struct outbox *outbox)
 
 	must(outbox->count < OUTBOX_EFFECTS_MAX);
 	if (outbox->effects[block] == NULL)
-		outbox->effects[block] = malloc(BLOCK_EFFECTS * sizeof(struct effect));
-	must(outbox->effects[block] != NULL);
+		outbox->effects[block] = must_malloc(BLOCK_EFFECTS * sizeof(struct effect));
 	return &outbox->effects[block][outbox->count++ % BLOCK_EFFECTS];
 }
 

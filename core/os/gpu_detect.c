@@ -101,9 +101,8 @@ static void find_amd(struct gpu_list *list)
 
 struct gpu_list *gpu_detect(void)
 {
-	struct gpu_list *list = calloc(1, sizeof(*list));
+	struct gpu_list *list = must_calloc(1, sizeof(*list));
 
-	must(list);
 	find_nvidia(list);
 	if (list->count == 0) {
 		list->vendor = GPU_AMD;

@@ -27,9 +27,8 @@ enum err table_decode(struct bytes encoded, struct table *table)
 
 		table->names[i] = bytes_of(name.data + prefix_len, name.len - prefix_len);
 	}
-	table->cells =
-		calloc((size_t)table->row_count * table->column_count + 1, sizeof(*table->cells));
-	must(table->cells);
+	table->cells = must_calloc((size_t)table->row_count * table->column_count + 1,
+				   sizeof(*table->cells));
 	for (size_t i = 0; i < (size_t)table->row_count * table->column_count; i++) {
 		err = listing_cursor_next(&reader, &table->cells[i]);
 		must(err == OK); /* listing_cursor_init() validated every cell */

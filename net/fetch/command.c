@@ -72,8 +72,7 @@ static char **build_env(char *extra_env)
 
 	while (environ[inherited] != NULL)
 		inherited++;
-	char **envp = calloc(inherited + EXTRA_ENV_MAX + 1, sizeof(*envp));
-	must(envp != NULL);
+	char **envp = must_calloc(inherited + EXTRA_ENV_MAX + 1, sizeof(*envp));
 	for (char *line; (line = strsep(&extra_env, "\n")) != NULL && count < EXTRA_ENV_MAX;)
 		if (line[0] != '\0')
 			envp[count++] = line;
@@ -201,13 +200,12 @@ static bool take_lock(struct fetch_command *command, const char *path)
 
 void fetch_command_start(struct fetch_task *task)
 {
-	struct fetch_command *command = calloc(1, sizeof(*command));
+	struct fetch_command *command = must_calloc(1, sizeof(*command));
 	int child_fds[COMMAND_FDS] = {-1, -1};
 	char *text = strdup(task->request.url), *extra_env = strdup(task->request.headers);
 	char shell[] = "/bin/sh", flag[] = "-c";
 	char *argv[COMMAND_ARGS_MAX + 1] = {shell, flag, text};
 
-	must(command != NULL);
 	must(text != NULL && extra_env != NULL);
 	char **envp = build_env(extra_env);
 	int input = open_stdin(task);

@@ -316,14 +316,12 @@ static void start_transfer(struct fetch_task *task, CURLM *multi)
 
 void fetch_http_start(struct fetch_task *task, CURLM *multi)
 {
-	struct fetch_http *http = calloc(1, sizeof(*http));
+	struct fetch_http *http = must_calloc(1, sizeof(*http));
 
-	must(http != NULL);
 	task->http = http;
 	/* Percent-encoding can triple the length of a token. */
 	buffer_init(&http->request_body, FETCH_MESSAGE_MAX + 3 * FETCH_VALUE_MAX);
-	http->url = strdup(task->request.url);
-	must(http->url != NULL);
+	http->url = must_strdup(task->request.url);
 	if (!origin_parse(http->url, &http->origin))
 		fetch_task_fail(task, ERR_USAGE, "the endpoint is not an http or https URL");
 	else
@@ -390,8 +388,7 @@ static void follow_redirect(struct fetch_task *task, CURLM *multi, uint32_t stat
 		return;
 	}
 	free(http->url);
-	http->url = strdup(location);
-	must(http->url != NULL);
+	http->url = must_strdup(location);
 	end_transfer(http, multi);
 	origin_fini(&http->origin);
 	http->origin = to;

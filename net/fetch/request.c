@@ -21,9 +21,8 @@ static uint64_t clock_ms(void)
 
 struct fetch_task *fetch_task_open(uint64_t token, struct bytes encoded)
 {
-	struct fetch_task *task = calloc(1, sizeof(*task));
+	struct fetch_task *task = must_calloc(1, sizeof(*task));
 
-	must(task != NULL);
 	task->token = token;
 	buffer_init(&task->encoded, FETCH_MESSAGE_MAX);
 	buffer_init(&task->strings, 2 * FETCH_MESSAGE_MAX);

@@ -289,9 +289,8 @@ static void serve(struct session *s)
 
 int https_client_run(int fd)
 {
-	struct session *s = calloc(1, sizeof(*s));
+	struct session *s = must_calloc(1, sizeof(*s));
 
-	must(s);
 	curl_global_init(CURL_GLOBAL_DEFAULT);
 	s->fd = fd;
 	s->multi = curl_multi_init();

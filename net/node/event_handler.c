@@ -59,13 +59,11 @@ bool event_handlers_enqueue(struct event_handlers *h, const struct user_event *u
 	if (h->count == EVENT_HANDLERS_QUEUE_MAX)
 		return false;
 	if (!h->runs)
-		h->runs = calloc(EVENT_HANDLERS_QUEUE_MAX, sizeof(*h->runs));
-	must(h->runs);
+		h->runs = must_calloc(EVENT_HANDLERS_QUEUE_MAX, sizeof(*h->runs));
 	struct event_handler_run *run = &h->runs[h->count++];
 	*run = (struct event_handler_run){.user_event = *user_event,
 					  .deadline_us = now_us + timeout_ms * 1000};
-	run->strings = malloc(user_event->name.len + user_event->payload.len + 1);
-	must(run->strings);
+	run->strings = must_malloc(user_event->name.len + user_event->payload.len + 1);
 	char *cursor = run->strings;
 	run->user_event.name = copy_string(&cursor, user_event->name);
 	run->user_event.payload = copy_string(&cursor, user_event->payload);

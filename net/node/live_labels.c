@@ -43,8 +43,7 @@ enum err live_labels_init(struct node *n, const struct disk_reader *disk, char e
 			 err_text(err));
 		return err;
 	}
-	n->labels.overrides = strdup(overrides);
-	must(n->labels.overrides);
+	n->labels.overrides = must_strdup(overrides);
 	err = label_overrides_merge(overrides, n->config->labels, n->info.labels);
 	if (err != OK)
 		snprintf(error, 200,
@@ -177,8 +176,7 @@ static void start_change(struct node *n, const struct label_change *change, stru
 	} else {
 		const size_t len = strlen(overrides);
 
-		n->labels.writing = strdup(overrides);
-		must(n->labels.writing);
+		n->labels.writing = must_strdup(overrides);
 		overrides[len] = '\n';
 		outbox_put(outbox, OVERRIDES_FILE, bytes_of(overrides, len + 1), TOKEN_WRITE);
 	}
@@ -245,9 +243,8 @@ static const char *request_problem(const struct label_request *request)
 static void queue_change(struct node *n, const struct event *event, struct bytes arguments,
 			 struct outbox *outbox)
 {
-	struct label_change *change = malloc(sizeof(*change));
+	struct label_change *change = must_malloc(sizeof(*change));
 
-	must(change);
 	const char *problem = label_request_decode(arguments, &change->request) == OK
 				      ? request_problem(&change->request)
 				      : "the request could not be read";

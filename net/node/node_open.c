@@ -362,8 +362,7 @@ static void init_credentials(struct node *n, const struct node_options *options)
 	n->owns_credentials = !options->credentials;
 	n->credentials = options->credentials;
 	if (n->owns_credentials) {
-		n->credentials = malloc(sizeof(*n->credentials));
-		must(n->credentials);
+		n->credentials = must_malloc(sizeof(*n->credentials));
 		credentials_from_keyring(n->credentials, options->keyring);
 	}
 	n->keyring = &n->credentials->keyring;
@@ -373,10 +372,9 @@ static void init_credentials(struct node *n, const struct node_options *options)
 
 enum err node_open(const struct node_options *options, struct node **out, char error[200])
 {
-	struct node *n = calloc(1, sizeof(*n));
+	struct node *n = must_calloc(1, sizeof(*n));
 	uint64_t boot = 0;
 
-	must(n);
 	n->config = options->config;
 	n->identity = options->identity;
 	init_credentials(n, options);

@@ -33,8 +33,7 @@ struct query *queries_add(struct queries *queries, const struct event *request)
 	if (queries->count == QUERIES_MAX)
 		return NULL;
 	if (!queries->items)
-		queries->items = calloc(QUERIES_MAX, sizeof(*queries->items));
-	must(queries->items);
+		queries->items = must_calloc(QUERIES_MAX, sizeof(*queries->items));
 	struct query *query = &queries->items[queries->count++];
 	*query = (struct query){.request = *request, .deadline_us = UINT64_MAX};
 	query->request.frame.body = (struct bytes){0};

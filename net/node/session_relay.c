@@ -61,8 +61,7 @@ static struct relayed_session *find_or_dial(struct session_relay *relay, struct 
 		session = LIST_NEXT(session, link);
 	if (session || relay->count == SESSIONS_MAX)
 		return session;
-	session = malloc(sizeof(*session));
-	must(session != NULL);
+	session = must_malloc(sizeof(*session));
 	*session = (struct relayed_session){
 		.conn = SESSION_CONN | ++relay->last_conn, .job = job, .id = id};
 	frame_reader_init_limit(&session->frames, MESSAGE_MAX);

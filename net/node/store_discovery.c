@@ -316,9 +316,8 @@ struct discovery_extension *store_discovery_open(const struct discovery_config *
 						 struct database *database,
 						 enum store_discovery_mode mode)
 {
-	struct store_discovery *d = malloc(sizeof(*d));
+	struct store_discovery *d = must_malloc(sizeof(*d));
 
-	must(d != NULL);
 	*d = (struct store_discovery){
 		.base = {step, deadline_us, list_status, close_discovery},
 		.config = *config,

@@ -102,9 +102,8 @@ static int start_thread(struct log_queue *queue)
 
 struct log_queue *log_queue_open(const char *target, bool json, char error[200])
 {
-	struct log_queue *queue = malloc(sizeof(*queue));
+	struct log_queue *queue = must_malloc(sizeof(*queue));
 
-	must(queue != NULL);
 	*queue = (struct log_queue){.target = strdup(target),
 				    .lock = PTHREAD_MUTEX_INITIALIZER,
 				    .changed = PTHREAD_COND_INITIALIZER};

@@ -57,9 +57,8 @@ struct router {
 
 struct router *router_open(uint64_t boot)
 {
-	struct router *r = calloc(1, sizeof(*r));
+	struct router *r = must_calloc(1, sizeof(*r));
 
-	must(r);
 	request_table_init(&r->forwards, FORWARDS_MAX);
 	r->next_request_id = (boot << 32) + 1;
 	return r;
@@ -183,9 +182,8 @@ static void forward_request(struct router *r, const struct event *event,
 		refuse_at_limit(event, outbox);
 		return;
 	}
-	struct forward *forward = malloc(sizeof(*forward));
+	struct forward *forward = must_malloc(sizeof(*forward));
 
-	must(forward);
 	*forward = (struct forward){
 		.request_id = r->next_request_id++,
 		.to = *to,

@@ -12,8 +12,7 @@
 static struct udp_check *find_free_slot(struct udp_checks *checks)
 {
 	if (!checks->slots)
-		checks->slots = calloc(UDP_CHECKS_MAX, sizeof(*checks->slots));
-	must(checks->slots);
+		checks->slots = must_calloc(UDP_CHECKS_MAX, sizeof(*checks->slots));
 	for (uint32_t i = 0; i < UDP_CHECKS_MAX; i++)
 		if (checks->slots[i].deadline_us == 0)
 			return &checks->slots[i];

@@ -114,9 +114,8 @@ static struct entry *find_entry(struct account_lookup *lookup, uint32_t uid)
 
 static struct entry *add_entry(struct account_lookup *lookup, uint32_t uid)
 {
-	struct entry *entry = malloc(sizeof(*entry));
+	struct entry *entry = must_malloc(sizeof(*entry));
 
-	must(entry);
 	*entry = (struct entry){.task = {.run = run_lookup, .done = on_lookup_done},
 				.lookup = lookup,
 				.uid = uid,
@@ -139,9 +138,8 @@ void account_lookup_start(struct account_lookup *lookup, uint64_t conn, uint32_t
 		entry = add_entry(lookup, uid);
 	if (answer_if_ready(entry, conn))
 		return;
-	struct waiter *waiter = malloc(sizeof(*waiter));
+	struct waiter *waiter = must_malloc(sizeof(*waiter));
 
-	must(waiter);
 	*waiter = (struct waiter){.entry = entry, .conn = conn};
 	if (TAILQ_EMPTY(&lookup->waiters))
 		uv_timer_start(&lookup->timer, answer_waiters, CHECK_MS, CHECK_MS);
@@ -150,9 +148,8 @@ void account_lookup_start(struct account_lookup *lookup, uint64_t conn, uint32_t
 
 struct account_lookup *account_lookup_open(uv_loop_t *loop, account_found_fn *found, void *context)
 {
-	struct account_lookup *lookup = calloc(1, sizeof(*lookup));
+	struct account_lookup *lookup = must_calloc(1, sizeof(*lookup));
 
-	must(lookup);
 	uv_timer_init(loop, &lookup->timer);
 	lookup->timer.data = lookup;
 	lookup->pool = blocking_pool_open(loop);

@@ -82,9 +82,8 @@ static void on_tasks_finished(uv_async_t *async)
 
 struct blocking_pool *blocking_pool_open(uv_loop_t *loop)
 {
-	struct blocking_pool *pool = calloc(1, sizeof *pool);
+	struct blocking_pool *pool = must_calloc(1, sizeof *pool);
 
-	must(pool != NULL);
 	STAILQ_INIT(&pool->queued);
 	STAILQ_INIT(&pool->finished);
 	int rc = pthread_mutex_init(&pool->lock, NULL);

@@ -64,9 +64,8 @@ struct disk_driver {
 struct disk_driver *disk_driver_open(uv_loop_t *loop, struct data_dir *data_dir,
 				     struct event_sink sink)
 {
-	struct disk_driver *d = calloc(1, sizeof *d);
+	struct disk_driver *d = must_calloc(1, sizeof *d);
 
-	must(d != NULL);
 	d->loop = loop;
 	d->data_dir = data_dir;
 	d->sink = sink;
@@ -312,9 +311,8 @@ static void batch_start(struct lane *lane)
 
 static struct disk_op *op_new(const struct effect *effect)
 {
-	struct disk_op *op = calloc(1, sizeof *op);
+	struct disk_op *op = must_calloc(1, sizeof *op);
 
-	must(op != NULL);
 	must(data_dir_name_is_valid(effect->disk.file));
 	op->kind = effect->kind;
 	op->token = effect->disk.token;
@@ -334,8 +332,7 @@ static struct disk_op *op_new(const struct effect *effect)
 		op->size = effect->disk.body.len;
 	}
 	if (op->size > 0) {
-		op->data = malloc(op->size);
-		must(op->data != NULL);
+		op->data = must_malloc(op->size);
 		if (effect->kind != EFFECT_READ)
 			memcpy(op->data, effect->disk.body.data, op->size);
 	}

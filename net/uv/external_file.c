@@ -72,18 +72,16 @@ void external_file_read(struct blocking_pool *pool, const struct event_sink *sin
 			const struct effect *effect)
 {
 	size_t len = strlen(effect->disk.file) + 1;
-	struct read_task *request = calloc(1, sizeof *request + len);
+	struct read_task *request = must_calloc(1, sizeof *request + len);
 
 	must(effect->kind == EFFECT_READ);
 	must(effect->disk.file[0] == '/');
-	must(request != NULL);
 	request->task = (struct blocking_task){.run = read_file, .done = read_done};
 	request->sink = sink;
 	request->token = effect->disk.token;
 	request->offset = effect->disk.offset;
 	request->capacity = effect->disk.len;
-	request->data = malloc(request->capacity);
-	must(request->data != NULL);
+	request->data = must_malloc(request->capacity);
 	memcpy(request->path, effect->disk.file, len);
 	blocking_pool_submit(pool, &request->task);
 }

@@ -195,8 +195,7 @@ static int child_start(struct lane *lane)
 
 	if (fd < 0)
 		return -fd;
-	struct child *child = calloc(1, sizeof(*child));
-	must(child != NULL);
+	struct child *child = must_calloc(1, sizeof(*child));
 	child->pid = pid;
 	child->lane = lane;
 	frame_reader_init_limit(&child->reader, FETCH_MESSAGE_MAX);
@@ -221,9 +220,8 @@ static void on_written(uv_write_t *request, int status)
 
 static void send_request(struct child *child, const struct frame *request)
 {
-	struct write_request *pending = calloc(1, sizeof(*pending));
+	struct write_request *pending = must_calloc(1, sizeof(*pending));
 
-	must(pending != NULL);
 	buffer_init(&pending->framed, FRAME_HEADER_LEN + FETCH_MESSAGE_MAX);
 	must_ok(frame_encode_large(request, &pending->framed));
 	pending->request.data = pending;
@@ -286,9 +284,8 @@ static void lane_submit(struct lane *lane, const struct effect *effect)
 static struct lane *lane_open(uv_loop_t *loop, const char *program, uint32_t idle_ms,
 			      struct event_sink sink)
 {
-	struct lane *lane = calloc(1, sizeof(*lane));
+	struct lane *lane = must_calloc(1, sizeof(*lane));
 
-	must(lane != NULL);
 	lane->loop = loop;
 	lane->sink = sink;
 	lane->idle_ms = idle_ms;
@@ -321,9 +318,8 @@ static void lane_close(struct lane *lane)
 struct fetcher *fetcher_open(uv_loop_t *loop, const char *program, uint32_t idle_ms,
 			     struct event_sink sink)
 {
-	struct fetcher *f = calloc(1, sizeof(*f));
+	struct fetcher *f = must_calloc(1, sizeof(*f));
 
-	must(f != NULL);
 	f->general = lane_open(loop, program, idle_ms, sink);
 	f->database = lane_open(loop, program, DATABASE_IDLE_MS, sink);
 	f->database->has_watchdog = true;

@@ -303,10 +303,9 @@ static int spawn_helper(char *program, int listener, struct https_child *child)
 
 static void start_helper(struct https_supervisor *s)
 {
-	struct https_child *child = calloc(1, sizeof *child);
+	struct https_child *child = must_calloc(1, sizeof *child);
 	char program[HELPER_PATH_MAX];
 
-	must(child);
 	helper_path(HELPER_NAME, program);
 	int rc = spawn_helper(program, s->listener, child);
 

@@ -37,9 +37,8 @@ struct write_request {
 struct keeper_link *keeper_link_open(uv_loop_t *loop, const char *root, struct id node,
 				     const struct config *config, struct event_sink sink)
 {
-	struct keeper_link *link = calloc(1, sizeof *link);
+	struct keeper_link *link = must_calloc(1, sizeof *link);
 
-	must(link != NULL);
 	must(root[0] == '/');
 	link->loop = loop;
 	link->node = id_text(node);
@@ -144,8 +143,7 @@ static int connect_keeper(struct keeper_link *link)
 
 	if (fd < 0)
 		return -fd;
-	struct connection *conn = calloc(1, sizeof *conn);
-	must(conn != NULL);
+	struct connection *conn = must_calloc(1, sizeof *conn);
 	buffer_init(&conn->in, 2 * FRAME_MAX);
 	buffer_init(&conn->out, KEEPER_QUEUE_MAX);
 	uv_pipe_init(link->loop, &conn->handle, 0);
@@ -199,9 +197,8 @@ int keeper_link_send(struct keeper_link *link, struct bytes body)
 static int queue_unwritten(struct connection *conn)
 {
 	uv_stream_t *stream = (uv_stream_t *)&conn->handle;
-	struct write_request *pending = calloc(1, sizeof *pending);
+	struct write_request *pending = must_calloc(1, sizeof *pending);
 
-	must(pending != NULL);
 	pending->framed = conn->out;
 	pending->request.data = pending;
 	buffer_init(&conn->out, KEEPER_QUEUE_MAX);

@@ -453,9 +453,8 @@ static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX]
 static struct event_loop *loop_open(const struct loop_options *options,
 				    char error[DRIVERS_ERROR_MAX], int *exit_code)
 {
-	struct event_loop *loop = calloc(1, sizeof *loop);
+	struct event_loop *loop = must_calloc(1, sizeof *loop);
 
-	must(loop != NULL);
 	must(options->ops != NULL);
 	loop->options = options;
 	loop->ops = options->ops;

@@ -169,8 +169,7 @@ static void membership_open(struct multicast *m, struct membership *membership)
 		mark_failed(m, membership, "join", rc);
 		return;
 	}
-	membership->sock = calloc(1, sizeof *membership->sock);
-	must(membership->sock != NULL);
+	membership->sock = must_calloc(1, sizeof *membership->sock);
 	membership->sock->owner = m;
 	membership->sock->fd = fd;
 	rc = uv_poll_init(m->loop, &membership->sock->poll, fd);
@@ -312,9 +311,8 @@ static void netlink_open(struct multicast *m)
 struct multicast *multicast_open(uv_loop_t *loop, const struct multicast_options *options,
 				 struct recv_batch *recv_batch, struct event_sink sink)
 {
-	struct multicast *m = calloc(1, sizeof *m);
+	struct multicast *m = must_calloc(1, sizeof *m);
 
-	must(m != NULL);
 	m->loop = loop;
 	m->options = *options;
 	m->recv_batch = recv_batch;

@@ -73,10 +73,9 @@ static enum err resolve_host(const char *name, uint16_t port, struct addr addrs[
 static enum err query_srv(const char *name, struct dns_srv records[DNS_SRV_MAX], uint32_t *count)
 {
 	struct __res_state state = {0};
-	uint8_t *response = malloc(DNS_MESSAGE_MAX);
+	uint8_t *response = must_malloc(DNS_MESSAGE_MAX);
 	enum err err = ERR_UNREACHABLE;
 
-	must(response != NULL);
 	if (res_ninit(&state) == 0) {
 		int len = res_nsearch(&state, name, ns_c_in, ns_t_srv, response, DNS_MESSAGE_MAX);
 
@@ -148,8 +147,7 @@ void resolver_submit(struct resolver *r, const struct effect *effect)
 		sink_defer(&r->sink, &failure);
 		return;
 	}
-	struct resolve_task *request = calloc(1, sizeof *request + len);
-	must(request != NULL);
+	struct resolve_task *request = must_calloc(1, sizeof *request + len);
 	request->task = (struct blocking_task){.run = resolve_run, .done = resolve_done};
 	request->resolver = r;
 	request->token = effect->resolve.token;

@@ -52,8 +52,7 @@ static void table_grow(struct streams *s)
 	uint32_t count = s->bucket_count;
 
 	s->bucket_count = count == 0 ? INITIAL_BUCKETS : count * 2;
-	s->buckets = calloc(s->bucket_count, sizeof(*s->buckets));
-	must(s->buckets != NULL);
+	s->buckets = must_calloc(s->bucket_count, sizeof(*s->buckets));
 	for (uint32_t i = 0; i < count; i++) {
 		while (!LIST_EMPTY(&old[i])) {
 			struct stream *stream = LIST_FIRST(&old[i]);
@@ -198,9 +197,8 @@ static void on_read(uv_stream_t *handle, ssize_t n, const uv_buf_t *buf)
 
 struct stream *stream_new(struct streams *s, bool local)
 {
-	struct stream *stream = calloc(1, sizeof *stream);
+	struct stream *stream = must_calloc(1, sizeof *stream);
 
-	must(stream != NULL);
 	stream->owner = s;
 	s->open_handles++;
 	if (local)
@@ -361,8 +359,7 @@ static void queue_unwritten(struct stream *stream, size_t sent, size_t total)
 		stream_close(stream, ERR_FULL);
 		return;
 	}
-	struct write_request *pending = malloc(sizeof *pending + remaining);
-	must(pending != NULL);
+	struct write_request *pending = must_malloc(sizeof *pending + remaining);
 	size_t offset = 0;
 	for (uint32_t i = 0; i < stream->pending_count; i++) {
 		uv_buf_t buf = stream->pending[i];
@@ -466,9 +463,8 @@ void stream_flush(struct streams *s)
 
 struct streams *streams_open(uv_loop_t *loop, struct addr source_addr, struct event_sink sink)
 {
-	struct streams *s = calloc(1, sizeof *s);
+	struct streams *s = must_calloc(1, sizeof *s);
 
-	must(s != NULL);
 	s->loop = loop;
 	s->source_addr = source_addr;
 	s->sink = sink;

@@ -37,9 +37,8 @@ struct verifier {
 
 struct verifier *verifier_open(uv_loop_t *loop, struct event_sink sink)
 {
-	struct verifier *v = calloc(1, sizeof *v);
+	struct verifier *v = must_calloc(1, sizeof *v);
 
-	must(v != NULL);
 	v->loop = loop;
 	v->sink = sink;
 	STAILQ_INIT(&v->queue);
@@ -60,8 +59,7 @@ void verifier_submit(struct verifier *v, const struct effect *effect)
 		sink_defer(&v->sink, &failure);
 		return;
 	}
-	struct verify_request *request = calloc(1, sizeof *request + effect->verify.body.len);
-	must(request != NULL);
+	struct verify_request *request = must_calloc(1, sizeof *request + effect->verify.body.len);
 	request->token = effect->verify.token;
 	memcpy(request->key, effect->verify.key, sizeof request->key);
 	memcpy(request->signature, effect->verify.signature, sizeof request->signature);

@@ -142,9 +142,8 @@ static void set_mtime(const char *path, struct timespec mtime)
 
 static void defer(struct destination *d, const struct target *t)
 {
-	char *name = strdup(t->name);
+	char *name = must_strdup(t->name);
 
-	must(name);
 	GROW(d->deferred, d->deferred_capacity, d->deferred_count + 1, 16);
 	d->deferred[d->deferred_count++] = (struct deferred_entry){name, mtime_of(t->entry)};
 }

@@ -38,10 +38,9 @@ enum outcome { STORED, FAILED, TOO_LARGE };
 
 static char *plain_name(const char *name)
 {
-	char *plain = malloc(strlen(name) + 1);
+	char *plain = must_malloc(strlen(name) + 1);
 	size_t len = 0;
 
-	must(plain);
 	for (struct bytes rest = bytes_str(name); rest.len > 0;) {
 		const struct bytes part = bytes_split(rest, '/', &rest);
 

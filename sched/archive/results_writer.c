@@ -53,9 +53,8 @@ static bool write_data(int fd, struct bytes data)
 
 struct results_writer *results_writer_open(int fd)
 {
-	struct results_writer *w = calloc(1, sizeof(*w));
+	struct results_writer *w = must_calloc(1, sizeof(*w));
 
-	must(w);
 	w->fd = fd;
 	w->len = RESULTS_HEADER_SIZE;
 	(void)lseek(fd, 0, SEEK_SET);

@@ -87,9 +87,8 @@ static bool check_content(struct verified_file *file)
 
 struct verified_file *verified_file_open(int fd, const struct blob_id *id, const char *what)
 {
-	struct verified_file *file = calloc(1, sizeof(*file));
+	struct verified_file *file = must_calloc(1, sizeof(*file));
 
-	must(file);
 	file->fd = fd;
 	file->id = *id;
 	file->what = what;

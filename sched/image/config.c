@@ -62,11 +62,10 @@ const char **image_config_argv(const struct image_config *config, const char *en
 
 	while (command[given])
 		given++;
-	const char **argv = calloc(json_array_size(config->entrypoint) +
-					   json_array_size(config->command) + given + 2,
-				   sizeof(*argv));
+	const char **argv = must_calloc(json_array_size(config->entrypoint) +
+						json_array_size(config->command) + given + 2,
+					sizeof(*argv));
 
-	must(argv);
 	if (!entrypoint[0])
 		count = append_list(argv, count, config->entrypoint);
 	else if (strcmp(entrypoint, NO_ENTRYPOINT) != 0)

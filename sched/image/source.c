@@ -67,9 +67,8 @@ static bool write_login(const struct source *source, struct bytes login, struct 
 				 "the login is neither USER:PASSWORD nor Docker's config.json");
 	const size_t size = sodium_base64_encoded_len(login.len, sodium_base64_VARIANT_ORIGINAL);
 	const struct bytes host = registry_host(source->reference.name);
-	char *encoded = malloc(size);
+	char *encoded = must_malloc(size);
 
-	must(encoded);
 	sodium_bin2base64(encoded, size, login.data, login.len, sodium_base64_VARIANT_ORIGINAL);
 	const bool ok = dprintf(source->fd, "{\"auths\": {\"%.*s\": {\"auth\": \"%s\"}}}",
 				TEXT(host), encoded) > 0;

@@ -96,9 +96,8 @@ struct keeper {
 
 struct keeper *keeper_open(const struct keeper_config *config)
 {
-	struct keeper *k = calloc(1, sizeof(*k));
+	struct keeper *k = must_calloc(1, sizeof(*k));
 
-	must(k != NULL);
 	must(strlen(config->cgroup) < sizeof(k->cgroup));
 	snprintf(k->cgroup, sizeof(k->cgroup), "%s", config->cgroup);
 	k->started_us = config->now_us;

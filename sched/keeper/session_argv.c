@@ -18,10 +18,9 @@ const char **session_argv(const struct session_spec *spec, int32_t leader,
 
 	while (command[count - 1] != NULL)
 		count++;
-	const char **argv = malloc((PREFIX_COUNT + count) * sizeof(*argv) +
-				   sizeof(char[PREFIX_COUNT][WORD_SIZE]));
+	const char **argv = must_malloc((PREFIX_COUNT + count) * sizeof(*argv) +
+					sizeof(char[PREFIX_COUNT][WORD_SIZE]));
 
-	must(argv != NULL);
 	char(*words)[WORD_SIZE] = (char(*)[WORD_SIZE])(argv + PREFIX_COUNT + count);
 
 	snprintf(words[PROGRAM], WORD_SIZE, "/proc/self/fd/%d", SESSION_PROGRAM_FD);

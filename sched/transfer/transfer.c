@@ -13,9 +13,8 @@
 struct transfer *transfer_open(const struct transfer_config *config, const struct disk_reader *disk,
 			       uint64_t now_us)
 {
-	struct transfer *t = calloc(1, sizeof(*t));
+	struct transfer *t = must_calloc(1, sizeof(*t));
 
-	must(t);
 	t->config = *config;
 	t->now_us = now_us;
 	t->last_serial = config->seed >> 16; /* differs between boots, and fits an I/O token */

@@ -113,10 +113,9 @@ struct children {
 
 struct children *children_open(const char *user, const char *cgroup, const char **error)
 {
-	struct children *c = calloc(1, sizeof(*c));
+	struct children *c = must_calloc(1, sizeof(*c));
 	char proc_cgroup[4096];
 
-	must(c != NULL);
 	LIST_INIT(&c->running);
 	LIST_INIT(&c->polled);
 	LIST_INIT(&c->joining);
@@ -204,9 +203,8 @@ static bool needs_memory_check(const struct children *c, const struct child *chi
 
 static struct child *create_child(const struct spawn_request *spawn)
 {
-	struct child *child = calloc(1, sizeof(*child));
+	struct child *child = must_calloc(1, sizeof(*child));
 
-	must(child != NULL);
 	child->token = spawn->token;
 	child->joining = spawn->joins_attempt ? spawn->session : id_none;
 	output_watch_init(&child->output, spawn->stdout_path, spawn->stderr_path,

@@ -47,9 +47,8 @@ struct launcher {
 struct launcher *launcher_open(const char *user, const struct cgroup_controllers *controllers,
 			       const char **error)
 {
-	struct launcher *launcher = calloc(1, sizeof(*launcher));
+	struct launcher *launcher = must_calloc(1, sizeof(*launcher));
 
-	must(launcher != NULL);
 	*error = job_user_resolve(user, &launcher->default_user);
 	if (*error != NULL) {
 		free(launcher);
@@ -100,9 +99,8 @@ static void map_status(struct launch_plan *plan)
 
 struct launch_plan *launch_plan_open(void)
 {
-	struct launch_plan *plan = calloc(1, sizeof(*plan));
+	struct launch_plan *plan = must_calloc(1, sizeof(*plan));
 
-	must(plan != NULL);
 	map_status(plan);
 	return plan;
 }

@@ -187,9 +187,8 @@ bool launcher_client_take_status(struct launcher_client *c, struct launcher_stat
 
 struct launcher_client *launcher_client_open(const char *node, const char *data_dir)
 {
-	struct launcher_client *c = calloc(1, sizeof(*c));
+	struct launcher_client *c = must_calloc(1, sizeof(*c));
 
-	must(c != NULL);
 	if (id_parse(node, &c->node) != OK)
 		c->node = id_none;
 	snprintf(c->spool, sizeof(c->spool), "%s/spool", data_dir);

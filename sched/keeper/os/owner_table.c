@@ -36,9 +36,8 @@ struct owner_table {
 
 struct owner_table *owner_table_open(const struct job_namespace *ns, const char *data_dir)
 {
-	struct owner_table *table = calloc(1, sizeof(*table));
+	struct owner_table *table = must_calloc(1, sizeof(*table));
 
-	must(table != NULL);
 	table->ns = ns;
 	snprintf(table->directory, sizeof(table->directory), "%s/" OWNER_DIRECTORY, data_dir);
 	return table;

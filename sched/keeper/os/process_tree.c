@@ -64,10 +64,9 @@ static bool markers_match(const struct process_tree *tree, const char *environme
 static struct process_tree *match_environment(struct process_tree *const *trees, uint32_t count,
 					      int32_t pid, bool *has_markers)
 {
-	char *environment = malloc(JOB_TEXT_MAX);
+	char *environment = must_malloc(JOB_TEXT_MAX);
 	struct process_tree *found = NULL;
 
-	must(environment != NULL);
 	const size_t len = procfs_read_environment(pid, environment, JOB_TEXT_MAX);
 
 	*has_markers = memmem(environment, len, "WITAN_ATTEMPT=", strlen("WITAN_ATTEMPT=")) != NULL;

@@ -63,9 +63,8 @@ bool keeper_service_request(const char *socket_path, char *const *argv, int list
 static bool adopt_peer_groups(int fd)
 {
 	socklen_t size = NGROUPS_MAX * sizeof(gid_t);
-	gid_t *groups = malloc(size);
+	gid_t *groups = must_malloc(size);
 
-	must(groups != NULL);
 	bool adopted = getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &size) == 0 &&
 		       setgroups(size / sizeof(gid_t), groups) == 0;
 	free(groups);

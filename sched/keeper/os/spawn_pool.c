@@ -106,9 +106,8 @@ static struct spawn_task *create_task(const struct spawn_request *spawn)
 		      strlen(spawn->directory) + strlen(spawn->user) + strlen(spawn->cgroup) + 3 +
 		      spawn->secrets.len + spawn->files.len + spawn->launch_order.len;
 	size_t pointers_size = (argc + env_count + 2) * sizeof(char *);
-	struct spawn_task *task = malloc(sizeof(*task) + pointers_size + size);
+	struct spawn_task *task = must_malloc(sizeof(*task) + pointers_size + size);
 
-	must(task != NULL);
 	const char **list = (const char **)(void *)task->text;
 	char *cursor = task->text + pointers_size;
 	task->spawn = *spawn;
@@ -237,9 +236,8 @@ static void dispatch_waiting(struct spawn_pool *pool, uint64_t now_us)
 
 struct spawn_pool *spawn_pool_open(struct launcher *launcher)
 {
-	struct spawn_pool *pool = calloc(1, sizeof(*pool));
+	struct spawn_pool *pool = must_calloc(1, sizeof(*pool));
 
-	must(pool != NULL);
 	pool->launcher = launcher;
 	STAILQ_INIT(&pool->waiting);
 	STAILQ_INIT(&pool->failed);
@@ -279,9 +277,8 @@ void spawn_pool_submit(struct spawn_pool *pool, const struct spawn_request *spaw
 
 void spawn_pool_refuse(struct spawn_pool *pool, void *context, const char *reason)
 {
-	struct spawn_task *task = malloc(sizeof(*task));
+	struct spawn_task *task = must_malloc(sizeof(*task));
 
-	must(task != NULL);
 	task->context = context;
 	task->result = (struct launch_result){.err = ERR_DENIED, .errnum = EPERM};
 	snprintf(task->result.reason, sizeof(task->result.reason), "%s", reason);

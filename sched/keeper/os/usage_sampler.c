@@ -109,12 +109,11 @@ static void sample_trees(struct process_tree *const *trees, uint32_t count)
 /* Called with the lock held, and releases it meanwhile. Most jobs end before their first sample. */
 static void sample_all(struct usage_sampler *s)
 {
-	struct process_tree **trees = calloc(s->count + 1, sizeof(struct process_tree *));
+	struct process_tree **trees = must_calloc(s->count + 1, sizeof(struct process_tree *));
 	const uint64_t now_us = clock_now_us();
 	struct usage_probe *probe;
 	uint32_t count = 0;
 
-	must(trees != NULL);
 	LIST_FOREACH (probe, &s->probes, link) {
 		probe->in_use = now_us - probe->started_us >= INTERVAL_MIN_US / 2;
 		if (probe->in_use)
@@ -185,10 +184,9 @@ static void *thread_main(void *argument)
 
 struct usage_sampler *usage_sampler_open(void)
 {
-	struct usage_sampler *s = calloc(1, sizeof(*s));
+	struct usage_sampler *s = must_calloc(1, sizeof(*s));
 	pthread_condattr_t attr;
 
-	must(s != NULL);
 	LIST_INIT(&s->probes);
 	pthread_mutex_init(&s->lock, NULL);
 	pthread_condattr_init(&attr);
@@ -226,9 +224,8 @@ static void start_thread(struct usage_sampler *s)
 struct usage_probe *usage_sampler_add(struct usage_sampler *s, const struct process_tree *tree,
 				      bool in_memory_cgroup)
 {
-	struct usage_probe *probe = calloc(1, sizeof(*probe));
+	struct usage_probe *probe = must_calloc(1, sizeof(*probe));
 
-	must(probe != NULL);
 	probe->tree = *tree;
 	probe->in_memory_cgroup = in_memory_cgroup;
 	probe->started_us = clock_now_us();

@@ -78,10 +78,9 @@ static bool read_protected(struct launcher_settings *s, const char *path, struct
 static bool parse_config(struct launcher_settings *s, struct bytes text)
 {
 	const char *path = s->paths[CONFIG_FILE];
-	struct config *config = malloc(sizeof(*config));
+	struct config *config = must_malloc(sizeof(*config));
 	char error[CONFIG_ERROR_MAX];
 
-	must(config != NULL);
 	config_init(config);
 	/* The supervisor of a long job must still open sessions once the file has later settings. */
 	const bool valid = (program_was_replaced(getpid())
