@@ -42,6 +42,7 @@ struct outbox {
 	SLIST_HEAD(, large_item) large_items;
 	struct bytes adopted; /* the last result of outbox_adopt() */
 	size_t bytes;         /* total data of all effects */
+	struct buffer scratch;
 };
 
 struct outbox *outbox_open(void)
@@ -49,6 +50,7 @@ struct outbox *outbox_open(void)
 	struct outbox *outbox = must_calloc(1, sizeof(*outbox));
 
 	SLIST_INIT(&outbox->large_items);
+	buffer_init(&outbox->scratch, FRAME_MAX);
 	return outbox;
 }
 
@@ -80,6 +82,7 @@ void outbox_trim(struct outbox *outbox)
 		free(outbox->blocks[i]);
 		outbox->blocks[i] = NULL;
 	}
+	buffer_fini(&outbox->scratch);
 }
 
 void outbox_close(struct outbox *outbox)
@@ -113,6 +116,11 @@ const struct effect *outbox_at(const struct outbox *outbox, size_t i)
 bool outbox_has_space(const struct outbox *outbox)
 {
 	return outbox->count <= OUTBOX_EFFECTS_MAX / 2 && outbox->bytes <= OUTBOX_BYTES_MAX / 2;
+}
+
+struct buffer *outbox_scratch(struct outbox *outbox)
+{
+	return &outbox->scratch;
 }
 
 /* --- Arena --- */

@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "core/base/must.h"
 #include "core/machine/effect.h"
 
 struct outbox;
@@ -32,6 +33,13 @@ bool outbox_has_space(const struct outbox *outbox);
 /* Take ownership of a non-empty buffer's memory, leaving the buffer empty. An effect whose body is
  * the latest result of this function is not copied. Worthwhile for large bodies. */
 struct bytes outbox_adopt(struct outbox *outbox, struct buffer *from);
+
+/* Encode a message that is known to fit in a frame. The result is valid until the next use, so pass
+ * it straight to a function that adds an effect. It is not wiped, and must hold no secret. */
+#define OUTBOX_ENCODE(outbox, encode, message)                                                     \
+	(buffer_clear(outbox_scratch(outbox)), must_ok(encode(message, outbox_scratch(outbox))),   \
+	 buffer_bytes(outbox_scratch(outbox)))
+struct buffer *outbox_scratch(struct outbox *outbox);
 
 void outbox_datagram(struct outbox *outbox, enum view view, struct addr to, struct bytes body);
 void outbox_beacon(struct outbox *outbox, struct bytes body);

@@ -6,8 +6,6 @@
 #include "core/base/bytes.h"
 #include "core/base/id.h"
 
-#define MEMBERSHIP_STATUS_MAX 128u /* encoded */
-
 struct membership_status {
 	struct id node;
 	uint64_t boot;

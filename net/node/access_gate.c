@@ -18,7 +18,7 @@
 #include "sched/proto/session_protocol.h"
 #include "sched/store/store.h"
 
-#define SMALL_BODY_MAX 256u /* a whoami_response or an authorize_request */
+#define SMALL_BODY_MAX 256u /* an authorize_request */
 #define NOBODY_UID     65534u
 
 /* Each step below returns what access_gate_admit() does. */
@@ -59,12 +59,8 @@ static bool refuse_role(const struct gate *g, const struct principal *caller)
 
 static bool answer_whoami(const struct gate *g, const struct whoami_response *caller)
 {
-	struct buffer body;
-
-	buffer_init(&body, SMALL_BODY_MAX);
-	must_ok(whoami_response_encode(caller, &body));
-	router_respond(g->event, EXIT_OK, buffer_bytes(&body), NULL, g->outbox);
-	buffer_fini(&body);
+	router_respond(g->event, EXIT_OK, OUTBOX_ENCODE(g->outbox, whoami_response_encode, caller),
+		       NULL, g->outbox);
 	return false;
 }
 

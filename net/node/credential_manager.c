@@ -80,14 +80,10 @@ static void send_request(const struct node *n, const struct peer *to, enum link_
 					   .saved_digest = n->credential_manager.saved_digest,
 					   .bundle = offered_bundle};
 	struct rpc_request request = {.method = RPC_CREDENTIALS};
-	struct buffer arguments;
 
 	memcpy(args.key, n->identity->public_key, sizeof(args.key));
-	buffer_init(&arguments, CREDENTIALS_MAX);
-	must_ok(credentials_request_encode(&args, &arguments));
-	request.arguments = buffer_bytes(&arguments);
+	request.arguments = OUTBOX_ENCODE(outbox, credentials_request_encode, &args);
 	outbox_send_request(outbox, to, purpose, request_id(n), &request);
-	buffer_fini(&arguments);
 }
 
 /* Send our bundle to a scheduler whose response shows that it is behind. */

@@ -13,7 +13,6 @@
 
 #define BEACON_INTERVAL_US 200000u /* one reply serves every machine that is listening */
 #define INVITE_ADDRESSES   3u
-#define SMALL_BODY_MAX     256u /* an enrol_info */
 
 void enrolment_init(struct enrolment *e, const struct node *n, const uint8_t random[32])
 {
@@ -86,7 +85,6 @@ void enrolment_handle_info(struct node *n, const struct event *event, struct out
 	struct swim *view = n->views[VIEW_ALL];
 	struct enrol_info info = {.scheduler_count = swim_count(view, ROLE_SCHEDULER, 0)};
 	struct id id = event->frame.peer.id; /* spreads the callers over the schedulers */
-	struct buffer body;
 
 	if (n->director)
 		snprintf(info.store, sizeof(info.store), "%s",
@@ -99,10 +97,8 @@ void enrolment_handle_info(struct node *n, const struct event *event, struct out
 			break;
 		info.addrs[info.addr_count++] = member->addr;
 	}
-	buffer_init(&body, SMALL_BODY_MAX);
-	must_ok(enrol_info_encode(&info, &body));
-	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
-	buffer_fini(&body);
+	router_respond(event, EXIT_OK, OUTBOX_ENCODE(outbox, enrol_info_encode, &info), NULL,
+		       outbox);
 }
 
 void enrolment_handle_template(struct node *n, const struct event *event, struct outbox *outbox)

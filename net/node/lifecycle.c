@@ -341,17 +341,14 @@ static void leave_releasing_vote(struct node *n, struct outbox *outbox)
 static void deregister_worker(struct node *n, struct outbox *outbox)
 {
 	struct worker_admin_request request = {.action = WORKER_ACTION_LEAVE};
-	struct buffer arguments;
 	struct peer director;
 
 	if (!worker_director(n->worker, &director) || worker_running_count(n->worker) > 0)
 		return;
 	worker_leave(n->worker);
 	snprintf(request.node, sizeof(request.node), "%s", id_text(n->identity->id).s);
-	buffer_init(&arguments, 256);
-	must_ok(worker_admin_request_encode(&request, &arguments));
-	send_request(&director, RPC_WORKER_ADMIN, buffer_bytes(&arguments), outbox);
-	buffer_fini(&arguments);
+	send_request(&director, RPC_WORKER_ADMIN,
+		     OUTBOX_ENCODE(outbox, worker_admin_request_encode, &request), outbox);
 }
 
 static void enter_handing_over(struct node *n, struct outbox *outbox)
@@ -610,18 +607,15 @@ static void request_director_role(struct node *n, struct outbox *outbox)
 {
 	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], n->lifecycle.leader);
 	struct switchover_request request = {.wait = true, .preferred = true};
-	struct buffer arguments;
 
 	if (info == NULL)
 		return;
 	struct peer to = {.id = info->id, .addr = info->addr};
 	snprintf(request.to, sizeof(request.to), "%s", id_text(n->identity->id).s);
-	buffer_init(&arguments, 256);
-	must_ok(switchover_request_encode(&request, &arguments));
-	send_request(&to, RPC_SWITCH_OVER, buffer_bytes(&arguments), outbox);
+	send_request(&to, RPC_SWITCH_OVER,
+		     OUTBOX_ENCODE(outbox, switchover_request_encode, &request), outbox);
 	outbox_log(outbox, LOG_LEVEL_INFO, "director role requested: from=%s why=\"preferred\"",
 		   info->name);
-	buffer_fini(&arguments);
 }
 
 static void record_role_state(struct node *n)

@@ -111,7 +111,6 @@ static void respond_with_labels(const struct node *n, const struct event *caller
 				struct outbox *outbox)
 {
 	struct listing_builder listing;
-	struct buffer body;
 	struct bytes item;
 
 	listing_init_view(&listing, &label_view, NULL, FRAME_MAX);
@@ -121,10 +120,8 @@ static void respond_with_labels(const struct node *n, const struct event *caller
 	for (const char *cursor = n->labels.overrides; config_next_item(&cursor, &item);)
 		if (label_find(n->config->labels, item).len == 0)
 			listing_add_row(&listing, label_cell, &(struct label_row){BYTES(""), item});
-	buffer_init(&body, FRAME_MAX);
-	must_ok(listing_encode(&listing, &body));
-	router_respond(caller, EXIT_OK, buffer_bytes(&body), NULL, outbox);
-	buffer_fini(&body);
+	router_respond(caller, EXIT_OK, OUTBOX_ENCODE(outbox, listing_encode, &listing), NULL,
+		       outbox);
 	listing_fini(&listing);
 }
 

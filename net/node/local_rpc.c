@@ -2,7 +2,6 @@
  * status and shutdown. */
 #include "net/node/local_rpc.h"
 
-#include "core/base/must.h"
 #include "core/proto/https_status.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
@@ -141,23 +140,19 @@ static void handle_store_status(struct node *n, const struct event *event,
 
 static void handle_coordinate(struct node *n, const struct event *event, struct outbox *outbox)
 {
-	struct buffer body;
+	const struct bytes body = OUTBOX_ENCODE(outbox, coordinate_response_encode,
+						swim_coordinate(n->views[VIEW_ALL]));
 
-	buffer_init(&body, NODE_RPC_SMALL_MAX);
-	must_ok(coordinate_response_encode(swim_coordinate(n->views[VIEW_ALL]), &body));
-	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
-	buffer_fini(&body);
+	router_respond(event, EXIT_OK, body, NULL, outbox);
 }
 
 static void handle_https_status(struct node *n, const struct event *event, struct outbox *outbox)
 {
 	static const struct https_status disabled = {.state = HTTPS_DISABLED};
-	struct buffer body;
+	const struct bytes body =
+		OUTBOX_ENCODE(outbox, https_status_encode, n->https ? n->https : &disabled);
 
-	buffer_init(&body, HTTPS_MESSAGE_MAX);
-	must_ok(https_status_encode(n->https ? n->https : &disabled, &body));
-	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
-	buffer_fini(&body);
+	router_respond(event, EXIT_OK, body, NULL, outbox);
 }
 
 static void handle_discovery(struct node *n, const struct event *event, struct outbox *outbox)
@@ -223,16 +218,13 @@ static void handle_recovery(struct node *n, const struct event *event, struct ou
 static void respond_with_job_count(struct node *n, const struct event *event, bool drain,
 				   struct outbox *outbox)
 {
-	struct buffer body;
 	const struct stop_response response = {
 		.running_jobs = drain && n->worker ? worker_running_count(n->worker) : 0,
 	};
 
-	buffer_init(&body, NODE_RPC_SMALL_MAX);
-	must_ok(stop_response_encode(&response, &body));
-	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
+	router_respond(event, EXIT_OK, OUTBOX_ENCODE(outbox, stop_response_encode, &response), NULL,
+		       outbox);
 	node_dispatch_effects(n, COMPONENT_RPC);
-	buffer_fini(&body);
 }
 
 static bool is_last_replica(const struct node *n)

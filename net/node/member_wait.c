@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "core/base/grow.h"
-#include "core/base/must.h"
 #include "core/machine/respond.h"
 #include "core/proto/membership_status.h"
 #include "gossip/swim.h"
@@ -62,13 +61,10 @@ static void remove_waiter(struct member_waiters *waiters, struct member_waiter *
 static void complete_waiter(struct node *n, struct member_waiter *waiter, struct outbox *outbox)
 {
 	const struct membership_status status = current_status(n);
-	struct buffer body;
+	const struct bytes body = OUTBOX_ENCODE(outbox, membership_status_encode, &status);
 
-	buffer_init(&body, MEMBERSHIP_STATUS_MAX);
-	must_ok(membership_status_encode(&status, &body));
 	outbox_respond(outbox, &waiter->client, PURPOSE_LOCAL, waiter->request_id,
-		       (struct rpc_response){.body = buffer_bytes(&body)});
-	buffer_fini(&body);
+		       (struct rpc_response){.body = body});
 	remove_waiter(&n->member_waiters, waiter);
 }
 

@@ -1,7 +1,6 @@
 /* Locates the director, and chooses the nodes to forward requests to. */
 #include "net/node/routing.h"
 
-#include "core/base/must.h"
 #include "core/machine/log_event.h"
 #include "core/proto/node_rpc.h"
 #include "gossip/swim.h"
@@ -233,7 +232,6 @@ static bool answer_pending_removal(struct node *n, const struct event *event,
 {
 	const struct worker_admin_response response = {.removal_is_pending = true};
 	struct worker_admin_request args;
-	struct buffer body;
 
 	/* Only a director verifies a relayed token. */
 	if (request->method != RPC_WORKER_ADMIN || request->has_token || !n->embedded ||
@@ -241,10 +239,9 @@ static bool answer_pending_removal(struct node *n, const struct event *event,
 	    args.action != WORKER_ACTION_REMOVE ||
 	    !embedded_remove_stopped(n->embedded, args.node, outbox))
 		return false;
-	buffer_init(&body, NODE_RPC_SMALL_MAX);
-	must_ok(worker_admin_response_encode(&response, &body));
-	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
-	buffer_fini(&body);
+	router_respond(event, EXIT_OK,
+		       OUTBOX_ENCODE(outbox, worker_admin_response_encode, &response), NULL,
+		       outbox);
 	return true;
 }
 

@@ -27,15 +27,12 @@ void udp_checks_fini(struct udp_checks *checks)
 
 static void respond(struct udp_check *check, bool received, struct outbox *outbox)
 {
-	struct buffer body;
 	const struct udp_check_response response = {.received = received};
 
 	must(!check->responded);
 	check->responded = true;
-	buffer_init(&body, NODE_RPC_SMALL_MAX);
-	must_ok(udp_check_response_encode(&response, &body));
-	router_respond(&check->request, EXIT_OK, buffer_bytes(&body), NULL, outbox);
-	buffer_fini(&body);
+	router_respond(&check->request, EXIT_OK,
+		       OUTBOX_ENCODE(outbox, udp_check_response_encode, &response), NULL, outbox);
 }
 
 void udp_checks_start(struct udp_checks *checks, const struct event *event,

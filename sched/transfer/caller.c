@@ -43,10 +43,7 @@ void caller_send_failure(const struct caller *caller, enum blob_state state, con
 void caller_send_status(const struct caller *caller, const struct blob_status *status,
 			struct outbox *outbox)
 {
-	struct buffer body;
+	const struct bytes body = OUTBOX_ENCODE(outbox, blob_status_encode, status);
 
-	buffer_init(&body, FILE_MESSAGE_MAX);
-	must_ok(blob_status_encode(status, &body));
-	caller_respond(caller, (struct rpc_response){.body = buffer_bytes(&body)}, outbox);
-	buffer_fini(&body);
+	caller_respond(caller, (struct rpc_response){.body = body}, outbox);
 }

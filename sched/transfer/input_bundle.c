@@ -111,13 +111,8 @@ static void fail_damaged(struct transfer *t, struct input_bundle *b, const char 
 static void send_request(struct transfer *t, struct input_bundle *b, enum rpc_method method,
 			 const struct input_request *args, struct outbox *outbox)
 {
-	struct buffer arguments;
-
-	buffer_init(&arguments, FILE_MESSAGE_MAX);
-	must_ok(input_request_encode(args, &arguments));
 	outbox_request(outbox, &b->round.peer, PURPOSE_BULK, ++t->last_serial, method,
-		       buffer_bytes(&arguments));
-	buffer_fini(&arguments);
+		       OUTBOX_ENCODE(outbox, input_request_encode, args));
 	b->round.deadline_us = t->now_us + PEER_TIMEOUT_US;
 }
 

@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "core/base/grow.h"
-#include "core/base/must.h"
 #include "core/machine/respond.h"
 #include "sched/transfer/internal.h"
 
@@ -172,14 +171,9 @@ void peer_round_check_loss(struct peer_round *round, const struct event *event)
 void peer_round_send(const struct peer_round *round, enum rpc_method method, uint64_t request_id,
 		     const struct blob_request *args, struct outbox *outbox)
 {
-	struct buffer arguments;
-
-	buffer_init(&arguments, FILE_MESSAGE_MAX);
-	must_ok(blob_request_encode(args, &arguments));
-	const struct rpc_request request = {.method = (uint8_t)method,
-					    .uid = UINT32_MAX,
-					    .arguments = buffer_bytes(&arguments)};
+	const struct bytes arguments = OUTBOX_ENCODE(outbox, blob_request_encode, args);
+	const struct rpc_request request = {
+		.method = (uint8_t)method, .uid = UINT32_MAX, .arguments = arguments};
 
 	outbox_send_request(outbox, &round->peer, PURPOSE_BULK, request_id, &request);
-	buffer_fini(&arguments);
 }

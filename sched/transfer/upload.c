@@ -35,7 +35,6 @@ void uploads_begin(struct transfer *t, const struct caller *caller, struct uploa
 {
 	const struct upload_session session = {t->config.self, ++t->last_serial, options.forwarded,
 					       t->table.quota};
-	struct buffer body;
 	uint32_t own = 0;
 
 	for (uint32_t i = 0; i < t->upload_count; i++)
@@ -49,10 +48,9 @@ void uploads_begin(struct transfer *t, const struct caller *caller, struct uploa
 		(struct upload){.writer = blob_writer_open(&t->table, session.serial, options.uid),
 				.is_last_resort = options.is_last_resort,
 				.deadline_us = t->now_us + UPLOAD_IDLE_US};
-	buffer_init(&body, FILE_MESSAGE_MAX);
-	must_ok(upload_session_encode(&session, &body));
-	caller_respond(caller, (struct rpc_response){.body = buffer_bytes(&body)}, outbox);
-	buffer_fini(&body);
+	const struct bytes body = OUTBOX_ENCODE(outbox, upload_session_encode, &session);
+
+	caller_respond(caller, (struct rpc_response){.body = body}, outbox);
 }
 
 /* Unanswered writes get `error`, unless `outbox` is NULL. */
