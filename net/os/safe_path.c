@@ -12,9 +12,8 @@
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "core/os/directory.h"
 #include "core/os/fd.h"
-
-#define DIR_OPEN_FLAGS (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 
 static int make_subdir(int parent_fd, const char *name, struct safe_path_new_dirs *new_dirs)
 {
@@ -30,7 +29,7 @@ static int make_subdir(int parent_fd, const char *name, struct safe_path_new_dir
 			return -1;
 		new_dirs->parent_fds[new_dirs->count++] = dup_fd;
 	}
-	return openat(parent_fd, name, DIR_OPEN_FLAGS);
+	return directory_open(parent_fd, name);
 }
 
 static int walk_to_parent(int root_fd, const char *name, const char **leaf,
@@ -46,7 +45,7 @@ static int walk_to_parent(int root_fd, const char *name, const char **leaf,
 		must(len > 0 && len < sizeof part);
 		memcpy(part, name, len);
 		part[len] = 0;
-		int next_fd = openat(dir_fd, part, DIR_OPEN_FLAGS);
+		int next_fd = directory_open(dir_fd, part);
 		if (next_fd < 0 && errno == ENOENT && new_dirs != NULL)
 			next_fd = make_subdir(dir_fd, part, new_dirs);
 		if (dir_fd != root_fd)
@@ -110,11 +109,11 @@ static void remove_entry(struct removal *removal, int dir_fd, const char *name, 
 /* Open a directory, restoring its permissions if a job that runs as our user has removed them. */
 static int force_open_dir(int dir_fd, const char *name)
 {
-	int subdir_fd = openat(dir_fd, name, DIR_OPEN_FLAGS);
+	int subdir_fd = directory_open(dir_fd, name);
 
 	if (subdir_fd < 0 && errno == EACCES &&
 	    fchmodat(dir_fd, name, 0700, AT_SYMLINK_NOFOLLOW) == 0)
-		subdir_fd = openat(dir_fd, name, DIR_OPEN_FLAGS);
+		subdir_fd = directory_open(dir_fd, name);
 	return subdir_fd;
 }
 
@@ -212,7 +211,7 @@ static void remove_leftovers(int dir_fd, uint32_t depth)
 		if (is_leftover(entry->d_name)) {
 			safe_path_remove(dir_fd, entry->d_name);
 		} else if (entry->d_type == DT_DIR && entry->d_name[0] != '.' && depth > 0) {
-			int subdir_fd = openat(dir_fd, entry->d_name, DIR_OPEN_FLAGS);
+			int subdir_fd = directory_open(dir_fd, entry->d_name);
 
 			if (subdir_fd >= 0) {
 				remove_leftovers(subdir_fd, depth - 1);

@@ -15,6 +15,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
+#include "core/os/fd.h"
 #include "core/os/process.h"
 #include "core/proto/credentials.h"
 #include "net/os/helper_path.h"
@@ -79,10 +80,8 @@ static int listen_on(struct addr addr)
 		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &no, sizeof no);
 	if (bind(fd, &sa.any, len) == 0 && listen(fd, BACKLOG) == 0)
 		return fd;
-	int error = errno;
-
-	close(fd);
-	return -error;
+	fd_close(fd);
+	return -errno;
 }
 
 /* A cluster on loopback is private to its machine, and by default so is its listener. */
@@ -117,8 +116,7 @@ static bool attempt_bind(struct https_supervisor *s)
 
 static void release_port(struct https_supervisor *s)
 {
-	if (s->listener >= 0)
-		close(s->listener);
+	fd_close(s->listener);
 	s->listener = -1;
 }
 

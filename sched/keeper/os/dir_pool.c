@@ -12,11 +12,11 @@
 #include <unistd.h>
 
 #include "core/base/limits.h"
+#include "core/os/directory.h"
 #include "core/os/fd.h"
 #include "sched/keeper/os/file_owner.h"
 
-#define POOL_MAX       64u
-#define OPEN_DIRECTORY (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+#define POOL_MAX 64u
 
 struct pool_name {
 	char s[32];
@@ -58,7 +58,7 @@ static bool reject_entry(int dir_fd, const char *name)
 
 static bool is_empty(int dir_fd, const char *name)
 {
-	int fd = openat(dir_fd, name, OPEN_DIRECTORY);
+	int fd = directory_open(dir_fd, name);
 	bool empty = fd >= 0 && for_each_entry(fd, reject_entry);
 
 	fd_close(fd);
@@ -131,7 +131,7 @@ static bool is_attempt_name(const char *name)
 /* Whether `name` is a private directory and `visit` accepts all its entries. */
 static bool all_entries_pass(int dir_fd, const char *name, bool (*visit)(int, const char *))
 {
-	int fd = openat(dir_fd, name, OPEN_DIRECTORY);
+	int fd = directory_open(dir_fd, name);
 	bool passed = fd >= 0 && is_private(fd) && for_each_entry(fd, visit);
 
 	fd_close(fd);

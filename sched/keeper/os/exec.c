@@ -307,8 +307,6 @@ static bool prepare_resources(struct launch_plan *plan)
 
 void launch_plan_close_fds(const struct launch_plan *plan)
 {
-	int saved_errno = errno;
-
 	for (uint32_t i = 0; i < STREAM_COUNT; i++)
 		fd_close(plan->write_fds[i]);
 	fd_close(plan->mount_namespace_fd);
@@ -316,11 +314,10 @@ void launch_plan_close_fds(const struct launch_plan *plan)
 	for (uint32_t i = 0; i < CONTROLLER_COUNT + 1; i++)
 		fd_close(plan->join_fds[i]);
 	for (uint32_t i = 0; i < plan->secret_count; i++)
-		close(plan->secret_fds[i]);
+		fd_close(plan->secret_fds[i]);
 	for (uint32_t i = 0; i < HELPER_FD_COUNT; i++)
 		fd_close(plan->helper_fds[i]);
 	fd_close(plan->image_fd);
-	errno = saved_errno;
 }
 
 /* Write the failure to the job's stderr, where the submitter will see it. */

@@ -25,13 +25,10 @@ enum transfer_result { TRANSFER_PROGRESS, TRANSFER_DRAINED, TRANSFER_EOF, TRANSF
 
 static void close_all(int fds[STREAM_COUNT])
 {
-	int saved_errno = errno;
-
 	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
 		fd_close(fds[i]);
 		fds[i] = -1;
 	}
-	errno = saved_errno;
 }
 
 bool output_pump_open(struct output_pump *p, const char *const paths[STREAM_COUNT], uid_t uid,

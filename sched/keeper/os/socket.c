@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "core/base/limits.h"
+#include "core/os/fd.h"
 
 #define BACKLOG 4
 
@@ -46,9 +47,8 @@ static int connect_to(const struct sockaddr_un *address)
 		return -errno;
 	if (connect(fd, (const struct sockaddr *)address, sizeof(*address)) == 0)
 		return fd;
-	int err = -errno;
-	close(fd);
-	return err;
+	fd_close(fd);
+	return -errno;
 }
 
 static int listen_at(const struct sockaddr_un *address)
@@ -61,9 +61,8 @@ static int listen_at(const struct sockaddr_un *address)
 	if (bind(fd, (const struct sockaddr *)address, sizeof(*address)) == 0 &&
 	    listen(fd, BACKLOG) == 0)
 		return fd;
-	int err = -errno;
-	close(fd);
-	return err;
+	fd_close(fd);
+	return -errno;
 }
 
 int keeper_dial(const char *path)

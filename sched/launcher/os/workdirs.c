@@ -16,7 +16,6 @@
 #include "core/os/fd.h"
 #include "sched/keeper/os/image_scratch.h"
 
-#define OPEN_DIRECTORY  (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 #define PRIVATE_MODE    0700
 #define WORKDIR_PATTERN "*-*-*-*-*.[0-9]*"
 #define PRIVATE_PATTERN WORKDIR_PATTERN ".*"
@@ -25,11 +24,11 @@
 
 static int open_or_create(int parent_fd, const char *name, mode_t mode)
 {
-	const int fd = openat(parent_fd, name, OPEN_DIRECTORY);
+	const int fd = directory_open(parent_fd, name);
 
 	if (fd >= 0 || errno != ENOENT || (mkdirat(parent_fd, name, mode) != 0 && errno != EEXIST))
 		return fd;
-	return openat(parent_fd, name, OPEN_DIRECTORY);
+	return directory_open(parent_fd, name);
 }
 
 /* Each process that has work/ open locks the byte at its pid. The workdirs themselves cannot be used
