@@ -88,21 +88,20 @@ static void send_request(struct aws *a, struct poller *poller, const char *heade
 
 static void add_tag_filters(struct url_builder *body, const char *tags, uint32_t *filter_count)
 {
-	struct bytes tag;
+	struct bytes tag, value;
 	char text[32];
 
 	while (config_next_item(&tags, &tag)) {
-		const uint8_t *equals = memchr(tag.data, '=', tag.len);
+		const struct bytes name = bytes_split(tag, '=', &value);
 
-		must(equals); /* validated with the configuration */
+		must(name.len < tag.len); /* validated with the configuration */
 		++*filter_count;
 		(void)snprintf(text, sizeof(text), "&Filter.%u.Name=tag%%3A", *filter_count);
 		url_add(body, text);
-		url_add_escaped(body, bytes_of(tag.data, (size_t)(equals - tag.data)));
+		url_add_escaped(body, name);
 		(void)snprintf(text, sizeof(text), "&Filter.%u.Value.1=", *filter_count);
 		url_add(body, text);
-		url_add_escaped(body,
-				bytes_of(equals + 1, (size_t)(tag.data + tag.len - equals - 1)));
+		url_add_escaped(body, value);
 	}
 }
 

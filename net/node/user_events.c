@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 #include "core/config/selector.h"
 #include "core/proto/node_rpc.h"
@@ -85,8 +86,7 @@ static void finish_load_queries(struct node *n, const struct event *event, struc
 	char loadavg[64 + 1], text[160];
 	double load1 = 0, load5 = 0, load15 = 0;
 
-	snprintf(loadavg, sizeof(loadavg), "%.*s", (int)event->read.body.len,
-		 (const char *)event->read.body.data);
+	bytes_to_string(event->read.body, loadavg, sizeof(loadavg));
 	bool parsed = event->read.err == OK &&
 		      sscanf(loadavg, "%lf %lf %lf", &load1, &load5, &load15) == 3;
 	snprintf(text, sizeof(text), "load=%.2f,%.2f,%.2f slots=%u running=%u", load1, load5,
@@ -123,10 +123,8 @@ static void log_user_event(struct node *n, const struct event *event, const char
 	const struct user_event *user_event = &event->notification.user_event;
 	char name[NAME_MAX_LEN + 1], text[USER_EVENT_SIZE_MAX + 1], line[1024], fields[1024];
 
-	snprintf(name, sizeof(name), "%.*s", (int)user_event->name.len,
-		 (const char *)user_event->name.data);
-	snprintf(text, sizeof(text), "%.*s", (int)user_event->payload.len,
-		 (const char *)user_event->payload.data);
+	bytes_to_string(user_event->name, name, sizeof(name));
+	bytes_to_string(user_event->payload, text, sizeof(text));
 	text_sanitize(text, false);
 	log_format(line, sizeof(line), "event received: name=%s from=%s uid=%u text=\"%s\"", name,
 		   origin_name, user_event->uid, text);

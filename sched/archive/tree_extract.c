@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/os/fd.h"
 #include "sched/report/report.h"
@@ -70,14 +71,13 @@ static bool open_parent(struct tree_extractor *e, struct bytes parent)
 	if (e->parent_fd >= 0 && bytes_equal(parent, bytes_str(e->parent)))
 		return true;
 	fd_close(e->parent_fd);
-	snprintf(e->parent, sizeof(e->parent), "%.*s", (int)parent.len, (const char *)parent.data);
+	bytes_to_string(parent, e->parent, sizeof(e->parent));
 	e->parent_fd = open(".", DIRECTORY_FLAGS);
 	while (e->parent_fd >= 0 && parent.len > 0) {
 		const struct bytes part = bytes_split(parent, '/', &parent);
 		const int above = e->parent_fd;
 
-		snprintf(component, sizeof(component), "%.*s", (int)part.len,
-			 (const char *)part.data);
+		bytes_to_string(part, component, sizeof(component));
 		e->parent_fd = openat(above, component, DIRECTORY_FLAGS);
 		if (e->parent_fd < 0 && errno == ENOENT && mkdirat(above, component, 0777) == 0)
 			e->parent_fd = openat(above, component, DIRECTORY_FLAGS);
@@ -224,8 +224,7 @@ static bool create_link(const struct tree_extractor *e)
 {
 	char target[PATH_MAX];
 
-	snprintf(target, sizeof(target), "%.*s", (int)e->entry.target.len,
-		 (const char *)e->entry.target.data);
+	bytes_to_string(e->entry.target, target, sizeof(target));
 	return symlinkat(target, e->parent_fd, e->base) == 0 ||
 	       (remove_existing(e) && symlinkat(target, e->parent_fd, e->base) == 0) || failed(e);
 }

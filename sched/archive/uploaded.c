@@ -64,8 +64,7 @@ void uploaded_files_compare_tree(struct uploaded_files *files, const struct tree
 		if (S_ISLNK(entry.mode))
 			entry.digest =
 				digest_name((const char *)entry.target.data, entry.target.len);
-		snprintf(name, sizeof(name), "%.*s", (int)entry.name.len,
-			 (const char *)entry.name.data);
+		bytes_to_string(entry.name, name, sizeof(name));
 		if (download_patterns_match(patterns, name))
 			add_file(files, name, &uploaded, entry.digest, false);
 	}

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/os/fd.h"
 
@@ -245,17 +246,13 @@ size_t procfs_read_environment(int32_t pid, char *out, size_t size)
 
 bool procfs_environment_has(const char *environment, size_t len, const char *entry)
 {
-	const size_t entry_size = strlen(entry) + 1;
-	size_t offset = 0;
+	const struct bytes wanted = bytes_of(entry, strlen(entry) + 1); /* with its NUL */
+	struct bytes rest = bytes_of(environment, len);
 
-	while (offset < len) {
-		const char *end = memchr(environment + offset, '\0', len - offset);
-		size_t size = end == NULL ? len - offset : (size_t)(end - environment) - offset + 1;
-
-		if (end != NULL && size == entry_size &&
-		    memcmp(environment + offset, entry, size) == 0)
+	while (rest.len > 0) {
+		if (bytes_has_prefix(rest, wanted))
 			return true;
-		offset += size;
+		(void)bytes_split(rest, '\0', &rest);
 	}
 	return false;
 }
