@@ -233,9 +233,9 @@ static int sort_entry_cmp(const void *a, const void *b)
 void swim_list_members(struct swim *s, uint64_t now_us, struct listing_page *page)
 {
 	uint32_t count = 0;
-	struct sort_entry *entries = malloc(member_table_count(&s->members) * sizeof(*entries));
+	struct sort_entry *entries =
+		must_malloc(member_table_count(&s->members) * sizeof(*entries));
 
-	must(entries != NULL);
 	for (uint32_t slot = 0; slot < s->members.slot_count; slot++) {
 		const struct member *member = &s->members.entries[slot];
 

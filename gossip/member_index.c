@@ -80,8 +80,7 @@ static void grow(struct member_index *index, const struct member *members)
 	struct member_index grown = {.capacity = index->capacity == 0 ? INITIAL_CAPACITY
 								      : 2 * index->capacity};
 
-	grown.cells = malloc(grown.capacity * sizeof(*grown.cells));
-	must(grown.cells != NULL);
+	grown.cells = must_malloc(grown.capacity * sizeof(*grown.cells));
 	for (uint32_t i = 0; i < grown.capacity; i++)
 		grown.cells[i] = EMPTY;
 	for (uint32_t i = 0; i < index->capacity; i++)

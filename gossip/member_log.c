@@ -330,9 +330,8 @@ static uint32_t view_size(const struct member_table *table)
 static struct row *collect_member_rows(const struct member_log *log,
 				       const struct member_table *table, uint32_t *count)
 {
-	struct row *rows = malloc((size_t)view_size(table) * sizeof(*rows));
+	struct row *rows = must_malloc((size_t)view_size(table) * sizeof(*rows));
 
-	must(rows != NULL);
 	*count = 0;
 	for (uint32_t i = 0; i < table->slot_count; i++) {
 		const struct member *member = &table->entries[i];
@@ -349,9 +348,8 @@ static struct row *collect_member_rows(const struct member_log *log,
 
 static struct row *collect_change_rows(const struct member_log *log, uint32_t *count)
 {
-	struct row *rows = malloc(((size_t)log->listed_count + 1) * sizeof(*rows));
+	struct row *rows = must_malloc(((size_t)log->listed_count + 1) * sizeof(*rows));
 
-	must(rows != NULL);
 	*count = log->listed_count;
 	for (uint32_t i = 0; i < log->listed_count; i++)
 		rows[i] = (struct row){log->listed[i].addr, log->listed[i].id, log->listed[i].gone};

@@ -34,9 +34,8 @@ struct node_info_cache {
 
 struct node_info_cache *node_info_cache_open(void)
 {
-	struct node_info_cache *cache = calloc(1, sizeof(*cache));
+	struct node_info_cache *cache = must_calloc(1, sizeof(*cache));
 
-	must(cache != NULL);
 	return cache;
 }
 
@@ -92,8 +91,7 @@ static struct shared_attributes *intern_shared(struct node_info_cache *cache,
 		return cache->shared[i];
 	}
 	struct shared_attributes *shared =
-		malloc(sizeof(*shared) + pair_size(info->zone, info->version));
-	must(shared != NULL);
+		must_malloc(sizeof(*shared) + pair_size(info->zone, info->version));
 	shared->refs = 1;
 	memcpy(shared->fingerprint, info->fingerprint, sizeof(shared->fingerprint));
 	pair_store(shared->text, info->zone, info->version);
@@ -136,8 +134,7 @@ static void grow(struct node_info_cache *cache)
 
 	grown.capacity = cache->capacity == 0 ? INITIAL_CAPACITY : 2 * cache->capacity;
 	grown.count = 0;
-	grown.buckets = calloc(grown.capacity, sizeof(*grown.buckets));
-	must(grown.buckets != NULL);
+	grown.buckets = must_calloc(grown.capacity, sizeof(*grown.buckets));
 	for (uint32_t i = 0; i < cache->capacity; i++) {
 		struct cached_node_info *entry;
 
@@ -188,8 +185,7 @@ struct cached_node_info *node_info_cache_intern(struct node_info_cache *cache,
 	const size_t text_size = pair_size(info->name, info->labels);
 	const size_t certificate_size =
 		certificate_is_present(&info->certificate) ? sizeof(info->certificate) : 0;
-	entry = malloc(offsetof(struct cached_node_info, text) + text_size + certificate_size);
-	must(entry != NULL);
+	entry = must_malloc(offsetof(struct cached_node_info, text) + text_size + certificate_size);
 	entry->shared = intern_shared(cache, info);
 	entry->digest = digest;
 	entry->boot = info->boot;

@@ -19,8 +19,7 @@ void saved_view_fini(struct saved_view *saved)
 static void alloc_peers(struct saved_view *saved)
 {
 	if (saved->peers == NULL)
-		saved->peers = malloc(SAVED_PEERS_MAX * sizeof(*saved->peers));
-	must(saved->peers != NULL);
+		saved->peers = must_malloc(SAVED_PEERS_MAX * sizeof(*saved->peers));
 }
 
 static void decode_peers(struct unpack *u, struct saved_view *saved)

@@ -455,8 +455,7 @@ static void handle_nack(struct swim *s, const struct swim_probe_message *nack)
 static struct probe_relay *find_unused_relay(struct swim *s)
 {
 	if (s->relays == NULL) {
-		s->relays = calloc(RELAYS_MAX, sizeof(*s->relays));
-		must(s->relays != NULL);
+		s->relays = must_calloc(RELAYS_MAX, sizeof(*s->relays));
 	}
 	for (uint32_t i = 0; i < RELAYS_MAX; i++)
 		if (s->relays[i].seq == 0)

@@ -43,9 +43,8 @@ struct suspicion_params suspicion_params_for(uint32_t member_count, uint32_t alp
 struct suspicion *suspicion_open(struct suspicion_params params, struct id accuser,
 				 uint32_t nack_count, uint64_t now_us)
 {
-	struct suspicion *s = malloc(sizeof(*s));
+	struct suspicion *s = must_malloc(sizeof(*s));
 
-	must(s != NULL);
 	must(params.min_ms <= params.max_ms);
 	must(params.confirmations_needed <= SUSPECT_CONFIRM_MAX);
 	*s = (struct suspicion){

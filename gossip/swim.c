@@ -39,9 +39,8 @@ static void configure(struct swim *s, const struct swim_config *config)
 
 struct swim *swim_open(const struct swim_config *config, struct bytes saved, uint64_t now_us)
 {
-	struct swim *s = calloc(1, sizeof(*s));
+	struct swim *s = must_calloc(1, sizeof(*s));
 
-	must(s != NULL);
 	must(id_equal(config->info->id, config->identity->id));
 	configure(s, config);
 	rng_init(&s->rng, config->seed);
@@ -375,8 +374,7 @@ void swim_leave(struct swim *s, uint64_t now_us, struct outbox *outbox)
 	s->now_us = now_us;
 	s->outbox = outbox;
 	s->leaving = true;
-	signature = malloc(sizeof(*signature));
-	must(signature != NULL);
+	signature = must_malloc(sizeof(*signature));
 	buffer_init(&signed_bytes, 256);
 	must_ok(message_leave_signed_bytes(&leave, s->cluster_id, &signed_bytes));
 	identity_sign(s->identity, buffer_bytes(&signed_bytes), signature->signature);

@@ -216,10 +216,9 @@ void transition_to_left(struct swim *s, uint32_t slot, const struct member_leave
 {
 	struct member *member = member_table_at(&s->members, slot);
 	bool was_live = member_is_live(member);
-	struct leave_signature *signature = malloc(sizeof(*signature));
+	struct leave_signature *signature = must_malloc(sizeof(*signature));
 	struct node_info info;
 
-	must(signature != NULL);
 	memcpy(signature->signature, leave->signature, sizeof(signature->signature));
 	member_table_set_state(&s->members, slot, MEMBER_LEFT, leave->boot, leave->incarnation,
 			       &s->rng, s->now_us);

@@ -89,8 +89,7 @@ bool tunnel_receive(struct swim *s, const struct event *event, struct swim_sende
 	if (!(header & FLAG_SENDER_BLOCKED))
 		return true;
 	if (t->peers == NULL)
-		t->peers = calloc(BLOCKED_PEERS_MAX, sizeof(*t->peers));
-	must(t->peers != NULL);
+		t->peers = must_calloc(BLOCKED_PEERS_MAX, sizeof(*t->peers));
 	*find_peer(t, from->addr) =
 		(struct blocked_peer){from->addr, s->now_us + BLOCKED_PEER_TTL_US};
 	return true;

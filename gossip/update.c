@@ -298,8 +298,7 @@ void update_handle_node_info(struct swim *s, struct bytes encoded)
 	if (pending == NULL || pending->verify_token != 0 || info.boot != pending->update.boot ||
 	    node_info_digest(&info) != pending->update.info_digest)
 		return;
-	pending->info = malloc(sizeof(info));
-	must(pending->info != NULL);
+	pending->info = must_malloc(sizeof(info));
 	*pending->info = info;
 	pending->verify_token = ++s->last_token;
 	verify_node_info(s, pending->verify_token, &info);

@@ -144,9 +144,8 @@ static const char *get_env(const char *name)
 
 struct database_client *database_client_open(const struct config *config, const char *cluster_id)
 {
-	struct database_client *client = calloc(1, sizeof(*client));
+	struct database_client *client = must_calloc(1, sizeof(*client));
 
-	must(client != NULL);
 	const int rc = uv_loop_init(&client->loop);
 	must(rc == 0);
 	uv_timer_init(&client->loop, &client->timer);

@@ -77,8 +77,7 @@ int saved_logins_load(struct saved_logins *out)
 	if (info.st_mode & (S_IRWXG | S_IRWXO))
 		return fail(EXIT_CONFIG,
 			    "other users can access your saved logins; run `chmod 600 %s`", path);
-	out->items = calloc(SAVED_LOGINS_MAX, sizeof(*out->items));
-	must(out->items);
+	out->items = must_calloc(SAVED_LOGINS_MAX, sizeof(*out->items));
 	buffer_init(&text, FILE_SIZE_MAX);
 	enum err err = file_read(path, &text);
 	if (!err && text.len > 0)

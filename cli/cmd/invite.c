@@ -72,9 +72,8 @@ static int take_role_flag(struct command_context *ctx, uint8_t *role)
 	if (ctx->config->origin[SETTING_role] != ORIGIN_FLAG)
 		return EXIT_OK;
 	*role = ctx->config->role & ROLE_SCHEDULER ? ROLE_SCHEDULER : (uint8_t)ctx->config->role;
-	char **words = calloc((size_t)ctx->argc + 1, sizeof(*words));
+	char **words = must_calloc((size_t)ctx->argc + 1, sizeof(*words));
 
-	must(words);
 	for (int i = 0; i < ctx->argc; i++)
 		if (!strcmp(ctx->argv[i], "--role"))
 			i++;

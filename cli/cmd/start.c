@@ -65,12 +65,11 @@ static void offer_gpus(struct agent *agent, struct config *config)
 static bool reload(void *context, uint64_t wall_us)
 {
 	struct agent *agent = context;
-	struct config *loaded = malloc(sizeof(*loaded));
+	struct config *loaded = must_malloc(sizeof(*loaded));
 	char error[CONFIG_ERROR_MAX], text[2 * CONFIG_ERROR_MAX + 64];
 	enum log_level level = LOG_LEVEL_INFO;
 	struct config_changes changes = {.applied = ""};
 
-	must(loaded);
 	/* For log rotation. On failure, logging continues to the old file. */
 	log_queue_reopen(agent->log);
 	if (settings_reload(loaded, agent->ctx->line->root, agent->ctx->argc, agent->ctx->argv,

@@ -129,8 +129,7 @@ static int run_store(struct command_context *ctx)
 
 	if (code != EXIT_OK)
 		return code;
-	struct replica_list *replicas = calloc(1, sizeof(*replicas));
-	must(replicas);
+	struct replica_list *replicas = must_calloc(1, sizeof(*replicas));
 	collect_schedulers(&members, replicas);
 	table_fini(&members);
 	fetch_statuses(ctx->client, replicas);

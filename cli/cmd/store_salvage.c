@@ -287,9 +287,8 @@ static int lock_and_salvage(struct salvage *s, const struct command_context *ctx
 
 int store_salvage_run(struct command_context *ctx)
 {
-	struct salvage *s = calloc(1, sizeof(*s));
+	struct salvage *s = must_calloc(1, sizeof(*s));
 
-	must(s != NULL);
 	int code = install_locate(&s->install, ctx->config, "scheduler");
 
 	if (code == EXIT_OK)

@@ -132,11 +132,10 @@ static void check_member(struct doctor *d, const struct config *config, char fir
 
 static void check_members(struct doctor *d)
 {
-	struct config *single = malloc(sizeof(*single));
+	struct config *single = must_malloc(sizeof(*single));
 	char first_cluster[32] = "";
 	struct bytes host;
 
-	must(single != NULL);
 	*single = *d->config;
 	for (const char *cursor = d->config->etcd_hosts; config_next_item(&cursor, &host);) {
 		snprintf(single->etcd_hosts, sizeof(single->etcd_hosts), "%.*s", (int)host.len,

@@ -265,9 +265,8 @@ static void check_join(struct doctor *d, const struct peer_list *peers)
 
 void doctor_check_peers(struct doctor *d)
 {
-	struct peer_list *peers = calloc(1, sizeof(*peers));
+	struct peer_list *peers = must_calloc(1, sizeof(*peers));
 
-	must(peers);
 	if (d->node_responds)
 		add_members(d);
 	for (uint32_t i = 0;

@@ -115,11 +115,10 @@ static struct prober *prober_open(const struct port_check_local *local,
 				  const struct port_check *result, struct id local_id,
 				  struct id peer_id, enum view view)
 {
-	struct prober *prober = calloc(1, sizeof(*prober));
+	struct prober *prober = must_calloc(1, sizeof(*prober));
 	union sockaddr_any any;
 	uint8_t random[32];
 
-	must(prober);
 	prober->view = view;
 	prober->peer_addr = result->peer_addr;
 	prober->peer_id = peer_id;

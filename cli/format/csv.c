@@ -49,9 +49,8 @@ static bool needs_apostrophe(const char *text)
 
 static void write_text(FILE *out, struct bytes value)
 {
-	char *text = malloc(value.len + 1);
+	char *text = must_malloc(value.len + 1);
 
-	must(text);
 	(void)bytes_to_string(value, text, value.len + 1);
 	for (size_t i = 0; i < value.len; i++)
 		if (text[i] == '\0')

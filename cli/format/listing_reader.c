@@ -82,9 +82,8 @@ static int compare_texts(const void *a, const void *b)
 
 struct bytes *table_sorted_texts(const struct table *table, uint32_t column)
 {
-	struct bytes *texts = calloc((size_t)table->row_count + 1, sizeof(*texts));
+	struct bytes *texts = must_calloc((size_t)table->row_count + 1, sizeof(*texts));
 
-	must(texts);
 	for (uint32_t row = 0; row < table->row_count; row++)
 		texts[row] = table_cell(table, row, column)->text;
 	qsort(texts, table->row_count, sizeof(*texts), compare_texts);
@@ -216,12 +215,11 @@ void table_diff(const struct table *before, const struct table *after, bool wide
 	struct diff diff = {before, after, wide, find_id_column(after)};
 	uint32_t rows = before->column_count == after->column_count ? before->row_count : 0,
 		 cursor = 0;
-	bool *matched = calloc((size_t)before->row_count + 1, sizeof(*matched));
+	bool *matched = must_calloc((size_t)before->row_count + 1, sizeof(*matched));
 	struct bytes *old_ids = rows && diff.id_column < LISTING_COLUMNS_MAX
 					? table_sorted_texts(before, diff.id_column)
 					: NULL;
 
-	must(matched);
 	for (uint32_t row = 0; row < after->row_count; row++) {
 		const bool is_new =
 			old_ids && !bsearch(&table_cell(after, row, diff.id_column)->text, old_ids,

@@ -284,9 +284,8 @@ static void print_fields(const struct table *table, uint32_t row, uint32_t colum
 {
 	for (uint32_t i = 0; i < columns; i++) {
 		const struct listing_cell *cell = table_cell(table, row, i);
-		char *text = malloc(cell->text.len + CELL_TEXT_MAX);
+		char *text = must_malloc(cell->text.len + CELL_TEXT_MAX);
 
-		must(text);
 		table_cell_text(cell, text, cell->text.len + CELL_TEXT_MAX);
 		printf("%-18.*s %s\n", (int)table->names[i].len, (const char *)table->names[i].data,
 		       text);

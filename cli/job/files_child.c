@@ -48,10 +48,9 @@ static int spawn(struct files_child *child, const char **argv, int child_fd)
 bool files_child_start(struct files_child *child, const char *verb, const char *directory,
 		       struct bytes arguments, int child_fd)
 {
-	const char **argv = calloc(arguments.len + 4, sizeof(*argv));
+	const char **argv = must_calloc(arguments.len + 4, sizeof(*argv));
 	char path[HELPER_PATH_MAX];
 
-	must(argv);
 	helper_path(FILES_HELPER, path);
 	argv[0] = path;
 	argv[1] = verb;

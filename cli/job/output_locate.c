@@ -67,8 +67,7 @@ bool output_locate(struct client *c, struct attempt attempt, struct id *worker)
 
 	if (pages_read_all(&pages, c, &body) != EXIT_OK || table_decode(body, &table) != OK)
 		return false;
-	struct probe *probes = calloc(table.row_count + 1, sizeof(*probes));
-	must(probes);
+	struct probe *probes = must_calloc(table.row_count + 1, sizeof(*probes));
 	uint32_t count = probe_workers(c, &table, attempt, probes);
 	bool found = wait_for_hit(c, probes, count, worker);
 	free(probes);

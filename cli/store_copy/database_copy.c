@@ -349,10 +349,9 @@ int database_copy_open(const struct config *config, uint32_t store,
 		.activate = activate,
 		.discard_staged = discard_staged,
 	};
-	struct database_copy *c = calloc(1, sizeof(*c));
+	struct database_copy *c = must_calloc(1, sizeof(*c));
 	char error[CONFIG_ERROR_MAX];
 
-	must(c != NULL);
 	*out = &c->base;
 	c->base.ops = &ops;
 	c->config = *config;

@@ -414,9 +414,8 @@ int embedded_copy_open(const struct install *install, const struct keyring *keyr
 		.activate = activate,
 		.discard_staged = discard_staged,
 	};
-	struct embedded_copy *c = calloc(1, sizeof(*c));
+	struct embedded_copy *c = must_calloc(1, sizeof(*c));
 
-	must(c != NULL);
 	*out = &c->base;
 	c->base.ops = &ops;
 	c->base.name = "the embedded store";

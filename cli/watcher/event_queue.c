@@ -29,9 +29,8 @@ static struct queued_event *find_job(struct queued_event *from, struct id job)
 
 void event_queue_add(struct event_queue *queue, const struct job_event *event)
 {
-	struct queued_event *item = calloc(1, sizeof(*item));
+	struct queued_event *item = must_calloc(1, sizeof(*item));
 
-	must(item);
 	item->event = *event;
 	item->is_held = find_job(TAILQ_FIRST(&queue->events), event->job) != NULL;
 	TAILQ_INSERT_TAIL(&queue->events, item, link);

@@ -68,9 +68,8 @@ static struct director_config with_defaults(struct director_config config)
 
 struct director *director_open(const struct director_config *config, const struct kv *map)
 {
-	struct director *d = calloc(1, sizeof(*d));
+	struct director *d = must_calloc(1, sizeof(*d));
 
-	must(d);
 	must(!id_is_none(config->self));
 	d->config = with_defaults(*config);
 	d->map = map;

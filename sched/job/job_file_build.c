@@ -95,10 +95,9 @@ static enum err build_step(struct job_file_parser *parser, struct step_draft *dr
 static enum err build_steps(struct job_file_parser *parser)
 {
 	uint32_t first = parser->draft_count > 1 ? 1 : 0, count = parser->draft_count - first;
-	struct job_step *steps = calloc(count, sizeof(*steps));
+	struct job_step *steps = must_calloc(count, sizeof(*steps));
 	enum err err = OK;
 
-	must(steps);
 	for (uint32_t i = 0; i < count && err == OK; i++) {
 		err = build_step(parser, &parser->drafts[first + i]);
 		steps[i] = parser->drafts[first + i].step;

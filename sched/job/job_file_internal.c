@@ -86,9 +86,8 @@ enum err job_file_add_env(struct job_file_parser *parser, const char *value)
 	remove_env(parser, value);
 	if (parser->env_count == ARGV_MAX)
 		return job_file_error(parser, "env: more than %u variables", ARGV_MAX);
-	copy = strdup(value);
+	copy = must_strdup(value);
 	parser->env = grow_resize(parser->env, parser->env_count + 1, sizeof(*parser->env));
-	must(copy);
 	parser->env[parser->env_count++] = copy;
 	return OK;
 }

@@ -21,8 +21,7 @@ static const char **decode_items(struct bytes packed, uint32_t count, uint32_t s
 	struct unpack u;
 
 	unpack_init(&u, packed);
-	const char **list = malloc((count + spare + 1) * sizeof(*list) + packed.len + count);
-	must(list != NULL);
+	const char **list = must_malloc((count + spare + 1) * sizeof(*list) + packed.len + count);
 	char *text = (char *)(list + count + spare + 1);
 	for (uint32_t i = 0; i < count; i++) {
 		struct bytes item = unpack_text(&u, JOB_TEXT_MAX);

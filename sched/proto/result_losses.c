@@ -91,9 +91,8 @@ static void add_pattern(struct result_losses *l, struct bytes line)
 
 struct result_losses *result_losses_open(const struct result_losses_config *config)
 {
-	struct result_losses *l = calloc(1, sizeof(*l));
+	struct result_losses *l = must_calloc(1, sizeof(*l));
 
-	must(l);
 	l->config = *config;
 	for (struct bytes rest = config->patterns; rest.len > 0;)
 		add_pattern(l, bytes_split(rest, '\n', &rest));

@@ -26,9 +26,8 @@ struct kv {
 
 static void *must_alloc(size_t len)
 {
-	void *memory = malloc(len);
+	void *memory = must_malloc(len);
 
-	must(memory != NULL);
 	return memory;
 }
 

@@ -10,9 +10,8 @@ enum { ROW_HEADER_LEN = 8 };
 
 static struct kv_page *page_alloc(size_t len)
 {
-	struct kv_page *page = malloc(sizeof(*page) + len);
+	struct kv_page *page = must_malloc(sizeof(*page) + len);
 
-	must(page != NULL);
 	must(len <= UINT32_MAX);
 	page->refs = 1;
 	page->len = (uint32_t)len;

@@ -41,8 +41,7 @@ void health_check_configure(struct health_check *check, const struct health_chec
 	if (check->command && strcmp(check->command, config->command) == 0)
 		return;
 	free(check->command);
-	check->command = strdup(config->command);
-	must(check->command);
+	check->command = must_strdup(config->command);
 	check->is_stale = true;
 }
 

@@ -129,9 +129,8 @@ void output_server_handle_request(struct output_server *server, const struct eve
 	}
 	uint64_t wait_us =
 		request.wait_ms < LONG_POLL_MAX_MS ? request.wait_ms * 1000 : WAIT_US_MAX;
-	struct output_reader *reader = malloc(sizeof(*reader));
+	struct output_reader *reader = must_malloc(sizeof(*reader));
 
-	must(reader != NULL);
 	*reader = (struct output_reader){
 		.state = READER_DUE,
 		.peer = event->frame.peer,

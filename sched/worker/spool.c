@@ -85,8 +85,7 @@ struct spool_entry *spool_add(struct spool *s, struct attempt attempt)
 	if (s->count == SPOOL_ENTRIES_MAX)
 		return NULL;
 	GROW(s->entries, s->capacity, s->count + 1, 16);
-	struct spool_entry *entry = calloc(1, sizeof(*entry));
-	must(entry != NULL);
+	struct spool_entry *entry = must_calloc(1, sizeof(*entry));
 	entry->attempt = attempt;
 	entry->next_report_us = UINT64_MAX;
 	entry->status_due_us = UINT64_MAX;

@@ -31,8 +31,7 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 			 WORKER_DATA_DIR_MAX - 1);
 		return NULL;
 	}
-	struct worker *w = calloc(1, sizeof(*w));
-	must(w != NULL);
+	struct worker *w = must_calloc(1, sizeof(*w));
 	w->self = config->self;
 	w->boot = config->boot;
 	memcpy(w->machine_boot, config->machine_boot, sizeof(w->machine_boot));
@@ -154,9 +153,8 @@ static struct self_test advertised_test(const struct worker *w)
 static void send_attach(struct worker *w, const struct peer *to, struct outbox *outbox)
 {
 	static const struct attach_request none;
-	struct attach_request *request = calloc(1, sizeof(*request));
+	struct attach_request *request = must_calloc(1, sizeof(*request));
 
-	must(request != NULL);
 	must(keeper_client_is_ready(w));
 	*request = none;
 	request->node = w->self;

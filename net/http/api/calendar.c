@@ -127,9 +127,8 @@ static bool read_schedule(struct api_call *call, struct calendar_record *entry)
 static bool format_command(struct api_call *call, struct buffer *text)
 {
 	const json_t *command = json_object_get(call->input, "command");
-	const char **argv = calloc(json_array_size(command), sizeof(*argv));
+	const char **argv = must_calloc(json_array_size(command), sizeof(*argv));
 
-	must(argv);
 	for (size_t i = 0; i < json_array_size(command); i++)
 		argv[i] = json_string_value(json_array_get(command, i));
 	enum err err = command_job_format(argv, json_array_size(command), text);

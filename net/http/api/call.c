@@ -39,8 +39,7 @@ struct api_call *api_call_open(struct exchange *x, const struct api_operation *o
 void *api_state_new(struct api_call *call, size_t size, void (*fini)(void *state))
 {
 	must(!call->state);
-	call->state = calloc(1, size);
-	must(call->state);
+	call->state = must_calloc(1, size);
 	call->state_fini = fini;
 	return call->state;
 }

@@ -99,9 +99,8 @@ static void send_event(const struct output_writer *writer, const char *name, uin
 static json_t *to_base64(struct bytes data)
 {
 	const size_t size = sodium_base64_encoded_len(data.len, sodium_base64_VARIANT_ORIGINAL);
-	char *text = malloc(size);
+	char *text = must_malloc(size);
 
-	must(text);
 	json_t *value = json_string(
 		sodium_bin2base64(text, size, data.data, data.len, sodium_base64_VARIANT_ORIGINAL));
 
@@ -146,9 +145,8 @@ static void on_data(void *context, uint32_t stream, uint64_t wall_us, struct byt
 		return;
 	}
 	const size_t len = writer->partial_len[stream] + data.len;
-	uint8_t *joined = malloc(len);
+	uint8_t *joined = must_malloc(len);
 
-	must(joined);
 	memcpy(joined, writer->partial[stream], writer->partial_len[stream]);
 	memcpy(joined + writer->partial_len[stream], data.data, data.len);
 	const size_t held = partial_character_len(bytes_of(joined, len));

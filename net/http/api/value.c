@@ -207,10 +207,9 @@ static int compare_keys(const void *a, const void *b)
 
 const char **value_sorted_keys(json_t *map)
 {
-	const char **keys = calloc(json_object_size(map) + 1, sizeof(*keys));
+	const char **keys = must_calloc(json_object_size(map) + 1, sizeof(*keys));
 	size_t count = 0;
 
-	must(keys);
 	for (void *at = json_object_iter(map); at; at = json_object_iter_next(map, at))
 		keys[count++] = json_object_iter_key(at);
 	qsort(keys, count, sizeof(*keys), compare_keys);

@@ -81,8 +81,7 @@ json_t *exchange_json_body_with(struct exchange *x, size_t flags)
 void *exchange_state_new(struct exchange *x, size_t size, void (*fini)(void *state))
 {
 	must(!x->state);
-	x->state = calloc(1, size);
-	must(x->state);
+	x->state = must_calloc(1, size);
 	x->state_fini = fini;
 	return x->state;
 }

@@ -183,9 +183,8 @@ void agent_link_call(struct agent_link *link, const struct rpc_request *request,
 		     const struct bytes *token, struct agent_caller caller)
 {
 	struct lane *lane = &link->lanes[choose_lane(request, token != NULL)];
-	struct agent_call *call = calloc(1, sizeof *call);
+	struct agent_call *call = must_calloc(1, sizeof *call);
 
-	must(call);
 	call->caller = caller;
 	call->method = (enum rpc_method)request->method;
 	call->deadline_ms = uv_now(link->loop) + QUEUE_TIMEOUT_MS;
@@ -241,8 +240,7 @@ static bool lane_connect(struct lane *lane)
 		close(lane->fd);
 		return false;
 	}
-	lane->poll = malloc(sizeof *lane->poll);
-	must(lane->poll);
+	lane->poll = must_malloc(sizeof *lane->poll);
 	int rc = uv_poll_init(link->loop, lane->poll, lane->fd);
 
 	must(rc == 0);
@@ -336,9 +334,8 @@ void agent_link_flush(struct agent_link *link)
 
 struct agent_link *agent_link_open(uv_loop_t *loop, const char *socket_path)
 {
-	struct agent_link *link = calloc(1, sizeof *link);
+	struct agent_link *link = must_calloc(1, sizeof *link);
 
-	must(link);
 	link->loop = loop;
 	link->address.sun_family = AF_UNIX;
 	snprintf(link->address.sun_path, sizeof link->address.sun_path, "%s", socket_path);

@@ -265,9 +265,8 @@ static bool evict_one(struct connections *all)
 
 static void connection_open(struct connections *all, int fd, struct addr peer)
 {
-	struct connection *c = calloc(1, sizeof *c);
+	struct connection *c = must_calloc(1, sizeof *c);
 
-	must(c);
 	if ((all->count >= all->limit && !evict_one(all)) ||
 	    uv_poll_init(all->listener_poll.loop, &c->poll, fd) != 0) {
 		close(fd);

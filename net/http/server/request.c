@@ -336,9 +336,8 @@ static const struct exchange_ops ops = {
 
 struct request *request_open(struct server *server, struct connection *connection)
 {
-	struct request *r = calloc(1, sizeof *r);
+	struct request *r = must_calloc(1, sizeof *r);
 
-	must(r);
 	r->server = server;
 	r->connection = connection;
 	r->client = addr_ip_text(connection->peer);

@@ -15,9 +15,8 @@
 
 static struct tls_pair *pair_new(void)
 {
-	struct tls_pair *pair = calloc(1, sizeof *pair);
+	struct tls_pair *pair = must_calloc(1, sizeof *pair);
 
-	must(pair);
 	int rc = gnutls_certificate_allocate_credentials(&pair->credentials);
 
 	must(rc == 0);

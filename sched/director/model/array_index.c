@@ -56,9 +56,8 @@ static void grow_slots(struct array_index *index)
 
 static struct array_state *create_array(struct id job)
 {
-	struct array_state *array = calloc(1, sizeof(*array));
+	struct array_state *array = must_calloc(1, sizeof(*array));
 
-	must(array);
 	array->job = job;
 	buffer_init(&array->runs, ARRAY_RUNS_SIZE_MAX);
 	TAILQ_INIT(&array->active.entries);

@@ -45,8 +45,7 @@ static void add_edge(struct dependency_index *index, struct dependent *dependent
 	struct prerequisite *prerequisite = tree_find(&index->prerequisites, job);
 
 	if (!prerequisite) {
-		prerequisite = malloc(sizeof(*prerequisite));
-		must(prerequisite);
+		prerequisite = must_malloc(sizeof(*prerequisite));
 		*prerequisite = (struct prerequisite){.job = job};
 		TAILQ_INIT(&prerequisite->edges);
 		tree_insert(&index->prerequisites, prerequisite);
@@ -89,8 +88,7 @@ void dependency_index_set(struct dependency_index *index, struct id job, struct 
 		remove_dependent(index, dependent);
 	if (count == 0)
 		return;
-	dependent = malloc(sizeof(*dependent) + count * sizeof(dependent->edges[0]));
-	must(dependent);
+	dependent = must_malloc(sizeof(*dependent) + count * sizeof(dependent->edges[0]));
 	*dependent = (struct dependent){.job = job};
 	while (dependencies_next(&reader, &dependency)) {
 		struct id prerequisite;

@@ -537,8 +537,7 @@ static void add_private_class(struct fair_queue *queue, struct job_flow *flow)
 {
 	const struct job_class *shared = flow->shared_class;
 
-	flow->private_class = malloc(sizeof(*flow->private_class));
-	must(flow->private_class);
+	flow->private_class = must_malloc(sizeof(*flow->private_class));
 	*flow->private_class =
 		(struct job_class){.group = shared->group,
 				   .constraints = shared->constraints,

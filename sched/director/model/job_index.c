@@ -349,8 +349,7 @@ static void update_allocation(struct job_entry *entry, const struct job *job)
 	if (!job_state_is_assigned(job->state) || !job_size_any(&entry->flow->job_class->size))
 		return;
 	if (!entry->allocation)
-		entry->allocation = calloc(1, sizeof(*entry->allocation));
-	must(entry->allocation);
+		entry->allocation = must_calloc(1, sizeof(*entry->allocation));
 	entry->allocation->size = &entry->flow->job_class->size;
 	entry->allocation->devices = job->devices;
 }
@@ -804,8 +803,7 @@ void job_index_load(struct job_index *index, const struct kv *map, uint32_t *unr
 		index->workers->groups[i]->active_jobs = 0;
 	job_index_fini(index);
 	*unreadable = load_entries(index, map);
-	sorted = calloc(index->count + 1, sizeof(struct job_entry *));
-	must(sorted);
+	sorted = must_calloc(index->count + 1, sizeof(struct job_entry *));
 	for (size_t i = 0; i < index->capacity; i++)
 		if (index->table[i])
 			sorted[n++] = index->table[i];

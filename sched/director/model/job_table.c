@@ -30,8 +30,7 @@ static void grow_table(struct job_index *index)
 	size_t old_capacity = index->capacity;
 
 	index->capacity = old_capacity ? old_capacity * 2 : TABLE_CAPACITY_MIN;
-	index->table = calloc(index->capacity, sizeof(*index->table));
-	must(index->table);
+	index->table = must_calloc(index->capacity, sizeof(*index->table));
 	for (size_t i = 0; i < old_capacity; i++)
 		if (old[i])
 			index->table[find_slot(index, old[i]->id)] = old[i];
@@ -76,9 +75,8 @@ struct job_entry *job_table_allocate(struct job_index *index)
 	struct job_entry *entry;
 
 	if (TAILQ_EMPTY(&index->free_entries)) {
-		struct job_slab *slab = calloc(1, sizeof(*slab));
+		struct job_slab *slab = must_calloc(1, sizeof(*slab));
 
-		must(slab);
 		SLIST_INSERT_HEAD(&index->slabs, slab, link);
 		for (uint32_t i = 0; i < SLAB_ENTRIES; i++)
 			TAILQ_INSERT_HEAD(&index->free_entries, &slab->entries[i], link);

@@ -65,8 +65,7 @@ struct owner_entry *owner_table_add(struct owner_table *table, const char *key)
 	if (!owner) {
 		const uint32_t i = lower_bound(table, key);
 
-		owner = calloc(1, sizeof(*owner));
-		must(owner);
+		owner = must_calloc(1, sizeof(*owner));
 		snprintf(owner->key, sizeof(owner->key), "%s", key);
 		GROW(table->entries, table->capacity, table->count + 1, 8);
 		memmove(&table->entries[i + 1], &table->entries[i],

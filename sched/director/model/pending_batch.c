@@ -39,8 +39,7 @@ struct pending_batch *pending_batches_with_space(struct pending_batches *batches
 	if (pending && !pending->sent && pending->batch.ops.len < BATCH_FLUSH_BYTES &&
 	    pending->batch.ops.len + bytes + COMPANION_BYTES_MAX <= BATCH_MAX)
 		return pending;
-	pending = calloc(1, sizeof(*pending));
-	must(pending);
+	pending = must_calloc(1, sizeof(*pending));
 	pending->token = ++batches->last_token;
 	batch_init(&pending->batch);
 	TAILQ_INSERT_TAIL(&batches->list, pending, link);

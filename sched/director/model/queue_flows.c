@@ -41,8 +41,7 @@ static struct job_class *find_or_add_class(struct fair_queue *queue, const char 
 		worker_group_unref(queue->workers, key.group);
 		return *found;
 	}
-	job_class = malloc(sizeof(*job_class) + named_len + constraints.len);
-	must(job_class);
+	job_class = must_malloc(sizeof(*job_class) + named_len + constraints.len);
 	*job_class = key;
 	job_class->serial = ++queue->last_class_serial;
 	uint8_t *tail = (uint8_t *)(job_class + 1);
@@ -75,8 +74,7 @@ static struct submitter *find_or_add_submitter(struct fair_queue *queue, const c
 	LIST_FOREACH (submitter, &owner->submitters, owner_link)
 		if (submitter->level == level)
 			return submitter;
-	submitter = malloc(sizeof(*submitter));
-	must(submitter);
+	submitter = must_malloc(sizeof(*submitter));
 	*submitter =
 		(struct submitter){.round = ++queue->round_stamp, .owner = owner, .level = level};
 	LIST_INSERT_HEAD(&owner->submitters, submitter, owner_link);
@@ -131,8 +129,7 @@ static struct job_flow *ref_flow(struct fair_queue *queue, struct job_class *job
 		(*found)->ref_count++;
 		return *found;
 	}
-	struct job_flow *flow = malloc(sizeof(*flow));
-	must(flow);
+	struct job_flow *flow = must_malloc(sizeof(*flow));
 	*flow = key;
 	flow->ref_count = 1;
 	flow->owners = &queue->owners;

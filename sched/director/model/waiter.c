@@ -34,9 +34,8 @@ enum err waiters_add(struct waiters *w, const struct waiter *waiter)
 	if (w->table.count >= WAITERS_MAX ||
 	    request_table_count_subject(&w->table, waiter->job) >= WAITERS_PER_JOB_MAX)
 		return ERR_FULL;
-	struct waiter *copy = malloc(sizeof(*copy));
+	struct waiter *copy = must_malloc(sizeof(*copy));
 
-	must(copy);
 	*copy = *waiter;
 	copy->slot = request_table_add(&w->table, copy, copy->job, copy->reply.peer.link);
 	set_deadline(w, copy, copy->deadline_us);

@@ -42,9 +42,8 @@ struct worker_group *worker_group_find(const struct worker_table *table, const c
 static struct worker_group *insert_group(struct worker_table *table, uint32_t index,
 					 const char *name)
 {
-	struct worker_group *group = calloc(1, sizeof(*group));
+	struct worker_group *group = must_calloc(1, sizeof(*group));
 
-	must(group);
 	must(index <= table->group_count);
 	table->groups =
 		grow_resize(table->groups, table->group_count + 1, sizeof(struct worker_group *));
@@ -210,8 +209,7 @@ void worker_group_refresh(const struct worker_table *table, struct worker_group 
 	listed_count = read_members(group->record.members, listed);
 	free(group->members);
 	/* A worker is added once, even if the record lists it repeatedly. */
-	group->members = calloc(table->count + 1, sizeof(*group->members));
-	must(group->members);
+	group->members = must_calloc(table->count + 1, sizeof(*group->members));
 	group->member_count = 0;
 	group->max_priority = 0;
 	group->table_version = table->version;

@@ -89,8 +89,7 @@ struct worker_entry *worker_table_add(struct worker_table *table, struct id id)
 		return NULL;
 	const uint32_t index = lower_bound(table, id);
 	GROW(table->entries, table->capacity, table->count + 1, 16);
-	worker = calloc(1, sizeof(*worker));
-	must(worker);
+	worker = must_calloc(1, sizeof(*worker));
 	worker->id = id;
 	worker->allocations.free = room_of(&worker->capacity);
 	memmove(&table->entries[index + 1], &table->entries[index],
@@ -297,8 +296,7 @@ struct job_queue *worker_table_pinned_queue(struct worker_table *table, struct w
 		worker->in_pinned_list = true;
 	}
 	if (!worker->pinned_jobs) {
-		worker->pinned_jobs = malloc(sizeof(*worker->pinned_jobs));
-		must(worker->pinned_jobs);
+		worker->pinned_jobs = must_malloc(sizeof(*worker->pinned_jobs));
 		job_queue_init(worker->pinned_jobs);
 	}
 	return worker->pinned_jobs;
@@ -614,8 +612,7 @@ void worker_entry_start_backoff(struct worker_entry *worker, const char *shortag
 			backoff_next(worker->backoff_ms, DIRECTOR_RETRY_MS, WORKER_BACKOFF_MAX_MS);
 		backoff_ms = worker->backoff_ms;
 		snprintf(text, sizeof(text), "backing off (%s)", shortage);
-		worker->shortage = strdup(text);
-		must(worker->shortage);
+		worker->shortage = must_strdup(text);
 	}
 	worker->backing_off = true;
 	worker->backoff_until_us = now_us + backoff_ms * UINT64_C(1000);

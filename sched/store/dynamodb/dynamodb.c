@@ -266,9 +266,8 @@ struct database *dynamodb_open(const struct config *config, const char *cluster_
 {
 	static const struct adapter_protocol protocol = {
 		encode, authenticate, handle_login, send_call, handle_response, dynamodb_close};
-	struct dynamodb *db = calloc(1, sizeof(*db));
+	struct dynamodb *db = must_calloc(1, sizeof(*db));
 
-	must(db != NULL);
 	adapter_init(&db->adapter, &protocol, "dynamodb", seed);
 	db->adapter.database.metered = true;
 	db->adapter.format.key_prefix = BYTES("");

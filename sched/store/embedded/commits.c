@@ -16,8 +16,7 @@ static bool queue_push(struct commit_queue *queue, struct commit_request request
 	if (queue->count == STORE_PENDING_MAX)
 		return false;
 	if (queue->ring == NULL) {
-		queue->ring = malloc(STORE_PENDING_MAX * sizeof(*queue->ring));
-		must(queue->ring != NULL);
+		queue->ring = must_malloc(STORE_PENDING_MAX * sizeof(*queue->ring));
 	}
 	queue->ring[(queue->head + queue->count++) % STORE_PENDING_MAX] = request;
 	return true;

@@ -526,9 +526,8 @@ struct embedded_store *embedded_open(const struct embedded_config *cfg,
 				     const struct disk_reader *disk, uint64_t now_us,
 				     char error[200])
 {
-	struct embedded_store *s = calloc(1, sizeof(*s));
+	struct embedded_store *s = must_calloc(1, sizeof(*s));
 
-	must(s != NULL);
 	must(cfg->keyring != NULL);
 	s->base.ops = &embedded_ops;
 	init(s, cfg, now_us);

@@ -89,9 +89,8 @@ struct store *no_replica_open(void)
 					     .map = map,
 					     .status = status,
 					     .describe = describe};
-	struct no_replica *s = malloc(sizeof(*s));
+	struct no_replica *s = must_malloc(sizeof(*s));
 
-	must(s);
 	*s = (struct no_replica){.store.ops = &ops, .map = kv_open(0)};
 	return &s->store;
 }

@@ -96,8 +96,7 @@ static void free_body(struct raft_log *log, struct log_slot *slot)
 static void copy_body(struct raft_log *log, struct log_slot *slot, struct bytes body)
 {
 	must(slot->bytes == NULL && body.len == slot->len);
-	slot->bytes = malloc(body.len + 1);
-	must(slot->bytes != NULL);
+	slot->bytes = must_malloc(body.len + 1);
 	if (body.len > 0)
 		memcpy(slot->bytes, body.data, body.len);
 	log->resident_size += slot->len;
@@ -126,9 +125,8 @@ void log_restore_body(struct raft_log *log, uint64_t index, struct bytes body)
 static void grow(struct raft_log *log)
 {
 	size_t capacity = log->capacity == 0 ? 64 : log->capacity * 2;
-	struct log_slot *slots = malloc(capacity * sizeof(*slots));
+	struct log_slot *slots = must_malloc(capacity * sizeof(*slots));
 
-	must(slots != NULL);
 	for (size_t i = 0; i < log->count; i++)
 		slots[i] = log->slots[(log->head + i) & (log->capacity - 1)];
 	free(log->slots);

@@ -751,10 +751,9 @@ enum err wal_load(struct wal *w, const struct disk_reader *disk, struct raft_log
 {
 	struct wal_reader r = {
 		.wal = w, .log = log, .base = base, .base_term = base_term, .error = error};
-	struct wal_files *files = calloc(1, sizeof(*files));
+	struct wal_files *files = must_calloc(1, sizeof(*files));
 	enum err err;
 
-	must(files != NULL);
 	log_reset(log, base, base_term);
 	w->mark = wal_mark_read(disk);
 	err = disk->list(disk->self, "store", collect_file, files);

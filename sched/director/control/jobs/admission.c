@@ -210,14 +210,13 @@ void admission_add_job(struct director *d, const struct submit_request *submit,
 		       const struct principal *owner, uint64_t digest, uint64_t key_expiry_us,
 		       const struct reply_target *reply)
 {
-	struct pending_submit *pending = calloc(1, sizeof(*pending));
+	struct pending_submit *pending = must_calloc(1, sizeof(*pending));
 	struct job job = {.id = job_numbers_take(d, &submit->spec, generate_job_id(d)),
 			  .uid = owner->uid,
 			  .submitted_us = txn_stamp(d),
 			  .spec = submit->spec};
 	struct job_entry *entry;
 
-	must(pending);
 	memcpy(job.owner, owner->name, sizeof(job.owner));
 	memcpy(job.account, owner->account, sizeof(job.account));
 	if (job.spec.kill_after_ms == 0)

@@ -19,8 +19,7 @@
 
 void wait_reason_init(struct director *d)
 {
-	d->wait_reason_cache = calloc(1, sizeof(*d->wait_reason_cache));
-	must(d->wait_reason_cache);
+	d->wait_reason_cache = must_calloc(1, sizeof(*d->wait_reason_cache));
 }
 
 void wait_reason_fini(struct director *d)
