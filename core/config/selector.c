@@ -61,14 +61,56 @@ bool selector_node_value(const struct selector_node *node, struct bytes name, st
 	return value->len > 0;
 }
 
-bool selector_matches(const struct selector_node *node, const struct selector *selector)
+/* Whether a word of `text` equals `word`, ignoring case. */
+static bool has_word(struct bytes text, uint8_t separator, struct bytes word)
+{
+	while (text.len > 0 && word.len > 0) {
+		const struct bytes item = bytes_split(text, separator, &text);
+
+		if (item.len == word.len &&
+		    strncasecmp((const char *)item.data, (const char *)word.data, word.len) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool has_gpu_type(const struct selector_node *node, struct bytes type)
+{
+	const uint8_t separator = memchr(type.data, '_', type.len) ? '_' : '-';
+	struct bytes value;
+
+	if (selector_node_value(node, BYTES("gpu_aliases"), &value) && has_word(value, '+', type))
+		return true;
+	if (!selector_node_value(node, BYTES("gpu_model"), &value))
+		return false;
+	for (struct bytes rest = type; rest.len > 0;)
+		if (!has_word(value, '-', bytes_split(rest, separator, &rest)))
+			return bytes_equal(value, type);
+	return true;
+}
+
+static bool has_value(const struct selector_node *node, struct selector selector)
 {
 	struct bytes value;
-	bool equal = selector_node_value(node, selector->name, &value) &&
-		     bytes_equal(value, selector->value);
 
-	if (!equal && selector->value.len == ID_TEXT_LEN && equals(selector->name, "node"))
-		equal = equals(selector->value, id_text(node->id).s);
+	if (selector_node_value(node, selector.name, &value) && bytes_equal(value, selector.value))
+		return true;
+	if (selector.value.len > 0 && equals(selector.name, SELECTOR_GPU_TYPE))
+		return has_gpu_type(node, selector.value);
+	return selector.value.len == ID_TEXT_LEN && equals(selector.name, "node") &&
+	       equals(selector.value, id_text(node->id).s);
+}
+
+bool selector_matches(const struct selector_node *node, const struct selector *selector)
+{
+	struct bytes rest = equals(selector->name, SELECTOR_ANY) ? selector->value : BYTES("");
+	bool equal = has_value(node, *selector);
+
+	while (!equal && rest.len > 0) {
+		const struct selector alternative = selector_parse(bytes_split(rest, '|', &rest));
+
+		equal = has_value(node, alternative) != alternative.negated;
+	}
 	return equal != selector->negated;
 }
 

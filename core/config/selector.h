@@ -1,6 +1,7 @@
 /* Node selectors, as given to `--on`: `name=value` or `name!=value`.
  *
  *     node=NAME or ID    role=scheduler|worker|member    zone=ZONE    any other name: a node label
+ *     any:of=SELECTOR|SELECTOR...    gpu:type=words of the label gpu_model, or one of gpu_aliases
  *
  * A missing attribute equals no value, so `disk!=ssd` matches a node without a `disk` label. */
 #ifndef CORE_CONFIG_SELECTOR_H
@@ -11,6 +12,9 @@
 #include "core/base/bytes.h"
 #include "core/base/id.h"
 #include "core/proto/node_info.h"
+
+#define SELECTOR_ANY      "any:of"
+#define SELECTOR_GPU_TYPE "gpu:type"
 
 struct selector {
 	struct bytes name;

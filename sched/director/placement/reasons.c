@@ -32,6 +32,12 @@ __attribute__((format(printf, 2, 3))) static void append(struct reason_buffer *t
 		text_sanitize(text->out, false); /* it may have been cut within a character */
 }
 
+static bool is_computed(const struct selector *constraint)
+{
+	return bytes_equal(constraint->name, BYTES(SELECTOR_ANY)) ||
+	       bytes_equal(constraint->name, BYTES(SELECTOR_GPU_TYPE));
+}
+
 static void append_constraint(struct reason_buffer *text, const struct selector *constraint)
 {
 	const char *relation = constraint->negated ? "!=" : "=";
@@ -114,6 +120,9 @@ const char *placement_reject_reason(const struct worker_table *table,
 			break;
 		if (!worker->has_node_info)
 			append(&text, "its labels are not known yet");
+		else if (is_computed(&constraint))
+			append(&text, "is ruled out by %.*s", (int)constraint.name.len,
+			       (const char *)constraint.name.data);
 		else if (constraint_attribute(worker, &constraint, &value))
 			append(&text, "%.*s is %.*s", (int)constraint.name.len,
 			       (const char *)constraint.name.data, (int)value.len,
@@ -251,7 +260,7 @@ static void append_seen_values(const struct placement_requirements *req,
 	}
 	if (count == 0 && constraint->certified)
 		append(text, "; see `witan invite --certify-label`");
-	else if (count == 0)
+	else if (count == 0 && !is_computed(constraint))
 		append(text, "; no worker sets %.*s", (int)constraint->name.len,
 		       (const char *)constraint->name.data);
 }
