@@ -24,7 +24,6 @@
 #include "core/os/fd.h"
 
 #define LINE_SIZE_MAX 65536u /* a longer line is written in pieces */
-#define KILL_AFTER_MS 30000
 
 struct stream {
 	int fd;
@@ -139,7 +138,7 @@ static void send_to_all(struct step *s, enum slurm_message_type type, uint32_t n
 static void stop_tasks(struct step *s)
 {
 	send_to_all(s, SLURM_SIGNAL, s->is_stopping ? SIGKILL : SIGTERM, BYTES(""));
-	s->deadline_ms = s->is_stopping ? 0 : monotonic_ms() + KILL_AFTER_MS;
+	s->deadline_ms = s->is_stopping ? 0 : monotonic_ms() + SLURM_GRACE_MS;
 	s->is_stopping = true;
 }
 

@@ -48,7 +48,7 @@ struct slot {
 	enum slot_state state;
 	enum on_lost on_lost;
 	int32_t pid;
-	uint32_t kill_after_ms;
+	uint32_t kill_after_ms, min_grace_ms;
 	uint64_t started_us;
 	uint64_t run_deadline_us;   /* from the job's timeout; UINT64_MAX: none */
 	uint64_t kill_deadline_us;  /* TERMINATING: when to send SIGKILL */
@@ -274,7 +274,7 @@ static void terminate(const struct keeper *k, struct slot *slot, const char *rea
 
 static uint64_t grace_period_us(const struct slot *slot)
 {
-	return (uint64_t)slot->kill_after_ms * 1000;
+	return max_u64(slot->kill_after_ms, slot->min_grace_ms) * 1000;
 }
 
 /* Terminate an attempt in any state, on a KILL from the agent or at keeper shutdown. */
@@ -309,7 +309,7 @@ static uint64_t lease_expiry_us(const struct keeper *k, const struct slot *slot)
 static uint64_t lease_sigterm_us(const struct keeper *k, const struct slot *slot)
 {
 	uint64_t half_lease_us = (uint64_t)k->lease_ms * 1000 / 2;
-	uint64_t lead_us = min_u64(grace_period_us(slot), half_lease_us);
+	uint64_t lead_us = min_u64((uint64_t)slot->kill_after_ms * 1000, half_lease_us);
 
 	return lease_expiry_us(k, slot) > lead_us ? lease_expiry_us(k, slot) - lead_us : 0;
 }
@@ -470,6 +470,7 @@ static void handle_spawn(struct keeper *k, const struct keeper_message *message,
 	slot->state = SLOT_STARTING;
 	slot->on_lost = message->spawn.on_lost;
 	slot->kill_after_ms = message->spawn.kill_after_ms;
+	slot->min_grace_ms = message->spawn.min_grace_ms;
 	slot->started_wall_us = event->wall_us;
 	slot->memory_limit = message->spawn.options.limits.memory;
 	slot->started_us = event->now_us;

@@ -77,7 +77,8 @@ CODEC_TABLE(spawn, keeper_message,
 	    FIELDS_OPTIONAL(FIELD_BOOL(spawn.require_workdir)),
 	    FIELDS_OPTIONAL(FIELD_STR(spawn.isolated_owner)),
 	    FIELDS_IF_SET(FIELD_BIN(spawn.launch_order, KEEPER_FRAME_MAX)),
-	    FIELDS_IF_SET(FIELD_U64(spawn.denied_gpus)));
+	    FIELDS_IF_SET(FIELD_U64(spawn.denied_gpus)),
+	    FIELDS_IF_SET(FIELD_U32(spawn.min_grace_ms)));
 
 CODEC_TABLE(kill, keeper_message,
 	    FIELD_TYPE,

@@ -82,6 +82,9 @@ struct keeper_message {
 			 * replaces argv, env and the secrets. */
 			struct bytes launch_order;
 			uint64_t denied_gpus; /* a mask; an older keeper ignores it */
+			/* After a cancel or timeout. Unlike kill_after_ms, it does not bring
+			 * forward the SIGTERM of an expiring lease. */
+			uint32_t min_grace_ms;
 		} spawn;
 		struct {
 			bool force; /* SIGKILL at once */

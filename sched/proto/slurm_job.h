@@ -3,6 +3,8 @@
 #ifndef SCHED_PROTO_SLURM_JOB_H
 #define SCHED_PROTO_SLURM_JOB_H
 
+#include "core/base/pack.h"
+
 #define SLURM_JOB_PROGRAM "witan-slurm"
 #define SLURM_SECRET      "SLURM" /* every such job has a secret of this name */
 
@@ -15,5 +17,15 @@
 
 /* Tells the supervisor that the job is about to be killed for its memory. */
 #define SLURM_OUT_OF_MEMORY_SIGNAL SIGPWR
+
+#define SLURM_GRACE_MS             30000u /* from SIGTERM to SIGKILL, as by default in Slurm */
+
+static inline bool is_slurm_command(struct bytes argv)
+{
+	struct unpack u;
+
+	(void)unpack_init_array(&u, argv);
+	return bytes_equal(unpack_text(&u, SIZE_MAX), BYTES(SLURM_JOB_PROGRAM));
+}
 
 #endif

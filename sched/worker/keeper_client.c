@@ -7,6 +7,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
+#include "sched/proto/slurm_job.h"
 #include "sched/worker/device_env.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/job_environment.h"
@@ -257,6 +258,8 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 			  .err_path = err_path.s,
 			  .create_workdir = create_workdir,
 			  .require_workdir = assignment->run && !assignment->creates_workdir,
+			  .min_grace_ms =
+				  is_slurm_command(assignment->command) ? SLURM_GRACE_MS : 0,
 			  .denied_gpus = device_env_denied_gpus(&assignment->resources, w->gpus),
 			  .options = assignment->options}};
 	isolation_owner(&w->isolation, assignment, message.spawn.isolated_owner);

@@ -31,13 +31,13 @@ static const char *safe_name(const struct worker_entry *worker, char out[NAME_MA
 }
 
 void task_environment_add(const struct worker_table *workers, const struct job *job,
-			  uint32_t number, struct launch_variables *out)
+			  uint32_t port_seed, struct launch_variables *out)
 {
 	if (!job->spec.nodes && !job->spec.tasks_per_node)
 		return;
 	const uint32_t count = job_spec_task_count(&job->spec);
 	const uint32_t per_node = MAX(job->spec.tasks_per_node, 1);
-	const uint32_t port = FIRST_PORT + 2 * (number % PORT_PAIRS);
+	const uint32_t port = FIRST_PORT + 2 * (port_seed % PORT_PAIRS);
 	struct parallel_step tasks[STEPS_MAX] = {{.worker = job->worker}};
 	struct node_list names = {0}, addresses = {0};
 	char name[NAME_MAX_LEN + 1];

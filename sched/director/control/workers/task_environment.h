@@ -8,6 +8,6 @@
 /* `job` is assigned, and a view of one task if it has several. Adds nothing unless it has `nodes` or
  * `tasks_per_node`. */
 void task_environment_add(const struct worker_table *workers, const struct job *job,
-			  uint32_t number, struct launch_variables *out);
+			  uint32_t port_seed, struct launch_variables *out);
 
 #endif

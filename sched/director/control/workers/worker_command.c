@@ -20,13 +20,13 @@
 #include "sched/proto/end_reason.h"
 #include "sched/proto/slurm_job.h"
 
-static bool is_slurm_job(struct bytes command)
+/* Each attempt has other ports, in case a program on the worker has taken the last ones. An older
+ * director, which may send some of the tasks, does not know that. */
+static uint32_t port_offset(const struct director *d, const struct job *job)
 {
-	struct unpack u;
+	const uint32_t stride = 1237; /* far from the ports of the following jobs */
 
-	unpack_init(&u, command);
-	(void)unpack_array(&u, 1);
-	return bytes_equal(unpack_text(&u, JOB_TEXT_MAX), BYTES(SLURM_JOB_PROGRAM));
+	return schema_upgrade_reached(d, SCHEMA_COMBINATIONS) ? stride * (job->attempt - 1) : 0;
 }
 
 static void build_assignment(struct director *d, const struct worker_entry *worker,
@@ -38,10 +38,10 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 
 	if (number > 0)
 		launch_add(&variables, JOB_NUMBER_VARIABLE "%u", number);
-	if (job->spec.timeout_ms > 0 && is_slurm_job(step.command))
+	if (job->spec.timeout_ms > 0 && is_slurm_command(step.command))
 		launch_add(&variables, SLURM_TIMEOUT_VARIABLE "=%" PRIu64,
 			   job->spec.timeout_ms / 1000);
-	task_environment_add(&d->workers, job, number, &variables);
+	task_environment_add(&d->workers, job, number + port_offset(d, job), &variables);
 	*assignment = (struct assignment){
 		.fence = d->fence,
 		.serial = worker->attach_serial,
@@ -196,7 +196,7 @@ bool worker_command_has_warning(const struct job_spec *spec)
 	const struct bytes command = job_spec_step(spec, 0).command, option = BYTES("--signal=");
 
 	return spec->warn_before_ms > 0 ||
-	       (is_slurm_job(command) &&
+	       (is_slurm_command(command) &&
 		memmem(command.data, command.len, option.data, option.len));
 }
 
