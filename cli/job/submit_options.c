@@ -127,7 +127,9 @@ static int add_dependency(struct job_builder *job, const char *value, bool must_
 	while (err == OK && lines.len > 0) { /* as from `--after "$(witan jobs -o name)"` */
 		rest = bytes_split(lines, '\n', &lines);
 		while (err == OK && text_list_next(&rest, LIST_COMMAS_OR_BLANKS, &item))
-			err = dependency_list_add(&job->dependencies, item, must_succeed);
+			err = dependency_list_add(&job->dependencies, item,
+						  must_succeed ? DEPENDENCY_SUCCEEDED
+							       : DEPENDENCY_ENDED);
 	}
 	if (err == ERR_TOO_BIG)
 		return fail(EXIT_USAGE, "a job can depend on at most %u others", DEPENDENCIES_MAX);

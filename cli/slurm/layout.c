@@ -11,6 +11,7 @@
 
 #include "cli/slurm/process.h"
 #include "core/os/fd.h"
+#include "core/proto/resource_set.h"
 
 #define WAIT_MS 20
 /* The bytes to lock: for counting the steps, for searching, for each CPU and GPU of each node, and
@@ -20,7 +21,6 @@
 #define CPU_OFFSET(node) (2 + (off_t)SLURM_CPUS_MAX * (node))
 #define GPU_OFFSET(node) CPU_OFFSET(STEPS_MAX + (node))
 #define QUEUES_OFFSET    GPU_OFFSET(STEPS_MAX)
-#define NODE_GPUS_MAX    64u
 
 struct search {
 	int fd; /* stays open, for the locks */
@@ -55,7 +55,7 @@ static uint64_t count_gpus(const struct slurm_request *request, const struct slu
 static bool take_node(const struct search *s, uint32_t node, uint32_t position)
 {
 	struct slurm_layout *layout = s->layout;
-	const uint32_t node_gpus = MIN(layout->allocation.node_gpus, NODE_GPUS_MAX);
+	const uint32_t node_gpus = MIN(layout->allocation.node_gpus, RESOURCE_DEVICES_MAX);
 	const uint64_t tasks =
 		slurm_tasks_on_node(layout->task_count, layout->node_count, position);
 	uint64_t cpus = s->ignores_size ? 0 : tasks * layout->cpus_per_task;
@@ -78,7 +78,7 @@ static bool take_node(const struct search *s, uint32_t node, uint32_t position)
 	}
 	if (cpus + gpus > 0) {
 		(void)lock(s->fd, F_OFD_SETLK, F_UNLCK, CPU_OFFSET(node), SLURM_CPUS_MAX);
-		(void)lock(s->fd, F_OFD_SETLK, F_UNLCK, GPU_OFFSET(node), NODE_GPUS_MAX);
+		(void)lock(s->fd, F_OFD_SETLK, F_UNLCK, GPU_OFFSET(node), RESOURCE_DEVICES_MAX);
 	}
 	return cpus + gpus == 0;
 }
@@ -184,7 +184,7 @@ static bool wait_for_nodes(const struct search *s)
 {
 	const off_t cpus =
 		s->ignores_size ? 0 : (off_t)s->layout->task_count * s->layout->cpus_per_task;
-	const off_t queue = QUEUES_OFFSET + cpus * (NODE_GPUS_MAX + 1) +
+	const off_t queue = QUEUES_OFFSET + cpus * (RESOURCE_DEVICES_MAX + 1) +
 			    (off_t)count_gpus(s->request, s->layout, 0);
 
 	if (!lock(s->fd, F_OFD_SETLKW, F_WRLCK, queue, 1))

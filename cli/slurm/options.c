@@ -52,18 +52,20 @@ static void store(struct slurm_options *options, const struct slurm_option *opti
 static const struct slurm_option *find_name(const struct slurm_options *options, const char *name,
 					    size_t len)
 {
-	const struct slurm_option *found = NULL;
-	uint32_t count = 0;
+	const struct slurm_option *found[2] = {0}; /* by is_recent */
+	uint32_t counts[2] = {0};
 
 	for (const struct slurm_option *option = options->table; option->name; option++) {
 		if (!applies(options, option) || strncmp(option->name, name, len) != 0)
 			continue;
 		if (!option->name[len])
 			return option;
-		found = option;
-		count++;
+		found[option->is_recent] = option;
+		counts[option->is_recent]++;
 	}
-	return count == 1 ? found : NULL;
+	const bool is_recent = counts[false] == 0;
+
+	return counts[is_recent] == 1 ? found[is_recent] : NULL;
 }
 
 static const struct slurm_option *find_letter(const struct slurm_options *options, char letter)

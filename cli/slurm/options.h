@@ -4,7 +4,7 @@
 
 #include "cli/slurm/strings.h"
 
-#define SLURM_OPTIONS_MAX 96u
+#define SLURM_OPTIONS_MAX 128u
 
 enum slurm_option_type {
 	SLURM_FLAG, /* its value is "" */
@@ -22,6 +22,9 @@ struct slurm_option {
 	const char *srun_variable; /* instead, for srun */
 	const char *same_as;       /* the option that it sets instead; as a flag, to "no" */
 	bool has_no_effect;
+	/* Unknown to 0.3.0. It takes no abbreviation from an older option, and stays out of the job's
+	 * command, which older programs parse. */
+	bool is_recent;
 };
 
 /* The caller sets the first three members, and zeroes the rest. */

@@ -33,6 +33,8 @@ uint32_t slurm_variable_number(const char *name)
 	const char *text = getenv(name);
 	uint32_t number;
 
+	if (text && strchr(text, ':')) /* after a GPU type */
+		text = strchr(text, ':') + 1;
 	return text && slurm_parse_number(text, &number) ? number : 0;
 }
 
@@ -88,15 +90,18 @@ void slurm_replace_environment(const struct words *environment)
 			put_entry(environment->items[i]);
 }
 
+bool slurm_exports_all(const char *export)
+{
+	return !export || !export[0] || strcasestr(slurm_printf(",%s,", export), ",ALL,");
+}
+
 struct words slurm_exported_environment(const char *export)
 {
-	const struct words items = words_split(export && export[0] ? export : "ALL", ",");
+	const struct words items = words_split(export, ",");
 	const struct words all = slurm_environment(), local = local_names();
+	const bool wants_all = slurm_exports_all(export);
 	struct words exported = {0};
-	bool wants_all = false;
 
-	for (uint32_t i = 0; i < items.count; i++)
-		wants_all = wants_all || strcasecmp(items.items[i], "ALL") == 0;
 	for (uint32_t i = 0; i < all.count; i++)
 		if (wants_all || !strncmp(all.items[i], "SLURM_", 6) ||
 		    words_contain(&items, name_of(all.items[i])))

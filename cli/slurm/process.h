@@ -12,6 +12,10 @@ uint32_t slurm_variable_number(const char *name); /* 0 if it is not a number */
 /* Replace this process's variables, except those that describe the job and this node. */
 void slurm_replace_environment(const struct words *environment);
 struct words slurm_environment(void);
+/* With `SLURM_GET_USER_ENV=1` in `exported`, put the variables of a login shell before them. Returns
+ * false if that fails. Writes a file in the current directory. */
+bool slurm_add_login_environment(struct words *exported);
+bool slurm_exports_all(const char *export);
 /* Apply --export to this process's variables. */
 struct words slurm_exported_environment(const char *export);
 

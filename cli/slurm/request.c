@@ -11,6 +11,7 @@
 #define OPTIONAL  .type = SLURM_OPTIONAL
 #define SBATCH    .only = "sbatch"
 #define SRUN      .only = "srun"
+#define RECENT    .is_recent = true
 #define NO_EFFECT .has_no_effect = true
 
 const struct slurm_option slurm_job_options[] = {
@@ -27,13 +28,15 @@ const struct slurm_option slurm_job_options[] = {
 	{"exclude", 'x', VALUE},
 	{"exclusive", OPTIONAL, .variable = "SBATCH_EXCLUSIVE"},
 	{"export", VALUE, .variable = "SBATCH_EXPORT", .srun_variable = "SRUN_EXPORT_ENV"},
+	{"get-user-env", OPTIONAL, SBATCH, RECENT, .variable = "SBATCH_GET_USER_ENV"},
 	{"gpus", 'G', VALUE, .variable = "SBATCH_GPUS"},
 	{"gpus-per-node", VALUE, .variable = "SBATCH_GPUS_PER_NODE"},
 	{"gpus-per-task", VALUE, .variable = "SBATCH_GPUS_PER_TASK"},
 	{"gres", VALUE, .variable = "SBATCH_GRES"},
+	{"hold", 'H', RECENT},
 	{"input", 'i', VALUE, .variable = "SBATCH_INPUT"},
 	{"job-name", 'J', VALUE, .variable = "SBATCH_JOB_NAME"},
-	{"jobid", VALUE, SRUN},
+	{"jobid", VALUE, SRUN, RECENT},
 	{"kill-on-bad-exit", 'K', OPTIONAL, SRUN, .srun_variable = "SLURM_KILL_BAD_EXIT"},
 	{"label", 'l', SRUN, .srun_variable = "SLURM_LABELIO"},
 	{"mail-type", .type = SLURM_LIST},
@@ -79,7 +82,7 @@ const struct slurm_option slurm_job_options[] = {
 	{"threads-per-core", VALUE, NO_EFFECT},
 	{"time-min", VALUE, NO_EFFECT},
 	{"verbose", 'v', NO_EFFECT},
-	{"wait-all-nodes", VALUE, SBATCH, NO_EFFECT},
+	{"wait-all-nodes", VALUE, SBATCH, RECENT, NO_EFFECT},
 	{"wckey", VALUE, NO_EFFECT},
 	{0},
 };
@@ -87,7 +90,7 @@ const struct slurm_option slurm_job_options[] = {
 /* Keeps the first error. */
 struct reader {
 	const struct slurm_options *options;
-	const char *error;
+	const char *error, *gpu_type;
 };
 
 static void reject(struct reader *r, const char *name, const char *expected)
@@ -122,14 +125,25 @@ static uint32_t read_nodes(struct reader *r)
 	return min;
 }
 
+/* COUNT, TYPE:COUNT or TYPE. */
 static uint32_t read_gpus(struct reader *r, const char *name, const char *text)
 {
+	const struct words parts = words_split(text, ":");
 	uint32_t count = 0;
 
-	if (text && (!slurm_parse_number(text, &count) || count > SLURM_TASKS_MAX))
-		reject(r, name,
-		       "a number of GPUs without a type (select that with "
-		       "--constraint=LABEL=VALUE)");
+	if (!text || (slurm_parse_number(text, &count) && count <= SLURM_TASKS_MAX))
+		return count;
+	const bool has_type = !words_have_empty(text, ":") && !strchr(text, ',') &&
+			      text[strspn(text, "-.0123456789")];
+
+	if (!has_type || parts.count > 2 ||
+	    !slurm_parse_number(parts.count == 2 ? parts.items[1] : "1", &count) ||
+	    count > SLURM_TASKS_MAX)
+		reject(r, name, "a number of GPUs, after at most one type");
+	else if (r->gpu_type && strcmp(r->gpu_type, parts.items[0]) != 0)
+		reject(r, name, "the GPU type of the other options");
+	else if (count > 0)
+		r->gpu_type = parts.items[0];
 	return count;
 }
 
@@ -137,12 +151,12 @@ static uint32_t read_gres(struct reader *r)
 {
 	const char *text = slurm_option(r->options, "gres");
 
-	if (!text || strcmp(text, "none") == 0)
+	if (!text || strcasecmp(text, "none") == 0)
 		return 0;
 	if (strncmp(text, "gpu:", 4) == 0)
 		return read_gpus(r, "gres", text + 4);
 	if (strcmp(text, "gpu") != 0)
-		reject(r, "gres", "gpu or gpu:N");
+		reject(r, "gres", "gpu[:TYPE][:N]");
 	return 1;
 }
 
@@ -193,7 +207,7 @@ const char *slurm_request_read(const struct slurm_options *options, struct slurm
 {
 	const char *time_limit = slurm_option(options, "time");
 	const char *begin = slurm_option(options, "begin");
-	struct reader r = {options, NULL};
+	struct reader r = {.options = options};
 
 	*out = (struct slurm_request){0};
 	out->nodes = read_nodes(&r);
@@ -209,6 +223,7 @@ const char *slurm_request_read(const struct slurm_options *options, struct slurm
 	const uint32_t gres = read_gres(&r);
 
 	out->gpus_per_node = MAX(out->gpus_per_node, gres);
+	out->gpu_type = r.gpu_type;
 	out->declines_gpus = slurm_option(options, "gres") && gres == 0;
 	out->memory = read_memory(&r, "mem");
 	out->memory_per_cpu = read_memory(&r, "mem-per-cpu");
@@ -225,7 +240,7 @@ const char *slurm_request_read(const struct slurm_options *options, struct slurm
 	check_choice(&r, "kill-on-bad-exit", "0 1", "0 or 1");
 	check_choice(&r, "distribution", "block block:block block:cyclic", "only block");
 	check_choice(&r, "mpi",
-		     "none openmpi cray_shasta pmi2 pmix  pmix_v2 pmix_v3 pmix_v4 pmix_v5",
+		     "none openmpi cray_shasta pmi2 pmix pmix_v2 pmix_v3 pmix_v4 pmix_v5",
 		     "none, pmi2 or pmix");
 	return r.error;
 }
@@ -296,9 +311,8 @@ uint32_t slurm_tasks_on_node(uint32_t tasks, uint32_t nodes, uint32_t node)
 struct words slurm_command_encode(const struct slurm_options *options)
 {
 	/* Other users can list the command, and the first two may hold passwords. */
-	const struct words omitted = words_split(
-		"export wrap dependency mail-user parsable propagate quiet wait wait-all-nodes",
-		" ");
+	const struct words omitted =
+		words_split("export wrap dependency mail-user parsable propagate quiet wait", " ");
 	struct words command = {0};
 
 	words_add(&command, SLURM_PROGRAM);
@@ -307,7 +321,7 @@ struct words slurm_command_encode(const struct slurm_options *options)
 		const struct slurm_option *option = &slurm_job_options[i];
 		const char *value = options->values[i];
 
-		if (!value || words_contain(&omitted, option->name) ||
+		if (!value || option->is_recent || words_contain(&omitted, option->name) ||
 		    (option->only && strcmp(option->only, "sbatch") != 0))
 			continue;
 		if (option->type == SLURM_FLAG)

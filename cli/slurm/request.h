@@ -26,8 +26,9 @@ struct slurm_request {
 	uint32_t minutes;
 	uint64_t begin_us;
 	struct slurm_signal warning;
-	uint32_t warning_s; /* before the time limit */
-	uint32_t wait_s;    /* for the other tasks, after the first has ended */
+	uint32_t warning_s;   /* before the time limit */
+	uint32_t wait_s;      /* for the other tasks, after the first has ended */
+	const char *gpu_type; /* or NULL */
 	bool declines_gpus;
 	bool has_bad_count; /* the error is in a number of nodes, tasks or CPUs */
 };

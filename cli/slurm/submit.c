@@ -2,7 +2,6 @@
 #include "cli/slurm/submit.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -17,12 +16,12 @@
 #include "cli/job/idempotency_key.h"
 #include "cli/slurm/account_key.h"
 #include "cli/slurm/cluster.h"
+#include "cli/slurm/placement.h"
 #include "cli/slurm/process.h"
 #include "cli/slurm/rlimits.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/pack.h"
 #include "core/base/text.h"
-#include "sched/api/groups.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 #include "sched/api/worker_columns.h"
@@ -34,15 +33,12 @@
 #define TOKEN_VARIABLE    "WITAN_TOKEN"
 #define USUAL_PATH        "/usr/local/bin:/usr/bin:/bin"
 
-enum { COMMAND, ENVIRONMENT, SECRETS, CONSTRAINTS, DEPENDENCIES, INDEXES, REQUEST, BUFFER_COUNT };
+enum { COMMAND, ENVIRONMENT, SECRETS, DEPENDENCIES, INDEXES, REQUEST, BUFFER_COUNT };
 
 struct builder {
 	struct slurm_options *options;
 	struct slurm_request request;
 	struct slurm_payload *payload;
-	struct words workers; /* of the partition; see survey_workers() */
-	uint64_t most_memory;
-	uint32_t fewest_gpus, most_gpus;
 	struct job_spec *spec;
 	struct buffer buffers[BUFFER_COUNT];
 };
@@ -65,182 +61,30 @@ const char *slurm_job_reference(const char *text)
 							  : NULL;
 }
 
-static void warn(const struct slurm_options *options, const char *text)
-{
-	if (!slurm_option(options, "quiet"))
-		fail(0, "warning: %s", text);
-}
-
 /* Each of these returns NULL or an error message. */
-
-static const char *set_partition(struct builder *b)
-{
-	const char *name = slurm_option(b->options, "partition");
-	struct group_request group = {0};
-	struct table members;
-
-	if (!name || !name[0] || strcmp(name, SLURM_DEFAULT_PARTITION) == 0) {
-		slurm_option_set(b->options, "partition", SLURM_DEFAULT_PARTITION);
-		return NULL;
-	}
-	if (strchr(name, ','))
-		return "--partition takes only one partition";
-	snprintf(group.name, sizeof(group.name), "%s", name);
-	if (strlen(name) >= sizeof(group.name) ||
-	    !slurm_read_table(RPC_GROUP, ARGUMENTS(group_request_encode, &group), &members))
-		return slurm_printf("Invalid partition name specified: there is no worker group "
-				    "`%s`; see sinfo",
-				    name);
-	table_fini(&members);
-	memcpy(b->spec->group, group.name, sizeof(group.name));
-	return NULL;
-}
-
-static uint32_t count_offered_gpus(const struct table *workers, uint32_t row)
-{
-	const struct words items = words_split(
-		slurm_cell_text(workers, row, &worker_columns[WORKER_RESOURCES_TEXT]), ",=/");
-	uint32_t count = 0;
-
-	for (uint32_t i = 0; i + 2 < items.count; i += 3) /* NAME=USED/TOTAL */
-		if (strcmp(items.items[i], RESOURCE_GPU) == 0)
-			(void)slurm_parse_number(items.items[i + 2], &count);
-	return count;
-}
-
-/* Most jobs need nothing from this listing, which is long in a large cluster. */
-static void survey_workers(struct builder *b)
-{
-	const struct slurm_request *request = &b->request;
-	struct group_request group = {0};
-	struct table workers;
-
-	snprintf(group.name, sizeof(group.name), "%s", slurm_option(b->options, "partition"));
-	if ((request->tasks < 2 && request->gpus < 2 && !request->memory &&
-	     !request->memory_per_cpu && !request->memory_per_gpu &&
-	     !slurm_option(b->options, "exclusive") && !slurm_option(b->options, "nodelist")) ||
-	    !slurm_read_table(RPC_GROUP, ARGUMENTS(group_request_encode, &group), &workers))
-		return;
-	for (uint32_t row = 0; row < workers.row_count; row++) {
-		const uint64_t percent =
-			slurm_cell_number(&workers, row, &worker_columns[WORKER_CPU_TOTAL]);
-		const uint64_t memory =
-			slurm_cell_number(&workers, row, &worker_columns[WORKER_MEMORY_TOTAL]);
-		const uint32_t cpus = (uint32_t)MIN(percent / 100, SLURM_CPUS_MAX);
-
-		if (!slurm_cell_number(&workers, row, &worker_columns[CANDIDATE_FITS]))
-			continue;
-		words_add(&b->workers,
-			  slurm_cell_text(&workers, row, &worker_columns[CANDIDATE_NAME]));
-		if (cpus > 0 && (b->payload->fewest_cpus == 0 || cpus < b->payload->fewest_cpus))
-			b->payload->fewest_cpus = cpus;
-		b->payload->most_cpus = MAX(b->payload->most_cpus, cpus);
-		b->most_memory = MAX(b->most_memory, memory);
-		const uint32_t gpus = count_offered_gpus(&workers, row);
-
-		b->fewest_gpus = b->workers.count > 1 ? MIN(b->fewest_gpus, gpus) : gpus;
-		b->most_gpus = MAX(b->most_gpus, gpus);
-	}
-	table_fini(&workers);
-}
-
-/* A job that does not fit on the largest worker of the partition takes several, if that helps. */
-static void spread_tasks(struct builder *b)
-{
-	const uint32_t per_node = b->payload->most_cpus / MAX(b->request.cpus_per_task, 1);
-	const uint32_t for_tasks = per_node ? howmany(b->request.tasks, per_node) : 1;
-	struct slurm_request wider = b->request;
-	struct slurm_shape shape;
-
-	if (wider.nodes || wider.tasks_per_node)
-		return;
-	for (wider.nodes = 1; wider.nodes <= MAX(b->workers.count, for_tasks); wider.nodes++) {
-		if (slurm_request_shape(&wider, &shape) || shape.node_cpus > b->payload->most_cpus)
-			continue;
-		if (shape.node_memory > b->most_memory && b->most_memory > 0)
-			continue;
-		if (shape.node_gpus > MAX(b->most_gpus, wider.gpus_per_node) && b->most_gpus > 0)
-			continue;
-		b->request = wider;
-		if (wider.nodes > 1)
-			slurm_option_set(b->options, "nodes", slurm_decimal(wider.nodes));
-		return;
-	}
-}
-
-static const char *set_resources(struct builder *b)
-{
-	struct job_spec *spec = b->spec;
-	struct slurm_shape shape;
-
-	survey_workers(b);
-	spread_tasks(b);
-	const char *error = slurm_request_shape(&b->request, &shape);
-
-	if (error)
-		return error;
-	if (b->most_memory > 0 && shape.node_memory > b->most_memory)
-		return slurm_printf("Requested node configuration is not available: no worker has "
-				    "more than %" PRIu64 " MiB",
-				    b->most_memory >> 20);
-	if (slurm_option(b->options, "exclusive") && !shape.node_gpus && b->fewest_gpus > 0 &&
-	    !b->request.declines_gpus) {
-		shape.node_gpus = b->fewest_gpus;
-		slurm_option_set(b->options, "gres", slurm_printf("gpu:%u", shape.node_gpus));
-	}
-	spec->nodes = shape.nodes > 1 ? shape.nodes : 0;
-	spec->reserved_cpu_percent = 100 * shape.node_cpus;
-	spec->exec_options.limits.memory = shape.node_memory;
-	spec->timeout_ms = (uint64_t)b->request.minutes * 60000;
-	/* --mem=0 asks for all of a node's memory. */
-	spec->exclusive = slurm_option(b->options, "exclusive") ||
-			  (slurm_option(b->options, "mem") && !shape.node_memory);
-	return shape.node_gpus
-		       ? resource_request_add(spec->resources, RESOURCE_GPU, shape.node_gpus)
-		       : NULL;
-}
-
-static const char *set_constraints(struct builder *b)
-{
-	const char *features = slurm_option(b->options, "constraint");
-	struct words constraints = words_split(features, "&,"), required = {0}, excluded = {0};
-
-	if (features && strpbrk(features, "|[]*()"))
-		return "--constraint takes only labels joined by &";
-	for (uint32_t i = 0; i < constraints.count; i++)
-		if (!strchr(constraints.items[i], '='))
-			constraints.items[i] = slurm_printf("%s=yes", constraints.items[i]);
-	if (!slurm_parse_hosts(slurm_option(b->options, "nodelist"), &required) ||
-	    !slurm_parse_hosts(slurm_option(b->options, "exclude"), &excluded))
-		return "--nodelist or --exclude is not a list of nodes";
-	if (required.count > 1 || (required.count == 1 && b->spec->nodes))
-		return "--nodelist works only for a job with one node; use --exclude or a "
-		       "partition";
-	if (required.count == 1 && !words_contain(&b->workers, required.items[0]))
-		return slurm_printf("Invalid node name specified: the partition has no worker `%s`",
-				    required.items[0]);
-	if (required.count == 1)
-		words_add(&constraints, slurm_printf("node=%s", required.items[0]));
-	for (uint32_t i = 0; i < excluded.count; i++)
-		words_add(&constraints, slurm_printf("node!=%s", excluded.items[i]));
-	if (constraints.count > 0 && string_array_encode(constraints.items, constraints.count,
-							 &b->buffers[CONSTRAINTS]) != OK)
-		return "--exclude and --constraint are too long";
-	b->spec->constraints = buffer_bytes(&b->buffers[CONSTRAINTS]);
-	return NULL;
-}
 
 static const char *add_dependencies(const char *clause, struct dependency_list *list)
 {
+	static const char *const kinds[DEPENDENCY_SINGLETON] = {"afterany", "afterok", "afternotok",
+								"after"};
 	const struct words parts = words_split(clause, ":");
 	const bool is_bare = parts.count == 1 && slurm_job_reference(parts.items[0]);
-	const bool must_succeed = parts.count > 1 && strcmp(parts.items[0], "afterok") == 0;
+	enum dependency_condition condition = DEPENDENCY_ENDED;
 
 	if (words_have_empty(clause, ":")) /* as from an unset variable */
 		return slurm_printf("--dependency: `%.100s` lacks a job id", clause);
-	if (!is_bare && !must_succeed &&
-	    (parts.count < 2 || strcmp(parts.items[0], "afterany") != 0))
-		return slurm_printf("--dependency takes afterok:ID and afterany:ID, not `%.100s`",
+	if (strcmp(parts.items[0], "aftercorr") == 0) {
+		fail(0,
+		     "warning: aftercorr acts as afterok, so the whole array must succeed first");
+		parts.items[0] = "afterok";
+	}
+	while (!is_bare && condition < DEPENDENCY_SINGLETON &&
+	       strcmp(parts.items[0], kinds[condition]) != 0)
+		condition++;
+	if (condition == DEPENDENCY_SINGLETON || (!is_bare && parts.count < 2) ||
+	    strpbrk(clause, "?+"))
+		return slurm_printf("--dependency takes singleton, after:ID, afterany:ID, "
+				    "afterok:ID and afternotok:ID, joined by commas, not `%.100s`",
 				    clause);
 	for (uint32_t i = !is_bare; i < parts.count; i++) {
 		const char *job = slurm_job_reference(parts.items[i]);
@@ -248,7 +92,7 @@ static const char *add_dependencies(const char *clause, struct dependency_list *
 		if (!job)
 			return slurm_printf("--dependency: `%.100s` is not a job id",
 					    parts.items[i]);
-		if (dependency_list_add(list, bytes_str(job), must_succeed) != OK)
+		if (dependency_list_add(list, bytes_str(job), condition) != OK)
 			return "--dependency names too many jobs";
 	}
 	return NULL;
@@ -263,9 +107,14 @@ static const char *set_start(struct builder *b)
 
 	if (text && text[0] && words_have_empty(text, ","))
 		return slurm_printf("--dependency: `%.100s` has an empty item", text);
+	b->spec->hold = slurm_option(b->options, "hold");
 	b->spec->not_before_us = b->request.begin_us;
 	for (uint32_t i = 0; !error && i < clauses.count; i++)
-		error = add_dependencies(clauses.items[i], &list);
+		if (strcmp(clauses.items[i], "singleton") != 0)
+			error = add_dependencies(clauses.items[i], &list);
+	if (words_contain(&clauses, "singleton") &&
+	    dependency_list_add(&list, BYTES("-"), DEPENDENCY_SINGLETON) != OK)
+		error = "--dependency names too many jobs";
 	if (!error && dependencies_encode(list.items, list.count, &b->buffers[DEPENDENCIES]) != OK)
 		error = ERROR_JOB_TOO_LARGE;
 	dependency_list_fini(&list);
@@ -295,16 +144,18 @@ static void set_mail(struct builder *b)
 		uint32_t selected;
 
 		if (!mail_types_parse(word, &selected))
-			warn(b->options,
-			     slurm_printf("--mail-type: ignoring `%.*s`; only " MAIL_TYPE_NAMES
-					  " has an effect",
-					  (int)word.len, (const char *)word.data));
+			slurm_warn(
+				b->options,
+				slurm_printf("--mail-type: ignoring `%.*s`; only " MAIL_TYPE_NAMES
+					     " has an effect",
+					     (int)word.len, (const char *)word.data));
 		types |= selected;
 	}
 	if (types == 0)
 		return;
 	if (user && strlen(user) > MAIL_USER_MAX) {
-		warn(b->options, "no mail will be sent: --mail-user is longer than 255 bytes");
+		slurm_warn(b->options,
+			   "no mail will be sent: --mail-user is longer than 255 bytes");
 		return;
 	}
 	mail_types_format(types, b->spec->mail_type);
@@ -361,6 +212,9 @@ static void export_variables(struct builder *b)
 	const char *export = slurm_option(b->options, "export");
 	const struct words exported = slurm_exported_environment(export);
 
+	if (b->payload->script.len > 0 &&
+	    (slurm_option(b->options, "get-user-env") || !slurm_exports_all(export)))
+		words_add(&b->payload->environment, "SLURM_GET_USER_ENV=1");
 	for (uint32_t i = 0; i < exported.count; i++) {
 		const char *entry = exported.items[i];
 
@@ -368,10 +222,10 @@ static void export_variables(struct builder *b)
 			continue;
 		if (!is_token(entry) || !withholds_token(export))
 			words_add(&b->payload->environment, entry);
-		else if (!slurm_option(b->options, "quiet"))
-			fail(0,
-			     "warning: the job does not get " TOKEN_VARIABLE ", which its workers "
-			     "could read; --export=ALL," TOKEN_VARIABLE " passes it");
+		else
+			slurm_warn(b->options,
+				   "the job does not get " TOKEN_VARIABLE ", which its workers "
+				   "could read; --export=ALL," TOKEN_VARIABLE " passes it");
 	}
 }
 
@@ -476,13 +330,15 @@ static const char *set_command(struct builder *b)
 static const char *build(struct builder *b)
 {
 	struct slurm_payload *payload = b->payload;
-	static const char *(*const parts[])(struct builder *) = {
-		set_partition, set_resources, set_constraints, set_start, set_array};
 	const char *requeue = slurm_option(b->options, "requeue");
 	const char *error = slurm_request_read(b->options, &b->request);
 
-	for (size_t i = 0; !error && i < sizeof(parts) / sizeof(*parts); i++)
-		error = parts[i](b);
+	if (!error)
+		error = slurm_place(b->options, &b->request, payload, b->spec);
+	if (!error)
+		error = set_start(b);
+	if (!error)
+		error = set_array(b);
 	set_mail(b);
 	snprintf(b->spec->name, sizeof(b->spec->name), "%s",
 		 slurm_stored_name(slurm_option(b->options, "job-name")));
@@ -532,8 +388,8 @@ static int send_request(const struct slurm_options *options, struct submit_reque
 		request->spec.mail_user[0] = '\0';
 		response = try_submit(request, encoded);
 		if (response.code == EXIT_OK)
-			warn(options,
-			     "no mail will be sent: the cluster's upgrade is not complete");
+			slurm_warn(options,
+				   "no mail will be sent: the cluster's upgrade is not complete");
 	}
 	if (response.code != EXIT_OK)
 		return slurm_fail("job submission failed: %s%s", slurm_copy(response.error),

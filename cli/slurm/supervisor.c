@@ -60,7 +60,7 @@ struct supervisor {
 	int64_t started_ms, warning_ms; /* the latter is 0 if none is due */
 	int64_t limit_s;                /* 0: none */
 	struct slurm_join join;
-	bool is_terminating, is_out_of_memory;
+	bool is_terminating, is_out_of_memory, lacks_login;
 };
 
 /* --- Setting up --- */
@@ -378,6 +378,9 @@ static int start_script(struct supervisor *s)
 	if ((is_batch ? open_script_files(s) : redirect_input(path)) != 0)
 		return 1;
 	warn_if_exposed(s);
+	if (s->lacks_login)
+		fail(0, "warning: your login shell failed or took 2 minutes, so the job lacks its "
+			"variables");
 	words_add(&command, is_batch ? path : "/proc/self/exe");
 	for (uint32_t i = is_batch; i < arguments->count; i++)
 		words_add(&command, arguments->items[i]);
@@ -599,6 +602,7 @@ static int prepare(struct supervisor *s, const struct words *command)
 					  slurm_allocation_encode(&s->allocation));
 
 	slurm_set_variable(SLURM_ALLOCATION_VARIABLE, path);
+	s->lacks_login = s->rank == 0 && !slurm_add_login_environment(&s->payload.environment);
 	slurm_replace_environment(&s->payload.environment);
 	umask(s->payload.umask);
 	if (!path)

@@ -21,6 +21,7 @@
 #include "cli/slurm/task_mpi.h"
 #include "cli/slurm/values.h"
 #include "core/os/fd.h"
+#include "core/proto/resource_set.h"
 
 /* A filter, as in `exec > >(tee log)`, ends after its task. A daemon never does. */
 #define OUTPUT_WAIT_MS 5000
@@ -65,7 +66,7 @@ static void select_gpus(const struct slurm_step *step, uint32_t index)
 
 	if (all.count == 0)
 		return;
-	for (uint32_t i = 0; i < MIN(all.count, 64); i++) {
+	for (uint32_t i = 0; i < MIN(all.count, RESOURCE_DEVICES_MAX); i++) {
 		if (step->hidden_gpus >> i & 1)
 			continue;
 		if (step->gpus_per_task == 0 || visible / step->gpus_per_task == index) {

@@ -9,7 +9,9 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
-static const char SUCCESS_PREFIX[] = "ok:";
+#define PREFIX_MAX_LEN 10u
+
+const char *const dependency_prefixes[] = {"", "ok:", "failed:", "started:", "singleton:"};
 
 uint32_t dependencies_count(struct bytes encoded)
 {
@@ -19,25 +21,27 @@ uint32_t dependencies_count(struct bytes encoded)
 /* Returns false if the id is empty or too long. */
 static bool decode_dependency(struct unpack *u, struct job_dependency *out)
 {
-	size_t prefix_len = strlen(SUCCESS_PREFIX);
-	struct bytes text = unpack_text(u, prefix_len + JOB_REF_LEN);
+	struct bytes text = unpack_text(u, PREFIX_MAX_LEN + JOB_REF_LEN);
 
-	*out = (struct job_dependency){.must_succeed =
-					       bytes_strip_prefix(&text, BYTES(SUCCESS_PREFIX))};
+	*out = (struct job_dependency){.condition = DEPENDENCY_CONDITION_COUNT - 1};
+	while (out->condition > DEPENDENCY_ENDED &&
+	       !bytes_strip_prefix(&text, bytes_str(dependency_prefixes[out->condition])))
+		out->condition--;
 	if (text.len == 0 || text.len > JOB_REF_LEN)
 		return false;
 	memcpy(out->job, text.data, text.len);
 	return true;
 }
 
-enum err dependency_list_add(struct dependency_list *list, struct bytes job, bool must_succeed)
+enum err dependency_list_add(struct dependency_list *list, struct bytes job,
+			     enum dependency_condition condition)
 {
 	if (job.len == 0 || job.len > JOB_REF_LEN)
 		return ERR_USAGE;
 	if (list->count == DEPENDENCIES_MAX)
 		return ERR_TOO_BIG;
 	GROW(list->items, list->capacity, list->count + 1, 8);
-	list->items[list->count] = (struct job_dependency){.must_succeed = must_succeed};
+	list->items[list->count] = (struct job_dependency){.condition = condition};
 	memcpy(list->items[list->count++].job, job.data, job.len);
 	return OK;
 }
@@ -84,7 +88,8 @@ struct bytes dependencies_decode(struct unpack *u)
 	struct job_dependency dependency;
 
 	for (uint32_t i = 0; i < n && unpack_err(u) == OK; i++)
-		if (!decode_dependency(u, &dependency))
+		if (!decode_dependency(u, &dependency) ||
+		    (dependency.condition == DEPENDENCY_SINGLETON && i + 1 < n))
 			unpack_fail(u, ERR_MALFORMED);
 	return unpack_since(u, start);
 }
@@ -100,9 +105,9 @@ enum err dependencies_encode(const struct job_dependency *dependencies, uint32_t
 	pack_init(&p, out);
 	pack_array(&p, count);
 	for (uint32_t i = 0; i < count; i++) {
-		char text[sizeof(SUCCESS_PREFIX) + JOB_REF_LEN] = "";
+		char text[PREFIX_MAX_LEN + JOB_REF_LEN + 1] = "";
 
-		strcat(text, dependencies[i].must_succeed ? SUCCESS_PREFIX : "");
+		strcat(text, dependency_prefixes[dependencies[i].condition]);
 		strcat(text, dependencies[i].job);
 		pack_str(&p, text);
 	}

@@ -1,11 +1,10 @@
 /* Job dependencies (`--after`, `--after-ok`): jobs that must end before another starts.
  *
- * A spec holds them as an array of strings: a job id, preceded by `ok:` if that job must succeed.
+ * A spec holds them as an array of strings: a job id after the prefix of its condition, such as `ok:`.
  * Clients may send any job reference. The director expands it and removes each dependency once it
  * is met, though from a long list only in bulk.
  *
- * There is no cycle detection. Cycles are impossible as long as a job can name only existing jobs
- * and never gains a dependency. */
+ * There is no cycle detection. Cycles are impossible as long as a job depends only on earlier ones. */
 #ifndef SCHED_JOB_DEPENDENCY_H
 #define SCHED_JOB_DEPENDENCY_H
 
@@ -17,9 +16,23 @@
 #include "core/base/pack.h"
 #include "sched/job/array.h"
 
+/* Those after DEPENDENCY_SUCCEEDED need SCHEMA_COMBINATIONS. */
+enum dependency_condition {
+	DEPENDENCY_ENDED,
+	DEPENDENCY_SUCCEEDED,
+	DEPENDENCY_FAILED, /* ended without success */
+	DEPENDENCY_STARTED,
+	/* The owner's earlier jobs of the same name have ended. The director names one at a time.
+	 * Only the last of a list, because each costs a search. */
+	DEPENDENCY_SINGLETON,
+	DEPENDENCY_CONDITION_COUNT
+};
+
+extern const char *const dependency_prefixes[DEPENDENCY_CONDITION_COUNT];
+
 struct job_dependency {
 	char job[JOB_REF_LEN + 1];
-	bool must_succeed;
+	enum dependency_condition condition;
 };
 
 /* Reads an encoded list in order. */
@@ -37,7 +50,7 @@ struct dependency_list {
 /* Fails with ERR_USAGE if `job` has an impossible length, or with ERR_TOO_BIG at
  * DEPENDENCIES_MAX. */
 MUST_USE enum err dependency_list_add(struct dependency_list *list, struct bytes job,
-				      bool must_succeed);
+				      enum dependency_condition condition);
 void dependency_list_fini(struct dependency_list *list);
 
 struct dependency_reader dependencies_read(struct bytes encoded);

@@ -218,6 +218,9 @@ void job_submit(struct job *job)
 		job->state = JOB_PENDING;
 	else
 		enter_initial_state(job);
+	if (job->spec.hold && job->state != JOB_STOPPED)
+		job_stop(job);
+	job->spec.hold = false;
 }
 
 void job_release(struct job *job)

@@ -161,7 +161,9 @@ static enum err parse_dependencies(struct job_file_parser *parser, const char *v
 	struct bytes left = bytes_str(value), item;
 
 	while (text_list_next(&left, LIST_COMMAS_OR_BLANKS, &item)) {
-		enum err err = dependency_list_add(&parser->dependencies, item, must_succeed);
+		enum err err =
+			dependency_list_add(&parser->dependencies, item,
+					    must_succeed ? DEPENDENCY_SUCCEEDED : DEPENDENCY_ENDED);
 
 		if (err == ERR_TOO_BIG)
 			return job_file_error(parser, "%s: more than %u jobs", parser->key,

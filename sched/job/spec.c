@@ -409,6 +409,11 @@ bool job_spec_has_certified_constraint(const struct job_spec *spec)
 /* Directors before SCHEMA_COMBINATIONS refuse these jobs, and would mishandle a stored one. */
 static bool is_new_combination(const struct job_spec *spec)
 {
+	struct dependency_reader reader = dependencies_read(spec->dependencies);
+
+	for (struct job_dependency dependency; dependencies_next(&reader, &dependency);)
+		if (dependency.condition > DEPENDENCY_SUCCEEDED)
+			return true;
 	if (job_spec_is_gang(spec) && spec->array.step > 0)
 		return true;
 	if (spec->warn_before_ms == 0)

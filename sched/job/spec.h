@@ -69,6 +69,7 @@ struct job_spec {
 	uint32_t warn_before_ms; /* when to send it, before the timeout; 0 for never */
 	bool exclusive;          /* no other job runs on its worker */
 	bool preemptible;
+	bool hold;                               /* submit it in the state `stopped` */
 	uint32_t reserved_cpu_percent;           /* reserved, but not enforced */
 	char stdout_path[256], stderr_path[256]; /* see sched/job/launch.h; empty to keep logs */
 	char kind[JOB_KIND_MAX + 1];             /* such as `deployment`; may be empty */

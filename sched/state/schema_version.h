@@ -35,7 +35,7 @@
  *              the grace record, and lease extensions in worker records;
  *              the log of job events, a job's mail settings, and failures of calendar entries;
  *              arrays of multi-node jobs, and `warn_before` with an image or for only some steps;
- *              preemptible jobs, and the group policy pack-gpus */
+ *              preemptible jobs, the group policy pack-gpus, and further kinds of dependency */
 #ifndef SCHED_STATE_SCHEMA_VERSION_H
 #define SCHED_STATE_SCHEMA_VERSION_H
 

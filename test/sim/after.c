@@ -10,7 +10,7 @@ static bool still_waits(const struct job *is, const struct job_dependency *after
 	for (uint32_t i = 0; i < dependencies_count(is->spec.dependencies); i++) {
 		struct job_dependency left = dependencies_at(is->spec.dependencies, i);
 
-		if (left.must_succeed == after->must_succeed && strcmp(left.job, after->job) == 0)
+		if (left.condition == after->condition && strcmp(left.job, after->job) == 0)
 			return true;
 	}
 	return false;
@@ -33,12 +33,12 @@ void after_changed(struct sim *s, const struct job *was, const struct job *is)
 				  id_text(was->id).s);
 			return;
 		}
-		failed |= after.must_succeed && job_state_is_ended(of.state) && !job_succeeded(&of);
+		failed |= after.condition && job_state_is_ended(of.state) && !job_succeeded(&of);
 		if (!still_waits(is, &after) &&
-		    (!job_state_is_ended(of.state) || (after.must_succeed && !job_succeeded(&of))))
+		    (!job_state_is_ended(of.state) || (after.condition && !job_succeeded(&of))))
 			sim_break(s, "a job begins after those that it waits for",
 				  "job %s waits no longer for %s%s, which is %s",
-				  id_text(was->id).s, after.must_succeed ? "the success of " : "",
+				  id_text(was->id).s, after.condition ? "the success of " : "",
 				  after.job, job_state_name(of.state));
 	}
 	if (is->state == JOB_CANCELLED && strstr(is->reason, "prerequisite job") && !failed)

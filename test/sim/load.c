@@ -216,7 +216,7 @@ static void write_after(struct sim *s, struct user *u)
 	for (uint32_t i = 0; i < 2; i++) {
 		const struct user *of = &s->load->user[rng_below(dice, s->load->users)];
 
-		after[count].must_succeed = rng_below(dice, 2) == 0;
+		after[count].condition = rng_below(dice, 2) == 0;
 		if (of->accepted)
 			id_format(of->job, after[count++].job);
 	}

@@ -415,7 +415,9 @@ static bool add_dependencies(const struct builder *b, const json_t *input, const
 
 		if (job[strspn(job, "0123456789abcdefABCDEF-.n")])
 			return api_fail(b->call, 400, field, "`%s` is not a job id", job);
-		if (dependency_list_add(list, bytes_str(job), strcmp(field, "after_ok") == 0) != OK)
+		if (dependency_list_add(list, bytes_str(job),
+					strcmp(field, "after_ok") == 0 ? DEPENDENCY_SUCCEEDED
+								       : DEPENDENCY_ENDED) != OK)
 			return api_fail(b->call, 400, "after",
 					"a job can depend on at most %u others", DEPENDENCIES_MAX);
 	}

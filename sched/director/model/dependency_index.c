@@ -39,7 +39,7 @@ static void mark_dirty(struct dependency_index *index, struct dependent *depende
 }
 
 static void add_edge(struct dependency_index *index, struct dependent *dependent, struct id job,
-		     bool must_succeed)
+		     enum dependency_condition condition)
 {
 	struct dependency_edge *edge = &dependent->edges[dependent->edge_count++];
 	struct prerequisite *prerequisite = tree_find(&index->prerequisites, job);
@@ -51,7 +51,7 @@ static void add_edge(struct dependency_index *index, struct dependent *dependent
 		tree_insert(&index->prerequisites, prerequisite);
 	}
 	*edge = (struct dependency_edge){
-		.dependent = dependent, .prerequisite = prerequisite, .must_succeed = must_succeed};
+		.dependent = dependent, .prerequisite = prerequisite, .condition = condition};
 	TAILQ_INSERT_TAIL(&prerequisite->edges, edge, link);
 }
 
@@ -94,7 +94,7 @@ void dependency_index_set(struct dependency_index *index, struct id job, struct 
 		struct id prerequisite;
 
 		if (id_parse(dependency.job, &prerequisite) == OK)
-			add_edge(index, dependent, prerequisite, dependency.must_succeed);
+			add_edge(index, dependent, prerequisite, dependency.condition);
 	}
 	tree_insert(&index->dependents, dependent);
 	index->count++;
@@ -110,7 +110,7 @@ void dependency_index_set_inputs(struct dependency_index *index, const struct jo
 	struct buffer encoded;
 
 	for (struct job_input input; may_run && job_inputs_next(&text, &input);)
-		(void)!dependency_list_add(&list, bytes_str(input.job), false);
+		(void)!dependency_list_add(&list, bytes_str(input.job), DEPENDENCY_ENDED);
 	buffer_init(&encoded, JOB_RECORD_MAX);
 	must_ok(dependencies_encode(list.items, list.count, &encoded));
 	dependency_index_set(index, job->id, buffer_bytes(&encoded));
@@ -135,7 +135,8 @@ void dependency_index_job_ended(struct dependency_index *index, struct id job)
 	}
 }
 
-void dependency_index_job_failed(struct dependency_index *index, struct id job)
+void dependency_index_mark_dependents(struct dependency_index *index, struct id job,
+				      enum dependency_condition condition)
 {
 	const struct prerequisite *prerequisite =
 		index->count ? tree_find(&index->prerequisites, job) : NULL;
@@ -144,7 +145,7 @@ void dependency_index_job_failed(struct dependency_index *index, struct id job)
 	if (!prerequisite)
 		return;
 	TAILQ_FOREACH (edge, &prerequisite->edges, link)
-		if (edge->must_succeed)
+		if (edge->condition == condition)
 			mark_dirty(index, edge->dependent);
 }
 

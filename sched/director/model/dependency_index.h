@@ -14,13 +14,14 @@
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"
+#include "sched/job/dependency.h"
 #include "sched/job/job.h"
 
 struct dependency_edge {
 	struct dependent *dependent;
 	struct prerequisite *prerequisite;
 	TAILQ_ENTRY(dependency_edge) link; /* in prerequisite->edges */
-	bool must_succeed;
+	enum dependency_condition condition;
 	bool counted; /* in dependent->ends_awaited */
 };
 
@@ -54,8 +55,9 @@ void dependency_index_set(struct dependency_index *index, struct id job, struct 
 void dependency_index_set_inputs(struct dependency_index *index, const struct job *job);
 /* Mark every job that depends on `job` dirty. Call when `job` ends or is deleted. */
 void dependency_index_job_ended(struct dependency_index *index, struct id job);
-/* Mark the jobs dirty that need `job` to succeed, whatever else they wait for. */
-void dependency_index_job_failed(struct dependency_index *index, struct id job);
+/* Mark the jobs dirty that have this condition on `job`, whatever else they wait for. */
+void dependency_index_mark_dependents(struct dependency_index *index, struct id job,
+				      enum dependency_condition condition);
 /* Let only the `count`th prerequisite that ends from now on, or a failure, make `job` dirty. */
 void dependency_index_await(struct dependency_index *index, struct id job, uint32_t count);
 /* Queue a dependent again, for example because it could not be evaluated yet. */

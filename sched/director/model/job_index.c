@@ -436,6 +436,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	entry->ended = job_state_is_ended(job->state);
 	entry->on_lost = (uint8_t)job->spec.on_lost;
 	entry->priority = (uint8_t)job->spec.priority;
+	entry->name_hash = job_name_hash(job->spec.name) % 128;
 	entry->step = job->step;
 	entry->attempt = job->attempt;
 	entry->worker_id = job->state != JOB_QUEUED ? job->worker
@@ -523,8 +524,10 @@ static void update_dependencies(struct job_index *index, const struct job *job)
 	dependency_index_set(&index->dependencies, job->id, ended ? none : job->spec.dependencies);
 	if (ended)
 		dependency_index_job_ended(&index->dependencies, job->id);
-	if (ended && !job_succeeded(job))
-		dependency_index_job_failed(&index->dependencies, job->id);
+	if (ended)
+		dependency_index_mark_dependents(&index->dependencies, job->id,
+						 job_succeeded(job) ? DEPENDENCY_FAILED
+								    : DEPENDENCY_SUCCEEDED);
 	if (job->spec.exec_options.files.inputs.text.len > 0 && !job_is_element(job))
 		dependency_index_set_inputs(&index->inputs, job);
 	if (ended)

@@ -18,6 +18,7 @@
 #ifndef SCHED_DIRECTOR_MODEL_JOB_INDEX_H
 #define SCHED_DIRECTOR_MODEL_JOB_INDEX_H
 
+#include "core/base/crc.h"
 #include "sched/director/model/array_index.h"
 #include "sched/director/model/dependency_index.h"
 #include "sched/director/model/fair_queue.h"
@@ -79,9 +80,15 @@ struct job_entry {
 	bool is_victim : 1;        /* see sched/director/placement/preemption.h */
 	bool is_preempted : 1;
 	bool had_reservation : 1; /* before its latest change */
-	bool counts_as_queued;    /* in its owner's `queued` */
-	uint32_t array_slot;      /* in the array index, for arrays and elements; otherwise 0 */
+	unsigned name_hash : 7;
+	bool counts_as_queued; /* in its owner's `queued` */
+	uint32_t array_slot;   /* in the array index, for arrays and elements; otherwise 0 */
 };
+
+static inline uint32_t job_name_hash(const char *name)
+{
+	return crc32c(0, bytes_str(name)) % 128;
+}
 
 /* The time of a new entry in retry_timers. The index has no clock, so the director sets it. */
 #define RETRY_TIMER_UNSET 1u

@@ -44,8 +44,10 @@ static void add_dependencies(struct buffer *text, struct bytes encoded, bool mus
 	struct job_dependency dependency;
 
 	while (dependencies_next(&reader, &dependency))
-		if (dependency.must_succeed == must_succeed)
-			cell_append(text, " ", bytes_str(dependency.job));
+		if ((dependency.condition == DEPENDENCY_SUCCEEDED) == must_succeed)
+			cell_format(text, "%s%s%s", text->len ? " " : "",
+				    must_succeed ? "" : dependency_prefixes[dependency.condition],
+				    dependency.job);
 }
 
 /* Adds nothing for `command` and `steps`, which have columns and a listing of their own, or for

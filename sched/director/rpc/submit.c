@@ -7,6 +7,7 @@
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/admission.h"
+#include "sched/director/control/jobs/dependencies.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
@@ -15,6 +16,16 @@
 #include "sched/director/rpc/submit_inputs.h"
 #include "sched/job/dependency.h"
 #include "sched/job/idempotency.h"
+
+static const struct job_entry *find_same_name(const struct director *d, const struct job_spec *spec,
+					      const struct principal *caller)
+{
+	struct job job = {.uid = caller->uid, .submitted_us = UINT64_MAX, .spec = *spec};
+
+	memcpy(job.owner, caller->name, sizeof(job.owner));
+	memcpy(job.account, caller->account, sizeof(job.account));
+	return dependencies_find_same_name(d, &job);
+}
 
 /* Replace the job references in `spec` with full ids, stored in `encoded`. Returns false after
  * refusing the request. */
@@ -27,14 +38,19 @@ static bool resolve_dependencies(struct director *d, struct job_spec *spec, stru
 	enum err err;
 
 	while (dependencies_next(&reader, &dependency)) {
-		const struct job_entry *entry = job_lookup(d, dependency.job, reply, outbox);
+		const bool is_singleton = dependency.condition == DEPENDENCY_SINGLETON;
+		const struct job_entry *entry =
+			is_singleton ? find_same_name(d, spec, &reply->caller)
+				     : job_lookup(d, dependency.job, reply, outbox);
 
+		if (!entry && is_singleton)
+			continue;
 		if (!entry) {
 			dependency_list_fini(&list);
 			return false;
 		}
 		err = dependency_list_add(&list, bytes_str(id_text(entry->id).s),
-					  dependency.must_succeed);
+					  dependency.condition);
 		must(err == OK);
 	}
 	err = dependencies_encode(list.items, list.count, encoded);

@@ -69,7 +69,7 @@ static void draw_after(struct walk *k, struct papers *p)
 	struct job_dependency after[2];
 
 	for (uint32_t i = 0; i < count; i++) {
-		after[i].must_succeed = one_in(k, 2);
+		after[i].condition = one_in(k, 2);
 		id_format(k->job[below(k, k->count)].id, after[i].job);
 	}
 	assert_int_equal(dependencies_encode(after, count, &p->after), OK);

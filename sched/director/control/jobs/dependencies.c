@@ -13,6 +13,30 @@
 
 enum prerequisite_status { PREREQUISITE_PENDING, PREREQUISITE_MET, PREREQUISITE_FAILED };
 
+const struct job_entry *dependencies_find_same_name(const struct director *d, const struct job *job)
+{
+	const uint32_t hash = job_name_hash(job->spec.name);
+	const struct owner owner = OWNER_OF(d->map, job);
+	const struct job_entry *entry;
+	struct job other;
+
+	TAILQ_FOREACH_REVERSE(entry, &d->jobs.active.entries, job_entry_list, link)
+	{
+		if (entry->name_hash != hash || entry->submitted_us >= job->submitted_us)
+			continue;
+		if (txn_read_job(d, entry, &other) == OK &&
+		    strcmp(other.spec.name, job->spec.name) == 0 &&
+		    strcmp(OWNER_OF(d->map, &other).key, owner.key) == 0)
+			return entry;
+	}
+	return NULL;
+}
+
+static bool has_started(const struct job_entry *entry)
+{
+	return entry->ended || job_state_is_assigned(entry->state);
+}
+
 /* Writes `reason` only for PREREQUISITE_FAILED. */
 static enum prerequisite_status check_prerequisite(const struct director *d,
 						   const struct job_dependency *dependency,
@@ -24,19 +48,24 @@ static enum prerequisite_status check_prerequisite(const struct director *d,
 
 	must_ok(id_parse(dependency->job, &id));
 	entry = job_index_find(&d->jobs, id);
-	if (entry && (!entry->ended || !job_entry_is_committed(entry)))
+	if (entry && !job_entry_is_committed(entry))
 		return PREREQUISITE_PENDING;
-	if (!dependency->must_succeed)
+	if (entry &&
+	    !(dependency->condition == DEPENDENCY_STARTED ? has_started(entry) : entry->ended))
+		return PREREQUISITE_PENDING;
+	if (dependency->condition != DEPENDENCY_SUCCEEDED &&
+	    dependency->condition != DEPENDENCY_FAILED)
 		return PREREQUISITE_MET;
 	if (!entry || txn_read_job(d, entry, &job) != OK) {
 		snprintf(reason, JOB_REASON_MAX,
 			 "the result of prerequisite %.8s is no longer available", dependency->job);
 		return PREREQUISITE_FAILED;
 	}
-	if (job_succeeded(&job))
+	if (job_succeeded(&job) == (dependency->condition == DEPENDENCY_SUCCEEDED))
 		return PREREQUISITE_MET;
 	snprintf(reason, JOB_REASON_MAX, "prerequisite job %.8s %s", dependency->job,
-		 job.state == JOB_FAILED      ? "failed"
+		 job_succeeded(&job)          ? "did not fail"
+		 : job.state == JOB_FAILED    ? "failed"
 		 : job.state == JOB_ABORTED   ? "was aborted"
 		 : job.state == JOB_CANCELLED ? "was cancelled"
 					      : "did not succeed");
@@ -64,6 +93,7 @@ static void evaluate_dependent(struct director *d, struct job_entry *entry)
 	struct dependency_list remaining = {0};
 	struct job_dependency dependency;
 	char reason[JOB_REASON_MAX] = "";
+	bool is_changed = false;
 	struct job job;
 
 	must_ok(txn_read_job(d, entry, &job)); /* the entry was built from this record */
@@ -72,15 +102,24 @@ static void evaluate_dependent(struct director *d, struct job_entry *entry)
 		reader.left > SHORT_LIST_MAX ? reader.left / 2 : reader.left - 1;
 
 	while (!reason[0] && dependencies_next(&reader, &dependency)) {
-		if (check_prerequisite(d, &dependency, reason) != PREREQUISITE_PENDING)
-			continue;
+		if (check_prerequisite(d, &dependency, reason) != PREREQUISITE_PENDING) {
+			const struct job_entry *next =
+				dependency.condition == DEPENDENCY_SINGLETON
+					? dependencies_find_same_name(d, &job)
+					: NULL;
+
+			if (!next)
+				continue;
+			id_format(next->id, dependency.job);
+			is_changed = true;
+		}
 		must_ok(dependency_list_add(&remaining, bytes_str(dependency.job),
-					    dependency.must_succeed));
+					    dependency.condition));
 	}
 	if (reason[0]) {
 		job_cancel(&job, reason, txn_stamp(d));
 		(void)txn_stage_job(d, entry, &job);
-	} else if (remaining.count <= rewrite_at) {
+	} else if (is_changed || remaining.count <= rewrite_at) {
 		stage_remaining(d, entry, &job, &remaining);
 	} else {
 		dependency_index_await(&d->jobs.dependencies, entry->id,
@@ -91,14 +130,19 @@ static void evaluate_dependent(struct director *d, struct job_entry *entry)
 
 void dependencies_job_committed(struct director *d, const struct job_entry *entry)
 {
+	struct dependency_index *index = &d->jobs.dependencies;
 	struct job job;
 
-	dependency_index_mark_dirty(&d->jobs.dependencies, entry->id);
-	if (entry->ended)
-		dependency_index_job_ended(&d->jobs.dependencies, entry->id);
-	if (entry->ended && dependency_index_has_dependents(&d->jobs.dependencies, entry->id) &&
-	    txn_read_job(d, entry, &job) == OK && !job_succeeded(&job))
-		dependency_index_job_failed(&d->jobs.dependencies, entry->id);
+	dependency_index_mark_dirty(index, entry->id);
+	if (has_started(entry))
+		dependency_index_mark_dependents(index, entry->id, DEPENDENCY_STARTED);
+	if (!entry->ended || !dependency_index_has_dependents(index, entry->id))
+		return;
+	dependency_index_job_ended(index, entry->id);
+	if (txn_read_job(d, entry, &job) == OK) /* those that can no longer run */
+		dependency_index_mark_dependents(index, entry->id,
+						 job_succeeded(&job) ? DEPENDENCY_FAILED
+								     : DEPENDENCY_SUCCEEDED);
 }
 
 void dependencies_turn(struct director *d)

@@ -10,8 +10,11 @@
 
 struct director;
 
+/* An earlier active job with the same owner and name, or NULL. */
+const struct job_entry *dependencies_find_same_name(const struct director *d,
+						    const struct job *job);
 /* Call when a job's record commits. Queues it for evaluation, and its dependents if it has
- * ended. */
+ * started or ended. */
 void dependencies_job_committed(struct director *d, const struct job_entry *entry);
 
 /* Evaluate up to SWEEP_PER_TURN queued dependents. */

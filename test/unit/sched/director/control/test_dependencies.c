@@ -15,7 +15,7 @@ static struct world *upgraded(void)
 static uint64_t hand_in(struct world *w, const struct id *jobs, uint32_t count, bool ok, int digits)
 {
 	const char *argv[] = {"true"};
-	struct job_dependency after[DEPENDENCIES_MAX] = {{.must_succeed = ok}};
+	struct job_dependency after[DEPENDENCIES_MAX] = {{.condition = ok}};
 	struct buffer command, packed, b;
 	struct submit_request s = {0};
 	uint64_t request;
@@ -25,7 +25,7 @@ static uint64_t hand_in(struct world *w, const struct id *jobs, uint32_t count, 
 	buffer_init(&packed, JOB_TEXT_MAX);
 	buffer_init(&b, JOB_TEXT_MAX);
 	for (uint32_t i = 0; i < count; i++) {
-		after[i].must_succeed = ok;
+		after[i].condition = ok;
 		snprintf(after[i].job, sizeof(after[i].job), "%.*s", digits, id_text(jobs[i]).s);
 	}
 	assert_int_equal(string_array_encode(argv, 1, &command), OK);

@@ -1,0 +1,341 @@
+/* Fits a request to the workers of a partition, and chooses among partitions. */
+#include "cli/slurm/placement.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "cli/base/fail.h"
+#include "cli/client/arguments.h"
+#include "cli/slurm/cluster.h"
+#include "core/config/selector.h"
+#include "sched/api/groups.h"
+#include "sched/api/worker_columns.h"
+#include "sched/job/submit_request.h"
+
+#define UNAVAILABLE "Requested node configuration is not available: "
+
+/* The workers that meet a job's requirements. */
+struct survey {
+	struct words names;
+	uint64_t most_memory;
+	uint32_t fewest_cpus, most_cpus, fewest_gpus, most_gpus;
+	bool has_room; /* now */
+};
+
+/* A job in one partition. */
+struct placement {
+	struct slurm_options options;
+	struct slurm_request request;
+	struct job_spec spec;
+	struct survey workers;
+	struct words required; /* by --nodelist */
+	const char *warning;
+};
+
+void slurm_warn(const struct slurm_options *options, const char *text)
+{
+	if (!slurm_option(options, "quiet"))
+		fail(0, "warning: %s", text);
+}
+
+static uint32_t count_offered_gpus(const struct table *workers, uint32_t row)
+{
+	const struct words items = words_split(
+		slurm_cell_text(workers, row, &worker_columns[WORKER_RESOURCES_TEXT]), ",=/");
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i + 2 < items.count; i += 3) /* NAME=USED/TOTAL */
+		if (strcmp(items.items[i], RESOURCE_GPU) == 0)
+			(void)slurm_parse_number(items.items[i + 2], &count);
+	return count;
+}
+
+/* Returns false if the partition does not exist. */
+static bool survey(enum rpc_method method, struct bytes arguments, struct survey *out)
+{
+	struct table workers;
+
+	if (!slurm_read_table(method, arguments, &workers))
+		return false;
+	for (uint32_t row = 0; row < workers.row_count; row++) {
+		const uint64_t percent =
+			slurm_cell_number(&workers, row, &worker_columns[WORKER_CPU_TOTAL]);
+		const uint64_t memory =
+			slurm_cell_number(&workers, row, &worker_columns[WORKER_MEMORY_TOTAL]);
+		const uint32_t cpus = (uint32_t)MIN(percent / 100, SLURM_CPUS_MAX);
+		const uint32_t gpus = count_offered_gpus(&workers, row);
+		const char *verdict =
+			slurm_cell_text(&workers, row, &worker_columns[CANDIDATE_VERDICT]);
+
+		if (!slurm_cell_number(&workers, row, &worker_columns[CANDIDATE_FITS]))
+			continue;
+		words_add(&out->names,
+			  slurm_cell_text(&workers, row, &worker_columns[CANDIDATE_NAME]));
+		if (cpus > 0 && (out->fewest_cpus == 0 || cpus < out->fewest_cpus))
+			out->fewest_cpus = cpus;
+		out->most_cpus = MAX(out->most_cpus, cpus);
+		out->most_memory = MAX(out->most_memory, memory);
+		out->fewest_gpus = out->names.count > 1 ? MIN(out->fewest_gpus, gpus) : gpus;
+		out->most_gpus = MAX(out->most_gpus, gpus);
+		out->has_room |= strcmp(verdict, "next") == 0;
+	}
+	table_fini(&workers);
+	return true;
+}
+
+static struct survey survey_plan(const struct job_spec *spec)
+{
+	struct submit_request request = {.spec = *spec};
+	struct survey fitting = {0};
+
+	request.spec.command = BYTES("\x91\xa4true"); /* any encoded argv */
+	(void)survey(RPC_PLAN, ARGUMENTS(submit_request_encode, &request), &fitting);
+	return fitting;
+}
+
+/* Most jobs need nothing from the listing, which is long in a large cluster. */
+static bool needs_survey(const struct placement *p)
+{
+	const struct slurm_request *request = &p->request;
+
+	return request->tasks > 1 || request->gpus || request->gpus_per_node ||
+	       request->gpus_per_task || request->memory || request->memory_per_cpu ||
+	       request->memory_per_gpu || slurm_option(&p->options, "exclusive") ||
+	       slurm_option(&p->options, "nodelist");
+}
+
+/* Each of the following set_ functions returns NULL or an error message. */
+static const char *set_partition(struct placement *p)
+{
+	const char *name = slurm_option(&p->options, "partition");
+	struct group_request group = {0};
+
+	snprintf(group.name, sizeof(group.name), "%s", name);
+	if (strcmp(name, SLURM_DEFAULT_PARTITION) != 0)
+		memcpy(p->spec.group, group.name, sizeof(group.name));
+	else if (!needs_survey(p))
+		return NULL;
+	if (strlen(name) >= sizeof(group.name) ||
+	    !survey(RPC_GROUP, ARGUMENTS(group_request_encode, &group), &p->workers))
+		return slurm_printf("Invalid partition name specified: there is no worker group "
+				    "`%s`; see sinfo",
+				    name);
+	return NULL;
+}
+
+static const char *any_of(const struct words *alternatives)
+{
+	return slurm_printf("%s%s", alternatives->count > 1 ? SELECTOR_ANY "=" : "",
+			    words_join(alternatives, "|"));
+}
+
+/* Slurm evaluates & and | from left to right, so only the first alternatives need no parentheses. */
+static bool add_features(const char *text, struct words *constraints)
+{
+	const struct words terms = words_split(text, "&,");
+
+	for (uint32_t i = 0; i < terms.count; i++) {
+		const char *term = terms.items[i];
+		const size_t len = strlen(term);
+
+		if (term[0] == '(' && term[len - 1] == ')')
+			term = slurm_copy(bytes_of(term + 1, len - 2));
+		else if (i > 0 && strchr(term, '|'))
+			return false;
+		const struct words features = words_split(term, "|");
+
+		if (strpbrk(term, "[]*()") || words_have_empty(term, "|"))
+			return false;
+		for (uint32_t k = 0; k < features.count; k++)
+			if (!strchr(features.items[k], '='))
+				features.items[k] = slurm_printf("%s=yes", features.items[k]);
+		words_add(constraints, any_of(&features));
+	}
+	return true;
+}
+
+static const char *add_nodes(struct placement *p, struct words *constraints)
+{
+	struct words required = {0}, excluded = {0};
+
+	if (!slurm_parse_hosts(slurm_option(&p->options, "nodelist"), &required) ||
+	    !slurm_parse_hosts(slurm_option(&p->options, "exclude"), &excluded))
+		return "--nodelist or --exclude is not a list of nodes";
+	for (uint32_t i = 0; i < required.count; i++) {
+		const char *selector = slurm_printf("node=%s", required.items[i]);
+
+		if (!words_contain(&p->workers.names, required.items[i]))
+			return slurm_printf(
+				"Invalid node name specified: the partition has no worker `%s`",
+				required.items[i]);
+		if (!words_contain(&p->required, selector))
+			words_add(&p->required, selector);
+	}
+	if (p->required.count > 0)
+		words_add(constraints, any_of(&p->required));
+	if (p->required.count > 1 && !p->request.nodes) {
+		p->request.nodes = p->required.count;
+		slurm_option_set(&p->options, "nodes", slurm_decimal(p->required.count));
+	}
+	for (uint32_t i = 0; i < excluded.count; i++)
+		words_add(constraints, slurm_printf("node!=%s", excluded.items[i]));
+	return NULL;
+}
+
+static const char *set_constraints(struct placement *p)
+{
+	struct words constraints = {0};
+	struct buffer encoded;
+
+	if (!add_features(slurm_option(&p->options, "constraint"), &constraints))
+		return "--constraint takes labels as in a&b, a|b or a&(b|c), without counts or "
+		       "brackets";
+	if (p->request.gpu_type)
+		words_add(&constraints, slurm_printf(SELECTOR_GPU_TYPE "=%s", p->request.gpu_type));
+	const char *error = add_nodes(p, &constraints);
+
+	if (error || constraints.count == 0)
+		return error;
+	buffer_init(&encoded, JOB_TEXT_MAX);
+	const enum err err = string_array_encode(constraints.items, constraints.count, &encoded);
+
+	p->spec.constraints = bytes_of(slurm_copy(buffer_bytes(&encoded)), encoded.len);
+	buffer_fini(&encoded);
+	if (err != OK)
+		return "--exclude and --constraint are too long";
+	const struct survey matching = survey_plan(&p->spec);
+
+	if (matching.names.count > 0)
+		p->workers = matching;
+	else if (p->request.gpu_type && p->workers.names.count > 0)
+		return slurm_printf(
+			UNAVAILABLE
+			"no suitable worker has `%s` in its label gpu_model or gpu_aliases",
+			p->request.gpu_type);
+	else
+		p->warning = "no worker meets the constraints, so the job waits for one that does";
+	return NULL;
+}
+
+/* A job that does not fit on the largest worker of the partition takes several, if that helps. */
+static void spread_tasks(struct placement *p)
+{
+	const uint32_t per_node = p->workers.most_cpus / MAX(p->request.cpus_per_task, 1);
+	const uint32_t for_tasks = per_node ? howmany(p->request.tasks, per_node) : 1;
+	struct slurm_request wider = p->request;
+	struct slurm_shape shape;
+
+	if (wider.nodes || wider.tasks_per_node)
+		return;
+	for (wider.nodes = 1; wider.nodes <= MAX(p->workers.names.count, for_tasks);
+	     wider.nodes++) {
+		if (slurm_request_shape(&wider, &shape) || shape.node_cpus > p->workers.most_cpus)
+			continue;
+		if (shape.node_memory > p->workers.most_memory && p->workers.most_memory > 0)
+			continue;
+		if (shape.node_gpus > MAX(p->workers.most_gpus, wider.gpus_per_node) &&
+		    p->workers.most_gpus > 0)
+			continue;
+		p->request = wider;
+		if (wider.nodes > 1)
+			slurm_option_set(&p->options, "nodes", slurm_decimal(wider.nodes));
+		return;
+	}
+}
+
+static const char *set_resources(struct placement *p)
+{
+	struct job_spec *spec = &p->spec;
+	struct slurm_shape shape;
+
+	spread_tasks(p);
+	const char *error = slurm_request_shape(&p->request, &shape);
+
+	if (error)
+		return error;
+	if (p->workers.most_memory > 0 && shape.node_memory > p->workers.most_memory)
+		return slurm_printf(UNAVAILABLE "no worker has "
+						"more than %" PRIu64 " MiB",
+				    p->workers.most_memory >> 20);
+	if (slurm_option(&p->options, "exclusive") && !shape.node_gpus &&
+	    p->workers.fewest_gpus > 0 && !p->request.declines_gpus) {
+		shape.node_gpus = p->workers.fewest_gpus;
+		slurm_option_set(&p->options, "gres", slurm_printf("gpu:%u", shape.node_gpus));
+	}
+	if (p->required.count > 0 && p->required.count != shape.nodes)
+		return slurm_printf("--nodelist must name exactly the job's %u nodes; use "
+				    "--exclude or a partition",
+				    shape.nodes);
+	if (shape.node_gpus > p->workers.most_gpus && p->workers.names.count > 0)
+		p->warning = "no worker has that many GPUs, so the job waits for one that does";
+	spec->nodes = shape.nodes > 1 ? shape.nodes : 0;
+	spec->reserved_cpu_percent = 100 * shape.node_cpus;
+	spec->exec_options.limits.memory = shape.node_memory;
+	/* --mem=0 asks for all of a node's memory. */
+	spec->exclusive = slurm_option(&p->options, "exclusive") ||
+			  (slurm_option(&p->options, "mem") && !shape.node_memory);
+	return shape.node_gpus
+		       ? resource_request_add(spec->resources, RESOURCE_GPU, shape.node_gpus)
+		       : NULL;
+}
+
+enum suitability { IMPOSSIBLE, TOO_SMALL, BUSY, FREE };
+
+static enum suitability rate(const struct placement *p)
+{
+	const struct survey fitting = survey_plan(&p->spec);
+
+	if (fitting.names.count < MAX(p->spec.nodes, 1) ||
+	    100 * fitting.most_cpus < p->spec.reserved_cpu_percent)
+		return TOO_SMALL;
+	return fitting.has_room ? FREE : BUSY;
+}
+
+const char *slurm_place(struct slurm_options *options, const struct slurm_request *request,
+			struct slurm_payload *payload, struct job_spec *spec)
+{
+	struct words names = words_split(slurm_option(options, "partition"), ",");
+	const struct placement initial = {.options = *options,
+					  .request = *request,
+					  .spec.timeout_ms = (uint64_t)request->minutes * 60000};
+	enum suitability best = IMPOSSIBLE;
+	const char *error = NULL, *warning = NULL;
+
+	if (names.count == 0)
+		words_add(&names, SLURM_DEFAULT_PARTITION);
+	for (uint32_t i = 0; i < names.count; i++) {
+		struct placement p = initial;
+
+		slurm_option_set(&p.options, "partition", names.items[i]);
+		error = set_partition(&p);
+		if (error)
+			return error;
+		error = set_constraints(&p);
+		if (!error)
+			error = set_resources(&p);
+		if (error)
+			continue;
+		const enum suitability suitability = names.count > 1 ? rate(&p) : FREE;
+
+		if (suitability <= best)
+			continue;
+		best = suitability;
+		warning = p.warning;
+		*options = p.options;
+		*spec = p.spec;
+		payload->fewest_cpus = p.workers.fewest_cpus;
+		payload->most_cpus = p.workers.most_cpus;
+	}
+	if (best == IMPOSSIBLE)
+		return error;
+	if (warning)
+		slurm_warn(options, warning);
+	if (best != FREE)
+		slurm_warn(
+			options,
+			slurm_printf(
+				"none of the partitions has room now; the job waits only in `%s`",
+				slurm_option(options, "partition")));
+	return NULL;
+}

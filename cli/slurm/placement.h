@@ -1,0 +1,15 @@
+/* Where a job may run, and what it reserves there. */
+#ifndef CLI_SLURM_PLACEMENT_H
+#define CLI_SLURM_PLACEMENT_H
+
+#include "cli/slurm/protocol.h"
+#include "cli/slurm/request.h"
+#include "sched/job/spec.h"
+
+/* Set the group, constraints and size of an empty `spec`, and record the choices in `options`. Returns NULL or an
+ * error message. */
+const char *slurm_place(struct slurm_options *options, const struct slurm_request *request,
+			struct slurm_payload *payload, struct job_spec *spec);
+void slurm_warn(const struct slurm_options *options, const char *text); /* unless --quiet */
+
+#endif
