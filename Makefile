@@ -116,7 +116,7 @@ $(B)/witan: $(B)/cli/main.o $(foreach f,$(FOLDERS),$(call archive,$(f)))
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(call link,cli) $(PKG_LIBS)
 
 # It is called through links, in a directory that users put on their PATH.
-SLURM_COMMANDS := sbatch srun squeue scancel sacct sinfo scontrol sacctmgr
+SLURM_COMMANDS := sbatch srun salloc squeue scancel sacct sinfo scontrol sacctmgr
 $(B)/witan-slurm: $(patsubst %.c,$(B)/%.o,$(wildcard cli/slurm/*.c)) $(foreach f,$(FOLDERS),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,cli) $(PKG_LIBS)

@@ -139,7 +139,9 @@ int session_await_job(struct client *c, struct id job, struct session_address *a
 			fprintf(stderr, "witan: %s\n", message);
 		}
 		cursor = status.cursor;
-		if (!session_locate_step(&status, 0, address)) {
+		if (!address && job_state_is_assigned(status.state))
+			return EXIT_OK;
+		if (!address || !session_locate_step(&status, 0, address)) {
 			assigned_ms = answered_ms;
 			continue;
 		}

@@ -10,6 +10,7 @@ extern const struct slurm_option squeue_options[], sacct_options[], scancel_opti
 int sbatch_run(struct slurm_options *options);
 /* `words` is the command line that `options` came from. */
 int srun_run(struct slurm_options *options, const struct words *words);
+int salloc_run(struct slurm_options *options);
 int squeue_run(struct slurm_options *options);
 int sacct_run(struct slurm_options *options);
 int scancel_run(struct slurm_options *options);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/slurm/attached.h"
 #include "cli/slurm/commands.h"
 #include "cli/slurm/request.h"
 
@@ -17,6 +18,7 @@ static const struct slurm_command {
 } commands[] = {
 	{"sbatch", "[SCRIPT [ARGUMENT...]]", slurm_job_options, sbatch_run},
 	{"srun", "COMMAND...", slurm_job_options, NULL},
+	{"salloc", "[COMMAND...]", slurm_job_options, salloc_run},
 	{"squeue", "", squeue_options, squeue_run},
 	{"scancel", "[ID...]", scancel_options, scancel_run},
 	{"sacct", "", sacct_options, sacct_run},
@@ -71,8 +73,14 @@ static int dispatch(const struct words *line)
 		return supervisor_run(line);
 	if (line->count > 1 && strcmp(line->items[1], SLURM_RELAY_SIGNALS) == 0)
 		return scancel_relay_signals(line);
-	return slurm_fail("run it as sbatch, srun, squeue, scancel, sacct, sinfo, scontrol or "
-			  "sacctmgr; see witan-slurm(1)");
+	if (line->count > 1 && strcmp(line->items[1], SLURM_HOLD) == 0)
+		return slurm_hold_run();
+	if (line->count > 2 && strcmp(line->items[1], SLURM_ENTER) == 0)
+		return slurm_enter_run(
+			&(struct words){.items = line->items + 2, .count = line->count - 2});
+	return slurm_fail(
+		"run it as sbatch, srun, salloc, squeue, scancel, sacct, sinfo, scontrol or "
+		"sacctmgr; see witan-slurm(1)");
 }
 
 int main(int argc, char **argv)

@@ -161,7 +161,10 @@ void slurm_options_read_variables(struct slurm_options *options)
 	for (const struct slurm_option *option = options->table; option->name; option++) {
 		const char *name = strcmp(options->command, "srun") == 0 ? option->srun_variable
 									 : option->variable;
-		const char *value = name ? getenv(name) : NULL;
+
+		if (name && strcmp(options->command, "salloc") == 0)
+			name = slurm_printf("SALLOC%s", strchr(name, '_'));
+		const char *value = name && applies(options, option) ? getenv(name) : NULL;
 
 		if (value && value[0] && !(option->type == SLURM_FLAG && means_off(value)))
 			store(options, option, value);

@@ -118,9 +118,17 @@ struct words slurm_exported_environment(const char *export)
 
 int slurm_catch_signals(void)
 {
-	static const int caught[] = {SIGCHLD, SIGHUP,  SIGINT,
-				     SIGQUIT, SIGTERM, SIGUSR1,
-				     SIGUSR2, SIGALRM, SLURM_OUT_OF_MEMORY_SIGNAL};
+	static const int caught[] = {SIGCHLD,
+				     SIGHUP,
+				     SIGINT,
+				     SIGQUIT,
+				     SIGTERM,
+				     SIGUSR1,
+				     SIGUSR2,
+				     SIGALRM,
+				     SIGWINCH,
+				     SIGCONT,
+				     SLURM_OUT_OF_MEMORY_SIGNAL};
 	sigset_t set;
 
 	sigemptyset(&set);

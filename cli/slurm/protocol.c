@@ -7,7 +7,7 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
-#define STEP_FIELDS 16u
+#define STEP_FIELDS 17u
 
 static void begin(struct pack *p, struct buffer *buffer, uint32_t field_count)
 {
@@ -194,6 +194,7 @@ struct bytes slurm_step_encode(const struct slurm_step *step)
 	pack_rlimits(&p, &step->rlimits);
 	pack_u64(&p, step->hidden_gpus);
 	pack_bool(&p, step->is_unbuffered);
+	pack_u64(&p, step->terminal_size);
 	pack_u64(&p, step->mpi);
 	pack_u64(&p, step->total_tasks);
 	pack_words(&p, &step->node_names);
@@ -222,6 +223,7 @@ bool slurm_step_decode(struct bytes encoded, struct slurm_step *out)
 	if (count > 10) {
 		out->hidden_gpus = unpack_u64(&u);
 		out->is_unbuffered = unpack_bool(&u);
+		out->terminal_size = unpack_u32(&u);
 		out->mpi = unpack_u32(&u);
 		out->total_tasks = unpack_u32(&u);
 		out->node_names = unpack_words(&u, 0);

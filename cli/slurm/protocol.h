@@ -38,6 +38,7 @@ enum slurm_message_type {
 	SLURM_MPI, /* to srun: the task's rank; an enum slurm_mpi_event and an exit code, a byte each */
 	SLURM_GATHER, /* to srun: the node's first rank. Its data for a barrier; empty at the end */
 	SLURM_GATHERED, /* from srun: the same of all nodes. The next waits for an empty answer */
+	SLURM_RESIZE,   /* from srun: a new terminal_size */
 };
 
 enum slurm_mpi_event {
@@ -117,7 +118,8 @@ struct slurm_step {
 	struct slurm_rlimits rlimits;
 	uint64_t hidden_gpus; /* a mask of positions among the job's GPUs on this node */
 	bool is_unbuffered;
-	uint32_t mpi; /* enum slurm_mpi_servers. Only they need the following */
+	uint32_t terminal_size; /* of task 0, as from terminal_size(); 0 without --pty */
+	uint32_t mpi;           /* enum slurm_mpi_servers. Only they need the following */
 	uint32_t total_tasks;
 	struct words node_names;
 	uint8_t pmix_key[SLURM_KEY_SIZE];

@@ -1,34 +1,69 @@
-/* srun: inside a job, run a step. Outside, submit a job that does so, and follow it. */
+/* srun: inside a job, run a step. Outside, submit a job that does so, and follow it.
+ * salloc: the same for any command. */
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/base/prompt.h"
-#include "cli/client/arguments.h"
-#include "cli/job/follow.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/commands.h"
+#include "cli/slurm/foreground.h"
 #include "cli/slurm/step.h"
 #include "cli/slurm/submit.h"
 #include "core/os/fd.h"
-#include "sched/api/jobs.h"
+#include "sched/api/worker_columns.h"
 
 /* A pipe that is only inherited may stay open and empty for ever. */
 #define INPUT_WAIT_MS 200
 
-/* The input travels with the job, so it must end first. */
+static bool uses_stdin(const struct slurm_options *options)
+{
+	const char *source = slurm_option(options, "input");
+	uint32_t task;
+
+	return !isatty(STDIN_FILENO) &&
+	       (!source || strcmp(source, "all") == 0 || slurm_parse_number(source, &task));
+}
+
+static bool input_is_short(void)
+{
+	struct stat info;
+
+	if (fstat(STDIN_FILENO, &info) != 0)
+		return true;
+	if (!S_ISFIFO(info.st_mode) && !S_ISSOCK(info.st_mode))
+		return info.st_size < SLURM_PAYLOAD_MAX / 2;
+	return poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLRDHUP}, 1, INPUT_WAIT_MS) >
+	       0;
+}
+
+static bool has_older_worker(void)
+{
+	struct table workers;
+	bool found = false;
+
+	slurm_read_pages(&(struct pages){.method = RPC_WORKERS}, &workers);
+	for (uint32_t row = 0; !found && row < workers.row_count; row++) {
+		const char *version =
+			slurm_cell_text(&workers, row, &worker_columns[WORKER_VERSION]);
+
+		found = version[0] && strverscmp(version, "0.4") < 0;
+	}
+	table_fini(&workers);
+	return found;
+}
+
+/* This input travels with the job, so it must end first. */
 static int read_input(const struct slurm_options *options, struct bytes *out, bool *was_idle)
 {
 	const char *source = slurm_option(options, "input");
 	struct buffer input;
-	uint32_t task;
 	int code = 0;
 
-	if (isatty(STDIN_FILENO) ||
-	    (source && strcmp(source, "all") != 0 && !slurm_parse_number(source, &task)))
+	if (!uses_stdin(options))
 		return 0;
 	*was_idle = poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1,
 			 source ? -1 : INPUT_WAIT_MS) == 0;
@@ -42,35 +77,6 @@ static int read_input(const struct slurm_options *options, struct bytes *out, bo
 	return code;
 }
 
-static int follow(struct id job, bool quiet)
-{
-	const struct follow_options options = {.job = job,
-					       .until_end = true,
-					       .report_waiting = !quiet,
-					       .step = "",
-					       .interrupted = prompt_catch_interrupts()};
-	struct follow_result result = {0};
-	const int code = follow_job(slurm_client(), &options, &result);
-
-	if (code == EXIT_INTERRUPTED || result.stdout_closed) {
-		const struct rpc_response response =
-			slurm_try(RPC_JOB_CANCEL, ARGUMENTS(job_request_encode, id_text(job).s),
-				  SLURM_RETRY_MS);
-
-		if (response.code != EXIT_OK && response.kind != RPC_ERROR_CONFLICT)
-			slurm_fail("cannot cancel the job: %s", slurm_copy(response.error));
-		return code == EXIT_INTERRUPTED ? 128 + *options.interrupted : 1;
-	}
-	if (code != EXIT_OK)
-		return slurm_fail("%s; check the job with `witan job show %s`",
-				  slurm_client()->error, id_text(job).s);
-	if (result.state != JOB_DONE && result.state != JOB_EXECUTED && result.reason[0])
-		slurm_fail("job %s: %s", job_state_name(result.state), result.reason);
-	if (result.output_cut)
-		slurm_fail("the output is incomplete; write it to a file with --output");
-	return follow_exit_code(&result);
-}
-
 /* The job has applied the options that are repeated here. */
 static struct words inner_command(const struct slurm_options *options, const struct words *words)
 {
@@ -81,13 +87,12 @@ static struct words inner_command(const struct slurm_options *options, const str
 	for (uint32_t i = 0; i < option_count; i++)
 		if (i + 1 < option_count || strcmp(words->items[i], "--") != 0)
 			words_add(&command, words->items[i]);
-	const struct words applied = words_split(
-		"--chdir=. --export=ALL --time=0 --dependency= --begin= --constraint= --", " ");
+	const struct words rest = words_after(
+		"--chdir=. --export=ALL --time=0 --dependency= --begin= --constraint= --",
+		&options->arguments);
 
-	for (uint32_t i = 0; i < applied.count; i++)
-		words_add(&command, applied.items[i]);
-	for (uint32_t i = 0; i < options->arguments.count; i++)
-		words_add(&command, options->arguments.items[i]);
+	for (uint32_t i = 0; i < rest.count; i++)
+		words_add(&command, rest.items[i]);
 	return command;
 }
 
@@ -100,14 +105,38 @@ static int run_as_job(struct slurm_options *options, const struct words *words)
 
 	if (!slurm_option(options, "job-name"))
 		slurm_option_set(options, "job-name", basename(options->arguments.items[0]));
+	if (slurm_option(options, "pty") ||
+	    (uses_stdin(options) && !input_is_short() && !has_older_worker())) {
+		const struct words command = words_after("/proc/self/exe", &payload.srun);
+
+		return slurm_run_attached(options, &command, slurm_option(options, "pty"));
+	}
 	if (read_input(options, &payload.input, &was_idle) != 0 ||
 	    slurm_submit(options, &payload, &job, NULL) != 0)
 		return 1;
-	const int code = follow(job, slurm_option(options, "quiet"));
+	const int code = slurm_follow(job, slurm_option(options, "quiet"));
 
 	if (was_idle && ioctl(STDIN_FILENO, FIONREAD, &unread) == 0 && unread > 0)
 		return slurm_fail("standard input began too late for the job; use --input=all to "
 				  "wait for it, or --input=none");
+	return code;
+}
+
+static int run_in_other_job(const struct slurm_options *options, const struct words *words)
+{
+	const char *job = slurm_option(options, "jobid");
+	const struct words command = words_after("srun", words);
+	uint32_t number;
+	int code;
+
+	/* Otherwise the srun in the job would not recognize it, and start another. */
+	if (!slurm_parse_number(job, &number) || job[0] == '0' ||
+	    (getenv("WITAN_NUMBER") && strcmp(job, getenv("WITAN_NUMBER")) == 0))
+		return slurm_fail(
+			"--jobid takes the number of a Slurm job that has started, not `%s`", job);
+	if (slurm_run_in_job(slurm_printf("n%u", number), &command, slurm_option(options, "pty"),
+			     &code) == ATTACH_JOB_ENDED)
+		return slurm_fail("%s", slurm_client()->error);
 	return code;
 }
 
@@ -123,13 +152,28 @@ int srun_run(struct slurm_options *options, const struct words *words)
 	}
 	const char *job = slurm_option(options, "jobid"), *own_job = getenv("SLURM_JOB_ID");
 
+	if (!isatty(STDIN_FILENO))
+		slurm_option_set(options, "pty", NULL);
 	if (job && (!getenv(SLURM_ALLOCATION_VARIABLE) || !own_job || strcmp(job, own_job) != 0))
-		return slurm_fail("--jobid works only inside that job; use `witan job exec n%s`",
-				  job);
+		return run_in_other_job(options, words);
 	if (!getenv(SLURM_ALLOCATION_VARIABLE))
 		return run_as_job(options, words);
 	for (size_t i = 0; i < sizeof(job_only) / sizeof(*job_only); i++)
 		if (slurm_option(options, job_only[i]) && slurm_option(options, job_only[i])[0])
 			return slurm_fail("--%s is not supported inside a job", job_only[i]);
 	return slurm_step_run(options, &request);
+}
+
+int salloc_run(struct slurm_options *options)
+{
+	const char *shell = getenv("SHELL");
+
+	if (!slurm_option(options, "job-name"))
+		slurm_option_set(options, "job-name",
+				 options->arguments.count ? basename(options->arguments.items[0])
+							  : "interactive");
+	if (options->arguments.count == 0)
+		words_add(&options->arguments, shell && shell[0] ? shell : "/bin/sh");
+	return slurm_run_attached(options, &options->arguments,
+				  isatty(STDIN_FILENO) && isatty(STDOUT_FILENO));
 }

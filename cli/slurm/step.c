@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "cli/base/clock.h"
+#include "cli/session/terminal.h"
 #include "cli/slurm/connection.h"
 #include "cli/slurm/layout.h"
 #include "cli/slurm/process.h"
@@ -44,7 +45,7 @@ struct step {
 	struct slurm_rlimits rlimits;
 	struct step_node nodes[STEPS_MAX];
 	struct step_mpi mpi;
-	bool has_mpi_failed;
+	bool has_mpi_failed, has_terminal;
 	struct stream *streams; /* two for each task */
 	struct words paths;     /* of the output files */
 	int *path_fds;
@@ -92,10 +93,11 @@ static bool open_outputs(struct step *s)
 		node += task == s->nodes[node].first_task + s->nodes[node].task_count;
 		for (uint32_t i = 0; i < 2; i++) {
 			struct stream *stream = &s->streams[2 * task + i];
-			const bool is_file = patterns[i] && strcmp(patterns[i], "all") != 0;
+			const char *pattern = s->has_terminal && task > 0 ? "none" : patterns[i];
+			const bool is_file = pattern && strcmp(pattern, "all") != 0;
 
 			buffer_init(&stream->line, LINE_SIZE_MAX + SLURM_CHUNK_SIZE);
-			stream->fd = is_file ? open_stream(s, patterns[i], node, task) : (int)i + 1;
+			stream->fd = is_file ? open_stream(s, pattern, node, task) : (int)i + 1;
 			if (stream->fd < 0)
 				return false;
 		}
@@ -107,7 +109,7 @@ static int open_input(struct step *s)
 {
 	const char *input = slurm_option(s->options, "input");
 
-	s->input_task = SLURM_ALL_TASKS;
+	s->input_task = s->has_terminal ? 0 : SLURM_ALL_TASKS;
 	if (!input || strcmp(input, "all") == 0)
 		return 0;
 	if (slurm_parse_number(input, &s->input_task))
@@ -206,6 +208,8 @@ static void handle_exit(struct step *s, struct step_node *node, uint32_t task, i
 	const int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 
 	node->ended_count++;
+	if (task == 0)
+		terminal_restore();
 	if (s->wait_ms > 0 && (!s->deadline_ms || monotonic_ms() + s->wait_ms < s->deadline_ms) &&
 	    !s->is_stopping) {
 		s->deadline_ms = monotonic_ms() + s->wait_ms;
@@ -297,7 +301,9 @@ static void send_input(struct step *s)
 /* Fills an entry for each node, and then one for the input. Returns false if no node is left. */
 static bool prepare_poll(struct step *s, struct pollfd *fds)
 {
-	bool is_running = false, wants_input = true;
+	/* Reading a terminal from the background would stop this process. */
+	const pid_t foreground = tcgetpgrp(s->input_fd);
+	bool is_running = false, wants_input = foreground < 0 || foreground == getpgrp();
 
 	for (uint32_t i = 0; i < s->layout.node_count; i++) {
 		struct step_node *node = &s->nodes[i];
@@ -334,7 +340,9 @@ static void follow(struct step *s, int signal_fd)
 		if (fds[count].revents)
 			send_input(s);
 		for (int number; fds[count + 1].revents && (number = slurm_next_signal(signal_fd));)
-			if (number != SIGCHLD)
+			if (number == SIGWINCH)
+				send_to_all(s, SLURM_RESIZE, terminal_size(), BYTES(""));
+			else if (number != SIGCHLD && number != SIGCONT)
 				send_to_all(s, SLURM_SIGNAL, (uint32_t)number, BYTES(""));
 		if (!s->deadline_ms || monotonic_ms() < s->deadline_ms)
 			continue;
@@ -404,6 +412,7 @@ static int start_tasks(struct step *s)
 		.umask = slurm_umask(),
 		.rlimits = s->rlimits,
 		.is_unbuffered = !s->buffers_lines,
+		.terminal_size = s->has_terminal ? terminal_size() : 0,
 		.mpi = choose_mpi_servers(s),
 		.total_tasks = s->layout.task_count,
 		.node_names = words_split(getenv("SLURM_STEP_NODELIST"), ","),
@@ -455,7 +464,10 @@ int slurm_step_run(const struct slurm_options *options, const struct slurm_reque
 						   s.layout.task_count, s.layout.node_count, i)};
 	if (slurm_option(options, "label"))
 		s.label_width = (int)strlen(slurm_decimal(s.layout.task_count - 1));
-	s.buffers_lines = !slurm_option(options, "unbuffered");
+	s.has_terminal = slurm_option(options, "pty");
+	if (s.has_terminal && s.layout.has_older_node)
+		return slurm_fail("--pty needs a newer witan-slurm on all nodes of the job");
+	s.buffers_lines = !slurm_option(options, "unbuffered") && !s.has_terminal;
 	s.wait_ms = (int64_t)request->wait_s * 1000;
 	if (request->minutes)
 		s.deadline_ms = monotonic_ms() + (int64_t)request->minutes * 60000;
@@ -464,6 +476,9 @@ int slurm_step_run(const struct slurm_options *options, const struct slurm_reque
 
 	if (open_input(&s) != 0 || !open_outputs(&s) || start_tasks(&s) != 0)
 		return 1;
+	if (s.has_terminal)
+		(void)terminal_enter_raw_mode();
 	follow(&s, signal_fd);
+	terminal_restore();
 	return s.code;
 }

@@ -87,6 +87,15 @@ struct words words_split(const char *text, const char *separators)
 	return words;
 }
 
+struct words words_after(const char *prefix, const struct words *rest)
+{
+	struct words all = words_split(prefix, " ");
+
+	for (uint32_t i = 0; i < rest->count; i++)
+		words_add(&all, rest->items[i]);
+	return all;
+}
+
 bool words_have_empty(const char *text, const char *separator)
 {
 	const struct words words = words_split(text, separator);

@@ -23,6 +23,8 @@ void slurm_strings_free(void);
 void words_add(struct words *words, const char *word);
 /* Empty items are skipped. `text` may be NULL. */
 struct words words_split(const char *text, const char *separators);
+/* The words of `prefix`, which spaces separate, and then those of `rest`. */
+struct words words_after(const char *prefix, const struct words *rest);
 /* Whether words_split() would skip an item, or find none. */
 bool words_have_empty(const char *text, const char *separator);
 const char *words_join(const struct words *words, const char *separator);

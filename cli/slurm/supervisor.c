@@ -497,7 +497,7 @@ static bool handle_signals(struct supervisor *s, int *status)
 			note_termination(s);
 		else if (slurm_signal_decode(number, &decoded))
 			deliver(s, decoded);
-		else if (number != SIGCHLD)
+		else if (number != SIGCHLD && number != SIGCONT)
 			deliver(s, (struct slurm_signal){number, true});
 	}
 	return false;

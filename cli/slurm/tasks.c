@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <utmp.h>
 
 #include "cli/base/clock.h"
 #include "cli/slurm/pmix_host.h"
@@ -83,22 +84,36 @@ static void select_gpus(const struct slurm_step *step, uint32_t index)
 }
 
 /* Programs write each line at once to a terminal. If none is left, `ends` stays as it is. */
-static void open_terminal(int ends[2])
+static void open_terminal(int ends[2], bool is_raw)
 {
 	struct termios raw = {0};
 
 	cfmakeraw(&raw);
-	if (openpty(&ends[0], &ends[1], NULL, &raw, NULL) != 0)
+	if (openpty(&ends[0], &ends[1], NULL, is_raw ? &raw : NULL, NULL) != 0)
 		return;
 	for (int i = 0; i < 2; i++)
 		(void)fcntl(ends[i], F_SETFD, FD_CLOEXEC);
 }
 
+static void resize(int fd, uint32_t size)
+{
+	(void)ioctl(fd, TIOCSWINSZ,
+		    &(struct winsize){.ws_row = (uint16_t)(size >> 16), .ws_col = (uint16_t)size});
+}
+
+static bool is_interactive(const struct slurm_step *step, uint32_t index)
+{
+	return step->terminal_size > 0 && step->first_task + index == 0;
+}
+
 static _Noreturn void become_task(const struct slurm_step *step, uint32_t index, int pipes[3][2])
 {
-	setpgid(0, 0);
 	for (int fd = 0; fd < 3; fd++)
 		dup2(pipes[fd][fd > 0], fd);
+	if (!is_interactive(step, index))
+		setpgid(0, 0);
+	else if (login_tty(pipes[STDOUT_FILENO][1]) != 0)
+		_exit(slurm_fail("cannot open a terminal on %s", getenv("SLURMD_NODENAME")));
 	slurm_set_number("SLURM_PROCID", step->first_task + index);
 	slurm_set_number("SLURM_LOCALID", index);
 	slurm_set_number("SLURM_TASK_PID", (uint64_t)getpid());
@@ -135,7 +150,13 @@ static void start_task(struct tasks *t, uint32_t index)
 	bool ok = true;
 
 	if (t->step.is_unbuffered)
-		open_terminal(pipes[STDOUT_FILENO]);
+		open_terminal(pipes[STDOUT_FILENO], !is_interactive(&t->step, index));
+	if (is_interactive(&t->step, index)) {
+		resize(pipes[STDOUT_FILENO][0], t->step.terminal_size);
+		for (int end = 0; end < 2; end++)
+			pipes[STDIN_FILENO][end] =
+				fcntl(pipes[STDOUT_FILENO][1 - end], F_DUPFD_CLOEXEC, 0);
+	}
 	for (int fd = 0; ok && fd < 3; fd++)
 		ok = pipes[fd][0] >= 0 || pipe2(pipes[fd], O_CLOEXEC) == 0;
 	const pid_t pid = ok ? task_mpi_fork(&t->mpi, index) : -1;
@@ -156,7 +177,8 @@ static void start_task(struct tasks *t, uint32_t index)
 	t->running++;
 	if (pid > 0) {
 		task->pid = pid;
-		setpgid(pid, pid);
+		if (!is_interactive(&t->step, index)) /* a group leader cannot start a session */
+			setpgid(pid, pid);
 		return;
 	}
 	report(t, index, slurm_printf("srun: error: cannot start the task: %s\n", strerror(error)));
@@ -240,7 +262,7 @@ static void write_input(struct tasks *t)
 
 			task->input_written += (size_t)MAX(len, 0);
 		}
-		if (stream->revents & POLLERR)
+		if (stream->revents & (POLLERR | POLLHUP))
 			close_stream(stream);
 		stream->events =
 			stream->fd >= 0 && task->input_written < t->input_len ? POLLOUT : 0;
@@ -257,6 +279,8 @@ static void handle_message(struct tasks *t, const struct slurm_message *message)
 	/* When the job is terminated, the tasks get their SIGTERM from the keeper. */
 	if (message->type == SLURM_SIGNAL && !(t->is_terminating && message->number == SIGTERM))
 		signal_tasks(t, (int)message->number);
+	if (message->type == SLURM_RESIZE)
+		resize(t->items[0].fds[STDOUT_FILENO].fd, message->number);
 	if (message->type == SLURM_GATHERED)
 		task_mpi_receive_gathered(&t->mpi, message->body);
 	if (message->type != SLURM_INPUT || message->body.len > sizeof(t->input))

@@ -1,0 +1,102 @@
+/* Following a job's output, or a session in it. */
+#include "cli/slurm/foreground.h"
+
+#include <sys/param.h>
+
+#include "cli/base/fail.h"
+#include "cli/base/prompt.h"
+#include "cli/client/arguments.h"
+#include "cli/job/follow.h"
+#include "cli/session/open.h"
+#include "cli/slurm/attached.h"
+#include "cli/slurm/cluster.h"
+#include "cli/slurm/submit.h"
+
+/* As long as the outage that a job can survive by default. */
+#define DISCONNECT_TIMEOUT_MS 900000
+
+static void cancel(struct id job)
+{
+	const struct rpc_response response = slurm_try(
+		RPC_JOB_CANCEL, ARGUMENTS(job_request_encode, id_text(job).s), SLURM_RETRY_MS);
+
+	if (response.code != EXIT_OK && response.kind != RPC_ERROR_CONFLICT)
+		slurm_fail("cannot cancel the job: %s", slurm_copy(response.error));
+}
+
+int slurm_follow(struct id job, bool quiet)
+{
+	const struct follow_options options = {.job = job,
+					       .until_end = true,
+					       .report_waiting = !quiet,
+					       .step = "",
+					       .interrupted = prompt_catch_interrupts()};
+	struct follow_result result = {0};
+	const int code = follow_job(slurm_client(), &options, &result);
+
+	if (code == EXIT_INTERRUPTED || result.stdout_closed) {
+		cancel(job);
+		return code == EXIT_INTERRUPTED ? 128 + *options.interrupted : 1;
+	}
+	if (code != EXIT_OK)
+		return slurm_fail("%s; check the job with `witan job show %s`",
+				  slurm_client()->error, id_text(job).s);
+	if (result.state != JOB_DONE && result.state != JOB_EXECUTED && result.reason[0])
+		slurm_fail("job %s: %s", job_state_name(result.state), result.reason);
+	if (result.output_cut)
+		slurm_fail("the output is incomplete; write it to a file with --output");
+	return follow_exit_code(&result);
+}
+
+enum attach_end slurm_run_in_job(const char *job, const struct words *command, bool with_terminal,
+				 int *code)
+{
+	struct session_open_request request = {.spec.kind = SESSION_EXEC};
+	struct session_address address = {.timeout_ms = DISCONNECT_TIMEOUT_MS};
+	struct buffer encoded;
+
+	input_key_init(&address.key);
+	buffer_init(&encoded, JOB_SIZE_MAX);
+	const char *error = job_command_encode(command->items, command->count, &encoded);
+
+	request.command = buffer_bytes(&encoded);
+	*code = error ? slurm_fail("%s", error)
+		      : session_open(slurm_client(), job, "1", request, &address) != EXIT_OK;
+	buffer_fini(&encoded);
+	return *code != 0 ? ATTACH_FAILED
+			  : session_attach(slurm_client(), &address, with_terminal, code);
+}
+
+int slurm_run_attached(struct slurm_options *options, const struct words *command,
+		       bool with_terminal)
+{
+	struct slurm_payload payload = {.srun = words_split(SLURM_HOLD, " ")};
+	const struct words entering = words_after(SLURM_PROGRAM " " SLURM_ENTER, command);
+	struct client *client = slurm_client();
+	enum attach_end end = ATTACH_FAILED;
+	bool has_ended = false;
+	uint32_t number;
+	struct id job;
+
+	if (slurm_submit(options, &payload, &job, &number) != 0)
+		return 1;
+	client->interrupted = prompt_catch_interrupts();
+	int code = session_await_job(client, job, NULL, &has_ended);
+	const int signal_number = *client->interrupted;
+
+	client->interrupted = NULL;
+	if (code != EXIT_OK) {
+		code = signal_number ? 128 + signal_number : slurm_fail("%s", client->error);
+	} else if (!has_ended) {
+		if (strcmp(options->command, "salloc") == 0 && !slurm_option(options, "quiet"))
+			fail(0, "Granted job allocation %u", number);
+		end = slurm_run_in_job(id_text(job).s, &entering, with_terminal, &code);
+	}
+	if (!has_ended && (end == ATTACH_LEFT || end == ATTACH_FAILED))
+		cancel(job);
+	if (signal_number || end == ATTACH_LEFT)
+		return code;
+	const int job_code = slurm_follow(job, true); /* prints why the job has ended */
+
+	return end == ATTACH_EXITED ? code : MAX(job_code, 1);
+}

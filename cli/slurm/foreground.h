@@ -1,0 +1,17 @@
+/* The clients that stay with a job. They print any error, and give the exit code. */
+#ifndef CLI_SLURM_FOREGROUND_H
+#define CLI_SLURM_FOREGROUND_H
+
+#include "cli/session/attach.h"
+#include "cli/slurm/options.h"
+
+/* Print the job's output until it ends. An interrupt cancels it. */
+int slurm_follow(struct id job, bool quiet);
+/* Run a command on the first node of a running job. */
+enum attach_end slurm_run_in_job(const char *job, const struct words *command, bool with_terminal,
+				 int *code);
+/* The same in a new job, which ends with it; see attached.h. */
+int slurm_run_attached(struct slurm_options *options, const struct words *command,
+		       bool with_terminal);
+
+#endif
