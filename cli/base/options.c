@@ -219,8 +219,7 @@ static const char *suggest_option(const struct command_line *line, const char *w
 			names[count++] = config_setting(id)->name;
 
 	word += strspn(word, "-");
-	char *name = strndup(word, strcspn(word, "="));
-	must(name);
+	char *name = must_strndup(word, strcspn(word, "="));
 	const char *suggestion = suggest_closest(name, names);
 	/* It may be an abbreviation rather than a typo. */
 	for (size_t i = 0; !suggestion && strlen(name) > 1 && i < count; i++)
@@ -436,10 +435,9 @@ static struct parser parser_start(const struct command *root, int argc, char *co
 	struct parser p = {.line = line, .word_count = argc};
 
 	*line = (struct command_line){.root = root, .command = root};
-	line->options = calloc(capacity, sizeof(*line->options));
-	line->arguments = calloc(capacity, sizeof(*line->arguments));
-	p.words = calloc(capacity, sizeof(*p.words));
-	must(line->options && line->arguments && p.words);
+	line->options = must_calloc(capacity, sizeof(*line->options));
+	line->arguments = must_calloc(capacity, sizeof(*line->arguments));
+	p.words = must_calloc(capacity, sizeof(*p.words));
 	for (int i = 0; i < argc; i++)
 		p.words[i] = argv[i];
 	return p;

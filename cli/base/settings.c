@@ -72,9 +72,8 @@ static int load_sources(struct config *c, const struct command *command, int arg
 
 static struct word_list word_list_with_capacity(int capacity)
 {
-	struct word_list list = {.words = calloc((size_t)capacity + 1, sizeof(*list.words))};
+	struct word_list list = {.words = must_calloc((size_t)capacity + 1, sizeof(*list.words))};
 
-	must(list.words);
 	return list;
 }
 

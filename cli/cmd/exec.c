@@ -175,9 +175,8 @@ static int select_workers(struct exec *exec)
 			    "more than %u workers match; narrow the selection with --on",
 			    JOB_LISTING_ROWS_MAX - 1);
 	}
-	exec->tasks = calloc(table.row_count + 1, sizeof(*exec->tasks));
-	exec->results = calloc(table.row_count + 1, sizeof(*exec->results));
-	must(exec->tasks && exec->results);
+	exec->tasks = must_calloc(table.row_count + 1, sizeof(*exec->tasks));
+	exec->results = must_calloc(table.row_count + 1, sizeof(*exec->results));
 	add_tasks(exec, &table);
 	table_fini(&table);
 	return exec->task_count
@@ -272,10 +271,9 @@ static void print_json_results(struct exec *exec, uint32_t first, uint32_t count
 {
 	static const char *const names[] = {"NODE", "ID", "JOB", "CODE", "REASON", "OUT", "ERR"};
 	struct table table = {.column_count = sizeof(names) / sizeof(*names), .row_count = count};
-	struct id_text *ids = calloc(2 * (size_t)count + 1, sizeof(*ids));
+	struct id_text *ids = must_calloc(2 * (size_t)count + 1, sizeof(*ids));
 
-	table.cells = calloc((size_t)count * table.column_count + 1, sizeof(*table.cells));
-	must(ids && table.cells);
+	table.cells = must_calloc((size_t)count * table.column_count + 1, sizeof(*table.cells));
 	for (uint32_t i = 0; i < table.column_count; i++)
 		table.names[i] = bytes_str(names[i]);
 	for (uint32_t i = 0; i < count; i++) {

@@ -24,10 +24,9 @@ struct endpoint {
 
 static int fail_unknown_node(const struct table *members, const char *name)
 {
-	const char **names = calloc(members->row_count + 1, sizeof(*names));
-	char *text = calloc(members->row_count, NAME_MAX_LEN + 1);
+	const char **names = must_calloc(members->row_count + 1, sizeof(*names));
+	char *text = must_calloc(members->row_count, NAME_MAX_LEN + 1);
 
-	must(names && text);
 	for (uint32_t i = 0; i < members->row_count; i++)
 		names[i] = table_text(members, i, member_columns[MEMBER_NAME].name,
 				      text + i * (NAME_MAX_LEN + 1), NAME_MAX_LEN + 1);

@@ -305,9 +305,9 @@ static void print_vertical(const struct table *table)
 void render_text(struct bytes text)
 {
 	if (text.len > 0 && isatty(STDOUT_FILENO)) {
-		char *clean = strndup((const char *)text.data, text.len), *rest = clean, *piece;
+		char *clean = must_strndup((const char *)text.data, text.len);
+		char *rest = clean, *piece;
 
-		must(clean);
 		while ((piece = strsep(&rest, "\t"))) { /* keep tabs */
 			text_sanitize(piece, true);
 			printf("%s%s", piece, rest ? "\t" : "");

@@ -694,10 +694,9 @@ static int follow_tasks(struct client *c, const struct follow_options *options, 
 	struct task {
 		struct follow_options options;
 		char step[12], label[32];
-	} *tasks = calloc(count, sizeof(*tasks));
-	struct follower *all = calloc(count, sizeof(*all));
+	} *tasks = must_calloc(count, sizeof(*tasks));
+	struct follower *all = must_calloc(count, sizeof(*all));
 
-	must(tasks && all);
 	for (uint32_t rank = 0; rank < count; rank++) {
 		struct task *task = &tasks[rank];
 

@@ -103,7 +103,7 @@ static int print_results(const struct awaited_job *jobs, uint32_t count, enum ou
 int wait_for_jobs(struct client *c, const char *const *jobs, uint32_t count, uint64_t timeout_ms,
 		  enum output_format format)
 {
-	struct awaited_job *awaited = calloc(count, sizeof(*awaited));
+	struct awaited_job *awaited = must_calloc(count, sizeof(*awaited));
 	const struct pipeline pipeline = {
 		.method = RPC_JOB_WAIT,
 		.item_count = count,
@@ -112,7 +112,6 @@ int wait_for_jobs(struct client *c, const char *const *jobs, uint32_t count, uin
 		.encode = encode_request,
 		.handle = handle_status};
 
-	must(awaited);
 	for (uint32_t i = 0; i < count; i++) {
 		struct job_wait_request *request = &awaited[i].request;
 

@@ -27,9 +27,8 @@ struct member_ip watched_member_ip(const struct watched_member *member)
 
 static const char *copy_text(struct bytes text)
 {
-	const char *copy = strndup(text.len > 0 ? (const char *)text.data : "", text.len);
+	const char *copy = must_strndup(text.len > 0 ? (const char *)text.data : "", text.len);
 
-	must(copy);
 	return copy;
 }
 

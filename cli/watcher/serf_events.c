@@ -221,9 +221,8 @@ static void unset_tags(void)
 			i++;
 			continue;
 		}
-		char *name = strndup(environ[i], (size_t)(equals - environ[i]));
+		char *name = must_strndup(environ[i], (size_t)(equals - environ[i]));
 
-		must(name);
 		unsetenv(name);
 		free(name);
 		i = 0;

@@ -21,6 +21,7 @@ _Noreturn void must_failed(const char *condition, const char *file, int line);
 #define must_malloc(size)        must_allocated(malloc(size), __FILE__, __LINE__)
 #define must_calloc(count, size) must_allocated(calloc(count, size), __FILE__, __LINE__)
 #define must_strdup(text)        ((char *)must_allocated(strdup(text), __FILE__, __LINE__))
+#define must_strndup(text, len)  ((char *)must_allocated(strndup(text, len), __FILE__, __LINE__))
 
 static inline void *must_allocated(void *memory, const char *file, int line)
 {

@@ -289,9 +289,8 @@ static enum err parse_unquoted(struct config_field *f, const char *value)
 {
 	const struct bytes text = bytes_str(value);
 	const struct bytes content = f->setting->flags & SECRET ? text : text_unquote(text);
-	char *copy = strndup((const char *)content.data, content.len);
+	char *copy = must_strndup((const char *)content.data, content.len);
 
-	must(copy != NULL);
 	enum err err = parse_field(f, copy);
 	free(copy);
 	return err;

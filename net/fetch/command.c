@@ -202,11 +202,11 @@ void fetch_command_start(struct fetch_task *task)
 {
 	struct fetch_command *command = must_calloc(1, sizeof(*command));
 	int child_fds[COMMAND_FDS] = {-1, -1};
-	char *text = strdup(task->request.url), *extra_env = strdup(task->request.headers);
+	char *text = must_strdup(task->request.url);
+	char *extra_env = must_strdup(task->request.headers);
 	char shell[] = "/bin/sh", flag[] = "-c";
 	char *argv[COMMAND_ARGS_MAX + 1] = {shell, flag, text};
 
-	must(text != NULL && extra_env != NULL);
 	char **envp = build_env(extra_env);
 	int input = open_stdin(task);
 	task->command = command;

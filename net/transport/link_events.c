@@ -540,10 +540,9 @@ void links_trust_changed(struct links *l, uint64_t now_us, uint64_t wall_us, str
 	const bool renewed = !certificate_equal(&l->presented, &trust->certificate);
 	const bool same_ca = memcmp(l->ca_key, trust->ca_key, sizeof(l->ca_key)) == 0;
 	/* Work on a copy of the table: `deliver` may add, move and remove links. */
-	struct link **links = calloc(l->table.count + 1, sizeof(struct link *)), *link;
+	struct link **links = must_calloc(l->table.count + 1, sizeof(struct link *)), *link;
 	uint32_t count = 0;
 
-	must(links != NULL);
 	for (enum link_list i = 0; i < LINK_LIST_COUNT; i++)
 		TAILQ_FOREACH (link, &l->table.lists[i].links, list_entry) {
 			if (!link->channel.unencrypted)

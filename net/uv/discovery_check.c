@@ -234,7 +234,7 @@ enum err discovery_check_run(const struct discovery_check_options *options,
 {
 	char error[DRIVERS_ERROR_MAX];
 	struct metrics metrics = {0};
-	struct discovery_check *check = calloc(1, sizeof(*check));
+	struct discovery_check *check = must_calloc(1, sizeof(*check));
 	struct loop_options loop_options = {
 		.config = options->config,
 		.addr = options->addr,
@@ -243,7 +243,6 @@ enum err discovery_check_run(const struct discovery_check_options *options,
 		.log = on_log,
 	};
 
-	must(check != NULL);
 	*out = (struct discovery_check_result){0};
 	buffer_init(&out->listing, FRAME_MAX);
 	check->options = options;

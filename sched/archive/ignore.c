@@ -33,9 +33,8 @@ static void add_rule(struct ignore_rules *rules, struct bytes untrimmed, size_t 
 	while (line.len > 0 && line.data[line.len - 1] == '/')
 		line.len--;
 	const size_t skipped = line.len > 2 && !memcmp(line.data, "./", 2);
-	char *pattern = strndup((const char *)line.data + skipped, line.len - skipped);
+	char *pattern = must_strndup((const char *)line.data + skipped, line.len - skipped);
 
-	must(pattern);
 	GROW(rules->items, rules->capacity, rules->count + 1, 16);
 	rules->items[rules->count++] =
 		(struct ignore_rule){pattern, base_len, level, directories_only, negated};

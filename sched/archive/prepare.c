@@ -70,11 +70,10 @@ static void list_entry(void *context, const char *path, const char *name, const 
 	if (listing->needs_archive || name[0] == '\0')
 		return;
 	GROW(listing->entries, listing->capacity, listing->count + 1, 256);
-	listing->entries[listing->count] = (struct listed_entry){.path = strdup(path),
+	listing->entries[listing->count] = (struct listed_entry){.path = must_strdup(path),
 								 .name = plain_name(name),
 								 .mode = st->st_mode,
 								 .version = file_version_of(st)};
-	must(listing->entries[listing->count].path);
 	listing->count++;
 	listing->size += S_ISREG(st->st_mode) ? (uint64_t)st->st_size : 0;
 }

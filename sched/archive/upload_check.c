@@ -71,9 +71,8 @@ static void set_entry(struct checked_entry *entry, const char *path, const char 
 		.device = st->st_dev, .inode = st->st_ino, .mode = st->st_mode};
 	if (!S_ISLNK(st->st_mode) || readlink(path, target, PATH_MAX) < 0)
 		return;
-	entry->link_name = strdup(name);
-	entry->link_target = strdup(target);
-	must(entry->link_name && entry->link_target);
+	entry->link_name = must_strdup(name);
+	entry->link_target = must_strdup(target);
 }
 
 bool upload_check_add(struct upload_check *check, const char *path, const char *name,

@@ -101,9 +101,8 @@ static bool apply_edits(yaml_document_t *document, const yaml_node_t *owner, con
 	}
 	for (long i = 0; (node = item(document, member(document, edits, "env"), i)); i++) {
 		const char *entry = text_of(node), *equals = strchr(entry, '=');
-		char *name = strndup(entry, strcspn(entry, "="));
+		char *name = must_strndup(entry, strcspn(entry, "="));
 
-		must(name);
 		if (equals)
 			(void)setenv(name, equals + 1, false);
 		free(name);

@@ -31,12 +31,11 @@ static bool fail(const char *action, const char *path)
 
 void binds_add(struct binds *binds, struct bytes host, struct bytes path, bool read_only)
 {
-	const struct bind bind = {.host = strndup((const char *)host.data, host.len),
-				  .path = strndup((const char *)path.data, path.len),
+	const struct bind bind = {.host = must_strndup((const char *)host.data, host.len),
+				  .path = must_strndup((const char *)path.data, path.len),
 				  .read_only = read_only};
 	uint32_t i = binds->count;
 
-	must(bind.host && bind.path);
 	GROW(binds->items, binds->capacity, binds->count + 1, 16);
 	/* Ordered by length, so that no bind hides one below it. */
 	for (binds->count++; i > 0 && strlen(binds->items[i - 1].path) > path.len; i--)

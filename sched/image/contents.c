@@ -16,9 +16,8 @@ static void add_image_variables(const struct image_config *config)
 	for (size_t i = json_array_size(config->env); i-- > 0;) {
 		const char *entry = json_string_value(json_array_get(config->env, i));
 		const size_t len = strcspn(entry, "=");
-		char *name = strndup(entry, len);
+		char *name = must_strndup(entry, len);
 
-		must(name);
 		if (entry[len])
 			(void)setenv(name, entry + len + 1, false);
 		free(name);

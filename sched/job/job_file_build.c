@@ -20,11 +20,10 @@ static enum err build_command(struct job_file_parser *parser, struct step_draft 
 		return buffer_append(&draft->command, IMAGE_COMMAND);
 	parser->error_line = draft->run_line;
 	if (draft->shell) {
-		char *script = strndup((const char *)run.data, run.len);
+		char *script = must_strndup((const char *)run.data, run.len);
 		const char *argv[] = {"/bin/sh", "-euc", script};
 		enum err err;
 
-		must(script);
 		err = draft->run.len > JOB_TEXT_MAX ? ERR_TOO_BIG
 						    : string_array_encode(argv, 3, &draft->command);
 		free(script);

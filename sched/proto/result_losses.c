@@ -78,9 +78,8 @@ static void report_unchecked(struct result_losses *l, const char *why)
 
 static void add_pattern(struct result_losses *l, struct bytes line)
 {
-	char *text = strndup((const char *)line.data, line.len);
+	char *text = must_strndup((const char *)line.data, line.len);
 
-	must(text);
 	if (strpbrk(text, "*?["))
 		l->wildcard_len += line.len;
 	GROW(l->patterns, l->pattern_capacity, l->pattern_count + 1, 4);

@@ -26,9 +26,8 @@ static json_t *pairs_to_map(const json_t *pairs, enum api_type type)
 
 		if (!pair)
 			continue;
-		char *name = strndup(pair, bytes_split(bytes_str(pair), '=', &value).len);
+		char *name = must_strndup(pair, bytes_split(bytes_str(pair), '=', &value).len);
 
-		must(name);
 		json_object_set_new(map, name,
 				    type == API_COUNT_MAP
 					    ? parse_count(pair + strlen(pair) - value.len)

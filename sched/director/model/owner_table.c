@@ -100,8 +100,7 @@ bool owner_table_set_limits(struct owner_table *table, struct owner_entry *owner
 	*slot = NULL;
 	if (owner_limits_is_empty(limits))
 		return true;
-	*slot = malloc(sizeof(**slot));
-	must(*slot);
+	*slot = must_malloc(sizeof(**slot));
 	**slot = *limits;
 	table->record_count += owner != NULL;
 	return true;

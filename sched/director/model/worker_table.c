@@ -109,8 +109,7 @@ void worker_table_load_certified(struct worker_table *table, struct worker_entry
 	if (!found && !worker->certified_labels)
 		return;
 	free(worker->certified_labels);
-	worker->certified_labels = found ? strdup(record.labels) : NULL;
-	must(worker->certified_labels || !found);
+	worker->certified_labels = found ? must_strdup(record.labels) : NULL;
 	table->version++;
 }
 
@@ -341,8 +340,7 @@ bool worker_entry_update_member(struct worker_entry *worker, enum member_state s
 		return false;
 	memcpy(worker->zone, info->zone, sizeof(worker->zone));
 	free(worker->labels);
-	worker->labels = info->labels[0] ? strdup(info->labels) : NULL;
-	must(worker->labels || !info->labels[0]);
+	worker->labels = info->labels[0] ? must_strdup(info->labels) : NULL;
 	return true;
 }
 
@@ -350,8 +348,7 @@ void worker_table_set_config_mismatch(struct worker_table *table, struct worker_
 				      const char *reason)
 {
 	free(worker->config_mismatch);
-	worker->config_mismatch = reason[0] ? strdup(reason) : NULL;
-	must(worker->config_mismatch || !reason[0]);
+	worker->config_mismatch = reason[0] ? must_strdup(reason) : NULL;
 	if (reason[0])
 		snprintf(table->incompatible_reason, sizeof(table->incompatible_reason),
 			 "incompatible (%s)", reason);

@@ -10,9 +10,8 @@
 void timeline_init(struct timeline *timeline, const struct worker_table *table, uint64_t now_us)
 {
 	*timeline = (struct timeline){.table = table, .now_us = now_us, .work = table->count};
-	timeline->lines = calloc(table->count + 1, sizeof(*timeline->lines));
-	timeline->choices = calloc(table->count + 1, sizeof(*timeline->choices));
-	must(timeline->lines && timeline->choices);
+	timeline->lines = must_calloc(table->count + 1, sizeof(*timeline->lines));
+	timeline->choices = must_calloc(table->count + 1, sizeof(*timeline->choices));
 	for (uint32_t i = 0; i < table->count; i++) {
 		table->entries[i]->table_index = i;
 		timeline->lines[i].worker = table->entries[i];

@@ -131,11 +131,11 @@ static enum input_status list_archives(const struct director *d, struct job *job
 {
 	struct job_inputs *inputs = &job->spec.exec_options.files.inputs;
 	struct input_list list = input_list_open(d->map, inputs->text, (struct input_cursor){0});
-	struct listing listing = {.worker_bytes = calloc(d->workers.count + 1, sizeof(uint64_t))};
+	struct listing listing = {.worker_bytes =
+					  must_calloc(d->workers.count + 1, sizeof(uint64_t))};
 	enum input_status status = INPUT_READY;
 	struct input_group group;
 
-	must(listing.worker_bytes);
 	crypto_generichash_init(&listing.hash, NULL, 0, BLOB_HASH_SIZE);
 	for (; status == INPUT_READY && input_list_next(&list, &group); (*count)++) {
 		if (group.state == COPY_PENDING) {

@@ -44,10 +44,9 @@ void read_fence_refuse(struct director *d, const struct reply_target *reply, uin
 	const struct deferred_refusal refusal = {.reply = *reply,
 						 .code = code,
 						 .kind = kind,
-						 .reason = strdup(reason),
+						 .reason = must_strdup(reason),
 						 .fence_token = fence->last_token + 1};
 
-	must(refusal.reason != NULL);
 	GROW(fence->refusals, fence->refusal_capacity, fence->refusal_count + 1, 16);
 	fence->refusals[fence->refusal_count++] = refusal;
 	read_fence_request(d);
