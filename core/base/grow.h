@@ -1,8 +1,9 @@
-/* Growth of heap arrays. */
+/* Growth of heap arrays, and insertion and removal that keep an array in order. */
 #ifndef CORE_BASE_GROW_H
 #define CORE_BASE_GROW_H
 
 #include <stddef.h>
+#include <string.h>
 
 /* Make `items` hold at least `needed` elements. `capacity` starts at `initial` and doubles. New
  * elements are not initialized, and pointers into the array become invalid. The caller bounds
@@ -18,6 +19,21 @@
 			(items) = grow_resize(items, capacity, sizeof(*(items)));                  \
 		}                                                                                  \
 	} while (0)
+
+/* Insert `item` at `index`, and increment `count`. The array must have room. Arguments are
+ * evaluated more than once. */
+#define INSERT_AT(items, count, index, item)                                                       \
+	do {                                                                                       \
+		memmove(&(items)[(index) + 1], &(items)[index],                                    \
+			((count) - (index)) * sizeof(__typeof__(*(items))));                       \
+		(items)[index] = (item);                                                           \
+		(count)++;                                                                         \
+	} while (0)
+
+/* Remove the element at `index`, and decrement `count`. `index` must not depend on `count`. */
+#define REMOVE_AT(items, count, index)                                                             \
+	memmove(&(items)[index], &(items)[(index) + 1],                                            \
+		(--(count) - (index)) * sizeof(__typeof__(*(items))))
 
 /* Double `capacity`, or `initial` if that is 0, until it reaches `needed`. The result is at most
  * `max`. */

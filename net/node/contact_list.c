@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "core/base/codec.h"
+#include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
 #include "sched/store/encryption.h"
@@ -96,9 +97,7 @@ const struct contact *contact_list_find(const struct contact_list *list, struct 
 
 static void remove_at(struct contact_list *list, size_t index)
 {
-	list->count--;
-	memmove(list->items + index, list->items + index + 1,
-		(list->count - index) * sizeof(list->items[0]));
+	REMOVE_AT(list->items, list->count, index);
 }
 
 bool contact_list_remove(struct contact_list *list, struct id node)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/proto/fetch.h"
 #include "core/proto/rpc.h"
@@ -16,8 +17,7 @@ static void remove_run(struct event_handlers *h, uint32_t i)
 {
 	must(i < h->count);
 	h->running -= h->runs[i].token != 0;
-	h->count--;
-	memmove(&h->runs[i], &h->runs[i + 1], (h->count - i) * sizeof(*h->runs));
+	REMOVE_AT(h->runs, h->count, i);
 	if (h->count > 0)
 		return;
 	free(h->runs);

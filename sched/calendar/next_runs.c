@@ -81,10 +81,7 @@ static struct next_run *add_entry(struct next_runs *runs, struct bytes name)
 	while (runs->slots[slot % runs->capacity].name[0])
 		slot++; /* removals leave free slots anywhere */
 	slot %= runs->capacity;
-	memmove(runs->by_name + i + 1, runs->by_name + i,
-		(runs->count - i) * sizeof(*runs->by_name));
-	runs->by_name[i] = slot;
-	runs->count++;
+	INSERT_AT(runs->by_name, runs->count, i, slot);
 	must(name.len < sizeof(runs->slots[slot].name));
 	memcpy(runs->slots[slot].name, name.data, name.len);
 	return &runs->slots[slot];
@@ -210,9 +207,7 @@ void next_runs_remove(struct next_runs *runs, struct bytes name)
 		return;
 	heap_remove(&runs->due, slot_of(runs, run));
 	*run = (struct next_run){0};
-	runs->count--;
-	memmove(runs->by_name + i, runs->by_name + i + 1,
-		(runs->count - i) * sizeof(*runs->by_name));
+	REMOVE_AT(runs->by_name, runs->count, i);
 }
 
 /* --- due runs --- */
@@ -300,16 +295,14 @@ static void add_early_range(struct run_history *history, struct time_range added
 			position += old.until_s < added.after_s;
 		}
 	}
-	memmove(ranges + position + 1, ranges + position, (count++ - position) * sizeof(*ranges));
-	ranges[position] = added;
+	INSERT_AT(ranges, count, position, added);
 	if (count > EARLY_RANGES_MAX) {
 		for (uint32_t i = 1; i < EARLY_RANGES_MAX; i++)
 			if (ranges[i + 1].after_s - ranges[i].until_s <
 			    ranges[closest + 1].after_s - ranges[closest].until_s)
 				closest = i;
 		ranges[closest + 1].after_s = ranges[closest].after_s;
-		memmove(ranges + closest, ranges + closest + 1,
-			(--count - closest) * sizeof(*ranges));
+		REMOVE_AT(ranges, count, closest);
 	}
 	memcpy(history->early, ranges, count * sizeof(*ranges));
 	history->early_count = count;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 
 /* Keep waiting steps from starting while a restart is pending. */
@@ -247,8 +248,7 @@ const char *parallel_skip_step(struct job *job, uint32_t step, uint64_t stamp_us
 		step_results_set(job->step_results, step, &result, buffers.step_results);
 	if (index == n)
 		return NULL; /* the step is in a later block */
-	n--;
-	memmove(&steps[index], &steps[index + 1], (n - index) * sizeof(*steps));
+	REMOVE_AT(steps, n, index);
 	for (uint32_t i = 0; i < n; i++)
 		succeeded += steps[i].state == JOB_EXECUTED;
 	if (succeeded < n) {

@@ -108,7 +108,7 @@ void blob_fetches_forget_missing(struct transfer *t, const struct blob_id *id)
 static void take_chunk(struct transfer *t, struct blob_fetch *f, struct bytes data,
 		       struct outbox *outbox)
 {
-	memmove(f->request_ids, f->request_ids + 1, --f->in_flight * sizeof(f->request_ids[0]));
+	REMOVE_AT(f->request_ids, f->in_flight, 0);
 	f->accepted = true;
 	f->round.left = t->scheduler_count; /* progress earns every scheduler another try */
 	f->round.deadline_us = t->now_us + PEER_TIMEOUT_US;

@@ -8,6 +8,7 @@
  *        +---- hashed only, or failed ------+ */
 #include <stdlib.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 #include "sched/proto/results_footer.h"
 #include "sched/proto/spool_path.h"
@@ -248,8 +249,7 @@ static void take_chunk(struct transfer *t, struct result_pull *pull,
 		fail_pull(t, pull, failure, outbox);
 		return;
 	}
-	memmove(pull->request_ids, pull->request_ids + 1,
-		--pull->in_flight * sizeof(pull->request_ids[0]));
+	REMOVE_AT(pull->request_ids, pull->in_flight, 0);
 	pull->worker.deadline_us = t->now_us + PEER_TIMEOUT_US;
 	store_chunk(pull, data, outbox);
 	if (pull->received == pull->file_size) {

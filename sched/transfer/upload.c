@@ -159,7 +159,7 @@ static void answer_written(struct upload *upload, struct outbox *outbox)
 			status = (struct blob_status){.state = BLOB_READY, .id = w->id};
 		caller_send_status(&write->caller, &status, outbox);
 		upload->appended--;
-		memmove(upload->writes, upload->writes + 1, --upload->count * sizeof(*write));
+		REMOVE_AT(upload->writes, upload->count, 0);
 	}
 }
 

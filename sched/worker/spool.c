@@ -116,8 +116,7 @@ void spool_remove(struct spool *s, struct spool_entry *entry)
 		s->idle_count--;
 		s->idle_bytes -= entry->disk_bytes;
 	}
-	s->count--;
-	memmove(&s->entries[i], &s->entries[i + 1], (s->count - i) * sizeof(struct spool_entry *));
+	REMOVE_AT(s->entries, s->count, i);
 	SLIST_REMOVE(bucket_of(s, entry->attempt), entry, spool_entry, bucket_link);
 	free_entry(entry);
 }

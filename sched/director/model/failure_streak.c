@@ -41,10 +41,7 @@ struct failure_streak *failure_streaks_add(struct failure_streaks *streaks, stru
 	const uint32_t i = lower_bound(streaks, worker);
 
 	GROW(streaks->items, streaks->capacity, streaks->count + 1, 4);
-	memmove(&streaks->items[i + 1], &streaks->items[i],
-		(streaks->count - i) * sizeof(*streaks->items));
-	streaks->count++;
-	streaks->items[i] = (struct failure_streak){.worker = worker};
+	INSERT_AT(streaks->items, streaks->count, i, (struct failure_streak){.worker = worker});
 	return &streaks->items[i];
 }
 
@@ -53,8 +50,7 @@ void failure_streaks_remove(struct failure_streaks *streaks, struct failure_stre
 	const uint32_t i = (uint32_t)(streak - streaks->items);
 
 	failure_streaks_set_state(streaks, streak, STREAK_COUNTING);
-	streaks->count--;
-	memmove(streak, streak + 1, (streaks->count - i) * sizeof(*streak));
+	REMOVE_AT(streaks->items, streaks->count, i);
 }
 
 void failure_streaks_set_state(struct failure_streaks *streaks, struct failure_streak *streak,

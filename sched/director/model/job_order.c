@@ -50,12 +50,10 @@ uint64_t job_order_latest_us(const struct job_order *order)
 void job_order_add(struct job_order *order, const struct job_entry *entry)
 {
 	const uint32_t rank = job_order_rank(order, entry->submitted_us, entry->id);
+	const struct job_order_slot slot = {entry->submitted_us, entry};
 
 	GROW(order->slots, order->capacity, order->count + 1, CAPACITY_MIN);
-	memmove(&order->slots[rank + 1], &order->slots[rank],
-		(order->count - rank) * sizeof(*order->slots));
-	order->slots[rank] = (struct job_order_slot){entry->submitted_us, entry};
-	order->count++;
+	INSERT_AT(order->slots, order->count, rank, slot);
 }
 
 static void compact(struct job_order *order)

@@ -68,9 +68,7 @@ struct owner_entry *owner_table_add(struct owner_table *table, const char *key)
 		owner = must_calloc(1, sizeof(*owner));
 		snprintf(owner->key, sizeof(owner->key), "%s", key);
 		GROW(table->entries, table->capacity, table->count + 1, 8);
-		memmove(&table->entries[i + 1], &table->entries[i],
-			(table->count++ - i) * sizeof(struct owner_entry *));
-		table->entries[i] = owner;
+		INSERT_AT(table->entries, table->count, i, owner);
 	}
 	return owner;
 }
@@ -82,8 +80,7 @@ void owner_table_remove_if_unused(struct owner_table *table, struct owner_entry 
 		return;
 	const uint32_t i = lower_bound(table, owner->key);
 
-	memmove(&table->entries[i], &table->entries[i + 1],
-		(--table->count - i) * sizeof(struct owner_entry *));
+	REMOVE_AT(table->entries, table->count, i);
 	free_owner(owner);
 }
 

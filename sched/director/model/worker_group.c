@@ -47,10 +47,7 @@ static struct worker_group *insert_group(struct worker_table *table, uint32_t in
 	must(index <= table->group_count);
 	table->groups =
 		grow_resize(table->groups, table->group_count + 1, sizeof(struct worker_group *));
-	memmove(&table->groups[index + 1], &table->groups[index],
-		(table->group_count - index) * sizeof(struct worker_group *));
-	table->groups[index] = group;
-	table->group_count++;
+	INSERT_AT(table->groups, table->group_count, index, group);
 	snprintf(group->name, sizeof(group->name), "%s", name);
 	buffer_init(&group->encoded, JOB_TEXT_MAX);
 	return group;
@@ -70,9 +67,7 @@ static void remove_if_unused(struct worker_table *table, struct worker_group *gr
 	if (index == 0 || group->has_record || group->ref_count > 0)
 		return;
 	must(table->groups[index] == group);
-	table->group_count--;
-	memmove(&table->groups[index], &table->groups[index + 1],
-		(table->group_count - index) * sizeof(struct worker_group *));
+	REMOVE_AT(table->groups, table->group_count, index);
 	free_group(group);
 }
 

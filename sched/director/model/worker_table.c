@@ -92,10 +92,7 @@ struct worker_entry *worker_table_add(struct worker_table *table, struct id id)
 	worker = must_calloc(1, sizeof(*worker));
 	worker->id = id;
 	worker->allocations.free = room_of(&worker->capacity);
-	memmove(&table->entries[index + 1], &table->entries[index],
-		(table->count - index) * sizeof(struct worker_entry *));
-	table->entries[index] = worker;
-	table->count++;
+	INSERT_AT(table->entries, table->count, index, worker);
 	table->version++;
 	worker_table_load_certified(table, worker);
 	return worker;
@@ -140,9 +137,7 @@ void worker_table_remove_if_unused(struct worker_table *table, struct worker_ent
 	must(table->entries[index] == worker);
 	if (is_in_use(worker))
 		return;
-	table->count--;
-	memmove(&table->entries[index], &table->entries[index + 1],
-		(table->count - index) * sizeof(struct worker_entry *));
+	REMOVE_AT(table->entries, table->count, index);
 	table->version++;
 	free_entry(worker);
 }
