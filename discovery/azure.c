@@ -124,8 +124,7 @@ static void request_list(struct azure *a, struct poller *poller)
 	fetch_request_add_path(&request, "@Retry-After");
 	for (uint32_t i = 0; i <= a->tag_count && a->tags[i].name.len > 0; i++) {
 		fetch_request_add_path(&request, cursor);
-		cursor += 1 + sprintf(cursor, "value/[]/tags/~%.*s", (int)a->tags[i].name.len,
-				      (const char *)a->tags[i].name.data);
+		cursor += 1 + sprintf(cursor, "value/[]/tags/~%.*s", BYTES_ARG(a->tags[i].name));
 	}
 	must(cursor <= paths + sizeof(paths));
 	build_list_url(a);
@@ -331,9 +330,9 @@ static void handle_list_error(struct azure *a, struct poller *poller,
 		   poller_try_backoff(poller)) {
 		request_next(a, poller);
 	} else if (is_listing_vms(a)) {
-		poller_mark_incomplete(
-			poller, "cannot list the VMs attached to scale set %s: HTTP %u %.*s",
-			scale_set(a), response->status, (int)code.len, (const char *)code.data);
+		poller_mark_incomplete(poller,
+				       "cannot list the VMs attached to scale set %s: HTTP %u %.*s",
+				       scale_set(a), response->status, BYTES_ARG(code));
 		finish_list(a, poller);
 	} else if (response->status == 403 && bytes_equal(code, BYTES("AuthorizationFailed"))) {
 		poller_fail(poller,
@@ -342,8 +341,7 @@ static void handle_list_error(struct azure *a, struct poller *poller,
 			    a->identity.resource_group);
 	} else {
 		poller_fail(poller, "%s: HTTP %u%s%.*s", a->config.endpoint, response->status,
-			    message.len > 0 ? ": " : "", (int)message.len,
-			    (const char *)message.data);
+			    message.len > 0 ? ": " : "", BYTES_ARG(message));
 	}
 }
 

@@ -117,7 +117,7 @@ static void request_list(struct gcp *g, struct poller *poller)
 			name = bytes_split(bytes_str(g->config.scheduler_label), '=', &value);
 
 		snprintf(label, sizeof(label), "%s/labels/%.*s", request.paths[FIELD_INSTANCE],
-			 (int)name.len, (const char *)name.data);
+			 BYTES_ARG(name));
 		fetch_request_add_path(&request, label);
 	}
 	build_list_url(g);
@@ -181,10 +181,8 @@ static void report_entry(struct gcp *g, struct poller *poller, const struct list
 		poller_add_address(poller, entry->addresses[i], entry->roles);
 	if (entry->warning_code.len > 0 &&
 	    !bytes_equal(entry->warning_code, BYTES("NO_RESULTS_ON_PAGE")))
-		poller_mark_incomplete(poller, "%.*s: %.*s", (int)entry->warning_code.len,
-				       (const char *)entry->warning_code.data,
-				       (int)entry->warning_text.len,
-				       (const char *)entry->warning_text.data);
+		poller_mark_incomplete(poller, "%.*s: %.*s", BYTES_ARG(entry->warning_code),
+				       BYTES_ARG(entry->warning_text));
 }
 
 /* Include starting instances, so that nodes launched together find each other on the first poll. */
@@ -299,7 +297,7 @@ static void format_error(const struct gcp *g, enum error_kind kind, uint32_t sta
 		break;
 	}
 	snprintf(error, FETCH_ERROR_MAX, "%s: HTTP %u%s%.*s", g->config.endpoint, status,
-		 message.len > 0 ? ": " : "", (int)message.len, (const char *)message.data);
+		 message.len > 0 ? ": " : "", BYTES_ARG(message));
 }
 
 static void handle_list_error(struct gcp *g, struct poller *poller, struct fetch_response *response)
@@ -326,8 +324,7 @@ static void handle_list_error(struct gcp *g, struct poller *poller, struct fetch
 		    (response->status == 403 && kind == ERROR_RATE_LIMIT);
 	format_error(g, kind, response->status, message, error);
 	if (skip) {
-		poller_mark_incomplete(poller, "%.*s: %s", (int)g->zone.len,
-				       (const char *)g->zone.data, error);
+		poller_mark_incomplete(poller, "%.*s: %s", BYTES_ARG(g->zone), error);
 		next_zone(g, poller);
 	} else if (retryable && poller_try_backoff(poller)) {
 		request_next(g, poller);

@@ -206,7 +206,7 @@ static void handle_namespace_file(struct kubernetes *k, struct poller *poller,
 
 	if (response->err != OK) {
 		poller_fail(poller, "kubernetes_namespace is not set and cannot be detected: %.*s",
-			    (int)response->error.len, (const char *)response->error.data);
+			    BYTES_ARG(response->error));
 	} else if (!fetch_response_next(response, &value) || value.text.len > KUBERNETES_NAME_MAX) {
 		poller_fail(poller,
 			    "the namespace file next to %s is invalid; set kubernetes_namespace",
@@ -284,8 +284,8 @@ static void add_endpoint(struct kubernetes *k, struct poller *poller, enum servi
 
 	add_address(k, poller, service, ip);
 	(void)snprintf(text, sizeof(text),
-		       memchr(ip.data, ':', ip.len) ? "[%.*s]:%.*s" : "%.*s:%.*s", (int)ip.len,
-		       (const char *)ip.data, (int)port.len, (const char *)port.data);
+		       memchr(ip.data, ':', ip.len) ? "[%.*s]:%.*s" : "%.*s:%.*s", BYTES_ARG(ip),
+		       BYTES_ARG(port));
 	if (port.len > 0 && addr_parse(text, 0, &addr) == OK &&
 	    addr.port != poller->config->default_port)
 		add_address(k, poller, service, bytes_str(text));
@@ -372,7 +372,7 @@ static void handle_error(struct kubernetes *k, struct poller *poller, const stru
 		fail_forbidden(k, poller, page->message);
 	} else {
 		poller_fail(poller, "%s: HTTP %u %.*s", k->server, page->status,
-			    (int)page->message.len, (const char *)page->message.data);
+			    BYTES_ARG(page->message));
 	}
 }
 

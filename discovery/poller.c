@@ -229,8 +229,7 @@ void poller_fail_response(struct poller *poller, const char *subject,
 	if (response->err == OK)
 		poller_fail(poller, "%s: HTTP %u", subject, response->status);
 	else if (response->error.len > 0)
-		poller_fail(poller, "%s: %.*s", subject, (int)response->error.len,
-			    (const char *)response->error.data);
+		poller_fail(poller, "%s: %.*s", subject, BYTES_ARG(response->error));
 	else
 		poller_fail(poller, "%s: %s", subject, err_text(response->err));
 }

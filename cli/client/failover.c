@@ -27,7 +27,7 @@ void failover_report(struct client *c, struct bytes reason)
 	if (found)
 		reason.len = (size_t)(found - reason.data);
 	if (!c->outage.is_reported)
-		fail(EXIT_OK, "%.*s; waiting", (int)reason.len, (const char *)reason.data);
+		fail(EXIT_OK, "%.*s; waiting", BYTES_ARG(reason));
 	c->outage.is_reported = true;
 }
 

@@ -115,8 +115,7 @@ int client_fail(struct client *c, int code, const char *message)
 
 int client_fail_response(struct client *c, const struct rpc_response *response)
 {
-	snprintf(c->error, sizeof(c->error), "%.*s", (int)response->error.len,
-		 (const char *)response->error.data);
+	snprintf(c->error, sizeof(c->error), "%.*s", BYTES_ARG(response->error));
 	return response->code;
 }
 
@@ -401,8 +400,7 @@ int client_start_https(struct client *c, const struct remote_config *config,
 
 	int code = await_response(c, REMOTE_SESSION_ID, REMOTE_START_TIMEOUT_MS, &response);
 	if (code == EXIT_OK) {
-		snprintf(result, REMOTE_TOKEN_SIZE, "%.*s", (int)response.len,
-			 (const char *)response.data);
+		snprintf(result, REMOTE_TOKEN_SIZE, "%.*s", BYTES_ARG(response));
 		c->was_connected = true;
 		return EXIT_OK;
 	}

@@ -92,8 +92,7 @@ int pages_next(struct pages *pages, struct client *c, struct table *page)
 	}
 	if (pages->member_filter)
 		member_filter_apply(pages->member_filter, page);
-	snprintf(pages->query.cursor, sizeof(pages->query.cursor), "%.*s", (int)page->next.len,
-		 (const char *)page->next.data);
+	snprintf(pages->query.cursor, sizeof(pages->query.cursor), "%.*s", BYTES_ARG(page->next));
 	pages->done = page->next.len == 0;
 	const uint32_t wanted = pages->max_rows - pages->row_count;
 	if (pages->max_rows && page->row_count >= wanted) {
@@ -118,7 +117,7 @@ static bool join_page(struct listing_builder *joined, const struct table *page)
 			 page->wide_only[i]     ? "+"
 			 : page->client_only[i] ? "."
 						: "",
-			 (int)page->names[i].len, (const char *)page->names[i].data);
+			 BYTES_ARG(page->names[i]));
 		listing_add_column(joined, name, i >= first_data);
 	}
 	if (page->column_count != joined->column_count ||

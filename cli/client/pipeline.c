@@ -48,8 +48,7 @@ static void give_up_item(struct window *w, struct slot *slot, struct rpc_respons
 {
 	char error[RPC_ERROR_MAX + sizeof("; " CLIENT_OUTCOME_UNKNOWN)];
 
-	snprintf(error, sizeof(error), "%.*s; " CLIENT_OUTCOME_UNKNOWN, (int)response.error.len,
-		 (const char *)response.error.data);
+	snprintf(error, sizeof(error), "%.*s; " CLIENT_OUTCOME_UNKNOWN, BYTES_ARG(response.error));
 	response.error = bytes_str(error);
 	(void)w->pipeline->handle(w->pipeline->context, slot->item, &response);
 	*slot = (struct slot){0};

@@ -327,8 +327,7 @@ int remote_receive(struct remote *r, int timeout_ms, struct buffer *body)
 		if (frame.type != FRAME_RESPONSE || frame.request_id != r->last_request_id ||
 		    rpc_response_decode(frame.body, &response) != OK)
 			continue;
-		snprintf(r->error, sizeof(r->error), "%.*s", (int)response.error.len,
-			 (const char *)response.error.data);
+		snprintf(r->error, sizeof(r->error), "%.*s", BYTES_ARG(response.error));
 		if (response.code == EXIT_OK && buffer_append(body, response.body) != OK)
 			return EXIT_ERROR;
 		return response.code;

@@ -17,8 +17,7 @@ static int append_user(const struct command_context *ctx, struct bytes entry, st
 	const char *error = login_user_parse(entry, &user);
 
 	if (error)
-		return fail(EXIT_USAGE, "invalid account `%.*s`: %s", (int)entry.len,
-			    (const char *)entry.data, error);
+		return fail(EXIT_USAGE, "invalid account `%.*s`: %s", BYTES_ARG(entry), error);
 	const struct passwd *local =
 		user.uid || ctx->client->remote ? NULL : getpwnam(user.account);
 

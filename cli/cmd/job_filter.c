@@ -18,7 +18,7 @@ static int set_states(void *target, const char *value)
 		if (state == JOB_STATE_COUNT)
 			return fail(EXIT_USAGE,
 				    "--state: unknown state `%.*s`; the states are " STATE_NAMES,
-				    (int)name.len, (const char *)name.data);
+				    BYTES_ARG(name));
 		pages->query.states |= 1u << state;
 	}
 	return pages->query.states ? EXIT_OK

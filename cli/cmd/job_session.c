@@ -105,7 +105,7 @@ static bool parse_port(struct bytes text, uint16_t *out)
 	char digits[8];
 	uint32_t port = 0;
 
-	snprintf(digits, sizeof(digits), "%.*s", (int)text.len, (const char *)text.data);
+	snprintf(digits, sizeof(digits), "%.*s", BYTES_ARG(text));
 	const bool valid =
 		text.len < sizeof(digits) && text_to_u32(digits, &port) == OK && port <= UINT16_MAX;
 

@@ -41,8 +41,7 @@ static void print_lines(const char *name, const struct table *table, uint32_t ro
 	do {
 		struct bytes raw_line = bytes_split(text, '\n', &text);
 
-		snprintf(line, sizeof(line), "%.*s", (int)raw_line.len,
-			 (const char *)raw_line.data);
+		snprintf(line, sizeof(line), "%.*s", BYTES_ARG(raw_line));
 		text_sanitize(line, false);
 		printf("%-16s %7.1f ms%s%s%s\n", name, (double)elapsed_us / 1000,
 		       line[0] ? "  " : "", line, text.len == 0 ? suffix : "");
@@ -121,8 +120,7 @@ static int collect_responses(struct client *c, struct query_results *results, in
 			return c->fd < 0 ? fail(EXIT_UNAVAILABLE, "%s", c->error)
 					 : fail(EXIT_TIMEOUT, "the local node does not respond");
 		if (response.code != EXIT_OK)
-			return fail(response.code, "%.*s", (int)response.error.len,
-				    (const char *)response.error.data);
+			return fail(response.code, "%.*s", BYTES_ARG(response.error));
 		int code = handle_batch(results, response.body);
 		if (code != EXIT_OK)
 			return code;

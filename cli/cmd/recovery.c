@@ -23,7 +23,7 @@ static int run_round(struct client *c, enum rpc_method method, struct recovery_r
 	if (recovery_response_decode(body, &response) != OK)
 		return fail_bad_response();
 	request->digest = response.digest;
-	printf("%.*s\n", (int)response.text.len, (const char *)response.text.data);
+	printf("%.*s\n", BYTES_ARG(response.text));
 	fflush(stdout);
 	return EXIT_OK;
 }

@@ -88,11 +88,9 @@ static int check_ready(const struct table *status)
 		return EXIT_OK;
 	}
 	if (bytes_equal(result, bytes_str(self_test_result_name(SELF_TEST_FAILED))))
-		return fail(EXIT_ERROR, "not ready: %.*s", (int)detail.len,
-			    (const char *)detail.data);
+		return fail(EXIT_ERROR, "not ready: %.*s", BYTES_ARG(detail));
 	if (problem.len > 0)
-		return fail(EXIT_ERROR, "not ready: %.*s", (int)problem.len,
-			    (const char *)problem.data);
+		return fail(EXIT_ERROR, "not ready: %.*s", BYTES_ARG(problem));
 	if (bytes_equal(result, BYTES(SELF_TEST_PENDING)))
 		return fail(EXIT_ERROR, "not ready: the keeper has not answered");
 	if (bytes_equal(read_cell(status, STATUS_ROLE).text, BYTES(ROLE_TEXT_MEMBER)))

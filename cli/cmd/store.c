@@ -64,7 +64,7 @@ static void handle_response(struct replica_list *replicas, uint64_t request_id,
 		replica->request_id = 0;
 		if (response->code != EXIT_OK || buffer_append(&replica->row, response->body) != OK)
 			snprintf(replica->error, sizeof(replica->error), "%.*s",
-				 (int)response->error.len, (const char *)response->error.data);
+				 BYTES_ARG(response->error));
 		else
 			(void)row_text(response->body, 0, replica_columns[REPLICA_SIDE].name,
 				       replica->side, sizeof(replica->side));

@@ -87,7 +87,7 @@ static double parse_number(struct bytes value)
 {
 	char text[40];
 
-	snprintf(text, sizeof(text), "%.*s", (int)value.len, (const char *)value.data);
+	snprintf(text, sizeof(text), "%.*s", BYTES_ARG(value));
 	return strtod(text, NULL);
 }
 
@@ -124,7 +124,7 @@ static void check_member(struct doctor *d, const struct config *config, char fir
 			       "list only members of one etcd cluster in etcd_hosts",
 			       "%s belongs to another etcd cluster", config->etcd_hosts);
 	} else {
-		snprintf(first_cluster, 32, "%.*s", (int)cluster.len, (const char *)cluster.data);
+		snprintf(first_cluster, 32, "%.*s", BYTES_ARG(cluster));
 		finding_ok(&d->findings, "etcd member", "%s", config->etcd_hosts);
 	}
 	database_client_close(client);
@@ -138,8 +138,7 @@ static void check_members(struct doctor *d)
 
 	*single = *d->config;
 	for (const char *cursor = d->config->etcd_hosts; config_next_item(&cursor, &host);) {
-		snprintf(single->etcd_hosts, sizeof(single->etcd_hosts), "%.*s", (int)host.len,
-			 (const char *)host.data);
+		snprintf(single->etcd_hosts, sizeof(single->etcd_hosts), "%.*s", BYTES_ARG(host));
 		check_member(d, single, first_cluster);
 	}
 	free(single);

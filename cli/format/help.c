@@ -165,7 +165,7 @@ static void print_settings(FILE *out)
 
 	buffer_init(&text, 64u << 10);
 	if (config_help(&text) == OK)
-		fprintf(out, "\n%.*s", (int)text.len, (const char *)text.data);
+		fprintf(out, "\n%.*s", BYTES_ARG(text));
 	buffer_fini(&text);
 }
 

@@ -32,7 +32,7 @@ static bool format_raw_cell(const struct listing_cell *cell, char *out, size_t s
 	case CELL_TIME:
 	case CELL_DURATION:
 	case CELL_DATE:
-		len = snprintf(out, size, "%.*s", (int)text.len, (const char *)text.data);
+		len = snprintf(out, size, "%.*s", BYTES_ARG(text));
 		break;
 	case CELL_DECIMAL:
 		/* Small values get more digits, so that a few short jobs do not show as zero. */

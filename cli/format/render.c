@@ -177,8 +177,7 @@ static void format_cell(const struct layout *layout, uint32_t row, uint32_t colu
 			text[layout->id_lengths[column]] = '\0';
 		return;
 	}
-	snprintf(text, CELL_TEXT_MAX, "%.*s", (int)table->names[column].len,
-		 (const char *)table->names[column].data);
+	snprintf(text, CELL_TEXT_MAX, "%.*s", BYTES_ARG(table->names[column]));
 	for (char *c = text; *c; c++)
 		*c = (char)(*c == '_' ? ' ' : *c >= 'a' && *c <= 'z' ? *c - 32 : *c);
 }
@@ -287,8 +286,7 @@ static void print_fields(const struct table *table, uint32_t row, uint32_t colum
 		char *text = must_malloc(cell->text.len + CELL_TEXT_MAX);
 
 		table_cell_text(cell, text, cell->text.len + CELL_TEXT_MAX);
-		printf("%-18.*s %s\n", (int)table->names[i].len, (const char *)table->names[i].data,
-		       text);
+		printf("%-18.*s %s\n", BYTES_ARG(table->names[i]), text);
 		free(text);
 	}
 }

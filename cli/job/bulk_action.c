@@ -65,7 +65,7 @@ static bool handle_response(void *context, uint32_t item, const struct rpc_respo
 		selection->changed++;
 	} else if (!job_action_was_needless(selection->action, response)) {
 		fail(response->code, "%s: %.*s", id_text(selection->jobs[item]).s,
-		     (int)response->error.len, (const char *)response->error.data);
+		     BYTES_ARG(response->error));
 		selection->code = selection->code ? selection->code : response->code;
 	}
 	return true;

@@ -64,8 +64,7 @@ int env_list_check(const struct job_spec *spec)
 	for (struct bytes rest = buffer_bytes(&text); rest.len > 0;) {
 		const struct bytes line = bytes_split(rest, '\n', &rest);
 
-		fail(code, "%s%.*s", code == EXIT_OK ? "warning: " : "", (int)line.len,
-		     (const char *)line.data);
+		fail(code, "%s%.*s", code == EXIT_OK ? "warning: " : "", BYTES_ARG(line));
 	}
 	buffer_fini(&text);
 	return code;

@@ -243,7 +243,7 @@ static void handle_output_error(struct exec_task *task, const struct rpc_respons
 	    now_ms - task->unreachable_since_ms < AGENT_RESTART_TIMEOUT_MS)
 		return;
 	fprintf(stderr, "witan: %s: cannot fetch the rest of the output: %.*s\n",
-		task->result->name, (int)response->error.len, (const char *)response->error.data);
+		task->result->name, BYTES_ARG(response->error));
 	if (task->result->code == 0) {
 		task->result->code = EXIT_RUN_FAILED;
 		snprintf(task->result->reason, sizeof(task->result->reason), "output incomplete");
@@ -317,8 +317,7 @@ bool exec_task_handle_response(struct exec_task *task, uint64_t request_id,
 		task->retry_at_ms = monotonic_ms() + RETRY_MS;
 	} else if (response->code != EXIT_OK) {
 		char reason[sizeof(task->result->reason)];
-		snprintf(reason, sizeof(reason), "%.*s", (int)response->error.len,
-			 (const char *)response->error.data);
+		snprintf(reason, sizeof(reason), "%.*s", BYTES_ARG(response->error));
 		exec_task_fail(task, reason);
 	} else if (id_is_none(task->job)) {
 		handle_accepted(task, response);

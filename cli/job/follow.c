@@ -263,8 +263,7 @@ static void fall_back_to_tails(struct follower *f, struct bytes reason)
 
 	f->output_lost = f->output_lost || !sizes_known;
 	if (!sizes_known)
-		fprintf(stderr, "witan: … output unavailable: %.*s …\n", (int)reason.len,
-			(const char *)reason.data);
+		fprintf(stderr, "witan: … output unavailable: %.*s …\n", BYTES_ARG(reason));
 	for (uint32_t stream = 0; stream < STREAM_COUNT && sizes_known; stream++) {
 		uint64_t missing = unprinted_bytes(f, stream);
 
@@ -272,7 +271,7 @@ static void fall_back_to_tails(struct follower *f, struct bytes reason)
 		if (missing > tail_of(f, stream).len)
 			fprintf(stderr, "witan: … %llu bytes of %s unavailable: %.*s …\n",
 				(unsigned long long)(missing - tail_of(f, stream).len),
-				name[stream], (int)reason.len, (const char *)reason.data);
+				name[stream], BYTES_ARG(reason));
 		print_tail(f, stream);
 	}
 	f->drained = true;
@@ -364,7 +363,7 @@ static void on_gap(void *context, uint32_t stream, uint64_t bytes)
 static void report_output_delay(const struct rpc_response *response)
 {
 	fprintf(stderr, "witan: cannot fetch the output: %.*s; waiting for it\n",
-		(int)response->error.len, (const char *)response->error.data);
+		BYTES_ARG(response->error));
 }
 
 /* Output survives a restart of the worker's agent, so keep retrying for a while. */
@@ -448,7 +447,7 @@ static void handle_response(struct follower *f, uint64_t request_id,
 		}
 		if (!f->director_lost && response->code != EXIT_TIMEOUT && !f->options->quiet)
 			fprintf(stderr, "witan: waiting for the director: %.*s\n",
-				(int)response->error.len, (const char *)response->error.data);
+				BYTES_ARG(response->error));
 		f->director_lost = true;
 		*back_off = true;
 		return;

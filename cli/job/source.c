@@ -57,7 +57,7 @@ static void print_warnings(const struct job_file *file)
 	for (struct bytes rest = buffer_bytes(&file->warnings); rest.len > 0;) {
 		const struct bytes line = bytes_split(rest, '\n', &rest);
 
-		fail(EXIT_OK, "warning: %.*s", (int)line.len, (const char *)line.data);
+		fail(EXIT_OK, "warning: %.*s", BYTES_ARG(line));
 	}
 }
 

@@ -59,8 +59,7 @@ static bool handle_status(void *context, uint32_t item, const struct rpc_respons
 	if (response->code != EXIT_OK) {
 		/* Scripts must be able to tell this from a job that exited with 1. */
 		job->code = fail(response->code == EXIT_ERROR ? EXIT_RUN_FAILED : response->code,
-				 "%s: %.*s", job->request.prefix, (int)response->error.len,
-				 (const char *)response->error.data);
+				 "%s: %.*s", job->request.prefix, BYTES_ARG(response->error));
 		return true;
 	}
 	if (job_status_decode(response->body, &status) != OK) {

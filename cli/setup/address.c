@@ -21,8 +21,7 @@ static enum err select_interface(const struct config *c, const struct interface 
 	for (const char *cursor = c->private_ip_selector;
 	     config_next_item(&cursor, &item) && selection.range_count < CIDRS_MAX;) {
 		char range_text[ADDR_TEXT_LEN];
-		snprintf(range_text, sizeof(range_text), "%.*s", (int)item.len,
-			 (const char *)item.data);
+		snprintf(range_text, sizeof(range_text), "%.*s", BYTES_ARG(item));
 		if (cidr_parse(range_text, &ranges[selection.range_count]) == OK)
 			selection.range_count++;
 	}

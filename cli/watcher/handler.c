@@ -36,8 +36,8 @@ bool handler_exists(const struct handler *handler)
 	for (struct bytes rest = bytes_str(search ? search : "/bin:/usr/bin"); rest.len > 0;) {
 		const struct bytes directory = bytes_split(rest, ':', &rest);
 
-		snprintf(path, sizeof(path), "%.*s%s%s", (int)directory.len,
-			 (const char *)directory.data, directory.len ? "/" : "", name);
+		snprintf(path, sizeof(path), "%.*s%s%s", BYTES_ARG(directory),
+			 directory.len ? "/" : "", name);
 		if (is_executable(path))
 			return true;
 	}

@@ -184,7 +184,7 @@ void serf_events_write(const struct member_list *told, const struct member_list 
 		const struct bytes role = role_label(member->labels);
 
 		fprintf(out, "%s\t%s\t%.*s\t%s\n", member->name, watched_member_ip(member).s,
-			(int)role.len, (const char *)role.data, member->labels);
+			BYTES_ARG(role), member->labels);
 	}
 	plan_fini(&plan);
 }
@@ -193,7 +193,7 @@ static void set_variable(const char *name, struct bytes value)
 {
 	char text[LABELS_MAX_LEN + 1];
 
-	snprintf(text, sizeof(text), "%.*s", (int)value.len, (const char *)value.data);
+	snprintf(text, sizeof(text), "%.*s", BYTES_ARG(value));
 	const int result = setenv(name, text, 1);
 	must(result == 0);
 }

@@ -26,6 +26,8 @@ struct buffer {
 };
 
 #define BYTES(text) ((struct bytes){(const uint8_t *)(text), sizeof(text) - 1})
+/* The two arguments of "%.*s". Evaluates `slice` twice. */
+#define BYTES_ARG(slice) (int)(slice).len, (const char *)(slice).data
 
 struct bytes bytes_of(const void *data, size_t len);
 struct bytes bytes_str(const char *text);

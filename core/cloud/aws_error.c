@@ -80,18 +80,17 @@ void aws_error_describe(const struct aws_error *error, const struct aws_identity
 	else if (kind == AWS_ERROR_CLOCK)
 		snprintf(out, FETCH_ERROR_MAX,
 			 "this machine's clock is %lld s %s: set it to the correct time (%.*s)",
-			 skew_s < 0 ? -skew_s : skew_s, skew_s < 0 ? "slow" : "fast", (int)code.len,
-			 (const char *)code.data);
+			 skew_s < 0 ? -skew_s : skew_s, skew_s < 0 ? "slow" : "fast",
+			 BYTES_ARG(code));
 	else if (kind == AWS_ERROR_CREDENTIALS)
 		snprintf(out, FETCH_ERROR_MAX, "AWS rejected %s in %s: %.*s: %.*s", principal.text,
-			 identity->region, (int)code.len, (const char *)code.data, (int)message.len,
-			 (const char *)message.data);
+			 identity->region, BYTES_ARG(code), BYTES_ARG(message));
 	else if (kind == AWS_ERROR_PERMISSION)
 		/* The missing permission may be another one, such as kms:Decrypt. */
 		snprintf(out, FETCH_ERROR_MAX, "%s lacks the permission %s%s%.*s", principal.text,
 			 action, message.len > 0 ? ", or one that it needs; AWS says: " : "",
-			 (int)message.len, (const char *)message.data);
+			 BYTES_ARG(message));
 	else
-		snprintf(out, FETCH_ERROR_MAX, "%s: %.*s: %.*s", action, (int)code.len,
-			 (const char *)code.data, (int)message.len, (const char *)message.data);
+		snprintf(out, FETCH_ERROR_MAX, "%s: %.*s: %.*s", action, BYTES_ARG(code),
+			 BYTES_ARG(message));
 }

@@ -190,7 +190,7 @@ static void fail_response(const struct aws_caller *caller, const char *subject,
 	if (response->err == OK)
 		fail(caller, "%s: HTTP %u", subject, response->status);
 	else
-		fail(caller, "%s: %.*s", subject, (int)error.len, (const char *)error.data);
+		fail(caller, "%s: %.*s", subject, BYTES_ARG(error));
 }
 
 /* Send a request to a->url, bypassing proxies and the API rate limit. */
@@ -486,7 +486,7 @@ static void handle_imds_error(const struct aws_identity *a, const struct aws_cal
 		     source);
 	else if (response->err != OK)
 		fail(caller, "%s: %.*s; outside EC2 set aws_region and AWS_ACCESS_KEY_ID", source,
-		     (int)response->error.len, (const char *)response->error.data);
+		     BYTES_ARG(response->error));
 	else if (response->status == 403)
 		fail(caller, "%s is disabled: enable it, or set aws_region and AWS_ACCESS_KEY_ID",
 		     source);
@@ -521,9 +521,8 @@ static void handle_error(const struct aws_identity *a, const struct aws_caller *
 	else if (response->err != OK || values[FIELD_CODE].len == 0)
 		fail_response(caller, principal, response);
 	else
-		fail(caller, "%s: %.*s: %.*s%s", principal, (int)values[FIELD_CODE].len,
-		     (const char *)values[FIELD_CODE].data, (int)values[FIELD_MESSAGE].len,
-		     (const char *)values[FIELD_MESSAGE].data,
+		fail(caller, "%s: %.*s: %.*s%s", principal, BYTES_ARG(values[FIELD_CODE]),
+		     BYTES_ARG(values[FIELD_MESSAGE]),
 		     a->step == AWS_WEB_IDENTITY ? " (does its trust policy name this "
 						   "service account?)"
 						 : "");

@@ -106,14 +106,14 @@ static void check_multicast(const struct config *c, struct verdict *v)
 			refuse(c, SETTING_multicast_group, v,
 			       "multicast_group: \"%.*s\" is not a multicast address "
 			       "(224.0.0.0/4, ff00::/8)",
-			       (int)item.len, (const char *)item.data);
+			       BYTES_ARG(item));
 		groups++;
 	}
 	for (cursor = c->multicast_interfaces; config_next_item(&cursor, &item); interfaces++)
 		if (item.len > INTERFACE_LEN_MAX)
 			refuse(c, SETTING_multicast_interfaces, v,
 			       "multicast_interfaces: \"%.*s\" is too long for an interface name",
-			       (int)item.len, (const char *)item.data);
+			       BYTES_ARG(item));
 	if (groups > MULTICAST_GROUPS_MAX ||
 	    (groups ? groups : 1) * interfaces > MULTICAST_SOCKETS_MAX)
 		refuse(c, SETTING_multicast_group, v,
@@ -188,13 +188,13 @@ static void check_pairs(const struct config *c, enum setting_id id, struct verdi
 
 		if (!equals || equals == item.data) {
 			refuse(c, id, v, "%s: \"%.*s\" is not of the form name=value",
-			       config_setting(id)->name, (int)item.len, (const char *)item.data);
+			       config_setting(id)->name, BYTES_ARG(item));
 			return;
 		}
 		const size_t value_len = item.len - (size_t)(equals + 1 - item.data);
 		if (memchr(equals + 1, '=', value_len) && memchr(equals + 1, ' ', value_len))
 			refuse(c, id, v, "%s: a comma is missing in \"%.*s\"",
-			       config_setting(id)->name, (int)item.len, (const char *)item.data);
+			       config_setting(id)->name, BYTES_ARG(item));
 	}
 }
 
@@ -354,7 +354,7 @@ static void check_etcd_hosts(const struct config *c, struct verdict *v)
 			refuse(c, SETTING_etcd_hosts, v,
 			       "etcd_hosts: \"%.*s\" is not host:port or "
 			       "http[s]://host:port (IPv6: [fd00::1]:2379)",
-			       (int)host.len, (const char *)host.data);
+			       BYTES_ARG(host));
 	}
 }
 

@@ -226,11 +226,10 @@ static enum err add_item(struct config_field *f, struct bytes text)
 	if (has_pairs(f->setting) && name.len < text.len) {
 		name = text_plain(name);
 		value = text_plain(value);
-		(void)snprintf(item, sizeof(item), "%.*s=%.*s", (int)name.len,
-			       (const char *)name.data, (int)value.len,
+		(void)snprintf(item, sizeof(item), "%.*s=%.*s", BYTES_ARG(name), (int)value.len,
 			       value.len ? (const char *)value.data : "");
 	} else {
-		(void)snprintf(item, sizeof(item), "%.*s", (int)text.len, (const char *)text.data);
+		(void)snprintf(item, sizeof(item), "%.*s", BYTES_ARG(text));
 	}
 	return f->setting->type == TYPE_SET ? set_add(f, item) : list_add(f, item);
 }

@@ -88,7 +88,7 @@ static const char *parse_item(struct bytes item, bool is_offer, struct resource 
 
 	if (item.len == 0 || item.len >= sizeof(text))
 		return BAD_COUNT;
-	snprintf(text, sizeof(text), "%.*s", (int)item.len, (const char *)item.data);
+	snprintf(text, sizeof(text), "%.*s", BYTES_ARG(item));
 	const size_t len = strcspn(text, "=:");
 	const char *error = set_name(out, text, len);
 	if (error)

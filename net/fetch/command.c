@@ -410,8 +410,7 @@ static void handle_exit(struct fetch_task *task, int status)
 	else
 		snprintf(cause, sizeof(cause), "signal %d", WTERMSIG(status));
 	fetch_task_fail(task, ERR_REFUSED, "ended with %s%s%.*s", cause,
-			last_line.len > 0 ? ": " : "", (int)last_line.len,
-			(const char *)last_line.data);
+			last_line.len > 0 ? ": " : "", BYTES_ARG(last_line));
 }
 
 /* Check for exit without reaping the child. */

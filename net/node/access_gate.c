@@ -136,8 +136,8 @@ static bool ask_director(const struct gate *g)
 	if (args.method == RPC_USER_EVENT &&
 	    user_event_request_decode(g->request->arguments, &user_event) == OK &&
 	    user_event.name.len > 0) {
-		snprintf(args.event_name, sizeof(args.event_name), "%.*s", (int)user_event.name.len,
-			 (const char *)user_event.name.data);
+		snprintf(args.event_name, sizeof(args.event_name), "%.*s",
+			 BYTES_ARG(user_event.name));
 		text_sanitize(args.event_name, false);
 	}
 	buffer_init(&body, SMALL_BODY_MAX);

@@ -88,8 +88,8 @@ static void start_run(struct event_handler_run *run, const char *program, const 
 			   "%s=%.*s\nWITAN_FROM=%s\nWITAN_FROM_ID=%s\nWITAN_FROM_UID=%u\n"
 			   "WITAN_TIME=%llu\nWITAN_NODE_NAME=%s\n",
 			   user_event_is_query(user_event) ? "WITAN_QUERY" : "WITAN_EVENT",
-			   (int)user_event->name.len, (const char *)user_event->name.data,
-			   run->origin_name, id_text(user_event->origin).s, user_event->uid,
+			   BYTES_ARG(user_event->name), run->origin_name,
+			   id_text(user_event->origin).s, user_event->uid,
 			   (unsigned long long)user_event->lamport_time, node_name);
 	must(len > 0 && (size_t)len < sizeof(env));
 	struct fetch_request request = fetch_request_make("HANDLE", program, (uint32_t)timeout_ms);
@@ -151,7 +151,7 @@ static void decode_result(struct bytes body, struct event_handler_result *out)
 	if (response.err != OK) {
 		out->code = response.err == ERR_TIMEOUT ? EXIT_TIMEOUT : EXIT_RUN_FAILED;
 		snprintf(out->text, sizeof(out->text), "event_handler: %.*s",
-			 (int)response.error.len, (const char *)response.error.data);
+			 BYTES_ARG(response.error));
 		return;
 	}
 	out->code = (uint8_t)(response.status > UINT8_MAX ? UINT8_MAX : response.status);

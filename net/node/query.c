@@ -107,8 +107,7 @@ static struct listing_cell query_cell(struct buffer *scratch, const void *data, 
 	case QUERY_CODE:
 		return cell_number(response->code);
 	case QUERY_PAYLOAD:
-		return cell_format(scratch, "%.*s", (int)response->payload.len,
-				   (const char *)response->payload.data);
+		return cell_format(scratch, "%.*s", BYTES_ARG(response->payload));
 	case QUERY_TRUNCATED:
 		return cell_bool(response->truncated);
 	case QUERY_ELAPSED_US:

@@ -55,7 +55,7 @@ static void warn_of_overridden_labels(const struct node *n, struct outbox *outbo
 			outbox_log(outbox, LOG_LEVEL_WARN,
 				   "a configured label is overridden until `witan label reset`: "
 				   "label=\"%.*s\"",
-				   (int)item.len, (const char *)item.data);
+				   BYTES_ARG(item));
 	}
 }
 

@@ -151,7 +151,7 @@ static void run_event_handler(struct node *n, const struct user_event *user_even
 	}
 	outbox_log(outbox, LOG_LEVEL_WARN,
 		   "event_handler not run, its queue is full: name=%.*s from=%s",
-		   (int)user_event->name.len, (const char *)user_event->name.data, origin_name);
+		   BYTES_ARG(user_event->name), origin_name);
 	if (user_event_is_query(user_event))
 		respond(n, user_event, EXIT_RUN_FAILED, "event_handler: the queue is full", false,
 			outbox);
@@ -196,8 +196,7 @@ static void handle_handler_exit(struct node *n, const struct event *event, struc
 		text_sanitize(result.text, false);
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "event_handler failed: name=%.*s from=%s code=%u why=\"%s\"",
-			   (int)result.run.user_event.name.len,
-			   (const char *)result.run.user_event.name.data, result.run.origin_name,
+			   BYTES_ARG(result.run.user_event.name), result.run.origin_name,
 			   result.code, result.text);
 	}
 	event_handler_result_fini(&result);

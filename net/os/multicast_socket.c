@@ -51,7 +51,7 @@ uint32_t multicast_groups_select(const struct config *config, struct addr privat
 
 		while (config_next_item(&cursor, &item)) {
 			(void)snprintf(group.interface, sizeof group.interface, "%.*s",
-				       (int)item.len, (const char *)item.data);
+				       BYTES_ARG(item));
 			chosen = add_unique(out, chosen, &group);
 		}
 		for (uint32_t k = 0; k < count && !config->multicast_interfaces[0]; k++) {

@@ -25,8 +25,7 @@ static struct parsed_text text_of(struct listing_cell cell)
 	struct parsed_text text = {""};
 
 	if (cell.kind == CELL_TEXT && cell.text.len > 0)
-		snprintf(text.s, sizeof(text.s), "%.*s", (int)cell.text.len,
-			 (const char *)cell.text.data);
+		snprintf(text.s, sizeof(text.s), "%.*s", BYTES_ARG(cell.text));
 	return text;
 }
 

@@ -30,7 +30,7 @@ static struct bytes read_text(const struct table *members, uint32_t row, enum me
 
 static const char *copy_text(struct bytes text, char *out, size_t size)
 {
-	snprintf(out, size, "%.*s", (int)text.len, (const char *)text.data);
+	snprintf(out, size, "%.*s", BYTES_ARG(text));
 	return out;
 }
 

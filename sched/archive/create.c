@@ -428,7 +428,7 @@ static bool add_matches(struct creator *c, struct bytes pattern)
 			.gl_lstat = glob_lstat,
 			.gl_stat = stat};
 
-	snprintf(whole, sizeof(whole), "%.*s", (int)pattern.len, (const char *)pattern.data);
+	snprintf(whole, sizeof(whole), "%.*s", BYTES_ARG(pattern));
 	const char *recursive = pattern_find_recursive(whole);
 
 	if (recursive != whole)

@@ -58,8 +58,7 @@ static bool create_and_enter(const char *directory)
 	for (struct bytes rest = bytes_str(directory); rest.len > 0;) {
 		const struct bytes part = bytes_split(rest, '/', &rest);
 
-		snprintf(component, sizeof(component), "%.*s", (int)part.len,
-			 (const char *)part.data);
+		snprintf(component, sizeof(component), "%.*s", BYTES_ARG(part));
 		if (part.len == 0 || chdir(component) == 0)
 			continue;
 		act_as_owner(".");

@@ -272,8 +272,7 @@ static bool begin_input(struct unpacker *u)
 		return report_damaged_bundle(u);
 	if (u->input.path.len == 0)
 		return true;
-	snprintf(path, sizeof(path), "%.*s", (int)u->input.path.len,
-		 (const char *)u->input.path.data);
+	snprintf(path, sizeof(path), "%.*s", BYTES_ARG(u->input.path));
 	const char *problem = job_files_add_download(&u->patterns, path);
 
 	return !problem || report("input %s: %s", path, problem);

@@ -65,7 +65,7 @@ bool uid_record_read(const struct kv *map, uint32_t uid, const char *login,
 
 	out[0] = '\0';
 	if (find(map, uid_record_key(uid, login), &value) && value.len > 0)
-		snprintf(out, NAME_MAX_LEN + 1, "%.*s", (int)value.len, (const char *)value.data);
+		snprintf(out, NAME_MAX_LEN + 1, "%.*s", BYTES_ARG(value));
 	return out[0] != '\0';
 }
 

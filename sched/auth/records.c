@@ -73,8 +73,7 @@ bool user_cursor_next(const struct kv *map, struct user_cursor *cursor)
 	struct bytes name, value;
 
 	while (records_next(map, STATE_USER, &cursor->key, &name, &value)) {
-		snprintf(cursor->name, sizeof(cursor->name), "%.*s", (int)name.len,
-			 (const char *)name.data);
+		snprintf(cursor->name, sizeof(cursor->name), "%.*s", BYTES_ARG(name));
 		if (user_record_decode(value, &cursor->user) == OK)
 			return true;
 	}

@@ -401,7 +401,7 @@ bool director_next_calendar_entry(const struct director *d, struct director_cale
 	if (kv_next(d->map, state_key_bytes(&after), &key, &value) != OK ||
 	    state_key_kind(key, &name) != STATE_CALENDAR || name.len >= sizeof(entry->name))
 		return false;
-	snprintf(entry->name, sizeof(entry->name), "%.*s", (int)name.len, (const char *)name.data);
+	snprintf(entry->name, sizeof(entry->name), "%.*s", BYTES_ARG(name));
 	entry->has_failed = calendar_failures_has(d, entry->name);
 	return true;
 }

@@ -196,8 +196,7 @@ static int try_pull(struct pull *pull, const char *key)
 	int fd = cache_use(pull->cache, key);
 
 	if (fd < 0 && source_open(pull->source, pull->cache, pull->error)) {
-		report("pulling %.*s (%.19s)", (int)name.len, (const char *)name.data,
-		       pull->source->digest);
+		report("pulling %.*s (%.19s)", BYTES_ARG(name), pull->source->digest);
 		fd = pull_into_scratch(pull, key);
 		source_close(pull->source);
 	}

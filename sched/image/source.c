@@ -18,7 +18,6 @@
 
 #define AUTH_VARIABLE "WITAN_SECRET_" AUTH_SECRET
 #define AUTH_MAX      (1u << 20)
-#define TEXT(bytes)   (int)(bytes).len, (const char *)(bytes).data
 
 bool source_init(struct source *source, const char *text, struct pull_error *error)
 {
@@ -27,7 +26,8 @@ bool source_init(struct source *source, const char *text, struct pull_error *err
 
 	if (problem)
 		return pull_fail(error, "%s", problem);
-	snprintf(source->digest, sizeof(source->digest), "%.*s", TEXT(source->reference.digest));
+	snprintf(source->digest, sizeof(source->digest), "%.*s",
+		 BYTES_ARG(source->reference.digest));
 	return true;
 }
 
@@ -39,7 +39,7 @@ struct cache_key source_key(const struct source *source)
 	char text[IMAGE_REFERENCE_MAX + 16];
 
 	snprintf(text, sizeof(text), "%d %s %.*s", (int)reference->source, source->digest,
-		 TEXT(name));
+		 BYTES_ARG(name));
 	return cache_key(bytes_str(text));
 }
 
@@ -71,7 +71,7 @@ static bool write_login(const struct source *source, struct bytes login, struct 
 
 	sodium_bin2base64(encoded, size, login.data, login.len, sodium_base64_VARIANT_ORIGINAL);
 	const bool ok = dprintf(source->fd, "{\"auths\": {\"%.*s\": {\"auth\": \"%s\"}}}",
-				TEXT(host), encoded) > 0;
+				BYTES_ARG(host), encoded) > 0;
 
 	free(encoded);
 	return ok || pull_fail_errno(error, "pass on the login");
@@ -119,7 +119,7 @@ static bool resolve_tag(struct source *source, const struct cache *cache, struct
 	struct buffer manifest;
 
 	snprintf(source->skopeo_name, sizeof(source->skopeo_name), "docker://%.*s:%.*s",
-		 TEXT(reference->name), TEXT(tag));
+		 BYTES_ARG(reference->name), BYTES_ARG(tag));
 	buffer_init(&manifest, IMAGE_CONFIG_MAX);
 	const char *const argv[] = {"skopeo", "--command-timeout=60s", "inspect",
 				    "--raw",  source->auth_option,     source->skopeo_name,
@@ -142,7 +142,7 @@ static bool open_registry(struct source *source, const struct cache *cache,
 	    (!source->digest[0] && !resolve_tag(source, cache, error)))
 		return false;
 	snprintf(source->skopeo_name, sizeof(source->skopeo_name), "docker://%.*s@%s",
-		 TEXT(source->reference.name), source->digest);
+		 BYTES_ARG(source->reference.name), source->digest);
 	return true;
 }
 
@@ -206,7 +206,7 @@ static bool open_archive(struct source *source, const struct cache *cache, struc
 	const struct image_reference *reference = &source->reference;
 	char path[IMAGE_REFERENCE_MAX + 1], digest[IMAGE_DIGEST_LEN + 1];
 
-	snprintf(path, sizeof(path), "%.*s", TEXT(reference->name));
+	snprintf(path, sizeof(path), "%.*s", BYTES_ARG(reference->name));
 	source->fd = open(path, O_RDONLY | O_NONBLOCK);
 	if (source->fd < 0 || fstat(source->fd, &source->opened) != 0)
 		return pull_fail(error, "%s%s", strerror(errno),
@@ -223,7 +223,7 @@ static bool open_archive(struct source *source, const struct cache *cache, struc
 	snprintf(source->skopeo_name, sizeof(source->skopeo_name), "%s-archive:%.32s%s%.*s",
 		 reference->source == IMAGE_OCI_ARCHIVE ? "oci" : "docker",
 		 fd_path(source->fd, "").s, reference->tag.len > 0 ? ":" : "",
-		 TEXT(reference->tag));
+		 BYTES_ARG(reference->tag));
 	return true;
 }
 

@@ -233,8 +233,7 @@ struct job_array_text job_array_text(const struct job_array *array)
 	buffer_init(&start, sizeof(text.s) - sizeof(",…"));
 	const bool is_whole = job_array_format(array, &start) == OK;
 
-	snprintf(text.s, sizeof(text.s), "%.*s%s", (int)start.len, (const char *)start.data,
-		 is_whole ? "" : ",…");
+	snprintf(text.s, sizeof(text.s), "%.*s%s", BYTES_ARG(start), is_whole ? "" : ",…");
 	buffer_fini(&start);
 	return text;
 }

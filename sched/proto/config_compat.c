@@ -44,12 +44,10 @@ bool config_compat_differs(const char *worker, const char *director, char diff[C
 		    bytes_equal(ours.value, theirs.value))
 			continue;
 		if (len < CONFIG_DIFF_MAX)
-			len += (size_t)snprintf(
-				diff + len, CONFIG_DIFF_MAX - len,
-				"%s%.*s is %.*s, the director's %.*s", len ? "; " : "",
-				(int)theirs.name.len, (const char *)theirs.name.data,
-				(int)theirs.value.len, (const char *)theirs.value.data,
-				(int)ours.value.len, (const char *)ours.value.data);
+			len += (size_t)snprintf(diff + len, CONFIG_DIFF_MAX - len,
+						"%s%.*s is %.*s, the director's %.*s",
+						len ? "; " : "", BYTES_ARG(theirs.name),
+						BYTES_ARG(theirs.value), BYTES_ARG(ours.value));
 	}
 	return len > 0;
 }

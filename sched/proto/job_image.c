@@ -141,8 +141,8 @@ bool job_image_pin(struct job_image *image, struct bytes digest)
 	must(job_image_is_unpinned(image) && image_digest_is_valid(digest));
 	if (len + 1 + digest.len > IMAGE_REFERENCE_MAX)
 		return false;
-	snprintf(image->reference + len, sizeof(image->reference) - len, "@%.*s", (int)digest.len,
-		 (const char *)digest.data);
+	snprintf(image->reference + len, sizeof(image->reference) - len, "@%.*s",
+		 BYTES_ARG(digest));
 	return true;
 }
 

@@ -29,7 +29,7 @@ static const char *check_line(struct bytes line)
 		return NULL;
 	if (rest.len == 0 || rest.len > PATH_TEXT_MAX || memchr(rest.data, '\0', rest.len))
 		return "expected a path of 1 to 1000 bytes after the colon";
-	snprintf(path, sizeof(path), "%.*s", (int)rest.len, (const char *)rest.data);
+	snprintf(path, sizeof(path), "%.*s", BYTES_ARG(rest));
 	buffer_init(&patterns, DOWNLOAD_TEXT_MAX);
 	const char *problem = job_files_add_download(&patterns, path);
 
@@ -107,8 +107,7 @@ void job_inputs_variable(const struct job_inputs *inputs, char out[INPUTS_VARIAB
 		snprintf(out, INPUTS_VARIABLE_MAX, INPUTS_VARIABLE "=");
 	else
 		snprintf(out, INPUTS_VARIABLE_MAX, INPUTS_VARIABLE "=%s\n%.*s",
-			 blob_id_text(&inputs->bundle).s, (int)inputs->text.len,
-			 (const char *)inputs->text.data);
+			 blob_id_text(&inputs->bundle).s, BYTES_ARG(inputs->text));
 }
 
 enum {

@@ -92,13 +92,12 @@ static void describe_result(struct bytes body, char out[SELF_TEST_DETAIL_MAX])
 		snprintf(out, SELF_TEST_DETAIL_MAX,
 			 "health check: cannot decode the response of witan-fetch");
 	else if (response.err != OK)
-		snprintf(out, SELF_TEST_DETAIL_MAX, "health check: %.*s", (int)response.error.len,
-			 (const char *)response.error.data);
+		snprintf(out, SELF_TEST_DETAIL_MAX, "health check: %.*s",
+			 BYTES_ARG(response.error));
 	else if (response.status == 0)
 		out[0] = '\0';
 	else if (fetch_response_next(&response, &line) && line.text.len > 0)
-		snprintf(out, SELF_TEST_DETAIL_MAX, "health check: %.*s", (int)line.text.len,
-			 (const char *)line.text.data);
+		snprintf(out, SELF_TEST_DETAIL_MAX, "health check: %.*s", BYTES_ARG(line.text));
 	else
 		snprintf(out, SELF_TEST_DETAIL_MAX, "health check: ended with code %u",
 			 response.status);

@@ -91,8 +91,7 @@ static void encode_files_variable(struct pack *p, const struct assignment *assig
 	char inputs[INPUTS_VARIABLE_MAX];
 
 	snprintf(text, sizeof(text), FILES_VARIABLE "=%c%c%.*s", unpack_mode_of(assignment),
-		 files->input.size > 0 ? 'i' : '-', (int)files->download.len,
-		 (const char *)files->download.data);
+		 files->input.size > 0 ? 'i' : '-', BYTES_ARG(files->download));
 	pack_str(p, text);
 	snprintf(text, sizeof(text), FILES_HASHES_VARIABLE "=%s %s", blob_or_dash(&files->upload).s,
 		 blob_or_dash(&files->input).s);
@@ -103,7 +102,7 @@ static void encode_files_variable(struct pack *p, const struct assignment *assig
 		return;
 	snprintf(text, sizeof(text), CHECKPOINT_VARIABLE "=%s\n%.*s",
 		 files->checkpoint.blob.size > 0 ? blob_id_text(&files->checkpoint.blob).s : "",
-		 (int)files->checkpoint.path.len, (const char *)files->checkpoint.path.data);
+		 BYTES_ARG(files->checkpoint.path));
 	pack_str(p, text);
 }
 

@@ -130,8 +130,7 @@ bool api_fail_rpc(struct api_call *call, const struct rpc_response *response)
 {
 	struct bytes message = response->error.len ? response->error : BYTES("the request failed");
 
-	return api_fail(call, http_status(response), NULL, "%.*s", (int)message.len,
-			(const char *)message.data);
+	return api_fail(call, http_status(response), NULL, "%.*s", BYTES_ARG(message));
 }
 
 bool api_fail_bad_response(struct api_call *call)

@@ -512,7 +512,7 @@ bool job_request_check_variables(struct api_call *call, const struct job_spec *s
 	if (is_accepted)
 		value_append_lines(warnings, buffer_bytes(&text));
 	else
-		(void)api_fail(call, 400, field, "%.*s", (int)text.len, (const char *)text.data);
+		(void)api_fail(call, 400, field, "%.*s", BYTES_ARG(text));
 	buffer_fini(&text);
 	return is_accepted;
 }

@@ -300,8 +300,7 @@ static void give_up_attempt(struct reader *r, const struct rpc_response *respons
 		r->incomplete = true;
 	} else {
 		api_fail(r->call, api_is_transient(response) ? 503 : 404, NULL,
-			 "cannot read attempt %u: %.*s", r->at.attempt, (int)response->error.len,
-			 (const char *)response->error.data);
+			 "cannot read attempt %u: %.*s", r->at.attempt, BYTES_ARG(response->error));
 		return;
 	}
 	close_attempt(r);

@@ -89,8 +89,8 @@ void page_request_again(struct api_call *call, const struct bytes *cursor, uint3
 	struct page *page = call->state;
 
 	if (cursor)
-		snprintf(page->query.cursor, sizeof(page->query.cursor), "%.*s", (int)cursor->len,
-			 (const char *)cursor->data);
+		snprintf(page->query.cursor, sizeof(page->query.cursor), "%.*s",
+			 BYTES_ARG(*cursor));
 	page->query.limit = limit;
 	api_rpc(call, call->operation->rpc, encode_page(call), on_page);
 }

@@ -113,7 +113,7 @@ static const char *find_missing(struct bytes users, struct bytes old, char reaso
 		if (!login_users_find(old, name, &user)) {
 			snprintf(reason, REASON_TEXT_MAX,
 				 "%.*s is not a user of that node: see `witan login-node list`",
-				 (int)name.len, (const char *)name.data);
+				 BYTES_ARG(name));
 			return reason;
 		}
 	}

@@ -93,8 +93,7 @@ static struct listing_cell calendar_cell(struct buffer *scratch, const void *dat
 		return cell_optional_text(scratch, row->account_problem);
 	case CALENDAR_FILE:
 		if (row->with_file && record->text.len)
-			return cell_format(scratch, "%.*s", (int)record->text.len,
-					   (const char *)record->text.data);
+			return cell_format(scratch, "%.*s", BYTES_ARG(record->text));
 		break;
 	}
 	return cell_nil();

@@ -51,7 +51,7 @@ static void audit(struct director *d, const struct session_open_request *args,
 			 args->spec.port);
 	else
 		snprintf(text, sizeof(text), "%s %.*s", id_text(args->attempt.job).s,
-			 (int)program.len, (const char *)program.data);
+			 BYTES_ARG(program));
 	text_sanitize(text, false);
 	txn_audit(d, batch, reply,
 		  is_forward                          ? "job forward"

@@ -23,8 +23,7 @@ static bool has_tool(const char *name)
 	for (struct bytes rest = BYTES(IMAGE_TOOL_PATH); rest.len > 0;) {
 		const struct bytes directory = bytes_split(rest, ':', &rest);
 
-		snprintf(path, sizeof(path), "%.*s/%s", (int)directory.len,
-			 (const char *)directory.data, name);
+		snprintf(path, sizeof(path), "%.*s/%s", BYTES_ARG(directory), name);
 		if (access(path, X_OK) == 0)
 			return true;
 	}

@@ -62,8 +62,7 @@ static bool send_parts(struct sender *s, struct bytes data_dir, const struct blo
 	for (uint32_t i = 0; i <= parts->count; i++) {
 		const struct blob_id id = i == 0 ? *root : blob_parts_at(parts, i - 1, root->uid);
 
-		snprintf(path, sizeof(path), "%.*s/%s", (int)data_dir.len,
-			 (const char *)data_dir.data, blob_id_path(&id).s);
+		snprintf(path, sizeof(path), "%.*s/%s", BYTES_ARG(data_dir), blob_id_path(&id).s);
 		const int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 
 		if (fd < 0) {

@@ -33,7 +33,7 @@ static struct bytes element_environment(const struct job *array, uint32_t index,
 	struct launch_variables added = {.count = 0};
 
 	if (line.len > 0)
-		launch_add(&added, LINE_VARIABLE "%.*s", (int)line.len, (const char *)line.data);
+		launch_add(&added, LINE_VARIABLE "%.*s", BYTES_ARG(line));
 	launch_add(&added, "WITAN_ARRAY=%s", id_text(array->id).s);
 	launch_add(&added, "WITAN_INDEX=%" PRIu32, index);
 	return launch_environment(array, &added, scratch);

@@ -24,8 +24,7 @@ static struct pending_batch *record_failure(struct director *d, struct job_entry
 	if (message.len == 0)
 		message = BYTES("the job's image was not resolved");
 	if (!failure.reason[0])
-		snprintf(failure.reason, sizeof(failure.reason), "%.*s", (int)message.len,
-			 (const char *)message.data);
+		snprintf(failure.reason, sizeof(failure.reason), "%.*s", BYTES_ARG(message));
 	text_sanitize(failure.reason, false);
 	return steps_finish_attempt(d, entry, job, &failure);
 }

@@ -128,7 +128,7 @@ static bool is_user_key(struct bytes name)
 	char key[JOB_KEY_MAX + 1];
 	uint64_t created_us;
 
-	snprintf(key, sizeof(key), "%.*s", (int)name.len, (const char *)name.data);
+	snprintf(key, sizeof(key), "%.*s", BYTES_ARG(name));
 	return !idempotency_key_time(key, &created_us);
 }
 

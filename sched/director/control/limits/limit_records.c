@@ -30,7 +30,7 @@ void limit_records_apply(struct director *d, struct bytes name)
 {
 	char key[OWNER_KEY_MAX + 1];
 
-	snprintf(key, sizeof(key), "%.*s", (int)name.len, (const char *)name.data);
+	snprintf(key, sizeof(key), "%.*s", BYTES_ARG(name));
 	reload(d, key);
 }
 
@@ -92,7 +92,7 @@ static bool read_former_key(struct bytes name, char out[OWNER_KEY_MAX + 1])
 {
 	char text[STATE_KEY_MAX + 1];
 
-	snprintf(text, sizeof(text), "%.*s", (int)name.len, (const char *)name.data);
+	snprintf(text, sizeof(text), "%.*s", BYTES_ARG(name));
 	char *login = strncmp(text, "uid/", 4) == 0 ? strchr(text + 4, '/') : NULL;
 	if (!login)
 		return false;
@@ -138,7 +138,7 @@ void limit_records_turn(struct director *d)
 		char key[OWNER_KEY_MAX + 1];
 		struct owner owner;
 
-		snprintf(key, sizeof(key), "%.*s", (int)name.len, (const char *)name.data);
+		snprintf(key, sizeof(key), "%.*s", BYTES_ARG(name));
 		if (strcmp(key, LIMITS_DEFAULT_OWNER) == 0 || !owner_parse(d->map, key, &owner) ||
 		    strcmp(owner.key, key) == 0)
 			continue;

@@ -45,7 +45,7 @@ static void load_use(struct director *d)
 
 		if (share_record_decode(value, &record) != OK)
 			continue;
-		snprintf(key, sizeof(key), "%.*s", (int)name.len, (const char *)name.data);
+		snprintf(key, sizeof(key), "%.*s", BYTES_ARG(name));
 		owner_table_add(table, key)->share.use =
 			(double)record.use_us / 1e6 /
 			fair_share_decay(&table->share,
@@ -151,7 +151,7 @@ static void save_owners(struct director *d)
 	while (records_next(d->map, STATE_SHARE, &cursor, &name, &value)) {
 		char key[OWNER_KEY_MAX + 1];
 
-		snprintf(key, sizeof(key), "%.*s", (int)name.len, (const char *)name.data);
+		snprintf(key, sizeof(key), "%.*s", BYTES_ARG(name));
 		const struct owner_entry *owner = owner_table_find(table, key);
 		if (!owner || owner->share.use <= 0)
 			pending_batch_delete(&d->batches, pending_batches_current(&d->batches),

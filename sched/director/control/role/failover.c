@@ -135,8 +135,8 @@ void failover_handle_generation(struct director *d, const struct notification *n
 		 notification->generation.is_restore      ? "store restore"
 		 : notification->generation.is_retirement ? "store retire"
 							  : "confirm-loss");
-	snprintf(record.text, sizeof(record.text), "%.*s", (int)notification->generation.text.len,
-		 (const char *)notification->generation.text.data);
+	snprintf(record.text, sizeof(record.text), "%.*s",
+		 BYTES_ARG(notification->generation.text));
 	txn_audit_once(d, &record, notification->generation.wall_us);
 	if (is_new_generation(d) && epoch_cmp(role->epoch, d->fence.epoch) == 0) {
 		snprintf(role->recovery, sizeof(role->recovery), "%s", command);

@@ -77,7 +77,7 @@ void calendar_records_apply(struct director *d, enum state_kind kind, struct byt
 	else if (kind == STATE_CALENDAR && (calendar_record_decode(value, &record) != OK ||
 					    next_runs_set(&d->next_runs, name, &record) != OK))
 		outbox_log(outbox, LOG_LEVEL_ERROR, "ignoring unreadable calendar entry: name=%.*s",
-			   (int)name.len, (const char *)name.data);
+			   BYTES_ARG(name));
 	else if (kind == STATE_FIRED && fired_record_decode(value, &fired) == OK)
 		apply_fired(d, name, &fired);
 }

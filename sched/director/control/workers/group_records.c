@@ -27,7 +27,7 @@ void group_records_apply(struct director *d, enum state_kind kind, struct bytes 
 	char text[NAME_MAX_LEN + 1];
 	struct worker_group *group;
 
-	snprintf(text, sizeof(text), "%.*s", (int)name.len, (const char *)name.data);
+	snprintf(text, sizeof(text), "%.*s", BYTES_ARG(name));
 	if (kind == STATE_GROUP) {
 		worker_group_set(&d->workers, text, value);
 		return;

@@ -147,8 +147,7 @@ void launch_tickets_audit(struct director *d, const struct job_spec *spec,
 	for (uint32_t left = unpack_array(&u, 0); left > 0 && len < sizeof(text); left--) {
 		const struct bytes word = unpack_text(&u, JOB_TEXT_MAX);
 
-		len += (size_t)snprintf(text + len, sizeof(text) - len, " %.*s", (int)word.len,
-					(const char *)word.data);
+		len += (size_t)snprintf(text + len, sizeof(text) - len, " %.*s", BYTES_ARG(word));
 	}
 	text_sanitize(text, false);
 	txn_audit(d, pending_batches_current(&d->batches), request, "run as", text);
