@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "core/base/backoff.h"
 #include "core/base/bytes_ops.h"
@@ -128,8 +129,7 @@ static uint32_t joined_interval_ms(const struct poller *poller)
 		INTERVAL_PER_NODE_MS * ((uint64_t)poller->known[POLLER_SCHEDULERS].seen +
 					poller->known[POLLER_WORKERS].seen);
 
-	if (scaled_ms > INTERVAL_MAX_MS)
-		scaled_ms = INTERVAL_MAX_MS;
+	scaled_ms = MIN(scaled_ms, INTERVAL_MAX_MS);
 	return scaled_ms > poller->config->poll_interval_ms ? (uint32_t)scaled_ms
 							    : poller->config->poll_interval_ms;
 }
@@ -140,8 +140,7 @@ static void schedule_poll(struct poller *poller, uint32_t max_ms)
 	uint64_t ms = backoff_jitter(&poller->rng, poller->backoff_ms);
 
 	must(poller->state == POLLER_POLLING);
-	if (ms < poller->retry_after_ms)
-		ms = poller->retry_after_ms;
+	ms = MAX(ms, poller->retry_after_ms);
 	poller->state = POLLER_WAITING;
 	poller->send_due_us = UINT64_MAX;
 	poller->due_us = poller->now_us + ms * 1000;
@@ -236,10 +235,8 @@ void poller_fail_response(struct poller *poller, const char *subject,
 
 void poller_delay(struct poller *poller, uint32_t ms)
 {
-	if (ms > RETRY_AFTER_MAX_MS)
-		ms = RETRY_AFTER_MAX_MS;
-	if (poller->retry_after_ms < ms)
-		poller->retry_after_ms = ms;
+	ms = MIN(ms, RETRY_AFTER_MAX_MS);
+	poller->retry_after_ms = MAX(poller->retry_after_ms, ms);
 }
 
 bool poller_try_backoff(struct poller *poller)

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "core/base/must.h"
 #include "core/proto/unpack_items.h"
@@ -191,8 +192,7 @@ void trust_bundle_renew(struct trust_bundle *bundle, uint64_t wall_s)
 {
 	const uint64_t cutoff_s = wall_s < bundle->expires_s ? wall_s : bundle->expires_s;
 
-	if (cutoff_s > bundle->expiry_cutoff_s)
-		bundle->expiry_cutoff_s = cutoff_s;
+	bundle->expiry_cutoff_s = MAX(bundle->expiry_cutoff_s, cutoff_s);
 	bundle->issued_s = wall_s;
 	bundle->expires_s = CERTIFICATE_LIFETIME_S +
 			    (wall_s > bundle->expiry_cutoff_s ? wall_s : bundle->expiry_cutoff_s);
@@ -265,8 +265,7 @@ static void absorb(struct trust_bundle *later, const struct trust_bundle *earlie
 	for (uint32_t i = 0; i < earlier->revoked_count; i++)
 		if (trust_bundle_revoke(later, earlier->revoked[i]) == OK)
 			later->rotate_again = true;
-	if (later->version < earlier->version)
-		later->version = earlier->version;
+	later->version = MAX(later->version, earlier->version);
 	trust_bundle_publish(later, ca);
 }
 

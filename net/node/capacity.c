@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "core/base/must.h"
 
@@ -25,10 +26,8 @@ static void apply_keeper_unit(const char *socket, machine_size_fn *detect,
 
 	snprintf(cgroup, sizeof(cgroup), KEEPER_UNIT_CGROUP, (int)strcspn(instance, "."), instance);
 	detect(cgroup, &cpu_percent, &memory);
-	if (cpu_percent < capacity->cpu_percent)
-		capacity->cpu_percent = cpu_percent;
-	if (memory < capacity->memory)
-		capacity->memory = memory;
+	capacity->cpu_percent = MIN(capacity->cpu_percent, cpu_percent);
+	capacity->memory = MIN(capacity->memory, memory);
 }
 
 struct resources node_capacity(const struct config *config, machine_size_fn *detect)

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
@@ -134,8 +135,7 @@ static bool emit_up_to(struct output_merge *m, uint32_t stream, uint64_t end, ui
 		sink->on_gap(sink->context, stream, chunk->offset[stream] - m->printed[stream]);
 		m->printed[stream] = chunk->offset[stream];
 	}
-	if (available_end > end)
-		available_end = end;
+	available_end = MIN(available_end, end);
 	if (available_end > m->printed[stream]) {
 		sink->on_data(sink->context, stream, wall_us,
 			      bytes_of(chunk->body[stream].data +
@@ -294,8 +294,7 @@ void merge_handle_response(struct output_merge *m, const struct output_request *
 		if (m->selected[stream] &&
 		    m->printed[stream] < chunk.offset[stream] + chunk.body[stream].len)
 			finished = false;
-		if (m->requested[stream] < m->printed[stream])
-			m->requested[stream] = m->printed[stream];
+		m->requested[stream] = MAX(m->requested[stream], m->printed[stream]);
 	}
 	m->eof = finished;
 }

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
@@ -51,8 +52,7 @@ static struct director_config with_defaults(struct director_config config)
 {
 	config.lease_ms = config.lease_ms ? config.lease_ms : LEASE_MS_DEFAULT;
 	config.kill_after_ms = config.kill_after_ms ? config.kill_after_ms : KILL_AFTER_MS_DEFAULT;
-	if (config.kill_after_ms > config.lease_ms / 2)
-		config.kill_after_ms = config.lease_ms / 2;
+	config.kill_after_ms = MIN(config.kill_after_ms, config.lease_ms / 2);
 	config.max_output = config.max_output ? config.max_output : MAX_OUTPUT_DEFAULT;
 	config.restart_grace_ms =
 		config.restart_grace_ms ? config.restart_grace_ms : RESTART_GRACE_MS_DEFAULT;
@@ -211,8 +211,7 @@ static void handle_link(struct director *d, const struct event *event, struct ou
 static void update_clock(struct director *d, uint64_t now_us, uint64_t wall_us,
 			 struct outbox *outbox)
 {
-	if (now_us > d->now_us)
-		d->now_us = now_us;
+	d->now_us = MAX(d->now_us, now_us);
 	d->wall_us = wall_us;
 	job_stats_advance(&d->job_stats, &d->jobs, d->now_us, wall_us);
 	fair_share_advance(&d->jobs.fair_queue.owners.share, d->now_us);

@@ -93,8 +93,7 @@ void job_stats_count(struct job_stats *stats, const struct job *job)
 
 void job_stats_end_batch(struct job_stats *stats, uint64_t stamp_us)
 {
-	if (stamp_us > stats->counted_us)
-		stats->counted_us = stamp_us;
+	stats->counted_us = MAX(stats->counted_us, stamp_us);
 }
 
 const struct job_sample *job_stats_sample(const struct job_stats *stats, uint32_t age)
