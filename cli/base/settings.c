@@ -31,13 +31,12 @@ static int load_file(struct config *c, const char *explicit_path, bool allow_mis
 		     char error[CONFIG_ERROR_MAX])
 {
 	const char *path = explicit_path ? explicit_path : CONFIG_FILE;
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(CONFIG_FILE_MAX);
 	int code = EXIT_OK;
 	struct stat info;
 
 	if (!path[0])
 		return fail_into(error, EXIT_USAGE, "--config takes the path of a file");
-	buffer_init(&text, CONFIG_FILE_MAX);
 	enum err err = file_read(path, &text);
 	if (err == ERR_NOT_FOUND && (!explicit_path || allow_missing))
 		err = OK;

@@ -75,16 +75,15 @@ static struct addr member_addr(struct bytes listing, struct id id)
 static struct addr ask_peer(const struct loop_options *agent, struct addr peer)
 {
 	struct listing_query query = {0};
-	struct buffer view, arguments, listing;
+	struct buffer view = BUFFER_INIT(NODE_RPC_SMALL_MAX);
+	struct buffer arguments = BUFFER_INIT(NODE_RPC_SMALL_MAX + LISTING_QUERY_MAX);
+	struct buffer listing = BUFFER_INIT(FRAME_MAX);
 	struct addr addr = {0};
 	struct remote remote;
 
 	if (remote_open(&remote, agent->keyring, agent->addr, peer, TIMEOUT_MS) != CONNECT_OK)
 		return addr;
 	id_format(agent->identity->id, query.worker);
-	buffer_init(&view, NODE_RPC_SMALL_MAX);
-	buffer_init(&arguments, NODE_RPC_SMALL_MAX + LISTING_QUERY_MAX);
-	buffer_init(&listing, FRAME_MAX);
 	enum err err = members_request_encode(&(struct members_request){.view = VIEW_ALL}, &view);
 	if (err == OK)
 		err = listing_query_encode(RPC_MEMBERS, buffer_bytes(&view), &query, &arguments);
@@ -115,10 +114,9 @@ static struct saved_view read_saved_view(const char *data_dir)
 {
 	struct saved_view saved = {0};
 	char path[PATH_MAX];
-	struct buffer file;
+	struct buffer file = BUFFER_INIT(FRAME_MAX);
 
 	snprintf(path, sizeof(path), "%s/gossip/%s", data_dir, view_name(VIEW_ALL));
-	buffer_init(&file, FRAME_MAX);
 	if (file_read(path, &file) == OK)
 		(void)!saved_view_decode(buffer_bytes(&file), &saved);
 	buffer_fini(&file);
@@ -168,10 +166,9 @@ static bool is_locked(const char *data_dir)
 
 static void read_record(const char *path, char out[RECORD_MAX])
 {
-	struct buffer file;
+	struct buffer file = BUFFER_INIT(RECORD_MAX - 1);
 
 	memset(out, 0, RECORD_MAX);
-	buffer_init(&file, RECORD_MAX - 1);
 	if (file_read(path, &file) == OK && file.len > 0)
 		memcpy(out, file.data, file.len);
 	buffer_fini(&file);

@@ -219,13 +219,12 @@ uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 				      .node = node,
 				      .arguments = arguments,
 				      .typed_cells = true};
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 
 	if (c->lazy_config && client_connect(c, c->lazy_config) != EXIT_OK)
 		return 0;
 	if (c->fd < 0 || (c->out.len >= SEND_BATCH_MAX && !client_flush(c)))
 		return 0;
-	buffer_init(&body, FRAME_MAX);
 	bool ok = rpc_request_encode(&request, &body) == OK;
 	struct frame frame = {.type = FRAME_REQUEST,
 			      .request_id = c->next_request_id,
@@ -380,7 +379,7 @@ int client_start_https(struct client *c, const struct remote_config *config,
 		       char result[REMOTE_TOKEN_SIZE])
 {
 	struct bytes response = BYTES("");
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 
 	client_close(c);
 	init_buffers(c);
@@ -389,7 +388,6 @@ int client_start_https(struct client *c, const struct remote_config *config,
 	c->fd = spawn_https_client(c);
 	if (c->fd < 0)
 		return c->error_code = EXIT_UNAVAILABLE;
-	buffer_init(&body, FRAME_MAX);
 	enum err err = remote_config_encode(config, &body);
 	if (!err)
 		err = frame_encode(

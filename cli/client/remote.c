@@ -208,10 +208,9 @@ static bool send_hello(struct remote *r, uint8_t purpose, int64_t deadline_ms)
 	/* The handshake has no client role, so present this process as a worker. */
 	struct hello hello = {.purpose = purpose, .roles = ROLE_WORKER, .boot = 1};
 	uint8_t ephemeral[32];
-	struct buffer out;
+	struct buffer out = BUFFER_INIT(CHANNEL_HANDSHAKE_MAX);
 
 	randombytes_buf(ephemeral, sizeof(ephemeral));
-	buffer_init(&out, CHANNEL_HANDSHAKE_MAX);
 	must_ok(channel_dial(&r->channel, &r->self, &hello, ephemeral, &out));
 	sodium_memzero(ephemeral, sizeof(ephemeral));
 	r->has_channel = true;
@@ -274,10 +273,9 @@ bool remote_send(struct remote *r, enum rpc_method method, struct id node, struc
 				      .uid = (uint32_t)geteuid(),
 				      .arguments = arguments,
 				      .typed_cells = true};
-	struct buffer body, out;
+	struct buffer body = BUFFER_INIT(READ_CHUNK);
+	struct buffer out = BUFFER_INIT(2 * READ_CHUNK);
 
-	buffer_init(&body, READ_CHUNK);
-	buffer_init(&out, 2 * READ_CHUNK);
 	enum err err = rpc_request_encode(&request, &body);
 	struct frame frame = {.type = FRAME_REQUEST,
 			      .request_id = ++r->last_request_id,

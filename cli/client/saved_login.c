@@ -68,7 +68,7 @@ static enum err visit_entry(void *context, const struct ini_entry *entry)
 int saved_logins_load(struct saved_logins *out)
 {
 	char path[PATH_MAX];
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(FILE_SIZE_MAX);
 	struct stat info;
 
 	*out = (struct saved_logins){0};
@@ -78,7 +78,6 @@ int saved_logins_load(struct saved_logins *out)
 		return fail(EXIT_CONFIG,
 			    "other users can access your saved logins; run `chmod 600 %s`", path);
 	out->items = must_calloc(SAVED_LOGINS_MAX, sizeof(*out->items));
-	buffer_init(&text, FILE_SIZE_MAX);
 	enum err err = file_read(path, &text);
 	if (!err && text.len > 0)
 		err = ini_read(buffer_bytes(&text), visit_entry, out);

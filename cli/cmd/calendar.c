@@ -52,7 +52,7 @@ static int fail_unknown_zone(const char *name)
 static int load_zone(const char *name, struct calendar_record *entry)
 {
 	char path[sizeof(ZONEINFO_DIR) + NAME_MAX_LEN + 2];
-	struct buffer file;
+	struct buffer file = BUFFER_INIT(1u << 16);
 	enum err err;
 
 	if (!name || !strcmp(name, "UTC")) {
@@ -63,7 +63,6 @@ static int load_zone(const char *name, struct calendar_record *entry)
 	if (!calendar_zone_name_is_valid(name))
 		return fail_unknown_zone(name);
 	snprintf(path, sizeof(path), ZONEINFO_DIR "/%s", name);
-	buffer_init(&file, 1u << 16);
 	err = file_read(path, &file);
 	if (err == OK)
 		err = timezone_parse(buffer_bytes(&file), (int64_t)time(NULL), &entry->zone);
@@ -131,13 +130,12 @@ static int read_job(struct command_context *ctx, struct buffer *text, struct buf
 static int run_put(struct command_context *ctx)
 {
 	const char *name = ctx->line->arguments[0];
-	struct buffer text, parameters, arguments;
+	struct buffer text = BUFFER_INIT(JOB_TEXT_MAX);
+	struct buffer parameters = BUFFER_INIT(JOB_TEXT_MAX);
+	struct buffer arguments = BUFFER_INIT(FRAME_MAX);
 	struct calendar_record entry = {0};
 	int code = command_check_name(name);
 
-	buffer_init(&text, JOB_TEXT_MAX);
-	buffer_init(&parameters, JOB_TEXT_MAX);
-	buffer_init(&arguments, FRAME_MAX);
 	if (code == EXIT_OK)
 		code = read_schedule(ctx->line, &entry);
 	if (code == EXIT_OK)

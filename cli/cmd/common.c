@@ -73,10 +73,9 @@ int command_show_listing(struct command_context *ctx, enum rpc_method method,
 int command_call_job(struct command_context *ctx, enum rpc_method method, const char *job,
 		     struct bytes *body)
 {
-	struct buffer arguments;
+	struct buffer arguments = BUFFER_INIT(256);
 	int code = EXIT_USAGE;
 
-	buffer_init(&arguments, 256);
 	if (job_request_encode(job, &arguments) == OK)
 		code = client_call_or_fail(ctx->client, method, buffer_bytes(&arguments), body);
 	else

@@ -115,10 +115,9 @@ static int run_set(struct command_context *ctx)
 
 static int run_default(struct command_context *ctx)
 {
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(CONFIG_FILE_MAX);
 
 	(void)ctx;
-	buffer_init(&text, CONFIG_FILE_MAX);
 	if (config_write_default(&text) == OK)
 		fwrite(text.data, 1, text.len, stdout);
 	buffer_fini(&text);

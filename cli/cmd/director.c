@@ -17,13 +17,12 @@
  * director as well, and fall back to the first response. */
 static int run_director(struct command_context *ctx)
 {
-	struct buffer first;
+	struct buffer first = BUFFER_INIT(FRAME_MAX);
 	struct bytes body;
 	int code = client_call_or_fail(ctx->client, RPC_DIRECTOR_STATUS, RPC_NO_ARGUMENTS, &body);
 
 	if (code != EXIT_OK)
 		return code;
-	buffer_init(&first, FRAME_MAX);
 	buffer_must_append(&first, body);
 	const struct id director = row_id(body, 0, director_columns[DIRECTOR_ID].name);
 	if (id_is_none(director) ||

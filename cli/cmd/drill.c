@@ -93,10 +93,9 @@ static struct bytes fetch_job(void *context, const char *id)
 static int report_jobs(struct client *c, struct bytes before)
 {
 	struct drill_report report = {0};
-	struct buffer after;
+	struct buffer after = BUFFER_INIT(FRAME_MAX);
 	int code = EXIT_OK;
 
-	buffer_init(&after, FRAME_MAX);
 	for (int waited_ms = 0; waited_ms < RECONNECT_TIMEOUT_MS; waited_ms += POLL_INTERVAL_MS) {
 		code = fetch_jobs(c, true, &after);
 		if (code == EXIT_OK) {
@@ -131,7 +130,7 @@ static int run_drill(struct command_context *ctx)
 {
 	struct client *c = ctx->client;
 	struct epoch epoch = {0, 0};
-	struct buffer before;
+	struct buffer before = BUFFER_INIT(FRAME_MAX);
 	int code = EXIT_OK;
 
 	if (!option_is_set(ctx->line, "--yes"))
@@ -139,7 +138,6 @@ static int run_drill(struct command_context *ctx)
 				      "standby will take over. Running jobs continue.");
 	if (code != EXIT_OK)
 		return code;
-	buffer_init(&before, FRAME_MAX);
 	code = fetch_jobs(c, false, &before);
 	if (code != EXIT_OK)
 		fail(code, "%s", c->error);

@@ -129,7 +129,8 @@ static int send_record(struct command_context *ctx, const struct group_record *r
 		       uint32_t fields)
 {
 	struct group_set_request request = {.fields = fields};
-	struct buffer encoded, arguments;
+	struct buffer encoded = BUFFER_INIT(JOB_TEXT_MAX);
+	struct buffer arguments = BUFFER_INIT(FRAME_MAX);
 	struct bytes body;
 	int code;
 
@@ -137,8 +138,6 @@ static int send_record(struct command_context *ctx, const struct group_record *r
 	const char *error = group_record_validate(request.name, record);
 	if (error)
 		return fail(EXIT_USAGE, "%s", error);
-	buffer_init(&encoded, JOB_TEXT_MAX);
-	buffer_init(&arguments, FRAME_MAX);
 	enum err err = group_record_encode(record, &encoded);
 	request.record = buffer_bytes(&encoded);
 	if (err == OK && group_set_request_encode(&request, &arguments) == OK)
@@ -177,11 +176,10 @@ static void warn_unknown_members(struct command_context *ctx, const char *member
 static int run_set(struct command_context *ctx)
 {
 	struct group_update update = {.members = ""};
-	struct buffer members, constraints;
+	struct buffer members = BUFFER_INIT(JOB_TEXT_MAX);
+	struct buffer constraints = BUFFER_INIT(JOB_TEXT_MAX);
 	int code = options_apply(ctx->line, &update);
 
-	buffer_init(&members, JOB_TEXT_MAX);
-	buffer_init(&constraints, JOB_TEXT_MAX);
 	if (code == EXIT_OK)
 		code = encode_membership(&update, &members, &constraints);
 	const struct group_record record = {.policy = update.policy,

@@ -78,7 +78,7 @@ int job_signal_run(struct command_context *ctx)
 	const int position = signal_name_find(ctx->line->arguments[1]);
 	struct session_open_request request = {.spec.kind = SESSION_SIGNAL};
 	struct session_address address;
-	struct buffer command;
+	struct buffer command = BUFFER_INIT(JOB_SIZE_MAX);
 
 	if (position < 0)
 		return fail(EXIT_USAGE,
@@ -86,7 +86,6 @@ int job_signal_run(struct command_context *ctx)
 			    ctx->line->arguments[1]);
 	if (!freopen("/dev/null", "r", stdin)) /* a session would consume it */
 		return fail(EXIT_ERROR, "cannot open /dev/null: %s", strerror(errno));
-	buffer_init(&command, JOB_SIZE_MAX);
 	(void)job_command_encode((const char *const[]){signal_names[position], "all"},
 				 option_is_set(ctx->line, "--all") ? 2 : 1, &command);
 	request.command = buffer_bytes(&command);

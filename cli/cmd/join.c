@@ -153,10 +153,9 @@ static int fail_unreachable(const struct join *join, const char *host, struct ad
 static int read_contact_status(struct join *join, struct remote *remote)
 {
 	char text[ADDR_TEXT_LEN];
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 	int code;
 
-	buffer_init(&body, FRAME_MAX);
 	code = remote_call(remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
 			   &body);
 	if (code != EXIT_OK) {
@@ -437,10 +436,9 @@ static void read_tolerance(struct join_progress *progress)
 /* Returns 0 on failure. When both nodes report the same count, the contact has seen this one. */
 static uint64_t contact_member_count(const struct join *join)
 {
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 	uint64_t members = 0;
 
-	buffer_init(&body, FRAME_MAX);
 	if (remote_call_once(&join->invite.ring, join->contact, RPC_STATUS, RPC_NO_ARGUMENTS,
 			     CONNECT_TIMEOUT_MS, &body))
 		members = row_number(buffer_bytes(&body), 0, status_columns[STATUS_MEMBERS].name);
@@ -486,7 +484,7 @@ static int check_view(const struct join *join, const struct port_check_local *lo
 static int check_ports(const struct join *join, struct port_check_local *local)
 {
 	bool both_schedulers = join->contact_is_scheduler && !strcmp(join->role, "scheduler");
-	struct buffer status;
+	struct buffer status = BUFFER_INIT(FRAME_MAX);
 	struct remote remote;
 	int code;
 
@@ -495,7 +493,6 @@ static int check_ports(const struct join *join, struct port_check_local *local)
 	if (result != CONNECT_OK)
 		return fail_unreachable(join, "", join->contact, result);
 	printf("checked both ways: %u tcp ok", join->contact.port);
-	buffer_init(&status, FRAME_MAX);
 	code = remote_call(&remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
 			   &status);
 	struct id contact = row_id(buffer_bytes(&status), 0, status_columns[STATUS_ID].name);

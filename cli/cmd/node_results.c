@@ -158,9 +158,8 @@ void node_results_follow_leave(struct client *c)
 {
 	const struct id node = local_node(c);
 	struct held_results results;
-	struct buffer last;
+	struct buffer last = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&last, FRAME_MAX);
 	for (; !id_is_none(node) && c->fd >= 0; (void)poll(NULL, 0, POLL_MS)) {
 		if (call_node(c, node, false, &results) != EXIT_OK)
 			continue;

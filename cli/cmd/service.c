@@ -15,14 +15,13 @@ static int call_service(struct command_context *ctx, enum rpc_method method, con
 {
 	const char *name = ctx->line->arguments[0];
 	struct service_request request = {0};
-	struct buffer text, arguments;
+	struct buffer text = BUFFER_INIT(JOB_TEXT_MAX);
+	struct buffer arguments = BUFFER_INIT(FRAME_MAX);
 	int code = command_check_name(name);
 
 	if (code != EXIT_OK)
 		return code;
 	memcpy(request.name, name, strlen(name) + 1);
-	buffer_init(&text, JOB_TEXT_MAX);
-	buffer_init(&arguments, FRAME_MAX);
 	if (file)
 		code = source_read_text(&(struct job_source){.file = file}, &text);
 	if (file && code == EXIT_OK)

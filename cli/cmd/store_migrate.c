@@ -143,7 +143,7 @@ static void adjust_state(struct migration *m)
 {
 	const struct state_key held = state_key_held();
 	struct audit_record record = {.uid = geteuid(), .action = "store migrate"};
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(FRAME_MAX);
 	struct bytes oldest, stamp;
 	const struct state_key key =
 		audit_key(audit_place(&record, clock_wall_us(), audit_last_position(m->map, 0),
@@ -158,7 +158,6 @@ static void adjust_state(struct migration *m)
 	}
 	snprintf(record.text, sizeof(record.text), "from %s to %s", store_names[m->from],
 		 store_names[m->to]);
-	buffer_init(&encoded, FRAME_MAX);
 	must_ok(audit_record_encode(&record, &encoded));
 	if (kv_put(m->map, state_key_bytes(&key), buffer_bytes(&encoded)) != OK)
 		store_copy_report("the state is full, so the migration gets no audit record");
@@ -342,9 +341,8 @@ static int write_backup(struct migration *m, const char *path)
 		.generation_id = identity->import.generation_id,
 		.wall_us = clock_wall_us(),
 	};
-	struct buffer file;
+	struct buffer file = BUFFER_INIT(2 * (size_t)STATE_MAX);
 
-	buffer_init(&file, 2 * (size_t)STATE_MAX);
 	backup_write_header(&cipher, &origin, m->map, &file);
 	while (kv_count(m->map) > 0)
 		backup_write_rows(&cipher, m->map, &file);

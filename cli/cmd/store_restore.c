@@ -222,11 +222,10 @@ static int restore_external(struct restore *r, const struct command_context *ctx
 
 static int read_saved_credentials(const char *path, struct credentials *out)
 {
-	struct buffer file;
+	struct buffer file = BUFFER_INIT(CREDENTIALS_MAX);
 	int code = EXIT_OK;
 
 	key_files_forbid_core_dumps();
-	buffer_init(&file, CREDENTIALS_MAX);
 	const enum err err = file_read(path, &file);
 
 	if (err != OK)

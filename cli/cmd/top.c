@@ -105,11 +105,10 @@ static void decode_part(const struct top *top, enum part part, struct table *tab
 
 static void draw_nodes(const struct top_view *view, uint32_t max_rows)
 {
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(FRAME_MAX);
 	struct table nodes;
 	struct listing_builder listing;
 
-	buffer_init(&encoded, FRAME_MAX);
 	listing_init(&listing, top_view_columns, FRAME_MAX);
 	top_view_list_nodes(view, max_rows, &listing);
 	if (listing_encode(&listing, &encoded) == OK &&

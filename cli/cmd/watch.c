@@ -269,9 +269,8 @@ static int choose_state_file(const struct command_context *ctx, struct job_watch
 {
 	const struct remote_config *remote = ctx->client->remote;
 	char socket[CONFIG_SOCKET_MAX + 1], types[16];
-	struct buffer identity;
+	struct buffer identity = BUFFER_INIT(SIZE_MAX);
 
-	buffer_init(&identity, SIZE_MAX);
 	config_socket(ctx->config, socket);
 	append_word(&identity, remote ? remote->addresses.items[0] : socket);
 	snprintf(types, sizeof(types), "%u%s", w->filter.types, w->filter.mail_only ? "m" : "");

@@ -8,9 +8,8 @@ static int run_why(struct command_context *ctx)
 {
 	const char *job = ctx->line->arguments[0];
 	struct pages pages = {.method = RPC_JOB_EXPLAIN};
-	struct buffer arguments;
+	struct buffer arguments = BUFFER_INIT(256);
 
-	buffer_init(&arguments, 256);
 	enum err err = job_request_encode(job, &arguments);
 	pages.arguments = buffer_bytes(&arguments);
 	int code = err == OK ? command_show_pages(ctx, &pages, 1)

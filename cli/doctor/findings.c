@@ -120,9 +120,8 @@ void finding_warning(struct findings *f, const char *check, const char *text)
 int findings_finish(struct findings *f)
 {
 	int code = f->failure_count ? EXIT_ERROR : EXIT_OK;
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(FINDINGS_BYTES_MAX);
 
-	buffer_init(&encoded, FINDINGS_BYTES_MAX);
 	if (!output_format_is_table(f->output_format)) {
 		int render_code;
 

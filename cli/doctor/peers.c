@@ -46,11 +46,10 @@ static int64_t wall_ms(void)
 
 static bool fetch_peer_status(struct doctor *d, struct checked_peer *peer, const char *check)
 {
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 	char text[ADDR_TEXT_LEN];
 	int64_t before_ms = wall_ms();
 
-	buffer_init(&body, FRAME_MAX);
 	int code = remote_call(&peer->remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS,
 			       DOCTOR_TIMEOUT_MS, &body);
 	struct bytes status = buffer_bytes(&body);
@@ -109,11 +108,10 @@ static bool check_gossip_port(struct doctor *d, struct checked_peer *peer, enum 
 static bool check_inbound_tcp(struct doctor *d, struct checked_peer *peer, const char *check)
 {
 	char fix[160];
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 
 	if (!d->node_responds || id_is_none(d->id))
 		return true;
-	buffer_init(&body, FRAME_MAX);
 	int code = remote_call(&peer->remote, d->is_secure ? RPC_COORDINATE : RPC_OUTPUT, d->id,
 			       RPC_NO_ARGUMENTS, DOCTOR_TIMEOUT_MS, &body);
 	buffer_fini(&body);

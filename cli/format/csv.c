@@ -72,9 +72,8 @@ static void write_list(FILE *out, struct listing_cell list)
 {
 	struct listing_cell item;
 	struct text_short storage;
-	struct buffer joined;
+	struct buffer joined = BUFFER_INIT(SIZE_MAX);
 
-	buffer_init(&joined, SIZE_MAX);
 	while (listing_list_next(&list, &item)) {
 		snprintf(storage.s, sizeof(storage.s), "%" PRIu64, item.number);
 		buffer_must_append(&joined,

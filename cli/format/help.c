@@ -161,9 +161,8 @@ static void print_options(const struct command *root, const struct command *comm
 
 static void print_settings(FILE *out)
 {
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(64u << 10);
 
-	buffer_init(&text, 64u << 10);
 	if (config_help(&text) == OK)
 		fprintf(out, "\n%.*s", BYTES_ARG(text));
 	buffer_fini(&text);

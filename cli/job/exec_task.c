@@ -50,12 +50,11 @@ static void send_submit(struct exec_task *task, struct client *c)
 {
 	char constraint[sizeof("node=") + ID_TEXT_LEN];
 	struct submit_request submission = *task->submission;
-	struct buffer encoded, out;
+	struct buffer encoded = BUFFER_INIT(FRAME_MAX);
+	struct buffer out = BUFFER_INIT(FRAME_MAX);
 
 	snprintf(constraint, sizeof(constraint), "node=%s", id_text(task->node).s);
 	memcpy(submission.key, task->key, sizeof(submission.key));
-	buffer_init(&encoded, FRAME_MAX);
-	buffer_init(&out, FRAME_MAX);
 	/* Another worker could take the id as its name, so the certified constraints still apply. */
 	must_ok(certified_constraints_copy(constraint, submission.spec.constraints, &encoded));
 	submission.spec.constraints = buffer_bytes(&encoded);

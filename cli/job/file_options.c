@@ -29,10 +29,9 @@ static int send_listed(const struct job_file_uploads *listed, struct client *c,
 static int send_paths(const struct command_line *line, struct client *c,
 		      struct upload_options options, struct blob_id *out)
 {
-	struct buffer paths;
+	struct buffer paths = BUFFER_INIT(FRAME_MAX);
 	int code = EXIT_OK;
 
-	buffer_init(&paths, FRAME_MAX);
 	for (uint32_t i = 0; i < line->option_count && code == EXIT_OK; i++) {
 		const struct option_use *use = &line->options[i];
 

@@ -164,10 +164,9 @@ static int encode_with_local_files(const struct job_source *source, struct job_f
 				   struct submission *out)
 {
 	struct secret_list secrets = {.count = 0};
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(JOB_TEXT_MAX);
 	int code = read_secrets(source, file, &secrets);
 
-	buffer_init(&encoded, JOB_TEXT_MAX);
 	if (code == EXIT_OK && secret_list_encode(&secrets, &encoded) == OK)
 		file->submit.spec.exec_options.secrets = buffer_bytes(&encoded);
 	else if (code == EXIT_OK)
@@ -187,12 +186,11 @@ static int encode_with_local_files(const struct job_source *source, struct job_f
 int source_encode_submit(const struct job_source *source, char key[JOB_KEY_MAX + 1],
 			 struct submission *out)
 {
-	struct buffer text, parameters;
+	struct buffer text = BUFFER_INIT(2 * (size_t)JOB_SIZE_MAX);
+	struct buffer parameters = BUFFER_INIT(JOB_TEXT_MAX);
 	struct job_file file;
 	int code;
 
-	buffer_init(&text, 2 * (size_t)JOB_SIZE_MAX);
-	buffer_init(&parameters, JOB_TEXT_MAX);
 	code = parse_file(source, false, &text, &parameters, &file);
 	if (code == EXIT_OK) {
 		if (key[0])
@@ -219,7 +217,7 @@ int source_encode_service_submit(const struct job_source *source, const char *ke
 				 struct buffer *out)
 {
 	struct service_submit_request request = {.not_before_us = source->not_before_us};
-	struct buffer parameters;
+	struct buffer parameters = BUFFER_INIT(JOB_TEXT_MAX);
 	int code = EXIT_OK;
 
 	if (source->dependencies.len > 0)
@@ -229,7 +227,6 @@ int source_encode_service_submit(const struct job_source *source, const char *ke
 		return fail(EXIT_USAGE, "invalid service name `%s`", source->service);
 	memcpy(request.name, source->service, strlen(source->service) + 1);
 	memcpy(request.key, key, strlen(key) + 1);
-	buffer_init(&parameters, JOB_TEXT_MAX);
 	if (string_array_encode(source->parameters, source->parameter_count, &parameters) != OK)
 		code = fail(EXIT_USAGE, "the --set values exceed %u KiB", JOB_TEXT_MAX >> 10);
 	request.settings = buffer_bytes(&parameters);
@@ -241,12 +238,11 @@ int source_encode_service_submit(const struct job_source *source, const char *ke
 
 int source_check(const struct job_source *source)
 {
-	struct buffer text, parameters;
+	struct buffer text = BUFFER_INIT(2 * (size_t)JOB_SIZE_MAX);
+	struct buffer parameters = BUFFER_INIT(JOB_TEXT_MAX);
 	struct job_file file;
 	int code;
 
-	buffer_init(&text, 2 * (size_t)JOB_SIZE_MAX);
-	buffer_init(&parameters, JOB_TEXT_MAX);
 	code = parse_file(source, true, &text, &parameters, &file);
 	if (code == EXIT_OK) {
 		code = env_list_check(&file.submit.spec);

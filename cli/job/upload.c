@@ -343,11 +343,10 @@ static bool start_preparing(struct uploader *u)
 {
 	const char *verb = u->options.rereads ? "reread" : "prepare";
 	char numbers[48];
-	struct buffer arguments;
 	const int len = snprintf(numbers, sizeof(numbers), "%" PRIu64 "%c%" PRIu32, size_max(u),
 				 '\0', u->preparations++);
+	struct buffer arguments = BUFFER_INIT(sizeof(numbers) + u->paths.len);
 
-	buffer_init(&arguments, sizeof(numbers) + u->paths.len);
 	buffer_must_append(&arguments, bytes_of(numbers, (size_t)len + 1));
 	buffer_must_append(&arguments, u->paths);
 	const bool started = files_child_start(&u->packer, verb, u->directory,

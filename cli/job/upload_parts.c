@@ -87,11 +87,10 @@ static int query(struct server *s, struct bytes list, struct bytes *stored)
 static int ask_for_part(struct server *s, struct blob_id *id, bool *is_stored)
 {
 	struct bytes stored;
-	struct buffer list;
+	struct buffer list = BUFFER_INIT(BLOB_ROOT_SIZE_MAX);
 
 	id->size = s->body.len;
 	crypto_generichash(id->hash, sizeof(id->hash), s->body.data, s->body.len, NULL, 0);
-	buffer_init(&list, BLOB_ROOT_SIZE_MAX);
 	must_ok(blob_parts_encode(id, 1, &list));
 	const int code = query(s, buffer_bytes(&list), &stored);
 

@@ -23,9 +23,8 @@ struct cluster_store cluster_store_from_status(struct bytes status)
 static struct cluster_store ask_node(const struct keyring *keyring, struct addr addr)
 {
 	struct cluster_store store = {""};
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&body, FRAME_MAX);
 	if (remote_call_once(keyring, addr, RPC_STATUS, RPC_NO_ARGUMENTS, TIMEOUT_MS, &body))
 		store = cluster_store_from_status(buffer_bytes(&body));
 	buffer_fini(&body);
@@ -56,12 +55,11 @@ struct cluster_store cluster_store_query(const struct keyring *keyring, struct a
 {
 	const struct members_request request = {.view = VIEW_ALL};
 	struct cluster_store store = ask_node(keyring, contact);
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 	struct table members;
 
 	if (store.name[0])
 		return store;
-	buffer_init(&body, FRAME_MAX);
 	if (remote_call_once(keyring, contact, RPC_MEMBERS,
 			     ARGUMENTS(members_request_encode, &request), TIMEOUT_MS, &body) &&
 	    table_decode(buffer_bytes(&body), &members) == OK) {

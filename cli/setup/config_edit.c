@@ -64,12 +64,11 @@ enum err config_edit_set(struct buffer *text, const char *section, const char *k
 			 const char *value)
 {
 	struct bytes remaining = buffer_bytes(text);
-	struct buffer out;
 	bool in_section = false, done = false;
 	char header[128];
 	enum err err = OK;
+	struct buffer out = BUFFER_INIT(text->limit);
 
-	buffer_init(&out, text->limit);
 	while (!err && remaining.len > 0) {
 		const struct bytes line = bytes_split(remaining, '\n', &remaining);
 

@@ -64,12 +64,11 @@ static bool ask_member(struct enrol *e, struct addr addr, struct enrol_info *inf
 {
 	bool is_scheduler = false;
 	struct remote remote;
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 
 	*info = (struct enrol_info){0};
 	if (!open_link(e, NULL, addr, &remote))
 		return false;
-	buffer_init(&body, FRAME_MAX);
 	if (remote_call(&remote, RPC_ENROL_INFO, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
 			&body) != EXIT_OK) {
 		set_error(e, "%s: %s", addr_text(addr).s, remote.error);
@@ -160,11 +159,10 @@ static int exchange(struct enrol *e, struct remote *remote, uint8_t roles, struc
 {
 	struct credentials_request request = {
 		.roles = roles, .invite = bytes_of(e->invite->secret, sizeof(e->invite->secret))};
-	struct buffer arguments, grant;
+	struct buffer arguments = BUFFER_INIT(CREDENTIALS_MAX);
+	struct buffer grant = BUFFER_INIT(CREDENTIALS_MAX);
 
 	memcpy(request.key, remote->identity.public_key, sizeof(request.key));
-	buffer_init(&arguments, CREDENTIALS_MAX);
-	buffer_init(&grant, CREDENTIALS_MAX);
 	must_ok(credentials_request_encode(&request, &arguments));
 	int code = remote_call(remote, RPC_CREDENTIALS, id_none, buffer_bytes(&arguments),
 			       REQUEST_TIMEOUT_MS, &grant);

@@ -52,11 +52,10 @@ static void ask_nvidia_smi(struct buffer *out)
 struct gpu_list *gpu_settings_detect(const struct config *config)
 {
 	struct gpu_list *gpus = resource_offer_is_auto(config->resources) ? gpu_detect() : NULL;
-	struct buffer output;
+	struct buffer output = BUFFER_INIT(SMI_OUTPUT_MAX);
 
 	if (!gpus || gpus->vendor != GPU_NVIDIA)
 		return gpus;
-	buffer_init(&output, SMI_OUTPUT_MAX);
 	ask_nvidia_smi(&output);
 	free(gpus);
 	gpus = gpu_detect(); /* nvidia-smi has initialized them, so now they have UUIDs */

@@ -254,11 +254,10 @@ static bool is_valid_config(const struct install *install, struct bytes text,
 int install_configure(const struct install *install, const struct config *c, const char *role,
 		      const char *seeds, bool *changed)
 {
-	struct buffer text, original;
+	struct buffer text = BUFFER_INIT(CONFIG_TEXT_MAX);
+	struct buffer original = BUFFER_INIT(CONFIG_TEXT_MAX);
 	char error[CONFIG_ERROR_MAX];
 
-	buffer_init(&text, CONFIG_TEXT_MAX);
-	buffer_init(&original, CONFIG_TEXT_MAX);
 	enum err err = file_read(install->config_path, &text);
 	if (err == ERR_NOT_FOUND)
 		err = OK;

@@ -38,9 +38,8 @@ int invite_text_load(const char *path, struct invite *out, char error[CONFIG_ERR
 {
 	char parse_error[CONFIG_ERROR_MAX];
 	int code = EXIT_CONFIG;
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(INVITE_FILE_MAX);
 
-	buffer_init(&text, INVITE_FILE_MAX);
 	const enum err err = file_read(path, &text);
 	const char *problem = err ? err_text(err) : text_file_normalize(&text);
 

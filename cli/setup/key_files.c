@@ -55,10 +55,9 @@ static void keyring_paths(const struct config *c, const char *data_dir,
 static int read_keyring(const char *path, struct keyring *ring, bool *found,
 			char error[CONFIG_ERROR_MAX], const char **fix)
 {
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(KEY_FILE_MAX);
 	int code = EXIT_OK;
 
-	buffer_init(&text, KEY_FILE_MAX);
 	enum err err = file_read(path, &text);
 	*found = err != ERR_NOT_FOUND;
 	if (err == ERR_DENIED) {
@@ -101,10 +100,9 @@ static int load_shared_key(const struct config *c, const char *data_dir, struct 
 static int read_credentials(const char *path, struct credentials *out, char error[CONFIG_ERROR_MAX],
 			    const char **fix)
 {
-	struct buffer file;
+	struct buffer file = BUFFER_INIT(CREDENTIALS_MAX);
 	int code = EXIT_OK;
 
-	buffer_init(&file, CREDENTIALS_MAX);
 	const enum err err = file_read(path, &file);
 
 	if (err == ERR_DENIED) {
@@ -177,12 +175,11 @@ int key_files_refuse_demotion(const struct credentials *credentials, uint32_t ro
 int key_files_load_identity(const char *data_dir, struct identity *identity)
 {
 	char path[PATH_MAX];
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(KEY_FILE_MAX);
 	uint8_t seed[32];
 	int code = EXIT_OK;
 
 	snprintf(path, sizeof(path), "%s/" NODE_KEY_FILE, data_dir);
-	buffer_init(&text, KEY_FILE_MAX);
 	enum err err = file_read(path, &text);
 	if (err == ERR_NOT_FOUND) {
 		randombytes_buf(seed, sizeof(seed));
@@ -203,9 +200,8 @@ int key_files_load_identity(const char *data_dir, struct identity *identity)
 
 int key_files_write_keyring(const char *path, const struct keyring *ring, unsigned group)
 {
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(KEY_FILE_MAX);
 
-	buffer_init(&text, KEY_FILE_MAX);
 	enum err err = keyring_encode(ring, &text);
 	if (!err)
 		err = file_write(path, buffer_bytes(&text), 0640, (gid_t)group);
@@ -216,9 +212,8 @@ int key_files_write_keyring(const char *path, const struct keyring *ring, unsign
 int key_files_write_credentials(const char *data_dir, const struct credentials *credentials)
 {
 	const struct path path = path_in(data_dir, CREDENTIALS_FILE);
-	struct buffer file;
+	struct buffer file = BUFFER_INIT(CREDENTIALS_MAX);
 
-	buffer_init(&file, CREDENTIALS_MAX);
 	enum err err = credentials_encode(credentials, &file);
 	if (!err)
 		err = file_write(path.s, buffer_bytes(&file), 0600, (gid_t)-1);

@@ -60,10 +60,9 @@ static void send_beacon(struct lan_scan *scan, const struct config *c)
 	struct beacon beacon = {.roles = ROLE_WORKER,
 				.addr = config_advertised(c, scan->local_addr),
 				.alone = true};
-	struct buffer body, out;
+	struct buffer body = BUFFER_INIT(BEACON_MAX_LEN);
+	struct buffer out = BUFFER_INIT(PACKET_MAX);
 
-	buffer_init(&body, BEACON_MAX_LEN);
-	buffer_init(&out, PACKET_MAX);
 	enum err err = beacon_encode(&beacon, &body);
 	if (!err)
 		err = seal_encrypt_beacon(&scan->seal, buffer_bytes(&body), &out);

@@ -35,13 +35,12 @@ int member_check_schedulers(const struct keyring *keyring, struct addr contact)
 {
 	const struct members_request request = {.view = VIEW_ALL};
 	struct remote remote;
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 	struct table members;
 
 	if (remote_open(&remote, keyring, (struct addr){0}, contact, TIMEOUT_MS) != CONNECT_OK)
 		return fail(EXIT_UNAVAILABLE, "cannot connect to %s for the list of members",
 			    addr_text(contact).s);
-	buffer_init(&body, FRAME_MAX);
 	int code = remote_call(&remote, RPC_MEMBERS, id_none,
 			       ARGUMENTS(members_request_encode, &request), TIMEOUT_MS, &body);
 

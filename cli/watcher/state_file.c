@@ -93,10 +93,9 @@ static bool decode(struct bytes content, struct event_queue *queue)
 
 static int load(struct state_file *file, struct event_queue *queue)
 {
-	struct buffer content;
+	struct buffer content = BUFFER_INIT(FILE_SIZE_MAX);
 	int code = EXIT_OK;
 
-	buffer_init(&content, FILE_SIZE_MAX);
 	const enum err err = file_read(file->path, &content);
 
 	file->exists = err != ERR_NOT_FOUND;
@@ -133,10 +132,9 @@ void state_file_close(struct state_file *file)
 static enum err encode(const struct event_queue *queue, struct buffer *out)
 {
 	const struct queued_event *item = TAILQ_FIRST(&queue->events);
-	struct buffer events;
+	struct buffer events = BUFFER_INIT(FILE_SIZE_MAX);
 	enum err err = buffer_append(out, FIRST_LINE);
 
-	buffer_init(&events, FILE_SIZE_MAX);
 	for (; item && err == OK; item = TAILQ_NEXT(item, link))
 		err = job_event_encode(&item->event, &events);
 	const struct job_events_page page = {.next = queue->cursor,
@@ -165,9 +163,8 @@ static enum err sync_directory(const struct state_file *file)
 
 enum err state_file_save(struct state_file *file, const struct event_queue *queue)
 {
-	struct buffer content;
+	struct buffer content = BUFFER_INIT(FILE_SIZE_MAX);
 
-	buffer_init(&content, FILE_SIZE_MAX);
 	enum err err = encode(queue, &content);
 
 	if (err == OK)

@@ -39,6 +39,8 @@ struct bytes bytes_split(struct bytes text, uint8_t separator, struct bytes *res
 
 /* Initialize an empty buffer that may grow to `limit` bytes. Does not allocate. */
 void buffer_init(struct buffer *b, size_t limit);
+/* The same, for a declaration. */
+#define BUFFER_INIT(max_len) ((struct buffer){.limit = (max_len)})
 void buffer_fini(struct buffer *b);
 void buffer_clear(struct buffer *b);
 /* `data` must not point into the buffer. Returns ERR_FULL at the limit or when out of memory, and

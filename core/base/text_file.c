@@ -66,9 +66,8 @@ static void normalize_line_endings(struct buffer *text)
 static const char *normalize(struct buffer *text)
 {
 	if (text->len >= 2 && (get_u16(text->data) == 0xfeff || get_u16(text->data) == 0xfffe)) {
-		struct buffer utf8;
+		struct buffer utf8 = BUFFER_INIT(text->limit);
 
-		buffer_init(&utf8, text->limit);
 		const char *problem = decode_utf16(buffer_bytes(text), &utf8);
 
 		buffer_fini(text);

@@ -6,9 +6,8 @@
 void outbox_respond(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,
 		    uint64_t request_id, struct rpc_response response)
 {
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&encoded, FRAME_MAX);
 	if (rpc_response_encode(&response, &encoded) != OK) {
 		response = (struct rpc_response){.code = EXIT_ERROR,
 						 .error = BYTES("the response is too large")};
@@ -22,9 +21,8 @@ void outbox_respond(struct outbox *outbox, const struct peer *to, enum link_purp
 void outbox_send_request(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,
 			 uint64_t request_id, const struct rpc_request *request)
 {
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&encoded, FRAME_MAX);
 	must_ok(rpc_request_encode(request, &encoded));
 	outbox_frame(outbox, to, purpose, FRAME_REQUEST, request_id, buffer_bytes(&encoded));
 	buffer_fini(&encoded);

@@ -310,9 +310,8 @@ CODEC(credentials_request,
 struct buffer credentials_notice(void)
 {
 	const struct rpc_request request = {.method = RPC_CREDENTIALS_NOTICE};
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&encoded, FRAME_MAX);
 	must_ok(rpc_request_encode(&request, &encoded));
 	return encoded;
 }

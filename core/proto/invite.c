@@ -132,12 +132,11 @@ enum err invite_decode_payload(struct bytes payload, struct invite *invite)
 
 enum err invite_format(const struct invite *invite, char out[INVITE_TEXT_MAX])
 {
-	struct buffer raw;
+	struct buffer raw = BUFFER_INIT(RAW_MAX);
 	struct pack p;
 	uint8_t sum[CHECKSUM_LEN];
 
 	must(invite->ring.count >= 1);
-	buffer_init(&raw, RAW_MAX);
 	pack_init(&p, &raw);
 	pack_payload(&p, invite);
 	enum err err = pack_err(&p);

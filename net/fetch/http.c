@@ -157,9 +157,8 @@ static void add_host_header(struct fetch_http *http)
 static void set_headers(struct fetch_task *task, struct bytes token)
 {
 	struct fetch_http *http = task->http;
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(2 * FETCH_REQUEST_MAX);
 
-	buffer_init(&text, 2 * FETCH_REQUEST_MAX);
 	buffer_must_append(&text, bytes_str(task->request.headers));
 	if (task->request.file_use == FETCH_FILE_IN_HEADER)
 		buffer_must_append(&text, token);
@@ -207,9 +206,8 @@ static bool is_one_line(struct bytes token)
 
 static void set_content(struct fetch_task *task)
 {
-	struct buffer token;
+	struct buffer token = BUFFER_INIT(FETCH_VALUE_MAX);
 
-	buffer_init(&token, FETCH_VALUE_MAX);
 	if (task->request.file_use != FETCH_FILE_UNUSED)
 		(void)fetch_task_read_file(task, &token);
 	if (task->request.file_use == FETCH_FILE_IN_HEADER && !is_one_line(buffer_bytes(&token)))

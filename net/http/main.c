@@ -25,14 +25,13 @@ static bool receive_settings(struct https_settings *settings)
 static void send_status(void)
 {
 	struct bytes invalid = proxy_list_find_invalid(tls.settings.proxies);
-	struct buffer message;
+	struct buffer message = BUFFER_INIT(HTTPS_MESSAGE_MAX);
 
 	if (invalid.len > 0 && !tls.status.error[0])
 		snprintf(tls.status.error, sizeof tls.status.error,
 			 "public_proxies: ignoring `%.*s`, which is not an IP address or a CIDR "
 			 "range",
 			 (int)invalid.len, invalid.data);
-	buffer_init(&message, HTTPS_MESSAGE_MAX);
 	if (https_status_encode(&tls.status, &message) == OK)
 		(void)send(HTTPS_CONTROL_FD, message.data, message.len, 0);
 	buffer_fini(&message);

@@ -61,9 +61,8 @@ static void respond(struct session *s, uint64_t request_id, int code, const char
 	const struct rpc_response response = {.code = (uint8_t)code,
 					      .body = bytes_str(code == EXIT_OK ? text : ""),
 					      .error = bytes_str(code == EXIT_OK ? "" : text)};
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&body, FRAME_MAX);
 	must_ok(rpc_response_encode(&response, &body));
 	queue_frame(s, request_id, buffer_bytes(&body));
 	buffer_fini(&body);

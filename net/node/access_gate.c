@@ -126,7 +126,7 @@ static bool ask_director(const struct gate *g)
 				       .token = g->request->token};
 	struct authorize_request args = {.method = g->request->method};
 	struct user_event_request user_event;
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(SMALL_BODY_MAX);
 
 	memcpy(question.account, g->request->account, sizeof(question.account));
 	if (g->event->frame.worker_only)
@@ -140,7 +140,6 @@ static bool ask_director(const struct gate *g)
 			 BYTES_ARG(user_event.name));
 		text_sanitize(args.event_name, false);
 	}
-	buffer_init(&body, SMALL_BODY_MAX);
 	must_ok(authorize_request_encode(&args, &body));
 	question.arguments = buffer_bytes(&body);
 	routing_hold_request(g->n, g->event, &question, g->outbox);

@@ -41,10 +41,9 @@ void contact_list_seal(const struct contact_list *list, const struct keyring *ke
 		       struct buffer *out)
 {
 	const struct encryption_context context = list_context(keyring);
-	struct buffer plaintext;
+	struct buffer plaintext = BUFFER_INIT(DATABASE_VALUE_MAX);
 	struct pack p;
 
-	buffer_init(&plaintext, DATABASE_VALUE_MAX);
 	pack_init(&p, &plaintext);
 	pack_array(&p, list->count);
 	for (uint32_t i = 0; i < list->count; i++)
@@ -76,10 +75,9 @@ enum err contact_list_open(struct bytes record, const struct keyring *keyring,
 			   struct contact_list *out)
 {
 	const struct encryption_context context = list_context(keyring);
-	struct buffer plaintext;
+	struct buffer plaintext = BUFFER_INIT(DATABASE_VALUE_MAX);
 
 	out->count = 0;
-	buffer_init(&plaintext, DATABASE_VALUE_MAX);
 	enum err err = encryption_open(keyring->store_key, &context, record, &plaintext);
 	if (err == OK)
 		err = contact_list_decode(buffer_bytes(&plaintext), out);

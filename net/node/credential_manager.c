@@ -89,11 +89,10 @@ static void send_request(const struct node *n, const struct peer *to, enum link_
 /* Send our bundle to a scheduler whose response shows that it is behind. */
 static void offer_bundle(struct node *n, const struct event *response, struct outbox *outbox)
 {
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(TRUST_BUNDLE_MAX);
 	struct pack p;
 
 	n->credential_manager.offer_us = n->now_us + SECOND_US / 2;
-	buffer_init(&encoded, TRUST_BUNDLE_MAX);
 	pack_init(&p, &encoded);
 	trust_bundle_pack(&p, &n->credentials->bundle);
 	must_ok(pack_end(&p));
@@ -236,9 +235,8 @@ static void send_notices(struct node *n, struct outbox *outbox)
 static void save(struct node *n, struct outbox *outbox)
 {
 	struct credential_manager *m = &n->credential_manager;
-	struct buffer file;
+	struct buffer file = BUFFER_INIT(CREDENTIALS_MAX);
 
-	buffer_init(&file, CREDENTIALS_MAX);
 	must_ok(credentials_encode(n->credentials, &file));
 	outbox_put(outbox, CREDENTIALS_FILE, buffer_bytes(&file), SAVE_TOKEN);
 	credentials_buffer_fini(&file);

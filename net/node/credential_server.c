@@ -33,9 +33,8 @@ static uint8_t conversion_roles(const struct node *n, const struct event *event,
 static void send_grant(const struct node *n, const struct event *event, const uint8_t key[32],
 		       uint8_t roles, struct outbox *outbox)
 {
-	struct buffer grant;
+	struct buffer grant = BUFFER_INIT(CREDENTIALS_MAX);
 
-	buffer_init(&grant, CREDENTIALS_MAX);
 	must_ok(credentials_grant_encode(n->credentials, key, roles, &grant));
 	router_respond(event, EXIT_OK, buffer_bytes(&grant), NULL, outbox);
 	credentials_buffer_fini(&grant);
@@ -78,9 +77,8 @@ static void ask_director(struct node *n, const struct event *event,
 					    .roles = wanted_role(request),
 					    .node = event->frame.peer.id};
 	struct rpc_request question = {.method = RPC_INVITE_REDEEM};
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(INVITE_REQUEST_MAX);
 
-	buffer_init(&body, INVITE_REQUEST_MAX);
 	must_ok(invite_request_encode(&args, &body));
 	question.arguments = buffer_bytes(&body);
 	routing_hold_request(n, event, &question, outbox);
@@ -109,10 +107,9 @@ static void serve_invited(struct node *n, const struct event *event,
 static void refer_to_director(const struct node *n, const struct event *event,
 			      struct outbox *outbox)
 {
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(ADDR_TEXT_LEN);
 	struct pack p;
 
-	buffer_init(&body, ADDR_TEXT_LEN);
 	pack_init(&p, &body);
 	pack_addr(&p, routing_director_peer(n).addr);
 	must_ok(pack_end(&p));

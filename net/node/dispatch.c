@@ -62,9 +62,8 @@ static void notify_router_link_closed(struct node *n, const struct effect *effec
 static void send_datagram(struct node *n, enum view view, bool is_beacon, struct addr to,
 			  struct bytes body)
 {
-	struct buffer packet;
+	struct buffer packet = BUFFER_INIT(PACKET_MAX);
 
-	buffer_init(&packet, PACKET_MAX);
 	enum err err = is_beacon ? seal_encrypt_beacon(&n->seal, body, &packet)
 				 : seal_encrypt(&n->seal, view, body, &packet);
 	must(err == OK); /* cores never exceed DATAGRAM_BODY_MAX */

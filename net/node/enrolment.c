@@ -48,10 +48,9 @@ static bool should_reply(const struct node *n)
 void enrolment_send_beacon(struct enrolment *e, struct node *n, bool alone)
 {
 	const struct beacon beacon = {.roles = n->info.roles, .addr = n->info.addr, .alone = alone};
-	struct buffer body, packet;
+	struct buffer body = BUFFER_INIT(BEACON_MAX_LEN);
+	struct buffer packet = BUFFER_INIT(PACKET_MAX);
 
-	buffer_init(&body, BEACON_MAX_LEN);
-	buffer_init(&packet, PACKET_MAX);
 	enum err err = beacon_encode(&beacon, &body);
 	if (!err)
 		err = seal_encrypt_beacon(&e->seal, buffer_bytes(&body), &packet);

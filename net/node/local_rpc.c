@@ -180,9 +180,8 @@ static void handle_events(struct node *n, const struct event *event,
 
 static void handle_metrics(struct node *n, const struct event *event, struct outbox *outbox)
 {
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&text, FRAME_MAX);
 	if (node_stats_print(n, &text) == OK)
 		router_respond(event, EXIT_OK, buffer_bytes(&text), NULL, outbox);
 	else
@@ -271,7 +270,7 @@ static void handle_shutdown(struct node *n, const struct event *event,
 static void handle_results(struct node *n, const struct event *event,
 			   const struct rpc_request *request, struct outbox *outbox)
 {
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX - NODE_RPC_SMALL_MAX);
 	bool release;
 
 	if (!n->worker) {
@@ -287,7 +286,6 @@ static void handle_results(struct node *n, const struct event *event,
 		worker_release_results(n->worker, outbox);
 		node_dispatch_effects(n, COMPONENT_WORKER);
 	}
-	buffer_init(&body, FRAME_MAX - NODE_RPC_SMALL_MAX);
 	worker_encode_results(n->worker, &body);
 	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	buffer_fini(&body);

@@ -39,10 +39,9 @@ static uint64_t derive_seed(const struct node_options *options, uint64_t stream)
 static enum err read_boot_number(const struct node_options *options, uint64_t *boot, size_t *len,
 				 char error[200])
 {
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(64);
 	enum err err;
 
-	buffer_init(&text, 64);
 	err = options->disk->read(options->disk->self, "node/boot", &text);
 	*boot = 0;
 	*len = text.len;
@@ -97,7 +96,8 @@ static void open_view(struct node *n, const struct node_options *options, enum v
 {
 	const struct config *settings = options->config;
 	char name[32];
-	struct buffer saved, seen_events;
+	struct buffer saved = BUFFER_INIT(GOSSIP_FILE_MAX);
+	struct buffer seen_events = BUFFER_INIT(GOSSIP_FILE_MAX);
 	struct swim_config config = {
 		.view = view,
 		.identity = options->identity,
@@ -116,11 +116,9 @@ static void open_view(struct node *n, const struct node_options *options, enum v
 	};
 
 	snprintf(name, sizeof(name), "gossip/%s", view_name(view));
-	buffer_init(&saved, GOSSIP_FILE_MAX);
 	/* Saved state is optional. Without it the view starts empty. */
 	if (options->disk->read(options->disk->self, name, &saved) != OK)
 		buffer_clear(&saved);
-	buffer_init(&seen_events, GOSSIP_FILE_MAX);
 	if (view == VIEW_ALL &&
 	    options->disk->read(options->disk->self, SEEN_EVENTS_FILE, &seen_events) == OK)
 		config.seen_events = buffer_bytes(&seen_events);
@@ -172,9 +170,8 @@ static const char *empty_environment(const char *name)
 
 static bool has_marker_file(const struct node_options *options, const char *name)
 {
-	struct buffer contents;
+	struct buffer contents = BUFFER_INIT(4096);
 
-	buffer_init(&contents, 4096);
 	bool found = options->disk->read(options->disk->self, name, &contents) == OK;
 	buffer_fini(&contents);
 	return found;

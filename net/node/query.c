@@ -68,10 +68,9 @@ void queries_cancel(struct queries *queries, struct query *query)
 static void send_rows(const struct query *query, bool is_last, struct listing_builder *listing,
 		      struct outbox *outbox)
 {
-	struct buffer encoded_listing, body;
+	struct buffer encoded_listing = BUFFER_INIT(FRAME_MAX / 2);
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&encoded_listing, FRAME_MAX / 2);
-	buffer_init(&body, FRAME_MAX);
 	must_ok(listing_encode(listing, &encoded_listing));
 	const struct query_progress progress = {
 		.node_count = query->target_count,

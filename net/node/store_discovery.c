@@ -213,9 +213,8 @@ static void send_request(struct store_discovery *d, enum poll_phase phase, struc
 	struct database_request request = {.operation = DATABASE_GET,
 					   .timeout_ms = REQUEST_TIMEOUT_MS,
 					   .key = bytes_str(key.s)};
-	struct buffer value;
+	struct buffer value = BUFFER_INIT(DATABASE_VALUE_MAX);
 
-	buffer_init(&value, DATABASE_VALUE_MAX);
 	if (phase == PHASE_WRITING) {
 		contact_list_seal(&d->contacts, d->keyring, &value);
 		request.operation = DATABASE_SWAP;

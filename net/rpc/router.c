@@ -199,10 +199,9 @@ static void forward_request(struct router *r, const struct event *event,
 	request_table_set_deadline(&r->forwards, forward->slot, forward->deadline_us);
 
 	struct rpc_request forwarded = *request;
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(FRAME_MAX);
 
 	forwarded.hops++;
-	buffer_init(&encoded, FRAME_MAX);
 	if (rpc_request_encode(&forwarded, &encoded) != OK) {
 		forward_remove(r, forward);
 		router_respond_error(event, EXIT_USAGE, "the request is too large", outbox);
@@ -345,10 +344,9 @@ void router_hold(struct router *r, const struct event *event, const struct rpc_r
 		 const struct router_view *view, struct outbox *outbox)
 {
 	const uint64_t request_id = r->next_request_id;
-	struct buffer held;
+	struct buffer held = BUFFER_INIT(FRAME_MAX);
 
 	must(rpc_method_route(question->method) == ROUTE_DIRECTOR && event->frame.body.len > 0);
-	buffer_init(&held, FRAME_MAX);
 	if (r->held_count == HELD_MAX || r->held_bytes >= HELD_BYTES_MAX ||
 	    buffer_append(&held, event->frame.body) != OK)
 		router_respond_error(event, EXIT_NO_DIRECTOR,

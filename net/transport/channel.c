@@ -184,10 +184,9 @@ static void start_noise(struct channel *c, bool initiator,
 
 static enum err write_hello(struct channel *c, struct buffer *out)
 {
-	struct buffer payload;
+	struct buffer payload = BUFFER_INIT(CHANNEL_HANDSHAKE_MAX);
 	size_t record_offset;
 
-	buffer_init(&payload, CHANNEL_HANDSHAKE_MAX);
 	enum err err = hello_encode(&c->handshake->local_hello, &payload);
 	if (!err)
 		err = record_begin(out, &record_offset);
@@ -242,9 +241,8 @@ static enum err check_hello(struct channel *c)
 
 static enum err read_hello(struct channel *c)
 {
-	struct buffer payload;
+	struct buffer payload = BUFFER_INIT(CHANNEL_HANDSHAKE_MAX);
 
-	buffer_init(&payload, CHANNEL_HANDSHAKE_MAX);
 	enum err err = noise_read(&c->handshake->noise, record_body(c), &payload);
 	if (!err)
 		err = hello_decode(buffer_bytes(&payload), &c->peer_hello);

@@ -51,9 +51,8 @@ static void add_candidate(struct discovery_check *check, struct addr addr)
 static void send_beacon(struct discovery_check *check, struct bytes body)
 {
 	struct effect effect = {.kind = EFFECT_PACKET};
-	struct buffer packet;
+	struct buffer packet = BUFFER_INIT(PACKET_MAX);
 
-	buffer_init(&packet, PACKET_MAX);
 	must_ok(seal_encrypt_beacon(&check->seal, body, &packet));
 	effect.send.listener = LISTENER_MULTICAST;
 	effect.send.body = buffer_bytes(&packet);

@@ -234,11 +234,10 @@ static void send_request(struct child *child, const struct frame *request)
 static void start_watchdog(struct lane *lane, struct bytes encoded)
 {
 	struct fetch_request request;
-	struct buffer strings;
+	struct buffer strings = BUFFER_INIT(FETCH_MESSAGE_MAX);
 
 	if (!lane->has_watchdog || uv_is_active((uv_handle_t *)&lane->timer))
 		return;
-	buffer_init(&strings, FETCH_MESSAGE_MAX);
 	uv_update_time(lane->loop);
 	if (fetch_request_decode(encoded, &strings, &request) == OK)
 		uv_timer_start(&lane->timer, on_timer,

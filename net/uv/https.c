@@ -346,7 +346,7 @@ void https_supervisor_reload(struct https_supervisor *s)
 {
 	const struct config *config = s->options->config;
 	struct https_settings settings;
-	struct buffer message;
+	struct buffer message = BUFFER_INIT(HTTPS_MESSAGE_MAX);
 
 	if (!s->child)
 		return;
@@ -362,7 +362,6 @@ void https_supervisor_reload(struct https_supervisor *s)
 	snprintf(settings.cert_file, sizeof settings.cert_file, "%s", config->public_cert_file);
 	snprintf(settings.key_file, sizeof settings.key_file, "%s", config->public_key_file);
 	snprintf(settings.proxies, sizeof settings.proxies, "%s", config->public_proxies);
-	buffer_init(&message, HTTPS_MESSAGE_MAX);
 	must_ok(https_settings_encode(&settings, &message));
 	/* A helper that does not read is stuck. Its replacement gets the settings. */
 	if (send(s->child->fds[CHANNEL_CONTROL], message.data, message.len, MSG_NOSIGNAL) < 0)

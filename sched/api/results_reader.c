@@ -276,9 +276,8 @@ void results_request_chunk(const struct peer *worker, enum link_purpose purpose,
 					       .offset[STREAM_OUT] = chunk.offset,
 					       .results = true,
 					       .use = chunk.use};
-	struct buffer arguments;
+	struct buffer arguments = BUFFER_INIT(FILE_MESSAGE_MAX);
 
-	buffer_init(&arguments, FILE_MESSAGE_MAX);
 	must_ok(output_request_encode(&request, &arguments));
 	outbox_request(outbox, worker, purpose, request_id, RPC_OUTPUT, buffer_bytes(&arguments));
 	buffer_fini(&arguments);

@@ -52,13 +52,12 @@ static void query_packs(const struct upload_index *index, bool *is_stored)
 	static struct blob_id ids[BLOB_PARTS_MAX];
 	static uint8_t answer[BLOB_PARTS_MAX];
 	struct blob_parts parts;
-	struct buffer list;
+	struct buffer list = BUFFER_INIT(BLOB_ROOT_SIZE_MAX);
 
 	for (uint32_t i = 0; i < index->pack_count; i++) {
 		ids[i] = (struct blob_id){.size = index->packs[i].size};
 		memcpy(ids[i].hash, index->packs[i].hash, BLOB_HASH_SIZE);
 	}
-	buffer_init(&list, BLOB_ROOT_SIZE_MAX);
 	if (blob_parts_encode(ids, index->pack_count, &list) != OK ||
 	    blob_parts_decode(buffer_bytes(&list), &parts) != OK) {
 		buffer_clear(&list);

@@ -122,7 +122,7 @@ static enum outcome encode_manifest(const struct listing *listing, const struct 
 static enum outcome store_entries(const struct listing *listing, struct chunk_store *store,
 				  uint32_t *numbers, uint32_t *count, struct buffer *extents)
 {
-	struct buffer manifest;
+	struct buffer manifest = BUFFER_INIT(MANIFEST_SIZE_MAX);
 
 	for (uint32_t i = 0; i < listing->count; i++) {
 		const struct listed_entry *entry = &listing->entries[i];
@@ -133,7 +133,6 @@ static enum outcome store_entries(const struct listing *listing, struct chunk_st
 			return FAILED;
 	}
 	pack_writer_flush(&store->writer);
-	buffer_init(&manifest, MANIFEST_SIZE_MAX);
 	enum outcome outcome = encode_manifest(listing, store, numbers, extents, &manifest);
 
 	if (outcome == STORED) {
@@ -151,14 +150,13 @@ static enum outcome send_root(const struct upload_index *index, struct bytes man
 {
 	struct blob_id *ids = grow_resize(NULL, index->pack_count + 1, sizeof(*ids));
 	uint64_t size = 0;
-	struct buffer root;
+	struct buffer root = BUFFER_INIT(BLOB_ROOT_SIZE_MAX - 1);
 
 	for (uint32_t i = 0; i < index->pack_count; i++) {
 		ids[i] = (struct blob_id){.size = index->packs[i].size};
 		memcpy(ids[i].hash, index->packs[i].hash, BLOB_HASH_SIZE);
 		size += ids[i].size;
 	}
-	buffer_init(&root, BLOB_ROOT_SIZE_MAX - 1);
 	bool fits = blob_parts_encode(ids, index->pack_count, &root) == OK &&
 		    buffer_append(&root, manifest_extents) == OK && size + root.len <= size_max;
 
@@ -178,9 +176,8 @@ static enum outcome store_upload(const struct listing *listing, uint64_t size_ma
 {
 	uint32_t *numbers = grow_resize(NULL, listing->count + 1, sizeof(*numbers)), count = 0;
 	struct chunk_store store;
-	struct buffer extents;
+	struct buffer extents = BUFFER_INIT(MANIFEST_SIZE_MAX);
 
-	buffer_init(&extents, MANIFEST_SIZE_MAX);
 	chunk_store_init(&store, index, listing->size, listing->changes);
 	enum outcome outcome = store_entries(listing, &store, numbers, &count, &extents);
 

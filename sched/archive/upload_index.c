@@ -165,12 +165,11 @@ void upload_index_load(struct upload_index *index, const char *path)
 {
 	const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	uint8_t checksum[CHECKSUM_SIZE];
-	struct buffer file;
+	struct buffer file = BUFFER_INIT(CACHE_SIZE_MAX);
 
 	*index = (struct upload_index){0};
 	if (fd < 0)
 		return;
-	buffer_init(&file, CACHE_SIZE_MAX);
 	if (fd_read_all(fd, &file) && file.len > CHECKSUM_SIZE) {
 		const struct bytes content =
 			bytes_of(file.data + CHECKSUM_SIZE, file.len - CHECKSUM_SIZE);

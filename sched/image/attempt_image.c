@@ -90,9 +90,8 @@ bool attempt_image_print_digest(const struct image_plan *plan)
 
 static bool load_image(struct attempt_image *job)
 {
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(IMAGE_CONFIG_MAX);
 
-	buffer_init(&text, IMAGE_CONFIG_MAX);
 	const bool ok = file_read_at(job->image_fd, IMAGE_CONFIG, &text) &&
 			image_config_parse(buffer_bytes(&text), &job->config);
 

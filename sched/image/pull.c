@@ -66,9 +66,8 @@ static bool check_platform(struct bytes text, struct pull_error *error)
 
 static bool save_config(const struct pull *pull, const char *const *argv)
 {
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(IMAGE_CONFIG_MAX);
 
-	buffer_init(&text, IMAGE_CONFIG_MAX);
 	const bool ok = run(pull, argv, NULL, &text) &&
 			check_platform(buffer_bytes(&text), pull->error) &&
 			(file_replace_at(pull->unpacked_fd, IMAGE_CONFIG, buffer_bytes(&text)) ||
@@ -112,9 +111,8 @@ static void discard(const struct pull *pull, const char *name)
 /* umoci 0.4 cannot read zstd layers, and skopeo decompresses only into a plain directory. */
 static bool decompress_zstd(const struct pull *pull)
 {
-	struct buffer manifest;
+	struct buffer manifest = BUFFER_INIT(IMAGE_CONFIG_MAX);
 
-	buffer_init(&manifest, IMAGE_CONFIG_MAX);
 	bool ok = run(pull, ARGV(SKOPEO, "inspect", "--raw", ("oci:" LAYOUT)), NULL, &manifest);
 
 	if (ok && manifest.len > 0 && memmem(manifest.data, manifest.len, "+zstd\"", 6)) {

@@ -116,11 +116,10 @@ static bool resolve_tag(struct source *source, const struct cache *cache, struct
 {
 	const struct image_reference *reference = &source->reference;
 	const struct bytes tag = reference->tag.len > 0 ? reference->tag : BYTES("latest");
-	struct buffer manifest;
+	struct buffer manifest = BUFFER_INIT(IMAGE_CONFIG_MAX);
 
 	snprintf(source->skopeo_name, sizeof(source->skopeo_name), "docker://%.*s:%.*s",
 		 BYTES_ARG(reference->name), BYTES_ARG(tag));
-	buffer_init(&manifest, IMAGE_CONFIG_MAX);
 	const char *const argv[] = {"skopeo", "--command-timeout=60s", "inspect",
 				    "--raw",  source->auth_option,     source->skopeo_name,
 				    NULL};

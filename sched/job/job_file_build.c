@@ -175,7 +175,7 @@ static const char *validate(const struct job_file *file)
 enum err job_file_build(struct job_file_parser *parser)
 {
 	struct job_spec *spec = &parser->out->submit.spec;
-	struct buffer packed;
+	struct buffer packed = BUFFER_INIT(JOB_SIZE_MAX);
 	const char *problem;
 	enum err err = build_command_or_steps(parser);
 
@@ -198,7 +198,6 @@ enum err job_file_build(struct job_file_parser *parser)
 	    !parser->options->allow_secrets && !parser->options->stores_uploads)
 		problem = "upload: the files are not stored; use the witan command, or add "
 			  "`upload_id`";
-	buffer_init(&packed, JOB_SIZE_MAX);
 	if (!problem && submit_request_encode(&parser->out->submit, &packed) != OK)
 		err = job_file_error(parser, "the job is longer than %u KiB", JOB_SIZE_MAX >> 10);
 	buffer_fini(&packed);

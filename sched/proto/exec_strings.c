@@ -115,12 +115,11 @@ const char **exec_command_decode(struct bytes command, const struct exec_options
 				 uint64_t now_us)
 {
 	struct words words = {0};
-	struct buffer wrapped;
+	struct buffer wrapped = BUFFER_INIT(2 * (size_t)KEEPER_FRAME_MAX);
 	struct unpack u;
 
 	if (!exec_command_is_wrapped(options))
 		return exec_strings_decode(command, 0);
-	buffer_init(&wrapped, 2 * (size_t)KEEPER_FRAME_MAX);
 	pack_init(&words.pack, &wrapped);
 	unpack_init(&u, command);
 	uint32_t left = unpack_array(&u, 1);

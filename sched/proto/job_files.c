@@ -236,11 +236,10 @@ const char *job_files_add_download(struct buffer *list, const char *pattern)
 {
 	char next[BRACES_TEXT_MAX];
 	const char *error = NULL;
-	struct buffer queue;
+	struct buffer queue = BUFFER_INIT(4 * (size_t)DOWNLOAD_TEXT_MAX);
 
 	if (strlen(pattern) >= sizeof(next))
 		return add_pattern(list, bytes_str(pattern));
-	buffer_init(&queue, 4 * (size_t)DOWNLOAD_TEXT_MAX);
 	if (buffer_append(&queue, bytes_of(pattern, strlen(pattern) + 1)) != OK)
 		error = too_long;
 	for (size_t offset = 0, open, close; !error && offset < queue.len;

@@ -12,9 +12,8 @@ struct caller caller_of(const struct event *frame)
 void caller_respond(const struct caller *caller, struct rpc_response response,
 		    struct outbox *outbox)
 {
-	struct buffer frame;
+	struct buffer frame = BUFFER_INIT(response.body.len + RPC_ERROR_MAX + FILE_MESSAGE_MAX);
 
-	buffer_init(&frame, response.body.len + RPC_ERROR_MAX + FILE_MESSAGE_MAX);
 	must_ok(rpc_response_encode(&response, &frame));
 	outbox_frame(outbox, &caller->peer, caller->purpose, FRAME_RESPONSE, caller->request_id,
 		     outbox_adopt(outbox, &frame));

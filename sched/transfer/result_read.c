@@ -136,9 +136,8 @@ static void choose_source(struct transfer *t, struct result_read *read, struct o
 
 static void respond(const struct result_read *read, struct bytes data, struct outbox *outbox)
 {
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&body, FRAME_MAX);
 	if (read->is_download) {
 		const struct output_chunk chunk = {.body[STREAM_OUT] = data,
 						   .offset[STREAM_OUT] = read->offset,
@@ -285,11 +284,10 @@ static void send_page(const struct transfer *t, const struct caller *caller, str
 {
 	struct input_list list = input_list_open(t->config.map, text, from);
 	struct input_group group;
-	struct buffer entries, body;
+	struct buffer entries = BUFFER_INIT(FRAME_MAX);
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 	enum err err = OK;
 
-	buffer_init(&entries, FRAME_MAX);
-	buffer_init(&body, FRAME_MAX);
 	while (entries.len / INPUT_ENTRY_SIZE < INPUT_PAGE_ENTRIES &&
 	       input_list_next(&list, &group))
 		for (uint32_t i = 0; i < group.count && err == OK; i++) {

@@ -61,7 +61,7 @@ void health_check_turn(struct health_check *check, const char *node_name, const 
 		       uint64_t now_us, struct outbox *outbox)
 {
 	char environment[1024], lock[1024];
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(FETCH_REQUEST_MAX);
 
 	if (now_us < health_check_deadline_us(check))
 		return;
@@ -74,7 +74,6 @@ void health_check_turn(struct health_check *check, const char *node_name, const 
 	request.headers = environment;
 	request.file = lock;
 	fetch_request_add_path(&request, "line");
-	buffer_init(&encoded, FETCH_REQUEST_MAX);
 	must_ok(fetch_request_encode(&request, &encoded));
 	check->token = ++check->last_token;
 	check->is_stale = false;

@@ -236,9 +236,8 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 		assignment->directory[0] == '\0' ? workdir.s : assignment->directory;
 	bool create_workdir = assignment->directory[0] == '\0';
 	const struct job_host host = host_of(w);
-	struct buffer env;
+	struct buffer env = BUFFER_INIT(KEEPER_FRAME_MAX);
 
-	buffer_init(&env, KEEPER_FRAME_MAX);
 	job_environment_build(&host, assignment, entry->epoch, directory, &env);
 	struct keeper_message message = {
 		.type = KEEPER_SPAWN,

@@ -13,12 +13,11 @@ void launch_order_apply(const struct job_host *host, const struct assignment *as
 				     .epoch = epoch,
 				     .has_gpus = host->has_gpus,
 				     .image_cache_max = host->image_cache_max};
-	struct buffer description;
+	struct buffer description = BUFFER_INIT(KEEPER_FRAME_MAX);
 
 	if (assignment->ticket.len == 0)
 		return;
 	snprintf(order.node_name, sizeof(order.node_name), "%s", host->name);
-	buffer_init(&description, KEEPER_FRAME_MAX);
 	must_ok(launch_description_encode(assignment, &description));
 	order.description = buffer_bytes(&description);
 	buffer_clear(storage);

@@ -92,9 +92,8 @@ static void fail_reader(struct output_server *server, struct output_reader *read
 static void send_chunk(struct output_server *server, struct output_reader *reader,
 		       const struct output_chunk *chunk, struct outbox *outbox)
 {
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&body, FRAME_MAX);
 	enum err err = rpc_response_begin(&body);
 	if (err == OK)
 		err = output_chunk_encode(chunk, &body);
@@ -316,7 +315,7 @@ static void wait_for_output(struct output_server *server, struct output_reader *
 {
 	bool subscribe = server->keeper_notifies && reader->empty_wakeups < EMPTY_WAKEUPS_MAX;
 	struct keeper_message message = {.type = KEEPER_FOLLOW, .attempt = reader->request.attempt};
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(KEEPER_FRAME_MAX);
 	const uint64_t poll_us = now_us + (subscribe ? notified_poll_us(server, reader) : POLL_US);
 
 	set_state(server, reader, READER_WAITING);
@@ -329,7 +328,6 @@ static void wait_for_output(struct output_server *server, struct output_reader *
 		reader->request.len[STREAM_OUT] > 0 ? reader->offset[STREAM_OUT] : UINT64_MAX;
 	message.follow.err_size =
 		reader->request.len[STREAM_ERR] > 0 ? reader->offset[STREAM_ERR] : UINT64_MAX;
-	buffer_init(&encoded, KEEPER_FRAME_MAX);
 	must_ok(keeper_message_encode(&message, &encoded));
 	outbox_keeper(outbox, buffer_bytes(&encoded));
 	buffer_fini(&encoded);

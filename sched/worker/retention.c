@@ -137,13 +137,12 @@ static bool will_save_results(const struct spool_entry *entry)
 void worker_encode_results(const struct worker *w, struct buffer *out)
 {
 	struct held_results results = {.worker = w->self};
-	struct buffer jobs, states;
+	struct buffer states = BUFFER_INIT(UNFETCHED_MAX);
+	struct buffer jobs = BUFFER_INIT(UNFETCHED_MAX * sizeof(struct id));
 
-	buffer_init(&jobs, UNFETCHED_MAX * sizeof(struct id));
 	memcpy(results.name, w->name, sizeof(results.name));
 	results.bytes = unfetched_list(&w->spool, &jobs);
 	results.jobs = buffer_bytes(&jobs);
-	buffer_init(&states, UNFETCHED_MAX);
 	results.is_moving = moves_list_states(w, &states);
 	results.move_states = buffer_bytes(&states);
 	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)

@@ -90,12 +90,11 @@ static const struct api_schema put_schema = {"CalendarRequest", put_fields, NULL
 
 static bool read_zone(struct api_call *call, struct calendar_record *entry)
 {
-	struct buffer file;
+	struct buffer file = BUFFER_INIT(ZONE_FILE_MAX);
 
 	value_copy(call->input, "timezone", entry->zone_name, sizeof(entry->zone_name));
 	if (strcmp(entry->zone_name, "UTC") == 0)
 		return true;
-	buffer_init(&file, ZONE_FILE_MAX);
 	bool found = calendar_zone_name_is_valid(entry->zone_name) &&
 		     exchange_read_zone(call->x, entry->zone_name, &file) == OK &&
 		     timezone_parse(buffer_bytes(&file), (int64_t)(call->x->wall_us / 1000000),
@@ -166,10 +165,9 @@ static bool read_job(struct api_call *call, struct buffer *text, struct buffer *
 static void put_entry(struct api_call *call)
 {
 	struct calendar_record entry = {.zone_name = "UTC", .zone = timezone_utc};
-	struct buffer text, settings;
+	struct buffer text = BUFFER_INIT(JOB_TEXT_MAX);
+	struct buffer settings = BUFFER_INIT(JOB_TEXT_MAX);
 
-	buffer_init(&text, JOB_TEXT_MAX);
-	buffer_init(&settings, JOB_TEXT_MAX);
 	if (services_check_name(call, "name", call->name) && read_schedule(call, &entry) &&
 	    read_job(call, &text, &settings, &entry))
 		api_forward(call,

@@ -134,11 +134,10 @@ static enum err encode_members(const json_t *members, enum group_policy policy, 
 static enum err encode_record(const json_t *input, struct buffer *out)
 {
 	struct group_record record = {.max_active = value_u32(input, "max_active", 0)};
-	struct buffer constraints, members;
+	struct buffer constraints = BUFFER_INIT(JOB_TEXT_MAX);
+	struct buffer members = BUFFER_INIT(JOB_TEXT_MAX);
 
 	(void)group_policy_parse(value_string(input, "policy"), &record.policy);
-	buffer_init(&constraints, JOB_TEXT_MAX);
-	buffer_init(&members, JOB_TEXT_MAX);
 	enum err err = value_encode_strings(json_object_get(input, "constraints"), &constraints);
 
 	if (err == OK)
@@ -156,7 +155,7 @@ static enum err encode_record(const json_t *input, struct buffer *out)
 static void set_group(struct api_call *call)
 {
 	struct group_set_request request = {.fields = (uint32_t)call->operation->action};
-	struct buffer record;
+	struct buffer record = BUFFER_INIT(JOB_TEXT_MAX);
 
 	if (value_has(call->input, "policy"))
 		request.fields |= GROUP_FIELD_POLICY;
@@ -165,7 +164,6 @@ static void set_group(struct api_call *call)
 	if (value_has(call->input, "max_active"))
 		request.fields |= GROUP_FIELD_MAX_ACTIVE;
 	memcpy(request.name, call->name, sizeof(request.name));
-	buffer_init(&record, JOB_TEXT_MAX);
 	enum err err = encode_record(call->input, &record);
 
 	request.record = buffer_bytes(&record);

@@ -142,7 +142,7 @@ static void list_matching(struct api_call *call, struct bytes body)
 {
 	const struct bulk *bulk = call->state;
 	struct listing_query query = jobs_filter_query(call);
-	struct buffer request;
+	struct buffer request = BUFFER_INIT(FRAME_MAX);
 
 	(void)body;
 	call->failed = NULL;
@@ -150,7 +150,6 @@ static void list_matching(struct api_call *call, struct bytes body)
 		return;
 	if (!query.states)
 		query.states = job_action_default_states(bulk->action);
-	buffer_init(&request, FRAME_MAX);
 	enum err err = job_list_request_encode(&(struct job_list_request){.all = true}, &request);
 
 	if (err == OK)

@@ -98,10 +98,9 @@ void page_request_again(struct api_call *call, const struct bytes *cursor, uint3
 void page_request_members(struct api_call *call, const char *cursor, api_result_fn *done)
 {
 	struct listing_query query = {.limit = API_PAGE_MAX};
-	struct buffer request;
+	struct buffer request = BUFFER_INIT(FRAME_MAX);
 
 	snprintf(query.cursor, sizeof(query.cursor), "%s", cursor);
-	buffer_init(&request, FRAME_MAX);
 	enum err err =
 		members_request_encode(&(struct members_request){.view = VIEW_ALL}, &request);
 

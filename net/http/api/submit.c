@@ -173,11 +173,10 @@ static void send_service_run(struct api_call *call)
 	const struct submission *submission = call->state;
 	struct service_submit_request request = {.not_before_us =
 							 value_time_us(call->input, "start_at")};
-	struct buffer settings;
+	struct buffer settings = BUFFER_INIT(JOB_TEXT_MAX);
 
 	memcpy(request.key, submission->key, sizeof(request.key));
 	memcpy(request.name, call->name, sizeof(request.name));
-	buffer_init(&settings, JOB_TEXT_MAX);
 	enum err err = value_encode_map(json_object_get(call->input, "parameters"), &settings);
 
 	request.settings = buffer_bytes(&settings);

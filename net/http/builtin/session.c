@@ -96,9 +96,8 @@ static void complete_login(struct exchange *x)
 static void call_director(struct exchange *x, enum rpc_method method, exchange_rpc_fn *done)
 {
 	const struct login *login = x->state;
-	struct buffer arguments;
+	struct buffer arguments = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&arguments, FRAME_MAX);
 	must_ok(access_request_encode(&login->access, &arguments));
 	x->site->privileged_rpc(x, method, buffer_bytes(&arguments), done);
 	buffer_fini(&arguments);

@@ -7,9 +7,8 @@ static const char content_type[] = "application/octet-stream";
 /* The responses to a query are concatenated in a stream. */
 static void on_response(struct exchange *x, uint32_t method, const struct rpc_response *response)
 {
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(2 * (size_t)FRAME_MAX);
 
-	buffer_init(&encoded, 2 * (size_t)FRAME_MAX);
 	enum err err = rpc_response_encode(response, &encoded);
 
 	if (method == RPC_USER_EVENT) {

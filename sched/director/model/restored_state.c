@@ -13,13 +13,12 @@
 static enum err clear_worker_boots(struct bytes record, struct buffer *out)
 {
 	struct parallel_step steps[STEPS_MAX];
-	struct buffer block;
+	struct buffer block = BUFFER_INIT(PARALLEL_STEPS_SIZE_MAX);
 	struct job job;
 	enum err err = job_decode(record, &job);
 
 	if (err != OK)
 		return err;
-	buffer_init(&block, PARALLEL_STEPS_SIZE_MAX);
 	job.worker_boot = 0;
 	if (job.parallel_steps.len > 0) {
 		uint32_t count = parallel_steps_list(&job, steps);
@@ -38,10 +37,9 @@ static enum err prepare_jobs(struct kv *map)
 {
 	struct state_key key = {0};
 	struct bytes value, name;
-	struct buffer record;
+	struct buffer record = BUFFER_INIT(JOB_RECORD_MAX);
 	enum err err = OK;
 
-	buffer_init(&record, JOB_RECORD_MAX);
 	while (err == OK && records_next(map, STATE_JOB, &key, &name, &value)) {
 		buffer_clear(&record);
 		/* One unreadable job must not prevent a restore; it is kept as it is. */

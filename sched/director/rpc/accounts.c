@@ -148,12 +148,11 @@ static void change_login_node(struct director *d, const struct login_node_reques
 			      const struct reply_target *reply, struct outbox *outbox)
 {
 	char text[REASON_TEXT_MAX];
-	struct buffer users;
+	struct buffer users = BUFFER_INIT(LOGIN_USERS_MAX_LEN);
 	struct bytes old;
 	const bool has_list = login_users_read(access_records_view(d), args->node, &old);
 	const struct worker_entry *node = worker_table_find(&d->workers, args->node);
 
-	buffer_init(&users, LOGIN_USERS_MAX_LEN);
 	access_records_begin(d);
 	if ((!node && !has_list) || trust_is_revoked(&d->config.credentials->trust, args->node)) {
 		read_fence_not_found(d, reply, "the node is unknown or revoked: see `witan keys`",

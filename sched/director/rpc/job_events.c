@@ -75,7 +75,7 @@ void rpc_handle_job_events(struct director *d, const struct rpc_request *request
 	struct job_events_page page = {0};
 	struct job_event_cursor cursor;
 	struct event_log_head head;
-	struct buffer events;
+	struct buffer events = BUFFER_INIT((size_t)JOB_EVENTS_PAGE_MAX * JOB_EVENT_SIZE_MAX);
 
 	if (job_event_cursor_decode(request->arguments, &cursor) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
@@ -86,7 +86,6 @@ void rpc_handle_job_events(struct director *d, const struct rpc_request *request
 			     "jobs can be watched once the cluster's upgrade is complete", outbox);
 		return;
 	}
-	buffer_init(&events, (size_t)JOB_EVENTS_PAGE_MAX * JOB_EVENT_SIZE_MAX);
 	if (event_log_request(d, &head))
 		page = read_page(d, &reply->caller, &head, cursor, &events);
 	reply_body(reply, ENCODE_BODY(d, job_events_page_encode, &page), outbox);

@@ -117,9 +117,8 @@ static uint64_t digest_with_start(struct bytes request, uint32_t uid, uint64_t g
 				  uint64_t other_us)
 {
 	const uint64_t given = htobe64(given_us), other = htobe64(other_us);
-	struct buffer copy;
+	struct buffer copy = BUFFER_INIT(request.len);
 
-	buffer_init(&copy, request.len);
 	buffer_must_append(&copy, request);
 	void *field = memmem(copy.data, copy.len, &given, sizeof(given));
 

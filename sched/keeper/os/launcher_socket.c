@@ -24,9 +24,8 @@ static bool fail_with(int errnum)
 /* Leaves room for the header, which send_frame() fills in. */
 static struct buffer begin_frame(void)
 {
-	struct buffer frame;
+	struct buffer frame = BUFFER_INIT(HEADER_SIZE + KEEPER_FRAME_MAX);
 
-	buffer_init(&frame, HEADER_SIZE + KEEPER_FRAME_MAX);
 	must_ok(buffer_append(&frame, BYTES("\0\0\0\0")));
 	return frame;
 }
@@ -152,9 +151,8 @@ bool launcher_send_reply(int fd, const struct launcher_reply *reply)
 
 bool launcher_receive_reply(int fd, struct launcher_reply *out)
 {
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(REPLY_MAX);
 
-	buffer_init(&body, REPLY_MAX);
 	const bool received =
 		receive_frame(fd, &body, &(struct msghdr){0}) &&
 		(launcher_reply_decode(buffer_bytes(&body), out) == OK || fail_with(EBADMSG));

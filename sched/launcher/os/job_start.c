@@ -185,9 +185,8 @@ static const char **build_environment(const struct job_starter *s,
 				      .lang = "C.UTF-8",
 				      .image_cache_max = launch->order.image_cache_max,
 				      .has_gpus = launch->order.has_gpus};
-	struct buffer packed;
+	struct buffer packed = BUFFER_INIT(KEEPER_FRAME_MAX);
 
-	buffer_init(&packed, KEEPER_FRAME_MAX);
 	job_environment_build(&host, &launch->assignment, launch->order.epoch, s->plan->directory,
 			      &packed);
 	const char **env = exec_strings_decode(buffer_bytes(&packed), ACCOUNT_VARIABLES);

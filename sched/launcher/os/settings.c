@@ -116,10 +116,9 @@ static bool read_boot_id(struct launcher_settings *s)
 
 static bool load(struct launcher_settings *s)
 {
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(FILE_MAX);
 
 	s->error[0] = '\0';
-	buffer_init(&text, FILE_MAX);
 	const bool loaded = read_boot_id(s) && read_protected(s, s->paths[CONFIG_FILE], &text) &&
 			    parse_config(s, buffer_bytes(&text)) &&
 			    read_protected(s, s->paths[TRUST_FILE], &text) &&

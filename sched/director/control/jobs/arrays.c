@@ -86,12 +86,11 @@ static struct pending_batch *create_element(struct director *d, struct array_sta
 			  .array_id = array->id,
 			  .array_index = index};
 	struct pending_batch *batch;
-	struct buffer env;
+	struct buffer env = BUFFER_INIT(JOB_RECORD_MAX);
 	struct bytes line = {0};
 	const bool lacks_line =
 		array->spec.lines.count > 0 && !line_records_find(d, elements->lines, index, &line);
 
-	buffer_init(&env, JOB_RECORD_MAX);
 	memcpy(job.owner, array->owner, sizeof(job.owner));
 	memcpy(job.account, array->account, sizeof(job.account));
 	if (schema_upgrade_reached(d, SCHEMA_USAGE))

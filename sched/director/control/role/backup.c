@@ -99,9 +99,8 @@ static void send_chunk(struct director *d, struct backup_session *session, struc
 {
 	struct backup_response response = {.session = session->expected.session};
 	uint8_t file_key[BACKUP_KEY_LEN];
-	struct buffer chunk;
+	struct buffer chunk = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&chunk, FRAME_MAX);
 	if (session->expected.offset == 0) {
 		uint64_t generation = d->fence.epoch.generation;
 		struct backup_origin origin = {

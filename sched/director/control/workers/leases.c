@@ -120,9 +120,8 @@ static struct lease_terms build_terms(struct director *d, struct worker_entry *w
 static void send_grant(struct director *d, struct worker_entry *worker, struct lease_grant *lease,
 		       struct outbox *outbox)
 {
-	struct buffer graces;
+	struct buffer graces = BUFFER_INIT(ATTEMPT_GRACES_BYTES);
 
-	buffer_init(&graces, ATTEMPT_GRACES_BYTES);
 	if (worker->capabilities & EXEC_CAP_LEASE_TERMS)
 		lease->terms = build_terms(d, worker, &graces);
 	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE_GRANT, 0,
