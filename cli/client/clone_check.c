@@ -84,10 +84,8 @@ static struct addr ask_peer(const struct loop_options *agent, struct addr peer)
 	if (remote_open(&remote, agent->keyring, agent->addr, peer, TIMEOUT_MS) != CONNECT_OK)
 		return addr;
 	id_format(agent->identity->id, query.worker);
-	enum err err = members_request_encode(&(struct members_request){.view = VIEW_ALL}, &view);
-	if (err == OK)
-		err = listing_query_encode(RPC_MEMBERS, buffer_bytes(&view), &query, &arguments);
-	must(err == OK);
+	must_ok(members_request_encode(&(struct members_request){.view = VIEW_ALL}, &view));
+	must_ok(listing_query_encode(RPC_MEMBERS, buffer_bytes(&view), &query, &arguments));
 	if (remote_call(&remote, RPC_MEMBERS, id_none, buffer_bytes(&arguments), TIMEOUT_MS,
 			&listing) == EXIT_OK)
 		addr = member_addr(buffer_bytes(&listing), agent->identity->id);

@@ -388,12 +388,9 @@ int client_start_https(struct client *c, const struct remote_config *config,
 	c->fd = spawn_https_client(c);
 	if (c->fd < 0)
 		return c->error_code = EXIT_UNAVAILABLE;
-	enum err err = remote_config_encode(config, &body);
-	if (!err)
-		err = frame_encode(
-			&(struct frame){FRAME_REQUEST, REMOTE_SESSION_ID, buffer_bytes(&body)},
-			&c->out);
-	must(err == OK);
+	must_ok(remote_config_encode(config, &body));
+	must_ok(frame_encode(&(struct frame){FRAME_REQUEST, REMOTE_SESSION_ID, buffer_bytes(&body)},
+			     &c->out));
 	buffer_fini(&body);
 
 	int code = await_response(c, REMOTE_SESSION_ID, REMOTE_START_TIMEOUT_MS, &response);

@@ -276,13 +276,11 @@ bool remote_send(struct remote *r, enum rpc_method method, struct id node, struc
 	struct buffer body = BUFFER_INIT(READ_CHUNK);
 	struct buffer out = BUFFER_INIT(2 * READ_CHUNK);
 
-	enum err err = rpc_request_encode(&request, &body);
+	must_ok(rpc_request_encode(&request, &body));
 	struct frame frame = {.type = FRAME_REQUEST,
 			      .request_id = ++r->last_request_id,
 			      .body = buffer_bytes(&body)};
-	if (!err)
-		err = channel_send(&r->channel, &frame, &out);
-	must(err == OK);
+	must_ok(channel_send(&r->channel, &frame, &out));
 	bool written =
 		r->fd >= 0 && write_all(r, buffer_bytes(&out), monotonic_ms() + WRITE_TIMEOUT_MS);
 	buffer_fini(&body);

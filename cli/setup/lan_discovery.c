@@ -63,10 +63,8 @@ static void send_beacon(struct lan_scan *scan, const struct config *c)
 	struct buffer body = BUFFER_INIT(BEACON_MAX_LEN);
 	struct buffer out = BUFFER_INIT(PACKET_MAX);
 
-	enum err err = beacon_encode(&beacon, &body);
-	if (!err)
-		err = seal_encrypt_beacon(&scan->seal, buffer_bytes(&body), &out);
-	must(err == OK);
+	must_ok(beacon_encode(&beacon, &body));
+	must_ok(seal_encrypt_beacon(&scan->seal, buffer_bytes(&body), &out));
 	for (uint32_t i = 0; i < scan->count; i++) {
 		union sockaddr_any sockaddr;
 		socklen_t len = sockaddr_from_addr(scan->groups[i].addr, &sockaddr);

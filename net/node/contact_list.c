@@ -48,10 +48,8 @@ void contact_list_seal(const struct contact_list *list, const struct keyring *ke
 	pack_array(&p, list->count);
 	for (uint32_t i = 0; i < list->count; i++)
 		codec_pack(&p, contact_table(), &list->items[i]);
-	enum err err = pack_end(&p);
-	if (err == OK)
-		err = encryption_seal(keyring->store_key, &context, buffer_bytes(&plaintext), out);
-	must(err == OK);
+	must_ok(pack_end(&p));
+	must_ok(encryption_seal(keyring->store_key, &context, buffer_bytes(&plaintext), out));
 	buffer_fini(&plaintext);
 }
 

@@ -51,10 +51,8 @@ void enrolment_send_beacon(struct enrolment *e, struct node *n, bool alone)
 	struct buffer body = BUFFER_INIT(BEACON_MAX_LEN);
 	struct buffer packet = BUFFER_INIT(PACKET_MAX);
 
-	enum err err = beacon_encode(&beacon, &body);
-	if (!err)
-		err = seal_encrypt_beacon(&e->seal, buffer_bytes(&body), &packet);
-	must(err == OK);
+	must_ok(beacon_encode(&beacon, &body));
+	must_ok(seal_encrypt_beacon(&e->seal, buffer_bytes(&body), &packet));
 	outbox_packet(n->outbox, LISTENER_MULTICAST, (struct addr){0}, buffer_bytes(&packet));
 	buffer_fini(&body);
 	buffer_fini(&packet);

@@ -94,12 +94,9 @@ static void send_chunk(struct output_server *server, struct output_reader *reade
 {
 	struct buffer body = BUFFER_INIT(FRAME_MAX);
 
-	enum err err = rpc_response_begin(&body);
-	if (err == OK)
-		err = output_chunk_encode(chunk, &body);
-	if (err == OK)
-		err = rpc_response_end(&body);
-	must(err == OK);
+	must_ok(rpc_response_begin(&body));
+	must_ok(output_chunk_encode(chunk, &body));
+	must_ok(rpc_response_end(&body));
 	outbox_frame(outbox, &reader->peer, reader->purpose, FRAME_RESPONSE, reader->request_id,
 		     outbox_adopt(outbox, &body));
 	free_reader(server, reader);
