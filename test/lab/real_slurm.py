@@ -27,6 +27,7 @@ MaxJobCount=200000
 SchedulerParameters={scheduling}
 {nodes}
 PartitionName=all Nodes=ALL Default=YES MaxTime=INFINITE State=UP
+{more_config}
 """
 
 
@@ -36,7 +37,8 @@ def download() -> None:
 
 
 def start(lab: cluster.Lab, workers: list[cluster.Node], cpus: int,
-          scheduling: str = "batch_sched_delay=0,sched_min_interval=0,sched_interval=1") -> dict[str, str]:
+          scheduling: str = "batch_sched_delay=0,sched_min_interval=0,sched_interval=1",
+          gpus: int = 2, node_config: str = "RealMemory=4000", more_config: str = "") -> dict[str, str]:
     """Each worker's `enter` must set its host name. Returns the environment for Slurm's commands."""
     unpacked = cluster.ROOT / "build/packages" / PACKAGES[0]
     run("mount", "-t", "overlay", "-o", f"lowerdir={unpacked}/usr:/usr", "none", "/usr")
@@ -51,12 +53,13 @@ def start(lab: cluster.Lab, workers: list[cluster.Node], cpus: int,
               "--seed-file=/run/slurm/munge.seed")
     wait_for("munge", lambda: run("munge", "-n"))
     config = Path("/run/slurm/slurm.conf")
-    nodes = "".join(f"NodeName={w.name} NodeAddr={w.ip} CPUs={cpus} RealMemory=4000 Gres=gpu:card:2\n"
+    nodes = "".join(f"NodeName={w.name} NodeAddr={w.ip} CPUs={cpus} {node_config} Gres=gpu:card:{gpus}\n"
                     for w in workers)
-    for gpu in 0, 1:
+    for gpu in range(gpus):
         run("mknod", f"/run/slurm/gpu{gpu}", "c", "1", "3")
-    config.with_name("gres.conf").write_text("Name=gpu Type=card File=/run/slurm/gpu[0-1] Flags=nvidia_gpu_env\n")
-    config.write_text(CONFIG.format(nodes=nodes, hub=cluster.HUB, scheduling=scheduling))
+    config.with_name("gres.conf").write_text(
+        f"Name=gpu Type=card File=/run/slurm/gpu[0-{gpus - 1}] Flags=nvidia_gpu_env\n")
+    config.write_text(CONFIG.format(nodes=nodes, hub=cluster.HUB, scheduling=scheduling, more_config=more_config))
     environment = {"PATH": "/usr/bin:/bin:/usr/sbin:/sbin", "SLURM_CONF": str(config)}
     lab.spawn("slurmctld", "unshare", "--uts", "sh", "-c", "hostname login; exec /run/slurm/slurmctld -D -c",
               env=environment)

@@ -15,7 +15,7 @@ CPUS = 4
 
 
 class Site:
-    def __init__(self, lab: cluster.Lab, schedulers: int = 3):
+    def __init__(self, lab: cluster.Lab, schedulers: int = 3, **worker_settings: Any):
         self.lab = lab
         BIN.mkdir()
         for program in lab.binary.parent.glob("witan*"):
@@ -30,8 +30,8 @@ class Site:
         self.replace("/etc/passwd", f"root:x:0:0::/root:/bin/sh\nalice:x:{UID}:{UID}::{HOME}:/bin/sh\n")
         self.schedulers = [lab.node(f"s{i + 1}", "scheduler", in_process_worker="no").start()
                            for i in range(schedulers)]
-        self.workers = [lab.node(name, "worker", job_user="alice", cpus=CPUS, resources="gpu=2",
-                                 data_dir=f"/run/lab/{name}")
+        settings = {"job_user": "alice", "cpus": CPUS, "resources": "gpu=2", **worker_settings}
+        self.workers = [lab.node(name, "worker", data_dir=f"/run/lab/{name}", **settings)
                         for name in ("w1", "w2", "w3")]
         self.replace("/etc/hosts", "127.0.0.1 localhost\n" + "".join(f"{w.ip} {w.name}\n" for w in self.workers)
                      + f"{cluster.HUB} login\n")
