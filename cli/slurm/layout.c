@@ -14,13 +14,15 @@
 #include "core/proto/resource_set.h"
 
 #define WAIT_MS 20
-/* The bytes to lock: for counting the steps, for searching, for each CPU and GPU of each node, and
- * for queueing behind the waiting steps of the same size. */
-#define COUNTER_OFFSET   0
-#define SEARCH_OFFSET    1
-#define CPU_OFFSET(node) (2 + (off_t)SLURM_CPUS_MAX * (node))
-#define GPU_OFFSET(node) CPU_OFFSET(STEPS_MAX + (node))
-#define QUEUES_OFFSET    GPU_OFFSET(STEPS_MAX)
+/* The bytes to lock: for counting the steps, for searching, for each CPU, GPU and part of the
+ * memory of each node, and for queueing behind the waiting steps of the same size. */
+#define COUNTER_OFFSET      0
+#define SEARCH_OFFSET       1
+#define CPU_OFFSET(node)    (2 + (off_t)SLURM_CPUS_MAX * (node))
+#define GPU_OFFSET(node)    CPU_OFFSET(STEPS_MAX + (node))
+#define MEMORY_OFFSET(node) GPU_OFFSET(STEPS_MAX + (node))
+#define QUEUES_OFFSET       MEMORY_OFFSET(STEPS_MAX)
+#define MEMORY_PARTS        720u /* of a node; it has many divisors */
 
 struct search {
 	int fd; /* stays open, for the locks */
@@ -52,6 +54,21 @@ static uint64_t count_gpus(const struct slurm_request *request, const struct slu
 	return MAX(MAX(request->gpus_per_node, share), tasks * layout->gpus_per_task);
 }
 
+/* Rounded down, so that steps which fit never wait. 0 unless both the step and the job have a size. */
+static uint64_t count_memory_parts(const struct search *s, uint32_t node, uint64_t cpus,
+				   uint64_t gpus)
+{
+	const struct slurm_allocation *job = &s->layout->allocation;
+	const uint64_t job_mib =
+		slurm_variable_number("SLURM_MEM_PER_NODE") +
+		(uint64_t)slurm_variable_number("SLURM_MEM_PER_CPU") * job->nodes[node].cpus +
+		(uint64_t)slurm_variable_number("SLURM_MEM_PER_GPU") * job->node_gpus;
+	const uint64_t bytes = s->request->memory + s->request->memory_per_cpu * cpus +
+			       s->request->memory_per_gpu * gpus;
+
+	return job_mib ? MIN(bytes >> 20, job_mib) * MEMORY_PARTS / job_mib : 0;
+}
+
 static bool take_node(const struct search *s, uint32_t node, uint32_t position)
 {
 	struct slurm_layout *layout = s->layout;
@@ -60,6 +77,7 @@ static bool take_node(const struct search *s, uint32_t node, uint32_t position)
 		slurm_tasks_on_node(layout->task_count, layout->node_count, position);
 	uint64_t cpus = s->ignores_size ? 0 : tasks * layout->cpus_per_task;
 	uint64_t gpus = count_gpus(s->request, layout, position);
+	uint64_t memory = count_memory_parts(s, node, cpus, gpus);
 
 	if (gpus > 0 && layout->has_older_node) /* it divides all its GPUs, from the first */
 		gpus = layout->allocation.node_gpus;
@@ -76,11 +94,14 @@ static bool take_node(const struct search *s, uint32_t node, uint32_t position)
 		layout->hidden_gpus[position] &= ~(UINT64_C(1) << gpu);
 		gpus--;
 	}
-	if (cpus + gpus > 0) {
+	for (uint32_t part = 0; cpus + gpus == 0 && memory > 0 && part < MEMORY_PARTS; part++)
+		memory -= take_byte(s, MEMORY_OFFSET(node) + part);
+	if (cpus + gpus + memory > 0) {
+		(void)lock(s->fd, F_OFD_SETLK, F_UNLCK, MEMORY_OFFSET(node), MEMORY_PARTS);
 		(void)lock(s->fd, F_OFD_SETLK, F_UNLCK, CPU_OFFSET(node), SLURM_CPUS_MAX);
 		(void)lock(s->fd, F_OFD_SETLK, F_UNLCK, GPU_OFFSET(node), RESOURCE_DEVICES_MAX);
 	}
-	return cpus + gpus == 0;
+	return cpus + gpus + memory == 0;
 }
 
 static bool choose_nodes(const struct search *s)

@@ -94,15 +94,20 @@ static struct survey survey_plan(const struct job_spec *spec)
 	return fitting;
 }
 
+static bool asks_for_gpus(const struct slurm_request *request)
+{
+	return request->gpus || request->gpus_per_node || request->gpus_per_task ||
+	       request->tasks_per_gpu;
+}
+
 /* Most jobs need nothing from the listing, which is long in a large cluster. */
 static bool needs_survey(const struct placement *p)
 {
 	const struct slurm_request *request = &p->request;
 
-	return request->tasks > 1 || request->gpus || request->gpus_per_node ||
-	       request->gpus_per_task || request->memory || request->memory_per_cpu ||
-	       request->memory_per_gpu || slurm_option(&p->options, "exclusive") ||
-	       slurm_option(&p->options, "nodelist");
+	return request->tasks > 1 || asks_for_gpus(request) || request->memory ||
+	       request->memory_per_cpu || request->memory_per_gpu ||
+	       slurm_option(&p->options, "exclusive") || slurm_option(&p->options, "nodelist");
 }
 
 /* Each of the following set_ functions returns NULL or an error message. */
@@ -136,15 +141,11 @@ static bool add_features(const char *text, struct words *constraints)
 	const struct words terms = words_split(text, "&,");
 
 	for (uint32_t i = 0; i < terms.count; i++) {
-		const char *term = terms.items[i];
-		const size_t len = strlen(term);
-
-		if (term[0] == '(' && term[len - 1] == ')')
-			term = slurm_copy(bytes_of(term + 1, len - 2));
-		else if (i > 0 && strchr(term, '|'))
-			return false;
+		const char *term = slurm_without_brackets(terms.items[i], "()");
 		const struct words features = words_split(term, "|");
 
+		if (i > 0 && features.count > 1 && term == terms.items[i])
+			return false;
 		if (strpbrk(term, "[]*()") || words_have_empty(term, "|"))
 			return false;
 		for (uint32_t k = 0; k < features.count; k++)
@@ -189,8 +190,7 @@ static const char *set_constraints(struct placement *p)
 	struct buffer encoded;
 
 	if (!add_features(slurm_option(&p->options, "constraint"), &constraints))
-		return "--constraint takes labels as in a&b, a|b or a&(b|c), without counts or "
-		       "brackets";
+		return "--constraint takes labels as in a&b, a|b, [a|b] or a&(b|c), without counts";
 	if (p->request.gpu_type)
 		words_add(&constraints, slurm_printf(SELECTOR_GPU_TYPE "=%s", p->request.gpu_type));
 	const char *error = add_nodes(p, &constraints);
@@ -249,6 +249,12 @@ static const char *set_resources(struct placement *p)
 	struct job_spec *spec = &p->spec;
 	struct slurm_shape shape;
 
+	if (slurm_option(&p->options, "exclusive") && !asks_for_gpus(&p->request) &&
+	    !p->request.declines_gpus && p->workers.fewest_gpus > 0) {
+		p->request.gpus_per_node = p->workers.fewest_gpus;
+		slurm_option_set(&p->options, "gres",
+				 slurm_printf("gpu:%u", p->workers.fewest_gpus));
+	}
 	spread_tasks(p);
 	const char *error = slurm_request_shape(&p->request, &shape);
 
@@ -258,11 +264,6 @@ static const char *set_resources(struct placement *p)
 		return slurm_printf(UNAVAILABLE "no worker has "
 						"more than %" PRIu64 " MiB",
 				    p->workers.most_memory >> 20);
-	if (slurm_option(&p->options, "exclusive") && !shape.node_gpus &&
-	    p->workers.fewest_gpus > 0 && !p->request.declines_gpus) {
-		shape.node_gpus = p->workers.fewest_gpus;
-		slurm_option_set(&p->options, "gres", slurm_printf("gpu:%u", shape.node_gpus));
-	}
 	if (p->required.count > 0 && p->required.count != shape.nodes)
 		return slurm_printf("--nodelist must name exactly the job's %u nodes; use "
 				    "--exclude or a partition",
@@ -296,6 +297,10 @@ const char *slurm_place(struct slurm_options *options, const struct slurm_reques
 			struct slurm_payload *payload, struct job_spec *spec)
 {
 	struct words names = words_split(slurm_option(options, "partition"), ",");
+	const char *constraint = slurm_option(options, "constraint");
+	const char *inner = slurm_without_brackets(constraint, "[]");
+	/* With [a|b], all nodes have the same one. */
+	const struct words features = words_split(inner != constraint ? inner : NULL, "|");
 	const struct placement initial = {.options = *options,
 					  .request = *request,
 					  .spec.timeout_ms = (uint64_t)request->minutes * 60000};
@@ -304,10 +309,14 @@ const char *slurm_place(struct slurm_options *options, const struct slurm_reques
 
 	if (names.count == 0)
 		words_add(&names, SLURM_DEFAULT_PARTITION);
-	for (uint32_t i = 0; i < names.count; i++) {
+	const uint32_t choices = names.count * MAX(features.count, 1);
+
+	for (uint32_t i = 0; i < choices; i++) {
 		struct placement p = initial;
 
-		slurm_option_set(&p.options, "partition", names.items[i]);
+		slurm_option_set(&p.options, "partition", names.items[i % names.count]);
+		if (features.count > 0)
+			slurm_option_set(&p.options, "constraint", features.items[i / names.count]);
 		error = set_partition(&p);
 		if (error)
 			return error;
@@ -316,7 +325,7 @@ const char *slurm_place(struct slurm_options *options, const struct slurm_reques
 			error = set_resources(&p);
 		if (error)
 			continue;
-		const enum suitability suitability = names.count > 1 ? rate(&p) : FREE;
+		const enum suitability suitability = choices > 1 ? rate(&p) : FREE;
 
 		if (suitability <= best)
 			continue;
@@ -332,10 +341,9 @@ const char *slurm_place(struct slurm_options *options, const struct slurm_reques
 	if (warning)
 		slurm_warn(options, warning);
 	if (best != FREE)
-		slurm_warn(
-			options,
-			slurm_printf(
-				"none of the partitions has room now; the job waits only in `%s`",
-				slurm_option(options, "partition")));
+		slurm_warn(options,
+			   slurm_printf("no alternative has room now; the job waits only in `%s`",
+					slurm_option(options,
+						     features.count ? "constraint" : "partition")));
 	return NULL;
 }

@@ -29,6 +29,8 @@ const struct slurm_option slurm_job_options[] = {
 	{"exclusive", OPTIONAL, .variable = "SBATCH_EXCLUSIVE"},
 	{"export", VALUE, .variable = "SBATCH_EXPORT", .srun_variable = "SRUN_EXPORT_ENV"},
 	{"get-user-env", OPTIONAL, SBATCH, RECENT, .variable = "SBATCH_GET_USER_ENV"},
+	{"gpu-bind", VALUE, RECENT, .variable = "SBATCH_GPU_BIND",
+	 .srun_variable = "SLURM_GPU_BIND"},
 	{"gpus", 'G', VALUE, .variable = "SBATCH_GPUS"},
 	{"gpus-per-node", VALUE, .variable = "SBATCH_GPUS_PER_NODE"},
 	{"gpus-per-task", VALUE, .variable = "SBATCH_GPUS_PER_TASK"},
@@ -71,19 +73,39 @@ const struct slurm_option slurm_job_options[] = {
 	{"wrap", VALUE, SBATCH},
 	{"account", 'A', VALUE, NO_EFFECT, .variable = "SBATCH_ACCOUNT",
 	 .srun_variable = "SLURM_ACCOUNT"},
+	{"accel-bind", VALUE, SRUN, RECENT, NO_EFFECT},
+	{"acctg-freq", VALUE, RECENT, NO_EFFECT},
+	{"clusters", 'M', VALUE, RECENT, NO_EFFECT},
+	{"contiguous", RECENT, NO_EFFECT},
+	{"cores-per-socket", VALUE, RECENT, NO_EFFECT},
 	{"cpu-bind", VALUE, SRUN, NO_EFFECT},
+	{"cpu-freq", VALUE, RECENT, NO_EFFECT},
 	{"cpu_bind", VALUE, SRUN, NO_EFFECT},
 	{"exact", SRUN, NO_EFFECT},
 	{"external-launcher", SRUN, NO_EFFECT},
+	{"extra-node-info", 'B', VALUE, RECENT, NO_EFFECT},
+	{"gpu-freq", VALUE, RECENT, NO_EFFECT},
+	{"gres-flags", VALUE, RECENT, NO_EFFECT},
 	{"hint", VALUE, NO_EFFECT},
+	{"ignore-pbs", SBATCH, RECENT, NO_EFFECT},
 	{"kill-on-invalid-dep", VALUE, SBATCH, NO_EFFECT},
 	{"mem-bind", VALUE, NO_EFFECT},
+	{"network", VALUE, RECENT, NO_EFFECT},
 	{"nice", OPTIONAL, NO_EFFECT},
 	{"ntasks-per-core", VALUE, NO_EFFECT},
+	{"ntasks-per-socket", VALUE, RECENT, NO_EFFECT},
 	{"oversubscribe", 's', NO_EFFECT},
+	{"prefer", VALUE, RECENT, NO_EFFECT},
+	{"profile", VALUE, RECENT, NO_EFFECT},
 	{"qos", 'q', VALUE, NO_EFFECT, .variable = "SBATCH_QOS", .srun_variable = "SLURM_QOS"},
+	{"reservation", VALUE, RECENT, NO_EFFECT},
+	{"resv-ports", OPTIONAL, SRUN, RECENT, NO_EFFECT},
+	{"sockets-per-node", VALUE, RECENT, NO_EFFECT},
+	{"switches", VALUE, RECENT, NO_EFFECT},
 	{"threads-per-core", VALUE, NO_EFFECT},
 	{"time-min", VALUE, NO_EFFECT},
+	{"tmp", VALUE, RECENT, NO_EFFECT},
+	{"use-min-nodes", RECENT, NO_EFFECT},
 	{"verbose", 'v', NO_EFFECT},
 	{"wait-all-nodes", VALUE, SBATCH, RECENT, NO_EFFECT},
 	{"wckey", VALUE, NO_EFFECT},
@@ -235,13 +257,18 @@ const char *slurm_request_read(const struct slurm_options *options, struct slurm
 		reject(&r, "time", "minutes, HOURS:MM:SS or DAYS-HH:MM:SS");
 	if (begin && begin[0] && !slurm_parse_date(begin, true, &out->begin_us))
 		reject(&r, "begin", "a time such as now+1hour, 16:00 or 2030-01-31T18:00");
+	if (!slurm_bind_gpus(slurm_option(options, "gpu-bind"), 0, 1, &(uint64_t){0}))
+		reject(&r, "gpu-bind", "none, closest, single:N, per_task:N or map_gpu:N,N...");
 	read_warning(&r, out);
 	if (strcmp(options->command, "srun") == 0)
 		out->wait_s = read_number(&r, "wait", 0, UINT32_MAX);
 	check_choice(&r, "open-mode", "append truncate", "append or truncate");
 	check_choice(&r, "exclusive", "exclusive", "no value");
 	check_choice(&r, "kill-on-bad-exit", "0 1", "0 or 1");
-	check_choice(&r, "distribution", "block block:block block:cyclic", "only block");
+	check_choice(&r, "distribution",
+		     "block block:block block:cyclic block:fcyclic block:block:block "
+		     "block:cyclic:cyclic *:block *:cyclic",
+		     "only block");
 	check_choice(&r, "mpi",
 		     "none openmpi cray_shasta pmi2 pmix pmix_v2 pmix_v3 pmix_v4 pmix_v5",
 		     "none, pmi2 or pmix");

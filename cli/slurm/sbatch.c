@@ -96,6 +96,9 @@ int sbatch_run(struct slurm_options *line)
 		slurm_fail("%s", error);
 		return request.has_bad_count ? 1 : SLURM_EXIT_BAD_OPTION;
 	}
+	if (memmem(payload.script.data, payload.script.len, "\n#PBS ", 6) &&
+	    !slurm_option(&options, "ignore-pbs"))
+		fail(0, "warning: ignoring the script's #PBS lines; write them as #SBATCH");
 	options.arguments = line->arguments;
 	if (options.arguments.count == 0)
 		words_add(&options.arguments, slurm_option(line, "wrap") ? "wrap" : "sbatch");

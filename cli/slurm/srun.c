@@ -11,6 +11,8 @@
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/commands.h"
 #include "cli/slurm/foreground.h"
+#include "cli/slurm/jobs.h"
+#include "cli/slurm/process.h"
 #include "cli/slurm/step.h"
 #include "cli/slurm/submit.h"
 #include "core/os/fd.h"
@@ -126,15 +128,16 @@ static int run_in_other_job(const struct slurm_options *options, const struct wo
 {
 	const char *job = slurm_option(options, "jobid");
 	const struct words command = words_after("srun", words);
-	uint32_t number;
+	struct slurm_jobs jobs = {.states = 1u << SLURM_RUNNING};
 	int code;
 
-	/* Otherwise the srun in the job would not recognize it, and start another. */
-	if (!slurm_parse_number(job, &number) || job[0] == '0' ||
-	    (getenv("WITAN_NUMBER") && strcmp(job, getenv("WITAN_NUMBER")) == 0))
-		return slurm_fail(
-			"--jobid takes the number of a Slurm job that has started, not `%s`", job);
-	if (slurm_run_in_job(slurm_printf("n%u", number), &command, slurm_option(options, "pty"),
+	/* The srun in the job must recognize the number, or it would start another. */
+	if (!slurm_jobs_add(&jobs, job) || jobs.count != 1 || !jobs.items[0]->is_supervised ||
+	    strcmp(job, slurm_decimal(jobs.items[0]->number)) != 0 ||
+	    jobs.items[0]->number == slurm_variable_number("WITAN_NUMBER"))
+		return slurm_fail("--jobid: job %s is not running, or that is not its SLURM_JOB_ID",
+				  job);
+	if (slurm_run_in_job(id_text(jobs.items[0]->id).s, &command, slurm_option(options, "pty"),
 			     &code) == ATTACH_JOB_ENDED)
 		return slurm_fail("%s", slurm_client()->error);
 	return code;

@@ -383,6 +383,7 @@ static void set_step_variables(const struct step *s)
 	slurm_set_variable("SLURM_STEP_TASKS_PER_NODE", getenv("SLURM_TASKS_PER_NODE"));
 	slurm_set_variable("SLURM_LAUNCH_NODE_IPADDR",
 			   addr_ip_text(s->layout.allocation.nodes[0].address).s);
+	slurm_set_variable("SLURM_GPU_BIND", slurm_option(s->options, "gpu-bind"));
 	if (slurm_option(s->options, "cpus-per-task"))
 		slurm_set_number("SLURM_CPUS_PER_TASK", s->layout.cpus_per_task);
 }

@@ -60,6 +60,13 @@ void slurm_strings_free(void)
 		free(pool[--pool_count]);
 }
 
+const char *slurm_without_brackets(const char *text, const char *brackets)
+{
+	const char *end = text && text[0] == brackets[0] ? strchr(text, brackets[1]) : NULL;
+
+	return end && !end[1] ? slurm_copy(bytes_of(text + 1, strlen(text) - 2)) : text;
+}
+
 void words_add(struct words *words, const char *word)
 {
 	if (words->count + 2 > words->capacity) {

@@ -17,6 +17,8 @@ void *slurm_allocate(size_t count, size_t size); /* zeroed */
 char *slurm_printf(const char *format, ...) __attribute__((format(printf, 1, 2)));
 char *slurm_copy(struct bytes text);
 const char *slurm_decimal(uint64_t number);
+/* What is between the two `brackets` if they enclose the text, and otherwise `text` itself. */
+const char *slurm_without_brackets(const char *text, const char *brackets);
 /* Free everything from this module. */
 void slurm_strings_free(void);
 

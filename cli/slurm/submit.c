@@ -124,11 +124,12 @@ static const char *set_start(struct builder *b)
 
 static const char *set_array(struct builder *b)
 {
-	const char *indexes = slurm_option(b->options, "array");
+	const char *indexes = slurm_without_brackets(slurm_option(b->options, "array"), "[]");
 	const char *expected = indexes ? job_array_parse_list(bytes_str(indexes),
 							      &b->buffers[INDEXES], &b->spec->array)
 				       : NULL;
 
+	slurm_option_set(b->options, "array", indexes);
 	return expected ? slurm_printf("--array takes %s, not `%.100s`", expected, indexes) : NULL;
 }
 
@@ -229,6 +230,14 @@ static void export_variables(struct builder *b)
 	}
 }
 
+/* For options that do not reach the supervisor. */
+static void export_option(struct builder *b, const char *variable, const char *name)
+{
+	if (slurm_option(b->options, name))
+		words_add(&b->payload->environment,
+			  slurm_printf("%s=%s", variable, slurm_option(b->options, name)));
+}
+
 static const char *fill_payload(struct builder *b)
 {
 	struct slurm_payload *payload = b->payload;
@@ -242,6 +251,8 @@ static const char *fill_payload(struct builder *b)
 				 slurm_printf("%s%s%s", current, directory ? "/" : "",
 					      directory ? directory : ""));
 	export_variables(b);
+	export_option(b, "SLURM_GPU_BIND", "gpu-bind");
+	export_option(b, "SLURM_NTASKS_PER_SOCKET", "ntasks-per-socket");
 	(void)gethostname(host, sizeof(host));
 	words_add(&payload->environment, slurm_printf("SLURM_SUBMIT_DIR=%s", current));
 	words_add(&payload->environment, slurm_printf("SLURM_SUBMIT_HOST=%s", host));
@@ -339,6 +350,8 @@ static const char *build(struct builder *b)
 		error = set_start(b);
 	if (!error)
 		error = set_array(b);
+	if (slurm_option(b->options, "reservation"))
+		slurm_warn(b->options, "ignoring --reservation; the job waits like any other");
 	set_mail(b);
 	snprintf(b->spec->name, sizeof(b->spec->name), "%s",
 		 slurm_stored_name(slurm_option(b->options, "job-name")));

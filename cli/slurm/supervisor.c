@@ -128,8 +128,10 @@ static int listen_on_node(struct supervisor *s)
 		(struct slurm_node){name, address, count_cpus(s), SLURM_NODE_VERSION};
 	slurm_set_variable("SLURMD_NODENAME", name);
 	slurm_set_number("SLURM_CPUS_ON_NODE", s->allocation.nodes[0].cpus);
-	if (s->shape.node_gpus > 0)
+	if (s->shape.node_gpus > 0) {
 		slurm_set_number("SLURM_GPUS_ON_NODE", s->shape.node_gpus);
+		slurm_set_variable("SLURM_JOB_GPUS", getenv("WITAN_DEVICES_GPU"));
+	}
 	return 0;
 }
 
@@ -210,6 +212,8 @@ static void set_option_variables(const struct supervisor *s)
 						{"SLURM_JOB_QOS", "qos"},
 						{"SLURM_CPUS_PER_TASK", "cpus-per-task"},
 						{"SLURM_NTASKS_PER_NODE", "ntasks-per-node"},
+						{"SLURM_NTASKS_PER_CORE", "ntasks-per-core"},
+						{"SLURM_NTASKS_PER_GPU", "ntasks-per-gpu"},
 						{"SLURM_GPUS", "gpus"},
 						{"SLURM_GPUS_PER_NODE", "gpus-per-node"},
 						{"SLURM_GPUS_PER_TASK", "gpus-per-task"},
@@ -219,6 +223,9 @@ static void set_option_variables(const struct supervisor *s)
 
 	for (size_t i = 0; i < sizeof(copied) / sizeof(*copied); i++)
 		slurm_set_variable(copied[i][0], slurm_option(&s->options, copied[i][1]));
+	if (request->tasks_per_gpu && !getenv("SLURM_GPU_BIND"))
+		slurm_set_variable("SLURM_GPU_BIND",
+				   slurm_printf("single:%u", request->tasks_per_gpu));
 	if (has_task_count(s)) {
 		slurm_set_number("SLURM_NTASKS", s->shape.tasks);
 		slurm_set_number("SLURM_NPROCS", s->shape.tasks);
@@ -227,6 +234,8 @@ static void set_option_variables(const struct supervisor *s)
 		slurm_set_number("SLURM_MEM_PER_NODE", request->memory >> 20);
 	if (request->memory_per_cpu)
 		slurm_set_number("SLURM_MEM_PER_CPU", request->memory_per_cpu >> 20);
+	if (request->memory_per_gpu)
+		slurm_set_number("SLURM_MEM_PER_GPU", request->memory_per_gpu >> 20);
 	set_array_variables(slurm_option(&s->options, "array"));
 }
 

@@ -62,22 +62,31 @@ static void select_gpus(const struct slurm_step *step, uint32_t index)
 	const char *variable =
 		getenv("ROCR_VISIBLE_DEVICES") ? "ROCR_VISIBLE_DEVICES" : "CUDA_VISIBLE_DEVICES";
 	const struct words all = words_split(getenv(variable), ",");
-	struct words chosen = {0}, positions = {0};
-	uint32_t visible = 0;
+	const struct words numbers = words_split(getenv("SLURM_JOB_GPUS"), ",");
+	const char *binding = getenv("SLURM_GPU_BIND");
+	struct words chosen = {0}, positions = {0}, step_numbers = {0};
+	uint32_t in_job[RESOURCE_DEVICES_MAX], visible = 0;
+	uint64_t mask = UINT64_MAX;
 
 	if (all.count == 0)
 		return;
-	for (uint32_t i = 0; i < MIN(all.count, RESOURCE_DEVICES_MAX); i++) {
-		if (step->hidden_gpus >> i & 1)
+	for (uint32_t i = 0; i < MIN(all.count, RESOURCE_DEVICES_MAX); i++)
+		if (!(step->hidden_gpus >> i & 1))
+			in_job[visible++] = i;
+	if (!binding && step->gpus_per_task > 0)
+		binding = slurm_printf("per_task:%u", step->gpus_per_task);
+	(void)slurm_bind_gpus(binding, index, MAX(visible, 1), &mask);
+	for (uint32_t i = 0; i < visible; i++) {
+		if (in_job[i] < numbers.count)
+			words_add(&step_numbers, numbers.items[in_job[i]]);
+		if (!(mask >> i & 1))
 			continue;
-		if (step->gpus_per_task == 0 || visible / step->gpus_per_task == index) {
-			if (chosen.count == 0)
-				slurm_set_number(SLURM_FIRST_GPU_VARIABLE, i);
-			words_add(&positions, slurm_decimal(chosen.count));
-			words_add(&chosen, all.items[i]);
-		}
-		visible++;
+		if (chosen.count == 0)
+			slurm_set_number(SLURM_FIRST_GPU_VARIABLE, in_job[i]);
+		words_add(&positions, slurm_decimal(chosen.count));
+		words_add(&chosen, all.items[in_job[i]]);
 	}
+	slurm_set_variable("SLURM_STEP_GPUS", visible ? words_join(&step_numbers, ",") : NULL);
 	slurm_set_variable("CUDA_VISIBLE_DEVICES", words_join(&positions, ","));
 	slurm_set_variable(variable, words_join(&chosen, ","));
 	slurm_set_number("SLURM_GPUS_ON_NODE", visible);

@@ -316,3 +316,37 @@ const char *slurm_file_name(const char *pattern, const struct slurm_file_owner *
 	}
 	return words_join(&parts, "");
 }
+
+bool slurm_bind_gpus(const char *text, uint32_t task, uint32_t gpu_count, uint64_t *mask)
+{
+	const struct words parts =
+		words_split(text && strncmp(text, "verbose,", 8) == 0 ? text + 8 : text, ":,");
+	uint32_t number = 0;
+
+	if (parts.count == 0)
+		return true;
+	const char *kind = parts.items[0];
+
+	if (parts.count == 1) {
+		*mask = UINT64_MAX;
+		return strcmp(kind, "none") == 0 || strcmp(kind, "closest") == 0;
+	}
+	for (uint32_t i = 1; i < parts.count; i++) {
+		if (!slurm_parse_number(parts.items[i], &number))
+			return false;
+		if (i - 1 == task % (parts.count - 1))
+			*mask = UINT64_C(1) << (number % gpu_count);
+	}
+	if (strcmp(kind, "map_gpu") == 0)
+		return true;
+	if (parts.count > 2 || number == 0)
+		return false;
+	if (strcmp(kind, "single") == 0) {
+		*mask = UINT64_C(1) << (task / number % gpu_count);
+		return true;
+	}
+	*mask = 0;
+	for (uint32_t i = 0; i < number && i < gpu_count; i++)
+		*mask |= UINT64_C(1) << (((uint64_t)task * number + i) % gpu_count);
+	return strcmp(kind, "per_task") == 0;
+}

@@ -18,6 +18,10 @@ bool slurm_parse_hosts(const char *text, struct words *out);
 /* Numbers by node, such as `2(x3),1`. */
 const char *slurm_counts_text(const uint32_t *counts, uint32_t count);
 
+/* Apply --gpu-bind to a node's task. The mask has a bit for each of the step's GPUs there, of which
+ * there is at least one. It stays as it is if `text` is NULL. Returns false if that is invalid. */
+bool slurm_bind_gpus(const char *text, uint32_t task, uint32_t gpu_count, uint64_t *mask);
+
 /* A supervisor must know whether a signal is for the script or for the tasks of its steps. Each
  * pair of signal and receiver therefore travels as one real-time signal. */
 struct slurm_signal {
