@@ -1,12 +1,31 @@
 /* Gossip message codec. The formats are listed in message.h. */
 #include "gossip/message.h"
 
+#include "core/base/codec.h"
 #include "core/base/must.h"
 #include "core/machine/notification.h"
 
 #define SIGNATURE_LEN  64u
 #define ID_LEN         16u
 #define TIMEOUT_MAX_MS 60000u /* above any probe timeout, even at the worst health score */
+
+CODEC_TABLE(digest, view_digest,
+	    FIELD_U64(sum),
+	    FIELD_U64(version),
+	    FIELD_U32(size),
+	    FIELD_BOOL(wants_reply));
+
+CODEC_TABLE(director, director_hint,
+	    FIELD_ID(id),
+	    FIELD_U64(epoch.generation),
+	    FIELD_U64(epoch.term),
+	    FIELD_U32(age_ms));
+
+CODEC_TABLE(receipt, query_receipt,
+	    FIELD_ID(responder),
+	    FIELD_ID(origin),
+	    FIELD_U64(boot),
+	    FIELD_U64(lamport_time));
 
 /* --- decoding --- */
 
@@ -80,29 +99,6 @@ static void decode_leave(struct unpack *u, struct member_leave *leave)
 	unpack_skip(u, n - 4);
 }
 
-static void decode_digest(struct unpack *u, struct view_digest *digest)
-{
-	uint32_t n = unpack_array(u, 4);
-
-	*digest = (struct view_digest){0};
-	digest->sum = unpack_u64(u);
-	digest->version = unpack_u64(u);
-	digest->size = unpack_u32(u);
-	digest->wants_reply = unpack_bool(u);
-	unpack_skip(u, n - 4);
-}
-
-static void decode_director(struct unpack *u, struct director_hint *hint)
-{
-	uint32_t n = unpack_array(u, 4);
-
-	hint->id = unpack_id(u);
-	hint->epoch.generation = unpack_u64(u);
-	hint->epoch.term = unpack_u64(u);
-	hint->age_ms = unpack_u32(u);
-	unpack_skip(u, n - 4);
-}
-
 static void decode_part(struct unpack *u, struct view_summary *summary)
 {
 	*summary = (struct view_summary){0};
@@ -118,10 +114,8 @@ static void decode_summary(struct unpack *u, struct view_summary *summary)
 	struct member_update skipped;
 
 	decode_part(u, summary);
-	summary->count = unpack_array(u, 0);
+	summary->count = unpack_array_in(u, 0, SUMMARY_MAX);
 	summary->updates = *u;
-	if (summary->count > SUMMARY_MAX)
-		unpack_fail(u, ERR_TOO_BIG);
 	for (uint32_t i = 0; i < summary->count && unpack_err(u) == OK; i++)
 		decode_update(u, &skipped);
 	unpack_skip(u, n - 3);
@@ -145,18 +139,6 @@ static struct bytes decode_bin(struct unpack *u, size_t max, size_t unit)
 		unpack_fail(u, ERR_MALFORMED);
 	unpack_skip(u, n - 1);
 	return bin;
-}
-
-static void decode_receipt(struct unpack *u, struct query_receipt *receipt)
-{
-	uint32_t n = unpack_array(u, 4);
-
-	*receipt = (struct query_receipt){0};
-	receipt->responder = unpack_id(u);
-	receipt->origin = unpack_id(u);
-	receipt->boot = unpack_u64(u);
-	receipt->lamport_time = unpack_u64(u);
-	unpack_skip(u, n - 4);
 }
 
 #define LONG_NODE_INFO_TYPE 12u
@@ -198,7 +180,7 @@ static void decode_message(struct unpack *u, struct swim_message *out)
 		decode_leave(u, &out->leave);
 		break;
 	case MESSAGE_DIGEST:
-		decode_digest(u, &out->digest);
+		codec_unpack(u, digest_table(), &out->digest);
 		break;
 	case MESSAGE_SUMMARY:
 		decode_summary(u, &out->summary);
@@ -207,7 +189,7 @@ static void decode_message(struct unpack *u, struct swim_message *out)
 		decode_summary_request(u, &out->summary);
 		break;
 	case MESSAGE_DIRECTOR:
-		decode_director(u, &out->director);
+		codec_unpack(u, director_table(), &out->director);
 		break;
 	case MESSAGE_USER_EVENT:
 		user_event_decode(u, &out->user_event);
@@ -216,7 +198,7 @@ static void decode_message(struct unpack *u, struct swim_message *out)
 		query_response_decode(u, &out->response);
 		break;
 	case MESSAGE_QUERY_RECEIPT:
-		decode_receipt(u, &out->receipt);
+		codec_unpack(u, receipt_table(), &out->receipt);
 		break;
 	case MESSAGE_UNKNOWN:
 		unpack_skip(u, unpack_array(u, 0));
@@ -269,21 +251,19 @@ static void begin_message(struct pack *p, struct buffer *out, enum swim_message_
 	p->err = buffer_append(out, bytes_of(&byte, 1));
 }
 
-/* Roll back a message that did not fit. */
-static enum err end_message(const struct pack *p, struct buffer *out, size_t start)
+static enum err encode_record(struct buffer *out, enum swim_message_type type,
+			      const struct codec_field *table, const void *record)
 {
-	enum err err = pack_err(p);
+	struct pack p;
 
-	must(start <= out->len);
-	if (err != OK)
-		out->len = start;
-	return err;
+	begin_message(&p, out, type);
+	codec_pack(&p, table, record);
+	return pack_end(&p);
 }
 
 enum err message_encode_probe(struct buffer *out, enum swim_message_type type,
 			      const struct swim_probe_message *probe)
 {
-	size_t start = out->len;
 	struct pack p;
 
 	must(!probe->has_coordinate || type == MESSAGE_ACK);
@@ -295,7 +275,7 @@ enum err message_encode_probe(struct buffer *out, enum swim_message_type type,
 		pack_u64(&p, probe->timeout_ms);
 	if (probe->has_coordinate)
 		vivaldi_coordinate_encode(&p, &probe->coordinate);
-	return end_message(&p, out, start);
+	return pack_end(&p);
 }
 
 static void encode_update(struct pack *p, const struct member_update *update)
@@ -323,24 +303,22 @@ static void encode_update(struct pack *p, const struct member_update *update)
 
 enum err message_encode_update(struct buffer *out, const struct member_update *update)
 {
-	size_t start = out->len;
 	struct pack p;
 
 	begin_message(&p, out, MESSAGE_UPDATE);
 	encode_update(&p, update);
-	return end_message(&p, out, start);
+	return pack_end(&p);
 }
 
 static enum err encode_bin(struct buffer *out, enum swim_message_type type, struct bytes bin)
 {
-	size_t start = out->len;
 	struct pack p;
 
 	must(bin.len > 0);
 	begin_message(&p, out, type);
 	pack_array(&p, 1);
 	pack_bin(&p, bin);
-	return end_message(&p, out, start);
+	return pack_end(&p);
 }
 
 enum err message_encode_node_info(struct buffer *out, struct bytes encoded)
@@ -361,7 +339,6 @@ enum err message_encode_info_request(struct buffer *out, const struct id *ids, u
 
 enum err message_encode_leave(struct buffer *out, const struct member_leave *leave)
 {
-	size_t start = out->len;
 	struct pack p;
 
 	must(leave->incarnation <= INCARNATION_MAX);
@@ -371,35 +348,17 @@ enum err message_encode_leave(struct buffer *out, const struct member_leave *lea
 	pack_u64(&p, leave->boot);
 	pack_u64(&p, leave->incarnation);
 	pack_bin(&p, bytes_of(leave->signature, SIGNATURE_LEN));
-	return end_message(&p, out, start);
+	return pack_end(&p);
 }
 
 enum err message_encode_digest(struct buffer *out, const struct view_digest *digest)
 {
-	size_t start = out->len;
-	struct pack p;
-
-	begin_message(&p, out, MESSAGE_DIGEST);
-	pack_array(&p, 4);
-	pack_u64(&p, digest->sum);
-	pack_u64(&p, digest->version);
-	pack_u64(&p, digest->size);
-	pack_bool(&p, digest->wants_reply);
-	return end_message(&p, out, start);
+	return encode_record(out, MESSAGE_DIGEST, digest_table(), digest);
 }
 
 enum err message_encode_director(struct buffer *out, const struct director_hint *hint)
 {
-	size_t start = out->len;
-	struct pack p;
-
-	begin_message(&p, out, MESSAGE_DIRECTOR);
-	pack_array(&p, 4);
-	pack_id(&p, hint->id);
-	pack_u64(&p, hint->epoch.generation);
-	pack_u64(&p, hint->epoch.term);
-	pack_u64(&p, hint->age_ms);
-	return end_message(&p, out, start);
+	return encode_record(out, MESSAGE_DIRECTOR, director_table(), hint);
 }
 
 static void encode_part(struct pack *p, uint8_t bits, uint8_t part)
@@ -413,47 +372,35 @@ static void encode_part(struct pack *p, uint8_t bits, uint8_t part)
 
 enum err message_encode_summary_request(struct buffer *out, uint8_t bits, uint8_t part)
 {
-	size_t start = out->len;
 	struct pack p;
 
 	begin_message(&p, out, MESSAGE_SUMMARY_REQUEST);
 	pack_array(&p, 2);
 	encode_part(&p, bits, part);
-	return end_message(&p, out, start);
+	return pack_end(&p);
 }
 
 enum err message_encode_user_event(struct buffer *out, const struct user_event *event)
 {
-	size_t start = out->len;
 	struct pack p;
 
 	begin_message(&p, out, MESSAGE_USER_EVENT);
 	user_event_encode(&p, event);
-	return end_message(&p, out, start);
+	return pack_end(&p);
 }
 
 enum err message_encode_response(struct buffer *out, const struct query_response *response)
 {
-	size_t start = out->len;
 	struct pack p;
 
 	begin_message(&p, out, MESSAGE_QUERY_RESPONSE);
 	query_response_encode(&p, response);
-	return end_message(&p, out, start);
+	return pack_end(&p);
 }
 
 enum err message_encode_receipt(struct buffer *out, const struct query_receipt *receipt)
 {
-	size_t start = out->len;
-	struct pack p;
-
-	begin_message(&p, out, MESSAGE_QUERY_RECEIPT);
-	pack_array(&p, 4);
-	pack_id(&p, receipt->responder);
-	pack_id(&p, receipt->origin);
-	pack_u64(&p, receipt->boot);
-	pack_u64(&p, receipt->lamport_time);
-	return end_message(&p, out, start);
+	return encode_record(out, MESSAGE_QUERY_RECEIPT, receipt_table(), receipt);
 }
 
 void summary_begin(struct summary_writer *writer, struct buffer *out, uint8_t bits, uint8_t part,
@@ -461,7 +408,6 @@ void summary_begin(struct summary_writer *writer, struct buffer *out, uint8_t bi
 {
 	must(count <= SUMMARY_MAX);
 
-	*writer = (struct summary_writer){.out = out, .start = out->len};
 	begin_message(&writer->pack, out, MESSAGE_SUMMARY);
 	pack_array(&writer->pack, 3);
 	encode_part(&writer->pack, bits, part);
@@ -475,7 +421,7 @@ void summary_add(struct summary_writer *writer, const struct member_update *upda
 
 enum err summary_end(struct summary_writer *writer)
 {
-	return end_message(&writer->pack, writer->out, writer->start);
+	return pack_end(&writer->pack);
 }
 
 enum err message_leave_signed_bytes(const struct member_leave *leave, struct bytes cluster,
@@ -484,8 +430,7 @@ enum err message_leave_signed_bytes(const struct member_leave *leave, struct byt
 	uint8_t tail[ID_LEN + 16];
 	enum err err;
 
-	for (uint32_t i = 0; i < ID_LEN; i++)
-		tail[i] = leave->id.b[i];
+	memcpy(tail, leave->id.b, ID_LEN);
 	put_u64(tail + ID_LEN, leave->boot);
 	put_u64(tail + ID_LEN + 8, leave->incarnation);
 	err = buffer_append(out, BYTES("witan-leave-1"));

@@ -157,9 +157,7 @@ MUST_USE enum err message_encode_receipt(struct buffer *out, const struct query_
 
 /* Encodes a summary incrementally: summary_begin, `count` times summary_add, summary_end. */
 struct summary_writer {
-	struct buffer *out;
 	struct pack pack;
-	size_t start;
 };
 void summary_begin(struct summary_writer *writer, struct buffer *out, uint8_t bits, uint8_t part,
 		   uint32_t count);

@@ -24,12 +24,8 @@ static void alloc_peers(struct saved_view *saved)
 
 static void decode_peers(struct unpack *u, struct saved_view *saved)
 {
-	uint32_t count = unpack_array(u, 0);
+	uint32_t count = unpack_array_in(u, 0, SAVED_PEERS_MAX);
 
-	if (count > SAVED_PEERS_MAX) {
-		unpack_fail(u, ERR_TOO_BIG);
-		return;
-	}
 	if (count > 0)
 		alloc_peers(saved);
 	for (; saved->peer_count < count; saved->peer_count++)
@@ -62,12 +58,10 @@ enum err saved_view_encode(const struct saved_view *saved, struct buffer *out)
 {
 	uint8_t format = FORMAT;
 	struct pack pack;
-	enum err err = buffer_append(out, bytes_of(&format, 1));
 
 	must(saved->peer_count <= SAVED_PEERS_MAX);
-	if (err != OK)
-		return err;
 	pack_init(&pack, out);
+	pack_raw(&pack, bytes_of(&format, 1));
 	pack_array(&pack, 3);
 	pack_u64(&pack, saved->incarnation_limit);
 	pack_u64(&pack, saved->version);
