@@ -151,16 +151,10 @@ enum err generation_encode(const struct generation *gen, struct buffer *out)
 
 static void decode_ancestors(struct unpack *u, struct generation *gen)
 {
-	uint32_t count = unpack_array(u, 0);
-
-	if (count > GENERATION_ANCESTORS_MAX) {
-		unpack_fail(u, ERR_TOO_BIG);
-		return;
-	}
-	gen->ancestor_count = count;
-	for (uint32_t i = 0; i < count && unpack_err(u) == OK; i++) {
+	gen->ancestor_count = unpack_array_in(u, 0, GENERATION_ANCESTORS_MAX);
+	for (uint32_t i = 0; i < gen->ancestor_count; i++) {
 		gen->ancestors[i] = unpack_id(u);
-		if (unpack_err(u) == OK && id_is_none(gen->ancestors[i]))
+		if (id_is_none(gen->ancestors[i]))
 			unpack_fail(u, ERR_MALFORMED);
 	}
 }

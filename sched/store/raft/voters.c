@@ -1,6 +1,7 @@
 /* Raft configurations: quorums, joint consensus and encoding. */
 #include "sched/store/raft/voters.h"
 
+#include "core/base/codec.h"
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
@@ -156,8 +157,16 @@ struct voters voters_leave_joint(const struct voters *set)
 
 /* ---- encoding ---- */
 
-/* The first protocol version has only the first four fields. */
-enum { MEMBER_FIELDS = 8, MEMBER_FIELDS_V1 = 4 };
+/* The first protocol version has only the first four fields. A bootstrap entry has no names, and
+ * all versions must encode it alike. */
+CODEC_TABLE(member, raft_member,
+	    FIELD_ID(voter),
+	    FIELD_ID(node),
+	    FIELD_BOOL(scheduler),
+	    FIELD_BOOL(votes),
+	    FIELDS_OPTIONAL(FIELD_U64(boot), FIELD_U64(nonce), FIELD_BOOL(votes_in_old),
+			    FIELD_BOOL(outgoing)),
+	    FIELDS_IF_SET(FIELD_STR(name)));
 
 enum err voters_encode(const struct voters *set, struct buffer *out)
 {
@@ -165,22 +174,8 @@ enum err voters_encode(const struct voters *set, struct buffer *out)
 
 	pack_init(&p, out);
 	pack_array(&p, set->count);
-	for (uint32_t i = 0; i < set->count; i++) {
-		/* A bootstrap entry has no names, and all versions must encode it alike. */
-		bool named = set->members[i].name[0] != '\0';
-
-		pack_array(&p, named ? MEMBER_FIELDS + 1 : MEMBER_FIELDS);
-		pack_id(&p, set->members[i].voter);
-		pack_id(&p, set->members[i].node);
-		pack_bool(&p, set->members[i].scheduler);
-		pack_bool(&p, set->members[i].votes);
-		pack_u64(&p, set->members[i].boot);
-		pack_u64(&p, set->members[i].nonce);
-		pack_bool(&p, set->members[i].votes_in_old);
-		pack_bool(&p, set->members[i].outgoing);
-		if (named)
-			pack_str(&p, set->members[i].name);
-	}
+	for (uint32_t i = 0; i < set->count; i++)
+		codec_pack(&p, member_table(), &set->members[i]);
 	return pack_err(&p);
 }
 
@@ -191,31 +186,11 @@ enum err voters_decode(struct bytes packed, struct voters *out)
 	uint32_t count;
 
 	unpack_init(&u, packed);
-	count = unpack_array(&u, 1);
-	if (count > STORE_REPLICAS_MAX)
-		unpack_fail(&u, ERR_TOO_BIG);
+	count = unpack_array_in(&u, 1, STORE_REPLICAS_MAX);
 	for (uint32_t i = 0; i < count && unpack_err(&u) == OK; i++) {
-		uint32_t n = unpack_array(&u, MEMBER_FIELDS_V1), known = MEMBER_FIELDS_V1;
 		struct raft_member member = {0};
 
-		member.voter = unpack_id(&u);
-		member.node = unpack_id(&u);
-		member.scheduler = unpack_bool(&u);
-		member.votes = unpack_bool(&u);
-		if (n >= MEMBER_FIELDS) {
-			member.boot = unpack_u64(&u);
-			member.nonce = unpack_u64(&u);
-			member.votes_in_old = unpack_bool(&u);
-			member.outgoing = unpack_bool(&u);
-			known = MEMBER_FIELDS;
-		}
-		if (n > MEMBER_FIELDS) {
-			unpack_str(&u, member.name, sizeof(member.name));
-			known++;
-		}
-		if (unpack_err(&u) != OK)
-			break;
-		unpack_skip(&u, n - known);
+		codec_unpack(&u, member_table(), &member);
 		if (id_is_none(member.voter) || voters_find(&set, member.voter) != VOTERS_NONE ||
 		    (member.outgoing && (member.votes || !member.votes_in_old)))
 			unpack_fail(&u, ERR_MALFORMED);
