@@ -32,7 +32,6 @@ void swim_save(struct swim *s)
 {
 	struct addr peers[SAVED_PEERS_MAX];
 	char file[FILE_NAME_MAX];
-	struct buffer body;
 
 	if (s->save.token != 0) {
 		s->save.dirty = true;
@@ -51,11 +50,9 @@ void swim_save(struct swim *s)
 				   .version = s->save.version,
 				   .peers = peers,
 				   .peer_count = collect_peers(s, peers)};
-	buffer_init(&body, 64 + SAVED_PEERS_MAX * 32);
-	must_ok(saved_view_encode(&saved, &body));
 	snprintf(file, sizeof(file), "gossip/%s", view_name(s->view));
-	outbox_put(s->outbox, file, buffer_bytes(&body), s->save.token);
-	buffer_fini(&body);
+	outbox_put(s->outbox, file, OUTBOX_ENCODE(s->outbox, saved_view_encode, &saved),
+		   s->save.token);
 }
 
 /* A failed write does not stop gossip. The boot number, saved before the first packet, still orders

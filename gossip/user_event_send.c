@@ -59,12 +59,8 @@ void user_event_gossip(struct swim *s)
 /* A lazy write survives a process crash, but may be lost if the host crashes soon after. */
 static void save_seen_events(struct swim *s)
 {
-	struct buffer saved;
-
-	buffer_init(&saved, USER_EVENTS_MAX * 64);
-	must_ok(user_event_queue_save(&s->user_events, &saved));
-	outbox_put_lazy(s->outbox, SEEN_EVENTS_FILE, buffer_bytes(&saved), 0);
-	buffer_fini(&saved);
+	outbox_put_lazy(s->outbox, SEEN_EVENTS_FILE,
+			OUTBOX_ENCODE(s->outbox, user_event_queue_save, &s->user_events), 0);
 }
 
 static void handle_user_event(struct swim *s, const struct user_event *event)

@@ -124,13 +124,11 @@ void generation_sync_handle_mismatch(struct embedded_store *s, const struct peer
 
 static void persist_latest(struct embedded_store *s, struct outbox *outbox)
 {
-	struct buffer record;
+	const struct bytes record =
+		OUTBOX_ENCODE(outbox, generation_encode, &s->generations.latest);
 
-	buffer_init(&record, FRAME_MAX);
-	must_ok(generation_encode(&s->generations.latest, &record));
 	s->generations.write_token = embedded_new_disk_token(s, DISK_OP_GENERATION_WRITE);
-	outbox_put(outbox, GENERATION_FILE, buffer_bytes(&record), s->generations.write_token);
-	buffer_fini(&record);
+	outbox_put(outbox, GENERATION_FILE, record, s->generations.write_token);
 }
 
 void generation_sync_handle_write(struct embedded_store *s, enum err err, struct outbox *outbox)

@@ -28,15 +28,11 @@ static void decline_invitation(const struct event *event, struct outbox *outbox)
 							.supported_schema = SCHEMA_INITIAL,
 							.current_schema = SCHEMA_INITIAL}};
 	struct raft_message request;
-	struct buffer body;
 
 	if (raft_message_decode(event->frame.body, &request) != OK || request.kind != RAFT_HELLO)
 		return;
-	buffer_init(&body, FRAME_MAX);
-	must_ok(raft_message_encode(&response, &body));
 	outbox_frame(outbox, &event->frame.peer, PURPOSE_STORE, FRAME_STORE, 0,
-		     buffer_bytes(&body));
-	buffer_fini(&body);
+		     OUTBOX_ENCODE(outbox, raft_message_encode, &response));
 }
 
 static void step(struct store *store, const struct event *event, struct outbox *outbox)

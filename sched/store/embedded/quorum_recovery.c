@@ -82,13 +82,9 @@ static void reject(struct embedded_store *s, uint8_t code, const struct reply_te
 static void respond_with_text(struct embedded_store *s, uint64_t digest,
 			      const struct reply_text *text, struct outbox *outbox)
 {
-	struct buffer body;
 	struct recovery_response response = {.digest = digest, .text = bytes_str(text->s)};
 
-	buffer_init(&body, FRAME_MAX);
-	must_ok(recovery_response_encode(&response, &body));
-	respond(s, EXIT_OK, buffer_bytes(&body), "", outbox);
-	buffer_fini(&body);
+	respond(s, EXIT_OK, OUTBOX_ENCODE(outbox, recovery_response_encode, &response), "", outbox);
 }
 
 /* ---- probe results ---- */
