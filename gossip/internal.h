@@ -381,7 +381,10 @@ void probe_handle_broken_link(struct swim *s, struct id id);
 void probe_verify_suspect(struct swim *s, uint32_t slot);
 /* Discard outstanding probes after a local pause. */
 void probe_cancel_all(struct swim *s);
-void probe_handle_message(struct swim *s, const struct swim_message *message);
+void probe_handle_ping(struct swim *s, const struct swim_probe_message *ping);
+void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack);
+void probe_handle_nack(struct swim *s, const struct swim_probe_message *nack);
+void probe_handle_ping_req(struct swim *s, const struct swim_probe_message *request);
 
 /* --- sync.c: push-pull sync --- */
 

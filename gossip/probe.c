@@ -363,7 +363,7 @@ void probe_turn(struct swim *s)
 /* --- incoming messages --- */
 
 /* Ignore pings for a node that previously had this address, so that its failure is detected. */
-static void handle_ping(struct swim *s, const struct swim_probe_message *ping)
+void probe_handle_ping(struct swim *s, const struct swim_probe_message *ping)
 {
 	struct swim_probe_message ack = {ping->seq, ping->target, .has_coordinate = true,
 					 .coordinate = s->vivaldi.coordinate};
@@ -402,7 +402,7 @@ static void record_rtt(struct swim *s, const struct probe *probe,
 		vivaldi_update(&s->vivaldi, &ack->coordinate, rtt_us);
 }
 
-static void handle_ack(struct swim *s, const struct swim_probe_message *ack)
+void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack)
 {
 	struct id from = s->reply.sender.id;
 	bool ends_probe = false;
@@ -433,7 +433,7 @@ static void handle_ack(struct swim *s, const struct swim_probe_message *ack)
 	rearm_probe_timer(s);
 }
 
-static void handle_nack(struct swim *s, const struct swim_probe_message *nack)
+void probe_handle_nack(struct swim *s, const struct swim_probe_message *nack)
 {
 	struct probe *probe = find_probe(s, nack->target);
 
@@ -466,7 +466,7 @@ static struct probe_relay *find_unused_relay(struct swim *s)
 /* To prevent reflection attacks, serve only known members and ping only the address in our own
  * table. If the ping cannot be sent, nack at once so that the requester's health does not
  * suffer. */
-static void handle_ping_req(struct swim *s, const struct swim_probe_message *request)
+void probe_handle_ping_req(struct swim *s, const struct swim_probe_message *request)
 {
 	uint32_t slot = member_table_find(&s->members, request->target);
 	uint32_t requester = member_table_find(&s->members, s->reply.sender.id);
@@ -489,35 +489,4 @@ static void handle_ping_req(struct swim *s, const struct swim_probe_message *req
 	};
 	send_ping(s, slot, relay->seq);
 	arm_timer(s, TIMER_PROBE_TIMEOUT, relay->nack_us);
-}
-
-void probe_handle_message(struct swim *s, const struct swim_message *message)
-{
-	switch (message->type) {
-	case MESSAGE_PING:
-		handle_ping(s, &message->probe);
-		break;
-	case MESSAGE_ACK:
-		handle_ack(s, &message->probe);
-		break;
-	case MESSAGE_NACK:
-		handle_nack(s, &message->probe);
-		break;
-	case MESSAGE_PING_REQ:
-		handle_ping_req(s, &message->probe);
-		break;
-	case MESSAGE_UNKNOWN:
-	case MESSAGE_UPDATE:
-	case MESSAGE_NODE_INFO:
-	case MESSAGE_INFO_REQUEST:
-	case MESSAGE_LEAVE:
-	case MESSAGE_DIGEST:
-	case MESSAGE_SUMMARY:
-	case MESSAGE_SUMMARY_REQUEST:
-	case MESSAGE_USER_EVENT:
-	case MESSAGE_QUERY_RESPONSE:
-	case MESSAGE_QUERY_RECEIPT:
-	case MESSAGE_DIRECTOR:
-		never("not a probe message");
-	}
 }

@@ -91,10 +91,16 @@ static void dispatch_message(struct swim *s, struct swim_message *message, bool 
 {
 	switch (message->type) {
 	case MESSAGE_PING:
+		probe_handle_ping(s, &message->probe);
+		break;
 	case MESSAGE_ACK:
+		probe_handle_ack(s, &message->probe);
+		break;
 	case MESSAGE_PING_REQ:
+		probe_handle_ping_req(s, &message->probe);
+		break;
 	case MESSAGE_NACK:
-		probe_handle_message(s, message);
+		probe_handle_nack(s, &message->probe);
 		break;
 	case MESSAGE_UPDATE:
 		update_apply(s, &message->update, from_sync);
