@@ -92,25 +92,27 @@ static uint32_t active_probe_count(const struct swim *s)
 
 /* --- sending probes --- */
 
-/* A ping to a suspect includes the suspicion (Lifeguard, "Buddy System"). It comes first, so that
- * the refutation precedes the ack and a helper can forward both. */
+/* A ping to a suspect includes the suspicion (Lifeguard, "Buddy System"). */
+static void append_suspicion(const struct swim *s, uint32_t slot, struct buffer *out)
+{
+	const struct member_update update = swim_make_update(s, slot);
+
+	if (update.state != MEMBER_ALIVE && has_feature(s, SWIM_BUDDY))
+		must_ok(message_encode_update(out, &update));
+}
+
+/* The suspicion comes first, so that the refutation precedes the ack and a helper can forward
+ * both. */
 static void send_ping(struct swim *s, uint32_t slot, uint32_t seq)
 {
 	const struct member *member = member_table_at(&s->members, slot);
 	struct swim_probe_message ping = {.seq = seq, .target = member->info->id};
 	struct view_digest digest = {s->members.digest, s->log.version, swim_size(s), true};
-	struct member_update update = swim_make_update(s, slot);
-
-	enum err err = OK;
 
 	packet_begin(s);
-	if (member->state != MEMBER_ALIVE && has_feature(s, SWIM_BUDDY))
-		err = message_encode_update(&s->packet, &update);
-	must(err == OK);
-	err = message_encode_probe(&s->packet, MESSAGE_PING, &ping);
-	must(err == OK);
-	err = message_encode_digest(&s->packet, &digest);
-	must(err == OK);
+	append_suspicion(s, slot, &s->packet);
+	must_ok(message_encode_probe(&s->packet, MESSAGE_PING, &ping));
+	must_ok(message_encode_digest(&s->packet, &digest));
 	director_hint_append(s, member, &s->packet);
 	packet_send(s, swim_member_addr(s, member));
 }
@@ -184,15 +186,11 @@ static void send_stream_ping(struct swim *s, uint32_t slot, uint32_t seq)
 	const struct member *member = member_table_at(&s->members, slot);
 	struct peer to = {.id = member->info->id, .addr = swim_member_addr(s, member)};
 	struct swim_probe_message ping = {.seq = seq, .target = member->info->id};
-	struct member_update update = swim_make_update(s, slot);
 	struct buffer body;
 
 	swim_frame_begin(s, &body);
-	enum err err = message_encode_probe(&body, MESSAGE_PING, &ping);
-	must(err == OK);
-	if (member->state != MEMBER_ALIVE && has_feature(s, SWIM_BUDDY))
-		err = message_encode_update(&body, &update);
-	must(err == OK);
+	must_ok(message_encode_probe(&body, MESSAGE_PING, &ping));
+	append_suspicion(s, slot, &body);
 	swim_frame_send(s, &to, 0, &body);
 }
 
@@ -228,8 +226,6 @@ static void send_ping_reqs(struct swim *s, struct probe *probe, uint32_t slot)
 {
 	uint32_t helpers[INDIRECT_PROBES_MAX];
 	uint32_t count = pick_helpers(s, probe, slot, helpers);
-	struct member_update update = swim_make_update(s, slot);
-	bool suspected = member_table_at(&s->members, slot)->state != MEMBER_ALIVE;
 	struct swim_probe_message request = {
 		.seq = probe->seq,
 		.target = probe->target,
@@ -242,12 +238,8 @@ static void send_ping_reqs(struct swim *s, struct probe *probe, uint32_t slot)
 
 		probe->helpers[probe->helper_count++] = member->info->id;
 		packet_begin(s);
-		enum err err = OK;
-		if (suspected && has_feature(s, SWIM_BUDDY))
-			err = message_encode_update(&s->packet, &update);
-		must(err == OK);
-		err = message_encode_probe(&s->packet, MESSAGE_PING_REQ, &request);
-		must(err == OK);
+		append_suspicion(s, slot, &s->packet);
+		must_ok(message_encode_probe(&s->packet, MESSAGE_PING_REQ, &request));
 		packet_send(s, swim_member_addr(s, member));
 	}
 }
@@ -333,19 +325,25 @@ static void advance_probe(struct swim *s, struct probe *probe)
 	}
 }
 
+static void answer_requester(struct swim *s, const struct probe_relay *relay,
+			     enum swim_message_type type)
+{
+	struct swim_probe_message answer = {.seq = relay->requester_seq, .target = relay->target};
+
+	packet_begin(s);
+	must_ok(message_encode_probe(&s->packet, type, &answer));
+	packet_send(s, relay->requester);
+}
+
 static void advance_relay(struct swim *s, struct probe_relay *relay)
 {
-	struct swim_probe_message nack = {.seq = relay->requester_seq, .target = relay->target};
-
 	if (s->now_us >= relay->deadline_us) {
 		relay->seq = 0;
 		return;
 	}
 	if (s->now_us >= relay->nack_us) {
 		relay->nack_us = NEVER;
-		packet_begin(s);
-		must_ok(message_encode_probe(&s->packet, MESSAGE_NACK, &nack));
-		packet_send(s, relay->requester);
+		answer_requester(s, relay, MESSAGE_NACK);
 	}
 }
 
@@ -370,16 +368,6 @@ void probe_handle_ping(struct swim *s, const struct swim_probe_message *ping)
 
 	if (id_equal(ping->target, s->identity->id))
 		reply_probe(s, MESSAGE_ACK, &ack);
-}
-
-static void forward_ack(struct swim *s, struct probe_relay *relay)
-{
-	struct swim_probe_message ack = {.seq = relay->requester_seq, .target = relay->target};
-
-	packet_begin(s);
-	must_ok(message_encode_probe(&s->packet, MESSAGE_ACK, &ack));
-	packet_send(s, relay->requester);
-	relay->seq = 0;
 }
 
 static int find_helper(const struct probe *probe, struct id id)
@@ -425,8 +413,10 @@ void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack)
 		struct probe_relay *relay = &s->relays[i];
 
 		if (relay->seq != 0 && relay->seq == ack->seq &&
-		    id_equal(relay->target, ack->target) && id_equal(from, relay->target))
-			forward_ack(s, relay);
+		    id_equal(relay->target, ack->target) && id_equal(from, relay->target)) {
+			answer_requester(s, relay, MESSAGE_ACK);
+			relay->seq = 0;
+		}
 	}
 	/* Peers reject the datagrams of a node that a clone has replaced, although UDP works. */
 	tunnel_observe_ack(s, ack, ends_probe && addr_is_none(swim_conflict_addr(s)));
@@ -454,9 +444,8 @@ void probe_handle_nack(struct swim *s, const struct swim_probe_message *nack)
 
 static struct probe_relay *find_unused_relay(struct swim *s)
 {
-	if (s->relays == NULL) {
+	if (s->relays == NULL)
 		s->relays = must_calloc(RELAYS_MAX, sizeof(*s->relays));
-	}
 	for (uint32_t i = 0; i < RELAYS_MAX; i++)
 		if (s->relays[i].seq == 0)
 			return &s->relays[i];
