@@ -9,6 +9,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/limits.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 
@@ -139,10 +140,9 @@ static void list_change(struct member_log *log, const struct node_info *info, bo
 static void extend_batch(struct member_log *log, uint64_t max_us, uint64_t now_us)
 {
 	uint64_t last_us = log->batch_started_us + max_us;
-	uint64_t until_us = now_us + max_us / 5;
+	uint64_t until_us = min_u64(now_us + max_us / 5, last_us);
 
-	until_us = until_us < last_us ? until_us : last_us;
-	log->flush_us = until_us > log->flush_us ? until_us : log->flush_us;
+	log->flush_us = max_u64(log->flush_us, until_us);
 }
 
 static void count_change(struct member_log *log, uint64_t now_us)
@@ -275,9 +275,8 @@ static uint64_t block_due_us(const struct member_log *log)
 {
 	uint64_t latest_us = log->printed_us + log->spacing_us;
 	uint64_t quiet_us = log->changed_us + BATCH_US + log->spacing_us / 8;
-	uint64_t due_us = quiet_us < latest_us ? quiet_us : latest_us;
 
-	return log->flush_us > due_us ? log->flush_us : due_us;
+	return max_u64(log->flush_us, min_u64(quiet_us, latest_us));
 }
 
 uint64_t member_log_deadline_us(const struct member_log *log)
@@ -287,8 +286,7 @@ uint64_t member_log_deadline_us(const struct member_log *log)
 	/* The pending batch goes first; the other deadlines can wait for it. */
 	if (log->flush_us != UINT64_MAX)
 		return block_due_us(log);
-	return log->version_due_us < log->full_list_due_us ? log->version_due_us
-							   : log->full_list_due_us;
+	return min_u64(log->version_due_us, log->full_list_due_us);
 }
 
 bool member_log_begin_flush(struct member_log *log, uint64_t now_us)
@@ -463,8 +461,8 @@ bool member_log_flush(struct member_log *log, const struct member_table *table, 
 	}
 	log->printed_version = log->version;
 	log->printed_us = now_us;
-	log->spacing_us = (uint64_t)view_size(table) * SPACING_PER_MEMBER_US;
-	log->spacing_us = log->spacing_us < SPACING_MAX_US ? log->spacing_us : SPACING_MAX_US;
+	log->spacing_us =
+		min_u64((uint64_t)view_size(table) * SPACING_PER_MEMBER_US, SPACING_MAX_US);
 	log->joined_count = log->gone_count = log->change_count = log->listed_count = 0;
 	log->flush_us = UINT64_MAX;
 	log->version_due_us = UINT64_MAX;

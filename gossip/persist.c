@@ -1,6 +1,7 @@
 /* Saves a view's state to "gossip/<view>", one write at a time. */
 #include <stdio.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
@@ -37,13 +38,10 @@ void swim_save(struct swim *s)
 		s->save.dirty = true;
 		return;
 	}
-	uint64_t used = swim_self(s)->incarnation;
-	used = s->pending_incarnation > used ? s->pending_incarnation : used;
+	uint64_t used = max_u64(swim_self(s)->incarnation, s->pending_incarnation);
 	s->save = (struct pending_save){
 		.token = ++s->last_token,
-		.incarnation_limit = used + INCARNATION_BLOCK > s->incarnation_limit
-					     ? used + INCARNATION_BLOCK
-					     : s->incarnation_limit,
+		.incarnation_limit = max_u64(used + INCARNATION_BLOCK, s->incarnation_limit),
 		.version = member_log_version_to_save(&s->log),
 	};
 	struct saved_view saved = {.incarnation_limit = s->save.incarnation_limit,

@@ -9,6 +9,7 @@
  * target is suspected if any helper sent a nack.
  *
  * The direct timeout adapts to measured round trips (rtt.h). Times are scaled by local health. */
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
@@ -22,9 +23,7 @@
 
 static void arm_probe_timer(struct swim *s, const struct probe *probe)
 {
-	arm_timer(s, TIMER_PROBE_TIMEOUT,
-		  probe->indirect_us < probe->deadline_us ? probe->indirect_us
-							  : probe->deadline_us);
+	arm_timer(s, TIMER_PROBE_TIMEOUT, min_u64(probe->indirect_us, probe->deadline_us));
 }
 
 /* Recompute the timer, so that completed probes cause no wakeup. */
@@ -39,8 +38,7 @@ static void rearm_probe_timer(struct swim *s)
 
 		if (relay->seq != 0)
 			arm_timer(s, TIMER_PROBE_TIMEOUT,
-				  relay->nack_us < relay->deadline_us ? relay->nack_us
-								      : relay->deadline_us);
+				  min_u64(relay->nack_us, relay->deadline_us));
 	}
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
@@ -359,10 +360,7 @@ void swim_step(struct swim *s, const struct event *event, struct outbox *outbox)
 
 uint64_t swim_deadline_us(const struct swim *s)
 {
-	uint64_t timer_us = next_timer_us(s);
-	uint64_t log_us = member_log_deadline_us(&s->log);
-
-	return timer_us < log_us ? timer_us : log_us;
+	return min_u64(next_timer_us(s), member_log_deadline_us(&s->log));
 }
 
 /* --- local operations --- */

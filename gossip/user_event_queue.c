@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/grow.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "gossip/message.h"
 
@@ -136,8 +137,7 @@ bool user_event_queue_receive(struct user_event_queue *queue, const struct user_
 	uint64_t age_us = event->age_ms * UINT64_C(1000);
 	uint64_t uptime_us = now_us - queue->started_us;
 
-	if (event->lamport_time > queue->lamport_time)
-		queue->lamport_time = event->lamport_time;
+	queue->lamport_time = max_u64(queue->lamport_time, event->lamport_time);
 	if (!user_event_is_query(event))
 		age_us += STARTUP_MARGIN_US;
 	if (event->age_ms >= USER_EVENT_TTL_MS || age_us > uptime_us ||
@@ -171,9 +171,7 @@ enum err user_event_queue_load(struct user_event_queue *queue, struct bytes save
 		if (unpack_err(&u) != OK || entry.lamport_time > USER_EVENT_TIME_MAX)
 			break;
 		*alloc_entry(queue) = entry;
-		queue->lamport_time = entry.lamport_time > queue->lamport_time
-					      ? entry.lamport_time
-					      : queue->lamport_time;
+		queue->lamport_time = max_u64(entry.lamport_time, queue->lamport_time);
 	}
 	return unpack_err(&u);
 }

@@ -2,6 +2,7 @@
  * stall the event loop. */
 #include "sched/store/embedded/compaction.h"
 
+#include "core/base/minmax.h"
 #include "sched/store/embedded/authenticity.h"
 #include "sched/store/embedded/internal.h"
 #include "sched/store/raft/replicate.h"
@@ -19,9 +20,7 @@ static uint64_t snapshot_threshold(const struct embedded_store *s)
 		s->cfg.snapshot_every == 0 ? SNAPSHOT_THRESHOLD_BYTES : s->cfg.snapshot_every;
 	uint64_t share = s->compaction.snapshot_size / SNAPSHOT_THRESHOLD_DIVISOR;
 
-	if (share > LOG_MEMORY_MAX / 4)
-		share = LOG_MEMORY_MAX / 4;
-	return share > configured ? share : configured;
+	return max_u64(configured, min_u64(share, LOG_MEMORY_MAX / 4));
 }
 
 /* A new snapshot would restart every transfer, so it waits for the active ones unless the log is
@@ -87,8 +86,7 @@ static void run_compaction(struct embedded_store *s, struct outbox *outbox)
 
 	if (!can_compact(s))
 		return;
-	if (base > log->base_index + COMPACT_TURN_MAX)
-		base = log->base_index + COMPACT_TURN_MAX;
+	base = min_u64(base, log->base_index + COMPACT_TURN_MAX);
 	raft_compact(&s->raft, base);
 	file = log_has(log, base + 1) ? log_file(log, base + 1) : s->wal.file;
 	if (file != 0)

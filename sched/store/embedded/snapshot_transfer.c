@@ -3,6 +3,7 @@
  * offset that it wants next. The leader resends after a timeout. */
 #include "sched/store/embedded/snapshot_transfer.h"
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/store/embedded/authenticity.h"
 #include "sched/store/embedded/internal.h"
@@ -72,12 +73,8 @@ uint64_t snapshot_transfer_deadline_us(const struct embedded_store *s)
 {
 	uint64_t deadline_us = UINT64_MAX;
 
-	for (uint32_t i = 0; raft_is_leader(&s->raft) && i < s->raft.follower_count; i++) {
-		const uint64_t due_us = read_due_us(s, &s->raft.followers[i]);
-
-		if (due_us < deadline_us)
-			deadline_us = due_us;
-	}
+	for (uint32_t i = 0; raft_is_leader(&s->raft) && i < s->raft.follower_count; i++)
+		deadline_us = min_u64(deadline_us, read_due_us(s, &s->raft.followers[i]));
 	return deadline_us;
 }
 

@@ -453,9 +453,7 @@ void replicate_handle_append_response(struct raft *r, const struct raft_message 
 	if (!msg->append_response.success) {
 		/* Never back up beyond match_index. While probing, a hint at or after the probe is
 		 * stale, since a rejection of the current probe would be lower. */
-		uint64_t hint = msg->append_response.match_index > follower->match_index
-					? msg->append_response.match_index
-					: follower->match_index;
+		uint64_t hint = max_u64(msg->append_response.match_index, follower->match_index);
 
 		/* Acknowledged entries were durable and cannot be truncated in this term. If they
 		 * are gone after a restart, its WAL was restored from a backup. */
@@ -557,8 +555,7 @@ static void reject_append(struct raft *r, const struct peer *from, const struct 
  * known to match: the leader would take a lower hint for a stale response. */
 static uint64_t conflict_hint(const struct raft *r, uint64_t prev)
 {
-	uint64_t min_index =
-		r->verified_index > r->commit_index ? r->verified_index : r->commit_index;
+	uint64_t min_index = max_u64(r->verified_index, r->commit_index);
 	uint64_t index = prev - 1, term;
 
 	if (index > log_last_index(&r->log))
@@ -649,8 +646,7 @@ void raft_compact(struct raft *r, uint64_t base)
 	struct voters set = raft_voters_at(r, base, &index);
 
 	must(base <= r->commit_index);
-	if (r->synced_index < base)
-		r->synced_index = base; /* durable through the snapshot */
+	r->synced_index = max_u64(r->synced_index, base); /* durable through the snapshot */
 	log_compact(&r->log, base);
 	r->base_voters = set;
 	r->base_voters_index = index;

@@ -8,6 +8,7 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/crc.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/store/raft/voters.h"
 
@@ -146,8 +147,7 @@ void wal_append_entry(struct wal *w, const struct raft_entry *entry)
 	encode_record_header(&w->pending, WAL_ENTRY, sizeof(header) + entry->body.len);
 	buffer_must_append(&w->pending, bytes_of(header, sizeof(header)));
 	buffer_must_append(&w->pending, entry->body);
-	if (entry->index < w->pending_first_index)
-		w->pending_first_index = entry->index;
+	w->pending_first_index = min_u64(w->pending_first_index, entry->index);
 	w->next_index = entry->index + 1;
 }
 
@@ -184,8 +184,7 @@ static void begin_file(struct wal *w)
 	if (w->end_offset > 0)
 		w->file++;
 	w->end_offset = 0;
-	w->file_first_index =
-		w->pending_first_index < w->next_index ? w->pending_first_index : w->next_index;
+	w->file_first_index = min_u64(w->pending_first_index, w->next_index);
 	memcpy(header, magic, 8);
 	put_u32(header + 8, WAL_VERSION);
 	put_u32(header + 12, w->file);
