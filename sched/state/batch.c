@@ -128,15 +128,12 @@ enum err batch_apply(struct bytes encoded, struct kv *kv)
 		return err;
 	if (!kv_has_space(kv, growth))
 		return ERR_FULL;
-	err = batch_reader_init(encoded, &r);
-	must(err == OK);
+	must_ok(batch_reader_init(encoded, &r));
 	while (batch_reader_next(&r, &key, &value, &is_delete) == OK) {
-		if (is_delete) {
+		if (is_delete)
 			kv_delete(kv, key);
-		} else {
-			err = kv_put(kv, key, value);
-			must(err == OK);
-		}
+		else
+			must_ok(kv_put(kv, key, value));
 	}
 	return OK;
 }

@@ -24,13 +24,6 @@ struct kv {
 	size_t count;
 };
 
-static void *must_alloc(size_t len)
-{
-	void *memory = must_malloc(len);
-
-	return memory;
-}
-
 /* Takes over the caller's reference to `page`. */
 static void set_page(struct tree_node *n, struct kv_page *page)
 {
@@ -72,7 +65,7 @@ static struct tree_node *make_exclusive(struct tree_node *n)
 	must(n->refs > 0);
 	if (n->refs == 1)
 		return n;
-	copy = must_alloc(sizeof(*copy));
+	copy = must_malloc(sizeof(*copy));
 	*copy = *n;
 	copy->refs = 1;
 	node_ref(copy->left);
@@ -141,7 +134,7 @@ static struct tree_node *balance(struct tree_node *n)
 static struct tree_node *insert(struct tree_node *n, struct kv_page *page)
 {
 	if (n == NULL) {
-		n = must_alloc(sizeof(*n));
+		n = must_malloc(sizeof(*n));
 		*n = (struct tree_node){.refs = 1, .height = 1};
 		set_page(n, page);
 		return n;
@@ -258,7 +251,7 @@ static struct position find(const struct kv *kv, struct bytes key)
 
 struct kv *kv_open(size_t limit)
 {
-	struct kv *kv = must_alloc(sizeof(*kv));
+	struct kv *kv = must_malloc(sizeof(*kv));
 
 	*kv = (struct kv){.limit = limit};
 	return kv;
@@ -480,7 +473,7 @@ void kv_move(struct kv *to, struct kv *from)
 
 struct kv *kv_snapshot(const struct kv *kv)
 {
-	struct kv *copy = must_alloc(sizeof(*copy));
+	struct kv *copy = must_malloc(sizeof(*copy));
 
 	*copy = *kv;
 	node_ref(copy->root);

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
 
@@ -11,15 +12,12 @@
 
 /* ---- request queues ---- */
 
-static bool queue_push(struct commit_queue *queue, struct commit_request request)
+static void queue_push(struct commit_queue *queue, struct commit_request request)
 {
-	if (queue->count == STORE_PENDING_MAX)
-		return false;
-	if (queue->ring == NULL) {
+	must(queue->count < STORE_PENDING_MAX);
+	if (queue->ring == NULL)
 		queue->ring = must_malloc(STORE_PENDING_MAX * sizeof(*queue->ring));
-	}
 	queue->ring[(queue->head + queue->count++) % STORE_PENDING_MAX] = request;
-	return true;
 }
 
 static struct commit_request *queue_front(const struct commit_queue *queue)
@@ -79,8 +77,6 @@ static enum err validate_commit(struct embedded_store *s, const struct notificat
 		return ERR_FENCED;
 	if (!embedded_is_serving(s) || !id_is_none(s->raft.transfer_to))
 		return ERR_NO_DIRECTOR;
-	if (notification->batch.batch.len > BATCH_MAX)
-		return ERR_TOO_BIG;
 	err = batch_validate(notification->batch.batch, growth);
 	if (err != OK)
 		return err;
@@ -95,7 +91,6 @@ void commits_propose(struct embedded_store *s, const struct notification *notifi
 	struct encryption_context context;
 	struct commit_request request = {.token = notification->batch.token};
 	enum err err = validate_commit(s, notification, &request.growth);
-	bool pushed;
 
 	if (err == OK && s->commits.count == STORE_PENDING_MAX)
 		err = ERR_FULL;
@@ -107,18 +102,15 @@ void commits_propose(struct embedded_store *s, const struct notification *notifi
 	context = (struct encryption_context){s->wal.store, embedded_epoch(s),
 					      log_last_index(&s->raft.log) + 1, 0};
 	buffer_clear(&s->scratch);
-	err = encryption_seal(s->cfg.keyring->store_key, &context, notification->batch.batch,
-			      &s->scratch);
-	must(err == OK);
+	must_ok(encryption_seal(s->cfg.keyring->store_key, &context, notification->batch.batch,
+				&s->scratch));
 	request.wait_for = raft_append(&s->raft, ENTRY_BATCH, buffer_bytes(&s->scratch));
 	request.term = raft_term(&s->raft);
 	must(request.wait_for == context.index);
 	buffer_init(&request.plaintext, BATCH_MAX);
-	err = buffer_append(&request.plaintext, notification->batch.batch);
-	must(err == OK);
+	buffer_must_append(&request.plaintext, notification->batch.batch);
 	s->pending_growth += request.growth;
-	pushed = queue_push(&s->commits, request);
-	must(pushed);
+	queue_push(&s->commits, request);
 }
 
 void commits_fence(struct embedded_store *s, const struct notification *notification,
@@ -126,7 +118,6 @@ void commits_fence(struct embedded_store *s, const struct notification *notifica
 {
 	struct commit_request request = {.token = notification->batch.token};
 	enum err err = OK;
-	bool pushed;
 
 	if (!embedded_is_serving(s))
 		err = ERR_FENCED;
@@ -137,8 +128,7 @@ void commits_fence(struct embedded_store *s, const struct notification *notifica
 		return;
 	}
 	request.wait_for = raft_begin_fence(&s->raft);
-	pushed = queue_push(&s->fences, request);
-	must(pushed);
+	queue_push(&s->fences, request);
 }
 
 /* ---- results ---- */
