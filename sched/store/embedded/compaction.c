@@ -134,7 +134,7 @@ static void run_writer(struct embedded_store *s, struct outbox *outbox)
 	if (r->commit_index - s->applied > APPLY_CATCH_UP_PER_TURN)
 		return;
 	begin_snapshot(s);
-	s->compaction.writer_token = embedded_new_disk_token(s, DISK_OP_SNAPSHOT_WRITE);
+	s->compaction.writer_token = embedded_new_disk_token(s);
 }
 
 void compaction_handle_sync(struct embedded_store *s, uint64_t token, struct outbox *outbox)
@@ -187,7 +187,7 @@ static bool is_in_use(const struct embedded_store *s, uint64_t index)
 static void delete_stale_files(struct embedded_store *s, struct outbox *outbox)
 {
 	if (s->compaction.unsynced && s->compaction.sync_token == 0) {
-		s->compaction.sync_token = embedded_new_disk_token(s, DISK_OP_SNAPSHOT_WRITE);
+		s->compaction.sync_token = embedded_new_disk_token(s);
 		outbox_sync(outbox, snapshot_name(s->compaction.snapshot.index).s,
 			    s->compaction.sync_token);
 	}

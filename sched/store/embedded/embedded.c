@@ -409,7 +409,7 @@ static void retry_wal_write(struct embedded_store *s, struct outbox *outbox)
 static void run_raft(struct embedded_store *s, struct outbox *outbox)
 {
 	bool was_writing = s->raft.writing;
-	uint64_t token = was_writing ? s->wal_token : embedded_new_disk_token(s, DISK_OP_WAL_WRITE);
+	uint64_t token = was_writing ? s->wal_token : embedded_new_disk_token(s);
 	const uint64_t commit_index = s->raft.commit_index;
 	const enum raft_role role = s->raft.role;
 	const bool stalled = raft_disk_is_stalled(&s->raft);

@@ -127,7 +127,7 @@ static void persist_latest(struct embedded_store *s, struct outbox *outbox)
 	const struct bytes record =
 		OUTBOX_ENCODE(outbox, generation_encode, &s->generations.latest);
 
-	s->generations.write_token = embedded_new_disk_token(s, DISK_OP_GENERATION_WRITE);
+	s->generations.write_token = embedded_new_disk_token(s);
 	outbox_put(outbox, GENERATION_FILE, record, s->generations.write_token);
 }
 

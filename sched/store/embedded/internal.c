@@ -88,9 +88,9 @@ uint64_t embedded_quorum_lost_us(const struct embedded_store *s)
 	return s->raft.leader_contact_us > 0 ? s->raft.leader_contact_us : s->now_us;
 }
 
-uint64_t embedded_new_disk_token(struct embedded_store *s, enum embedded_disk_op op)
+uint64_t embedded_new_disk_token(struct embedded_store *s)
 {
-	return ++s->disk_op_count << 3 | (uint64_t)op;
+	return ++s->disk_op_count;
 }
 
 void embedded_send(struct embedded_store *s, const struct peer *to, struct raft_message *msg,

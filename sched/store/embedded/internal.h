@@ -28,17 +28,6 @@
 #include "sched/store/raft/known_nodes.h"
 #include "sched/store/raft/raft.h"
 
-/* The low three bits of a disk token. */
-enum embedded_disk_op {
-	DISK_OP_WAL_WRITE = 1,
-	DISK_OP_SNAPSHOT_WRITE,
-	DISK_OP_SNAPSHOT_RECEIVE,
-	DISK_OP_SNAPSHOT_READ,
-	DISK_OP_QUARANTINE,
-	DISK_OP_GENERATION_WRITE,
-	DISK_OP_WAL_READBACK,
-};
-
 struct embedded_store {
 	struct store base; /* must be first */
 	struct embedded_config cfg;
@@ -119,7 +108,7 @@ bool embedded_has_successor(const struct embedded_store *s, const struct voters 
 uint64_t embedded_quorum_lost_us(const struct embedded_store *s);
 
 /* A unique nonzero token, so that a stale completion never matches a newer operation. */
-uint64_t embedded_new_disk_token(struct embedded_store *s, enum embedded_disk_op op);
+uint64_t embedded_new_disk_token(struct embedded_store *s);
 /* Fill in the sender's header fields and send `msg`. Unlike raft_send it works without a WAL, and
  * keeps a store id that the caller has set. */
 void embedded_send(struct embedded_store *s, const struct peer *to, struct raft_message *msg,

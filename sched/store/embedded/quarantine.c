@@ -25,7 +25,7 @@ static void rename_store_dir(struct embedded_store *s, struct outbox *outbox)
 		memset(&tm, 0, sizeof(tm));
 	strftime(name + strlen(name), sizeof(name) - strlen(name), "%Y%m%d-%H%M%S", &tm);
 	snprintf(s->quarantine.dir_name, sizeof(s->quarantine.dir_name), "%s", name);
-	s->quarantine.rename_token = embedded_new_disk_token(s, DISK_OP_QUARANTINE);
+	s->quarantine.rename_token = embedded_new_disk_token(s);
 	outbox_rename(outbox, "store", name, s->quarantine.rename_token);
 }
 

@@ -32,7 +32,7 @@ static struct snapshot_send *find_or_add_send(struct embedded_store *s, struct i
 static void read_next_chunk(struct embedded_store *s, struct snapshot_send *transfer,
 			    struct outbox *outbox)
 {
-	transfer->read_token = embedded_new_disk_token(s, DISK_OP_SNAPSHOT_READ);
+	transfer->read_token = embedded_new_disk_token(s);
 	transfer->last_read_us = s->now_us;
 	outbox_read(outbox, snapshot_name(transfer->index).s, transfer->offset, SNAPSHOT_CHUNK_MAX,
 		    transfer->read_token);
@@ -244,8 +244,7 @@ static void handle_install_snapshot(struct embedded_store *s, const struct peer 
 			s->incoming.syncing = true;
 			s->incoming.from = *from;
 			s->incoming.from_voter = msg->from;
-			s->incoming.sync_token =
-				embedded_new_disk_token(s, DISK_OP_SNAPSHOT_RECEIVE);
+			s->incoming.sync_token = embedded_new_disk_token(s);
 			outbox_sync(outbox, snapshot_name(index).s, s->incoming.sync_token);
 			return;
 		}

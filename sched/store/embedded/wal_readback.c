@@ -35,7 +35,7 @@ void wal_readback_turn(struct embedded_store *s, struct outbox *outbox)
 	if (!raft_is_leader(&s->raft) || index == 0 || s->readback_token != 0 ||
 	    !is_evicted(log, index))
 		return;
-	s->readback_token = embedded_new_disk_token(s, DISK_OP_WAL_READBACK);
+	s->readback_token = embedded_new_disk_token(s);
 	outbox_read(outbox, wal_name(log_file(log, index)).s, log_file_offset(log, index),
 		    contiguous_len(log, index), s->readback_token);
 }
