@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/codec.h"
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
@@ -44,9 +45,9 @@ uint64_t user_event_queue_next_time(const struct user_event_queue *queue)
 bool user_event_queue_contains(const struct user_event_queue *queue, const struct user_event *event)
 {
 	for (uint32_t i = 0; i < queue->count; i++)
-		if (queue->entries[i].lamport_time == event->lamport_time &&
-		    queue->entries[i].boot == event->boot &&
-		    id_equal(queue->entries[i].origin, event->origin))
+		if (queue->entries[i].event.lamport_time == event->lamport_time &&
+		    queue->entries[i].event.boot == event->boot &&
+		    id_equal(queue->entries[i].event.origin, event->origin))
 			return true;
 	return false;
 }
@@ -61,7 +62,7 @@ static bool has_capacity(const struct user_event_queue *queue, struct id origin,
 		bool active = !is_expired(&queue->entries[i], now_us);
 
 		total += active;
-		from_origin += active && id_equal(queue->entries[i].origin, origin);
+		from_origin += active && id_equal(queue->entries[i].event.origin, origin);
 	}
 	return total < USER_EVENTS_MAX / divisor &&
 	       from_origin < USER_EVENTS_PER_SENDER_MAX / divisor;
@@ -84,11 +85,15 @@ static struct user_event_entry *alloc_entry(struct user_event_queue *queue)
 	return oldest;
 }
 
-static uint8_t *append_bytes(uint8_t *to, struct bytes bytes)
+/* Copy `bytes` to `*cursor` and advance that. Returns the copy. */
+static struct bytes copy_bytes(uint8_t **cursor, struct bytes bytes)
 {
+	uint8_t *copy = *cursor;
+
 	if (bytes.len > 0)
-		memcpy(to, bytes.data, bytes.len);
-	return to + bytes.len;
+		memcpy(copy, bytes.data, bytes.len);
+	*cursor += bytes.len;
+	return bytes_of(copy, bytes.len);
 }
 
 static void insert(struct user_event_queue *queue, const struct user_event *event, uint64_t now_us)
@@ -96,25 +101,19 @@ static void insert(struct user_event_queue *queue, const struct user_event *even
 	struct user_event_entry *entry = alloc_entry(queue);
 	const struct bytes signature =
 		bytes_of(event->signature, event->signature ? USER_EVENT_SIGNATURE_LEN : 0);
+	uint8_t *cursor = must_malloc(event->name.len + event->selector.len + event->payload.len +
+				      signature.len);
 
 	*entry = (struct user_event_entry){
-		.origin = event->origin,
-		.boot = event->boot,
-		.lamport_time = event->lamport_time,
+		.event = *event,
 		.created_us = now_us - event->age_ms * UINT64_C(1000),
-		.incarnation = event->incarnation,
-		.is_signed = signature.len > 0,
-		.uid = event->uid,
-		.timeout_ms = event->wait_ms,
-		.name_len = (uint16_t)event->name.len,
-		.selector_len = (uint16_t)event->selector.len,
-		.payload_len = (uint16_t)event->payload.len,
-		.data = malloc(event->name.len + event->selector.len + event->payload.len +
-			       signature.len),
+		.data = cursor,
 	};
-	must(entry->data != NULL);
-	uint8_t *pos = append_bytes(append_bytes(entry->data, event->name), event->selector);
-	append_bytes(append_bytes(pos, event->payload), signature);
+	entry->event.name = copy_bytes(&cursor, event->name);
+	entry->event.selector = copy_bytes(&cursor, event->selector);
+	entry->event.payload = copy_bytes(&cursor, event->payload);
+	if (event->signature)
+		entry->event.signature = copy_bytes(&cursor, signature).data;
 }
 
 enum err user_event_queue_originate(struct user_event_queue *queue, struct user_event *event,
@@ -150,6 +149,8 @@ bool user_event_queue_receive(struct user_event_queue *queue, const struct user_
 
 /* --- persistence: [[origin, boot, lamport_time], …] --- */
 
+CODEC_TABLE(seen_event, user_event, FIELD_ID(origin), FIELD_U64(boot), FIELD_U64(lamport_time));
+
 enum err user_event_queue_load(struct user_event_queue *queue, struct bytes saved)
 {
 	struct unpack u, lookahead;
@@ -162,16 +163,13 @@ enum err user_event_queue_load(struct user_event_queue *queue, struct bytes save
 	if (!unpack_done(&lookahead) || count > USER_EVENTS_MAX)
 		return ERR_MALFORMED;
 	for (uint32_t i = 0; i < count && unpack_err(&u) == OK; i++) {
-		uint32_t fields = unpack_array(&u, 3);
-		struct user_event_entry entry = {.origin = unpack_id(&u)};
+		struct user_event event = {0};
 
-		entry.boot = unpack_u64(&u);
-		entry.lamport_time = unpack_u64(&u);
-		unpack_skip(&u, fields - 3);
-		if (unpack_err(&u) != OK || entry.lamport_time > USER_EVENT_TIME_MAX)
+		codec_unpack(&u, seen_event_table(), &event);
+		if (unpack_err(&u) != OK || event.lamport_time > USER_EVENT_TIME_MAX)
 			break;
-		*alloc_entry(queue) = entry;
-		queue->lamport_time = max_u64(entry.lamport_time, queue->lamport_time);
+		*alloc_entry(queue) = (struct user_event_entry){.event = event};
+		queue->lamport_time = max_u64(queue->lamport_time, event.lamport_time);
 	}
 	return unpack_err(&u);
 }
@@ -182,19 +180,12 @@ enum err user_event_queue_save(const struct user_event_queue *queue, struct buff
 	struct pack p;
 
 	for (uint32_t i = 0; i < queue->count; i++)
-		events += queue->entries[i].timeout_ms == 0;
+		events += !user_event_is_query(&queue->entries[i].event);
 	pack_init(&p, out);
 	pack_array(&p, events);
-	for (uint32_t i = 0; i < queue->count; i++) {
-		const struct user_event_entry *entry = &queue->entries[i];
-
-		if (entry->timeout_ms != 0)
-			continue;
-		pack_array(&p, 3);
-		pack_id(&p, entry->origin);
-		pack_u64(&p, entry->boot);
-		pack_u64(&p, entry->lamport_time);
-	}
+	for (uint32_t i = 0; i < queue->count; i++)
+		if (!user_event_is_query(&queue->entries[i].event))
+			codec_pack(&p, seen_event_table(), &queue->entries[i].event);
 	return pack_end(&p);
 }
 
@@ -213,22 +204,9 @@ uint32_t user_event_queue_min_transmits(const struct user_event_queue *queue)
 static enum err encode_entry(const struct user_event_entry *entry, struct buffer *packet,
 			     uint64_t now_us)
 {
-	struct user_event event = {
-		.origin = entry->origin,
-		.boot = entry->boot,
-		.lamport_time = entry->lamport_time,
-		.incarnation = entry->incarnation,
-		.uid = entry->uid,
-		.age_ms = (uint32_t)((now_us - entry->created_us) / 1000),
-		.wait_ms = entry->timeout_ms,
-		.name = bytes_of(entry->data, entry->name_len),
-		.selector = bytes_of(entry->data + entry->name_len, entry->selector_len),
-		.payload = bytes_of(entry->data + entry->name_len + entry->selector_len,
-				    entry->payload_len),
-	};
+	struct user_event event = entry->event;
 
-	if (entry->is_signed)
-		event.signature = event.payload.data + event.payload.len;
+	event.age_ms = (uint32_t)((now_us - entry->created_us) / 1000);
 	return message_encode_user_event(packet, &event);
 }
 

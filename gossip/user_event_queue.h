@@ -19,15 +19,10 @@
 #include "core/proto/user_event.h"
 
 struct user_event_entry {
-	struct id origin;
-	uint64_t boot, lamport_time;
-	uint64_t created_us; /* local clock; 0: loaded from the previous boot */
-	uint64_t incarnation;
-	uint32_t uid, timeout_ms;
-	uint32_t picked_seq; /* packet_seq when last considered for sending */
-	uint16_t name_len, selector_len, payload_len;
+	struct user_event event; /* borrows from `data` */
+	uint64_t created_us;     /* local clock; 0: loaded from the previous boot */
+	uint32_t picked_seq;     /* packet_seq when last considered for sending */
 	uint8_t transmits;
-	bool is_signed;
 	uint8_t *data; /* name, selector, payload and signature, concatenated; NULL once retired */
 };
 
