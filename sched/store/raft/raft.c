@@ -72,15 +72,6 @@ void raft_send(struct raft *r, const struct peer *to, struct id voter, struct ra
 	raft_timing_stamp(r, raft_find_progress_const(r, voter), msg);
 	buffer_clear(&r->scratch);
 	must_ok(raft_message_encode(msg, &r->scratch));
-	/* AppendEntries takes its entries directly from the log. */
-	for (uint32_t i = 0; msg->kind == RAFT_APPEND_ENTRIES && i < msg->append.count; i++) {
-		struct raft_entry entry = log_entry_at(&r->log, msg->append.prev_index + 1 + i);
-
-		must_ok(raft_message_encode_entry(&entry, &r->scratch));
-	}
-	if (msg->kind == RAFT_APPEND_ENTRIES) {
-		must_ok(raft_message_end_entries(msg, &r->scratch));
-	}
 	outbox_frame(outbox, to, PURPOSE_STORE, FRAME_STORE, 0, buffer_bytes(&r->scratch));
 }
 

@@ -1,213 +1,22 @@
 /* Encoding and validation of store messages. */
 #include "sched/store/raft/raft_message.h"
 
+#include "core/base/codec.h"
 #include "core/base/must.h"
 #include "sched/state/schema_version.h"
 #include "sched/store/raft/generation.h"
 #include "sched/store/raft/voters.h"
 
-static uint32_t required_field_count(const struct raft_message *msg)
-{
-	switch (msg->kind) {
-	case RAFT_PRE_VOTE:
-	case RAFT_REQUEST_VOTE:
-	case RAFT_INSTALL_SNAPSHOT_RESPONSE:
-	case RAFT_HELLO_RESPONSE:
-	case RAFT_HELLO:
-		return 3;
-	case RAFT_PRE_VOTE_RESPONSE:
-	case RAFT_REQUEST_VOTE_RESPONSE:
-	case RAFT_CLONE_NOTICE:
-	case RAFT_LOG_REPORT:
-		return 2;
-	case RAFT_PROBE_RESPONSE:
-		return 6;
-	case RAFT_APPEND_ENTRIES_RESPONSE:
-		return 4;
-	case RAFT_APPEND_ENTRIES:
-	case RAFT_INSTALL_SNAPSHOT:
-		return 5;
-	case RAFT_BOOTSTRAP_PROPOSE:
-	case RAFT_LEAVE:
-	case RAFT_LEAVE_RESPONSE:
-	case RAFT_GENERATION:
-	case RAFT_PROBE:
-		return 1;
-	case RAFT_TIMEOUT_NOW:
-	case RAFT_BOOTSTRAP_ACCEPT:
-	case RAFT_BOOTSTRAP_REJECT:
-	case RAFT_BOOTSTRAP_WITHDRAW:
-		return 0;
-	}
-	must(false);
-	return 0;
-}
-
-/* Fields added after the first protocol version. They are always written, but may be absent on
- * input. */
-static uint32_t optional_field_count(enum raft_message_kind kind)
-{
-	if (kind == RAFT_APPEND_ENTRIES_RESPONSE || kind == RAFT_BOOTSTRAP_PROPOSE)
-		return 1;
-	return kind == RAFT_HELLO || kind == RAFT_HELLO_RESPONSE ? 4 : 0;
-}
-
-enum { HEADER_FIELDS = 8, TIMING_FIELDS = 3, RECORD_MAX = 8192 };
+enum { HEADER_FIELDS = 8, RECORD_MAX = 8192 };
+/* The lengths of two messages in the first protocol version. */
+enum { APPEND_RESPONSE_FIELDS_V1 = HEADER_FIELDS + 4, PROPOSE_FIELDS_V1 = HEADER_FIELDS + 1 };
 
 bool raft_message_has_timing(enum raft_message_kind kind)
 {
 	return kind >= RAFT_PRE_VOTE && kind <= RAFT_APPEND_ENTRIES_RESPONSE;
 }
 
-static void encode_timing(struct pack *p, const struct raft_message_timing *timing)
-{
-	if (!timing->present)
-		return;
-	pack_u64(p, timing->clock_us);
-	pack_u64(p, timing->delay_us);
-	pack_array(p, timing->unhealthy_count);
-	for (uint32_t i = 0; i < timing->unhealthy_count; i++)
-		pack_id(p, timing->unhealthy[i]);
-}
-
-static void decode_timing(struct unpack *u, struct raft_message_timing *timing)
-{
-	timing->present = true;
-	timing->clock_us = unpack_u64(u);
-	timing->delay_us = unpack_u64(u);
-	timing->unhealthy_count = unpack_array(u, 0);
-	if (timing->unhealthy_count > STORE_REPLICAS_MAX) {
-		unpack_fail(u, ERR_TOO_BIG);
-		return;
-	}
-	for (uint32_t i = 0; i < timing->unhealthy_count; i++)
-		timing->unhealthy[i] = unpack_id(u);
-}
-
-static void encode_payload(struct pack *p, const struct raft_message *msg)
-{
-	switch (msg->kind) {
-	case RAFT_PRE_VOTE:
-	case RAFT_REQUEST_VOTE:
-		pack_u64(p, msg->vote.last_index);
-		pack_u64(p, msg->vote.last_term);
-		pack_bool(p, msg->vote.transfer);
-		break;
-	case RAFT_PRE_VOTE_RESPONSE:
-	case RAFT_REQUEST_VOTE_RESPONSE:
-		pack_bool(p, msg->vote_response.granted);
-		pack_u64(p, msg->vote_response.requested_term);
-		break;
-	case RAFT_APPEND_ENTRIES:
-		pack_u64(p, msg->append.prev_index);
-		pack_u64(p, msg->append.prev_term);
-		pack_u64(p, msg->append.commit_index);
-		pack_u64(p, msg->append.round);
-		pack_array(p, msg->append.count); /* the entries follow */
-		break;
-	case RAFT_APPEND_ENTRIES_RESPONSE:
-		pack_bool(p, msg->append_response.success);
-		pack_u64(p, msg->append_response.match_index);
-		pack_u64(p, msg->append_response.round);
-		pack_bool(p, msg->append_response.wants_snapshot);
-		pack_u64(p, msg->append_response.last_index);
-		break;
-	case RAFT_INSTALL_SNAPSHOT:
-		pack_u64(p, msg->snapshot.index);
-		pack_u64(p, msg->snapshot.index_term);
-		pack_u64(p, msg->snapshot.offset);
-		pack_bool(p, msg->snapshot.done);
-		pack_bin(p, msg->snapshot.chunk);
-		break;
-	case RAFT_INSTALL_SNAPSHOT_RESPONSE:
-		pack_u64(p, msg->snapshot_response.index);
-		pack_u64(p, msg->snapshot_response.offset);
-		pack_bool(p, msg->snapshot_response.done);
-		break;
-	case RAFT_HELLO:
-	case RAFT_HELLO_RESPONSE:
-		pack_u64(p, msg->hello.replica);
-		pack_bool(p, msg->hello.scheduler);
-		pack_bool(p, msg->hello.is_leader);
-		pack_u64(p, msg->hello.supported_schema);
-		pack_u64(p, msg->hello.current_schema);
-		pack_u64(p, msg->hello.commit_index);
-		pack_u64(p, msg->hello.commit_term);
-		break;
-	case RAFT_BOOTSTRAP_PROPOSE:
-		pack_array(p, msg->propose.count);
-		for (uint32_t i = 0; i < msg->propose.count; i++)
-			pack_id(p, msg->propose.nodes[i]);
-		pack_u64(p, msg->propose.nonce);
-		break;
-	case RAFT_LEAVE:
-		pack_bool(p, msg->leave.permanent);
-		break;
-	case RAFT_LEAVE_RESPONSE:
-		pack_u64(p, msg->leave.result);
-		break;
-	case RAFT_CLONE_NOTICE:
-		pack_u64(p, msg->clone.boot);
-		pack_u64(p, msg->clone.nonce);
-		break;
-	case RAFT_GENERATION:
-		pack_bin(p, msg->record);
-		break;
-	case RAFT_PROBE:
-		pack_u64(p, msg->probe.token);
-		break;
-	case RAFT_PROBE_RESPONSE:
-		pack_u64(p, msg->probe_response.token);
-		pack_u64(p, msg->probe_response.last_index);
-		pack_u64(p, msg->probe_response.last_term);
-		pack_bool(p, msg->probe_response.scheduler);
-		pack_bool(p, msg->probe_response.has_leader);
-		pack_array(p, msg->probe_response.count);
-		for (uint32_t i = 0; i < msg->probe_response.count; i++)
-			pack_id(p, msg->probe_response.alive[i]);
-		break;
-	case RAFT_LOG_REPORT:
-		pack_u64(p, msg->report.last_index);
-		pack_u64(p, msg->report.last_term);
-		break;
-	case RAFT_TIMEOUT_NOW:
-	case RAFT_BOOTSTRAP_ACCEPT:
-	case RAFT_BOOTSTRAP_REJECT:
-	case RAFT_BOOTSTRAP_WITHDRAW:
-		break;
-	}
-}
-
-enum err raft_message_encode(const struct raft_message *msg, struct buffer *out)
-{
-	struct pack p;
-
-	must(msg->kind != RAFT_APPEND_ENTRIES || msg->append.count <= APPEND_ENTRIES_MAX);
-	pack_init(&p, out);
-	pack_array(&p, HEADER_FIELDS + required_field_count(msg) + optional_field_count(msg->kind) +
-			       (msg->timing.present ? TIMING_FIELDS : 0));
-	pack_u64(&p, msg->kind);
-	pack_id(&p, msg->store);
-	pack_u64(&p, msg->generation_tag);
-	pack_id(&p, msg->from);
-	pack_id(&p, msg->to);
-	pack_u64(&p, msg->boot);
-	pack_u64(&p, msg->nonce);
-	pack_u64(&p, msg->term);
-	encode_payload(&p, msg);
-	if (msg->kind != RAFT_APPEND_ENTRIES)
-		encode_timing(&p, &msg->timing);
-	return pack_err(&p);
-}
-
-enum err raft_message_end_entries(const struct raft_message *msg, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	encode_timing(&p, &msg->timing);
-	return pack_err(&p);
-}
+/* ---- entries ---- */
 
 enum err raft_message_encode_entry(const struct raft_entry *entry, struct buffer *out)
 {
@@ -252,16 +61,33 @@ struct raft_entry raft_message_next_entry(struct bytes *entries, uint64_t index)
 	return entry;
 }
 
+static void encode_entries(struct pack *p, const struct raft_message *msg)
+{
+	must(msg->append.count <= APPEND_ENTRIES_MAX);
+	pack_array(p, msg->append.count);
+	if (msg->append.log == NULL) {
+		if (msg->append.entries.len > 0)
+			pack_raw(p, msg->append.entries);
+		return;
+	}
+	for (uint32_t i = 0; i < msg->append.count && p->err == OK; i++) {
+		struct raft_entry entry =
+			log_entry_at(msg->append.log, msg->append.prev_index + 1 + i);
+
+		p->err = raft_message_encode_entry(&entry, p->out);
+	}
+}
+
 /* Entry terms must not decrease, and must lie between prev_term and the leader's term. */
 static void decode_entries(struct unpack *u, struct raft_message *msg)
 {
 	uint32_t count = unpack_array(u, 0);
 	uint64_t term = msg->append.prev_term;
+	const struct bytes start = u->remaining;
 
 	if (count > APPEND_ENTRIES_MAX || msg->append.prev_index > UINT64_MAX / 2)
 		unpack_fail(u, ERR_TOO_BIG);
 	msg->append.count = count;
-	msg->append.entries = u->remaining;
 	for (uint32_t i = 0; i < count && unpack_err(u) == OK; i++) {
 		struct raft_entry entry = decode_entry(u);
 
@@ -269,197 +95,225 @@ static void decode_entries(struct unpack *u, struct raft_message *msg)
 			unpack_fail(u, ERR_MALFORMED);
 		term = entry.term;
 	}
+	msg->append.entries = unpack_since(u, start);
 }
 
-static void decode_propose(struct unpack *u, struct raft_message *msg)
-{
-	uint32_t count = unpack_array(u, 1);
+/* ---- fields ---- */
 
-	if (count > STORE_REPLICAS_MAX) {
-		unpack_fail(u, ERR_TOO_BIG);
-		return;
-	}
-	msg->propose.count = count;
+static void encode_ids(struct pack *p, const struct id *ids, uint32_t count)
+{
+	pack_array(p, count);
 	for (uint32_t i = 0; i < count; i++)
-		msg->propose.nodes[i] = unpack_id(u);
+		pack_id(p, ids[i]);
 }
 
-static void decode_generation(struct unpack *u, struct raft_message *msg)
+/* Returns the number of ids. */
+static uint32_t decode_ids(struct unpack *u, struct id ids[STORE_REPLICAS_MAX], uint32_t min_count)
 {
+	const uint32_t count = unpack_array_in(u, min_count, STORE_REPLICAS_MAX);
+
+	for (uint32_t i = 0; i < count; i++)
+		ids[i] = unpack_id(u);
+	return count;
+}
+
+static struct bytes decode_generation(struct unpack *u)
+{
+	const struct bytes record = unpack_bin(u, RECORD_MAX);
 	struct generation gen;
 
-	msg->record = unpack_bin(u, RECORD_MAX);
-	if (unpack_err(u) == OK && generation_decode(msg->record, &gen) != OK)
+	if (unpack_err(u) == OK && generation_decode(record, &gen) != OK)
 		unpack_fail(u, ERR_MALFORMED);
+	return record;
 }
 
-static void decode_probe_response(struct unpack *u, struct raft_message *msg)
+static bool is_timing_present(const void *msg)
 {
-	uint32_t count;
-
-	msg->probe_response.token = unpack_u64(u);
-	msg->probe_response.last_index = unpack_u64(u);
-	msg->probe_response.last_term = unpack_u64(u);
-	msg->probe_response.scheduler = unpack_bool(u);
-	msg->probe_response.has_leader = unpack_bool(u);
-	count = unpack_array(u, 0);
-	if (count > STORE_REPLICAS_MAX) {
-		unpack_fail(u, ERR_TOO_BIG);
-		return;
-	}
-	msg->probe_response.count = count;
-	for (uint32_t i = 0; i < count; i++)
-		msg->probe_response.alive[i] = unpack_id(u);
+	return ((const struct raft_message *)msg)->timing.present;
 }
 
-static void decode_required(struct unpack *u, struct raft_message *msg)
+/* This is the last of the timing fields, so it also marks them as present. */
+static void decode_unhealthy(struct unpack *u, struct raft_message_timing *timing)
 {
-	uint8_t replica, result;
+	timing->unhealthy_count = decode_ids(u, timing->unhealthy, 0);
+	timing->present = true;
+}
 
-	switch (msg->kind) {
+CODEC_TYPE(entries, struct raft_message, encode_entries, decode_entries);
+CODEC_VALUE_TYPE(generation_record, struct bytes, pack_bin, decode_generation);
+CODEC_ADAPTERS(proposed_nodes, struct raft_message,
+	       encode_ids(p, value->propose.nodes, value->propose.count),
+	       value->propose.count = decode_ids(u, value->propose.nodes, 1));
+CODEC_ADAPTERS(alive_nodes, struct raft_message,
+	       encode_ids(p, value->probe_response.alive, value->probe_response.count),
+	       value->probe_response.count = decode_ids(u, value->probe_response.alive, 0));
+CODEC_ADAPTERS(unhealthy_voters, struct raft_message_timing,
+	       encode_ids(p, value->unhealthy, value->unhealthy_count), decode_unhealthy(u, value));
+
+#define FIELDS_HEADER                                                                              \
+	FIELD_ENUM(kind, UINT8_MAX + 1), FIELD_ID(store), FIELD_U64(generation_tag),               \
+		FIELD_ID(from), FIELD_ID(to), FIELD_U64(boot), FIELD_U64(nonce), FIELD_U64(term)
+#define FIELDS_TIMING                                                                              \
+	FIELDS_IF(is_timing_present, FIELD_U64(timing.clock_us), FIELD_U64(timing.delay_us),       \
+		  FIELD_CUSTOM(timing, unhealthy_voters))
+
+/* ---- messages ---- */
+
+CODEC_TABLE(vote, raft_message, FIELDS_HEADER,
+	    FIELD_U64(vote.last_index),
+	    FIELD_U64(vote.last_term),
+	    FIELD_BOOL(vote.transfer),
+	    FIELDS_TIMING);
+
+CODEC_TABLE(vote_response, raft_message, FIELDS_HEADER,
+	    FIELD_BOOL(vote_response.granted),
+	    FIELD_U64(vote_response.requested_term),
+	    FIELDS_TIMING);
+
+CODEC_TABLE(append, raft_message, FIELDS_HEADER,
+	    FIELD_U64(append.prev_index),
+	    FIELD_U64(append.prev_term),
+	    FIELD_U64(append.commit_index),
+	    FIELD_U64(append.round),
+	    FIELD_OF_MESSAGE(entries),
+	    FIELDS_TIMING);
+
+CODEC_TABLE(append_response, raft_message, FIELDS_HEADER,
+	    FIELD_BOOL(append_response.success),
+	    FIELD_U64(append_response.match_index),
+	    FIELD_U64(append_response.round),
+	    FIELD_BOOL(append_response.wants_snapshot),
+	    FIELDS_OPTIONAL(FIELD_U64(append_response.last_index)),
+	    FIELDS_TIMING);
+
+CODEC_TABLE(snapshot, raft_message, FIELDS_HEADER,
+	    FIELD_U64(snapshot.index),
+	    FIELD_U64(snapshot.index_term),
+	    FIELD_U64(snapshot.offset),
+	    FIELD_BOOL(snapshot.done),
+	    FIELD_BIN(snapshot.chunk, SNAPSHOT_CHUNK_MAX));
+
+CODEC_TABLE(snapshot_response, raft_message, FIELDS_HEADER,
+	    FIELD_U64(snapshot_response.index),
+	    FIELD_U64(snapshot_response.offset),
+	    FIELD_BOOL(snapshot_response.done));
+
+CODEC_TABLE(hello, raft_message, FIELDS_HEADER,
+	    FIELD_ENUM(hello.replica, REPLICA_PRESENT + 1),
+	    FIELD_BOOL(hello.scheduler),
+	    FIELD_BOOL(hello.is_leader),
+	    FIELDS_OPTIONAL(FIELD_U32_DEFAULT(hello.supported_schema, SCHEMA_INITIAL)),
+	    FIELDS_OPTIONAL(FIELD_U32_DEFAULT(hello.current_schema, SCHEMA_INITIAL)),
+	    FIELDS_OPTIONAL(FIELD_U64(hello.commit_index), FIELD_U64(hello.commit_term)));
+
+CODEC_TABLE(propose, raft_message, FIELDS_HEADER,
+	    FIELD_OF_MESSAGE(proposed_nodes),
+	    FIELDS_OPTIONAL(FIELD_U64(propose.nonce)));
+
+CODEC_TABLE(leave, raft_message, FIELDS_HEADER,
+	    FIELD_BOOL(leave.permanent));
+
+CODEC_TABLE(leave_response, raft_message, FIELDS_HEADER,
+	    FIELD_ENUM(leave.result, VOTE_RELEASE_FAILED + 1));
+
+CODEC_TABLE(clone_notice, raft_message, FIELDS_HEADER,
+	    FIELD_U64(clone.boot),
+	    FIELD_U64(clone.nonce));
+
+CODEC_TABLE(generation, raft_message, FIELDS_HEADER,
+	    FIELD_CUSTOM(record, generation_record));
+
+CODEC_TABLE(probe, raft_message, FIELDS_HEADER,
+	    FIELD_U64(probe.token));
+
+CODEC_TABLE(probe_response, raft_message, FIELDS_HEADER,
+	    FIELD_U64(probe_response.token),
+	    FIELD_U64(probe_response.last_index),
+	    FIELD_U64(probe_response.last_term),
+	    FIELD_BOOL(probe_response.scheduler),
+	    FIELD_BOOL(probe_response.has_leader),
+	    FIELD_OF_MESSAGE(alive_nodes));
+
+CODEC_TABLE(log_report, raft_message, FIELDS_HEADER,
+	    FIELD_U64(report.last_index),
+	    FIELD_U64(report.last_term));
+
+CODEC_TABLE(header_only, raft_message, FIELDS_HEADER);
+
+/* Returns NULL for an unknown kind. */
+static const struct codec_field *table_of(enum raft_message_kind kind)
+{
+	switch (kind) {
 	case RAFT_PRE_VOTE:
 	case RAFT_REQUEST_VOTE:
-		msg->vote.last_index = unpack_u64(u);
-		msg->vote.last_term = unpack_u64(u);
-		msg->vote.transfer = unpack_bool(u);
-		break;
+		return vote_table();
 	case RAFT_PRE_VOTE_RESPONSE:
 	case RAFT_REQUEST_VOTE_RESPONSE:
-		msg->vote_response.granted = unpack_bool(u);
-		msg->vote_response.requested_term = unpack_u64(u);
-		break;
+		return vote_response_table();
 	case RAFT_APPEND_ENTRIES:
-		msg->append.prev_index = unpack_u64(u);
-		msg->append.prev_term = unpack_u64(u);
-		msg->append.commit_index = unpack_u64(u);
-		msg->append.round = unpack_u64(u);
-		decode_entries(u, msg);
-		break;
+		return append_table();
 	case RAFT_APPEND_ENTRIES_RESPONSE:
-		msg->append_response.success = unpack_bool(u);
-		msg->append_response.match_index = unpack_u64(u);
-		msg->append_response.round = unpack_u64(u);
-		msg->append_response.wants_snapshot = unpack_bool(u);
-		break;
+		return append_response_table();
 	case RAFT_INSTALL_SNAPSHOT:
-		msg->snapshot.index = unpack_u64(u);
-		msg->snapshot.index_term = unpack_u64(u);
-		msg->snapshot.offset = unpack_u64(u);
-		msg->snapshot.done = unpack_bool(u);
-		msg->snapshot.chunk = unpack_bin(u, SNAPSHOT_CHUNK_MAX);
-		break;
+		return snapshot_table();
 	case RAFT_INSTALL_SNAPSHOT_RESPONSE:
-		msg->snapshot_response.index = unpack_u64(u);
-		msg->snapshot_response.offset = unpack_u64(u);
-		msg->snapshot_response.done = unpack_bool(u);
-		break;
+		return snapshot_response_table();
 	case RAFT_HELLO:
 	case RAFT_HELLO_RESPONSE:
-		replica = unpack_u8(u);
-		if (replica > REPLICA_PRESENT)
-			unpack_fail(u, ERR_MALFORMED);
-		msg->hello.replica = (enum raft_replica_state)replica;
-		msg->hello.scheduler = unpack_bool(u);
-		msg->hello.is_leader = unpack_bool(u);
-		break;
+		return hello_table();
 	case RAFT_BOOTSTRAP_PROPOSE:
-		decode_propose(u, msg);
-		break;
+		return propose_table();
 	case RAFT_LEAVE:
-		msg->leave.permanent = unpack_bool(u);
-		break;
+		return leave_table();
 	case RAFT_LEAVE_RESPONSE:
-		result = unpack_u8(u);
-		if (result > VOTE_RELEASE_FAILED)
-			unpack_fail(u, ERR_MALFORMED);
-		msg->leave.result = (enum vote_release_result)result;
-		break;
+		return leave_response_table();
 	case RAFT_CLONE_NOTICE:
-		msg->clone.boot = unpack_u64(u);
-		msg->clone.nonce = unpack_u64(u);
-		break;
+		return clone_notice_table();
 	case RAFT_GENERATION:
-		decode_generation(u, msg);
-		break;
+		return generation_table();
 	case RAFT_PROBE:
-		msg->probe.token = unpack_u64(u);
-		break;
+		return probe_table();
 	case RAFT_PROBE_RESPONSE:
-		decode_probe_response(u, msg);
-		break;
+		return probe_response_table();
 	case RAFT_LOG_REPORT:
-		msg->report.last_index = unpack_u64(u);
-		msg->report.last_term = unpack_u64(u);
-		break;
+		return log_report_table();
 	case RAFT_TIMEOUT_NOW:
 	case RAFT_BOOTSTRAP_ACCEPT:
 	case RAFT_BOOTSTRAP_REJECT:
 	case RAFT_BOOTSTRAP_WITHDRAW:
-		break;
+		return header_only_table();
 	}
+	return NULL;
 }
 
-/* Returns the number of fields consumed. */
-static uint32_t decode_optional(struct unpack *u, uint32_t remaining, struct raft_message *msg)
+enum err raft_message_encode(const struct raft_message *msg, struct buffer *out)
 {
-	if (msg->kind == RAFT_APPEND_ENTRIES_RESPONSE || msg->kind == RAFT_BOOTSTRAP_PROPOSE) {
-		uint64_t value = remaining > 0 ? unpack_u64(u) : UINT64_MAX;
+	const struct codec_field *table = table_of(msg->kind);
 
-		*(msg->kind == RAFT_BOOTSTRAP_PROPOSE ? &msg->propose.nonce
-						      : &msg->append_response.last_index) = value;
-		return remaining > 0 ? 1 : 0;
-	}
-	msg->hello.supported_schema = remaining > 0 ? unpack_u32(u) : SCHEMA_INITIAL;
-	msg->hello.current_schema = remaining > 1 ? unpack_u32(u) : SCHEMA_INITIAL;
-	if (remaining < 4)
-		return remaining < 2 ? remaining : 2;
-	msg->hello.commit_index = unpack_u64(u);
-	msg->hello.commit_term = unpack_u64(u);
-	return 4;
-}
-
-static bool is_known_kind(uint8_t kind)
-{
-	return (kind >= RAFT_PRE_VOTE && kind <= RAFT_BOOTSTRAP_WITHDRAW) ||
-	       (kind >= RAFT_LEAVE && kind <= RAFT_CLONE_NOTICE) ||
-	       (kind >= RAFT_GENERATION && kind <= RAFT_LOG_REPORT);
+	must(table != NULL);
+	return codec_encode(table, msg, out);
 }
 
 enum err raft_message_decode(struct bytes body, struct raft_message *out)
 {
-	struct raft_message msg = {0};
+	struct raft_message msg;
 	struct unpack u;
-	uint32_t fields, consumed;
-	uint8_t kind;
 
 	unpack_init(&u, body);
-	fields = unpack_array(&u, HEADER_FIELDS);
-	kind = unpack_u8(&u);
-	msg.store = unpack_id(&u);
-	msg.generation_tag = unpack_u64(&u);
-	msg.from = unpack_id(&u);
-	msg.to = unpack_id(&u);
-	msg.boot = unpack_u64(&u);
-	msg.nonce = unpack_u64(&u);
-	msg.term = unpack_u64(&u);
-	if (!is_known_kind(kind))
-		unpack_fail(&u, ERR_MALFORMED);
+	const uint32_t fields = unpack_array(&u, HEADER_FIELDS);
+	const struct codec_field *table = table_of((enum raft_message_kind)unpack_u8(&u));
+	if (table == NULL)
+		return ERR_MALFORMED;
+
+	memset(&msg, 0, sizeof(msg)); /* an initializer need not clear the whole union */
+	unpack_init(&u, body);
+	codec_unpack(&u, table, &msg);
 	if (unpack_err(&u) != OK)
 		return unpack_err(&u);
-	msg.kind = (enum raft_message_kind)kind;
-	consumed = HEADER_FIELDS + required_field_count(&msg);
-	if (consumed > fields)
-		unpack_fail(&u, ERR_TRUNCATED);
-	decode_required(&u, &msg);
-	if (optional_field_count(msg.kind) > 0)
-		consumed += decode_optional(&u, fields - consumed, &msg);
-	if (raft_message_has_timing(msg.kind) && fields >= consumed + TIMING_FIELDS) {
-		decode_timing(&u, &msg.timing);
-		consumed += TIMING_FIELDS;
-	}
-	if (unpack_err(&u) == OK)
-		unpack_skip(&u, fields - consumed);
-	if (unpack_err(&u) == OK)
-		*out = msg;
-	return unpack_err(&u);
+	if (msg.kind == RAFT_APPEND_ENTRIES_RESPONSE && fields == APPEND_RESPONSE_FIELDS_V1)
+		msg.append_response.last_index = UINT64_MAX;
+	if (msg.kind == RAFT_BOOTSTRAP_PROPOSE && fields == PROPOSE_FIELDS_V1)
+		msg.propose.nonce = UINT64_MAX;
+	*out = msg;
+	return OK;
 }

@@ -97,8 +97,10 @@ struct raft_message {
 			uint64_t commit_index;
 			uint64_t round; /* fence round, echoed in the response */
 			uint32_t count;
-			/* Set by the decoder; read with raft_message_next_entry. */
+			/* Still encoded; read with raft_message_next_entry. */
 			struct bytes entries;
+			/* If set, the encoder takes the entries from here instead. */
+			const struct raft_log *log;
 		} append;
 		struct {
 			bool success;
@@ -172,11 +174,9 @@ struct raft_message {
 
 bool raft_message_has_timing(enum raft_message_kind kind);
 
-/* Append `msg` to `out`. For AppendEntries, follow with append.count calls of
- * raft_message_encode_entry, and then raft_message_end_entries. */
+/* Both functions append to `out`. */
 MUST_USE enum err raft_message_encode(const struct raft_message *msg, struct buffer *out);
 MUST_USE enum err raft_message_encode_entry(const struct raft_entry *entry, struct buffer *out);
-MUST_USE enum err raft_message_end_entries(const struct raft_message *msg, struct buffer *out);
 /* Validate and decode a message, including its entries. `out` borrows from `body`, and is unchanged
  * on failure. */
 MUST_USE enum err raft_message_decode(struct bytes body, struct raft_message *out);

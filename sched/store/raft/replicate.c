@@ -270,6 +270,7 @@ static void send_append(struct raft *r, struct raft_progress *follower, uint32_t
 	msg.append.commit_index = r->commit_index;
 	msg.append.round = r->fence_round;
 	msg.append.count = count;
+	msg.append.log = &r->log;
 	raft_send(r, &to, follower->voter, &msg, outbox);
 	follower->last_sent_us = r->now_us;
 	follower->next_index += count;

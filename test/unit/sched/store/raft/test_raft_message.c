@@ -203,7 +203,6 @@ static void timing_fields_are_optional_and_bounded(void **state)
 						  .unhealthy_count = STORE_REPLICAS_MAX};
 	buffer_clear(&out);
 	assert_int_equal(raft_message_encode(&msg, &out), OK);
-	assert_int_equal(raft_message_end_entries(&msg, &out), OK);
 	for (size_t len = 0; len < out.len; len++)
 		assert_int_not_equal(raft_message_decode(bytes_of(out.data, len), &back), OK);
 	assert_int_equal(raft_message_decode(buffer_bytes(&out), &back), OK);
