@@ -34,9 +34,7 @@ struct node_info_cache {
 
 struct node_info_cache *node_info_cache_open(void)
 {
-	struct node_info_cache *cache = must_calloc(1, sizeof(*cache));
-
-	return cache;
+	return must_calloc(1, sizeof(struct node_info_cache));
 }
 
 void node_info_cache_close(struct node_info_cache *cache)

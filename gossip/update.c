@@ -310,7 +310,6 @@ void update_handle_leave(struct swim *s, const struct member_leave *leave)
 	uint32_t slot = member_table_find(&s->members, leave->id);
 	uint32_t free_index = PENDING_LEAVES_MAX;
 	struct buffer signed_bytes;
-	struct node_info info;
 
 	if (slot == s->self_slot && !s->leaving && leave->boot >= swim_self(s)->boot) {
 		authenticate_own_leave(s, leave);
@@ -338,11 +337,10 @@ void update_handle_leave(struct swim *s, const struct member_leave *leave)
 	*pending_leave = (struct pending_leave){.token = ++s->last_token, .leave = *leave};
 	memcpy(pending_leave->signature, leave->signature, sizeof(pending_leave->signature));
 	pending_leave->leave.signature = pending_leave->signature;
-	node_info_cache_expand(member->info, &info);
 	buffer_init(&signed_bytes, 256);
 	must_ok(message_leave_signed_bytes(leave, s->cluster_id, &signed_bytes));
-	outbox_verify(s->outbox, pending_leave->token, info.public_key, pending_leave->signature,
-		      buffer_bytes(&signed_bytes));
+	outbox_verify(s->outbox, pending_leave->token, member->info->public_key,
+		      pending_leave->signature, buffer_bytes(&signed_bytes));
 	buffer_fini(&signed_bytes);
 }
 

@@ -37,13 +37,8 @@ static void planner_init(struct planner *p, const struct voters *current,
 		.current = current, .candidates = candidates, .count = count, .policy = policy};
 	p->single_machine = true;
 	for (uint32_t i = 0; i < count; i++) {
-		uint32_t slot = 0;
-
-		while (slot < current->count &&
-		       !id_equal(current->members[slot].node, candidates[i].node))
-			slot++;
 		/* A node that lost its WAL can occupy two slots for a while. */
-		for (; slot < current->count; slot++)
+		for (uint32_t slot = 0; slot < current->count; slot++)
 			if (id_equal(current->members[slot].node, candidates[i].node))
 				p->by_slot[slot] = &candidates[i];
 		if (!candidates[i].alive)

@@ -18,15 +18,14 @@
 static void rename_store_dir(struct embedded_store *s, struct outbox *outbox)
 {
 	time_t seconds = (time_t)(s->wall_us / 1000000) + s->quarantine.attempts;
-	char name[64] = "store-aside-";
 	struct tm tm;
 
 	if (gmtime_r(&seconds, &tm) == NULL)
 		memset(&tm, 0, sizeof(tm));
-	strftime(name + strlen(name), sizeof(name) - strlen(name), "%Y%m%d-%H%M%S", &tm);
-	snprintf(s->quarantine.dir_name, sizeof(s->quarantine.dir_name), "%s", name);
+	strftime(s->quarantine.dir_name, sizeof(s->quarantine.dir_name),
+		 "store-aside-%Y%m%d-%H%M%S", &tm);
 	s->quarantine.rename_token = embedded_new_disk_token(s);
-	outbox_rename(outbox, "store", name, s->quarantine.rename_token);
+	outbox_rename(outbox, "store", s->quarantine.dir_name, s->quarantine.rename_token);
 }
 
 /* Drop all state derived from the replica. Clearing the tokens discards the results of disk

@@ -54,8 +54,6 @@ void snapshot_writer_init(struct snapshot_writer *w, const struct snapshot_heade
 
 void snapshot_writer_fini(struct snapshot_writer *w)
 {
-	if (w->frozen == NULL)
-		return;
 	kv_close(w->frozen);
 	w->frozen = NULL;
 }

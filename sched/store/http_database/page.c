@@ -44,14 +44,10 @@ static bool decode_base64(struct buffer *space, struct bytes text, struct bytes 
 static bool decode_key(struct page *page, const struct page_format *format, struct bytes key,
 		       struct bytes *out)
 {
-	const struct bytes prefix = format->key_prefix;
-
 	if (format->base64_keys && !decode_base64(&page->decoded, key, &key))
 		return false;
-	if (key.len < prefix.len || !bytes_equal(bytes_of(key.data, prefix.len), prefix))
-		return false;
-	*out = bytes_of(key.data + prefix.len, key.len - prefix.len);
-	return true;
+	*out = key;
+	return bytes_strip_prefix(out, format->key_prefix);
 }
 
 static bool add_value(struct page *page, const struct page_query *query,

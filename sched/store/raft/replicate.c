@@ -11,10 +11,7 @@
 
 struct raft_progress *raft_find_progress(struct raft *r, struct id voter)
 {
-	for (uint32_t i = 0; i < r->follower_count; i++)
-		if (id_equal(r->followers[i].voter, voter))
-			return &r->followers[i];
-	return NULL;
+	return (struct raft_progress *)raft_find_progress_const(r, voter);
 }
 
 const struct raft_progress *raft_find_progress_const(const struct raft *r, struct id voter)
