@@ -58,8 +58,6 @@ static void add_query(struct url_builder *body, const struct dynamodb_partition 
 
 	json_body_string(body, "{\"TableName\":", partition->table);
 	json_body_number(body, ",\"ConsistentRead\":true,\"Limit\":", request->limit);
-	if (request->keys_only)
-		url_add(body, ",\"ProjectionExpression\":\"sk\"");
 	url_add(body, ",\"KeyConditionExpression\":\"pk = :pk AND sk BETWEEN :first AND :last\"");
 	json_body_string(body, ",\"ExpressionAttributeValues\":{\":pk\":{\"S\":", partition->key);
 	json_body_string(body, "},\":first\":{\"S\":", first);
@@ -79,14 +77,6 @@ const char *dynamodb_request_encode(const struct database_request *request,
 	case DATABASE_LIST:
 		add_query(body, partition, request);
 		return "Query";
-	case DATABASE_DELETE:
-		begin_item(body, partition, request->key, BYTES(""));
-		url_add(body, "}");
-		return "DeleteItem";
-	case DATABASE_PUT:
-		begin_item(body, partition, request->key, request->value);
-		url_add(body, "}");
-		break;
 	case DATABASE_SWAP:
 		if (request->change_count > 0) {
 			add_transaction(body, partition, request);

@@ -1,4 +1,4 @@
-/* Encodes database operations as etcd ranges, puts, deletes and transactions. */
+/* Encodes database operations as etcd ranges and transactions. */
 #include "sched/store/etcd/request.h"
 
 #include "core/base/must.h"
@@ -65,17 +65,11 @@ const char *etcd_request_encode(const struct database_request *request, struct b
 		add_key(body, "{\"key\":", prefix, request->key, false);
 		add_key(body, ",\"range_end\":", prefix, request->last_key, true);
 		json_body_number(body, ",\"limit\":", request->limit);
-		url_add(body, request->keys_only ? ",\"keys_only\":true}" : "}");
+		url_add(body, "}");
 		break;
 	case DATABASE_SWAP:
 		add_transaction(body, prefix, request);
 		return "/v3/kv/txn";
-	case DATABASE_PUT:
-		add_record(body, prefix, request->key, request->value);
-		return "/v3/kv/put";
-	case DATABASE_DELETE:
-		add_record(body, prefix, request->key, BYTES(""));
-		return "/v3/kv/deleterange";
 	}
 	return "/v3/kv/range";
 }

@@ -19,8 +19,7 @@ static void copy_key(char to[DATABASE_KEY_MAX + 1], struct bytes key)
 struct page_query page_query_make(const struct database_request *request)
 {
 	const bool is_list = request->operation == DATABASE_LIST;
-	struct page_query query = {.limit = is_list ? request->limit : 1,
-				   .keys_only = is_list && request->keys_only};
+	struct page_query query = {.limit = is_list ? request->limit : 1};
 
 	must(query.limit >= 1 && query.limit <= DATABASE_PAGE_MAX);
 	copy_key(query.first_key, request->key);
@@ -64,8 +63,7 @@ static bool add_value(struct page *page, const struct page_query *query,
 	case PAGE_KEY:
 		return record && decode_key(page, format, value.text, &record->key);
 	case PAGE_VALUE:
-		return record && (query->keys_only ||
-				  decode_base64(&page->decoded, value.text, &record->value));
+		return record && decode_base64(&page->decoded, value.text, &record->value);
 	case PAGE_MORE:
 		page->more = !bytes_equal(value.text, BYTES("false"));
 		return true;
@@ -78,8 +76,7 @@ static bool matches_query(const struct database_record *record, const struct pag
 {
 	return record->key.len > 0 && record->key.len <= DATABASE_KEY_MAX &&
 	       bytes_cmp(record->key, bytes_str(query->first_key)) >= 0 &&
-	       bytes_cmp(record->key, bytes_str(query->last_key)) <= 0 &&
-	       (query->keys_only || record->value.len > 0) &&
+	       bytes_cmp(record->key, bytes_str(query->last_key)) <= 0 && record->value.len > 0 &&
 	       record->value.len <= DATABASE_VALUE_MAX;
 }
 

@@ -12,7 +12,6 @@ enum { PAGE_RECORD, PAGE_KEY, PAGE_VALUE, PAGE_MORE, PAGE_PATH_COUNT };
 struct page_query {
 	char first_key[DATABASE_KEY_MAX + 1], last_key[DATABASE_KEY_MAX + 1];
 	uint32_t limit;
-	bool keys_only;
 };
 
 struct page_format {

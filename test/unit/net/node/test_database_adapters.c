@@ -139,7 +139,7 @@ static void etcd_errors_are_classified(void **state)
 	expect(DATABASE_CONFLICT, DATABASE_SWAP, 200, ETCD_OK);
 	expect(DATABASE_TOO_BIG, DATABASE_SWAP, 400,
 	       "{'message':'etcdserver: request is too large'}");
-	expect(DATABASE_THROTTLED, DATABASE_PUT, 429,
+	expect(DATABASE_THROTTLED, DATABASE_SWAP, 429,
 	       "{'message':'etcdserver: too many requests'}");
 	expect(DATABASE_UNAVAILABLE, DATABASE_GET, 503, "{'message':'no leader\\n\\u001b'}");
 	assert_string_equal(message, "etcd at http://one:2379: no leader?"
