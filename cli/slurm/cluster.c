@@ -89,8 +89,8 @@ static struct rpc_response try_once(enum rpc_method method, struct bytes argumen
 	return response;
 }
 
-/* Every submission has an idempotency key, and the only job action is an abort, after which a
- * job of one step cannot run again. */
+/* Every submission has an idempotency key. The job actions are stop and resume, which are
+ * idempotent, and abort, after which a job of one step cannot run again. */
 static bool may_repeat(enum rpc_method method)
 {
 	return rpc_method_info((uint8_t)method)->repeatable || method == RPC_SUBMIT ||

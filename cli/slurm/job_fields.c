@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "cli/slurm/process.h"
 #include "core/os/clock.h"
@@ -67,6 +68,25 @@ static const char *nodes_text(const struct slurm_job *job, enum field_style styl
 	return nodes[0] ? nodes : none[style];
 }
 
+static const char *absolute_path(const struct slurm_job *job, const char *path)
+{
+	const char *directory = slurm_option(job->options, "chdir");
+
+	return path[0] == '/' || !directory ? path : slurm_printf("%s/%s", directory, path);
+}
+
+/* With --chdir or --wrap, the script may not be in the job's directory. */
+static const char *command_text(const struct slurm_job *job, enum field_style style)
+{
+	const struct words *command = &job->options->arguments;
+	const char *text = words_join(command, " ");
+
+	if (style != STYLE_SCONTROL || command->count == 0)
+		return text;
+	return access(absolute_path(job, command->items[0]), F_OK) ? text
+								   : absolute_path(job, text);
+}
+
 /* slurm_file_name() reads the variables, which this process does not pass on. */
 static const char *file_text(const struct slurm_job *job, const char *pattern)
 {
@@ -82,8 +102,7 @@ static const char *file_text(const struct slurm_job *job, const char *pattern)
 		slurm_file_name(pattern ? pattern : slurm_output_pattern(job->options),
 				&(struct slurm_file_owner){.node_name = first_node(job)});
 
-	return path[0] == '/' ? path
-			      : slurm_printf("%s/%s", option_text(job, "chdir", STYLE_SACCT), path);
+	return absolute_path(job, path);
 }
 
 const char *job_field_text(const struct slurm_job *job, enum job_field field,
@@ -171,7 +190,7 @@ const char *job_field_text(const struct slurm_job *job, enum job_field field,
 	case FIELD_TIME_LEFT:
 		return limit_text(job, elapsed_s(job), style);
 	case FIELD_COMMAND:
-		return words_join(&job->options->arguments, " ");
+		return command_text(job, style);
 	case FIELD_DIRECTORY:
 		return option_text(job, "chdir", style);
 	case FIELD_OUTPUT:

@@ -87,45 +87,124 @@ static int show_config(void)
 	return 0;
 }
 
-static int requeue(const char *list)
+static int send_change(const char *verb, const char *id, enum rpc_method method,
+		       struct bytes arguments)
 {
-	const struct words ids = words_split(list, ",");
+	const struct rpc_response response = slurm_try(method, arguments, SLURM_RETRY_MS);
+
+	if (response.code != EXIT_OK)
+		return slurm_fail("cannot %s job %s: %s", verb, id, slurm_copy(response.error));
+	return 0;
+}
+
+/* A job that starts just before a hold still runs, because a stop waits for the step's end. */
+static int act_on(const char *verb, const char *id)
+{
+	const enum job_action action = strcmp(verb, "hold") ? JOB_ACTION_RESUME : JOB_ACTION_STOP;
+	const char *job = slurm_job_reference(id);
+
+	if (strcmp(verb, "requeue") != 0)
+		return send_change(verb, id, RPC_JOB_ACTION,
+				   ARGUMENTS(job_action_encode, action, job));
+	signal(SIGTERM, SIG_IGN); /* a job that requeues itself must see this succeed */
+	return send_change(verb, id, RPC_JOB_REQUEUE, ARGUMENTS(job_request_encode, job));
+}
+
+static int set_time_limit(const struct slurm_job *job, const char *text)
+{
+	const char *id = slurm_job_id(job);
+	const bool is_relative = text[0] == '+' || text[0] == '-';
+	struct job_set_request request = {0};
+	uint32_t minutes;
+
+	if (!slurm_parse_time_limit(text + is_relative, &minutes) || minutes == 0)
+		exit(slurm_fail("TimeLimit takes a time such as 2:00:00 or +30, not `%s`", text));
+	const uint64_t base_s = is_relative ? job->limit_s : 0, change_s = minutes * 60ull;
+
+	if ((is_relative && base_s == 0) || (text[0] == '-' && change_s >= base_s))
+		return slurm_fail("job %s has no time limit that can change by %s", id, text);
+	request.timeout_ms = (text[0] == '-' ? base_s - change_s : base_s + change_s) * 1000;
+	snprintf(request.prefix, sizeof(request.prefix), "n%u", job->number);
+	return send_change("update", id, RPC_JOB_SET, ARGUMENTS(job_set_request_encode, &request));
+}
+
+static int change_job(const char *verb, const char *id, const char *limit)
+{
+	struct slurm_jobs jobs = {.states = SLURM_ACTIVE_STATES};
 	int code = 0;
 
-	signal(SIGTERM, SIG_IGN); /* a job that requeues itself must see this succeed */
-	for (uint32_t i = 0; i < ids.count; i++) {
-		const char *reference = slurm_job_reference(ids.items[i]);
-
-		if (!reference)
-			return slurm_fail("Invalid job id %s", ids.items[i]);
-		const struct rpc_response response = slurm_try(
-			RPC_JOB_REQUEUE, ARGUMENTS(job_request_encode, reference), SLURM_RETRY_MS);
-
-		if (response.code != EXIT_OK)
-			code = slurm_fail("cannot requeue job %s: %s", ids.items[i],
-					  slurm_copy(response.error));
-	}
+	if (!strcmp(verb, "requeue") && slurm_job_reference(id))
+		return act_on(verb, id);
+	if (!slurm_jobs_add(&jobs, id))
+		return slurm_fail("Invalid job id specified: %s", id);
+	if (jobs.count > 0 && jobs.items[0]->is_unstarted && !jobs.items[0]->is_folded)
+		return slurm_fail("cannot %s %s before it starts; name its whole array", verb, id);
+	if (!strcmp(verb, "release")) /* a held array may have no pending row left */
+		code = act_on(verb, id);
+	else if (jobs.count == 0)
+		return slurm_fail("job %s is neither pending nor running", id);
+	/* The last row has the unstarted elements, which must change before more of them start. */
+	for (uint32_t row = jobs.count; row-- > 0;)
+		if (limit)
+			code |= set_time_limit(jobs.items[row], limit);
+		else if (jobs.items[row]->state == SLURM_PENDING && code == 0)
+			code = act_on(verb, slurm_decimal(jobs.items[row]->number));
 	return code;
+}
+
+/* `limit` is NULL unless the verb is update. */
+static int change_jobs(const char *verb, const char *list, const char *limit)
+{
+	const struct words ids = words_split(list, ",");
+	int code = ids.count > 0 ? 0 : slurm_fail("%s needs a job id", verb);
+
+	for (uint32_t i = 0; i < ids.count; i++)
+		code |= change_job(verb, ids.items[i], limit);
+	return code;
+}
+
+static int update(const struct words *settings)
+{
+	const char *ids = NULL, *limit = NULL;
+
+	for (uint32_t i = 0; i < settings->count; i++) {
+		const char *item = settings->items[i];
+
+		if (!strncasecmp(item, "JobId=", 6) || !strncasecmp(item, "Job=", 4))
+			ids = strchr(item, '=') + 1;
+		else if (!strncasecmp(item, "TimeLimit=", 10))
+			limit = item + 10;
+		else
+			return slurm_fail("`%s` is not supported; only TimeLimit= is", item);
+	}
+	return limit ? change_jobs("update", ids, limit) : slurm_fail("update needs TimeLimit=");
+}
+
+static int show(const char *object, const char *value, bool one_line)
+{
+	if (!strcmp(object, "job") || !strcmp(object, "jobs") || !strcmp(object, "jobid"))
+		return show_jobs(value, one_line);
+	if (!strcmp(object, "hostnames") || !strcmp(object, "hostname"))
+		return show_hosts(value ? value : getenv("SLURM_JOB_NODELIST"));
+	if (!strcmp(object, "config"))
+		return show_config();
+	return slurm_fail("`show %s` is not supported; see --help", object);
 }
 
 int scontrol_run(struct slurm_options *options)
 {
 	const struct words *words = &options->arguments;
-	const char *verb = words->count > 1 && words->count < 4 ? words->items[0] : "";
-	const char *object = verb[0] ? words->items[1] : "",
-		   *value = verb[0] ? words->items[2] : NULL;
-	const bool shows = strcmp(verb, "show") == 0;
 
-	if (shows &&
-	    (!strcmp(object, "job") || !strcmp(object, "jobs") || !strcmp(object, "jobid")))
-		return show_jobs(value, slurm_option(options, "oneliner"));
-	if (shows && (!strcmp(object, "hostnames") || !strcmp(object, "hostname")))
-		return show_hosts(value ? value : getenv("SLURM_JOB_NODELIST"));
-	if (shows && !strcmp(object, "config"))
-		return show_config();
-	if (!strcmp(verb, "requeue") && !value)
-		return requeue(object);
-	return slurm_fail(
-		"`%s` is not supported; only show job, show hostnames, show config and requeue are",
-		words_join(words, " "));
+	if (words->count == 0)
+		return slurm_fail("interactive use is not supported; see --help");
+	const char *verb = strcmp(words->items[0], "uhold") ? words->items[0] : "hold";
+	const struct words rest = {.items = words->items + 1, .count = words->count - 1};
+
+	if (!strcmp(verb, "show") && (rest.count == 1 || rest.count == 2))
+		return show(rest.items[0], rest.items[1], slurm_option(options, "oneliner"));
+	if (!strcmp(verb, "requeue") || !strcmp(verb, "hold") || !strcmp(verb, "release"))
+		return change_jobs(verb, words_join(&rest, ","), NULL);
+	if (!strcmp(verb, "update"))
+		return update(&rest);
+	return slurm_fail("`%s` is not supported; see --help", words_join(words, " "));
 }
