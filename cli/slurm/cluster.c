@@ -1,6 +1,7 @@
 /* The connection and its retries. */
 #include "cli/slurm/cluster.h"
 
+#include <errno.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,8 +15,9 @@
 #include "cli/base/settings.h"
 #include "cli/client/failover.h"
 #include "cli/client/target.h"
-#include "sched/api/access.h"
+#include "core/base/bytes_ops.h"
 #include "sched/api/column_reader.h"
+#include "sched/job/spec.h"
 
 #define PAUSE_MS 100
 
@@ -130,6 +132,9 @@ struct rpc_response slurm_try(enum rpc_method method, struct bytes arguments, in
 
 void slurm_exit_after(const struct rpc_response *response)
 {
+	/* After any other first line, batchspawner takes its running job for ended. */
+	if (client_is_retryable(response->code) && !strcmp(program_invocation_short_name, "squeue"))
+		fputs("slurm_load_jobs error: Unable to contact slurm controller\n", stderr);
 	exit(slurm_fail("%s", slurm_copy(response->error)));
 }
 
@@ -183,6 +188,17 @@ const char *slurm_cell_text(const struct table *table, uint32_t row, const struc
 uint64_t slurm_cell_number(const struct table *table, uint32_t row, const struct column *column)
 {
 	return column_read(table, row, column).number;
+}
+
+uint32_t slurm_cell_gpus(const struct table *table, uint32_t row, const struct column *column)
+{
+	struct listing_cell resources = column_read(table, row, column), item;
+	uint32_t gpus = 0;
+
+	while (listing_list_next(&resources, &item))
+		if (bytes_strip_prefix(&item.text, BYTES(RESOURCE_GPU "=")))
+			(void)slurm_parse_number(slurm_copy(item.text), &gpus);
+	return gpus;
 }
 
 const char *slurm_user_name(uint32_t uid)

@@ -22,6 +22,7 @@ void slurm_read_pages(const struct pages *request, struct table *out);
 /* Cells that are nil give "" or 0. */
 const char *slurm_cell_text(const struct table *table, uint32_t row, const struct column *column);
 uint64_t slurm_cell_number(const struct table *table, uint32_t row, const struct column *column);
+uint32_t slurm_cell_gpus(const struct table *table, uint32_t row, const struct column *column);
 
 void slurm_read_caller(struct principal *out);
 /* Select the jobs of a user; NULL is the caller. Returns the caller if it is the one selected, or NULL. */

@@ -8,10 +8,11 @@
 
 struct slurm_field {
 	int id;
-	char letter;       /* in a format string; may be 0 */
-	const char *name;  /* in a list of names, in any case; NULL ends a table */
-	const char *title; /* in the header; NULL for the name */
-	int width;         /* in sacct; negative to align left */
+	char letter;               /* in a format string; may be 0 */
+	const char *name;          /* in a list of names, in any case; NULL ends a table */
+	const char *title;         /* in the header; NULL for the name */
+	int width;                 /* in sacct; negative to align left */
+	const char *option, *text; /* its value, if that is an option of sbatch or fixed */
 };
 
 struct slurm_column {

@@ -1,22 +1,16 @@
 /* The text of each field. */
 #include "cli/slurm/job_fields.h"
 
-#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
 
 #include "cli/slurm/process.h"
 #include "core/os/clock.h"
 
-static const char *option_text(const struct slurm_job *job, const char *name,
-			       enum field_style style)
-{
-	const char *value = slurm_option(job->options, name);
-
-	if (value)
-		return value;
-	return style == STYLE_SACCT ? "" : "(null)";
-}
+static const char units[] = "KMGTP";
+static const char *memory_unit; /* within `units`; NULL to choose M or G */
 
 static const char *date_text(uint64_t wall_us, enum field_style style)
 {
@@ -41,15 +35,32 @@ static const char *limit_text(const struct slurm_job *job, uint64_t used_s, enum
 		       : "UNLIMITED";
 }
 
-static const char *memory_text(const struct slurm_job *job)
+void job_fields_set_unit(const char *unit)
 {
-	const uint64_t mib = (job->request.memory_per_cpu ? job->request.memory_per_cpu
-							  : job->shape.node_memory) >>
-			     20;
+	memory_unit = strlen(unit) == 1 ? strcasestr(units, unit) : NULL;
+	if (!memory_unit)
+		exit(slurm_fail("--units takes K, M, G, T or P"));
+}
 
-	if (mib == 0)
+static const char *memory_text(uint64_t bytes)
+{
+	const uint64_t kib = (bytes >> 20) * 1024;
+	const char *unit = memory_unit ? memory_unit : strchr(units, kib % (1u << 20) ? 'M' : 'G');
+	const uint64_t unit_kib = 1ull << (10 * (unit - units));
+
+	if (kib == 0)
 		return "0";
-	return slurm_printf("%" PRIu64 "%c", mib % 1024 ? mib : mib / 1024, mib % 1024 ? 'M' : 'G');
+	return slurm_printf("%.*f%c", kib % unit_kib ? 2 : 0, (double)kib / (double)unit_kib,
+			    *unit);
+}
+
+static const char *resources_text(const struct slurm_shape *shape)
+{
+	const uint32_t nodes = shape->nodes, gpus = nodes * shape->node_gpus;
+
+	return slurm_printf("cpu=%u,%smem=%s,node=%u", nodes * shape->node_cpus,
+			    gpus ? slurm_printf("gres/gpu=%u,", gpus) : "",
+			    memory_text(nodes * shape->node_memory), nodes);
 }
 
 static const char *first_node(const struct slurm_job *job)
@@ -105,12 +116,13 @@ static const char *file_text(const struct slurm_job *job, const char *pattern)
 	return absolute_path(job, path);
 }
 
-const char *job_field_text(const struct slurm_job *job, enum job_field field,
-			   enum field_style style)
+static const char *field_text(const struct slurm_job *job, const struct slurm_field *field,
+			      enum field_style style)
 {
 	const struct slurm_shape *shape = &job->shape;
+	const char *option = field->option ? slurm_option(job->options, field->option) : NULL;
 
-	switch (field) {
+	switch ((enum job_field)field->id) {
 	case FIELD_ID_TEXT:
 		return slurm_job_id(job);
 	case FIELD_NUMBER:
@@ -127,16 +139,6 @@ const char *job_field_text(const struct slurm_job *job, enum job_field field,
 		return slurm_decimal(job->uid);
 	case FIELD_PARTITION:
 		return job->partition;
-	case FIELD_ACCOUNT:
-		return option_text(job, "account", style);
-	case FIELD_QOS:
-		return option_text(job, "qos", style);
-	case FIELD_COMMENT:
-		return option_text(job, "comment", style);
-	case FIELD_CLUSTER:
-		return SLURM_CLUSTER_NAME;
-	case FIELD_FEATURES:
-		return option_text(job, "constraint", style);
 	case FIELD_STATE:
 		return slurm_state_names[job->state][0];
 	case FIELD_STATE_SHORT:
@@ -149,8 +151,6 @@ const char *job_field_text(const struct slurm_job *job, enum job_field field,
 			       : slurm_job_nodes(job);
 	case FIELD_NODES:
 		return nodes_text(job, style);
-	case FIELD_PLANNED_NODES:
-		return "(null)";
 	case FIELD_FIRST_NODE:
 		return first_node(job);
 	case FIELD_NODE_COUNT:
@@ -162,7 +162,8 @@ const char *job_field_text(const struct slurm_job *job, enum job_field field,
 	case FIELD_CPUS_PER_TASK:
 		return slurm_decimal(shape->cpus_per_task);
 	case FIELD_MEMORY:
-		return memory_text(job);
+		return memory_text(job->request.memory_per_cpu ? job->request.memory_per_cpu
+							       : shape->node_memory);
 	case FIELD_GPUS:
 		return shape->node_gpus ? slurm_printf("gres:gpu:%u", shape->node_gpus) : "N/A";
 	case FIELD_PRIORITY:
@@ -191,16 +192,15 @@ const char *job_field_text(const struct slurm_job *job, enum job_field field,
 		return limit_text(job, elapsed_s(job), style);
 	case FIELD_COMMAND:
 		return command_text(job, style);
-	case FIELD_DIRECTORY:
-		return option_text(job, "chdir", style);
-	case FIELD_OUTPUT:
-		return file_text(job, NULL);
-	case FIELD_ERROR:
-		return file_text(job, slurm_option(job->options, "error"));
-	case FIELD_OF_STEPS:
-		break;
+	case FIELD_FILE:
+		return file_text(job, option);
+	case FIELD_RESOURCES:
+		return resources_text(shape);
+	case FIELD_PLAIN:
+		if (option || field->text)
+			return option ? option : field->text;
 	}
-	return "";
+	return style == STYLE_SACCT ? "" : "(null)";
 }
 
 void job_fields_print(const struct slurm_format *format, const struct slurm_job *job,
@@ -209,6 +209,6 @@ void job_fields_print(const struct slurm_format *format, const struct slurm_job 
 	const char *cells[SLURM_COLUMNS_MAX];
 
 	for (uint32_t i = 0; i < format->count; i++)
-		cells[i] = job_field_text(job, (enum job_field)format->columns[i].field->id, style);
+		cells[i] = field_text(job, format->columns[i].field, style);
 	slurm_format_print(format, cells);
 }

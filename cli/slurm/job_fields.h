@@ -6,6 +6,7 @@
 #include "cli/slurm/jobs.h"
 
 enum job_field {
+	FIELD_PLAIN, /* sbatch's `option` if it is set, or else `text`, or else a missing value */
 	FIELD_ID_TEXT,
 	FIELD_NUMBER,
 	FIELD_ARRAY_NUMBER,
@@ -14,17 +15,11 @@ enum job_field {
 	FIELD_USER,
 	FIELD_UID,
 	FIELD_PARTITION,
-	FIELD_ACCOUNT,
-	FIELD_QOS,
-	FIELD_COMMENT,
-	FIELD_CLUSTER,
-	FIELD_FEATURES,
 	FIELD_STATE,
 	FIELD_STATE_SHORT,
 	FIELD_REASON,
 	FIELD_NODES_OR_REASON,
 	FIELD_NODES,
-	FIELD_PLANNED_NODES,
 	FIELD_FIRST_NODE,
 	FIELD_NODE_COUNT,
 	FIELD_CPUS,
@@ -43,17 +38,17 @@ enum job_field {
 	FIELD_TIME_LIMIT,
 	FIELD_TIME_LEFT,
 	FIELD_COMMAND,
-	FIELD_DIRECTORY,
-	FIELD_OUTPUT,
-	FIELD_ERROR,
-	FIELD_OF_STEPS, /* empty, because steps are not recorded */
+	FIELD_FILE, /* that `option` names, or else the standard output */
+	FIELD_RESOURCES,
 };
 
 /* They write durations and missing values differently. */
 enum field_style { STYLE_SQUEUE, STYLE_SACCT, STYLE_SCONTROL };
 
-const char *job_field_text(const struct slurm_job *job, enum job_field field,
-			   enum field_style style);
+extern const struct slurm_field squeue_fields[];
+
+/* Print memory in K, M, G, T or P from now on. Exits for any other unit. */
+void job_fields_set_unit(const char *unit);
 void job_fields_print(const struct slurm_format *format, const struct slurm_job *job,
 		      enum field_style style);
 

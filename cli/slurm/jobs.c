@@ -10,7 +10,6 @@
 #include "cli/client/arguments.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/submit.h"
-#include "core/base/bytes_ops.h"
 #include "sched/api/column_reader.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
@@ -92,14 +91,9 @@ static struct slurm_shape read_native_shape(struct row row)
 	const uint32_t node_tasks =
 		nodes ? (uint32_t)number(row, JOB_COLUMN_STEP_COUNT) / nodes : 1;
 	const uint32_t cpus = (uint32_t)MAX(howmany(number(row, JOB_COLUMN_TASK_CPU), 100), 1);
-	struct listing_cell resources =
-		column_read(row.table, row.index, &job_columns[JOB_COLUMN_RESOURCES]);
-	struct listing_cell item;
-	uint32_t gpus = 0;
+	const uint32_t gpus =
+		slurm_cell_gpus(row.table, row.index, &job_columns[JOB_COLUMN_RESOURCES]);
 
-	while (listing_list_next(&resources, &item))
-		if (bytes_strip_prefix(&item.text, BYTES(RESOURCE_GPU "=")))
-			(void)slurm_parse_number(slurm_copy(item.text), &gpus);
 	return (struct slurm_shape){.nodes = MAX(nodes, 1),
 				    .tasks = MAX(nodes, 1) * node_tasks,
 				    .cpus_per_task = cpus,
@@ -510,6 +504,7 @@ bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id)
 			&detail);
 	if (!found)
 		return false;
+	jobs->last_ended_us = read_job((struct row){&detail, 0}).ended_us;
 	if (is_owned(jobs, (struct row){&detail, 0}))
 		add_row(jobs, (struct row){&detail, 0}, asks_array ? &index : NULL);
 	table_fini(&detail);

@@ -56,6 +56,7 @@ struct slurm_jobs {
 	struct slurm_job **items;
 	uint32_t count, capacity;
 	uint32_t last_array, first_unstarted; /* the array that was read last, and an index in it */
+	uint64_t last_ended_us; /* of the job that slurm_jobs_add() found last; 0 if it is active */
 };
 
 /* The filters that squeue and scancel share. With `states` NULL, the active jobs pass. */

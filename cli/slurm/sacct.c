@@ -1,4 +1,5 @@
 /* sacct: list jobs, including those in the history. And sacctmgr, as far as programs ask it. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -17,6 +18,7 @@ const struct slurm_option sacct_options[] = {
 	{"delimiter", .type = SLURM_VALUE},
 	{"endtime", 'E', .type = SLURM_VALUE},
 	{"format", 'o', .type = SLURM_LIST},
+	{"helpformat", .letter = 'e'},
 	{"jobs", 'j', .type = SLURM_LIST},
 	{"name", .type = SLURM_LIST},
 	{"nodelist", 'N', .type = SLURM_LIST},
@@ -26,6 +28,7 @@ const struct slurm_option sacct_options[] = {
 	{"partition", 'r', .type = SLURM_LIST},
 	{"starttime", 'S', .type = SLURM_VALUE},
 	{"state", 's', .type = SLURM_LIST},
+	{"units", .type = SLURM_VALUE},
 	{"user", 'u', .type = SLURM_LIST},
 	{"allclusters", 'L', .has_no_effect = true},
 	{"allocations", 'X', .has_no_effect = true},
@@ -34,35 +37,38 @@ const struct slurm_option sacct_options[] = {
 };
 
 static const struct slurm_field fields[] = {
-	{FIELD_ACCOUNT, 0, "Account", NULL, 10},
-	{FIELD_CPUS, 0, "AllocCPUS", NULL, 10},
-	{FIELD_NODE_COUNT, 0, "AllocNodes", NULL, 10},
-	{FIELD_CLUSTER, 0, "Cluster", NULL, 10},
-	{FIELD_COMMENT, 0, "Comment", NULL, 14},
-	{FIELD_ELAPSED, 0, "Elapsed", NULL, 10},
-	{FIELD_ELAPSED_S, 0, "ElapsedRaw", NULL, 10},
-	{FIELD_ENDED, 0, "End", NULL, 19},
-	{FIELD_EXIT_CODE, 0, "ExitCode", NULL, 8},
-	{FIELD_ID_TEXT, 0, "JobID", NULL, -12},
-	{FIELD_NUMBER, 0, "JobIDRaw", NULL, -12},
-	{FIELD_NAME, 0, "JobName", NULL, 10},
-	{FIELD_OF_STEPS, 0, "MaxRSS", NULL, 10},
-	{FIELD_CPUS, 0, "NCPUS", NULL, 10},
-	{FIELD_NODE_COUNT, 0, "NNodes", NULL, 8},
-	{FIELD_NODES, 0, "NodeList", NULL, 15},
-	{FIELD_OF_STEPS, 0, "NTasks", NULL, 8},
-	{FIELD_PARTITION, 0, "Partition", NULL, 10},
-	{FIELD_QOS, 0, "QOS", NULL, 10},
-	{FIELD_REASON, 0, "Reason", NULL, 22},
-	{FIELD_CPUS, 0, "ReqCPUS", NULL, 8},
-	{FIELD_MEMORY, 0, "ReqMem", NULL, 10},
-	{FIELD_STARTED, 0, "Start", NULL, 19},
-	{FIELD_STATE, 0, "State", NULL, 10},
-	{FIELD_SUBMITTED, 0, "Submit", NULL, 19},
-	{FIELD_TIME_LIMIT, 0, "Timelimit", NULL, 10},
-	{FIELD_UID, 0, "UID", NULL, 6},
-	{FIELD_USER, 0, "User", NULL, 9},
-	{FIELD_DIRECTORY, 0, "WorkDir", NULL, 20},
+	{FIELD_PLAIN, 0, "Account", .width = 10, .option = "account"},
+	{FIELD_CPUS, 0, "AllocCPUS", .width = 10},
+	{FIELD_NODE_COUNT, 0, "AllocNodes", .width = 10},
+	{FIELD_PLAIN, 0, "Cluster", .width = 10, .text = SLURM_CLUSTER_NAME},
+	{FIELD_PLAIN, 0, "Comment", .width = 14, .option = "comment"},
+	{FIELD_ELAPSED, 0, "Elapsed", .width = 10},
+	{FIELD_ELAPSED_S, 0, "ElapsedRaw", .width = 10},
+	{FIELD_ENDED, 0, "End", .width = 19},
+	{FIELD_EXIT_CODE, 0, "ExitCode", .width = 8},
+	{FIELD_PLAIN, 0, "Group", .width = 9},
+	{FIELD_ID_TEXT, 0, "JobID", .width = -12},
+	{FIELD_NUMBER, 0, "JobIDRaw", .width = -12},
+	{FIELD_NAME, 0, "JobName", .width = 10},
+	{FIELD_PLAIN, 0, "MaxRSS", .width = 10},
+	{FIELD_CPUS, 0, "NCPUS", .width = 10},
+	{FIELD_NODE_COUNT, 0, "NNodes", .width = 8},
+	{FIELD_NODES, 0, "NodeList", .width = 15},
+	{FIELD_PLAIN, 0, "NTasks", .width = 8},
+	{FIELD_PARTITION, 0, "Partition", .width = 10},
+	{FIELD_PLAIN, 0, "QOS", .width = 10, .option = "qos"},
+	{FIELD_REASON, 0, "Reason", .width = 22},
+	{FIELD_CPUS, 0, "ReqCPUS", .width = 8},
+	{FIELD_MEMORY, 0, "ReqMem", .width = 10},
+	{FIELD_RESOURCES, 0, "ReqTRES", .width = 10},
+	{FIELD_STARTED, 0, "Start", .width = 19},
+	{FIELD_STATE, 0, "State", .width = 10},
+	{FIELD_SUBMITTED, 0, "Submit", .width = 19},
+	{FIELD_TIME_LIMIT, 0, "Timelimit", .width = 10},
+	{FIELD_PLAIN, 0, "TotalCPU", .width = 10},
+	{FIELD_UID, 0, "UID", .width = 6},
+	{FIELD_USER, 0, "User", .width = 9},
+	{FIELD_PLAIN, 0, "WorkDir", .width = 20, .option = "chdir"},
 	{0},
 };
 
@@ -119,6 +125,13 @@ int sacct_run(struct slurm_options *options)
 	const char *error = slurm_format_parse_report(fields, selected_format(options), &format);
 	uint64_t start_us = 0, end_us = 0;
 
+	if (slurm_option(options, "helpformat")) {
+		for (const struct slurm_field *field = fields; field->name; field++)
+			puts(field->name);
+		return 0;
+	}
+	if (slurm_option(options, "units"))
+		job_fields_set_unit(slurm_option(options, "units"));
 	if (error || options->arguments.count > 0)
 		return slurm_fail("%s",
 				  error ? error : "it takes no arguments; select jobs with -j");
@@ -155,20 +168,26 @@ const struct slurm_option sacctmgr_options[] = {
 /* sbatch accepts any account. Programs that check theirs first find the one in SBATCH_ACCOUNT. */
 int sacctmgr_run(struct slurm_options *options)
 {
-	static const struct slurm_field account_fields[] = {{0, 0, "Account", NULL, 10}, {0}};
+	const char *account = getenv("SBATCH_ACCOUNT"), *names = NULL, *cells[SLURM_COLUMNS_MAX];
+	const struct slurm_field account_fields[] = {
+		{0, 0, "Account", .width = 10, .text = account ? account : "default"},
+		{0, 0, "QOS", .width = 20, .text = ""},
+		{0}};
 	const struct words *words = &options->arguments;
-	const char *account = getenv("SBATCH_ACCOUNT"), *cells[SLURM_COLUMNS_MAX];
 	struct slurm_format format = {0};
 
-	if (words->count < 3 ||
+	for (uint32_t i = 2; i < words->count; i++)
+		if (strncasecmp(words->items[i], "format=", 7) == 0)
+			names = words->items[i] + 7;
+	if (!names ||
 	    (strcmp(words->items[0], "list") != 0 && strcmp(words->items[0], "show") != 0) ||
-	    (strcmp(words->items[1], "user") != 0 && strncmp(words->items[1], "assoc", 5) != 0) ||
-	    strncasecmp(words->items[words->count - 1], "format=", 7) != 0 ||
-	    slurm_format_parse_report(account_fields, words->items[words->count - 1] + 7, &format))
+	    (strncmp(words->items[1], "user", 4) != 0 &&
+	     strncmp(words->items[1], "assoc", 5) != 0) ||
+	    slurm_format_parse_report(account_fields, names, &format))
 		return slurm_fail("only `list user NAME format=account` is supported; see `witan "
 				  "user` and `witan limit`");
 	for (uint32_t i = 0; i < format.count; i++)
-		cells[i] = account ? account : "default";
+		cells[i] = format.columns[i].field->text;
 	print_header(options, &format, NULL);
 	slurm_format_print(&format, cells);
 	return 0;

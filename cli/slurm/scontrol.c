@@ -9,7 +9,6 @@
 #include "cli/slurm/commands.h"
 #include "cli/slurm/job_fields.h"
 #include "cli/slurm/submit.h"
-#include "core/base/text.h"
 #include "sched/api/jobs.h"
 
 const struct slurm_option scontrol_options[] = {
@@ -18,41 +17,31 @@ const struct slurm_option scontrol_options[] = {
 	{0},
 };
 
+/* In the notation of `squeue --Format`: each `,FIELD:` stands for a value. */
+#define JOB_FORMAT                                                                                 \
+	",Name:\nUserId=,UserName:(,UserID:)\n"                                                    \
+	"Priority=,Priority: Account=,Account: QOS=,QOS:\nJobState=,State: Reason=,Reason:\n"      \
+	"Restarts=,RestartCnt: ExitCode=%u:%u\nRunTime=,TimeUsed: TimeLimit=,TimeLimit:\n"         \
+	"SubmitTime=,SubmitTime:\nStartTime=,StartTime: EndTime=,EndTime:\n"                       \
+	"Partition=,Partition:\nNodeList=,NodeList:\nBatchHost=,BatchHost:\n"                      \
+	"NumNodes=,NumNodes: NumCPUs=,NumCPUs: NumTasks=,NumTasks: CPUs/Task=,MinCpus:\n"          \
+	"Command=,Command:\nWorkDir=,WorkDir:\nComment=,Comment:\nStdErr=,StdErr:\nStdOut=,"       \
+	"StdOut:"
+
 static void print_job(const struct slurm_job *job, bool one_line)
 {
-	static const struct {
-		const char *name;
-		enum job_field field;
-		bool starts_line;
-	} items[] = {
-		{"JobName", FIELD_NAME, false},        {"Priority", FIELD_PRIORITY, true},
-		{"Account", FIELD_ACCOUNT, false},     {"QOS", FIELD_QOS, false},
-		{"JobState", FIELD_STATE, true},       {"Reason", FIELD_REASON, false},
-		{"Restarts", FIELD_RESTARTS, true},    {"ExitCode", FIELD_EXIT_CODE, false},
-		{"RunTime", FIELD_ELAPSED, true},      {"TimeLimit", FIELD_TIME_LIMIT, false},
-		{"SubmitTime", FIELD_SUBMITTED, true}, {"StartTime", FIELD_STARTED, true},
-		{"EndTime", FIELD_ENDED, false},       {"Partition", FIELD_PARTITION, true},
-		{"NodeList", FIELD_NODES, true},       {"BatchHost", FIELD_FIRST_NODE, true},
-		{"NumNodes", FIELD_NODE_COUNT, true},  {"NumCPUs", FIELD_CPUS, false},
-		{"NumTasks", FIELD_TASKS, false},      {"CPUs/Task", FIELD_CPUS_PER_TASK, false},
-		{"Command", FIELD_COMMAND, true},      {"WorkDir", FIELD_DIRECTORY, true},
-		{"Comment", FIELD_COMMENT, true},      {"StdErr", FIELD_ERROR, true},
-		{"StdOut", FIELD_OUTPUT, true}};
-	const char *line_break = one_line ? " " : "\n   ";
+	const struct words lines =
+		words_split(slurm_printf(JOB_FORMAT, job->exit_code, job->signal), "\n");
+	const char *names = words_join(&lines, one_line ? " " : "\n   ");
+	struct slurm_format format = {.prefix = " JobName="};
 
+	(void)slurm_format_parse_names(squeue_fields, names, &format);
 	printf("JobId=%u", job->number);
 	if (job->array_number)
 		printf(" ArrayJobId=%u ArrayTaskId=%s", job->array_number, job->indexes);
-	for (size_t i = 0; i < sizeof(items) / sizeof(*items); i++) {
-		char *text =
-			slurm_printf("%s", job_field_text(job, items[i].field, STYLE_SCONTROL));
-
-		text_sanitize(text, false);
-		printf("%s%s=%s", items[i].starts_line ? line_break : " ", items[i].name, text);
-		if (i == 0)
-			printf("%sUserId=%s(%u)", line_break, job->user, job->uid);
-	}
-	fputs(one_line ? "\n" : "\n\n", stdout);
+	job_fields_print(&format, job, STYLE_SCONTROL);
+	if (!one_line)
+		putchar('\n');
 }
 
 static int show_jobs(const char *id, bool one_line)
@@ -77,6 +66,17 @@ static int show_hosts(const char *list)
 	for (uint32_t i = 0; i < hosts.count; i++)
 		puts(hosts.items[i]);
 	return 0;
+}
+
+static int show_partitions(bool one_line)
+{
+	struct slurm_options sinfo = {.table = sinfo_options, .command = "sinfo"};
+
+	slurm_option_set(&sinfo, "noheader", "");
+	slurm_option_set(&sinfo, "format",
+			 one_line ? "PartitionName=%R State=UP TotalNodes=%D"
+				  : "PartitionName=%R\n   State=UP TotalNodes=%D\n");
+	return sinfo_run(&sinfo);
 }
 
 static int show_config(void)
@@ -137,18 +137,20 @@ static int change_job(const char *verb, const char *id, const char *limit)
 		return act_on(verb, id);
 	if (!slurm_jobs_add(&jobs, id))
 		return slurm_fail("Invalid job id specified: %s", id);
-	if (jobs.count > 0 && jobs.items[0]->is_unstarted && !jobs.items[0]->is_folded)
+	const bool has_unstarted = jobs.count > 0 && jobs.items[jobs.count - 1]->is_unstarted;
+
+	if (has_unstarted && strchr(id, '_'))
 		return slurm_fail("cannot %s %s before it starts; name its whole array", verb, id);
-	if (!strcmp(verb, "release")) /* a held array may have no pending row left */
-		code = act_on(verb, id);
+	if (!strcmp(verb, "release") && jobs.last_array && !has_unstarted)
+		code = act_on(verb, id); /* no row stands for the array, which may still be held */
 	else if (jobs.count == 0)
 		return slurm_fail("job %s is neither pending nor running", id);
 	/* The last row has the unstarted elements, which must change before more of them start. */
 	for (uint32_t row = jobs.count; row-- > 0;)
 		if (limit)
 			code |= set_time_limit(jobs.items[row], limit);
-		else if (jobs.items[row]->state == SLURM_PENDING && code == 0)
-			code = act_on(verb, slurm_decimal(jobs.items[row]->number));
+		else if (jobs.items[row]->state == SLURM_PENDING)
+			code |= act_on(verb, slurm_decimal(jobs.items[row]->number));
 	return code;
 }
 
@@ -180,28 +182,25 @@ static int update(const struct words *settings)
 	return limit ? change_jobs("update", ids, limit) : slurm_fail("update needs TimeLimit=");
 }
 
-static int show(const char *object, const char *value, bool one_line)
-{
-	if (!strcmp(object, "job") || !strcmp(object, "jobs") || !strcmp(object, "jobid"))
-		return show_jobs(value, one_line);
-	if (!strcmp(object, "hostnames") || !strcmp(object, "hostname"))
-		return show_hosts(value ? value : getenv("SLURM_JOB_NODELIST"));
-	if (!strcmp(object, "config"))
-		return show_config();
-	return slurm_fail("`show %s` is not supported; see --help", object);
-}
-
 int scontrol_run(struct slurm_options *options)
 {
 	const struct words *words = &options->arguments;
+	const bool one_line = slurm_option(options, "oneliner");
 
-	if (words->count == 0)
-		return slurm_fail("interactive use is not supported; see --help");
+	if (words->count < 2)
+		return slurm_fail("`%s` is incomplete or not supported", words_join(words, " "));
 	const char *verb = strcmp(words->items[0], "uhold") ? words->items[0] : "hold";
 	const struct words rest = {.items = words->items + 1, .count = words->count - 1};
+	const char *shown = !strcmp(verb, "show") && rest.count <= 2 ? rest.items[0] : "";
 
-	if (!strcmp(verb, "show") && (rest.count == 1 || rest.count == 2))
-		return show(rest.items[0], rest.items[1], slurm_option(options, "oneliner"));
+	if (!strcmp(shown, "job") || !strcmp(shown, "jobs") || !strcmp(shown, "jobid"))
+		return show_jobs(rest.items[1], one_line);
+	if (!strcmp(shown, "hostnames") || !strcmp(shown, "hostname"))
+		return show_hosts(rest.count > 1 ? rest.items[1] : getenv("SLURM_JOB_NODELIST"));
+	if (!strncmp(shown, "part", 4) && rest.count == 1)
+		return show_partitions(one_line);
+	if (!strcmp(shown, "config"))
+		return show_config();
 	if (!strcmp(verb, "requeue") || !strcmp(verb, "hold") || !strcmp(verb, "release"))
 		return change_jobs(verb, words_join(&rest, ","), NULL);
 	if (!strcmp(verb, "update"))

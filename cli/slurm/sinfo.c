@@ -42,6 +42,9 @@ enum {
 	REASON,
 	REASON_USER,
 	REASON_TIME,
+	GPUS,
+	GPUS_USED,
+	FEATURES,
 	NODE_COUNT,
 	NODE_LIST,
 	NODE_STATES,
@@ -50,22 +53,25 @@ enum {
 };
 
 static const struct slurm_field fields[] = {
-	{AVAILABLE, 'a', "Available", "AVAIL", 0},
-	{CPUS, 'c', "CPUs", "CPUS", 0},
-	{CPU_STATES, 'C', "CPUsState", "CPUS(A/I/O/T)", 0},
-	{MEMORY, 'm', "Memory", "MEMORY", 0},
-	{NODE_STATES, 'F', "NodeAIOT", "NODES(A/I/O/T)", 0},
-	{HOST, 'n', "NodeHost", "HOSTNAMES", 0},
-	{NODE_LIST, 'N', "NodeList", "NODELIST", 0},
-	{NODE_COUNT, 'D', "Nodes", "NODES", 0},
-	{PARTITION, 'P', "Partition", "PARTITION", 0},
-	{PARTITION_NAME, 'R', "PartitionName", "PARTITION", 0},
-	{REASON, 'E', "Reason", "REASON", 0},
-	{STATE, 't', "StateCompact", "STATE", 0},
-	{STATE_LONG, 'T', "StateLong", "STATE", 0},
-	{TIME_LIMIT, 'l', "Time", "TIMELIMIT", 0},
-	{REASON_TIME, 'H', "TimeStamp", "TIMESTAMP", 0},
-	{REASON_USER, 'u', "User", "USER", 0},
+	{AVAILABLE, 'a', "Available", .title = "AVAIL"},
+	{CPUS, 'c', "CPUs", .title = "CPUS"},
+	{CPU_STATES, 'C', "CPUsState", .title = "CPUS(A/I/O/T)"},
+	{FEATURES, 'f', "Features", .title = "AVAIL_FEATURES"},
+	{GPUS, 'G', "Gres", .title = "GRES"},
+	{GPUS_USED, 0, "GresUsed", .title = "GRES_USED"},
+	{MEMORY, 'm', "Memory", .title = "MEMORY"},
+	{NODE_STATES, 'F', "NodeAIOT", .title = "NODES(A/I/O/T)"},
+	{HOST, 'n', "NodeHost", .title = "HOSTNAMES"},
+	{NODE_LIST, 'N', "NodeList", .title = "NODELIST"},
+	{NODE_COUNT, 'D', "Nodes", .title = "NODES"},
+	{PARTITION, 'P', "Partition", .title = "PARTITION"},
+	{PARTITION_NAME, 'R', "PartitionName", .title = "PARTITION"},
+	{REASON, 'E', "Reason", .title = "REASON"},
+	{STATE, 't', "StateCompact", .title = "STATE"},
+	{STATE_LONG, 'T', "StateLong", .title = "STATE"},
+	{TIME_LIMIT, 'l', "Time", .title = "TIMELIMIT"},
+	{REASON_TIME, 'H', "TimeStamp", .title = "TIMESTAMP"},
+	{REASON_USER, 'u', "User", .title = "USER"},
 	{0},
 };
 
@@ -96,6 +102,13 @@ static uint64_t number(const struct report *r, uint32_t row, enum worker_column 
 	return slurm_cell_number(&r->workers, row, &worker_columns[column]);
 }
 
+static const char *gpus_text(const struct report *r, uint32_t row, enum worker_column column)
+{
+	const uint32_t gpus = slurm_cell_gpus(&r->workers, row, &worker_columns[column]);
+
+	return gpus || column != WORKER_RESOURCES_TOTAL ? slurm_printf("gpu:%u", gpus) : "(null)";
+}
+
 static void describe_node(const struct report *r, uint32_t row, struct node_row *out)
 {
 	static const char *const states[][2] = {{"down", "down"},       {"drain", "drained"},
@@ -121,6 +134,8 @@ static void describe_node(const struct report *r, uint32_t row, struct node_row 
 	out->cells[HOST] = text(r, row, WORKER_NAME);
 	out->cells[CPUS] = slurm_decimal(cpus);
 	out->cells[MEMORY] = slurm_decimal(number(r, row, WORKER_MEMORY_TOTAL) >> 20);
+	out->cells[GPUS] = gpus_text(r, row, WORKER_RESOURCES_TOTAL);
+	out->cells[GPUS_USED] = gpus_text(r, row, WORKER_RESOURCES_RESERVED);
 	if (reason[0])
 		out->cells[REASON] = reason;
 	else if (state < 3)
@@ -217,7 +232,8 @@ static void add_partition(struct report *r, const char *name)
 	const bool is_default = strcmp(name, SLURM_DEFAULT_PARTITION) == 0;
 	const struct node_row empty = {.cells = {slurm_printf("%s%s", name, is_default ? "*" : ""),
 						 name, "up", "infinite", "n/a", "n/a", "", "0", "0",
-						 "none", "Unknown", "Unknown"}};
+						 "none", "Unknown", "Unknown", "(null)", "gpu:0",
+						 "N/A"}};
 	uint32_t *order = slurm_allocate(r->workers.row_count, sizeof(*order)), count = 0;
 	struct words members = {0};
 

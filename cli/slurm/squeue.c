@@ -6,10 +6,12 @@
 
 #include "cli/slurm/commands.h"
 #include "cli/slurm/job_fields.h"
+#include "core/os/clock.h"
 
 #define DEFAULT_FORMAT "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R"
 #define LONG_FORMAT    "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R"
 #define START_FORMAT   "%.18i %.9P %.8j %.8u %.2t %.19S %.6D %20Y %R"
+#define MIN_JOB_AGE_US (300 * 1000000ull) /* after which Slurm forgets an ended job */
 
 const struct slurm_option squeue_options[] = {
 	{"account", 'A', .type = SLURM_LIST},
@@ -20,6 +22,7 @@ const struct slurm_option squeue_options[] = {
 	{"long", .letter = 'l'},
 	{"me", .type = SLURM_FLAG},
 	{"name", 'n', .type = SLURM_LIST},
+	{"noconvert", .type = SLURM_FLAG},
 	{"nodelist", 'w', .type = SLURM_LIST},
 	{"noheader", .letter = 'h'},
 	{"partition", 'p', .type = SLURM_LIST},
@@ -33,42 +36,64 @@ const struct slurm_option squeue_options[] = {
 	{0},
 };
 
-static const struct slurm_field fields[] = {
-	{FIELD_ACCOUNT, 'a', "Account", "ACCOUNT", 0},
-	{FIELD_ARRAY_NUMBER, 'F', "ArrayJobID", "ARRAY_JOB_ID", 0},
-	{FIELD_ARRAY_INDEXES, 'K', "ArrayTaskID", "ARRAY_TASK_ID", 0},
-	{FIELD_FIRST_NODE, 'B', "BatchHost", "EXEC_HOST", 0},
-	{FIELD_COMMAND, 'o', "Command", "COMMAND", 0},
-	{FIELD_COMMENT, 'k', "Comment", "COMMENT", 0},
-	{FIELD_ENDED, 'e', "EndTime", "END_TIME", 0},
-	{FIELD_FEATURES, 'f', "Feature", "FEATURES", 0},
-	{FIELD_ID_TEXT, 'i', "JobArrayID", "JOBID", 0},
-	{FIELD_NUMBER, 'A', "JobID", "JOBID", 0},
-	{FIELD_MEMORY, 'm', "MinMemory", "MIN_MEMORY", 0},
-	{FIELD_NAME, 'j', "Name", "NAME", 0},
-	{FIELD_NODES, 'N', "NodeList", "NODELIST", 0},
-	{FIELD_CPUS, 'C', "NumCPUs", "CPUS", 0},
-	{FIELD_NODE_COUNT, 'D', "NumNodes", "NODES", 0},
-	{FIELD_TASKS, 0, "NumTasks", "TASKS", 0},
-	{FIELD_PARTITION, 'P', "Partition", "PARTITION", 0},
-	{FIELD_PRIORITY, 'Q', "PriorityLong", "PRIORITY", 0},
-	{FIELD_QOS, 'q', "QOS", "QOS", 0},
-	{FIELD_REASON, 'r', "Reason", "REASON", 0},
-	{FIELD_NODES_OR_REASON, 'R', "ReasonList", "NODELIST(REASON)", 0},
-	{FIELD_PLANNED_NODES, 'Y', "SchedNodes", "SCHEDNODES", 0},
-	{FIELD_STARTED, 'S', "StartTime", "START_TIME", 0},
-	{FIELD_STATE, 'T', "State", "STATE", 0},
-	{FIELD_STATE_SHORT, 't', "StateCompact", "ST", 0},
-	{FIELD_ERROR, 0, "StdErr", "STDERR", 0},
-	{FIELD_OUTPUT, 0, "StdOut", "STDOUT", 0},
-	{FIELD_SUBMITTED, 'V', "SubmitTime", "SUBMIT_TIME", 0},
-	{FIELD_TIME_LEFT, 'L', "TimeLeft", "TIME_LEFT", 0},
-	{FIELD_TIME_LIMIT, 'l', "TimeLimit", "TIME_LIMIT", 0},
-	{FIELD_ELAPSED, 'M', "TimeUsed", "TIME", 0},
-	{FIELD_GPUS, 'b', "tres-per-node", "TRES_PER_NODE", 0},
-	{FIELD_UID, 'U', "UserID", "UID", 0},
-	{FIELD_USER, 'u', "UserName", "USER", 0},
-	{FIELD_DIRECTORY, 'Z', "WorkDir", "WORK_DIR", 0},
+const struct slurm_field squeue_fields[] = {
+	{FIELD_PLAIN, 'a', "Account", .title = "ACCOUNT", .option = "account"},
+	{FIELD_ARRAY_NUMBER, 'F', "ArrayJobID", .title = "ARRAY_JOB_ID"},
+	{FIELD_ARRAY_INDEXES, 'K', "ArrayTaskID", .title = "ARRAY_TASK_ID"},
+	{FIELD_FIRST_NODE, 'B', "BatchHost", .title = "EXEC_HOST"},
+	{FIELD_COMMAND, 'o', "Command", .title = "COMMAND"},
+	{FIELD_PLAIN, 'k', "Comment", .title = "COMMENT", .option = "comment"},
+	{FIELD_ENDED, 'e', "EndTime", .title = "END_TIME"},
+	{FIELD_PLAIN, 'f', "Feature", .title = "FEATURES", .option = "constraint"},
+	{FIELD_ID_TEXT, 'i', "JobArrayID", .title = "JOBID"},
+	{FIELD_NUMBER, 'A', "JobID", .title = "JOBID"},
+	{FIELD_MEMORY, 'm', "MinMemory", .title = "MIN_MEMORY"},
+	{FIELD_NAME, 'j', "Name", .title = "NAME"},
+	{FIELD_NODES, 'N', "NodeList", .title = "NODELIST"},
+	{FIELD_CPUS, 'C', "NumCPUs", .title = "CPUS"},
+	{FIELD_NODE_COUNT, 'D', "NumNodes", .title = "NODES"},
+	{FIELD_TASKS, 0, "NumTasks", .title = "TASKS"},
+	{FIELD_PARTITION, 'P', "Partition", .title = "PARTITION"},
+	{FIELD_PRIORITY, 'Q', "PriorityLong", .title = "PRIORITY"},
+	{FIELD_PLAIN, 'q', "QOS", .title = "QOS", .option = "qos"},
+	{FIELD_REASON, 'r', "Reason", .title = "REASON"},
+	{FIELD_NODES_OR_REASON, 'R', "ReasonList", .title = "NODELIST(REASON)"},
+	{FIELD_PLAIN, 'Y', "SchedNodes", .title = "SCHEDNODES"},
+	{FIELD_STARTED, 'S', "StartTime", .title = "START_TIME"},
+	{FIELD_STATE, 'T', "State", .title = "STATE"},
+	{FIELD_STATE_SHORT, 't', "StateCompact", .title = "ST"},
+	{FIELD_FILE, 0, "StdErr", .title = "STDERR", .option = "error"},
+	{FIELD_FILE, 0, "StdOut", .title = "STDOUT", .option = "output"},
+	{FIELD_SUBMITTED, 'V', "SubmitTime", .title = "SUBMIT_TIME"},
+	{FIELD_TIME_LEFT, 'L', "TimeLeft", .title = "TIME_LEFT"},
+	{FIELD_TIME_LIMIT, 'l', "TimeLimit", .title = "TIME_LIMIT"},
+	{FIELD_ELAPSED, 'M', "TimeUsed", .title = "TIME"},
+	{FIELD_GPUS, 'b', "tres-per-node", .title = "TRES_PER_NODE"},
+	{FIELD_UID, 'U', "UserID", .title = "UID"},
+	{FIELD_USER, 'u', "UserName", .title = "USER"},
+	{FIELD_PLAIN, 'Z', "WorkDir", .title = "WORK_DIR", .option = "chdir"},
+	/* An abbreviation selects the first match, so the rarer fields come last. */
+	{FIELD_PLAIN, 'O', "Contiguous", "CONTIGUOUS", .text = "0"},
+	{FIELD_PLAIN, 'I', "Cores", "CORES_PER_SOCKET", .text = "*"},
+	{FIELD_PLAIN, 'X', "CoreSpec", "CORE_SPEC", .text = "N/A"},
+	{FIELD_PLAIN, 'E', "Dependency", "DEPENDENCY", .text = "N/A"},
+	{FIELD_PLAIN, 'x', "ExcNodes", "EXC_NODES", .option = "exclude", .text = ""},
+	{FIELD_PLAIN, 'G', "GroupID", "GROUP", .text = "N/A"},
+	{FIELD_PLAIN, 'g', "GroupName", "GROUP", .text = "N/A"},
+	{FIELD_PLAIN, 'W', "Licenses", .title = "LICENSES"},
+	{FIELD_CPUS_PER_TASK, 'c', "MinCpus", .title = "MIN_CPUS"},
+	{FIELD_PLAIN, 'd', "MinTmpDisk", "MIN_TMP_DISK", .text = "0"},
+	{FIELD_PLAIN, 'y', "Nice", "NICE", .option = "nice", .text = "0"},
+	{FIELD_PLAIN, 'h', "OverSubscribe", "OVER_SUBSCRIBE", .text = "N/A"},
+	{FIELD_PLAIN, 'n', "ReqNodes", "REQ_NODES", .option = "nodelist", .text = ""},
+	{FIELD_PLAIN, 'v', "Reservation", .title = "RESERVATION"},
+	{FIELD_RESTARTS, 0, "RestartCnt", .title = "RESTART_COUNT"},
+	{FIELD_PLAIN, 'z', "SCT", "S:C:T", .text = "*:*:*"},
+	{FIELD_PLAIN, 'H', "Sockets", "SOCKETS_PER_NODE", .text = "*"},
+	{FIELD_PLAIN, 'J', "Threads", "THREADS_PER_CORE", .option = "threads-per-core",
+	 .text = "*"},
+	{FIELD_RESOURCES, 0, "tres-alloc", .title = "TRES_ALLOC"},
+	{FIELD_PLAIN, 'w', "WCKey", "WCKEY", .option = "wckey"},
 	{0},
 };
 
@@ -99,17 +124,17 @@ static int compare_by_start(const void *left, const void *right)
 static const char *parse_format(const struct slurm_options *options, struct slurm_format *out)
 {
 	const char *letters = slurm_option(options, "format"),
-		   *sort = slurm_option(options, "sort");
+		   *names = slurm_option(options, "Format"), *sort = slurm_option(options, "sort");
 
 	if (sort && strcmp(sort, "i") != 0 && strcmp(sort, "+i") != 0 && strcmp(sort, "-i") != 0)
 		return "--sort takes only i or -i";
-	if (slurm_option(options, "Format"))
-		return slurm_format_parse_names(fields, slurm_option(options, "Format"), out);
+	if (names)
+		return slurm_format_parse_names(squeue_fields, names, out);
 	if (!letters && slurm_option(options, "start"))
 		letters = START_FORMAT;
 	if (!letters)
 		letters = slurm_option(options, "long") ? LONG_FORMAT : DEFAULT_FORMAT;
-	return slurm_format_parse_letters(fields, letters, out);
+	return slurm_format_parse_letters(squeue_fields, letters, out);
 }
 
 int squeue_run(struct slurm_options *options)
@@ -127,7 +152,14 @@ int squeue_run(struct slurm_options *options)
 	if (error || options->arguments.count > 0)
 		return slurm_fail("%s",
 				  error ? error : "it takes no arguments; select jobs with -j");
-	if (!slurm_jobs_read(&jobs) && !strchr(jobs.ids, ','))
+	if (slurm_option(options, "noconvert"))
+		job_fields_set_unit("M");
+	const bool exists = slurm_jobs_read(&jobs);
+	/* Cromwell takes a job for alive until this command fails. */
+	const bool is_old =
+		jobs.last_ended_us && jobs.last_ended_us + MIN_JOB_AGE_US < clock_wall_us();
+
+	if ((!exists || (is_old && jobs.count == 0)) && !strchr(jobs.ids, ','))
 		return slurm_fail("Invalid job id specified");
 	if (!sort && jobs.count > 1)
 		qsort(jobs.items, jobs.count, sizeof(struct slurm_job *),

@@ -35,7 +35,7 @@ static void check_script(struct bytes input)
 
 static void check_value(const char *text)
 {
-	static const struct slurm_field fields[] = {{0, 'i', "JobID", NULL, 8}, {0}};
+	static const struct slurm_field fields[] = {{0, 'i', "JobID", .width = 8}, {0}};
 	uint64_t wall_us;
 
 	(void)slurm_parse_hosts(text, &(struct words){0});
