@@ -155,13 +155,20 @@ static const char *field_text(const struct slurm_job *job, const struct slurm_fi
 		return first_node(job);
 	case FIELD_NODE_COUNT:
 		return slurm_decimal(shape->nodes);
+	case FIELD_ALLOCATED_NODES:
+		return slurm_decimal(job->started_us || job->state == SLURM_RUNNING ? shape->nodes
+										    : 0);
 	case FIELD_CPUS:
 		return slurm_decimal((uint64_t)shape->nodes * shape->node_cpus);
+	case FIELD_REQUESTED_CPUS:
+		return slurm_decimal((uint64_t)shape->tasks * shape->cpus_per_task);
 	case FIELD_TASKS:
 		return slurm_decimal(shape->tasks);
 	case FIELD_CPUS_PER_TASK:
 		return slurm_decimal(shape->cpus_per_task);
 	case FIELD_MEMORY:
+		if (style == STYLE_SACCT)
+			return memory_text(shape->nodes * shape->node_memory);
 		return memory_text(job->request.memory_per_cpu ? job->request.memory_per_cpu
 							       : shape->node_memory);
 	case FIELD_GPUS:

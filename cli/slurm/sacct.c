@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "cli/slurm/commands.h"
@@ -39,7 +40,7 @@ const struct slurm_option sacct_options[] = {
 static const struct slurm_field fields[] = {
 	{FIELD_PLAIN, 0, "Account", .width = 10, .option = "account"},
 	{FIELD_CPUS, 0, "AllocCPUS", .width = 10},
-	{FIELD_NODE_COUNT, 0, "AllocNodes", .width = 10},
+	{FIELD_ALLOCATED_NODES, 0, "AllocNodes", .width = 10},
 	{FIELD_PLAIN, 0, "Cluster", .width = 10, .text = SLURM_CLUSTER_NAME},
 	{FIELD_PLAIN, 0, "Comment", .width = 14, .option = "comment"},
 	{FIELD_ELAPSED, 0, "Elapsed", .width = 10},
@@ -58,7 +59,7 @@ static const struct slurm_field fields[] = {
 	{FIELD_PARTITION, 0, "Partition", .width = 10},
 	{FIELD_PLAIN, 0, "QOS", .width = 10, .option = "qos"},
 	{FIELD_REASON, 0, "Reason", .width = 22},
-	{FIELD_CPUS, 0, "ReqCPUS", .width = 8},
+	{FIELD_REQUESTED_CPUS, 0, "ReqCPUS", .width = 8},
 	{FIELD_MEMORY, 0, "ReqMem", .width = 10},
 	{FIELD_RESOURCES, 0, "ReqTRES", .width = 10},
 	{FIELD_STARTED, 0, "Start", .width = 19},
@@ -109,11 +110,29 @@ static const char *ids_without_steps(const char *list)
 	return list ? words_join(&kept, ",") : NULL;
 }
 
+/* A bit for each state that the job had at some time in the period. */
+static uint32_t states_between(const struct slurm_job *job, uint64_t start_us, uint64_t end_us)
+{
+	uint32_t states = 0;
+
+	if (job->submitted_us > end_us || (job->ended_us && job->ended_us < start_us))
+		return 0;
+	if (!job->started_us || job->started_us >= start_us)
+		states |= 1u << SLURM_PENDING;
+	if (job->started_us && job->started_us <= end_us)
+		states |= 1u << SLURM_RUNNING;
+	if (MAX(job->started_us, job->ended_us) <= end_us)
+		states |= 1u << job->state;
+	return states;
+}
+
 int sacct_run(struct slurm_options *options)
 {
 	const char *start = slurm_option(options, "starttime"),
 		   *end = slurm_option(options, "endtime");
-	struct slurm_jobs jobs = {.states = slurm_states_parse(slurm_option(options, "state")),
+	const uint32_t states = slurm_states_parse(slurm_option(options, "state"));
+	struct slurm_jobs jobs = {.states =
+					  end ? 0 : states, /* with an end, earlier states count */
 				  .ids = ids_without_steps(slurm_option(options, "jobs")),
 				  .users = slurm_option(options, "user"),
 				  .names = slurm_option(options, "name"),
@@ -145,15 +164,11 @@ int sacct_run(struct slurm_options *options)
 		!jobs.ids && !jobs.users && !slurm_option(options, "allusers") && getuid() != 0;
 	(void)slurm_jobs_read(&jobs);
 	print_header(options, &format, slurm_option(options, "delimiter"));
-	for (uint32_t i = 0; i < jobs.count; i++) {
-		const struct slurm_job *job = jobs.items[i];
-
-		/* The director's clock may be ahead of ours, so `now` excludes nothing. */
-		if ((!job->ended_us || job->ended_us >= start_us) &&
-		    (!end || !strcmp(end, "now") ||
-		     job->submitted_us / 1000000 <= end_us / 1000000))
-			job_fields_print(&format, job, STYLE_SACCT);
-	}
+	/* The director's clock may be ahead of ours, so `now` excludes nothing. */
+	end_us = !end || !strcmp(end, "now") ? UINT64_MAX : end_us / 1000000 * 1000000 + 999999;
+	for (uint32_t i = 0; i < jobs.count; i++)
+		if (states_between(jobs.items[i], start_us, end_us) & (states ? states : ~0u))
+			job_fields_print(&format, jobs.items[i], STYLE_SACCT);
 	return 0;
 }
 
