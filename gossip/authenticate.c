@@ -59,11 +59,10 @@ static bool is_signed_by(const uint8_t key[32], struct buffer *text, const uint8
 
 void authenticate_own_leave(struct swim *s, const struct member_leave *leave)
 {
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(PACKET_MAX);
 
 	if (!trust_is_secure(s->trust) || leave->boot <= s->proven_boot)
 		return;
-	buffer_init(&text, PACKET_MAX);
 	must_ok(message_leave_signed_bytes(leave, s->cluster_id, &text));
 	if (is_signed_by(s->identity->public_key, &text, leave->signature))
 		s->proven_boot = leave->boot;
@@ -71,11 +70,10 @@ void authenticate_own_leave(struct swim *s, const struct member_leave *leave)
 
 bool authenticate_own_info(struct swim *s, const struct node_info *info)
 {
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(2 * NODE_INFO_MAX);
 
 	if (!trust_is_secure(s->trust))
 		return true;
-	buffer_init(&text, 2 * NODE_INFO_MAX);
 	must_ok(node_info_signed_bytes(info, s->cluster_id, &text));
 	if (!is_signed_by(s->identity->public_key, &text, info->signature))
 		return false;

@@ -371,7 +371,7 @@ void swim_leave(struct swim *s, uint64_t now_us, struct outbox *outbox)
 	struct member_leave leave = {
 		.id = self->info->id, .boot = self->boot, .incarnation = self->incarnation};
 	struct leave_signature *signature;
-	struct buffer signed_bytes;
+	struct buffer signed_bytes = BUFFER_INIT(256);
 
 	if (s->leaving)
 		return;
@@ -379,7 +379,6 @@ void swim_leave(struct swim *s, uint64_t now_us, struct outbox *outbox)
 	s->outbox = outbox;
 	s->leaving = true;
 	signature = must_malloc(sizeof(*signature));
-	buffer_init(&signed_bytes, 256);
 	must_ok(message_leave_signed_bytes(&leave, s->cluster_id, &signed_bytes));
 	identity_sign(s->identity, buffer_bytes(&signed_bytes), signature->signature);
 	buffer_fini(&signed_bytes);

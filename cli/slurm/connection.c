@@ -63,9 +63,8 @@ bool slurm_send(struct slurm_connection *c, enum slurm_message_type type, uint32
 {
 	const size_t box_size = EMPTY_BOX_SIZE + body.len;
 	uint8_t nonce[crypto_secretbox_NONCEBYTES] = {0};
-	struct buffer out;
+	struct buffer out = BUFFER_INIT(LENGTH_SIZE + box_size);
 
-	buffer_init(&out, LENGTH_SIZE + box_size);
 	uint8_t *frame = buffer_reserve(&out, LENGTH_SIZE + box_size);
 
 	must(frame);

@@ -53,10 +53,9 @@ enum attach_end slurm_run_in_job(const char *job, const struct words *command, b
 {
 	struct session_open_request request = {.spec.kind = SESSION_EXEC};
 	struct session_address address = {.timeout_ms = DISCONNECT_TIMEOUT_MS};
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(JOB_SIZE_MAX);
 
 	input_key_init(&address.key);
-	buffer_init(&encoded, JOB_SIZE_MAX);
 	const char *error = job_command_encode(command->items, command->count, &encoded);
 
 	request.command = buffer_bytes(&encoded);

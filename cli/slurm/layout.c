@@ -171,13 +171,12 @@ static const char *choose_size(const struct slurm_request *request, uint32_t usa
 int slurm_allocation_open(const char *path, struct slurm_allocation *out)
 {
 	const int fd = open(path, O_RDWR | O_CLOEXEC);
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(FRAME_MAX);
 
 	if (fd < 0) {
 		slurm_fail("cannot open the job's allocation %s: %s", path, strerror(errno));
 		return -1;
 	}
-	buffer_init(&text, FRAME_MAX);
 	const bool ok = fd_read_all(fd, &text) && text.len > 4 &&
 			slurm_allocation_decode(bytes_of(text.data + 4, text.len - 4), out);
 

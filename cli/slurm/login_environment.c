@@ -35,11 +35,10 @@ static bool run_login_shell(void)
 bool slurm_add_login_environment(struct words *exported)
 {
 	struct words merged = {0};
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(SLURM_PAYLOAD_MAX);
 
 	if (!words_contain(exported, "SLURM_GET_USER_ENV=1"))
 		return true;
-	buffer_init(&text, SLURM_PAYLOAD_MAX);
 	const bool was_read = run_login_shell() && file_read(LOGIN_FILE, &text) == OK;
 
 	(void)unlink(LOGIN_FILE);

@@ -187,7 +187,7 @@ static const char *add_nodes(struct placement *p, struct words *constraints)
 static const char *set_constraints(struct placement *p)
 {
 	struct words constraints = {0};
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(JOB_TEXT_MAX);
 
 	if (!add_features(slurm_option(&p->options, "constraint"), &constraints))
 		return "--constraint takes labels as in a&b, a|b, [a|b] or a&(b|c), without counts";
@@ -197,7 +197,6 @@ static const char *set_constraints(struct placement *p)
 
 	if (error || constraints.count == 0)
 		return error;
-	buffer_init(&encoded, JOB_TEXT_MAX);
 	const enum err err = string_array_encode(constraints.items, constraints.count, &encoded);
 
 	p->spec.constraints = bytes_of(slurm_copy(buffer_bytes(&encoded)), encoded.len);

@@ -22,7 +22,7 @@ static int read_script(const struct slurm_options *line, struct bytes *out)
 {
 	const char *wrap = slurm_option(line, "wrap");
 	const char *path = line->arguments.count ? line->arguments.items[0] : NULL;
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(SLURM_PAYLOAD_MAX);
 
 	if (wrap) {
 		*out = bytes_str(
@@ -32,7 +32,6 @@ static int read_script(const struct slurm_options *line, struct bytes *out)
 	const int fd = path ? open(path, O_RDONLY | O_CLOEXEC) : STDIN_FILENO;
 	int code = 0;
 
-	buffer_init(&text, SLURM_PAYLOAD_MAX);
 	if (fd < 0 || !fd_read_all(fd, &text))
 		code = slurm_fail("cannot read %s: %s", path ? path : "the script",
 				  errno == EFBIG ? "it is larger than 512 KiB" : strerror(errno));

@@ -65,7 +65,7 @@ static int send_signal(const struct slurm_options *options, const struct slurm_j
 	struct session_open_request request = {.spec.kind = SESSION_EXEC};
 	struct session_address address;
 	struct words command = words_split(SLURM_PROGRAM " " SLURM_RELAY_SIGNALS, " ");
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(JOB_SIZE_MAX);
 
 	if (job->state != SLURM_RUNNING)
 		return job->array_number ? 0
@@ -79,7 +79,6 @@ static int send_signal(const struct slurm_options *options, const struct slurm_j
 	if (to_all || to_script)
 		words_add(&command, slurm_decimal((uint64_t)slurm_signal_encode(
 					    (struct slurm_signal){number, true})));
-	buffer_init(&encoded, JOB_SIZE_MAX);
 	(void)job_command_encode(command.items, command.count, &encoded);
 	request.command = buffer_bytes(&encoded);
 	int code = session_address_init(&address, &(struct command_line){0});

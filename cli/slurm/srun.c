@@ -62,14 +62,13 @@ static bool has_older_worker(void)
 static int read_input(const struct slurm_options *options, struct bytes *out, bool *was_idle)
 {
 	const char *source = slurm_option(options, "input");
-	struct buffer input;
+	struct buffer input = BUFFER_INIT(SLURM_PAYLOAD_MAX);
 	int code = 0;
 
 	if (!uses_stdin(options))
 		return 0;
 	*was_idle = poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1,
 			 source ? -1 : INPUT_WAIT_MS) == 0;
-	buffer_init(&input, SLURM_PAYLOAD_MAX);
 	if (!*was_idle && !fd_read_all(STDIN_FILENO, &input) && errno != EBADF)
 		code = slurm_fail("cannot read standard input: %s",
 				  errno == EFBIG ? "it is larger than 512 KiB; use --input=FILE"

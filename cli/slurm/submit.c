@@ -149,7 +149,7 @@ static void set_mail(struct builder *b)
 				b->options,
 				slurm_printf("--mail-type: ignoring `%.*s`; only " MAIL_TYPE_NAMES
 					     " has an effect",
-					     (int)word.len, (const char *)word.data));
+					     BYTES_ARG(word)));
 		types |= selected;
 	}
 	if (types == 0)

@@ -68,10 +68,9 @@ struct supervisor {
 static bool read_payload(struct slurm_payload *out)
 {
 	const char *path = getenv("WITAN_SECRET_" SLURM_SECRET), *text;
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(SLURM_PAYLOAD_MAX + SLURM_PART_SIZE);
 	size_t len = 0;
 
-	buffer_init(&encoded, SLURM_PAYLOAD_MAX + SLURM_PART_SIZE);
 	bool ok = path && file_read(path, &encoded) == OK;
 
 	close(SECRET_FIRST_FD);
@@ -332,11 +331,10 @@ static int write_session_file(const struct supervisor *s)
 {
 	const char *directory = slurm_option(&s->options, "chdir");
 	const struct words variables = slurm_environment();
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(SLURM_SESSION_FILE_MAX);
 
 	if (!directory)
 		return 0;
-	buffer_init(&text, SLURM_SESSION_FILE_MAX);
 	for (uint32_t i = 0; i < variables.count; i++)
 		buffer_must_append(&text,
 				   bytes_of(variables.items[i], strlen(variables.items[i]) + 1));

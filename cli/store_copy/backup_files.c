@@ -54,7 +54,7 @@ static int fail_write(const struct appender *a)
 static int fail_blob(const struct appender *a, int code, const char *why)
 {
 	return fail(code, "cannot back up a file that is needed for %.*s: %s; %s was not written",
-		    (int)a->needed_by.len, (const char *)a->needed_by.data, why, a->path);
+		    BYTES_ARG(a->needed_by), why, a->path);
 }
 
 static int write_record(struct appender *a, struct bytes plain)
@@ -151,9 +151,8 @@ static int add_blob(struct appender *a, const struct blob_id *id, struct buffer 
 static int add_with_parts(struct appender *a, const struct blob_id *id)
 {
 	struct blob_parts parts = {0};
-	struct buffer root;
+	struct buffer root = BUFFER_INIT(BLOB_ROOT_SIZE_MAX);
 
-	buffer_init(&root, BLOB_ROOT_SIZE_MAX);
 	int code = add_blob(a, id, &root);
 
 	if (code == EXIT_OK && root.len > 0 && blob_parts_decode(buffer_bytes(&root), &parts) != OK)

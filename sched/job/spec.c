@@ -619,7 +619,7 @@ uint32_t job_spec_cpu_percent(const struct job_spec *spec)
 
 static const char *check_checkpoint(const struct job_spec *spec)
 {
-	struct buffer patterns;
+	struct buffer patterns = BUFFER_INIT(DOWNLOAD_TEXT_MAX);
 
 	if (spec->exec_options.files.checkpoint.path.len > 0)
 		return "only the director may choose the checkpoint to restore";
@@ -634,7 +634,6 @@ static const char *check_checkpoint(const struct job_spec *spec)
 	if (spec->directory[0])
 		return "checkpoint cannot be combined with a directory: it is unpacked into a new "
 		       "one";
-	buffer_init(&patterns, DOWNLOAD_TEXT_MAX);
 	const bool is_valid = job_files_add_download(&patterns, spec->checkpoint) == NULL;
 
 	buffer_fini(&patterns);

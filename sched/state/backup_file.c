@@ -68,7 +68,7 @@ void backup_write_header(struct backup_cipher *cipher, const struct backup_origi
 			 const struct kv *rows, struct buffer *out)
 {
 	uint8_t *header = extend(out, HEADER_LEN);
-	struct buffer plain;
+	struct buffer plain = BUFFER_INIT(PLAIN_MAX);
 	struct pack p;
 
 	memcpy(header, BYTES(MAGIC).data, VERSION_AT);
@@ -76,7 +76,6 @@ void backup_write_header(struct backup_cipher *cipher, const struct backup_origi
 	derive(cipher, SUBKEY_FINGERPRINT, header + FINGERPRINT_AT, HASH_LEN);
 	crypto_generichash(header + CHECKSUM_AT, HASH_LEN, header, CHECKSUM_AT, NULL, 0);
 
-	buffer_init(&plain, PLAIN_MAX);
 	pack_init(&p, &plain);
 	/* The header is not authenticated, so a further field confirms that files follow. */
 	pack_array(&p, ORIGIN_FIELDS + origin->has_files);
@@ -110,9 +109,8 @@ static void pack_row(void *context, struct bytes key, struct bytes value)
 void backup_write_rows(struct backup_cipher *cipher, struct kv *rows, struct buffer *out)
 {
 	struct row_writer w = {.cipher = cipher};
-	struct buffer plain;
+	struct buffer plain = BUFFER_INIT(PLAIN_MAX);
 
-	buffer_init(&plain, PLAIN_MAX);
 	pack_init(&w.pack, &plain);
 	while (plain.len < BACKUP_CHUNK_BYTES && kv_pop_page(rows, pack_row, &w))
 		must(pack_err(&w.pack) == OK);

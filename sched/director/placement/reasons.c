@@ -43,9 +43,8 @@ static void append_constraint(struct reason_buffer *text, const struct selector 
 	const char *relation = constraint->negated ? "!=" : "=";
 
 	append(text, "%s%.*s%s%.*s", constraint->certified && constraint->negated ? "not-" : "",
-	       (int)constraint->name.len, (const char *)constraint->name.data,
-	       constraint->certified ? ":" : relation, (int)constraint->value.len,
-	       (const char *)constraint->value.data);
+	       BYTES_ARG(constraint->name), constraint->certified ? ":" : relation,
+	       BYTES_ARG(constraint->value));
 }
 
 /* The size that the user gave, even for a job that is larger than every worker. */
@@ -121,15 +120,11 @@ const char *placement_reject_reason(const struct worker_table *table,
 		if (!worker->has_node_info)
 			append(&text, "its labels are not known yet");
 		else if (is_computed(&constraint))
-			append(&text, "is ruled out by %.*s", (int)constraint.name.len,
-			       (const char *)constraint.name.data);
+			append(&text, "is ruled out by %.*s", BYTES_ARG(constraint.name));
 		else if (constraint_attribute(worker, &constraint, &value))
-			append(&text, "%.*s is %.*s", (int)constraint.name.len,
-			       (const char *)constraint.name.data, (int)value.len,
-			       (const char *)value.data);
+			append(&text, "%.*s is %.*s", BYTES_ARG(constraint.name), BYTES_ARG(value));
 		else
-			append(&text, "has no %.*s", (int)constraint.name.len,
-			       (const char *)constraint.name.data);
+			append(&text, "has no %.*s", BYTES_ARG(constraint.name));
 		break;
 	case PLACEMENT_MISSING_CAPABILITY:
 		append(&text, "%s",
@@ -254,15 +249,13 @@ static void append_seen_values(const struct placement_requirements *req,
 			return;
 		}
 		seen[count] = value;
-		append(text, "%s%.*s", count ? ", " : "; seen: ", (int)value.len,
-		       (const char *)value.data);
+		append(text, "%s%.*s", count ? ", " : "; seen: ", BYTES_ARG(value));
 		count++;
 	}
 	if (count == 0 && constraint->certified)
 		append(text, "; see `witan invite --certify-label`");
 	else if (count == 0 && !is_computed(constraint))
-		append(text, "; no worker sets %.*s", (int)constraint->name.len,
-		       (const char *)constraint->name.data);
+		append(text, "; no worker sets %.*s", BYTES_ARG(constraint->name));
 }
 
 static bool any_member_matches(const struct placement_requirements *req,

@@ -87,9 +87,8 @@ static void add_compound(struct buffer *text, const struct job_attribute *a,
 /* Write `name=value`. Returns false if the attribute is not set. */
 static bool format_pair(char pair[PAIR_SIZE], const struct job_attribute *a, const void *owner)
 {
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&text, FRAME_MAX);
 	if (!job_attribute_is_scalar(a))
 		add_compound(&text, a, owner);
 	else if (a->type == ATTRIBUTE_TEXT)
@@ -99,8 +98,8 @@ static bool format_pair(char pair[PAIR_SIZE], const struct job_attribute *a, con
 	const struct bytes shown = text_prefix(buffer_bytes(&text), SHOWN_MAX);
 
 	if (shown.len > 0)
-		snprintf(pair, PAIR_SIZE, "%s=%.*s%s", a->name, (int)shown.len,
-			 (const char *)shown.data, shown.len < text.len ? "…" : "");
+		snprintf(pair, PAIR_SIZE, "%s=%.*s%s", a->name, BYTES_ARG(shown),
+			 shown.len < text.len ? "…" : "");
 	buffer_fini(&text);
 	return shown.len > 0;
 }

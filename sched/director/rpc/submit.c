@@ -93,7 +93,8 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 	char text[REASON_TEXT_MAX];
 	const char *reason = job_spec_validate(&submit->spec);
 	struct submit_request copy = *submit;
-	struct buffer dependencies, inputs;
+	struct buffer dependencies = BUFFER_INIT(JOB_SIZE_MAX);
+	struct buffer inputs = BUFFER_INIT(INPUTS_TEXT_MAX);
 	uint8_t code;
 
 	if (!reason && submit->spec.kill_after_ms > d->config.lease_ms / 2) {
@@ -140,8 +141,6 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 	if (!admit_uploads(d, &copy.spec.exec_options.files, origin, outbox))
 		return;
 	reason = admission_check_capacity(d, text);
-	buffer_init(&dependencies, JOB_SIZE_MAX);
-	buffer_init(&inputs, INPUTS_TEXT_MAX);
 	if (reason)
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, reason, outbox);
 	else if (copy.spec.lines.count > 0 &&

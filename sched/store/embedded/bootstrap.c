@@ -76,10 +76,9 @@ void bootstrap_discard_wal(struct embedded_store *s, struct outbox *outbox)
 static void write_first_entry(struct embedded_store *s, const struct voters *initial)
 {
 	struct raft_entry entry = {.index = 1, .term = 1, .kind = ENTRY_VOTERS};
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 
 	must(log_last_index(&s->raft.log) == 0);
-	buffer_init(&body, FRAME_MAX);
 	must_ok(voters_encode(initial, &body));
 	entry.body = buffer_bytes(&body);
 	if (s->wal.state.term == 0)
@@ -95,9 +94,8 @@ static void write_first_entry(struct embedded_store *s, const struct voters *ini
 
 void bootstrap_init(struct embedded_store *s, const struct disk_reader *disk)
 {
-	struct buffer contents;
+	struct buffer contents = BUFFER_INIT(4096);
 
-	buffer_init(&contents, 4096);
 	s->bootstrap.founded = disk->read(disk->self, FOUNDED_FILE, &contents) != ERR_NOT_FOUND;
 	buffer_fini(&contents);
 	s->bootstrap.stall_deadline_us = s->now_us + PROPOSER_TIMEOUT_US;

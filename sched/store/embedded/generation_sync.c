@@ -36,9 +36,8 @@ void generation_sync_send(struct embedded_store *s, const struct peer *to, struc
 static void send_generation(struct embedded_store *s, const struct peer *to, struct outbox *outbox)
 {
 	struct raft_message msg = {.kind = RAFT_GENERATION};
-	struct buffer record;
+	struct buffer record = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&record, FRAME_MAX);
 	must_ok(generation_encode(embedded_generation(s), &record));
 	msg.record = buffer_bytes(&record);
 	generation_sync_send(s, to, &msg, outbox);
@@ -506,10 +505,9 @@ uint64_t generation_sync_deadline_us(const struct embedded_store *s)
 
 void generation_sync_init(struct embedded_store *s, const struct disk_reader *disk)
 {
-	struct buffer record;
+	struct buffer record = BUFFER_INIT(FRAME_MAX);
 	struct generation gen;
 
-	buffer_init(&record, FRAME_MAX);
 	if (disk->read(disk->self, GENERATION_FILE, &record) == OK &&
 	    generation_decode(buffer_bytes(&record), &gen) == OK)
 		s->generations.latest = gen;

@@ -46,7 +46,7 @@ void last_leader_record(const struct embedded_store *s, struct outbox *outbox)
 	const struct raft *r = &s->raft;
 	struct addr peers[STORE_REPLICAS_MAX];
 	uint32_t count = 0;
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(RECORD_MAX);
 	struct pack p;
 
 	if (!last_leader_is_self(s) || voters_is_sole_voter(&r->voters, s->wal.voter))
@@ -59,7 +59,6 @@ void last_leader_record(const struct embedded_store *s, struct outbox *outbox)
 		    !addr_is_none(addr))
 			peers[count++] = addr;
 	}
-	buffer_init(&body, RECORD_MAX);
 	pack_init(&p, &body);
 	pack_array(&p, RECORD_FIELDS);
 	pack_id(&p, s->wal.voter);
@@ -102,9 +101,8 @@ bool last_leader_verify(const struct embedded_store *s, const struct disk_reader
 			struct embedded_export *out)
 {
 	struct last_leader record;
-	struct buffer file;
+	struct buffer file = BUFFER_INIT(RECORD_MAX);
 
-	buffer_init(&file, RECORD_MAX);
 	const bool is_valid = disk->read(disk->self, RECORD_FILE, &file) == OK &&
 			      last_leader_decode(buffer_bytes(&file), &record) == OK;
 	buffer_fini(&file);

@@ -78,10 +78,9 @@ static void encode_record(struct snapshot_writer *w, struct buffer *out, uint8_t
 static void encode_header(struct snapshot_writer *w, struct buffer *out)
 {
 	const struct snapshot_header *header = &w->header;
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 	uint8_t fixed[HEADER_LEN];
 
-	buffer_init(&body, FRAME_MAX);
 	put_u32(fixed, VERSION);
 	memcpy(fixed + 4, header->store.b, 16);
 	put_u64(fixed + 20, header->epoch.generation);
@@ -120,16 +119,15 @@ void snapshot_write_chunk(struct snapshot_writer *w, const uint8_t key[32], uint
 			  struct outbox *outbox)
 {
 	struct snapshot_name name = snapshot_name(w->header.index);
-	struct buffer plain, sealed, out;
+	struct buffer plain = BUFFER_INIT(RECORD_MAX);
+	struct buffer sealed = BUFFER_INIT(RECORD_MAX);
+	struct buffer out = BUFFER_INIT(2 * RECORD_MAX);
 	struct encryption_context context;
 	bool more;
 
 	must(w->frozen != NULL);
 	must(!w->complete);
 	must(!w->awaiting_sync);
-	buffer_init(&plain, RECORD_MAX);
-	buffer_init(&sealed, RECORD_MAX);
-	buffer_init(&out, 2 * RECORD_MAX);
 	if (w->offset == 0) {
 		outbox_remove(outbox, name.s, 0);
 		encode_header(w, &out);
@@ -223,12 +221,11 @@ static enum err decode_rows(struct kv *kv, struct bytes plain)
 static enum err decode_chunk(struct snapshot_reader *r, struct bytes sealed)
 {
 	struct encryption_context context = chunk_context(&r->header, ++r->chunk_count);
-	struct buffer plain;
+	struct buffer plain = BUFFER_INIT(RECORD_MAX);
 	enum err err;
 
 	if (r->keyring == NULL)
 		return OK;
-	buffer_init(&plain, RECORD_MAX);
 	err = encryption_open_any(r->keyring, &context, sealed, &plain, &r->stale_key);
 	if (err == OK)
 		err = decode_rows(r->kv, buffer_bytes(&plain));
@@ -339,13 +336,12 @@ enum err snapshot_load_latest(const struct disk_reader *disk, const struct keyri
 	}
 	for (uint32_t i = files.count; i-- > 0;) {
 		struct snapshot_reader r;
-		struct buffer bytes;
+		struct buffer bytes = BUFFER_INIT(SNAPSHOT_FILE_MAX);
 
 		if (loaded->header.index != 0) {
 			loaded->stale[loaded->stale_count++] = files.indexes[i];
 			continue;
 		}
-		buffer_init(&bytes, SNAPSHOT_FILE_MAX);
 		snapshot_reader_init(&r, keyring);
 		err = disk->read(disk->self, snapshot_name(files.indexes[i]).s, &bytes);
 		const enum err read_err = err;

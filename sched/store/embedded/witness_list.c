@@ -21,7 +21,7 @@ enum err witness_list_parse(const char *text, struct witness_list *out, char err
 				 STORE_REPLICAS_MAX);
 			return ERR_TOO_BIG;
 		}
-		snprintf(id, sizeof(id), "%.*s", (int)item.len, (const char *)item.data);
+		snprintf(id, sizeof(id), "%.*s", BYTES_ARG(item));
 		if (id_parse(id, &out->nodes[out->count++]) != OK) {
 			snprintf(error, 200,
 				 "witnesses: \"%s\" is not a node id; use any, none, or full ids "

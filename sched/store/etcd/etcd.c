@@ -131,8 +131,7 @@ static struct failure record_failure(struct etcd *etcd, uint32_t endpoint,
 	if (response->err != OK)
 		failure.status = adapter_transport_error(response, cause);
 	else if (message.len > 0)
-		snprintf(cause, sizeof(cause), "%.*s", (int)message.len,
-			 (const char *)message.data);
+		snprintf(cause, sizeof(cause), "%.*s", BYTES_ARG(message));
 	else
 		snprintf(cause, sizeof(cause), "unexpected response (HTTP %u)", response->status);
 	const char *remedy = find_remedy(etcd, is_tls, response, &failure);
@@ -271,7 +270,7 @@ static void handle_login(struct adapter *adapter, struct fetch_response *respons
 
 	if (response->status == 200 && is_valid_token(token)) {
 		snprintf(etcd->headers, sizeof(etcd->headers), HEADERS "\nAuthorization: %.*s",
-			 (int)token.len, (const char *)token.data);
+			 BYTES_ARG(token));
 	} else if (has_message(response, "authentication is not enabled")) {
 		snprintf(etcd->headers, sizeof(etcd->headers), HEADERS);
 	} else {

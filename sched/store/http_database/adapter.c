@@ -126,8 +126,7 @@ enum database_status adapter_transport_error(const struct fetch_response *respon
 		snprintf(cause, FETCH_ERROR_MAX, "the request timed out");
 		return DATABASE_TIMEOUT;
 	}
-	snprintf(cause, FETCH_ERROR_MAX, "%.*s", (int)response->error.len,
-		 (const char *)response->error.data);
+	snprintf(cause, FETCH_ERROR_MAX, "%.*s", BYTES_ARG(response->error));
 	if (response->tls_failed)
 		return DATABASE_TLS;
 	return response->status == 0 ? DATABASE_NETWORK : DATABASE_UNAVAILABLE;
@@ -139,11 +138,10 @@ enum database_status adapter_transport_error(const struct fetch_response *respon
 static uint64_t emit_fetch(struct adapter *adapter, const struct fetch_request *request)
 {
 	struct fetch_request marked = *request;
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(FETCH_MESSAGE_MAX);
 	uint64_t token = 0;
 
 	marked.database = true;
-	buffer_init(&encoded, FETCH_MESSAGE_MAX);
 	if (fetch_request_encode(&marked, &encoded) == OK) {
 		token = ++adapter->last_fetch_token;
 		outbox_fetch(adapter->outbox, token, buffer_bytes(&encoded));

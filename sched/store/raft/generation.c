@@ -123,12 +123,11 @@ struct epoch generation_epoch(uint64_t term)
 enum err generation_encode(const struct generation *gen, struct buffer *out)
 {
 	struct bytes none = {0};
-	struct buffer voters;
+	struct buffer voters = BUFFER_INIT(VOTERS_PACKED_MAX);
 	struct pack p;
 
 	must(gen->number > 0);
 	must(gen->ancestor_count <= GENERATION_ANCESTORS_MAX);
-	buffer_init(&voters, VOTERS_PACKED_MAX);
 	must_ok(voters_encode(&gen->voters, &voters));
 	pack_init(&p, out);
 	pack_array(&p, FIELDS);

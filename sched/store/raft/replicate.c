@@ -106,10 +106,9 @@ static void append_entry(struct raft *r, const struct raft_entry *entry)
 static uint64_t append_own_entry(struct raft *r, enum raft_entry_kind kind, struct bytes body)
 {
 	struct raft_entry entry = {log_last_index(&r->log) + 1, raft_term(r), kind, body};
-	struct buffer tagged;
+	struct buffer tagged = BUFFER_INIT(FRAME_MAX);
 
 	must(raft_entry_is_valid((uint8_t)kind, body));
-	buffer_init(&tagged, FRAME_MAX);
 	if (kind != ENTRY_BATCH && r->cfg.append_tag != NULL) {
 		buffer_must_append(&tagged, body);
 		r->cfg.append_tag(r->cfg.context, &entry, log_last_term(&r->log), &tagged);
@@ -140,9 +139,8 @@ bool raft_can_change_membership(const struct raft *r)
 
 static void append_voters(struct raft *r, const struct voters *set)
 {
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&body, FRAME_MAX);
 	must_ok(voters_encode(set, &body));
 	append_own_entry(r, ENTRY_VOTERS, buffer_bytes(&body));
 	buffer_fini(&body);

@@ -98,9 +98,8 @@ static void encode_proposal(struct buffer *to, const struct wal *w)
 
 static void encode_generation(struct buffer *to, enum wal_type type, const struct generation *gen)
 {
-	struct buffer body;
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&body, FRAME_MAX);
 	if (gen->number > 0) {
 		must_ok(generation_encode(gen, &body));
 	}
@@ -671,11 +670,10 @@ static enum err read_files(struct wal_reader *r, const struct disk_reader *disk,
 	enum err err = OK;
 
 	for (uint32_t i = from; i < files->count && err == OK; i++) {
-		struct buffer bytes;
+		struct buffer bytes = BUFFER_INIT(WAL_FILE_MAX + LOG_MEMORY_MAX);
 
 		r->file = files->numbers[i];
 		r->after_gap |= i > from && files->numbers[i - 1] + 1 != r->file;
-		buffer_init(&bytes, WAL_FILE_MAX + LOG_MEMORY_MAX);
 		err = disk->read(disk->self, wal_name(r->file).s, &bytes);
 		if (err != OK)
 			snprintf(r->error, 200, "cannot read %s: %s", wal_name(r->file).s,

@@ -50,9 +50,8 @@ static struct wal_mark decode(struct bytes file)
 struct wal_mark wal_mark_read(const struct disk_reader *disk)
 {
 	struct wal_mark mark = {0};
-	struct buffer file;
+	struct buffer file = BUFFER_INIT(4096);
 
-	buffer_init(&file, 4096);
 	if (disk->read(disk->self, WAL_MARK_FILE, &file) == OK)
 		mark = decode(buffer_bytes(&file));
 	buffer_fini(&file);

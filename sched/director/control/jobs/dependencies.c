@@ -75,9 +75,8 @@ static enum prerequisite_status check_prerequisite(const struct director *d,
 static void stage_remaining(struct director *d, struct job_entry *entry, struct job *job,
 			    const struct dependency_list *remaining)
 {
-	struct buffer encoded;
+	struct buffer encoded = BUFFER_INIT(JOB_RECORD_MAX);
 
-	buffer_init(&encoded, JOB_RECORD_MAX);
 	must_ok(dependencies_encode(remaining->items, remaining->count, &encoded));
 	job->spec.dependencies = buffer_bytes(&encoded);
 	if (job->state == JOB_PENDING && !job_must_wait(job))
