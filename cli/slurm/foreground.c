@@ -12,8 +12,7 @@
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/submit.h"
 
-/* As long as the outage that a job can survive by default. */
-#define DISCONNECT_TIMEOUT_MS 900000
+#define DISCONNECT_TIMEOUT_MS 120000 /* as for other sessions */
 
 static void cancel(struct id job)
 {

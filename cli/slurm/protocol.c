@@ -7,7 +7,7 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
-#define STEP_FIELDS 17u
+#define STEP_FIELDS 18u
 
 static void begin(struct pack *p, struct buffer *buffer, uint32_t field_count)
 {
@@ -195,6 +195,7 @@ struct bytes slurm_step_encode(const struct slurm_step *step)
 	pack_u64(&p, step->hidden_gpus);
 	pack_bool(&p, step->is_unbuffered);
 	pack_u64(&p, step->terminal_size);
+	pack_u64(&p, step->cpus);
 	pack_u64(&p, step->mpi);
 	pack_u64(&p, step->total_tasks);
 	pack_words(&p, &step->node_names);
@@ -224,6 +225,7 @@ bool slurm_step_decode(struct bytes encoded, struct slurm_step *out)
 		out->hidden_gpus = unpack_u64(&u);
 		out->is_unbuffered = unpack_bool(&u);
 		out->terminal_size = unpack_u32(&u);
+		out->cpus = unpack_u32(&u);
 		out->mpi = unpack_u32(&u);
 		out->total_tasks = unpack_u32(&u);
 		out->node_names = unpack_words(&u, 0);

@@ -117,6 +117,7 @@ struct slurm_step {
 	struct words command, environment;
 	struct slurm_rlimits rlimits;
 	uint64_t hidden_gpus; /* a mask of positions among the job's GPUs on this node */
+	uint32_t cpus;        /* 0 if it may use all of the job's */
 	bool is_unbuffered;
 	uint32_t terminal_size; /* of task 0, as from terminal_size(); 0 without --pty */
 	uint32_t mpi;           /* enum slurm_mpi_servers. Only they need the following */

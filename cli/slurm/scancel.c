@@ -6,11 +6,10 @@
 #include <unistd.h>
 
 #include "cli/client/arguments.h"
-#include "cli/session/attach.h"
-#include "cli/session/open.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/commands.h"
 #include "cli/slurm/connection.h"
+#include "cli/slurm/foreground.h"
 #include "cli/slurm/jobs.h"
 #include "cli/slurm/layout.h"
 #include "sched/api/jobs.h"
@@ -62,10 +61,8 @@ static int send_signal(const struct slurm_options *options, const struct slurm_j
 {
 	const bool to_all = slurm_option(options, "full"),
 		   to_script = slurm_option(options, "batch");
-	struct session_open_request request = {.spec.kind = SESSION_EXEC};
-	struct session_address address;
 	struct words command = words_split(SLURM_PROGRAM " " SLURM_RELAY_SIGNALS, " ");
-	struct buffer encoded = BUFFER_INIT(JOB_SIZE_MAX);
+	int code;
 
 	if (job->state != SLURM_RUNNING)
 		return job->array_number ? 0
@@ -79,16 +76,7 @@ static int send_signal(const struct slurm_options *options, const struct slurm_j
 	if (to_all || to_script)
 		words_add(&command, slurm_decimal((uint64_t)slurm_signal_encode(
 					    (struct slurm_signal){number, true})));
-	(void)job_command_encode(command.items, command.count, &encoded);
-	request.command = buffer_bytes(&encoded);
-	int code = session_address_init(&address, &(struct command_line){0});
-
-	if (code == EXIT_OK)
-		code = session_open(slurm_client(), id_text(job->id).s,
-				    job->step_count > 1 ? "1" : NULL, request, &address);
-	buffer_fini(&encoded);
-	if (code == EXIT_OK &&
-	    session_attach(slurm_client(), &address, false, &code) == ATTACH_JOB_ENDED)
+	if (slurm_run_in_job(id_text(job->id).s, &command, false, &code) == ATTACH_JOB_ENDED)
 		return 0;
 	return code != EXIT_OK;
 }

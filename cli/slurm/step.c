@@ -431,6 +431,10 @@ static int start_tasks(struct step *s)
 		s->mpi.nodes[start.node].connection = &node->connection;
 		start.first_task = node->first_task;
 		start.task_count = node->task_count;
+		if (slurm_option(s->options, "cpus-per-task") ||
+		    slurm_option(s->options, "exact") || slurm_option(s->options, "exclusive"))
+			start.cpus =
+				MIN(node->task_count * s->layout.cpus_per_task, node->node->cpus);
 		start.hidden_gpus = s->layout.hidden_gpus[start.node];
 		if (!slurm_connect(&node->connection, node->node->address,
 				   s->layout.allocation.key) ||

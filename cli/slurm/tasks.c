@@ -325,6 +325,8 @@ static void set_node_variables(const struct slurm_step *step)
 		words_add(&ranks, slurm_decimal(step->first_task + i));
 	slurm_set_variable("SLURM_GTIDS", words_join(&ranks, ","));
 	slurm_set_number("SLURM_NODEID", step->node);
+	if (step->cpus > 0)
+		slurm_set_number("SLURM_CPUS_ON_NODE", step->cpus);
 	umask(step->umask);
 }
 
