@@ -1,0 +1,163 @@
+/* Steps that wait for the worker with their job's workdir, together with reservations and limits. */
+#include "sched/api/limits.h"
+#include "test/unit/sched/director_trace.h"
+
+#define HOUR_MS 3600000u
+#define COMMAND BYTES("\x91\xa4true")
+/* The world numbers its node names from 0. */
+#define ON_W1 BYTES("\x91\xa7node=w0")
+#define ON_W2 BYTES("\x91\xa7node=w1")
+
+enum { ALICE = 1000, BOB };
+
+static struct world *world_with_four_core_workers(void **state)
+{
+	struct world *w = empty_world(state);
+
+	for (int i = 0; i < 2; i++) {
+		w->worker[i].slots = 4;
+		w->worker[i].capacity.cpu_percent = 400;
+		world_member(w, i, MEMBER_ALIVE);
+		world_connect(w, i);
+	}
+	advance(w, 10 * (uint64_t)SECOND);
+	return w;
+}
+
+static void limit_cpu_of_alice(struct world *w, uint64_t percent)
+{
+	struct limit_set_request request = {.owner = "1000", .change = owner_limits_empty()};
+	struct buffer body;
+
+	request.change.values[LIMIT_CPU] = percent;
+	buffer_init(&body, FRAME_MAX);
+	const uint64_t call =
+		ask(w, RPC_LIMIT_SET, 0, limit_set_request_encode(&request, &body), &body);
+
+	assert_int_equal(answer_of(w, call)->code, EXIT_OK);
+}
+
+static struct job_entry *submit_spec(struct world *w, uint32_t uid, const struct job_spec *spec)
+{
+	const struct submit_request request = {.spec = *spec};
+	struct buffer body;
+
+	buffer_init(&body, FRAME_MAX);
+	const uint64_t call =
+		ask(w, RPC_SUBMIT, uid, submit_request_encode(&request, &body), &body);
+
+	return job_index_find(&w->director[w->leader]->jobs, submitted_id(w, call));
+}
+
+#define SUBMIT(uid, ...) submit_spec(w, uid, &(struct job_spec){.command = COMMAND, __VA_ARGS__})
+
+static struct job_entry *submit_steps(struct world *w, uint32_t cpu_percent,
+				      const struct job_step *steps, uint32_t count)
+{
+	struct job_spec spec = {.reserved_cpu_percent = cpu_percent};
+	struct buffer encoded;
+
+	buffer_init(&encoded, JOB_TEXT_MAX);
+	assert_int_equal(job_steps_encode(steps, count, &encoded), OK);
+	spec.steps = buffer_bytes(&encoded);
+	struct job_entry *job = submit_spec(w, ALICE, &spec);
+
+	buffer_fini(&encoded);
+	return job;
+}
+
+static void finish(struct world *w, const struct job_entry *job)
+{
+	assert_int_equal(job->state, JOB_EXECUTING);
+	for (int i = 0; i < WORKERS; i++)
+		if (id_equal(w->worker[i].id, job->worker_id))
+			fake_report(w, &w->worker[i], job_entry_attempt(job), REPORT_ENDED, 0);
+	world_pump(w);
+}
+
+/* A job of Alice's that has run its first step. Once resumed, it is pinned to that worker. */
+static struct job_entry *paused_job(struct world *w, uint32_t cpu_percent)
+{
+	const struct job_step steps[] = {
+		{.name = "first", .command = COMMAND},
+		{.name = "second", .command = COMMAND, .pause_before = true},
+	};
+	struct job_entry *job = submit_steps(w, cpu_percent, steps, 2);
+
+	finish(w, job);
+	return job;
+}
+
+static bool is_deferred(const struct job_entry *job)
+{
+	assert_true(job->pinned);
+	return job->queue_node.priority == PRIORITY_DEFERRED;
+}
+
+/* Unlike advance(), this gives the director no turn that it has not asked for. */
+static void run_next_turn(struct world *w)
+{
+	const uint64_t deadline_us = director_deadline_us(w->director[w->leader]);
+
+	world_pass(w, deadline_us > w->now_us ? deadline_us - w->now_us : 1);
+}
+
+static void run_due_turns(struct world *w)
+{
+	for (int i = 0; director_deadline_us(w->director[w->leader]) <= w->now_us; i++) {
+		assert_true(i < 10);
+		run_next_turn(w);
+	}
+}
+
+/* Alice's pinned job waits for three cores of w1, and keeps the two free ones from the returned
+ * job. w2 is full for five seconds. Her limit has no room for a second job of that size. */
+static struct job_entry *job_behind_pinned(struct world *w, const struct job_entry **pinned)
+{
+	limit_cpu_of_alice(w, 400);
+	SUBMIT(BOB, .reserved_cpu_percent = 400, .constraints = ON_W2, .timeout_ms = 5000);
+	*pinned = paused_job(w, 300);
+	SUBMIT(BOB, .reserved_cpu_percent = 200, .timeout_ms = HOUR_MS);
+	act_good(w, (*pinned)->id, JOB_ACTION_RESUME, "");
+	return SUBMIT(BOB, .reserved_cpu_percent = 200, .constraints = ON_W1);
+}
+
+static void room_is_used_when_a_revised_plan_defers_a_pinned_job(void **state)
+{
+	struct world *w = world_with_four_core_workers(state);
+	const struct job_entry *pinned;
+	const struct job_entry *small = job_behind_pinned(w, &pinned);
+
+	/* It reserves Alice's limit once it has waited for half of the five seconds. */
+	SUBMIT(ALICE, .reserved_cpu_percent = 300, .constraints = ON_W2);
+	assert_int_equal(small->state, JOB_QUEUED);
+	for (int i = 0; i < 100 && !is_deferred(pinned); i++)
+		run_next_turn(w);
+	run_due_turns(w);
+	assert_int_equal(small->state, JOB_EXECUTING);
+}
+
+static void room_is_used_when_the_first_plan_defers_a_pinned_job(void **state)
+{
+	struct world *w = world_with_four_core_workers(state);
+	const struct job_entry *pinned;
+	const struct job_entry *small = job_behind_pinned(w, &pinned);
+
+	/* One waiting job needs no plan. No commit follows the arrival of the second. */
+	SUBMIT(ALICE, .reserved_cpu_percent = 300, .constraints = ON_W2, .priority = 5,
+	       .not_before_us = w->wall_us + SECOND);
+	assert_int_equal(small->state, JOB_QUEUED);
+	world_pass(w, SECOND);
+	run_due_turns(w);
+	assert_int_equal(small->state, JOB_EXECUTING);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		trace_test(room_is_used_when_a_revised_plan_defers_a_pinned_job),
+		trace_test(room_is_used_when_the_first_plan_defers_a_pinned_job),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
