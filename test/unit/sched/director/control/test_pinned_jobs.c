@@ -152,11 +152,43 @@ static void room_is_used_when_the_first_plan_defers_a_pinned_job(void **state)
 	assert_int_equal(small->state, JOB_EXECUTING);
 }
 
+/* While the start of `remote` is committed, its sibling `waiting` is out of w1's queue. */
+static void pinned_step_keeps_its_room_while_a_sibling_starts(void **state)
+{
+	const struct job_step steps[] = {
+		{.name = "first", .command = COMMAND},
+		{.name = "running", .command = COMMAND},
+		{.name = "waiting", .command = COMMAND, .with_previous = true},
+		{.name = "remote", .command = COMMAND, .with_previous = true, .constraints = ON_W2},
+	};
+	struct world *w = world_with_four_core_workers(state);
+	const struct job_entry *on_w2 = SUBMIT(BOB, .exclusive = true, .constraints = ON_W2);
+	const struct job_entry *parallel = submit_steps(w, 300, steps, 4);
+	const struct job_entry *later = paused_job(w, 100);
+
+	finish(w, parallel);
+	act_good(w, later->id, JOB_ACTION_RESUME, "");
+	/* With a plan, pinned jobs get a second turn after the general queue. */
+	SUBMIT(ALICE, .exclusive = true);
+	const struct job_entry *running = parallel->next_step;
+	const struct job_entry *waiting = running->next_step;
+	const struct job_entry *remote = waiting->next_step;
+
+	assert_int_equal(later->state, JOB_QUEUED);
+	finish(w, on_w2);
+	assert_int_equal(remote->state, JOB_EXECUTING);
+	assert_int_equal(later->state, JOB_QUEUED);
+	finish(w, running);
+	assert_int_equal(waiting->state, JOB_EXECUTING);
+	assert_int_equal(later->state, JOB_EXECUTING);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(room_is_used_when_a_revised_plan_defers_a_pinned_job),
 		trace_test(room_is_used_when_the_first_plan_defers_a_pinned_job),
+		trace_test(pinned_step_keeps_its_room_while_a_sibling_starts),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
