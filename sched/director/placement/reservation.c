@@ -137,6 +137,14 @@ static bool is_within_limits_soon(const struct fair_queue *queue, const struct s
 	       worker_group_allows(flow->job_class->group, in_group);
 }
 
+/* A waiting pinned job counts as started now, and is always taken for young here. A hold on a limit
+ * can defer it, so plans would alternate if it decided who gets that hold. */
+static bool has_room_soon(struct search search)
+{
+	search.young_from_us = MIN(search.young_from_us, search.timeline->now_us);
+	return find_start_us(&search) <= search.soon_us;
+}
+
 /* Only the first job of an owner or a group keeps room within its limit. Until its start is near,
  * it does so only against lower priorities. Returns true if it keeps any. */
 static bool reserve_limits(struct fair_queue *queue, const struct search *search, bool is_allowed)
@@ -161,8 +169,8 @@ static bool reserve_limits(struct fair_queue *queue, const struct search *search
 	}
 	if (count == 0)
 		return false;
-	const bool is_near = find_start_us(search) <= search->soon_us &&
-			     (is_allowed || is_within_limits_soon(queue, search));
+	const bool is_near =
+		has_room_soon(*search) && (is_allowed || is_within_limits_soon(queue, search));
 
 	for (uint32_t i = 0; i < count; i++)
 		if (!holds[i]->flow || (is_near && !limit_hold_binds(holds[i], flow->submitter)))

@@ -2,8 +2,9 @@
 #include "sched/api/limits.h"
 #include "test/unit/sched/director_trace.h"
 
-#define HOUR_MS 3600000u
-#define COMMAND BYTES("\x91\xa4true")
+#define MINUTE_MS 60000u
+#define HOUR_MS   3600000u
+#define COMMAND   BYTES("\x91\xa4true")
 /* The world numbers its node names from 0. */
 #define ON_W1 BYTES("\x91\xa7node=w0")
 #define ON_W2 BYTES("\x91\xa7node=w1")
@@ -183,12 +184,39 @@ static void pinned_step_keeps_its_room_while_a_sibling_starts(void **state)
 	assert_int_equal(later->state, JOB_EXECUTING);
 }
 
+/* Alice's limit has room for the pinned job beside the wide one, but not beside the large one.
+ * Which of those reserves the limit must not depend on whether the pinned job is deferred. */
+static void plan_settles_when_two_jobs_could_reserve_the_limit(void **state)
+{
+	struct world *w = world_with_four_core_workers(state);
+
+	limit_cpu_of_alice(w, 600);
+	const struct job_entry *pinned = paused_job(w, 400);
+	const struct job_entry *on_w1 = SUBMIT(BOB, .reserved_cpu_percent = 400,
+					       .constraints = ON_W1, .timeout_ms = MINUTE_MS);
+
+	SUBMIT(BOB, .reserved_cpu_percent = 400, .constraints = ON_W2, .timeout_ms = MINUTE_MS);
+	SUBMIT(ALICE, .reserved_cpu_percent = 100, .nodes = 2);
+	SUBMIT(ALICE, .reserved_cpu_percent = 300);
+	/* After this one, the wide job expects no job without a timeout to end soon. */
+	const struct job_entry *long_job = SUBMIT(BOB, .priority = 5);
+
+	advance(w, 40 * (uint64_t)SECOND);
+	finish(w, long_job);
+	act_good(w, pinned->id, JOB_ACTION_RESUME, "");
+	run_due_turns(w);
+	assert_false(is_deferred(pinned));
+	finish(w, on_w1);
+	assert_int_equal(pinned->state, JOB_EXECUTING);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(room_is_used_when_a_revised_plan_defers_a_pinned_job),
 		trace_test(room_is_used_when_the_first_plan_defers_a_pinned_job),
 		trace_test(pinned_step_keeps_its_room_while_a_sibling_starts),
+		trace_test(plan_settles_when_two_jobs_could_reserve_the_limit),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
