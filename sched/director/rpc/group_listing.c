@@ -94,6 +94,9 @@ static struct listing_cell group_cell(struct buffer *scratch, const void *data, 
 	case GROUP_LAST_SELECTED:
 		return cell_text(scratch, failover_node_name(row->d, group->last_selected, name));
 	case GROUP_PACKS_GPUS:
+		if (!schema_upgrade_reached(row->d,
+					    SCHEMA_PLANNING)) /* it could not be written back */
+			return cell_nil();
 		return cell_bool(!group->has_record || group->record.policy == POLICY_PACK_GPUS);
 	}
 	return cell_nil();
