@@ -106,6 +106,8 @@ struct worker_allocations {
 	struct room free;
 	bool exclusive;  /* one of them runs alone */
 	bool is_claimed; /* see sched/director/placement/preemption.h */
+	uint64_t
+		preempted_us; /* the stamp of the last preemption, until another job starts; or 0 */
 	struct worker_hold hold;
 };
 

@@ -162,6 +162,8 @@ static void occupy_worker_slot(struct job_index *index, struct job_entry *entry)
 
 	if (hold->flow && !worker_hold_admits(hold, entry->assigned_us, size))
 		worker_room_take(worker, &hold->spare, size);
+	if (entry->assigned_us > worker->allocations.preempted_us)
+		worker->allocations.preempted_us = 0;
 	entry->worker = worker;
 	if (entry->allocation)
 		update_held_size(entry, !find_sibling(worker, entry));

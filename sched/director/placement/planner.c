@@ -157,6 +157,11 @@ static void unblock_gangs(struct planner *planner, struct pass *pass)
 	}
 }
 
+static bool may_preempt(const struct fair_queue *queue)
+{
+	return queue->count > queue->preemptible_count || worker_table_first_pinned(queue->workers);
+}
+
 static void run_pass(struct planner *planner, struct pass *pass)
 {
 	struct fair_queue *queue = pass->queue;
@@ -182,6 +187,11 @@ static void run_pass(struct planner *planner, struct pass *pass)
 
 	for (uint32_t i = 0; i < count && timeline->work < work_max; i++)
 		plan_candidate(pass, &candidates[i]);
+	const uint64_t claim_end_us =
+		may_preempt(queue) ? preemption_keep_claims(timeline) : TIME_UNKNOWN;
+
+	planner->keeps_claims = claim_end_us != TIME_UNKNOWN;
+	pass->review_us = MIN(pass->review_us, claim_end_us);
 	if (planner->version != queue->version)
 		planner->unchecked_gangs = queue->blocked_gang_count;
 	unblock_gangs(planner, pass);
@@ -191,11 +201,9 @@ static void run_pass(struct planner *planner, struct pass *pass)
 
 static bool needs_plan(const struct fair_queue *queue)
 {
-	const bool may_preempt = queue->count > queue->preemptible_count ||
-				 worker_table_first_pinned(queue->workers);
-
 	return (queue->large_flows > 0 && queue->waiting_flows > 1) ||
-	       queue->blocked_gang_count > 0 || (queue->preemptible_running > 0 && may_preempt);
+	       queue->blocked_gang_count > 0 ||
+	       (queue->preemptible_running > 0 && may_preempt(queue));
 }
 
 bool planner_update(struct planner *planner, struct job_index *index, uint64_t now_us,
@@ -206,7 +214,7 @@ bool planner_update(struct planner *planner, struct job_index *index, uint64_t n
 		.index = index, .queue = queue, .victims = victims, .review_us = TIME_UNKNOWN};
 
 	victims->count = 0;
-	if (!needs_plan(queue)) {
+	if (!needs_plan(queue) && !(planner->keeps_claims && may_preempt(queue))) {
 		const bool had_plan = planner->has_plan;
 
 		if (had_plan)

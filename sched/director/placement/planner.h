@@ -19,7 +19,7 @@
 
 /* Zeroed at first. Times are monotonic. */
 struct planner {
-	bool has_plan;
+	bool has_plan, keeps_claims;
 	uint64_t version;         /* the queue's, at the last pass */
 	uint64_t review_us;       /* when the plan is out of date even without a change */
 	uint64_t charged_us;      /* passes have used their share of the time until then */

@@ -3,6 +3,8 @@
 
 #include <sys/param.h>
 
+#define CLAIM_US UINT64_C(60000000)
+
 static const struct job_size *size_of(const struct job_entry *entry)
 {
 	return &entry->flow->job_class->size;
@@ -84,7 +86,8 @@ static bool can_claim(const struct timeline *timeline, const struct worker_timel
 static void claim(struct timeline *timeline, struct worker_timeline *line,
 		  const struct job_flow *flow, struct victims *victims)
 {
-	(void)find_victims(timeline, line, &flow->job_class->node_size, victims);
+	if (find_victims(timeline, line, &flow->job_class->node_size, victims) > 0)
+		line->worker->allocations.preempted_us = timeline->now_us;
 	worker_room_take(line->worker, &line->unclaimed, &flow->job_class->node_size);
 	line->claimant = flow;
 	line->worker->allocations.is_claimed = true;
@@ -145,4 +148,21 @@ bool preemption_claim(struct timeline *timeline, const struct job_flow *flow, ui
 			}
 		}
 	return true;
+}
+
+uint64_t preemption_keep_claims(const struct timeline *timeline)
+{
+	uint64_t first_end_us = TIME_UNKNOWN;
+
+	for (uint32_t i = 0; i < timeline->table->count; i++) {
+		struct worker_entry *worker = timeline->lines[i].worker;
+		const uint64_t since_us = worker->allocations.preempted_us,
+			       end_us = since_us + CLAIM_US;
+
+		if (since_us > 0 && since_us <= timeline->now_us && timeline->now_us < end_us) {
+			worker->allocations.is_claimed = true;
+			first_end_us = MIN(first_end_us, end_us);
+		}
+	}
+	return first_end_us;
 }

@@ -210,6 +210,90 @@ static void plan_settles_when_two_jobs_could_reserve_the_limit(void **state)
 	assert_int_equal(pinned->state, JOB_EXECUTING);
 }
 
+/* Stopping Alice's job lets her pinned one keep w1, so Bob's cannot start either. */
+static void preemptible_job_is_not_stopped_without_end(void **state)
+{
+	struct world *w = world_with_four_core_workers(state);
+
+	limit_cpu_of_alice(w, 400);
+	const struct job_entry *pinned = paused_job(w, 400);
+
+	SUBMIT(BOB, .reserved_cpu_percent = 200, .constraints = ON_W1);
+	SUBMIT(ALICE, .reserved_cpu_percent = 400, .preemptible = true);
+	act_good(w, pinned->id, JOB_ACTION_RESUME, "");
+	SUBMIT(BOB, .reserved_cpu_percent = 100, .nodes = 2);
+	assert_int_equal(w->ends, 1);
+	advance(w, 61 * (uint64_t)SECOND);
+	assert_int_equal(w->ends, 2);
+}
+
+static uint32_t below(struct rng *rng, uint32_t bound)
+{
+	return (uint32_t)rng_below(rng, bound);
+}
+
+static void submit_random_job(struct world *w, struct rng *rng)
+{
+	struct job_spec spec = {.command = COMMAND};
+
+	spec.reserved_cpu_percent = 100 * below(rng, 5);
+	spec.priority = below(rng, 5) == 0 ? below(rng, 3) : 0;
+	spec.timeout_ms = below(rng, 2) ? 0 : 1000 + below(rng, MINUTE_MS);
+	spec.preemptible = below(rng, 3) == 0;
+	if (spec.reserved_cpu_percent <= 200 && below(rng, 2))
+		spec.nodes = 2;
+	else if (below(rng, 8) == 0)
+		spec.exclusive = true;
+	else if (below(rng, 3) == 0)
+		spec.constraints = below(rng, 2) ? ON_W1 : ON_W2;
+	submit_spec(w, below(rng, 3) ? ALICE : BOB, &spec);
+}
+
+static void run_random_events(struct world *w, struct rng *rng)
+{
+	const struct worker_table *workers = &w->director[w->leader]->workers;
+	const struct job_entry *paused[3];
+	uint32_t paused_count = below(rng, 4);
+
+	limit_cpu_of_alice(w, 400 + 100 * below(rng, 5));
+	for (uint32_t i = 0; i < paused_count; i++)
+		paused[i] = paused_job(w, 100 + 100 * below(rng, 4));
+	for (int event = 0; event < 30; event++) {
+		const struct job_entry *running =
+			worker_jobs_first(workers->entries[below(rng, 2)]);
+		const uint32_t kind = below(rng, 8);
+
+		if (kind < 4)
+			submit_random_job(w, rng);
+		else if (kind == 4 && paused_count > 0)
+			act_good(w, paused[--paused_count]->id, JOB_ACTION_RESUME, "");
+		else if (kind == 5 && running && running->state == JOB_EXECUTING)
+			finish(w, running);
+		else
+			advance(w, below(rng, 5) * (uint64_t)SECOND);
+		run_due_turns(w);
+	}
+}
+
+/* The world fails the test if commits or turns follow each other without end. $SEEDS runs more. */
+static void director_settles_after_random_events(void **state)
+{
+	const char *count = getenv("SEEDS");
+	struct rng rng;
+
+	for (uint64_t seed = 1; seed <= strtoull(count ? count : "300", NULL, 10); seed++) {
+		if (count)
+			print_message("seed %llu\n", (unsigned long long)seed);
+		if (seed > 1)
+			world_close(*state);
+		struct world *w = world_with_four_core_workers(state);
+
+		w->observe = NULL;
+		rng_init(&rng, seed);
+		run_random_events(w, &rng);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -217,6 +301,8 @@ int main(void)
 		trace_test(room_is_used_when_the_first_plan_defers_a_pinned_job),
 		trace_test(pinned_step_keeps_its_room_while_a_sibling_starts),
 		trace_test(plan_settles_when_two_jobs_could_reserve_the_limit),
+		trace_test(preemptible_job_is_not_stopped_without_end),
+		trace_test(director_settles_after_random_events),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
