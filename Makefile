@@ -21,7 +21,7 @@ MSGPACK := $(shell pkg-config --exists msgpack-c 2>/dev/null && echo msgpack-c |
 PKGS := libuv libsodium $(MSGPACK) inih libsystemd
 PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS) 2>/dev/null)
 # witan-slurm needs only the headers of libpmix. Its dependencies' paths would reorder a cross compiler's own.
-PKG_CFLAGS += $(patsubst -I%,-isystem%,$(shell pkg-config --cflags-only-I pmix 2>/dev/null | grep -o '[^ ]*/pmix[^ ]*'))
+PKG_CFLAGS += $(patsubst -I%,-isystem%,$(shell pkg-config --cflags-only-I pmix 2>/dev/null | grep -o '[^ ]*pmix[^ ]*'))
 PKG_LIBS   := $(shell pkg-config --libs $(PKGS) 2>/dev/null)
 # Only witan-fetch and the tests of its response parsers link these; the agent never does.
 READER_LIBS := -ljansson -lexpat
@@ -256,7 +256,7 @@ check-ci: writable
 	@test/check ci $(CHECK)
 
 check-all: writable
-	@DEPS=$(DEPS) test/need build check lint lab vm deb cross
+	@DEPS=$(DEPS) test/need build check lint lab vm deb cross portals
 	@$(if $(CHECK),test/check all $(CHECK),test/shard $(SHARD))
 
 vm: writable

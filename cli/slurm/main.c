@@ -23,7 +23,7 @@ static const struct slurm_command {
 	{"scancel", "[ID...]", scancel_options, scancel_run},
 	{"sacct", "", sacct_options, sacct_run},
 	{"sinfo", "", sinfo_options, sinfo_run},
-	{"scontrol", "show job [ID] | show hostnames [LIST] | show config | requeue ID",
+	{"scontrol", "show job [ID] | show hostnames [LIST] | show partition | show config | hold ID | release ID | requeue ID | update JobId=ID TimeLimit=TIME",
 	 scontrol_options, scontrol_run},
 	{"sacctmgr", "list user NAME format=account", sacctmgr_options, sacctmgr_run},
 };
