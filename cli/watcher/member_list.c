@@ -27,9 +27,7 @@ struct member_ip watched_member_ip(const struct watched_member *member)
 
 static const char *copy_text(struct bytes text)
 {
-	const char *copy = must_strndup(text.len > 0 ? (const char *)text.data : "", text.len);
-
-	return copy;
+	return must_strndup(text.len > 0 ? (const char *)text.data : "", text.len);
 }
 
 static void member_fini(const struct watched_member *member)

@@ -32,8 +32,11 @@
 
 /* Remove the element at `index`, and decrement `count`. `index` must not depend on `count`. */
 #define REMOVE_AT(items, count, index)                                                             \
-	memmove(&(items)[index], &(items)[(index) + 1],                                            \
-		(--(count) - (index)) * sizeof(__typeof__(*(items))))
+	do {                                                                                       \
+		(count)--;                                                                         \
+		memmove(&(items)[index], &(items)[(index) + 1],                                    \
+			((count) - (index)) * sizeof(__typeof__(*(items))));                       \
+	} while (0)
 
 /* Double `capacity`, or `initial` if that is 0, until it reaches `needed`. The result is at most
  * `max`. */

@@ -66,6 +66,7 @@ static void encode_entries(struct pack *p, const struct raft_message *msg)
 	must(msg->append.count <= APPEND_ENTRIES_MAX);
 	pack_array(p, msg->append.count);
 	if (msg->append.log == NULL) {
+		must((msg->append.count == 0) == (msg->append.entries.len == 0));
 		if (msg->append.entries.len > 0)
 			pack_raw(p, msg->append.entries);
 		return;

@@ -43,9 +43,14 @@ static bool deliver(struct world *w, uint32_t from, uint32_t to, struct raft_mes
 	msg.nonce = sender->raft.nonce;
 	msg.term = msg.term != 0 ? msg.term : raft_term(&receiver->raft) + 1;
 	buffer_init(&body, FRAME_MAX);
+	struct buffer entries = BUFFER_INIT(FRAME_MAX);
+
+	if (entry != NULL) {
+		assert_int_equal(raft_message_encode_entry(entry, &entries), OK);
+		msg.append.entries = buffer_bytes(&entries);
+	}
 	assert_int_equal(raft_message_encode(&msg, &body), OK);
-	if (entry != NULL)
-		assert_int_equal(raft_message_encode_entry(entry, &body), OK);
+	buffer_fini(&entries);
 	event.frame.peer.id = w->node[from].id;
 	event.frame.type = FRAME_STORE;
 	event.frame.body = buffer_bytes(&body);

@@ -40,12 +40,15 @@ static void put_append(struct buffer *out, uint64_t first_term, uint64_t second_
 	struct raft_message m = some(RAFT_APPEND_ENTRIES);
 	struct raft_entry a = {101, first_term, ENTRY_NOOP, {NULL, 0}};
 	struct raft_entry b = {102, second_term, ENTRY_BATCH, BYTES("batch")};
+	struct buffer entries = BUFFER_INIT(FRAME_MAX);
 
+	assert_int_equal(raft_message_encode_entry(&a, &entries), OK);
+	assert_int_equal(raft_message_encode_entry(&b, &entries), OK);
 	m.append.count = 2;
+	m.append.entries = buffer_bytes(&entries);
 	buffer_clear(out);
 	assert_int_equal(raft_message_encode(&m, out), OK);
-	assert_int_equal(raft_message_encode_entry(&a, out), OK);
-	assert_int_equal(raft_message_encode_entry(&b, out), OK);
+	buffer_fini(&entries);
 }
 
 static void every_kind_cut_anywhere_is_refused(void **state)
