@@ -17,16 +17,6 @@
 #include "sched/job/dependency.h"
 #include "sched/job/idempotency.h"
 
-static const struct job_entry *find_same_name(const struct director *d, const struct job_spec *spec,
-					      const struct principal *caller)
-{
-	struct job job = {.uid = caller->uid, .submitted_us = UINT64_MAX, .spec = *spec};
-
-	memcpy(job.owner, caller->name, sizeof(job.owner));
-	memcpy(job.account, caller->account, sizeof(job.account));
-	return dependencies_find_same_name(d, &job);
-}
-
 /* Replace the job references in `spec` with full ids, stored in `encoded`. Returns false after
  * refusing the request. */
 static bool resolve_dependencies(struct director *d, struct job_spec *spec, struct buffer *encoded,
@@ -40,7 +30,9 @@ static bool resolve_dependencies(struct director *d, struct job_spec *spec, stru
 	while (dependencies_next(&reader, &dependency)) {
 		const bool is_singleton = dependency.condition == DEPENDENCY_SINGLETON;
 		const struct job_entry *entry =
-			is_singleton ? find_same_name(d, spec, &reply->caller)
+			is_singleton ? dependencies_find_same_name(
+					       d, owner_of_caller(d->map, &reply->caller),
+					       spec->name, UINT32_MAX)
 				     : job_lookup(d, dependency.job, reply, outbox);
 
 		if (!entry && is_singleton)

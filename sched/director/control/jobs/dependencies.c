@@ -13,20 +13,21 @@
 
 enum prerequisite_status { PREREQUISITE_PENDING, PREREQUISITE_MET, PREREQUISITE_FAILED };
 
-const struct job_entry *dependencies_find_same_name(const struct director *d, const struct job *job)
+/* Unlike times of submission, numbers keep their order when a clock is corrected. */
+const struct job_entry *dependencies_find_same_name(const struct director *d, struct owner owner,
+						    const char *name, uint32_t below)
 {
-	const uint32_t hash = job_name_hash(job->spec.name);
-	const struct owner owner = OWNER_OF(d->map, job);
+	const uint32_t hash = job_name_hash(name);
 	const struct job_entry *entry;
 	struct job other;
 
 	TAILQ_FOREACH_REVERSE(entry, &d->jobs.active.entries, job_entry_list, link)
 	{
-		if (entry->name_hash != hash || entry->submitted_us >= job->submitted_us)
+		if (entry->name_hash != hash ||
+		    strcmp(entry->flow->submitter->owner->key, owner.key) != 0)
 			continue;
-		if (txn_read_job(d, entry, &other) == OK &&
-		    strcmp(other.spec.name, job->spec.name) == 0 &&
-		    strcmp(OWNER_OF(d->map, &other).key, owner.key) == 0)
+		if (job_numbers_of(d, &(struct job){.id = entry->id}) < below &&
+		    txn_read_job(d, entry, &other) == OK && strcmp(other.spec.name, name) == 0)
 			return entry;
 	}
 	return NULL;
@@ -102,10 +103,10 @@ static void evaluate_dependent(struct director *d, struct job_entry *entry)
 
 	while (!reason[0] && dependencies_next(&reader, &dependency)) {
 		if (check_prerequisite(d, &dependency, reason) != PREREQUISITE_PENDING) {
-			const struct job_entry *next =
-				dependency.condition == DEPENDENCY_SINGLETON
-					? dependencies_find_same_name(d, &job)
-					: NULL;
+			if (dependency.condition != DEPENDENCY_SINGLETON)
+				continue;
+			const struct job_entry *next = dependencies_find_same_name(
+				d, OWNER_OF(d->map, &job), job.spec.name, job_numbers_of(d, &job));
 
 			if (!next)
 				continue;

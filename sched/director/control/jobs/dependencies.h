@@ -10,9 +10,9 @@
 
 struct director;
 
-/* An earlier active job with the same owner and name, or NULL. */
-const struct job_entry *dependencies_find_same_name(const struct director *d,
-						    const struct job *job);
+/* An active job with this owner and name, and a number below the given one; or NULL. */
+const struct job_entry *dependencies_find_same_name(const struct director *d, struct owner owner,
+						    const char *name, uint32_t below);
 /* Call when a job's record commits. Queues it for evaluation, and its dependents if it has
  * started or ended. */
 void dependencies_job_committed(struct director *d, const struct job_entry *entry);
