@@ -10,19 +10,29 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/slurm/commands.h"
 #include "cli/slurm/process.h"
 #include "net/session/slurm_context.h"
 
 #define FIFO_SUFFIX   ".end"
 #define CLIENT_WAIT_S 120
-#define POLL_MS       2
+#define POLL_MS       5
 
 struct ending {
 	int code;
 	pid_t helper;
 };
 
-int slurm_hold_run(void)
+static void block_signals_except(int number)
+{
+	sigset_t blocked;
+
+	sigfillset(&blocked);
+	sigdelset(&blocked, number);
+	sigprocmask(SIG_BLOCK, &blocked, NULL);
+}
+
+int slurm_await_run(void)
 {
 	const char *path = slurm_printf("%s" FIFO_SUFFIX, getenv(SLURM_ALLOCATION_VARIABLE));
 	struct ending ending;
@@ -32,7 +42,7 @@ int slurm_hold_run(void)
 
 	if (fd < 0)
 		return slurm_fail("cannot create %s: %s", path, strerror(errno));
-	alarm(0);
+	block_signals_except(SIGTERM); /* the alarm, and those for the job's script */
 	const ssize_t len = read(fd, &ending, sizeof(ending));
 
 	close(fd);
@@ -46,22 +56,23 @@ int slurm_hold_run(void)
 int slurm_enter_run(const struct words *command)
 {
 	struct ending ending = {.helper = getppid()};
-	sigset_t blocked;
+	struct slurm_payload payload;
 	int fd, status;
 
+	if (!slurm_payload_read(&payload))
+		return slurm_fail("cannot decode the job");
+	umask(payload.umask);
 	while ((fd = open(SLURM_ALLOCATION_FILE FIFO_SUFFIX, O_WRONLY | O_CLOEXEC)) < 0) {
 		if (errno != ENOENT)
 			return slurm_fail("cannot reach the job's supervisor: %s", strerror(errno));
 		poll(NULL, 0, POLL_MS);
 	}
 	slurm_context_enter("");
-	sigfillset(&blocked); /* the command gets them too, as one of the process group */
-	sigdelset(&blocked, SIGHUP);
-	sigprocmask(SIG_BLOCK, &blocked, NULL);
+	block_signals_except(SIGHUP); /* the command gets them too, as one of the process group */
 	const pid_t pid = fork();
 
 	if (pid == 0)
-		slurm_exec(command, &(struct slurm_rlimits){0});
+		slurm_exec(command, &payload.rlimits);
 	if (pid < 0 || waitpid(pid, &status, 0) < 0)
 		ending.code = slurm_fail("cannot start the command: %s", strerror(errno));
 	else

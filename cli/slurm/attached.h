@@ -2,19 +2,19 @@
  *
  *     client --session--> helper --> `enter` --> the command
  *                                       | FIFO: the exit code, or an end of file after a hang-up
- *                     supervisor --> `hold`
+ *                     supervisor --> `await`
  *
- * `hold` takes the place of the job's script, so the job ends with the command or with its client. */
+ * `await` takes the place of the job's script, so the job ends with the command or with its client. */
 #ifndef CLI_SLURM_ATTACHED_H
 #define CLI_SLURM_ATTACHED_H
 
 #include "cli/slurm/strings.h"
 
-#define SLURM_HOLD  "hold"
+#define SLURM_AWAIT "await"
 #define SLURM_ENTER "enter"
 
 /* These run on the job's first node, and return the exit code. */
-int slurm_hold_run(void);
+int slurm_await_run(void);
 int slurm_enter_run(const struct words *command);
 
 #endif

@@ -3,6 +3,7 @@
 #define CLI_SLURM_COMMANDS_H
 
 #include "cli/slurm/options.h"
+#include "cli/slurm/protocol.h"
 
 extern const struct slurm_option squeue_options[], sacct_options[], scancel_options[],
 	sinfo_options[], scontrol_options[], sacctmgr_options[];
@@ -19,6 +20,8 @@ int scontrol_run(struct slurm_options *options);
 int sacctmgr_run(struct slurm_options *options);
 /* The command of a job's task on each node. */
 int supervisor_run(const struct words *command);
+/* From the job's secret and variables, which its sessions have too. */
+bool slurm_payload_read(struct slurm_payload *out);
 /* What scancel runs inside a job: pass encoded signals to its supervisors. */
 #define SLURM_RELAY_SIGNALS "relay-signals"
 int scancel_relay_signals(const struct words *command);

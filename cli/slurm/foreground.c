@@ -13,6 +13,7 @@
 #include "cli/slurm/submit.h"
 
 #define DISCONNECT_TIMEOUT_MS 120000 /* as for other sessions */
+#define UNATTENDED_TIMEOUT_MS 900000 /* the outage that a job can survive by default */
 
 static void cancel(struct id job)
 {
@@ -54,6 +55,8 @@ enum attach_end slurm_run_in_job(const char *job, const struct words *command, b
 	struct session_address address = {.timeout_ms = DISCONNECT_TIMEOUT_MS};
 	struct buffer encoded = BUFFER_INIT(JOB_SIZE_MAX);
 
+	if (!with_terminal && command->count > 1 && strcmp(command->items[1], SLURM_ENTER) == 0)
+		address.timeout_ms = UNATTENDED_TIMEOUT_MS;
 	input_key_init(&address.key);
 	const char *error = job_command_encode(command->items, command->count, &encoded);
 
@@ -61,14 +64,40 @@ enum attach_end slurm_run_in_job(const char *job, const struct words *command, b
 	*code = error ? slurm_fail("%s", error)
 		      : session_open(slurm_client(), job, "1", request, &address) != EXIT_OK;
 	buffer_fini(&encoded);
+	const volatile sig_atomic_t *interrupted = slurm_client()->interrupted;
+
+	slurm_client()->interrupted = NULL;
+	if (interrupted && *interrupted) {
+		*code = 128 + *interrupted;
+		return ATTACH_LEFT;
+	}
 	return *code != 0 ? ATTACH_FAILED
 			  : session_attach(slurm_client(), &address, with_terminal, code);
+}
+
+/* A second attempt would have no command. */
+static bool was_requeued(struct id job)
+{
+	struct job_status status;
+
+	return session_read_status(slurm_client(), id_text(job).s, 0, &status) == EXIT_OK &&
+	       (status.state == JOB_QUEUED ||
+		(status.state == JOB_EXECUTING && status.attempt > 1));
+}
+
+/* Closing the window must cancel a waiting job too, except under nohup. */
+static void catch_hangup_like_sigterm(void)
+{
+	struct sigaction action;
+
+	if (signal(SIGHUP, SIG_IGN) != SIG_IGN && sigaction(SIGTERM, NULL, &action) == 0)
+		sigaction(SIGHUP, &action, NULL);
 }
 
 int slurm_run_attached(struct slurm_options *options, const struct words *command,
 		       bool with_terminal)
 {
-	struct slurm_payload payload = {.srun = words_split(SLURM_HOLD, " ")};
+	struct slurm_payload payload = {.srun = words_split(SLURM_AWAIT, " ")};
 	const struct words entering = words_after(SLURM_PROGRAM " " SLURM_ENTER, command);
 	struct client *client = slurm_client();
 	enum attach_end end = ATTACH_FAILED;
@@ -79,10 +108,10 @@ int slurm_run_attached(struct slurm_options *options, const struct words *comman
 	if (slurm_submit(options, &payload, &job, &number) != 0)
 		return 1;
 	client->interrupted = prompt_catch_interrupts();
+	catch_hangup_like_sigterm();
 	int code = session_await_job(client, job, NULL, &has_ended);
 	const int signal_number = *client->interrupted;
 
-	client->interrupted = NULL;
 	if (code != EXIT_OK) {
 		code = signal_number ? 128 + signal_number : slurm_fail("%s", client->error);
 	} else if (!has_ended) {
@@ -90,7 +119,8 @@ int slurm_run_attached(struct slurm_options *options, const struct words *comman
 			fail(0, "Granted job allocation %u", number);
 		end = slurm_run_in_job(id_text(job).s, &entering, with_terminal, &code);
 	}
-	if (!has_ended && (end == ATTACH_LEFT || end == ATTACH_FAILED))
+	client->interrupted = NULL;
+	if (!has_ended && end != ATTACH_EXITED && (end != ATTACH_JOB_ENDED || was_requeued(job)))
 		cancel(job);
 	if (signal_number || end == ATTACH_LEFT)
 		return code;

@@ -204,8 +204,11 @@ static bool wait_for_nodes(const struct search *s)
 {
 	const off_t cpus =
 		s->ignores_size ? 0 : (off_t)s->layout->task_count * s->layout->cpus_per_task;
-	const off_t queue = QUEUES_OFFSET + cpus * (RESOURCE_DEVICES_MAX + 1) +
-			    (off_t)count_gpus(s->request, s->layout, 0);
+	const uint64_t gpus = count_gpus(s->request, s->layout, 0);
+	const off_t memory = (off_t)count_memory_parts(s, 0, s->layout->cpus_per_task, gpus);
+	const off_t queue = QUEUES_OFFSET +
+			    (cpus * (RESOURCE_DEVICES_MAX + 1) + (off_t)gpus) * (MEMORY_PARTS + 1) +
+			    memory;
 
 	if (!lock(s->fd, F_OFD_SETLKW, F_WRLCK, queue, 1))
 		return false;

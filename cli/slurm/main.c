@@ -23,7 +23,9 @@ static const struct slurm_command {
 	{"scancel", "[ID...]", scancel_options, scancel_run},
 	{"sacct", "", sacct_options, sacct_run},
 	{"sinfo", "", sinfo_options, sinfo_run},
-	{"scontrol", "show job [ID] | show hostnames [LIST] | show partition | show config | hold ID | release ID | requeue ID | update JobId=ID TimeLimit=TIME",
+	{"scontrol",
+	 "show job [ID] | show hostnames [LIST] | show partition | show config | hold ID | release "
+	 "ID | requeue ID | update JobId=ID TimeLimit=TIME",
 	 scontrol_options, scontrol_run},
 	{"sacctmgr", "list user NAME format=account", sacctmgr_options, sacctmgr_run},
 };
@@ -73,8 +75,8 @@ static int dispatch(const struct words *line)
 		return supervisor_run(line);
 	if (line->count > 1 && strcmp(line->items[1], SLURM_RELAY_SIGNALS) == 0)
 		return scancel_relay_signals(line);
-	if (line->count > 1 && strcmp(line->items[1], SLURM_HOLD) == 0)
-		return slurm_hold_run();
+	if (line->count > 1 && strcmp(line->items[1], SLURM_AWAIT) == 0)
+		return slurm_await_run();
 	if (line->count > 2 && strcmp(line->items[1], SLURM_ENTER) == 0)
 		return slurm_enter_run(
 			&(struct words){.items = line->items + 2, .count = line->count - 2});

@@ -39,18 +39,6 @@ void slurm_warn(const struct slurm_options *options, const char *text)
 		fail(0, "warning: %s", text);
 }
 
-static uint32_t count_offered_gpus(const struct table *workers, uint32_t row)
-{
-	const struct words items = words_split(
-		slurm_cell_text(workers, row, &worker_columns[WORKER_RESOURCES_TEXT]), ",=/");
-	uint32_t count = 0;
-
-	for (uint32_t i = 0; i + 2 < items.count; i += 3) /* NAME=USED/TOTAL */
-		if (strcmp(items.items[i], RESOURCE_GPU) == 0)
-			(void)slurm_parse_number(items.items[i + 2], &count);
-	return count;
-}
-
 /* Returns false if the partition does not exist. */
 static bool survey(enum rpc_method method, struct bytes arguments, struct survey *out)
 {
@@ -64,7 +52,8 @@ static bool survey(enum rpc_method method, struct bytes arguments, struct survey
 		const uint64_t memory =
 			slurm_cell_number(&workers, row, &worker_columns[WORKER_MEMORY_TOTAL]);
 		const uint32_t cpus = (uint32_t)MIN(percent / 100, SLURM_CPUS_MAX);
-		const uint32_t gpus = count_offered_gpus(&workers, row);
+		const uint32_t gpus =
+			slurm_cell_gpus(&workers, row, &worker_columns[WORKER_RESOURCES_TOTAL]);
 		const char *verdict =
 			slurm_cell_text(&workers, row, &worker_columns[CANDIDATE_VERDICT]);
 
@@ -84,14 +73,12 @@ static bool survey(enum rpc_method method, struct bytes arguments, struct survey
 	return true;
 }
 
-static struct survey survey_plan(const struct job_spec *spec)
+static struct bytes plan_arguments(const struct job_spec *spec)
 {
 	struct submit_request request = {.spec = *spec};
-	struct survey fitting = {0};
 
 	request.spec.command = BYTES("\x91\xa4true"); /* any encoded argv */
-	(void)survey(RPC_PLAN, ARGUMENTS(submit_request_encode, &request), &fitting);
-	return fitting;
+	return ARGUMENTS(submit_request_encode, &request);
 }
 
 static bool asks_for_gpus(const struct slurm_request *request)
@@ -203,8 +190,9 @@ static const char *set_constraints(struct placement *p)
 	buffer_fini(&encoded);
 	if (err != OK)
 		return "--exclude and --constraint are too long";
-	const struct survey matching = survey_plan(&p->spec);
+	struct survey matching = {0};
 
+	(void)survey(RPC_PLAN, plan_arguments(&p->spec), &matching);
 	if (matching.names.count > 0)
 		p->workers = matching;
 	else if (p->request.gpu_type && p->workers.names.count > 0)
@@ -284,8 +272,12 @@ enum suitability { IMPOSSIBLE, TOO_SMALL, BUSY, FREE };
 
 static enum suitability rate(const struct placement *p)
 {
-	const struct survey fitting = survey_plan(&p->spec);
+	const struct bytes arguments = plan_arguments(&p->spec);
+	struct survey fitting = {0};
 
+	/* The owner's limits may rule out only this partition's workers. */
+	if (slurm_try(RPC_PLAN, arguments, SLURM_RETRY_MS).code != EXIT_DENIED)
+		(void)survey(RPC_PLAN, arguments, &fitting);
 	if (fitting.names.count < MAX(p->spec.nodes, 1) ||
 	    100 * fitting.most_cpus < p->spec.reserved_cpu_percent)
 		return TOO_SMALL;

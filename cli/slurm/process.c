@@ -127,7 +127,7 @@ int slurm_catch_signals(void)
 				     SIGUSR2,
 				     SIGALRM,
 				     SIGWINCH,
-				     SIGCONT,
+
 				     SLURM_OUT_OF_MEMORY_SIGNAL};
 	sigset_t set;
 

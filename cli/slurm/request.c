@@ -150,7 +150,7 @@ static uint32_t read_nodes(struct reader *r)
 	return min;
 }
 
-/* COUNT, TYPE:COUNT or TYPE. */
+/* COUNT or TYPE:COUNT; in --gres, also TYPE. */
 static uint32_t read_gpus(struct reader *r, const char *name, const char *text)
 {
 	const struct words parts = words_split(text, ":");
@@ -161,7 +161,7 @@ static uint32_t read_gpus(struct reader *r, const char *name, const char *text)
 	const bool has_type = !words_have_empty(text, ":") && !strchr(text, ',') &&
 			      text[strspn(text, "-.0123456789")];
 
-	if (!has_type || parts.count > 2 ||
+	if (!has_type || parts.count > 2 || (parts.count == 1 && strcmp(name, "gres") != 0) ||
 	    !slurm_parse_number(parts.count == 2 ? parts.items[1] : "1", &count) ||
 	    count > SLURM_TASKS_MAX)
 		reject(r, name, "a number of GPUs, after at most one type");

@@ -1,6 +1,7 @@
 /* srun: inside a job, run a step. Outside, submit a job that does so, and follow it.
  * salloc: the same for any command. */
 #include <errno.h>
+#include <limits.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -126,10 +127,14 @@ static int run_as_job(struct slurm_options *options, const struct words *words)
 static int run_in_other_job(const struct slurm_options *options, const struct words *words)
 {
 	const char *job = slurm_option(options, "jobid");
-	const struct words command = words_after("srun", words);
+	const struct words command = words_after("env -C DIRECTORY srun", words);
+	char directory[PATH_MAX];
 	struct slurm_jobs jobs = {.states = 1u << SLURM_RUNNING};
 	int code;
 
+	command.items[2] = getcwd(directory, sizeof(directory));
+	if (!command.items[2])
+		return slurm_fail("cannot find the current directory: %s", strerror(errno));
 	/* The srun in the job must recognize the number, or it would start another. */
 	if (!slurm_jobs_add(&jobs, job) || jobs.count != 1 || !jobs.items[0]->is_supervised ||
 	    strcmp(job, slurm_decimal(jobs.items[0]->number)) != 0 ||

@@ -330,10 +330,13 @@ static void follow(struct step *s, int signal_fd)
 	struct pollfd fds[STEPS_MAX + 2];
 
 	while (prepare_poll(s, fds)) {
+		/* No signal tells that this process has come to the foreground. */
+		const int most_ms = s->input_fd >= 0 && fds[count].fd < 0 ? 200 : INT_MAX;
+
 		fds[count + 1] = (struct pollfd){.fd = signal_fd, .events = POLLIN};
 		poll(fds, count + 2,
-		     s->deadline_ms ? (int)MIN(MAX(s->deadline_ms - monotonic_ms(), 0), INT_MAX)
-				    : -1);
+		     s->deadline_ms ? (int)MIN(MAX(s->deadline_ms - monotonic_ms(), 0), most_ms)
+				    : most_ms);
 		for (uint32_t i = 0; i < count; i++)
 			if (fds[i].revents && s->nodes[i].connection.fd >= 0)
 				receive_from(s, &s->nodes[i]);
@@ -342,7 +345,7 @@ static void follow(struct step *s, int signal_fd)
 		for (int number; fds[count + 1].revents && (number = slurm_next_signal(signal_fd));)
 			if (number == SIGWINCH)
 				send_to_all(s, SLURM_RESIZE, terminal_size(), BYTES(""));
-			else if (number != SIGCHLD && number != SIGCONT)
+			else if (number != SIGCHLD)
 				send_to_all(s, SLURM_SIGNAL, (uint32_t)number, BYTES(""));
 		if (!s->deadline_ms || monotonic_ms() < s->deadline_ms)
 			continue;

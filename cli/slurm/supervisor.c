@@ -65,7 +65,7 @@ struct supervisor {
 
 /* --- Setting up --- */
 
-static bool read_payload(struct slurm_payload *out)
+bool slurm_payload_read(struct slurm_payload *out)
 {
 	const char *path = getenv("WITAN_SECRET_" SLURM_SECRET), *text;
 	struct buffer encoded = BUFFER_INIT(SLURM_PAYLOAD_MAX + SLURM_PART_SIZE);
@@ -504,7 +504,7 @@ static bool handle_signals(struct supervisor *s, int *status)
 			note_termination(s);
 		else if (slurm_signal_decode(number, &decoded))
 			deliver(s, decoded);
-		else if (number != SIGCHLD && number != SIGCONT)
+		else if (number != SIGCHLD)
 			deliver(s, (struct slurm_signal){number, true});
 	}
 	return false;
@@ -592,7 +592,7 @@ static int prepare(struct supervisor *s, const struct words *command)
 
 	if (!slurm_command_decode(command, &s->options) ||
 	    slurm_request_read(&s->options, &s->request) ||
-	    slurm_request_shape(&s->request, &s->shape) || !read_payload(&s->payload))
+	    slurm_request_shape(&s->request, &s->shape) || !slurm_payload_read(&s->payload))
 		return slurm_fail("cannot decode the job; sbatch may be newer than this "
 				  "worker's " SLURM_PROGRAM);
 	s->limit_s = slurm_variable_number(SLURM_TIMEOUT_VARIABLE);
