@@ -1,27 +1,21 @@
 /* Encoders and decoders. Each record is an array that a later version may extend. */
 #include "cli/slurm/protocol.h"
 
-#include <string.h>
-
 #include "cli/slurm/request.h"
+#include "core/base/codec.h"
 #include "core/base/must.h"
-#include "core/base/pack.h"
 
-#define STEP_FIELDS 18u
+/* The lengths of a step in node versions 0 and 1. */
+enum { STEP_FIELDS_V0 = 10, STEP_FIELDS_V1 = 18 };
 
-static void begin(struct pack *p, struct buffer *buffer, uint32_t field_count)
+static struct bytes encode(const struct codec_field *table, const void *message)
 {
-	buffer_init(buffer, SIZE_MAX / 2); /* whoever sends the result checks its size */
-	pack_init(p, buffer);
-	pack_array(p, field_count);
-}
+	struct buffer buffer = BUFFER_INIT(SIZE_MAX / 2); /* the sender checks the size */
 
-static struct bytes finish(struct pack *p)
-{
-	must(pack_err(p) == OK);
-	const struct bytes encoded = bytes_of(slurm_copy(buffer_bytes(p->out)), p->out->len);
+	must_ok(codec_encode(table, message, &buffer));
+	const struct bytes encoded = bytes_of(slurm_copy(buffer_bytes(&buffer)), buffer.len);
 
-	buffer_fini(p->out);
+	buffer_fini(&buffer);
 	return encoded;
 }
 
@@ -32,23 +26,13 @@ static void pack_words(struct pack *p, const struct words *words)
 		pack_str(p, words->items[i]);
 }
 
-static struct words unpack_words(struct unpack *u, uint32_t min_count)
+static struct words unpack_words(struct unpack *u)
 {
 	struct words words = {0};
 
-	for (uint32_t left = unpack_array(u, min_count); left > 0; left--)
+	for (uint32_t left = unpack_array(u, 0); left > 0; left--)
 		words_add(&words, slurm_copy(unpack_text(u, SIZE_MAX)));
 	return words;
-}
-
-static void unpack_key(struct unpack *u, uint8_t key[SLURM_KEY_SIZE])
-{
-	const struct bytes value = unpack_bin(u, SLURM_KEY_SIZE);
-
-	if (value.len == SLURM_KEY_SIZE)
-		memcpy(key, value.data, value.len);
-	else
-		unpack_fail(u, ERR_MALFORMED);
 }
 
 static void pack_rlimits(struct pack *p, const struct slurm_rlimits *limits)
@@ -72,168 +56,100 @@ static void unpack_rlimits(struct unpack *u, struct slurm_rlimits *out)
 		unpack_skip(u, field_count - 2 - SLURM_RLIMIT_COUNT);
 }
 
+CODEC_TYPE(rlimits, struct slurm_rlimits, pack_rlimits, unpack_rlimits);
+CODEC_ADAPTERS(words, struct words, pack_words(p, value), *value = unpack_words(u));
+CODEC_ADAPTERS(string, const char *, pack_str(p, *value),
+	       *value = slurm_copy(unpack_text(u, SIZE_MAX)));
+CODEC_ADAPTERS(node_name, const char *, pack_str(p, *value),
+	       *value = slurm_copy(unpack_text(u, NAME_MAX_LEN)));
+
+CODEC_TABLE(payload, slurm_payload,
+	    FIELD_FIXED(key),
+	    FIELD_U32(umask),
+	    FIELD_CUSTOM(environment, words),
+	    FIELD_BIN(script, JOB_SIZE_MAX),
+	    FIELD_CUSTOM(srun, words),
+	    FIELD_BIN(input, JOB_SIZE_MAX),
+	    FIELD_U32(fewest_cpus),
+	    FIELD_U32(most_cpus),
+	    FIELDS_OPTIONAL(FIELD_U32_IN(key_file.use, 0, SLURM_KEY_DECLINED),
+			    FIELD_CUSTOM(key_file.path, string),
+			    FIELD_CUSTOM(key_file.host, string),
+			    FIELD_FIXED(key_file.fingerprint),
+			    FIELD_CUSTOM(key_file.problem, string)),
+	    FIELDS_OPTIONAL(FIELD_CUSTOM(rlimits, rlimits)));
+
 struct bytes slurm_payload_encode(const struct slurm_payload *payload)
 {
-	struct buffer buffer;
-	struct pack p;
-
-	begin(&p, &buffer, 14);
-	pack_bin(&p, bytes_of(payload->key, sizeof(payload->key)));
-	pack_u64(&p, payload->umask);
-	pack_words(&p, &payload->environment);
-	pack_bin(&p, payload->script);
-	pack_words(&p, &payload->srun);
-	pack_bin(&p, payload->input);
-	pack_u64(&p, payload->fewest_cpus);
-	pack_u64(&p, payload->most_cpus);
-	pack_u64(&p, payload->key_file.use);
-	pack_str(&p, payload->key_file.path);
-	pack_str(&p, payload->key_file.host);
-	pack_bin(&p, bytes_of(payload->key_file.fingerprint, SLURM_KEY_SIZE));
-	pack_str(&p, payload->key_file.problem);
-	pack_rlimits(&p, &payload->rlimits);
-	return finish(&p);
+	return encode(payload_table(), payload);
 }
 
 bool slurm_payload_decode(struct bytes encoded, struct slurm_payload *out)
 {
-	struct unpack u;
-
-	unpack_init(&u, encoded);
-	const uint32_t count = unpack_array(&u, 8);
-
-	unpack_key(&u, out->key);
-	out->umask = unpack_u32(&u);
-	out->environment = unpack_words(&u, 0);
-	out->script = unpack_bin(&u, JOB_SIZE_MAX);
-	out->srun = unpack_words(&u, 0);
-	out->input = unpack_bin(&u, JOB_SIZE_MAX);
-	out->fewest_cpus = unpack_u32(&u);
-	out->most_cpus = unpack_u32(&u);
-	out->key_file = (struct slurm_key_file){.path = "", .host = "", .problem = ""};
-	out->rlimits = (struct slurm_rlimits){0};
-	if (count < 13)
-		return unpack_end(&u, count - 8) == OK;
-	out->key_file.use = unpack_u32(&u);
-	out->key_file.path = slurm_copy(unpack_text(&u, SIZE_MAX));
-	out->key_file.host = slurm_copy(unpack_text(&u, SIZE_MAX));
-	unpack_key(&u, out->key_file.fingerprint);
-	out->key_file.problem = slurm_copy(unpack_text(&u, SIZE_MAX));
-	if (count > 13)
-		unpack_rlimits(&u, &out->rlimits);
-	return unpack_end(&u, count > 13 ? count - 14 : 0) == OK &&
-	       out->key_file.use <= SLURM_KEY_DECLINED;
+	if (codec_decode(payload_table(), encoded, out) != OK)
+		return false;
+	if (!out->key_file.path) /* from an older client */
+		out->key_file = (struct slurm_key_file){.path = "", .host = "", .problem = ""};
+	return true;
 }
+
+CODEC_TABLE(slurm_node, slurm_node,
+	    FIELD_CUSTOM(name, node_name),
+	    FIELD_ADDR(address),
+	    FIELD_U32_IN(cpus, 0, SLURM_CPUS_MAX),
+	    FIELDS_OPTIONAL(FIELD_U32(version)));
+
+CODEC_TABLE(allocation, slurm_allocation,
+	    FIELD_FIXED(key),
+	    FIELD_U32(node_gpus),
+	    FIELD_LIST(nodes, node_count, slurm_node),
+	    FIELDS_OPTIONAL(FIELD_FIXED(proof)));
 
 struct bytes slurm_allocation_encode(const struct slurm_allocation *allocation)
 {
-	struct buffer buffer;
-	struct pack p;
-
-	begin(&p, &buffer, 4);
-	pack_bin(&p, bytes_of(allocation->key, sizeof(allocation->key)));
-	pack_u64(&p, allocation->node_gpus);
-	pack_array(&p, allocation->node_count);
-	for (uint32_t i = 0; i < allocation->node_count; i++) {
-		pack_array(&p, 4);
-		pack_str(&p, allocation->nodes[i].name);
-		pack_addr(&p, allocation->nodes[i].address);
-		pack_u64(&p, allocation->nodes[i].cpus);
-		pack_u64(&p, allocation->nodes[i].version);
-	}
-	pack_bin(&p, bytes_of(allocation->proof, sizeof(allocation->proof)));
-	return finish(&p);
+	return encode(allocation_table(), allocation);
 }
 
 bool slurm_allocation_decode(struct bytes encoded, struct slurm_allocation *out)
 {
-	struct unpack u;
-
-	unpack_init(&u, encoded);
-	const uint32_t count = unpack_array(&u, 3);
-
-	unpack_key(&u, out->key);
-	out->node_gpus = unpack_u32(&u);
-	out->node_count = unpack_array(&u, 1);
-	if (out->node_count > STEPS_MAX)
-		return false;
-	for (uint32_t i = 0; i < out->node_count && unpack_err(&u) == OK; i++) {
-		struct slurm_node *node = &out->nodes[i];
-		const uint32_t field_count = unpack_array(&u, 3);
-
-		node->name = slurm_copy(unpack_text(&u, NAME_MAX_LEN));
-		node->address = unpack_addr(&u);
-		node->cpus = unpack_u32(&u);
-		node->version = field_count > 3 ? unpack_u32(&u) : 0;
-		if (unpack_err(&u) != OK || node->cpus > SLURM_CPUS_MAX)
-			return false;
-		unpack_skip(&u, field_count > 3 ? field_count - 4 : 0);
-	}
-	memset(out->proof, 0, sizeof(out->proof));
-	if (count < 4)
-		return unpack_end(&u, 0) == OK;
-	unpack_key(&u, out->proof);
-	return unpack_end(&u, count - 4) == OK;
+	return codec_decode(allocation_table(), encoded, out) == OK && out->node_count > 0;
 }
+
+CODEC_TABLE(step, slurm_step,
+	    FIELD_U32(node),
+	    FIELD_U32_IN(first_task, 0, SLURM_TASKS_MAX - 1),
+	    FIELD_U32_IN(task_count, 1, SLURM_CPUS_MAX),
+	    FIELD_U32(input_task),
+	    FIELD_U32_IN(gpus_per_task, 0, SLURM_CPUS_MAX),
+	    FIELD_U32(umask),
+	    FIELD_CUSTOM(directory, string),
+	    FIELD_CUSTOM(command, words),
+	    FIELD_CUSTOM(environment, words),
+	    FIELDS_OPTIONAL(FIELD_CUSTOM(rlimits, rlimits)),
+	    FIELDS_OPTIONAL(FIELD_U64(hidden_gpus),
+			    FIELD_BOOL(is_unbuffered),
+			    FIELD_U32(terminal_size),
+			    FIELD_U32(cpus),
+			    FIELD_U32(mpi),
+			    FIELD_U32(total_tasks),
+			    FIELD_CUSTOM(node_names, words),
+			    FIELD_FIXED(pmix_key)));
 
 struct bytes slurm_step_encode(const struct slurm_step *step)
 {
-	struct buffer buffer;
-	struct pack p;
-
-	begin(&p, &buffer, STEP_FIELDS);
-	pack_u64(&p, step->node);
-	pack_u64(&p, step->first_task);
-	pack_u64(&p, step->task_count);
-	pack_u64(&p, step->input_task);
-	pack_u64(&p, step->gpus_per_task);
-	pack_u64(&p, step->umask);
-	pack_str(&p, step->directory);
-	pack_words(&p, &step->command);
-	pack_words(&p, &step->environment);
-	pack_rlimits(&p, &step->rlimits);
-	pack_u64(&p, step->hidden_gpus);
-	pack_bool(&p, step->is_unbuffered);
-	pack_u64(&p, step->terminal_size);
-	pack_u64(&p, step->cpus);
-	pack_u64(&p, step->mpi);
-	pack_u64(&p, step->total_tasks);
-	pack_words(&p, &step->node_names);
-	pack_bin(&p, bytes_of(step->pmix_key, SLURM_KEY_SIZE));
-	return finish(&p);
+	return encode(step_table(), step);
 }
 
 bool slurm_step_decode(struct bytes encoded, struct slurm_step *out)
 {
 	struct unpack u;
+	const uint32_t field_count = unpack_init_array(&u, encoded);
 
-	unpack_init(&u, encoded);
-	const uint32_t count = unpack_array(&u, 9);
-
-	*out = (struct slurm_step){.node = unpack_u32(&u)};
-	out->first_task = unpack_u32(&u);
-	out->task_count = unpack_u32(&u);
-	out->input_task = unpack_u32(&u);
-	out->gpus_per_task = unpack_u32(&u);
-	out->umask = unpack_u32(&u);
-	out->directory = slurm_copy(unpack_text(&u, SIZE_MAX));
-	out->command = unpack_words(&u, 1);
-	out->environment = unpack_words(&u, 0);
-	if (count > 9)
-		unpack_rlimits(&u, &out->rlimits);
-	if (count > 10) {
-		out->hidden_gpus = unpack_u64(&u);
-		out->is_unbuffered = unpack_bool(&u);
-		out->terminal_size = unpack_u32(&u);
-		out->cpus = unpack_u32(&u);
-		out->mpi = unpack_u32(&u);
-		out->total_tasks = unpack_u32(&u);
-		out->node_names = unpack_words(&u, 0);
-		unpack_key(&u, out->pmix_key);
-	}
+	if (field_count > STEP_FIELDS_V0 && field_count < STEP_FIELDS_V1)
+		return false;
+	if (codec_decode(step_table(), encoded, out) != OK)
+		return false;
 	if (out->mpi && (out->node >= out->node_names.count || out->total_tasks > SLURM_TASKS_MAX))
 		return false;
-	return unpack_end(&u, count > STEP_FIELDS ? count - STEP_FIELDS : 0) == OK &&
-	       out->task_count > 0 && out->task_count <= SLURM_CPUS_MAX &&
-	       out->first_task < SLURM_TASKS_MAX && out->gpus_per_task <= SLURM_CPUS_MAX;
+	return out->command.count > 0;
 }
