@@ -1,14 +1,35 @@
 /* The codec of listing queries, and the filters that several listings share. */
 #include "core/proto/listing_query.h"
 
+#include "core/base/codec.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 
 /* The first field. It tells a query from the method's own last argument. */
-#define QUERY_TAG    "query"
-#define QUERY_FIELDS 13u
+#define QUERY_TAG        "query"
+#define QUERY_FIELDS_MAX 14u
 /* A shorter prefix of an id could be another worker's name. */
 #define ID_PREFIX_MIN 8u
+
+/* find_query() has checked the tag. */
+CODEC_ADAPTERS(tag, struct listing_query, ((void)value, pack_str(p, QUERY_TAG)),
+	       ((void)value, unpack_skip(u, 1)));
+
+CODEC_TABLE(query, listing_query,
+	    FIELD_OF_MESSAGE(tag),
+	    FIELD_STR(cursor),
+	    FIELD_U32(limit),
+	    FIELD_U32(states),
+	    FIELD_STR(name),
+	    FIELD_STR(search),
+	    FIELD_STR(worker),
+	    FIELD_STR(array),
+	    FIELD_STR(user),
+	    FIELD_BOOL(has_uid),
+	    FIELD_U32(uid),
+	    FIELD_U64(since_us),
+	    FIELD_U64(until_us),
+	    FIELDS_IF_SET(FIELD_STR(kind))); /* older nodes refuse a query with this field */
 
 enum err listing_query_encode(uint8_t method, struct bytes arguments,
 			      const struct listing_query *query, struct buffer *out)
@@ -26,22 +47,7 @@ enum err listing_query_encode(uint8_t method, struct bytes arguments,
 	pack_array(&p, count + 1);
 	if (count > 0)
 		pack_raw(&p, u.remaining);
-	pack_array(&p, QUERY_FIELDS + (query->kind[0] != '\0'));
-	pack_str(&p, QUERY_TAG);
-	pack_str(&p, query->cursor);
-	pack_u64(&p, query->limit);
-	pack_u64(&p, query->states);
-	pack_str(&p, query->name);
-	pack_str(&p, query->search);
-	pack_str(&p, query->worker);
-	pack_str(&p, query->array);
-	pack_str(&p, query->user);
-	pack_bool(&p, query->has_uid);
-	pack_u64(&p, query->uid);
-	pack_u64(&p, query->since_us);
-	pack_u64(&p, query->until_us);
-	if (query->kind[0]) /* older nodes refuse a query with this field */
-		pack_str(&p, query->kind);
+	codec_pack(&p, query_table(), query);
 	return pack_end(&p);
 }
 
@@ -66,29 +72,13 @@ enum err listing_query_decode(struct bytes arguments, struct listing_query *out)
 
 	if (encoded.len == 0)
 		return ERR_NOT_FOUND;
-	unpack_init(&u, encoded);
-	const uint32_t field_count = unpack_array(&u, QUERY_FIELDS);
-	if (field_count > QUERY_FIELDS + 1)
+	if (unpack_init_array(&u, encoded) > QUERY_FIELDS_MAX)
 		return ERR_VERSION;
-	unpack_skip(&u, 1);
-	unpack_str(&u, query.cursor, sizeof(query.cursor));
-	query.limit = unpack_u32(&u);
-	query.states = unpack_u32(&u);
-	unpack_str(&u, query.name, sizeof(query.name));
-	unpack_str(&u, query.search, sizeof(query.search));
-	unpack_str(&u, query.worker, sizeof(query.worker));
-	unpack_str(&u, query.array, sizeof(query.array));
-	unpack_str(&u, query.user, sizeof(query.user));
-	query.has_uid = unpack_bool(&u);
-	query.uid = unpack_u32(&u);
-	query.since_us = unpack_u64(&u);
-	query.until_us = unpack_u64(&u);
-	if (field_count > QUERY_FIELDS)
-		unpack_str(&u, query.kind, sizeof(query.kind));
-	if (unpack_end(&u, 0) != OK)
-		return unpack_err(&u);
-	*out = query;
-	return OK;
+	const enum err err = codec_decode(query_table(), encoded, &query);
+
+	if (err == OK)
+		*out = query;
+	return err;
 }
 
 enum err listing_query_strip(struct bytes arguments, struct buffer *out)

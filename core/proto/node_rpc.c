@@ -54,38 +54,28 @@ CODEC(query_progress,
       FIELD_BIN(listing, FRAME_MAX),
       ALLOW_TRAILING_BYTES);
 
-enum err recovery_request_encode(const struct recovery_request *request, struct buffer *out)
+static void pack_names(struct pack *p, const struct recovery_request *request)
 {
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, 3);
-	pack_bool(&p, request->execute);
-	pack_u64(&p, request->digest);
 	must(request->name_count <= STORE_REPLICAS_MAX);
-	pack_array(&p, request->name_count);
+	pack_array(p, request->name_count);
 	for (uint32_t i = 0; i < request->name_count; i++)
-		pack_str(&p, request->names[i]);
-	return pack_end(&p);
+		pack_str(p, request->names[i]);
 }
 
-enum err recovery_request_decode(struct bytes body, struct recovery_request *out)
+static void unpack_names(struct unpack *u, struct recovery_request *out)
 {
-	struct recovery_request request = {0};
-	struct unpack u;
-
-	unpack_init(&u, body);
-	uint32_t n = unpack_array(&u, 3);
-	request.execute = unpack_bool(&u);
-	request.digest = unpack_u64(&u);
-	request.name_count = unpack_array_in(&u, 0, STORE_REPLICAS_MAX);
-	for (uint32_t i = 0; i < request.name_count; i++)
-		unpack_str(&u, request.names[i], sizeof(request.names[i]));
-	unpack_skip(&u, n - 3);
-	if (unpack_err(&u) == OK)
-		*out = request;
-	return unpack_err(&u);
+	out->name_count = unpack_array_in(u, 0, STORE_REPLICAS_MAX);
+	for (uint32_t i = 0; i < out->name_count; i++)
+		unpack_str(u, out->names[i], sizeof(out->names[i]));
 }
+
+CODEC_TYPE(names, struct recovery_request, pack_names, unpack_names);
+
+CODEC(recovery_request,
+      FIELD_BOOL(execute),
+      FIELD_U64(digest),
+      FIELD_OF_MESSAGE(names),
+      ALLOW_TRAILING_BYTES);
 
 CODEC(recovery_response,
       FIELD_U64(digest),

@@ -9,16 +9,9 @@ CODEC(backup_request,
       FIELD_U64(offset),
       FIELDS_IF_SET(FIELD_BOOL(with_files)));
 
-static bool has_files(const void *message)
-{
-	const struct backup_response *response = message;
-
-	return response->files.len > 0 || response->file_key.len > 0;
-}
-
 CODEC(backup_response,
       FIELD_U64(session),
       FIELD_BOOL(is_last),
       FIELD_BIN(data, FRAME_MAX),
       FIELDS_IF_SET(FIELD_BOOL(needs_files)),
-      FIELDS_IF(has_files, FIELD_BIN(files, FRAME_MAX), FIELD_BIN(file_key, FRAME_MAX)));
+      FIELDS_IF_SET(FIELD_BIN(files, FRAME_MAX), FIELD_BIN(file_key, FRAME_MAX)));
