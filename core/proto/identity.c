@@ -7,6 +7,7 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
+#include "core/base/pack.h"
 
 #define SECRET_LEN      32u
 #define HEX_LEN         (2 * SECRET_LEN)
@@ -47,18 +48,15 @@ static enum err hex_decode(struct bytes text, uint8_t out[SECRET_LEN])
 }
 
 /* Append one line: `prefix`, then the secret in hex. */
-static enum err secret_encode(struct buffer *out, struct bytes prefix,
-			      const uint8_t secret[SECRET_LEN])
+static void secret_encode(struct pack *p, struct bytes prefix, const uint8_t secret[SECRET_LEN])
 {
 	char hex[HEX_LEN + 1];
-	enum err err = buffer_append(out, prefix);
 
 	sodium_bin2hex(hex, sizeof(hex), secret, SECRET_LEN);
 	hex[HEX_LEN] = '\n';
-	if (err == OK)
-		err = buffer_append(out, bytes_of(hex, sizeof(hex)));
+	pack_raw(p, prefix);
+	pack_raw(p, bytes_of(hex, sizeof(hex)));
 	sodium_memzero(hex, sizeof(hex));
-	return err;
 }
 
 /* --- Node identity --- */
@@ -91,12 +89,11 @@ enum err identity_decode(struct bytes file, struct identity *identity)
 
 enum err identity_encode(const uint8_t seed[32], struct buffer *out)
 {
-	size_t start_len = out->len;
-	enum err err = secret_encode(out, BYTES(IDENTITY_HEADER "\n"), seed);
+	struct pack p;
 
-	if (err != OK)
-		out->len = start_len;
-	return err;
+	pack_init(&p, out);
+	secret_encode(&p, BYTES(IDENTITY_HEADER "\n"), seed);
+	return pack_end(&p);
 }
 
 void identity_wipe(struct identity *identity)
@@ -242,23 +239,19 @@ enum err keyring_decode(struct bytes file, struct keyring *ring)
 
 enum err keyring_encode(const struct keyring *ring, struct buffer *out)
 {
-	size_t start_len = out->len;
-	enum err err = buffer_append(out, BYTES(KEYRING_HEADER "\ncluster "));
+	struct pack p;
 
 	must(keyring_is_valid_cluster_id(ring->cluster));
 	must(ring->count > 0);
 	must(ring->count <= KEYRING_KEYS_MAX);
-	if (err == OK)
-		err = buffer_append(out, bytes_str(ring->cluster));
-	if (err == OK)
-		err = buffer_append(out, BYTES("\n"));
-	for (uint32_t i = 0; err == OK && i < ring->count; i++)
-		err = secret_encode(out, BYTES("key "), ring->keys[i].secret);
-	if (err == OK)
-		err = secret_encode(out, BYTES("store "), ring->store_key);
-	if (err != OK)
-		out->len = start_len;
-	return err;
+	pack_init(&p, out);
+	pack_raw(&p, BYTES(KEYRING_HEADER "\ncluster "));
+	pack_raw(&p, bytes_str(ring->cluster));
+	pack_raw(&p, BYTES("\n"));
+	for (uint32_t i = 0; i < ring->count; i++)
+		secret_encode(&p, BYTES("key "), ring->keys[i].secret);
+	secret_encode(&p, BYTES("store "), ring->store_key);
+	return pack_end(&p);
 }
 
 enum err keyring_init(struct keyring *ring, const char *cluster, const uint8_t secret[32])

@@ -83,34 +83,25 @@ enum err node_info_signed_bytes(const struct node_info *info, struct bytes clust
 				struct buffer *out)
 {
 	struct pack p;
-	size_t start_len = out->len;
-	enum err err = buffer_append(out, BYTES(SIGNATURE_DOMAIN));
 
 	pack_init(&p, out);
+	pack_raw(&p, BYTES(SIGNATURE_DOMAIN));
 	pack_text(&p, cluster);
 	encode_signed_fields(&p, info);
-	if (err == OK)
-		err = pack_end(&p);
-	if (err != OK)
-		out->len = start_len;
-	return err;
+	return pack_end(&p);
 }
 
 /* The limit covers the domain, the cluster id with its msgpack header, and the fields. */
-static void init_signed_buffer(struct buffer *b)
-{
-	buffer_init(b, NODE_INFO_MAX + CLUSTER_ID_MAX_LEN + sizeof(SIGNATURE_DOMAIN) + 5);
-}
+#define SIGNED_BYTES_MAX (NODE_INFO_MAX + CLUSTER_ID_MAX_LEN + sizeof(SIGNATURE_DOMAIN) + 5)
 
 enum err node_info_sign(struct node_info *info, const uint8_t secret[64], struct bytes cluster)
 {
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(SIGNED_BYTES_MAX);
 	enum err err = validate(info);
 
 	must(memcmp(secret + 32, info->public_key, 32) == 0);
 	if (err != OK)
 		return err;
-	init_signed_buffer(&text);
 	err = node_info_signed_bytes(info, cluster, &text);
 	if (err == OK) {
 		int rc = crypto_sign_detached(info->signature, NULL, text.data, text.len, secret);
@@ -189,9 +180,8 @@ enum err node_info_decode(struct bytes encoded, struct node_info *out)
 uint64_t node_info_digest(const struct node_info *info)
 {
 	uint8_t sum[16];
-	struct buffer text;
+	struct buffer text = BUFFER_INIT(SIGNED_BYTES_MAX);
 
-	init_signed_buffer(&text);
 	must_ok(node_info_signed_bytes(info, BYTES(""), &text));
 	int rc = crypto_generichash(sum, sizeof(sum), text.data, text.len, NULL, 0);
 	must(rc == 0);

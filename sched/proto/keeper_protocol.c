@@ -217,17 +217,15 @@ enum err keeper_message_decode(struct bytes body, struct keeper_message *out)
 enum err keeper_frame_encode(struct bytes body, struct buffer *out)
 {
 	uint8_t header[FRAME_HEADER_SIZE];
-	const size_t start_len = out->len;
+	struct pack p;
 
 	must(body.len > 0);
 	must(body.len <= KEEPER_FRAME_MAX);
 	put_u32(header, (uint32_t)body.len);
-	enum err err = buffer_append(out, bytes_of(header, sizeof(header)));
-	if (err == OK)
-		err = buffer_append(out, body);
-	if (err != OK)
-		out->len = start_len;
-	return err;
+	pack_init(&p, out);
+	pack_raw(&p, bytes_of(header, sizeof(header)));
+	pack_raw(&p, body);
+	return pack_end(&p);
 }
 
 enum err keeper_frame_decode(struct bytes in, struct bytes *body, size_t *consumed)
