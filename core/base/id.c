@@ -48,6 +48,14 @@ struct id id_from_random(const uint8_t random[16])
 	return id;
 }
 
+struct id id_random(struct rng *rng)
+{
+	uint8_t random[16];
+
+	rng_fill(rng, random, sizeof(random));
+	return id_from_random(random);
+}
+
 static bool has_dash_before(size_t byte)
 {
 	return byte == 4 || byte == 6 || byte == 8 || byte == 10;

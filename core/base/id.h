@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/base/err.h"
+#include "core/base/rng.h"
 
 #define ID_TEXT_LEN 36
 
@@ -42,6 +43,7 @@ uint64_t id_hash(struct id id);
 struct id id_from_key(const uint8_t public_key[32]);
 /* Make a version 4 UUID from 16 random bytes. */
 struct id id_from_random(const uint8_t random[16]);
+struct id id_random(struct rng *rng);
 MUST_USE enum err id_parse(const char *text, struct id *out);
 
 /* Write the NUL-terminated UUID to `out` and return `out`. */

@@ -37,17 +37,9 @@ static bool is_proposer(const struct embedded_store *s)
 	return embedded_has_proposal(s) && id_equal(s->wal.proposal[0], s->cfg.self);
 }
 
-static struct id random_id(struct embedded_store *s)
-{
-	uint8_t random[16];
-
-	rng_fill(&s->rng, random, sizeof(random));
-	return id_from_random(random);
-}
-
 void bootstrap_create_wal(struct embedded_store *s, struct id store)
 {
-	wal_create(&s->wal, store, random_id(s));
+	wal_create(&s->wal, store, id_random(&s->rng));
 	s->raft.state_seq++;
 	s->boot_synced = false;
 	s->hello.response_due = false;
@@ -114,7 +106,7 @@ static void bootstrap_alone(struct embedded_store *s)
 {
 	struct voters initial = {.count = 0};
 
-	bootstrap_create_wal(s, random_id(s));
+	bootstrap_create_wal(s, id_random(&s->rng));
 	voters_add(&initial, initial_voter(s->wal.voter, s->cfg.self));
 	write_first_entry(s, &initial);
 }
@@ -313,7 +305,7 @@ static void try_begin_proposal(struct embedded_store *s, struct outbox *outbox)
 		hello_send(s, known, outbox);
 	}
 	if (all_empty)
-		persist_proposal(s, random_id(s), nodes, n);
+		persist_proposal(s, id_random(&s->rng), nodes, n);
 }
 
 static void withdraw_proposal(struct embedded_store *s, struct outbox *outbox)

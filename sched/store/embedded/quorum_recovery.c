@@ -451,11 +451,9 @@ static void describe_retirement(const struct embedded_store *s, struct reply_tex
 static struct generation next_generation(struct embedded_store *s)
 {
 	const struct generation *other;
-	uint8_t random[16];
 	struct generation gen;
 
-	rng_fill(&s->rng, random, sizeof(random));
-	gen = generation_child(&s->wal.generation, id_from_random(random));
+	gen = generation_child(&s->wal.generation, id_random(&s->rng));
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
 		struct raft_member member = s->raft.voters.members[i];
 		bool self = id_equal(member.voter, s->wal.voter);

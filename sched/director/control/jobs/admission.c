@@ -196,12 +196,10 @@ bool admission_deduplicate(struct director *d, const struct submit_request *subm
 
 static struct id generate_job_id(struct director *d)
 {
-	uint8_t random[16];
 	struct id id;
 
 	do {
-		rng_fill(&d->admission.rng, random, sizeof(random));
-		id = id_from_random(random);
+		id = id_random(&d->admission.rng);
 	} while (job_index_find(&d->jobs, id));
 	return id;
 }
