@@ -44,17 +44,12 @@ struct state_key link_record_key(const char *login)
 	return make_key("link", login);
 }
 
-static bool find(const struct kv *map, struct state_key key, struct bytes *value)
-{
-	return kv_get(map, state_key_bytes(&key), value) == OK;
-}
-
 bool account_record_read(const struct kv *map, const char *account, struct account_record *out)
 {
 	struct bytes value;
 
 	*out = (struct account_record){0};
-	return find(map, account_record_key(account), &value) &&
+	return state_find(map, account_record_key(account), &value) &&
 	       account_record_decode(value, out) == OK;
 }
 
@@ -64,7 +59,7 @@ bool uid_record_read(const struct kv *map, uint32_t uid, const char *login,
 	struct bytes value;
 
 	out[0] = '\0';
-	if (find(map, uid_record_key(uid, login), &value) && value.len > 0)
+	if (state_find(map, uid_record_key(uid, login), &value) && value.len > 0)
 		snprintf(out, NAME_MAX_LEN + 1, "%.*s", BYTES_ARG(value));
 	return out[0] != '\0';
 }
@@ -74,7 +69,8 @@ bool link_record_read(const struct kv *map, const char *login, struct link_recor
 	struct bytes value;
 
 	*out = (struct link_record){0};
-	return find(map, link_record_key(login), &value) && link_record_decode(value, out) == OK;
+	return state_find(map, link_record_key(login), &value) &&
+	       link_record_decode(value, out) == OK;
 }
 
 bool account_name_is_valid(const char *account)

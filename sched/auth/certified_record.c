@@ -7,9 +7,8 @@ CODEC(certified_record, FIELD_U64(certified_us), FIELD_STR(labels));
 
 bool certified_record_read(const struct kv *map, struct id node, struct certified_record *out)
 {
-	const struct state_key key = state_key_certified(node);
 	struct bytes value;
 
-	return kv_get(map, state_key_bytes(&key), &value) == OK &&
+	return state_find(map, state_key_certified(node), &value) &&
 	       certified_record_decode(value, out) == OK;
 }

@@ -34,10 +34,9 @@ struct state_key invite_record_key(const struct invite_record *invite)
 
 bool invite_record_read(const struct kv *map, struct invite_id id, struct invite_record *out)
 {
-	const struct state_key key = state_key_named(STATE_INVITE, id.s);
 	struct bytes value;
 
-	return kv_get(map, state_key_bytes(&key), &value) == OK &&
+	return state_find(map, state_key_named(STATE_INVITE, id.s), &value) &&
 	       invite_record_decode(value, out) == OK;
 }
 

@@ -84,10 +84,8 @@ struct state_key login_users_key(struct id node)
 
 bool login_users_read(const struct kv *map, struct id node, struct bytes *out)
 {
-	const struct state_key key = login_users_key(node);
-
 	*out = (struct bytes){0};
-	return kv_get(map, state_key_bytes(&key), out) == OK;
+	return state_find(map, login_users_key(node), out);
 }
 
 bool login_users_identify(const struct kv *map, struct id node, const char *account,

@@ -244,11 +244,10 @@ enum err owner_limits_decode(struct bytes record, struct owner_limits *out)
 
 struct owner_limits owner_limits_read(const struct kv *map, const char *key)
 {
-	const struct state_key row = state_key_named(STATE_LIMIT, key);
 	struct owner_limits limits;
 	struct bytes record;
 
-	if (kv_get(map, state_key_bytes(&row), &record) == OK &&
+	if (state_find(map, state_key_named(STATE_LIMIT, key), &record) &&
 	    owner_limits_decode(record, &limits) == OK)
 		return limits;
 	return owner_limits_empty();

@@ -38,20 +38,18 @@ bool token_record_is_expired(const struct token_record *token, uint64_t wall_us)
 
 bool user_record_read(const struct kv *map, const char *name, struct user_record *out)
 {
-	struct state_key key = state_key_named(STATE_USER, name);
 	struct bytes value;
 
-	return kv_get(map, state_key_bytes(&key), &value) == OK &&
+	return state_find(map, state_key_named(STATE_USER, name), &value) &&
 	       user_record_decode(value, out) == OK;
 }
 
 bool token_record_read(const struct kv *map, const struct token_hash *hash,
 		       struct token_record *out)
 {
-	struct state_key key = state_key_token(hash->b);
 	struct bytes value;
 
-	return kv_get(map, state_key_bytes(&key), &value) == OK &&
+	return state_find(map, state_key_token(hash->b), &value) &&
 	       token_record_decode(value, out) == OK;
 }
 

@@ -5,10 +5,9 @@
 
 static bool read_job(const struct kv *map, struct id id, struct job *out)
 {
-	const struct state_key key = state_key_job(id);
 	struct bytes record;
 
-	return kv_get(map, state_key_bytes(&key), &record) == OK && job_decode(record, out) == OK;
+	return state_find(map, state_key_job(id), &record) && job_decode(record, out) == OK;
 }
 
 static void skip_inputs(struct bytes *text, uint32_t count)

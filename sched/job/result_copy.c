@@ -34,11 +34,10 @@ struct state_key result_copy_key(struct attempt attempt)
 
 bool result_copy_find(const struct kv *map, struct attempt attempt, struct result_copy *out)
 {
-	const struct state_key key = result_copy_key(attempt);
 	struct result_copy copy;
 	struct bytes record;
 
-	if (kv_get(map, state_key_bytes(&key), &record) != OK ||
+	if (!state_find(map, result_copy_key(attempt), &record) ||
 	    result_copy_decode(record, &copy) != OK || !attempt_equal(copy.attempt, attempt))
 		return false;
 	*out = copy;

@@ -116,6 +116,11 @@ struct bytes state_key_bytes(const struct state_key *key)
 	return bytes_of(key->data, key->len);
 }
 
+bool state_find(const struct kv *map, struct state_key key, struct bytes *value)
+{
+	return kv_get(map, state_key_bytes(&key), value) == OK;
+}
+
 struct bytes state_key_prefix(enum state_kind kind)
 {
 	must(kind > STATE_OTHER && kind < STATE_KIND_COUNT);

@@ -90,6 +90,8 @@ struct state_key state_key_token(const uint8_t hash[32]);
 /* For kinds whose prefix is followed by a name. */
 struct state_key state_key_named(enum state_kind kind, const char *name);
 struct bytes state_key_bytes(const struct state_key *key);
+/* Returns false if there is no such record. `value` borrows from the map. */
+bool state_find(const struct kv *map, struct state_key key, struct bytes *value);
 /* Pass the prefix to kv_next to start iterating over the records of a kind. */
 struct bytes state_key_prefix(enum state_kind kind);
 /* Classify `key` and set `name` to the part after the prefix. Returns STATE_OTHER for an unknown or

@@ -40,11 +40,10 @@ static bool is_assigned_to(const struct job *job, struct id worker)
 bool references_of_assignment(const struct kv *map, struct id worker, struct id job,
 			      struct job_files *out)
 {
-	const struct state_key key = state_key_job(job);
 	struct bytes record;
 	struct job decoded;
 
-	if (kv_get(map, state_key_bytes(&key), &record) != OK || job_decode(record, &decoded) != OK)
+	if (!state_find(map, state_key_job(job), &record) || job_decode(record, &decoded) != OK)
 		return false;
 	*out = decoded.spec.exec_options.files;
 	out->checkpoint.blob = decoded.checkpoint.blob;
