@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/base/clock.h"
+#include "cli/client/arguments.h"
 #include "core/base/must.h"
 #include "core/proto/node_rpc.h"
 #include "net/os/sockaddr.h"
@@ -18,15 +19,6 @@
 #define LISTEN_ONLY_MS     500  /* only the peer sends during this time */
 #define PROBE_INTERVAL_MS  200
 #define PROBE_COUNT        4
-
-/* Initializes `out`. */
-static void encode_request(enum view view, struct id node, struct addr addr, struct buffer *out)
-{
-	const struct udp_check_request request = {.view = view, .node = node, .addr = addr};
-
-	buffer_init(out, NODE_RPC_SMALL_MAX);
-	must(udp_check_request_encode(&request, out) == OK);
-}
 
 /* Return whether the node received a probe. If its response is unusable, mark UDP as unchecked. An
  * older node without RPC_UDP_CHECK responds with EXIT_USAGE. */
@@ -134,7 +126,8 @@ static struct prober *prober_open(const struct port_check_local *local,
 /* The peer sends first. Once we have sent, a stateful firewall would admit its probes as replies
  * and hide a blocked port. */
 static void check_udp_directly(const struct port_check_local *local, struct remote *remote,
-			       struct id id, enum view view, struct bytes peer_request,
+			       struct id id, enum view view,
+			       const struct udp_check_request *peer_request,
 			       struct port_check *result)
 {
 	struct prober *prober = prober_open(local, result, remote->identity.id, id, view);
@@ -145,7 +138,8 @@ static void check_udp_directly(const struct port_check_local *local, struct remo
 			 result->local_addr.port);
 		return;
 	}
-	if (remote_send(remote, RPC_UDP_CHECK, id_none, peer_request)) {
+	if (remote_send(remote, RPC_UDP_CHECK, id_none,
+			ARGUMENTS(udp_check_request_encode, peer_request))) {
 		result->udp_inbound_ok = listen_for_probes(prober);
 		for (int i = 0; i < PROBE_COUNT; i++) {
 			send_probe(prober);
@@ -157,21 +151,22 @@ static void check_udp_directly(const struct port_check_local *local, struct remo
 }
 
 static void check_udp_via_node(const struct port_check_local *local, struct remote *remote,
-			       struct id id, enum view view, struct bytes peer_request,
+			       struct id id, enum view view,
+			       const struct udp_check_request *peer_request,
 			       struct port_check *result)
 {
-	struct buffer local_request;
+	const struct udp_check_request local_request = {view, id, result->peer_addr};
 	struct bytes body = {0};
 
-	encode_request(view, id, result->peer_addr, &local_request);
 	/* a failure shows up in await_peer_result() */
-	(void)!remote_send(remote, RPC_UDP_CHECK, id_none, peer_request);
-	int code = client_call(local->node, RPC_UDP_CHECK, id_none, buffer_bytes(&local_request),
+	(void)!remote_send(remote, RPC_UDP_CHECK, id_none,
+			   ARGUMENTS(udp_check_request_encode, peer_request));
+	int code = client_call(local->node, RPC_UDP_CHECK, id_none,
+			       ARGUMENTS(udp_check_request_encode, &local_request),
 			       REQUEST_TIMEOUT_MS, &body);
 	result->udp_inbound_ok =
 		decode_received(code, body, "the local node", local->node->error, result);
 	result->udp_outbound_ok = await_peer_result(remote, result);
-	buffer_fini(&local_request);
 }
 
 struct port_check port_check_run(const struct port_check_local *local, struct remote *remote,
@@ -183,16 +178,14 @@ struct port_check port_check_run(const struct port_check_local *local, struct re
 		.peer_addr = addr_with_port(peer_addr, (uint16_t)(peer_addr.port + step)),
 		.udp_checked = true,
 	};
-	struct buffer peer_request;
+	const struct udp_check_request peer_request = {
+		view, local->node ? local->id : remote->identity.id, result.local_addr};
 
 	result.tcp = remote_probe(result.peer_addr, REQUEST_TIMEOUT_MS);
-	encode_request(view, local->node ? local->id : remote->identity.id, result.local_addr,
-		       &peer_request);
 	if (local->node)
-		check_udp_via_node(local, remote, id, view, buffer_bytes(&peer_request), &result);
+		check_udp_via_node(local, remote, id, view, &peer_request, &result);
 	else
-		check_udp_directly(local, remote, id, view, buffer_bytes(&peer_request), &result);
-	buffer_fini(&peer_request);
+		check_udp_directly(local, remote, id, view, &peer_request, &result);
 	return result;
 }
 

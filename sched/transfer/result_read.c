@@ -7,6 +7,7 @@
  * check a copy without a footer, so it gets only one that a scheduler has hashed for this download. */
 #include <stdio.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "sched/proto/output_protocol.h"
@@ -285,24 +286,20 @@ static void send_page(const struct transfer *t, const struct caller *caller, str
 	struct input_list list = input_list_open(t->config.map, text, from);
 	struct input_group group;
 	struct buffer entries = BUFFER_INIT(FRAME_MAX);
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
-	enum err err = OK;
 
 	while (entries.len / INPUT_ENTRY_SIZE < INPUT_PAGE_ENTRIES &&
 	       input_list_next(&list, &group))
-		for (uint32_t i = 0; i < group.count && err == OK; i++) {
+		for (uint32_t i = 0; i < group.count; i++) {
 			uint8_t entry[INPUT_ENTRY_SIZE];
 
 			input_entry_encode(&group.entries[i], entry);
-			err = buffer_append(&entries, bytes_of(entry, sizeof(entry)));
+			buffer_must_append(&entries, bytes_of(entry, sizeof(entry)));
 		}
-	if (err == OK)
-		err = input_page_encode(&(struct input_page){buffer_bytes(&entries), list.cursor},
-					&body);
-	must(err == OK);
-	caller_respond(caller, (struct rpc_response){.body = buffer_bytes(&body)}, outbox);
+	const struct input_page page = {buffer_bytes(&entries), list.cursor};
+	const struct bytes body = OUTBOX_ENCODE(outbox, input_page_encode, &page);
+
+	caller_respond(caller, (struct rpc_response){.body = body}, outbox);
 	buffer_fini(&entries);
-	buffer_fini(&body);
 }
 
 void result_reads_serve_input(struct transfer *t, const struct event *event,
