@@ -426,15 +426,10 @@ enum {
 /* The region is the fourth field of arn:aws:ecs:eu-central-1:123456789012:task/… */
 static void set_region_from_arn(struct aws_identity *a, struct bytes arn)
 {
-	const uint8_t *end = arn.data + arn.len, *cursor = arn.data, *next;
-
-	for (int i = 0; i < 4 && cursor; i++) {
-		next = memchr(cursor, ':', (size_t)(end - cursor));
-		if (next && i == 3)
-			(void)aws_copy_checked(bytes_of(cursor, (size_t)(next - cursor)), a->region,
-					       sizeof(a->region));
-		cursor = next ? next + 1 : NULL;
-	}
+	for (int i = 0; i < 3; i++)
+		(void)bytes_split(arn, ':', &arn);
+	if (memchr(arn.data, ':', arn.len))
+		(void)aws_copy_checked(bytes_split(arn, ':', &arn), a->region, sizeof(a->region));
 }
 
 /* Store the result of the current step. Returns false if it is invalid. */

@@ -26,12 +26,9 @@ static_assert(crypto_sign_BYTES == 64, "must match identity.h");
  * left. */
 static bool next_line(struct bytes *file, struct bytes *line)
 {
-	const uint8_t *end = file->len == 0 ? NULL : memchr(file->data, '\n', file->len);
-
-	if (end == NULL)
+	if (file->len == 0 || !memchr(file->data, '\n', file->len))
 		return false;
-	*line = bytes_of(file->data, (size_t)(end - file->data));
-	*file = bytes_of(end + 1, file->len - line->len - 1);
+	*line = bytes_split(*file, '\n', file);
 	return true;
 }
 

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "core/base/grow.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 
 static bool is_resuming(const struct merge_start *start)
@@ -113,9 +114,7 @@ static void append_index(struct output_merge *m, uint64_t offset, struct bytes i
 
 		/* Sizes never decrease; a torn entry must not move them back. */
 		for (uint32_t stream = 0; stream < STREAM_COUNT; stream++) {
-			entry.size[stream] = entry.size[stream] > m->indexed[stream]
-						     ? entry.size[stream]
-						     : m->indexed[stream];
+			entry.size[stream] = max_u64(entry.size[stream], m->indexed[stream]);
 			m->indexed[stream] = entry.size[stream];
 		}
 		add_entry(m, &entry);
@@ -212,7 +211,7 @@ static void seek_to_tail(struct output_merge *m)
 
 	for (; i < m->entry_count && selected_size(m, m->entries[i].size) <= skip; i++)
 		memcpy(offsets, m->entries[i].size, sizeof(offsets));
-	skip -= selected_size(m, offsets) < skip ? selected_size(m, offsets) : skip;
+	skip -= min_u64(selected_size(m, offsets), skip);
 	for (uint32_t stream = 0; stream < STREAM_COUNT && i < m->entry_count; stream++) {
 		uint64_t len =
 			m->selected[stream] ? m->entries[i].size[stream] - offsets[stream] : 0;
@@ -250,9 +249,7 @@ static void handle_truncation(struct output_merge *m, const struct output_reques
 		    chunk->offset[stream] != m->printed[stream])
 			continue;
 		m->indexed[stream] = m->printed[stream];
-		m->size_at_seek[stream] = m->size_at_seek[stream] < m->printed[stream]
-						  ? m->size_at_seek[stream]
-						  : m->printed[stream];
+		m->size_at_seek[stream] = min_u64(m->size_at_seek[stream], m->printed[stream]);
 		m->needs_resync = true;
 	}
 }

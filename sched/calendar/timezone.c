@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "sched/calendar/civil.h"
 
 #define HISTORY_SECONDS     (366 * (int64_t)DAY_SECONDS)
@@ -80,10 +81,7 @@ struct tz_span timezone_span(const struct time_zone *zone, int64_t time_s)
 
 static bool accept_char(struct bytes *text, char c)
 {
-	if (text->len == 0 || text->data[0] != (uint8_t)c)
-		return false;
-	*text = bytes_of(text->data + 1, text->len - 1);
-	return true;
+	return bytes_strip_prefix(text, bytes_of(&c, 1));
 }
 
 static bool parse_number(struct bytes *text, uint32_t max, uint32_t *out)

@@ -15,8 +15,7 @@ void idempotency_key_generate(uint64_t wall_us, const uint8_t random[16], char o
 
 	must(len > 0);
 	must(len + 32 <= JOB_KEY_MAX);
-	for (int i = 0; i < 16; i++, len += 2)
-		snprintf(out + len, JOB_KEY_MAX + 1 - len, "%02x", random[i]);
+	sodium_bin2hex(out + len, JOB_KEY_MAX + 1 - len, random, 16);
 }
 
 bool idempotency_key_time(const char *key, uint64_t *created_us)

@@ -63,8 +63,7 @@ bool job_inputs_next(struct bytes *text, struct job_input *out)
 		return false;
 	const struct bytes job = bytes_split(bytes_split(*text, '\n', text), ':', &out->path);
 
-	snprintf(out->job, sizeof(out->job), "%.*s", (int)job.len,
-		 job.len > 0 ? (const char *)job.data : "");
+	(void)bytes_to_string(job, out->job, sizeof(out->job));
 	return true;
 }
 

@@ -77,8 +77,7 @@ static void begin_round(struct transfer *t, struct input_bundle *b)
 /* The requests that are unanswered go to the next scheduler. */
 static void try_next_peer(struct transfer *t, struct input_bundle *b, struct bytes error)
 {
-	snprintf(b->error, sizeof(b->error), "%.*s", (int)error.len,
-		 error.len > 0 ? (const char *)error.data : "");
+	(void)bytes_to_string(error, b->error, sizeof(b->error));
 	b->page_token = 0;
 	for (uint32_t i = 0; i < b->count; i++)
 		if (!chunk_at(b, i)->is_local)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
@@ -52,11 +53,9 @@ json_t *exchange_json_body(struct exchange *x)
 json_t *exchange_json_body_with(struct exchange *x, size_t flags)
 {
 	struct bytes text = x->body.len > 0 ? x->body : BYTES("{}");
-	const struct bytes bom = BYTES("\xef\xbb\xbf"); /* RFC 8259 allows ignoring it */
 	json_error_t error;
 
-	if (text.len >= bom.len && bytes_equal(bytes_of(text.data, bom.len), bom))
-		text = bytes_of(text.data + bom.len, text.len - bom.len);
+	(void)bytes_strip_prefix(&text, BYTES("\xef\xbb\xbf")); /* RFC 8259 allows ignoring a BOM */
 	if (!json_within_limits(text)) {
 		exchange_fail(x, 400, "invalid_request",
 			      "the body is nested deeper than %u levels or has more than %u values",
