@@ -11,7 +11,6 @@
 #include "cli/base/fail.h"
 #include "core/base/must.h"
 #include "core/os/process.h"
-#include "net/os/helper_path.h"
 #include "sched/api/files.h"
 
 #define PIPE_BYTES (1 << 20)
@@ -49,9 +48,9 @@ bool files_child_start(struct files_child *child, const char *verb, const char *
 		       struct bytes arguments, int child_fd)
 {
 	const char **argv = must_calloc(arguments.len + 4, sizeof(*argv));
-	char path[HELPER_PATH_MAX];
+	char path[PATH_MAX];
 
-	helper_path(FILES_HELPER, path);
+	helper_find(FILES_HELPER, path);
 	argv[0] = path;
 	argv[1] = verb;
 	argv[2] = directory;

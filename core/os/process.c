@@ -2,14 +2,24 @@
 #include "core/os/process.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <signal.h>
 #include <spawn.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "core/base/must.h"
+
+void helper_find(const char *name, char path[PATH_MAX])
+{
+	char self[PATH_MAX - NAME_MAX] = "/";
+
+	(void)!readlink("/proc/self/exe", self, sizeof(self) - 1);
+	snprintf(path, PATH_MAX, "%s/%s", dirname(self), name);
+}
 
 int process_spawn(const struct process_options *options, pid_t *pid)
 {

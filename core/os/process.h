@@ -1,7 +1,8 @@
-/* Starts and reaps helper programs. Jobs are started by the keeper instead (sched/keeper/os/exec). */
+/* Finds, starts and reaps helper programs. The keeper starts jobs (sched/keeper/os/exec). */
 #ifndef CORE_OS_PROCESS_H
 #define CORE_OS_PROCESS_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -24,6 +25,8 @@ struct process_options {
 	bool block_sigint;
 };
 
+/* The path of a helper, which is next to this program. */
+void helper_find(const char *name, char path[PATH_MAX]);
 /* Returns 0 with `pid` set, or an errno value. */
 MUST_USE int process_spawn(const struct process_options *options, pid_t *pid);
 /* Also connects the child's standard input to a stream socket. Returns our end, or a negative

@@ -13,7 +13,6 @@
 #include "core/base/must.h"
 #include "core/os/process.h"
 #include "core/proto/fetch.h"
-#include "net/os/helper_path.h"
 #include "net/transport/frame.h"
 
 #define HELPER_NAME "witan-fetch"
@@ -45,7 +44,7 @@ struct lane {
 	uint32_t pending_count;
 	char spawn_error[FETCH_ERROR_MAX]; /* not yet reported; empty if none */
 	struct buffer overload_response;   /* encoded error for requests beyond FETCHES_MAX */
-	char program[HELPER_PATH_MAX];
+	char program[PATH_MAX];
 };
 
 struct fetcher {
@@ -266,7 +265,7 @@ static void lane_submit(struct lane *lane, const struct effect *effect)
 	if (lane->child == NULL && lane->spawn_error[0] == '\0')
 		rc = child_start(lane);
 	if (rc != 0) {
-		snprintf(lane->spawn_error, sizeof(lane->spawn_error), "cannot start %s: %s",
+		snprintf(lane->spawn_error, sizeof(lane->spawn_error), "cannot start %.400s: %s",
 			 lane->program, strerror(rc));
 		uv_timer_start(&lane->timer, on_timer, 0, 0);
 	}
@@ -289,7 +288,7 @@ static struct lane *lane_open(uv_loop_t *loop, const char *program, uint32_t idl
 	lane->sink = sink;
 	lane->idle_ms = idle_ms;
 	if (program == NULL)
-		helper_path(HELPER_NAME, lane->program);
+		helper_find(HELPER_NAME, lane->program);
 	else
 		snprintf(lane->program, sizeof(lane->program), "%s", program);
 	failure_encode(ERR_FULL, "too many requests to witan-fetch are pending",

@@ -18,7 +18,6 @@
 #include "core/os/fd.h"
 #include "core/os/process.h"
 #include "core/proto/credentials.h"
-#include "net/os/helper_path.h"
 #include "net/os/sockaddr.h"
 
 #define HELPER_NAME   "witan-http"
@@ -302,15 +301,15 @@ static int spawn_helper(char *program, int listener, struct https_child *child)
 static void start_helper(struct https_supervisor *s)
 {
 	struct https_child *child = must_calloc(1, sizeof *child);
-	char program[HELPER_PATH_MAX];
+	char program[PATH_MAX];
 
-	helper_path(HELPER_NAME, program);
+	helper_find(HELPER_NAME, program);
 	int rc = spawn_helper(program, s->listener, child);
 
 	if (rc != 0) {
 		free(child);
-		snprintf(s->status.error, sizeof s->status.error, "cannot start %s: %s", program,
-			 strerror(rc));
+		snprintf(s->status.error, sizeof s->status.error, "cannot start %.400s: %s",
+			 program, strerror(rc));
 		if (rc == ENOENT || rc == EACCES)
 			give_up(s);
 		else

@@ -3,7 +3,6 @@
 
 #include <assert.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -12,6 +11,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
+#include "core/os/process.h"
 #include "sched/keeper/os/job_dirs.h"
 #include "sched/keeper/os/session_socket.h"
 #include "sched/keeper/os/upload_parts.h"
@@ -32,14 +32,6 @@ static_assert(FILES_INPUT_FD == FILES_UPLOAD_FD + HELPER_INPUT &&
 static_assert(SECRET_FIRST_FD + SECRETS_MAX < FILES_UPLOAD_FD &&
 		      FILES_UPLOAD_FD + HELPER_FD_COUNT < HIGH_FD,
 	      "the helper's descriptors must not overlap secrets or staged descriptors");
-
-void helper_find(const char *name, char path[PATH_MAX])
-{
-	char self[PATH_MAX - NAME_MAX] = "/";
-
-	(void)!readlink("/proc/self/exe", self, sizeof(self) - 1);
-	snprintf(path, PATH_MAX, "%s/%s", dirname(self), name);
-}
 
 bool files_helper_is_installed(void)
 {

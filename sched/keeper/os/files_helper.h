@@ -23,8 +23,6 @@ enum helper_fd {
 	HELPER_FD_COUNT,
 };
 
-/* The path of a helper, which is next to this program. */
-void helper_find(const char *name, char path[PATH_MAX]);
 /* Open a file on a descriptor that the child's dup2 calls leave alone. `fd` must be -1. */
 bool open_staged(const char *path, int flags, int *fd, struct os_error *error);
 /* Whether FILES_HELPER is next to this program. */

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "core/os/process.h"
 #include "sched/keeper/os/job_dirs.h"
 
 static_assert(FILES_UPLOAD_FD + HELPER_FD_COUNT < IMAGE_HELPER_FD && IMAGE_HELPER_FD < HIGH_FD,

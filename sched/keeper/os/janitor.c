@@ -14,6 +14,7 @@
 
 #include "core/base/minmax.h"
 #include "core/os/clock.h"
+#include "core/os/process.h"
 #include "sched/keeper/os/image_helper.h"
 #include "sched/keeper/os/job_dirs.h"
 #include "sched/keeper/os/owner_table.h"

@@ -9,6 +9,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "core/os/process.h"
 #include "sched/keeper/os/exec_child.h"
 #include "sched/proto/exec_strings.h"
 
