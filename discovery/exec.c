@@ -2,7 +2,6 @@
 #include "discovery/exec.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "core/base/must.h"
 #include "core/base/text_value.h"

@@ -2,7 +2,6 @@
 #include <stdio.h>
 
 #include "core/base/minmax.h"
-#include "core/base/must.h"
 #include "gossip/internal.h"
 
 /* Choose the addresses to try after a restart. Live and missing members are each guaranteed half of

@@ -2,7 +2,6 @@
 #include "net/node/routing.h"
 
 #include "core/machine/log_event.h"
-#include "core/proto/node_rpc.h"
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
 #include "net/transport/link.h"

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "core/base/codec.h"
-#include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/config/config.h"
 #include "sched/job/certified_label.h"

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "core/base/backoff.h"
-#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 #include "sched/proto/slurm_job.h"

@@ -2,7 +2,6 @@
 #include "sched/director/model/failure_streak.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "core/base/grow.h"
 

@@ -2,7 +2,6 @@
 #include "sched/director/model/job_order.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "core/base/grow.h"
 #include "core/base/must.h"

@@ -4,7 +4,6 @@
  *
  * This process reads nothing from the socket. It executes itself again for each connection
  * (supervisor.h), so that an upgrade applies without a restart, and it empties the trash. */
-#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>

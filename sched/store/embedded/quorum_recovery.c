@@ -21,7 +21,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/base/must.h"
 #include "core/machine/respond.h"
 #include "core/proto/rpc.h"
 #include "sched/store/embedded/internal.h"

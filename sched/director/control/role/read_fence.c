@@ -2,7 +2,6 @@
 #include "sched/director/control/role/read_fence.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "core/base/grow.h"
 #include "core/base/must.h"

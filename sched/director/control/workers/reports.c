@@ -2,7 +2,6 @@
 #include "sched/director/control/workers/reports.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "core/base/bytes_ops.h"
 #include "sched/director/control/context.h"
