@@ -116,23 +116,6 @@ static enum channel_result fail(struct channel *c, enum err err)
 
 /* --- records --- */
 
-/* Start a record in `out`. record_end() fills in its length. */
-static enum err record_begin(struct buffer *out, size_t *record_offset)
-{
-	static const uint8_t blank[RECORD_HEADER_LEN];
-
-	*record_offset = out->len;
-	return buffer_append(out, bytes_of(blank, sizeof(blank)));
-}
-
-static void record_end(struct buffer *out, size_t record_offset)
-{
-	size_t len = out->len - record_offset - RECORD_HEADER_LEN;
-
-	must(len <= NOISE_MESSAGE_MAX);
-	put_u16(out->data + record_offset, (uint16_t)len);
-}
-
 /* Buffer one record. Returns OK once it is complete, or ERR_TRUNCATED if `in` ran out first. */
 static enum err read_record(struct channel *c, struct bytes *in, size_t max)
 {
@@ -182,18 +165,34 @@ static void start_noise(struct channel *c, bool initiator,
 		   key->secret, &c->self->keys, c->handshake->ephemeral);
 }
 
+/* Only the first record has a cleartext header. */
+static enum err write_handshake_record(struct channel *c, struct bytes clear_header,
+				       struct bytes payload, struct buffer *out)
+{
+	static const uint8_t blank[RECORD_HEADER_LEN];
+	const size_t start = out->len;
+	enum err err = buffer_append(out, bytes_of(blank, sizeof(blank)));
+
+	if (!err)
+		err = buffer_append(out, clear_header);
+	if (!err)
+		err = noise_write(&c->handshake->noise, payload, out);
+	if (err)
+		return err;
+	const size_t len = out->len - start - RECORD_HEADER_LEN;
+
+	must(len <= NOISE_MESSAGE_MAX);
+	put_u16(out->data + start, (uint16_t)len);
+	return OK;
+}
+
 static enum err write_hello(struct channel *c, struct buffer *out)
 {
 	struct buffer payload = BUFFER_INIT(CHANNEL_HANDSHAKE_MAX);
-	size_t record_offset;
 
 	enum err err = hello_encode(&c->handshake->local_hello, &payload);
 	if (!err)
-		err = record_begin(out, &record_offset);
-	if (!err)
-		err = noise_write(&c->handshake->noise, buffer_bytes(&payload), out);
-	if (!err)
-		record_end(out, record_offset);
+		err = write_handshake_record(c, BYTES(""), buffer_bytes(&payload), out);
 	buffer_fini(&payload);
 	return err;
 }
@@ -303,7 +302,6 @@ enum err channel_dial(struct channel *c, const struct channel_self *self,
 		      struct buffer *out)
 {
 	uint8_t clear_header[CLEAR_HEADER_LEN];
-	size_t record_offset;
 	const bool enrolment = local_hello->purpose == PURPOSE_ENROL;
 	struct cluster_key enrolment_key = {0};
 	const struct cluster_key *key = enrolment ? &enrolment_key : &self->keyring->keys[0];
@@ -325,17 +323,11 @@ enum err channel_dial(struct channel *c, const struct channel_self *self,
 	put_u32(clear_header + KEY_ID_OFFSET, key->id);
 	start_noise(c, true, clear_header, key);
 
-	err = record_begin(out, &record_offset);
-	if (!err)
-		err = buffer_append(out, bytes_of(clear_header, sizeof(clear_header)));
-	if (!err)
-		err = noise_write(&c->handshake->noise, (struct bytes){0}, out);
-	if (err) {
+	err = write_handshake_record(c, bytes_of(clear_header, sizeof(clear_header)), BYTES(""),
+				     out);
+	if (err)
 		channel_fini(c);
-		return err;
-	}
-	record_end(out, record_offset);
-	return OK;
+	return err;
 }
 
 enum err channel_accept(struct channel *c, const struct channel_self *self,
