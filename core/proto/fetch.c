@@ -3,13 +3,12 @@
 
 #include <string.h>
 
+#include "core/base/codec.h"
 #include "core/base/must.h"
 
 /* The later fields are optional: during an upgrade, the old agent starts the new helper. */
-#define REQUEST_FIELDS_MIN  15u
-#define REQUEST_FIELDS      18u
-#define RESPONSE_FIELDS_MIN 5u
-#define RESPONSE_FIELDS     6u
+#define REQUEST_FIELDS_MIN 15u
+#define REQUEST_FIELDS     18u
 
 struct fetch_request fetch_request_make(const char *method, const char *url, uint32_t timeout_ms)
 {
@@ -143,21 +142,23 @@ void fetch_value_encode(struct pack *p, uint32_t path_index, struct bytes text)
 	pack_text(p, text);
 }
 
+CODEC_TABLE(response, fetch_response,
+	    FIELD_ENUM(err, ERR_COUNT),
+	    FIELD_U32(status),
+	    FIELD_TEXT(error, FETCH_ERROR_MAX),
+	    FIELD_U32(value_count),
+	    FIELD_BIN(cursor.remaining, FETCH_RESPONSE_MAX),
+	    FIELDS_OPTIONAL(FIELD_BOOL(tls_failed)));
+
 enum err fetch_response_encode(const struct fetch_response *response, uint32_t count,
 			       struct bytes values, struct buffer *out)
 {
-	struct pack p;
+	struct fetch_response message = *response;
 
 	must(count == 0 || values.len > 0);
-	pack_init(&p, out);
-	pack_array(&p, RESPONSE_FIELDS);
-	pack_u64(&p, response->err);
-	pack_u64(&p, response->status);
-	pack_text(&p, response->error);
-	pack_u64(&p, count);
-	pack_bin(&p, values);
-	pack_bool(&p, response->tls_failed);
-	return pack_end(&p);
+	message.value_count = count;
+	unpack_init(&message.cursor, values);
+	return codec_encode(response_table(), &message, out);
 }
 
 static struct fetch_value decode_value(struct unpack *u)
@@ -171,22 +172,11 @@ static struct fetch_value decode_value(struct unpack *u)
 enum err fetch_response_decode(struct bytes body, struct fetch_response *out)
 {
 	struct fetch_response response = {0};
-	struct unpack u, values;
+	const enum err err = codec_decode(response_table(), body, &response);
+	struct unpack values = response.cursor;
 
-	unpack_init(&u, body);
-	uint32_t n = unpack_array(&u, RESPONSE_FIELDS_MIN);
-	uint32_t err = unpack_u32(&u);
-	response.status = unpack_u32(&u);
-	response.error = unpack_text(&u, FETCH_ERROR_MAX);
-	response.value_count = unpack_u32(&u);
-	unpack_init(&response.cursor, unpack_bin(&u, FETCH_RESPONSE_MAX));
-	response.tls_failed = n >= RESPONSE_FIELDS && unpack_bool(&u);
-	if (unpack_end(&u, n >= RESPONSE_FIELDS ? n - RESPONSE_FIELDS : 0) != OK)
-		return unpack_err(&u);
-	if (err >= ERR_COUNT)
-		return ERR_MALFORMED;
-	response.err = (enum err)err;
-	values = response.cursor;
+	if (err != OK)
+		return err;
 	for (uint32_t i = 0; i < response.value_count && unpack_err(&values) == OK; i++)
 		if (decode_value(&values).path_index >= FETCH_PATHS_MAX)
 			unpack_fail(&values, ERR_MALFORMED);
