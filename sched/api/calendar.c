@@ -1,8 +1,6 @@
 /* Codecs for the calendar RPCs. */
 #include "sched/api/calendar.h"
 
-#include <string.h>
-
 #include "core/base/pack.h"
 #include "sched/job/service.h"
 
@@ -30,20 +28,14 @@ enum err calendar_put_request_encode(const char *name, const struct calendar_rec
 enum err calendar_put_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1],
 				     struct calendar_record *out)
 {
-	struct calendar_record record;
-	char text[NAME_MAX_LEN + 1];
 	struct unpack u;
-	uint32_t n;
 
 	unpack_init(&u, body);
-	n = unpack_array(&u, REQUEST_FIELDS);
-	decode_name(&u, text);
-	calendar_record_unpack(&u, &record);
-	if (unpack_end(&u, n - REQUEST_FIELDS) != OK)
-		return unpack_err(&u);
-	memcpy(name, text, sizeof(text));
-	*out = record;
-	return OK;
+	const uint32_t n = unpack_array(&u, REQUEST_FIELDS);
+
+	decode_name(&u, name);
+	calendar_record_unpack(&u, out);
+	return unpack_end(&u, n - REQUEST_FIELDS);
 }
 
 enum err calendar_request_encode(const char *name, bool paused, struct buffer *out)
@@ -59,18 +51,12 @@ enum err calendar_request_encode(const char *name, bool paused, struct buffer *o
 
 enum err calendar_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1], bool *paused)
 {
-	char text[NAME_MAX_LEN + 1];
 	struct unpack u;
-	uint32_t n;
-	bool yes;
 
 	unpack_init(&u, body);
-	n = unpack_array(&u, REQUEST_FIELDS);
-	decode_name(&u, text);
-	yes = unpack_bool(&u);
-	if (unpack_end(&u, n - REQUEST_FIELDS) != OK)
-		return unpack_err(&u);
-	memcpy(name, text, sizeof(text));
-	*paused = yes;
-	return OK;
+	const uint32_t n = unpack_array(&u, REQUEST_FIELDS);
+
+	decode_name(&u, name);
+	*paused = unpack_bool(&u);
+	return unpack_end(&u, n - REQUEST_FIELDS);
 }
