@@ -60,12 +60,6 @@ static const struct setting settings[SETTING_COUNT] = {
 CONFIG_SETTINGS(X)
 #undef X
 
-static const struct {
-	const char *alias, *name;
-} aliases[] = {{"static_peers", "seeds"}};
-
-#define COUNT(array) (sizeof(array) / sizeof(array)[0])
-
 const struct setting *config_setting(enum setting_id id)
 {
 	must((unsigned)id < SETTING_COUNT);
@@ -87,9 +81,8 @@ const struct setting *config_find(const char *name)
 	char normalized[64];
 
 	config_normalize_name(name, normalized, sizeof(normalized));
-	for (size_t i = 0; i < COUNT(aliases); i++)
-		if (strcmp(aliases[i].alias, normalized) == 0)
-			return config_find(aliases[i].name);
+	if (strcmp(normalized, "static_peers") == 0) /* an alias */
+		return &settings[SETTING_seeds];
 	for (size_t i = 0; i < SETTING_COUNT; i++)
 		if (strcmp(settings[i].name, normalized) == 0)
 			return &settings[i];

@@ -2,22 +2,18 @@
 #include "core/proto/user_event.h"
 
 #include <assert.h>
+#include <ctype.h>
 
 #include "core/base/codec.h"
 #include "core/base/must.h"
 
-static bool is_letter(uint8_t c)
-{
-	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
 static bool is_valid_name(struct bytes name)
 {
-	if (name.len == 0 || name.len > NAME_MAX_LEN || !is_letter(name.data[0]))
+	if (name.len == 0 || name.len > NAME_MAX_LEN || !isalpha(name.data[0]))
 		return false;
 	for (size_t i = 1; i < name.len; i++)
-		if (!is_letter(name.data[i]) && !(name.data[i] >= '0' && name.data[i] <= '9') &&
-		    name.data[i] != '-' && name.data[i] != '_' && name.data[i] != '.')
+		if (!isalnum(name.data[i]) && name.data[i] != '-' && name.data[i] != '_' &&
+		    name.data[i] != '.')
 			return false;
 	return true;
 }

@@ -12,10 +12,8 @@
 #include "core/base/text.h"
 #include "core/base/text_value.h"
 
-static enum err usage_error(char error[PARAMETER_ERROR_MAX], const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
-
-static enum err usage_error(char error[PARAMETER_ERROR_MAX], const char *format, ...)
+__attribute__((format(printf, 2, 3))) static enum err usage_error(char error[PARAMETER_ERROR_MAX],
+								  const char *format, ...)
 {
 	va_list args;
 
