@@ -75,14 +75,16 @@ enum attach_end slurm_run_in_job(const char *job, const struct words *command, b
 			  : session_attach(slurm_client(), &address, with_terminal, code);
 }
 
-/* A second attempt would have no command. */
-static bool was_requeued(struct id job)
+/* Wait for the end of the attempt in `status`. A further one would have no command. */
+static bool is_requeued(struct job_status status)
 {
-	struct job_status status;
+	const uint32_t attempt = status.attempt;
 
-	return session_read_status(slurm_client(), id_text(job).s, 0, &status) == EXIT_OK &&
-	       (status.state == JOB_QUEUED ||
-		(status.state == JOB_EXECUTING && status.attempt > 1));
+	while (job_state_is_assigned(status.state) && status.attempt == attempt)
+		if (session_read_status(slurm_client(), id_text(status.job).s, status.cursor,
+					&status) != EXIT_OK)
+			return false;
+	return !job_state_is_ended(status.state);
 }
 
 /* Closing the window must cancel a waiting job too, except under nohup. */
@@ -101,6 +103,7 @@ int slurm_run_attached(struct slurm_options *options, const struct words *comman
 	const struct words entering = words_after(SLURM_PROGRAM " " SLURM_ENTER, command);
 	struct client *client = slurm_client();
 	enum attach_end end = ATTACH_FAILED;
+	struct job_status status = {0};
 	bool has_ended = false;
 	uint32_t number;
 	struct id job;
@@ -110,6 +113,9 @@ int slurm_run_attached(struct slurm_options *options, const struct words *comman
 	client->interrupted = prompt_catch_interrupts();
 	catch_hangup_like_sigterm();
 	int code = session_await_job(client, job, NULL, &has_ended);
+
+	if (code == EXIT_OK)
+		code = session_read_status(client, id_text(job).s, 0, &status);
 	const int signal_number = *client->interrupted;
 
 	if (code != EXIT_OK) {
@@ -120,7 +126,7 @@ int slurm_run_attached(struct slurm_options *options, const struct words *comman
 		end = slurm_run_in_job(id_text(job).s, &entering, with_terminal, &code);
 	}
 	client->interrupted = NULL;
-	if (!has_ended && end != ATTACH_EXITED && (end != ATTACH_JOB_ENDED || was_requeued(job)))
+	if (!has_ended && (end == ATTACH_LEFT || end == ATTACH_FAILED || is_requeued(status)))
 		cancel(job);
 	if (signal_number || end == ATTACH_LEFT)
 		return code;
