@@ -203,7 +203,7 @@ const struct job_attribute job_attributes[] = {
 	 EXTENSION(14, SCHEMA_ARRAYS), .api_with_file = true},
 	{.name = "after_ok", .api_with_file = true},
 	{.name = "hold", JOB(hold), BOOL, EXTENSION(52, SCHEMA_PLANNING),
-	 .flag = "", .key = "", .api = "", .audience = SHOWN_TO_NOBODY},
+	 .flag = "", .key = "", .api = ""},
 	{.name = "terminal", TEXT(terminal), EXTENSION(28, SCHEMA_SESSIONS),
 	 .flag = "", .key = "", .api = "", .audience = SHOWN_TO_NOBODY},
 	{.name = "service", TEXT(service), EXTENSION(13, SCHEMA_STEPS),
