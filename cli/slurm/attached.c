@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -53,6 +54,23 @@ int slurm_await_run(void)
 	return ending.code;
 }
 
+/* A shell ignores SIGTERM, so its user must be told. */
+static bool wait_for_command(pid_t pid, int *status)
+{
+	sigset_t awaited;
+	pid_t ended;
+
+	sigemptyset(&awaited);
+	sigaddset(&awaited, SIGCHLD);
+	sigaddset(&awaited, SIGTERM);
+	while ((ended = waitpid(pid, status, WNOHANG)) == 0)
+		if (sigwaitinfo(&awaited, NULL) == SIGTERM && isatty(STDERR_FILENO))
+			fputs("\r\nThe job was cancelled or is out of time. Save your work "
+			      "now.\r\n",
+			      stderr);
+	return ended == pid;
+}
+
 int slurm_enter_run(const struct words *command)
 {
 	struct ending ending = {.helper = getppid()};
@@ -73,7 +91,7 @@ int slurm_enter_run(const struct words *command)
 
 	if (pid == 0)
 		slurm_exec(command, &payload.rlimits);
-	if (pid < 0 || waitpid(pid, &status, 0) < 0)
+	if (pid < 0 || !wait_for_command(pid, &status))
 		ending.code = slurm_fail("cannot start the command: %s", strerror(errno));
 	else
 		ending.code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);

@@ -110,6 +110,8 @@ int slurm_run_attached(struct slurm_options *options, const struct words *comman
 
 	if (slurm_submit(options, &payload, &job, &number) != 0)
 		return 1;
+	if (slurm_option(options, "hold"))
+		fail(0, "job %u is held", number);
 	client->interrupted = prompt_catch_interrupts();
 	catch_hangup_like_sigterm();
 	int code = session_await_job(client, job, NULL, &has_ended);

@@ -8,27 +8,40 @@
 #include "cli/slurm/process.h"
 
 /* A file keeps the variables apart from what the profile prints, and a daemon that the profile starts
- * cannot delay its end. The shell may be csh, which takes -l only as its sole option. */
-#define LOGIN_FILE "slurm_login"
-#define LOGIN_SCRIPT                                                                               \
-	"echo '/usr/bin/env -0 >\"$SLURM_WITAN_LOGIN\"' | timeout -s KILL 120 env -i "             \
-	"HOME=\"$HOME\" USER=\"$1\" LOGNAME=\"$1\" SHELL=\"$0\" PATH=/usr/bin:/bin "               \
-	"SLURM_WITAN_LOGIN=\"$PWD/" LOGIN_FILE "\" \"$0\" -l >/dev/null"
+ * cannot delay its end. */
+#define LOGIN_FILE      "slurm_login"
+#define LOGIN_TIMEOUT_S 120
 
-static bool run_login_shell(void)
+/* Like `su -`, it marks the login shell by its name, because csh takes no -c after -l. */
+static _Noreturn void become_login_shell(void)
 {
 	const struct passwd *user = getpwuid(getuid());
 	const bool has_shell = user && strstr(basename(user->pw_shell), "sh"); /* not nologin */
+	const bool has_home = user && access(user->pw_dir, W_OK) == 0;
+	const char *shell = has_shell ? user->pw_shell : "/bin/sh";
+	const char *name = user ? user->pw_name : getenv("USER");
+	const char *variables[] = {
+		"PATH=/usr/bin:/bin",
+		slurm_printf("HOME=%s", has_home ? user->pw_dir : getenv("HOME")),
+		slurm_printf("USER=%s", name),
+		slurm_printf("LOGNAME=%s", name),
+		slurm_printf("SHELL=%s", shell),
+		slurm_printf("SLURM_WITAN_LOGIN=%s/" LOGIN_FILE, get_current_dir_name()),
+		NULL};
+
+	alarm(LOGIN_TIMEOUT_S);
+	execle(shell, slurm_printf("-%s", basename(shell)), "-c",
+	       "/usr/bin/env -0 >\"$SLURM_WITAN_LOGIN\"", NULL, variables);
+	_exit(1);
+}
+
+static bool run_login_shell(void)
+{
 	const pid_t pid = fork();
 	int status;
 
-	if (pid == 0) {
-		if (user && access(user->pw_dir, W_OK) == 0) /* otherwise the job's own directory */
-			slurm_set_variable("HOME", user->pw_dir);
-		execl("/bin/sh", "sh", "-c", LOGIN_SCRIPT, has_shell ? user->pw_shell : "/bin/sh",
-		      user ? user->pw_name : getenv("USER"), NULL);
-		_exit(1);
-	}
+	if (pid == 0)
+		become_login_shell();
 	return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0;
 }
 

@@ -257,6 +257,8 @@ static const char *set_resources(struct placement *p)
 				    shape.nodes);
 	if (shape.node_gpus > p->workers.most_gpus && p->workers.names.count > 0)
 		p->warning = "no worker has that many GPUs, so the job waits for one that does";
+	if (shape.nodes > p->workers.names.count && p->workers.names.count > 0)
+		p->warning = "there are too few suitable workers, so the job waits for more";
 	spec->nodes = shape.nodes > 1 ? shape.nodes : 0;
 	spec->reserved_cpu_percent = 100 * shape.node_cpus;
 	spec->exec_options.limits.memory = shape.node_memory;
