@@ -25,6 +25,14 @@ bool end_text_is_out_of_memory(const char *text)
 	return strncmp(text, END_TEXT_OUT_OF_MEMORY, strlen(END_TEXT_OUT_OF_MEMORY)) == 0;
 }
 
+bool end_text_is_loss(const char *text)
+{
+	return strncmp(text, END_TEXT_LOST, strlen(END_TEXT_LOST)) == 0 ||
+	       strcmp(text, END_TEXT_NO_STATUS) == 0 ||
+	       strcmp(text, end_reason_display_text(END_REASON_LEASE_EXPIRED, "")) == 0 ||
+	       end_reason_is_lost(end_reason_decode(text));
+}
+
 enum end_reason end_reason_decode(const char *text)
 {
 	if (text[0] == '\0') /* the common case */

@@ -125,6 +125,9 @@ static void handle_current_attempt(struct director *d, struct job_entry *entry,
 	}
 	if (is_drained(report) && (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING))
 		record_drained(d, entry, report, peer);
+	else if (report->kind == REPORT_ENDED && report->code == CODE_LOST &&
+		 end_text_is_loss(report->reason))
+		job_attempts_lose(d, entry, JOB_LOSS_ATTEMPT, report->reason, true);
 	else if (report->kind == REPORT_ENDED)
 		record_result(d, entry, report, peer);
 	else if (report->kind == REPORT_REFUSED)
