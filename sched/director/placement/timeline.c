@@ -101,7 +101,8 @@ static int compare_spans(const void *a, const void *b)
 	return (x->end_us < y->end_us) - (x->end_us > y->end_us);
 }
 
-/* A job that is pinned to the worker goes first, so it counts as if it had just started. */
+/* A job that is pinned to the worker goes first, so it counts as if it had just started.
+ * While its group is full, its end is not in sight. */
 static void read_spans(struct timeline *timeline, struct worker_timeline *line)
 {
 	const struct job_entry *pinned = fit_first_pinned(line->worker), *entry;
@@ -111,8 +112,9 @@ static void read_spans(struct timeline *timeline, struct worker_timeline *line)
 	LIST_FOREACH (entry, &line->worker->jobs, worker_link)
 		line->spans[line->count++] = timeline_span(timeline, entry);
 	if (pinned)
-		line->spans[line->count++] = (struct span){timeline->now_us, TIME_UNKNOWN,
-							   &pinned->flow->job_class->size};
+		line->spans[line->count++] = (struct span){
+			worker_group_is_full(pinned->flow->job_class->group) ? 0 : timeline->now_us,
+			TIME_UNKNOWN, &pinned->flow->job_class->size};
 	qsort(line->spans, line->count, sizeof(struct span), compare_spans);
 }
 

@@ -1,4 +1,5 @@
 /* Steps that wait for the worker with their job's workdir, together with reservations and limits. */
+#include "sched/api/groups.h"
 #include "sched/api/limits.h"
 #include "test/unit/sched/director_trace.h"
 
@@ -227,6 +228,43 @@ static void preemptible_job_is_not_stopped_without_end(void **state)
 	assert_int_equal(w->ends, 2);
 }
 
+static void add_group_for_one_job(struct world *w)
+{
+	const struct group_record record = {.constraints = BYTES("\x91\xa4x!=y"), .max_active = 1};
+	struct group_set_request request = {.name = "single", .fields = GROUP_FIELDS_ALL};
+	struct buffer encoded = BUFFER_INIT(FRAME_MAX), body = BUFFER_INIT(FRAME_MAX);
+
+	assert_int_equal(group_record_encode(&record, &encoded), OK);
+	request.record = buffer_bytes(&encoded);
+	ask(w, RPC_GROUP_SET, 0, group_set_request_encode(&request, &body), &body);
+	buffer_fini(&encoded);
+}
+
+static void wide_job_reserves_nothing_behind_a_pinned_job_of_a_full_group(void **state)
+{
+	const struct job_step steps[] = {
+		{.name = "first", .command = COMMAND},
+		{.name = "second", .command = COMMAND, .pause_before = true},
+	};
+	struct job_spec spec = {
+		.group = "single", .constraints = ON_W1, .reserved_cpu_percent = 400};
+	struct world *w = world_with_four_core_workers(state);
+	struct buffer encoded = BUFFER_INIT(JOB_TEXT_MAX);
+
+	add_group_for_one_job(w);
+	assert_int_equal(job_steps_encode(steps, 2, &encoded), OK);
+	spec.steps = buffer_bytes(&encoded);
+	const struct job_entry *pinned = submit_spec(w, ALICE, &spec);
+
+	buffer_fini(&encoded);
+	finish(w, pinned);
+	SUBMIT(BOB, .group = "single");
+	act_good(w, pinned->id, JOB_ACTION_RESUME, "");
+	SUBMIT(BOB, .reserved_cpu_percent = 400, .nodes = 2);
+	advance(w, 30 * (uint64_t)SECOND);
+	assert_int_equal(SUBMIT(BOB, .reserved_cpu_percent = 100)->state, JOB_EXECUTING);
+}
+
 static uint32_t below(struct rng *rng, uint32_t bound)
 {
 	return (uint32_t)rng_below(rng, bound);
@@ -302,6 +340,7 @@ int main(void)
 		trace_test(pinned_step_keeps_its_room_while_a_sibling_starts),
 		trace_test(plan_settles_when_two_jobs_could_reserve_the_limit),
 		trace_test(preemptible_job_is_not_stopped_without_end),
+		trace_test(wide_job_reserves_nothing_behind_a_pinned_job_of_a_full_group),
 		trace_test(director_settles_after_random_events),
 	};
 
