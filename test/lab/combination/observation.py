@@ -260,7 +260,8 @@ def check_usage(case, before):
     rates = {"run_ms": 1, "reserved_cpu_ms": cores, "reserved_memory_mib_s": memory / 1000, "reserved_gpu_ms": gpus}
     for name, rate in rates.items():
         least_ms, most_ms = run_ms if name == "run_ms" else reserved_ms
-        rounding = max(5, rate) * len(rows)  # each duration can be off by a millisecond
+        # Each duration can be off by a millisecond, and the totals are listed in whole units.
+        rounding = max(5, rate + 1) * len(rows)
         least, most = rate * least_ms - rounding, rate * most_ms + rounding
         case.require(least <= grown[name] <= most, f"usage: {name} is {grown[name]}, not {least:.0f} to {most:.0f}")
 
