@@ -91,17 +91,12 @@ const struct contact *contact_list_find(const struct contact_list *list, struct 
 	return NULL;
 }
 
-static void remove_at(struct contact_list *list, size_t index)
-{
-	REMOVE_AT(list->items, list->count, index);
-}
-
 bool contact_list_remove(struct contact_list *list, struct id node)
 {
 	const struct contact *contact = contact_list_find(list, node);
 
 	if (contact)
-		remove_at(list, (size_t)(contact - list->items));
+		REMOVE_AT(list->items, list->count, (size_t)(contact - list->items));
 	return contact != NULL;
 }
 
@@ -129,7 +124,7 @@ static bool add(struct contact_list *list, const struct contact *self)
 	    count >= (kind ? CONTACT_SCHEDULERS_MAX : CONTACT_WORKERS_MAX)) {
 		if (!kind)
 			return false;
-		remove_at(list, oldest);
+		REMOVE_AT(list->items, list->count, oldest);
 	}
 	list->items[list->count++] = *self;
 	return true;
@@ -141,6 +136,6 @@ bool contact_list_register(struct contact_list *list, const struct contact *self
 
 	for (uint32_t i = before; i-- > 0;)
 		if (is_outdated(&list->items[i], self))
-			remove_at(list, i);
+			REMOVE_AT(list->items, list->count, i);
 	return (!contact_list_find(list, self->node) && add(list, self)) || list->count != before;
 }
