@@ -139,13 +139,11 @@ int session_await_job(struct client *c, struct id job, struct session_address *a
 			fprintf(stderr, "witan: %s\n", message);
 		}
 		cursor = status.cursor;
-		if (!address && job_state_is_assigned(status.state))
-			return EXIT_OK;
-		if (!address || !session_locate_step(&status, 0, address)) {
+		if (!session_locate_step(&status, 0, address)) {
 			assigned_ms = answered_ms;
 			continue;
 		}
-		code = session_probe(c, address, &may_appear);
+		code = address->timeout_ms ? session_probe(c, address, &may_appear) : EXIT_OK;
 		if (code == EXIT_OK || !may_appear)
 			return code;
 		cursor = 0;

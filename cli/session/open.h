@@ -11,7 +11,7 @@ MUST_USE int session_open(struct client *c, const char *job, const char *step,
 
 /* Wait for a job that was submitted with a terminal for `address`, reporting why it waits. Returns
  * EXIT_OK if it is ready or has `ended`, and otherwise an exit code with the client's `error` set.
- * With `address` NULL, wait for any job to get a worker. */
+ * With a zeroed `address`, wait for any job to get a worker. */
 MUST_USE int session_await_job(struct client *c, struct id job, struct session_address *address,
 			       bool *ended);
 

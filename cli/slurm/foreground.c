@@ -75,13 +75,13 @@ enum attach_end slurm_run_in_job(const char *job, const struct words *command, b
 			  : session_attach(slurm_client(), &address, with_terminal, code);
 }
 
-/* Wait for the end of the attempt in `status`. A further one would have no command. */
-static bool is_requeued(struct job_status status)
+/* Wait for the end of the attempt. A further one would have no command. */
+static bool is_requeued(struct attempt attempt)
 {
-	const uint32_t attempt = status.attempt;
+	struct job_status status = {.state = JOB_EXECUTING, .attempt = attempt.number};
 
-	while (job_state_is_assigned(status.state) && status.attempt == attempt)
-		if (session_read_status(slurm_client(), id_text(status.job).s, status.cursor,
+	while (job_state_is_assigned(status.state) && status.attempt == attempt.number)
+		if (session_read_status(slurm_client(), id_text(attempt.job).s, status.cursor,
 					&status) != EXIT_OK)
 			return false;
 	return !job_state_is_ended(status.state);
@@ -103,7 +103,7 @@ int slurm_run_attached(struct slurm_options *options, const struct words *comman
 	const struct words entering = words_after(SLURM_PROGRAM " " SLURM_ENTER, command);
 	struct client *client = slurm_client();
 	enum attach_end end = ATTACH_FAILED;
-	struct job_status status = {0};
+	struct session_address place = {0};
 	bool has_ended = false;
 	uint32_t number;
 	struct id job;
@@ -114,10 +114,7 @@ int slurm_run_attached(struct slurm_options *options, const struct words *comman
 		fail(0, "job %u is held", number);
 	client->interrupted = prompt_catch_interrupts();
 	catch_hangup_like_sigterm();
-	int code = session_await_job(client, job, NULL, &has_ended);
-
-	if (code == EXIT_OK)
-		code = session_read_status(client, id_text(job).s, 0, &status);
+	int code = session_await_job(client, job, &place, &has_ended);
 	const int signal_number = *client->interrupted;
 
 	if (code != EXIT_OK) {
@@ -128,7 +125,8 @@ int slurm_run_attached(struct slurm_options *options, const struct words *comman
 		end = slurm_run_in_job(id_text(job).s, &entering, with_terminal, &code);
 	}
 	client->interrupted = NULL;
-	if (!has_ended && (end == ATTACH_LEFT || end == ATTACH_FAILED || is_requeued(status)))
+	if (!has_ended &&
+	    (end == ATTACH_LEFT || end == ATTACH_FAILED || is_requeued(place.attempt)))
 		cancel(job);
 	if (signal_number || end == ATTACH_LEFT)
 		return code;

@@ -126,13 +126,14 @@ static int run_as_job(struct slurm_options *options, const struct words *words)
 
 static int run_in_other_job(const struct slurm_options *options, const struct words *words)
 {
-	const char *job = slurm_option(options, "jobid");
+	const char *job = slurm_option(options, "jobid"), *wanted = slurm_option(options, "chdir");
 	const struct words command = words_after("env -C DIRECTORY srun", words);
 	char directory[PATH_MAX];
 	struct slurm_jobs jobs = {.states = 1u << SLURM_RUNNING};
 	int code;
 
-	command.items[2] = getcwd(directory, sizeof(directory));
+	command.items[2] =
+		wanted && wanted[0] == '/' ? wanted : getcwd(directory, sizeof(directory));
 	if (!command.items[2])
 		return slurm_fail("cannot find the current directory: %s", strerror(errno));
 	/* The srun in the job must recognize the number, or it would start another. */
