@@ -563,6 +563,7 @@ bool fair_queue_update_class(struct fair_queue *queue, struct job_flow *flow)
 	fair_queue_unblock(queue, old); /* it may be blocked on behalf of this flow */
 	unlink_flow(flow);
 	sync_class(queue, old);
+	queue->version++; /* the new class has no position in the plan */
 	flow->job_class = is_private ? flow->private_class : flow->shared_class;
 	fair_queue_unblock(queue, flow->job_class); /* no worker has searched for this flow */
 	relink_flow(queue, flow);
