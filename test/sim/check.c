@@ -267,10 +267,29 @@ struct host *check_director(struct sim *s)
 	return best;
 }
 
+/* Every element has ended, is held, or cannot start because the held ones fill max_parallel. */
+static bool is_array_held(const struct sim *s, const struct job *array)
+{
+	uint32_t held = 0, unstarted = 0, index;
+	struct job element;
+
+	for (uint32_t i = 0; job_array_at(&array->spec.array, i, &index); i++) {
+		if (!truth_job(s, job_array_element_id(array->id, index), &element))
+			unstarted += index >= array->progress.next_index;
+		else if (check_is_held(s, &element))
+			held++;
+		else if (!job_state_is_ended(element.state))
+			return false;
+	}
+	return held > 0 && (unstarted == 0 || held == array->spec.array.max_parallel);
+}
+
 bool check_is_held(const struct sim *s, const struct job *job)
 {
 	bool gone = true; /* with a new disk it is another, too */
 
+	if (job_is_array(job))
+		return is_array_held(s, job);
 	for (uint32_t i = 0; i < s->hosts; i++)
 		if (id_equal(s->host[i].identity.id, job->workdir_worker))
 			gone = s->host[i].away_until_us == UINT64_MAX;
