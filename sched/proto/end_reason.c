@@ -29,6 +29,7 @@ bool end_text_is_loss(const char *text)
 {
 	return strncmp(text, END_TEXT_LOST, strlen(END_TEXT_LOST)) == 0 ||
 	       strcmp(text, END_TEXT_NO_STATUS) == 0 ||
+	       strcmp(text, "neither keeper nor spool knows its end") == 0 || /* from 0.1.0 */
 	       strcmp(text, end_reason_display_text(END_REASON_LEASE_EXPIRED, "")) == 0 ||
 	       end_reason_is_lost(end_reason_decode(text));
 }

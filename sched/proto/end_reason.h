@@ -13,7 +13,7 @@
 /* These decide nothing, but sched/job/end_cause.c finds them in stored jobs. Do not reword. */
 #define END_TEXT_TIMEOUT       "timeout"
 #define END_TEXT_OUT_OF_MEMORY "killed: it needed more than " /* the limit follows */
-#define END_TEXT_LOST          "lost when the " /* this and the next decide; see end_text_is_loss() */
+#define END_TEXT_LOST          "lost " /* this and the next decide; see end_text_is_loss() */
 #define END_TEXT_NO_STATUS     "the worker restarted with no recorded exit status"
 
 bool end_text_is_out_of_memory(const char *text);

@@ -451,7 +451,7 @@ static bool reconcile_unlisted(struct worker *w, struct spool_entry *entry,
 	entry->status_due_us = w->now_us; /* record the loss for the next agent */
 	entry->ended_wall_us = w->wall_us;
 	snprintf(entry->reason, sizeof(entry->reason), "%s",
-		 ran ? END_TEXT_LOST "keeper exited" : END_TEXT_NO_STATUS);
+		 ran ? END_TEXT_LOST "when the keeper exited" : END_TEXT_NO_STATUS);
 	buffer_clear(&entry->assignment);
 	output_server_notify(&w->output_server, entry->attempt);
 	outbox_log(outbox, LOG_LEVEL_WARN, "job %s: job=%s attempt=%u",

@@ -551,7 +551,7 @@ static void load_entry(void *context, const char *name)
 		/* unknown without the assignment, so clear it */
 		entry->owns_workdir |= !entry->assignment_written;
 		snprintf(entry->reason, sizeof(entry->reason), "%s",
-			 same_boot ? "" : END_TEXT_LOST "machine rebooted");
+			 same_boot ? "" : END_TEXT_LOST "when the machine rebooted");
 	}
 }
 

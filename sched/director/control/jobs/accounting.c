@@ -109,7 +109,8 @@ static enum attempt_cause cause_of(const struct job_entry *entry,
 		return ATTEMPT_TIMEOUT;
 	if (end_text_is_out_of_memory(report->reason))
 		return ATTEMPT_OUT_OF_MEMORY;
-	if (report->code == CODE_LOST && report->signal == 0 && report->reason[0])
+	if (report->code == CODE_LOST && report->reason[0] &&
+	    (report->signal == 0 || end_text_is_loss(report->reason)))
 		return ATTEMPT_LOST;
 	return report->signal > 0 ? ATTEMPT_SIGNAL : ATTEMPT_EXIT_CODE;
 }

@@ -33,7 +33,9 @@ static enum job_state state_after_report(void **state, const char *reason)
 
 static void lost_attempt_is_not_retried(void **state)
 {
-	static const char *const reasons[] = {"lost when the keeper exited",
+	static const char *const reasons[] = {"lost with the keeper",
+					      "neither keeper nor spool knows its end",
+					      "lost when the keeper exited",
 					      "lost when the machine rebooted",
 					      "the worker restarted with no recorded exit status",
 					      "killed: the lease from the director expired",
