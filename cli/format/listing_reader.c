@@ -110,7 +110,7 @@ const char *table_text(const struct table *table, uint32_t row, const char *colu
 struct table_string table_string(const struct table *table, uint32_t row,
 				 const struct column *column)
 {
-	struct table_string text;
+	struct table_string text = {{0}};
 
 	table_text(table, row, column->name, text.s, sizeof(text.s));
 	return text;
