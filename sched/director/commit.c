@@ -48,8 +48,10 @@ static void run_commit_action(struct director *d, const struct commit_action *ac
 		reply_ok(&action->reply, outbox);
 		break;
 	case ON_COMMIT_START_ATTEMPT:
-		if (entry && attempt_equal(job_entry_attempt(entry), action->attempt))
+		if (entry && attempt_equal(job_entry_attempt(entry), action->attempt)) {
+			entry->undelivered = entry->worker && !entry->worker->accepted;
 			worker_command_start(d, entry, outbox);
+		}
 		break;
 	case ON_COMMIT_END_ATTEMPT:
 		if (entry && attempt_equal(job_entry_attempt(entry), action->attempt))

@@ -431,7 +431,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 				   job_state_is_assigned(job->state);
 
 	if (!is_same_attempt)
-		entry->acknowledged = false;
+		entry->acknowledged = entry->undelivered = false;
 	entry->resolves_image = job_attempt(job).step & ATTEMPT_RESOLVES_IMAGE;
 	update_queued_count(index, entry, job->state);
 	entry->state = job->state;
@@ -737,7 +737,7 @@ bool job_index_next_element(const struct job_index *index, struct array_state *a
 static void clear_acknowledged(struct job_entry *entry)
 {
 	for (struct job_entry *step = entry; step; step = step->next_step)
-		step->acknowledged = false;
+		step->acknowledged = step->undelivered = false;
 }
 
 void job_index_clear_acknowledged(struct job_index *index)

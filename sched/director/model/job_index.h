@@ -63,7 +63,8 @@ struct job_entry {
 	uint32_t attempt;
 	uint8_t on_lost; /* enum on_lost */
 	uint8_t priority;
-	bool acknowledged; /* the worker has confirmed the attempt to this director */
+	bool acknowledged : 1; /* the worker has confirmed the attempt to this director */
+	bool undelivered : 1;  /* this director committed the attempt, and has not sent it */
 	bool ended;
 	bool has_workdir;   /* the job has a shared workdir */
 	bool is_retry;      /* the current step has failed before */

@@ -97,6 +97,12 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 		worker_command_start(d, entry, outbox);
 		worker_command_set_timeout(d, entry, outbox);
 		worker_command_cancel(d, entry, outbox);
+	} else if (entry->undelivered) {
+		const struct attempt_report refusal = {.attempt = job_entry_attempt(entry),
+						       .code = REFUSAL_WORKER_FAULT,
+						       .reason = "its agent was restarting"};
+
+		job_attempts_handle_refusal(d, entry, &refusal, &worker->peer);
 	} else {
 		snprintf(reason, sizeof(reason), "the attempt was lost on its worker%s%.80s",
 			 attach->lost_reason[0] ? ": " : "", attach->lost_reason);

@@ -120,7 +120,7 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 	must(id_equal(job.worker, worker->id));
 	if (!preassign_claim_slot(d, entry))
 		return;
-	entry->unsent = false;
+	entry->unsent = entry->undelivered = false;
 	const bool large = job_spec_required_capabilities(&job.spec) & EXEC_CAP_LARGE_JOBS;
 	if (large && !outbox_has_space(outbox)) {
 		announce_require_reattach(d, worker); /* the assignment is repeated then */

@@ -1,0 +1,69 @@
+/* An assignment whose worker disconnects while it is being committed. */
+#include "test/unit/sched/director_trace.h"
+
+static struct world *world_with_undelivered_job(void **state)
+{
+	struct world *w = empty_world(state);
+
+	connect_worker(w, "w1");
+	advance(w, SECOND);
+	w->store = STORE_SLOW;
+	const uint64_t request = submit(w, (struct wanted){.on_lost = ON_LOST_FAIL});
+
+	disconnect(w, "w1");
+	world_release(w, STORE_GOOD);
+	trace.job[trace.job_count++] = submitted_id(w, request);
+	expect_trace(w, "w1 connected", "w1 disconnected", "job 1 executing on w1, attempt 1");
+	return w;
+}
+
+static void restart_agent_without_attempts(struct world *w)
+{
+	world_cut(w, 0);
+	w->worker[0].boot++;
+	w->worker[0].count = 0;
+	connect_worker(w, "w1");
+	advance(w, LEASE_US);
+}
+
+static void job_runs_under_the_next_agent(void **state)
+{
+	struct world *w = world_with_undelivered_job(state);
+
+	restart_agent_without_attempts(w);
+	expect_trace(w, "w1 connected", "job 1 requeued", "job 1 executing on w1, attempt 2");
+}
+
+static void job_that_was_sent_later_is_lost(void **state)
+{
+	struct world *w = world_with_undelivered_job(state);
+
+	connect_worker(w, "w1");
+	restart_agent_without_attempts(w);
+	assert_int_equal(w->worker[0].begun, 1);
+	assert_non_null(strstr(trace.text, "job 1 failed"));
+}
+
+static void job_that_another_director_sent_is_lost(void **state)
+{
+	struct world *w = world_with_undelivered_job(state);
+
+	world_lead(w, 1);
+	connect_worker(w, "w1");
+	disconnect(w, "w1");
+	world_lead(w, 0);
+	restart_agent_without_attempts(w);
+	assert_int_equal(w->worker[0].begun, 1);
+	assert_non_null(strstr(trace.text, "job 1 failed"));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		trace_test(job_runs_under_the_next_agent),
+		trace_test(job_that_was_sent_later_is_lost),
+		trace_test(job_that_another_director_sent_is_lost),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
