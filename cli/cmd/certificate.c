@@ -10,7 +10,7 @@
 #define START_TIMEOUT_MS 10000
 #define START_POLL_MS    50
 
-static int fetch_status(struct client *client, struct https_status *status)
+int certificate_fetch_status(struct client *client, struct https_status *status)
 {
 	const struct retry retry = retry_begin(START_TIMEOUT_MS, START_POLL_MS);
 
@@ -63,7 +63,7 @@ static int print_status(const struct https_status *status, enum output_format fo
 static int run_certificate(struct command_context *ctx)
 {
 	struct https_status status = {0};
-	int code = fetch_status(ctx->client, &status);
+	int code = certificate_fetch_status(ctx->client, &status);
 
 	if (code != EXIT_OK)
 		return code;

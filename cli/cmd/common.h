@@ -44,6 +44,9 @@ int command_call_job(struct command_context *ctx, enum rpc_method method, const 
 		     struct bytes *body);
 /* Fetch the listing of all members, and decode it. */
 int command_fetch_members(struct command_context *ctx, struct table *members);
+struct https_status;
+/* Wait until the local scheduler serves HTTPS. */
+int certificate_fetch_status(struct client *client, struct https_status *status);
 /* Check the name of a service or calendar entry. */
 int command_check_name(const char *name);
 

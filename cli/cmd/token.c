@@ -6,6 +6,9 @@
 #include "cli/cmd/access_common.h"
 #include "cli/cmd/commands.h"
 #include "core/base/text.h"
+#include "core/proto/enrol_info.h"
+#include "core/proto/https_status.h"
+#include "sched/proto/job_token.h"
 
 static int parse_ttl(const char *text, uint64_t *ttl_s)
 {
@@ -40,10 +43,47 @@ static void print_token(const struct access_request *request, const char *token,
 		fputs("Save this token now; it cannot be shown again.\n", stderr);
 }
 
+/* Write the line of JOB_KEY_FILE, and put the public key in the request. */
+static int make_job_key(struct client *client, const uint8_t key[JOB_KEY_SIZE],
+			struct access_request *request, char line[JOB_KEY_FILE_MAX])
+{
+	uint8_t secret_key[crypto_sign_SECRETKEYBYTES];
+	struct enrol_info schedulers;
+	struct https_status https;
+	struct bytes body;
+
+	if (request->role == ACCESS_ADMIN || client->remote)
+		return fail(EXIT_USAGE,
+			    "--job-key needs the role viewer or operator, and root on a scheduler");
+	int code = certificate_fetch_status(client, &https);
+
+	if (code == EXIT_OK)
+		code = client_call_or_fail(client, RPC_ENROL_INFO, RPC_NO_ARGUMENTS, &body);
+	if (code != EXIT_OK)
+		return code;
+	struct addr own;
+
+	if (enrol_info_decode(body, &schedulers) != OK ||
+	    addr_parse(https.url + strlen("https://"), 0, &own) != OK)
+		return fail(EXIT_ERROR, BAD_RESPONSE_MESSAGE);
+	crypto_sign_seed_keypair(request->token.b, secret_key, key);
+	line += strlen(sodium_bin2hex(line, JOB_KEY_FILE_MAX, key, JOB_KEY_SIZE));
+	line += sprintf(line, " %s", addr_text(own).s);
+	for (uint32_t i = 0; i < schedulers.addr_count; i++) {
+		schedulers.addrs[i].port = own.port;
+		if (!addr_equal(schedulers.addrs[i], own))
+			line += sprintf(line, ",%s", addr_text(schedulers.addrs[i]).s);
+	}
+	sprintf(line, " %s", https.fingerprint);
+	if (!https.fingerprint[0])
+		fail(0, "warning: replace the addresses with names that public_cert_file has");
+	return EXIT_OK;
+}
+
 static int run_create(struct command_context *ctx)
 {
 	uint8_t random[TOKEN_RANDOM_SIZE];
-	char token[TOKEN_TEXT_LEN + 1];
+	char token[JOB_KEY_FILE_MAX];
 	struct access_request request;
 	int code = access_prepare(ctx, option_value(ctx->line, "--role"), &request);
 
@@ -52,8 +92,12 @@ static int run_create(struct command_context *ctx)
 	if (code != EXIT_OK)
 		return code;
 	randombytes_buf(random, sizeof(random));
-	request.token = token_generate(random, token);
-	code = access_call(ctx, RPC_TOKEN_CREATE, &request);
+	if (option_is_set(ctx->line, "--job-key"))
+		code = make_job_key(ctx->client, random, &request, token);
+	else
+		request.token = token_generate(random, token);
+	if (code == EXIT_OK)
+		code = access_call(ctx, RPC_TOKEN_CREATE, &request);
 	if (code == EXIT_OK)
 		print_token(&request, token, ctx->format);
 	return code;
@@ -72,8 +116,11 @@ static int run_list(struct command_context *ctx)
 	return command_show_listing(ctx, RPC_TOKENS, RPC_NO_ARGUMENTS);
 }
 
-static const struct command_option ttl_options[] = {
+static const struct command_option create_options[] = {
 	{.name = "--ttl", .value = "DURATION", .help = "Expire after this time (default: never)"},
+	{.name = "--job-key",
+	 .help = "Print a key for " JOB_KEY_FILE " instead. On workers that have it, the Slurm "
+		 "commands in a job act for its owner"},
 	{0},
 };
 
@@ -84,7 +131,7 @@ static const struct command subcommands[] = {
 		.description = "Only a hash is stored, so the token cannot be shown "
 			       "again.\n" ACCESS_ROLES_HELP,
 		.arguments = {{.name = "NAME", .help = "Name of the token, and owner of its jobs"}},
-		.options = {access_role_options, ttl_options, json_output_options},
+		.options = {access_role_options, create_options, json_output_options},
 		.examples = {"witan token create ci --role operator --ttl 90d"},
 		.run = run_create,
 	},

@@ -15,13 +15,43 @@
 #include "cli/base/settings.h"
 #include "cli/client/failover.h"
 #include "cli/client/target.h"
+#include "cli/slurm/protocol.h"
 #include "core/base/bytes_ops.h"
+#include "core/os/fd.h"
 #include "sched/api/column_reader.h"
 #include "sched/job/spec.h"
+#include "sched/proto/job_token.h"
 
 #define PAUSE_MS 100
 
 static struct config config;
+
+/* In a job on a worker with a job key, unless the user has a login or names a local node. */
+static void use_job_login(struct target *target)
+{
+	const char *allocation = getenv(SLURM_ALLOCATION_VARIABLE);
+	struct remote_config *remote = &target->remote;
+	char line[2 * JOB_KEY_FILE_MAX];
+
+	if (!allocation || remote->token[0] || (!target->origin && target_overriding_variable()))
+		return;
+	if (!read_file_string(slurm_printf("%s" SLURM_LOGIN_SUFFIX, allocation), line,
+			      sizeof(line)))
+		return;
+	const struct words words = words_split(line, " \t\r\n");
+	const char *problem = line;
+
+	*target = (struct target){.origin = JOB_KEY_FILE};
+	if (bytes_has_prefix(bytes_str(line), BYTES(JOB_TOKEN_PREFIX)))
+		problem = remote_addresses_parse(words.count > 1 ? words.items[1] : "",
+						 &remote->addresses);
+	if (!problem && words.count > 2 &&
+	    !remote_fingerprint_parse(words.items[2], remote->fingerprint))
+		problem = "its third word is not a fingerprint";
+	if (problem)
+		exit(slurm_fail("cannot use " JOB_KEY_FILE " on this worker: %s", problem));
+	snprintf(remote->token, sizeof(remote->token), "%s", words.items[0]);
+}
 
 struct client *slurm_client(void)
 {
@@ -37,6 +67,7 @@ struct client *slurm_client(void)
 	is_ready = true;
 	if (target_resolve(&command, &(struct target_flags){0}, &target) != EXIT_OK)
 		exit(1);
+	use_job_login(&target);
 	config_init(&config);
 	const int code =
 		target.origin ? EXIT_OK : settings_load(&config, &command, 0, NULL, &rest, error);
@@ -135,7 +166,11 @@ void slurm_exit_after(const struct rpc_response *response)
 	/* After any other first line, batchspawner takes its running job for ended. */
 	if (client_is_retryable(response->code) && !strcmp(program_invocation_short_name, "squeue"))
 		fputs("slurm_load_jobs error: Unable to contact slurm controller\n", stderr);
-	exit(slurm_fail("%s", slurm_copy(response->error)));
+	slurm_fail("%s", slurm_copy(response->error));
+	if (response->code == EXIT_DENIED && getenv(SLURM_ALLOCATION_VARIABLE) &&
+	    !slurm_client()->remote)
+		fail(0, "in a job, this works without a login once the worker has " JOB_KEY_FILE);
+	exit(1);
 }
 
 static void decode_table(struct bytes listing, struct table *out)
@@ -174,7 +209,8 @@ void slurm_read_pages(const struct pages *request, struct table *out)
 			exit(slurm_fail(PAGES_OLD_DIRECTOR_CUT));
 	} while (client_is_retryable(code) && retry_wait(&retry));
 	if (code != EXIT_OK)
-		exit(slurm_fail("%s", c->error));
+		slurm_exit_after(&(struct rpc_response){.code = (uint8_t)code,
+							.error = bytes_str(c->error)});
 	decode_table(keep(listing), out);
 }
 

@@ -9,7 +9,6 @@
 #include "cli/slurm/values.h"
 
 #define SLURM_PROGRAM           "witan-slurm"
-#define SLURM_SUPERVISE         "supervise"
 #define SLURM_CLUSTER_NAME      "witan"
 #define SLURM_DEFAULT_PARTITION "all" /* the group of all workers */
 #define SLURM_EXIT_BAD_OPTION   255   /* but 1 for a bad count */

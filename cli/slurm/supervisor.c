@@ -35,6 +35,7 @@
 #include "core/os/fd.h"
 #include "sched/job/array.h"
 #include "sched/proto/exec_options.h"
+#include "sched/proto/job_token.h"
 
 /* Without the first supervisor, the director ends the job long before this. */
 #define ORPHAN_TIMEOUT_MS  120000
@@ -175,6 +176,16 @@ static const char *write_job_file(const struct supervisor *s, const char *name, 
 		return path;
 	slurm_fail("cannot write %s: %s", path, strerror(errno));
 	return NULL;
+}
+
+/* Not as a variable, because scripts print those, and sbatch passes them on. */
+static bool store_login(const struct supervisor *s)
+{
+	const char *login = getenv(JOB_LOGIN_VARIABLE);
+
+	slurm_set_variable(JOB_LOGIN_VARIABLE, NULL);
+	return !login || write_job_file(s, SLURM_ALLOCATION_FILE SLURM_LOGIN_SUFFIX,
+					bytes_str(login), BYTES(""));
 }
 
 /* --- The script --- */
@@ -603,7 +614,7 @@ static int prepare(struct supervisor *s, const struct words *command)
 	s->directory = slurm_printf("%s", directory);
 	for (uint32_t rank = 0; rank < STEPS_MAX; rank++)
 		s->peers[rank].fd = -1;
-	if (listen_on_node(s) != 0 || join_nodes(s) != 0)
+	if (!store_login(s) || listen_on_node(s) != 0 || join_nodes(s) != 0)
 		return 1;
 	const char *path = write_job_file(s, SLURM_ALLOCATION_FILE, BYTES("\0\0\0\0"),
 					  slurm_allocation_encode(&s->allocation));

@@ -102,8 +102,10 @@ struct spawn_request {
 	bool is_wrapped;    /* `argv` executes IMAGE_HELPER_PATH */
 	bool has_image;
 
+	struct id job;
+	uint32_t attempt;
 	/* For the helper of a session (sched/proto/session_protocol.h); otherwise zero. */
-	struct id job, session;
+	struct id session;
 	bool joins_attempt; /* whose cgroups and workdir exist already; it has no output files */
 	bool only_signals;  /* so the job's directory may be gone */
 	/* If not empty, witan-launcher starts the job, and ignores argv, env and secrets. */

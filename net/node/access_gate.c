@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/node_rpc.h"
@@ -14,6 +15,7 @@
 #include "sched/auth/owner.h"
 #include "sched/director/director.h"
 #include "sched/job/codec.h"
+#include "sched/proto/job_token.h"
 #include "sched/proto/output_protocol.h"
 #include "sched/proto/session_protocol.h"
 #include "sched/store/store.h"
@@ -173,12 +175,15 @@ static bool admit_token(const struct gate *g)
 	struct whoami_response caller;
 	enum token_status status;
 
+	if (bytes_has_prefix(g->request->token, BYTES(JOB_TOKEN_PREFIX)) &&
+	    rpc_method_info(g->request->method)->privileged)
+		return refuse(g, EXIT_DENIED, "a job's token cannot manage users or the cluster");
 	if (g->event->frame.purpose != PURPOSE_LOCAL && !is_director &&
 	    rpc_method_route(g->request->method) == ROUTE_DIRECTOR)
 		return true; /* this node only relays it */
 	status = whoami_from_token(store_map(g->n->store), g->request->token, g->n->wall_us,
 				   &caller);
-	if (status == TOKEN_UNKNOWN && !is_director)
+	if ((status == TOKEN_UNKNOWN || status == TOKEN_JOB_REFUSED) && !is_director)
 		return ask_director(g);
 	if (status != TOKEN_VALID)
 		return refuse_token(g, status);

@@ -6,6 +6,7 @@
 #include "net/node/dispatch.h"
 #include "sched/auth/owner_limits.h"
 #include "sched/auth/records.h"
+#include "sched/auth/token_check.h"
 #include "sched/director/director.h"
 #include "sched/store/store.h"
 #include "sched/transfer/owner_quota.h"

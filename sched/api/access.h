@@ -5,8 +5,8 @@
 
 #include "sched/auth/password.h"
 #include "sched/auth/principal.h"
-#include "sched/auth/records.h"
 #include "sched/auth/token.h"
+#include "sched/auth/token_check.h"
 
 #define SESSION_TTL_S (24u * 3600u)
 /* Ten years. A token that should last longer can have no expiry. */

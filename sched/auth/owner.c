@@ -82,7 +82,7 @@ bool owner_parse(const struct kv *map, const char *text, struct owner *out)
 		return parse_login(map, text, out);
 	if (skip_prefix(&text, "uid:") || skip_prefix(&text, "uid "))
 		return parse_uid(map, text, out);
-	if (principal_name_is_valid(text) && login_exists(map, text))
+	if (principal_name_is_valid(text) && login_role(map, text) != ACCESS_NONE)
 		return parse_login(map, text, out);
 	return parse_uid(map, text, out) || parse_account(map, text, out);
 }

@@ -88,49 +88,16 @@ bool token_cursor_next(const struct kv *map, struct token_cursor *cursor)
 	return false;
 }
 
-bool login_exists(const struct kv *map, const char *name)
+enum access_role login_role(const struct kv *map, const char *name)
 {
 	struct user_record user;
 
 	if (user_record_read(map, name, &user))
-		return true;
+		return user.role;
 	for (struct token_cursor c = {0}; token_cursor_next(map, &c);)
-		if (strcmp(c.token.name, name) == 0)
-			return true;
-	return false;
-}
-
-enum token_status token_verify(const struct kv *map, struct bytes token, uint64_t wall_us,
-			       struct principal *principal, struct token_record *record)
-{
-	struct token_hash hash;
-	struct user_record user;
-
-	if (!token_is_well_formed(token))
-		return TOKEN_MALFORMED;
-	hash = token_hash_of(token);
-	if (!token_record_read(map, &hash, record))
-		return TOKEN_UNKNOWN;
-	if (token_record_is_expired(record, wall_us))
-		return TOKEN_EXPIRED;
-	*principal = login_principal(map, record->name);
-	principal->role = record->role;
-	if (!token_record_is_session(record))
-		return TOKEN_VALID;
-	if (!user_record_read(map, record->name, &user) || user.password_us != record->password_us)
-		return TOKEN_UNKNOWN;
-	principal->role = user.role;
-	return TOKEN_VALID;
-}
-
-const char *token_status_error(enum token_status status)
-{
-	if (status == TOKEN_MALFORMED)
-		return "the token is missing or malformed; log in, or use one from `witan token "
-		       "create`";
-	if (status == TOKEN_EXPIRED)
-		return "the token has expired; log in again, or create a new token";
-	return "the token is unknown, revoked or expired; log in again, or create a new token";
+		if (strcmp(c.token.name, name) == 0 && !token_record_is_session(&c.token))
+			return c.token.role;
+	return ACCESS_NONE;
 }
 
 struct principal admin_find_by_uid(const struct kv *map, uint32_t uid)

@@ -63,16 +63,8 @@ struct token_cursor {
 
 bool user_cursor_next(const struct kv *map, struct user_cursor *cursor);
 bool token_cursor_next(const struct kv *map, struct token_cursor *cursor);
-/* True for a user or a named token. Scans the tokens. */
-bool login_exists(const struct kv *map, const char *name);
-
-enum token_status { TOKEN_VALID, TOKEN_MALFORMED, TOKEN_UNKNOWN, TOKEN_EXPIRED };
-
-/* `principal` and `record` are meaningful only for TOKEN_VALID. */
-enum token_status token_verify(const struct kv *map, struct bytes token, uint64_t wall_us,
-			       struct principal *principal, struct token_record *record);
-/* The error message for any other status. */
-const char *token_status_error(enum token_status status);
+/* Of a user or a named token; ACCESS_NONE if there is neither. Scans the tokens. */
+enum access_role login_role(const struct kv *map, const char *name);
 
 /* The admin that `uid` stands for (see principal_uid), or else the local user with that uid. */
 struct principal admin_find_by_uid(const struct kv *map, uint32_t uid);

@@ -6,7 +6,8 @@
 #include "core/base/pack.h"
 
 #define SLURM_JOB_PROGRAM "witan-slurm"
-#define SLURM_SECRET      "SLURM" /* every such job has a secret of this name */
+#define SLURM_SUPERVISE   "supervise" /* its first argument */
+#define SLURM_SECRET      "SLURM"     /* every such job has a secret of this name */
 
 /* From the director: the timeout in seconds, which may come from the owner's limits. */
 #define SLURM_TIMEOUT_VARIABLE "SLURM_WITAN_TIMEOUT"

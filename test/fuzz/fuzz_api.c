@@ -18,6 +18,7 @@
 #include "sched/api/workers.h"
 #include "sched/auth/redact.h"
 #include "sched/director/control/jobs/event_log.h"
+#include "sched/proto/job_token.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -130,6 +131,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	ROUND_TRIP(whoami_response, whoami_response, body);
 	ROUND_TRIP(user_record, user_record, body);
 	ROUND_TRIP(token_record, token_record, body);
+	(void)job_token_parse(body, &(struct job_token){0});
 	fuzz_redaction(body);
 	fuzz_calendar_requests(body);
 	if (size > 0 && size < sizeof(text))

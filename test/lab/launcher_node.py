@@ -119,3 +119,34 @@ class Node(cluster.Host):
 
     def job(self, user: str, script: str, *flags: str, **options: Any) -> str:
         return self.witan(user, "run", *flags, "--", "sh", "-ec", script, **options)
+
+
+class Worker(cluster.Host):
+    """It has its own host name, /run, /var/lib and configuration, and shares /home."""
+
+    def __init__(self, scheduler: Node, name: str, *flags: str, role: str = "worker"):
+        super().__init__()
+        lab = scheduler.lab
+        Path("/run/old").mkdir(exist_ok=True)
+        private = Path("/run", name)
+        for folder in ("bin", "old", "witan"):
+            (private / folder).mkdir(parents=True)
+        os.chown(private / "witan", UIDS["witan"], UIDS["witan"])
+        holder = lab.spawn(name, *self.enter, "unshare", "--mount", "--uts", "sh", "-ec", f"""hostname {name}
+            for folder in /etc/witan /var/lib; do mount -t tmpfs -o mode=755 none $folder; done
+            for folder in bin old; do mount --bind /run/$folder {private}/$folder; done
+            mount --rbind {private} /run; touch /run/mounted; exec sleep infinity""")
+        wait_for("the mounts", (private / "mounted").exists)
+        self.pid = holder.pid
+        self.enter = ["nsenter", f"--target={holder.pid}", "--net", "--mount", "--uts"]
+        invite = scheduler.witan("root", "invite", "create", f"--role={role}").split()[-1]
+        run(*self.enter, BIN / "witan", "join", invite, "--no-start", f"--name={name}", "--discovery=static",
+            f"--seeds={scheduler.ip}", "--job_cgroup=none", "--log=stderr", "--socket=/run/witan/worker.sock",
+            f"--role={role}", *flags)
+        enter = " ".join(self.enter)
+        Unit(lab, f"{name}-keeper", f"{private}/keeper.sock", socket.SOCK_SEQPACKET,
+             f"{enter} {BIN}/witan keeper --service")
+        Unit(lab, f"{name}-launcher", f"{private}/witan-launcher.sock", socket.SOCK_STREAM,
+             f"{enter} {BIN}/witan-launcher")
+        self.process = lab.spawn(name, *self.enter, *as_user("witan"), BIN / "witan", "start",
+                                 "--keeper_socket=/run/keeper.sock")

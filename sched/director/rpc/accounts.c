@@ -70,7 +70,7 @@ void rpc_handle_user_link(struct director *d, const struct rpc_request *request,
 		reply_refuse(d, reply, EXIT_USAGE, invalid, outbox);
 	} else if (check_linkable(d)) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, check_linkable(d), outbox);
-	} else if (!login_exists(access_records_view(d), args.name)) {
+	} else if (login_role(access_records_view(d), args.name) == ACCESS_NONE) {
 		snprintf(reason, sizeof(reason),
 			 "no user or token %s: see `witan user list` and `witan token list`",
 			 args.name);

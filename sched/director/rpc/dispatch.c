@@ -3,6 +3,7 @@
 
 #include "core/proto/rpc.h"
 #include "sched/auth/owner.h"
+#include "sched/auth/token_check.h"
 #include "sched/director/control/access/accounts.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"

@@ -23,6 +23,7 @@
 #include "sched/keeper/os/exec_child.h"
 #include "sched/keeper/os/image_helper.h"
 #include "sched/keeper/os/job_dirs.h"
+#include "sched/keeper/os/job_login.h"
 #include "sched/keeper/os/launcher_client.h"
 #include "sched/keeper/os/owner_table.h"
 #include "sched/proto/slurm_job.h"
@@ -178,6 +179,8 @@ static bool fill_environment(struct launch_plan *plan)
 		plan->env[count++] = IMAGE_SWEPT_VARIABLE "=1";
 		found[0] = found[1] = true;
 	}
+	if (job_login_prepare(plan))
+		plan->env[count++] = plan->job_login;
 	for (const char *const *entry = plan->spawn->env; *entry != NULL; entry++) {
 		if (plan->isolated && strncmp(*entry, "HOME=", 5) == 0 &&
 		    strcmp(*entry + 5, plan->spawn->directory) == 0)

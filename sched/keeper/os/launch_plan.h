@@ -8,6 +8,7 @@
 #include "sched/keeper/os/job_user.h"
 #include "sched/keeper/os/rlimits.h"
 #include "sched/proto/exec_options.h"
+#include "sched/proto/job_token.h"
 
 #define PATH_CANDIDATES_MAX 64u
 #define CANDIDATE_TEXT_MAX  16384u
@@ -65,6 +66,7 @@ struct launch_plan {
 	const char *search_path;
 	const char *candidates[PATH_CANDIDATES_MAX + 1];
 	const char *env[ENV_MAX + 3];
+	char job_login[JOB_KEY_FILE_MAX + sizeof(struct job_token_text)];
 	char user_env[2][KEEPER_TEXT_MAX + 16];
 	char candidate_text[CANDIDATE_TEXT_MAX];
 };

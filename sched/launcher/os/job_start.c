@@ -244,6 +244,8 @@ static void execute(struct job_starter *s, const struct checked_launch *launch,
 	const char **helper_argv = session->kind ? session_argv(session, s->leader, argv) : NULL;
 	const struct spawn_request spawn = {.argv = helper_argv ? helper_argv : argv,
 					    .env = env,
+					    .job = launch->assignment.attempt.job,
+					    .attempt = launch->assignment.attempt.number,
 					    .directory = s->plan->directory,
 					    .only_signals = session->kind == SESSION_SIGNAL,
 					    .has_image =

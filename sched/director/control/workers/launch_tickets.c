@@ -21,16 +21,7 @@ bool launch_tickets_are_possible(const struct director *d)
 /* By the role of today. */
 static bool is_admin(const struct director *d, uint32_t uid, const char *login)
 {
-	struct user_record user;
-
-	if (login[0] == '\0')
-		return uid == 0;
-	if (user_record_read(d->map, login, &user))
-		return user.role == ACCESS_ADMIN;
-	for (struct token_cursor c = {0}; token_cursor_next(d->map, &c);)
-		if (c.token.role == ACCESS_ADMIN && strcmp(c.token.name, login) == 0)
-			return true;
-	return false;
+	return login[0] ? login_role(d->map, login) == ACCESS_ADMIN : uid == 0;
 }
 
 /* Its author could change it at any time, and so use the account of anyone who runs it. */

@@ -1,0 +1,15 @@
+/* Finds out whom a bearer token stands for. */
+#ifndef SCHED_AUTH_TOKEN_CHECK_H
+#define SCHED_AUTH_TOKEN_CHECK_H
+
+#include "sched/auth/records.h"
+
+enum token_status { TOKEN_VALID, TOKEN_MALFORMED, TOKEN_UNKNOWN, TOKEN_EXPIRED, TOKEN_JOB_REFUSED };
+
+/* `principal` and `record` are meaningful only for TOKEN_VALID. */
+enum token_status token_verify(const struct kv *map, struct bytes token, uint64_t wall_us,
+			       struct principal *principal, struct token_record *record);
+/* The error message for any other status. */
+const char *token_status_error(enum token_status status);
+
+#endif
