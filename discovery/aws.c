@@ -7,7 +7,6 @@
 
 #include "core/base/must.h"
 #include "core/cloud/aws_error.h"
-#include "core/config/config.h"
 #include "core/proto/node_info.h"
 #include "discovery/poller.h"
 
@@ -37,7 +36,8 @@ enum {
 enum aws_action { AWS_DESCRIBE_INSTANCES, AWS_LIST_TASKS, AWS_DESCRIBE_TASKS };
 
 struct aws {
-	struct aws_config config;
+	const struct config *config;
+	struct aws_environment environment;
 	struct aws_identity identity;
 	enum aws_action action;
 	bool schedulers_only;                /* first pass; the second lists all nodes */
@@ -114,9 +114,9 @@ static void describe_instances(struct aws *a, struct poller *poller)
 	url_begin(&a->body, "Action=DescribeInstances&Version=2016-11-15&MaxResults=1000"
 			    "&Filter.1.Name=instance-state-name"
 			    "&Filter.1.Value.1=pending&Filter.1.Value.2=running");
-	add_tag_filters(&a->body, a->config.tags, &filter_count);
+	add_tag_filters(&a->body, a->config->aws_tags, &filter_count);
 	if (a->schedulers_only)
-		add_tag_filters(&a->body, a->config.scheduler_tag, &filter_count);
+		add_tag_filters(&a->body, a->config->aws_scheduler_tag, &filter_count);
 	if (a->next_token[0])
 		url_add(&a->body, "&NextToken=");
 	url_add_escaped(&a->body, bytes_str(a->next_token));
@@ -165,7 +165,8 @@ static void list_tasks(struct aws *a, struct poller *poller)
 	url_begin(&a->body, "{\"desiredStatus\":\"RUNNING\",\"maxResults\":100");
 	add_json_string(&a->body, ",\"cluster\":\"", a->identity.cluster);
 	add_json_string(&a->body, ",\"serviceName\":\"",
-			a->schedulers_only ? a->config.scheduler_service : a->config.service);
+			a->schedulers_only ? a->config->aws_scheduler_service
+					   : a->config->aws_service);
 	add_json_string(&a->body, ",\"nextToken\":\"", a->next_token);
 	url_add(&a->body, "}");
 	add_ecs_paths(&request, "taskArns/[]");
@@ -244,19 +245,21 @@ static struct aws_caller identity_caller(struct poller *poller)
 
 /* ---- polling ---- */
 
-static bool has_marked_schedulers(const struct aws_config *config)
+static bool has_marked_schedulers(const struct config *config)
 {
-	return config->scheduler_service[0] || (!config->service[0] && config->scheduler_tag[0]);
+	return config->aws_scheduler_service[0] ||
+	       (!config->aws_service[0] && config->aws_scheduler_tag[0]);
 }
 
 static void format_target(struct aws *a)
 {
-	const struct aws_config *config = &a->config;
-	const char *service = config->service[0] ? config->service : config->scheduler_service;
+	const struct config *config = a->config;
+	const char *service =
+		config->aws_service[0] ? config->aws_service : config->aws_scheduler_service;
 
 	(void)snprintf(a->target, sizeof(a->target), "%s%.100s in %s",
 		       a->identity.uses_ecs ? "service " : "",
-		       a->identity.uses_ecs ? service : config->tags,
+		       a->identity.uses_ecs ? service : config->aws_tags,
 		       a->identity.region[0] ? a->identity.region : "this region");
 }
 
@@ -270,7 +273,7 @@ static void begin_list(struct aws *a, struct poller *poller)
 /* Waits until a poll has ended, because `witan doctor` takes the first log line for the result. */
 static void warn_of_profile(struct aws *a, struct poller *poller)
 {
-	if (!a->config.environment.has_profile || a->config.environment.access_key_id[0] ||
+	if (!a->environment.has_profile || a->environment.access_key_id[0] ||
 	    a->warned_of_profile || poller->state == POLLER_POLLING)
 		return;
 	a->warned_of_profile = true;
@@ -285,7 +288,7 @@ static void begin_poll(void *context, struct poller *poller)
 	struct aws *a = context;
 
 	a->action = a->identity.uses_ecs ? AWS_LIST_TASKS : AWS_DESCRIBE_INSTANCES;
-	a->schedulers_only = has_marked_schedulers(&a->config);
+	a->schedulers_only = has_marked_schedulers(a->config);
 	a->next_token[0] = '\0';
 	a->none_found = true;
 	aws_identity_begin_round(&a->identity);
@@ -320,7 +323,7 @@ static void add_node(struct aws *a, struct poller *poller, struct bytes node)
 
 	if (a->schedulers_only)
 		roles = ROLE_SCHEDULER;
-	else if (has_marked_schedulers(&a->config))
+	else if (has_marked_schedulers(a->config))
 		roles = ROLE_WORKER;
 	if (a->action == AWS_LIST_TASKS) {
 		add_task(a, node);
@@ -353,7 +356,7 @@ static void finish_page(struct aws *a, struct poller *poller, struct bytes next_
 	if (a->next_token[0]) {
 		send_action(a, poller);
 	} else if (a->schedulers_only &&
-		   (a->action == AWS_DESCRIBE_INSTANCES || a->config.service[0])) {
+		   (a->action == AWS_DESCRIBE_INSTANCES || a->config->aws_service[0])) {
 		a->schedulers_only = false;
 		a->next_token[0] = '\0';
 		send_action(a, poller);
@@ -415,15 +418,17 @@ static void aws_close(void *context)
 	free(a);
 }
 
-struct discovery_provider aws_open(const struct aws_config *config)
+struct discovery_provider aws_open(const struct config *config,
+				   const struct aws_environment *environment)
 {
 	static const struct provider_ops ops = {"aws", begin_poll, handle_response, aws_close};
 	struct aws *a = must_calloc(1, sizeof(*a));
 
-	must(config->tags[0] || config->service[0] || config->scheduler_service[0]);
-	a->config = *config;
-	aws_identity_init(&a->identity, &a->config.environment,
-			  config->service[0] || config->scheduler_service[0]);
+	must(config->aws_tags[0] || config->aws_service[0] || config->aws_scheduler_service[0]);
+	a->config = config;
+	a->environment = *environment;
+	aws_identity_init(&a->identity, &a->environment,
+			  config->aws_service[0] || config->aws_scheduler_service[0]);
 	url_init(&a->url);
 	url_init(&a->headers);
 	url_init(&a->body);

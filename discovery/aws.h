@@ -6,17 +6,11 @@
 #define DISCOVERY_AWS_H
 
 #include "core/cloud/aws_environment.h"
+#include "core/config/config.h"
 #include "discovery/provider.h"
 
-/* Strings are borrowed until the provider is closed. Unset values are "". */
-struct aws_config {
-	const char *tags;          /* KEY=VALUE,…; an instance must have all of them */
-	const char *scheduler_tag; /* an additional tag that marks schedulers */
-	const char *service;       /* ECS service; selects tasks instead of instances */
-	const char *scheduler_service;
-	struct aws_environment environment;
-};
-
-struct discovery_provider aws_open(const struct aws_config *config);
+/* Borrows `config` and the strings of `environment` until the provider is closed. */
+struct discovery_provider aws_open(const struct config *config,
+				   const struct aws_environment *environment);
 
 #endif

@@ -8,7 +8,6 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
-#include "core/config/config.h"
 #include "core/proto/node_info.h"
 #include "discovery/azure_identity.h"
 
@@ -25,7 +24,7 @@ struct azure_tag {
 };
 
 struct azure {
-	struct azure_config config;
+	const struct config *config;
 	/* tag_count required tags, followed by the scheduler tag. */
 	struct azure_tag tags[AZURE_TAGS_MAX + 1];
 	uint32_t tag_count;
@@ -45,7 +44,8 @@ struct azure {
 
 static const char *scale_set(const struct azure *a)
 {
-	return a->set == SET_SCHEDULERS ? a->config.scheduler_scale_set : a->config.scale_set;
+	return a->set == SET_SCHEDULERS ? a->config->azure_scheduler_scale_set
+					: a->config->azure_scale_set;
 }
 
 /* ---- listing ---- */
@@ -89,7 +89,7 @@ static void build_list_url(struct azure *a)
 {
 	struct url_builder *url = &a->url;
 
-	url_begin(url, a->config.endpoint);
+	url_begin(url, a->config->azure_endpoint);
 	add_resource_group_id(a);
 	if (is_listing_vms(a)) {
 		url_add(url, "/providers/Microsoft.Compute/virtualMachines?api-version=2022-08-01"
@@ -136,11 +136,11 @@ static void request_list(struct azure *a, struct poller *poller)
 
 static void format_target(struct azure *a)
 {
-	const struct azure_config *config = &a->config;
+	const struct config *config = a->config;
 
 	snprintf(a->target, sizeof(a->target), "%s%s in %s",
-		 config->scale_set[0] ? "scale set " : "",
-		 config->scale_set[0] ? config->scale_set : config->tags,
+		 config->azure_scale_set[0] ? "scale set " : "",
+		 config->azure_scale_set[0] ? config->azure_scale_set : config->azure_tags,
 		 a->identity.resource_group[0] ? a->identity.resource_group
 					       : "this resource group");
 }
@@ -198,7 +198,7 @@ static void report_entry(struct azure *a, struct poller *poller,
 			 const struct interface_entry *entry)
 {
 	const bool has_marked_schedulers =
-		a->config.scheduler_tag[0] || a->config.scheduler_scale_set[0];
+		a->config->azure_scheduler_tag[0] || a->config->azure_scheduler_scale_set[0];
 	const uint32_t required_mask = (1u << a->tag_count) - 1;
 	uint8_t roles = has_marked_schedulers ? ROLE_WORKER : ROLE_SCHEDULER | ROLE_WORKER;
 
@@ -218,7 +218,7 @@ static void report_entry(struct azure *a, struct poller *poller,
  * access token. */
 static bool is_trusted_next_link(const struct azure *a, const char *link)
 {
-	const char *endpoint = a->config.endpoint;
+	const char *endpoint = a->config->azure_endpoint;
 	size_t len = strlen(endpoint);
 
 	if (strncasecmp(link, endpoint, len) != 0)
@@ -340,8 +340,8 @@ static void handle_list_error(struct azure *a, struct poller *poller,
 			    "resource group %s: give it the role Reader there",
 			    a->identity.resource_group);
 	} else {
-		poller_fail(poller, "%s: HTTP %u%s%.*s", a->config.endpoint, response->status,
-			    message.len > 0 ? ": " : "", BYTES_ARG(message));
+		poller_fail(poller, "%s: HTTP %u%s%.*s", a->config->azure_endpoint,
+			    response->status, message.len > 0 ? ": " : "", BYTES_ARG(message));
 	}
 }
 
@@ -352,7 +352,7 @@ static void begin_poll(void *context, struct poller *poller)
 	struct azure *a = context;
 
 	access_token_begin_poll(&a->identity.token);
-	begin_set(a, poller, a->config.scheduler_scale_set[0] ? SET_SCHEDULERS : SET_ALL);
+	begin_set(a, poller, a->config->azure_scheduler_scale_set[0] ? SET_SCHEDULERS : SET_ALL);
 }
 
 static void handle_response(void *context, struct poller *poller, struct fetch_response *response)
@@ -363,7 +363,7 @@ static void handle_response(void *context, struct poller *poller, struct fetch_r
 		if (azure_identity_handle_response(&a->identity, poller, response))
 			request_next(a, poller);
 	} else if (response->err != OK) {
-		poller_fail_response(poller, a->config.endpoint, response);
+		poller_fail_response(poller, a->config->azure_endpoint, response);
 	} else if (response->status == 200) {
 		handle_page(a, poller, response);
 	} else if (response->status == 401 && access_token_invalidate(&a->identity.token)) {
@@ -386,7 +386,7 @@ static void azure_close(void *context)
 
 static void parse_tags(struct azure *a)
 {
-	const char *cursor = a->config.tags;
+	const char *cursor = a->config->azure_tags;
 	struct bytes tag;
 
 	while (config_next_item(&cursor, &tag)) {
@@ -395,18 +395,19 @@ static void parse_tags(struct azure *a)
 		must(a->tag_count <= AZURE_TAGS_MAX); /* validated with the configuration */
 		parsed->name = bytes_split(tag, '=', &parsed->value);
 	}
-	a->tags[a->tag_count].name =
-		bytes_split(bytes_str(a->config.scheduler_tag), '=', &a->tags[a->tag_count].value);
+	a->tags[a->tag_count].name = bytes_split(bytes_str(a->config->azure_scheduler_tag), '=',
+						 &a->tags[a->tag_count].value);
 }
 
-struct discovery_provider azure_open(const struct azure_config *config)
+struct discovery_provider azure_open(const struct config *config,
+				     const struct azure_environment *environment)
 {
 	static const struct provider_ops ops = {"azure", begin_poll, handle_response, azure_close};
 	struct azure *a = must_calloc(1, sizeof(*a));
 
-	must(config->tags[0] || config->scale_set[0]);
-	a->config = *config;
-	azure_identity_init(&a->identity, &a->config);
+	must(config->azure_tags[0] || config->azure_scale_set[0]);
+	a->config = config;
+	azure_identity_init(&a->identity, config, environment);
 	format_target(a);
 	parse_tags(a);
 	buffer_init(&a->vm_names, VM_NAMES_MAX);

@@ -9,14 +9,16 @@
 
 #define METADATA_TIMEOUT_MS 5000u
 
-void azure_identity_init(struct azure_identity *a, const struct azure_config *config)
+void azure_identity_init(struct azure_identity *a, const struct config *config,
+			 const struct azure_environment *environment)
 {
-	must(strlen(config->subscription) <= CLOUD_NAME_MAX);
-	must(strlen(config->resource_group) <= CLOUD_NAME_MAX);
+	must(strlen(config->azure_subscription) <= CLOUD_NAME_MAX);
+	must(strlen(config->azure_resource_group) <= CLOUD_NAME_MAX);
 	memset(a, 0, sizeof(*a));
 	a->config = config;
-	snprintf(a->subscription, sizeof(a->subscription), "%s", config->subscription);
-	snprintf(a->resource_group, sizeof(a->resource_group), "%s", config->resource_group);
+	a->env = *environment;
+	snprintf(a->subscription, sizeof(a->subscription), "%s", config->azure_subscription);
+	snprintf(a->resource_group, sizeof(a->resource_group), "%s", config->azure_resource_group);
 	access_token_init(&a->token);
 	url_init(&a->url);
 	url_init(&a->body);
@@ -51,7 +53,7 @@ static void request_instance_metadata(struct azure_identity *a, struct poller *p
 	request.no_proxy = true;
 	fetch_request_add_path(&request, "subscriptionId");
 	fetch_request_add_path(&request, "resourceGroupName");
-	url_begin(&a->url, a->config->metadata_url);
+	url_begin(&a->url, a->config->azure_metadata);
 	url_add(&a->url, "/metadata/instance/compute?api-version=2021-02-01");
 	send_request(a, poller, AZURE_INSTANCE_METADATA, &request);
 }
@@ -63,17 +65,17 @@ static void build_token_exchange(struct azure_identity *a, struct fetch_request 
 {
 	request->method = "POST";
 	request->headers = "Content-Type: application/x-www-form-urlencoded";
-	request->file = a->config->federated_token_file;
+	request->file = a->env.federated_token_file;
 	request->file_use = FETCH_FILE_IN_BODY;
-	url_begin(&a->url, a->config->authority_host);
-	if (a->config->authority_host[strlen(a->config->authority_host) - 1] != '/')
+	url_begin(&a->url, a->env.authority_host);
+	if (a->env.authority_host[strlen(a->env.authority_host) - 1] != '/')
 		url_add(&a->url, "/");
-	url_add_escaped(&a->url, bytes_str(a->config->tenant_id));
+	url_add_escaped(&a->url, bytes_str(a->env.tenant_id));
 	url_add(&a->url, "/oauth2/v2.0/token");
 	url_begin(&a->body, "grant_type=client_credentials&client_id=");
-	url_add_escaped(&a->body, bytes_str(a->config->client_id));
+	url_add_escaped(&a->body, bytes_str(a->env.client_id));
 	url_add(&a->body, "&scope=");
-	url_add_escaped(&a->body, bytes_str(a->config->endpoint));
+	url_add_escaped(&a->body, bytes_str(a->config->azure_endpoint));
 	url_add(&a->body, "%2F.default&client_assertion_type=urn%3Aietf%3Aparams%3Aoauth%3A"
 			  "client-assertion-type%3Ajwt-bearer&client_assertion=");
 	request->body = buffer_bytes(&a->body.text);
@@ -81,10 +83,10 @@ static void build_token_exchange(struct azure_identity *a, struct fetch_request 
 
 static void request_token(struct azure_identity *a, struct poller *poller)
 {
-	const struct azure_config *config = a->config;
+	const struct config *config = a->config;
 	struct fetch_request request = fetch_request_make("GET", "", METADATA_TIMEOUT_MS);
 
-	if (config->federated_token_file[0] && (!config->tenant_id[0] || !config->client_id[0])) {
+	if (a->env.federated_token_file[0] && (!a->env.tenant_id[0] || !a->env.client_id[0])) {
 		poller_fail(poller, "with AZURE_FEDERATED_TOKEN_FILE, AZURE_TENANT_ID and "
 				    "AZURE_CLIENT_ID must be set");
 		return;
@@ -92,19 +94,19 @@ static void request_token(struct azure_identity *a, struct poller *poller)
 	fetch_request_add_path(&request, "access_token");
 	fetch_request_add_path(&request, "expires_in");
 	fetch_request_add_path(&request, "error_description");
-	if (config->federated_token_file[0]) {
+	if (a->env.federated_token_file[0]) {
 		build_token_exchange(a, &request);
 	} else {
 		request.headers = "Metadata: true";
 		request.no_proxy = true;
-		url_begin(&a->url, config->metadata_url);
+		url_begin(&a->url, config->azure_metadata);
 		url_add(&a->url,
 			"/metadata/identity/oauth2/token?api-version=2018-02-01&resource=");
-		url_add_escaped(&a->url, bytes_str(config->endpoint));
+		url_add_escaped(&a->url, bytes_str(config->azure_endpoint));
 		url_add(&a->url, "%2F");
-		if (config->client_id[0])
+		if (a->env.client_id[0])
 			url_add(&a->url, "&client_id=");
-		url_add_escaped(&a->url, bytes_str(config->client_id));
+		url_add_escaped(&a->url, bytes_str(a->env.client_id));
 	}
 	send_request(a, poller, AZURE_TOKEN, &request);
 }
@@ -112,9 +114,8 @@ static void request_token(struct azure_identity *a, struct poller *poller)
 /* The server that the current step's request went to. */
 static const char *current_server(const struct azure_identity *a)
 {
-	return a->step == AZURE_TOKEN && a->config->federated_token_file[0]
-		       ? a->config->authority_host
-		       : a->config->metadata_url;
+	return a->step == AZURE_TOKEN && a->env.federated_token_file[0] ? a->env.authority_host
+									: a->config->azure_metadata;
 }
 
 static void handle_error(struct azure_identity *a, struct poller *poller,
@@ -125,7 +126,7 @@ static void handle_error(struct azure_identity *a, struct poller *poller,
 
 	if (response->err != OK || (response->status != 400 && response->status != 401) || len == 0)
 		poller_fail_response(poller, current_server(a), response);
-	else if (a->config->federated_token_file[0])
+	else if (a->env.federated_token_file[0])
 		poller_fail(poller, "Azure rejected this pod's workload identity: %.*s", len, text);
 	else if (memmem(text, error.len, "Multiple", 8))
 		poller_fail(poller, "this machine has several managed identities: select one with "
@@ -134,7 +135,7 @@ static void handle_error(struct azure_identity *a, struct poller *poller,
 		poller_fail(poller,
 			    "this machine has no managed identity%s: assign one with the role "
 			    "Reader (%.*s)",
-			    a->config->client_id[0] ? " with that client id" : "", len, text);
+			    a->env.client_id[0] ? " with that client id" : "", len, text);
 }
 
 static bool set_if_empty(struct bytes text, char out[CLOUD_NAME_MAX + 1])

@@ -14,7 +14,8 @@
 enum azure_identity_step { AZURE_INSTANCE_METADATA, AZURE_TOKEN };
 
 struct azure_identity {
-	const struct azure_config *config;
+	const struct config *config;
+	struct azure_environment env;
 	enum azure_identity_step step; /* the last request sent */
 	char subscription[CLOUD_NAME_MAX + 1],
 		resource_group[CLOUD_NAME_MAX + 1]; /* "" until resolved. */
@@ -23,7 +24,8 @@ struct azure_identity {
 };
 
 /* Borrows `config`. */
-void azure_identity_init(struct azure_identity *a, const struct azure_config *config);
+void azure_identity_init(struct azure_identity *a, const struct config *config,
+			 const struct azure_environment *environment);
 void azure_identity_fini(struct azure_identity *a);
 /* True if everything is resolved. Otherwise sends a request or fails the poll. */
 bool azure_identity_resolve(struct azure_identity *a, struct poller *poller);

@@ -21,47 +21,24 @@ static const char *env_or_empty(const char *(*get_env)(const char *name), const 
 static struct discovery_provider configure_aws(const struct config *config,
 					       const char *(*get_env)(const char *name))
 {
-	return aws_open(&(struct aws_config){
-		.tags = config->aws_tags,
-		.scheduler_tag = config->aws_scheduler_tag,
-		.service = config->aws_service,
-		.scheduler_service = config->aws_scheduler_service,
-		.environment = aws_environment_read(config, get_env),
-	});
-}
+	const struct aws_environment environment = aws_environment_read(config, get_env);
 
-static struct discovery_provider configure_gcp(const struct config *config)
-{
-	return gcp_open(&(struct gcp_config){
-		.labels = config->gcp_labels,
-		.scheduler_label = config->gcp_scheduler_label,
-		.project = config->gcp_project,
-		.zones = config->gcp_zones,
-		.endpoint = config->gcp_endpoint,
-		.metadata_url = config->gcp_metadata,
-	});
+	return aws_open(config, &environment);
 }
 
 static struct discovery_provider configure_azure(const struct config *config,
 						 const char *(*get_env)(const char *name))
 {
 	const char *authority = env_or_empty(get_env, "AZURE_AUTHORITY_HOST");
-
-	return azure_open(&(struct azure_config){
-		.tags = config->azure_tags,
-		.scheduler_tag = config->azure_scheduler_tag,
-		.scale_set = config->azure_scale_set,
-		.scheduler_scale_set = config->azure_scheduler_scale_set,
-		.subscription = config->azure_subscription,
-		.resource_group = config->azure_resource_group,
+	const struct azure_environment environment = {
 		.client_id = config->azure_client_id[0] ? config->azure_client_id
 							: env_or_empty(get_env, "AZURE_CLIENT_ID"),
-		.endpoint = config->azure_endpoint,
-		.metadata_url = config->azure_metadata,
 		.federated_token_file = env_or_empty(get_env, "AZURE_FEDERATED_TOKEN_FILE"),
 		.tenant_id = env_or_empty(get_env, "AZURE_TENANT_ID"),
 		.authority_host = authority[0] ? authority : "https://login.microsoftonline.com/",
-	});
+	};
+
+	return azure_open(config, &environment);
 }
 
 /* The API server URL from a Pod's environment; "" outside a Pod. */
@@ -87,15 +64,7 @@ static struct discovery_provider configure_kubernetes(const struct config *confi
 	char server[CONFIG_PATH_MAX + 1];
 
 	in_cluster_api_url(get_env, server);
-	return kubernetes_open(&(struct kubernetes_config){
-		.server = config->kubernetes_api[0] ? config->kubernetes_api : server,
-		.token_file = config->kubernetes_token_file,
-		.ca_file = config->kubernetes_ca_file,
-		.namespace_name = config->kubernetes_namespace,
-		.service = config->kubernetes_service,
-		.scheduler_service = config->kubernetes_scheduler_service,
-		.pod_selector = config->kubernetes_pods,
-	});
+	return kubernetes_open(config, config->kubernetes_api[0] ? config->kubernetes_api : server);
 }
 
 struct discovery_config discovery_reloadable_config(const struct config *config)
@@ -136,7 +105,7 @@ struct discovery_config discovery_configure(const struct config *config,
 	if (mechanisms & DISCOVER_AWS)
 		result.providers[result.provider_count++] = configure_aws(config, get_env);
 	if (mechanisms & DISCOVER_GCP)
-		result.providers[result.provider_count++] = configure_gcp(config);
+		result.providers[result.provider_count++] = gcp_open(config);
 	if (mechanisms & DISCOVER_AZURE)
 		result.providers[result.provider_count++] = configure_azure(config, get_env);
 	if (mechanisms & DISCOVER_KUBERNETES)

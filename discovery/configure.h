@@ -1,11 +1,11 @@
-/* Builds a discovery_config from the settings, which no other module in this folder reads. */
+/* Builds a discovery_config from the settings and the environment. */
 #ifndef DISCOVERY_CONFIGURE_H
 #define DISCOVERY_CONFIGURE_H
 
 #include "core/config/config.h"
 #include "discovery/discovery.h"
 
-/* The result borrows strings from `config` and the environment. `self` is the node's private
+/* The result borrows `config` and strings of the environment. `self` is the node's private
  * address with its base port. `get_env` behaves like getenv. Pass the result to discovery_open,
  * which takes ownership of the providers opened here. */
 struct discovery_config discovery_configure(const struct config *config,

@@ -7,7 +7,6 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
-#include "core/config/config.h"
 #include "core/proto/node_info.h"
 #include "discovery/gcp_identity.h"
 
@@ -15,7 +14,7 @@
 #define ADDRESSES_MAX   20u /* per instance: ten dual-stack interfaces */
 
 struct gcp {
-	struct gcp_config config;
+	const struct config *config;
 	struct gcp_identity identity;
 	bool is_listing;             /* the request in progress is for a list, not for `identity` */
 	struct bytes zone;           /* the zone being listed, or "all" */
@@ -64,7 +63,7 @@ static const char *const list_paths[2][FIELD_LABEL] = {
 /* Append (labels.NAME="VALUE") for each label. The API combines them with AND. */
 static void add_filter(struct gcp *g)
 {
-	const char *cursor = g->config.labels, *prefix = "&filter=(labels.";
+	const char *cursor = g->config->gcp_labels, *prefix = "&filter=(labels.";
 	struct bytes label, value;
 
 	for (; config_next_item(&cursor, &label); prefix = "%20(labels.") {
@@ -81,7 +80,7 @@ static void build_list_url(struct gcp *g)
 {
 	struct url_builder *url = &g->url;
 
-	url_begin(url, g->config.endpoint);
+	url_begin(url, g->config->gcp_endpoint);
 	url_add(url, "/compute/v1/projects/");
 	url_add_escaped(url, bytes_str(g->identity.project));
 	if (is_aggregated(g)) {
@@ -94,7 +93,7 @@ static void build_list_url(struct gcp *g)
 		url_add(url, "/instances?fields=nextPageToken,items");
 	}
 	url_add(url, "(status,networkInterfaces(networkIP,ipv6Address)");
-	url_add(url, g->config.scheduler_label[0] ? ",labels)" : ")");
+	url_add(url, g->config->gcp_scheduler_label[0] ? ",labels)" : ")");
 	url_add(url, "&maxResults=500");
 	add_filter(g);
 	if (g->page_token.len > 0) {
@@ -112,9 +111,9 @@ static void request_list(struct gcp *g, struct poller *poller)
 	request.format = FETCH_JSON;
 	for (uint32_t i = 0; i < FIELD_LABEL; i++)
 		fetch_request_add_path(&request, list_paths[is_aggregated(g)][i]);
-	if (g->config.scheduler_label[0]) {
+	if (g->config->gcp_scheduler_label[0]) {
 		struct bytes value,
-			name = bytes_split(bytes_str(g->config.scheduler_label), '=', &value);
+			name = bytes_split(bytes_str(g->config->gcp_scheduler_label), '=', &value);
 
 		snprintf(label, sizeof(label), "%s/labels/%.*s", request.paths[FIELD_INSTANCE],
 			 BYTES_ARG(name));
@@ -130,20 +129,21 @@ static void request_list(struct gcp *g, struct poller *poller)
 
 static void format_target(struct gcp *g)
 {
-	snprintf(g->target, sizeof(g->target), "%s in %s, zones: %s", g->config.labels,
-		 g->identity.project[0] ? g->identity.project : "this project", g->config.zones);
+	snprintf(g->target, sizeof(g->target), "%s in %s, zones: %s", g->config->gcp_labels,
+		 g->identity.project[0] ? g->identity.project : "this project",
+		 g->config->gcp_zones);
 }
 
 static void request_next(struct gcp *g, struct poller *poller)
 {
-	bool own_zone = strcmp(g->config.zones, "own") == 0;
+	bool own_zone = strcmp(g->config->gcp_zones, "own") == 0;
 
 	g->is_listing = gcp_identity_resolve(&g->identity, poller, own_zone);
 	format_target(g);
 	if (!g->is_listing)
 		return;
 	if (!g->remaining_zones)
-		g->remaining_zones = own_zone ? "" : g->config.zones;
+		g->remaining_zones = own_zone ? "" : g->config->gcp_zones;
 	if (g->zone.len == 0 && !config_next_item(&g->remaining_zones, &g->zone))
 		g->zone = bytes_str(g->identity.zone);
 	request_list(g, poller);
@@ -194,7 +194,7 @@ static bool is_running(struct bytes status)
 
 static void handle_page(struct gcp *g, struct poller *poller, struct fetch_response *response)
 {
-	const char *label = strchr(g->config.scheduler_label, '=');
+	const char *label = strchr(g->config->gcp_scheduler_label, '=');
 	const struct list_entry blank = {.roles = label ? ROLE_WORKER
 							: ROLE_SCHEDULER | ROLE_WORKER};
 	struct list_entry entry = blank;
@@ -296,14 +296,14 @@ static void format_error(const struct gcp *g, enum error_kind kind, uint32_t sta
 	case ERROR_OTHER:
 		break;
 	}
-	snprintf(error, FETCH_ERROR_MAX, "%s: HTTP %u%s%.*s", g->config.endpoint, status,
+	snprintf(error, FETCH_ERROR_MAX, "%s: HTTP %u%s%.*s", g->config->gcp_endpoint, status,
 		 message.len > 0 ? ": " : "", BYTES_ARG(message));
 }
 
 static void handle_list_error(struct gcp *g, struct poller *poller, struct fetch_response *response)
 {
 	/* If one of several zones is down or does not exist (400 or 404), continue with the others. */
-	bool skip = strchr(g->config.zones, ',') &&
+	bool skip = strchr(g->config->gcp_zones, ',') &&
 		    (response->status >= 500 || response->status == 400 || response->status == 404),
 	     retryable;
 	enum error_kind kind = ERROR_OTHER;
@@ -355,7 +355,7 @@ static void handle_response(void *context, struct poller *poller, struct fetch_r
 		if (gcp_identity_handle_response(&g->identity, poller, response))
 			request_next(g, poller);
 	} else if (response->err != OK) {
-		poller_fail_response(poller, g->config.endpoint, response);
+		poller_fail_response(poller, g->config->gcp_endpoint, response);
 	} else if (response->status == 200) {
 		handle_page(g, poller, response);
 	} else if (response->status == 401 && access_token_invalidate(&g->identity.token)) {
@@ -375,14 +375,14 @@ static void gcp_close(void *context)
 	free(g);
 }
 
-struct discovery_provider gcp_open(const struct gcp_config *config)
+struct discovery_provider gcp_open(const struct config *config)
 {
 	static const struct provider_ops ops = {"gcp", begin_poll, handle_response, gcp_close};
 	struct gcp *g = must_calloc(1, sizeof(*g));
 
-	must(config->labels[0]);
-	g->config = *config;
-	gcp_identity_init(&g->identity, config->metadata_url, config->project);
+	must(config->gcp_labels[0]);
+	g->config = config;
+	gcp_identity_init(&g->identity, config->gcp_metadata, config->gcp_project);
 	format_target(g);
 	buffer_init(&g->page_token, FETCH_VALUE_MAX);
 	url_init(&g->url);

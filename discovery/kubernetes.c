@@ -71,13 +71,11 @@ static const char *const field_paths[] = {
 enum service { SERVICE_ALL, SERVICE_SCHEDULERS, SERVICE_COUNT };
 
 struct kubernetes {
+	const struct config *config;
 	char server[CONFIG_PATH_MAX + 1];
-	char token_file[CONFIG_PATH_MAX + 1];
-	char ca_file[CONFIG_PATH_MAX + 1];
 	char namespace_name[KUBERNETES_NAME_MAX + 1]; /* "" until it has been read */
-	char services[SERVICE_COUNT][KUBERNETES_NAME_MAX + 1];
-	char pod_selector[CLOUD_TAGS_MAX + 1];
-	char target[CLOUD_TAGS_MAX + 32];
+	const char *services[SERVICE_COUNT];          /* either may be "" */
+	char target[CLOUD_TAGS_MAX + 2 * KUBERNETES_NAME_MAX + 2];
 	struct url_builder url;
 	/* State of the current poll. seen[SERVICE_COUNT] records addresses with no known
 	 * Service. */
@@ -107,7 +105,8 @@ static void build_list_url(struct kubernetes *k)
 	(void)snprintf(selector, sizeof(selector), "kubernetes.io/service-name in (%s%s%s)", all,
 		       all[0] && schedulers[0] ? "," : "", schedulers);
 	url_add(&k->url, "labelSelector=");
-	url_add_escaped(&k->url, bytes_str(k->source == PODS ? k->pod_selector : selector));
+	url_add_escaped(&k->url,
+			bytes_str(k->source == PODS ? k->config->kubernetes_pods : selector));
 	url_add(&k->url, "&");
 	if (k->source == PODS) /* terminated Pods keep their IPs for a while */
 		url_add(&k->url,
@@ -119,9 +118,9 @@ static struct fetch_request make_request(struct kubernetes *k, const char *url)
 	struct fetch_request request = fetch_request_make("GET", url, API_TIMEOUT_MS);
 
 	request.headers = "Accept: application/json\nAuthorization: Bearer ";
-	request.file = k->token_file;
+	request.file = k->config->kubernetes_token_file;
 	request.file_use = FETCH_FILE_IN_HEADER;
-	request.ca_file = k->ca_file;
+	request.ca_file = k->config->kubernetes_ca_file;
 	request.format = FETCH_JSON;
 	return request;
 }
@@ -163,7 +162,7 @@ static void request_next_page(struct kubernetes *k, struct poller *poller,
 
 static void request_first_page(struct kubernetes *k, struct poller *poller)
 {
-	k->source = k->pod_selector[0] ? PODS : SLICES;
+	k->source = k->config->kubernetes_pods[0] ? PODS : SLICES;
 	memset(k->seen, 0, sizeof(k->seen));
 	request_next_page(k, poller, BYTES(""));
 }
@@ -171,11 +170,12 @@ static void request_first_page(struct kubernetes *k, struct poller *poller)
 /* Read the `namespace` file in the service account token's directory. */
 static void read_namespace_file(struct kubernetes *k, struct poller *poller)
 {
-	int dir_len = (int)(strrchr(k->token_file, '/') - k->token_file);
+	const char *token_file = k->config->kubernetes_token_file;
+	int dir_len = (int)(strrchr(token_file, '/') - token_file);
 	char path[CONFIG_PATH_MAX + 32];
 	struct fetch_request request;
 
-	(void)snprintf(path, sizeof(path), "%.*s/namespace", dir_len, k->token_file);
+	(void)snprintf(path, sizeof(path), "%.*s/namespace", dir_len, token_file);
 	request = fetch_request_make("READ", path, FILE_TIMEOUT_MS);
 	request.file = path;
 	request.no_proxy = true;
@@ -210,7 +210,7 @@ static void handle_namespace_file(struct kubernetes *k, struct poller *poller,
 	} else if (!fetch_response_next(response, &value) || value.text.len > KUBERNETES_NAME_MAX) {
 		poller_fail(poller,
 			    "the namespace file next to %s is invalid; set kubernetes_namespace",
-			    k->token_file);
+			    k->config->kubernetes_token_file);
 	} else {
 		memcpy(k->namespace_name, value.text.data, value.text.len);
 		request_first_page(k, poller);
@@ -367,7 +367,7 @@ static void handle_error(struct kubernetes *k, struct poller *poller, const stru
 		poller_fail(poller,
 			    "%s does not accept the token in %s: it has expired, or is meant for "
 			    "another audience",
-			    k->server, k->token_file);
+			    k->server, k->config->kubernetes_token_file);
 	} else if (page->status == 403) {
 		fail_forbidden(k, poller, page->message);
 	} else {
@@ -435,27 +435,21 @@ static void kubernetes_close(void *context)
 static const struct provider_ops ops = {"kubernetes", begin_poll, handle_response,
 					kubernetes_close};
 
-static void copy_setting(char *field, size_t size, const char *text)
-{
-	must(strlen(text) < size);
-	memcpy(field, text, strlen(text) + 1);
-}
-
-struct discovery_provider kubernetes_open(const struct kubernetes_config *config)
+struct discovery_provider kubernetes_open(const struct config *config, const char *server)
 {
 	struct kubernetes *k = must_calloc(1, sizeof(*k));
-	const char *all = config->service, *schedulers = config->scheduler_service;
+	const char *all = config->kubernetes_service;
+	const char *schedulers = config->kubernetes_scheduler_service;
 
-	must(config->token_file[0] == '/');
-	must(config->pod_selector[0] || all[0] || schedulers[0]);
-	copy_setting(k->server, sizeof(k->server), config->server);
-	copy_setting(k->token_file, sizeof(k->token_file), config->token_file);
-	copy_setting(k->ca_file, sizeof(k->ca_file), config->ca_file);
-	copy_setting(k->namespace_name, sizeof(k->namespace_name), config->namespace_name);
-	copy_setting(k->services[SERVICE_ALL], sizeof(k->services[0]), all);
-	copy_setting(k->services[SERVICE_SCHEDULERS], sizeof(k->services[0]), schedulers);
-	copy_setting(k->pod_selector, sizeof(k->pod_selector), config->pod_selector);
-	(void)snprintf(k->target, sizeof(k->target), "%s%s%s%s", config->pod_selector, all,
+	must(config->kubernetes_token_file[0] == '/');
+	must(config->kubernetes_pods[0] || all[0] || schedulers[0]);
+	must(strlen(server) < sizeof(k->server));
+	k->config = config;
+	k->services[SERVICE_ALL] = all;
+	k->services[SERVICE_SCHEDULERS] = schedulers;
+	snprintf(k->server, sizeof(k->server), "%s", server);
+	snprintf(k->namespace_name, sizeof(k->namespace_name), "%s", config->kubernetes_namespace);
+	(void)snprintf(k->target, sizeof(k->target), "%s%s%s%s", config->kubernetes_pods, all,
 		       all[0] && schedulers[0] ? "," : "", schedulers);
 	url_init(&k->url);
 	buffer_init(&k->continue_token, FETCH_VALUE_MAX);

@@ -5,19 +5,11 @@
 #ifndef DISCOVERY_KUBERNETES_H
 #define DISCOVERY_KUBERNETES_H
 
+#include "core/config/config.h"
 #include "discovery/provider.h"
 
-/* Strings are copied. They must not be NULL or exceed the limits of their settings. */
-struct kubernetes_config {
-	const char *server;     /* https://host:port; "" if unset and not running in a Pod */
-	const char *token_file; /* reread for every request, because the token rotates hourly */
-	const char *ca_file;    /* "": the system's CA bundle */
-	/* "": read the `namespace` file next to the token. */
-	const char *namespace_name;
-	const char *service, *scheduler_service; /* Service names; either may be "" */
-	const char *pod_selector;                /* label selector; alternative to the Services */
-};
-
-struct discovery_provider kubernetes_open(const struct kubernetes_config *config);
+/* Borrows `config` until the provider is closed. `server` is https://host:port, or "" if that is
+ * unset and the node is not running in a Pod. */
+struct discovery_provider kubernetes_open(const struct config *config, const char *server);
 
 #endif

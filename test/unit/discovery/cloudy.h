@@ -166,4 +166,7 @@ static inline bool cloudy_logged(const struct cloudy *c, const char *part)
 	return false;
 }
 
+/* Set a text setting, without the checks of config_set(). */
+#define SET_TEXT(setting, value) snprintf(setting, sizeof(setting), "%s", value)
+
 #endif

@@ -17,6 +17,11 @@
 /* 2026-11-21T00:00:00Z, less the time at which a world begins */
 #define WALL ((1795219200ull - 100) * SECOND)
 
+struct aws_config {
+	struct config settings;
+	struct aws_environment environment;
+};
+
 static struct cloudy c;
 
 /* An instance with a key in its environment. */
@@ -24,10 +29,10 @@ static struct aws_config config(void)
 {
 	return (struct aws_config){
 		.environment.region = "eu-central-1",
-		.tags = "cluster=a",
-		.scheduler_tag = "",
-		.service = "",
-		.scheduler_service = "",
+		.settings.aws_tags = "cluster=a",
+		.settings.aws_scheduler_tag = "",
+		.settings.aws_service = "",
+		.settings.aws_scheduler_service = "",
 		.environment.cluster = "",
 		.environment.endpoints = {"", "", ""},
 		.environment.metadata_url = HERE,
@@ -56,7 +61,10 @@ static struct aws_config config_keyless(void)
 /* Up to the first question. */
 static void begin(struct aws_config a)
 {
-	cloudy_open(&c, aws_open(&a), ROLE_SCHEDULER);
+	static struct config settings;
+
+	settings = a.settings;
+	cloudy_open(&c, aws_open(&settings, &a.environment), ROLE_SCHEDULER);
 	c.w.wall_us = WALL;
 	(void)cloudy_wait(&c, 2 * SECOND);
 }
@@ -338,8 +346,8 @@ static void schedulers_are_listed_first_by_their_tag_and_always_in_pages(void **
 	struct aws_config a = config();
 
 	(void)state;
-	a.tags = "cluster=a b,stage=prod";
-	a.scheduler_tag = "role=scheduler";
+	SET_TEXT(a.settings.aws_tags, "cluster=a b,stage=prod");
+	SET_TEXT(a.settings.aws_scheduler_tag, "role=scheduler");
 	begin(a);
 	assert_true(body_has("Action=DescribeInstances&Version=2016-11-15&MaxResults=1000"
 			     "&Filter.1.Name=instance-state-name"
@@ -396,8 +404,9 @@ static struct aws_config config_task(void)
 {
 	struct aws_config a = config_keyless();
 
-	a.environment.region = a.tags = "";
-	a.service = "workers";
+	a.environment.region = "";
+	SET_TEXT(a.settings.aws_tags, "");
+	SET_TEXT(a.settings.aws_service, "workers");
 	a.environment.container_relative_uri = "/v2/credentials/1";
 	a.environment.task_metadata_uri = "http://169.254.170.2/v4/2";
 	return a;
@@ -408,7 +417,7 @@ static void in_a_task_all_is_known_without_the_instance(void **state)
 	struct aws_config a = config_task();
 
 	(void)state;
-	a.scheduler_service = "schedulers";
+	SET_TEXT(a.settings.aws_scheduler_service, "schedulers");
 	begin(a);
 	asked("GET", "http://169.254.170.2/v4/2/task", "");
 	cloudy_answer(&c, OK, 200,
@@ -531,8 +540,8 @@ static void whatever_is_answered_the_next_question_comes(void **state)
 	for (int life = 0; life < 200; life++) {
 		if (life > 0)
 			cloudy_close(&c);
-		a.service = life % 2 ? "workers" : "";
-		a.tags = life % 2 ? "" : "cluster=a";
+		SET_TEXT(a.settings.aws_service, life % 2 ? "workers" : "");
+		SET_TEXT(a.settings.aws_tags, life % 2 ? "" : "cluster=a");
 		a.environment.container_relative_uri = life % 3 ? "/v2/credentials/1" : "";
 		a.environment.task_metadata_uri = life % 5 ? "http://169.254.170.2/v4/2" : "";
 		begin(a);

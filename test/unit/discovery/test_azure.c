@@ -20,21 +20,24 @@
 	      "/networkInterfaces?api-version=2018-10-01"
 
 static struct cloudy c;
-static struct azure_config config;
+static struct config config;
+static struct azure_environment environment;
 
 static int prepare(void **state)
 {
 	(void)state;
-	config = (struct azure_config){
-		.tags = "cluster=builds",
-		.scheduler_tag = "",
-		.scale_set = "",
-		.scheduler_scale_set = "",
-		.subscription = "8d10da13-8125-4ba9-a717-bf7490507b3d",
-		.resource_group = "builds",
+	config = (struct config){
+		.azure_tags = "cluster=builds",
+		.azure_scheduler_tag = "",
+		.azure_scale_set = "",
+		.azure_scheduler_scale_set = "",
+		.azure_subscription = "8d10da13-8125-4ba9-a717-bf7490507b3d",
+		.azure_resource_group = "builds",
+		.azure_endpoint = "https://management.azure.com",
+		.azure_metadata = "http://169.254.169.254",
+	};
+	environment = (struct azure_environment){
 		.client_id = "",
-		.endpoint = "https://management.azure.com",
-		.metadata_url = "http://169.254.169.254",
 		.federated_token_file = "",
 		.tenant_id = "",
 		.authority_host = "https://login.microsoftonline.com/",
@@ -52,7 +55,7 @@ static int done(void **state)
 /* Up to the first question. */
 static void begin(void)
 {
-	cloudy_open(&c, azure_open(&config), ROLE_SCHEDULER);
+	cloudy_open(&c, azure_open(&config, &environment), ROLE_SCHEDULER);
 	assert_true(cloudy_wait(&c, 2 * SECOND));
 }
 
@@ -107,9 +110,9 @@ static void a_machine_without_an_identity_says_so(void **state)
 static void an_identity_of_a_pod_that_is_refused_says_why(void **state)
 {
 	(void)state;
-	config.federated_token_file = "/var/run/secrets/azure/tokens/azure-identity-token";
-	config.tenant_id = "contoso";
-	config.client_id = "5e29";
+	environment.federated_token_file = "/var/run/secrets/azure/tokens/azure-identity-token";
+	environment.tenant_id = "contoso";
+	environment.client_id = "5e29";
 	begin();
 	answer(401, "", "exchange-refused");
 	assert_true(
@@ -120,8 +123,8 @@ static void an_identity_of_a_pod_that_is_refused_says_why(void **state)
 static void an_identity_of_a_pod_without_its_tenant_is_not_asked_with(void **state)
 {
 	(void)state;
-	config.federated_token_file = "token";
-	cloudy_open(&c, azure_open(&config), ROLE_WORKER);
+	environment.federated_token_file = "token";
+	cloudy_open(&c, azure_open(&config, &environment), ROLE_WORKER);
 	assert_false(cloudy_wait(&c, 2 * SECOND));
 	assert_int_equal(c.questions, 0);
 }
@@ -129,7 +132,8 @@ static void an_identity_of_a_pod_without_its_tenant_is_not_asked_with(void **sta
 static void subscription_and_group_are_asked_for_once(void **state)
 {
 	(void)state;
-	config.subscription = config.resource_group = "";
+	SET_TEXT(config.azure_subscription, "");
+	SET_TEXT(config.azure_resource_group, "");
 	begin();
 	asked(METADATA "instance/compute?api-version=2021-02-01");
 	assert_string_equal(c.asked.headers, "Metadata: true");
@@ -150,9 +154,9 @@ static void subscription_and_group_are_asked_for_once(void **state)
 static void what_is_set_is_not_taken_from_the_machine(void **state)
 {
 	(void)state;
-	config.subscription = "";
-	config.resource_group = "others";
-	config.client_id = "5e29 1";
+	SET_TEXT(config.azure_subscription, "");
+	SET_TEXT(config.azure_resource_group, "others");
+	environment.client_id = "5e29 1";
 	begin();
 	answer(200, "", "place");
 	assert_non_null(strstr(c.asked.url, "&client_id=5e29%201"));
@@ -163,13 +167,13 @@ static void what_is_set_is_not_taken_from_the_machine(void **state)
 static void a_pod_exchanges_its_own_token(void **state)
 {
 	(void)state;
-	config.federated_token_file = "/var/run/secrets/azure/tokens/azure-identity-token";
-	config.tenant_id = "contoso";
-	config.client_id = "5e29";
+	environment.federated_token_file = "/var/run/secrets/azure/tokens/azure-identity-token";
+	environment.tenant_id = "contoso";
+	environment.client_id = "5e29";
 	begin();
 	asked("https://login.microsoftonline.com/contoso/oauth2/v2.0/token");
 	assert_string_equal(c.asked.method, "POST");
-	assert_string_equal(c.asked.file, config.federated_token_file);
+	assert_string_equal(c.asked.file, environment.federated_token_file);
 	assert_int_equal(c.asked.file_use, FETCH_FILE_IN_BODY);
 	assert_false(c.asked.no_proxy);
 	assert_true(bytes_equal(
@@ -257,7 +261,7 @@ static void the_token_does_not_follow_a_list_elsewhere(void **state)
 static void interfaces_of_machines_are_told_by_their_tags(void **state)
 {
 	(void)state;
-	config.scheduler_tag = "tier=scheduler";
+	SET_TEXT(config.azure_scheduler_tag, "tier=scheduler");
 	begin_list();
 	answer(200, "", "interfaces");
 	assert_true(cloudy_wait(&c, 2 * SECOND));
@@ -277,7 +281,7 @@ static void interfaces_of_machines_are_told_by_their_tags(void **state)
 static void several_tags_must_all_be_borne(void **state)
 {
 	(void)state;
-	config.tags = "cluster=builds,tier=worker";
+	SET_TEXT(config.azure_tags, "cluster=builds,tier=worker");
 	begin_list();
 	answer(200, "", "interfaces-last");
 	assert_true(cloudy_logged(&c,
@@ -294,9 +298,9 @@ static void several_tags_must_all_be_borne(void **state)
 static void schedulers_may_be_a_scale_set_of_their_own(void **state)
 {
 	(void)state;
-	config.tags = "";
-	config.scale_set = "pool";
-	config.scheduler_scale_set = "heads";
+	SET_TEXT(config.azure_tags, "");
+	SET_TEXT(config.azure_scale_set, "pool");
+	SET_TEXT(config.azure_scheduler_scale_set, "heads");
 	begin_list();
 	asked(SET("heads"));
 	answer(200, "", "interfaces-last");
@@ -321,8 +325,8 @@ static void answer_vm_list(uint32_t status, const char *file)
 static void machines_of_a_flexible_scale_set_are_told_by_their_names(void **state)
 {
 	(void)state;
-	config.tags = "";
-	config.scale_set = "pool";
+	SET_TEXT(config.azure_tags, "");
+	SET_TEXT(config.azure_scale_set, "pool");
 	begin_list();
 	asked(SET("pool"));
 	answer(404, "", "404-set");
@@ -367,11 +371,12 @@ static void whatever_is_answered_the_next_question_comes(void **state)
 	for (int life = 0; life < 300; life++) {
 		if (life > 0)
 			cloudy_close(&c);
-		config.subscription = life % 2 ? "" : "8d10da13-8125-4ba9-a717-bf7490507b3d";
-		config.tags = life % 3 ? "cluster=builds,tier=" : "";
-		config.scale_set = life % 3 ? "" : "pool";
-		config.scheduler_scale_set = life % 6 ? "" : "heads";
-		config.scheduler_tag = life % 3 == 1 ? "cluster=1" : "";
+		SET_TEXT(config.azure_subscription,
+			 life % 2 ? "" : "8d10da13-8125-4ba9-a717-bf7490507b3d");
+		SET_TEXT(config.azure_tags, life % 3 ? "cluster=builds,tier=" : "");
+		SET_TEXT(config.azure_scale_set, life % 3 ? "" : "pool");
+		SET_TEXT(config.azure_scheduler_scale_set, life % 6 ? "" : "heads");
+		SET_TEXT(config.azure_scheduler_tag, life % 3 == 1 ? "cluster=1" : "");
 		begin();
 		cloudy_babble(&c, &rng, 60, texts, sizeof(texts) / sizeof(texts[0]));
 	}
@@ -390,8 +395,8 @@ static void tag_names_ignore_case_but_values_do_not(void **state)
 
 static void poll_flexible_set(uint32_t vm_list_status, const char *vm_list)
 {
-	config.tags = "";
-	config.scale_set = "pool";
+	SET_TEXT(config.azure_tags, "");
+	SET_TEXT(config.azure_scale_set, "pool");
 	begin_list();
 	answer(404, "", "404-set");
 	answer_vm_list(vm_list_status, vm_list);

@@ -15,18 +15,18 @@
 #define GOOGLE   "Metadata-Flavor: Google"
 
 static struct cloudy c;
-static struct gcp_config config;
+static struct config config;
 
 static int prepare(void **state)
 {
 	(void)state;
-	config = (struct gcp_config){
-		.labels = "cluster=builds",
-		.scheduler_label = "",
-		.project = "lab-7",
-		.zones = "all",
-		.endpoint = "https://compute.googleapis.com",
-		.metadata_url = "http://169.254.169.254",
+	config = (struct config){
+		.gcp_labels = "cluster=builds",
+		.gcp_scheduler_label = "",
+		.gcp_project = "lab-7",
+		.gcp_zones = "all",
+		.gcp_endpoint = "https://compute.googleapis.com",
+		.gcp_metadata = "http://169.254.169.254",
 	};
 	return 0;
 }
@@ -77,7 +77,7 @@ static bool given(uint8_t third, uint8_t last)
 static void a_server_that_is_not_googles_is_refused(void **state)
 {
 	(void)state;
-	config.project = "";
+	SET_TEXT(config.gcp_project, "");
 	begin();
 	assert_string_equal(c.asked.url, METADATA "project/project-id");
 	assert_string_equal(c.asked.headers, GOOGLE);
@@ -127,8 +127,8 @@ static void a_metadata_server_in_trouble_is_tried_on(void **state)
 static void project_and_zone_are_asked_for_once(void **state)
 {
 	(void)state;
-	config.project = "";
-	config.zones = "own";
+	SET_TEXT(config.gcp_project, "");
+	SET_TEXT(config.gcp_zones, "own");
 	begin();
 	cloudy_answer(&c, OK, 200, "0=lab-7\n2=Google");
 	assert_string_equal(c.asked.url, METADATA "instance/zone");
@@ -253,7 +253,7 @@ static void what_is_too_much_for_the_api_is_asked_again_later(void **state)
 static void machines_that_run_or_are_about_to_are_given(void **state)
 {
 	(void)state;
-	config.zones = "europe-west1-b";
+	SET_TEXT(config.gcp_zones, "europe-west1-b");
 	begin_list();
 	assert_string_equal(c.asked.url,
 			    API "zones/europe-west1-b/instances?fields=nextPageToken,items(status,"
@@ -276,7 +276,7 @@ static void machines_that_run_or_are_about_to_are_given(void **state)
 static void several_labels_must_all_be_borne(void **state)
 {
 	(void)state;
-	config.labels = "cluster=builds,env=a b\"";
+	SET_TEXT(config.gcp_labels, "cluster=builds,env=a b\"");
 	begin_list();
 	assert_true(asks("&filter=(labels.cluster%3D%22builds%22)%20"
 			 "(labels.env%3D%22a%20b%22%22)"));
@@ -294,8 +294,8 @@ static void labels_that_nobody_bears_are_said_to_be_so(void **state)
 static void schedulers_are_told_by_a_label_of_their_own(void **state)
 {
 	(void)state;
-	config.scheduler_label = "tier=scheduler";
-	config.zones = "europe-west1-b";
+	SET_TEXT(config.gcp_scheduler_label, "tier=scheduler");
+	SET_TEXT(config.gcp_zones, "europe-west1-b");
 	begin_list();
 	assert_true(asks("(networkIP,ipv6Address),labels)"));
 	answer(200, "", "instances-labels.json");
@@ -337,7 +337,7 @@ static void a_zone_that_does_not_answer_is_named_once(void **state)
 static void of_several_zones_one_may_be_none(void **state)
 {
 	(void)state;
-	config.zones = "europe-west1-x,europe-west1-b";
+	SET_TEXT(config.gcp_zones, "europe-west1-x,europe-west1-b");
 	begin_list();
 	assert_true(asks("zones/europe-west1-x/"));
 	answer(404, "", "404-zone.json");
@@ -373,9 +373,9 @@ static void whatever_is_answered_the_next_question_comes(void **state)
 	for (int life = 0; life < 300; life++) {
 		if (life > 0)
 			cloudy_close(&c);
-		config.project = life % 2 ? "" : "lab-7";
-		config.zones = life % 3 == 0 ? "all" : life % 3 == 1 ? "own" : "a,b,c";
-		config.scheduler_label = life % 5 ? "" : "tier=scheduler";
+		SET_TEXT(config.gcp_project, life % 2 ? "" : "lab-7");
+		SET_TEXT(config.gcp_zones, life % 3 == 0 ? "all" : life % 3 == 1 ? "own" : "a,b,c");
+		SET_TEXT(config.gcp_scheduler_label, life % 5 ? "" : "tier=scheduler");
 		begin();
 		cloudy_babble(&c, &rng, 60, texts, sizeof(texts) / sizeof(texts[0]));
 	}
@@ -386,7 +386,7 @@ static void whatever_is_answered_the_next_question_comes(void **state)
 static void unknown_zone_does_not_hide_later_zones(void **state)
 {
 	(void)state;
-	config.zones = "nowhere,europe-west1-b";
+	SET_TEXT(config.gcp_zones, "nowhere,europe-west1-b");
 	begin_list();
 	answer(400, "", "400-zone.json");
 	assert_true(cloudy_wait(&c, 2 * SECOND));

@@ -26,19 +26,19 @@
 #define POD(ip)              "12=" ip "\n13=" ip "\n"
 
 static struct cloudy c;
-static struct kubernetes_config config;
+static struct config config;
 
 static int fresh(void **state)
 {
 	(void)state;
-	config = (struct kubernetes_config){
-		.server = SERVER,
-		.token_file = "/run/account/token",
-		.ca_file = "/run/account/ca.crt",
-		.namespace_name = "lab",
-		.service = "all-pods",
-		.scheduler_service = "scheduler-pods",
-		.pod_selector = "",
+	config = (struct config){
+		.kubernetes_api = SERVER,
+		.kubernetes_token_file = "/run/account/token",
+		.kubernetes_ca_file = "/run/account/ca.crt",
+		.kubernetes_namespace = "lab",
+		.kubernetes_service = "all-pods",
+		.kubernetes_scheduler_service = "scheduler-pods",
+		.kubernetes_pods = "",
 	};
 	return 0;
 }
@@ -53,7 +53,7 @@ static int done(void **state)
 /* Up to its first question, if there is one. */
 static bool begin(void)
 {
-	cloudy_open(&c, kubernetes_open(&config), ROLE_SCHEDULER);
+	cloudy_open(&c, kubernetes_open(&config, config.kubernetes_api), ROLE_SCHEDULER);
 	return cloudy_wait(&c, 2 * SECOND);
 }
 
@@ -70,7 +70,7 @@ static bool given(enum view view, uint8_t last)
 static void who_is_no_pod_is_told_what_to_give(void **state)
 {
 	(void)state;
-	config.server = "";
+	SET_TEXT(config.kubernetes_api, "");
 	assert_false(begin());
 	assert_true(cloudy_logged(&c, "KUBERNETES_SERVICE_HOST is not set); set kubernetes_api"));
 }
@@ -78,7 +78,7 @@ static void who_is_no_pod_is_told_what_to_give(void **state)
 static void without_the_namespace_nothing_is_asked(void **state)
 {
 	(void)state;
-	config.namespace_name = "";
+	SET_TEXT(config.kubernetes_namespace, "");
 	assert_true(begin());
 	assert_string_equal(c.asked.method, "READ");
 	assert_string_equal(c.asked.file, "/run/account/namespace");
@@ -182,7 +182,7 @@ static void schedulers_are_told_from_workers_by_their_service(void **state)
 static void with_one_service_anybody_may_be_a_scheduler(void **state)
 {
 	(void)state;
-	config.scheduler_service = "";
+	SET_TEXT(config.kubernetes_scheduler_service, "");
 	begin();
 	cloudy_answer(&c, OK, 200, VERSION("7") SLICE("all-pods") IP("10.0.0.7"));
 	assert_true(given(VIEW_SCHEDULERS, 7));
@@ -220,8 +220,9 @@ static void an_older_server_is_asked_for_what_it_has(void **state)
 static void pods_are_found_by_their_labels(void **state)
 {
 	(void)state;
-	config.service = config.scheduler_service = "";
-	config.pod_selector = "app=witan,tier!=test";
+	SET_TEXT(config.kubernetes_service, "");
+	SET_TEXT(config.kubernetes_scheduler_service, "");
+	SET_TEXT(config.kubernetes_pods, "app=witan,tier!=test");
 	begin();
 	assert_true(asks("/api/v1/namespaces/lab/pods?labelSelector=app%3Dwitan%2Ctier%21%3Dtest&"
 			 "fieldSelector=status.phase%21%3DSucceeded%2Cstatus.phase%21%3DFailed&"
@@ -310,8 +311,8 @@ static void whatever_is_answered_the_next_question_comes(void **state)
 	(void)state;
 	rng_init(&rng, 7);
 	for (int life = 0; life < 100; life++) {
-		config.namespace_name = life % 3 ? "lab" : "";
-		config.scheduler_service = life % 2 ? "scheduler-pods" : "";
+		SET_TEXT(config.kubernetes_namespace, life % 3 ? "lab" : "");
+		SET_TEXT(config.kubernetes_scheduler_service, life % 2 ? "scheduler-pods" : "");
 		begin();
 		cloudy_babble(&c, &rng, 60, texts, sizeof(texts) / sizeof(texts[0]));
 		(void)!done(state);
@@ -366,8 +367,9 @@ static void endpoints_are_read(void **state)
 static void pods_are_read_page_by_page(void **state)
 {
 	(void)state;
-	config.service = config.scheduler_service = "";
-	config.pod_selector = "app=witan";
+	SET_TEXT(config.kubernetes_service, "");
+	SET_TEXT(config.kubernetes_scheduler_service, "");
+	SET_TEXT(config.kubernetes_pods, "app=witan");
 	begin();
 	cloudy_document(&c, 200, "", "answers/kubernetes-pods.json");
 	assert_true(found(VIEW_SCHEDULERS, "10.244.2.9"));
