@@ -45,7 +45,7 @@ struct aws {
 	uint32_t task_count;                 /* task ids in `body` */
 	bool none_found;                     /* this poll has returned no address yet */
 	bool warned_of_profile;
-	struct url_builder url, headers, body;
+	struct url_builder body;
 	char target[160];
 };
 
@@ -59,30 +59,17 @@ static void send_request(struct aws *a, struct poller *poller, const char *heade
 			 const char *ipv6_path, struct fetch_request *request)
 {
 	enum aws_api api = a->action == AWS_DESCRIBE_INSTANCES ? AWS_API_EC2 : AWS_API_ECS;
-	char sigv4[AWS_REGION_MAX + 16];
 
-	request->url = aws_identity_endpoint(&a->identity, api, &a->url);
-	if (!request->url) {
+	if (!aws_identity_sign(&a->identity, api, headers, request)) {
 		poller_fail(poller, "%s: the endpoint URL is too long", action_names[a->action]);
 		return;
 	}
-	(void)snprintf(sigv4, sizeof(sigv4), "aws:amz:%s:%s", a->identity.region,
-		       aws_api_name(api));
-	url_begin(&a->headers, headers);
-	if (a->identity.session_token[0])
-		url_add(&a->headers, "\nX-Amz-Security-Token: ");
-	url_add(&a->headers, a->identity.session_token);
-	request->headers = url_end(&a->headers);
 	request->body = buffer_bytes(&a->body.text);
-	request->sigv4 = sigv4;
-	request->access_key = a->identity.access_key_id;
-	request->secret_key = a->identity.secret_access_key;
 	fetch_request_add_path(request, "@Date");
 	fetch_request_add_path(request, "@Retry-After");
 	must(request->path_count == FIELD_NODE_IPV6);
 	if (ipv6_path)
 		fetch_request_add_path(request, ipv6_path);
-	must(request->headers); /* the session token is bounded */
 	poller_request(poller, request);
 }
 
@@ -412,8 +399,6 @@ static void aws_close(void *context)
 	struct aws *a = context;
 
 	aws_identity_fini(&a->identity);
-	url_fini(&a->url);
-	url_fini(&a->headers);
 	url_fini(&a->body);
 	free(a);
 }
@@ -429,8 +414,6 @@ struct discovery_provider aws_open(const struct config *config,
 	a->environment = *environment;
 	aws_identity_init(&a->identity, &a->environment,
 			  config->aws_service[0] || config->aws_scheduler_service[0]);
-	url_init(&a->url);
-	url_init(&a->headers);
 	url_init(&a->body);
 	format_target(a);
 	return (struct discovery_provider){&ops, a, a->target};

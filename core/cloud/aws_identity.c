@@ -116,12 +116,7 @@ struct aws_principal aws_identity_principal(const struct aws_identity *a)
 	return principal;
 }
 
-const char *aws_api_name(enum aws_api api)
-{
-	static const char *const names[AWS_API_COUNT] = {"ec2", "ecs", "sts", "dynamodb"};
-
-	return names[api];
-}
+static const char *const api_names[AWS_API_COUNT] = {"ec2", "ecs", "sts", "dynamodb"};
 
 static void add_regional_endpoint(const struct aws_identity *a, enum aws_api api,
 				  struct url_builder *out)
@@ -146,7 +141,7 @@ static void add_regional_endpoint(const struct aws_identity *a, enum aws_api api
 	while (strncmp(a->region, partitions[i].prefix, strlen(partitions[i].prefix)) != 0)
 		i++;
 	url_add(out, "https://");
-	url_add(out, aws_api_name(api));
+	url_add(out, api_names[api]);
 	url_add(out, a->config->use_fips && !already_fips ? "-fips." : ".");
 	url_add(out, a->region);
 	url_add(out, ".");
@@ -154,8 +149,9 @@ static void add_regional_endpoint(const struct aws_identity *a, enum aws_api api
 	url_add(out, "/");
 }
 
-const char *aws_identity_endpoint(const struct aws_identity *a, enum aws_api api,
-				  struct url_builder *out)
+/* Such as "https://ec2.eu-central-1.amazonaws.com/". NULL if it is too long. */
+static const char *endpoint_url(const struct aws_identity *a, enum aws_api api,
+				struct url_builder *out)
 {
 	const char *custom = a->config->endpoints[api];
 
@@ -165,6 +161,22 @@ const char *aws_identity_endpoint(const struct aws_identity *a, enum aws_api api
 	else if (custom[strlen(custom) - 1] != '/')
 		url_add(out, "/");
 	return url_end(out);
+}
+
+bool aws_identity_sign(struct aws_identity *a, enum aws_api api, const char *headers,
+		       struct fetch_request *request)
+{
+	snprintf(a->sigv4, sizeof(a->sigv4), "aws:amz:%s:%s", a->region, api_names[api]);
+	url_begin(&a->body, headers);
+	if (a->session_token[0])
+		url_add(&a->body, "\nX-Amz-Security-Token: ");
+	url_add(&a->body, a->session_token);
+	request->headers = url_end(&a->body);
+	request->url = endpoint_url(a, api, &a->url);
+	request->sigv4 = a->sigv4;
+	request->access_key = a->access_key_id;
+	request->secret_key = a->secret_access_key;
+	return request->url && request->headers;
 }
 
 /* ---- requests ---- */
@@ -332,7 +344,7 @@ static void assume_role_with_web_identity(struct aws_identity *a, const struct a
 			    "&RoleSessionName=witan&RoleArn=");
 	url_add_escaped(&a->body, bytes_str(a->config->role_arn));
 	url_add(&a->body, "&WebIdentityToken=");
-	request.url = aws_identity_endpoint(a, AWS_API_STS, &a->url);
+	request.url = endpoint_url(a, AWS_API_STS, &a->url);
 	if (!request.url || a->body.overflowed) {
 		fail(caller, "AWS_ROLE_ARN or the STS endpoint URL is too long");
 		return;

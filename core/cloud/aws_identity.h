@@ -52,6 +52,7 @@ struct aws_identity {
 	uint64_t expires_wall_us; /* 0: no credentials */
 	bool refreshed;           /* a refresh was attempted during this round */
 	struct url_builder url, body;
+	char sigv4[AWS_REGION_MAX + 32];
 };
 
 /* The user of the identity, for the duration of one call. */
@@ -85,10 +86,9 @@ struct aws_principal aws_identity_principal(const struct aws_identity *a);
 /* Copy a value from AWS into a C string. Returns false, leaving `to` unchanged, if it is empty, too
  * long, or unsafe in an HTTP header or a JSON string. */
 bool aws_copy_checked(struct bytes from, char *to, size_t size);
-/* The API's name in host names and signatures, such as "ec2". */
-const char *aws_api_name(enum aws_api api);
-/* Build the API's URL in `out`, such as "https://ec2.eu-central-1.amazonaws.com/". Returns NULL if it is too long. */
-const char *aws_identity_endpoint(const struct aws_identity *a, enum aws_api api,
-				  struct url_builder *out);
+/* Give `request` the API's URL, `headers` and the SigV4 credentials. It borrows from `a` until the
+ * next call of any function here. Returns false if the URL is too long. */
+bool aws_identity_sign(struct aws_identity *a, enum aws_api api, const char *headers,
+		       struct fetch_request *request);
 
 #endif

@@ -25,7 +25,7 @@ struct dynamodb {
 	struct aws_identity identity;
 	uint64_t next_refresh_us;
 	uint64_t logins; /* successful ones: the version of the credentials */
-	struct url_builder partition_key, url, headers;
+	struct url_builder partition_key;
 };
 
 /* ---- credentials ---- */
@@ -118,25 +118,16 @@ static void send_call(struct adapter *adapter, struct adapter_call *call,
 		      struct fetch_request *request)
 {
 	struct dynamodb *db = (struct dynamodb *)adapter;
-	char sigv4[AWS_REGION_MAX + 32];
+	char headers[160];
 
 	set_subject(db);
-	url_begin(&db->headers,
-		  "Content-Type: application/x-amz-json-1.0\nX-Amz-Target: DynamoDB_20120810.");
-	url_add(&db->headers, call->action);
-	if (db->identity.session_token[0])
-		url_add(&db->headers, "\nX-Amz-Security-Token: ");
-	url_add(&db->headers, db->identity.session_token);
-	request->headers = url_end(&db->headers);
-	request->url = aws_identity_endpoint(&db->identity, AWS_API_DYNAMODB, &db->url);
-	if (!request->url || !request->headers) {
+	snprintf(headers, sizeof(headers),
+		 "Content-Type: application/x-amz-json-1.0\nX-Amz-Target: DynamoDB_20120810.%s",
+		 call->action);
+	if (!aws_identity_sign(&db->identity, AWS_API_DYNAMODB, headers, request)) {
 		adapter_fail(adapter, call, DATABASE_NETWORK, "the endpoint URL is too long");
 		return;
 	}
-	snprintf(sigv4, sizeof(sigv4), "aws:amz:%s:dynamodb", db->identity.region);
-	request->sigv4 = sigv4;
-	request->access_key = db->identity.access_key_id;
-	request->secret_key = db->identity.secret_access_key;
 	add_paths(request, call->operation == DATABASE_LIST);
 	call->credentials = db->logins;
 	adapter_send(adapter, call, request);
@@ -256,8 +247,6 @@ static void dynamodb_close(struct adapter *adapter)
 
 	aws_identity_fini(&db->identity);
 	url_fini(&db->partition_key);
-	url_fini(&db->url);
-	url_fini(&db->headers);
 	free(db);
 }
 
@@ -277,8 +266,6 @@ struct database *dynamodb_open(const struct config *config, const char *cluster_
 		db->environment.region = config->dynamodb_region;
 	aws_identity_init(&db->identity, &db->environment, false);
 	set_subject(db);
-	url_init(&db->url);
-	url_init(&db->headers);
 	url_init(&db->partition_key);
 	url_add_escaped(&db->partition_key, bytes_str(cluster_id)); /* it need not be UTF-8 */
 	must(!db->partition_key.overflowed);
