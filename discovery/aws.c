@@ -84,11 +84,9 @@ static void add_tag_filters(struct url_builder *body, const char *tags, uint32_t
 		must(name.len < tag.len); /* validated with the configuration */
 		++*filter_count;
 		(void)snprintf(text, sizeof(text), "&Filter.%u.Name=tag%%3A", *filter_count);
-		url_add(body, text);
-		url_add_escaped(body, name);
+		url_add_escaped(body, text, name);
 		(void)snprintf(text, sizeof(text), "&Filter.%u.Value.1=", *filter_count);
-		url_add(body, text);
-		url_add_escaped(body, value);
+		url_add_escaped(body, text, value);
 	}
 }
 
@@ -105,8 +103,7 @@ static void describe_instances(struct aws *a, struct poller *poller)
 	if (a->schedulers_only)
 		add_tag_filters(&a->body, a->config->aws_scheduler_tag, &filter_count);
 	if (a->next_token[0])
-		url_add(&a->body, "&NextToken=");
-	url_add_escaped(&a->body, bytes_str(a->next_token));
+		url_add_escaped(&a->body, "&NextToken=", bytes_str(a->next_token));
 	request.format = FETCH_XML;
 	fetch_request_add_path(&request, INSTANCE "privateIpAddress");
 	fetch_request_add_path(&request, "DescribeInstancesResponse/nextToken");

@@ -73,16 +73,14 @@ static bool is_listing_vms(const struct azure *a)
 
 static void add_resource_group_id(struct azure *a)
 {
-	url_add(&a->url, "/subscriptions/");
-	url_add_escaped(&a->url, bytes_str(a->identity.subscription));
-	url_add(&a->url, "/resourceGroups/");
-	url_add_escaped(&a->url, bytes_str(a->identity.resource_group));
+	url_add_escaped(&a->url, "/subscriptions/", bytes_str(a->identity.subscription));
+	url_add_escaped(&a->url, "/resourceGroups/", bytes_str(a->identity.resource_group));
 }
 
 static void add_scale_set_path(struct azure *a)
 {
-	url_add(&a->url, "/providers/Microsoft.Compute/virtualMachineScaleSets/");
-	url_add_escaped(&a->url, bytes_str(scale_set(a)));
+	url_add_escaped(&a->url, "/providers/Microsoft.Compute/virtualMachineScaleSets/",
+			bytes_str(scale_set(a)));
 }
 
 static void build_list_url(struct azure *a)

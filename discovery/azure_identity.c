@@ -70,12 +70,11 @@ static void build_token_exchange(struct azure_identity *a, struct fetch_request 
 	url_begin(&a->url, a->env.authority_host);
 	if (a->env.authority_host[strlen(a->env.authority_host) - 1] != '/')
 		url_add(&a->url, "/");
-	url_add_escaped(&a->url, bytes_str(a->env.tenant_id));
+	url_add_escaped(&a->url, "", bytes_str(a->env.tenant_id));
 	url_add(&a->url, "/oauth2/v2.0/token");
-	url_begin(&a->body, "grant_type=client_credentials&client_id=");
-	url_add_escaped(&a->body, bytes_str(a->env.client_id));
-	url_add(&a->body, "&scope=");
-	url_add_escaped(&a->body, bytes_str(a->config->azure_endpoint));
+	url_begin(&a->body, "grant_type=client_credentials");
+	url_add_escaped(&a->body, "&client_id=", bytes_str(a->env.client_id));
+	url_add_escaped(&a->body, "&scope=", bytes_str(a->config->azure_endpoint));
 	url_add(&a->body, "%2F.default&client_assertion_type=urn%3Aietf%3Aparams%3Aoauth%3A"
 			  "client-assertion-type%3Ajwt-bearer&client_assertion=");
 	request->body = buffer_bytes(&a->body.text);
@@ -100,13 +99,11 @@ static void request_token(struct azure_identity *a, struct poller *poller)
 		request.headers = "Metadata: true";
 		request.no_proxy = true;
 		url_begin(&a->url, config->azure_metadata);
-		url_add(&a->url,
-			"/metadata/identity/oauth2/token?api-version=2018-02-01&resource=");
-		url_add_escaped(&a->url, bytes_str(config->azure_endpoint));
+		url_add(&a->url, "/metadata/identity/oauth2/token?api-version=2018-02-01");
+		url_add_escaped(&a->url, "&resource=", bytes_str(config->azure_endpoint));
 		url_add(&a->url, "%2F");
 		if (a->env.client_id[0])
-			url_add(&a->url, "&client_id=");
-		url_add_escaped(&a->url, bytes_str(a->env.client_id));
+			url_add_escaped(&a->url, "&client_id=", bytes_str(a->env.client_id));
 	}
 	send_request(a, poller, AZURE_TOKEN, &request);
 }

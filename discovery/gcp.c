@@ -67,10 +67,8 @@ static void add_filter(struct gcp *g)
 	struct bytes label, value;
 
 	for (; config_next_item(&cursor, &label); prefix = "%20(labels.") {
-		url_add(&g->url, prefix);
-		url_add_escaped(&g->url, bytes_split(label, '=', &value));
-		url_add(&g->url, "%3D%22");
-		url_add_escaped(&g->url, value);
+		url_add_escaped(&g->url, prefix, bytes_split(label, '=', &value));
+		url_add_escaped(&g->url, "%3D%22", value);
 		url_add(&g->url, "%22)");
 	}
 }
@@ -81,25 +79,21 @@ static void build_list_url(struct gcp *g)
 	struct url_builder *url = &g->url;
 
 	url_begin(url, g->config->gcp_endpoint);
-	url_add(url, "/compute/v1/projects/");
-	url_add_escaped(url, bytes_str(g->identity.project));
+	url_add_escaped(url, "/compute/v1/projects/", bytes_str(g->identity.project));
 	if (is_aggregated(g)) {
 		url_add(url,
 			"/aggregated/instances?returnPartialSuccess=true"
 			"&fields=nextPageToken,items/*/warning(code,message),items/*/instances");
 	} else {
-		url_add(url, "/zones/");
-		url_add_escaped(url, g->zone);
+		url_add_escaped(url, "/zones/", g->zone);
 		url_add(url, "/instances?fields=nextPageToken,items");
 	}
 	url_add(url, "(status,networkInterfaces(networkIP,ipv6Address)");
 	url_add(url, g->config->gcp_scheduler_label[0] ? ",labels)" : ")");
 	url_add(url, "&maxResults=500");
 	add_filter(g);
-	if (g->page_token.len > 0) {
-		url_add(url, "&pageToken=");
-		url_add_escaped(url, buffer_bytes(&g->page_token));
-	}
+	if (g->page_token.len > 0)
+		url_add_escaped(url, "&pageToken=", buffer_bytes(&g->page_token));
 }
 
 static void request_list(struct gcp *g, struct poller *poller)

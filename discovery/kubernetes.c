@@ -95,8 +95,7 @@ static void build_list_url(struct kubernetes *k)
 
 	url_begin(&k->url, k->server);
 	url_add(&k->url, sources[k->source].path);
-	url_add(&k->url, "/namespaces/");
-	url_add_escaped(&k->url, bytes_str(k->namespace_name));
+	url_add_escaped(&k->url, "/namespaces/", bytes_str(k->namespace_name));
 	url_add(&k->url, "/");
 	url_add(&k->url, sources[k->source].resource);
 	url_add(&k->url, "?");
@@ -104,8 +103,7 @@ static void build_list_url(struct kubernetes *k)
 		return; /* Endpoints have no Service label; add_address filters them */
 	(void)snprintf(selector, sizeof(selector), "kubernetes.io/service-name in (%s%s%s)", all,
 		       all[0] && schedulers[0] ? "," : "", schedulers);
-	url_add(&k->url, "labelSelector=");
-	url_add_escaped(&k->url,
+	url_add_escaped(&k->url, "labelSelector=",
 			bytes_str(k->source == PODS ? k->config->kubernetes_pods : selector));
 	url_add(&k->url, "&");
 	if (k->source == PODS) /* terminated Pods keep their IPs for a while */
@@ -135,8 +133,7 @@ static void request_page(struct kubernetes *k, struct poller *poller)
 	(void)snprintf(limit, sizeof(limit), "limit=%u", sources[k->source].page_limit);
 	url_add(&k->url, limit);
 	if (k->continue_token.len > 0)
-		url_add(&k->url, "&continue=");
-	url_add_escaped(&k->url, buffer_bytes(&k->continue_token));
+		url_add_escaped(&k->url, "&continue=", buffer_bytes(&k->continue_token));
 	url = url_end(&k->url);
 	if (url == NULL) {
 		poller_fail(poller, "the request URL is too long");
@@ -387,8 +384,7 @@ static void finish_list(struct kubernetes *k, struct poller *poller, struct byte
 					       "no endpoints for service %s in namespace %s",
 					       k->services[i], k->namespace_name);
 	build_list_url(k);
-	url_add(&k->url, "watch=1&resourceVersion=");
-	url_add_escaped(&k->url, resource_version);
+	url_add_escaped(&k->url, "watch=1&resourceVersion=", resource_version);
 	url = url_end(&k->url);
 	/* Do not watch Endpoints: the watch would cover the whole namespace and fire constantly. */
 	if (k->source == ENDPOINTS || url == NULL) {

@@ -263,8 +263,8 @@ static void request_imds(struct aws_identity *a, const struct aws_caller *caller
 	} else if (a->step == AWS_IMDS_REGION) {
 		url_add(&a->url, "/latest/meta-data/placement/region");
 	} else {
-		url_add(&a->url, "/latest/meta-data/iam/security-credentials/");
-		url_add_escaped(&a->url, bytes_str(a->role));
+		url_add_escaped(&a->url, "/latest/meta-data/iam/security-credentials/",
+				bytes_str(a->role));
 	}
 	if (a->step == AWS_IMDS_CREDENTIALS)
 		add_credential_paths(&request);
@@ -341,8 +341,8 @@ static void assume_role_with_web_identity(struct aws_identity *a, const struct a
 	struct fetch_request request = fetch_request_make("POST", "", STS_TIMEOUT_MS);
 
 	url_begin(&a->body, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15"
-			    "&RoleSessionName=witan&RoleArn=");
-	url_add_escaped(&a->body, bytes_str(a->config->role_arn));
+			    "&RoleSessionName=witan");
+	url_add_escaped(&a->body, "&RoleArn=", bytes_str(a->config->role_arn));
 	url_add(&a->body, "&WebIdentityToken=");
 	request.url = endpoint_url(a, AWS_API_STS, &a->url);
 	if (!request.url || a->body.overflowed) {

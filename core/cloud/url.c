@@ -37,10 +37,11 @@ static bool is_unreserved(uint8_t c)
 	       c == '-' || c == '.' || c == '_' || c == '~';
 }
 
-void url_add_escaped(struct url_builder *url, struct bytes text)
+void url_add_escaped(struct url_builder *url, const char *prefix, struct bytes text)
 {
 	static const char digits[] = "0123456789ABCDEF";
 
+	url_add(url, prefix);
 	for (size_t i = 0; i < text.len; i++) {
 		uint8_t c = text.data[i];
 		const char escaped[3] = {'%', digits[c >> 4], digits[c & 15]};

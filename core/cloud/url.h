@@ -19,7 +19,8 @@ void url_fini(struct url_builder *url);
 void url_begin(struct url_builder *url, const char *text);
 /* Append `text` without escaping. */
 void url_add(struct url_builder *url, const char *text);
-void url_add_escaped(struct url_builder *url, struct bytes text);
+/* Append `prefix` as it is, and then `text` percent-encoded. */
+void url_add_escaped(struct url_builder *url, const char *prefix, struct bytes text);
 /* Terminate and return the string, valid until the next url_begin. Returns NULL after an
  * overflow. */
 const char *url_end(struct url_builder *url);

@@ -267,7 +267,7 @@ struct database *dynamodb_open(const struct config *config, const char *cluster_
 	aws_identity_init(&db->identity, &db->environment, false);
 	set_subject(db);
 	url_init(&db->partition_key);
-	url_add_escaped(&db->partition_key, bytes_str(cluster_id)); /* it need not be UTF-8 */
+	url_add_escaped(&db->partition_key, "", bytes_str(cluster_id)); /* it need not be UTF-8 */
 	must(!db->partition_key.overflowed);
 	return &db->adapter.database;
 }

@@ -317,8 +317,7 @@ struct database *etcd_open(const struct config *config, const char *cluster_id, 
 	set_subject(etcd, 0);
 	url_init(&etcd->url);
 	url_init(&etcd->prefix);
-	url_add(&etcd->prefix, "/witan/");
-	url_add_escaped(&etcd->prefix, bytes_str(cluster_id));
+	url_add_escaped(&etcd->prefix, "/witan/", bytes_str(cluster_id));
 	url_add(&etcd->prefix, "/");
 	must(!etcd->prefix.overflowed);
 	etcd->adapter.format = (struct page_format){true, buffer_bytes(&etcd->prefix.text)};

@@ -16,7 +16,7 @@ static void what_grew_too_long_is_none(void **state)
 	url_init(&u);
 	url_begin(&u, "https://api/");
 	for (uint32_t i = 0; i < FETCH_REQUEST_MAX / 3; i++)
-		url_add_escaped(&u, BYTES("/"));
+		url_add_escaped(&u, "", BYTES("/"));
 	assert_null(url_end(&u));
 	url_begin(&u, "https://api/");
 	assert_string_equal(url_end(&u), "https://api/");
@@ -30,9 +30,8 @@ static void what_is_quoted_can_not_become_another_question(void **state)
 	(void)state;
 	url_init(&u);
 	url_begin(&u, "https://api/list?name=");
-	url_add_escaped(&u, BYTES("a b&c=../d#\xc3\xa4%\n"));
-	url_add(&u, "&next=");
-	url_add_escaped(&u, BYTES("Az09-._~"));
+	url_add_escaped(&u, "", BYTES("a b&c=../d#\xc3\xa4%\n"));
+	url_add_escaped(&u, "&next=", BYTES("Az09-._~"));
 	assert_string_equal(
 		url_end(&u),
 		"https://api/list?name=a%20b%26c%3D..%2Fd%23%C3%A4%25%0A&next=Az09-._~");
