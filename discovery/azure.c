@@ -34,10 +34,10 @@ struct azure {
 	/* A Flexible scale set has no interface list and returns 404. Its VMs are listed first,
 	 * and then matched by name among all interfaces of the resource group. */
 	bool flexible[SET_COUNT];
-	bool has_vm_names;       /* this set's VM list has ended or failed */
-	struct buffer vm_names;  /* each followed by a slash */
-	uint32_t found_count;    /* interfaces matched for this set in this poll */
-	struct buffer next_link; /* NUL-terminated URL of the next page; empty for the first */
+	bool has_vm_names;                   /* this set's VM list has ended or failed */
+	struct buffer vm_names;              /* each followed by a slash */
+	uint32_t found_count;                /* interfaces matched for this set in this poll */
+	char next_link[FETCH_VALUE_MAX + 1]; /* URL of the next page; empty for the first */
 	struct url_builder url;
 	char target[CLOUD_NAME_MAX + 2 * CLOUD_TAGS_MAX];
 };
@@ -127,7 +127,7 @@ static void request_list(struct azure *a, struct poller *poller)
 	must(cursor <= paths + sizeof(paths));
 	build_list_url(a);
 	request.format = FETCH_JSON;
-	request.url = a->next_link.len > 0 ? (const char *)a->next_link.data : url_end(&a->url);
+	request.url = a->next_link[0] ? a->next_link : url_end(&a->url);
 	must(request.url); /* the settings bound its length */
 	poller_request(poller, &request);
 }
@@ -241,7 +241,7 @@ static void begin_set(struct azure *a, struct poller *poller, enum azure_set set
 	a->found_count = 0;
 	a->has_vm_names = false;
 	buffer_clear(&a->vm_names);
-	buffer_clear(&a->next_link);
+	a->next_link[0] = '\0';
 	request_next(a, poller);
 }
 
@@ -249,7 +249,7 @@ static void finish_list(struct azure *a, struct poller *poller)
 {
 	if (is_listing_vms(a)) {
 		a->has_vm_names = true;
-		buffer_clear(&a->next_link);
+		a->next_link[0] = '\0';
 		request_next(a, poller);
 	} else if (a->flexible[a->set] && a->found_count == 0) {
 		a->flexible[a->set] = false;
@@ -273,7 +273,8 @@ static void handle_page(struct azure *a, struct poller *poller, struct fetch_res
 	struct interface_entry entry = {.vm_id = BYTES("")};
 	struct fetch_value value;
 
-	buffer_clear(&a->next_link);
+	bytes_to_string(fetch_response_find(response, FIELD_NEXT_LINK), a->next_link,
+			sizeof(a->next_link));
 	while (fetch_response_next(response, &value)) {
 		if (value.path_index == FIELD_INTERFACE) {
 			report_entry(a, poller, &entry);
@@ -288,41 +289,32 @@ static void handle_page(struct azure *a, struct poller *poller, struct fetch_res
 		if (value.path_index >= FIELD_TAG && value.path_index <= FIELD_TAG + a->tag_count &&
 		    bytes_equal(value.text, a->tags[value.path_index - FIELD_TAG].value))
 			entry.tag_mask |= 1u << (value.path_index - FIELD_TAG);
-		if (value.path_index == FIELD_NEXT_LINK && value.text.len > 0) {
-			buffer_clear(&a->next_link);
-			buffer_must_append(&a->next_link, value.text);
-			buffer_must_append(&a->next_link, bytes_of("", 1));
-		}
 	}
 	report_entry(a, poller, &entry);
-	if (a->next_link.len == 0)
+	if (!a->next_link[0])
 		finish_list(a, poller);
-	else if (is_trusted_next_link(a, (const char *)a->next_link.data))
+	else if (is_trusted_next_link(a, a->next_link))
 		request_next(a, poller);
 	else
 		poller_fail(poller,
 			    "not following a nextLink outside the configured endpoint and "
 			    "subscription: %s",
-			    (const char *)a->next_link.data);
+			    a->next_link);
 }
 
 static void handle_list_error(struct azure *a, struct poller *poller,
 			      struct fetch_response *response)
 {
-	struct bytes code = BYTES(""), message = BYTES("");
+	const struct bytes code = fetch_response_find(response, FIELD_CODE);
+	const struct bytes message = fetch_response_find(response, FIELD_MESSAGE);
 	struct fetch_value value;
 
-	while (fetch_response_next(response, &value)) {
-		if (value.path_index == FIELD_CODE)
-			code = value.text;
-		if (value.path_index == FIELD_MESSAGE)
-			message = value.text;
+	while (fetch_response_next(response, &value))
 		if (value.path_index == FIELD_RETRY_AFTER)
 			poller_retry_after(poller, value.text);
-	}
 	if (response->status == 404 && is_uniform(a)) {
 		a->flexible[a->set] = true;
-		buffer_clear(&a->next_link);
+		a->next_link[0] = '\0';
 		request_next(a, poller);
 	} else if ((response->status == 429 || response->status == 503) &&
 		   poller_try_backoff(poller)) {
@@ -377,7 +369,6 @@ static void azure_close(void *context)
 
 	azure_identity_fini(&a->identity);
 	buffer_fini(&a->vm_names);
-	buffer_fini(&a->next_link);
 	url_fini(&a->url);
 	free(a);
 }
@@ -409,7 +400,6 @@ struct discovery_provider azure_open(const struct config *config,
 	format_target(a);
 	parse_tags(a);
 	buffer_init(&a->vm_names, VM_NAMES_MAX);
-	buffer_init(&a->next_link, FETCH_VALUE_MAX + 1);
 	url_init(&a->url);
 	return (struct discovery_provider){&ops, a, a->target};
 }

@@ -146,22 +146,20 @@ static bool set_if_empty(struct bytes text, char out[CLOUD_NAME_MAX + 1])
 bool azure_identity_handle_response(struct azure_identity *a, struct poller *poller,
 				    struct fetch_response *response)
 {
-	struct bytes values[3] = {BYTES(""), BYTES(""), BYTES("")};
-	struct fetch_value value;
 	bool valid;
 
-	while (fetch_response_next(response, &value))
-		if (value.path_index < 3)
-			values[value.path_index] = value.text;
 	if (response->err != OK || response->status != 200) {
-		handle_error(a, poller, response, values[TOKEN_ERROR]);
+		handle_error(a, poller, response, fetch_response_find(response, TOKEN_ERROR));
 		return false;
 	}
 	if (a->step == AZURE_INSTANCE_METADATA)
-		valid = set_if_empty(values[INSTANCE_SUBSCRIPTION], a->subscription) &&
-			set_if_empty(values[INSTANCE_RESOURCE_GROUP], a->resource_group);
+		valid = set_if_empty(fetch_response_find(response, INSTANCE_SUBSCRIPTION),
+				     a->subscription) &&
+			set_if_empty(fetch_response_find(response, INSTANCE_RESOURCE_GROUP),
+				     a->resource_group);
 	else
-		valid = access_token_set(&a->token, values[TOKEN_VALUE], values[TOKEN_EXPIRES_IN],
+		valid = access_token_set(&a->token, fetch_response_find(response, TOKEN_VALUE),
+					 fetch_response_find(response, TOKEN_EXPIRES_IN),
 					 poller->now_us);
 	if (!valid)
 		poller_fail(poller, "%s: the response has missing or invalid fields",

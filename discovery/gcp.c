@@ -195,6 +195,7 @@ static void handle_page(struct gcp *g, struct poller *poller, struct fetch_respo
 	struct fetch_value value;
 
 	buffer_clear(&g->page_token);
+	buffer_must_append(&g->page_token, fetch_response_find(response, FIELD_PAGE_TOKEN));
 	while (fetch_response_next(response, &value)) {
 		if (value.path_index == FIELD_INSTANCE || value.path_index == FIELD_WARNING) {
 			report_entry(g, poller, &entry);
@@ -212,10 +213,6 @@ static void handle_page(struct gcp *g, struct poller *poller, struct fetch_respo
 			entry.warning_code = value.text;
 		if (value.path_index == FIELD_WARNING_TEXT)
 			entry.warning_text = value.text;
-		if (value.path_index == FIELD_PAGE_TOKEN) {
-			buffer_clear(&g->page_token);
-			buffer_must_append(&g->page_token, value.text);
-		}
 	}
 	report_entry(g, poller, &entry);
 	if (g->page_token.len > 0)
@@ -301,7 +298,7 @@ static void handle_list_error(struct gcp *g, struct poller *poller, struct fetch
 		    (response->status >= 500 || response->status == 400 || response->status == 404),
 	     retryable;
 	enum error_kind kind = ERROR_OTHER;
-	struct bytes message = BYTES("");
+	const struct bytes message = fetch_response_find(response, FIELD_MESSAGE);
 	char error[FETCH_ERROR_MAX];
 	struct fetch_value value;
 
@@ -309,8 +306,6 @@ static void handle_list_error(struct gcp *g, struct poller *poller, struct fetch
 		if ((value.path_index == FIELD_REASON || value.path_index == FIELD_DETAIL) &&
 		    classify_error(value.text) < kind)
 			kind = classify_error(value.text);
-		if (value.path_index == FIELD_MESSAGE)
-			message = value.text;
 		if (value.path_index == FIELD_RETRY_AFTER)
 			poller_retry_after(poller, value.text);
 	}
