@@ -1,6 +1,8 @@
 /* Candidate address checks and NOTIFY_CANDIDATE. */
 #include "discovery/candidate.h"
 
+#include <sodium.h>
+
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
 
@@ -15,15 +17,11 @@ bool candidate_is_self(const struct discovery_config *config, struct addr addr)
 
 bool candidate_is_dialable(struct addr addr)
 {
-	bool zero = true;
-
 	if (addr.port == 0 || addr_is_none(addr))
 		return false;
 	if (addr.family == ADDR_V4)
 		return addr.ip[0] != 0 && addr.ip[0] < 224;
-	for (size_t i = 0; i < sizeof(addr.ip); i++)
-		zero = zero && addr.ip[i] == 0;
-	return !zero && addr.ip[0] != 0xff;
+	return !sodium_is_zero(addr.ip, sizeof(addr.ip)) && addr.ip[0] != 0xff;
 }
 
 void candidate_emit(const struct discovery_config *config, struct addr addr, uint8_t roles,

@@ -148,15 +148,18 @@ void multicast_wake(struct multicast *m, uint64_t now_us, struct outbox *outbox)
 	must(m->next_beacon_us > now_us);
 }
 
+static uint64_t choose_reply_us(struct multicast *m, uint64_t now_us)
+{
+	const uint64_t allowed_us = m->last_reply_us > 0 ? m->last_reply_us + REPLY_INTERVAL_US : 0;
+
+	return max_u64(now_us, allowed_us) + rng_below(&m->rng, REPLY_JITTER_MS * 1000 + 1);
+}
+
 static void schedule_reply(struct multicast *m, struct addr addr, uint8_t roles, uint64_t now_us)
 {
-	uint64_t earliest_us = now_us;
-
 	if (m->reply_due_us != UINT64_MAX)
 		return;
-	if (m->last_reply_us > 0 && earliest_us < m->last_reply_us + REPLY_INTERVAL_US)
-		earliest_us = m->last_reply_us + REPLY_INTERVAL_US;
-	m->reply_due_us = earliest_us + rng_below(&m->rng, REPLY_JITTER_MS * 1000 + 1);
+	m->reply_due_us = choose_reply_us(m, now_us);
 	m->newcomer = addr;
 	m->newcomer_roles = roles;
 }
@@ -165,13 +168,10 @@ static void schedule_reply(struct multicast *m, struct addr addr, uint8_t roles,
  * quickly. This is unnecessary when many nodes are sending. */
 static void expedite_beacon(struct multicast *m, uint64_t now_us)
 {
-	uint64_t due_us = now_us;
-
 	if (m->received_count >= SUPPRESS_THRESHOLD)
 		return;
-	if (m->last_reply_us > 0 && due_us < m->last_reply_us + REPLY_INTERVAL_US)
-		due_us = m->last_reply_us + REPLY_INTERVAL_US;
-	due_us += rng_below(&m->rng, REPLY_JITTER_MS * 1000 + 1) + 1;
+	const uint64_t due_us = choose_reply_us(m, now_us) + 1;
+
 	if (due_us >= m->next_beacon_us)
 		return;
 	m->next_beacon_us = due_us;

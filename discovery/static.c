@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "core/base/backoff.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
+#include "core/config/config.h"
 #include "core/proto/node_info.h"
 #include "core/proto/status_values.h"
 #include "discovery/candidate.h"
@@ -78,15 +80,11 @@ bool seed_list_parse(struct seed_list *s, const char *text, uint64_t now_us)
 	char item[CONFIG_HOST_MAX + 1];
 	uint32_t count = 0;
 
-	while (*text) {
-		size_t len = strcspn(text, ",");
-
-		must(len <= CONFIG_HOST_MAX);
+	for (struct bytes next; config_next_item(&text, &next);) {
+		must(next.len <= CONFIG_HOST_MAX);
 		must(count < SEEDS_MAX);
-		memcpy(item, text, len);
-		item[len] = '\0';
-		must(host_spec_parse(item, s->config->default_port, &hosts[count++]) == OK);
-		text += len + (text[len] == ',');
+		bytes_to_string(next, item, sizeof(item));
+		must_ok(host_spec_parse(item, s->config->default_port, &hosts[count++]));
 	}
 	(void)seed_list_set(s, hosts, count, now_us);
 	return s->count == count;
