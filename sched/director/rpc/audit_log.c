@@ -78,10 +78,8 @@ void rpc_handle_audit(struct director *d, const struct rpc_request *request,
 	struct listing_page page;
 	struct audit_request args;
 
-	if (audit_request_decode(request->arguments, &args) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, audit_request_decode, &args))
 		return;
-	}
 	if (!rpc_page_begin(d, &page, request, &audit_view, reply, outbox))
 		return;
 	if (args.limit && args.limit < page.row_limit)

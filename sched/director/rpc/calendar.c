@@ -159,10 +159,8 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 	uint8_t code;
 	bool paused;
 
-	if (calendar_request_decode(request->arguments, name, &paused) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, calendar_request_decode, name, &paused))
 		return;
-	}
 	if (!calendar_records_read(d, name, &record)) {
 		refuse_not_found(d, name, reply, outbox);
 		return;
@@ -210,10 +208,8 @@ void rpc_handle_calendar_show(struct director *d, const struct rpc_request *requ
 	char name[NAME_MAX_LEN + 1];
 	bool paused;
 
-	if (calendar_request_decode(request->arguments, name, &paused) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, calendar_request_decode, name, &paused))
 		return;
-	}
 	const struct next_run *item = next_runs_find(&d->next_runs, bytes_str(name));
 	if (item)
 		rpc_show_calendar_entry(d, request, item, reply, outbox);

@@ -55,10 +55,8 @@ void rpc_handle_calendar_run(struct director *d, const struct rpc_request *reque
 	struct calendar_record record;
 	char reason[REASON_TEXT_MAX];
 
-	if (service_submit_request_decode(request->arguments, &args) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, service_submit_request_decode, &args))
 		return;
-	}
 	struct next_run *item = next_runs_find(&d->next_runs, bytes_str(args.name));
 
 	if (!item || !calendar_records_read(d, args.name, &record)) {

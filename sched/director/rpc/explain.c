@@ -217,10 +217,8 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 	struct placement_requirements requirements;
 	struct job job;
 
-	if (job_request_decode(request->arguments, prefix) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, job_request_decode, prefix))
 		return;
-	}
 	entry = job_lookup(d, prefix, reply, outbox);
 	if (!entry)
 		return;

@@ -73,10 +73,8 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 	uint8_t code = EXIT_USAGE;
 	struct group_record record;
 
-	if (group_set_request_decode(request->arguments, &args) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, group_set_request_decode, &args))
 		return;
-	}
 	if (group_record_decode(args.record, &record) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE, "cannot decode the group definition", outbox);
 		return;

@@ -8,12 +8,18 @@
 
 #include "core/machine/outbox.h"
 #include "core/proto/rpc.h"
+#include "sched/director/control/reply.h"
 #include "sched/director/model/pending_batch.h"
 
 struct director;
 
 typedef void rpc_handler(struct director *d, const struct rpc_request *request,
 			 const struct reply_target *reply, struct outbox *outbox);
+
+/* Call `decode` with the request's arguments. If that fails, refuse the request and yield false. */
+#define DECODE_OR_REFUSE(d, request, reply, outbox, decode, ...)                                   \
+	(decode((request)->arguments, __VA_ARGS__) == OK ||                                        \
+	 (reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox), false))
 
 /* --- Jobs --- */
 

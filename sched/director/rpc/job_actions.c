@@ -551,10 +551,8 @@ static void handle_job_request(struct director *d, const struct rpc_request *req
 	uint32_t unstarted = NO_ELEMENT;
 	struct job_entry *entry;
 
-	if (job_request_decode(request->arguments, prefix) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, job_request_decode, prefix))
 		return;
-	}
 	entry = job_lookup_or_array(d, prefix, args->requeue ? NULL : &unstarted, reply, outbox);
 	if (unstarted != NO_ELEMENT)
 		cancel_unstarted(d, entry, unstarted, reply, outbox);

@@ -77,10 +77,8 @@ void rpc_handle_job_events(struct director *d, const struct rpc_request *request
 	struct event_log_head head;
 	struct buffer events = BUFFER_INIT((size_t)JOB_EVENTS_PAGE_MAX * JOB_EVENT_SIZE_MAX);
 
-	if (job_event_cursor_decode(request->arguments, &cursor) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, job_event_cursor_decode, &cursor))
 		return;
-	}
 	if (!schema_upgrade_reached(d, SCHEMA_NOTIFICATIONS)) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
 			     "jobs can be watched once the cluster's upgrade is complete", outbox);

@@ -90,10 +90,8 @@ void rpc_handle_job_show(struct director *d, const struct rpc_request *request,
 	char prefix[JOB_REF_LEN + 1];
 	struct job_entry *entry;
 
-	if (job_request_decode(request->arguments, prefix) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, job_request_decode, prefix))
 		return;
-	}
 	entry = job_lookup(d, prefix, reply, outbox);
 	if (entry)
 		show_job(d, request, reply, entry, outbox);
@@ -105,10 +103,8 @@ void rpc_handle_job_wait(struct director *d, const struct rpc_request *request,
 	struct job_wait_request args;
 	struct job_entry *entry;
 
-	if (job_wait_request_decode(request->arguments, &args) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, job_wait_request_decode, &args))
 		return;
-	}
 	entry = job_lookup(d, args.prefix, reply, outbox);
 	if (entry)
 		job_watch_add(d, entry, &args, reply, outbox);

@@ -71,10 +71,8 @@ void rpc_handle_job_results(struct director *d, const struct rpc_request *reques
 	struct results_request args;
 	struct job job;
 
-	if (results_request_decode(request->arguments, &args) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, results_request_decode, &args))
 		return;
-	}
 	struct job_entry *entry = job_lookup(d, args.prefix, reply, outbox);
 
 	if (!entry || !authorize_read_own_job(d, entry, &job, reply, outbox))

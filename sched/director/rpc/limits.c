@@ -368,10 +368,8 @@ void rpc_list_limits(struct director *d, const struct rpc_request *request,
 	struct limits_request args;
 	struct listing_page page;
 
-	if (limits_request_decode(request->arguments, &args) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, limits_request_decode, &args))
 		return;
-	}
 	if (args.for_caller) {
 		owner = owner_of_caller(d->map, &reply->caller);
 	} else if (args.owner[0] && !parse_owner(d, args.owner, &owner)) {

@@ -197,10 +197,8 @@ void rpc_handle_service_show(struct director *d, const struct rpc_request *reque
 	struct service_request args;
 	struct service_record service;
 
-	if (service_request_decode(request->arguments, &args) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, service_request_decode, &args))
 		return;
-	}
 	if (!service_records_read(d, args.name, &service)) {
 		refuse_not_found(d, args.name, reply, outbox);
 		return;
@@ -232,10 +230,8 @@ void rpc_handle_service_submit(struct director *d, const struct rpc_request *req
 	uint64_t created_us;
 	enum err err;
 
-	if (service_submit_request_decode(request->arguments, &args) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, service_submit_request_decode, &args))
 		return;
-	}
 	options.settings = args.settings;
 	err = service_records_build_job(d, args.name, &options, &file, &origin.author_uid, reason);
 	if (err != OK) {

@@ -67,10 +67,8 @@ void rpc_handle_session_open(struct director *d, const struct rpc_request *reque
 	struct session_open_request args;
 	struct job job;
 
-	if (session_open_request_decode(request->arguments, &args) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, session_open_request_decode, &args))
 		return;
-	}
 	struct job_entry *entry = job_index_find_step(&d->jobs, args.attempt);
 
 	if (!entry || txn_read_job(d, entry, &job) != OK) {

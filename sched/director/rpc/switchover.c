@@ -87,10 +87,8 @@ void rpc_handle_switchover(struct director *d, const struct rpc_request *request
 	const char *reason;
 	struct switchover_request args;
 
-	if (switchover_request_decode(request->arguments, &args) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, switchover_request_decode, &args))
 		return;
-	}
 	if (d->failover.shutting_down) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the director is shutting down; try again",
 			     outbox);

@@ -254,10 +254,8 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 	struct worker_entry *worker;
 	struct worker_admin_request args;
 
-	if (worker_admin_request_decode(request->arguments, &args) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, worker_admin_request_decode, &args))
 		return;
-	}
 	text_sanitize(args.reason, false);
 	worker = find_worker(d, &args, args.action == WORKER_ACTION_REMOVE, reply, outbox);
 	if (!worker)
@@ -309,10 +307,8 @@ void rpc_handle_worker_results(struct director *d, const struct rpc_request *req
 	struct buffer jobs;
 	struct job job;
 
-	if (worker_admin_request_decode(request->arguments, &args) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, worker_admin_request_decode, &args))
 		return;
-	}
 	const struct worker_entry *worker = find_worker(d, &args, true, reply, outbox);
 
 	if (!worker)
