@@ -17,12 +17,11 @@
 #include "sched/director/control/services/calendar_runner.h"
 #include "sched/director/control/services/service_records.h"
 #include "sched/director/control/txn.h"
-#include "sched/director/rpc/calendar_listing.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/job/state_key.h"
 
-static void refuse_not_found(struct director *d, const char *name, const struct reply_target *reply,
-			     struct outbox *outbox)
+void rpc_calendar_not_found(struct director *d, const char *name, const struct reply_target *reply,
+			    struct outbox *outbox)
 {
 	char reason[REASON_TEXT_MAX];
 
@@ -162,7 +161,7 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 	if (!DECODE_OR_REFUSE(d, request, reply, outbox, calendar_request_decode, name, &paused))
 		return;
 	if (!calendar_records_read(d, name, &record)) {
-		refuse_not_found(d, name, reply, outbox);
+		rpc_calendar_not_found(d, name, reply, outbox);
 		return;
 	}
 	reason = check_change(d, &record, &reply->caller, &code);
@@ -200,19 +199,4 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 		  : paused                               ? "calendar pause"
 							 : "calendar resume",
 		  name);
-}
-
-void rpc_handle_calendar_show(struct director *d, const struct rpc_request *request,
-			      const struct reply_target *reply, struct outbox *outbox)
-{
-	char name[NAME_MAX_LEN + 1];
-	bool paused;
-
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, calendar_request_decode, name, &paused))
-		return;
-	const struct next_run *item = next_runs_find(&d->next_runs, bytes_str(name));
-	if (item)
-		rpc_show_calendar_entry(d, request, item, reply, outbox);
-	else
-		refuse_not_found(d, name, reply, outbox);
 }

@@ -1,8 +1,7 @@
 /* The listings of calendar entries. */
-#include "sched/director/rpc/calendar_listing.h"
-
 #include <inttypes.h>
 
+#include "sched/api/calendar.h"
 #include "sched/api/record_columns.h"
 #include "sched/auth/owner.h"
 #include "sched/auth/redact.h"
@@ -11,6 +10,7 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/control/services/calendar_failures.h"
 #include "sched/director/control/services/calendar_records.h"
+#include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
 
 /* For example `2026-12-18 02:30:00 +0100`. */
@@ -164,12 +164,20 @@ void rpc_list_calendar(struct director *d, const struct rpc_request *request,
 	reply_listing(d, reply, &page.listing, outbox);
 }
 
-void rpc_show_calendar_entry(struct director *d, const struct rpc_request *request,
-			     const struct next_run *item, const struct reply_target *reply,
-			     struct outbox *outbox)
+void rpc_handle_calendar_show(struct director *d, const struct rpc_request *request,
+			      const struct reply_target *reply, struct outbox *outbox)
 {
+	char name[NAME_MAX_LEN + 1];
 	struct listing_builder listing;
+	bool paused;
 
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, calendar_request_decode, name, &paused))
+		return;
+	const struct next_run *item = next_runs_find(&d->next_runs, bytes_str(name));
+	if (!item) {
+		rpc_calendar_not_found(d, name, reply, outbox);
+		return;
+	}
 	listing_init_view(&listing, &calendar_view, request, FRAME_MAX / 2);
 	add_entry_row(d, &reply->caller, &listing, item, true);
 	reply_listing(d, reply, &listing, outbox);

@@ -53,16 +53,13 @@ void rpc_handle_calendar_run(struct director *d, const struct rpc_request *reque
 {
 	struct service_submit_request args;
 	struct calendar_record record;
-	char reason[REASON_TEXT_MAX];
 
 	if (!DECODE_OR_REFUSE(d, request, reply, outbox, service_submit_request_decode, &args))
 		return;
 	struct next_run *item = next_runs_find(&d->next_runs, bytes_str(args.name));
 
 	if (!item || !calendar_records_read(d, args.name, &record)) {
-		snprintf(reason, sizeof(reason), "no calendar entry %s: see `witan calendar list`",
-			 args.name);
-		read_fence_not_found(d, reply, reason, outbox);
+		rpc_calendar_not_found(d, args.name, reply, outbox);
 		return;
 	}
 	if (authorize_change(&reply->caller, OWNER_OF(d->map, &record))) {

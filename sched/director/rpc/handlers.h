@@ -84,6 +84,9 @@ rpc_handler rpc_handle_calendar_change;
 rpc_handler rpc_handle_calendar_show;
 /* RPC_CALENDAR_RUN: submit the entry's job now, as its owner. The schedule does not change. */
 rpc_handler rpc_handle_calendar_run;
+/* Refuse a request for an entry that does not exist. */
+void rpc_calendar_not_found(struct director *d, const char *name, const struct reply_target *reply,
+			    struct outbox *outbox);
 
 /* --- The cluster --- */
 

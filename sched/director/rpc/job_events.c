@@ -7,18 +7,13 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/handlers.h"
 
-static void add_event(const struct job_event *event, struct buffer *events)
-{
-	must_ok(job_event_encode(event, events));
-}
-
 static void add_gap(const struct director *d, struct job_event_cursor cursor, const char *reason,
 		    struct buffer *events)
 {
 	struct job_event gap = {.cursor = cursor, .type = JOB_EVENT_GAP, .time_us = d->wall_us};
 
 	snprintf(gap.reason, sizeof(gap.reason), "%s", reason);
-	add_event(&gap, events);
+	must_ok(job_event_encode(&gap, events));
 }
 
 static void seek(const struct director *d, const struct event_log_head *head,
@@ -51,7 +46,7 @@ static void add_record(const struct director *d, const struct principal *caller,
 		event.mail_user[0] = '\0';
 		event.is_redacted = true;
 	}
-	add_event(&event, events);
+	must_ok(job_event_encode(&event, events));
 }
 
 /* The page borrows from `events`. */

@@ -58,13 +58,19 @@ void rpc_handle_job_list(struct director *d, const struct rpc_request *request,
 	reply_listing(d, reply, &page.listing, outbox);
 }
 
-static void show_job(struct director *d, const struct rpc_request *request,
-		     const struct reply_target *reply, struct job_entry *entry,
-		     struct outbox *outbox)
+void rpc_handle_job_show(struct director *d, const struct rpc_request *request,
+			 const struct reply_target *reply, struct outbox *outbox)
 {
+	char prefix[JOB_REF_LEN + 1];
 	struct listing_builder listing;
 	struct job job;
 
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, job_request_decode, prefix))
+		return;
+	const struct job_entry *entry = job_lookup(d, prefix, reply, outbox);
+
+	if (!entry)
+		return;
 	if (txn_read_job(d, entry, &job) != OK) {
 		reply_job_gone(d, reply, outbox);
 		return;
@@ -82,19 +88,6 @@ static void show_job(struct director *d, const struct rpc_request *request,
 		job_rows_add(d, &listing, entry, &job, &reply->caller);
 	}
 	reply_listing(d, reply, &listing, outbox);
-}
-
-void rpc_handle_job_show(struct director *d, const struct rpc_request *request,
-			 const struct reply_target *reply, struct outbox *outbox)
-{
-	char prefix[JOB_REF_LEN + 1];
-	struct job_entry *entry;
-
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, job_request_decode, prefix))
-		return;
-	entry = job_lookup(d, prefix, reply, outbox);
-	if (entry)
-		show_job(d, request, reply, entry, outbox);
 }
 
 void rpc_handle_job_wait(struct director *d, const struct rpc_request *request,

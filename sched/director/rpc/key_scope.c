@@ -14,10 +14,9 @@
 
 static bool read_key(const struct director *d, const char *key, struct idempotency_record *out)
 {
-	const struct state_key state_key = state_key_idempotency(key);
 	struct bytes value;
 
-	return kv_get(d->map, state_key_bytes(&state_key), &value) == OK &&
+	return state_find(d->map, state_key_idempotency(key), &value) &&
 	       idempotency_record_decode(value, out) == OK;
 }
 
