@@ -3,6 +3,7 @@
 
 #include "sched/api/usage.h"
 #include "sched/director/control/context.h"
+#include "sched/director/rpc/job_rows.h"
 #include "sched/job/attempt_history.h"
 
 struct attempt_row {
@@ -14,9 +15,7 @@ static struct listing_cell attempt_cell(struct buffer *scratch, const void *data
 {
 	const struct attempt_row *row = data;
 	const struct past_attempt *attempt = &row->attempt;
-	const struct worker_entry *worker = worker_table_find(&row->d->workers, attempt->worker);
 	const bool has_ended = attempt->ended_us != 0;
-	char name[NAME_MAX_LEN + 1];
 
 	switch ((enum attempt_column)column) {
 	case ATTEMPT_COLUMN_NUMBER:
@@ -24,8 +23,7 @@ static struct listing_cell attempt_cell(struct buffer *scratch, const void *data
 	case ATTEMPT_COLUMN_STEP:
 		return cell_number(attempt->step + 1);
 	case ATTEMPT_COLUMN_WORKER:
-		return worker ? cell_text(scratch, worker_entry_name(worker, name))
-			      : cell_id(scratch, attempt->worker);
+		return job_rows_worker(scratch, row->d, attempt->worker);
 	case ATTEMPT_COLUMN_STARTED:
 		return cell_time(attempt->started_us);
 	case ATTEMPT_COLUMN_ENDED:

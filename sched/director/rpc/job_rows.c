@@ -116,8 +116,7 @@ static struct listing_cell name_text(struct buffer *scratch, const struct job_ro
 	return name;
 }
 
-static struct listing_cell worker_name(struct buffer *scratch, const struct director *d,
-				       struct id id)
+struct listing_cell job_rows_worker(struct buffer *scratch, const struct director *d, struct id id)
 {
 	const struct worker_entry *worker =
 		id_is_none(id) ? NULL : worker_table_find(&d->workers, id);
@@ -333,9 +332,8 @@ static struct resource_set named_resources(const struct job *job)
 	return set;
 }
 
-static struct listing_cell resource_counts(struct buffer *scratch, const struct job *job)
+struct listing_cell job_rows_resources(struct buffer *scratch, struct resource_set set)
 {
-	const struct resource_set set = named_resources(job);
 	struct listing_cell list = cell_list();
 
 	for (uint32_t i = 0; i < set.count; i++)
@@ -390,7 +388,7 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 	case JOB_COLUMN_REASON:
 		return reason_text(scratch, row);
 	case JOB_COLUMN_WORKER:
-		return worker_name(scratch, row->d, job->worker);
+		return job_rows_worker(scratch, row->d, job->worker);
 	case JOB_COLUMN_PAUSED:
 		return cell_if(job->state == JOB_QUEUED, cell_bool(!failover_may_assign(row->d)));
 	case JOB_COLUMN_UNREACHABLE:
@@ -516,7 +514,7 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 	case JOB_COLUMN_ARRAY_INDEXES:
 		return array_indexes(scratch, &spec->array);
 	case JOB_COLUMN_RESOURCES:
-		return resource_counts(scratch, job);
+		return job_rows_resources(scratch, named_resources(job));
 	case JOB_COLUMN_CPU_TIME_MS:
 		return cell_if(has_usage, cell_number(job->usage.cpu_us / 1000));
 	case JOB_COLUMN_PEAK_MEMORY:
@@ -606,7 +604,7 @@ static struct listing_cell step_cell(struct buffer *scratch, const void *context
 		return command_cell(scratch, row->job, row->index,
 				    job_spec_step_count(&row->job->spec), true);
 	case STEP_COLUMN_WORKER:
-		return worker_name(scratch, row->d, result->worker);
+		return job_rows_worker(scratch, row->d, result->worker);
 	case STEP_COLUMN_WORKER_ID:
 		return cell_id(scratch, result->worker);
 	case STEP_COLUMN_ATTEMPT:

@@ -14,6 +14,9 @@ enum job_state job_rows_state(const struct director *d, const struct job_entry *
 			      const struct job *job);
 /* The job's name, or else its first command. */
 struct listing_cell job_rows_name(struct buffer *scratch, const struct job *job);
+/* The worker's name, or its id if it is no longer known. */
+struct listing_cell job_rows_worker(struct buffer *scratch, const struct director *d, struct id id);
+struct listing_cell job_rows_resources(struct buffer *scratch, struct resource_set set);
 
 /* A row of RPC_JOBS or RPC_JOB, depending on the listing's view. Only RPC_JOB has a `caller`. */
 void job_rows_add(const struct director *d, struct listing_builder *listing,

@@ -12,6 +12,7 @@
 #include "sched/director/control/role/failover.h"
 #include "sched/director/placement/gang_fit.h"
 #include "sched/director/rpc/job_kinds.h"
+#include "sched/director/rpc/job_rows.h"
 #include "sched/director/rpc/paging.h"
 
 /* The WHY column. Stale jobs take precedence, because they need an operator's decision. */
@@ -78,15 +79,6 @@ static struct listing_cell resources_text_cell(struct buffer *scratch,
 		cell = cell_format(scratch, "%s%s=%u/%u", i ? "," : "", total->items[i].name,
 				   reserved->items[i].count, total->items[i].count);
 	return cell;
-}
-
-static struct listing_cell counts_cell(struct buffer *scratch, const struct resource_set *set)
-{
-	struct listing_cell list = cell_list();
-
-	for (uint32_t i = 0; i < set->count; i++)
-		cell_list_add_count(scratch, &list, set->items[i].name, set->items[i].count);
-	return list;
 }
 
 static struct listing_cell labels_cell(struct buffer *scratch, const char *labels)
@@ -190,9 +182,9 @@ static struct listing_cell worker_cell(struct buffer *scratch, const void *data,
 	case WORKER_MEMORY_TOTAL:
 		return cell_optional_number(total->memory);
 	case WORKER_RESOURCES_RESERVED:
-		return counts_cell(scratch, &reserved->named);
+		return job_rows_resources(scratch, reserved->named);
 	case WORKER_RESOURCES_TOTAL:
-		return counts_cell(scratch, &total->named);
+		return job_rows_resources(scratch, total->named);
 	case WORKER_LAST_CONTACT:
 		return cell_if(worker->last_contact_us != 0,
 			       cell_duration(worker->last_contact_us, d->now_us));
