@@ -2,8 +2,6 @@
 #include "sched/api/column_compat.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include <time.h>
 
 #include "core/base/text.h"
 #include "core/proto/node_columns.h"
@@ -31,44 +29,21 @@ static struct parsed_text text_of(struct listing_cell cell)
 
 /* --- Times and durations --- */
 
-/* `2026-12-24T17:00:00Z` */
-static struct listing_cell parse_time(const char *text)
-{
-	struct tm tm = {0};
-	const char *end = strptime(text, "%Y-%m-%dT%H:%M:%SZ", &tm);
-	const time_t seconds = end && !*end ? timegm(&tm) : -1;
-
-	return cell_if(seconds >= 0, (struct listing_cell){.kind = CELL_TIME,
-							   .number = (uint64_t)seconds * 1000000});
-}
-
-/* `12s`, `3m 5s`, `2h 10m` or `3d 4h` */
-static struct listing_cell parse_duration(const char *text)
-{
-	static const char units[] = "smhd";
-	static const uint64_t unit_s[] = {1, 60, 3600, 86400};
-	uint64_t total_s = 0;
-
-	do {
-		char *end;
-		const uint64_t count = strtoull(text, &end, 10);
-		const char *unit = *end ? strchr(units, *end) : NULL;
-
-		if (end == text || !unit)
-			return cell_nil();
-		total_s += count * unit_s[unit - units];
-		text = end + 1;
-	} while (*text);
-	return cell_duration(0, total_s * 1000000);
-}
-
 struct listing_cell column_compat_parse(struct listing_cell cell, const struct column *column)
 {
-	if (cell.kind == CELL_TEXT && column->type == COLUMN_TYPE_TIME)
-		return parse_time(text_of(cell).s);
-	if (cell.kind == CELL_TEXT && column->type == COLUMN_TYPE_DURATION)
-		return parse_duration(text_of(cell).s);
-	return cell;
+	struct listing_cell parsed = {0};
+	enum err err;
+
+	if (cell.kind == CELL_TEXT && column->type == COLUMN_TYPE_TIME) {
+		parsed.kind = CELL_TIME; /* `2026-12-24T17:00:00Z` */
+		err = text_to_time(text_of(cell).s, &parsed.number);
+	} else if (cell.kind == CELL_TEXT && column->type == COLUMN_TYPE_DURATION) {
+		parsed.kind = CELL_DURATION; /* `12s`, `3m 5s`, `2h 10m` or `3d 4h` */
+		err = text_to_duration(text_of(cell).s, &parsed.number);
+	} else {
+		return cell;
+	}
+	return cell_if(err == OK, parsed);
 }
 
 /* --- Missing columns --- */
