@@ -26,16 +26,12 @@ enum err job_request_encode(const char *prefix, struct buffer *out)
 enum err job_request_decode(struct bytes body, char prefix[JOB_REF_LEN + 1])
 {
 	struct unpack u;
-	char text[JOB_REF_LEN + 1];
-	uint32_t n;
 
 	unpack_init(&u, body);
-	n = unpack_array(&u, 1);
-	unpack_str(&u, text, sizeof(text));
-	if (unpack_end(&u, n - 1) != OK)
-		return unpack_err(&u);
-	memcpy(prefix, text, sizeof(text));
-	return OK;
+	const uint32_t n = unpack_array(&u, 1);
+
+	unpack_str(&u, prefix, JOB_REF_LEN + 1);
+	return unpack_end(&u, n - 1);
 }
 
 CODEC(job_set_request,
