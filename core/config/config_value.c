@@ -19,7 +19,12 @@ struct config_field {
 	const struct setting *setting;
 	const char *location;
 	char *error; /* CONFIG_ERROR_MAX bytes */
-	_Alignas(8) char data[CONFIG_FIELD_MAX];
+	union {
+		char data[CONFIG_FIELD_MAX];
+		uint32_t number; /* also a choice's index, or the bits of a set */
+		uint64_t size;
+		bool flag;
+	};
 };
 
 /* Values that are planned but not implemented. */
@@ -86,39 +91,32 @@ static bool parse_duration(const struct setting *setting, const char *value, uin
 static enum err parse_number(struct config_field *f, const char *value)
 {
 	const struct setting *setting = f->setting;
-	uint32_t v;
 
-	if ((text_to_u32(value, &v) != OK && !parse_duration(setting, value, &v)) ||
-	    v < setting->min || v > setting->max)
+	if ((text_to_u32(value, &f->number) != OK && !parse_duration(setting, value, &f->number)) ||
+	    f->number < setting->min || f->number > setting->max)
 		return config_error(f->error, f->location,
 				    "%s: \"%.64s\" is not a number from %llu to %llu",
 				    setting->name, value, (unsigned long long)setting->min,
 				    (unsigned long long)setting->max);
-	memcpy(f->data, &v, sizeof(v));
 	return OK;
 }
 
 static enum err parse_size(struct config_field *f, const char *value)
 {
 	const struct setting *setting = f->setting;
-	uint64_t v;
 
-	if (text_to_size(value, &v) != OK || v < setting->min || v > setting->max)
+	if (text_to_size(value, &f->size) != OK || f->size < setting->min || f->size > setting->max)
 		return config_error(f->error, f->location,
 				    "%s: \"%.64s\" is not a size from %s to %s", setting->name,
 				    value, text_size(setting->min).s, text_size(setting->max).s);
-	memcpy(f->data, &v, sizeof(v));
 	return OK;
 }
 
 static enum err parse_bool(struct config_field *f, const char *value)
 {
-	bool enabled;
-
-	if (text_to_bool(value, &enabled) != OK)
+	if (text_to_bool(value, &f->flag) != OK)
 		return config_error(f->error, f->location, "%s: \"%.64s\" is neither yes nor no",
 				    f->setting->name, value);
-	memcpy(f->data, &enabled, sizeof(enabled));
 	return OK;
 }
 
@@ -197,15 +195,12 @@ static enum err list_add(struct config_field *f, const char *item)
 
 static enum err set_add(struct config_field *f, const char *item)
 {
-	uint32_t mask, index = 0;
+	uint32_t index = 0;
 	enum err err = find_choice(f, item, &index);
 
-	if (err != OK)
-		return err;
-	memcpy(&mask, f->data, sizeof(mask));
-	mask |= 1u << index;
-	memcpy(f->data, &mask, sizeof(mask));
-	return OK;
+	if (err == OK)
+		f->number |= 1u << index;
+	return err;
 }
 
 /* The items of these lists are name=value pairs, which may contain spaces. */
@@ -253,9 +248,6 @@ static enum err parse_items(struct config_field *f, const char *value)
 
 static enum err parse_field(struct config_field *f, const char *value)
 {
-	uint32_t index = 0;
-	enum err err;
-
 	must(f->setting->type <= TYPE_IP);
 	switch (f->setting->type) {
 	case TYPE_NUMBER:
@@ -269,10 +261,7 @@ static enum err parse_field(struct config_field *f, const char *value)
 	case TYPE_IP:
 		return parse_ip(f, value);
 	case TYPE_CHOICE:
-		err = find_choice(f, value, &index);
-		if (err == OK)
-			memcpy(f->data, &index, sizeof(index));
-		return err;
+		return find_choice(f, value, &f->number);
 	case TYPE_SET:
 	case TYPE_LIST:
 	case TYPE_CIDRS:
