@@ -153,3 +153,13 @@ bool config_next_item(const char **cursor, struct bytes *item)
 	*cursor += len + ((*cursor)[len] == ',');
 	return true;
 }
+
+uint32_t config_item_count(const char *list)
+{
+	struct bytes item;
+	uint32_t n = 0;
+
+	while (config_next_item(&list, &item))
+		n++;
+	return n;
+}

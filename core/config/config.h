@@ -469,5 +469,6 @@ void config_socket(const struct config *c, char out[CONFIG_SOCKET_MAX + 1]);
 /* Iterate over a LIST, CIDRS or HOSTS value. `cursor` starts at the field. Returns false after the
  * last item. */
 bool config_next_item(const char **cursor, struct bytes *item);
+uint32_t config_item_count(const char *list);
 
 #endif

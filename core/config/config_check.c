@@ -282,10 +282,6 @@ static void check_gcp(const struct config *c, struct verdict *v)
 
 static void check_azure(const struct config *c, struct verdict *v)
 {
-	const char *tags = c->azure_tags;
-	struct bytes tag;
-	uint32_t count = 0;
-
 	if (!(c->discovery & DISCOVER_AZURE))
 		return;
 	if (!c->azure_tags[0] && !c->azure_scale_set[0])
@@ -297,10 +293,8 @@ static void check_azure(const struct config *c, struct verdict *v)
 		refuse(c, SETTING_discovery, v,
 		       "discovery = azure cannot use both tags and a scale set; "
 		       "remove one of them");
-	while (config_next_item(&tags, &tag))
-		if (++count > AZURE_TAGS_MAX)
-			refuse(c, SETTING_azure_tags, v, "azure_tags: more than %u items",
-			       AZURE_TAGS_MAX);
+	if (config_item_count(c->azure_tags) > AZURE_TAGS_MAX)
+		refuse(c, SETTING_azure_tags, v, "azure_tags: more than %u items", AZURE_TAGS_MAX);
 	check_pairs(c, SETTING_azure_tags, v);
 	check_pairs(c, SETTING_azure_scheduler_tag, v);
 	check_endpoint(c, SETTING_azure_endpoint, v);
@@ -328,10 +322,7 @@ static void check_kubernetes(const struct config *c, struct verdict *v)
 		refuse(c, SETTING_kubernetes_pods, v,
 		       "kubernetes_pods cannot be combined with a Kubernetes service; "
 		       "remove one of them");
-	if (c->kubernetes_token_file[0] != '/')
-		refuse(c, SETTING_kubernetes_token_file, v,
-		       "kubernetes_token_file: \"%.128s\" is not an absolute path",
-		       c->kubernetes_token_file);
+	check_absolute(c, SETTING_kubernetes_token_file, v);
 	if (c->kubernetes_api[0])
 		check_endpoint(c, SETTING_kubernetes_api, v);
 }

@@ -116,30 +116,15 @@ enum err config_parse_env(struct config *c, const char *const *environ,
 
 static const char *value_placeholder(const struct setting *setting)
 {
+	static const char *const placeholders[] = {
+		[TYPE_NUMBER] = "=N",      [TYPE_SIZE] = "=SIZE",      [TYPE_FLAG] = "",
+		[TYPE_TEXT] = "=TEXT",     [TYPE_CHOICE] = "=WORD",    [TYPE_SET] = "=WORD,...",
+		[TYPE_LIST] = "=TEXT,...", [TYPE_CIDRS] = "=CIDR,...", [TYPE_HOSTS] = "=HOST,...",
+		[TYPE_IP] = "=IP",
+	};
+
 	must(setting->type <= TYPE_IP);
-	switch (setting->type) {
-	case TYPE_NUMBER:
-		return "=N";
-	case TYPE_SIZE:
-		return "=SIZE";
-	case TYPE_FLAG:
-		return "";
-	case TYPE_TEXT:
-		return "=TEXT";
-	case TYPE_CHOICE:
-		return "=WORD";
-	case TYPE_SET:
-		return "=WORD,...";
-	case TYPE_LIST:
-		return "=TEXT,...";
-	case TYPE_CIDRS:
-		return "=CIDR,...";
-	case TYPE_HOSTS:
-		return "=HOST,...";
-	case TYPE_IP:
-		return "=IP";
-	}
-	return "";
+	return placeholders[setting->type];
 }
 
 enum err config_help(struct buffer *out)

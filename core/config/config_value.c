@@ -163,16 +163,6 @@ static enum err check_item(struct config_field *f, const char *item)
 	return OK;
 }
 
-static uint32_t list_count(const char *list)
-{
-	struct bytes item;
-	uint32_t n = 0;
-
-	while (config_next_item(&list, &item))
-		n++;
-	return n;
-}
-
 static enum err list_add(struct config_field *f, const char *item)
 {
 	size_t len = strlen(f->data), item_len = strlen(item);
@@ -181,7 +171,7 @@ static enum err list_add(struct config_field *f, const char *item)
 
 	if (err != OK)
 		return err;
-	if (counted && list_count(f->data) >= f->setting->max)
+	if (counted && config_item_count(f->data) >= f->setting->max)
 		return config_error(f->error, f->location, "%s: more than %llu items",
 				    f->setting->name, (unsigned long long)f->setting->max);
 	if (len + item_len + 2 > f->setting->size)

@@ -93,19 +93,16 @@ static enum err encode_member(struct pack *p, struct bytes item, uint32_t *prior
 enum err group_members_encode(const char *text, enum group_policy policy, struct buffer *out)
 {
 	bool descending = policy == POLICY_FIXED_PRIORITY;
-	uint32_t count = 0, priority;
-	const char *cursor = text;
+	const uint32_t count = config_item_count(text);
+	uint32_t priority = descending ? count : 0;
 	struct bytes item;
 	struct pack p;
 
-	while (config_next_item(&cursor, &item))
-		count++;
 	if (count > GROUP_MEMBERS_MAX)
 		return ERR_TOO_BIG;
-	priority = descending ? count : 0;
 	pack_init(&p, out);
 	pack_array(&p, 2 * count);
-	for (cursor = text; config_next_item(&cursor, &item);) {
+	while (config_next_item(&text, &item)) {
 		if (encode_member(&p, item, &priority) != OK)
 			return ERR_MALFORMED;
 		priority = descending && priority > 0 ? priority - 1 : 0;

@@ -302,11 +302,8 @@ struct database *etcd_open(const struct config *config, const char *cluster_id, 
 {
 	static const struct adapter_protocol protocol = {encode,    authenticate,    handle_login,
 							 send_call, handle_response, etcd_close};
+	const uint32_t count = config_item_count(config->etcd_hosts);
 	struct bytes host;
-	uint32_t count = 0;
-
-	for (const char *cursor = config->etcd_hosts; config_next_item(&cursor, &host);)
-		count++;
 	struct etcd *etcd = calloc(1, sizeof(*etcd) + count * sizeof(etcd->endpoints[0]));
 	must(etcd != NULL && count > 0);
 	for (const char *cursor = config->etcd_hosts; config_next_item(&cursor, &host);) {
