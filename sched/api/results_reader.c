@@ -276,9 +276,7 @@ void results_request_chunk(const struct peer *worker, enum link_purpose purpose,
 					       .offset[STREAM_OUT] = chunk.offset,
 					       .results = true,
 					       .use = chunk.use};
-	struct buffer arguments = BUFFER_INIT(FILE_MESSAGE_MAX);
 
-	must_ok(output_request_encode(&request, &arguments));
-	outbox_request(outbox, worker, purpose, request_id, RPC_OUTPUT, buffer_bytes(&arguments));
-	buffer_fini(&arguments);
+	outbox_request(outbox, worker, purpose, request_id, RPC_OUTPUT,
+		       OUTBOX_ENCODE(outbox, output_request_encode, &request));
 }

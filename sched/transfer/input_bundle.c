@@ -115,21 +115,27 @@ static void send_request(struct transfer *t, struct input_bundle *b, enum rpc_me
 	b->round.deadline_us = t->now_us + PEER_TIMEOUT_US;
 }
 
+static void send_read(struct transfer *t, struct input_bundle *b, const struct input_entry *entry,
+		      uint64_t offset, bool was_damaged, struct outbox *outbox)
+{
+	uint8_t encoded[INPUT_ENTRY_SIZE];
+	const struct input_request args = {.job = b->job,
+					   .entry = {encoded, sizeof(encoded)},
+					   .offset = offset,
+					   .was_damaged = was_damaged};
+
+	input_entry_encode(entry, encoded);
+	send_request(t, b, RPC_INPUT_READ, &args, outbox);
+}
+
 static void request_chunk(struct transfer *t, struct input_bundle *b, struct bundle_chunk *chunk,
 			  struct outbox *outbox)
 {
-	uint8_t entry[INPUT_ENTRY_SIZE];
-
-	input_entry_encode(&chunk->entry, entry);
 	if (chunk->is_local)
 		outbox_read(outbox, spool_path(chunk->entry.attempt, RESULTS_FILE).s, chunk->offset,
 			    chunk_len(&chunk->entry.archive, chunk->offset), ++t->last_serial);
 	else
-		send_request(t, b, RPC_INPUT_READ,
-			     &(struct input_request){.job = b->job,
-						     .entry = bytes_of(entry, sizeof(entry)),
-						     .offset = chunk->offset},
-			     outbox);
+		send_read(t, b, &chunk->entry, chunk->offset, false, outbox);
 	chunk->token = t->last_serial;
 }
 
@@ -203,21 +209,6 @@ static void finish_bundle(struct transfer *t, struct input_bundle *b, struct out
 	b->writer->id = b->id; /* the file is renamed only after it has been synced */
 }
 
-/* The response is ignored. */
-static void report_damage(struct transfer *t, struct input_bundle *b,
-			  const struct input_entry *damaged, struct outbox *outbox)
-{
-	uint8_t entry[INPUT_ENTRY_SIZE];
-
-	input_entry_encode(damaged, entry);
-	send_request(t, b, RPC_INPUT_READ,
-		     &(struct input_request){.job = b->job,
-					     .entry = bytes_of(entry, sizeof(entry)),
-					     .offset = damaged->archive.size - 1,
-					     .was_damaged = true},
-		     outbox);
-}
-
 static void write_chunks(struct transfer *t, struct input_bundle *b, struct outbox *outbox)
 {
 	char error[sizeof(b->error)];
@@ -228,8 +219,9 @@ static void write_chunks(struct transfer *t, struct input_bundle *b, struct outb
 		if (!write_chunk(b, chunk, outbox)) {
 			snprintf(error, sizeof(error), "the result files of job %.8s are damaged",
 				 id_text(chunk->entry.attempt.job).s);
-			if (!chunk->is_local)
-				report_damage(t, b, &chunk->entry, outbox);
+			if (!chunk->is_local) /* report it; the response is ignored */
+				send_read(t, b, &chunk->entry, chunk->entry.archive.size - 1, true,
+					  outbox);
 			fail_damaged(t, b, error, outbox);
 			return;
 		}

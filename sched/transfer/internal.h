@@ -148,10 +148,10 @@ uint64_t redirects_deadline_us(const struct transfer *t);
 /* --- read.c: reading stored blobs --- */
 void blob_reads_serve(struct transfer *t, const struct event *frame,
 		      const struct blob_request *args, struct outbox *outbox);
-/* Renew `checked_until_us`, or forget the blob if its file is gone. */
 /* For a caller that may read the blob, which is here. */
 void blob_reads_start(struct transfer *t, const struct caller *caller,
 		      const struct blob_request *args, struct outbox *outbox);
+/* Renew `checked_until_us`, or forget the blob if its file is gone. */
 void blob_reads_check(struct transfer *t, const struct blob_id *id, struct outbox *outbox);
 void blob_reads_complete(struct transfer *t, const struct event *event, struct outbox *outbox);
 

@@ -101,8 +101,7 @@ void blob_reads_serve(struct transfer *t, const struct event *frame,
 		caller_refuse(&caller, EXIT_NO_DIRECTOR, "too many nodes are reading files",
 			      outbox);
 	else
-		start_read(t, (struct blob_read){.id = args->id, .caller = caller}, args->offset,
-			   outbox);
+		blob_reads_start(t, &caller, args, outbox);
 }
 
 void blob_reads_start(struct transfer *t, const struct caller *caller,
