@@ -301,12 +301,6 @@ static struct effect *next_effect(struct outbox *outbox)
 	return &outbox->effects[block][outbox->count++ % BLOCK_EFFECTS];
 }
 
-static void copy_frame(struct outbox *outbox, struct effect *to, const struct effect *from)
-{
-	must(from->frame.body.len <= FRAME_MAX);
-	to->frame.body = copy_bytes(outbox, from->frame.body);
-}
-
 static void copy_disk(struct outbox *outbox, struct effect *to, const struct effect *from)
 {
 	bool is_external = from->kind == EFFECT_READ && from->disk.file[0] == '/';
@@ -344,7 +338,8 @@ void outbox_add(struct outbox *outbox, const struct effect *effect)
 		copy_send(outbox, to, effect);
 		break;
 	case EFFECT_FRAME:
-		copy_frame(outbox, to, effect);
+		must(effect->frame.body.len <= FRAME_MAX);
+		to->frame.body = copy_bytes(outbox, effect->frame.body);
 		break;
 	case EFFECT_APPEND:
 	case EFFECT_SYNC:

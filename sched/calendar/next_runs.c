@@ -25,11 +25,6 @@ void next_runs_fini(struct next_runs *runs)
 
 /* --- name index --- */
 
-static int compare_names(const char *a, struct bytes b)
-{
-	return bytes_cmp(bytes_str(a), b);
-}
-
 /* The first position in by_name whose name is not less than `name`. */
 static uint32_t lower_bound(const struct next_runs *runs, struct bytes name)
 {
@@ -38,7 +33,7 @@ static uint32_t lower_bound(const struct next_runs *runs, struct bytes name)
 	while (low < high) {
 		uint32_t middle = low + (high - low) / 2;
 
-		if (compare_names(runs->slots[runs->by_name[middle]].name, name) < 0)
+		if (bytes_cmp(bytes_str(next_runs_name_at(runs, middle)), name) < 0)
 			low = middle + 1;
 		else
 			high = middle;
@@ -50,7 +45,7 @@ struct next_run *next_runs_find(const struct next_runs *runs, struct bytes name)
 {
 	uint32_t i = lower_bound(runs, name);
 
-	return i < runs->count && compare_names(runs->slots[runs->by_name[i]].name, name) == 0
+	return i < runs->count && bytes_cmp(bytes_str(next_runs_name_at(runs, i)), name) == 0
 		       ? &runs->slots[runs->by_name[i]]
 		       : NULL;
 }

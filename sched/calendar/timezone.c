@@ -1,6 +1,7 @@
 /* The TZif reader, evaluation of POSIX TZ rules, and the encoding of zones in records. */
 #include "sched/calendar/timezone.h"
 
+#include <byteswap.h>
 #include <string.h>
 
 #include "core/base/bytes_ops.h"
@@ -174,18 +175,12 @@ static bool parse_rule(struct bytes text, struct tz_rule *rule)
 
 static uint32_t read_be32(const uint8_t *data)
 {
-	uint32_t value;
-
-	memcpy(&value, data, sizeof(value));
-	return be32toh(value);
+	return bswap_32(get_u32(data));
 }
 
 static int64_t read_be64(const uint8_t *data)
 {
-	uint64_t value;
-
-	memcpy(&value, data, sizeof(value));
-	return (int64_t)be64toh(value);
+	return (int64_t)bswap_64(get_u64(data));
 }
 
 /* A file has two data blocks: one with 32-bit times, then one with 64-bit times. */

@@ -45,15 +45,10 @@ static const yaml_node_t *item(yaml_document_t *document, const yaml_node_t *lis
 
 /* --- Applying it --- */
 
-static const char *base_name(const char *path)
-{
-	return strrchr(path, '/') + 1;
-}
-
 /* Mount the library under each name that leads to it on the worker, such as libcuda.so.1. */
 static void add_library(struct binds *binds, const char *host, const char *path)
 {
-	const char *suffix = strstr(base_name(host), ".so");
+	const char *suffix = strstr(basename(host), ".so");
 	char pattern[PATH_MAX], other[PATH_MAX];
 	struct stat library, found;
 	glob_t names;
@@ -64,12 +59,12 @@ static void add_library(struct binds *binds, const char *host, const char *path)
 	if (glob(pattern, 0, NULL, &names) != 0)
 		return;
 	for (size_t i = 0; i < names.gl_pathc; i++) {
-		const char *name = base_name(names.gl_pathv[i]);
+		const char *name = basename(names.gl_pathv[i]);
 
 		if (stat(names.gl_pathv[i], &found) != 0 || found.st_dev != library.st_dev ||
 		    found.st_ino != library.st_ino)
 			continue;
-		snprintf(other, sizeof(other), "%.*s%s", (int)(base_name(path) - path), path, name);
+		snprintf(other, sizeof(other), "%.*s%s", (int)(basename(path) - path), path, name);
 		if (strcmp(other, path) != 0)
 			binds_add(binds, bytes_str(host), bytes_str(other), true);
 		snprintf(other, sizeof(other), LIBRARY_DIRECTORY "/%s", name);

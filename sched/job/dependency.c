@@ -71,13 +71,12 @@ bool dependencies_next(struct dependency_reader *reader, struct job_dependency *
 
 struct job_dependency dependencies_at(struct bytes encoded, uint32_t i)
 {
+	struct dependency_reader reader = dependencies_read(encoded);
 	struct job_dependency dependency;
-	struct unpack u;
-	const uint32_t count = unpack_init_array(&u, encoded);
 
-	must(i < count);
-	unpack_skip(&u, i);
-	must(decode_dependency(&u, &dependency)); /* validated by dependencies_decode */
+	must(i < reader.left);
+	unpack_skip(&reader.u, i);
+	(void)dependencies_next(&reader, &dependency);
 	return dependency;
 }
 

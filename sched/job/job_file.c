@@ -179,7 +179,6 @@ enum err job_file_parse(struct bytes text, const struct job_file_options *option
 	enum err err;
 
 	*out = (struct job_file){0};
-	buffer_init(&out->command, JOB_SIZE_MAX);
 	buffer_init(&out->steps, JOB_SIZE_MAX);
 	buffer_init(&out->env, JOB_SIZE_MAX);
 	buffer_init(&out->constraints, JOB_TEXT_MAX);

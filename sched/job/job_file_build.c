@@ -130,9 +130,8 @@ static enum err build_command_or_steps(struct job_file_parser *parser)
 		return err;
 	}
 	err = build_command(parser, job_draft);
-	if (err == OK &&
-	    buffer_append(&parser->out->command, buffer_bytes(&job_draft->command)) != OK)
-		err = job_file_error(parser, "run: longer than %u KiB", JOB_SIZE_MAX >> 10);
+	parser->out->command = job_draft->command;
+	job_draft->command = (struct buffer){0};
 	spec->command = buffer_bytes(&parser->out->command);
 	return err;
 }

@@ -62,11 +62,11 @@ struct bytes string_array_decode(struct unpack *u, uint32_t min_count)
 	return unpack_strings(u, min_count, ARGV_MAX);
 }
 
-static uint32_t count_strings(struct bytes strings)
+static uint32_t count_items(struct bytes array)
 {
 	struct unpack u;
 
-	return unpack_init_array(&u, strings);
+	return unpack_init_array(&u, array);
 }
 
 /* --- steps --- */
@@ -139,12 +139,9 @@ bool job_spec_is_gang(const struct job_spec *spec)
 
 uint32_t job_spec_step_count(const struct job_spec *spec)
 {
-	struct unpack u;
-
 	if (spec->steps.len == 0 || job_spec_is_gang(spec))
 		return job_spec_task_count(spec);
-	unpack_init(&u, spec->steps);
-	return unpack_array(&u, 1);
+	return count_items(spec->steps);
 }
 
 struct job_step job_spec_step(const struct job_spec *spec, uint32_t i)
@@ -387,9 +384,9 @@ static bool is_large(const struct job_spec *spec)
 	    JOB_TEXT_MAX)
 		return true;
 	if (spec->steps.len <= ARGV_MAX) /* an argument takes at least one byte */
-		return count_strings(spec->command) > ARGV_MAX;
+		return count_items(spec->command) > ARGV_MAX;
 	for (uint32_t left = unpack_init_array(&u, spec->steps); left > 0; left--)
-		if (count_strings(decode_step(&u).command) > ARGV_MAX)
+		if (count_items(decode_step(&u).command) > ARGV_MAX)
 			return true;
 	return false;
 }
@@ -562,7 +559,7 @@ static const char *check_sizes(const struct job_spec *spec)
 	if (spec->constraints.len > JOB_TEXT_MAX)
 		return "the constraints are larger than the limit of 64 KiB";
 	if (spec->array.step > 0 &&
-	    count_strings(spec->env) + (spec->lines.count > 0) > ARGV_MAX - ARRAY_ENV_COUNT)
+	    count_items(spec->env) + (spec->lines.count > 0) > ARGV_MAX - ARRAY_ENV_COUNT)
 		return "too many environment variables to add WITAN_INDEX and WITAN_ARRAY: the "
 		       "limit is 1024";
 	return NULL;
@@ -570,19 +567,16 @@ static const char *check_sizes(const struct job_spec *spec)
 
 static const char *check_tasks(const struct job_spec *spec)
 {
-	struct unpack u;
-
 	if (!spec->nodes && !spec->tasks_per_node)
 		return NULL;
-	if (count_strings(spec->env) > ARGV_MAX - LAUNCH_VARIABLES_MAX)
+	if (count_items(spec->env) > ARGV_MAX - LAUNCH_VARIABLES_MAX)
 		return "a job with `nodes` or `tasks_per_node` has at most 1,000 environment "
 		       "variables";
-	unpack_init(&u, spec->steps);
 	if (job_spec_task_count(spec) > STEPS_MAX)
 		return "a job has at most 256 tasks; to start more processes, use one task per "
 		       "node";
 	if (spec->steps.len > 0 &&
-	    (unpack_array(&u, 1) > 1 || job_spec_step(spec, 0).constraints.len > 1))
+	    (count_items(spec->steps) > 1 || job_spec_step(spec, 0).constraints.len > 1))
 		return "a job with `nodes` or `tasks_per_node` has one command, not steps";
 	if (job_spec_is_gang(spec) && spec->terminal[0])
 		return "a job with several nodes or tasks has no terminal; use `witan job exec "
@@ -596,9 +590,8 @@ static const char *check_preemptible(const struct job_spec *spec)
 		return "a job on a terminal runs once, so it cannot be preemptible";
 	if (spec->on_lost == ON_LOST_FAIL)
 		return "a job with on_lost = fail runs at most once, so it cannot be preemptible";
-	for (uint32_t i = 1; !job_spec_is_gang(spec) && i < job_spec_step_count(spec); i++)
-		if (job_spec_step(spec, i).with_previous)
-			return "a job with parallel steps cannot be preemptible";
+	if (!job_spec_is_gang(spec) && has_parallel_steps(spec))
+		return "a job with parallel steps cannot be preemptible";
 	return NULL;
 }
 
@@ -709,8 +702,5 @@ const char *job_spec_validate(const struct job_spec *spec)
 		return "mail_user requires mail_type, such as END or FAIL";
 	if (spec->max_failures > 0 && spec->array.step == 0 && spec->lines.count == 0)
 		return "max_failures requires an array";
-	problem = job_inputs_validate(spec->exec_options.files.inputs.text);
-	if (problem)
-		return problem;
-	return NULL;
+	return job_inputs_validate(spec->exec_options.files.inputs.text);
 }
