@@ -24,7 +24,7 @@ struct dynamodb {
 	struct aws_environment environment;
 	struct aws_identity identity;
 	uint64_t next_refresh_us;
-	uint64_t logins; /* successful ones: the version of the credentials */
+	bool was_renewed; /* a login has succeeded since the latest attempt was sent */
 	struct url_builder partition_key;
 };
 
@@ -79,7 +79,7 @@ static void handle_login(struct adapter *adapter, struct fetch_response *respons
 
 	if (aws_identity_handle_response(&db->identity, &caller, response) &&
 	    aws_identity_resolve(&db->identity, &caller))
-		db->logins++;
+		db->was_renewed = true;
 }
 
 /* ---- requests ---- */
@@ -129,7 +129,7 @@ static void send_call(struct adapter *adapter, struct adapter_call *call,
 		return;
 	}
 	add_paths(request, call->operation == DATABASE_LIST);
-	call->credentials = db->logins;
+	db->was_renewed = false;
 	adapter_send(adapter, call, request);
 }
 
@@ -190,7 +190,7 @@ static bool retry_with_new_credentials(struct dynamodb *db, struct adapter_call 
 {
 	if (db->environment.access_key_id[0])
 		return false;
-	if (call->credentials == db->logins)
+	if (!db->was_renewed)
 		aws_identity_invalidate(&db->identity);
 	return adapter_retry(&db->adapter, call, 1, 0);
 }

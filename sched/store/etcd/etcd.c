@@ -25,9 +25,7 @@ struct etcd {
 	const struct config *config;
 	struct url_builder prefix, url;
 	bool logged_in;
-	uint64_t logins;         /* successful ones: the version of the token */
 	uint32_t login_failures; /* members that the current login has tried */
-	uint32_t login_endpoint;
 	char headers[sizeof(HEADERS) + AUTH_TOKEN_MAX + 32];
 	uint32_t endpoint, endpoint_count;
 	struct etcd_url endpoints[];
@@ -113,19 +111,18 @@ static const char *find_remedy(const struct etcd *etcd, bool is_tls,
 	return "";
 }
 
-static void set_subject(struct etcd *etcd, uint32_t endpoint)
+static void set_subject(struct etcd *etcd)
 {
 	snprintf(etcd->adapter.subject, sizeof(etcd->adapter.subject), "etcd at %.100s",
-		 etcd->endpoints[endpoint].s);
+		 etcd->endpoints[etcd->endpoint].s);
 }
 
 /* Describe a failed request, and move on from its member if another may do better. */
-static struct failure record_failure(struct etcd *etcd, uint32_t endpoint,
-				     const struct fetch_response *response)
+static struct failure record_failure(struct etcd *etcd, const struct fetch_response *response)
 {
 	struct failure failure = {.status = DATABASE_UNAVAILABLE, .recovery = RECOVER_NEXT_MEMBER};
 	const struct bytes message = fetch_response_find(response, FIELD_MESSAGE);
-	const bool is_tls = strncmp(etcd->endpoints[endpoint].s, "https:", 6) == 0;
+	const bool is_tls = strncmp(etcd->endpoints[etcd->endpoint].s, "https:", 6) == 0;
 	char cause[FETCH_ERROR_MAX];
 
 	if (response->err != OK)
@@ -138,9 +135,8 @@ static struct failure record_failure(struct etcd *etcd, uint32_t endpoint,
 	snprintf(failure.cause, sizeof(failure.cause), "%.256s%s%.*s", cause, remedy,
 		 failure.status == DATABASE_PERMISSION ? (int)etcd->prefix.text.len : 0,
 		 (const char *)etcd->prefix.text.data);
-	if (failure.recovery == RECOVER_NEXT_MEMBER && endpoint == etcd->endpoint)
-		etcd->endpoint = (endpoint + 1) % etcd->endpoint_count;
-	set_subject(etcd, endpoint);
+	if (failure.recovery == RECOVER_NEXT_MEMBER)
+		etcd->endpoint = (etcd->endpoint + 1) % etcd->endpoint_count;
 	return failure;
 }
 
@@ -152,7 +148,7 @@ static void address_request(struct etcd *etcd, const char *path, struct fetch_re
 							"more",   "header/revision", "succeeded",
 							"token",  "message"};
 
-	set_subject(etcd, etcd->endpoint);
+	set_subject(etcd);
 	url_begin(&etcd->url, etcd->endpoints[etcd->endpoint].s);
 	url_add(&etcd->url, path);
 	request->url = url_end(&etcd->url);
@@ -181,8 +177,6 @@ static void send_call(struct adapter *adapter, struct adapter_call *call,
 	if (call->retries + 1 < etcd->endpoint_count &&
 	    request->timeout_ms / 2 >= MEMBER_TIMEOUT_MIN_MS)
 		request->timeout_ms /= 2;
-	call->endpoint = etcd->endpoint;
-	call->credentials = etcd->logins;
 	address_request(etcd, call->action, request);
 	adapter_send(adapter, call, request);
 }
@@ -190,15 +184,14 @@ static void send_call(struct adapter *adapter, struct adapter_call *call,
 static void handle_failure(struct etcd *etcd, struct adapter_call *call,
 			   const struct fetch_response *response)
 {
-	const struct failure failure = record_failure(etcd, call->endpoint, response);
+	const struct failure failure = record_failure(etcd, response);
 	uint32_t retries_max = 0;
 
 	if (failure.recovery == RECOVER_NEXT_MEMBER)
 		retries_max = etcd->endpoint_count - 1;
 	if (failure.recovery == RECOVER_LOGIN && etcd->config->etcd_user[0]) {
 		retries_max = etcd->endpoint_count + 1;
-		if (call->credentials == etcd->logins)
-			etcd->logged_in = false;
+		etcd->logged_in = false;
 	}
 	if (!adapter_retry(&etcd->adapter, call, retries_max, 0))
 		adapter_fail(&etcd->adapter, call, failure.status, failure.cause);
@@ -234,7 +227,6 @@ static void send_login(struct etcd *etcd)
 	url_add(&body, "}");
 	request.body = buffer_bytes(&body.text);
 	request.format = FETCH_JSON;
-	etcd->login_endpoint = etcd->endpoint;
 	address_request(etcd, "/v3/auth/authenticate", &request);
 	adapter_send_login(&etcd->adapter, &request);
 	url_fini(&body);
@@ -274,7 +266,7 @@ static void handle_login(struct adapter *adapter, struct fetch_response *respons
 	} else if (has_message(response, "authentication is not enabled")) {
 		snprintf(etcd->headers, sizeof(etcd->headers), HEADERS);
 	} else {
-		const struct failure failure = record_failure(etcd, etcd->login_endpoint, response);
+		const struct failure failure = record_failure(etcd, response);
 
 		if (failure.recovery == RECOVER_NEXT_MEMBER &&
 		    ++etcd->login_failures < etcd->endpoint_count)
@@ -284,7 +276,6 @@ static void handle_login(struct adapter *adapter, struct fetch_response *respons
 		return;
 	}
 	etcd->logged_in = true;
-	etcd->logins++;
 }
 
 /* ---- lifecycle ---- */
@@ -311,7 +302,7 @@ struct database *etcd_open(const struct config *config, const char *cluster_id, 
 	}
 	adapter_init(&etcd->adapter, &protocol, "etcd", seed);
 	etcd->config = config;
-	set_subject(etcd, 0);
+	set_subject(etcd);
 	url_init(&etcd->url);
 	url_init(&etcd->prefix);
 	url_add_escaped(&etcd->prefix, "/witan/", bytes_str(cluster_id));

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 
@@ -15,7 +16,6 @@
 static void deliver(struct adapter *adapter, struct adapter_call *call,
 		    struct database_result result)
 {
-	result.token = call->token;
 	result.message = call->message;
 	call->state = ADAPTER_CALL_FREE;
 	url_fini(&call->body);
@@ -36,9 +36,8 @@ void adapter_fail(struct adapter *adapter, struct adapter_call *call, enum datab
 
 void adapter_fail_queued(struct adapter *adapter, enum database_status status, const char *cause)
 {
-	for (uint32_t i = 0; i < DATABASE_REQUESTS_MAX; i++)
-		if (adapter->calls[i].state == ADAPTER_CALL_QUEUED)
-			adapter_fail(adapter, &adapter->calls[i], status, cause);
+	if (adapter->call.state == ADAPTER_CALL_QUEUED)
+		adapter_fail(adapter, &adapter->call, status, cause);
 }
 
 static struct bytes find_line(const struct fetch_response *response, struct bytes start)
@@ -210,38 +209,30 @@ static struct adapter *begin_step(struct database *database, uint64_t now_us, ui
 
 static void end_step(struct adapter *adapter)
 {
-	for (uint32_t i = 0; i < DATABASE_REQUESTS_MAX; i++)
-		send_if_due(adapter, &adapter->calls[i]);
-	for (uint32_t i = 0; i < DATABASE_REQUESTS_MAX; i++) {
-		struct adapter_call *call = &adapter->calls[i];
+	struct adapter_call *call = &adapter->call;
 
-		if (call->state == ADAPTER_CALL_FAILED)
-			deliver(adapter, call, (struct database_result){.status = call->status});
-	}
+	send_if_due(adapter, call);
+	if (call->state == ADAPTER_CALL_FAILED)
+		deliver(adapter, call, (struct database_result){.status = call->status});
 }
 
-static struct adapter_call *add_call(struct adapter *adapter, uint32_t timeout_ms)
+static struct adapter_call *begin_call(struct adapter *adapter, uint32_t timeout_ms)
 {
-	uint32_t i = 0;
-
-	while (i < DATABASE_REQUESTS_MAX - 1 && adapter->calls[i].state != ADAPTER_CALL_FREE)
-		i++;
-	must(adapter->calls[i].state == ADAPTER_CALL_FREE);
-	adapter->calls[i] =
+	must(adapter->call.state == ADAPTER_CALL_FREE);
+	adapter->call =
 		(struct adapter_call){.state = ADAPTER_CALL_QUEUED,
 				      .deadline_us = adapter->now_us + timeout_ms * 1000ull};
-	buffer_init(&adapter->calls[i].body.text, FETCH_MESSAGE_MAX);
-	return &adapter->calls[i];
+	buffer_init(&adapter->call.body.text, FETCH_MESSAGE_MAX);
+	return &adapter->call;
 }
 
 static void submit(struct database *database, const struct database_request *request,
 		   uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
 {
 	struct adapter *adapter = begin_step(database, now_us, wall_us, outbox);
-	struct adapter_call *call = add_call(adapter, request->timeout_ms);
+	struct adapter_call *call = begin_call(adapter, request->timeout_ms);
 
 	must(request->change_count <= DATABASE_CHANGES_MAX);
-	call->token = request->token;
 	call->operation = request->operation;
 	call->query = page_query_make(request);
 	adapter->protocol->encode(adapter, request, call);
@@ -253,7 +244,7 @@ void adapter_submit_command(struct database *database, const struct adapter_comm
 			    struct outbox *outbox)
 {
 	struct adapter *adapter = begin_step(database, now_us, wall_us, outbox);
-	struct adapter_call *call = add_call(adapter, timeout_ms);
+	struct adapter_call *call = begin_call(adapter, timeout_ms);
 
 	call->command = command;
 	call->action = command->action;
@@ -279,12 +270,9 @@ static void step(struct database *database, const struct event *event, struct ou
 			.error = BYTES("cannot decode the response of witan-fetch")};
 	if (adapter->login_token != 0 && adapter->login_token == event->fetched.token)
 		end_login(adapter, &response);
-	for (uint32_t i = 0; i < DATABASE_REQUESTS_MAX; i++) {
-		struct adapter_call *call = &adapter->calls[i];
-
-		if (call->state == ADAPTER_CALL_SENT && call->fetch_token == event->fetched.token)
-			adapter->protocol->handle_response(adapter, call, &response);
-	}
+	if (adapter->call.state == ADAPTER_CALL_SENT &&
+	    adapter->call.fetch_token == event->fetched.token)
+		adapter->protocol->handle_response(adapter, &adapter->call, &response);
 	end_step(adapter);
 }
 
@@ -296,39 +284,30 @@ static void turn(struct database *database, uint64_t now_us, uint64_t wall_us,
 
 	if (adapter->login_token != 0 && now_us >= adapter->login_deadline_us)
 		end_login(adapter, &timeout);
-	for (uint32_t i = 0; i < DATABASE_REQUESTS_MAX; i++)
-		if (adapter->calls[i].state == ADAPTER_CALL_SENT &&
-		    now_us >= adapter->calls[i].due_us)
-			adapter->protocol->handle_response(adapter, &adapter->calls[i], &timeout);
+	if (adapter->call.state == ADAPTER_CALL_SENT && now_us >= adapter->call.due_us)
+		adapter->protocol->handle_response(adapter, &adapter->call, &timeout);
 	end_step(adapter);
-}
-
-static uint64_t call_due_us(const struct adapter *adapter, const struct adapter_call *call)
-{
-	if (call->state == ADAPTER_CALL_FREE)
-		return UINT64_MAX;
-	if (call->state == ADAPTER_CALL_FAILED)
-		return adapter->now_us;
-	return call->due_us != 0 ? call->due_us : call->deadline_us; /* 0: it waits for a login */
 }
 
 static uint64_t deadline_us(const struct database *database)
 {
 	const struct adapter *adapter = (const struct adapter *)database;
-	uint64_t earliest_us = adapter->login_token ? adapter->login_deadline_us : UINT64_MAX;
+	const struct adapter_call *call = &adapter->call;
+	const uint64_t login_us = adapter->login_token ? adapter->login_deadline_us : UINT64_MAX;
 
-	for (uint32_t i = 0; i < DATABASE_REQUESTS_MAX; i++)
-		if (call_due_us(adapter, &adapter->calls[i]) < earliest_us)
-			earliest_us = call_due_us(adapter, &adapter->calls[i]);
-	return earliest_us;
+	if (call->state == ADAPTER_CALL_FREE)
+		return login_us;
+	if (call->state == ADAPTER_CALL_FAILED)
+		return min_u64(login_us, adapter->now_us);
+	/* `due_us` is 0 while the call waits for a login. */
+	return min_u64(login_us, call->due_us != 0 ? call->due_us : call->deadline_us);
 }
 
 static void close_adapter(struct database *database)
 {
 	struct adapter *adapter = (struct adapter *)database;
 
-	for (uint32_t i = 0; i < DATABASE_REQUESTS_MAX; i++)
-		url_fini(&adapter->calls[i].body);
+	url_fini(&adapter->call.body);
 	adapter->protocol->close(adapter);
 }
 

@@ -1,4 +1,4 @@
-/* The part that all HTTP database adapters share: the table of calls, their deadlines and retries,
+/* The part that all HTTP database adapters share: the call in progress, its deadline and retries,
  * and waiting for credentials. A protocol (../etcd, ../dynamodb) supplies the wire format.
  *
  *                 authenticated             adapter_succeed
@@ -6,7 +6,7 @@
  *             ^                  |  |
  *             +-- adapter_retry -+  +-- adapter_fail --> FAILED --> FREE
  *
- * A login is a request for credentials. At most one runs, and it outlives the calls that wait for
+ * A login is a request for credentials. At most one runs, and it outlives the call that waits for
  * it, so that a slow login still completes. */
 #ifndef SCHED_STORE_HTTP_DATABASE_ADAPTER_H
 #define SCHED_STORE_HTTP_DATABASE_ADAPTER_H
@@ -34,7 +34,7 @@ enum adapter_call_state {
 
 struct adapter_call {
 	enum adapter_call_state state;
-	uint64_t token, fetch_token;
+	uint64_t fetch_token;
 	uint64_t deadline_us;
 	uint64_t due_us; /* QUEUED: the earliest time to send; SENT: the attempt's deadline */
 	uint32_t retries;
@@ -45,8 +45,6 @@ struct adapter_call {
 	/* Set by the protocol. */
 	const char *action;
 	struct url_builder body;
-	uint32_t endpoint;    /* of the latest attempt */
-	uint64_t credentials; /* the version that the latest attempt used */
 	/* FAILED */
 	enum database_status status;
 	char message[DATABASE_MESSAGE_MAX];
@@ -76,7 +74,7 @@ struct adapter {
 	const struct adapter_protocol *protocol;
 	struct page_format format;
 	char subject[DATABASE_MESSAGE_MAX / 2]; /* starts each message; the protocol sets it */
-	struct adapter_call calls[DATABASE_REQUESTS_MAX];
+	struct adapter_call call;
 	struct rng rng;
 	uint64_t last_fetch_token;
 	uint64_t login_token; /* 0 if no login runs */
@@ -86,7 +84,7 @@ struct adapter {
 	uint64_t now_us, wall_us;
 };
 
-/* Like database_ops.submit, with token 0. `database` must be an adapter. DATABASE_CONFLICT means
+/* Like database_ops.submit. `database` must be an adapter. DATABASE_CONFLICT means
  * that a table already exists, or that a revision has been compacted. */
 void adapter_submit_command(struct database *database, const struct adapter_command *command,
 			    uint32_t timeout_ms, uint64_t now_us, uint64_t wall_us,
@@ -108,7 +106,7 @@ bool adapter_retry(struct adapter *adapter, struct adapter_call *call, uint32_t 
 		   uint32_t delay_ms);
 void adapter_fail(struct adapter *adapter, struct adapter_call *call, enum database_status status,
 		  const char *cause);
-/* Fail the calls that wait for credentials. */
+/* Fail the call if it waits for credentials. */
 void adapter_fail_queued(struct adapter *adapter, enum database_status status, const char *cause);
 /* Classify and describe a response whose `err` is set. */
 enum database_status adapter_transport_error(const struct fetch_response *response,

@@ -184,14 +184,13 @@ static void hanging_member_is_left_within_the_timeout(void **state)
 	assert_string_equal(sent(0).url, "http://three:2379/v3/kv/range");
 }
 
-static void calls_share_a_login_that_outlives_them(void **state)
+static void login_outlives_its_call(void **state)
 {
 	(void)state;
 	open_database("store = etcd\netcd_hosts = one\netcd_user = ci");
 	submit(DATABASE_GET);
-	submit(DATABASE_GET);
 	run_timer();
-	assert_int_equal(result_count, 2);
+	assert_int_equal(result_count, 1);
 	assert_int_equal(outbox_count(outbox), 1);
 	respond(0, 200, "{'token':'first'}");
 	submit(DATABASE_GET);
@@ -245,7 +244,7 @@ int main(void)
 		cmocka_unit_test_teardown(invalid_pages_are_not_taken_for_data, close_database),
 		cmocka_unit_test_teardown(hanging_member_is_left_within_the_timeout,
 					  close_database),
-		cmocka_unit_test_teardown(calls_share_a_login_that_outlives_them, close_database),
+		cmocka_unit_test_teardown(login_outlives_its_call, close_database),
 		cmocka_unit_test_teardown(dynamodb_errors_are_classified, close_database),
 		cmocka_unit_test_teardown(credential_refresh_does_not_delay_calls, close_database),
 	};
