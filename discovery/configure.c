@@ -96,11 +96,6 @@ struct discovery_config discovery_configure(const struct config *config,
 	result.roles = (uint8_t)config->role;
 	result.default_port = (uint16_t)config->private_port;
 	result.rng_seed = seed;
-	result.beacon_min_ms = 200;
-	result.beacon_max_ms = 15000;
-	result.retry_min_ms = 250;
-	result.retry_max_ms = 10000;
-	result.retry_joined_ms = 40000;
 	result.group_count = config_multicast_groups(config, self, result.groups);
 	if (mechanisms & DISCOVER_AWS)
 		result.providers[result.provider_count++] = configure_aws(config, get_env);

@@ -45,11 +45,9 @@ struct discovery_config {
 	 * lists are already validated: `host[:port],…`. */
 	const char *seeds, *dns_names, *file;
 	uint64_t rng_seed;
-	/* Multicast groups (for display only) and the range of the beacon interval. */
+	/* Multicast groups, for display only. */
 	struct addr groups[MULTICAST_GROUPS_MAX];
-	uint32_t group_count, beacon_min_ms, beacon_max_ms;
-	/* Seed backoff: initial, maximum while alone, and maximum after a join. */
-	uint32_t retry_min_ms, retry_max_ms, retry_joined_ms;
+	uint32_t group_count;
 	/* discovery_open takes ownership of these, even if it fails. */
 	struct discovery_provider providers[DISCOVERY_PROVIDERS_MAX];
 	uint32_t provider_count;

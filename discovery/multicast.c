@@ -11,6 +11,8 @@
 #include "discovery/candidate.h"
 #include "discovery/status.h"
 
+#define BEACON_MIN_MS      200u
+#define BEACON_MAX_MS      15000u
 #define SUPPRESS_THRESHOLD 8u       /* skip our beacon after receiving this many in one interval */
 #define BURST_WINDOW_US    5000000u /* window for MULTICAST_BURST_MAX */
 #define REPLY_JITTER_MS    200u     /* the member with the shortest random delay replies */
@@ -27,11 +29,8 @@
 
 void multicast_init(struct multicast *m, const struct discovery_config *config, uint64_t now_us)
 {
-	must(config->beacon_min_ms > 1);
-	must(config->beacon_min_ms <= config->beacon_max_ms);
-
 	*m = (struct multicast){.config = config,
-				.interval_ms = config->beacon_min_ms,
+				.interval_ms = BEACON_MIN_MS,
 				.reply_due_us = UINT64_MAX,
 				.window_started_us = now_us,
 				.started_us = now_us,
@@ -72,7 +71,7 @@ static void emit_candidate(struct multicast *m, struct addr addr, uint8_t roles,
 static void schedule_beacon(struct multicast *m, uint64_t now_us)
 {
 	m->next_beacon_us = now_us + backoff_jitter(&m->rng, m->interval_ms) * 1000;
-	m->interval_ms = backoff_next(m->interval_ms, 0, m->config->beacon_max_ms);
+	m->interval_ms = backoff_next(m->interval_ms, 0, BEACON_MAX_MS);
 	m->received_count = 0;
 }
 
@@ -217,7 +216,7 @@ void multicast_joined(struct multicast *m, uint64_t now_us)
 	if (m->joined)
 		return;
 	m->joined = true;
-	m->interval_ms = m->config->beacon_max_ms;
+	m->interval_ms = BEACON_MAX_MS;
 	schedule_beacon(m, now_us);
 }
 
@@ -229,7 +228,7 @@ void multicast_handle_socket_state(struct multicast *m, const struct event *even
 		return;
 	/* The network is back. Beacons may have been missed, so restart at the shortest
 	 * interval. */
-	m->interval_ms = m->config->beacon_min_ms;
+	m->interval_ms = BEACON_MIN_MS;
 	m->next_beacon_us = event->now_us + rng_below(&m->rng, m->interval_ms * 1000ull + 1);
 	m->received_count = 0;
 }

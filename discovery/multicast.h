@@ -8,9 +8,9 @@
  * SUPPRESS_THRESHOLD others in the interval, which keeps the traffic roughly independent of the
  * cluster size without slowing small clusters.
  *
- *    beacon due     --> next one in [interval / 2, interval]; interval doubles, to beacon_max_ms
- *    first join     --> interval = beacon_max_ms
- *    network is up  --> interval = beacon_min_ms */
+ *    beacon due     --> next one in [interval / 2, interval]; interval doubles, to BEACON_MAX_MS
+ *    first join     --> interval = BEACON_MAX_MS
+ *    network is up  --> interval = BEACON_MIN_MS */
 #ifndef DISCOVERY_MULTICAST_H
 #define DISCOVERY_MULTICAST_H
 

@@ -13,6 +13,9 @@
 #include "discovery/candidate.h"
 #include "discovery/status.h"
 
+#define RETRY_MIN_MS       250u
+#define RETRY_MAX_MS       10000u /* while alone */
+#define RETRY_JOINED_MS    40000u /* the maximum after a join */
 #define RESOLVE_TIMEOUT_US 30000000u
 #define TOKEN_SHIFT        32
 /* Warn after this long without a join: the list may be wrong. */
@@ -22,10 +25,6 @@
 void seed_list_init(struct seed_list *s, const struct discovery_config *config,
 		    const char *mechanism, uint32_t list_id)
 {
-	must(config->retry_min_ms > 1);
-	must(config->retry_min_ms <= config->retry_max_ms);
-	must(config->retry_max_ms <= config->retry_joined_ms);
-
 	*s = (struct seed_list){.config = config,
 				.mechanism = mechanism,
 				.last_token = (uint64_t)list_id << TOKEN_SHIFT};
@@ -42,12 +41,12 @@ static const struct seed *find_seed(const struct seed_list *s, const struct host
 
 static struct seed make_seed(struct seed_list *s, const struct host_spec *host, uint64_t now_us)
 {
-	struct seed seed = {.host = *host, .backoff_ms = s->config->retry_min_ms};
+	struct seed seed = {.host = *host, .backoff_ms = RETRY_MIN_MS};
 
 	if (!host->name[0])
 		seed.addrs[seed.addr_count++] = host->addr;
 	/* Add jitter, so that nodes that start together do not all query DNS at once. */
-	seed.due_us = now_us + rng_below(&s->rng, s->config->retry_min_ms * 200ull + 1);
+	seed.due_us = now_us + rng_below(&s->rng, RETRY_MIN_MS * 200ull + 1);
 	return seed;
 }
 
@@ -117,10 +116,10 @@ static void emit_candidates(struct seed_list *s, struct seed *seed, struct outbo
 /* Wait between half and all of the backoff, then double it. */
 static void schedule_retry(struct seed_list *s, struct seed *seed, uint64_t now_us)
 {
-	uint32_t max_ms = s->joined ? s->config->retry_joined_ms : s->config->retry_max_ms;
+	uint32_t max_ms = s->joined ? RETRY_JOINED_MS : RETRY_MAX_MS;
 
 	if (seed->joined) {
-		seed->backoff_ms = s->config->retry_joined_ms;
+		seed->backoff_ms = RETRY_JOINED_MS;
 		seed->cursor = 0; /* SRV results have the preferred targets first */
 	}
 	seed->state = SEED_WAITING;

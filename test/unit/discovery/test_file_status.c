@@ -13,10 +13,7 @@
 
 static void hung_read_has_no_next_attempt(void **state)
 {
-	const struct discovery_config config = {.file = "/hung/nodes",
-						.retry_min_ms = 1000,
-						.retry_max_ms = 2000,
-						.retry_joined_ms = 2000};
+	const struct discovery_config config = {.file = "/hung/nodes"};
 	struct outbox *outbox = outbox_open();
 	struct listing_builder listing;
 	struct seed_file file;

@@ -53,11 +53,6 @@ static void switch_on(void)
 		.roles = ROLE_WORKER,
 		.default_port = 8081,
 		.rng_seed = 1000 + lan.count,
-		.beacon_min_ms = 200,
-		.beacon_max_ms = 15000,
-		.retry_min_ms = 250,
-		.retry_max_ms = 10000,
-		.retry_joined_ms = 40000,
 	};
 
 	lan.node[lan.count] = discovery_open(&config, lan.now_us);

@@ -41,11 +41,6 @@ static inline void world_prepare(struct world *w, const char *seeds, bool multic
 		.rng_seed = 7,
 		.groups = {addr_v4(224, 2, 2, 3, 54327)},
 		.group_count = 1,
-		.beacon_min_ms = 200,
-		.beacon_max_ms = 15000,
-		.retry_min_ms = 250,
-		.retry_max_ms = 10000,
-		.retry_joined_ms = 40000,
 		.poll_interval_ms = 60000,
 	};
 }
