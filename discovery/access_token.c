@@ -1,26 +1,14 @@
 /* Validation and expiry of cached bearer tokens. */
 #include "discovery/access_token.h"
 
-#include "core/base/bytes_ops.h"
-#include "core/base/limits.h"
+#include <stdio.h>
+
 #include "core/base/must.h"
 
 #define REFRESH_MARGIN_US 60000000u
 /* Use even a nearly expired token for this long: the issuer would only return it again. */
 #define MIN_USE_US     10000000u
 #define LIFETIME_MAX_S 86400u
-
-void access_token_init(struct access_token *token)
-{
-	buffer_init(&token->header, FETCH_VALUE_MAX + 32);
-	token->expires_us = 0;
-	token->invalidated = false;
-}
-
-void access_token_fini(struct access_token *token)
-{
-	buffer_fini(&token->header);
-}
 
 static uint64_t parse_seconds(struct bytes text)
 {
@@ -42,10 +30,8 @@ bool access_token_set(struct access_token *token, struct bytes value, struct byt
 			return false;
 	if (value.len == 0 || value.len > FETCH_VALUE_MAX)
 		return false;
-	buffer_clear(&token->header);
-	buffer_must_append(&token->header, BYTES("Authorization: Bearer "));
-	buffer_must_append(&token->header, value);
-	buffer_must_append(&token->header, bytes_of("", 1));
+	snprintf(token->header, sizeof(token->header), "Authorization: Bearer %.*s",
+		 BYTES_ARG(value));
 	token->expires_us = now_us + parse_seconds(expires_in) * 1000000;
 	if (token->expires_us < now_us + REFRESH_MARGIN_US + MIN_USE_US)
 		token->expires_us = now_us + REFRESH_MARGIN_US + MIN_USE_US;
@@ -73,6 +59,6 @@ bool access_token_is_valid(const struct access_token *token, uint64_t now_us)
 
 const char *access_token_header(const struct access_token *token)
 {
-	must(token->header.len > 0);
-	return (const char *)token->header.data;
+	must(token->header[0] != '\0');
+	return token->header;
 }

@@ -5,15 +5,15 @@
 #include <stdbool.h>
 
 #include "core/base/bytes.h"
+#include "core/base/limits.h"
 
+/* Zeroed, it holds no token. */
 struct access_token {
-	struct buffer header; /* NUL-terminated */
+	char header[FETCH_VALUE_MAX + 32];
 	uint64_t expires_us;
 	bool invalidated; /* the API has rejected a token during this poll */
 };
 
-void access_token_init(struct access_token *token);
-void access_token_fini(struct access_token *token);
 /* Store a token. `expires_in` is its lifetime in decimal seconds. Returns false if `value` is
  * empty, too long or unsafe in an HTTP header. */
 bool access_token_set(struct access_token *token, struct bytes value, struct bytes expires_in,

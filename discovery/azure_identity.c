@@ -19,14 +19,12 @@ void azure_identity_init(struct azure_identity *a, const struct config *config,
 	a->env = *environment;
 	snprintf(a->subscription, sizeof(a->subscription), "%s", config->azure_subscription);
 	snprintf(a->resource_group, sizeof(a->resource_group), "%s", config->azure_resource_group);
-	access_token_init(&a->token);
 	url_init(&a->url);
 	url_init(&a->body);
 }
 
 void azure_identity_fini(struct azure_identity *a)
 {
-	access_token_fini(&a->token);
 	url_fini(&a->url);
 	url_fini(&a->body);
 }

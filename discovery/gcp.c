@@ -7,6 +7,7 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
+#include "core/cloud/url.h"
 #include "core/proto/node_info.h"
 #include "discovery/gcp_identity.h"
 
@@ -20,7 +21,7 @@ struct gcp {
 	struct bytes zone;           /* the zone being listed, or "all" */
 	const char *remaining_zones; /* comma-separated; NULL before the first zone */
 	bool none_found;             /* this poll has found no running instance yet */
-	struct buffer page_token;    /* empty for the first page */
+	char page_token[FETCH_VALUE_MAX + 1]; /* empty for the first page */
 	struct url_builder url;
 	char target[CLOUD_NAME_MAX + 2 * CLOUD_TAGS_MAX + 32];
 };
@@ -92,8 +93,8 @@ static void build_list_url(struct gcp *g)
 	url_add(url, g->config->gcp_scheduler_label[0] ? ",labels)" : ")");
 	url_add(url, "&maxResults=500");
 	add_filter(g);
-	if (g->page_token.len > 0)
-		url_add_escaped(url, "&pageToken=", buffer_bytes(&g->page_token));
+	if (g->page_token[0])
+		url_add_escaped(url, "&pageToken=", bytes_str(g->page_token));
 }
 
 static void request_list(struct gcp *g, struct poller *poller)
@@ -146,7 +147,7 @@ static void request_next(struct gcp *g, struct poller *poller)
 /* Move on after a zone was listed or skipped. Finishes the poll after the last one. */
 static void next_zone(struct gcp *g, struct poller *poller)
 {
-	buffer_clear(&g->page_token);
+	g->page_token[0] = '\0';
 	g->zone = BYTES("");
 	if (g->remaining_zones[0]) {
 		request_next(g, poller);
@@ -194,8 +195,8 @@ static void handle_page(struct gcp *g, struct poller *poller, struct fetch_respo
 	struct list_entry entry = blank;
 	struct fetch_value value;
 
-	buffer_clear(&g->page_token);
-	buffer_must_append(&g->page_token, fetch_response_find(response, FIELD_PAGE_TOKEN));
+	bytes_to_string(fetch_response_find(response, FIELD_PAGE_TOKEN), g->page_token,
+			sizeof(g->page_token));
 	while (fetch_response_next(response, &value)) {
 		if (value.path_index == FIELD_INSTANCE || value.path_index == FIELD_WARNING) {
 			report_entry(g, poller, &entry);
@@ -215,7 +216,7 @@ static void handle_page(struct gcp *g, struct poller *poller, struct fetch_respo
 			entry.warning_text = value.text;
 	}
 	report_entry(g, poller, &entry);
-	if (g->page_token.len > 0)
+	if (g->page_token[0])
 		request_next(g, poller);
 	else
 		next_zone(g, poller);
@@ -332,7 +333,7 @@ static void begin_poll(void *context, struct poller *poller)
 	g->none_found = true;
 	g->remaining_zones = NULL;
 	g->zone = BYTES("");
-	buffer_clear(&g->page_token);
+	g->page_token[0] = '\0';
 	request_next(g, poller);
 }
 
@@ -358,8 +359,6 @@ static void gcp_close(void *context)
 {
 	struct gcp *g = context;
 
-	gcp_identity_fini(&g->identity);
-	buffer_fini(&g->page_token);
 	url_fini(&g->url);
 	free(g);
 }
@@ -373,7 +372,6 @@ struct discovery_provider gcp_open(const struct config *config)
 	g->config = config;
 	gcp_identity_init(&g->identity, config->gcp_metadata, config->gcp_project);
 	format_target(g);
-	buffer_init(&g->page_token, FETCH_VALUE_MAX);
 	url_init(&g->url);
 	return (struct discovery_provider){&ops, g, g->target};
 }

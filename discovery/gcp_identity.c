@@ -6,6 +6,7 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
+#include "core/config/config.h"
 
 #define METADATA_TIMEOUT_MS 5000u
 
@@ -15,14 +16,6 @@ void gcp_identity_init(struct gcp_identity *g, const char *metadata_url, const c
 	memset(g, 0, sizeof(*g));
 	g->metadata_url = metadata_url;
 	snprintf(g->project, sizeof(g->project), "%s", project);
-	access_token_init(&g->token);
-	url_init(&g->url);
-}
-
-void gcp_identity_fini(struct gcp_identity *g)
-{
-	access_token_fini(&g->token);
-	url_fini(&g->url);
 }
 
 enum { METADATA_VALUE, METADATA_EXPIRES_IN, METADATA_FLAVOR };
@@ -31,7 +24,8 @@ static void send_request(struct gcp_identity *g, struct poller *poller, enum gcp
 {
 	static const char *const paths[] = {"project/project-id", "instance/zone",
 					    "instance/service-accounts/default/token"};
-	struct fetch_request request = fetch_request_make("GET", "", METADATA_TIMEOUT_MS);
+	char url[CONFIG_PATH_MAX + 64] = "";
+	struct fetch_request request = fetch_request_make("GET", url, METADATA_TIMEOUT_MS);
 
 	request.headers = "Metadata-Flavor: Google";
 	request.no_proxy = true;
@@ -39,11 +33,7 @@ static void send_request(struct gcp_identity *g, struct poller *poller, enum gcp
 	fetch_request_add_path(&request, "access_token");
 	fetch_request_add_path(&request, "expires_in");
 	fetch_request_add_path(&request, "@Metadata-Flavor");
-	url_begin(&g->url, g->metadata_url);
-	url_add(&g->url, "/computeMetadata/v1/");
-	url_add(&g->url, paths[step]);
-	request.url = url_end(&g->url);
-	must(request.url); /* the settings bound its length */
+	snprintf(url, sizeof(url), "%s/computeMetadata/v1/%s", g->metadata_url, paths[step]);
 	g->step = step;
 	poller_request(poller, &request);
 }

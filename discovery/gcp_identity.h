@@ -5,7 +5,6 @@
 #define DISCOVERY_GCP_IDENTITY_H
 
 #include "core/base/limits.h"
-#include "core/cloud/url.h"
 #include "discovery/access_token.h"
 #include "discovery/poller.h"
 
@@ -16,12 +15,10 @@ struct gcp_identity {
 	enum gcp_identity_step step;                                /* the last request sent */
 	char project[CLOUD_NAME_MAX + 1], zone[CLOUD_NAME_MAX + 1]; /* "" until resolved */
 	struct access_token token;
-	struct url_builder url;
 };
 
 /* Borrows `metadata_url`. If `project` is "", it is looked up. */
 void gcp_identity_init(struct gcp_identity *g, const char *metadata_url, const char *project);
-void gcp_identity_fini(struct gcp_identity *g);
 /* True if the project, the token and, if needed, the zone are ready. Otherwise sends a request. */
 bool gcp_identity_resolve(struct gcp_identity *g, struct poller *poller, bool needs_zone);
 /* Handle the response to that request. Returns false if the poll has failed; otherwise call

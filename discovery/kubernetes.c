@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/cloud/url.h"
 #include "core/proto/node_info.h"
@@ -81,7 +82,7 @@ struct kubernetes {
 	 * Service. */
 	enum source source;
 	/* Empty for the first page. */
-	struct buffer continue_token;
+	char continue_token[FETCH_VALUE_MAX + 1];
 	bool seen[SERVICE_COUNT + 1];
 };
 
@@ -132,8 +133,8 @@ static void request_page(struct kubernetes *k, struct poller *poller)
 	build_list_url(k);
 	(void)snprintf(limit, sizeof(limit), "limit=%u", sources[k->source].page_limit);
 	url_add(&k->url, limit);
-	if (k->continue_token.len > 0)
-		url_add_escaped(&k->url, "&continue=", buffer_bytes(&k->continue_token));
+	if (k->continue_token[0])
+		url_add_escaped(&k->url, "&continue=", bytes_str(k->continue_token));
 	url = url_end(&k->url);
 	if (url == NULL) {
 		poller_fail(poller, "the request URL is too long");
@@ -150,11 +151,8 @@ static void request_page(struct kubernetes *k, struct poller *poller)
 static void request_next_page(struct kubernetes *k, struct poller *poller,
 			      struct bytes continue_token)
 {
-	buffer_clear(&k->continue_token);
-	if (buffer_append(&k->continue_token, continue_token) != OK)
-		poller_fail(poller, "cannot store the continue token: out of memory");
-	else
-		request_page(k, poller);
+	bytes_to_string(continue_token, k->continue_token, sizeof(k->continue_token));
+	request_page(k, poller);
 }
 
 static void request_first_page(struct kubernetes *k, struct poller *poller)
@@ -424,7 +422,6 @@ static void kubernetes_close(void *context)
 	struct kubernetes *k = context;
 
 	url_fini(&k->url);
-	buffer_fini(&k->continue_token);
 	free(k);
 }
 
@@ -448,6 +445,5 @@ struct discovery_provider kubernetes_open(const struct config *config, const cha
 	(void)snprintf(k->target, sizeof(k->target), "%s%s%s%s", config->kubernetes_pods, all,
 		       all[0] && schedulers[0] ? "," : "", schedulers);
 	url_init(&k->url);
-	buffer_init(&k->continue_token, FETCH_VALUE_MAX);
 	return (struct discovery_provider){&ops, k, k->target};
 }
