@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/bytes_ops.h"
+#include "core/base/codec.h"
 #include "sched/calendar/civil.h"
 
 #define HISTORY_SECONDS     (366 * (int64_t)DAY_SECONDS)
@@ -299,15 +300,12 @@ enum err timezone_parse(struct bytes file, int64_t now_s, struct time_zone *out)
  *     zone   [initial_offset, [time_s, offset, …], std_offset, dst_offset, dst_start, dst_end]
  *     day    [kind, month, day, weekday, time] */
 
-static void encode_day(struct pack *p, const struct tz_day *rule_day)
-{
-	pack_array(p, 5);
-	pack_u64(p, rule_day->kind);
-	pack_u64(p, rule_day->month);
-	pack_u64(p, rule_day->day);
-	pack_u64(p, rule_day->weekday);
-	pack_i64(p, rule_day->time);
-}
+CODEC_TABLE(day, tz_day,
+	    FIELD_ENUM(kind, TZ_DAY_ZERO_BASED + 1),
+	    FIELD_U32(month),
+	    FIELD_U32(day),
+	    FIELD_U32(weekday),
+	    FIELD_I32(time));
 
 void timezone_encode(struct pack *p, const struct time_zone *zone)
 {
@@ -320,8 +318,8 @@ void timezone_encode(struct pack *p, const struct time_zone *zone)
 	}
 	pack_i64(p, zone->rule.std_offset);
 	pack_i64(p, zone->rule.dst_offset);
-	encode_day(p, &zone->rule.dst_start);
-	encode_day(p, &zone->rule.dst_end);
+	codec_pack(p, day_table(), &zone->rule.dst_start);
+	codec_pack(p, day_table(), &zone->rule.dst_end);
 }
 
 static int32_t decode_bounded(struct unpack *u, int32_t max)
@@ -335,21 +333,16 @@ static int32_t decode_bounded(struct unpack *u, int32_t max)
 
 static struct tz_day decode_day(struct unpack *u)
 {
-	struct tz_day rule_day;
-	uint32_t kind;
+	struct tz_day day = {0};
+	struct unpack header = *u;
 
-	if (unpack_array(u, 5) != 5)
+	if (unpack_array(&header, 0) > 5)
 		unpack_fail(u, ERR_VERSION);
-	kind = unpack_u32(u);
-	rule_day.month = unpack_u32(u);
-	rule_day.day = unpack_u32(u);
-	rule_day.weekday = unpack_u32(u);
-	rule_day.time = decode_bounded(u, TIME_MAX);
-	rule_day.kind = (enum tz_day_kind)kind;
-	if (kind > TZ_DAY_ZERO_BASED || rule_day.month > 12 || rule_day.day > 365 ||
-	    rule_day.weekday > 6)
+	codec_unpack(u, day_table(), &day);
+	if (day.month > 12 || day.day > 365 || day.weekday > 6 || day.time > TIME_MAX ||
+	    day.time < -TIME_MAX)
 		unpack_fail(u, ERR_MALFORMED);
-	return rule_day;
+	return day;
 }
 
 /* Only checked for zones with DST; the others leave their days zeroed. */
