@@ -76,11 +76,6 @@ struct state_key state_key_round_robin(const char *group)
 	return make_key(group[0] ? STATE_GROUP_ROUND_ROBIN : STATE_ROUND_ROBIN, bytes_str(group));
 }
 
-struct state_key state_key_group(const char *group)
-{
-	return make_key(STATE_GROUP, bytes_str(group));
-}
-
 struct state_key state_key_role(void)
 {
 	return make_key(STATE_ROLE, (struct bytes){0});

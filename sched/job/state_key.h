@@ -81,7 +81,6 @@ struct state_key state_key_certified(struct id node);
 struct state_key state_key_idempotency(const char *key);
 /* Pass "" for the group `all`. */
 struct state_key state_key_round_robin(const char *group);
-struct state_key state_key_group(const char *group);
 struct state_key state_key_role(void);
 struct state_key state_key_held(void);
 struct state_key state_key_audit(const uint8_t stamp[8]);

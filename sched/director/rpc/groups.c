@@ -19,7 +19,8 @@
 static void stage_change(struct director *d, const char *name, struct bytes record,
 			 const struct reply_target *reply, struct outbox *outbox)
 {
-	struct state_key key = state_key_group(name), cursor_key = state_key_round_robin(name);
+	struct state_key key = state_key_named(STATE_GROUP, name);
+	struct state_key cursor_key = state_key_round_robin(name);
 	const char *refusal = failover_check_writable(d);
 	struct pending_batch *batch;
 
