@@ -15,13 +15,10 @@ static const char *const roles[] = {"viewer", "operator", "admin", NULL};
 	FIELD("password", STRING, "Only its hash is stored", .required = true,                     \
 	      .min = PASSWORD_MIN_LEN, .max = PASSWORD_MAX_LEN)
 
-static const struct api_field principal_fields[] = {
-	FIELD("name", STRING, "Unique among users and tokens", .required = true,
-	      .max = NAME_MAX_LEN, .pattern = "^[A-Za-z][A-Za-z0-9._@-]*$"),
-	FIELD_ROLE,
-	{0},
-};
-static const struct api_schema principal_schema = {NULL, principal_fields, NULL};
+static API_SCHEMA(principal_schema, NULL, NULL,
+		  FIELD("name", STRING, "Unique among users and tokens", .required = true,
+			.max = NAME_MAX_LEN, .pattern = "^[A-Za-z][A-Za-z0-9._@-]*$"),
+		  FIELD_ROLE);
 
 struct change {
 	struct access_request request;
@@ -126,8 +123,7 @@ const struct api_operation api_user_password = {
 	.body = &password_schema,
 };
 
-static const struct api_field role_fields[] = {FIELD_ROLE, {0}};
-static const struct api_schema role_schema = {"RoleRequest", role_fields, NULL};
+static API_SCHEMA(role_schema, "RoleRequest", NULL, FIELD_ROLE);
 
 const struct api_operation api_user_role = {
 	.id = "setRole",
@@ -145,12 +141,10 @@ const struct api_operation api_user_remove = {
 	.rpc = RPC_USER_REMOVE,
 };
 
-static const struct api_field link_fields[] = {
-	FIELD("account", STRING, "A Unix account; NAME:UID also gives its uid on the schedulers",
-	      .required = true, .min = 1, .max = NAME_MAX_LEN + 11),
-	{0},
-};
-static const struct api_schema link_schema = {"LinkRequest", link_fields, NULL};
+static API_SCHEMA(link_schema, "LinkRequest", NULL,
+		  FIELD("account", STRING,
+			"A Unix account; NAME:UID also gives its uid on the schedulers",
+			.required = true, .min = 1, .max = NAME_MAX_LEN + 11));
 
 static void change_link(struct api_call *call)
 {
@@ -191,18 +185,13 @@ const struct api_operation api_token_list = {
 	.is_list = true,
 };
 
-static const struct api_field create_fields[] = {
-	FIELD("ttl_ms", INTEGER, "Its lifetime (default: unlimited)", .min = 1000,
-	      .max = UINT64_C(1000) * (uint64_t)TOKEN_TTL_MAX_S),
-	{0},
-};
-static const struct api_schema create_schema = {"TokenRequest", create_fields, &principal_schema};
+static API_SCHEMA(create_schema, "TokenRequest", &principal_schema,
+		  FIELD("ttl_ms", INTEGER, "Its lifetime (default: unlimited)", .min = 1000,
+			.max = UINT64_C(1000) * (uint64_t)TOKEN_TTL_MAX_S));
 
-static const struct api_field created_fields[] = {
-	FIELD("token", STRING, "The bearer token; it is shown only once", .required = true),
-	{0},
-};
-static const struct api_schema created_schema = {"TokenCreated", created_fields, &principal_schema};
+static API_SCHEMA(created_schema, "TokenCreated", &principal_schema,
+		  FIELD("token", STRING, "The bearer token; it is shown only once",
+			.required = true));
 
 static void on_token_created(struct api_call *call, struct bytes body)
 {
@@ -248,12 +237,9 @@ const struct api_operation api_token_revoke = {
 
 /* --- sessions --- */
 
-static const struct api_field identity_fields[] = {
-	FIELD("expires_at", TIME, "Null for never"),
-	FIELD("account", STRING, "The linked Unix account", .omit_null = true),
-	{0},
-};
-static const struct api_schema identity_schema = {"Identity", identity_fields, &principal_schema};
+static API_SCHEMA(identity_schema, "Identity", &principal_schema,
+		  FIELD("expires_at", TIME, "Null for never"),
+		  FIELD("account", STRING, "The linked Unix account", .omit_null = true));
 
 const struct api_operation api_whoami = {
 	.id = "whoami",
@@ -263,20 +249,13 @@ const struct api_operation api_whoami = {
 	.response = &identity_schema,
 };
 
-static const struct api_field login_fields[] = {
-	FIELD("user", STRING, "A user's name"),
-	FIELD("password", STRING, "That user's password"),
-	FIELD("token", STRING, "Instead of both"),
-	{0},
-};
-static const struct api_schema login_schema = {"LoginRequest", login_fields, NULL};
+static API_SCHEMA(login_schema, "LoginRequest", NULL, FIELD("user", STRING, "A user's name"),
+		  FIELD("password", STRING, "That user's password"),
+		  FIELD("token", STRING, "Instead of both"));
 
-static const struct api_field session_fields[] = {
-	FIELD("token", STRING, "The bearer token; a browser gets a cookie instead",
-	      .omit_null = true),
-	{0},
-};
-static const struct api_schema session_schema = {"Session", session_fields, &identity_schema};
+static API_SCHEMA(session_schema, "Session", &identity_schema,
+		  FIELD("token", STRING, "The bearer token; a browser gets a cookie instead",
+			.omit_null = true));
 
 const struct api_operation api_login = {
 	.id = "login",

@@ -73,20 +73,19 @@ const struct api_operation api_calendar_resume = {
 
 /* --- put --- */
 
-static const struct api_field put_fields[] = {
-	FIELD("cron", STRING, "The schedule, such as `30 2 * * *`", .required = true,
-	      .max = CRON_TEXT_MAX - 1),
-	FIELD("timezone", STRING, "Such as Europe/Berlin (default: UTC)", .max = NAME_MAX_LEN),
-	FIELD_COMMAND("The program and its arguments"),
-	FIELD("file", STRING, "The text of a job file", .min = 1, .max = JOB_TEXT_MAX),
-	FIELD("service", STRING, "The name of a service", .min = 1, .max = NAME_MAX_LEN),
-	FIELD_PARAMETERS,
-	FIELD("catchup", STRING, "Which missed runs to make up (default: last)",
-	      .choices = catchup_names),
-	FIELD("overlap", BOOL, "Run even while the previous job is active (default: true)"),
-	{0},
-};
-static const struct api_schema put_schema = {"CalendarRequest", put_fields, NULL};
+static API_SCHEMA(put_schema, "CalendarRequest", NULL,
+		  FIELD("cron", STRING, "The schedule, such as `30 2 * * *`", .required = true,
+			.max = CRON_TEXT_MAX - 1),
+		  FIELD("timezone", STRING, "Such as Europe/Berlin (default: UTC)",
+			.max = NAME_MAX_LEN),
+		  FIELD_COMMAND("The program and its arguments"),
+		  FIELD("file", STRING, "The text of a job file", .min = 1, .max = JOB_TEXT_MAX),
+		  FIELD("service", STRING, "The name of a service", .min = 1, .max = NAME_MAX_LEN),
+		  FIELD_PARAMETERS,
+		  FIELD("catchup", STRING, "Which missed runs to make up (default: last)",
+			.choices = catchup_names),
+		  FIELD("overlap", BOOL,
+			"Run even while the previous job is active (default: true)"));
 
 static bool read_zone(struct api_call *call, struct calendar_record *entry)
 {

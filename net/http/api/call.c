@@ -54,19 +54,14 @@ void api_release_input(struct api_call *call)
 
 /* --- errors --- */
 
-static const struct api_field error_detail_fields[] = {
-	FIELD("code", STRING, "The kind of error, such as not_found", .required = true),
-	FIELD("message", STRING, "For people; do not parse it", .required = true),
-	FIELD("field", STRING, "The invalid field, parameter or header", .omit_null = true),
-	{0},
-};
-static const struct api_schema error_detail_schema = {"ErrorDetail", error_detail_fields, NULL};
+static API_SCHEMA(error_detail_schema, "ErrorDetail", NULL,
+		  FIELD("code", STRING, "The kind of error, such as not_found", .required = true),
+		  FIELD("message", STRING, "For people; do not parse it", .required = true),
+		  FIELD("field", STRING, "The invalid field, parameter or header",
+			.omit_null = true));
 
-static const struct api_field error_fields[] = {
-	FIELD("error", OBJECT, "What failed", .schema = &error_detail_schema, .required = true),
-	{0},
-};
-const struct api_schema api_error_schema = {"Error", error_fields, NULL};
+API_SCHEMA(api_error_schema, "Error", NULL,
+	   FIELD("error", OBJECT, "What failed", .schema = &error_detail_schema, .required = true));
 
 static const char *error_code(unsigned status)
 {

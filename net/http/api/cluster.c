@@ -26,14 +26,12 @@ const struct api_operation api_status = {
 	.response = &status_schema,
 };
 
-static const struct api_field health_fields[] = {
-	FIELD("health", STRING, "ok, degraded or unavailable", .required = true),
-	FIELD("condition", STRING, "The most serious one, such as no-quorum", .required = true),
-	FIELD("problem", STRING, "The condition in words"),
-	FIELD("fix", STRING, "What to do about it"),
-	{0},
-};
-static const struct api_schema health_schema = {"Health", health_fields, NULL};
+static API_SCHEMA(health_schema, "Health", NULL,
+		  FIELD("health", STRING, "ok, degraded or unavailable", .required = true),
+		  FIELD("condition", STRING, "The most serious one, such as no-quorum",
+			.required = true),
+		  FIELD("problem", STRING, "The condition in words"),
+		  FIELD("fix", STRING, "What to do about it"));
 
 static void on_health(struct api_call *call, struct bytes body)
 {
@@ -67,12 +65,9 @@ static const struct api_schema sample_schema = {
 static const struct api_schema totals_schema = {NULL, API_COLUMNS(stats_fields, &stats_view),
 						&depth_schema};
 
-static const struct api_field history_fields[] = {
-	FIELD("history", OBJECT, "Oldest first; the last interval is in progress", .list = true,
-	      .schema = &sample_schema),
-	{0},
-};
-static const struct api_schema stats_schema = {"Stats", history_fields, &totals_schema};
+static API_SCHEMA(stats_schema, "Stats", &totals_schema,
+		  FIELD("history", OBJECT, "Oldest first; the last interval is in progress",
+			.list = true, .schema = &sample_schema));
 
 static void on_stats(struct api_call *call, struct bytes body)
 {
@@ -98,16 +93,13 @@ static const struct api_schema member_schema = {"Member", API_COLUMNS(member_fie
 						NULL};
 
 static const char *const views[] = {"all", "schedulers", NULL};
-static const struct api_field member_query_fields[] = {
-	FIELD("view", STRING, "The membership view (default: all)", .choices = views),
-	FIELD_CONSTRAINTS("Only members with all of these labels"),
-	FIELD("state", STRING, "Only members in one of these states", .list = true,
-	      .choices = member_filter_states),
-	FIELD("role", STRING, "Only members with one of these roles", .list = true,
-	      .choices = member_filter_roles),
-	{0},
-};
-static const struct api_schema member_query_schema = {NULL, member_query_fields, &page_schema};
+static API_SCHEMA(member_query_schema, NULL, &page_schema,
+		  FIELD("view", STRING, "The membership view (default: all)", .choices = views),
+		  FIELD_CONSTRAINTS("Only members with all of these labels"),
+		  FIELD("state", STRING, "Only members in one of these states", .list = true,
+			.choices = member_filter_states),
+		  FIELD("role", STRING, "Only members with one of these roles", .list = true,
+			.choices = member_filter_roles));
 
 static uint8_t read_bits(const json_t *values, const char *const *names)
 {

@@ -14,11 +14,9 @@ static const struct api_schema member_schema = {
 static const struct api_schema role_schema = {NULL, API_COLUMNS(director_fields, &director_view),
 					      NULL};
 
-static const struct api_field members_fields[] = {
-	FIELD("members", OBJECT, "The store's members", .list = true, .schema = &member_schema),
-	{0},
-};
-static const struct api_schema director_schema = {"Director", members_fields, &role_schema};
+static API_SCHEMA(director_schema, "Director", &role_schema,
+		  FIELD("members", OBJECT, "The store's members", .list = true,
+			.schema = &member_schema));
 
 /* Collect the member of each row in the first. */
 static json_t *read_director(struct bytes body)
@@ -73,13 +71,10 @@ const struct api_operation api_director = {
 
 /* --- moving the role. These requests are not retried: the next director would move it again. --- */
 
-static const struct api_field change_fields[] = {
-	FIELD("from", STRING, "The previous director", .required = true),
-	FIELD("to", STRING, "The new director", .required = true),
-	FIELD("took_ms", INTEGER, "How long the change took", .required = true),
-	{0},
-};
-static const struct api_schema change_schema = {"RoleChange", change_fields, NULL};
+static API_SCHEMA(change_schema, "RoleChange", NULL,
+		  FIELD("from", STRING, "The previous director", .required = true),
+		  FIELD("to", STRING, "The new director", .required = true),
+		  FIELD("took_ms", INTEGER, "How long the change took", .required = true));
 
 static void on_change(struct api_call *call, struct bytes body)
 {
@@ -95,14 +90,12 @@ static void on_change(struct api_call *call, struct bytes body)
 					    value_from_u64(change.took_ms)));
 }
 
-static const struct api_field switch_fields[] = {
-	FIELD("to", STRING, "A name or id prefix (default: an up-to-date standby)",
-	      .max = NAME_MAX_LEN),
-	FIELD("wait", BOOL, "First wait for the jobs on the director's own worker to end"),
-	FIELD("force", BOOL, "Switch even while such jobs are running"),
-	{0},
-};
-static const struct api_schema switch_schema = {"SwitchOverRequest", switch_fields, NULL};
+static API_SCHEMA(switch_schema, "SwitchOverRequest", NULL,
+		  FIELD("to", STRING, "A name or id prefix (default: an up-to-date standby)",
+			.max = NAME_MAX_LEN),
+		  FIELD("wait", BOOL,
+			"First wait for the jobs on the director's own worker to end"),
+		  FIELD("force", BOOL, "Switch even while such jobs are running"));
 
 /* With `wait`, a timeout means that the director is still waiting for jobs. */
 static bool keep_waiting(struct api_call *call, const struct rpc_response *response)

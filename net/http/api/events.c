@@ -25,11 +25,8 @@ static json_t *event_id(json_t *row)
 			    value_u64(row, "number", 0));
 }
 
-static const struct api_field id_fields[] = {
-	FIELD("id", STRING, "For resuming", .required = true, .compute = event_id),
-	{0},
-};
-static const struct api_schema id_schema = {NULL, id_fields, NULL};
+static API_SCHEMA(id_schema, NULL, NULL,
+		  FIELD("id", STRING, "For resuming", .required = true, .compute = event_id));
 static const struct api_field history_fields[] = {HISTORY_COLUMNS(COLUMN_FIELD)};
 static const struct api_schema event_schema = {"Event", API_COLUMNS(history_fields, &history_view),
 					       &id_schema};
@@ -128,11 +125,9 @@ static void list_events(struct api_call *call)
 	start_after(call, "after", value_string(call->input, "after"));
 }
 
-static const struct api_field list_fields[] = {
-	FIELD("after", STRING, "Only events after this id; all if this scheduler does not have it"),
-	{0},
-};
-static const struct api_schema list_schema = {NULL, list_fields, NULL};
+static API_SCHEMA(list_schema, NULL, NULL,
+		  FIELD("after", STRING,
+			"Only events after this id; all if this scheduler does not have it"));
 
 const struct api_operation api_event_list = {
 	.id = "listEvents",
@@ -149,8 +144,7 @@ static void stream_events(struct api_call *call)
 	start_after(call, "Last-Event-ID", api_last_event_id(call));
 }
 
-static const struct api_field stream_fields[] = {FIELD_LAST_EVENT_ID, {0}};
-static const struct api_schema stream_schema = {NULL, stream_fields, NULL};
+static API_SCHEMA(stream_schema, NULL, NULL, FIELD_LAST_EVENT_ID);
 static const struct api_field reset_fields[] = {{0}};
 static const struct api_schema reset_schema = {"EventReset", reset_fields, NULL};
 static const struct api_event events[] = {
@@ -169,14 +163,11 @@ const struct api_operation api_event_stream = {
 
 /* --- user events and queries --- */
 
-static const struct api_field send_fields[] = {
-	FIELD("name", STRING, "Passed to event handlers", .required = true, .min = 1,
-	      .max = NAME_MAX_LEN),
-	FIELD("payload", STRING, "Passed to event handlers", .max = USER_EVENT_SIZE_MAX),
-	FIELD_CONSTRAINTS("Address only the nodes with these labels"),
-	{0},
-};
-static const struct api_schema send_schema = {"EventRequest", send_fields, NULL};
+static API_SCHEMA(send_schema, "EventRequest", NULL,
+		  FIELD("name", STRING, "Passed to event handlers", .required = true, .min = 1,
+			.max = NAME_MAX_LEN),
+		  FIELD("payload", STRING, "Passed to event handlers", .max = USER_EVENT_SIZE_MAX),
+		  FIELD_CONSTRAINTS("Address only the nodes with these labels"));
 
 /* A selector that matches no node is not an outage. */
 static bool on_send_failure(struct api_call *call, const struct rpc_response *response)
@@ -232,23 +223,18 @@ const struct api_operation api_event_send = {
 	.body = &send_schema,
 };
 
-static const struct api_field query_fields[] = {
-	FIELD("timeout_ms", INTEGER, "How long to wait for responses (default: 5000)", .min = 1,
-	      .max = QUERY_WAIT_MAX_MS),
-	{0},
-};
-static const struct api_schema query_schema = {"QueryRequest", query_fields, &send_schema};
+static API_SCHEMA(query_schema, "QueryRequest", &send_schema,
+		  FIELD("timeout_ms", INTEGER, "How long to wait for responses (default: 5000)",
+			.min = 1, .max = QUERY_WAIT_MAX_MS));
 
 static const struct api_field response_fields[] = {QUERY_COLUMNS(COLUMN_FIELD)};
 static const struct api_schema response_schema = {"QueryResponse",
 						  API_COLUMNS(response_fields, &query_view), NULL};
 
-static const struct api_field result_fields[] = {
-	FIELD("nodes", INTEGER, "Nodes that were asked", .required = true),
-	FIELD("responses", OBJECT, "In order of arrival", .list = true, .schema = &response_schema),
-	{0},
-};
-static const struct api_schema result_schema = {"QueryResult", result_fields, NULL};
+static API_SCHEMA(result_schema, "QueryResult", NULL,
+		  FIELD("nodes", INTEGER, "Nodes that were asked", .required = true),
+		  FIELD("responses", OBJECT, "In order of arrival", .list = true,
+			.schema = &response_schema));
 
 static void on_progress(struct api_call *call, struct bytes body)
 {

@@ -99,16 +99,14 @@ const struct api_operation api_group_remove = {
 
 /* --- put and patch --- */
 
-static const struct api_field set_fields[] = {
-	FIELD("policy", STRING, "How a worker is chosen (default: round-robin)",
-	      .choices = group_policy_names),
-	FIELD_CONSTRAINTS("Select the workers by their labels"),
-	FIELD("members", OBJECT, "List the workers instead", .list = true,
-	      .schema = &member_request_schema, .max_items = GROUP_MEMBERS_MAX),
-	FIELD("max_active", INTEGER, "The limit on running jobs; 0 for none", .max = UINT32_MAX),
-	{0},
-};
-static const struct api_schema set_schema = {"GroupRequest", set_fields, NULL};
+static API_SCHEMA(set_schema, "GroupRequest", NULL,
+		  FIELD("policy", STRING, "How a worker is chosen (default: round-robin)",
+			.choices = group_policy_names),
+		  FIELD_CONSTRAINTS("Select the workers by their labels"),
+		  FIELD("members", OBJECT, "List the workers instead", .list = true,
+			.schema = &member_request_schema, .max_items = GROUP_MEMBERS_MAX),
+		  FIELD("max_active", INTEGER, "The limit on running jobs; 0 for none",
+			.max = UINT32_MAX));
 
 /* As group_members_encode(), whose text form cannot hold every name. */
 static enum err encode_members(const json_t *members, enum group_policy policy, struct buffer *out)

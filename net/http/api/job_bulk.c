@@ -12,27 +12,19 @@ struct bulk {
 	size_t next; /* the job that is being changed */
 };
 
-static const struct api_field query_fields[] = {
-	FIELD("all", BOOL, "Required if there is no filter"),
-	{0},
-};
-static const struct api_schema query_schema = {NULL, query_fields, &job_filter_schema};
+static API_SCHEMA(query_schema, NULL, &job_filter_schema,
+		  FIELD("all", BOOL, "Required if there is no filter"));
 
-static const struct api_field refusal_fields[] = {
-	FIELD("id", STRING, "The job's id", .required = true),
-	FIELD("message", STRING, "Why it was not changed", .required = true),
-	{0},
-};
-static const struct api_schema refusal_schema = {"JobRefusal", refusal_fields, NULL};
+static API_SCHEMA(refusal_schema, "JobRefusal", NULL,
+		  FIELD("id", STRING, "The job's id", .required = true),
+		  FIELD("message", STRING, "Why it was not changed", .required = true));
 
-static const struct api_field result_fields[] = {
-	FIELD("changed", STRING, "The ids of the jobs that were changed", .list = true),
-	FIELD("refused", OBJECT, "The other matching jobs", .list = true,
-	      .schema = &refusal_schema),
-	FIELD("next_cursor", STRING, "Repeat the request with this `cursor` until it is null"),
-	{0},
-};
-static const struct api_schema result_schema = {"BulkResult", result_fields, NULL};
+static API_SCHEMA(result_schema, "BulkResult", NULL,
+		  FIELD("changed", STRING, "The ids of the jobs that were changed", .list = true),
+		  FIELD("refused", OBJECT, "The other matching jobs", .list = true,
+			.schema = &refusal_schema),
+		  FIELD("next_cursor", STRING,
+			"Repeat the request with this `cursor` until it is null"));
 
 static void bulk_fini(void *state)
 {

@@ -275,15 +275,13 @@ static void get_files(struct api_call *call)
 		request_page(call);
 }
 
-static const struct api_field query_fields[] = {
+static API_SCHEMA(
+	query_schema, NULL, NULL,
 	FIELD("warnings", BOOL,
 	      "If the results lack something, end the archive with " REPORT_NAME
 	      ", whose owner is `" REPORT_OWNER "`: a list of {kind, path, message}"),
 	FIELD("dry_run", BOOL,
-	      "Read and check the results, but leave them out. Tells why a transfer broke off"),
-	{0},
-};
-static const struct api_schema query_schema = {NULL, query_fields, NULL};
+	      "Read and check the results, but leave them out. Tells why a transfer broke off"));
 
 const struct api_operation api_job_files = {
 	.id = "getJobFiles",

@@ -49,17 +49,14 @@ const struct api_schema job_summary_schema = {"JobSummary", API_COLUMNS(job_fiel
 static const struct api_schema job_schema = {"Job", API_COLUMNS(job_fields, &job_detail_view),
 					     &outcome_schema};
 
-static const struct api_field filter_fields[] = {
-	FIELD("state", STRING, "Only in these states", .list = true, .choices = states),
-	FIELD("name", STRING, "Only with this name", .max = NAME_MAX_LEN),
-	FIELD("kind", STRING, "Only of this kind", .max = JOB_KIND_MAX),
-	FIELD("search", STRING, "Only with this text in the name or id, or with this nNUMBER",
-	      .max = NAME_MAX_LEN),
-	FIELD("worker", STRING, "Only on this worker", .max = NAME_MAX_LEN),
-	FIELD("array", STRING, "List the elements of this array instead", .max = ID_TEXT_LEN),
-	{0},
-};
-const struct api_schema job_filter_schema = {NULL, filter_fields, &page_history_schema};
+API_SCHEMA(job_filter_schema, NULL, &page_history_schema,
+	   FIELD("state", STRING, "Only in these states", .list = true, .choices = states),
+	   FIELD("name", STRING, "Only with this name", .max = NAME_MAX_LEN),
+	   FIELD("kind", STRING, "Only of this kind", .max = JOB_KIND_MAX),
+	   FIELD("search", STRING, "Only with this text in the name or id, or with this nNUMBER",
+		 .max = NAME_MAX_LEN),
+	   FIELD("worker", STRING, "Only on this worker", .max = NAME_MAX_LEN),
+	   FIELD("array", STRING, "List the elements of this array instead", .max = ID_TEXT_LEN));
 
 struct listing_query jobs_filter_query(const struct api_call *call)
 {
@@ -155,12 +152,9 @@ const struct api_operation api_job_why = {
 
 /* --- wait --- */
 
-static const struct api_field status_fields[] = {
-	FIELD("ended", BOOL, "It has ended", .required = true),
-	FIELD("signal", INTEGER, "The signal that ended it"),
-	{0},
-};
-const struct api_schema job_status_schema = {"JobStatus", status_fields, &outcome_schema};
+API_SCHEMA(job_status_schema, "JobStatus", &outcome_schema,
+	   FIELD("ended", BOOL, "It has ended", .required = true),
+	   FIELD("signal", INTEGER, "The signal that ended it"));
 
 /* A negative number is rendered as null. */
 json_t *jobs_status_source(const struct job_status *status)
@@ -237,12 +231,9 @@ static void wait_for_job(struct api_call *call)
 		poll_job(call->x);
 }
 
-static const struct api_field wait_fields[] = {
-	FIELD("timeout_ms", INTEGER, "Then respond with `ended` false (default: 25000)",
-	      .max = WAIT_MAX_MS),
-	{0},
-};
-static const struct api_schema wait_schema = {NULL, wait_fields, NULL};
+static API_SCHEMA(wait_schema, NULL, NULL,
+		  FIELD("timeout_ms", INTEGER, "Then respond with `ended` false (default: 25000)",
+			.max = WAIT_MAX_MS));
 
 const struct api_operation api_job_wait = {
 	.id = "waitForJob",
@@ -291,12 +282,9 @@ static void set_job(struct api_call *call)
 		api_forward(call, job_set_request_encode(&request, api_arguments(call)));
 }
 
-static const struct api_field set_fields[] = {
-	FIELD("priority", INTEGER, "Higher runs first", .max = JOB_PRIORITY_MAX),
-	FIELD("timeout_ms", INTEGER, "For each attempt, from its start", .min = 1),
-	{0},
-};
-static const struct api_schema set_schema = {"JobChange", set_fields, NULL};
+static API_SCHEMA(set_schema, "JobChange", NULL,
+		  FIELD("priority", INTEGER, "Higher runs first", .max = JOB_PRIORITY_MAX),
+		  FIELD("timeout_ms", INTEGER, "For each attempt, from its start", .min = 1));
 
 const struct api_operation api_job_set = {
 	.id = "changeJob",
@@ -333,12 +321,9 @@ const struct api_operation api_job_retry = {
 	.summary = "Run a failed or aborted job again",
 };
 
-static const struct api_field skip_fields[] = {
-	FIELD("step", STRING, "Its name or number (default: the current step)",
-	      .max = NAME_MAX_LEN),
-	{0},
-};
-static const struct api_schema skip_schema = {"SkipRequest", skip_fields, NULL};
+static API_SCHEMA(skip_schema, "SkipRequest", NULL,
+		  FIELD("step", STRING, "Its name or number (default: the current step)",
+			.max = NAME_MAX_LEN));
 
 const struct api_operation api_job_skip = {
 	ACTION(SKIP),

@@ -8,11 +8,9 @@
 
 /* --- metrics --- */
 
-static const struct api_field metrics_query_fields[] = {
-	FIELD("node", STRING, "The id of any member (default: this scheduler)", .max = ID_TEXT_LEN),
-	{0},
-};
-static const struct api_schema metrics_query_schema = {NULL, metrics_query_fields, NULL};
+static API_SCHEMA(metrics_query_schema, NULL, NULL,
+		  FIELD("node", STRING, "The id of any member (default: this scheduler)",
+			.max = ID_TEXT_LEN));
 
 static void on_metrics(struct api_call *call, struct bytes body)
 {
@@ -43,18 +41,13 @@ const struct api_operation api_metrics = {
 /* --- service discovery --- */
 
 static const char *const roles[] = {"scheduler", "worker", "member", NULL};
-static const struct api_field target_query_fields[] = {
-	FIELD("role", STRING, "Only the nodes with this as their highest role", .choices = roles),
-	{0},
-};
-static const struct api_schema target_query_schema = {NULL, target_query_fields, NULL};
+static API_SCHEMA(target_query_schema, NULL, NULL,
+		  FIELD("role", STRING, "Only the nodes with this as their highest role",
+			.choices = roles));
 
-static const struct api_field target_fields[] = {
-	FIELD("targets", STRING, "The Host header of this request", .list = true),
-	FIELD("labels", MAP, "instance, node_id, role, zone and the scrape parameters"),
-	{0},
-};
-static const struct api_schema target_schema = {"PrometheusTarget", target_fields, NULL};
+static API_SCHEMA(target_schema, "PrometheusTarget", NULL,
+		  FIELD("targets", STRING, "The Host header of this request", .list = true),
+		  FIELD("labels", MAP, "instance, node_id, role, zone and the scrape parameters"));
 
 static void add_target(struct api_call *call, const json_t *member)
 {

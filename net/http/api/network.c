@@ -35,13 +35,10 @@ static const struct api_field endpoint_fields[] = {
 };
 static const struct api_schema endpoint_schema = {NULL, endpoint_fields, NULL};
 
-static const struct api_field rtt_fields[] = {
-	FIELD("rtt_us", INTEGER, "The estimate", .required = true),
-	FIELD("within_us", INTEGER, "Its error margin, which is large after a node starts",
-	      .required = true),
-	{0},
-};
-static const struct api_schema rtt_schema = {"RoundTrip", rtt_fields, NULL};
+static API_SCHEMA(rtt_schema, "RoundTrip", NULL,
+		  FIELD("rtt_us", INTEGER, "The estimate", .required = true),
+		  FIELD("within_us", INTEGER,
+			"Its error margin, which is large after a node starts", .required = true));
 
 struct estimate {
 	struct id nodes[ENDPOINT_COUNT];

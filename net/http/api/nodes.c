@@ -54,11 +54,9 @@ static json_t *invite_labels(json_t *source)
 	return value_from_comma_list(value_bytes(source, "certified_labels"));
 }
 
-static const struct api_field label_fields[] = {
-	FIELD("certified_labels", MAP, "What it certifies for each node", .compute = invite_labels),
-	{0},
-};
-static const struct api_schema label_schema = {NULL, label_fields, NULL};
+static API_SCHEMA(label_schema, NULL, NULL,
+		  FIELD("certified_labels", MAP, "What it certifies for each node",
+			.compute = invite_labels));
 static const struct api_schema invite_schema = {"Invite", API_COLUMNS(invite_fields, &invite_view),
 						&label_schema};
 
@@ -73,25 +71,20 @@ const struct api_operation api_invite_list = {
 static const char *const role_names[] = {"worker", "scheduler", "member", NULL};
 static const uint8_t roles[] = {ROLE_WORKER, ROLE_SCHEDULER, ROLE_MEMBER};
 
-static const struct api_field create_fields[] = {
+static API_SCHEMA(
+	create_schema, "InviteRequest", NULL,
 	FIELD("role", STRING, "Of the invited machines (default: worker)", .choices = role_names),
 	FIELD("uses", INTEGER, "How many machines it admits, or 0 for any number (default: 1)",
 	      .max = INVITE_USES_MAX),
 	FIELD("ttl_ms", INTEGER, "Its lifetime, or 0 for unlimited (default: an hour)",
 	      .max = UINT64_C(1000) * (uint64_t)INVITE_TTL_MAX_S),
 	FIELD("certified_labels", MAP, "Labels that no other worker can claim"),
-	FIELD("login_users", STRING, "Unix accounts that the machines may act for", .list = true),
-	{0},
-};
-static const struct api_schema create_schema = {"InviteRequest", create_fields, NULL};
+	FIELD("login_users", STRING, "Unix accounts that the machines may act for", .list = true));
 
-static const struct api_field created_fields[] = {
-	FIELD("id", STRING, "Its id in the list", .required = true),
-	FIELD("invite", STRING, "The secret for `witan join`; it is shown only once",
-	      .required = true),
-	{0},
-};
-static const struct api_schema created_schema = {"InviteCreated", created_fields, NULL};
+static API_SCHEMA(created_schema, "InviteCreated", NULL,
+		  FIELD("id", STRING, "Its id in the list", .required = true),
+		  FIELD("invite", STRING, "The secret for `witan join`; it is shown only once",
+			.required = true));
 
 struct creation {
 	struct invite_request request;
@@ -218,12 +211,9 @@ static json_t *login_node_users(json_t *source)
 	return value_from_comma_list(value_bytes(source, "users"));
 }
 
-static const struct api_field users_fields[] = {
-	FIELD("users", STRING, "The Unix accounts that it may act for", .required = true,
-	      .list = true, .compute = login_node_users),
-	{0},
-};
-static const struct api_schema users_schema = {"LoginNodeRequest", users_fields, NULL};
+static API_SCHEMA(users_schema, "LoginNodeRequest", NULL,
+		  FIELD("users", STRING, "The Unix accounts that it may act for", .required = true,
+			.list = true, .compute = login_node_users));
 static const struct api_field login_node_fields[] = {LOGIN_NODE_COLUMNS(COLUMN_FIELD)};
 static const struct api_schema login_node_schema = {
 	"LoginNode", API_COLUMNS(login_node_fields, &login_node_view), &users_schema};
@@ -259,11 +249,8 @@ const struct api_operation api_login_node_put = {
 
 /* --- revocation --- */
 
-static const struct api_field revoke_fields[] = {
-	FIELD("force", BOOL, "Even if the store then loses its quorum"),
-	{0},
-};
-static const struct api_schema revoke_schema = {"RevokeRequest", revoke_fields, NULL};
+static API_SCHEMA(revoke_schema, "RevokeRequest", NULL,
+		  FIELD("force", BOOL, "Even if the store then loses its quorum"));
 
 static void revoke_node(struct api_call *call)
 {

@@ -543,23 +543,20 @@ static void read_output(struct api_call *call)
 
 static const char *const streams[] = {"both", "stdout", "stderr", NULL};
 
-static const struct api_field selection_fields[] = {
-	FIELD("stream", STRING, "Default: both, interleaved", .choices = streams),
-	FIELD("step", STRING, "Only this step, by name or number", .min = 1, .max = NAME_MAX_LEN),
-	FIELD("attempt", INTEGER, "Only this attempt (default: the last of each step)", .min = 1,
-	      .max = UINT32_MAX),
-	FIELD("tail_bytes", INTEGER, "Start this far before the end of the last started step"),
-	FIELD("since", TIME, "Skip what was written before this time"),
-	{0},
-};
-static const struct api_schema selection_schema = {NULL, selection_fields, NULL};
+static API_SCHEMA(selection_schema, NULL, NULL,
+		  FIELD("stream", STRING, "Default: both, interleaved", .choices = streams),
+		  FIELD("step", STRING, "Only this step, by name or number", .min = 1,
+			.max = NAME_MAX_LEN),
+		  FIELD("attempt", INTEGER, "Only this attempt (default: the last of each step)",
+			.min = 1, .max = UINT32_MAX),
+		  FIELD("tail_bytes", INTEGER,
+			"Start this far before the end of the last started step"),
+		  FIELD("since", TIME, "Skip what was written before this time"));
 
-static const struct api_field raw_fields[] = {
-	FIELD("follow", BOOL, "Continue until the job ends"),
-	FIELD("whole", BOOL, "Fail the transfer as soon as a part turns out to be cut or lost"),
-	{0},
-};
-static const struct api_schema raw_schema = {NULL, raw_fields, &selection_schema};
+static API_SCHEMA(raw_schema, NULL, &selection_schema,
+		  FIELD("follow", BOOL, "Continue until the job ends"),
+		  FIELD("whole", BOOL,
+			"Fail the transfer as soon as a part turns out to be cut or lost"));
 
 const struct api_operation api_job_output = {
 	.id = "getJobOutput",
@@ -571,12 +568,10 @@ const struct api_operation api_job_output = {
 	.response_type = "application/octet-stream",
 };
 
-static const struct api_field stream_fields[] = {
-	FIELD("follow", BOOL, "If false, end after what has been written so far (default: true)"),
-	FIELD_LAST_EVENT_ID,
-	{0},
-};
-static const struct api_schema stream_schema = {NULL, stream_fields, &selection_schema};
+static API_SCHEMA(stream_schema, NULL, &selection_schema,
+		  FIELD("follow", BOOL,
+			"If false, end after what has been written so far (default: true)"),
+		  FIELD_LAST_EVENT_ID);
 
 const struct api_operation api_job_output_stream = {
 	.id = "streamJobOutput",

@@ -16,36 +16,26 @@
 
 static const char *const stream_names[STREAM_COUNT + 1] = {"stdout", "stderr", NULL};
 
-static const struct api_field origin_fields[] = {
-	FIELD("step", INTEGER, "The step's number, from 1", .required = true),
-	FIELD("attempt", INTEGER, "The attempt's number", .required = true),
-	{0},
-};
-static const struct api_schema origin_schema = {NULL, origin_fields, NULL};
+static API_SCHEMA(origin_schema, NULL, NULL,
+		  FIELD("step", INTEGER, "The step's number, from 1", .required = true),
+		  FIELD("attempt", INTEGER, "The attempt's number", .required = true));
 
-static const struct api_field attempt_fields[] = {
-	FIELD("name", STRING, "The step's name"),
-	{0},
-};
-static const struct api_schema attempt_schema = {"OutputAttempt", attempt_fields, &origin_schema};
+static API_SCHEMA(attempt_schema, "OutputAttempt", &origin_schema,
+		  FIELD("name", STRING, "The step's name"));
 
-static const struct api_field data_fields[] = {
-	FIELD("stream", STRING, "Where it was written", .required = true, .choices = stream_names),
-	FIELD("offset", INTEGER, "In that stream, in bytes", .required = true),
-	FIELD("time", TIME, "About when it was written"),
-	FIELD("text", STRING, "The data, with U+FFFD for invalid UTF-8", .required = true),
-	FIELD("base64", STRING, "The exact data; null if `text` is exact"),
-	{0},
-};
-static const struct api_schema data_schema = {"OutputData", data_fields, &origin_schema};
+static API_SCHEMA(data_schema, "OutputData", &origin_schema,
+		  FIELD("stream", STRING, "Where it was written", .required = true,
+			.choices = stream_names),
+		  FIELD("offset", INTEGER, "In that stream, in bytes", .required = true),
+		  FIELD("time", TIME, "About when it was written"),
+		  FIELD("text", STRING, "The data, with U+FFFD for invalid UTF-8",
+			.required = true),
+		  FIELD("base64", STRING, "The exact data; null if `text` is exact"));
 
-static const struct api_field gap_fields[] = {
-	FIELD("stream", STRING, "Null for both", .choices = stream_names),
-	FIELD("bytes", INTEGER, "How much is missing, if known"),
-	FIELD("reason", STRING, "Why it is missing", .required = true),
-	{0},
-};
-static const struct api_schema gap_schema = {"OutputGap", gap_fields, &origin_schema};
+static API_SCHEMA(gap_schema, "OutputGap", &origin_schema,
+		  FIELD("stream", STRING, "Null for both", .choices = stream_names),
+		  FIELD("bytes", INTEGER, "How much is missing, if known"),
+		  FIELD("reason", STRING, "Why it is missing", .required = true));
 
 const struct api_event output_events[] = {
 	{"status", &job_status_schema},

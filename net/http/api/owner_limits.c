@@ -53,24 +53,23 @@ const struct api_operation api_limit_get = {
 	FIELD(key, STRING, help, .list = true, .min = 1, .max = NAME_MAX_LEN,                      \
 	      .max_items = LIMIT_KIND_COUNT + LIMIT_RESOURCES_MAX)
 
-static const struct api_field set_fields[] = {
-	FIELD("running", INTEGER, "Jobs, array elements and parallel steps that run at a time"),
-	FIELD("queued", INTEGER, "Jobs that wait; an array is one"),
-	FIELD("cpu_percent", INTEGER, "CPU that the running jobs reserve; 100 per core"),
-	FIELD("memory_bytes", INTEGER, "Memory that the running jobs reserve"),
-	FIELD("resources", COUNT_MAP, "Units of each named resource, such as gpu"),
-	FIELD("priority", INTEGER, "The highest priority"),
-	FIELD("stored_files_bytes", INTEGER, "Files in the cluster's file store"),
-	FIELD("default_timeout_ms", INTEGER, "For jobs without a timeout"),
-	FIELD("max_timeout_ms", INTEGER, "The longest timeout"),
-	FIELD("weight", INTEGER, "In fair share (default: 1)"),
-	FIELD("fair_share", BOOL, "Only for `default`: order owners by their recent use"),
-	FIELD("half_life_ms", INTEGER, "Only for `default`: when past use counts half"),
-	FIELD_NAMES("unlimited", "Fields or resources for which the default does not apply"),
-	FIELD_NAMES("unset", "Fields or resources for which the default applies again"),
-	{0},
-};
-static const struct api_schema set_schema = {"OwnerLimitsRequest", set_fields, NULL};
+static API_SCHEMA(set_schema, "OwnerLimitsRequest", NULL,
+		  FIELD("running", INTEGER,
+			"Jobs, array elements and parallel steps that run at a time"),
+		  FIELD("queued", INTEGER, "Jobs that wait; an array is one"),
+		  FIELD("cpu_percent", INTEGER, "CPU that the running jobs reserve; 100 per core"),
+		  FIELD("memory_bytes", INTEGER, "Memory that the running jobs reserve"),
+		  FIELD("resources", COUNT_MAP, "Units of each named resource, such as gpu"),
+		  FIELD("priority", INTEGER, "The highest priority"),
+		  FIELD("stored_files_bytes", INTEGER, "Files in the cluster's file store"),
+		  FIELD("default_timeout_ms", INTEGER, "For jobs without a timeout"),
+		  FIELD("max_timeout_ms", INTEGER, "The longest timeout"),
+		  FIELD("weight", INTEGER, "In fair share (default: 1)"),
+		  FIELD("fair_share", BOOL, "Only for `default`: order owners by their recent use"),
+		  FIELD("half_life_ms", INTEGER, "Only for `default`: when past use counts half"),
+		  FIELD_NAMES("unlimited",
+			      "Fields or resources for which the default does not apply"),
+		  FIELD_NAMES("unset", "Fields or resources for which the default applies again"));
 
 static const char *set_by_name(struct owner_limits *change, const char *name, uint64_t value)
 {

@@ -7,26 +7,17 @@
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
 
-static const struct api_field cursor_fields[] = {
-	FIELD("cursor", STRING, "The `next_cursor` of the previous page",
-	      .max = LISTING_CURSOR_MAX),
-	{0},
-};
-const struct api_schema page_cursor_schema = {NULL, cursor_fields, NULL};
+API_SCHEMA(page_cursor_schema, NULL, NULL,
+	   FIELD("cursor", STRING, "The `next_cursor` of the previous page",
+		 .max = LISTING_CURSOR_MAX));
 
-static const struct api_field page_fields[] = {
-	FIELD("limit", INTEGER, "The most items to return", .min = 1, .max = API_PAGE_MAX),
-	{0},
-};
-const struct api_schema page_schema = {NULL, page_fields, &page_cursor_schema};
+API_SCHEMA(page_schema, NULL, &page_cursor_schema,
+	   FIELD("limit", INTEGER, "The most items to return", .min = 1, .max = API_PAGE_MAX));
 
-static const struct api_field history_fields[] = {
-	FIELD("user", STRING, "Only of this user, token, account or uid", .max = NAME_MAX_LEN),
-	FIELD("since", TIME, "Only from this time on"),
-	FIELD("until", TIME, "Only before this time"),
-	{0},
-};
-const struct api_schema page_history_schema = {NULL, history_fields, &page_schema};
+API_SCHEMA(page_history_schema, NULL, &page_schema,
+	   FIELD("user", STRING, "Only of this user, token, account or uid", .max = NAME_MAX_LEN),
+	   FIELD("since", TIME, "Only from this time on"),
+	   FIELD("until", TIME, "Only before this time"));
 
 struct page {
 	struct buffer arguments; /* without the query */

@@ -6,11 +6,8 @@
 #include "net/http/api/operations.h"
 #include "net/http/builtin/builtin.h"
 
-static const struct api_field probe_fields[] = {
-	FIELD("status", STRING, "Always ok; a failure has status 503", .required = true),
-	{0},
-};
-static const struct api_schema probe_schema = {"Probe", probe_fields, NULL};
+static API_SCHEMA(probe_schema, "Probe", NULL,
+		  FIELD("status", STRING, "Always ok; a failure has status 503", .required = true));
 
 static const struct api_operation healthz = {
 	.id = "checkLive",

@@ -64,6 +64,11 @@ struct api_schema {
 		.name = (key), .type = API_##kind, .help = __VA_ARGS__                             \
 	}
 
+/* Define the schema `variable` from its name, its base and its fields. */
+#define API_SCHEMA(variable, name, base, ...)                                                      \
+	const struct api_schema variable = {name, (const struct api_field[]){__VA_ARGS__, {0}},    \
+					    base}
+
 /* The entry for a row of a column table. Other members may follow the help text in API(). */
 #define COLUMN_FIELD(id, type, name, places, api) {AS_FIELD_##type, api},
 #define API(key, ...)                             .name = (key), .help = __VA_ARGS__

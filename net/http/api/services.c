@@ -11,14 +11,10 @@
 #include "sched/api/services.h"
 #include "sched/job/job_file.h"
 
-static const struct api_field stored_fields[] = {
-	FIELD("name", STRING, "Its name", .required = true),
-	FIELD("updated_at", TIME, "When it was last stored", .required = true),
-	FIELD("user", STRING, "The owner; null for a local user"),
-	FIELD("uid", INTEGER, "Identifies a local user"),
-	{0},
-};
-const struct api_schema stored_job_schema = {NULL, stored_fields, NULL};
+API_SCHEMA(stored_job_schema, NULL, NULL, FIELD("name", STRING, "Its name", .required = true),
+	   FIELD("updated_at", TIME, "When it was last stored", .required = true),
+	   FIELD("user", STRING, "The owner; null for a local user"),
+	   FIELD("uid", INTEGER, "Identifies a local user"));
 
 bool services_check_name(struct api_call *call, const char *field, const char *name)
 {
@@ -28,11 +24,8 @@ bool services_check_name(struct api_call *call, const char *field, const char *n
 						       field);
 }
 
-static const struct api_field result_fields[] = {
-	FIELD("warnings", STRING, "What may not work as intended", .list = true),
-	{0},
-};
-const struct api_schema stored_job_result_schema = {"JobStored", result_fields, NULL};
+API_SCHEMA(stored_job_result_schema, "JobStored", NULL,
+	   FIELD("warnings", STRING, "What may not work as intended", .list = true));
 
 bool services_read_file(struct api_call *call, struct bytes settings, struct buffer *text)
 {
@@ -78,24 +71,19 @@ const struct api_operation api_service_list = {
 static const char *const parameter_types[] = {
 	[PARAMETER_TEXT] = "text", [PARAMETER_NUMBER] = "number", [PARAMETER_BOOL] = "bool", NULL};
 
-static const struct api_field parameter_fields[] = {
-	FIELD("name", STRING, "Its name", .required = true),
-	FIELD("type", STRING, "Its type", .required = true, .choices = parameter_types),
-	FIELD("required", BOOL, "It has no default", .required = true),
-	FIELD("default", STRING, "As written in the file; null if empty"),
-	FIELD("allowed", STRING, "Empty if any value of the type is", .list = true),
-	FIELD("help", STRING, "Its description"),
-	{0},
-};
-static const struct api_schema parameter_schema = {"Parameter", parameter_fields, NULL};
+static API_SCHEMA(parameter_schema, "Parameter", NULL,
+		  FIELD("name", STRING, "Its name", .required = true),
+		  FIELD("type", STRING, "Its type", .required = true, .choices = parameter_types),
+		  FIELD("required", BOOL, "It has no default", .required = true),
+		  FIELD("default", STRING, "As written in the file; null if empty"),
+		  FIELD("allowed", STRING, "Empty if any value of the type is", .list = true),
+		  FIELD("help", STRING, "Its description"));
 
-static const struct api_field service_fields[] = {
-	FIELD("step_count", INTEGER, "Null if this version cannot read the file"),
-	FIELD("parameters", OBJECT, "In file order", .list = true, .schema = &parameter_schema),
-	FIELD("file", STRING, "The job file", .required = true),
-	{0},
-};
-static const struct api_schema service_schema = {"Service", service_fields, &stored_job_schema};
+static API_SCHEMA(service_schema, "Service", &stored_job_schema,
+		  FIELD("step_count", INTEGER, "Null if this version cannot read the file"),
+		  FIELD("parameters", OBJECT, "In file order", .list = true,
+			.schema = &parameter_schema),
+		  FIELD("file", STRING, "The job file", .required = true));
 
 static json_t *parameter_source(const struct parameter *parameter)
 {
@@ -159,12 +147,9 @@ const struct api_operation api_service_get = {
 	.response = &service_schema,
 };
 
-static const struct api_field put_fields[] = {
-	FIELD("file", STRING, "The text of a job file", .required = true, .min = 1,
-	      .max = JOB_TEXT_MAX),
-	{0},
-};
-static const struct api_schema put_schema = {"ServiceRequest", put_fields, NULL};
+static API_SCHEMA(put_schema, "ServiceRequest", NULL,
+		  FIELD("file", STRING, "The text of a job file", .required = true, .min = 1,
+			.max = JOB_TEXT_MAX));
 
 static void put_service(struct api_call *call)
 {

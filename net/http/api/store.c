@@ -13,12 +13,9 @@
 
 #define STATUS_TIMEOUT_MS 6000u /* long enough to detect a dead node */
 
-static const struct api_field node_fields[] = {
-	FIELD("node", STRING, "The scheduler's name", .required = true),
-	FIELD("error", STRING, "Why it gave no status; the other fields are then null"),
-	{0},
-};
-static const struct api_schema node_schema = {NULL, node_fields, NULL};
+static API_SCHEMA(node_schema, NULL, NULL,
+		  FIELD("node", STRING, "The scheduler's name", .required = true),
+		  FIELD("error", STRING, "Why it gave no status; the other fields are then null"));
 static const struct api_field replica_fields[] = {REPLICA_COLUMNS(COLUMN_FIELD)};
 static const struct api_schema replica_schema = {
 	"Replica", API_COLUMNS(replica_fields, &replica_view), &node_schema};
@@ -98,34 +95,26 @@ const struct api_operation api_store_status = {
 
 /* --- recovery --- */
 
-static const struct api_field confirm_fields[] = {
-	FIELD("confirm", STRING,
-	      "Omit it for a preview. To execute, send the preview's value to the same scheduler."),
-	{0},
-};
-static const struct api_schema confirm_schema = {NULL, confirm_fields, NULL};
+static API_SCHEMA(confirm_schema, NULL, NULL,
+		  FIELD("confirm", STRING,
+			"Omit it for a preview. To execute, send the preview's value to the same "
+			"scheduler."));
 
-static const struct api_field loss_fields[] = {
-	FIELD("nodes", STRING, "Every voter that is lost", .required = true, .list = true, .min = 1,
-	      .max = NAME_MAX_LEN, .min_items = 1, .max_items = STORE_REPLICAS_MAX),
-	{0},
-};
-static const struct api_schema loss_schema = {"ConfirmLossRequest", loss_fields, &confirm_schema};
+static API_SCHEMA(loss_schema, "ConfirmLossRequest", &confirm_schema,
+		  FIELD("nodes", STRING, "Every voter that is lost", .required = true, .list = true,
+			.min = 1, .max = NAME_MAX_LEN, .min_items = 1,
+			.max_items = STORE_REPLICAS_MAX));
 
-static const struct api_field retire_fields[] = {
-	FIELD("side", STRING, "The side to retire, from /v1/store", .required = true, .min = 1,
-	      .max = NAME_MAX_LEN),
-	{0},
-};
-static const struct api_schema retire_schema = {"RetireRequest", retire_fields, &confirm_schema};
+static API_SCHEMA(retire_schema, "RetireRequest", &confirm_schema,
+		  FIELD("side", STRING, "The side to retire, from /v1/store", .required = true,
+			.min = 1, .max = NAME_MAX_LEN));
 
-static const struct api_field recovery_fields[] = {
-	FIELD("executed", BOOL, "False for a preview", .required = true),
-	FIELD("confirm", STRING, "Of a preview; valid while the situation stays the same"),
-	FIELD("description", STRING, "What would happen, or has happened", .required = true),
-	{0},
-};
-static const struct api_schema recovery_schema = {"Recovery", recovery_fields, NULL};
+static API_SCHEMA(recovery_schema, "Recovery", NULL,
+		  FIELD("executed", BOOL, "False for a preview", .required = true),
+		  FIELD("confirm", STRING,
+			"Of a preview; valid while the situation stays the same"),
+		  FIELD("description", STRING, "What would happen, or has happened",
+			.required = true));
 
 static void on_recovery(struct api_call *call, struct bytes body)
 {

@@ -26,12 +26,9 @@ static void submission_fini(void *state)
 	buffer_fini(&submission->job);
 }
 
-static const struct api_field created_fields[] = {
-	FIELD("id", STRING, "The job's id", .required = true),
-	FIELD("warnings", STRING, "What may not work as intended", .list = true),
-	{0},
-};
-static const struct api_schema created_schema = {"JobCreated", created_fields, NULL};
+static API_SCHEMA(created_schema, "JobCreated", NULL,
+		  FIELD("id", STRING, "The job's id", .required = true),
+		  FIELD("warnings", STRING, "What may not work as intended", .list = true));
 
 static void on_submitted(struct api_call *call, struct bytes body)
 {
@@ -165,8 +162,7 @@ const struct api_operation api_job_plan = {
 
 /* --- services --- */
 
-static const struct api_field run_fields[] = {FIELD_PARAMETERS, FIELD_START_AT, {0}};
-static const struct api_schema run_schema = {"RunRequest", run_fields, NULL};
+static API_SCHEMA(run_schema, "RunRequest", NULL, FIELD_PARAMETERS, FIELD_START_AT);
 
 static void send_service_run(struct api_call *call)
 {

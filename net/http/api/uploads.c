@@ -126,21 +126,16 @@ static void upload(struct api_call *call)
 		api_fail(call, 400, "session", "`session` is not one that a part has returned");
 }
 
-static const struct api_field query_fields[] = {
-	FIELD("more", BOOL, "Another part follows within a minute"),
-	FIELD("session", STRING, "From the previous part", .max = SESSION_TEXT_MAX),
-	FIELD("offset", INTEGER, "The `size` from the previous part", .max = BLOB_SIZE_MAX),
-	{0},
-};
-static const struct api_schema query_schema = {NULL, query_fields, NULL};
+static API_SCHEMA(query_schema, NULL, NULL,
+		  FIELD("more", BOOL, "Another part follows within a minute"),
+		  FIELD("session", STRING, "From the previous part", .max = SESSION_TEXT_MAX),
+		  FIELD("offset", INTEGER, "The `size` from the previous part",
+			.max = BLOB_SIZE_MAX));
 
-static const struct api_field upload_fields[] = {
-	FIELD("id", STRING, "After the last part: a value for `upload_id` or `stdin_id`"),
-	FIELD("session", STRING, "After any other part"),
-	FIELD("size", INTEGER, "Bytes received so far", .required = true),
-	{0},
-};
-static const struct api_schema upload_schema = {"Upload", upload_fields, NULL};
+static API_SCHEMA(upload_schema, "Upload", NULL,
+		  FIELD("id", STRING, "After the last part: a value for `upload_id` or `stdin_id`"),
+		  FIELD("session", STRING, "After any other part"),
+		  FIELD("size", INTEGER, "Bytes received so far", .required = true));
 
 const struct api_operation api_upload = {
 	.id = "upload",

@@ -6,19 +6,17 @@
 #include "net/http/api/value.h"
 #include "sched/job/array.h"
 
-static const struct api_field query_fields[] = {
-	FIELD("by", STRING, "What to group by: " USAGE_BY_RULE " (default: owner)",
-	      .max = NAME_MAX_LEN),
-	FIELD("since", TIME, "Only from the day, in UTC, that contains this time"),
-	FIELD("until", TIME, "Only the days that begin before this time"),
-	FIELD("owner", STRING, "Only of this user, token, account or uid", .min = 1,
-	      .max = OWNER_KEY_MAX),
-	FIELD("worker", STRING, "Only on the worker with this name", .min = 1, .max = NAME_MAX_LEN),
-	FIELD("array", STRING, "Instead, the total of this array's elements", .min = 1,
-	      .max = JOB_REF_LEN),
-	{0},
-};
-static const struct api_schema query_schema = {NULL, query_fields, &page_schema};
+static API_SCHEMA(query_schema, NULL, &page_schema,
+		  FIELD("by", STRING, "What to group by: " USAGE_BY_RULE " (default: owner)",
+			.max = NAME_MAX_LEN),
+		  FIELD("since", TIME, "Only from the day, in UTC, that contains this time"),
+		  FIELD("until", TIME, "Only the days that begin before this time"),
+		  FIELD("owner", STRING, "Only of this user, token, account or uid", .min = 1,
+			.max = OWNER_KEY_MAX),
+		  FIELD("worker", STRING, "Only on the worker with this name", .min = 1,
+			.max = NAME_MAX_LEN),
+		  FIELD("array", STRING, "Instead, the total of this array's elements", .min = 1,
+			.max = JOB_REF_LEN));
 
 static const struct api_field usage_fields[] = {USAGE_COLUMNS(COLUMN_FIELD)};
 static const struct api_schema usage_schema = {"Usage", API_COLUMNS(usage_fields, &usage_view),

@@ -44,14 +44,10 @@ const struct api_operation api_worker_get = {
 static const struct api_schema candidate_schema = {
 	"Candidate", API_COLUMNS(worker_fields, &candidate_view, .parts = PART_CANDIDATE), NULL};
 
-static const struct api_field placement_fields[] = {
-	FIELD("summary", STRING, "The answer in words"),
-	FIELD("workers", OBJECT, "Those that fit come first", .list = true,
-	      .schema = &candidate_schema),
-	FIELD("next_cursor", STRING, "The `cursor` for more workers"),
-	{0},
-};
-const struct api_schema placement_schema = {"Placement", placement_fields, NULL};
+API_SCHEMA(placement_schema, "Placement", NULL, FIELD("summary", STRING, "The answer in words"),
+	   FIELD("workers", OBJECT, "Those that fit come first", .list = true,
+		 .schema = &candidate_schema),
+	   FIELD("next_cursor", STRING, "The `cursor` for more workers"));
 
 static void on_placement(struct api_call *call, struct bytes body)
 {
@@ -77,35 +73,26 @@ void jobs_explain_placement(struct api_call *call, enum err encoded)
 	FIELD("reason", STRING, "Shown until the worker is enabled again",                         \
 	      .max = WORKER_ADMIN_REASON_MAX)
 
-static const struct api_field drain_fields[] = {
-	FIELD("deadline_ms", INTEGER, "Terminate the jobs that still run after this time",
-	      .max = DRAIN_MAX_MS),
-	REASON_FIELD,
-	{0},
-};
-static const struct api_schema drain_schema = {"DrainRequest", drain_fields, NULL};
+static API_SCHEMA(drain_schema, "DrainRequest", NULL,
+		  FIELD("deadline_ms", INTEGER, "Terminate the jobs that still run after this time",
+			.max = DRAIN_MAX_MS),
+		  REASON_FIELD);
 
-static const struct api_field disable_fields[] = {REASON_FIELD, {0}};
-static const struct api_schema disable_schema = {"DisableRequest", disable_fields, NULL};
+static API_SCHEMA(disable_schema, "DisableRequest", NULL, REASON_FIELD);
 
-static const struct api_field remove_fields[] = {
-	FIELD("powered_off", BOOL,
-	      "Give up its jobs at once. If it still runs them, they run twice"),
-	{0},
-};
-static const struct api_schema remove_schema = {"RemoveWorkerQuery", remove_fields, NULL};
+static API_SCHEMA(remove_schema, "RemoveWorkerQuery", NULL,
+		  FIELD("powered_off", BOOL,
+			"Give up its jobs at once. If it still runs them, they run twice"));
 
-static const struct api_field result_fields[] = {
+static API_SCHEMA(
+	result_schema, "WorkerActionResult", NULL,
 	FIELD("name", STRING, "The worker's name", .required = true),
 	FIELD("jobs", INTEGER, "Jobs assigned to it", .required = true),
 	FIELD("draining", BOOL, "It is being drained", .required = true),
 	FIELD("reason_stored", BOOL, "If a reason was given: false until all nodes are upgraded"),
 	FIELD("unfetched_results", INTEGER,
 	      "After a drain: job results that have yet to move from this worker. If it is "
-	      "unreachable, all that were saved there"),
-	{0},
-};
-static const struct api_schema result_schema = {"WorkerActionResult", result_fields, NULL};
+	      "unreachable, all that were saved there"));
 
 static void respond_with_result(struct api_call *call)
 {
