@@ -58,8 +58,8 @@ static bool read_input(struct api_call *call)
 {
 	const struct api_operation *operation = call->operation;
 	struct api_violation violation = {0};
-	json_t *body = operation->body_type ? json_object()
-					    : exchange_json_body_with(call->x, JSON_ALLOW_NUL);
+	json_t *body =
+		operation->body_type ? json_object() : exchange_json_body(call->x, JSON_ALLOW_NUL);
 
 	if (!body)
 		return false;

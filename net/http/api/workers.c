@@ -94,16 +94,11 @@ static API_SCHEMA(
 	      "After a drain: job results that have yet to move from this worker. If it is "
 	      "unreachable, all that were saved there"));
 
-static void respond_with_result(struct api_call *call)
-{
-	api_respond(call, json_incref(call->result));
-}
-
 /* The drain has succeeded, so the response only lacks the exact count. */
 static bool on_count_failure(struct api_call *call, const struct rpc_response *response)
 {
 	(void)response;
-	respond_with_result(call);
+	api_respond(call, json_incref(call->result));
 	return true;
 }
 
@@ -117,7 +112,7 @@ static void on_count(struct api_call *call, struct bytes body)
 		json_object_set_new(call->result, "unfetched_results",
 				    value_from_u64(held_results_count(&results)));
 	if (!decoded || call->method == RPC_NODE_RESULTS) {
-		respond_with_result(call);
+		api_respond(call, json_incref(call->result));
 		return;
 	}
 	call->node = results.worker;
@@ -145,7 +140,7 @@ static void respond_with_worker(struct api_call *call, const struct worker_admin
 	if (call->operation->action == WORKER_ACTION_DRAIN)
 		count_unfetched_results(call);
 	else
-		respond_with_result(call);
+		api_respond(call, json_incref(call->result));
 }
 
 static void on_action(struct api_call *call, struct bytes body)

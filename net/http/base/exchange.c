@@ -45,12 +45,7 @@ static bool json_within_limits(struct bytes text)
 	return true;
 }
 
-json_t *exchange_json_body(struct exchange *x)
-{
-	return exchange_json_body_with(x, 0);
-}
-
-json_t *exchange_json_body_with(struct exchange *x, size_t flags)
+json_t *exchange_json_body(struct exchange *x, size_t flags)
 {
 	struct bytes text = x->body.len > 0 ? x->body : BYTES("{}");
 	json_error_t error;

@@ -61,10 +61,9 @@ struct exchange {
 /* The first value with this name, or NULL. Header names are case-insensitive. */
 const char *exchange_header(const struct exchange *x, const char *name);
 /* Parse the body as a JSON object of bounded depth and size; an empty body or `null` counts as {}.
- * The caller owns the result. On bad input, responds with an error and returns NULL. */
-json_t *exchange_json_body(struct exchange *x);
-/* The same, with further Jansson decoding flags. */
-json_t *exchange_json_body_with(struct exchange *x, size_t flags);
+ * The caller owns the result. On bad input, responds with an error and returns NULL. `flags` are
+ * further Jansson decoding flags. */
+json_t *exchange_json_body(struct exchange *x, size_t flags);
 
 /* Allocate `x->state`, zeroed, once. When the exchange ends, `fini` (if not NULL) is called and the
  * state is freed. */

@@ -219,7 +219,7 @@ static void wipe_login(void *state)
 
 void builtin_login(struct exchange *x)
 {
-	json_t *body = exchange_json_body(x);
+	json_t *body = exchange_json_body(x, 0);
 
 	if (!body)
 		return;
