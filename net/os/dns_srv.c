@@ -16,22 +16,14 @@ static uint16_t read_be16(const uint8_t *pos)
 	return (uint16_t)(pos[0] << 8 | pos[1]);
 }
 
-/* The encoded length of the name at `pos`, or 0 if it is malformed. */
-static size_t name_len(const uint8_t *pos, const uint8_t *end)
-{
-	int len = pos < end ? dn_skipname(pos, end) : -1;
-
-	return len > 0 ? (size_t)len : 0;
-}
-
 /* Advance `pos` past a name and `fixed_len` more bytes. Returns false if they are not there. */
 static bool skip_name(const uint8_t **pos, const uint8_t *end, size_t fixed_len)
 {
-	size_t len = name_len(*pos, end);
+	const int len = *pos < end ? dn_skipname(*pos, end) : -1;
 
-	if (len == 0 || (size_t)(end - *pos) < len + fixed_len)
+	if (len <= 0 || (size_t)(end - *pos) < (size_t)len + fixed_len)
 		return false;
-	*pos += len + fixed_len;
+	*pos += (size_t)len + fixed_len;
 	return true;
 }
 

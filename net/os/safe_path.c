@@ -117,22 +117,9 @@ static int force_open_dir(int dir_fd, const char *name)
 	return subdir_fd;
 }
 
-/* A stream of all entries, which leaves `dir_fd` open. NULL on failure. */
-static DIR *open_stream(int dir_fd)
-{
-	int dup_fd = fcntl(dir_fd, F_DUPFD_CLOEXEC, 0);
-	DIR *dir = dup_fd < 0 ? NULL : fdopendir(dup_fd);
-
-	if (dir != NULL)
-		rewinddir(dir);
-	else if (dup_fd >= 0)
-		close(dup_fd);
-	return dir;
-}
-
 static void remove_children(struct removal *removal, int dir_fd, uint32_t depth)
 {
-	DIR *dir = open_stream(dir_fd);
+	DIR *dir = directory_list(dir_fd, ".");
 	struct dirent *entry;
 
 	if (dir == NULL)
@@ -202,7 +189,7 @@ static bool is_leftover(const char *name)
 
 static void remove_leftovers(int dir_fd, uint32_t depth)
 {
-	DIR *dir = open_stream(dir_fd);
+	DIR *dir = directory_list(dir_fd, ".");
 	struct dirent *entry;
 
 	if (dir == NULL)

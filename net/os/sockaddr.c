@@ -31,15 +31,10 @@ static struct addr from_v6(const struct sockaddr_in6 *v6)
 {
 	struct addr addr = {.family = ADDR_V6, .port = ntohs(v6->sin6_port)};
 
-	if (IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr)) {
-		addr.family = ADDR_V4;
-		memcpy(addr.ip, &v6->sin6_addr.s6_addr[12], 4);
-		return addr;
-	}
 	memcpy(addr.ip, &v6->sin6_addr, 16);
 	if (IN6_IS_ADDR_LINKLOCAL(&v6->sin6_addr))
 		addr.scope = v6->sin6_scope_id;
-	return addr;
+	return addr_unmapped(addr);
 }
 
 struct addr sockaddr_to_addr(const struct sockaddr *from)
