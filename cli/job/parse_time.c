@@ -1,53 +1,33 @@
 /* Parser for --at. */
 #include "cli/job/parse_time.h"
 
+#include <fnmatch.h>
 #include <stdbool.h>
 #include <time.h>
 
 #include "core/base/limits.h"
 #include "core/base/text.h"
 
-static bool parse_digits(const char **cursor, int digits, int *out)
-{
-	*out = 0;
-	for (int i = 0; i < digits; i++, ++*cursor) {
-		if (**cursor < '0' || **cursor > '9')
-			return false;
-		*out = *out * 10 + (**cursor - '0');
-	}
-	return true;
-}
-
-static bool skip_char(const char **cursor, char c)
-{
-	bool matches = **cursor == c;
-
-	*cursor += matches;
-	return matches;
-}
+/* The patterns are stricter than strptime(), which accepts blanks, single digits and leap seconds. */
+#define DATE_PATTERN "[0-9][0-9][0-9][0-9]-[01][0-9]-[0-3][0-9]"
+#define TIME_PATTERN "[0-2][0-9]:[0-5][0-9]"
 
 /* HH:MM or HH:MM:SS */
-static bool parse_time_of_day(const char **cursor, struct tm *tm)
+static bool parse_time_of_day(const char *text, struct tm *tm)
 {
 	tm->tm_sec = 0;
-	return parse_digits(cursor, 2, &tm->tm_hour) && skip_char(cursor, ':') &&
-	       parse_digits(cursor, 2, &tm->tm_min) &&
-	       (!skip_char(cursor, ':') || parse_digits(cursor, 2, &tm->tm_sec)) &&
-	       tm->tm_hour < 24 && tm->tm_min < 60 && tm->tm_sec < 60;
+	if (fnmatch(TIME_PATTERN, text, 0) == 0)
+		return strptime(text, "%H:%M", tm) != NULL;
+	return fnmatch(TIME_PATTERN ":[0-5][0-9]", text, 0) == 0 && strptime(text, "%H:%M:%S", tm);
 }
 
-static bool parse_date(const char **cursor, struct tm *tm)
+static bool parse_date_and_time(const char *text, struct tm *tm)
 {
-	int year, month;
-
-	if (!parse_digits(cursor, 4, &year) || !skip_char(cursor, '-') ||
-	    !parse_digits(cursor, 2, &month) || !skip_char(cursor, '-') ||
-	    !parse_digits(cursor, 2, &tm->tm_mday) ||
-	    (!skip_char(cursor, 'T') && !skip_char(cursor, ' ')))
+	if (fnmatch(DATE_PATTERN "[T ]*", text, 0) != 0)
 		return false;
-	tm->tm_year = year - 1900;
-	tm->tm_mon = month - 1;
-	return year >= 1970 && month >= 1 && month <= 12 && tm->tm_mday >= 1 && tm->tm_mday <= 31;
+	const char *separator = strptime(text, "%Y-%m-%d", tm);
+
+	return separator && tm->tm_year + 1900 >= 1970 && parse_time_of_day(separator + 1, tm);
 }
 
 /* A time that daylight saving skips moves forward by an hour. */
@@ -66,7 +46,6 @@ static enum err local_time_to_us(struct tm *tm, uint64_t *out_us)
 enum err parse_start_time(const char *text, uint64_t now_us, uint64_t *out_us)
 {
 	time_t now = (time_t)(now_us / SECOND_US);
-	const char *cursor = text;
 	struct tm tm = {0}, tomorrow;
 	uint64_t us;
 
@@ -82,7 +61,7 @@ enum err parse_start_time(const char *text, uint64_t now_us, uint64_t *out_us)
 	}
 	if (!localtime_r(&now, &tm))
 		return ERR_MALFORMED;
-	if (parse_time_of_day(&cursor, &tm) && !*cursor) {
+	if (parse_time_of_day(text, &tm)) {
 		tomorrow = tm; /* Copy before mktime() can move the hour out of today's DST gap. */
 		tomorrow.tm_mday++;
 		tomorrow.tm_isdst = -1;
@@ -93,8 +72,7 @@ enum err parse_start_time(const char *text, uint64_t now_us, uint64_t *out_us)
 		*out_us = us;
 		return OK;
 	}
-	cursor = text;
-	if (!parse_date(&cursor, &tm) || !parse_time_of_day(&cursor, &tm) || *cursor)
+	if (!parse_date_and_time(text, &tm))
 		return ERR_MALFORMED;
 	return local_time_to_us(&tm, out_us);
 }
