@@ -58,7 +58,7 @@ bool account_warnings_apply(struct client *client)
 static void report(struct findings *findings, const char *text)
 {
 	if (findings)
-		finding_warning(findings, "owners", text);
+		finding_warning(findings, "owners", "%s", text);
 	else
 		fail(0, "warning: %s", text);
 }

@@ -42,11 +42,16 @@ static void print_line(const struct findings *f, const char *check, enum verdict
 	fflush(stdout);
 }
 
+/* The state is `ok`, `ok: …`, `not checked: …`, or with an empty prefix the text alone. */
 static void add_finding(struct findings *f, const char *check, enum verdict verdict,
-			const char *state, const char *fix)
+			const char *fix, const char *prefix, const char *format, va_list args)
 {
-	char clean_check[FINDING_MAX], clean_fix[FINDING_MAX];
+	char state[FINDING_MAX], clean_check[FINDING_MAX], clean_fix[FINDING_MAX];
+	const size_t len = (size_t)snprintf(state, sizeof(state), "%s%s", prefix,
+					    prefix[0] && format[0] ? ": " : "");
 
+	vsnprintf(state + len, sizeof(state) - len, format, args);
+	text_sanitize(state, false);
 	snprintf(clean_check, sizeof(clean_check), "%s", check);
 	snprintf(clean_fix, sizeof(clean_fix), "%s", fix);
 	text_sanitize(clean_check, false); /* may contain names from other nodes */
@@ -63,58 +68,41 @@ static void add_finding(struct findings *f, const char *check, enum verdict verd
 	listing_text(&f->listing, clean_fix);
 }
 
-/* `ok`, `ok: …`, `not checked: …`, or the text alone. */
-static void format_state(char out[FINDING_MAX], const char *prefix, const char *format,
-			 va_list args)
-{
-	size_t len = (size_t)snprintf(out, FINDING_MAX, "%s%s", prefix,
-				      prefix[0] && format[0] ? ": " : "");
-
-	vsnprintf(out + len, FINDING_MAX - len, format, args);
-	text_sanitize(out, false);
-}
-
 void finding_ok(struct findings *f, const char *check, const char *format, ...)
 {
-	char state[FINDING_MAX];
 	va_list args;
 
 	va_start(args, format);
-	format_state(state, "ok", format, args);
+	add_finding(f, check, VERDICT_OK, "", "ok", format, args);
 	va_end(args);
-	add_finding(f, check, VERDICT_OK, state, "");
 }
 
 void finding_failed(struct findings *f, const char *check, const char *fix, const char *format, ...)
 {
-	char state[FINDING_MAX];
 	va_list args;
 
 	must(format[0]);
 	va_start(args, format);
-	format_state(state, "", format, args);
+	add_finding(f, check, VERDICT_FAILED, fix, "", format, args);
 	va_end(args);
-	add_finding(f, check, VERDICT_FAILED, state, fix);
 }
 
 void finding_skipped(struct findings *f, const char *check, const char *format, ...)
 {
-	char state[FINDING_MAX];
 	va_list args;
 
 	va_start(args, format);
-	format_state(state, "not checked", format, args);
+	add_finding(f, check, VERDICT_SKIPPED, "", "not checked", format, args);
 	va_end(args);
-	add_finding(f, check, VERDICT_SKIPPED, state, "");
 }
 
-void finding_warning(struct findings *f, const char *check, const char *text)
+void finding_warning(struct findings *f, const char *check, const char *format, ...)
 {
-	char state[FINDING_MAX];
+	va_list args;
 
-	snprintf(state, sizeof(state), "warning: %s", text);
-	text_sanitize(state, false);
-	add_finding(f, check, VERDICT_SKIPPED, state, "");
+	va_start(args, format);
+	add_finding(f, check, VERDICT_SKIPPED, "", "warning", format, args);
+	va_end(args);
 }
 
 int findings_finish(struct findings *f)

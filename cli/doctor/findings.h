@@ -31,7 +31,8 @@ void finding_failed(struct findings *f, const char *check, const char *fix, cons
 void finding_skipped(struct findings *f, const char *check, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 /* Report a problem that does not count as a failure. Its `ok` is nil. */
-void finding_warning(struct findings *f, const char *check, const char *text);
+void finding_warning(struct findings *f, const char *check, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
 /* Print any remaining output and free `f`. Returns EXIT_ERROR if a check failed, else EXIT_OK. */
 int findings_finish(struct findings *f);
 

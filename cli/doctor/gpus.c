@@ -26,10 +26,7 @@ static bool check_device(struct findings *f, const struct gpu_list *gpus, const 
 		return false;
 	}
 	if ((info.st_mode & 0006) != 0006) {
-		char text[FINDING_MAX];
-
-		snprintf(text, sizeof(text), "only some accounts can open %s; " FIX_MODE, path);
-		finding_warning(f, "gpus", text);
+		finding_warning(f, "gpus", "only some accounts can open %s; " FIX_MODE, path);
 		return false;
 	}
 	return true;

@@ -179,7 +179,7 @@ static void check_shared_memory(struct doctor *d, bool is_isolated)
 	const char *warning = logind_ipc_warning();
 
 	if (warning)
-		finding_warning(&d->findings, "shared memory", warning);
+		finding_warning(&d->findings, "shared memory", "%s", warning);
 	else
 		finding_ok(&d->findings, "shared memory", "a logout does not remove it");
 }

@@ -19,7 +19,7 @@ void doctor_check_https(struct doctor *d)
 	if (status.state == HTTPS_STARTING)
 		finding_skipped(f, "https", "witan-http is starting");
 	else if (status.failure_is_warning)
-		finding_warning(f, "https", status.error);
+		finding_warning(f, "https", "%s", status.error);
 	else if (status.state == HTTPS_FAILED)
 		finding_failed(f, "https", "correct this, then restart the scheduler", "%s",
 			       status.error);

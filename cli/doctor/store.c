@@ -57,17 +57,17 @@ static void check_stopped_replica(struct doctor *d)
 
 static void check_set_aside(struct doctor *d)
 {
-	char text[PATH_MAX + 160];
+	char pattern[PATH_MAX + 160];
 	glob_t folders;
 
-	snprintf(text, sizeof(text), "%s/store-aside-*", d->install.data_dir);
-	if (glob(text, 0, NULL, &folders) != 0)
+	snprintf(pattern, sizeof(pattern), "%s/store-aside-*", d->install.data_dir);
+	if (glob(pattern, 0, NULL, &folders) != 0)
 		return;
-	snprintf(text, sizeof(text),
-		 "%s is not in use (%zu in all); keep it until you have checked the jobs and "
-		 "run `witan store backup FILE`",
-		 folders.gl_pathv[folders.gl_pathc - 1], folders.gl_pathc);
-	finding_warning(&d->findings, "replica set aside", text);
+	finding_warning(
+		&d->findings, "replica set aside",
+		"%s is not in use (%zu in all); keep it until you have checked the jobs and "
+		"run `witan store backup FILE`",
+		folders.gl_pathv[folders.gl_pathc - 1], folders.gl_pathc);
 	globfree(&folders);
 }
 
