@@ -84,11 +84,6 @@ static int run_change(struct command_context *ctx)
 	return code;
 }
 
-static int run_list(struct command_context *ctx)
-{
-	return command_show_listing(ctx, RPC_LOGIN_NODES, RPC_NO_ARGUMENTS);
-}
-
 #define CHANGE(change)                                                                             \
 	.arguments = {{.name = "NODE",                                                             \
 		       .help = "Node name or id prefix; see `witan keys`",                         \
@@ -103,7 +98,8 @@ static const struct command subcommands[] = {
 		.summary = "List the login nodes and their users (the default)",
 		.options = {output_options},
 		.examples = {"sudo witan login-node list"},
-		.run = run_list,
+		.run = command_run_listing,
+		.action = RPC_LOGIN_NODES,
 	},
 	{
 		.name = "add",
@@ -138,5 +134,6 @@ const struct command login_node_command = {
 	.options = {output_options},
 	.examples = {"sudo witan login-node list"},
 	.subcommands = subcommands,
-	.run = run_list,
+	.run = command_run_listing,
+	.action = RPC_LOGIN_NODES,
 };

@@ -70,6 +70,12 @@ int command_show_listing(struct command_context *ctx, enum rpc_method method,
 				  0);
 }
 
+int command_run_listing(struct command_context *ctx)
+{
+	return command_show_listing(ctx, (enum rpc_method)ctx->line->command->action,
+				    RPC_NO_ARGUMENTS);
+}
+
 int command_call_job(struct command_context *ctx, enum rpc_method method, const char *job,
 		     struct bytes *body)
 {

@@ -39,6 +39,8 @@ int command_connect(struct command_context *ctx);
 /* Request a listing and print it, or keep printing it if --watch was given. */
 int command_show_listing(struct command_context *ctx, enum rpc_method method,
 			 struct bytes arguments);
+/* The `run` of a command whose action is the method of a listing without arguments. */
+int command_run_listing(struct command_context *ctx);
 /* Call a method whose only argument is a job id, as the user typed it. */
 int command_call_job(struct command_context *ctx, enum rpc_method method, const char *job,
 		     struct bytes *body);

@@ -2,11 +2,6 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 
-static int run_discovery(struct command_context *ctx)
-{
-	return command_show_listing(ctx, RPC_DISCOVERY, RPC_NO_ARGUMENTS);
-}
-
 const struct command discovery_command = {
 	.name = "discovery",
 	.summary = "Show how the local node discovers its peers",
@@ -14,5 +9,6 @@ const struct command discovery_command = {
 		"Lists each discovery mechanism and target, with its last result and next attempt.",
 	.options = {watch_options, output_options},
 	.examples = {"witan discovery"},
-	.run = run_discovery,
+	.run = command_run_listing,
+	.action = RPC_DISCOVERY,
 };

@@ -48,11 +48,6 @@ static int run_remove(struct command_context *ctx)
 	return code == EXIT_OK ? code : fail(code, "%s", ctx->client->error);
 }
 
-static int run_list(struct command_context *ctx)
-{
-	return command_show_listing(ctx, RPC_GROUPS, RPC_NO_ARGUMENTS);
-}
-
 /* --- set --- */
 
 struct group_update {
@@ -246,7 +241,8 @@ static const struct command subcommands[] = {
 		.summary = "List the groups (the default)",
 		.options = {output_options},
 		.examples = {"witan group list"},
-		.run = run_list,
+		.run = command_run_listing,
+		.action = RPC_GROUPS,
 	},
 	{
 		.name = "show",
@@ -276,5 +272,6 @@ const struct command group_command = {
 	.options = {output_options},
 	.examples = {"witan group list"},
 	.subcommands = subcommands,
-	.run = run_list,
+	.run = command_run_listing,
+	.action = RPC_GROUPS,
 };

@@ -80,11 +80,6 @@ static int run_remove(struct command_context *ctx)
 	return call_service(ctx, RPC_SERVICE_REMOVE, NULL, NULL);
 }
 
-static int run_list(struct command_context *ctx)
-{
-	return command_show_listing(ctx, RPC_SERVICES, RPC_NO_ARGUMENTS);
-}
-
 static const struct command_option put_options[] = {REREAD_OPTION, {0}};
 
 static const struct command subcommands[] = {
@@ -109,7 +104,8 @@ static const struct command subcommands[] = {
 		.summary = "List the services (the default)",
 		.options = {output_options},
 		.examples = {"witan service list"},
-		.run = run_list,
+		.run = command_run_listing,
+		.action = RPC_SERVICES,
 	},
 	{
 		.name = "show",
@@ -141,5 +137,6 @@ const struct command service_command = {
 	.options = {output_options},
 	.examples = {"witan service list"},
 	.subcommands = subcommands,
-	.run = run_list,
+	.run = command_run_listing,
+	.action = RPC_SERVICES,
 };

@@ -111,11 +111,6 @@ static int run_revoke(struct command_context *ctx)
 	return code == EXIT_OK ? access_call(ctx, RPC_TOKEN_REVOKE, &request) : code;
 }
 
-static int run_list(struct command_context *ctx)
-{
-	return command_show_listing(ctx, RPC_TOKENS, RPC_NO_ARGUMENTS);
-}
-
 static const struct command_option create_options[] = {
 	{.name = "--ttl", .value = "DURATION", .help = "Expire after this time (default: never)"},
 	{.name = "--job-key",
@@ -140,7 +135,8 @@ static const struct command subcommands[] = {
 		.summary = "List the tokens (the default)",
 		.options = {output_options},
 		.examples = {"witan token list"},
-		.run = run_list,
+		.run = command_run_listing,
+		.action = RPC_TOKENS,
 	},
 	{
 		.name = "revoke",
@@ -161,5 +157,6 @@ const struct command token_command = {
 	.options = {output_options},
 	.examples = {"witan token list"},
 	.subcommands = subcommands,
-	.run = run_list,
+	.run = command_run_listing,
+	.action = RPC_TOKENS,
 };

@@ -51,11 +51,6 @@ static int run_change(struct command_context *ctx)
 	return code == EXIT_OK ? access_call(ctx, method, &request) : code;
 }
 
-static int run_list(struct command_context *ctx)
-{
-	return command_show_listing(ctx, RPC_USERS, RPC_NO_ARGUMENTS);
-}
-
 static const struct command_option password_options[] = {
 	{.name = "--password-stdin", .help = "Read the password from the first line of stdin"},
 	{0},
@@ -78,7 +73,8 @@ static const struct command subcommands[] = {
 		.summary = "List the users (the default)",
 		.options = {output_options},
 		.examples = {"witan user list"},
-		.run = run_list,
+		.run = command_run_listing,
+		.action = RPC_USERS,
 	},
 	{
 		.name = "passwd",
@@ -141,5 +137,6 @@ const struct command user_command = {
 	.options = {output_options},
 	.examples = {"witan user list"},
 	.subcommands = subcommands,
-	.run = run_list,
+	.run = command_run_listing,
+	.action = RPC_USERS,
 };
