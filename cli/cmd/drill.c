@@ -29,33 +29,30 @@ static int fetch_jobs(struct client *c, bool all, struct buffer *out)
 	return code;
 }
 
-static int call_drill(struct client *c, const struct drill_request *request, struct bytes *body)
-{
-	const struct bytes arguments = ARGUMENTS(drill_request_encode, request);
-
-	return client_call(c, RPC_DRILL, id_none, arguments, REQUEST_TIMEOUT_MS, body);
-}
-
 /* Make the director stop responding. *epoch receives the epoch that ends with it. */
 static int start_drill(struct client *c, struct epoch *epoch)
 {
+	const struct drill_request request = {.start = true};
 	struct bytes body;
-	int code = call_drill(c, &(struct drill_request){.start = true}, &body);
+	int code =
+		client_call_or_fail(c, RPC_DRILL, ARGUMENTS(drill_request_encode, &request), &body);
 
 	if (code != EXIT_OK)
-		return fail(code, "%s", c->error);
+		return code;
 	return drill_start_response_decode(body, epoch) == OK ? EXIT_OK : fail_bad_response();
 }
 
 /* Poll until the director of a later epoch responds, and print the first half of the report. */
 static int wait_for_failover(struct client *c, struct epoch epoch)
 {
+	const struct drill_request request = {.epoch = epoch};
 	struct role_change change;
 	struct bytes body;
 	int code = EXIT_NO_DIRECTOR;
 
 	for (int waited_ms = 0; waited_ms < FAILOVER_TIMEOUT_MS; waited_ms += POLL_INTERVAL_MS) {
-		code = call_drill(c, &(struct drill_request){.epoch = epoch}, &body);
+		code = client_call(c, RPC_DRILL, id_none, ARGUMENTS(drill_request_encode, &request),
+				   REQUEST_TIMEOUT_MS, &body);
 		/* A remote client gives up the hanging director. */
 		if (c->fd < 0 && client_reconnect(c, 0))
 			continue;

@@ -12,20 +12,23 @@
 #include "sched/api/worker_columns.h"
 #include "sched/job/spec.h"
 
-#define CONSTRAINTS_MAX    16u
-#define REQUEST_TIMEOUT_MS 10000
+#define CONSTRAINTS_MAX 16u
 
-/* Call `method` for the group that the first argument names. Does not print the error. */
-static int call_group(struct command_context *ctx, enum rpc_method method, struct bytes *body)
+/* The request for the group that the first argument names. */
+static struct bytes encode_name(const struct command_context *ctx)
 {
 	struct group_request request;
 
 	snprintf(request.name, sizeof(request.name), "%s", ctx->line->arguments[0]);
-	const struct bytes arguments = ARGUMENTS(group_request_encode, &request);
-	struct pages pages = {.method = method, .arguments = arguments};
-	int code = method == RPC_GROUP ? pages_read_all(&pages, ctx->client, body)
-				       : client_call(ctx->client, method, id_none, pages.arguments,
-						     REQUEST_TIMEOUT_MS, body);
+	return ARGUMENTS(group_request_encode, &request);
+}
+
+/* Does not print the error. */
+static int fetch_group(struct command_context *ctx, struct bytes *body)
+{
+	struct pages pages = {.method = RPC_GROUP, .arguments = encode_name(ctx)};
+	const int code = pages_read_all(&pages, ctx->client, body);
+
 	if (pages.cut)
 		fputs("witan: " PAGES_OLD_DIRECTOR_CUT "\n", stderr);
 	return code;
@@ -34,7 +37,7 @@ static int call_group(struct command_context *ctx, enum rpc_method method, struc
 static int run_show(struct command_context *ctx)
 {
 	struct bytes body;
-	int code = call_group(ctx, RPC_GROUP, &body);
+	int code = fetch_group(ctx, &body);
 
 	return code == EXIT_OK ? render_with_header(body, ctx->format, 1)
 			       : fail(code, "%s", ctx->client->error);
@@ -42,10 +45,7 @@ static int run_show(struct command_context *ctx)
 
 static int run_remove(struct command_context *ctx)
 {
-	struct bytes body;
-	int code = call_group(ctx, RPC_GROUP_REMOVE, &body);
-
-	return code == EXIT_OK ? code : fail(code, "%s", ctx->client->error);
+	return client_call_or_fail(ctx->client, RPC_GROUP_REMOVE, encode_name(ctx), NULL);
 }
 
 /* --- set --- */
@@ -126,7 +126,6 @@ static int send_record(struct command_context *ctx, const struct group_record *r
 	struct group_set_request request = {.fields = fields};
 	struct buffer encoded = BUFFER_INIT(JOB_TEXT_MAX);
 	struct buffer arguments = BUFFER_INIT(FRAME_MAX);
-	struct bytes body;
 	int code;
 
 	snprintf(request.name, sizeof(request.name), "%s", ctx->line->arguments[0]);
@@ -137,7 +136,7 @@ static int send_record(struct command_context *ctx, const struct group_record *r
 	request.record = buffer_bytes(&encoded);
 	if (err == OK && group_set_request_encode(&request, &arguments) == OK)
 		code = client_call_or_fail(ctx->client, RPC_GROUP_SET, buffer_bytes(&arguments),
-					   &body);
+					   NULL);
 	else
 		code = fail(EXIT_USAGE, "the group definition is too long");
 	buffer_fini(&encoded);
@@ -151,7 +150,7 @@ static void warn_unknown_members(struct command_context *ctx, const char *member
 	struct bytes body;
 	struct table table;
 
-	if (call_group(ctx, RPC_GROUP, &body) != EXIT_OK || table_decode(body, &table) != OK)
+	if (fetch_group(ctx, &body) != EXIT_OK || table_decode(body, &table) != OK)
 		return;
 	while (*members) {
 		char name[NAME_MAX_LEN + 1];

@@ -6,16 +6,13 @@
 #include "cli/client/pages.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
-#include "cli/cmd/listing.h"
 #include "sched/api/limits.h"
 
 static int run_list(struct command_context *ctx)
 {
 	const struct limits_request request = {0};
-	struct pages pages = {.method = RPC_LIMITS,
-			      .arguments = ARGUMENTS(limits_request_encode, &request)};
 
-	return command_show_pages(ctx, &pages, 0);
+	return command_show_listing(ctx, RPC_LIMITS, ARGUMENTS(limits_request_encode, &request));
 }
 
 static int run_show(struct command_context *ctx)

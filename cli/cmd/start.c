@@ -238,9 +238,10 @@ static int enrol_and_run(struct agent *agent, struct loop_options *options, bool
 	return run_with_restarts(agent, options);
 }
 
-static int run_node(struct agent *agent)
+static int run_start(struct command_context *ctx)
 {
-	struct config *config = agent->config;
+	struct config *config = ctx->config;
+	struct agent agent = {.config = config, .ctx = ctx};
 	char error[CONFIG_ERROR_MAX] = "";
 	char root[PATH_MAX], data_dir[CONFIG_PATH_MAX + 1], socket[CONFIG_SOCKET_MAX + 1];
 	static struct credentials credentials; /* large, and mostly untouched */
@@ -270,16 +271,16 @@ static int run_node(struct agent *agent)
 		code = key_files_load_identity(root, &identity);
 	if (code != EXIT_OK)
 		return code;
-	agent->log = log_queue_open(config->log, config->log_format == LOG_FORMAT_JSON, error);
-	if (agent->log == NULL)
+	agent.log = log_queue_open(config->log, config->log_format == LOG_FORMAT_JSON, error);
+	if (agent.log == NULL)
 		return fail(EXIT_CONFIG, "%s", error);
-	agent->gpus = gpu_settings_detect(config);
-	offer_gpus(agent, config);
+	agent.gpus = gpu_settings_detect(config);
+	offer_gpus(&agent, config);
 
 	struct loop_options options = {
 		.ops = &loop_node_ops,
 		.config = config,
-		.gpus = agent->gpus,
+		.gpus = agent.gpus,
 		.identity = &identity,
 		.credentials = &credentials,
 		.keyring = &credentials.keyring,
@@ -287,26 +288,19 @@ static int run_node(struct agent *agent)
 		.socket = socket,
 		.roles = (uint8_t)config->role,
 		.serve_https = (config->role & ROLE_SCHEDULER) && config->public_port != 0,
-		.log_context = agent,
+		.log_context = &agent,
 		.log = write_log,
 		.reload = reload,
 		.replace_address = replace_address,
-		.log_queue = agent->log,
+		.log_queue = agent.log,
 	};
-	if (address_wait(config, agent->log, &agent->interface, &code))
-		code = enrol_and_run(agent, &options, must_enrol);
-	log_queue_close(agent->log, LOG_QUEUE_STALL_MS);
-	free(agent->gpus);
+	if (address_wait(config, agent.log, &agent.interface, &code))
+		code = enrol_and_run(&agent, &options, must_enrol);
+	log_queue_close(agent.log, LOG_QUEUE_STALL_MS);
+	free(agent.gpus);
 	credentials_wipe(&credentials);
 	sodium_memzero(&identity, sizeof(identity));
 	return code;
-}
-
-static int run_start(struct command_context *ctx)
-{
-	struct agent agent = {.config = ctx->config, .ctx = ctx};
-
-	return run_node(&agent);
 }
 
 const struct command scheduler_command = {

@@ -10,8 +10,7 @@
 #include "core/proto/status_values.h"
 #include "sched/proto/self_test.h"
 
-#define STATUS_TIMEOUT_MS 10000
-#define ROLE_TIMEOUT_MS   2000 /* short, because the other fields are useful without it */
+#define ROLE_TIMEOUT_MS 2000 /* short, because the other fields are useful without it */
 
 struct cluster_status {
 	char state[256], held[256];
@@ -102,15 +101,13 @@ static int check_ready(const struct table *status)
 
 static int run_status(struct command_context *ctx)
 {
-	struct client *c = ctx->client;
-	struct buffer copy; /* the next call overwrites `body` */
+	struct buffer copy = BUFFER_INIT(FRAME_MAX); /* the next call overwrites `body` */
 	struct table status;
 	struct bytes body;
-	int code = client_call(c, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, STATUS_TIMEOUT_MS, &body);
+	int code = client_call_or_fail(ctx->client, RPC_STATUS, RPC_NO_ARGUMENTS, &body);
 
 	if (code != EXIT_OK)
-		return fail(code, "%s", c->error);
-	buffer_init(&copy, FRAME_MAX);
+		return code;
 	if (buffer_append(&copy, body) != OK || table_decode(buffer_bytes(&copy), &status) != OK) {
 		buffer_fini(&copy);
 		return fail_bad_response();
