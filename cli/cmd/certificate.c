@@ -54,10 +54,7 @@ static int print_status(const struct https_status *status, enum output_format fo
 	add_optional(&listing, status->fingerprint);
 	listing_text(&listing, text_time(status->expires_us).s);
 	add_optional(&listing, status->error);
-	int code = render_builder(&listing, format, true);
-
-	listing_fini(&listing);
-	return code;
+	return render_builder(&listing, format, true);
 }
 
 static int run_certificate(struct command_context *ctx)

@@ -41,9 +41,7 @@ static int run_show(struct command_context *ctx)
 	if (format == FORMAT_TABLE && option_is_set(ctx->line, "--origin"))
 		format = FORMAT_WIDE;
 	config_show(ctx->config, &listing);
-	code = render_builder(&listing, format, false);
-	listing_fini(&listing);
-	return code;
+	return render_builder(&listing, format, false);
 }
 
 /* Send SIGHUP, as `systemctl reload` does, to the process behind the socket. */

@@ -262,9 +262,7 @@ static int run_whoami(struct command_context *ctx)
 		listing_text(&listing, identity.principal.account);
 	else
 		listing_nil(&listing);
-	code = render_builder(&listing, ctx->format, true);
-	listing_fini(&listing);
-	return code;
+	return render_builder(&listing, ctx->format, true);
 }
 
 const struct command whoami_command = {

@@ -108,9 +108,7 @@ static int print_estimate(const struct endpoint endpoints[2], enum output_format
 	listing_format(&listing, "%.1f ms", error_us / 1000.0);
 	listing_u64(&listing, rtt_us);
 	listing_u64(&listing, error_us);
-	int code = render_builder(&listing, format, false);
-	listing_fini(&listing);
-	return code;
+	return render_builder(&listing, format, false);
 }
 
 /* With one argument, the other endpoint is the local node. */

@@ -117,9 +117,7 @@ static int print_replicas(struct replica_list *replicas, enum output_format form
 			row_copy_cell(buffer_bytes(&replica->row), 0,
 				      replica_columns[listing.column_ids[n]].name, &listing);
 	}
-	int code = render_builder(&listing, format, false);
-	listing_fini(&listing);
-	return code;
+	return render_builder(&listing, format, false);
 }
 
 static int run_store(struct command_context *ctx)

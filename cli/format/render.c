@@ -392,5 +392,6 @@ int render_builder(struct listing_builder *listing, enum output_format format, b
 			   ? render_listing(buffer_bytes(&encoded), format, vertical)
 			   : fail(EXIT_ERROR, "the listing is too large to print");
 	buffer_fini(&encoded);
+	listing_fini(listing);
 	return code;
 }

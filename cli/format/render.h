@@ -28,7 +28,7 @@ int render_listing(struct bytes encoded, enum output_format format, bool vertica
 /* Print a listing whose first `header_columns` columns are the same in every row. The table formats
  * show those once, above the table. */
 int render_with_header(struct bytes encoded, enum output_format format, uint32_t header_columns);
-/* Print a listing that this process has built. */
+/* Print a listing that this process has built, and free it. */
 int render_builder(struct listing_builder *listing, enum output_format format, bool vertical);
 /* Print a decoded listing, or one row of it as a JSON object without a newline. */
 void render_table(const struct table *table, enum output_format format, bool vertical);

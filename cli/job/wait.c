@@ -93,10 +93,7 @@ static int print_results(const struct awaited_job *jobs, uint32_t count, enum ou
 			listing_text(&listing, job_state_name(jobs[i].state));
 		listing_u64(&listing, (uint64_t)jobs[i].code);
 	}
-	int code = render_builder(&listing, format, false);
-
-	listing_fini(&listing);
-	return code;
+	return render_builder(&listing, format, false);
 }
 
 int wait_for_jobs(struct client *c, const char *const *jobs, uint32_t count, uint64_t timeout_ms,
