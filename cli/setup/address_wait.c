@@ -11,7 +11,6 @@
 #include "net/os/systemd.h"
 
 #define POLL_INTERVAL_NS 250000000
-#define STATUS_MAX       (PRIVATE_ADDRESS_TEXT_MAX + 64)
 
 /* A machine with only public addresses probably needs a selector, so a foreground start fails. A
  * service waits: it may have started before a second interface, and would not be restarted. */
@@ -20,13 +19,15 @@ static bool is_worth_waiting(enum err err)
 	return err == ERR_NOT_FOUND || (err == ERR_UNREACHABLE && systemd_is_supervising());
 }
 
-/* Report the reason whenever it changes. The unit is declared ready: a pending start would time
- * out, or hold up the boot and with it a VPN that starts later. */
-static void report_waiting(struct log_queue *log, const char *reason, char reported[STATUS_MAX])
+/* The unit is declared ready: a pending start would time out, or hold up the boot and with it a VPN
+ * that starts later. */
+void wait_report(struct log_queue *log, const char *purpose, const char *reason,
+		 char reported[WAIT_STATUS_MAX])
 {
-	char status[STATUS_MAX];
+	char status[WAIT_STATUS_MAX];
 
-	snprintf(status, sizeof(status), "waiting for an address: %s", reason);
+	systemd_notify_watchdog();
+	snprintf(status, sizeof(status), "waiting %s: %s", purpose, reason);
 	if (strcmp(status, reported) == 0)
 		return;
 	memcpy(reported, status, sizeof(status));
@@ -37,7 +38,7 @@ static void report_waiting(struct log_queue *log, const char *reason, char repor
 bool address_wait(const struct config *c, struct log_queue *log, struct interface *out,
 		  int *exit_code)
 {
-	char text[PRIVATE_ADDRESS_TEXT_MAX], reported[STATUS_MAX] = "";
+	char text[PRIVATE_ADDRESS_TEXT_MAX], reported[WAIT_STATUS_MAX] = "";
 	sigset_t signals, previous;
 	bool stopped = false;
 	enum err err;
@@ -49,8 +50,7 @@ bool address_wait(const struct config *c, struct log_queue *log, struct interfac
 	sigaddset(&signals, SIGUSR1);
 	pthread_sigmask(SIG_BLOCK, &signals, &previous);
 	while (is_worth_waiting(err = address_select_bindable(c, NULL, out, text)) && !stopped) {
-		report_waiting(log, text, reported);
-		systemd_notify_watchdog();
+		wait_report(log, "for an address", text, reported);
 		int signum = sigtimedwait(&signals, NULL,
 					  &(struct timespec){.tv_nsec = POLL_INTERVAL_NS});
 		stopped = signum == SIGTERM || signum == SIGINT;

@@ -10,4 +10,11 @@
 bool address_wait(const struct config *c, struct log_queue *log, struct interface *out,
 		  int *exit_code);
 
+#define WAIT_STATUS_MAX (LOG_LINE_MAX + 32)
+
+/* Call in each round of a wait before the node runs. Feeds the watchdog, and tells the log and
+ * systemd whenever the reason changes. `reported` starts empty. */
+void wait_report(struct log_queue *log, const char *purpose, const char *reason,
+		 char reported[WAIT_STATUS_MAX]);
+
 #endif

@@ -4,22 +4,19 @@
 #include <poll.h>
 #include <signal.h>
 #include <sodium.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "cli/base/fail.h"
 #include "cli/client/local.h"
+#include "cli/setup/address_wait.h"
 #include "cli/setup/enrol.h"
 #include "cli/setup/invite_text.h"
 #include "cli/setup/key_files.h"
 #include "core/base/backoff.h"
-#include "core/os/clock.h"
-#include "net/os/systemd.h"
 
 #define RETRY_MIN_MS 200u
 #define RETRY_MAX_MS 5000u
-#define STATUS_MAX   (LOG_LINE_MAX + 32)
 
 static void exit_on_signal(int signum)
 {
@@ -59,33 +56,19 @@ static int attempt(struct enrol *e, const struct identity *identity, struct cred
 	return code;
 }
 
-/* The unit is declared ready, or its start would time out. */
-static void report_waiting(struct log_queue *log, const char *reason, char reported[STATUS_MAX])
-{
-	char status[STATUS_MAX];
-
-	systemd_notify_watchdog();
-	snprintf(status, sizeof(status), "waiting to enrol: %s", reason);
-	if (strcmp(status, reported) == 0)
-		return;
-	memcpy(reported, status, sizeof(status));
-	log_queue_write(log, LOG_LEVEL_WARN, clock_wall_us(), "", status);
-	systemd_notify_ready(status);
-}
-
 int unattended_enrol(const struct config *config, const char *data_dir,
 		     const struct identity *identity, struct addr local_addr, struct log_queue *log)
 {
 	struct enrol e = {.config = config, .local_addr = local_addr};
 	struct credentials credentials;
-	char reported[STATUS_MAX] = "";
+	char reported[WAIT_STATUS_MAX] = "";
 	uint32_t pause_ms = RETRY_MIN_MS;
 	int code;
 
 	(void)signal(SIGTERM, exit_on_signal);
 	(void)signal(SIGINT, exit_on_signal);
 	while (client_is_retryable(code = attempt(&e, identity, &credentials))) {
-		report_waiting(log, e.error, reported);
+		wait_report(log, "to enrol", e.error, reported);
 		(void)poll(NULL, 0, (int)(pause_ms / 2 + randombytes_uniform(pause_ms / 2)));
 		pause_ms = backoff_next(pause_ms, RETRY_MIN_MS, RETRY_MAX_MS);
 	}
