@@ -52,25 +52,12 @@ static void keyring_paths(const struct config *c, const char *data_dir,
 			 slash ? (int)(slash - config + 1) : 0, config);
 }
 
-static int read_keyring(const char *path, struct keyring *ring, bool *found,
-			char error[CONFIG_ERROR_MAX], const char **fix)
+static int fail_read(const char *path, enum err err, char error[CONFIG_ERROR_MAX], const char **fix)
 {
-	struct buffer text = BUFFER_INIT(KEY_FILE_MAX);
-	int code = EXIT_OK;
-
-	enum err err = file_read(path, &text);
-	*found = err != ERR_NOT_FOUND;
-	if (err == ERR_DENIED) {
-		code = fail_into(error, EXIT_DENIED, "%s: permission denied", path);
-		*fix = "run as root or as user witan";
-	} else if (err && *found) {
-		code = fail_into(error, EXIT_CONFIG, "%s: %s", path, err_text(err));
-	} else if (*found && keyring_decode(buffer_bytes(&text), ring) != OK) {
-		code = fail_into(error, EXIT_CONFIG, "%s is not a keyring", path);
-		*fix = "remove it and run \"witan join INVITE\"";
-	}
-	credentials_buffer_fini(&text);
-	return code;
+	if (err != ERR_DENIED)
+		return fail_into(error, EXIT_CONFIG, "%s: %s", path, err_text(err));
+	*fix = "run as root or as user witan";
+	return fail_into(error, EXIT_DENIED, "%s: permission denied", path);
 }
 
 static int load_shared_key(const struct config *c, const char *data_dir, struct credentials *out,
@@ -78,23 +65,32 @@ static int load_shared_key(const struct config *c, const char *data_dir, struct 
 {
 	struct path paths[KEYRING_PATHS];
 	struct keyring ring;
-	bool found = false;
+	struct buffer text = BUFFER_INIT(KEY_FILE_MAX);
+	enum err err = ERR_NOT_FOUND;
+	const char *path = NULL;
+	int code = EXIT_OK;
 
 	keyring_paths(c, data_dir, paths);
-	for (size_t i = 0; i < KEYRING_PATHS && !found; i++) {
-		int code = read_keyring(paths[i].s, &ring, &found, error, fix);
-		if (code != EXIT_OK)
-			return code;
+	for (size_t i = 0; i < KEYRING_PATHS && err == ERR_NOT_FOUND; i++) {
+		path = paths[i].s;
+		err = file_read(path, &text);
 	}
-	if (!found) {
+	if (err == ERR_NOT_FOUND) {
 		*fix = c->invite_file[0] ? "start the node, which enrols with its invite_file"
 					 : "run \"witan init\" on the first machine, or \"witan "
 					   "join INVITE\" here";
-		return fail_into(error, EXIT_CONFIG, "no cluster key");
+		code = fail_into(error, EXIT_CONFIG, "no cluster key");
+	} else if (err) {
+		code = fail_read(path, err, error, fix);
+	} else if (keyring_decode(buffer_bytes(&text), &ring) != OK) {
+		code = fail_into(error, EXIT_CONFIG, "%s is not a keyring", path);
+		*fix = "remove it and run \"witan join INVITE\"";
+	} else {
+		credentials_from_keyring(out, &ring);
 	}
-	credentials_from_keyring(out, &ring);
 	keyring_wipe(&ring);
-	return EXIT_OK;
+	credentials_buffer_fini(&text);
+	return code;
 }
 
 static int read_credentials(const char *path, struct credentials *out, char error[CONFIG_ERROR_MAX],
@@ -105,11 +101,8 @@ static int read_credentials(const char *path, struct credentials *out, char erro
 
 	const enum err err = file_read(path, &file);
 
-	if (err == ERR_DENIED) {
-		code = fail_into(error, EXIT_DENIED, "%s: permission denied", path);
-		*fix = "run as root or as user witan";
-	} else if (err) {
-		code = fail_into(error, EXIT_CONFIG, "%s: %s", path, err_text(err));
+	if (err) {
+		code = fail_read(path, err, error, fix);
 	} else if (credentials_decode(buffer_bytes(&file), out) != OK) {
 		code = fail_into(error, EXIT_CONFIG, "%s is damaged, or from a newer version",
 				 path);
