@@ -12,8 +12,8 @@
 #include "sched/job/stored_upload.h"
 #include "sched/proto/job_inputs.h"
 
-static int send_listed(const struct job_file_uploads *listed, struct client *c,
-		       struct upload_options options, struct blob_id *out)
+static int send_listed(const struct job_file_uploads *listed, struct client *c, bool rereads,
+		       struct blob_id *out)
 {
 	char path[PATH_MAX];
 
@@ -23,11 +23,11 @@ static int send_listed(const struct job_file_uploads *listed, struct client *c,
 			    strncmp(path, "/dev/fd/", 8) != 0 && strcmp(path, "/dev/stdin") != 0
 				    ? dirname(path)
 				    : ".",
-			    buffer_bytes(&listed->paths), options, out);
+			    buffer_bytes(&listed->paths), rereads, out);
 }
 
-static int send_paths(const struct command_line *line, struct client *c,
-		      struct upload_options options, struct blob_id *out)
+static int send_paths(const struct command_line *line, struct client *c, bool rereads,
+		      struct blob_id *out)
 {
 	struct buffer paths = BUFFER_INIT(FRAME_MAX);
 	int code = EXIT_OK;
@@ -42,7 +42,7 @@ static int send_paths(const struct command_line *line, struct client *c,
 				    FRAME_MAX >> 10);
 	}
 	if (code == EXIT_OK && paths.len > 0)
-		code = upload_paths(c, ".", buffer_bytes(&paths), options, out);
+		code = upload_paths(c, ".", buffer_bytes(&paths), rereads, out);
 	buffer_fini(&paths);
 	return code;
 }
@@ -50,7 +50,7 @@ static int send_paths(const struct command_line *line, struct client *c,
 int file_options_send_input(const struct command_line *line, const struct job_file_uploads *listed,
 			    struct client *c, struct job_files *files)
 {
-	const struct upload_options options = {.rereads = option_is_set(line, "--reread")};
+	const bool rereads = option_is_set(line, "--reread");
 	struct blob_id input = {0};
 	int fd = -1;
 	int code = option_is_set(line, "--stdin") ? standard_input_save(line, c, &fd, &input)
@@ -58,12 +58,12 @@ int file_options_send_input(const struct command_line *line, const struct job_fi
 
 	if (code != EXIT_OK)
 		return code;
-	code = listed && listed->paths.len > 0 ? send_listed(listed, c, options, &files->upload)
-					       : send_paths(line, c, options, &files->upload);
+	code = listed && listed->paths.len > 0 ? send_listed(listed, c, rereads, &files->upload)
+					       : send_paths(line, c, rereads, &files->upload);
 	if (fd < 0)
 		return code;
 	if (code == EXIT_OK && input.size > 0) {
-		code = upload_input(c, fd, options, &input);
+		code = upload_input(c, fd, &input);
 		files->input = input;
 	}
 	close(fd);
@@ -200,7 +200,7 @@ int file_options_store_uploads(const struct command_line *line, struct client *c
 {
 	const struct job_file_options options = {
 		.path = job_file, .validate_only = true, .stores_uploads = true};
-	const struct upload_options upload = {.rereads = option_is_set(line, "--reread")};
+	const bool rereads = option_is_set(line, "--reread");
 	char error[JOB_FILE_ERROR_MAX];
 	struct blob_id id = {0};
 	struct job_file file;
@@ -209,7 +209,7 @@ int file_options_store_uploads(const struct command_line *line, struct client *c
 	if (job_file_parse(buffer_bytes(text), &options, &file, error) != OK)
 		return fail(EXIT_USAGE, "%s", error);
 	if (file.uploads.len > 0)
-		code = send_listed(&(struct job_file_uploads){job_file, file.uploads}, c, upload,
+		code = send_listed(&(struct job_file_uploads){job_file, file.uploads}, c, rereads,
 				   &id);
 	job_file_fini(&file);
 	return code == EXIT_OK && id.size > 0 ? add_upload_id(text, &id) : code;

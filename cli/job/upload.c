@@ -37,7 +37,7 @@
 struct uploader {
 	crypto_generichash_state hash; /* of the blob that is being sent, unless `is_hashed` */
 	struct client *c;
-	struct upload_options options;
+	bool rereads;
 	const char *directory; /* NULL to read `fd` */
 	struct bytes paths;
 	int fd;
@@ -341,7 +341,7 @@ static bool asks_first(const struct uploader *u)
 
 static bool start_preparing(struct uploader *u)
 {
-	const char *verb = u->options.rereads ? "reread" : "prepare";
+	const char *verb = u->rereads ? "reread" : "prepare";
 	char numbers[48];
 	const int len = snprintf(numbers, sizeof(numbers), "%" PRIu64 "%c%" PRIu32, size_max(u),
 				 '\0', u->preparations++);
@@ -483,18 +483,17 @@ int upload_refuse_input(uint64_t limit)
 		    text_size(limit).s);
 }
 
-int upload_paths(struct client *c, const char *directory, struct bytes paths,
-		 struct upload_options options, struct blob_id *out)
+int upload_paths(struct client *c, const char *directory, struct bytes paths, bool rereads,
+		 struct blob_id *out)
 {
-	struct uploader u = {.c = c, .options = options, .directory = directory, .paths = paths};
+	struct uploader u = {.c = c, .rereads = rereads, .directory = directory, .paths = paths};
 
 	return upload(&u, out);
 }
 
-int upload_input(struct client *c, int fd, struct upload_options options, struct blob_id *id)
+int upload_input(struct client *c, int fd, struct blob_id *id)
 {
 	struct uploader u = {.c = c,
-			     .options = options,
 			     .fd = fd,
 			     .is_whole = true,
 			     .is_hashed = true,

@@ -7,19 +7,16 @@
 #include "cli/client/local.h"
 #include "sched/proto/job_files.h"
 
-struct upload_options {
-	bool rereads; /* read even the files that the cache shows as unchanged */
-};
-
 /* The director's files_max, or BLOB_SIZE_MAX if it does not tell. Prints nothing. */
 uint64_t upload_size_max(struct client *c);
 /* Report that standard input exceeds that limit. */
 int upload_refuse_input(uint64_t limit);
-/* `paths` holds NUL-terminated strings, relative to `directory`. */
-int upload_paths(struct client *c, const char *directory, struct bytes paths,
-		 struct upload_options options, struct blob_id *out);
+/* `paths` holds NUL-terminated strings, relative to `directory`. With `rereads`, even the files that
+ * the cache shows as unchanged are read. */
+int upload_paths(struct client *c, const char *directory, struct bytes paths, bool rereads,
+		 struct blob_id *out);
 /* Upload the copy of standard input in `fd`. `id` has the size and hash of the original, and becomes
  * the upload's id. */
-int upload_input(struct client *c, int fd, struct upload_options options, struct blob_id *id);
+int upload_input(struct client *c, int fd, struct blob_id *id);
 
 #endif
