@@ -51,9 +51,7 @@ static void forward_change(struct api_call *call)
 
 /* --- users --- */
 
-static const struct api_field user_fields[] = {USER_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema user_schema = {"User", API_COLUMNS(user_fields, &user_view),
-					      &principal_schema};
+static API_LISTING_SCHEMA(user_schema, "User", &principal_schema, USER_COLUMNS, &user_view);
 
 const struct api_operation api_user_list = {
 	.id = "listUsers",
@@ -173,9 +171,7 @@ const struct api_operation api_user_unlink = {
 
 /* --- tokens --- */
 
-static const struct api_field token_fields[] = {TOKEN_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema token_schema = {"Token", API_COLUMNS(token_fields, &token_view),
-					       &principal_schema};
+static API_LISTING_SCHEMA(token_schema, "Token", &principal_schema, TOKEN_COLUMNS, &token_view);
 
 const struct api_operation api_token_list = {
 	.id = "listTokens",

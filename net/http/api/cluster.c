@@ -15,9 +15,7 @@
 
 /* --- status and health --- */
 
-static const struct api_field status_fields[] = {STATUS_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema status_schema = {"Status", API_COLUMNS(status_fields, &status_view),
-						NULL};
+static API_LISTING_SCHEMA(status_schema, "Status", NULL, STATUS_COLUMNS, &status_view);
 
 const struct api_operation api_status = {
 	.id = "getStatus",
@@ -88,9 +86,7 @@ const struct api_operation api_stats = {
 
 /* --- members --- */
 
-static const struct api_field member_fields[] = {MEMBER_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema member_schema = {"Member", API_COLUMNS(member_fields, &member_view),
-						NULL};
+static API_LISTING_SCHEMA(member_schema, "Member", NULL, MEMBER_COLUMNS, &member_view);
 
 static const char *const views[] = {"all", "schedulers", NULL};
 static API_SCHEMA(member_query_schema, NULL, &page_schema,
@@ -193,9 +189,7 @@ const struct api_operation api_member_list = {
 
 /* --- audit --- */
 
-static const struct api_field audit_fields[] = {AUDIT_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema audit_schema = {"AuditRecord",
-					       API_COLUMNS(audit_fields, &audit_view), NULL};
+static API_LISTING_SCHEMA(audit_schema, "AuditRecord", NULL, AUDIT_COLUMNS, &audit_view);
 
 static void list_audit(struct api_call *call)
 {

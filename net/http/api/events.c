@@ -27,9 +27,7 @@ static json_t *event_id(json_t *row)
 
 static API_SCHEMA(id_schema, NULL, NULL,
 		  FIELD("id", STRING, "For resuming", .required = true, .compute = event_id));
-static const struct api_field history_fields[] = {HISTORY_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema event_schema = {"Event", API_COLUMNS(history_fields, &history_view),
-					       &id_schema};
+static API_LISTING_SCHEMA(event_schema, "Event", &id_schema, HISTORY_COLUMNS, &history_view);
 
 /* The last event that the client has. */
 struct position {
@@ -227,9 +225,7 @@ static API_SCHEMA(query_schema, "QueryRequest", &send_schema,
 		  FIELD("timeout_ms", INTEGER, "How long to wait for responses (default: 5000)",
 			.min = 1, .max = QUERY_WAIT_MAX_MS));
 
-static const struct api_field response_fields[] = {QUERY_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema response_schema = {"QueryResponse",
-						  API_COLUMNS(response_fields, &query_view), NULL};
+static API_LISTING_SCHEMA(response_schema, "QueryResponse", NULL, QUERY_COLUMNS, &query_view);
 
 static API_SCHEMA(result_schema, "QueryResult", NULL,
 		  FIELD("nodes", INTEGER, "Nodes that were asked", .required = true),

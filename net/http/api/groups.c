@@ -33,9 +33,7 @@ static const struct api_field member_fields[] = {
 static const struct api_schema member_schema = {"GroupMember", member_fields, NULL};
 static const struct api_schema member_request_schema = {"GroupMemberRequest", member_fields, NULL};
 
-static const struct api_field group_fields[] = {GROUP_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema group_schema = {"Group", API_COLUMNS(group_fields, &group_view),
-					       NULL};
+static API_LISTING_SCHEMA(group_schema, "Group", NULL, GROUP_COLUMNS, &group_view);
 
 const struct api_operation api_group_list = {
 	.id = "listGroups",

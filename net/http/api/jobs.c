@@ -107,9 +107,7 @@ const struct api_operation api_job_get = {
 	.response = &job_schema,
 };
 
-static const struct api_field step_fields[] = {STEP_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema step_schema = {"Step", API_COLUMNS(step_fields, &step_list_view),
-					      NULL};
+static API_LISTING_SCHEMA(step_schema, "Step", NULL, STEP_COLUMNS, &step_list_view);
 
 const struct api_operation api_job_steps = {
 	.id = "listJobSteps",
@@ -120,9 +118,7 @@ const struct api_operation api_job_steps = {
 	.is_list = true,
 };
 
-static const struct api_field attempt_fields[] = {ATTEMPT_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema attempt_schema = {"Attempt",
-						 API_COLUMNS(attempt_fields, &attempt_view), NULL};
+static API_LISTING_SCHEMA(attempt_schema, "Attempt", NULL, ATTEMPT_COLUMNS, &attempt_view);
 
 const struct api_operation api_job_attempts = {
 	.id = "listJobAttempts",

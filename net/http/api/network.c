@@ -11,9 +11,8 @@
 
 /* --- discovery --- */
 
-static const struct api_field discovery_fields[] = {DISCOVERY_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema discovery_schema = {
-	"DiscoveryTarget", API_COLUMNS(discovery_fields, &discovery_view), NULL};
+static API_LISTING_SCHEMA(discovery_schema, "DiscoveryTarget", NULL, DISCOVERY_COLUMNS,
+			  &discovery_view);
 
 const struct api_operation api_discovery = {
 	.id = "listDiscovery",

@@ -47,8 +47,6 @@ static bool read_node(struct api_call *call, struct id *out)
 
 /* --- invites --- */
 
-static const struct api_field invite_fields[] = {INVITE_COLUMNS(COLUMN_FIELD)};
-
 static json_t *invite_labels(json_t *source)
 {
 	return value_from_comma_list(value_bytes(source, "certified_labels"));
@@ -57,8 +55,7 @@ static json_t *invite_labels(json_t *source)
 static API_SCHEMA(label_schema, NULL, NULL,
 		  FIELD("certified_labels", MAP, "What it certifies for each node",
 			.compute = invite_labels));
-static const struct api_schema invite_schema = {"Invite", API_COLUMNS(invite_fields, &invite_view),
-						&label_schema};
+static API_LISTING_SCHEMA(invite_schema, "Invite", &label_schema, INVITE_COLUMNS, &invite_view);
 
 const struct api_operation api_invite_list = {
 	.id = "listInvites",
@@ -214,9 +211,8 @@ static json_t *login_node_users(json_t *source)
 static API_SCHEMA(users_schema, "LoginNodeRequest", NULL,
 		  FIELD("users", STRING, "The Unix accounts that it may act for", .required = true,
 			.list = true, .compute = login_node_users));
-static const struct api_field login_node_fields[] = {LOGIN_NODE_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema login_node_schema = {
-	"LoginNode", API_COLUMNS(login_node_fields, &login_node_view), &users_schema};
+static API_LISTING_SCHEMA(login_node_schema, "LoginNode", &users_schema, LOGIN_NODE_COLUMNS,
+			  &login_node_view);
 
 const struct api_operation api_login_node_list = {
 	.id = "listLoginNodes",

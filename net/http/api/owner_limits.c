@@ -8,9 +8,7 @@
 #include "net/http/api/value.h"
 #include "sched/api/limits.h"
 
-static const struct api_field quota_fields[] = {QUOTA_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema quota_schema = {"OwnerLimits",
-					       API_COLUMNS(quota_fields, &quota_view), NULL};
+static API_LISTING_SCHEMA(quota_schema, "OwnerLimits", NULL, QUOTA_COLUMNS, &quota_view);
 
 static void list_limits(struct api_call *call)
 {

@@ -81,18 +81,23 @@ struct api_schema {
  * fields with that parent, or with one of those parts. Otherwise it has those with neither. */
 #define API_COLUMNS(table, ...) (&(const struct api_field){.columns = (table), .view = __VA_ARGS__})
 
-#define AS_FIELD_TEXT           .type = API_STRING
-#define AS_FIELD_NUMBER         .type = API_INTEGER
-#define AS_FIELD_BOOL           .type = API_BOOL
-#define AS_FIELD_TIME           .type = API_TIME
-#define AS_FIELD_DURATION       .type = API_INTEGER /* milliseconds */
-#define AS_FIELD_DATE           .type = API_STRING
-#define AS_FIELD_DECIMAL        .type = API_STRING
-#define AS_FIELD_SUMMARY        .type = API_OBJECT
-#define AS_FIELD_TEXTS          .type = API_STRING, .list = true
-#define AS_FIELD_NUMBERS        .type = API_INTEGER, .list = true
-#define AS_FIELD_MAP            .type = API_MAP
-#define AS_FIELD_COUNTS         .type = API_COUNT_MAP
+/* Define a schema that is the only one of its column table, such as USER_COLUMNS. */
+#define API_LISTING_SCHEMA(variable, name, base, table, view)                                      \
+	const struct api_schema variable = {                                                       \
+		name, API_COLUMNS(((const struct api_field[]){table(COLUMN_FIELD)}), view), base}
+
+#define AS_FIELD_TEXT     .type = API_STRING
+#define AS_FIELD_NUMBER   .type = API_INTEGER
+#define AS_FIELD_BOOL     .type = API_BOOL
+#define AS_FIELD_TIME     .type = API_TIME
+#define AS_FIELD_DURATION .type = API_INTEGER /* milliseconds */
+#define AS_FIELD_DATE     .type = API_STRING
+#define AS_FIELD_DECIMAL  .type = API_STRING
+#define AS_FIELD_SUMMARY  .type = API_OBJECT
+#define AS_FIELD_TEXTS    .type = API_STRING, .list = true
+#define AS_FIELD_NUMBERS  .type = API_INTEGER, .list = true
+#define AS_FIELD_MAP      .type = API_MAP
+#define AS_FIELD_COUNTS   .type = API_COUNT_MAP
 
 /* Iterate over the schema's own fields, without those of the base. Start with NULL. */
 const struct api_field *api_schema_next(const struct api_schema *schema,

@@ -54,9 +54,8 @@ void services_respond_stored(struct api_call *call, struct bytes body)
 	api_respond(call, json_pack("{s:O?}", "warnings", call->result));
 }
 
-static const struct api_field summary_fields[] = {SERVICE_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema summary_schema = {
-	"ServiceSummary", API_COLUMNS(summary_fields, &service_view), &stored_job_schema};
+static API_LISTING_SCHEMA(summary_schema, "ServiceSummary", &stored_job_schema, SERVICE_COLUMNS,
+			  &service_view);
 
 const struct api_operation api_service_list = {
 	.id = "listServices",

@@ -16,9 +16,7 @@
 static API_SCHEMA(node_schema, NULL, NULL,
 		  FIELD("node", STRING, "The scheduler's name", .required = true),
 		  FIELD("error", STRING, "Why it gave no status; the other fields are then null"));
-static const struct api_field replica_fields[] = {REPLICA_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema replica_schema = {
-	"Replica", API_COLUMNS(replica_fields, &replica_view), &node_schema};
+static API_LISTING_SCHEMA(replica_schema, "Replica", &node_schema, REPLICA_COLUMNS, &replica_view);
 
 /* Takes the reference to `source`. */
 static json_t *render_replica(json_t *source)

@@ -18,9 +18,7 @@ static API_SCHEMA(query_schema, NULL, &page_schema,
 		  FIELD("array", STRING, "Instead, the total of this array's elements", .min = 1,
 			.max = JOB_REF_LEN));
 
-static const struct api_field usage_fields[] = {USAGE_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema usage_schema = {"Usage", API_COLUMNS(usage_fields, &usage_view),
-					       NULL};
+static API_LISTING_SCHEMA(usage_schema, "Usage", NULL, USAGE_COLUMNS, &usage_view);
 
 static void list_usage(struct api_call *call)
 {
@@ -52,9 +50,7 @@ const struct api_operation api_usage_list = {
 	.is_list = true,
 };
 
-static const struct api_field load_fields[] = {LOAD_COLUMNS(COLUMN_FIELD)};
-static const struct api_schema load_schema = {"WorkerLoad", API_COLUMNS(load_fields, &load_view),
-					      NULL};
+static API_LISTING_SCHEMA(load_schema, "WorkerLoad", NULL, LOAD_COLUMNS, &load_view);
 
 const struct api_operation api_load_list = {
 	.id = "listWorkerLoad",
