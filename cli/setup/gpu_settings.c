@@ -2,51 +2,31 @@
 #include "cli/setup/gpu_settings.h"
 
 #include <ctype.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include "core/config/label_overrides.h"
 #include "core/os/fd.h"
 #include "core/os/gpu_detect.h"
 
 #define SMI_OUTPUT_MAX 65536u
+#define SMI_COMMAND                                                                                \
+	"timeout -s KILL 20 nvidia-smi --query-gpu=uuid,memory.total "                             \
+	"--format=csv,noheader,nounits"
 
 /* Lines of `UUID, MiB`. Empty if the program is missing or fails. */
 static void ask_nvidia_smi(struct buffer *out)
 {
-	static char *const argv[] = {"timeout",
-				     "-s",
-				     "KILL",
-				     "20",
-				     "nvidia-smi",
-				     "--query-gpu=uuid,memory.total",
-				     "--format=csv,noheader,nounits",
-				     NULL};
-	posix_spawn_file_actions_t actions;
-	int ends[2];
-	pid_t pid;
+	FILE *output = popen(SMI_COMMAND " 2>/dev/null", "re");
 
-	if (pipe2(ends, O_CLOEXEC) != 0)
+	if (!output)
 		return;
-	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
-	posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-	const bool started = posix_spawnp(&pid, argv[0], &actions, NULL, argv, environ) == 0;
-
-	posix_spawn_file_actions_destroy(&actions);
-	close(ends[1]);
-	if (!fd_read_all(ends[0], out) || buffer_append(out, bytes_of("", 1)) != OK)
+	if (!fd_read_all(fileno(output), out) || buffer_append(out, bytes_of("", 1)) != OK)
 		buffer_clear(out);
-	close(ends[0]);
-	if (started)
-		waitpid(pid, NULL, 0);
+	pclose(output);
 }
 
 struct gpu_list *gpu_settings_detect(const struct config *config)
