@@ -10,23 +10,13 @@
 #include <unistd.h>
 
 #include "core/os/fd.h"
+#include "net/os/sockaddr.h"
 
 static enum err err_from_errno(int errnum)
 {
-	switch (errnum) {
-	case ENOENT:
-	case ENOTDIR:
+	if (errnum == ENOTDIR)
 		return ERR_NOT_FOUND;
-	case EACCES:
-	case EPERM:
-	case EROFS:
-		return ERR_DENIED;
-	case ENOSPC:
-	case EDQUOT:
-		return ERR_NO_SPACE;
-	default:
-		return ERR_IO;
-	}
+	return errnum == EFBIG ? ERR_IO : err_from_file_errno(errnum);
 }
 
 enum err file_read(const char *path, struct buffer *out)
