@@ -13,13 +13,6 @@ struct job_snapshot {
 	bool worker_unreachable;
 };
 
-/* An invalid listing yields an empty table. */
-static void decode_or_empty(struct bytes encoded, struct table *table)
-{
-	if (table_decode(encoded, table) != OK)
-		*table = (struct table){0};
-}
-
 static struct listing_cell read_cell(const struct table *jobs, uint32_t row, enum job_column id)
 {
 	return column_read(jobs, row, &job_columns[id]);
@@ -60,19 +53,19 @@ struct drill_report drill_report_build(struct bytes before, struct bytes after,
 				       void *context)
 {
 	const char *id_column = job_columns[JOB_COLUMN_ID].name;
-	struct table old_jobs, new_jobs, single;
+	struct table old_jobs = table_decode_or_empty(before);
+	struct table new_jobs = table_decode_or_empty(after);
 	struct drill_report report = {0};
 	char id[ID_TEXT_LEN + 1];
 
-	decode_or_empty(before, &old_jobs);
-	decode_or_empty(after, &new_jobs);
 	for (uint32_t row = 0; row < old_jobs.row_count; row++) {
 		table_text(&old_jobs, row, id_column, id, sizeof(id));
 		struct job_snapshot job =
 			read_job(&new_jobs, table_find_row(&new_jobs, id_column, id));
 
 		if (!job.exists) {
-			decode_or_empty(fetch_job(context, id), &single);
+			struct table single = table_decode_or_empty(fetch_job(context, id));
+
 			job = read_job(&single, 0);
 			table_fini(&single);
 		}

@@ -95,14 +95,6 @@ static int refresh(struct top *top)
 
 /* --- drawing --- */
 
-static void decode_part(const struct top *top, enum part part, struct table *table)
-{
-	*table = (struct table){0};
-	if (top->listings[part].len &&
-	    table_decode(buffer_bytes(&top->listings[part]), table) != OK)
-		*table = (struct table){0};
-}
-
 static void draw_nodes(const struct top_view *view, uint32_t max_rows)
 {
 	struct buffer encoded = BUFFER_INIT(FRAME_MAX);
@@ -152,14 +144,13 @@ static void draw(const struct top *top)
 	/* The summary, the headers and blank lines take 8 rows. */
 	const uint32_t available = top->rows > 12 ? top->rows - 8 : 4;
 	uint32_t nodes;
-	struct top_view view;
-	struct table jobs;
+	struct top_view view = {
+		.members = table_decode_or_empty(buffer_bytes(&top->listings[PART_MEMBERS])),
+		.director = table_decode_or_empty(buffer_bytes(&top->listings[PART_DIRECTOR])),
+		.workers = table_decode_or_empty(buffer_bytes(&top->listings[PART_WORKERS])),
+		.store = table_decode_or_empty(buffer_bytes(&top->listings[PART_STORE]))};
+	struct table jobs = table_decode_or_empty(buffer_bytes(&top->listings[PART_JOBS]));
 
-	decode_part(top, PART_MEMBERS, &view.members);
-	decode_part(top, PART_DIRECTOR, &view.director);
-	decode_part(top, PART_WORKERS, &view.workers);
-	decode_part(top, PART_STORE, &view.store);
-	decode_part(top, PART_JOBS, &jobs);
 	top_view_print_summary(&view, stdout);
 	puts(top->error);
 	nodes = view.members.row_count < available / 2 ? view.members.row_count : available / 2;

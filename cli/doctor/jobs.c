@@ -62,10 +62,7 @@ static void check_health(struct doctor *d, struct bytes status)
 /* Returns whether the keeper is old. That is not a failure, because it follows every upgrade. */
 static bool check_keeper(struct doctor *d, struct bytes status)
 {
-	struct table table;
-
-	if (table_decode(status, &table) != OK)
-		return false;
+	struct table table = table_decode_or_empty(status);
 	const bool is_old = column_read(&table, 0, &status_columns[STATUS_OLD_KEEPER]).number != 0;
 
 	table_fini(&table);
@@ -163,10 +160,8 @@ static void check_worker(struct doctor *d, const struct table *workers, uint32_t
 
 void doctor_check_workers(struct doctor *d, struct bytes listing)
 {
-	struct table workers;
+	struct table workers = table_decode_or_empty(listing);
 
-	if (table_decode(listing, &workers) != OK)
-		return;
 	for (uint32_t row = 0; row < workers.row_count; row++)
 		check_worker(d, &workers, row);
 	table_fini(&workers);

@@ -16,6 +16,13 @@
 #define COMMAND_SHORT 24u
 #define ELLIPSIS      "…"
 
+struct table table_decode_or_empty(struct bytes encoded)
+{
+	struct table table;
+
+	return table_decode(encoded, &table) == OK ? table : (struct table){0};
+}
+
 /* Returns false if the text was truncated. */
 static bool format_raw_cell(const struct listing_cell *cell, char *out, size_t size)
 {
@@ -250,11 +257,9 @@ void table_diff(const struct table *before, const struct table *after, bool wide
 static bool find_cell(struct bytes encoded, uint32_t row, const char *column,
 		      struct listing_cell *out)
 {
-	struct table table;
+	struct table table = table_decode_or_empty(encoded);
+	const bool found = row < table.row_count && table_has_column(&table, column);
 
-	if (table_decode(encoded, &table) != OK)
-		return false;
-	bool found = row < table.row_count && table_has_column(&table, column);
 	*out = table_get(&table, row, column);
 	table_fini(&table);
 	return found;

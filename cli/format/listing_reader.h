@@ -14,6 +14,8 @@ struct table_string {
 	char s[160];
 };
 
+/* Like table_decode(), but an invalid listing yields an empty table. */
+struct table table_decode_or_empty(struct bytes encoded);
 /* Whether the table formats show the column. */
 bool table_shows_column(const struct table *table, uint32_t column, bool wide);
 
