@@ -12,34 +12,20 @@
 
 static const char *const json_format_names[] = {"table", "json", "jsonl", NULL};
 
+#define OUTPUT_OPTION .name = "--output", .alias = "-o", .value = "FORMAT", .global = true
+
 const struct command_option output_options[] = {
-	{.name = "--output",
-	 .alias = "-o",
-	 .value = "FORMAT",
-	 .help = "Output format",
-	 .choices = output_format_names,
-	 .global = true},
+	{OUTPUT_OPTION, .help = "Output format", .choices = output_format_names},
 	{0},
 };
 
 const struct command_option json_output_options[] = {
-	{.name = "--output",
-	 .alias = "-o",
-	 .value = "FORMAT",
-	 .help = "Output format",
-	 .choices = json_format_names,
-	 .global = true},
+	{OUTPUT_OPTION, .help = "Output format", .choices = json_format_names},
 	{0},
 };
 
 const struct command_option unused_output_options[] = {
-	{.name = "--output",
-	 .alias = "-o",
-	 .value = "FORMAT",
-	 .help = "Has no effect",
-	 .choices = output_format_names,
-	 .global = true,
-	 .hidden = true},
+	{OUTPUT_OPTION, .help = "Has no effect", .choices = output_format_names, .hidden = true},
 	{0},
 };
 
