@@ -37,7 +37,7 @@ FEATURES = {
     "Secure mode": ("security", "access convert flood invites revoke rotate *secur* worker-rights", "", "sched/auth"),
     "API, dashboard and remote CLI": ("api", "api dashboard* haproxy https remote", "", "net/http"),
     "Python": ("python", "python*", "", ""),
-    "Slurm's commands": ("slurm", "slurm*", "", ""),
+    "Slurm's commands": ("slurm", "slurm*", "slurm", ""),
     "Monitoring and errors": ("monitoring", "advice doctor health prometheus stuck wrong", "", "cli/doctor"),
     "Installation and settings": ("installation", "dev hosts reload", "image package quick_start source",
                                   "core/config"),
