@@ -181,8 +181,11 @@ static void decode_table(struct bytes listing, struct table *out)
 
 bool slurm_read_table(enum rpc_method method, struct bytes arguments, struct table *out)
 {
-	const struct rpc_response response = slurm_try(method, arguments, SLURM_RETRY_MS);
+	return slurm_response_table(slurm_try(method, arguments, SLURM_RETRY_MS), out);
+}
 
+bool slurm_response_table(struct rpc_response response, struct table *out)
+{
 	if (response.kind == RPC_ERROR_NOT_FOUND)
 		return false;
 	if (response.code != EXIT_OK)

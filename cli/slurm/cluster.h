@@ -17,6 +17,7 @@ struct rpc_response slurm_try(enum rpc_method method, struct bytes arguments, in
 _Noreturn void slurm_exit_after(const struct rpc_response *response);
 /* Returns false if the object does not exist. The caller frees the table otherwise. */
 bool slurm_read_table(enum rpc_method method, struct bytes arguments, struct table *out);
+bool slurm_response_table(struct rpc_response response, struct table *out);
 void slurm_read_pages(const struct pages *request, struct table *out);
 
 /* Cells that are nil give "" or 0. */

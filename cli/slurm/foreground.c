@@ -5,6 +5,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/base/prompt.h"
+#include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "cli/job/follow.h"
 #include "cli/session/open.h"
@@ -12,6 +13,7 @@
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/submit.h"
 
+#define PAUSE_MS              200
 #define DISCONNECT_TIMEOUT_MS 120000 /* as for other sessions */
 #define UNATTENDED_TIMEOUT_MS 900000 /* the outage that a job can survive by default */
 
@@ -48,14 +50,14 @@ int slurm_follow(struct id job, bool quiet)
 	return follow_exit_code(&result);
 }
 
-enum attach_end slurm_run_in_job(const char *job, const struct words *command, bool with_terminal,
-				 int *code)
+enum attach_end slurm_run_in_job(const char *job, const struct words *command,
+				 enum slurm_session_use use, int *code)
 {
 	struct session_open_request request = {.spec.kind = SESSION_EXEC};
 	struct session_address address = {.timeout_ms = DISCONNECT_TIMEOUT_MS};
 	struct buffer encoded = BUFFER_INIT(JOB_SIZE_MAX);
 
-	if (!with_terminal && command->count > 1 && strcmp(command->items[1], SLURM_ENTER) == 0)
+	if (use == SLURM_UNATTENDED)
 		address.timeout_ms = UNATTENDED_TIMEOUT_MS;
 	input_key_init(&address.key);
 	const char *error = job_command_encode(command->items, command->count, &encoded);
@@ -72,18 +74,24 @@ enum attach_end slurm_run_in_job(const char *job, const struct words *command, b
 		return ATTACH_LEFT;
 	}
 	return *code != 0 ? ATTACH_FAILED
-			  : session_attach(slurm_client(), &address, with_terminal, code);
+			  : session_attach(slurm_client(), &address, use == SLURM_TERMINAL, code);
 }
 
 /* Wait for the end of the attempt. A further one would have no command. */
 static bool is_requeued(struct attempt attempt)
 {
 	struct job_status status = {.state = JOB_EXECUTING, .attempt = attempt.number};
+	const struct retry retry = retry_begin(DISCONNECT_TIMEOUT_MS, PAUSE_MS);
+	const volatile sig_atomic_t *interrupted = prompt_catch_interrupts();
 
-	while (job_state_is_assigned(status.state) && status.attempt == attempt.number)
-		if (session_read_status(slurm_client(), id_text(attempt.job).s, status.cursor,
-					&status) != EXIT_OK)
+	while (job_state_is_assigned(status.state) && status.attempt == attempt.number &&
+	       !*interrupted) {
+		const int code = session_read_status(slurm_client(), id_text(attempt.job).s,
+						     status.cursor, &status);
+
+		if (code != EXIT_OK && (!client_is_retryable(code) || !retry_wait(&retry)))
 			return false;
+	}
 	return !job_state_is_ended(status.state);
 }
 
@@ -122,7 +130,8 @@ int slurm_run_attached(struct slurm_options *options, const struct words *comman
 	} else if (!has_ended) {
 		if (strcmp(options->command, "salloc") == 0 && !slurm_option(options, "quiet"))
 			fail(0, "Granted job allocation %u", number);
-		end = slurm_run_in_job(id_text(job).s, &entering, with_terminal, &code);
+		end = slurm_run_in_job(id_text(job).s, &entering,
+				       with_terminal ? SLURM_TERMINAL : SLURM_UNATTENDED, &code);
 	}
 	client->interrupted = NULL;
 	if (!has_ended &&

@@ -128,6 +128,15 @@ static bool choose_nodes(const struct search *s)
 	return count == layout->node_count;
 }
 
+static uint32_t job_gpus_per_task(void)
+{
+	const struct words parts = words_split(getenv("SLURM_GPUS_PER_TASK"), ":"); /* [TYPE:]N */
+	uint32_t count;
+
+	return parts.count > 0 && slurm_parse_number(parts.items[parts.count - 1], &count) ? count
+											   : 0;
+}
+
 /* What the command line leaves open comes from the job's variables. */
 static const char *choose_size(const struct slurm_request *request, uint32_t usable_nodes,
 			       struct slurm_layout *out)
@@ -151,7 +160,7 @@ static const char *choose_size(const struct slurm_request *request, uint32_t usa
 				     : MAX(slurm_variable_number("SLURM_CPUS_PER_TASK"), 1);
 	out->gpus_per_task = request->gpus_per_task || request->declines_gpus
 				     ? request->gpus_per_task
-				     : slurm_variable_number("SLURM_GPUS_PER_TASK");
+				     : job_gpus_per_task();
 	if (out->node_count == 0 || out->node_count > usable_nodes)
 		return slurm_printf("the step needs more nodes than the %u that it can use",
 				    usable_nodes);

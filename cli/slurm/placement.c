@@ -40,11 +40,11 @@ void slurm_warn(const struct slurm_options *options, const char *text)
 }
 
 /* Returns false if the partition does not exist. */
-static bool survey(enum rpc_method method, struct bytes arguments, struct survey *out)
+static bool survey(struct rpc_response response, struct survey *out)
 {
 	struct table workers;
 
-	if (!slurm_read_table(method, arguments, &workers))
+	if (!slurm_response_table(response, &workers))
 		return false;
 	for (uint32_t row = 0; row < workers.row_count; row++) {
 		const uint64_t percent =
@@ -73,12 +73,12 @@ static bool survey(enum rpc_method method, struct bytes arguments, struct survey
 	return true;
 }
 
-static struct bytes plan_arguments(const struct job_spec *spec)
+static struct rpc_response request_plan(const struct job_spec *spec)
 {
 	struct submit_request request = {.spec = *spec};
 
 	request.spec.command = BYTES("\x91\xa4true"); /* any encoded argv */
-	return ARGUMENTS(submit_request_encode, &request);
+	return slurm_try(RPC_PLAN, ARGUMENTS(submit_request_encode, &request), SLURM_RETRY_MS);
 }
 
 static bool asks_for_gpus(const struct slurm_request *request)
@@ -109,7 +109,8 @@ static const char *set_partition(struct placement *p)
 	else if (!needs_survey(p))
 		return NULL;
 	if (strlen(name) >= sizeof(group.name) ||
-	    !survey(RPC_GROUP, ARGUMENTS(group_request_encode, &group), &p->workers))
+	    !survey(slurm_try(RPC_GROUP, ARGUMENTS(group_request_encode, &group), SLURM_RETRY_MS),
+		    &p->workers))
 		return slurm_printf("Invalid partition name specified: there is no worker group "
 				    "`%s`; see sinfo",
 				    name);
@@ -192,7 +193,7 @@ static const char *set_constraints(struct placement *p)
 		return "--exclude and --constraint are too long";
 	struct survey matching = {0};
 
-	(void)survey(RPC_PLAN, plan_arguments(&p->spec), &matching);
+	(void)survey(request_plan(&p->spec), &matching);
 	if (matching.names.count > 0)
 		p->workers = matching;
 	else if (p->request.gpu_type && p->workers.names.count > 0)
@@ -274,12 +275,12 @@ enum suitability { IMPOSSIBLE, TOO_SMALL, BUSY, FREE };
 
 static enum suitability rate(const struct placement *p)
 {
-	const struct bytes arguments = plan_arguments(&p->spec);
+	const struct rpc_response plan = request_plan(&p->spec);
 	struct survey fitting = {0};
 
 	/* The owner's limits may rule out only this partition's workers. */
-	if (slurm_try(RPC_PLAN, arguments, SLURM_RETRY_MS).code != EXIT_DENIED)
-		(void)survey(RPC_PLAN, arguments, &fitting);
+	if (plan.code != EXIT_DENIED)
+		(void)survey(plan, &fitting);
 	if (fitting.names.count < MAX(p->spec.nodes, 1) ||
 	    100 * fitting.most_cpus < p->spec.reserved_cpu_percent)
 		return TOO_SMALL;

@@ -33,8 +33,6 @@ uint32_t slurm_variable_number(const char *name)
 	const char *text = getenv(name);
 	uint32_t number;
 
-	if (text && strchr(text, ':')) /* after a GPU type */
-		text = strchr(text, ':') + 1;
 	return text && slurm_parse_number(text, &number) ? number : 0;
 }
 
@@ -118,22 +116,14 @@ struct words slurm_exported_environment(const char *export)
 
 int slurm_catch_signals(void)
 {
-	static const int caught[] = {SIGCHLD,
-				     SIGHUP,
-				     SIGINT,
-				     SIGQUIT,
-				     SIGTERM,
-				     SIGUSR1,
-				     SIGUSR2,
-				     SIGALRM,
-				     SIGWINCH,
-
-				     SLURM_OUT_OF_MEMORY_SIGNAL};
+	static const int caught[] = {SIGCHLD, SIGHUP,  SIGINT,  SIGQUIT, SIGTERM,
+				     SIGUSR1, SIGUSR2, SIGALRM, SIGWINCH};
 	sigset_t set;
 
 	sigemptyset(&set);
 	for (size_t i = 0; i < sizeof(caught) / sizeof(*caught); i++)
 		sigaddset(&set, caught[i]);
+	sigaddset(&set, SLURM_OUT_OF_MEMORY_SIGNAL);
 	for (int number = SIGRTMIN; number <= SIGRTMAX; number++)
 		sigaddset(&set, number);
 	sigprocmask(SIG_BLOCK, &set, NULL);

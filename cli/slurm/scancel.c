@@ -76,7 +76,7 @@ static int send_signal(const struct slurm_options *options, const struct slurm_j
 	if (to_all || to_script)
 		words_add(&command, slurm_decimal((uint64_t)slurm_signal_encode(
 					    (struct slurm_signal){number, true})));
-	if (slurm_run_in_job(id_text(job->id).s, &command, false, &code) == ATTACH_JOB_ENDED)
+	if (slurm_run_in_job(id_text(job->id).s, &command, SLURM_PIPES, &code) == ATTACH_JOB_ENDED)
 		return 0;
 	return code != EXIT_OK;
 }

@@ -142,7 +142,8 @@ static int run_in_other_job(const struct slurm_options *options, const struct wo
 	    jobs.items[0]->number == slurm_variable_number("WITAN_NUMBER"))
 		return slurm_fail("--jobid: job %s is not running, or that is not its SLURM_JOB_ID",
 				  job);
-	if (slurm_run_in_job(id_text(jobs.items[0]->id).s, &command, slurm_option(options, "pty"),
+	if (slurm_run_in_job(id_text(jobs.items[0]->id).s, &command,
+			     slurm_option(options, "pty") ? SLURM_TERMINAL : SLURM_PIPES,
 			     &code) == ATTACH_JOB_ENDED)
 		return slurm_fail("%s", slurm_client()->error);
 	return code;

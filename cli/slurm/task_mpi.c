@@ -56,9 +56,8 @@ pid_t task_mpi_fork(struct task_mpi *mpi, uint32_t index)
 
 	if (pid != 0) {
 		fd_close(ends[1]);
-		if (pid > 0)
-			task_mpi_serve(mpi,
-				       index); /* or a full pipe would stop the library's thread */
+		if (pid > 0) /* or a full pipe would stop the library's thread */
+			task_mpi_serve(mpi, index);
 		return pid;
 	}
 	while (variables && *variables)
