@@ -82,10 +82,11 @@ static const char *add_dependencies(const char *clause, struct dependency_list *
 	       strcmp(parts.items[0], kinds[condition]) != 0)
 		condition++;
 	if (condition == DEPENDENCY_SINGLETON || (!is_bare && parts.count < 2) ||
-	    strpbrk(clause, "?+"))
-		return slurm_printf("--dependency takes singleton, after:ID, afterany:ID, "
-				    "afterok:ID and afternotok:ID, joined by commas, not `%.100s`",
-				    clause);
+	    strchr(clause, '+'))
+		return slurm_printf(
+			"--dependency takes singleton, after:ID, afterany:ID, "
+			"afterok:ID and afternotok:ID, joined by `,` or `?`, not `%.100s`",
+			clause);
 	for (uint32_t i = !is_bare; i < parts.count; i++) {
 		const char *job = slurm_job_reference(parts.items[i]);
 
@@ -101,11 +102,12 @@ static const char *add_dependencies(const char *clause, struct dependency_list *
 static const char *set_start(struct builder *b)
 {
 	const char *text = slurm_option(b->options, "dependency");
-	const struct words clauses = words_split(text, ",");
+	const bool needs_one = text && strchr(text, '?');
+	const struct words clauses = words_split(text, ",?");
 	const char *error = NULL;
 	struct dependency_list list = {0};
 
-	if (text && text[0] && words_have_empty(text, ","))
+	if (text && text[0] && words_have_empty(text, needs_one ? "?" : ","))
 		return slurm_printf("--dependency: `%.100s` has an empty item", text);
 	b->spec->hold = slurm_option(b->options, "hold");
 	b->spec->not_before_us = b->request.begin_us;
@@ -115,6 +117,11 @@ static const char *set_start(struct builder *b)
 	if (words_contain(&clauses, "singleton") &&
 	    dependency_list_add(&list, BYTES("-"), DEPENDENCY_SINGLETON) != OK)
 		error = "--dependency names too many jobs";
+	if (needs_one && (strchr(text, ',') || words_contain(&clauses, "singleton") ||
+			  list.count > DEPENDENCY_SHORT_LIST_MAX))
+		error = "--dependency: `?` joins at most 64 jobs, without commas or singleton";
+	for (uint32_t i = 0; i < list.count; i++)
+		list.items[i].is_alternative = needs_one;
 	if (!error && dependencies_encode(list.items, list.count, &b->buffers[DEPENDENCIES]) != OK)
 		error = ERROR_JOB_TOO_LARGE;
 	dependency_list_fini(&list);

@@ -9,7 +9,7 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
-#define PREFIX_MAX_LEN 10u
+#define PREFIX_MAX_LEN 13u
 
 const char *const dependency_prefixes[] = {"", "ok:", "failed:", "started:", "singleton:"};
 
@@ -24,6 +24,7 @@ static bool decode_dependency(struct unpack *u, struct job_dependency *out)
 	struct bytes text = unpack_text(u, PREFIX_MAX_LEN + JOB_REF_LEN);
 
 	*out = (struct job_dependency){.condition = DEPENDENCY_CONDITION_COUNT - 1};
+	out->is_alternative = bytes_strip_prefix(&text, BYTES(DEPENDENCY_ALTERNATIVE_PREFIX));
 	while (out->condition > DEPENDENCY_ENDED &&
 	       !bytes_strip_prefix(&text, bytes_str(dependency_prefixes[out->condition])))
 		out->condition--;
@@ -40,10 +41,17 @@ enum err dependency_list_add(struct dependency_list *list, struct bytes job,
 		return ERR_USAGE;
 	if (list->count == DEPENDENCIES_MAX)
 		return ERR_TOO_BIG;
-	GROW(list->items, list->capacity, list->count + 1, 8);
-	list->items[list->count] = (struct job_dependency){.condition = condition};
-	memcpy(list->items[list->count++].job, job.data, job.len);
+	struct job_dependency dependency = {.condition = condition};
+
+	memcpy(dependency.job, job.data, job.len);
+	dependency_list_append(list, &dependency);
 	return OK;
+}
+
+void dependency_list_append(struct dependency_list *list, const struct job_dependency *dependency)
+{
+	GROW(list->items, list->capacity, list->count + 1, 8);
+	list->items[list->count++] = *dependency;
 }
 
 void dependency_list_fini(struct dependency_list *list)
@@ -80,6 +88,13 @@ struct job_dependency dependencies_at(struct bytes encoded, uint32_t i)
 	return dependency;
 }
 
+static bool may_stand_at(const struct job_dependency *dependency, uint32_t index, uint32_t count)
+{
+	if (dependency->condition == DEPENDENCY_SINGLETON)
+		return index + 1 == count && !dependency->is_alternative;
+	return !dependency->is_alternative || count <= DEPENDENCY_SHORT_LIST_MAX;
+}
+
 struct bytes dependencies_decode(struct unpack *u)
 {
 	struct bytes start = u->remaining;
@@ -87,8 +102,7 @@ struct bytes dependencies_decode(struct unpack *u)
 	struct job_dependency dependency;
 
 	for (uint32_t i = 0; i < n && unpack_err(u) == OK; i++)
-		if (!decode_dependency(u, &dependency) ||
-		    (dependency.condition == DEPENDENCY_SINGLETON && i + 1 < n))
+		if (!decode_dependency(u, &dependency) || !may_stand_at(&dependency, i, n))
 			unpack_fail(u, ERR_MALFORMED);
 	return unpack_since(u, start);
 }
@@ -106,6 +120,8 @@ enum err dependencies_encode(const struct job_dependency *dependencies, uint32_t
 	for (uint32_t i = 0; i < count; i++) {
 		char text[PREFIX_MAX_LEN + JOB_REF_LEN + 1] = "";
 
+		if (dependencies[i].is_alternative)
+			strcat(text, DEPENDENCY_ALTERNATIVE_PREFIX);
 		strcat(text, dependency_prefixes[dependencies[i].condition]);
 		strcat(text, dependencies[i].job);
 		pack_str(&p, text);

@@ -28,11 +28,16 @@ enum dependency_condition {
 	DEPENDENCY_CONDITION_COUNT
 };
 
+#define DEPENDENCY_ALTERNATIVE_PREFIX "or:" /* before that of the condition */
+/* Only in such a list is each end noticed at once, which alternatives need. */
+#define DEPENDENCY_SHORT_LIST_MAX 64u
+
 extern const char *const dependency_prefixes[DEPENDENCY_CONDITION_COUNT];
 
 struct job_dependency {
 	char job[JOB_REF_LEN + 1];
 	enum dependency_condition condition;
+	bool is_alternative; /* one of these suffices; needs SCHEMA_COMBINATIONS */
 };
 
 /* Reads an encoded list in order. */
@@ -51,6 +56,8 @@ struct dependency_list {
  * DEPENDENCIES_MAX. */
 MUST_USE enum err dependency_list_add(struct dependency_list *list, struct bytes job,
 				      enum dependency_condition condition);
+/* For one from another list, so there is room. */
+void dependency_list_append(struct dependency_list *list, const struct job_dependency *dependency);
 void dependency_list_fini(struct dependency_list *list);
 
 struct dependency_reader dependencies_read(struct bytes encoded);

@@ -409,7 +409,7 @@ static bool is_new_combination(const struct job_spec *spec)
 	struct dependency_reader reader = dependencies_read(spec->dependencies);
 
 	for (struct job_dependency dependency; dependencies_next(&reader, &dependency);)
-		if (dependency.condition > DEPENDENCY_SUCCEEDED)
+		if (dependency.condition > DEPENDENCY_SUCCEEDED || dependency.is_alternative)
 			return true;
 	if (job_spec_is_gang(spec) && spec->array.step > 0)
 		return true;

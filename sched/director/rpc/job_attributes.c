@@ -45,7 +45,8 @@ static void add_dependencies(struct buffer *text, struct bytes encoded, bool mus
 
 	while (dependencies_next(&reader, &dependency))
 		if ((dependency.condition == DEPENDENCY_SUCCEEDED) == must_succeed)
-			cell_format(text, "%s%s%s", text->len ? " " : "",
+			cell_format(text, "%s%s%s%s", text->len ? " " : "",
+				    dependency.is_alternative ? DEPENDENCY_ALTERNATIVE_PREFIX : "",
 				    must_succeed ? "" : dependency_prefixes[dependency.condition],
 				    dependency.job);
 }

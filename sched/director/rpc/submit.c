@@ -41,9 +41,8 @@ static bool resolve_dependencies(struct director *d, struct job_spec *spec, stru
 			dependency_list_fini(&list);
 			return false;
 		}
-		err = dependency_list_add(&list, bytes_str(id_text(entry->id).s),
-					  dependency.condition);
-		must(err == OK);
+		id_format(entry->id, dependency.job);
+		dependency_list_append(&list, &dependency);
 	}
 	err = dependencies_encode(list.items, list.count, encoded);
 	dependency_list_fini(&list);

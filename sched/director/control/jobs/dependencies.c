@@ -8,9 +8,6 @@
 #include "sched/director/control/txn.h"
 #include "sched/job/dependency.h"
 
-/* A longer list is rewritten only when half of it is met, which keeps the total cost linear. */
-#define SHORT_LIST_MAX 64u
-
 enum prerequisite_status { PREREQUISITE_PENDING, PREREQUISITE_MET, PREREQUISITE_FAILED };
 
 /* Unlike times of submission, numbers keep their order when a clock is corrected. */
@@ -73,6 +70,27 @@ static enum prerequisite_status check_prerequisite(const struct director *d,
 	return PREREQUISITE_FAILED;
 }
 
+/* Of the alternatives together. Writes `reason` only if there are some, and all have failed. */
+static bool alternatives_are_pending(const struct director *d, struct dependency_reader reader,
+				     char reason[JOB_REASON_MAX])
+{
+	char failure[JOB_REASON_MAX] = "";
+	bool is_pending = false;
+
+	for (struct job_dependency dependency; dependencies_next(&reader, &dependency);) {
+		if (!dependency.is_alternative)
+			continue;
+		const enum prerequisite_status status = check_prerequisite(d, &dependency, failure);
+
+		if (status == PREREQUISITE_MET)
+			return false;
+		is_pending |= status == PREREQUISITE_PENDING;
+	}
+	if (!is_pending)
+		memcpy(reason, failure, JOB_REASON_MAX);
+	return is_pending;
+}
+
 static void stage_remaining(struct director *d, struct job_entry *entry, struct job *job,
 			    const struct dependency_list *remaining)
 {
@@ -98,11 +116,16 @@ static void evaluate_dependent(struct director *d, struct job_entry *entry)
 
 	must_ok(txn_read_job(d, entry, &job)); /* the entry was built from this record */
 	struct dependency_reader reader = dependencies_read(job.spec.dependencies);
+	/* A long list is rewritten only when half of it is met, which keeps the total cost linear. */
 	const uint32_t rewrite_at =
-		reader.left > SHORT_LIST_MAX ? reader.left / 2 : reader.left - 1;
+		reader.left > DEPENDENCY_SHORT_LIST_MAX ? reader.left / 2 : reader.left - 1;
+	const bool keeps_alternatives = alternatives_are_pending(d, reader, reason);
 
 	while (!reason[0] && dependencies_next(&reader, &dependency)) {
-		if (check_prerequisite(d, &dependency, reason) != PREREQUISITE_PENDING) {
+		if (dependency.is_alternative && !keeps_alternatives)
+			continue;
+		if (!dependency.is_alternative &&
+		    check_prerequisite(d, &dependency, reason) != PREREQUISITE_PENDING) {
 			if (dependency.condition != DEPENDENCY_SINGLETON)
 				continue;
 			const struct job_entry *next = dependencies_find_same_name(
@@ -113,8 +136,7 @@ static void evaluate_dependent(struct director *d, struct job_entry *entry)
 			id_format(next->id, dependency.job);
 			is_changed = true;
 		}
-		must_ok(dependency_list_add(&remaining, bytes_str(dependency.job),
-					    dependency.condition));
+		dependency_list_append(&remaining, &dependency);
 	}
 	if (reason[0]) {
 		job_cancel(&job, reason, txn_stamp(d));
