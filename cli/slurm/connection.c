@@ -258,16 +258,23 @@ static bool connect_once(struct slurm_handshake *h, struct addr address, const u
 	return true;
 }
 
+bool slurm_try_connect(struct slurm_connection *c, struct addr address, const uint8_t *key)
+{
+	struct slurm_handshake h;
+	const bool is_connected = connect_once(&h, address, key);
+
+	*c = h.connection;
+	return is_connected;
+}
+
 bool slurm_connect(struct slurm_connection *c, struct addr address, const uint8_t *key)
 {
 	const struct retry retry = retry_begin(CONNECT_MS, RECONNECT_MS);
-	struct slurm_handshake h;
 	bool is_connected;
 
 	do
-		is_connected = connect_once(&h, address, key);
+		is_connected = slurm_try_connect(c, address, key);
 	while (!is_connected && (errno == ECONNRESET || errno == EPIPE || errno == ETIMEDOUT) &&
 	       retry_wait(&retry));
-	*c = h.connection;
 	return is_connected;
 }

@@ -52,6 +52,7 @@ struct slurm_message {
 
 /* These return -1 or false with errno set. A connection that fails is closed. */
 
+bool slurm_try_connect(struct slurm_connection *c, struct addr address, const uint8_t *key);
 /* Tries again for a minute while the server drops the handshake, as it does when it has too many. */
 bool slurm_connect(struct slurm_connection *c, struct addr address, const uint8_t *key);
 /* Takes ownership of an accepted socket. */

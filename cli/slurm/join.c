@@ -15,11 +15,12 @@
 #include "cli/slurm/request.h"
 #include "core/os/fd.h"
 
-#define JOIN_TIMEOUT_MS 300000
-#define JOIN_RETRY_MS   20
-#define REPLY_TIMEOUT_S 60
-#define REPORT_WAIT_MS  10000
-#define HEX_SIZE        (2 * crypto_hash_sha256_BYTES + 1)
+#define JOIN_TIMEOUT_MS      300000
+#define JOIN_RETRY_MS        20
+#define OTHER_PORTS_AFTER_MS 2000 /* until then, the first node is probably still starting */
+#define REPLY_TIMEOUT_S      60
+#define REPORT_WAIT_MS       10000
+#define HEX_SIZE             (2 * crypto_hash_sha256_BYTES + 1)
 
 struct joiner {
 	struct slurm_join *join;
@@ -28,6 +29,14 @@ struct joiner {
 	bool is_strict;
 	bool is_proven[STEPS_MAX]; /* by rank */
 };
+
+struct addr slurm_join_address(struct addr first, uint32_t choice)
+{
+	const uint32_t step = 614; /* far from the next jobs' ports, and below the ephemeral ones */
+
+	first.port = (uint16_t)(first.port + choice * step);
+	return first;
+}
 
 /* --- Proofs --- */
 
@@ -283,12 +292,17 @@ static int follow(struct joiner *j)
 	struct slurm_join *join = j->join;
 	struct slurm_connection *first = &join->peers[0];
 	struct slurm_message message;
+	const int64_t start_ms = monotonic_ms();
+	uint32_t choice = 0;
 
-	while (!slurm_connect(first, join->first_address, j->key) ||
-	       !send_allocation(j, first, SLURM_JOIN) || !slurm_receive(first, &message))
+	while (!slurm_try_connect(first, slurm_join_address(join->first_address, choice), j->key) ||
+	       !send_allocation(j, first, SLURM_JOIN) || !slurm_receive(first, &message)) {
 		if (!retry_wait(&retry))
 			return slurm_fail("cannot connect to the job's first node at %s: %s",
 					  addr_text(join->first_address).s, strerror(errno));
+		if (monotonic_ms() - start_ms > OTHER_PORTS_AFTER_MS)
+			choice = (choice + 1) % SLURM_PORT_CHOICES;
+	}
 	if (message.type != SLURM_ALLOCATION ||
 	    !slurm_allocation_decode(message.body, join->allocation) ||
 	    join->allocation->node_count != join->node_count)

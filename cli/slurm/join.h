@@ -45,6 +45,9 @@ struct slurm_join {
 	const char *refusal;          /* the error, if a node was refused; otherwise NULL */
 };
 
+/* The first node listens on the first of these that is free. Choice 0 is `first` itself. */
+#define SLURM_PORT_CHOICES 4u
+struct addr slurm_join_address(struct addr first, uint32_t choice);
 /* Returns 0 once the allocation is complete, or 1 after printing an error. Exits with 0 if the job has
  * ended meanwhile. Call it while the environment is still the worker's. */
 int slurm_join(struct slurm_join *join);
