@@ -83,6 +83,8 @@ static bool take_node(const struct search *s, uint32_t node, uint32_t position)
 		gpus = layout->allocation.node_gpus;
 	layout->hidden_gpus[position] =
 		count_gpus(s->request, layout, 0) > 0 || s->request->declines_gpus ? UINT64_MAX : 0;
+	if (node_gpus < RESOURCE_DEVICES_MAX) /* an exclusive job has more than it asked for */
+		layout->hidden_gpus[position] |= UINT64_MAX << node_gpus;
 	for (uint32_t cpu = 0; cpus > 0 && cpu < layout->allocation.nodes[node].cpus; cpu++)
 		cpus -= take_byte(s, CPU_OFFSET(node) + cpu);
 	for (uint32_t i = 0; gpus > 0 && i < node_gpus; i++) {

@@ -19,7 +19,8 @@
 struct survey {
 	struct words names;
 	uint64_t most_memory;
-	uint32_t fewest_cpus, most_cpus, fewest_gpus, most_gpus;
+	uint32_t fewest_cpus, most_cpus, most_gpus;
+	bool has_gpu_count[RESOURCE_DEVICES_MAX + 1];
 	bool has_room; /* now */
 };
 
@@ -65,7 +66,7 @@ static bool survey(struct rpc_response response, struct survey *out)
 			out->fewest_cpus = cpus;
 		out->most_cpus = MAX(out->most_cpus, cpus);
 		out->most_memory = MAX(out->most_memory, memory);
-		out->fewest_gpus = out->names.count > 1 ? MIN(out->fewest_gpus, gpus) : gpus;
+		out->has_gpu_count[MIN(gpus, RESOURCE_DEVICES_MAX)] = true;
 		out->most_gpus = MAX(out->most_gpus, gpus);
 		out->has_room |= strcmp(verdict, "next") == 0;
 	}
@@ -232,16 +233,26 @@ static void spread_tasks(struct placement *p)
 	}
 }
 
+/* The most that an exclusive job can reserve without ruling out a worker that has `needed`. */
+static uint32_t exclusive_gpus(const struct placement *p, uint32_t needed)
+{
+	if (!slurm_option(&p->options, "exclusive") || p->request.declines_gpus)
+		return needed;
+	for (uint32_t count = needed; count <= RESOURCE_DEVICES_MAX; count++)
+		if (p->workers.has_gpu_count[count])
+			return count;
+	return needed;
+}
+
 static const char *set_resources(struct placement *p)
 {
 	struct job_spec *spec = &p->spec;
 	struct slurm_shape shape;
 
-	if (slurm_option(&p->options, "exclusive") && !asks_for_gpus(&p->request) &&
-	    !p->request.declines_gpus && p->workers.fewest_gpus > 0) {
-		p->request.gpus_per_node = p->workers.fewest_gpus;
+	if (!asks_for_gpus(&p->request) && exclusive_gpus(p, 0) > 0) {
+		p->request.gpus_per_node = exclusive_gpus(p, 0);
 		slurm_option_set(&p->options, "gres",
-				 slurm_printf("gpu:%u", p->workers.fewest_gpus));
+				 slurm_printf("gpu:%u", p->request.gpus_per_node));
 	}
 	spread_tasks(p);
 	const char *error = slurm_request_shape(&p->request, &shape);
@@ -266,9 +277,9 @@ static const char *set_resources(struct placement *p)
 	/* --mem=0 asks for all of a node's memory. */
 	spec->exclusive = slurm_option(&p->options, "exclusive") ||
 			  (slurm_option(&p->options, "mem") && !shape.node_memory);
-	return shape.node_gpus
-		       ? resource_request_add(spec->resources, RESOURCE_GPU, shape.node_gpus)
-		       : NULL;
+	return shape.node_gpus ? resource_request_add(spec->resources, RESOURCE_GPU,
+						      exclusive_gpus(p, shape.node_gpus))
+			       : NULL;
 }
 
 enum suitability { IMPOSSIBLE, TOO_SMALL, BUSY, FREE };

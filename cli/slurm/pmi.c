@@ -43,10 +43,11 @@ void pmi_store(struct pmi_server *server, struct bytes lines)
 	}
 }
 
-void pmi_init(struct pmi_server *server, uint32_t task_count, uint32_t node_count)
+void pmi_init(struct pmi_server *server, uint32_t task_count, uint32_t node_count, bool is_cyclic)
 {
-	const uint32_t tasks = task_count / node_count, fuller = task_count % node_count;
-	/* A block is the first node, the number of nodes, and the tasks on each. */
+	const uint32_t tasks = is_cyclic ? 1 : task_count / node_count;
+	const uint32_t fuller = is_cyclic ? 0 : task_count % node_count;
+	/* A block is the first node, the number of nodes, and the tasks on each. The list repeats. */
 	const char *first_block = fuller ? slurm_printf("(0,%u,%u),", fuller, tasks + 1) : "";
 
 	*server = (struct pmi_server){.task_count = task_count};

@@ -18,7 +18,7 @@ struct pmi_result {
 	char reply[PMI_LINE_MAX]; /* without the line end; empty if there is none yet */
 };
 
-void pmi_init(struct pmi_server *server, uint32_t task_count, uint32_t node_count);
+void pmi_init(struct pmi_server *server, uint32_t task_count, uint32_t node_count, bool is_cyclic);
 struct pmi_result pmi_handle(struct pmi_server *server, struct bytes line);
 /* Add the `puts` of all nodes. */
 void pmi_store(struct pmi_server *server, struct bytes lines);

@@ -101,14 +101,15 @@ void pmix_host_end_barrier_take(struct buffer *gathered)
 /* Such as `0,1;2`. */
 static const char *list_ranks(const struct slurm_step *step)
 {
+	const uint32_t count = step->node_names.count;
 	struct words nodes = {0};
 
-	for (uint32_t node = 0, rank = 0; node < step->node_names.count; node++) {
+	for (uint32_t node = 0, rank = 0; node < count; node++) {
 		struct words ranks = {0};
 
-		while (ranks.count <
-		       slurm_tasks_on_node(step->total_tasks, step->node_names.count, node))
-			words_add(&ranks, slurm_decimal(rank++));
+		while (ranks.count < slurm_tasks_on_node(step->total_tasks, count, node))
+			words_add(&ranks, slurm_decimal(step->is_cyclic ? node + ranks.count * count
+									: rank++));
 		words_add(&nodes, words_join(&ranks, ","));
 	}
 	return words_join(&nodes, ";");

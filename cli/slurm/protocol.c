@@ -6,7 +6,7 @@
 #include "core/base/must.h"
 
 /* The lengths of a step in node versions 0 and 1. */
-enum { STEP_FIELDS_V0 = 10, STEP_FIELDS_V1 = 18 };
+enum { STEP_FIELDS_V0 = 10, STEP_FIELDS_V1 = 19 };
 
 static struct bytes encode(const struct codec_field *table, const void *message)
 {
@@ -133,7 +133,13 @@ CODEC_TABLE(step, slurm_step,
 			    FIELD_U32(mpi),
 			    FIELD_U32(total_tasks),
 			    FIELD_CUSTOM(node_names, words),
-			    FIELD_FIXED(pmix_key)));
+			    FIELD_FIXED(pmix_key),
+FIELD_BOOL(is_cyclic)));
+
+uint32_t slurm_step_rank(const struct slurm_step *step, uint32_t index_on_node)
+{
+	return step->first_task + index_on_node * (step->is_cyclic ? step->node_names.count : 1);
+}
 
 struct bytes slurm_step_encode(const struct slurm_step *step)
 {

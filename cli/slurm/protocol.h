@@ -121,7 +121,8 @@ struct slurm_step {
 	uint32_t cpus;        /* 0 if it may use all of the job's */
 	bool is_unbuffered;
 	uint32_t terminal_size; /* of task 0, as from terminal_size(); 0 without --pty */
-	uint32_t mpi;           /* enum slurm_mpi_servers. Only they need the following */
+	bool is_cyclic;         /* the tasks go to the nodes in turn */
+	uint32_t mpi;           /* enum slurm_mpi_servers */
 	uint32_t total_tasks;
 	struct words node_names;
 	uint8_t pmix_key[SLURM_KEY_SIZE];
@@ -131,6 +132,7 @@ struct bytes slurm_payload_encode(const struct slurm_payload *payload);
 bool slurm_payload_decode(struct bytes encoded, struct slurm_payload *out);
 struct bytes slurm_allocation_encode(const struct slurm_allocation *allocation);
 bool slurm_allocation_decode(struct bytes encoded, struct slurm_allocation *out);
+uint32_t slurm_step_rank(const struct slurm_step *step, uint32_t index_on_node);
 struct bytes slurm_step_encode(const struct slurm_step *step);
 bool slurm_step_decode(struct bytes encoded, struct slurm_step *out);
 

@@ -229,6 +229,20 @@ static void check_choice(struct reader *r, const char *name, const char *choices
 		reject(r, name, expected);
 }
 
+/* Tasks are not bound to CPUs, so only the first level, across nodes, has an effect. */
+static void check_distribution(struct reader *r)
+{
+	const struct words levels = words_split(slurm_option(r->options, "distribution"), ":");
+
+	for (uint32_t i = 0; i < levels.count; i++) {
+		const struct words allowed =
+			words_split(i ? "block cyclic fcyclic *" : "block cyclic *", " ");
+
+		if (!words_contain(&allowed, levels.items[i]))
+			reject(r, "distribution", "block or cyclic, as in cyclic:block");
+	}
+}
+
 const char *slurm_request_read(const struct slurm_options *options, struct slurm_request *out)
 {
 	const char *time_limit = slurm_option(options, "time");
@@ -266,10 +280,7 @@ const char *slurm_request_read(const struct slurm_options *options, struct slurm
 	check_choice(&r, "open-mode", "append truncate", "append or truncate");
 	check_choice(&r, "exclusive", "exclusive", "no value");
 	check_choice(&r, "kill-on-bad-exit", "0 1", "0 or 1");
-	check_choice(&r, "distribution",
-		     "block block:block block:cyclic block:fcyclic block:block:block "
-		     "block:cyclic:cyclic *:block *:cyclic",
-		     "only block");
+	check_distribution(&r);
 	check_choice(&r, "mpi",
 		     "none openmpi cray_shasta pmi2 pmix pmix_v2 pmix_v3 pmix_v4 pmix_v5",
 		     "none, pmi2 or pmix");

@@ -45,7 +45,7 @@ struct step {
 	struct slurm_rlimits rlimits;
 	struct step_node nodes[STEPS_MAX];
 	struct step_mpi mpi;
-	bool has_mpi_failed, has_terminal;
+	bool has_mpi_failed, has_terminal, is_cyclic;
 	struct stream *streams; /* two for each task */
 	struct words paths;     /* of the output files */
 	int *path_fds;
@@ -58,6 +58,14 @@ struct step {
 	bool waits_for_others; /* the deadline is that of --wait */
 	int code;
 };
+
+static bool runs_task(const struct step *s, const struct step_node *node, uint32_t task)
+{
+	if (s->is_cyclic)
+		return task < s->layout.task_count &&
+		       task % s->layout.node_count == node->first_task;
+	return task - node->first_task < node->task_count;
+}
 
 /* --- Files --- */
 
@@ -90,7 +98,8 @@ static bool open_outputs(struct step *s)
 	s->streams = slurm_allocate(2 * (size_t)s->layout.task_count, sizeof(*s->streams));
 	s->path_fds = slurm_allocate(2 * (size_t)s->layout.task_count, sizeof(*s->path_fds));
 	for (uint32_t node = 0, task = 0; task < s->layout.task_count; task++) {
-		node += task == s->nodes[node].first_task + s->nodes[node].task_count;
+		if (!runs_task(s, &s->nodes[node], task))
+			node = (node + 1) % s->layout.node_count;
 		for (uint32_t i = 0; i < 2; i++) {
 			struct stream *stream = &s->streams[2 * task + i];
 			const char *pattern = s->has_terminal && task > 0 ? "none" : patterns[i];
@@ -258,7 +267,7 @@ static void receive_from(struct step *s, struct step_node *node)
 		return;
 	if (message.type == SLURM_INPUT_TAKEN)
 		node->holds_input = false;
-	if (message.number - node->first_task >= node->task_count)
+	if (!runs_task(s, node, message.number))
 		return;
 	if (message.type == SLURM_EXIT && message.body.len == 4)
 		handle_exit(s, node, message.number, (int)get_u32(message.body.data));
@@ -417,6 +426,7 @@ static int start_tasks(struct step *s)
 		.rlimits = s->rlimits,
 		.is_unbuffered = !s->buffers_lines,
 		.terminal_size = s->has_terminal ? terminal_size() : 0,
+		.is_cyclic = s->is_cyclic,
 		.mpi = choose_mpi_servers(s),
 		.total_tasks = s->layout.task_count,
 		.node_names = words_split(getenv("SLURM_STEP_NODELIST"), ","),
@@ -448,6 +458,15 @@ static int start_tasks(struct step *s)
 	return 0;
 }
 
+static bool asks_for_cyclic(const struct slurm_options *options)
+{
+	const char *text = slurm_option(options, "distribution");
+
+	if (!text)
+		text = getenv("SLURM_DISTRIBUTION");
+	return text && bytes_has_prefix(bytes_str(text), BYTES("cyclic"));
+}
+
 int slurm_step_run(const struct slurm_options *options, const struct slurm_request *request)
 {
 	static struct step s;
@@ -464,10 +483,14 @@ int slurm_step_run(const struct slurm_options *options, const struct slurm_reque
 		return slurm_fail("--mpi=%s needs a newer witan-slurm on all nodes of the job; use "
 				  "mpirun",
 				  mpi);
+	s.is_cyclic = asks_for_cyclic(options);
+	if (s.is_cyclic && s.layout.has_older_node)
+		return slurm_fail(
+			"a cyclic distribution needs a newer witan-slurm on all nodes of the job");
 	for (uint32_t i = 0, task = 0; i < s.layout.node_count; task += s.nodes[i++].task_count)
 		s.nodes[i] =
 			(struct step_node){.node = &s.layout.allocation.nodes[s.layout.nodes[i]],
-					   .first_task = task,
+					   .first_task = s.is_cyclic ? i : task,
 					   .task_count = slurm_tasks_on_node(
 						   s.layout.task_count, s.layout.node_count, i)};
 	if (slurm_option(options, "label"))

@@ -120,8 +120,12 @@ static int listen_on_node(struct supervisor *s)
 			return slurm_fail("WITAN_IPS does not list the job's nodes");
 		address.port = s->rank == 0 ? port : 0;
 	}
-	if (!slurm_listener_open(&s->listener, &address))
-		return slurm_fail("cannot listen on %s: %s", addr_text(address).s, strerror(errno));
+	for (uint32_t choice = 1; !slurm_listener_open(&s->listener, &address); choice++) {
+		if (errno != EADDRINUSE || address.port == 0 || choice == SLURM_PORT_CHOICES)
+			return slurm_fail("cannot listen on %s: %s", addr_text(address).s,
+					  strerror(errno));
+		address = slurm_join_address(s->first_address, choice);
+	}
 	s->allocation.node_gpus = s->shape.node_gpus;
 	s->allocation.node_count = 1;
 	s->allocation.nodes[0] =
@@ -129,7 +133,9 @@ static int listen_on_node(struct supervisor *s)
 	slurm_set_variable("SLURMD_NODENAME", name);
 	slurm_set_number("SLURM_CPUS_ON_NODE", s->allocation.nodes[0].cpus);
 	if (s->shape.node_gpus > 0) {
-		slurm_set_number("SLURM_GPUS_ON_NODE", s->shape.node_gpus);
+		const struct words devices = words_split(getenv("WITAN_DEVICES_GPU"), ",");
+
+		slurm_set_number("SLURM_GPUS_ON_NODE", MAX(s->shape.node_gpus, devices.count));
 		slurm_set_variable("SLURM_JOB_GPUS", getenv("WITAN_DEVICES_GPU"));
 	}
 	return 0;
@@ -228,6 +234,7 @@ static void set_option_variables(const struct supervisor *s)
 						{"SLURM_GPUS_PER_NODE", "gpus-per-node"},
 						{"SLURM_GPUS_PER_TASK", "gpus-per-task"},
 						{"SLURM_CPUS_PER_GPU", "cpus-per-gpu"},
+						{"SLURM_DISTRIBUTION", "distribution"},
 						{"SLURM_OPEN_MODE", "open-mode"}};
 	const struct slurm_request *request = &s->request;
 

@@ -24,7 +24,7 @@ const char *task_mpi_start(struct task_mpi *mpi)
 	mpi->requests = slurm_allocate(step->task_count, sizeof(*mpi->requests));
 	buffer_init(&mpi->gathered, SLURM_GATHER_MAX);
 	if (step->mpi & SLURM_MPI_PMI)
-		pmi_init(&mpi->pmi, step->total_tasks, step->node_names.count);
+		pmi_init(&mpi->pmi, step->total_tasks, step->node_names.count, step->is_cyclic);
 	if (!(step->mpi & SLURM_MPI_PMIX))
 		return NULL;
 	if (pipe2(events, O_CLOEXEC) != 0)
@@ -39,7 +39,7 @@ const char *task_mpi_start(struct task_mpi *mpi)
 
 pid_t task_mpi_fork(struct task_mpi *mpi, uint32_t index)
 {
-	const uint32_t rank = mpi->step->first_task + index;
+	const uint32_t rank = slurm_step_rank(mpi->step, index);
 	char **variables = mpi->has_pmix ? pmix_host_add_task(rank) : NULL;
 	int ends[2] = {-1, -1};
 
@@ -106,7 +106,8 @@ static void handle_request(struct task_mpi *mpi, uint32_t index, struct bytes li
 		if (++mpi->waiting_count == mpi->step->task_count)
 			gather(mpi, buffer_bytes(&mpi->pmi.puts));
 	} else if (result.event != SLURM_MPI_NONE) {
-		task_mpi_report(mpi, mpi->step->first_task + index, result.event, result.exit_code);
+		task_mpi_report(mpi, slurm_step_rank(mpi->step, index), result.event,
+				result.exit_code);
 	}
 }
 

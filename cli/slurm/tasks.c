@@ -112,7 +112,7 @@ static void resize(int fd, uint32_t size)
 
 static bool is_interactive(const struct slurm_step *step, uint32_t index)
 {
-	return step->terminal_size > 0 && step->first_task + index == 0;
+	return step->terminal_size > 0 && slurm_step_rank(step, index) == 0;
 }
 
 static _Noreturn void become_task(const struct slurm_step *step, uint32_t index, int pipes[3][2])
@@ -123,7 +123,7 @@ static _Noreturn void become_task(const struct slurm_step *step, uint32_t index,
 		setpgid(0, 0);
 	else if (login_tty(pipes[STDOUT_FILENO][1]) != 0)
 		_exit(slurm_fail("cannot open a terminal on %s", getenv("SLURMD_NODENAME")));
-	slurm_set_number("SLURM_PROCID", step->first_task + index);
+	slurm_set_number("SLURM_PROCID", slurm_step_rank(step, index));
 	slurm_set_number("SLURM_LOCALID", index);
 	slurm_set_number("SLURM_TASK_PID", (uint64_t)getpid());
 	select_gpus(step, index);
@@ -135,7 +135,7 @@ static _Noreturn void become_task(const struct slurm_step *step, uint32_t index,
 
 static void report(struct tasks *t, uint32_t index, const char *line)
 {
-	(void)slurm_send(t->srun, SLURM_STDERR, t->step.first_task + index, bytes_str(line));
+	(void)slurm_send(t->srun, SLURM_STDERR, slurm_step_rank(&t->step, index), bytes_str(line));
 }
 
 static void report_exit(struct tasks *t, uint32_t index, int status)
@@ -146,14 +146,14 @@ static void report_exit(struct tasks *t, uint32_t index, int status)
 	t->items[index].has_ended = true;
 	t->running--;
 	close_stream(&t->items[index].fds[STDIN_FILENO]);
-	(void)slurm_send(t->srun, SLURM_EXIT, t->step.first_task + index,
+	(void)slurm_send(t->srun, SLURM_EXIT, slurm_step_rank(&t->step, index),
 			 bytes_of(body, sizeof(body)));
 	t->output_deadline_ms = monotonic_ms() + OUTPUT_WAIT_MS;
 }
 
 static void start_task(struct tasks *t, uint32_t index)
 {
-	const uint32_t rank = t->step.first_task + index;
+	const uint32_t rank = slurm_step_rank(&t->step, index);
 	int pipes[3][2] = {{-1, -1}, {-1, -1}, {-1, -1}};
 	struct task *task = &t->items[index];
 	bool ok = true;
@@ -217,7 +217,7 @@ static size_t relay_output(struct tasks *t, uint32_t index, int fd)
 	const int64_t start_ms = monotonic_ms();
 
 	(void)slurm_send(t->srun, fd == STDOUT_FILENO ? SLURM_STDOUT : SLURM_STDERR,
-			 t->step.first_task + index, bytes_of(data, len));
+			 slurm_step_rank(&t->step, index), bytes_of(data, len));
 	t->late_bytes += t->running == 0 ? len : 0;
 	if (t->late_bytes < LATE_BYTES_MAX)
 		t->output_deadline_ms += monotonic_ms() - start_ms;
@@ -250,7 +250,8 @@ static void report_ended_tasks(struct tasks *t)
 		task_mpi_serve(&t->mpi, i);
 		/* A rank that leaves on request must not cut short another that saves its work. */
 		if (t->is_terminating || (t->was_signalled && info.si_status == 0))
-			task_mpi_report(&t->mpi, t->step.first_task + i, SLURM_MPI_FINALIZE, 0);
+			task_mpi_report(&t->mpi, slurm_step_rank(&t->step, i), SLURM_MPI_FINALIZE,
+					0);
 		report_exit(t, i,
 			    info.si_code == CLD_EXITED ? W_EXITCODE(info.si_status, 0)
 						       : info.si_status);
@@ -322,7 +323,7 @@ static void set_node_variables(const struct slurm_step *step)
 
 	slurm_replace_environment(&step->environment);
 	for (uint32_t i = 0; i < step->task_count; i++)
-		words_add(&ranks, slurm_decimal(step->first_task + i));
+		words_add(&ranks, slurm_decimal(slurm_step_rank(step, i)));
 	slurm_set_variable("SLURM_GTIDS", words_join(&ranks, ","));
 	slurm_set_number("SLURM_NODEID", step->node);
 	if (step->cpus > 0)

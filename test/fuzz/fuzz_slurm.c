@@ -83,7 +83,7 @@ static void check_pmi(struct bytes input)
 {
 	struct pmi_server server;
 
-	pmi_init(&server, 7, 3);
+	pmi_init(&server, 7, 3, false);
 	pmi_store(&server, input);
 	while (input.len > 0) {
 		const struct pmi_result result =
