@@ -49,7 +49,9 @@ static void run_commit_action(struct director *d, const struct commit_action *ac
 		break;
 	case ON_COMMIT_START_ATTEMPT:
 		if (entry && attempt_equal(job_entry_attempt(entry), action->attempt)) {
-			entry->undelivered = entry->worker && !entry->worker->accepted;
+			/* After a checkpoint's copy, this repeats an attempt that has already run. */
+			entry->undelivered =
+				!entry->acknowledged && entry->worker && !entry->worker->accepted;
 			worker_command_start(d, entry, outbox);
 		}
 		break;
