@@ -26,23 +26,22 @@
 
 static struct config config;
 
-/* In a job on a worker with a job key, unless the user has a login or names a local node. */
+/* In a job on a worker with a job key, unless variables name a login or a local node. */
 static void use_job_login(struct target *target)
 {
-	const char *allocation = getenv(SLURM_ALLOCATION_VARIABLE);
+	const char *path = getenv(SLURM_LOGIN_FILE_VARIABLE);
 	struct remote_config *remote = &target->remote;
 	char line[2 * JOB_KEY_FILE_MAX];
 
-	if (!allocation || remote->token[0] || (!target->origin && target_overriding_variable()))
+	if (target_overriding_variable() && (!target->origin || remote->token[0]))
 		return;
-	if (!read_file_string(slurm_printf("%s" SLURM_LOGIN_SUFFIX, allocation), line,
-			      sizeof(line)))
+	if (!path || !read_file_string(path, line, sizeof(line)))
 		return;
 	const struct words words = words_split(line, " \t\r\n");
 	const char *problem = line;
 
 	*target = (struct target){.origin = JOB_KEY_FILE};
-	if (bytes_has_prefix(bytes_str(line), BYTES(JOB_TOKEN_PREFIX)))
+	if (is_job_token(bytes_str(line)))
 		problem = remote_addresses_parse(words.count > 1 ? words.items[1] : "",
 						 &remote->addresses);
 	if (!problem && words.count > 2 &&
@@ -169,7 +168,8 @@ void slurm_exit_after(const struct rpc_response *response)
 	slurm_fail("%s", slurm_copy(response->error));
 	if (response->code == EXIT_DENIED && getenv(SLURM_ALLOCATION_VARIABLE) &&
 	    !slurm_client()->remote)
-		fail(0, "in a job, this works without a login once the worker has " JOB_KEY_FILE);
+		fail(0,
+		     "in a job, this works without a login if the worker can read " JOB_KEY_FILE);
 	exit(1);
 }
 

@@ -188,10 +188,12 @@ static const char *write_job_file(const struct supervisor *s, const char *name, 
 static bool store_login(const struct supervisor *s)
 {
 	const char *login = getenv(JOB_LOGIN_VARIABLE);
+	const char *path =
+		login ? write_job_file(s, "slurm_login", bytes_str(login), BYTES("")) : NULL;
 
 	slurm_set_variable(JOB_LOGIN_VARIABLE, NULL);
-	return !login || write_job_file(s, SLURM_ALLOCATION_FILE SLURM_LOGIN_SUFFIX,
-					bytes_str(login), BYTES(""));
+	slurm_set_variable(SLURM_LOGIN_FILE_VARIABLE, path);
+	return !login || path;
 }
 
 /* --- The script --- */

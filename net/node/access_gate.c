@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 
-#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/node_rpc.h"
@@ -55,7 +54,9 @@ static bool refuse_role(const struct gate *g, const struct principal *caller)
 	if (required == ACCESS_NONE)
 		return refuse(g, EXIT_DENIED, LOCAL_ONLY_ERROR);
 	snprintf(error, sizeof(error), "this needs the %s role, but %s has the %s role",
-		 access_role_name(required), caller->name, access_role_name(caller->role));
+		 access_role_name(required),
+		 is_job_token(g->request->token) ? "the job's token" : caller->name,
+		 access_role_name(caller->role));
 	return refuse(g, EXIT_DENIED, error);
 }
 
@@ -169,15 +170,24 @@ static bool needs_director(const struct gate *g, const struct principal *caller)
 	return g->request->method == RPC_USER_EVENT;
 }
 
+/* Services and calendar entries get their rights from their owner's name, which may be an admin's. */
+static bool job_may_call(uint8_t method)
+{
+	static const uint8_t denied[] = {RPC_SERVICE_PUT,  RPC_SERVICE_REMOVE,  RPC_SERVICE_SUBMIT,
+					 RPC_CALENDAR_PUT, RPC_CALENDAR_REMOVE, RPC_CALENDAR_PAUSE};
+
+	return !rpc_method_info(method)->privileged && !memchr(denied, method, sizeof(denied));
+}
+
 static bool admit_token(const struct gate *g)
 {
 	const bool is_director = g->n->lifecycle.is_director;
 	struct whoami_response caller;
 	enum token_status status;
 
-	if (bytes_has_prefix(g->request->token, BYTES(JOB_TOKEN_PREFIX)) &&
-	    rpc_method_info(g->request->method)->privileged)
-		return refuse(g, EXIT_DENIED, "a job's token cannot manage users or the cluster");
+	if (is_job_token(g->request->token) && !job_may_call(g->request->method))
+		return refuse(g, EXIT_DENIED,
+			      "a job's token cannot manage users, services or the calendar");
 	if (g->event->frame.purpose != PURPOSE_LOCAL && !is_director &&
 	    rpc_method_route(g->request->method) == ROUTE_DIRECTOR)
 		return true; /* this node only relays it */

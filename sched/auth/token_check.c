@@ -12,6 +12,10 @@
 /* Root has rights by its uid alone. With a service or --user, someone else controls the job. */
 static bool may_act_for_owner(const struct job *job)
 {
+	struct secret secrets[SECRETS_MAX];
+
+	if (secrets_list(job->spec.exec_options.secrets, secrets) == 0)
+		return false; /* the key alone would do */
 	return job->uid != 0 && !job->spec.service[0] && !job->spec.user[0] &&
 	       job_state_is_assigned(job->state) && is_slurm_command(job->spec.command);
 }

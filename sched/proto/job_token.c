@@ -37,6 +37,11 @@ struct job_token_text job_token_sign(const uint8_t key[JOB_KEY_SIZE], struct id 
 	return text;
 }
 
+bool is_job_token(struct bytes text)
+{
+	return bytes_has_prefix(text, BYTES(JOB_TOKEN_PREFIX));
+}
+
 bool job_token_parse(struct bytes text, struct job_token *out)
 {
 	if (!bytes_strip_prefix(&text, BYTES(JOB_TOKEN_PREFIX)) || text.len != 2 * sizeof(*out))

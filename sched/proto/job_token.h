@@ -29,6 +29,7 @@ struct job_token_text {
 
 struct job_token_text job_token_sign(const uint8_t key[JOB_KEY_SIZE], struct id job,
 				     uint32_t attempt, struct bytes secrets);
+bool is_job_token(struct bytes text); /* by its prefix */
 bool job_token_parse(struct bytes text, struct job_token *out);
 bool job_token_is_signed_for(const struct job_token *token, uint32_t attempt, struct bytes secrets);
 
