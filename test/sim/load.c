@@ -208,7 +208,7 @@ static void write_work(struct sim *s, struct user *u, uint64_t work_ms, uint64_t
 static void write_after(struct sim *s, struct user *u)
 {
 	struct rng *dice = &s->load->ties;
-	struct job_dependency after[2];
+	struct job_dependency after[2] = {0};
 	uint32_t count = 0;
 
 	if (rng_below(dice, 4) != 0)

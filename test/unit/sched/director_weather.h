@@ -66,7 +66,7 @@ static void draw_steps(struct walk *k, uint32_t count, struct papers *p)
 static void draw_after(struct walk *k, struct papers *p)
 {
 	uint32_t count = 1 + below(k, 2);
-	struct job_dependency after[2];
+	struct job_dependency after[2] = {0};
 
 	for (uint32_t i = 0; i < count; i++) {
 		after[i].condition = one_in(k, 2);
