@@ -174,7 +174,8 @@ static bool needs_director(const struct gate *g, const struct principal *caller)
 static bool job_may_call(uint8_t method)
 {
 	static const uint8_t denied[] = {RPC_SERVICE_PUT,  RPC_SERVICE_REMOVE,  RPC_SERVICE_SUBMIT,
-					 RPC_CALENDAR_PUT, RPC_CALENDAR_REMOVE, RPC_CALENDAR_PAUSE};
+					 RPC_CALENDAR_PUT, RPC_CALENDAR_REMOVE, RPC_CALENDAR_PAUSE,
+					 RPC_CALENDAR_RUN};
 
 	return !rpc_method_info(method)->privileged && !memchr(denied, method, sizeof(denied));
 }
