@@ -10,13 +10,23 @@
 #include <unistd.h>
 
 #include "core/os/fd.h"
-#include "net/os/sockaddr.h"
 
 static enum err err_from_errno(int errnum)
 {
-	if (errnum == ENOTDIR)
+	switch (errnum) {
+	case ENOENT:
+	case ENOTDIR:
 		return ERR_NOT_FOUND;
-	return errnum == EFBIG ? ERR_IO : err_from_file_errno(errnum);
+	case EACCES:
+	case EPERM:
+	case EROFS:
+		return ERR_DENIED;
+	case ENOSPC:
+	case EDQUOT:
+		return ERR_NO_SPACE;
+	default:
+		return ERR_IO;
+	}
 }
 
 enum err file_read(const char *path, struct buffer *out)
