@@ -1,4 +1,5 @@
 /* An assignment whose worker disconnects while it is being committed. */
+#include "sched/director/control/jobs/checkpoints.h"
 #include "test/unit/sched/director_trace.h"
 
 static struct world *world_with_undelivered_job(void **state)
@@ -57,12 +58,30 @@ static void job_that_another_director_sent_is_lost(void **state)
 	assert_non_null(strstr(trace.text, "job 1 failed"));
 }
 
+static void job_whose_checkpoint_was_copied_is_lost(void **state)
+{
+	struct world *w =
+		world_with_running_job(state, "w1", (struct wanted){.on_lost = ON_LOST_FAIL});
+	struct director *d = w->director[w->leader];
+	struct job_entry *entry = job_index_find(&d->jobs, trace.job[0]);
+
+	entry->has_checkpoint = true; /* the test's workers lack the capability */
+	disconnect(w, "w1");
+	checkpoints_finish_task(d, &(struct copy_task){.copy.attempt = job_entry_attempt(entry)},
+				&(struct copy_outcome){.state = COPY_LOST});
+	advance(w, SECOND);
+	restart_agent_without_attempts(w);
+	assert_int_equal(w->worker[0].begun, 1);
+	assert_non_null(strstr(trace.text, "job 1 failed"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(job_runs_under_the_next_agent),
 		trace_test(job_that_was_sent_later_is_lost),
 		trace_test(job_that_another_director_sent_is_lost),
+		trace_test(job_whose_checkpoint_was_copied_is_lost),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
