@@ -47,6 +47,8 @@ static void use_job_login(struct target *target)
 	if (!problem && words.count > 2 &&
 	    !remote_fingerprint_parse(words.items[2], remote->fingerprint))
 		problem = "its third word is not a fingerprint";
+	if (is_job_token(bytes_str(line)) && words.count > 3)
+		problem = "it has more than one key, or spaces among its addresses";
 	if (problem)
 		exit(slurm_fail("cannot use " JOB_KEY_FILE " on this worker: %s", problem));
 	snprintf(remote->token, sizeof(remote->token), "%s", words.items[0]);

@@ -26,6 +26,12 @@ bool rpc_method_allows(uint8_t method, enum access_role role)
 	return methods[method].role != ACCESS_NONE && role >= methods[method].role;
 }
 
+bool rpc_method_allows_job(uint8_t method)
+{
+	return methods[method].for_jobs ||
+	       (methods[method].role == ACCESS_VIEWER && !methods[method].privileged);
+}
+
 bool rpc_method_allows_peer(uint8_t method, enum peer_rank peer)
 {
 	return methods[method].known && peer <= methods[method].peer;

@@ -53,6 +53,7 @@ struct rpc_method_info {
 	/* Of the local users, only root and a scheduler's own user may call it. Both can read the
 	 * store's files anyway; anyone else could gain rights by creating a credential. */
 	bool privileged;
+	bool for_jobs;   /* a job's token may call it, besides what viewers may */
 	bool node_only;  /* nodes call it for themselves, and no user may */
 	bool repeatable; /* a client may send it again, to any scheduler, if the response is lost */
 	enum rpc_second_try second_try;
@@ -120,7 +121,7 @@ struct rpc_method_info {
                                                                                                    \
 	/* --- jobs --- */                                                                         \
 	/* submit_request -> submit_response */                                                    \
-	X(RPC_SUBMIT, 22, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)                     \
+	X(RPC_SUBMIT, 22, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL, .for_jobs = true)   \
 	/* lines_part -> nothing; stores input for `--each-line` (sched/job/lines.h) */            \
 	X(RPC_LINES_PUT, 150, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)                 \
 	/* submit_request -> listing: where it would run now */                                    \
@@ -150,23 +151,25 @@ struct rpc_method_info {
 	  .cost = COST_LONG_POLL)                                                                  \
 	/* job_request -> nothing */                                                               \
 	X(RPC_JOB_CANCEL, 26, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,                 \
-	  .repeatable = true)                                                                      \
+	  .repeatable = true, .for_jobs = true)                                                    \
 	/* job_request -> nothing */                                                               \
-	X(RPC_JOB_REQUEUE, 230, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)               \
+	X(RPC_JOB_REQUEUE, 230, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,               \
+	  .for_jobs = true)                                                                        \
 	/* job_set_request -> nothing */                                                           \
 	X(RPC_JOB_SET, 231, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,                   \
-	  .repeatable = true)                                                                      \
+	  .repeatable = true, .for_jobs = true)                                                    \
 	/* job_action_request -> nothing */                                                        \
-	X(RPC_JOB_ACTION, 50, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)                 \
+	X(RPC_JOB_ACTION, 50, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,                 \
+	  .for_jobs = true)                                                                        \
 	/* session_open_request -> nothing (sched/proto/session_protocol.h) */                     \
 	X(RPC_SESSION_OPEN, 200, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true,              \
-	  .cost = COST_SMALL)                                                                      \
+	  .cost = COST_SMALL, .for_jobs = true)                                                    \
 	/* session_request -> session_segment; a repetition would hide a lost response */          \
 	X(RPC_SESSION_IO, 201, ROUTE_NODE, ACCESS_OPERATOR, .cost = COST_LONG_POLL,                \
-	  .for_worker = true)                                                                      \
+	  .for_worker = true, .for_jobs = true)                                                    \
 	/* [attempt, offsets, wait_ms] -> a chunk of output */                                     \
 	X(RPC_OUTPUT, 40, ROUTE_NODE, ACCESS_OPERATOR, .repeatable = true, .cost = COST_LONG_POLL, \
-	  .for_worker = true)                                                                      \
+	  .for_worker = true, .for_jobs = true)                                                    \
                                                                                                    \
 	/* --- workers and groups --- */                                                           \
 	/* -> listing */                                                                           \
@@ -325,6 +328,7 @@ const struct rpc_method_info *rpc_method_info(uint8_t method);
 enum rpc_route rpc_method_route(uint8_t method); /* the method must be known */
 /* Rules about particular objects, such as who owns a job, are left to the handler. */
 bool rpc_method_allows(uint8_t method, enum access_role role);
+bool rpc_method_allows_job(uint8_t method);
 bool rpc_method_allows_peer(uint8_t method, enum peer_rank peer);
 
 #endif

@@ -157,7 +157,7 @@ static bool owns_job(const struct kv *map, const struct principal *caller, struc
 	struct job job;
 
 	return kv_get(map, state_key_bytes(&key), &record) == OK &&
-	       job_decode(record, &job) == OK && owner_allows(OWNER_OF(map, &job), caller);
+	       job_decode(record, &job) == OK && owner_allows_job(map, &job, caller);
 }
 
 static bool needs_director(const struct gate *g, const struct principal *caller)
@@ -170,31 +170,21 @@ static bool needs_director(const struct gate *g, const struct principal *caller)
 	return g->request->method == RPC_USER_EVENT;
 }
 
-/* Services and calendar entries get their rights from their owner's name, which may be an admin's. */
-static bool job_may_call(uint8_t method)
-{
-	static const uint8_t denied[] = {RPC_SERVICE_PUT,  RPC_SERVICE_REMOVE,  RPC_SERVICE_SUBMIT,
-					 RPC_CALENDAR_PUT, RPC_CALENDAR_REMOVE, RPC_CALENDAR_PAUSE,
-					 RPC_CALENDAR_RUN};
-
-	return !rpc_method_info(method)->privileged && !memchr(denied, method, sizeof(denied));
-}
-
 static bool admit_token(const struct gate *g)
 {
 	const bool is_director = g->n->lifecycle.is_director;
 	struct whoami_response caller;
 	enum token_status status;
 
-	if (is_job_token(g->request->token) && !job_may_call(g->request->method))
+	if (is_job_token(g->request->token) && !rpc_method_allows_job(g->request->method))
 		return refuse(g, EXIT_DENIED,
-			      "a job's token cannot manage users, services or the calendar");
+			      "a job's token allows only listings and the Slurm commands");
 	if (g->event->frame.purpose != PURPOSE_LOCAL && !is_director &&
 	    rpc_method_route(g->request->method) == ROUTE_DIRECTOR)
 		return true; /* this node only relays it */
 	status = whoami_from_token(store_map(g->n->store), g->request->token, g->n->wall_us,
 				   &caller);
-	if ((status == TOKEN_UNKNOWN || status == TOKEN_JOB_REFUSED) && !is_director)
+	if ((status == TOKEN_UNKNOWN || status >= TOKEN_JOB_KEY_UNKNOWN) && !is_director)
 		return ask_director(g);
 	if (status != TOKEN_VALID)
 		return refuse_token(g, status);

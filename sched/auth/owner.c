@@ -130,6 +130,13 @@ bool owner_allows(struct owner owner, const struct principal *caller)
 	       (caller->role == ACCESS_OPERATOR && owner_is_caller(&owner, caller));
 }
 
+bool owner_allows_job(const struct kv *map, const struct job *job, const struct principal *caller)
+{
+	if (caller->is_job && job->spec.user[0])
+		return false;
+	return owner_allows(OWNER_OF(map, job), caller);
+}
+
 struct principal record_author(const struct kv *map, uint32_t uid, const char *login,
 			       const char *account)
 {

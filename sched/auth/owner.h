@@ -53,6 +53,8 @@ bool owner_allows(struct owner owner, const struct principal *caller);
 struct principal record_author(const struct kv *map, uint32_t uid, const char *login,
 			       const char *account);
 struct job;
+/* As owner_allows(). A job's token has no rights over a job with --user, which needed an admin. */
+bool owner_allows_job(const struct kv *map, const struct job *job, const struct principal *caller);
 /* The account that a job may run as: empty if it has none, and `root` for root. */
 struct principal_text job_account(const struct kv *map, const struct job *job);
 

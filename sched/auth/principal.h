@@ -18,6 +18,7 @@ struct principal {
 	enum access_role role;       /* ACCESS_NONE for a local user in shared-key mode */
 	/* The Unix account that a node authenticated or an admin linked. Empty for root. */
 	char account[NAME_MAX_LEN + 1];
+	bool is_job; /* it acts through a job's token */
 };
 
 const char *access_role_name(enum access_role role);

@@ -17,12 +17,13 @@ static bool may_act_for_owner(const struct job *job)
 	if (secrets_list(job->spec.exec_options.secrets, secrets) == 0)
 		return false; /* the key alone would do */
 	return job->uid != 0 && !job->spec.service[0] && !job->spec.user[0] &&
-	       job_state_is_assigned(job->state) && is_slurm_command(job->spec.command);
+	       is_slurm_command(job->spec.command);
 }
 
 /* The job's submitter as of today, with no higher role than the key has. */
-static bool verify_job_token(const struct kv *map, const struct job_token *token, uint64_t wall_us,
-			     struct principal *principal, struct token_record *key)
+static enum token_status verify_job_token(const struct kv *map, const struct job_token *token,
+					  uint64_t wall_us, struct principal *principal,
+					  struct token_record *key)
 {
 	struct token_hash hash;
 	struct bytes record;
@@ -30,19 +31,24 @@ static bool verify_job_token(const struct kv *map, const struct job_token *token
 
 	memcpy(hash.b, token->public_key, sizeof(hash.b));
 	if (!token_record_read(map, &hash, key) || token_record_is_expired(key, wall_us))
-		return false;
+		return TOKEN_JOB_KEY_UNKNOWN;
 	if (!state_find(map, state_key_job(token->job), &record) || job_decode(record, &job) != OK)
-		return false;
-	if (!may_act_for_owner(&job) ||
+		return TOKEN_JOB_ENDED;
+	if (!job_state_is_assigned(job.state) ||
 	    !job_token_is_signed_for(token, job.attempt, job.spec.exec_options.secrets))
-		return false;
+		return TOKEN_JOB_ENDED;
+	if (!may_act_for_owner(&job))
+		return TOKEN_JOB_EXCLUDED;
 	const struct owner owner = OWNER_OF(map, &job);
 	const enum access_role role = job.owner[0] ? login_role(map, job.owner) : ACCESS_OPERATOR;
 
 	*principal = job.owner[0] ? login_principal(map, job.owner)
 				  : record_author(map, job.uid, "", job.account);
 	principal->role = MIN(MIN(role, key->role), ACCESS_OPERATOR);
-	return principal->role != ACCESS_NONE && owner_is_caller(&owner, principal);
+	principal->is_job = true;
+	if (principal->role == ACCESS_NONE || !owner_is_caller(&owner, principal))
+		return TOKEN_JOB_OWNER_GONE;
+	return TOKEN_VALID;
 }
 
 enum token_status token_verify(const struct kv *map, struct bytes token, uint64_t wall_us,
@@ -53,9 +59,7 @@ enum token_status token_verify(const struct kv *map, struct bytes token, uint64_
 	struct user_record user;
 
 	if (job_token_parse(token, &job_token))
-		return verify_job_token(map, &job_token, wall_us, principal, record)
-			       ? TOKEN_VALID
-			       : TOKEN_JOB_REFUSED;
+		return verify_job_token(map, &job_token, wall_us, principal, record);
 	if (!token_is_well_formed(token))
 		return TOKEN_MALFORMED;
 	hash = token_hash_of(token);
@@ -78,9 +82,17 @@ const char *token_status_error(enum token_status status)
 	if (status == TOKEN_MALFORMED)
 		return "the token is missing or malformed; log in, or use one from `witan token "
 		       "create`";
-	if (status == TOKEN_JOB_REFUSED)
-		return "the job's token is not valid: its attempt has ended, its worker's job key "
-		       "or its owner's login is gone, or it belongs to root";
+	if (status == TOKEN_JOB_KEY_UNKNOWN)
+		return "the job's token is not valid: its worker's job key is revoked, expired or "
+		       "unknown";
+	if (status == TOKEN_JOB_ENDED)
+		return "the job's token is not valid: its attempt has ended";
+	if (status == TOKEN_JOB_EXCLUDED)
+		return "the job's token is not valid: jobs of root, of a service or with --user "
+		       "get no rights";
+	if (status == TOKEN_JOB_OWNER_GONE)
+		return "the job's token is not valid: its owner's login is gone, or linked to "
+		       "another account";
 	if (status == TOKEN_EXPIRED)
 		return "the token has expired; log in again, or create a new token";
 	return "the token is unknown, revoked or expired; log in again, or create a new token";

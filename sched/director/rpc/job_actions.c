@@ -143,8 +143,7 @@ static void cancel_unstarted(struct director *d, struct job_entry *entry, uint32
 		reply_conflict(d, reply, "the array has already ended", outbox);
 	} else if (!schema_upgrade_reached(d, SCHEMA_PLANNING)) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE, outbox);
-	} else if (array_state_count_cancelled_early(elements) >= EARLY_CANCELS_MAX ||
-		   d->jobs.arrays.history[ELEMENT_FAILED].spec_bytes > d->config.state_max / 4) {
+	} else if (!arrays_may_cancel_element(d, elements)) {
 		reply_refuse(d, reply, EXIT_ERROR,
 			     "too many elements are cancelled in advance; stop or cancel the whole "
 			     "array",
@@ -487,7 +486,7 @@ struct listing_cell job_actions_cell(struct buffer *scratch, const struct direct
 	struct listing_cell list = cell_list();
 	char text[REASON_TEXT_MAX];
 
-	if (!owner_allows(OWNER_OF(d->map, job), caller))
+	if (!owner_allows_job(d->map, job, caller))
 		return list;
 	for (enum job_action action = 0; action < JOB_ACTION_COUNT; action++)
 		if (action != JOB_ACTION_SKIP && is_possible(d, entry, job, action))
@@ -501,8 +500,7 @@ struct listing_cell job_actions_cell(struct buffer *scratch, const struct direct
 bool job_actions_allow_skip(const struct director *d, const struct job_entry *entry,
 			    const struct job *job, const struct principal *caller)
 {
-	return owner_allows(OWNER_OF(d->map, job), caller) &&
-	       is_possible(d, entry, job, JOB_ACTION_SKIP);
+	return owner_allows_job(d->map, job, caller) && is_possible(d, entry, job, JOB_ACTION_SKIP);
 }
 
 /* --- Requests --- */

@@ -527,7 +527,7 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 		return cell_strings(scratch, spec->exec_options.image.mounts);
 	case JOB_COLUMN_ATTRIBUTES:
 		return job_attributes_cell(scratch, job,
-					   owner_allows(OWNER_OF(row->d->map, job), row->caller));
+					   owner_allows_job(row->d->map, job, row->caller));
 	case JOB_COLUMN_ACTIONS:
 		return job_actions_cell(scratch, row->d, row->entry, job, row->caller);
 	case JOB_COLUMN_ARRAY_NEXT: /* from there on, an element without a record has not started */

@@ -7,7 +7,6 @@
 #include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/rpc/handlers.h"
-#include "sched/proto/job_token.h"
 #include "sched/proto/session_protocol.h"
 
 /* Returns false, having responded, unless the attempt's worker can start a session now. */
@@ -79,14 +78,12 @@ void rpc_handle_session_open(struct director *d, const struct rpc_request *reque
 	const struct owner owner = OWNER_OF(d->map, &job);
 
 	/* Unlike other requests, this one is not open to every local user in shared-key mode. */
-	if (authorize_change(&reply->caller, owner) != NULL) {
+	if (authorize_change(&reply->caller, owner) != NULL ||
+	    !owner_allows_job(d->map, &job, &reply->caller)) {
 		reply_refuse(
 			d, reply, EXIT_DENIED,
 			"the job belongs to another user; only its owner and admins may enter it",
 			outbox);
-	} else if (job.spec.user[0] && is_job_token(request->token)) {
-		reply_refuse(d, reply, EXIT_DENIED,
-			     "a job's token cannot enter a job that has --user", outbox);
 	} else if (job_state_is_assigned(entry->state) && entry->resolves_image) {
 		reply_conflict(d, reply, SESSION_AWAITS_IMAGE, outbox);
 	} else if (!job_state_is_assigned(entry->state) ||

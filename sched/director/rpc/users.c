@@ -138,8 +138,7 @@ static const char *authorize_password(const struct change *c)
 	const struct token_hash hash = token_hash_of(c->caller_token);
 	struct token_record session;
 
-	if ((principal_is_local(caller) && c->caller_token.len == 0) ||
-	    caller->role == ACCESS_ADMIN)
+	if ((principal_is_local(caller) && !caller->is_job) || caller->role == ACCESS_ADMIN)
 		return NULL;
 	if (strcmp(caller->name, c->args.name) != 0)
 		return "only an admin may change another user's password";

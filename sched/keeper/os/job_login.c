@@ -9,6 +9,7 @@
 #include "core/os/fd.h"
 #include "sched/proto/slurm_job.h"
 
+#define IF_EXPOSED   "; if others could read the key, revoke it"
 #define KEY_TEXT_LEN (2 * JOB_KEY_SIZE)
 
 /* It keeps the token out of the script's variables. A helper's words may come before it. */
@@ -28,8 +29,8 @@ static const char *parse_key(const char *line, uint8_t key[JOB_KEY_SIZE])
 	struct stat st;
 
 	if (stat(JOB_KEY_FILE, &st) != 0 || st.st_uid != 0 || (st.st_mode & forbidden))
-		return geteuid() == 0 ? "it needs the owner root and mode 600"
-				      : "it needs the owner root and mode 640";
+		return geteuid() == 0 ? "it needs the owner root and mode 600" IF_EXPOSED
+				      : "it needs the owner root and mode 640" IF_EXPOSED;
 	if (strcspn(line, " ") != KEY_TEXT_LEN ||
 	    sodium_hex2bin(key, JOB_KEY_SIZE, line, KEY_TEXT_LEN, NULL, NULL, NULL) != 0)
 		return "it is not the output of `witan token create --job-key`";

@@ -137,6 +137,12 @@ struct pending_batch *arrays_start_element(struct director *d, struct job_entry 
 	return batch;
 }
 
+bool arrays_may_cancel_element(const struct director *d, const struct array_state *elements)
+{
+	return array_state_count_cancelled_early(elements) < EARLY_CANCELS_MAX &&
+	       d->jobs.arrays.history[ELEMENT_FAILED].spec_bytes <= d->config.state_max / 4;
+}
+
 struct pending_batch *arrays_cancel_element(struct director *d, struct array_state *elements,
 					    const struct job *array, uint32_t index,
 					    const char *reason)

@@ -45,6 +45,8 @@ struct element_place {
 struct pending_batch *arrays_start_element(struct director *d, struct job_entry *entry,
 					   struct element_place place, const struct job *array);
 
+/* Whether the history has room for a further element that is cancelled before its turn. */
+bool arrays_may_cancel_element(const struct director *d, const struct array_state *elements);
 /* Create the element as cancelled. It must not have started. */
 struct pending_batch *arrays_cancel_element(struct director *d, struct array_state *elements,
 					    const struct job *array, uint32_t index,

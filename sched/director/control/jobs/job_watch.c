@@ -82,7 +82,7 @@ static void send_status(struct director *d, const struct job_entry *entry,
 	status.signal = job.signal;
 	status.out_size = job.out_size;
 	status.err_size = job.err_size;
-	if (owner_allows(OWNER_OF(d->map, &job), &reply->caller)) {
+	if (owner_allows_job(d->map, &job, &reply->caller)) {
 		status.out_tail = job.out_tail;
 		status.err_tail = job.err_tail;
 	}
