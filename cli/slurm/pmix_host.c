@@ -4,7 +4,7 @@
 #include <dlfcn.h>
 #include <libgen.h>
 #include <pmix_server.h>
-#include <signal.h>
+#include <pthread.h>
 #include <sodium.h>
 
 #include "cli/slurm/request.h"
@@ -173,15 +173,20 @@ char **pmix_host_add_task(uint32_t rank)
 											: NULL;
 }
 
-void pmix_host_stop(void)
+static void *run_finalize(void *unused)
 {
 	pmix_status_t (*finalize)(void) = FUNCTION(PMIx_server_finalize);
-	sigset_t timeout = {0};
 
-	/* The library can hang after a rank was killed during its handshake. */
-	sigaddset(&timeout, SIGALRM);
-	sigprocmask(SIG_UNBLOCK, &timeout, NULL);
-	alarm(5);
 	(void)finalize();
-	alarm(0);
+	return unused;
+}
+
+/* The library can hang after a rank was killed during its handshake. */
+void pmix_host_stop(void)
+{
+	const struct timespec deadline = {.tv_sec = time(NULL) + 5};
+	pthread_t thread;
+
+	if (pthread_create(&thread, NULL, run_finalize, NULL) == 0)
+		(void)pthread_timedjoin_np(thread, NULL, &deadline);
 }
