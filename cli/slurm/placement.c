@@ -20,8 +20,8 @@ struct survey {
 	struct words names;
 	uint64_t most_memory;
 	uint32_t fewest_cpus, most_cpus, most_gpus;
-	bool has_gpu_count[RESOURCE_DEVICES_MAX + 1];
-	bool has_room; /* now */
+	uint32_t by_gpus[RESOURCE_DEVICES_MAX + 1]; /* how many have each number of GPUs */
+	bool has_room;                              /* now */
 };
 
 /* A job in one partition. */
@@ -66,7 +66,7 @@ static bool survey(struct rpc_response response, struct survey *out)
 			out->fewest_cpus = cpus;
 		out->most_cpus = MAX(out->most_cpus, cpus);
 		out->most_memory = MAX(out->most_memory, memory);
-		out->has_gpu_count[MIN(gpus, RESOURCE_DEVICES_MAX)] = true;
+		out->by_gpus[MIN(gpus, RESOURCE_DEVICES_MAX)]++;
 		out->most_gpus = MAX(out->most_gpus, gpus);
 		out->has_room |= strcmp(verdict, "next") == 0;
 	}
@@ -239,7 +239,7 @@ static uint32_t exclusive_gpus(const struct placement *p, uint32_t needed)
 	if (!slurm_option(&p->options, "exclusive") || p->request.declines_gpus)
 		return needed;
 	for (uint32_t count = needed; count <= RESOURCE_DEVICES_MAX; count++)
-		if (p->workers.has_gpu_count[count])
+		if (p->workers.by_gpus[count] > 0)
 			return count;
 	return needed;
 }
@@ -267,9 +267,14 @@ static const char *set_resources(struct placement *p)
 		return slurm_printf("--nodelist must name exactly the job's %u nodes; use "
 				    "--exclude or a partition",
 				    shape.nodes);
+	uint32_t suitable = 0;
+
+	for (uint32_t gpus = MIN(shape.node_gpus, RESOURCE_DEVICES_MAX);
+	     gpus <= RESOURCE_DEVICES_MAX; gpus++)
+		suitable += p->workers.by_gpus[gpus];
 	if (shape.node_gpus > p->workers.most_gpus && p->workers.names.count > 0)
 		p->warning = "no worker has that many GPUs, so the job waits for one that does";
-	if (shape.nodes > p->workers.names.count && p->workers.names.count > 0)
+	else if (shape.nodes > suitable && p->workers.names.count > 0)
 		p->warning = "there are too few suitable workers, so the job waits for more";
 	spec->nodes = shape.nodes > 1 ? shape.nodes : 0;
 	spec->reserved_cpu_percent = 100 * shape.node_cpus;

@@ -24,7 +24,8 @@ const struct slurm_option slurm_job_options[] = {
 	{"cpus-per-gpu", VALUE, .variable = "SBATCH_CPUS_PER_GPU"},
 	{"cpus-per-task", 'c', VALUE, .srun_variable = "SRUN_CPUS_PER_TASK"},
 	{"dependency", 'd', VALUE},
-	{"distribution", 'm', VALUE, .variable = "SBATCH_DISTRIBUTION"},
+	{"distribution", 'm', VALUE, .variable = "SBATCH_DISTRIBUTION",
+	 .srun_variable = "SLURM_DISTRIBUTION"},
 	{"error", 'e', VALUE, .variable = "SBATCH_ERROR"},
 	{"exact", SRUN, .srun_variable = "SLURM_EXACT"},
 	{"exclude", 'x', VALUE},
@@ -278,7 +279,7 @@ const char *slurm_request_read(const struct slurm_options *options, struct slurm
 	if (strcmp(options->command, "srun") == 0)
 		out->wait_s = read_number(&r, "wait", 0, UINT32_MAX);
 	check_choice(&r, "open-mode", "append truncate", "append or truncate");
-	check_choice(&r, "exclusive", "exclusive", "no value");
+	check_choice(&r, "exclusive", "exclusive user", "no value, or user");
 	check_choice(&r, "kill-on-bad-exit", "0 1", "0 or 1");
 	check_distribution(&r);
 	check_choice(&r, "mpi",

@@ -395,6 +395,7 @@ static void set_step_variables(const struct step *s)
 	slurm_set_variable("SLURM_STEP_TASKS_PER_NODE", getenv("SLURM_TASKS_PER_NODE"));
 	slurm_set_variable("SLURM_LAUNCH_NODE_IPADDR",
 			   addr_ip_text(s->layout.allocation.nodes[0].address).s);
+	slurm_set_variable("SLURM_DISTRIBUTION", slurm_option(s->options, "distribution"));
 	slurm_set_variable("SLURM_GPU_BIND", slurm_option(s->options, "gpu-bind"));
 	if (slurm_option(s->options, "cpus-per-task"))
 		slurm_set_number("SLURM_CPUS_PER_TASK", s->layout.cpus_per_task);
@@ -462,8 +463,6 @@ static bool asks_for_cyclic(const struct slurm_options *options)
 {
 	const char *text = slurm_option(options, "distribution");
 
-	if (!text)
-		text = getenv("SLURM_DISTRIBUTION");
 	return text && bytes_has_prefix(bytes_str(text), BYTES("cyclic"));
 }
 

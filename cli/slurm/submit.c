@@ -66,25 +66,23 @@ const char *slurm_job_reference(const char *text)
 static const char *add_dependencies(const char *clause, struct dependency_list *list)
 {
 	static const char *const kinds[DEPENDENCY_SINGLETON] = {"afterany", "afterok", "afternotok",
-								"after"};
+								"after", "aftercorr"};
 	const struct words parts = words_split(clause, ":");
 	const bool is_bare = parts.count == 1 && slurm_job_reference(parts.items[0]);
 	enum dependency_condition condition = DEPENDENCY_ENDED;
 
 	if (words_have_empty(clause, ":")) /* as from an unset variable */
 		return slurm_printf("--dependency: `%.100s` lacks a job id", clause);
-	if (strcmp(parts.items[0], "aftercorr") == 0) {
-		fail(0,
-		     "warning: aftercorr acts as afterok, so the whole array must succeed first");
-		parts.items[0] = "afterok";
-	}
+	if (strcmp(parts.items[0], "aftercorr") == 0)
+		fail(0, "warning: with aftercorr, no element starts before that whole array has "
+			"ended");
 	while (!is_bare && condition < DEPENDENCY_SINGLETON &&
 	       strcmp(parts.items[0], kinds[condition]) != 0)
 		condition++;
 	if (condition == DEPENDENCY_SINGLETON || (!is_bare && parts.count < 2) ||
 	    strchr(clause, '+'))
 		return slurm_printf(
-			"--dependency takes singleton, after:ID, afterany:ID, "
+			"--dependency takes singleton, after:ID, afterany:ID, aftercorr:ID, "
 			"afterok:ID and afternotok:ID, joined by `,` or `?`, not `%.100s`",
 			clause);
 	for (uint32_t i = !is_bare; i < parts.count; i++) {
@@ -117,9 +115,11 @@ static const char *set_start(struct builder *b)
 	if (words_contain(&clauses, "singleton") &&
 	    dependency_list_add(&list, BYTES("-"), DEPENDENCY_SINGLETON) != OK)
 		error = "--dependency names too many jobs";
-	if (needs_one && (strchr(text, ',') || words_contain(&clauses, "singleton") ||
-			  list.count > DEPENDENCY_SHORT_LIST_MAX))
-		error = "--dependency: `?` joins at most 64 jobs, without commas or singleton";
+	if (needs_one &&
+	    (strchr(text, ',') || strstr(text, "aftercorr") ||
+	     words_contain(&clauses, "singleton") || list.count > DEPENDENCY_SHORT_LIST_MAX))
+		error = "--dependency: `?` joins at most 64 jobs, without commas, aftercorr or "
+			"singleton";
 	for (uint32_t i = 0; i < list.count; i++)
 		list.items[i].is_alternative = needs_one;
 	if (!error && dependencies_encode(list.items, list.count, &b->buffers[DEPENDENCIES]) != OK)
@@ -348,6 +348,7 @@ static const char *set_command(struct builder *b)
 static const char *build(struct builder *b)
 {
 	struct slurm_payload *payload = b->payload;
+	const char *exclusive = slurm_option(b->options, "exclusive");
 	const char *requeue = slurm_option(b->options, "requeue");
 	const char *error = slurm_request_read(b->options, &b->request);
 
@@ -359,6 +360,10 @@ static const char *build(struct builder *b)
 		error = set_array(b);
 	if (slurm_option(b->options, "reservation"))
 		slurm_warn(b->options, "ignoring --reservation; the job waits like any other");
+	if (exclusive && strcmp(exclusive, "user") == 0) {
+		slurm_warn(b->options, "--exclusive=user also keeps your other jobs off its nodes");
+		slurm_option_set(b->options, "exclusive", "");
+	}
 	set_mail(b);
 	snprintf(b->spec->name, sizeof(b->spec->name), "%s",
 		 slurm_stored_name(slurm_option(b->options, "job-name")));

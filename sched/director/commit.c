@@ -174,8 +174,10 @@ static void roll_back(struct director *d, struct pending_batch *batch, struct ou
 			continue;
 		struct array_state *array = job_index_parent_array(&d->jobs, entry);
 
-		if (array) /* it may have passed over an element whose cancellation has now failed */
+		if (array) { /* it may have passed over an element whose cancellation has now failed */
 			array->next_index = array->progress.next_index;
+			dependency_index_mark_dirty(&d->jobs.dependencies, array->job);
+		}
 		admission_drop_pending(d, entry->id);
 		txn_reload_job(d, entry->id);
 	}

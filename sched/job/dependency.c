@@ -11,7 +11,7 @@
 
 #define PREFIX_MAX_LEN 13u
 
-const char *const dependency_prefixes[] = {"", "ok:", "failed:", "started:", "singleton:"};
+const char *const dependency_prefixes[] = {"", "ok:", "failed:", "started:", "each:", "singleton:"};
 
 uint32_t dependencies_count(struct bytes encoded)
 {

@@ -22,6 +22,8 @@ enum dependency_condition {
 	DEPENDENCY_SUCCEEDED,
 	DEPENDENCY_FAILED, /* ended without success */
 	DEPENDENCY_STARTED,
+	/* As DEPENDENCY_SUCCEEDED, but between arrays a failure cancels only the same index. */
+	DEPENDENCY_CORRESPONDING,
 	/* The owner's earlier jobs of the same name have ended. The director names one at a time.
 	 * Only the last of a list, because each costs a search. */
 	DEPENDENCY_SINGLETON,

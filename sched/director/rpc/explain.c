@@ -199,6 +199,8 @@ static void describe_job(const struct director *d, const struct job_entry *entry
 			 job->state == JOB_FAILED ? "failed" : "been aborted",
 			 job->state == JOB_FAILED && job->reason[0] ? ", " : "",
 			 job->state == JOB_FAILED ? job->reason : "");
+	else if (job->state == JOB_STOPPED && strstr(job->reason, "stopped: ") == job->reason)
+		snprintf(out, size, "it is %s", job->reason);
 	else if (job->state == JOB_CANCELLED)
 		snprintf(out, size, "it is cancelled: %s", job->reason);
 	else

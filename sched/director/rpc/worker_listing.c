@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "core/config/config.h"
 #include "core/proto/status_values.h"
@@ -55,6 +56,8 @@ static struct resources reserved_on(const struct worker_entry *worker)
 				     .memory = (uint64_t)(all.memory - left->memory),
 				     .named = worker->capacity.named};
 
+	if (worker->allocations.exclusive)
+		reserved.cpu_percent = MAX(reserved.cpu_percent, worker->capacity.cpu_percent);
 	for (uint32_t i = 0; i < reserved.named.count; i++)
 		reserved.named.items[i].count = (uint32_t)(all.units[i] - left->units[i]);
 	return reserved;

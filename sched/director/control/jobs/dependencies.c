@@ -5,6 +5,7 @@
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/arrays.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/dependency.h"
 
@@ -52,6 +53,7 @@ static enum prerequisite_status check_prerequisite(const struct director *d,
 	    !(dependency->condition == DEPENDENCY_STARTED ? has_started(entry) : entry->ended))
 		return PREREQUISITE_PENDING;
 	if (dependency->condition != DEPENDENCY_SUCCEEDED &&
+	    dependency->condition != DEPENDENCY_CORRESPONDING &&
 	    dependency->condition != DEPENDENCY_FAILED)
 		return PREREQUISITE_MET;
 	if (!entry || txn_read_job(d, entry, &job) != OK) {
@@ -59,7 +61,7 @@ static enum prerequisite_status check_prerequisite(const struct director *d,
 			 "the result of prerequisite %.8s is no longer available", dependency->job);
 		return PREREQUISITE_FAILED;
 	}
-	if (job_succeeded(&job) == (dependency->condition == DEPENDENCY_SUCCEEDED))
+	if (job_succeeded(&job) != (dependency->condition == DEPENDENCY_FAILED))
 		return PREREQUISITE_MET;
 	snprintf(reason, JOB_REASON_MAX, "prerequisite job %.8s %s", dependency->job,
 		 job_succeeded(&job)          ? "did not fail"
@@ -77,6 +79,8 @@ static bool alternatives_are_pending(const struct director *d, struct dependency
 	char failure[JOB_REASON_MAX] = "";
 	bool is_pending = false;
 
+	if (reader.left > DEPENDENCY_SHORT_LIST_MAX)
+		return false;
 	for (struct job_dependency dependency; dependencies_next(&reader, &dependency);) {
 		if (!dependency.is_alternative)
 			continue;
@@ -89,6 +93,55 @@ static bool alternatives_are_pending(const struct director *d, struct dependency
 	if (!is_pending)
 		memcpy(reason, failure, JOB_REASON_MAX);
 	return is_pending;
+}
+
+/* NULL unless the prerequisite is an array whose other elements have all succeeded. */
+static const struct job_list *failed_elements(const struct director *d,
+					      const struct job_dependency *dependency)
+{
+	struct id id;
+
+	must_ok(id_parse(dependency->job, &id));
+	const struct job_entry *entry = job_index_find(&d->jobs, id);
+	const struct array_state *array = entry ? job_index_as_array(&d->jobs, entry) : NULL;
+
+	if (!array)
+		return NULL;
+	const struct job_list *failed = &array->ended[ELEMENT_FAILED];
+	const uint32_t succeeded =
+		array->progress.succeeded + array->ended[ELEMENT_SUCCEEDED].count;
+
+	return succeeded + failed->count == job_array_count(&array->range) ? failed : NULL;
+}
+
+/* Cancel the job's elements that have the index of a failed one. That must commit before the job
+ * is released. PREREQUISITE_FAILED means that only the whole job can be cancelled. */
+static enum prerequisite_status cancel_corresponding(struct director *d,
+						     const struct job_entry *entry,
+						     const struct job *job,
+						     const struct job_dependency *dependency)
+{
+	const struct job_list *failed = failed_elements(d, dependency);
+	struct array_state *elements = job_index_as_array(&d->jobs, entry);
+	struct job other;
+
+	if (!failed || !elements)
+		return PREREQUISITE_FAILED;
+	for (const struct job_entry *e = job_list_first(failed); e; e = job_list_next(e)) {
+		if (txn_read_job(d, e, &other) != OK)
+			return PREREQUISITE_FAILED;
+		if (!job_array_contains(&elements->range, other.array_index) ||
+		    job_index_find(&d->jobs, job_array_element_id(job->id, other.array_index)))
+			continue;
+		if (!arrays_may_cancel_element(d, elements))
+			return PREREQUISITE_FAILED;
+		(void)arrays_cancel_element(
+			d, elements, job, other.array_index,
+			"the prerequisite's element of this index did not succeed");
+		if (!txn_has_capacity(d))
+			break;
+	}
+	return elements->pending_writes > 0 ? PREREQUISITE_PENDING : PREREQUISITE_MET;
 }
 
 static void stage_remaining(struct director *d, struct job_entry *entry, struct job *job,
@@ -124,8 +177,18 @@ static void evaluate_dependent(struct director *d, struct job_entry *entry)
 	while (!reason[0] && dependencies_next(&reader, &dependency)) {
 		if (dependency.is_alternative && !keeps_alternatives)
 			continue;
-		if (!dependency.is_alternative &&
-		    check_prerequisite(d, &dependency, reason) != PREREQUISITE_PENDING) {
+		enum prerequisite_status status =
+			dependency.is_alternative ? PREREQUISITE_PENDING
+						  : check_prerequisite(d, &dependency, reason);
+
+		if (status == PREREQUISITE_FAILED &&
+		    dependency.condition == DEPENDENCY_CORRESPONDING) {
+			status = cancel_corresponding(d, entry, &job, &dependency);
+			is_changed |= status == PREREQUISITE_MET;
+			if (status != PREREQUISITE_FAILED)
+				reason[0] = '\0';
+		}
+		if (status != PREREQUISITE_PENDING) {
 			if (dependency.condition != DEPENDENCY_SINGLETON)
 				continue;
 			const struct job_entry *next = dependencies_find_same_name(
@@ -153,14 +216,16 @@ static void evaluate_dependent(struct director *d, struct job_entry *entry)
 void dependencies_job_committed(struct director *d, const struct job_entry *entry)
 {
 	struct dependency_index *index = &d->jobs.dependencies;
+	const struct array_state *parent = job_index_parent_array(&d->jobs, entry);
 	struct job job;
 
-	dependency_index_mark_dirty(index, entry->id);
+	dependency_index_mark_dirty(index, parent ? parent->job : entry->id);
 	if (has_started(entry))
 		dependency_index_mark_dependents(index, entry->id, DEPENDENCY_STARTED);
 	if (!entry->ended || !dependency_index_has_dependents(index, entry->id))
 		return;
 	dependency_index_job_ended(index, entry->id);
+	dependency_index_mark_dependents(index, entry->id, DEPENDENCY_CORRESPONDING);
 	if (txn_read_job(d, entry, &job) == OK) /* those that can no longer run */
 		dependency_index_mark_dependents(index, entry->id,
 						 job_succeeded(&job) ? DEPENDENCY_FAILED

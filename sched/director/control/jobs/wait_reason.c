@@ -142,7 +142,8 @@ const char *wait_reason_pending(const struct director *d, const struct job *job,
 	len = (size_t)snprintf(out, REASON_TEXT_MAX, "waits for job %.8s (%s)", first.job,
 			       entry ? job_state_name(entry->state) : "gone");
 	if (count > 1)
-		snprintf(out + len, REASON_TEXT_MAX - len, " and %u more", count - 1);
+		snprintf(out + len, REASON_TEXT_MAX - len, " %s %u more",
+			 first.is_alternative ? "or any of" : "and", count - 1);
 	return out;
 }
 
