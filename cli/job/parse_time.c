@@ -50,7 +50,7 @@ enum err parse_start_time(const char *text, uint64_t now_us, uint64_t *out_us)
 	uint64_t us;
 
 	if (text[0] == '+') {
-		if (text_to_duration(text + 1, &us) != OK)
+		if (text_to_duration(text + 1, &us) != OK || us > UINT64_MAX - now_us)
 			return ERR_MALFORMED;
 		*out_us = now_us + us;
 		return OK;

@@ -37,6 +37,7 @@ static void what_is_no_time_is_refused(void **state)
 					  "12:60",
 					  "1230",
 					  "+10",
+					  "+213503982d",
 					  "2026-13-01T10:00",
 					  "2026-12-24",
 					  "12:30x",
