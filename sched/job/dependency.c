@@ -39,6 +39,8 @@ enum err dependency_list_add(struct dependency_list *list, struct bytes job,
 {
 	if (job.len == 0 || job.len > JOB_REF_LEN)
 		return ERR_USAGE;
+	if (memchr(job.data, ':', job.len)) /* it would be decoded as a condition */
+		return ERR_USAGE;
 	if (list->count == DEPENDENCIES_MAX)
 		return ERR_TOO_BIG;
 	struct job_dependency dependency = {.condition = condition};
@@ -92,7 +94,9 @@ static bool may_stand_at(const struct job_dependency *dependency, uint32_t index
 {
 	if (dependency->condition == DEPENDENCY_SINGLETON)
 		return index + 1 == count && !dependency->is_alternative;
-	return !dependency->is_alternative || count <= DEPENDENCY_SHORT_LIST_MAX;
+	if (dependency->is_alternative || dependency->condition == DEPENDENCY_CORRESPONDING)
+		return count <= DEPENDENCY_SHORT_LIST_MAX;
+	return true;
 }
 
 struct bytes dependencies_decode(struct unpack *u)

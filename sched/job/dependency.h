@@ -31,7 +31,7 @@ enum dependency_condition {
 };
 
 #define DEPENDENCY_ALTERNATIVE_PREFIX "or:" /* before that of the condition */
-/* Only in such a list is each end noticed at once, which alternatives need. */
+/* Only in such a list is each end noticed at once, which alternatives and `each:` need. */
 #define DEPENDENCY_SHORT_LIST_MAX 64u
 
 extern const char *const dependency_prefixes[DEPENDENCY_CONDITION_COUNT];
@@ -54,7 +54,7 @@ struct dependency_list {
 	uint32_t count, capacity;
 };
 
-/* Fails with ERR_USAGE if `job` has an impossible length, or with ERR_TOO_BIG at
+/* Fails with ERR_USAGE if `job` has a colon or an impossible length, or with ERR_TOO_BIG at
  * DEPENDENCIES_MAX. */
 MUST_USE enum err dependency_list_add(struct dependency_list *list, struct bytes job,
 				      enum dependency_condition condition);
