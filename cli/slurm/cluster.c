@@ -172,6 +172,8 @@ void slurm_exit_after(const struct rpc_response *response)
 	    !slurm_client()->remote)
 		fail(0,
 		     "in a job, this works without a login if the worker can read " JOB_KEY_FILE);
+	if (strstr(slurm_copy(response->error), "job's token"))
+		fail(0, "to use a saved login instead, unset " SLURM_LOGIN_FILE_VARIABLE);
 	exit(1);
 }
 

@@ -9,7 +9,7 @@
 
 /* A file keeps the variables apart from what the profile prints, and a daemon that the profile starts
  * cannot delay its end. */
-#define LOGIN_FILE      "slurm_login"
+#define LOGIN_FILE      "slurm_environment"
 #define LOGIN_TIMEOUT_S 120
 
 /* Like `su -`, it marks the login shell by its name, because csh takes no -c after -l. */

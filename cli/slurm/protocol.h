@@ -19,7 +19,7 @@
 #define SLURM_ALLOCATION_VARIABLE "SLURM_WITAN_ALLOCATION"
 #define SLURM_ALLOCATION_FILE     "slurm_allocation" /* in the job's own directory */
 /* Names the file that holds JOB_LOGIN_VARIABLE. Programs clear SLURM's variables before sbatch. */
-#define SLURM_LOGIN_FILE_VARIABLE "WITAN_JOB_LOGIN_FILE"
+#define SLURM_LOGIN_FILE_VARIABLE "WITAN_SLURM_CREDENTIAL"
 
 /* The position of a task's first GPU, which the steps that it starts prefer. */
 #define SLURM_FIRST_GPU_VARIABLE "SLURM_WITAN_FIRST_GPU"

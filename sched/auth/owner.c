@@ -125,6 +125,8 @@ bool owner_is_caller(const struct owner *owner, const struct principal *caller)
 
 bool owner_allows(struct owner owner, const struct principal *caller)
 {
+	if (caller->is_job)
+		return false;
 	return (principal_is_local(caller) && caller->role == ACCESS_NONE) ||
 	       caller->role == ACCESS_ADMIN ||
 	       (caller->role == ACCESS_OPERATOR && owner_is_caller(&owner, caller));
@@ -132,9 +134,12 @@ bool owner_allows(struct owner owner, const struct principal *caller)
 
 bool owner_allows_job(const struct kv *map, const struct job *job, const struct principal *caller)
 {
-	if (caller->is_job && job->spec.user[0])
-		return false;
-	return owner_allows(OWNER_OF(map, job), caller);
+	const struct owner owner = OWNER_OF(map, job);
+
+	if (!caller->is_job)
+		return owner_allows(owner, caller);
+	return caller->role == ACCESS_OPERATOR && !job->spec.user[0] &&
+	       owner_is_caller(&owner, caller);
 }
 
 struct principal record_author(const struct kv *map, uint32_t uid, const char *login,

@@ -45,7 +45,7 @@ struct owner_text {
 struct owner_text owner_text(const struct kv *map, const struct owner *owner);
 
 bool owner_is_caller(const struct owner *owner, const struct principal *caller);
-/* True if `caller` may act on this owner's jobs, and read their output. */
+/* True if `caller` may act on this owner's records, and read all of them. Never for a job's token. */
 bool owner_allows(struct owner owner, const struct principal *caller);
 
 /* The author of a stored record, with the account that a node authenticated or an admin linked. A
@@ -53,7 +53,7 @@ bool owner_allows(struct owner owner, const struct principal *caller);
 struct principal record_author(const struct kv *map, uint32_t uid, const char *login,
 			       const char *account);
 struct job;
-/* As owner_allows(). A job's token has no rights over a job with --user, which needed an admin. */
+/* As owner_allows(), but also for a job's token, unless the job has --user, which needed an admin. */
 bool owner_allows_job(const struct kv *map, const struct job *job, const struct principal *caller);
 /* The account that a job may run as: empty if it has none, and `root` for root. */
 struct principal_text job_account(const struct kv *map, const struct job *job);

@@ -77,9 +77,10 @@ void rpc_handle_session_open(struct director *d, const struct rpc_request *reque
 	}
 	const struct owner owner = OWNER_OF(d->map, &job);
 
+	if (reply->caller.is_job && !authorize_read_own_job(d, entry, &job, reply, outbox))
+		return;
 	/* Unlike other requests, this one is not open to every local user in shared-key mode. */
-	if (authorize_change(&reply->caller, owner) != NULL ||
-	    !owner_allows_job(d->map, &job, &reply->caller)) {
+	if (authorize_change(&reply->caller, owner) != NULL) {
 		reply_refuse(
 			d, reply, EXIT_DENIED,
 			"the job belongs to another user; only its owner and admins may enter it",
