@@ -298,8 +298,10 @@ static int follow(struct joiner *j)
 	while (!slurm_try_connect(first, slurm_join_address(join->first_address, choice), j->key) ||
 	       !send_allocation(j, first, SLURM_JOIN) || !slurm_receive(first, &message)) {
 		if (!retry_wait(&retry))
-			return slurm_fail("cannot connect to the job's first node at %s: %s",
-					  addr_text(join->first_address).s, strerror(errno));
+			return slurm_fail(
+				"cannot connect to the job's first node at %s: %s",
+				addr_text(slurm_join_address(join->first_address, choice)).s,
+				strerror(errno));
 		if (monotonic_ms() - start_ms > OTHER_PORTS_AFTER_MS)
 			choice = (choice + 1) % SLURM_PORT_CHOICES;
 	}

@@ -73,9 +73,6 @@ static const char *add_dependencies(const char *clause, struct dependency_list *
 
 	if (words_have_empty(clause, ":")) /* as from an unset variable */
 		return slurm_printf("--dependency: `%.100s` lacks a job id", clause);
-	if (strcmp(parts.items[0], "aftercorr") == 0)
-		fail(0, "warning: with aftercorr, no element starts before that whole array has "
-			"ended");
 	while (!is_bare && condition < DEPENDENCY_SINGLETON &&
 	       strcmp(parts.items[0], kinds[condition]) != 0)
 		condition++;
@@ -101,6 +98,7 @@ static const char *set_start(struct builder *b)
 {
 	const char *text = slurm_option(b->options, "dependency");
 	const bool needs_one = text && strchr(text, '?');
+	const bool has_aftercorr = text && strstr(text, "aftercorr");
 	const struct words clauses = words_split(text, ",?");
 	const char *error = NULL;
 	struct dependency_list list = {0};
@@ -116,10 +114,15 @@ static const char *set_start(struct builder *b)
 	    dependency_list_add(&list, BYTES("-"), DEPENDENCY_SINGLETON) != OK)
 		error = "--dependency names too many jobs";
 	if (needs_one &&
-	    (strchr(text, ',') || strstr(text, "aftercorr") ||
-	     words_contain(&clauses, "singleton") || list.count > DEPENDENCY_SHORT_LIST_MAX))
+	    (strchr(text, ',') || has_aftercorr || words_contain(&clauses, "singleton") ||
+	     list.count > DEPENDENCY_SHORT_LIST_MAX))
 		error = "--dependency: `?` joins at most 64 jobs, without commas, aftercorr or "
 			"singleton";
+	if (has_aftercorr && list.count > DEPENDENCY_SHORT_LIST_MAX)
+		error = "--dependency: with aftercorr, it names at most 64 jobs";
+	if (has_aftercorr && !error)
+		slurm_warn(b->options,
+			   "with aftercorr, no element starts before that whole array has ended");
 	for (uint32_t i = 0; i < list.count; i++)
 		list.items[i].is_alternative = needs_one;
 	if (!error && dependencies_encode(list.items, list.count, &b->buffers[DEPENDENCIES]) != OK)
@@ -237,7 +240,7 @@ static void export_variables(struct builder *b)
 	}
 }
 
-/* For options that do not reach the supervisor. */
+/* Unlike the supervisor, this keeps the submitter's variable if the option is not given. */
 static void export_option(struct builder *b, const char *variable, const char *name)
 {
 	if (slurm_option(b->options, name))
@@ -258,6 +261,7 @@ static const char *fill_payload(struct builder *b)
 				 slurm_printf("%s%s%s", current, directory ? "/" : "",
 					      directory ? directory : ""));
 	export_variables(b);
+	export_option(b, "SLURM_DISTRIBUTION", "distribution");
 	export_option(b, "SLURM_GPU_BIND", "gpu-bind");
 	export_option(b, "SLURM_NTASKS_PER_SOCKET", "ntasks-per-socket");
 	(void)gethostname(host, sizeof(host));

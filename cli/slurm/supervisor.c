@@ -236,7 +236,6 @@ static void set_option_variables(const struct supervisor *s)
 						{"SLURM_GPUS_PER_NODE", "gpus-per-node"},
 						{"SLURM_GPUS_PER_TASK", "gpus-per-task"},
 						{"SLURM_CPUS_PER_GPU", "cpus-per-gpu"},
-						{"SLURM_DISTRIBUTION", "distribution"},
 						{"SLURM_OPEN_MODE", "open-mode"}};
 	const struct slurm_request *request = &s->request;
 

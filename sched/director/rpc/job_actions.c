@@ -206,6 +206,15 @@ static const char *check_array_action(const struct director *d, const struct job
 	if (action == JOB_ACTION_RETRY && active && arrays_count_elements(d, entry, job).failed > 0)
 		return "the array has not ended; retry it when it has, or retry one element now as "
 		       "ID.INDEX";
+	if (action != JOB_ACTION_RETRY || job->state != JOB_FAILED)
+		return NULL;
+	const struct array_counts counts = arrays_count_elements(d, entry, job);
+
+	if (counts.succeeded +
+		    array_state_count_cancelled_early(job_index_as_array(&d->jobs, entry)) ==
+	    counts.total)
+		return "cancelled elements are not retried, and no other has failed; submit their "
+		       "indexes again";
 	return NULL;
 }
 

@@ -95,9 +95,10 @@ static bool alternatives_are_pending(const struct director *d, struct dependency
 	return is_pending;
 }
 
-/* NULL unless the prerequisite is an array whose other elements have all succeeded. */
+/* NULL unless the prerequisite is an array with all these indexes, whose other elements succeeded. */
 static const struct job_list *failed_elements(const struct director *d,
-					      const struct job_dependency *dependency)
+					      const struct job_dependency *dependency,
+					      const struct job_array *indexes)
 {
 	struct id id;
 
@@ -105,13 +106,18 @@ static const struct job_list *failed_elements(const struct director *d,
 	const struct job_entry *entry = job_index_find(&d->jobs, id);
 	const struct array_state *array = entry ? job_index_as_array(&d->jobs, entry) : NULL;
 
-	if (!array)
+	if (!array || array->ended[ELEMENT_FAILED].count > EARLY_CANCELS_MAX)
 		return NULL;
 	const struct job_list *failed = &array->ended[ELEMENT_FAILED];
 	const uint32_t succeeded =
 		array->progress.succeeded + array->ended[ELEMENT_SUCCEEDED].count;
 
-	return succeeded + failed->count == job_array_count(&array->range) ? failed : NULL;
+	if (succeeded + failed->count != job_array_count(&array->range))
+		return NULL;
+	for (uint32_t i = indexes->first; i <= indexes->last; i = job_array_next(indexes, i))
+		if (!job_array_contains(&array->range, i))
+			return NULL;
+	return failed;
 }
 
 /* Cancel the job's elements that have the index of a failed one. That must commit before the job
@@ -121,11 +127,12 @@ static enum prerequisite_status cancel_corresponding(struct director *d,
 						     const struct job *job,
 						     const struct job_dependency *dependency)
 {
-	const struct job_list *failed = failed_elements(d, dependency);
 	struct array_state *elements = job_index_as_array(&d->jobs, entry);
+	const struct job_list *failed =
+		elements ? failed_elements(d, dependency, &elements->range) : NULL;
 	struct job other;
 
-	if (!failed || !elements)
+	if (!failed)
 		return PREREQUISITE_FAILED;
 	for (const struct job_entry *e = job_list_first(failed); e; e = job_list_next(e)) {
 		if (txn_read_job(d, e, &other) != OK)
@@ -158,13 +165,13 @@ static void stage_remaining(struct director *d, struct job_entry *entry, struct 
 }
 
 /* Remove the prerequisites that are met. Release the job if none remain; cancel it if one
- * failed. */
-static void evaluate_dependent(struct director *d, struct job_entry *entry)
+ * failed. Returns true if that took the work of a whole turn. */
+static bool evaluate_dependent(struct director *d, struct job_entry *entry)
 {
 	struct dependency_list remaining = {0};
 	struct job_dependency dependency;
 	char reason[JOB_REASON_MAX] = "";
-	bool is_changed = false;
+	bool is_changed = false, was_costly = false;
 	struct job job;
 
 	must_ok(txn_read_job(d, entry, &job)); /* the entry was built from this record */
@@ -184,7 +191,7 @@ static void evaluate_dependent(struct director *d, struct job_entry *entry)
 		if (status == PREREQUISITE_FAILED &&
 		    dependency.condition == DEPENDENCY_CORRESPONDING) {
 			status = cancel_corresponding(d, entry, &job, &dependency);
-			is_changed |= status == PREREQUISITE_MET;
+			was_costly = true;
 			if (status != PREREQUISITE_FAILED)
 				reason[0] = '\0';
 		}
@@ -211,6 +218,7 @@ static void evaluate_dependent(struct director *d, struct job_entry *entry)
 				       remaining.count - rewrite_at);
 	}
 	dependency_list_fini(&remaining);
+	return was_costly;
 }
 
 void dependencies_job_committed(struct director *d, const struct job_entry *entry)
@@ -225,7 +233,6 @@ void dependencies_job_committed(struct director *d, const struct job_entry *entr
 	if (!entry->ended || !dependency_index_has_dependents(index, entry->id))
 		return;
 	dependency_index_job_ended(index, entry->id);
-	dependency_index_mark_dependents(index, entry->id, DEPENDENCY_CORRESPONDING);
 	if (txn_read_job(d, entry, &job) == OK) /* those that can no longer run */
 		dependency_index_mark_dependents(index, entry->id,
 						 job_succeeded(&job) ? DEPENDENCY_FAILED
@@ -242,7 +249,9 @@ void dependencies_turn(struct director *d)
 		struct job_entry *entry = job_index_find(&d->jobs, id);
 
 		must(entry);
-		if (job_entry_is_committed(entry)) /* otherwise its commit queues it again */
-			evaluate_dependent(d, entry);
+		if (!job_entry_is_committed(entry))
+			continue; /* its commit queues it again */
+		if (evaluate_dependent(d, entry))
+			break;
 	}
 }
