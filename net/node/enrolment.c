@@ -48,13 +48,11 @@ static bool should_reply(const struct node *n)
 void enrolment_send_beacon(struct enrolment *e, struct node *n, bool alone)
 {
 	const struct beacon beacon = {.roles = n->info.roles, .addr = n->info.addr, .alone = alone};
-	struct buffer body = BUFFER_INIT(BEACON_MAX_LEN);
+	const struct bytes body = OUTBOX_ENCODE(n->outbox, beacon_encode, &beacon);
 	struct buffer packet = BUFFER_INIT(PACKET_MAX);
 
-	must_ok(beacon_encode(&beacon, &body));
-	must_ok(seal_encrypt_beacon(&e->seal, buffer_bytes(&body), &packet));
+	must_ok(seal_encrypt_beacon(&e->seal, body, &packet));
 	outbox_packet(n->outbox, LISTENER_MULTICAST, (struct addr){0}, buffer_bytes(&packet));
-	buffer_fini(&body);
 	buffer_fini(&packet);
 	e->next_beacon_us = n->now_us + BEACON_INTERVAL_US;
 }

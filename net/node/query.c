@@ -69,7 +69,6 @@ static void send_rows(const struct query *query, bool is_last, struct listing_bu
 		      struct outbox *outbox)
 {
 	struct buffer encoded_listing = BUFFER_INIT(FRAME_MAX / 2);
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
 
 	must_ok(listing_encode(listing, &encoded_listing));
 	const struct query_progress progress = {
@@ -77,10 +76,9 @@ static void send_rows(const struct query *query, bool is_last, struct listing_bu
 		.is_last = is_last,
 		.listing = buffer_bytes(&encoded_listing),
 	};
-	must_ok(query_progress_encode(&progress, &body));
-	router_respond(&query->request, EXIT_OK, buffer_bytes(&body), NULL, outbox);
+	router_respond(&query->request, EXIT_OK,
+		       OUTBOX_ENCODE(outbox, query_progress_encode, &progress), NULL, outbox);
 	buffer_fini(&encoded_listing);
-	buffer_fini(&body);
 	listing_fini(listing);
 }
 

@@ -91,7 +91,6 @@ struct keeper {
 	struct slot *slots;
 	uint32_t slot_capacity;
 	char cgroup[KEEPER_TEXT_MAX - 32];
-	struct buffer scratch;
 };
 
 struct keeper *keeper_open(const struct keeper_config *config)
@@ -107,7 +106,6 @@ struct keeper *keeper_open(const struct keeper_config *config)
 	k->isolation_test = config->isolation_test;
 	k->idle_since_us = config->now_us;
 	k->idle_timeout_ms = KEEPER_FIRST_AGENT_TIMEOUT_MS;
-	buffer_init(&k->scratch, KEEPER_FRAME_MAX);
 	return k;
 }
 
@@ -115,7 +113,6 @@ void keeper_close(struct keeper *k)
 {
 	if (k == NULL)
 		return;
-	buffer_fini(&k->scratch);
 	free(k->slots);
 	free(k);
 }
@@ -179,11 +176,8 @@ static struct slot *allocate_slot(struct keeper *k)
 static void send_to_agent(struct keeper *k, const struct keeper_message *message,
 			  struct outbox *outbox)
 {
-	if (!k->agent_connected)
-		return;
-	buffer_clear(&k->scratch);
-	must_ok(keeper_message_encode(message, &k->scratch));
-	outbox_agent(outbox, buffer_bytes(&k->scratch));
+	if (k->agent_connected)
+		outbox_agent(outbox, OUTBOX_ENCODE(outbox, keeper_message_encode, message));
 }
 
 static void send_exited(struct keeper *k, const struct slot *slot, struct outbox *outbox)
@@ -368,17 +362,17 @@ static void enforce_deadlines(struct keeper *k, uint64_t now_us, struct outbox *
 
 /* --- Process start and exit --- */
 
-/* The result is valid until the next use of k->scratch. */
-static struct bytes encode_files(struct keeper *k, const struct job_files *files)
+/* The result is valid until the next use of `scratch`. */
+static struct bytes encode_files(struct buffer *scratch, const struct job_files *files)
 {
 	struct pack p;
 
-	buffer_clear(&k->scratch);
-	pack_init(&p, &k->scratch);
+	buffer_clear(scratch);
+	pack_init(&p, scratch);
 	if (job_files_any(files))
 		job_files_encode(&p, files);
 	must(pack_err(&p) == OK);
-	return buffer_bytes(&k->scratch);
+	return buffer_bytes(scratch);
 }
 
 static void emit_spawn(struct keeper *k, const struct slot *slot,
@@ -417,7 +411,7 @@ static void emit_spawn(struct keeper *k, const struct slot *slot,
 		.has_image = message->spawn.options.image.reference[0],
 		.launch_order = message->spawn.launch_order,
 		.secrets = message->spawn.options.secrets,
-		.files = encode_files(k, &message->spawn.options.files)};
+		.files = encode_files(outbox_scratch(outbox), &message->spawn.options.files)};
 	memcpy(request.isolated_owner, message->spawn.isolated_owner,
 	       sizeof(request.isolated_owner));
 	request.denied_gpus = message->spawn.denied_gpus;

@@ -61,10 +61,8 @@ void attempt_send_report(struct worker *w, const struct spool_entry *entry, stru
 		report.err_tail = buffer_bytes(&entry->err_tail);
 	}
 	memcpy(report.reason, entry->reason, sizeof(report.reason));
-	buffer_clear(&w->scratch);
-	must_ok(attempt_report_encode(&report, &w->scratch));
 	outbox_frame(outbox, &w->session.director, PURPOSE_RPC, FRAME_REPORT, 0,
-		     buffer_bytes(&w->scratch));
+		     OUTBOX_ENCODE(outbox, attempt_report_encode, &report));
 }
 
 /* --- Messages from the director --- */
@@ -126,11 +124,13 @@ void attempt_refuse(struct worker *w, struct spool_entry *entry, const char *rea
 
 static void write_assignment(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
+	struct buffer *file = outbox_scratch(outbox);
+
 	entry->assignment_written = true;
 	entry->write_token = ++w->last_token;
-	buffer_clear(&w->scratch);
-	must_ok(spool_assignment_encode(entry, w->machine_boot, &w->scratch));
-	outbox_put_lazy(outbox, spool_path(entry->attempt, "order").s, buffer_bytes(&w->scratch),
+	buffer_clear(file);
+	must_ok(spool_assignment_encode(entry, w->machine_boot, file));
+	outbox_put_lazy(outbox, spool_path(entry->attempt, "order").s, buffer_bytes(file),
 			entry->write_token);
 }
 
@@ -259,10 +259,9 @@ static void write_status(struct worker *w, struct spool_entry *entry, bool lazy,
 {
 	entry->write_token = ++w->last_token;
 	entry->clean = false;
-	buffer_clear(&w->scratch);
-	must_ok(spool_status_encode(entry, &w->scratch));
 	(lazy ? outbox_put_lazy : outbox_put)(outbox, spool_path(entry->attempt, "status").s,
-					      buffer_bytes(&w->scratch), entry->write_token);
+					      OUTBOX_ENCODE(outbox, spool_status_encode, entry),
+					      entry->write_token);
 }
 
 /* Once the result is stored, the keeper may forget it. A failed write is retried. */
@@ -275,7 +274,7 @@ static void status_written(struct worker *w, struct spool_entry *entry, enum err
 			   "cannot write the job result to the spool: retrying job=%s why=\"%s\"",
 			   id_text(entry->attempt.job).s, err_text(err));
 	if (err == OK && entry->in_keeper)
-		keeper_client_ack(w, entry, outbox);
+		keeper_client_ack(entry, outbox);
 }
 
 void attempt_handle_report_ack(struct worker *w, const struct event *event, struct outbox *outbox)
@@ -632,7 +631,7 @@ static void advance_attempt(struct worker *w, struct spool_entry *entry, uint64_
 	if ((entry->state == SPOOL_RUNNING || entry->state == SPOOL_STARTING) &&
 	    entry->kill_requested && !entry->kill_sent && w->keeper_state == KEEPER_READY &&
 	    worker_epoch_is_synced(w))
-		keeper_client_kill(w, entry, outbox);
+		keeper_client_kill(entry, outbox);
 	if (entry->state == SPOOL_LOST && entry->loss_reported_us > 0 && w->session.attached &&
 	    w->now_us >= entry->loss_reported_us + REASSIGN_WINDOW_US)
 		entry->loss_settled = true;

@@ -135,8 +135,6 @@ struct worker {
 	bool registered;
 	struct id logged_director;
 	struct epoch logged_epoch;
-
-	struct buffer scratch;
 };
 
 /* Whether the session's highest epoch is durable. */
@@ -208,9 +206,9 @@ void keeper_client_spawn_session(struct worker *w, const struct spool_entry *ent
 				 const struct assignment *assignment, struct outbox *outbox);
 void keeper_client_change_timeout(struct worker *w, const struct event *event,
 				  struct outbox *outbox);
-void keeper_client_kill(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
+void keeper_client_kill(struct spool_entry *entry, struct outbox *outbox);
 /* Let the keeper forget the attempt. */
-void keeper_client_ack(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
+void keeper_client_ack(struct spool_entry *entry, struct outbox *outbox);
 /* Whether the worker may attach and start jobs: the keeper's inventory is reconciled and the node
  * is not leaving. */
 static inline bool keeper_client_is_ready(const struct worker *w)

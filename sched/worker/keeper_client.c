@@ -21,12 +21,9 @@
 #define SPAWN_RETRY_US    UINT64_C(500000)
 #define REFUSALS_MAX      3u /* then another worker may try */
 
-static void send_to_keeper(struct worker *w, const struct keeper_message *message,
-			   struct outbox *outbox)
+static void send_to_keeper(const struct keeper_message *message, struct outbox *outbox)
 {
-	buffer_clear(&w->scratch);
-	must_ok(keeper_message_encode(message, &w->scratch));
-	outbox_keeper(outbox, buffer_bytes(&w->scratch));
+	outbox_keeper(outbox, OUTBOX_ENCODE(outbox, keeper_message_encode, message));
 }
 
 static void request_inventory(struct worker *w, struct outbox *outbox)
@@ -38,7 +35,7 @@ static void request_inventory(struct worker *w, struct outbox *outbox)
 		w->spool.entries[i]->listed = false;
 		w->spool.entries[i]->kill_sent = false;
 	}
-	send_to_keeper(w, &(struct keeper_message){.type = KEEPER_LIST}, outbox);
+	send_to_keeper(&(struct keeper_message){.type = KEEPER_LIST}, outbox);
 }
 
 /* Whether the keeper holds this attempt or is about to. */
@@ -126,24 +123,23 @@ void keeper_client_send_lease(struct worker *w, struct outbox *outbox)
 							 .terms = w->held_terms.terms}};
 
 	if (w->keeper_state == KEEPER_READY)
-		send_to_keeper(w, &message, outbox);
+		send_to_keeper(&message, outbox);
 }
 
-void keeper_client_ack(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
+void keeper_client_ack(struct spool_entry *entry, struct outbox *outbox)
 {
 	entry->in_keeper = false;
-	send_to_keeper(w, &(struct keeper_message){.type = KEEPER_ACK, .attempt = entry->attempt},
+	send_to_keeper(&(struct keeper_message){.type = KEEPER_ACK, .attempt = entry->attempt},
 		       outbox);
 }
 
-void keeper_client_kill(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
+void keeper_client_kill(struct spool_entry *entry, struct outbox *outbox)
 {
 	entry->kill_sent = true;
-	send_to_keeper(w,
-		       &(struct keeper_message){
-			       .type = KEEPER_KILL,
-			       .attempt = entry->attempt,
-			       .kill = {.force = entry->kill_force, .reason = entry->kill_reason}},
+	send_to_keeper(&(struct keeper_message){.type = KEEPER_KILL,
+						.attempt = entry->attempt,
+						.kill = {.force = entry->kill_force,
+							 .reason = entry->kill_reason}},
 		       outbox);
 }
 
@@ -153,7 +149,7 @@ static void send_timeout(struct worker *w, const struct spool_entry *entry, stru
 		.type = KEEPER_TIMEOUT, .attempt = entry->attempt, .timeout_ms = entry->timeout_ms};
 
 	if (entry->timeout_ms > 0 && entry->in_keeper && w->keeper_state != KEEPER_DISCONNECTED)
-		send_to_keeper(w, &message, outbox);
+		send_to_keeper(&message, outbox);
 }
 
 void keeper_client_change_timeout(struct worker *w, const struct event *event,
@@ -262,7 +258,7 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 			  .options = assignment->options}};
 	isolation_owner(&w->isolation, assignment, message.spawn.isolated_owner);
 	launch_order_apply(&host, assignment, entry->epoch, &message, &env);
-	send_to_keeper(w, &message, outbox);
+	send_to_keeper(&message, outbox);
 	buffer_fini(&env);
 }
 
@@ -380,11 +376,10 @@ static void handle_running(struct worker *w, const struct keeper_message *messag
 		outbox, LOG_LEVEL_WARN,
 		"keeper is running a job that is recorded as ended: killing it job=%s attempt=%u",
 		id_text(message->attempt.job).s, message->attempt.number);
-	send_to_keeper(w,
-		       &(struct keeper_message){
-			       .type = KEEPER_KILL,
-			       .attempt = message->attempt,
-			       .kill = {.force = true, .reason = "already recorded as ended"}},
+	send_to_keeper(&(struct keeper_message){.type = KEEPER_KILL,
+						.attempt = message->attempt,
+						.kill = {.force = true,
+							 .reason = "already recorded as ended"}},
 		       outbox);
 }
 
@@ -396,7 +391,7 @@ static void handle_repeated_exit(struct worker *w, struct spool_entry *entry, st
 	if (w->keeper_state == KEEPER_READY && w->stray_count > 0)
 		w->stray_count--;
 	if (entry->write_token == 0 && entry->status_due_us == UINT64_MAX)
-		keeper_client_ack(w, entry, outbox);
+		keeper_client_ack(entry, outbox);
 }
 
 static void handle_exited(struct worker *w, const struct keeper_message *message,

@@ -78,10 +78,8 @@ void moves_turn(struct worker *w, struct outbox *outbox)
 		w->moves.answered_us = w->now_us; /* no answer is due */
 		return;
 	}
-	buffer_clear(&w->scratch);
-	must_ok(result_moves_encode(&moves, &w->scratch));
 	outbox_frame(outbox, &w->session.director, PURPOSE_RPC, FRAME_MOVE_REQUEST, 0,
-		     buffer_bytes(&w->scratch));
+		     OUTBOX_ENCODE(outbox, result_moves_encode, &moves));
 }
 
 static void update_state(struct worker *w, const struct result_move *move)

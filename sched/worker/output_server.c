@@ -312,7 +312,6 @@ static void wait_for_output(struct output_server *server, struct output_reader *
 {
 	bool subscribe = server->keeper_notifies && reader->empty_wakeups < EMPTY_WAKEUPS_MAX;
 	struct keeper_message message = {.type = KEEPER_FOLLOW, .attempt = reader->request.attempt};
-	struct buffer encoded = BUFFER_INIT(KEEPER_FRAME_MAX);
 	const uint64_t poll_us = now_us + (subscribe ? notified_poll_us(server, reader) : POLL_US);
 
 	set_state(server, reader, READER_WAITING);
@@ -325,9 +324,7 @@ static void wait_for_output(struct output_server *server, struct output_reader *
 		reader->request.len[STREAM_OUT] > 0 ? reader->offset[STREAM_OUT] : UINT64_MAX;
 	message.follow.err_size =
 		reader->request.len[STREAM_ERR] > 0 ? reader->offset[STREAM_ERR] : UINT64_MAX;
-	must_ok(keeper_message_encode(&message, &encoded));
-	outbox_keeper(outbox, buffer_bytes(&encoded));
-	buffer_fini(&encoded);
+	outbox_keeper(outbox, OUTBOX_ENCODE(outbox, keeper_message_encode, &message));
 }
 
 /* Whether the read reached the recorded `size` or, if that is unknown (0), the end of the file. */

@@ -69,10 +69,8 @@ static void report_idle(struct worker *w, const struct workdir *workdir, struct 
 		.attempt = {.job = workdir->job, .step = STEPS_MAX, .number = workdir->run},
 		.kind = REPORT_IDLE_WORKDIR};
 
-	buffer_clear(&w->scratch);
-	must_ok(attempt_report_encode(&report, &w->scratch));
 	outbox_frame(outbox, &w->session.director, PURPOSE_RPC, FRAME_REPORT, 0,
-		     buffer_bytes(&w->scratch));
+		     OUTBOX_ENCODE(outbox, attempt_report_encode, &report));
 }
 
 void workdirs_turn(struct worker *w, struct outbox *outbox)

@@ -58,7 +58,6 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 	w->isolation.config = config->isolation;
 	w->space.disk_size = config->disk_size;
 	health_check_init(&w->health_check, &config->health_check);
-	buffer_init(&w->scratch, FRAME_MAX);
 	held_terms_init(&w->held_terms);
 	spool_init(&w->spool);
 	output_server_init(&w->output_server, &w->last_token);
@@ -85,7 +84,6 @@ void worker_close(struct worker *w)
 	workdir_table_fini(&w->workdirs);
 	spool_fini(&w->spool);
 	held_terms_fini(&w->held_terms);
-	buffer_fini(&w->scratch);
 	free(w);
 }
 
@@ -183,9 +181,8 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 	}
 	request->capabilities = w->capabilities;
 	request->serial = session_begin_attach(&w->session, to, w->now_us);
-	buffer_clear(&w->scratch);
-	must_ok(attach_request_encode(request, &w->scratch));
-	outbox_frame(outbox, to, PURPOSE_RPC, FRAME_ATTACH, 0, buffer_bytes(&w->scratch));
+	outbox_frame(outbox, to, PURPOSE_RPC, FRAME_ATTACH, 0,
+		     OUTBOX_ENCODE(outbox, attach_request_encode, request));
 	free(request);
 }
 
@@ -217,25 +214,23 @@ void worker_turn(struct worker *w, struct outbox *outbox)
 			held_terms_confirmed_serial(&w->held_terms, w->session.highest_fence);
 		request.cpu_sample = w->load.has_cpu ? w->load.cpu_permille + 1 : 0;
 		request.memory_sample = w->load.has_memory ? w->load.memory_permille + 1 : 0;
-		buffer_clear(&w->scratch);
-		must_ok(lease_request_encode(&request, &w->scratch));
 		outbox_frame(outbox, &w->session.director, PURPOSE_RPC, FRAME_LEASE_REQUEST, 0,
-			     buffer_bytes(&w->scratch));
+			     OUTBOX_ENCODE(outbox, lease_request_encode, &request));
 	}
 }
 
 /* `in_place` overwrites the existing file, which is not atomic but needs no free space. */
 static void write_epoch(struct worker *w, bool in_place, struct outbox *outbox)
 {
+	const struct bytes file = OUTBOX_ENCODE(outbox, spool_epoch_encode, &w->pending_fence);
+
 	w->epoch_token = ++w->last_token;
 	w->epoch_in_place = in_place;
-	buffer_clear(&w->scratch);
-	must_ok(spool_epoch_encode(&w->pending_fence, &w->scratch));
 	if (in_place) {
-		outbox_append(outbox, SPOOL_EPOCH_FILE, 0, buffer_bytes(&w->scratch), 0);
+		outbox_append(outbox, SPOOL_EPOCH_FILE, 0, file, 0);
 		outbox_sync(outbox, SPOOL_EPOCH_FILE, w->epoch_token);
 	} else {
-		outbox_put(outbox, SPOOL_EPOCH_FILE, buffer_bytes(&w->scratch), w->epoch_token);
+		outbox_put(outbox, SPOOL_EPOCH_FILE, file, w->epoch_token);
 	}
 }
 
