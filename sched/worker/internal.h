@@ -76,9 +76,6 @@ struct worker {
 	uint64_t spool_max;
 	uint64_t next_retention_us;
 	char data_dir[WORKER_DATA_DIR_MAX];
-	char path[KEEPER_TEXT_MAX];
-	char home[KEEPER_TEXT_MAX];
-	char lang[NAME_MAX_LEN + 1];
 	char user[NAME_MAX_LEN + 1];
 	bool any_user;
 	struct isolation isolation;

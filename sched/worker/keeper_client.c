@@ -174,9 +174,9 @@ static struct job_host host_of(const struct worker *w)
 {
 	return (struct job_host){.node = w->self,
 				 .name = w->name,
-				 .path = w->path,
-				 .home = w->home,
-				 .lang = w->lang,
+				 .path = "/usr/local/bin:/usr/bin:/bin",
+				 .home = "",
+				 .lang = "C.UTF-8",
 				 .image_cache_max = w->image_cache_max,
 				 .gpus = w->gpus,
 				 .has_gpus = resource_set_find(&w->capacity.named, RESOURCE_GPU) !=

@@ -13,11 +13,6 @@
 #include "sched/state/schema_version.h"
 #include "sched/worker/internal.h"
 
-static void copy_or_default(char *to, size_t size, const char *from, const char *fallback)
-{
-	snprintf(to, size, "%s", from == NULL || from[0] == '\0' ? fallback : from);
-}
-
 struct worker *worker_open(const struct worker_config *config, const struct disk_reader *disk,
 			   uint64_t now_us, char error[200])
 {
@@ -49,11 +44,8 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 	w->spool_max = config->spool_max;
 	w->now_us = now_us;
 	w->next_keeper_list_us = now_us;
-	copy_or_default(w->data_dir, sizeof(w->data_dir), config->data_dir, "/");
-	copy_or_default(w->path, sizeof(w->path), config->path, "/usr/local/bin:/usr/bin:/bin");
-	copy_or_default(w->home, sizeof(w->home), config->home, "");
-	copy_or_default(w->lang, sizeof(w->lang), config->lang, "C.UTF-8");
-	copy_or_default(w->user, sizeof(w->user), config->user, "");
+	snprintf(w->data_dir, sizeof(w->data_dir), "%s", config->data_dir);
+	snprintf(w->user, sizeof(w->user), "%s", config->user ? config->user : "");
 	w->any_user = config->any_user;
 	w->isolation.config = config->isolation;
 	w->space.disk_size = config->disk_size;

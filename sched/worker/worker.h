@@ -61,11 +61,8 @@ struct worker_config {
 	/* see sched/proto/config_compat.h */
 	char shared_settings[SHARED_SETTINGS_MAX];
 	const char *data_dir; /* absolute; copied */
-	const char *path; /* PATH, HOME and LANG for jobs. Copied; NULL or "" selects a default. */
-	const char *home;
-	const char *lang;
-	const char *user; /* default job user; NULL or "": the keeper chooses */
-	bool any_user;    /* the agent is root, so a job may name any user */
+	const char *user;     /* default job user; NULL or "": the keeper chooses */
+	bool any_user;        /* the agent is root, so a job may name any user */
 	struct isolation_config isolation;
 	struct health_check_config health_check; /* copied */
 	uint64_t disk_size; /* in bytes; 0: unknown, so jobs start whatever the free space */
