@@ -222,7 +222,6 @@ void output_retention_handle_free_space(struct worker *w, uint64_t free_bytes,
 					struct outbox *outbox);
 /* Apply the age and size limits when due. */
 void output_retention_turn(struct worker *w, struct outbox *outbox);
-uint64_t output_retention_deadline_us(const struct worker *w);
 
 /* --- disk_space.c --- */
 /* Whether `space.is_full` is recent enough to start a job. If not, a measurement is under way. */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/machine/respond.h"
 #include "core/proto/rpc.h"
@@ -17,7 +18,6 @@
 /* Wakeups without new data before falling back to polling. The notification may have been for
  * another reader, or the keeper may be unable to write the index. */
 #define EMPTY_WAKEUPS_MAX 3u
-#define WAIT_US_MAX       ((uint64_t)LONG_POLL_MAX_MS * 1000)
 
 static const char *const file_names[READ_COUNT] = {"out.index", "out", "err", "out.index"};
 
@@ -123,8 +123,7 @@ void output_server_handle_request(struct output_server *server, const struct eve
 		reject_request(event, EXIT_NO_DIRECTOR, error, outbox);
 		return;
 	}
-	uint64_t wait_us =
-		request.wait_ms < LONG_POLL_MAX_MS ? request.wait_ms * 1000 : WAIT_US_MAX;
+	uint64_t wait_us = min_u64(request.wait_ms, LONG_POLL_MAX_MS) * 1000;
 	struct output_reader *reader = must_malloc(sizeof(*reader));
 
 	*reader = (struct output_reader){

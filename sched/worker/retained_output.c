@@ -73,8 +73,3 @@ void retained_outputs_remove(struct retained_outputs *outputs, uint32_t index)
 	outputs->bytes -= bytes;
 	memmove(oldest + 1, oldest, index * sizeof(*oldest));
 }
-
-void retained_outputs_remove_oldest(struct retained_outputs *outputs)
-{
-	retained_outputs_remove(outputs, 0);
-}

@@ -45,6 +45,5 @@ const struct retained_output *retained_outputs_oldest(const struct retained_outp
 const struct retained_output *retained_outputs_at(const struct retained_outputs *outputs,
 						  uint32_t index);
 void retained_outputs_remove(struct retained_outputs *outputs, uint32_t index);
-void retained_outputs_remove_oldest(struct retained_outputs *outputs);
 
 #endif

@@ -95,11 +95,6 @@ void output_retention_handle_free_space(struct worker *w, uint64_t free_bytes,
 		(void)free_space(w, min - free_bytes, "nearly full", outbox);
 }
 
-uint64_t output_retention_deadline_us(const struct worker *w)
-{
-	return w->next_retention_us;
-}
-
 /* A lost attempt has no end time. Age its output from when the loss was noticed. */
 static void timestamp_lost_attempts(struct worker *w)
 {

@@ -284,7 +284,7 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 	if (queue == NULL)
 		return false;
 	*out = retained_outputs_oldest(queue)->attempt;
-	retained_outputs_remove_oldest(queue);
+	retained_outputs_remove(queue, 0);
 	return true;
 }
 
@@ -295,7 +295,7 @@ bool spool_expire_unfetched(struct spool *s, uint64_t cutoff_wall_us, struct att
 	if (oldest == NULL || oldest->ended_wall_us >= cutoff_wall_us)
 		return false;
 	*out = oldest->attempt;
-	retained_outputs_remove_oldest(&s->unfetched);
+	retained_outputs_remove(&s->unfetched, 0);
 	return true;
 }
 

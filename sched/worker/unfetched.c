@@ -131,15 +131,8 @@ static const char *exceeded_limit(const struct spool *s, uint32_t owner, uint64_
 	struct usage usage = {0};
 
 	add_usage(&usage, bytes, true);
-	for (uint32_t i = 0; i < retained_outputs_count(&s->unfetched); i++) {
-		const struct retained_output *output = retained_outputs_at(&s->unfetched, i);
-
-		add_usage(&usage, output->bytes, output->results.owner == owner);
-	}
-	for (uint32_t i = 0; i < s->count; i++)
-		if (s->entries[i]->results.end > 0)
-			add_usage(&usage, s->entries[i]->disk_bytes,
-				  s->entries[i]->results.owner == owner);
+	for (struct unfetched_cursor held = {0}; unfetched_next(s, &held);)
+		add_usage(&usage, held.disk_bytes, held.results->owner == owner);
 	if (usage.own_count > UNFETCHED_PER_OWNER_MAX || usage.own_bytes > OWNER_PERCENT * percent)
 		return "your share of spool_max";
 	return usage.count > UNFETCHED_MAX || usage.bytes > TOTAL_PERCENT * percent ? "spool_max"

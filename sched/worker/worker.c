@@ -142,11 +142,9 @@ static struct self_test advertised_test(const struct worker *w)
 
 static void send_attach(struct worker *w, const struct peer *to, struct outbox *outbox)
 {
-	static const struct attach_request none;
 	struct attach_request *request = must_calloc(1, sizeof(*request));
 
 	must(keeper_client_is_ready(w));
-	*request = none;
 	request->node = w->self;
 	request->boot = w->boot;
 	memcpy(request->machine_boot, w->machine_boot, sizeof(request->machine_boot));
@@ -588,7 +586,7 @@ uint64_t worker_deadline_us(const struct worker *w)
 	due_us = min_u64(due_us, attempts_deadline_us(w));
 	due_us = min_u64(due_us, moves_deadline_us(w));
 	due_us = min_u64(due_us, workdirs_deadline_us(w));
-	due_us = min_u64(due_us, output_retention_deadline_us(w));
+	due_us = min_u64(due_us, w->next_retention_us);
 	return min_u64(due_us, output_server_deadline_us(&w->output_server));
 }
 
