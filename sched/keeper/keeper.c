@@ -56,17 +56,9 @@ struct slot {
 	uint64_t extended_until_us; /* likewise */
 	bool kill_requested;        /* STARTING: kill it as soon as it has a pid */
 	bool kill_force;
-	bool followed; /* notify the agent when the output grows */
-	int32_t code;
-	int32_t signal;
-	uint64_t started_wall_us;
-	uint64_t ended_wall_us;
-	uint64_t out_size;
-	uint64_t err_size;
-	uint64_t cpu_us;
-	uint64_t peak_memory;
-	uint64_t memory_limit; /* bytes; 0: unlimited */
-	bool clean;            /* the attempt left no files */
+	bool followed;             /* notify the agent when the output grows */
+	uint64_t memory_limit;     /* bytes; 0: unlimited */
+	struct keeper_exit result; /* without its reason, because slots move */
 	char reason[REASON_SIZE];
 };
 
@@ -152,6 +144,15 @@ static struct slot *find_slot(struct keeper *k, struct attempt attempt)
 	return NULL;
 }
 
+static struct slot *find_process(struct keeper *k, int32_t pid)
+{
+	for (uint32_t i = 0; i < k->slot_capacity; i++)
+		if (k->slots[i].pid == pid && k->slots[i].state >= SLOT_RUNNING &&
+		    k->slots[i].state <= SLOT_KILLED)
+			return &k->slots[i];
+	return NULL;
+}
+
 /* Return a cleared slot, or NULL if KEEPER_ATTEMPTS_MAX are in use. May move the slot array. */
 static struct slot *allocate_slot(struct keeper *k)
 {
@@ -182,33 +183,24 @@ static void send_to_agent(struct keeper *k, const struct keeper_message *message
 
 static void send_exited(struct keeper *k, const struct slot *slot, struct outbox *outbox)
 {
+	struct keeper_message message = {
+		.type = KEEPER_EXITED, .attempt = slot->attempt, .exited = slot->result};
+
 	must(slot->state == SLOT_ENDED);
-	send_to_agent(k,
-		      &(struct keeper_message){.type = KEEPER_EXITED,
-					       .attempt = slot->attempt,
-					       .exited = {.code = slot->code,
-							  .signal = slot->signal,
-							  .started_wall_us = slot->started_wall_us,
-							  .ended_wall_us = slot->ended_wall_us,
-							  .out_size = slot->out_size,
-							  .err_size = slot->err_size,
-							  .reason = slot->reason,
-							  .clean = slot->clean,
-							  .cpu_us = slot->cpu_us,
-							  .peak_memory = slot->peak_memory}},
-		      outbox);
+	message.exited.reason = slot->reason;
+	send_to_agent(k, &message, outbox);
 }
 
 static void send_pid(struct keeper *k, enum keeper_message_type type, const struct slot *slot,
 		     struct outbox *outbox)
 {
-	send_to_agent(
-		k,
-		&(struct keeper_message){
-			.type = type,
-			.attempt = slot->attempt,
-			.running = {.pid = slot->pid, .started_wall_us = slot->started_wall_us}},
-		outbox);
+	send_to_agent(k,
+		      &(struct keeper_message){
+			      .type = type,
+			      .attempt = slot->attempt,
+			      .running = {.pid = slot->pid,
+					  .started_wall_us = slot->result.started_wall_us}},
+		      outbox);
 }
 
 static void send_refused(struct keeper *k, struct attempt attempt, const char *reason,
@@ -421,6 +413,18 @@ static void emit_spawn(struct keeper *k, const struct slot *slot,
 	free(env);
 }
 
+static const char *request_refusal(const struct keeper *k, const struct keeper_message *message,
+				   uint64_t now_us)
+{
+	if (k->stopping)
+		return "the keeper is stopping";
+	if (k->self_test.result == SELF_TEST_FAILED)
+		return k->self_test.detail;
+	if (message->spawn.on_lost != ON_LOST_HOLD && now_us >= k->lease_expires_us)
+		return "no lease";
+	return exec_options_reject_reason(&message->spawn.options, k->capabilities);
+}
+
 static void handle_spawn(struct keeper *k, const struct keeper_message *message,
 			 const struct event *event, struct outbox *outbox)
 {
@@ -438,22 +442,10 @@ static void handle_spawn(struct keeper *k, const struct keeper_message *message,
 			send_pid(k, KEEPER_SPAWNED, slot, outbox);
 		return;
 	}
-	if (k->stopping) {
-		send_refused(k, message->attempt, "the keeper is stopping", outbox);
-		return;
-	}
-	if (k->self_test.result == SELF_TEST_FAILED) {
-		send_refused(k, message->attempt, k->self_test.detail, outbox);
-		return;
-	}
-	if (message->spawn.on_lost != ON_LOST_HOLD && event->now_us >= k->lease_expires_us) {
-		send_refused(k, message->attempt, "no lease", outbox);
-		return;
-	}
-	if (exec_options_reject_reason(&message->spawn.options, k->capabilities) != NULL) {
-		send_refused(k, message->attempt,
-			     exec_options_reject_reason(&message->spawn.options, k->capabilities),
-			     outbox);
+	const char *refusal = request_refusal(k, message, event->now_us);
+
+	if (refusal != NULL) {
+		send_refused(k, message->attempt, refusal, outbox);
 		return;
 	}
 	slot = allocate_slot(k);
@@ -466,7 +458,7 @@ static void handle_spawn(struct keeper *k, const struct keeper_message *message,
 	slot->on_lost = message->spawn.on_lost;
 	slot->kill_after_ms = message->spawn.kill_after_ms;
 	slot->min_grace_ms = message->spawn.min_grace_ms;
-	slot->started_wall_us = event->wall_us;
+	slot->result.started_wall_us = event->wall_us;
 	slot->memory_limit = message->spawn.options.limits.memory;
 	slot->started_us = event->now_us;
 	set_timeout(k, slot, message->spawn.timeout_ms);
@@ -493,8 +485,9 @@ static void record_spawn_failure(struct slot *slot, const struct event *event)
 		event->spawned.err == ERR_IO ? "job setup failed" : "could not be executed";
 
 	slot->state = SLOT_ENDED;
-	slot->code = event->spawned.err == ERR_NOT_FOUND ? CODE_NOT_FOUND : CODE_NOT_EXECUTED;
-	slot->ended_wall_us = event->wall_us;
+	slot->result.code =
+		event->spawned.err == ERR_NOT_FOUND ? CODE_NOT_FOUND : CODE_NOT_EXECUTED;
+	slot->result.ended_wall_us = event->wall_us;
 	if (event->spawned.reason != NULL)
 		snprintf(slot->reason, sizeof(slot->reason), "%s", event->spawned.reason);
 	else if (event->spawned.err == ERR_IO && event->spawned.failed_call != NULL)
@@ -553,9 +546,9 @@ static void record_oom_kill(struct slot *slot)
 {
 	snprintf(slot->reason, sizeof(slot->reason), END_TEXT_OUT_OF_MEMORY "%s of memory",
 		 text_size(slot->memory_limit).s);
-	if (slot->code == 0) {
-		slot->signal = SIGKILL;
-		slot->code = CODE_SIGNALLED + SIGKILL;
+	if (slot->result.code == 0) {
+		slot->result.signal = SIGKILL;
+		slot->result.code = CODE_SIGNALLED + SIGKILL;
 	}
 }
 
@@ -564,46 +557,41 @@ static void record_output_loss(struct slot *slot)
 {
 	snprintf(slot->reason, sizeof(slot->reason),
 		 "job output is incomplete: the worker's disk is full");
-	slot->code = slot->code != 0 ? slot->code : CODE_OUTPUT_LOST;
+	slot->result.code = slot->result.code != 0 ? slot->result.code : CODE_OUTPUT_LOST;
 }
 
 static void handle_exited(struct keeper *k, const struct event *event, struct outbox *outbox)
 {
 	const int status = event->exited.status;
+	struct slot *slot = find_process(k, event->exited.pid);
 
-	for (uint32_t i = 0; i < k->slot_capacity; i++) {
-		struct slot *slot = &k->slots[i];
-
-		if (slot->pid != event->exited.pid || slot->state < SLOT_RUNNING ||
-		    slot->state > SLOT_KILLED)
-			continue;
-		slot->state = SLOT_ENDED;
-		if (!k->agent_connected) /* keep this result for the full linger time */
-			k->idle_since_us = event->now_us;
-		if (event->exited.lost)
-			set_reason_once(slot, end_reason_wire_text(END_REASON_WORKER_STOPPED));
-		slot->signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
-		slot->code =
-			slot->signal != 0 ? CODE_SIGNALLED + slot->signal : WEXITSTATUS(status);
-		/* Many programs exit with 0 on SIGTERM. That must not count as success. */
-		if (slot->code == 0 && slot->reason[0] != '\0')
-			slot->code = CODE_SIGNALLED + SIGTERM;
-		slot->ended_wall_us = event->wall_us;
-		slot->out_size = event->exited.out_size;
-		slot->err_size = event->exited.err_size;
-		slot->clean = event->exited.clean;
-		slot->cpu_us = event->exited.cpu_us;
-		slot->peak_memory = event->exited.peak_memory;
-		/* These replace an earlier reason, but not one that lets the job run again. */
-		const bool is_drained_or_lost = end_reason_decode(slot->reason) != END_REASON_OTHER;
-
-		if (event->exited.output_lost && !is_drained_or_lost)
-			record_output_loss(slot);
-		if (event->exited.oom_killed && !is_drained_or_lost)
-			record_oom_kill(slot);
-		send_exited(k, slot, outbox);
+	if (slot == NULL)
 		return;
-	}
+	slot->state = SLOT_ENDED;
+	if (!k->agent_connected) /* keep this result for the full linger time */
+		k->idle_since_us = event->now_us;
+	if (event->exited.lost)
+		set_reason_once(slot, end_reason_wire_text(END_REASON_WORKER_STOPPED));
+	slot->result.signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+	slot->result.code = slot->result.signal != 0 ? CODE_SIGNALLED + slot->result.signal
+						     : WEXITSTATUS(status);
+	/* Many programs exit with 0 on SIGTERM. That must not count as success. */
+	if (slot->result.code == 0 && slot->reason[0] != '\0')
+		slot->result.code = CODE_SIGNALLED + SIGTERM;
+	slot->result.ended_wall_us = event->wall_us;
+	slot->result.out_size = event->exited.out_size;
+	slot->result.err_size = event->exited.err_size;
+	slot->result.clean = event->exited.clean;
+	slot->result.cpu_us = event->exited.cpu_us;
+	slot->result.peak_memory = event->exited.peak_memory;
+	/* These replace an earlier reason, but not one that lets the job run again. */
+	const bool is_drained_or_lost = end_reason_decode(slot->reason) != END_REASON_OTHER;
+
+	if (event->exited.output_lost && !is_drained_or_lost)
+		record_output_loss(slot);
+	if (event->exited.oom_killed && !is_drained_or_lost)
+		record_oom_kill(slot);
+	send_exited(k, slot, outbox);
 }
 
 static void send_output_notice(struct keeper *k, struct slot *slot, struct outbox *outbox)
@@ -615,18 +603,14 @@ static void send_output_notice(struct keeper *k, struct slot *slot, struct outbo
 
 static void handle_output(struct keeper *k, const struct event *event, struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < k->slot_capacity; i++) {
-		struct slot *slot = &k->slots[i];
+	struct slot *slot = find_process(k, event->exited.pid);
 
-		if (slot->pid != event->exited.pid || slot->state < SLOT_RUNNING ||
-		    slot->state > SLOT_KILLED)
-			continue;
-		slot->out_size = event->exited.out_size;
-		slot->err_size = event->exited.err_size;
-		if (slot->followed)
-			send_output_notice(k, slot, outbox);
+	if (slot == NULL)
 		return;
-	}
+	slot->result.out_size = event->exited.out_size;
+	slot->result.err_size = event->exited.err_size;
+	if (slot->followed)
+		send_output_notice(k, slot, outbox);
 }
 
 /* --- Messages from the agent --- */
@@ -639,7 +623,8 @@ static void handle_follow(struct keeper *k, const struct keeper_message *message
 	if (slot == NULL || slot->state == SLOT_ENDED)
 		return; /* EXITED wakes the readers anyway */
 	slot->followed = true;
-	if (slot->out_size > message->follow.out_size || slot->err_size > message->follow.err_size)
+	if (slot->result.out_size > message->follow.out_size ||
+	    slot->result.err_size > message->follow.err_size)
 		send_output_notice(k, slot, outbox);
 }
 
@@ -717,6 +702,7 @@ static void handle_lease(struct keeper *k, const struct keeper_message *message,
 static void handle_message(struct keeper *k, const struct event *event, struct outbox *outbox)
 {
 	struct keeper_message message;
+	struct slot *slot;
 	enum err err = keeper_message_decode(event->agent.body, &message);
 
 	if (err != OK) {
@@ -735,25 +721,22 @@ static void handle_message(struct keeper *k, const struct event *event, struct o
 	case KEEPER_SPAWN:
 		handle_spawn(k, &message, event, outbox);
 		break;
-	case KEEPER_KILL: {
-		struct slot *slot = find_slot(k, message.attempt);
+	case KEEPER_KILL:
+		slot = find_slot(k, message.attempt);
 		if (slot != NULL)
 			request_kill(k, slot, message.kill.force, message.kill.reason,
 				     event->now_us, outbox);
 		break;
-	}
-	case KEEPER_TIMEOUT: {
-		struct slot *slot = find_slot(k, message.attempt);
+	case KEEPER_TIMEOUT:
+		slot = find_slot(k, message.attempt);
 		if (slot != NULL)
 			set_timeout(k, slot, message.timeout_ms);
 		break;
-	}
-	case KEEPER_ACK: {
-		struct slot *slot = find_slot(k, message.attempt);
+	case KEEPER_ACK:
+		slot = find_slot(k, message.attempt);
 		if (slot != NULL && slot->state == SLOT_ENDED)
 			slot->state = SLOT_FREE;
 		break;
-	}
 	case KEEPER_FOLLOW:
 		handle_follow(k, &message, outbox);
 		break;

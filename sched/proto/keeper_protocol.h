@@ -50,6 +50,21 @@ enum keeper_message_type {
 	KEEPER_SESSION_REFUSED = 20, /* answers a SPAWN that was to join a running attempt */
 };
 
+struct keeper_exit {
+	int32_t code;   /* exit code, or 128 + signal */
+	int32_t signal; /* 0: exited normally */
+	uint64_t started_wall_us;
+	uint64_t ended_wall_us;
+	uint64_t out_size;
+	uint64_t err_size;
+	const char *reason;         /* "": the job ended on its own */
+	enum end_reason end_reason; /* set from `reason` by the decoder */
+	bool clean;                 /* no output, and no files left */
+	/* Of the process and the descendants that it waited for; 0 from an older keeper. */
+	uint64_t cpu_us;
+	uint64_t peak_memory; /* resident bytes of the largest process */
+};
+
 struct keeper_message {
 	enum keeper_message_type type;
 	struct attempt attempt; /* unused in LIST, LEASE, TERMS_APPLIED and LIST_END */
@@ -118,21 +133,7 @@ struct keeper_message {
 			enum end_reason end_reason; /* set from `reason` by the decoder */
 			struct id session;          /* SESSION_REFUSED, which has no attempt */
 		} refused;
-		struct {
-			int32_t code;   /* exit code, or 128 + signal */
-			int32_t signal; /* 0: exited normally */
-			uint64_t started_wall_us;
-			uint64_t ended_wall_us;
-			uint64_t out_size;
-			uint64_t err_size;
-			const char *reason;         /* "": the job ended on its own */
-			enum end_reason end_reason; /* set from `reason` by the decoder */
-			bool clean;                 /* no output, and no files left */
-			/* Of the process and the descendants that it waited for; 0 from an older
-			 * keeper. */
-			uint64_t cpu_us;
-			uint64_t peak_memory; /* resident bytes of the largest process */
-		} exited;
+		struct keeper_exit exited;
 	};
 	char text[4][KEEPER_TEXT_MAX]; /* backs the string pointers after decoding */
 };
