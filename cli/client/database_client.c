@@ -9,6 +9,7 @@
 #include "cli/base/fail.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
+#include "core/os/process.h"
 #include "net/node/database_open.h"
 #include "net/uv/fetch.h"
 
@@ -137,11 +138,6 @@ int database_client_report(const struct database_result *result)
 	return fail(EXIT_UNAVAILABLE, "%s", result->message);
 }
 
-static const char *get_env(const char *name)
-{
-	return getenv(name);
-}
-
 struct database_client *database_client_open(const struct config *config, const char *cluster_id)
 {
 	struct database_client *client = must_calloc(1, sizeof(*client));
@@ -154,7 +150,7 @@ struct database_client *database_client_open(const struct config *config, const 
 	client->fetcher = fetcher_open(
 		&client->loop, NULL, FETCHER_IDLE_MS,
 		(struct event_sink){client, on_event, on_deferred_event, &client->metrics});
-	client->database = database_open(config, cluster_id, get_env, randombytes_random());
+	client->database = database_open(config, cluster_id, process_getenv, randombytes_random());
 	client->database->on_result = on_result;
 	client->database->context = client;
 	return client;

@@ -3,7 +3,6 @@
 
 #include <netinet/tcp.h>
 #include <stdio.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include "cli/base/clock.h"
@@ -63,14 +62,11 @@ static void handle_record(void *context, const struct record *record)
 /* Further connections wait in the listener's queue. */
 static uint32_t connection_limit(void)
 {
-	struct rlimit files = {0};
+	const uint64_t files = fd_raise_limit();
 
-	(void)getrlimit(RLIMIT_NOFILE, &files);
-	files.rlim_cur = files.rlim_max;
-	(void)setrlimit(RLIMIT_NOFILE, &files);
 	/* Fewer than the helper takes, because it may close a channel after we have. */
 	return (uint32_t)min_u64(CHANNELS_MAX / 2,
-				 (max_u64(files.rlim_max, FD_RESERVE + 2) - FD_RESERVE) / 2);
+				 (max_u64(files, FD_RESERVE + 2) - FD_RESERVE) / 2);
 }
 
 static void accept_connections(struct forwarder *f, int listen_fd, uint32_t limit)

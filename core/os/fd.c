@@ -1,8 +1,10 @@
-/* Loops around read() and write(). */
+/* Loops around read() and write(), and other calls on descriptors. */
 #include "core/os/fd.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 static ssize_t read_some(int fd, void *out, size_t size)
@@ -52,6 +54,33 @@ void fd_close(int fd)
 	if (fd >= 0)
 		close(fd);
 	errno = saved_errno;
+}
+
+int fd_move_up(int fd, int min)
+{
+	const int moved = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, min);
+
+	fd_close(fd);
+	return moved;
+}
+
+uint64_t fd_raise_limit(void)
+{
+	struct rlimit files;
+
+	if (getrlimit(RLIMIT_NOFILE, &files) != 0)
+		return 0;
+	files.rlim_cur = files.rlim_max;
+	(void)setrlimit(RLIMIT_NOFILE, &files);
+	return files.rlim_max;
+}
+
+uid_t fd_peer_uid(int fd)
+{
+	struct ucred peer;
+	socklen_t len = sizeof(peer);
+
+	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 ? peer.uid : (uid_t)-1;
 }
 
 ssize_t read_file_start(const char *path, char *out, size_t size)

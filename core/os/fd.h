@@ -13,6 +13,13 @@ MUST_USE bool fd_write_all(int fd, struct bytes data);
 MUST_USE bool fd_read_all(int fd, struct buffer *out);
 /* Like close(), but ignores -1 and keeps errno, for use after a call that may have failed. */
 void fd_close(int fd);
+/* Move `fd` to a close-on-exec descriptor of at least `min`. Always closes `fd`. Returns -1, with
+ * errno set, if that fails or `fd` is the -1 of a failed call. */
+int fd_move_up(int fd, int min);
+/* Raise the soft limit of open files to the hard one, and return that. */
+uint64_t fd_raise_limit(void);
+/* The user at the other end of a Unix socket, or -1. */
+uid_t fd_peer_uid(int fd);
 
 /* Read the first `size` bytes of a file. Returns their number, or -1 if it cannot be opened. An
  * error ends the data, as when the process behind a file in /proc exits. */

@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -19,6 +20,11 @@ void helper_find(const char *name, char path[PATH_MAX])
 
 	(void)!readlink("/proc/self/exe", self, sizeof(self) - 1);
 	snprintf(path, PATH_MAX, "%s/%s", dirname(self), name);
+}
+
+const char *process_getenv(const char *name)
+{
+	return getenv(name);
 }
 
 int process_spawn(const struct process_options *options, pid_t *pid)

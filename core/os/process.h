@@ -27,6 +27,8 @@ struct process_options {
 
 /* The path of a helper, which is next to this program. */
 void helper_find(const char *name, char path[PATH_MAX]);
+/* getenv(), with the type of the callback that modules without I/O take. */
+const char *process_getenv(const char *name);
 /* Returns 0 with `pid` set, or an errno value. */
 MUST_USE int process_spawn(const struct process_options *options, pid_t *pid);
 /* Also connects the child's standard input to a stream socket. Returns our end, or a negative

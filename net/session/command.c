@@ -28,13 +28,9 @@
  * end has to be below the command's input, and one above it. */
 static bool open_guard(int fds[2])
 {
-	int ends[2];
-
-	if (pipe2(ends, O_CLOEXEC) != 0)
+	if (pipe2(fds, O_CLOEXEC) != 0)
 		return false;
-	fds[0] = ends[0];
-	fds[1] = fcntl(ends[1], F_DUPFD_CLOEXEC, GUARD_HIGH_FD);
-	fd_close(ends[1]);
+	fds[1] = fd_move_up(fds[1], GUARD_HIGH_FD);
 	for (int i = 0; i < 2; i++)
 		if (fds[i] < 0 || fcntl(fds[i], F_SETSIG, SIGKILL) != 0 ||
 		    fcntl(fds[i], F_SETFL, O_ASYNC) != 0)

@@ -5,13 +5,13 @@
 #include <signal.h>
 #include <stdio.h>
 #include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include "core/base/text.h"
 #include "core/os/clock.h"
+#include "core/os/fd.h"
 #include "core/proto/rpc.h"
 #include "net/session/agent_server.h"
 #include "net/session/command.h"
@@ -132,17 +132,6 @@ static bool join_job(struct helper *h, pid_t leader)
 	return poll(&(struct pollfd){.fd = h->leader_fd, .events = POLLIN}, 1, 0) == 0;
 }
 
-static void prepare_forward(struct helper *h, pid_t leader)
-{
-	struct rlimit files;
-
-	if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
-		files.rlim_cur = files.rlim_max;
-		(void)setrlimit(RLIMIT_NOFILE, &files);
-	}
-	job_port_init(&h->port, &h->channels, h->spec.port, leader);
-}
-
 /* The exit code of a job on a terminal. A message goes to the job's stderr. */
 static int job_exit_code(const struct helper *h, bool was_running)
 {
@@ -203,8 +192,10 @@ int session_helper_main(int argc, char **argv)
 					     .channels = &h.channels,
 					     .guard_fds = {-1, -1},
 					     .held_input_fd = -1};
-	if (h.spec.kind == SESSION_FORWARD)
-		prepare_forward(&h, leader);
+	if (h.spec.kind == SESSION_FORWARD) {
+		fd_raise_limit();
+		job_port_init(&h.port, &h.channels, h.spec.port, leader);
+	}
 	serve(&h);
 
 	const bool was_running = h.command.pid != 0;

@@ -7,6 +7,7 @@
 
 #include "core/base/must.h"
 #include "core/os/clock.h"
+#include "core/os/process.h"
 #include "discovery/beacon.h"
 #include "discovery/configure.h"
 #include "net/node/store_discovery.h"
@@ -188,11 +189,6 @@ static void run_loop(struct discovery_check *check, uint64_t deadline_us)
 	}
 }
 
-static const char *env_lookup(const char *name)
-{
-	return getenv(name);
-}
-
 static void open_discovery(struct discovery_check *check,
 			   const struct discovery_check_options *options)
 {
@@ -206,8 +202,8 @@ static void open_discovery(struct discovery_check *check,
 	sodium_memzero(seed, sizeof(seed));
 	seal_init(&check->seal, options->keyring, check->identity.id, 1, random);
 	struct discovery_config config = discovery_configure(
-		options->config, env_lookup, check->identity.id, options->addr, rng_seed);
-	store_discovery_configure(&config, options->config, options->keyring, env_lookup,
+		options->config, process_getenv, check->identity.id, options->addr, rng_seed);
+	store_discovery_configure(&config, options->config, options->keyring, process_getenv,
 				  STORE_DISCOVERY_READ_ONLY);
 	check->discovery = discovery_open(&config, clock_now_us());
 	must(check->discovery != NULL);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/os/fd.h"
 #include "net/os/sockaddr.h"
 #include "net/uv/stream_internal.h"
 
@@ -29,16 +30,13 @@ static bool identify_peer(struct stream *stream, enum listener_kind kind, struct
 {
 	union sockaddr_any from = {0};
 	int len = sizeof from;
-	struct ucred cred = {0};
-	socklen_t cred_len = sizeof cred;
 	int fd;
 
 	if (kind == LISTENER_LOCAL) {
-		if (uv_fileno(&stream->handle, &fd) != 0 ||
-		    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &cred, &cred_len) < 0)
+		if (uv_fileno(&stream->handle, &fd) != 0)
 			return false;
-		event->stream.uid = cred.uid;
-		return true;
+		event->stream.uid = fd_peer_uid(fd);
+		return event->stream.uid != (uid_t)-1;
 	}
 	if (uv_tcp_getpeername(&stream->tcp, &from.any, &len) != 0)
 		return false;

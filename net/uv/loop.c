@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
-#include <sys/resource.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -19,6 +18,7 @@
 #include "core/os/clock.h"
 #include "core/os/fd.h"
 #include "core/os/pages.h"
+#include "core/os/process.h"
 #include "core/proto/credentials.h"
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
@@ -354,18 +354,6 @@ static void close_signals_and_timers(struct event_loop *loop)
 
 /* --- startup and shutdown --- */
 
-/* A scheduler has a connection to each of thousands of workers. On any node, unauthenticated
- * connections must not use up the descriptors needed for files. */
-static void raise_file_limit(void)
-{
-	struct rlimit files;
-
-	if (getrlimit(RLIMIT_NOFILE, &files) < 0)
-		return;
-	files.rlim_cur = files.rlim_max;
-	(void)setrlimit(RLIMIT_NOFILE, &files);
-}
-
 /* Read an id of 32 hex digits, with optional dashes. Returns false if it is missing or
  * malformed. */
 static bool read_hex_id(const char *path, uint8_t out[16])
@@ -393,11 +381,6 @@ static bool read_hex_id(const char *path, uint8_t out[16])
 	return digits == 32;
 }
 
-static const char *env_lookup(const char *name)
-{
-	return getenv(name);
-}
-
 static uint32_t online_cpu_count(void)
 {
 	long count = sysconf(_SC_NPROCESSORS_ONLN);
@@ -417,7 +400,7 @@ static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX]
 		.keyring = options->keyring,
 		.disk = &disk,
 		.disk_size = data_dir_total_bytes(&loop->drivers.data_dir),
-		.environment = env_lookup,
+		.environment = process_getenv,
 		.cpu_count = online_cpu_count,
 		.machine_size = machine_size_detect,
 		.uid = geteuid(),
@@ -458,7 +441,9 @@ static struct event_loop *loop_open(const struct loop_options *options,
 	must(options->ops != NULL);
 	loop->options = options;
 	loop->ops = options->ops;
-	raise_file_limit();
+	/* A scheduler has a connection to each of thousands of workers. On any node,
+	 * unauthenticated connections must not use up the descriptors needed for files. */
+	fd_raise_limit();
 	if (drivers_open(&loop->drivers, options,
 			 (struct event_sink){loop, on_event, defer_event, &loop->metrics},
 			 error) != OK) {

@@ -409,7 +409,6 @@ static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 			struct delegation *cgroup)
 {
 	sigset_t set;
-	struct rlimit files;
 	const char *error;
 
 	d->children = children_open(options->user, cgroup->path, &error);
@@ -418,10 +417,7 @@ static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 			error);
 		return false;
 	}
-	if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
-		files.rlim_cur = files.rlim_max;
-		setrlimit(RLIMIT_NOFILE, &files);
-	}
+	fd_raise_limit();
 	for (int n = 1; n < NSIG; n++) /* jobs would inherit ignored signals */
 		signal(n, SIG_DFL);
 	sigemptyset(&set);

@@ -10,6 +10,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "core/os/fd.h"
 #include "core/os/gpu_detect.h"
 #include "sched/keeper/os/cgroup.h"
 
@@ -62,12 +63,8 @@ static int load_program(const struct gpu *gpu)
 	attr.insns = (uintptr_t)program;
 	attr.insn_cnt = sizeof(program) / sizeof(*program);
 	attr.license = (uintptr_t) "Apache-2.0";
-	const int low_fd = (int)syscall(SYS_bpf, BPF_PROG_LOAD, &attr, sizeof(attr));
-	const int fd = low_fd < 0 ? -1 : fcntl(low_fd, F_DUPFD_CLOEXEC, FIRST_PROGRAM_FD);
-
-	if (low_fd >= 0)
-		close(low_fd);
-	return fd;
+	return fd_move_up((int)syscall(SYS_bpf, BPF_PROG_LOAD, &attr, sizeof(attr)),
+			  FIRST_PROGRAM_FD);
 }
 
 void device_filter_load(void)

@@ -208,10 +208,8 @@ static bool fill_environment(struct launch_plan *plan)
 static int create_secret_fd(const struct launch_plan *plan, const struct secret *secret)
 {
 	const int seals = F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE;
-	int low_fd = memfd_create(secret->name, MFD_CLOEXEC | MFD_ALLOW_SEALING);
-	int fd = low_fd < 0 ? -1 : fcntl(low_fd, F_DUPFD_CLOEXEC, HIGH_FD);
+	int fd = fd_move_up(memfd_create(secret->name, MFD_CLOEXEC | MFD_ALLOW_SEALING), HIGH_FD);
 
-	fd_close(low_fd);
 	if (fd >= 0 &&
 	    write(fd, secret->value.data, secret->value.len) == (ssize_t)secret->value.len &&
 	    fcntl(fd, F_ADD_SEALS, seals) == 0 && fchmod(fd, 0400) == 0 &&

@@ -43,12 +43,7 @@ bool files_helper_is_installed(void)
 
 bool open_staged(const char *path, int flags, int *fd, struct os_error *error)
 {
-	int low_fd = open(path, flags | O_CLOEXEC, 0600);
-
-	if (low_fd >= 0) {
-		*fd = fcntl(low_fd, F_DUPFD_CLOEXEC, HIGH_FD);
-		close(low_fd);
-	}
+	*fd = fd_move_up(open(path, flags | O_CLOEXEC, 0600), HIGH_FD);
 	return *fd >= 0 || os_error_set(error, "open", path);
 }
 
@@ -123,10 +118,7 @@ static bool open_session(const struct spawn_request *spawn, int fds[HELPER_FD_CO
 	const int fd =
 		session_socket_listen(bytes_str(session_socket_name(spawn->job, spawn->session).s));
 
-	if (fd >= 0) {
-		fds[HELPER_SESSION_LISTENER] = fcntl(fd, F_DUPFD_CLOEXEC, HIGH_FD);
-		fd_close(fd);
-	}
+	fds[HELPER_SESSION_LISTENER] = fd_move_up(fd, HIGH_FD);
 	if (fds[HELPER_SESSION_LISTENER] < 0)
 		return os_error_set(error, "create the session's socket", "");
 	return open_staged("/proc/self/exe", O_PATH, &fds[HELPER_SESSION_PROGRAM], error);

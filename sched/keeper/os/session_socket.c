@@ -28,18 +28,9 @@ static int open_socket(struct bytes name, bool listens)
 	return -1;
 }
 
-/* For a listener, this is the user who called listen(). */
-static uid_t peer_uid(int fd)
-{
-	struct ucred peer;
-	socklen_t len = sizeof(peer);
-
-	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 ? peer.uid : (uid_t)-1;
-}
-
 static int require_peer(int fd, uid_t uid)
 {
-	if (fd < 0 || (uid != (uid_t)-1 && peer_uid(fd) == uid))
+	if (fd < 0 || (uid != (uid_t)-1 && fd_peer_uid(fd) == uid))
 		return fd;
 	close(fd);
 	errno = EACCES;
@@ -56,7 +47,8 @@ int session_socket_dial(struct bytes name)
 	return require_peer(open_socket(name, false), geteuid());
 }
 
+/* The peer of a listener is the user who called listen(). */
 int session_socket_accept(int listen_fd)
 {
-	return require_peer(accept4(listen_fd, NULL, NULL, SOCK_CLOEXEC), peer_uid(listen_fd));
+	return require_peer(accept4(listen_fd, NULL, NULL, SOCK_CLOEXEC), fd_peer_uid(listen_fd));
 }

@@ -99,10 +99,7 @@ int keeper_listen(const char *path)
 
 bool keeper_peer_allowed(int fd)
 {
-	struct ucred peer;
-	socklen_t len = sizeof(peer);
+	const uid_t uid = fd_peer_uid(fd);
 
-	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) != 0)
-		return false;
-	return peer.uid == 0 || peer.uid == geteuid();
+	return uid == 0 || uid == geteuid();
 }
