@@ -210,8 +210,6 @@ void cgroup_kill(const char *cgroup)
 	/* Mark first. A mark without a kill only costs a new cgroup, but a kill without a mark
 	 * would kill the next attempt. */
 	cgroup_mark_stale(cgroup);
-	if (write(fd, "1", 1) < 0) {
-		/* The cgroup was removed, so there is nothing left to kill. */
-	}
+	(void)!write(fd, "1", 1); /* fails if the cgroup is gone, with nothing left to kill */
 	close(fd);
 }

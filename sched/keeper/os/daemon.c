@@ -163,8 +163,7 @@ static void handle_activation(struct keeper_daemon *d)
 		return;
 	}
 	log_line(LOG_LEVEL_WARN, "start request refused: this keeper serves another node");
-	int fd = accept4(d->activation_fd, NULL, NULL, SOCK_CLOEXEC);
-	fd_close(fd);
+	fd_close(accept4(d->activation_fd, NULL, NULL, SOCK_CLOEXEC));
 }
 
 static void disconnect_agent(struct keeper_daemon *d)
@@ -475,13 +474,9 @@ static void daemon_fini(struct keeper_daemon *d)
 /* Close everything inherited from the agent except descriptors 0 to 2 and `keep` (-1: none). */
 static void close_inherited_fds(int keep)
 {
-	if (keep < 0) {
-		syscall(SYS_close_range, 3u, ~0u, 0u);
-		return;
-	}
 	if (keep > 3)
 		syscall(SYS_close_range, 3u, (unsigned)keep - 1, 0u);
-	syscall(SYS_close_range, (unsigned)keep + 1, ~0u, 0u);
+	syscall(SYS_close_range, keep < 0 ? 3u : (unsigned)keep + 1, ~0u, 0u);
 }
 
 /* Write or remove SOCKET.pid. SO_PEERCRED cannot identify the keeper, because the agent created the

@@ -23,9 +23,7 @@ const char *job_user_resolve(const char *name, struct job_user *out)
 {
 	struct passwd entry, *found = NULL;
 	char text[16384];
-	struct job_user user;
-
-	user = (struct job_user){.uid = geteuid(), .gid = getegid(), .group_count = GROUPS_MAX};
+	struct job_user user = {.uid = geteuid(), .gid = getegid(), .group_count = GROUPS_MAX};
 	const int errnum = name[0] == '\0'
 				   ? getpwuid_r(geteuid(), &entry, text, sizeof(text), &found)
 				   : getpwnam_r(name, &entry, text, sizeof(text), &found);

@@ -47,10 +47,10 @@ struct launcher_client {
 	bool was_used;
 };
 
-static void set_events(const struct launcher_client *c, int operation, int fd, uint32_t events)
+static int set_events(const struct launcher_client *c, int operation, int fd, uint32_t events)
 {
-	(void)epoll_ctl(c->epoll_fd, operation, fd,
-			&(struct epoll_event){.events = events | EPOLLONESHOT, .data.fd = fd});
+	return epoll_ctl(c->epoll_fd, operation, fd,
+			 &(struct epoll_event){.events = events | EPOLLONESHOT, .data.fd = fd});
 }
 
 static void watch(const struct launcher_client *c, int fd)
@@ -86,8 +86,7 @@ static int open_connection(struct launcher_client *c)
 	(void)fcntl(fd, F_SETFL, 0);
 	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
 	(void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
-	if (epoll_ctl(c->epoll_fd, EPOLL_CTL_ADD, fd,
-		      &(struct epoll_event){.events = EPOLLONESHOT, .data.fd = fd}) == 0)
+	if (set_events(c, EPOLL_CTL_ADD, fd, 0) == 0)
 		return fd;
 	fd_close(fd);
 	return -1;

@@ -72,15 +72,6 @@ static size_t strings_size(const char *const *list, size_t *count)
 	return size;
 }
 
-static char *copy_string(const char *text, char **cursor)
-{
-	size_t size = strlen(text) + 1;
-	char *to = memcpy(*cursor, text, size);
-
-	*cursor += size;
-	return to;
-}
-
 static struct bytes copy_bytes(struct bytes from, char **cursor)
 {
 	if (from.len == 0)
@@ -88,6 +79,11 @@ static struct bytes copy_bytes(struct bytes from, char **cursor)
 	const struct bytes to = bytes_of(memcpy(*cursor, from.data, from.len), from.len);
 	*cursor += from.len;
 	return to;
+}
+
+static const char *copy_string(const char *text, char **cursor)
+{
+	return (const char *)copy_bytes(bytes_of(text, strlen(text) + 1), cursor).data;
 }
 
 static const char *const *copy_strings(const char *const *list, size_t count, const char **to,

@@ -51,11 +51,6 @@ struct usage_sampler {
 	uint32_t count;
 };
 
-static struct usage_probe *probe_of(void *tree)
-{
-	return tree;
-}
-
 /* Whether the processes together may exceed what is already known. ru_maxrss covers a single one. */
 static bool may_be_peak(const struct usage_probe *probe)
 {
@@ -70,7 +65,7 @@ static void sample_procfs(struct process_tree *const *trees, uint32_t count)
 	process_trees_sample(trees, count, &processes);
 	for (uint32_t i = 0; i < processes.count; i++) {
 		const struct procfs_process *process = &processes.items[i];
-		struct usage_probe *probe = probe_of(process->mark);
+		struct usage_probe *probe = process->mark;
 
 		if (probe == NULL)
 			continue;
@@ -81,7 +76,7 @@ static void sample_procfs(struct process_tree *const *trees, uint32_t count)
 			probe->next.orphans[probe->next.orphan_count++] = process->pid;
 	}
 	for (uint32_t i = 0; i < processes.count; i++) {
-		struct usage_probe *probe = probe_of(processes.items[i].mark);
+		struct usage_probe *probe = processes.items[i].mark;
 
 		if (probe != NULL && may_be_peak(probe))
 			probe->next.memory += procfs_proportional_memory(processes.items[i].pid);
@@ -94,7 +89,7 @@ static void sample_trees(struct process_tree *const *trees, uint32_t count)
 	bool needs_procfs = false;
 
 	for (uint32_t i = 0; i < count; i++) {
-		struct usage_probe *probe = probe_of(trees[i]);
+		struct usage_probe *probe = (struct usage_probe *)trees[i];
 
 		probe->next = (struct sample){0};
 		if (probe->in_memory_cgroup)
@@ -123,7 +118,7 @@ static void sample_all(struct usage_sampler *s)
 	sample_trees(trees, count);
 	pthread_mutex_lock(&s->lock);
 	for (uint32_t i = 0; i < count; i++) {
-		probe = probe_of(trees[i]);
+		probe = (struct usage_probe *)trees[i];
 		probe->in_use = false;
 		probe->latest = probe->next;
 		if (probe->latest.memory > probe->peak)
