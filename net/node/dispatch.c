@@ -103,9 +103,6 @@ static void dispatch_effect(struct node *n, enum component component, const stru
 		queue_link_effect(n, effect);
 		notify_router_link_closed(n, effect);
 		break;
-	case EFFECT_APPEND:
-		outbox_add(n->outbox, effect);
-		break;
 	case EFFECT_SYNC:
 	case EFFECT_PUT:
 	case EFFECT_TRUNCATE:
@@ -136,6 +133,7 @@ static void dispatch_effect(struct node *n, enum component component, const stru
 		node_queue_event(n, COMPONENT_COUNT, &event);
 		break;
 	}
+	case EFFECT_APPEND:
 	case EFFECT_MULTICAST_REJOIN:
 	case EFFECT_KEEPER:
 	case EFFECT_LOG:

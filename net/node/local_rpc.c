@@ -190,14 +190,13 @@ static void handle_metrics(struct node *n, const struct event *event, struct out
 	buffer_fini(&text);
 }
 
-static void handle_as_signal(struct node *n, const struct event *event, enum node_signal signal,
-			     struct outbox *outbox)
+static void handle_members_log(struct node *n, const struct event *event, struct outbox *outbox)
 {
 	struct event signal_event = node_make_event(n, EVENT_SIGNAL);
 
 	router_respond(event, EXIT_OK, (struct bytes){0}, NULL, outbox);
 	node_dispatch_effects(n, COMPONENT_RPC);
-	signal_event.signal = signal;
+	signal_event.signal = SIGNAL_LOG_MEMBERS;
 	lifecycle_step(n, &signal_event, outbox);
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 }
@@ -305,7 +304,7 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 		member_wait_handle_request(n, event, request, outbox);
 		break;
 	case RPC_MEMBERS_LOG:
-		handle_as_signal(n, event, SIGNAL_LOG_MEMBERS, outbox);
+		handle_members_log(n, event, outbox);
 		break;
 	case RPC_METRICS:
 		handle_metrics(n, event, outbox);

@@ -297,6 +297,8 @@ static void route_notification(struct node *n, const struct event *event)
 	case NOTIFY_COMMITTED:
 	case NOTIFY_FENCED:
 	case NOTIFY_GENERATION:
+	case NOTIFY_STANDBYS:
+	case NOTIFY_STOP:
 		step_component(n, COMPONENT_DIRECTOR, event);
 		break;
 	case NOTIFY_FAULT:
@@ -304,23 +306,12 @@ static void route_notification(struct node *n, const struct event *event)
 		step_component(n, COMPONENT_DIRECTOR, event);
 		step_component(n, COMPONENT_LIFECYCLE, event);
 		break;
-	case NOTIFY_STANDBYS:
-	case NOTIFY_STOP:
-		step_component(n, COMPONENT_DIRECTOR, event);
-		break;
 	case NOTIFY_STOPPED:
 	case NOTIFY_MUTE:
 	case NOTIFY_STALE_BOOT:
 		step_component(n, COMPONENT_LIFECYCLE, event);
 		break;
 	}
-}
-
-/* Strip the component tag from `token`, which points into `event`, and deliver the event to that
- * component. */
-static void route_completion(struct node *n, uint64_t *token, const struct event *event)
-{
-	step_component(n, node_untag_token(token), event);
 }
 
 static enum metric dropped_metric(enum err err)
@@ -414,7 +405,6 @@ static uint64_t component_deadline_us(const struct node *n, enum component compo
 		break;
 	}
 	never("invalid component");
-	return UINT64_MAX;
 }
 
 static void wake_components(struct node *n, const struct event *event)
@@ -456,19 +446,19 @@ static void route_event(struct node *n, const struct event *event)
 		route_notification(n, event);
 		break;
 	case EVENT_DISK:
-		route_completion(n, &untagged.disk.token, &untagged);
+		step_component(n, node_untag_token(&untagged.disk.token), &untagged);
 		break;
 	case EVENT_READ:
-		route_completion(n, &untagged.read.token, &untagged);
+		step_component(n, node_untag_token(&untagged.read.token), &untagged);
 		break;
 	case EVENT_VERIFIED:
-		route_completion(n, &untagged.verified.token, &untagged);
+		step_component(n, node_untag_token(&untagged.verified.token), &untagged);
 		break;
 	case EVENT_RESOLVED:
-		route_completion(n, &untagged.resolved.token, &untagged);
+		step_component(n, node_untag_token(&untagged.resolved.token), &untagged);
 		break;
 	case EVENT_FETCHED:
-		route_completion(n, &untagged.fetched.token, &untagged);
+		step_component(n, node_untag_token(&untagged.fetched.token), &untagged);
 		break;
 	case EVENT_KEEPER:
 	case EVENT_CONGESTED: /* only the worker sends bulk data (job output) */

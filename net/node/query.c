@@ -11,7 +11,7 @@
 #include "core/proto/rpc.h"
 #include "net/rpc/router.h"
 
-static void remove_query(struct queries *queries, struct query *query)
+void queries_remove(struct queries *queries, struct query *query)
 {
 	id_map_fini(&query->pending);
 	free(query->targets);
@@ -25,7 +25,7 @@ static void remove_query(struct queries *queries, struct query *query)
 void queries_fini(struct queries *queries)
 {
 	while (queries->count > 0)
-		remove_query(queries, queries->items);
+		queries_remove(queries, queries->items);
 }
 
 struct query *queries_add(struct queries *queries, const struct event *request)
@@ -55,11 +55,6 @@ void query_start(struct query *query, const struct user_event *user_event, uint6
 	query->lamport_time = user_event->lamport_time;
 	query->started_us = now_us;
 	query->deadline_us = now_us + user_event->wait_ms * UINT64_C(1000);
-}
-
-void queries_cancel(struct queries *queries, struct query *query)
-{
-	remove_query(queries, query);
 }
 
 /* --- responses to the client --- */
@@ -125,7 +120,7 @@ static void finish_query(struct queries *queries, struct query *query, struct ou
 			rows++;
 		}
 	send_rows(query, true, &listing, outbox);
-	remove_query(queries, query);
+	queries_remove(queries, query);
 }
 
 void queries_handle_response(struct queries *queries, const struct query_response *response,
@@ -162,7 +157,7 @@ void queries_client_closed(struct queries *queries, uint64_t link)
 {
 	for (uint32_t i = queries->count; i > 0; i--)
 		if (queries->items[i - 1].request.frame.peer.link == link)
-			remove_query(queries, &queries->items[i - 1]);
+			queries_remove(queries, &queries->items[i - 1]);
 }
 
 uint64_t queries_deadline_us(const struct queries *queries)

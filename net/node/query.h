@@ -51,7 +51,7 @@ void queries_turn(struct queries *queries, uint64_t now_us, struct outbox *outbo
 /* Drop the queries of a client that has disconnected. */
 void queries_client_closed(struct queries *queries, uint64_t link);
 /* Drop a query that could not be broadcast. Sends no response. */
-void queries_cancel(struct queries *queries, struct query *query);
+void queries_remove(struct queries *queries, struct query *query);
 uint64_t queries_deadline_us(const struct queries *queries);
 
 #endif

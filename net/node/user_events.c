@@ -37,11 +37,6 @@ static void respond(struct node *n, const struct user_event *query, uint8_t code
 	node_dispatch_effects(n, COMPONENT_SWIM_ALL);
 }
 
-static void respond_ping(struct node *n, const struct user_event *query, struct outbox *outbox)
-{
-	respond(n, query, 0, "", false, outbox);
-}
-
 static void respond_version(struct node *n, const struct user_event *query, struct outbox *outbox)
 {
 	char text[96];
@@ -98,23 +93,7 @@ static void finish_load_queries(struct node *n, const struct event *event, struc
 	state->load_query_count = 0;
 }
 
-static const struct builtin_query {
-	const char *name;
-	void (*respond)(struct node *n, const struct user_event *query, struct outbox *outbox);
-} builtin_queries[] = {{"ping", respond_ping},
-		       {"version", respond_version},
-		       {"load", start_load_query},
-		       {"view", respond_view}};
-
 /* --- receiving --- */
-
-static const struct builtin_query *find_builtin_query(struct bytes name)
-{
-	for (size_t i = 0; i < sizeof(builtin_queries) / sizeof(*builtin_queries); i++)
-		if (bytes_equal(name, bytes_str(builtin_queries[i].name)))
-			return &builtin_queries[i];
-	return NULL;
-}
 
 /* Record the event in the log and the event history, with its payload sanitized to one line. */
 static void log_user_event(struct node *n, const struct event *event, const char *origin_name,
@@ -162,8 +141,7 @@ static void handle_user_event(struct node *n, const struct event *event, struct 
 	const struct user_event *user_event = &event->notification.user_event;
 	const struct node_info *origin = swim_node_info(n->views[VIEW_ALL], user_event->origin);
 	const struct selector_node self = selector_node_from_info(&n->info);
-	const struct builtin_query *builtin =
-		user_event_is_query(user_event) ? find_builtin_query(user_event->name) : NULL;
+	const struct bytes query = user_event_is_query(user_event) ? user_event->name : BYTES("");
 	char origin_name[ID_TEXT_LEN + NAME_MAX_LEN];
 
 	if (!selector_matches_all(&self, user_event->selector))
@@ -172,8 +150,14 @@ static void handle_user_event(struct node *n, const struct event *event, struct 
 		 origin ? origin->name : id_text(user_event->origin).s);
 	if (!user_event_is_query(user_event))
 		log_user_event(n, event, origin_name, outbox);
-	if (builtin)
-		builtin->respond(n, user_event, outbox);
+	if (bytes_equal(query, BYTES("ping")))
+		respond(n, user_event, 0, "", false, outbox);
+	else if (bytes_equal(query, BYTES("version")))
+		respond_version(n, user_event, outbox);
+	else if (bytes_equal(query, BYTES("load")))
+		start_load_query(n, user_event, outbox);
+	else if (bytes_equal(query, BYTES("view")))
+		respond_view(n, user_event, outbox);
 	else if (n->config->event_handler[0])
 		run_event_handler(n, user_event, origin_name, outbox);
 	else if (user_event_is_query(user_event))
@@ -283,7 +267,7 @@ static void broadcast_query(struct node *n, const struct event *event,
 		return;
 	}
 	if (query)
-		queries_cancel(queries, query);
+		queries_remove(queries, query);
 	if (error)
 		router_respond_error(event, code, error, outbox);
 }
