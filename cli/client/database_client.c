@@ -58,7 +58,7 @@ static void on_result(void *context, const struct database_result *result, struc
 	client->done = true;
 }
 
-static void on_deferred_event(void *context, const struct event *event)
+static void on_event(void *context, const struct event *event)
 {
 	struct database_client *client = context;
 	struct event stamped = *event;
@@ -67,11 +67,6 @@ static void on_deferred_event(void *context, const struct event *event)
 	stamped.wall_us = clock_wall_us();
 	client->database->ops->step(client->database, &stamped, client->outbox);
 	uv_stop(&client->loop);
-}
-
-static void on_event(void *context, struct event *event)
-{
-	on_deferred_event(context, event);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -147,9 +142,9 @@ struct database_client *database_client_open(const struct config *config, const 
 	uv_timer_init(&client->loop, &client->timer);
 	client->timer.data = client;
 	client->outbox = outbox_open();
-	client->fetcher = fetcher_open(
-		&client->loop, NULL, FETCHER_IDLE_MS,
-		(struct event_sink){client, on_event, on_deferred_event, &client->metrics});
+	client->fetcher =
+		fetcher_open(&client->loop, NULL, FETCHER_IDLE_MS,
+			     (struct event_sink){client, on_event, on_event, &client->metrics});
 	client->database = database_open(config, cluster_id, process_getenv, randombytes_random());
 	client->database->on_result = on_result;
 	client->database->context = client;

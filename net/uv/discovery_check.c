@@ -89,11 +89,11 @@ static void dispatch_effects(struct discovery_check *check)
 
 /* --- events --- */
 
-static void step_discovery(struct discovery_check *check, struct event *event)
+static void step_discovery(struct discovery_check *check, struct event event)
 {
-	event->now_us = clock_now_us();
-	event->wall_us = clock_wall_us();
-	discovery_step(check->discovery, event, check->outbox);
+	event.now_us = clock_now_us();
+	event.wall_us = clock_wall_us();
+	discovery_step(check->discovery, &event, check->outbox);
 }
 
 static void handle_beacon(struct discovery_check *check, const struct event *packet)
@@ -114,10 +114,10 @@ static void handle_beacon(struct discovery_check *check, const struct event *pac
 	event.beacon.from = packet->packet.from;
 	event.beacon.sender = decrypted.sender;
 	event.beacon.body = decrypted.body;
-	step_discovery(check, &event);
+	step_discovery(check, event);
 }
 
-static void on_event(void *context, struct event *event)
+static void on_event(void *context, const struct event *event)
 {
 	struct discovery_check *check = context;
 
@@ -125,14 +125,7 @@ static void on_event(void *context, struct event *event)
 	if (event->kind == EVENT_PACKET)
 		handle_beacon(check, event);
 	else
-		step_discovery(check, event);
-}
-
-static void on_deferred_event(void *context, const struct event *event)
-{
-	struct event copy = *event;
-
-	on_event(context, &copy);
+		step_discovery(check, *event);
 }
 
 static void on_log(void *context, enum log_level level, uint64_t wall_us, const char *fields,
@@ -174,8 +167,7 @@ static void run_loop(struct discovery_check *check, uint64_t deadline_us)
 		uint64_t poll_us = now_us + QUIET_PERIOD_US / 4;
 
 		if (due_us <= now_us) {
-			struct event wake = {.kind = EVENT_WAKE};
-			step_discovery(check, &wake);
+			step_discovery(check, (struct event){.kind = EVENT_WAKE});
 			uv_run(&check->drivers.loop, UV_RUN_NOWAIT);
 		} else {
 			deadline_timer_set(&check->drivers.timer,
@@ -242,10 +234,9 @@ enum err discovery_check_run(const struct discovery_check_options *options,
 	buffer_init(&out->listing, FRAME_MAX);
 	check->options = options;
 	check->result = out;
-	if (drivers_open_for_discovery(
-		    &check->drivers,
-		    (struct event_sink){check, on_event, on_deferred_event, &metrics},
-		    error) != OK) {
+	if (drivers_open_for_discovery(&check->drivers,
+				       (struct event_sink){check, on_event, on_event, &metrics},
+				       error) != OK) {
 		snprintf(out->warning, sizeof(out->warning), "%s", error);
 		free(check);
 		return ERR_IO;

@@ -273,13 +273,11 @@ static void batch_done(uv_work_t *work, int status)
 	must(status == 0);
 	must(!STAILQ_EMPTY(&lane->batch));
 	STAILQ_FOREACH (op, &lane->batch, entry) {
-		if (op->coalesced) {
-			const struct disk_op *covering = find_covering_sync(op);
+		const struct disk_op *covering = op;
 
-			while (covering->coalesced)
-				covering = find_covering_sync(covering);
-			op->err = covering->err;
-		}
+		while (covering->coalesced)
+			covering = find_covering_sync(covering);
+		op->err = covering->err;
 	}
 	/* Start the next batch before delivering results, so that the disk does not wait for the
 	 * node. */

@@ -135,17 +135,16 @@ enum err drivers_open_for_discovery(struct drivers *d, struct event_sink sink,
 	/* One thread per disk lane, plus some for preallocation and signature checks. With fewer,
 	 * the store could wait behind a read of job output. */
 	setenv("UV_THREADPOOL_SIZE", "8", 0);
-	int rc = uv_loop_init(&d->loop);
+	int rc = -uv_loop_init(&d->loop);
+
 	if (rc == 0) {
 		rc = deadline_timer_open(&d->timer, &d->loop);
-		if (rc != 0) {
+		if (rc != 0)
 			uv_loop_close(&d->loop);
-			rc = -rc;
-		}
 	}
 	if (rc != 0) {
 		snprintf(error, DRIVERS_ERROR_MAX, "cannot create the event loop: %s",
-			 strerror(-rc));
+			 strerror(rc));
 		return ERR_IO;
 	}
 	d->pool = blocking_pool_open(&d->loop);

@@ -32,7 +32,6 @@ struct child {
 
 /* One class of requests, and the helper that serves it. */
 struct lane {
-	uv_loop_t *loop;
 	struct event_sink sink;
 	struct child *child; /* NULL in state STOPPED */
 	/* The idle timeout. Also used with no delay to report a spawn failure outside effect
@@ -90,8 +89,7 @@ static void failure_encode(enum err err, const char *error, struct buffer *out)
 	const struct fetch_response response = {.err = err, .error = bytes_str(error)};
 
 	buffer_init(out, FRAME_MAX);
-	enum err encode_err = fetch_response_encode(&response, 0, BYTES(""), out);
-	must(encode_err == OK);
+	must_ok(fetch_response_encode(&response, 0, BYTES(""), out));
 }
 
 static void emit_response(struct lane *lane, uint64_t token, struct bytes body)
@@ -199,7 +197,7 @@ static int child_start(struct lane *lane)
 	child->lane = lane;
 	frame_reader_init_limit(&child->reader, FETCH_MESSAGE_MAX);
 	lane->child = child;
-	uv_pipe_init(lane->loop, &child->pipe, 0);
+	uv_pipe_init(lane->timer.loop, &child->pipe, 0);
 	child->pipe.data = child;
 	int rc = uv_pipe_open(&child->pipe, fd);
 	must(rc == 0);
@@ -237,7 +235,7 @@ static void start_watchdog(struct lane *lane, struct bytes encoded)
 
 	if (!lane->has_watchdog || uv_is_active((uv_handle_t *)&lane->timer))
 		return;
-	uv_update_time(lane->loop);
+	uv_update_time(lane->timer.loop);
 	if (fetch_request_decode(encoded, &strings, &request) == OK)
 		uv_timer_start(&lane->timer, on_timer,
 			       (uint64_t)request.timeout_ms + STUCK_AFTER_MS, 0);
@@ -284,7 +282,6 @@ static struct lane *lane_open(uv_loop_t *loop, const char *program, uint32_t idl
 {
 	struct lane *lane = must_calloc(1, sizeof(*lane));
 
-	lane->loop = loop;
 	lane->sink = sink;
 	lane->idle_ms = idle_ms;
 	if (program == NULL)

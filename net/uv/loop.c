@@ -176,18 +176,19 @@ static void flush_outbox(struct event_loop *loop)
 
 /* --- events --- */
 
-static void on_event(void *context, struct event *event)
+static void on_event(void *context, const struct event *unstamped)
 {
 	struct event_loop *loop = context;
+	struct event event = *unstamped;
 
 	if (loop->closing)
 		return;
 	must(!loop->dispatching);
-	event->now_us = clock_now_us();
-	event->wall_us = clock_wall_us();
+	event.now_us = clock_now_us();
+	event.wall_us = clock_wall_us();
 	if (loop->turn_started_us == 0)
-		loop->turn_started_us = event->now_us;
-	loop->ops->step(loop->node, event, loop->outbox);
+		loop->turn_started_us = event.now_us;
+	loop->ops->step(loop->node, &event, loop->outbox);
 	if (!outbox_has_space(loop->outbox))
 		flush_outbox(loop);
 }
@@ -216,13 +217,6 @@ static void deliver_deferred(struct event_loop *loop)
 	free(events);
 }
 
-static void wake_node(struct event_loop *loop)
-{
-	struct event event = {.kind = EVENT_WAKE};
-
-	on_event(loop, &event);
-}
-
 static void run_turn(struct event_loop *loop)
 {
 	uint32_t round = 0;
@@ -230,7 +224,7 @@ static void run_turn(struct event_loop *loop)
 	do {
 		deliver_deferred(loop);
 		if (loop->ops->deadline(loop->node) <= clock_now_us())
-			wake_node(loop);
+			on_event(loop, &(struct event){.kind = EVENT_WAKE});
 		flush_outbox(loop);
 	} while (loop->deferred_count > 0 && !loop->done && ++round < TURN_ROUNDS_MAX);
 	if (loop->turn_started_us != 0)
@@ -241,7 +235,7 @@ static void run_turn(struct event_loop *loop)
 
 static void run_until_exit(struct event_loop *loop)
 {
-	wake_node(loop);
+	on_event(loop, &(struct event){.kind = EVENT_WAKE});
 	run_turn(loop);
 	while (!loop->done) {
 		uint64_t deadline_us = loop->ops->deadline(loop->node);

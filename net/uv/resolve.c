@@ -45,18 +45,17 @@ static enum err getaddrinfo_err(int status)
 	}
 }
 
-static void add_unique(struct addr addr, struct addr addrs[RESOLVED_ADDRS_MAX], uint32_t *count)
+static void add_unique(struct addr addr, struct resolve_task *request)
 {
-	if (addr.family == ADDR_NONE || *count == RESOLVED_ADDRS_MAX)
+	if (addr.family == ADDR_NONE || request->addr_count == RESOLVED_ADDRS_MAX)
 		return;
-	for (uint32_t i = 0; i < *count; i++)
-		if (addr_equal(addrs[i], addr))
+	for (uint32_t i = 0; i < request->addr_count; i++)
+		if (addr_equal(request->addrs[i], addr))
 			return;
-	addrs[(*count)++] = addr;
+	request->addrs[request->addr_count++] = addr;
 }
 
-static enum err resolve_host(const char *name, uint16_t port, struct addr addrs[RESOLVED_ADDRS_MAX],
-			     uint32_t *count)
+static enum err resolve_host(const char *name, uint16_t port, struct resolve_task *request)
 {
 	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
 	struct addrinfo *found = NULL;
@@ -65,9 +64,9 @@ static enum err resolve_host(const char *name, uint16_t port, struct addr addrs[
 	if (err != OK)
 		return err;
 	for (const struct addrinfo *ai = found; ai != NULL; ai = ai->ai_next)
-		add_unique(addr_with_port(sockaddr_to_addr(ai->ai_addr), port), addrs, count);
+		add_unique(addr_with_port(sockaddr_to_addr(ai->ai_addr), port), request);
 	freeaddrinfo(found);
-	return *count > 0 ? OK : ERR_NOT_FOUND;
+	return request->addr_count > 0 ? OK : ERR_NOT_FOUND;
 }
 
 static enum err query_srv(const char *name, struct dns_srv records[DNS_SRV_MAX], uint32_t *count)
@@ -92,21 +91,20 @@ static enum err query_srv(const char *name, struct dns_srv records[DNS_SRV_MAX],
 	return err;
 }
 
-static enum err resolve_service(const char *name, struct addr addrs[RESOLVED_ADDRS_MAX],
-				uint32_t *count)
+static enum err resolve_service(struct resolve_task *request)
 {
 	struct dns_srv records[DNS_SRV_MAX];
 	uint32_t random[DNS_SRV_MAX], record_count = 0;
-	enum err err = query_srv(name, records, &record_count);
+	enum err err = query_srv(request->name, records, &record_count);
 
 	if (err != OK)
 		return err;
 	randombytes_buf(random, sizeof random);
 	dns_srv_sort(records, record_count, random);
 	err = ERR_NOT_FOUND;
-	for (uint32_t i = 0; i < record_count && *count < SRV_ADDRS_ENOUGH; i++)
-		err = resolve_host(records[i].host, records[i].port, addrs, count);
-	return *count > 0 ? OK : err;
+	for (uint32_t i = 0; i < record_count && request->addr_count < SRV_ADDRS_ENOUGH; i++)
+		err = resolve_host(records[i].host, records[i].port, request);
+	return request->addr_count > 0 ? OK : err;
 }
 
 static void resolve_run(struct blocking_task *task)
@@ -114,10 +112,9 @@ static void resolve_run(struct blocking_task *task)
 	struct resolve_task *request = (struct resolve_task *)task;
 
 	if (request->name[0] == '_')
-		request->err = resolve_service(request->name, request->addrs, &request->addr_count);
+		request->err = resolve_service(request);
 	else
-		request->err = resolve_host(request->name, request->port, request->addrs,
-					    &request->addr_count);
+		request->err = resolve_host(request->name, request->port, request);
 }
 
 static void resolve_done(struct blocking_task *task, bool cancelled)

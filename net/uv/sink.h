@@ -12,12 +12,12 @@
 
 struct event_sink {
 	void *context;
-	void (*emit)(void *context, struct event *event);
+	void (*emit)(void *context, const struct event *event);
 	void (*defer)(void *context, const struct event *event);
 	struct metrics *metrics; /* for the drivers' counters */
 };
 
-static inline void sink_emit(const struct event_sink *sink, struct event *event)
+static inline void sink_emit(const struct event_sink *sink, const struct event *event)
 {
 	sink->emit(sink->context, event);
 }

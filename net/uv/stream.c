@@ -398,20 +398,19 @@ static void write_pending(struct stream *stream)
 		stream_close(stream, err_from_socket_errno(-sent));
 	else
 		queue_unwritten(stream, (size_t)sent, total);
+	clear_pending(stream);
 }
 
 void stream_write(struct streams *s, uint64_t conn, struct bytes body)
 {
 	struct stream *stream = stream_find(s, conn);
 
-	if (stream == NULL || body.len == 0 || stream->state != STREAM_OPEN)
+	if (stream == NULL || body.len == 0)
 		return;
-	if (stream->pending_count == WRITE_BATCH_MAX) {
+	if (stream->pending_count == WRITE_BATCH_MAX)
 		write_pending(stream);
-		if (stream->state != STREAM_OPEN)
-			return;
-		clear_pending(stream);
-	}
+	if (stream->state != STREAM_OPEN)
+		return;
 	if (stream->pending_count == 0)
 		LIST_INSERT_HEAD(&s->dirty, stream, dirty_entry);
 	stream->pending[stream->pending_count++] =
@@ -426,8 +425,12 @@ static void on_shutdown(uv_shutdown_t *request, int status)
 	stream_close(stream, OK);
 }
 
-static void flush_and_close(struct stream *stream)
+static void close_gracefully(struct stream *stream)
 {
+	if (stream->state == STREAM_DIALLING)
+		stream_close(stream, OK);
+	if (stream->state != STREAM_OPEN)
+		return;
 	stream->state = STREAM_FLUSHING;
 	if (uv_shutdown(&stream->shutdown, &stream->stream, on_shutdown) != 0)
 		stream_close(stream, OK);
@@ -439,24 +442,15 @@ void stream_hangup(struct streams *s, uint64_t conn)
 
 	if (stream == NULL)
 		return;
-	if (stream->pending_count > 0) {
+	if (stream->pending_count > 0)
 		write_pending(stream);
-		clear_pending(stream);
-	}
-	if (stream->state == STREAM_DIALLING)
-		stream_close(stream, OK);
-	else if (stream->state == STREAM_OPEN)
-		flush_and_close(stream);
+	close_gracefully(stream);
 }
 
 void stream_flush(struct streams *s)
 {
-	while (!LIST_EMPTY(&s->dirty)) {
-		struct stream *stream = LIST_FIRST(&s->dirty);
-
-		write_pending(stream);
-		clear_pending(stream); /* does nothing if write_pending() closed the stream */
-	}
+	while (!LIST_EMPTY(&s->dirty))
+		write_pending(LIST_FIRST(&s->dirty)); /* removes it from the list */
 }
 
 /* --- setup and teardown --- */
@@ -494,14 +488,6 @@ static void for_each_stream(struct streams *s, void (*callback)(struct stream *s
 		LIST_FOREACH (stream, &s->buckets[i], bucket_entry) {
 			callback(stream);
 		}
-}
-
-static void close_gracefully(struct stream *stream)
-{
-	if (stream->state == STREAM_DIALLING)
-		stream_close(stream, ERR_CLOSED);
-	else if (stream->state == STREAM_OPEN)
-		flush_and_close(stream);
 }
 
 static void close_immediately(struct stream *stream)

@@ -49,14 +49,8 @@ void deadline_timer_set(struct deadline_timer *timer, uint64_t deadline_us)
 	timer->deadline_us = deadline_us;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-	struct deadline_timer *timer = handle->data;
-
-	close(timer->fd);
-}
-
 void deadline_timer_close(struct deadline_timer *timer)
 {
-	uv_close((uv_handle_t *)&timer->poll, on_closed);
+	uv_close((uv_handle_t *)&timer->poll, NULL);
+	close(timer->fd);
 }

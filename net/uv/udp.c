@@ -135,14 +135,8 @@ void udp_send(struct udp_socket *sock, struct addr to, struct bytes body)
 	(void)datagram_send(sock->fd, sock->sink.metrics, to, body);
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-	struct udp_socket *sock = handle->data;
-
-	close(sock->fd);
-}
-
 void udp_close(struct udp_socket *sock)
 {
-	uv_close((uv_handle_t *)&sock->poll, on_closed);
+	uv_close((uv_handle_t *)&sock->poll, NULL);
+	close(sock->fd);
 }

@@ -46,10 +46,11 @@ static struct bytes *world_body(struct event *e)
 	}
 }
 
-static void world_tell(void *self, struct event *e)
+static void world_tell(void *self, const struct event *e)
 {
 	struct world *w = self;
-	struct bytes *body = world_body(e);
+	struct event event = *e;
+	struct bytes *body = world_body(&event);
 
 	assert_true(w->count < WORLD_EVENTS);
 	w->body[w->count] = NULL;
@@ -61,19 +62,12 @@ static void world_tell(void *self, struct event *e)
 		w->body[w->count] = copy;
 		body->data = copy;
 	}
-	w->event[w->count++] = *e;
-}
-
-static void world_later(void *self, const struct event *e)
-{
-	struct event copy = *e;
-
-	world_tell(self, &copy);
+	w->event[w->count++] = event;
 }
 
 static inline struct event_sink world_sink(struct world *w)
 {
-	return (struct event_sink){w, world_tell, world_later, &w->metrics};
+	return (struct event_sink){w, world_tell, world_tell, &w->metrics};
 }
 
 static void world_late(uv_timer_t *timer)
