@@ -194,19 +194,10 @@ static void copy_error(struct client *c, const struct rpc_response *response)
 
 bool client_flush(struct client *c)
 {
-	size_t sent = 0;
-
-	while (sent < c->out.len) {
-		ssize_t n = write(c->fd, c->out.data + sent, c->out.len - sent);
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n <= 0 && c->remote)
-			break; /* the HTTPS client has left its reason in the socket */
-		if (n <= 0) {
-			handle_disconnect(c);
-			return false;
-		}
-		sent += (size_t)n;
+	/* An HTTPS client that has failed leaves its reason in the socket. */
+	if (!fd_write_all(c->fd, buffer_bytes(&c->out)) && !c->remote) {
+		handle_disconnect(c);
+		return false;
 	}
 	buffer_clear(&c->out);
 	return true;

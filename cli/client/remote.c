@@ -213,7 +213,6 @@ static bool send_hello(struct remote *r, uint8_t purpose, int64_t deadline_ms)
 	randombytes_buf(ephemeral, sizeof(ephemeral));
 	must_ok(channel_dial(&r->channel, &r->self, &hello, ephemeral, &out));
 	sodium_memzero(ephemeral, sizeof(ephemeral));
-	r->has_channel = true;
 	bool written = write_all(r, buffer_bytes(&out), deadline_ms);
 	buffer_fini(&out);
 	return written;
@@ -258,11 +257,9 @@ void remote_close(struct remote *r)
 {
 	fd_close(r->fd);
 	r->fd = -1;
-	if (r->has_channel)
-		channel_fini(&r->channel);
+	channel_fini(&r->channel);
 	channel_self_fini(&r->self);
 	identity_wipe(&r->identity);
-	r->has_channel = false;
 	buffer_fini(&r->in);
 }
 

@@ -31,7 +31,6 @@ struct remote {
 	struct identity identity;
 	struct channel_self self;
 	struct channel channel;
-	bool has_channel;   /* `channel` needs cleanup */
 	struct trust trust; /* of an enrolment link */
 	struct buffer in;
 	size_t in_consumed;

@@ -1,7 +1,6 @@
 /* Combines flags, environment variables and saved logins. */
 #include "cli/client/target.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +9,7 @@
 #include "cli/base/fail.h"
 #include "cli/base/options.h"
 #include "cli/client/saved_login.h"
+#include "core/base/bytes_ops.h"
 
 #define LOCAL_ADDRESS "local"
 
@@ -98,14 +98,10 @@ static int read_trust(const struct target_flags *flags, struct remote_config *ou
 
 void target_trim_token(char *token)
 {
-	size_t start = 0, end = strlen(token);
+	const struct bytes trimmed = bytes_trim(bytes_str(token), " \t\n\v\f\r");
 
-	while (end > 0 && isspace((unsigned char)token[end - 1]))
-		end--;
-	while (start < end && isspace((unsigned char)token[start]))
-		start++;
-	memmove(token, token + start, end - start);
-	token[end - start] = '\0';
+	memmove(token, trimmed.data, trimmed.len);
+	token[trimmed.len] = '\0';
 }
 
 /* `login` and `logout` manage saved logins, so they neither use WITAN_TOKEN nor guess a cluster. */

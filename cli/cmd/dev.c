@@ -73,12 +73,9 @@ struct dev_cluster {
 
 static int read_count(const char *name, const char *value, uint32_t min, uint32_t *out)
 {
-	uint64_t v;
-
-	if (text_to_u64(value, &v) != OK || v < min || v > NODES_MAX / 2)
+	if (text_to_u32(value, out) != OK || *out < min || *out > NODES_MAX / 2)
 		return fail(EXIT_USAGE, "%s takes a number from %u to %u, not `%s`", name, min,
 			    NODES_MAX / 2, value);
-	*out = (uint32_t)v;
 	return EXIT_OK;
 }
 
@@ -141,12 +138,9 @@ static bool is_searchable_by_all(const char *directory)
  * above that are not ours to open, so a mount that only the cluster sees bypasses them. */
 static int open_directory_to_jobs(struct dev_cluster *d)
 {
-	char isolation[16];
 	struct stat st;
 
-	if (geteuid() != 0 ||
-	    config_get(d->config, "job_isolation", isolation, sizeof(isolation)) != OK ||
-	    strcmp(isolation, "yes") != 0)
+	if (geteuid() != 0 || d->config->job_isolation != ISOLATION_YES)
 		return EXIT_OK;
 	if (stat(d->dir, &st) != 0 || chmod(d->dir, (st.st_mode & 07777) | S_IXOTH) != 0)
 		return fail(EXIT_CONFIG, "cannot let jobs enter %s: %s", d->dir, strerror(errno));

@@ -157,11 +157,11 @@ static int select_workers(struct exec *exec)
 	struct table table;
 
 	limit_priority(exec);
-	int code = client_call(exec->client, RPC_PLAN, id_none, buffer_bytes(&exec->plan_request),
-			       REQUEST_TIMEOUT_MS, &body);
+	int code = client_call_or_fail(exec->client, RPC_PLAN, buffer_bytes(&exec->plan_request),
+				       &body);
 
 	if (code != EXIT_OK)
-		return fail(code, "%s", exec->client->error);
+		return code;
 	if (table_decode(body, &table) != OK)
 		return fail_bad_response();
 	if (table.row_count && !table_has_column(&table, worker_columns[CANDIDATE_FITS].name)) {

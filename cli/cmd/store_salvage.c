@@ -21,6 +21,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
+#include "core/os/directory.h"
 #include "net/os/data_dir.h"
 #include "sched/director/model/restored_state.h"
 #include "sched/job/codec.h"
@@ -211,8 +212,7 @@ static int replace_replica(struct salvage *s)
 	snprintf(s->staging_name, sizeof(s->staging_name), STORE_DIR "-salvage-%s", stamp);
 	if (mkdirat(root_fd, s->staging_name, 0700) != 0)
 		return fail_write(s, errno == EEXIST ? "try again in a second" : strerror(errno));
-	s->staging.root_fd =
-		openat(root_fd, s->staging_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	s->staging.root_fd = directory_open(root_fd, s->staging_name);
 	if (s->staging.root_fd < 0)
 		return fail_write(s, strerror(errno));
 	s->copy = (struct store_copy){.ops = &ops, .name = "a new replica"};
