@@ -76,11 +76,9 @@ static void send_response(struct agent_server *s, uint64_t request_id)
 
 static void respond(struct agent_server *s, uint64_t request_id, struct session_segment segment)
 {
-	const bool encoded = rpc_response_begin(&s->response) == OK &&
-			     session_segment_encode(&segment, &s->response) == OK &&
-			     rpc_response_end(&s->response) == OK;
-
-	must(encoded);
+	must_ok(rpc_response_begin(&s->response));
+	must_ok(session_segment_encode(&segment, &s->response));
+	must_ok(rpc_response_end(&s->response));
 	send_response(s, request_id);
 }
 

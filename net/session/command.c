@@ -208,8 +208,6 @@ static uint32_t signal_session(pid_t leader, int signal_number)
 
 static void hang_up(struct session_command *command)
 {
-	int status = 0;
-
 	if (command->pid == 0)
 		return;
 	/* It is reaped last, so that its pid keeps naming the session. */
@@ -220,7 +218,7 @@ static void hang_up(struct session_command *command)
 		waited_ms += pause_ms;
 	}
 	(void)signal_session(command->pid, SIGKILL);
-	(void)waitpid(command->pid, &status, 0);
+	(void)waitpid(command->pid, NULL, 0);
 	command->pid = 0;
 }
 

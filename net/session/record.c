@@ -1,7 +1,7 @@
 /* Codec for the records of a session. */
 #include "net/session/record.h"
 
-#include "core/base/minmax.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 
 void record_encode_header(const struct record *record, uint8_t out[RECORD_HEADER_LEN])
@@ -29,8 +29,7 @@ struct record_text record_text(const struct record *record)
 {
 	struct record_text text = {""};
 
-	if (record->data.len > 0)
-		memcpy(text.s, record->data.data, min_u64(record->data.len, sizeof(text.s) - 1));
+	bytes_to_string(record->data, text.s, sizeof(text.s));
 	text_sanitize(text.s, false);
 	return text;
 }
