@@ -54,6 +54,13 @@ static void use_job_login(struct target *target)
 	snprintf(remote->token, sizeof(remote->token), "%s", words.items[0]);
 }
 
+static void suggest_job_key(void)
+{
+	if (getenv(SLURM_ALLOCATION_VARIABLE))
+		fail(0,
+		     "in a job, this works without a login if the worker can read " JOB_KEY_FILE);
+}
+
 struct client *slurm_client(void)
 {
 	static const struct command command = {.name = "slurm", .settings = SETTINGS_CLIENT};
@@ -74,8 +81,11 @@ struct client *slurm_client(void)
 		target.origin ? EXIT_OK : settings_load(&config, &command, 0, NULL, &rest, error);
 
 	free(rest.words);
-	if (code != EXIT_OK)
-		exit(slurm_fail("%s", error));
+	if (code != EXIT_OK) {
+		slurm_fail("%s", error);
+		suggest_job_key();
+		exit(1);
+	}
 	client = (struct client){
 		.fd = -1, .lazy_config = &config, .remote = target.origin ? &target.remote : NULL};
 	return &client;
@@ -168,10 +178,8 @@ void slurm_exit_after(const struct rpc_response *response)
 	if (client_is_retryable(response->code) && !strcmp(program_invocation_short_name, "squeue"))
 		fputs("slurm_load_jobs error: Unable to contact slurm controller\n", stderr);
 	slurm_fail("%s", slurm_copy(response->error));
-	if (response->code == EXIT_DENIED && getenv(SLURM_ALLOCATION_VARIABLE) &&
-	    !slurm_client()->remote)
-		fail(0,
-		     "in a job, this works without a login if the worker can read " JOB_KEY_FILE);
+	if (response->code == EXIT_DENIED && !slurm_client()->remote)
+		suggest_job_key();
 	if (strstr(slurm_copy(response->error), "job's token"))
 		fail(0, "to use a saved login instead, unset " SLURM_LOGIN_FILE_VARIABLE);
 	exit(1);

@@ -101,7 +101,7 @@ bool slurm_parse_date(const char *text, bool is_future, uint64_t *wall_us)
 				: parse_calendar_time(text, is_future, &when);
 
 	*wall_us = (uint64_t)MAX(when, 0) * 1000000;
-	return ok;
+	return ok && when <= (time_t)(UINT64_MAX / 1000000);
 }
 
 const char *slurm_duration_text(uint64_t seconds, bool always_hours)

@@ -50,7 +50,7 @@ void queries_handle_response(struct queries *queries, const struct query_respons
 void queries_turn(struct queries *queries, uint64_t now_us, struct outbox *outbox);
 /* Drop the queries of a client that has disconnected. */
 void queries_client_closed(struct queries *queries, uint64_t link);
-/* Drop a query that could not be broadcast. Sends no response. */
+/* Sends no response. */
 void queries_remove(struct queries *queries, struct query *query);
 uint64_t queries_deadline_us(const struct queries *queries);
 

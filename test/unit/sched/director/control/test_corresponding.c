@@ -99,12 +99,32 @@ static void prerequisite_that_never_ran_cancels_the_whole_array(void **state)
 			 JOB_CANCELLED);
 }
 
+static void only_a_short_list_is_decoded(void **state)
+{
+	struct job_dependency list[DEPENDENCY_SHORT_LIST_MAX + 1];
+
+	(void)state;
+	for (uint32_t count = 1; count <= DEPENDENCY_SHORT_LIST_MAX + 1; count++) {
+		struct buffer encoded = BUFFER_INIT(FRAME_MAX);
+		struct unpack u;
+
+		list[count - 1] =
+			(struct job_dependency){.job = "n1", .condition = DEPENDENCY_CORRESPONDING};
+		assert_int_equal(dependencies_encode(list, count, &encoded), OK);
+		unpack_init(&u, buffer_bytes(&encoded));
+		(void)dependencies_decode(&u);
+		assert_int_equal(unpack_err(&u) == OK, count <= DEPENDENCY_SHORT_LIST_MAX);
+		buffer_fini(&encoded);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(cancellation_is_repeated_after_a_rollback),
 		trace_test(cancellation_is_repeated_by_the_next_director),
 		trace_test(prerequisite_that_never_ran_cancels_the_whole_array),
+		cmocka_unit_test(only_a_short_list_is_decoded),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
