@@ -327,7 +327,8 @@ bool slurm_bind_gpus(const char *text, uint32_t task, uint32_t gpu_count, uint64
 		return true;
 	const char *kind = parts.items[0];
 
-	if (parts.count == 1) {
+	/* Slurm ignores the rest of `closest,1`. */
+	if (parts.count == 1 || strcmp(kind, "closest") == 0) {
 		*mask = UINT64_MAX;
 		return strcmp(kind, "none") == 0 || strcmp(kind, "closest") == 0;
 	}
