@@ -36,11 +36,18 @@ void preassign_mark_if_full(struct director *d, struct job_entry *entry)
 	entry->unsent = true;
 }
 
+/* A withheld assignment is requeued after a while, which repeats a job that has already run. An
+ * inventory omits lost attempts, so only a repeated assignment shows whether one has. */
+static bool may_withhold(const struct job_entry *entry)
+{
+	return entry->preassigned || (entry->on_lost == ON_LOST_RESTART && !entry->acknowledged);
+}
+
 bool preassign_claim_slot(struct director *d, struct job_entry *entry)
 {
 	struct worker_entry *worker = entry->worker;
 
-	if (has_slot(worker, entry)) {
+	if (has_slot(worker, entry) || !may_withhold(entry)) {
 		worker->preassigned -= entry->preassigned;
 		entry->preassigned = false;
 		worker->preassign_progress_us = d->now_us;

@@ -75,6 +75,29 @@ static void job_whose_checkpoint_was_copied_is_lost(void **state)
 	assert_non_null(strstr(trace.text, "job 1 failed"));
 }
 
+/* An inventory leaves out lost attempts. The worker reports them if they are assigned again. */
+static void full_worker_is_asked_about_an_attempt_that_may_have_run(void **state)
+{
+	struct world *w =
+		world_with_running_job(state, "w1", (struct wanted){.on_lost = ON_LOST_FAIL});
+
+	w->worker[0].slots = 2;
+	disconnect(w, "w1");
+	connect_worker(w, "w1");
+	submit_job(w, (struct wanted){.on_lost = ON_LOST_FAIL});
+	advance(w, SECOND);
+	assert_int_equal(w->worker[0].count, 2);
+	disconnect(w, "w1");
+	w->worker[0].spool_lost = true; /* it knows the attempts, but lists neither */
+	w->worker[0].ordered = (struct attempt){0};
+	w->worker[0].slots = 1;
+	world_fail_over(w);
+	connect_worker(w, "w1");
+	advance(w, SECOND);
+	assert_null(strstr(trace.text, "requeued"));
+	assert_int_equal(w->worker[0].ordered.number, 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -82,6 +105,7 @@ int main(void)
 		trace_test(job_that_was_sent_later_is_lost),
 		trace_test(job_that_another_director_sent_is_lost),
 		trace_test(job_whose_checkpoint_was_copied_is_lost),
+		trace_test(full_worker_is_asked_about_an_attempt_that_may_have_run),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
