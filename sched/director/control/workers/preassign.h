@@ -21,7 +21,8 @@ struct director;
 /* Call for a new assignment. Marks it as pre-assigned if it exceeds the worker's slots. */
 void preassign_mark_if_full(struct director *d, struct job_entry *entry);
 
-/* Returns true if the entry's assignment may be sent now. Otherwise marks it as pre-assigned. */
+/* Returns true if the entry's assignment may be sent now. Otherwise marks it as pre-assigned.
+ * One that must not be requeued goes even to a full worker, which reports or refuses it. */
 bool preassign_claim_slot(struct director *d, struct job_entry *entry);
 
 /* Record how long an attempt ran. A worker qualifies for pre-assignment after as many consecutive
