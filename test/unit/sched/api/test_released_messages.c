@@ -54,7 +54,7 @@ static void access_messages_keep_their_bytes(void **state)
 	EXPECT_WIRE(access_request, "\225\241n\003\241p" HASH("t") "\005", .name = "n",
 		    .role = ACCESS_ADMIN, .password_hash = "p", .token.b = "t", .ttl_s = 5);
 	EXPECT_WIRE(whoami_response, "\225\007\241n\002\303\005",
-		    .principal = {7, "n", ACCESS_OPERATOR, ""}, .is_session = true,
+		    .principal = {7, "n", ACCESS_OPERATOR, "", false}, .is_session = true,
 		    .expires_us = 5);
 	EXPECT_WIRE(authorize_request, "\223\050" ID("j") "\241e", .method = RPC_OUTPUT,
 		    .job.b = "j", .event_name = "e");
