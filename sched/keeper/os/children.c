@@ -41,8 +41,10 @@
 #define SIGNAL_SCAN_INTERVAL_US UINT64_C(100000)
 /* Between memory checks, where cgroup v2 does not enforce the limit. */
 #define MEMORY_CHECK_INTERVAL_US UINT64_C(100000)
-/* For a job that reports its own lack of memory, before it is killed. */
-#define OOM_REPORT_US UINT64_C(500000)
+/* For a job that reports its own lack of memory, before it is killed. Under a kernel limit it cannot
+ * grow meanwhile, and may have to read its own code from the disk again. */
+#define OOM_REPORT_US        UINT64_C(500000)
+#define KERNEL_OOM_REPORT_US UINT64_C(5000000)
 /* A child gets a pump thread at this age even if it has written nothing. */
 #define PUMP_THREAD_DELAY_US UINT64_C(20000)
 #define WORKDIR_RELEASE_US   UINT64_C(1000000) /* usually, after a job's last step */
@@ -786,10 +788,10 @@ static void measure_memory(struct children *c)
 
 /* A Slurm job's output is in files that only its supervisor can open. That ends the job once it has
  * written the cause there. */
-static void begin_oom_kill(struct child *child, uint64_t now_us)
+static void begin_oom_kill(struct child *child, uint64_t now_us, uint64_t report_us)
 {
 	child->oom_killed = true;
-	child->oom_kill_us = child->reports_oom ? now_us + OOM_REPORT_US : now_us;
+	child->oom_kill_us = child->reports_oom ? now_us + report_us : now_us;
 	if (!child->reports_oom)
 		return;
 	if (child->tree.supervisor != 0)
@@ -818,7 +820,8 @@ static void check_memory(struct children *c, uint64_t now_us)
 				: child->memory_used > child->memory_limit;
 
 		if (exceeds && !child->oom_killed)
-			begin_oom_kill(child, now_us);
+			begin_oom_kill(child, now_us,
+				       kernel_enforces ? KERNEL_OOM_REPORT_US : OOM_REPORT_US);
 		if (child->oom_kill_us != 0 && now_us >= child->oom_kill_us) {
 			child->oom_kill_us = 0;
 			children_kill(c, child->tree.leader, SIGKILL);
