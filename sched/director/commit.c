@@ -52,7 +52,7 @@ static void run_commit_action(struct director *d, const struct commit_action *ac
 			/* After a checkpoint's copy, this repeats an attempt that has already run. */
 			entry->undelivered =
 				!entry->acknowledged && entry->worker && !entry->worker->accepted;
-			worker_command_start(d, entry, outbox);
+			worker_command_start(d, entry, false, outbox);
 		}
 		break;
 	case ON_COMMIT_END_ATTEMPT:

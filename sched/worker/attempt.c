@@ -10,9 +10,9 @@
 #include "sched/worker/unfetched.h"
 
 #define REPORT_RETRY_US UINT64_C(2000000) /* until a final report is acknowledged */
-/* A director resends the assignments that an inventory lacks within this time. */
-#define REASSIGN_WINDOW_US UINT64_C(10000000)
-#define DISK_RETRY_US      UINT64_C(1000000)
+/* A director first learns of a loss from the inventory. The report only gets it acknowledged. */
+#define LOSS_REPORT_DELAY_US UINT64_C(10000000)
+#define DISK_RETRY_US        UINT64_C(1000000)
 /* A result that is still unacknowledged after this long is synced to the spool. */
 #define SYNC_AFTER_US  UINT64_C(1000000)
 #define CODE_UNSTARTED 143 /* as if SIGTERM had ended it */
@@ -166,6 +166,7 @@ static void accept_assignment(struct worker *w, struct spool_entry *entry,
 	entry->unstarted = true;
 	entry->assigned_this_boot = true;
 	entry->noop = assignment->noop;
+	entry->restart_on_lost = assignment->on_lost == ON_LOST_RESTART;
 	entry->continues_job = assignment->run != 0 && !assignment->creates_workdir;
 	entry->accepted_us = w->now_us;
 	session_inventory_changed(&w->session);
@@ -310,6 +311,7 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 			write_status(w, entry, true, outbox);
 	} else if (entry->state > SPOOL_ENDED) {
 		entry->next_report_us = UINT64_MAX;
+		entry->loss_settled = true;
 	}
 }
 
@@ -577,9 +579,12 @@ static bool can_write_status(const struct spool_entry *entry)
 
 void attempts_inventory_accepted(struct worker *w)
 {
-	for (uint32_t i = 0; i < w->spool.count; i++)
-		if (w->spool.entries[i]->state == SPOOL_LOST)
-			w->spool.entries[i]->loss_reported_us = w->now_us;
+	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {
+		struct spool_entry *entry = w->spool.entries[i];
+
+		if (entry->state == SPOOL_LOST && entry->assigned_this_boot && !entry->loss_settled)
+			entry->next_report_us = w->now_us + LOSS_REPORT_DELAY_US;
+	}
 }
 
 /* A no-op attempt succeeds at once. It measures scheduling overhead without process creation. */
@@ -632,9 +637,6 @@ static void advance_attempt(struct worker *w, struct spool_entry *entry, uint64_
 	    entry->kill_requested && !entry->kill_sent && w->keeper_state == KEEPER_READY &&
 	    worker_epoch_is_synced(w))
 		keeper_client_kill(entry, outbox);
-	if (entry->state == SPOOL_LOST && entry->loss_reported_us > 0 && w->session.attached &&
-	    w->now_us >= entry->loss_reported_us + REASSIGN_WINDOW_US)
-		entry->loss_settled = true;
 	if (can_write_status(entry) && w->now_us >= entry->status_due_us)
 		write_status(w, entry, entry->lost, outbox);
 	if (entry->state >= SPOOL_ENDED && w->session.attached && worker_epoch_is_synced(w) &&

@@ -161,7 +161,7 @@ void attempts_turn(struct worker *w, struct outbox *outbox);
 uint64_t attempts_deadline_us(const struct worker *w);
 /* Report the attempt's state. Does nothing while detached or before the epoch is synced. */
 void attempt_send_report(struct worker *w, const struct spool_entry *entry, struct outbox *outbox);
-/* Record that a director has accepted the inventory, and so knows of all lost attempts. */
+/* A director has accepted the inventory. Schedules the reports of the lost attempts. */
 void attempts_inventory_accepted(struct worker *w);
 /* Report that the attempt has not started and never will. The caller sets `entry->code`. */
 void attempt_refuse(struct worker *w, struct spool_entry *entry, const char *reason,

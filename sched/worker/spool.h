@@ -99,19 +99,18 @@ struct spool_entry {
 	struct buffer err_tail;
 	char reason[128];
 	/* Runtime state */
-	bool restart_on_lost;      /* LOST: refuse a resent assignment, to get a new attempt */
-	bool lost;                 /* killed by lease expiry or shutdown, or gone with its keeper */
-	bool unstarted;            /* no keeper can have started it */
-	bool assigned_this_boot;   /* accepted by this agent process; a director may resend it */
-	bool loss_settled;         /* LOST: the assignment will not be resent any more */
-	uint64_t loss_reported_us; /* LOST: when a director last accepted the inventory */
-	bool in_keeper;            /* the keeper holds it, or was sent SPAWN */
-	bool assignment_written;   /* or the write is in flight */
-	bool noop;                 /* needs no process */
-	bool continues_job;        /* an earlier step has created its workdir */
-	bool listed;               /* seen in the keeper's latest inventory */
-	bool owns_workdir;         /* has a private `work` directory */
-	bool clean;                /* ended and left no files */
+	bool restart_on_lost;    /* LOST: refuse a resent assignment, to get a new attempt */
+	bool lost;               /* killed by lease expiry or shutdown, or gone with its keeper */
+	bool unstarted;          /* no keeper can have started it */
+	bool assigned_this_boot; /* accepted by this agent process; a director may resend it */
+	bool loss_settled;       /* LOST: the assignment will not be resent any more */
+	bool in_keeper;          /* the keeper holds it, or was sent SPAWN */
+	bool assignment_written; /* or the write is in flight */
+	bool noop;               /* needs no process */
+	bool continues_job;      /* an earlier step has created its workdir */
+	bool listed;             /* seen in the keeper's latest inventory */
+	bool owns_workdir;       /* has a private `work` directory */
+	bool clean;              /* ended and left no files */
 	bool kill_force;
 	bool kill_sent; /* KILL was sent to the keeper */
 	char kill_reason[64];

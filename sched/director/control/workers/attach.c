@@ -94,7 +94,7 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 		/* The agent never got the assignment, or took this inventory before the previous
 		 * director's assignment arrived. Repeat the command that fits the job's state,
 		 * with the same attempt number; the worker answers correctly in both cases. */
-		worker_command_start(d, entry, outbox);
+		worker_command_start(d, entry, !entry->undelivered, outbox);
 		worker_command_set_timeout(d, entry, outbox);
 		worker_command_cancel(d, entry, outbox);
 	} else if (entry->undelivered) {

@@ -102,7 +102,7 @@ static void start_preassigned(struct director *d, struct worker_entry *worker,
 	struct job_entry *entry;
 
 	while ((entry = preassign_next(d, worker))) {
-		worker_command_start(d, entry, outbox);
+		worker_command_start(d, entry, false, outbox);
 		if (entry->preassigned)
 			return;                     /* it could not be sent */
 		job_watch_notify(d, entry, outbox); /* it appeared queued until now */

@@ -45,6 +45,9 @@ void worker_admin_check_after_lease(struct director *d, const struct worker_entr
 static void end_drained_attempts(struct director *d, const struct worker_entry *worker,
 				 struct outbox *outbox)
 {
+	/* A worker refuses to kill an attempt that it has forgotten, which would requeue the job. */
+	if (!worker_entry_is_reconciled(worker))
+		return;
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
 	     entry = worker_jobs_next(entry))
 		if (job_entry_is_committed(entry))

@@ -103,7 +103,8 @@ static void add_supervision(struct director *d, const struct worker_entry *worke
 	assignment->options.image.outer_words = LAUNCH_SHELL_WORDS;
 }
 
-void worker_command_start(struct director *d, struct job_entry *entry, struct outbox *outbox)
+void worker_command_start(struct director *d, struct job_entry *entry, bool may_have_run,
+			  struct outbox *outbox)
 {
 	struct worker_entry *worker = entry->worker;
 	struct assignment assignment;
@@ -135,10 +136,12 @@ void worker_command_start(struct director *d, struct job_entry *entry, struct ou
 		reason = "the worker's version does not support this job; upgrade it, and drain it "
 			 "to replace its keeper";
 	reason = reason ? reason : launch_tickets_refusal(d, worker, &job);
+	if (reason && entry->acknowledged)
+		return; /* the worker has the attempt, and repeats its report */
 	/* An older worker would ignore the options, so refuse on its behalf. */
 	if (reason) {
 		struct attempt_report report = {.attempt = assignment.attempt,
-						.kind = REPORT_REFUSED};
+						.code = may_have_run ? CODE_LOST : 0};
 		snprintf(report.reason, sizeof(report.reason), "%s", reason);
 		job_attempts_handle_refusal(d, entry, &report, &worker->peer);
 		return;

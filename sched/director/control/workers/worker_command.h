@@ -16,8 +16,9 @@
 struct director;
 
 /* Send a committed assignment, unless it has to wait for a slot. If the worker lacks a
- * capability that the job needs, stage a refusal instead. */
-void worker_command_start(struct director *d, struct job_entry *entry, struct outbox *outbox);
+ * capability that the job needs, stage a refusal instead, or a loss if the attempt `may_have_run`. */
+void worker_command_start(struct director *d, struct job_entry *entry, bool may_have_run,
+			  struct outbox *outbox);
 
 /* Have the worker start a session in the entry's attempt. Returns false if that is too large. */
 bool worker_command_session(struct director *d, const struct job_entry *entry,
