@@ -51,7 +51,8 @@ static void run_commit_action(struct director *d, const struct commit_action *ac
 		if (entry && attempt_equal(job_entry_attempt(entry), action->attempt)) {
 			/* After a checkpoint's copy, this repeats an attempt that has already run. */
 			entry->undelivered =
-				!entry->acknowledged && entry->worker && !entry->worker->accepted;
+				!entry->acknowledged && entry->worker &&
+				(!entry->worker->accepted || entry->worker->must_reattach);
 			worker_command_start(d, entry, false, outbox);
 		}
 		break;

@@ -44,11 +44,29 @@ static void drain_waits_for_the_inventory(void **state)
 	assert_non_null(strstr(trace.text, "job 1 failed"));
 }
 
+static void refusal_of_a_later_agent_is_a_loss(void **state)
+{
+	struct world *w =
+		world_with_running_job(state, "w1", (struct wanted){.on_lost = ON_LOST_FAIL});
+	struct fake *worker = &w->worker[0];
+
+	disconnect(w, "w1");
+	worker->boot++;
+	worker->count = 0;
+	worker->whole = false; /* so that the inventory settles nothing */
+	connect_worker(w, "w1");
+	fake_report(w, worker, worker->ordered, REPORT_REFUSED, 0);
+	advance(w, SECOND);
+	assert_int_equal(worker->begun, 1);
+	assert_non_null(strstr(trace.text, "job 1 failed"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(attempt_that_its_worker_can_no_longer_run_is_lost),
 		trace_test(drain_waits_for_the_inventory),
+		trace_test(refusal_of_a_later_agent_is_a_loss),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
