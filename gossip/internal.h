@@ -28,15 +28,18 @@
 /* Ring probing and eager gossip start at this size. In a smaller view, a round of probes is short
  * and one or two rounds of gossip reach everyone. */
 #define LARGE_VIEW_MIN 16u
+#define RESPONDERS_MAX 8u
 
 /* Indexes into swim.timers. See timer_handlers in swim.c. */
 enum swim_timer {
 	TIMER_PROBE,          /* start the next round-robin probe */
 	TIMER_PROBE_TIMEOUT,  /* a probe or relay has reached a deadline */
+	TIMER_SWEEP,          /* armed during a sweep */
 	TIMER_GOSSIP,         /* armed while broadcasts are queued */
 	TIMER_SUSPICION,      /* the earliest suspicion expires */
 	TIMER_INFO_REQUEST,   /* repeat unanswered node info requests */
 	TIMER_SYNC,           /* start anti-entropy, or time out a sync */
+	TIMER_BULK_SYNC,      /* armed while there are too many changes for gossip */
 	TIMER_RECONNECT,      /* try to reach dead members and saved peers */
 	TIMER_REAP,           /* remove expired tombstones */
 	TIMER_LEAVE,          /* stop waiting for our leave to be gossiped */
@@ -63,7 +66,8 @@ struct probe {
 	uint32_t failures;      /* consecutive failed probes of the target before this one */
 	uint32_t helper_cursor; /* position of the next helper in members.live */
 	bool is_recheck;        /* follows a failed probe or another member's accusation */
-	bool port_closed;       /* the fallback connection was refused */
+	bool is_sweep;
+	bool port_closed; /* the fallback connection was refused */
 };
 
 /* A ping sent on behalf of another member's ping-req. */
@@ -79,6 +83,7 @@ struct probe_relay {
 enum sync_reason {
 	SYNC_JOIN,         /* with a candidate from discovery */
 	SYNC_ANTI_ENTROPY, /* with a member whose digest differs */
+	SYNC_BULK,         /* see sync_start_bulk() */
 	SYNC_RECONNECT,    /* with a dead member or a saved peer */
 };
 
@@ -131,6 +136,17 @@ struct tunnel {
 	} * peers; /* allocated on first use */
 };
 
+/* See sweep.c. */
+struct sweep {
+	uint32_t credit;                /* probes left */
+	uint32_t cursor;                /* position of the next target in members.live */
+	uint32_t first_seq, ping_count; /* the pings of the last tick */
+	struct responder {
+		struct id id;
+		uint64_t expires_us;
+	} responders[RESPONDERS_MAX];
+};
+
 struct swim {
 	enum view view;
 	const struct identity *identity;
@@ -163,8 +179,11 @@ struct swim {
 	uint64_t director_received_us;
 
 	uint64_t timers[TIMER_COUNT];
-	uint32_t last_seq;          /* last ping sequence number */
-	uint64_t last_probe_period; /* see next_target() in probe.c */
+	uint32_t last_seq;            /* last ping sequence number */
+	uint64_t last_probe_period;   /* see next_target() in probe.c */
+	uint32_t failed_seq;          /* of the last failed probe */
+	uint64_t deaths_postponed_us; /* see transition_postpone_deaths() */
+	struct sweep sweep;
 	struct probe probes[PROBES_MAX];
 	struct probe_relay *relays; /* RELAYS_MAX entries, allocated on first use */
 	struct sync_session syncs[SYNCS_MAX];
@@ -172,8 +191,10 @@ struct swim {
 	uint64_t last_token;      /* numbers VERIFY and PUT effects */
 	struct peer sync_peer;    /* next anti-entropy partner; id_none if none is scheduled */
 	uint64_t last_sync_us;
-	uint64_t matched_digest; /* our digest at the last comparison */
-	uint32_t digest_matches; /* consecutive peer digests equal to it */
+	uint32_t bulk_syncs_left;   /* see sync_start_bulk() */
+	uint64_t joins_gossiped_us; /* when gossip would have spread the joins so far */
+	uint64_t matched_digest;    /* our digest at the last comparison */
+	uint32_t digest_matches;    /* consecutive peer digests equal to it */
 
 	struct user_event_queue user_events;
 	/* Next slow-phase transmit of user events. */
@@ -273,6 +294,9 @@ void packet_begin(struct swim *s);
 void packet_send(struct swim *s, struct addr to);
 /* Queue a broadcast and make sure that the gossip timer is running. */
 void swim_broadcast(struct swim *s, uint32_t slot, enum broadcast_kind kind);
+void swim_broadcast_join(struct swim *s, uint32_t slot);
+/* Pick up to `max` random live members, or a sweep's responders. Returns how many. */
+uint32_t swim_pick_peers(struct swim *s, uint32_t *out, uint32_t max);
 void send_gossip(struct swim *s);
 /* Drop all queued broadcasts except those about suspects. Call when views have converged. */
 void swim_drop_broadcasts(struct swim *s);
@@ -333,6 +357,9 @@ struct suspicion_params transition_suspicion_params(const struct swim *s);
 void transition_expire_suspicions(struct swim *s);
 /* After a local pause, give every suspicion at least its minimum timeout again. */
 void transition_extend_suspicions(struct swim *s);
+/* Call on a sign that silent members may only be slow, or reachable again. Ends the sweep, and lets
+ * no suspicion expire early for a further `delay_us`. */
+void transition_postpone_deaths(struct swim *s, uint64_t delay_us);
 void transition_reap(struct swim *s);
 
 /* --- update.c: incoming updates --- */
@@ -381,10 +408,25 @@ void probe_handle_broken_link(struct swim *s, struct id id);
 void probe_verify_suspect(struct swim *s, uint32_t slot);
 /* Discard outstanding probes after a local pause. */
 void probe_cancel_all(struct swim *s);
+/* Send a ping that has no timeout and carries no broadcasts. Always returns true. */
+bool probe_ping(struct swim *s, uint32_t slot);
+/* How many probes can start without taking the place of the next regular one. */
+uint32_t probe_spare_count(const struct swim *s);
+/* Returns false if the member is already being probed. */
+bool probe_for_sweep(struct swim *s, uint32_t slot);
 void probe_handle_ping(struct swim *s, const struct swim_probe_message *ping);
 void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack);
 void probe_handle_nack(struct swim *s, const struct swim_probe_message *nack);
 void probe_handle_ping_req(struct swim *s, const struct swim_probe_message *request);
+
+/* --- sweep.c: correlated failures --- */
+
+/* Start or prolong a sweep, because a probe has failed. */
+void sweep_extend(struct swim *s);
+void sweep_tick(struct swim *s);
+void sweep_record_sender(struct swim *s, struct id id);
+/* Pick members that a sweep has heard within the last probe interval. Returns how many. */
+uint32_t sweep_pick_responders(struct swim *s, uint32_t except, uint32_t *out, uint32_t max);
 
 /* --- sync.c: push-pull sync --- */
 
@@ -394,6 +436,9 @@ void sync_join(struct swim *s, struct addr addr);
 void sync_handle_message(struct swim *s, struct swim_message *message);
 void sync_handle_link_lost(struct swim *s, const struct peer *peer);
 void sync_turn(struct swim *s);
+/* There are more changes than gossip can carry, so sync with several members in quick succession. */
+void sync_start_bulk(struct swim *s);
+void sync_bulk_turn(struct swim *s);
 void sync_reconnect(struct swim *s);
 /* Report finished joins to discovery. */
 void sync_complete_joins(struct swim *s);

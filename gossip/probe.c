@@ -20,6 +20,8 @@
 /* The distance on the ring advances by a prime above any view size, so it still visits every peer.
  * With a stride of one, network coordinates converge more slowly. */
 #define RING_STRIDE 1000003u
+/* An ack is late if its ping was among this many up to the last failed probe. */
+#define LATE_SEQ_RANGE 256u
 
 static void arm_probe_timer(struct swim *s, const struct probe *probe)
 {
@@ -100,8 +102,8 @@ static void append_suspicion(const struct swim *s, uint32_t slot, struct buffer 
 }
 
 /* The suspicion comes first, so that the refutation precedes the ack and a helper can forward
- * both. */
-static void send_ping(struct swim *s, uint32_t slot, uint32_t seq)
+ * both. Returns the address to send s->packet to. */
+static struct addr encode_ping(struct swim *s, uint32_t slot, uint32_t seq)
 {
 	const struct member *member = member_table_at(&s->members, slot);
 	struct swim_probe_message ping = {.seq = seq, .target = member->info->id};
@@ -112,7 +114,15 @@ static void send_ping(struct swim *s, uint32_t slot, uint32_t seq)
 	must_ok(message_encode_probe(&s->packet, MESSAGE_PING, &ping));
 	must_ok(message_encode_digest(&s->packet, &digest));
 	director_hint_append(s, member, &s->packet);
-	packet_send(s, swim_member_addr(s, member));
+	return swim_member_addr(s, member);
+}
+
+bool probe_ping(struct swim *s, uint32_t slot)
+{
+	const struct addr to = encode_ping(s, slot, next_seq(s));
+
+	tunnel_send(s, to, buffer_bytes(&s->packet));
+	return true;
 }
 
 /* Returns NULL if the member is already being probed or all probe slots are in use. */
@@ -132,7 +142,7 @@ static struct probe *start_probe(struct swim *s, uint32_t slot, bool is_recheck)
 		.indirect_us = s->now_us + scaled_us(s, direct_timeout_ms(s, is_recheck)),
 	};
 	probe->deadline_us = probe->indirect_us + scaled_us(s, indirect_ms);
-	send_ping(s, slot, probe->seq);
+	packet_send(s, encode_ping(s, slot, probe->seq));
 	arm_probe_timer(s, probe);
 	return probe;
 }
@@ -173,6 +183,20 @@ void probe_verify_suspect(struct swim *s, uint32_t slot)
 		start_probe(s, slot, true);
 }
 
+uint32_t probe_spare_count(const struct swim *s)
+{
+	return PROBES_MAX - (uint32_t)min_u64(active_probe_count(s) + 1, PROBES_MAX);
+}
+
+bool probe_for_sweep(struct swim *s, uint32_t slot)
+{
+	struct probe *probe = start_probe(s, slot, false);
+
+	if (probe != NULL)
+		probe->is_sweep = true;
+	return probe != NULL;
+}
+
 void probe_cancel_all(struct swim *s)
 {
 	for (uint32_t i = 0; i < PROBES_MAX; i++)
@@ -199,7 +223,7 @@ static bool is_confirmed_suspect(const struct member *member)
 
 /* Take consecutive live members from a random start. Repeated probes continue from there, and so
  * eventually find a member that can reach both sides. A fully confirmed suspect needs no more nacks
- * and gets only one helper. */
+ * and gets only one helper. During a sweep, a first probe uses its responders instead. */
 static uint32_t pick_helpers(struct swim *s, struct probe *probe, uint32_t target,
 			     uint32_t helpers[INDIRECT_PROBES_MAX])
 {
@@ -209,8 +233,12 @@ static uint32_t pick_helpers(struct swim *s, struct probe *probe, uint32_t targe
 			       : INDIRECT_PROBES_MAX;
 	uint32_t count = 0;
 
-	if (probe->failures == 0)
+	if (probe->failures == 0) {
 		probe->helper_cursor = (uint32_t)rng_below(&s->rng, live->count);
+		count = sweep_pick_responders(s, target, helpers, max);
+	}
+	if (count > 0)
+		return count;
 	for (uint32_t i = 0; i < live->count && count < max; i++) {
 		uint32_t slot = live->slots[probe->helper_cursor++ % live->count];
 
@@ -293,7 +321,11 @@ static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t s
 
 	must(nacks <= probe->helper_count);
 	if (!probe->is_recheck)
-		health_degrade(&s->health, 1 + probe->helper_count - nacks);
+		health_degrade(&s->health,
+			       (probe->is_sweep ? 0u : 1u) + probe->helper_count - nacks);
+	if (!probe->is_recheck && (probe->confirm_mask != 0 || !probe->is_sweep))
+		sweep_extend(s);
+	s->failed_seq = probe->seq;
 	probe->seq = 0;
 	if (check_connectivity(s, probe) &&
 	    (probe->port_closed || failures > transition_tolerated_failures(s, member)))
@@ -391,7 +423,7 @@ static void record_rtt(struct swim *s, const struct probe *probe,
 void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack)
 {
 	struct id from = s->reply.sender.id;
-	bool ends_probe = false;
+	bool ends_probe = false, is_expected = false;
 
 	for (uint32_t i = 0; i < PROBES_MAX; i++) {
 		struct probe *probe = &s->probes[i];
@@ -402,7 +434,7 @@ void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack)
 		if (!id_equal(from, probe->target) && find_helper(probe, from) < 0)
 			continue;
 		probe->seq = 0;
-		ends_probe = true;
+		ends_probe = is_expected = true;
 		health_improve(&s->health);
 		if (id_equal(from, probe->target))
 			record_rtt(s, probe, ack);
@@ -413,9 +445,14 @@ void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack)
 		if (relay->seq != 0 && relay->seq == ack->seq &&
 		    id_equal(relay->target, ack->target) && id_equal(from, relay->target)) {
 			answer_requester(s, relay, MESSAGE_ACK);
+			is_expected = true;
 			relay->seq = 0;
 		}
 	}
+	if (ack->seq - s->sweep.first_seq < s->sweep.ping_count)
+		health_improve(&s->health);
+	else if (!is_expected && s->failed_seq - ack->seq < LATE_SEQ_RANGE)
+		transition_postpone_deaths(s, s->probe_interval_ms * UINT64_C(1000));
 	/* Peers reject the datagrams of a node that a clone has replaced, although UDP works. */
 	tunnel_observe_ack(s, ack, ends_probe && addr_is_none(swim_conflict_addr(s)));
 	rearm_probe_timer(s);
@@ -474,6 +511,6 @@ void probe_handle_ping_req(struct swim *s, const struct swim_probe_message *requ
 		.nack_us = s->now_us + timeout_us * NACK_PERCENT / 100,
 		.deadline_us = s->now_us + timeout_us + 1,
 	};
-	send_ping(s, slot, relay->seq);
+	packet_send(s, encode_ping(s, slot, relay->seq));
 	arm_timer(s, TIMER_PROBE_TIMEOUT, relay->nack_us);
 }

@@ -1,5 +1,6 @@
 /* Builds outgoing datagrams and frames. Broadcasts are piggybacked in a datagram's spare space. */
 #include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
@@ -7,6 +8,10 @@
 #define DEAD_GOSSIP_US 30000000u
 /* The longest update of a live member, and the header of the NODE_INFO that follows it. */
 #define NODE_INFO_OVERHEAD 80u
+/* Gossip spreads about this many updates in a minimal suspicion timeout. */
+#define QUEUED_BROADCASTS_MAX 128u
+/* It spreads about one join for each gossip interval, and may fall behind by this many. */
+#define JOIN_BACKLOG_MAX UINT64_C(24)
 
 struct member_update swim_make_update(const struct swim *s, uint32_t slot)
 {
@@ -43,8 +48,36 @@ void swim_broadcast(struct swim *s, uint32_t slot, enum broadcast_kind kind)
 		     swim_size(s) >= LARGE_VIEW_MIN;
 	uint64_t delay_us = eager ? 0 : rng_below(&s->rng, (uint64_t)s->gossip_interval_ms * 1000);
 
+	if (s->broadcasts.count >= QUEUED_BROADCASTS_MAX && slot != s->self_slot &&
+	    has_feature(s, SWIM_DIGEST_SYNC)) {
+		sync_start_bulk(s);
+		return;
+	}
 	broadcast_queue_add(&s->broadcasts, slot, kind);
 	arm_timer(s, TIMER_GOSSIP, s->now_us + delay_us);
+}
+
+/* A sync gives a member each node info once, and gossip a dozen times. */
+void swim_broadcast_join(struct swim *s, uint32_t slot)
+{
+	const uint64_t join_us = s->gossip_interval_ms * UINT64_C(1000);
+	const uint64_t backlog_us = max_u64(s->joins_gossiped_us, s->now_us) - s->now_us;
+
+	if (backlog_us < 2 * JOIN_BACKLOG_MAX * join_us)
+		s->joins_gossiped_us = s->now_us + backlog_us + join_us;
+	if (backlog_us < JOIN_BACKLOG_MAX * join_us || !has_feature(s, SWIM_DIGEST_SYNC)) {
+		swim_broadcast(s, slot, BROADCAST_ALIVE);
+		swim_broadcast(s, slot, BROADCAST_NODE_INFO);
+		return;
+	}
+	uint32_t queued;
+
+	broadcast_queue_begin_packet(&s->broadcasts);
+	while ((queued = broadcast_queue_pick(&s->broadcasts, BROADCAST_NODE_INFO)) !=
+	       BROADCAST_NONE)
+		broadcast_queue_remove(&s->broadcasts,
+				       broadcast_queue_slot(&s->broadcasts, queued));
+	sync_start_bulk(s);
 }
 
 /* The digest does not cover suspicions, so matching digests do not prove that they have spread. */
@@ -162,12 +195,18 @@ static uint32_t pick_recently_dead(struct swim *s)
 	return recent ? slot : SLOT_NONE;
 }
 
-/* Send broadcasts to GOSSIP_FANOUT random live members, and possibly to a recently dead one. */
+uint32_t swim_pick_peers(struct swim *s, uint32_t *out, uint32_t max)
+{
+	const uint32_t count = sweep_pick_responders(s, SLOT_NONE, out, max);
+
+	return count > 0 ? count : slot_list_sample(&s->members.live, &s->rng, SLOT_NONE, out, max);
+}
+
+/* Send broadcasts to GOSSIP_FANOUT live members, and possibly to a recently dead one. */
 void send_gossip(struct swim *s)
 {
 	uint32_t targets[GOSSIP_FANOUT + 1];
-	uint32_t count =
-		slot_list_sample(&s->members.live, &s->rng, SLOT_NONE, targets, GOSSIP_FANOUT);
+	uint32_t count = swim_pick_peers(s, targets, GOSSIP_FANOUT);
 
 	s->timers[TIMER_GOSSIP] = NEVER;
 	targets[count] = pick_recently_dead(s);

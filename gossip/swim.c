@@ -8,7 +8,8 @@
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
-#define LEAVE_TIMEOUT_US 2000000u
+#define LEAVE_TIMEOUT_US   2000000u
+#define POSTPONE_PER_PAUSE 8u /* whatever paused this node may pause others for longer */
 
 static uint32_t or_default(uint32_t value, uint32_t fallback)
 {
@@ -162,6 +163,7 @@ static void handle_body(struct swim *s, const struct swim_sender *from, uint64_t
 		return;
 	}
 	s->last_received_us = s->now_us;
+	sweep_record_sender(s, from->id);
 	if (s->first_received_us == 0)
 		s->first_received_us = s->now_us;
 	reply_begin(s, from);
@@ -284,10 +286,12 @@ static void finish_leave(struct swim *s)
 static void (*const timer_handlers[TIMER_COUNT])(struct swim *s) = {
 	[TIMER_PROBE] = probe_tick,
 	[TIMER_PROBE_TIMEOUT] = probe_turn,
+	[TIMER_SWEEP] = sweep_tick,
 	[TIMER_GOSSIP] = send_gossip,
 	[TIMER_SUSPICION] = transition_expire_suspicions,
 	[TIMER_INFO_REQUEST] = update_retry_info_requests,
 	[TIMER_SYNC] = sync_turn,
+	[TIMER_BULK_SYNC] = sync_bulk_turn,
 	[TIMER_RECONNECT] = sync_reconnect,
 	[TIMER_REAP] = transition_reap,
 	[TIMER_LEAVE] = finish_leave,
@@ -333,12 +337,14 @@ static void start(struct swim *s)
 }
 
 /* The process was paused, so missing replies prove nothing about other members. */
-static void handle_pause(struct swim *s)
+static void handle_pause(struct swim *s, uint64_t paused_us)
 {
 	outbox_log(s->outbox, LOG_LEVEL_DEBUG, "process was paused: view=%s health=%u",
 		   view_name(s->view), (unsigned)s->health.score);
 	probe_cancel_all(s);
 	transition_extend_suspicions(s);
+	transition_postpone_deaths(s, POSTPONE_PER_PAUSE * paused_us);
+	s->last_received_us = min_u64(s->last_received_us + paused_us, s->now_us);
 }
 
 void swim_step(struct swim *s, const struct event *event, struct outbox *outbox)
@@ -353,7 +359,7 @@ void swim_step(struct swim *s, const struct event *event, struct outbox *outbox)
 		start(s);
 	else if (has_feature(s, SWIM_PAUSE_DETECTION) &&
 		 health_detect_pause(&s->health, due_us, s->now_us, s->probe_timeout_ms))
-		handle_pause(s);
+		handle_pause(s, s->now_us - due_us);
 	dispatch_event(s, event);
 	run_timers(s);
 }

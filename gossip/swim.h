@@ -59,7 +59,9 @@ enum swim_feature {
 	SWIM_ADAPTIVE_TIMEOUT = 1u << 10,
 	SWIM_RING_PROBE = 1u << 11,   /* members choose different probe targets */
 	SWIM_EAGER_GOSSIP = 1u << 12, /* an idle member forwards a broadcast at once */
-	SWIM_ALL_FEATURES = (1u << 13) - 1,
+	SWIM_SWEEP = 1u << 13,        /* after a failure, look for more */
+	SWIM_POSTPONE = 1u << 14,     /* false accusations and overload postpone deaths */
+	SWIM_ALL_FEATURES = (1u << 15) - 1,
 };
 
 /* Records recent user events, for deduplication across restarts. */

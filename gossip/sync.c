@@ -14,6 +14,7 @@
  *
  * Joins and reconnects use the same exchange. A member that finds itself listed as dead refutes
  * it. */
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
@@ -26,6 +27,8 @@
 #define RECONNECT_INTERVAL_US 5000000u
 #define RECONNECT_ALONE_US    1000000u
 #define CONVERGED_MATCHES     5u
+#define BULK_SYNCS            4u
+#define RECONNECT_PINGS_MAX   32u
 /* Up to this many live members per missing one reconnect at the full rate. */
 #define RECONNECTORS_PER_PEER 8u
 
@@ -219,7 +222,11 @@ static void handle_digest(struct swim *s, const struct view_digest *digest)
 		reply_to_digest(s, equal, same_version);
 	} else if (session != NULL) {
 		session->peer_id = s->reply.sender.id;
-		if (equal)
+		/* The digest does not cover suspicions. */
+		if (equal && session->reason == SYNC_BULK && s->members.suspect_count > 0)
+			reply_summary_request(
+				s, summary_prefix_bits(member_table_count(&s->members)), 0);
+		else if (equal)
 			finish_session(s, session);
 	} else if (!equal) {
 		schedule_anti_entropy(s);
@@ -370,6 +377,32 @@ void sync_turn(struct swim *s)
 	start_session(s, SYNC_ANTI_ENTROPY, &peer);
 }
 
+void sync_start_bulk(struct swim *s)
+{
+	s->bulk_syncs_left = BULK_SYNCS;
+	if (s->timers[TIMER_BULK_SYNC] == NEVER)
+		s->timers[TIMER_BULK_SYNC] = s->now_us + rng_below(&s->rng, SYNC_INTERVAL_US);
+}
+
+/* Waits for the last sync's node info, so that overload slows the syncs down. */
+void sync_bulk_turn(struct swim *s)
+{
+	uint32_t slot;
+
+	s->timers[TIMER_BULK_SYNC] = NEVER;
+	if (s->bulk_syncs_left == 0 || swim_pick_peers(s, &slot, 1) == 0)
+		return;
+	s->timers[TIMER_BULK_SYNC] = s->now_us + health_scale_us(&s->health, s->probe_interval_ms);
+	if (s->pending.count > 0)
+		return;
+	const struct member *member = member_table_at(&s->members, slot);
+
+	s->bulk_syncs_left--;
+	s->last_sync_us = s->now_us;
+	start_session(s, SYNC_BULK,
+		      &(struct peer){.id = member->info->id, .addr = swim_member_addr(s, member)});
+}
+
 /* --- reconnecting --- */
 
 /* Return a jittered delay. It grows with the ratio of live to missing members, so that a dead host
@@ -402,6 +435,23 @@ static void reconnect_dead_member(struct swim *s)
 	}
 }
 
+/* Together, the live members try each dead one about once in a round. A member that gets the ping
+ * refutes its death. Every second ping goes to the end of the list, which has the latest deaths. */
+static void ping_dead_members(struct swim *s)
+{
+	const struct slot_list *tombstones = &s->members.tombstones;
+	const uint32_t count =
+		(uint32_t)min_u64(tombstones->count / swim_size(s), RECONNECT_PINGS_MAX);
+
+	for (uint32_t i = 0; i < count; i++) {
+		const uint64_t from_end = rng_below(&s->rng, i % 2 ? count : tombstones->count);
+		const uint32_t slot = tombstones->slots[tombstones->count - 1 - from_end];
+
+		if (member_table_at(&s->members, slot)->state == MEMBER_DEAD)
+			(void)probe_ping(s, slot);
+	}
+}
+
 /* Try the next peer saved by an earlier boot or from a reaped tombstone. It stays on the list until
  * a live member has its address. */
 static void reconnect_saved_peer(struct swim *s)
@@ -419,6 +469,7 @@ static void reconnect_saved_peer(struct swim *s)
 void sync_reconnect(struct swim *s)
 {
 	reconnect_dead_member(s);
+	ping_dead_members(s);
 	reconnect_saved_peer(s);
 	s->timers[TIMER_RECONNECT] = s->members.tombstones.count == 0 && s->saved.peer_count == 0
 					     ? NEVER

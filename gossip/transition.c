@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
@@ -17,6 +18,7 @@
 #define PARTITION_RATIO 10u
 /* A member with 80% packet loss in both directions still acks about one probe in eight. */
 #define TOLERATED_FAILURES_MAX 30u
+#define POSTPONE_INTERVALS_MAX 10u
 
 static_assert(MEMBERS_MAX * sizeof(struct node_info) < OUTBOX_BYTES_MAX,
 	      "an isolated node reports every member in one step");
@@ -48,10 +50,8 @@ static void announce_join(struct swim *s, uint32_t slot, bool quiet)
 	if (s->timers[TIMER_PROBE] == NEVER)
 		s->timers[TIMER_PROBE] =
 			s->now_us + rng_below(&s->rng, (uint64_t)s->probe_interval_ms * 1000);
-	if (quiet)
-		return;
-	swim_broadcast(s, slot, BROADCAST_ALIVE);
-	swim_broadcast(s, slot, BROADCAST_NODE_INFO);
+	if (!quiet)
+		swim_broadcast_join(s, slot);
 }
 
 void transition_set_state(struct swim *s, uint32_t slot, enum member_state state,
@@ -92,6 +92,9 @@ void transition_to_alive(struct swim *s, uint32_t slot, uint64_t incarnation)
 	if (old_state == MEMBER_DEAD && has_feature(s, SWIM_FLAP_DAMPING))
 		member->revived =
 			s->members.tombstones.count * PARTITION_RATIO < s->members.live.count;
+	/* A member that keeps refuting has a bad link, which says nothing about others. */
+	if (old_state != MEMBER_ALIVE && member->refutations < 2)
+		transition_postpone_deaths(s, s->probe_timeout_ms * UINT64_C(1000));
 	transition_set_state(s, slot, MEMBER_ALIVE, incarnation);
 	if (old_state == MEMBER_DEAD) {
 		node_info_cache_expand(member->info, &info);
@@ -445,7 +448,11 @@ void transition_expire_suspicions(struct swim *s)
 
 		if (member->info == NULL || member->state != MEMBER_SUSPECT)
 			continue;
-		uint64_t deadline_us = suspicion_deadline_us(member->suspicion);
+		const uint64_t latest_us =
+			member->suspicion->started_us + member->suspicion->max_ms * UINT64_C(1000);
+		const uint64_t deadline_us = max_u64(suspicion_deadline_us(member->suspicion),
+						     min_u64(s->deaths_postponed_us, latest_us));
+
 		if (deadline_us > s->now_us) {
 			next_us = deadline_us < next_us ? deadline_us : next_us;
 			continue;
@@ -466,6 +473,17 @@ void transition_extend_suspicions(struct swim *s)
 		if (member->info != NULL && member->state == MEMBER_SUSPECT)
 			suspicion_extend(member->suspicion, s->now_us);
 	}
+}
+
+void transition_postpone_deaths(struct swim *s, uint64_t delay_us)
+{
+	const uint64_t max_us = UINT64_C(1000) * POSTPONE_INTERVALS_MAX * s->probe_interval_ms;
+
+	if (!has_feature(s, SWIM_POSTPONE))
+		return;
+	s->deaths_postponed_us =
+		min_u64(max_u64(s->deaths_postponed_us, s->now_us) + delay_us, s->now_us + max_us);
+	s->sweep.credit = 0;
 }
 
 void transition_reap(struct swim *s)

@@ -7,8 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define INFO_RETRY_US     400000u
-#define INFO_ATTEMPTS_MAX 5u
+#define INFO_RETRY_US          400000u
+#define INFO_ATTEMPTS_MAX      5u
+#define STREAM_INFO_TIMEOUT_US 10000000u
 
 /* --- updates about this node --- */
 
@@ -46,6 +47,7 @@ static void refute(struct swim *s, const struct member_update *update)
 	if (update->incarnation >= self->incarnation &&
 	    update->incarnation >= s->pending_incarnation) {
 		health_degrade(&s->health, 1);
+		transition_postpone_deaths(s, s->probe_interval_ms * UINT64_C(1000));
 		outbox_log(s->outbox, LOG_LEVEL_DEBUG,
 			   "refuting suspicion: view=%s by=%s incarnation=%" PRIu64,
 			   view_name(s->view), id_text(update->accuser).s, update->incarnation);
@@ -185,6 +187,24 @@ static void reply_as_suspect(struct swim *s, const struct member *member)
 	reply_update(s, &update);
 }
 
+/* The sender may have been cut off until now, so the member always gets time to refute. A death
+ * from a floor or a sync can be much older. It confirms nothing, unless this node is finding
+ * failures too. */
+static void apply_death(struct swim *s, uint32_t slot, const struct member_update *update,
+			bool from_sync)
+{
+	const bool is_stale = update->info_digest == 0 || (from_sync && s->sweep.credit == 0);
+	const struct accusation accusation = {.accuser = s->reply.sender.id,
+					      .incarnation = update->incarnation,
+					      .nack_count = is_stale ? 0 : SUSPECT_CONFIRM_MAX};
+
+	if (is_stale || has_feature(s, SWIM_POSTPONE))
+		transition_to_suspect(s, slot, &accusation);
+	else
+		transition_to_dead(s, slot, update->incarnation, update->suspected_ms,
+				   update->accuser_count);
+}
+
 /* Apply an update for the member's current boot. Precedence follows SWIM 4.2, except that a higher
  * incarnation refutes `dead`. */
 static void apply_to_known(struct swim *s, uint32_t slot, const struct member_update *update,
@@ -212,19 +232,8 @@ static void apply_to_known(struct swim *s, uint32_t slot, const struct member_up
 			break;
 		if (member->state == MEMBER_DEAD)
 			transition_set_state(s, slot, MEMBER_DEAD, update->incarnation);
-		/* A death from a sync or a floor may be stale, so allow a refutation. */
-		else if (from_sync || update->info_digest == 0)
-			transition_to_suspect(s, slot,
-					      &(struct accusation){s->reply.sender.id,
-								   update->incarnation, 0, false});
-		/* The sender may not have seen the member flap. */
-		else if (transition_is_flapping(s, member))
-			transition_to_suspect(s, slot,
-					      &(struct accusation){update->accuser,
-								   update->incarnation, 0, false});
 		else
-			transition_to_dead(s, slot, update->incarnation, update->suspected_ms,
-					   update->accuser_count);
+			apply_death(s, slot, update, from_sync);
 		break;
 	case MEMBER_LEFT: /* needs the signed leave (invariant 3) */
 		reply_info_request(s, update->id);
@@ -387,6 +396,13 @@ void update_handle_verified(struct swim *s, uint64_t token, bool valid)
 
 /* --- retries --- */
 
+/* A stream loses no request, so repeating one would only add to the peer's load. */
+static bool is_request_overdue(const struct swim *s, const struct pending_member *pending)
+{
+	return s->now_us - pending->requested_us >=
+	       (pending->sender.stream ? STREAM_INFO_TIMEOUT_US : INFO_RETRY_US);
+}
+
 /* Iterates backwards because a removal moves the last entry into the gap. */
 void update_retry_info_requests(struct swim *s)
 {
@@ -398,8 +414,8 @@ void update_retry_info_requests(struct swim *s)
 
 		if (pending->verify_token != 0)
 			continue;
-		if (s->now_us - pending->requested_us >= INFO_RETRY_US) {
-			if (++pending->retries == INFO_ATTEMPTS_MAX) {
+		if (is_request_overdue(s, pending)) {
+			if (pending->sender.stream || ++pending->retries == INFO_ATTEMPTS_MAX) {
 				pending_members_remove(&s->pending, pending->update.id);
 				continue;
 			}

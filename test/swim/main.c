@@ -9,6 +9,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "test/swim/outage.h"
 #include "test/swim/paper.h"
 #include "test/swim/scale.h"
 #include "test/swim/stable.h"
@@ -34,6 +35,8 @@ static const struct plan plans[] = {
 	{"without-trip", 0, 0, SWIM_ADAPTIVE_TIMEOUT},
 	{"without-ring", 0, 0, SWIM_RING_PROBE},
 	{"without-eager", 0, 0, SWIM_EAGER_GOSSIP},
+	{"without-sweep", 0, 0, SWIM_SWEEP},
+	{"without-postpone", 0, 0, SWIM_POSTPONE},
 };
 
 static int usage(const char *name)
@@ -42,8 +45,9 @@ static int usage(const char *name)
 		"usage: %s threshold|interval [--once|--whole] [--events] [--alpha A] [--beta B]\n"
 		"            [--seed N] [--jobs N] [--results FILE] [PLAN…]\n"
 		"       %s stable [--seed N] [NAME…]\n"
+		"       %s outage [--seed N] MEMBERS LOST [SECONDS…]\n"
 		"       %s scale [--seed N] [MEMBERS…]\nplans:",
-		name, name, name);
+		name, name, name, name);
 	for (size_t i = 0; i < sizeof(plans) / sizeof(plans[0]); i++)
 		fprintf(stderr, " %s", plans[i].name);
 	fputs("\nstable:", stderr);
@@ -185,6 +189,8 @@ int main(int argc, char **argv)
 		return run_papers(&p, verb[0] == 't', alpha, beta, argv + optind + 1);
 	if (strcmp(verb, "stable") == 0)
 		return run_stables(&p, argv + optind + 1);
+	if (strcmp(verb, "outage") == 0 && argc - optind >= 3)
+		return outage(identities, p.seed, argv + optind + 1);
 	if (strcmp(verb, "scale") == 0)
 		return run_scales(p.seed, argv + optind + 1);
 	return usage(argv[0]);

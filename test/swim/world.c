@@ -144,6 +144,8 @@ static bool is_lost(struct world *w, uint32_t from, uint32_t to)
 {
 	uint32_t dumb = w->node[from].dumb, deaf = w->node[to].deaf;
 
+	if ((from < w->partition) != (to < w->partition))
+		return true;
 	return (dumb > 0 && rng_below(&w->rng, 1000) < dumb) ||
 	       (deaf > 0 && rng_below(&w->rng, 1000) < deaf);
 }

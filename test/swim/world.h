@@ -44,8 +44,9 @@ struct world {
 	struct node *node;
 	uint32_t count;
 	struct swim_config config; /* of every swim, but for identity, facts and seed */
-	bool threads;  /* who is blocked while it sends sends no more, as a program with threads */
-	uint32_t turn; /* which thread's it is: it says what is said now */
+	bool threads; /* who is blocked while it sends sends no more, as a program with threads */
+	uint32_t partition; /* the nodes below this number cannot reach the others */
+	uint32_t turn;      /* which thread's it is: it says what is said now */
 	struct node_info_cache *cards;
 	struct outbox *out;
 	struct heap due;
