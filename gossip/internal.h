@@ -294,7 +294,8 @@ void packet_begin(struct swim *s);
 void packet_send(struct swim *s, struct addr to);
 /* Queue a broadcast and make sure that the gossip timer is running. */
 void swim_broadcast(struct swim *s, uint32_t slot, enum broadcast_kind kind);
-void swim_broadcast_join(struct swim *s, uint32_t slot);
+/* A `quiet` join only counts towards the rate of joins. */
+void swim_broadcast_join(struct swim *s, uint32_t slot, bool quiet);
 /* Pick up to `max` random live members, or a sweep's responders. Returns how many. */
 uint32_t swim_pick_peers(struct swim *s, uint32_t *out, uint32_t max);
 void send_gossip(struct swim *s);

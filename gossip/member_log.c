@@ -145,6 +145,11 @@ static void extend_batch(struct member_log *log, uint64_t max_us, uint64_t now_u
 	log->flush_us = max_u64(log->flush_us, until_us);
 }
 
+void member_log_expect_more(struct member_log *log, uint64_t now_us)
+{
+	extend_batch(log, SPACING_MAX_US, now_us);
+}
+
 static void count_change(struct member_log *log, uint64_t now_us)
 {
 	log->changed_us = now_us;

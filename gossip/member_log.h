@@ -79,6 +79,8 @@ struct member_log {
 void member_log_init(struct member_log *log, enum view view, uint32_t members_max,
 		     uint64_t saved_version, uint64_t now_us);
 void member_log_fini(struct member_log *log);
+/* Keep the current batch open for the changes that the next sync will bring. */
+void member_log_expect_more(struct member_log *log, uint64_t now_us);
 
 /* Convert a node's base address (port P) to its gossip address for `view`. */
 struct addr view_addr(enum view view, struct addr node);

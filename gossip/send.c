@@ -58,13 +58,15 @@ void swim_broadcast(struct swim *s, uint32_t slot, enum broadcast_kind kind)
 }
 
 /* A sync gives a member each node info once, and gossip a dozen times. */
-void swim_broadcast_join(struct swim *s, uint32_t slot)
+void swim_broadcast_join(struct swim *s, uint32_t slot, bool quiet)
 {
 	const uint64_t join_us = s->gossip_interval_ms * UINT64_C(1000);
 	const uint64_t backlog_us = max_u64(s->joins_gossiped_us, s->now_us) - s->now_us;
 
 	if (backlog_us < 2 * JOIN_BACKLOG_MAX * join_us)
 		s->joins_gossiped_us = s->now_us + backlog_us + join_us;
+	if (quiet)
+		return;
 	if (backlog_us < JOIN_BACKLOG_MAX * join_us || !has_feature(s, SWIM_DIGEST_SYNC)) {
 		swim_broadcast(s, slot, BROADCAST_ALIVE);
 		swim_broadcast(s, slot, BROADCAST_NODE_INFO);

@@ -380,6 +380,7 @@ void sync_turn(struct swim *s)
 void sync_start_bulk(struct swim *s)
 {
 	s->bulk_syncs_left = BULK_SYNCS;
+	member_log_expect_more(&s->log, s->now_us);
 	if (s->timers[TIMER_BULK_SYNC] == NEVER)
 		s->timers[TIMER_BULK_SYNC] = s->now_us + rng_below(&s->rng, SYNC_INTERVAL_US);
 }

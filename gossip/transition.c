@@ -10,8 +10,9 @@
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
-#define LEFT_RETENTION_US (3600u * UINT64_C(1000000)) /* long enough for a leave to spread */
-#define REAP_INTERVAL_US  10000000u
+#define LEFT_RETENTION_US      (3600u * UINT64_C(1000000)) /* long enough for a leave to spread */
+#define SCAN_GAP_PER_MEMBER_US UINT64_C(20) /* between scans for expired suspicions */
+#define REAP_INTERVAL_US       10000000u
 /* Flap damping ends once a member has been stable for this long. */
 #define FLAP_WINDOW_US (600u * UINT64_C(1000000))
 /* With one tombstone per this many live members, blame the network for a false positive. */
@@ -50,8 +51,7 @@ static void announce_join(struct swim *s, uint32_t slot, bool quiet)
 	if (s->timers[TIMER_PROBE] == NEVER)
 		s->timers[TIMER_PROBE] =
 			s->now_us + rng_below(&s->rng, (uint64_t)s->probe_interval_ms * 1000);
-	if (!quiet)
-		swim_broadcast_join(s, slot);
+	swim_broadcast_join(s, slot, quiet);
 }
 
 void transition_set_state(struct swim *s, uint32_t slot, enum member_state state,
@@ -461,7 +461,8 @@ void transition_expire_suspicions(struct swim *s)
 				   (uint32_t)((s->now_us - member->suspicion->started_us) / 1000),
 				   suspicion_accuser_count(member->suspicion));
 	}
-	arm_timer(s, TIMER_SUSPICION, next_us);
+	arm_timer(s, TIMER_SUSPICION,
+		  max_u64(next_us, s->now_us + s->members.slot_count * SCAN_GAP_PER_MEMBER_US));
 }
 
 void transition_extend_suspicions(struct swim *s)
