@@ -342,7 +342,6 @@ static void finish_page(struct aws *a, struct poller *poller, struct bytes next_
 	} else if (a->schedulers_only &&
 		   (a->action == AWS_DESCRIBE_INSTANCES || a->config->aws_service[0])) {
 		a->schedulers_only = false;
-		a->next_token[0] = '\0';
 		send_action(a, poller);
 	} else {
 		if (a->none_found) /* not even this node matched */

@@ -25,21 +25,14 @@ struct discovery {
 
 struct discovery *discovery_open(const struct discovery_config *config, uint64_t now_us)
 {
-	struct discovery *d;
+	struct discovery *d =
+		must_calloc(1, sizeof(*d) + config->provider_count * sizeof(d->pollers[0]));
 
 	must(!addr_is_none(config->self));
 	must(config->self.port != 0);
 
 	must(config->provider_count <= DISCOVERY_PROVIDERS_MAX);
 
-	d = calloc(1, sizeof(*d) + config->provider_count * sizeof(d->pollers[0]));
-	if (!d) {
-		for (uint32_t i = 0; i < config->provider_count; i++)
-			config->providers[i].ops->close(config->providers[i].context);
-		if (config->extension)
-			config->extension->close(config->extension);
-		return NULL;
-	}
 	d->config = *config;
 	for (uint32_t i = 0; i < config->provider_count; i++)
 		poller_init(&d->pollers[i], &d->config, config->providers[i], i, now_us);
@@ -47,12 +40,8 @@ struct discovery *discovery_open(const struct discovery_config *config, uint64_t
 		multicast_init(&d->multicast, &d->config, now_us);
 	seed_list_init(&d->seeds, &d->config, "static", LIST_STATIC);
 	seed_list_init(&d->dns_names, &d->config, "dns", LIST_DNS);
-	seed_file_init(&d->file, &d->config, LIST_FILE, now_us);
-	if ((config->seeds && !seed_list_parse(&d->seeds, config->seeds, now_us)) ||
-	    (config->dns_names && !seed_list_parse(&d->dns_names, config->dns_names, now_us))) {
-		discovery_close(d);
-		return NULL;
-	}
+	seed_file_init(&d->file, &d->config, LIST_FILE);
+	discovery_reload(d, config, now_us);
 	/* These strings were only borrowed for this call. */
 	d->config.seeds = d->config.dns_names = d->config.file = NULL;
 	return d;
@@ -72,17 +61,10 @@ void discovery_close(struct discovery *d)
 	free(d);
 }
 
-static void reload_list(struct seed_list *list, const char *text, uint64_t now_us)
-{
-	bool ok = seed_list_parse(list, text ? text : "", now_us);
-
-	must(ok);
-}
-
 void discovery_reload(struct discovery *d, const struct discovery_config *reloaded, uint64_t now_us)
 {
-	reload_list(&d->seeds, reloaded->seeds, now_us);
-	reload_list(&d->dns_names, reloaded->dns_names, now_us);
+	seed_list_parse(&d->seeds, reloaded->seeds ? reloaded->seeds : "", now_us);
+	seed_list_parse(&d->dns_names, reloaded->dns_names ? reloaded->dns_names : "", now_us);
 	seed_file_set_path(&d->file, reloaded->file ? reloaded->file : "", now_us);
 	d->config.poll_interval_ms = reloaded->poll_interval_ms;
 }

@@ -48,7 +48,7 @@ struct discovery_config {
 	/* Multicast groups, for display only. */
 	struct addr groups[MULTICAST_GROUPS_MAX];
 	uint32_t group_count;
-	/* discovery_open takes ownership of these, even if it fails. */
+	/* discovery_open takes ownership of these. */
 	struct discovery_provider providers[DISCOVERY_PROVIDERS_MAX];
 	uint32_t provider_count;
 	struct discovery_extension *extension; /* likewise; may be NULL */
@@ -57,7 +57,6 @@ struct discovery_config {
 
 struct discovery;
 
-/* Returns NULL if out of memory. */
 struct discovery *discovery_open(const struct discovery_config *config, uint64_t now_us);
 void discovery_close(struct discovery *d); /* accepts NULL */
 /* Apply new seeds, dns_names, file and poll_interval_ms; other fields are ignored. Seeds that

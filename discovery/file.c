@@ -65,14 +65,11 @@ enum err seed_file_parse(struct bytes text, uint16_t port, uint64_t rng_seed,
 	return sample.found > 0 ? OK : ERR_NOT_FOUND;
 }
 
-void seed_file_init(struct seed_file *file, const struct discovery_config *config, uint32_t list_id,
-		    uint64_t now_us)
+void seed_file_init(struct seed_file *file, const struct discovery_config *config, uint32_t list_id)
 {
 	*file = (struct seed_file){.config = config, .due_us = UINT64_MAX};
 	seed_list_init(&file->hosts, config, "file", list_id);
 	rng_init(&file->rng, config->rng_seed + list_id);
-	if (config->file)
-		seed_file_set_path(file, config->file, now_us);
 }
 
 void seed_file_fini(struct seed_file *file)

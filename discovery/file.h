@@ -31,9 +31,9 @@ struct seed_file {
 	char error[256]; /* why the last read failed; "" if it succeeded */
 };
 
-/* If config->file is NULL, nothing is read until seed_file_set_path. */
-void seed_file_init(struct seed_file *file, const struct discovery_config *config, uint32_t list_id,
-		    uint64_t now_us);
+/* Nothing is read until seed_file_set_path. */
+void seed_file_init(struct seed_file *file, const struct discovery_config *config,
+		    uint32_t list_id);
 void seed_file_fini(struct seed_file *file);
 /* Switch to another file, keeping the current hosts until it has been read. "" disables the
  * mechanism and clears them. */

@@ -79,16 +79,13 @@ static void send_beacon(struct multicast *m, uint64_t now_us, struct outbox *out
 {
 	struct beacon beacon = {
 		.roles = m->config->roles, .addr = m->config->self, .alone = !m->joined};
-	struct buffer body = BUFFER_INIT(BEACON_MAX_LEN);
 
 	if (m->last_received_us > 0 && m->sent_us[0] > 0 &&
 	    now_us - m->sent_us[0] < BURST_WINDOW_US)
 		return;
 	memmove(m->sent_us, m->sent_us + 1, sizeof(m->sent_us) - sizeof(*m->sent_us));
 	m->sent_us[MULTICAST_BURST_MAX - 1] = now_us;
-	must(beacon_encode(&beacon, &body) == OK);
-	outbox_beacon(outbox, buffer_bytes(&body));
-	buffer_fini(&body);
+	outbox_beacon(outbox, OUTBOX_ENCODE(outbox, beacon_encode, &beacon));
 }
 
 static void send_periodic_beacon(struct multicast *m, uint64_t now_us, struct outbox *outbox)

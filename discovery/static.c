@@ -6,6 +6,7 @@
 
 #include "core/base/backoff.h"
 #include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/config/config.h"
 #include "core/proto/node_info.h"
@@ -73,7 +74,7 @@ bool seed_list_set(struct seed_list *s, const struct host_spec *hosts, uint32_t 
 	return true;
 }
 
-bool seed_list_parse(struct seed_list *s, const char *text, uint64_t now_us)
+void seed_list_parse(struct seed_list *s, const char *text, uint64_t now_us)
 {
 	struct host_spec hosts[SEEDS_MAX];
 	char item[CONFIG_HOST_MAX + 1];
@@ -86,7 +87,7 @@ bool seed_list_parse(struct seed_list *s, const char *text, uint64_t now_us)
 		must_ok(host_spec_parse(item, s->config->default_port, &hosts[count++]));
 	}
 	(void)seed_list_set(s, hosts, count, now_us);
-	return s->count == count;
+	must(s->count == count);
 }
 
 void seed_list_fini(struct seed_list *s)
@@ -310,8 +311,7 @@ uint64_t seed_list_deadline_us(const struct seed_list *s)
 	uint64_t earliest_us = warns ? s->next_warning_us : UINT64_MAX;
 
 	for (uint32_t i = 0; i < s->count; i++)
-		if (s->seeds[i].due_us < earliest_us)
-			earliest_us = s->seeds[i].due_us;
+		earliest_us = min_u64(earliest_us, s->seeds[i].due_us);
 	return earliest_us;
 }
 

@@ -59,8 +59,8 @@ void seed_list_fini(struct seed_list *s);
  * memory, keeps the old list and returns false. */
 bool seed_list_set(struct seed_list *s, const struct host_spec *hosts, uint32_t count,
 		   uint64_t now_us);
-/* Replace the list from a validated, comma-separated setting. Returns false if out of memory. */
-MUST_USE bool seed_list_parse(struct seed_list *s, const char *text, uint64_t now_us);
+/* Replace the list from a validated, comma-separated setting. */
+void seed_list_parse(struct seed_list *s, const char *text, uint64_t now_us);
 void seed_list_wake(struct seed_list *s, uint64_t now_us, struct outbox *outbox);
 void seed_list_handle_resolved(struct seed_list *s, const struct event *event,
 			       struct outbox *outbox);

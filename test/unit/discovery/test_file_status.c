@@ -21,7 +21,8 @@ static void hung_read_has_no_next_attempt(void **state)
 	struct table table;
 
 	(void)state;
-	seed_file_init(&file, &config, 1, 0);
+	seed_file_init(&file, &config, 1);
+	seed_file_set_path(&file, config.file, 0);
 	seed_file_wake(&file, 0, outbox);
 	const uint64_t timeout_us = file.due_us;
 
