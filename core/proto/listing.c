@@ -96,10 +96,6 @@ static struct pack *begin_cell(struct listing_builder *listing)
 	must(column < listing->column_count);
 	listing->pack.out = &listing->rows; /* the builder may have moved since listing_init() */
 	listing->data_pack.out = &listing->data_rows;
-	if (listing->items_left > 0) {
-		listing->items_left--;
-		return &listing->data_pack;
-	}
 	if (column == 0)
 		pack_array(&listing->pack, first_data);
 	if (column == first_data)
@@ -149,13 +145,14 @@ void listing_nil(struct listing_builder *listing)
 	pack_nil(begin_cell(listing));
 }
 
-void listing_list(struct listing_builder *listing, uint32_t count)
+static void add_list(struct listing_builder *listing, struct listing_cell list)
 {
-	must(listing->items_left == 0);
 	struct pack *p = begin_cell(listing);
+
 	must(p == &listing->data_pack);
-	pack_array(p, count);
-	listing->items_left = count;
+	pack_array(p, (uint32_t)list.number);
+	if (list.number > 0)
+		pack_raw(p, list.text);
 }
 
 static void add_typed_cell(struct listing_builder *listing, struct listing_cell cell)
@@ -193,10 +190,7 @@ void listing_copy(struct listing_builder *listing, struct listing_cell cell)
 		listing_bool(listing, cell.number != 0);
 		break;
 	case CELL_LIST:
-		listing_list(listing, (uint32_t)cell.number);
-		if (cell.number > 0)
-			pack_raw(&listing->data_pack, cell.text);
-		listing->items_left = 0;
+		add_list(listing, cell);
 		break;
 	}
 }
@@ -217,7 +211,7 @@ enum err listing_encode(struct listing_builder *listing, struct buffer *out)
 	const bool extended = listing->paged || listing->data_column_count > 0;
 	struct pack p;
 
-	must(listing->next_column == 0 && listing->items_left == 0);
+	must(listing->next_column == 0);
 	if (pack_err(&listing->pack) != OK)
 		return pack_err(&listing->pack);
 	if (pack_err(&listing->data_pack) != OK)

@@ -28,7 +28,6 @@ struct listing_builder {
 	struct pack pack, data_pack;
 	uint32_t column_count; /* including the data columns */
 	uint32_t data_column_count;
-	uint32_t items_left;  /* in the list being written */
 	uint32_t row_count;   /* complete rows */
 	uint32_t next_column; /* in the row being written */
 	bool typed;           /* the client formats times and durations */
@@ -54,8 +53,6 @@ void listing_format(struct listing_builder *listing, const char *format, ...)
 void listing_u64(struct listing_builder *listing, uint64_t v);
 void listing_bool(struct listing_builder *listing, bool v);
 void listing_nil(struct listing_builder *listing);
-/* Start a list in a data column. The next `count` cells are its items. */
-void listing_list(struct listing_builder *listing, uint32_t count);
 /* The last row must be complete. Returns ERR_FULL if the builder or `out` reached its limit. */
 MUST_USE enum err listing_encode(struct listing_builder *listing, struct buffer *out);
 

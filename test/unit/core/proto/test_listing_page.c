@@ -22,9 +22,7 @@ static void data_columns_follow_the_fields_that_older_clients_read(void **state)
 	listing_init(&listing, columns, 100);
 	listing_add_column(&listing, "B", true);
 	listing_u64(&listing, 1);
-	listing_list(&listing, 2);
-	listing_text(&listing, "x");
-	listing_u64(&listing, 2);
+	listing_copy(&listing, (struct listing_cell){CELL_LIST, BYTES("\241x\002"), 2});
 	assert_int_equal(listing_encode(&listing, &out), OK);
 	assert_true(
 		bytes_equal(buffer_bytes(&out),
