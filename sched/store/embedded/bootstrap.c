@@ -189,16 +189,6 @@ static void handle_propose(struct embedded_store *s, const struct peer *from,
 		send_simple(s, from, RAFT_BOOTSTRAP_ACCEPT, s->wal.store, outbox);
 }
 
-static void handle_accept(struct embedded_store *s, const struct peer *from,
-			  const struct raft_message *msg, struct outbox *outbox)
-{
-	if (embedded_is_empty(s) || !id_equal(msg->store, s->wal.store))
-		/* The sender holds a proposal that we have abandoned. */
-		send_simple(s, from, RAFT_BOOTSTRAP_WITHDRAW, msg->store, outbox);
-	else
-		record_acceptance(s, from, msg->from);
-}
-
 /* A rejection makes the proposer withdraw. An acceptor only stops counting the sender as
  * missing. */
 static void handle_reject(struct embedded_store *s, const struct peer *from)
@@ -226,41 +216,17 @@ void bootstrap_step(struct embedded_store *s, const struct peer *from,
 {
 	bool ours = !embedded_is_empty(s) && id_equal(msg->store, s->wal.store);
 
-	switch (msg->kind) {
-	case RAFT_BOOTSTRAP_PROPOSE:
+	if (msg->kind == RAFT_BOOTSTRAP_PROPOSE)
 		handle_propose(s, from, msg, outbox);
-		break;
-	case RAFT_BOOTSTRAP_ACCEPT:
-		handle_accept(s, from, msg, outbox);
-		break;
-	case RAFT_BOOTSTRAP_REJECT:
-		if (ours)
-			handle_reject(s, from);
-		break;
-	case RAFT_BOOTSTRAP_WITHDRAW:
-		if (ours)
-			handle_withdraw(s, from, msg, outbox);
-		break;
-	case RAFT_PRE_VOTE:
-	case RAFT_PRE_VOTE_RESPONSE:
-	case RAFT_REQUEST_VOTE:
-	case RAFT_REQUEST_VOTE_RESPONSE:
-	case RAFT_APPEND_ENTRIES:
-	case RAFT_APPEND_ENTRIES_RESPONSE:
-	case RAFT_INSTALL_SNAPSHOT:
-	case RAFT_INSTALL_SNAPSHOT_RESPONSE:
-	case RAFT_TIMEOUT_NOW:
-	case RAFT_HELLO:
-	case RAFT_HELLO_RESPONSE:
-	case RAFT_LEAVE:
-	case RAFT_LEAVE_RESPONSE:
-	case RAFT_CLONE_NOTICE:
-	case RAFT_GENERATION:
-	case RAFT_PROBE:
-	case RAFT_PROBE_RESPONSE:
-	case RAFT_LOG_REPORT:
-		must(false); /* the caller routes these elsewhere */
-	}
+	else if (msg->kind == RAFT_BOOTSTRAP_ACCEPT && ours)
+		record_acceptance(s, from, msg->from);
+	else if (msg->kind == RAFT_BOOTSTRAP_ACCEPT)
+		/* The sender holds a proposal that we have abandoned. */
+		send_simple(s, from, RAFT_BOOTSTRAP_WITHDRAW, msg->store, outbox);
+	else if (msg->kind == RAFT_BOOTSTRAP_REJECT && ours)
+		handle_reject(s, from);
+	else if (msg->kind == RAFT_BOOTSTRAP_WITHDRAW && ours)
+		handle_withdraw(s, from, msg, outbox);
 }
 
 /* ---- proposing ---- */

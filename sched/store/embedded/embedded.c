@@ -302,54 +302,28 @@ static bool is_relevant(const struct embedded_store *s, const struct node_info *
 	       known_nodes_find_const(&s->known_nodes, info->id) != NULL;
 }
 
-static void handle_notification(struct embedded_store *s, const struct event *event,
+static void handle_notification(struct embedded_store *s, const struct notification *notification,
 				struct outbox *outbox)
 {
-	const struct notification *notification = &event->notification;
-
-	switch (notification->kind) {
-	case NOTIFY_MEMBER:
+	if (notification->kind == NOTIFY_MEMBER) {
 		if (id_equal(notification->member.info->id, s->cfg.self))
 			memcpy(s->cfg.zone, notification->member.info->zone, sizeof(s->cfg.zone));
 		if (is_relevant(s, notification->member.info))
 			known_nodes_update(&s->known_nodes, notification->member.view,
 					   notification->member.state, notification->member.info,
 					   s->now_us);
-		break;
-	case NOTIFY_COMMIT:
+	} else if (notification->kind == NOTIFY_COMMIT) {
 		commits_propose(s, notification, outbox);
-		break;
-	case NOTIFY_FENCE:
+	} else if (notification->kind == NOTIFY_FENCE) {
 		commits_fence(s, notification, outbox);
-		break;
-	case NOTIFY_TRANSFER_LEADER:
+	} else if (notification->kind == NOTIFY_TRANSFER_LEADER) {
 		if (raft_is_leader(&s->raft) &&
 		    !raft_transfer_leadership(&s->raft, notification->leader.node_id))
 			outbox_log(outbox, LOG_LEVEL_WARN,
 				   "cannot transfer leadership: no eligible voting scheduler is "
 				   "responding");
-		break;
-	case NOTIFY_RELEASE_VOTE:
+	} else if (notification->kind == NOTIFY_RELEASE_VOTE) {
 		leave_begin(s, notification, outbox);
-		break;
-	case NOTIFY_CANDIDATE:
-	case NOTIFY_JOINED:
-	case NOTIFY_USER_EVENT:
-	case NOTIFY_QUERY_RESPONSE:
-	case NOTIFY_LEADER:
-	case NOTIFY_COMMITTED:
-	case NOTIFY_APPLIED:
-	case NOTIFY_RESTORED:
-	case NOTIFY_FENCED:
-	case NOTIFY_GENERATION:
-	case NOTIFY_FAULT:
-	case NOTIFY_VOTE_RELEASED:
-	case NOTIFY_STANDBYS:
-	case NOTIFY_STOP:
-	case NOTIFY_STOPPED:
-	case NOTIFY_MUTE:
-	case NOTIFY_STALE_BOOT:
-		break;
 	}
 }
 
@@ -384,7 +358,7 @@ static void op_step(struct store *store, const struct event *event, struct outbo
 	else if (event->kind == EVENT_READ)
 		snapshot_transfer_handle_read(s, event, outbox);
 	else if (event->kind == EVENT_NOTIFICATION)
-		handle_notification(s, event, outbox);
+		handle_notification(s, &event->notification, outbox);
 }
 
 /* ---- end of turn ---- */
