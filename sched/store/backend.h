@@ -23,4 +23,16 @@ struct store {
 	const struct store_ops *ops;
 };
 
+/* The contents of the last NOTIFY_STANDBYS, if `notified`. */
+struct standby_report {
+	struct standby list[STORE_REPLICAS_MAX];
+	uint32_t count;
+	bool has_quorum;
+	bool notified;
+};
+
+/* Send NOTIFY_STANDBYS if anything in it differs from `last`, and update that. */
+void store_report_standbys(struct standby_report *last, const struct standby *list, uint32_t count,
+			   bool has_quorum, struct outbox *outbox);
+
 #endif

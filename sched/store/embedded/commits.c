@@ -41,23 +41,13 @@ void commits_fini(struct embedded_store *s)
 	free(s->fences.ring);
 }
 
-static void notify_committed(uint64_t token, uint64_t position, struct epoch epoch, enum err err,
-			     struct outbox *outbox)
+static void answer(enum notification_kind kind, uint64_t token, uint64_t position,
+		   struct epoch epoch, enum err err, struct outbox *outbox)
 {
-	struct notification notification = {.kind = NOTIFY_COMMITTED};
+	struct notification notification = {.kind = kind};
 
 	notification.batch.token = token;
 	notification.batch.position = position;
-	notification.batch.epoch = epoch;
-	notification.batch.err = err;
-	outbox_notify(outbox, &notification);
-}
-
-static void notify_fenced(uint64_t token, struct epoch epoch, enum err err, struct outbox *outbox)
-{
-	struct notification notification = {.kind = NOTIFY_FENCED};
-
-	notification.batch.token = token;
 	notification.batch.epoch = epoch;
 	notification.batch.err = err;
 	outbox_notify(outbox, &notification);
@@ -70,7 +60,6 @@ static enum err validate_commit(struct embedded_store *s, const struct notificat
 {
 	enum err err;
 
-	*growth = 0;
 	if (!wal_exists(&s->wal))
 		return ERR_NO_DIRECTOR;
 	if (epoch_cmp(notification->batch.epoch, embedded_epoch(s)) != 0)
@@ -95,8 +84,8 @@ void commits_propose(struct embedded_store *s, const struct notification *notifi
 	if (err == OK && s->commits.count == STORE_PENDING_MAX)
 		err = ERR_FULL;
 	if (err != OK) {
-		notify_committed(notification->batch.token, 0, notification->batch.epoch, err,
-				 outbox);
+		answer(NOTIFY_COMMITTED, notification->batch.token, 0, notification->batch.epoch,
+		       err, outbox);
 		return;
 	}
 	context = (struct encryption_context){s->wal.store, embedded_epoch(s),
@@ -124,7 +113,7 @@ void commits_fence(struct embedded_store *s, const struct notification *notifica
 	else if (s->fences.count == STORE_PENDING_MAX)
 		err = ERR_FULL;
 	if (err != OK) {
-		notify_fenced(notification->batch.token, embedded_epoch(s), err, outbox);
+		answer(NOTIFY_FENCED, notification->batch.token, 0, embedded_epoch(s), err, outbox);
 		return;
 	}
 	request.wait_for = raft_begin_fence(&s->raft);
@@ -140,10 +129,10 @@ static void fail_pending(struct embedded_store *s, struct outbox *outbox)
 	struct epoch epoch = s->leadership.last.leader.epoch;
 
 	for (; s->commits.count > 0; queue_pop(&s->commits))
-		notify_committed(queue_front(&s->commits)->token, 0, epoch, ERR_OUTCOME_UNKNOWN,
-				 outbox);
+		answer(NOTIFY_COMMITTED, queue_front(&s->commits)->token, 0, epoch,
+		       ERR_OUTCOME_UNKNOWN, outbox);
 	for (; s->fences.count > 0; queue_pop(&s->fences))
-		notify_fenced(queue_front(&s->fences)->token, epoch, ERR_FENCED, outbox);
+		answer(NOTIFY_FENCED, queue_front(&s->fences)->token, 0, epoch, ERR_FENCED, outbox);
 	s->pending_growth = 0;
 }
 
@@ -159,7 +148,8 @@ void commits_resolve_pending(struct embedded_store *s, struct outbox *outbox)
 	}
 	confirmed_round = raft_confirmed_round(&s->raft);
 	while (s->fences.count > 0 && queue_front(&s->fences)->wait_for <= confirmed_round) {
-		notify_fenced(queue_front(&s->fences)->token, embedded_epoch(s), OK, outbox);
+		answer(NOTIFY_FENCED, queue_front(&s->fences)->token, 0, embedded_epoch(s), OK,
+		       outbox);
 		queue_pop(&s->fences);
 	}
 }
@@ -263,7 +253,8 @@ void commits_apply(struct embedded_store *s, struct outbox *outbox)
 		if (pending == NULL || pending->wait_for != entry.index ||
 		    !raft_is_leader(&s->raft))
 			continue;
-		notify_committed(pending->token, entry.index, embedded_epoch(s), OK, outbox);
+		answer(NOTIFY_COMMITTED, pending->token, entry.index, embedded_epoch(s), OK,
+		       outbox);
 		s->pending_growth -= pending->growth;
 		queue_pop(&s->commits);
 	}

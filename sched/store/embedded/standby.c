@@ -12,7 +12,7 @@ static void sample_commit_index(struct embedded_store *s)
 {
 	const struct raft *r = &s->raft;
 
-	if (!s->standbys.notified)
+	if (!s->standbys.report.notified)
 		/* A standby needs at least the first entry of this term. */
 		s->standbys.commit_samples[0] = s->standbys.commit_samples[1] = r->term_start_index;
 	else if (s->standbys.sampled_us + raft_election_min_us(r) > s->now_us)
@@ -53,39 +53,17 @@ static uint32_t collect_standbys(struct embedded_store *s, struct standby out[ST
 	return count;
 }
 
-static bool same_standby(const struct standby *a, const struct standby *b)
-{
-	return id_equal(a->node, b->node) && a->is_voter == b->is_voter &&
-	       a->reachable == b->reachable && a->caught_up == b->caught_up;
-}
-
 void standby_turn(struct embedded_store *s, struct outbox *outbox)
 {
 	struct standby current[STORE_REPLICAS_MAX];
-	struct notification notification = {.kind = NOTIFY_STANDBYS};
-	bool changed = !s->standbys.notified;
-	uint32_t count;
-	bool quorum;
 
 	if (!embedded_is_serving(s)) {
-		s->standbys.notified = false;
+		s->standbys.report.notified = false;
 		return;
 	}
 	sample_commit_index(s);
-	count = collect_standbys(s, current);
-	quorum = raft_has_quorum_without_self(&s->raft);
-	changed = changed || count != s->standbys.count || quorum != s->standbys.has_quorum;
-	for (uint32_t i = 0; i < count && !changed; i++)
-		changed = !same_standby(&current[i], &s->standbys.list[i]);
-	if (!changed)
-		return;
-	for (uint32_t i = 0; i < count; i++)
-		s->standbys.list[i] = current[i];
-	s->standbys.count = count;
-	s->standbys.has_quorum = quorum;
-	s->standbys.notified = true;
-	notification.standbys.has_quorum = quorum;
-	notification.standbys.list = s->standbys.list;
-	notification.standbys.count = count;
-	outbox_notify(outbox, &notification);
+	const uint32_t count = collect_standbys(s, current);
+
+	store_report_standbys(&s->standbys.report, current, count,
+			      raft_has_quorum_without_self(&s->raft), outbox);
 }

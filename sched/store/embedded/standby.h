@@ -2,15 +2,12 @@
 #ifndef SCHED_STORE_EMBEDDED_STANDBY_H
 #define SCHED_STORE_EMBEDDED_STANDBY_H
 
+#include "sched/store/backend.h"
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/raft/raft.h"
 
 struct standby_tracker {
-	/* The contents of the last notification, if `notified`. */
-	struct standby list[STORE_REPLICAS_MAX];
-	uint32_t count;
-	bool has_quorum;
-	bool notified;
+	struct standby_report report;
 	uint64_t sampled_us;
 	uint64_t commit_samples[2]; /* the commit index at `sampled_us`, and one sample earlier */
 };
