@@ -62,20 +62,19 @@ static void append_node(const struct embedded_store *s, struct reply_text *text,
 		append(text, "%s", id_text(node).s);
 }
 
-static void respond(struct embedded_store *s, uint8_t code, struct bytes body, const char *reason,
-		    struct outbox *outbox)
+static void respond(struct quorum_recovery *recovery, uint8_t code, struct bytes body,
+		    const char *reason, struct outbox *outbox)
 {
 	struct rpc_response response = {.code = code, .body = body, .error = bytes_str(reason)};
 
-	outbox_respond(outbox, &s->recovery.client, s->recovery.purpose, s->recovery.request_id,
+	outbox_respond(outbox, &recovery->client, recovery->purpose, recovery->request_id,
 		       response);
-	s->recovery.phase = RECOVERY_IDLE;
+	recovery->phase = RECOVERY_IDLE;
 }
 
-static void reject(struct embedded_store *s, uint8_t code, const struct reply_text *reason,
-		   struct outbox *outbox)
+static void reject(struct embedded_store *s, const char *reason, struct outbox *outbox)
 {
-	respond(s, code, (struct bytes){0}, reason->s, outbox);
+	respond(&s->recovery, EXIT_ERROR, (struct bytes){0}, reason, outbox);
 }
 
 static void respond_with_text(struct embedded_store *s, uint64_t digest,
@@ -83,7 +82,8 @@ static void respond_with_text(struct embedded_store *s, uint64_t digest,
 {
 	struct recovery_response response = {.digest = digest, .text = bytes_str(text->s)};
 
-	respond(s, EXIT_OK, OUTBOX_ENCODE(outbox, recovery_response_encode, &response), "", outbox);
+	respond(&s->recovery, EXIT_OK, OUTBOX_ENCODE(outbox, recovery_response_encode, &response),
+		"", outbox);
 }
 
 /* ---- probe results ---- */
@@ -183,7 +183,7 @@ static bool reject_if_not_applicable(struct embedded_store *s, struct outbox *ou
 		       lost_ms / 1000, s->cfg.confirm_after_ms / 1000);
 	if (text.len == 0)
 		return false;
-	reject(s, EXIT_ERROR, &text, outbox);
+	reject(s, text.s, outbox);
 	return true;
 }
 
@@ -341,19 +341,19 @@ static bool cannot_abort_bootstrap(const struct embedded_store *s, struct reply_
 	return false;
 }
 
-static void decide_bootstrap_abort(struct embedded_store *s, struct outbox *outbox)
+static bool cannot_proceed(const struct embedded_store *s, struct reply_text *text)
+{
+	if (s->recovery.is_retire)
+		return cannot_retire(s, text);
+	if (bootstrap_is_stalled(s))
+		return cannot_abort_bootstrap(s, text);
+	return cannot_confirm_loss(s, text);
+}
+
+static void decide_bootstrap_abort(struct embedded_store *s, uint64_t digest, struct outbox *outbox)
 {
 	struct reply_text text = {.len = 0};
-	uint64_t digest = preview_digest(s);
 
-	if (cannot_abort_bootstrap(s, &text) ||
-	    (s->recovery.request.execute && digest != s->recovery.request.digest)) {
-		if (text.len == 0)
-			append(&text,
-			       "the cluster has changed since the preview; run the command again");
-		reject(s, EXIT_ERROR, &text, outbox);
-		return;
-	}
 	append(&text, "bootstrap of store %s %s: ", id_text(s->wal.store).s,
 	       s->recovery.request.execute ? "was aborted" : "would be aborted");
 	append(&text, "nothing was committed here, and this node waits for a store again");
@@ -484,11 +484,10 @@ static void begin_generation(struct embedded_store *s, struct outbox *outbox)
 	struct generation gen = next_generation(s);
 
 	if (!generation_has_voter(&gen, s->wal.voter)) {
-		struct reply_text text = {.len = 0};
-
-		append(&text, "this node is not a member of the store yet; run the command on a "
-			      "scheduler that is");
-		reject(s, EXIT_ERROR, &text, outbox);
+		reject(s,
+		       "this node is not a member of the store yet; run the command on a "
+		       "scheduler that is",
+		       outbox);
 		return;
 	}
 	outbox_log(outbox, LOG_LEVEL_WARN,
@@ -503,31 +502,26 @@ static void begin_generation(struct embedded_store *s, struct outbox *outbox)
 /* Called when probing ends: reject the request, send the preview or execute it. */
 static void decide(struct embedded_store *s, struct outbox *outbox)
 {
+	const uint64_t digest = preview_digest(s);
 	struct reply_text text = {.len = 0};
-	uint64_t digest;
 
 	if (reject_if_not_applicable(s, outbox))
 		return;
-	if (!s->recovery.is_retire && bootstrap_is_stalled(s)) {
-		decide_bootstrap_abort(s, outbox);
-		return;
-	}
-	if (s->recovery.is_retire ? cannot_retire(s, &text) : cannot_confirm_loss(s, &text)) {
-		reject(s, EXIT_ERROR, &text, outbox);
-		return;
-	}
-	digest = preview_digest(s);
-	if (!s->recovery.request.execute) {
+	if (cannot_proceed(s, &text)) {
+		reject(s, text.s, outbox);
+	} else if (s->recovery.request.execute && digest != s->recovery.request.digest) {
+		reject(s, "the cluster has changed since the preview; run the command again",
+		       outbox);
+	} else if (!s->recovery.is_retire && bootstrap_is_stalled(s)) {
+		decide_bootstrap_abort(s, digest, outbox);
+	} else if (s->recovery.request.execute) {
+		begin_generation(s, outbox);
+	} else {
 		if (s->recovery.is_retire)
 			describe_retirement(s, &text);
 		else
 			describe_loss(s, &text);
 		respond_with_text(s, digest, &text, outbox);
-	} else if (digest != s->recovery.request.digest) {
-		append(&text, "the cluster has changed since the preview; run the command again");
-		reject(s, EXIT_ERROR, &text, outbox);
-	} else {
-		begin_generation(s, outbox);
 	}
 }
 
@@ -598,24 +592,20 @@ void quorum_recovery_handle_request(struct embedded_store *s, const struct event
 					   .purpose = event->frame.purpose,
 					   .request_id = event->frame.request_id,
 					   .uid = event->frame.uid};
-	struct quorum_recovery before = s->recovery;
 	struct rpc_request request;
 
 	if (rpc_request_decode(event->frame.body, &request) != OK ||
 	    (request.method != RPC_CONFIRM_LOSS && request.method != RPC_RETIRE))
 		return;
 	recovery.is_retire = request.method == RPC_RETIRE;
-	if (before.phase != RECOVERY_IDLE ||
-	    recovery_request_decode(request.arguments, &recovery.request) != OK) {
-		const char *reason = before.phase != RECOVERY_IDLE
-					     ? "another confirm-loss or retire request is in "
-					       "progress; try again shortly"
-					     : "malformed request";
-
-		s->recovery = recovery;
-		respond(s, before.phase != RECOVERY_IDLE ? EXIT_ERROR : EXIT_USAGE,
-			(struct bytes){0}, reason, outbox);
-		s->recovery = before;
+	if (s->recovery.phase != RECOVERY_IDLE) {
+		respond(&recovery, EXIT_ERROR, (struct bytes){0},
+			"another confirm-loss or retire request is in progress; try again shortly",
+			outbox);
+		return;
+	}
+	if (recovery_request_decode(request.arguments, &recovery.request) != OK) {
+		respond(&recovery, EXIT_USAGE, (struct bytes){0}, "malformed request", outbox);
 		return;
 	}
 	recovery.probe_token = rng_next(&s->rng);
