@@ -141,7 +141,7 @@ void commits_resolve_pending(struct embedded_store *s, struct outbox *outbox)
 	uint64_t confirmed_round;
 
 	if (!raft_is_leader(&s->raft) ||
-	    (s->leadership.notified && s->leadership.last.leader.is_self &&
+	    (s->leadership.last.leader.is_self &&
 	     epoch_cmp(s->leadership.last.leader.epoch, embedded_epoch(s)) != 0)) {
 		fail_pending(s, outbox);
 		return;

@@ -481,11 +481,6 @@ static struct store_status op_status(const struct store *store)
 	};
 }
 
-static void op_describe(const struct store *store, uint64_t now_us, struct store_description *out)
-{
-	embedded_describe((const struct embedded_store *)store, now_us, out);
-}
-
 static const struct store_ops embedded_ops = {
 	.close = op_close,
 	.step = op_step,
@@ -493,7 +488,7 @@ static const struct store_ops embedded_ops = {
 	.deadline_us = op_deadline_us,
 	.map = op_map,
 	.status = op_status,
-	.describe = op_describe,
+	.describe = embedded_describe,
 };
 
 struct embedded_store *embedded_open(const struct embedded_config *cfg,

@@ -154,7 +154,7 @@ void leadership_notify(struct embedded_store *s, struct outbox *outbox)
 	notification.leader.previous_contact_us = s->leadership.lost_us;
 	if (s->leadership.notified && same_leadership(&notification, &s->leadership.last))
 		return;
-	if (s->leadership.notified && !id_is_none(s->leadership.last.leader.node_id) &&
+	if (!id_is_none(s->leadership.last.leader.node_id) &&
 	    id_is_none(notification.leader.node_id)) {
 		s->leadership.lost_us =
 			s->leadership.last.leader.is_self ? s->now_us : s->raft.leader_contact_us;
@@ -162,7 +162,7 @@ void leadership_notify(struct embedded_store *s, struct outbox *outbox)
 		s->leadership.log_loss_us = s->now_us + LOSS_LOG_DELAY_US;
 	}
 	if (!id_is_none(notification.leader.node_id)) {
-		bool same = s->leadership.notified && !s->leadership.loss_logged &&
+		bool same = !s->leadership.loss_logged &&
 			    id_equal(notification.leader.node_id, s->leadership.logged_director) &&
 			    epoch_cmp(notification.leader.epoch, s->leadership.logged_epoch) == 0;
 		if (!same)

@@ -5,7 +5,7 @@
 #include "sched/store/embedded/embedded.h"
 
 struct leadership_tracker {
-	struct notification last; /* the last NOTIFY_LEADER, if `notified` */
+	struct notification last; /* the last NOTIFY_LEADER; zero until `notified` */
 	bool notified;
 	struct id logged_director;
 	struct epoch logged_epoch;

@@ -102,7 +102,7 @@ enum store_state embedded_state(const struct embedded_store *s)
 		return STORE_EMPTY;
 	if (embedded_is_leaderless_learner(s))
 		return reaches_majority(s) ? STORE_NO_DIRECTOR : STORE_NO_QUORUM;
-	if (s->leadership.notified && !id_is_none(s->leadership.last.leader.node_id))
+	if (!id_is_none(s->leadership.last.leader.node_id))
 		return has_standby(s) ? STORE_COUPLED : STORE_UNCOUPLED;
 	if (id_is_none(r->leader) && s->leadership.lost_us != 0 &&
 	    s->leadership.lost_us + no_quorum_after_us(r) <= s->now_us && !reaches_majority(s))
@@ -237,17 +237,13 @@ const char *embedded_fault_tolerance(const struct embedded_store *s, char out[ST
 	const struct store_quorum quorum = count_quorum(s);
 	const struct store_missing missing = find_missing(s);
 
-	if (quorum.voters == 0) {
+	if (quorum.voters == 0)
 		snprintf(out, STORE_TOLERANCE_MAX, "no store here");
-		return out;
-	}
-	if (quorum.split_brain) {
+	else if (quorum.split_brain)
 		snprintf(out, STORE_TOLERANCE_MAX,
 			 "split brain between two generations, scheduling is paused: run `witan "
 			 "store`, then retire one");
-		return out;
-	}
-	if (quorum.lost && embedded_is_becoming_sole_voter(s))
+	else if (quorum.lost && embedded_is_becoming_sole_voter(s))
 		snprintf(out, STORE_TOLERANCE_MAX,
 			 SURVIVES_PREFIX_ONE_VOTER
 			 " is pending; no quorum: nothing is committed%s%.50s",
@@ -283,22 +279,6 @@ static const char *role_name(const struct embedded_store *s, const struct raft_m
 	return member->votes ? "standby" : "standby, learns";
 }
 
-/* A node knows its own durable index, and the leader knows every member's. Otherwise returns
- * false. */
-static bool known_match_index(const struct embedded_store *s, const struct raft_member *member,
-			      uint64_t *match)
-{
-	const struct raft_progress *follower = raft_find_progress_const(&s->raft, member->voter);
-
-	if (id_equal(member->voter, s->wal.voter))
-		*match = s->raft.synced_index;
-	else if (raft_is_leader(&s->raft) && follower != NULL)
-		*match = follower->match_index;
-	else
-		return false;
-	return true;
-}
-
 static struct store_member describe_member(const struct embedded_store *s,
 					   const struct raft_member *member, uint64_t now_us)
 {
@@ -313,16 +293,19 @@ static struct store_member describe_member(const struct embedded_store *s,
 		.healthy = is_up(s, member),
 	};
 
-	out.has_position = known_match_index(s, member, &out.position);
+	/* A node knows its own durable index, and the leader knows every member's. */
+	if (id_equal(member->voter, s->wal.voter)) {
+		out.has_position = out.has_contact = true;
+		out.position = s->raft.synced_index;
+	} else if (raft_is_leader(&s->raft) && follower != NULL) {
+		out.has_position = true;
+		out.position = follower->match_index;
+		out.has_contact = has_responded(s, follower) && now_us >= follower->last_contact_us;
+		if (out.has_contact)
+			out.contact_age_ms = (now_us - follower->last_contact_us) / 1000;
+	}
 	if (out.has_position && out.position < s->raft.commit_index)
 		out.lag = s->raft.commit_index - out.position;
-	if (id_equal(member->voter, s->wal.voter)) {
-		out.has_contact = true;
-	} else if (raft_is_leader(&s->raft) && has_responded(s, follower) &&
-		   now_us >= follower->last_contact_us) {
-		out.has_contact = true;
-		out.contact_age_ms = (now_us - follower->last_contact_us) / 1000;
-	}
 	if (id_equal(member->node, s->cfg.self))
 		out.schema_version = s->cfg.schema_version;
 	else if (known != NULL)
@@ -330,13 +313,12 @@ static struct store_member describe_member(const struct embedded_store *s,
 	return out;
 }
 
-void embedded_describe(const struct embedded_store *s, uint64_t now_us,
-		       struct store_description *out)
+void embedded_describe(const struct store *store, uint64_t now_us, struct store_description *out)
 {
+	const struct embedded_store *s = (const struct embedded_store *)store;
 	struct embedded_identity identity = embedded_identity(s);
-	struct id director = s->leadership.notified && !embedded_is_leaderless_learner(s)
-				     ? s->leadership.last.leader.node_id
-				     : id_none;
+	struct id director =
+		embedded_is_leaderless_learner(s) ? id_none : s->leadership.last.leader.node_id;
 	const struct known_node *known = known_nodes_find_const(&s->known_nodes, director);
 
 	*out = (struct store_description){

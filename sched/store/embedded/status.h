@@ -12,8 +12,7 @@ struct store_stats embedded_stats(const struct embedded_store *s);
 /* Returns `out`. */
 const char *embedded_fault_tolerance(const struct embedded_store *s, char out[STORE_TOLERANCE_MAX]);
 bool embedded_is_last_replica(const struct embedded_store *s);
-void embedded_describe(const struct embedded_store *s, uint64_t now_us,
-		       struct store_description *out);
+void embedded_describe(const struct store *store, uint64_t now_us, struct store_description *out);
 /* The node's name from gossip, or else from the configuration; "" if neither has it. Borrowed. */
 const char *embedded_node_name(const struct embedded_store *s, struct id node);
 /* True for the member's name, or a prefix of its node id of at least four characters. */
