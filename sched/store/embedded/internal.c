@@ -105,9 +105,8 @@ void embedded_send(struct embedded_store *s, const struct peer *to, struct raft_
 			msg->store = s->wal.store;
 	}
 	msg->nonce = s->raft.nonce;
-	buffer_clear(&s->scratch);
-	must_ok(raft_message_encode(msg, &s->scratch));
-	outbox_frame(outbox, to, PURPOSE_STORE, FRAME_STORE, 0, buffer_bytes(&s->scratch));
+	outbox_frame(outbox, to, PURPOSE_STORE, FRAME_STORE, 0,
+		     OUTBOX_ENCODE(outbox, raft_message_encode, msg));
 }
 
 void embedded_notify_fault(enum err err, const char *reason, struct outbox *outbox)

@@ -82,7 +82,7 @@ struct embedded_store {
 
 	uint64_t rejected; /* see struct store_stats */
 	uint64_t malformed;
-	struct buffer scratch;   /* for encoding and encrypting */
+	struct buffer scratch;   /* for encrypting */
 	struct buffer plaintext; /* for decrypting */
 };
 

@@ -155,8 +155,7 @@ static void invite_nodes(struct embedded_store *s, struct outbox *outbox)
 				: raft_find_progress(&s->raft, s->raft.voters.members[slot].voter);
 		if (follower != NULL && id_is_none(known->voter) && follower->match_index > 0)
 			known->voter = follower->voter;
-		if (follower != NULL &&
-		    follower->last_contact_us + raft_election_max_us(&s->raft) > s->now_us &&
+		if (follower != NULL && raft_is_responsive(&s->raft, follower->voter) &&
 		    !id_is_none(known->voter) && known->schema_version != 0)
 			continue;
 		if (!candidates[i].scheduler && i != witness && follower == NULL)

@@ -7,6 +7,7 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/crc.h"
+#include "core/base/grow.h"
 #include "core/base/must.h"
 #include "sched/store/encryption.h"
 
@@ -315,11 +316,8 @@ static void collect_file(void *context, const char *name)
 
 	if (sscanf(name, "snapshot-%16" SCNx64 "%n", &index, &used) != 1 || name[used] != '\0')
 		return;
-	if (files->count == SNAPSHOT_FILES_MAX) {
-		memmove(files->indexes, files->indexes + 1,
-			(SNAPSHOT_FILES_MAX - 1) * sizeof(files->indexes[0]));
-		files->count--;
-	}
+	if (files->count == SNAPSHOT_FILES_MAX)
+		REMOVE_AT(files->indexes, files->count, 0);
 	files->indexes[files->count++] = index;
 }
 

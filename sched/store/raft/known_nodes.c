@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 
 enum { WITNESSES_KNOWN_MAX = 64 };
@@ -65,9 +66,7 @@ struct known_node *known_nodes_find(struct known_nodes *table, struct id node)
 static void remove_at(struct known_nodes *table, uint32_t slot)
 {
 	must(slot < table->count);
-	memmove(&table->nodes[slot], &table->nodes[slot + 1],
-		(table->count - slot - 1) * sizeof(table->nodes[0]));
-	table->count--;
+	REMOVE_AT(table->nodes, table->count, slot);
 }
 
 /* Remove the node that has been down longest. Returns false if all are up. */
@@ -123,11 +122,8 @@ void known_nodes_update(struct known_nodes *table, enum view view, enum member_s
 		if (gone || !reserve_slot(table, (info->roles & ROLE_SCHEDULER) != 0))
 			return;
 		slot = lower_bound(table, info->id);
-		memmove(&table->nodes[slot + 1], &table->nodes[slot],
-			(table->count - slot) * sizeof(*known));
-		table->count++;
+		INSERT_AT(table->nodes, table->count, slot, (struct known_node){.node = info->id});
 		known = &table->nodes[slot];
-		*known = (struct known_node){.node = info->id};
 	}
 	if (info->boot < known->boot)
 		return; /* stale: the other view already knows a later boot */

@@ -11,7 +11,6 @@ void raft_init(struct raft *r, const struct raft_config *cfg, struct rng *rng,
 	*r = (struct raft){.cfg = *cfg, .rng = rng, .known_nodes = known_nodes, .wal = wal};
 	log_init(&r->log);
 	r->log.resident_max = cfg->witness ? WITNESS_TAIL_MAX : 0;
-	buffer_init(&r->scratch, FRAME_MAX);
 	r->nonce = rng_next(rng);
 	r->election_deadline_us = UINT64_MAX;
 }
@@ -19,7 +18,6 @@ void raft_init(struct raft *r, const struct raft_config *cfg, struct rng *rng,
 void raft_fini(struct raft *r)
 {
 	log_fini(&r->log);
-	buffer_fini(&r->scratch);
 }
 
 uint64_t raft_term(const struct raft *r)
@@ -70,9 +68,8 @@ void raft_send(struct raft *r, const struct peer *to, struct id voter, struct ra
 	msg->nonce = r->nonce;
 	msg->term = raft_term(r);
 	raft_timing_stamp(r, raft_find_progress_const(r, voter), msg);
-	buffer_clear(&r->scratch);
-	must_ok(raft_message_encode(msg, &r->scratch));
-	outbox_frame(outbox, to, PURPOSE_STORE, FRAME_STORE, 0, buffer_bytes(&r->scratch));
+	outbox_frame(outbox, to, PURPOSE_STORE, FRAME_STORE, 0,
+		     OUTBOX_ENCODE(outbox, raft_message_encode, msg));
 }
 
 static void send_vote_response(struct raft *r, const struct peer *to,
@@ -527,7 +524,7 @@ bool raft_is_responsive(const struct raft *r, struct id voter)
 
 	if (follower == NULL)
 		return id_equal(voter, r->wal->voter);
-	return follower->last_contact_us + raft_election_max_us(r) > r->now_us;
+	return !replicate_is_unresponsive(r, follower);
 }
 
 bool raft_is_healthy(const struct raft *r, struct id voter)

@@ -151,8 +151,6 @@ struct raft {
 	uint64_t readback_index;
 	bool leaving;        /* our removal is committed; transfer leadership, then step down */
 	bool wants_snapshot; /* set by the caller on a follower; sent with each acknowledgement */
-
-	struct buffer scratch;
 };
 
 /* `rng`, `known_nodes` and `wal` are borrowed and must outlive `r`. */
