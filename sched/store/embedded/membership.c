@@ -347,6 +347,9 @@ static bool may_change(const struct embedded_store *s)
 
 bool membership_is_due(const struct embedded_store *s)
 {
+	/* A deposed leader keeps its fence round until its next turn. */
+	if (!raft_is_leader(&s->raft))
+		return false;
 	const bool due = s->membership.fence_round == 0
 				 ? s->membership.next_plan_us <= s->now_us
 				 : raft_confirmed_round(&s->raft) >= s->membership.fence_round;

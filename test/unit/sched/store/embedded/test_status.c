@@ -1,4 +1,4 @@
-/* store_status and store_describe on the embedded back end. */
+/* store_status, store_describe and store_deadline_us on the embedded back end. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -35,10 +35,24 @@ static void only_leader_knows_progress_of_other_members(void **state)
 	end(w);
 }
 
+/* The event loop asks for the deadline after each step, before the turn that drops the fence. */
+static void leader_deposed_during_a_membership_fence_has_a_deadline(void **state)
+{
+	struct world *w = settled_at(21, 3, 3, 0);
+	struct embedded_store *leader = w->node[0].store;
+
+	(void)state;
+	leader->membership.fence_round = raft_begin_fence(&leader->raft);
+	raft_step_down(&leader->raft, raft_term(&leader->raft) + 1, "saw a higher term");
+	assert_true(store_deadline_us(embedded_as_store(leader)) < UINT64_MAX);
+	end(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_leader_knows_progress_of_other_members),
+		cmocka_unit_test(leader_deposed_during_a_membership_fence_has_a_deadline),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
