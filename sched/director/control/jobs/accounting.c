@@ -73,8 +73,7 @@ static uint64_t assigned_us(const struct director *d, const struct job_entry *en
 static bool was_forgotten(const struct job_entry *entry, const struct attempt_report *report)
 {
 	return report->kind == REPORT_REFUSED && entry->worker &&
-	       entry->worker->boot != entry->worker_boot && report->code == 0 &&
-	       (entry->state == JOB_CANCELLING || entry->state == JOB_ABORTING);
+	       entry->worker->boot != entry->worker_boot && report->code == 0;
 }
 
 /* An attempt that was sent to a worker and never reported is assumed to have started. */
