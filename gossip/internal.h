@@ -29,6 +29,7 @@
  * and one or two rounds of gossip reach everyone. */
 #define LARGE_VIEW_MIN 16u
 #define RESPONDERS_MAX 8u
+#define SWEEP_CREDIT   10u /* for each failed probe */
 
 /* Indexes into swim.timers. See timer_handlers in swim.c. */
 enum swim_timer {
@@ -181,7 +182,7 @@ struct swim {
 	uint64_t timers[TIMER_COUNT];
 	uint32_t last_seq;            /* last ping sequence number */
 	uint64_t last_probe_period;   /* see next_target() in probe.c */
-	uint32_t failed_seq;          /* of the last failed probe */
+	uint32_t failed_seq;          /* of the last failed first probe; 0 after a late ack */
 	uint64_t deaths_postponed_us; /* see transition_postpone_deaths() */
 	struct sweep sweep;
 	struct probe probes[PROBES_MAX];
@@ -247,6 +248,11 @@ static inline struct member *swim_self(const struct swim *s)
 static inline bool has_feature(const struct swim *s, enum swim_feature feature)
 {
 	return !(s->disabled_features & feature);
+}
+
+static inline uint64_t probe_interval_us(const struct swim *s)
+{
+	return s->probe_interval_ms * UINT64_C(1000);
 }
 
 /* Make `timer` fire no later than `deadline_us`. */
@@ -345,9 +351,6 @@ bool transition_can_admit(const struct swim *s);
 bool transition_is_below_floor(const struct swim *s, const struct member_update *update);
 /* Suspect a member, with this node as the accuser. */
 void transition_probe_failed(struct swim *s, uint32_t slot, uint32_t nack_count, bool port_closed);
-/* True if the member recently refuted its own death, other than after a partition. A closed port
- * overrides this. */
-bool transition_is_flapping(const struct swim *s, const struct member *member);
 /* Consecutive failed probes to tolerate before suspecting the member: one for each recent
  * refutation. */
 uint32_t transition_tolerated_failures(const struct swim *s, const struct member *member);
@@ -409,12 +412,11 @@ void probe_handle_broken_link(struct swim *s, struct id id);
 void probe_verify_suspect(struct swim *s, uint32_t slot);
 /* Discard outstanding probes after a local pause. */
 void probe_cancel_all(struct swim *s);
-/* Send a ping that has no timeout and carries no broadcasts. Always returns true. */
-bool probe_ping(struct swim *s, uint32_t slot);
-/* How many probes can start without taking the place of the next regular one. */
-uint32_t probe_spare_count(const struct swim *s);
-/* Returns false if the member is already being probed. */
-bool probe_for_sweep(struct swim *s, uint32_t slot);
+/* Send a ping that has no timeout and carries no broadcasts. */
+void probe_ping(struct swim *s, uint32_t slot);
+/* Returns NULL if the member is already being probed or all probe slots are in use. */
+struct probe *probe_start(struct swim *s, uint32_t slot, bool is_recheck);
+uint32_t probe_active_count(const struct swim *s);
 void probe_handle_ping(struct swim *s, const struct swim_probe_message *ping);
 void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack);
 void probe_handle_nack(struct swim *s, const struct swim_probe_message *nack);

@@ -56,7 +56,7 @@ struct member {
 	uint32_t list_index; /* position in `live` or `tombstones`; SLOT_NONE for this node */
 	uint8_t state;       /* enum member_state */
 	bool in_summary;     /* appears in the sync summary being merged */
-	bool revived;        /* refuted its death in this boot; see transition_is_flapping */
+	bool revived;        /* refuted its death in this boot, other than after a partition */
 	uint8_t refutations; /* suspicions refuted in close succession */
 };
 

@@ -2,7 +2,7 @@
  *
  *                update              node info              valid signature
  *    (unknown) ---------> REQUESTED -----------> VERIFYING -----------------> (member)
- *                             | five timeouts        | invalid
+ *                             | no answer            | invalid
  *                             +----> (dropped) <-----+ */
 #ifndef GOSSIP_PENDING_MEMBER_H
 #define GOSSIP_PENDING_MEMBER_H

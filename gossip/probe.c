@@ -81,7 +81,7 @@ static uint32_t direct_timeout_ms(const struct swim *s, bool is_recheck)
 		       : s->probe_timeout_ms;
 }
 
-static uint32_t active_probe_count(const struct swim *s)
+uint32_t probe_active_count(const struct swim *s)
 {
 	uint32_t count = 0;
 
@@ -117,16 +117,14 @@ static struct addr encode_ping(struct swim *s, uint32_t slot, uint32_t seq)
 	return swim_member_addr(s, member);
 }
 
-bool probe_ping(struct swim *s, uint32_t slot)
+void probe_ping(struct swim *s, uint32_t slot)
 {
 	const struct addr to = encode_ping(s, slot, next_seq(s));
 
 	tunnel_send(s, to, buffer_bytes(&s->packet));
-	return true;
 }
 
-/* Returns NULL if the member is already being probed or all probe slots are in use. */
-static struct probe *start_probe(struct swim *s, uint32_t slot, bool is_recheck)
+struct probe *probe_start(struct swim *s, uint32_t slot, bool is_recheck)
 {
 	const struct member *member = member_table_at(&s->members, slot);
 	struct probe *probe = find_unused_probe(s);
@@ -155,7 +153,7 @@ static struct probe *start_probe(struct swim *s, uint32_t slot, bool is_recheck)
  * health, or after a pause or a clock step. */
 static uint32_t next_target(struct swim *s)
 {
-	uint64_t period = s->wall_us / (s->probe_interval_ms * UINT64_C(1000));
+	uint64_t period = s->wall_us / probe_interval_us(s);
 	bool consecutive = period == s->last_probe_period + 1;
 
 	s->last_probe_period = period;
@@ -171,7 +169,7 @@ void probe_tick(struct swim *s)
 	s->timers[TIMER_PROBE] = NEVER;
 	if (slot == SLOT_NONE)
 		return;
-	start_probe(s, slot, false);
+	probe_start(s, slot, false);
 	s->timers[TIMER_PROBE] = s->now_us + scaled_us(s, s->probe_interval_ms);
 }
 
@@ -179,22 +177,8 @@ void probe_verify_suspect(struct swim *s, uint32_t slot)
 {
 	if (has_feature(s, SWIM_VERIFY_SUSPECT) &&
 	    rng_below(&s->rng, swim_size(s)) < VERIFIER_COUNT &&
-	    active_probe_count(s) < PROBES_MAX / 2)
-		start_probe(s, slot, true);
-}
-
-uint32_t probe_spare_count(const struct swim *s)
-{
-	return PROBES_MAX - (uint32_t)min_u64(active_probe_count(s) + 1, PROBES_MAX);
-}
-
-bool probe_for_sweep(struct swim *s, uint32_t slot)
-{
-	struct probe *probe = start_probe(s, slot, false);
-
-	if (probe != NULL)
-		probe->is_sweep = true;
-	return probe != NULL;
+	    probe_active_count(s) < PROBES_MAX / 2)
+		probe_start(s, slot, true);
 }
 
 void probe_cancel_all(struct swim *s)
@@ -223,7 +207,7 @@ static bool is_confirmed_suspect(const struct member *member)
 
 /* Take consecutive live members from a random start. Repeated probes continue from there, and so
  * eventually find a member that can reach both sides. A fully confirmed suspect needs no more nacks
- * and gets only one helper. During a sweep, a first probe uses its responders instead. */
+ * and gets only one helper. During a sweep, its responders serve until the target is a suspect. */
 static uint32_t pick_helpers(struct swim *s, struct probe *probe, uint32_t target,
 			     uint32_t helpers[INDIRECT_PROBES_MAX])
 {
@@ -233,10 +217,10 @@ static uint32_t pick_helpers(struct swim *s, struct probe *probe, uint32_t targe
 			       : INDIRECT_PROBES_MAX;
 	uint32_t count = 0;
 
-	if (probe->failures == 0) {
+	if (probe->failures == 0)
 		probe->helper_cursor = (uint32_t)rng_below(&s->rng, live->count);
+	if (probe->failures == 0 || member_table_at(&s->members, target)->state == MEMBER_ALIVE)
 		count = sweep_pick_responders(s, target, helpers, max);
-	}
 	if (count > 0)
 		return count;
 	for (uint32_t i = 0; i < live->count && count < max; i++) {
@@ -285,7 +269,7 @@ void probe_handle_broken_link(struct swim *s, struct id id)
 		probe->port_closed = true;
 		return;
 	}
-	probe = start_probe(s, slot, false);
+	probe = probe_start(s, slot, false);
 	if (probe == NULL)
 		return;
 	probe->indirect_us = s->now_us + timeout_us / 5;
@@ -312,7 +296,7 @@ static bool check_connectivity(struct swim *s, const struct probe *probe)
  * accusation costs a cluster-wide broadcast.
  *
  * Then keep probing it, so that it learns of the suspicion in time to refute it. Failed rechecks do
- * not affect local health, and rechecks leave half of the probe slots free. */
+ * not affect local health, and rechecks of suspects leave half of the probe slots free. */
 static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t slot)
 {
 	uint32_t nacks = (uint32_t)__builtin_popcount(probe->nack_mask);
@@ -320,20 +304,23 @@ static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t s
 	uint32_t failures = probe->failures + 1, helper_cursor = probe->helper_cursor;
 
 	must(nacks <= probe->helper_count);
-	if (!probe->is_recheck)
+	if (!probe->is_recheck) {
 		health_degrade(&s->health,
 			       (probe->is_sweep ? 0u : 1u) + probe->helper_count - nacks);
-	if (!probe->is_recheck && (probe->confirm_mask != 0 || !probe->is_sweep))
-		sweep_extend(s);
-	s->failed_seq = probe->seq;
+		s->failed_seq = probe->seq;
+		if (probe->confirm_mask != 0 || !probe->is_sweep)
+			sweep_extend(s);
+	}
 	probe->seq = 0;
 	if (check_connectivity(s, probe) &&
 	    (probe->port_closed || failures > transition_tolerated_failures(s, member)))
 		transition_probe_failed(s, slot, (uint32_t)__builtin_popcount(probe->confirm_mask),
 					probe->port_closed);
+	const bool is_tolerated = member->state == MEMBER_ALIVE && nacks > 0;
+
 	if (member_is_live(member) && has_feature(s, SWIM_REPROBE) &&
-	    active_probe_count(s) < PROBES_MAX / 2) {
-		probe = start_probe(s, slot, true);
+	    (is_tolerated || probe_active_count(s) < PROBES_MAX / 2)) {
+		probe = probe_start(s, slot, true);
 		must(probe != NULL);
 		probe->failures = failures;
 		probe->helper_cursor = helper_cursor;
@@ -420,6 +407,19 @@ static void record_rtt(struct swim *s, const struct probe *probe,
 		vivaldi_update(&s->vivaldi, &ack->coordinate, rtt_us);
 }
 
+static void handle_unmatched_ack(struct swim *s, uint32_t seq)
+{
+	const bool answers_sweep = seq - s->sweep.first_seq < s->sweep.ping_count;
+	const bool is_late = s->failed_seq - seq < LATE_SEQ_RANGE;
+
+	if (answers_sweep) {
+		health_improve(&s->health);
+	} else if (is_late) {
+		transition_postpone_deaths(s, 2 * probe_interval_us(s));
+		s->failed_seq = 0;
+	}
+}
+
 void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack)
 {
 	struct id from = s->reply.sender.id;
@@ -449,10 +449,8 @@ void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack)
 			relay->seq = 0;
 		}
 	}
-	if (ack->seq - s->sweep.first_seq < s->sweep.ping_count)
-		health_improve(&s->health);
-	else if (!is_expected && s->failed_seq - ack->seq < LATE_SEQ_RANGE)
-		transition_postpone_deaths(s, s->probe_interval_ms * UINT64_C(1000));
+	if (!is_expected)
+		handle_unmatched_ack(s, ack->seq);
 	/* Peers reject the datagrams of a node that a clone has replaced, although UDP works. */
 	tunnel_observe_ack(s, ack, ends_probe && addr_is_none(swim_conflict_addr(s)));
 	rearm_probe_timer(s);

@@ -40,6 +40,15 @@ struct member_update swim_make_update(const struct swim *s, uint32_t slot)
 
 /* --- broadcasts --- */
 
+/* A leave must arrive before its member is taken for dead, and a refutation replaces the queued
+ * suspicion. */
+static bool may_leave_to_sync(const struct swim *s, uint32_t slot)
+{
+	return has_feature(s, SWIM_DIGEST_SYNC) && slot != s->self_slot &&
+	       member_table_at(&s->members, slot)->state != MEMBER_LEFT &&
+	       !broadcast_queue_has_state(&s->broadcasts, slot);
+}
+
 /* An idle member gossips at once, so a single change spreads at the speed of the network. Further
  * changes wait for the timer, and share its packets. */
 void swim_broadcast(struct swim *s, uint32_t slot, enum broadcast_kind kind)
@@ -48,8 +57,7 @@ void swim_broadcast(struct swim *s, uint32_t slot, enum broadcast_kind kind)
 		     swim_size(s) >= LARGE_VIEW_MIN;
 	uint64_t delay_us = eager ? 0 : rng_below(&s->rng, (uint64_t)s->gossip_interval_ms * 1000);
 
-	if (s->broadcasts.count >= QUEUED_BROADCASTS_MAX && slot != s->self_slot &&
-	    has_feature(s, SWIM_DIGEST_SYNC)) {
+	if (s->broadcasts.count >= QUEUED_BROADCASTS_MAX && may_leave_to_sync(s, slot)) {
 		sync_start_bulk(s);
 		return;
 	}
@@ -65,21 +73,12 @@ void swim_broadcast_join(struct swim *s, uint32_t slot, bool quiet)
 
 	if (backlog_us < 2 * JOIN_BACKLOG_MAX * join_us)
 		s->joins_gossiped_us = s->now_us + backlog_us + join_us;
-	if (quiet)
-		return;
-	if (backlog_us < JOIN_BACKLOG_MAX * join_us || !has_feature(s, SWIM_DIGEST_SYNC)) {
+	if (backlog_us >= JOIN_BACKLOG_MAX * join_us && has_feature(s, SWIM_DIGEST_SYNC)) {
+		sync_start_bulk(s);
+	} else if (!quiet) {
 		swim_broadcast(s, slot, BROADCAST_ALIVE);
 		swim_broadcast(s, slot, BROADCAST_NODE_INFO);
-		return;
 	}
-	uint32_t queued;
-
-	broadcast_queue_begin_packet(&s->broadcasts);
-	while ((queued = broadcast_queue_pick(&s->broadcasts, BROADCAST_NODE_INFO)) !=
-	       BROADCAST_NONE)
-		broadcast_queue_remove(&s->broadcasts,
-				       broadcast_queue_slot(&s->broadcasts, queued));
-	sync_start_bulk(s);
 }
 
 /* The digest does not cover suspicions, so matching digests do not prove that they have spread. */

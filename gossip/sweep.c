@@ -2,14 +2,13 @@
  *
  * If most of the view is gone, so are most random helpers and gossip targets. A sweep pings members
  * until a few have responded, and then uses only those. Each failure that they confirm pays for
- * CREDIT_PER_FAILURE more probes, so a sweep lasts while it keeps finding failures.
+ * SWEEP_CREDIT more probes, so a sweep lasts while it keeps finding failures.
  *
  * A node that is cut off finds no responder, and accuses nobody. Any sign of overload ends the
  * sweep; see transition_postpone_deaths(). */
 #include "core/base/minmax.h"
 #include "gossip/internal.h"
 
-#define CREDIT_PER_FAILURE 8u
 #define CREDIT_MAX         32u
 #define TICKS_PER_INTERVAL 10u
 #define PINGS_PER_TICK     10u
@@ -24,22 +23,23 @@ void sweep_extend(struct swim *s)
 		s->sweep.cursor = (uint32_t)rng_below(&s->rng, s->members.live.count);
 		arm_timer(s, TIMER_SWEEP, s->now_us);
 	}
-	s->sweep.credit = (uint32_t)min_u64(s->sweep.credit + CREDIT_PER_FAILURE, CREDIT_MAX);
+	s->sweep.credit = (uint32_t)min_u64(s->sweep.credit + SWEEP_CREDIT, CREDIT_MAX);
 }
 
+/* Renews the sender's entry, or else replaces the oldest. */
 void sweep_record_sender(struct swim *s, struct id id)
 {
-	struct responder *oldest = &s->sweep.responders[0];
+	struct responder *entry = &s->sweep.responders[0];
 
 	if (s->timers[TIMER_SWEEP] == NEVER)
 		return;
-	for (uint32_t i = 1; i < RESPONDERS_MAX && !id_equal(oldest->id, id); i++) {
+	for (uint32_t i = 1; i < RESPONDERS_MAX && !id_equal(entry->id, id); i++) {
 		struct responder *responder = &s->sweep.responders[i];
 
-		if (id_equal(responder->id, id) || responder->expires_us < oldest->expires_us)
-			oldest = responder;
+		if (id_equal(responder->id, id) || responder->expires_us < entry->expires_us)
+			entry = responder;
 	}
-	*oldest = (struct responder){id, s->now_us + s->probe_interval_ms * UINT64_C(1000)};
+	*entry = (struct responder){id, s->now_us + probe_interval_us(s)};
 }
 
 uint32_t sweep_pick_responders(struct swim *s, uint32_t except, uint32_t *out, uint32_t max)
@@ -52,47 +52,63 @@ uint32_t sweep_pick_responders(struct swim *s, uint32_t except, uint32_t *out, u
 			continue;
 		const uint32_t slot = member_table_find(&s->members, s->sweep.responders[i].id);
 
-		if (slot != SLOT_NONE && slot != except)
+		if (slot != SLOT_NONE && slot != except &&
+		    member_is_live(member_table_at(&s->members, slot)))
 			slots[list.count++] = slot;
 	}
 	return slot_list_sample(&list, &s->rng, SLOT_NONE, out, max);
 }
 
-/* Ping or probe the next members whose failure has fewer `confirmations`. Returns how many. */
-static uint32_t visit(struct swim *s, bool (*send)(struct swim *s, uint32_t slot),
-		      uint32_t confirmations, uint32_t max)
+/* The next member whose failure has fewer `confirmations`, or SLOT_NONE. */
+static uint32_t next_target(struct swim *s, uint32_t confirmations)
 {
 	const struct slot_list *live = &s->members.live;
-	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < live->count && count < max; i++) {
+	for (uint32_t i = 0; i < live->count; i++) {
 		const uint32_t slot = live->slots[s->sweep.cursor++ % live->count];
 		const struct member *member = member_table_at(&s->members, slot);
 
 		if (member->state == MEMBER_ALIVE ||
 		    member->suspicion->confirmations < confirmations)
-			count += send(s, slot);
+			return slot;
 	}
-	return count;
+	return SLOT_NONE;
 }
 
+static void look_for_responders(struct swim *s)
+{
+	const uint64_t count = min_u64(PINGS_PER_TICK, s->members.live.count);
+	uint32_t slot;
+
+	s->sweep.first_seq = s->last_seq + 1;
+	while (s->sweep.ping_count < count && (slot = next_target(s, 1)) != SLOT_NONE) {
+		probe_ping(s, slot);
+		s->sweep.ping_count++;
+	}
+}
+
+/* Each tick and each probe costs one credit. One probe slot stays free for the regular probe. */
 void sweep_tick(struct swim *s)
 {
-	uint32_t helpers[INDIRECT_PROBES_MAX], cost = 1;
+	uint32_t helpers[INDIRECT_PROBES_MAX];
 	const uint32_t helper_count =
 		sweep_pick_responders(s, SLOT_NONE, helpers, INDIRECT_PROBES_MAX);
 
 	s->timers[TIMER_SWEEP] = NEVER;
+	s->sweep.ping_count = 0;
 	if (s->sweep.credit == 0)
 		return;
-	s->timers[TIMER_SWEEP] =
-		s->now_us + s->probe_interval_ms * UINT64_C(1000) / TICKS_PER_INTERVAL;
-	s->sweep.first_seq = s->last_seq + 1;
+	s->sweep.credit--;
+	s->timers[TIMER_SWEEP] = s->now_us + probe_interval_us(s) / TICKS_PER_INTERVAL;
 	if (helper_count < INDIRECT_PROBES_MAX)
-		(void)visit(s, probe_ping, 1, PINGS_PER_TICK);
-	s->sweep.ping_count = s->last_seq + 1 - s->sweep.first_seq;
-	if (helper_count > 0)
-		cost = (uint32_t)max_u64(
-			cost, visit(s, probe_for_sweep, helper_count, probe_spare_count(s)));
-	s->sweep.credit -= (uint32_t)min_u64(cost, s->sweep.credit);
+		look_for_responders(s);
+	while (helper_count > 0 && s->sweep.credit > 0 && probe_active_count(s) < PROBES_MAX - 1) {
+		const uint32_t slot = next_target(s, helper_count);
+		struct probe *probe = slot == SLOT_NONE ? NULL : probe_start(s, slot, false);
+
+		if (probe == NULL)
+			break;
+		probe->is_sweep = true;
+		s->sweep.credit--;
+	}
 }

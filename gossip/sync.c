@@ -394,14 +394,14 @@ void sync_bulk_turn(struct swim *s)
 	if (s->bulk_syncs_left == 0 || swim_pick_peers(s, &slot, 1) == 0)
 		return;
 	s->timers[TIMER_BULK_SYNC] = s->now_us + health_scale_us(&s->health, s->probe_interval_ms);
-	if (s->pending.count > 0)
-		return;
 	const struct member *member = member_table_at(&s->members, slot);
+	const struct peer to = {.id = member->info->id, .addr = swim_member_addr(s, member)};
 
+	if (s->pending.count > 0 || member->state != MEMBER_ALIVE ||
+	    !start_session(s, SYNC_BULK, &to))
+		return;
 	s->bulk_syncs_left--;
 	s->last_sync_us = s->now_us;
-	start_session(s, SYNC_BULK,
-		      &(struct peer){.id = member->info->id, .addr = swim_member_addr(s, member)});
 }
 
 /* --- reconnecting --- */
@@ -436,8 +436,8 @@ static void reconnect_dead_member(struct swim *s)
 	}
 }
 
-/* Together, the live members try each dead one about once in a round. A member that gets the ping
- * refutes its death. Every second ping goes to the end of the list, which has the latest deaths. */
+/* If the dead outnumber the live, one sync each is too few to try them all in a round. A member that
+ * gets the ping refutes its death. Every second ping goes to one of the latest tombstones. */
 static void ping_dead_members(struct swim *s)
 {
 	const struct slot_list *tombstones = &s->members.tombstones;
@@ -449,7 +449,7 @@ static void ping_dead_members(struct swim *s)
 		const uint32_t slot = tombstones->slots[tombstones->count - 1 - from_end];
 
 		if (member_table_at(&s->members, slot)->state == MEMBER_DEAD)
-			(void)probe_ping(s, slot);
+			probe_ping(s, slot);
 	}
 }
 
@@ -470,7 +470,8 @@ static void reconnect_saved_peer(struct swim *s)
 void sync_reconnect(struct swim *s)
 {
 	reconnect_dead_member(s);
-	ping_dead_members(s);
+	if (!s->tunnel.udp_blocked) /* else each ping would open a connection */
+		ping_dead_members(s);
 	reconnect_saved_peer(s);
 	s->timers[TIMER_RECONNECT] = s->members.tombstones.count == 0 && s->saved.peer_count == 0
 					     ? NEVER

@@ -49,8 +49,7 @@ static void announce_join(struct swim *s, uint32_t slot, bool quiet)
 	notify_member(s, slot);
 	/* Leave a running timer alone, or a burst of joins would synchronize all nodes' probes. */
 	if (s->timers[TIMER_PROBE] == NEVER)
-		s->timers[TIMER_PROBE] =
-			s->now_us + rng_below(&s->rng, (uint64_t)s->probe_interval_ms * 1000);
+		s->timers[TIMER_PROBE] = s->now_us + rng_below(&s->rng, probe_interval_us(s));
 	swim_broadcast_join(s, slot, quiet);
 }
 
@@ -74,7 +73,7 @@ struct suspicion_params transition_suspicion_params(const struct swim *s)
 		return (struct suspicion_params){params.min_ms, params.min_ms,
 						 params.port_closed_ms, 0};
 	if (has_feature(s, SWIM_NACK_CONFIRM) && params.min_ms > min_ms)
-		params.min_ms = params.min_ms / 4 > min_ms ? params.min_ms / 4 : min_ms;
+		params.min_ms = (uint32_t)max_u64(params.min_ms / 4, min_ms);
 	return params;
 }
 
@@ -92,8 +91,7 @@ void transition_to_alive(struct swim *s, uint32_t slot, uint64_t incarnation)
 	if (old_state == MEMBER_DEAD && has_feature(s, SWIM_FLAP_DAMPING))
 		member->revived =
 			s->members.tombstones.count * PARTITION_RATIO < s->members.live.count;
-	/* A member that keeps refuting has a bad link, which says nothing about others. */
-	if (old_state != MEMBER_ALIVE && member->refutations < 2)
+	if (old_state != MEMBER_ALIVE)
 		transition_postpone_deaths(s, s->probe_timeout_ms * UINT64_C(1000));
 	transition_set_state(s, slot, MEMBER_ALIVE, incarnation);
 	if (old_state == MEMBER_DEAD) {
@@ -109,13 +107,6 @@ void transition_to_alive(struct swim *s, uint32_t slot, uint64_t incarnation)
 	if (member->refutations < TOLERATED_FAILURES_MAX)
 		member->refutations++;
 	notify_member(s, slot);
-}
-
-bool transition_is_flapping(const struct swim *s, const struct member *member)
-{
-	bool port_closed = member->state == MEMBER_SUSPECT && member->suspicion->port_closed;
-
-	return member->revived && !port_closed && s->now_us - member->since_us < FLAP_WINDOW_US;
 }
 
 uint32_t transition_tolerated_failures(const struct swim *s, const struct member *member)
@@ -134,7 +125,7 @@ static void start_suspicion(struct swim *s, uint32_t slot, const struct accusati
 	struct suspicion_params params = transition_suspicion_params(s);
 	bool was_alive = member->state == MEMBER_ALIVE;
 
-	if (transition_is_flapping(s, member))
+	if (member->revived && s->now_us - member->since_us < FLAP_WINDOW_US)
 		params.min_ms = params.max_ms;
 	else
 		member->revived = false;
@@ -192,9 +183,10 @@ static void mark_dead(struct swim *s, uint32_t slot, uint64_t incarnation, uint3
 	member->suspected_ms = suspected_ms;
 	member->accuser_count = accuser_count;
 	broadcast_queue_remove(&s->broadcasts, slot);
-	swim_broadcast(s, slot, BROADCAST_DOWN);
-	/* With no peers left, drop the broadcasts. After a reconnect they would be accepted as
-	 * fresh deaths, whereas a death learned through a sync only starts a suspicion. */
+	/* So many suspects may be behind a partition, where older releases would believe this. */
+	if (s->members.suspect_count < LARGE_VIEW_MIN || !has_feature(s, SWIM_SWEEP))
+		swim_broadcast(s, slot, BROADCAST_DOWN);
+	/* With no peers left, drop the broadcasts. They would seem fresh after a reconnect. */
 	if (s->members.live.count == 0) {
 		broadcast_queue_fini(&s->broadcasts);
 		broadcast_queue_init(&s->broadcasts);
@@ -436,6 +428,17 @@ void transition_all_to_dead(struct swim *s)
 	}
 }
 
+/* A closed port cannot be due to overload, and no suspicion is postponed beyond its maximum. */
+static uint64_t postponed_deadline_us(const struct swim *s, const struct suspicion *suspicion)
+{
+	const uint64_t latest_us =
+		suspicion->port_closed ? 0
+				       : suspicion->started_us + suspicion->max_ms * UINT64_C(1000);
+
+	return max_u64(suspicion_deadline_us(suspicion),
+		       min_u64(s->deaths_postponed_us, latest_us));
+}
+
 /* Mark members with expired suspicions dead, and rearm the timer for the rest. */
 void transition_expire_suspicions(struct swim *s)
 {
@@ -448,10 +451,7 @@ void transition_expire_suspicions(struct swim *s)
 
 		if (member->info == NULL || member->state != MEMBER_SUSPECT)
 			continue;
-		const uint64_t latest_us =
-			member->suspicion->started_us + member->suspicion->max_ms * UINT64_C(1000);
-		const uint64_t deadline_us = max_u64(suspicion_deadline_us(member->suspicion),
-						     min_u64(s->deaths_postponed_us, latest_us));
+		const uint64_t deadline_us = postponed_deadline_us(s, member->suspicion);
 
 		if (deadline_us > s->now_us) {
 			next_us = deadline_us < next_us ? deadline_us : next_us;
@@ -478,7 +478,7 @@ void transition_extend_suspicions(struct swim *s)
 
 void transition_postpone_deaths(struct swim *s, uint64_t delay_us)
 {
-	const uint64_t max_us = UINT64_C(1000) * POSTPONE_INTERVALS_MAX * s->probe_interval_ms;
+	const uint64_t max_us = POSTPONE_INTERVALS_MAX * probe_interval_us(s);
 
 	if (!has_feature(s, SWIM_POSTPONE))
 		return;

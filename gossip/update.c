@@ -47,7 +47,7 @@ static void refute(struct swim *s, const struct member_update *update)
 	if (update->incarnation >= self->incarnation &&
 	    update->incarnation >= s->pending_incarnation) {
 		health_degrade(&s->health, 1);
-		transition_postpone_deaths(s, s->probe_interval_ms * UINT64_C(1000));
+		transition_postpone_deaths(s, probe_interval_us(s));
 		outbox_log(s->outbox, LOG_LEVEL_DEBUG,
 			   "refuting suspicion: view=%s by=%s incarnation=%" PRIu64,
 			   view_name(s->view), id_text(update->accuser).s, update->incarnation);
@@ -173,8 +173,8 @@ static bool needs_new_info(const struct member *member, const struct member_upda
 }
 
 /* The sender reports a member alive that is dead here. After a partition the sender may be right,
- * so reply with a suspicion that the member can refute. A `dead` update would also be accepted by
- * nodes that can reach it. */
+ * so reply with a suspicion that the member can refute. Releases before 0.4.0 would accept a `dead`
+ * update at once. */
 static void reply_as_suspect(struct swim *s, const struct member *member)
 {
 	struct member_update update = {.id = member->info->id,
@@ -189,14 +189,15 @@ static void reply_as_suspect(struct swim *s, const struct member *member)
 
 /* The sender may have been cut off until now, so the member always gets time to refute. A death
  * from a floor or a sync can be much older. It confirms nothing, unless this node is finding
- * failures too. */
+ * several failures too. */
 static void apply_death(struct swim *s, uint32_t slot, const struct member_update *update,
-			bool from_sync)
+			uint32_t nack_count, bool from_sync)
 {
-	const bool is_stale = update->info_digest == 0 || (from_sync && s->sweep.credit == 0);
+	const bool is_stale =
+		update->info_digest == 0 || (from_sync && s->sweep.credit <= SWEEP_CREDIT);
 	const struct accusation accusation = {.accuser = s->reply.sender.id,
 					      .incarnation = update->incarnation,
-					      .nack_count = is_stale ? 0 : SUSPECT_CONFIRM_MAX};
+					      .nack_count = is_stale ? 0 : nack_count};
 
 	if (is_stale || has_feature(s, SWIM_POSTPONE))
 		transition_to_suspect(s, slot, &accusation);
@@ -233,7 +234,7 @@ static void apply_to_known(struct swim *s, uint32_t slot, const struct member_up
 		if (member->state == MEMBER_DEAD)
 			transition_set_state(s, slot, MEMBER_DEAD, update->incarnation);
 		else
-			apply_death(s, slot, update, from_sync);
+			apply_death(s, slot, update, nack_count, from_sync);
 		break;
 	case MEMBER_LEFT: /* needs the signed leave (invariant 3) */
 		reply_info_request(s, update->id);
@@ -396,7 +397,7 @@ void update_handle_verified(struct swim *s, uint64_t token, bool valid)
 
 /* --- retries --- */
 
-/* A stream loses no request, so repeating one would only add to the peer's load. */
+/* Repeating a request on a stream would only add to a slow peer's load. */
 static bool is_request_overdue(const struct swim *s, const struct pending_member *pending)
 {
 	return s->now_us - pending->requested_us >=

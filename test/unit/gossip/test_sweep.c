@@ -63,6 +63,38 @@ static void healed_partition_removes_no_reachable_member(void **state)
 	}
 }
 
+static void rack_that_has_flapped_is_still_detected(void **state)
+{
+	struct world *w = idle_cluster(MEMBERS, 20);
+
+	(void)state;
+	for (uint32_t round = 0; round < 2; round++) {
+		world_split(w, 20, true);
+		world_run(w, 2 * SECOND);
+		world_split(w, 20, false);
+		world_run(w, 30 * SECOND);
+	}
+	kill_from(w, 20);
+	world_run(w, 15 * SECOND);
+	assert_true(world_agrees(w));
+	world_close(w);
+}
+
+static void halves_joined_by_one_member_stay_alive(void **state)
+{
+	struct world *w = idle_cluster(MEMBERS, 0);
+
+	(void)state;
+	world_split(w, MEMBERS / 2, true);
+	for (uint32_t i = 0; i < MEMBERS; i++) {
+		world_cut(w, 0, i, false);
+		world_cut(w, i, 0, false);
+	}
+	world_run(w, 120 * SECOND);
+	assert_int_equal(false_deaths, 0);
+	world_close(w);
+}
+
 static void node_that_is_cut_off_accuses_nobody(void **state)
 {
 	struct world *w = idle_cluster(MEMBERS, 1);
@@ -147,6 +179,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(survivors_know_all_failures_within_seconds),
 		cmocka_unit_test(healed_partition_removes_no_reachable_member),
+		cmocka_unit_test(rack_that_has_flapped_is_still_detected),
+		cmocka_unit_test(halves_joined_by_one_member_stay_alive),
 		cmocka_unit_test(node_that_is_cut_off_accuses_nobody),
 		cmocka_unit_test(time_asleep_does_not_count_as_isolation),
 		cmocka_unit_test(overload_causes_no_death),
