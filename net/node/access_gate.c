@@ -152,12 +152,9 @@ static bool ask_director(const struct gate *g)
 
 static bool owns_job(const struct kv *map, const struct principal *caller, struct id id)
 {
-	const struct state_key key = state_key_job(id);
-	struct bytes record;
 	struct job job;
 
-	return kv_get(map, state_key_bytes(&key), &record) == OK &&
-	       job_decode(record, &job) == OK && owner_allows_job(map, &job, caller);
+	return job_record_read(map, id, &job) && owner_allows_job(map, &job, caller);
 }
 
 static bool needs_director(const struct gate *g, const struct principal *caller)

@@ -26,13 +26,12 @@ static enum token_status verify_job_token(const struct kv *map, const struct job
 					  struct token_record *key)
 {
 	struct token_hash hash;
-	struct bytes record;
 	struct job job;
 
 	memcpy(hash.b, token->public_key, sizeof(hash.b));
 	if (!token_record_read(map, &hash, key) || token_record_is_expired(key, wall_us))
 		return TOKEN_JOB_KEY_UNKNOWN;
-	if (!state_find(map, state_key_job(token->job), &record) || job_decode(record, &job) != OK)
+	if (!job_record_read(map, token->job, &job))
 		return TOKEN_JOB_ENDED;
 	if (!job_state_is_assigned(job.state) ||
 	    !job_token_is_signed_for(token, job.attempt, job.spec.exec_options.secrets))

@@ -7,6 +7,7 @@
 #include "core/base/must.h"
 #include "sched/job/attempt_history.h"
 #include "sched/job/parallel_steps.h"
+#include "sched/job/state_key.h"
 #include "sched/proto/protocol_fields.h"
 
 enum { RECORD_VERSION = 1 };
@@ -161,4 +162,11 @@ enum err job_encode(const struct job *job, struct buffer *out)
 	must(job->state != JOB_NONE);
 	must(!job->is_step_view);
 	return codec_encode(job_table(), job, out);
+}
+
+bool job_record_read(const struct kv *map, struct id id, struct job *out)
+{
+	struct bytes record;
+
+	return state_find(map, state_key_job(id), &record) && job_decode(record, out) == OK;
 }

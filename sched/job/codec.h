@@ -5,10 +5,13 @@
 #include "core/base/bytes.h"
 #include "core/base/err.h"
 #include "sched/job/job.h"
+#include "sched/state/kv.h"
 
 /* Append the record to `out`. The secrets of a done or cancelled job are omitted. */
 MUST_USE enum err job_encode(const struct job *job, struct buffer *out);
 /* `out` borrows from `record`. Rejects inconsistent records, leaving `out` unchanged. */
 MUST_USE enum err job_decode(struct bytes record, struct job *out);
+/* The same for the job's record in `map`. Returns false if it is missing or unreadable. */
+bool job_record_read(const struct kv *map, struct id id, struct job *out);
 
 #endif

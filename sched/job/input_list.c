@@ -3,13 +3,6 @@
 
 #include "sched/job/codec.h"
 
-static bool read_job(const struct kv *map, struct id id, struct job *out)
-{
-	struct bytes record;
-
-	return state_find(map, state_key_job(id), &record) && job_decode(record, out) == OK;
-}
-
 static void skip_inputs(struct bytes *text, uint32_t count)
 {
 	for (; count > 0 && text->len > 0; count--)
@@ -58,7 +51,7 @@ static void fill_group(const struct input_list *list, struct id id, struct input
 	struct result_source sources[STEPS_MAX];
 	struct job job;
 	const uint32_t count =
-		read_job(list->map, id, &job) ? result_sources_list(&job, sources) : 0;
+		job_record_read(list->map, id, &job) ? result_sources_list(&job, sources) : 0;
 
 	group->count = 0;
 	group->state = COPY_REPLICATED;
@@ -78,7 +71,7 @@ static bool begin_input(struct input_list *list)
 		return false;
 	list->input = job_input_id(&input);
 	list->range = (struct job_array){0};
-	if (read_job(list->map, list->input, &job))
+	if (job_record_read(list->map, list->input, &job))
 		list->range = job.spec.array;
 	if (list->range.step > 0 && !job_array_contains(&list->range, list->cursor.index))
 		list->cursor.index = list->range.first;

@@ -40,10 +40,9 @@ static bool is_assigned_to(const struct job *job, struct id worker)
 bool references_of_assignment(const struct kv *map, struct id worker, struct id job,
 			      struct job_files *out)
 {
-	struct bytes record;
 	struct job decoded;
 
-	if (!state_find(map, state_key_job(job), &record) || job_decode(record, &decoded) != OK)
+	if (!job_record_read(map, job, &decoded))
 		return false;
 	*out = decoded.spec.exec_options.files;
 	out->checkpoint.blob = decoded.checkpoint.blob;

@@ -188,14 +188,12 @@ void txn_end_attempts_on_commit(struct pending_batch *batch, const struct job_en
 
 void txn_reload_job(struct director *d, struct id id)
 {
-	struct state_key key = state_key_job(id);
 	struct job_entry *entry = job_index_find(&d->jobs, id);
-	struct bytes value;
 	struct job job;
 
 	if (entry && entry->pending_token)
 		job_index_set_pending(&d->jobs, entry, 0);
-	if (kv_get(d->map, state_key_bytes(&key), &value) == OK && job_decode(value, &job) == OK)
+	if (job_record_read(d->map, id, &job))
 		job_index_update(&d->jobs, &job);
 	else if (entry)
 		job_index_remove(&d->jobs, entry);

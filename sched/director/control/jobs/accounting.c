@@ -9,7 +9,6 @@
 #include "sched/director/control/context.h"
 #include "sched/job/attempt_history.h"
 #include "sched/job/codec.h"
-#include "sched/job/state_key.h"
 
 /* Bounds the rows of one attempt. What it used earlier counts for the first of these days. */
 #define SPLIT_DAYS_MAX 366u
@@ -55,15 +54,12 @@ static bool is_still_assigned(const struct job_entry *entry, const struct job *j
 static uint64_t assigned_us(const struct director *d, const struct job_entry *entry,
 			    const struct job *job)
 {
-	const struct state_key key = state_key_job(entry->id);
-	struct bytes record;
 	struct job applied;
 
 	/* Only a further attempt replaces the time, so most results need no second decoding. */
 	if (!entry->parent && job_state_is_ended(job->state))
 		return job->assigned_us;
-	if (kv_get(d->map, state_key_bytes(&key), &record) != OK ||
-	    job_decode(record, &applied) != OK ||
+	if (!job_record_read(d->map, entry->id, &applied) ||
 	    (entry->parent && !parallel_select_step(&applied, entry->step)))
 		return job->assigned_us;
 	return applied.assigned_us;
