@@ -152,7 +152,7 @@ static void adjust_state(struct migration *m)
 	kv_delete(m->map, state_key_bytes(&held));
 	if (audit_find_evictable(m->map, &oldest) &&
 	    state_key_kind(oldest, &stamp) == STATE_AUDIT) {
-		const struct state_key evicted = audit_key(audit_stamp(stamp));
+		const struct state_key evicted = audit_key(state_key_position(stamp));
 
 		kv_delete(m->map, state_key_bytes(&evicted));
 	}

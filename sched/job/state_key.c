@@ -86,14 +86,20 @@ struct state_key state_key_held(void)
 	return make_key(STATE_HELD, (struct bytes){0});
 }
 
-struct state_key state_key_audit(const uint8_t stamp[8])
+struct state_key state_key_at(enum state_kind kind, uint64_t position)
 {
-	return make_key(STATE_AUDIT, bytes_of(stamp, 8));
+	const uint64_t ordered = htobe64(position);
+
+	return make_key(kind, bytes_of(&ordered, sizeof(ordered)));
 }
 
-struct state_key state_key_event(const uint8_t position[8])
+uint64_t state_key_position(struct bytes name)
 {
-	return make_key(STATE_EVENT, bytes_of(position, 8));
+	uint64_t ordered;
+
+	must(name.len == sizeof(ordered));
+	memcpy(&ordered, name.data, sizeof(ordered));
+	return be64toh(ordered);
 }
 
 struct state_key state_key_token(const uint8_t hash[32])
@@ -114,6 +120,19 @@ struct bytes state_key_bytes(const struct state_key *key)
 bool state_find(const struct kv *map, struct state_key key, struct bytes *value)
 {
 	return kv_get(map, state_key_bytes(&key), value) == OK;
+}
+
+bool state_log_next(const struct kv *map, enum state_kind kind, uint64_t *position,
+		    struct bytes *value)
+{
+	const struct state_key after = state_key_at(kind, *position);
+	struct bytes key, name;
+
+	if (kv_next(map, state_key_bytes(&after), &key, value) != OK ||
+	    state_key_kind(key, &name) != kind)
+		return false;
+	*position = state_key_position(name);
+	return true;
 }
 
 struct bytes state_key_prefix(enum state_kind kind)

@@ -83,14 +83,19 @@ struct state_key state_key_idempotency(const char *key);
 struct state_key state_key_round_robin(const char *group);
 struct state_key state_key_role(void);
 struct state_key state_key_held(void);
-struct state_key state_key_audit(const uint8_t stamp[8]);
-struct state_key state_key_event(const uint8_t position[8]);
 struct state_key state_key_token(const uint8_t hash[32]);
+/* For the logs, STATE_AUDIT and STATE_EVENT. Their positions start above 0. */
+struct state_key state_key_at(enum state_kind kind, uint64_t position);
+/* Decode the part of such a key after its prefix. */
+uint64_t state_key_position(struct bytes name);
 /* For kinds whose prefix is followed by a name. */
 struct state_key state_key_named(enum state_kind kind, const char *name);
 struct bytes state_key_bytes(const struct state_key *key);
 /* Returns false if there is no such record. `value` borrows from the map. */
 bool state_find(const struct kv *map, struct state_key key, struct bytes *value);
+/* Find a log's record after `position`, and advance that. Returns false at the end. */
+bool state_log_next(const struct kv *map, enum state_kind kind, uint64_t *position,
+		    struct bytes *value);
 /* Pass the prefix to kv_next to start iterating over the records of a kind. */
 struct bytes state_key_prefix(enum state_kind kind);
 /* Classify `key` and set `name` to the part after the prefix. Returns STATE_OTHER for an unknown or

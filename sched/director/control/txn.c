@@ -203,39 +203,33 @@ void txn_reload_job(struct director *d, struct id id)
  * ones come before it. */
 static bool is_audit_log_full(struct director *d)
 {
-	struct bytes key, value, name;
+	struct bytes value;
 
 	if (d->txn.audit_count < AUDIT_MAX && d->txn.audit_counted_us >= d->txn.stamp_us) {
 		d->txn.audit_count = 0;
 		d->txn.audit_counted_us = 0;
 	}
-	for (; d->txn.audit_count < AUDIT_MAX; d->txn.audit_count++) {
-		const struct state_key last = audit_key(d->txn.audit_counted_us);
-
-		if (kv_next(d->map, state_key_bytes(&last), &key, &value) != OK ||
-		    state_key_kind(key, &name) != STATE_AUDIT)
+	for (; d->txn.audit_count < AUDIT_MAX; d->txn.audit_count++)
+		if (!state_log_next(d->map, STATE_AUDIT, &d->txn.audit_counted_us, &value))
 			return false;
-		d->txn.audit_counted_us = audit_stamp(name);
-	}
 	return true;
 }
 
 /* The map does not show uncommitted evictions, so continue after the last one. */
 static void evict_audit_record(struct director *d, struct pending_batch *batch)
 {
-	const struct state_key last = audit_key(d->txn.audit_evicted_us);
-	struct bytes key, value, name;
+	struct bytes value;
 
 	if (!is_audit_log_full(d))
 		return;
-	if (kv_next(d->map, state_key_bytes(&last), &key, &value) != OK ||
-	    state_key_kind(key, &name) != STATE_AUDIT) {
+	if (!state_log_next(d->map, STATE_AUDIT, &d->txn.audit_evicted_us, &value)) {
 		d->txn.audit_evicted_us =
 			0; /* records from after a rewind come before the last one */
 		return;
 	}
-	d->txn.audit_evicted_us = audit_stamp(name);
-	pending_batch_delete(&d->batches, batch, key);
+	const struct state_key key = audit_key(d->txn.audit_evicted_us);
+
+	pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
 }
 
 static void stage_audit_record(struct director *d, struct pending_batch *batch,

@@ -2,7 +2,6 @@
 #include "sched/director/model/audit.h"
 
 #include "core/base/codec.h"
-#include "core/base/must.h"
 #include "sched/state/schema_version.h"
 
 CODEC(audit_record,
@@ -15,36 +14,17 @@ CODEC(audit_record,
 
 struct state_key audit_key(uint64_t position)
 {
-	uint8_t name[8];
-
-	for (int i = 0; i < 8; i++)
-		name[i] = (uint8_t)(position >> (56 - 8 * i));
-	return state_key_audit(name);
+	return state_key_at(STATE_AUDIT, position);
 }
 
-uint64_t audit_stamp(struct bytes name)
-{
-	uint64_t stamp = 0;
-
-	must(name.len == 8);
-	for (int i = 0; i < 8; i++)
-		stamp = stamp << 8 | name.data[i];
-	return stamp;
-}
-
-/* Iterate oldest first. Full scans are cheap because AUDIT_MAX bounds the log. */
-static bool next_record(const struct kv *map, struct bytes *key, struct bytes *value,
-			struct bytes *name)
-{
-	return kv_next(map, *key, key, value) == OK && state_key_kind(*key, name) == STATE_AUDIT;
-}
-
+/* Full scans are cheap because AUDIT_MAX bounds the log. */
 bool audit_find_evictable(const struct kv *map, struct bytes *key)
 {
 	struct bytes cursor = state_key_prefix(STATE_AUDIT), value, name;
 	uint32_t count = 0;
 
-	while (next_record(map, &cursor, &value, &name))
+	while (kv_next(map, cursor, &cursor, &value) == OK &&
+	       state_key_kind(cursor, &name) == STATE_AUDIT)
 		if (count++ == 0)
 			*key = cursor;
 	return count >= AUDIT_MAX;
@@ -57,11 +37,10 @@ uint64_t audit_record_time_us(const struct audit_record *record, uint64_t positi
 
 uint64_t audit_last_position(const struct kv *map, uint64_t known)
 {
-	const struct state_key start = audit_key(known);
-	struct bytes cursor = state_key_bytes(&start), value, name;
+	struct bytes value;
 
-	while (next_record(map, &cursor, &value, &name))
-		known = audit_stamp(name);
+	while (state_log_next(map, STATE_AUDIT, &known, &value))
+		continue;
 	return known;
 }
 
@@ -77,14 +56,14 @@ uint64_t audit_place(struct audit_record *record, uint64_t time_us, uint64_t las
 
 bool audit_may_have_recorded(const struct kv *map, uint64_t time_us)
 {
-	struct bytes cursor = state_key_prefix(STATE_AUDIT), value, name;
 	struct audit_record record;
+	struct bytes value;
 	uint32_t later = 0;
 
-	while (next_record(map, &cursor, &value, &name)) {
+	for (uint64_t position = 0; state_log_next(map, STATE_AUDIT, &position, &value);) {
 		if (audit_record_decode(value, &record) != OK)
 			continue;
-		const uint64_t record_us = audit_record_time_us(&record, audit_stamp(name));
+		const uint64_t record_us = audit_record_time_us(&record, position);
 
 		if (record_us == time_us)
 			return true;

@@ -30,8 +30,6 @@ MUST_USE enum err audit_record_encode(const struct audit_record *record, struct 
 MUST_USE enum err audit_record_decode(struct bytes encoded, struct audit_record *out);
 
 struct state_key audit_key(uint64_t position);
-/* Decode the part of a key after its prefix. */
-uint64_t audit_stamp(struct bytes name);
 uint64_t audit_record_time_us(const struct audit_record *record, uint64_t position);
 /* The highest position in the map, or `known` if none is higher. */
 uint64_t audit_last_position(const struct kv *map, uint64_t known);

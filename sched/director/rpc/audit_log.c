@@ -59,13 +59,13 @@ static void offer_record(const struct kv *map, struct listing_page *page,
 /* The map iterates only forwards. A full scan is cheap because eviction bounds the log. */
 static void add_rows(const struct kv *map, struct listing_page *page)
 {
-	struct bytes key = state_key_prefix(STATE_AUDIT), value, name;
+	struct bytes value;
 	struct stored_record *records = NULL;
 	uint32_t count = 0, capacity = 0;
 
-	while (kv_next(map, key, &key, &value) == OK && state_key_kind(key, &name) == STATE_AUDIT) {
+	for (uint64_t position = 0; state_log_next(map, STATE_AUDIT, &position, &value);) {
 		GROW(records, capacity, count + 1, AUDIT_MAX);
-		records[count++] = (struct stored_record){audit_stamp(name), value};
+		records[count++] = (struct stored_record){position, value};
 	}
 	while (count > 0 && !listing_page_has_ended(page))
 		offer_record(map, page, &records[--count]);

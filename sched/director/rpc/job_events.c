@@ -58,7 +58,7 @@ static struct job_events_page read_page(const struct director *d, const struct p
 	struct bytes record;
 
 	seek(d, head, &cursor, events);
-	for (; left > 0 && event_log_next(d, &cursor.position, &record); left--)
+	for (; left > 0 && state_log_next(d->map, STATE_EVENT, &cursor.position, &record); left--)
 		add_record(d, caller, cursor, record, events);
 	return (struct job_events_page){
 		.next = cursor, .has_more = left == 0, .events = buffer_bytes(events)};

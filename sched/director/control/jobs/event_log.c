@@ -28,13 +28,6 @@ CODEC(event_log_head,
       FIELD_U64(dropped),
       FIELD_U64(read_us));
 
-static struct state_key event_key(uint64_t position)
-{
-	const uint64_t ordered = htobe64(position);
-
-	return state_key_event((const uint8_t *)&ordered);
-}
-
 static struct event_log_head committed_head(const struct director *d)
 {
 	struct event_log_head head;
@@ -92,7 +85,7 @@ static void stage_head(struct director *d, struct pending_batch *batch)
 void event_log_append(struct director *d, struct pending_batch *batch,
 		      const struct job_event *event)
 {
-	const struct state_key key = event_key(++d->event_log.head.last);
+	const struct state_key key = state_key_at(STATE_EVENT, ++d->event_log.head.last);
 
 	must(event_log_is_recording(d));
 	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
@@ -128,11 +121,12 @@ static struct pending_batch *stage_deletions(struct director *d)
 	struct bytes record;
 
 	for (uint32_t left = DELETIONS_PER_BATCH; left > 0; left--) {
-		if (!event_log_next(d, &position, &record) || !is_obsolete(d, position, record)) {
+		if (!state_log_next(d->map, STATE_EVENT, &position, &record) ||
+		    !is_obsolete(d, position, record)) {
 			d->event_log.sweep_us = d->now_us + SWEEP_INTERVAL_US;
 			break;
 		}
-		const struct state_key key = event_key(position);
+		const struct state_key key = state_key_at(STATE_EVENT, position);
 
 		if (!batch)
 			batch = pending_batches_current(&d->batches);
@@ -213,18 +207,4 @@ bool event_log_seek(const struct event_log_head *head, struct job_event_cursor *
 		return is_complete;
 	cursor->position = head->dropped;
 	return false;
-}
-
-bool event_log_next(const struct director *d, uint64_t *position, struct bytes *record)
-{
-	const struct state_key after = event_key(*position);
-	struct bytes key, name;
-	uint64_t ordered;
-
-	if (kv_next(d->map, state_key_bytes(&after), &key, record) != OK ||
-	    state_key_kind(key, &name) != STATE_EVENT)
-		return false;
-	memcpy(&ordered, name.data, sizeof(ordered));
-	*position = be64toh(ordered);
-	return true;
 }

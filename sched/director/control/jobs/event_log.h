@@ -57,7 +57,5 @@ void event_log_batch_done(struct director *d, uint64_t token);
 bool event_log_request(struct director *d, struct event_log_head *out);
 /* Move a reader's cursor into the log. Returns false if the reader has missed events. */
 bool event_log_seek(const struct event_log_head *head, struct job_event_cursor *cursor);
-/* Find the committed event after `position`, and advance that. Returns false at the end. */
-bool event_log_next(const struct director *d, uint64_t *position, struct bytes *record);
 
 #endif

@@ -54,7 +54,7 @@ static const struct audit_log *read_log(const struct world *w)
 		struct audit_record *record = &log.records[log.count++];
 
 		assert_int_equal(audit_record_decode(value, record), OK);
-		record->time_us = audit_record_time_us(record, audit_stamp(name));
+		record->time_us = audit_record_time_us(record, state_key_position(name));
 	}
 	return &log;
 }
@@ -157,7 +157,7 @@ static void older_directors_can_read_every_time_from_the_key(void **state)
 	assert_int_equal(state_key_kind(key, &name), STATE_AUDIT);
 	assert_int_equal(audit_record_decode(value, &record), OK);
 	assert_int_equal(record.time_us, 0);
-	assert_now(w, audit_stamp(name));
+	assert_now(w, state_key_position(name));
 	world_close(w);
 }
 
