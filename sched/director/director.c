@@ -89,7 +89,6 @@ struct director *director_open(const struct director_config *config, const struc
 	accounting_init(d);
 	job_watch_init(d);
 	leases_init(d);
-	retention_init(d);
 	schema_upgrade_init(d);
 	wait_reason_init(d);
 	apply_load_state(d, NULL);
@@ -109,7 +108,6 @@ void director_close(struct director *d)
 	read_fence_fini(d);
 	job_watch_fini(d);
 	result_copies_fini(d);
-	retention_fini(d);
 	wait_reason_fini(d);
 	pending_batches_fini(&d->batches);
 	next_runs_fini(&d->next_runs);

@@ -7,11 +7,11 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
+#include "sched/auth/records.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/idempotency.h"
-#include "sched/job/state_key.h"
 
 #define KEY_SCAN_INTERVAL_US 60000000u /* between scans */
 #define KEY_SCAN_PAUSE_US    100000u   /* between the chunks of one scan */
@@ -20,16 +20,6 @@
 #define NEARLY_FULL_KEEP_S 60u
 /* Few, because they are checked again and again. */
 #define AWAITED_PER_TURN 16u
-
-void retention_init(struct director *d)
-{
-	buffer_init(&d->retention.key_cursor, STATE_KEY_MAX);
-}
-
-void retention_fini(struct director *d)
-{
-	buffer_fini(&d->retention.key_cursor);
-}
 
 /* --- Jobs --- */
 
@@ -168,22 +158,20 @@ static void finish_key_scan(struct director *d, struct outbox *outbox)
 		period > 0 ? clock_step_expiry_us(&d->wall_clock.step) + period * KEY_PERIOD_US : 0;
 	state->key_scan_us = d->now_us + KEY_SCAN_INTERVAL_US;
 	memset(state->keys_by_expiry, 0, sizeof(state->keys_by_expiry));
-	buffer_clear(&state->key_cursor);
+	state->key_cursor.len = 0;
 }
 
 /* Scan the next chunk of idempotency keys. */
 static void sweep_keys(struct director *d, struct outbox *outbox)
 {
-	struct bytes key, value, name;
+	struct state_key *cursor = &d->retention.key_cursor;
+	struct bytes value, name;
 
 	if (d->retention.keys_token || d->now_us < d->retention.key_scan_us)
 		return;
-	key = d->retention.key_cursor.len ? buffer_bytes(&d->retention.key_cursor)
-					  : state_key_prefix(STATE_IDEMPOTENCY);
 	d->retention.key_scan_us = d->now_us + KEY_SCAN_PAUSE_US;
 	for (uint32_t left = SWEEP_PER_TURN; left > 0; left--) {
-		if (kv_next(d->map, key, &key, &value) != OK ||
-		    state_key_kind(key, &name) != STATE_IDEMPOTENCY) {
+		if (!records_next(d->map, STATE_IDEMPOTENCY, cursor, &name, &value)) {
 			finish_key_scan(d, outbox);
 			return;
 		}
@@ -193,11 +181,9 @@ static void sweep_keys(struct director *d, struct outbox *outbox)
 			/* Advance the batch timestamp, so that a later director with a slower
 			 * clock also considers the key expired. */
 			(void)txn_stamp(d);
-			pending_batch_delete(&d->batches, batch, key);
+			pending_batch_delete(&d->batches, batch, state_key_bytes(cursor));
 			d->retention.keys_token = batch->token;
 		}
-		buffer_clear(&d->retention.key_cursor);
-		buffer_must_append(&d->retention.key_cursor, key);
 	}
 }
 

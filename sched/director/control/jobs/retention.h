@@ -7,9 +7,9 @@
 
 #include <stdint.h>
 
-#include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "core/machine/outbox.h"
+#include "sched/job/state_key.h"
 
 #define KEY_PERIODS (USER_KEY_TTL_S / GENERATED_KEY_TTL_S)
 
@@ -20,16 +20,12 @@ struct retention_state {
 	uint64_t history_token;
 	uint64_t keys_token;
 
-	uint64_t key_scan_us;     /* when the key scan continues */
-	struct buffer key_cursor; /* last key visited; empty between scans */
+	uint64_t key_scan_us;        /* when the key scan continues */
+	struct state_key key_cursor; /* last key visited; empty between scans */
 	/* Users' keys so far in this scan, by the periods that they have left. */
 	uint32_t keys_by_expiry[KEY_PERIODS];
 	uint64_t key_cutoff_us; /* users' keys that expire before this go now; 0 if none */
 };
-
-void retention_init(struct director *d);
-
-void retention_fini(struct director *d);
 
 void retention_turn(struct director *d, struct outbox *outbox);
 
