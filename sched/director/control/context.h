@@ -52,6 +52,7 @@
 #include "sched/director/model/pending_batch.h"
 #include "sched/director/model/pending_submit.h"
 #include "sched/director/model/worker_table.h"
+#include "sched/job/state_key.h"
 #include "sched/proto/worker_protocol.h"
 #include "sched/state/kv.h"
 
@@ -135,5 +136,18 @@ struct director {
 #define ENCODE_RECORD(d, encode, message) ENCODE_INTO(&(d)->scratch.record, encode, message)
 #define ENCODE_INTO(buffer, encode, message)                                                       \
 	(buffer_clear(buffer), must_ok(encode(message, buffer)), buffer_bytes(buffer))
+
+/* Write or delete a record in `batch`. */
+static inline void stage_put(struct director *d, struct pending_batch *batch, struct state_key key,
+			     struct bytes record)
+{
+	pending_batch_put(&d->batches, batch, state_key_bytes(&key), record);
+}
+
+static inline void stage_delete(struct director *d, struct pending_batch *batch,
+				struct state_key key)
+{
+	pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+}
 
 #endif

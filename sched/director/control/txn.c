@@ -64,7 +64,6 @@ void txn_set_applied_position(struct director *d, uint64_t position)
 
 enum err txn_read_job(const struct director *d, const struct job_entry *entry, struct job *out)
 {
-	struct state_key key = state_key_job(entry->id);
 	struct bytes value;
 
 	const struct pending_submit *pending =
@@ -73,7 +72,7 @@ enum err txn_read_job(const struct director *d, const struct job_entry *entry, s
 
 	if (pending)
 		value = buffer_bytes(&pending->record);
-	else if (kv_get(d->map, state_key_bytes(&key), &value) != OK)
+	else if (!state_find(d->map, state_key_job(entry->id), &value))
 		return ERR_NOT_FOUND;
 	err = job_decode(value, out);
 	if (err == OK && entry->parent && !parallel_select_step(out, entry->step))
@@ -135,7 +134,6 @@ static void note_reservation(const struct director *d, struct job_entry *entry)
 struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 				    const struct job *job)
 {
-	struct state_key key = state_key_job(job->id);
 	struct pending_batch *batch;
 	const bool starts_pinned = entry->pinned && job_state_is_assigned(job->state);
 	bool aborts_tasks = false;
@@ -159,8 +157,7 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 	buffer_clear(&d->scratch.record);
 	must_ok(job_encode(job, &d->scratch.record));
 	batch = pending_batches_with_space(&d->batches, d->scratch.record.len);
-	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-			  buffer_bytes(&d->scratch.record));
+	stage_put(d, batch, state_key_job(job->id), buffer_bytes(&d->scratch.record));
 	pending_batch_add_job(batch, job->id);
 	accounting_stage(d, batch);
 	job_events_stage(d, batch, job);
@@ -227,9 +224,7 @@ static void evict_audit_record(struct director *d, struct pending_batch *batch)
 			0; /* records from after a rewind come before the last one */
 		return;
 	}
-	const struct state_key key = audit_key(d->txn.audit_evicted_us);
-
-	pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+	stage_delete(d, batch, audit_key(d->txn.audit_evicted_us));
 }
 
 static void stage_audit_record(struct director *d, struct pending_batch *batch,
@@ -238,13 +233,9 @@ static void stage_audit_record(struct director *d, struct pending_batch *batch,
 	const uint64_t last = audit_last_position(d->map, d->txn.audit_last_position);
 	const uint64_t position =
 		audit_place(record, time_us, last, d->schema_upgrade.version.committed);
-	const struct state_key key = audit_key(position);
 
 	d->txn.audit_last_position = MAX(last, position);
-	buffer_clear(&d->scratch.record);
-	must_ok(audit_record_encode(record, &d->scratch.record));
-	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-			  buffer_bytes(&d->scratch.record));
+	stage_put(d, batch, audit_key(position), ENCODE_RECORD(d, audit_record_encode, record));
 	evict_audit_record(d, batch);
 }
 

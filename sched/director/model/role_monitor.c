@@ -66,16 +66,15 @@ void role_monitor_init(struct role_monitor *monitor, uint32_t confirm_after_ms, 
 
 static void load_records(struct role_monitor *monitor, const struct role_observation *observed)
 {
-	struct state_key role = state_key_role(), held = state_key_held();
 	struct bytes value;
 
 	if (monitor->records_loaded && monitor->position == observed->position)
 		return;
 	monitor->records_loaded = true;
 	monitor->position = observed->position;
-	monitor->has_record = kv_get(observed->map, state_key_bytes(&role), &value) == OK &&
+	monitor->has_record = state_find(observed->map, state_key_role(), &value) &&
 			      role_record_decode(value, &monitor->record) == OK;
-	monitor->is_held = kv_get(observed->map, state_key_bytes(&held), &value) == OK &&
+	monitor->is_held = state_find(observed->map, state_key_held(), &value) &&
 			   held_record_decode(value, &monitor->held) == OK;
 }
 

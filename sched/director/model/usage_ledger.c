@@ -213,9 +213,7 @@ static bool is_of_deleted_array(const struct kv *map, const struct usage_row *ro
 
 	if (row->tier != USAGE_ARRAY || id_parse(row->owner, &array) != OK)
 		return false;
-	const struct state_key key = state_key_job(array);
-
-	return kv_get(map, state_key_bytes(&key), &record) != OK;
+	return !state_find(map, state_key_job(array), &record);
 }
 
 /* A merge checks as many arrays as it can add, so those of deleted jobs do not pile up. */

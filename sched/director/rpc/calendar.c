@@ -149,7 +149,6 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 void rpc_handle_calendar_change(struct director *d, const struct rpc_request *request,
 				const struct reply_target *reply, struct outbox *outbox)
 {
-	struct state_key key, fired_key;
 	struct fired_record fired = {0};
 	struct calendar_record record;
 	char name[NAME_MAX_LEN + 1];
@@ -174,10 +173,8 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 	batch = pending_batches_current(&d->batches);
 	reply_ok_on_commit(batch, reply);
 	if (request->method == RPC_CALENDAR_REMOVE) {
-		key = state_key_named(STATE_CALENDAR, name);
-		fired_key = state_key_named(STATE_FIRED, name);
-		pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
-		pending_batch_delete(&d->batches, batch, state_key_bytes(&fired_key));
+		stage_delete(d, batch, state_key_named(STATE_CALENDAR, name));
+		stage_delete(d, batch, state_key_named(STATE_FIRED, name));
 		calendar_overlap_stage_removal(d, batch, name);
 		calendar_failures_clear(d, batch, name);
 	} else if (paused != record.paused) {

@@ -20,7 +20,6 @@ static void stage_change(struct director *d, const char *name, struct bytes reco
 			 const struct reply_target *reply, struct outbox *outbox)
 {
 	struct state_key key = state_key_named(STATE_GROUP, name);
-	struct state_key cursor_key = state_key_round_robin(name);
 	const char *refusal = failover_check_writable(d);
 	struct pending_batch *batch;
 
@@ -30,11 +29,11 @@ static void stage_change(struct director *d, const char *name, struct bytes reco
 	}
 	batch = pending_batches_current(&d->batches);
 	if (record.len) {
-		pending_batch_put(&d->batches, batch, state_key_bytes(&key), record);
+		stage_put(d, batch, key, record);
 	} else {
-		pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+		stage_delete(d, batch, key);
 		if (strcmp(name, GROUP_ALL) != 0)
-			pending_batch_delete(&d->batches, batch, state_key_bytes(&cursor_key));
+			stage_delete(d, batch, state_key_round_robin(name));
 	}
 	txn_audit(d, batch, reply, record.len ? "group set" : "group remove", name);
 	reply_ok_on_commit(batch, reply);

@@ -107,7 +107,6 @@ static void put_service(struct director *d, const struct rpc_request *request,
 	struct service_record service = {
 		.uid = request->uid, .updated_us = txn_time(d), .text = args->text};
 	struct job_file_options options = {.path = args->name, .validate_only = true};
-	struct state_key key = state_key_named(STATE_SERVICE, args->name);
 	char reason[SERVICE_ERROR_MAX];
 	struct pending_batch *batch;
 	const char *refusal;
@@ -138,15 +137,14 @@ static void put_service(struct director *d, const struct rpc_request *request,
 	reply_ok_on_commit(batch, reply);
 	memcpy(service.owner, reply->caller.name, sizeof(service.owner));
 	memcpy(service.account, reply->caller.account, sizeof(service.account));
-	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-			  ENCODE_RECORD(d, service_record_encode, &service));
+	stage_put(d, batch, state_key_named(STATE_SERVICE, args->name),
+		  ENCODE_RECORD(d, service_record_encode, &service));
 	txn_audit(d, batch, reply, "service put", args->name);
 }
 
 static void remove_service(struct director *d, const char *name, const struct reply_target *reply,
 			   struct outbox *outbox)
 {
-	struct state_key key = state_key_named(STATE_SERVICE, name);
 	const char *user = find_calendar_user(d, name);
 	char reason[REASON_TEXT_MAX];
 	struct pending_batch *batch;
@@ -159,7 +157,7 @@ static void remove_service(struct director *d, const char *name, const struct re
 	}
 	batch = pending_batches_current(&d->batches);
 	reply_ok_on_commit(batch, reply);
-	pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+	stage_delete(d, batch, state_key_named(STATE_SERVICE, name));
 	txn_audit(d, batch, reply, "service remove", name);
 }
 

@@ -47,7 +47,7 @@ struct pending_batch *access_records_batch(struct director *d)
 
 void access_records_put(struct director *d, struct state_key key, struct bytes record)
 {
-	pending_batch_put(&d->batches, access_records_batch(d), state_key_bytes(&key), record);
+	stage_put(d, access_records_batch(d), key, record);
 	must_ok(kv_put(d->access_records.staged, state_key_bytes(&key), record));
 }
 
@@ -66,7 +66,7 @@ void access_records_put_token(struct director *d, const struct token_hash *hash,
 
 void access_records_delete(struct director *d, struct state_key key)
 {
-	pending_batch_delete(&d->batches, access_records_batch(d), state_key_bytes(&key));
+	stage_delete(d, access_records_batch(d), key);
 	kv_delete(d->access_records.staged, state_key_bytes(&key));
 }
 

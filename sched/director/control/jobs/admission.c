@@ -145,7 +145,6 @@ bool admission_deduplicate(struct director *d, const struct submit_request *subm
 			   uint64_t *key_expiry_us, const struct reply_target *reply,
 			   struct outbox *outbox)
 {
-	struct state_key key = state_key_idempotency(submit->key);
 	/* The stamp covers a predecessor whose clock was a little ahead. One that is far ahead came
 	 * from a wrong clock, and would make every new key look expired. */
 	const bool use_stamp =
@@ -166,7 +165,7 @@ bool admission_deduplicate(struct director *d, const struct submit_request *subm
 			d, reply, EXIT_NO_DIRECTOR,
 			"a submission with the same idempotency key is being committed; try again",
 			outbox);
-	} else if (kv_get(d->map, state_key_bytes(&key), &value) == OK &&
+	} else if (state_find(d->map, state_key_idempotency(submit->key), &value) &&
 		   idempotency_record_decode(value, &record) == OK &&
 		   (record.expires_us > now_us || d->wall_clock.step.ahead_us > 0)) {
 		if (record.digest != digest) {
@@ -270,12 +269,11 @@ void admission_accept(struct director *d, struct pending_submit *pending,
 		return;
 	}
 	if (pending->key[0]) {
-		struct state_key key = state_key_idempotency(pending->key);
 		struct idempotency_record record = {pending->job, pending->digest,
 						    pending->key_expires_us};
 
-		pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-				  ENCODE_RECORD(d, idempotency_record_encode, &record));
+		stage_put(d, batch, state_key_idempotency(pending->key),
+			  ENCODE_RECORD(d, idempotency_record_encode, &record));
 	}
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_REPLY_SUBMITTED,
 							       .subject = pending->job,

@@ -261,9 +261,8 @@ uint32_t arrays_first_uncommitted(const struct director *d, const struct array_s
 	struct bytes record;
 
 	for (; next <= elements->range.last; next = job_array_next(&elements->range, next)) {
-		struct state_key key = state_key_job(job_array_element_id(elements->job, next));
-
-		if (kv_get(d->map, state_key_bytes(&key), &record) != OK)
+		if (!state_find(d->map, state_key_job(job_array_element_id(elements->job, next)),
+				&record))
 			break;
 	}
 	return next;
@@ -308,9 +307,7 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 	elements->prune_token = batch->token;
 	job_index_requeue_array(&d->jobs, elements, elements->served_us);
 	for (uint32_t i = 0; i < count; i++) {
-		struct state_key key = state_key_job(pruned[i]->id);
-
-		pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+		stage_delete(d, batch, state_key_job(pruned[i]->id));
 		pending_batch_add_job(batch, pruned[i]->id);
 		job_index_set_pending(&d->jobs, pruned[i], batch->token);
 	}

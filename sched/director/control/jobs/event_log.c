@@ -88,8 +88,7 @@ void event_log_append(struct director *d, struct pending_batch *batch,
 	const struct state_key key = state_key_at(STATE_EVENT, ++d->event_log.head.last);
 
 	must(event_log_is_recording(d));
-	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-			  ENCODE_RECORD(d, job_event_encode, event));
+	stage_put(d, batch, key, ENCODE_RECORD(d, job_event_encode, event));
 	stage_head(d, batch);
 }
 
@@ -126,11 +125,9 @@ static struct pending_batch *stage_deletions(struct director *d)
 			d->event_log.sweep_us = d->now_us + SWEEP_INTERVAL_US;
 			break;
 		}
-		const struct state_key key = state_key_at(STATE_EVENT, position);
-
 		if (!batch)
 			batch = pending_batches_current(&d->batches);
-		pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+		stage_delete(d, batch, state_key_at(STATE_EVENT, position));
 		head->dropped = MAX(head->dropped, position);
 	}
 	return batch;

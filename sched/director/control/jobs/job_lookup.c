@@ -72,7 +72,7 @@ static uint32_t count_matches(const struct director *d, struct id prefix, uint32
 
 	/* kv_next() excludes its start key. With 31 or 32 digits that key has full length and
 	 * may itself be a match; a shorter key sorts before all its matches. */
-	if (digits >= 31 && kv_get(d->map, state_key_bytes(&key), &value) == OK) {
+	if (digits >= 31 && state_find(d->map, key, &value)) {
 		*match = prefix;
 	} else {
 		key.len -= sizeof(prefix) - (digits + 1) / 2;

@@ -66,10 +66,9 @@ struct pending_batch *line_records_stage(struct director *d, struct lines_part p
 	while (part.text.len > 0) {
 		const struct lines_part piece = lines_take(&part, ROW_BYTES);
 		const struct lines_record record = {piece.first, expires_us, piece.text};
-		const struct state_key key = row_key(list, part.first - 1);
 
-		pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-				  ENCODE_RECORD(d, lines_record_encode, &record));
+		stage_put(d, batch, row_key(list, part.first - 1),
+			  ENCODE_RECORD(d, lines_record_encode, &record));
 	}
 	d->line_records.write_token = batch->token;
 	return batch;
@@ -128,7 +127,7 @@ static void sweep_list(struct director *d, struct row row)
 			struct pending_batch *batch = pending_batches_current(&d->batches);
 
 			(void)txn_stamp(d); /* keeps the row expired if the clock steps back */
-			pending_batch_delete(&d->batches, batch, state_key_bytes(&state->cursor));
+			stage_delete(d, batch, state->cursor);
 			state->write_token = batch->token;
 		}
 	} while (--left > 0 && next_row(d, state->cursor, &row) && id_equal(row.list, list));

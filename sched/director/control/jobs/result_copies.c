@@ -173,10 +173,8 @@ void result_copies_locate(const struct director *d, const struct job *job,
 
 static void stage_copy(struct director *d, const struct result_copy *copy)
 {
-	const struct state_key key = result_copy_key(copy->attempt);
-
-	pending_batch_put(&d->batches, pending_batches_current(&d->batches), state_key_bytes(&key),
-			  ENCODE_RECORD(d, result_copy_encode, copy));
+	stage_put(d, pending_batches_current(&d->batches), result_copy_key(copy->attempt),
+		  ENCODE_RECORD(d, result_copy_encode, copy));
 }
 
 void result_copies_apply(struct director *d, struct bytes record, struct outbox *outbox)

@@ -32,7 +32,6 @@ static struct job_entry *entry_of(struct history_node *node)
  * with it. */
 static void evict(struct director *d, struct job_entry *entry)
 {
-	struct state_key key = state_key_job(entry->id);
 	struct pending_batch *batch;
 
 	if (!job_entry_is_committed(entry))
@@ -45,7 +44,7 @@ static void evict(struct director *d, struct job_entry *entry)
 	if (!arrays_purge_elements(d, entry, &d->retention.history_token))
 		return;
 	batch = pending_batches_current(&d->batches);
-	pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+	stage_delete(d, batch, state_key_job(entry->id));
 	pending_batch_add_job(batch, entry->id);
 	job_index_set_pending(&d->jobs, entry, batch->token);
 	d->retention.history_token = batch->token;
@@ -181,7 +180,7 @@ static void sweep_keys(struct director *d, struct outbox *outbox)
 			/* Advance the batch timestamp, so that a later director with a slower
 			 * clock also considers the key expired. */
 			(void)txn_stamp(d);
-			pending_batch_delete(&d->batches, batch, state_key_bytes(cursor));
+			stage_delete(d, batch, *cursor);
 			d->retention.keys_token = batch->token;
 		}
 	}

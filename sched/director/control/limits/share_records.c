@@ -124,10 +124,9 @@ static void save_use(struct director *d, struct owner_entry *owner, double use_s
 {
 	const struct share_record record = {.use_us = (uint64_t)(use_s * 1e6),
 					    .saved_us = d->wall_us};
-	const struct state_key key = state_key_named(STATE_SHARE, owner->key);
 
-	pending_batch_put(&d->batches, pending_batches_current(&d->batches), state_key_bytes(&key),
-			  ENCODE_RECORD(d, share_record_encode, &record));
+	stage_put(d, pending_batches_current(&d->batches), state_key_named(STATE_SHARE, owner->key),
+		  ENCODE_RECORD(d, share_record_encode, &record));
 	owner->share.is_dirty = false;
 }
 
@@ -154,8 +153,7 @@ static void save_owners(struct director *d)
 		snprintf(key, sizeof(key), "%.*s", BYTES_ARG(name));
 		const struct owner_entry *owner = owner_table_find(table, key);
 		if (!owner || owner->share.use <= 0)
-			pending_batch_delete(&d->batches, pending_batches_current(&d->batches),
-					     state_key_bytes(&cursor));
+			stage_delete(d, pending_batches_current(&d->batches), cursor);
 	}
 }
 

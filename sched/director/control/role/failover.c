@@ -97,13 +97,12 @@ void failover_apply_record(struct director *d, enum state_kind kind, struct byte
 
 void failover_load(struct director *d)
 {
-	struct state_key role = state_key_role(), held = state_key_held();
 	struct bytes value;
 
 	d->failover.has_role = d->failover.has_held = false;
-	if (kv_get(d->map, state_key_bytes(&role), &value) == OK)
+	if (state_find(d->map, state_key_role(), &value))
 		failover_apply_record(d, STATE_ROLE, value);
-	if (kv_get(d->map, state_key_bytes(&held), &value) == OK)
+	if (state_find(d->map, state_key_held(), &value))
 		failover_apply_record(d, STATE_HELD, value);
 }
 
@@ -155,13 +154,12 @@ void failover_set_split_brain(struct director *d, bool split_brain)
 static void stage_role(struct director *d)
 {
 	struct pending_batch *batch = pending_batches_current(&d->batches);
-	struct state_key role = state_key_role(), held = state_key_held();
 
 	must(d->failover.role_dirty);
 	d->failover.role_dirty = false;
-	pending_batch_put(&d->batches, batch, state_key_bytes(&role),
-			  ENCODE_RECORD(d, role_record_encode, &d->failover.next_role));
-	pending_batch_delete(&d->batches, batch, state_key_bytes(&held));
+	stage_put(d, batch, state_key_role(),
+		  ENCODE_RECORD(d, role_record_encode, &d->failover.next_role));
+	stage_delete(d, batch, state_key_held());
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_ROLE_RECORDED});
 }
 
@@ -311,12 +309,11 @@ static void stage_marker(struct director *d)
 {
 	struct handover *handover = &d->failover.handover;
 	struct pending_batch *batch = pending_batches_current(&d->batches);
-	struct state_key held = state_key_held();
 	char text[AUDIT_TEXT_MAX], own_name[NAME_MAX_LEN + 1];
 
 	must(handover->phase == HANDOVER_MARKING);
-	pending_batch_put(&d->batches, batch, state_key_bytes(&held),
-			  ENCODE_RECORD(d, held_record_encode, &handover->marker));
+	stage_put(d, batch, state_key_held(),
+		  ENCODE_RECORD(d, held_record_encode, &handover->marker));
 	if (handover->marker.by_operator) {
 		snprintf(text, sizeof(text), "%s -> %s",
 			 failover_node_name(d, d->config.self, own_name), handover->marker.name);

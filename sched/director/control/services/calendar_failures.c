@@ -9,18 +9,14 @@
 
 void calendar_failures_set(struct director *d, struct pending_batch *batch, const char *name)
 {
-	const struct state_key key = state_key_named(STATE_CALENDAR_FAILED, name);
-
 	if (schema_upgrade_reached(d, SCHEMA_NOTIFICATIONS))
-		pending_batch_put(&d->batches, batch, state_key_bytes(&key), RPC_NO_ARGUMENTS);
+		stage_put(d, batch, state_key_named(STATE_CALENDAR_FAILED, name), RPC_NO_ARGUMENTS);
 }
 
 void calendar_failures_clear(struct director *d, struct pending_batch *batch, const char *name)
 {
-	const struct state_key key = state_key_named(STATE_CALENDAR_FAILED, name);
-
 	if (schema_upgrade_reached(d, SCHEMA_NOTIFICATIONS))
-		pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+		stage_delete(d, batch, state_key_named(STATE_CALENDAR_FAILED, name));
 }
 
 void calendar_failures_record_job(struct director *d, struct pending_batch *batch,
@@ -42,8 +38,7 @@ void calendar_failures_record_job(struct director *d, struct pending_batch *batc
 
 bool calendar_failures_has(const struct director *d, const char *name)
 {
-	const struct state_key key = state_key_named(STATE_CALENDAR_FAILED, name);
 	struct bytes value;
 
-	return kv_get(d->map, state_key_bytes(&key), &value) == OK;
+	return state_find(d->map, state_key_named(STATE_CALENDAR_FAILED, name), &value);
 }

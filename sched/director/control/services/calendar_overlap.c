@@ -9,11 +9,11 @@
 
 static struct id last_manual_job(const struct director *d, const char *name)
 {
-	const struct state_key key = state_key_named(STATE_MANUAL_RUN, name);
 	struct id job = id_none;
 	struct bytes value;
 
-	if (kv_get(d->map, state_key_bytes(&key), &value) == OK && value.len == sizeof(job))
+	if (state_find(d->map, state_key_named(STATE_MANUAL_RUN, name), &value) &&
+	    value.len == sizeof(job))
 		memcpy(&job, value.data, sizeof(job));
 	return job;
 }
@@ -37,19 +37,15 @@ struct id calendar_overlap_blocking_job(const struct director *d, const struct n
 void calendar_overlap_stage_manual_run(struct director *d, struct pending_batch *batch,
 				       struct next_run *item)
 {
-	const struct state_key key = state_key_named(STATE_MANUAL_RUN, item->name);
-
 	item->admitted_job = pending_submits_last(&d->pending_submits)->job;
 	if (schema_upgrade_reached(d, SCHEMA_MANUAL_RUNS))
-		pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-				  bytes_of(&item->admitted_job, sizeof(item->admitted_job)));
+		stage_put(d, batch, state_key_named(STATE_MANUAL_RUN, item->name),
+			  bytes_of(&item->admitted_job, sizeof(item->admitted_job)));
 }
 
 void calendar_overlap_stage_removal(struct director *d, struct pending_batch *batch,
 				    const char *name)
 {
-	const struct state_key key = state_key_named(STATE_MANUAL_RUN, name);
-
 	if (schema_upgrade_reached(d, SCHEMA_MANUAL_RUNS))
-		pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+		stage_delete(d, batch, state_key_named(STATE_MANUAL_RUN, name));
 }

@@ -8,39 +8,33 @@
 
 bool calendar_records_read(const struct director *d, const char *name, struct calendar_record *out)
 {
-	struct state_key key = state_key_named(STATE_CALENDAR, name);
 	struct bytes record;
 
-	return kv_get(d->map, state_key_bytes(&key), &record) == OK &&
+	return state_find(d->map, state_key_named(STATE_CALENDAR, name), &record) &&
 	       calendar_record_decode(record, out) == OK;
 }
 
 bool calendar_records_read_fired(const struct director *d, const char *name,
 				 struct fired_record *out)
 {
-	struct state_key key = state_key_named(STATE_FIRED, name);
 	struct bytes record;
 
-	return kv_get(d->map, state_key_bytes(&key), &record) == OK &&
+	return state_find(d->map, state_key_named(STATE_FIRED, name), &record) &&
 	       fired_record_decode(record, out) == OK;
 }
 
 void calendar_records_stage(struct director *d, struct pending_batch *batch, const char *name,
 			    const struct calendar_record *record)
 {
-	struct state_key key = state_key_named(STATE_CALENDAR, name);
-
-	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-			  ENCODE_RECORD(d, calendar_record_encode, record));
+	stage_put(d, batch, state_key_named(STATE_CALENDAR, name),
+		  ENCODE_RECORD(d, calendar_record_encode, record));
 }
 
 void calendar_records_stage_fired(struct director *d, struct pending_batch *batch, const char *name,
 				  const struct fired_record *record)
 {
-	struct state_key key = state_key_named(STATE_FIRED, name);
-
-	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-			  ENCODE_RECORD(d, fired_record_encode, record));
+	stage_put(d, batch, state_key_named(STATE_FIRED, name),
+		  ENCODE_RECORD(d, fired_record_encode, record));
 }
 
 void calendar_records_stage_run(struct director *d, const struct pending_submit *pending,

@@ -9,10 +9,9 @@
 
 bool service_records_read(const struct director *d, const char *name, struct service_record *out)
 {
-	struct state_key key = state_key_named(STATE_SERVICE, name);
 	struct bytes record;
 
-	return kv_get(d->map, state_key_bytes(&key), &record) == OK &&
+	return state_find(d->map, state_key_named(STATE_SERVICE, name), &record) &&
 	       service_record_decode(record, out) == OK;
 }
 
