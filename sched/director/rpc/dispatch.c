@@ -8,17 +8,6 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/handlers.h"
-#include "sched/director/rpc/job_stats.h"
-#include "sched/director/rpc/limits.h"
-
-static void handle_job_stats(struct director *d, const struct rpc_request *request,
-			     const struct reply_target *reply, struct outbox *outbox)
-{
-	struct listing_builder listing;
-
-	job_stats_listing(&d->job_stats, &d->jobs, request, &listing);
-	reply_listing(d, reply, &listing, outbox);
-}
 
 static rpc_handler *const handlers[] = {
 	[RPC_SUBMIT] = rpc_handle_submit,
@@ -36,7 +25,7 @@ static rpc_handler *const handlers[] = {
 	[RPC_JOB_CANCEL] = rpc_handle_job_cancel,
 	[RPC_JOB_ACTION] = rpc_handle_job_action,
 	[RPC_JOB_EXPLAIN] = rpc_handle_job_explain,
-	[RPC_JOB_STATS] = handle_job_stats,
+	[RPC_JOB_STATS] = rpc_handle_job_stats,
 	[RPC_PLAN] = rpc_handle_plan,
 	[RPC_SESSION_OPEN] = rpc_handle_session_open,
 

@@ -1,16 +1,13 @@
 /* The listings of worker groups. */
-#include "sched/director/rpc/group_listing.h"
-
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "sched/api/groups.h"
 #include "sched/api/worker_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
+#include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
-#include "sched/director/rpc/worker_listing.h"
 
 /* Returns the number of members. `u` then yields the name and the priority of each. */
 static uint32_t read_members(const struct group_record *record, struct unpack *u)
@@ -122,20 +119,4 @@ void rpc_list_groups(struct director *d, const struct rpc_request *request,
 		listing_add_row(&page.listing, group_cell, &(struct group_row){d, group});
 	}
 	reply_listing(d, reply, &page.listing, outbox);
-}
-
-void rpc_list_group_workers(struct director *d, const struct rpc_request *request, const char *name,
-			    const struct reply_target *reply, struct outbox *outbox)
-{
-	struct worker_group *group = worker_group_find(&d->workers, name);
-	struct placement_requirements requirements = {.group = group};
-	char summary[REASON_TEXT_MAX];
-	size_t len;
-
-	len = (size_t)snprintf(summary, sizeof(summary), "%s, %" PRIu32 " active jobs",
-			       group_policy_names[group->record.policy], group->active_jobs);
-	if (group->record.max_active)
-		snprintf(summary + len, sizeof(summary) - len, " of %" PRIu32,
-			 group->record.max_active);
-	rpc_list_candidates(d, request, &requirements, summary, reply, outbox);
 }

@@ -1,4 +1,6 @@
 /* Request handlers for worker groups. */
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "sched/api/groups.h"
@@ -10,8 +12,8 @@
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/group_records.h"
-#include "sched/director/rpc/group_listing.h"
 #include "sched/director/rpc/handlers.h"
+#include "sched/director/rpc/worker_listing.h"
 #include "sched/job/certified_label.h"
 #include "sched/job/state_key.h"
 
@@ -116,6 +118,23 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 		stage_change(d, args.name, args.record, reply, outbox);
 }
 
+/* The group must exist. */
+static void list_workers(struct director *d, const struct rpc_request *request, const char *name,
+			 const struct reply_target *reply, struct outbox *outbox)
+{
+	struct worker_group *group = worker_group_find(&d->workers, name);
+	struct placement_requirements requirements = {.group = group};
+	char summary[REASON_TEXT_MAX];
+	size_t len;
+
+	len = (size_t)snprintf(summary, sizeof(summary), "%s, %" PRIu32 " active jobs",
+			       group_policy_names[group->record.policy], group->active_jobs);
+	if (group->record.max_active)
+		snprintf(summary + len, sizeof(summary) - len, " of %" PRIu32,
+			 group->record.max_active);
+	rpc_list_candidates(d, request, &requirements, summary, reply, outbox);
+}
+
 void rpc_handle_group(struct director *d, const struct rpc_request *request,
 		      const struct reply_target *reply, struct outbox *outbox)
 {
@@ -127,7 +146,7 @@ void rpc_handle_group(struct director *d, const struct rpc_request *request,
 		read_fence_refuse(d, reply, EXIT_USAGE, RPC_ERROR_NOT_FOUND,
 				  "there is no such group: see `witan group list`", outbox);
 	else if (request->method == RPC_GROUP)
-		rpc_list_group_workers(d, request, args.name, reply, outbox);
+		list_workers(d, request, args.name, reply, outbox);
 	else
 		stage_change(d, args.name, (struct bytes){0}, reply, outbox);
 }

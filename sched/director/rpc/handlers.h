@@ -30,6 +30,7 @@ rpc_handler rpc_handle_lines_put;
 rpc_handler rpc_handle_job_list;
 /* RPC_JOB, RPC_JOB_STEPS and RPC_JOB_ATTEMPTS. */
 rpc_handler rpc_handle_job_show;
+rpc_handler rpc_handle_job_stats;
 rpc_handler rpc_handle_usage;
 /* RPC_JOB_WAIT: a long poll on the job's status. */
 rpc_handler rpc_handle_job_wait;
@@ -105,6 +106,7 @@ rpc_handler rpc_handle_backup;
 
 /* --- Access --- */
 
+rpc_handler rpc_list_limits, rpc_handle_limit_set;
 rpc_handler rpc_handle_user_list;
 rpc_handler rpc_handle_token_list;
 rpc_handler rpc_handle_login_begin;

@@ -1,7 +1,7 @@
 /* Lists the job time series and the cluster's capacity. */
-#include "sched/director/rpc/job_stats.h"
-
 #include "sched/api/worker_columns.h"
+#include "sched/director/control/context.h"
+#include "sched/director/rpc/handlers.h"
 
 struct stats_row {
 	uint64_t start_us;
@@ -64,10 +64,13 @@ static struct listing_cell stats_cell(struct buffer *scratch, const void *data, 
 	return cell_nil();
 }
 
-void job_stats_listing(const struct job_stats *stats, const struct job_index *jobs,
-		       const struct rpc_request *request, struct listing_builder *listing)
+void rpc_handle_job_stats(struct director *d, const struct rpc_request *request,
+			  const struct reply_target *reply, struct outbox *outbox)
 {
-	listing_init_view(listing, &stats_view, request, FRAME_MAX / 2);
+	const struct job_stats *stats = &d->job_stats;
+	struct listing_builder listing;
+
+	listing_init_view(&listing, &stats_view, request, FRAME_MAX / 2);
 	for (uint32_t age = stats->count; age-- > 0;) {
 		struct stats_row row = {.start_us =
 						stats->start_wall_us - age * JOB_STATS_INTERVAL_US,
@@ -75,9 +78,10 @@ void job_stats_listing(const struct job_stats *stats, const struct job_index *jo
 					.is_current = age == 0};
 
 		if (row.is_current) {
-			row.sample.gauges = job_stats_gauges(jobs);
-			count_capacity(&row, jobs->workers);
+			row.sample.gauges = job_stats_gauges(&d->jobs);
+			count_capacity(&row, &d->workers);
 		}
-		listing_add_row(listing, stats_cell, &row);
+		listing_add_row(&listing, stats_cell, &row);
 	}
+	reply_listing(d, reply, &listing, outbox);
 }

@@ -1,11 +1,10 @@
 /* Changing owners' limits, and listing them with the current usage. */
-#include "sched/director/rpc/limits.h"
-
 #include <stdio.h>
 #include <string.h>
 
 #include "sched/api/limits.h"
 #include "sched/director/control/context.h"
+#include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
 
 #define LIMIT_RECORDS_MAX 100000u
