@@ -1,4 +1,4 @@
-/* Granting and withdrawing certified labels. */
+/* Granting certified labels. */
 #include "sched/director/control/access/certified_labels.h"
 
 #include <stdio.h>
@@ -86,14 +86,4 @@ bool certified_labels_grant(struct director *d, struct id node, const char *labe
 	access_records_put(d, state_key_certified(node),
 			   ENCODE_RECORD(d, certified_record_encode, &record));
 	return true;
-}
-
-void certified_labels_withdraw(struct director *d, const struct trust_bundle *bundle)
-{
-	struct certified_record record;
-
-	access_records_begin(d);
-	for (uint32_t i = 0; i < bundle->revoked_count; i++)
-		if (certified_record_read(access_records_view(d), bundle->revoked[i], &record))
-			access_records_delete(d, state_key_certified(bundle->revoked[i]));
 }

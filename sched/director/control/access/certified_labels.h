@@ -1,8 +1,7 @@
-/* Granting and withdrawing certified labels (sched/auth/certified_record.h). */
+/* Granting certified labels (sched/auth/certified_record.h). */
 #ifndef SCHED_DIRECTOR_CONTROL_ACCESS_CERTIFIED_LABELS_H
 #define SCHED_DIRECTOR_CONTROL_ACCESS_CERTIFIED_LABELS_H
 
-#include "core/proto/trust_bundle.h"
 #include "sched/director/control/reply.h"
 
 /* Autoscaled machines never return and are rarely revoked. At this limit, a new record replaces the
@@ -15,7 +14,5 @@ const char *certified_labels_check_available(const struct director *d, uint8_t *
  * returns false if the node has other labels, or if the state is full. */
 bool certified_labels_grant(struct director *d, struct id node, const char *labels,
 			    const struct reply_target *reply, struct outbox *outbox);
-/* Stage the removal of the labels of every node that `bundle` revokes. */
-void certified_labels_withdraw(struct director *d, const struct trust_bundle *bundle);
 
 #endif

@@ -5,9 +5,9 @@
 
 #include "core/base/must.h"
 #include "core/proto/credentials.h"
-#include "sched/director/control/access/certified_labels.h"
+#include "sched/auth/certified_record.h"
+#include "sched/auth/login_users.h"
 #include "sched/director/control/access/invites.h"
-#include "sched/director/control/access/login_nodes.h"
 #include "sched/director/control/context.h"
 #include "sched/job/state_key.h"
 
@@ -124,10 +124,24 @@ bool key_rotation_may_change(const struct director *d)
 	       trust_bundle_peek_digest(committed_record(d)) == trust_bundle_digest(own_bundle(d));
 }
 
+/* Revoked nodes lose their certified labels and their login users. */
+static void withdraw_grants(struct director *d, const struct trust_bundle *bundle)
+{
+	struct certified_record labels;
+	struct bytes users;
+
+	access_records_begin(d);
+	for (uint32_t i = 0; i < bundle->revoked_count; i++) {
+		if (certified_record_read(access_records_view(d), bundle->revoked[i], &labels))
+			access_records_delete(d, state_key_certified(bundle->revoked[i]));
+		if (login_users_read(access_records_view(d), bundle->revoked[i], &users))
+			access_records_delete(d, login_users_key(bundle->revoked[i]));
+	}
+}
+
 static struct pending_batch *write_record(struct director *d, const struct trust_bundle *bundle)
 {
-	certified_labels_withdraw(d, bundle);
-	login_nodes_withdraw(d, bundle);
+	withdraw_grants(d, bundle);
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 	struct pack p;
 

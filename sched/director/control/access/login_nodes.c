@@ -1,4 +1,4 @@
-/* Granting and withdrawing the users of login nodes. */
+/* Granting the users of login nodes. */
 #include "sched/director/control/access/login_nodes.h"
 
 #include <stdio.h>
@@ -85,14 +85,4 @@ bool login_nodes_grant(struct director *d, struct id node, struct bytes users,
 	if (login_users_read(access_records_view(d), node, &existing))
 		users = existing;
 	return login_nodes_put(d, node, users, reply, outbox);
-}
-
-void login_nodes_withdraw(struct director *d, const struct trust_bundle *bundle)
-{
-	struct bytes users;
-
-	access_records_begin(d);
-	for (uint32_t i = 0; i < bundle->revoked_count; i++)
-		if (login_users_read(access_records_view(d), bundle->revoked[i], &users))
-			access_records_delete(d, login_users_key(bundle->revoked[i]));
 }

@@ -1,4 +1,4 @@
-/* Granting and withdrawing the users of login nodes (sched/auth/login_users.h). The functions that
+/* Granting the users of login nodes (sched/auth/login_users.h). The functions that
  * take a `reply` return false after refusing the request. */
 #ifndef SCHED_DIRECTOR_CONTROL_ACCESS_LOGIN_NODES_H
 #define SCHED_DIRECTOR_CONTROL_ACCESS_LOGIN_NODES_H
@@ -8,7 +8,6 @@
 #include "sched/director/model/pending_batch.h"
 
 struct director;
-struct trust_bundle;
 
 /* Check a list that an admin gives, and that the cluster can have login nodes. */
 bool login_nodes_check(struct director *d, struct bytes users, const struct reply_target *reply,
@@ -20,7 +19,5 @@ bool login_nodes_put(struct director *d, struct id node, struct bytes users,
  * that using the invite again does not undo an admin's change. */
 bool login_nodes_grant(struct director *d, struct id node, struct bytes users,
 		       const struct reply_target *reply, struct outbox *outbox);
-/* Delete the lists of revoked nodes. */
-void login_nodes_withdraw(struct director *d, const struct trust_bundle *bundle);
 
 #endif
