@@ -165,9 +165,7 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 	}
 	reason = check_change(d, &record, &reply->caller, &code);
 	if (reason) {
-		reply_refuse_as(d, reply, code,
-				code == EXIT_ERROR ? RPC_ERROR_CONFLICT : RPC_ERROR_OTHER, reason,
-				outbox);
+		reply_refuse(d, reply, code, reason, outbox);
 		return;
 	}
 	batch = pending_batches_current(&d->batches);

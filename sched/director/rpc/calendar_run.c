@@ -35,8 +35,6 @@ static void submit_run(struct director *d, struct next_run *item,
 		origin.conflict = reason;
 	}
 	memcpy(file.submit.key, args->key, sizeof(args->key));
-	if (file.submit.spec.kill_after_ms > d->config.lease_ms / 2)
-		file.submit.spec.kill_after_ms = d->config.lease_ms / 2;
 	origin.digest = idempotency_digest(bytes_str(args->name), reply->caller.uid);
 	rpc_submit_job(d, &file.submit, &origin, outbox);
 	job_file_fini(&file);

@@ -237,7 +237,6 @@ bool admission_add_calendar_job(struct director *d, const struct submit_request 
 				const struct principal *owner,
 				const char calendar_name[NAME_MAX_LEN + 1], struct outbox *outbox)
 {
-	struct submit_request copy = *submit;
 	char text[REASON_TEXT_MAX];
 
 	must(submit->spec.dependencies.len == 0);
@@ -250,9 +249,7 @@ bool admission_add_calendar_job(struct director *d, const struct submit_request 
 	}
 	if (refusal)
 		return false;
-	if (copy.spec.kill_after_ms > d->config.lease_ms / 2)
-		copy.spec.kill_after_ms = d->config.lease_ms / 2;
-	admission_add_job(d, &copy, owner, 0, 0, &(struct reply_target){0});
+	admission_add_job(d, submit, owner, 0, 0, &(struct reply_target){0});
 	memcpy(pending_submits_last(&d->pending_submits)->calendar_name, calendar_name,
 	       NAME_MAX_LEN + 1);
 	return true;

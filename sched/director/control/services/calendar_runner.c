@@ -104,6 +104,7 @@ enum err calendar_runner_build_job(struct director *d, const struct next_run *it
 	char scheduled_var[64];
 	struct job_file_options options = {.path = item->name, .env = scheduled_var};
 	struct calendar_record record;
+	struct job_spec *spec = &out->submit.spec;
 	uint32_t author_uid;
 	enum err err;
 
@@ -118,11 +119,14 @@ enum err calendar_runner_build_job(struct director *d, const struct next_run *it
 	err = record.service[0] ? service_records_build_job(d, record.service, &options, out,
 							    &author_uid, reason)
 				: job_file_parse(record.text, &options, out, reason);
-	if (err == OK && !out->submit.spec.name[0])
-		memcpy(out->submit.spec.name, item->name, sizeof(item->name));
-	if (err == OK && schema_upgrade_reached(d, SCHEMA_NOTIFICATIONS))
-		memcpy(out->submit.spec.calendar, item->name, sizeof(item->name));
-	return err;
+	if (err != OK)
+		return err;
+	spec->kill_after_ms = MIN(spec->kill_after_ms, d->config.lease_ms / 2);
+	if (!spec->name[0])
+		memcpy(spec->name, item->name, sizeof(item->name));
+	if (schema_upgrade_reached(d, SCHEMA_NOTIFICATIONS))
+		memcpy(spec->calendar, item->name, sizeof(item->name));
+	return OK;
 }
 
 /* Start or skip a due run. Returns false if it has to wait for capacity. */
