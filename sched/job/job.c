@@ -554,10 +554,10 @@ bool job_finish_attempt(struct job *job, const struct attempt_report *report, ui
 	return job_advance(job, job->step + 1, report->reason, stamp_us);
 }
 
-void job_complete_array(struct job *job, const char *reason, uint64_t stamp_us)
+void job_complete_array(struct job *job, uint64_t stamp_us)
 {
 	must(job_is_array(job));
-	end_successfully(job, reason, stamp_us);
+	end_successfully(job, "", stamp_us);
 	job->exit_code = 0; /* it may have failed before a retry */
 }
 

@@ -160,7 +160,7 @@ bool job_workdir_is_lost(const struct job *job);
 bool job_finish_attempt(struct job *job, const struct attempt_report *report, uint64_t stamp_us,
 			struct buffer *scratch);
 /* End an array whose elements have all succeeded. */
-void job_complete_array(struct job *job, const char *reason, uint64_t stamp_us);
+void job_complete_array(struct job *job, uint64_t stamp_us);
 /* Fail a job that has no result, with exit code 125. */
 void job_fail(struct job *job, const char *reason, uint64_t stamp_us);
 /* An assigned job becomes JOB_CANCELLING; any other is cancelled at once. */

@@ -179,7 +179,6 @@ void txn_end_attempts_on_commit(struct pending_batch *batch, const struct job_en
 			pending_batch_on_commit(
 				batch,
 				&(struct commit_action){.kind = ON_COMMIT_END_ATTEMPT,
-							.subject = entry->id,
 							.attempt = job_entry_attempt(entry)});
 }
 

@@ -148,16 +148,12 @@ static void sync_history(struct array_index *index, struct array_state *array,
 			 enum element_outcome outcome, uint32_t from, uint32_t to)
 {
 	struct array_history *history = history_of(index, array, outcome);
-	const bool in_history = to > 0;
 
 	history->element_count += to - from;
 	history->spec_bytes += ((uint64_t)to - from) * array->spec_size;
-	if (in_history == array->in_history[outcome])
-		return;
-	array->in_history[outcome] = in_history;
-	if (in_history)
+	if (from == 0 && to > 0)
 		TAILQ_INSERT_TAIL(&history->arrays, array, history_link[outcome]);
-	else
+	else if (from > 0 && to == 0)
 		TAILQ_REMOVE(&history->arrays, array, history_link[outcome]);
 }
 

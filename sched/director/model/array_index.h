@@ -52,7 +52,6 @@ struct array_state {
 		/* `to_retry` holds the failed elements that an operator has retried. */
 		ended[ELEMENT_OUTCOME_COUNT];
 	TAILQ_ENTRY(array_state) history_link[ELEMENT_OUTCOME_COUNT];
-	bool in_history[ELEMENT_OUTCOME_COUNT];
 	TAILQ_ENTRY(array_state) dirty_link;
 	bool dirty;
 };

@@ -79,7 +79,7 @@ static void remove_dependent(struct dependency_index *index, struct dependent *d
 
 void dependency_index_set(struct dependency_index *index, struct id job, struct bytes dependencies)
 {
-	struct dependent *dependent = index->count ? tree_find(&index->dependents, job) : NULL;
+	struct dependent *dependent = tree_find(&index->dependents, job);
 	struct dependency_reader reader = dependencies_read(dependencies);
 	const uint32_t count = reader.left;
 	struct job_dependency dependency;
@@ -119,8 +119,7 @@ void dependency_index_set_inputs(struct dependency_index *index, const struct jo
 
 void dependency_index_job_ended(struct dependency_index *index, struct id job)
 {
-	const struct prerequisite *prerequisite =
-		index->count ? tree_find(&index->prerequisites, job) : NULL;
+	const struct prerequisite *prerequisite = tree_find(&index->prerequisites, job);
 	struct dependency_edge *edge;
 
 	if (!prerequisite)
@@ -137,8 +136,7 @@ void dependency_index_job_ended(struct dependency_index *index, struct id job)
 void dependency_index_mark_dependents(struct dependency_index *index, struct id job,
 				      enum dependency_condition condition)
 {
-	const struct prerequisite *prerequisite =
-		index->count ? tree_find(&index->prerequisites, job) : NULL;
+	const struct prerequisite *prerequisite = tree_find(&index->prerequisites, job);
 	const struct dependency_edge *edge;
 
 	if (!prerequisite)
@@ -160,7 +158,7 @@ void dependency_index_await(struct dependency_index *index, struct id job, uint3
 
 void dependency_index_mark_dirty(struct dependency_index *index, struct id job)
 {
-	struct dependent *dependent = index->count ? tree_find(&index->dependents, job) : NULL;
+	struct dependent *dependent = tree_find(&index->dependents, job);
 
 	if (dependent)
 		mark_dirty(index, dependent);
@@ -168,7 +166,7 @@ void dependency_index_mark_dirty(struct dependency_index *index, struct id job)
 
 bool dependency_index_has_dependents(const struct dependency_index *index, struct id job)
 {
-	return index->count && tree_find(&index->prerequisites, job);
+	return tree_find(&index->prerequisites, job) != NULL;
 }
 
 bool dependency_index_pop_dirty(struct dependency_index *index, struct id *job)

@@ -205,7 +205,7 @@ static void finish_array(struct director *d, struct job_entry *entry, struct job
 	if (job->progress.cancelled) {
 		job_cancel(job, "cancelled", txn_stamp(d));
 	} else if (counts.failed == 0) {
-		job_complete_array(job, "", txn_stamp(d));
+		job_complete_array(job, txn_stamp(d));
 	} else if (counts.waiting > 0) {
 		snprintf(reason, sizeof(reason),
 			 "%" PRIu32 " of %" PRIu32 " failed; max_failures kept %" PRIu32

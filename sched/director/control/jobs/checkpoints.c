@@ -97,7 +97,6 @@ void checkpoints_finish_task(struct director *d, const struct copy_task *task,
 				&(struct commit_action){.kind = job.state == JOB_ABORTING
 									? ON_COMMIT_END_ATTEMPT
 									: ON_COMMIT_START_ATTEMPT,
-							.subject = job.id,
 							.attempt = job_attempt(&job)});
 }
 

@@ -40,7 +40,6 @@ static struct pending_batch *stage_and_start(struct director *d, struct job_entr
 		if (step->worker)
 			pending_batch_on_commit(
 				batch, &(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,
-							       .subject = job->id,
 							       .attempt = job_entry_attempt(step)});
 	txn_end_attempts_on_commit(batch, root);
 	return batch;

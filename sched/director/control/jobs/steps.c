@@ -37,7 +37,6 @@ struct pending_batch *steps_finish_attempt(struct director *d, struct job_entry 
 	if (continues)
 		pending_batch_on_commit(batch,
 					&(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,
-								.subject = job->id,
 								.attempt = job_attempt(job)});
 	return batch;
 }
