@@ -474,6 +474,14 @@ static void free_entry(struct job_index *index, struct job_entry *entry)
 	TAILQ_INSERT_HEAD(&index->free_entries, entry, link);
 }
 
+static void remove_step(struct job_index *index, struct job_entry **link)
+{
+	struct job_entry *step = *link;
+
+	*link = step->next_step;
+	free_entry(index, step);
+}
+
 /* Make the chain of step entries match the job's parallel block. Entries of remaining steps are
  * reused, and the chain stays sorted by step. */
 static void update_step_entries(struct job_index *index, struct job_entry *entry,
@@ -491,12 +499,8 @@ static void update_step_entries(struct job_index *index, struct job_entry *entry
 		struct job view = *job;
 
 		parallel_view_step(&view, &steps[i]);
-		while (*cursor && (*cursor)->step < view.step) {
-			struct job_entry *obsolete = *cursor;
-
-			*cursor = obsolete->next_step;
-			free_entry(index, obsolete);
-		}
+		while (*cursor && (*cursor)->step < view.step)
+			remove_step(index, cursor);
 		if (!*cursor || (*cursor)->step != view.step) {
 			struct job_entry *step = job_table_allocate(index);
 
@@ -510,12 +514,8 @@ static void update_step_entries(struct job_index *index, struct job_entry *entry
 		copy_from_record(index, *cursor, &view);
 		cursor = &(*cursor)->next_step;
 	}
-	while (*cursor) {
-		struct job_entry *obsolete = *cursor;
-
-		*cursor = obsolete->next_step;
-		free_entry(index, obsolete);
-	}
+	while (*cursor)
+		remove_step(index, cursor);
 }
 
 static void update_dependencies(struct job_index *index, const struct job *job)
@@ -634,12 +634,8 @@ void job_index_remove(struct job_index *index, struct job_entry *entry)
 	dependency_index_job_ended(&index->dependencies, entry->id);
 	dependency_index_set(&index->inputs, entry->id, (struct bytes){0});
 	dependency_index_job_ended(&index->inputs, entry->id);
-	while (entry->next_step) {
-		struct job_entry *obsolete = entry->next_step;
-
-		entry->next_step = obsolete->next_step;
-		free_entry(index, obsolete);
-	}
+	while (entry->next_step)
+		remove_step(index, &entry->next_step);
 	list_remove(index, entry);
 	job_order_remove(&index->order, entry);
 	job_table_remove(index, entry->id);
