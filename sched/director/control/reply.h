@@ -20,6 +20,7 @@ struct director;
 
 #define ERROR_NO_DIRECTOR       "no director is active; try again"
 #define ERROR_MALFORMED_REQUEST "cannot decode the request's arguments"
+#define ERROR_STATE_FULL        "the cluster state is full: try again in 60 s"
 #define ERROR_JOB_GONE          "the job no longer exists"
 
 /* Report success with an empty body. */

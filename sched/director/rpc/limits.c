@@ -83,8 +83,7 @@ void rpc_handle_limit_set(struct director *d, const struct rpc_request *request,
 	} else if ((error = failover_check_writable(d))) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, error, outbox);
 	} else if (!access_records_has_space(d)) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "the cluster state is full: try again in 60 s", outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_STATE_FULL, outbox);
 	} else {
 		limit_records_stage(d, owner.key, &limits);
 		audit_change(d, &args, owner.key, reply);

@@ -90,7 +90,7 @@ static const char *check_change(const struct director *d, const char *name,
 	if (failover_check_writable(d))
 		return failover_check_writable(d);
 	if (!exists && kv_size(d->map) >= d->config.state_max)
-		return "the cluster state is full: try again in 60 s";
+		return ERROR_STATE_FULL;
 	*code = EXIT_DENIED;
 	if (denied)
 		return denied;

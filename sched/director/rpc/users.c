@@ -328,7 +328,7 @@ static const char *check_writable(const struct director *d)
 		return "some nodes run a version without users and tokens; upgrade them, then try "
 		       "again";
 	if (!access_records_has_space(d))
-		return "the cluster state is full: try again in 60 s";
+		return ERROR_STATE_FULL;
 	return failover_check_writable(d);
 }
 

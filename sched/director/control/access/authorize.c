@@ -63,15 +63,15 @@ bool authorize_read_own_job(struct director *d, const struct job_entry *entry, s
 {
 	if (txn_read_job(d, entry, job) != OK)
 		reply_job_gone(d, reply, outbox);
+	else if (owner_allows_job(d->map, job, &reply->caller))
+		return true;
 	else if (reply->caller.is_job && job->spec.user[0])
 		reply_refuse(d, reply, EXIT_DENIED,
 			     "a job's token has no rights over a job with --user", outbox);
-	else if (!owner_allows_job(d->map, job, &reply->caller))
+	else
 		reply_refuse(d, reply, EXIT_DENIED,
 			     "the job belongs to another user; only its owner and admins may "
 			     "manage it or read its output",
 			     outbox);
-	else
-		return true;
 	return false;
 }

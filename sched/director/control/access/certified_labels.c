@@ -73,8 +73,7 @@ bool certified_labels_grant(struct director *d, struct id node, const char *labe
 		return false;
 	}
 	if (!access_records_has_space(d)) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "the cluster state is full: try again in 60 s", outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_STATE_FULL, outbox);
 		return false;
 	}
 	if (!exists) {

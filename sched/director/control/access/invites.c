@@ -32,8 +32,7 @@ bool invites_put(struct director *d, const struct invite_record *invite,
 {
 	if (stage(d, invite))
 		return true;
-	reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the cluster state is full: try again in 60 s",
-		     outbox);
+	reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_STATE_FULL, outbox);
 	return false;
 }
 

@@ -63,8 +63,7 @@ bool login_nodes_put(struct director *d, struct id node, struct bytes users,
 		return false;
 	}
 	if (!kv_has_space(access_records_view(d), STATE_KEY_MAX + users.len)) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "the cluster state is full: try again in 60 s", outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_STATE_FULL, outbox);
 		return false;
 	}
 	/* `users` may borrow from the row that is replaced. */
