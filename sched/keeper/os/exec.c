@@ -126,45 +126,6 @@ void launch_plan_close(struct launch_plan *plan)
 	free(plan);
 }
 
-static const char *search_path(const char *const *env)
-{
-	for (; *env != NULL; env++)
-		if (strncmp(*env, "PATH=", 5) == 0)
-			return *env + 5;
-	return "/usr/local/bin:/usr/bin:/bin";
-}
-
-/* List the paths to try with execve: argv[0] if it contains a slash, else one per PATH entry. */
-static void find_candidates(struct launch_plan *plan)
-{
-	const char *name = plan->spawn->argv[0];
-	const char *path = search_path(plan->spawn->env);
-	size_t used = 0;
-	uint32_t count = 0;
-
-	plan->search_path = path;
-	if (strchr(name, '/') != NULL) {
-		plan->candidates[0] = name;
-		plan->candidates[1] = NULL;
-		return;
-	}
-	while (count < PATH_CANDIDATES_MAX && name[0] != '\0') {
-		size_t len = strcspn(path, ":");
-		int size =
-			snprintf(plan->candidate_text + used, sizeof(plan->candidate_text) - used,
-				 "%.*s/%s", len == 0 ? 1 : (int)len, len == 0 ? "." : path, name);
-
-		if (size < 0 || (size_t)size >= sizeof(plan->candidate_text) - used)
-			break;
-		plan->candidates[count++] = plan->candidate_text + used;
-		used += (size_t)size + 1;
-		if (path[len] == '\0')
-			break;
-		path += len + 1;
-	}
-	plan->candidates[count] = NULL;
-}
-
 /* Copy the environment, and add HOME and USER from the passwd entry unless they are set. */
 static bool fill_environment(struct launch_plan *plan)
 {
@@ -288,7 +249,6 @@ static bool open_unread_pipes(int write_fds[STREAM_COUNT])
 
 static bool prepare_resources(struct launch_plan *plan)
 {
-	find_candidates(plan);
 	if (!job_dirs_prepare(plan) ||
 	    (plan->spawn->launch_order.len == 0 && !image_helper_prepare(plan)) ||
 	    !fill_environment(plan))
@@ -438,7 +398,6 @@ struct launch_result launch_run(struct launch_plan *plan)
 
 struct launch_result launch_run_prepared(struct launch_plan *plan)
 {
-	find_candidates(plan);
 	if (fill_environment(plan) && create_secret_fds(plan))
 		return start_child(plan);
 	return (struct launch_result){.err = ERR_IO, .errnum = errno, .error = plan->error};

@@ -14,6 +14,7 @@
 #include <linux/close_range.h>
 #include <linux/sched.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -210,10 +211,20 @@ static void child_enter_directory(const struct launch_plan *plan)
 	child_check(plan, "chdir", chdir("/"));
 }
 
+static const char *search_path(const char *const *env)
+{
+	for (; *env != NULL; env++)
+		if (strncmp(*env, "PATH=", 5) == 0)
+			return *env + 5;
+	return "/usr/local/bin:/usr/bin:/bin";
+}
+
 static _Noreturn void child_main(const struct launch_plan *plan)
 {
 	sigset_t none;
 	int errnum = ENOENT;
+	const char *rest = search_path(plan->env), *path;
+	char buffer[PATH_MAX];
 
 	plan->status->pid = (int32_t)syscall(SYS_getpid);
 	sigemptyset(&none);
@@ -249,13 +260,13 @@ static _Noreturn void child_main(const struct launch_plan *plan)
 		child_check(plan, "execveat " FILES_HELPER,
 			    syscall(SYS_execveat, FILES_UPLOAD_FD + HELPER_PROGRAM, "",
 				    plan->spawn->argv, plan->env, AT_EMPTY_PATH));
-	for (uint32_t i = 0; plan->candidates[i] != NULL; i++) {
-		execve(plan->candidates[i], (char *const *)plan->spawn->argv,
-		       (char *const *)plan->env);
+	while ((path = search_path_next(&rest, plan->spawn->argv[0], buffer)) != NULL) {
+		execve(path, (char *const *)plan->spawn->argv, (char *const *)plan->env);
 		if (errno != ENOENT && errno != ENOTDIR)
 			errnum = errno;
 	}
-	interpreter_find_fault(plan->spawn->argv[0], plan->search_path, &plan->status->interpreter);
+	interpreter_find_fault(plan->spawn->argv[0], search_path(plan->env),
+			       &plan->status->interpreter);
 	errno = errnum;
 	child_fail(plan, STAGE_EXEC, "execve", plan->spawn->argv[0]);
 }

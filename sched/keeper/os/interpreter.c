@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <link.h>
 #include <stdio.h>
 #include <string.h>
@@ -79,27 +78,39 @@ static bool check_program(const char *path, struct interpreter_fault *out)
 	return out->errnum != 0;
 }
 
+const char *search_path_next(const char **rest, const char *program, char buffer[PATH_MAX])
+{
+	const size_t name_size = strlen(program) + 1;
+
+	if (*rest != NULL && (program[0] == '\0' || strchr(program, '/') != NULL)) {
+		*rest = NULL;
+		return program;
+	}
+	while (*rest != NULL) {
+		const size_t len = strcspn(*rest, ":");
+		const struct bytes directory = len > 0 ? bytes_of(*rest, len) : BYTES(".");
+
+		*rest = (*rest)[len] == ':' ? *rest + len + 1 : NULL;
+		if (directory.len + 1 + name_size <= PATH_MAX) {
+			memcpy(buffer, directory.data, directory.len);
+			buffer[directory.len] = '/';
+			memcpy(buffer + directory.len + 1, program, name_size);
+			return buffer;
+		}
+	}
+	return NULL;
+}
+
 bool interpreter_find_fault(const char *program, const char *search_path,
 			    struct interpreter_fault *out)
 {
-	const size_t name_size = strlen(program) + 1;
-	char path[PATH_MAX];
+	char buffer[PATH_MAX];
+	const char *rest = search_path ? search_path : "/bin:/usr/bin", *path; /* as in execvp */
 
 	out->errnum = 0;
-	if (strchr(program, '/') != NULL)
-		return check_program(program, out);
-	for (const char *entry = search_path; entry != NULL;) {
-		const size_t len = strcspn(entry, ":");
-
-		if (len + 1 + name_size <= sizeof(path)) {
-			memcpy(path, entry, len);
-			path[len] = '/';
-			memcpy(path + len + 1, program, name_size);
-			if (check_program(len > 0 ? path : program, out))
-				return true;
-		}
-		entry = entry[len] == ':' ? entry + len + 1 : NULL;
-	}
+	while ((path = search_path_next(&rest, program, buffer)) != NULL)
+		if (check_program(path, out))
+			return true;
 	return false;
 }
 

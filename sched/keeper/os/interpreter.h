@@ -3,6 +3,7 @@
 #ifndef SCHED_KEEPER_OS_INTERPRETER_H
 #define SCHED_KEEPER_OS_INTERPRETER_H
 
+#include <limits.h>
 #include <stdbool.h>
 
 #define INTERPRETER_PATH_MAX 256u /* as much as the kernel reads of a `#!` line */
@@ -16,6 +17,9 @@ struct interpreter_message {
 	char s[INTERPRETER_PATH_MAX + 128];
 };
 
+/* The next path at which to look for `program`, or NULL. `*rest` starts as the value of PATH. Safe
+ * between vfork and exec. */
+const char *search_path_next(const char **rest, const char *program, char buffer[PATH_MAX]);
 /* Whether `program`, which is looked up in `search_path` unless it has a slash, needs an interpreter
  * that is missing or not executable. Safe between vfork and exec. */
 bool interpreter_find_fault(const char *program, const char *search_path,

@@ -10,9 +10,7 @@
 #include "sched/proto/exec_options.h"
 #include "sched/proto/job_token.h"
 
-#define PATH_CANDIDATES_MAX 64u
-#define CANDIDATE_TEXT_MAX  16384u
-#define ENV_MAX             (ARGV_MAX + 64u)
+#define ENV_MAX (ARGV_MAX + 64u)
 /* Secrets and files are staged at or above this descriptor, clear of the child's dup2 targets. */
 #define HIGH_FD 64
 
@@ -63,12 +61,9 @@ struct launch_plan {
 	pid_t keeper_pid;
 	uint64_t deadline_us; /* the child is killed unless it has called exec by then */
 	struct launch_rlimits rlimits;
-	const char *search_path;
-	const char *candidates[PATH_CANDIDATES_MAX + 1];
 	const char *env[ENV_MAX + 3];
 	char job_login[JOB_KEY_FILE_MAX + sizeof(struct job_token_text)];
 	char user_env[2][KEEPER_TEXT_MAX + 16];
-	char candidate_text[CANDIDATE_TEXT_MAX];
 };
 
 #endif
