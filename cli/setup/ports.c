@@ -1,9 +1,13 @@
 /* Tests whether ports are free by binding them. */
 #include "cli/setup/ports.h"
 
+#include <errno.h>
+#include <stdio.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
+#include "core/os/fd.h"
 #include "core/proto/view.h"
 #include "net/os/sockaddr.h"
 
@@ -31,10 +35,25 @@ static bool is_free_on_loopback(int type, uint32_t port)
 	return port_is_free(type, addr_v4(127, 0, 0, 1, (uint16_t)port));
 }
 
+/* An abstract socket is the lock: like the port, it belongs to the network namespace. It stays open
+ * until this process exits. */
+static bool reserve(uint32_t port)
+{
+	struct sockaddr_un name = {.sun_family = AF_UNIX};
+	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	snprintf(name.sun_path + 1, sizeof(name.sun_path) - 1, "witan-port-%u", port);
+	if (fd < 0 || bind(fd, (struct sockaddr *)&name, sizeof(name)) == 0)
+		return true;
+	fd_close(fd);
+	return errno != EADDRINUSE;
+}
+
 uint16_t ports_find_free(uint16_t from)
 {
 	for (uint32_t port = from; port + 2 * VIEW_PORT_STEP < EPHEMERAL_PORT_MIN; port++) {
-		bool is_free = is_free_on_loopback(SOCK_STREAM, port);
+		/* Reserve first: a test could take the port just as its owner binds it. */
+		bool is_free = reserve(port) && is_free_on_loopback(SOCK_STREAM, port);
 		for (uint32_t view = 1; view <= VIEW_COUNT && is_free; view++)
 			is_free = is_free_on_loopback(SOCK_STREAM, port + view * VIEW_PORT_STEP) &&
 				  is_free_on_loopback(SOCK_DGRAM, port + view * VIEW_PORT_STEP);
@@ -47,7 +66,7 @@ uint16_t ports_find_free(uint16_t from)
 uint16_t ports_find_free_tcp(uint16_t from)
 {
 	for (uint32_t port = from; port < EPHEMERAL_PORT_MIN; port++)
-		if (is_free_on_loopback(SOCK_STREAM, port))
+		if (reserve(port) && is_free_on_loopback(SOCK_STREAM, port))
 			return (uint16_t)port;
 	return 0;
 }
