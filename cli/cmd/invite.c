@@ -46,7 +46,8 @@ static int load_cluster(const struct config *config, struct invite *invite)
 		invite_init_secure(invite, credentials.keyring.cluster, credentials.trust.ca_key,
 				   ROLE_WORKER);
 	else
-		code = fail(EXIT_DENIED, "a worker cannot manage invites; run this on a scheduler");
+		code = fail(EXIT_DENIED,
+			    "this node cannot manage invites; run this on a scheduler");
 	credentials_wipe(&credentials);
 	return code;
 }

@@ -67,7 +67,7 @@ static int load_keyring(struct migration *m)
 		code = key_files_load_credentials_or_report(m->config, m->install.data_dir,
 							    &m->credentials);
 	if (code == EXIT_OK && !keyring_has_store_key(&m->credentials.keyring))
-		return fail(EXIT_CONFIG, "a worker has no store key; run this on a scheduler");
+		return fail(EXIT_CONFIG, "this node has no store key; run this on a scheduler");
 	return code;
 }
 

@@ -58,10 +58,10 @@ static void handle_members(struct node *n, const struct event *event,
 		return;
 	}
 	if (!n->views[args.view]) {
-		router_respond_error(
-			event, EXIT_USAGE,
-			"a worker cannot list the schedulers view; run this command on a scheduler",
-			outbox);
+		router_respond_error(event, EXIT_USAGE,
+				     "this node cannot list the schedulers view; run this command "
+				     "on a scheduler",
+				     outbox);
 		return;
 	}
 	const char *error = listing_page_init(&page, request, &member_view);
@@ -81,7 +81,7 @@ static void handle_udp_check(struct node *n, const struct event *event,
 	if (udp_check_request_decode(request->arguments, &args) == OK &&
 	    args.view == VIEW_SCHEDULERS && !n->views[VIEW_SCHEDULERS])
 		router_respond_error(event, EXIT_USAGE,
-				     "cannot check the scheduler gossip port on a worker", outbox);
+				     "this node has no scheduler gossip port to check", outbox);
 	else
 		udp_checks_start(&n->udp_checks, event, request, outbox);
 }
