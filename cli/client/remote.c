@@ -39,7 +39,6 @@ uint32_t remote_resolve(const char *text, uint16_t port, struct addr *out, uint3
 	struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_ADDRCONFIG};
 	struct addrinfo *found = NULL;
 	char host[CONFIG_HOST_MAX + 1];
-	uint32_t count = 0;
 
 	must(max > 0);
 	if (addr_parse(text, port, out) == OK)
@@ -55,11 +54,7 @@ uint32_t remote_resolve(const char *text, uint16_t port, struct addr *out, uint3
 	host[len] = '\0';
 	if (getaddrinfo(host, NULL, &hints, &found) != 0)
 		return 0;
-	for (struct addrinfo *info = found; info && count < max; info = info->ai_next) {
-		struct addr addr = sockaddr_to_addr(info->ai_addr);
-		if (!addr_is_none(addr))
-			out[count++] = addr_with_port(addr, (uint16_t)parsed_port);
-	}
+	const uint32_t count = sockaddr_sample(found, (uint16_t)parsed_port, out, max);
 	freeaddrinfo(found);
 	return count;
 }

@@ -3,7 +3,9 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <sodium.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "core/base/must.h"
 
@@ -108,4 +110,25 @@ enum err err_from_file_errno(int errnum)
 	default:
 		return ERR_IO;
 	}
+}
+
+/* Selection sampling (Knuth's Algorithm S) for each family. Index 0 is IPv4, and 1 is IPv6. */
+uint32_t sockaddr_sample(const struct addrinfo *found, uint16_t port, struct addr *out,
+			 uint32_t max)
+{
+	uint32_t unseen[2] = {0, 0}, room[2], count = 0;
+
+	for (const struct addrinfo *ai = found; ai != NULL; ai = ai->ai_next)
+		unseen[ai->ai_family == AF_INET6]++;
+	room[0] = MIN(unseen[0], max - MIN(unseen[1], max / 2));
+	room[1] = max - room[0];
+	for (const struct addrinfo *ai = found; ai != NULL; ai = ai->ai_next) {
+		const bool is_v6 = ai->ai_family == AF_INET6;
+
+		if (randombytes_uniform(unseen[is_v6]--) < room[is_v6]) {
+			room[is_v6]--;
+			out[count++] = addr_with_port(sockaddr_to_addr(ai->ai_addr), port);
+		}
+	}
+	return count;
 }

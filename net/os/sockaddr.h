@@ -2,6 +2,7 @@
 #ifndef NET_OS_SOCKADDR_H
 #define NET_OS_SOCKADDR_H
 
+#include <netdb.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 
@@ -22,5 +23,9 @@ struct addr sockaddr_to_addr(const struct sockaddr *from);
 enum err err_from_socket_errno(int errnum);
 /* `errnum` must not be negative. Unrecognized values map to ERR_IO. */
 enum err err_from_file_errno(int errnum);
+/* Store the addresses of a DNS answer, in order, and return their number. Of more than `max`, each
+ * call takes a new sample. Neither family crowds out the other, since a node reaches only one. */
+uint32_t sockaddr_sample(const struct addrinfo *found, uint16_t port, struct addr *out,
+			 uint32_t max);
 
 #endif

@@ -47,8 +47,6 @@ static enum err getaddrinfo_err(int status)
 
 static void add_unique(struct addr addr, struct resolve_task *request)
 {
-	if (addr.family == ADDR_NONE || request->addr_count == RESOLVED_ADDRS_MAX)
-		return;
 	for (uint32_t i = 0; i < request->addr_count; i++)
 		if (addr_equal(request->addrs[i], addr))
 			return;
@@ -59,12 +57,16 @@ static enum err resolve_host(const char *name, uint16_t port, struct resolve_tas
 {
 	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
 	struct addrinfo *found = NULL;
+	struct addr addrs[RESOLVED_ADDRS_MAX];
 	enum err err = getaddrinfo_err(getaddrinfo(name, NULL, &hints, &found));
 
 	if (err != OK)
 		return err;
-	for (const struct addrinfo *ai = found; ai != NULL; ai = ai->ai_next)
-		add_unique(addr_with_port(sockaddr_to_addr(ai->ai_addr), port), request);
+	const uint32_t count =
+		sockaddr_sample(found, port, addrs, RESOLVED_ADDRS_MAX - request->addr_count);
+
+	for (uint32_t i = 0; i < count; i++)
+		add_unique(addrs[i], request);
 	freeaddrinfo(found);
 	return request->addr_count > 0 ? OK : ERR_NOT_FOUND;
 }
