@@ -91,11 +91,11 @@ bool slurm_payload_read(struct slurm_payload *out)
 
 static uint32_t count_cpus(const struct supervisor *s)
 {
-	cpu_set_t set;
+	cpu_set_t set[8]; /* Linux supports 8,192 CPUs */
 
-	if (!slurm_option(&s->options, "exclusive") || sched_getaffinity(0, sizeof(set), &set) != 0)
+	if (!slurm_option(&s->options, "exclusive") || sched_getaffinity(0, sizeof(set), set) != 0)
 		return s->shape.node_cpus;
-	uint32_t cpus = (uint32_t)CPU_COUNT(&set);
+	uint32_t cpus = (uint32_t)CPU_COUNT_S(sizeof(set), set);
 
 	if (s->payload.most_cpus > 0) /* a job is not told its worker's `cpus` setting */
 		cpus = MAX(MIN(cpus, s->payload.most_cpus), s->payload.fewest_cpus);

@@ -21,7 +21,7 @@
 #include "core/os/fd.h"
 #include "sched/keeper/os/procfs.h"
 
-#define COMMAND_ARGS_MAX 64u
+#define COMMAND_ARGS_MAX 128u /* as many as discovery_exec can hold */
 #define CHUNK            4096u
 #define REAP_POLL_MS     5u   /* poll interval between EOF on stdout and the child's exit */
 #define EXTRA_ENV_MAX    32u  /* variables added to the inherited environment */

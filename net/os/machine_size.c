@@ -83,12 +83,12 @@ static uint64_t positive_sysconf(int name)
 
 void machine_size_detect(const char *job_cgroup, uint64_t *cpu_percent, uint64_t *memory)
 {
-	cpu_set_t allowed;
+	cpu_set_t allowed[8]; /* Linux supports 8,192 CPUs, and refuses a mask that is too small */
 
 	*cpu_percent = 100 * positive_sysconf(_SC_NPROCESSORS_ONLN);
 	*memory = positive_sysconf(_SC_PHYS_PAGES) * positive_sysconf(_SC_PAGESIZE);
-	if (sched_getaffinity(0, sizeof(allowed), &allowed) == 0)
-		lower(cpu_percent, 100 * (uint64_t)CPU_COUNT(&allowed));
+	if (sched_getaffinity(0, sizeof(allowed), allowed) == 0)
+		lower(cpu_percent, 100 * (uint64_t)CPU_COUNT_S(sizeof(allowed), allowed));
 	if (job_cgroup[0] == '/')
 		machine_size_apply_cgroup(job_cgroup, cpu_percent, memory);
 	else

@@ -98,8 +98,7 @@ void procfs_snapshot_init(struct procfs_snapshot *snapshot)
 	struct dirent *entry;
 
 	*snapshot = (struct procfs_snapshot){0};
-	while (directory != NULL && snapshot->count < PROCFS_PROCESSES_MAX &&
-	       (entry = readdir(directory)) != NULL) {
+	while (directory != NULL && (entry = readdir(directory)) != NULL) {
 		int32_t pid = (int32_t)strtol(entry->d_name, NULL, 10);
 
 		if (pid > 0)
