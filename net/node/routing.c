@@ -197,6 +197,9 @@ static struct router_view current_view(struct node *n, const struct event *event
 
 	if (!n->lifecycle.is_director && rpc_method_route(request->method) != ROUTE_LOCAL) {
 		view.scheduler = pick_scheduler(n, event);
+		/* A member has no relayed link, so a standby forwards for it across a cut. */
+		if (node_is_member_only(n))
+			view.director = view.scheduler;
 		/* Tokens are never relayed through workers. */
 		if (!request->has_token || !id_is_none(view.scheduler.id))
 			view.relay = pick_relay(n, event, view.scheduler);
