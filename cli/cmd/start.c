@@ -202,7 +202,6 @@ static int run_with_restarts(struct agent *agent, struct loop_options *options)
 
 	for (;;) {
 		options->addr = agent->interface.addr;
-		options->dev = addr_is_loopback(options->addr);
 		if (!clone_check_passes(options))
 			return EXIT_CONFIG;
 		int code = loop_run(options);

@@ -2,6 +2,7 @@
 #include "cli/setup/address.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "cli/base/fail.h"
 #include "core/proto/rpc.h"
@@ -10,12 +11,13 @@
 static enum err select_interface(const struct config *c, const struct interface *lost,
 				 struct interface *out, char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
-	struct interface interfaces[INTERFACES_MAX];
+	struct interface *interfaces;
+	const uint32_t interface_count = interfaces_list(&interfaces);
 	struct cidr ranges[CIDRS_MAX];
 	struct private_address_input selection = {.interfaces = interfaces,
 						  .ranges = ranges,
 						  .lost = lost,
-						  .interface_count = interfaces_list(interfaces)};
+						  .interface_count = interface_count};
 	struct bytes item;
 
 	for (const char *cursor = c->private_ip_selector;
@@ -26,6 +28,7 @@ static enum err select_interface(const struct config *c, const struct interface 
 			selection.range_count++;
 	}
 	enum err err = private_address_select(&selection, out, text);
+	free(interfaces);
 	out->addr.port = (uint16_t)c->private_port;
 	return err;
 }

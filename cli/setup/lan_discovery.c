@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -33,12 +34,14 @@ struct lan_scan {
 /* Returns 0 if at least one group was joined, else the last errno. */
 static int open_sockets(struct lan_scan *scan, const struct config *c)
 {
-	struct interface interfaces[INTERFACES_MAX];
+	struct interface *interfaces;
+	const uint32_t interface_count = interfaces_list(&interfaces);
 	struct multicast_group group[MULTICAST_SOCKETS_MAX];
-	uint32_t count = multicast_groups_select(c, scan->local_addr, false, interfaces,
-						 interfaces_list(interfaces), group);
+	uint32_t count =
+		multicast_groups_select(c, scan->local_addr, interfaces, interface_count, group);
 	int last_errno = ENODEV;
 
+	free(interfaces);
 	for (uint32_t i = 0; i < count; i++) {
 		int errnum = multicast_socket_open(&group[i], c->multicast_ttl,
 						   &scan->fds[scan->count].fd);

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 #include "net/os/sockaddr.h"
 
@@ -91,32 +92,33 @@ static void mark_temporary(struct interface *interfaces, uint32_t count)
 	fclose(file);
 }
 
-uint32_t interfaces_list(struct interface interfaces[INTERFACES_MAX])
+uint32_t interfaces_list(struct interface **out)
 {
 	struct ifaddrs *ifaddrs;
-	uint32_t count = 0;
+	struct interface *interfaces = NULL;
+	uint32_t count = 0, capacity = 0;
 
+	*out = NULL;
 	if (getifaddrs(&ifaddrs) < 0)
 		return 0;
-	for (const struct ifaddrs *ifa = ifaddrs; ifa != NULL && count < INTERFACES_MAX;
-	     ifa = ifa->ifa_next) {
+	for (const struct ifaddrs *ifa = ifaddrs; ifa != NULL; ifa = ifa->ifa_next) {
 		struct addr addr = sockaddr_to_addr(ifa->ifa_addr);
 
 		if (addr.family == ADDR_NONE || is_link_local(addr))
 			continue;
-		interfaces[count] = (struct interface){.addr = addr_with_port(addr, 0)};
+		GROW(interfaces, capacity, count + 1, 16);
+		interfaces[count] = (struct interface){.addr = addr, .up = ifa->ifa_flags & IFF_UP};
 		snprintf(interfaces[count].name, sizeof interfaces[count].name, "%s",
 			 ifa->ifa_name);
 		/* Strip an alias suffix, as in `eth0:1`. */
 		interfaces[count].name[strcspn(interfaces[count].name, ":")] = 0;
-		interfaces[count].up = (ifa->ifa_flags & IFF_UP) != 0;
 		count++;
 	}
 	freeifaddrs(ifaddrs);
 	read_routes_v4(interfaces, count);
 	read_routes_v6(interfaces, count);
 	mark_temporary(interfaces, count);
-	must(count <= INTERFACES_MAX);
+	*out = interfaces;
 	return count;
 }
 

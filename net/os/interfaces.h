@@ -2,12 +2,11 @@
 #ifndef NET_OS_INTERFACES_H
 #define NET_OS_INTERFACES_H
 
-#include "core/base/limits.h"
 #include "net/os/private_address.h"
 
 /* List all IPv4 and IPv6 addresses in the kernel's order, including loopback but not link-local
- * ones. Returns the count, at most INTERFACES_MAX, or 0 on failure. */
-uint32_t interfaces_list(struct interface interfaces[INTERFACES_MAX]);
+ * ones. Returns the count, or 0 on failure. The caller frees `*out`. */
+uint32_t interfaces_list(struct interface **out);
 /* Returns false only if the kernel confirms that `addr` is not a local address. */
 bool interfaces_have_addr(struct addr addr);
 

@@ -10,8 +10,6 @@
 
 #include "net/os/sockaddr.h"
 
-_Static_assert(INTERFACE_NAME_MAX == IFNAMSIZ, "must match the kernel's limit");
-
 /* All of 127.0.0.0/8 belongs to lo, although the kernel lists only one address. */
 static bool interface_has_addr(const char *name, struct addr private_addr,
 			       const struct interface *interfaces, uint32_t count)
@@ -36,7 +34,7 @@ static uint32_t add_unique(struct multicast_group out[MULTICAST_SOCKETS_MAX], ui
 	return count;
 }
 
-uint32_t multicast_groups_select(const struct config *config, struct addr private_addr, bool dev,
+uint32_t multicast_groups_select(const struct config *config, struct addr private_addr,
 				 const struct interface *interfaces, uint32_t count,
 				 struct multicast_group out[MULTICAST_SOCKETS_MAX])
 {
@@ -55,9 +53,8 @@ uint32_t multicast_groups_select(const struct config *config, struct addr privat
 			chosen = add_unique(out, chosen, &group);
 		}
 		for (uint32_t k = 0; k < count && !config->multicast_interfaces[0]; k++) {
-			if (!interface_has_addr(interfaces[k].name, private_addr, interfaces,
-						count) &&
-			    !(dev && strcmp(interfaces[k].name, "lo") == 0))
+			if (!interface_has_addr(interfaces[k].name, private_addr, &interfaces[k],
+						1))
 				continue;
 			memcpy(group.interface, interfaces[k].name, sizeof group.interface);
 			chosen = add_unique(out, chosen, &group);

@@ -14,8 +14,8 @@ struct multicast_group {
 
 /* Pair each group with the interfaces to use, and return the number of pairs. These are the
  * configured interfaces, even if absent. Without any, they are the interface that has
- * `private_addr` and, in `dev` mode, loopback. */
-uint32_t multicast_groups_select(const struct config *config, struct addr private_addr, bool dev,
+ * `private_addr`. */
+uint32_t multicast_groups_select(const struct config *config, struct addr private_addr,
 				 const struct interface *interfaces, uint32_t count,
 				 struct multicast_group out[MULTICAST_SOCKETS_MAX]);
 bool multicast_group_equal(const struct multicast_group *a, const struct multicast_group *b);

@@ -8,6 +8,8 @@
 
 #include "core/base/must.h"
 
+#define LISTED_MAX 6u /* addresses in a message, which must have room for its advice */
+
 /* Append to the message, truncating it at the end of the buffer. */
 __attribute__((format(printf, 2, 3))) static void append_text(char text[PRIVATE_ADDRESS_TEXT_MAX],
 							      const char *format, ...)
@@ -125,26 +127,29 @@ static uint32_t count_matches(const struct private_address_input *input, enum ad
 	return n;
 }
 
-/* Append the matching addresses other than `except`: `10.0.0.1 (eth0), 10.1.0.1 (eth1, down)`. */
+/* Append the matching addresses other than `except`: `10.0.0.1 (eth0), 10.1.0.1 (eth1, down)`.
+ * The first on the default route is always named, since it is the likeliest choice. */
 static void append_matches(const struct private_address_input *input, enum address_filter filter,
 			   const struct interface *except, char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
-	const char *comma = "";
+	uint32_t listed = 0, omitted = 0;
+	bool has_default = false;
 
 	for (uint32_t i = 0; i < input->interface_count; i++) {
-		if (&input->interfaces[i] == except ||
-		    !matches_filter(input, filter, &input->interfaces[i]))
-			continue;
-		append_text(text, "%s%s (%s%s)", comma, addr_ip_text(input->interfaces[i].addr).s,
-			    input->interfaces[i].name, input->interfaces[i].up ? "" : ", down");
-		comma = ", ";
-	}
-}
+		const struct interface *interface = &input->interfaces[i];
 
-static void append_flag_hint(const struct interface *interface, char text[PRIVATE_ADDRESS_TEXT_MAX])
-{
-	append_text(text, ": " PRIVATE_ADDRESS_FIX "%s/%d", addr_ip_text(interface->addr).s,
-		    interface->addr.family == ADDR_V4 ? 32 : 128);
+		if (interface == except || !matches_filter(input, filter, interface))
+			continue;
+		if (listed < LISTED_MAX || (interface->default_route && !has_default))
+			append_text(text, "%s%s (%s%s)", listed++ ? ", " : "",
+				    addr_ip_text(interface->addr).s, interface->name,
+				    interface->up ? "" : ", down");
+		else
+			omitted++;
+		has_default |= interface->default_route;
+	}
+	if (omitted > 0)
+		append_text(text, " and %u more", omitted);
 }
 
 static enum err use_address(const struct interface *interface, struct interface *out)
@@ -184,7 +189,8 @@ static enum err fail_with_candidates(const struct private_address_input *input,
 {
 	append_text(text, "%s: ", reason);
 	append_matches(input, filter, NULL, text);
-	append_flag_hint(first, text);
+	append_text(text, ": " PRIVATE_ADDRESS_FIX "%s/%d", addr_ip_text(first->addr).s,
+		    first->addr.family == ADDR_V4 ? 32 : 128);
 	if (count_matches(input, FILTER_DEFAULT_ROUTE, NULL) == 0)
 		return ERR_NOT_FOUND;
 	return filter == FILTER_EXTERNAL ? ERR_UNREACHABLE : ERR_REFUSED;
@@ -202,11 +208,6 @@ enum err private_address_select(const struct private_address_input *input, struc
 	text[0] = '\0';
 	if (input->range_count > 0)
 		return select_by_ranges(input, out, text);
-	if (input->dev) {
-		*out = (struct interface){
-			.name = "lo", .addr = addr_v4(127, 0, 0, 1, 0), .up = true};
-		return OK;
-	}
 	n = count_matches(input, FILTER_PRIVATE_DEFAULT_ROUTE, &first);
 	if (n == 1)
 		return use_address(first, out);
@@ -220,8 +221,7 @@ enum err private_address_select(const struct private_address_input *input, struc
 	if (n > 1)
 		return fail_with_candidates(input, FILTER_PRIVATE, first,
 					    "several private addresses", text);
-	n = count_matches(input, FILTER_EXTERNAL, &first);
-	if (n > 0)
+	if (count_matches(input, FILTER_EXTERNAL, &first) > 0)
 		return fail_with_candidates(
 			input, FILTER_EXTERNAL, first,
 			"no private address, only public ones or ones that are down", text);

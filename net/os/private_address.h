@@ -3,9 +3,8 @@
  * With --private_ip_selector, the first match in interface order wins. Several matches produce a
  * warning; no match is an error that lists the machine's addresses.
  *
- * Without a selector, `dev` mode uses loopback. Otherwise the choice is the only private address on
- * the default route's interface, or else the only private address. If there are several or none,
- * the error suggests a selector.
+ * Without a selector, the choice is the only private address on the default route's interface, or
+ * else the only private address. If there are several or none, the error suggests a selector.
  *
  * The address of a container or VM bridge is local to the machine. It is used only if a selector
  * matches nothing else. A temporary IPv6 address is used only if no stable one on its interface
@@ -39,7 +38,6 @@ struct private_address_input {
 	uint32_t interface_count;
 	const struct cidr *ranges; /* --private_ip_selector */
 	uint32_t range_count;
-	bool dev;
 	/* The address that a running node has lost, or NULL. Its replacement has the same family, and
 	 * is on the same interface, on the default route, or selected. A short outage therefore does
 	 * not move the node to an unrelated network. */

@@ -225,7 +225,6 @@ enum err discovery_check_run(const struct discovery_check_options *options,
 	struct loop_options loop_options = {
 		.config = options->config,
 		.addr = options->addr,
-		.dev = addr_is_loopback(options->addr),
 		.log_context = check,
 		.log = on_log,
 	};

@@ -115,7 +115,6 @@ void drivers_start_multicast(struct drivers *d, const struct loop_options *optio
 	const struct multicast_options multicast_options = {
 		.config = options->config,
 		.private_addr = options->addr,
-		.dev = options->dev,
 		.log_context = (void *)(uintptr_t)options,
 		.log = log_line,
 	};

@@ -39,7 +39,6 @@ struct loop_options {
 	struct addr addr;    /* private address, with the RPC port */
 	uint8_t roles;       /* ROLE_* bits */
 	bool self_restarted; /* the previous run, at this address, returned EXIT_RESTART */
-	bool dev;            /* single-machine cluster: also send beacons on loopback */
 	bool serve_https;    /* run witan-http on public_port */
 	void *log_context;
 	/* Write one log entry. `fields` is "NAME=value\n..." or "". */

@@ -207,13 +207,14 @@ static struct membership membership_take(struct multicast *m, const struct multi
  * ones. */
 static void update_memberships(struct multicast *m)
 {
-	struct interface interfaces[INTERFACES_MAX];
+	struct interface *interfaces;
+	const uint32_t interface_count = interfaces_list(&interfaces);
 	struct multicast_group wanted[MULTICAST_SOCKETS_MAX];
-	uint32_t count =
-		multicast_groups_select(m->options.config, m->options.private_addr, m->options.dev,
-					interfaces, interfaces_list(interfaces), wanted);
+	uint32_t count = multicast_groups_select(m->options.config, m->options.private_addr,
+						 interfaces, interface_count, wanted);
 	struct membership memberships[MULTICAST_SOCKETS_MAX];
 
+	free(interfaces);
 	if (count == 0)
 		return;
 	for (uint32_t i = 0; i < count; i++)

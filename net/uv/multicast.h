@@ -23,7 +23,6 @@
 struct multicast_options {
 	const struct config *config; /* must outlive the driver */
 	struct addr private_addr;
-	bool dev; /* also use loopback */
 	void *log_context;
 	void (*log)(void *context, enum log_level level, const char *text);
 };

@@ -292,7 +292,6 @@ int voter_run(const struct voter_start *start)
 		.socket = "",
 		.addr = addr_v4(127, 0, 0, 1, start->port),
 		.roles = ROLE_SCHEDULER,
-		.dev = true,
 		.log_context = log,
 		.log = write_log,
 	};

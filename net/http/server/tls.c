@@ -12,6 +12,7 @@
 
 #define RENEWAL_PERIOD_S (CERTIFICATE_LIFETIME_S / 3)
 #define PEM_FILE_MAX     (1 << 20)
+#define ADDRESSES_MAX    64u /* clients refuse very large certificates */
 
 static struct tls_pair *pair_new(void)
 {
@@ -55,11 +56,12 @@ static void install(struct tls *tls, struct tls_pair *pair, char *issued_names, 
 
 /* --- generated certificates --- */
 
-/* The caller frees the result. */
-static char *collect_names(const struct https_settings *settings)
+/* The interfaces with a default route have a quota of their own, so that service addresses on the
+ * others cannot crowd them out. The caller frees the result. */
+static char *collect_names(const struct https_settings *settings, uint32_t *omitted)
 {
-	struct interface interfaces[INTERFACES_MAX];
-	uint32_t count = interfaces_list(interfaces);
+	struct interface *interfaces;
+	uint32_t count = interfaces_list(&interfaces), routed = 0, others = 0;
 	char host[NAME_MAX_LEN + 1] = "", *names = NULL;
 	size_t len;
 	FILE *out = open_memstream(&names, &len);
@@ -67,8 +69,15 @@ static char *collect_names(const struct https_settings *settings)
 	must(out);
 	(void)gethostname(host, sizeof host);
 	fprintf(out, "%s,%s,%s,localhost,127.0.0.1,::1", settings->names, settings->name, host);
-	for (uint32_t i = 0; i < count; i++)
-		fprintf(out, ",%s", addr_ip_text(interfaces[i].addr).s);
+	for (uint32_t i = 0; i < count; i++) {
+		const uint32_t rank = interfaces[i].default_route ? routed++ : others++;
+
+		if (rank < ADDRESSES_MAX)
+			fprintf(out, ",%s", addr_ip_text(interfaces[i].addr).s);
+		else
+			(*omitted)++;
+	}
+	free(interfaces);
 	int rc = fclose(out);
 
 	must(rc == 0 && names);
@@ -80,7 +89,8 @@ static char *collect_names(const struct https_settings *settings)
 static bool issue_if_needed(struct tls *tls, time_t now)
 {
 	const time_t start = now - now % RENEWAL_PERIOD_S;
-	char *names = collect_names(&tls->settings);
+	uint32_t omitted = 0;
+	char *names = collect_names(&tls->settings, &omitted);
 	bool is_current = tls->issued_names && strcmp(names, tls->issued_names) == 0 &&
 			  start == tls->period_start;
 	struct tls_pair *pair = is_current ? NULL : pair_new();
@@ -88,6 +98,11 @@ static bool issue_if_needed(struct tls *tls, time_t now)
 	if (pair && authority_issue(&tls->ca, names, start, pair->credentials)) {
 		install(tls, pair, names, start + CERTIFICATE_LIFETIME_S);
 		tls->period_start = start;
+		if (omitted > 0)
+			fprintf(stderr,
+				"the certificate omits %u of this machine's addresses; add those "
+				"that clients use to public_names\n",
+				omitted);
 		return true;
 	}
 	if (pair)

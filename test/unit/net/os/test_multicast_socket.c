@@ -34,15 +34,15 @@ static void set(const char *name, const char *value)
 	assert_int_equal(config_set(&c, name, value, ORIGIN_FLAG, why), OK);
 }
 
-static uint32_t choose(struct addr ours, bool dev)
+static uint32_t choose(struct addr ours)
 {
-	return multicast_groups_select(&c, ours, dev, seen, 4, g);
+	return multicast_groups_select(&c, ours, seen, 4, g);
 }
 
 static void an_address_that_no_interface_has_chooses_none(void **state)
 {
 	(void)state;
-	assert_int_equal(choose(addr_v4(10, 0, 0, 9, 8081), false), 0);
+	assert_int_equal(choose(addr_v4(10, 0, 0, 9, 8081)), 0);
 }
 
 static void an_interface_that_is_not_there_can_not_be_joined(void **state)
@@ -51,7 +51,7 @@ static void an_interface_that_is_not_there_can_not_be_joined(void **state)
 
 	(void)state;
 	set("multicast_interfaces", "nosuch0");
-	assert_int_equal(choose(addr_v4(10, 0, 0, 1, 8081), false), 1);
+	assert_int_equal(choose(addr_v4(10, 0, 0, 1, 8081)), 1);
 	assert_int_equal(multicast_socket_open(&g[0], 1, &fd), ENODEV);
 	assert_int_equal(fd, -1);
 }
@@ -59,10 +59,10 @@ static void an_interface_that_is_not_there_can_not_be_joined(void **state)
 static void without_a_wish_it_is_the_interface_of_the_private_address(void **state)
 {
 	(void)state;
-	assert_int_equal(choose(addr_v4(10, 1, 0, 1, 8081), false), 1);
+	assert_int_equal(choose(addr_v4(10, 1, 0, 1, 8081)), 1);
 	assert_string_equal(g[0].interface, "eth1");
 	assert_true(addr_equal(g[0].source, addr_v4(10, 1, 0, 1, 0)));
-	assert_int_equal(choose(seen[2].addr, false), 1);
+	assert_int_equal(choose(seen[2].addr), 1);
 	assert_string_equal(g[0].interface, "eth0");
 	assert_int_equal(g[0].addr.family, ADDR_V6);
 	assert_true(addr_is_none(g[0].source));
@@ -71,9 +71,8 @@ static void without_a_wish_it_is_the_interface_of_the_private_address(void **sta
 static void every_127_address_is_that_of_lo(void **state)
 {
 	(void)state;
-	assert_int_equal(choose(addr_v4(127, 0, 0, 7, 8081), false), 1);
+	assert_int_equal(choose(addr_v4(127, 0, 0, 7, 8081)), 1);
 	assert_string_equal(g[0].interface, "lo");
-	assert_int_equal(choose(addr_v4(10, 0, 0, 1, 8081), true), 2);
 }
 
 static void several_groups_go_to_several_interfaces(void **state)
@@ -81,7 +80,7 @@ static void several_groups_go_to_several_interfaces(void **state)
 	(void)state;
 	set("multicast_interfaces", "eth0,eth1");
 	set("multicast_group", "224.2.2.3,ff15::1");
-	assert_int_equal(choose(addr_v4(10, 0, 0, 1, 8081), false), 4);
+	assert_int_equal(choose(addr_v4(10, 0, 0, 1, 8081)), 4);
 	for (int i = 0; i < 4; i++) {
 		assert_string_equal(g[i].interface, i % 2 ? "eth1" : "eth0");
 		assert_int_equal(g[i].addr.family, i < 2 ? ADDR_V4 : ADDR_V6);

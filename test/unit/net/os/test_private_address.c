@@ -13,7 +13,6 @@ static struct interface seen[8];
 static uint32_t seen_count;
 static struct cidr ranges[4];
 static uint32_t range_count;
-static bool dev;
 static const struct interface *lost;
 static char text[PRIVATE_ADDRESS_TEXT_MAX];
 
@@ -22,7 +21,6 @@ static int fresh(void **state)
 	(void)state;
 	memset(seen, 0, sizeof(seen));
 	seen_count = range_count = 0;
-	dev = false;
 	lost = NULL;
 	return 0;
 }
@@ -48,8 +46,7 @@ static enum err pick(struct interface *out)
 					  .interface_count = seen_count,
 					  .ranges = ranges,
 					  .range_count = range_count,
-					  .lost = lost,
-					  .dev = dev};
+					  .lost = lost};
 
 	return private_address_select(&s, out, text);
 }
@@ -173,16 +170,6 @@ static void a_selector_may_name_loopback(void **state)
 	taken("127.0.0.1", "");
 }
 
-static void dev_takes_loopback_unless_a_selector_says_otherwise(void **state)
-{
-	(void)state;
-	dev = true;
-	see("eth0", "10.0.0.5", true, true);
-	taken("127.0.0.1", "");
-	range("10.0.0.0/8");
-	taken("10.0.0.5", "");
-}
-
 static void a_list_too_long_for_its_text_is_cut_and_stays_a_text(void **state)
 {
 	static struct interface many[200];
@@ -196,7 +183,7 @@ static void a_list_too_long_for_its_text_is_cut_and_stays_a_text(void **state)
 		many[i].up = true;
 	}
 	assert_int_equal(private_address_select(&s, &out, text), ERR_NOT_FOUND);
-	assert_int_equal(strlen(text), PRIVATE_ADDRESS_TEXT_MAX - 1);
+	assert_non_null(strstr(text, " and 194 more: " PRIVATE_ADDRESS_FIX));
 }
 
 static void container_networks_are_not_selected_automatically(void **state)
@@ -258,7 +245,6 @@ int main(void)
 		cmocka_unit_test_setup(the_first_match_in_interface_order_is_taken_with_a_warning,
 				       fresh),
 		cmocka_unit_test_setup(a_selector_may_name_loopback, fresh),
-		cmocka_unit_test_setup(dev_takes_loopback_unless_a_selector_says_otherwise, fresh),
 		cmocka_unit_test_setup(a_list_too_long_for_its_text_is_cut_and_stays_a_text, fresh),
 		cmocka_unit_test_setup(container_networks_are_not_selected_automatically, fresh),
 		cmocka_unit_test_setup(selector_uses_a_container_network_last, fresh),
