@@ -290,6 +290,8 @@ swim:
 	build/release/swim threshold --jobs $$(nproc) swim lifeguard ours
 	build/release/swim interval --jobs $$(nproc) swim lifeguard ours
 	build/release/swim stable
+	build/release/swim outage 1000 500
+	build/release/swim outage 400 40 1.5 3 5 8 20
 
 lab: all
 	@DEPS=$(DEPS) test/need lab

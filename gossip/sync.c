@@ -195,8 +195,7 @@ static void finish_session(struct swim *s, struct sync_session *session)
 	}
 }
 
-/* After CONVERGED_MATCHES equal digests in a row, assume that the queued broadcasts have spread.
- * Otherwise a thousand nodes that start together would keep gossiping for minutes. */
+/* After CONVERGED_MATCHES equal digests in a row, assume that the queued broadcasts have spread. */
 static void track_convergence(struct swim *s, bool equal)
 {
 	if (!equal || s->matched_digest != s->members.digest)

@@ -10,8 +10,8 @@ TESTS = Path(__file__).resolve().parent
 
 # For each feature: its page of the manual, and patterns for its labs, VM suites and folders of unit tests.
 FEATURES = {
-    "Discovery": ("discovery", "addresses aws azure exec gcp kube* links moto multicast* names own-address seed "
-                  "store-discovery", "", "discovery"),
+    "Discovery": ("discovery", "addresses aws azure crowded-host exec gcp kube* links moto multicast* names "
+                  "own-address seed store-discovery", "", "discovery"),
     "Membership": ("nodes", "clones hundred journal member-* moved-node reinstall weather", "", "gossip"),
     "Events, labels and watchers": ("watch", "events *labels load-balancer watch*", "", "cli/watcher"),
     "Director and failover": ("failure-behaviour", "birth corrected-clock cut-link cycles drill failover* held isolate "

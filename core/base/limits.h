@@ -98,7 +98,7 @@
 #define NODE_INFO_CACHE_MAX 200000u
 /* Members whose node info is still missing or unverified, and so untrusted. More are refused. */
 #define PENDING_MEMBERS_MAX 4096u
-/* Concurrent probes: the periodic one, and those triggered by broken connections. */
+/* Concurrent probes: the periodic one, rechecks, and those of a sweep or a broken connection. */
 #define PROBES_MAX 8u
 /* Leave messages being verified in one view. More are dropped, as gossip repeats them. */
 #define PENDING_LEAVES_MAX 16u
@@ -198,8 +198,6 @@
 #define RESOLVED_ADDRS_MAX 64u
 /* Bytes queued for a keeper that is not reading. Above this it counts as disconnected. */
 #define KEEPER_QUEUE_MAX (64u << 20)
-/* Interface addresses of this machine, which are listed on the stack. */
-#define INTERFACES_MAX 64u
 /* Bytes of log entries that wait for a slow reader, about 30,000 lines. Further entries are dropped
  * and counted. */
 #define LOG_QUEUE_MAX (4u << 20)
