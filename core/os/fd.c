@@ -83,6 +83,18 @@ uid_t fd_peer_uid(int fd)
 	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 ? peer.uid : (uid_t)-1;
 }
 
+bool file_read_at(int directory, const char *name, struct buffer *out)
+{
+	const int fd = openat(directory, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return false;
+	const bool ok = fd_read_all(fd, out);
+
+	fd_close(fd);
+	return ok;
+}
+
 ssize_t read_file_start(const char *path, char *out, size_t size)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC);

@@ -21,6 +21,8 @@ uint64_t fd_raise_limit(void);
 /* The user at the other end of a Unix socket, or -1. */
 uid_t fd_peer_uid(int fd);
 
+/* fd_read_all() for the file `name`, as openat() finds it. Does not wait for a FIFO. */
+bool file_read_at(int directory, const char *name, struct buffer *out);
 /* Read the first `size` bytes of a file. Returns their number, or -1 if it cannot be opened. An
  * error ends the data, as when the process behind a file in /proc exits. */
 ssize_t read_file_start(const char *path, char *out, size_t size);

@@ -11,18 +11,6 @@
 #include "core/os/fd.h"
 #include "sched/proto/slurm_job.h"
 
-static bool read_session_file(struct buffer *out)
-{
-	const int fd = open(SLURM_SESSION_FILE, O_RDONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		return false;
-	const bool was_read = fd_read_all(fd, out);
-
-	close(fd);
-	return was_read && out->len > 0 && out->data[out->len - 1] == '\0';
-}
-
 void slurm_context_enter(const char *program)
 {
 	static struct buffer text; /* the environment borrows it */
@@ -32,7 +20,9 @@ void slurm_context_enter(const char *program)
 	if (!getenv("WITAN_SECRET_" SLURM_SECRET) || strcmp(program, SLURM_JOB_PROGRAM) == 0)
 		return;
 	buffer_init(&text, SLURM_SESSION_FILE_MAX);
-	if (!read_session_file(&text))
+	if (!file_read_at(AT_FDCWD, SLURM_SESSION_FILE, &text))
+		return;
+	if (text.len == 0 || text.data[text.len - 1] != '\0')
 		return;
 	char *directory = (char *)text.data;
 	const char *end = directory + text.len;

@@ -163,14 +163,11 @@ void upload_index_decode(struct upload_index *index, struct bytes content)
 
 void upload_index_load(struct upload_index *index, const char *path)
 {
-	const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	uint8_t checksum[CHECKSUM_SIZE];
 	struct buffer file = BUFFER_INIT(CACHE_SIZE_MAX);
 
 	*index = (struct upload_index){0};
-	if (fd < 0)
-		return;
-	if (fd_read_all(fd, &file) && file.len > CHECKSUM_SIZE) {
+	if (file_read_at(AT_FDCWD, path, &file) && file.len > CHECKSUM_SIZE) {
 		const struct bytes content =
 			bytes_of(file.data + CHECKSUM_SIZE, file.len - CHECKSUM_SIZE);
 
@@ -179,7 +176,6 @@ void upload_index_load(struct upload_index *index, const char *path)
 			upload_index_decode(index, content);
 	}
 	buffer_fini(&file);
-	close(fd);
 }
 
 static void remove_expired(const char *path)

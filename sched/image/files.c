@@ -18,18 +18,6 @@ struct fd_path fd_path(int fd, const char *name)
 	return path;
 }
 
-bool file_read_at(int directory, const char *name, struct buffer *out)
-{
-	const int fd = openat(directory, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-
-	if (fd < 0)
-		return false;
-	const bool ok = fd_read_all(fd, out);
-
-	fd_close(fd);
-	return ok;
-}
-
 bool file_replace_at(int directory, const char *name, struct bytes content)
 {
 	(void)unlinkat(directory, name, 0);

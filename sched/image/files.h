@@ -13,8 +13,6 @@ struct fd_path {
 
 /* A path to the descriptor, and then to `name` in it unless that is "". */
 struct fd_path fd_path(int fd, const char *name);
-/* Append the file to `out`. */
-bool file_read_at(int directory, const char *name, struct buffer *out);
 /* Replace whatever has that name by a file. */
 bool file_replace_at(int directory, const char *name, struct bytes content);
 /* Remove a directory's contents, whatever their modes. */

@@ -8,6 +8,7 @@
 
 #include "core/base/must.h"
 #include "core/os/clock.h"
+#include "core/os/fd.h"
 #include "sched/calendar/calendar.h"
 
 /* libmicrohttpd uses a buffer of this size only for HTTP/1.0 clients, but always allocates it. */
@@ -143,19 +144,12 @@ static bool offload(struct exchange *x, void (*work)(void *state), exchange_fn *
 
 static enum err read_zone(const char *name, struct buffer *out)
 {
-	char path[CONFIG_PATH_MAX + 1], block[4096];
-	enum err err = OK;
-	ssize_t len;
+	char path[CONFIG_PATH_MAX + 1];
 
 	snprintf(path, sizeof path, "/usr/share/zoneinfo/%s", name);
-	int fd = calendar_zone_name_is_valid(name) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-
-	if (fd < 0)
+	if (!calendar_zone_name_is_valid(name))
 		return ERR_NOT_FOUND;
-	while (err == OK && (len = read(fd, block, sizeof block)) != 0)
-		err = len < 0 ? ERR_NOT_FOUND : buffer_append(out, bytes_of(block, (size_t)len));
-	close(fd);
-	return err;
+	return file_read_at(AT_FDCWD, path, out) ? OK : ERR_NOT_FOUND;
 }
 
 /* --- responses --- */

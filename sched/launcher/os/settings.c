@@ -66,13 +66,8 @@ static bool read_protected(struct launcher_settings *s, const char *path, struct
 		return fail(s, path, strerror(errno));
 	if (!path_is_protected(path))
 		return fail(s, path, "it and its directories must be writable only by root");
-	const int fd = open(path, O_RDONLY | O_CLOEXEC);
-
 	buffer_clear(out);
-	const bool was_read = (fd >= 0 && fd_read_all(fd, out)) || fail(s, path, strerror(errno));
-
-	fd_close(fd);
-	return was_read;
+	return file_read_at(AT_FDCWD, path, out) || fail(s, path, strerror(errno));
 }
 
 static bool parse_config(struct launcher_settings *s, struct bytes text)
