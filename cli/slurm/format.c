@@ -22,11 +22,11 @@ static const char *add_column(struct slurm_format *format, struct slurm_column c
 }
 
 /* `.10` aligns right, and `10` left. */
-static int read_width(const char **text, int fallback)
+static int read_width(const char **text)
 {
 	const bool is_right = **text == '.';
 	const size_t len = strspn(*text += is_right, "0123456789");
-	const int width = len ? (int)MIN(strtoul(*text, NULL, 10), WIDTH_MAX) : fallback;
+	const int width = len ? (int)MIN(strtoul(*text, NULL, 10), WIDTH_MAX) : 0;
 
 	*text += len;
 	return is_right ? width : -width;
@@ -42,7 +42,7 @@ const char *slurm_format_parse_letters(const struct slurm_field *fields, const c
 		const struct slurm_field *field = fields;
 
 		text++;
-		const int width = read_width(&text, 0);
+		const int width = read_width(&text);
 
 		while (field->name && field->letter != *text)
 			field++;
@@ -83,7 +83,7 @@ const char *slurm_format_parse_names(const struct slurm_field *fields, const cha
 					      ""};
 
 		if (*rest++ == ':') {
-			column.width = read_width(&rest, 0);
+			column.width = read_width(&rest);
 			column.suffix = rest;
 		}
 		error = column.field ? add_column(out, column)

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "cli/base/clock.h"
+#include "core/base/grow.h"
 #include "core/os/fd.h"
 #include "net/os/sockaddr.h"
 
@@ -35,9 +36,7 @@ bool slurm_listener_open(struct slurm_listener *l, struct addr *address)
 
 static void remove_entry(struct slurm_listener *l, uint32_t index)
 {
-	l->count--;
-	memmove(&l->pending[index], &l->pending[index + 1],
-		(l->count - index) * sizeof(*l->pending));
+	REMOVE_AT(l->pending, l->count, index);
 	sodium_memzero(&l->pending[l->count], sizeof(*l->pending));
 }
 

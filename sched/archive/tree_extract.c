@@ -98,8 +98,7 @@ static void decode_entry(struct tree_extractor *e, uint32_t index)
 
 static bool enter_entry(struct tree_extractor *e)
 {
-	memcpy(e->name, e->entry.name.data, e->entry.name.len);
-	e->name[e->entry.name.len] = '\0';
+	bytes_to_string(e->entry.name, e->name, sizeof(e->name));
 	const char *slash = strrchr(e->name, '/');
 
 	e->base = slash ? slash + 1 : e->name;

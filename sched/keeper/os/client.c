@@ -18,8 +18,6 @@
  * systemd also rejects the requests that arrive while the previous keeper ends. */
 #define UNANSWERED_MAX 5u
 
-extern char **environ;
-
 /* A job that runs as the keeper's user can read the keeper's environment in /proc. The caller frees
  * the array, which is NULL if memory is short. */
 static char **environment_without_credentials(void)

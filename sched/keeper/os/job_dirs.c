@@ -218,8 +218,7 @@ static bool prepare_workdir(struct launch_plan *plan)
 static bool find_workdir(struct launch_plan *plan)
 {
 	const struct spawn_request *spawn = plan->spawn;
-	const bool is_in_guard = plan->isolated && spawn->create_workdir &&
-				 private_guard_length(spawn) == 0 &&
+	const bool is_in_guard = plan->isolated && job_dirs_workdir_is_shared(spawn) &&
 				 !predates_isolation(spawn->directory);
 
 	plan->takes_workdir = plan->adopts_workdir = false;

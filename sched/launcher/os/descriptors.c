@@ -9,6 +9,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "core/os/fd.h"
 #include "core/os/process.h"
 #include "sched/keeper/os/exec_child.h"
 #include "sched/proto/exec_strings.h"
@@ -142,11 +143,9 @@ bool descriptors_adopt(struct launch_plan *plan, const int fds[LAUNCHER_FD_COUNT
 /* Any other peer might obey a message because root sent it. */
 bool descriptor_leads_to_keeper(int fd, uid_t keeper_uid)
 {
-	struct ucred peer;
-	socklen_t size = sizeof(peer), domain_size = sizeof(int);
+	socklen_t domain_size = sizeof(int);
 	int domain = 0;
 
 	return getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &domain_size) == 0 &&
-	       domain == AF_UNIX && getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 &&
-	       peer.uid == keeper_uid;
+	       domain == AF_UNIX && fd_peer_uid(fd) == keeper_uid;
 }

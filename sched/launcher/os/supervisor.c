@@ -16,6 +16,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
+#include "core/os/fd.h"
 #include "sched/keeper/os/launcher_socket.h"
 #include "sched/keeper/os/process_tree.h"
 #include "sched/keeper/os/procfs.h"
@@ -46,8 +47,7 @@ struct job {
 static void release_request(struct supervisor *s, const int fds[LAUNCHER_FD_COUNT])
 {
 	for (uint32_t i = 0; i < LAUNCHER_FD_COUNT; i++)
-		if (fds[i] >= 0)
-			close(fds[i]);
+		fd_close(fds[i]);
 	sodium_memzero(s->request_body.data, s->request_body.len); /* it may hold secrets */
 }
 
@@ -261,11 +261,10 @@ int supervisor_main(int fd, const char *config_path)
 {
 	const struct timeval timeout = {.tv_sec = FRAME_TIMEOUT_S};
 	static struct supervisor s;
-	struct ucred peer;
-	socklen_t size = sizeof(peer);
+	const uid_t keeper_uid = fd_peer_uid(fd);
 	sigset_t signals;
 
-	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0 || sodium_init() < 0)
+	if (keeper_uid == (uid_t)-1 || sodium_init() < 0)
 		return 1;
 	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
 	(void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
@@ -279,7 +278,7 @@ int supervisor_main(int fd, const char *config_path)
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	s.fd = fd;
 	buffer_init(&s.request_body, KEEPER_FRAME_MAX);
-	job_starter_init(&s.starter, config_path, peer.uid);
+	job_starter_init(&s.starter, config_path, keeper_uid);
 	while (!s.closing)
 		if (wait_for_event(&s, true, -1))
 			handle_request(&s);
