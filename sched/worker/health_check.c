@@ -61,7 +61,6 @@ void health_check_turn(struct health_check *check, const char *node_name, const 
 		       uint64_t now_us, struct outbox *outbox)
 {
 	char environment[1024], lock[1024];
-	struct buffer encoded = BUFFER_INIT(FETCH_REQUEST_MAX);
 
 	if (now_us < health_check_deadline_us(check))
 		return;
@@ -74,12 +73,10 @@ void health_check_turn(struct health_check *check, const char *node_name, const 
 	request.headers = environment;
 	request.file = lock;
 	fetch_request_add_path(&request, "line");
-	must_ok(fetch_request_encode(&request, &encoded));
 	check->token = ++check->last_token;
 	check->is_stale = false;
 	check->job_failed = false;
-	outbox_fetch(outbox, check->token, buffer_bytes(&encoded));
-	buffer_fini(&encoded);
+	outbox_fetch(outbox, check->token, OUTBOX_ENCODE(outbox, fetch_request_encode, &request));
 }
 
 static void describe_result(struct bytes body, char out[SELF_TEST_DETAIL_MAX])

@@ -546,10 +546,6 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 	if (w->keeper_state == KEEPER_READY &&
 	    (message.type == KEEPER_RUNNING || message.type == KEEPER_LIST_END))
 		return; /* response to a duplicate LIST; it may predate later spawns */
-	entry = message.type == KEEPER_LIST_END || message.type == KEEPER_SESSION_REFUSED ||
-				message.type == KEEPER_TERMS_APPLIED
-			? NULL
-			: spool_find(&w->spool, message.attempt);
 	switch (message.type) {
 	case KEEPER_RUNNING:
 		handle_running(w, &message, outbox);
@@ -561,11 +557,13 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 		handle_list_end(w, &message, outbox);
 		break;
 	case KEEPER_SPAWNED:
+		entry = spool_find(&w->spool, message.attempt);
 		if (entry != NULL && entry->state == SPOOL_STARTING)
 			attempt_started(w, entry, message.running.pid,
 					message.running.started_wall_us, outbox);
 		break;
 	case KEEPER_REFUSED:
+		entry = spool_find(&w->spool, message.attempt);
 		if (entry != NULL && entry->state == SPOOL_STARTING)
 			handle_refused(w, entry, &message, outbox);
 		break;

@@ -316,7 +316,7 @@ static void wait_for_output(struct output_server *server, struct output_reader *
 	set_state(server, reader, READER_WAITING);
 	reader->empty_wakeups = subscribe ? reader->empty_wakeups : 0;
 	request_table_set_deadline(&server->readers, reader->slot,
-				   poll_us < reader->deadline_us ? poll_us : reader->deadline_us);
+				   min_u64(poll_us, reader->deadline_us));
 	if (!subscribe)
 		return;
 	message.follow.out_size =
@@ -367,9 +367,7 @@ static void finish_reads(struct output_server *server, struct output_reader *rea
 	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
 		chunk.offset[i] = reader->offset[i];
 		chunk.body[i] = buffer_bytes(&reader->buffers[READ_OUT + i]);
-		chunk.total[i] = chunk.offset[i] + chunk.body[i].len;
-		if (size[i] > chunk.total[i])
-			chunk.total[i] = size[i];
+		chunk.total[i] = max_u64(size[i], chunk.offset[i] + chunk.body[i].len);
 		progressed = progressed || chunk.body[i].len > 0 ||
 			     chunk.offset[i] != reader->request.offset[i];
 		chunk.eof = chunk.eof && is_at_eof(reader, i, size[i]);
@@ -405,7 +403,7 @@ static void complete_read(struct output_server *server, struct output_reader *re
 }
 
 static void send_results(struct output_server *server, struct output_reader *reader,
-			 const struct event *event, struct spool *spool, struct outbox *outbox)
+			 const struct event *event, struct outbox *outbox)
 {
 	const struct bytes data = event->read.body;
 	const uint64_t offset = reader->offset[STREAM_OUT];
@@ -417,9 +415,9 @@ static void send_results(struct output_server *server, struct output_reader *rea
 			   "a client reports that result files are damaged: file=%s",
 			   spool_path(attempt, RESULTS_FILE).s);
 	if (data.len > 0 && use == RESULTS_KEEP)
-		unfetched_keep(spool, attempt, offset, event->wall_us, outbox);
+		unfetched_keep(server->spool, attempt, offset, event->wall_us, outbox);
 	else if (data.len > 0 && use != RESULTS_COPY)
-		unfetched_mark_sent(spool, attempt, use == RESULTS_RELEASE ? 0 : offset,
+		unfetched_mark_sent(server->spool, attempt, use == RESULTS_RELEASE ? 0 : offset,
 				    offset + data.len, outbox);
 	send_chunk(server, reader,
 		   &(struct output_chunk){.body[STREAM_OUT] = data,
@@ -437,7 +435,7 @@ bool output_server_handle_read(struct output_server *server, const struct event 
 		for (uint32_t part = 0; part < READ_COUNT; part++)
 			if (reader->tokens[part] == event->read.token) {
 				if (reader->request.results)
-					send_results(server, reader, event, server->spool, outbox);
+					send_results(server, reader, event, outbox);
 				else
 					complete_read(server, reader, part, event, outbox);
 				return true;

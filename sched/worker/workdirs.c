@@ -1,5 +1,6 @@
 /* Lifecycle of shared workdirs: tracks their use, asks the director about idle ones, and removes
  * them. */
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/worker/internal.h"
 
@@ -100,9 +101,8 @@ uint64_t workdirs_deadline_us(const struct worker *w)
 
 	for (uint32_t i = 0;
 	     i < w->workdirs.count && w->session.attached && worker_epoch_is_synced(w); i++)
-		if (w->workdirs.items[i].idle_since_us &&
-		    w->workdirs.items[i].next_report_us < deadline_us)
-			deadline_us = w->workdirs.items[i].next_report_us;
+		if (w->workdirs.items[i].idle_since_us)
+			deadline_us = min_u64(deadline_us, w->workdirs.items[i].next_report_us);
 	return deadline_us;
 }
 
