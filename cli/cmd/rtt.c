@@ -95,17 +95,20 @@ static int print_estimate(const struct endpoint endpoints[2], enum output_format
 	uint32_t rtt_us = vivaldi_rtt_us(&endpoints[0].coordinate, &endpoints[1].coordinate);
 	uint32_t error_us = vivaldi_error_us(&endpoints[0].coordinate, &endpoints[1].coordinate);
 	struct listing_builder listing;
+	char rtt[16], within[16];
 
 	if (error_us > rtt_us && error_us > ERROR_MAX_US)
 		return fail(EXIT_ERROR,
 			    "no estimate yet: the coordinates of %s and %s have not converged; try "
 			    "again in 30 s",
 			    endpoints[0].name, endpoints[1].name);
+	snprintf(rtt, sizeof(rtt), "%.1f ms", rtt_us / 1000.0);
+	snprintf(within, sizeof(within), "%.1f ms", error_us / 1000.0);
 	listing_init(&listing, names, FRAME_MAX);
 	listing_text(&listing, endpoints[0].name);
 	listing_text(&listing, endpoints[1].name);
-	listing_format(&listing, "%.1f ms", rtt_us / 1000.0);
-	listing_format(&listing, "%.1f ms", error_us / 1000.0);
+	listing_text(&listing, rtt);
+	listing_text(&listing, within);
 	listing_u64(&listing, rtt_us);
 	listing_u64(&listing, error_us);
 	return render_builder(&listing, format, false);

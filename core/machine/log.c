@@ -7,7 +7,6 @@
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
-#include "core/base/text.h"
 
 const char *log_level_name(enum log_level level)
 {
@@ -15,11 +14,6 @@ const char *log_level_name(enum log_level level)
 
 	must(level <= LOG_LEVEL_DEBUG);
 	return names[level];
-}
-
-void log_sanitize(char *text)
-{
-	text_sanitize(text, true);
 }
 
 #define SPECIAL " \"\\\n"

@@ -19,9 +19,6 @@ enum log_level {
 
 const char *log_level_name(enum log_level level);
 
-/* Replace invalid UTF-8 and control characters other than newline with '?', in place. */
-void log_sanitize(char *text);
-
 /* Like snprintf, but a string argument cannot leave its field. Between quotes in the format, its
  * quotes, backslashes and newlines are escaped. As the whole value of `name=%s`, it is also put in
  * quotes if it contains one of those or a space. Output is cut at `size` or LOG_LINE_MAX. */

@@ -2,7 +2,6 @@
 #include "core/proto/listing.h"
 
 #include <endian.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -115,19 +114,6 @@ void listing_text(struct listing_builder *listing, const char *text)
 void listing_bytes(struct listing_builder *listing, struct bytes text)
 {
 	pack_text(begin_cell(listing), text);
-}
-
-void listing_format(struct listing_builder *listing, const char *format, ...)
-{
-	va_list args;
-	char *text;
-
-	va_start(args, format);
-	const int len = vasprintf(&text, format, args);
-	va_end(args);
-	must(len >= 0);
-	listing_text(listing, text);
-	free(text);
 }
 
 void listing_u64(struct listing_builder *listing, uint64_t v)

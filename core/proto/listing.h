@@ -48,8 +48,6 @@ void listing_add_column(struct listing_builder *listing, const char *name, bool 
 void listing_fini(struct listing_builder *listing);
 void listing_text(struct listing_builder *listing, const char *text);
 void listing_bytes(struct listing_builder *listing, struct bytes text);
-void listing_format(struct listing_builder *listing, const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
 void listing_u64(struct listing_builder *listing, uint64_t v);
 void listing_bool(struct listing_builder *listing, bool v);
 void listing_nil(struct listing_builder *listing);

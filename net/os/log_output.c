@@ -16,6 +16,7 @@
 
 #include "core/base/json_escape.h"
 #include "core/base/must.h"
+#include "core/base/text.h"
 
 #define JOURNAL_SOCKET "/run/systemd/journal/socket"
 
@@ -225,7 +226,7 @@ static char *sanitized_copy(const char *prefix, const char *text)
 	memcpy(copy, prefix, prefix_len);
 	memcpy(copy + prefix_len, text, len);
 	copy[prefix_len + len] = '\0';
-	log_sanitize(copy);
+	text_sanitize(copy, true);
 	return copy;
 }
 

@@ -58,7 +58,7 @@ __attribute__((format(printf, 3, 4))) static void log_line(const struct https_su
 	va_start(arguments, format);
 	vsnprintf(text, sizeof text, format, arguments);
 	va_end(arguments);
-	log_sanitize(text);
+	text_sanitize(text, true);
 	s->options->log(s->options->log_context, level, clock_wall_us(), "", text);
 }
 

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "core/base/text.h"
 #include "core/machine/log.h"
 
 static void cleaned(const char *from, const char *to)
@@ -14,7 +15,7 @@ static void cleaned(const char *from, const char *to)
 	char text[64];
 
 	strcpy(text, from);
-	log_sanitize(text);
+	text_sanitize(text, true);
 	assert_string_equal(text, to);
 }
 

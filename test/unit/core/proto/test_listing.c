@@ -52,7 +52,7 @@ static void fill(struct listing_builder *s)
 	listing_text(s, "a");
 	listing_u64(s, UINT64_MAX);
 	listing_bool(s, true);
-	listing_format(s, "%s-%d", "b", 2);
+	listing_text(s, "b-2");
 	listing_nil(s);
 	listing_bool(s, false);
 }
