@@ -14,6 +14,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/listing.h"
+#include "core/proto/node_columns.h"
 #include "core/proto/rpc.h"
 
 #define CELL_TEXT_MAX 1024u
@@ -41,6 +42,19 @@ void render_json_string(const char *prefix, struct bytes text, FILE *out)
 		fwrite(piece.data, 1, piece.len, out);
 	}
 	fputc('"', out);
+}
+
+void render_json_labels(const char *prefix, struct bytes labels, FILE *out)
+{
+	fprintf(out, "%s{", prefix);
+	for (const char *separator = ""; labels.len > 0; separator = ",") {
+		struct bytes value;
+		const struct bytes label = bytes_split(labels, ',', &labels);
+
+		render_json_string(separator, bytes_split(label, '=', &value), out);
+		render_json_string(":", value, out);
+	}
+	fputc('}', out);
 }
 
 /* The column `LAST HEARD` becomes the key "last_heard". */
@@ -110,6 +124,9 @@ void render_json_row(const struct table *table, uint32_t row)
 			print_json_list(*c);
 		else
 			print_json_scalar(c);
+		if (bytes_equal(table->names[i],
+				bytes_str(member_columns[MEMBER_LABELS_TEXT].name)))
+			render_json_labels(",\"label_map\":", c->text, stdout);
 	}
 	putchar('}');
 }

@@ -35,6 +35,8 @@ void render_table(const struct table *table, enum output_format format, bool ver
 void render_json_row(const struct table *table, uint32_t row);
 /* Write `prefix`, then `text` as a JSON string. */
 void render_json_string(const char *prefix, struct bytes text, FILE *out);
+/* The same for `a=1,b=2`, as an object. */
+void render_json_labels(const char *prefix, struct bytes labels, FILE *out);
 /* Continue a JSON array that has `printed` rows so far, and close it if these are the last. */
 void render_json_part(const struct table *table, uint32_t printed, bool is_last);
 /* Print untrusted text: verbatim to a file or pipe, without control characters to a terminal. */

@@ -118,16 +118,8 @@ static void write_member(const struct watched_member *member, bool is_known, FIL
 	for (struct bytes rest = bytes_str(member->roles); rest.len > 0; separator = ",")
 		render_json_string(separator, bytes_split(rest, ',', &rest), out);
 	render_json_string("],\"zone\":", bytes_str(member->zone), out);
-	fputs(",\"labels\":{", out);
-	separator = "";
-	for (struct bytes rest = bytes_str(member->labels); rest.len > 0; separator = ",") {
-		struct bytes value;
-
-		render_json_string(separator,
-				   bytes_split(bytes_split(rest, ',', &rest), '=', &value), out);
-		render_json_string(":", value, out);
-	}
-	fputs("}}", out);
+	render_json_labels(",\"labels\":", bytes_str(member->labels), out);
+	fputc('}', out);
 }
 
 static void write_members(const struct member_pair *pairs, uint32_t count, FILE *out)
