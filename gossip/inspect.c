@@ -2,6 +2,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
@@ -110,6 +111,41 @@ bool swim_next_member(const struct swim *s, struct id after, uint8_t roles, stru
 	return found;
 }
 
+static bool is_removed(const struct swim *s, const struct member *member)
+{
+	const struct member_update status = {
+		.id = member->info->id, .boot = member->boot, .incarnation = member->incarnation};
+
+	return !member_is_live(member) && transition_is_below_floor(s, &status);
+}
+
+/* A tombstone comes before its live replacement. A removed one still fits, so that a removal can be
+ * repeated for the nodes that missed it. */
+uint32_t swim_find_removable(struct swim *s, const char *name, const struct member **out)
+{
+	struct listing_query query = {0};
+	uint32_t tombstones = 0;
+
+	*out = NULL;
+	bytes_to_string(bytes_str(name), query.worker, sizeof(query.worker));
+	for (uint32_t slot = 0; slot < s->members.slot_count; slot++) {
+		const struct member *member = &s->members.entries[slot];
+
+		if (member->info == NULL || member->info->roles != ROLE_MEMBER)
+			continue;
+		const struct node_info *info = swim_node_info(s, member->info->id);
+
+		if (!listing_query_matches_worker(&query, info->id, info->name))
+			continue;
+		const bool is_tombstone = !member_is_live(member) && !is_removed(s, member);
+
+		if (is_tombstone || *out == NULL || is_removed(s, *out))
+			*out = member;
+		tombstones += is_tombstone;
+	}
+	return tombstones;
+}
+
 /* --- listing --- */
 
 static const char *state_name(uint8_t state)
@@ -154,6 +190,7 @@ static struct listing_cell member_cell(struct buffer *scratch, const void *data,
 	const struct member_row *row = data;
 	const struct member *member = row->member;
 	const struct node_info *info = row->info;
+	const bool removed = is_removed(row->swim, member);
 
 	switch ((enum member_column)column) {
 	case MEMBER_VIEW:
@@ -171,7 +208,11 @@ static struct listing_cell member_cell(struct buffer *scratch, const void *data,
 	case MEMBER_ZONE:
 		return cell_text(scratch, info->zone);
 	case MEMBER_STATE:
-		return cell_text(scratch, state_name(member->state));
+		return cell_text(scratch, state_name(removed ? MEMBER_LEFT : member->state));
+	case MEMBER_MAY_RESTART: /* see swim_prepare_leave() */
+		return cell_bool(member->state == MEMBER_LEFT && !removed &&
+				 member->incarnation % 2 == 1 &&
+				 node_version_extends_leases(info->version));
 	case MEMBER_STATE_AGE_S:
 		return cell_number(row->state_age_s);
 	case MEMBER_STATE_AGE:
@@ -230,7 +271,8 @@ static int sort_entry_cmp(const void *a, const void *b)
 	return order != 0 ? order : id_cmp(x->member->info->id, y->member->info->id);
 }
 
-void swim_list_members(struct swim *s, uint64_t now_us, struct listing_page *page)
+void swim_list_members(struct swim *s, bool with_removed, uint64_t now_us,
+		       struct listing_page *page)
 {
 	uint32_t count = 0;
 	struct sort_entry *entries =
@@ -245,6 +287,7 @@ void swim_list_members(struct swim *s, uint64_t now_us, struct listing_page *pag
 	must(count == member_table_count(&s->members));
 	qsort(entries, count, sizeof(*entries), sort_entry_cmp);
 	for (uint32_t i = 0; i < count && !listing_page_has_ended(page); i++)
-		offer_member(s, entries[i].member, now_us, page);
+		if (with_removed || !is_removed(s, entries[i].member))
+			offer_member(s, entries[i].member, now_us, page);
 	free(entries);
 }

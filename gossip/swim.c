@@ -399,6 +399,21 @@ void swim_leave(struct swim *s, uint64_t now_us, struct outbox *outbox)
 	s->left = s->members.live.count == 0;
 }
 
+/* No save is needed: the next incarnation that peers see has a higher boot. */
+void swim_prepare_leave(struct swim *s, bool may_restart)
+{
+	const uint64_t incarnation = swim_self(s)->incarnation;
+
+	if (!s->leaving && incarnation % 2 != may_restart)
+		transition_set_state(s, s->self_slot, MEMBER_ALIVE, incarnation + 1);
+}
+
+void swim_remove_member(struct swim *s, struct id id, uint64_t boot, uint64_t incarnation)
+{
+	member_table_raise_floor(&s->members, id, boot, incarnation);
+	s->members.revision++;
+}
+
 bool swim_has_left(const struct swim *s)
 {
 	return s->left;

@@ -108,6 +108,15 @@ enum view swim_frame_view(struct bytes body);
  * seconds. */
 void swim_leave(struct swim *s, uint64_t now_us, struct outbox *outbox);
 bool swim_has_left(const struct swim *s);
+/* Call before swim_leave(). Since 0.4, a leave with an odd incarnation says that the agent may only
+ * be restarting. Unlike a new field, that bit is signed, and older nodes relay it. */
+void swim_prepare_leave(struct swim *s, bool may_restart);
+/* Give a member its floor early. Its tombstone, now or later, then counts as removed and is not
+ * listed. A member that is alive refutes that as it does a death. */
+void swim_remove_member(struct swim *s, struct id id, uint64_t boot, uint64_t incarnation);
+/* Find the member-only node that a removal means by a name or id prefix, or NULL. Returns how
+ * many listed tombstones fit. */
+uint32_t swim_find_removable(struct swim *s, const char *name, const struct member **out);
 /* Publish new node info. It must be signed and have the same boot and a higher revision. Copies
  * `info`. */
 void swim_update_node_info(struct swim *s, const struct node_info *info, uint64_t now_us,
@@ -168,6 +177,7 @@ void swim_respond(struct swim *s, const struct query_response *response, uint32_
 /* Log the full member list. */
 void swim_log_members(struct swim *s, uint64_t now_us, struct outbox *outbox);
 /* Fill a page of member_view, including tombstones, sorted by address. */
-void swim_list_members(struct swim *s, uint64_t now_us, struct listing_page *page);
+void swim_list_members(struct swim *s, bool with_removed, uint64_t now_us,
+		       struct listing_page *page);
 
 #endif

@@ -349,7 +349,8 @@ static const struct command subcommands[] = {
 	{
 		.name = "remove",
 		.summary = "Forget a node that will not return",
-		.description = "If the node is a voter, its vote moves at once. "
+		.description = "A member-only node must be dead or have left. If the node is a "
+			       "voter, its vote moves at once. "
 			       "Refused while it is connected or the lease of its jobs has "
 			       "not expired. If it does return with jobs still running, decide "
 			       "about them with `witan node restore` or `witan node discard`.",

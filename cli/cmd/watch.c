@@ -2,6 +2,7 @@
 #include <errno.h>
 
 #include "cli/base/clock.h"
+#include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/listing.h"
@@ -14,11 +15,13 @@
 #include "cli/watcher/wakeup.h"
 #include "core/base/backoff.h"
 #include "core/base/bytes_ops.h"
+#include "core/proto/node_rpc.h"
 
 #define EVENT_NAMES        "start, succeed, fail, cancel, requeue and end"
 #define EVENT_OPTIONS_MAX  8u
 #define DEFAULT_TIMEOUT_MS 60000
 #define DEFAULT_SETTLE_MS  30000
+#define AGENT_TIMEOUT_MS   10000
 #define RETRY_MIN_MS       1000u
 #define RETRY_MAX_MS       30000u
 /* Serf ignores exit codes, so a handler may always fail for one event. That must neither hold back
@@ -56,7 +59,8 @@ static bool run_handler(struct watch *w, FILE *input, struct run_retry *retry,
 	w->has_started = true;
 	if (w->code != EXIT_OK || wakeup_stop_requested)
 		return false;
-	if (result != HANDLER_SUCCEEDED && ++retry->failures < attempts_max) {
+	if (result != HANDLER_SUCCEEDED && ++retry->failures < attempts_max &&
+	    !w->handler.no_retry) {
 		const uint32_t delay_ms =
 			backoff_nth(RETRY_MIN_MS, retry->failures - 1, RETRY_MAX_MS);
 
@@ -131,6 +135,64 @@ static int64_t deliver_serf(struct watch *w)
 	return earliest_ms;
 }
 
+/* There is no retry: it would repeat an action, or reorder the events. */
+static void run_for_user_event(struct watch *w, const struct user_event *event)
+{
+	const struct member_snapshot *now = &w->feed.snapshot;
+	/* The extra byte tells the agent that the response is truncated. */
+	struct buffer output = BUFFER_INIT(QUERY_RESPONSE_SIZE_MAX + 1);
+	struct handler handler = w->handler;
+	FILE *input = handler_open_input(&handler);
+
+	handler.code = EXIT_RUN_FAILED;
+	if (user_event_is_query(event)) {
+		handler.output = &output;
+		if (handler.timeout_ms == 0 || event->wait_ms < handler.timeout_ms)
+			handler.timeout_ms = event->wait_ms;
+	}
+	if (input) {
+		serf_events_prepare_user(member_list_find(&now->members, now->self), event, input);
+		handler_run(&handler, input);
+	}
+	if (handler.code != EXIT_OK && !wakeup_stop_requested)
+		wakeup_log("%.*s: `%s` %s", BYTES_ARG(event->name), handler.argv[0], handler.error);
+	const struct event_outcome outcome = {handler.code, buffer_bytes(&output)};
+
+	/* The feed's next request flushes this one, and notices a lost connection. */
+	client_send(w->feed.client, RPC_EVENT_DONE, id_none,
+		    ARGUMENTS(event_outcome_encode, &outcome));
+	buffer_fini(&output);
+}
+
+/* One user event for each listing, so that neither kind keeps the other waiting. The event is taken
+ * first, because that subscribes to those that arrive during the member events. */
+static int64_t deliver_serf_and_user(struct watch *w)
+{
+	struct client *c = w->feed.client;
+	struct bytes body = {0};
+	struct user_event event;
+	struct unpack u;
+	const int code =
+		client_call(c, RPC_EVENT_TAKE, id_none, RPC_NO_ARGUMENTS, AGENT_TIMEOUT_MS, &body);
+
+	if (code == EXIT_USAGE)
+		w->code = fail(EXIT_ERROR,
+			       "the agent is too old for --serf-events; upgrade and restart it");
+	else if (code != EXIT_OK && code != EXIT_INTERRUPTED && !client_is_retryable(code))
+		w->code = fail(code, "%s", c->error);
+	const int64_t due_ms = deliver_serf(w);
+
+	if (code != EXIT_OK || body.len == 0 || w->code != EXIT_OK || wakeup_stop_requested)
+		return due_ms;
+	unpack_init(&u, body);
+	user_event_decode(&u, &event);
+	if (unpack_err(&u) == OK)
+		run_for_user_event(w, &event);
+	else
+		w->code = fail_bad_response();
+	return due_ms;
+}
+
 static int follow_members(struct watch *w, int64_t (*deliver)(struct watch *w))
 {
 	int64_t deadline_ms = NO_DEADLINE;
@@ -162,16 +224,17 @@ static int parse_duration(const struct command_line *line, const char *option, i
 	return EXIT_OK;
 }
 
-static int watch_members(struct command_context *ctx)
+static int watch_members(struct command_context *ctx, const struct handler *handler)
 {
 	const struct command_line *line = ctx->line;
-	const bool is_serf = option_is_set(line, "--serf");
+	const bool with_events = option_is_set(line, "--serf-events");
+	const bool is_serf = with_events || option_is_set(line, "--serf");
 	struct member_filter filter = {0};
 	struct watch w = {.feed = {.client = ctx->client,
 				   .config = ctx->config,
 				   .filter = &filter,
 				   .settle_ms = DEFAULT_SETTLE_MS},
-			  .handler = {.argv = line->job_argv, .timeout_ms = DEFAULT_TIMEOUT_MS},
+			  .handler = *handler,
 			  .json.with_director = option_is_set(line, "--director")};
 
 	if (ctx->client->remote)
@@ -184,15 +247,21 @@ static int watch_members(struct command_context *ctx)
 	int code = member_options_parse(line, &filter);
 
 	if (code == EXIT_OK)
-		code = parse_duration(line, "--timeout", &w.handler.timeout_ms);
+		code = parse_duration(line, "--grace", &w.feed.grace_ms);
 	if (code == EXIT_OK)
 		code = parse_duration(line, "--settle", &w.feed.settle_ms);
+	if (code == EXIT_OK && with_events)
+		return follow_members(&w, deliver_serf_and_user);
 	return code == EXIT_OK ? follow_members(&w, is_serf ? deliver_serf : deliver_json) : code;
 }
 
 static const struct command_option member_watch_options[] = {
 	{.name = "--director", .help = "Also report the director, and run when it changes"},
 	{.name = "--serf", .help = "Give the command Serf's variables and input instead of JSON"},
+	{.name = "--serf-events", .help = "As --serf, and also run for user events and queries"},
+	{.name = "--grace",
+	 .value = "DURATION",
+	 .help = "Keep a member for this long while its agent restarts (default: 0)"},
 	{.name = "--settle",
 	 .value = "DURATION",
 	 .help = "How long a starting agent may take to find the members (default: 30s)"},
@@ -227,6 +296,7 @@ static const struct command_option job_filter_options[] = {
 
 static const struct command_option options[] = {
 	{.name = "--jobs", .help = "Watch jobs instead of members"},
+	{.name = "--no-retry", .help = "Do not repeat a run that fails"},
 	{.name = "--state-file",
 	 .value = "FILE",
 	 .help = "With --jobs: where to record the progress (default: in ~/.local/state/witan)",
@@ -287,18 +357,13 @@ static int choose_state_file(const struct command_context *ctx, struct job_watch
 	return code;
 }
 
-static int watch_jobs(struct command_context *ctx)
+static int watch_jobs(struct command_context *ctx, const struct handler *handler)
 {
 	const struct command_line *line = ctx->line;
-	struct job_watcher w = {
-		.client = ctx->client,
-		.config = ctx->config,
-		.handler = {.argv = line->job_argv, .timeout_ms = DEFAULT_TIMEOUT_MS}};
+	struct job_watcher w = {.client = ctx->client, .config = ctx->config, .handler = *handler};
 	int code = parse_job_filter(ctx, &w.filter);
 
 	option_copy(line, "--state-file", w.file.path, sizeof(w.file.path));
-	if (code == EXIT_OK)
-		code = parse_duration(line, "--timeout", &w.handler.timeout_ms);
 	if (code == EXIT_OK && !w.file.path[0])
 		code = choose_state_file(ctx, &w);
 	return code == EXIT_OK ? job_watcher_run(&w) : code;
@@ -317,20 +382,25 @@ static int run_watch(struct command_context *ctx)
 	const struct command_line *line = ctx->line;
 	const char *for_members = first_set(line, member_filter_options);
 	const char *for_jobs = first_set(line, job_filter_options);
+	struct handler handler = {.argv = line->job_argv,
+				  .timeout_ms = DEFAULT_TIMEOUT_MS,
+				  .no_retry = option_is_set(line, "--no-retry")};
 
 	if (line->job_argc == 0)
 		return fail(EXIT_USAGE, "missing command; use `witan watch -- COMMAND`");
+	if (parse_duration(line, "--timeout", &handler.timeout_ms) != EXIT_OK)
+		return EXIT_USAGE;
 	if (!for_members)
 		for_members = first_set(line, member_watch_options);
 	if (option_is_set(line, "--state-file"))
 		for_jobs = "--state-file";
 	if (!option_is_set(line, "--jobs"))
 		return for_jobs ? fail(EXIT_USAGE, "%s needs --jobs", for_jobs)
-				: watch_members(ctx);
+				: watch_members(ctx, &handler);
 	if (for_members)
 		return fail(EXIT_USAGE, "%s is for members, and cannot be combined with --jobs",
 			    for_members);
-	return watch_jobs(ctx);
+	return watch_jobs(ctx, &handler);
 }
 
 const struct command watch_command = {
@@ -348,7 +418,7 @@ const struct command watch_command = {
 		"a remote cluster.",
 	.options = {member_filter_options, member_watch_options, options, job_filter_options},
 	.examples = {"witan watch -- cat", "witan watch --on app=web -- ./update-backends",
-		     "witan watch --serf -- ./serf-handler.sh",
+		     "witan watch --serf-events --no-retry -- ./serf-handler.sh",
 		     "witan watch --jobs --event fail -- ./send-mail ops@example.com"},
 	.takes_job_command = true,
 	.run = run_watch,

@@ -2,6 +2,7 @@
 #include "cli/watcher/handler.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,9 +14,12 @@
 
 #include "cli/base/clock.h"
 #include "cli/watcher/wakeup.h"
+#include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
 #include "core/base/text.h"
 #include "core/os/fd.h"
 #include "core/os/process.h"
+#include "core/proto/rpc.h"
 
 #define KILL_DELAY_MS 2000 /* from SIGTERM to SIGKILL */
 
@@ -82,7 +86,17 @@ static void terminate_group(pid_t pid)
 	process_kill(pid); /* it may have left the group */
 }
 
-static enum handler_result await_exit(struct handler *handler, pid_t pid)
+static void read_output(struct buffer *output, int fd)
+{
+	char chunk[PIPE_BUF];
+	const ssize_t len = output ? read(fd, chunk, sizeof(chunk)) : 0;
+
+	if (len > 0)
+		buffer_must_append(
+			output, bytes_of(chunk, min_u64((size_t)len, output->limit - output->len)));
+}
+
+static enum handler_result await_exit(struct handler *handler, pid_t pid, int output_fd)
 {
 	const int64_t deadline_ms =
 		handler->timeout_ms ? monotonic_ms() + handler->timeout_ms : NO_DEADLINE;
@@ -90,49 +104,65 @@ static enum handler_result await_exit(struct handler *handler, pid_t pid)
 	while (!has_exited(pid)) {
 		if (wakeup_stop_requested || monotonic_ms() >= deadline_ms) {
 			terminate_group(pid);
+			handler->code = EXIT_TIMEOUT;
 			snprintf(handler->error, sizeof(handler->error), "timed out after %s",
 				 text_duration((uint64_t)handler->timeout_ms * 1000).s);
 			return HANDLER_FAILED;
 		}
-		wakeup_wait(-1, deadline_ms);
+		wakeup_wait(output_fd, deadline_ms);
+		read_output(handler->output, output_fd);
 	}
 	const int status = process_wait(pid);
 
+	read_output(handler->output, output_fd);
+	handler->code =
+		(uint8_t)(WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status));
 	if (WIFSIGNALED(status))
 		snprintf(handler->error, sizeof(handler->error), "was killed by signal %d",
 			 WTERMSIG(status));
 	else
 		snprintf(handler->error, sizeof(handler->error), "exited with code %d",
 			 WEXITSTATUS(status));
-	if (WIFEXITED(status) && WEXITSTATUS(status) == EX_DATAERR)
+	if (handler->code == EX_DATAERR)
 		return HANDLER_REJECTED;
 	return status == 0 ? HANDLER_SUCCEEDED : HANDLER_FAILED;
 }
 
-enum handler_result handler_run(struct handler *handler, FILE *input)
+static enum handler_result spawn(struct handler *handler, int input_fd, const int output[2])
 {
 	const struct process_options options = {.argv = handler->argv,
-						.fds = {{fileno(input), STDIN_FILENO}},
-						.fd_count = 1,
+						.fds = {{input_fd, STDIN_FILENO},
+							{output[1], STDOUT_FILENO},
+							{output[1], STDERR_FILENO}},
+						.fd_count = handler->output ? 3 : 1,
 						.search_path = true,
 						.own_process_group = true};
 	pid_t pid;
-
-	if (fflush(input) != 0 || ferror(input) || fseek(input, 0, SEEK_SET) != 0) {
-		set_input_error(handler);
-		(void)fclose(input);
-		return HANDLER_FAILED;
-	}
 	const int errnum = process_spawn(&options, &pid);
-	enum handler_result result = HANDLER_FAILED;
 
 	if (errnum == 0)
-		result = await_exit(handler, pid);
+		return await_exit(handler, pid, output[0]);
+	snprintf(handler->error, sizeof(handler->error), "cannot be started: %s%s",
+		 strerror(errnum), errnum == ENOEXEC ? "; a script needs a #! line" : "");
+	return errnum == ENOENT || errnum == EACCES || errnum == ENOEXEC ? HANDLER_NOT_EXECUTABLE
+									 : HANDLER_FAILED;
+}
+
+enum handler_result handler_run(struct handler *handler, FILE *input)
+{
+	enum handler_result result = HANDLER_FAILED;
+	int output[2] = {-1, -1};
+	bool is_ready = fflush(input) == 0 && !ferror(input) && fseek(input, 0, SEEK_SET) == 0;
+
+	if (is_ready && handler->output)
+		is_ready =
+			pipe2(output, O_CLOEXEC) == 0 && fcntl(output[0], F_SETFL, O_NONBLOCK) == 0;
+	if (is_ready)
+		result = spawn(handler, fileno(input), output);
 	else
-		snprintf(handler->error, sizeof(handler->error), "cannot be started: %s%s",
-			 strerror(errnum), errnum == ENOEXEC ? "; a script needs a #! line" : "");
-	if (errnum == ENOENT || errnum == EACCES || errnum == ENOEXEC)
-		result = HANDLER_NOT_EXECUTABLE;
+		set_input_error(handler);
+	fd_close(output[0]);
+	fd_close(output[1]);
 	(void)fclose(input);
 	return result;
 }

@@ -6,10 +6,15 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "core/base/bytes.h"
+
 struct handler {
 	char *const *argv;
 	int64_t timeout_ms; /* 0 for none */
-	char error[256];    /* why the last run did not succeed */
+	bool no_retry;
+	struct buffer *output; /* if set, collects stdout and stderr up to its limit */
+	uint8_t code;          /* of the last run that started, as a shell reports it */
+	char error[256];       /* why the last run did not succeed */
 };
 
 enum handler_result {

@@ -194,7 +194,8 @@ static void deliver(struct job_watcher *w, struct queued_event *item)
 		return;
 	if (result != HANDLER_SUCCEEDED) {
 		item->failures++;
-		if (result != HANDLER_REJECTED && item->failures < ATTEMPTS_MAX) {
+		if (result != HANDLER_REJECTED && !w->handler.no_retry &&
+		    item->failures < ATTEMPTS_MAX) {
 			retry_later(w, item);
 			return;
 		}

@@ -10,6 +10,7 @@
 
 #define RECONNECT_INTERVAL_MS 250
 #define RESPONSE_TIMEOUT_MS   10000
+#define FAILURE_BATCH_MS      2000
 
 void member_feed_fini(struct member_feed *feed)
 {
@@ -68,8 +69,10 @@ static int read_listing(struct client *c, struct membership_status *status, stru
 	struct bytes body;
 	int code = read_status(c, status);
 	struct pages pages = {.method = RPC_MEMBERS,
-			      .arguments = ARGUMENTS(members_request_encode,
-						     &(struct members_request){.view = VIEW_ALL})};
+			      .arguments =
+				      ARGUMENTS(members_request_encode,
+						&(struct members_request){.view = VIEW_ALL,
+									  .with_removed = true})};
 
 	if (code == EXIT_OK)
 		code = pages_read_all(&pages, c, &body);
@@ -83,16 +86,43 @@ static int read_listing(struct client *c, struct membership_status *status, stru
 						 : client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
 }
 
+/* Keep the members whose departure is not due yet as live, and then select by state. */
+static void delay_departures(struct member_feed *feed, struct member_list *members)
+{
+	const uint32_t states = feed->filter->states ? feed->filter->states : 1u << MEMBER_ALIVE;
+	const int64_t now_ms = monotonic_ms(), failures_due_ms = feed->next_failures_ms;
+
+	for (uint32_t i = 0; i < members->count; i++) {
+		struct watched_member *member = &members->items[i];
+		const struct watched_member *before =
+			member_list_find(&feed->snapshot.members, member->id);
+		const bool was_live = before && watched_member_is_live(before);
+		const bool has_failed = was_live && member->matches && member->state == MEMBER_DEAD;
+		int64_t due_ms = has_failed ? failures_due_ms : now_ms;
+
+		if (member->may_restart && (was_live || !before))
+			due_ms = now_ms + feed->grace_ms - (int64_t)member->state_age_s * 1000;
+		if (now_ms < due_ms) {
+			member->state = before ? before->state : MEMBER_ALIVE;
+			feed->refresh_ms = due_ms < feed->refresh_ms ? due_ms : feed->refresh_ms;
+		} else if (has_failed) {
+			feed->next_failures_ms = now_ms + FAILURE_BATCH_MS;
+		}
+		member->matches = member->matches && (states & 1u << member->state);
+	}
+}
+
 static void update_snapshot(struct member_feed *feed, const struct table *listing)
 {
 	const int64_t unsettled_ms = feed->settle_ms - (int64_t)feed->status.uptime_ms;
 	struct member_snapshot next = {.self = feed->status.node,
 				       .director = feed->status.director};
 
-	feed->settled_ms = unsettled_ms > 0 ? monotonic_ms() + unsettled_ms : NO_DEADLINE;
+	feed->refresh_ms = unsettled_ms > 0 ? monotonic_ms() + unsettled_ms : NO_DEADLINE;
 	if (unsettled_ms > 0 && feed->status.incomplete && !feed->has_snapshot)
 		return;
 	member_list_read(&next.members, listing, feed->filter);
+	delay_departures(feed, &next.members);
 	if (unsettled_ms > 0) {
 		member_list_keep_missing(&next.members, &feed->snapshot.members);
 		if (id_is_none(next.director))
@@ -133,7 +163,7 @@ static int refresh(struct member_feed *feed)
 int member_feed_next(struct member_feed *feed, int64_t deadline_ms)
 {
 	if (feed->client->fd >= 0)
-		await_change(feed, deadline_ms < feed->settled_ms ? deadline_ms : feed->settled_ms);
+		await_change(feed, deadline_ms < feed->refresh_ms ? deadline_ms : feed->refresh_ms);
 	for (;;) {
 		const int code = wakeup_stop_requested ? EXIT_INTERRUPTED : refresh(feed);
 

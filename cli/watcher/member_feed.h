@@ -3,7 +3,10 @@
  * Every change is read as a whole listing, so no event can be missed. An agent that has just
  * started knows only part of the cluster. Until it has run for `settle_ms`, the feed keeps the
  * members and the director that it has not heard of yet. If the feed has none to keep, it waits
- * until the agent has joined. */
+ * until the agent has joined.
+ *
+ * Two changes are reported late: the leave of a member that may be restarting, after `grace_ms`,
+ * and failures that closely follow another, in one batch. */
 #ifndef CLI_WATCHER_MEMBER_FEED_H
 #define CLI_WATCHER_MEMBER_FEED_H
 
@@ -16,13 +19,14 @@ struct member_feed {
 	struct client *client;
 	const struct config *config;
 	const struct member_filter *filter;
-	int64_t settle_ms;
+	int64_t settle_ms, grace_ms;
 
 	struct member_snapshot snapshot;
 	bool has_snapshot;
 	struct membership_status status; /* from just before the last listing */
 	int64_t next_listing_ms;         /* the earliest time for another */
-	int64_t settled_ms;              /* when to list again even without a change */
+	int64_t refresh_ms;              /* when to list again even without a change */
+	int64_t next_failures_ms;        /* when the next batch of failures is due */
 	bool was_connected, outage_reported;
 };
 

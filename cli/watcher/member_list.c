@@ -108,14 +108,10 @@ void member_list_read(struct member_list *list, const struct table *listing,
 		      const struct member_filter *filter)
 {
 	const bool shows_suspects = filter->states & 1u << MEMBER_SUSPECT;
-	const uint32_t states = filter->states ? filter->states : 1u << MEMBER_ALIVE;
 	struct member_filter any_state = *filter;
 
 	any_state.states = 0;
 	for (uint32_t row = 0; row < listing->row_count; row++) {
-		const enum member_state state =
-			parse_state(cell(listing, row, MEMBER_STATE), shows_suspects);
-
 		*append(list) = (struct watched_member){
 			.id = column_read_id(listing, row, &member_columns[MEMBER_ID]),
 			.name = copy_text(cell(listing, row, MEMBER_NAME)),
@@ -123,12 +119,14 @@ void member_list_read(struct member_list *list, const struct table *listing,
 			.zone = copy_text(cell(listing, row, MEMBER_ZONE)),
 			.roles = copy_text(cell(listing, row, MEMBER_ROLES_TEXT)),
 			.labels = copy_text(cell(listing, row, MEMBER_LABELS_TEXT)),
-			.state = state,
+			.state = parse_state(cell(listing, row, MEMBER_STATE), shows_suspects),
+			.may_restart =
+				column_read(listing, row, &member_columns[MEMBER_MAY_RESTART])
+					.number,
 			.state_age_s =
 				column_read(listing, row, &member_columns[MEMBER_STATE_AGE_S])
 					.number,
-			.matches = (states & 1u << state) &&
-				   member_filter_matches(&any_state, listing, row)};
+			.matches = member_filter_matches(&any_state, listing, row)};
 	}
 	sort_unique(list);
 }

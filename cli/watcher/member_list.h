@@ -13,6 +13,7 @@ struct watched_member {
 	const char *roles, *labels; /* comma-separated */
 	enum member_state state;
 	uint64_t state_age_s;
+	bool may_restart;      /* it left because its agent got a signal */
 	bool matches;          /* the filter selects it */
 	uint8_t pending_event; /* for serf_events.c */
 };
@@ -41,7 +42,7 @@ void member_list_fini(struct member_list *list);
 struct watched_member *member_list_add(struct member_list *list,
 				       const struct watched_member *member);
 /* Fill an empty list from a listing of RPC_MEMBERS, and sort it by id. A suspect counts as alive,
- * unless the filter names that state. */
+ * unless the filter names that state. `matches` ignores the state. */
 void member_list_read(struct member_list *list, const struct table *listing,
 		      const struct member_filter *filter);
 /* These need lists that are sorted by id. */

@@ -212,12 +212,12 @@ static void set_tag(struct bytes key, struct bytes value)
 	set_variable(name, value);
 }
 
-static void unset_tags(void)
+static void unset_variables(const char *prefix)
 {
 	for (size_t i = 0; environ && environ[i];) {
 		const char *equals = strchr(environ[i], '=');
 
-		if (!equals || strncmp(environ[i], TAG_PREFIX, strlen(TAG_PREFIX)) != 0) {
+		if (!equals || strncmp(environ[i], prefix, strlen(prefix)) != 0) {
 			i++;
 			continue;
 		}
@@ -229,6 +229,24 @@ static void unset_tags(void)
 	}
 }
 
+static void set_environment(const struct watched_member *self, const char *event)
+{
+	const char *labels = self ? self->labels : "";
+
+	set_variable("SERF_EVENT", bytes_str(event));
+	set_variable("SERF_SELF_NAME", bytes_str(self ? self->name : ""));
+	set_variable("SERF_SELF_ROLE", role_label(labels));
+	unset_variables(TAG_PREFIX);
+	unset_variables("SERF_USER_");
+	unset_variables("SERF_QUERY_");
+	for (struct bytes rest = bytes_str(labels); rest.len > 0;) {
+		struct bytes value;
+		const struct bytes key = bytes_split(bytes_split(rest, ',', &rest), '=', &value);
+
+		set_tag(key, value);
+	}
+}
+
 void serf_events_set_environment(const struct watched_member *self, enum serf_event event)
 {
 	static const char *const names[] = {[SERF_FAILED] = "member-failed",
@@ -236,16 +254,21 @@ void serf_events_set_environment(const struct watched_member *self, enum serf_ev
 					    [SERF_REAP] = "member-reap",
 					    [SERF_JOIN] = "member-join",
 					    [SERF_UPDATE] = "member-update"};
-	const char *labels = self ? self->labels : "";
 
-	set_variable("SERF_EVENT", bytes_str(names[event]));
-	set_variable("SERF_SELF_NAME", bytes_str(self ? self->name : ""));
-	set_variable("SERF_SELF_ROLE", role_label(labels));
-	unset_tags();
-	for (struct bytes rest = bytes_str(labels); rest.len > 0;) {
-		struct bytes value;
-		const struct bytes key = bytes_split(bytes_split(rest, ',', &rest), '=', &value);
+	set_environment(self, names[event]);
+}
 
-		set_tag(key, value);
-	}
+void serf_events_prepare_user(const struct watched_member *self, const struct user_event *event,
+			      FILE *out)
+{
+	const bool is_query = user_event_is_query(event);
+	char time[24];
+
+	snprintf(time, sizeof(time), "%llu", (unsigned long long)event->lamport_time);
+	set_environment(self, is_query ? "query" : "user");
+	set_variable(is_query ? "SERF_QUERY_NAME" : "SERF_USER_EVENT", event->name);
+	set_variable(is_query ? "SERF_QUERY_LTIME" : "SERF_USER_LTIME", bytes_str(time));
+	fprintf(out, "%.*s", BYTES_ARG(event->payload));
+	if (event->payload.len > 0 && event->payload.data[event->payload.len - 1] != '\n')
+		fputc('\n', out);
 }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "cli/watcher/member_list.h"
+#include "core/proto/user_event.h"
 
 /* In the order of delivery. */
 enum serf_event {
@@ -31,5 +32,8 @@ void serf_events_record(struct member_list *told, const struct member_list *now,
 			enum serf_event event, bool succeeded);
 /* Replace the SERF_ variables of this process. `self` may be NULL. */
 void serf_events_set_environment(const struct watched_member *self, enum serf_event event);
+/* Set the variables for a user event or query, and write its input. */
+void serf_events_prepare_user(const struct watched_member *self, const struct user_event *event,
+			      FILE *out);
 
 #endif

@@ -75,6 +75,7 @@ extern const struct column_view status_view;
 	X(MEMBER_STATE_AGE_S, NUMBER, "since_s", IN_TABLE, NO_API) \
 	X(MEMBER_STATE_AGE, DURATION, "state_age", IN_CLIENT, \
 	  API("state_age_ms", "Time in that state", .required = true)) \
+	X(MEMBER_MAY_RESTART, BOOL, "may_restart", IN_CLIENT, NO_API) \
 	X(MEMBER_LABELS_TEXT, TEXT, "labels", IN_WIDE, NO_API) \
 	X(MEMBER_LABELS, MAP, "label_list", IN_JSON, API("labels", "Its labels")) \
 	X(MEMBER_VERSION, TEXT, "version", IN_WIDE, API("version", "Its version")) \

@@ -35,7 +35,7 @@ enum node_role {
 const char *node_role_name(uint32_t roles);
 /* Whether a node of this version tells a member-only node from a worker. */
 bool node_version_knows_members(const char *version);
-/* Whether a director of this version answers FRAME_STOP_REQUEST. */
+/* Whether a node of this version answers FRAME_STOP_REQUEST, and marks restarts in its leave. */
 bool node_version_extends_leases(const char *version);
 
 struct node_info {

@@ -5,7 +5,10 @@
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 
-CODEC(members_request, FIELD_ENUM(view, VIEW_COUNT), ALLOW_TRAILING_BYTES);
+CODEC(members_request,
+      FIELD_ENUM(view, VIEW_COUNT),
+      FIELDS_IF_SET(FIELD_BOOL(with_removed)),
+      ALLOW_TRAILING_BYTES);
 
 CODEC(events_request, FIELD_U64(after), ALLOW_TRAILING_BYTES);
 
@@ -47,6 +50,8 @@ CODEC(user_event_request,
       FIELD_TEXT(payload, FRAME_MAX),
       FIELD_U32(wait_ms),
       ALLOW_TRAILING_BYTES);
+
+CODEC(event_outcome, FIELD_U8(code), FIELD_BIN(output, FRAME_MAX));
 
 CODEC(query_progress,
       FIELD_U64(node_count),

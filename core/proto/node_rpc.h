@@ -26,6 +26,7 @@
 /* RPC_MEMBERS. An unknown view is ERR_MALFORMED. */
 struct members_request {
 	enum view view;
+	bool with_removed; /* list the members that `node remove` has hidden, as left */
 };
 
 MUST_USE enum err members_request_encode(const struct members_request *request, struct buffer *out);
@@ -89,6 +90,15 @@ struct user_event_request {
 MUST_USE enum err user_event_request_encode(const struct user_event_request *request,
 					    struct buffer *out);
 MUST_USE enum err user_event_request_decode(struct bytes body, struct user_event_request *out);
+
+/* RPC_EVENT_DONE: how a watcher's command ended for the event that it took. */
+struct event_outcome {
+	uint8_t code;
+	struct bytes output;
+};
+
+MUST_USE enum err event_outcome_encode(const struct event_outcome *outcome, struct buffer *out);
+MUST_USE enum err event_outcome_decode(struct bytes body, struct event_outcome *out);
 
 /* A query is answered by a stream of these. The last one lists the nodes that did not respond. */
 struct query_progress {

@@ -83,6 +83,10 @@ struct rpc_method_info {
 	X(RPC_EVENTS, 12, ROUTE_LOCAL, ACCESS_VIEWER)                                              \
 	/* user_event_request -> nothing or query_progress */                                      \
 	X(RPC_USER_EVENT, 90, ROUTE_LOCAL, ACCESS_ADMIN, .cost = COST_SLOW)                        \
+	/* -> the next user_event, if any; subscribes the connection, which must be local */       \
+	X(RPC_EVENT_TAKE, 91, ROUTE_LOCAL, ACCESS_NONE)                                            \
+	/* event_outcome -> nothing */                                                             \
+	X(RPC_EVENT_DONE, 92, ROUTE_LOCAL, ACCESS_NONE)                                            \
 	/* -> listing (core/proto/label_rpc.h) */                                                  \
 	X(RPC_LABELS, 14, ROUTE_LOCAL, ACCESS_VIEWER, .repeatable = true)                          \
 	/* label_request -> as RPC_LABELS, once the change is durable */                           \

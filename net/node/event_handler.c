@@ -24,6 +24,12 @@ static void remove_run(struct event_handlers *h, uint32_t i)
 	h->runs = NULL;
 }
 
+void event_handlers_drop(struct event_handlers *h, uint32_t index)
+{
+	free(h->runs[index].strings);
+	remove_run(h, index);
+}
+
 void event_handlers_fini(struct event_handlers *h)
 {
 	for (uint32_t i = 0; i < h->count; i++)
@@ -40,12 +46,18 @@ void event_handler_result_fini(struct event_handler_result *result)
 
 static struct bytes copy_string(char **cursor, struct bytes text)
 {
-	struct bytes copy = bytes_of(*cursor, text.len);
-
 	if (text.len > 0)
 		memcpy(*cursor, text.data, text.len);
 	*cursor += text.len;
-	return copy;
+	return bytes_of(*cursor - text.len, text.len);
+}
+
+/* The times of different senders say little: the clock of a new node starts at zero. */
+static bool goes_before(const struct user_event *event, const struct event_handler_run *run)
+{
+	return run->token == 0 && id_equal(event->origin, run->user_event.origin) &&
+	       event->boot == run->user_event.boot &&
+	       event->lamport_time < run->user_event.lamport_time;
 }
 
 bool event_handlers_enqueue(struct event_handlers *h, const struct user_event *user_event,
@@ -60,15 +72,19 @@ bool event_handlers_enqueue(struct event_handlers *h, const struct user_event *u
 		return false;
 	if (!h->runs)
 		h->runs = must_calloc(EVENT_HANDLERS_QUEUE_MAX, sizeof(*h->runs));
-	struct event_handler_run *run = &h->runs[h->count++];
-	*run = (struct event_handler_run){.user_event = *user_event,
-					  .deadline_us = now_us + timeout_ms * 1000};
-	run->strings = must_malloc(user_event->name.len + user_event->payload.len + 1);
-	char *cursor = run->strings;
-	run->user_event.name = copy_string(&cursor, user_event->name);
-	run->user_event.payload = copy_string(&cursor, user_event->payload);
-	run->user_event.selector = (struct bytes){0};
-	snprintf(run->origin_name, sizeof(run->origin_name), "%s", origin_name);
+	char *cursor = must_calloc(1, user_event->name.len + user_event->payload.len + 1);
+	struct event_handler_run run = {.user_event = *user_event,
+					.strings = cursor,
+					.deadline_us = now_us + timeout_ms * 1000};
+	uint32_t index = 0;
+
+	run.user_event.name = copy_string(&cursor, user_event->name);
+	run.user_event.payload = copy_string(&cursor, user_event->payload);
+	run.user_event.selector = (struct bytes){0};
+	snprintf(run.origin_name, sizeof(run.origin_name), "%s", origin_name);
+	while (index < h->count && !goes_before(user_event, &h->runs[index]))
+		index++;
+	INSERT_AT(h->runs, h->count, index, run);
 	return true;
 }
 
@@ -101,6 +117,15 @@ static void start_run(struct event_handler_run *run, const char *program, const 
 	buffer_fini(&encoded);
 }
 
+static bool must_wait(const struct event_handlers *h, const struct user_event *event)
+{
+	for (uint32_t i = 0; i < h->count; i++)
+		if (h->runs[i].token != 0 && !user_event_is_query(&h->runs[i].user_event) &&
+		    bytes_equal(h->runs[i].user_event.name, event->name))
+			return !user_event_is_query(event);
+	return false;
+}
+
 void event_handlers_turn(struct event_handlers *h, const char *program, const char *node_name,
 			 uint64_t now_us, struct outbox *outbox)
 {
@@ -108,11 +133,10 @@ void event_handlers_turn(struct event_handlers *h, const char *program, const ch
 		struct event_handler_run *run = &h->runs[i];
 
 		if (run->token == 0 && (now_us >= run->deadline_us || program[0] == '\0')) {
-			free(run->strings);
-			remove_run(h, i);
+			event_handlers_drop(h, i);
 			continue;
 		}
-		if (run->token == 0) {
+		if (run->token == 0 && !must_wait(h, &run->user_event)) {
 			run->token = ++h->last_token;
 			h->running++;
 			start_run(run, program, node_name, now_us, outbox);

@@ -1,5 +1,6 @@
 /* Runs the operator's `event_handler` program once for each user event or query, with limited
- * concurrency.
+ * concurrency. Events of one name run one at a time. A watcher has such a queue too, but takes the
+ * runs itself.
  *
  * witan-fetch executes the program (core/proto/fetch.h), so a handler that hangs, floods its output
  * or is missing cannot affect the agent.
@@ -26,13 +27,15 @@ struct event_handler_run {
 	char *strings;
 	char origin_name[NAME_MAX_LEN + 1]; /* the node that sent the event */
 	uint64_t deadline_us;
-	uint64_t token; /* of the fetch effect; 0 while queued */
+	uint64_t token;   /* of the fetch effect; 0 while queued */
+	bool is_answered; /* another handler has responded to this query */
 };
 
 struct event_handlers {
-	struct event_handler_run *runs; /* in arrival order */
+	struct event_handler_run *runs; /* in arrival order, except that each sender's are sorted */
 	uint32_t count, running;
 	uint64_t last_token;
+	uint64_t link; /* of the watcher, or 0 */
 };
 
 struct event_handler_result {
@@ -47,6 +50,7 @@ void event_handlers_fini(struct event_handlers *h); /* A zeroed struct is a vali
 /* Queue a run with a copy of `user_event`. Returns false if the queue is full. */
 bool event_handlers_enqueue(struct event_handlers *h, const struct user_event *user_event,
 			    const char *origin_name, uint64_t now_us);
+void event_handlers_drop(struct event_handlers *h, uint32_t index);
 /* Start queued runs while slots are free. `program` includes its arguments. */
 void event_handlers_turn(struct event_handlers *h, const char *program, const char *node_name,
 			 uint64_t now_us, struct outbox *outbox);

@@ -269,6 +269,7 @@ static void enter_leaving(struct node *n, struct outbox *outbox)
 	n->lifecycle.state = LIFECYCLE_LEAVING;
 	n->lifecycle.phase_deadline_us = n->now_us + LEAVE_TIMEOUT_US;
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
+	swim_prepare_leave(n->views[VIEW_ALL], !n->lifecycle.stopped_by_command);
 	swim_leave(n->views[VIEW_ALL], n->now_us, outbox);
 	node_dispatch_effects(n, COMPONENT_SWIM_ALL);
 	if (n->views[VIEW_SCHEDULERS]) {

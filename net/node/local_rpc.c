@@ -51,8 +51,13 @@ static void handle_members(struct node *n, const struct event *event,
 {
 	struct members_request args;
 	struct listing_page page;
+	struct buffer own_arguments = BUFFER_INIT(FRAME_MAX);
+	enum err err = listing_query_strip(request->arguments, &own_arguments);
 
-	if (members_request_decode(request->arguments, &args) != OK) {
+	if (err == OK)
+		err = members_request_decode(buffer_bytes(&own_arguments), &args);
+	buffer_fini(&own_arguments);
+	if (err != OK) {
 		router_respond_error(event, EXIT_USAGE,
 				     "unknown view; the views are: schedulers, all", outbox);
 		return;
@@ -69,7 +74,7 @@ static void handle_members(struct node *n, const struct event *event,
 		router_respond_error(event, EXIT_USAGE, error, outbox);
 		return;
 	}
-	swim_list_members(n->views[args.view], n->now_us, &page);
+	swim_list_members(n->views[args.view], args.with_removed, n->now_us, &page);
 	respond_with_listing(event, &page.listing, outbox);
 }
 
@@ -262,6 +267,7 @@ static void handle_shutdown(struct node *n, const struct event *event,
 	if (args.has_deadline)
 		options.deadline_us = n->now_us + args.deadline_ms * 1000;
 	respond_with_job_count(n, event, options.drain, outbox);
+	n->lifecycle.stopped_by_command = true;
 	lifecycle_shutdown(n, &options, outbox);
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 }
@@ -340,6 +346,10 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 		break;
 	case RPC_USER_EVENT:
 		user_events_handle_request(n, event, request, outbox);
+		break;
+	case RPC_EVENT_TAKE:
+	case RPC_EVENT_DONE:
+		user_events_handle_watcher(n, event, request, outbox);
 		break;
 	case RPC_LABELS:
 	case RPC_LABELS_CHANGE:

@@ -109,7 +109,12 @@ void member_wait_turn(struct node *n, struct outbox *outbox)
 		return;
 	const struct membership_status now = current_status(n);
 
-	for (uint32_t i = waiters->count; i > 0; i--)
-		if (is_outdated(&waiters->items[i - 1].known, &now))
-			complete_waiter(n, &waiters->items[i - 1], outbox);
+	for (uint32_t i = waiters->count; i > 0; i--) {
+		struct member_waiter *waiter = &waiters->items[i - 1];
+		const struct event_handlers *events =
+			user_events_find_watcher(&n->user_events, waiter->client.link);
+
+		if (is_outdated(&waiter->known, &now) || (events && events->count > 0))
+			complete_waiter(n, waiter, outbox);
+	}
 }

@@ -21,7 +21,7 @@ void member_wait_handle_request(struct node *n, const struct event *event,
 				const struct rpc_request *request, struct outbox *outbox);
 /* Handle an EVENT_LINK of a local client. */
 void member_wait_handle_link(struct node *n, const struct event *event);
-/* Respond to the clients whose status is out of date. */
+/* Respond to the clients whose status is out of date, or that have a user event to take. */
 void member_wait_turn(struct node *n, struct outbox *outbox);
 
 #endif

@@ -392,7 +392,7 @@ static uint64_t component_deadline_us(const struct node *n, enum component compo
 		return min_u64(router_deadline_us(n->router),
 			       udp_checks_deadline_us(&n->udp_checks));
 	case COMPONENT_USER_EVENTS:
-		return queries_deadline_us(&n->user_events.queries);
+		return user_events_deadline_us(&n->user_events);
 	case COMPONENT_CREDENTIALS:
 		return credential_manager_deadline_us(n);
 	case COMPONENT_TRANSFER:

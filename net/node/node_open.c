@@ -306,6 +306,7 @@ static void open_director(struct node *n, const struct node_options *options)
 		.salt_seed = n->credential_manager.salt_seed,
 		.store_key = n->keyring->store_key,
 		.admit_files = node_files_admit,
+		.remove_member = user_events_remove_member,
 		.context = n,
 	};
 

@@ -1,9 +1,11 @@
 /* Sending and receiving user events and queries, and the built-in queries. */
 #include "net/node/user_events.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
 #include "core/base/text.h"
 #include "core/config/selector.h"
 #include "core/proto/node_rpc.h"
@@ -14,10 +16,23 @@
 #include "net/node/routing.h"
 #include "sched/worker/worker.h"
 
+#define REORDER_WAIT_US 1000000u
+/* A removal travels as an event whose selector matches no node, so older nodes only relay it. */
+#define REMOVAL_NAME     BYTES("witan.remove")
+#define REMOVAL_SELECTOR BYTES("role=none")
+
 void user_events_fini(struct user_events *state)
 {
 	queries_fini(&state->queries);
-	event_handlers_fini(&state->handlers);
+	event_handlers_fini(&state->held);
+	for (uint32_t i = 0; i <= EVENT_WATCHERS_MAX; i++)
+		event_handlers_fini(&state->handlers[i]);
+}
+
+uint64_t user_events_deadline_us(const struct user_events *state)
+{
+	return min_u64(queries_deadline_us(&state->queries),
+		       state->held.count > 0 ? state->held_until_us : UINT64_MAX);
 }
 
 /* --- built-in queries --- */
@@ -93,6 +108,53 @@ static void finish_load_queries(struct node *n, const struct event *event, struc
 	state->load_query_count = 0;
 }
 
+/* --- removal of member-only nodes --- */
+
+uint8_t user_events_remove_member(void *context, const char *name, const char **error)
+{
+	struct node *n = context;
+	const struct member *member;
+	char text[USER_EVENT_SIZE_MAX];
+
+	if (swim_find_removable(n->views[VIEW_ALL], name, &member) > 1) {
+		*error = "more than one member has that name: give its id from `witan members`";
+		return EXIT_ERROR;
+	}
+	if (!member)
+		return EXIT_USAGE;
+	if (member_is_live(member)) {
+		*error =
+			"cannot remove a member that is alive; run `witan node leave` on that node";
+		return EXIT_ERROR;
+	}
+	snprintf(text, sizeof(text), "%s %" PRIu64 " %" PRIu64, id_text(member->info->id).s,
+		 member->boot, member->incarnation);
+	struct user_event removal = {
+		.name = REMOVAL_NAME, .selector = REMOVAL_SELECTOR, .payload = bytes_str(text)};
+
+	if (swim_send_user_event(n->views[VIEW_ALL], &removal, n->now_us, n->effects) == OK)
+		return EXIT_OK;
+	*error = "too many events and removals are in progress; try again in 20 s";
+	return EXIT_ERROR;
+}
+
+static void apply_removal(struct node *n, struct bytes payload)
+{
+	char text[USER_EVENT_SIZE_MAX + 1], node[ID_TEXT_LEN + 1];
+	uint64_t boot, incarnation;
+	struct id id;
+
+	bytes_to_string(payload, text, sizeof(text));
+	if (sscanf(text, "%36s %" SCNu64 " %" SCNu64, node, &boot, &incarnation) != 3 ||
+	    id_parse(node, &id) != OK)
+		return;
+	const struct member *member = swim_find(n->views[VIEW_ALL], id);
+
+	if (member && member->info->roles == ROLE_MEMBER && member->boot <= boot)
+		swim_remove_member(n->views[VIEW_ALL], id, member->boot,
+				   min_u64(incarnation, member->incarnation));
+}
+
 /* --- receiving --- */
 
 /* Record the event in the log and the event history, with its payload sanitized to one line. */
@@ -118,22 +180,40 @@ static void log_user_event(struct node *n, const struct event *event, const char
 			  text[0] ? " " : "", text);
 }
 
-static void run_event_handler(struct node *n, const struct user_event *user_event,
-			      const char *origin_name, struct outbox *outbox)
+static void run_handlers(struct node *n, const struct user_event *user_event,
+			 const char *origin_name, struct outbox *outbox)
 {
-	struct event_handlers *handlers = &n->user_events.handlers;
+	struct event_handlers *handlers = n->user_events.handlers;
+	const char *error = "unknown query, and no event_handler is set; the built-in queries are "
+			    "ping, version, load and view";
+	bool is_queued = false;
 
-	if (event_handlers_enqueue(handlers, user_event, origin_name, n->now_us)) {
-		event_handlers_turn(handlers, n->config->event_handler, n->info.name, n->now_us,
-				    outbox);
-		return;
+	for (uint32_t i = 0; i <= EVENT_WATCHERS_MAX; i++) {
+		if (i == 0 ? !n->config->event_handler[0] : !handlers[i].link)
+			continue;
+		if (event_handlers_enqueue(&handlers[i], user_event, origin_name, n->now_us)) {
+			is_queued = true;
+			continue;
+		}
+		error = "event_handler: the queue is full";
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "%s not run, its queue is full: name=%.*s from=%s",
+			   i == 0 ? "event_handler" : "watcher", BYTES_ARG(user_event->name),
+			   origin_name);
 	}
-	outbox_log(outbox, LOG_LEVEL_WARN,
-		   "event_handler not run, its queue is full: name=%.*s from=%s",
-		   BYTES_ARG(user_event->name), origin_name);
-	if (user_event_is_query(user_event))
-		respond(n, user_event, EXIT_RUN_FAILED, "event_handler: the queue is full", false,
-			outbox);
+	event_handlers_turn(handlers, n->config->event_handler, n->info.name, n->now_us, outbox);
+	if (!is_queued && user_event_is_query(user_event))
+		respond(n, user_event, EXIT_RUN_FAILED, error, false, outbox);
+}
+
+static void release_held_events(struct node *n, struct outbox *outbox)
+{
+	struct event_handlers *held = &n->user_events.held;
+
+	while (held->count > 0 && n->now_us >= n->user_events.held_until_us) {
+		run_handlers(n, &held->runs[0].user_event, held->runs[0].origin_name, outbox);
+		event_handlers_drop(held, 0);
+	}
 }
 
 static void handle_user_event(struct node *n, const struct event *event, struct outbox *outbox)
@@ -143,13 +223,23 @@ static void handle_user_event(struct node *n, const struct event *event, struct 
 	const struct selector_node self = selector_node_from_info(&n->info);
 	const struct bytes query = user_event_is_query(user_event) ? user_event->name : BYTES("");
 	char origin_name[ID_TEXT_LEN + NAME_MAX_LEN];
+	struct user_events *state = &n->user_events;
 
+	if (user_event->lamport_time > state->lamport_time + 1 && state->held.count == 0)
+		state->held_until_us = n->now_us + REORDER_WAIT_US;
+	state->lamport_time = max_u64(state->lamport_time, user_event->lamport_time);
+	if (bytes_equal(user_event->name, REMOVAL_NAME) &&
+	    bytes_equal(user_event->selector, REMOVAL_SELECTOR))
+		apply_removal(n, user_event->payload);
 	if (!selector_matches_all(&self, user_event->selector))
 		return;
 	snprintf(origin_name, sizeof(origin_name), "%s",
 		 origin ? origin->name : id_text(user_event->origin).s);
-	if (!user_event_is_query(user_event))
+	if (!user_event_is_query(user_event)) {
 		log_user_event(n, event, origin_name, outbox);
+		if (event_handlers_enqueue(&state->held, user_event, origin_name, n->now_us))
+			return;
+	}
 	if (bytes_equal(query, BYTES("ping")))
 		respond(n, user_event, 0, "", false, outbox);
 	else if (bytes_equal(query, BYTES("version")))
@@ -158,24 +248,40 @@ static void handle_user_event(struct node *n, const struct event *event, struct 
 		start_load_query(n, user_event, outbox);
 	else if (bytes_equal(query, BYTES("view")))
 		respond_view(n, user_event, outbox);
-	else if (n->config->event_handler[0])
-		run_event_handler(n, user_event, origin_name, outbox);
-	else if (user_event_is_query(user_event))
-		respond(n, user_event, EXIT_RUN_FAILED,
-			"unknown query, and no event_handler is set; the built-in queries are "
-			"ping, version, load and view",
-			false, outbox);
+	else
+		run_handlers(n, user_event, origin_name, outbox);
+}
+
+/* As in Serf, the first handler that succeeds with output responds. Failing that, the last does. */
+static void finish_query(struct node *n, const struct event_handler_result *result,
+			 struct outbox *outbox)
+{
+	const struct user_event *query = &result->run.user_event;
+
+	for (uint32_t i = 0; i <= EVENT_WATCHERS_MAX; i++) {
+		for (uint32_t j = 0; j < n->user_events.handlers[i].count; j++) {
+			struct event_handler_run *other = &n->user_events.handlers[i].runs[j];
+
+			if (other->user_event.lamport_time != query->lamport_time ||
+			    !id_equal(other->user_event.origin, query->origin))
+				continue;
+			if (result->code != 0 || result->text[0] == '\0')
+				return;
+			other->is_answered = true;
+		}
+	}
+	if (!result->run.is_answered)
+		respond(n, query, result->code, result->text, result->truncated, outbox);
 }
 
 static void handle_handler_exit(struct node *n, const struct event *event, struct outbox *outbox)
 {
 	struct event_handler_result result;
 
-	if (!event_handlers_take_result(&n->user_events.handlers, event, &result))
+	if (!event_handlers_take_result(n->user_events.handlers, event, &result))
 		return;
 	if (user_event_is_query(&result.run.user_event)) {
-		respond(n, &result.run.user_event, result.code, result.text, result.truncated,
-			outbox);
+		finish_query(n, &result, outbox);
 	} else if (result.code != 0) {
 		text_sanitize(result.text, false);
 		outbox_log(outbox, LOG_LEVEL_WARN,
@@ -184,8 +290,88 @@ static void handle_handler_exit(struct node *n, const struct event *event, struc
 			   result.code, result.text);
 	}
 	event_handler_result_fini(&result);
-	event_handlers_turn(&n->user_events.handlers, n->config->event_handler, n->info.name,
+	event_handlers_turn(n->user_events.handlers, n->config->event_handler, n->info.name,
 			    n->now_us, outbox);
+}
+
+/* --- watchers --- */
+
+struct event_handlers *user_events_find_watcher(struct user_events *state, uint64_t link)
+{
+	for (uint32_t i = 1; i <= EVENT_WATCHERS_MAX; i++)
+		if (state->handlers[i].link == link)
+			return &state->handlers[i];
+	return NULL;
+}
+
+static enum err encode_event(const struct user_event *event, struct buffer *out)
+{
+	struct pack p;
+
+	pack_init(&p, out);
+	user_event_encode(&p, event);
+	return pack_end(&p);
+}
+
+/* Start and encode the first run, if there is one. A query carries the time that it has left. */
+static struct bytes take_event(struct event_handlers *queue, uint64_t now_us, struct outbox *outbox)
+{
+	while (queue->count > 0 && now_us >= queue->runs[0].deadline_us)
+		event_handlers_drop(queue, 0);
+	if (queue->count == 0)
+		return (struct bytes){0};
+	struct user_event event = queue->runs[0].user_event;
+
+	queue->runs[0].token = 1;
+	queue->running = 1;
+	if (user_event_is_query(&event))
+		event.wait_ms = (uint32_t)((queue->runs[0].deadline_us - now_us) / 1000 + 1);
+	return OUTBOX_ENCODE(outbox, encode_event, &event);
+}
+
+void user_events_handle_watcher(struct node *n, const struct event *event,
+				const struct rpc_request *request, struct outbox *outbox)
+{
+	struct event_handlers *queue =
+		user_events_find_watcher(&n->user_events, event->frame.peer.link);
+	struct event_outcome outcome;
+
+	if (!queue)
+		queue = user_events_find_watcher(&n->user_events, 0);
+	if (event->frame.purpose != PURPOSE_LOCAL) {
+		router_respond_error(event, EXIT_DENIED, LOCAL_ONLY_ERROR, outbox);
+	} else if (!queue) {
+		router_respond_error(event, EXIT_ERROR,
+				     "too many watchers use --serf-events on this node; stop one",
+				     outbox);
+	} else if (request->method == RPC_EVENT_TAKE) {
+		queue->link = event->frame.peer.link;
+		router_respond(event, EXIT_OK, take_event(queue, n->now_us, outbox), NULL, outbox);
+	} else if (queue->running == 0 ||
+		   event_outcome_decode(request->arguments, &outcome) != OK) {
+		router_respond_error(event, EXIT_USAGE, "the request could not be read", outbox);
+	} else {
+		struct event_handler_result result = {.run = queue->runs[0], .code = outcome.code};
+
+		bytes_to_string(outcome.output, result.text, sizeof(result.text));
+		result.truncated = strlen(result.text) < outcome.output.len;
+		router_respond(event, EXIT_OK, (struct bytes){0}, NULL, outbox);
+		event_handlers_drop(queue, 0);
+		if (user_event_is_query(&result.run.user_event))
+			finish_query(n, &result, outbox);
+	}
+}
+
+static void handle_client_closed(struct node *n, uint64_t link, struct outbox *outbox)
+{
+	struct event_handlers *queue = user_events_find_watcher(&n->user_events, link);
+
+	queries_client_closed(&n->user_events.queries, link);
+	if (queue && queue->count > 0)
+		outbox_log(outbox, LOG_LEVEL_WARN, "watcher ended with unhandled events: count=%u",
+			   queue->count);
+	if (queue)
+		event_handlers_fini(queue);
 }
 
 void user_events_step(struct node *n, const struct event *event, struct outbox *outbox)
@@ -201,9 +387,10 @@ void user_events_step(struct node *n, const struct event *event, struct outbox *
 	else if (event->kind == EVENT_READ)
 		finish_load_queries(n, event, outbox);
 	else if (event->kind == EVENT_LINK && !event->link.up)
-		queries_client_closed(&n->user_events.queries, event->link.peer.link);
+		handle_client_closed(n, event->link.peer.link, outbox);
 	else if (event->kind == EVENT_WAKE)
 		queries_turn(&n->user_events.queries, n->now_us, outbox);
+	release_held_events(n, outbox);
 }
 
 /* --- sending --- */

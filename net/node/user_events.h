@@ -1,7 +1,8 @@
 /* This node's handling of user events and queries (core/proto/user_event.h).
  *
- * An event is logged, added to the event history and passed to the `event_handler` program. The
- * node responds to built-in queries itself and passes other queries to that program. */
+ * An event is logged, added to the event history and passed to the handlers: the `event_handler`
+ * program and each `witan watch --serf-events`. The node responds to built-in queries itself and
+ * passes other queries to the handlers. */
 #ifndef NET_NODE_USER_EVENTS_H
 #define NET_NODE_USER_EVENTS_H
 
@@ -10,11 +11,15 @@
 #include "net/node/query.h"
 
 /* `load` queries that can wait for one read of /proc/loadavg. Further ones get an error. */
-#define LOAD_QUERIES_MAX 16u
+#define LOAD_QUERIES_MAX   16u
+#define EVENT_WATCHERS_MAX 8u
 
 struct user_events {
 	struct queries queries;
-	struct event_handlers handlers;
+	struct event_handlers handlers[1 + EVENT_WATCHERS_MAX]; /* the first is `event_handler` */
+	/* Gossip reorders events, so those after a gap in the Lamport times wait briefly. */
+	struct event_handlers held;
+	uint64_t held_until_us, lamport_time;
 	/* Shallow copies: name, selector and payload must not be used. */
 	struct user_event load_queries[LOAD_QUERIES_MAX];
 	uint32_t load_query_count;
@@ -29,5 +34,13 @@ void user_events_step(struct node *n, const struct event *event, struct outbox *
 /* Handle an RPC_USER_EVENT. */
 void user_events_handle_request(struct node *n, const struct event *event,
 				const struct rpc_request *request, struct outbox *outbox);
+/* Handle an RPC_EVENT_TAKE or RPC_EVENT_DONE. */
+void user_events_handle_watcher(struct node *n, const struct event *event,
+				const struct rpc_request *request, struct outbox *outbox);
+/* The queue of the watcher on this link, or NULL. Link 0 finds an unused queue. */
+struct event_handlers *user_events_find_watcher(struct user_events *state, uint64_t link);
+uint64_t user_events_deadline_us(const struct user_events *state);
+/* See `remove_member` in sched/director/director.h. `context` is the node. */
+uint8_t user_events_remove_member(void *context, const char *name, const char **error);
 
 #endif

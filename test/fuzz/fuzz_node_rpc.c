@@ -32,6 +32,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	ROUND_TRIP(udp_check_response);
 	ROUND_TRIP(membership_status);
 	ROUND_TRIP(user_event_request);
+	ROUND_TRIP(event_outcome);
 	ROUND_TRIP(query_progress);
 	ROUND_TRIP(recovery_request);
 	ROUND_TRIP(recovery_response);

@@ -43,7 +43,8 @@ static const uint8_t for_admins[] = {RPC_WORKER_ADMIN,    RPC_GROUP_SET,      RP
 				     RPC_LIMIT_SET,       RPC_BACKUP_READ};
 static const uint8_t for_no_token[] = {RPC_STOP,        RPC_LEAVE,        RPC_ABORT,
 				       RPC_MEMBERS_LOG, RPC_UDP_CHECK,    RPC_ENROL_INFO,
-				       RPC_LOGIN_BEGIN, RPC_LOGIN_FINISH, RPC_LABELS_CHANGE};
+				       RPC_LOGIN_BEGIN, RPC_LOGIN_FINISH, RPC_LABELS_CHANGE,
+				       RPC_EVENT_TAKE,  RPC_EVENT_DONE};
 static const uint8_t privileged[] = {RPC_USERS,           RPC_USER_ADD,     RPC_USER_PASSWORD,
 				     RPC_USER_ROLE,       RPC_USER_REMOVE,  RPC_TOKENS,
 				     RPC_TOKEN_CREATE,    RPC_TOKEN_REVOKE, RPC_LOGIN_BEGIN,

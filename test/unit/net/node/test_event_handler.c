@@ -110,7 +110,7 @@ static void only_some_run_at_one_time_and_in_order(void **state)
 	struct fetch_request f;
 
 	for (uint32_t i = 0; i < EVENT_HANDLERS_RUNNING_MAX; i++)
-		add(w, "first", 0);
+		add(w, "first", 5000);
 	add(w, "second", 0);
 	turn(w, NOW);
 	assert_int_equal(outbox_count(w->out), EVENT_HANDLERS_RUNNING_MAX);
