@@ -113,10 +113,11 @@ bool swim_next_member(const struct swim *s, struct id after, uint8_t roles, stru
 
 static bool is_removed(const struct swim *s, const struct member *member)
 {
-	const struct member_update status = {
-		.id = member->info->id, .boot = member->boot, .incarnation = member->incarnation};
+	if (member_is_live(member))
+		return false;
+	const struct member_floor *floor = member_table_find_floor(&s->members, member->info->id);
 
-	return !member_is_live(member) && transition_is_below_floor(s, &status);
+	return floor && floor->boot == member->boot && floor->incarnation >= member->incarnation;
 }
 
 /* A tombstone comes before its live replacement. A removed one still fits, so that a removal can be

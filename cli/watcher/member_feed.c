@@ -69,10 +69,9 @@ static int read_listing(struct client *c, struct membership_status *status, stru
 	struct bytes body;
 	int code = read_status(c, status);
 	struct pages pages = {.method = RPC_MEMBERS,
-			      .arguments =
-				      ARGUMENTS(members_request_encode,
-						&(struct members_request){.view = VIEW_ALL,
-									  .with_removed = true})};
+			      .query.states = UINT32_MAX, /* also removed members, as left */
+			      .arguments = ARGUMENTS(members_request_encode,
+						     &(struct members_request){.view = VIEW_ALL})};
 
 	if (code == EXIT_OK)
 		code = pages_read_all(&pages, c, &body);

@@ -5,10 +5,7 @@
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 
-CODEC(members_request,
-      FIELD_ENUM(view, VIEW_COUNT),
-      FIELDS_IF_SET(FIELD_BOOL(with_removed)),
-      ALLOW_TRAILING_BYTES);
+CODEC(members_request, FIELD_ENUM(view, VIEW_COUNT), ALLOW_TRAILING_BYTES);
 
 CODEC(events_request, FIELD_U64(after), ALLOW_TRAILING_BYTES);
 

@@ -26,7 +26,6 @@
 /* RPC_MEMBERS. An unknown view is ERR_MALFORMED. */
 struct members_request {
 	enum view view;
-	bool with_removed; /* list the members that `node remove` has hidden, as left */
 };
 
 MUST_USE enum err members_request_encode(const struct members_request *request, struct buffer *out);

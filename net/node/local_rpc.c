@@ -51,13 +51,8 @@ static void handle_members(struct node *n, const struct event *event,
 {
 	struct members_request args;
 	struct listing_page page;
-	struct buffer own_arguments = BUFFER_INIT(FRAME_MAX);
-	enum err err = listing_query_strip(request->arguments, &own_arguments);
 
-	if (err == OK)
-		err = members_request_decode(buffer_bytes(&own_arguments), &args);
-	buffer_fini(&own_arguments);
-	if (err != OK) {
+	if (members_request_decode(request->arguments, &args) != OK) {
 		router_respond_error(event, EXIT_USAGE,
 				     "unknown view; the views are: schedulers, all", outbox);
 		return;
@@ -74,7 +69,9 @@ static void handle_members(struct node *n, const struct event *event,
 		router_respond_error(event, EXIT_USAGE, error, outbox);
 		return;
 	}
-	swim_list_members(n->views[args.view], args.with_removed, n->now_us, &page);
+	/* A watcher asks for this state to get the removed members too. */
+	swim_list_members(n->views[args.view], page.query.states & 1u << MEMBER_LEFT, n->now_us,
+			  &page);
 	respond_with_listing(event, &page.listing, outbox);
 }
 
