@@ -140,7 +140,8 @@ void worker_command_start(struct director *d, struct job_entry *entry, bool may_
 		return; /* the worker has the attempt, and repeats its report */
 	/* An older worker would ignore the options, so refuse on its behalf. */
 	if (reason) {
-		struct attempt_report report = {.attempt = assignment.attempt,
+		struct attempt_report report = {.kind = REPORT_REFUSED,
+						.attempt = assignment.attempt,
 						.code = may_have_run ? CODE_LOST : 0};
 		snprintf(report.reason, sizeof(report.reason), "%s", reason);
 		job_attempts_handle_refusal(d, entry, &report, &worker->peer);
