@@ -1,6 +1,8 @@
 /* Dispatches the store interface to a back end, and reports standbys for all of them. */
 #include "sched/store/store.h"
 
+#include <string.h>
+
 #include "sched/store/backend.h"
 
 void store_close(struct store *store)
