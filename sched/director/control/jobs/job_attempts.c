@@ -28,12 +28,9 @@ static void skip_forgotten_attempts(struct director *d, struct job *job)
 	if (d->failover.restored_us == 0)
 		return;
 	if (job_is_element(job)) { /* it may have existed before, under the same id */
-		struct state_key key = state_key_job(job->array_id);
-		struct bytes record;
 		struct job array;
 
-		if (kv_get(d->map, state_key_bytes(&key), &record) == OK &&
-		    job_decode(record, &array) == OK)
+		if (job_record_read(d->map, job->array_id, &array))
 			submitted_us = array.submitted_us;
 	}
 	if (submitted_us < d->failover.restored_us)
@@ -61,7 +58,6 @@ struct pending_batch *job_attempts_assign(struct director *d, struct job_entry *
 	if (job_entry_root(entry)->pending_submit)
 		admission_accept(d, job_entry_root(entry)->pending_submit, batch);
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,
-							       .subject = job->id,
 							       .attempt = job_attempt(job)});
 	leases_extend(d, worker);
 	must(worker->used_slots <= worker->slots + PREASSIGNED_MAX || worker->used_slots == 1);
@@ -80,7 +76,6 @@ struct pending_batch *job_attempts_assign_gang(struct director *d, struct job_en
 	for (const struct job_entry *task = entry->next_step; task; task = task->next_step) {
 		pending_batch_on_commit(
 			batch, &(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,
-						       .subject = job->id,
 						       .attempt = job_entry_attempt(task)});
 		leases_extend(d, task->worker);
 		failing_workers_assigned(d, task);

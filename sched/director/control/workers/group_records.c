@@ -14,9 +14,8 @@ void group_records_stage_cursors(struct director *d, struct pending_batch *batch
 		struct state_key key = state_key_round_robin(i ? group->name : "");
 
 		if (group->last_selected_dirty)
-			pending_batch_put(
-				&d->batches, batch, state_key_bytes(&key),
-				bytes_of(group->last_selected.b, sizeof(group->last_selected.b)));
+			stage_put(d, batch, key,
+				  bytes_of(group->last_selected.b, sizeof(group->last_selected.b)));
 		group->last_selected_dirty = false;
 	}
 }
@@ -48,14 +47,13 @@ static void load_kind(struct director *d, enum state_kind kind)
 
 void group_records_load(struct director *d)
 {
-	struct state_key cursor_key = state_key_round_robin("");
 	struct bytes value;
 
 	for (uint32_t i = d->workers.group_count; i-- > 0;)
 		if (d->workers.groups[i]->has_record)
 			worker_group_set(&d->workers, d->workers.groups[i]->name,
 					 (struct bytes){0});
-	if (kv_get(d->map, state_key_bytes(&cursor_key), &value) == OK)
+	if (state_find(d->map, state_key_round_robin(""), &value))
 		group_records_apply(d, STATE_ROUND_ROBIN, (struct bytes){0}, value);
 	load_kind(d, STATE_GROUP);
 	load_kind(d, STATE_GROUP_ROUND_ROBIN);

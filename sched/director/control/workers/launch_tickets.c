@@ -85,15 +85,11 @@ void launch_tickets_attach(struct director *d, const struct worker_entry *worker
 	must(credentials_has_ca_secret(credentials));
 	ticket.expires_s = ticket.issued_s + LAUNCH_TICKET_LIFETIME_S;
 	memcpy(ticket.machine_boot, worker->machine_boot, sizeof(ticket.machine_boot));
+	launch_digest(ENCODE_BODY(d, launch_description_encode, assignment), ticket.digest);
 	buffer_clear(scratch);
-	enum err err = launch_description_encode(assignment, scratch);
-
-	must(err == OK);
-	launch_digest(buffer_bytes(scratch), ticket.digest);
-	buffer_clear(scratch);
-	err = launch_ticket_sign(&ticket, credentials->ca_secret, credentials->trust.ca_key,
-				 scratch);
-	must(err == OK && scratch->len <= LAUNCH_TICKET_MAX);
+	must_ok(launch_ticket_sign(&ticket, credentials->ca_secret, credentials->trust.ca_key,
+				   scratch));
+	must(scratch->len <= LAUNCH_TICKET_MAX);
 	assignment->ticket = bytes_of(memcpy(storage, scratch->data, scratch->len), scratch->len);
 }
 

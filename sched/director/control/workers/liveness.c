@@ -134,14 +134,13 @@ void liveness_handle_link(struct director *d, const struct event *event, struct 
 void liveness_handle_member(struct director *d, const struct event *event, struct outbox *outbox)
 {
 	const struct node_info *info = event->notification.member.info;
-	struct worker_entry *worker = worker_table_find(&d->workers, info->id);
+	struct worker_entry *worker;
 	bool was_alive;
 
 	if (event->notification.member.view != VIEW_ALL)
 		return;
 	/* Track every node, since a scheduler may run a worker too. */
-	if (!worker)
-		worker = worker_table_add(&d->workers, info->id);
+	worker = worker_table_add(&d->workers, info->id);
 	if (!worker)
 		return;
 	was_alive = worker->has_node_info && worker->member_state == MEMBER_ALIVE;

@@ -12,7 +12,6 @@
 void worker_registry_stage(struct director *d, struct worker_entry *worker,
 			   struct pending_batch *batch)
 {
-	struct state_key key = state_key_worker(worker->id);
 	struct worker_record record = {.registered_us = worker->registered_us,
 				       .admin = worker->admin,
 				       .absence = worker->absence,
@@ -22,8 +21,8 @@ void worker_registry_stage(struct director *d, struct worker_entry *worker,
 
 	memcpy(record.name, worker->name, sizeof(record.name));
 	memcpy(record.machine_boot, worker->machine_boot, sizeof(record.machine_boot));
-	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
-			  ENCODE_RECORD(d, worker_record_encode, &record));
+	stage_put(d, batch, state_key_worker(worker->id),
+		  ENCODE_RECORD(d, worker_record_encode, &record));
 	worker->pending_writes++;
 }
 
@@ -40,9 +39,7 @@ void worker_registry_update(struct director *d, struct worker_entry *worker,
 void worker_registry_stage_removal(struct director *d, struct worker_entry *worker,
 				   struct pending_batch *batch)
 {
-	struct state_key key = state_key_worker(worker->id);
-
-	pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+	stage_delete(d, batch, state_key_worker(worker->id));
 	worker->pending_writes++;
 }
 
@@ -88,7 +85,7 @@ void worker_registry_apply(struct director *d, struct bytes name, struct bytes v
 	}
 	if (id_is_none(id) || worker_record_decode(value, &record) != OK)
 		return;
-	worker = worker ? worker : worker_table_add(&d->workers, id);
+	worker = worker_table_add(&d->workers, id);
 	if (!worker)
 		return;
 	/* Jobs that predate a registration are left from before the worker was removed. */
@@ -129,7 +126,6 @@ void worker_registry_load(struct director *d)
 void worker_registry_batch_done(struct director *d, struct worker_entry *worker, bool committed)
 {
 	struct id id = worker->id;
-	struct state_key key = state_key_worker(id);
 	struct bytes value;
 
 	must(worker->pending_writes > 0);
@@ -139,6 +135,6 @@ void worker_registry_batch_done(struct director *d, struct worker_entry *worker,
 	if (!worker->registered)
 		worker_table_remove_if_unused(&d->workers, worker);
 	else if (!committed && worker->pending_writes == 0 &&
-		 kv_get(d->map, state_key_bytes(&key), &value) == OK)
+		 state_find(d->map, state_key_worker(id), &value))
 		worker_registry_apply(d, bytes_of(id.b, sizeof(id.b)), value);
 }
