@@ -1,4 +1,4 @@
-/* Growth of heap arrays, and insertion and removal that keep an array in order. */
+/* Growth of heap arrays, and search, insertion and removal in ordered arrays. */
 #ifndef CORE_BASE_GROW_H
 #define CORE_BASE_GROW_H
 
@@ -18,6 +18,23 @@
 				capacity, needed, initial, (__typeof__(capacity))-1);              \
 			(items) = grow_resize(items, capacity, sizeof(*(items)));                  \
 		}                                                                                  \
+	} while (0)
+
+/* Binary search. Set the variable `index` to the first position in [begin, end) at which the
+ * expression `is_before` is false, or to `end`.
+ *
+ *     LOWER_BOUND(i, 0, count, items[i] < wanted); */
+#define LOWER_BOUND(index, begin, end, is_before)                                                  \
+	do {                                                                                       \
+		__typeof__(index) low_ = (begin), high_ = (end);                                   \
+		while (low_ < high_) {                                                             \
+			(index) = low_ + (high_ - low_) / 2;                                       \
+			if (is_before)                                                             \
+				low_ = (index) + 1;                                                \
+			else                                                                       \
+				high_ = (index);                                                   \
+		}                                                                                  \
+		(index) = low_;                                                                    \
 	} while (0)
 
 /* Insert `item` at `index`, and increment `count`. The array must have room. Arguments are

@@ -28,17 +28,10 @@ void next_runs_fini(struct next_runs *runs)
 /* The first position in by_name whose name is not less than `name`. */
 static uint32_t lower_bound(const struct next_runs *runs, struct bytes name)
 {
-	uint32_t low = 0, high = runs->count;
+	uint32_t i;
 
-	while (low < high) {
-		uint32_t middle = low + (high - low) / 2;
-
-		if (bytes_cmp(bytes_str(next_runs_name_at(runs, middle)), name) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	LOWER_BOUND(i, 0, runs->count, bytes_cmp(bytes_str(next_runs_name_at(runs, i)), name) < 0);
+	return i;
 }
 
 struct next_run *next_runs_find(const struct next_runs *runs, struct bytes name)

@@ -7,6 +7,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/bytes_ops.h"
+#include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/base/text_value.h"
@@ -74,17 +75,10 @@ static void run_put(uint8_t *at, struct run run)
 /* The first run that ends at or after `index`, which must not exceed `last`. */
 static struct run find_run(const struct job_array *array, uint32_t index)
 {
-	size_t low = 0, high = run_count(array) - 1;
+	size_t i;
 
-	while (low < high) {
-		const size_t middle = low + (high - low) / 2;
-
-		if (run_at(array, middle).last < index)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return run_at(array, low);
+	LOWER_BOUND(i, 0, run_count(array) - 1, run_at(array, i).last < index);
+	return run_at(array, i);
 }
 
 static enum err append_runs(const struct job_array *range, struct buffer *out)

@@ -13,17 +13,10 @@ void failure_streaks_fini(struct failure_streaks *streaks)
 
 static uint32_t lower_bound(const struct failure_streaks *streaks, struct id worker)
 {
-	uint32_t low = 0, high = streaks->count;
+	uint32_t i;
 
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (id_cmp(streaks->items[middle].worker, worker) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	LOWER_BOUND(i, 0, streaks->count, id_cmp(streaks->items[i].worker, worker) < 0);
+	return i;
 }
 
 struct failure_streak *failure_streaks_find(const struct failure_streaks *streaks, struct id worker)

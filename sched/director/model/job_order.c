@@ -18,23 +18,16 @@ void job_order_fini(struct job_order *order)
 uint32_t job_order_rank(const struct job_order *order, uint64_t submitted_us, struct id id)
 {
 	const struct job_order_slot *slots = order->slots;
-	uint32_t low = 0, high = order->count;
+	uint32_t i;
 
-	if (high == 0 || slots[high - 1].submitted_us < submitted_us)
-		return high;
-	while (low < high) {
-		uint32_t middle = low + (high - low) / 2;
-
-		if (slots[middle].submitted_us < submitted_us)
-			low = middle + 1;
-		else
-			high = middle;
-	}
+	if (order->count == 0 || slots[order->count - 1].submitted_us < submitted_us)
+		return order->count;
+	LOWER_BOUND(i, 0, order->count, slots[i].submitted_us < submitted_us);
 	/* Only different directors can issue the same stamp, so this run is short. */
-	while (low < order->count && slots[low].submitted_us == submitted_us &&
-	       (!slots[low].entry || id_cmp(slots[low].entry->id, id) < 0))
-		low++;
-	return low;
+	while (i < order->count && slots[i].submitted_us == submitted_us &&
+	       (!slots[i].entry || id_cmp(slots[i].entry->id, id) < 0))
+		i++;
+	return i;
 }
 
 uint64_t job_order_latest_us(const struct job_order *order)

@@ -29,17 +29,10 @@ void owner_table_fini(struct owner_table *table)
 
 static uint32_t lower_bound(const struct owner_table *table, const char *key)
 {
-	uint32_t low = 0, high = table->count;
+	uint32_t i;
 
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (strcmp(table->entries[middle]->key, key) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	LOWER_BOUND(i, 0, table->count, strcmp(table->entries[i]->key, key) < 0);
+	return i;
 }
 
 struct owner_entry *owner_table_find(const struct owner_table *table, const char *key)

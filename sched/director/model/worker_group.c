@@ -13,19 +13,12 @@
 /* The position at which `name` is or belongs. The group `all` is always at 0. */
 static uint32_t lower_bound(const struct worker_table *table, const char *name)
 {
-	uint32_t low = 1, high = table->group_count;
+	uint32_t i;
 
 	if (!name[0] || strcmp(name, GROUP_ALL) == 0)
 		return 0;
-	while (low < high) {
-		uint32_t middle = low + (high - low) / 2;
-
-		if (strcmp(table->groups[middle]->name, name) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	LOWER_BOUND(i, 1, table->group_count, strcmp(table->groups[i]->name, name) < 0);
+	return i;
 }
 
 struct worker_group *worker_group_find(const struct worker_table *table, const char *name)

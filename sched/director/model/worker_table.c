@@ -47,18 +47,11 @@ void worker_table_fini(struct worker_table *table)
 /* Index of the first entry whose id is not less than `id`. */
 static uint32_t lower_bound(const struct worker_table *table, struct id id)
 {
-	uint32_t low = 0, high = table->count;
+	uint32_t i;
 
-	while (low < high) {
-		uint32_t middle = low + (high - low) / 2;
-
-		if (id_cmp(table->entries[middle]->id, id) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	must(low <= table->count);
-	return low;
+	LOWER_BOUND(i, 0, table->count, id_cmp(table->entries[i]->id, id) < 0);
+	must(i <= table->count);
+	return i;
 }
 
 struct worker_entry *worker_table_find(const struct worker_table *table, struct id id)

@@ -37,17 +37,10 @@ bool known_node_is_suspected(const struct known_node *known)
 
 static uint32_t lower_bound(const struct known_nodes *table, struct id node)
 {
-	uint32_t low = 0, high = table->count;
+	uint32_t i;
 
-	while (low < high) {
-		uint32_t mid = low + (high - low) / 2;
-
-		if (id_cmp(table->nodes[mid].node, node) < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	LOWER_BOUND(i, 0, table->count, id_cmp(table->nodes[i].node, node) < 0);
+	return i;
 }
 
 const struct known_node *known_nodes_find_const(const struct known_nodes *table, struct id node)
