@@ -307,15 +307,6 @@ CODEC(credentials_request,
       FIELD_BIN(invite, INVITE_LEN_MAX),
       FIELD_BIN(bundle, TRUST_BUNDLE_MAX));
 
-struct buffer credentials_notice(void)
-{
-	const struct rpc_request request = {.method = RPC_CREDENTIALS_NOTICE};
-	struct buffer encoded = BUFFER_INIT(FRAME_MAX);
-
-	must_ok(rpc_request_encode(&request, &encoded));
-	return encoded;
-}
-
 enum err credentials_grant_encode(const struct credentials *issuer, const uint8_t node_key[32],
 				  uint8_t roles, struct buffer *out)
 {

@@ -80,9 +80,6 @@ MUST_USE enum err credentials_request_encode(const struct credentials_request *r
 MUST_USE enum err credentials_request_decode(struct bytes arguments,
 					     struct credentials_request *out);
 
-/* Encode a whole RPC_CREDENTIALS_NOTICE request. The caller frees the result. */
-struct buffer credentials_notice(void);
-
 /* The response is empty if the caller is up to date. Otherwise it is a grant: the caller's new
  * credentials file, followed by the CA's signature of it. */
 MUST_USE enum err credentials_grant_encode(const struct credentials *issuer,

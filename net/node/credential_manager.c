@@ -215,7 +215,7 @@ static void send_notices(struct node *n, struct outbox *outbox)
 {
 	struct credential_manager *m = &n->credential_manager;
 	struct swim *view = n->views[VIEW_ALL];
-	struct buffer notice = credentials_notice();
+	const struct rpc_request notice = {.method = RPC_CREDENTIALS_NOTICE};
 
 	for (uint32_t i = 0; i < NOTICE_BURST && m->notices_left > 0; i++, m->notices_left--)
 		if (swim_next_member(view, m->last_notified, 0, &m->last_notified)) {
@@ -223,10 +223,8 @@ static void send_notices(struct node *n, struct outbox *outbox)
 				.id = m->last_notified,
 				.addr = swim_node_info(view, m->last_notified)->addr};
 
-			outbox_frame(outbox, &to, PURPOSE_GOSSIP, FRAME_REQUEST, 0,
-				     buffer_bytes(&notice));
+			outbox_send_request(outbox, &to, PURPOSE_GOSSIP, 0, &notice);
 		}
-	buffer_fini(&notice);
 	m->notice_us = n->now_us + NOTICE_INTERVAL_US;
 }
 

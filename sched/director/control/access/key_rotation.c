@@ -4,6 +4,7 @@
 #include <sodium.h>
 
 #include "core/base/must.h"
+#include "core/machine/respond.h"
 #include "core/proto/credentials.h"
 #include "sched/auth/certified_record.h"
 #include "sched/auth/login_users.h"
@@ -62,7 +63,7 @@ bool key_rotation_is_member(const struct director *d, const struct worker_entry 
 
 static void notify_nodes(struct director *d, struct outbox *outbox)
 {
-	struct buffer notice = credentials_notice();
+	const struct rpc_request notice = {.method = RPC_CREDENTIALS_NOTICE};
 
 	for (uint32_t i = 0; i < d->workers.count && outbox_has_space(outbox); i++) {
 		const struct worker_entry *node = d->workers.entries[i];
@@ -70,10 +71,9 @@ static void notify_nodes(struct director *d, struct outbox *outbox)
 
 		if (!key_rotation_is_confirmed(d, node) && key_rotation_is_online(node) &&
 		    key_rotation_is_member(d, node))
-			outbox_frame(outbox, node->attached ? &node->peer : &to, PURPOSE_RPC,
-				     FRAME_REQUEST, 0, buffer_bytes(&notice));
+			outbox_send_request(outbox, node->attached ? &node->peer : &to, PURPOSE_RPC,
+					    0, &notice);
 	}
-	buffer_fini(&notice);
 	d->key_rotation.notify_us = d->now_us + SECOND_US;
 }
 
