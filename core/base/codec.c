@@ -99,9 +99,6 @@ static void pack_field(struct pack *p, const struct codec_field *field, const ui
 	case CODEC_I32:
 		pack_i64(p, *(const int32_t *)member);
 		break;
-	case CODEC_I64:
-		pack_i64(p, *(const int64_t *)member);
-		break;
 	case CODEC_BOOL:
 		pack_bool(p, *(const bool *)member);
 		break;
@@ -234,9 +231,6 @@ static void unpack_field(struct unpack *u, const struct codec_field *field, uint
 		break;
 	case CODEC_I32:
 		*(int32_t *)member = unpack_i32(u);
-		break;
-	case CODEC_I64:
-		*(int64_t *)member = unpack_i64(u);
 		break;
 	case CODEC_BOOL:
 		*(bool *)member = unpack_bool(u);

@@ -26,7 +26,6 @@ enum codec_kind {
 	CODEC_U64,
 	CODEC_ENUM,
 	CODEC_I32,
-	CODEC_I64,
 	CODEC_BOOL,
 	CODEC_ID,
 	CODEC_ADDR,
@@ -137,7 +136,6 @@ void codec_unpack(struct unpack *u, const struct codec_field *table, void *out);
 #define FIELD_U32(member)  FIELD_U32_IN(member, 0, UINT32_MAX)
 #define FIELD_U64(member)  FIELD_U64_IN(member, 0, UINT64_MAX)
 #define FIELD_I32(member)  {CODEC_ROW(CODEC_I32, member, int32_t *)}
-#define FIELD_I64(member)  {CODEC_ROW(CODEC_I64, member, int64_t *)}
 #define FIELD_BOOL(member) {CODEC_ROW(CODEC_BOOL, member, bool *)}
 #define FIELD_ID(member)   {CODEC_ROW(CODEC_ID, member, struct id *)}
 #define FIELD_ADDR(member) {CODEC_ROW(CODEC_ADDR, member, struct addr *)}

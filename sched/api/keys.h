@@ -5,8 +5,6 @@
 #include "core/base/bytes.h"
 #include "core/base/id.h"
 
-#define KEYS_REQUEST_MAX 32u
-
 /* The listing has a row per node. Its first columns describe the cluster. */
 #define KEYS_HEADER_COLUMNS 5u
 

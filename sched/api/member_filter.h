@@ -10,8 +10,6 @@
 extern const char *const member_filter_states[];
 extern const char *const member_filter_roles[];
 
-#define MEMBER_FILTER_LIVE 3u /* the states alive and suspect */
-
 /* A member must match all of the selectors, one of the states and one of the roles. A part that is
  * zero selects every member. */
 struct member_filter {

@@ -156,7 +156,7 @@ static void request(const struct run *r, enum keys_action action, struct id node
 	struct host *director = check_director(r->sim);
 	struct buffer encoded;
 
-	buffer_init(&encoded, KEYS_REQUEST_MAX);
+	buffer_init(&encoded, FRAME_MAX);
 	enum err err = keys_request_encode(&args, &encoded);
 	must(err == OK);
 	if (director) {

@@ -80,13 +80,15 @@ static enum err shape_decode(struct bytes body, struct shape *out);
 static enum err versioned_encode(const struct versioned *message, struct buffer *out);
 static enum err versioned_decode(struct bytes body, struct versioned *out);
 
+CODEC_VALUE_TYPE(i64, int64_t, pack_i64, unpack_i64);
+
 CODEC(scalars,
       FIELD_U8(u8),
       FIELD_U16(u16),
       FIELD_U32_IN(u32, 1, 9),
       FIELD_U64(u64),
       FIELD_I32(i32),
-      FIELD_I64(i64),
+      FIELD_CUSTOM(i64, i64),
       FIELD_BOOL(flag),
       FIELD_ENUM(colour, COLOUR_COUNT));
 

@@ -90,7 +90,10 @@ static void any_role_or_state_is_enough(void **state)
 	expect_names(&(struct member_filter){.roles = role("worker")}, "s2 w1 w2");
 	expect_names(&(struct member_filter){.roles = role("scheduler") | role("member")},
 		     "s1 s2 m1 m2");
-	expect_names(&(struct member_filter){.states = MEMBER_FILTER_LIVE}, "s1 s2 w1");
+	const uint8_t live = member_filter_bit(member_filter_states, BYTES("alive")) |
+			     member_filter_bit(member_filter_states, BYTES("suspect"));
+
+	expect_names(&(struct member_filter){.states = live}, "s1 s2 w1");
 }
 
 static void all_parts_must_match(void **state)
