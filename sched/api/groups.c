@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/codec.h"
 #include "core/base/text.h"
 #include "core/config/config.h"
@@ -77,14 +78,11 @@ static enum err encode_member(struct pack *p, struct bytes item, uint32_t *prior
 	struct bytes number, name = bytes_split(item, ':', &number);
 	char text[16];
 
-	if (name.len == 0 || name.len > NAME_MAX_LEN || number.len >= sizeof(text))
+	if (name.len == 0 || name.len > NAME_MAX_LEN ||
+	    !bytes_to_string(number, text, sizeof(text)))
 		return ERR_MALFORMED;
-	if (name.len < item.len) {
-		memcpy(text, number.data, number.len);
-		text[number.len] = '\0';
-		if (text_to_u32(text, priority) != OK)
-			return ERR_MALFORMED;
-	}
+	if (name.len < item.len && text_to_u32(text, priority) != OK)
+		return ERR_MALFORMED;
 	pack_text(p, name);
 	pack_u64(p, *priority);
 	return OK;

@@ -257,8 +257,6 @@ static enum err read_transitions(const struct data_block *block, int64_t from,
 			zone->transitions[zone->transition_count++] =
 				(struct tz_transition){time_s, offset};
 	}
-	if (block->transition_count == 0)
-		zone->initial_offset = offset;
 	return OK;
 }
 

@@ -124,11 +124,10 @@ static void handle_response(struct transfer *t, struct blob_fetch *f, const stru
 	struct rpc_response response;
 	uint32_t i = 0;
 
-	while (i < f->in_flight && f->request_ids[i] != event->frame.request_id)
+	while (i < f->in_flight &&
+	       !result_call_matches(event, &f->round.peer, f->request_ids[i], &response))
 		i++;
-	if (i == f->in_flight || f->writer->state != BLOB_PENDING ||
-	    !id_equal(event->frame.peer.id, f->round.peer.id) ||
-	    rpc_response_decode(event->frame.body, &response) != OK)
+	if (i == f->in_flight || f->writer->state != BLOB_PENDING)
 		return;
 	if (i == 0 && response.code == EXIT_OK &&
 	    response.body.len == chunk_len(&f->next.id, f->writer->id.size)) {
