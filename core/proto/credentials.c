@@ -7,7 +7,6 @@
 #include "core/base/codec.h"
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
-#include "core/proto/rpc.h"
 #include "core/proto/unpack_items.h"
 
 #define FILE_HEADER    BYTES("witan-credentials 1\n")
