@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
+#include "core/os/fd.h"
 #include "core/proto/rpc.h"
 
 int limit_flag_parse(const struct job_attribute *attribute, const char *value, uint64_t *out)
@@ -31,25 +32,14 @@ int limit_flag_timeout(uint64_t *timeout_ms, const char *value)
 static int read_secret(const char *path, struct buffer *out)
 {
 	int fd = !strcmp(path, "-") ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t n = fd < 0 ? -1 : 1;
+	const bool is_read = fd >= 0 && fd_read_all(fd, out);
 
-	while (n > 0) {
-		uint8_t *space = buffer_reserve(out, 4096);
-
-		if (!space) {
-			errno = EFBIG;
-			n = -1;
-			break;
-		}
-		n = read(fd, space, 4096);
-		out->len += n > 0 ? (size_t)n : 0;
-	}
-	int saved_errno = errno;
 	if (fd > STDIN_FILENO)
-		close(fd);
-	errno = saved_errno;
-	return n < 0 ? fail(EXIT_USAGE, "cannot read the secret in `%s`: %s", path, strerror(errno))
-		     : EXIT_OK;
+		fd_close(fd);
+	if (!is_read)
+		return fail(EXIT_USAGE, "cannot read the secret in `%s`: %s", path,
+			    strerror(errno));
+	return EXIT_OK;
 }
 
 int secret_list_add(struct secret_list *secrets, const char *value)
