@@ -110,12 +110,15 @@ static int print_replicas(struct replica_list *replicas, enum output_format form
 	listing_init_view(&listing, &replica_view, NULL, FRAME_MAX);
 	for (uint32_t i = 0; i < replicas->count; i++) {
 		const struct replica *replica = &replicas->items[i];
+		struct table row = table_decode_or_empty(buffer_bytes(&replica->row));
 		if (!replica->side[0])
 			fail(EXIT_ERROR, "cannot get the store status of %s: %s", replica->name,
 			     replica->error);
 		for (uint32_t n = 0; replica->side[0] && n < listing.column_count; n++)
-			row_copy_cell(buffer_bytes(&replica->row), 0,
-				      replica_columns[listing.column_ids[n]].name, &listing);
+			listing_copy(
+				&listing,
+				table_get(&row, 0, replica_columns[listing.column_ids[n]].name));
+		table_fini(&row);
 	}
 	return render_builder(&listing, format, false);
 }

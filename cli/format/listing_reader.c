@@ -254,24 +254,15 @@ void table_diff(const struct table *before, const struct table *after, bool wide
 
 /* --- single cells of an encoded listing --- */
 
-static bool find_cell(struct bytes encoded, uint32_t row, const char *column,
-		      struct listing_cell *out)
+bool row_text(struct bytes encoded, uint32_t row, const char *column, char *out, size_t size)
 {
 	struct table table = table_decode_or_empty(encoded);
 	const bool found = row < table.row_count && table_has_column(&table, column);
-
-	*out = table_get(&table, row, column);
-	table_fini(&table);
-	return found;
-}
-
-bool row_text(struct bytes encoded, uint32_t row, const char *column, char *out, size_t size)
-{
-	struct listing_cell cell;
+	const struct listing_cell cell = table_get(&table, row, column);
 
 	must(size > 0);
-	out[0] = '\0';
-	if (find_cell(encoded, row, column, &cell) && format_raw_cell(&cell, out, size))
+	table_fini(&table);
+	if (found && format_raw_cell(&cell, out, size))
 		return true;
 	out[0] = '\0';
 	return false;
@@ -292,15 +283,4 @@ struct id row_id(struct bytes encoded, uint32_t row, const char *column)
 	return row_text(encoded, row, column, text, sizeof(text)) && id_parse(text, &id) == OK
 		       ? id
 		       : id_none;
-}
-
-void row_copy_cell(struct bytes encoded, uint32_t row, const char *column,
-		   struct listing_builder *listing)
-{
-	struct listing_cell cell;
-
-	if (!find_cell(encoded, row, column, &cell) || cell.kind == CELL_LIST)
-		listing_nil(listing);
-	else
-		listing_copy(listing, cell);
 }

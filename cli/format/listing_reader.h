@@ -59,8 +59,5 @@ bool row_text(struct bytes encoded, uint32_t row, const char *column, char *out,
 struct id row_id(struct bytes encoded, uint32_t row, const char *column);
 /* 0 if the cell is missing or not a number. */
 uint64_t row_number(struct bytes encoded, uint32_t row, const char *column);
-/* Append a copy of the cell to `listing`, or nil if it is missing. */
-void row_copy_cell(struct bytes encoded, uint32_t row, const char *column,
-		   struct listing_builder *listing);
 
 #endif
