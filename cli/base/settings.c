@@ -71,9 +71,7 @@ static int load_sources(struct config *c, const struct command *command, int arg
 
 static struct word_list word_list_with_capacity(int capacity)
 {
-	struct word_list list = {.words = must_calloc((size_t)capacity + 1, sizeof(*list.words))};
-
-	return list;
+	return (struct word_list){.words = must_calloc((size_t)capacity + 1, sizeof(char *))};
 }
 
 /* Sort the words into connection options, with their values, and the rest. */

@@ -203,8 +203,7 @@ static int run_now(struct command_context *ctx)
 		code = command_connect(ctx);
 	if (code != EXIT_OK)
 		return code;
-	if (submission.has_explicit_key)
-		option_copy(ctx->line, "--key", submission.key, sizeof(submission.key));
+	option_copy(ctx->line, "--key", submission.key, sizeof(submission.key));
 	if (!submission.key[0])
 		idempotency_key_random(submission.key);
 	memcpy(request.key, submission.key, sizeof(request.key));

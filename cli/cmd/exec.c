@@ -287,8 +287,7 @@ static void print_json_results(struct exec *exec, uint32_t first, uint32_t count
 		cell[1] = text_cell(bytes_str(id[0].s));
 		if (!id_is_none(task->job))
 			cell[2] = text_cell(bytes_str(id[1].s));
-		cell[3] = (struct listing_cell){.kind = CELL_U64,
-						.number = (uint64_t)task->result->code};
+		cell[3] = cell_number((uint64_t)task->result->code);
 		cell[4] = text_cell(bytes_str(task->result->reason));
 		cell[5] = text_cell(buffer_bytes(&task->output[STREAM_OUT]));
 		cell[6] = text_cell(buffer_bytes(&task->output[STREAM_ERR]));

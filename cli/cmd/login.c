@@ -12,6 +12,7 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "core/base/text.h"
+#include "core/proto/column.h"
 #include "sched/api/access.h"
 
 #define LOGOUT_TIMEOUT_MS 10000
@@ -252,10 +253,7 @@ static int run_whoami(struct command_context *ctx)
 	listing_text(&listing, principal_text(identity.principal.uid, identity.principal.name).s);
 	listing_text(&listing,
 		     identity.principal.role ? access_role_name(identity.principal.role) : "local");
-	if (identity.expires_us)
-		listing_text(&listing, text_time(identity.expires_us).s);
-	else
-		listing_nil(&listing);
+	listing_copy(&listing, cell_time(identity.expires_us));
 	listing_text(&listing, c->remote ? remote_addresses_format(&c->remote->addresses, addresses)
 					 : c->path);
 	if (identity.principal.account[0])

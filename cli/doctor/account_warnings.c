@@ -27,30 +27,16 @@ static bool read_table(struct client *client, enum rpc_method method, struct byt
 	       table_decode(listing, out) == OK;
 }
 
-/* "" if the cell is nil. */
-static const char *cell_string(const struct table *table, uint32_t row, const struct column *column,
-			       char *out, size_t size)
-{
-	const struct listing_cell cell = column_read(table, row, column);
-
-	out[0] = '\0';
-	if (cell.text.len > 0)
-		(void)table_cell_text(&cell, out, size);
-	return out;
-}
-
 bool account_warnings_apply(struct client *client)
 {
 	struct table workers;
 	bool found = false;
-	char text[32];
 
 	if (!read_table(client, RPC_WORKERS, RPC_NO_ARGUMENTS, &workers))
 		return false;
-	for (uint32_t row = 0; !found && row < workers.row_count; row++) {
-		cell_string(&workers, row, &worker_columns[WORKER_RUNS_AS], text, sizeof(text));
-		found = strstr(text, "submitter") != NULL;
-	}
+	for (uint32_t row = 0; !found && row < workers.row_count; row++)
+		found = strstr(table_string(&workers, row, &worker_columns[WORKER_RUNS_AS]).s,
+			       "submitter") != NULL;
 	table_fini(&workers);
 	return found;
 }
@@ -85,14 +71,14 @@ static bool check_rows(struct client *client, struct findings *findings, enum rp
 
 static bool check_entry(const struct table *table, uint32_t row, char out[FINDING_MAX])
 {
-	char name[NAME_MAX_LEN + 1], problem[256];
+	const struct listing_cell cell =
+		column_read(table, row, &calendar_columns[CALENDAR_ACCOUNT_PROBLEM]);
+	char problem[256];
 
-	cell_string(table, row, &calendar_columns[CALENDAR_NAME], name, sizeof(name));
-	cell_string(table, row, &calendar_columns[CALENDAR_ACCOUNT_PROBLEM], problem,
-		    sizeof(problem));
-	snprintf(out, FINDING_MAX, "with job_account = submitter, calendar entry %s %s", name,
-		 problem);
-	return problem[0] != '\0';
+	table_cell_text(&cell, problem, sizeof(problem));
+	snprintf(out, FINDING_MAX, "with job_account = submitter, calendar entry %s %s",
+		 table_string(table, row, &calendar_columns[CALENDAR_NAME]).s, problem);
+	return cell.text.len > 0;
 }
 
 static bool check_owner(const struct table *table, uint32_t row, char out[FINDING_MAX])
@@ -101,7 +87,7 @@ static bool check_owner(const struct table *table, uint32_t row, char out[FINDIN
 	const uint64_t waiting = column_read(table, row, &quota_columns[QUOTA_QUEUED_USED]).number;
 	char key[OWNER_KEY_MAX + 1];
 
-	cell_string(table, row, &quota_columns[QUOTA_KEY], key, sizeof(key));
+	table_text(table, row, quota_columns[QUOTA_KEY].name, key, sizeof(key));
 	if (waiting == 0 || strncmp(key, prefix, strlen(prefix)) != 0)
 		return false;
 	const char *login = key + strlen(prefix);

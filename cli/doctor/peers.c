@@ -267,8 +267,7 @@ void doctor_check_peers(struct doctor *d)
 
 	if (d->node_responds)
 		add_members(d);
-	for (uint32_t i = 0;
-	     i < d->candidate_count && peers->tried < PEERS_MAX && peers->count < PEERS_MAX; i++)
+	for (uint32_t i = 0; i < d->candidate_count && peers->tried < PEERS_MAX; i++)
 		check_peer(d, peers, d->candidates[i]);
 	if (peers->count > 0) {
 		check_clock(d, peers);

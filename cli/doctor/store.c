@@ -14,21 +14,17 @@
 #include "sched/api/health.h"
 #include "sched/store/embedded/salvage.h"
 
-static void report_damage(struct doctor *d, const char *damage, const char *fix)
-{
-	finding_failed(&d->findings, "replica", fix, "%s", damage);
-}
-
 void doctor_check_running_replica(struct doctor *d, struct bytes status)
 {
 	char text[FINDING_MAX];
 
 	if (row_text(status, 0, status_columns[STATUS_REPLICA].name, text, sizeof(text)) &&
 	    strncmp(text, REPLICA_PREFIX_DAMAGED, strlen(REPLICA_PREFIX_DAMAGED)) == 0)
-		report_damage(d, text + strlen(REPLICA_PREFIX_DAMAGED),
-			      d->is_scheduler ? health_describe(CONDITION_STORE_DAMAGED)->fix
-					      : "none is needed: the director replaces this "
-						"witness's copy, or uses another witness");
+		finding_failed(&d->findings, "replica",
+			       d->is_scheduler ? health_describe(CONDITION_STORE_DAMAGED)->fix
+					       : "none is needed: the director replaces this "
+						 "witness's copy, or uses another witness",
+			       "%s", text + strlen(REPLICA_PREFIX_DAMAGED));
 }
 
 /* Takes no lock, so that doctor cannot keep the node from starting. */
@@ -46,11 +42,13 @@ static void check_stopped_replica(struct doctor *d)
 	if (embedded_salvage(&d->ring, &disk, &found, error) != OK)
 		finding_skipped(&d->findings, "replica", "%s", error);
 	else if (found.damage[0] != '\0')
-		report_damage(d, found.damage,
-			      found.has_peers ? "keep store/ and start this node: it recovers from "
-						"the other voters if they have a quorum"
-					      : "keep store/, which may be the only copy; `sudo "
-						"witan store salvage --check` shows what it holds");
+		finding_failed(&d->findings, "replica",
+			       found.has_peers
+				       ? "keep store/ and start this node: it recovers from "
+					 "the other voters if they have a quorum"
+				       : "keep store/, which may be the only copy; `sudo "
+					 "witan store salvage --check` shows what it holds",
+			       "%s", found.damage);
 	kv_close(found.map);
 	close(dir.root_fd);
 }

@@ -55,10 +55,8 @@ enum err parse_start_time(const char *text, uint64_t now_us, uint64_t *out_us)
 		*out_us = now_us + us;
 		return OK;
 	}
-	if (text_to_time(text, &us) == OK) {
-		*out_us = us;
+	if (text_to_time(text, out_us) == OK)
 		return OK;
-	}
 	if (!localtime_r(&now, &tm))
 		return ERR_MALFORMED;
 	if (parse_time_of_day(text, &tm)) {

@@ -51,7 +51,6 @@ int install_locate(struct install *install, const struct config *c, const char *
 	const char *slash = strrchr(config, '/');
 	char data[CONFIG_PATH_MAX + 1];
 	char error[CONFIG_ERROR_MAX];
-	struct stat st;
 
 	memset(install, 0, sizeof(*install));
 	if (config_check(c, error) != OK)
@@ -59,22 +58,18 @@ int install_locate(struct install *install, const struct config *c, const char *
 	config_data_dir(c, data);
 	if (role && c->origin[SETTING_data_dir] == ORIGIN_DEFAULT)
 		snprintf(data, sizeof(data), "/var/lib/witan/%s", role);
-	bool fits = (size_t)snprintf(install->config_path, PATH_MAX, "%s", config) < PATH_MAX &&
-		    (size_t)snprintf(install->keyring_path, PATH_MAX, "%.*skeyring",
-				     slash ? (int)(slash - config + 1) : 0, config) < PATH_MAX &&
-		    (size_t)snprintf(install->data_dir, PATH_MAX, "%s", data) < PATH_MAX &&
-		    (size_t)snprintf(install->founder_path, PATH_MAX, "%s/" FOUNDER_FILE, data) <
-			    PATH_MAX;
-	if (!fits)
-		return fail(EXIT_CONFIG,
-			    "the path of the configuration file or data directory is too long");
+	snprintf(install->config_path, PATH_MAX, "%s", config);
+	snprintf(install->keyring_path, PATH_MAX, "%.*skeyring",
+		 slash ? (int)(slash - config + 1) : 0, config);
+	snprintf(install->data_dir, PATH_MAX, "%s", data);
+	snprintf(install->founder_path, PATH_MAX, "%s/" FOUNDER_FILE, data);
 
 	const struct passwd *user = getpwnam("witan");
 	const struct group *group = getgrnam("witan");
 	bool is_root = geteuid() == 0;
 	install->user = is_root && user ? user->pw_uid : geteuid();
 	install->group = is_root && group ? group->gr_gid : getegid();
-	install->has_systemd = is_root && stat("/run/systemd/system", &st) == 0 &&
+	install->has_systemd = is_root && file_exists("/run/systemd/system") &&
 			       unit_installed(role ? role : node_role_name(c->role));
 	return EXIT_OK;
 }

@@ -167,26 +167,24 @@ int key_files_refuse_demotion(const struct credentials *credentials, uint32_t ro
 
 int key_files_load_identity(const char *data_dir, struct identity *identity)
 {
-	char path[PATH_MAX];
+	const struct path path = path_in(data_dir, NODE_KEY_FILE);
 	struct buffer text = BUFFER_INIT(KEY_FILE_MAX);
 	uint8_t seed[32];
 	int code = EXIT_OK;
 
-	snprintf(path, sizeof(path), "%s/" NODE_KEY_FILE, data_dir);
-	enum err err = file_read(path, &text);
+	enum err err = file_read(path.s, &text);
 	if (err == ERR_NOT_FOUND) {
 		randombytes_buf(seed, sizeof(seed));
-		err = identity_encode(seed, &text);
-		must(err == OK);
-		err = file_write(path, buffer_bytes(&text), 0600, (gid_t)-1);
+		must_ok(identity_encode(seed, &text));
+		err = file_write(path.s, buffer_bytes(&text), 0600, (gid_t)-1);
 		sodium_memzero(seed, sizeof(seed));
 	}
 	if (err)
-		code = fail(EXIT_CONFIG, "%s: %s", path, err_text(err));
+		code = fail(EXIT_CONFIG, "%s: %s", path.s, err_text(err));
 	else if (identity_decode(buffer_bytes(&text), identity) != OK)
 		code = fail(EXIT_CONFIG,
 			    "%s is damaged; remove it to start this node with a new identity",
-			    path);
+			    path.s);
 	credentials_buffer_fini(&text);
 	return code;
 }

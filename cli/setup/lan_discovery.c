@@ -27,7 +27,6 @@ struct lan_scan {
 	struct multicast_group groups[MULTICAST_SOCKETS_MAX];
 	uint32_t count; /* sockets that were opened */
 	struct addr local_addr;
-	struct identity identity;
 	struct seal seal; /* large, so keep this struct off the stack */
 };
 
@@ -150,22 +149,19 @@ int lan_discovery_find_node(const struct config *c, const struct keyring *ring,
 			    struct addr local_addr, int wait_ms, struct addr *out)
 {
 	static struct lan_scan scan;
-	uint8_t seed[32], random[32];
+	uint8_t key[32], random[32];
 	bool found = false;
 
 	scan = (struct lan_scan){.local_addr = local_addr};
-	randombytes_buf(seed, sizeof(seed));
+	randombytes_buf(key, sizeof(key)); /* only for an id: beacons are not signed */
 	randombytes_buf(random, sizeof(random));
-	identity_from_seed(&scan.identity, seed);
-	seal_init(&scan.seal, ring, scan.identity.id, 1, random);
+	seal_init(&scan.seal, ring, id_from_key(key), 1, random);
 	int last_errno = open_sockets(&scan, c);
 	if (last_errno == 0)
 		found = find_node(&scan, c, wait_ms, out);
 	for (uint32_t i = 0; i < scan.count; i++)
 		close(scan.fds[i].fd);
 	seal_fini(&scan.seal);
-	identity_wipe(&scan.identity);
-	sodium_memzero(seed, sizeof(seed));
 	if (last_errno != 0)
 		return fail(EXIT_UNAVAILABLE,
 			    "cannot use multicast: %s; use the whole invite, with its @address",
