@@ -116,6 +116,8 @@ uint8_t user_events_remove_member(void *context, const char *name, const char **
 	const struct member *member;
 	char text[USER_EVENT_SIZE_MAX];
 
+	if (name[0] == '\0') /* it would match every member */
+		return EXIT_USAGE;
 	if (swim_find_removable(n->views[VIEW_ALL], name, &member) > 1) {
 		*error = "more than one member has that name: give its id from `witan members`";
 		return EXIT_ERROR;
@@ -263,6 +265,7 @@ static void finish_query(struct node *n, const struct event_handler_result *resu
 			struct event_handler_run *other = &n->user_events.handlers[i].runs[j];
 
 			if (other->user_event.lamport_time != query->lamport_time ||
+			    other->user_event.boot != query->boot ||
 			    !id_equal(other->user_event.origin, query->origin))
 				continue;
 			if (result->code != 0 || result->text[0] == '\0')
@@ -340,6 +343,11 @@ void user_events_handle_watcher(struct node *n, const struct event *event,
 		queue = user_events_find_watcher(&n->user_events, 0);
 	if (event->frame.purpose != PURPOSE_LOCAL) {
 		router_respond_error(event, EXIT_DENIED, LOCAL_ONLY_ERROR, outbox);
+	} else if (request->uid != 0 && request->uid != n->uid) {
+		/* A watcher responds in the name of the node. */
+		router_respond_error(event, EXIT_DENIED,
+				     "--serf-events needs root or the node's own user; use sudo",
+				     outbox);
 	} else if (!queue) {
 		router_respond_error(event, EXIT_ERROR,
 				     "too many watchers use --serf-events on this node; stop one",
