@@ -18,10 +18,6 @@ static void remove_run(struct event_handlers *h, uint32_t i)
 	must(i < h->count);
 	h->running -= h->runs[i].token != 0;
 	REMOVE_AT(h->runs, h->count, i);
-	if (h->count > 0)
-		return;
-	free(h->runs);
-	h->runs = NULL;
 }
 
 void event_handlers_drop(struct event_handlers *h, uint32_t index)
@@ -44,14 +40,6 @@ void event_handler_result_fini(struct event_handler_result *result)
 	result->run.strings = NULL;
 }
 
-static struct bytes copy_string(char **cursor, struct bytes text)
-{
-	if (text.len > 0)
-		memcpy(*cursor, text.data, text.len);
-	*cursor += text.len;
-	return bytes_of(*cursor - text.len, text.len);
-}
-
 /* The times of different senders say little: the clock of a new node starts at zero. */
 static bool goes_before(const struct user_event *event, const struct event_handler_run *run)
 {
@@ -70,20 +58,20 @@ bool event_handlers_enqueue(struct event_handlers *h, const struct user_event *u
 
 	if (h->count == EVENT_HANDLERS_QUEUE_MAX)
 		return false;
-	if (!h->runs)
-		h->runs = must_calloc(EVENT_HANDLERS_QUEUE_MAX, sizeof(*h->runs));
-	char *cursor = must_calloc(1, user_event->name.len + user_event->payload.len + 1);
 	struct event_handler_run run = {.user_event = *user_event,
-					.strings = cursor,
+					.strings = must_malloc(USER_EVENT_SIZE_MAX + 1),
 					.deadline_us = now_us + timeout_ms * 1000};
 	uint32_t index = 0;
 
-	run.user_event.name = copy_string(&cursor, user_event->name);
-	run.user_event.payload = copy_string(&cursor, user_event->payload);
+	snprintf(run.strings, USER_EVENT_SIZE_MAX + 1, "%.*s%.*s", BYTES_ARG(user_event->name),
+		 BYTES_ARG(user_event->payload));
+	run.user_event.name = bytes_of(run.strings, user_event->name.len);
+	run.user_event.payload = bytes_str(run.strings + user_event->name.len);
 	run.user_event.selector = (struct bytes){0};
 	snprintf(run.origin_name, sizeof(run.origin_name), "%s", origin_name);
 	while (index < h->count && !goes_before(user_event, &h->runs[index]))
 		index++;
+	h->runs = grow_resize(h->runs, h->count + 1, sizeof(*h->runs));
 	INSERT_AT(h->runs, h->count, index, run);
 	return true;
 }
@@ -149,16 +137,12 @@ void event_handlers_turn(struct event_handlers *h, const char *program, const ch
 
 static void append_line(struct event_handler_result *out, struct bytes line)
 {
-	size_t len = strlen(out->text), space = sizeof(out->text) - 1 - len;
+	const size_t len = strlen(out->text), space = sizeof(out->text) - len;
+	const int needed =
+		snprintf(out->text + len, space, "%s%.*s", len > 0 ? "\n" : "", BYTES_ARG(line));
 
-	if (len > 0 && space > 0) {
-		out->text[len++] = '\n';
-		space--;
-	}
-	out->truncated = out->truncated || line.len > space;
-	size_t copy_len = line.len < space ? line.len : space;
-	memcpy(out->text + len, line.data, copy_len);
-	out->text[len + copy_len] = '\0';
+	if (line.len > 0 && (size_t)needed >= space)
+		out->truncated = true;
 }
 
 static void decode_result(struct bytes body, struct event_handler_result *out)

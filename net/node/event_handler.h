@@ -47,7 +47,7 @@ struct event_handler_result {
 };
 
 void event_handlers_fini(struct event_handlers *h); /* A zeroed struct is a valid empty queue. */
-/* Queue a run with a copy of `user_event`. Returns false if the queue is full. */
+/* Queue a run with a copy of the valid `user_event`. Returns false if the queue is full. */
 bool event_handlers_enqueue(struct event_handlers *h, const struct user_event *user_event,
 			    const char *origin_name, uint64_t now_us);
 void event_handlers_drop(struct event_handlers *h, uint32_t index);

@@ -16,24 +16,21 @@ void queries_remove(struct queries *queries, struct query *query)
 	id_map_fini(&query->pending);
 	free(query->targets);
 	*query = queries->items[--queries->count];
-	if (queries->count > 0)
-		return;
-	free(queries->items);
-	queries->items = NULL;
 }
 
 void queries_fini(struct queries *queries)
 {
 	while (queries->count > 0)
 		queries_remove(queries, queries->items);
+	free(queries->items);
+	queries->items = NULL;
 }
 
 struct query *queries_add(struct queries *queries, const struct event *request)
 {
 	if (queries->count == QUERIES_MAX)
 		return NULL;
-	if (!queries->items)
-		queries->items = must_calloc(QUERIES_MAX, sizeof(*queries->items));
+	queries->items = grow_resize(queries->items, queries->count + 1, sizeof(*queries->items));
 	struct query *query = &queries->items[queries->count++];
 	*query = (struct query){.request = *request, .deadline_us = UINT64_MAX};
 	query->request.frame.body = (struct bytes){0};

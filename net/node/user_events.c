@@ -203,7 +203,6 @@ static void run_handlers(struct node *n, const struct user_event *user_event,
 			   i == 0 ? "event_handler" : "watcher", BYTES_ARG(user_event->name),
 			   origin_name);
 	}
-	event_handlers_turn(handlers, n->config->event_handler, n->info.name, n->now_us, outbox);
 	if (!is_queued && user_event_is_query(user_event))
 		respond(n, user_event, EXIT_RUN_FAILED, error, false, outbox);
 }
@@ -293,8 +292,6 @@ static void handle_handler_exit(struct node *n, const struct event *event, struc
 			   result.code, result.text);
 	}
 	event_handler_result_fini(&result);
-	event_handlers_turn(n->user_events.handlers, n->config->event_handler, n->info.name,
-			    n->now_us, outbox);
 }
 
 /* --- watchers --- */
@@ -399,6 +396,8 @@ void user_events_step(struct node *n, const struct event *event, struct outbox *
 	else if (event->kind == EVENT_WAKE)
 		queries_turn(&n->user_events.queries, n->now_us, outbox);
 	release_held_events(n, outbox);
+	event_handlers_turn(n->user_events.handlers, n->config->event_handler, n->info.name,
+			    n->now_us, outbox);
 }
 
 /* --- sending --- */
