@@ -13,7 +13,6 @@
 #include "cli/watcher/member_feed.h"
 #include "cli/watcher/serf_events.h"
 #include "cli/watcher/wakeup.h"
-#include "core/base/backoff.h"
 #include "core/base/bytes_ops.h"
 #include "core/proto/node_rpc.h"
 
@@ -22,17 +21,10 @@
 #define DEFAULT_TIMEOUT_MS 60000
 #define DEFAULT_SETTLE_MS  30000
 #define AGENT_TIMEOUT_MS   10000
-#define RETRY_MIN_MS       1000u
 #define RETRY_MAX_MS       30000u
 /* Serf ignores exit codes, so a handler may always fail for one event. That must neither hold back
  * the others nor collect members without limit. */
 #define SERF_ATTEMPTS_MAX 20u
-
-/* All zero unless the last run failed. */
-struct run_retry {
-	uint32_t failures;
-	int64_t due_ms;
-};
 
 struct watch {
 	struct member_feed feed;
@@ -41,39 +33,29 @@ struct watch {
 	int code;         /* the watch ends once this is not EXIT_OK */
 
 	struct json_input json;
-	struct run_retry json_retry;
+	struct handler_retry json_retry;
 
 	struct member_list serf_told;
-	struct run_retry serf_retries[SERF_EVENT_COUNT];
+	struct handler_retry serf_retries[SERF_EVENT_COUNT];
 };
 
 /* `input` is NULL if it could not be opened. Returns false if the run is to be retried. */
-static bool run_handler(struct watch *w, FILE *input, struct run_retry *retry,
+static bool run_handler(struct watch *w, FILE *input, struct handler_retry *retry,
 			uint32_t attempts_max)
 {
-	const enum handler_result result = input ? handler_run(&w->handler, input) : HANDLER_FAILED;
+	const bool succeeded = handler_run(&w->handler, input);
 	const char *name = w->handler.argv[0];
 
-	if (result == HANDLER_NOT_EXECUTABLE && !w->has_started)
+	if (w->handler.is_not_executable && !w->has_started)
 		w->code = fail(EXIT_USAGE, "`%s` %s", name, w->handler.error);
 	w->has_started = true;
 	if (w->code != EXIT_OK || wakeup_stop_requested)
 		return false;
-	if (result != HANDLER_SUCCEEDED && ++retry->failures < attempts_max &&
-	    !w->handler.no_retry) {
-		const uint32_t delay_ms =
-			backoff_nth(RETRY_MIN_MS, retry->failures - 1, RETRY_MAX_MS);
-
-		retry->due_ms = monotonic_ms() + delay_ms;
-		wakeup_log("`%s` %s; retrying in %u s", name, w->handler.error, delay_ms / 1000);
+	if (!succeeded && handler_plan_retry(&w->handler, retry, attempts_max, RETRY_MAX_MS, ""))
 		return false;
-	}
-	if (result != HANDLER_SUCCEEDED)
-		wakeup_log("`%s` %s; giving up on this event after %u attempts", name,
-			   w->handler.error, retry->failures);
-	else if (retry->failures > 0)
+	if (succeeded && retry->failures > 0)
 		wakeup_log("`%s` succeeded", name);
-	*retry = (struct run_retry){0};
+	*retry = (struct handler_retry){0};
 	return true;
 }
 
@@ -83,13 +65,13 @@ static bool run_handler(struct watch *w, FILE *input, struct run_retry *retry,
 static int64_t deliver_json(struct watch *w)
 {
 	const struct member_snapshot *now = &w->feed.snapshot;
-	struct run_retry *retry = &w->json_retry;
+	struct handler_retry *retry = &w->json_retry;
 
 	if (monotonic_ms() < retry->due_ms)
 		return retry->due_ms;
 	if (retry->failures == 0 && !json_input_has_changes(&w->json, now))
 		return NO_DEADLINE;
-	FILE *input = handler_open_input(&w->handler);
+	FILE *input = handler_open_input();
 
 	if (input)
 		json_input_write(&w->json, now, input);
@@ -102,19 +84,19 @@ static int64_t deliver_json(struct watch *w)
 static int64_t deliver_serf_event(struct watch *w, enum serf_event event)
 {
 	const struct member_list *now = &w->feed.snapshot.members;
-	struct run_retry *retry = &w->serf_retries[event];
+	struct handler_retry *retry = &w->serf_retries[event];
 
 	if (!serf_events_is_due(&w->serf_told, now, event)) {
-		*retry = (struct run_retry){0};
+		*retry = (struct handler_retry){0};
 		return NO_DEADLINE;
 	}
 	if (monotonic_ms() < retry->due_ms)
 		return retry->due_ms;
-	FILE *input = handler_open_input(&w->handler);
+	serf_events_set_environment(member_list_find(now, w->feed.snapshot.self), event);
+	FILE *input = handler_open_input();
 
 	if (input)
 		serf_events_write(&w->serf_told, now, event, input);
-	serf_events_set_environment(member_list_find(now, w->feed.snapshot.self), event);
 	const bool is_done = run_handler(w, input, retry, SERF_ATTEMPTS_MAX);
 
 	serf_events_record(&w->serf_told, now, event, is_done);
@@ -142,19 +124,16 @@ static void run_for_user_event(struct watch *w, const struct user_event *event)
 	/* The extra byte tells the agent that the response is truncated. */
 	struct buffer output = BUFFER_INIT(QUERY_RESPONSE_SIZE_MAX + 1);
 	struct handler handler = w->handler;
-	FILE *input = handler_open_input(&handler);
+	FILE *input = handler_open_input();
 
-	handler.code = EXIT_RUN_FAILED;
 	if (user_event_is_query(event)) {
 		handler.output = &output;
 		if (handler.timeout_ms == 0 || event->wait_ms < handler.timeout_ms)
 			handler.timeout_ms = event->wait_ms;
 	}
-	if (input) {
+	if (input)
 		serf_events_prepare_user(member_list_find(&now->members, now->self), event, input);
-		handler_run(&handler, input);
-	}
-	if (handler.code != EXIT_OK && !wakeup_stop_requested)
+	if (!handler_run(&handler, input) && !wakeup_stop_requested)
 		wakeup_log("%.*s: `%s` %s", BYTES_ARG(event->name), handler.argv[0], handler.error);
 	const struct event_outcome outcome = {handler.code, buffer_bytes(&output)};
 
@@ -197,8 +176,6 @@ static int follow_members(struct watch *w, int64_t (*deliver)(struct watch *w))
 {
 	int64_t deadline_ms = NO_DEADLINE;
 
-	if (!wakeup_init())
-		return fail(EXIT_ERROR, "cannot set up signal handling: %s", strerror(errno));
 	while (w->code == EXIT_OK) {
 		w->code = member_feed_next(&w->feed, deadline_ms);
 		if (w->code == EXIT_OK && w->feed.has_snapshot)
@@ -390,6 +367,8 @@ static int run_watch(struct command_context *ctx)
 		return fail(EXIT_USAGE, "missing command; use `witan watch -- COMMAND`");
 	if (parse_duration(line, "--timeout", &handler.timeout_ms) != EXIT_OK)
 		return EXIT_USAGE;
+	if (!wakeup_init())
+		return fail(EXIT_ERROR, "cannot set up signal handling: %s", strerror(errno));
 	if (!for_members)
 		for_members = first_set(line, member_watch_options);
 	if (option_is_set(line, "--state-file"))

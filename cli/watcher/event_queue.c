@@ -52,7 +52,7 @@ struct queued_event *event_queue_next_new(const struct event_queue *queue)
 {
 	struct queued_event *item = TAILQ_FIRST(&queue->events);
 
-	while (item && (item->is_held || item->failures > 0))
+	while (item && (item->is_held || item->retry.failures > 0))
 		item = TAILQ_NEXT(item, link);
 	return item;
 }
@@ -62,7 +62,8 @@ struct queued_event *event_queue_next_retry(const struct event_queue *queue)
 	struct queued_event *item, *first = NULL;
 
 	TAILQ_FOREACH (item, &queue->events, link)
-		if (item->failures > 0 && (!first || item->due_ms < first->due_ms))
+		if (item->retry.failures > 0 &&
+		    (!first || item->retry.due_ms < first->retry.due_ms))
 			first = item;
 	return first;
 }

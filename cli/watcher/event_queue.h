@@ -7,6 +7,7 @@
 
 #include <sys/queue.h>
 
+#include "cli/watcher/handler.h"
 #include "sched/api/job_events.h"
 
 /* Beyond this the watcher reads no more, and the events wait in the cluster. */
@@ -14,9 +15,8 @@
 
 struct queued_event {
 	struct job_event event;
-	uint32_t failures; /* since the watcher started */
-	int64_t due_ms;    /* of its retry */
-	bool is_held;      /* behind an earlier event of its job */
+	struct handler_retry retry; /* since the watcher started */
+	bool is_held;               /* behind an earlier event of its job */
 	TAILQ_ENTRY(queued_event) link;
 };
 

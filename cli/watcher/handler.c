@@ -9,11 +9,11 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
-#include <sysexits.h>
 #include <unistd.h>
 
 #include "cli/base/clock.h"
 #include "cli/watcher/wakeup.h"
+#include "core/base/backoff.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "core/base/text.h"
@@ -22,6 +22,7 @@
 #include "core/proto/rpc.h"
 
 #define KILL_DELAY_MS 2000 /* from SIGTERM to SIGKILL */
+#define RETRY_MIN_MS  1000u
 
 static bool is_executable(const char *path)
 {
@@ -48,20 +49,12 @@ bool handler_exists(const struct handler *handler)
 	return false;
 }
 
-static void set_input_error(struct handler *handler)
-{
-	snprintf(handler->error, sizeof(handler->error), "cannot be given its input: %s",
-		 strerror(errno));
-}
-
-FILE *handler_open_input(struct handler *handler)
+FILE *handler_open_input(void)
 {
 	const int fd = memfd_create("members", MFD_CLOEXEC);
 	FILE *input = fd >= 0 ? fdopen(fd, "w+") : NULL;
 
 	if (!input)
-		set_input_error(handler);
-	if (!input && fd >= 0)
 		fd_close(fd);
 	return input;
 }
@@ -96,7 +89,7 @@ static void read_output(struct buffer *output, int fd)
 			output, bytes_of(chunk, min_u64((size_t)len, output->limit - output->len)));
 }
 
-static enum handler_result await_exit(struct handler *handler, pid_t pid, int output_fd)
+static void await_exit(struct handler *handler, pid_t pid, int output_fd)
 {
 	const int64_t deadline_ms =
 		handler->timeout_ms ? monotonic_ms() + handler->timeout_ms : NO_DEADLINE;
@@ -107,7 +100,7 @@ static enum handler_result await_exit(struct handler *handler, pid_t pid, int ou
 			handler->code = EXIT_TIMEOUT;
 			snprintf(handler->error, sizeof(handler->error), "timed out after %s",
 				 text_duration((uint64_t)handler->timeout_ms * 1000).s);
-			return HANDLER_FAILED;
+			return;
 		}
 		wakeup_wait(output_fd, deadline_ms);
 		read_output(handler->output, output_fd);
@@ -123,12 +116,9 @@ static enum handler_result await_exit(struct handler *handler, pid_t pid, int ou
 	else
 		snprintf(handler->error, sizeof(handler->error), "exited with code %d",
 			 WEXITSTATUS(status));
-	if (handler->code == EX_DATAERR)
-		return HANDLER_REJECTED;
-	return status == 0 ? HANDLER_SUCCEEDED : HANDLER_FAILED;
 }
 
-static enum handler_result spawn(struct handler *handler, int input_fd, const int output[2])
+static void spawn(struct handler *handler, int input_fd, const int output[2])
 {
 	const struct process_options options = {.argv = handler->argv,
 						.fds = {{input_fd, STDIN_FILENO},
@@ -140,29 +130,47 @@ static enum handler_result spawn(struct handler *handler, int input_fd, const in
 	pid_t pid;
 	const int errnum = process_spawn(&options, &pid);
 
+	handler->is_not_executable = errnum == ENOENT || errnum == EACCES || errnum == ENOEXEC;
 	if (errnum == 0)
-		return await_exit(handler, pid, output[0]);
-	snprintf(handler->error, sizeof(handler->error), "cannot be started: %s%s",
-		 strerror(errnum), errnum == ENOEXEC ? "; a script needs a #! line" : "");
-	return errnum == ENOENT || errnum == EACCES || errnum == ENOEXEC ? HANDLER_NOT_EXECUTABLE
-									 : HANDLER_FAILED;
+		await_exit(handler, pid, output[0]);
+	else
+		snprintf(handler->error, sizeof(handler->error), "cannot be started: %s%s",
+			 strerror(errnum), errnum == ENOEXEC ? "; a script needs a #! line" : "");
 }
 
-enum handler_result handler_run(struct handler *handler, FILE *input)
+bool handler_run(struct handler *handler, FILE *input)
 {
-	enum handler_result result = HANDLER_FAILED;
 	int output[2] = {-1, -1};
-	bool is_ready = fflush(input) == 0 && !ferror(input) && fseek(input, 0, SEEK_SET) == 0;
+	bool is_ready =
+		input && fflush(input) == 0 && !ferror(input) && fseek(input, 0, SEEK_SET) == 0;
 
+	handler->code = EXIT_RUN_FAILED;
 	if (is_ready && handler->output)
 		is_ready =
 			pipe2(output, O_CLOEXEC) == 0 && fcntl(output[0], F_SETFL, O_NONBLOCK) == 0;
 	if (is_ready)
-		result = spawn(handler, fileno(input), output);
+		spawn(handler, fileno(input), output);
 	else
-		set_input_error(handler);
+		snprintf(handler->error, sizeof(handler->error), "cannot be given its input: %s",
+			 strerror(errno));
 	fd_close(output[0]);
 	fd_close(output[1]);
-	(void)fclose(input);
-	return result;
+	if (input)
+		(void)fclose(input);
+	return handler->code == EXIT_OK;
+}
+
+bool handler_plan_retry(const struct handler *handler, struct handler_retry *retry,
+			uint32_t attempts_max, uint32_t delay_max_ms, const char *prefix)
+{
+	const uint32_t delay_ms = backoff_nth(RETRY_MIN_MS, retry->failures, delay_max_ms);
+	const char *name = handler->argv[0];
+
+	if (++retry->failures >= attempts_max || handler->no_retry) {
+		wakeup_log("%s`%s` %s; giving up on this event", prefix, name, handler->error);
+		return false;
+	}
+	retry->due_ms = monotonic_ms() + delay_ms;
+	wakeup_log("%s`%s` %s; retrying in %u s", prefix, name, handler->error, delay_ms / 1000);
+	return true;
 }

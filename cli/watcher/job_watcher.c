@@ -1,21 +1,19 @@
 /* The loop of a job watcher: poll, run, retry and save. */
 #include "cli/watcher/job_watcher.h"
 
-#include <errno.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sysexits.h>
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
 #include "cli/watcher/wakeup.h"
-#include "core/base/backoff.h"
 
 #define POLL_INTERVAL_MS    500
 #define START_INTERVAL_MS   50 /* while the director begins the log */
 #define SAVE_INTERVAL_MS    1000
 #define RESPONSE_TIMEOUT_MS 10000
-#define RETRY_MIN_MS        1000u
 #define RETRY_MAX_MS        600000u
 #define ATTEMPTS_MAX        1000u /* about a week */
 
@@ -158,50 +156,29 @@ static int poll_events(struct job_watcher *w)
 
 /* --- Running --- */
 
-struct event_label {
-	char s[64];
-};
-
-static struct event_label label_of(const struct job_event *event)
+static bool plan_retry(const struct job_watcher *w, struct queued_event *item)
 {
-	struct event_label label = {"event gap"};
+	/* With EX_DATAERR, the command says that this input will never succeed. */
+	const uint32_t attempts_max = w->handler.code == EX_DATAERR ? 1 : ATTEMPTS_MAX;
+	char prefix[80] = "event gap: ";
 
-	if (event->type != JOB_EVENT_GAP)
-		snprintf(label.s, sizeof(label.s), "event %s of job %s",
-			 job_event_names[event->type], id_text(event->job).s);
-	return label;
-}
-
-static void retry_later(const struct job_watcher *w, struct queued_event *item)
-{
-	const uint32_t delay_ms = backoff_nth(RETRY_MIN_MS, item->failures - 1, RETRY_MAX_MS);
-
-	item->due_ms = monotonic_ms() + delay_ms;
-	wakeup_log("%s: `%s` %s; retrying in %u s", label_of(&item->event).s, w->handler.argv[0],
-		   w->handler.error, delay_ms / 1000);
+	if (item->event.type != JOB_EVENT_GAP)
+		snprintf(prefix, sizeof(prefix),
+			 "event %s of job %s: ", job_event_names[item->event.type],
+			 id_text(item->event.job).s);
+	return handler_plan_retry(&w->handler, &item->retry, attempts_max, RETRY_MAX_MS, prefix);
 }
 
 static void deliver(struct job_watcher *w, struct queued_event *item)
 {
-	FILE *input = handler_open_input(&w->handler);
-	enum handler_result result = HANDLER_FAILED;
+	FILE *input = handler_open_input();
 
-	if (input) {
+	if (input)
 		job_input_write(&item->event, input);
-		result = handler_run(&w->handler, input);
-	}
-	if (result != HANDLER_SUCCEEDED && wakeup_stop_requested)
+	const bool has_failed = !handler_run(&w->handler, input);
+
+	if (has_failed && (wakeup_stop_requested || plan_retry(w, item)))
 		return;
-	if (result != HANDLER_SUCCEEDED) {
-		item->failures++;
-		if (result != HANDLER_REJECTED && !w->handler.no_retry &&
-		    item->failures < ATTEMPTS_MAX) {
-			retry_later(w, item);
-			return;
-		}
-		wakeup_log("%s: `%s` %s; giving up on this event", label_of(&item->event).s,
-			   w->handler.argv[0], w->handler.error);
-	}
 	event_queue_remove(&w->queue, item);
 	w->is_unsaved = true;
 }
@@ -219,8 +196,8 @@ static int64_t deliver_due_events(struct job_watcher *w)
 	item = event_queue_next_retry(&w->queue);
 	if (!item)
 		return NO_DEADLINE;
-	if (wakeup_stop_requested || monotonic_ms() < item->due_ms)
-		return item->due_ms;
+	if (wakeup_stop_requested || monotonic_ms() < item->retry.due_ms)
+		return item->retry.due_ms;
 	deliver(w, item);
 	return 0;
 }
@@ -252,8 +229,6 @@ int job_watcher_run(struct job_watcher *w)
 	if (!handler_exists(&w->handler))
 		return fail(EXIT_USAGE, "`%s` cannot be started: there is no such executable file",
 			    w->handler.argv[0]);
-	if (!wakeup_init())
-		return fail(EXIT_ERROR, "cannot set up signal handling: %s", strerror(errno));
 	event_queue_init(&w->queue);
 	int code = state_file_open(&w->file, &w->queue);
 

@@ -27,7 +27,7 @@ struct job_watcher {
 	char outage[RPC_ERROR_MAX + 1]; /* the error that was reported last */
 };
 
-/* Returns the exit code, after a signal or after printing an error. */
+/* Call wakeup_init() first. Returns the exit code, after a signal or after printing an error. */
 int job_watcher_run(struct job_watcher *w);
 
 #endif
