@@ -272,9 +272,9 @@ static int sort_entry_cmp(const void *a, const void *b)
 	return order != 0 ? order : id_cmp(x->member->info->id, y->member->info->id);
 }
 
-void swim_list_members(struct swim *s, bool with_removed, uint64_t now_us,
-		       struct listing_page *page)
+void swim_list_members(struct swim *s, uint64_t now_us, struct listing_page *page)
 {
+	const bool with_removed = page->query.states & 1u << MEMBER_LEFT; /* for watchers */
 	uint32_t count = 0;
 	struct sort_entry *entries =
 		must_malloc(member_table_count(&s->members) * sizeof(*entries));

@@ -177,7 +177,6 @@ void swim_respond(struct swim *s, const struct query_response *response, uint32_
 /* Log the full member list. */
 void swim_log_members(struct swim *s, uint64_t now_us, struct outbox *outbox);
 /* Fill a page of member_view, including tombstones, sorted by address. */
-void swim_list_members(struct swim *s, bool with_removed, uint64_t now_us,
-		       struct listing_page *page);
+void swim_list_members(struct swim *s, uint64_t now_us, struct listing_page *page);
 
 #endif

@@ -14,16 +14,6 @@ struct event_cursor {
 	uint64_t last_number; /* sequence number of the last event printed */
 };
 
-static struct bytes next_arguments(void *context, bool reconnected)
-{
-	struct event_cursor *cursor = context;
-
-	if (reconnected)
-		cursor->last_number = 0; /* a restarted node counts from 1 again */
-	return ARGUMENTS(events_request_encode,
-			 &(struct events_request){.after = cursor->last_number});
-}
-
 /* Use fixed column widths, because later rows are not known yet. */
 static void print_line(const struct table *table, uint32_t row, bool wide)
 {
@@ -42,8 +32,13 @@ static void print_line(const struct table *table, uint32_t row, bool wide)
 
 static int fetch_new_events(void *context, struct client *c, bool reconnected, struct bytes *body)
 {
+	struct event_cursor *cursor = context;
+
+	if (reconnected)
+		cursor->last_number = 0; /* a restarted node counts from 1 again */
+	const struct events_request request = {.after = cursor->last_number};
 	struct pages pages = {.method = RPC_EVENTS,
-			      .arguments = next_arguments(context, reconnected)};
+			      .arguments = ARGUMENTS(events_request_encode, &request)};
 
 	return pages_read_all(&pages, c, body);
 }
@@ -76,7 +71,8 @@ static int run_events(struct command_context *ctx)
 
 	if (option_is_set(ctx->line, "--follow"))
 		return watch_poll(ctx->client, &watcher);
-	return command_show_listing(ctx, RPC_EVENTS, next_arguments(&cursor, false));
+	return command_show_listing(ctx, RPC_EVENTS,
+				    ARGUMENTS(events_request_encode, &(struct events_request){0}));
 }
 
 static const struct command_option options[] = {

@@ -5,7 +5,6 @@
 
 #include "cli/format/render.h"
 #include "core/base/grow.h"
-#include "core/proto/status_values.h"
 
 /* A member before and after. Either is NULL if the node did not know it. */
 struct member_pair {
@@ -102,8 +101,6 @@ bool json_input_has_changes(const struct json_input *input, const struct member_
 /* `is_known` is false for a member that the node has forgotten. */
 static void write_member(const struct watched_member *member, bool is_known, FILE *out)
 {
-	static const char *const states[] = {MEMBER_TEXT_ALIVE, MEMBER_TEXT_SUSPECT,
-					     MEMBER_TEXT_DEAD, MEMBER_TEXT_LEFT};
 	const char *separator = "";
 
 	if (!member) {
@@ -114,7 +111,8 @@ static void write_member(const struct watched_member *member, bool is_known, FIL
 	render_json_string(",\"name\":", bytes_str(member->name), out);
 	render_json_string(",\"address\":", bytes_str(member->address), out);
 	render_json_string(",\"ip\":", bytes_str(watched_member_ip(member).s), out);
-	fprintf(out, ",\"state\":\"%s\",\"roles\":[", is_known ? states[member->state] : "unknown");
+	fprintf(out, ",\"state\":\"%s\",\"roles\":[",
+		is_known ? member_filter_states[member->state] : "unknown");
 	for (struct bytes rest = bytes_str(member->roles); rest.len > 0; separator = ",")
 		render_json_string(separator, bytes_split(rest, ',', &rest), out);
 	render_json_string("],\"zone\":", bytes_str(member->zone), out);
@@ -178,8 +176,7 @@ void json_input_delivered(struct json_input *input, const struct member_snapshot
 	json_input_fini(input);
 	input->has_delivered = true;
 	input->delivered.director = now->director;
-	for (uint32_t i = 0; i < now->members.count; i++)
-		member_list_add(&input->delivered.members, &now->members.items[i]);
+	member_list_keep_missing(&input->delivered.members, &now->members);
 }
 
 void json_input_fini(struct json_input *input)

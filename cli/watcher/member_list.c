@@ -59,11 +59,11 @@ struct watched_member *member_list_add(struct member_list *list,
 	struct watched_member *copy = append(list);
 
 	*copy = *member;
-	copy->name = copy_text(bytes_str(member->name));
-	copy->address = copy_text(bytes_str(member->address));
-	copy->zone = copy_text(bytes_str(member->zone));
-	copy->roles = copy_text(bytes_str(member->roles));
-	copy->labels = copy_text(bytes_str(member->labels));
+	copy->name = must_strdup(member->name);
+	copy->address = must_strdup(member->address);
+	copy->zone = must_strdup(member->zone);
+	copy->roles = must_strdup(member->roles);
+	copy->labels = must_strdup(member->labels);
 	return copy;
 }
 
@@ -89,9 +89,10 @@ static void sort_unique(struct member_list *list)
 	list->count = kept;
 }
 
-static struct bytes cell(const struct table *listing, uint32_t row, enum member_column column)
+static struct listing_cell cell(const struct table *listing, uint32_t row,
+				enum member_column column)
 {
-	return column_read(listing, row, &member_columns[column]).text;
+	return column_read(listing, row, &member_columns[column]);
 }
 
 static enum member_state parse_state(struct bytes text, bool shows_suspects)
@@ -114,18 +115,14 @@ void member_list_read(struct member_list *list, const struct table *listing,
 	for (uint32_t row = 0; row < listing->row_count; row++) {
 		*append(list) = (struct watched_member){
 			.id = column_read_id(listing, row, &member_columns[MEMBER_ID]),
-			.name = copy_text(cell(listing, row, MEMBER_NAME)),
-			.address = copy_text(cell(listing, row, MEMBER_ADDRESS)),
-			.zone = copy_text(cell(listing, row, MEMBER_ZONE)),
-			.roles = copy_text(cell(listing, row, MEMBER_ROLES_TEXT)),
-			.labels = copy_text(cell(listing, row, MEMBER_LABELS_TEXT)),
-			.state = parse_state(cell(listing, row, MEMBER_STATE), shows_suspects),
-			.may_restart =
-				column_read(listing, row, &member_columns[MEMBER_MAY_RESTART])
-					.number,
-			.state_age_s =
-				column_read(listing, row, &member_columns[MEMBER_STATE_AGE_S])
-					.number,
+			.name = copy_text(cell(listing, row, MEMBER_NAME).text),
+			.address = copy_text(cell(listing, row, MEMBER_ADDRESS).text),
+			.zone = copy_text(cell(listing, row, MEMBER_ZONE).text),
+			.roles = copy_text(cell(listing, row, MEMBER_ROLES_TEXT).text),
+			.labels = copy_text(cell(listing, row, MEMBER_LABELS_TEXT).text),
+			.state = parse_state(cell(listing, row, MEMBER_STATE).text, shows_suspects),
+			.may_restart = cell(listing, row, MEMBER_MAY_RESTART).number,
+			.state_age_s = cell(listing, row, MEMBER_STATE_AGE_S).number,
 			.matches = member_filter_matches(&any_state, listing, row)};
 	}
 	sort_unique(list);

@@ -77,9 +77,8 @@ static bool decode(struct bytes content, struct event_queue *queue)
 	struct job_events_page page;
 	struct job_event event;
 
-	if (!bytes_has_prefix(content, FIRST_LINE))
+	if (!bytes_strip_prefix(&content, FIRST_LINE))
 		return false;
-	content = bytes_of(content.data + FIRST_LINE.len, content.len - FIRST_LINE.len);
 	if (job_events_page_decode(content, &page) != OK)
 		return false;
 	queue->cursor = page.next;

@@ -69,9 +69,7 @@ static void handle_members(struct node *n, const struct event *event,
 		router_respond_error(event, EXIT_USAGE, error, outbox);
 		return;
 	}
-	/* A watcher asks for this state to get the removed members too. */
-	swim_list_members(n->views[args.view], page.query.states & 1u << MEMBER_LEFT, n->now_us,
-			  &page);
+	swim_list_members(n->views[args.view], n->now_us, &page);
 	respond_with_listing(event, &page.listing, outbox);
 }
 
