@@ -96,6 +96,7 @@ struct event {
 			enum link_purpose purpose;
 			bool up;
 			bool broken; /* down by reset or EOF, not by a local close or timeout */
+			bool idle;   /* closed by this node for lack of traffic */
 		} link;
 		struct {
 			struct peer peer;

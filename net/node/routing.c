@@ -141,18 +141,32 @@ static struct peer pick_relay(struct node *n, const struct event *event, struct 
 	return id_is_none(scheduler.id) ? pick_any_member(n, event->frame.peer.id) : scheduler;
 }
 
+/* A member-only node has no session that redials the director, and its requests may be far apart.
+ * So it avoids the director until a link is up again. */
+static bool avoids_director(const struct node *n, struct id director)
+{
+	if (node_is_member_only(n) && !links_is_connected(n->links, director))
+		return router_last_link_failed(n->router, director);
+	return router_is_unreachable(n->router, director, n->now_us);
+}
+
 /* Prefer the director, because only the leader knows the state of every replica. */
 static struct peer pick_scheduler(struct node *n, const struct event *event)
 {
 	const struct peer director = routing_director_peer(n);
 
 	if (!id_is_none(director.id) && !id_equal(director.id, event->frame.peer.id) &&
-	    !router_is_unreachable(n->router, director.id, n->now_us))
+	    !avoids_director(n, director.id))
 		return director;
 	const struct peer other = pick_other_member(n, event->frame.peer.id, ROLE_SCHEDULER);
 
-	/* A member-only node closes idle links, which also marks their peers as unreachable. */
-	return id_is_none(other.id) && node_is_member_only(n) ? director : other;
+	if (!node_is_member_only(n) || id_is_none(director.id))
+		return other;
+	if (id_is_none(other.id))
+		return director;
+	/* Dial in the background, so that no client waits to learn whether the cut has healed. */
+	router_probe(n->router, &director, PURPOSE_RPC, n->effects);
+	return other;
 }
 
 /* Choose a member that may reach `target` when we cannot. Prefer the director, which has a link to

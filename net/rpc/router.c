@@ -478,7 +478,7 @@ static void track_reachability(struct router *r, const struct event *event)
 {
 	struct unreachable_node *entry = &r->unreachable[0];
 
-	if (!is_member_link(event) || id_is_none(event->link.peer.id))
+	if (!is_member_link(event) || event->link.idle || id_is_none(event->link.peer.id))
 		return;
 	for (uint32_t i = 0; i < UNREACHABLE_MAX && !id_equal(entry->node, event->link.peer.id);
 	     i++)
@@ -493,12 +493,24 @@ static void track_reachability(struct router *r, const struct event *event)
 		*entry = (struct unreachable_node){0};
 }
 
-bool router_is_unreachable(const struct router *r, struct id node, uint64_t now_us)
+static const struct unreachable_node *find_mark(const struct router *r, struct id node)
 {
 	for (uint32_t i = 0; i < UNREACHABLE_MAX; i++)
 		if (id_equal(r->unreachable[i].node, node))
-			return now_us < r->unreachable[i].expires_us;
-	return false;
+			return &r->unreachable[i];
+	return NULL;
+}
+
+bool router_is_unreachable(const struct router *r, struct id node, uint64_t now_us)
+{
+	const struct unreachable_node *mark = find_mark(r, node);
+
+	return mark && now_us < mark->expires_us;
+}
+
+bool router_last_link_failed(const struct router *r, struct id node)
+{
+	return find_mark(r, node) != NULL;
 }
 
 static void expire_forwards(struct router *r, uint64_t now_us, struct outbox *outbox)

@@ -85,6 +85,8 @@ void router_probe(struct router *r, const struct peer *to, enum link_purpose pur
 		  struct outbox *outbox);
 /* True if a link to `node` went down recently and none has come up since. */
 bool router_is_unreachable(const struct router *r, struct id node, uint64_t now_us);
+/* Likewise, but however long ago. `node` must not be none. */
+bool router_last_link_failed(const struct router *r, struct id node);
 
 /* Respond to the request in `event`. `error` must be NULL if `code` is 0. */
 void router_respond(const struct event *event, uint8_t code, struct bytes body, const char *error,

@@ -23,6 +23,7 @@ static void deliver_link_event(struct links *l, const struct link *link, bool br
 	event.link.purpose = (enum link_purpose)link->purpose;
 	event.link.up = link->up && !link->removed;
 	event.link.broken = broken;
+	event.link.idle = link->idle;
 	l->config.deliver(l->config.context, &event);
 }
 
@@ -491,6 +492,7 @@ static void expire_links(struct links *l, struct outbox *outbox)
 
 			if (!link->up)
 				l->stats.timed_out++;
+			link->idle = i == LINK_GOSSIP;
 			hang_up(l, link, outbox);
 		}
 	}

@@ -49,6 +49,7 @@ struct link {
 	bool outbound;
 	bool connected;            /* the driver has reported the connection */
 	bool up;                   /* EVENT_LINK up was delivered */
+	bool idle;                 /* it has expired on LINK_GOSSIP */
 	bool removed;              /* freed at the end of the step */
 	bool certificate_verified; /* the CA signed the certificate in the peer's hello */
 	bool certificate_outdated; /* ours has changed since the peer was sent it */
