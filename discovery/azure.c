@@ -12,7 +12,6 @@
 #include "discovery/azure_identity.h"
 
 #define LIST_TIMEOUT_MS 20000u
-#define ADDRESSES_MAX   32u /* per network interface */
 /* A scale set has at most 1,000 VMs, with names of up to 64 characters. */
 #define VM_NAMES_MAX (128u << 10)
 
@@ -155,8 +154,7 @@ static void request_next(struct azure *a, struct poller *poller)
 struct interface_entry {
 	uint32_t tag_mask; /* bit i: it has tags[i] */
 	struct bytes vm_id;
-	uint32_t address_count;
-	struct bytes addresses[ADDRESSES_MAX];
+	struct fetch_response values; /* from its first field on, to read the addresses */
 };
 
 static void add_vm_name(struct azure *a, struct poller *poller, struct bytes name)
@@ -199,6 +197,8 @@ static void report_entry(struct azure *a, struct poller *poller,
 		a->config->azure_scheduler_tag[0] || a->config->azure_scheduler_scale_set[0];
 	const uint32_t required_mask = (1u << a->tag_count) - 1;
 	uint8_t roles = has_marked_schedulers ? ROLE_WORKER : ROLE_SCHEDULER | ROLE_WORKER;
+	struct fetch_response values = entry->values;
+	struct fetch_value value;
 
 	/* An interface without a VM is left over from a deleted one. */
 	if (entry->vm_id.len == 0 || (entry->tag_mask & required_mask) != required_mask)
@@ -208,8 +208,9 @@ static void report_entry(struct azure *a, struct poller *poller,
 	if (a->set == SET_SCHEDULERS || entry->tag_mask > required_mask)
 		roles = ROLE_SCHEDULER;
 	a->found_count++;
-	for (uint32_t i = 0; i < entry->address_count; i++)
-		poller_add_address(poller, entry->addresses[i], roles);
+	while (fetch_response_next(&values, &value) && value.path_index != FIELD_INTERFACE)
+		if (value.path_index == FIELD_IP)
+			poller_add_address(poller, value.text, roles);
 }
 
 /* Follow nextLink only within the same endpoint and subscription, because the request carries the
@@ -270,7 +271,7 @@ static void finish_list(struct azure *a, struct poller *poller)
 
 static void handle_page(struct azure *a, struct poller *poller, struct fetch_response *response)
 {
-	struct interface_entry entry = {.vm_id = BYTES("")};
+	struct interface_entry entry = {.vm_id = BYTES(""), .values = *response};
 	struct fetch_value value;
 
 	bytes_to_string(fetch_response_find(response, FIELD_NEXT_LINK), a->next_link,
@@ -278,14 +279,12 @@ static void handle_page(struct azure *a, struct poller *poller, struct fetch_res
 	while (fetch_response_next(response, &value)) {
 		if (value.path_index == FIELD_INTERFACE) {
 			report_entry(a, poller, &entry);
-			entry = (struct interface_entry){.vm_id = BYTES("")};
+			entry = (struct interface_entry){.vm_id = BYTES(""), .values = *response};
 		}
 		if (value.path_index == FIELD_VM && is_listing_vms(a))
 			add_vm_name(a, poller, value.text);
 		else if (value.path_index == FIELD_VM)
 			entry.vm_id = value.text;
-		if (value.path_index == FIELD_IP && entry.address_count < ADDRESSES_MAX)
-			entry.addresses[entry.address_count++] = value.text;
 		if (value.path_index >= FIELD_TAG && value.path_index <= FIELD_TAG + a->tag_count &&
 		    bytes_equal(value.text, a->tags[value.path_index - FIELD_TAG].value))
 			entry.tag_mask |= 1u << (value.path_index - FIELD_TAG);

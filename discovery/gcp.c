@@ -12,7 +12,6 @@
 #include "discovery/gcp_identity.h"
 
 #define LIST_TIMEOUT_MS 15000u
-#define ADDRESSES_MAX   20u /* per instance: ten dual-stack interfaces */
 
 struct gcp {
 	const struct config *config;
@@ -164,16 +163,24 @@ static void next_zone(struct gcp *g, struct poller *poller)
 struct list_entry {
 	bool running;
 	uint8_t roles;
-	uint32_t address_count;
-	struct bytes addresses[ADDRESSES_MAX];
+	struct fetch_response values; /* from its first field on, to read the addresses */
 	struct bytes warning_code, warning_text;
 };
 
+static bool starts_entry(const struct fetch_value *value)
+{
+	return value->path_index == FIELD_INSTANCE || value->path_index == FIELD_WARNING;
+}
+
 static void report_entry(struct gcp *g, struct poller *poller, const struct list_entry *entry)
 {
+	struct fetch_response values = entry->values;
+	struct fetch_value value;
+
 	g->none_found = g->none_found && !entry->running;
-	for (uint32_t i = 0; i < entry->address_count && entry->running; i++)
-		poller_add_address(poller, entry->addresses[i], entry->roles);
+	while (entry->running && fetch_response_next(&values, &value) && !starts_entry(&value))
+		if (value.path_index == FIELD_IP || value.path_index == FIELD_IPV6)
+			poller_add_address(poller, value.text, entry->roles);
 	if (entry->warning_code.len > 0 &&
 	    !bytes_equal(entry->warning_code, BYTES("NO_RESULTS_ON_PAGE")))
 		poller_mark_incomplete(poller, "%.*s: %.*s", BYTES_ARG(entry->warning_code),
@@ -190,23 +197,19 @@ static bool is_running(struct bytes status)
 static void handle_page(struct gcp *g, struct poller *poller, struct fetch_response *response)
 {
 	const char *label = strchr(g->config->gcp_scheduler_label, '=');
-	const struct list_entry blank = {.roles = label ? ROLE_WORKER
-							: ROLE_SCHEDULER | ROLE_WORKER};
-	struct list_entry entry = blank;
+	const uint8_t roles = label ? ROLE_WORKER : ROLE_SCHEDULER | ROLE_WORKER;
+	struct list_entry entry = {.roles = roles, .values = *response};
 	struct fetch_value value;
 
 	bytes_to_string(fetch_response_find(response, FIELD_PAGE_TOKEN), g->page_token,
 			sizeof(g->page_token));
 	while (fetch_response_next(response, &value)) {
-		if (value.path_index == FIELD_INSTANCE || value.path_index == FIELD_WARNING) {
+		if (starts_entry(&value)) {
 			report_entry(g, poller, &entry);
-			entry = blank;
+			entry = (struct list_entry){.roles = roles, .values = *response};
 		}
 		if (value.path_index == FIELD_STATUS)
 			entry.running = is_running(value.text);
-		if ((value.path_index == FIELD_IP || value.path_index == FIELD_IPV6) &&
-		    entry.address_count < ADDRESSES_MAX)
-			entry.addresses[entry.address_count++] = value.text;
 		if (value.path_index == FIELD_LABEL && label &&
 		    bytes_equal(value.text, bytes_str(label + 1)))
 			entry.roles = ROLE_SCHEDULER;

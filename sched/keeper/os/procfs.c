@@ -114,11 +114,12 @@ static void add_children(struct procfs_snapshot *snapshot, const char *path)
 {
 	int pid;
 	FILE *children = fopen(path, "re");
-	while (children != NULL && snapshot->count < PROCFS_PROCESSES_MAX &&
-	       fscanf(children, "%d", &pid) == 1)
+
+	if (children == NULL)
+		return;
+	while (fscanf(children, "%d", &pid) == 1)
 		procfs_snapshot_add(snapshot, pid);
-	if (children != NULL)
-		fclose(children);
+	fclose(children);
 }
 
 void procfs_snapshot_init_adopted(struct procfs_snapshot *snapshot)

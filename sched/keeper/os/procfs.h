@@ -6,9 +6,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* further processes are left out of a snapshot */
-#define PROCFS_PROCESSES_MAX 65536u
-
 struct procfs_process {
 	int32_t pid;
 	int32_t parent;
