@@ -35,38 +35,56 @@ static bool is_free_on_loopback(int type, uint32_t port)
 	return port_is_free(type, addr_v4(127, 0, 0, 1, (uint16_t)port));
 }
 
-/* An abstract socket is the lock: like the port, it belongs to the network namespace. It stays open
- * until this process exits. */
-static bool reserve(uint32_t port)
+/* Test `port`, and the gossip ports of `view_count` views above it. */
+static bool are_free(uint32_t port, uint32_t view_count)
+{
+	bool is_free = is_free_on_loopback(SOCK_STREAM, port);
+
+	for (uint32_t view = 1; view <= view_count && is_free; view++)
+		is_free = is_free_on_loopback(SOCK_STREAM, port + view * VIEW_PORT_STEP) &&
+			  is_free_on_loopback(SOCK_DGRAM, port + view * VIEW_PORT_STEP);
+	return is_free;
+}
+
+/* An abstract socket is the lock: like the port, it belongs to the network namespace. Returns the
+ * socket, or -1 with errno set. */
+static int reserve(uint32_t port)
 {
 	struct sockaddr_un name = {.sun_family = AF_UNIX};
 	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
+	if (fd < 0)
+		return -1;
 	snprintf(name.sun_path + 1, sizeof(name.sun_path) - 1, "witan-port-%u", port);
-	if (fd < 0 || bind(fd, (struct sockaddr *)&name, sizeof(name)) == 0)
-		return true;
+	if (bind(fd, (struct sockaddr *)&name, sizeof(name)) == 0)
+		return fd;
 	fd_close(fd);
-	return errno != EADDRINUSE;
+	return -1;
 }
 
-uint16_t ports_find_free(uint16_t from)
+/* The port stays reserved until this process exits, unless the system allows no reservations. */
+static uint16_t find_free(uint16_t from, uint32_t view_count)
 {
-	for (uint32_t port = from; port + 2 * VIEW_PORT_STEP < EPHEMERAL_PORT_MIN; port++) {
+	for (uint32_t port = from; port + view_count * VIEW_PORT_STEP < EPHEMERAL_PORT_MIN;
+	     port++) {
 		/* Reserve first: a test could take the port just as its owner binds it. */
-		bool is_free = reserve(port) && is_free_on_loopback(SOCK_STREAM, port);
-		for (uint32_t view = 1; view <= VIEW_COUNT && is_free; view++)
-			is_free = is_free_on_loopback(SOCK_STREAM, port + view * VIEW_PORT_STEP) &&
-				  is_free_on_loopback(SOCK_DGRAM, port + view * VIEW_PORT_STEP);
-		if (is_free)
+		const int reservation = reserve(port);
+
+		if (reservation < 0 && errno == EADDRINUSE)
+			continue;
+		if (are_free(port, view_count))
 			return (uint16_t)port;
+		fd_close(reservation);
 	}
 	return 0;
 }
 
+uint16_t ports_find_free(uint16_t from)
+{
+	return find_free(from, VIEW_COUNT);
+}
+
 uint16_t ports_find_free_tcp(uint16_t from)
 {
-	for (uint32_t port = from; port < EPHEMERAL_PORT_MIN; port++)
-		if (reserve(port) && is_free_on_loopback(SOCK_STREAM, port))
-			return (uint16_t)port;
-	return 0;
+	return find_free(from, 0);
 }
