@@ -11,6 +11,13 @@
 #include "net/os/sockaddr.h"
 
 /* All of 127.0.0.0/8 belongs to lo, although the kernel lists only one address. */
+static bool entry_has_addr(const struct interface *entry, struct addr private_addr)
+{
+	if (addr_is_loopback(private_addr))
+		return strcmp(entry->name, "lo") == 0;
+	return addr_ip_equal(entry->addr, private_addr);
+}
+
 static bool interface_has_addr(const char *name, struct addr private_addr,
 			       const struct interface *interfaces, uint32_t count)
 {
@@ -52,9 +59,10 @@ uint32_t multicast_groups_select(const struct config *config, struct addr privat
 				       BYTES_ARG(item));
 			chosen = add_unique(out, chosen, &group);
 		}
-		for (uint32_t k = 0; k < count && !config->multicast_interfaces[0]; k++) {
-			if (!interface_has_addr(interfaces[k].name, private_addr, &interfaces[k],
-						1))
+		if (config->multicast_interfaces[0])
+			continue;
+		for (uint32_t k = 0; k < count; k++) {
+			if (!entry_has_addr(&interfaces[k], private_addr))
 				continue;
 			memcpy(group.interface, interfaces[k].name, sizeof group.interface);
 			chosen = add_unique(out, chosen, &group);

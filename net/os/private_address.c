@@ -140,12 +140,14 @@ static void append_matches(const struct private_address_input *input, enum addre
 
 		if (interface == except || !matches_filter(input, filter, interface))
 			continue;
-		if (listed < LISTED_MAX || (interface->default_route && !has_default))
-			append_text(text, "%s%s (%s%s)", listed++ ? ", " : "",
+		if (listed < LISTED_MAX || (interface->default_route && !has_default)) {
+			append_text(text, "%s%s (%s%s)", listed > 0 ? ", " : "",
 				    addr_ip_text(interface->addr).s, interface->name,
 				    interface->up ? "" : ", down");
-		else
+			listed++;
+		} else {
 			omitted++;
+		}
 		has_default |= interface->default_route;
 	}
 	if (omitted > 0)

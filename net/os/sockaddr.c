@@ -112,23 +112,34 @@ enum err err_from_file_errno(int errnum)
 	}
 }
 
-/* Selection sampling (Knuth's Algorithm S) for each family. Index 0 is IPv4, and 1 is IPv6. */
+/* Selection sampling (Knuth's Algorithm S) for each family. */
 uint32_t sockaddr_sample(const struct addrinfo *found, uint16_t port, struct addr *out,
 			 uint32_t max)
 {
-	uint32_t unseen[2] = {0, 0}, room[2], count = 0;
+	struct family_sample {
+		uint32_t unseen, room;
+	} v4 = {0}, v6 = {0};
+	uint32_t count = 0;
 
-	for (const struct addrinfo *ai = found; ai != NULL; ai = ai->ai_next)
-		unseen[ai->ai_family == AF_INET6]++;
-	room[0] = MIN(unseen[0], max - MIN(unseen[1], max / 2));
-	room[1] = max - room[0];
 	for (const struct addrinfo *ai = found; ai != NULL; ai = ai->ai_next) {
-		const bool is_v6 = ai->ai_family == AF_INET6;
+		if (ai->ai_family == AF_INET6)
+			v6.unseen++;
+		else
+			v4.unseen++;
+	}
+	/* Each family gets half of `max`, and whatever the other leaves. */
+	const uint32_t kept_for_v6 = MIN(v6.unseen, max / 2);
 
-		if (randombytes_uniform(unseen[is_v6]--) < room[is_v6]) {
-			room[is_v6]--;
+	v4.room = MIN(v4.unseen, max - kept_for_v6);
+	v6.room = max - v4.room;
+	for (const struct addrinfo *ai = found; ai != NULL; ai = ai->ai_next) {
+		struct family_sample *family = ai->ai_family == AF_INET6 ? &v6 : &v4;
+
+		if (randombytes_uniform(family->unseen) < family->room) {
+			family->room--;
 			out[count++] = addr_with_port(sockaddr_to_addr(ai->ai_addr), port);
 		}
+		family->unseen--;
 	}
 	return count;
 }

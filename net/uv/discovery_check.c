@@ -198,9 +198,7 @@ static void open_discovery(struct discovery_check *check,
 	store_discovery_configure(&config, options->config, options->keyring, process_getenv,
 				  STORE_DISCOVERY_READ_ONLY);
 	check->discovery = discovery_open(&config, clock_now_us());
-	must(check->discovery != NULL);
 	check->outbox = outbox_open();
-	must(check->outbox != NULL);
 }
 
 static void close_discovery(struct discovery_check *check)

@@ -460,7 +460,6 @@ static struct event_loop *loop_open(const struct loop_options *options,
 		return NULL;
 	}
 	loop->outbox = outbox_open();
-	must(loop->outbox != NULL);
 	open_signals_and_timers(loop);
 	drivers_start_multicast(&loop->drivers, options);
 	return loop;

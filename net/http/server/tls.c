@@ -70,12 +70,13 @@ static char *collect_names(const struct https_settings *settings, uint32_t *omit
 	(void)gethostname(host, sizeof host);
 	fprintf(out, "%s,%s,%s,localhost,127.0.0.1,::1", settings->names, settings->name, host);
 	for (uint32_t i = 0; i < count; i++) {
-		const uint32_t rank = interfaces[i].default_route ? routed++ : others++;
+		uint32_t *seen = interfaces[i].default_route ? &routed : &others;
 
-		if (rank < ADDRESSES_MAX)
+		if (*seen < ADDRESSES_MAX)
 			fprintf(out, ",%s", addr_ip_text(interfaces[i].addr).s);
 		else
 			(*omitted)++;
+		(*seen)++;
 	}
 	free(interfaces);
 	int rc = fclose(out);
