@@ -441,8 +441,7 @@ void node_close(struct node *n)
 	worker_close(n->worker);
 	director_close(n->director);
 	store_close(n->store);
-	if (n->links)
-		links_close(n->links);
+	links_close(n->links);
 	seal_fini(&n->seal);
 	enrolment_fini(&n->enrolment);
 	for (enum view view = 0; view < VIEW_COUNT; view++)

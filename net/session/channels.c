@@ -83,9 +83,9 @@ static bool is_blocking_pipe(int fd)
 struct channel *channels_add(struct channels *c, uint32_t id, enum channel_kind kind, int read_fd,
 			     int write_fd)
 {
-	struct channel *channel = malloc(sizeof(*channel));
+	struct channel *channel = must_malloc(sizeof(*channel));
 
-	must(channel != NULL && c->count < CHANNELS_MAX);
+	must(c->count < CHANNELS_MAX);
 	*channel = (struct channel){.id = id,
 				    .kind = kind,
 				    .read_fd = read_fd,

@@ -248,21 +248,17 @@ static struct record_text describe(const struct job_port *p, int errnum)
 
 static int start_connection(const struct job_port *p, bool ipv4)
 {
-	const int fd =
-		socket(ipv4 ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	union sockaddr_any to = {.v6 = {.sin6_family = AF_INET6,
-					.sin6_port = htons(p->port),
-					.sin6_addr = IN6ADDR_LOOPBACK_INIT}};
+	const struct addr loopback6 = {.family = ADDR_V6, .ip[15] = 1, .port = p->port};
+	union sockaddr_any to;
+	const socklen_t len =
+		sockaddr_from_addr(ipv4 ? addr_v4(127, 0, 0, 1, p->port) : loopback6, &to);
+	const int fd = socket(to.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	const int on = 1;
 
-	if (ipv4)
-		to.v4 = (struct sockaddr_in){.sin_family = AF_INET,
-					     .sin_port = htons(p->port),
-					     .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
 	if (fd < 0)
 		return -1;
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-	if (connect(fd, &to.any, ipv4 ? sizeof(to.v4) : sizeof(to.v6)) == 0 || errno == EINPROGRESS)
+	if (connect(fd, &to.any, len) == 0 || errno == EINPROGRESS)
 		return fd;
 	fd_close(fd);
 	return -1;

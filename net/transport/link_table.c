@@ -19,8 +19,7 @@ void link_table_fini(struct link_table *t)
 {
 	must(t->count == 0);
 
-	for (unsigned i = 0; i < LINK_INDEX_COUNT; i++)
-		free(t->buckets[i]);
+	free(t->buckets);
 	link_table_init(t);
 }
 
@@ -54,7 +53,7 @@ static bool is_indexed(const struct link *link, enum link_index i)
 
 static struct link_bucket *bucket_at(const struct link_table *t, enum link_index i, uint64_t hash)
 {
-	return &t->buckets[i][hash & (t->bucket_count - 1)];
+	return &t->buckets[(size_t)i * t->bucket_count + (hash & (t->bucket_count - 1))];
 }
 
 static struct link_bucket *bucket_for(const struct link_table *t, const struct link *link,
@@ -88,26 +87,19 @@ static void index_remove(struct link_table *t, struct link *link, enum link_inde
  * memory. */
 static bool reserve_bucket(struct link_table *t)
 {
-	struct link_bucket *buckets[LINK_INDEX_COUNT];
 	struct link *link;
-	bool allocated = true;
 
 	if (t->count < t->bucket_count)
 		return true;
 	uint32_t bucket_count = t->bucket_count ? t->bucket_count * 2 : INITIAL_BUCKETS;
-	for (unsigned i = 0; i < LINK_INDEX_COUNT; i++) {
-		buckets[i] = calloc(bucket_count, sizeof(struct link_bucket));
-		allocated = allocated && buckets[i] != NULL;
-	}
-	if (!allocated) {
-		for (unsigned i = 0; i < LINK_INDEX_COUNT; i++)
-			free(buckets[i]);
+	struct link_bucket *buckets = calloc(bucket_count, LINK_INDEX_COUNT * sizeof(*buckets));
+
+	if (buckets == NULL)
 		return false;
-	}
+	free(t->buckets);
+	t->buckets = buckets;
 	t->bucket_count = bucket_count;
 	for (unsigned i = 0; i < LINK_INDEX_COUNT; i++) {
-		free(t->buckets[i]);
-		t->buckets[i] = buckets[i];
 		for (unsigned list = 0; list < LINK_LIST_COUNT; list++)
 			TAILQ_FOREACH (link, &t->lists[list].links, list_entry) {
 				index_insert(t, link, i);

@@ -71,8 +71,8 @@ TAILQ_HEAD(link_queue, link);
 
 /* Must not be moved after link_table_init(). */
 struct link_table {
-	struct link_bucket *buckets[LINK_INDEX_COUNT];
-	uint32_t bucket_count; /* per index; a power of two */
+	struct link_bucket *buckets; /* bucket_count for each index in turn */
+	uint32_t bucket_count;       /* per index; a power of two */
 	uint32_t count;
 	struct {
 		struct link_queue links;

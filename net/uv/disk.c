@@ -46,7 +46,6 @@ struct lane {
 
 /* Background preparation of the next WAL segment, triggered when a segment is started. */
 struct prealloc_work {
-	struct disk_driver *driver;
 	bool busy;
 	uint32_t size;
 	char file[FILE_NAME_MAX + 1];
@@ -78,8 +77,7 @@ struct disk_driver *disk_driver_open(uv_loop_t *loop, struct data_dir *data_dir,
 		lane->work.data = lane;
 		file_cache_init(&lane->file_cache);
 	}
-	d->prealloc.driver = d;
-	d->prealloc.work.data = &d->prealloc;
+	d->prealloc.work.data = d;
 	return d;
 }
 
@@ -236,29 +234,27 @@ static void op_complete(const struct event_sink *sink, const struct disk_op *op)
 
 static void prealloc_run(uv_work_t *work)
 {
-	struct prealloc_work *prealloc = work->data;
+	struct disk_driver *d = work->data;
 
-	wal_prealloc_prepare_spare(prealloc->driver->data_dir->root_fd, prealloc->file,
-				   prealloc->size);
+	wal_prealloc_prepare_spare(d->data_dir->root_fd, d->prealloc.file, d->prealloc.size);
 }
 
 static void prealloc_done(uv_work_t *work, int status)
 {
-	struct prealloc_work *prealloc = work->data;
+	struct disk_driver *d = work->data;
 
 	must(status == 0);
-	prealloc->busy = false;
+	d->prealloc.busy = false;
 }
 
-static void prealloc_start(struct prealloc_work *prealloc, const struct disk_op *op)
+static void prealloc_start(struct disk_driver *d, const struct disk_op *op)
 {
-	if (op->kind != EFFECT_APPEND || op->reserve == 0 || prealloc->busy)
+	if (op->kind != EFFECT_APPEND || op->reserve == 0 || d->prealloc.busy)
 		return;
-	prealloc->busy = true;
-	prealloc->size = op->reserve;
-	memcpy(prealloc->file, op->file, sizeof(prealloc->file));
-	int rc =
-		uv_queue_work(prealloc->driver->loop, &prealloc->work, prealloc_run, prealloc_done);
+	d->prealloc.busy = true;
+	d->prealloc.size = op->reserve;
+	memcpy(d->prealloc.file, op->file, sizeof(d->prealloc.file));
+	int rc = uv_queue_work(d->loop, &d->prealloc.work, prealloc_run, prealloc_done);
 	must(rc == 0);
 }
 
@@ -285,7 +281,7 @@ static void batch_done(uv_work_t *work, int status)
 	batch_start(lane);
 	while ((op = STAILQ_FIRST(&done)) != NULL) {
 		STAILQ_REMOVE_HEAD(&done, entry);
-		prealloc_start(&lane->driver->prealloc, op);
+		prealloc_start(lane->driver, op);
 		op_complete(&lane->driver->sink, op);
 		free(op->data);
 		free(op);

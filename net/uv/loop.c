@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <malloc.h>
 #include <signal.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -353,26 +354,13 @@ static void close_signals_and_timers(struct event_loop *loop)
 static bool read_hex_id(const char *path, uint8_t out[16])
 {
 	char text[64];
-	const ssize_t len = read_file_start(path, text, sizeof text);
-	uint32_t digits = 0;
+	size_t len;
 
-	if (len < 0)
+	if (!read_file_string(path, text, sizeof text))
 		return false;
-	memset(out, 0, 16);
-	for (ssize_t i = 0; i < len && digits < 32; i++) {
-		char c = text[i];
-		int nibble = c >= '0' && c <= '9'   ? c - '0'
-			     : c >= 'a' && c <= 'f' ? c - 'a' + 10
-						    : -1;
-
-		if (nibble < 0 && c != '-')
-			return false;
-		if (nibble >= 0) {
-			out[digits / 2] = (uint8_t)(out[digits / 2] * 16 + nibble);
-			digits++;
-		}
-	}
-	return digits == 32;
+	if (sodium_hex2bin(out, 16, text, strspn(text, "0123456789abcdef-"), "-", &len, NULL) != 0)
+		return false;
+	return len == 16;
 }
 
 static uint32_t online_cpu_count(void)

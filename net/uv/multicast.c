@@ -120,14 +120,14 @@ static void membership_close(struct membership *membership)
 	membership->sock = NULL;
 }
 
-static void on_reconcile_timer(uv_timer_t *timer);
+static void reconcile(uv_timer_t *timer);
 
 /* Reconcile within `delay_ms`. Never postpones a run that is due sooner. */
 static void schedule_reconcile(struct multicast *m, uint32_t delay_ms)
 {
 	if (!uv_is_active((uv_handle_t *)&m->reconcile_timer) ||
 	    uv_timer_get_due_in(&m->reconcile_timer) > delay_ms)
-		uv_timer_start(&m->reconcile_timer, on_reconcile_timer, delay_ms, 0);
+		uv_timer_start(&m->reconcile_timer, reconcile, delay_ms, 0);
 }
 
 static void on_readable(uv_poll_t *poll, int status, int events)
@@ -248,8 +248,9 @@ static bool membership_reconcile(struct multicast *m, struct membership *members
 	return recovered && membership->sock != NULL;
 }
 
-static void reconcile(struct multicast *m)
+static void reconcile(uv_timer_t *timer)
 {
+	struct multicast *m = timer->data;
 	bool recovered = false, all_open;
 
 	update_memberships(m);
@@ -265,11 +266,6 @@ static void reconcile(struct multicast *m)
 	}
 	schedule_reconcile(m, m->retry_ms);
 	m->retry_ms = backoff_next(m->retry_ms, RETRY_MIN_MS, RETRY_MAX_MS);
-}
-
-static void on_reconcile_timer(uv_timer_t *timer)
-{
-	reconcile(timer->data);
 }
 
 /* Any message triggers a reconcile, whatever its content. So does losing messages (ENOBUFS). */
@@ -323,7 +319,7 @@ struct multicast *multicast_open(uv_loop_t *loop, const struct multicast_options
 	uv_timer_init(loop, &m->reconcile_timer);
 	m->reconcile_timer.data = m;
 	netlink_open(m);
-	reconcile(m);
+	reconcile(&m->reconcile_timer);
 	return m;
 }
 
