@@ -193,6 +193,7 @@ struct swim {
 	struct peer sync_peer;    /* next anti-entropy partner; id_none if none is scheduled */
 	uint64_t last_sync_us;
 	uint32_t bulk_syncs_left;   /* see sync_start_bulk() */
+	uint64_t backoff_until_us;  /* see back_off() in sync.c */
 	uint64_t joins_gossiped_us; /* when gossip would have spread the joins so far */
 	uint64_t matched_digest;    /* our digest at the last comparison */
 	uint32_t digest_matches;    /* consecutive peer digests equal to it */
@@ -403,6 +404,8 @@ void conflict_handle_node_info(struct swim *s, struct bytes encoded);
 
 /* --- probe.c: failure detector --- */
 
+/* Scale a time by local health, or to near its maximum during a long backoff. */
+uint64_t probe_scale_us(const struct swim *s, uint32_t ms);
 void probe_tick(struct swim *s);
 void probe_turn(struct swim *s);
 /* Call when a stream to `id` breaks or is refused. */

@@ -73,7 +73,8 @@ void swim_broadcast_join(struct swim *s, uint32_t slot, bool quiet)
 
 	if (backlog_us < 2 * JOIN_BACKLOG_MAX * join_us)
 		s->joins_gossiped_us = s->now_us + backlog_us + join_us;
-	if (backlog_us >= JOIN_BACKLOG_MAX * join_us && has_feature(s, SWIM_DIGEST_SYNC)) {
+	if ((backlog_us >= JOIN_BACKLOG_MAX * join_us || s->now_us < s->backoff_until_us) &&
+	    has_feature(s, SWIM_DIGEST_SYNC)) {
 		sync_start_bulk(s);
 	} else if (!quiet) {
 		swim_broadcast(s, slot, BROADCAST_ALIVE);

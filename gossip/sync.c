@@ -27,6 +27,8 @@
 #define RECONNECT_INTERVAL_US 5000000u
 #define RECONNECT_ALONE_US    1000000u
 #define CONVERGED_MATCHES     5u
+#define BACKOFF_PER_ANSWER    100u
+#define BACKOFF_MAX_US        40000000u
 #define BULK_SYNCS            4u
 #define RECONNECT_PINGS_MAX   32u
 /* Up to this many live members per missing one reconnect at the full rate. */
@@ -165,7 +167,8 @@ static void schedule_anti_entropy(struct swim *s)
 				  : SYNC_SLOW_INTERVAL_US;
 	uint64_t soonest_us = s->last_sync_us + gap_us;
 
-	if (!id_is_none(s->sync_peer.id) || s->reply.sender.stream)
+	if (!id_is_none(s->sync_peer.id) || s->reply.sender.stream ||
+	    s->timers[TIMER_BULK_SYNC] != NEVER)
 		return;
 	s->sync_peer = (struct peer){.id = s->reply.sender.id, .addr = s->reply.sender.addr};
 	soonest_us = soonest_us > s->now_us ? soonest_us : s->now_us;
@@ -205,6 +208,23 @@ static void track_convergence(struct swim *s, bool equal)
 		swim_drop_broadcasts(s);
 }
 
+/* A mass start can overload the seeds, or hardware that members share. The longer a sync waited for
+ * its answer, the longer this node reduces its traffic and declares nobody dead. */
+static void back_off(struct swim *s, const struct sync_session *session, uint32_t peer_size)
+{
+	const uint64_t answer_us = s->now_us - session->started_us;
+	const uint64_t delay_us = min_u64(BACKOFF_PER_ANSWER * answer_us, BACKOFF_MAX_US);
+	const bool is_joining = session->reason == SYNC_JOIN &&
+				(peer_size >= LARGE_VIEW_MIN || answer_us > probe_interval_us(s));
+	const bool follows_joins =
+		session->reason == SYNC_BULK && s->now_us < s->joins_gossiped_us + BACKOFF_MAX_US;
+
+	if (!is_joining && !follows_joins)
+		return;
+	s->backoff_until_us = max_u64(s->backoff_until_us, s->now_us + delay_us);
+	s->timers[TIMER_BULK_SYNC] = s->now_us + max_u64(delay_us / 3, probe_interval_us(s));
+}
+
 static void handle_digest(struct swim *s, const struct view_digest *digest)
 {
 	bool equal = digest->sum == s->members.digest;
@@ -221,6 +241,7 @@ static void handle_digest(struct swim *s, const struct view_digest *digest)
 		reply_to_digest(s, equal, same_version);
 	} else if (session != NULL) {
 		session->peer_id = s->reply.sender.id;
+		back_off(s, session, digest->size);
 		/* The digest does not cover suspicions. */
 		if (equal && session->reason == SYNC_BULK && s->members.suspect_count > 0)
 			reply_summary_request(
@@ -392,7 +413,7 @@ void sync_bulk_turn(struct swim *s)
 	s->timers[TIMER_BULK_SYNC] = NEVER;
 	if (s->bulk_syncs_left == 0 || swim_pick_peers(s, &slot, 1) == 0)
 		return;
-	s->timers[TIMER_BULK_SYNC] = s->now_us + health_scale_us(&s->health, s->probe_interval_ms);
+	s->timers[TIMER_BULK_SYNC] = s->now_us + probe_scale_us(s, s->probe_interval_ms);
 	const struct member *member = member_table_at(&s->members, slot);
 	const struct peer to = {.id = member->info->id, .addr = swim_member_addr(s, member)};
 

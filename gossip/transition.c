@@ -436,7 +436,7 @@ static uint64_t postponed_deadline_us(const struct swim *s, const struct suspici
 				       : suspicion->started_us + suspicion->max_ms * UINT64_C(1000);
 
 	return max_u64(suspicion_deadline_us(suspicion),
-		       min_u64(s->deaths_postponed_us, latest_us));
+		       min_u64(max_u64(s->deaths_postponed_us, s->backoff_until_us), latest_us));
 }
 
 /* Mark members with expired suspicions dead, and rearm the timer for the rest. */
