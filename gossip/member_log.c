@@ -132,7 +132,7 @@ static void list_change(struct member_log *log, const struct node_info *info, bo
 		return;
 	GROW(log->listed, log->listed_capacity, log->listed_count + 1, 4);
 	log->listed[log->listed_count++] =
-		(struct member_change){info->id, view_addr(log->view, info->addr), gone};
+		(struct member_line){info->id, view_addr(log->view, info->addr), gone};
 }
 
 /* Debounce: flush after max_us / 5 without a change, but no later than `max_us` after the batch
@@ -311,15 +311,9 @@ uint64_t member_log_version_to_save(const struct member_log *log)
 
 /* --- formatting --- */
 
-struct row {
-	struct addr addr;
-	struct id id;
-	bool gone;
-};
-
 static int row_cmp(const void *a, const void *b)
 {
-	const struct row *x = a, *y = b;
+	const struct member_line *x = a, *y = b;
 	int order = addr_cmp(x->addr, y->addr);
 
 	return order != 0 ? order : id_cmp(x->id, y->id);
@@ -330,10 +324,10 @@ static uint32_t view_size(const struct member_table *table)
 	return table->live.count + 1; /* plus this node */
 }
 
-static struct row *collect_member_rows(const struct member_log *log,
-				       const struct member_table *table, uint32_t *count)
+static struct member_line *collect_member_rows(const struct member_log *log,
+					       const struct member_table *table, uint32_t *count)
 {
-	struct row *rows = must_malloc((size_t)view_size(table) * sizeof(*rows));
+	struct member_line *rows = must_malloc((size_t)view_size(table) * sizeof(*rows));
 
 	*count = 0;
 	for (uint32_t i = 0; i < table->slot_count; i++) {
@@ -343,76 +337,65 @@ static struct row *collect_member_rows(const struct member_log *log,
 		    !(member_is_live(member) || member->list_index == SLOT_NONE))
 			continue;
 		must(*count < view_size(table));
-		rows[(*count)++] = (struct row){view_addr(log->view, member->info->addr),
-						member->info->id, false};
+		rows[(*count)++] = (struct member_line){
+			member->info->id, view_addr(log->view, member->info->addr), false};
 	}
 	return rows;
 }
 
-static struct row *collect_change_rows(const struct member_log *log, uint32_t *count)
+static void append(struct buffer *out, const char *text)
 {
-	struct row *rows = must_malloc(((size_t)log->listed_count + 1) * sizeof(*rows));
-
-	*count = log->listed_count;
-	for (uint32_t i = 0; i < log->listed_count; i++)
-		rows[i] = (struct row){log->listed[i].addr, log->listed[i].id, log->listed[i].gone};
-	return rows;
+	buffer_must_append(out, bytes_str(text));
 }
 
-static void append(struct buffer *out, const char *text, size_t len)
+static void append_row(struct buffer *out, const struct member_line *row, struct id self)
 {
-	buffer_must_append(out, bytes_of(text, len));
+	append(out, row->gone ? "        Gone   " : "        Member ");
+	append(out, addr_member_text(row->addr).s);
+	append(out, " - ");
+	append(out, id_text(row->id).s);
+	append(out, id_equal(row->id, self) ? " this\n" : "\n");
 }
 
-static void append_row(struct buffer *out, const struct row *row, struct id self)
-{
-	struct addr_text addr = addr_member_text(row->addr);
-
-	append(out, row->gone ? "        Gone   " : "        Member ",
-	       sizeof("        Member ") - 1);
-	append(out, addr.s, strlen(addr.s));
-	append(out, " - ", 3);
-	append(out, id_text(row->id).s, ID_TEXT_LEN);
-	append(out, id_equal(row->id, self) ? " this\n" : "\n", id_equal(row->id, self) ? 6 : 1);
-}
-
-/* Log `rows`, sorted by address, as one entry. Frees `rows`. */
-static void print_block(struct member_log *log, const char *cause, struct row *rows, uint32_t count,
-			bool changes_only, uint32_t size, struct id self, struct outbox *outbox)
+/* Sort `rows` by address, and log them as one entry. */
+static void print_block(struct member_log *log, const char *cause, struct member_line *rows,
+			uint32_t count, bool changes_only, uint32_t size, struct id self,
+			struct outbox *outbox)
 {
 	char line[MEMBER_LOG_CAUSE_MAX + LINE_MAX], fields[MEMBER_LOG_CAUSE_MAX + LINE_MAX];
 	struct buffer text;
 
-	qsort(rows, count, sizeof(*rows), row_cmp);
+	if (count > 0)
+		qsort(rows, count, sizeof(*rows), row_cmp);
 	buffer_init(&text, sizeof(line) * 4 + (size_t)LINE_MAX * count);
 	snprintf(line, sizeof(line), "%s: %s\nMembers {size:%u, ver:%" PRIu64 "} [\n",
 		 view_name(log->view), cause, (unsigned)size, log->version);
-	append(&text, line, strlen(line));
+	append(&text, line);
 	for (uint32_t i = 0; i < count; i++)
 		append_row(&text, &rows[i], self);
 	if (changes_only) {
 		snprintf(line, sizeof(line),
 			 "        only changes are listed: more than log_members_max=%u members\n",
 			 (unsigned)log->members_max);
-		append(&text, line, strlen(line));
+		append(&text, line);
 	}
-	append(&text, "]", sizeof("]"));
+	buffer_must_append(&text, bytes_of("]", sizeof("]")));
 	snprintf(fields, sizeof(fields),
 		 "MESSAGE_ID=" MESSAGE_ID "\nWITAN_VIEW=%s\nWITAN_SIZE=%u\nWITAN_VERSION=%" PRIu64
 		 "\nWITAN_CHANGE=%s\n",
 		 view_name(log->view), (unsigned)size, log->version, cause);
 	outbox_log_entry(outbox, LOG_LEVEL_INFO, fields, (const char *)text.data);
 	buffer_fini(&text);
-	free(rows);
 }
 
 void member_log_print_all(struct member_log *log, const char *cause,
 			  const struct member_table *table, struct id self, struct outbox *outbox)
 {
 	uint32_t count;
-	struct row *rows = collect_member_rows(log, table, &count);
+	struct member_line *rows = collect_member_rows(log, table, &count);
 
 	print_block(log, cause, rows, count, false, view_size(table), self, outbox);
+	free(rows);
 }
 
 static void format_cause(const struct member_log *log, bool full_list,
@@ -438,7 +421,6 @@ bool member_log_flush(struct member_log *log, const struct member_table *table, 
 		      uint64_t now_us, struct outbox *outbox)
 {
 	char cause[MEMBER_LOG_CAUSE_MAX];
-	uint32_t count;
 
 	must(log->saving);
 	/* A burst extended the batch during the save. Print when it ends. */
@@ -458,11 +440,10 @@ bool member_log_flush(struct member_log *log, const struct member_table *table, 
 		log->full_list_due_us = UINT64_MAX;
 		member_log_print_all(log, cause, table, self, outbox);
 	} else {
-		struct row *rows = collect_change_rows(log, &count);
-
 		if (log->change_count > 0)
 			log->full_list_due_us = now_us + FULL_LIST_DELAY_US;
-		print_block(log, cause, rows, count, true, view_size(table), self, outbox);
+		print_block(log, cause, log->listed, log->listed_count, true, view_size(table),
+			    self, outbox);
 	}
 	log->printed_version = log->version;
 	log->printed_us = now_us;

@@ -36,7 +36,8 @@
 
 #define MEMBER_LOG_CAUSE_MAX 256u
 
-struct member_change {
+/* A line of a block. */
+struct member_line {
 	struct id id;
 	struct addr addr; /* with the view's port */
 	bool gone;
@@ -53,7 +54,7 @@ struct member_log {
 	/* Changes since the last block. */
 	uint32_t joined_count, gone_count, change_count;
 	char cause[MEMBER_LOG_CAUSE_MAX]; /* printed if the batch has only one change */
-	struct member_change *listed;
+	struct member_line *listed;
 	uint32_t listed_count, listed_capacity; /* at most members_max changes are listed */
 
 	uint64_t flush_us; /* when BATCHING ends; UINT64_MAX: no pending change */
