@@ -292,16 +292,11 @@ void member_table_raise_floor(struct member_table *table, struct id id, uint64_t
 	uint32_t index = id_map_find(&table->floor_by_id, id);
 
 	if (index == ID_MAP_NONE) {
-		if (table->floor_cursor == table->floor_capacity &&
-		    table->floor_capacity < REAPED_MEMBERS_MAX) {
-			GROW(table->floors, table->floor_capacity, table->floor_cursor + 1, 8);
-			for (uint32_t i = table->floor_cursor; i < table->floor_capacity; i++)
-				table->floors[i].id = id_none;
-		}
-		index = table->floor_cursor == table->floor_capacity ? 0 : table->floor_cursor;
-		table->floor_cursor = index + 1;
+		index = table->floor_cursor;
+		table->floor_cursor = (index + 1) % REAPED_MEMBERS_MAX;
+		GROW(table->floors, table->floor_capacity, index + 1, 8);
 		/* The ring is full: evict the oldest floor. */
-		if (!id_is_none(table->floors[index].id))
+		if (table->floor_by_id.count == REAPED_MEMBERS_MAX)
 			id_map_remove(&table->floor_by_id, table->floors[index].id);
 		table->floors[index] = (struct member_floor){.id = id};
 		must_ok(id_map_add(&table->floor_by_id, id, index));
