@@ -8,14 +8,6 @@
 #define SLOW_PHASE_TICKS 5u /* gossip intervals between slow-phase transmits */
 #define EVENT_TTL_US     (USER_EVENT_TTL_MS * UINT64_C(1000))
 
-static void notify_user_event(struct swim *s, const struct user_event *event)
-{
-	struct notification notification = {.kind = NOTIFY_USER_EVENT, .user_event = *event};
-
-	notification.user_event.signature = NULL;
-	outbox_notify(s->outbox, &notification);
-}
-
 static void notify_response(struct swim *s, const struct query_response *response)
 {
 	struct notification notification = {.kind = NOTIFY_QUERY_RESPONSE,
@@ -23,6 +15,11 @@ static void notify_response(struct swim *s, const struct query_response *respons
 
 	notification.query_response.signature = NULL;
 	outbox_notify(s->outbox, &notification);
+}
+
+static void send_to(struct swim *s, const struct member *member)
+{
+	tunnel_send(s, swim_member_addr(s, member), buffer_bytes(&s->packet));
 }
 
 /* --- events --- */
@@ -43,9 +40,7 @@ void user_event_gossip(struct swim *s)
 				      slow_due && i == 0 ? 2 * fast_limit : fast_limit, &s->packet,
 				      s->now_us);
 		if (s->packet.len > 0)
-			tunnel_send(s,
-				    swim_member_addr(s, member_table_at(&s->members, targets[i])),
-				    buffer_bytes(&s->packet));
+			send_to(s, member_table_at(&s->members, targets[i]));
 	}
 	if (slow_due)
 		s->next_slow_send_us = s->now_us + SLOW_PHASE_TICKS * interval_us;
@@ -56,11 +51,19 @@ void user_event_gossip(struct swim *s)
 								   : s->next_slow_send_us;
 }
 
-/* A lazy write survives a process crash, but may be lost if the host crashes soon after. */
-static void save_seen_events(struct swim *s)
+/* For an event that has just entered the queue. */
+static void deliver_and_forward(struct swim *s, const struct user_event *event)
 {
-	outbox_put_lazy(s->outbox, SEEN_EVENTS_FILE,
-			OUTBOX_ENCODE(s->outbox, user_event_queue_save, &s->user_events), 0);
+	struct notification notification = {.kind = NOTIFY_USER_EVENT, .user_event = *event};
+
+	arm_timer(s, TIMER_USER_EVENT, s->now_us); /* forward at once, for low latency */
+	/* A lazy write survives a process crash, but may be lost if the host crashes soon after. */
+	if (!user_event_is_query(event))
+		outbox_put_lazy(s->outbox, SEEN_EVENTS_FILE,
+				OUTBOX_ENCODE(s->outbox, user_event_queue_save, &s->user_events),
+				0);
+	notification.user_event.signature = NULL;
+	outbox_notify(s->outbox, &notification);
 }
 
 static void handle_user_event(struct swim *s, const struct user_event *event)
@@ -74,10 +77,7 @@ static void handle_user_event(struct swim *s, const struct user_event *event)
 	}
 	if (!user_event_queue_receive(&s->user_events, event, s->now_us))
 		return;
-	arm_timer(s, TIMER_USER_EVENT, s->now_us); /* forward at once, for low latency */
-	if (!user_event_is_query(event))
-		save_seen_events(s);
-	notify_user_event(s, event);
+	deliver_and_forward(s, event);
 }
 
 /* A relay can reset an event's age, and wall clocks may be wrong. So a signed event names its
@@ -120,19 +120,11 @@ enum err swim_send_user_event(struct swim *s, struct user_event *event, uint64_t
 			       : user_event_queue_originate(&s->user_events, event, now_us);
 	if (err != OK)
 		return err;
-	arm_timer(s, TIMER_USER_EVENT, now_us);
-	if (!user_event_is_query(event))
-		save_seen_events(s);
-	notify_user_event(s, event);
+	deliver_and_forward(s, event);
 	return OK;
 }
 
 /* --- query responses --- */
-
-static void send_to(struct swim *s, const struct member *member)
-{
-	tunnel_send(s, swim_member_addr(s, member), buffer_bytes(&s->packet));
-}
 
 /* Send to the origin or, unless `direct`, through a random other member. */
 static void send_response(struct swim *s, const struct query_response *response, bool direct)
