@@ -12,7 +12,8 @@
 static_assert(MEMBERS_MAX < 1000000 && BROADCAST_RETRANSMIT_MULT * 6 <= BROADCAST_TRANSMITS_MAX,
 	      "every transmit count needs a list");
 
-static void release_memory(struct broadcast_queue *queue)
+/* An empty queue stays usable afterwards. */
+void broadcast_queue_fini(struct broadcast_queue *queue)
 {
 	free(queue->entries);
 	free(queue->by_slot);
@@ -29,11 +30,6 @@ void broadcast_queue_init(struct broadcast_queue *queue)
 		for (uint32_t i = 0; i < BROADCAST_TRANSMITS_MAX; i++)
 			queue->lists[kind][i] =
 				(struct broadcast_list){BROADCAST_NONE, BROADCAST_NONE};
-}
-
-void broadcast_queue_fini(struct broadcast_queue *queue)
-{
-	release_memory(queue);
 }
 
 bool broadcast_queue_is_empty(const struct broadcast_queue *queue)
@@ -104,7 +100,7 @@ static void free_entry(struct broadcast_queue *queue, uint32_t i)
 	entry->next = queue->free_head;
 	queue->free_head = i;
 	if (--queue->count == 0)
-		release_memory(queue);
+		broadcast_queue_fini(queue);
 }
 
 static void grow_slot_index(struct broadcast_queue *queue, uint32_t slot)

@@ -13,18 +13,13 @@ void pending_members_init(struct pending_members *table)
 	id_map_init(&table->by_id, PENDING_MEMBERS_MAX);
 }
 
-static void release_memory(struct pending_members *table)
-{
-	free(table->entries);
-	id_map_fini(&table->by_id);
-	pending_members_init(table);
-}
-
 void pending_members_fini(struct pending_members *table)
 {
 	for (uint32_t i = 0; i < table->count; i++)
 		free(table->entries[i].info);
-	release_memory(table);
+	free(table->entries);
+	id_map_fini(&table->by_id);
+	pending_members_init(table);
 }
 
 struct pending_member *pending_members_find(struct pending_members *table, struct id id)
@@ -97,5 +92,5 @@ void pending_members_remove(struct pending_members *table, struct id id)
 		must_ok(id_map_add(&table->by_id, table->entries[index].update.id, index));
 	}
 	if (table->count == 0)
-		release_memory(table);
+		pending_members_fini(table);
 }

@@ -2,8 +2,8 @@
 #include "gossip/persist_codec.h"
 
 #include <stdlib.h>
-#include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/pack.h"
@@ -77,9 +77,7 @@ static void remove_peer_at(struct saved_view *saved, uint32_t index)
 {
 	must(index < saved->peer_count);
 
-	saved->peer_count--;
-	memmove(&saved->peers[index], &saved->peers[index + 1],
-		(saved->peer_count - index) * sizeof(*saved->peers));
+	REMOVE_AT(saved->peers, saved->peer_count, index);
 	if (saved->cursor > index)
 		saved->cursor--;
 }

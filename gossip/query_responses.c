@@ -6,6 +6,7 @@
 
 #include "core/base/backoff.h"
 #include "core/base/grow.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 
 #define WINDOW_PER_MEMBER_US 250u /* limits the origin to 4,000 responses a second */
@@ -35,21 +36,19 @@ bool query_responses_add(struct query_responses *queue, const struct query_respo
 			 uint32_t member_count, uint64_t timeout_us, struct rng *rng,
 			 uint64_t now_us)
 {
-	uint64_t window_us = (uint64_t)member_count * WINDOW_PER_MEMBER_US;
+	uint64_t window_us = min_u64((uint64_t)member_count * WINDOW_PER_MEMBER_US,
+				     timeout_us / WINDOW_TIMEOUT_DIVISOR);
 
 	if (queue->count == QUERY_RESPONSES_MAX)
 		return false;
 	GROW(queue->entries, queue->capacity, queue->count + 1, 2);
-	if (window_us > timeout_us / WINDOW_TIMEOUT_DIVISOR)
-		window_us = timeout_us / WINDOW_TIMEOUT_DIVISOR;
 	struct pending_response *entry = &queue->entries[queue->count++];
 	*entry = (struct pending_response){
 		.response = *response,
 		.next_send_us = now_us + rng_below(rng, window_us + 1),
 		.deadline_us = now_us + timeout_us,
-		.payload = malloc(response->payload.len + USER_EVENT_SIGNATURE_LEN),
+		.payload = must_malloc(response->payload.len + USER_EVENT_SIGNATURE_LEN),
 	};
-	must(entry->payload != NULL);
 	if (response->payload.len > 0)
 		memcpy(entry->payload, response->payload.data, response->payload.len);
 	entry->response.payload.data = entry->payload;
@@ -95,10 +94,9 @@ uint64_t query_responses_deadline_us(const struct query_responses *queue)
 
 	for (uint32_t i = 0; i < queue->count; i++) {
 		const struct pending_response *entry = &queue->entries[i];
-		uint64_t due_us = entry->next_send_us < entry->deadline_us ? entry->next_send_us
-									   : entry->deadline_us;
 
-		earliest_us = due_us < earliest_us ? due_us : earliest_us;
+		earliest_us =
+			min_u64(earliest_us, min_u64(entry->next_send_us, entry->deadline_us));
 	}
 	return earliest_us;
 }

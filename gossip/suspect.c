@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 
 /* Interpolates linearly between powers of two. From n = 10 on, the error is below 3%. */
@@ -24,9 +25,7 @@ struct suspicion_params suspicion_params_for(uint32_t member_count, uint32_t alp
 	must(member_count > 0);
 	must(alpha > 0 && beta > 0);
 
-	uint64_t scale = log10_milli(member_count);
-	if (scale < 1000)
-		scale = 1000;
+	uint64_t scale = max_u64(log10_milli(member_count), 1000);
 	uint64_t min_ms = alpha * scale * probe_interval_ms / 1000;
 	/* The suspect and the first accuser cannot confirm. */
 	uint32_t others = member_count > 2 ? member_count - 2 : 0;
@@ -35,8 +34,7 @@ struct suspicion_params suspicion_params_for(uint32_t member_count, uint32_t alp
 		.min_ms = (uint32_t)min_ms,
 		.max_ms = (uint32_t)(min_ms * beta),
 		.port_closed_ms = probe_interval_ms / 2,
-		.confirmations_needed =
-			(uint8_t)(others < SUSPECT_CONFIRM_MAX ? others : SUSPECT_CONFIRM_MAX),
+		.confirmations_needed = (uint8_t)min_u64(others, SUSPECT_CONFIRM_MAX),
 	};
 }
 
@@ -53,9 +51,7 @@ struct suspicion *suspicion_open(struct suspicion_params params, struct id accus
 		.max_ms = params.max_ms,
 		.port_closed_ms = params.port_closed_ms,
 		.confirmations_needed = params.confirmations_needed,
-		.confirmations = (uint8_t)(nack_count < params.confirmations_needed
-						   ? nack_count
-						   : params.confirmations_needed),
+		.confirmations = (uint8_t)min_u64(nack_count, params.confirmations_needed),
 		.accuser_count = 1,
 		.accusers = {accuser},
 	};
@@ -88,9 +84,7 @@ bool suspicion_confirm(struct suspicion *s, struct id accuser, uint32_t nack_cou
 		s->accusers[s->accuser_count++] = accuser;
 	uint32_t count = nack_count > s->accuser_count - 1u ? nack_count : s->accuser_count - 1u;
 	if (count > before)
-		s->confirmations =
-			(uint8_t)(count < s->confirmations_needed ? count
-								  : s->confirmations_needed);
+		s->confirmations = (uint8_t)min_u64(count, s->confirmations_needed);
 	return s->confirmations > before;
 }
 
@@ -122,8 +116,7 @@ uint64_t suspicion_deadline_us(const struct suspicion *s)
 	must(ms >= s->min_ms && ms <= s->max_ms);
 	if (s->port_closed && suspicion_is_confirmed(s))
 		ms = s->port_closed_ms;
-	uint64_t deadline_us = s->started_us + ms * 1000;
-	return deadline_us > s->not_before_us ? deadline_us : s->not_before_us;
+	return max_u64(s->started_us + ms * 1000, s->not_before_us);
 }
 
 void suspicion_extend(struct suspicion *s, uint64_t now_us)
