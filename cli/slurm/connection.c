@@ -5,6 +5,7 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -63,11 +64,7 @@ bool slurm_send(struct slurm_connection *c, enum slurm_message_type type, uint32
 {
 	const size_t box_size = EMPTY_BOX_SIZE + body.len;
 	uint8_t nonce[crypto_secretbox_NONCEBYTES] = {0};
-	struct buffer out = BUFFER_INIT(LENGTH_SIZE + box_size);
-
-	uint8_t *frame = buffer_reserve(&out, LENGTH_SIZE + box_size);
-
-	must(frame);
+	uint8_t *frame = must_malloc(LENGTH_SIZE + box_size);
 	uint8_t *plain = frame + LENGTH_SIZE + crypto_secretbox_MACBYTES;
 
 	put_u32(frame, (uint32_t)box_size);
@@ -80,7 +77,7 @@ bool slurm_send(struct slurm_connection *c, enum slurm_message_type type, uint32
 			      c->send_key);
 	const bool ok = fd_write_all(c->fd, bytes_of(frame, LENGTH_SIZE + box_size));
 
-	buffer_fini(&out);
+	free(frame);
 	return ok || close_and_fail(c);
 }
 

@@ -52,8 +52,7 @@ static void unpack_rlimits(struct unpack *u, struct slurm_rlimits *out)
 	out->is_requested = unpack_bool(u);
 	for (uint32_t i = 0; i < SLURM_RLIMIT_COUNT; i++)
 		out->soft[i] = unpack_u64(u);
-	if (unpack_err(u) == OK)
-		unpack_skip(u, field_count - 2 - SLURM_RLIMIT_COUNT);
+	unpack_skip(u, field_count - 2 - SLURM_RLIMIT_COUNT);
 }
 
 CODEC_TYPE(rlimits, struct slurm_rlimits, pack_rlimits, unpack_rlimits);

@@ -356,10 +356,8 @@ struct words slurm_command_encode(const struct slurm_options *options)
 	/* Other users can list the command, and the first two may hold passwords. */
 	const struct words omitted =
 		words_split("export wrap dependency mail-user parsable propagate quiet wait", " ");
-	struct words command = {0};
+	struct words command = words_split(SLURM_PROGRAM " " SLURM_SUPERVISE, " ");
 
-	words_add(&command, SLURM_PROGRAM);
-	words_add(&command, SLURM_SUPERVISE);
 	for (size_t i = 0; slurm_job_options[i].name; i++) {
 		const struct slurm_option *option = &slurm_job_options[i];
 		const char *value = options->values[i];
