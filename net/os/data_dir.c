@@ -136,14 +136,11 @@ static int create_file(struct data_dir *dir, const char *name, uint32_t reserve)
 	if (dir_fd < 0)
 		return -1;
 	int fd = create_file_at(dir_fd, leaf, reserve);
-	int saved_errno = errno;
-	close(dir_fd);
+	fd_close(dir_fd);
 	if (safe_path_sync_new_dirs(&new_dirs, fd >= 0) < 0) {
-		saved_errno = errno;
-		close(fd);
-		fd = -1;
+		fd_close(fd);
+		return -1;
 	}
-	errno = saved_errno;
 	return fd;
 }
 
@@ -520,27 +517,17 @@ static enum err disk_read(void *self, const char *file, struct buffer *out)
 {
 	struct data_dir *dir = self;
 	size_t initial_len = out->len;
-	uint32_t bytes_read;
 
 	must(data_dir_name_is_valid(file));
-	do {
-		uint8_t *to = buffer_reserve(out, INPUT_MAX);
-		uint8_t small_chunk[4096];
-		uint32_t chunk_len = to == NULL ? sizeof small_chunk : INPUT_MAX;
-
-		/* Near the buffer's size limit, continue in small chunks. */
-		enum err err = data_dir_read(dir, file, out->len - initial_len,
-					     to == NULL ? small_chunk : to, chunk_len, &bytes_read);
-		if (err == OK && to == NULL)
-			err = buffer_append(out, bytes_of(small_chunk, bytes_read));
-		else if (err == OK)
-			out->len += bytes_read;
-		if (err != OK) {
-			out->len = initial_len;
-			return err == ERR_FULL ? ERR_TOO_BIG : err;
-		}
-	} while (bytes_read > 0);
-	return OK;
+	int fd = open_file(dir, file, O_RDONLY | O_NONBLOCK);
+	if (fd < 0)
+		return err_from_file_errno(errno);
+	bool is_complete = fd_read_all(fd, out);
+	fd_close(fd);
+	if (is_complete)
+		return OK;
+	out->len = initial_len;
+	return errno == EFBIG ? ERR_TOO_BIG : err_from_file_errno(errno);
 }
 
 static int is_visible(const struct dirent *entry)

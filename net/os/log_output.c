@@ -215,17 +215,10 @@ static bool write_line(int fd, struct bytes line)
  * memory. */
 static char *sanitized_copy(const char *prefix, const char *text)
 {
-	size_t prefix_len = strlen(prefix), len = strlen(text);
 	char *copy;
 
-	if (len > LOG_OUTPUT_ENTRY_MAX / 2)
-		len = LOG_OUTPUT_ENTRY_MAX / 2;
-	copy = malloc(prefix_len + len + 1);
-	if (!copy)
+	if (asprintf(&copy, "%s%.*s", prefix, (int)(LOG_OUTPUT_ENTRY_MAX / 2), text) < 0)
 		return NULL;
-	memcpy(copy, prefix, prefix_len);
-	memcpy(copy + prefix_len, text, len);
-	copy[prefix_len + len] = '\0';
 	text_sanitize(copy, true);
 	return copy;
 }

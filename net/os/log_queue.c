@@ -104,10 +104,9 @@ struct log_queue *log_queue_open(const char *target, bool json, char error[200])
 {
 	struct log_queue *queue = must_malloc(sizeof(*queue));
 
-	*queue = (struct log_queue){.target = strdup(target),
+	*queue = (struct log_queue){.target = must_strdup(target),
 				    .lock = PTHREAD_MUTEX_INITIALIZER,
 				    .changed = PTHREAD_COND_INITIALIZER};
-	must(queue->target != NULL);
 	STAILQ_INIT(&queue->entries);
 	if (log_output_open(&queue->output, queue->target, json, error) != OK) {
 		free(queue->target);

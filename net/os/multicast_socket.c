@@ -6,18 +6,11 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
+#include "core/os/fd.h"
 #include "net/os/sockaddr.h"
 
 /* All of 127.0.0.0/8 belongs to lo, although the kernel lists only one address. */
-static bool entry_has_addr(const struct interface *entry, struct addr private_addr)
-{
-	if (addr_is_loopback(private_addr))
-		return strcmp(entry->name, "lo") == 0;
-	return addr_ip_equal(entry->addr, private_addr);
-}
-
 static bool interface_has_addr(const char *name, struct addr private_addr,
 			       const struct interface *interfaces, uint32_t count)
 {
@@ -62,7 +55,8 @@ uint32_t multicast_groups_select(const struct config *config, struct addr privat
 		if (config->multicast_interfaces[0])
 			continue;
 		for (uint32_t k = 0; k < count; k++) {
-			if (!entry_has_addr(&interfaces[k], private_addr))
+			if (!interface_has_addr(interfaces[k].name, private_addr, &interfaces[k],
+						1))
 				continue;
 			memcpy(group.interface, interfaces[k].name, sizeof group.interface);
 			chosen = add_unique(out, chosen, &group);
@@ -81,47 +75,41 @@ bool multicast_group_equal(const struct multicast_group *a, const struct multica
 	       addr_equal(a->source, b->source);
 }
 
-/* --- sockets; these functions return 0 or an errno --- */
+/* --- sockets; these functions set errno when they return false --- */
 
-static int set_int_option(int fd, int level, int option, int value)
+static bool set_int_option(int fd, int level, int option, int value)
 {
-	return setsockopt(fd, level, option, &value, sizeof value) < 0 ? errno : 0;
+	return setsockopt(fd, level, option, &value, sizeof value) == 0;
 }
 
-static int join_v4(int fd, const struct multicast_group *group, int ttl, unsigned ifindex)
+static bool join_v4(int fd, const struct multicast_group *group, int ttl, unsigned ifindex)
 {
 	struct ip_mreqn membership = {.imr_ifindex = (int)ifindex};
-	int rc;
 
 	memcpy(&membership.imr_multiaddr, group->addr.ip, 4);
-	if ((rc = set_int_option(fd, IPPROTO_IP, IP_MULTICAST_ALL, 0)) != 0 ||
-	    (rc = set_int_option(fd, IPPROTO_IP, IP_MULTICAST_LOOP, 1)) != 0 ||
-	    (rc = set_int_option(fd, IPPROTO_IP, IP_MULTICAST_TTL, ttl)) != 0)
-		return rc;
+	if (!set_int_option(fd, IPPROTO_IP, IP_MULTICAST_ALL, 0) ||
+	    !set_int_option(fd, IPPROTO_IP, IP_MULTICAST_LOOP, 1) ||
+	    !set_int_option(fd, IPPROTO_IP, IP_MULTICAST_TTL, ttl))
+		return false;
 	if (setsockopt(fd, IPPROTO_IP, IP_ADD_MEMBERSHIP, &membership, sizeof membership) < 0)
-		return errno;
+		return false;
 	if (group->source.family == ADDR_V4)
 		memcpy(&membership.imr_address, group->source.ip, 4);
-	return setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &membership, sizeof membership) < 0
-		       ? errno
-		       : 0;
+	return setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &membership, sizeof membership) == 0;
 }
 
-static int join_v6(int fd, const struct multicast_group *group, int hops, unsigned ifindex)
+static bool join_v6(int fd, const struct multicast_group *group, int hops, unsigned ifindex)
 {
 	struct ipv6_mreq membership = {.ipv6mr_interface = ifindex};
-	int rc;
 
 	memcpy(&membership.ipv6mr_multiaddr, group->addr.ip, 16);
 	(void)set_int_option(fd, IPPROTO_IPV6, IPV6_MULTICAST_ALL, 0); /* since Linux 4.20 */
-	if ((rc = set_int_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1)) != 0 ||
-	    (rc = set_int_option(fd, IPPROTO_IPV6, IPV6_MULTICAST_LOOP, 1)) != 0 ||
-	    (rc = set_int_option(fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, hops)) != 0 ||
-	    (rc = set_int_option(fd, IPPROTO_IPV6, IPV6_MULTICAST_IF, (int)ifindex)) != 0)
-		return rc;
-	return setsockopt(fd, IPPROTO_IPV6, IPV6_JOIN_GROUP, &membership, sizeof membership) < 0
-		       ? errno
-		       : 0;
+	if (!set_int_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1) ||
+	    !set_int_option(fd, IPPROTO_IPV6, IPV6_MULTICAST_LOOP, 1) ||
+	    !set_int_option(fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, hops) ||
+	    !set_int_option(fd, IPPROTO_IPV6, IPV6_MULTICAST_IF, (int)ifindex))
+		return false;
+	return setsockopt(fd, IPPROTO_IPV6, IPV6_JOIN_GROUP, &membership, sizeof membership) == 0;
 }
 
 int multicast_socket_open(const struct multicast_group *group, uint32_t ttl, int *out)
@@ -129,7 +117,6 @@ int multicast_socket_open(const struct multicast_group *group, uint32_t ttl, int
 	unsigned ifindex = if_nametoindex(group->interface);
 	struct addr bind_addr = group->addr;
 	union sockaddr_any sa;
-	int rc;
 
 	if (ifindex == 0)
 		return ENODEV;
@@ -142,15 +129,13 @@ int multicast_socket_open(const struct multicast_group *group, uint32_t ttl, int
 	 * receives from every interface on which the group is joined. */
 	(void)setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, group->interface,
 			 (socklen_t)strlen(group->interface) + 1);
-	rc = set_int_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
-	if (rc == 0)
-		rc = bind_addr.family == ADDR_V4 ? join_v4(fd, group, (int)ttl, ifindex)
+	bool ok = set_int_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+	if (ok)
+		ok = bind_addr.family == ADDR_V4 ? join_v4(fd, group, (int)ttl, ifindex)
 						 : join_v6(fd, group, (int)ttl, ifindex);
-	if (rc == 0 && bind(fd, &sa.any, len) < 0)
-		rc = errno;
-	if (rc != 0) {
-		close(fd);
-		return rc;
+	if (!ok || bind(fd, &sa.any, len) < 0) {
+		fd_close(fd);
+		return errno;
 	}
 	*out = fd;
 	return 0;

@@ -67,27 +67,22 @@ int safe_path_create_parent(int root_fd, const char *name, const char **leaf,
 {
 	new_dirs->count = 0;
 	int dir_fd = walk_to_parent(root_fd, name, leaf, new_dirs);
-	if (dir_fd < 0) {
-		int saved_errno = errno;
-
+	if (dir_fd < 0)
 		(void)safe_path_sync_new_dirs(new_dirs, false);
-		errno = saved_errno;
-	}
 	return dir_fd;
 }
 
 int safe_path_sync_new_dirs(struct safe_path_new_dirs *new_dirs, bool sync)
 {
-	int saved_errno = 0;
+	int rc = 0;
 
 	for (uint32_t i = 0; i < new_dirs->count; i++) {
 		if (sync && fsync(new_dirs->parent_fds[i]) < 0)
-			saved_errno = errno;
-		close(new_dirs->parent_fds[i]);
+			rc = -1;
+		fd_close(new_dirs->parent_fds[i]);
 	}
 	new_dirs->count = 0;
-	errno = saved_errno;
-	return saved_errno == 0 ? 0 : -1;
+	return rc;
 }
 
 /* State of a recursive removal. Each level holds open descriptors and a job can create a tree of
