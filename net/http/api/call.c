@@ -216,7 +216,6 @@ void api_respond(struct api_call *call, json_t *source)
 				      api_render(call->operation->response, source));
 	else
 		api_fail_bad_response(call);
-	json_decref(source);
 }
 
 void api_respond_list(struct api_call *call, json_t *items, json_t *next_cursor)
@@ -272,7 +271,6 @@ void api_stream_event(struct api_call *call, const char *name, const char *id, j
 	json_decref(text);
 	free(data);
 	json_decref(value);
-	json_decref(source);
 }
 
 const char *api_last_event_id(const struct api_call *call)

@@ -107,15 +107,6 @@ static uint8_t read_bits(const json_t *values, const char *const *names)
 	return bits;
 }
 
-static json_t *render_member(const struct table *members, uint32_t row)
-{
-	json_t *source = api_row_source(members, row, &member_schema);
-	json_t *member = api_render(&member_schema, source);
-
-	json_decref(source);
-	return member;
-}
-
 /* The filter borrows from `input`. */
 static void read_member_filter(const json_t *input, struct member_filter *out)
 {
@@ -145,7 +136,9 @@ static void on_members(struct api_call *call, struct bytes body)
 	read_member_filter(call->input, &filter);
 	for (; row < members.row_count && json_array_size(items) < limit; row++)
 		if (member_filter_matches(&filter, &members, row))
-			json_array_append_new(items, render_member(&members, row));
+			json_array_append_new(
+				items, api_render(&member_schema,
+						  api_row_source(&members, row, &member_schema)));
 	if (row < members.row_count)
 		page_request_again(call, NULL, row);
 	else if (json_array_size(items) == 0 && members.next.len > 0)

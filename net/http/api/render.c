@@ -59,7 +59,8 @@ static json_t *render_item(const struct api_field *field, json_t *value, json_t 
 		return pairs_to_map(value, field->type);
 	case API_OBJECT:
 		if (field->required || (value && !json_is_null(value)))
-			return api_render(field->schema, json_is_object(value) ? value : source);
+			return api_render(field->schema,
+					  json_incref(json_is_object(value) ? value : source));
 		break;
 	}
 	return usable ? json_incref(value) : json_null();
@@ -79,7 +80,8 @@ static json_t *render_field(const struct api_field *field, json_t *source)
 
 json_t *api_render(const struct api_schema *schema, json_t *source)
 {
-	json_t *object = schema->base ? api_render(schema->base, source) : json_object();
+	json_t *object =
+		schema->base ? api_render(schema->base, json_incref(source)) : json_object();
 
 	for (const struct api_field *field = NULL; (field = api_schema_next(schema, field));) {
 		json_t *value = render_field(field, source);
@@ -87,6 +89,7 @@ json_t *api_render(const struct api_schema *schema, json_t *source)
 		if (!field->omit_null || !json_is_null(value))
 			json_object_set_new_nocheck(object, field->name, value);
 	}
+	json_decref(source);
 	return object;
 }
 
@@ -158,9 +161,7 @@ static json_t *read_rows(struct bytes listing, const struct api_schema *schema, 
 	for (uint32_t row = 0; row < table.row_count && row < limit; row++) {
 		json_t *source = api_row_source(&table, row, schema);
 
-		json_array_append_new(rows,
-				      render ? api_render(schema, source) : json_incref(source));
-		json_decref(source);
+		json_array_append_new(rows, render ? api_render(schema, source) : source);
 	}
 	table_fini(&table);
 	return rows;

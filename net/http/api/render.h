@@ -9,7 +9,7 @@
 #include "net/http/api/schema.h"
 
 /* An object with exactly the schema's fields. A value that is missing, empty text or of another
- * type becomes null, or an empty list or map. */
+ * type becomes null, or an empty list or map. Takes the reference to `source`. */
 json_t *api_render(const struct api_schema *schema, json_t *source);
 
 /* The rendered rows, or NULL for an invalid listing. */

@@ -128,13 +128,20 @@ static void on_service(struct api_call *call, struct bytes body)
 	api_respond(call, source);
 }
 
+/* Only a request that stores the service has `file`. */
 static void call_service(struct api_call *call)
 {
-	struct service_request request = {0};
+	struct buffer text = {0};
 
-	memcpy(request.name, call->name, sizeof(request.name));
-	if (services_check_name(call, "name", call->name))
+	if (!services_check_name(call, "name", call->name))
+		return;
+	if (!value_has(call->input, "file") || services_read_file(call, (struct bytes){0}, &text)) {
+		struct service_request request = {.text = buffer_bytes(&text)};
+
+		memcpy(request.name, call->name, sizeof(request.name));
 		api_forward(call, service_request_encode(&request, api_arguments(call)));
+	}
+	buffer_fini(&text);
 }
 
 const struct api_operation api_service_get = {
@@ -150,24 +157,10 @@ static API_SCHEMA(put_schema, "ServiceRequest", NULL,
 		  FIELD("file", STRING, "The text of a job file", .required = true, .min = 1,
 			.max = JOB_TEXT_MAX));
 
-static void put_service(struct api_call *call)
-{
-	struct buffer text = {0};
-
-	if (services_check_name(call, "name", call->name) &&
-	    services_read_file(call, (struct bytes){0}, &text)) {
-		struct service_request request = {.text = buffer_bytes(&text)};
-
-		memcpy(request.name, call->name, sizeof(request.name));
-		api_forward(call, service_request_encode(&request, api_arguments(call)));
-	}
-	buffer_fini(&text);
-}
-
 const struct api_operation api_service_put = {
 	.id = "putService",
 	.summary = "Create or replace a service",
-	.handler = put_service,
+	.handler = call_service,
 	.respond = services_respond_stored,
 	.rpc = RPC_SERVICE_PUT,
 	.repeatable = true,

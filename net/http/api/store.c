@@ -18,15 +18,6 @@ static API_SCHEMA(node_schema, NULL, NULL,
 		  FIELD("error", STRING, "Why it gave no status; the other fields are then null"));
 static API_LISTING_SCHEMA(replica_schema, "Replica", &node_schema, REPLICA_COLUMNS, &replica_view);
 
-/* Takes the reference to `source`. */
-static json_t *render_replica(json_t *source)
-{
-	json_t *replica = api_render(&replica_schema, source);
-
-	json_decref(source);
-	return replica;
-}
-
 static void respond_with_replicas(struct exchange *x)
 {
 	struct api_call *call = x->state;
@@ -40,9 +31,9 @@ static void on_replica(struct exchange *x, uint32_t index, const struct rpc_resp
 	uint32_t *pending = call->state;
 
 	if (response->code == EXIT_OK)
-		json_array_set_new(
-			call->result, index,
-			render_replica(api_listing_source(response->body, &replica_schema)));
+		json_array_set_new(call->result, index,
+				   api_render(&replica_schema,
+					      api_listing_source(response->body, &replica_schema)));
 	else
 		json_object_set_new(json_array_get(call->result, index), "error",
 				    value_from_bytes(response->error));
@@ -65,8 +56,9 @@ static void on_schedulers(struct api_call *call, struct bytes body)
 			continue;
 		json_array_append_new(
 			call->result,
-			render_replica(json_pack("{s:s,s:s}", "node", value_string(member, "name"),
-						 "error", "no response")));
+			api_render(&replica_schema,
+				   json_pack("{s:s,s:s}", "node", value_string(member, "name"),
+					     "error", "no response")));
 		exchange_rpc(call->x, RPC_STORE_STATUS, value_id(member, "id"), RPC_NO_ARGUMENTS,
 			     (*pending)++, on_replica);
 	}
