@@ -133,14 +133,15 @@ static int run_put(struct command_context *ctx)
 	struct buffer text = BUFFER_INIT(JOB_TEXT_MAX);
 	struct buffer parameters = BUFFER_INIT(JOB_TEXT_MAX);
 	struct buffer arguments = BUFFER_INIT(FRAME_MAX);
-	struct calendar_record entry = {0};
+	struct calendar_put_request request = {0};
 	int code = command_check_name(name);
 
+	snprintf(request.name, sizeof(request.name), "%s", name);
 	if (code == EXIT_OK)
-		code = read_schedule(ctx->line, &entry);
+		code = read_schedule(ctx->line, &request.record);
 	if (code == EXIT_OK)
-		code = read_job(ctx, &text, &parameters, &entry);
-	if (code == EXIT_OK && calendar_put_request_encode(name, &entry, &arguments) != OK)
+		code = read_job(ctx, &text, &parameters, &request.record);
+	if (code == EXIT_OK && calendar_put_request_encode(&request, &arguments) != OK)
 		code = fail(EXIT_USAGE, "the job file is not valid text, or is too long");
 	if (code == EXIT_OK)
 		code = client_call_or_fail(ctx->client, RPC_CALENDAR_PUT, buffer_bytes(&arguments),
@@ -158,11 +159,13 @@ static int call_entry(struct command_context *ctx, enum rpc_method method, bool 
 		      struct bytes *body)
 {
 	const char *name = ctx->line->arguments[0];
+	struct calendar_request request = {.paused = paused};
 	int code = command_check_name(name);
 
 	if (code != EXIT_OK)
 		return code;
-	const struct bytes arguments = ARGUMENTS(calendar_request_encode, name, paused);
+	snprintf(request.name, sizeof(request.name), "%s", name);
+	const struct bytes arguments = ARGUMENTS(calendar_request_encode, &request);
 	return client_call_or_fail(ctx->client, method, arguments, body);
 }
 

@@ -1,62 +1,25 @@
 /* Codecs for the calendar RPCs. */
 #include "sched/api/calendar.h"
 
-#include "core/base/pack.h"
+#include "core/base/codec.h"
 #include "sched/job/service.h"
 
-enum { REQUEST_FIELDS = 2 };
-
-static void decode_name(struct unpack *u, char name[NAME_MAX_LEN + 1])
+static enum err check_put_request(const struct calendar_put_request *request)
 {
-	unpack_str(u, name, NAME_MAX_LEN + 1);
-	if (unpack_err(u) == OK && !service_name_is_valid(name))
-		unpack_fail(u, ERR_MALFORMED);
+	return service_name_is_valid(request->name) ? OK : ERR_MALFORMED;
 }
 
-enum err calendar_put_request_encode(const char *name, const struct calendar_record *record,
-				     struct buffer *out)
-{
-	struct pack p;
+CODEC_TYPE(calendar_record, struct calendar_record, calendar_record_pack, calendar_record_unpack);
 
-	pack_init(&p, out);
-	pack_array(&p, REQUEST_FIELDS);
-	pack_str(&p, name);
-	calendar_record_pack(&p, record);
-	return pack_end(&p);
+CODEC_CHECKED(calendar_put_request, check_put_request,
+	      FIELD_STR(name),
+	      FIELD_CUSTOM(record, calendar_record));
+
+static enum err check_request(const struct calendar_request *request)
+{
+	return service_name_is_valid(request->name) ? OK : ERR_MALFORMED;
 }
 
-enum err calendar_put_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1],
-				     struct calendar_record *out)
-{
-	struct unpack u;
-
-	unpack_init(&u, body);
-	const uint32_t n = unpack_array(&u, REQUEST_FIELDS);
-
-	decode_name(&u, name);
-	calendar_record_unpack(&u, out);
-	return unpack_end(&u, n - REQUEST_FIELDS);
-}
-
-enum err calendar_request_encode(const char *name, bool paused, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, REQUEST_FIELDS);
-	pack_str(&p, name);
-	pack_bool(&p, paused);
-	return pack_end(&p);
-}
-
-enum err calendar_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1], bool *paused)
-{
-	struct unpack u;
-
-	unpack_init(&u, body);
-	const uint32_t n = unpack_array(&u, REQUEST_FIELDS);
-
-	decode_name(&u, name);
-	*paused = unpack_bool(&u);
-	return unpack_end(&u, n - REQUEST_FIELDS);
-}
+CODEC_CHECKED(calendar_request, check_request,
+	      FIELD_STR(name),
+	      FIELD_BOOL(paused));

@@ -7,17 +7,25 @@
 
 /* --- RPC_CALENDAR_PUT: [name, record]; the director sets uid, updated_us and paused --- */
 
-MUST_USE enum err calendar_put_request_encode(const char *name,
-					      const struct calendar_record *record,
+struct calendar_put_request {
+	char name[NAME_MAX_LEN + 1];
+	struct calendar_record record;
+};
+
+MUST_USE enum err calendar_put_request_encode(const struct calendar_put_request *request,
 					      struct buffer *out);
 /* `out` borrows from `body`. */
-MUST_USE enum err calendar_put_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1],
-					      struct calendar_record *out);
+MUST_USE enum err calendar_put_request_decode(struct bytes body, struct calendar_put_request *out);
 
 /* --- RPC_CALENDAR, RPC_CALENDAR_REMOVE, RPC_CALENDAR_PAUSE: [name, paused] --- */
 
-MUST_USE enum err calendar_request_encode(const char *name, bool paused, struct buffer *out);
-MUST_USE enum err calendar_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1],
-					  bool *paused);
+struct calendar_request {
+	char name[NAME_MAX_LEN + 1];
+	bool paused;
+};
+
+MUST_USE enum err calendar_request_encode(const struct calendar_request *request,
+					  struct buffer *out);
+MUST_USE enum err calendar_request_decode(struct bytes body, struct calendar_request *out);
 
 #endif

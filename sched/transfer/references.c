@@ -11,18 +11,16 @@
 struct job_files references_in_request(const struct rpc_request *request)
 {
 	const struct bytes body = request->arguments;
-	char name[NAME_MAX_LEN + 1];
 	struct submit_request submit;
 	struct service_request service;
-	struct calendar_record entry;
+	struct calendar_put_request entry;
 
 	if (request->method == RPC_SUBMIT && submit_request_decode(body, &submit) == OK)
 		return submit.spec.exec_options.files;
 	if (request->method == RPC_SERVICE_PUT && service_request_decode(body, &service) == OK)
 		return (struct job_files){.upload = stored_upload_find(service.text)};
-	if (request->method == RPC_CALENDAR_PUT &&
-	    calendar_put_request_decode(body, name, &entry) == OK)
-		return (struct job_files){.upload = stored_upload_find(entry.text)};
+	if (request->method == RPC_CALENDAR_PUT && calendar_put_request_decode(body, &entry) == OK)
+		return (struct job_files){.upload = stored_upload_find(entry.record.text)};
 	return (struct job_files){0};
 }
 

@@ -41,14 +41,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void fuzz_calendar_requests(struct bytes body)
 {
-	static struct calendar_record record;
-	char name[NAME_MAX_LEN + 1];
-	bool paused;
+	static struct calendar_put_request put;
+	struct calendar_request request;
 
-	if (calendar_put_request_decode(body, name, &record) == OK)
-		must(service_name_is_valid(name) && calendar_zone_name_is_valid(record.zone_name));
-	if (calendar_request_decode(body, name, &paused) == OK)
-		must(service_name_is_valid(name));
+	if (calendar_put_request_decode(body, &put) == OK)
+		must(service_name_is_valid(put.name) &&
+		     calendar_zone_name_is_valid(put.record.zone_name));
+	if (calendar_request_decode(body, &request) == OK)
+		must(service_name_is_valid(request.name));
 }
 
 /* The result must fit in the size of the input. */

@@ -11,7 +11,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 /* The director must be able to decode whatever passed validation. */
 static void check_rpc(const struct rpc_request *rpc)
 {
-	char name[NAME_MAX_LEN + 1];
 
 	if (rpc->method == RPC_SUBMIT)
 		must(submit_request_decode(rpc->arguments, &(struct submit_request){0}) == OK);
@@ -22,8 +21,8 @@ static void check_rpc(const struct rpc_request *rpc)
 		must(group_set_request_decode(rpc->arguments, &(struct group_set_request){0}) ==
 		     OK);
 	if (rpc->method == RPC_CALENDAR_PUT)
-		must(calendar_put_request_decode(rpc->arguments, name,
-						 &(struct calendar_record){0}) == OK);
+		must(calendar_put_request_decode(rpc->arguments,
+						 &(struct calendar_put_request){0}) == OK);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

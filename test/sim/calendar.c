@@ -116,7 +116,10 @@ static void put_entry(struct sim *s, struct host *h, uint32_t i)
 	snprintf(name, sizeof(name), "e%u", i);
 	snprintf(row.cron, sizeof(row.cron), "%u/%u * * * * *", i % EVERY_S, EVERY_S);
 	buffer_init(&b, FRAME_MAX);
-	enum err err = calendar_put_request_encode(name, &row, &b);
+	struct calendar_put_request message = {.record = row};
+
+	snprintf(message.name, sizeof(message.name), "%s", name);
+	enum err err = calendar_put_request_encode(&message, &b);
 	must(err == OK);
 	person_asks(s, h, RPC_CALENDAR_PUT, &b);
 	buffer_fini(&b);

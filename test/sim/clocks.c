@@ -182,7 +182,10 @@ static void add_entry(struct clocks *c, enum catchup catchup)
 	snprintf(name, sizeof(name), "e%u", c->entries);
 	snprintf(record.cron, sizeof(record.cron), "%u/%u * * * * *", c->entries++, PERIOD_S);
 	buffer_init(&request, FRAME_MAX);
-	enum err err = calendar_put_request_encode(name, &record, &request);
+	struct calendar_put_request message = {.record = record};
+
+	snprintf(message.name, sizeof(message.name), "%s", name);
+	enum err err = calendar_put_request_encode(&message, &request);
 	must(err == OK);
 	person_asks(c->sim, director(c->sim), RPC_CALENDAR_PUT, &request);
 	buffer_fini(&request);

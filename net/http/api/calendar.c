@@ -33,10 +33,11 @@ const struct api_operation api_calendar_list = {
 
 static void call_entry(struct api_call *call)
 {
-	const bool paused = call->operation->action == ACTION_PAUSE;
+	struct calendar_request request = {.paused = call->operation->action == ACTION_PAUSE};
 
+	memcpy(request.name, call->name, sizeof(request.name));
 	if (services_check_name(call, "name", call->name))
-		api_forward(call, calendar_request_encode(call->name, paused, api_arguments(call)));
+		api_forward(call, calendar_request_encode(&request, api_arguments(call)));
 }
 
 const struct api_operation api_calendar_get = {
@@ -163,14 +164,15 @@ static bool read_job(struct api_call *call, struct buffer *text, struct buffer *
 
 static void put_entry(struct api_call *call)
 {
-	struct calendar_record entry = {.zone_name = "UTC", .zone = timezone_utc};
+	struct calendar_put_request request = {
+		.record = {.zone_name = "UTC", .zone = timezone_utc}};
 	struct buffer text = BUFFER_INIT(JOB_TEXT_MAX);
 	struct buffer settings = BUFFER_INIT(JOB_TEXT_MAX);
 
-	if (services_check_name(call, "name", call->name) && read_schedule(call, &entry) &&
-	    read_job(call, &text, &settings, &entry))
-		api_forward(call,
-			    calendar_put_request_encode(call->name, &entry, api_arguments(call)));
+	memcpy(request.name, call->name, sizeof(request.name));
+	if (services_check_name(call, "name", call->name) && read_schedule(call, &request.record) &&
+	    read_job(call, &text, &settings, &request.record))
+		api_forward(call, calendar_put_request_encode(&request, api_arguments(call)));
 	buffer_fini(&text);
 	buffer_fini(&settings);
 }

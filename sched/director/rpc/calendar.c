@@ -106,27 +106,28 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 			     const struct reply_target *reply, struct outbox *outbox)
 {
 	struct fired_record fired = {0};
-	struct calendar_record record, old;
-	char name[NAME_MAX_LEN + 1], text[JOB_FILE_ERROR_MAX];
+	struct calendar_record old;
+	struct calendar_put_request put;
+	char text[JOB_FILE_ERROR_MAX];
 	struct pending_batch *batch;
 	const char *reason;
 	uint8_t code;
 
-	if (calendar_put_request_decode(request->arguments, name, &record) != OK) {
+	if (calendar_put_request_decode(request->arguments, &put) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE,
 			     "cannot decode the calendar entry: it is malformed or too large",
 			     outbox);
 		return;
 	}
-	bool exists = calendar_records_read(d, name, &old);
-	record.uid = request->uid;
-	memcpy(record.owner, reply->caller.name, sizeof(record.owner));
-	memcpy(record.account, reply->caller.account, sizeof(record.account));
-	record.updated_us = txn_time(d);
-	record.paused = exists && old.paused;
+	bool exists = calendar_records_read(d, put.name, &old);
+	put.record.uid = request->uid;
+	memcpy(put.record.owner, reply->caller.name, sizeof(put.record.owner));
+	memcpy(put.record.account, reply->caller.account, sizeof(put.record.account));
+	put.record.updated_us = txn_time(d);
+	put.record.paused = exists && old.paused;
 	reason = check_change(d, exists ? &old : NULL, &reply->caller, &code);
 	if (!reason)
-		reason = validate_entry(d, name, &record, &code, text);
+		reason = validate_entry(d, put.name, &put.record, &code, text);
 	if (reason) {
 		read_fence_refuse(d, reply, code,
 				  code == EXIT_ERROR ? RPC_ERROR_CONFLICT : RPC_ERROR_OTHER, reason,
@@ -135,15 +136,15 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 	}
 	batch = pending_batches_current(&d->batches);
 	reply_ok_on_commit(batch, reply);
-	calendar_records_stage(d, batch, name, &record);
-	if (!calendar_records_read_fired(d, name, &fired) || !exists ||
-	    !has_same_schedule(&old, &record)) {
+	calendar_records_stage(d, batch, put.name, &put.record);
+	if (!calendar_records_read_fired(d, put.name, &fired) || !exists ||
+	    !has_same_schedule(&old, &put.record)) {
 		fired.time_s = (int64_t)(d->wall_us / CALENDAR_SECOND_US);
 		fired.reason[0] = '\0';
 		fired.history = new_history(d, fired.time_s);
-		calendar_records_stage_fired(d, batch, name, &fired);
+		calendar_records_stage_fired(d, batch, put.name, &fired);
 	}
-	txn_audit(d, batch, reply, "calendar put", name);
+	txn_audit(d, batch, reply, "calendar put", put.name);
 }
 
 void rpc_handle_calendar_change(struct director *d, const struct rpc_request *request,
@@ -151,16 +152,15 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 {
 	struct fired_record fired = {0};
 	struct calendar_record record;
-	char name[NAME_MAX_LEN + 1];
+	struct calendar_request change;
 	struct pending_batch *batch;
 	const char *reason;
 	uint8_t code;
-	bool paused;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, calendar_request_decode, name, &paused))
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, calendar_request_decode, &change))
 		return;
-	if (!calendar_records_read(d, name, &record)) {
-		rpc_calendar_not_found(d, name, reply, outbox);
+	if (!calendar_records_read(d, change.name, &record)) {
+		rpc_calendar_not_found(d, change.name, reply, outbox);
 		return;
 	}
 	reason = check_change(d, &record, &reply->caller, &code);
@@ -171,14 +171,14 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 	batch = pending_batches_current(&d->batches);
 	reply_ok_on_commit(batch, reply);
 	if (request->method == RPC_CALENDAR_REMOVE) {
-		stage_delete(d, batch, state_key_named(STATE_CALENDAR, name));
-		stage_delete(d, batch, state_key_named(STATE_FIRED, name));
-		calendar_overlap_stage_removal(d, batch, name);
-		calendar_failures_clear(d, batch, name);
-	} else if (paused != record.paused) {
-		record.paused = paused;
-		calendar_records_stage(d, batch, name, &record);
-		if (!paused && calendar_records_read_fired(d, name, &fired)) {
+		stage_delete(d, batch, state_key_named(STATE_CALENDAR, change.name));
+		stage_delete(d, batch, state_key_named(STATE_FIRED, change.name));
+		calendar_overlap_stage_removal(d, batch, change.name);
+		calendar_failures_clear(d, batch, change.name);
+	} else if (change.paused != record.paused) {
+		record.paused = change.paused;
+		calendar_records_stage(d, batch, change.name, &record);
+		if (!change.paused && calendar_records_read_fired(d, change.name, &fired)) {
 			/* Do not catch up on the runs missed during the pause. */
 			const int64_t now_s = (int64_t)(d->wall_us / CALENDAR_SECOND_US);
 
@@ -186,12 +186,12 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 				fired.history.floor_s = fired.time_s;
 				fired.history.since_s = fired.time_s = now_s;
 			}
-			calendar_records_stage_fired(d, batch, name, &fired);
+			calendar_records_stage_fired(d, batch, change.name, &fired);
 		}
 	}
 	txn_audit(d, batch, reply,
 		  request->method == RPC_CALENDAR_REMOVE ? "calendar remove"
-		  : paused                               ? "calendar pause"
+		  : change.paused                        ? "calendar pause"
 							 : "calendar resume",
-		  name);
+		  change.name);
 }

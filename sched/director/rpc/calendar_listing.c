@@ -167,15 +167,14 @@ void rpc_list_calendar(struct director *d, const struct rpc_request *request,
 void rpc_handle_calendar_show(struct director *d, const struct rpc_request *request,
 			      const struct reply_target *reply, struct outbox *outbox)
 {
-	char name[NAME_MAX_LEN + 1];
+	struct calendar_request wanted;
 	struct listing_builder listing;
-	bool paused;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, calendar_request_decode, name, &paused))
+	if (!DECODE_OR_REFUSE(d, request, reply, outbox, calendar_request_decode, &wanted))
 		return;
-	const struct next_run *item = next_runs_find(&d->next_runs, bytes_str(name));
+	const struct next_run *item = next_runs_find(&d->next_runs, bytes_str(wanted.name));
 	if (!item) {
-		rpc_calendar_not_found(d, name, reply, outbox);
+		rpc_calendar_not_found(d, wanted.name, reply, outbox);
 		return;
 	}
 	listing_init_view(&listing, &calendar_view, request, FRAME_MAX / 2);

@@ -155,7 +155,10 @@ static uint64_t say_name(struct walk *k, uint8_t verb, const char *name, bool is
 	enum err err;
 
 	buffer_init(&b, 256);
-	err = calendar_request_encode(name, is, &b);
+	struct calendar_request message = {.paused = is};
+
+	snprintf(message.name, sizeof(message.name), "%s", name);
+	err = calendar_request_encode(&message, &b);
 	return ask(k->w, verb, 0, err, &b);
 }
 
@@ -194,7 +197,10 @@ static void the_calendar_changes(struct walk *k)
 	}
 	snprintf(row.cron, sizeof(row.cron), "%s", cron[below(k, 3)]);
 	buffer_init(&b, FRAME_MAX);
-	err = calendar_put_request_encode(name, &row, &b);
+	struct calendar_put_request message = {.record = row};
+
+	snprintf(message.name, sizeof(message.name), "%s", name);
+	err = calendar_put_request_encode(&message, &b);
 	ask(k->w, RPC_CALENDAR_PUT, 0, err, &b);
 }
 

@@ -146,7 +146,9 @@ static void service_belongs_to_its_author(void **state)
 
 static struct rpc_response call_calendar(const struct caller *caller, uint8_t method)
 {
-	assert_int_equal(calendar_request_encode("tick", true, &f.arguments), OK);
+	assert_int_equal(
+		calendar_request_encode(&(struct calendar_request){"tick", true}, &f.arguments),
+		OK);
 	return call(caller, method);
 }
 
@@ -162,7 +164,9 @@ static void calendar_entry_and_its_runs_belong_to_its_author(void **state)
 					       .owner = "ops"};
 
 	(void)state;
-	assert_int_equal(calendar_put_request_encode("tick", &record, &f.arguments), OK);
+	assert_int_equal(calendar_put_request_encode(&(struct calendar_put_request){"tick", record},
+						     &f.arguments),
+			 OK);
 	assert_ok(call(&author, RPC_CALENDAR_PUT));
 	assert_refused(call_calendar(&ops, RPC_CALENDAR_PAUSE), FORBIDDEN);
 	assert_refused(call_calendar(&ops, RPC_CALENDAR_REMOVE), FORBIDDEN);

@@ -192,7 +192,8 @@ static void service_and_calendar_bytes(void **state)
 	EXPECT_WIRE(service_request, request, "\222\241s\241t");
 	EXPECT_WIRE(service_submit_request, submit, "\224\241k\241s\221\243a=b\002");
 	buffer_init(&calendar, 64);
-	assert_int_equal(calendar_request_encode("c", true, &calendar), OK);
+	assert_int_equal(calendar_request_encode(&(struct calendar_request){"c", true}, &calendar),
+			 OK);
 	expect_and_clear(&calendar, BYTES("\222\241c\303"));
 	buffer_fini(&calendar);
 }

@@ -32,7 +32,8 @@ static void add_entry(struct world *w)
 	struct buffer b;
 
 	buffer_init(&b, FRAME_MAX);
-	const enum err err = calendar_put_request_encode("tick", &record, &b);
+	const enum err err =
+		calendar_put_request_encode(&(struct calendar_put_request){"tick", record}, &b);
 
 	assert_int_equal(answer_of(w, ask(w, RPC_CALENDAR_PUT, 7, err, &b))->code, EXIT_OK);
 }
@@ -42,7 +43,8 @@ static void set_paused(struct world *w, bool paused)
 	struct buffer b;
 
 	buffer_init(&b, FRAME_MAX);
-	const enum err err = calendar_request_encode("tick", paused, &b);
+	const enum err err =
+		calendar_request_encode(&(struct calendar_request){"tick", paused}, &b);
 
 	assert_int_equal(answer_of(w, ask(w, RPC_CALENDAR_PAUSE, 7, err, &b))->code, EXIT_OK);
 }

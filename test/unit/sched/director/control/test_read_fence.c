@@ -43,7 +43,8 @@ static enum err encode_question(uint8_t method, struct buffer *body)
 
 	switch (method) {
 	case RPC_CALENDAR_PUT:
-		return calendar_put_request_encode("nightly", &entry, body);
+		return calendar_put_request_encode(&(struct calendar_put_request){"nightly", entry},
+						   body);
 	case RPC_SWITCH_OVER:
 		return switchover_request_encode(&(struct switchover_request){.to = "new"}, body);
 	case RPC_SESSION_OPEN:
@@ -54,7 +55,7 @@ static enum err encode_question(uint8_t method, struct buffer *body)
 	case RPC_CALENDAR_RUN:
 		return service_submit_request_encode(&run, body);
 	case RPC_CALENDAR_REMOVE:
-		return calendar_request_encode("new", false, body);
+		return calendar_request_encode(&(struct calendar_request){"new", false}, body);
 	case RPC_GROUP_REMOVE:
 		return group_request_encode(&(struct group_request){.name = "new"}, body);
 	case RPC_WORKER_ADMIN:

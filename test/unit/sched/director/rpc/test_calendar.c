@@ -183,7 +183,10 @@ static uint64_t ask_entry(struct world *w, struct entry_wish wish)
 	snprintf(row.cron, sizeof(row.cron), "%s", wish.cron);
 	snprintf(row.zone_name, sizeof(row.zone_name), "%s", wish.zone ? wish.zone : "UTC");
 	buffer_init(&b, FRAME_MAX);
-	err = calendar_put_request_encode(wish.name, &row, &b);
+	struct calendar_put_request message = {.record = row};
+
+	snprintf(message.name, sizeof(message.name), "%s", wish.name);
+	err = calendar_put_request_encode(&message, &b);
 	return ask(w, RPC_CALENDAR_PUT, 7, err, &b);
 }
 
@@ -198,7 +201,10 @@ static void pause_entry(struct world *w, const char *name, bool paused)
 	enum err err;
 
 	buffer_init(&b, FRAME_MAX);
-	err = calendar_request_encode(name, paused, &b);
+	struct calendar_request message = {.paused = paused};
+
+	snprintf(message.name, sizeof(message.name), "%s", name);
+	err = calendar_request_encode(&message, &b);
 	good(answer_of(w, ask(w, RPC_CALENDAR_PAUSE, 7, err, &b)));
 }
 
@@ -426,7 +432,7 @@ static void it_is_not_removed_either_when_another_entry_is_gone(void **state)
 	put_entry(w, (struct entry_wish){.name = "a", .cron = "@daily"});
 	put_entry(w, (struct entry_wish){.name = "b", .cron = "@daily"});
 	buffer_init(&b, FRAME_MAX);
-	err = calendar_request_encode("a", false, &b);
+	err = calendar_request_encode(&(struct calendar_request){"a", false}, &b);
 	good(answer_of(w, ask(w, RPC_CALENDAR_REMOVE, 7, err, &b)));
 	refused(service(w, RPC_SERVICE_REMOVE, 7, "greet", ""), EXIT_ERROR,
 		"calendar entry b uses this service; remove the entry first");
