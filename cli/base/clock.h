@@ -5,5 +5,7 @@
 #include <stdint.h>
 
 int64_t monotonic_ms(void);
+/* A timeout for poll(): never negative, which would mean no timeout. */
+int timeout_until(int64_t deadline_ms);
 
 #endif

@@ -320,8 +320,7 @@ static int await_response(struct client *c, uint64_t sent_id, int timeout_ms, st
 	while (c->fd >= 0 && monotonic_ms() <= deadline_ms) {
 		if (client_is_interrupted(c))
 			return client_fail(c, EXIT_INTERRUPTED, "interrupted");
-		if (!client_receive(c, (int)(deadline_ms - monotonic_ms()), &request_id,
-				    &response) ||
+		if (!client_receive(c, timeout_until(deadline_ms), &request_id, &response) ||
 		    request_id != sent_id)
 			continue;
 		if (body)

@@ -529,7 +529,7 @@ static void stop_cluster(struct dev_cluster *d)
 	fflush(stdout);
 	signal_all(d, SIGTERM);
 	while (running_count(d) > 0 && monotonic_ms() < deadline_ms)
-		if (poll_events(d, (int)(deadline_ms - monotonic_ms())))
+		if (poll_events(d, timeout_until(deadline_ms)))
 			deadline_ms = monotonic_ms(); /* second signal: stop waiting */
 	signal_all(d, SIGKILL);
 	deadline_ms = monotonic_ms() + REAP_TIMEOUT_MS;

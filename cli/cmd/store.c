@@ -90,7 +90,7 @@ static void fetch_statuses(struct client *c, struct replica_list *replicas)
 		replicas->items[i].request_id =
 			client_send(c, RPC_STORE_STATUS, replicas->items[i].id, RPC_NO_ARGUMENTS);
 	while (c->fd >= 0 && has_pending(replicas) && monotonic_ms() < deadline_ms)
-		if (client_receive(c, (int)(deadline_ms - monotonic_ms()), &request_id, &response))
+		if (client_receive(c, timeout_until(deadline_ms), &request_id, &response))
 			handle_response(replicas, request_id, &response);
 }
 

@@ -45,7 +45,7 @@ static bool wait_for_hit(struct client *c, struct probe *probes, uint32_t count,
 	uint64_t request_id;
 
 	for (uint32_t pending = count; pending > 0 && c->fd >= 0 && monotonic_ms() < deadline_ms;) {
-		if (!client_receive(c, (int)(deadline_ms - monotonic_ms()), &request_id, &response))
+		if (!client_receive(c, timeout_until(deadline_ms), &request_id, &response))
 			continue;
 		for (uint32_t i = 0; i < count; i++) {
 			if (probes[i].request_id != request_id)

@@ -57,8 +57,7 @@ static bool await_response(struct client *c, uint64_t sent_id, struct rpc_respon
 	const int64_t deadline_ms = monotonic_ms() + CALL_TIMEOUT_MS;
 	uint64_t request_id;
 
-	while (sent_id != 0 &&
-	       client_receive(c, (int)(deadline_ms - monotonic_ms()), &request_id, response))
+	while (sent_id != 0 && client_receive(c, timeout_until(deadline_ms), &request_id, response))
 		if (request_id == sent_id)
 			return true;
 	return false;

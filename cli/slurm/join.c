@@ -190,7 +190,7 @@ static int await_peers(struct joiner *j)
 	struct slurm_connection peer;
 
 	while (join->allocation->node_count < join->node_count) {
-		int timeout_ms = (int)(deadline_ms - monotonic_ms());
+		int timeout_ms = timeout_until(deadline_ms);
 
 		if (timeout_ms <= 0)
 			return slurm_fail(

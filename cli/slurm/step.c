@@ -344,8 +344,7 @@ static void follow(struct step *s, int signal_fd)
 
 		fds[count + 1] = (struct pollfd){.fd = signal_fd, .events = POLLIN};
 		poll(fds, count + 2,
-		     s->deadline_ms ? (int)MIN(MAX(s->deadline_ms - monotonic_ms(), 0), most_ms)
-				    : most_ms);
+		     s->deadline_ms ? MIN(timeout_until(s->deadline_ms), most_ms) : most_ms);
 		for (uint32_t i = 0; i < count; i++)
 			if (fds[i].revents && s->nodes[i].connection.fd >= 0)
 				receive_from(s, &s->nodes[i]);

@@ -538,7 +538,7 @@ static int await_verdict(struct supervisor *s, uint32_t rank)
 	while (s->join.owes_verdict[rank]) {
 		struct pollfd fds[2 + SLURM_LISTENER_FDS] = {{s->signal_fd, POLLIN, 0},
 							     {s->peers[rank].fd, POLLIN, 0}};
-		int timeout_ms = (int)(deadline_ms - monotonic_ms());
+		int timeout_ms = timeout_until(deadline_ms);
 
 		if (timeout_ms <= 0)
 			return slurm_fail("%s does not answer", s->allocation.nodes[rank].name);
@@ -567,8 +567,7 @@ static int serve(struct supervisor *s)
 							     {s->peers[0].fd, POLLIN, 0}};
 		const int64_t due_ms =
 			orphaned_ms ? orphaned_ms + ORPHAN_TIMEOUT_MS : s->warning_ms;
-		int timeout_ms =
-			due_ms ? (int)MIN(MAX(due_ms - monotonic_ms(), 0), INT_MAX) : INT_MAX;
+		int timeout_ms = due_ms ? timeout_until(due_ms) : INT_MAX;
 		const nfds_t count = slurm_listener_prepare(&s->listener, fds + 2, &timeout_ms);
 
 		poll(fds, 2 + count, timeout_ms);

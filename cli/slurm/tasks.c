@@ -346,10 +346,9 @@ static void relay_until_ended(struct tasks *t, struct pollfd *fds, int signal_fd
 	struct slurm_message message;
 
 	while (t->srun->fd >= 0 && (t->running > 0 || find_open_output(t) < t->step.task_count)) {
-		const int timeout_ms =
-			t->running > 0 || t->is_terminating
-				? -1
-				: (int)MAX(t->output_deadline_ms - monotonic_ms(), 0);
+		const int timeout_ms = t->running > 0 || t->is_terminating
+					       ? -1
+					       : timeout_until(t->output_deadline_ms);
 
 		if (timeout_ms == 0) {
 			report(t, find_open_output(t),
