@@ -140,6 +140,12 @@ uint8_t user_events_remove_member(void *context, const char *name, const char **
 	return EXIT_ERROR;
 }
 
+static bool is_removal(const struct user_event *event)
+{
+	return bytes_equal(event->name, REMOVAL_NAME) &&
+	       bytes_equal(event->selector, REMOVAL_SELECTOR);
+}
+
 static void apply_removal(struct node *n, struct bytes payload)
 {
 	char text[USER_EVENT_SIZE_MAX + 1], node[ID_TEXT_LEN + 1];
@@ -229,8 +235,7 @@ static void handle_user_event(struct node *n, const struct event *event, struct 
 	if (user_event->lamport_time > state->lamport_time + 1 && state->held.count == 0)
 		state->held_until_us = n->now_us + REORDER_WAIT_US;
 	state->lamport_time = max_u64(state->lamport_time, user_event->lamport_time);
-	if (bytes_equal(user_event->name, REMOVAL_NAME) &&
-	    bytes_equal(user_event->selector, REMOVAL_SELECTOR))
+	if (is_removal(user_event))
 		apply_removal(n, user_event->payload);
 	if (!selector_matches_all(&self, user_event->selector))
 		return;
@@ -423,6 +428,11 @@ static void add_target_if_matching(void *context, const struct member *member)
 static bool broadcast(struct node *n, const struct event *event, struct user_event *user_event,
 		      struct outbox *outbox)
 {
+	if (is_removal(user_event)) {
+		router_respond_error(event, EXIT_DENIED,
+				     "only `witan node remove` sends that event", outbox);
+		return false;
+	}
 	enum err err = swim_send_user_event(n->views[VIEW_ALL], user_event, n->now_us, outbox);
 
 	if (err == ERR_TOO_BIG)
