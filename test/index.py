@@ -13,7 +13,7 @@ FEATURES = {
     "Discovery": ("discovery", "addresses aws azure crowded-host exec gcp kube* links moto multicast* names "
                   "own-address seed store-discovery", "", "discovery"),
     "Membership": ("nodes", "clones hundred journal member-* moved-node reinstall weather", "", "gossip"),
-    "Events, labels and watchers": ("watch", "events *labels load-balancer watch*", "", "cli/watcher"),
+    "Events, labels and watchers": ("watch", "events *labels load-balancer serf-* watch*", "", "cli/watcher"),
     "Director and failover": ("failure-behaviour", "birth corrected-clock cut-link cycles drill failover* held isolate "
                               "lost-answers partial-network slow-disk switch twins", "", "sched/director"),
     "Store, backup and recovery": ("recovery", "backup* damaged-store loss majority remove-scheduler replace restore-* "
