@@ -404,8 +404,6 @@ void conflict_handle_node_info(struct swim *s, struct bytes encoded);
 
 /* --- probe.c: failure detector --- */
 
-/* Scale a time by local health, or to near its maximum during a long backoff. */
-uint64_t probe_scale_us(const struct swim *s, uint32_t ms);
 void probe_tick(struct swim *s);
 void probe_turn(struct swim *s);
 /* Call when a stream to `id` breaks or is refused. */

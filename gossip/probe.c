@@ -67,9 +67,10 @@ static struct probe *find_unused_probe(struct swim *s)
 	return NULL;
 }
 
-uint64_t probe_scale_us(const struct swim *s, uint32_t ms)
+static uint64_t scaled_us(const struct swim *s, uint32_t ms)
 {
-	if (s->now_us + probe_interval_us(s) * HEALTH_SCORE_MAX < s->backoff_until_us)
+	if (swim_size(s) >= LARGE_VIEW_MIN &&
+	    s->now_us + probe_interval_us(s) * HEALTH_SCORE_MAX < s->backoff_until_us)
 		return ms * UINT64_C(1000) * HEALTH_SCORE_MAX;
 	return has_feature(s, SWIM_LHA_PROBE) ? health_scale_us(&s->health, ms)
 					      : ms * UINT64_C(1000);
@@ -139,9 +140,9 @@ struct probe *probe_start(struct swim *s, uint32_t slot, bool is_recheck)
 		.target = member->info->id,
 		.is_recheck = is_recheck,
 		.started_us = s->now_us,
-		.indirect_us = s->now_us + probe_scale_us(s, direct_timeout_ms(s, is_recheck)),
+		.indirect_us = s->now_us + scaled_us(s, direct_timeout_ms(s, is_recheck)),
 	};
-	probe->deadline_us = probe->indirect_us + probe_scale_us(s, indirect_ms);
+	probe->deadline_us = probe->indirect_us + scaled_us(s, indirect_ms);
 	packet_send(s, encode_ping(s, slot, probe->seq));
 	arm_probe_timer(s, probe);
 	return probe;
@@ -172,7 +173,7 @@ void probe_tick(struct swim *s)
 	if (slot == SLOT_NONE)
 		return;
 	probe_start(s, slot, false);
-	s->timers[TIMER_PROBE] = s->now_us + probe_scale_us(s, s->probe_interval_ms);
+	s->timers[TIMER_PROBE] = s->now_us + scaled_us(s, s->probe_interval_ms);
 }
 
 void probe_verify_suspect(struct swim *s, uint32_t slot)

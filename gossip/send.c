@@ -40,11 +40,17 @@ struct member_update swim_make_update(const struct swim *s, uint32_t slot)
 
 /* --- broadcasts --- */
 
+/* In a smaller view, gossip is quicker even if every member changes. */
+static bool uses_bulk_syncs(const struct swim *s)
+{
+	return has_feature(s, SWIM_DIGEST_SYNC) && swim_size(s) > QUEUED_BROADCASTS_MAX;
+}
+
 /* A leave must arrive before its member is taken for dead, and a refutation replaces the queued
  * suspicion. */
 static bool may_leave_to_sync(const struct swim *s, uint32_t slot)
 {
-	return has_feature(s, SWIM_DIGEST_SYNC) && slot != s->self_slot &&
+	return uses_bulk_syncs(s) && slot != s->self_slot &&
 	       member_table_at(&s->members, slot)->state != MEMBER_LEFT &&
 	       !broadcast_queue_has_state(&s->broadcasts, slot);
 }
@@ -73,8 +79,8 @@ void swim_broadcast_join(struct swim *s, uint32_t slot, bool quiet)
 
 	if (backlog_us < 2 * JOIN_BACKLOG_MAX * join_us)
 		s->joins_gossiped_us = s->now_us + backlog_us + join_us;
-	if ((backlog_us >= JOIN_BACKLOG_MAX * join_us || s->now_us < s->backoff_until_us) &&
-	    has_feature(s, SWIM_DIGEST_SYNC)) {
+	if ((backlog_us >= JOIN_BACKLOG_MAX * join_us && uses_bulk_syncs(s)) ||
+	    s->now_us < s->backoff_until_us) {
 		sync_start_bulk(s);
 	} else if (!quiet) {
 		swim_broadcast(s, slot, BROADCAST_ALIVE);

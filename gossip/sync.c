@@ -27,8 +27,9 @@
 #define RECONNECT_INTERVAL_US 5000000u
 #define RECONNECT_ALONE_US    1000000u
 #define CONVERGED_MATCHES     5u
-#define BACKOFF_PER_ANSWER    100u
-#define BACKOFF_MAX_US        40000000u
+#define BACKOFF_FACTOR        100u
+#define BACKOFF_INTERVALS_MAX 40u
+#define BACKOFF_PER_MEMBER_US UINT64_C(15000) /* between bulk syncs */
 #define BULK_SYNCS            4u
 #define RECONNECT_PINGS_MAX   32u
 /* Up to this many live members per missing one reconnect at the full rate. */
@@ -204,25 +205,26 @@ static void track_convergence(struct swim *s, bool equal)
 	if (!equal || s->matched_digest != s->members.digest)
 		s->digest_matches = 0;
 	s->matched_digest = s->members.digest;
-	if (equal && ++s->digest_matches >= CONVERGED_MATCHES && !s->leaving)
+	if (equal && ++s->digest_matches >= CONVERGED_MATCHES && !s->leaving) {
 		swim_drop_broadcasts(s);
+		s->backoff_until_us = 0;
+	}
 }
 
-/* A mass start can overload the seeds, or hardware that members share. The longer a sync waited for
- * its answer, the longer this node reduces its traffic and declares nobody dead. */
-static void back_off(struct swim *s, const struct sync_session *session, uint32_t peer_size)
+/* A mass start can overload the seeds, or hardware that members share. The longer a sync's answer was
+ * overdue, the longer this node reduces its traffic and declares nobody dead. */
+static void back_off(struct swim *s, const struct sync_session *session)
 {
-	const uint64_t answer_us = s->now_us - session->started_us;
-	const uint64_t delay_us = min_u64(BACKOFF_PER_ANSWER * answer_us, BACKOFF_MAX_US);
-	const bool is_joining = session->reason == SYNC_JOIN &&
-				(peer_size >= LARGE_VIEW_MIN || answer_us > probe_interval_us(s));
+	const uint64_t due_us = session->started_us + s->probe_timeout_ms * UINT64_C(1000);
+	const uint64_t max_us = BACKOFF_INTERVALS_MAX * probe_interval_us(s);
 	const bool follows_joins =
-		session->reason == SYNC_BULK && s->now_us < s->joins_gossiped_us + BACKOFF_MAX_US;
+		session->reason == SYNC_BULK && s->now_us < s->joins_gossiped_us + max_us;
 
-	if (!is_joining && !follows_joins)
+	if (s->now_us <= due_us || (session->reason != SYNC_JOIN && !follows_joins))
 		return;
+	const uint64_t delay_us = min_u64(BACKOFF_FACTOR * (s->now_us - due_us), max_us);
+
 	s->backoff_until_us = max_u64(s->backoff_until_us, s->now_us + delay_us);
-	s->timers[TIMER_BULK_SYNC] = s->now_us + max_u64(delay_us / 3, probe_interval_us(s));
 }
 
 static void handle_digest(struct swim *s, const struct view_digest *digest)
@@ -241,7 +243,7 @@ static void handle_digest(struct swim *s, const struct view_digest *digest)
 		reply_to_digest(s, equal, same_version);
 	} else if (session != NULL) {
 		session->peer_id = s->reply.sender.id;
-		back_off(s, session, digest->size);
+		back_off(s, session);
 		/* The digest does not cover suspicions. */
 		if (equal && session->reason == SYNC_BULK && s->members.suspect_count > 0)
 			reply_summary_request(
@@ -406,6 +408,13 @@ void sync_start_bulk(struct swim *s)
 }
 
 /* Waits for the last sync's node info, so that overload slows the syncs down. */
+static uint64_t next_bulk_sync_us(const struct swim *s)
+{
+	if (s->pending.count > 0)
+		return s->last_sync_us + SYNC_TIMEOUT_US;
+	return min_u64(s->backoff_until_us, s->last_sync_us + swim_size(s) * BACKOFF_PER_MEMBER_US);
+}
+
 void sync_bulk_turn(struct swim *s)
 {
 	uint32_t slot;
@@ -413,12 +422,13 @@ void sync_bulk_turn(struct swim *s)
 	s->timers[TIMER_BULK_SYNC] = NEVER;
 	if (s->bulk_syncs_left == 0 || swim_pick_peers(s, &slot, 1) == 0)
 		return;
-	s->timers[TIMER_BULK_SYNC] = s->now_us + probe_scale_us(s, s->probe_interval_ms);
+	s->timers[TIMER_BULK_SYNC] = s->now_us + probe_interval_us(s);
+	if (s->now_us < next_bulk_sync_us(s))
+		return;
 	const struct member *member = member_table_at(&s->members, slot);
 	const struct peer to = {.id = member->info->id, .addr = swim_member_addr(s, member)};
 
-	if (s->pending.count > 0 || member->state != MEMBER_ALIVE ||
-	    !start_session(s, SYNC_BULK, &to))
+	if (member->state != MEMBER_ALIVE || !start_session(s, SYNC_BULK, &to))
 		return;
 	s->bulk_syncs_left--;
 	s->last_sync_us = s->now_us;
