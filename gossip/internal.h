@@ -184,6 +184,7 @@ struct swim {
 	uint64_t last_probe_period;   /* see next_target() in probe.c */
 	uint32_t failed_seq;          /* of the last failed first probe; 0 after a late ack */
 	uint64_t deaths_postponed_us; /* see transition_postpone_deaths() */
+	struct id proven_helper;      /* the last one that reached a target; it is asked again */
 	struct sweep sweep;
 	struct probe probes[PROBES_MAX];
 	struct probe_relay *relays; /* RELAYS_MAX entries, allocated on first use */
@@ -352,7 +353,7 @@ bool transition_can_admit(const struct swim *s);
 bool transition_is_below_floor(const struct swim *s, const struct member_update *update);
 /* Suspect a member, with this node as the accuser. */
 void transition_probe_failed(struct swim *s, uint32_t slot, uint32_t nack_count, bool port_closed);
-/* Consecutive failed probes to tolerate before suspecting the member: one for each recent
+/* Consecutive failed probes to tolerate before suspecting the member: more for each recent
  * refutation. */
 uint32_t transition_tolerated_failures(const struct swim *s, const struct member *member);
 /* Mark all other members dead because this node is isolated. */

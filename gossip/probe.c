@@ -215,6 +215,7 @@ static uint32_t pick_helpers(struct swim *s, struct probe *probe, uint32_t targe
 			     uint32_t helpers[INDIRECT_PROBES_MAX])
 {
 	const struct slot_list *live = &s->members.live;
+	const uint32_t proven = member_table_find(&s->members, s->proven_helper);
 	uint32_t max = is_confirmed_suspect(member_table_at(&s->members, target))
 			       ? 1
 			       : INDIRECT_PROBES_MAX;
@@ -226,10 +227,13 @@ static uint32_t pick_helpers(struct swim *s, struct probe *probe, uint32_t targe
 		count = sweep_pick_responders(s, target, helpers, max);
 	if (count > 0)
 		return count;
+	if (max > 1 && proven != SLOT_NONE && proven != target &&
+	    member_table_at(&s->members, proven)->state == MEMBER_ALIVE)
+		helpers[count++] = proven;
 	for (uint32_t i = 0; i < live->count && count < max; i++) {
 		uint32_t slot = live->slots[probe->helper_cursor++ % live->count];
 
-		if (slot != target)
+		if (slot != target && (count == 0 || slot != helpers[0]))
 			helpers[count++] = slot;
 	}
 	return count;
@@ -441,6 +445,8 @@ void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack)
 		health_improve(&s->health);
 		if (id_equal(from, probe->target))
 			record_rtt(s, probe, ack);
+		else
+			s->proven_helper = from;
 	}
 	for (uint32_t i = 0; s->relays != NULL && i < RELAYS_MAX; i++) {
 		struct probe_relay *relay = &s->relays[i];

@@ -15,7 +15,7 @@
 #define REAP_INTERVAL_US       10000000u
 /* Flap damping ends once a member has been stable for this long. */
 #define FLAP_WINDOW_US (600u * UINT64_C(1000000))
-/* With one tombstone per this many live members, blame the network for a false positive. */
+/* With one tombstone or recent death per this many live members, blame the network instead. */
 #define PARTITION_RATIO 10u
 /* A member with 80% packet loss in both directions still acks about one probe in eight. */
 #define TOLERATED_FAILURES_MAX 30u
@@ -90,9 +90,10 @@ void transition_to_alive(struct swim *s, uint32_t slot, uint64_t incarnation)
 	must(incarnation > member->incarnation);
 	if (old_state == MEMBER_DEAD && has_feature(s, SWIM_FLAP_DAMPING))
 		member->revived =
-			s->members.tombstones.count * PARTITION_RATIO < s->members.live.count;
+			max_u64(s->members.tombstones.count, s->log.lost_count) * PARTITION_RATIO <
+			s->members.live.count;
 	if (old_state != MEMBER_ALIVE)
-		transition_postpone_deaths(s, s->probe_timeout_ms * UINT64_C(1000));
+		transition_postpone_deaths(s, probe_interval_us(s));
 	transition_set_state(s, slot, MEMBER_ALIVE, incarnation);
 	if (old_state == MEMBER_DEAD) {
 		node_info_cache_expand(member->info, &info);
@@ -104,8 +105,8 @@ void transition_to_alive(struct swim *s, uint32_t slot, uint64_t incarnation)
 	swim_broadcast(s, slot, BROADCAST_ALIVE);
 	if (old_state != MEMBER_SUSPECT)
 		return;
-	if (member->refutations < TOLERATED_FAILURES_MAX)
-		member->refutations++;
+	member->refutations =
+		(uint8_t)min_u64(member->refutations * 3u / 2 + 1, TOLERATED_FAILURES_MAX);
 	notify_member(s, slot);
 }
 

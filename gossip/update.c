@@ -7,9 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define INFO_RETRY_US          400000u
-#define INFO_ATTEMPTS_MAX      5u
-#define STREAM_INFO_TIMEOUT_US 10000000u
+#define INFO_RETRY_US     400000u
+#define INFO_ATTEMPTS_MAX 5u
+/* A request on a stream gets this many timeouts. Repeating it would only load a slow peer. */
+#define STREAM_INFO_ATTEMPTS_MAX 25u
 
 /* --- updates about this node --- */
 
@@ -227,6 +228,11 @@ static void apply_to_known(struct swim *s, uint32_t slot, const struct member_up
 					      &(struct accusation){update->accuser,
 								   update->incarnation, nack_count,
 								   update->port_closed});
+		/* The sender has missed the refutation, which we no longer gossip. */
+		else if (member->state == MEMBER_ALIVE && !from_sync &&
+			 has_feature(s, SWIM_REPROBE) &&
+			 !broadcast_queue_has_state(&s->broadcasts, slot))
+			reply_member(s, slot, false);
 		break;
 	case MEMBER_DEAD:
 		if (update->incarnation < member->incarnation)
@@ -397,13 +403,6 @@ void update_handle_verified(struct swim *s, uint64_t token, bool valid)
 
 /* --- retries --- */
 
-/* Repeating a request on a stream would only add to a slow peer's load. */
-static bool is_request_overdue(const struct swim *s, const struct pending_member *pending)
-{
-	return s->now_us - pending->requested_us >=
-	       (pending->sender.stream ? STREAM_INFO_TIMEOUT_US : INFO_RETRY_US);
-}
-
 /* Iterates backwards because a removal moves the last entry into the gap. */
 void update_retry_info_requests(struct swim *s)
 {
@@ -415,17 +414,19 @@ void update_retry_info_requests(struct swim *s)
 
 		if (pending->verify_token != 0)
 			continue;
-		if (is_request_overdue(s, pending)) {
-			if (pending->sender.stream || ++pending->retries == INFO_ATTEMPTS_MAX) {
-				pending_members_remove(&s->pending, pending->update.id);
-				continue;
-			}
-			pending->requested_us = s->now_us;
+		waiting = true;
+		if (s->now_us - pending->requested_us < INFO_RETRY_US)
+			continue;
+		pending->requested_us = s->now_us;
+		pending->retries++;
+		if (pending->retries ==
+		    (pending->sender.stream ? STREAM_INFO_ATTEMPTS_MAX : INFO_ATTEMPTS_MAX)) {
+			pending_members_remove(&s->pending, pending->update.id);
+		} else if (!pending->sender.stream) {
 			reply_begin(s, &pending->sender);
 			reply_info_request(s, pending->update.id);
 			reply_end(s);
 		}
-		waiting = true;
 	}
 	if (waiting)
 		s->timers[TIMER_INFO_REQUEST] = s->now_us + INFO_RETRY_US;
