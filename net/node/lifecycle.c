@@ -46,6 +46,10 @@
 /* Rate limit for self-restarts, which other nodes can trigger through gossip. */
 #define SELF_RESTART_INTERVAL_US UINT64_C(60000000)
 
+/* Another peer may remember a few more starts than the first that reports a newer boot. In secure
+ * mode, its report would be too late to be believed. */
+#define SKIPPED_BOOTS (UINT64_C(16) << 16)
+
 enum { TOKEN_BOOT = 1, TOKEN_RESTART };
 
 static void save_boot_number(struct node *n, uint64_t boot, uint64_t token, struct outbox *outbox)
@@ -82,7 +86,7 @@ static void handle_stale_boot(struct node *n, uint64_t boot, struct outbox *outb
 		   "stale boot number (data directory restored or cloned); restarting with a "
 		   "higher one: boot=%llu theirs=%llu",
 		   (unsigned long long)n->info.boot, (unsigned long long)boot);
-	save_boot_number(n, boot, TOKEN_RESTART, outbox);
+	save_boot_number(n, boot + SKIPPED_BOOTS, TOKEN_RESTART, outbox);
 }
 
 static void finish_self_restart(struct node *n, enum err err, struct outbox *outbox)
