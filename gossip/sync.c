@@ -207,6 +207,8 @@ static void track_convergence(struct swim *s, bool equal)
 	s->matched_digest = s->members.digest;
 	if (equal && ++s->digest_matches >= CONVERGED_MATCHES && !s->leaving) {
 		swim_drop_broadcasts(s);
+		if (s->now_us < s->backoff_until_us) /* deaths may be waiting for its end */
+			arm_timer(s, TIMER_SUSPICION, s->now_us);
 		s->backoff_until_us = 0;
 	}
 }
@@ -225,6 +227,7 @@ static void back_off(struct swim *s, const struct sync_session *session)
 	const uint64_t delay_us = min_u64(BACKOFF_FACTOR * (s->now_us - due_us), max_us);
 
 	s->backoff_until_us = max_u64(s->backoff_until_us, s->now_us + delay_us);
+	s->last_sync_us = s->now_us;
 }
 
 static void handle_digest(struct swim *s, const struct view_digest *digest)
