@@ -17,9 +17,8 @@ static int require_scheduler(struct command_context *ctx)
 	if (code == EXIT_OK &&
 	    row_text(status, 0, status_columns[STATUS_ROLE].name, roles, sizeof(roles)) &&
 	    !strstr(roles, "scheduler"))
-		return fail(
-			EXIT_USAGE,
-			"this node cannot convert the cluster; run `witan secure` on a scheduler");
+		return fail(EXIT_USAGE,
+			    "this node is not a scheduler; run `witan secure` on a scheduler");
 	return code;
 }
 
