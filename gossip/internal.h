@@ -84,7 +84,7 @@ struct probe_relay {
 enum sync_reason {
 	SYNC_JOIN,         /* with a candidate from discovery */
 	SYNC_ANTI_ENTROPY, /* with a member whose digest differs */
-	SYNC_BULK,         /* see sync_start_bulk() */
+	SYNC_BULK,         /* see send.c */
 	SYNC_RECONNECT,    /* with a dead member or a saved peer */
 };
 
@@ -193,7 +193,7 @@ struct swim {
 	uint64_t last_token;      /* numbers VERIFY and PUT effects */
 	struct peer sync_peer;    /* next anti-entropy partner; id_none if none is scheduled */
 	uint64_t last_sync_us;
-	uint32_t bulk_syncs_left;   /* see sync_start_bulk() */
+	uint32_t bulk_syncs_left;   /* see send.c */
 	uint64_t backoff_until_us;  /* see back_off() in sync.c */
 	uint64_t joins_gossiped_us; /* when gossip would have spread the joins so far */
 	uint64_t matched_digest;    /* our digest at the last comparison */
@@ -416,9 +416,7 @@ void probe_verify_suspect(struct swim *s, uint32_t slot);
 void probe_cancel_all(struct swim *s);
 /* Send a ping that has no timeout and carries no broadcasts. */
 void probe_ping(struct swim *s, uint32_t slot);
-/* Returns NULL if the member is already being probed or all probe slots are in use. */
-struct probe *probe_start(struct swim *s, uint32_t slot, bool is_recheck);
-uint32_t probe_active_count(const struct swim *s);
+void probe_sweep_tick(struct swim *s);
 void probe_handle_ping(struct swim *s, const struct swim_probe_message *ping);
 void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack);
 void probe_handle_nack(struct swim *s, const struct swim_probe_message *nack);
@@ -428,7 +426,8 @@ void probe_handle_ping_req(struct swim *s, const struct swim_probe_message *requ
 
 /* Start or prolong a sweep, because a probe has failed. */
 void sweep_extend(struct swim *s);
-void sweep_tick(struct swim *s);
+/* The next member whose failure has fewer `confirmations`, or SLOT_NONE. */
+uint32_t sweep_next_target(struct swim *s, uint32_t confirmations);
 void sweep_record_sender(struct swim *s, struct id id);
 /* Pick members that a sweep has heard within the last probe interval. Returns how many. */
 uint32_t sweep_pick_responders(struct swim *s, uint32_t except, uint32_t *out, uint32_t max);
@@ -441,8 +440,6 @@ void sync_join(struct swim *s, struct addr addr);
 void sync_handle_message(struct swim *s, struct swim_message *message);
 void sync_handle_link_lost(struct swim *s, const struct peer *peer);
 void sync_turn(struct swim *s);
-/* There are more changes than gossip can carry, so sync with several members in quick succession. */
-void sync_start_bulk(struct swim *s);
 void sync_bulk_turn(struct swim *s);
 void sync_reconnect(struct swim *s);
 /* Report finished joins to discovery. */

@@ -19,7 +19,9 @@
 #define NACK_PERCENT   80u /* send the nack at this share of the timeout (Lifeguard) */
 /* The distance on the ring advances by a prime above any view size, so it still visits every peer.
  * With a stride of one, network coordinates converge more slowly. */
-#define RING_STRIDE 1000003u
+#define RING_STRIDE              1000003u
+#define SWEEP_TICKS_PER_INTERVAL 10u
+#define SWEEP_PINGS_PER_TICK     10u
 /* An ack is late if its ping was among this many up to the last failed probe. */
 #define LATE_SEQ_RANGE 256u
 
@@ -84,7 +86,7 @@ static uint32_t direct_timeout_ms(const struct swim *s, bool is_recheck)
 		       : s->probe_timeout_ms;
 }
 
-uint32_t probe_active_count(const struct swim *s)
+static uint32_t active_probe_count(const struct swim *s)
 {
 	uint32_t count = 0;
 
@@ -127,7 +129,8 @@ void probe_ping(struct swim *s, uint32_t slot)
 	tunnel_send(s, to, buffer_bytes(&s->packet));
 }
 
-struct probe *probe_start(struct swim *s, uint32_t slot, bool is_recheck)
+/* Returns NULL if the member is already being probed or all probe slots are in use. */
+static struct probe *start_probe(struct swim *s, uint32_t slot, bool is_recheck)
 {
 	const struct member *member = member_table_at(&s->members, slot);
 	struct probe *probe = find_unused_probe(s);
@@ -172,7 +175,7 @@ void probe_tick(struct swim *s)
 	s->timers[TIMER_PROBE] = NEVER;
 	if (slot == SLOT_NONE)
 		return;
-	probe_start(s, slot, false);
+	start_probe(s, slot, false);
 	s->timers[TIMER_PROBE] = s->now_us + scaled_us(s, s->probe_interval_ms);
 }
 
@@ -180,8 +183,46 @@ void probe_verify_suspect(struct swim *s, uint32_t slot)
 {
 	if (has_feature(s, SWIM_VERIFY_SUSPECT) &&
 	    rng_below(&s->rng, swim_size(s)) < VERIFIER_COUNT &&
-	    probe_active_count(s) < PROBES_MAX / 2)
-		probe_start(s, slot, true);
+	    active_probe_count(s) < PROBES_MAX / 2)
+		start_probe(s, slot, true);
+}
+
+static void look_for_responders(struct swim *s)
+{
+	const uint64_t count = min_u64(SWEEP_PINGS_PER_TICK, s->members.live.count);
+	uint32_t slot;
+
+	s->sweep.first_seq = s->last_seq + 1;
+	while (s->sweep.ping_count < count && (slot = sweep_next_target(s, 1)) != SLOT_NONE) {
+		probe_ping(s, slot);
+		s->sweep.ping_count++;
+	}
+}
+
+/* Each tick and each probe costs one credit. One probe slot stays free for the regular probe. */
+void probe_sweep_tick(struct swim *s)
+{
+	uint32_t helpers[INDIRECT_PROBES_MAX];
+	const uint32_t helper_count =
+		sweep_pick_responders(s, SLOT_NONE, helpers, INDIRECT_PROBES_MAX);
+
+	s->timers[TIMER_SWEEP] = NEVER;
+	s->sweep.ping_count = 0;
+	if (s->sweep.credit == 0)
+		return;
+	s->sweep.credit--;
+	s->timers[TIMER_SWEEP] = s->now_us + probe_interval_us(s) / SWEEP_TICKS_PER_INTERVAL;
+	if (helper_count < INDIRECT_PROBES_MAX)
+		look_for_responders(s);
+	while (helper_count > 0 && s->sweep.credit > 0 && active_probe_count(s) < PROBES_MAX - 1) {
+		const uint32_t slot = sweep_next_target(s, helper_count);
+		struct probe *probe = slot == SLOT_NONE ? NULL : start_probe(s, slot, false);
+
+		if (probe == NULL)
+			break;
+		probe->is_sweep = true;
+		s->sweep.credit--;
+	}
 }
 
 void probe_cancel_all(struct swim *s)
@@ -276,7 +317,7 @@ void probe_handle_broken_link(struct swim *s, struct id id)
 		probe->port_closed = true;
 		return;
 	}
-	probe = probe_start(s, slot, false);
+	probe = start_probe(s, slot, false);
 	if (probe == NULL)
 		return;
 	probe->indirect_us = s->now_us + timeout_us / 5;
@@ -326,8 +367,8 @@ static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t s
 	const bool is_tolerated = member->state == MEMBER_ALIVE && nacks > 0;
 
 	if (member_is_live(member) && has_feature(s, SWIM_REPROBE) &&
-	    (is_tolerated || probe_active_count(s) < PROBES_MAX / 2)) {
-		probe = probe_start(s, slot, true);
+	    (is_tolerated || active_probe_count(s) < PROBES_MAX / 2)) {
+		probe = start_probe(s, slot, true);
 		must(probe != NULL);
 		probe->failures = failures;
 		probe->helper_cursor = helper_cursor;

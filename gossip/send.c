@@ -10,6 +10,7 @@
 #define NODE_INFO_OVERHEAD 80u
 /* Gossip spreads about this many updates in a minimal suspicion timeout. */
 #define QUEUED_BROADCASTS_MAX 128u
+#define BULK_SYNCS            4u
 /* It spreads about one join for each gossip interval, and may fall behind by this many. */
 #define JOIN_BACKLOG_MAX UINT64_C(24)
 
@@ -40,6 +41,15 @@ struct member_update swim_make_update(const struct swim *s, uint32_t slot)
 
 /* --- broadcasts --- */
 
+/* There are more changes than gossip can carry, so sync with several members in quick succession. */
+static void schedule_bulk_syncs(struct swim *s)
+{
+	s->bulk_syncs_left = BULK_SYNCS;
+	member_log_expect_more(&s->log, s->now_us);
+	if (s->timers[TIMER_BULK_SYNC] == NEVER)
+		s->timers[TIMER_BULK_SYNC] = s->now_us + rng_below(&s->rng, probe_interval_us(s));
+}
+
 /* In a smaller view, gossip is quicker even if every member changes. */
 static bool uses_bulk_syncs(const struct swim *s)
 {
@@ -64,7 +74,7 @@ void swim_broadcast(struct swim *s, uint32_t slot, enum broadcast_kind kind)
 	uint64_t delay_us = eager ? 0 : rng_below(&s->rng, (uint64_t)s->gossip_interval_ms * 1000);
 
 	if (s->broadcasts.count >= QUEUED_BROADCASTS_MAX && may_leave_to_sync(s, slot)) {
-		sync_start_bulk(s);
+		schedule_bulk_syncs(s);
 		return;
 	}
 	broadcast_queue_add(&s->broadcasts, slot, kind);
@@ -81,7 +91,7 @@ void swim_broadcast_join(struct swim *s, uint32_t slot, bool quiet)
 		s->joins_gossiped_us = s->now_us + backlog_us + join_us;
 	if ((backlog_us >= JOIN_BACKLOG_MAX * join_us && uses_bulk_syncs(s)) ||
 	    s->now_us < s->backoff_until_us) {
-		sync_start_bulk(s);
+		schedule_bulk_syncs(s);
 	} else if (!quiet) {
 		swim_broadcast(s, slot, BROADCAST_ALIVE);
 		swim_broadcast(s, slot, BROADCAST_NODE_INFO);

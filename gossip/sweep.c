@@ -1,4 +1,4 @@
-/* After a failed probe, checks whether other members have failed too.
+/* After a failed probe, chooses further members to check. probe.c sends the packets.
  *
  * If most of the view is gone, so are most random helpers and gossip targets. A sweep pings members
  * until a few have responded, and then uses only those. Each failure that they confirm pays for
@@ -9,9 +9,7 @@
 #include "core/base/minmax.h"
 #include "gossip/internal.h"
 
-#define CREDIT_MAX         32u
-#define TICKS_PER_INTERVAL 10u
-#define PINGS_PER_TICK     10u
+#define CREDIT_MAX 32u
 
 void sweep_extend(struct swim *s)
 {
@@ -59,8 +57,7 @@ uint32_t sweep_pick_responders(struct swim *s, uint32_t except, uint32_t *out, u
 	return slot_list_sample(&list, &s->rng, SLOT_NONE, out, max);
 }
 
-/* The next member whose failure has fewer `confirmations`, or SLOT_NONE. */
-static uint32_t next_target(struct swim *s, uint32_t confirmations)
+uint32_t sweep_next_target(struct swim *s, uint32_t confirmations)
 {
 	const struct slot_list *live = &s->members.live;
 
@@ -73,42 +70,4 @@ static uint32_t next_target(struct swim *s, uint32_t confirmations)
 			return slot;
 	}
 	return SLOT_NONE;
-}
-
-static void look_for_responders(struct swim *s)
-{
-	const uint64_t count = min_u64(PINGS_PER_TICK, s->members.live.count);
-	uint32_t slot;
-
-	s->sweep.first_seq = s->last_seq + 1;
-	while (s->sweep.ping_count < count && (slot = next_target(s, 1)) != SLOT_NONE) {
-		probe_ping(s, slot);
-		s->sweep.ping_count++;
-	}
-}
-
-/* Each tick and each probe costs one credit. One probe slot stays free for the regular probe. */
-void sweep_tick(struct swim *s)
-{
-	uint32_t helpers[INDIRECT_PROBES_MAX];
-	const uint32_t helper_count =
-		sweep_pick_responders(s, SLOT_NONE, helpers, INDIRECT_PROBES_MAX);
-
-	s->timers[TIMER_SWEEP] = NEVER;
-	s->sweep.ping_count = 0;
-	if (s->sweep.credit == 0)
-		return;
-	s->sweep.credit--;
-	s->timers[TIMER_SWEEP] = s->now_us + probe_interval_us(s) / TICKS_PER_INTERVAL;
-	if (helper_count < INDIRECT_PROBES_MAX)
-		look_for_responders(s);
-	while (helper_count > 0 && s->sweep.credit > 0 && probe_active_count(s) < PROBES_MAX - 1) {
-		const uint32_t slot = next_target(s, helper_count);
-		struct probe *probe = slot == SLOT_NONE ? NULL : probe_start(s, slot, false);
-
-		if (probe == NULL)
-			break;
-		probe->is_sweep = true;
-		s->sweep.credit--;
-	}
 }

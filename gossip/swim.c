@@ -286,7 +286,7 @@ static void finish_leave(struct swim *s)
 static void (*const timer_handlers[TIMER_COUNT])(struct swim *s) = {
 	[TIMER_PROBE] = probe_tick,
 	[TIMER_PROBE_TIMEOUT] = probe_turn,
-	[TIMER_SWEEP] = sweep_tick,
+	[TIMER_SWEEP] = probe_sweep_tick,
 	[TIMER_GOSSIP] = send_gossip,
 	[TIMER_SUSPICION] = transition_expire_suspicions,
 	[TIMER_INFO_REQUEST] = update_retry_info_requests,

@@ -30,7 +30,6 @@
 #define BACKOFF_FACTOR        100u
 #define BACKOFF_INTERVALS_MAX 40u
 #define BACKOFF_PER_MEMBER_US UINT64_C(15000) /* between bulk syncs */
-#define BULK_SYNCS            4u
 #define RECONNECT_PINGS_MAX   32u
 /* Up to this many live members per missing one reconnect at the full rate. */
 #define RECONNECTORS_PER_PEER 8u
@@ -400,14 +399,6 @@ void sync_turn(struct swim *s)
 	s->sync_peer = (struct peer){0};
 	s->last_sync_us = s->now_us;
 	start_session(s, SYNC_ANTI_ENTROPY, &peer);
-}
-
-void sync_start_bulk(struct swim *s)
-{
-	s->bulk_syncs_left = BULK_SYNCS;
-	member_log_expect_more(&s->log, s->now_us);
-	if (s->timers[TIMER_BULK_SYNC] == NEVER)
-		s->timers[TIMER_BULK_SYNC] = s->now_us + rng_below(&s->rng, SYNC_INTERVAL_US);
 }
 
 /* Waits for the last sync's node info, so that overload slows the syncs down. */
