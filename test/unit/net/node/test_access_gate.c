@@ -142,7 +142,8 @@ static void local_users_are_denied_only_privileged_methods(void **state)
 		if (IS_IN(skipped, methods[i]) || IS_IN(for_nodes, methods[i]))
 			continue;
 		assert_int_equal(call(&local_user, methods[i]).code == EXIT_DENIED,
-				 IS_IN(privileged, methods[i]) || methods[i] == RPC_LABELS_CHANGE);
+				 IS_IN(privileged, methods[i]) || methods[i] == RPC_LABELS_CHANGE ||
+					 methods[i] == RPC_EVENT_TAKE);
 		assert_int_not_equal(call(&helper, methods[i]).code, EXIT_DENIED);
 	}
 }
