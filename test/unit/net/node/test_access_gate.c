@@ -136,14 +136,14 @@ static void every_method_refuses_invalid_tokens(void **state)
 static void local_users_are_denied_only_privileged_methods(void **state)
 {
 	const uint8_t skipped[] = {RPC_STOP, RPC_LEAVE, RPC_ABORT, RPC_BACKUP};
+	const uint8_t for_node_user[] = {RPC_LABELS_CHANGE, RPC_EVENT_TAKE, RPC_EVENT_DONE};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(methods); i++) {
 		if (IS_IN(skipped, methods[i]) || IS_IN(for_nodes, methods[i]))
 			continue;
 		assert_int_equal(call(&local_user, methods[i]).code == EXIT_DENIED,
-				 IS_IN(privileged, methods[i]) || methods[i] == RPC_LABELS_CHANGE ||
-					 methods[i] == RPC_EVENT_TAKE);
+				 IS_IN(privileged, methods[i]) || IS_IN(for_node_user, methods[i]));
 		assert_int_not_equal(call(&helper, methods[i]).code, EXIT_DENIED);
 	}
 }
