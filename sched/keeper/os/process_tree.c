@@ -153,12 +153,23 @@ void process_trees_sample(struct process_tree *const *trees, uint32_t count,
 	process_trees_mark(trees, count, processes);
 }
 
+/* A process that waits in vfork(), for a disk or for a CPU stops only afterwards. */
+static bool has_pending_stop(int32_t pid)
+{
+	char text[65536]; /* the list of groups comes first */
+
+	procfs_read_text(pid, "status", text, sizeof(text));
+	const char *line = strstr(text, "\nShdPnd:");
+
+	return line && strtoull(strchr(line, ':') + 1, NULL, 16) & (UINT64_C(1) << (SIGSTOP - 1));
+}
+
 /* In a running process, SIGCONT could cancel the SIGSTOP of a leak check at its exit. */
 void process_continue_if_stopped(int32_t pid)
 {
 	struct procfs_process process;
 
-	if (procfs_read_process(pid, &process) && process.may_be_stopped)
+	if (has_pending_stop(pid) || (procfs_read_process(pid, &process) && process.may_be_stopped))
 		kill(pid, SIGCONT);
 }
 
