@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/proto/fetch.h"
@@ -13,31 +14,17 @@
 /* A tenth of a query's timeout is reserved for delivering the response. */
 #define RESPONSE_MARGIN_DIVISOR 10u
 
-static void remove_run(struct event_handlers *h, uint32_t i)
-{
-	must(i < h->count);
-	h->running -= h->runs[i].token != 0;
-	REMOVE_AT(h->runs, h->count, i);
-}
-
 void event_handlers_drop(struct event_handlers *h, uint32_t index)
 {
-	free(h->runs[index].strings);
-	remove_run(h, index);
+	must(index < h->count);
+	h->running -= h->runs[index].token != 0;
+	REMOVE_AT(h->runs, h->count, index);
 }
 
 void event_handlers_fini(struct event_handlers *h)
 {
-	for (uint32_t i = 0; i < h->count; i++)
-		free(h->runs[i].strings);
 	free(h->runs);
 	*h = (struct event_handlers){0};
-}
-
-void event_handler_result_fini(struct event_handler_result *result)
-{
-	free(result->run.strings);
-	result->run.strings = NULL;
 }
 
 /* The times of different senders say little: the clock of a new node starts at zero. */
@@ -48,31 +35,32 @@ static bool goes_before(const struct user_event *event, const struct event_handl
 	       event->lamport_time < run->user_event.lamport_time;
 }
 
-bool event_handlers_enqueue(struct event_handlers *h, const struct user_event *user_event,
-			    const char *origin_name, uint64_t now_us)
+struct event_handler_run event_handler_run_make(const struct user_event *user_event,
+						const char *origin_name, uint64_t now_us)
 {
 	uint64_t timeout_ms =
 		user_event_is_query(user_event)
 			? user_event->wait_ms - user_event->wait_ms / RESPONSE_MARGIN_DIVISOR
 			: UINT32_MAX;
+	struct event_handler_run run = {.user_event = *user_event,
+					.deadline_us = now_us + timeout_ms * 1000};
+
+	bytes_to_string(user_event->name, run.name, sizeof(run.name));
+	bytes_to_string(user_event->payload, run.payload, sizeof(run.payload));
+	snprintf(run.origin_name, sizeof(run.origin_name), "%s", origin_name);
+	return run;
+}
+
+bool event_handlers_enqueue(struct event_handlers *h, const struct event_handler_run *run)
+{
+	uint32_t index = 0;
 
 	if (h->count == EVENT_HANDLERS_QUEUE_MAX)
 		return false;
-	struct event_handler_run run = {.user_event = *user_event,
-					.strings = must_malloc(USER_EVENT_SIZE_MAX + 1),
-					.deadline_us = now_us + timeout_ms * 1000};
-	uint32_t index = 0;
-
-	snprintf(run.strings, USER_EVENT_SIZE_MAX + 1, "%.*s%.*s", BYTES_ARG(user_event->name),
-		 BYTES_ARG(user_event->payload));
-	run.user_event.name = bytes_of(run.strings, user_event->name.len);
-	run.user_event.payload = bytes_str(run.strings + user_event->name.len);
-	run.user_event.selector = (struct bytes){0};
-	snprintf(run.origin_name, sizeof(run.origin_name), "%s", origin_name);
-	while (index < h->count && !goes_before(user_event, &h->runs[index]))
+	while (index < h->count && !goes_before(&run->user_event, &h->runs[index]))
 		index++;
 	h->runs = grow_resize(h->runs, h->count + 1, sizeof(*h->runs));
-	INSERT_AT(h->runs, h->count, index, run);
+	INSERT_AT(h->runs, h->count, index, *run);
 	return true;
 }
 
@@ -88,29 +76,29 @@ static void start_run(struct event_handler_run *run, const char *program, const 
 
 	if (timeout_ms > EVENT_HANDLER_TIMEOUT_MS && !user_event_is_query(user_event))
 		timeout_ms = EVENT_HANDLER_TIMEOUT_MS;
-	int len = snprintf(env, sizeof(env),
-			   "%s=%.*s\nWITAN_FROM=%s\nWITAN_FROM_ID=%s\nWITAN_FROM_UID=%u\n"
-			   "WITAN_TIME=%llu\nWITAN_NODE_NAME=%s\n",
-			   user_event_is_query(user_event) ? "WITAN_QUERY" : "WITAN_EVENT",
-			   BYTES_ARG(user_event->name), run->origin_name,
-			   id_text(user_event->origin).s, user_event->uid,
-			   (unsigned long long)user_event->lamport_time, node_name);
+	int len =
+		snprintf(env, sizeof(env),
+			 "%s=%s\nWITAN_FROM=%s\nWITAN_FROM_ID=%s\nWITAN_FROM_UID=%u\n"
+			 "WITAN_TIME=%llu\nWITAN_NODE_NAME=%s\n",
+			 user_event_is_query(user_event) ? "WITAN_QUERY" : "WITAN_EVENT", run->name,
+			 run->origin_name, id_text(user_event->origin).s, user_event->uid,
+			 (unsigned long long)user_event->lamport_time, node_name);
 	must(len > 0 && (size_t)len < sizeof(env));
 	struct fetch_request request = fetch_request_make("HANDLE", program, (uint32_t)timeout_ms);
 	request.headers = env;
-	request.body = user_event->payload;
+	request.body = bytes_str(run->payload);
 	fetch_request_add_path(&request, "line");
 	must_ok(fetch_request_encode(&request, &encoded));
 	outbox_fetch(outbox, run->token, buffer_bytes(&encoded));
 	buffer_fini(&encoded);
 }
 
-static bool must_wait(const struct event_handlers *h, const struct user_event *event)
+static bool must_wait(const struct event_handlers *h, const struct event_handler_run *run)
 {
 	for (uint32_t i = 0; i < h->count; i++)
 		if (h->runs[i].token != 0 && !user_event_is_query(&h->runs[i].user_event) &&
-		    bytes_equal(h->runs[i].user_event.name, event->name))
-			return !user_event_is_query(event);
+		    strcmp(h->runs[i].name, run->name) == 0)
+			return !user_event_is_query(&run->user_event);
 	return false;
 }
 
@@ -124,7 +112,7 @@ void event_handlers_turn(struct event_handlers *h, const char *program, const ch
 			event_handlers_drop(h, i);
 			continue;
 		}
-		if (run->token == 0 && !must_wait(h, &run->user_event)) {
+		if (run->token == 0 && !must_wait(h, run)) {
 			run->token = ++h->last_token;
 			h->running++;
 			start_run(run, program, node_name, now_us, outbox);
@@ -177,7 +165,7 @@ bool event_handlers_take_result(struct event_handlers *h, const struct event *ev
 	if (i == h->count)
 		return false;
 	*out = (struct event_handler_result){.run = h->runs[i]};
-	remove_run(h, i);
+	event_handlers_drop(h, i);
 	decode_result(event->fetched.body, out);
 	return true;
 }

@@ -23,8 +23,8 @@
 #define EVENT_HANDLER_TIMEOUT_MS 60000u
 
 struct event_handler_run {
-	struct user_event user_event; /* name and payload point into `strings` */
-	char *strings;
+	struct user_event user_event; /* its name, selector and payload must not be used */
+	char name[NAME_MAX_LEN + 1], payload[USER_EVENT_SIZE_MAX + 1];
 	char origin_name[NAME_MAX_LEN + 1]; /* the node that sent the event */
 	uint64_t deadline_us;
 	uint64_t token;   /* of the fetch effect; 0 while queued */
@@ -39,7 +39,7 @@ struct event_handlers {
 };
 
 struct event_handler_result {
-	struct event_handler_run run; /* free with event_handler_result_fini() */
+	struct event_handler_run run;
 	uint8_t code;
 	bool truncated;
 	/* The program's output, or an error message if it did not start or finish. */
@@ -47,9 +47,10 @@ struct event_handler_result {
 };
 
 void event_handlers_fini(struct event_handlers *h); /* A zeroed struct is a valid empty queue. */
-/* Queue a run with a copy of the valid `user_event`. Returns false if the queue is full. */
-bool event_handlers_enqueue(struct event_handlers *h, const struct user_event *user_event,
-			    const char *origin_name, uint64_t now_us);
+struct event_handler_run event_handler_run_make(const struct user_event *user_event,
+						const char *origin_name, uint64_t now_us);
+/* Queue a copy of `run`. Returns false if the queue is full. */
+bool event_handlers_enqueue(struct event_handlers *h, const struct event_handler_run *run);
 void event_handlers_drop(struct event_handlers *h, uint32_t index);
 /* Start queued runs while slots are free. `program` includes its arguments. */
 void event_handlers_turn(struct event_handlers *h, const char *program, const char *node_name,
@@ -57,6 +58,5 @@ void event_handlers_turn(struct event_handlers *h, const char *program, const ch
 /* Handle an EVENT_FETCHED. Returns true and fills `out` if it completes one of the runs. */
 bool event_handlers_take_result(struct event_handlers *h, const struct event *event,
 				struct event_handler_result *out);
-void event_handler_result_fini(struct event_handler_result *result);
 
 #endif

@@ -166,30 +166,27 @@ static void apply_removal(struct node *n, struct bytes payload)
 /* --- receiving --- */
 
 /* Record the event in the log and the event history, with its payload sanitized to one line. */
-static void log_user_event(struct node *n, const struct event *event, const char *origin_name,
+static void log_user_event(struct node *n, const struct event *event, struct event_handler_run run,
 			   struct outbox *outbox)
 {
 	const struct user_event *user_event = &event->notification.user_event;
-	char name[NAME_MAX_LEN + 1], text[USER_EVENT_SIZE_MAX + 1], line[1024], fields[1024];
+	char line[1024], fields[1024];
 
-	bytes_to_string(user_event->name, name, sizeof(name));
-	bytes_to_string(user_event->payload, text, sizeof(text));
-	text_sanitize(text, false);
-	log_format(line, sizeof(line), "event received: name=%s from=%s uid=%u text=\"%s\"", name,
-		   origin_name, user_event->uid, text);
+	text_sanitize(run.payload, false);
+	log_format(line, sizeof(line), "event received: name=%s from=%s uid=%u text=\"%s\"",
+		   run.name, run.origin_name, user_event->uid, run.payload);
 	snprintf(fields, sizeof(fields),
 		 "WITAN_EVENT=%s\nWITAN_FROM=%s\nWITAN_FROM_ID=%s\nWITAN_FROM_UID=%u\n"
 		 "WITAN_TIME=%llu\nWITAN_TEXT=%s\n",
-		 name, origin_name, id_text(user_event->origin).s, user_event->uid,
-		 (unsigned long long)user_event->lamport_time, text);
+		 run.name, run.origin_name, id_text(user_event->origin).s, user_event->uid,
+		 (unsigned long long)user_event->lamport_time, run.payload);
 	outbox_log_entry(outbox, LOG_LEVEL_INFO, fields, line);
 	event_history_add(&n->history, event, "event",
-			  swim_node_info(n->views[VIEW_ALL], user_event->origin), "%s%s%s", name,
-			  text[0] ? " " : "", text);
+			  swim_node_info(n->views[VIEW_ALL], user_event->origin), "%s%s%s",
+			  run.name, run.payload[0] ? " " : "", run.payload);
 }
 
-static void run_handlers(struct node *n, const struct user_event *user_event,
-			 const char *origin_name, struct outbox *outbox)
+static void run_handlers(struct node *n, const struct event_handler_run *run, struct outbox *outbox)
 {
 	struct event_handlers *handlers = n->user_events.handlers;
 	const char *error = "unknown query, and no event_handler is set; the built-in queries are "
@@ -199,18 +196,16 @@ static void run_handlers(struct node *n, const struct user_event *user_event,
 	for (uint32_t i = 0; i <= EVENT_WATCHERS_MAX; i++) {
 		if (i == 0 ? !n->config->event_handler[0] : !handlers[i].link)
 			continue;
-		if (event_handlers_enqueue(&handlers[i], user_event, origin_name, n->now_us)) {
+		if (event_handlers_enqueue(&handlers[i], run)) {
 			is_queued = true;
 			continue;
 		}
 		error = "event_handler: the queue is full";
-		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "%s not run, its queue is full: name=%.*s from=%s",
-			   i == 0 ? "event_handler" : "watcher", BYTES_ARG(user_event->name),
-			   origin_name);
+		outbox_log(outbox, LOG_LEVEL_WARN, "%s not run, its queue is full: name=%s from=%s",
+			   i == 0 ? "event_handler" : "watcher", run->name, run->origin_name);
 	}
-	if (!is_queued && user_event_is_query(user_event))
-		respond(n, user_event, EXIT_RUN_FAILED, error, false, outbox);
+	if (!is_queued && user_event_is_query(&run->user_event))
+		respond(n, &run->user_event, EXIT_RUN_FAILED, error, false, outbox);
 }
 
 static void release_held_events(struct node *n, struct outbox *outbox)
@@ -218,7 +213,7 @@ static void release_held_events(struct node *n, struct outbox *outbox)
 	struct event_handlers *held = &n->user_events.held;
 
 	while (held->count > 0 && n->now_us >= n->user_events.held_until_us) {
-		run_handlers(n, &held->runs[0].user_event, held->runs[0].origin_name, outbox);
+		run_handlers(n, &held->runs[0], outbox);
 		event_handlers_drop(held, 0);
 	}
 }
@@ -229,7 +224,6 @@ static void handle_user_event(struct node *n, const struct event *event, struct 
 	const struct node_info *origin = swim_node_info(n->views[VIEW_ALL], user_event->origin);
 	const struct selector_node self = selector_node_from_info(&n->info);
 	const struct bytes query = user_event_is_query(user_event) ? user_event->name : BYTES("");
-	char origin_name[ID_TEXT_LEN + NAME_MAX_LEN];
 	struct user_events *state = &n->user_events;
 
 	if (user_event->lamport_time > state->lamport_time + 1 && state->held.count == 0)
@@ -239,11 +233,12 @@ static void handle_user_event(struct node *n, const struct event *event, struct 
 		apply_removal(n, user_event->payload);
 	if (!selector_matches_all(&self, user_event->selector))
 		return;
-	snprintf(origin_name, sizeof(origin_name), "%s",
-		 origin ? origin->name : id_text(user_event->origin).s);
+	const struct event_handler_run run = event_handler_run_make(
+		user_event, origin ? origin->name : id_text(user_event->origin).s, n->now_us);
+
 	if (!user_event_is_query(user_event)) {
-		log_user_event(n, event, origin_name, outbox);
-		if (event_handlers_enqueue(&state->held, user_event, origin_name, n->now_us))
+		log_user_event(n, event, run, outbox);
+		if (event_handlers_enqueue(&state->held, &run))
 			return;
 	}
 	if (bytes_equal(query, BYTES("ping")))
@@ -255,7 +250,7 @@ static void handle_user_event(struct node *n, const struct event *event, struct 
 	else if (bytes_equal(query, BYTES("view")))
 		respond_view(n, user_event, outbox);
 	else
-		run_handlers(n, user_event, origin_name, outbox);
+		run_handlers(n, &run, outbox);
 }
 
 /* As in Serf, the first handler that succeeds with output responds. Failing that, the last does. */
@@ -292,11 +287,9 @@ static void handle_handler_exit(struct node *n, const struct event *event, struc
 	} else if (result.code != 0) {
 		text_sanitize(result.text, false);
 		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "event_handler failed: name=%.*s from=%s code=%u why=\"%s\"",
-			   BYTES_ARG(result.run.user_event.name), result.run.origin_name,
-			   result.code, result.text);
+			   "event_handler failed: name=%s from=%s code=%u why=\"%s\"",
+			   result.run.name, result.run.origin_name, result.code, result.text);
 	}
-	event_handler_result_fini(&result);
 }
 
 /* --- watchers --- */
@@ -327,6 +320,9 @@ static struct bytes take_event(struct event_handlers *queue, uint64_t now_us, st
 		return (struct bytes){0};
 	struct user_event event = queue->runs[0].user_event;
 
+	event.name = bytes_str(queue->runs[0].name);
+	event.payload = bytes_str(queue->runs[0].payload);
+	event.selector = (struct bytes){0};
 	queue->runs[0].token = 1;
 	queue->running = 1;
 	if (user_event_is_query(&event))

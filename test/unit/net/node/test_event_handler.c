@@ -42,8 +42,9 @@ static void add(struct world *w, const char *name, uint32_t wait_ms)
 				     .wait_ms = wait_ms,
 				     .name = bytes_str(name),
 				     .payload = BYTES("1.4")};
+	const struct event_handler_run run = event_handler_run_make(&n, "h1", NOW);
 
-	assert_true(event_handlers_enqueue(&w->handlers, &n, "h1", NOW));
+	assert_true(event_handlers_enqueue(&w->handlers, &run));
 }
 
 static void turn(struct world *w, uint64_t now_us)
@@ -120,7 +121,6 @@ static void only_some_run_at_one_time_and_in_order(void **state)
 	assert_int_equal(h.code, 3);
 	assert_string_equal(h.text, "no disk\nend");
 	assert_false(h.truncated);
-	event_handler_result_fini(&h);
 	turn(w, NOW);
 	begun(w, EVENT_HANDLERS_RUNNING_MAX, &f);
 	assert_non_null(strstr(f.headers, "WITAN_EVENT=second\n"));
@@ -140,7 +140,6 @@ static void a_long_answer_is_cut(void **state)
 	assert_true(ended(w, begun(w, 0, &f), 0, line, &h));
 	assert_true(h.truncated);
 	assert_int_equal(strlen(h.text), QUERY_RESPONSE_SIZE_MAX);
-	event_handler_result_fini(&h);
 }
 
 static void who_does_not_end_leaves_time_to_say_so(void **state)
@@ -166,7 +165,6 @@ static void who_does_not_end_leaves_time_to_say_so(void **state)
 	assert_true(event_handlers_take_result(&w->handlers, &e, &h));
 	assert_int_equal(h.code, EXIT_TIMEOUT);
 	assert_string_equal(h.text, "event_handler: did not end within 4500 ms");
-	event_handler_result_fini(&h);
 	buffer_fini(&body);
 }
 
@@ -183,11 +181,11 @@ static void what_nobody_waits_for_any_more_is_not_begun(void **state)
 static void too_many_are_refused(void **state)
 {
 	struct world *w = *state;
-	const struct user_event n = {.name = BYTES("deploy")};
+	const struct event_handler_run run = {.name = "deploy"};
 
 	for (uint32_t i = 0; i < EVENT_HANDLERS_QUEUE_MAX; i++)
 		add(w, "deploy", 0);
-	assert_false(event_handlers_enqueue(&w->handlers, &n, "h1", NOW));
+	assert_false(event_handlers_enqueue(&w->handlers, &run));
 }
 
 int main(void)
