@@ -121,12 +121,17 @@ static int remove_node(struct client *c, const struct worker_admin_request *requ
 			    "%s\nA removal needs a director: start the stopped schedulers, and try "
 			    "again.",
 			    c->error);
+	if (code == EXIT_USAGE && c->error_kind == RPC_ERROR_NOT_FOUND)
+		return fail(code,
+			    "%s\nFor a dead member-only node that only other nodes list, give its "
+			    "whole id and --powered-off.",
+			    c->error);
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
 	if (request->powered_off && !response.removal_is_pending)
 		fail(EXIT_OK,
-		     "warning: the jobs of %s count as lost now, and may restart elsewhere. If it "
-		     "is not powered off, two attempts of them run at once.",
+		     "warning: if %s had jobs, they count as lost now, and may restart elsewhere. "
+		     "If it is not powered off, two attempts of them run at once.",
 		     request->node);
 	if (response.removal_is_pending)
 		fail(EXIT_OK,
@@ -154,9 +159,7 @@ static int run_worker_action(struct command_context *ctx)
 	snprintf(request.node, sizeof(request.node), "%s", line->arguments[0]);
 	if (!request.node[0])
 		return fail(EXIT_USAGE, "NODE is empty; `witan workers` lists the workers");
-	if (option_is_set(line, "--reason"))
-		snprintf(request.reason, sizeof(request.reason), "%s",
-			 option_value(line, "--reason"));
+	option_copy(line, "--reason", request.reason, sizeof(request.reason));
 	request.powered_off = option_is_set(line, "--powered-off");
 	if (action == WORKER_ACTION_REMOVE)
 		return remove_node(ctx->client, &request);
@@ -280,7 +283,8 @@ static const struct command_option drain_options[] = {
 
 static const struct command_option remove_options[] = {
 	{.name = "--powered-off",
-	 .help = "Give up its jobs at once. If it still runs them, they run twice"},
+	 .help = "Give up a worker's jobs at once; if it still runs them, they run twice. Also "
+		 "accept the id of a member-only node that the director does not list"},
 	{0},
 };
 
@@ -354,7 +358,10 @@ static const struct command subcommands[] = {
 			       "Refused while it is connected or the lease of its jobs has "
 			       "not expired. If it does return with jobs still running, decide "
 			       "about them with `witan node restore` or `witan node discard`.",
-		.arguments = {WORKER_ARGUMENT},
+		.arguments = {{.name = "NODE",
+			       .help = "Node name or id prefix; see `witan members`",
+			       .kind = VALUE_WORKER,
+			       .max_len = NAME_MAX_LEN}},
 		.options = {remove_options},
 		.examples = {"witan node remove w1", "witan node remove w1 --powered-off"},
 		.run = run_worker_action,

@@ -11,6 +11,7 @@
 #include "net/node/file_transfer.h"
 #include "net/node/generation_check.h"
 #include "net/node/internal.h"
+#include "net/node/member_removal.h"
 #include "net/node/reload.h"
 #include "net/node/store_discovery.h"
 #include "net/transport/link.h"
@@ -306,7 +307,7 @@ static void open_director(struct node *n, const struct node_options *options)
 		.salt_seed = n->credential_manager.salt_seed,
 		.store_key = n->keyring->store_key,
 		.admit_files = node_files_admit,
-		.remove_member = user_events_remove_member,
+		.remove_member = member_removal_send,
 		.context = n,
 	};
 

@@ -1,7 +1,6 @@
 /* Sending and receiving user events and queries, and the built-in queries. */
 #include "net/node/user_events.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 
 #include "core/base/bytes_ops.h"
@@ -12,14 +11,12 @@
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
 #include "net/node/internal.h"
+#include "net/node/member_removal.h"
 #include "net/node/reload.h"
 #include "net/node/routing.h"
 #include "sched/worker/worker.h"
 
 #define REORDER_WAIT_US 1000000u
-/* A removal travels as an event whose selector matches no node, so older nodes only relay it. */
-#define REMOVAL_NAME     BYTES("witan.remove")
-#define REMOVAL_SELECTOR BYTES("role=none")
 
 void user_events_fini(struct user_events *state)
 {
@@ -108,61 +105,6 @@ static void finish_load_queries(struct node *n, const struct event *event, struc
 	state->load_query_count = 0;
 }
 
-/* --- removal of member-only nodes --- */
-
-uint8_t user_events_remove_member(void *context, const char *name, const char **error)
-{
-	struct node *n = context;
-	const struct member *member;
-	char text[USER_EVENT_SIZE_MAX];
-
-	if (name[0] == '\0') /* it would match every member */
-		return EXIT_USAGE;
-	if (swim_find_removable(n->views[VIEW_ALL], name, &member) > 1) {
-		*error = "more than one member has that name: give its id from `witan members`";
-		return EXIT_ERROR;
-	}
-	if (!member)
-		return EXIT_USAGE;
-	if (member_is_live(member)) {
-		*error =
-			"cannot remove a member that is alive; run `witan node leave` on that node";
-		return EXIT_ERROR;
-	}
-	snprintf(text, sizeof(text), "%s %" PRIu64 " %" PRIu64, id_text(member->info->id).s,
-		 member->boot, member->incarnation);
-	struct user_event removal = {
-		.name = REMOVAL_NAME, .selector = REMOVAL_SELECTOR, .payload = bytes_str(text)};
-
-	if (swim_send_user_event(n->views[VIEW_ALL], &removal, n->now_us, n->effects) == OK)
-		return EXIT_OK;
-	*error = "too many events and removals are in progress; try again in 20 s";
-	return EXIT_ERROR;
-}
-
-static bool is_removal(const struct user_event *event)
-{
-	return bytes_equal(event->name, REMOVAL_NAME) &&
-	       bytes_equal(event->selector, REMOVAL_SELECTOR);
-}
-
-static void apply_removal(struct node *n, struct bytes payload)
-{
-	char text[USER_EVENT_SIZE_MAX + 1], node[ID_TEXT_LEN + 1];
-	uint64_t boot, incarnation;
-	struct id id;
-
-	bytes_to_string(payload, text, sizeof(text));
-	if (sscanf(text, "%36s %" SCNu64 " %" SCNu64, node, &boot, &incarnation) != 3 ||
-	    id_parse(node, &id) != OK)
-		return;
-	const struct member *member = swim_find(n->views[VIEW_ALL], id);
-
-	if (member && member->info->roles == ROLE_MEMBER && member->boot <= boot)
-		swim_remove_member(n->views[VIEW_ALL], id, member->boot,
-				   min_u64(incarnation, member->incarnation));
-}
-
 /* --- receiving --- */
 
 /* Record the event in the log and the event history, with its payload sanitized to one line. */
@@ -229,8 +171,8 @@ static void handle_user_event(struct node *n, const struct event *event, struct 
 	if (user_event->lamport_time > state->lamport_time + 1 && state->held.count == 0)
 		state->held_until_us = n->now_us + REORDER_WAIT_US;
 	state->lamport_time = max_u64(state->lamport_time, user_event->lamport_time);
-	if (is_removal(user_event))
-		apply_removal(n, user_event->payload);
+	if (member_removal_is_event(user_event))
+		member_removal_apply(n->views[VIEW_ALL], user_event->payload);
 	if (!selector_matches_all(&self, user_event->selector))
 		return;
 	const struct event_handler_run run = event_handler_run_make(
@@ -424,7 +366,7 @@ static void add_target_if_matching(void *context, const struct member *member)
 static bool broadcast(struct node *n, const struct event *event, struct user_event *user_event,
 		      struct outbox *outbox)
 {
-	if (is_removal(user_event)) {
+	if (member_removal_is_event(user_event)) {
 		router_respond_error(event, EXIT_DENIED,
 				     "only `witan node remove` sends that event", outbox);
 		return false;

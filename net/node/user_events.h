@@ -40,7 +40,5 @@ void user_events_handle_watcher(struct node *n, const struct event *event,
 /* The queue of the watcher on this link, or NULL. Link 0 finds an unused queue. */
 struct event_handlers *user_events_find_watcher(struct user_events *state, uint64_t link);
 uint64_t user_events_deadline_us(const struct user_events *state);
-/* See `remove_member` in sched/director/director.h. `context` is the node. */
-uint8_t user_events_remove_member(void *context, const char *name, const char **error);
 
 #endif

@@ -551,6 +551,37 @@ static bool forge_query(struct trial *t, bool permitted)
 	return spread(t, signed_event(t, t->standby, actor(t, permitted), 5000));
 }
 
+/* A removal gives the member a floor. */
+static bool spread_removal(struct trial *t, const struct host *origin, const struct host *signer)
+{
+	const struct id member = new_identity().id;
+	const bool is_listed =
+		advertise(t, t->bystander, ROLE_MEMBER, new_certificate(t, ROLE_MEMBER));
+	struct user_event event = signed_event(t, origin, signer, 0);
+	uint8_t signature[USER_EVENT_SIGNATURE_LEN];
+	char payload[USER_EVENT_SIZE_MAX];
+
+	must(is_listed);
+	snprintf(payload, sizeof(payload), "%s %llu 0", id_text(member).s,
+		 (unsigned long long)swim_find(view_of(t->bystander), member)->boot);
+	event.name = BYTES("witan.remove");
+	event.selector = BYTES("role=none");
+	event.payload = bytes_str(payload);
+	user_event_sign(&event, CLUSTER(t), &signer->identity, signature);
+	spread(t, event);
+	return member_table_find_floor(&view_of(t->bystander)->members, member) != NULL;
+}
+
+static bool originate_removal(struct trial *t, bool permitted)
+{
+	return spread_removal(t, actor(t, permitted), actor(t, permitted));
+}
+
+static bool forge_removal(struct trial *t, bool permitted)
+{
+	return spread_removal(t, t->standby, actor(t, permitted));
+}
+
 static bool send_unsigned_event(struct trial *t, bool permitted)
 {
 	struct user_event event = signed_event(t, t->standby, t->standby, 0);
@@ -715,6 +746,8 @@ static const struct rule {
 	{RULE(originate_event)},
 	{RULE(forge_event)},
 	{RULE(forge_query)},
+	{RULE(originate_removal)},
+	{RULE(forge_removal)},
 	{RULE(send_unsigned_event), .shared_key_control = true},
 	{RULE(alter_event)},
 	{RULE(replay_event)},

@@ -1,0 +1,78 @@
+/* Sending and applying removals of member-only nodes. */
+#include "net/node/member_removal.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
+#include "net/node/internal.h"
+
+#define REMOVAL_NAME     BYTES("witan.remove")
+#define REMOVAL_SELECTOR BYTES("role=none")
+
+enum err member_removal_decode(struct bytes payload, struct member_removal *out)
+{
+	char text[USER_EVENT_SIZE_MAX + 1], id[ID_TEXT_LEN + 1];
+
+	bytes_to_string(payload, text, sizeof(text));
+	if (sscanf(text, "%36s %" SCNu64 " %" SCNu64, id, &out->boot, &out->incarnation) != 3)
+		return ERR_MALFORMED;
+	return id_parse(id, &out->id);
+}
+
+bool member_removal_is_event(const struct user_event *event)
+{
+	return bytes_equal(event->name, REMOVAL_NAME) &&
+	       bytes_equal(event->selector, REMOVAL_SELECTOR);
+}
+
+void member_removal_apply(struct swim *view, struct bytes payload)
+{
+	struct member_removal removal;
+
+	if (member_removal_decode(payload, &removal) != OK)
+		return;
+	const struct member *member = swim_find(view, removal.id);
+
+	if (!member || member->info->roles != ROLE_MEMBER)
+		return;
+	if (removal.boot == 0 ? !member_is_live(member) : member->boot <= removal.boot)
+		swim_remove_member(view, removal.id, member->boot,
+				   min_u64(removal.incarnation, member->incarnation));
+}
+
+uint8_t member_removal_send(void *context, const char *name, bool powered_off, const char **error)
+{
+	struct node *n = context;
+	struct swim *view = n->views[VIEW_ALL];
+	struct member_removal removal = {.incarnation = UINT64_MAX};
+	const struct member *member;
+	char text[USER_EVENT_SIZE_MAX];
+
+	if (name[0] == '\0') /* it would match every member */
+		return EXIT_USAGE;
+	if (swim_find_removable(view, name, &member) > 1) {
+		*error = "more than one member has that name: give its id from `witan members`";
+		return EXIT_ERROR;
+	}
+	if (member && member_is_live(member)) {
+		*error =
+			"cannot remove a member that is alive; run `witan node leave` on that node";
+		return EXIT_ERROR;
+	}
+	if (member)
+		removal = (struct member_removal){member->info->id, member->boot,
+						  member->incarnation};
+	else if (!powered_off || id_parse(name, &removal.id) != OK || swim_find(view, removal.id))
+		return EXIT_USAGE;
+	snprintf(text, sizeof(text), "%s %" PRIu64 " %" PRIu64, id_text(removal.id).s, removal.boot,
+		 removal.incarnation);
+	struct user_event event = {
+		.name = REMOVAL_NAME, .selector = REMOVAL_SELECTOR, .payload = bytes_str(text)};
+
+	if (swim_send_user_event(view, &event, n->now_us, n->effects) == OK)
+		return EXIT_OK;
+	*error = "too many events and removals are in progress; try again in 20 s";
+	return EXIT_ERROR;
+}

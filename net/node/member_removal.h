@@ -1,0 +1,20 @@
+/* `witan node remove` for member-only nodes, which only gossip knows. A removal travels as a user
+ * event, so in secure mode a scheduler must sign it. It selects no node: older ones only relay it. */
+#ifndef NET_NODE_MEMBER_REMOVAL_H
+#define NET_NODE_MEMBER_REMOVAL_H
+
+#include "gossip/swim.h"
+
+/* Encoded as "ID BOOT INCARNATION", because the payload of an event cannot contain NUL. */
+struct member_removal {
+	struct id id;
+	uint64_t boot, incarnation; /* boot 0: whichever tombstone the receiver has */
+};
+
+MUST_USE enum err member_removal_decode(struct bytes payload, struct member_removal *out);
+bool member_removal_is_event(const struct user_event *event);
+void member_removal_apply(struct swim *view, struct bytes payload);
+/* See `remove_member` in sched/director/director.h. `context` is the node. */
+uint8_t member_removal_send(void *context, const char *name, bool powered_off, const char **error);
+
+#endif
