@@ -220,7 +220,8 @@ static int watch_members(struct command_context *ctx, const struct handler *hand
 			    "but a remote cluster is selected; run it on the node itself, or use "
 			    "`--address local` for this machine");
 	if (is_serf && (w.json.with_director || option_is_set(line, "--state")))
-		return fail(EXIT_USAGE, "--serf cannot be combined with --director or --state");
+		return fail(EXIT_USAGE, "%s cannot be combined with --director or --state",
+			    with_events ? "--serf-events" : "--serf");
 	int code = member_options_parse(line, &filter);
 
 	if (code == EXIT_OK)

@@ -176,7 +176,7 @@ void json_input_delivered(struct json_input *input, const struct member_snapshot
 	json_input_fini(input);
 	input->has_delivered = true;
 	input->delivered.director = now->director;
-	member_list_keep_missing(&input->delivered.members, &now->members);
+	member_list_keep_missing(&input->delivered.members, &now->members, 0);
 }
 
 void json_input_fini(struct json_input *input)

@@ -1,6 +1,8 @@
 /* Long polls and listings of the members. */
 #include "cli/watcher/member_feed.h"
 
+#include <sys/param.h>
+
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
@@ -103,7 +105,7 @@ static void delay_departures(struct member_feed *feed, struct member_list *membe
 			due_ms = now_ms + feed->grace_ms - (int64_t)member->state_age_s * 1000;
 		if (now_ms < due_ms) {
 			member->state = before ? before->state : MEMBER_ALIVE;
-			feed->refresh_ms = due_ms < feed->refresh_ms ? due_ms : feed->refresh_ms;
+			member->due_ms = due_ms;
 		} else if (has_failed) {
 			feed->next_failures_ms = now_ms + FAILURE_BATCH_MS;
 		}
@@ -113,20 +115,23 @@ static void delay_departures(struct member_feed *feed, struct member_list *membe
 
 static void update_snapshot(struct member_feed *feed, const struct table *listing)
 {
+	const int64_t now_ms = monotonic_ms();
 	const int64_t unsettled_ms = feed->settle_ms - (int64_t)feed->status.uptime_ms;
 	struct member_snapshot next = {.self = feed->status.node,
 				       .director = feed->status.director};
 
-	feed->refresh_ms = unsettled_ms > 0 ? monotonic_ms() + unsettled_ms : NO_DEADLINE;
+	feed->refresh_ms = unsettled_ms > 0 ? now_ms + unsettled_ms : NO_DEADLINE;
 	if (unsettled_ms > 0 && feed->status.incomplete && !feed->has_snapshot)
 		return;
 	member_list_read(&next.members, listing, feed->filter);
 	delay_departures(feed, &next.members);
-	if (unsettled_ms > 0) {
-		member_list_keep_missing(&next.members, &feed->snapshot.members);
-		if (id_is_none(next.director))
-			next.director = feed->snapshot.director;
-	}
+	member_list_keep_missing(&next.members, &feed->snapshot.members,
+				 unsettled_ms > 0 ? 0 : now_ms);
+	if (unsettled_ms > 0 && id_is_none(next.director))
+		next.director = feed->snapshot.director;
+	for (uint32_t i = 0; i < next.members.count; i++)
+		if (next.members.items[i].due_ms >= now_ms)
+			feed->refresh_ms = MIN(feed->refresh_ms, next.members.items[i].due_ms);
 	member_feed_fini(feed);
 	feed->snapshot = next;
 	feed->has_snapshot = true;

@@ -136,14 +136,16 @@ const struct watched_member *member_list_find(const struct member_list *list, st
 		       sizeof(*list->items), compare_ids);
 }
 
-void member_list_keep_missing(struct member_list *list, const struct member_list *previous)
+void member_list_keep_missing(struct member_list *list, const struct member_list *previous,
+			      int64_t min_due_ms)
 {
 	const uint32_t sorted_count = list->count;
 
 	for (uint32_t i = 0; i < previous->count; i++) {
 		const struct member_list sorted = {.items = list->items, .count = sorted_count};
 
-		if (!member_list_find(&sorted, previous->items[i].id))
+		if (previous->items[i].due_ms >= min_due_ms &&
+		    !member_list_find(&sorted, previous->items[i].id))
 			member_list_add(list, &previous->items[i]);
 	}
 	sort_unique(list);

@@ -13,6 +13,7 @@ struct watched_member {
 	const char *roles, *labels; /* comma-separated */
 	enum member_state state;
 	uint64_t state_age_s;
+	int64_t due_ms;        /* until then its departure is not reported, or 0 */
 	bool may_restart;      /* it left because its agent got a signal */
 	bool matches;          /* the filter selects it */
 	uint8_t pending_event; /* for serf_events.c */
@@ -47,7 +48,8 @@ void member_list_read(struct member_list *list, const struct table *listing,
 		      const struct member_filter *filter);
 /* These need lists that are sorted by id. */
 const struct watched_member *member_list_find(const struct member_list *list, struct id id);
-/* Add the members of `previous` that `list` lacks. */
-void member_list_keep_missing(struct member_list *list, const struct member_list *previous);
+/* Add the members of `previous` that `list` lacks, if their `due_ms` is at least `min_due_ms`. */
+void member_list_keep_missing(struct member_list *list, const struct member_list *previous,
+			      int64_t min_due_ms);
 
 #endif
