@@ -152,11 +152,17 @@ static void run_handlers(struct node *n, const struct event_handler_run *run, st
 
 static void release_held_events(struct node *n, struct outbox *outbox)
 {
-	struct event_handlers *held = &n->user_events.held;
+	struct user_events *state = &n->user_events;
 
-	while (held->count > 0 && n->now_us >= n->user_events.held_until_us) {
-		run_handlers(n, &held->runs[0], outbox);
-		event_handlers_drop(held, 0);
+	while (state->held.count > 0 && n->now_us >= state->held_until_us) {
+		const struct event_handler_run *run = &state->held.runs[0];
+
+		if (run->user_event.lamport_time < state->released_time)
+			outbox_log(outbox, LOG_LEVEL_WARN, "event is out of order: name=%s from=%s",
+				   run->name, run->origin_name);
+		state->released_time = max_u64(state->released_time, run->user_event.lamport_time);
+		run_handlers(n, run, outbox);
+		event_handlers_drop(&state->held, 0);
 	}
 }
 

@@ -20,6 +20,7 @@ struct user_events {
 	/* Gossip reorders events, so those after a gap in the Lamport times wait briefly. */
 	struct event_handlers held;
 	uint64_t held_until_us, lamport_time;
+	uint64_t released_time; /* the highest Lamport time that has left `held` */
 	/* Shallow copies: name, selector and payload must not be used. */
 	struct user_event load_queries[LOAD_QUERIES_MAX];
 	uint32_t load_query_count;
