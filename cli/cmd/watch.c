@@ -86,17 +86,17 @@ static int64_t deliver_serf_event(struct watch *w, enum serf_event event)
 	const struct member_list *now = &w->feed.snapshot.members;
 	struct handler_retry *retry = &w->serf_retries[event];
 
-	if (!serf_events_is_due(&w->serf_told, now, event)) {
+	if (!serf_events_write(&w->serf_told, now, event, NULL)) {
 		*retry = (struct handler_retry){0};
 		return NO_DEADLINE;
 	}
 	if (monotonic_ms() < retry->due_ms)
 		return retry->due_ms;
-	serf_events_set_environment(member_list_find(now, w->feed.snapshot.self), event);
+	serf_events_set_environment(member_list_find(now, w->feed.snapshot.self),
+				    serf_event_names[event]);
 	FILE *input = handler_open_input();
 
-	if (input)
-		serf_events_write(&w->serf_told, now, event, input);
+	serf_events_write(&w->serf_told, now, event, input);
 	const bool is_done = run_handler(w, input, retry, SERF_ATTEMPTS_MAX);
 
 	serf_events_record(&w->serf_told, now, event, is_done);
@@ -181,8 +181,8 @@ static int follow_members(struct watch *w, int64_t (*deliver)(struct watch *w))
 		if (w->code == EXIT_OK && w->feed.has_snapshot)
 			deadline_ms = deliver(w);
 	}
-	member_feed_fini(&w->feed);
-	json_input_fini(&w->json);
+	member_list_fini(&w->feed.snapshot.members);
+	member_list_fini(&w->json.delivered.members);
 	member_list_fini(&w->serf_told);
 	return w->code == EXIT_INTERRUPTED ? EXIT_OK : w->code;
 }

@@ -17,7 +17,6 @@ void event_queue_fini(struct event_queue *queue)
 		next = TAILQ_NEXT(item, link);
 		free(item);
 	}
-	event_queue_init(queue);
 }
 
 static struct queued_event *find_job(struct queued_event *from, struct id job)

@@ -40,16 +40,6 @@ static void save_if_due(struct job_watcher *w)
 		save(w);
 }
 
-/* Without any file, a restart would skip the events up to then. */
-static int save_first_cursor(struct job_watcher *w)
-{
-	const enum err err = state_file_save(&w->file, &w->queue);
-
-	if (err != OK)
-		return fail(EXIT_ERROR, "cannot write %s: %s", w->file.path, err_text(err));
-	return EXIT_OK;
-}
-
 /* --- Reading --- */
 
 static int request_page(struct job_watcher *w, struct bytes *body)
@@ -108,10 +98,15 @@ static int queue_page(struct job_watcher *w, struct job_events_page page)
 			event_queue_add(&w->queue, &event);
 	}
 	w->queue.cursor = page.next;
-	if (before.log == 0)
-		return save_first_cursor(w);
-	if (before.log != page.next.log || before.position != page.next.position)
+	if (before.log == 0) {
+		/* Without any file, a restart would skip the events up to then. */
+		const enum err err = state_file_save(&w->file, &w->queue);
+
+		if (err != OK)
+			return fail(EXIT_ERROR, "cannot write %s: %s", w->file.path, err_text(err));
+	} else if (before.log != page.next.log || before.position != page.next.position) {
 		w->is_unsaved = true;
+	}
 	return EXIT_OK;
 }
 

@@ -173,13 +173,8 @@ void json_input_write(const struct json_input *input, const struct member_snapsh
 
 void json_input_delivered(struct json_input *input, const struct member_snapshot *now)
 {
-	json_input_fini(input);
+	member_list_fini(&input->delivered.members);
 	input->has_delivered = true;
 	input->delivered.director = now->director;
 	member_list_keep_missing(&input->delivered.members, &now->members, 0);
-}
-
-void json_input_fini(struct json_input *input)
-{
-	member_list_fini(&input->delivered.members);
 }

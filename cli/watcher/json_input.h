@@ -9,10 +9,9 @@
 struct json_input {
 	bool with_director;
 	bool has_delivered;
-	struct member_snapshot delivered;
+	struct member_snapshot delivered; /* the caller frees its members */
 };
 
-void json_input_fini(struct json_input *input);
 /* Whether `now` differs from what was delivered in anything that the handler gets. */
 bool json_input_has_changes(const struct json_input *input, const struct member_snapshot *now);
 void json_input_write(const struct json_input *input, const struct member_snapshot *now, FILE *out);

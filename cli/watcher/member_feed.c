@@ -14,11 +14,6 @@
 #define RESPONSE_TIMEOUT_MS   10000
 #define FAILURE_BATCH_MS      2000
 
-void member_feed_fini(struct member_feed *feed)
-{
-	member_list_fini(&feed->snapshot.members);
-}
-
 static void sleep_until(int64_t deadline_ms)
 {
 	while (!wakeup_stop_requested && monotonic_ms() < deadline_ms)
@@ -132,7 +127,7 @@ static void update_snapshot(struct member_feed *feed, const struct table *listin
 	for (uint32_t i = 0; i < next.members.count; i++)
 		if (next.members.items[i].due_ms >= now_ms)
 			feed->refresh_ms = MIN(feed->refresh_ms, next.members.items[i].due_ms);
-	member_feed_fini(feed);
+	member_list_fini(&feed->snapshot.members);
 	feed->snapshot = next;
 	feed->has_snapshot = true;
 }

@@ -21,7 +21,7 @@ struct member_feed {
 	const struct member_filter *filter;
 	int64_t settle_ms, grace_ms;
 
-	struct member_snapshot snapshot;
+	struct member_snapshot snapshot; /* the caller frees its members */
 	bool has_snapshot;
 	struct membership_status status; /* from just before the last listing */
 	int64_t next_listing_ms;         /* the earliest time for another */
@@ -30,7 +30,6 @@ struct member_feed {
 	bool was_connected, outage_reported;
 };
 
-void member_feed_fini(struct member_feed *feed);
 /* Wait for a change or until the deadline, and update the snapshot. Waits out the absence of the
  * agent. Returns EXIT_OK, EXIT_INTERRUPTED if the watcher is to stop, or prints an error and
  * returns its exit code. */

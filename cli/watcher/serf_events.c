@@ -7,8 +7,15 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
+#include "core/config/label_overrides.h"
 
 #define TAG_PREFIX "SERF_TAG_"
+
+const char *const serf_event_names[] = {[SERF_FAILED] = "member-failed",
+					[SERF_LEAVE] = "member-leave",
+					[SERF_REAP] = "member-reap",
+					[SERF_JOIN] = "member-join",
+					[SERF_UPDATE] = "member-update"};
 
 /* What is due for one name. */
 struct step {
@@ -122,18 +129,6 @@ static void plan_fini(const struct plan *plan)
 	free(plan->steps);
 }
 
-bool serf_events_is_due(const struct member_list *told, const struct member_list *now,
-			enum serf_event event)
-{
-	const struct plan plan = plan_make(told, now);
-	bool is_due = false;
-
-	for (uint32_t i = 0; i < plan.count; i++)
-		is_due |= plan.steps[i].event == event;
-	plan_fini(&plan);
-	return is_due;
-}
-
 void serf_events_record(struct member_list *told, const struct member_list *now,
 			enum serf_event event, bool succeeded)
 {
@@ -163,30 +158,30 @@ static struct bytes role_label(const char *labels)
 {
 	struct bytes value;
 
-	for (struct bytes rest = bytes_str(labels); rest.len > 0;)
-		if (bytes_equal(bytes_split(bytes_split(rest, ',', &rest), '=', &value),
-				BYTES("role")))
-			return value;
-	return BYTES("");
+	bytes_split(label_find(labels, BYTES("role")), '=', &value);
+	return value.len > 0 ? value : BYTES("");
 }
 
 /* Serf escapes tabs and newlines, which node info cannot contain. */
-void serf_events_write(const struct member_list *told, const struct member_list *now,
+bool serf_events_write(const struct member_list *told, const struct member_list *now,
 		       enum serf_event event, FILE *out)
 {
 	const struct plan plan = plan_make(told, now);
+	bool is_due = false;
 
 	for (uint32_t i = 0; i < plan.count; i++) {
 		const struct watched_member *member = plan.steps[i].subject;
 
 		if (plan.steps[i].event != event)
 			continue;
-		const struct bytes role = role_label(member->labels);
-
-		fprintf(out, "%s\t%s\t%.*s\t%s\n", member->name, watched_member_ip(member).s,
-			BYTES_ARG(role), member->labels);
+		is_due = true;
+		if (out)
+			fprintf(out, "%s\t%s\t%.*s\t%s\n", member->name,
+				watched_member_ip(member).s, BYTES_ARG(role_label(member->labels)),
+				member->labels);
 	}
 	plan_fini(&plan);
+	return is_due;
 }
 
 static void set_variable(const char *name, struct bytes value)
@@ -229,7 +224,7 @@ static void unset_variables(const char *prefix)
 	}
 }
 
-static void set_environment(const struct watched_member *self, const char *event)
+void serf_events_set_environment(const struct watched_member *self, const char *event)
 {
 	const char *labels = self ? self->labels : "";
 
@@ -247,17 +242,6 @@ static void set_environment(const struct watched_member *self, const char *event
 	}
 }
 
-void serf_events_set_environment(const struct watched_member *self, enum serf_event event)
-{
-	static const char *const names[] = {[SERF_FAILED] = "member-failed",
-					    [SERF_LEAVE] = "member-leave",
-					    [SERF_REAP] = "member-reap",
-					    [SERF_JOIN] = "member-join",
-					    [SERF_UPDATE] = "member-update"};
-
-	set_environment(self, names[event]);
-}
-
 void serf_events_prepare_user(const struct watched_member *self, const struct user_event *event,
 			      FILE *out)
 {
@@ -265,7 +249,7 @@ void serf_events_prepare_user(const struct watched_member *self, const struct us
 	char time[24];
 
 	snprintf(time, sizeof(time), "%llu", (unsigned long long)event->lamport_time);
-	set_environment(self, is_query ? "query" : "user");
+	serf_events_set_environment(self, is_query ? "query" : "user");
 	set_variable(is_query ? "SERF_QUERY_NAME" : "SERF_USER_EVENT", event->name);
 	set_variable(is_query ? "SERF_QUERY_LTIME" : "SERF_USER_LTIME", bytes_str(time));
 	fprintf(out, "%.*s", BYTES_ARG(event->payload));

@@ -2,13 +2,14 @@
 #include "net/node/event_history.h"
 
 #include <inttypes.h>
-#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/crc.h"
 #include "core/base/grow.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/node_columns.h"
 
@@ -85,15 +86,9 @@ static bool is_restart(const struct event_history *history, const struct event *
 /* Never ID_MAP_NONE. */
 static uint32_t hash_zone_and_labels(const struct node_info *info)
 {
-	static const uint8_t key[crypto_shorthash_KEYBYTES];
-	char text[sizeof(info->zone) + sizeof(info->labels)];
-	uint8_t hash[crypto_shorthash_BYTES];
-	uint32_t value;
+	const struct bytes zone = bytes_of(info->zone, strlen(info->zone) + 1);
 
-	snprintf(text, sizeof(text), "%s\n%s", info->zone, info->labels);
-	crypto_shorthash(hash, (const uint8_t *)text, strlen(text), key);
-	memcpy(&value, hash, sizeof(value));
-	return value >> 1;
+	return crc32c(crc32c(0, zone), bytes_str(info->labels)) >> 1;
 }
 
 void event_history_add_update(struct event_history *history, const struct event *event,
@@ -122,24 +117,15 @@ static void member_alive(struct event_history *history, const struct event *even
 void event_history_member_changed(struct event_history *history, const struct event *event)
 {
 	const struct node_info *info = event->notification.member.info;
+	const enum member_state state = event->notification.member.state;
 
 	must(event->notification.kind == NOTIFY_MEMBER);
-	switch (event->notification.member.state) {
-	case MEMBER_ALIVE:
+	if (state == MEMBER_ALIVE)
 		member_alive(history, event);
-		return;
-	case MEMBER_SUSPECT:
-		return;
-	case MEMBER_DEAD:
-	case MEMBER_LEFT:
-		if (id_map_remove(&history->live_members, info->id) == ID_MAP_NONE)
-			return;
-		event_history_add(history, event,
-				  event->notification.member.state == MEMBER_LEFT ? "left"
-										  : kind_failed,
-				  info, "%s", "");
-		return;
-	}
+	else if (state != MEMBER_SUSPECT &&
+		 id_map_remove(&history->live_members, info->id) != ID_MAP_NONE)
+		event_history_add(history, event, state == MEMBER_LEFT ? "left" : kind_failed, info,
+				  "%s", "");
 }
 
 struct history_row {
@@ -179,11 +165,9 @@ static struct listing_cell history_cell(struct buffer *scratch, const void *data
 void event_history_list(const struct event_history *history, const struct node_info *self,
 			uint64_t after, struct listing_builder *listing)
 {
-	uint64_t overwritten = history->last_number > history->capacity
-				       ? history->last_number - history->capacity
-				       : 0;
+	uint64_t overwritten = max_u64(history->last_number, history->capacity) - history->capacity;
 
-	for (uint64_t i = after > overwritten ? after : overwritten; i < history->last_number; i++)
+	for (uint64_t i = max_u64(after, overwritten); i < history->last_number; i++)
 		listing_add_row(listing, history_cell,
 				&(struct history_row){self, entry_at(history, i + 1), i + 1});
 }

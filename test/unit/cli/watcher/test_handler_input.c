@@ -94,7 +94,7 @@ static void one_failure_in_the_largest_cluster_is_one_change(void **state)
 	assert_null(strstr(change + 1, "{\"type\""));
 	assert_true(strstr(text, "\"n777\"") > change);
 	free(text);
-	json_input_fini(&input);
+	member_list_fini(&input.delivered.members);
 	member_list_fini(&now.members);
 }
 
@@ -154,7 +154,7 @@ static void serf_handler_reaches_the_final_state_despite_failures(void **state)
 			continue;
 		assert_memory_equal(servers, expected, NAMES);
 		for (enum serf_event event = SERF_NONE + 1; event < SERF_EVENT_COUNT; event++)
-			assert_false(serf_events_is_due(&told, &now, event));
+			assert_false(serf_events_write(&told, &now, event, NULL));
 	}
 	member_list_fini(&told);
 	member_list_fini(&now);
