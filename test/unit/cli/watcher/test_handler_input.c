@@ -38,7 +38,11 @@ static char *json_text(const struct json_input *input, const struct member_snaps
 
 	json_input_write(input, now, out);
 	assert_int_equal(fclose(out), 0);
-	return text;
+	/* GCC takes the stream's buffer for a pointer to the local variable. */
+	char *copy = strdup(text);
+
+	free(text);
+	return copy;
 }
 
 static char *serf_text(const struct member_list *told, const struct member_list *now,
