@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "sched/keeper/os/cgroup.h"
@@ -17,15 +18,14 @@
 #define AGE_DIVISOR     20u
 /* The thread rests this many times as long as it has worked. */
 #define REST_FACTOR       30u
-#define ORPHANS_MAX       32u /* remembered for each job */
 #define THREAD_STACK_SIZE (256u << 10)
 
 struct sample {
 	uint64_t memory;
 	uint64_t resident; /* an upper bound that is cheap to get */
 	uint32_t process_count;
-	uint32_t orphan_count;
-	int32_t orphans[ORPHANS_MAX];
+	uint32_t orphan_count, orphan_capacity;
+	int32_t *orphans;
 };
 
 struct usage_probe {
@@ -51,6 +51,12 @@ struct usage_sampler {
 	uint32_t count;
 };
 
+static void free_probe(struct usage_probe *probe)
+{
+	free(probe->latest.orphans);
+	free(probe);
+}
+
 /* Whether the processes together may exceed what is already known. ru_maxrss covers a single one. */
 static bool may_be_peak(const struct usage_probe *probe)
 {
@@ -69,11 +75,14 @@ static void sample_procfs(struct process_tree *const *trees, uint32_t count)
 
 		if (probe == NULL)
 			continue;
-		probe->next.process_count++;
-		probe->next.resident += process->resident;
-		if (process->parent == keeper && process->session != probe->tree.leader &&
-		    probe->next.orphan_count < ORPHANS_MAX)
-			probe->next.orphans[probe->next.orphan_count++] = process->pid;
+		struct sample *next = &probe->next;
+
+		next->process_count++;
+		next->resident += process->resident;
+		if (process->parent == keeper && process->session != probe->tree.leader) {
+			GROW(next->orphans, next->orphan_capacity, next->orphan_count + 1, 16);
+			next->orphans[next->orphan_count++] = process->pid;
+		}
 	}
 	for (uint32_t i = 0; i < processes.count; i++) {
 		struct usage_probe *probe = processes.items[i].mark;
@@ -120,11 +129,12 @@ static void sample_all(struct usage_sampler *s)
 	for (uint32_t i = 0; i < count; i++) {
 		probe = (struct usage_probe *)trees[i];
 		probe->in_use = false;
+		free(probe->latest.orphans);
 		probe->latest = probe->next;
 		if (probe->latest.memory > probe->peak)
 			probe->peak = probe->latest.memory;
 		if (probe->removed)
-			free(probe);
+			free_probe(probe);
 	}
 	free(trees);
 }
@@ -244,7 +254,7 @@ uint64_t usage_sampler_remove(struct usage_sampler *s, struct usage_probe *probe
 	s->count--;
 	probe->removed = true;
 	if (!probe->in_use)
-		free(probe);
+		free_probe(probe);
 	pthread_mutex_unlock(&s->lock);
 	return peak;
 }
