@@ -26,12 +26,12 @@ static bool has_kills(const char *cgroup, const char *limit_file, const char *ev
 
 bool slurm_memory_was_exceeded(uint64_t limit)
 {
-	char text[4096];
-
-	if (limit == 0 || !read_file_string("/proc/self/cgroup", text, sizeof(text)))
+	if (limit == 0)
 		return false;
+	char *text = read_file_text("/proc/self/cgroup");
 	const struct words lines = words_split(text, "\n");
 
+	free(text);
 	for (uint32_t i = 0; i < lines.count; i++) {
 		const char *line = lines.items[i], *v1 = strstr(line, ":memory:");
 

@@ -3,9 +3,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#include "core/base/bytes_ops.h"
 
 static ssize_t read_some(int fd, void *out, size_t size)
 {
@@ -115,4 +118,13 @@ bool read_file_string(const char *path, char *out, size_t size)
 
 	out[len > 0 ? len : 0] = '\0';
 	return len >= 0;
+}
+
+char *read_file_text(const char *path)
+{
+	struct buffer text = BUFFER_INIT(SSIZE_MAX);
+
+	(void)file_read_at(AT_FDCWD, path, &text);
+	buffer_must_append(&text, bytes_of("", 1));
+	return (char *)text.data;
 }

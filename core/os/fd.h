@@ -28,5 +28,7 @@ bool file_read_at(int directory, const char *name, struct buffer *out);
 ssize_t read_file_start(const char *path, char *out, size_t size);
 /* The same, as a string that is empty if the file cannot be opened. Returns false then. */
 bool read_file_string(const char *path, char *out, size_t size);
+/* The same without a limit, for the kernel's files. The caller frees the result. */
+char *read_file_text(const char *path);
 
 #endif

@@ -55,23 +55,20 @@ void machine_size_apply_cgroup(const char *directory, uint64_t *cpu_percent, uin
  * controllers; version 2 lists none. */
 static void apply_own_cgroups(uint64_t *cpu_percent, uint64_t *memory)
 {
-	char line[PATH_MAX], directory[PATH_MAX];
-	FILE *file = fopen("/proc/self/cgroup", "re");
+	char *text = read_file_text("/proc/self/cgroup");
+	char directory[PATH_MAX], *rest;
 
-	if (!file)
-		return;
-	while (fgets(line, sizeof(line), file)) {
+	for (char *line = strtok_r(text, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
 		char *controllers = strchr(line, ':');
 		char *path = controllers ? strchr(controllers + 1, ':') : NULL;
 
 		if (!path)
 			continue;
 		*path++ = '\0';
-		path[strcspn(path, "\n")] = '\0';
 		snprintf(directory, sizeof(directory), CGROUP_ROOT "/%s%s", controllers + 1, path);
 		machine_size_apply_cgroup(directory, cpu_percent, memory);
 	}
-	fclose(file);
+	free(text);
 }
 
 static uint64_t positive_sysconf(int name)

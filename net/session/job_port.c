@@ -28,10 +28,9 @@ struct sockets {
 
 void job_port_init(struct job_port *p, struct channels *channels, uint16_t port, int32_t leader)
 {
-	char cgroups[4096], *rest;
+	char *cgroups = read_file_text("/proc/self/cgroup"), *rest;
 	struct spawn_request own = {.cgroup = "", .env = (const char *const *)environ};
 
-	procfs_read_text(getpid(), "cgroup", cgroups, sizeof(cgroups));
 	for (char *line = strtok_r(cgroups, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
 		if (strstr(line, "/slot-") != NULL)
 			own.cgroup = strchr(line, '/');
@@ -41,6 +40,7 @@ void job_port_init(struct job_port *p, struct channels *channels, uint16_t port,
 		.diag_fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG)};
 	process_tree_init(&p->tree, &own);
 	p->tree.leader = leader;
+	free(cgroups);
 }
 
 /* --- Sockets --- */

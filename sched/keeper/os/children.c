@@ -116,13 +116,13 @@ struct children {
 struct children *children_open(const char *user, const char *cgroup, const char **error)
 {
 	struct children *c = must_calloc(1, sizeof(*c));
-	char proc_cgroup[4096];
+	char *proc_cgroup = read_file_text("/proc/self/cgroup");
 
 	LIST_INIT(&c->running);
 	LIST_INIT(&c->polled);
 	LIST_INIT(&c->joining);
-	read_file_string("/proc/self/cgroup", proc_cgroup, sizeof(proc_cgroup));
 	controllers_init(&c->controllers, cgroup, "/sys/fs/cgroup", proc_cgroup);
+	free(proc_cgroup);
 	c->sampler = usage_sampler_open();
 	c->launcher = launcher_open(user, &c->controllers, error);
 	c->inotify_fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);

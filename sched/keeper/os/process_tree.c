@@ -36,20 +36,24 @@ static bool ends_with(const char *text, const char *suffix)
 static struct process_tree *match_cgroup(struct process_tree *const *trees, uint32_t count,
 					 int32_t pid)
 {
-	char text[4096], *rest;
+	struct process_tree *found = NULL;
+	char file[32], *rest;
 
-	procfs_read_text(pid, "cgroup", text, sizeof(text));
+	snprintf(file, sizeof(file), "/proc/%d/cgroup", (int)pid);
+	char *text = read_file_text(file);
+
 	for (char *line = strtok_r(text, "\n", &rest); line != NULL;
 	     line = strtok_r(NULL, "\n", &rest)) {
 		const char *path = strchr(line, '/');
 
 		if (path == NULL || strstr(path, "/slot-") == NULL)
 			continue;
-		for (uint32_t i = 0; i < count; i++)
+		for (uint32_t i = 0; found == NULL && i < count; i++)
 			if (ends_with(trees[i]->cgroup, path))
-				return trees[i];
+				found = trees[i];
 	}
-	return NULL;
+	free(text);
+	return found;
 }
 
 static bool markers_match(const struct process_tree *tree, const char *environment, size_t len)
