@@ -404,9 +404,10 @@ static int check_choices(const struct command_line *line)
 	for (uint32_t i = 0; i < line->option_count; i++) {
 		const struct option_use *use = &line->options[i];
 		const struct command_option *option = use->option;
+		const bool is_overridden =
+			!option->max_count && use != option_find(line, option->name);
 
-		if (option->choices && use == option_find(line, option->name) &&
-		    !is_choice(option, use->value))
+		if (option->choices && !is_overridden && !is_choice(option, use->value))
 			return fail(EXIT_USAGE, "%s takes %s, not `%s`", option->name,
 				    command_choices(option).s, use->value);
 	}

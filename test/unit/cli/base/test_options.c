@@ -31,6 +31,7 @@ static const struct command_option options[] = {
 	{.name = "--force", .alias = "-f"},
 	{.name = "--name", .alias = "-n", .value = "NAME", .max_len = 8},
 	{.name = "--tag", .value = "TAG", .max_count = 3, .set = append_value},
+	{.name = "--accept", .value = "FORMAT", .choices = formats, .max_count = 2},
 	{0},
 };
 
@@ -215,6 +216,9 @@ static void table_limits_are_enforced(void **state)
 	assert_rejected("run --name", "--name needs a value");
 	assert_rejected("run --force=yes", "does not take a value");
 	assert_rejected("run -o xml", "takes table or json, not `xml`");
+	assert_accepted("run -o xml -o json");
+	assert_accepted("run --accept table --accept json");
+	assert_rejected("run --accept xml --accept json", "takes table or json, not `xml`");
 	assert_rejected("run --tag a --tag b --tag c --tag d", "at most 3 times");
 	assert_rejected("put a", "missing option `--cron`");
 }
