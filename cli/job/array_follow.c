@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/base/fail.h"
 #include "cli/client/arguments.h"
 #include "cli/client/pipeline.h"
 #include "cli/job/printer.h"
@@ -97,7 +98,7 @@ static int fetch_range(struct client *c, struct id array, struct buffer *storage
 	if (code != EXIT_OK)
 		return code;
 	if (table_decode(body, &table) != OK)
-		return EXIT_ERROR;
+		return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
 	const struct bytes indexes =
 		column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_INDEXES]).text;
 	const struct listing_cell next =
@@ -107,7 +108,7 @@ static int fetch_range(struct client *c, struct id array, struct buffer *storage
 		(uint32_t)column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_WAITING]).number;
 	table_fini(&table);
 	if (indexes.len == 0 || job_array_parse_list(indexes, storage, out))
-		return EXIT_ERROR;
+		return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
 	counts->reached = next.kind != CELL_NIL && next.number <= out->last
 				  ? job_array_position(out, (uint32_t)next.number)
 				  : job_array_count(out) - counts->waiting;

@@ -73,8 +73,7 @@ static void serve_until_closed(struct world *w, int fd)
 	frame_reader_fini(&reader);
 }
 
-/* Returns the number of elements whose output `logs` reports as lost. */
-static uint32_t count_lost(struct world *w, struct id array)
+static struct logs_command read_logs(struct world *w, struct id array)
 {
 	struct logs_command command = {.array = array, .client.next_request_id = 1};
 	pthread_t thread;
@@ -89,6 +88,14 @@ static uint32_t count_lost(struct world *w, struct id array)
 	serve_until_closed(w, pair[1]);
 	assert_int_equal(pthread_join(thread, NULL), 0);
 	close(pair[1]);
+	return command;
+}
+
+/* Returns the number of elements whose output `logs` reports as lost. */
+static uint32_t count_lost(struct world *w, struct id array)
+{
+	const struct logs_command command = read_logs(w, array);
+
 	assert_int_equal(command.code, EXIT_OK);
 	return command.result.lost;
 }
@@ -124,10 +131,20 @@ static void last_elements_are_not_lost_while_their_start_is_committed(void **sta
 	assert_int_equal(lost, 0);
 }
 
+static void response_without_indexes_is_explained(void **state)
+{
+	struct world *w = empty_world(state);
+	const struct logs_command command = read_logs(w, submit_spec(w, &(struct job_spec){0}));
+
+	assert_int_equal(command.code, EXIT_ERROR);
+	assert_non_null(strstr(command.client.error, "cannot decode the response"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(last_elements_are_not_lost_while_their_start_is_committed),
+		trace_test(response_without_indexes_is_explained),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
