@@ -98,7 +98,7 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 		args.record = buffer_bytes(&d->scratch.record);
 	}
 	error = error ? error : group_record_validate(args.name, &record);
-	if (!error && d->workers.group_count > WORKER_GROUPS_MAX)
+	if (!error && !current && d->workers.group_count > WORKER_GROUPS_MAX)
 		error = "there are too many groups";
 	if (!error && certified_constraints_exist(record.constraints))
 		error = certified_labels_check_available(d, &code);
