@@ -20,9 +20,8 @@
 #include "core/proto/credentials.h"
 #include "net/os/sockaddr.h"
 
-#define HELPER_NAME   "witan-http"
-#define VARIABLES_MAX 16u
-#define BACKLOG       4096
+#define HELPER_NAME "witan-http"
+#define BACKLOG     4096
 /* The helper of a killed agent holds the port for a moment longer than the agent lives. */
 #define BIND_ATTEMPTS_MAX 20u
 #define BIND_RETRY_MS     50u
@@ -251,27 +250,31 @@ static void on_ping_timer(uv_timer_t *timer)
 	kill(s->child->pid, SIGKILL);
 }
 
-/* Our environment may hold secrets. Pass on only what configures the helper's libraries. */
-static void select_environment(char *out[VARIABLES_MAX + 1])
+/* Our environment may hold secrets. Pass on only what configures the helper's libraries.
+ * The caller frees the array. */
+static char **select_environment(void)
 {
 	static const char *const prefixes[] = {"LD_", "GNUTLS_", "ASAN_", "UBSAN_", "TSAN_", NULL};
-	uint32_t count = 0;
+	size_t total = 0, count = 0;
 
-	for (char **variable = environ; *variable && count < VARIABLES_MAX; variable++)
+	while (environ[total])
+		total++;
+	char **out = must_calloc(total + 1, sizeof(*out));
+
+	for (char **variable = environ; *variable; variable++)
 		for (const char *const *prefix = prefixes; *prefix; prefix++)
 			if (strncmp(*variable, *prefix, strlen(*prefix)) == 0)
 				out[count++] = *variable;
-	out[count] = NULL;
+	return out;
 }
 
 /* Returns 0, with the child's pid and descriptors set, or an errno. */
 static int spawn_helper(char *program, int listener, struct https_child *child)
 {
 	char *argv[] = {program, NULL};
-	char *environment[VARIABLES_MAX + 1];
+	char **environment = select_environment();
 	int pairs[CHANNEL_COUNT][2], opened = 0, rc;
 
-	select_environment(environment);
 	while (opened < CHANNEL_COUNT &&
 	       socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pairs[opened]) == 0)
 		opened++;
@@ -295,6 +298,7 @@ static int spawn_helper(char *program, int listener, struct https_child *child)
 		if (rc != 0)
 			close(pairs[i][0]);
 	}
+	free(environment);
 	return rc;
 }
 
