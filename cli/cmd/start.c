@@ -20,6 +20,7 @@
 #include "cli/setup/unattended.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
+#include "core/os/gpu_detect.h"
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
 #include "net/os/log_queue.h"
@@ -274,6 +275,8 @@ static int run_start(struct command_context *ctx)
 	if (agent.log == NULL)
 		return fail(EXIT_CONFIG, "%s", error);
 	agent.gpus = gpu_settings_detect(config);
+	if (agent.gpus && gpu_detect_omits_some())
+		write_log(&agent, LOG_LEVEL_WARN, clock_wall_us(), "", GPUS_OMITTED_MESSAGE);
 	offer_gpus(&agent, config);
 
 	struct loop_options options = {

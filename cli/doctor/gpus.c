@@ -74,6 +74,8 @@ void doctor_check_gpus(struct doctor *d)
 		finding_warning(f, "gpus", "no NVIDIA or AMD GPU is found; is its driver loaded?");
 	else if (check_devices(f, gpus))
 		finding_ok(f, "gpus", "%u found, such as %s", gpus->count, gpus->items[0].model);
+	if (gpu_detect_omits_some())
+		finding_warning(f, "gpus", GPUS_OMITTED_MESSAGE);
 	if (gpus && is_auto && !gpu_list_has_uuids(gpus))
 		finding_warning(f, "gpus", "some have no UUID, so jobs can open all of them");
 	if (gpus && gpus->vendor == GPU_NVIDIA && !has_cdi_file())

@@ -11,11 +11,10 @@
 #include "core/base/must.h"
 #include "core/os/fd.h"
 
-#define NVIDIA_MAJOR  195u
-#define DRM_MAJOR     226u
-#define KFD_NODES     "/sys/class/kfd/kfd/topology/nodes"
-#define KFD_NODES_MAX 256u
-#define TEXT_SIZE     4096u
+#define NVIDIA_MAJOR 195u
+#define DRM_MAJOR    226u
+#define KFD_NODES    "/sys/class/kfd/kfd/topology/nodes"
+#define TEXT_SIZE    4096u
 
 /* The rest of the line that starts with `key`, without leading blanks; or "". */
 static const char *find_value(const char *text, const char *key)
@@ -38,16 +37,20 @@ static void copy_line(char *out, size_t size, const char *line)
 	snprintf(out, size, "%.*s", (int)strcspn(line, "\n"), line);
 }
 
-static void find_nvidia(struct gpu_list *list)
+/* This and find_amd() return the number of GPUs, including those that do not fit. */
+static uint32_t find_nvidia(struct gpu_list *list)
 {
 	char text[TEXT_SIZE];
 	glob_t files;
+	uint32_t total = 0;
 
 	if (glob("/proc/driver/nvidia/gpus/*/information", 0, NULL, &files) != 0)
-		return;
-	for (size_t i = 0; i < files.gl_pathc && list->count < GPUS_MAX; i++) {
+		return 0;
+	for (size_t i = 0; i < files.gl_pathc; i++) {
 		if (!read_file_string(files.gl_pathv[i], text, sizeof(text)) ||
 		    strncmp(find_value(text, "GPU Excluded:"), "Yes", 3) == 0)
+			continue;
+		if (++total > GPUS_MAX)
 			continue;
 		struct gpu *gpu = &list->items[list->count++];
 
@@ -59,6 +62,7 @@ static void find_nvidia(struct gpu_list *list)
 		gpu->minor = (uint32_t)find_number(text, "Device Minor:");
 	}
 	globfree(&files);
+	return total;
 }
 
 static void describe_amd(struct gpu *gpu, uint32_t node, const char *properties)
@@ -82,29 +86,32 @@ static void describe_amd(struct gpu *gpu, uint32_t node, const char *properties)
 			 target / 10000, target / 100 % 100, target % 100);
 }
 
-static void find_amd(struct gpu_list *list)
+static uint32_t find_amd(struct gpu_list *list)
 {
 	char path[PATH_MAX], text[TEXT_SIZE];
+	uint32_t total = 0;
 
-	for (uint32_t node = 0; node < KFD_NODES_MAX && list->count < GPUS_MAX; node++) {
+	for (uint32_t node = 0;; node++) {
 		snprintf(path, sizeof(path), KFD_NODES "/%u/properties", node);
 		if (!read_file_string(path, text, sizeof(text)))
 			break;
-		if (find_number(text, "simd_count ") > 0) /* the others are CPUs */
+		if (find_number(text, "simd_count ") == 0) /* a CPU */
+			continue;
+		if (++total <= GPUS_MAX)
 			describe_amd(&list->items[list->count++], node, text);
 	}
 	/* The partitions of one card share its id. */
 	for (uint32_t i = list->count; i-- > 1;)
 		if (strcmp(list->items[i].uuid, list->items[i - 1].uuid) == 0)
 			list->items[i].uuid[0] = '\0';
+	return total;
 }
 
 struct gpu_list *gpu_detect(void)
 {
 	struct gpu_list *list = must_calloc(1, sizeof(*list));
 
-	find_nvidia(list);
-	if (list->count == 0) {
+	if (find_nvidia(list) == 0) {
 		list->vendor = GPU_AMD;
 		find_amd(list);
 	}
@@ -112,4 +119,12 @@ struct gpu_list *gpu_detect(void)
 		return list;
 	free(list);
 	return NULL;
+}
+
+bool gpu_detect_omits_some(void)
+{
+	struct gpu_list list = {0};
+	const uint32_t nvidia_count = find_nvidia(&list);
+
+	return (nvidia_count > 0 ? nvidia_count : find_amd(&list)) > GPUS_MAX;
 }
