@@ -65,8 +65,7 @@ static uint64_t assigned_us(const struct director *d, const struct job_entry *en
 	return applied.assigned_us;
 }
 
-/* A worker refuses to kill an attempt that it does not know, but its previous agent may have run it. */
-static bool was_forgotten(const struct job_entry *entry, const struct attempt_report *report)
+bool accounting_was_forgotten(const struct job_entry *entry, const struct attempt_report *report)
 {
 	return report->kind == REPORT_REFUSED && entry->worker &&
 	       entry->worker->boot != entry->worker_boot && report->code == 0;
@@ -75,7 +74,7 @@ static bool was_forgotten(const struct job_entry *entry, const struct attempt_re
 /* An attempt that was sent to a worker and never reported is assumed to have started. */
 static bool has_started(const struct job_entry *entry, const struct attempt_report *report)
 {
-	if (!report || was_forgotten(entry, report))
+	if (!report || accounting_was_forgotten(entry, report))
 		return !entry->preassigned;
 	if (report->kind == REPORT_REFUSED)
 		return report->code == CODE_LOST || report->code == REFUSAL_DAMAGED_FILES;

@@ -31,6 +31,8 @@ struct accounting_state {
 
 void accounting_init(struct director *d);
 void accounting_fini(struct director *d);
+/* A worker refuses to kill an attempt that it does not know, but its previous agent may have run it. */
+bool accounting_was_forgotten(const struct job_entry *entry, const struct attempt_report *report);
 /* Name the report that causes the following changes. Pass NULL afterwards. */
 void accounting_set_report(struct director *d, const struct attempt_report *report);
 /* Compare `job` with its entry, which still shows the previous state. Returns the record to stage:

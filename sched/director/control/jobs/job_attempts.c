@@ -119,9 +119,7 @@ static void schedule_backoff_end(struct director *d, const struct worker_entry *
 void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 				 const struct attempt_report *report, const struct peer *peer)
 {
-	/* Only the agent that got the assignment knows that an unknown attempt never started. */
-	const bool is_later_agent = entry->worker && entry->worker->boot != entry->worker_boot;
-	const bool was_lost = report->code == CODE_LOST || (report->code == 0 && is_later_agent);
+	const bool was_lost = report->code == CODE_LOST || accounting_was_forgotten(entry, report);
 	char reason[JOB_REASON_MAX];
 	struct pending_batch *batch;
 	struct job job;
