@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "cli/client/arguments.h"
-#include "cli/client/pages.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "sched/api/limits.h"

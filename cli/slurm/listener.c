@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <sodium.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "cli/base/clock.h"

@@ -3,7 +3,6 @@
 
 #include <endian.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "core/base/limits.h"
 #include "core/base/must.h"

@@ -1,7 +1,6 @@
 /* Starts the witan-fetch process and exchanges requests and responses with it. */
 #include "net/uv/fetch.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

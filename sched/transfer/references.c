@@ -3,7 +3,6 @@
 #include "sched/api/services.h"
 #include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
-#include "sched/job/state_key.h"
 #include "sched/job/stored_upload.h"
 #include "sched/job/submit_request.h"
 #include "sched/transfer/internal.h"

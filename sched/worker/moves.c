@@ -2,7 +2,6 @@
 #include "sched/worker/moves.h"
 
 #include "core/base/minmax.h"
-#include "core/base/must.h"
 #include "sched/proto/result_moves.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/unfetched.h"

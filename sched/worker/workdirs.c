@@ -1,7 +1,6 @@
 /* Lifecycle of shared workdirs: tracks their use, asks the director about idle ones, and removes
  * them. */
 #include "core/base/minmax.h"
-#include "core/base/must.h"
 #include "sched/worker/internal.h"
 
 #define IDLE_REPORT_INTERVAL_US UINT64_C(60000000)

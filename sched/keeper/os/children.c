@@ -2,7 +2,6 @@
 #include "sched/keeper/os/children.h"
 
 #include <dirent.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>

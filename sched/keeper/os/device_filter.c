@@ -2,7 +2,6 @@
 #include "sched/keeper/os/device_filter.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <linux/bpf.h>
 #include <stddef.h>
 #include <stdlib.h>

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "core/base/must.h"
 #include "core/proto/node_info.h"
 
 bool embedded_is_scheduler(const struct embedded_store *s)

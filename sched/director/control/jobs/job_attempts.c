@@ -11,7 +11,6 @@
 #include "sched/director/control/workers/preassign.h"
 #include "sched/job/codec.h"
 #include "sched/job/gang.h"
-#include "sched/job/state_key.h"
 
 void job_attempts_reset(struct director *d)
 {

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/auth/records.h"
 #include "sched/director/control/context.h"
