@@ -5,6 +5,7 @@
         builder plus git, make and a clone in which the quick start has built the package
           source  plus this version and the previous one, built for `make install`
         stock   plus the package file and its declared dependencies, since the VMs have no outside network
+          upgradable  plus the package file of 0.3.0, in ~/previous
 """
 import functools
 import hashlib
@@ -16,6 +17,7 @@ from support import TOP, USER, quick_start
 
 CODENAMES = {12: "bookworm", 13: "trixie"}
 PREVIOUS = "65bd012"
+FIRST_WITH_MEMBERS = "a61556d5"  # 0.3.0
 # Unit tests that talk to the kernel. The source suite runs them in the VM.
 KERNEL_TESTS = [f"build/release/test/unit/sched/keeper/os/test_{name}" for name in
                 ("keeper_process", "keeper_tree", "exec", "output_pump", "dir_pool", "self_test_run")]
@@ -123,6 +125,19 @@ class Release:
         root.copy_from(self.system)
         self.add_dependencies(root)
         root.run("mkdir build && cp witan_*.deb build")
+
+    @cached(uses_source=True)
+    def upgradable(self, root):
+        root.copy_from(self.stock)
+        scratch = self.rootfs("previous-builder")
+        scratch.remove()
+        scratch.copy_from(self.builder)
+        host(*GIT, "archive", "--prefix=previous/", "-o", scratch.path / "srv/previous.tar", FIRST_WITH_MEMBERS)
+        scratch.run("tar -xf /srv/previous.tar && cd previous && make deb")
+        package, = (scratch.path / f"home/{USER}/previous/build").glob("witan_*.deb")
+        root.run("mkdir previous")
+        shutil.copy(package, root.path / f"home/{USER}/previous")
+        scratch.remove()
 
     @cached(uses_source=True)
     def source(self, root):
