@@ -125,7 +125,7 @@ static bool is_removed(const struct swim *s, const struct member *member)
 uint32_t swim_find_removable(struct swim *s, const char *name, const struct member **out)
 {
 	struct listing_query query = {0};
-	uint32_t tombstones = 0;
+	uint32_t tombstones = 0, best_rank = 1;
 
 	*out = NULL;
 	bytes_to_string(bytes_str(name), query.worker, sizeof(query.worker));
@@ -135,9 +135,18 @@ uint32_t swim_find_removable(struct swim *s, const char *name, const struct memb
 		if (member->info == NULL || member->info->roles != ROLE_MEMBER)
 			continue;
 		const struct node_info *info = swim_node_info(s, member->info->id);
+		/* A whole id comes before a name, and a name before an id prefix. */
+		const uint32_t rank = strcmp(id_text(info->id).s, name) == 0 ? 3
+				      : strcmp(info->name, name) == 0        ? 2
+									     : 1;
 
-		if (!listing_query_matches_worker(&query, info->id, info->name))
+		if (rank < best_rank || !listing_query_matches_worker(&query, info->id, info->name))
 			continue;
+		if (rank > best_rank) {
+			best_rank = rank;
+			tombstones = 0;
+			*out = NULL;
+		}
 		const bool is_tombstone = !member_is_live(member) && !is_removed(s, member);
 
 		if (is_tombstone || *out == NULL || is_removed(s, *out))
