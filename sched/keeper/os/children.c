@@ -941,24 +941,25 @@ uint32_t children_kill_leftovers(const char *node, const char *cgroup)
 {
 	static char environment[JOB_TEXT_MAX];
 	char entry[MARKER_SIZE];
-	struct procfs_snapshot processes;
+	const struct dirent *process;
 	uint32_t killed = 0;
 
 	clear_cgroups(cgroup);
-	if (node[0] == '\0')
+	DIR *directory = node[0] == '\0' ? NULL : opendir("/proc");
+
+	if (directory == NULL)
 		return 0;
 	snprintf(entry, sizeof(entry), "WITAN_NODE=%s", node);
-	procfs_snapshot_init(&processes);
-	for (uint32_t i = 0; i < processes.count; i++) {
-		const struct procfs_process *process = &processes.items[i];
-		size_t len = 0;
+	while ((process = readdir(directory)) != NULL) {
+		const pid_t pid = (pid_t)strtol(process->d_name, NULL, 10);
+		const size_t len =
+			pid > 0 ? procfs_read_environment(pid, environment, sizeof(environment))
+				: 0;
 
-		if (process->pid != getpid() && process->pid != getppid())
-			len = procfs_read_environment(process->pid, environment,
-						      sizeof(environment));
-		if (len > 0 && procfs_environment_has(environment, len, entry))
-			killed += kill(process->pid, SIGKILL) == 0;
+		if (procfs_environment_has(environment, len, entry) && pid != getpid() &&
+		    pid != getppid())
+			killed += kill(pid, SIGKILL) == 0;
 	}
-	procfs_snapshot_fini(&processes);
+	closedir(directory);
 	return killed;
 }

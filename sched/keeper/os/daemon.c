@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <getopt.h>
 #include <libgen.h>
-#include <malloc.h>
 #include <poll.h>
 #include <pwd.h>
 #include <signal.h>
@@ -588,7 +587,6 @@ static int serve(struct options *options, struct delegation cgroup, int activati
 	if (!daemon_init(&d, options, &cgroup))
 		return 78;
 	update_pid_file(options->socket, true);
-	(void)malloc_trim(0); /* the search for leftovers listed every process of the machine */
 	while (!d.exiting)
 		poll_once(&d);
 	flush_to_agent(&d);

@@ -38,14 +38,14 @@ static enum outcome await_exit(pid_t pid, struct os_error *error)
 {
 	int status = 0;
 
-	for (int ms = 0; waitpid(pid, &status, WNOHANG) == 0; ms++) {
-		if (ms == EXIT_TIMEOUT_MS) {
+	for (int ms = 0; waitpid(pid, &status, WNOHANG) == 0; ms += 1 + ms / 8) {
+		if (ms >= EXIT_TIMEOUT_MS) {
 			kill(pid, SIGKILL);
 			errno = ETIMEDOUT;
 			os_error_set(error, "waitpid", "");
 			return TRIAL_INCONCLUSIVE;
 		}
-		poll(NULL, 0, 1);
+		poll(NULL, 0, 1 + ms / 8); /* less often on a busy machine */
 	}
 	if (status == 0)
 		return TRIAL_WORKED;
