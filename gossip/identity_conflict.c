@@ -48,7 +48,8 @@ void conflict_handle_node_info(struct swim *s, struct bytes encoded)
 	struct node_info info;
 
 	if (node_info_decode(encoded, &info) != OK || !id_equal(info.id, self->id) ||
-	    info.boot <= self->boot || !authenticate_own_info(s, &info))
+	    info.boot <= self->boot || info.boot - self->boot > BOOT_STEP_MAX ||
+	    !authenticate_own_info(s, &info))
 		return;
 	if (addr_equal(info.addr, self->addr)) {
 		notify_superseded(s, info.boot);

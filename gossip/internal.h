@@ -193,8 +193,10 @@ struct swim {
 	uint64_t last_token;      /* numbers VERIFY and PUT effects */
 	struct peer sync_peer;    /* next anti-entropy partner; id_none if none is scheduled */
 	uint64_t last_sync_us;
-	uint32_t bulk_syncs_left;   /* see send.c */
-	uint64_t backoff_until_us;  /* see back_off() in sync.c */
+	uint32_t bulk_syncs_left;  /* see send.c */
+	uint64_t backoff_until_us; /* see backoff.c */
+	uint64_t starts_drained_us;
+	uint32_t peer_view_size;    /* from the last digest if far above ours, else 0 */
 	uint64_t joins_gossiped_us; /* when gossip would have spread the joins so far */
 	uint64_t matched_digest;    /* our digest at the last comparison */
 	uint32_t digest_matches;    /* consecutive peer digests equal to it */
@@ -408,7 +410,7 @@ void conflict_handle_node_info(struct swim *s, struct bytes encoded);
 void probe_tick(struct swim *s);
 void probe_turn(struct swim *s);
 /* Call when a stream to `id` breaks or is refused. */
-void probe_handle_broken_link(struct swim *s, struct id id);
+void probe_handle_broken_link(struct swim *s, struct id id, bool refused);
 /* Probe a member that another node suspects, with a probability such that about three members of
  * the view do. */
 void probe_verify_suspect(struct swim *s, uint32_t slot);
@@ -431,6 +433,14 @@ uint32_t sweep_next_target(struct swim *s, uint32_t confirmations);
 void sweep_record_sender(struct swim *s, struct id id);
 /* Pick members that a sweep has heard within the last probe interval. Returns how many. */
 uint32_t sweep_pick_responders(struct swim *s, uint32_t except, uint32_t *out, uint32_t max);
+
+/* --- backoff.c --- */
+
+/* A member is new, or has restarted. */
+void backoff_record_start(struct swim *s);
+bool backoff_is_mass_start(const struct swim *s);
+/* An answer, or a timer of this node, has taken `delay_us`. */
+void backoff_record_delay(struct swim *s, uint64_t delay_us);
 
 /* --- sync.c: push-pull sync --- */
 

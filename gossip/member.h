@@ -57,7 +57,7 @@ struct member {
 	uint8_t state;       /* enum member_state */
 	bool in_summary;     /* appears in the sync summary being merged */
 	bool revived;        /* refuted its death in this boot, other than after a partition */
-	uint8_t refutations; /* grows with each suspicion refuted in close succession */
+	uint8_t tolerated_failures; /* grows with each suspicion refuted in close succession */
 };
 
 static_assert(sizeof(struct member) <= 48, "a member and its list entries must fit in 64 bytes");

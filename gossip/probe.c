@@ -22,6 +22,7 @@
 #define RING_STRIDE              1000003u
 #define SWEEP_TICKS_PER_INTERVAL 10u
 #define SWEEP_PINGS_PER_TICK     10u
+#define BACKOFF_FAILURES         4u /* failed probes that are blamed on a mass start */
 /* An ack is late if its ping was among this many up to the last failed probe. */
 #define LATE_SEQ_RANGE 256u
 
@@ -71,8 +72,7 @@ static struct probe *find_unused_probe(struct swim *s)
 
 static uint64_t scaled_us(const struct swim *s, uint32_t ms)
 {
-	if (swim_size(s) >= LARGE_VIEW_MIN &&
-	    s->now_us + probe_interval_us(s) * HEALTH_SCORE_MAX < s->backoff_until_us)
+	if (swim_is_backing_off(s))
 		return ms * UINT64_C(1000) * HEALTH_SCORE_MAX;
 	return has_feature(s, SWIM_LHA_PROBE) ? health_scale_us(&s->health, ms)
 					      : ms * UINT64_C(1000);
@@ -302,9 +302,9 @@ static void send_ping_reqs(struct swim *s, struct probe *probe, uint32_t slot)
 	}
 }
 
-/* A broken stream starts an extra probe with short timeouts. A break during a probe is taken to be
- * the fallback connection being refused: the host is up, but the process is gone. */
-void probe_handle_broken_link(struct swim *s, struct id id)
+/* A broken stream starts an extra probe with short timeouts. A connection that is refused during a
+ * probe shows that the process is gone. Any other break may be a slow peer's timeout. */
+void probe_handle_broken_link(struct swim *s, struct id id, bool refused)
 {
 	uint32_t slot = member_table_find(&s->members, id);
 	struct probe *probe = find_probe(s, id);
@@ -314,11 +314,11 @@ void probe_handle_broken_link(struct swim *s, struct id id)
 	    !member_is_live(member_table_at(&s->members, slot)))
 		return;
 	if (probe != NULL) {
-		probe->port_closed = true;
+		probe->port_closed |= refused;
 		return;
 	}
 	probe = start_probe(s, slot, false);
-	if (probe == NULL)
+	if (probe == NULL || (swim_is_backing_off(s) && !refused))
 		return;
 	probe->indirect_us = s->now_us + timeout_us / 5;
 	probe->deadline_us = s->now_us + timeout_us;
@@ -334,8 +334,9 @@ static bool check_connectivity(struct swim *s, const struct probe *probe)
 {
 	if (!has_feature(s, SWIM_NACK_CONFIRM) || probe->helper_count == 0 || probe->nack_mask != 0)
 		return true;
-	if (s->now_us - s->last_received_us >=
-	    transition_suspicion_params(s).max_ms * UINT64_C(1000))
+	if (!swim_is_backing_off(s) &&
+	    s->now_us - s->last_received_us >=
+		    transition_suspicion_params(s).max_ms * UINT64_C(1000))
 		transition_all_to_dead(s);
 	return false;
 }
@@ -360,8 +361,10 @@ static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t s
 			sweep_extend(s);
 	}
 	probe->seq = 0;
-	if (check_connectivity(s, probe) &&
-	    (probe->port_closed || failures > transition_tolerated_failures(s, member)))
+	const uint32_t tolerated = transition_tolerated_failures(s, member) +
+				   (swim_is_backing_off(s) ? BACKOFF_FAILURES : 0);
+
+	if (check_connectivity(s, probe) && (probe->port_closed || failures > tolerated))
 		transition_probe_failed(s, slot, (uint32_t)__builtin_popcount(probe->confirm_mask),
 					probe->port_closed);
 	const bool is_tolerated = member->state == MEMBER_ALIVE && nacks > 0;
@@ -465,6 +468,8 @@ static void handle_unmatched_ack(struct swim *s, uint32_t seq)
 	} else if (is_late) {
 		transition_postpone_deaths(s, 2 * probe_interval_us(s));
 		s->failed_seq = 0;
+		if (backoff_is_mass_start(s))
+			backoff_record_delay(s, probe_interval_us(s));
 	}
 }
 

@@ -397,7 +397,8 @@ void reply_member(struct swim *s, uint32_t slot, bool with_info)
 
 void reply_digest(struct swim *s, bool wants_reply)
 {
-	struct view_digest digest = {s->members.digest, s->log.version, swim_size(s), wants_reply};
+	const uint32_t size = swim_size(s) + s->pending.count; /* a busy seed has verified few */
+	struct view_digest digest = {s->members.digest, s->log.version, size, wants_reply};
 
 	while (flush_for_retry(s, message_encode_digest(&s->reply.body, &digest)))
 		;

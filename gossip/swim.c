@@ -223,7 +223,7 @@ static void handle_link(struct swim *s, const struct event *event)
 	if (event->link.purpose == PURPOSE_GOSSIP)
 		sync_handle_link_lost(s, &event->link.peer);
 	if (event->link.broken)
-		probe_handle_broken_link(s, event->link.peer.id);
+		probe_handle_broken_link(s, event->link.peer.id, event->link.refused);
 }
 
 static void dispatch_event(struct swim *s, const struct event *event)
@@ -344,6 +344,8 @@ static void handle_pause(struct swim *s, uint64_t paused_us)
 	probe_cancel_all(s);
 	transition_extend_suspicions(s);
 	transition_postpone_deaths(s, POSTPONE_PER_PAUSE * paused_us);
+	if (backoff_is_mass_start(s))
+		backoff_record_delay(s, paused_us);
 	s->last_received_us = min_u64(s->last_received_us + paused_us, s->now_us);
 }
 

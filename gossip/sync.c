@@ -20,6 +20,7 @@
 
 #define PART_MEMBERS          256u
 #define SYNC_TIMEOUT_US       10000000u
+#define JOIN_TIMEOUT_US       30000000u /* another request would only load a busy seed */
 #define JOIN_SETTLE_US        1000000u
 #define SYNC_INTERVAL_US      1000000u /* minimum time between anti-entropy syncs */
 #define SYNC_PER_MEMBER_US    2000u    /* added per member: large views rely more on gossip */
@@ -27,8 +28,6 @@
 #define RECONNECT_INTERVAL_US 5000000u
 #define RECONNECT_ALONE_US    1000000u
 #define CONVERGED_MATCHES     5u
-#define BACKOFF_FACTOR        100u
-#define BACKOFF_INTERVALS_MAX 40u
 #define BACKOFF_PER_MEMBER_US UINT64_C(15000) /* between bulk syncs */
 #define RECONNECT_PINGS_MAX   32u
 /* Up to this many live members per missing one reconnect at the full rate. */
@@ -206,27 +205,23 @@ static void track_convergence(struct swim *s, bool equal)
 	s->matched_digest = s->members.digest;
 	if (equal && ++s->digest_matches >= CONVERGED_MATCHES && !s->leaving) {
 		swim_drop_broadcasts(s);
-		if (s->now_us < s->backoff_until_us) /* deaths may be waiting for its end */
+		/* In a larger view, more nodes may be waiting for the seeds. */
+		if (s->now_us < s->backoff_until_us && swim_size(s) < LARGE_VIEW_MIN) {
+			s->backoff_until_us = 0;
 			arm_timer(s, TIMER_SUSPICION, s->now_us);
-		s->backoff_until_us = 0;
+		}
 	}
 }
 
-/* A mass start can overload the seeds, or hardware that members share. The longer a sync's answer was
- * overdue, the longer this node reduces its traffic and declares nobody dead. */
-static void back_off(struct swim *s, const struct sync_session *session)
+/* `session` is NULL if the answer comes after its timeout. */
+static void check_answer_time(struct swim *s, const struct sync_session *session)
 {
-	const uint64_t due_us = session->started_us + s->probe_timeout_ms * UINT64_C(1000);
-	const uint64_t max_us = BACKOFF_INTERVALS_MAX * probe_interval_us(s);
-	const bool follows_joins =
-		session->reason == SYNC_BULK && s->now_us < s->joins_gossiped_us + max_us;
+	const uint64_t elapsed_us =
+		session != NULL ? s->now_us - session->started_us : SYNC_TIMEOUT_US;
+	const bool is_join = session != NULL ? session->reason == SYNC_JOIN : swim_size(s) == 1;
 
-	if (s->now_us <= due_us || (session->reason != SYNC_JOIN && !follows_joins))
-		return;
-	const uint64_t delay_us = min_u64(BACKOFF_FACTOR * (s->now_us - due_us), max_us);
-
-	s->backoff_until_us = max_u64(s->backoff_until_us, s->now_us + delay_us);
-	s->last_sync_us = s->now_us;
+	if (is_join || backoff_is_mass_start(s))
+		backoff_record_delay(s, elapsed_us);
 }
 
 static void handle_digest(struct swim *s, const struct view_digest *digest)
@@ -241,11 +236,15 @@ static void handle_digest(struct swim *s, const struct view_digest *digest)
 	else
 		member_log_digest_mismatch(&s->log, s->now_us);
 	track_convergence(s, equal);
+	s->peer_view_size = digest->size >= swim_size(s) + LARGE_VIEW_MIN
+				    ? (uint32_t)min_u64(digest->size, MEMBERS_MAX)
+				    : 0;
+	if (s->reply.sender.stream && !digest->wants_reply)
+		check_answer_time(s, session);
 	if (digest->wants_reply) {
 		reply_to_digest(s, equal, same_version);
 	} else if (session != NULL) {
 		session->peer_id = s->reply.sender.id;
-		back_off(s, session);
 		/* The digest does not cover suspicions. */
 		if (equal && session->reason == SYNC_BULK && s->members.suspect_count > 0)
 			reply_summary_request(
@@ -311,7 +310,10 @@ static void handle_summary(struct swim *s, struct view_summary *summary)
 	while (summary_next(summary, &update))
 		merge_summary_entry(s, &update);
 	reply_missing_members(s, summary->bits, summary->part);
-	if (summary->part + 1u < 1u << summary->bits) {
+	/* Other members can send the remaining parts in place of a busy seed. */
+	const bool spares_seed = session->reason == SYNC_JOIN && swim_is_backing_off(s);
+
+	if (summary->part + 1u < 1u << summary->bits && !spares_seed) {
 		reply_summary_request(s, summary->bits, (uint8_t)(summary->part + 1));
 		session->started_us = s->now_us;
 	} else {
@@ -385,9 +387,11 @@ void sync_turn(struct swim *s)
 	s->timers[TIMER_SYNC] = NEVER;
 	for (uint32_t i = 0; i < SYNCS_MAX; i++) {
 		struct sync_session *session = &s->syncs[i];
+		uint64_t timeout_us =
+			session->reason == SYNC_JOIN ? JOIN_TIMEOUT_US : SYNC_TIMEOUT_US;
 		uint64_t deadline_us = session->finished_us != 0
 					       ? session->finished_us + JOIN_SETTLE_US
-					       : session->started_us + SYNC_TIMEOUT_US;
+					       : session->started_us + timeout_us;
 
 		if (session->request_id != 0 && s->now_us >= deadline_us)
 			session->request_id = 0;
@@ -404,9 +408,10 @@ void sync_turn(struct swim *s)
 /* Waits for the last sync's node info, so that overload slows the syncs down. */
 static uint64_t next_bulk_sync_us(const struct swim *s)
 {
-	if (s->pending.count > 0)
-		return s->last_sync_us + SYNC_TIMEOUT_US;
-	return min_u64(s->backoff_until_us, s->last_sync_us + swim_size(s) * BACKOFF_PER_MEMBER_US);
+	const uint64_t backoff_us = min_u64(s->backoff_until_us,
+					    s->last_sync_us + swim_size(s) * BACKOFF_PER_MEMBER_US);
+
+	return max_u64(backoff_us, s->pending.count > 0 ? s->last_sync_us + SYNC_TIMEOUT_US : 0);
 }
 
 void sync_bulk_turn(struct swim *s)

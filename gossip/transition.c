@@ -51,6 +51,8 @@ static void announce_join(struct swim *s, uint32_t slot, bool quiet)
 	if (s->timers[TIMER_PROBE] == NEVER)
 		s->timers[TIMER_PROBE] = s->now_us + rng_below(&s->rng, probe_interval_us(s));
 	swim_broadcast_join(s, slot, quiet);
+	if (s->timers[TIMER_BULK_SYNC] != NEVER && backoff_is_mass_start(s))
+		transition_postpone_deaths(s, probe_interval_us(s)); /* until any delays show */
 }
 
 void transition_set_state(struct swim *s, uint32_t slot, enum member_state state,
@@ -65,8 +67,10 @@ void transition_set_state(struct swim *s, uint32_t slot, enum member_state state
  * probe intervals. */
 struct suspicion_params transition_suspicion_params(const struct swim *s)
 {
+	/* A node that is still joining has no helpers, but the cluster does. */
+	const uint32_t size = (uint32_t)max_u64(swim_size(s), s->peer_view_size);
 	struct suspicion_params params = suspicion_params_for(
-		swim_size(s), s->suspicion_mult, s->suspicion_max_mult, s->probe_interval_ms);
+		size, s->suspicion_mult, s->suspicion_max_mult, s->probe_interval_ms);
 	uint32_t min_ms = 2 * s->probe_interval_ms;
 
 	if (!has_feature(s, SWIM_LHA_SUSPICION))
@@ -105,8 +109,8 @@ void transition_to_alive(struct swim *s, uint32_t slot, uint64_t incarnation)
 	swim_broadcast(s, slot, BROADCAST_ALIVE);
 	if (old_state != MEMBER_SUSPECT)
 		return;
-	member->refutations =
-		(uint8_t)min_u64(member->refutations * 3u / 2 + 1, TOLERATED_FAILURES_MAX);
+	member->tolerated_failures =
+		(uint8_t)min_u64(member->tolerated_failures * 3u / 2 + 1, TOLERATED_FAILURES_MAX);
 	notify_member(s, slot);
 }
 
@@ -115,7 +119,7 @@ uint32_t transition_tolerated_failures(const struct swim *s, const struct member
 	bool recent =
 		member->state == MEMBER_ALIVE && s->now_us - member->since_us < FLAP_WINDOW_US;
 
-	return recent && has_feature(s, SWIM_FLAP_DAMPING) ? member->refutations : 0;
+	return recent && has_feature(s, SWIM_FLAP_DAMPING) ? member->tolerated_failures : 0;
 }
 
 /* A suspect that is accused at a higher incarnation passes through ALIVE, which discards its old
@@ -131,7 +135,7 @@ static void start_suspicion(struct swim *s, uint32_t slot, const struct accusati
 	else
 		member->revived = false;
 	if (was_alive && transition_tolerated_failures(s, member) == 0)
-		member->refutations = 0;
+		member->tolerated_failures = 0;
 	if (!was_alive)
 		transition_set_state(s, slot, MEMBER_ALIVE, accusation->incarnation);
 	transition_set_state(s, slot, MEMBER_SUSPECT, accusation->incarnation);
@@ -264,7 +268,7 @@ static void apply_restart(struct swim *s, uint32_t slot, const struct member_upd
 			 s->now_us, s->outbox);
 	replace_info(s, slot, cached);
 	member->revived = false;
-	member->refutations = 0;
+	member->tolerated_failures = 0;
 	if (was_live)
 		member_log_restarted(&s->log, &info, s->now_us);
 	else
@@ -376,6 +380,8 @@ void transition_admit(struct swim *s, const struct member_update *update,
 		node_info_cache_release(s->info_cache, cached);
 		return;
 	}
+	if (slot == SLOT_NONE || cached->boot > member_table_at(&s->members, slot)->boot)
+		backoff_record_start(s);
 	if (slot != SLOT_NONE) {
 		const struct member *member = member_table_at(&s->members, slot);
 
@@ -429,15 +435,16 @@ void transition_all_to_dead(struct swim *s)
 	}
 }
 
-/* A closed port cannot be due to overload, and no suspicion is postponed beyond its maximum. */
+/* A closed port cannot be due to overload. Only a backoff extends a suspicion beyond its maximum. */
 static uint64_t postponed_deadline_us(const struct swim *s, const struct suspicion *suspicion)
 {
-	const uint64_t latest_us =
-		suspicion->port_closed ? 0
-				       : suspicion->started_us + suspicion->max_ms * UINT64_C(1000);
+	const uint64_t max_us = suspicion->port_closed ? 0 : suspicion->max_ms * UINT64_C(1000);
+	const uint64_t postponed_us =
+		min_u64(s->deaths_postponed_us, suspicion->started_us + max_us);
+	const uint64_t backoff_us =
+		min_u64(s->backoff_until_us, suspicion->started_us + 2 * max_us);
 
-	return max_u64(suspicion_deadline_us(suspicion),
-		       min_u64(max_u64(s->deaths_postponed_us, s->backoff_until_us), latest_us));
+	return max_u64(suspicion_deadline_us(suspicion), max_u64(postponed_us, backoff_us));
 }
 
 /* Mark members with expired suspicions dead, and rearm the timer for the rest. */

@@ -9,8 +9,8 @@
 
 #define INFO_RETRY_US     400000u
 #define INFO_ATTEMPTS_MAX 5u
-/* A request on a stream gets this many timeouts. Repeating it would only load a slow peer. */
-#define STREAM_INFO_ATTEMPTS_MAX 25u
+/* A request on a stream is not repeated, which would only load a slow peer. */
+#define STREAM_INFO_TIMEOUT_US 10000000u
 
 /* --- updates about this node --- */
 
@@ -415,14 +415,16 @@ void update_retry_info_requests(struct swim *s)
 		if (pending->verify_token != 0)
 			continue;
 		waiting = true;
-		if (s->now_us - pending->requested_us < INFO_RETRY_US)
+		if (s->now_us - pending->requested_us <
+		    (pending->sender.stream ? STREAM_INFO_TIMEOUT_US : INFO_RETRY_US))
 			continue;
+		if (pending->sender.stream && s->peer_view_size > 0)
+			backoff_record_delay(s, STREAM_INFO_TIMEOUT_US);
 		pending->requested_us = s->now_us;
 		pending->retries++;
-		if (pending->retries ==
-		    (pending->sender.stream ? STREAM_INFO_ATTEMPTS_MAX : INFO_ATTEMPTS_MAX)) {
+		if (pending->sender.stream || pending->retries == INFO_ATTEMPTS_MAX) {
 			pending_members_remove(&s->pending, pending->update.id);
-		} else if (!pending->sender.stream) {
+		} else {
 			reply_begin(s, &pending->sender);
 			reply_info_request(s, pending->update.id);
 			reply_end(s);

@@ -23,7 +23,7 @@
 /* Handshakes in progress, at 5 KiB each. Bounds the memory of unauthenticated peers, yet lets a
  * thousand workers reconnect at once. */
 #define HANDSHAKES_MAX 1024u
-/* From dial or accept to an open channel, so that a stalled peer frees its handshake slot. */
+/* For a dial, and again for its handshake unless SLOW_HANDSHAKE_TIMEOUT_MS applies. */
 #define HANDSHAKE_TIMEOUT_MS 3000u
 /* One handshake record. Small, because it is buffered for an unauthenticated peer. */
 #define CHANNEL_HANDSHAKE_MAX 2048u

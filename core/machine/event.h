@@ -95,8 +95,9 @@ struct event {
 			struct peer peer;
 			enum link_purpose purpose;
 			bool up;
-			bool broken; /* down by reset or EOF, not by a local close or timeout */
-			bool idle;   /* closed by this node for lack of traffic */
+			bool broken;  /* down by reset or EOF, not by a local close or timeout */
+			bool refused; /* broken because nothing listens on the port */
+			bool idle;    /* closed by this node for lack of traffic */
 		} link;
 		struct {
 			struct peer peer;

@@ -98,8 +98,10 @@ static void search(struct node *n)
 static void search_turn(struct node *n)
 {
 	struct director_relay *r = &n->director_relay;
+	const bool waits = n->worker && !n->director &&
+			   worker_back_off(n->worker, swim_is_backing_off(n->views[VIEW_ALL]));
 
-	if (!lacks_director(n)) {
+	if (waits || !lacks_director(n)) {
 		r->next_round_us = 0;
 		r->rounds = 0;
 	} else if (r->next_round_us == 0) {

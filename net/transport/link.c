@@ -244,16 +244,18 @@ void links_disconnect(struct links *l, const struct effect *effect, struct outbo
 
 uint64_t link_list_deadline_us(const struct link_table *t, enum link_list list)
 {
+	static const uint64_t timeouts_ms[LINK_LIST_COUNT] = {
+		[LINK_INBOUND_HANDSHAKE] = SLOW_HANDSHAKE_TIMEOUT_MS,
+		[LINK_OUTBOUND_HANDSHAKE] = HANDSHAKE_TIMEOUT_MS,
+		[LINK_SLOW_HANDSHAKE] = SLOW_HANDSHAKE_TIMEOUT_MS,
+		[LINK_GOSSIP] = LINK_IDLE_GOSSIP_MS,
+		[LINK_ENROLMENT] = ENROLMENT_LINK_TTL_MS,
+		[LINK_RELAY_CLIENT] = RELAY_IDLE_MS};
 	const struct link *link = link_table_first(t, list);
 
 	if (link == NULL || list == LINK_PERSISTENT)
 		return UINT64_MAX;
-	if (list == LINK_RELAY_CLIENT)
-		return link->last_active_us + RELAY_IDLE_MS * 1000ull;
-	if (list == LINK_ENROLMENT)
-		return link->last_active_us + ENROLMENT_LINK_TTL_MS * 1000ull;
-	return link->last_active_us +
-	       (list == LINK_GOSSIP ? LINK_IDLE_GOSSIP_MS : HANDSHAKE_TIMEOUT_MS) * 1000ull;
+	return link->last_active_us + timeouts_ms[list] * 1000;
 }
 
 uint64_t links_deadline_us(const struct links *l)

@@ -18,7 +18,7 @@
  *     up. The exceptions are a link closed by links_disconnect(), a dial that a relayed link
  *     replaces, and the failed attempts of links_dial_relay() and links_dial_direct().
  *  3. At most HANDSHAKES_MAX inbound handshakes are pending, and no dial or handshake lasts longer
- *     than HANDSHAKE_TIMEOUT_MS.
+ *     than SLOW_HANDSHAKE_TIMEOUT_MS.
  *  4. A frame is delivered only if the sender's roles allow its type (core/proto/frame_types.h).
  *  5. Frames on one link stay in order. A frame addressed to a node id reaches no other node.
  *  6. Links to an earlier boot of a peer close, as broken, before a link to a later boot is up.
@@ -42,6 +42,8 @@
 #define LINK_DIALLED (1ull << 63)
 #define LINK_NO_UID  UINT32_MAX /* frame.uid of a frame from another node */
 
+/* An overloaded node completes no handshake if its peers keep giving up and starting again. */
+#define SLOW_HANDSHAKE_TIMEOUT_MS 30000u
 /* Anyone who has seen an invite can open enrolment links. At the limit the oldest is closed. */
 #define ENROLMENT_LINKS_MAX 256u
 /* Longer than a failover, so that a forwarded request can complete. */

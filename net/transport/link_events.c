@@ -23,6 +23,7 @@ static void deliver_link_event(struct links *l, const struct link *link, bool br
 	event.link.purpose = (enum link_purpose)link->purpose;
 	event.link.up = link->up && !link->removed;
 	event.link.broken = broken;
+	event.link.refused = broken && !link->connected;
 	event.link.idle = link->idle;
 	l->config.deliver(l->config.context, &event);
 }
@@ -184,9 +185,12 @@ static void start_handshake(struct links *l, struct link *link, struct outbox *o
 	struct hello local_hello = current_hello(l, link->purpose);
 	uint8_t ephemeral[32];
 
-	/* The dial took one round trip and the handshake takes another, so restart the timeout. */
+	/* The host is up, so the peer may be busy: all nodes open these links to the same few. */
+	const bool may_be_slow = link->purpose == PURPOSE_GOSSIP || link->purpose == PURPOSE_RPC;
+
 	link->last_active_us = l->now_us;
-	link_table_move(&l->table, link, LINK_OUTBOUND_HANDSHAKE);
+	link_table_move(&l->table, link,
+			may_be_slow ? LINK_SLOW_HANDSHAKE : LINK_OUTBOUND_HANDSHAKE);
 	if (link_is_tentative(link))
 		link_relay_adjust_hello(link, &local_hello);
 	next_ephemeral_secret(l, ephemeral);

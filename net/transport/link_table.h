@@ -24,8 +24,9 @@ enum link_index { LINK_BY_CONN, LINK_BY_PEER, LINK_BY_ADDR, LINK_INDEX_COUNT };
  *   accepted --> INBOUND_HANDSHAKE ---+-------------------+--> PERSISTENT otherwise
  *   accepted on the local socket ----------------------------> PERSISTENT */
 enum link_list {
-	LINK_INBOUND_HANDSHAKE,  /* expires after HANDSHAKE_TIMEOUT_MS */
+	LINK_INBOUND_HANDSHAKE,  /* expires after SLOW_HANDSHAKE_TIMEOUT_MS */
 	LINK_OUTBOUND_HANDSHAKE, /* expires after HANDSHAKE_TIMEOUT_MS */
+	LINK_SLOW_HANDSHAKE,     /* outbound and connected; expires like an inbound one */
 	LINK_GOSSIP,             /* in LRU order; expires after LINK_IDLE_GOSSIP_MS */
 	LINK_ENROLMENT,          /* expires after ENROLMENT_LINK_TTL_MS */
 	LINK_RELAY_CLIENT,       /* in LRU order; expires after RELAY_IDLE_MS */

@@ -123,6 +123,7 @@ struct worker {
 	 * attaching. */
 	uint32_t stray_count;
 	/* Shutdown */
+	bool backing_off;     /* see worker_back_off() */
 	bool restarting;      /* jobs are to keep running across the restart */
 	bool restart_granted; /* the director has granted a lease for that */
 	uint64_t restart_requested_us;

@@ -176,6 +176,12 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 	free(request);
 }
 
+/* The director announces itself to each worker, at a rate that it can handle. */
+static bool may_query_schedulers(const struct worker *w)
+{
+	return keeper_client_is_ready(w) && !w->backing_off;
+}
+
 void worker_turn(struct worker *w, struct outbox *outbox)
 {
 	struct peer to;
@@ -188,7 +194,7 @@ void worker_turn(struct worker *w, struct outbox *outbox)
 		if (!id_equal(to.id, w->self))
 			outbox_close_link(outbox, &to, PURPOSE_RPC);
 	}
-	while (keeper_client_is_ready(w) &&
+	while (may_query_schedulers(w) &&
 	       session_next_attach_target(&w->session, w->now_us, &to, &reuse_link)) {
 		if (!reuse_link && !id_equal(to.id, w->self))
 			outbox_close_link(outbox, &to, PURPOSE_RPC);
@@ -405,6 +411,14 @@ void worker_set_retired_store(struct worker *w, struct id store)
 	w->session.retired_store = store;
 }
 
+bool worker_back_off(struct worker *w, bool back_off)
+{
+	w->backing_off = back_off && !holds_attempts(w);
+	if (w->backing_off) /* a new connection would be no faster */
+		w->session.last_contact_us = w->now_us;
+	return w->backing_off;
+}
+
 /* The slot count is part of ATTACH, so attach again. */
 static void advertise_slots(struct worker *w, uint64_t now_us, struct outbox *outbox)
 {
@@ -575,7 +589,7 @@ void worker_step(struct worker *w, const struct event *event, struct outbox *out
 
 uint64_t worker_deadline_us(const struct worker *w)
 {
-	uint64_t due_us = session_deadline_us(&w->session, keeper_client_is_ready(w));
+	uint64_t due_us = session_deadline_us(&w->session, may_query_schedulers(w));
 
 	if (w->input_check_due || health_has_changed(w))
 		return w->now_us;

@@ -209,7 +209,7 @@ static void carry_post(struct world *w, uint32_t from, const struct effect *e)
 		event.kind = EVENT_LINK;
 		event.link.peer = e->frame.peer;
 		event.link.purpose = e->frame.purpose;
-		event.link.broken = dead && !w->node[to].host_dead;
+		event.link.refused = event.link.broken = dead && !w->node[to].host_dead;
 		parcel_put(w, parcel_new(from, &event, BYTES("")),
 			   w->now_us + (event.link.broken ? 2 * delay(w) : DIAL_US));
 		return;

@@ -282,7 +282,7 @@ static inline void carry_post(struct world *w, uint32_t from, const struct effec
 		event.kind = EVENT_LINK;
 		event.link.peer = e->frame.peer;
 		event.link.purpose = e->frame.purpose;
-		event.link.broken = w->refuse && gone;
+		event.link.refused = event.link.broken = w->refuse && gone;
 		send_to(w, from, event.link.broken || another ? 1000 : SECOND, event,
 			(struct bytes){(const uint8_t *)"", 0});
 		return;

@@ -1,0 +1,48 @@
+/* A mass start can overload the seeds, or hardware that members share. A node that sees delays then
+ * reduces its traffic and declares nobody dead, until the delays and the joins have stopped. */
+#include "core/base/minmax.h"
+#include "gossip/internal.h"
+
+#define DELAY_FACTOR  100u
+#define INTERVALS_MAX 40u
+/* A leaky bucket counts the members that start. It loses two in each probe interval. */
+#define MASS_START_MIN 32u
+#define STARTS_MAX     128u
+
+static uint64_t drain_time_us(const struct swim *s, uint32_t starts)
+{
+	return starts * probe_interval_us(s) / 2;
+}
+
+void backoff_record_start(struct swim *s)
+{
+	s->starts_drained_us =
+		min_u64(max_u64(s->starts_drained_us, s->now_us) + drain_time_us(s, 1),
+			s->now_us + drain_time_us(s, STARTS_MAX));
+	if (s->now_us < s->backoff_until_us && backoff_is_mass_start(s))
+		backoff_record_delay(s, probe_interval_us(s));
+}
+
+bool backoff_is_mass_start(const struct swim *s)
+{
+	return s->starts_drained_us > s->now_us + drain_time_us(s, MASS_START_MIN);
+}
+
+void backoff_record_delay(struct swim *s, uint64_t delay_us)
+{
+	const uint64_t usual_us = s->probe_timeout_ms * UINT64_C(1000);
+
+	if (!has_feature(s, SWIM_DIGEST_SYNC) || delay_us <= usual_us)
+		return;
+	const uint64_t length_us =
+		min_u64(DELAY_FACTOR * (delay_us - usual_us), INTERVALS_MAX * probe_interval_us(s));
+
+	s->backoff_until_us = max_u64(s->backoff_until_us, s->now_us + length_us);
+}
+
+/* The slow probes end early enough to be complete when deaths are allowed again. */
+bool swim_is_backing_off(const struct swim *s)
+{
+	return (swim_size(s) >= LARGE_VIEW_MIN || s->peer_view_size > 0) &&
+	       s->now_us + probe_interval_us(s) * HEALTH_SCORE_MAX < s->backoff_until_us;
+}
