@@ -76,13 +76,11 @@ static void init_channel(struct channel *c, const struct channel_self *self)
 	buffer_init(&c->record, RECORD_HEADER_LEN + NOISE_MESSAGE_MAX);
 }
 
-static enum err init_handshake(struct channel *c, const struct channel_self *self,
-			       const struct hello *local_hello, const uint8_t ephemeral[32])
+static void init_handshake(struct channel *c, const struct channel_self *self,
+			   const struct hello *local_hello, const uint8_t ephemeral[32])
 {
 	init_channel(c, self);
-	c->handshake = calloc(1, sizeof(*c->handshake));
-	if (c->handshake == NULL)
-		return ERR_FULL;
+	c->handshake = must_calloc(1, sizeof(*c->handshake));
 
 	struct hello *hello = &c->handshake->local_hello;
 	*hello = *local_hello;
@@ -93,7 +91,6 @@ static enum err init_handshake(struct channel *c, const struct channel_self *sel
 	hello->version_min = self->version_min;
 	hello->version_max = self->version_max;
 	memcpy(c->handshake->ephemeral, ephemeral, sizeof(c->handshake->ephemeral));
-	return OK;
 }
 
 void channel_init_local(struct channel *c)
@@ -312,9 +309,7 @@ enum err channel_dial(struct channel *c, const struct channel_self *self,
 	}
 	if (enrolment)
 		trust_enrolment_key(self->trust->ca_key, &enrolment_key);
-	enum err err = init_handshake(c, self, local_hello, ephemeral);
-	if (err)
-		return err;
+	init_handshake(c, self, local_hello, ephemeral);
 	c->state = CHANNEL_AWAIT_RESPONSE;
 	c->enrolment = enrolment;
 	must(is_valid_purpose(c, local_hello->purpose));
@@ -323,23 +318,19 @@ enum err channel_dial(struct channel *c, const struct channel_self *self,
 	put_u32(clear_header + KEY_ID_OFFSET, key->id);
 	start_noise(c, true, clear_header, key);
 
-	err = write_handshake_record(c, bytes_of(clear_header, sizeof(clear_header)), BYTES(""),
-				     out);
+	enum err err = write_handshake_record(c, bytes_of(clear_header, sizeof(clear_header)),
+					      BYTES(""), out);
 	if (err)
 		channel_fini(c);
 	return err;
 }
 
-enum err channel_accept(struct channel *c, const struct channel_self *self,
-			const struct hello *local_hello, const uint8_t ephemeral[32])
+void channel_accept(struct channel *c, const struct channel_self *self,
+		    const struct hello *local_hello, const uint8_t ephemeral[32])
 {
-	enum err err = init_handshake(c, self, local_hello, ephemeral);
-
-	if (err)
-		return err;
+	init_handshake(c, self, local_hello, ephemeral);
 	c->state = CHANNEL_AWAIT_INITIATION;
 	c->handshake->local_hello.purpose = 0;
-	return OK;
 }
 
 static enum channel_result finish_handshake(struct channel *c)

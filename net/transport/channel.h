@@ -107,13 +107,12 @@ void channel_self_fini(struct channel_self *s);
 
 /* Start a handshake as initiator (dial) or responder (accept). The key, certificate, cluster and versions of
  * `local_hello` are taken from `self`. `ephemeral` is 32 fresh secret bytes. channel_dial() appends
- * the first record to `out`. Both return ERR_FULL when out of memory, and channel_dial()
- * returns ERR_WRONG_KEY if the node has no key for this purpose. */
+ * the first record to `out`. It returns ERR_WRONG_KEY if the node has no key for this purpose. */
 MUST_USE enum err channel_dial(struct channel *c, const struct channel_self *self,
 			       const struct hello *local_hello, const uint8_t ephemeral[32],
 			       struct buffer *out);
-MUST_USE enum err channel_accept(struct channel *c, const struct channel_self *self,
-				 const struct hello *local_hello, const uint8_t ephemeral[32]);
+void channel_accept(struct channel *c, const struct channel_self *self,
+		    const struct hello *local_hello, const uint8_t ephemeral[32]);
 /* Initialize an unencrypted channel, which is open at once. */
 void channel_init_local(struct channel *c);
 void channel_fini(struct channel *c);

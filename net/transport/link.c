@@ -18,14 +18,12 @@
 
 struct links *links_open(const struct links_config *config)
 {
-	struct links *l = calloc(1, sizeof(*l));
+	struct links *l = must_calloc(1, sizeof(*l));
 
 	must(config->deliver != NULL);
 	must(config->fill_hello != NULL);
 	must(config->reject_log != NULL);
 
-	if (l == NULL)
-		return NULL;
 	l->config = *config;
 	if (channel_self_init(&l->self, config->identity, config->keyring)) {
 		free(l);
@@ -97,10 +95,10 @@ void links_close(struct links *l)
 
 struct link *link_new(struct links *l, uint64_t conn, uint64_t now_us)
 {
-	struct link *link = l->table.count < LINKS_MAX ? calloc(1, sizeof(*link)) : NULL;
-
-	if (link == NULL)
+	if (l->table.count >= LINKS_MAX)
 		return NULL;
+
+	struct link *link = must_calloc(1, sizeof(*link));
 	link->conn = conn;
 	link->last_active_us = now_us;
 	link->uid = LINK_NO_UID;
@@ -120,10 +118,7 @@ struct link *link_dial(struct links *l, uint64_t now_us, const struct peer *to, 
 	link->peer = to->id;
 	link->addr = to->addr;
 	link->list = LINK_OUTBOUND_HANDSHAKE;
-	if (!link_table_add(&l->table, link)) {
-		link_free(link);
-		return NULL;
-	}
+	link_table_add(&l->table, link);
 	l->dial_count++;
 	l->stats.dialled++;
 	outbox_dial(outbox, link->conn, link->addr);

@@ -86,7 +86,7 @@ struct links_stats {
 	uint64_t refused_peer;  /* outgoing: no link, and no address to dial */
 };
 
-/* Returns NULL if the identity's key is invalid or memory is exhausted. */
+/* Returns NULL if the identity's key is invalid. */
 struct links *links_open(const struct links_config *config);
 /* Free all links without emitting events or effects. Accepts NULL. */
 void links_close(struct links *l);

@@ -415,7 +415,7 @@ static void handle_input(struct links *l, struct link *link, struct bytes in, st
 	}
 }
 
-static bool accept_local(struct links *l, struct link *link, const struct event *event)
+static void accept_local(struct links *l, struct link *link, const struct event *event)
 {
 	link->list = LINK_PERSISTENT;
 	link->purpose = PURPOSE_LOCAL;
@@ -423,10 +423,10 @@ static bool accept_local(struct links *l, struct link *link, const struct event 
 	link->account = event->stream.account ? strdup(event->stream.account) : NULL;
 	link->up = true;
 	channel_init_local(&link->channel);
-	return link_table_add(&l->table, link);
+	link_table_add(&l->table, link);
 }
 
-static bool accept_remote(struct links *l, struct link *link, struct outbox *outbox)
+static void accept_remote(struct links *l, struct link *link, struct outbox *outbox)
 {
 	struct hello local_hello = current_hello(l, 0);
 	uint8_t ephemeral[32];
@@ -435,15 +435,13 @@ static bool accept_remote(struct links *l, struct link *link, struct outbox *out
 	local_hello.director_addr = l->director.addr;
 	link->list = LINK_INBOUND_HANDSHAKE;
 	next_ephemeral_secret(l, ephemeral);
-	enum err err = channel_accept(&link->channel, &l->self, &local_hello, ephemeral);
+	channel_accept(&link->channel, &l->self, &local_hello, ephemeral);
 	sodium_memzero(ephemeral, sizeof(ephemeral));
-	if (err)
-		return false;
 	if (l->table.lists[LINK_INBOUND_HANDSHAKE].count == HANDSHAKES_MAX) {
 		l->stats.evicted++;
 		hang_up(l, link_table_first(&l->table, LINK_INBOUND_HANDSHAKE), outbox);
 	}
-	return link_table_add(&l->table, link);
+	link_table_add(&l->table, link);
 }
 
 static void handle_accepted(struct links *l, const struct event *event, struct outbox *outbox)
@@ -454,19 +452,18 @@ static void handle_accepted(struct links *l, const struct event *event, struct o
 	must((event->stream.conn & LINK_DIALLED) == 0);
 
 	struct link *link = link_new(l, event->stream.conn, l->now_us);
-	if (link != NULL) {
-		link->connected = true;
-		link->addr = event->stream.from;
-	}
-	if (link == NULL ||
-	    !(local ? accept_local(l, link, event) : accept_remote(l, link, outbox))) {
-		if (link != NULL)
-			link_free(link);
+	if (link == NULL) {
 		l->stats.evicted++;
 		l->stats.failed++;
 		outbox_hangup(outbox, event->stream.conn);
 		return;
 	}
+	link->connected = true;
+	link->addr = event->stream.from;
+	if (local)
+		accept_local(l, link, event);
+	else
+		accept_remote(l, link, outbox);
 	l->stats.accepted++;
 	if (local)
 		deliver_link_event(l, link, false);

@@ -31,7 +31,7 @@ struct links {
 	uint32_t splice_count;
 };
 
-/* Allocate a link that is not yet in the table. Returns NULL at LINKS_MAX or when out of memory. */
+/* Allocate a link that is not yet in the table. Returns NULL at LINKS_MAX. */
 struct link *link_new(struct links *l, uint64_t conn, uint64_t now_us);
 void link_free(struct link *link);
 /* Add an outbound link and start connecting. Returns NULL as link_new() does. */

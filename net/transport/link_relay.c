@@ -25,8 +25,7 @@ static void reindex(struct links *l, struct link *link, struct peer peer, uint8_
 	link->peer = peer.id;
 	link->addr = peer.addr;
 	link->purpose = purpose;
-	bool added = link_table_add(&l->table, link);
-	must(added); /* the removal made space */
+	link_table_add(&l->table, link);
 }
 
 /* --- the client --- */

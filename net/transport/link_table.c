@@ -83,19 +83,17 @@ static void index_remove(struct link_table *t, struct link *link, enum link_inde
 	SLIST_REMOVE(bucket, link, link, bucket_entries[i]);
 }
 
-/* Make space for one more link, keeping the load factor at most 1. Returns false when out of
- * memory. */
-static bool reserve_bucket(struct link_table *t)
+/* Make space for one more link, keeping the load factor at most 1. */
+static void reserve_bucket(struct link_table *t)
 {
 	struct link *link;
 
 	if (t->count < t->bucket_count)
-		return true;
+		return;
 	uint32_t bucket_count = t->bucket_count ? t->bucket_count * 2 : INITIAL_BUCKETS;
-	struct link_bucket *buckets = calloc(bucket_count, LINK_INDEX_COUNT * sizeof(*buckets));
+	struct link_bucket *buckets =
+		must_calloc(bucket_count, LINK_INDEX_COUNT * sizeof(*buckets));
 
-	if (buckets == NULL)
-		return false;
 	free(t->buckets);
 	t->buckets = buckets;
 	t->bucket_count = bucket_count;
@@ -105,7 +103,6 @@ static bool reserve_bucket(struct link_table *t)
 				index_insert(t, link, i);
 			}
 	}
-	return true;
 }
 
 /* --- timeout lists --- */
@@ -133,18 +130,16 @@ void link_table_move(struct link_table *t, struct link *link, enum link_list lis
 
 /* --- insertion, removal and lookup --- */
 
-bool link_table_add(struct link_table *t, struct link *link)
+void link_table_add(struct link_table *t, struct link *link)
 {
 	must(link->conn != 0);
 
-	if (!reserve_bucket(t))
-		return false;
+	reserve_bucket(t);
 	must(link_table_find_by_conn(t, link->conn) == NULL);
 	for (unsigned i = 0; i < LINK_INDEX_COUNT; i++)
 		index_insert(t, link, i);
 	list_append(t, link);
 	t->count++;
-	return true;
 }
 
 void link_table_remove(struct link_table *t, struct link *link)

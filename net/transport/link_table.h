@@ -84,8 +84,8 @@ struct link_table {
 void link_table_init(struct link_table *t);
 void link_table_fini(struct link_table *t); /* must be empty */
 /* Index `link` and append it to its list. The caller has set conn, purpose, peer, addr, outbound
- * and list, and keeps ownership. Returns false when out of memory. */
-MUST_USE bool link_table_add(struct link_table *t, struct link *link);
+ * and list, and keeps ownership. */
+void link_table_add(struct link_table *t, struct link *link);
 void link_table_remove(struct link_table *t, struct link *link);
 /* Move `link` to the end of `list`. */
 void link_table_move(struct link_table *t, struct link *link, enum link_list list);

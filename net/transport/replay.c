@@ -46,16 +46,14 @@ static struct replay_entry *find_slot(const struct replay_table *table, struct i
 	}
 }
 
-static bool reserve_slot(struct replay_table *table)
+static void reserve_slot(struct replay_table *table)
 {
 	struct replay_table grown = {.capacity =
 					     table->capacity ? table->capacity * 2 : INITIAL_SLOTS};
 
 	if (table->count < table->capacity / 4 * 3)
-		return true;
-	grown.slots = calloc(grown.capacity, sizeof(*grown.slots));
-	if (grown.slots == NULL)
-		return false;
+		return;
+	grown.slots = must_calloc(grown.capacity, sizeof(*grown.slots));
 	for (uint32_t i = 0; i < table->capacity; i++) {
 		if (id_is_none(table->slots[i].sender))
 			continue;
@@ -65,11 +63,9 @@ static bool reserve_slot(struct replay_table *table)
 	must(grown.count == table->count);
 	free(table->slots);
 	*table = grown;
-	return true;
 }
 
-/* The sender's entry in the current table, copied from the previous table or created if necessary.
- * Returns NULL when out of memory. */
+/* The sender's entry in the current table, copied from the previous table or created if necessary. */
 static struct replay_entry *find_or_add_sender(struct replay *r, struct id sender)
 {
 	struct replay_entry *entry = find_slot(&r->current, sender);
@@ -82,8 +78,7 @@ static struct replay_entry *find_or_add_sender(struct replay *r, struct id sende
 		r->previous = r->current;
 		r->current = (struct replay_table){0};
 	}
-	if (!reserve_slot(&r->current))
-		return NULL;
+	reserve_slot(&r->current);
 
 	const struct replay_entry *old_entry = find_slot(&r->previous, sender);
 	entry = find_slot(&r->current, sender);
@@ -120,8 +115,6 @@ enum err replay_admit(struct replay *r, struct id sender, uint64_t boot, uint64_
 		return ERR_REPLAYED; /* no valid sender uses these values */
 
 	struct replay_entry *entry = find_or_add_sender(r, sender);
-	if (entry == NULL)
-		return ERR_FULL;
 	if (boot < entry->boot)
 		return ERR_REPLAYED;
 	if (boot > entry->boot) {

@@ -68,7 +68,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	buffer_init(&to_a, 1 << 20);
 	buffer_init(&to_b, 4 << 20);
 	must(channel_dial(&a, &self, &ours, one, &to_b) == OK);
-	must(channel_accept(&b, &self, &ours, two) == OK);
+	channel_accept(&b, &self, &ours, two);
 	if (how >= 1)
 		take_all(&b, buffer_bytes(&to_b), &to_a);
 	buffer_clear(&to_b);

@@ -90,7 +90,7 @@ static void accept(struct world *w)
 
 	channel_fini(&w->bob);
 	buffer_clear(&w->to_alice);
-	assert_int_equal(channel_accept(&w->bob, &w->bob_self, &ours, bob_ephemeral), OK);
+	channel_accept(&w->bob, &w->bob_self, &ours, bob_ephemeral);
 }
 
 static enum channel_result take_bytes(struct world *w, struct channel *c, struct bytes *in)
