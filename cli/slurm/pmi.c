@@ -31,9 +31,7 @@ void pmi_store(struct pmi_server *server, struct bytes lines)
 {
 	while (lines.len > 0) {
 		const struct bytes line = bytes_split(lines, '\n', &lines);
-		char *entry = strndup((const char *)line.data, line.len);
-
-		must(entry);
+		char *entry = must_strndup((const char *)line.data, line.len);
 		char **slot = tsearch(entry, &server->values, compare_keys);
 
 		must(slot);

@@ -129,8 +129,7 @@ static int add_blob(struct appender *a, const struct blob_id *id, struct buffer 
 	if (tfind(text.s, &a->added, compare_text))
 		return EXIT_OK;
 	const off_t start = ftello(a->file);
-	const char *copy = strdup(text.s);
-	const bool is_added = copy && tsearch(copy, &a->added, compare_text);
+	const bool is_added = tsearch(must_strdup(text.s), &a->added, compare_text);
 
 	must(is_added);
 	for (uint32_t i = 0; i < DAMAGED_TRIES_MAX; i++) {

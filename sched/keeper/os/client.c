@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "core/base/limits.h"
+#include "core/base/must.h"
 #include "core/os/process.h"
 #include "sched/keeper/os/service.h"
 #include "sched/keeper/os/socket.h"
@@ -19,15 +20,15 @@
 #define UNANSWERED_MAX 5u
 
 /* A job that runs as the keeper's user can read the keeper's environment in /proc. The caller frees
- * the array, which is NULL if memory is short. */
+ * the array. */
 static char **environment_without_credentials(void)
 {
 	size_t count = 0, kept = 0;
 
 	while (environ[count] != NULL)
 		count++;
-	char **envp = calloc(count + 1, sizeof(*envp));
-	for (size_t i = 0; envp != NULL && i < count; i++)
+	char **envp = must_calloc(count + 1, sizeof(*envp));
+	for (size_t i = 0; i < count; i++)
 		if (strncmp(environ[i], "AWS_", 4) != 0 &&
 		    strncasecmp(environ[i], "WITAN_ETCD_", 11) != 0)
 			envp[kept++] = environ[i];
@@ -39,9 +40,6 @@ static int start_child(const char *program, char *const *argv, int listen_fd)
 	pid_t pid;
 	int status;
 	char **envp = environment_without_credentials();
-
-	if (envp == NULL)
-		return -ENOMEM;
 	const struct process_options options = {.argv = argv,
 						.program = program,
 						.environment = envp,
