@@ -224,11 +224,6 @@ void noise_init(struct noise *n, bool initiator, struct bytes prologue, const ui
 	mix_hash(n, prologue);
 }
 
-void noise_fini(struct noise *n)
-{
-	sodium_memzero(n, sizeof(*n));
-}
-
 bool noise_is_done(const struct noise *n)
 {
 	return n->next_message == HANDSHAKE_MESSAGES;

@@ -5,8 +5,8 @@
  *     -> s, se
  *
  * HKDF uses HMAC-BLAKE2b (block 128, hash 64), built from crypto_generichash. The caller supplies
- * the ephemeral key, so this module needs no randomness. After a handshake error, only noise_fini()
- * may be called. */
+ * the ephemeral key, so this module needs no randomness. After a handshake error, the state
+ * must not be used again. The caller wipes it. */
 #ifndef NET_TRANSPORT_NOISE_H
 #define NET_TRANSPORT_NOISE_H
 
@@ -50,7 +50,6 @@ struct noise {
 /* `ephemeral` is 32 fresh random bytes that must not be reused. */
 void noise_init(struct noise *n, bool initiator, struct bytes prologue, const uint8_t psk[32],
 		const struct noise_keys *local_static, const uint8_t ephemeral[32]);
-void noise_fini(struct noise *n); /* wipes all secrets */
 bool noise_is_done(const struct noise *n);
 bool noise_is_our_turn(const struct noise *n); /* true if we write the next message */
 

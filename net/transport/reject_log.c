@@ -47,14 +47,11 @@ static struct reject_log_entry *claim_entry(struct reject_log *r, uint64_t now_u
 			if (free_entry == NULL)
 				free_entry = entry;
 		} else if (entry->err == err && addr_ip_equal(entry->from, from)) {
-			r->suppressed++;
 			return NULL;
 		}
 	}
-	if (free_entry == NULL) {
-		r->suppressed++;
+	if (free_entry == NULL)
 		return NULL;
-	}
 	*free_entry = (struct reject_log_entry){.from = from, .err = err, .logged_us = now_us};
 	must(!is_expired(free_entry, now_us));
 	return free_entry;

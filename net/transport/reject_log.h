@@ -25,7 +25,6 @@ struct reject_log_entry {
 
 struct reject_log {
 	struct reject_log_entry entries[REJECT_LOG_MAX];
-	uint64_t suppressed; /* warnings not logged */
 };
 
 struct channel_self;

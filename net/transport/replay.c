@@ -27,11 +27,6 @@ void replay_fini(struct replay *r)
 	*r = (struct replay){.max = r->max};
 }
 
-uint32_t replay_count(const struct replay *r)
-{
-	return r->current.count + r->previous.count;
-}
-
 /* The sender's slot, or the free slot where it belongs. NULL if the table is not allocated. */
 static struct replay_entry *find_slot(const struct replay_table *table, struct id sender)
 {

@@ -45,6 +45,5 @@ void replay_fini(struct replay *r);
 /* Record an authenticated datagram. Counters start at 1. Returns ERR_REPLAYED if it is a duplicate
  * or too old, in which case the caller must drop it. */
 MUST_USE enum err replay_admit(struct replay *r, struct id sender, uint64_t boot, uint64_t counter);
-uint32_t replay_count(const struct replay *r); /* entries in both tables, at most 2 * max */
 
 #endif

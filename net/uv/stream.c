@@ -475,11 +475,6 @@ void streams_trim(struct streams *s)
 	pages_discard(s->read_buffer, sizeof s->read_buffer);
 }
 
-uint32_t streams_count(const struct streams *s)
-{
-	return s->count;
-}
-
 static void for_each_stream(struct streams *s, void (*callback)(struct stream *stream))
 {
 	struct stream *stream;

@@ -45,7 +45,6 @@ void stream_dial_session(struct streams *s, uint64_t conn, struct bytes name);
 void stream_write(struct streams *s, uint64_t conn, struct bytes body);
 void stream_hangup(struct streams *s, uint64_t conn);
 void stream_flush(struct streams *s);
-uint32_t streams_count(const struct streams *s);
 /* Release the pages of the read buffer. */
 void streams_trim(struct streams *s);
 /* Stop emitting events, and flush pending output for up to EXIT_FLUSH_MS. The driver is freed

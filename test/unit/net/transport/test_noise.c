@@ -204,8 +204,6 @@ static void the_published_vectors_hold(void **state)
 		noise_split(&b, &b_out, &b_in);
 		pass_sealed(&a_out, &b_in, v->message[3].payload, v->message[3].sealed);
 		pass_sealed(&b_out, &a_in, v->message[4].payload, v->message[4].sealed);
-		noise_fini(&a);
-		noise_fini(&b);
 	}
 }
 

@@ -52,7 +52,7 @@ static void one_stranger_has_one_line_a_minute(void **state)
 	assert_false(met(w, 5 + MINUTE - 1, 7, ERR_WRONG_CLUSTER));
 	assert_true(met(w, 5 + MINUTE, 7, ERR_WRONG_CLUSTER));
 	assert_true(met(w, 6, 8, ERR_WRONG_KEY));
-	assert_int_equal(w->strangers.suppressed, 1);
+	assert_int_equal(outbox_count(w->outbox), 3);
 	assert_string_equal(outbox_at(w->outbox, 0)->log.text,
 			    "10.0.0.7 belongs to another cluster");
 	assert_string_equal(outbox_at(w->outbox, 2)->log.text,
@@ -81,7 +81,7 @@ static void made_up_addresses_do_not_fill_the_log(void **state)
 					   w->outbox);
 	}
 	assert_int_equal(lines, REJECT_LOG_MAX);
-	assert_int_equal(w->strangers.suppressed, 10000 - REJECT_LOG_MAX);
+	assert_int_equal(outbox_count(w->outbox), REJECT_LOG_MAX);
 }
 
 int main(void)

@@ -8,6 +8,11 @@
 #include "core/base/id.h"
 #include "net/transport/replay.h"
 
+static uint32_t replay_count(const struct replay *r)
+{
+	return r->current.count + r->previous.count;
+}
+
 static struct id sender(uint32_t n)
 {
 	struct id id = {{0}};

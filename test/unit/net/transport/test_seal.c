@@ -90,7 +90,8 @@ static void every_changed_bit_is_refused(void **state)
 		assert_int_equal(err, want);
 		p->packet.data[i / 8] ^= (uint8_t)(1 << i % 8);
 	}
-	assert_int_equal(replay_count(&p->b.replay[SEAL_ALL]), 0);
+	assert_int_equal(p->b.replay[SEAL_ALL].current.count, 0);
+	assert_int_equal(p->b.replay[SEAL_ALL].previous.count, 0);
 	assert_int_equal(open_at_b(p, packet), OK);
 }
 

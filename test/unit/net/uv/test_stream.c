@@ -239,7 +239,9 @@ static void many_streams_are_kept_apart(void **state)
 		stream_dial(p->streams, DIALLED | i, p->at);
 	while (world_count(p->w, EVENT_ACCEPTED) < 301 || world_count(p->w, EVENT_DIALED) < 301)
 		world_until(p->w, EVENT_ACCEPTED, p->w->count);
-	assert_int_equal(streams_count(p->streams), 602);
+	assert_int_equal(world_count(p->w, EVENT_ACCEPTED), 301);
+	assert_int_equal(world_count(p->w, EVENT_DIALED), 301);
+	assert_int_equal(world_count(p->w, EVENT_CLOSED), 0);
 	stream_write(p->streams, DIALLED | 200, BYTES("x"));
 	stream_flush(p->streams);
 	world_until(p->w, EVENT_INPUT, 0);
