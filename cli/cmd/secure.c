@@ -5,7 +5,6 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/keys_common.h"
 #include "core/proto/node_columns.h"
-#include "sched/api/record_columns.h"
 
 /* A worker's socket would lose the right to follow the conversion. */
 static int require_scheduler(struct command_context *ctx)

@@ -5,7 +5,6 @@
 
 #include "core/base/backoff.h"
 #include "core/base/must.h"
-#include "core/proto/rpc.h"
 #include "sched/proto/slurm_job.h"
 #include "sched/worker/device_env.h"
 #include "sched/worker/internal.h"
