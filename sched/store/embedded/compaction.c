@@ -61,8 +61,7 @@ void compaction_schedule(struct embedded_store *s)
 	uint64_t base = s->compaction.snapshot.index, keep = snapshot_threshold(s) / 4;
 	size_t kept = 0;
 
-	if (keep > LOG_TRAILING_BYTES)
-		keep = LOG_TRAILING_BYTES;
+	keep = min_u64(keep, LOG_TRAILING_BYTES);
 	while (base > log->base_index && kept + log_body_len(log, base) <= keep)
 		kept += log_body_len(log, base--) + 16;
 	s->compaction.target_index = base;

@@ -159,8 +159,7 @@ void wal_append_base(struct wal *w, uint64_t index, uint64_t term)
 	put_u64(body + 8, term);
 	encode_record_header(&w->pending, WAL_BASE, sizeof(body));
 	buffer_must_append(&w->pending, bytes_of(body, sizeof(body)));
-	if (index + 1 < w->pending_first_index)
-		w->pending_first_index = index + 1;
+	w->pending_first_index = min_u64(w->pending_first_index, index + 1);
 	w->next_index = index + 1;
 }
 

@@ -27,8 +27,7 @@ void leases_start(struct director *d)
 
 void leases_schedule_check(struct director *d, uint64_t at_us)
 {
-	if (at_us < d->leases.check_us)
-		d->leases.check_us = at_us;
+	d->leases.check_us = min_u64(d->leases.check_us, at_us);
 }
 
 bool leases_take_due_check(struct director *d)
