@@ -4,7 +4,6 @@
 #define CLI_SLURM_CLUSTER_H
 
 #include "cli/client/pages.h"
-#include "cli/slurm/strings.h"
 #include "core/proto/column.h"
 #include "sched/api/access.h"
 

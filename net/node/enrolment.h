@@ -11,7 +11,6 @@
 
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
-#include "core/proto/credentials.h"
 #include "core/proto/rpc.h"
 #include "net/transport/seal.h"
 

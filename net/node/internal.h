@@ -3,7 +3,6 @@
 #define NET_NODE_INTERNAL_H
 
 #include "core/proto/node_info.h"
-#include "core/proto/rpc.h"
 #include "net/metrics.h"
 #include "net/node/credential_manager.h"
 #include "net/node/director_relay.h"

@@ -3,7 +3,6 @@
 #define SCHED_API_CALENDAR_H
 
 #include "sched/calendar/calendar.h"
-#include "sched/job/spec.h"
 
 /* --- RPC_CALENDAR_PUT: [name, record]; the director sets uid, updated_us and paused --- */
 

@@ -7,7 +7,6 @@
 #include "sched/job/array.h"
 #include "sched/job/result_sources.h"
 #include "sched/proto/job_files.h"
-#include "sched/proto/worker_protocol.h"
 
 /* Content per request. It fits an HTTP body, and is hashed in a fraction of a millisecond.
  * Copies of results are read as output, so the sizes are the same. */

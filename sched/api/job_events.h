@@ -3,7 +3,6 @@
 #ifndef SCHED_API_JOB_EVENTS_H
 #define SCHED_API_JOB_EVENTS_H
 
-#include "core/base/pack.h"
 #include "sched/job/end_cause.h"
 
 #define JOB_EVENTS_PAGE_MAX   256u

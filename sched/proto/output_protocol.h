@@ -15,7 +15,6 @@
 #include <stdint.h>
 
 #include "core/base/bytes.h"
-#include "core/base/limits.h"
 #include "sched/proto/output_index.h"
 #include "sched/proto/worker_protocol.h"
 

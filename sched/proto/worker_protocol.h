@@ -25,7 +25,6 @@
 #include "core/base/bytes.h"
 #include "core/base/id.h"
 #include "core/base/limits.h"
-#include "core/base/pack.h"
 #include "sched/proto/attempt.h"
 #include "sched/proto/config_compat.h"
 #include "sched/proto/end_reason.h"

@@ -12,7 +12,6 @@
 #define SCHED_WORKER_INTERNAL_H
 
 #include "core/base/clock_step.h"
-#include "sched/proto/keeper_protocol.h"
 #include "sched/worker/director_session.h"
 #include "sched/worker/health_check.h"
 #include "sched/worker/held_terms.h"

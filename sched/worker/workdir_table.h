@@ -10,7 +10,6 @@
 
 #include <stdint.h>
 
-#include "sched/proto/worker_protocol.h"
 #include "sched/worker/spool.h"
 
 struct workdir {

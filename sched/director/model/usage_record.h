@@ -8,7 +8,6 @@
 
 #include "core/base/id.h"
 #include "core/base/limits.h"
-#include "core/base/pack.h"
 #include "sched/auth/owner.h"
 #include "sched/state/kv.h"
 

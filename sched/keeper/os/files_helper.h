@@ -7,7 +7,6 @@
 
 #include "core/machine/effect.h"
 #include "sched/keeper/os_error.h"
-#include "sched/proto/job_files.h"
 
 /* The child gets these on consecutive descriptors from FILES_UPLOAD_FD. */
 enum helper_fd {

@@ -24,7 +24,6 @@
 #include "sched/store/embedded/status.h"
 #include "sched/store/embedded/wal_readback.h"
 #include "sched/store/embedded/witness_list.h"
-#include "sched/store/encryption.h"
 #include "sched/store/raft/known_nodes.h"
 #include "sched/store/raft/raft.h"
 

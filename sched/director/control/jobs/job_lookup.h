@@ -9,7 +9,6 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
-#include "sched/job/array.h"
 
 struct director;
 

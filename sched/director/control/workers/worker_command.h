@@ -11,7 +11,6 @@
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/worker_table.h"
 #include "sched/proto/session_protocol.h"
-#include "sched/proto/worker_protocol.h"
 
 struct director;
 
