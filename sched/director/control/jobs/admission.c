@@ -173,7 +173,6 @@ bool admission_deduplicate(struct director *d, const struct submit_request *subm
 					"this idempotency key was used for another job", outbox);
 			return true;
 		}
-		d->stats.duplicates++;
 		send_job_id(d, record.job, reply, outbox);
 	} else if (timestamped &&
 		   (created_us + keep_us <= now_us || created_us > now_us + keep_us)) {

@@ -197,11 +197,6 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 	}
 	if (report.kind != REPORT_ENDED && report.kind != REPORT_REFUSED)
 		return;
-	if (entry && attempt_equal(job_entry_attempt(entry), report.attempt) &&
-	    job_state_is_ended(entry->state))
-		d->stats.duplicates++;
-	else
-		d->stats.late++;
 	/* The result is already recorded, or the attempt was given up. */
 	acknowledge(d, peer, report.attempt, false, outbox);
 }

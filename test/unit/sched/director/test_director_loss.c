@@ -173,7 +173,6 @@ static void a_result_recorded_but_not_acknowledged_is_acknowledged_again(void **
 	end_job(w, 0, job, 7);
 	assert_int_equal(w->reported, 1);
 	assert_int_equal(w->commits, 0);
-	assert_int_equal(director_stats(w->director[1]).duplicates, 1);
 	assert_int_equal(look(w, job).exit_code, 7);
 	world_close(w);
 }
@@ -238,7 +237,6 @@ static void when_the_lease_is_over_a_job_begins_again_elsewhere_as_attempt_two(v
 	end_job(w, 0, job, 9);
 	assert_int_equal(w->worker[0].count, 0);
 	assert_int_equal(w->commits, 0);
-	assert_int_equal(director_stats(w->director[0]).late, 1);
 	assert_int_equal(look(w, job).state, JOB_EXECUTING);
 	end_job(w, 1, job, 0);
 	assert_int_equal(look(w, job).state, JOB_DONE);
