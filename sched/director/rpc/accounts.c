@@ -54,7 +54,6 @@ static void change_link(struct director *d, const char *login, const struct logi
 void rpc_handle_user_link(struct director *d, const struct rpc_request *request,
 			  const struct reply_target *reply, struct outbox *outbox)
 {
-	char reason[REASON_TEXT_MAX];
 	struct login_user user = {0};
 	struct link_request args;
 	const char *invalid = NULL;
@@ -71,10 +70,10 @@ void rpc_handle_user_link(struct director *d, const struct rpc_request *request,
 	} else if (check_linkable(d)) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, check_linkable(d), outbox);
 	} else if (login_role(access_records_view(d), args.name) == ACCESS_NONE) {
-		snprintf(reason, sizeof(reason),
-			 "no user or token %s: see `witan user list` and `witan token list`",
-			 args.name);
-		read_fence_not_found(d, reply, reason, outbox);
+		read_fence_not_found(
+			d, reply, outbox,
+			"no user or token %s: see `witan user list` and `witan token list`",
+			args.name);
 	} else {
 		change_link(d, args.name, &user, reply, outbox);
 	}
@@ -155,12 +154,12 @@ static void change_login_node(struct director *d, const struct login_node_reques
 
 	access_records_begin(d);
 	if ((!node && !has_list) || trust_is_revoked(&d->config.credentials->trust, args->node)) {
-		read_fence_not_found(d, reply, "the node is unknown or revoked: see `witan keys`",
-				     outbox);
+		read_fence_not_found(d, reply, outbox,
+				     "the node is unknown or revoked: see `witan keys`");
 	} else if (node && node->is_scheduler && !has_list) {
 		reply_conflict(d, reply, "a scheduler already acts for all its users", outbox);
 	} else if (args->action == LOGIN_NODE_REMOVE && find_missing(args->users, old, text)) {
-		read_fence_not_found(d, reply, text, outbox);
+		read_fence_not_found(d, reply, outbox, "%s", text);
 	} else if (build_list(args, old, &users) != OK ||
 		   login_users_count(buffer_bytes(&users)) > LOGIN_USERS_MAX) {
 		reply_conflict(d, reply, LOGIN_USERS_TOO_MANY, outbox);

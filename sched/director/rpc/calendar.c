@@ -1,5 +1,4 @@
 /* Request handlers for calendar entries. */
-#include <stdio.h>
 #include <string.h>
 
 #include "sched/api/calendar.h"
@@ -23,10 +22,8 @@
 void rpc_calendar_not_found(struct director *d, const char *name, const struct reply_target *reply,
 			    struct outbox *outbox)
 {
-	char reason[REASON_TEXT_MAX];
-
-	snprintf(reason, sizeof(reason), "no calendar entry %s: see `witan calendar list`", name);
-	read_fence_not_found(d, reply, reason, outbox);
+	read_fence_not_found(d, reply, outbox, "no calendar entry %s: see `witan calendar list`",
+			     name);
 }
 
 /* Returns NULL if `caller` may change the entry now, otherwise an error message with its exit code.

@@ -98,13 +98,12 @@ static void create_invite(struct director *d, const struct invite_request *args,
 static void revoke_invite(struct director *d, struct invite_id id, const struct reply_target *reply,
 			  struct outbox *outbox)
 {
-	char reason[REASON_TEXT_MAX];
 	struct invite_record invite;
 
 	if (!invite_record_read(access_records_view(d), id, &invite)) {
 		text_sanitize(id.s, false);
-		snprintf(reason, sizeof(reason), "no invite %s: see `witan invite list`", id.s);
-		read_fence_not_found(d, reply, reason, outbox);
+		read_fence_not_found(d, reply, outbox, "no invite %s: see `witan invite list`",
+				     id.s);
 		return;
 	}
 	const char *action = invite.revoked ? NULL : "invite revoke";

@@ -28,10 +28,7 @@
 static void refuse_not_found(struct director *d, const char *name, const struct reply_target *reply,
 			     struct outbox *outbox)
 {
-	char reason[REASON_TEXT_MAX];
-
-	snprintf(reason, sizeof(reason), "no service %s: see `witan service list`", name);
-	read_fence_not_found(d, reply, reason, outbox);
+	read_fence_not_found(d, reply, outbox, "no service %s: see `witan service list`", name);
 }
 
 /* The name of a calendar entry that runs the service, or NULL. */

@@ -64,10 +64,8 @@ static uint32_t count_users(const struct director *d)
 
 static void refuse_missing(const struct change *c, const char *noun)
 {
-	char reason[REASON_TEXT_MAX];
-
-	snprintf(reason, sizeof(reason), "no %s %s: see `witan %s list`", noun, c->args.name, noun);
-	read_fence_not_found(c->d, c->reply, reason, c->outbox);
+	read_fence_not_found(c->d, c->reply, c->outbox, "no %s %s: see `witan %s list`", noun,
+			     c->args.name, noun);
 }
 
 static void refuse_name_in_use(const struct change *c)

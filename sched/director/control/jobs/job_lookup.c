@@ -85,15 +85,6 @@ static uint32_t count_matches(const struct director *d, struct id prefix, uint32
 		       : 1;
 }
 
-static void refuse_no_job(struct director *d, const char *name, const struct reply_target *reply,
-			  struct outbox *outbox)
-{
-	char reason[REASON_TEXT_MAX];
-
-	snprintf(reason, sizeof(reason), "no job %.36s", name);
-	read_fence_not_found(d, reply, reason, outbox);
-}
-
 /* Resolve ID.INDEX. An element can be found only while it has a record. */
 static struct job_entry *find_element(struct director *d, const char *name, const char *dot,
 				      uint32_t *unstarted, const struct reply_target *reply,
@@ -131,7 +122,7 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 				   : "has ended and is no longer in the job history");
 	}
 	if (may_start) /* a successor cannot change the other answers */
-		read_fence_not_found(d, reply, reason, outbox);
+		read_fence_not_found(d, reply, outbox, "%s", reason);
 	else
 		reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason, outbox);
 	return NULL;
@@ -160,7 +151,7 @@ static struct job_entry *find_by_number(struct director *d, const char *name, ui
 		return find_element(d, element, element + ID_TEXT_LEN, unstarted, reply, outbox);
 	}
 	if (!entry)
-		refuse_no_job(d, name, reply, outbox);
+		read_fence_not_found(d, reply, outbox, "no job %.36s", name);
 	return entry;
 }
 
@@ -202,6 +193,6 @@ struct job_entry *job_lookup_or_array(struct director *d, const char *prefix, ui
 	if (count == 1)
 		entry = job_index_find(&d->jobs, match);
 	if (!entry)
-		refuse_no_job(d, prefix, reply, outbox);
+		read_fence_not_found(d, reply, outbox, "no job %.36s", prefix);
 	return entry;
 }

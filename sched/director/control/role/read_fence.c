@@ -1,6 +1,8 @@
 /* Leadership checks for responses that write nothing. */
 #include "sched/director/control/role/read_fence.h"
 
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "core/base/grow.h"
@@ -51,9 +53,15 @@ void read_fence_refuse(struct director *d, const struct reply_target *reply, uin
 	read_fence_request(d);
 }
 
-void read_fence_not_found(struct director *d, const struct reply_target *reply, const char *reason,
-			  struct outbox *outbox)
+void read_fence_not_found(struct director *d, const struct reply_target *reply,
+			  struct outbox *outbox, const char *format, ...)
 {
+	char reason[REASON_TEXT_MAX];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(reason, sizeof(reason), format, args);
+	va_end(args);
 	read_fence_refuse(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason, outbox);
 }
 

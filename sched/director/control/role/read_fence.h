@@ -41,9 +41,10 @@ uint64_t read_fence_start(struct director *d, struct outbox *outbox);
 void read_fence_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
 		       enum rpc_error_kind kind, const char *reason, struct outbox *outbox);
 
-/* The same with EXIT_ERROR and RPC_ERROR_NOT_FOUND. */
-void read_fence_not_found(struct director *d, const struct reply_target *reply, const char *reason,
-			  struct outbox *outbox);
+/* The same with EXIT_ERROR, RPC_ERROR_NOT_FOUND and a formatted reason. */
+void read_fence_not_found(struct director *d, const struct reply_target *reply,
+			  struct outbox *outbox, const char *format, ...)
+	__attribute__((format(printf, 4, 5)));
 
 /* Send the refusals that waited for this fence, or a retryable error if it failed. */
 void read_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox);
