@@ -109,7 +109,7 @@ struct link *link_new(struct links *l, uint64_t conn, uint64_t now_us)
 struct link *link_dial(struct links *l, uint64_t now_us, const struct peer *to, uint8_t purpose,
 		       struct outbox *outbox)
 {
-	struct link *link = link_new(l, LINK_DIALLED | (l->dial_count + 1), now_us);
+	struct link *link = link_new(l, LINK_DIALLED | (l->stats.dialled + 1), now_us);
 
 	if (link == NULL)
 		return NULL;
@@ -119,7 +119,6 @@ struct link *link_dial(struct links *l, uint64_t now_us, const struct peer *to, 
 	link->addr = to->addr;
 	link->list = LINK_OUTBOUND_HANDSHAKE;
 	link_table_add(&l->table, link);
-	l->dial_count++;
 	l->stats.dialled++;
 	outbox_dial(outbox, link->conn, link->addr);
 	return link;

@@ -13,7 +13,6 @@ struct links {
 	struct links_config config;
 	struct channel_self self;
 	uint8_t ratchet_secret[32]; /* source of the next ephemeral key */
-	uint64_t dial_count;        /* used to number outbound links */
 	struct link_table table;
 	struct certificate presented; /* ours, as of the last links_trust_changed() */
 	uint8_t ca_key[32];           /* likewise; a conversion that starts again replaces it */
