@@ -74,9 +74,8 @@ struct links_config {
 struct links_stats {
 	uint64_t streams; /* current number of links; the other fields are totals */
 	uint64_t dialled; /* also numbers the outbound links */
-	uint64_t accepted;
-	uint64_t opened; /* successful handshakes */
-	uint64_t failed; /* failed handshakes, including `timed_out` and `evicted` */
+	uint64_t opened;  /* successful handshakes */
+	uint64_t failed;  /* failed handshakes, including `timed_out` and `evicted` */
 	uint64_t timed_out;
 	uint64_t evicted; /* inbound handshakes dropped at a limit */
 	uint64_t frames_in;

@@ -464,7 +464,6 @@ static void handle_accepted(struct links *l, const struct event *event, struct o
 		accept_local(l, link, event);
 	else
 		accept_remote(l, link, outbox);
-	l->stats.accepted++;
 	if (local)
 		deliver_link_event(l, link, false);
 }
