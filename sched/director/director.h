@@ -135,7 +135,6 @@ struct director_stats {
 	uint64_t lost;        /* attempts that ended without a result */
 	uint64_t failed;      /* jobs that failed or were aborted; an array counts once */
 	uint64_t refused;     /* requests refused */
-	uint64_t malformed;   /* invalid frames */
 	uint64_t rolled_back; /* batches that failed or whose outcome is unknown */
 
 	/* Current numbers of jobs. */

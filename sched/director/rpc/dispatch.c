@@ -107,7 +107,6 @@ void rpc_dispatch_request(struct director *d, const struct event *event, struct 
 	struct rpc_request request;
 
 	if (rpc_request_decode(event->frame.body, &request) != OK) {
-		d->stats.malformed++;
 		reply_refuse(d, &reply, EXIT_USAGE, "cannot decode the request", outbox);
 		return;
 	}

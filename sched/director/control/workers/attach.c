@@ -252,10 +252,8 @@ void attach_handle_request(struct director *d, const struct event *event, struct
 	const char *reason;
 
 	if (attach_request_decode(event->frame.body, &attach) != OK ||
-	    !id_equal(attach.node, peer->id)) {
-		d->stats.malformed++;
+	    !id_equal(attach.node, peer->id))
 		return;
-	}
 	worker = worker_table_add(&d->workers, attach.node);
 	if (worker && worker->boot == attach.boot && attach.serial < worker->attach_serial)
 		return; /* a later request overtook this one on another link */

@@ -156,10 +156,8 @@ void leases_handle_request(struct director *d, const struct event *event, struct
 	struct worker_entry *worker;
 
 	if (lease_request_decode(event->frame.body, &request) != OK ||
-	    !id_equal(request.node, event->frame.peer.id)) {
-		d->stats.malformed++;
+	    !id_equal(request.node, event->frame.peer.id))
 		return;
-	}
 	worker = worker_table_find(&d->workers, request.node);
 	if (!worker || !worker->attached || worker->peer.link != event->frame.peer.link) {
 		/* Only an attached worker is known to hold no attempt that was given up. One

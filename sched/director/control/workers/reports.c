@@ -160,10 +160,8 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 	struct job_entry *entry;
 	struct worker_entry *worker;
 
-	if (attempt_report_decode(body, &report) != OK || !id_equal(report.node, peer->id)) {
-		d->stats.malformed++;
+	if (attempt_report_decode(body, &report) != OK || !id_equal(report.node, peer->id))
 		return;
-	}
 	worker = worker_table_find(&d->workers, report.node);
 	if (worker)
 		worker->last_contact_us = d->now_us;

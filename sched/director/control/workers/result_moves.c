@@ -83,10 +83,8 @@ void result_moves_handle_request(struct director *d, const struct event *event,
 	const struct worker_entry *worker = worker_table_find(&d->workers, event->frame.peer.id);
 	struct result_moves moves;
 
-	if (result_moves_decode(event->frame.body, &moves) != OK || moves.count == 0) {
-		d->stats.malformed++;
+	if (result_moves_decode(event->frame.body, &moves) != OK || moves.count == 0)
 		return;
-	}
 	if (!worker || !worker->accepted || !(worker->admin.draining || moves.is_leaving))
 		return;
 	for (uint32_t i = 0; i < moves.count; i++)

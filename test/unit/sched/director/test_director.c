@@ -88,8 +88,9 @@ static void a_worker_speaks_for_itself_only(void **state)
 	assert_int_equal(attach_request_encode(&a, &b), OK);
 	world_frame(w, 0, &liar, FRAME_ATTACH, 0, &b);
 	world_pump(w);
-	assert_int_equal(director_stats(w->director[0]).malformed, 1);
 	assert_int_equal(w->commits, 0);
+	world_connect(w, 0); /* the real worker is registered */
+	assert_true(w->commits > 0);
 	buffer_fini(&b);
 	world_close(w);
 }
