@@ -50,8 +50,7 @@ uint32_t remote_resolve(const char *text, uint16_t port, struct addr *out, uint3
 	    (colon && (text_to_u64(colon + 1, &parsed_port) != OK || parsed_port < 1 ||
 		       parsed_port > 65535)))
 		return 0;
-	memcpy(host, text, len);
-	host[len] = '\0';
+	snprintf(host, sizeof(host), "%.*s", (int)len, text);
 	if (getaddrinfo(host, NULL, &hints, &found) != 0)
 		return 0;
 	const uint32_t count = sockaddr_sample(found, (uint16_t)parsed_port, out, max);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/pack.h"
@@ -27,9 +28,7 @@ static const char **decode_items(struct bytes packed, uint32_t count, uint32_t s
 		struct bytes item = unpack_text(&u, JOB_TEXT_MAX);
 
 		list[i] = text;
-		if (item.len > 0)
-			memcpy(text, item.data, item.len);
-		text[item.len] = '\0';
+		bytes_to_string(item, text, item.len + 1);
 		text += item.len + 1;
 	}
 	list[count] = NULL;

@@ -308,8 +308,7 @@ enum err spool_parse_name(const char *name, struct attempt *out)
 
 	if (strlen(name) <= ID_TEXT_LEN)
 		return ERR_MALFORMED;
-	memcpy(job, name, ID_TEXT_LEN);
-	job[ID_TEXT_LEN] = '\0';
+	snprintf(job, sizeof(job), "%.*s", (int)ID_TEXT_LEN, name);
 	if (id_parse(job, &attempt.job) != OK ||
 	    sscanf(name + ID_TEXT_LEN, ".%u.%u", &attempt.step, &attempt.number) != 2 ||
 	    attempt.number == 0)

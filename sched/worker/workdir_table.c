@@ -76,8 +76,7 @@ enum err workdir_parse_name(const char *name, struct id *job, uint32_t *run)
 
 	if (strlen(name) <= ID_TEXT_LEN)
 		return ERR_MALFORMED;
-	memcpy(text, name, ID_TEXT_LEN);
-	text[ID_TEXT_LEN] = '\0';
+	snprintf(text, sizeof(text), "%.*s", (int)ID_TEXT_LEN, name);
 	if (id_parse(text, &id) != OK || sscanf(name + ID_TEXT_LEN, ".%u", &n) != 1 || n == 0 ||
 	    strcmp(workdir_path(id, n).s + strlen("spool/"), name) != 0)
 		return ERR_MALFORMED;

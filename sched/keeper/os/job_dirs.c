@@ -55,8 +55,7 @@ static bool ensure_parent(const char *path, bool use_pool, struct launch_plan *p
 
 	must(slash != NULL);
 	must((size_t)(slash - path) < sizeof(parent));
-	memcpy(parent, path, (size_t)(slash - path));
-	parent[slash - path] = '\0';
+	snprintf(parent, sizeof(parent), "%.*s", (int)(slash - path), path);
 	if ((use_pool && dir_pool_take(parent, guard_gid)) || ensure_directory(parent, error))
 		return true;
 	char *parent_slash = errno == ENOENT ? strrchr(parent, '/') : NULL;
