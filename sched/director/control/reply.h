@@ -5,7 +5,6 @@
 #ifndef SCHED_DIRECTOR_CONTROL_REPLY_H
 #define SCHED_DIRECTOR_CONTROL_REPLY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/machine/outbox.h"
