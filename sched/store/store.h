@@ -75,7 +75,6 @@ struct store_stats {
 	uint64_t last_index; /* highest position, committed or not */
 	uint64_t elections;  /* started by this node */
 	uint64_t rejected;   /* messages from a foreign or stale sender */
-	uint64_t malformed;  /* messages that could not be decoded */
 	uint64_t syncs;      /* log syncs */
 };
 

@@ -344,7 +344,6 @@ struct store_stats embedded_stats(const struct embedded_store *s)
 		.last_index = log_last_index(&s->raft.log),
 		.elections = s->raft.elections,
 		.rejected = s->rejected,
-		.malformed = s->malformed,
 		.syncs = s->wal.flush_count,
 	};
 }
