@@ -424,6 +424,7 @@ static void accept_local(struct links *l, struct link *link, const struct event 
 	link->up = true;
 	channel_init_local(&link->channel);
 	link_table_add(&l->table, link);
+	deliver_link_event(l, link, false);
 }
 
 static void accept_remote(struct links *l, struct link *link, struct outbox *outbox)
@@ -446,8 +447,6 @@ static void accept_remote(struct links *l, struct link *link, struct outbox *out
 
 static void handle_accepted(struct links *l, const struct event *event, struct outbox *outbox)
 {
-	bool local = event->stream.listener == LISTENER_LOCAL;
-
 	must(event->stream.conn != 0);
 	must((event->stream.conn & LINK_DIALLED) == 0);
 
@@ -460,12 +459,10 @@ static void handle_accepted(struct links *l, const struct event *event, struct o
 	}
 	link->connected = true;
 	link->addr = event->stream.from;
-	if (local)
+	if (event->stream.listener == LISTENER_LOCAL)
 		accept_local(l, link, event);
 	else
 		accept_remote(l, link, outbox);
-	if (local)
-		deliver_link_event(l, link, false);
 }
 
 static void handle_dialled(struct links *l, struct link *link, enum err err, struct outbox *outbox)
