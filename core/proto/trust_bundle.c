@@ -145,8 +145,7 @@ struct key_salt trust_bundle_later_store_salt(const struct trust_bundle *bundle,
 	uint64_t highest = 0;
 
 	for (uint32_t i = 0; i < bundle->store_salt_count; i++)
-		if (get_u64(bundle->store_salts[i].b) > highest)
-			highest = get_u64(bundle->store_salts[i].b);
+		highest = MAX(highest, get_u64(bundle->store_salts[i].b));
 	put_u64(salt.b, highest + rotations);
 	return salt;
 }
