@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 
-#include "core/base/must.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/admission.h"
