@@ -438,8 +438,7 @@ static int make_directories(const char *path)
 	for (size_t i = 1; i <= len; i++) {
 		if (path[i] != '/' && path[i] != 0)
 			continue;
-		memcpy(part, path, i);
-		part[i] = 0;
+		snprintf(part, sizeof(part), "%.*s", (int)i, path);
 		if (mkdir(part, 0750) < 0 && errno != EEXIST && errno != EISDIR && errno != EROFS)
 			return -1;
 	}

@@ -43,8 +43,7 @@ static int walk_to_parent(int root_fd, const char *name, const char **leaf,
 		size_t len = (size_t)(slash - name);
 
 		must(len > 0 && len < sizeof part);
-		memcpy(part, name, len);
-		part[len] = 0;
+		snprintf(part, sizeof(part), "%.*s", (int)len, name);
 		int next_fd = directory_open(dir_fd, part);
 		if (next_fd < 0 && errno == ENOENT && new_dirs != NULL)
 			next_fd = make_subdir(dir_fd, part, new_dirs);

@@ -130,8 +130,7 @@ static uint32_t split_fields(const char *text, char tokens[FIELD_COUNT][192])
 
 		if (count == FIELD_COUNT || len >= sizeof(tokens[0]))
 			return 0;
-		memcpy(tokens[count], text, len);
-		tokens[count++][len] = '\0';
+		snprintf(tokens[count++], sizeof(tokens[0]), "%.*s", (int)len, text);
 		text += len;
 	}
 	return count;

@@ -2,8 +2,6 @@
 #ifndef SCHED_TRANSFER_LIMITS_H
 #define SCHED_TRANSFER_LIMITS_H
 
-#include <stdint.h>
-
 /* Stored blobs, at about 150 bytes of memory each. More count as a full quota. */
 #define BLOBS_MAX 200000u
 /* An unused blob is removed after this long, even below the quota. */
