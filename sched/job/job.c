@@ -2,6 +2,7 @@
 #include "sched/job/job.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "core/base/backoff.h"
 #include "core/base/must.h"
@@ -252,8 +253,7 @@ void job_skip_attempts(struct job *job, uint32_t number)
 {
 	uint32_t *last = job->is_step_view ? &job->last_attempt : &job->attempt;
 
-	if (*last < number)
-		*last = number;
+	*last = MAX(*last, number);
 }
 
 void job_assign(struct job *job, struct id worker, uint64_t worker_boot, uint64_t stamp_us)
@@ -524,8 +524,7 @@ bool job_finish_attempt(struct job *job, const struct attempt_report *report, ui
 	job->out_tail = report->out_tail;
 	job->err_tail = report->err_tail;
 	job->usage.cpu_us += report->usage.cpu_us;
-	if (report->usage.peak_memory > job->usage.peak_memory)
-		job->usage.peak_memory = report->usage.peak_memory;
+	job->usage.peak_memory = MAX(job->usage.peak_memory, report->usage.peak_memory);
 	record_step_result(job, report, scratch);
 	/* Keep the reason: it names the user who cancelled. */
 	if (job->state == JOB_CANCELLING) {
