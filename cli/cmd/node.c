@@ -124,7 +124,7 @@ static int remove_node(struct client *c, const struct worker_admin_request *requ
 	if (code == EXIT_USAGE && c->error_kind == RPC_ERROR_NOT_FOUND)
 		return fail(code,
 			    "%s\nFor a dead member-only node that only other nodes list, give its "
-			    "whole id and --powered-off.",
+			    "whole id as member:ID.",
 			    c->error);
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
@@ -283,8 +283,7 @@ static const struct command_option drain_options[] = {
 
 static const struct command_option remove_options[] = {
 	{.name = "--powered-off",
-	 .help = "Give up a worker's jobs at once; if it still runs them, they run twice. Also "
-		 "accept the id of a member-only node that the director does not list"},
+	 .help = "Give up a worker's jobs at once; if it still runs them, they run twice"},
 	{0},
 };
 

@@ -3,12 +3,14 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "net/node/internal.h"
 
 #define REMOVAL_NAME     BYTES("witan.remove")
+#define UNLISTED_PREFIX  "member:"
 #define REMOVAL_SELECTOR BYTES("role=none")
 
 enum err member_removal_decode(struct bytes payload, struct member_removal *out)
@@ -42,14 +44,17 @@ void member_removal_apply(struct swim *view, struct bytes payload)
 				   min_u64(removal.incarnation, member->incarnation));
 }
 
-uint8_t member_removal_send(void *context, const char *name, bool powered_off, const char **error)
+uint8_t member_removal_send(void *context, const char *name, const char **error)
 {
 	struct node *n = context;
 	struct swim *view = n->views[VIEW_ALL];
 	struct member_removal removal = {.incarnation = UINT64_MAX};
 	const struct member *member;
 	char text[USER_EVENT_SIZE_MAX];
+	const bool may_be_unlisted = strncmp(name, UNLISTED_PREFIX, strlen(UNLISTED_PREFIX)) == 0;
 
+	if (may_be_unlisted)
+		name += strlen(UNLISTED_PREFIX);
 	if (name[0] == '\0') /* it would match every member */
 		return EXIT_USAGE;
 	if (swim_find_removable(view, name, &member) > 1) {
@@ -64,7 +69,8 @@ uint8_t member_removal_send(void *context, const char *name, bool powered_off, c
 	if (member)
 		removal = (struct member_removal){member->info->id, member->boot,
 						  member->incarnation};
-	else if (!powered_off || id_parse(name, &removal.id) != OK || swim_find(view, removal.id))
+	else if (!may_be_unlisted || id_parse(name, &removal.id) != OK ||
+		 swim_find(view, removal.id))
 		return EXIT_USAGE;
 	snprintf(text, sizeof(text), "%s %" PRIu64 " %" PRIu64, id_text(removal.id).s, removal.boot,
 		 removal.incarnation);

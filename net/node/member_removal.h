@@ -15,6 +15,6 @@ MUST_USE enum err member_removal_decode(struct bytes payload, struct member_remo
 bool member_removal_is_event(const struct user_event *event);
 void member_removal_apply(struct swim *view, struct bytes payload);
 /* See `remove_member` in sched/director/director.h. `context` is the node. */
-uint8_t member_removal_send(void *context, const char *name, bool powered_off, const char **error);
+uint8_t member_removal_send(void *context, const char *name, const char **error);
 
 #endif

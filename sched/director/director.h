@@ -77,11 +77,10 @@ struct director_config {
 	 * files. Returns EXIT_OK, or an exit code with the reason in `error`. */
 	uint8_t (*admit_files)(void *context, uint32_t uid, uint64_t limit,
 			       const struct job_files *files, char error[RPC_ERROR_MAX]);
-	/* Optional: remove the member-only node with this name or id prefix. With `powered_off`, a
+	/* Optional: remove the member-only node with this name or id prefix. After "member:", a
 	 * whole id may be unknown here: a restart loses the tombstones. Returns EXIT_OK, EXIT_USAGE
 	 * if there is no such node, or EXIT_ERROR with the reason in `error`. */
-	uint8_t (*remove_member)(void *context, const char *name, bool powered_off,
-				 const char **error);
+	uint8_t (*remove_member)(void *context, const char *name, const char **error);
 	void *context;
 
 	/* Retention of ended jobs. */

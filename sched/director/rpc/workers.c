@@ -246,8 +246,8 @@ static void release_vote(const struct director *d, struct id node, struct outbox
 }
 
 /* Only gossip knows a member-only node. Returns false, without a response, if `name` is not one. */
-static bool remove_member(struct director *d, const char *name, bool powered_off,
-			  const struct reply_target *reply, struct outbox *outbox)
+static bool remove_member(struct director *d, const char *name, const struct reply_target *reply,
+			  struct outbox *outbox)
 {
 	struct worker_entry *worker;
 	const char *error = NULL;
@@ -258,8 +258,7 @@ static bool remove_member(struct director *d, const char *name, bool powered_off
 		return false;
 	const char *denial = authorize_worker_action(reply, WORKER_ACTION_REMOVE, id_none);
 	const uint8_t code =
-		denial ? EXIT_DENIED
-		       : d->config.remove_member(d->config.context, name, powered_off, &error);
+		denial ? EXIT_DENIED : d->config.remove_member(d->config.context, name, &error);
 
 	if (code == EXIT_OK) {
 		struct pending_batch *batch = pending_batches_current(&d->batches);
@@ -286,8 +285,7 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 	if (!DECODE_OR_REFUSE(d, request, reply, outbox, worker_admin_request_decode, &args))
 		return;
 	text_sanitize(args.reason, false);
-	if (args.action == WORKER_ACTION_REMOVE &&
-	    remove_member(d, args.node, args.powered_off, reply, outbox))
+	if (args.action == WORKER_ACTION_REMOVE && remove_member(d, args.node, reply, outbox))
 		return;
 	worker = find_worker(d, &args, args.action == WORKER_ACTION_REMOVE, reply, outbox);
 	if (!worker)
