@@ -1,5 +1,5 @@
 /* A mass start can overload the seeds, or hardware that members share. A node that sees delays then
- * reduces its traffic and declares nobody dead, until the delays and the joins have stopped. */
+ * reduces its traffic and declares nobody dead, until the delays have stopped. */
 #include "core/base/minmax.h"
 #include "gossip/internal.h"
 
@@ -14,13 +14,17 @@ static uint64_t drain_time_us(const struct swim *s, uint32_t starts)
 	return starts * probe_interval_us(s) / 2;
 }
 
+/* More nodes may be waiting for the seeds, but steady churn must not keep a backoff going. */
 void backoff_record_start(struct swim *s)
 {
+	const uint64_t max_us = INTERVALS_MAX * probe_interval_us(s);
+
 	s->starts_drained_us =
 		min_u64(max_u64(s->starts_drained_us, s->now_us) + drain_time_us(s, 1),
 			s->now_us + drain_time_us(s, STARTS_MAX));
-	if (s->now_us < s->backoff_until_us && backoff_is_mass_start(s))
-		backoff_record_delay(s, probe_interval_us(s));
+	if (s->now_us < min_u64(s->backoff_until_us, s->last_delay_us + max_us) &&
+	    backoff_is_mass_start(s))
+		s->backoff_until_us = s->now_us + max_us;
 }
 
 bool backoff_is_mass_start(const struct swim *s)
@@ -38,6 +42,7 @@ void backoff_record_delay(struct swim *s, uint64_t delay_us)
 		min_u64(DELAY_FACTOR * (delay_us - usual_us), INTERVALS_MAX * probe_interval_us(s));
 
 	s->backoff_until_us = max_u64(s->backoff_until_us, s->now_us + length_us);
+	s->last_delay_us = s->now_us;
 }
 
 /* The slow probes end early enough to be complete when deaths are allowed again. */

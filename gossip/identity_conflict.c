@@ -30,9 +30,9 @@ void conflict_handle_newer_boot(struct swim *s, uint64_t boot, bool has_ended)
 	const struct member *self = swim_self(s);
 
 	must(boot >= self->boot);
-	if (boot - self->boot > BOOT_STEP_MAX) {
-		s->rejected_count++;
-	} else if (has_ended && authenticate_boot_report(s, boot)) {
+	if (boot - self->boot > BOOT_STEP_MAX)
+		return;
+	if (has_ended && authenticate_boot_report(s, boot)) {
 		notify_superseded(s, boot);
 	} else if (s->conflict_requested_us == 0 ||
 		   s->now_us - s->conflict_requested_us >= REQUEST_INTERVAL_US) {

@@ -193,9 +193,9 @@ struct swim {
 	uint64_t last_token;      /* numbers VERIFY and PUT effects */
 	struct peer sync_peer;    /* next anti-entropy partner; id_none if none is scheduled */
 	uint64_t last_sync_us;
-	uint32_t bulk_syncs_left;  /* see send.c */
-	uint64_t backoff_until_us; /* see backoff.c */
-	uint64_t starts_drained_us;
+	uint32_t bulk_syncs_left;                  /* see send.c */
+	uint64_t backoff_until_us;                 /* see backoff.c */
+	uint64_t last_delay_us, starts_drained_us; /* likewise */
 	uint32_t peer_view_size;    /* from the last digest if far above ours, else 0 */
 	uint64_t joins_gossiped_us; /* when gossip would have spread the joins so far */
 	uint64_t matched_digest;    /* our digest at the last comparison */
@@ -212,7 +212,7 @@ struct swim {
 	uint64_t pending_incarnation; /* to be adopted once it is reserved; 0: none */
 	struct pending_save save;
 	bool started; /* swim_step has been called */
-	bool saved_corrupt;
+	bool saved_corrupt, has_logged_full_table;
 	/* Last request for the node info of a newer boot; 0: never. */
 	uint64_t conflict_requested_us;
 	struct {
@@ -233,7 +233,6 @@ struct swim {
 	struct buffer packet;
 	struct swim_reply reply;
 	struct node_info info_scratch;
-	uint64_t rejected_count; /* invalid or dropped packets and messages */
 };
 
 /* The evidence for suspecting a member. */

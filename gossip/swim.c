@@ -50,9 +50,8 @@ struct swim *swim_open(const struct swim_config *config, struct bytes saved, uin
 	pending_members_init(&s->pending);
 	broadcast_queue_init(&s->broadcasts);
 	user_event_queue_init(&s->user_events, now_us);
-	if (config->seen_events.len > 0 &&
-	    user_event_queue_load(&s->user_events, config->seen_events) != OK)
-		s->rejected_count++; /* at worst an event is delivered twice */
+	if (config->seen_events.len > 0) /* if they are damaged, an event may be delivered twice */
+		(void)!user_event_queue_load(&s->user_events, config->seen_events);
 	vivaldi_init(&s->vivaldi, config->identity->id);
 	buffer_init(&s->packet, s->body_max);
 	for (uint32_t i = 0; i < TIMER_COUNT; i++)
@@ -128,7 +127,6 @@ static void dispatch_message(struct swim *s, struct swim_message *message, bool 
 		director_hint_receive(s, &message->director);
 		break;
 	case MESSAGE_UNKNOWN:
-		s->rejected_count++;
 		break;
 	}
 }
@@ -158,10 +156,8 @@ static void handle_body(struct swim *s, const struct swim_sender *from, uint64_t
 {
 	struct swim_message message;
 
-	if (trust_is_revoked(s->trust, from->id) || message_validate(body) != OK) {
-		s->rejected_count++;
+	if (trust_is_revoked(s->trust, from->id) || message_validate(body) != OK)
 		return;
-	}
 	s->last_received_us = s->now_us;
 	sweep_record_sender(s, from->id);
 	if (s->first_received_us == 0)
@@ -204,10 +200,8 @@ static void handle_frame(struct swim *s, const struct event *event)
 	if (event->frame.type != FRAME_GOSSIP || swim_frame_view(body) != s->view ||
 	    id_equal(from.id, s->identity->id))
 		return;
-	if (s->view == VIEW_SCHEDULERS && event->frame.worker_only) {
-		s->rejected_count++;
+	if (s->view == VIEW_SCHEDULERS && event->frame.worker_only)
 		return;
-	}
 	/* As a datagram it would have failed the transport's replay check. */
 	const bool is_stale = is_stale_boot(s, &from, event->frame.boot);
 	if (tunnel_receive(s, event, &from) && (is_stale || body.len - 1 > DATAGRAM_BODY_MAX))

@@ -205,8 +205,7 @@ static void track_convergence(struct swim *s, bool equal)
 	s->matched_digest = s->members.digest;
 	if (equal && ++s->digest_matches >= CONVERGED_MATCHES && !s->leaving) {
 		swim_drop_broadcasts(s);
-		/* In a larger view, more nodes may be waiting for the seeds. */
-		if (s->now_us < s->backoff_until_us && swim_size(s) < LARGE_VIEW_MIN) {
+		if (s->now_us < s->backoff_until_us && !backoff_is_mass_start(s)) {
 			s->backoff_until_us = 0;
 			arm_timer(s, TIMER_SUSPICION, s->now_us);
 		}

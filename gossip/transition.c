@@ -376,11 +376,10 @@ void transition_admit(struct swim *s, const struct member_update *update,
 	must(update->boot == cached->boot);
 	if (slot == s->self_slot || !belongs_in_view || !authenticate_member(s, cached) ||
 	    (slot == SLOT_NONE && transition_is_below_floor(s, update))) {
-		s->rejected_count++;
 		node_info_cache_release(s->info_cache, cached);
 		return;
 	}
-	if (slot == SLOT_NONE || cached->boot > member_table_at(&s->members, slot)->boot)
+	if (slot == SLOT_NONE ? !quiet : cached->boot > member_table_at(&s->members, slot)->boot)
 		backoff_record_start(s);
 	if (slot != SLOT_NONE) {
 		const struct member *member = member_table_at(&s->members, slot);
@@ -398,7 +397,6 @@ void transition_admit(struct swim *s, const struct member_update *update,
 	slot = member_table_add(&s->members, cached, update->incarnation, false, &s->rng,
 				s->now_us);
 	if (slot == SLOT_NONE) {
-		s->rejected_count++;
 		node_info_cache_release(s->info_cache, cached);
 		return;
 	}

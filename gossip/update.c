@@ -79,10 +79,8 @@ static void apply_to_self(struct swim *s, const struct member_update *update)
 		conflict_handle_newer_boot(s, update->boot, left || update->state == MEMBER_DEAD);
 		return;
 	}
-	if (update->incarnation > self->incarnation + INCARNATION_STEP_MAX) {
-		s->rejected_count++;
+	if (update->incarnation > self->incarnation + INCARNATION_STEP_MAX)
 		return;
-	}
 	bool accused = update->state == MEMBER_SUSPECT || update->state == MEMBER_DEAD;
 	if (accused)
 		refute(s, update);
@@ -110,15 +108,18 @@ static void admit_or_request_info(struct swim *s, const struct member_update *up
 	}
 	node_info_cache_release(s->info_cache, cached);
 	/* If the table is full, do not request node info again for every copy of the update. */
-	bool fits =
-		member_table_find(&s->members, update->id) != SLOT_NONE || transition_can_admit(s);
-	struct pending_member *pending =
-		fits ? pending_members_add(&s->pending, update, &s->reply.sender) : NULL;
-	if (pending == NULL) {
-		s->rejected_count++;
-	} else if (pending->verify_token == 0 &&
-		   (pending->requested_us == 0 ||
-		    s->now_us - pending->requested_us >= INFO_RETRY_US)) {
+	if (member_table_find(&s->members, update->id) == SLOT_NONE && !transition_can_admit(s)) {
+		if (!s->has_logged_full_table)
+			outbox_log(s->outbox, LOG_LEVEL_WARN,
+				   "too many members, ignoring further ones: limit=%u",
+				   MEMBERS_MAX);
+		s->has_logged_full_table = true;
+		return;
+	}
+	struct pending_member *pending = pending_members_add(&s->pending, update, &s->reply.sender);
+
+	if (pending != NULL && pending->verify_token == 0 &&
+	    (pending->requested_us == 0 || s->now_us - pending->requested_us >= INFO_RETRY_US)) {
 		pending->requested_us = s->now_us;
 		reply_queue_info_request(s, update->id);
 		arm_timer(s, TIMER_INFO_REQUEST, s->now_us + INFO_RETRY_US);
@@ -133,7 +134,6 @@ static void apply_to_unknown(struct swim *s, const struct member_update *update)
 		admit_or_request_info(s, update);
 		return;
 	}
-	s->rejected_count++;
 	/* Reply with the floor, so that the member eventually learns what it must exceed (invariant
 	 * 4). No incarnation exceeds a leave, so in that case echo the update as dead. */
 	bool has_left = floor->incarnation > INCARNATION_MAX;
@@ -268,10 +268,8 @@ void update_apply(struct swim *s, const struct member_update *update, bool from_
 	}
 	if (update->boot < member->boot)
 		return;
-	if (update->incarnation > member->incarnation + INCARNATION_STEP_MAX) {
-		s->rejected_count++;
+	if (update->incarnation > member->incarnation + INCARNATION_STEP_MAX)
 		return;
-	}
 	if (member->state == MEMBER_LEFT) {
 		if (update->state != MEMBER_LEFT)
 			reply_member(s, slot, false);
@@ -305,10 +303,8 @@ void update_handle_node_info(struct swim *s, struct bytes encoded)
 	/* Usually nothing is pending, so avoid the cost of decoding. */
 	if (s->pending.count == 0)
 		return;
-	if (node_info_decode(encoded, &info) != OK) {
-		s->rejected_count++;
+	if (node_info_decode(encoded, &info) != OK)
 		return;
-	}
 	pending = pending_members_find(&s->pending, info.id);
 	if (pending == NULL || pending->verify_token != 0 || info.boot != pending->update.boot ||
 	    node_info_digest(&info) != pending->update.info_digest)
@@ -344,10 +340,8 @@ void update_handle_leave(struct swim *s, const struct member_leave *leave)
 		else if (id_equal(s->pending_leaves[i].leave.id, leave->id))
 			return;
 	}
-	if (free_index == PENDING_LEAVES_MAX) {
-		s->rejected_count++; /* gossip will deliver it again */
-		return;
-	}
+	if (free_index == PENDING_LEAVES_MAX)
+		return; /* gossip will deliver it again */
 	struct pending_leave *pending_leave = &s->pending_leaves[free_index];
 	*pending_leave = (struct pending_leave){.token = ++s->last_token, .leave = *leave};
 	memcpy(pending_leave->signature, leave->signature, sizeof(pending_leave->signature));
@@ -365,10 +359,8 @@ static void handle_leave_verified(struct swim *s, struct pending_leave *pending_
 
 	*pending_leave = (struct pending_leave){0};
 	verified.leave.signature = verified.signature;
-	if (!valid || slot == SLOT_NONE) {
-		s->rejected_count++;
+	if (!valid || slot == SLOT_NONE)
 		return;
-	}
 	const struct member *member = member_table_at(&s->members, slot);
 	bool newer = verified.leave.boot > member->boot ||
 		     (verified.leave.boot == member->boot &&
@@ -397,8 +389,6 @@ void update_handle_verified(struct swim *s, uint64_t token, bool valid)
 	pending_members_remove(&s->pending, update.id);
 	if (cached != NULL)
 		transition_admit(s, &update, cached, quiet);
-	else
-		s->rejected_count++;
 }
 
 /* --- retries --- */

@@ -71,10 +71,8 @@ static void handle_user_event(struct swim *s, const struct user_event *event)
 	/* Most copies are duplicates, which need no signature check. */
 	if (user_event_queue_contains(&s->user_events, event))
 		return;
-	if (!authenticate_user_event(s, event)) {
-		s->rejected_count++;
+	if (!authenticate_user_event(s, event))
 		return;
-	}
 	if (!user_event_queue_receive(&s->user_events, event, s->now_us))
 		return;
 	deliver_and_forward(s, event);
@@ -181,8 +179,6 @@ void swim_respond(struct swim *s, const struct query_response *response, uint32_
 	else if (query_responses_add(&s->responses, &outgoing, swim_size(s),
 				     timeout_ms * UINT64_C(1000), &s->rng, now_us))
 		s->timers[TIMER_QUERY_RESPONSE] = query_responses_deadline_us(&s->responses);
-	else
-		s->rejected_count++;
 }
 
 /* Relay s->packet, whose encoding returned `err`. It must have come directly from `from`, which
@@ -206,10 +202,8 @@ static void handle_response(struct swim *s, const struct query_response *respons
 			message_encode_response(&s->packet, response));
 		return;
 	}
-	if (!authenticate_response(s, response)) {
-		s->rejected_count++;
+	if (!authenticate_response(s, response))
 		return;
-	}
 	must_ok(message_encode_receipt(&s->packet, &receipt));
 	tunnel_send(s, s->reply.sender.addr, buffer_bytes(&s->packet));
 	if (response->boot == swim_self(s)->boot)
@@ -230,10 +224,8 @@ static void handle_receipt(struct swim *s, const struct query_receipt *receipt)
 
 void user_event_handle_message(struct swim *s, const struct swim_message *message)
 {
-	if (s->view != VIEW_ALL || s->reply.sender.stream) {
-		s->rejected_count++;
+	if (s->view != VIEW_ALL || s->reply.sender.stream)
 		return;
-	}
 	if (message->type == MESSAGE_USER_EVENT)
 		handle_user_event(s, &message->user_event);
 	else if (message->type == MESSAGE_QUERY_RESPONSE)

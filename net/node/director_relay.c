@@ -95,13 +95,11 @@ static void search(struct node *n)
 	links_dial_relay(n->links, n->now_us, &scheduler, n->outbox);
 }
 
-static void search_turn(struct node *n)
+static void search_turn(struct node *n, bool worker_waits)
 {
 	struct director_relay *r = &n->director_relay;
-	const bool waits = n->worker && !n->director &&
-			   worker_back_off(n->worker, swim_is_backing_off(n->views[VIEW_ALL]));
 
-	if (waits || !lacks_director(n)) {
+	if (worker_waits || !lacks_director(n)) {
 		r->next_round_us = 0;
 		r->rounds = 0;
 	} else if (r->next_round_us == 0) {
@@ -155,14 +153,14 @@ static void relayed_link_turn(struct node *n)
 	}
 }
 
-void director_relay_turn(struct node *n)
+void director_relay_turn(struct node *n, bool worker_waits)
 {
 	if (n->director) {
 		const struct peer director = scheduler_peer(n, n->lifecycle.leader);
 
 		links_offer_relay(n->links, &director, n->outbox);
 	}
-	search_turn(n);
+	search_turn(n, worker_waits);
 	relayed_link_turn(n);
 }
 

@@ -25,7 +25,7 @@ struct director_relay {
 
 void director_relay_handle_link(struct node *n, const struct event *event);
 /* Emits frames to n->effects. */
-void director_relay_turn(struct node *n);
+void director_relay_turn(struct node *n, bool worker_waits);
 uint64_t director_relay_deadline_us(const struct node *n);
 
 #endif

@@ -547,6 +547,15 @@ void node_step(struct node *n, const struct event *event, struct outbox *outbox)
 	n->outbox = NULL;
 }
 
+/* Returns whether the worker has stopped looking for a director because of a mass start. */
+static bool apply_backoff(struct node *n)
+{
+	const bool back_off = swim_is_backing_off(n->views[VIEW_ALL]);
+
+	links_back_off(n->links, back_off);
+	return n->worker && !n->director && worker_back_off(n->worker, back_off);
+}
+
 void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
 {
 	begin_step(n, now_us, wall_us, outbox);
@@ -564,7 +573,7 @@ void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox 
 		node_dispatch_effects(n, COMPONENT_STORE);
 		drain_queues(n);
 		lifecycle_turn(n, n->effects);
-		director_relay_turn(n);
+		director_relay_turn(n, apply_backoff(n));
 		node_health_turn(n, n->effects);
 		node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 		drain_queues(n);

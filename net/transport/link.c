@@ -236,6 +236,11 @@ void links_disconnect(struct links *l, const struct effect *effect, struct outbo
 		links_free_removed(l);
 }
 
+void links_back_off(struct links *l, bool back_off)
+{
+	l->backing_off = back_off;
+}
+
 uint64_t link_list_deadline_us(const struct link_table *t, enum link_list list)
 {
 	static const uint64_t timeouts_ms[LINK_LIST_COUNT] = {

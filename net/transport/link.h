@@ -109,6 +109,8 @@ uint64_t links_deadline_us(const struct links *l);
 /* A relay closes a connection whose client has sent nothing for this long. */
 #define RELAY_IDLE_MS 20000u
 
+/* During a backoff, new RPC links wait as long for their handshake as gossip links always do. */
+void links_back_off(struct links *l, bool back_off);
 /* Relay other nodes' RPC links to `director`, or none if its id is none. A change closes them. */
 void links_offer_relay(struct links *l, const struct peer *director, struct outbox *outbox);
 /* Ask `scheduler` for an RPC link to its director, unless one is up. Success is an EVENT_LINK. */

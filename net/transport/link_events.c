@@ -186,7 +186,8 @@ static void start_handshake(struct links *l, struct link *link, struct outbox *o
 	uint8_t ephemeral[32];
 
 	/* The host is up, so the peer may be busy: all nodes open these links to the same few. */
-	const bool may_be_slow = link->purpose == PURPOSE_GOSSIP || link->purpose == PURPOSE_RPC;
+	const bool may_be_slow =
+		link->purpose == PURPOSE_GOSSIP || (link->purpose == PURPOSE_RPC && l->backing_off);
 
 	link->last_active_us = l->now_us;
 	link_table_move(&l->table, link,

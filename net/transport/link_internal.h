@@ -20,7 +20,7 @@ struct links {
 	uint8_t verified_digests[UINT8_MAX + 1][16];
 	/* Removed during this step, but not yet freed: a caller may still hold a pointer. */
 	struct link_queue removed_links;
-	bool stepping;
+	bool stepping, backing_off;
 	uint64_t now_us;
 	uint64_t wall_us;
 	struct buffer scratch; /* output on its way to the outbox */

@@ -176,10 +176,10 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 	free(request);
 }
 
-/* The director announces itself to each worker, at a rate that it can handle. */
+/* In a backoff, one round is enough: a director announces itself at a rate that it can handle. */
 static bool may_query_schedulers(const struct worker *w)
 {
-	return keeper_client_is_ready(w) && !w->backing_off;
+	return keeper_client_is_ready(w) && (!w->backing_off || w->session.attach_rounds == 0);
 }
 
 void worker_turn(struct worker *w, struct outbox *outbox)

@@ -137,7 +137,7 @@ void worker_log_unmoved_results(const struct worker *w, struct outbox *outbox);
 /* Let the limits evict some of the unfetched results. Repeat it for the rest. */
 void worker_release_results(struct worker *w, struct outbox *outbox);
 
-/* Start or stop waiting for a director's announcement instead of querying the schedulers. Returns
+/* Start or stop waiting for a director's announcement instead of repeating requests. Returns
  * whether the worker waits, which it never does while it holds attempts. */
 bool worker_back_off(struct worker *w, bool back_off);
 /* Get the current director. False while detached. */

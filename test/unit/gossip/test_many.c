@@ -31,7 +31,7 @@ static void a_full_view_asks_for_nobody_s_facts(void **state)
 	world_run(w, SECOND / 2);
 	assert_int_equal(world_state(w, 0, 1), -1);
 	assert_int_equal(s->pending.count, 0);
-	assert_true(s->rejected_count > 0);
+	assert_true(s->has_logged_full_table);
 	world_close(w);
 }
 

@@ -47,7 +47,7 @@ static void a_slow_stranger_is_hung_up_and_nobody_hears_of_it(void **state)
 	uint64_t conn = accept_from(a, addr_v4(10, 0, 0, 50, 1), LISTENER_RPC, 0);
 
 	raw(a, EVENT_INPUT, conn, OK, BYTES("\x39"));
-	w->now_us += HANDSHAKE_TIMEOUT_MS * 1000;
+	w->now_us += SLOW_HANDSHAKE_TIMEOUT_MS * 1000;
 	wake(w);
 	assert_int_equal(a->hangups, 1);
 	assert_int_equal(a->count, 0);
