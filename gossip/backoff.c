@@ -32,6 +32,17 @@ bool backoff_is_mass_start(const struct swim *s)
 	return s->starts_drained_us > s->now_us + drain_time_us(s, MASS_START_MIN);
 }
 
+/* Every node that starts calls on them, so they can be slow while all other members are quick. */
+bool backoff_expects_busy_schedulers(const struct swim *s)
+{
+	if (swim_size(s) < LARGE_VIEW_MIN) /* still joining */
+		return s->peer_view_size > STARTS_MAX;
+	/* A new node cannot tell how many have started with it. */
+	const bool is_new = s->now_us < s->first_received_us + drain_time_us(s, STARTS_MAX);
+
+	return swim_size(s) > STARTS_MAX && (is_new || backoff_is_mass_start(s));
+}
+
 void backoff_record_delay(struct swim *s, uint64_t delay_us)
 {
 	const uint64_t usual_us = s->probe_timeout_ms * UINT64_C(1000);

@@ -352,8 +352,6 @@ void transition_expel(struct swim *s, uint32_t slot);
 /* True if the table has a free slot or a tombstone to evict. */
 bool transition_can_admit(const struct swim *s);
 bool transition_is_below_floor(const struct swim *s, const struct member_update *update);
-/* Suspect a member, with this node as the accuser. */
-void transition_probe_failed(struct swim *s, uint32_t slot, uint32_t nack_count, bool port_closed);
 /* Consecutive failed probes to tolerate before suspecting the member: more for each recent
  * refutation. */
 uint32_t transition_tolerated_failures(const struct swim *s, const struct member *member);
@@ -438,6 +436,7 @@ uint32_t sweep_pick_responders(struct swim *s, uint32_t except, uint32_t *out, u
 /* A member is new, or has restarted. */
 void backoff_record_start(struct swim *s);
 bool backoff_is_mass_start(const struct swim *s);
+bool backoff_expects_busy_schedulers(const struct swim *s);
 /* An answer, or a timer of this node, has taken `delay_us`. */
 void backoff_record_delay(struct swim *s, uint64_t delay_us);
 

@@ -403,25 +403,20 @@ enum err message_encode_receipt(struct buffer *out, const struct query_receipt *
 	return encode_record(out, MESSAGE_QUERY_RECEIPT, receipt_table(), receipt);
 }
 
-void summary_begin(struct summary_writer *writer, struct buffer *out, uint8_t bits, uint8_t part,
+void summary_begin(struct pack *writer, struct buffer *out, uint8_t bits, uint8_t part,
 		   uint32_t count)
 {
 	must(count <= SUMMARY_MAX);
 
-	begin_message(&writer->pack, out, MESSAGE_SUMMARY);
-	pack_array(&writer->pack, 3);
-	encode_part(&writer->pack, bits, part);
-	pack_array(&writer->pack, count);
+	begin_message(writer, out, MESSAGE_SUMMARY);
+	pack_array(writer, 3);
+	encode_part(writer, bits, part);
+	pack_array(writer, count);
 }
 
-void summary_add(struct summary_writer *writer, const struct member_update *update)
+void summary_add(struct pack *writer, const struct member_update *update)
 {
-	encode_update(&writer->pack, update);
-}
-
-enum err summary_end(struct summary_writer *writer)
-{
-	return pack_end(&writer->pack);
+	encode_update(writer, update);
 }
 
 enum err message_leave_signed_bytes(const struct member_leave *leave, struct bytes cluster,

@@ -155,14 +155,10 @@ MUST_USE enum err message_encode_response(struct buffer *out,
 					  const struct query_response *response);
 MUST_USE enum err message_encode_receipt(struct buffer *out, const struct query_receipt *receipt);
 
-/* Encodes a summary incrementally: summary_begin, `count` times summary_add, summary_end. */
-struct summary_writer {
-	struct pack pack;
-};
-void summary_begin(struct summary_writer *writer, struct buffer *out, uint8_t bits, uint8_t part,
+/* Encodes a summary incrementally: summary_begin, `count` times summary_add, pack_end. */
+void summary_begin(struct pack *writer, struct buffer *out, uint8_t bits, uint8_t part,
 		   uint32_t count);
-void summary_add(struct summary_writer *writer, const struct member_update *update);
-MUST_USE enum err summary_end(struct summary_writer *writer);
+void summary_add(struct pack *writer, const struct member_update *update);
 
 /* Append the bytes that a leaving member signs:
  *    "witan-leave-1" | cluster | id | boot | incarnation */

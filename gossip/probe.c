@@ -351,6 +351,9 @@ static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t s
 	uint32_t nacks = (uint32_t)__builtin_popcount(probe->nack_mask);
 	const struct member *member = member_table_at(&s->members, slot);
 	uint32_t failures = probe->failures + 1, helper_cursor = probe->helper_cursor;
+	const struct accusation accusation = {s->identity->id, member->incarnation,
+					      (uint32_t)__builtin_popcount(probe->confirm_mask),
+					      probe->port_closed};
 
 	must(nacks <= probe->helper_count);
 	if (!probe->is_recheck) {
@@ -365,8 +368,7 @@ static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t s
 				   (swim_is_backing_off(s) ? BACKOFF_FAILURES : 0);
 
 	if (check_connectivity(s, probe) && (probe->port_closed || failures > tolerated))
-		transition_probe_failed(s, slot, (uint32_t)__builtin_popcount(probe->confirm_mask),
-					probe->port_closed);
+		transition_to_suspect(s, slot, &accusation);
 	const bool is_tolerated = member->state == MEMBER_ALIVE && nacks > 0;
 
 	if (member_is_live(member) && has_feature(s, SWIM_REPROBE) &&

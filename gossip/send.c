@@ -72,8 +72,12 @@ void swim_broadcast(struct swim *s, uint32_t slot, enum broadcast_kind kind)
 	bool eager = has_feature(s, SWIM_EAGER_GOSSIP) && s->timers[TIMER_GOSSIP] == NEVER &&
 		     swim_size(s) >= LARGE_VIEW_MIN;
 	uint64_t delay_us = eager ? 0 : rng_below(&s->rng, (uint64_t)s->gossip_interval_ms * 1000);
+	const struct member *member = member_table_at(&s->members, slot);
+	const bool has_exited = member->state == MEMBER_SUSPECT && member->suspicion->port_closed;
+	const bool is_busy = s->broadcasts.count >= QUEUED_BROADCASTS_MAX ||
+			     (swim_is_backing_off(s) && !has_exited);
 
-	if (s->broadcasts.count >= QUEUED_BROADCASTS_MAX && may_leave_to_sync(s, slot)) {
+	if (is_busy && may_leave_to_sync(s, slot)) {
 		schedule_bulk_syncs(s);
 		return;
 	}
@@ -418,7 +422,7 @@ static bool is_in_part(struct id id, uint8_t bits, uint8_t part)
 static enum err encode_summary(const struct swim *s, uint8_t bits, uint8_t part, struct buffer *out)
 {
 	const struct member_table *table = &s->members;
-	struct summary_writer writer;
+	struct pack writer;
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < table->slot_count; i++)
@@ -434,7 +438,7 @@ static enum err encode_summary(const struct swim *s, uint8_t bits, uint8_t part,
 		summary_add(&writer, &update);
 		count--;
 	}
-	return summary_end(&writer);
+	return pack_end(&writer);
 }
 
 void reply_summary(struct swim *s, uint8_t bits, uint8_t part)

@@ -134,6 +134,8 @@ static void start_suspicion(struct swim *s, uint32_t slot, const struct accusati
 		params.min_ms = params.max_ms;
 	else
 		member->revived = false;
+	if ((member->info->roles & ROLE_SCHEDULER) && backoff_expects_busy_schedulers(s))
+		params.min_ms = params.max_ms;
 	if (was_alive && transition_tolerated_failures(s, member) == 0)
 		member->tolerated_failures = 0;
 	if (!was_alive)
@@ -412,16 +414,6 @@ void transition_admit(struct swim *s, const struct member_update *update,
 }
 
 /* --- timeouts --- */
-
-void transition_probe_failed(struct swim *s, uint32_t slot, uint32_t nack_count, bool port_closed)
-{
-	const struct member *member = member_table_at(&s->members, slot);
-
-	if (member_is_live(member))
-		transition_to_suspect(s, slot,
-				      &(struct accusation){s->identity->id, member->incarnation,
-							   nack_count, port_closed});
-}
 
 void transition_all_to_dead(struct swim *s)
 {

@@ -7,7 +7,7 @@
 #include "cli/doctor/findings.h"
 #include "cli/setup/install.h"
 
-#define DOCTOR_TIMEOUT_MS     4000 /* per request or connection; above HANDSHAKE_TIMEOUT_MS */
+#define DOCTOR_TIMEOUT_MS     4000 /* per request or connection; above a node's dial timeout */
 #define DOCTOR_CANDIDATES_MAX 16u
 /* A restart of the keeper's own unit would kill its jobs. */
 #define DOCTOR_REPLACE_KEEPER                                                                      \

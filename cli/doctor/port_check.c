@@ -15,7 +15,7 @@
 #include "net/os/sockaddr.h"
 #include "net/transport/seal.h"
 
-#define REQUEST_TIMEOUT_MS 4000 /* per request or connection; above HANDSHAKE_TIMEOUT_MS */
+#define REQUEST_TIMEOUT_MS 4000 /* per request or connection; above a node's dial timeout */
 #define LISTEN_ONLY_MS     500  /* only the peer sends during this time */
 #define PROBE_INTERVAL_MS  200
 #define PROBE_COUNT        4

@@ -97,7 +97,7 @@ static void one_of_each(void)
 	struct member_leave l = {an_id(3), 1, 2, signature};
 	struct view_digest d = {11, 12, 13, true};
 	struct id asked[2] = {an_id(4), an_id(5)};
-	struct summary_writer w;
+	struct pack w;
 
 	buffer_clear(&b);
 	for (enum swim_message_type t = MESSAGE_PING; t <= MESSAGE_NACK; t++)
@@ -111,7 +111,7 @@ static void one_of_each(void)
 	summary_add(&w, &u);
 	u.state = MEMBER_ALIVE;
 	summary_add(&w, &u);
-	assert_int_equal(summary_end(&w), OK);
+	assert_int_equal(pack_end(&w), OK);
 	assert_int_equal(message_encode_summary_request(&b, 2, 3), OK);
 }
 

@@ -1,0 +1,127 @@
+/* Slow members during a mass start, and the return to quick detection. */
+#include "test/unit/gossip/world.h"
+
+static uint32_t count_failures(const struct world *w)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < w->count; i++)
+		count += w->node[i].failures;
+	return count;
+}
+
+static void start_range(struct world *w, uint32_t first, uint32_t end)
+{
+	for (uint32_t i = first; i < end; i++) {
+		world_start(w, i);
+		if (i > 0)
+			world_join(w, i, 0);
+	}
+}
+
+static void hangup_during_a_probe_is_no_closed_port(void **state)
+{
+	struct world *w = world_grown(8, 1);
+	const struct event hangup = {
+		.kind = EVENT_LINK,
+		.link = {.peer.id = w->node[0].me.id, .purpose = PURPOSE_RPC, .broken = true}};
+
+	(void)state;
+	world_run(w, 10 * SECOND);
+	world_freeze(w, 0, 3 * SECOND / 2);
+	world_tell(w, 1, hangup);
+	world_tell(w, 1, hangup);
+	world_run(w, 10 * SECOND);
+	assert_int_equal(count_failures(w), 0);
+	world_close(w);
+}
+
+static void scheduler_that_stalls_in_a_mass_start_stays_alive(void **state)
+{
+	struct world *w = world_open(200, 1);
+
+	(void)state;
+	w->node[0].facts.roles = ROLE_SCHEDULER;
+	start_range(w, 0, w->count);
+	world_run(w, 10 * SECOND);
+	world_freeze(w, 0, 30 * SECOND);
+	world_run(w, 100 * SECOND);
+	assert_int_equal(count_failures(w), 0);
+	world_kill(w, 0);
+	world_run(w, 8 * SECOND);
+	assert_true(world_agrees(w));
+	world_close(w);
+}
+
+static void joining_node_waits_for_its_only_peer(void **state)
+{
+	struct world *w = world_open(41, 1);
+
+	(void)state;
+	w->own_cards = true;
+	start_range(w, 0, 40);
+	world_run(w, 10 * SECOND);
+	w->delay_min_us = w->delay_max_us = SECOND / 100;
+	start_range(w, 40, 41);
+	while (world_state(w, 40, 0) != MEMBER_ALIVE)
+		world_run(w, SECOND / 1000);
+	world_split(w, 40, true);
+	world_run(w, 20 * SECOND);
+	assert_int_equal(swim_size(w->node[40].swim), 2);
+	world_close(w);
+}
+
+static void slow_join_backs_off_until_the_views_agree(void **state)
+{
+	struct world *w = world_open(61, 1);
+
+	(void)state;
+	start_range(w, 0, 60);
+	world_run(w, 60 * SECOND);
+	world_freeze(w, 0, 3 * SECOND / 2);
+	start_range(w, 60, 61);
+	world_run(w, 2 * SECOND);
+	assert_true(swim_is_backing_off(w->node[60].swim));
+	world_run(w, 15 * SECOND);
+	assert_false(swim_is_backing_off(w->node[60].swim));
+	world_close(w);
+}
+
+static void restart_members_for(struct world *w, uint32_t seconds)
+{
+	for (uint32_t i = 0; i < 4 * seconds; i++) {
+		const uint32_t member = 2 + i % (w->count - 2);
+
+		world_kill(w, member);
+		start_range(w, member, member + 1);
+		world_run(w, SECOND / 4);
+	}
+}
+
+static void churn_extends_a_backoff_for_a_limited_time(void **state)
+{
+	struct world *w = world_grown(22, 1);
+
+	(void)state;
+	restart_members_for(w, 30);
+	assert_false(swim_is_backing_off(w->node[1].swim));
+	world_freeze(w, 1, 2 * SECOND);
+	restart_members_for(w, 60);
+	assert_true(swim_is_backing_off(w->node[1].swim));
+	restart_members_for(w, 25);
+	assert_false(swim_is_backing_off(w->node[1].swim));
+	world_close(w);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(hangup_during_a_probe_is_no_closed_port),
+		cmocka_unit_test(scheduler_that_stalls_in_a_mass_start_stays_alive),
+		cmocka_unit_test(joining_node_waits_for_its_only_peer),
+		cmocka_unit_test(slow_join_backs_off_until_the_views_agree),
+		cmocka_unit_test(churn_extends_a_backoff_for_a_limited_time),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
