@@ -392,9 +392,15 @@ void sync_turn(struct swim *s)
 					       ? session->finished_us + JOIN_SETTLE_US
 					       : session->started_us + timeout_us;
 
-		if (session->request_id != 0 && s->now_us >= deadline_us)
+		if (session->request_id == 0)
+			continue;
+		/* A dial would have failed by now, so the seed is up but busy. */
+		if (session->reason == SYNC_JOIN && session->was_alone &&
+		    s->now_us >= session->started_us + SYNC_TIMEOUT_US)
+			backoff_record_delay(s, SYNC_TIMEOUT_US);
+		if (s->now_us >= deadline_us)
 			session->request_id = 0;
-		if (session->request_id != 0)
+		else
 			arm_timer(s, TIMER_SYNC, deadline_us);
 	}
 	if (id_is_none(peer.id))

@@ -87,6 +87,24 @@ static void slow_join_backs_off_until_the_views_agree(void **state)
 	world_close(w);
 }
 
+static void busy_seed_earns_the_other_seed_more_time(void **state)
+{
+	struct world *w = world_open(3, 1);
+
+	(void)state;
+	start_range(w, 0, 1);
+	world_freeze(w, 0, 60 * SECOND);
+	start_range(w, 2, 3);
+	world_run(w, 15 * SECOND);
+	world_start(w, 1);
+	world_join(w, 2, 1);
+	world_run(w, SECOND / 2);
+	world_freeze(w, 1, 20 * SECOND);
+	world_run(w, 19 * SECOND);
+	assert_int_equal(world_state(w, 2, 1), MEMBER_SUSPECT);
+	world_close(w);
+}
+
 static void restart_members_for(struct world *w, uint32_t seconds)
 {
 	for (uint32_t i = 0; i < 4 * seconds; i++) {
@@ -120,6 +138,7 @@ int main(void)
 		cmocka_unit_test(scheduler_that_stalls_in_a_mass_start_stays_alive),
 		cmocka_unit_test(joining_node_waits_for_its_only_peer),
 		cmocka_unit_test(slow_join_backs_off_until_the_views_agree),
+		cmocka_unit_test(busy_seed_earns_the_other_seed_more_time),
 		cmocka_unit_test(churn_extends_a_backoff_for_a_limited_time),
 	};
 
