@@ -35,12 +35,12 @@ bool backoff_is_mass_start(const struct swim *s)
 /* Every node that starts calls on them, so they can be slow while all other members are quick. */
 bool backoff_expects_busy_schedulers(const struct swim *s)
 {
-	if (swim_size(s) < LARGE_VIEW_MIN) /* still joining */
-		return s->peer_view_size > STARTS_MAX;
 	/* A new node cannot tell how many have started with it. */
 	const bool is_new = s->now_us < s->first_received_us + drain_time_us(s, STARTS_MAX);
+	const bool is_joining = swim_size(s) < LARGE_VIEW_MIN && s->peer_view_size > STARTS_MAX;
 
-	return swim_size(s) > STARTS_MAX && (is_new || backoff_is_mass_start(s));
+	return max_u64(swim_size(s), s->peer_view_size) > MASS_START_MIN &&
+	       (is_new || is_joining || backoff_is_mass_start(s));
 }
 
 void backoff_record_delay(struct swim *s, uint64_t delay_us)
