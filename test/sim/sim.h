@@ -100,6 +100,7 @@ struct host {
 		life; /* rises with every start and end of the agent: what was meant for another is dropped */
 	uint64_t wake_at;       /* the wake-up in the queue; UINT64_MAX: none */
 	uint64_t frozen_until;  /* the whole machine sleeps, its keeper and children, too */
+	bool refuses_dials;     /* its agent was killed, and the machine has kept running since */
 	uint64_t away_until_us; /* it does not start before; UINT64_MAX: it is gone for good */
 	uint64_t stopped_until; /* its agent alone: SIGSTOP */
 	uint64_t next_conn;     /* accepted connections are numbered from 1 */

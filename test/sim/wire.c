@@ -300,7 +300,7 @@ static void dialed(struct sim *s, const struct happening *what)
 	if (!to || is_cut(s, from->index, to->index) || is_cut(s, to->index, from->index))
 		e.stream.err = ERR_TIMEOUT;
 	else if (!to->node || !to->ready || !door_of(to, what->from.port, &door))
-		e.stream.err = ERR_UNREACHABLE;
+		e.stream.err = to->refuses_dials ? ERR_REFUSED : ERR_UNREACHABLE;
 	if (e.stream.err) {
 		host_tell(s, from, &e);
 		return;

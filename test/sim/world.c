@@ -445,11 +445,13 @@ void host_kill(struct sim *s, struct host *h)
 	if (!disk_killed(s, h))
 		crier_forgot(s, h); /* perhaps what it had just heard */
 	end(s, h, false);
+	h->refuses_dials = true;
 	keeper_agent_gone(s, h);
 }
 
 void host_power(struct sim *s, struct host *h)
 {
+	h->refuses_dials = false;
 	if (h->node)
 		end(s, h, true);
 	h->life++;
