@@ -35,11 +35,13 @@ bool backoff_is_mass_start(const struct swim *s)
 /* Every node that starts calls on them, so they can be slow while all other members are quick. */
 bool backoff_expects_busy_schedulers(const struct swim *s)
 {
-	/* A new node cannot tell how many have started with it. */
-	const bool is_new = s->now_us < s->first_received_us + drain_time_us(s, STARTS_MAX);
-	const bool is_joining = swim_size(s) < LARGE_VIEW_MIN && s->peer_view_size > STARTS_MAX;
+	const uint64_t size = max_u64(swim_size(s), s->peer_view_size);
+	/* A new node cannot tell how many have started with it. A scheduler can. */
+	const bool is_new = s->now_us < s->first_received_us + drain_time_us(s, STARTS_MAX) &&
+			    !(swim_self(s)->info->roles & ROLE_SCHEDULER);
+	const bool is_joining = swim_size(s) < LARGE_VIEW_MIN && size > STARTS_MAX;
 
-	return max_u64(swim_size(s), s->peer_view_size) > MASS_START_MIN &&
+	return size > (s->last_delay_us != 0 ? LARGE_VIEW_MIN : STARTS_MAX) &&
 	       (is_new || is_joining || backoff_is_mass_start(s));
 }
 
@@ -54,6 +56,15 @@ void backoff_record_delay(struct swim *s, uint64_t delay_us)
 
 	s->backoff_until_us = max_u64(s->backoff_until_us, s->now_us + length_us);
 	s->last_delay_us = s->now_us;
+}
+
+void backoff_handle_convergence(struct swim *s)
+{
+	if (s->now_us >= s->backoff_until_us ||
+	    (swim_size(s) > STARTS_MAX && backoff_is_mass_start(s)))
+		return;
+	s->backoff_until_us = 0;
+	arm_timer(s, TIMER_SUSPICION, s->now_us);
 }
 
 /* The slow probes end early enough to be complete when deaths are allowed again. */

@@ -435,6 +435,7 @@ uint32_t sweep_pick_responders(struct swim *s, uint32_t except, uint32_t *out, u
 
 /* A member is new, or has restarted. */
 void backoff_record_start(struct swim *s);
+void backoff_handle_convergence(struct swim *s);
 bool backoff_is_mass_start(const struct swim *s);
 bool backoff_expects_busy_schedulers(const struct swim *s);
 /* An answer, or a timer of this node, has taken `delay_us`. */

@@ -245,7 +245,8 @@ void member_log_failed(struct member_log *log, const struct node_info *info, uin
 		 (unsigned)(suspected_ms % 1000 / 100), (unsigned)accuser_count);
 	list_change(log, info, true);
 
-	if (log->lost_count == 0 || now_us - log->loss_started_us > window_us) {
+	if (size_before > log->size_before_loss || log->lost_count == 0 ||
+	    now_us - log->loss_started_us > window_us) {
 		log->loss_started_us = now_us;
 		log->lost_count = 0;
 		log->size_before_loss = size_before;

@@ -119,9 +119,9 @@ uint64_t suspicion_deadline_us(const struct suspicion *s)
 	return max_u64(s->started_us + ms * 1000, s->not_before_us);
 }
 
-void suspicion_extend(struct suspicion *s, uint64_t now_us)
+void suspicion_extend(struct suspicion *s, uint32_t max_ms, uint64_t now_us)
 {
-	s->not_before_us = now_us + (uint64_t)s->min_ms * 1000;
+	s->not_before_us = now_us + min_u64(s->min_ms, max_ms) * 1000;
 }
 
 uint32_t suspicion_accuser_count(const struct suspicion *s)

@@ -54,9 +54,9 @@ bool suspicion_is_confirmed(const struct suspicion *s);
 /* Record a refused connection, which rules out a mere pause. Returns true if this is new. */
 bool suspicion_mark_port_closed(struct suspicion *s);
 uint64_t suspicion_deadline_us(const struct suspicion *s);
-/* Move the deadline to at least min_ms from now. Call after a local pause, during which a
- * refutation may have been missed. */
-void suspicion_extend(struct suspicion *s, uint64_t now_us);
+/* Move the deadline to at least min_ms from now, or `max_ms` if that is less. Call after a local
+ * pause, during which a refutation may have been missed. */
+void suspicion_extend(struct suspicion *s, uint32_t max_ms, uint64_t now_us);
 /* The first accuser plus the confirmations. */
 uint32_t suspicion_accuser_count(const struct suspicion *s);
 struct id suspicion_last_accuser(const struct suspicion *s);

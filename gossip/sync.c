@@ -205,10 +205,7 @@ static void track_convergence(struct swim *s, bool equal)
 	s->matched_digest = s->members.digest;
 	if (equal && ++s->digest_matches >= CONVERGED_MATCHES && !s->leaving) {
 		swim_drop_broadcasts(s);
-		if (s->now_us < s->backoff_until_us && !backoff_is_mass_start(s)) {
-			s->backoff_until_us = 0;
-			arm_timer(s, TIMER_SUSPICION, s->now_us);
-		}
+		backoff_handle_convergence(s);
 	}
 }
 
@@ -386,22 +383,25 @@ void sync_turn(struct swim *s)
 	s->timers[TIMER_SYNC] = NEVER;
 	for (uint32_t i = 0; i < SYNCS_MAX; i++) {
 		struct sync_session *session = &s->syncs[i];
-		uint64_t timeout_us =
-			session->reason == SYNC_JOIN ? JOIN_TIMEOUT_US : SYNC_TIMEOUT_US;
-		uint64_t deadline_us = session->finished_us != 0
-					       ? session->finished_us + JOIN_SETTLE_US
-					       : session->started_us + timeout_us;
+		const uint64_t late_us = session->started_us + SYNC_TIMEOUT_US;
+		uint64_t deadline_us = late_us;
 
 		if (session->request_id == 0)
 			continue;
+		if (session->finished_us != 0)
+			deadline_us = session->finished_us + JOIN_SETTLE_US;
+		else if (session->reason == SYNC_JOIN)
+			deadline_us = session->started_us + JOIN_TIMEOUT_US;
 		/* A dial would have failed by now, so the seed is up but busy. */
-		if (session->reason == SYNC_JOIN && session->was_alone &&
-		    s->now_us >= session->started_us + SYNC_TIMEOUT_US)
+		if (s->now_us >= late_us && session->reason == SYNC_JOIN && session->was_alone &&
+		    s->digest_matches < CONVERGED_MATCHES)
 			backoff_record_delay(s, SYNC_TIMEOUT_US);
 		if (s->now_us >= deadline_us)
 			session->request_id = 0;
 		else
-			arm_timer(s, TIMER_SYNC, deadline_us);
+			arm_timer(s, TIMER_SYNC,
+				  s->now_us < late_us ? min_u64(late_us, deadline_us)
+						      : deadline_us);
 	}
 	if (id_is_none(peer.id))
 		return;

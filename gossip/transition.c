@@ -470,7 +470,8 @@ void transition_extend_suspicions(struct swim *s)
 		const struct member *member = &s->members.entries[slot];
 
 		if (member->info != NULL && member->state == MEMBER_SUSPECT)
-			suspicion_extend(member->suspicion, s->now_us);
+			suspicion_extend(member->suspicion, transition_suspicion_params(s).min_ms,
+					 s->now_us);
 	}
 }
 

@@ -62,8 +62,8 @@ uint8_t member_removal_send(void *context, const char *name, const char **error)
 		return EXIT_ERROR;
 	}
 	if (member && member_is_live(member)) {
-		*error =
-			"cannot remove a member that is alive; run `witan node leave` on that node";
+		*error = "the member is alive or suspect; run `witan node leave` on that node, or "
+			 "wait until it is dead";
 		return EXIT_ERROR;
 	}
 	if (member)

@@ -53,6 +53,41 @@ static void scheduler_that_stalls_in_a_mass_start_stays_alive(void **state)
 	world_close(w);
 }
 
+static void pauses_do_not_restart_a_long_suspicion(void **state)
+{
+	struct world *w = world_open(140, 1);
+
+	(void)state;
+	w->node[0].facts.roles = ROLE_SCHEDULER;
+	start_range(w, 0, w->count);
+	world_run(w, 30 * SECOND);
+	world_kill(w, 0);
+	for (uint32_t i = 0; i < 4; i++) {
+		world_run(w, 25 * SECOND);
+		world_freeze(w, 1, 2 * SECOND);
+	}
+	assert_int_equal(world_state(w, 1, 0), MEMBER_DEAD);
+	world_close(w);
+}
+
+static void failures_after_a_slow_start_are_reported_quickly(void **state)
+{
+	struct world *w = world_open(40, 1);
+
+	(void)state;
+	start_range(w, 0, 3);
+	world_run(w, 5 * SECOND);
+	world_freeze(w, 0, 15 * SECOND);
+	start_range(w, 3, w->count);
+	world_run(w, 20 * SECOND);
+	for (uint32_t i = 35; i < w->count; i++)
+		world_kill(w, i);
+	world_run(w, 15 * SECOND);
+	assert_true(world_agrees(w));
+	assert_int_equal(w->node[1].isolated, 0);
+	world_close(w);
+}
+
 static void joining_node_waits_for_its_only_peer(void **state)
 {
 	struct world *w = world_open(41, 1);
@@ -118,10 +153,11 @@ static void restart_members_for(struct world *w, uint32_t seconds)
 
 static void churn_extends_a_backoff_for_a_limited_time(void **state)
 {
-	struct world *w = world_grown(22, 1);
+	struct world *w = world_open(132, 1);
 
 	(void)state;
-	restart_members_for(w, 30);
+	start_range(w, 0, w->count);
+	world_run(w, 10 * SECOND);
 	assert_false(swim_is_backing_off(w->node[1].swim));
 	world_freeze(w, 1, 2 * SECOND);
 	restart_members_for(w, 60);
@@ -136,6 +172,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(hangup_during_a_probe_is_no_closed_port),
 		cmocka_unit_test(scheduler_that_stalls_in_a_mass_start_stays_alive),
+		cmocka_unit_test(pauses_do_not_restart_a_long_suspicion),
+		cmocka_unit_test(failures_after_a_slow_start_are_reported_quickly),
 		cmocka_unit_test(joining_node_waits_for_its_only_peer),
 		cmocka_unit_test(slow_join_backs_off_until_the_views_agree),
 		cmocka_unit_test(busy_seed_earns_the_other_seed_more_time),

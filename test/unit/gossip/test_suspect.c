@@ -97,7 +97,7 @@ static void after_our_own_pause_there_is_time_again(void **state)
 	uint64_t late = 10 * suspicion_deadline_us(s);
 	(void)state;
 
-	suspicion_extend(s, late);
+	suspicion_extend(s, UINT32_MAX, late);
 	assert_true(suspicion_deadline_us(s) == late + d.min_ms * UINT64_C(1000));
 	suspicion_close(s);
 }
