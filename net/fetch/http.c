@@ -134,10 +134,8 @@ static size_t on_body(char *chunk, size_t item_size, size_t len, void *data)
 
 static void add_header(struct fetch_http *http, const char *line)
 {
-	struct curl_slist *headers = curl_slist_append(http->headers, line);
-
-	must(headers != NULL);
-	http->headers = headers;
+	http->headers = curl_slist_append(http->headers, line);
+	must(http->headers != NULL);
 }
 
 /* When libcurl 7.88 generates the Host header, it signs a value without the port or IPv6 brackets.

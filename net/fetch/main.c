@@ -205,18 +205,11 @@ static void harden_process(void)
 	prctl(PR_SET_DUMPABLE, 0);
 }
 
-static bool is_socket(int fd)
-{
-	struct stat st;
-
-	return fstat(fd, &st) == 0 && S_ISSOCK(st.st_mode);
-}
-
 int main(int argc, char **argv)
 {
 	struct program p = {0};
 
-	if (!is_socket(SOCKET)) {
+	if (isfdtype(SOCKET, S_IFSOCK) != 1) {
 		fputs("witan-fetch: this helper is started by witan and cannot be run "
 		      "directly\n",
 		      stderr);

@@ -27,13 +27,6 @@ static void extract_header(struct extractor *extractor, const struct fetch_reque
 	}
 }
 
-static void extract_headers(struct extractor *extractor, const struct fetch_request *request,
-			    struct bytes headers)
-{
-	while (headers.len > 0)
-		extract_header(extractor, request, bytes_split(headers, '\n', &headers));
-}
-
 static void encode_response(const struct fetch_response *response, uint32_t count,
 			    struct bytes values, struct buffer *out)
 {
@@ -62,7 +55,8 @@ void reader_build_response(const struct fetch_request *request, uint32_t status,
 	struct extractor extractor;
 
 	extract_init(&extractor, request);
-	extract_headers(&extractor, request, headers);
+	while (headers.len > 0)
+		extract_header(&extractor, request, bytes_split(headers, '\n', &headers));
 	if (extractor.err == OK) {
 		const uint32_t count = extractor.count;
 		const size_t len = extractor.values.len;
