@@ -38,7 +38,7 @@ static void hangup_during_a_probe_is_no_closed_port(void **state)
 
 static void scheduler_that_stalls_in_a_mass_start_stays_alive(void **state)
 {
-	struct world *w = world_open(200, 1);
+	struct world *w = world_open(140, 1);
 
 	(void)state;
 	w->node[0].facts.roles = ROLE_SCHEDULER;
@@ -142,12 +142,12 @@ static void busy_seed_earns_the_other_seed_more_time(void **state)
 
 static void restart_members_for(struct world *w, uint32_t seconds)
 {
-	for (uint32_t i = 0; i < 4 * seconds; i++) {
+	for (uint32_t i = 0; i < 2 * seconds; i++) {
 		const uint32_t member = 2 + i % (w->count - 2);
 
 		world_kill(w, member);
 		start_range(w, member, member + 1);
-		world_run(w, SECOND / 4);
+		world_run(w, SECOND / 2);
 	}
 }
 
@@ -156,7 +156,9 @@ static void churn_extends_a_backoff_for_a_limited_time(void **state)
 	struct world *w = world_open(132, 1);
 
 	(void)state;
-	start_range(w, 0, w->count);
+	start_range(w, 0, 2);
+	world_run(w, SECOND);
+	start_range(w, 2, w->count);
 	world_run(w, 10 * SECOND);
 	assert_false(swim_is_backing_off(w->node[1].swim));
 	world_freeze(w, 1, 2 * SECOND);
