@@ -210,6 +210,7 @@ uint32_t member_table_add(struct member_table *table, struct cached_node_info *i
 		.info = info,
 		.list_index = SLOT_NONE,
 		.state = MEMBER_ALIVE,
+		.id_prefix = info->id.b[0],
 	};
 	member_index_add(&table->by_id, table->entries, slot);
 	add_to_totals(table, &table->entries[slot]);

@@ -55,8 +55,9 @@ struct member {
 	};
 	uint32_t list_index; /* position in `live` or `tombstones`; SLOT_NONE for this node */
 	uint8_t state;       /* enum member_state */
-	bool in_summary;     /* appears in the sync summary being merged */
-	bool revived;        /* refuted its death in this boot, other than after a partition */
+	uint8_t id_prefix;   /* first byte of the id, so that a scan need not read `info` */
+	bool in_summary : 1; /* appears in the sync summary being merged */
+	bool revived : 1;    /* refuted its death in this boot, other than after a partition */
 	uint8_t tolerated_failures; /* grows with each suspicion refuted in close succession */
 };
 
@@ -101,6 +102,10 @@ struct member *member_table_at(const struct member_table *table, uint32_t slot);
 static inline bool member_is_live(const struct member *member)
 {
 	return member->state == MEMBER_ALIVE || member->state == MEMBER_SUSPECT;
+}
+static inline bool member_is_in_part(const struct member *member, uint8_t bits, uint8_t part)
+{
+	return member->id_prefix >> (8 - bits) == part && member->info != NULL;
 }
 /* Members in any state, including this node. */
 uint32_t member_table_count(const struct member_table *table);

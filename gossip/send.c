@@ -414,11 +414,6 @@ void reply_summary_request(struct swim *s, uint8_t bits, uint8_t part)
 		;
 }
 
-static bool is_in_part(struct id id, uint8_t bits, uint8_t part)
-{
-	return id.b[0] >> (8 - bits) == part;
-}
-
 static enum err encode_summary(const struct swim *s, uint8_t bits, uint8_t part, struct buffer *out)
 {
 	const struct member_table *table = &s->members;
@@ -426,13 +421,11 @@ static enum err encode_summary(const struct swim *s, uint8_t bits, uint8_t part,
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < table->slot_count; i++)
-		count += table->entries[i].info != NULL &&
-			 is_in_part(table->entries[i].info->id, bits, part);
+		count += member_is_in_part(&table->entries[i], bits, part);
 	count = count > SUMMARY_MAX ? SUMMARY_MAX : count;
 	summary_begin(&writer, out, bits, part, count);
 	for (uint32_t i = 0; i < table->slot_count && count > 0; i++) {
-		if (table->entries[i].info == NULL ||
-		    !is_in_part(table->entries[i].info->id, bits, part))
+		if (!member_is_in_part(&table->entries[i], bits, part))
 			continue;
 		struct member_update update = swim_make_update(s, i);
 		summary_add(&writer, &update);

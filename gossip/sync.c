@@ -284,11 +284,8 @@ static void reply_missing_members(struct swim *s, uint8_t bits, uint8_t part)
 	for (uint32_t slot = 0; slot < s->members.slot_count; slot++) {
 		struct member *member = &s->members.entries[slot];
 
-		if (member->info == NULL)
-			continue;
-		if (!member->in_summary && member_is_live(member) &&
-		    member->info->id.b[0] >> (8 - bits) == part &&
-		    !id_equal(member->info->id, s->reply.sender.id))
+		if (member_is_in_part(member, bits, part) && !member->in_summary &&
+		    member_is_live(member) && !id_equal(member->info->id, s->reply.sender.id))
 			reply_member(s, slot, true);
 		member->in_summary = false;
 	}
@@ -434,6 +431,9 @@ void sync_bulk_turn(struct swim *s)
 
 	if (member->state != MEMBER_ALIVE || !start_session(s, SYNC_BULK, &to))
 		return;
+	/* Catch up with a larger view sooner, unless this node has seen overload. */
+	if (s->last_delay_us == 0 && s->peer_view_size > 0)
+		s->timers[TIMER_BULK_SYNC] -= probe_interval_us(s) / 2;
 	s->bulk_syncs_left--;
 	s->last_sync_us = s->now_us;
 }
