@@ -213,6 +213,16 @@ void transition_to_dead(struct swim *s, uint32_t slot, uint64_t incarnation, uin
 	mark_dead(s, slot, incarnation, suspected_ms, accuser_count, false);
 }
 
+static void expire_suspicion(struct swim *s, uint32_t slot)
+{
+	const struct member *member = member_table_at(&s->members, slot);
+	const uint32_t suspected_ms =
+		(uint32_t)((s->now_us - member->suspicion->started_us) / 1000);
+
+	transition_to_dead(s, slot, member->incarnation, suspected_ms,
+			   suspicion_accuser_count(member->suspicion));
+}
+
 /* The caller has verified the signature. */
 void transition_to_left(struct swim *s, uint32_t slot, const struct member_leave *leave)
 {
@@ -354,9 +364,22 @@ static void evict_oldest_tombstones(struct swim *s)
 	}
 }
 
+/* A reported death starts as a suspicion, so heavy churn can fill the table with suspects. */
+static void expire_oldest_suspicion(struct swim *s)
+{
+	const struct member *entries = s->members.entries;
+	uint32_t oldest = SLOT_NONE;
+
+	for (uint32_t slot = 0; slot < s->members.slot_count; slot++)
+		if (entries[slot].state == MEMBER_SUSPECT &&
+		    (oldest == SLOT_NONE || entries[slot].since_us < entries[oldest].since_us))
+			oldest = slot;
+	expire_suspicion(s, oldest);
+}
+
 bool transition_can_admit(const struct swim *s)
 {
-	return member_table_count(&s->members) < MEMBERS_MAX || s->members.tombstones.count > 0;
+	return swim_size(s) < MEMBERS_MAX || s->members.suspect_count >= LARGE_VIEW_MIN;
 }
 
 bool transition_is_below_floor(const struct swim *s, const struct member_update *update)
@@ -394,6 +417,8 @@ void transition_admit(struct swim *s, const struct member_update *update,
 			node_info_cache_release(s->info_cache, cached);
 		return;
 	}
+	if (swim_size(s) == MEMBERS_MAX && transition_can_admit(s))
+		expire_oldest_suspicion(s);
 	if (member_table_count(&s->members) == MEMBERS_MAX)
 		evict_oldest_tombstones(s);
 	slot = member_table_add(&s->members, cached, update->incarnation, false, &s->rng,
@@ -451,13 +476,10 @@ void transition_expire_suspicions(struct swim *s)
 			continue;
 		const uint64_t deadline_us = postponed_deadline_us(s, member->suspicion);
 
-		if (deadline_us > s->now_us) {
-			next_us = deadline_us < next_us ? deadline_us : next_us;
-			continue;
-		}
-		transition_to_dead(s, slot, member->incarnation,
-				   (uint32_t)((s->now_us - member->suspicion->started_us) / 1000),
-				   suspicion_accuser_count(member->suspicion));
+		if (deadline_us > s->now_us)
+			next_us = min_u64(next_us, deadline_us);
+		else
+			expire_suspicion(s, slot);
 	}
 	arm_timer(s, TIMER_SUSPICION,
 		  max_u64(next_us, s->now_us + s->members.slot_count * SCAN_GAP_PER_MEMBER_US));
