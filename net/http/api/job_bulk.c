@@ -3,8 +3,6 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/job_columns.h"
 
 struct bulk {
 	enum job_action action;
@@ -33,7 +31,7 @@ static void bulk_fini(void *state)
 
 static const char *current_job(const struct bulk *bulk)
 {
-	return json_string_value(json_array_get(bulk->jobs, bulk->next));
+	return value_string(json_array_get(bulk->jobs, bulk->next), "id");
 }
 
 static void send_action(struct api_call *call, const char *job, api_result_fn *done)
@@ -82,21 +80,6 @@ static bool on_refused(struct api_call *call, const struct rpc_response *respons
 	return true;
 }
 
-static json_t *job_ids(struct bytes listing)
-{
-	json_t *ids = json_array();
-	struct table jobs;
-
-	if (table_decode(listing, &jobs) != OK)
-		return ids;
-	for (uint32_t row = 0; row < jobs.row_count; row++)
-		json_array_append_new(
-			ids, value_from_bytes(
-				     column_read(&jobs, row, &job_columns[JOB_COLUMN_ID]).text));
-	table_fini(&jobs);
-	return ids;
-}
-
 static void on_listed(struct api_call *call, struct bytes body)
 {
 	struct bulk *bulk = call->state;
@@ -107,7 +90,7 @@ static void on_listed(struct api_call *call, struct bytes body)
 		api_fail_bad_response(call);
 		return;
 	}
-	bulk->jobs = job_ids(body);
+	bulk->jobs = api_listing_sources(body, &job_summary_schema);
 	call->result = json_pack("{s:[],s:[],s:o*}", "changed", "refused", "next_cursor",
 				 api_listing_cursor(body));
 	call->failed = on_refused;
