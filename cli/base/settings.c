@@ -31,7 +31,7 @@ static int load_file(struct config *c, const char *explicit_path, bool allow_mis
 		     char error[CONFIG_ERROR_MAX])
 {
 	const char *path = explicit_path ? explicit_path : CONFIG_FILE;
-	struct buffer text = BUFFER_INIT(CONFIG_FILE_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(CONFIG_FILE_MAX);
 	int code = EXIT_OK;
 	struct stat info;
 
@@ -50,7 +50,6 @@ static int load_file(struct config *c, const char *explicit_path, bool allow_mis
 		code = fail_into(error, EXIT_CONFIG, "%s: %s", path, err_text(err));
 	else if (config_parse_file(c, path, buffer_bytes(&text), error) != OK)
 		code = EXIT_CONFIG;
-	buffer_fini(&text);
 	return code;
 }
 

@@ -75,9 +75,9 @@ static struct addr member_addr(struct bytes listing, struct id id)
 static struct addr ask_peer(const struct loop_options *agent, struct addr peer)
 {
 	struct listing_query query = {0};
-	struct buffer view = BUFFER_INIT(NODE_RPC_SMALL_MAX);
-	struct buffer arguments = BUFFER_INIT(NODE_RPC_SMALL_MAX + LISTING_QUERY_MAX);
-	struct buffer listing = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER view = BUFFER_INIT(NODE_RPC_SMALL_MAX);
+	AUTO_BUFFER arguments = BUFFER_INIT(NODE_RPC_SMALL_MAX + LISTING_QUERY_MAX);
+	AUTO_BUFFER listing = BUFFER_INIT(FRAME_MAX);
 	struct addr addr = {0};
 	struct remote remote;
 
@@ -89,9 +89,6 @@ static struct addr ask_peer(const struct loop_options *agent, struct addr peer)
 	if (remote_call(&remote, RPC_MEMBERS, id_none, buffer_bytes(&arguments), TIMEOUT_MS,
 			&listing) == EXIT_OK)
 		addr = member_addr(buffer_bytes(&listing), agent->identity->id);
-	buffer_fini(&view);
-	buffer_fini(&arguments);
-	buffer_fini(&listing);
 	remote_close(&remote);
 	return addr;
 }
@@ -112,12 +109,11 @@ static struct saved_view read_saved_view(const char *data_dir)
 {
 	struct saved_view saved = {0};
 	char path[PATH_MAX];
-	struct buffer file = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER file = BUFFER_INIT(FRAME_MAX);
 
 	snprintf(path, sizeof(path), "%s/gossip/%s", data_dir, view_name(VIEW_ALL));
 	if (file_read(path, &file) == OK)
 		(void)!saved_view_decode(buffer_bytes(&file), &saved);
-	buffer_fini(&file);
 	return saved;
 }
 
@@ -164,12 +160,11 @@ static bool is_locked(const char *data_dir)
 
 static void read_record(const char *path, char out[RECORD_MAX])
 {
-	struct buffer file = BUFFER_INIT(RECORD_MAX - 1);
+	AUTO_BUFFER file = BUFFER_INIT(RECORD_MAX - 1);
 
 	memset(out, 0, RECORD_MAX);
 	if (file_read(path, &file) == OK && file.len > 0)
 		memcpy(out, file.data, file.len);
-	buffer_fini(&file);
 }
 
 static void log_refusal(const struct loop_options *agent, struct addr original)

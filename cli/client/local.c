@@ -210,7 +210,7 @@ uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 				      .node = node,
 				      .arguments = arguments,
 				      .typed_cells = true};
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 
 	if (c->lazy_config && client_connect(c, c->lazy_config) != EXIT_OK)
 		return 0;
@@ -221,7 +221,6 @@ uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 			      .request_id = c->next_request_id,
 			      .body = buffer_bytes(&body)};
 	ok = ok && frame_encode(&frame, &c->out) == OK;
-	buffer_fini(&body);
 	if (ok)
 		return c->next_request_id++;
 	c->error_code = EXIT_USAGE;

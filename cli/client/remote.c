@@ -202,14 +202,12 @@ static bool send_hello(struct remote *r, uint8_t purpose, int64_t deadline_ms)
 	/* The handshake has no client role, so present this process as a worker. */
 	struct hello hello = {.purpose = purpose, .roles = ROLE_WORKER, .boot = 1};
 	uint8_t ephemeral[32];
-	struct buffer out = BUFFER_INIT(CHANNEL_HANDSHAKE_MAX);
+	AUTO_BUFFER out = BUFFER_INIT(CHANNEL_HANDSHAKE_MAX);
 
 	randombytes_buf(ephemeral, sizeof(ephemeral));
 	must_ok(channel_dial(&r->channel, &r->self, &hello, ephemeral, &out));
 	sodium_memzero(ephemeral, sizeof(ephemeral));
-	bool written = write_all(r, buffer_bytes(&out), deadline_ms);
-	buffer_fini(&out);
-	return written;
+	return write_all(r, buffer_bytes(&out), deadline_ms);
 }
 
 static enum connect_result dial(struct remote *r, uint8_t purpose, struct addr from, int timeout_ms)
@@ -264,19 +262,15 @@ bool remote_send(struct remote *r, enum rpc_method method, struct id node, struc
 				      .uid = (uint32_t)geteuid(),
 				      .arguments = arguments,
 				      .typed_cells = true};
-	struct buffer body = BUFFER_INIT(READ_CHUNK);
-	struct buffer out = BUFFER_INIT(2 * READ_CHUNK);
+	AUTO_BUFFER body = BUFFER_INIT(READ_CHUNK);
+	AUTO_BUFFER out = BUFFER_INIT(2 * READ_CHUNK);
 
 	must_ok(rpc_request_encode(&request, &body));
 	struct frame frame = {.type = FRAME_REQUEST,
 			      .request_id = ++r->last_request_id,
 			      .body = buffer_bytes(&body)};
 	must_ok(channel_send(&r->channel, &frame, &out));
-	bool written =
-		r->fd >= 0 && write_all(r, buffer_bytes(&out), monotonic_ms() + WRITE_TIMEOUT_MS);
-	buffer_fini(&body);
-	buffer_fini(&out);
-	return written;
+	return r->fd >= 0 && write_all(r, buffer_bytes(&out), monotonic_ms() + WRITE_TIMEOUT_MS);
 }
 
 int remote_call(struct remote *r, enum rpc_method method, struct id node, struct bytes arguments,

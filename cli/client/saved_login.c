@@ -68,7 +68,7 @@ static enum err visit_entry(void *context, const struct ini_entry *entry)
 int saved_logins_load(struct saved_logins *out)
 {
 	char path[PATH_MAX];
-	struct buffer text = BUFFER_INIT(FILE_SIZE_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(FILE_SIZE_MAX);
 	struct stat info;
 
 	*out = (struct saved_logins){0};
@@ -81,7 +81,6 @@ int saved_logins_load(struct saved_logins *out)
 	enum err err = file_read(path, &text);
 	if (!err && text.len > 0)
 		err = ini_read(buffer_bytes(&text), visit_entry, out);
-	buffer_fini(&text);
 	for (uint32_t i = 0; !err && i < out->count; i++)
 		if (out->items[i].addresses.count == 0 || !out->items[i].token[0])
 			err = ERR_MALFORMED;

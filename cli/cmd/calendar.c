@@ -52,7 +52,7 @@ static int fail_unknown_zone(const char *name)
 static int load_zone(const char *name, struct calendar_record *entry)
 {
 	char path[sizeof(ZONEINFO_DIR) + NAME_MAX_LEN + 2];
-	struct buffer file = BUFFER_INIT(1u << 16);
+	AUTO_BUFFER file = BUFFER_INIT(1u << 16);
 	enum err err;
 
 	if (!name || !strcmp(name, "UTC")) {
@@ -66,7 +66,6 @@ static int load_zone(const char *name, struct calendar_record *entry)
 	err = file_read(path, &file);
 	if (err == OK)
 		err = timezone_parse(buffer_bytes(&file), (int64_t)time(NULL), &entry->zone);
-	buffer_fini(&file);
 	if (err != OK)
 		return fail_unknown_zone(name);
 	memcpy(entry->zone_name, name, strlen(name) + 1);
@@ -130,9 +129,9 @@ static int read_job(struct command_context *ctx, struct buffer *text, struct buf
 static int run_put(struct command_context *ctx)
 {
 	const char *name = ctx->line->arguments[0];
-	struct buffer text = BUFFER_INIT(JOB_TEXT_MAX);
-	struct buffer parameters = BUFFER_INIT(JOB_TEXT_MAX);
-	struct buffer arguments = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(JOB_TEXT_MAX);
+	AUTO_BUFFER parameters = BUFFER_INIT(JOB_TEXT_MAX);
+	AUTO_BUFFER arguments = BUFFER_INIT(FRAME_MAX);
 	struct calendar_put_request request = {0};
 	int code = command_check_name(name);
 
@@ -146,9 +145,6 @@ static int run_put(struct command_context *ctx)
 	if (code == EXIT_OK)
 		code = client_call_or_fail(ctx->client, RPC_CALENDAR_PUT, buffer_bytes(&arguments),
 					   NULL);
-	buffer_fini(&text);
-	buffer_fini(&parameters);
-	buffer_fini(&arguments);
 	return code;
 }
 

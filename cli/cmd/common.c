@@ -65,15 +65,11 @@ int command_run_listing(struct command_context *ctx)
 int command_call_job(struct command_context *ctx, enum rpc_method method, const char *job,
 		     struct bytes *body)
 {
-	struct buffer arguments = BUFFER_INIT(256);
-	int code = EXIT_USAGE;
+	AUTO_BUFFER arguments = BUFFER_INIT(256);
 
 	if (job_request_encode(job, &arguments) == OK)
-		code = client_call_or_fail(ctx->client, method, buffer_bytes(&arguments), body);
-	else
-		fail(code, "`%s` is not a job id", job);
-	buffer_fini(&arguments);
-	return code;
+		return client_call_or_fail(ctx->client, method, buffer_bytes(&arguments), body);
+	return fail(EXIT_USAGE, "`%s` is not a job id", job);
 }
 
 int command_fetch_members(struct command_context *ctx, struct table *members)

@@ -113,12 +113,11 @@ static int run_set(struct command_context *ctx)
 
 static int run_default(struct command_context *ctx)
 {
-	struct buffer text = BUFFER_INIT(CONFIG_FILE_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(CONFIG_FILE_MAX);
 
 	(void)ctx;
 	if (config_write_default(&text) == OK)
 		fwrite(text.data, 1, text.len, stdout);
-	buffer_fini(&text);
 	return EXIT_OK;
 }
 

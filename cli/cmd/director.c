@@ -17,7 +17,7 @@
  * director as well, and fall back to the first response. */
 static int run_director(struct command_context *ctx)
 {
-	struct buffer first = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER first = BUFFER_INIT(FRAME_MAX);
 	struct bytes body;
 	int code = client_call_or_fail(ctx->client, RPC_DIRECTOR_STATUS, RPC_NO_ARGUMENTS, &body);
 
@@ -29,9 +29,7 @@ static int run_director(struct command_context *ctx)
 	    client_call(ctx->client, RPC_DIRECTOR_STATUS, director, RPC_NO_ARGUMENTS,
 			DETAILS_TIMEOUT_MS, &body) != EXIT_OK)
 		body = buffer_bytes(&first);
-	code = render_with_header(body, ctx->format, DIRECTOR_SHARED_COLUMNS);
-	buffer_fini(&first);
-	return code;
+	return render_with_header(body, ctx->format, DIRECTOR_SHARED_COLUMNS);
 }
 
 static int run_switch_over(struct command_context *ctx)

@@ -90,7 +90,7 @@ static struct bytes fetch_job(void *context, const char *id)
 static int report_jobs(struct client *c, struct bytes before)
 {
 	struct drill_report report = {0};
-	struct buffer after = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER after = BUFFER_INIT(FRAME_MAX);
 	int code = EXIT_OK;
 
 	for (int waited_ms = 0; waited_ms < RECONNECT_TIMEOUT_MS; waited_ms += POLL_INTERVAL_MS) {
@@ -104,7 +104,6 @@ static int report_jobs(struct client *c, struct bytes before)
 		}
 		poll(NULL, 0, POLL_INTERVAL_MS);
 	}
-	buffer_fini(&after);
 	if (code != EXIT_OK) {
 		putchar('\n');
 		return fail(code, "%s", c->error);
@@ -127,7 +126,7 @@ static int run_drill(struct command_context *ctx)
 {
 	struct client *c = ctx->client;
 	struct epoch epoch = {0, 0};
-	struct buffer before = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER before = BUFFER_INIT(FRAME_MAX);
 	int code = EXIT_OK;
 
 	if (!option_is_set(ctx->line, "--yes"))
@@ -145,7 +144,6 @@ static int run_drill(struct command_context *ctx)
 		code = wait_for_failover(c, epoch);
 	if (code == EXIT_OK)
 		code = report_jobs(c, buffer_bytes(&before));
-	buffer_fini(&before);
 	return code;
 }
 

@@ -124,9 +124,8 @@ static int send_record(struct command_context *ctx, const struct group_record *r
 		       uint32_t fields)
 {
 	struct group_set_request request = {.fields = fields};
-	struct buffer encoded = BUFFER_INIT(JOB_TEXT_MAX);
-	struct buffer arguments = BUFFER_INIT(FRAME_MAX);
-	int code;
+	AUTO_BUFFER encoded = BUFFER_INIT(JOB_TEXT_MAX);
+	AUTO_BUFFER arguments = BUFFER_INIT(FRAME_MAX);
 
 	snprintf(request.name, sizeof(request.name), "%s", ctx->line->arguments[0]);
 	const char *error = group_record_validate(request.name, record);
@@ -135,13 +134,9 @@ static int send_record(struct command_context *ctx, const struct group_record *r
 	enum err err = group_record_encode(record, &encoded);
 	request.record = buffer_bytes(&encoded);
 	if (err == OK && group_set_request_encode(&request, &arguments) == OK)
-		code = client_call_or_fail(ctx->client, RPC_GROUP_SET, buffer_bytes(&arguments),
+		return client_call_or_fail(ctx->client, RPC_GROUP_SET, buffer_bytes(&arguments),
 					   NULL);
-	else
-		code = fail(EXIT_USAGE, "the group definition is too long");
-	buffer_fini(&encoded);
-	buffer_fini(&arguments);
-	return code;
+	return fail(EXIT_USAGE, "the group definition is too long");
 }
 
 /* A member may be added before it has joined, so an unknown name is only a warning. */
@@ -170,8 +165,8 @@ static void warn_unknown_members(struct command_context *ctx, const char *member
 static int run_set(struct command_context *ctx)
 {
 	struct group_update update = {.members = ""};
-	struct buffer members = BUFFER_INIT(JOB_TEXT_MAX);
-	struct buffer constraints = BUFFER_INIT(JOB_TEXT_MAX);
+	AUTO_BUFFER members = BUFFER_INIT(JOB_TEXT_MAX);
+	AUTO_BUFFER constraints = BUFFER_INIT(JOB_TEXT_MAX);
 	int code = options_apply(ctx->line, &update);
 
 	if (code == EXIT_OK)
@@ -184,8 +179,6 @@ static int run_set(struct command_context *ctx)
 		code = send_record(ctx, &record, update.fields);
 	if (code == EXIT_OK && update.members[0])
 		warn_unknown_members(ctx, update.members);
-	buffer_fini(&members);
-	buffer_fini(&constraints);
 	return code;
 }
 

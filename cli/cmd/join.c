@@ -153,7 +153,7 @@ static int fail_unreachable(const struct join *join, const char *host, struct ad
 static int read_contact_status(struct join *join, struct remote *remote)
 {
 	char text[ADDR_TEXT_LEN];
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 	int code;
 
 	code = remote_call(remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
@@ -173,7 +173,6 @@ static int read_contact_status(struct join *join, struct remote *remote)
 					     !strcmp(text, ROLE_TEXT_SCHEDULER);
 		join->schedulers = row_number(listing, 0, status_columns[STATUS_SCHEDULERS].name);
 	}
-	buffer_fini(&body);
 	return code;
 }
 
@@ -436,14 +435,12 @@ static void read_tolerance(struct join_progress *progress)
 /* Returns 0 on failure. When both nodes report the same count, the contact has seen this one. */
 static uint64_t contact_member_count(const struct join *join)
 {
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
-	uint64_t members = 0;
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 
 	if (remote_call_once(&join->invite.ring, join->contact, RPC_STATUS, RPC_NO_ARGUMENTS,
 			     CONNECT_TIMEOUT_MS, &body))
-		members = row_number(buffer_bytes(&body), 0, status_columns[STATUS_MEMBERS].name);
-	buffer_fini(&body);
-	return members;
+		return row_number(buffer_bytes(&body), 0, status_columns[STATUS_MEMBERS].name);
+	return 0;
 }
 
 static bool is_joined(void *context, struct bytes status)

@@ -86,14 +86,13 @@ static int resolve_job(struct client *c, const char *prefix, struct id *out, boo
 static int print_array(struct client *c, const struct follow_options *follow, const char *indexes)
 {
 	struct job_array selected = {0};
-	struct buffer storage = {0};
+	AUTO_BUFFER storage = {0};
 	struct array_logs logs;
 	const char *expected =
 		indexes ? job_array_parse_list(bytes_str(indexes), &storage, &selected) : NULL;
 	const int code = expected ? EXIT_USAGE
 				  : follow_array_logs(c, follow, indexes ? &selected : NULL, &logs);
 
-	buffer_fini(&storage);
 	if (expected)
 		return fail(code, "--indexes takes %s, not `%.100s`", expected, indexes);
 	if (code != EXIT_OK)

@@ -144,12 +144,10 @@ static int show_members(struct command_context *ctx, struct bytes arguments)
 static int run_members(struct command_context *ctx)
 {
 	const struct members_request request = {.view = views[option_choice(ctx->line, "--view")]};
-	struct buffer arguments = BUFFER_INIT(NODE_RPC_SMALL_MAX);
+	AUTO_BUFFER arguments = BUFFER_INIT(NODE_RPC_SMALL_MAX);
 
 	must_ok(members_request_encode(&request, &arguments));
-	const int code = show_members(ctx, buffer_bytes(&arguments));
-	buffer_fini(&arguments);
-	return code;
+	return show_members(ctx, buffer_bytes(&arguments));
 }
 
 static const struct command_option options[] = {

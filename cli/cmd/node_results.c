@@ -158,7 +158,7 @@ void node_results_follow_leave(struct client *c)
 {
 	const struct id node = local_node(c);
 	struct held_results results;
-	struct buffer last = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER last = BUFFER_INIT(FRAME_MAX);
 
 	for (; !id_is_none(node) && c->fd >= 0; (void)poll(NULL, 0, POLL_MS)) {
 		if (call_node(c, node, false, &results) != EXIT_OK)
@@ -169,7 +169,6 @@ void node_results_follow_leave(struct client *c)
 	}
 	if (held_results_decode(buffer_bytes(&last), &results) == OK && results.is_moving)
 		print_warning(&results, true);
-	buffer_fini(&last);
 }
 
 static int release_all(struct client *c, struct held_results *results)

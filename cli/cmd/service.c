@@ -15,8 +15,8 @@ static int call_service(struct command_context *ctx, enum rpc_method method, con
 {
 	const char *name = ctx->line->arguments[0];
 	struct service_request request = {0};
-	struct buffer text = BUFFER_INIT(JOB_TEXT_MAX);
-	struct buffer arguments = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(JOB_TEXT_MAX);
+	AUTO_BUFFER arguments = BUFFER_INIT(FRAME_MAX);
 	int code = command_check_name(name);
 
 	if (code != EXIT_OK)
@@ -31,8 +31,6 @@ static int call_service(struct command_context *ctx, enum rpc_method method, con
 		code = fail(EXIT_USAGE, "the job file is not valid text, or is too long");
 	if (code == EXIT_OK)
 		code = client_call_or_fail(ctx->client, method, buffer_bytes(&arguments), body);
-	buffer_fini(&text);
-	buffer_fini(&arguments);
 	return code;
 }
 

@@ -101,23 +101,20 @@ static int check_ready(const struct table *status)
 
 static int run_status(struct command_context *ctx)
 {
-	struct buffer copy = BUFFER_INIT(FRAME_MAX); /* the next call overwrites `body` */
+	AUTO_BUFFER copy = BUFFER_INIT(FRAME_MAX); /* the next call overwrites `body` */
 	struct table status;
 	struct bytes body;
 	int code = client_call_or_fail(ctx->client, RPC_STATUS, RPC_NO_ARGUMENTS, &body);
 
 	if (code != EXIT_OK)
 		return code;
-	if (buffer_append(&copy, body) != OK || table_decode(buffer_bytes(&copy), &status) != OK) {
-		buffer_fini(&copy);
+	if (buffer_append(&copy, body) != OK || table_decode(buffer_bytes(&copy), &status) != OK)
 		return fail_bad_response();
-	}
 	if (option_is_set(ctx->line, "--ready"))
 		code = check_ready(&status);
 	else
 		print_status(ctx, &status);
 	table_fini(&status);
-	buffer_fini(&copy);
 	return code;
 }
 

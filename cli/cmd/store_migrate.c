@@ -143,7 +143,7 @@ static void adjust_state(struct migration *m)
 {
 	const struct state_key held = state_key_held();
 	struct audit_record record = {.uid = geteuid(), .action = "store migrate"};
-	struct buffer encoded = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
 	struct bytes oldest, stamp;
 	const struct state_key key =
 		audit_key(audit_place(&record, clock_wall_us(), audit_last_position(m->map, 0),
@@ -161,7 +161,6 @@ static void adjust_state(struct migration *m)
 	must_ok(audit_record_encode(&record, &encoded));
 	if (kv_put(m->map, state_key_bytes(&key), buffer_bytes(&encoded)) != OK)
 		store_copy_report("the state is full, so the migration gets no audit record");
-	buffer_fini(&encoded);
 }
 
 /* A migration id ends with a hash of its source, so that even a copy with no rows yet shows where
@@ -341,7 +340,7 @@ static int write_backup(struct migration *m, const char *path)
 		.generation_id = identity->import.generation_id,
 		.wall_us = clock_wall_us(),
 	};
-	struct buffer file = BUFFER_INIT(2 * (size_t)STATE_MAX);
+	AUTO_BUFFER file = BUFFER_INIT(2 * (size_t)STATE_MAX);
 
 	backup_write_header(&cipher, &origin, m->map, &file);
 	while (kv_count(m->map) > 0)
@@ -349,7 +348,6 @@ static int write_backup(struct migration *m, const char *path)
 	file_owner_set(geteuid());
 	const enum err err = file_write(path, buffer_bytes(&file), 0600, getegid());
 
-	buffer_fini(&file);
 	if (err != OK)
 		return fail(EXIT_ERROR, "cannot write %s: %s", path, err_text(err));
 	printf("wrote %s; restoring it needs this cluster's keyring, or in secure mode a "

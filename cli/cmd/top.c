@@ -97,7 +97,7 @@ static int refresh(struct top *top)
 
 static void draw_nodes(const struct top_view *view, uint32_t max_rows)
 {
-	struct buffer encoded = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
 	struct table nodes;
 	struct listing_builder listing;
 
@@ -112,7 +112,6 @@ static void draw_nodes(const struct top_view *view, uint32_t max_rows)
 	if (view->members.row_count > max_rows)
 		printf("and %u more\n", view->members.row_count - max_rows);
 	listing_fini(&listing);
-	buffer_fini(&encoded);
 }
 
 /* Show only as many columns as fit a typical terminal. */

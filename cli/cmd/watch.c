@@ -122,7 +122,7 @@ static void run_for_user_event(struct watch *w, const struct user_event *event)
 {
 	const struct member_snapshot *now = &w->feed.snapshot;
 	/* The extra byte tells the agent that the response is truncated. */
-	struct buffer output = BUFFER_INIT(QUERY_RESPONSE_SIZE_MAX + 1);
+	AUTO_BUFFER output = BUFFER_INIT(QUERY_RESPONSE_SIZE_MAX + 1);
 	struct handler handler = w->handler;
 	FILE *input = handler_open_input();
 
@@ -140,7 +140,6 @@ static void run_for_user_event(struct watch *w, const struct user_event *event)
 	/* The feed's next request flushes this one, and notices a lost connection. */
 	client_send(w->feed.client, RPC_EVENT_DONE, id_none,
 		    ARGUMENTS(event_outcome_encode, &outcome));
-	buffer_fini(&output);
 }
 
 /* One user event for each listing, so that neither kind keeps the other waiting. The event is taken
@@ -317,7 +316,7 @@ static int choose_state_file(const struct command_context *ctx, struct job_watch
 {
 	const struct remote_config *remote = ctx->client->remote;
 	char socket[CONFIG_SOCKET_MAX + 1], types[16];
-	struct buffer identity = BUFFER_INIT(SIZE_MAX);
+	AUTO_BUFFER identity = BUFFER_INIT(SIZE_MAX);
 
 	config_socket(ctx->config, socket);
 	append_word(&identity, remote ? remote->addresses.items[0] : socket);
@@ -329,10 +328,7 @@ static int choose_state_file(const struct command_context *ctx, struct job_watch
 	append_word(&identity, w->filter.calendar);
 	for (uint32_t i = 0; i < ctx->line->job_argc; i++)
 		append_word(&identity, ctx->line->job_argv[i]);
-	const int code = state_file_choose_path(&w->file, buffer_bytes(&identity));
-
-	buffer_fini(&identity);
-	return code;
+	return state_file_choose_path(&w->file, buffer_bytes(&identity));
 }
 
 static int watch_jobs(struct command_context *ctx, const struct handler *handler)

@@ -8,14 +8,12 @@ static int run_why(struct command_context *ctx)
 {
 	const char *job = ctx->line->arguments[0];
 	struct pages pages = {.method = RPC_JOB_EXPLAIN};
-	struct buffer arguments = BUFFER_INIT(256);
+	AUTO_BUFFER arguments = BUFFER_INIT(256);
 
 	enum err err = job_request_encode(job, &arguments);
 	pages.arguments = buffer_bytes(&arguments);
-	int code = err == OK ? command_show_pages(ctx, &pages, 1)
-			     : fail(EXIT_USAGE, "`%s` is not a job id", job);
-	buffer_fini(&arguments);
-	return code;
+	return err == OK ? command_show_pages(ctx, &pages, 1)
+			 : fail(EXIT_USAGE, "`%s` is not a job id", job);
 }
 
 const struct command why_command = {

@@ -108,7 +108,7 @@ void finding_warning(struct findings *f, const char *check, const char *format, 
 int findings_finish(struct findings *f)
 {
 	int code = f->failure_count ? EXIT_ERROR : EXIT_OK;
-	struct buffer encoded = BUFFER_INIT(FINDINGS_BYTES_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(FINDINGS_BYTES_MAX);
 
 	if (!output_format_is_table(f->output_format)) {
 		int render_code;
@@ -120,7 +120,6 @@ int findings_finish(struct findings *f)
 			render_code = fail(EXIT_ERROR, "the report is too large; use `-o table`");
 		code = render_code == EXIT_OK ? code : render_code;
 	}
-	buffer_fini(&encoded);
 	listing_fini(&f->listing);
 	return code;
 }

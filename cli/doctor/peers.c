@@ -46,7 +46,7 @@ static int64_t wall_ms(void)
 
 static bool fetch_peer_status(struct doctor *d, struct checked_peer *peer, const char *check)
 {
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 	char text[ADDR_TEXT_LEN];
 	int64_t before_ms = wall_ms();
 
@@ -67,7 +67,6 @@ static bool fetch_peer_status(struct doctor *d, struct checked_peer *peer, const
 		!strcmp(text, ROLE_TEXT_SCHEDULER);
 	peer->store = cluster_store_from_status(status);
 	peer->member_count = row_number(status, 0, status_columns[STATUS_MEMBERS].name);
-	buffer_fini(&body);
 	if (code != EXIT_OK)
 		finding_failed(&d->findings, check, "There: journalctl -u scheduler -u worker",
 			       "status request failed: %s", peer->remote.error);
@@ -108,13 +107,12 @@ static bool check_gossip_port(struct doctor *d, struct checked_peer *peer, enum 
 static bool check_inbound_tcp(struct doctor *d, struct checked_peer *peer, const char *check)
 {
 	char fix[160];
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 
 	if (!d->node_responds || id_is_none(d->id))
 		return true;
 	int code = remote_call(&peer->remote, d->is_secure ? RPC_COORDINATE : RPC_OUTPUT, d->id,
 			       RPC_NO_ARGUMENTS, DOCTOR_TIMEOUT_MS, &body);
-	buffer_fini(&body);
 	if (code != EXIT_NO_DIRECTOR && code != EXIT_TIMEOUT)
 		return true;
 	snprintf(fix, sizeof(fix), "Here: %s", hint_open_port(d->local_addr.port, "tcp").s);

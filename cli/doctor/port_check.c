@@ -38,13 +38,10 @@ static bool decode_received(int code, struct bytes body, const char *node_label,
 
 static bool await_peer_result(struct remote *remote, struct port_check *result)
 {
-	struct buffer body = BUFFER_INIT(128);
+	AUTO_BUFFER body = BUFFER_INIT(128);
 
 	int code = remote_receive(remote, REQUEST_TIMEOUT_MS, &body);
-	bool received =
-		decode_received(code, buffer_bytes(&body), "the peer", remote->error, result);
-	buffer_fini(&body);
-	return received;
+	return decode_received(code, buffer_bytes(&body), "the peer", remote->error, result);
 }
 
 /* Sends and receives probes on the gossip port when no local node is running. */
@@ -68,11 +65,10 @@ static void send_probe(struct prober *prober)
 {
 	union sockaddr_any to;
 	socklen_t len = sockaddr_from_addr(prober->peer_addr, &to);
-	struct buffer out = BUFFER_INIT(PACKET_MAX);
+	AUTO_BUFFER out = BUFFER_INIT(PACKET_MAX);
 
 	must_ok(seal_encrypt(&prober->seal, prober->view, (struct bytes){0}, &out));
 	(void)!sendto(prober->fd, out.data, out.len, MSG_DONTWAIT, &to.any, len);
-	buffer_fini(&out);
 }
 
 static bool receive_probe(struct prober *prober)

@@ -72,7 +72,7 @@ static void write_list(FILE *out, struct listing_cell list)
 {
 	struct listing_cell item;
 	struct text_short storage;
-	struct buffer joined = BUFFER_INIT(SIZE_MAX);
+	AUTO_BUFFER joined = BUFFER_INIT(SIZE_MAX);
 
 	while (listing_list_next(&list, &item)) {
 		snprintf(storage.s, sizeof(storage.s), "%" PRIu64, item.number);
@@ -83,7 +83,6 @@ static void write_list(FILE *out, struct listing_cell list)
 	}
 	if (joined.len > 0)
 		write_text(out, buffer_bytes(&joined));
-	buffer_fini(&joined);
 }
 
 static void write_cell(FILE *out, const struct listing_cell *cell)

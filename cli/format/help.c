@@ -161,11 +161,10 @@ static void print_options(const struct command *root, const struct command *comm
 
 static void print_settings(FILE *out)
 {
-	struct buffer text = BUFFER_INIT(64u << 10);
+	AUTO_BUFFER text = BUFFER_INIT(64u << 10);
 
 	if (config_help(&text) == OK)
 		fprintf(out, "\n%.*s", BYTES_ARG(text));
-	buffer_fini(&text);
 }
 
 void help_print_command(const struct command *root, const struct command *command, FILE *out)

@@ -403,12 +403,11 @@ int render_listing(struct bytes encoded, enum output_format format, bool vertica
 
 int render_builder(struct listing_builder *listing, enum output_format format, bool vertical)
 {
-	struct buffer encoded = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
 
 	int code = listing_encode(listing, &encoded) == OK
 			   ? render_listing(buffer_bytes(&encoded), format, vertical)
 			   : fail(EXIT_ERROR, "the listing is too large to print");
-	buffer_fini(&encoded);
 	listing_fini(listing);
 	return code;
 }

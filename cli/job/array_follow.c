@@ -326,7 +326,7 @@ int follow_array_logs(struct client *c, const struct follow_options *options,
 		      const struct job_array *selected, struct array_logs *out)
 {
 	struct job_array range = {0};
-	struct buffer indexes = {0};
+	AUTO_BUFFER indexes = {0};
 	struct element_counts counts = {0};
 
 	*out = (struct array_logs){0};
@@ -335,6 +335,5 @@ int follow_array_logs(struct client *c, const struct follow_options *options,
 	if (code == EXIT_OK)
 		code = print_elements(c, options, &range, selected ? selected : &range,
 				      counts.reached, out);
-	buffer_fini(&indexes);
 	return code;
 }

@@ -50,8 +50,8 @@ static void send_submit(struct exec_task *task, struct client *c)
 {
 	char constraint[sizeof("node=") + ID_TEXT_LEN];
 	struct submit_request submission = *task->submission;
-	struct buffer encoded = BUFFER_INIT(FRAME_MAX);
-	struct buffer out = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER out = BUFFER_INIT(FRAME_MAX);
 
 	snprintf(constraint, sizeof(constraint), "node=%s", id_text(task->node).s);
 	memcpy(submission.key, task->key, sizeof(submission.key));
@@ -62,8 +62,6 @@ static void send_submit(struct exec_task *task, struct client *c)
 		task->job_request_id = client_send(c, RPC_SUBMIT, id_none, buffer_bytes(&out));
 	else
 		exec_task_fail(task, "the command is too long");
-	buffer_fini(&encoded);
-	buffer_fini(&out);
 }
 
 static void request_status(struct exec_task *task, struct client *c)

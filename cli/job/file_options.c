@@ -29,7 +29,7 @@ static int send_listed(const struct job_file_uploads *listed, struct client *c, 
 static int send_paths(const struct command_line *line, struct client *c, bool rereads,
 		      struct blob_id *out)
 {
-	struct buffer paths = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER paths = BUFFER_INIT(FRAME_MAX);
 	int code = EXIT_OK;
 
 	for (uint32_t i = 0; i < line->option_count && code == EXIT_OK; i++) {
@@ -43,7 +43,6 @@ static int send_paths(const struct command_line *line, struct client *c, bool re
 	}
 	if (code == EXIT_OK && paths.len > 0)
 		code = upload_paths(c, ".", buffer_bytes(&paths), rereads, out);
-	buffer_fini(&paths);
 	return code;
 }
 
@@ -184,12 +183,11 @@ int file_options_apply(const struct command_line *line, const struct job_file_up
 
 static int add_upload_id(struct buffer *text, const struct blob_id *id)
 {
-	struct buffer original = *text;
+	AUTO_BUFFER original = *text;
 
 	buffer_init(text, original.limit);
 	enum err err = stored_upload_set(buffer_bytes(&original), id, text);
 
-	buffer_fini(&original);
 	return err == OK
 		       ? EXIT_OK
 		       : fail(EXIT_USAGE, "the job file is longer than %zu KiB", text->limit >> 10);

@@ -164,7 +164,7 @@ static int encode_with_local_files(const struct job_source *source, struct job_f
 				   struct submission *out)
 {
 	struct secret_list secrets = {.count = 0};
-	struct buffer encoded = BUFFER_INIT(JOB_TEXT_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(JOB_TEXT_MAX);
 	int code = read_secrets(source, file, &secrets);
 
 	if (code == EXIT_OK && secret_list_encode(&secrets, &encoded) == OK)
@@ -178,7 +178,6 @@ static int encode_with_local_files(const struct job_source *source, struct job_f
 	if (code == EXIT_OK)
 		code = submission_encode(out, &file->submit);
 	file->submit.spec.exec_options.secrets = (struct bytes){0};
-	buffer_fini(&encoded);
 	secret_list_wipe(&secrets);
 	return code;
 }
@@ -186,8 +185,8 @@ static int encode_with_local_files(const struct job_source *source, struct job_f
 int source_encode_submit(const struct job_source *source, char key[JOB_KEY_MAX + 1],
 			 struct submission *out)
 {
-	struct buffer text = BUFFER_INIT(2 * (size_t)JOB_SIZE_MAX);
-	struct buffer parameters = BUFFER_INIT(JOB_TEXT_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(2 * (size_t)JOB_SIZE_MAX);
+	AUTO_BUFFER parameters = BUFFER_INIT(JOB_TEXT_MAX);
 	struct job_file file;
 	int code;
 
@@ -208,8 +207,6 @@ int source_encode_submit(const struct job_source *source, char key[JOB_KEY_MAX +
 		code = encode_with_local_files(source, &file, out);
 		job_file_fini(&file);
 	}
-	buffer_fini(&text);
-	buffer_fini(&parameters);
 	return code;
 }
 
@@ -217,7 +214,7 @@ int source_encode_service_submit(const struct job_source *source, const char *ke
 				 struct buffer *out)
 {
 	struct service_submit_request request = {.not_before_us = source->not_before_us};
-	struct buffer parameters = BUFFER_INIT(JOB_TEXT_MAX);
+	AUTO_BUFFER parameters = BUFFER_INIT(JOB_TEXT_MAX);
 	int code = EXIT_OK;
 
 	if (source->dependencies.len > 0)
@@ -232,14 +229,13 @@ int source_encode_service_submit(const struct job_source *source, const char *ke
 	request.settings = buffer_bytes(&parameters);
 	if (code == EXIT_OK && service_submit_request_encode(&request, out) != OK)
 		code = fail(EXIT_USAGE, "the --set values exceed %u KiB", JOB_TEXT_MAX >> 10);
-	buffer_fini(&parameters);
 	return code;
 }
 
 int source_check(const struct job_source *source)
 {
-	struct buffer text = BUFFER_INIT(2 * (size_t)JOB_SIZE_MAX);
-	struct buffer parameters = BUFFER_INIT(JOB_TEXT_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(2 * (size_t)JOB_SIZE_MAX);
+	AUTO_BUFFER parameters = BUFFER_INIT(JOB_TEXT_MAX);
 	struct job_file file;
 	int code;
 
@@ -251,7 +247,5 @@ int source_check(const struct job_source *source)
 			       job_spec_step_count(&file.submit.spec), file.parameters.count);
 		job_file_fini(&file);
 	}
-	buffer_fini(&text);
-	buffer_fini(&parameters);
 	return code;
 }

@@ -345,14 +345,13 @@ static bool start_preparing(struct uploader *u)
 	char numbers[48];
 	const int len = snprintf(numbers, sizeof(numbers), "%" PRIu64 "%c%" PRIu32, size_max(u),
 				 '\0', u->preparations++);
-	struct buffer arguments = BUFFER_INIT(sizeof(numbers) + u->paths.len);
+	AUTO_BUFFER arguments = BUFFER_INIT(sizeof(numbers) + u->paths.len);
 
 	buffer_must_append(&arguments, bytes_of(numbers, (size_t)len + 1));
 	buffer_must_append(&arguments, u->paths);
 	const bool started = files_child_start(&u->packer, verb, u->directory,
 					       buffer_bytes(&arguments), FILES_CHILD_SOCKET);
 
-	buffer_fini(&arguments);
 	u->fd = u->packer.fd;
 	return started;
 }

@@ -87,7 +87,7 @@ static int query(struct server *s, struct bytes list, struct bytes *stored)
 static int ask_for_part(struct server *s, struct blob_id *id, bool *is_stored)
 {
 	struct bytes stored;
-	struct buffer list = BUFFER_INIT(BLOB_ROOT_SIZE_MAX);
+	AUTO_BUFFER list = BUFFER_INIT(BLOB_ROOT_SIZE_MAX);
 
 	id->size = s->body.len;
 	crypto_generichash(id->hash, sizeof(id->hash), s->body.data, s->body.len, NULL, 0);
@@ -95,7 +95,6 @@ static int ask_for_part(struct server *s, struct blob_id *id, bool *is_stored)
 	const int code = query(s, buffer_bytes(&list), &stored);
 
 	*is_stored = code == EXIT_OK && stored.data[0];
-	buffer_fini(&list);
 	return code;
 }
 

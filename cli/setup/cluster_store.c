@@ -23,11 +23,10 @@ struct cluster_store cluster_store_from_status(struct bytes status)
 static struct cluster_store ask_node(const struct keyring *keyring, struct addr addr)
 {
 	struct cluster_store store = {""};
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 
 	if (remote_call_once(keyring, addr, RPC_STATUS, RPC_NO_ARGUMENTS, TIMEOUT_MS, &body))
 		store = cluster_store_from_status(buffer_bytes(&body));
-	buffer_fini(&body);
 	return store;
 }
 
@@ -55,7 +54,7 @@ struct cluster_store cluster_store_query(const struct keyring *keyring, struct a
 {
 	const struct members_request request = {.view = VIEW_ALL};
 	struct cluster_store store = ask_node(keyring, contact);
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 	struct table members;
 
 	if (store.name[0])
@@ -67,7 +66,6 @@ struct cluster_store cluster_store_query(const struct keyring *keyring, struct a
 		table_fini(&members);
 	}
 
-	buffer_fini(&body);
 	return store;
 }
 

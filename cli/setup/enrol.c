@@ -64,7 +64,7 @@ static bool ask_member(struct enrol *e, struct addr addr, struct enrol_info *inf
 {
 	bool is_scheduler = false;
 	struct remote remote;
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 
 	*info = (struct enrol_info){0};
 	if (!open_link(e, NULL, addr, &remote))
@@ -83,7 +83,6 @@ static bool ask_member(struct enrol *e, struct addr addr, struct enrol_info *inf
 	} else if (info->addr_count == 0) {
 		set_error(e, "the worker at %s knows no running scheduler", addr_text(addr).s);
 	}
-	buffer_fini(&body);
 	remote_close(&remote);
 	return is_scheduler;
 }

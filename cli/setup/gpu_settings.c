@@ -32,7 +32,7 @@ static void ask_nvidia_smi(struct buffer *out)
 struct gpu_list *gpu_settings_detect(const struct config *config)
 {
 	struct gpu_list *gpus = resource_offer_is_auto(config->resources) ? gpu_detect() : NULL;
-	struct buffer output = BUFFER_INIT(SMI_OUTPUT_MAX);
+	AUTO_BUFFER output = BUFFER_INIT(SMI_OUTPUT_MAX);
 
 	if (!gpus || gpus->vendor != GPU_NVIDIA)
 		return gpus;
@@ -46,7 +46,6 @@ struct gpu_list *gpu_settings_detect(const struct config *config)
 		if (line && line[strlen(gpu->uuid)] == ',')
 			gpu->memory = strtoull(line + strlen(gpu->uuid) + 1, NULL, 10) << 20;
 	}
-	buffer_fini(&output);
 	return gpus;
 }
 

@@ -249,8 +249,8 @@ static bool is_valid_config(const struct install *install, struct bytes text,
 int install_configure(const struct install *install, const struct config *c, const char *role,
 		      const char *seeds, bool *changed)
 {
-	struct buffer text = BUFFER_INIT(CONFIG_TEXT_MAX);
-	struct buffer original = BUFFER_INIT(CONFIG_TEXT_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(CONFIG_TEXT_MAX);
+	AUTO_BUFFER original = BUFFER_INIT(CONFIG_TEXT_MAX);
 	char error[CONFIG_ERROR_MAX];
 
 	enum err err = file_read(install->config_path, &text);
@@ -270,8 +270,6 @@ int install_configure(const struct install *install, const struct config *c, con
 	bool valid = err || !*changed || is_valid_config(install, buffer_bytes(&text), error);
 	if (!err && *changed && valid)
 		err = file_write(install->config_path, buffer_bytes(&text), 0640, install->group);
-	buffer_fini(&original);
-	buffer_fini(&text);
 	if (!valid)
 		return fail(EXIT_CONFIG, "%s", error);
 	return err ? fail(err == ERR_DENIED ? EXIT_DENIED : EXIT_CONFIG, "%s: %s",

@@ -62,8 +62,8 @@ static void send_beacon(struct lan_scan *scan, const struct config *c)
 	struct beacon beacon = {.roles = ROLE_WORKER,
 				.addr = config_advertised(c, scan->local_addr),
 				.alone = true};
-	struct buffer body = BUFFER_INIT(BEACON_MAX_LEN);
-	struct buffer out = BUFFER_INIT(PACKET_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(BEACON_MAX_LEN);
+	AUTO_BUFFER out = BUFFER_INIT(PACKET_MAX);
 
 	must_ok(beacon_encode(&beacon, &body));
 	must_ok(seal_encrypt_beacon(&scan->seal, buffer_bytes(&body), &out));
@@ -74,8 +74,6 @@ static void send_beacon(struct lan_scan *scan, const struct config *c)
 		/* Ignore send errors: beacons may still arrive. */
 		(void)!sendto(scan->fds[i].fd, out.data, out.len, 0, &sockaddr.any, len);
 	}
-	buffer_fini(&body);
-	buffer_fini(&out);
 }
 
 /* Read one datagram. Returns true if it is a valid beacon of our cluster. */

@@ -35,7 +35,7 @@ int member_check_schedulers(const struct keyring *keyring, struct addr contact)
 {
 	const struct members_request request = {.view = VIEW_ALL};
 	struct remote remote;
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 	struct table members;
 
 	if (remote_open(&remote, keyring, (struct addr){0}, contact, TIMEOUT_MS) != CONNECT_OK)
@@ -53,7 +53,6 @@ int member_check_schedulers(const struct keyring *keyring, struct addr contact)
 			code = check_row(&members, row);
 		table_fini(&members);
 	}
-	buffer_fini(&body);
 	remote_close(&remote);
 	return code;
 }

@@ -380,7 +380,7 @@ static void add_array(struct slurm_jobs *jobs, struct row row, struct slurm_job 
 				 number(row, JOB_COLUMN_ARRAY_SUCCEEDED) +
 				 number(row, JOB_COLUMN_ARRAY_FAILED);
 	struct pages pages = {.method = RPC_JOBS, .query.since_us = array.submitted_us};
-	struct buffer storage = {0}, cancelled_storage = {0};
+	AUTO_BUFFER storage = {0}, cancelled_storage = {0};
 	struct job_array cancelled = {.first = 1, .last = 0, .step = 1}; /* none */
 	struct words never_ran = {0};
 	const struct job_array range = read_indexes(row, &array, &storage);
@@ -416,8 +416,6 @@ static void add_array(struct slurm_jobs *jobs, struct row row, struct slurm_job 
 	jobs->first_unstarted = first;
 	if (first <= range.last)
 		add_unstarted(jobs, array, &range, &cancelled, first, only);
-	buffer_fini(&cancelled_storage);
-	buffer_fini(&storage);
 }
 
 /* --- Queries --- */

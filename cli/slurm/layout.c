@@ -182,7 +182,7 @@ static const char *choose_size(const struct slurm_request *request, uint32_t usa
 int slurm_allocation_open(const char *path, struct slurm_allocation *out)
 {
 	const int fd = open(path, O_RDWR | O_CLOEXEC);
-	struct buffer text = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(FRAME_MAX);
 
 	if (fd < 0) {
 		slurm_fail("cannot open the job's allocation %s: %s", path, strerror(errno));
@@ -191,7 +191,6 @@ int slurm_allocation_open(const char *path, struct slurm_allocation *out)
 	const bool ok = fd_read_all(fd, &text) && text.len > 4 &&
 			slurm_allocation_decode(bytes_of(text.data + 4, text.len - 4), out);
 
-	buffer_fini(&text);
 	if (ok)
 		return fd;
 	close(fd);

@@ -48,7 +48,7 @@ static bool run_login_shell(void)
 bool slurm_add_login_environment(struct words *exported)
 {
 	struct words merged = {0};
-	struct buffer text = BUFFER_INIT(SLURM_PAYLOAD_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(SLURM_PAYLOAD_MAX);
 
 	if (!words_contain(exported, "SLURM_GET_USER_ENV=1"))
 		return true;
@@ -62,7 +62,6 @@ bool slurm_add_login_environment(struct words *exported)
 			entry = slurm_printf("%s:%s", entry, getenv("PATH"));
 		words_add(&merged, entry);
 	}
-	buffer_fini(&text);
 	for (uint32_t i = 0; i < exported->count; i++)
 		words_add(&merged, exported->items[i]);
 	*exported = merged;

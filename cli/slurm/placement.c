@@ -176,7 +176,7 @@ static const char *add_nodes(struct placement *p, struct words *constraints)
 static const char *set_constraints(struct placement *p)
 {
 	struct words constraints = {0};
-	struct buffer encoded = BUFFER_INIT(JOB_TEXT_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(JOB_TEXT_MAX);
 
 	if (!add_features(slurm_option(&p->options, "constraint"), &constraints))
 		return "--constraint takes labels as in a&b, a|b, [a|b] or a&(b|c), without counts";
@@ -189,7 +189,6 @@ static const char *set_constraints(struct placement *p)
 	const enum err err = string_array_encode(constraints.items, constraints.count, &encoded);
 
 	p->spec.constraints = bytes_of(slurm_copy(buffer_bytes(&encoded)), encoded.len);
-	buffer_fini(&encoded);
 	if (err != OK)
 		return "--exclude and --constraint are too long";
 	struct survey matching = {0};

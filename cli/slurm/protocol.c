@@ -10,13 +10,10 @@ enum { STEP_FIELDS_V0 = 10, STEP_FIELDS_V1 = 19 };
 
 static struct bytes encode(const struct codec_field *table, const void *message)
 {
-	struct buffer buffer = BUFFER_INIT(SIZE_MAX / 2); /* the sender checks the size */
+	AUTO_BUFFER buffer = BUFFER_INIT(SIZE_MAX / 2); /* the sender checks the size */
 
 	must_ok(codec_encode(table, message, &buffer));
-	const struct bytes encoded = bytes_of(slurm_copy(buffer_bytes(&buffer)), buffer.len);
-
-	buffer_fini(&buffer);
-	return encoded;
+	return bytes_of(slurm_copy(buffer_bytes(&buffer)), buffer.len);
 }
 
 static void pack_words(struct pack *p, const struct words *words)

@@ -22,7 +22,7 @@ static int read_script(const struct slurm_options *line, struct bytes *out)
 {
 	const char *wrap = slurm_option(line, "wrap");
 	const char *path = line->arguments.count ? line->arguments.items[0] : NULL;
-	struct buffer text = BUFFER_INIT(SLURM_PAYLOAD_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(SLURM_PAYLOAD_MAX);
 
 	if (wrap) {
 		*out = bytes_str(
@@ -36,7 +36,6 @@ static int read_script(const struct slurm_options *line, struct bytes *out)
 		code = slurm_fail("cannot read %s: %s", path ? path : "the script",
 				  errno == EFBIG ? "it is larger than 512 KiB" : strerror(errno));
 	*out = slurm_script_normalize(bytes_of(slurm_copy(buffer_bytes(&text)), text.len));
-	buffer_fini(&text);
 	return code;
 }
 

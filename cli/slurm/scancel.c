@@ -101,7 +101,7 @@ static int cancel(const char *reference, enum job_action action)
 static int cancel_elements(const struct slurm_job *row)
 {
 	struct job_array indexes = {0};
-	struct buffer storage = {0};
+	AUTO_BUFFER storage = {0};
 	int code = 0;
 
 	if (!row->is_unstarted)
@@ -113,7 +113,6 @@ static int cancel_elements(const struct slurm_job *row)
 	for (uint32_t i = indexes.first; code == 0 && i <= indexes.last;
 	     i = job_array_next(&indexes, i))
 		code = cancel(slurm_printf("n%u.%u", row->array_number, i), JOB_ACTION_CANCEL);
-	buffer_fini(&storage);
 	return code;
 }
 

@@ -63,7 +63,7 @@ static bool has_older_worker(void)
 static int read_input(const struct slurm_options *options, struct bytes *out, bool *was_idle)
 {
 	const char *source = slurm_option(options, "input");
-	struct buffer input = BUFFER_INIT(SLURM_PAYLOAD_MAX);
+	AUTO_BUFFER input = BUFFER_INIT(SLURM_PAYLOAD_MAX);
 	int code = 0;
 
 	if (!uses_stdin(options))
@@ -75,7 +75,6 @@ static int read_input(const struct slurm_options *options, struct bytes *out, bo
 				  errno == EFBIG ? "it is larger than 512 KiB; use --input=FILE"
 						 : strerror(errno));
 	*out = bytes_of(slurm_copy(buffer_bytes(&input)), input.len);
-	buffer_fini(&input);
 	return code;
 }
 

@@ -69,7 +69,7 @@ struct supervisor {
 bool slurm_payload_read(struct slurm_payload *out)
 {
 	const char *path = getenv("WITAN_SECRET_" SLURM_SECRET), *text;
-	struct buffer encoded = BUFFER_INIT(SLURM_PAYLOAD_MAX + SLURM_PART_SIZE);
+	AUTO_BUFFER encoded = BUFFER_INIT(SLURM_PAYLOAD_MAX + SLURM_PART_SIZE);
 	size_t len = 0;
 
 	bool ok = path && file_read(path, &encoded) == OK;
@@ -83,10 +83,8 @@ bool slurm_payload_read(struct slurm_payload *out)
 					      NULL, sodium_base64_VARIANT_ORIGINAL) == 0;
 		encoded.len += ok ? len : 0;
 	}
-	ok = ok &&
-	     slurm_payload_decode(bytes_of(slurm_copy(buffer_bytes(&encoded)), encoded.len), out);
-	buffer_fini(&encoded);
-	return ok;
+	return ok &&
+	       slurm_payload_decode(bytes_of(slurm_copy(buffer_bytes(&encoded)), encoded.len), out);
 }
 
 static uint32_t count_cpus(const struct supervisor *s)
@@ -202,7 +200,7 @@ static void set_array_variables(const char *indexes)
 {
 	const uint32_t index = slurm_variable_number("WITAN_INDEX");
 	struct job_array array = {0};
-	struct buffer storage = {0};
+	AUTO_BUFFER storage = {0};
 
 	if (indexes && !job_array_parse_list(bytes_str(indexes), &storage, &array) &&
 	    job_array_contains(&array, index)) {
@@ -214,7 +212,6 @@ static void set_array_variables(const char *indexes)
 		slurm_set_number("SLURM_ARRAY_TASK_MAX", array.last);
 		slurm_set_number("SLURM_ARRAY_TASK_STEP", array.step);
 	}
-	buffer_fini(&storage);
 }
 
 static bool has_task_count(const struct supervisor *s)
@@ -350,7 +347,7 @@ static int write_session_file(const struct supervisor *s)
 {
 	const char *directory = slurm_option(&s->options, "chdir");
 	const struct words variables = slurm_environment();
-	struct buffer text = BUFFER_INIT(SLURM_SESSION_FILE_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(SLURM_SESSION_FILE_MAX);
 
 	if (!directory)
 		return 0;
@@ -361,7 +358,6 @@ static int write_session_file(const struct supervisor *s)
 		write_job_file(s, SLURM_SESSION_FILE ".new",
 			       bytes_of(directory, strlen(directory) + 1), buffer_bytes(&text));
 
-	buffer_fini(&text);
 	if (!path)
 		return 1;
 	if (rename(path, slurm_printf("%s/" SLURM_SESSION_FILE, s->directory)) != 0)

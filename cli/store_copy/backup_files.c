@@ -150,7 +150,7 @@ static int add_blob(struct appender *a, const struct blob_id *id, struct buffer 
 static int add_with_parts(struct appender *a, const struct blob_id *id)
 {
 	struct blob_parts parts = {0};
-	struct buffer root = BUFFER_INIT(BLOB_ROOT_SIZE_MAX);
+	AUTO_BUFFER root = BUFFER_INIT(BLOB_ROOT_SIZE_MAX);
 
 	int code = add_blob(a, id, &root);
 
@@ -161,7 +161,6 @@ static int add_with_parts(struct appender *a, const struct blob_id *id)
 
 		code = add_blob(a, &part, &root);
 	}
-	buffer_fini(&root);
 	return code;
 }
 

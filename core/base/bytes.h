@@ -42,6 +42,9 @@ void buffer_init(struct buffer *b, size_t limit);
 /* The same, for a declaration. */
 #define BUFFER_INIT(max_len) ((struct buffer){.limit = (max_len)})
 void buffer_fini(struct buffer *b);
+/* Declare a local buffer that is freed, but not wiped, at the end of its scope. Initialize it in
+ * the declaration, and do not pass its data to another owner. */
+#define AUTO_BUFFER __attribute__((cleanup(buffer_fini))) struct buffer
 void buffer_clear(struct buffer *b);
 /* `data` must not point into the buffer. Returns ERR_FULL at the limit or when out of memory, and
  * leaves the buffer unchanged. */

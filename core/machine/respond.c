@@ -6,7 +6,7 @@
 void outbox_respond(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,
 		    uint64_t request_id, struct rpc_response response)
 {
-	struct buffer encoded = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
 
 	if (rpc_response_encode(&response, &encoded) != OK) {
 		response = (struct rpc_response){.code = EXIT_ERROR,
@@ -15,17 +15,15 @@ void outbox_respond(struct outbox *outbox, const struct peer *to, enum link_purp
 		must_ok(rpc_response_encode(&response, &encoded));
 	}
 	outbox_frame(outbox, to, purpose, FRAME_RESPONSE, request_id, buffer_bytes(&encoded));
-	buffer_fini(&encoded);
 }
 
 void outbox_send_request(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,
 			 uint64_t request_id, const struct rpc_request *request)
 {
-	struct buffer encoded = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
 
 	must_ok(rpc_request_encode(request, &encoded));
 	outbox_frame(outbox, to, purpose, FRAME_REQUEST, request_id, buffer_bytes(&encoded));
-	buffer_fini(&encoded);
 }
 
 void outbox_request(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,

@@ -132,7 +132,7 @@ enum err invite_decode_payload(struct bytes payload, struct invite *invite)
 
 enum err invite_format(const struct invite *invite, char out[INVITE_TEXT_MAX])
 {
-	struct buffer raw = BUFFER_INIT(RAW_MAX);
+	AUTO_BUFFER raw = BUFFER_INIT(RAW_MAX);
 	struct pack p;
 	uint8_t sum[CHECKSUM_LEN];
 
@@ -158,7 +158,6 @@ enum err invite_format(const struct invite *invite, char out[INVITE_TEXT_MAX])
 	}
 	if (raw.data)
 		sodium_memzero(raw.data, raw.len);
-	buffer_fini(&raw);
 	return err;
 }
 

@@ -96,7 +96,7 @@ enum err node_info_signed_bytes(const struct node_info *info, struct bytes clust
 
 enum err node_info_sign(struct node_info *info, const uint8_t secret[64], struct bytes cluster)
 {
-	struct buffer text = BUFFER_INIT(SIGNED_BYTES_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(SIGNED_BYTES_MAX);
 	enum err err = validate(info);
 
 	must(memcmp(secret + 32, info->public_key, 32) == 0);
@@ -108,7 +108,6 @@ enum err node_info_sign(struct node_info *info, const uint8_t secret[64], struct
 
 		must(rc == 0);
 	}
-	buffer_fini(&text);
 	return err;
 }
 
@@ -180,11 +179,10 @@ enum err node_info_decode(struct bytes encoded, struct node_info *out)
 uint64_t node_info_digest(const struct node_info *info)
 {
 	uint8_t sum[16];
-	struct buffer text = BUFFER_INIT(SIGNED_BYTES_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(SIGNED_BYTES_MAX);
 
 	must_ok(node_info_signed_bytes(info, BYTES(""), &text));
 	int rc = crypto_generichash(sum, sizeof(sum), text.data, text.len, NULL, 0);
 	must(rc == 0);
-	buffer_fini(&text);
 	return get_u64(sum);
 }

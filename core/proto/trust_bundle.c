@@ -100,19 +100,16 @@ void trust_bundle_publish(struct trust_bundle *bundle, const struct identity *ca
 	bundle->version++;
 	must(is_consistent(bundle));
 
-	struct buffer text = signed_bytes(bundle);
+	AUTO_BUFFER text = signed_bytes(bundle);
 	identity_sign(ca, buffer_bytes(&text), bundle->signature);
-	buffer_fini(&text);
 }
 
 bool trust_bundle_verify(const struct trust_bundle *bundle, const uint8_t ca_key[32])
 {
-	struct buffer text = signed_bytes(bundle);
-	bool valid = memcmp(bundle->ca_key, ca_key, sizeof(bundle->ca_key)) == 0 &&
-		     identity_verify(ca_key, buffer_bytes(&text), bundle->signature);
+	AUTO_BUFFER text = signed_bytes(bundle);
 
-	buffer_fini(&text);
-	return valid;
+	return memcmp(bundle->ca_key, ca_key, sizeof(bundle->ca_key)) == 0 &&
+	       identity_verify(ca_key, buffer_bytes(&text), bundle->signature);
 }
 
 uint64_t trust_bundle_digest(const struct trust_bundle *bundle)

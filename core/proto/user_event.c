@@ -149,21 +149,17 @@ static struct buffer event_signed_text(const struct user_event *event, struct by
 void user_event_sign(struct user_event *event, struct bytes cluster, const struct identity *signer,
 		     uint8_t storage[USER_EVENT_SIGNATURE_LEN])
 {
-	struct buffer text = event_signed_text(event, cluster);
+	AUTO_BUFFER text = event_signed_text(event, cluster);
 
 	identity_sign(signer, buffer_bytes(&text), storage);
 	event->signature = storage;
-	buffer_fini(&text);
 }
 
 bool user_event_verify(const struct user_event *event, struct bytes cluster, const uint8_t key[32])
 {
-	struct buffer text = event_signed_text(event, cluster);
-	bool valid =
-		event->signature && identity_verify(key, buffer_bytes(&text), event->signature);
+	AUTO_BUFFER text = event_signed_text(event, cluster);
 
-	buffer_fini(&text);
-	return valid;
+	return event->signature && identity_verify(key, buffer_bytes(&text), event->signature);
 }
 
 static struct buffer response_signed_text(const struct query_response *response,
@@ -183,20 +179,17 @@ static struct buffer response_signed_text(const struct query_response *response,
 void query_response_sign(struct query_response *response, struct bytes cluster,
 			 const struct identity *signer, uint8_t storage[USER_EVENT_SIGNATURE_LEN])
 {
-	struct buffer text = response_signed_text(response, cluster);
+	AUTO_BUFFER text = response_signed_text(response, cluster);
 
 	identity_sign(signer, buffer_bytes(&text), storage);
 	response->signature = storage;
-	buffer_fini(&text);
 }
 
 bool query_response_verify(const struct query_response *response, struct bytes cluster,
 			   const uint8_t key[32])
 {
-	struct buffer text = response_signed_text(response, cluster);
-	bool valid = response->signature &&
-		     identity_verify(key, buffer_bytes(&text), response->signature);
+	AUTO_BUFFER text = response_signed_text(response, cluster);
 
-	buffer_fini(&text);
-	return valid;
+	return response->signature &&
+	       identity_verify(key, buffer_bytes(&text), response->signature);
 }

@@ -155,7 +155,7 @@ static void add_host_header(struct fetch_http *http)
 static void set_headers(struct fetch_task *task, struct bytes token)
 {
 	struct fetch_http *http = task->http;
-	struct buffer text = BUFFER_INIT(2 * FETCH_REQUEST_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(2 * FETCH_REQUEST_MAX);
 
 	buffer_must_append(&text, bytes_str(task->request.headers));
 	if (task->request.file_use == FETCH_FILE_IN_HEADER)
@@ -167,7 +167,6 @@ static void set_headers(struct fetch_task *task, struct bytes token)
 	if (task->request.sigv4[0] != '\0')
 		add_host_header(http);
 	curl_easy_setopt(http->easy, CURLOPT_HTTPHEADER, http->headers);
-	buffer_fini(&text);
 }
 
 static void set_body(struct fetch_task *task, struct bytes token)
@@ -204,7 +203,7 @@ static bool is_one_line(struct bytes token)
 
 static void set_content(struct fetch_task *task)
 {
-	struct buffer token = BUFFER_INIT(FETCH_VALUE_MAX);
+	AUTO_BUFFER token = BUFFER_INIT(FETCH_VALUE_MAX);
 
 	if (task->request.file_use != FETCH_FILE_UNUSED)
 		(void)fetch_task_read_file(task, &token);
@@ -215,7 +214,6 @@ static void set_content(struct fetch_task *task)
 		set_headers(task, buffer_bytes(&token));
 		set_body(task, buffer_bytes(&token));
 	}
-	buffer_fini(&token);
 }
 
 /* Return the CA bundle, or NULL for libcurl's default. Debian's libcurl defaults to a directory,

@@ -25,7 +25,7 @@ static bool receive_settings(struct https_settings *settings)
 static void send_status(void)
 {
 	struct bytes invalid = proxy_list_find_invalid(tls.settings.proxies);
-	struct buffer message = BUFFER_INIT(HTTPS_MESSAGE_MAX);
+	AUTO_BUFFER message = BUFFER_INIT(HTTPS_MESSAGE_MAX);
 
 	if (invalid.len > 0 && !tls.status.error[0])
 		snprintf(tls.status.error, sizeof tls.status.error,
@@ -34,7 +34,6 @@ static void send_status(void)
 			 (int)invalid.len, invalid.data);
 	if (https_status_encode(&tls.status, &message) == OK)
 		(void)send(HTTPS_CONTROL_FD, message.data, message.len, 0);
-	buffer_fini(&message);
 }
 
 /* Returns false, and consumes nothing, unless the next message is a ping. */

@@ -128,7 +128,7 @@ long https_call_status(const struct https_call *t)
 
 static int status_error(const struct https_call *t, char out[RPC_ERROR_MAX])
 {
-	json_t *document = json_loadb((const char *)t->body.data, t->body.len, 0, NULL);
+	json_auto_t *document = json_loadb((const char *)t->body.data, t->body.len, 0, NULL);
 	const char *message =
 		json_string_value(json_object_get(json_object_get(document, "error"), "message"));
 	const long status = https_call_status(t);
@@ -138,7 +138,6 @@ static int status_error(const struct https_call *t, char out[RPC_ERROR_MAX])
 	else
 		snprintf(out, RPC_ERROR_MAX, "%s responded with HTTP status %ld%s", t->address,
 			 status, status < 500 ? "; is it a witan scheduler?" : "");
-	json_decref(document);
 	if (status == 401 || status == 403)
 		return EXIT_DENIED;
 	if (status == 429)

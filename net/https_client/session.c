@@ -61,11 +61,10 @@ static void respond(struct session *s, uint64_t request_id, int code, const char
 	const struct rpc_response response = {.code = (uint8_t)code,
 					      .body = bytes_str(code == EXIT_OK ? text : ""),
 					      .error = bytes_str(code == EXIT_OK ? "" : text)};
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 
 	must_ok(rpc_response_encode(&response, &body));
 	queue_frame(s, request_id, buffer_bytes(&body));
-	buffer_fini(&body);
 }
 
 static void end_session(struct session *s, int code, const char *text)
@@ -97,7 +96,7 @@ static void forward_responses(struct session *s, struct call *call)
 
 static void finish_login(struct session *s, const struct https_call *t)
 {
-	json_t *document = json_loadb((const char *)t->body.data, t->body.len, 0, NULL);
+	json_auto_t *document = json_loadb((const char *)t->body.data, t->body.len, 0, NULL);
 	const char *token = json_string_value(json_object_get(document, "token"));
 	char error[RPC_ERROR_MAX];
 
@@ -105,7 +104,6 @@ static void finish_login(struct session *s, const struct https_call *t)
 		end_session(s, EXIT_OK, token);
 	else
 		end_session(s, https_call_error(t, error), error);
-	json_decref(document);
 }
 
 static void update_call(struct session *s, struct call *call)
@@ -192,7 +190,7 @@ static bool start_call(struct session *s, const struct frame *frame)
 
 static void start_login(struct session *s)
 {
-	json_t *document =
+	json_auto_t *document =
 		json_pack("{ssss}", "user", s->config.user, "password", s->config.password);
 	char *text = json_dumps(document, JSON_COMPACT);
 
@@ -201,7 +199,6 @@ static void start_login(struct session *s)
 	else
 		end_session(s, EXIT_USAGE, "the password is not valid UTF-8");
 	free(text);
-	json_decref(document);
 }
 
 static void update_selector(struct session *s)

@@ -129,7 +129,7 @@ static bool ask_director(const struct gate *g)
 				       .token = g->request->token};
 	struct authorize_request args = {.method = g->request->method};
 	struct user_event_request user_event;
-	struct buffer body = BUFFER_INIT(SMALL_BODY_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(SMALL_BODY_MAX);
 
 	memcpy(question.account, g->request->account, sizeof(question.account));
 	if (g->event->frame.worker_only)
@@ -146,7 +146,6 @@ static bool ask_director(const struct gate *g)
 	must_ok(authorize_request_encode(&args, &body));
 	question.arguments = buffer_bytes(&body);
 	routing_hold_request(g->n, g->event, &question, g->outbox);
-	buffer_fini(&body);
 	return false;
 }
 

@@ -41,7 +41,7 @@ void contact_list_seal(const struct contact_list *list, const struct keyring *ke
 		       struct buffer *out)
 {
 	const struct encryption_context context = list_context(keyring);
-	struct buffer plaintext = BUFFER_INIT(DATABASE_VALUE_MAX);
+	AUTO_BUFFER plaintext = BUFFER_INIT(DATABASE_VALUE_MAX);
 	struct pack p;
 
 	pack_init(&p, &plaintext);
@@ -50,7 +50,6 @@ void contact_list_seal(const struct contact_list *list, const struct keyring *ke
 		codec_pack(&p, contact_table(), &list->items[i]);
 	must_ok(pack_end(&p));
 	must_ok(encryption_seal(keyring->store_key, &context, buffer_bytes(&plaintext), out));
-	buffer_fini(&plaintext);
 }
 
 enum err contact_list_decode(struct bytes plaintext, struct contact_list *out)
@@ -73,13 +72,12 @@ enum err contact_list_open(struct bytes record, const struct keyring *keyring,
 			   struct contact_list *out)
 {
 	const struct encryption_context context = list_context(keyring);
-	struct buffer plaintext = BUFFER_INIT(DATABASE_VALUE_MAX);
+	AUTO_BUFFER plaintext = BUFFER_INIT(DATABASE_VALUE_MAX);
 
 	out->count = 0;
 	enum err err = encryption_open(keyring->store_key, &context, record, &plaintext);
 	if (err == OK)
 		err = contact_list_decode(buffer_bytes(&plaintext), out);
-	buffer_fini(&plaintext);
 	return err;
 }
 

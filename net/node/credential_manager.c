@@ -89,7 +89,7 @@ static void send_request(const struct node *n, const struct peer *to, enum link_
 /* Send our bundle to a scheduler whose response shows that it is behind. */
 static void offer_bundle(struct node *n, const struct event *response, struct outbox *outbox)
 {
-	struct buffer encoded = BUFFER_INIT(TRUST_BUNDLE_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(TRUST_BUNDLE_MAX);
 	struct pack p;
 
 	n->credential_manager.offer_us = n->now_us + SECOND_US / 2;
@@ -98,7 +98,6 @@ static void offer_bundle(struct node *n, const struct event *response, struct ou
 	must_ok(pack_end(&p));
 	send_request(n, &response->frame.peer, response->frame.purpose, buffer_bytes(&encoded),
 		     outbox);
-	buffer_fini(&encoded);
 }
 
 void credential_manager_handle_notice(struct node *n, const struct event *event,

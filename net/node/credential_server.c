@@ -77,12 +77,11 @@ static void ask_director(struct node *n, const struct event *event,
 					    .roles = wanted_role(request),
 					    .node = event->frame.peer.id};
 	struct rpc_request question = {.method = RPC_INVITE_REDEEM};
-	struct buffer body = BUFFER_INIT(INVITE_REQUEST_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(INVITE_REQUEST_MAX);
 
 	must_ok(invite_request_encode(&args, &body));
 	question.arguments = buffer_bytes(&body);
 	routing_hold_request(n, event, &question, outbox);
-	buffer_fini(&body);
 }
 
 /* `approval` is the director's answer, or NULL at first. */
@@ -107,7 +106,7 @@ static void serve_invited(struct node *n, const struct event *event,
 static void refer_to_director(const struct node *n, const struct event *event,
 			      struct outbox *outbox)
 {
-	struct buffer body = BUFFER_INIT(ADDR_TEXT_LEN);
+	AUTO_BUFFER body = BUFFER_INIT(ADDR_TEXT_LEN);
 	struct pack p;
 
 	pack_init(&p, &body);
@@ -115,7 +114,6 @@ static void refer_to_director(const struct node *n, const struct event *event,
 	must_ok(pack_end(&p));
 	router_respond(event, EXIT_UNAVAILABLE, buffer_bytes(&body),
 		       "that node is not a scheduler of a secure cluster", outbox);
-	buffer_fini(&body);
 }
 
 /* A restored scheduler's certificate is as old as the saved credentials, so it may have expired. */

@@ -62,7 +62,7 @@ static void notify_router_link_closed(struct node *n, const struct effect *effec
 static void send_datagram(struct node *n, enum view view, bool is_beacon, struct addr to,
 			  struct bytes body)
 {
-	struct buffer packet = BUFFER_INIT(PACKET_MAX);
+	AUTO_BUFFER packet = BUFFER_INIT(PACKET_MAX);
 
 	enum err err = is_beacon ? seal_encrypt_beacon(&n->seal, body, &packet)
 				 : seal_encrypt(&n->seal, view, body, &packet);
@@ -72,7 +72,6 @@ static void send_datagram(struct node *n, enum view view, bool is_beacon, struct
 				      : view == VIEW_SCHEDULERS ? LISTENER_SCHEDULERS
 								: LISTENER_ALL;
 	outbox_packet(n->outbox, listener, to, buffer_bytes(&packet));
-	buffer_fini(&packet);
 }
 
 bool node_store_is_muted(const struct node *n)

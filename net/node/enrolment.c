@@ -49,11 +49,10 @@ void enrolment_send_beacon(struct enrolment *e, struct node *n, bool alone)
 {
 	const struct beacon beacon = {.roles = n->info.roles, .addr = n->info.addr, .alone = alone};
 	const struct bytes body = OUTBOX_ENCODE(n->outbox, beacon_encode, &beacon);
-	struct buffer packet = BUFFER_INIT(PACKET_MAX);
+	AUTO_BUFFER packet = BUFFER_INIT(PACKET_MAX);
 
 	must_ok(seal_encrypt_beacon(&e->seal, body, &packet));
 	outbox_packet(n->outbox, LISTENER_MULTICAST, (struct addr){0}, buffer_bytes(&packet));
-	buffer_fini(&packet);
 	e->next_beacon_us = n->now_us + BEACON_INTERVAL_US;
 }
 

@@ -72,7 +72,7 @@ static void start_run(struct event_handler_run *run, const char *program, const 
 	const struct user_event *user_event = &run->user_event;
 	uint64_t timeout_ms = (run->deadline_us - now_us) / 1000 + 1;
 	char env[1024];
-	struct buffer encoded = BUFFER_INIT(FETCH_REQUEST_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(FETCH_REQUEST_MAX);
 
 	if (timeout_ms > EVENT_HANDLER_TIMEOUT_MS && !user_event_is_query(user_event))
 		timeout_ms = EVENT_HANDLER_TIMEOUT_MS;
@@ -90,7 +90,6 @@ static void start_run(struct event_handler_run *run, const char *program, const 
 	fetch_request_add_path(&request, "line");
 	must_ok(fetch_request_encode(&request, &encoded));
 	outbox_fetch(outbox, run->token, buffer_bytes(&encoded));
-	buffer_fini(&encoded);
 }
 
 static bool must_wait(const struct event_handlers *h, const struct event_handler_run *run)

@@ -180,14 +180,13 @@ static void handle_events(struct node *n, const struct event *event,
 
 static void handle_metrics(struct node *n, const struct event *event, struct outbox *outbox)
 {
-	struct buffer text = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(FRAME_MAX);
 
 	if (node_stats_print(n, &text) == OK)
 		router_respond(event, EXIT_OK, buffer_bytes(&text), NULL, outbox);
 	else
 		router_respond_error(event, EXIT_ERROR,
 				     "the metrics are too large for one response", outbox);
-	buffer_fini(&text);
 }
 
 static void handle_members_log(struct node *n, const struct event *event, struct outbox *outbox)
@@ -270,7 +269,7 @@ static void handle_shutdown(struct node *n, const struct event *event,
 static void handle_results(struct node *n, const struct event *event,
 			   const struct rpc_request *request, struct outbox *outbox)
 {
-	struct buffer body = BUFFER_INIT(FRAME_MAX - NODE_RPC_SMALL_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX - NODE_RPC_SMALL_MAX);
 	bool release;
 
 	if (!n->worker) {
@@ -288,7 +287,6 @@ static void handle_results(struct node *n, const struct event *event,
 	}
 	worker_encode_results(n->worker, &body);
 	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
-	buffer_fini(&body);
 }
 
 void local_rpc_handle(struct node *n, const struct event *event, const struct rpc_request *request,

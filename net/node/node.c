@@ -117,7 +117,7 @@ static void route_request(struct node *n, const struct event *event,
 
 	/* Re-encode the request, so that the core sees the uid reported by the kernel and not the
 	 * one that a local client claimed. A longer uid can push it over the size limit. */
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 	if (rpc_request_encode(&request, &body) == OK) {
 		verified.frame.body = buffer_bytes(&body);
 		step_component(n, target == ROUTER_DIRECTOR ? COMPONENT_DIRECTOR : COMPONENT_WORKER,
@@ -126,7 +126,6 @@ static void route_request(struct node *n, const struct event *event,
 		router_respond_error(event, EXIT_USAGE, "the request is too large", n->effects);
 		node_dispatch_effects(n, COMPONENT_RPC);
 	}
-	buffer_fini(&body);
 }
 
 static void route_response(struct node *n, const struct event *event)

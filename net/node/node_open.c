@@ -40,7 +40,7 @@ static uint64_t derive_seed(const struct node_options *options, uint64_t stream)
 static enum err read_boot_number(const struct node_options *options, uint64_t *boot, size_t *len,
 				 char error[200])
 {
-	struct buffer text = BUFFER_INIT(64);
+	AUTO_BUFFER text = BUFFER_INIT(64);
 	enum err err;
 
 	err = options->disk->read(options->disk->self, "node/boot", &text);
@@ -55,7 +55,6 @@ static enum err read_boot_number(const struct node_options *options, uint64_t *b
 	} else if (err == ERR_NOT_FOUND) {
 		err = OK;
 	}
-	buffer_fini(&text);
 	if (err)
 		snprintf(error, 200, "node/boot in the data directory could not be read: %s",
 			 err_text(err));
@@ -97,8 +96,8 @@ static void open_view(struct node *n, const struct node_options *options, enum v
 {
 	const struct config *settings = options->config;
 	char name[32];
-	struct buffer saved = BUFFER_INIT(GOSSIP_FILE_MAX);
-	struct buffer seen_events = BUFFER_INIT(GOSSIP_FILE_MAX);
+	AUTO_BUFFER saved = BUFFER_INIT(GOSSIP_FILE_MAX);
+	AUTO_BUFFER seen_events = BUFFER_INIT(GOSSIP_FILE_MAX);
 	struct swim_config config = {
 		.view = view,
 		.identity = options->identity,
@@ -124,8 +123,6 @@ static void open_view(struct node *n, const struct node_options *options, enum v
 	    options->disk->read(options->disk->self, SEEN_EVENTS_FILE, &seen_events) == OK)
 		config.seen_events = buffer_bytes(&seen_events);
 	n->views[view] = swim_open(&config, buffer_bytes(&saved), options->now_us);
-	buffer_fini(&saved);
-	buffer_fini(&seen_events);
 }
 
 static void fill_hello(void *context, struct hello *out)
@@ -171,11 +168,9 @@ static const char *empty_environment(const char *name)
 
 static bool has_marker_file(const struct node_options *options, const char *name)
 {
-	struct buffer contents = BUFFER_INIT(4096);
+	AUTO_BUFFER contents = BUFFER_INIT(4096);
 
-	bool found = options->disk->read(options->disk->self, name, &contents) == OK;
-	buffer_fini(&contents);
-	return found;
+	return options->disk->read(options->disk->self, name, &contents) == OK;
 }
 
 static struct embedded_store *load_embedded(const struct node *n,

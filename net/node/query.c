@@ -60,7 +60,7 @@ void query_start(struct query *query, const struct user_event *user_event, uint6
 static void send_rows(const struct query *query, bool is_last, struct listing_builder *listing,
 		      struct outbox *outbox)
 {
-	struct buffer encoded_listing = BUFFER_INIT(FRAME_MAX / 2);
+	AUTO_BUFFER encoded_listing = BUFFER_INIT(FRAME_MAX / 2);
 
 	must_ok(listing_encode(listing, &encoded_listing));
 	const struct query_progress progress = {
@@ -70,7 +70,6 @@ static void send_rows(const struct query *query, bool is_last, struct listing_bu
 	};
 	router_respond(&query->request, EXIT_OK,
 		       OUTBOX_ENCODE(outbox, query_progress_encode, &progress), NULL, outbox);
-	buffer_fini(&encoded_listing);
 	listing_fini(listing);
 }
 

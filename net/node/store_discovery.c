@@ -213,7 +213,7 @@ static void send_request(struct store_discovery *d, enum poll_phase phase, struc
 	struct database_request request = {.operation = DATABASE_GET,
 					   .timeout_ms = REQUEST_TIMEOUT_MS,
 					   .key = bytes_str(key.s)};
-	struct buffer value = BUFFER_INIT(DATABASE_VALUE_MAX);
+	AUTO_BUFFER value = BUFFER_INIT(DATABASE_VALUE_MAX);
 
 	if (phase == PHASE_WRITING) {
 		contact_list_seal(&d->contacts, d->keyring, &value);
@@ -225,7 +225,6 @@ static void send_request(struct store_discovery *d, enum poll_phase phase, struc
 	d->phase = phase;
 	d->due_us = UINT64_MAX;
 	d->database->ops->submit(d->database, &request, d->now_us, d->wall_us, outbox);
-	buffer_fini(&value);
 }
 
 static bool take_key_change(struct store_discovery *d)

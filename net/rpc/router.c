@@ -199,7 +199,7 @@ static void forward_request(struct router *r, const struct event *event,
 	request_table_set_deadline(&r->forwards, forward->slot, forward->deadline_us);
 
 	struct rpc_request forwarded = *request;
-	struct buffer encoded = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
 
 	forwarded.hops++;
 	if (rpc_request_encode(&forwarded, &encoded) != OK) {
@@ -209,7 +209,6 @@ static void forward_request(struct router *r, const struct event *event,
 		outbox_frame(outbox, to, names_node ? PURPOSE_BULK : PURPOSE_RPC, FRAME_REQUEST,
 			     forward->request_id, buffer_bytes(&encoded));
 	}
-	buffer_fini(&encoded);
 }
 
 void router_probe(struct router *r, const struct peer *to, enum link_purpose purpose,

@@ -185,12 +185,11 @@ static enum err write_handshake_record(struct channel *c, struct bytes clear_hea
 
 static enum err write_hello(struct channel *c, struct buffer *out)
 {
-	struct buffer payload = BUFFER_INIT(CHANNEL_HANDSHAKE_MAX);
+	AUTO_BUFFER payload = BUFFER_INIT(CHANNEL_HANDSHAKE_MAX);
 
 	enum err err = hello_encode(&c->handshake->local_hello, &payload);
 	if (!err)
 		err = write_handshake_record(c, BYTES(""), buffer_bytes(&payload), out);
-	buffer_fini(&payload);
 	return err;
 }
 
@@ -237,14 +236,13 @@ static enum err check_hello(struct channel *c)
 
 static enum err read_hello(struct channel *c)
 {
-	struct buffer payload = BUFFER_INIT(CHANNEL_HANDSHAKE_MAX);
+	AUTO_BUFFER payload = BUFFER_INIT(CHANNEL_HANDSHAKE_MAX);
 
 	enum err err = noise_read(&c->handshake->noise, record_body(c), &payload);
 	if (!err)
 		err = hello_decode(buffer_bytes(&payload), &c->peer_hello);
 	if (!err)
 		err = check_hello(c);
-	buffer_fini(&payload);
 	return err;
 }
 

@@ -52,13 +52,12 @@ static void add_candidate(struct discovery_check *check, struct addr addr)
 static void send_beacon(struct discovery_check *check, struct bytes body)
 {
 	struct effect effect = {.kind = EFFECT_PACKET};
-	struct buffer packet = BUFFER_INIT(PACKET_MAX);
+	AUTO_BUFFER packet = BUFFER_INIT(PACKET_MAX);
 
 	must_ok(seal_encrypt_beacon(&check->seal, body, &packet));
 	effect.send.listener = LISTENER_MULTICAST;
 	effect.send.body = buffer_bytes(&packet);
 	(void)drivers_dispatch(&check->drivers, &effect);
-	buffer_fini(&packet);
 }
 
 static void record_log(struct discovery_check *check, enum log_level level, const char *text)

@@ -230,7 +230,7 @@ static void send_request(struct child *child, const struct frame *request)
 static void start_watchdog(struct lane *lane, struct bytes encoded)
 {
 	struct fetch_request request;
-	struct buffer strings = BUFFER_INIT(FETCH_MESSAGE_MAX);
+	AUTO_BUFFER strings = BUFFER_INIT(FETCH_MESSAGE_MAX);
 
 	if (!lane->has_watchdog || uv_is_active((uv_handle_t *)&lane->timer))
 		return;
@@ -238,7 +238,6 @@ static void start_watchdog(struct lane *lane, struct bytes encoded)
 	if (fetch_request_decode(encoded, &strings, &request) == OK)
 		uv_timer_start(&lane->timer, on_timer,
 			       (uint64_t)request.timeout_ms + STUCK_AFTER_MS, 0);
-	buffer_fini(&strings);
 }
 
 static void lane_submit(struct lane *lane, const struct effect *effect)

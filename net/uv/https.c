@@ -349,7 +349,7 @@ void https_supervisor_reload(struct https_supervisor *s)
 {
 	const struct config *config = s->options->config;
 	struct https_settings settings;
-	struct buffer message = BUFFER_INIT(HTTPS_MESSAGE_MAX);
+	AUTO_BUFFER message = BUFFER_INIT(HTTPS_MESSAGE_MAX);
 
 	if (!s->child)
 		return;
@@ -371,7 +371,6 @@ void https_supervisor_reload(struct https_supervisor *s)
 		kill(s->child->pid, SIGKILL);
 	sodium_memzero(settings.ca_seed, sizeof settings.ca_seed);
 	sodium_memzero(message.data, message.len);
-	buffer_fini(&message);
 }
 
 enum err https_supervisor_open(struct https_supervisor *s, uv_loop_t *loop,

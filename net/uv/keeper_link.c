@@ -126,13 +126,12 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 static void queue_rlimits(struct connection *conn)
 {
 	const struct keeper_rlimits message = {KEEPER_RLIMITS, conn->link->rlimits};
-	struct buffer body = BUFFER_INIT(KEEPER_FRAME_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(KEEPER_FRAME_MAX);
 
 	if (memcmp(&message.limits, &(struct job_rlimits){0}, sizeof(message.limits)) == 0)
 		return;
 	must_ok(keeper_rlimits_encode(&message, &body));
 	must_ok(keeper_frame_encode(buffer_bytes(&body), &conn->out));
-	buffer_fini(&body);
 }
 
 static int connect_keeper(struct keeper_link *link)

@@ -52,7 +52,7 @@ static void query_packs(const struct upload_index *index, bool *is_stored)
 	static struct blob_id ids[BLOB_PARTS_MAX];
 	static uint8_t answer[BLOB_PARTS_MAX];
 	struct blob_parts parts;
-	struct buffer list = BUFFER_INIT(BLOB_ROOT_SIZE_MAX);
+	AUTO_BUFFER list = BUFFER_INIT(BLOB_ROOT_SIZE_MAX);
 
 	for (uint32_t i = 0; i < index->pack_count; i++) {
 		ids[i] = (struct blob_id){.size = index->packs[i].size};
@@ -72,7 +72,6 @@ static void query_packs(const struct upload_index *index, bool *is_stored)
 
 		is_stored[i] = k < parts.count && answer[k];
 	}
-	buffer_fini(&list);
 }
 
 static int compare_u32(const void *left, const void *right)

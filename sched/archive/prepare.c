@@ -122,7 +122,7 @@ static enum outcome encode_manifest(const struct listing *listing, const struct 
 static enum outcome store_entries(const struct listing *listing, struct chunk_store *store,
 				  uint32_t *numbers, uint32_t *count, struct buffer *extents)
 {
-	struct buffer manifest = BUFFER_INIT(MANIFEST_SIZE_MAX);
+	AUTO_BUFFER manifest = BUFFER_INIT(MANIFEST_SIZE_MAX);
 
 	for (uint32_t i = 0; i < listing->count; i++) {
 		const struct listed_entry *entry = &listing->entries[i];
@@ -141,7 +141,6 @@ static enum outcome store_entries(const struct listing *listing, struct chunk_st
 		if (chunk_store_extents(store, numbers[(*count)++], extents) != OK)
 			outcome = TOO_LARGE;
 	}
-	buffer_fini(&manifest);
 	return outcome;
 }
 
@@ -150,7 +149,7 @@ static enum outcome send_root(const struct upload_index *index, struct bytes man
 {
 	struct blob_id *ids = grow_resize(NULL, index->pack_count + 1, sizeof(*ids));
 	uint64_t size = 0;
-	struct buffer root = BUFFER_INIT(BLOB_ROOT_SIZE_MAX - 1);
+	AUTO_BUFFER root = BUFFER_INIT(BLOB_ROOT_SIZE_MAX - 1);
 
 	for (uint32_t i = 0; i < index->pack_count; i++) {
 		ids[i] = (struct blob_id){.size = index->packs[i].size};
@@ -165,7 +164,6 @@ static enum outcome send_root(const struct upload_index *index, struct bytes man
 		fits = memcmp(ids[i - 1].hash, ids[i].hash, PACK_KEY_SIZE) != 0;
 	if (fits)
 		cli_send(PREPARE_ROOT, buffer_bytes(&root));
-	buffer_fini(&root);
 	free(ids);
 	return fits ? STORED : TOO_LARGE;
 }
@@ -176,7 +174,7 @@ static enum outcome store_upload(const struct listing *listing, uint64_t size_ma
 {
 	uint32_t *numbers = grow_resize(NULL, listing->count + 1, sizeof(*numbers)), count = 0;
 	struct chunk_store store;
-	struct buffer extents = BUFFER_INIT(MANIFEST_SIZE_MAX);
+	AUTO_BUFFER extents = BUFFER_INIT(MANIFEST_SIZE_MAX);
 
 	chunk_store_init(&store, index, listing->size, listing->changes);
 	enum outcome outcome = store_entries(listing, &store, numbers, &count, &extents);
@@ -188,7 +186,6 @@ static enum outcome store_upload(const struct listing *listing, uint64_t size_ma
 	if (outcome != STORED)
 		upload_index_fini(index);
 	chunk_store_fini(&store);
-	buffer_fini(&extents);
 	free(numbers);
 	return outcome;
 }

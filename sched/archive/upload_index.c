@@ -164,7 +164,7 @@ void upload_index_decode(struct upload_index *index, struct bytes content)
 void upload_index_load(struct upload_index *index, const char *path)
 {
 	uint8_t checksum[CHECKSUM_SIZE];
-	struct buffer file = BUFFER_INIT(CACHE_SIZE_MAX);
+	AUTO_BUFFER file = BUFFER_INIT(CACHE_SIZE_MAX);
 
 	*index = (struct upload_index){0};
 	if (file_read_at(AT_FDCWD, path, &file) && file.len > CHECKSUM_SIZE) {
@@ -175,7 +175,6 @@ void upload_index_load(struct upload_index *index, const char *path)
 		if (memcmp(checksum, file.data, sizeof(checksum)) == 0)
 			upload_index_decode(index, content);
 	}
-	buffer_fini(&file);
 }
 
 static void remove_expired(const char *path)

@@ -222,12 +222,11 @@ enum err job_array_format(const struct job_array *array, struct buffer *out)
 struct job_array_text job_array_text(const struct job_array *array)
 {
 	struct job_array_text text;
-	struct buffer start = BUFFER_INIT(sizeof(text.s) - sizeof(",…"));
+	AUTO_BUFFER start = BUFFER_INIT(sizeof(text.s) - sizeof(",…"));
 
 	const bool is_whole = job_array_format(array, &start) == OK;
 
 	snprintf(text.s, sizeof(text.s), "%.*s%s", BYTES_ARG(start), is_whole ? "" : ",…");
-	buffer_fini(&start);
 	return text;
 }
 

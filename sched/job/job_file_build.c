@@ -174,7 +174,7 @@ static const char *validate(const struct job_file *file)
 enum err job_file_build(struct job_file_parser *parser)
 {
 	struct job_spec *spec = &parser->out->submit.spec;
-	struct buffer packed = BUFFER_INIT(JOB_SIZE_MAX);
+	AUTO_BUFFER packed = BUFFER_INIT(JOB_SIZE_MAX);
 	const char *problem;
 	enum err err = build_command_or_steps(parser);
 
@@ -199,7 +199,6 @@ enum err job_file_build(struct job_file_parser *parser)
 			  "`upload_id`";
 	if (!problem && submit_request_encode(&parser->out->submit, &packed) != OK)
 		err = job_file_error(parser, "the job is longer than %u KiB", JOB_SIZE_MAX >> 10);
-	buffer_fini(&packed);
 	if (!problem)
 		return err;
 	(void)snprintf(parser->error, JOB_FILE_ERROR_MAX, "%.200s: %s", parser->options->path,

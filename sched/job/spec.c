@@ -612,7 +612,7 @@ uint32_t job_spec_cpu_percent(const struct job_spec *spec)
 
 static const char *check_checkpoint(const struct job_spec *spec)
 {
-	struct buffer patterns = BUFFER_INIT(DOWNLOAD_TEXT_MAX);
+	AUTO_BUFFER patterns = BUFFER_INIT(DOWNLOAD_TEXT_MAX);
 
 	if (spec->exec_options.files.checkpoint.path.len > 0)
 		return "only the director may choose the checkpoint to restore";
@@ -629,7 +629,6 @@ static const char *check_checkpoint(const struct job_spec *spec)
 		       "one";
 	const bool is_valid = job_files_add_download(&patterns, spec->checkpoint) == NULL;
 
-	buffer_fini(&patterns);
 	return is_valid ? NULL
 			: "checkpoint must be a path inside the job's directory, such as state/";
 }

@@ -114,7 +114,7 @@ const char **exec_command_decode(struct bytes command, const struct exec_options
 				 uint64_t now_us)
 {
 	struct words words = {0};
-	struct buffer wrapped = BUFFER_INIT(2 * (size_t)KEEPER_FRAME_MAX);
+	AUTO_BUFFER wrapped = BUFFER_INIT(2 * (size_t)KEEPER_FRAME_MAX);
 	struct unpack u;
 
 	if (!exec_command_is_wrapped(options))
@@ -132,8 +132,5 @@ const char **exec_command_decode(struct bytes command, const struct exec_options
 	add_word(&words, BYTES("--"));
 	pack_raw(&words.pack, u.remaining);
 	must(pack_err(&words.pack) == OK);
-	const char **argv = decode_items(buffer_bytes(&wrapped), words.count + left, 0);
-
-	buffer_fini(&wrapped);
-	return argv;
+	return decode_items(buffer_bytes(&wrapped), words.count + left, 0);
 }

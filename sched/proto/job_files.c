@@ -236,7 +236,7 @@ const char *job_files_add_download(struct buffer *list, const char *pattern)
 {
 	char next[BRACES_TEXT_MAX];
 	const char *error = NULL;
-	struct buffer queue = BUFFER_INIT(4 * (size_t)DOWNLOAD_TEXT_MAX);
+	AUTO_BUFFER queue = BUFFER_INIT(4 * (size_t)DOWNLOAD_TEXT_MAX);
 
 	if (strlen(pattern) >= sizeof(next))
 		return add_pattern(list, bytes_str(pattern));
@@ -250,7 +250,6 @@ const char *job_files_add_download(struct buffer *list, const char *pattern)
 		else if (!expand_braces(next, open, close, &queue))
 			error = too_long;
 	}
-	buffer_fini(&queue);
 	return error;
 }
 

@@ -15,7 +15,7 @@ static const char too_long[] = "the inputs exceed 32 KiB; use an array instead o
 static const char *check_line(struct bytes line)
 {
 	char path[PATH_TEXT_MAX + 1];
-	struct buffer patterns = BUFFER_INIT(DOWNLOAD_TEXT_MAX);
+	AUTO_BUFFER patterns = BUFFER_INIT(DOWNLOAD_TEXT_MAX);
 	struct bytes rest;
 	const struct bytes job = bytes_split(line, ':', &rest);
 	size_t valid = 0;
@@ -30,10 +30,7 @@ static const char *check_line(struct bytes line)
 	if (rest.len == 0 || rest.len > PATH_TEXT_MAX || memchr(rest.data, '\0', rest.len))
 		return "expected a path of 1 to 1000 bytes after the colon";
 	snprintf(path, sizeof(path), "%.*s", BYTES_ARG(rest));
-	const char *problem = job_files_add_download(&patterns, path);
-
-	buffer_fini(&patterns);
-	return problem;
+	return job_files_add_download(&patterns, path);
 }
 
 const char *job_inputs_add(struct buffer *text, struct bytes value)

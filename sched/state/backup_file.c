@@ -68,7 +68,7 @@ void backup_write_header(struct backup_cipher *cipher, const struct backup_origi
 			 const struct kv *rows, struct buffer *out)
 {
 	uint8_t *header = extend(out, HEADER_LEN);
-	struct buffer plain = BUFFER_INIT(PLAIN_MAX);
+	AUTO_BUFFER plain = BUFFER_INIT(PLAIN_MAX);
 	struct pack p;
 
 	memcpy(header, BYTES(MAGIC).data, VERSION_AT);
@@ -88,7 +88,6 @@ void backup_write_header(struct backup_cipher *cipher, const struct backup_origi
 		pack_nil(&p);
 	must(pack_err(&p) == OK);
 	backup_write_record(cipher, buffer_bytes(&plain), out);
-	buffer_fini(&plain);
 }
 
 struct row_writer {
@@ -109,14 +108,13 @@ static void pack_row(void *context, struct bytes key, struct bytes value)
 void backup_write_rows(struct backup_cipher *cipher, struct kv *rows, struct buffer *out)
 {
 	struct row_writer w = {.cipher = cipher};
-	struct buffer plain = BUFFER_INIT(PLAIN_MAX);
+	AUTO_BUFFER plain = BUFFER_INIT(PLAIN_MAX);
 
 	pack_init(&w.pack, &plain);
 	while (plain.len < BACKUP_CHUNK_BYTES && kv_pop_page(rows, pack_row, &w))
 		must(pack_err(&w.pack) == OK);
 	if (plain.len > 0)
 		backup_write_record(cipher, buffer_bytes(&plain), out);
-	buffer_fini(&plain);
 }
 
 /* --- Reading --- */

@@ -137,7 +137,7 @@ static void choose_source(struct transfer *t, struct result_read *read, struct o
 
 static void respond(const struct result_read *read, struct bytes data, struct outbox *outbox)
 {
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 
 	if (read->is_download) {
 		const struct output_chunk chunk = {.body[STREAM_OUT] = data,
@@ -148,7 +148,6 @@ static void respond(const struct result_read *read, struct bytes data, struct ou
 		data = buffer_bytes(&body);
 	}
 	caller_respond(&read->caller, (struct rpc_response){.body = data}, outbox);
-	buffer_fini(&body);
 }
 
 static void start_read(struct transfer *t, struct result_read wanted, struct outbox *outbox)
@@ -285,7 +284,7 @@ static void send_page(const struct transfer *t, const struct caller *caller, str
 {
 	struct input_list list = input_list_open(t->config.map, text, from);
 	struct input_group group;
-	struct buffer entries = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER entries = BUFFER_INIT(FRAME_MAX);
 
 	while (entries.len / INPUT_ENTRY_SIZE < INPUT_PAGE_ENTRIES &&
 	       input_list_next(&list, &group))
@@ -299,7 +298,6 @@ static void send_page(const struct transfer *t, const struct caller *caller, str
 	const struct bytes body = OUTBOX_ENCODE(outbox, input_page_encode, &page);
 
 	caller_respond(caller, (struct rpc_response){.body = body}, outbox);
-	buffer_fini(&entries);
 }
 
 void result_reads_serve_input(struct transfer *t, const struct event *event,

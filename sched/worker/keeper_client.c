@@ -230,7 +230,7 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 		assignment->directory[0] == '\0' ? workdir.s : assignment->directory;
 	bool create_workdir = assignment->directory[0] == '\0';
 	const struct job_host host = host_of(w);
-	struct buffer env = BUFFER_INIT(KEEPER_FRAME_MAX);
+	AUTO_BUFFER env = BUFFER_INIT(KEEPER_FRAME_MAX);
 
 	job_environment_build(&host, assignment, entry->epoch, directory, &env);
 	struct keeper_message message = {
@@ -258,7 +258,6 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 	isolation_owner(&w->isolation, assignment, message.spawn.isolated_owner);
 	launch_order_apply(&host, assignment, entry->epoch, &message, &env);
 	send_to_keeper(&message, outbox);
-	buffer_fini(&env);
 }
 
 void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct outbox *outbox)

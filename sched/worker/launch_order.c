@@ -13,7 +13,7 @@ void launch_order_apply(const struct job_host *host, const struct assignment *as
 				     .epoch = epoch,
 				     .has_gpus = host->has_gpus,
 				     .image_cache_max = host->image_cache_max};
-	struct buffer description = BUFFER_INIT(KEEPER_FRAME_MAX);
+	AUTO_BUFFER description = BUFFER_INIT(KEEPER_FRAME_MAX);
 
 	if (assignment->ticket.len == 0)
 		return;
@@ -22,7 +22,6 @@ void launch_order_apply(const struct job_host *host, const struct assignment *as
 	order.description = buffer_bytes(&description);
 	buffer_clear(storage);
 	must_ok(launch_order_encode(&order, storage));
-	buffer_fini(&description);
 	spawn->spawn.launch_order = buffer_bytes(storage);
 	/* A keeper that ignored the order could not execute this. */
 	spawn->spawn.argv = BYTES("\x91\xa1/");

@@ -132,8 +132,8 @@ static bool will_save_results(const struct spool_entry *entry)
 void worker_encode_results(const struct worker *w, struct buffer *out)
 {
 	struct held_results results = {.worker = w->self};
-	struct buffer states = BUFFER_INIT(UNFETCHED_MAX);
-	struct buffer jobs = BUFFER_INIT(UNFETCHED_MAX * sizeof(struct id));
+	AUTO_BUFFER states = BUFFER_INIT(UNFETCHED_MAX);
+	AUTO_BUFFER jobs = BUFFER_INIT(UNFETCHED_MAX * sizeof(struct id));
 
 	memcpy(results.name, w->name, sizeof(results.name));
 	results.bytes = unfetched_list(&w->spool, &jobs);
@@ -143,8 +143,6 @@ void worker_encode_results(const struct worker *w, struct buffer *out)
 	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)
 		results.running += will_save_results(w->spool.entries[i]);
 	must_ok(held_results_encode(&results, out));
-	buffer_fini(&jobs);
-	buffer_fini(&states);
 }
 
 void worker_release_results(struct worker *w, struct outbox *outbox)

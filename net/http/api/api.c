@@ -58,7 +58,7 @@ static bool read_input(struct api_call *call)
 {
 	const struct api_operation *operation = call->operation;
 	struct api_violation violation = {0};
-	json_t *body =
+	json_auto_t *body =
 		operation->body_type ? json_object() : exchange_json_body(call->x, JSON_ALLOW_NUL);
 
 	if (!body)
@@ -68,7 +68,6 @@ static bool read_input(struct api_call *call)
 
 	if (valid)
 		json_object_update(call->input, body);
-	json_decref(body);
 	if (!valid)
 		return api_fail(call, 400, violation.field, "`%s` %s", violation.field,
 				violation.problem);

@@ -90,7 +90,7 @@ static API_SCHEMA(put_schema, "CalendarRequest", NULL,
 
 static bool read_zone(struct api_call *call, struct calendar_record *entry)
 {
-	struct buffer file = BUFFER_INIT(ZONE_FILE_MAX);
+	AUTO_BUFFER file = BUFFER_INIT(ZONE_FILE_MAX);
 
 	value_copy(call->input, "timezone", entry->zone_name, sizeof(entry->zone_name));
 	if (strcmp(entry->zone_name, "UTC") == 0)
@@ -100,7 +100,6 @@ static bool read_zone(struct api_call *call, struct calendar_record *entry)
 		     timezone_parse(buffer_bytes(&file), (int64_t)(call->x->wall_us / 1000000),
 				    &entry->zone) == OK;
 
-	buffer_fini(&file);
 	return found || api_fail(call, 400, "timezone",
 				 "no time zone `%s` in this scheduler's tzdata; use a name like "
 				 "Europe/Berlin",
@@ -166,15 +165,13 @@ static void put_entry(struct api_call *call)
 {
 	struct calendar_put_request request = {
 		.record = {.zone_name = "UTC", .zone = timezone_utc}};
-	struct buffer text = BUFFER_INIT(JOB_TEXT_MAX);
-	struct buffer settings = BUFFER_INIT(JOB_TEXT_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(JOB_TEXT_MAX);
+	AUTO_BUFFER settings = BUFFER_INIT(JOB_TEXT_MAX);
 
 	memcpy(request.name, call->name, sizeof(request.name));
 	if (services_check_name(call, "name", call->name) && read_schedule(call, &request.record) &&
 	    read_job(call, &text, &settings, &request.record))
 		api_forward(call, calendar_put_request_encode(&request, api_arguments(call)));
-	buffer_fini(&text);
-	buffer_fini(&settings);
 }
 
 const struct api_operation api_calendar_put = {

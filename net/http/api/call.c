@@ -259,18 +259,16 @@ void api_stream_event(struct api_call *call, const char *name, const char *id, j
 	while (event->name && strcmp(event->name, name) != 0)
 		event++;
 	must(event->name && call->streaming);
-	json_t *value = api_render(event->schema, source);
+	json_auto_t *value = api_render(event->schema, source);
 	char *data = json_dumps(value, JSON_COMPACT); /* escapes all line breaks */
 
 	must(data);
-	json_t *text = id ? json_sprintf("event: %s\nid: %s\ndata: %s\n\n", name, id, data)
-			  : json_sprintf("event: %s\ndata: %s\n\n", name, data);
+	json_auto_t *text = id ? json_sprintf("event: %s\nid: %s\ndata: %s\n\n", name, id, data)
+			       : json_sprintf("event: %s\ndata: %s\n\n", name, data);
 
 	exchange_stream_write(call->x, bytes_of(json_string_value(text), json_string_length(text)),
 			      NULL);
-	json_decref(text);
 	free(data);
-	json_decref(value);
 }
 
 const char *api_last_event_id(const struct api_call *call)

@@ -34,10 +34,9 @@ static API_SCHEMA(health_schema, "Health", NULL,
 static void on_health(struct api_call *call, struct bytes body)
 {
 	enum health_condition condition = CONDITION_NO_DIRECTOR;
-	json_t *row = api_listing_source(body, api_director.response);
+	json_auto_t *row = api_listing_source(body, api_director.response);
 
 	(void)health_condition_parse(value_string(row, "condition"), &condition);
-	json_decref(row);
 	const struct health_description *health = health_describe(condition);
 
 	api_respond(call, json_pack("{s:s,s:s,s:s,s:s}", "health", health_level_name(health->level),
@@ -132,7 +131,7 @@ static void on_members(struct api_call *call, struct bytes body)
 		api_fail_bad_response(call);
 		return;
 	}
-	json_t *items = json_array();
+	json_auto_t *items = json_array();
 	read_member_filter(call->input, &filter);
 	for (; row < members.row_count && json_array_size(items) < limit; row++)
 		if (member_filter_matches(&filter, &members, row))
@@ -145,7 +144,6 @@ static void on_members(struct api_call *call, struct bytes body)
 		page_request_again(call, &members.next, API_PAGE_MAX);
 	else
 		api_respond_list(call, json_incref(items), api_listing_cursor(body));
-	json_decref(items);
 	table_fini(&members);
 }
 

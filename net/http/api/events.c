@@ -68,10 +68,9 @@ static bool is_at(const json_t *row, const struct position *position)
 static void on_events(struct api_call *call, struct bytes body)
 {
 	struct position *last = call->state;
-	json_t *first = api_listing_source(body, &event_schema);
+	json_auto_t *first = api_listing_source(body, &event_schema);
 	const bool continues = last->number == 0 || is_at(first, last);
 
-	json_decref(first);
 	if (call->operation->events && !api_stream_begin(call))
 		return;
 	if (!continues) {
@@ -81,8 +80,8 @@ static void on_events(struct api_call *call, struct bytes body)
 		request_events(call->x);
 		return;
 	}
-	json_t *rows = call->streaming ? api_listing_sources(body, &event_schema)
-				       : api_listing_rows(body, &event_schema);
+	json_auto_t *rows = call->streaming ? api_listing_sources(body, &event_schema)
+					    : api_listing_rows(body, &event_schema);
 
 	if (last->number > 0)
 		json_array_remove(rows, 0);
@@ -90,7 +89,6 @@ static void on_events(struct api_call *call, struct bytes body)
 		stream_rows(call, rows);
 	else
 		api_respond_list(call, json_incref(rows), NULL);
-	json_decref(rows);
 }
 
 /* Asks for the client's last event again, as proof that nothing is missing after it. */
@@ -240,10 +238,9 @@ static void on_progress(struct api_call *call, struct bytes body)
 		api_fail_bad_response(call);
 		return;
 	}
-	json_t *rows = api_listing_sources(progress.listing, &response_schema);
+	json_auto_t *rows = api_listing_sources(progress.listing, &response_schema);
 
 	json_array_extend(call->result, rows);
-	json_decref(rows);
 	if (progress.is_last)
 		api_respond(call,
 			    json_pack("{s:o,s:O}", "nodes", value_from_u64(progress.node_count),

@@ -130,8 +130,8 @@ static enum err encode_members(const json_t *members, enum group_policy policy, 
 static enum err encode_record(const json_t *input, struct buffer *out)
 {
 	struct group_record record = {.max_active = value_u32(input, "max_active", 0)};
-	struct buffer constraints = BUFFER_INIT(JOB_TEXT_MAX);
-	struct buffer members = BUFFER_INIT(JOB_TEXT_MAX);
+	AUTO_BUFFER constraints = BUFFER_INIT(JOB_TEXT_MAX);
+	AUTO_BUFFER members = BUFFER_INIT(JOB_TEXT_MAX);
 
 	(void)group_policy_parse(value_string(input, "policy"), &record.policy);
 	enum err err = value_encode_strings(json_object_get(input, "constraints"), &constraints);
@@ -142,8 +142,6 @@ static enum err encode_record(const json_t *input, struct buffer *out)
 	record.members = buffer_bytes(&members);
 	if (err == OK)
 		err = group_record_encode(&record, out);
-	buffer_fini(&constraints);
-	buffer_fini(&members);
 	return err;
 }
 
@@ -151,7 +149,7 @@ static enum err encode_record(const json_t *input, struct buffer *out)
 static void set_group(struct api_call *call)
 {
 	struct group_set_request request = {.fields = (uint32_t)call->operation->action};
-	struct buffer record = BUFFER_INIT(JOB_TEXT_MAX);
+	AUTO_BUFFER record = BUFFER_INIT(JOB_TEXT_MAX);
 
 	if (value_has(call->input, "policy"))
 		request.fields |= GROUP_FIELD_POLICY;
@@ -165,7 +163,6 @@ static void set_group(struct api_call *call)
 	request.record = buffer_bytes(&record);
 	api_forward(call,
 		    err == OK ? group_set_request_encode(&request, api_arguments(call)) : err);
-	buffer_fini(&record);
 }
 
 const struct api_operation api_group_put = {

@@ -117,7 +117,7 @@ static void list_matching(struct api_call *call, struct bytes body)
 {
 	const struct bulk *bulk = call->state;
 	struct listing_query query = jobs_filter_query(call);
-	struct buffer request = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER request = BUFFER_INIT(FRAME_MAX);
 
 	(void)body;
 	call->failed = NULL;
@@ -130,7 +130,6 @@ static void list_matching(struct api_call *call, struct bytes body)
 	if (err == OK)
 		err = listing_query_encode(RPC_JOBS, buffer_bytes(&request), &query,
 					   api_arguments(call));
-	buffer_fini(&request);
 	api_rpc(call, RPC_JOBS, err, on_listed);
 }
 

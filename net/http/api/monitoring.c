@@ -72,8 +72,8 @@ static void add_target(struct api_call *call, const json_t *member)
 /* Prometheus does not page, so the response holds all pages. */
 static void on_members(struct api_call *call, struct bytes body)
 {
-	json_t *members = api_listing_sources(body, api_member_list.response);
-	json_t *cursor = api_listing_cursor(body);
+	json_auto_t *members = api_listing_sources(body, api_member_list.response);
+	json_auto_t *cursor = api_listing_cursor(body);
 
 	for (size_t i = 0; i < json_array_size(members); i++)
 		add_target(call, json_array_get(members, i));
@@ -83,8 +83,6 @@ static void on_members(struct api_call *call, struct bytes body)
 		page_request_members(call, json_string_value(cursor), on_members);
 	else
 		exchange_respond_json(call->x, 200, json_incref(call->result));
-	json_decref(members);
-	json_decref(cursor);
 }
 
 static void list_targets(struct api_call *call)

@@ -103,8 +103,8 @@ static bool check_endpoints(struct api_call *call)
 static void on_members(struct api_call *call, struct bytes body)
 {
 	const struct estimate *estimate = call->state;
-	json_t *members = api_listing_sources(body, api_member_list.response);
-	json_t *cursor = api_listing_cursor(body);
+	json_auto_t *members = api_listing_sources(body, api_member_list.response);
+	json_auto_t *cursor = api_listing_cursor(body);
 
 	for (size_t i = 0; i < json_array_size(members); i++)
 		match_member(call, json_array_get(members, i));
@@ -117,8 +117,6 @@ static void on_members(struct api_call *call, struct bytes body)
 		call->node = estimate->nodes[FROM];
 		api_rpc(call, RPC_COORDINATE, OK, on_coordinate);
 	}
-	json_decref(members);
-	json_decref(cursor);
 }
 
 static void get_rtt(struct api_call *call)

@@ -225,13 +225,12 @@ const struct api_operation api_login_node_list = {
 static void put_login_node(struct api_call *call)
 {
 	struct login_node_request request = {.action = LOGIN_NODE_SET};
-	struct buffer users = BUFFER_INIT(LOGIN_USERS_MAX_LEN);
+	AUTO_BUFFER users = BUFFER_INIT(LOGIN_USERS_MAX_LEN);
 
 	if (read_users(call, "users", &users) && read_node(call, &request.node)) {
 		request.users = buffer_bytes(&users);
 		api_forward(call, login_node_request_encode(&request, api_arguments(call)));
 	}
-	buffer_fini(&users);
 }
 
 const struct api_operation api_login_node_put = {

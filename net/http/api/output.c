@@ -211,8 +211,8 @@ static void request_status(struct reader *r)
 static void on_workers(struct api_call *call, struct bytes body)
 {
 	struct worker_search *search = &((struct reader *)call->state)->search;
-	json_t *rows = api_listing_sources(body, api_worker_list.response);
-	json_t *cursor = api_listing_cursor(body);
+	json_auto_t *rows = api_listing_sources(body, api_worker_list.response);
+	json_auto_t *cursor = api_listing_cursor(body);
 
 	for (size_t i = 0; i < json_array_size(rows); i++) {
 		const json_t *row = json_array_get(rows, i);
@@ -225,8 +225,6 @@ static void on_workers(struct api_call *call, struct bytes body)
 	search->has_more = cursor != NULL;
 	snprintf(search->cursor, sizeof(search->cursor), "%s",
 		 cursor ? json_string_value(cursor) : "");
-	json_decref(rows);
-	json_decref(cursor);
 	advance(call->x);
 }
 

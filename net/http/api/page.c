@@ -89,7 +89,7 @@ void page_request_again(struct api_call *call, const struct bytes *cursor, uint3
 void page_request_members(struct api_call *call, const char *cursor, api_result_fn *done)
 {
 	struct listing_query query = {.limit = API_PAGE_MAX};
-	struct buffer request = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER request = BUFFER_INIT(FRAME_MAX);
 
 	snprintf(query.cursor, sizeof(query.cursor), "%s", cursor);
 	enum err err =
@@ -98,7 +98,6 @@ void page_request_members(struct api_call *call, const char *cursor, api_result_
 	if (err == OK)
 		err = listing_query_encode(RPC_MEMBERS, buffer_bytes(&request), &query,
 					   api_arguments(call));
-	buffer_fini(&request);
 	api_rpc(call, RPC_MEMBERS, err, done);
 }
 
@@ -109,7 +108,7 @@ void page_list(struct api_call *call)
 
 void page_respond_single(struct api_call *call, struct bytes body)
 {
-	json_t *rows = api_listing_sources(body, call->operation->response);
+	json_auto_t *rows = api_listing_sources(body, call->operation->response);
 
 	if (json_array_size(rows) == 0)
 		api_fail(call, 404, NULL, "%s does not exist", call->x->path);
@@ -117,5 +116,4 @@ void page_respond_single(struct api_call *call, struct bytes body)
 		api_fail(call, 400, "name", "`%s` is ambiguous; give the id", call->name);
 	else
 		api_respond(call, json_incref(json_array_get(rows, 0)));
-	json_decref(rows);
 }

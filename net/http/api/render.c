@@ -68,13 +68,12 @@ static json_t *render_item(const struct api_field *field, json_t *value, json_t 
 
 static json_t *render_field(const struct api_field *field, json_t *source)
 {
-	json_t *value = field->compute ? field->compute(source)
-				       : json_incref(json_object_get(source, field->name));
+	json_auto_t *value = field->compute ? field->compute(source)
+					    : json_incref(json_object_get(source, field->name));
 	json_t *result = field->list ? json_array() : render_item(field, value, source);
 
 	for (size_t i = 0; field->list && i < json_array_size(value); i++)
 		json_array_append_new(result, render_item(field, json_array_get(value, i), source));
-	json_decref(value);
 	return result;
 }
 

@@ -39,11 +39,10 @@ static void get_openapi(struct exchange *x)
 	static char *text;
 
 	if (!text) {
-		json_t *document = openapi_document(api_routes);
+		json_auto_t *document = openapi_document(api_routes);
 
 		text = json_dumps(document, JSON_COMPACT);
 		must(text);
-		json_decref(document);
 	}
 	exchange_respond(x, 200, "application/json", bytes_str(text));
 }

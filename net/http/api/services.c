@@ -131,7 +131,7 @@ static void on_service(struct api_call *call, struct bytes body)
 /* Only a request that stores the service has `file`. */
 static void call_service(struct api_call *call)
 {
-	struct buffer text = {0};
+	AUTO_BUFFER text = {0};
 
 	if (!services_check_name(call, "name", call->name))
 		return;
@@ -141,7 +141,6 @@ static void call_service(struct api_call *call)
 		memcpy(request.name, call->name, sizeof(request.name));
 		api_forward(call, service_request_encode(&request, api_arguments(call)));
 	}
-	buffer_fini(&text);
 }
 
 const struct api_operation api_service_get = {

@@ -45,7 +45,7 @@ static void on_replica(struct exchange *x, uint32_t index, const struct rpc_resp
 static void on_schedulers(struct api_call *call, struct bytes body)
 {
 	uint32_t *pending = api_state_new(call, sizeof(*pending), NULL);
-	json_t *members = api_listing_sources(body, api_member_list.response);
+	json_auto_t *members = api_listing_sources(body, api_member_list.response);
 
 	call->result = json_array();
 	for (size_t i = 0; i < json_array_size(members); i++) {
@@ -62,7 +62,6 @@ static void on_schedulers(struct api_call *call, struct bytes body)
 		exchange_rpc(call->x, RPC_STORE_STATUS, value_id(member, "id"), RPC_NO_ARGUMENTS,
 			     (*pending)++, on_replica);
 	}
-	json_decref(members);
 	exchange_after(call->x, STATUS_TIMEOUT_MS, respond_with_replicas);
 }
 

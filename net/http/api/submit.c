@@ -169,7 +169,7 @@ static void send_service_run(struct api_call *call)
 	const struct submission *submission = call->state;
 	struct service_submit_request request = {.not_before_us =
 							 value_time_us(call->input, "start_at")};
-	struct buffer settings = BUFFER_INIT(JOB_TEXT_MAX);
+	AUTO_BUFFER settings = BUFFER_INIT(JOB_TEXT_MAX);
 
 	memcpy(request.key, submission->key, sizeof(request.key));
 	memcpy(request.name, call->name, sizeof(request.name));
@@ -178,7 +178,6 @@ static void send_service_run(struct api_call *call)
 	request.settings = buffer_bytes(&settings);
 	if (err == OK)
 		err = service_submit_request_encode(&request, api_arguments(call));
-	buffer_fini(&settings);
 	api_rpc(call, call->operation->rpc, err, on_submitted);
 }
 

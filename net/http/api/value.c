@@ -228,13 +228,12 @@ static json_t *format_pair(const char *key, const json_t *value)
 enum err value_encode_map(json_t *map, struct buffer *out)
 {
 	const char **keys = value_sorted_keys(map);
-	json_t *pairs = json_array();
+	json_auto_t *pairs = json_array();
 
 	for (size_t i = 0; keys[i]; i++)
 		json_array_append_new(pairs, format_pair(keys[i], json_object_get(map, keys[i])));
 	enum err err = value_encode_strings(pairs, out);
 
-	json_decref(pairs);
 	free(keys);
 	return err;
 }

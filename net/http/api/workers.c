@@ -51,7 +51,7 @@ API_SCHEMA(placement_schema, "Placement", NULL, FIELD("summary", STRING, "The an
 
 static void on_placement(struct api_call *call, struct bytes body)
 {
-	json_t *first = api_listing_source(body, &candidate_schema);
+	json_auto_t *first = api_listing_source(body, &candidate_schema);
 
 	api_respond(call,
 		    json_pack("{s:s,s:o*,s:o*}", "summary", value_string(first, "summary"),
@@ -59,7 +59,6 @@ static void on_placement(struct api_call *call, struct bytes body)
 			      value_has(first, "id") ? api_listing_sources(body, &candidate_schema)
 						     : NULL,
 			      "next_cursor", api_listing_cursor(body)));
-	json_decref(first);
 }
 
 void jobs_explain_placement(struct api_call *call, enum err encoded)

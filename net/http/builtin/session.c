@@ -96,11 +96,10 @@ static void complete_login(struct exchange *x)
 static void call_director(struct exchange *x, enum rpc_method method, exchange_rpc_fn *done)
 {
 	const struct login *login = x->state;
-	struct buffer arguments = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER arguments = BUFFER_INIT(FRAME_MAX);
 
 	must_ok(access_request_encode(&login->access, &arguments));
 	x->site->privileged_rpc(x, method, buffer_bytes(&arguments), done);
-	buffer_fini(&arguments);
 }
 
 static void fail_wrong_password(struct exchange *x)
@@ -219,7 +218,7 @@ static void wipe_login(void *state)
 
 void builtin_login(struct exchange *x)
 {
-	json_t *body = exchange_json_body(x, 0);
+	json_auto_t *body = exchange_json_body(x, 0);
 
 	if (!body)
 		return;
@@ -239,5 +238,4 @@ void builtin_login(struct exchange *x)
 		exchange_fail(
 			x, 400, "invalid_request",
 			"the body must have either the strings `user` and `password`, or `token`");
-	json_decref(body);
 }

@@ -7,7 +7,7 @@ static const char content_type[] = "application/octet-stream";
 /* The responses to a query are concatenated in a stream. */
 static void on_response(struct exchange *x, uint32_t method, const struct rpc_response *response)
 {
-	struct buffer encoded = BUFFER_INIT(2 * (size_t)FRAME_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(2 * (size_t)FRAME_MAX);
 
 	enum err err = rpc_response_encode(response, &encoded);
 
@@ -20,7 +20,6 @@ static void on_response(struct exchange *x, uint32_t method, const struct rpc_re
 	} else {
 		exchange_fail(x, 500, "internal", "cannot encode the response");
 	}
-	buffer_fini(&encoded);
 }
 
 /* Only the client knows whether it reads typed cells. Its claims about the caller are dropped. */

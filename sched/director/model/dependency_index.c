@@ -107,13 +107,12 @@ void dependency_index_set_inputs(struct dependency_index *index, const struct jo
 	const bool may_run = !job_state_is_ended(job->state) || job->state == JOB_FAILED ||
 			     job->state == JOB_ABORTED;
 	struct dependency_list list = {0};
-	struct buffer encoded = BUFFER_INIT(JOB_RECORD_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(JOB_RECORD_MAX);
 
 	for (struct job_input input; may_run && job_inputs_next(&text, &input);)
 		(void)!dependency_list_add(&list, bytes_str(input.job), DEPENDENCY_ENDED);
 	must_ok(dependencies_encode(list.items, list.count, &encoded));
 	dependency_index_set(index, job->id, buffer_bytes(&encoded));
-	buffer_fini(&encoded);
 	dependency_list_fini(&list);
 }
 

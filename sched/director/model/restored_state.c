@@ -13,7 +13,7 @@
 static enum err clear_worker_boots(struct bytes record, struct buffer *out)
 {
 	struct parallel_step steps[STEPS_MAX];
-	struct buffer block = BUFFER_INIT(PARALLEL_STEPS_SIZE_MAX);
+	AUTO_BUFFER block = BUFFER_INIT(PARALLEL_STEPS_SIZE_MAX);
 	struct job job;
 	enum err err = job_decode(record, &job);
 
@@ -28,16 +28,14 @@ static enum err clear_worker_boots(struct bytes record, struct buffer *out)
 		job.parallel_steps =
 			parallel_steps_encode(job.restart_pending, steps, count, &block);
 	}
-	err = job_encode(&job, out);
-	buffer_fini(&block);
-	return err;
+	return job_encode(&job, out);
 }
 
 static enum err prepare_jobs(struct kv *map)
 {
 	struct state_key key = {0};
 	struct bytes value, name;
-	struct buffer record = BUFFER_INIT(JOB_RECORD_MAX);
+	AUTO_BUFFER record = BUFFER_INIT(JOB_RECORD_MAX);
 	enum err err = OK;
 
 	while (err == OK && records_next(map, STATE_JOB, &key, &name, &value)) {
@@ -46,7 +44,6 @@ static enum err prepare_jobs(struct kv *map)
 		if (clear_worker_boots(value, &record) == OK)
 			err = kv_put(map, state_key_bytes(&key), buffer_bytes(&record));
 	}
-	buffer_fini(&record);
 	return err;
 }
 

@@ -135,13 +135,12 @@ void usage_ledger_write_journal(struct usage_ledger *ledger, struct pending_batc
 	struct usage_key key = usage_tier_key(USAGE_JOURNAL);
 	struct bytes position = {0};
 	struct usage_row row;
-	struct buffer value = BUFFER_INIT((size_t)JOURNAL_RECORD_ROWS * USAGE_ROW_SIZE_MAX);
+	AUTO_BUFFER value = BUFFER_INIT((size_t)JOURNAL_RECORD_ROWS * USAGE_ROW_SIZE_MAX);
 
 	usage_key_append(&key, bytes_of(name, sizeof(name)));
 	while (usage_sums_next(batch->usage, &position, &row))
 		usage_row_append(&row, &value);
 	pending_batch_put(batches, batch, usage_key_bytes(&key), buffer_bytes(&value));
-	buffer_fini(&value);
 	kv_close(batch->usage);
 	batch->usage = NULL;
 	ledger->unmerged++;
@@ -240,7 +239,7 @@ static void write_totals(struct merge *merge)
 	const struct usage_key counts_key = usage_tier_key(USAGE_COUNTS);
 	struct bytes key = {0};
 	struct usage_row row;
-	struct buffer value = BUFFER_INIT(USAGE_ROW_SIZE_MAX);
+	AUTO_BUFFER value = BUFFER_INIT(USAGE_ROW_SIZE_MAX);
 
 	while (usage_sums_next(merge->sums, &key, &row)) {
 		if (is_of_deleted_array(merge->map, &row))
@@ -254,7 +253,6 @@ static void write_totals(struct merge *merge)
 	must_ok(codec_encode(usage_counts_table(), &merge->counts, &value));
 	pending_batch_put(merge->batches, merge->batch, usage_key_bytes(&counts_key),
 			  buffer_bytes(&value));
-	buffer_fini(&value);
 }
 
 void usage_ledger_turn(struct usage_ledger *ledger, const struct kv *map,

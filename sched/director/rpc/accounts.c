@@ -147,7 +147,7 @@ static void change_login_node(struct director *d, const struct login_node_reques
 			      const struct reply_target *reply, struct outbox *outbox)
 {
 	char text[REASON_TEXT_MAX];
-	struct buffer users = BUFFER_INIT(LOGIN_USERS_MAX_LEN);
+	AUTO_BUFFER users = BUFFER_INIT(LOGIN_USERS_MAX_LEN);
 	struct bytes old;
 	const bool has_list = login_users_read(access_records_view(d), args->node, &old);
 	const struct worker_entry *node = worker_table_find(&d->workers, args->node);
@@ -167,7 +167,6 @@ static void change_login_node(struct director *d, const struct login_node_reques
 		audit_change(d, args, reply);
 		reply_ok_on_commit(access_records_batch(d), reply);
 	}
-	buffer_fini(&users);
 }
 
 void rpc_handle_login_node_change(struct director *d, const struct rpc_request *request,

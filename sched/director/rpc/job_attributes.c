@@ -88,7 +88,7 @@ static void add_compound(struct buffer *text, const struct job_attribute *a,
 /* Write `name=value`. Returns false if the attribute is not set. */
 static bool format_pair(char pair[PAIR_SIZE], const struct job_attribute *a, const void *owner)
 {
-	struct buffer text = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(FRAME_MAX);
 
 	if (!job_attribute_is_scalar(a))
 		add_compound(&text, a, owner);
@@ -101,7 +101,6 @@ static bool format_pair(char pair[PAIR_SIZE], const struct job_attribute *a, con
 	if (shown.len > 0)
 		snprintf(pair, PAIR_SIZE, "%s=%.*s%s", a->name, BYTES_ARG(shown),
 			 shown.len < text.len ? "…" : "");
-	buffer_fini(&text);
 	return shown.len > 0;
 }
 

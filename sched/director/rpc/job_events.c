@@ -70,7 +70,7 @@ void rpc_handle_job_events(struct director *d, const struct rpc_request *request
 	struct job_events_page page = {0};
 	struct job_event_cursor cursor;
 	struct event_log_head head;
-	struct buffer events = BUFFER_INIT((size_t)JOB_EVENTS_PAGE_MAX * JOB_EVENT_SIZE_MAX);
+	AUTO_BUFFER events = BUFFER_INIT((size_t)JOB_EVENTS_PAGE_MAX * JOB_EVENT_SIZE_MAX);
 
 	if (!DECODE_OR_REFUSE(d, request, reply, outbox, job_event_cursor_decode, &cursor))
 		return;
@@ -82,5 +82,4 @@ void rpc_handle_job_events(struct director *d, const struct rpc_request *request
 	if (event_log_request(d, &head))
 		page = read_page(d, &reply->caller, &head, cursor, &events);
 	reply_body(reply, ENCODE_BODY(d, job_events_page_encode, &page), outbox);
-	buffer_fini(&events);
 }

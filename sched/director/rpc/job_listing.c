@@ -89,17 +89,15 @@ static bool matches_worker(const struct scan *scan, const struct job_entry *entr
 
 static bool matches_search(const struct director *d, const struct job *job, const char *search)
 {
-	struct buffer name = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER name = BUFFER_INIT(FRAME_MAX);
 	uint32_t number;
 
 	if (job_number_parse(search, &number) && number != 0 && number == job_numbers_of(d, job))
 		return true;
 	job_rows_name(&name, job);
 	cell_bytes(&name, BYTES("\0"));
-	bool found = strcasestr((const char *)name.data, search) ||
-		     strcasestr(id_text(job->id).s, search);
-	buffer_fini(&name);
-	return found;
+	return strcasestr((const char *)name.data, search) ||
+	       strcasestr(id_text(job->id).s, search);
 }
 
 /* Returns true, with the record in `job`, if it passes the filters. */

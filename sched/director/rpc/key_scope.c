@@ -116,17 +116,14 @@ static uint64_t digest_with_start(struct bytes request, uint32_t uid, uint64_t g
 				  uint64_t other_us)
 {
 	const uint64_t given = htobe64(given_us), other = htobe64(other_us);
-	struct buffer copy = BUFFER_INIT(request.len);
+	AUTO_BUFFER copy = BUFFER_INIT(request.len);
 
 	buffer_must_append(&copy, request);
 	void *field = memmem(copy.data, copy.len, &given, sizeof(given));
 
 	if (field)
 		memcpy(field, &other, sizeof(other));
-	const uint64_t digest = idempotency_digest(buffer_bytes(&copy), uid);
-
-	buffer_fini(&copy);
-	return digest;
+	return idempotency_digest(buffer_bytes(&copy), uid);
 }
 
 uint64_t key_scope_apply(const struct director *d, const struct submit_origin *origin,

@@ -83,8 +83,8 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 	char text[REASON_TEXT_MAX];
 	const char *reason = job_spec_validate(&submit->spec);
 	struct submit_request copy = *submit;
-	struct buffer dependencies = BUFFER_INIT(JOB_SIZE_MAX);
-	struct buffer inputs = BUFFER_INIT(INPUTS_TEXT_MAX);
+	AUTO_BUFFER dependencies = BUFFER_INIT(JOB_SIZE_MAX);
+	AUTO_BUFFER inputs = BUFFER_INIT(INPUTS_TEXT_MAX);
 	uint8_t code;
 
 	if (!reason && submit->spec.kill_after_ms > d->config.lease_ms / 2) {
@@ -143,8 +143,6 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 		launch_tickets_audit(d, &copy.spec, reply);
 		admission_add_job(d, &copy, &reply->caller, digest, key_expiry_us, reply);
 	}
-	buffer_fini(&dependencies);
-	buffer_fini(&inputs);
 }
 
 void rpc_handle_submit(struct director *d, const struct rpc_request *request,

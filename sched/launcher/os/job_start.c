@@ -185,14 +185,13 @@ static const char **build_environment(const struct job_starter *s,
 				      .lang = "C.UTF-8",
 				      .image_cache_max = launch->order.image_cache_max,
 				      .has_gpus = launch->order.has_gpus};
-	struct buffer packed = BUFFER_INIT(KEEPER_FRAME_MAX);
+	AUTO_BUFFER packed = BUFFER_INIT(KEEPER_FRAME_MAX);
 
 	job_environment_build(&host, &launch->assignment, launch->order.epoch, s->plan->directory,
 			      &packed);
 	const char **env = exec_strings_decode(buffer_bytes(&packed), ACCOUNT_VARIABLES);
 
 	free(gpus);
-	buffer_fini(&packed);
 	snprintf(added->logname, sizeof(added->logname), "LOGNAME=%s", user->name);
 	snprintf(added->shell, sizeof(added->shell), "SHELL=%s",
 		 user->shell[0] != '\0' ? user->shell : "/bin/sh");

@@ -111,17 +111,14 @@ static bool read_boot_id(struct launcher_settings *s)
 
 static bool load(struct launcher_settings *s)
 {
-	struct buffer text = BUFFER_INIT(FILE_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(FILE_MAX);
 
 	s->error[0] = '\0';
-	const bool loaded = read_boot_id(s) && read_protected(s, s->paths[CONFIG_FILE], &text) &&
-			    parse_config(s, buffer_bytes(&text)) &&
-			    read_protected(s, s->paths[TRUST_FILE], &text) &&
-			    (launcher_trust_parse(buffer_bytes(&text), &s->policy.trust) == OK ||
-			     fail(s, s->paths[TRUST_FILE], "it is damaged"));
-
-	buffer_fini(&text);
-	return loaded;
+	return read_boot_id(s) && read_protected(s, s->paths[CONFIG_FILE], &text) &&
+	       parse_config(s, buffer_bytes(&text)) &&
+	       read_protected(s, s->paths[TRUST_FILE], &text) &&
+	       (launcher_trust_parse(buffer_bytes(&text), &s->policy.trust) == OK ||
+		fail(s, s->paths[TRUST_FILE], "it is damaged"));
 }
 
 void launcher_settings_init(struct launcher_settings *s, const char *config_path)

@@ -68,7 +68,7 @@ void bootstrap_discard_wal(struct embedded_store *s, struct outbox *outbox)
 static void write_first_entry(struct embedded_store *s, const struct voters *initial)
 {
 	struct raft_entry entry = {.index = 1, .term = 1, .kind = ENTRY_VOTERS};
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 
 	must(log_last_index(&s->raft.log) == 0);
 	must_ok(voters_encode(initial, &body));
@@ -79,17 +79,15 @@ static void write_first_entry(struct embedded_store *s, const struct voters *ini
 	s->raft.state_seq++;
 	log_append(&s->raft.log, &entry, 0);
 	wal_append_entry(&s->wal, &entry);
-	buffer_fini(&body);
 	replicate_reload_voters(&s->raft);
 	raft_reset_election_timer(&s->raft);
 }
 
 void bootstrap_init(struct embedded_store *s, const struct disk_reader *disk)
 {
-	struct buffer contents = BUFFER_INIT(4096);
+	AUTO_BUFFER contents = BUFFER_INIT(4096);
 
 	s->bootstrap.founded = disk->read(disk->self, FOUNDED_FILE, &contents) != ERR_NOT_FOUND;
-	buffer_fini(&contents);
 	s->bootstrap.stall_deadline_us = s->now_us + PROPOSER_TIMEOUT_US;
 	/* An acceptor stores the proposer's voter id as its vote in term 1, which no election
 	 * uses. */

@@ -36,12 +36,11 @@ void generation_sync_send(struct embedded_store *s, const struct peer *to, struc
 static void send_generation(struct embedded_store *s, const struct peer *to, struct outbox *outbox)
 {
 	struct raft_message msg = {.kind = RAFT_GENERATION};
-	struct buffer record = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER record = BUFFER_INIT(FRAME_MAX);
 
 	must_ok(generation_encode(embedded_generation(s), &record));
 	msg.record = buffer_bytes(&record);
 	generation_sync_send(s, to, &msg, outbox);
-	buffer_fini(&record);
 }
 
 static void send_probe(struct embedded_store *s, const struct peer *to, struct outbox *outbox)
@@ -505,13 +504,12 @@ uint64_t generation_sync_deadline_us(const struct embedded_store *s)
 
 void generation_sync_init(struct embedded_store *s, const struct disk_reader *disk)
 {
-	struct buffer record = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER record = BUFFER_INIT(FRAME_MAX);
 	struct generation gen;
 
 	if (disk->read(disk->self, GENERATION_FILE, &record) == OK &&
 	    generation_decode(buffer_bytes(&record), &gen) == OK)
 		s->generations.latest = gen;
-	buffer_fini(&record);
 	if (!wal_exists(&s->wal))
 		return;
 	s->generations.probing =

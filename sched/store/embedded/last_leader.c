@@ -46,7 +46,7 @@ void last_leader_record(const struct embedded_store *s, struct outbox *outbox)
 	const struct raft *r = &s->raft;
 	struct addr peers[STORE_REPLICAS_MAX];
 	uint32_t count = 0;
-	struct buffer body = BUFFER_INIT(RECORD_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(RECORD_MAX);
 	struct pack p;
 
 	if (!last_leader_is_self(s) || voters_is_sole_voter(&r->voters, s->wal.voter))
@@ -70,7 +70,6 @@ void last_leader_record(const struct embedded_store *s, struct outbox *outbox)
 		pack_str(&p, addr_text(peers[i]).s);
 	must(pack_err(&p) == OK);
 	outbox_put(outbox, RECORD_FILE, buffer_bytes(&body), 0);
-	buffer_fini(&body);
 }
 
 enum err last_leader_decode(struct bytes bytes, struct last_leader *out)
@@ -101,11 +100,10 @@ bool last_leader_verify(const struct embedded_store *s, const struct disk_reader
 			struct embedded_export *out)
 {
 	struct last_leader record;
-	struct buffer file = BUFFER_INIT(RECORD_MAX);
+	AUTO_BUFFER file = BUFFER_INIT(RECORD_MAX);
 
 	const bool is_valid = disk->read(disk->self, RECORD_FILE, &file) == OK &&
 			      last_leader_decode(buffer_bytes(&file), &record) == OK;
-	buffer_fini(&file);
 	/* Opening the replica has counted one more boot. */
 	if (!is_valid || !id_equal(record.voter, s->wal.voter) ||
 	    record.boot + 1 != s->wal.state.boot || record.term != raft_term(&s->raft) ||

@@ -79,7 +79,7 @@ static void encode_record(struct snapshot_writer *w, struct buffer *out, uint8_t
 static void encode_header(struct snapshot_writer *w, struct buffer *out)
 {
 	const struct snapshot_header *header = &w->header;
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 	uint8_t fixed[HEADER_LEN];
 
 	put_u32(fixed, VERSION);
@@ -91,7 +91,6 @@ static void encode_header(struct snapshot_writer *w, struct buffer *out)
 	buffer_must_append(&body, bytes_of(fixed, sizeof(fixed)));
 	must_ok(voters_encode(&header->voters, &body));
 	encode_record(w, out, RECORD_HEADER, buffer_bytes(&body));
-	buffer_fini(&body);
 }
 
 static void encode_row(void *context, struct bytes key, struct bytes value)
@@ -120,9 +119,9 @@ void snapshot_write_chunk(struct snapshot_writer *w, const uint8_t key[32], uint
 			  struct outbox *outbox)
 {
 	struct snapshot_name name = snapshot_name(w->header.index);
-	struct buffer plain = BUFFER_INIT(RECORD_MAX);
-	struct buffer sealed = BUFFER_INIT(RECORD_MAX);
-	struct buffer out = BUFFER_INIT(2 * RECORD_MAX);
+	AUTO_BUFFER plain = BUFFER_INIT(RECORD_MAX);
+	AUTO_BUFFER sealed = BUFFER_INIT(RECORD_MAX);
+	AUTO_BUFFER out = BUFFER_INIT(2 * RECORD_MAX);
 	struct encryption_context context;
 	bool more;
 
@@ -153,9 +152,6 @@ void snapshot_write_chunk(struct snapshot_writer *w, const uint8_t key[32], uint
 	w->awaiting_sync = w->complete || w->chunk_count % CHUNKS_PER_SYNC == 0;
 	if (w->awaiting_sync)
 		outbox_sync(outbox, name.s, token);
-	buffer_fini(&plain);
-	buffer_fini(&sealed);
-	buffer_fini(&out);
 }
 
 /* ---- reading ---- */
@@ -222,7 +218,7 @@ static enum err decode_rows(struct kv *kv, struct bytes plain)
 static enum err decode_chunk(struct snapshot_reader *r, struct bytes sealed)
 {
 	struct encryption_context context = chunk_context(&r->header, ++r->chunk_count);
-	struct buffer plain = BUFFER_INIT(RECORD_MAX);
+	AUTO_BUFFER plain = BUFFER_INIT(RECORD_MAX);
 	enum err err;
 
 	if (r->keyring == NULL)
@@ -230,7 +226,6 @@ static enum err decode_chunk(struct snapshot_reader *r, struct bytes sealed)
 	err = encryption_open_any(r->keyring, &context, sealed, &plain, &r->stale_key);
 	if (err == OK)
 		err = decode_rows(r->kv, buffer_bytes(&plain));
-	buffer_fini(&plain);
 	return err;
 }
 
@@ -334,7 +329,7 @@ enum err snapshot_load_latest(const struct disk_reader *disk, const struct keyri
 	}
 	for (uint32_t i = files.count; i-- > 0;) {
 		struct snapshot_reader r;
-		struct buffer bytes = BUFFER_INIT(SNAPSHOT_FILE_MAX);
+		AUTO_BUFFER bytes = BUFFER_INIT(SNAPSHOT_FILE_MAX);
 
 		if (loaded->header.index != 0) {
 			loaded->stale[loaded->stale_count++] = files.indexes[i];
@@ -351,7 +346,6 @@ enum err snapshot_load_latest(const struct disk_reader *disk, const struct keyri
 				 "cannot decrypt %s: it was written with a different store key",
 				 snapshot_name(files.indexes[i]).s);
 			snapshot_reader_fini(&r);
-			buffer_fini(&bytes);
 			return err;
 		}
 		if (err == OK && r.complete && r.header.index == files.indexes[i]) {
@@ -369,7 +363,6 @@ enum err snapshot_load_latest(const struct disk_reader *disk, const struct keyri
 			}
 		}
 		snapshot_reader_fini(&r);
-		buffer_fini(&bytes);
 	}
 	return OK;
 }

@@ -137,7 +137,7 @@ enum database_status adapter_transport_error(const struct fetch_response *respon
 static uint64_t emit_fetch(struct adapter *adapter, const struct fetch_request *request)
 {
 	struct fetch_request marked = *request;
-	struct buffer encoded = BUFFER_INIT(FETCH_MESSAGE_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(FETCH_MESSAGE_MAX);
 	uint64_t token = 0;
 
 	marked.database = true;
@@ -145,7 +145,6 @@ static uint64_t emit_fetch(struct adapter *adapter, const struct fetch_request *
 		token = ++adapter->last_fetch_token;
 		outbox_fetch(adapter->outbox, token, buffer_bytes(&encoded));
 	}
-	buffer_fini(&encoded);
 	return token;
 }
 

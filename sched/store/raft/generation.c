@@ -123,7 +123,7 @@ struct epoch generation_epoch(uint64_t term)
 enum err generation_encode(const struct generation *gen, struct buffer *out)
 {
 	struct bytes none = {0};
-	struct buffer voters = BUFFER_INIT(VOTERS_PACKED_MAX);
+	AUTO_BUFFER voters = BUFFER_INIT(VOTERS_PACKED_MAX);
 	struct pack p;
 
 	must(gen->number > 0);
@@ -144,7 +144,6 @@ enum err generation_encode(const struct generation *gen, struct buffer *out)
 	pack_u64(&p, gen->uid);
 	pack_u64(&p, gen->wall_us);
 	pack_id(&p, gen->retired);
-	buffer_fini(&voters);
 	return pack_err(&p);
 }
 

@@ -106,7 +106,7 @@ static void append_entry(struct raft *r, const struct raft_entry *entry)
 static uint64_t append_own_entry(struct raft *r, enum raft_entry_kind kind, struct bytes body)
 {
 	struct raft_entry entry = {log_last_index(&r->log) + 1, raft_term(r), kind, body};
-	struct buffer tagged = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER tagged = BUFFER_INIT(FRAME_MAX);
 
 	must(raft_entry_is_valid((uint8_t)kind, body));
 	if (kind != ENTRY_BATCH && r->cfg.append_tag != NULL) {
@@ -115,7 +115,6 @@ static uint64_t append_own_entry(struct raft *r, enum raft_entry_kind kind, stru
 		entry.body = buffer_bytes(&tagged);
 	}
 	append_entry(r, &entry);
-	buffer_fini(&tagged);
 	return entry.index;
 }
 
@@ -139,11 +138,10 @@ bool raft_can_change_membership(const struct raft *r)
 
 static void append_voters(struct raft *r, const struct voters *set)
 {
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 
 	must_ok(voters_encode(set, &body));
 	append_own_entry(r, ENTRY_VOTERS, buffer_bytes(&body));
-	buffer_fini(&body);
 }
 
 void replicate_append_voters(struct raft *r, const struct voters *set)

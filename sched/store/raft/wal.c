@@ -98,14 +98,13 @@ static void encode_proposal(struct buffer *to, const struct wal *w)
 
 static void encode_generation(struct buffer *to, enum wal_type type, const struct generation *gen)
 {
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 
 	if (gen->number > 0) {
 		must_ok(generation_encode(gen, &body));
 	}
 	encode_record_header(to, type, body.len);
 	buffer_must_append(to, buffer_bytes(&body));
-	buffer_fini(&body);
 }
 
 void wal_append_generation(struct wal *w)
@@ -669,7 +668,7 @@ static enum err read_files(struct wal_reader *r, const struct disk_reader *disk,
 	enum err err = OK;
 
 	for (uint32_t i = from; i < files->count && err == OK; i++) {
-		struct buffer bytes = BUFFER_INIT(WAL_FILE_MAX + LOG_MEMORY_MAX);
+		AUTO_BUFFER bytes = BUFFER_INIT(WAL_FILE_MAX + LOG_MEMORY_MAX);
 
 		r->file = files->numbers[i];
 		r->after_gap |= i > from && files->numbers[i - 1] + 1 != r->file;
@@ -683,7 +682,6 @@ static enum err read_files(struct wal_reader *r, const struct disk_reader *disk,
 			from++;
 			err = OK;
 		}
-		buffer_fini(&bytes);
 	}
 	if (err == ERR_TRUNCATED) {
 		w->torn_file = r->file;

@@ -49,11 +49,9 @@ static struct wal_mark decode(struct bytes file)
 
 struct wal_mark wal_mark_read(const struct disk_reader *disk)
 {
-	struct wal_mark mark = {0};
-	struct buffer file = BUFFER_INIT(4096);
+	AUTO_BUFFER file = BUFFER_INIT(4096);
 
 	if (disk->read(disk->self, WAL_MARK_FILE, &file) == OK)
-		mark = decode(buffer_bytes(&file));
-	buffer_fini(&file);
-	return mark;
+		return decode(buffer_bytes(&file));
+	return (struct wal_mark){0};
 }

@@ -86,7 +86,7 @@ static struct pending_batch *create_element(struct director *d, struct array_sta
 			  .array_id = array->id,
 			  .array_index = index};
 	struct pending_batch *batch;
-	struct buffer env = BUFFER_INIT(JOB_RECORD_MAX);
+	AUTO_BUFFER env = BUFFER_INIT(JOB_RECORD_MAX);
 	struct bytes line = {0};
 	const bool lacks_line =
 		array->spec.lines.count > 0 && !line_records_find(d, elements->lines, index, &line);
@@ -113,7 +113,6 @@ static struct pending_batch *create_element(struct director *d, struct array_sta
 	} else {
 		batch = start_or_queue(d, elements, entry, place, &job);
 	}
-	buffer_fini(&env);
 	return batch;
 }
 

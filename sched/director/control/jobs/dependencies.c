@@ -154,14 +154,13 @@ static enum prerequisite_status cancel_corresponding(struct director *d,
 static void stage_remaining(struct director *d, struct job_entry *entry, struct job *job,
 			    const struct dependency_list *remaining)
 {
-	struct buffer encoded = BUFFER_INIT(JOB_RECORD_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(JOB_RECORD_MAX);
 
 	must_ok(dependencies_encode(remaining->items, remaining->count, &encoded));
 	job->spec.dependencies = buffer_bytes(&encoded);
 	if (job->state == JOB_PENDING && !job_must_wait(job))
 		job_release(job);
 	(void)txn_stage_job(d, entry, job);
-	buffer_fini(&encoded);
 }
 
 /* Remove the prerequisites that are met. Release the job if none remain; cancel it if one

@@ -99,7 +99,7 @@ static void send_chunk(struct director *d, struct backup_session *session, struc
 {
 	struct backup_response response = {.session = session->expected.session};
 	uint8_t file_key[BACKUP_KEY_LEN];
-	struct buffer chunk = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER chunk = BUFFER_INIT(FRAME_MAX);
 
 	if (session->expected.offset == 0) {
 		uint64_t generation = d->fence.epoch.generation;
@@ -135,7 +135,6 @@ static void send_chunk(struct director *d, struct backup_session *session, struc
 	session->phase = response.is_last ? BACKUP_FREEING : BACKUP_SENDING;
 	session->expected.offset += chunk.len;
 	session->expires_us = d->now_us + IDLE_US;
-	buffer_fini(&chunk);
 }
 
 bool backup_continue(struct director *d, const struct backup_request *request,

@@ -119,13 +119,12 @@ static struct lease_terms build_terms(struct director *d, struct worker_entry *w
 static void send_grant(struct director *d, struct worker_entry *worker, struct lease_grant *lease,
 		       struct outbox *outbox)
 {
-	struct buffer graces = BUFFER_INIT(ATTEMPT_GRACES_BYTES);
+	AUTO_BUFFER graces = BUFFER_INIT(ATTEMPT_GRACES_BYTES);
 
 	if (worker->capabilities & EXEC_CAP_LEASE_TERMS)
 		lease->terms = build_terms(d, worker, &graces);
 	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE_GRANT, 0,
 		     ENCODE_BODY(d, lease_grant_encode, lease));
-	buffer_fini(&graces);
 	leases_extend(d, worker);
 }
 
