@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "core/base/must.h"
 #include "core/os/fd.h"
@@ -93,9 +94,10 @@ static uint32_t find_amd(struct gpu_list *list)
 
 	for (uint32_t node = 0;; node++) {
 		snprintf(path, sizeof(path), KFD_NODES "/%u/properties", node);
-		if (!read_file_string(path, text, sizeof(text)))
+		if (access(path, F_OK) != 0)
 			break;
-		if (find_number(text, "simd_count ") == 0) /* a CPU */
+		read_file_string(path, text, sizeof(text));
+		if (find_number(text, "simd_count ") == 0) /* a CPU, or denied by our cgroup */
 			continue;
 		if (++total <= GPUS_MAX)
 			describe_amd(&list->items[list->count++], node, text);

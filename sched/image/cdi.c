@@ -138,24 +138,25 @@ static bool apply_document(yaml_document_t *document, const char *file, struct b
 	return !*found || apply_edits(document, root, file, binds);
 }
 
-bool cdi_apply_file(const char *file, struct binds *binds, bool *found)
+bool cdi_apply_file(const char *file, bool skip_invalid, struct binds *binds, bool *found)
 {
 	FILE *input = fopen(file, "re");
 	yaml_document_t document;
 	yaml_parser_t parser;
 
 	if (!input)
-		return report("cannot read %s: %s", file, strerror(errno));
+		return skip_invalid || report("cannot read %s: %s", file, strerror(errno));
 	const int initialized = yaml_parser_initialize(&parser);
 
 	must(initialized);
 	yaml_parser_set_input_file(&parser, input);
-	bool ok = yaml_parser_load(&parser, &document) ||
-		  report("%s, line %zu: %s", file, parser.problem_mark.line + 1, parser.problem);
+	bool ok = skip_invalid;
 
-	if (ok) {
+	if (yaml_parser_load(&parser, &document)) {
 		ok = apply_document(&document, file, binds, found);
 		yaml_document_delete(&document);
+	} else if (!skip_invalid) {
+		report("%s, line %zu: %s", file, parser.problem_mark.line + 1, parser.problem);
 	}
 	yaml_parser_delete(&parser);
 	fclose(input);
@@ -176,6 +177,7 @@ static void extend_library_path(void)
 
 bool cdi_add_gpus(struct binds *binds)
 {
+	const bool needs_file = !getenv("ROCR_VISIBLE_DEVICES"); /* ROCm's images have libraries */
 	bool ok = true, found = false;
 	glob_t files;
 
@@ -183,14 +185,16 @@ bool cdi_add_gpus(struct binds *binds)
 		return true;
 	if (glob(CDI_FILES, GLOB_BRACE, NULL, &files) == 0) {
 		for (size_t i = 0; ok && !found && i < files.gl_pathc; i++)
-			ok = cdi_apply_file(files.gl_pathv[i], binds, &found);
+			ok = cdi_apply_file(files.gl_pathv[i], true, binds, &found);
+		/* A file that was skipped may be the one for these GPUs. */
+		for (size_t i = 0; ok && !found && needs_file && i < files.gl_pathc; i++)
+			ok = cdi_apply_file(files.gl_pathv[i], false, binds, &found);
 		globfree(&files);
 	}
 	if (found)
 		extend_library_path();
-	else if (ok && !getenv("ROCR_VISIBLE_DEVICES")) /* ROCm's images bring their libraries */
+	else if (ok && needs_file)
 		report("warning: no CDI file on this worker lists the job's GPUs, so the image "
-		       "gets no "
-		       "driver libraries; see `witan doctor` there");
+		       "gets no driver libraries; see `witan doctor` there");
 	return ok;
 }

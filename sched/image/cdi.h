@@ -12,6 +12,6 @@
 /* Does nothing unless the job has GPUs. Reports a failure. */
 bool cdi_add_gpus(struct binds *binds);
 /* The same for one file. Sets `found` if it lists one of the job's GPUs. */
-bool cdi_apply_file(const char *file, struct binds *binds, bool *found);
+bool cdi_apply_file(const char *file, bool skip_invalid, struct binds *binds, bool *found);
 
 #endif

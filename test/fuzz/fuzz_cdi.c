@@ -67,7 +67,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	must(fchdir(directory_fd) == 0);
 	environ = job_environment;
-	(void)cdi_apply_file(path, &binds, &found);
+	(void)cdi_apply_file(path, false, &binds, &found);
 
 	must(found || (binds.count == 0 && environ == job_environment));
 	must(strcmp(getenv("WITAN_DEVICES_GPU"), "0") == 0);
