@@ -1,7 +1,7 @@
 /* One owner's unpacked images on a worker. Locks are flock() on directories.
  *
- *     KEY/          an image: rootfs, config.json and size. It appears and disappears by a rename.
- *                   Its users hold a shared lock; its mtime is the last use.
+ *     KEY/          an image: rootfs, config.json, layers and size. It appears and disappears by a
+ *                   rename. Its users hold a shared lock; its mtime is the last use.
  *     tmp.NAME/     scratch space of one process, which holds an exclusive lock. Without the lock
  *                   it is garbage. A pull uses tmp.KEY, so that a second pull waits for the first. */
 #ifndef SCHED_IMAGE_CACHE_H

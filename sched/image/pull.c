@@ -9,6 +9,7 @@
 
 #include "sched/image/config.h"
 #include "sched/image/files.h"
+#include "sched/image/layers.h"
 #include "sched/report/report.h"
 
 #if defined(__x86_64__)
@@ -26,7 +27,8 @@
 #endif
 
 /* In the scratch directory. */
-#define LAYOUT   "layout:image"
+#define LAYOUT   LAYOUT_DIRECTORY ":image"
+#define ARCHIVE  "archive.tar"
 #define UNPACKED "image"
 
 #define SKOPEO   "skopeo", "--tmpdir=/proc/self/cwd"
@@ -39,6 +41,7 @@ struct pull {
 	const struct cache *cache;
 	struct scratch scratch;
 	int unpacked_fd;
+	bool ignores_cached_layers; /* one of them may be damaged */
 	struct pull_error *error;
 };
 
@@ -66,35 +69,52 @@ static bool check_platform(struct bytes text, struct pull_error *error)
 
 static bool save_config(const struct pull *pull, const char *const *argv)
 {
-	struct buffer text = BUFFER_INIT(IMAGE_CONFIG_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(IMAGE_CONFIG_MAX);
 
-	const bool ok = run(pull, argv, NULL, &text) &&
-			check_platform(buffer_bytes(&text), pull->error) &&
-			(file_replace_at(pull->unpacked_fd, IMAGE_CONFIG, buffer_bytes(&text)) ||
-			 pull_fail_errno(pull->error, "save its configuration"));
-
-	buffer_fini(&text);
-	return ok;
+	return run(pull, argv, NULL, &text) && check_platform(buffer_bytes(&text), pull->error) &&
+	       (file_replace_at(pull->unpacked_fd, IMAGE_CONFIG, buffer_bytes(&text)) ||
+		pull_fail_errno(pull->error, "save its configuration"));
 }
 
 /* A registry can tell the platform before the layers are downloaded. */
-static bool copy_to_layout(const struct pull *pull)
+static bool download(const struct pull *pull)
 {
 	const struct source *source = pull->source;
 
-	if (source->reference.source == IMAGE_REGISTRY)
-		return save_config(pull,
-				   ARGV(SKOPEO, "--command-timeout=60s", "inspect", "--config",
-					source->auth_option, source->skopeo_name)) &&
-		       run(pull,
-			   ARGV(SKOPEO, "copy", "--quiet", "--retry-times=2", "--remove-signatures",
-				FAST_GZIP, source->auth_option, source->skopeo_name,
-				("oci:" LAYOUT)),
-			   "downloading the image", NULL);
-	return run(pull,
-		   ARGV(SKOPEO, "copy", "--quiet", FAST_GZIP, source->skopeo_name, ("oci:" LAYOUT)),
-		   "copying the image", NULL) &&
-	       source_is_unchanged(source, pull->error) &&
+	return save_config(pull, ARGV(SKOPEO, "--command-timeout=60s", "inspect", "--config",
+				      source->auth_option, source->skopeo_name)) &&
+	       run(pull,
+		   ARGV(SKOPEO, "copy", "--quiet", "--remove-signatures", FAST_GZIP,
+			source->auth_option, source->skopeo_name, ("oci:" LAYOUT)),
+		   "downloading the image", NULL);
+}
+
+/* skopeo 1.9 misreads a Docker archive that is compressed with gzip. It reads all other kinds. */
+static bool gunzip_if_needed(const struct pull *pull)
+{
+	char magic[2] = "";
+
+	(void)!pread(pull->source->fd, magic, sizeof(magic), 0);
+	if (pull->source->reference.source == IMAGE_OCI_ARCHIVE ||
+	    memcmp(magic, "\x1f\x8b", 2) != 0)
+		return true;
+	if (symlinkat(fd_path(pull->source->fd, "").s, pull->scratch.fd, ARCHIVE ".gz") != 0)
+		return pull_fail_errno(pull->error, "create a file in the cache");
+	source_set_archive_path(pull->source, ARCHIVE);
+	return run(pull, ARGV("gzip", "-df", (ARCHIVE ".gz")), "decompressing the image", NULL);
+}
+
+static bool copy_archive(const struct pull *pull)
+{
+	if (!gunzip_if_needed(pull))
+		return false;
+	if (!run(pull,
+		 ARGV(SKOPEO, "copy", "--quiet", FAST_GZIP, pull->source->skopeo_name,
+		      ("oci:" LAYOUT)),
+		 "copying the image", NULL))
+		return false;
+	(void)unlinkat(pull->scratch.fd, ARCHIVE, 0);
+	return source_is_unchanged(pull->source, pull->error) &&
 	       save_config(pull, ARGV(SKOPEO, "inspect", "--config", ("oci:" LAYOUT)));
 }
 
@@ -111,29 +131,38 @@ static void discard(const struct pull *pull, const char *name)
 /* umoci 0.4 cannot read zstd layers, and skopeo decompresses only into a plain directory. */
 static bool decompress_zstd(const struct pull *pull)
 {
-	struct buffer manifest = BUFFER_INIT(IMAGE_CONFIG_MAX);
-
-	bool ok = run(pull, ARGV(SKOPEO, "inspect", "--raw", ("oci:" LAYOUT)), NULL, &manifest);
-
-	if (ok && manifest.len > 0 && memmem(manifest.data, manifest.len, "+zstd\"", 6)) {
-		ok = run(pull,
-			 ARGV(SKOPEO, "--insecure-policy", "copy", "--quiet", "--dest-decompress",
-			      ("oci:" LAYOUT), "dir:plain"),
-			 "decompressing the image", NULL);
-		discard(pull, "layout");
-		ok = ok && run(pull,
-			       ARGV(SKOPEO, "--insecure-policy", "copy", "--quiet", FAST_GZIP,
-				    "dir:plain", ("oci:" LAYOUT)),
-			       "decompressing the image", NULL);
-		discard(pull, "plain");
-	}
-	buffer_fini(&manifest);
-	return ok;
+	if (!run(pull,
+		 ARGV(SKOPEO, "--insecure-policy", "copy", "--quiet", "--dest-decompress",
+		      ("oci:" LAYOUT), "dir:plain"),
+		 "decompressing the image", NULL))
+		return false;
+	if (!run(pull,
+		 ARGV(SKOPEO, "--insecure-policy", "copy", "--quiet", FAST_GZIP, "dir:plain",
+		      ("oci:" LAYOUT)),
+		 "decompressing the image", NULL))
+		return false;
+	discard(pull, "plain");
+	return true;
 }
 
-static int add_to_cache(const struct pull *pull, const char *key)
+/* umoci checks the digest of each layer. */
+static bool unpack_layout(const struct pull *pull, struct buffer *manifest)
 {
-	const uint64_t size = tree_size(pull->unpacked_fd);
+	if (!run(pull, ARGV(SKOPEO, "inspect", "--raw", ("oci:" LAYOUT)), NULL, manifest))
+		return false;
+	if (manifest->len == 0)
+		return pull_fail(pull->error, "its manifest is empty");
+	if (memmem(manifest->data, manifest->len, "+zstd\"", 6) && !decompress_zstd(pull))
+		return false;
+	return run(pull,
+		   ARGV("umoci", "raw", "unpack", "--rootless", "--image", LAYOUT,
+			(UNPACKED "/" IMAGE_ROOT)),
+		   "unpacking the image", NULL);
+}
+
+static int add_to_cache(const struct pull *pull, const char *key, struct bytes manifest)
+{
+	uint64_t size = tree_size(pull->unpacked_fd);
 
 	if (size > pull->cache->quota) {
 		pull_fail(pull->error,
@@ -142,7 +171,10 @@ static int add_to_cache(const struct pull *pull, const char *key)
 			  (size >> 20) + 1, pull->cache->quota >> 20);
 		return -1;
 	}
-	discard(pull, "layout");
+	if (pull->source->reference.source == IMAGE_REGISTRY)
+		size += layers_keep(pull->scratch.fd, manifest, pull->unpacked_fd,
+				    pull->cache->quota - size);
+	discard(pull, LAYOUT_DIRECTORY);
 	const int fd = cache_add(pull->cache, &pull->scratch, UNPACKED, key, size);
 
 	if (fd < 0)
@@ -152,6 +184,9 @@ static int add_to_cache(const struct pull *pull, const char *key)
 
 static int pull_into_scratch(struct pull *pull, const char *key)
 {
+	const bool is_remote = pull->source->reference.source == IMAGE_REGISTRY;
+	AUTO_BUFFER manifest = BUFFER_INIT(IMAGE_CONFIG_MAX);
+	bool reuses_layers = false;
 	int fd = -1;
 
 	if (mkdirat(pull->scratch.fd, UNPACKED, 0700) != 0 ||
@@ -159,12 +194,14 @@ static int pull_into_scratch(struct pull *pull, const char *key)
 		pull_fail_errno(pull->error, "create a directory in the cache");
 		return -1;
 	}
-	if (copy_to_layout(pull) && decompress_zstd(pull) &&
-	    run(pull,
-		ARGV("umoci", "raw", "unpack", "--rootless", "--image", LAYOUT,
-		     (UNPACKED "/" IMAGE_ROOT)),
-		"unpacking the image", NULL))
-		fd = add_to_cache(pull, key);
+	if (is_remote && !pull->ignores_cached_layers)
+		reuses_layers = layers_offer(pull->cache, pull->scratch.fd);
+	if (is_remote ? download(pull) : copy_archive(pull)) {
+		if (unpack_layout(pull, &manifest))
+			fd = add_to_cache(pull, key, buffer_bytes(&manifest));
+		else if (reuses_layers && !pull->error->disk_full)
+			pull->ignores_cached_layers = true;
+	}
 	close(pull->unpacked_fd);
 	return fd;
 }
@@ -212,6 +249,8 @@ int pull_if_missing(struct source *source, const struct cache *cache, struct pul
 	if (fd >= 0)
 		return fd;
 	fd = try_pull(&pull, key.s);
+	if (fd < 0 && pull.ignores_cached_layers)
+		fd = try_pull(&pull, key.s);
 	if (fd < 0 && error->disk_full && cache_trim(cache, 0) > 0)
 		fd = try_pull(&pull, key.s);
 	if (fd >= 0)

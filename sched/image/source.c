@@ -219,11 +219,17 @@ static bool open_archive(struct source *source, const struct cache *cache, struc
 	if (source->digest[0] && strcmp(source->digest, digest) != 0)
 		return pull_fail(error, "the file has changed: its digest is now %s", digest);
 	memcpy(source->digest, digest, sizeof(digest));
-	snprintf(source->skopeo_name, sizeof(source->skopeo_name), "%s-archive:%.32s%s%.*s",
-		 reference->source == IMAGE_OCI_ARCHIVE ? "oci" : "docker",
-		 fd_path(source->fd, "").s, reference->tag.len > 0 ? ":" : "",
-		 BYTES_ARG(reference->tag));
+	source_set_archive_path(source, fd_path(source->fd, "").s);
 	return true;
+}
+
+void source_set_archive_path(struct source *source, const char *path)
+{
+	const struct image_reference *reference = &source->reference;
+
+	snprintf(source->skopeo_name, sizeof(source->skopeo_name), "%s-archive:%.32s%s%.*s",
+		 reference->source == IMAGE_OCI_ARCHIVE ? "oci" : "docker", path,
+		 reference->tag.len > 0 ? ":" : "", BYTES_ARG(reference->tag));
 }
 
 bool source_is_unchanged(const struct source *source, struct pull_error *error)

@@ -22,6 +22,8 @@ struct source {
 bool source_init(struct source *source, const char *text, struct pull_error *error);
 /* Resolves the digest if there is none. Fails if an archive does not have the given one. */
 bool source_open(struct source *source, const struct cache *cache, struct pull_error *error);
+/* Make skopeo read the archive from another file, whose path is short. */
+void source_set_archive_path(struct source *source, const char *path);
 /* Whether an archive is still as source_open() found it. */
 bool source_is_unchanged(const struct source *source, struct pull_error *error);
 void source_close(const struct source *source);

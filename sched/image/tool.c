@@ -4,7 +4,9 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
+#include <regex.h>
 #include <signal.h>
+#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -24,6 +26,8 @@
 #define PROGRESS_TICKS 15u   /* 3 s */
 #define STALL_TICKS    3000u /* 10 min in which nothing was written */
 #define MESSAGE_MAX    4096
+#define RETRIES_MAX    4u
+#define RETRY_TICKS    5u /* 1 s, then doubled */
 
 #define DISK_FULL      "the worker's disk is full"
 #define NO_LOGIN                                                                                   \
@@ -48,6 +52,30 @@ static const struct {
 	{"invalid username/password", NO_LOGIN, false},
 	{"access to the resource is denied", NO_LOGIN, false},
 };
+
+/* Each has a space, so that the name of an image cannot match. */
+#define TRANSIENT_ERRORS                                                                           \
+	"(status:?|code:?|code from registry|HTTP) (408|429|5[0-9][0-9])|too many requests| "      \
+	"toomanyrequests:|"                                                                        \
+	"service unavailable| EOF|connection (refused|reset|timed out)|(i/o|handshake) "           \
+	"timeout|deadline exceeded|"                                                               \
+	"no route to host|network is unreachable|server misbehaving|temporary failure|stream "     \
+	"error"
+
+static bool is_transient(const struct tool_call *call, const char *message)
+{
+	bool uses_registry = false;
+	regex_t pattern;
+
+	for (const char *const *word = call->argv; *word; word++)
+		uses_registry |= strncmp(*word, "docker://", 9) == 0;
+	if (!uses_registry || regcomp(&pattern, TRANSIENT_ERRORS, REG_EXTENDED | REG_ICASE) != 0)
+		return false;
+	const bool matches = regexec(&pattern, message, 0, NULL, 0) == 0;
+
+	regfree(&pattern);
+	return matches;
+}
 
 bool pull_fail(struct pull_error *error, const char *format, ...)
 {
@@ -108,7 +136,8 @@ static bool is_interrupted(void)
 static const char *watch_tool(const struct tool_call *call, int pid_fd)
 {
 	struct pollfd exited = {.fd = pid_fd, .events = POLLIN};
-	uint64_t last_size = 0;
+	const uint64_t first_size = call->progress ? tree_size(call->directory) : 0;
+	uint64_t last_size = first_size;
 
 	for (uint32_t tick = 1, idle = 0; idle < STALL_TICKS; tick++, idle++) {
 		const int ready = poll(&exited, 1, TICK_MS);
@@ -121,8 +150,8 @@ static const char *watch_tool(const struct tool_call *call, int pid_fd)
 			continue;
 		const uint64_t size = tree_size(call->directory);
 
-		if (size >> 20 != last_size >> 20)
-			report("%s: %" PRIu64 " MiB", call->progress, size >> 20);
+		if (size > first_size && size >> 20 != last_size >> 20)
+			report("%s: %" PRIu64 " MiB", call->progress, (size - first_size) >> 20);
 		idle = size == last_size ? idle : 0;
 		last_size = size;
 	}
@@ -149,8 +178,10 @@ static char *last_message(char *text)
 	return message;
 }
 
-static bool explain_failure(const char *tool, int status, int err_fd, struct pull_error *error)
+static bool explain_failure(const struct tool_call *call, int status, int err_fd,
+			    struct pull_error *error)
 {
+	const char *tool = call->argv[0];
 	const off_t size = lseek(err_fd, 0, SEEK_END);
 	char text[MESSAGE_MAX + 1] = "";
 
@@ -167,6 +198,7 @@ static bool explain_failure(const char *tool, int status, int err_fd, struct pul
 			error->disk_full = causes[i].disk_full;
 			return pull_fail(error, "%s", causes[i].cause);
 		}
+	error->is_transient = is_transient(call, message);
 	if (strstr(message, "dial tcp"))
 		return pull_fail(error, "cannot reach the registry: %s",
 				 strstr(message, "dial tcp"));
@@ -196,13 +228,13 @@ static bool run_with_files(const struct tool_call *call, int out_fd, int err_fd,
 	if (stopped)
 		return pull_fail(error, "%s", stopped);
 	if (status != 0)
-		return explain_failure(call->argv[0], status, err_fd, error);
+		return explain_failure(call, status, err_fd, error);
 	return !call->output ||
 	       (lseek(out_fd, 0, SEEK_SET) == 0 && fd_read_all(out_fd, call->output)) ||
 	       pull_fail_errno(error, "read the image's description");
 }
 
-bool tool_run(const struct tool_call *call, struct pull_error *error)
+static bool run_once(const struct tool_call *call, struct pull_error *error)
 {
 	/* In memory, because the disk may be full. */
 	const int out_fd = memfd_create("stdout", MFD_CLOEXEC),
@@ -213,4 +245,22 @@ bool tool_run(const struct tool_call *call, struct pull_error *error)
 	fd_close(out_fd);
 	fd_close(err_fd);
 	return ok;
+}
+
+bool tool_run(const struct tool_call *call, struct pull_error *error)
+{
+	for (uint32_t retries = 0;; retries++) {
+		error->is_transient = false;
+		if (run_once(call, error))
+			return true;
+		if (!error->is_transient || retries == RETRIES_MAX)
+			return false;
+		/* A lookup stays quiet, because its first line becomes the job's reason. */
+		if (call->progress)
+			report("%s; trying again", error->text);
+		const uint32_t ticks = (RETRY_TICKS << retries) + randombytes_uniform(RETRY_TICKS);
+
+		for (uint32_t tick = 0; tick < ticks && !is_interrupted(); tick++)
+			(void)poll(NULL, 0, TICK_MS);
+	}
 }

@@ -8,7 +8,7 @@
 #define AUTH_SECRET "REGISTRY_AUTH"
 
 struct pull_error {
-	bool disk_full;
+	bool disk_full, is_transient;
 	char text[768];
 };
 
@@ -26,7 +26,7 @@ __attribute__((format(printf, 2, 3))) bool pull_fail(struct pull_error *error, c
 bool pull_fail_errno(struct pull_error *error, const char *action);
 
 /* The tool inherits the descriptors that lack FD_CLOEXEC. A blocked SIGTERM or SIGINT ends it, and
- * stays pending. */
+ * stays pending. A transient error of a registry is retried. */
 bool tool_run(const struct tool_call *call, struct pull_error *error);
 
 #endif

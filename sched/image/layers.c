@@ -1,0 +1,56 @@
+/* Links layers between cached images and the layout of a pull. */
+#include "sched/image/layers.h"
+
+#include <fcntl.h>
+#include <glob.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/os/fd.h"
+#include "sched/image/files.h"
+
+#define BLOBS        LAYOUT_DIRECTORY "/blobs/sha256"
+#define IMAGE_LAYERS "layers"
+
+/* With a `manifest`, only the files that it names. Returns the size of the new links' files. */
+static uint64_t link_files(struct fd_path pattern, const struct bytes *manifest, int parent,
+			   const char *directory, uint64_t room)
+{
+	uint64_t size = 0;
+	glob_t files;
+	struct stat st;
+
+	(void)mkdirat(parent, directory, 0700);
+	if (glob(pattern.s, 0, NULL, &files) != 0)
+		return 0;
+	const int to = directory_open(parent, directory);
+
+	for (size_t i = 0; i < files.gl_pathc; i++) {
+		const char *path = files.gl_pathv[i], *name = strrchr(path, '/') + 1;
+
+		if (manifest && !memmem(manifest->data, manifest->len, name, strlen(name)))
+			continue;
+		if (stat(path, &st) != 0 || size + (uint64_t)st.st_size > room)
+			continue;
+		if (linkat(AT_FDCWD, path, to, name, 0) == 0)
+			size += (uint64_t)st.st_size;
+	}
+	fd_close(to);
+	globfree(&files);
+	return size;
+}
+
+bool layers_offer(const struct cache *cache, int scratch_fd)
+{
+	const struct fd_path pattern = fd_path(cache->fd, "[0-9a-f]*/" IMAGE_LAYERS "/*");
+
+	(void)mkdirat(scratch_fd, LAYOUT_DIRECTORY, 0700);
+	(void)mkdirat(scratch_fd, LAYOUT_DIRECTORY "/blobs", 0700);
+	return link_files(pattern, NULL, scratch_fd, BLOBS, UINT64_MAX) > 0;
+}
+
+uint64_t layers_keep(int scratch_fd, struct bytes manifest, int image_fd, uint64_t room)
+{
+	return link_files(fd_path(scratch_fd, BLOBS "/*"), &manifest, image_fd, IMAGE_LAYERS, room);
+}

@@ -1,0 +1,17 @@
+/* A cached image keeps its compressed layers, as hard links that it shares with the owner's other
+ * images. skopeo does not download a blob that its destination already has. A layer that cannot be
+ * linked is only downloaded again, so these functions do not fail. */
+#ifndef SCHED_IMAGE_LAYERS_H
+#define SCHED_IMAGE_LAYERS_H
+
+#include "sched/image/cache.h"
+
+/* The OCI image layout in a pull's scratch directory. */
+#define LAYOUT_DIRECTORY "layout"
+
+/* Put all cached layers into a new layout. Returns false if there are none. */
+bool layers_offer(const struct cache *cache, int scratch_fd);
+/* Add the layout's blobs that `manifest` names to an image, up to `room` bytes. Returns their size. */
+uint64_t layers_keep(int scratch_fd, struct bytes manifest, int image_fd, uint64_t room);
+
+#endif
