@@ -58,8 +58,7 @@ void director_hint_append(const struct swim *s, const struct member *to, struct 
 static void forward(struct swim *s)
 {
 	uint32_t targets[GOSSIP_FANOUT];
-	const uint32_t count =
-		slot_list_sample(&s->members.live, &s->rng, SLOT_NONE, targets, GOSSIP_FANOUT);
+	const uint32_t count = swim_pick_peers(s, targets, GOSSIP_FANOUT);
 
 	for (uint32_t i = 0; i < count; i++) {
 		const struct member *member = member_table_at(&s->members, targets[i]);

@@ -30,8 +30,7 @@ void user_event_gossip(struct swim *s)
 {
 	uint64_t interval_us = (uint64_t)s->gossip_interval_ms * 1000;
 	uint32_t fast_limit = broadcast_retransmit_limit(swim_size(s)), targets[GOSSIP_FANOUT];
-	uint32_t count =
-		slot_list_sample(&s->members.live, &s->rng, SLOT_NONE, targets, GOSSIP_FANOUT);
+	uint32_t count = swim_pick_peers(s, targets, GOSSIP_FANOUT);
 	bool slow_due = s->now_us >= s->next_slow_send_us;
 
 	for (uint32_t i = 0; i < count; i++) {

@@ -47,6 +47,39 @@ static void survivors_know_all_failures_within_seconds(void **state)
 	}
 }
 
+static uint32_t events_received;
+
+static void count_events(struct world *w, uint32_t at, const struct notification *n)
+{
+	(void)w;
+	(void)at;
+	events_received += n->kind == NOTIFY_USER_EVENT;
+}
+
+static void event_reaches_the_survivors_before_the_failures_are_known(void **state)
+{
+	(void)state;
+	for (uint32_t survivors = 2; survivors <= 6; survivors++) {
+		struct world *w = idle_cluster(MEMBERS, survivors);
+
+		w->told = count_events;
+		events_received = 0;
+		kill_from(w, survivors);
+		for (uint32_t i = 0; i < 8; i++) {
+			struct user_event event = {.name = BYTES("failover")};
+
+			assert_int_equal(
+				swim_send_user_event(w->node[0].swim, &event, w->now_us, w->out),
+				OK);
+			world_carry(w, 0);
+			world_run(w, SECOND);
+		}
+		world_run(w, 20 * SECOND);
+		assert_int_equal(events_received, 8 * survivors);
+		world_close(w);
+	}
+}
+
 static void healed_partition_removes_no_reachable_member(void **state)
 {
 	(void)state;
@@ -214,6 +247,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(survivors_know_all_failures_within_seconds),
+		cmocka_unit_test(event_reaches_the_survivors_before_the_failures_are_known),
 		cmocka_unit_test(healed_partition_removes_no_reachable_member),
 		cmocka_unit_test(rack_that_has_flapped_is_still_detected),
 		cmocka_unit_test(last_member_back_from_a_partition_is_not_taken_for_flapping),
