@@ -33,6 +33,7 @@
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 #include "sched/keeper/os/procfs.h"
+#include "sched/proto/keeper_start.h"
 
 #define NODES_MAX         32u
 #define FIRST_PORT        18081u
@@ -182,7 +183,7 @@ static int write_config(const struct dev_cluster *d)
 	must(len > 0);
 	must((size_t)len < sizeof(text));
 	if (file_write(config, bytes_str(text), 0640, (gid_t)-1) != OK)
-		return fail(EXIT_CONFIG, "cannot write %s", config);
+		return fail(EXIT_CONFIG, "cannot write %s: %s", config, strerror(errno));
 	return EXIT_OK;
 }
 
@@ -206,7 +207,7 @@ static int create_cluster(const struct dev_cluster *d)
 	if (code == EXIT_OK && !file_exists(founder_path) &&
 	    file_write(founder_path, BYTES("this scheduler may bear the cluster's store, once\n"),
 		       0640, (gid_t)-1) != OK)
-		code = fail(EXIT_CONFIG, "cannot write %s", founder_path);
+		code = fail(EXIT_CONFIG, "cannot write %s: %s", founder_path, strerror(errno));
 	return code == EXIT_OK ? write_config(d) : code;
 }
 
@@ -501,6 +502,40 @@ static void signal_all(const struct dev_cluster *d, int signal_number)
 			kill(d->nodes[i].pid, signal_number);
 }
 
+/* A keeper's stderr is its log. Unlike a pid file, that cannot be out of date. */
+static bool is_keeper(const struct dev_cluster *d, pid_t pid)
+{
+	char path[PATH_MAX];
+	struct stat output, log;
+
+	snprintf(path, sizeof(path), "/proc/%d/fd/2", (int)pid);
+	if (stat(path, &output) != 0)
+		return false;
+	for (uint32_t i = 0; i < d->node_count; i++) {
+		build_path(d, d->nodes[i].name, KEEPER_SOCKET ".log", path);
+		if (lstat(path, &log) == 0 && log.st_dev == output.st_dev &&
+		    log.st_ino == output.st_ino)
+			return true;
+	}
+	return false;
+}
+
+/* The keepers of an earlier `witan dev` that was killed are not descendants of this one. */
+static void kill_keepers_and_jobs(struct dev_cluster *d)
+{
+	struct procfs_snapshot processes;
+
+	procfs_snapshot_init(&processes);
+	for (uint32_t i = 0; i < processes.count; i++)
+		if (is_keeper(d, processes.items[i].pid))
+			processes.items[i].mark = d;
+	procfs_spread_marks(&processes);
+	for (uint32_t i = 0; i < processes.count; i++)
+		if (processes.items[i].mark)
+			kill(processes.items[i].pid, SIGKILL);
+	procfs_snapshot_fini(&processes);
+}
+
 /* Send SIGKILL to all current children, and return their number. */
 static uint32_t kill_children(void)
 {
@@ -532,6 +567,7 @@ static void stop_cluster(struct dev_cluster *d)
 		if (poll_events(d, timeout_until(deadline_ms)))
 			deadline_ms = monotonic_ms(); /* second signal: stop waiting */
 	signal_all(d, SIGKILL);
+	kill_keepers_and_jobs(d);
 	deadline_ms = monotonic_ms() + REAP_TIMEOUT_MS;
 	while (kill_children() > 0 && monotonic_ms() < deadline_ms)
 		(void)poll_events(d, 20);
