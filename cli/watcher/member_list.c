@@ -10,6 +10,8 @@
 #include "core/proto/status_values.h"
 #include "sched/api/column_reader.h"
 
+#define KEEP_LEFT_MS 3600000 /* as long as an agent would list it */
+
 bool watched_member_is_live(const struct watched_member *member)
 {
 	return member->state == MEMBER_ALIVE || member->state == MEMBER_SUSPECT;
@@ -143,10 +145,18 @@ void member_list_keep_missing(struct member_list *list, const struct member_list
 
 	for (uint32_t i = 0; i < previous->count; i++) {
 		const struct member_list sorted = {.items = list->items, .count = sorted_count};
+		struct watched_member member = previous->items[i];
 
-		if (previous->items[i].due_ms >= min_due_ms &&
-		    !member_list_find(&sorted, previous->items[i].id))
-			member_list_add(list, &previous->items[i]);
+		if (member_list_find(&sorted, member.id))
+			continue;
+		if (member.due_ms < min_due_ms) {
+			if (!member.may_restart || member.due_ms == 0 ||
+			    member.due_ms + KEEP_LEFT_MS < min_due_ms)
+				continue;
+			member.state = MEMBER_LEFT;
+			member.matches = false;
+		}
+		member_list_add(list, &member);
 	}
 	sort_unique(list);
 }

@@ -48,7 +48,8 @@ void member_list_read(struct member_list *list, const struct table *listing,
 		      const struct member_filter *filter);
 /* These need lists that are sorted by id. */
 const struct watched_member *member_list_find(const struct member_list *list, struct id id);
-/* Add the members of `previous` that `list` lacks, if their `due_ms` is at least `min_due_ms`. */
+/* Add the members of `previous` that `list` lacks, if their `due_ms` is at least `min_due_ms`.
+ * Those whose grace period has ended are added as left. */
 void member_list_keep_missing(struct member_list *list, const struct member_list *previous,
 			      int64_t min_due_ms);
 
