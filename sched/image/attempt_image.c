@@ -90,12 +90,10 @@ bool attempt_image_print_digest(const struct image_plan *plan)
 
 static bool load_image(struct attempt_image *job)
 {
-	struct buffer text = BUFFER_INIT(IMAGE_CONFIG_MAX);
-
+	AUTO_BUFFER text = BUFFER_INIT(IMAGE_CONFIG_MAX);
 	const bool ok = file_read_at(job->image_fd, IMAGE_CONFIG, &text) &&
 			image_config_parse(buffer_bytes(&text), &job->config);
 
-	buffer_fini(&text);
 	if (!ok)
 		return report("the cached image is damaged; remove %s/%s", job->cache.path,
 			      source_key(&job->source).s);

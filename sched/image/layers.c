@@ -12,6 +12,12 @@
 
 #define BLOBS        LAYOUT_DIRECTORY "/blobs/sha256"
 #define IMAGE_LAYERS "layers"
+#define ALL_LAYERS   "[0-9a-f]*/" IMAGE_LAYERS "/*"
+
+static bool is_named(struct bytes manifest, const char *path)
+{
+	return memmem(manifest.data, manifest.len, basename(path), strlen(basename(path))) != NULL;
+}
 
 /* With a `manifest`, only the files that it names. Returns the size of the new links' files. */
 static uint64_t link_files(struct fd_path pattern, const struct bytes *manifest, int parent,
@@ -27,13 +33,13 @@ static uint64_t link_files(struct fd_path pattern, const struct bytes *manifest,
 	const int to = directory_open(parent, directory);
 
 	for (size_t i = 0; i < files.gl_pathc; i++) {
-		const char *path = files.gl_pathv[i], *name = strrchr(path, '/') + 1;
+		const char *path = files.gl_pathv[i];
 
-		if (manifest && !memmem(manifest->data, manifest->len, name, strlen(name)))
+		if (manifest && !is_named(*manifest, path))
 			continue;
 		if (stat(path, &st) != 0 || size + (uint64_t)st.st_size > room)
 			continue;
-		if (linkat(AT_FDCWD, path, to, name, 0) == 0)
+		if (linkat(AT_FDCWD, path, to, basename(path), 0) == 0)
 			size += (uint64_t)st.st_size;
 	}
 	fd_close(to);
@@ -41,16 +47,28 @@ static uint64_t link_files(struct fd_path pattern, const struct bytes *manifest,
 	return size;
 }
 
-bool layers_offer(const struct cache *cache, int scratch_fd)
+void layers_offer(const struct cache *cache, int scratch_fd)
 {
-	const struct fd_path pattern = fd_path(cache->fd, "[0-9a-f]*/" IMAGE_LAYERS "/*");
-
 	(void)mkdirat(scratch_fd, LAYOUT_DIRECTORY, 0700);
 	(void)mkdirat(scratch_fd, LAYOUT_DIRECTORY "/blobs", 0700);
-	return link_files(pattern, NULL, scratch_fd, BLOBS, UINT64_MAX) > 0;
+	(void)link_files(fd_path(cache->fd, ALL_LAYERS), NULL, scratch_fd, BLOBS, UINT64_MAX);
 }
 
 uint64_t layers_keep(int scratch_fd, struct bytes manifest, int image_fd, uint64_t room)
 {
 	return link_files(fd_path(scratch_fd, BLOBS "/*"), &manifest, image_fd, IMAGE_LAYERS, room);
+}
+
+bool layers_discard(const struct cache *cache, struct bytes manifest)
+{
+	bool found = false;
+	glob_t files;
+
+	if (manifest.len == 0 || glob(fd_path(cache->fd, ALL_LAYERS).s, 0, NULL, &files) != 0)
+		return false;
+	for (size_t i = 0; i < files.gl_pathc; i++)
+		if (is_named(manifest, files.gl_pathv[i]))
+			found |= unlink(files.gl_pathv[i]) == 0;
+	globfree(&files);
+	return found;
 }

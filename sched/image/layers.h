@@ -9,9 +9,11 @@
 /* The OCI image layout in a pull's scratch directory. */
 #define LAYOUT_DIRECTORY "layout"
 
-/* Put all cached layers into a new layout. Returns false if there are none. */
-bool layers_offer(const struct cache *cache, int scratch_fd);
+/* Put all cached layers into a new layout. */
+void layers_offer(const struct cache *cache, int scratch_fd);
 /* Add the layout's blobs that `manifest` names to an image, up to `room` bytes. Returns their size. */
 uint64_t layers_keep(int scratch_fd, struct bytes manifest, int image_fd, uint64_t room);
+/* Remove the layers that `manifest` names from all images. Returns false if there were none. */
+bool layers_discard(const struct cache *cache, struct bytes manifest);
 
 #endif

@@ -41,7 +41,7 @@ struct pull {
 	const struct cache *cache;
 	struct scratch scratch;
 	int unpacked_fd;
-	bool ignores_cached_layers; /* one of them may be damaged */
+	bool discarded_layers; /* from the cache, because one of them may be damaged */
 	struct pull_error *error;
 };
 
@@ -186,7 +186,6 @@ static int pull_into_scratch(struct pull *pull, const char *key)
 {
 	const bool is_remote = pull->source->reference.source == IMAGE_REGISTRY;
 	AUTO_BUFFER manifest = BUFFER_INIT(IMAGE_CONFIG_MAX);
-	bool reuses_layers = false;
 	int fd = -1;
 
 	if (mkdirat(pull->scratch.fd, UNPACKED, 0700) != 0 ||
@@ -194,13 +193,14 @@ static int pull_into_scratch(struct pull *pull, const char *key)
 		pull_fail_errno(pull->error, "create a directory in the cache");
 		return -1;
 	}
-	if (is_remote && !pull->ignores_cached_layers)
-		reuses_layers = layers_offer(pull->cache, pull->scratch.fd);
+	if (is_remote)
+		layers_offer(pull->cache, pull->scratch.fd);
 	if (is_remote ? download(pull) : copy_archive(pull)) {
 		if (unpack_layout(pull, &manifest))
 			fd = add_to_cache(pull, key, buffer_bytes(&manifest));
-		else if (reuses_layers && !pull->error->disk_full)
-			pull->ignores_cached_layers = true;
+		else if (is_remote && pull->error->has_unknown_cause)
+			pull->discarded_layers =
+				layers_discard(pull->cache, buffer_bytes(&manifest));
 	}
 	close(pull->unpacked_fd);
 	return fd;
@@ -249,7 +249,7 @@ int pull_if_missing(struct source *source, const struct cache *cache, struct pul
 	if (fd >= 0)
 		return fd;
 	fd = try_pull(&pull, key.s);
-	if (fd < 0 && pull.ignores_cached_layers)
+	if (fd < 0 && pull.discarded_layers)
 		fd = try_pull(&pull, key.s);
 	if (fd < 0 && error->disk_full && cache_trim(cache, 0) > 0)
 		fd = try_pull(&pull, key.s);

@@ -82,23 +82,19 @@ static bool open_login(struct source *source, struct pull_error *error)
 {
 	const char *path =
 		getenv(AUTH_VARIABLE) ? getenv(AUTH_VARIABLE) : getenv("REGISTRY_AUTH_FILE");
-	struct buffer login;
+	AUTO_BUFFER login = BUFFER_INIT(AUTH_MAX);
 
 	source->fd = memfd_create("login", 0);
 	if (source->fd < 0)
 		return pull_fail_errno(error, "create a file");
 	snprintf(source->auth_option, sizeof(source->auth_option), "--authfile=%.40s",
 		 fd_path(source->fd, "").s);
-	buffer_init(&login, AUTH_MAX);
-	bool ok = !path || file_read_at(AT_FDCWD, path, &login) ||
-		  pull_fail(error, "cannot read the login in %s: %s", path, strerror(errno));
-
+	if (path && !file_read_at(AT_FDCWD, path, &login))
+		return pull_fail(error, "cannot read the login in %s: %s", path, strerror(errno));
 	while (login.len > 0 &&
 	       (login.data[login.len - 1] == '\n' || login.data[login.len - 1] == '\r'))
 		login.len--;
-	ok = ok && write_login(source, buffer_bytes(&login), error);
-	buffer_fini(&login);
-	return ok;
+	return write_login(source, buffer_bytes(&login), error);
 }
 
 void source_drop_login(void)
@@ -116,7 +112,7 @@ static bool resolve_tag(struct source *source, const struct cache *cache, struct
 {
 	const struct image_reference *reference = &source->reference;
 	const struct bytes tag = reference->tag.len > 0 ? reference->tag : BYTES("latest");
-	struct buffer manifest = BUFFER_INIT(IMAGE_CONFIG_MAX);
+	AUTO_BUFFER manifest = BUFFER_INIT(IMAGE_CONFIG_MAX);
 
 	snprintf(source->skopeo_name, sizeof(source->skopeo_name), "docker://%.*s:%.*s",
 		 BYTES_ARG(reference->name), BYTES_ARG(tag));
@@ -130,7 +126,6 @@ static bool resolve_tag(struct source *source, const struct cache *cache, struct
 	if (ok)
 		snprintf(source->digest, sizeof(source->digest), IMAGE_DIGEST_PREFIX "%s",
 			 cache_key(buffer_bytes(&manifest)).s);
-	buffer_fini(&manifest);
 	return ok;
 }
 

@@ -55,12 +55,10 @@ static const struct {
 
 /* Each has a space, so that the name of an image cannot match. */
 #define TRANSIENT_ERRORS                                                                           \
-	"(status:?|code:?|code from registry|HTTP) (408|429|5[0-9][0-9])|too many requests| "      \
-	"toomanyrequests:|"                                                                        \
-	"service unavailable| EOF|connection (refused|reset|timed out)|(i/o|handshake) "           \
-	"timeout|deadline exceeded|"                                                               \
-	"no route to host|network is unreachable|server misbehaving|temporary failure|stream "     \
-	"error"
+	"(status:?|code:?|code from registry|HTTP) (408|429|5[0-9][0-9])|too many requests|"       \
+	" toomanyrequests:|service unavailable| EOF|connection (refused|reset|timed out)|"         \
+	"(i/o|handshake) timeout|no route to host|network is unreachable|server misbehaving|"      \
+	"temporary failure|stream error"
 
 static bool is_transient(const struct tool_call *call, const char *message)
 {
@@ -205,6 +203,7 @@ static bool explain_failure(const struct tool_call *call, int status, int err_fd
 	if (strstr(message, "x509: "))
 		return pull_fail(error, "the worker does not trust the registry: %s",
 				 strstr(message, "x509: "));
+	error->has_unknown_cause = true;
 	return pull_fail(error, "%s: %s", tool, message);
 }
 
@@ -250,7 +249,7 @@ static bool run_once(const struct tool_call *call, struct pull_error *error)
 bool tool_run(const struct tool_call *call, struct pull_error *error)
 {
 	for (uint32_t retries = 0;; retries++) {
-		error->is_transient = false;
+		*error = (struct pull_error){0};
 		if (run_once(call, error))
 			return true;
 		if (!error->is_transient || retries == RETRIES_MAX)

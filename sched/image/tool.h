@@ -8,7 +8,7 @@
 #define AUTH_SECRET "REGISTRY_AUTH"
 
 struct pull_error {
-	bool disk_full, is_transient;
+	bool disk_full, is_transient, has_unknown_cause;
 	char text[768];
 };
 
