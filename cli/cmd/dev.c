@@ -505,14 +505,15 @@ static void signal_all(const struct dev_cluster *d, int signal_number)
 /* A keeper's stderr is its log. Unlike a pid file, that cannot be out of date. */
 static bool is_keeper(const struct dev_cluster *d, pid_t pid)
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX], name[16];
 	struct stat output, log;
 
 	snprintf(path, sizeof(path), "/proc/%d/fd/2", (int)pid);
 	if (stat(path, &output) != 0)
 		return false;
-	for (uint32_t i = 0; i < d->node_count; i++) {
-		build_path(d, d->nodes[i].name, KEEPER_SOCKET ".log", path);
+	for (uint32_t i = 0; i < NODES_MAX; i++) { /* an earlier run may have had more nodes */
+		snprintf(name, sizeof(name), "%c%u", i % 2 ? 's' : 'w', i / 2 + 1);
+		build_path(d, name, KEEPER_SOCKET ".log", path);
 		if (lstat(path, &log) == 0 && log.st_dev == output.st_dev &&
 		    log.st_ino == output.st_ino)
 			return true;
