@@ -121,7 +121,8 @@ static void update_snapshot(struct member_feed *feed, const struct table *listin
 	member_list_read(&next.members, listing, feed->filter);
 	delay_departures(feed, &next.members);
 	member_list_keep_missing(&next.members, &feed->snapshot.members,
-				 unsettled_ms > 0 ? 0 : now_ms);
+				 unsettled_ms > 0 ? 0 : now_ms,
+				 feed->filter->states & 1u << MEMBER_LEFT);
 	if (unsettled_ms > 0 && id_is_none(next.director))
 		next.director = feed->snapshot.director;
 	for (uint32_t i = 0; i < next.members.count; i++)

@@ -51,6 +51,6 @@ const struct watched_member *member_list_find(const struct member_list *list, st
 /* Add the members of `previous` that `list` lacks, if their `due_ms` is at least `min_due_ms`.
  * Those whose grace period has ended are added as left. */
 void member_list_keep_missing(struct member_list *list, const struct member_list *previous,
-			      int64_t min_due_ms);
+			      int64_t min_due_ms, bool selects_left);
 
 #endif
