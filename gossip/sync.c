@@ -391,7 +391,7 @@ void sync_turn(struct swim *s)
 			deadline_us = session->started_us + JOIN_TIMEOUT_US;
 		/* A dial would have failed by now, so the seed is up but busy. */
 		if (s->now_us >= late_us && session->reason == SYNC_JOIN && session->was_alone &&
-		    s->digest_matches < CONVERGED_MATCHES)
+		    (s->digest_matches < CONVERGED_MATCHES || swim_size(s) == 1))
 			backoff_record_delay(s, SYNC_TIMEOUT_US);
 		if (s->now_us >= deadline_us)
 			session->request_id = 0;

@@ -285,12 +285,11 @@ void update_apply(struct swim *s, const struct member_update *update, bool from_
 
 static void verify_node_info(struct swim *s, uint64_t token, const struct node_info *info)
 {
-	struct buffer signed_bytes = BUFFER_INIT(2 * NODE_INFO_MAX);
+	AUTO_BUFFER signed_bytes = BUFFER_INIT(2 * NODE_INFO_MAX);
 
 	must_ok(node_info_signed_bytes(info, s->cluster_id, &signed_bytes));
 	outbox_verify(s->outbox, token, info->public_key, info->signature,
 		      buffer_bytes(&signed_bytes));
-	buffer_fini(&signed_bytes);
 }
 
 void update_handle_node_info(struct swim *s, struct bytes encoded)
@@ -320,7 +319,7 @@ void update_handle_leave(struct swim *s, const struct member_leave *leave)
 {
 	uint32_t slot = member_table_find(&s->members, leave->id);
 	uint32_t free_index = PENDING_LEAVES_MAX;
-	struct buffer signed_bytes = BUFFER_INIT(256);
+	AUTO_BUFFER signed_bytes = BUFFER_INIT(256);
 
 	if (slot == s->self_slot && !s->leaving && leave->boot >= swim_self(s)->boot) {
 		authenticate_own_leave(s, leave);
@@ -349,7 +348,6 @@ void update_handle_leave(struct swim *s, const struct member_leave *leave)
 	must_ok(message_leave_signed_bytes(leave, s->cluster_id, &signed_bytes));
 	outbox_verify(s->outbox, pending_leave->token, member->info->public_key,
 		      pending_leave->signature, buffer_bytes(&signed_bytes));
-	buffer_fini(&signed_bytes);
 }
 
 static void handle_leave_verified(struct swim *s, struct pending_leave *pending_leave, bool valid)
