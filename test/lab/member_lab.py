@@ -55,11 +55,11 @@ def wait_for_log(node, text):
 
 
 def wait_for_view(*nodes):
-    """Each of these nodes lists just these as alive, at their current addresses."""
+    """Each of these nodes lists just these as alive, at their current addresses, and suspects no other."""
     def view(node):
-        return sorted((row["name"], row["address"].rpartition(":")[0].strip("[]"))
-                      for row in node.rows("members") if row["state"] == "alive")
-    expected = sorted((node.name, node.ip) for node in nodes)
+        return sorted((row["name"], row["address"].rpartition(":")[0].strip("[]"), row["state"])
+                      for row in node.rows("members") if row["state"] in ("alive", "suspect"))
+    expected = sorted((node.name, node.ip, "alive") for node in nodes)
     for node in nodes:
         wait_for(f"{node.name} to list {expected}", lambda: view(node) == expected)
 
