@@ -1,4 +1,5 @@
 /* Slow members during a mass start, and the return to quick detection. */
+#include "gossip/internal.h"
 #include "test/unit/gossip/world.h"
 
 static uint32_t count_failures(const struct world *w)
@@ -169,9 +170,29 @@ static void churn_extends_a_backoff_for_a_limited_time(void **state)
 	world_close(w);
 }
 
+static void joining_a_large_cluster_is_no_mass_start(void **state)
+{
+	struct world *w = world_open(61, 1);
+
+	(void)state;
+	for (uint32_t i = 0; i < 60; i++) {
+		world_start(w, i);
+		if (i > 0)
+			world_join(w, i, 0);
+	}
+	world_run(w, 70 * SECOND);
+	world_start(w, 60);
+	world_join(w, 60, 0);
+	world_run(w, SECOND);
+	assert_int_equal(swim_size(w->node[60].swim), 61);
+	assert_false(backoff_is_mass_start(w->node[60].swim));
+	world_close(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(joining_a_large_cluster_is_no_mass_start),
 		cmocka_unit_test(hangup_during_a_probe_is_no_closed_port),
 		cmocka_unit_test(scheduler_that_stalls_in_a_mass_start_stays_alive),
 		cmocka_unit_test(pauses_do_not_restart_a_long_suspicion),
