@@ -155,7 +155,7 @@ static bool unpack_layout(const struct pull *pull, struct buffer *manifest)
 	if (memmem(manifest->data, manifest->len, "+zstd\"", 6) && !decompress_zstd(pull))
 		return false;
 	return run(pull,
-		   ARGV("umoci", "raw", "unpack", "--rootless", "--image", LAYOUT,
+		   ARGV("umoci", "raw", "unpack", "--rootless", "--image", (LAYOUT),
 			(UNPACKED "/" IMAGE_ROOT)),
 		   "unpacking the image", NULL);
 }
